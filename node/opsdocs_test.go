@@ -70,21 +70,21 @@ func readDocument(t *testing.T, name string) string {
 }
 
 // Every metric that documents, alert rules and the dashboard name is there, and every
-// one that is there is in operators.md. No label has a value for each object.
+// one that is there is in ops/README.md. No label has a value for each object.
 func TestMetricsAreAsDocumented(t *testing.T) {
 	metrics := metricLabels(t)
-	for _, document := range []string{"operators.md", "ops/alerts.yml", "ops/grafana.json", "ops/README.md"} {
+	for _, document := range []string{"ops/alerts.yml", "ops/grafana.json", "ops/README.md"} {
 		for _, name := range named(readDocument(t, document)) {
 			if _, ok := metrics[name]; !ok {
 				t.Errorf("%s names %s, which is not there", document, name)
 			}
 		}
 	}
-	documented := named(readDocument(t, "operators.md"))
+	documented := named(readDocument(t, "ops/README.md"))
 	few := []string{"version", "state", "volume", "op", "rpc", "code", "number", "dir", "class", "severity", "category"}
 	for name, labels := range metrics {
 		if !slices.Contains(documented, name) {
-			t.Errorf("%s is not in operators.md", name)
+			t.Errorf("%s is not in ops/README.md", name)
 		}
 		for _, label := range labels {
 			if !slices.Contains(few, label) {

@@ -1,5 +1,5 @@
 # Alert rules for Prometheus (2.x and 3.x): rule_files: [alerts.yml]
-# What each means and what to do about it stands in its annotations, and in ../operators.md.
+# The annotations say what each alert means and what to do; see also ../node.md.
 groups:
   - name: holdfast-data
     rules:
@@ -113,7 +113,7 @@ groups:
           severity: warning
         annotations:
           summary: "the clock of {{ $labels.instance }} is wrong, or not believed"
-          description: "Until it is set right the node consents to no deletion and erases nothing. See The clock in operators.md."
+          description: "Until it is set right the node consents to no deletion and erases nothing. See The clock in docs/node.md."
       - alert: HoldfastVotesLost
         expr: holdfast_ledger_lost_voters > 0
         labels:
@@ -128,7 +128,7 @@ groups:
           severity: warning
         annotations:
           summary: "{{ $labels.instance }} has used {{ $value | humanizePercentage }} of what it keeps for others"
-          description: "holdfast node status names the limit: vaults, vote keys, or the entries of a vault. Strangers may have used it up: see Whose nodes, and whose data in operators.md."
+          description: "holdfast node status names the limit: vaults, vote keys, or the entries of a vault. Strangers may have used it up: see Admission in docs/node.md."
       - alert: HoldfastCertificateExpires
         expr: holdfast_certificate_expiry_timestamp_seconds - time() < 2592000
         labels:
