@@ -6,6 +6,7 @@ import (
 	"os"
 
 	"holdfast/internal/atomicfile"
+	"holdfast/internal/direct"
 	"holdfast/internal/owner"
 )
 
@@ -26,12 +27,20 @@ type file interface {
 
 type osFiles struct{}
 
-func (osFiles) create(path string) (file, error) { return createShard(path) }
-func (osFiles) link(from, to string) error       { return os.Link(from, to) }
-func (osFiles) rename(from, to string) error     { return os.Rename(from, to) }
-func (osFiles) remove(path string) error         { return os.Remove(path) }
-func (osFiles) mkdir(path string) error          { return owner.Mkdir(path, 0o700) }
-func (osFiles) syncDir(path string) error        { return atomicfile.SyncDir(path) }
+// create bypasses the page cache: a shard is written once, flushed, and not read soon.
+func (osFiles) create(path string) (file, error) {
+	f, err := createPlain(path)
+	if err != nil {
+		return nil, err
+	}
+	return &direct.File{File: f}, nil
+}
+
+func (osFiles) link(from, to string) error   { return os.Link(from, to) }
+func (osFiles) rename(from, to string) error { return os.Rename(from, to) }
+func (osFiles) remove(path string) error     { return os.Remove(path) }
+func (osFiles) mkdir(path string) error      { return owner.Mkdir(path, 0o700) }
+func (osFiles) syncDir(path string) error    { return atomicfile.SyncDir(path) }
 
 func createPlain(path string) (*os.File, error) {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 
+	"holdfast/internal/direct"
 	"holdfast/store"
 )
 
@@ -82,7 +83,7 @@ func (s *stream) fill() error {
 // drain writes the whole blocks of what was passed on, and moves the rest to the
 // front: memory and file stay aligned to blocks.
 func (s *stream) drain() error {
-	whole := s.passed / blockSize * blockSize
+	whole := s.passed / direct.BlockSize * direct.BlockSize
 	if _, err := s.w.Write(s.buf[:whole]); err != nil {
 		return err
 	}

@@ -203,6 +203,9 @@ type filling struct {
 
 // fill writes a file's data where it belongs; what is left out is a hole.
 func (r *restoring) fill(ctx context.Context, f *os.File, n *Node, with filling) error {
+	if n.Size >= partSize && !with.found && len(n.Extents) == 0 && !n.Hole() {
+		return r.fillLarge(ctx, f, n)
+	}
 	src := &continued{Source: r.src, check: r.options.Check}
 	if with.found {
 		src.data, src.buf = dataReader(f, n), make([]byte, maxChunk)
