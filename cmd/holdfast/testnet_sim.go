@@ -21,12 +21,11 @@ func testnetSim(a *app) *cobra.Command {
 	config := sim.Defaults()
 	var f simFlags
 	c := &cobra.Command{
-		Use: "sim", Short: "play years of a network in seconds: what is lost, and what repair costs", Args: exactly(0),
-		Long: "Plays a network of up to 100,000 nodes with the program's own placement and repair planning: disks die,\n" +
-			"operators leave, zones are lost, a version of the program destroys what it stores, shards rot, nodes are\n" +
-			"away for hours. It prints what was lost and what repair cost, and estimates how likely a segment is lost in\n" +
-			"a year, by cause, with 95 % intervals. Nines that the run does not support are not printed. The same\n" +
-			"seed gives the same result. docs/durability.md says what the figures mean, and what they leave out.",
+		Use: "sim", Short: "simulate years of failures to estimate data loss and repair traffic", Args: exactly(0),
+		Long: "Simulate up to 100,000 nodes with holdfast's own placement and repair planning. The model includes failed\n" +
+			"disks, departing operators, lost zones, a software version that destroys data, bit rot and outages.\n" +
+			"The report shows losses, repair traffic and the annual probability of losing a segment, by cause, with\n" +
+			"95 % intervals. The same seed gives the same report. See docs/durability.md for the model's limits.",
 		Example: "  holdfast testnet sim --nodes 8 --zones 4\n  holdfast testnet sim --nodes 10000 --zones 50 --years 10 --seed 1\n  holdfast testnet sim --nodes 20 --zone-loss 0 --version-bug 0 --json",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := f.into(&config); err != nil {
@@ -53,17 +52,17 @@ func simSizes(c *cobra.Command, config *sim.Config, f *simFlags) {
 	fl.IntVar(&config.Zones, "zones", 0, "number of zones (default: one for each operator)")
 	fl.IntVar(&config.Admitted, "admitted", config.Admitted, "operators that the charter of one vault admits; more are further vaults")
 	fl.StringVar(&f.code, "code", "", "erasure code K/N (default: by the number of operators of a vault)")
-	fl.IntVar(&config.Segments, "segments", config.Segments, "segments of each vault; each stands for as many as fill the nodes")
-	fl.StringVar(&f.nodeData, "node-data", "1TiB", "what a node stores")
+	fl.IntVar(&config.Segments, "segments", config.Segments, "simulated segments per vault; each represents an equal share of the data")
+	fl.StringVar(&f.nodeData, "node-data", "1TiB", "bytes stored per node")
 	fl.Float64Var(&config.Years, "years", config.Years, "years of each history")
-	fl.IntVar(&config.Runs, "runs", config.Runs, "histories of a vault, and repetitions of the estimate, at least")
-	fl.Uint64Var(&config.Seed, "seed", 0, "of all chances (default: another one each time)")
+	fl.IntVar(&config.Runs, "runs", config.Runs, "minimum number of vault histories, and repetitions of each cause")
+	fl.Uint64Var(&config.Seed, "seed", 0, "random seed (default: a new one for each run)")
 }
 
 func simHarms(c *cobra.Command, config *sim.Config) {
 	fl := c.Flags()
 	fl.Float64Var(&config.AFR, "afr", config.AFR, "chance that a node's disk is lost in a year")
-	fl.Float64Var(&config.OperatorLoss, "operator-loss", config.OperatorLoss, "chance that an operator is gone in a year, with all his nodes")
+	fl.Float64Var(&config.OperatorLoss, "operator-loss", config.OperatorLoss, "chance that an operator is gone in a year, with all its nodes")
 	fl.Float64Var(&config.ZoneLoss, "zone-loss", config.ZoneLoss, "chance that a zone is lost in a year, with all its nodes")
 	fl.Float64Var(&config.VersionBug, "version-bug", config.VersionBug, "chance that in a year a version destroys what its nodes store")
 	fl.Float64Var(&config.VersionShare, "version-share", config.VersionShare, "share of the operators who run that version then")
@@ -76,7 +75,7 @@ func simCare(c *cobra.Command, config *sim.Config, f *simFlags) {
 	fl := c.Flags()
 	spanFlag(c, &config.Grace, "grace", config.Grace, "absence after which shards are rebuilt")
 	spanFlag(c, &config.Replace, "replace", config.Replace, "time until a new node takes the place of a lost one; 0: never")
-	fl.StringVar(&f.repairRate, "repair-rate", "64MiB", "bytes a second that a member reads and writes for repair; 0: nobody repairs")
+	fl.StringVar(&f.repairRate, "repair-rate", "64MiB", "bytes a second that a member reads and writes for repair; 0: no repair")
 }
 
 func (f simFlags) into(config *sim.Config) (err error) {

@@ -12,12 +12,12 @@ func (a *app) printSim(r sim.Report) {
 	c := r.Config
 	a.printf("%d nodes of %d operators in %d zones, code %v, %s on each: %d vault(s) of up to %d operators; seed %d\n",
 		c.Nodes, c.Operators, c.Zones, c.Code, formatSize(c.NodeData), r.Vaults, min(c.Admitted, c.Operators), c.Seed)
-	a.printf("\n%-65s %8s  %-30s  %s\n", "one segment in a year in which", "chance", "is lost with", "which adds")
+	a.printf("\n%-65s %8s  %-30s  %s\n", "years in which", "share", "probability of segment loss", "contribution")
 	for _, cause := range r.Causes {
 		a.printf("  %-63s %8.2g  %-30s  %s\n", cause.Name, cause.Chance, chance(cause.Loss), chance(cause.Part()))
 	}
 	a.printf("all together: lost in a year with %s; %s nines\n", chance(r.Annual), r.Annual.Nines())
-	a.printf("(95 %% intervals from %d repetitions; \"below\" is a bound: too few of them came to a loss)\n", c.Runs)
+	a.printf("(95 %% intervals from %d repetitions; \"below\" is an upper bound, which more --runs tighten)\n", c.Runs)
 	a.printSimHistories(r)
 }
 
@@ -41,6 +41,9 @@ func (a *app) printSimHistories(r sim.Report) {
 
 // chance writes an interval of a chance, and of one that was not seen its bound alone.
 func chance(i sim.Interval) string {
+	if i.Method == sim.Closed {
+		return fmt.Sprintf("%.2g (closed formula)", i.Estimate)
+	}
 	if i.Estimate == 0 || i.Method == sim.Beyond {
 		return fmt.Sprintf("below %.2g", i.High)
 	}

@@ -75,9 +75,9 @@ func (w *world) in(d time.Duration, k kind, who, turn int) {
 // patience is how many events pass between two looks at the context.
 const patience = 1 << 12
 
-// run lets time pass until a time, or until what just happened is enough. It ends early
+// run advances the simulation to the given time. It ends early
 // with an error when the context does.
-func (w *world) run(ctx context.Context, until time.Duration, enough func() bool) error {
+func (w *world) run(ctx context.Context, until time.Duration) error {
 	for i := 0; w.err == nil; i++ {
 		if i%patience == 0 && ctx.Err() != nil {
 			return ctx.Err()
@@ -102,9 +102,6 @@ func (w *world) run(ctx context.Context, until time.Duration, enough func() bool
 			w.happen(w.queue.take())
 		} else {
 			w.strike(next)
-		}
-		if enough != nil && enough() {
-			break
 		}
 	}
 	w.passDark()

@@ -21,7 +21,7 @@ func play(ctx context.Context, c *Config, network, vault int) (history, error) {
 		return history{}, err
 	}
 	w.expect(shocks(c, generator(c.Seed, stream(networkStream, network, 0)), length))
-	if err := w.run(ctx, length, nil); err != nil {
+	if err := w.run(ctx, length); err != nil {
 		return history{}, err
 	}
 	return history{w.tally, c.Years, len(w.seats)}, nil
@@ -31,31 +31,10 @@ func play(ctx context.Context, c *Config, network, vault int) (history, error) {
 const (
 	networkStream = iota
 	vaultStream
-	settleStream
-	splitStream
+	causeStream
 )
 
 // stream numbers the random numbers of a part of a run.
 func stream(what, run, part int) uint64 {
 	return uint64(what)<<60 | uint64(run)<<32 | uint64(part)
-}
-
-// settle lets the first vault live without a shock, and returns how it was after each
-// year: where a year of it may begin.
-func settle(ctx context.Context, c *Config, run int) ([]*world, error) {
-	rng := generator(c.Seed, stream(settleStream, run, 0))
-	w, err := begin(c, 0, rng)
-	if err != nil {
-		return nil, err
-	}
-	var out []*world
-	for y := 1; ; y++ {
-		if err := w.run(ctx, min(time.Duration(y)*year, time.Duration(c.Years*float64(year))), nil); err != nil {
-			return nil, err
-		}
-		out = append(out, w.clone(branch(rng)))
-		if float64(y) >= c.Years {
-			return out, nil
-		}
-	}
 }

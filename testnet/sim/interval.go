@@ -16,7 +16,8 @@ const (
 	Exact  = "exact"                       // nothing, or all, of independent trials
 	Wilson = "Wilson"                      // a share of independent trials
 	Spread = "t, from the repetitions"     // the mean of independent repetitions
-	Beyond = "bound, by what comes before" // the event was not reached; what has to come before it was
+	Beyond = "bound, by what comes before" // too few losses for an estimate
+	Closed = "closed formula"              // computed, not observed
 )
 
 // alpha is what lies outside of an interval.

@@ -39,7 +39,7 @@ type Cause struct {
 	Name   string
 	Chance float64   // that a year is one
 	Loss   Interval  // chance that a segment is lost in such a year
-	Steps  []float64 // how often in such a year a segment comes to lack 1, 2, ... shards; the first is 1
+	Steps  []float64 // probability that a segment lacks at least 0, 1, 2, ... shards at some time in such a year
 }
 
 // Part is what a cause adds to the chance that a segment is lost in a year.
@@ -76,69 +76,20 @@ func (i Interval) Nines() string {
 		return "12 or more"
 	case i.Method == Beyond || i.Method == Exact && i.Low == 0 || i.Estimate <= 0:
 		return fmt.Sprintf("at least %.1f", max(0, least))
+	case i.Method == Closed:
+		return fmt.Sprintf("about %.1f", least)
 	case i.Low <= 0:
 		return fmt.Sprintf("about %.1f, at least %.1f", Nines(i.Estimate), max(0, least))
 	}
 	return fmt.Sprintf("%.1f (%.1f to %.1f)", Nines(i.Estimate), max(0, least), Nines(i.Low))
 }
 
-// cause turns the repetitions of one stratum into a cause.
-func cause(s stratum, all []descent) Cause {
-	c := Cause{Name: s.name, Chance: s.chance}
-	top := len(all[0].reach) - 1
-	for level := range top + 1 {
-		c.Steps = append(c.Steps, Mean(reaches(all, level)).Estimate)
-	}
-	if c.Loss = Mean(reaches(all, top)); often(all, top) {
-		c.Loss = Interval{min(c.Loss.Low, 1), min(c.Loss.Estimate, 1), min(c.Loss.High, 1), Spread}
-	} else {
-		c.Loss = Interval{0, min(c.Loss.Estimate, 1), bound(all), Beyond}
-	}
-	return c
-}
-
-// often reports whether half of the repetitions came so far.
-func often(all []descent, level int) bool {
-	hit := 0
-	for _, d := range all {
-		if d.reach[level] > 0 {
-			hit++
-		}
-	}
-	return 2*hit >= len(all)
-}
-
-func reaches(all []descent, level int) (out []float64) {
-	for _, d := range all {
-		out = append(out, d.reach[level])
-	}
-	return out
-}
-
-// bound is what the chance of a loss is below, where too few repetitions came to one: a
-// segment that is lost has lacked fewer shards before. It is the upper end for the most
-// shards that one lacked in half of the repetitions; if none lacked any, what so many
-// years say in which nothing happened.
-func bound(all []descent) float64 {
-	years := 0
-	for _, d := range all {
-		years += d.years
-	}
-	least := 1.0
-	for level := range all[0].reach {
-		switch {
-		case level > 0 && often(all, level):
-			least = min(least, Mean(reaches(all, level)).High)
-		case level == 1 && Mean(reaches(all, level)).Estimate == 0:
-			least = Share(0, years).High
-		}
-	}
-	return least
-}
-
 // sum adds the parts of independent causes up. Ranges add up as those of independent
 // values do; bounds add up as they are.
 func sum(causes []Cause) Interval {
+	if len(causes) == 1 {
+		return causes[0].Part()
+	}
 	out := Interval{Method: Spread}
 	low, high, bounds := 0.0, 0.0, 0.0
 	for _, c := range causes {

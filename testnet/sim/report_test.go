@@ -69,20 +69,14 @@ func TestSeveralShocks(t *testing.T) {
 	}
 }
 
-// A loss that hardly any repetition came to is a bound, and no number of nines.
+// A loss that fewer than half of the repetitions saw gives a bound, not an estimate.
 func TestRareLossIsBounded(t *testing.T) {
-	d := func(last ...float64) descent { return descent{reach: append([]float64{1, 0.5}, last...), years: 100} }
+	lost := func(n int) repetition { return repetition{[]float64{1, 0.5, float64(n) / 100}, 100, n} }
 	s := stratum{name: "x", chance: 1}
-	got := cause(s, []descent{d(0.01, 0), d(0.02, 0), d(0.01, 1e-5)}).Loss
-	if got.Method != Beyond || got.Low != 0 || got.High < 0.02 || got.High > 0.1 {
+	if got := cause(s, []repetition{lost(0), lost(0), lost(1)}).Loss; got.Method != Beyond || got.Low != 0 || got.High != Share(1, 300).High {
 		t.Errorf("%+v", got)
 	}
-	got = cause(s, []descent{d(0.01, 2e-5), d(0.02, 0), d(0.01, 1e-5)}).Loss
-	if got.Method != Spread || math.Abs(got.Estimate-1e-5) > 1e-12 {
-		t.Errorf("%+v", got)
-	}
-	nothing := descent{reach: []float64{1, 0, 0, 0}, years: 100}
-	if got = cause(s, []descent{nothing, nothing}).Loss; got.High != Share(0, 200).High || got.Estimate != 0 {
+	if got := cause(s, []repetition{lost(2), lost(0), lost(1)}).Loss; got.Method != Spread || math.Abs(got.Estimate-0.01) > 1e-12 {
 		t.Errorf("%+v", got)
 	}
 }

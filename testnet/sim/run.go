@@ -26,11 +26,9 @@ func Run(ctx context.Context, c Config) (Report, error) {
 		return r, err
 	}
 	r.observe(&c, all)
-	if err := r.estimate(ctx, &c); err != nil {
-		return r, err
-	}
 	r.compare(&c)
-	return r, nil
+	err = r.estimate(ctx, &c)
+	return r, err
 }
 
 // histories plays the vaults of so many networks.
@@ -41,36 +39,6 @@ func histories(ctx context.Context, c *Config, networks int) ([]history, error) 
 		return err
 	}, func(done int) { c.Progress(fmt.Sprintf("%d of %d histories of a vault", done, len(all))) })
 	return all, err
-}
-
-// estimate repeats the descents of all strata.
-func (r *Report) estimate(ctx context.Context, c *Config) error {
-	kinds := strata(c)
-	found := make([][]descent, c.Runs)
-	err := sideBySide(ctx, c.Runs, func(ctx context.Context, run int) error {
-		from, err := settle(ctx, c, run)
-		for i, s := range kinds {
-			if err != nil {
-				return err
-			}
-			var d descent
-			d, err = descend(ctx, from, s, generator(c.Seed, stream(splitStream, run, i)))
-			found[run] = append(found[run], d)
-		}
-		return err
-	}, func(done int) { c.Progress(fmt.Sprintf("%d of %d repetitions for what is rare", done, c.Runs)) })
-	if err != nil {
-		return err
-	}
-	for i := len(kinds) - 1; i >= 0; i-- { // common causes first
-		var all []descent
-		for _, f := range found {
-			all = append(all, f[i])
-		}
-		r.Causes = append(r.Causes, cause(kinds[i], all))
-	}
-	r.Annual = sum(r.Causes)
-	return nil
 }
 
 // sideBySide does n independent parts, as many at a time as there are processors, and

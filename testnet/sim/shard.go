@@ -46,9 +46,7 @@ func (w *world) harm(id int, how condition) {
 	st := &w.state[s]
 	st.gone++
 	w.tally.worst = max(w.tally.worst, st.gone)
-	if w.watch && st.gone == 1 {
-		w.begun = append(w.begun, s)
-	}
+	st.worst = max(st.worst, st.gone)
 	if st.gone > w.n()-w.k() && !st.lost {
 		st.lost = true
 		w.tally.lost++

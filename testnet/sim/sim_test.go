@@ -106,19 +106,25 @@ func TestLossesAgainstTheFormula(t *testing.T) {
 	}
 }
 
-// Independent losses that are too rare to be seen.
-func TestSplittingAgainstTheFormula(t *testing.T) {
-	c := alone(erasure.Code{K: 2, N: 5}, 0.6, 5*24*time.Hour)
-	c.Runs = 10
-	var r Report
-	if err := r.estimate(t.Context(), filled(t, c)); err != nil {
-		t.Fatal(err)
-	}
-	want := Chain{c.Code, Rate(c.AFR), c.Replace}.Annual()
-	got := r.Causes[0].Loss
-	t.Logf("%.3g (%.3g to %.3g), %.3g by the formula; steps %.3g", got.Estimate, got.Low, got.High, want, r.Causes[0].Steps)
-	if half := got.High - got.Estimate; got.Method != Spread || math.Abs(got.Estimate-want) > 2*half+0.15*want || half > want {
-		t.Errorf("%+v, %g by the formula", got, want)
+// The formula stands in for independent losses only if none was observed and its premises hold.
+func TestFormulaStandsInForRareLosses(t *testing.T) {
+	for name, tc := range map[string]struct {
+		change func(*Config)
+		method string
+	}{
+		"rare":           {func(*Config) {}, Closed},
+		"observed":       {func(c *Config) { c.AFR, c.Replace = 0.9, 30*24*time.Hour }, Spread},
+		"no repair":      {func(c *Config) { c.RepairRate = 0 }, Beyond},
+		"no replacement": {func(c *Config) { c.Replace = 0 }, Beyond},
+		"few operators":  {func(c *Config) { c.Operators = 2 }, Beyond},
+	} {
+		c := alone(erasure.Code{K: 2, N: 4}, 0.001, 24*time.Hour)
+		c.Runs = 2
+		tc.change(&c)
+		r, err := Run(t.Context(), c)
+		if err != nil || r.Annual.Method != tc.method || (r.Annual.High == r.Formula) != (tc.method == Closed) {
+			t.Errorf("%s: %+v, formula %g, %v", name, r.Annual, r.Formula, err)
+		}
 	}
 }
 

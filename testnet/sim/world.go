@@ -1,17 +1,14 @@
 package sim
 
 import (
-	"maps"
 	"math/rand/v2"
-	"slices"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/custody"
 )
 
-// world is one vault, its operators and their nodes, at one time. It is copied as a
-// whole: see clone.
+// world is one vault, its operators and their nodes, at one time.
 type world struct {
 	config *Config
 	rng    *rand.Rand
@@ -30,7 +27,7 @@ type world struct {
 	segments map[ident.CID]int // the same the other way round; never changed
 	shards   []shard           // n of each segment
 	state    []state           // by segment
-	order    [][]int           // the members of each, the first to repair it in front; never changed, but replaced
+	order    [][]int           // the members of each, the first to repair it in front
 
 	planAt   time.Duration // when members plan next; never if nothing is to be done
 	planTurn int
@@ -38,9 +35,6 @@ type world struct {
 	backlog  bool // there were more to repair
 
 	tally tally
-	watch bool          // take note of segments that begin to lack shards
-	begun []int         // those
-	end   time.Duration // of the year that is looked at
 	err   error
 }
 
@@ -73,6 +67,7 @@ type node struct {
 // state is how a segment is.
 type state struct {
 	gone   int // shards that are nowhere any more
+	worst  int // maximum of gone
 	online int // shards that can be read now
 	lost   bool
 	dark   bool // it cannot be read now, and is not lost
@@ -89,30 +84,6 @@ type tally struct {
 	worst    int     // most shards that a segment lacked
 	darkNow  int
 	darkAt   time.Duration
-}
-
-// clone copies a world, which then goes on by other random numbers. What has been
-// drawn and has not happened yet is drawn anew: it has no memory.
-func (w *world) clone(rng *rand.Rand) *world {
-	c := *w
-	c.rng = rng
-	c.queue.events = slices.Clone(w.queue.events)
-	c.operators = slices.Clone(w.operators)
-	c.seats = slices.Clone(w.seats)
-	c.nodes = slices.Clone(w.nodes)
-	c.members = slices.Clone(w.members)
-	for i := range c.members {
-		c.members[i].jobs = slices.Clone(w.members[i].jobs)
-	}
-	c.numbers = maps.Clone(w.numbers)
-	c.custody = w.custody.Clone()
-	c.shards = slices.Clone(w.shards)
-	c.state = slices.Clone(w.state)
-	c.watch, c.begun = false, nil
-	for p := range processes {
-		c.draw(p)
-	}
-	return &c
 }
 
 // n is the number of shards of a segment.

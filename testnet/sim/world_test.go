@@ -2,12 +2,10 @@ package sim
 
 import (
 	"context"
-	"slices"
 	"testing"
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/ledger/custody"
 )
 
 // quiet is a network that nothing befalls, of so many operators with a node each.
@@ -35,7 +33,7 @@ func lived(t *testing.T, c *Config, seed uint64, length time.Duration, hits ...s
 		t.Fatal(err)
 	}
 	w.expect(hits)
-	if err := w.run(t.Context(), length, nil); err != nil {
+	if err := w.run(t.Context(), length); err != nil {
 		t.Fatal(err)
 	}
 	return w
@@ -126,31 +124,6 @@ func (w *world) checkLists(t *testing.T) {
 	}
 }
 
-// What happens to a copy does not happen to the world.
-func TestCloneIsApart(t *testing.T) {
-	c := filled(t, hostile())
-	w := lived(t, c, 3, year)
-	state, shards, all := slices.Clone(w.state), slices.Clone(w.shards), slices.Collect(w.custody.All())
-	for i := range uint64(3) {
-		copied := w.clone(generator(9, i))
-		if err := copied.run(t.Context(), 2*year, nil); err != nil {
-			t.Fatal(err)
-		}
-		copied.check(t)
-		if copied.tally.rebuilt == w.tally.rebuilt {
-			t.Error("nothing happened to the copy")
-		}
-	}
-	w.check(t)
-	if !slices.Equal(state, w.state) || !slices.Equal(shards, w.shards) {
-		t.Error("the world changed with its copy")
-	}
-	same := func(a, b custody.Segment) bool { return a.CID == b.CID && slices.Equal(a.Held, b.Held) }
-	if !slices.EqualFunc(all, slices.Collect(w.custody.All()), same) {
-		t.Error("the world's holders changed with its copy's")
-	}
-}
-
 // A node that is away for less than the grace costs nothing.
 func TestRebootCostsNothing(t *testing.T) {
 	c := quiet(12, erasure.Code{K: 4, N: 8})
@@ -173,7 +146,7 @@ func TestMarginComesBack(t *testing.T) {
 	for id := w.nodes[0].shards; id != none; id = w.shards[id].next {
 		had++
 	}
-	if err := w.run(context.Background(), 30*24*time.Hour, nil); err != nil {
+	if err := w.run(context.Background(), 30*24*time.Hour); err != nil {
 		t.Fatal(err)
 	}
 	w.check(t)
