@@ -69,31 +69,22 @@ type HolderReport struct {
 	Asked   int64 `cbor:"asked,omitempty"`   // ms; when the member asked it last, 1 for never; 0 if the report does not say
 }
 
+var auditReportFormat = answerFormat[AuditReport]{LabelAuditReport, MaxAuditReport}
+
+func (r AuditReport) origin() (ident.CID, ident.PublicKey) { return r.Vault, r.Operator }
+
 // SignAuditReport signs r with the member's vote key. It sorts the holders, in a copy.
 func SignAuditReport(vote ident.PrivateKey, r AuditReport) (ident.Signed, error) {
 	r.V = version
 	r.Holders = slices.Clone(r.Holders)
 	slices.SortFunc(r.Holders, func(a, b HolderReport) int { return a.Node.Compare(b.Node) })
-	if err := r.validate(); err != nil {
-		return ident.Signed{}, err
-	}
-	return sign(vote, LabelAuditReport, r.Vault, MaxAuditReport, r)
+	return auditReportFormat.sign(vote, r)
 }
 
 // VerifyAuditReport checks that s is the answer of member m of ch to a question with a
 // nonce. The charter that it names may be newer than ch.
 func VerifyAuditReport(s ident.Signed, ch Charter, m Member, nonce [16]byte) (AuditReport, error) {
-	var r AuditReport
-	if err := parse(LabelAuditReport, s.Object, MaxAuditReport, &r); err != nil {
-		return AuditReport{}, err
-	}
-	if r.Vault != ch.ID() || r.Operator != m.Operator || r.Nonce != nonce {
-		return AuditReport{}, mismatch(LabelAuditReport, "answer of operator %s", r.Operator)
-	}
-	if err := r.validate(); err != nil {
-		return AuditReport{}, err
-	}
-	return verified(r, check(s, m.Vote, LabelAuditReport, r.Vault))
+	return auditReportFormat.verify(s, ch, m, func(r AuditReport) bool { return r.Nonce == nonce })
 }
 
 // Holder returns what r says about a node; false if it says nothing.

@@ -33,32 +33,23 @@ type Lock struct {
 	Entry   ident.CID `cbor:"entry"`
 }
 
+var headsFormat = answerFormat[Heads]{LabelHeads, MaxHeads}
+
+func (h Heads) origin() (ident.CID, ident.PublicKey) { return h.Vault, h.Operator }
+
 // SignHeads signs h with the member's vote key. It sorts the lanes, in a copy.
 func SignHeads(vote ident.PrivateKey, h Heads) (ident.Signed, error) {
 	h.V = version
 	h.Lanes = slices.Clone(h.Lanes)
 	slices.SortFunc(h.Lanes, func(a, b LaneHead) int { return a.Lane.Compare(b.Lane) })
-	if err := h.validate(); err != nil {
-		return ident.Signed{}, err
-	}
-	return sign(vote, LabelHeads, h.Vault, MaxHeads, h)
+	return headsFormat.sign(vote, h)
 }
 
 // VerifyHeads checks the answer of member m of ch to a question with a nonce. The
 // entries it names are for the certificates to prove. The charter it names may be
 // newer than ch.
 func VerifyHeads(s ident.Signed, ch Charter, m Member, nonce [16]byte) (Heads, error) {
-	var h Heads
-	if err := parse(LabelHeads, s.Object, MaxHeads, &h); err != nil {
-		return Heads{}, err
-	}
-	if h.Vault != ch.ID() || h.Operator != m.Operator || h.Nonce != nonce {
-		return Heads{}, mismatch(LabelHeads, "answer of operator %s", h.Operator)
-	}
-	if err := h.validate(); err != nil {
-		return Heads{}, err
-	}
-	return verified(h, check(s, m.Vote, LabelHeads, h.Vault))
+	return headsFormat.verify(s, ch, m, func(h Heads) bool { return h.Nonce == nonce })
 }
 
 // Lane returns what h says about a lane; height 0 for one that it does not name.

@@ -17,29 +17,20 @@ type Held struct {
 	Bytes    int64           `cbor:"bytes"` // of their payloads
 }
 
+var heldFormat = answerFormat[Held]{LabelHeld, MaxSmall}
+
+func (h Held) origin() (ident.CID, ident.PublicKey) { return h.Vault, h.Operator }
+
 // SignHeld signs h with the member's vote key.
 func SignHeld(vote ident.PrivateKey, h Held) (ident.Signed, error) {
 	h.V = version
-	if err := h.validate(); err != nil {
-		return ident.Signed{}, err
-	}
-	return sign(vote, LabelHeld, h.Vault, MaxSmall, h)
+	return heldFormat.sign(vote, h)
 }
 
 // VerifyHeld checks that s is a word of member m of ch about a node. The nonce is part of
 // what is signed, and returned: whoever has asked compares it.
 func VerifyHeld(s ident.Signed, ch Charter, m Member, node ident.PublicKey) (Held, error) {
-	var h Held
-	if err := parse(LabelHeld, s.Object, MaxSmall, &h); err != nil {
-		return Held{}, err
-	}
-	if h.Vault != ch.ID() || h.Operator != m.Operator || h.Node != node {
-		return Held{}, mismatch(LabelHeld, "answer of operator %s about node %s", h.Operator, h.Node)
-	}
-	if err := h.validate(); err != nil {
-		return Held{}, err
-	}
-	return verified(h, check(s, m.Vote, LabelHeld, h.Vault))
+	return heldFormat.verify(s, ch, m, func(h Held) bool { return h.Node == node })
 }
 
 func (h Held) validate() error {

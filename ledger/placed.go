@@ -1,6 +1,8 @@
 package ledger
 
 import (
+	"slices"
+
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 )
@@ -38,34 +40,24 @@ type ShardName struct {
 	Index   int64
 }
 
+var placedFormat = answerFormat[Placed]{LabelPlaced, MaxPlaced}
+
+func (p Placed) origin() (ident.CID, ident.PublicKey) { return p.Vault, p.Operator }
+
 // SignPlaced signs p with the member's vote key.
 func SignPlaced(vote ident.PrivateKey, p Placed) (ident.Signed, error) {
 	p.V = version
-	if err := p.validate(); err != nil {
-		return ident.Signed{}, err
-	}
-	return sign(vote, LabelPlaced, p.Vault, MaxPlaced, p)
+	return placedFormat.sign(vote, p)
 }
 
 // VerifyPlaced checks that s is the answer of member m of ch to a question with a nonce
 // about exactly the shards asked, in their order.
 func VerifyPlaced(s ident.Signed, ch Charter, m Member, nonce [16]byte, asked []ShardName) (Placed, error) {
-	var p Placed
-	if err := parse(LabelPlaced, s.Object, MaxPlaced, &p); err != nil {
-		return Placed{}, err
-	}
-	if p.Vault != ch.ID() || p.Operator != m.Operator || p.Nonce != nonce || len(p.Shards) != len(asked) {
-		return Placed{}, mismatch(LabelPlaced, "answer of operator %s", p.Operator)
-	}
-	for i, sh := range p.Shards {
-		if sh.Segment != asked[i].Segment || sh.Index != asked[i].Index {
-			return Placed{}, mismatch(LabelPlaced, "shard %d of segment %s", sh.Index, sh.Segment)
-		}
-	}
-	if err := p.validate(); err != nil {
-		return Placed{}, err
-	}
-	return verified(p, check(s, m.Vote, LabelPlaced, p.Vault))
+	return placedFormat.verify(s, ch, m, func(p Placed) bool {
+		return p.Nonce == nonce && slices.EqualFunc(p.Shards, asked, func(got PlacedShard, want ShardName) bool {
+			return got.Segment == want.Segment && got.Index == want.Index
+		})
+	})
 }
 
 func (p Placed) validate() error {

@@ -1,6 +1,10 @@
 package ledger
 
-import "holdfast/internal/ident"
+import (
+	"slices"
+
+	"holdfast/internal/ident"
+)
 
 // State is what a member knows of a segment. Shards of a segment are provisional
 // until one member says SegmentCertified; they may go once Proven(n) members say
@@ -31,34 +35,22 @@ type SegmentState struct {
 	State   State     `cbor:"state"`
 }
 
+var segmentsFormat = answerFormat[Segments]{LabelSegments, MaxSegments}
+
+func (a Segments) origin() (ident.CID, ident.PublicKey) { return a.Vault, a.Operator }
+
 // SignSegments signs a with the member's vote key.
 func SignSegments(vote ident.PrivateKey, a Segments) (ident.Signed, error) {
 	a.V = version
-	if err := a.validate(); err != nil {
-		return ident.Signed{}, err
-	}
-	return sign(vote, LabelSegments, a.Vault, MaxSegments, a)
+	return segmentsFormat.sign(vote, a)
 }
 
 // VerifySegments checks that s is the answer of member m of ch to a question with a
 // nonce about exactly the segments asked, in their order.
 func VerifySegments(s ident.Signed, ch Charter, m Member, nonce [16]byte, asked []ident.CID) (Segments, error) {
-	var a Segments
-	if err := parse(LabelSegments, s.Object, MaxSegments, &a); err != nil {
-		return Segments{}, err
-	}
-	if a.Vault != ch.ID() || a.Operator != m.Operator || a.Nonce != nonce || len(a.States) != len(asked) {
-		return Segments{}, mismatch(LabelSegments, "answer of operator %s", a.Operator)
-	}
-	for i, st := range a.States {
-		if st.Segment != asked[i] {
-			return Segments{}, mismatch(LabelSegments, "segment %s", st.Segment)
-		}
-	}
-	if err := a.validate(); err != nil {
-		return Segments{}, err
-	}
-	return verified(a, check(s, m.Vote, LabelSegments, a.Vault))
+	return segmentsFormat.verify(s, ch, m, func(a Segments) bool {
+		return a.Nonce == nonce && slices.EqualFunc(a.States, asked, func(got SegmentState, want ident.CID) bool { return got.Segment == want })
+	})
 }
 
 func (a Segments) validate() error {

@@ -1,6 +1,10 @@
 package ledger
 
-import "holdfast/internal/ident"
+import (
+	"slices"
+
+	"holdfast/internal/ident"
+)
 
 // ReleaseState is what a member knows of a release.
 type ReleaseState int64
@@ -34,35 +38,23 @@ type ReleaseStanding struct {
 	Until int64 `cbor:"until"`
 }
 
+var standingFormat = answerFormat[Standing]{LabelStanding, MaxStanding}
+
+func (a Standing) origin() (ident.CID, ident.PublicKey) { return a.Vault, a.Operator }
+
 // SignStanding signs a with the member's vote key.
 func SignStanding(vote ident.PrivateKey, a Standing) (ident.Signed, error) {
 	a.V = version
-	if err := a.validate(); err != nil {
-		return ident.Signed{}, err
-	}
-	return sign(vote, LabelStanding, a.Vault, MaxStanding, a)
+	return standingFormat.sign(vote, a)
 }
 
 // VerifyStanding checks that s is the answer of member m of ch to a question with a
 // nonce about exactly the releases asked, in their order. The charter that it names
 // may be newer than ch.
 func VerifyStanding(s ident.Signed, ch Charter, m Member, nonce [16]byte, asked []ident.CID) (Standing, error) {
-	var a Standing
-	if err := parse(LabelStanding, s.Object, MaxStanding, &a); err != nil {
-		return Standing{}, err
-	}
-	if a.Vault != ch.ID() || a.Operator != m.Operator || a.Nonce != nonce || len(a.States) != len(asked) {
-		return Standing{}, mismatch(LabelStanding, "answer of operator %s", a.Operator)
-	}
-	for i, st := range a.States {
-		if st.Release != asked[i] {
-			return Standing{}, mismatch(LabelStanding, "release %s", st.Release)
-		}
-	}
-	if err := a.validate(); err != nil {
-		return Standing{}, err
-	}
-	return verified(a, check(s, m.Vote, LabelStanding, a.Vault))
+	return standingFormat.verify(s, ch, m, func(a Standing) bool {
+		return a.Nonce == nonce && slices.EqualFunc(a.States, asked, func(got ReleaseStanding, want ident.CID) bool { return got.Release == want })
+	})
 }
 
 func (a Standing) validate() error {
