@@ -165,10 +165,6 @@ func TestVaultMembersAreFound(t *testing.T) {
 	if _, err := c.FindVault(t.Context(), ident.CID{}); !errors.Is(err, ident.ErrCID) {
 		t.Errorf("no vault: %v", err)
 	}
-	nodes[1].Withdraw(vault, owner)
-	if provided, hints := nodes[1].memory.all(); len(provided)+len(hints) != 0 {
-		t.Errorf("still announced: %v, %v", provided, hints)
-	}
 }
 
 // Clients store nothing: neither their own announcements nor others' hints.

@@ -48,14 +48,6 @@ func (m *memory) provide(key ident.CID) {
 	m.provided[key] = struct{}{}
 }
 
-func (m *memory) withdraw(vault, owner ident.CID) {
-	m.mu.Lock()
-	defer m.mu.Unlock()
-	delete(m.provided, vault)
-	delete(m.provided, owner)
-	delete(m.hints, vaultKey(vault))
-}
-
 func (m *memory) hint(key string, value []byte) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

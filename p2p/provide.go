@@ -28,7 +28,7 @@ func foreign(key ident.CID) (cid.Cid, error) {
 }
 
 // ProvideVault announces that this node is a member of a vault, now and, until
-// Withdraw or Close, again before others forget it. It returns ErrUnreachable while
+// Close, again before others forget it. It returns ErrUnreachable while
 // there is no other node; the announcement then follows when there is one.
 func (h *Host) ProvideVault(ctx context.Context, vault ident.CID) error {
 	return h.provide(ctx, vault)
@@ -38,12 +38,6 @@ func (h *Host) ProvideVault(ctx context.Context, vault ident.CID) error {
 // vault of an owner.
 func (h *Host) ProvideOwner(ctx context.Context, owner [ident.HashSize]byte) error {
 	return h.provide(ctx, ownerKey(owner))
-}
-
-// Withdraw ends what ProvideVault, ProvideOwner and PutHint began. Others forget it
-// within a day.
-func (h *Host) Withdraw(vault ident.CID, owner [ident.HashSize]byte) {
-	h.memory.withdraw(vault, ownerKey(owner))
 }
 
 func (h *Host) provide(ctx context.Context, key ident.CID) error {

@@ -85,12 +85,3 @@ func Send(w io.Writer, v any) error {
 	}
 	return WriteFrame(w, p)
 }
-
-// Receive reads one frame of at most limit bytes into v.
-func Receive(r *bufio.Reader, limit int, v any) error {
-	p, err := ReadFrame(r, limit)
-	if err != nil {
-		return err
-	}
-	return Decode(p, v)
-}

@@ -134,7 +134,7 @@ func TestWriteFrameWritesOnce(t *testing.T) {
 	}
 }
 
-func TestSendAndReceive(t *testing.T) {
+func TestSend(t *testing.T) {
 	var stream bytes.Buffer
 	want := child{Name: []byte("a"), Size: 5}
 	if err := Send(&stream, want); err != nil {
@@ -143,14 +143,7 @@ func TestSendAndReceive(t *testing.T) {
 	if err := Send(&stream, 1.5); err == nil || stream.Len() != 1+len(MustEncode(want)) {
 		t.Errorf("sent a float: %v", err)
 	}
-	var got child
-	if err := Receive(bufio.NewReader(&stream), 100, &got); err != nil || !bytes.Equal(got.Name, want.Name) || got.Size != want.Size {
-		t.Errorf("%+v, %v", got, err)
-	}
-	if err := Receive(bufio.NewReader(strings.NewReader("\x01\xf6")), 100, &got); !errors.Is(err, ErrMalformed) {
-		t.Error(err)
-	}
-	if err := Receive(bufio.NewReader(strings.NewReader("\x7f")), 100, &got); !errors.Is(err, ErrTooLong) {
-		t.Error(err)
+	if got, err := ReadFrame(bufio.NewReader(&stream), 100); err != nil || !bytes.Equal(got, MustEncode(want)) {
+		t.Errorf("%x, %v", got, err)
 	}
 }
