@@ -10,4 +10,19 @@
 // transport opens sockets beside the addresses that are listed, and costs three
 // times the CPU for each byte. There is no relay, no multicast discovery of nodes, and no list
 // of public bootstrap nodes; a router is asked to pass a port on only where that is configured.
+//
+// # Why one package
+//
+// Greeting, dialling and the DHT depend on each other through one Host: the DHT admits
+// peers by their hello, and peers are found through the DHT. Parts that need only streams
+// are subpackages.
+//
+// # Files
+//
+//   - Assembly: host, config, timing, work.
+//   - Connections: transport, channel, handshake, stream, handle.
+//   - Limits: limits, gate, traffic, dialguard.
+//   - Finding nodes: hello, greet, join, directory, nodes, survey, search.
+//   - DHT: dht, guard, records, shelf, publish, provide, hint.
+//   - Addresses and NAT: addrs, ownaddrs, scope, prover, dialback, mapports, beside.
 package p2p

@@ -5,4 +5,21 @@
 // keeps. It stands on ledger for every rule, on bbolt for the locks, the index and what
 // was promised last, and on internal/atomicfile for the files that all of it but the
 // locks can be rebuilt from.
+//
+// # Why one package
+//
+// Votes, releases and charter changes exclude each other: a segment must never be both
+// referenced and released. They are therefore checked and written in transactions of one
+// database, which this package keeps private.
+//
+// # Files
+//
+//   - Storage: store, vault, index, files, group, settle, drafts.
+//   - Voting: accept, propose, view, lock, report, certify, adopt, take, rollback.
+//   - Deletion: docket, judge, consent, needs, release, forget, undo, thaw.
+//   - Charter changes: freeze, chain, force, rescue, keys, dropkeys.
+//   - Custody: custody, table, placement, offer, moves.
+//   - Queries: read, heads, held, placed, standing, auditreport.
+//   - Lost or damaged databases: memory, voteslost, rebuild, rebuildcases.
+//   - Limits: shares, keyshares, docketroom, idle.
 package member

@@ -12,4 +12,17 @@
 // their way out lives outside the collector's heap, which would otherwise grow to
 // twice its size. What grows with the data is the index of the commit that is open: a
 // Checkpoint ends it.
+//
+// # Why one package
+//
+// Writer and Reader are the two directions of one segment layout. They share that layout,
+// the off-heap buffers and the detection of network outages, and are tested by round trips.
+//
+// # Files
+//
+//   - Writing: writer, cutters, store, packer, tree, batch, commit.
+//   - Uploading: placer, place, deliver, flow, refusals.
+//   - Reading: reader, plan, chunks, chunk, file, open, cache.
+//   - Downloading: whole, ranges, gather, pace, health, salvage, check.
+//   - Shared: meta, location, pool, big_*, line, counters.
 package object

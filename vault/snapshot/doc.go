@@ -4,4 +4,17 @@
 // what a ledger is, or who runs it: content goes into a Sink and comes out of a
 // Source. It stands on internal/wire, internal/ident, the names of seal, os.Root
 // and golang.org/x/sys; the bytes are those of docs/format.md, section 5.
+//
+// # Why one package
+//
+// Archiver and Restorer share the unexported tree codec and the file system layer, which
+// needs small files for each operating system. A split would have to export both.
+//
+// # Files
+//
+//   - Format: snapshot, node, content, directory, dirreader, dirwriter.
+//   - Backup: archive*, sources, previous, settled, pending, partial, stream*, exclude*.
+//   - Restore: restore*, place, disk, copies, verify, writeback.
+//   - Reading without restoring: walk, dump, tar, measure.
+//   - File system layer: folder, stat*, mode*, mount_*, extent*, xattr_*, system_*.
 package snapshot
