@@ -44,6 +44,10 @@ type Snapshot struct {
 	Partial bool // a checkpoint of a backup
 	Empty   bool // its source, or a part of it, held files before, and held none then
 	Rest    bool // of an empty one: other parts of its source held files
+
+	Lacks     []string // paths in the snapshot that were emptied or could not be read
+	LacksMore bool     // Lacks does not name them all
+	Content   Content  // may be nil if no snapshot of the group lacks anything
 }
 
 // Decision says why a snapshot stays. It goes if there is no reason.
@@ -65,7 +69,8 @@ func (d Decision) Stays() bool { return len(d.Reasons) > 0 }
 // An empty snapshot, as of a disk that was not mounted, takes no full one's place
 // either. Those that are newer than every full one are counted among themselves. Where only a
 // part of the source was empty, the rest is a backup like any other: such snapshots are counted
-// together with the full ones, beside these.
+// together with the full ones, beside these. The last copy of a path that the newest snapshot
+// lacks always stays.
 func (p Policy) Apply(group []Snapshot) []Decision {
 	out := make([]Decision, len(group))
 	for i, s := range newestFirst(group) {
@@ -100,6 +105,7 @@ func (p Policy) Apply(group []Snapshot) []Decision {
 			counted[0].because("the last one that is left")
 		}
 	}
+	keepLacking(out)
 	return out
 }
 
@@ -117,8 +123,7 @@ func newestFirst(group []Snapshot) []Snapshot {
 
 func (p Policy) keepTagged(d *Decision) {
 	for _, list := range p.Tags {
-		missing := func(tag string) bool { return !typed.HasName(d.Tags, tag) }
-		if len(list) > 0 && !slices.ContainsFunc(list, missing) {
+		if d.hasTags(list) {
 			d.because("has the tag")
 			return
 		}
@@ -140,4 +145,17 @@ func (p Policy) keepWithin(newestFirst []Decision, full []*Decision) {
 			newestFirst[i].because("recent enough")
 		}
 	}
+}
+
+func (s Snapshot) hasTags(list []string) bool {
+	return len(list) > 0 && !slices.ContainsFunc(list, func(tag string) bool { return !typed.HasName(s.Tags, tag) })
+}
+
+// UnmatchedTags returns the lists of Tags that no snapshot of the groups has.
+func (p Policy) UnmatchedTags(groups []Group) [][]string {
+	return slices.DeleteFunc(slices.Clone(p.Tags), func(list []string) bool {
+		return slices.ContainsFunc(groups, func(g Group) bool {
+			return slices.ContainsFunc(g.Decisions, func(d Decision) bool { return d.hasTags(list) })
+		})
+	})
 }

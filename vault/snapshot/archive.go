@@ -65,13 +65,15 @@ type ArchiveOptions struct {
 	// Excludes are further rules.
 	Excludes []func(path string, n *Node) bool
 	// Listed are those of the given paths, absolute and clean, that come from a list. A link
-	// among them stays a link if a folder above it was given too.
+	// among them stays a link if its folder is listed too.
 	Listed []string
 	// OneFileSystem stays on the file systems of the given paths. A mount point
 	// is kept as an empty directory.
 	OneFileSystem bool
 	// WasMounted, if set, is asked about folders that hold no file but empty ones, or cannot be read; see Mounted.
 	WasMounted func(path string) bool
+	// MountPoints are earlier results of Mounted. WasMounted is also asked about those that no longer exist.
+	MountPoints []string
 	// Unchanged is given the path and fresh metadata of a file. If it returns
 	// true, size, content and extents of the node that it returns are taken over
 	// and the file is not read. It is called from one goroutine, in the order of
@@ -132,8 +134,11 @@ func (a *Archiver) Paths(ctx context.Context, paths []string) (seal.ChunkID, Sta
 	run.given = newSources(abs)
 	run.given.list(a.Options.Listed)
 	run.root.source = run.given
+	run.omitted.rules(a.Options.Exclude, run.tags)
+	run.mounts.unseen = pathSet(a.Options.MountPoints)
 	a.run.Store(run)
 	root, err := run.paths(ctx, run.given)
+	run.missUnseen(abs)
 	unread := run.unread.list()
 	if err == nil && run.found.Load() == 0 {
 		err = noSource(unread)
@@ -169,6 +174,7 @@ type archiving struct {
 	targets realPaths
 	mounts  mounts
 	notes   notes
+	omitted omissions
 	clock   clock
 	sink    Sink
 	options ArchiveOptions

@@ -170,6 +170,7 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 		j.node.CTime = changed // an earlier one at most: then the next backup reads it again
 	}
 	j.node.Xattrs = r.xattrs(j.path, func() ([]Xattr, error) { return fileXattrs(f) })
+	exposeMappedWrites(f, j.node.CTime)
 	in := newPieceReader(r, f, before)
 	if err := r.store(ctx, j, in); err != nil {
 		return err

@@ -1,12 +1,23 @@
 package snapshot
 
-import "strings"
+import (
+	"maps"
+	"regexp"
+	"slices"
+	"strings"
+)
 
 // mounts are the file systems that a walk comes to below the given paths. Only the walk
 // uses them.
 type mounts struct {
-	here []*sources // each counts what is stored of it
-	gone []string
+	here   []mount
+	gone   []string
+	unseen map[string]bool // earlier mount points that the walk has not listed
+}
+
+type mount struct {
+	path   string   // in the snapshot
+	stored *sources // counts its files
 }
 
 // enter notes that a mounted file system begins with the directory d, unless it is none of those
@@ -15,21 +26,43 @@ func (m *mounts) enter(d *pendingDir) {
 	if ofSystem(d.path) {
 		return
 	}
-	d.source = &sources{path: d.path, up: d.source}
-	m.here = append(m.here, d.source)
+	if d.source == nil || d.source == d.parent.source { // no given path leads through it
+		d.source = &sources{path: d.path, up: d.source}
+	}
+	m.here = append(m.here, mount{d.path, d.source})
 }
 
 // miss notes a folder that holds no file or cannot be read, if another file system was mounted
 // there before.
 func (r *archiving) miss(path string, src *sources) {
-	if src == nil && r.options.WasMounted != nil && r.options.WasMounted(path) {
+	delete(r.mounts.unseen, path)
+	if (src == nil || !src.given) && r.options.WasMounted != nil && r.options.WasMounted(path) {
 		r.mounts.gone = append(r.mounts.gone, path)
 	}
 }
 
+// missUnseen notes the disks whose mount points have disappeared with them.
+func (r *archiving) missUnseen(given []string) {
+	if len(r.mounts.unseen) == 0 {
+		return
+	}
+	scope := newScope(given, &r.omitted.Omitted)
+	for _, path := range slices.Sorted(maps.Keys(r.mounts.unseen)) {
+		if scope.Covers(path) && !scope.given[path] && !transientMount.MatchString(path) {
+			r.miss(path, nil)
+		}
+	}
+}
+
+// transientMount matches mount points that programs create and remove as they work: those of
+// containers, of application images and of file system snapshots.
+var transientMount = regexp.MustCompile(`[0-9a-f]{32}|/pods/[0-9a-f-]{36}/` +
+	`|/(lib|share|common)/(docker|containerd|containers|kubelet|rancher|lxc|lxd|incus|machines|schroot|snapd)/` +
+	`|/snap/[^/]+/x?[0-9]+$|/\.mount_|/\.zfs/|/\.snapshots?/`)
+
 // Mounted returns the folders, by their paths in the snapshot, at which other file systems
 // with files were mounted below the given paths in the last call of Paths; and those that hold
-// no file, or cannot be read, and were such a folder before, as ArchiveOptions.WasMounted says. A
+// no file, cannot be read or no longer exist, and were such a folder before, as ArchiveOptions.WasMounted says. A
 // file system that is mounted is missed only if it is empty, and not kept in memory. It is for after
 // that call.
 func (a *Archiver) Mounted() (here, gone []string) {
@@ -38,7 +71,7 @@ func (a *Archiver) Mounted() (here, gone []string) {
 		return nil, nil
 	}
 	for _, s := range run.mounts.here {
-		if s.files.Load() > 0 {
+		if s.stored.files.Load() > 0 {
 			here = append(here, s.path)
 		}
 	}

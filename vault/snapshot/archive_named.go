@@ -66,10 +66,13 @@ func (r *archiving) staysLink(s *sources) bool {
 	if len(s.children) > 0 {
 		return false // paths through it were given, too
 	}
-	if s.inFolder() {
-		return true
+	if s.listed && s.up.listed {
+		return true // as find lists it
 	}
 	real, covered := r.covers(s.path)
+	if real == "" { // dangling: no failure in a list that find has filtered
+		return s.listed && s.up.inListed()
+	}
 	return covered || s.listed && r.targets.above[real] && r.targets.whole(real)
 }
 
@@ -79,20 +82,31 @@ func (r *archiving) covers(path string) (real string, yes bool) {
 	if err != nil {
 		return "", false
 	}
-	top, yes := r.targets.cover(r.given, real, r.options.OneFileSystem)
-	for at := real; yes && at != top; at = filepath.Dir(at) {
-		in := folderByPath(filepath.Dir(at))
-		_, tagged := r.tagIn(in)
-		yes = !isIrregular(at) && !tagged && !r.options.Exclude.matchItself(PathIn(at)) && !in.beginsKernel(filepath.Base(at))
+	top, by := r.targets.nearest(r.given, real)
+	if by == nil {
+		return real, false
 	}
-	return real, yes
+	// Patterns see the path as it was given, with the links on the way to it.
+	stored := func(at string) string { return sourcePath(filepath.Join(by.path, at[len(top):])) }
+	for at := real; at != top; at = filepath.Dir(at) {
+		if r.options.Exclude.matchItself(stored(at)) || !r.reaches(at) {
+			return real, false
+		}
+	}
+	return real, !r.options.Exclude.empties(stored(real))
 }
 
-// isIrregular reports whether a path may be a junction: these are not followed, also where a link
-// leads through one.
-func isIrregular(path string) bool {
-	info, err := os.Lstat(path)
-	return err == nil && info.Mode()&fs.ModeIrregular != 0
+// reaches reports whether a walk of its folder goes on to a path, patterns aside.
+func (r *archiving) reaches(path string) bool {
+	in, name := folderByPath(filepath.Dir(path)), filepath.Base(path)
+	above, errAbove := os.Lstat(in.path)
+	info, err := in.lstat(name)
+	if err != nil || errAbove != nil || info.Mode()&fs.ModeIrregular != 0 { // junctions are not followed
+		return false
+	}
+	_, tagged := r.tagIn(in)
+	v := visit{in: in, name: name, dev: fillSystem(new(Node), above)}
+	return !tagged && !in.beginsKernel(name) && !r.foreign(&v, fillSystem(new(Node), info))
 }
 
 // coversAll reports whether what a link leads to is in the backup anyway, and all that was given
@@ -110,7 +124,7 @@ func (r *archiving) coversAll(s *sources) bool {
 }
 
 // inFolder reports whether s is one of the things in a given folder that a list names one by one,
-// as find does. Links, pipes and devices among them are stored as in the folder, and one that is
+// as find does. Pipes and devices among them are stored as in the folder, and one that is
 // gone was removed since.
 func (s *sources) inFolder() bool { return s.listed && s.up.inGiven() }
 
@@ -124,35 +138,29 @@ func (s *sources) inGiven() bool {
 	return false
 }
 
+// inListed reports whether s or a folder above it comes from a list.
+func (s *sources) inListed() bool { return s != nil && (s.listed || s.up.inListed()) }
+
 // realPaths are the given paths without links on the way, and the folders above them. They
 // are looked up when the first link asks.
 type realPaths struct {
 	once   sync.Once
-	given  map[string]identity
+	given  map[string]*sources
 	above  map[string]bool
 	wholes map[string]bool // answers of whole
 }
 
-// cover reports whether the thing at a path is stored because it, or a folder above it, was
-// given, and which that is.
-func (p *realPaths) cover(given *sources, real string, oneFS bool) (by string, yes bool) {
+// nearest returns the closest given path at or above a real one: without links, and as it was
+// given. The latter is nil if there is none.
+func (p *realPaths) nearest(given *sources, real string) (string, *sources) {
 	p.once.Do(func() {
-		p.given, p.above, p.wholes = map[string]identity{}, map[string]bool{}, map[string]bool{}
+		p.given, p.above, p.wholes = map[string]*sources{}, map[string]bool{}, map[string]bool{}
 		p.collect(given, false)
 	})
-	info, err := os.Lstat(real)
-	if err != nil {
-		return "", false
+	for p.given[real] == nil && real != filepath.Dir(real) {
+		real = filepath.Dir(real)
 	}
-	id := fillSystem(new(Node), info)
-	for at := real; ; at = filepath.Dir(at) {
-		if top, ok := p.given[at]; ok && (!oneFS || top.dev == id.dev) {
-			return at, true
-		}
-		if at == filepath.Dir(at) {
-			return "", false
-		}
-	}
+	return real, p.given[real]
 }
 
 // whole reports whether all files in a folder were given, one by one.
@@ -182,7 +190,7 @@ func (p *realPaths) collect(s *sources, inGiven bool) {
 		}
 		if err == nil && s.given && !isLink {
 			if real, err := filepath.EvalSymlinks(s.path); err == nil {
-				p.given[real] = fillSystem(new(Node), info)
+				p.given[real] = s
 				for at := filepath.Dir(real); !p.above[at]; at = filepath.Dir(at) {
 					p.above[at] = true
 				}

@@ -20,7 +20,8 @@ type visit struct {
 	again  bool // another directory had taken its place
 	way    bool // it is stored and does not count as found
 
-	excluded bool // a pattern leaves it out; never true of what was given
+	marked   bool // its folder has a marker file
+	excluded bool // a marker or a pattern leaves it out; never true of what was given
 }
 
 // path is the path in the snapshot.
@@ -58,6 +59,9 @@ func (r *archiving) walkAncestor(ctx context.Context, s *sources, parent *pendin
 	d := newPendingDir(r, parent, r.ancestor(s))
 	d.source = s
 	d.slot.way = true
+	if s.inGiven() {
+		r.omit(d.path)
+	}
 	r.walkSources(ctx, s, d)
 }
 
@@ -96,7 +100,8 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 	if ctx.Err() != nil {
 		return
 	}
-	v.excluded = !v.named() && r.options.Exclude.matchItself(v.path())
+	v.excluded = !v.named() && (v.marked || r.options.Exclude.matchItself(v.path()))
+	v.parent.wanted = v.parent.wanted || !v.excluded
 	if v.excluded && v.src == nil && !r.options.Exclude.asksAbout(v.path()) { // a share whose server is away would hold us up
 		r.report.tell(Event{Path: v.path(), Action: Excluded})
 		return
@@ -106,7 +111,7 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 		switch {
 		case v.src == nil && r.leavesOutUnseen(&v, err):
 			r.options.Exclude.leftOut(v.path())
-			r.report.tell(Event{Path: v.path(), Action: Excluded})
+			r.leaveOut(&v, "")
 		case isGone(err) && (v.src == nil || v.src.inFolder() && v.in.self != nil):
 			v.parent.ghosts = append(v.parent.ghosts, v.name)
 		default:
@@ -132,7 +137,7 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 	if v.named() {
 		v.dev = id
 	} else if r.leavesOut(&v, &n, id) {
-		r.report.tell(Event{Path: v.path(), Type: n.Type, Action: Excluded})
+		r.leaveOut(&v, n.Type)
 		if n.Type == Dir {
 			r.options.Exclude.leftOut(v.path())
 		}
@@ -156,6 +161,14 @@ func (r *archiving) visitAs(ctx context.Context, v visit, info fs.FileInfo) {
 	default:
 		r.visitOther(ctx, v, n)
 	}
+}
+
+// leaveOut reports what a rule leaves out, and records it unless the recorded rules explain it.
+func (r *archiving) leaveOut(v *visit, t Type) {
+	if !v.excluded {
+		r.omit(v.path())
+	}
+	r.report.tell(Event{Path: v.path(), Type: t, Action: Excluded})
 }
 
 // nodeName is the name in the snapshot, which differs from the one in the file
@@ -292,7 +305,12 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	if v.src != nil {
 		d.source = v.src
 	}
+	if from := v.parent.dev; err == nil && !v.named() && from.known && from.dev != id.dev && !v.in.sameMount(v.name) && !isLayered(f.self) {
+		d.mounted = true
+		r.mounts.enter(d)
+	}
 	if left {
+		r.omit(path)
 		if foreign {
 			r.notes.others.add(path)
 		} else {
@@ -301,10 +319,6 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 		r.options.Exclude.leftOut(path)
 		r.walkChildren(ctx, v.src, d)
 	} else {
-		if from := v.parent.dev; v.src == nil && from.known && from.dev != id.dev && !v.in.sameMount(v.name) && !isLayered(f.self) {
-			d.mounted = true
-			r.mounts.enter(d)
-		}
 		v.dev = id
 		r.walkFolder(ctx, f, v, d)
 	}
@@ -333,8 +347,12 @@ func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendi
 			r.report.tell(Event{Path: d.path + "/" + name, Action: Excluded})
 			continue
 		}
-		r.visit(ctx, visit{in: f, name: name, src: under, dev: v.dev, parent: d})
+		r.visit(ctx, visit{in: f, name: name, src: under, dev: v.dev, parent: d, marked: tagged && name != only})
 	}
+	if tagged || len(names) > 0 && !d.wanted && r.options.Exclude.empties(d.path) {
+		r.omit(d.path)
+	}
+	delete(r.mounts.unseen, d.path)
 	r.settleGhosts(f, d)
 	empty := len(names) == 0 && !(d.mounted && isMemory(f.self)) // programs fill and empty memory all the time
 	if empty || !d.filled && !d.mounted {
@@ -353,6 +371,7 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
 		}
 		if isVolume(target) && r.options.OneFileSystem {
 			r.notes.others.add(path)
+			r.omit(path)
 			return
 		}
 		if isVolume(target) {

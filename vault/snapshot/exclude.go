@@ -3,6 +3,7 @@ package snapshot
 import (
 	"fmt"
 	"path"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"unicode/utf8"
@@ -106,6 +107,28 @@ func (m *Matcher) Empty() bool { return m == nil || len(m.patterns) == 0 }
 
 // Match reports whether the path is meant: the last pattern that matches decides.
 func (m *Matcher) Match(name string) bool { return m.match(name, false) }
+
+// Excludes reports whether a walk from the root leaves a path out. Unlike with Match, a pattern
+// that takes back a folder does not take back what other patterns match inside it.
+func (m *Matcher) Excludes(name string) bool {
+	for p := range upward(name) {
+		if m.matchItself(p) {
+			return true
+		}
+	}
+	return false
+}
+
+// empties reports whether a pattern such as /home/* matches any name in a folder.
+func (m *Matcher) empties(folder string) bool {
+	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
+		name := folder + "/*"
+		if p.fold {
+			name = lower(name)
+		}
+		return !p.negated && p.elements[len(p.elements)-1] == "*" && p.match(split(name), true)
+	})
+}
 
 // matchItself does not look at parents: for a walk that has left out what is in
 // excluded directories, and was told to go on in one of them.

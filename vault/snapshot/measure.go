@@ -18,7 +18,8 @@ func Measure(ctx context.Context, src Source, root seal.ChunkID, subpath string,
 	if n.Type != Dir {
 		base = strings.TrimSuffix(base, "/"+string(n.Name))
 	}
-	run := &restoring{options: o}
+	run := &restoring{src: src, options: o, base: base}
+	run.anchorExcludes(ctx, root)
 	err = Walk(ctx, src, root, subpath, func(path string, n *Node) error {
 		rel := strings.TrimPrefix(path, base)
 		switch {

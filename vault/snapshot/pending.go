@@ -22,6 +22,7 @@ type pendingDir struct {
 	dev     identity // of the directory itself, once the walk is in it
 	ghosts  []string // the walk's: names that were listed and not found
 	mounted bool     // the walk's: another file system begins with it
+	wanted  bool     // the walk's: it holds a name that is not excluded
 	filled  bool     // the walk's: it holds a file that is not empty and not left out, there or below
 
 	mu     sync.Mutex

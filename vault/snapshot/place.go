@@ -41,7 +41,7 @@ type place struct {
 
 func (d *place) child(n *Node) *place {
 	c := &place{run: d.run, parent: d, rel: d.rel + "/" + string(n.Name), node: *n}
-	c.way = !d.run.selects(c.rel) || d.run.above[c.path()]
+	c.way = !d.run.selects(c.rel) || d.run.scope.onTheWay(c.path())
 	c.pending.Store(1)
 	d.pending.Add(1)
 	return c
@@ -87,11 +87,11 @@ func (d *place) enter() error {
 	case info == nil:
 	case info.IsDir():
 		return d.merge(info)
-	case d.run.options.Overwrite != Never && d.run.placed(info): // of an older snapshot
+	case d.run.options.Overwrite != Never && d.run.placed(info), d.run.yields(d.path(), info): // of another snapshot
 		if !dry {
 			err = p.folder.root.Remove(s.name)
 		}
-	case (d.way || d.run.given[d.path()]) && mayLeadToFolder(p.folder, s.name):
+	case (d.way || d.run.scope.Names(d.path()) || !d.run.scope.Covers(d.path())) && mayLeadToFolder(p.folder, s.name):
 		return fmt.Errorf("%w: a link to a folder, which may hold more; restore SNAP:PATH into its place there, or remove the link", ErrInTheWay)
 	case d.run.options.Overwrite != Always:
 		return ErrInTheWay
@@ -160,7 +160,7 @@ func (d *place) open(info fs.FileInfo) error {
 	d.folder, d.at = f, d.parent.at+"/"+d.spot.name
 	d.disk = d.run.diskOf(d.parent.disk, f, info)
 	mount := d.run.options.Delete && d.parent.folder.mountedAt(d.spot.name, d.disk != d.parent.disk)
-	d.mounted = (mount || d.parent.mounted) && !d.run.given[d.path()]
+	d.mounted = (mount || d.parent.mounted) && !d.run.scope.given[d.path()]
 	return nil
 }
 

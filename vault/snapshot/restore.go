@@ -69,12 +69,17 @@ type RestoreOptions struct {
 	// Paths are what was backed up. Folders above them are only on the way: those that
 	// are in the target already keep mode, owner and times.
 	Paths []string
+	// Omitted is Snapshot.Omitted.
+	Omitted *Omitted
+	// Beside are the scopes of other snapshots that go into the same target. A link does not
+	// replace data at a path that one of them names.
+	Beside []Scope
 	// NumericIDs restores owners by their numbers. Without it a user or group that has
 	// the same name here gets what it had.
 	NumericIDs bool
 	// Delete removes what is in restored folders of the target and not in the snapshot,
-	// unless Exclude matches it, or Unread names it. It comes last, and only if nothing has
-	// failed. See prune.
+	// unless it is outside the backup's Scope, Exclude matches it, or Unread names it. It comes
+	// last, and only if nothing has failed. See prune.
 	Delete bool
 	// Unread are the paths that the backup could not read.
 	Unread []string
@@ -139,6 +144,7 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	if n.Type != Dir {
 		run.base = strings.TrimSuffix(run.base, "/"+string(n.Name))
 	}
+	run.anchorExcludes(ctx, root)
 	run.owners.numeric = run.owners.numeric || run.bringsUsers()
 	if run.deletesAround(found != nil, n) {
 		target.release()
@@ -180,10 +186,10 @@ type restoring struct {
 	surplus []surplus // the walk's: what Delete removes in the end
 	spared  int64     // the walk's: failures that are ErrEmptySource
 
-	// By paths in the snapshot:
-	above  map[string]bool // folders that are only on the way to what was backed up
-	given  map[string]bool // what was backed up
-	unread map[string]bool // what could not be
+	scope  Scope
+	unread map[string]bool // paths in the snapshot that the backup could not read
+	typed  *Matcher        // Exclude before anchorExcludes
+	tops   []string        // full paths that the target stands for: base, and its own
 
 	example    string // see Patterns
 	exampleDir bool
@@ -206,8 +212,7 @@ func newRestoring(src Source, o RestoreOptions) *restoring {
 		unset:  map[string]int{},
 	}
 	r.owners.numeric = o.NumericIDs
-	r.given, r.unread = pathSet(o.Paths), pathSet(o.Unread)
-	r.above = foldersAbove(r.given)
+	r.scope, r.unread = newScope(o.Paths, o.Omitted), pathSet(o.Unread)
 	if r.count == nil {
 		r.count = new(Counters)
 	}

@@ -18,27 +18,34 @@ type surplus struct {
 }
 
 // prune notes what was in a restored folder and is not in the snapshot. Folders
-// that are only on the way lose nothing, nor does one whose content the backup could not
+// that the backup did not list lose nothing, nor does one whose content the backup could not
 // read, or that is empty in the snapshot while it was to be backed up: a disk that was not
 // mounted. Links are removed, never followed, and mounted file systems stay as they are.
 func (r *restoring) prune(d *place) {
 	if !r.options.Delete || !d.found || d.way || d.mounted || d.folder == nil || r.unread[d.path()] {
 		return
 	}
-	if !d.filled && (d.parent == nil || r.given[d.path()]) && len(d.before.names) > 0 {
-		r.spared++
-		r.fail(d.path(), Dir, ErrEmptySource)
-		return
-	}
 	s := surplus{at: d.at, rel: d.rel, was: d.was, disk: d.disk}
 	for i, name := range d.before.names {
-		if rel := d.rel + "/" + name; !d.before.claimed[i] && !strings.HasPrefix(name, tempPrefix) && r.selects(rel) && !r.unread[r.base+rel] {
+		if !d.before.claimed[i] && !strings.HasPrefix(name, tempPrefix) && r.deletable(d.rel+"/"+name) {
 			s.names = append(s.names, name)
 		}
 	}
-	if len(s.names) > 0 {
+	switch {
+	case len(s.names) == 0 || !r.scope.listed(d.path()):
+	case !d.filled && (d.parent == nil || r.scope.given[d.path()]):
+		r.spared++
+		r.fail(d.path(), Dir, ErrEmptySource)
+	default:
 		r.surplus = append(r.surplus, s)
 	}
+}
+
+// deletable reports whether the restore selects a path, and the backup would have stored it had
+// it existed.
+func (r *restoring) deletable(rel string) bool {
+	path := r.base + rel
+	return r.selects(rel) && !r.excludedInFull(rel) && r.scope.Covers(path) && !r.unread[path]
 }
 
 // removeSurplus ends a restore with Delete: what was there goes when all that was to be restored is
@@ -86,7 +93,7 @@ func (r *restoring) removeIn(ctx context.Context, s surplus) error {
 // deletesAround reports whether the target is a folder above the one that is restored, and Delete
 // would remove all that lies beside that: PATH was taken for what appears in the target.
 func (r *restoring) deletesAround(found bool, n *Node) bool {
-	if !r.options.Delete || !found || n.Type != Dir || !r.options.Include.Empty() || r.above[r.base] {
+	if !r.options.Delete || !found || n.Type != Dir || !r.options.Include.Empty() || r.scope.onTheWay(r.base) {
 		return false
 	}
 	return slices.ContainsFunc(r.targetPaths(), func(at string) bool { return strings.HasPrefix(r.base, at+"/") })
@@ -103,7 +110,7 @@ type extra struct {
 // remove reports whether the thing is gone, or would be.
 func (r *restoring) remove(ctx context.Context, x extra) bool {
 	path := r.base + x.rel
-	if !r.selects(x.rel) || r.unread[path] || ctx.Err() != nil {
+	if !r.deletable(x.rel) || ctx.Err() != nil {
 		return false
 	}
 	info, err := x.in.lstat(x.name)
@@ -141,6 +148,9 @@ func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (bool,
 		return false, err
 	}
 	defer f.release()
+	if r.scope.marks(f) {
+		return false, nil
+	}
 	names, err := f.names()
 	all := true
 	for _, name := range names {

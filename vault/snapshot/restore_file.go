@@ -139,7 +139,7 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 			return fmt.Errorf("%w: a directory: %w", ErrInTheWay, cause(err))
 		}
 	}
-	if err == nil && j.spot.why == nil && r.changedSince(j, info) {
+	if err == nil && j.spot.why == nil && r.changedSince(j, info) && !r.yields(j.path(), info) {
 		return fmt.Errorf("%w: it was made or changed during the restore", ErrInTheWay)
 	}
 	err = d.folder.root.Rename(temp, j.spot.name)

@@ -30,16 +30,16 @@ const userList = "/etc/passwd"
 func (r *restoring) bringsUsers() bool {
 	rel, in := strings.CutPrefix(userList, r.base)
 	covered := false
-	for at := range r.given {
+	for at := range r.scope.given {
 		covered = covered || at == userList || strings.HasPrefix(userList, at+"/")
 	}
 	switch {
-	case !in || !covered || !strings.HasPrefix(rel, "/") || !r.selects(rel):
+	case len(r.options.Paths) == 0 || !in || !covered || !strings.HasPrefix(rel, "/") || !r.selects(rel):
 		return false
 	case r.inPlace():
 		return r.options.Overwrite == IfChanged || r.options.Overwrite == Always
 	}
-	return r.base == "" && r.given[""]
+	return r.base == "" && r.scope.given[""]
 }
 
 // of returns the owner that a node has here.

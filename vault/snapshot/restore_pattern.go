@@ -1,6 +1,13 @@
 package snapshot
 
-import "strings"
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"holdfast/seal"
+)
 
 // Patterns say where the patterns of a restore begin, for those that have matched nothing: see
 // Matcher.Unmatched.
@@ -13,7 +20,7 @@ type Patterns struct {
 // file, if there is one.
 func (r *restoring) see(rel string, t Type) {
 	r.options.Include.Match(rel)
-	r.options.Exclude.Match(rel)
+	r.options.Exclude.matchItself(rel)
 	if r.example == "" || r.exampleDir && t != Dir {
 		r.example, r.exampleDir = rel, t == Dir
 	}
@@ -21,4 +28,39 @@ func (r *restoring) see(rel string, t Type) {
 
 func (r *restoring) patterns() Patterns {
 	return Patterns{"/" + strings.TrimPrefix(r.base, "/"), r.example}
+}
+
+// anchorExcludes lets an exclusion be a full path, in the snapshot or in the target, as for a
+// backup. Where the restored folder has an entry with the path's first name, it means that entry.
+func (r *restoring) anchorExcludes(ctx context.Context, root seal.ChunkID) {
+	if r.options.Exclude.Empty() {
+		return
+	}
+	r.tops = append([]string{r.base}, r.targetPaths()...)
+	patterns := slices.Clone(r.options.Exclude.patterns)
+	for i, p := range patterns {
+		for _, top := range r.tops {
+			prefix := split(top)
+			n := len(prefix)
+			if !p.anchored || n == 0 || n >= len(p.elements) || !slices.Equal(p.elements[:n], prefix) {
+				continue
+			}
+			if _, err := Find(ctx, r.src, root, r.base+"/"+prefix[0]); errors.Is(err, ErrNotFound) {
+				patterns[i].elements = p.elements[n:]
+				break
+			}
+		}
+	}
+	r.typed, r.options.Exclude = r.options.Exclude, &Matcher{patterns}
+}
+
+// excludedInFull reports whether an exclusion matches the full path of something in the target, or
+// of one of its folders there.
+func (r *restoring) excludedInFull(rel string) bool {
+	for p := range upward(rel) {
+		if p != "" && slices.ContainsFunc(r.tops, func(top string) bool { return r.typed.matchItself(top + p) }) {
+			return true
+		}
+	}
+	return false
 }

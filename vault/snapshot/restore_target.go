@@ -36,7 +36,7 @@ func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 	top := &place{run: r, folder: target, made: true, found: found != nil, was: found, before: &listing{}}
 	top.pending.Store(1)
 	r.top = top
-	top.way = n.Type != Dir || !r.options.Include.Empty() || r.above[r.base]
+	top.way = n.Type != Dir || !r.options.Include.Empty() || r.scope.onTheWay(r.base)
 	if n.Type == Dir && len(n.Name) > 0 && (found == nil || !top.way && r.options.Overwrite != Never && r.inPlace()) {
 		top.node = *n
 	}
@@ -77,29 +77,3 @@ func (r *restoring) targetPaths() []string {
 
 // sourcePath is PathIn as join writes it: nothing for the root.
 func sourcePath(abs string) string { return join(PathIn(abs)) }
-
-// pathSet holds paths of this machine as they are in its snapshots.
-func pathSet(paths []string) map[string]bool {
-	set := make(map[string]bool, len(paths))
-	for _, p := range paths {
-		set[sourcePath(p)] = true
-	}
-	return set
-}
-
-// foldersAbove returns the folders that lead to what was backed up and are not in it.
-func foldersAbove(given map[string]bool) map[string]bool {
-	above := map[string]bool{}
-	for p := range given {
-		for i, c := range p {
-			if c != '/' {
-				continue
-			}
-			if given[p[:i]] {
-				break
-			}
-			above[p[:i]] = true
-		}
-	}
-	return above
-}

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"holdfast/seal"
@@ -72,13 +73,13 @@ func (r *restoring) walkChild(ctx context.Context, d *place, n *Node, level int)
 // selects reports whether a path is to be restored.
 func (r *restoring) selects(rel string) bool {
 	o := &r.options
-	return (o.Include.Empty() || o.Include.Match(rel)) && !o.Exclude.Match(rel) && !o.Leave[r.base+rel]
+	return (o.Include.Empty() || o.Include.Match(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel]
 }
 
 // descends reports whether something in a directory may have to be.
 func (r *restoring) descends(rel string) bool {
 	o := &r.options
-	return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Below(rel)) && !o.Exclude.Match(rel) && !o.Leave[r.base+rel]
+	return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Below(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel]
 }
 
 // leaf decides on something that is not a directory and hands it to the workers.
@@ -141,7 +142,9 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 	switch {
 	case info == nil || n.Type == File && isUnfinished(info):
 		return toWrite, nil
-	case r.options.Overwrite == Never:
+	case n.Type == File && r.yields(j.path(), info):
+		return toWrite, nil
+	case r.options.Overwrite == Never || r.namedBeside(j, info) || r.linksToSame(j, info):
 		return toLeave, nil
 	case info.IsDir():
 		if r.options.Overwrite == Always {
@@ -161,6 +164,28 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		return toLeave, nil
 	}
 	return toWrite, nil
+}
+
+// yields reports whether info is a link from another snapshot, at a path where this one has
+// followed the link and holds the data.
+func (r *restoring) yields(path string, info fs.FileInfo) bool {
+	return info.Mode()&fs.ModeSymlink != 0 && r.scope.Names(path) && r.placed(info)
+}
+
+// namedBeside reports the reverse: a link would replace data that another snapshot stored by name.
+func (r *restoring) namedBeside(j *restoreJob, info fs.FileInfo) bool {
+	return j.node.Type == Symlink && (info.IsDir() || info.Mode().IsRegular()) &&
+		slices.ContainsFunc(r.options.Beside, func(s Scope) bool { return s.Names(j.path()) })
+}
+
+// linksToSame reports whether info is a link that the backup followed to a file that is unchanged.
+func (r *restoring) linksToSame(j *restoreJob, info fs.FileInfo) bool {
+	if j.node.Type != File || info.Mode()&fs.ModeSymlink == 0 || !r.scope.given[j.path()] || r.options.Overwrite == Always || r.options.Verify {
+		return false
+	}
+	// Elsewhere, a link to the original is no copy of it.
+	file, err := os.Stat(filepath.Join(j.dir.folder.path, j.spot.name))
+	return err == nil && r.inPlace() && j.dir.looksSame(j.spot.name, &j.node, file)
 }
 
 // changedAt is the time of what is there. Where a file is wanted, a link to one is as new as that: a

@@ -82,6 +82,7 @@ type Snapshot struct {
 	// stand in for an earlier one when it is chosen what to keep, and its source needs
 	// somebody's attention. What was emptied on purpose is not listed.
 	Emptied [][]byte `cbor:"emptied,omitempty"`
+	Omitted *Omitted `cbor:"omitted,omitempty"` // nil if the writer kept no record
 	Stats   Stats    `cbor:"stats"`
 	Unread  []Unread `cbor:"unread,omitempty"`
 	Program string   `cbor:"program"`
@@ -95,6 +96,21 @@ func (s Snapshot) Span() Span {
 		span = span.with(s.Read[0]).with(s.Read[1])
 	}
 	return span
+}
+
+// Missing returns the paths in the snapshot that were emptied or could not be read, and reports
+// whether there are more than it names.
+func (s Snapshot) Missing() (paths []string, more bool) {
+	for _, u := range s.Unread {
+		if !u.Attributes {
+			paths = append(paths, PathIn(string(u.Path)))
+		}
+	}
+	more = s.Stats.Unread-s.Stats.Attributes > int64(len(paths))
+	for _, p := range s.Emptied {
+		paths = append(paths, PathIn(string(p)))
+	}
+	return paths, more
 }
 
 // Started returns the start on the device's clock.

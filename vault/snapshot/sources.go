@@ -3,6 +3,7 @@ package snapshot
 import (
 	"maps"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -120,21 +121,36 @@ func (s *sources) merge(names []string) []string {
 	return slices.Compact(names)
 }
 
-// PathIn returns where an absolute path of this machine is in its snapshots.
+// PathIn returns where an absolute path is in snapshots, whichever system it comes from.
 func PathIn(path string) string { return "/" + strings.Join(elements(path), "/") }
 
 // elements are the names on the way from the root to an absolute path. A Windows
 // volume is the first one, without what cannot stand in a name: C: becomes C.
 func elements(path string) []string {
-	volume := filepath.VolumeName(path)
+	volume, rest := cutVolume(path)
 	var out []string
 	if v := strings.Trim(strings.NewReplacer(":", "", `\`, "_", "/", "_").Replace(volume), "_"); v != "" {
 		out = append(out, v)
 	}
-	for e := range strings.SplitSeq(filepath.ToSlash(path[len(volume):]), "/") {
+	for e := range strings.SplitSeq(rest, "/") {
 		if e != "" {
 			out = append(out, e)
 		}
 	}
 	return out
+}
+
+// windowsVolume matches a drive or a share at the start of a Windows path.
+var windowsVolume = regexp.MustCompile(`^([A-Za-z]:|\\\\(\.\\(?i:UNC)\\)?[^\\]+\\[^\\]+)`)
+
+// cutVolume splits an absolute path of any system into its volume and the rest, with slashes.
+func cutVolume(path string) (volume, rest string) {
+	volume = filepath.VolumeName(path)
+	if volume == "" && strings.HasPrefix(path, "/") {
+		return "", path
+	}
+	if volume == "" {
+		volume = windowsVolume.FindString(path)
+	}
+	return volume, strings.ReplaceAll(path[len(volume):], `\`, "/")
 }

@@ -118,6 +118,26 @@ func Find(ctx context.Context, src Source, root seal.ChunkID, path string) (*Nod
 	return n, nil
 }
 
+// LinkOn returns the path of the symbolic link at or above a path of a snapshot; empty if there is
+// none. The error is ErrNotFound if a folder lacks the next name.
+func LinkOn(ctx context.Context, src Source, root seal.ChunkID, path string) (string, error) {
+	at := ""
+	for _, e := range split(join(path)) {
+		n, err := lookIn(ctx, src, root, e)
+		if err != nil {
+			return "", err
+		}
+		at, root = at+"/"+e, n.Tree
+		if n.Type == Symlink {
+			return at, nil
+		}
+		if n.Type != Dir {
+			break
+		}
+	}
+	return "", nil
+}
+
 func lookIn(ctx context.Context, src Source, tree seal.ChunkID, name string) (*Node, error) {
 	d, err := newDirReader(ctx, src, tree, 0)
 	if err != nil {

@@ -1,0 +1,40 @@
+package keep_test
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"holdfast/vault/keep"
+)
+
+// content is a snapshot as words: /p is lacking, -/p did not exist, x/p was excluded, and + says
+// that more is lacking.
+type content []string
+
+func (c content) Covers(p string) bool { return !slices.Contains(c, "x"+p) }
+func (c content) Has(p string) bool    { return !slices.Contains(c, "-"+p) }
+
+func TestLastCopyStays(t *testing.T) {
+	for nights, want := range map[string]string{
+		",, /a, /a, /a /b, /a /b": "135",
+		",, /a/x, /a/x, /a":       "134",
+		", /a, /a/x":              "02",
+		", /a,":                   "2",
+		"-/a -/b, /a -/b, /a /b":  "2",
+		", x/a, /a":               "02",
+		",, + /a, + /a":           "13",
+		", + -/a, /a":             "02",
+	} {
+		var group []keep.Snapshot
+		for i, night := range strings.Split(nights, ",") {
+			words := strings.Fields(night)
+			lacks := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w[0] != '/' })
+			group = append(group, keep.Snapshot{ID: fmt.Sprint(i), Number: int64(i + 1), Lacks: lacks, LacksMore: slices.Contains(words, "+"), Content: content(words)})
+		}
+		if got := strings.Join(staying(keep.Policy{Last: 1}.Apply(group)), ""); got != want {
+			t.Errorf("%q: %s stay, want %s", nights, got, want)
+		}
+	}
+}

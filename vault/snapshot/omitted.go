@@ -1,0 +1,72 @@
+package snapshot
+
+// Omitted records what a backup chose not to store below the paths it was given. A tree alone
+// cannot tell that from what did not exist. Scope interprets it.
+type Omitted struct {
+	// Paths, in the snapshot, were not listed or not read: mounts that were left out, folders
+	// with a marker file, and folders that only lead to another given path.
+	Paths    [][]byte `cbor:"paths"`
+	Exclude  [][]byte `cbor:"exclude,omitempty"`  // patterns, in order
+	IExclude [][]byte `cbor:"iexclude,omitempty"` // later patterns, which ignore case
+	Markers  [][]byte `cbor:"markers,omitempty"`  // as in ArchiveOptions.ExcludeIfPresent
+	// Truncated is set if the record did not fit: anything may have been omitted.
+	Truncated bool `cbor:"truncated,omitempty"`
+}
+
+// An Omitted holds at most maxOmitted bytes; each item counts itemCost beside its length.
+const (
+	maxOmitted = 2 << 20
+	itemCost   = maxOmitted / maxPaths
+)
+
+// omissions builds an Omitted. Only the walk uses it.
+type omissions struct {
+	Omitted
+	size int
+}
+
+func (o *omissions) add(to *[][]byte, item string) {
+	if o.size += len(item) + itemCost; o.size > maxOmitted {
+		o.Truncated = true
+		return
+	}
+	*to = append(*to, []byte(item))
+}
+
+// rules records the rules of a backup, before any path.
+func (o *omissions) rules(exclude *Matcher, tags []tagRule) {
+	for _, t := range tags {
+		o.add(&o.Markers, t.name+":"+string(t.header))
+	}
+	if exclude == nil {
+		return
+	}
+	for _, p := range exclude.patterns {
+		if p.fold {
+			o.add(&o.IExclude, p.text)
+		} else {
+			o.add(&o.Exclude, p.text)
+		}
+	}
+	if o.Truncated { // a missing pattern may cancel those that fit
+		*o = omissions{Omitted: Omitted{Truncated: true}}
+	}
+}
+
+// omit records that the content at a path is deliberately not stored.
+func (r *archiving) omit(path string) {
+	if path == "" {
+		path = "/"
+	}
+	r.omitted.add(&r.omitted.Paths, path)
+}
+
+// Omitted returns Snapshot.Omitted for the last call of Paths, after that call.
+func (a *Archiver) Omitted() *Omitted {
+	run := a.run.Load()
+	if run == nil {
+		return nil
+	}
+	o := run.omitted.Omitted
+	return &o
+}
