@@ -2,7 +2,7 @@ package erasure
 
 import "fmt"
 
-// codes is the table of design.md, "Codes by number of operators": n is the number
+// codes is the table of docs/glossary.md, "Numbers": n is the number
 // of operators up to 12, k = min(n/2, n-2f) with f = (n-1)/3 of them liars.
 // Operators are counted, not nodes.
 func codes() []struct {
@@ -43,9 +43,8 @@ func ForOperators(n int) (Code, error) {
 // Share returns the largest number of shards of one segment that one of so many operators
 // may hold.
 //
-// SPEC: at most one shard per operator; fewer operators than n: never more than n-k
-// shards per operator. Below that bound shards are dealt out evenly, so that a
-// majority of the operators is still needed to destroy them.
+// SPEC: An operator holds at most one shard of a segment or, with fewer than n operators, an
+// even share of at most n-k.
 func (c Code) Share(operators int) int {
 	operators = max(operators, 1)
 	return min((c.N+operators-1)/operators, c.N-c.K)

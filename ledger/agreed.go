@@ -5,8 +5,7 @@ import "holdfast/internal/ident"
 // This file holds the rule of how many members have to find that a holder has failed as a
 // whole, before what it has not proved since counts as lost.
 //
-// SPEC: f+1 members. One whose own view is wrong, or f who lie, are not enough. How long a
-// holder is silent is judged in silence.go.
+// SPEC: Failure counts if max(f+1, min(2, n-1), 1) members report it.
 
 // Agreeing returns how many of a vault's members have to say the same of a holder: f+1,
 // and two where at least two others than the holder can.

@@ -21,7 +21,7 @@ const (
 // prolongsRetention makes time for a veto: what is stored can be deleted by no one before
 // its retention is over, and no later charter takes that back.
 //
-// SPEC: retention is raised, to more than 366 days
+// SPEC: raises retention to more than 366 days
 func prolongsRetention(prev, next Charter) []string {
 	if next.Retention <= prev.Retention || seconds(next.Retention) <= LongRetention {
 		return nil
@@ -32,7 +32,7 @@ func prolongsRetention(prev, next Charter) []string {
 // raisesThreshold keeps one lost guardian from blocking all requests. The shares that
 // recover the key do not change with the number alone.
 //
-// SPEC: threshold is another one, where there are guardians
+// SPEC: has a higher threshold
 func raisesThreshold(prev, next Charter) []string {
 	if len(prev.Guardians) == 0 || next.Threshold <= prev.Threshold {
 		return nil
@@ -43,8 +43,7 @@ func raisesThreshold(prev, next Charter) []string {
 // hurries keeps the charters that a vault may have from running out: so many a year last
 // for a century, and the last ones are for those that waited.
 //
-// SPEC: 16 charters that did not wait were certified in the last 730 days, or fewer than
-// 128 of the 1,024 are left
+// SPEC: is the 17th in 730 days not to wait, or among the last 128 of the 1,024 charters
 func (c Chain) hurries(now time.Time) []string {
 	n := 0
 	for _, s := range c.steps[1:] {

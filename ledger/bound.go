@@ -18,8 +18,8 @@ const (
 // higher than FreeAttempts, so that it does not promise away what its clock will open.
 // What it has promised before, it goes on with.
 //
-// SPEC: a member reports and votes at no attempt above 1,024 and the milliseconds since
-// 1970 on its clock
+// SPEC: It reports and votes at attempts above 1,024 only up to its clock in milliseconds
+// since 1970, so attempts cannot be exhausted.
 func (s LaneState) CheckAttempt(height, attempt int64, now time.Time, doubt func() error) error {
 	if attempt <= max(FreeAttempts, s.Floor(height)) {
 		return nil

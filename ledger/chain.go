@@ -93,7 +93,7 @@ func (c Chain) Append(l Link) (Chain, error) {
 // that it may exist at all. Members that vote ask for more: see Waiting.
 func (c Chain) CheckSuccession(s Succession) error {
 	waits, err := CheckLowering(c.marked(), c.Current(), s.Charter)
-	// SPEC: waited is true if and only if the successor had to wait
+	// SPEC: waited is true if and only if the successor waits under Lowering.
 	if err == nil && waits != s.Waited {
 		err = fmt.Errorf("charter %s: %w: it must say whether it waited", s.Charter.CID(), ErrLowers)
 	}
@@ -120,8 +120,8 @@ func (c Chain) Current() Charter { return c.last().charter }
 // Base returns the charter from which Waiting counts operators that were replaced or
 // added.
 //
-// SPEC: the first charter, the last that waited for guardians or appointed the first, or
-// the last that admitted without waiting what would have to wait now
+// SPEC: The newer base is the first charter, or the last that waited for guardians,
+// appointed the first guardians, or matched the first row without waiting.
 func (c Chain) Base() Charter { return c.steps[c.last().base].charter }
 
 // marked returns the charter from which CheckSuccession counts replaced members: the
@@ -231,7 +231,8 @@ func (c Chain) Stands(e Entry, name ident.CID) error {
 	if i == len(c.steps)-1 {
 		return nil
 	}
-	// SPEC: a certificate under v above the start of v+1 is void
+	// SPEC: An entry is void if it is above the next charter's start, or differs from the start
+	// at that height.
 	end := startOf(c.steps[i+1].starts, e.Lane)
 	if e.Height > end.Height || e.Height == end.Height && name != end.Entry {
 		return fmt.Errorf("entry %s: %w: height %d, the next charter starts after %d", name, ErrVoid, e.Height, end.Height)
@@ -271,8 +272,8 @@ func (c Chain) VerifyPlacement(l Placement) (Receipt, NodeCertificate, error) {
 // more could go on to sign that he holds shards, in the name of the charter that admitted
 // him.
 //
-// SPEC: A receipt under a charter that has a successor is older than that one's
-// certificate, or an hour younger at most: its holder had not heard of it.
+// SPEC: A receipt under a superseded charter is accepted from another member only if its
+// time is at most an hour after the successor's entry.
 func (c Chain) checkLate(r Receipt) error {
 	i := c.find(r.Charter)
 	if i+1 < len(c.steps) && Time(r.Time).After(c.steps[i+1].since.Add(LateReceipt)) {

@@ -79,7 +79,7 @@ func SignCharter(owner ident.PrivateKey, c Charter) (ident.Signed, error) {
 	if c.Number > 1 {
 		return sign(owner, LabelCharter, c.Vault, MaxCharter, c)
 	}
-	// SPEC: the scope of the first charter is its own CID.
+	// SPEC: for the first charter: its own CID
 	s, err := sign(owner, LabelCharter, ident.CID{}, MaxCharter, c)
 	if err != nil {
 		return ident.Signed{}, err
@@ -111,7 +111,7 @@ func VerifyNextCharter(s ident.Signed, prev Charter) (Charter, error) {
 		return Charter{}, mismatch(LabelCharter, "does not follow charter %s", prev.cid)
 	case c.Owner != prev.Owner || c.Network != prev.Network || c.Salt != prev.Salt:
 		return Charter{}, invalid(LabelCharter, "owner, network or salt differs from the charter before")
-	// SPEC: the identity's number never goes down, and with the same number the recipient is the same
+	// SPEC: identity never decreases, and the same number implies the same recipient.
 	case c.Identity < prev.Identity || c.Identity == prev.Identity && c.Recipient != prev.Recipient:
 		return Charter{}, invalid(LabelCharter, "identity %d after %d, or another recipient under one number", c.Identity, prev.Identity)
 	}

@@ -17,7 +17,7 @@ func (c Charter) Validate() error {
 	return c.checkData()
 }
 
-// SPEC: number 1 for the first; vault and prev absent in the first
+// SPEC: 1 for the first ... absent in the first
 func (c Charter) checkChain() error {
 	first := c.Number == 1
 	switch {
@@ -63,7 +63,7 @@ func (c Charter) checkMembers() error {
 	return nil
 }
 
-// SPEC: operators, sorted; a roster instead of admitted
+// SPEC: operators, sorted ... admitted has at most 4,096 operators and excludes roster
 func (c Charter) checkAdmitted() error {
 	switch {
 	case len(c.Admitted) > MaxAdmitted:
@@ -78,7 +78,7 @@ func (c Charter) checkAdmitted() error {
 	return nil
 }
 
-// SPEC: threshold: with guardians 2 to their number
+// SPEC: with guardians 2 to their number
 func (c Charter) checkGuardians() error {
 	switch n := int64(len(c.Guardians)); {
 	case n == 0 && c.Threshold != 0:
@@ -87,7 +87,8 @@ func (c Charter) checkGuardians() error {
 		return invalid(LabelCharter, "%d guardians", n)
 	case n > 0 && (c.Threshold < 2 || c.Threshold > n):
 		return invalid(LabelCharter, "threshold %d of %d guardians", c.Threshold, n)
-	// SPEC: secret: only with guardians. Without it they approve, and recover nothing.
+	// SPEC: only with guardians ... without it the charter is valid, but guardians cannot
+	// recover
 	case n == 0 && len(c.Secret) > 0:
 		return invalid(LabelCharter, "a secret without guardians")
 	case len(c.Secret) > MaxSecret:

@@ -28,9 +28,9 @@ type SuccessionView interface {
 // checkFrost holds that a frozen charter makes room for its successor and for nothing
 // else.
 //
-// SPEC: frozen, a member votes for entries of kind charter, and in the owner's lane for
-// what was certified before. Nothing follows an entry of kind charter under the same
-// charter.
+// SPEC: Nothing follows an entry of kind charter under the same charter. ... A frozen member
+// signs no vote ... except votes for entries of kind charter and, in the owner's lane, acks
+// and votes for bound entries.
 func checkFrost(v View, p Proposal, e Entry) error {
 	s, ok := v.(SuccessionView)
 	switch {
@@ -70,7 +70,7 @@ func checkSuccession(v View, p Proposal, succession Succession, now time.Time) e
 			return err
 		}
 	}
-	// SPEC: members vote only if they hold each start certified themselves
+	// SPEC: A member votes only if it holds every start certified
 	for _, l := range succession.Frozen {
 		if !s.Holds(l) {
 			return fmt.Errorf("%w: lane %s is frozen at height %d", ErrBehind, l.Lane, l.Height)
@@ -87,7 +87,7 @@ func checkWaiting(s SuccessionView, succession Succession, now time.Time) error 
 	if err := errors.Join(w.Check(), CheckSettings(chain.Current(), succession.Charter), CheckVoteKeys(chain.Current(), succession.Charter, now)); err != nil {
 		return err
 	}
-	// SPEC: passed is true if the successor had to wait by another rule
+	// SPEC: passed is true if it waits only under Further waiting.
 	if w.Waits() && !said {
 		return fmt.Errorf("%w: %s", ErrLowers, w.Why()[0])
 	}

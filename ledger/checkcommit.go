@@ -52,8 +52,9 @@ func checkSnapshot(v View, p Proposal, e Entry, eff Effect, b SnapshotBody, now 
 // was certified before may come again: a quorum has voted for it, and as long as it may
 // come again none of them consents, so no release of what it refers to is certified.
 //
-// SPEC: who consented to the release of a segment votes for no entry that refers to it,
-// unless that is undone
+// SPEC: After consenting, or storing the certificate, a member MUST NOT vote for an entry
+// that refers to one of those segments (26), unless the entry is bound or the release is
+// undone.
 func checkClosing(v View, p Proposal, e Entry, set Set) error {
 	if p.bound == e.CID() {
 		return nil
@@ -99,7 +100,8 @@ func CheckHolder(ch Charter, c NodeCertificate, now time.Time) error {
 	case !ch.Admits(c.Operator):
 		return fmt.Errorf("%w: operator %s", ErrHolder, c.Operator)
 	}
-	// SPEC: a member's node holds for its own operator alone
+	// SPEC: A member's node holds shards only for its own operator, whatever other certificates
+	// say.
 	if m, ok := ch.MemberByNode(c.Node); ok && m.Operator != c.Operator {
 		return fmt.Errorf("%w: node %s is that of operator %s", ErrHolder, c.Node, m.Operator)
 	}

@@ -37,13 +37,13 @@ func checkRescue(v View, p Proposal, s Succession, now time.Time) error {
 			return err
 		}
 	}
-	// SPEC: members vote only if they hold each start certified themselves
+	// SPEC: A member votes only if it holds every start certified
 	for _, l := range s.Frozen {
 		if !r.Holds(l) {
 			return fmt.Errorf("%w: lane %s is frozen at height %d", ErrBehind, l.Lane, l.Height)
 		}
 	}
-	// SPEC: a member votes for no rescue that leaves out a certified entry which it has
+	// SPEC: the starts leave out no certified entry that it holds
 	for _, l := range r.CertifiedHeads() {
 		if start := s.Start(l.Lane); l.Height > start.Height {
 			return fmt.Errorf("%w: lane %s is certified up to height %d, and would end at %d", ErrStale, l.Lane, l.Height, start.Height)

@@ -47,8 +47,8 @@ func SignConfirmation(by ident.PrivateKey, ch Charter, at time.Time) (ident.Sign
 // another vault or another share, ErrCharter for a charter that is not known or whose
 // shares are not those of today, ErrForbidden for who is no guardian.
 //
-// SPEC: A confirmation counts for the charter that it names, and for each one after it
-// that has the same guardians, threshold and secret.
+// SPEC: It counts for the charter it names and for later ones with identical guardians,
+// threshold and secret.
 func VerifyConfirmation(s ident.Signed, charters []Charter) (Confirmation, error) {
 	c, err := parseConfirmation(s)
 	if err != nil {
@@ -96,8 +96,7 @@ func (c Confirmation) validate() error {
 
 // Newer reports whether c takes the place of another confirmation of the same guardian.
 //
-// SPEC: Of two the one with the later clock counts, of two with the same clock that
-// with the greater CID.
+// SPEC: Of two by one guardian, the later clock wins, then the greater CID.
 func (c Confirmation) Newer(other Confirmation) bool {
 	return cmp.Or(cmp.Compare(c.Clock, other.Clock), c.cid.Compare(other.cid)) > 0
 }

@@ -11,7 +11,7 @@ import (
 // known to one of them at least, and two rescues share an honest voter, whoever of the f
 // liars has claimed a loss.
 //
-// SPEC: t = max(n-q+1, ceil((q+f)/2))
+// SPEC: t = max(n-q+1, ⌈(q+f)/2⌉)
 func RescueQuorum(n int) int { return max(Unhidden(n), (Quorum(n)+Faults(n)+1)/2) }
 
 // Electorate returns c as it counts for an entry: c itself, or for a rescue c without the

@@ -75,7 +75,8 @@ func (f Freeze) validate() error {
 // Starts returns the highest certificate of every lane in verified freezes: where
 // the charter after theirs starts. Sorted by lane.
 //
-// SPEC: start(lane) = the highest (height, then attempt) in these freezes
+// SPEC: A lane's start under the successor is its highest entry in the freezes, by height
+// and then attempt
 func Starts(freezes []Freeze) []LaneStart {
 	highest := map[ident.PublicKey]LaneStart{}
 	for _, f := range freezes {

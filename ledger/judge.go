@@ -85,11 +85,12 @@ func (c Case) progress(f Facts, override bool, now time.Time) (CaseState, string
 		if have, need := c.approving(f.Charter), int(f.Charter.Threshold); have < need {
 			return StateRequested, fmt.Sprintf("%d of %d approvals", have, need)
 		}
-		// SPEC: cooling-off on each member's own clock, from when it first held the request
+		// SPEC: the cooling-off is running, counted from when this member first held the request
 		// with m approvals
 		wait := r.cooling(f)
 		if override {
-			// SPEC: overridden only by approvals of all the others and 90 days
+			// SPEC: a single veto by a guardian whom the successor removes is overridden if all others,
+			// at least m, approve and 90 days have passed since m did.
 			wait = max(wait, RequestLife)
 		}
 		if until := Time(c.cooledFrom(f.Charter)).Add(wait); now.Before(until) {
@@ -121,12 +122,12 @@ func (c Case) targets(f Facts, now time.Time) (CaseState, string) {
 		switch {
 		case !target.Certified:
 			return StateRetained, fmt.Sprintf("snapshot %s is not certified here", name)
-		// SPEC: retention of every target is over, from the entry's time or the member's
-		// own first sight if later
+		// SPEC: Retention counts from the entry's time, or from the member's first sight of it if
+		// later.
 		case now.Before(target.Since.Add(age)):
 			return StateRetained, fmt.Sprintf("snapshot %s is kept until %s", name, target.Since.Add(age).UTC().Format(time.RFC3339))
-		// SPEC: at least `newer` newer complete snapshots of the same lane and source that
-		// are not themselves targets or forgotten
+		// SPEC: newer complete snapshots of its lane and source that are neither targets nor
+		// released.
 		case c.request.Kind == RequestExpiry && target.Newer < t.Expiry.Newer:
 			return StateRetained, fmt.Sprintf("snapshot %s has %d newer ones of %d", name, target.Newer, t.Expiry.Newer)
 		}
@@ -137,7 +138,7 @@ func (c Case) targets(f Facts, now time.Time) (CaseState, string) {
 // expires returns the last moment of an open request. A clock in the past, which who
 // asks may claim, harms only himself.
 //
-// SPEC: Requests expire after 90 days.
+// SPEC: 90 days have passed since first sight, or since clock if earlier
 func (c Case) expires(override bool) time.Time {
 	life := RequestLife
 	if override {
@@ -173,8 +174,8 @@ func (c Case) ApprovedBy(ch Charter) bool { return c.approving(ch) >= int(ch.Thr
 // all others approve, who are as many as any request needs. Of the facts it takes the two
 // charters.
 //
-// SPEC: A guardian's veto of his own removal is overridden only by all the others, m at
-// least, and 90 days.
+// SPEC: a single veto by a guardian whom the successor removes is overridden if all others,
+// at least m, approve and 90 days have passed since m did.
 func (c Case) Overridden(f Facts) bool {
 	vetoers, approvers := c.Vetoers(), c.Approvers()
 	if c.request.Kind != RequestCharter || len(vetoers) != 1 || f.Next.CID() != c.request.Successor {

@@ -106,11 +106,13 @@ func (s LaneState) Vote(b Ballot, bound ident.CID, final bool) (LaneState, error
 		return s, fmt.Errorf("%w: entry %s", ErrLocked, held)
 	case b.Prev != s.below(b.Height):
 		return s, fmt.Errorf("%w: %s after %s", ErrFork, b.Prev, s.below(b.Height))
-	// SPEC: It does not vote on top of a head that may be replaced. A certificate of the
-	// entry above is as good as acks: it has votes of a quorum on top of this head.
+	// SPEC: It votes on top of its head only if it took the head's certificate at attempt 0 with
+	// floor 0, or q acks at one place prove the head final, or the reports hold a certificate of
+	// the proposed entry.
 	case b.Height > s.Height && !final && bound != b.Entry && !s.Decided():
 		return s, fmt.Errorf("%w: certificate of attempt %d, floor %d", ErrUndecided, s.Attempt, s.Floors[0])
-	// SPEC: the entry of the certificate with the highest attempt must be proposed
+	// SPEC: A proposal with reports is bound to the entry of the certificate with the highest
+	// attempt among them, if any.
 	case bound.Defined() && bound != b.Entry:
 		return s, fmt.Errorf("%w: its reports bind it to entry %s", ErrMismatch, bound)
 	}

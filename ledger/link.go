@@ -73,7 +73,7 @@ func (l Link) verifyAcks(ch Charter, e Entry, c Certificate) error {
 	if len(l.Acks) == 0 {
 		return nil
 	}
-	// SPEC: only for kind charter
+	// SPEC: only for a change of charter
 	if !e.Kind.Succeeds() {
 		return invalid(labelLink, "acks of an entry of kind %s", e.Kind)
 	}
@@ -86,7 +86,7 @@ func (l Link) verifyAcks(ch Charter, e Entry, c Certificate) error {
 		switch {
 		case err != nil:
 			return fmt.Errorf("ack %d: %w", i, err)
-		// SPEC: at the certificate's own place
+		// SPEC: all at the certificate's place
 		case a.Place != c.place || a.Entry != c.Entry:
 			return mismatch(labelLink, "ack %d is of entry %s at %v", i, a.Entry, a.Place)
 		case i > 0 && last.Compare(a.Operator) >= 0:

@@ -12,8 +12,8 @@ import (
 // admitsStrangers counts the operators who may hold shards and might not under the base.
 // A code leaves room for f liars and for as many strangers: n-k is at least f + max(f, 1).
 //
-// SPEC: an operator is added to those who may hold shards, and more than max(f, 1) of them
-// are not admitted by the base
+// SPEC: admits an operator, as member or holder, and then has more than max(f, 1) that the
+// newer base does not admit
 func admitsStrangers(base, prev, next Charter) []string {
 	strangers, added := 0, false
 	for _, o := range next.holders() {
@@ -45,7 +45,7 @@ func (c Charter) holders() []ident.PublicKey {
 // thins looks at all data that the vault may have, whatever charter it was coded under,
 // and at the data to come.
 //
-// SPEC: an operator may hold more shards of a segment than before
+// SPEC: lets one operator hold more shards of a segment
 func (c Chain) thins(next Charter) []string {
 	prev := c.Current()
 	was, will := prev.Operators(), next.Operators()
@@ -60,7 +60,7 @@ func (c Chain) thins(next Charter) []string {
 	return nil
 }
 
-// SPEC: roster is another one
+// SPEC: has a new or different roster
 func changesRoster(prev, next Charter) []string {
 	if next.Roster == prev.Roster {
 		return nil
@@ -70,7 +70,7 @@ func changesRoster(prev, next Charter) []string {
 
 // lowersFaults keeps a vault from being shrunk until one liar is enough.
 //
-// SPEC: f is lower than the base's, and than before
+// SPEC: has a lower f than both the newer base and the predecessor
 func lowersFaults(base, prev, next Charter) []string {
 	if f := next.Faults(); f >= base.Faults() || f >= prev.Faults() {
 		return nil

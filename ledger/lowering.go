@@ -16,15 +16,15 @@ func Lowers(base, prev, next Charter) []string {
 	why = append(why, lowersMembers(base, next)...)
 	why = append(why, lowersGuardians(prev, next)...)
 	why = append(why, lowersTimes(prev, next)...)
-	// SPEC: n-k of the code lowered
+	// SPEC: n-k of code is lower.
 	if spare, was := next.Code.N-next.Code.K, prev.Code.N-prev.Code.K; spare < was {
 		why = append(why, fmt.Sprintf("new data survives the loss of %d shards instead of %d", spare, was))
 	}
 	return why
 }
 
-// SPEC: more than f members replaced since the last change that waited. A member is
-// an operator's node; a new vote key of it counts for nothing.
+// SPEC: more than f members of the base are removed, or more than f are added, comparing
+// operator and node and using the base's f
 func lowersMembers(base, next Charter) []string {
 	var why []string
 	most := base.Faults()
@@ -48,9 +48,8 @@ func absent(a, b Charter) int {
 	return n
 }
 
-// SPEC: any guardian removed, replaced or added to a set that is not empty. A share,
-// an envelope or a place in the list that is another makes another guardian: the old
-// one recovers nothing.
+// SPEC: the predecessor has guardians, and one is removed, added, or has another name,
+// position, envelope or share, or secret differs
 func lowersGuardians(prev, next Charter) []string {
 	if len(prev.Guardians) == 0 {
 		return nil
@@ -103,7 +102,7 @@ func lowersTimes(prev, next Charter) []string {
 			why = append(why, fmt.Sprintf("the %s is %d s instead of %d s", t.name, t.will, t.was))
 		}
 	}
-	// SPEC: routine expiry introduced or widened
+	// SPEC: expiry is introduced, or one of its numbers is lower
 	switch {
 	case next.Expiry == Expiry{}:
 	case prev.Expiry == Expiry{}:

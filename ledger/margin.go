@@ -12,7 +12,8 @@ import (
 // MostShards returns how many shards of one segment an operator may hold, where so
 // many operators are admitted.
 //
-// SPEC: at most one shard per operator (fewer operators than n: never more than n-k)
+// SPEC: Each operator has at most one shard of a segment, or n-k if fewer than n operators
+// are admitted
 func MostShards(code erasure.Code, operators int) int {
 	if operators >= code.N {
 		return 1
@@ -22,7 +23,7 @@ func MostShards(code erasure.Code, operators int) int {
 
 // Away returns how many operators a commit must be able to lose.
 //
-// SPEC: after taking away any max(f, 1) operators
+// SPEC: At least k shards of each segment remain after removing any max(f, 1) operators
 func (c Charter) Away() int { return max(c.Faults(), 1) }
 
 // Withstands returns how many operators may be gone, whichever they are, so that k

@@ -8,7 +8,7 @@ import (
 // AgreedOffset says how far a reader's clock is behind those of a vault's members, given by
 // how much each is ahead of it: a negative offset is a clock that is ahead of theirs.
 //
-// SPEC: a reader's clock is wrong if most of the members that answer say so, by more than a
+// A reader's clock is wrong if most of the members that answer say so, by more than a
 // clock may be off. Then theirs count, and of those in the middle the one nearest to the
 // reader's. Otherwise the offset is 0, as it is when nobody answers.
 func AgreedOffset(ahead []time.Duration) time.Duration {

@@ -76,7 +76,7 @@ func (p Placed) validate() error {
 // ch name it that a holder may believe it. The answers were verified, about the same
 // shards, and under ch as the newest charter; of two of one operator the first counts.
 //
-// SPEC: moved: the new holder's receipt is stored by q members, who signed so
+// SPEC: A shard has moved when q members name the same other node under the newest charter.
 func Moved(ch Charter, answers []Placed, i int) (node ident.PublicKey, ok bool) {
 	votes := make(map[ident.PublicKey]int)
 	heard := make(map[ident.PublicKey]bool)
@@ -97,7 +97,7 @@ func Moved(ch Charter, answers []Placed, i int) (node ident.PublicKey, ok bool) 
 // have found it themselves that a holder which serves, and is to stay, may believe that its
 // own copy counts no more. The answers are as for Moved.
 //
-// SPEC: moved: the shard was lost or its holder is leaving, as f+1 members found
+// SPEC: f+1 of those members (at least two, unless there is only one) set found.
 //
 // Of two members both: what one of them says is never enough, though f is 0.
 func Relieved(ch Charter, answers []Placed, i int, node ident.PublicKey) bool {

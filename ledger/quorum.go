@@ -3,14 +3,14 @@ package ledger
 // Faults returns f, the number of arbitrary liars among n voters that the ledger
 // withstands.
 //
-// SPEC: f = floor((n-1)/3)
+// SPEC: f = ⌊(n-1)/3⌋
 func Faults(n int) int { return (n - 1) / 3 }
 
 // Quorum returns q, the number of votes that make a certificate and of acks that
 // make it final. It is always more than half of n; two quorums share an honest
 // voter; and q <= n-f.
 //
-// SPEC: q = ceil((n+f+1)/2)
+// SPEC: q = ⌈(n+f+1)/2⌉
 func Quorum(n int) int { return (n + Faults(n) + 2) / 2 }
 
 // Unhidden returns how many members must answer for the newest head among the

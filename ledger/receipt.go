@@ -81,7 +81,7 @@ func (r Receipt) validate() error {
 			return invalid(what, "shards are not sorted, or one is there twice")
 		}
 	}
-	// SPEC: until: at least 7 days after time
+	// SPEC: at least 7 days after time
 	if !validTime(r.Time) || !validTime(r.Until) || r.Until-r.Time < int64(LeastHold/time.Millisecond) {
 		return invalid(what, "times")
 	}

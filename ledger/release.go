@@ -56,7 +56,7 @@ func (r Release) validate() error {
 	if !structure(r.Vault) || !structure(r.Charter) || !structure(r.Request) {
 		return invalid(labelRelease, "vault, charter or request names no structure")
 	}
-	// SPEC: segments: at most 4096 CIDs, sorted, none twice
+	// SPEC: sorted, none twice, at most 4,096.
 	if !validNames(r.Segments) {
 		return invalid(labelRelease, "segments")
 	}

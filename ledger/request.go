@@ -101,7 +101,8 @@ func (r Request) validate() error {
 	}
 	switch r.Kind {
 	case RequestRelease, RequestExpiry:
-		// SPEC: targets: 1 to 4096 entry CIDs, sorted; no successor
+		// SPEC: Kinds release and expiry have 1 to 4,096 sorted, distinct snapshot entries as
+		// targets, and no successor.
 		if len(r.Targets) < 1 || !r.Successor.IsZero() || !validNames(r.Targets) {
 			return invalid(what, "targets, or a successor in a request of kind %s", r.Kind)
 		}

@@ -71,7 +71,7 @@ func readRescue(prev Charter, e Entry, body []byte) (Succession, error) {
 	if err := verifyApprovals(b.Approvals, r, prev); err != nil {
 		return Succession{}, err
 	}
-	// SPEC: freezes of t at least of the members that have kept their votes
+	// SPEC: freezes has at least t elements.
 	s, err := readSuccession(prev.Electorate(e).Needing(len(b.Freezes)), e, body)
 	if err == nil {
 		err = checkRenewal(prev, s.Charter, losses)
@@ -144,8 +144,8 @@ func CheckRescueRequest(ch Charter, r Request, next Charter, now time.Time) erro
 
 // RescueWait returns how long a rescue of a charter cools off.
 //
-// SPEC: at least 30 days, without guardians 60; in test networks the charter's cooling-off,
-// without guardians twice that
+// SPEC: the charter's cooling-off, but at least 30 days, or 60 without guardians. In test-
+// networks it is the charter's, doubled without guardians.
 func (c Charter) RescueWait() time.Duration {
 	wait, least := c.Terms().Cooling, RescueCooling
 	if len(c.Guardians) == 0 {

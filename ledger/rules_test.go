@@ -124,8 +124,8 @@ func TestHeldRules(t *testing.T) {
 	})
 }
 
-// SPEC: a quorum of the members say that nothing is left; who says it twice, who is no
-// member and who knows another charter does not count.
+// SPEC: A node is emptied when q members report no shards under the charter in force; only
+// an operator's first statement counts.
 func TestEmptied(t *testing.T) {
 	w := newWorld()
 	ch := w.vault.Charter

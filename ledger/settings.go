@@ -19,8 +19,8 @@ const (
 // could never pass under it. A successor may keep what prev has; of a first charter prev
 // is the zero value.
 //
-// SPEC: cooling at most 60 days, trash 90 days, retention 30 years of 366 days, or what
-// the charter before has
+// SPEC: cooling is at most 60 days, trash 90 days and retention 30 years of 366 days, unless
+// unchanged from the predecessor.
 func CheckSettings(prev, next Charter) error {
 	for _, t := range []struct {
 		name      string

@@ -6,7 +6,7 @@ import "holdfast/erasure"
 // placements: an even share among the fewest operators that were admitted since a charter
 // first had that code.
 //
-// SPEC: operators who join take nothing away from those who hold shards
+// SPEC: operators who join take no shards from existing holders.
 func (c Chain) Share(code erasure.Code) int {
 	fewest, begun := 0, false
 	for i := range c.steps {

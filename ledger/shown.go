@@ -204,7 +204,7 @@ func (p Proof) lanes(c Chain, last Entry) (provenLanes, error) {
 		if n, err = readNumbered(c, l, n.first+int64(len(n.segments))); err != nil {
 			return nil, err
 		}
-		// SPEC: every entry of the lane, from height 1 on, sorted by lane and height
+		// SPEC: From height 1, sorted by lane and height
 		if i > 0 && e.Lane != before && before.Compare(e.Lane) >= 0 || !follows(lane, e) {
 			return nil, fmt.Errorf("entry %s: %w", e.CID(), ErrFork)
 		}

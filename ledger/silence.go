@@ -10,10 +10,10 @@ import (
 
 // This file holds the rule of how long a holder counts as silent.
 //
-// SPEC: one member's view moves no data. A holder has been silent for as long as so many
-// members have found it silent that those who may lie, or have a bad route, are outvoted;
-// never if f+1 members find that it serves. The holder's own operator is not heard when he
-// says that it serves.
+// SPEC: Silence counts if at most f members say that the holder serves, and a quorum, or all
+// but f of the members other than its operator (at least f+1), report it. Its length is the
+// longest that so many confirm. A claim that a holder serves is ignored if it comes from its
+// own operator
 
 // Sighting is what one member has found of how a holder serves.
 type Sighting struct {

@@ -83,7 +83,8 @@ func readSuccession(prev Charter, e Entry, body []byte) (Succession, error) {
 	if err != nil {
 		return Succession{}, err
 	}
-	// SPEC: at start(owner lane)+1
+	// SPEC: The entry directly follows the highest certificate of the owner's lane in the
+	// freezes.
 	if own := startOf(frozen, e.Lane); e.Height != own.Height+1 || e.Prev != own.Entry {
 		return Succession{}, fmt.Errorf("%w: charter at height %d, the owner's lane was frozen at %d", ErrFork, e.Height, own.Height)
 	}

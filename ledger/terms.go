@@ -11,7 +11,7 @@ type Terms struct {
 // Strictest returns the strictest terms of charters: all that were in force since the
 // first target of a request was certified. There is at least one.
 //
-// SPEC: A release obeys the strictest charter in force since its targets were
+// SPEC: Waiting times are the longest of all charters in force since the first target was
 // certified.
 func Strictest(charters ...Charter) Terms {
 	t := charters[0].Terms()

@@ -17,8 +17,8 @@ type GrantView interface {
 
 // CheckAsker decides whether a key may make a request.
 //
-// SPEC: by the owner, or a device with full rights; a charter, and anything in a
-// vault without guardians, by the owner only
+// SPEC: The owner may request anything; a full device may request expiry, and release if the
+// charter has guardians.
 func CheckAsker(v GrantView, r Request, now time.Time) error {
 	ch := v.Charter()
 	switch {

@@ -51,9 +51,8 @@ func VerifyFreshKeyProof(p KeyProof, prev Charter, now time.Time) (MemberKey, er
 // successor needs a quorum, not all members: who has the owner's key could vote in the
 // name of those that are not asked, and of more with the charter after.
 //
-// SPEC: members freeze and vote for no successor that names a vote key for a node, other
-// than in the charter before, without that node's word for it, 180 days old at most: nodes
-// keep a key for longer
+// SPEC: Members accept a request, freeze or vote for a successor only if keys has a member
+// key, at most 180 days old, for every vote key that is new for its node.
 func CheckVoteKeys(prev, next Charter, now time.Time) error {
 	own := make(map[ident.PublicKey]MemberKey, len(next.Keys))
 	for _, p := range next.Keys {

@@ -14,7 +14,7 @@ import (
 // This file holds how nodes behind one router find each other by a node outside, where the
 // router does not lead from inside to its own outside address.
 //
-// SPEC: private addresses are not told to those outside, with one exception: a node may tell
+// Private addresses are not told to those outside, with one exception: a node may tell
 // another one its own, to be passed on to nodes that are seen at the same address. Those inside
 // tell each other.
 

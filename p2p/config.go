@@ -121,8 +121,8 @@ const networkAlphabet = "abcdefghijklmnopqrstuvwxyz0123456789-"
 // checkCertificate verifies that signed is a certificate for the node key of the channel, in
 // a network; an empty name accepts any.
 //
-// SPEC: whether it has expired is asked where new shards are given, and nowhere else: what a
-// node stores proves itself, and a clock may be wrong here or there.
+// SPEC: Expiry is not checked in a hello: a node with an expired certificate serves and
+// votes, but gets no new shards.
 func checkCertificate(signed ident.Signed, key ident.PublicKey, network string) (ledger.NodeCertificate, error) {
 	var none ledger.NodeCertificate
 	if signed.IsZero() {

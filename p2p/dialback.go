@@ -148,9 +148,8 @@ func readDialBack(a dialBackAnswer, ports []uint16) (DialBack, error) {
 
 // serveDialBack answers nodes that have said hello.
 //
-// SPEC: a node dials the address that it sees the asker at, at most 4 ports of it, and those
-// that it would dial anyway to find the asker; none that the question names. It answers one
-// question of a node at a time.
+// SPEC: The responder dials only the address at which it sees the requester and, with
+// claims, those it would dial anyway. Thus the request cannot be aimed at third parties.
 func (h *Host) serveDialBack(ctx context.Context, st Stream) {
 	s := st.(*stream)
 	var q dialBackRequest

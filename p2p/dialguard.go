@@ -28,7 +28,7 @@ const (
 // dialGuard decides whom this host connects to. libp2p dials whatever it has heard, from
 // the peer itself, its record, or any other node, and asks here before each address.
 //
-// SPEC: an address that was configured is dialled. An address that is claimed is dialled
+// An address that was configured is dialled. An address that is claimed is dialled
 // if it is at least as public as the one that the peer was seen at, and as the most public
 // one that any node was seen at for a peer that was not seen yet; or if it is private, the peer
 // is said to be behind the same router, and the port is one at which this host listens or looks

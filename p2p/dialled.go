@@ -19,7 +19,7 @@ import (
 
 // This file holds the rule of when a node counts as one that others can dial.
 //
-// SPEC: a connection that a node has opened itself says nothing about that: from behind a
+// A connection that a node has opened itself says nothing about that: from behind a
 // router or a firewall a node reaches others, and no other reaches it. It is judged by the
 // families of addresses, IPv4 and IPv6, that both sides have.
 

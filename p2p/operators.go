@@ -17,8 +17,8 @@ import (
 
 // This file holds the rule that what is published and looked up does not grow with the network.
 //
-// SPEC: a node announces itself under a key of its operator, always; and under the key that
-// all nodes share only so often that about commonNodes of them stand there.
+// SPEC: A node always announces itself under its operator's key, but under the common key
+// only so often that about 2,048 nodes appear there.
 
 // operatorKey is the CID under which the nodes of an operator announce themselves: the raw
 // CID of "holdfast operator v1", a zero byte, the network's name, a zero byte, and the

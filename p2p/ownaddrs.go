@@ -17,10 +17,9 @@ import (
 
 // This file holds the rule of which addresses a host tells whom.
 //
-// SPEC: what an operator has set to be announced is told to everybody, and nothing else. Else a
-// node tells a peer no address that is nearer than the one at which it sees that peer; and to
-// everybody, in records, none that is nearer than the most public one at which it has seen any
-// node. Where it does not fit, the nearest go first.
+// SPEC: A node with announce advertises only those addresses. Otherwise it tells a peer no
+// address narrower than that peer's own, except in inside, and publishes none narrower than
+// the widest at which it has seen a node. ... Names and public addresses come first.
 
 // ownAddrs are the addresses at which this host can be found.
 type ownAddrs struct {

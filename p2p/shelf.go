@@ -24,7 +24,7 @@ var errShelfFull = errors.New("no room for more records of this operator")
 
 // shelf is the DHT's store: a map with a limit that operators share.
 //
-// SPEC: while there is room, every operator may use it. When there is none, the one with
+// While there is room, every operator may use it. When there is none, the one with
 // the most goes without: of the new record, if it is its own, and some others, taken at
 // random, the largest, and of equals the one farthest from this node's place in the DHT,
 // which other nodes keep as well. So a large hint, which strangers can make an operator

@@ -43,7 +43,7 @@ type Payload struct {
 // NewPayload takes size bytes of data, their outboard and the CID that both have to
 // agree with. The error is ErrCorrupt if the outboard is not one of that size.
 func NewPayload(data io.ReaderAt, size int64, outboard []byte, root ident.CID) (*Payload, error) {
-	// SPEC: the length prefix is not covered by the hash: compare it first.
+	// SPEC: The length is not covered by the hash and MUST be compared with r first.
 	if size < 1 || int64(len(outboard)) != OutboardSize(size) || binary.LittleEndian.Uint64(outboard) != uint64(size) {
 		return nil, fmt.Errorf("%w: outboard of another length", ErrCorrupt)
 	}

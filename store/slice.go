@@ -56,7 +56,7 @@ func (s Slice) Verify(w io.Writer, r io.Reader) error {
 	}
 	left := io.LimitedReader{R: r, N: s.Len()}
 	in := bufio.NewReaderSize(&left, 4*GroupSize)
-	// SPEC: the length prefix is not covered by the hash: compare it first.
+	// SPEC: The length is not covered by the hash and MUST be compared with r first.
 	prefix, err := in.Peek(prefixSize)
 	if err != nil {
 		return sliceError(err)

@@ -34,42 +34,41 @@ func tests(t *testing.T, folder string) map[string]bool {
 	return names
 }
 
-// What docs/threat-model.md and docs/faults.md promise is shown by tests that are there.
+// What docs/threat-model.md promises is shown by tests that are there.
 func TestNamedTestsExist(t *testing.T) {
 	packages := map[string]map[string]bool{}
-	for _, document := range []string{"threat-model.md"} {
-		text, err := os.ReadFile(filepath.Join(root, "docs", document))
-		if err != nil {
-			t.Fatal(err)
-		}
-		checked, section := 0, "" // the package that a table's heading, or the text above it, names
-		for i, line := range strings.Split(string(text), "\n") {
-			folder := section
-			for _, found := range named.FindAllStringSubmatch(line, -1) {
-				switch {
-				case found[1] != "":
-					if info, err := os.Stat(filepath.Join(root, found[1])); err == nil && info.IsDir() {
-						folder = found[1]
-					}
-				case found[3] != "" && folder != "":
-					if _, err := os.Stat(filepath.Join(root, folder, "testdata/script", found[3]+".txtar")); err != nil {
-						t.Errorf("%s:%d: %v", document, i+1, err)
-					}
-				case found[2] != "":
-					if packages[folder] == nil {
-						packages[folder] = tests(t, folder)
-					}
-					if checked++; !packages[folder][found[2]] {
-						t.Errorf("%s:%d: %q has no %s", document, i+1, folder, found[2])
-					}
+	const document = "threat-model.md"
+	text, err := os.ReadFile(filepath.Join(root, "docs", document))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checked, section := 0, "" // the package that a table's heading, or the text above it, names
+	for i, line := range strings.Split(string(text), "\n") {
+		folder := section
+		for _, found := range named.FindAllStringSubmatch(line, -1) {
+			switch {
+			case found[1] != "":
+				if info, err := os.Stat(filepath.Join(root, found[1])); err == nil && info.IsDir() {
+					folder = found[1]
+				}
+			case found[3] != "" && folder != "":
+				if _, err := os.Stat(filepath.Join(root, folder, "testdata/script", found[3]+".txtar")); err != nil {
+					t.Errorf("%s:%d: %v", document, i+1, err)
+				}
+			case found[2] != "":
+				if packages[folder] == nil {
+					packages[folder] = tests(t, folder)
+				}
+				if checked++; !packages[folder][found[2]] {
+					t.Errorf("%s:%d: %q has no %s", document, i+1, folder, found[2])
 				}
 			}
-			if !strings.Contains(line, "Test") {
-				section = folder
-			}
 		}
-		if checked == 0 {
-			t.Errorf("%s names no test", document)
+		if !strings.Contains(line, "Test") {
+			section = folder
 		}
+	}
+	if checked == 0 {
+		t.Errorf("%s names no test", document)
 	}
 }

@@ -25,7 +25,7 @@ type holder struct {
 	PrivateKey
 }
 
-// SPEC: secrets never appear in logs or errors.
+// Secrets never appear in logs or errors.
 func TestPrivateKeyIsNeverPrinted(t *testing.T) {
 	k := NewPrivateKey([SeedSize]byte(bytes.Repeat([]byte{0xa7}, SeedSize)))
 	h := holder{k, k, &k, []PrivateKey{k}, hiddenKey(k), k, k}

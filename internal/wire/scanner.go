@@ -44,7 +44,7 @@ func (s *scanner) head() (major int, arg uint64, err error) {
 	// SPEC: indefinite lengths
 	case info > 27:
 		return 0, 0, s.bad("indefinite or reserved length")
-	// SPEC: floating-point numbers, simple values other than true and false
+	// SPEC: floating-point numbers ... simple values other than true and false
 	case major == majorSimple:
 		return 0, 0, s.bad("floating-point number or simple value")
 	}

@@ -122,7 +122,8 @@ var malformedItems = []item{
 	{"link by another hash", strings.Replace(hexLink, "01711e20", "01711220", 1)},
 	{"link by a shorter hash", strings.Replace(hexLink, "01711e20", "01711e1f", 1)},
 	{"truncated link", hexLink[:len(hexLink)-2]},
-	// SPEC: map keys that are not text, are not in DAG-CBOR order, or occur twice
+	// SPEC: map keys that are not text, are not in DAG-CBOR order (shorter first, then
+	// bytewise), or occur twice
 	{"integer key", "a10102"},
 	{"key of bytes", "a1416102"},
 	{"key that is a link", "a1" + hexLink + "00"},

@@ -86,7 +86,8 @@ func (s *scanner) array(n uint64, depth int) error {
 	return nil
 }
 
-// SPEC: map keys that are not text, are not in DAG-CBOR order, or occur twice
+// SPEC: map keys that are not text, are not in DAG-CBOR order (shorter first, then
+// bytewise), or occur twice
 func (s *scanner) mapping(n uint64, depth int) error {
 	var last []byte
 	for i := range n {

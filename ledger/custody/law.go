@@ -26,8 +26,8 @@ type Violation struct {
 // whoever knows the nodes: where they are too few for a segment's code, the law does not
 // ask for them. A holder of no zone is in none.
 //
-// SPEC: no single server, operator or zone (where there are enough) may hold more than
-// n-k shards of a segment
+// SPEC: No node, operator or zone holds more than n-k shards of a segment, where there are
+// enough zones.
 func (m *Map) Law(zones, limit int) (first []Violation, count int) {
 	domains := m.domains()
 	m.living(nil).each(func(r *row, left []uint16) {

@@ -21,8 +21,9 @@ type Claim struct {
 // how many shards an operator may hold: by claims he gets no more than that, but for those
 // that the commit gave him. Which claims may be there at all is MayTake's rule.
 //
-// SPEC: a shard is with its newest claim; of an operator who then has too many the newest
-// does not count, and its shard is with the one before
+// SPEC: Each shard goes to its newest placement. While an operator has more than s shards of
+// the segment, its newest placement is discarded, and that shard falls back to the previous
+// one or to the body.
 //
 // What an operator held once, and others hold now, so never counts against him, and a claim
 // that is signed anew changes nothing for others. All who know the same claims come to the

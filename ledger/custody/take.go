@@ -8,8 +8,8 @@ import (
 
 // This file holds the rule by which a later receipt may take a shard from its holder.
 //
-// SPEC: a holder that was there all along, is admitted and does not drain keeps its
-// shards, whatever others sign.
+// SPEC: an admitted holder that stayed available and does not drain keeps its copy, whatever
+// others sign.
 
 // MayTake reports whether an operator's later receipt for a shard may count, when it is
 // first seen: he holds the shard himself, or it is among those that he may take over; and he

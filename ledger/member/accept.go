@@ -31,8 +31,8 @@ func (s *Store) Accept(charter ident.Signed) (ident.Signed, error) {
 // keep writes a new vault down. The files come first: a folder that the database
 // does not know is made again.
 func (s *Store) keep(v *vault) error {
-	// SPEC: a node that holds a pending key for a vault may keep it before a charter
-	// names that key.
+	// SPEC: A new member gets accept with the first charter, which it takes because it holds a
+	// pending key for the vault
 	_, waits := s.keys.waiting(v.id)
 	if !waits && v.maySign() != nil {
 		return v.maySign()

@@ -33,7 +33,7 @@ func (v *view) Holds(start ledger.LaneStart) bool {
 // Passed implements ledger.SuccessionView: a request for exactly this charter has passed
 // here, by this member's own clock. Of several the best counts.
 func (v *view) Passed(successor ledger.Charter) error {
-	// SPEC: a clock in doubt treats everything as locked
+	// A clock in doubt treats everything as locked.
 	if err := v.vault.store.cfg.Doubt(); err != nil {
 		return fmt.Errorf("%w: %w", ledger.ErrClockDoubt, err)
 	}

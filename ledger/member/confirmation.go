@@ -120,7 +120,7 @@ func parseConfirmation(p []byte) (s ident.Signed, err error) {
 
 // dropConfirmations forgets what was confirmed if the next charter has other shares.
 //
-// SPEC: shares that are dealt anew are confirmed anew
+// SPEC: Each stores the newest per guardian until the shares change.
 func (x index) dropConfirmations(was, next ledger.Charter) error {
 	if ledger.SameShares(was, next) {
 		return nil

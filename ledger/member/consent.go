@@ -102,7 +102,7 @@ func (c *consenting) judge(x index) error {
 	case c.given:
 		return nil
 	}
-	// SPEC: a member whose clock is in doubt treats everything as locked
+	// SPEC: A node whose clock is in doubt consents to no deletion and erases nothing.
 	if err := v.store.cfg.Doubt(); err != nil {
 		return fmt.Errorf("%w: %w", ledger.ErrClockDoubt, err)
 	}

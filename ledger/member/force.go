@@ -58,8 +58,8 @@ func (v *vault) under(x index, chain ledger.Chain) (*constitution, error) {
 
 // maySign says whether this node signs for the vault, under the charter in force.
 //
-// SPEC: new members are ready when they hold every start. Before, what they say of the
-// newest would be less than what was final.
+// SPEC: A member signs under the successor only when it holds its named key and every start
+// certified
 func (v *vault) maySign() error {
 	switch c := v.constitution(); {
 	case c.key.IsZero():

@@ -87,7 +87,7 @@ func (x index) succeeds(entry, charter ident.CID) (bool, error) {
 
 // freezeFor freezes the charter in force for an entry that brings its successor.
 //
-// SPEC: a vote for v+1 freezes v
+// SPEC: stores its own freeze with its lock.
 func (v *vault) freezeFor(x index, e ledger.Entry) error {
 	if !e.Kind.Succeeds() || e.Charter != v.inForce().CID() {
 		return nil

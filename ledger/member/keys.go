@@ -239,8 +239,8 @@ func (s *Store) Key(vault ident.CID, nonce [16]byte, from string) (ident.Signed,
 // checkOwnKey refuses a successor in which this node would vote with a key that it does
 // not have: who has the owner's key could vote in the name of all members.
 //
-// SPEC: a member freezes and votes for no successor that names a vote key for its node
-// which it does not hold
+// SPEC: A member neither freezes nor votes for a successor that names a key for it which it
+// does not hold.
 func (s *Store) checkOwnKey(next ledger.Charter) error {
 	m, ok := next.Member(s.cfg.Operator)
 	if !ok || m.Node != s.cfg.Node {

@@ -14,7 +14,7 @@ import (
 
 // This file holds the rule of who gets a vote key, and which keys go when there are many.
 //
-// SPEC: the key for the successor of a charter in force is always made: there is one for
+// The key for the successor of a charter in force is always made: there is one for
 // each charter. Of the keys that others ask for, MaxPendingKeys wait. When they are so
 // many, the newest goes of the network that has asked for most; that network itself gets
 // no more.

@@ -12,7 +12,7 @@ import (
 // its segments are free by the member's own arithmetic (see vault.releasable), so what is kept back
 // takes nothing from what was voted for since.
 //
-// SPEC: a consent closes nothing under another charter, unless its release was certified
+// SPEC: A consent without a certificate ends with its charter.
 
 // letGo forgets the consents that were given under other charters to releases which this member
 // knows no certificate of. What they alone have closed is open again.

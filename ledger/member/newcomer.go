@@ -7,8 +7,8 @@ import "holdfast/ledger"
 // member that is new, or has lost what it knew, hears of old releases as if they were of now:
 // with enough such members a snapshot would come back whose shards are gone.
 //
-// SPEC: a member takes back only releases of charters that name its node, and which were
-// consented to since it has kept the vault without a loss
+// SPEC: It refuses if the release's charter does not name its node, or if the consents'
+// median clock predates its store or that store's last known loss
 
 // isNewTo reports whether this member cannot know how old a release is.
 func (v *vault) isNewTo(x index, c ledger.ReleaseCertificate) (bool, error) {

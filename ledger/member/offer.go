@@ -13,7 +13,7 @@ import (
 
 // This file holds the rule by which a member counts a later placement.
 //
-// SPEC: a member counts a later placement only if it has found itself that the shard was
+// A member counts a later placement only if it has found itself that the shard was
 // lost, or its holder is to leave, and that it is the new holder's turn to take it over, or if
 // f+1 members count it.
 

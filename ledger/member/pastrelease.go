@@ -11,8 +11,8 @@ import (
 // This file holds what a quorum of an earlier charter cannot release. A vault begins with few members,
 // and those who were a quorum then may be fewer than may lie today, with keys that they have kept.
 //
-// SPEC: a release of an earlier charter forgets snapshots of that charter's time alone, and none
-// before its retention is over by the terms of then
+// SPEC: Each target must be a certified snapshot of that charter or an earlier one, past its
+// retention under the strictest terms up to that charter (54)
 
 // checkPast holds that for a release with its request. A member that has not got a snapshot yet takes
 // the release later.

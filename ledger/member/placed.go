@@ -18,7 +18,7 @@ func (s *Store) Placed(vault ident.CID, nonce [16]byte, shards []ledger.ShardNam
 	if len(shards) > ledger.MaxNames {
 		return ident.Signed{}, fmt.Errorf("say who holds shards: %w: %d of them", ledger.ErrTooLarge, len(shards))
 	}
-	// SPEC: in doubt nothing is let go, by nobody
+	// SPEC: A member that doubts its clock asks again later, and answers no placed.
 	if doubt := s.cfg.Doubt(); doubt != nil {
 		return ident.Signed{}, fmt.Errorf("say who holds shards: %w: %w", ledger.ErrClockDoubt, doubt)
 	}

@@ -12,8 +12,8 @@ import (
 // never take it. Who has it must not count for it any longer, since a later charter may have fewer
 // members, and holders would find enough of them.
 //
-// SPEC: a certified entry that needs what a release of an earlier charter takes proves that no
-// quorum holds the release
+// SPEC: If the member then adopts a later charter's entry that needs those segments, no
+// quorum holds the release, and it reports state 0.
 
 // refute finds the releases that an entry proves wrong which was certified without this member.
 func (v *vault) refute(x index, e ledger.Entry) error {

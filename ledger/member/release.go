@@ -94,8 +94,7 @@ func (v *vault) release(x index, c ledger.ReleaseCertificate, now time.Time) err
 	if err != nil {
 		return err
 	}
-	// SPEC: a member takes a release back only before the trash time has passed on its
-	// clock since it first held the certificate
+	// SPEC: A member signs undone only within the trash time since it first held the certificate
 	rec.Until, rec.Refuted = ledger.Millis(now.Add(trash)), false
 	if rec.Closed, err = v.isNewTo(x, c); err != nil {
 		return err

@@ -46,7 +46,7 @@ var _ ledger.RescueView = (*view)(nil)
 
 // PassedHere implements ledger.RescueView.
 func (v *view) PassedHere(request ident.CID) error {
-	// SPEC: a clock in doubt treats everything as locked
+	// A clock in doubt treats everything as locked.
 	if err := v.vault.store.cfg.Doubt(); err != nil {
 		return fmt.Errorf("%w: %w", ledger.ErrClockDoubt, err)
 	}

@@ -10,10 +10,9 @@ import (
 // This file holds the rule of how a vault's limits are shared, so that no device uses up
 // what the others and the owner need:
 //
-// SPEC: a revocation of a device that is enrolled, and a charter, are never refused
-// because of the number of entries. Of the rest the sixteenth part is the owner's, and a
-// device may add while it has no more than eight times as many entries as there are places
-// left for devices, and not above a number of its own.
+// SPEC: Charters and revocations of enrolled devices are exempt. A sixteenth is reserved for
+// the owner. A device may add while it has at most eight times as many entries as remain for
+// devices
 //
 // So one device alone gets to 8/9 of what devices may have, and leaves 1/9.
 

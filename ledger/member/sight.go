@@ -9,8 +9,8 @@ import (
 
 // This file holds the rule of since when a later placement counts.
 //
-// SPEC: time counts from the member's own first sight, by its own clock, never from what a
-// receipt says.
+// SPEC: A member records by its own clock when it began to count a placement, and whether by
+// its own finding.
 
 // sight is when this member began to count a later placement.
 type sight struct {

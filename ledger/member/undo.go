@@ -118,7 +118,7 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 			return err
 		case !rec.certified():
 			return fmt.Errorf("%w: no certificate of release %s", ledger.ErrUnknownRequest, u.Release)
-		// SPEC: a release is taken back under its own charter, or a later one
+		// SPEC: An undo certificate of a charter before the release's is void.
 		case !v.chain().Undoes(u.Charter, rec.Charter):
 			return fmt.Errorf("%w: release %s is of a later charter", ledger.ErrTooLate, u.Release)
 		case u.Charter != v.inForce().CID():

@@ -12,7 +12,8 @@ import (
 // was taken back: no release of another request has what they need. Those that the other
 // request asks for as well are forgotten by it, and need nothing.
 //
-// SPEC: what is released already cannot be brought back by a late certificate.
+// SPEC: One of any other past charter counts only if no other request's release has taken
+// what it would restore
 func (v *vault) checkWhole(x index, release releaseRecord) error {
 	needs, err := v.needsOf(x, release.Request)
 	if err != nil || len(needs) == 0 {

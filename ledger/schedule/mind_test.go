@@ -38,12 +38,14 @@ func (m *mind) vote(f *facts, s subject, bound int, final bool) error {
 	// SPEC: Nothing follows an entry of kind charter under the same charter.
 	case f.entries[e.prev].next != 0 && f.entries[e.prev].charter == s.charter && f.weak != overrun:
 		return errFrozen
-	// SPEC: frozen, it votes for charters, and for what its reports bind a proposal to,
-	// in the owner's lane alone
+	// SPEC: A frozen member signs no vote, ack, consent or undone under that charter, except
+	// votes for entries of kind charter and, in the owner's lane, acks and votes for bound
+	// entries.
 	case m.frozen && f.weak != unfrozen && (s.lane != ownerLane || e.next == 0 && bound != s.entry):
 		return errFrozen
-	// SPEC: who consented to the release of a segment votes for no entry that refers to
-	// it, but for one that was certified before
+	// SPEC: After consenting, or storing the certificate, a member MUST NOT vote for an entry
+	// that refers to one of those segments (26), unless the entry is bound or the release is
+	// undone.
 	case e.refs&m.closing != 0 && bound != s.entry && f.weak != heedless:
 		return errClosing
 	}
@@ -78,7 +80,9 @@ func (m *mind) take(f *facts, s subject, ack bool) error {
 	switch {
 	case s.charter != m.charter:
 		return ledger.ErrCharter
-	// SPEC: frozen, it acknowledges nothing outside the owner's lane
+	// SPEC: A frozen member signs no vote, ack, consent or undone under that charter, except
+	// votes for entries of kind charter and, in the owner's lane, acks and votes for bound
+	// entries.
 	case ack && m.frozen && s.lane != ownerLane && f.weak != unfrozen:
 		return errFrozen
 	}

@@ -47,7 +47,8 @@ func (m *mind) free(f *facts, takes segments) bool {
 		}
 		for _, l := range lane.state.Locks {
 			s := lane.state
-			// SPEC: until an entry above it is certified, unless it is the head itself
+			// SPEC: An entry that the member voted for counts as a snapshot until an entry above it is
+			// certified, or until the next charter.
 			if l.Height > s.Height || l.Entry != s.Entry {
 				needed |= f.entries[named(l.Entry)].refs
 			}
@@ -86,7 +87,9 @@ func (w *world) stand(member, number int) {
 		return
 	}
 	r.standing[m.charter] = r.standing[m.charter].with(member)
-	// SPEC: holders go on only if n-q+f+1 members of the newest charter confirm
+	// SPEC: It moves the shard to the trash only if n-q+f+1 members confirm by standing that the
+	// release is certified and not undone. After the longest trash time since the release's
+	// charter, it asks again.
 	if r.standing[m.charter].size()+w.liars >= w.members-w.quorum+w.liars+1 {
 		r.erased = true
 		w.clash(*r)

@@ -157,7 +157,7 @@ func (w *world) inherit(member int) {
 		}
 		heights[start.lane] = start.height
 	}
-	// SPEC: a consent closes nothing under another charter, unless its release was certified
+	// SPEC: A consent without a certificate ends with its charter.
 	m.charter, m.frozen, m.closing = e.next, false, m.gone
 	if w.weak == reopened {
 		m.closing = 0

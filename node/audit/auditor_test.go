@@ -55,7 +55,7 @@ func TestSamplesOfADay(t *testing.T) {
 	}
 }
 
-// SPEC: a node that answers audits but has dropped 1 % of its shards is found: with 99 %
+// A node that answers audits but has dropped 1 % of its shards is found: with 99 %
 // in under 3 days at default cost. Its inventory lists what it has dropped.
 func TestOnePercentDropped(t *testing.T) {
 	const segments = 1000

@@ -14,8 +14,7 @@ import (
 	"holdfast/store"
 )
 
-// SPEC: cost < 5 MB a day for each node and vault. Counted for holders of the largest
-// rows, with a kilobyte around each exchange, for any usual number of members.
+// SPEC: Audits cost under 5 MB per day, node and vault with up to 40 members.
 func TestCostOfADay(t *testing.T) {
 	const around = 1 << 10
 	row := int64(8 << 20)

@@ -16,11 +16,9 @@ import (
 
 // This file holds the rule of when a shard is missing.
 //
-// SPEC: the holder's own word: the shard is missing after it said so twice, at least a
-// round apart, or inventory and challenge agree. Bytes that do not verify: three
-// strikes, re-challenged at once. A holder that answers for other shards, and never for
-// this one, has it no more than one that says so; nor has one that always says that it
-// cannot tell.
+// SPEC: A shard is missing if its holder says so twice, at least half a round apart, or
+// inventory and challenge agree; if it returns wrong bytes three times in a row; or if it
+// answers for other shards but fails on this one three times over the grace.
 
 // Shard is one that a holder should have and does not.
 type Shard struct {

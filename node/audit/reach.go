@@ -9,8 +9,8 @@ import (
 
 // This file holds the rule of when a holder is suspect, and when it is gone.
 //
-// SPEC: a time-out, a reset, a paused volume, busy: suspicion, never guilt. Who is
-// suspect becomes gone for repair after repair_after. Announced away prolongs that.
+// SPEC: A holder that is unreachable, busy or paused is only suspect; it is gone after not
+// serving for the grace, plus up to seven days of announced absence.
 //
 // One answer ends a silence, and not a habit: a node that has served for less than a quarter
 // of four days is gone until it has for more.

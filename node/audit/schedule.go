@@ -10,9 +10,8 @@ import (
 
 // This file holds the arithmetic of the schedule; docs/custody.md derives it.
 //
-// SPEC: all members together ask each holder about 200 groups a day and vault. The seed
-// of a round is BLAKE3(newest head || nonce || holder). 459 samples find a loss of 1 %
-// with 99 %: 2.3 days.
+// SPEC: The seed of a round is BLAKE3(lane heads || auditor's nonce || holder's key). ...
+// All members together ask each holder for about 200 groups per day and vault.
 
 // Defaults of the schedule.
 const (

@@ -10,7 +10,7 @@ import (
 
 // This file holds the rule of what weight a holder has when new shards are placed.
 //
-// SPEC: weight = vetting (50 of 1000 until 21 days and 100 audits passed since first
+// weight = vetting (50 of 1000 until 21 days and 100 audits passed since first
 // seen; test networks: 0 days, 10 audits) × audits × uptime (30 days, full ≥ 0.8) ×
 // transfers × groups shown. Unmounted disk, reboot, an hour offline, wrong clock do not lower it. Only
 // placement weight, never a ban.

@@ -9,7 +9,7 @@ import (
 // This file holds the rule of when a holder has failed as a whole. Shard by shard one that
 // has dropped nearly all would be found out in months.
 //
-// SPEC: too few proofs in two rounds, and all that is not proved since counts as lost,
+// Too few proofs in two rounds, and all that is not proved since counts as lost,
 // whatever the reason given.
 //
 // Two sums are kept of the groups that are drawn at random, so that no single success

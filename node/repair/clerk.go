@@ -167,7 +167,7 @@ type recorded struct {
 
 // enough says whether a row is done.
 //
-// SPEC: the new place is recorded with members; done when q hold it. Where fewer can be
+// The new place is recorded with members; done when q hold it. Where fewer can be
 // had, because others have lost their ledgers, a row that was lost is done when all who
 // can hold it, f+1 at least: one of them is honest and tells the others. By a row that is
 // moved its holder is emptied, so that q must hold it.

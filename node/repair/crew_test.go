@@ -348,7 +348,7 @@ func TestMoveOfWhatCanBeHad(t *testing.T) {
 	}
 }
 
-// SPEC: done when q hold it. Of 4 members 3 must; where no more than two can, because
+// Done when q hold it. Of 4 members 3 must; where no more than two can, because
 // the others have lost their ledgers, two are enough for a row that was lost, and never
 // for one that is moved. One may be a liar.
 func TestHowManyMembers(t *testing.T) {
@@ -518,7 +518,7 @@ func TestWorkEndsWithItsContext(t *testing.T) {
 	}
 }
 
-// SPEC: repair_rate: bytes a second, read and written. A rebuild of one row of code 3/6
+// repair_rate: bytes a second, read and written. A rebuild of one row of code 3/6
 // reads three and writes one.
 func TestRate(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

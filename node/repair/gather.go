@@ -159,8 +159,8 @@ func compute(coder *erasure.Coder, d erasure.Descriptor, rows [][]byte, want []i
 		return err
 	}
 	for _, row := range want {
-		// SPEC: verified rows that rebuild to a CID other than the descriptor's are
-		// ill-coded by their writer.
+		// SPEC: If verified rows rebuild to a CID other than the descriptor's, the segment was
+		// ill-coded by its writer.
 		if ident.SumRaw(rows[row]) != d.Shards[row] {
 			return fmt.Errorf("%w: row %d", ErrIllCoded, row)
 		}

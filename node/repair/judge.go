@@ -10,12 +10,11 @@ import (
 
 // This file holds the rule of which shards are lost.
 //
-// SPEC: a grace time so that a reboot costs nothing. A grace is only for what can afford
-// it: margins at or below 1 (live-k <= 1) are repaired after 1/10 of it.
+// SPEC: Endangered segments are repaired after a tenth of the grace, even during an
+// announced absence.
 //
-// SPEC: half of a split network does not rebuild everything. A silence that too few members
-// confirm, because others do not answer, counts for segments in danger alone, after seven
-// times the grace.
+// SPEC: Unconfirmed silence counts only for endangered segments, after seven times the
+// grace, until they are out of danger.
 
 const (
 	// hurry is what part of the grace an endangered segment waits, and one whose shards

@@ -10,7 +10,7 @@ import (
 
 // This file holds the rule of whose turn it is to take a shard over.
 //
-// SPEC: the operator to whom an honest steward would give the shard, by what this member
+// The operator to whom an honest steward would give the shard, by what this member
 // knows; and one more in the order of placement.MayTake with each grace that the shard has
 // been lost, or each tenth of it where the segment is in danger. So an operator who does not
 // answer, or about whom members disagree, delays a repair and stops none.

@@ -10,7 +10,7 @@ const failure = 4 * 365 * 24 * time.Hour
 // repaired: with live shards whose holders fail independently, at rate r each. One that
 // leaves serves until its shards are elsewhere, and counts like others.
 //
-// SPEC: order by expected remaining life 1/(k*r) + ... + 1/(live*r)
+// SPEC: Segments are repaired in order of expected remaining life
 func life(live, k int) time.Duration {
 	var sum time.Duration
 	for j := k; j <= live; j++ {

@@ -44,7 +44,8 @@ func TestGraceThenRebuilt(t *testing.T) {
 	}
 }
 
-// SPEC: margins at or below 1 are repaired after a tenth of the grace.
+// SPEC: Endangered segments are repaired after a tenth of the grace, even during an
+// announced absence.
 func TestEndangeredWaitLess(t *testing.T) {
 	w := newWorld(9)
 	w.add(1, code36, 0, 1, 2, 3, 4, 5)
@@ -120,7 +121,7 @@ func TestMovesWhereLostRowsHaveNoRoom(t *testing.T) {
 	}
 }
 
-// SPEC: order by expected remaining life.
+// SPEC: Segments are repaired in order of expected remaining life
 func TestMostEndangeredFirst(t *testing.T) {
 	w := newWorld(16)
 	w.add(1, code36, 0, 1, 2, 3, 4, 5)

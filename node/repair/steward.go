@@ -10,9 +10,9 @@ import (
 
 // This file holds the rule of who repairs a segment.
 //
-// SPEC: rendezvous order of members by BLAKE3(segment || operator); the first acts; one
-// further back acts if all before it are not alive, or after a turn for each of those
-// that are, in which the segment got no better.
+// SPEC: Members are ranked per segment by BLAKE3(segment CID || operator key), lowest first.
+// ... The first live member acts; each later one waits repair_turn without progress per live
+// member ahead of it.
 
 // Order returns a segment's stewards, the one that acts first in front.
 func Order(segment ident.CID, stewards []Steward) []Steward {

@@ -151,7 +151,7 @@ func (w *Watch) askAll(ctx context.Context, r *Report, ports []uint16) {
 // choose draws whom to ask: one node of each operator, those of others before this node's
 // own. It returns how many other operators there are.
 //
-// SPEC: who greets more often than others is asked no sooner: a few that lie would else shut every node
+// Who greets more often than others is asked no sooner: a few that lie would else shut every node.
 func choose(nodes []p2p.Node, own ident.PublicKey, now time.Time) (whom []ident.PublicKey, others int) {
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n p2p.Node) bool { return n.Seen.IsZero() })
 	rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })

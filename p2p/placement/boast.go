@@ -14,8 +14,8 @@ const boast = 4
 // the median of those that take shards. It is for who places a whole commit: its shards are
 // then spread by one list.
 //
-// SPEC: space is what a node says it is. So operators who act together and claim more than
-// all others do not get a shard each of every segment.
+// SPEC: Claimed space counts for at most four times the median, so that exaggerating gains
+// little.
 func Bound(nodes []Candidate) []Candidate {
 	sums := map[ident.PublicKey]uint64{}
 	for _, c := range nodes {

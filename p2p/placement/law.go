@@ -10,8 +10,8 @@ import (
 
 // Law is how many shards of one segment may be lost together.
 //
-// SPEC: no single node, operator or zone, where there are enough zones, holds more than
-// n-k shards of a segment.
+// SPEC: No node, operator or zone holds more than n-k shards of a segment, where there are
+// enough zones.
 type Law struct {
 	Most  int  // n-k
 	Zones bool // it can be kept for zones, too

@@ -12,8 +12,8 @@ import (
 // This file holds the rule of which operator may take over a row that is lost, or that has
 // to leave its holder.
 //
-// SPEC: the names of the segment, of the row and of the operator draw the order, so that an
-// operator who is quicker than others, or claims more space, gets no more rows.
+// SPEC: Candidates are ordered by BLAKE3 of segment CID, row and operator key, so that speed
+// and claimed space win no extra shards.
 //
 // The name of a segment comes from its writer, and the key of an operator from the charter:
 // neither can be chosen for the other.

@@ -9,7 +9,7 @@ import (
 // Pools are those of one client: who asks again under a name gets the same one. It is safe for
 // concurrent use, and the zero value is empty.
 //
-// SPEC: anybody can have a program ask any number of peers. So where pools and their greetings take
+// Anybody can have a program ask any number of peers. So where pools and their greetings take
 // much memory, those without a stream are forgotten. Who still has such a one can use it.
 type Pools[K comparable] struct {
 	closed atomic.Bool

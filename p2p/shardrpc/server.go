@@ -28,7 +28,7 @@ type visit struct {
 
 // answer serves one request.
 //
-// SPEC: the first request on a stream is auth, and no other one is.
+// SPEC: The first request on a stream MUST be auth, and no other may be.
 func (v *visit) answer(ctx context.Context, x *rpc.Exchange, request []byte) error {
 	var h header
 	if err := decode(request, &h); err != nil {

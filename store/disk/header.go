@@ -132,8 +132,8 @@ func sumIsRight(p []byte) bool {
 // otherVersion tells a file of a later version, which must be left alone, from one that
 // is damaged.
 //
-// SPEC: magic, version, D and checksum are in every version where they are in this one.
-// A head whose checksum is not right is damaged, whatever version it names.
+// SPEC: Magic, version, D and the checksum at offset 56 + D keep their positions in every
+// version. A file with a wrong checksum is damaged, whatever version it names.
 func otherVersion(p []byte) error {
 	n, err := headerLength(p)
 	if err != nil {

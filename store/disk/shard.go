@@ -175,8 +175,8 @@ func readHead(f *os.File, p []byte) ([]byte, error) {
 
 // check compares the header with the file around it.
 //
-// SPEC: a reader checks that the descriptor's CID belongs to the place where the
-// file was found, and that the file ends where the outboard does.
+// SPEC: A reader MUST check that the descriptor's CID is the expected one, that index < n,
+// and that the file ends where the outboard does.
 func (s *shard) check() error {
 	if s.head.key != s.key {
 		return fmt.Errorf("%w: file of shard %v of vault %s", store.ErrCorrupt, s.head.key, s.head.key.Vault)

@@ -12,7 +12,7 @@ import (
 
 // This file holds the way of shards from one volume to the others.
 //
-// SPEC: verified before anything is removed. A shard is put on another volume, flushed,
+// Verified before anything is removed. A shard is put on another volume, flushed,
 // read back from there and compared with its CID; only then is it taken away. Nothing is
 // written down meanwhile: what a crash leaves is on one volume, or on both.
 

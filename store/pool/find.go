@@ -27,7 +27,8 @@ func (m *misses) add(err error) {
 
 // err is what is said if nobody had the shard.
 //
-// SPEC: a paused disk means ErrPaused and never ErrNotFound: the shard may be there.
+// SPEC: While a volume or its marker is absent, a shard that is not found must not be
+// reported missing.
 func (m *misses) err() error {
 	return first(m.trouble, m.away, m.corrupt, store.ErrNotFound)
 }

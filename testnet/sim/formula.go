@@ -22,7 +22,7 @@ func Rate(chance float64) float64 { return -math.Log1p(-chance) }
 
 // MeanYears returns the mean time until fewer than k shards are left.
 //
-// SPEC: mean time to loss = sum_i d_i, d_i = 1/f_i + (r_i/f_i) d_{i-1}, with i lost
+// mean time to loss = sum_i d_i, d_i = 1/f_i + (r_i/f_i) d_{i-1}, with i lost
 // shards, f_i = (n-i) lambda, r_i = i/T
 func (c Chain) MeanYears() float64 {
 	repair := c.Repair.Hours() / hoursOfYear

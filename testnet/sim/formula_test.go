@@ -70,7 +70,7 @@ func TestUnreadableAgainstPublishedValues(t *testing.T) {
 
 // Where repair is fast, the chain is its leading term.
 //
-// SPEC: p ~ k C(n,k) lambda^(m+1) T^m
+// p ~ k C(n,k) lambda^(m+1) T^m
 func TestChainAgainstItsLeadingTerm(t *testing.T) {
 	for _, code := range []erasure.Code{{K: 1, N: 2}, {K: 3, N: 7}, {K: 8, N: 20}} {
 		m := float64(code.N - code.K)

@@ -7,7 +7,7 @@ const checksumSize = 6
 
 // checksum finds damage; it protects from nobody.
 //
-//	SPEC: the first 6 bytes of BLAKE3(context || 00 || bytes)
+//	the first 6 bytes of BLAKE3(context || 00 || bytes)
 func checksum(context string, p []byte) []byte {
 	sum := hash(context, p)
 	return sum[:checksumSize]

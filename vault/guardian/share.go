@@ -24,7 +24,7 @@ type mark [8]byte
 
 // markOf names a vault.
 //
-//	SPEC: the first 8 bytes of BLAKE3("holdfast v1 share mark" || 00 || salt || owner key)
+//	SPEC: the first 8 bytes of BLAKE3("holdfast v1 share mark" || 00 || salt || owner (34 bytes))
 func markOf(salt [32]byte, owner ident.PublicKey) mark {
 	sum := hash(markContext, salt[:], owner.Bytes())
 	return mark(sum[:8])

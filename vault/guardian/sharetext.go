@@ -26,7 +26,7 @@ var letters = base32.NewEncoding(alphabet).WithPadding(base32.NoPadding)
 // Code returns the share as people keep it: 16 groups of 5 letters and digits, with
 // a checksum. It is a secret.
 //
-//	SPEC: base32 of version || index || threshold || of || mark || share || checksum
+//	base32 of version || index || threshold || of || mark || share || checksum
 func (s Share) Code() string {
 	p := slices.Concat([]byte{codeVersion, byte(s.Index), byte(s.Threshold), byte(s.Of)}, s.vault[:], s.value[:])
 	text := letters.EncodeToString(append(p, checksum(codeContext, p)...))

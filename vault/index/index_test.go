@@ -143,8 +143,7 @@ func TestOrderOfPlaces(t *testing.T) {
 	})
 }
 
-// SPEC: another lane's index part is a hint for reading and never a reason not to
-// send.
+// SPEC: A writer deduplicates only against chunks that its own lane introduced.
 func TestOwn(t *testing.T) {
 	each(t, func(t *testing.T, x *Index) {
 		must(t, x.AddCommit(cid("foreign"), lane(2), cid("m2"), part("foreign", 0, 4)))

@@ -78,7 +78,7 @@ func (w *Writer) finish(ctx context.Context, batch *batch, sealedSnapshot []byte
 
 // placeMeta makes A || B || C || trailer and places it.
 //
-// SPEC: data segments, metadata segment, entry: in this order.
+// SPEC: A writer MUST store data segments, then the metadata segment, then the entry.
 func (w *Writer) placeMeta(ctx context.Context, batch *batch, sealedSnapshot []byte) (seal.Index, error) {
 	row, treeRows, err := batch.tree.close(w.cfg.Recipient)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"holdfast/vault/index"
 )
 
-// SPEC: readers keep all candidate places of a chunk and try the next when one
+// Readers keep all candidate places of a chunk and try the next when one
 // fails its keyed check.
 func TestFalsePlaces(t *testing.T) {
 	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)

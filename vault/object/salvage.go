@@ -11,8 +11,7 @@ import (
 
 // This file holds the rule of when damaged shards are read.
 //
-// SPEC: a segment of which too few shards are whole is put together from what is good of the
-// damaged ones, where holders say that they have, or had, such shards.
+// SPEC: Readers can combine the good groups of damaged shards when too few are whole.
 
 // damaged returns a segment to be read so, or nil where no holder has spoken of damage: of
 // those that are silent nothing can be had either.

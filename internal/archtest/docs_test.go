@@ -1,0 +1,80 @@
+package archtest
+
+import (
+	"io/fs"
+	"os"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+)
+
+var (
+	linkTarget  = regexp.MustCompile(`\]\(([^)\s]+)\)`)
+	headingLine = regexp.MustCompile(`(?m)^#+ (.+)$`)
+	notInAnchor = regexp.MustCompile(`[^a-z0-9 _-]`)
+	pageInCode  = regexp.MustCompile(`\b(docs/[\w/-]+\.md)(?:, section (\d+))?`)
+)
+
+// readFiles returns the module's files with one of the extensions, by slash-separated path.
+func readFiles(t *testing.T, extensions ...string) map[string]string {
+	t.Helper()
+	tree, files := os.DirFS(root), map[string]string{}
+	err := fs.WalkDir(tree, ".", func(name string, d fs.DirEntry, err error) error {
+		switch {
+		case err != nil:
+			return err
+		case d.IsDir() && name != "." && strings.HasPrefix(d.Name(), "."):
+			return fs.SkipDir
+		case d.IsDir() || !slices.Contains(extensions, path.Ext(name)):
+			return nil
+		}
+		text, err := fs.ReadFile(tree, name)
+		files[name] = string(text)
+		return err
+	})
+	if err != nil || len(files) == 0 {
+		t.Fatalf("found %d files of %v: %v", len(files), extensions, err)
+	}
+	return files
+}
+
+func hasAnchor(page, anchor string) bool {
+	return slices.ContainsFunc(headingLine.FindAllStringSubmatch(page, -1), func(m []string) bool {
+		return strings.ReplaceAll(notInAnchor.ReplaceAllString(strings.ToLower(m[1]), ""), " ", "-") == anchor
+	})
+}
+
+func TestLinksResolve(t *testing.T) {
+	pages := readFiles(t, ".md")
+	for name, text := range pages {
+		for _, m := range linkTarget.FindAllStringSubmatch(text, -1) {
+			if strings.Contains(m[1], "://") {
+				continue
+			}
+			file, anchor, _ := strings.Cut(m[1], "#")
+			target := name
+			if file != "" {
+				target = path.Join(path.Dir(name), file)
+			}
+			if _, err := fs.Stat(os.DirFS(root), target); err != nil {
+				t.Errorf("%s: %v", name, err)
+			} else if anchor != "" && !hasAnchor(pages[target], anchor) {
+				t.Errorf("%s: %s has no heading #%s", name, target, anchor)
+			}
+		}
+	}
+}
+
+func TestPagesNamedInCodeExist(t *testing.T) {
+	pages := readFiles(t, ".md")
+	for name, text := range readFiles(t, ".go", ".yml", ".service") {
+		for _, m := range pageInCode.FindAllStringSubmatch(text, -1) {
+			page, ok := pages[m[1]]
+			if !ok || m[2] != "" && !strings.Contains(page, "\n## "+m[2]+". ") {
+				t.Errorf("%s: %s does not exist", name, m[0])
+			}
+		}
+	}
+}
