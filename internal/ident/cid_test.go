@@ -99,7 +99,7 @@ func TestCIDFromBytesRefuses(t *testing.T) {
 	}
 }
 
-// SPEC: Its text form is multibase base32, lower case (b...).
+// SPEC: Its text form is multibase base32, lower case.
 func TestParseCIDRefuses(t *testing.T) {
 	c := SumDagCBOR([]byte("a"))
 	text := c.String()
