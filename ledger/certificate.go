@@ -17,7 +17,9 @@ type Certificate struct {
 	V       int64          `cbor:"v"`
 	Entry   ident.CID      `cbor:"entry"`
 	Attempt int64          `cbor:"attempt"`
-	Votes   []ident.Signed `cbor:"votes"` // sorted by operator
+	Votes   []ident.Signed `cbor:"votes"`          // sorted by operator
+	Lost    Seats          `cbor:"lost,omitzero"`  // of a reaffirmed entry: as in its votes
+	Basis   Raw            `cbor:"basis,omitzero"` // of a reaffirmed entry: the certificate of a full quorum
 
 	place  Place
 	voters []ident.PublicKey // sorted
@@ -38,15 +40,23 @@ func VerifyCertificate(p []byte, ch Charter) (Certificate, error) {
 	if err != nil {
 		return Certificate{}, err
 	}
+	ch = c.Electorate(ch)
+	if err := c.verifyQuorum(ch); err != nil {
+		return Certificate{}, err
+	}
+	return verified(c, c.verifyBasis(ch))
+}
+
+// verifyQuorum checks the number of votes, and then each of them.
+func (c *Certificate) verifyQuorum(ch Charter) error {
 	if len(c.Votes) > len(ch.Members) {
-		return Certificate{}, invalid(labelCertificate, "%d votes of %d members", len(c.Votes), len(ch.Members))
+		return invalid(labelCertificate, "%d votes of %d members", len(c.Votes), len(ch.Members))
 	}
 	// SPEC: at least q
 	if len(c.Votes) < ch.Quorum() {
-		return Certificate{}, fmt.Errorf("certificate of entry %s: %w: %d of %d", c.Entry, ErrNoQuorum, len(c.Votes), ch.Quorum())
+		return fmt.Errorf("certificate of entry %s: %w: %d of %d", c.Entry, ErrNoQuorum, len(c.Votes), ch.Quorum())
 	}
-	err = c.verify(ch)
-	return verified(c, err)
+	return c.verify(ch)
 }
 
 // verify checks every vote, and keeps what they say.
@@ -85,11 +95,16 @@ func NewCertificate(votes []ident.Signed, ch Charter) ([]byte, error) {
 
 // MakeCertificate is NewCertificate, and returns the verified certificate as well.
 func MakeCertificate(votes []ident.Signed, ch Charter) ([]byte, Certificate, error) {
-	p, err := encodeCertificate(votes, ch)
+	return Certificate{V: version}.complete(votes, ch)
+}
+
+// complete adds votes to c, and returns it encoded and verified.
+func (c Certificate) complete(votes []ident.Signed, ch Charter) ([]byte, Certificate, error) {
+	p, err := encodeCertificate(c, votes, ch)
 	if err != nil {
 		return nil, Certificate{}, err
 	}
-	c, err := VerifyCertificate(p, ch)
+	c, err = VerifyCertificate(p, ch)
 	if err != nil {
 		return nil, Certificate{}, err
 	}
@@ -97,9 +112,8 @@ func MakeCertificate(votes []ident.Signed, ch Charter) ([]byte, Certificate, err
 }
 
 // encodeCertificate sorts votes. It does not verify their signatures.
-func encodeCertificate(votes []ident.Signed, ch Charter) ([]byte, error) {
+func encodeCertificate(c Certificate, votes []ident.Signed, ch Charter) ([]byte, error) {
 	by := make(map[ident.PublicKey]ident.Signed, len(votes))
-	c := Certificate{V: version}
 	for _, s := range votes {
 		var v Vote
 		if err := parse(LabelVote, s.Object, MaxSmall, &v); err != nil {

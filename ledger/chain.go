@@ -59,8 +59,6 @@ func (c Chain) Append(l Link) (Chain, error) {
 		return Chain{}, err
 	}
 	switch {
-	case len(c.steps) >= MaxCharters:
-		return Chain{}, fmt.Errorf("charter after %s: %w: %d charters", now.charter.CID(), ErrTooLarge, len(c.steps))
 	case len(l.Acks) == 0:
 		return Chain{}, fmt.Errorf("entry %s: %w: no acks", e.CID(), ErrNoQuorum)
 	case l.Body == nil:
@@ -92,12 +90,23 @@ func (c Chain) Append(l Link) (Chain, error) {
 // successor of the charter in force says truly whether CheckLowering made it wait, and
 // that it may exist at all. Members that vote ask for more: see Waiting.
 func (c Chain) CheckSuccession(s Succession) error {
+	if err := c.checkRoom(); err != nil {
+		return err
+	}
 	waits, err := CheckLowering(c.marked(), c.Current(), s.Charter)
 	// SPEC: waited is true if and only if the successor waits under Lowering.
 	if err == nil && waits != s.Waited {
 		err = fmt.Errorf("charter %s: %w: it must say whether it waited", s.Charter.CID(), ErrLowers)
 	}
 	return err
+}
+
+// checkRoom refuses a successor of the last possible charter. A freeze for it would never end.
+func (c Chain) checkRoom() error {
+	if len(c.steps) >= MaxCharters {
+		return fmt.Errorf("charter after %s: %w: %d charters", c.Current().CID(), ErrTooLarge, len(c.steps))
+	}
+	return nil
 }
 
 func (c Chain) last() step { return c.steps[len(c.steps)-1] }

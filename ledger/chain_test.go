@@ -294,7 +294,7 @@ func TestFreezeRules(t *testing.T) {
 		"negative attempt": func(f *ledger.Freeze) { f.Lanes[0].Attempt = -1 },
 		"no entry":         func(f *ledger.Freeze) { f.Lanes[0].Entry = ident.CID{} },
 		"lane twice":       func(f *ledger.Freeze) { f.Lanes = append(f.Lanes, f.Lanes[0]) },
-		"too many lanes":   func(f *ledger.Freeze) { f.Lanes = make([]ledger.LaneStart, ledger.MaxLanes+1) },
+		"too many lanes":   func(f *ledger.Freeze) { f.Lanes = make([]ledger.LaneStart, ledger.MaxListedLanes+1) },
 		"no charter":       func(f *ledger.Freeze) { f.Charter = ident.SumRaw(nil) },
 		"before 1970":      func(f *ledger.Freeze) { f.Clock = -1 },
 	} {

@@ -35,6 +35,7 @@ type Charter struct {
 
 	cid    ident.CID
 	quorum int      // that counts instead of the members' own; 0 for none: see Electorate
+	lost   Seats    // see Reaffirming
 	whole  []Member // all members, where Members are those that count
 }
 

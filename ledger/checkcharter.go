@@ -105,7 +105,7 @@ func CheckFreeze(s SuccessionView, next Charter, now time.Time) error {
 		return fmt.Errorf("%w: %s", ErrCharter, next.Prev)
 	}
 	w := chain.Waiting(next, now)
-	err := errors.Join(w.Check(), CheckSettings(chain.Current(), next), CheckVoteKeys(chain.Current(), next, now))
+	err := errors.Join(chain.checkRoom(), w.Check(), CheckSettings(chain.Current(), next), CheckVoteKeys(chain.Current(), next, now))
 	if err == nil && w.Waits() {
 		err = s.Passed(next)
 	}

@@ -33,7 +33,7 @@ func checkRescue(v View, p Proposal, s Succession, now time.Time) error {
 		if err := r.PassedHere(s.Rescued.Request); err != nil {
 			return err
 		}
-		if err := checkStandstill(r.NewestVotes(), s.Rescued.Losses); err != nil {
+		if err := checkStandstill(r.NewestVotes(), s.Rescued.Losses, now); err != nil {
 			return err
 		}
 	}
@@ -53,11 +53,12 @@ func checkRescue(v View, p Proposal, s Succession, now time.Time) error {
 }
 
 // checkStandstill holds that nothing was certified since the losses: every certificate
-// needs one of those members, and a vote of it shows that its votes were not lost.
-func checkStandstill(certs []Certificate, losses []Loss) error {
+// needs one of those members, and a vote of it shows that its votes were not lost. A vote
+// dated in the future shows only a wrong clock, and would block every rescue until then.
+func checkStandstill(certs []Certificate, losses []Loss, now time.Time) error {
 	for _, c := range certs {
 		for _, l := range losses {
-			if at, ok := c.votedAt(l.Operator); ok && at > l.Clock {
+			if at, ok := c.votedAt(l.Operator); ok && at > l.Clock && at <= Millis(now.Add(ClockSkew)) {
 				return fmt.Errorf("%w: operator %s has voted after it had lost its votes", ErrQuorumLives, l.Operator)
 			}
 		}

@@ -21,7 +21,7 @@ func (c Charter) Electorate(e Entry) Charter {
 	if e.Kind != KindRescue {
 		return c
 	}
-	return c.without(e.Lost)
+	return c.entire().without(e.Lost)
 }
 
 func (c Charter) without(lost []ident.PublicKey) Charter {
@@ -33,7 +33,7 @@ func (c Charter) without(lost []ident.PublicKey) Charter {
 // entire is the inverse of Electorate.
 func (c Charter) entire() Charter {
 	if c.whole != nil {
-		c.Members, c.whole, c.quorum = c.whole, nil, 0
+		c.Members, c.whole, c.quorum, c.lost = c.whole, nil, 0, Seats{}
 	}
 	return c
 }

@@ -58,7 +58,7 @@ func VerifyFreeze(s ident.Signed, ch Charter) (Freeze, error) {
 }
 
 func (f Freeze) validate() error {
-	if !structure(f.Charter) || !validTime(f.Clock) || len(f.Lanes) > MaxLanes {
+	if !structure(f.Charter) || !validTime(f.Clock) || len(f.Lanes) > MaxListedLanes {
 		return invalid(LabelFreeze, "charter, clock or number of lanes")
 	}
 	if !ascending(f.Lanes, func(l LaneStart) ident.PublicKey { return l.Lane }) {

@@ -62,7 +62,7 @@ func (h Heads) Lane(lane ident.PublicKey) LaneHead {
 }
 
 func (h Heads) validate() error {
-	if !structure(h.Charter) || !validTime(h.Clock) || len(h.Lanes) > MaxLanes {
+	if !structure(h.Charter) || !validTime(h.Clock) || len(h.Lanes) > MaxListedLanes {
 		return invalid(LabelHeads, "charter, clock or number of lanes")
 	}
 	if !ascending(h.Lanes, func(l LaneHead) ident.PublicKey { return l.Lane }) {

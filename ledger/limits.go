@@ -68,6 +68,11 @@ const (
 	// seeds of more than a thousand vault identities.
 	MaxDeviceKeys = 64 << 10
 
+	// MaxListedLanes limits the lanes in heads and freezes. Each member opens MaxLanes at most,
+	// and a certificate needs more than half of the honest members, so fewer than twice as many
+	// lanes can have entries.
+	MaxListedLanes = 2 * MaxLanes
+
 	// MaxDeltas is the number of deltas that may stand on one full reference set.
 	MaxDeltas = 63
 )

@@ -60,7 +60,7 @@ func (l Link) Verify(ch Charter) (Entry, Certificate, error) {
 		err = c.Certifies(e)
 	}
 	if err == nil {
-		err = l.verifyAcks(ch, e, c)
+		err = l.verifyAcks(c.Electorate(ch), e, c)
 	}
 	if err != nil {
 		return Entry{}, Certificate{}, err

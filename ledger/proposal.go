@@ -13,6 +13,7 @@ type Proposal struct {
 	Entry   ident.CID      `cbor:"entry"`
 	Reports []ident.Signed `cbor:"reports,omitempty"` // above attempt 0: q of them
 	Acks    []ident.Signed `cbor:"acks,omitempty"`    // of the entry below: none, or q at one place
+	Rescue  ident.CID      `cbor:"rescue,omitzero"`   // the request whose electorate is to reaffirm the entry
 
 	bound, final ident.CID
 }

@@ -9,7 +9,8 @@ type Vote struct {
 	Place
 	Entry    ident.CID       `cbor:"entry"`
 	Operator ident.PublicKey `cbor:"operator"`
-	Clock    int64           `cbor:"clock"` // ms, the member's
+	Clock    int64           `cbor:"clock"`         // ms, the member's
+	Lost     Seats           `cbor:"lost,omitzero"` // set if the vote reaffirms the entry without these members
 }
 
 // SignVote signs v with the member's vote key.
@@ -32,6 +33,9 @@ func VerifyVote(s ident.Signed, ch Charter) (Vote, error) {
 	}
 	if err := v.validate(); err != nil {
 		return Vote{}, err
+	}
+	if ch.lost != (Seats{}) && v.Lost != ch.lost {
+		return Vote{}, mismatch(LabelVote, "lost members")
 	}
 	_, err := ch.voter(s, v.Operator, LabelVote)
 	return verified(v, err)

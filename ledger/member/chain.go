@@ -51,15 +51,17 @@ func (s *Store) Successions(vault ident.CID, from int64) ([][]byte, error) {
 	return links, err
 }
 
-// acksOf returns the acks by which an entry brought a charter into force; none for any
-// other entry. The entry may have been certified here before they came.
-func (v *vault) acksOf(entry ident.CID) []ident.Signed {
-	for _, l := range v.chain().Successions() {
-		if l.Entry.CID() == entry {
-			return l.Acks
+// withAcks adds to a link the acks by which it brought a charter into force, and the certificate
+// that they acknowledge: the record may hold one of another attempt. Other links stay unchanged.
+func (v *vault) withAcks(l ledger.Link) ledger.Link {
+	l.Acks = nil
+	entry := l.Entry.CID()
+	for _, final := range v.chain().Successions() {
+		if final.Entry.CID() == entry {
+			l.Cert, l.Acks = final.Cert, final.Acks
 		}
 	}
-	return nil
+	return l
 }
 
 // acknowledge adds acks to the encoded links, of the owner's lane, that brought charters
@@ -73,7 +75,7 @@ func (v *vault) acknowledge(links [][]byte) error {
 		if err != nil {
 			return err
 		}
-		if l.Acks = v.acksOf(l.Entry.CID()); len(l.Acks) == 0 {
+		if l = v.withAcks(l); len(l.Acks) == 0 {
 			continue
 		}
 		if links[i], err = l.Encode(); err != nil {

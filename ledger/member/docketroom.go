@@ -38,7 +38,9 @@ func (v *vault) checkRoom(x index, by ident.PublicKey, now time.Time) error {
 		if err != nil {
 			return err
 		}
-		if c.Certified() || c.Asked().Charter != v.inForce().CID() {
+		// Old requests are pruned only after a new one is taken, so they must not keep it out.
+		old := now.After(ledger.Time(c.First).Add(ledger.RequestKept))
+		if old || c.Certified() || c.Asked().Charter != v.inForce().CID() {
 			continue
 		}
 		open := len(c.Vetoes) == 0 && now.Before(ledger.Time(c.First).Add(ledger.RequestLife))

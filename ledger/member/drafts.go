@@ -56,3 +56,13 @@ func (v *vault) removeFiles(entries []ident.CID) {
 		}
 	}
 }
+
+// lockOwnerFiles serializes the calls that write entries of the owner's lane to files. A vote
+// there can evict a draft, and must not remove a file that another call has just written.
+func (v *vault) lockOwnerFiles(lane ident.PublicKey) (unlock func()) {
+	if lane != v.inForce().Owner {
+		return func() {}
+	}
+	v.ownerFiles.Lock()
+	return v.ownerFiles.Unlock
+}

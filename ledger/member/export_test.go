@@ -45,3 +45,21 @@ func PutRequests(t *testing.T, s *Store, vault ident.CID, first int64, requests 
 		t.Fatal(err)
 	}
 }
+
+// PromiseIn writes down floors in lanes, as if their devices had asked for reports.
+func PromiseIn(t *testing.T, s *Store, vault ident.CID, lanes []ident.PublicKey) {
+	t.Helper()
+	v, err := s.vault(vault)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = v.write(func(x index) (err error) {
+		for _, lane := range lanes {
+			err = errors.Join(err, x.put(floorsBucket, floorKey(v.inForce().CID(), lane, 1), number(1)))
+		}
+		return err
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}

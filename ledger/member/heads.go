@@ -2,6 +2,7 @@ package member
 
 import (
 	"fmt"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -35,6 +36,9 @@ func (s *Store) Heads(vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 	})
 	if err != nil {
 		return ident.Signed{}, fmt.Errorf("read heads: %w", err)
+	}
+	if len(h.Lanes) > ledger.MaxListedLanes { // readers need only the lanes with entries
+		h.Lanes = slices.DeleteFunc(h.Lanes, func(l ledger.LaneHead) bool { return l.Height == 0 })
 	}
 	if err := s.present(); err != nil {
 		return ident.Signed{}, err

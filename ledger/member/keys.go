@@ -223,7 +223,7 @@ func (s *Store) Key(vault ident.CID, nonce [16]byte, from string) (ident.Signed,
 	}
 	now := s.cfg.Now()
 	if s.cfg.Doubt() == nil {
-		if err := s.keys.expire(now); err != nil {
+		if err := s.expireKeys(now); err != nil {
 			return ident.Signed{}, err
 		}
 	}

@@ -109,16 +109,49 @@ func (r *keyring) belong(vault ident.CID) error {
 	return nil
 }
 
-// expire destroys keys that no charter has named in time.
-func (r *keyring) expire(now time.Time) error {
+// expireKeys destroys keys that no charter has named in time.
+func (s *Store) expireKeys(now time.Time) error {
+	for _, k := range s.keys.overdue(now) {
+		if s.awaitsSuccessor(k) {
+			continue
+		}
+		if err := s.keys.expire(k.key.Public(), now); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// awaitsSuccessor reports whether k is the key for the successor of a frozen charter. That
+// successor may be certified already, and then comes into force however late.
+func (s *Store) awaitsSuccessor(k voteKey) bool {
+	v, err := s.vault(k.vault)
+	if err != nil {
+		return false
+	}
+	charter, frozen := v.inForce().CID(), false
+	err = v.read(func(x index) error { frozen = x.frozen(charter); return nil })
+	return k.nonce == ledger.KeyNonce(charter) && (frozen || err != nil)
+}
+
+// overdue returns the pending keys whose time is over.
+func (r *keyring) overdue(now time.Time) (keys []voteKey) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for public, k := range r.all {
+	for _, k := range r.all {
 		if k.pending && k.expired(now) {
-			if err := r.remove(public); err != nil {
-				return err
-			}
+			keys = append(keys, k)
 		}
+	}
+	return keys
+}
+
+// expire destroys a key if it is still overdue.
+func (r *keyring) expire(public ident.PublicKey, now time.Time) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if k := r.all[public]; k.pending && k.expired(now) {
+		return r.remove(public)
 	}
 	return nil
 }
@@ -159,5 +192,5 @@ func (s *Store) SweepKeys() error {
 			}
 		}
 	}
-	return s.keys.expire(s.cfg.Now())
+	return s.expireKeys(s.cfg.Now())
 }

@@ -72,3 +72,78 @@ func TestFormerMembersDateNothingAnew(t *testing.T) {
 		}
 	}
 }
+
+// forge makes the certificate of a release with the vote keys of an earlier charter.
+func (c *court) forge(former *ledgertest.Vault, request ident.CID, segments ...ident.CID) []byte {
+	c.t.Helper()
+	release := former.Release(request, segments...)
+	cert, _, err := ledger.NewReleaseCertificate(release, former.Consents(release, 3), former.Charter)
+	mustNot(c.t, err)
+	return cert
+}
+
+// A later snapshot in the trash keeps its own segments, and the older ones that it refers to.
+func TestFormerMembersEmptyNoTrashOfToday(t *testing.T) {
+	c := newCourt(t, atOnce)
+	old := c.add("old", 1)
+	former := *c.vault
+	c.renew()
+	late := c.add("late", 1, 0)
+	request := c.ask(ledger.RequestRelease, old, late)
+	c.opine(ledger.Approve, request, 0, 1)
+	release := c.release(request, c.free(0, request)...)
+	forged := must(ledger.SignRequest(c.lane.Key, former.DraftRequest(ledger.RequestRelease, old.Entry.CID())))
+	s := c.stores[0]
+	mustNot(t, s.Request(c.id(), forged, ident.Signed{}))
+	for _, of := range []ledgertest.Step{old, late} {
+		wantErr(t, s.Release(c.id(), c.forge(&former, forged.CID(), of.Segments()...)), ledger.ErrNotFree)
+	}
+	must(s.Undo(c.id(), c.vault.Undo(c.vault.Owner, release)))
+}
+
+// A release would hide an open request from the guardians, and its undo would end the request.
+func TestFormerMembersSettleNoRequestOfToday(t *testing.T) {
+	c := newCourt(t, atOnce)
+	old := c.add("old", 1)
+	former := *c.vault
+	c.renew()
+	request := c.ask(ledger.RequestRelease, old)
+	wantErr(t, c.stores[0].Release(c.id(), c.forge(&former, request)), ledger.ErrNotFree)
+	c.wantState(request, ledger.StateRequested)
+}
+
+// A request has two releases, and the second certificate appears after the first was undone.
+func TestUndoCoversAWithheldRelease(t *testing.T) {
+	c := newCourt(t, atOnce)
+	one := c.add("one", 2)
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	second := c.vault.Release(request, one.Segments()[1])
+	withheld := c.certify(second, 0, 1, 2)
+	first := c.release(request, one.Segments()[0])
+	for _, s := range c.stores[:3] {
+		must(s.Undo(c.id(), c.vault.Undo(c.vault.Owner, first)))
+	}
+	c.tell(withheld)
+	c.wait(30 * day)
+	for i, s := range c.stores[:3] {
+		if got := c.standing(i, ident.SumDagCBOR(second)).State; got != ledger.ReleaseUndone {
+			t.Errorf("member %d tells holders state %d", i, got)
+		}
+		must(s.Undo(c.id(), c.vault.Undo(c.vault.Owner, ident.SumDagCBOR(second))))
+	}
+}
+
+// A node that is to become a member knows only the first charter, and takes it to be in force.
+func TestFormerMembersPrimeNoNewMember(t *testing.T) {
+	c := newCourt(t)
+	former := *c.vault
+	c.renew()
+	forged := must(ledger.SignRequest(c.lane.Key, former.DraftRequest(ledger.RequestRelease, c.add("late", 1).Entry.CID())))
+	cfg := config(t.TempDir(), c.vault, 0)
+	cfg.Node = ledgertest.Key("new node").Public()
+	s := open(t, cfg)
+	must(s.Key(c.id(), [16]byte{1}, ""))
+	must(s.Accept(former.Signed))
+	wantErr(t, s.Release(c.id(), c.forge(&former, forged.CID())), ledger.ErrBehind)
+}

@@ -20,7 +20,8 @@ type needs struct {
 }
 
 // needed returns what certified snapshots need that are neither targets nor, on this
-// member's clock at a time, released for good. The caller does not change it.
+// member's clock at a time, released for good under the request's charter or an earlier one.
+// The caller does not change it.
 func (v *vault) needed(x index, request ledger.Request, now int64) (ledger.Numbers, error) {
 	stamp, err := x.needsStamp(request, now)
 	if err != nil {
@@ -35,7 +36,12 @@ func (v *vault) needed(x index, request ledger.Request, now int64) (ledger.Numbe
 	for _, t := range request.Targets {
 		targets[t] = true
 	}
-	n, err := v.addNeeds(x, func(entry ident.CID) bool { return targets[entry] || x.released(entry, now) })
+	later, err := v.releasedAfter(x, request.Charter)
+	if err != nil {
+		return nil, err
+	}
+	counts := func(by ident.CID, from int64) bool { return from <= now && !later[by] }
+	n, err := v.addNeeds(x, func(entry ident.CID) bool { return targets[entry] || x.releasedBy(entry, counts) })
 	if err != nil {
 		return nil, err
 	}

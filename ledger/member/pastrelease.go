@@ -10,6 +10,8 @@ import (
 
 // This file holds what a quorum of an earlier charter cannot release. A vault begins with few members,
 // and those who were a quorum then may be fewer than may lie today, with keys that they have kept.
+// So their certificates act only within their own charter's time: on its requests and snapshots, and
+// with no credit for what later charters have released.
 //
 // SPEC: Each target must be a certified snapshot of that charter or an earlier one, past its
 // retention under the strictest terms up to that charter (54)
@@ -17,6 +19,9 @@ import (
 // checkPast holds that for a release with its request. A member that has not got a snapshot yet takes
 // the release later.
 func (v *vault) checkPast(x index, asked ledger.Request, r ledger.Release, now time.Time) error {
+	if asked.Charter != r.Charter || asked.Kind == ledger.RequestCharter {
+		return notFree(r.Segments)
+	}
 	for _, target := range asked.Targets {
 		due, ok, err := v.dueUnder(x, target, asked.Kind, r.Charter)
 		if err != nil {
@@ -58,4 +63,32 @@ func (v *vault) dueUnder(x index, entry ident.CID, kind ledger.RequestKind, char
 		ok = terms.Expiry != ledger.Expiry{}
 	}
 	return at.Add(wait), ok, nil
+}
+
+// releasedAfter returns the requests that have releases under successors of a charter.
+func (v *vault) releasedAfter(x index, charter ident.CID) (map[ident.CID]bool, error) {
+	successors, requests := map[ident.CID]bool{}, map[ident.CID]bool{}
+	for _, ch := range v.chartersSince(charter)[1:] {
+		successors[ch.CID()] = true
+	}
+	if len(successors) == 0 {
+		return requests, nil
+	}
+	return requests, x.eachRelease(func(r releaseRecord) error {
+		if successors[r.Charter] {
+			requests[r.Request] = true
+		}
+		return nil
+	})
+}
+
+// checkSeated refuses releases until the charter in force names this node, and the node
+// holds all entries before it. Any peer can hand a future member an old charter and part
+// of its entries; a release of that charter would escape every check of this file.
+func (v *vault) checkSeated() error {
+	c := v.constitution()
+	if _, named := c.chain.Current().MemberByNode(v.store.cfg.Node); !named || !c.ready {
+		return fmt.Errorf("vault %s: %w: this node takes releases once it is a member and has caught up", v.id, ledger.ErrBehind)
+	}
+	return nil
 }

@@ -32,9 +32,11 @@ func (s *Store) Propose(vault ident.CID, proposal, entry ident.Signed, body []by
 	if p.Vault != v.id || p.Charter != v.inForce().CID() {
 		return ident.Signed{}, fmt.Errorf("%w: %s", ledger.ErrCharter, p.Charter)
 	}
-	if err := p.Bind(v.inForce().Electorate(e)); err != nil {
+	electorate, err := v.bind(&p, e)
+	if err != nil {
 		return ident.Signed{}, err
 	}
+	defer v.lockOwnerFiles(p.Lane)()
 	r := &request{vault: v, proposal: p, asked: proposal, entry: e, signed: entry, body: body}
 	l, err := r.vote()
 	if errors.Is(err, ErrLocked) {
@@ -43,7 +45,7 @@ func (s *Store) Propose(vault ident.CID, proposal, entry ident.Signed, body []by
 	if err != nil {
 		return ident.Signed{}, v.explain(p.Place, err)
 	}
-	return ledger.SignVote(v.voteKey(), ledger.Vote{Place: p.Place, Entry: l.entry, Operator: s.cfg.Operator, Clock: l.clock})
+	return ledger.SignVote(v.voteKey(), ledger.Vote{Place: p.Place, Entry: l.entry, Operator: s.cfg.Operator, Clock: l.clock, Lost: electorate.Lost()})
 }
 
 // request is a proposal whose signatures are verified, and what is found out about it.
@@ -61,7 +63,8 @@ type request struct {
 	state ledger.LaneState // after the vote
 	known bool             // the entry is here, with its body
 	eff   ledger.Effect
-	count int64 // segments that the lane will have introduced
+	count int64       // segments that the lane will have introduced
+	evict []ident.CID // drafts that make room for this one
 }
 
 // vote returns the lock that a vote may be signed for. It is on the disk.
@@ -157,6 +160,11 @@ func (r *request) keep(x index, size int64) error {
 	}
 	if r.known {
 		return x.introduce(p.Entry, r.eff.Segments, r.count-int64(len(r.eff.Segments)))
+	}
+	for _, id := range r.evict {
+		if err := x.eraseUncertified(id); err != nil {
+			return err
+		}
 	}
 	if size == 0 {
 		if err := x.put(heldBucket, p.Entry.Bytes(), r.body); err != nil {

@@ -21,7 +21,7 @@ func (x index) putLink(e ledger.Entry, l ledger.Link, eff ledger.Effect, r recor
 	if e.Kind == ledger.KindSnapshot && !eff.Partial {
 		r.Source = e.Source[:]
 	}
-	err = errors.Join(x.putEntry(id, r), x.put(bodiesBucket, e.Body.Bytes(), id.Bytes()))
+	err = errors.Join(x.putEntry(id, r), x.indexBody(e))
 	if err == nil && e.Kind == ledger.KindSnapshot {
 		err = errors.Join(
 			x.put(refsBucket, id.Bytes(), eff.Refs),
@@ -34,7 +34,7 @@ func (x index) putLink(e ledger.Entry, l ledger.Link, eff ledger.Effect, r recor
 // putCertified makes an entry, which putLink has written, the head of its lane. Of a
 // snapshot no effect is needed.
 func (x index) putCertified(e ledger.Entry, eff ledger.Effect) error {
-	if err := errors.Join(x.putHead(e.Lane, e.Height, e.CID()), x.touchTable(e.CID())); err != nil {
+	if err := errors.Join(x.putHead(e.Lane, e.Height, e.CID()), x.touchTable(e.CID()), x.indexBody(e)); err != nil {
 		return err
 	}
 	if err := x.dropPromises(e.Charter, e.Lane, e.Height); err != nil {
@@ -62,4 +62,15 @@ func (x index) enrol(device ident.PublicKey, grant ident.Signed) error {
 		return err
 	}
 	return x.put(grantsBucket, device.Bytes(), p)
+}
+
+// indexBody records under which entry a body is found. Several entries can have the same body.
+// A certified one keeps the record, because a draft takes its record with it when it is dropped.
+func (x index) indexBody(e ledger.Entry) error {
+	if other, err := ident.CIDFromBytes(x.get(bodiesBucket, e.Body.Bytes())); err == nil {
+		if _, certified, err := x.certified(other); err != nil || certified {
+			return err
+		}
+	}
+	return x.put(bodiesBucket, e.Body.Bytes(), e.CID().Bytes())
 }

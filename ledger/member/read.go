@@ -102,8 +102,7 @@ func (s *Store) Entry(vault, entry ident.CID) (ledger.Link, error) {
 		}
 		return err
 	})
-	l.Acks = v.acksOf(l.Entry.CID())
-	return l, err
+	return v.withAcks(l), err
 }
 
 // Link returns an entry with its body, and its certificate if there is one. What is
@@ -121,7 +120,7 @@ func (s *Store) Link(vault, entry ident.CID) (ledger.Link, error) {
 	if err != nil {
 		return ledger.Link{}, err
 	}
-	whole.Cert = l.Cert
+	whole.Cert, whole.Acks = l.Cert, l.Acks
 	return whole, nil
 }
 

@@ -41,6 +41,9 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 		if known = rec.Undone || rec.certified() && !rec.Refuted; err != nil || known {
 			return err
 		}
+		if err := v.checkSeated(); err != nil {
+			return err
+		}
 		_, err = v.releasable(x, c.Released(), now)
 		return err
 	})
@@ -97,6 +100,9 @@ func (v *vault) release(x index, c ledger.ReleaseCertificate, now time.Time) err
 	// SPEC: A member signs undone only within the trash time since it first held the certificate
 	rec.Until, rec.Refuted = ledger.Millis(now.Add(trash)), false
 	if rec.Closed, err = v.isNewTo(x, c); err != nil {
+		return err
+	}
+	if err := v.extendUndo(x, r.CID(), &rec, now); err != nil {
 		return err
 	}
 	x.touchSegments(r.Segments...)

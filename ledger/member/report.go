@@ -64,7 +64,7 @@ func (v *vault) report(x index, at ledger.Place) (ledger.LaneState, ledger.Raw, 
 // when it proposes.
 func (v *vault) mayWrite(x index, lane ident.PublicKey) error {
 	if lane == v.inForce().Owner || x.get(grantsBucket, lane.Bytes()) != nil && !x.revoked(lane) {
-		return nil
+		return v.checkNewLane(x, lane)
 	}
 	return fmt.Errorf("%w: %s is no device of the vault", ledger.ErrForbidden, lane)
 }

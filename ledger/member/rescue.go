@@ -110,3 +110,41 @@ func (v *vault) verifyCertificate(cert []byte) (ledger.Certificate, error) {
 	}
 	return ledger.VerifyCertificate(cert, ch)
 }
+
+// bind verifies the reports and acks of a proposal, and returns the electorate that decides it.
+// A proposal that names a rescue may only reaffirm a certified entry of the owner's lane.
+func (v *vault) bind(p *ledger.Proposal, e ledger.Entry) (ledger.Charter, error) {
+	ch := v.inForce().Electorate(e)
+	if p.Rescue.IsZero() {
+		return ch, p.Bind(ch)
+	}
+	lost, err := v.lostBy(p.Rescue)
+	if err != nil {
+		return ch, err
+	}
+	ch = ch.Reaffirming(lost)
+	if err := p.Bind(ch); err != nil {
+		return ch, err
+	}
+	if p.Lane != ch.Owner || p.Bound() != p.Entry {
+		return ch, fmt.Errorf("%w: a rescue reaffirms only a certified entry of the owner's lane", ledger.ErrForbidden)
+	}
+	return ch, nil
+}
+
+// lostBy returns the operators that a request for a rescue proves lost, if it has passed here.
+func (v *vault) lostBy(request ident.CID) (lost []ident.PublicKey, err error) {
+	err = v.read(func(x index) error {
+		if err := v.viewOf(x).PassedHere(request); err != nil {
+			return err
+		}
+		asked, err := x.targetsOf(request)
+		if err != nil {
+			return err
+		}
+		losses, err := ledger.VerifyLosses(asked.Losses, v.inForce())
+		lost = ledger.LostOperators(losses)
+		return err
+	})
+	return lost, err
+}

@@ -2,6 +2,7 @@ package member
 
 import (
 	"fmt"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -24,6 +25,13 @@ const (
 // checkLimits judges a new entry that is right by the ledger's rules.
 func (r *request) checkLimits(x index) error {
 	v := r.vault
+	// A quorum has found room for a bound entry, and its lane cannot go on without it.
+	if r.proposal.Bound().Defined() {
+		return r.checkDrafts(x)
+	}
+	if err := v.checkNewLane(x, r.entry.Lane); err != nil {
+		return err
+	}
 	if !r.restoresOrder(x) {
 		if err := v.checkEntries(x, r.entry); err != nil {
 			return err
@@ -90,13 +98,34 @@ func (x index) checkDevices() error {
 	return nil
 }
 
+// checkNewLane refuses the first vote or report in a device's lane if there is no room for the
+// lane. Counting grants is not enough: a device that was revoked, or whose enrolment was
+// replaced, may hold a certificate that no member has seen yet.
+func (v *vault) checkNewLane(x index, lane ident.PublicKey) error {
+	ch := v.inForce()
+	if lane == ch.Owner || x.get(headsBucket, lane.Bytes()) != nil {
+		return nil
+	}
+	lanes, err := x.lanes(ch.CID())
+	if err == nil && len(lanes) >= ledger.MaxLanes && !slices.Contains(lanes, lane) {
+		err = fmt.Errorf("%w: %d lanes; holdfast vault change --renew frees those without entries", ErrFull, len(lanes))
+	}
+	return err
+}
+
 // checkDrafts holds how much a lane keeps here that is not certified: every attempt may
 // bring another body. One is always taken, and what was taken is taken again.
+//
+// A device's drafts hold segments back, so they stay until its lane goes on or the charter
+// changes. The owner's lane brings that charter and must never be full: its other drafts are
+// evicted. Their locks stay, and a member that reports a certificate still has that body.
 func (r *request) checkDrafts(x index) error {
+	r.evict = nil
 	if r.known {
 		return nil
 	}
 	total := int64(len(r.body))
+	var drafts []ident.CID
 	seen := map[ident.CID]bool{}
 	for _, l := range r.state.Locks {
 		if seen[l.Entry] || l.Entry == r.entry.CID() {
@@ -108,10 +137,15 @@ func (r *request) checkDrafts(x index) error {
 			return err
 		}
 		if ok && !rec.Certified {
+			drafts = append(drafts, l.Entry)
 			total += max(rec.Size, int64(len(x.get(heldBucket, l.Entry.Bytes()))))
 		}
 	}
 	if total > r.vault.store.cfg.MaxDrafts && total > int64(len(r.body)) {
+		if r.entry.Lane == r.vault.inForce().Owner {
+			r.evict = drafts
+			return nil
+		}
 		return fmt.Errorf("%w: %d bytes that lane %s has proposed are not certified; propose one of these entries again", ErrFull, total, r.entry.Lane)
 	}
 	return nil

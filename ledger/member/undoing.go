@@ -3,6 +3,7 @@ package member
 import (
 	"errors"
 	"fmt"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -17,7 +18,7 @@ import (
 // Undoing is an undo for which this member has given its word and holds no certificate.
 type Undoing struct {
 	Release ident.CID
-	Undo    ident.Signed // by whoever had a say; the zero value if a former version has not kept it
+	Undo    ident.Signed // by whoever had a say; the zero value if none is kept for this release
 }
 
 // Undoing returns the undos of a vault that are open.
@@ -112,4 +113,30 @@ func completeUndoing(b *bolt.Bucket) error {
 		err = errors.Join(err, x.put(undoingBucket, id.Bytes(), []byte{}), x.forget(request))
 	}
 	return err
+}
+
+// extendUndo takes back a release that arrives after this member has taken back another one of
+// the same request: its certificate was withheld, and holders must not follow it. Refusing it
+// would be unsafe, since this member may be the only one that hears of it late. In that case
+// SettleUndoing ends the undo.
+func (v *vault) extendUndo(x index, release ident.CID, rec *releaseRecord, now time.Time) error {
+	if rec.Closed || rec.Undo > 0 {
+		return nil
+	}
+	stand, undone, err := x.releasesOf(rec.Request)
+	if err != nil {
+		return err
+	}
+	for _, id := range append(undone, stand...) {
+		other, _, err := x.releaseOf(id)
+		if err != nil {
+			return err
+		}
+		if other.Undo > 0 {
+			// UndoUnder stays unset: the member signs only after it has judged an undo.
+			rec.Undo = ledger.Millis(now)
+			return x.put(undoingBucket, release.Bytes(), []byte{})
+		}
+	}
+	return nil
 }

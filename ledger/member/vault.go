@@ -25,7 +25,8 @@ type vault struct {
 	files   sync.Mutex // held while files of entries are written behind or repaired
 	placing sync.Mutex // held while a placement is kept
 
-	drafting sync.RWMutex // shared by votes whose entries are being written to files
+	drafting   sync.RWMutex // shared by votes whose entries are being written to files
+	ownerFiles sync.Mutex   // see lockOwnerFiles
 
 	releasing sync.Mutex // held while requests, opinions, releases and confirmations are kept
 	needing   sync.Mutex // guards needs
