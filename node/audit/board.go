@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
 	"slices"
 	"sync"
 	"time"
@@ -54,14 +53,7 @@ var (
 
 // OpenBoard opens the board at path. A damaged one, and no other, is put aside for an empty one.
 func OpenBoard(path string, rules Rules) (*Board, error) {
-	b, err := mapped.Sure(mapped.Damaged, func() (*Board, error) { return tryBoard(path, rules) })
-	if !mapped.Damaged(err) {
-		return b, err
-	}
-	if err := os.Rename(path, path+".damaged"); err != nil {
-		return nil, fmt.Errorf("put damaged board aside: %w", err)
-	}
-	return tryBoard(path, rules)
+	return mapped.OpenOrReplace(path, "board", func() (*Board, error) { return tryBoard(path, rules) })
 }
 
 func tryBoard(path string, rules Rules) (*Board, error) {
