@@ -18,6 +18,7 @@ import (
 
 	"holdfast/internal/atomicfile"
 	"holdfast/internal/webpage"
+	"holdfast/node/settings"
 )
 
 // admin is the listener for the operator's own tools, on loopback only.
@@ -29,7 +30,7 @@ type admin struct {
 }
 
 func listenAdmin(dir, addr string) (*admin, error) {
-	if err := checkAdmin(addr); err != nil {
+	if err := settings.CheckAdmin(addr); err != nil {
 		return nil, err
 	}
 	l, err := net.Listen("tcp", addr)
@@ -37,7 +38,7 @@ func listenAdmin(dir, addr string) (*admin, error) {
 		return nil, fmt.Errorf("open admin listener: %w", err)
 	}
 	// A name is what the resolver of this machine makes of it.
-	if err := checkAdmin(l.Addr().String()); err != nil {
+	if err := settings.CheckAdmin(l.Addr().String()); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
 	a := &admin{listener: l, path: filepath.Join(dir, adminName), instance: rand.Text(), key: rand.Text()}
@@ -117,7 +118,7 @@ const instanceHeader = "Holdfast-Instance"
 // be opened from anywhere.
 func loopbackOnly(instance string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if checkAdmin(r.Host) != nil || foreign(r) {
+		if settings.CheckAdmin(r.Host) != nil || foreign(r) {
 			http.Error(w, "only for this machine", http.StatusForbidden)
 			return
 		}
@@ -150,7 +151,7 @@ func (n *Node) serveLive(w http.ResponseWriter, _ *http.Request) {
 
 // serveCanStop answers 412 if the node should not be stopped now.
 func (n *Node) serveCanStop(w http.ResponseWriter, r *http.Request) {
-	report, err := n.stop.judge(r.Context())
+	report, err := n.stop.Check(r.Context())
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return

@@ -9,6 +9,8 @@ import (
 	"testing"
 	"testing/synctest"
 	"time"
+
+	"holdfast/node/settings"
 )
 
 // oneConn is a listener on a connection inside the process.
@@ -32,6 +34,7 @@ func (l oneConn) Addr() net.Addr { return &net.TCPAddr{IP: net.IPv4(127, 0, 0, 1
 // A question that other nodes have to answer is not cut off with those that this one
 // answers alone, and not waited for longer than the client does.
 func TestAnswersAtLeisure(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		takes time.Duration
 		want  string
@@ -77,8 +80,9 @@ func TestAnswersAtLeisure(t *testing.T) {
 // A name that the resolver takes elsewhere is no loopback address: what counts is where
 // the listener is.
 func TestAdminListensOnLoopback(t *testing.T) {
+	t.Parallel()
 	for _, addr := range []string{"0.0.0.0:0", "[::]:0", ":0", "192.0.2.1:0", "example.org:0"} {
-		if a, err := listenAdmin(t.TempDir(), addr); !errors.Is(err, ErrConfig) {
+		if a, err := listenAdmin(t.TempDir(), addr); !errors.Is(err, settings.ErrConfig) {
 			t.Errorf("%s: %v, %v", addr, a, err)
 		}
 	}

@@ -7,8 +7,14 @@ import (
 	"log/slog"
 	"maps"
 	"slices"
+	"strings"
 	"sync"
 	"time"
+
+	"holdfast/node/clock"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
+	"holdfast/node/volume"
 )
 
 // Severity says how soon an alert needs somebody.
@@ -51,12 +57,12 @@ type alarms struct {
 
 // alerts are those of a status, the worst first.
 func (n *Node) alerts(s Status) []Alert {
-	agreed := byOthers(n.now(), s.othersAhead())
+	agreed := clock.Corrected(n.now(), s.othersAhead())
 	list := slices.Concat(
 		ofState(s), ofDisk(s), ofCertificate(s, agreed), ofNetwork(s, n.now(), len(n.config.Bootstrap) > 0), ofReach(s), ofSegments(s), ofVotes(s), ofLimits(s), ofQuota(n.config.VaultQuota),
 		n.ofConfig(), n.ofRoster(agreed), n.ofCopies(),
 	)
-	for _, err := range n.orders.troubles() {
+	for _, err := range n.policy.Errors() {
 		list = append(list, Alert{Severity: Warning, Category: "configuration", about: err.Error(), Text: err.Error(), Hint: "correct the file; until then the node goes on by what it read before"})
 	}
 	return n.alarms.date(append(list, ofRecords(n.stored())...), n.now())
@@ -123,7 +129,7 @@ func (s Severity) rank() int { return slices.Index([]Severity{Critical, Warning,
 func ofState(s Status) (list []Alert) {
 	switch s.State {
 	case StatePaused:
-		list = append(list, Alert{Severity: Critical, Category: "volume", Text: s.Reason, Hint: adviceOn(s.why)})
+		list = append(list, Alert{Severity: Critical, Category: "volume", Text: s.Reason, Hint: volume.AdviceOn(s.why)})
 	case StateDraining:
 		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node gives away what it holds, " + s.Reason, Hint: "holdfast node drain --cancel takes it back"})
 	case StateAway:
@@ -140,17 +146,17 @@ func ofDisk(s Status) (list []Alert) {
 		if v.Damaged > 0 {
 			list = append(list, Alert{Severity: Warning, Category: "disk", about: v.Name, Text: fmt.Sprintf("volume %s has put %d bytes of corrupt shards into quarantine", v.Name, v.Damaged), Hint: "look at the disk's health; what is in quarantine is yours to remove"})
 		}
-		if v.State == StatePaused && s.State != StatePaused {
-			list = append(list, Alert{Severity: Warning, Category: "volume", about: v.Name, Text: fmt.Sprintf("volume %s is paused: %s", v.Name, v.Reason), Hint: adviceOnOther(v.why)})
+		if v.State == volume.StatePaused && s.State != StatePaused {
+			list = append(list, Alert{Severity: Warning, Category: "volume", about: v.Name, Text: fmt.Sprintf("volume %s is paused: %s", v.Name, v.Reason), Hint: volume.AdviceOnOther(v.Err)})
 		}
-		if v.Fault != "" && v.State != StatePaused {
-			one := Alert{Severity: Warning, Category: "disk", about: v.Name + " takes no writes", Text: fmt.Sprintf("volume %s takes nothing new: %s", v.Name, v.Fault), Hint: adviceOn(v.why)}
-			if v.Name == MainVolume {
+		if v.Fault != "" && v.State != volume.StatePaused {
+			one := Alert{Severity: Warning, Category: "disk", about: v.Name + " takes no writes", Text: fmt.Sprintf("volume %s takes nothing new: %s", v.Name, v.Fault), Hint: volume.AdviceOn(v.Err)}
+			if v.Name == settings.MainVolume {
 				one.Severity = Critical // the ledgers are there
 			}
 			list = append(list, one)
 		}
-		if v.State == StateServing && v.Free < v.Capacity/spaceLow {
+		if v.State == volume.StateServing && v.Free < v.Capacity/spaceLow {
 			list = append(list, Alert{Severity: Warning, Category: "space", about: v.Name, Text: fmt.Sprintf("volume %s can take %d bytes more of %d", v.Name, v.Free, v.Capacity), Hint: "offer more, or add a volume; a full node keeps and serves what it has"})
 		}
 	}
@@ -164,7 +170,7 @@ func ofCertificate(s Status, now time.Time) []Alert {
 		Hint: "holdfast node request, holdfast operator certify, and holdfast node certificate while the node runs",
 	}
 	switch {
-	case left >= RenewBefore:
+	case left >= identity.RenewBefore:
 		return nil
 	case left <= 0:
 		one.Severity, one.Text = Critical, fmt.Sprintf("the certificate expired on %s: what this node stores is read, and it gets nothing new", s.Expires.UTC().Format(time.DateOnly))
@@ -197,4 +203,47 @@ func ofQuota(bytes int64) []Alert {
 		return nil
 	}
 	return []Alert{{Severity: Warning, Category: "configuration", about: "vault_quota", Text: fmt.Sprintf("vault_quota in node.toml is %d bytes: no vault can store anything here", bytes), Hint: fmt.Sprintf("write a unit, as \"%dGB\"; to take nothing new: vaults = \"listed\"", bytes)}}
+}
+
+func (n *Node) ofCopies() []Alert {
+	at := n.clones.Addrs()
+	if at == "" {
+		return nil
+	}
+	return []Alert{{
+		Severity: Critical, Category: "copy", Text: "another process runs with this node's key, at " + at + ": the node takes nothing new until one of them is ended",
+		Hint: "end the copy for good; if both are needed, make the second one anew: holdfast node init",
+	}}
+}
+
+// ofRoster says that other nodes do not let this one in: all nodes of a network have the same
+// roster.
+func (n *Node) ofRoster(now time.Time) []Alert {
+	if n.policy == nil {
+		return nil
+	}
+	err := n.policy.AdmitAt(n.policy.Certificate(), now)
+	if err == nil {
+		return nil
+	}
+	return []Alert{{Severity: Critical, Category: "roster", Text: err.Error() + ": the other nodes of the network let this one not in", Hint: "have whoever keeps the network's roster put this operator on it, and put that file here too"}}
+}
+
+// ofConfig says that node.toml has been changed since the node was started, or cannot be used.
+func (n *Node) ofConfig() []Alert {
+	if n.written == nil {
+		return nil
+	}
+	current := n.volumes.WhileUnchanged(func() { n.written.Reload() })
+	if err := n.written.Err(); err != nil {
+		return []Alert{{Severity: Warning, Category: "configuration", about: settings.ConfigName, Text: err.Error(), Hint: "correct node.toml before the next start: until then the node goes on by what it read when it started"}}
+	}
+	keys := settings.ChangedKeys(n.written.Get(), n.config, current)
+	if len(keys) == 0 {
+		return nil
+	}
+	return []Alert{{
+		Severity: Warning, Category: "configuration", about: settings.ConfigName,
+		Text: fmt.Sprintf("node.toml has been changed since the node was started: %s", strings.Join(keys, ", ")), Hint: "start the node again to have it hold",
+	}}
 }

@@ -1,20 +1,36 @@
 package node
 
 import (
+	"errors"
 	"math"
+	"os"
+	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
+	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/identity"
+	"holdfast/node/members"
+	"holdfast/node/nodetest"
+	"holdfast/node/policy"
+	"holdfast/node/settings"
+	"holdfast/node/upkeep"
+	"holdfast/node/volume"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store/health"
 )
 
 // Each trouble has its category and its severity, and lasts as long as it stands.
 func TestAlerts(t *testing.T) {
+	t.Parallel()
 	now := ledgertest.Start()
 	well := func() Status {
 		return Status{
-			State: StateServing, Started: now.Add(-time.Hour), Expires: now.Add(CertificateLife), Peers: 3,
-			Volumes: []VolumeStatus{{Name: "main", State: StateServing, Capacity: 100, Free: 50}},
+			State: StateServing, Started: now.Add(-time.Hour), Expires: now.Add(identity.CertificateLife), Peers: 3,
+			Volumes: []volume.Status{{Name: "main", State: StateServing, Capacity: 100, Free: 50}},
 		}
 	}
 	for name, c := range map[string]struct {
@@ -27,23 +43,23 @@ func TestAlerts(t *testing.T) {
 		"draining":          {func(s *Status) { s.State = StateDraining }, "state", Info},
 		"away":              {func(s *Status) { s.State = StateAway }, "state", Info},
 		"clock":             {func(s *Status) { s.Doubt = "it has jumped" }, "clock", Critical},
-		"a month left":      {func(s *Status) { s.Expires = now.Add(RenewBefore) }, "", ""},
-		"less than a month": {func(s *Status) { s.Expires = now.Add(RenewBefore - time.Second) }, "certificate", Warning},
+		"a month left":      {func(s *Status) { s.Expires = now.Add(identity.RenewBefore) }, "", ""},
+		"less than a month": {func(s *Status) { s.Expires = now.Add(identity.RenewBefore - time.Second) }, "certificate", Warning},
 		"less than a week":  {func(s *Status) { s.Expires = now.Add(expiresSoon - time.Second) }, "certificate", Critical},
 		"expired":           {func(s *Status) { s.Expires = now }, "certificate", Critical},
 		"a clock that is years ahead": {func(s *Status) {
-			s.Expires, s.Skew, s.ClockBad = now.Add(-time.Hour), (2 * CertificateLife).Seconds(), true
+			s.Expires, s.Skew, s.ClockBad = now.Add(-time.Hour), (2 * identity.CertificateLife).Seconds(), true
 		}, "", ""},
 		"expired, and a clock of 1970": {func(s *Status) {
-			s.Expires, s.Skew, s.ClockBad = now.Add(time.Hour), -50*CertificateLife.Seconds(), true
+			s.Expires, s.Skew, s.ClockBad = now.Add(time.Hour), -50*identity.CertificateLife.Seconds(), true
 		}, "certificate", Critical},
 		"corrupt shards":     {func(s *Status) { s.Volumes[0].Damaged = 1 }, "disk", Warning},
-		"one volume of two":  {func(s *Status) { s.Volumes = append(s.Volumes, VolumeStatus{Name: "b", State: StatePaused}) }, "volume", Warning},
+		"one volume of two":  {func(s *Status) { s.Volumes = append(s.Volumes, volume.Status{Name: "b", State: StatePaused}) }, "volume", Warning},
 		"nearly full":        {func(s *Status) { s.Volumes[0].Free = 4 }, "space", Warning},
 		"alone":              {func(s *Status) { s.Peers = 0 }, "network", Critical},
 		"alone at the start": {func(s *Status) { s.Peers, s.Started = 0, now }, "", ""},
 	} {
-		n := &Node{now: func() time.Time { return now }, config: Config{Bootstrap: []string{someNode}}, orders: testOrders(Config{}, ledgertest.Start)}
+		n := &Node{now: func() time.Time { return now }, config: settings.Config{Bootstrap: []string{nodetest.SomeNode}}, policy: nodetest.Policy(t, settings.Config{}, ledgertest.Start)}
 		s := well()
 		c.edit(&s)
 		got := n.alerts(s)
@@ -55,6 +71,7 @@ func TestAlerts(t *testing.T) {
 
 // An alert keeps its beginning while its figures change, and the log hears of it once.
 func TestAlertsAreSaidOnce(t *testing.T) {
+	t.Parallel()
 	var a alarms
 	now := ledgertest.Start()
 	first := a.date([]Alert{{Severity: Info, Category: "state"}, {Severity: Critical, Category: "clock", Text: "an hour"}}, now)
@@ -74,11 +91,12 @@ func TestAlertsAreSaidOnce(t *testing.T) {
 
 // What is wrong with a second volume is news, although the first is away already.
 func TestAlertsTellVolumesApart(t *testing.T) {
+	t.Parallel()
 	var a alarms
 	now := ledgertest.Start()
 	away := func(names ...string) (s Status) {
 		for _, name := range names {
-			s.Volumes = append(s.Volumes, VolumeStatus{Name: name, State: StatePaused})
+			s.Volumes = append(s.Volumes, volume.Status{Name: name, State: StatePaused})
 		}
 		return s
 	}
@@ -93,6 +111,7 @@ func TestAlertsTellVolumesApart(t *testing.T) {
 
 // Whether a node can be reached is judged by what several others say.
 func TestWayIn(t *testing.T) {
+	t.Parallel()
 	told := []string{"/ip4/192.0.2.7/tcp/4710/p2p/12D3"}
 	seen := []string{"192.0.2.7"}
 	for name, c := range map[string]struct {
@@ -119,14 +138,15 @@ func TestWayIn(t *testing.T) {
 // A node that offers more than its file system has is told so, and what is on the volume
 // already is no part of that.
 func TestRoom(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		free, room int64
 		want       Result
 	}{
 		"enough":                  {100 << 30, 99 << 30, Good},
-		"a full volume":           {spared, 0, Good},
+		"a full volume":           {volume.ReservedBytes, 0, Good},
 		"more than is free":       {100 << 30, 100<<30 + 1, Dubious},
-		"none for the ledgers":    {spared - 1, 0, Bad},
+		"none for the ledgers":    {volume.ReservedBytes - 1, 0, Bad},
 		"a system that says none": {math.MaxInt64, 1 << 40, Dubious},
 	} {
 		if got := judgeRoom(c.free, c.room); got.Result != c.want {
@@ -137,9 +157,107 @@ func TestRoom(t *testing.T) {
 
 // A quota of a few bytes is taken as it is, as by earlier versions, and its operator told.
 func TestAlertOfAQuotaWithoutUnit(t *testing.T) {
+	t.Parallel()
 	for quota, want := range map[int64]int{0: 0, 1: 1, 500: 1, 50_000_000: 0} {
 		if got := ofQuota(quota); len(got) != want {
 			t.Errorf("%d: %+v", quota, got)
 		}
 	}
+}
+
+// An absence goes before draining in the status, which gives its reason.
+func TestStateOfAnAbsence(t *testing.T) {
+	t.Parallel()
+	now := ledgertest.Start()
+	i := policy.Intent{Draining: now, Away: policy.Absence{Until: now.Add(time.Hour), Reason: "a new fan"}}
+	if state, reason := intendedState(i, now); state != StateAway || !strings.Contains(reason, "a new fan") {
+		t.Errorf("%s %s", state, reason)
+	}
+}
+
+func TestAlertOfIllCodedSegments(t *testing.T) {
+	t.Parallel()
+	ill := []upkeep.IllCodedStatus{{Vault: "v", Segment: "s", Lane: "l"}}
+	if alerts := ofSegments(Status{IllCoded: ill}); len(alerts) != 1 || alerts[0].Severity != Warning {
+		t.Errorf("alerts %v", alerts)
+	}
+}
+
+// The first member that loses its votes raises an alert at the others, which says how many
+// more may, and one at itself. A member that is being brought in raises none.
+func TestAlertsOfLostVotes(t *testing.T) {
+	t.Parallel()
+	ch := ledgertest.NewVault("bench", 8).Charter
+	var l members.LostVotes
+	at := func(i int) members.Voter { return members.Voter{Vault: ch.ID(), Vote: ch.Members[i].Vote} }
+	alerts := func(own bool) []Alert {
+		v := l.Status(ch, ch.Members[0].Operator, own)
+		if len(v.Lost) == 0 {
+			return nil
+		}
+		s := Status{Vaults: []VaultStatus{{Vault: "v", Voters: &v}, {Vault: "well"}}}
+		if found := examineVotes(s); len(found) != 1 || found[0].Result != Dubious {
+			t.Errorf("the doctor finds %+v", found)
+		}
+		return ofVotes(s)
+	}
+	if l.Note(at(1), nodetest.ErrNoAnswer) || len(alerts(false)) > 0 {
+		t.Error("a silent member has lost its votes")
+	}
+	if !l.Note(at(1), ledgerrpc.ErrUnknownVault) || len(alerts(false)) > 0 {
+		t.Error("a member that does not know the vault yet has lost its votes, or is not asked again")
+	}
+	if l.Note(at(1), nil); len(alerts(false)) > 0 {
+		t.Error("a member that signs has lost its votes")
+	}
+	for i, c := range []struct {
+		err      error
+		own      bool
+		severity Severity
+		text     string
+	}{
+		{ledgerrpc.ErrForgotten, false, Warning, "1 of 8 members of vault v have lost their votes (" + ch.Members[1].Name + "); no backup is possible once 3 have"},
+		{ledgerrpc.ErrForgotten, false, Warning, "2 of 8 members"},
+		{ledgerrpc.ErrForgotten, false, Critical, "no backup is possible any more"},
+		{ledger.ErrNotMember, true, Critical, "this node has lost its votes"},
+	} {
+		l.Note(at(i+1), c.err)
+		got := alerts(c.own)
+		if len(got) != 1 || got[0].Severity != c.severity || !strings.Contains(got[0].Text, c.text) || !strings.Contains(got[0].Hint, "vault change --renew") {
+			t.Errorf("%d lost: %+v", i+1, got)
+		}
+	}
+}
+
+// Law: a disk that takes no writes is offered to nobody and refuses as if it were full, it is
+// named with what to do, and what is on it is served; all of that ends with the fault.
+func TestDiskTakesNoWrites(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	b.Volume.Probes = volume.NewProbes(b.Log)
+	s, g := b.Session(), nodetest.Segment(t, 100_000, 1)
+	b.MustPut(s, g, 0)
+	tmp := filepath.Join(b.Dir(), "tmp")
+	must(t, os.Rename(tmp, tmp+".away"))
+	must(t, os.WriteFile(tmp, nil, 0o600)) // every write to it fails
+	must(t, b.Volume.ProbeDisks(t.Context()))
+	if f := b.Volume.Probes.Fault(b.Dir()); f == nil || f.Kind != health.Failing {
+		t.Fatalf("%+v", f)
+	}
+	v := b.State(settings.MainVolume)
+	alerts := ofDisk(Status{State: StateServing, Volumes: []volume.Status{v}})
+	if v.State != volume.StateServing || v.Fault == "" || v.Free != 0 || len(alerts) == 0 || alerts[0].Category != "disk" || alerts[0].Severity != Critical || alerts[0].Hint == "" {
+		t.Errorf("%+v, %+v", v, alerts)
+	}
+	if err := nodetest.Put(t.Context(), s, nodetest.Nonce, nodetest.Segment(t, 100_000, 2), 0); !errors.Is(err, shardrpc.ErrFull) {
+		t.Error("put:", err)
+	}
+	b.WantShard(s, g)
+	must(t, os.Remove(tmp))
+	must(t, os.Rename(tmp+".away", tmp))
+	must(t, b.Volume.ProbeDisks(t.Context()))
+	if v := b.State(settings.MainVolume); v.Fault != "" || v.Free == 0 {
+		t.Errorf("it is over: %+v", v)
+	}
+	b.MustPut(s, nodetest.Segment(t, 100_000, 2), 0)
 }

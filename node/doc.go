@@ -1,6 +1,5 @@
-// Package node knows the operator's side: it offers one volume's space to vaults,
-// keeps the shards and the ledgers that they entrust to it, and signs for both. It
-// holds no key that opens anything: its import closure has no decryption code, and a
-// test proves it. It stands on p2p, store/disk and ledger/member, and assembles
-// them by hand in Open.
+// Package node assembles a storage node from the packages below it, runs it, and reports on it:
+// admin listener, status, alerts, doctor and web page. It holds no key that opens a backup: its
+// import closure has no decryption code, and a test proves it. Requests arrive in shardserver and
+// ledgerserver; shards leave through release.
 package node

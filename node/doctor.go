@@ -8,6 +8,11 @@ import (
 
 	"holdfast/internal/typed"
 	"holdfast/ledger"
+	"holdfast/node/clock"
+	"holdfast/node/identity"
+	"holdfast/node/peers"
+	"holdfast/node/policy"
+	"holdfast/node/settings"
 	"holdfast/p2p"
 )
 
@@ -65,15 +70,15 @@ const (
 // Examine looks at the node in dir, which does not run: at all that can be seen without
 // other nodes. An error is a folder that holds no node.
 func Examine(ctx context.Context, dir string, now time.Time) ([]Finding, error) {
-	c, err := readConfig(dir)
-	if errors.Is(err, ErrNoNode) {
+	c, err := settings.ReadConfig(dir)
+	if errors.Is(err, settings.ErrNoNode) {
 		return nil, err
 	}
 	if err != nil {
 		return []Finding{bad(checkConfig, "correct node.toml", "%v", err)}, nil
 	}
 	found := []Finding{good(checkConfig, "node.toml can be used")}
-	cert, _, err := readCertificate(dir)
+	cert, _, err := identity.ReadCertificate(dir)
 	if err != nil {
 		return append(found, bad(checkCertificate, "holdfast node request asks the operator for one", "%v", err)), nil
 	}
@@ -86,13 +91,13 @@ func Examine(ctx context.Context, dir string, now time.Time) ([]Finding, error) 
 
 // examine looks at this node, while it runs, and asks others to dial it.
 func (n *Node) examine(ctx context.Context) []Finding {
-	cert := n.orders.current()
-	_, ahead := n.around.seen()
-	now := byOthers(n.now(), ahead)
+	cert := n.policy.Certificate()
+	_, ahead := n.neighbours.Seen()
+	now := clock.Corrected(n.now(), ahead)
 	found := []Finding{
 		n.examineFiles(), examineCertificate(cert, n.config, now), examineRoster(n.dir, n.config, cert, now), n.examineClock(),
 	}
-	found = append(found, examineDisks(ctx, n.dir, n.volumes.current(), n.offered(ctx))...)
+	found = append(found, examineDisks(ctx, n.dir, n.volumes.Current(), n.offered(ctx))...)
 	found = append(found, examineLimits(), n.examinePorts())
 	found = append(found, examineVotes(n.look(ctx))...)
 	for _, a := range n.ofCopies() {
@@ -102,20 +107,20 @@ func (n *Node) examine(ctx context.Context) []Finding {
 }
 
 // offered tells how much each volume should still take.
-func (n *Node) offered(ctx context.Context) func(v VolumeConfig) int64 {
+func (n *Node) offered(ctx context.Context) func(v settings.VolumeConfig) int64 {
 	used := map[string]int64{}
-	for _, v := range n.volumeStatus(ctx) {
+	for _, v := range n.volume.Status(ctx) {
 		used[v.Name] = v.Used
 	}
-	return func(v VolumeConfig) int64 { return v.Capacity - used[v.Name] }
+	return func(v settings.VolumeConfig) int64 { return v.Capacity - used[v.Name] }
 }
 
 // examineFiles says whether what the operator has changed since the start can be used.
 func (n *Node) examineFiles() Finding {
-	if errs := n.orders.troubles(); len(errs) > 0 {
+	if errs := n.policy.Errors(); len(errs) > 0 {
 		return bad(checkConfig, "correct the file; until then the node goes on by what it read before", "%v", errors.Join(errs...))
 	}
-	if _, err := readConfig(n.dir); err != nil {
+	if _, err := settings.ReadConfig(n.dir); err != nil {
 		return bad(checkConfig, "correct node.toml before the next start", "%v", err)
 	}
 	if changed := n.ofConfig(); len(changed) > 0 {
@@ -124,7 +129,7 @@ func (n *Node) examineFiles() Finding {
 	return good(checkConfig, "node.toml and what stands beside it can be used")
 }
 
-func examineCertificate(cert ledger.NodeCertificate, c Config, now time.Time) Finding {
+func examineCertificate(cert ledger.NodeCertificate, c settings.Config, now time.Time) Finding {
 	const renew = "holdfast node request, holdfast operator certify, holdfast node certificate"
 	left := ledger.Time(cert.Expires).Sub(now)
 	switch {
@@ -134,35 +139,35 @@ func examineCertificate(cert ledger.NodeCertificate, c Config, now time.Time) Fi
 		return bad(checkCertificate, renew, "the certificate is for network %s, and node.toml says %s", cert.Network, c.Network)
 	case typed.Place(cert.Zone) != typed.Place(c.Zone):
 		return dubious(checkCertificate, "correct node.toml, or have another certificate made", "the certificate says zone %q, which is what counts, and node.toml says %q", cert.Zone, c.Zone)
-	case left < RenewBefore:
+	case left < identity.RenewBefore:
 		return dubious(checkCertificate, renew, "certificate %d ends in %d days", cert.Serial, int(left.Hours()/24))
 	}
 	return good(checkCertificate, "certificate %d of operator %s, zone %s, is good for %d days", cert.Serial, cert.Name, cert.Zone, int(left.Hours()/24))
 }
 
-func examineRoster(dir string, c Config, cert ledger.NodeCertificate, now time.Time) Finding {
-	if c.Admission != AdmissionRoster {
+func examineRoster(dir string, c settings.Config, cert ledger.NodeCertificate, now time.Time) Finding {
+	if c.Admission != settings.AdmissionRoster {
 		return good(checkRoster, "the network is open: nodes of any operator are let in")
 	}
-	r, err := readAdmission(rosterPath(dir, c))
+	r, err := policy.ReadAdmission(policy.RosterPath(dir, c))
 	if err != nil {
 		return bad(checkRoster, "correct the roster", "%v", err)
 	}
-	if err := r.admit(cert, now); err != nil {
+	if err := r.Admit(cert, now); err != nil {
 		return bad(checkRoster, "the other nodes, if they have the same roster, let this one not in", "%v", err)
 	}
-	return good(checkRoster, "%d operators are let in, %s among them", len(r.names), cert.Name)
+	return good(checkRoster, "%d operators are let in, %s among them", r.Len(), cert.Name)
 }
 
 func (n *Node) examineClock() Finding {
-	count, skew := n.around.seen()
-	if doubt := n.clock.doubt(); doubt != nil {
+	count, skew := n.neighbours.Seen()
+	if doubt := n.clock.Doubt(); doubt != nil {
 		return bad(checkClock, "set this machine's clock right; a time service keeps it so", "%v", doubt)
 	}
 	if count == 0 {
 		return skipped(checkClock, "no other node has told its time")
 	}
-	if skew.Abs() > clockTrust/10 {
+	if skew.Abs() > clock.Tolerance/10 {
 		return dubious(checkClock, "let a time service set it", "the clock is %v from the median of %d other nodes", -skew.Round(time.Second), count)
 	}
 	return good(checkClock, "within %v of the median of %d other nodes", skew.Abs().Round(time.Millisecond), count)
@@ -184,7 +189,7 @@ func Worst(found []Finding) Result {
 
 // announcedPorts are what others are told, at most p2p.MaxPorts of them.
 func (n *Node) announcedPorts() []uint16 {
-	ports, err := p2p.ListenPorts(bare(n.host.Addrs()))
+	ports, err := p2p.ListenPorts(peers.BareAddrs(n.host.Addrs()))
 	if err != nil {
 		return nil
 	}

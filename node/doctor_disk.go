@@ -10,6 +10,8 @@ import (
 	"syscall"
 	"time"
 
+	"holdfast/node/settings"
+	"holdfast/node/volume"
 	"holdfast/store/disk"
 	"holdfast/store/health"
 )
@@ -26,18 +28,18 @@ const (
 
 // examineDisks looks at all volumes of a node, of each of which room says how much it
 // should still take while it serves. One that its operator has paused is left alone.
-func examineDisks(ctx context.Context, dir string, c Config, room func(v VolumeConfig) int64) []Finding {
+func examineDisks(ctx context.Context, dir string, c settings.Config, room func(v settings.VolumeConfig) int64) []Finding {
 	var found []Finding
-	for _, v := range c.volumes() {
+	for _, v := range c.AllVolumes() {
 		var more int64
 		switch v.State {
-		case VolumePaused:
+		case settings.VolumePaused:
 			continue
-		case VolumeServing:
+		case settings.VolumeServing:
 			more = room(v)
 		}
-		if v.Name == MainVolume {
-			found = append(found, examineDisk(ctx, filepath.Join(dir, volumeName), more, "holdfast node resume --new-volume")...)
+		if v.Name == settings.MainVolume {
+			found = append(found, examineDisk(ctx, filepath.Join(dir, settings.VolumeName), more, "holdfast node resume --new-volume")...)
 			continue
 		}
 		for _, f := range examineDisk(ctx, v.Path, more, "holdfast node volume remove "+v.Name+" --lost") {
@@ -50,7 +52,7 @@ func examineDisks(ctx context.Context, dir string, c Config, room func(v VolumeC
 
 // leastRoom is what a volume should still take of which it is not known what is on it,
 // since the node does not run.
-func leastRoom(v VolumeConfig) int64 { return v.Capacity / spaceLow }
+func leastRoom(v settings.VolumeConfig) int64 { return v.Capacity / spaceLow }
 
 // examineDisk looks at the volume in a folder: that it is there, has the room that others
 // are told of, and writes what it is told to write in a time that others wait for. What is
@@ -58,21 +60,21 @@ func leastRoom(v VolumeConfig) int64 { return v.Capacity / spaceLow }
 func examineDisk(ctx context.Context, folder string, room int64, ifLost string) []Finding {
 	if _, err := disk.ReadMarker(folder); err != nil {
 		if errors.Is(err, disk.ErrMarker) {
-			return []Finding{bad(checkDisk, adviceOn(err), "the volume's marker is damaged: %v", err)}
+			return []Finding{bad(checkDisk, volume.AdviceOn(err), "the volume's marker is damaged: %v", err)}
 		}
 		return []Finding{bad(checkDisk, "mount the disk; if it is lost: "+ifLost, "the volume is not there: %v", err)}
 	}
-	if inodes := inodesOnDisk(folder); inodes < sparedInodes {
-		return []Finding{bad(checkDisk, adviceOn(syscall.ENOSPC), "the file system has %d inodes free: it takes no more files", inodes), examineFsync(ctx, folder)}
+	if inodes := volume.InodesOnDisk(folder); inodes < volume.ReservedInodes {
+		return []Finding{bad(checkDisk, volume.AdviceOn(syscall.ENOSPC), "the file system has %d inodes free: it takes no more files", inodes), examineFsync(ctx, folder)}
 	}
-	return []Finding{judgeRoom(freeOnDisk(folder), room), examineFsync(ctx, folder)}
+	return []Finding{judgeRoom(volume.FreeOnDisk(folder), room), examineFsync(ctx, folder)}
 }
 
 func judgeRoom(free, room int64) Finding {
 	switch {
 	case free == math.MaxInt64:
 		return dubious(checkDisk, "", "the volume is there; its file system does not say what is free")
-	case free < spared:
+	case free < volume.ReservedBytes:
 		return bad(checkDisk, "make room: the ledger and the book have to grow", "the file system has %d MiB free", free>>20)
 	case free < room:
 		return dubious(checkDisk, "offer less, or make room", "the file system has %d MiB free, and the volume should take %d MiB more", free>>20, room>>20)
@@ -89,15 +91,15 @@ func examineFsync(ctx context.Context, folder string) Finding {
 			return skipped(checkFsync, "%v", ctx.Err())
 		}
 		var d time.Duration
-		err := inTime(fsyncPatience, func() (err error) {
+		err := volume.WithTimeout(fsyncPatience, func() (err error) {
 			d, err = probe(folder)
 			return err
 		})
-		if errors.Is(err, errSlow) {
-			return bad(checkFsync, adviceOn(&health.Fault{Kind: health.Still}), "a small file is not on the disk after %v: it stands still", fsyncPatience)
+		if errors.Is(err, volume.ErrSlow) {
+			return bad(checkFsync, volume.AdviceOn(&health.Fault{Kind: health.Still}), "a small file is not on the disk after %v: it stands still", fsyncPatience)
 		}
 		if err != nil {
-			return bad(checkFsync, adviceOn(err), "%v", err)
+			return bad(checkFsync, volume.AdviceOn(err), "%v", err)
 		}
 		took = append(took, d)
 	}

@@ -6,13 +6,15 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/node/peers"
+	"holdfast/node/settings"
 	"holdfast/node/wayin"
 )
 
 // examinePorts judges where this node listens, and shows the addresses that it has got.
 func (n *Node) examinePorts() Finding {
 	found := examinePorts(n.config, false)
-	if addrs := bare(n.host.Addrs()); found.Result == Good && len(addrs) > 0 {
+	if addrs := peers.BareAddrs(n.host.Addrs()); found.Result == Good && len(addrs) > 0 {
 		found.Text = strings.Join(addrs, ", ")
 	}
 	return found
@@ -20,7 +22,7 @@ func (n *Node) examinePorts() Finding {
 
 // examinePorts judges where the node listens; the ports are free for it if it does not
 // run.
-func examinePorts(c Config, free bool) Finding {
+func examinePorts(c settings.Config, free bool) Finding {
 	for _, addr := range c.Listen {
 		part := strings.Split(addr, "/")
 		host, port := part[2], part[4]
@@ -43,7 +45,7 @@ func examinePorts(c Config, free bool) Finding {
 
 // examineNetwork says who is there, and whether they can reach this node.
 func (n *Node) examineNetwork(ctx context.Context) []Finding {
-	nodes, err := n.host.Some(ctx, lookMost)
+	nodes, err := n.host.Some(ctx, peers.SampleSize)
 	switch {
 	case err != nil && len(nodes) == 0:
 		return []Finding{bad(checkPeers, "look at bootstrap in node.toml", "%v", err)}
@@ -79,7 +81,7 @@ func judgeWayIn(reached, asked int, seen []string, why string, told []string) Fi
 	case reached < asked:
 		return dubious(checkDialBack, "let the port through firewall and router", "%d of %d nodes get through; the others not to %s", reached, asked, why)
 	case !tells(told, seen):
-		return dubious(checkDialBack, "set `announce` in node.toml to the address that others can reach", "others get through at %s, and the node tells them only %s", strings.Join(seen, ", "), strings.Join(bare(told), ", "))
+		return dubious(checkDialBack, "set `announce` in node.toml to the address that others can reach", "others get through at %s, and the node tells them only %s", strings.Join(seen, ", "), strings.Join(peers.BareAddrs(told), ", "))
 	}
 	return good(checkDialBack, "%d nodes get through at %s", reached, strings.Join(seen, ", "))
 }
@@ -87,7 +89,7 @@ func judgeWayIn(reached, asked int, seen []string, why string, told []string) Fi
 // tells reports whether one of the addresses that others are told is one that they see,
 // or a name, which may stand for it.
 func tells(told, seen []string) bool {
-	return slices.ContainsFunc(bare(told), func(addr string) bool {
+	return slices.ContainsFunc(peers.BareAddrs(told), func(addr string) bool {
 		part := strings.Split(addr, "/")
 		return len(part) > 2 && (strings.HasPrefix(part[1], "dns") || slices.Contains(seen, part[2]))
 	})

@@ -5,6 +5,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"holdfast/node/volume"
 	"holdfast/node/wayin"
 )
 
@@ -96,7 +97,7 @@ func nodeGauges() []gauge {
 }
 
 func volumeGauges() []gauge {
-	bytes := func(what, help string, pick func(v VolumeStatus) int64) gauge {
+	bytes := func(what, help string, pick func(v volume.Status) int64) gauge {
 		return newGauge("holdfast_volume_"+what+"_bytes", help, func(s Status, set func(float64, ...string)) {
 			for _, v := range s.Volumes {
 				set(float64(pick(v)), v.Name)
@@ -109,11 +110,11 @@ func volumeGauges() []gauge {
 				oneOf(v.State, volumeStates(), func(on float64, state string) { set(on, v.Name, state) })
 			}
 		}, "volume", "state"),
-		bytes("allocated", "Bytes that the operator offers.", func(v VolumeStatus) int64 { return v.Capacity }),
-		bytes("used", "Bytes on the volume, trash and quarantine included.", func(v VolumeStatus) int64 { return v.Used }),
-		bytes("free", "Bytes that can still be put.", func(v VolumeStatus) int64 { return v.Free }),
-		bytes("trash", "Bytes in the trash.", func(v VolumeStatus) int64 { return v.Trash }),
-		bytes("reclaimable", "Bytes in quarantine, which the operator may remove.", func(v VolumeStatus) int64 { return v.Damaged }),
+		bytes("allocated", "Bytes that the operator offers.", func(v volume.Status) int64 { return v.Capacity }),
+		bytes("used", "Bytes on the volume, trash and quarantine included.", func(v volume.Status) int64 { return v.Used }),
+		bytes("free", "Bytes that can still be put.", func(v volume.Status) int64 { return v.Free }),
+		bytes("trash", "Bytes in the trash.", func(v volume.Status) int64 { return v.Trash }),
+		bytes("reclaimable", "Bytes in quarantine, which the operator may remove.", func(v volume.Status) int64 { return v.Damaged }),
 		newGauge("holdfast_shards_stored", "Shards on the volume.", func(s Status, set func(float64, ...string)) {
 			for _, v := range s.Volumes {
 				set(float64(v.Shards), v.Name)

@@ -20,6 +20,11 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/book"
+	"holdfast/node/identity"
+	"holdfast/node/nodetest"
+	"holdfast/node/settings"
+	"holdfast/node/volume"
 	"holdfast/store"
 )
 
@@ -44,7 +49,7 @@ func TestMillionChild(t *testing.T) {
 	s := n.Status(t.Context())
 	fmt.Println("started", s.Shards, time.Since(began).Seconds(), residentMemory(t), heap())
 	began = time.Now()
-	must(t, n.volume.use(t.Context(), func(p *parts) error { return p.compare(t.Context()) }))
+	must(t, n.volume.Use(t.Context(), func(p *volume.Stores) error { return p.Compare(t.Context()) }))
 	fmt.Println("compared", s.Shards, time.Since(began).Seconds(), residentMemory(t), heap())
 }
 
@@ -107,14 +112,14 @@ func ledger2026() time.Time { return time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 func newManyNode(t testing.TB, n int) (dir string) {
 	t.Helper()
 	dir = filepath.Join(t.TempDir(), "node")
-	c := initConfig(dir)
+	c := nodetest.InitConfig(dir)
 	c.Config.Capacity, c.Now = 1<<50, ledger2026
-	cert, err := Init(c)
+	cert, err := identity.Init(c)
 	must(t, err)
 	keys := manyKeys(n)
-	volume := filepath.Join(dir, volumeName)
-	fillIndex(t, filepath.Join(volume, "index.db"), keys)
-	fillBook(t, filepath.Join(volume, bookName), keys, cert)
+	folder := filepath.Join(dir, settings.VolumeName)
+	fillIndex(t, filepath.Join(folder, "index.db"), keys)
+	fillBook(t, filepath.Join(folder, volume.BookName), keys, cert)
 	return dir
 }
 
@@ -156,12 +161,13 @@ func fillIndex(t testing.TB, path string, keys []store.Key) {
 // fillBook writes the records of a node's book.
 func fillBook(t testing.TB, path string, keys []store.Key, cert ledger.NodeCertificate) {
 	t.Helper()
-	book, err := openBook(path, bookHold, ledger2026)
+	b, err := book.Open(path, book.Hold, ledger2026)
 	must(t, err)
-	must(t, book.close())
-	r := record{Device: cert.Node, Size: manyRow, Until: book.holdUntil(), Certified: true}
-	fill(t, path, string(bucketShards), keys, func(k store.Key) (key, value []byte) { return encodeShardKey(k), encodeRecord(r) },
-		func(*bbolt.Tx) error { return nil })
+	for _, k := range keys {
+		must(t, b.Arrived(k, cert.Node, [16]byte{}, manyRow, nil))
+		must(t, b.FlushIfFull())
+	}
+	must(t, b.Close())
 }
 
 func fill(t testing.TB, path, bucket string, keys []store.Key, encode func(store.Key) (key, value []byte), last func(*bbolt.Tx) error) {

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"bytes"
 	"context"
 	"encoding/json"
 	"errors"
@@ -15,12 +16,20 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/book"
+	"holdfast/node/identity"
+	"holdfast/node/ledgerserver"
+	"holdfast/node/nodetest"
+	"holdfast/node/settings"
+	"holdfast/node/volume"
 	"holdfast/p2p"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store/disk"
 )
 
 // live is a node that runs in this process.
@@ -32,7 +41,7 @@ type live struct {
 }
 
 // start runs the node in dir until the test ends.
-func start(t *testing.T, dir string, now clock) *live {
+func start(t *testing.T, dir string, now func() time.Time) *live {
 	t.Helper()
 	n, err := Open(t.Context(), dir, Options{Now: now})
 	if err != nil {
@@ -58,29 +67,30 @@ func (l *live) end() {
 func newNode(t *testing.T, operator string, bootstrap ...string) string {
 	t.Helper()
 	dir := filepath.Join(t.TempDir(), operator)
-	c := initConfig(dir)
+	c := nodetest.InitConfig(dir)
 	c.Config.Bootstrap, c.Config.Network = bootstrap, ledgertest.Network
 	c.Operator, c.OperatorName = ledgertest.Key(operator), operator
-	if _, err := Init(c); err != nil {
+	if _, err := identity.Init(c); err != nil {
 		t.Fatal(err)
 	}
 	return dir
 }
 
 func TestNodeAndItsAdmin(t *testing.T) {
+	t.Parallel()
 	dir := newNode(t, "one")
 	if _, err := Ask(t.Context(), dir); !errors.Is(err, ErrNotRunning) {
 		t.Error("before the start:", err)
 	}
 	n := start(t, dir, ledgertest.Start)
-	until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
+	nodetest.Until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
 	s, err := Ask(t.Context(), dir)
 	must(t, err)
-	if s.State != StateServing || s.PID != os.Getpid() || s.Node != n.keys.cert.Node.String() || s.Name != "one" || s.Capacity != 1<<30 || len(s.Vaults) != 0 || s.Serial != 1 {
+	if s.State != StateServing || s.PID != os.Getpid() || s.Node != n.keys.Cert.Node.String() || s.Name != "one" || s.Capacity != 1<<30 || len(s.Vaults) != 0 || s.Serial != 1 {
 		t.Errorf("%+v", s)
 	}
-	if len(s.Addrs) != 1 || !strings.HasSuffix(s.Addrs[0], "/p2p/"+p2p.PeerID(n.keys.cert.Node)) || s.Addrs[0] != n.host.Addrs()[0] {
-		t.Errorf("address %v, peer %s", s.Addrs, p2p.PeerID(n.keys.cert.Node))
+	if len(s.Addrs) != 1 || !strings.HasSuffix(s.Addrs[0], "/p2p/"+p2p.PeerID(n.keys.Cert.Node)) || s.Addrs[0] != n.host.Addrs()[0] {
+		t.Errorf("address %v, peer %s", s.Addrs, p2p.PeerID(n.keys.Cert.Node))
 	}
 	addr, err := AdminAddr(dir)
 	must(t, err)
@@ -215,10 +225,11 @@ func TestStaleAdminFile(t *testing.T) {
 // The volume of a running node is emptied: within a second or two it says so, it
 // does not serve, it makes nothing new, and a restart changes nothing.
 func TestWipeUnderRunningNode(t *testing.T) {
+	t.Parallel()
 	dir := newNode(t, "one")
 	n := start(t, dir, ledgertest.Start)
-	until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
-	volume := filepath.Join(dir, volumeName)
+	nodetest.Until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
+	volume := filepath.Join(dir, settings.VolumeName)
 	entries, err := os.ReadDir(volume)
 	must(t, err)
 	for _, e := range entries {
@@ -226,7 +237,7 @@ func TestWipeUnderRunningNode(t *testing.T) {
 	}
 	wantPaused := func() {
 		t.Helper()
-		until(t, "paused", func() bool { return errors.Is(Ready(t.Context(), dir), ErrNotReady) })
+		nodetest.Until(t, "paused", func() bool { return errors.Is(Ready(t.Context(), dir), ErrNotReady) })
 		s, err := Ask(t.Context(), dir)
 		if err != nil || s.State != StatePaused || s.Reason == "" || s.Free != 0 {
 			t.Errorf("%+v, %v", s, err)
@@ -240,27 +251,30 @@ func TestWipeUnderRunningNode(t *testing.T) {
 	again := start(t, dir, ledgertest.Start)
 	wantPaused()
 	again.end()
-	if _, err := Renew(dir, ledgertest.Key("one"), "one", ledgertest.Start); err != nil {
+	if _, err := identity.Renew(dir, ledgertest.Key("one"), "one", ledgertest.Start); err != nil {
 		t.Fatal(err)
 	}
 	healed := start(t, dir, ledgertest.Start)
-	until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
-	if healed.keys.cert.Serial != 2 || healed.keys.vote.Public() == n.keys.vote.Public() {
+	nodetest.Until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
+	if healed.keys.Cert.Serial != 2 || healed.keys.Vote.Public() == n.keys.Vote.Public() {
 		t.Error("the vote key is the old one")
 	}
 }
 
 // A configuration or keys that cannot be used are errors that leave nothing open.
 func TestOpenRefusals(t *testing.T) {
+	t.Parallel()
 	for name, spoil := range map[string]func(dir string) error{
-		"config":      func(dir string) error { return os.WriteFile(filepath.Join(dir, configName), []byte("x = 1"), 0o600) },
-		"no key":      func(dir string) error { return os.Remove(filepath.Join(dir, NodeKeyName)) },
-		"open key":    func(dir string) error { return os.Chmod(filepath.Join(dir, voteKeyName), 0o644) },
-		"certificate": func(dir string) error { return os.Remove(filepath.Join(dir, certificateName)) },
+		"config": func(dir string) error {
+			return os.WriteFile(filepath.Join(dir, settings.ConfigName), []byte("x = 1"), 0o600)
+		},
+		"no key":      func(dir string) error { return os.Remove(filepath.Join(dir, identity.NodeKeyName)) },
+		"open key":    func(dir string) error { return os.Chmod(filepath.Join(dir, "keys", "vote.key"), 0o644) },
+		"certificate": func(dir string) error { return os.Remove(filepath.Join(dir, identity.CertificateName)) },
 		"address": func(dir string) error {
-			c, err := ReadConfig(dir)
+			c, err := settings.ReadConfig(dir)
 			c.Listen = []string{"/ip4/192.0.2.1/tcp/1"}
-			return errors.Join(err, writeConfig(dir, c))
+			return errors.Join(err, settings.WriteConfig(dir, c))
 		},
 	} {
 		dir := newNode(t, "one")
@@ -268,7 +282,7 @@ func TestOpenRefusals(t *testing.T) {
 		if _, err := Open(t.Context(), dir, Options{Now: ledgertest.Start}); err == nil {
 			t.Errorf("%s: no error", name)
 		}
-		unlock, err := lockFolder(dir)
+		unlock, err := settings.LockFolder(dir)
 		if err != nil {
 			t.Errorf("%s: %v", name, err)
 			continue
@@ -279,9 +293,10 @@ func TestOpenRefusals(t *testing.T) {
 
 // A node whose certificate has expired starts, serves, and says so.
 func TestExpiredCertificateServes(t *testing.T) {
+	t.Parallel()
 	dir := newNode(t, "one")
-	n := start(t, dir, func() time.Time { return ledgertest.Start().Add(CertificateLife) })
-	until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
+	n := start(t, dir, func() time.Time { return ledgertest.Start().Add(identity.CertificateLife) })
+	nodetest.Until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
 	alerts := n.Status(t.Context()).Alerts
 	if !slices.ContainsFunc(alerts, func(a Alert) bool { return a.Category == "certificate" && a.Severity == Critical }) {
 		t.Errorf("alerts: %+v", alerts)
@@ -293,7 +308,7 @@ func TestExpiredCertificateServes(t *testing.T) {
 // device that can reach them. At n = 3 two members prove what nobody knows.
 type pair struct {
 	t      *testing.T
-	clock  *manual
+	clock  *nodetest.Clock
 	nodes  []*live
 	owner  ident.PrivateKey
 	signed ident.Signed
@@ -303,12 +318,12 @@ type pair struct {
 
 func newPair(t *testing.T) *pair {
 	t.Helper()
-	p := &pair{t: t, clock: &manual{t: ledgertest.Start()}, owner: ledgertest.Key("owner")}
-	p.nodes = append(p.nodes, start(t, newNode(t, "one"), p.clock.now))
-	p.nodes = append(p.nodes, start(t, newNode(t, "two", p.nodes[0].host.Addrs()...), p.clock.now))
+	p := &pair{t: t, clock: nodetest.NewClock(), owner: ledgertest.Key("owner")}
+	p.nodes = append(p.nodes, start(t, newNode(t, "one"), p.clock.Now))
+	p.nodes = append(p.nodes, start(t, newNode(t, "two", p.nodes[0].host.Addrs()...), p.clock.Now))
 	draft := ledgertest.NewVault("pair", 3).Draft("pair")
 	for i, n := range p.nodes {
-		c := n.keys.cert
+		c := n.keys.Cert
 		draft.Members[i] = ledger.Member{Operator: c.Operator, Name: c.Name, Node: c.Node, Vote: c.Vote, Zone: c.Zone}
 	}
 	slices.SortFunc(draft.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
@@ -318,23 +333,23 @@ func newPair(t *testing.T) *pair {
 	}
 	device := ledgertest.Key("device")
 	grant, err := ledger.SignGrant(p.owner, ledger.Grant{
-		Vault: p.signed.CID(), Device: device.Public(), Name: "device", Rights: ledger.Full, Index: ledgertest.Recipient(), Issued: ledger.Millis(p.clock.now()),
+		Vault: p.signed.CID(), Device: device.Public(), Name: "device", Rights: ledger.Full, Index: ledgertest.Recipient(), Issued: ledger.Millis(p.clock.Now()),
 	})
 	must(t, err)
 	p.cred = shardrpc.Credential{Charter: p.signed, Grant: grant}
-	host, err := p2p.New(t.Context(), p2p.Config{Key: device, Bootstrap: p.nodes[0].host.Addrs(), Now: p.clock.now})
+	host, err := p2p.New(t.Context(), p2p.Config{Key: device, Bootstrap: p.nodes[0].host.Addrs(), Now: p.clock.Now})
 	must(t, err)
 	t.Cleanup(func() { must(t, host.Close()) })
 	must(t, host.Start(t.Context()))
-	until(t, "the device knows both nodes", func() bool {
+	nodetest.Until(t, "the device knows both nodes", func() bool {
 		found, _ := host.Nodes(t.Context())
 		return len(found) == 2
 	})
 	p.client = shardrpc.NewClient(rpc.Over[p2p.Stream](host), shardrpc.Limits{})
 	t.Cleanup(p.client.Close)
-	until(t, "both nodes know each other", func() bool {
-		a, _ := p.nodes[0].around.seen()
-		b, _ := p.nodes[1].around.seen()
+	nodetest.Until(t, "both nodes know each other", func() bool {
+		a, _ := p.nodes[0].neighbours.Seen()
+		b, _ := p.nodes[1].neighbours.Seen()
 		return a == 1 && b == 1
 	})
 	return p
@@ -344,26 +359,27 @@ func newPair(t *testing.T) *pair {
 // its ID and its owner, and when its time has passed and both members say that they
 // know nothing of it, one of them itself, the shard goes; with one alone it stays.
 func TestTwoNodes(t *testing.T) {
+	t.Parallel()
 	p := newPair(t)
 	ctx, vault := t.Context(), p.signed.CID()
 	for _, n := range p.nodes {
-		at := &ledgers{volume: n.volume, source: n.host.Source, accepted: n.announce.loop.Trigger, stamp: stamp{p.clock.now, n.meters}, log: n.log}
+		at := &ledgerserver.Server{Volume: n.volume, Source: n.host.Source, OnAccept: n.announce.Hurry, Now: p.clock.Now, Meters: n.meters, Log: n.log}
 		if _, err := at.Accept(ctx, p.signed); err != nil {
 			t.Fatal(err)
 		}
 	}
 	for _, n := range p.nodes {
-		until(t, "found by the vault's ID", func() bool { found, _ := n.host.FindVault(ctx, vault); return len(found) == 1 })
-		until(t, "found by the owner", func() bool { found, _ := n.host.FindOwner(ctx, p.owner.Public().ID()); return len(found) == 1 })
-		until(t, "a hint", func() bool { h, err := n.host.GetHint(ctx, vault); return err == nil && len(h.Members) == 2 })
+		nodetest.Until(t, "found by the vault's ID", func() bool { found, _ := n.host.FindVault(ctx, vault); return len(found) == 1 })
+		nodetest.Until(t, "found by the owner", func() bool { found, _ := n.host.FindOwner(ctx, p.owner.Public().ID()); return len(found) == 1 })
+		nodetest.Until(t, "a hint", func() bool { h, err := n.host.GetHint(ctx, vault); return err == nil && len(h.Members) == 2 })
 	}
-	g := segment(t, 100_000, 1)
+	g := nodetest.Segment(t, 100_000, 1)
 	for i, n := range p.nodes {
-		h := p.client.Holder(n.keys.cert.Node, vault, p.cred)
-		must(t, h.Put(ctx, nonce, i, g.Descriptor, g.Rows[i]))
-		signed, err := h.Receipt(ctx, nonce, []shardrpc.Ref{ref(g, i)})
+		h := p.client.Holder(n.keys.Cert.Node, vault, p.cred)
+		must(t, h.Put(ctx, nodetest.Nonce, i, g.Descriptor, g.Rows[i]))
+		signed, err := h.Receipt(ctx, nodetest.Nonce, []shardrpc.Ref{nodetest.Ref(g, i)})
 		must(t, err)
-		if _, err := ledger.VerifyReceipt(signed, n.keys.cert.Vote, vault); err != nil {
+		if _, err := ledger.VerifyReceipt(signed, n.keys.Cert.Vote, vault); err != nil {
 			t.Error(err)
 		}
 		if status := n.Status(ctx); len(status.Vaults) != 1 || !status.Vaults[0].Member || status.Vaults[0].Shards != 1 || status.Shards != 1 {
@@ -372,7 +388,7 @@ func TestTwoNodes(t *testing.T) {
 	}
 	has := func(i int) bool {
 		t.Helper()
-		found, err := p.client.Holder(p.nodes[i].keys.cert.Node, vault, p.cred).Has(ctx, []shardrpc.Ref{ref(g, i)})
+		found, err := p.client.Holder(p.nodes[i].keys.Cert.Node, vault, p.cred).Has(ctx, []shardrpc.Ref{nodetest.Ref(g, i)})
 		must(t, err)
 		return found[0]
 	}
@@ -380,7 +396,7 @@ func TestTwoNodes(t *testing.T) {
 	if !has(0) {
 		t.Error("a shard went before its time")
 	}
-	p.clock.advance(bookHold + time.Hour)
+	p.clock.Advance(book.Hold + time.Hour)
 	must(t, p.nodes[0].sweeps.TriggerWait(ctx))
 	if has(0) || !has(1) {
 		t.Errorf("after its time the shard is there: %v; the other one: %v", has(0), has(1))
@@ -389,5 +405,122 @@ func TestTwoNodes(t *testing.T) {
 	must(t, p.nodes[1].sweeps.TriggerWait(ctx))
 	if !has(1) {
 		t.Error("a shard went although one of two members is down")
+	}
+}
+
+// A node in doubt says so, and consents to nothing.
+func TestNodeInDoubt(t *testing.T) {
+	t.Parallel()
+	dir := newNode(t, "one")
+	must(t, os.WriteFile(filepath.Join(dir, "clock"), []byte(ledgertest.Start().Add(time.Hour).Format(time.RFC3339)), 0o600))
+	n := start(t, dir, ledgertest.Start)
+	nodetest.Until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
+	s, err := Ask(t.Context(), dir)
+	if err != nil || !strings.Contains(s.Doubt, "in doubt") || s.Budget != book.LeastBudget {
+		t.Errorf("%+v, %v", s, err)
+	}
+	addr, err := AdminAddr(dir)
+	must(t, err)
+	if _, body := get(t, addr, "/metrics", addr); !strings.Contains(body, "holdfast_clock_doubt 1") || !strings.Contains(body, `holdfast_volume_trash_bytes{volume="main"} 0`) {
+		t.Error("no metric says so")
+	}
+	if err := n.released.Doubt(); !errors.Is(err, ledger.ErrClockDoubt) {
+		t.Error(err)
+	}
+}
+
+func testRenew(dir string) (ledger.NodeCertificate, error) {
+	return identity.Renew(dir, ledgertest.Key("operator"), "example", ledgertest.Start)
+}
+
+func TestFolderLock(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	nodetest.Init(t, dir)
+	unlock, err := settings.LockFolder(dir)
+	must(t, err)
+	if _, err := settings.LockFolder(dir); !errors.Is(err, settings.ErrRunning) {
+		t.Error(err)
+	}
+	if _, err := testRenew(dir); !errors.Is(err, settings.ErrRunning) {
+		t.Error("renewed under a running node:", err)
+	}
+	if _, err := Open(t.Context(), dir, Options{Now: ledgertest.Start}); !errors.Is(err, settings.ErrRunning) {
+		t.Error("opened twice:", err)
+	}
+	must(t, unlock())
+	unlock, err = settings.LockFolder(dir)
+	must(t, err)
+	must(t, unlock())
+}
+
+// Book and shelf are compared as soon as an operator says that a volume is lost, and not when
+// the day is over: until then nobody repairs what was on it.
+func TestLostVolumeIsNoticedAtOnce(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	path := b.AddDisk("two")
+	compared := make(chan struct{}, 1)
+	n := &Node{}
+	b.Volume.OnDisksChanged = n.disksChanged
+	n.drains = bg.NewLoop("drain volumes", time.Hour, func(context.Context) error { return nil })
+	n.reconciles = bg.NewLoop("compare", 24*time.Hour, func(context.Context) error {
+		compared <- struct{}{}
+		return nil
+	})
+	var group bg.Group
+	defer func() { must(t, group.Close(context.Background())) }()
+	group.Go("compare", n.reconciles.Run)
+	must(t, os.RemoveAll(path))
+	must(t, b.Volume.Watch(t.Context()))
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}))
+	select {
+	case <-compared:
+	case <-time.After(10 * time.Second):
+		t.Error("nobody looks for what was on the volume")
+	}
+}
+
+// Where only the ledgers are lost, a new vote key costs no shard; a whole volume is not replaced.
+func TestShardsOutliveLedgers(t *testing.T) {
+	t.Parallel()
+	for name, spoil := range map[string]func(folder string) error{
+		"the ledgers are gone": func(folder string) error { return os.RemoveAll(filepath.Join(folder, settings.LedgerName)) },
+		"and the marker too": func(folder string) error {
+			return errors.Join(os.RemoveAll(filepath.Join(folder, settings.LedgerName)), os.Truncate(filepath.Join(folder, disk.MarkerName), 0))
+		},
+		"their database is damaged, and the marker": func(folder string) error {
+			return errors.Join(os.Truncate(filepath.Join(folder, settings.LedgerName, "member.db"), 100), os.Remove(filepath.Join(folder, disk.MarkerName)))
+		},
+	} {
+		dir := t.TempDir()
+		before := nodetest.Init(t, dir)
+		folder := filepath.Join(dir, settings.VolumeName)
+		n, err := Open(t.Context(), dir, Options{Now: ledgertest.Start})
+		must(t, err)
+		g := nodetest.Segment(t, 1000, 1)
+		key := g.Key(ident.SumDagCBOR([]byte("vault")), 0)
+		must(t, n.volume.Use(t.Context(), func(p *volume.Stores) error {
+			return p.Shelf.Put(t.Context(), key, g.Descriptor, bytes.NewReader(g.Rows[0]))
+		}))
+		must(t, n.close())
+		if _, err := testRenew(dir); !errors.Is(err, identity.ErrVolumeInUse) {
+			t.Errorf("%s: a whole volume is replaced: %v", name, err)
+		}
+		must(t, spoil(folder))
+		cert, err := testRenew(dir)
+		if err != nil || cert.Vote == before.Vote {
+			t.Errorf("%s: %v", name, err)
+			continue
+		}
+		n, err = Open(t.Context(), dir, Options{Now: ledgertest.Start})
+		must(t, err)
+		if err := n.volume.Use(t.Context(), func(p *volume.Stores) error { _, err := p.Shelf.Stat(t.Context(), key); return err }); err != nil {
+			t.Errorf("%s: the shard: %v", name, err)
+		}
+		must(t, n.close())
+		if _, err := testRenew(dir); !errors.Is(err, identity.ErrVolumeInUse) {
+			t.Errorf("%s: renewed twice: %v", name, err)
+		}
 	}
 }

@@ -72,6 +72,7 @@ func readDocument(t *testing.T, name string) string {
 // Every metric that documents, alert rules and the dashboard name is there, and every
 // one that is there is in ops/README.md. No label has a value for each object.
 func TestMetricsAreAsDocumented(t *testing.T) {
+	t.Parallel()
 	metrics := metricLabels(t)
 	for _, document := range []string{"ops/alerts.yml", "ops/grafana.json", "ops/README.md"} {
 		for _, name := range named(readDocument(t, document)) {
@@ -107,6 +108,7 @@ type ruleFile struct {
 // The alert rules have the form that Prometheus reads, and each says how bad it is and
 // what to do.
 func TestAlertRules(t *testing.T) {
+	t.Parallel()
 	var file ruleFile
 	d := yaml.NewDecoder(strings.NewReader(readDocument(t, "ops/alerts.yml")))
 	d.KnownFields(true)
@@ -183,6 +185,7 @@ func balanced(expr string) string {
 // The dashboard is one that Grafana imports: panels that do not lie over one another,
 // each with a question, from a source that the reader chooses.
 func TestDashboard(t *testing.T) {
+	t.Parallel()
 	var board struct {
 		UID, Title    string
 		SchemaVersion int

@@ -11,6 +11,8 @@ import (
 
 	"holdfast/internal/webpage"
 	"holdfast/ledger"
+	"holdfast/node/drain"
+	"holdfast/node/traffic"
 )
 
 //go:embed page
@@ -19,14 +21,14 @@ var pageFiles embed.FS
 // page is the node's web page: what Status says, for a person.
 type page struct {
 	status func(ctx context.Context) Status
-	now    clock
+	now    func() time.Time
 	page   *webpage.Page
 }
 
-func newPage(status func(ctx context.Context) Status, now clock) *page {
+func newPage(status func(ctx context.Context) Status, now func() time.Time) *page {
 	return &page{status: status, now: now, page: webpage.Parse(pageFiles, "page/*.html", map[string]any{
 		"stateClass": stateClass, "holderClass": holderClass, "marginClass": marginClass, "severityClass": severityClass,
-		"short": short, "className": className, "drained": func(d *DrainStatus) float64 { return webpage.Part(d.Of-d.Shards, d.Of) }, "hundredths": func(part float64) float64 { return 100 * part },
+		"short": short, "className": className, "drained": func(d *drain.Status) float64 { return webpage.Part(d.Of-d.Shards, d.Of) }, "hundredths": func(part float64) float64 { return 100 * part },
 		"seconds": func(s float64) string { return webpage.Span(time.Duration(s * float64(time.Second))) },
 	})}
 }
@@ -149,14 +151,14 @@ func short(name string) string {
 
 // className says in words what a class of traffic is for.
 func className(c string) string {
-	switch class(c) {
-	case classPut:
+	switch traffic.Class(c) {
+	case traffic.ClassPut:
 		return "backups"
-	case classGet:
+	case traffic.ClassGet:
 		return "restores"
-	case classRepair:
+	case traffic.ClassRepair:
 		return "repair"
-	case classAudit:
+	case traffic.ClassAudit:
 		return "audits"
 	}
 	return c

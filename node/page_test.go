@@ -10,6 +10,8 @@ import (
 
 	"holdfast/internal/webpage/pagetest"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodetest"
+	"holdfast/node/settings"
 	"holdfast/store/disk"
 )
 
@@ -19,7 +21,7 @@ func TestPageInBrowser(t *testing.T) {
 	dir := newNode(t, "one")
 	n := start(t, dir, ledgertest.Start)
 	defer n.end()
-	until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
+	nodetest.Until(t, "ready", func() bool { return Ready(t.Context(), dir) == nil })
 	addr, err := AdminAddr(dir)
 	must(t, err)
 	home := "http://" + addr + "/"
@@ -33,7 +35,7 @@ func TestPageInBrowser(t *testing.T) {
 	}
 	b.Until("bars of no size have none", `document.querySelector("#volumes svg.bar .part").getBoundingClientRect().width === 0`)
 
-	must(t, os.Remove(filepath.Join(dir, volumeName, disk.MarkerName)))
+	must(t, os.Remove(filepath.Join(dir, settings.VolumeName, disk.MarkerName)))
 	b.Until("the page says that the volume is gone", `document.querySelector("#verdict").innerText.includes("mount the disk again")`)
 	b.Until("in its title as well", `document.title.includes("paused")`)
 	b.Inspect()
@@ -47,6 +49,7 @@ func TestPageInBrowser(t *testing.T) {
 
 // The sentence on top says the worst first.
 func TestSentence(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		status      Status
 		class, text string

@@ -3,7 +3,6 @@ package node
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"sync"
 	"time"
@@ -12,7 +11,6 @@ import (
 	"holdfast/node/audit"
 	"holdfast/node/wayin"
 	"holdfast/p2p"
-	"holdfast/p2p/shardrpc"
 )
 
 // This file holds what follows from whether a node can be dialled: this one, by the word of
@@ -36,7 +34,7 @@ type ReachStatus struct {
 // watchWayIn makes what asks others to dial this node.
 func (n *Node) watchWayIn() *wayin.Watch {
 	return wayin.New(wayin.Config{
-		Network: hostOf{n}, Operator: n.keys.cert.Operator, Every: min(wayin.DefaultEvery, n.config.AuditEvery.Or(audit.DefaultEvery)),
+		Network: hostOf{n}, Operator: n.keys.Cert.Operator, Every: min(wayin.DefaultEvery, n.config.AuditEvery.Or(audit.DefaultEvery)),
 		Now: n.now, Changed: func(ctx context.Context) { _ = n.host.Tell(ctx) }, Log: n.log,
 	})
 }
@@ -127,26 +125,4 @@ func (n *Node) shut(ctx context.Context, all []p2p.Node) map[ident.PublicKey]boo
 func (n *Node) dialledOf(ctx context.Context, all []p2p.Node) []p2p.Node {
 	shut := n.shut(ctx, all)
 	return slices.DeleteFunc(all, func(one p2p.Node) bool { return shut[one.Certificate.Node] })
-}
-
-// dialledFirst is a holder that is asked only if it can be dialled.
-type dialledFirst struct {
-	audit.Peer
-	dial func(ctx context.Context) error
-}
-
-// Audit implements shardrpc.Auditable.
-func (d dialledFirst) Audit(ctx context.Context, challenges []shardrpc.Challenge) ([]shardrpc.Outcome, error) {
-	if err := d.dial(ctx); err != nil {
-		return nil, fmt.Errorf("audit: %w", err)
-	}
-	return d.Peer.Audit(ctx, challenges)
-}
-
-// Info implements audit.Peer.
-func (d dialledFirst) Info(ctx context.Context, devices ...ident.PublicKey) (shardrpc.Info, error) {
-	if err := d.dial(ctx); err != nil {
-		return shardrpc.Info{}, fmt.Errorf("ask holder: %w", err)
-	}
-	return d.Peer.Info(ctx, devices...)
 }

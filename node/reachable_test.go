@@ -10,6 +10,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodetest"
+	"holdfast/node/settings"
 	"holdfast/node/wayin"
 	"holdfast/p2p"
 )
@@ -22,12 +24,12 @@ func shutNode(t *testing.T, operator string, bootstrap ...string) string {
 	free, err := net.Listen("tcp", "127.0.0.1:0")
 	must(t, err)
 	defer free.Close()
-	c, err := ReadConfig(dir)
+	c, err := settings.ReadConfig(dir)
 	must(t, err)
 	_, port, err := net.SplitHostPort(free.Addr().String())
 	must(t, err)
 	c.Announce = []string{"/ip4/127.0.0.1/tcp/" + port}
-	must(t, writeConfig(dir, c))
+	must(t, settings.WriteConfig(dir, c))
 	return dir
 }
 
@@ -37,9 +39,9 @@ func TestNodeThatNobodyCanDial(t *testing.T) {
 	first := start(t, newNode(t, "one"), ledgertest.Start)
 	open := start(t, newNode(t, "two", first.host.Addrs()...), ledgertest.Start)
 	shut := start(t, shutNode(t, "three", first.host.Addrs()...), ledgertest.Start)
-	until(t, "all know each other", func() bool {
-		a, _ := first.around.seen()
-		b, _ := shut.around.seen()
+	nodetest.Until(t, "all know each other", func() bool {
+		a, _ := first.neighbours.Seen()
+		b, _ := shut.neighbours.Seen()
 		return a == 2 && b == 2
 	})
 	for _, n := range []*live{open, shut} {
@@ -62,15 +64,15 @@ func TestNodeThatNobodyCanDial(t *testing.T) {
 			t.Errorf("%s: %d, without %q", path, code, want)
 		}
 	}
-	nodes, err := nearby{first.Node}.nodes(t.Context(), nil)
+	nodes, err := directory{first.Node}.Nodes(t.Context(), nil)
 	must(t, err)
 	for _, n := range nodes {
-		if isShut := n.Certificate.Node == shut.keys.cert.Node; isShut != (n.Space == 0) {
+		if isShut := n.Certificate.Node == shut.keys.Cert.Node; isShut != (n.Space == 0) {
 			t.Errorf("%s counts with %d bytes", n.Certificate.Name, n.Space)
 		}
 	}
-	wantSilent(t, first, shut.keys.cert.Node, true)
-	wantSilent(t, first, open.keys.cert.Node, false)
+	wantSilent(t, first, shut.keys.Cert.Node, true)
+	wantSilent(t, first, open.keys.Cert.Node, false)
 }
 
 // wantSilent asks a holder for a sign of life, as audits do.

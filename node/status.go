@@ -8,6 +8,14 @@ import (
 	"time"
 
 	"holdfast/ledger"
+	"holdfast/node/book"
+	"holdfast/node/clock"
+	"holdfast/node/drain"
+	"holdfast/node/members"
+	"holdfast/node/policy"
+	"holdfast/node/traffic"
+	"holdfast/node/upkeep"
+	"holdfast/node/volume"
 	"holdfast/p2p"
 )
 
@@ -27,7 +35,7 @@ func nodeStates() []string {
 
 // volumeStates are those of a volume.
 func volumeStates() []string {
-	return []string{StateServing, StatePaused, StateDraining, volumeDrained}
+	return []string{volume.StateServing, volume.StatePaused, volume.StateDraining, volume.StateDrained}
 }
 
 // Status is what a node says of itself to its operator.
@@ -65,18 +73,18 @@ type Status struct {
 	AnnounceOverdue int `json:"announcements_overdue"` // of these, since so long that they are hard to find
 
 	// IllCoded are segments whose writers have coded them wrongly: they are not repaired.
-	IllCoded []IllCodedStatus `json:"ill_coded,omitempty"`
+	IllCoded []upkeep.IllCodedStatus `json:"ill_coded,omitempty"`
 
-	Volumes []VolumeStatus `json:"volumes"`
-	Repair  RepairStatus   `json:"repair"`
-	Traffic TrafficStatus  `json:"traffic"`
-	Alerts  []Alert        `json:"alerts"`
-	Limits  []LimitStatus  `json:"limits"`          // of what others can use up
-	Drain   *DrainStatus   `json:"drain,omitempty"` // of a node that gives away what it holds
+	Volumes []volume.Status     `json:"volumes"`
+	Repair  upkeep.RepairStatus `json:"repair"`
+	Traffic traffic.Status      `json:"traffic"`
+	Alerts  []Alert             `json:"alerts"`
+	Limits  []LimitStatus       `json:"limits"`          // of what others can use up
+	Drain   *drain.Status       `json:"drain,omitempty"` // of a node that gives away what it holds
 
-	Standing []Standing  `json:"standing"` // by vault: what its members say of this node
-	Audits   AuditStatus `json:"audits"`
-	Scrub    ScrubStatus `json:"scrub"`
+	Standing []upkeep.Standing  `json:"standing"` // by vault: what its members say of this node
+	Audits   AuditStatus        `json:"audits"`
+	Scrub    volume.ScrubStatus `json:"scrub"`
 
 	why      error  // behind Reason, of a paused node
 	refusals int    // nodes that answer and let this one not in
@@ -95,32 +103,6 @@ type AuditStatus struct {
 	Timeouts int64 `json:"timeouts"`
 }
 
-// VolumeStatus is how one volume is. Sizes are in bytes, and 0 while it is paused.
-type VolumeStatus struct {
-	Name     string `json:"name"`
-	Path     string `json:"path"`
-	ID       string `json:"id,omitempty"`
-	State    string `json:"state"`            // serving, paused, draining, or drained: it can be removed
-	Reason   string `json:"reason,omitempty"` // why it is paused
-	Capacity int64  `json:"capacity"`
-	Used     int64  `json:"used"` // trash, quarantine and databases included
-	Free     int64  `json:"free"`
-	Shards   int64  `json:"shards"`
-	Trash    int64  `json:"trash"`
-	Damaged  int64  `json:"damaged"`         // in quarantine
-	Fault    string `json:"fault,omitempty"` // why its disk takes no writes
-
-	why error // behind Reason or Fault
-}
-
-// IllCodedStatus is a segment whose rows do not belong together, and the lane that has
-// brought it.
-type IllCodedStatus struct {
-	Vault   string `json:"vault"`
-	Segment string `json:"segment"`
-	Lane    string `json:"lane"`
-}
-
 // VaultStatus is what a node keeps of one vault.
 type VaultStatus struct {
 	Vault  string `json:"vault"`
@@ -128,10 +110,10 @@ type VaultStatus struct {
 	Bytes  int64  `json:"bytes"`
 	Shards int64  `json:"shards"`
 
-	Custody *CustodyStatus `json:"custody,omitempty"` // of a member: see there
-	Catalog *CatalogStatus `json:"catalog,omitempty"` // likewise
-	Holders []HolderStatus `json:"holders,omitempty"` // of a member: all that were audited, by node
-	Voters  *VotersStatus  `json:"voters,omitempty"`  // of a member: there if any has lost its votes
+	Custody *CustodyStatus        `json:"custody,omitempty"` // of a member: see there
+	Catalog *CatalogStatus        `json:"catalog,omitempty"` // likewise
+	Holders []HolderStatus        `json:"holders,omitempty"` // of a member: all that were audited, by node
+	Voters  *members.VotersStatus `json:"voters,omitempty"`  // of a member: there if any has lost its votes
 }
 
 // CustodyStatus is how safe a member believes the segments of a vault to be: by who
@@ -145,34 +127,6 @@ type CustodyStatus struct {
 	Below    int64   `json:"below_target"`  // segments that lack a shard
 	AtRisk   int64   `json:"at_risk"`       // of these, have a margin of 2 at most, or are lost
 	Lost     int64   `json:"unrecoverable"`
-}
-
-// TrafficStatus is what payload has come and gone since the start.
-type TrafficStatus struct {
-	LimitIn  int64         `json:"limit_in"` // bytes a second that hold now; 0 for none
-	LimitOut int64         `json:"limit_out"`
-	Classes  []ClassStatus `json:"classes"`
-}
-
-// ClassStatus is what was moved for one purpose, in bytes.
-type ClassStatus struct {
-	Class string `json:"class"` // put, get, repair, audit
-	In    int64  `json:"in"`
-	Out   int64  `json:"out"`
-}
-
-// RepairStatus is what this node does as a steward, for all its vaults.
-type RepairStatus struct {
-	Queue     int64   `json:"queue"`          // segments that it is to repair
-	Active    int64   `json:"active"`         // of these, are being worked on
-	Oldest    float64 `json:"oldest_seconds"` // how long the first of them has waited
-	Rebuilt   int64   `json:"rebuilt"`        // shards rebuilt or moved since the start, and recorded by a quorum
-	Completed int64   `json:"completed"`      // of these, nobody had ever held: their commits were incomplete
-	Moved     int64   `json:"moved"`          // of these, were copied from holders that leave
-	Failed    int64   `json:"failed"`         // times that a segment was put off since the start
-	Dropped   int64   `json:"dropped"`        // shards that this node let go of since the start because others hold them now
-	Bytes     int64   `json:"bytes"`          // read and written for it since the start
-	IllCoded  int64   `json:"ill_coded"`      // segments that their writer has coded wrongly: nothing is done about them
 }
 
 // HolderStatus is what a member's audits have found of a holder: see audit.Holder.
@@ -190,19 +144,15 @@ type HolderStatus struct {
 	Timeouts int64     `json:"timeouts"`
 }
 
-// unusable reports whether a clock is so far from the others' that certificates made
-// now would not hold there.
-func unusable(skew time.Duration) bool { return skew.Abs() > ledger.ClockSkew }
-
 // state says how the node is, and why.
 func (n *Node) state() (state, reason string) {
 	if n.stopping.Load() {
 		return StateStopping, ""
 	}
-	if err := n.volume.paused(); err != nil {
-		return StatePaused, reasonOf(err)
+	if err := n.volume.Paused(); err != nil {
+		return StatePaused, volume.ReasonOf(err)
 	}
-	return n.orders.intent.get().state(n.now())
+	return intendedState(n.policy.Intent(), n.now())
 }
 
 // serves reports whether a node in this state gives what it holds, and votes.
@@ -213,36 +163,36 @@ func serves(state string) bool {
 // Status says how the node is, and has it look around for what it says next.
 func (n *Node) Status(ctx context.Context) Status {
 	s := n.look(ctx)
-	n.around.refresh()
+	n.neighbours.Refresh()
 	return s
 }
 
 // look says how the node is.
 func (n *Node) look(ctx context.Context) Status {
-	cert := n.orders.current()
+	cert := n.policy.Certificate()
 	s := Status{
 		Node: cert.Node.String(), PeerID: p2p.PeerID(cert.Node), Operator: cert.Operator.String(), Name: cert.Name,
 		Network: cert.Network, Zone: cert.Zone, Version: Version(), PID: os.Getpid(), Started: n.started,
-		Expires: ledger.Time(cert.Expires), Serial: cert.Serial, Addrs: n.host.Addrs(), Capacity: n.volumes.total(), Vaults: []VaultStatus{},
+		Expires: ledger.Time(cert.Expires), Serial: cert.Serial, Addrs: n.host.Addrs(), Capacity: n.volumes.Total(), Vaults: []VaultStatus{},
 	}
-	s.Repair = n.steward.status()
+	s.Repair = n.steward.Status()
 	s, err := n.lookInside(ctx, s)
 	s.State, s.Reason = n.state()
-	s.why = n.volume.paused()
+	s.why = n.volume.Paused()
 	if err != nil && s.Reason == "" {
 		s.Reason = err.Error()
 	}
-	s.Traffic = n.throttle.status()
-	s.Standing, s.Scrub = n.standing.standings(), n.scrub.status(ctx)
-	s.Announce, s.AnnounceOverdue = n.announce.waiting()
+	s.Traffic = n.throttle.Status()
+	s.Standing, s.Scrub = n.standing.Standings(), n.scrub.Status(ctx)
+	s.Announce, s.AnnounceOverdue = n.announce.Waiting()
 	s.refusals, s.refusal = n.host.Refusals()
-	count, skew := n.around.seen()
-	s.Peers, s.Skew, s.ClockBad = count, -skew.Seconds(), unusable(skew)
-	if doubt := n.clock.doubt(); doubt != nil {
+	count, skew := n.neighbours.Seen()
+	s.Peers, s.Skew, s.ClockBad = count, -skew.Seconds(), clock.Unusable(skew)
+	if doubt := n.clock.Doubt(); doubt != nil {
 		s.Doubt = doubt.Error()
 	}
 	s.Reach = n.reachStatus()
-	s.Drain = n.drainer.status()
+	s.Drain = n.drainer.Status()
 	s.Alerts = n.alerts(s)
 	return s
 }
@@ -253,30 +203,30 @@ const lookPatience = 3 * time.Second
 // lookInside says what is on the volumes, as far as their disks answer in time.
 func (n *Node) lookInside(ctx context.Context, s Status) (Status, error) {
 	full := s
-	err := inTime(lookPatience, func() error { return n.readVolumes(context.WithoutCancel(ctx), &full) })
-	if errors.Is(err, errSlow) {
-		s.Volumes = []VolumeStatus{} // full is still being written to
+	err := volume.WithTimeout(lookPatience, func() error { return n.readVolumes(context.WithoutCancel(ctx), &full) })
+	if errors.Is(err, volume.ErrSlow) {
+		s.Volumes = []volume.Status{} // full is still being written to
 		return s, err
 	}
 	return full, err
 }
 
 func (n *Node) readVolumes(ctx context.Context, s *Status) error {
-	err := n.volume.use(ctx, func(p *parts) error {
-		u, err := p.shelf.Usage(ctx)
-		s.Used, s.Free, s.Shards, s.Trash = u.Used, p.shelf.Room(ctx), u.Shards, u.Trashed
-		s.Budget = deletionBudget(n.config.DeletionBudget, u)
-		s.Erased = p.book.erased(n.now())
-		t := p.board.Totals()
+	err := n.volume.Use(ctx, func(p *volume.Stores) error {
+		u, err := p.Shelf.Usage(ctx)
+		s.Used, s.Free, s.Shards, s.Trash = u.Used, p.Shelf.Room(ctx), u.Shards, u.Trashed
+		s.Budget = book.DeletionBudget(n.config.DeletionBudget, u)
+		s.Erased = p.Book.Erased(n.now())
+		t := p.Board.Totals()
 		s.Audits = AuditStatus{t.Holders, t.Suspect, t.Gone, t.Missing, t.Issued, t.Passed, t.Failed, t.Timeouts}
 		s.Vaults = n.safety.vaults(p)
-		s.Limits = p.limits(s.Vaults)
-		n.puller.lost.tell(p, s.Vaults)
-		s.IllCoded = p.illCoded()
+		s.Limits = limitsOf(p, s.Vaults)
+		addVoters(&n.lostVotes, p, s.Vaults)
+		s.IllCoded = upkeep.IllCoded(p)
 		s.Repair.IllCoded = int64(len(s.IllCoded))
 		return err
 	})
-	s.Volumes = n.volumeStatus(ctx)
+	s.Volumes = n.volume.Status(ctx)
 	s.Used = 0
 	for _, v := range s.Volumes {
 		s.Used += v.Used
@@ -326,4 +276,24 @@ func (s Status) holders() iter.Seq[HolderStatus] {
 			}
 		}
 	}
+}
+
+// intendedState is announced in the words of a node's status.
+func intendedState(i policy.Intent, now time.Time) (state, reason string) {
+	switch announced, until := i.Announced(now); announced {
+	case p2p.Away:
+		reason = "until " + until.UTC().Format(time.RFC3339)
+		if i.Away.Reason != "" {
+			reason += ": " + i.Away.Reason
+		}
+		return StateAway, reason
+	case p2p.Draining:
+		return StateDraining, "since " + i.Draining.UTC().Format(time.RFC3339)
+	}
+	return StateServing, ""
+}
+
+// othersAhead is how far the clocks of other nodes are ahead of this one.
+func (s Status) othersAhead() time.Duration {
+	return time.Duration(-s.Skew * float64(time.Second))
 }

@@ -10,7 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
 )
 
 // Add makes one more node, starts it, and returns its name when it is ready. Its
@@ -42,7 +43,7 @@ func (n *Network) makeNode(d nodeDesc) (addr string, err error) {
 	if err != nil {
 		return "", err
 	}
-	c, err := node.ReadConfig(n.NodeDir(nodeName(0)))
+	c, err := settings.ReadConfig(n.NodeDir(nodeName(0)))
 	if err != nil {
 		return "", err
 	}
@@ -101,7 +102,7 @@ func (n *Network) operatorKey(name string) error {
 	if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	_, err = node.GenerateKeyFile(n.OperatorKey(name), node.OperatorKey, name)
+	_, err = identity.GenerateKeyFile(n.OperatorKey(name), identity.OperatorKey, name)
 	return err
 }
 

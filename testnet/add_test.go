@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"holdfast/node"
+	"holdfast/node/settings"
 )
 
 // A network grows: by a node of an operator who is there, and by new operators.
@@ -12,7 +12,7 @@ func TestAdd(t *testing.T) {
 	ctx := t.Context()
 	n, err := InProcess(ctx, Config{
 		Dir: t.TempDir(), Nodes: 2, Capacity: 1 << 30,
-		Node: func(name string, c *node.Config) { c.VaultQuota = 1 << 20; c.Zone = "lost" },
+		Node: func(name string, c *settings.Config) { c.VaultQuota = 1 << 20; c.Zone = "lost" },
 	})
 	down(t, n, err)
 	for _, want := range []struct{ operator, name, of, zone string }{
@@ -29,7 +29,7 @@ func TestAdd(t *testing.T) {
 		if got.Name != name || got.State != StateRunning || got.Operator != want.of || got.Zone != want.zone || got.Status.Name != want.of || got.Status.Zone != want.zone {
 			t.Errorf("%+v: %+v", want, got)
 		}
-		c, err := node.ReadConfig(n.NodeDir(name))
+		c, err := settings.ReadConfig(n.NodeDir(name))
 		if err != nil || c.VaultQuota != 1<<20 || c.Capacity != 1<<30 || len(c.Bootstrap) != min(len(all)-1, bootstrapNodes) {
 			t.Errorf("%s: %+v, %v", name, c, err)
 		}

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/node"
+	"holdfast/node/settings"
 )
 
 // Config describes a network to be started.
@@ -31,7 +31,7 @@ type Config struct {
 
 	// Node may set keys of a node's node.toml before the node is made; nil leaves the
 	// defaults. Network, zone, listen and bootstrap are set after it.
-	Node func(name string, c *node.Config)
+	Node func(name string, c *settings.Config)
 
 	// Clock returns a node's clock; InProcess alone can give one to a node. The
 	// system's if nil.

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"holdfast/node"
+	"holdfast/node/settings"
 )
 
 // Exactly one bit of each file is flipped, in its second half, and the same ones for
@@ -52,7 +53,7 @@ func TestCorruptAllVolumes(t *testing.T) {
 	n, err := InProcess(t.Context(), Config{Dir: t.TempDir(), Nodes: 1, Capacity: 1 << 30})
 	down(t, n, err)
 	dir := n.NodeDir("node-1")
-	_, err = node.ChangeVolume(t.Context(), dir, node.VolumeChange{Do: node.VolumeAdd, Name: "more", Path: more, Capacity: 1 << 30})
+	_, err = node.ChangeVolume(t.Context(), dir, settings.VolumeChange{Do: settings.VolumeAdd, Name: "more", Path: more, Capacity: 1 << 30})
 	must(t, err)
 	path := filepath.Join(more, "shards", "shard.0")
 	must(t, os.WriteFile(path, make([]byte, 100), 0o600))

@@ -8,7 +8,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
 	"holdfast/store/disk"
 )
 
@@ -60,25 +61,25 @@ func (n *Network) renewIfWiped(ctx context.Context, name string) error {
 	if err := emptyFolder(volume); err != nil {
 		return err
 	}
-	key, operator, err := node.ReadKeyFile(n.OperatorKey(n.OperatorOf(name)), node.OperatorKey)
+	key, operator, err := identity.ReadKeyFile(n.OperatorKey(n.OperatorOf(name)), identity.OperatorKey)
 	if err != nil {
 		return err
 	}
-	_, err = node.Renew(dir, key, operator, time.Now)
+	_, err = identity.Renew(dir, key, operator, time.Now)
 	return err
 }
 
 // setCapacity changes how much a node offers. If it runs it is stopped for that.
 func (n *Network) setCapacity(ctx context.Context, name string, capacity int64) error {
 	dir := n.NodeDir(name)
-	config, err := node.ReadConfig(dir)
+	config, err := settings.ReadConfig(dir)
 	if err != nil || config.Capacity == capacity {
 		return err
 	}
 	if err := n.runner.stop(ctx, name, dir); err != nil {
 		return err
 	}
-	return node.SetCapacity(dir, capacity)
+	return settings.SetCapacity(dir, capacity)
 }
 
 // Restart stops a node as its operator would and starts it again.

@@ -11,7 +11,8 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
-	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
 	"holdfast/p2p"
 )
 
@@ -24,7 +25,7 @@ const bootstrapNodes = 3
 func (n *Network) initNodes(c Config) error {
 	for i := range c.Operators {
 		name := operatorName(i)
-		if _, err := node.GenerateKeyFile(n.OperatorKey(name), node.OperatorKey, name); err != nil {
+		if _, err := identity.GenerateKeyFile(n.OperatorKey(name), identity.OperatorKey, name); err != nil {
 			return err
 		}
 	}
@@ -58,8 +59,8 @@ func listenAddr(port int) string { return fmt.Sprintf("/ip4/127.0.0.1/tcp/%d", p
 
 // nodeConfig is what a node of this network is told, but for what depends on the
 // other nodes.
-func (c *Config) nodeConfig(name string) node.Config {
-	out := node.Config{Capacity: c.Capacity, Admin: node.DefaultAdmin}
+func (c *Config) nodeConfig(name string) settings.Config {
+	out := settings.Config{Capacity: c.Capacity, Admin: settings.DefaultAdmin}
 	if c.Node != nil {
 		c.Node(name, &out)
 	}
@@ -69,7 +70,7 @@ func (c *Config) nodeConfig(name string) node.Config {
 
 // makeKey makes the key of a node that will listen on a port, and returns its address.
 func (n *Network) makeKey(d nodeDesc, port int) (addr string, err error) {
-	key, err := node.GenerateKeyFile(filepath.Join(n.NodeDir(d.Name), node.NodeKeyName), node.NodeKey, d.Operator)
+	key, err := identity.GenerateKeyFile(filepath.Join(n.NodeDir(d.Name), identity.NodeKeyName), identity.NodeKey, d.Operator)
 	if err != nil {
 		return "", err
 	}
@@ -78,18 +79,18 @@ func (n *Network) makeKey(d nodeDesc, port int) (addr string, err error) {
 
 // initNode makes the folder of a node that has its key, with a certificate of its
 // operator. It is told of the first others.
-func (n *Network) initNode(d nodeDesc, c node.Config, now func() time.Time) error {
+func (n *Network) initNode(d nodeDesc, c settings.Config, now func() time.Time) error {
 	c.Zone, c.Listen, c.Bootstrap = d.Zone, []string{d.listen()}, nil
 	for _, other := range n.nodes() {
 		if other.Name != d.Name && len(c.Bootstrap) < bootstrapNodes {
 			c.Bootstrap = append(c.Bootstrap, other.Addr)
 		}
 	}
-	key, operator, err := node.ReadKeyFile(n.OperatorKey(d.Operator), node.OperatorKey)
+	key, operator, err := identity.ReadKeyFile(n.OperatorKey(d.Operator), identity.OperatorKey)
 	if err != nil {
 		return err
 	}
-	_, err = node.Init(node.InitConfig{Dir: n.NodeDir(d.Name), Operator: key, OperatorName: operator, Now: now, Config: c})
+	_, err = identity.Init(identity.InitConfig{Dir: n.NodeDir(d.Name), Operator: key, OperatorName: operator, Now: now, Config: c})
 	return err
 }
 

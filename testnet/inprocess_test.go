@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/node"
+	"holdfast/node/policy"
 )
 
 func TestInProcess(t *testing.T) {
@@ -36,7 +37,7 @@ func TestInProcess(t *testing.T) {
 		t.Error(err)
 	}
 
-	must(t, node.Pause(n.NodeDir("node-2"), time.Now().Add(time.Hour), "", time.Now()))
+	must(t, policy.Pause(n.NodeDir("node-2"), time.Now().Add(time.Hour), "", time.Now()))
 	if names, err := n.Break(ctx, Kill, "operator=op-2"); err != nil || len(names) != 2 {
 		t.Fatal(names, err)
 	}
@@ -45,7 +46,7 @@ func TestInProcess(t *testing.T) {
 	if _, err := n.Heal(ctx, "operator=op-2"); err != nil { // it is ready, although announced as away
 		t.Fatal(err)
 	}
-	must(t, node.Resume(n.NodeDir("node-2")))
+	must(t, policy.Resume(n.NodeDir("node-2")))
 	wantStates(t, n, nil)
 
 	wipeAndHeal(t, n, "node-3")

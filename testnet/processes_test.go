@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
 )
 
 func TestProcesses(t *testing.T) {
@@ -136,12 +138,12 @@ func TestForeignProcess(t *testing.T) {
 
 // initAlone makes a node of a network of its own.
 func initAlone(dir string) error {
-	key, err := node.GenerateKeyFile(filepath.Join(dir, "operator.key"), node.OperatorKey, "op")
+	key, err := identity.GenerateKeyFile(filepath.Join(dir, "operator.key"), identity.OperatorKey, "op")
 	if err != nil {
 		return err
 	}
-	_, err = node.Init(node.InitConfig{Dir: dir, Operator: key, OperatorName: "op", Now: time.Now, Config: node.Config{
-		Network: DefaultNetwork, Listen: []string{"/ip4/127.0.0.1/tcp/0"}, Capacity: node.MinCapacity, Admin: node.DefaultAdmin,
+	_, err = identity.Init(identity.InitConfig{Dir: dir, Operator: key, OperatorName: "op", Now: time.Now, Config: settings.Config{
+		Network: DefaultNetwork, Listen: []string{"/ip4/127.0.0.1/tcp/0"}, Capacity: settings.MinCapacity, Admin: settings.DefaultAdmin,
 	}})
 	return err
 }

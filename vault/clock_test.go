@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/node"
+	"holdfast/node/identity"
 	"holdfast/testnet"
 	"holdfast/vault"
 )
@@ -49,7 +49,7 @@ func TestWrongClock(t *testing.T) {
 		recover("recovery", off, tree)
 	}
 
-	clock.jump(node.CertificateLife + 24*time.Hour)
+	clock.jump(identity.CertificateLife + 24*time.Hour)
 	recover("recovery by expired nodes", -2*time.Hour, tree)
 	s := m.open()
 	if _, err := s.Begin(t.Context()); err != nil {

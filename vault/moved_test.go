@@ -12,14 +12,14 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/ledger"
-	"holdfast/node"
+	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault"
 )
 
 // quickRepair makes nodes repair what has been away for a second.
-func quickRepair(_ string, c *node.Config) {
-	second := node.Duration(time.Second)
+func quickRepair(_ string, c *settings.Config) {
+	second := settings.Duration(time.Second)
 	c.RepairAfter, c.RepairTurn, c.AuditEvery, c.InventoryEvery = second, second, second, second
 }
 

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/node"
+	"holdfast/node/policy"
 	"holdfast/testnet"
 	"holdfast/vault"
 )
@@ -46,7 +46,7 @@ func TestRenewalThatMisses(t *testing.T) {
 	if !strings.Contains(err.Error(), "only the vaults that its operator has listed") {
 		t.Errorf("%v does not say why", err)
 	}
-	if err := node.Allow(dir, node.Allowance{Vault: m.charter().ID()}); err != nil {
+	if err := policy.Allow(dir, policy.Allowance{Vault: m.charter().ID()}); err != nil {
 		t.Fatal(err)
 	}
 	for tries := 0; errors.Is(err, vault.ErrNoneRenewed) && tries < 100; tries++ {

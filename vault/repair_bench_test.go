@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/node"
+	"holdfast/node/settings"
 	"holdfast/testnet"
 )
 
@@ -33,7 +34,7 @@ var (
 // the time until the loss is noticed. Run it with -benchtime=1x.
 func BenchmarkRepair(b *testing.B) {
 	for range b.N {
-		n := newNetworkOf(b, benchCode.N, func(name string, c *node.Config) {
+		n := newNetworkOf(b, benchCode.N, func(name string, c *settings.Config) {
 			hasty(name, c)
 			c.RepairRate = -1
 		})

@@ -8,19 +8,21 @@ import (
 	"holdfast/erasure"
 	"holdfast/ledger"
 	"holdfast/node"
+	"holdfast/node/policy"
+	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault"
 )
 
 // hasty sets what a network waits for to seconds.
-func hasty(_ string, c *node.Config) {
-	c.AuditEvery, c.InventoryEvery = node.Duration(time.Second), node.Duration(time.Second)
-	c.RepairAfter = node.Duration(2 * time.Second)
+func hasty(_ string, c *settings.Config) {
+	c.AuditEvery, c.InventoryEvery = settings.Duration(time.Second), settings.Duration(time.Second)
+	c.RepairAfter = settings.Duration(2 * time.Second)
 }
 
 func newHastyNetwork(t testing.TB, nodes int) *testnet.Network { return newNetworkOf(t, nodes, hasty) }
 
-func newNetworkOf(t testing.TB, nodes int, of func(string, *node.Config)) *testnet.Network {
+func newNetworkOf(t testing.TB, nodes int, of func(string, *settings.Config)) *testnet.Network {
 	t.Helper()
 	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Node: of})
 	if err != nil {
@@ -146,9 +148,9 @@ func TestRepairAfterHalfIsLost(t *testing.T) {
 // Restarts within the grace cost nothing: no shard is rebuilt, and none is moved.
 func TestRestartsCostNothing(t *testing.T) {
 	t.Parallel()
-	n := newNetworkOf(t, 6, func(name string, c *node.Config) {
+	n := newNetworkOf(t, 6, func(name string, c *settings.Config) {
 		hasty(name, c)
-		c.RepairAfter = node.Duration(time.Minute)
+		c.RepairAfter = settings.Duration(time.Minute)
 	})
 	m := createCoded(t, n, erasure.Code{K: 2, N: 4})
 	m.backup(makeTree(t, 14))
@@ -170,9 +172,9 @@ func TestRestartsCostNothing(t *testing.T) {
 // one that left is recorded by a quorum and proved by its new holder.
 func TestDrainedNodeIsEmptied(t *testing.T) {
 	t.Parallel()
-	n := newNetworkOf(t, 7, func(name string, c *node.Config) {
+	n := newNetworkOf(t, 7, func(name string, c *settings.Config) {
 		hasty(name, c)
-		c.MovedAfter = node.Duration(time.Second)
+		c.MovedAfter = settings.Duration(time.Second)
 	})
 	m := createCoded(t, n, erasure.Code{K: 2, N: 4})
 	tree := makeTree(t, 15)
@@ -183,7 +185,7 @@ func TestDrainedNodeIsEmptied(t *testing.T) {
 			name = candidate
 		}
 	}
-	if err := node.Drain(n.NodeDir(name), time.Now()); err != nil {
+	if err := policy.Drain(n.NodeDir(name), time.Now()); err != nil {
 		t.Fatal(err)
 	}
 	until(t, "the node is empty", func() bool {

@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
-	"holdfast/node"
+	"holdfast/node/identity"
 	"holdfast/p2p/ledgerrpc"
 )
 
@@ -39,7 +39,7 @@ func (m interrupted) certifiedKey(t *testing.T, s *Session, member ledger.Member
 		t.Fatal(err)
 	}
 	for i := range 4 {
-		key, _, err := node.ReadKeyFile(filepath.Join(m.net.NodeDir(fmt.Sprintf("node-%d", i+1)), "keys", "vote.key"), node.VoteKey)
+		key, _, err := identity.ReadKeyFile(filepath.Join(m.net.NodeDir(fmt.Sprintf("node-%d", i+1)), "keys", "vote.key"), identity.VoteKey)
 		if err != nil {
 			t.Fatal(err)
 		}

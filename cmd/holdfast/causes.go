@@ -10,6 +10,10 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/witness"
 	"holdfast/node"
+	"holdfast/node/drain"
+	"holdfast/node/identity"
+	"holdfast/node/policy"
+	"holdfast/node/settings"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
@@ -36,15 +40,15 @@ func causes() []cause {
 		{vault.ErrEmptyStream, exitFailed, "look at what should have filled it; with --allow-empty an empty one is stored"},
 		{errCommand, exitFailed, "the last good snapshot is still there: holdfast snapshots"},
 
-		{node.ErrNoCertificate, exitConfig, "holdfast node request asks the operator for one, and holdfast node certificate installs it"},
-		{node.ErrRequest, exitConfig, "give the file that holdfast node request has written"},
-		{node.ErrCertificateFile, exitConfig, "ask the operator again: holdfast node request, holdfast operator certify"},
-		{node.ErrRoster, exitConfig, "correct the roster: each operator once, with one key and one name"},
-		{node.ErrAllow, exitConfig, "correct allow.toml, or remove it and use holdfast node allow"},
-		{node.ErrGrant, exitConfig, "give the file that holdfast operator grant has written with the key of this node's operator"},
-		{node.ErrDrainReceipt, exitIntegrity, "get the file again from the node's folder; what it says is not shown"},
-		{node.ErrAway, exitUsage, "give a time within the next 7 days"},
-		{node.ErrReason, exitUsage, "give another --reason, or none"},
+		{identity.ErrNoCertificate, exitConfig, "holdfast node request asks the operator for one, and holdfast node certificate installs it"},
+		{identity.ErrRequest, exitConfig, "give the file that holdfast node request has written"},
+		{identity.ErrCertificateFile, exitConfig, "ask the operator again: holdfast node request, holdfast operator certify"},
+		{policy.ErrRoster, exitConfig, "correct the roster: each operator once, with one key and one name"},
+		{policy.ErrAllow, exitConfig, "correct allow.toml, or remove it and use holdfast node allow"},
+		{policy.ErrGrant, exitConfig, "give the file that holdfast operator grant has written with the key of this node's operator"},
+		{drain.ErrReceipt, exitIntegrity, "get the file again from the node's folder; what it says is not shown"},
+		{policy.ErrAway, exitUsage, "give a time within the next 7 days"},
+		{policy.ErrReason, exitUsage, "give another --reason, or none"},
 
 		{vault.ErrWrongWords, exitWrongPhrase, "check the words against the kit, or name the vault that they belong to"},
 		{seal.ErrPhrase, exitWrongPhrase, "check the words against the kit: 24 words of BIP-39's English list"},
@@ -145,14 +149,14 @@ func causes() []cause {
 		{shardrpc.ErrQuota, exitFull, "the device's quota is used up"},
 		{ledger.ErrRevoked, exitNoRight, "the owner has taken this device's rights; a new request makes it another device"},
 		{shardrpc.ErrRevoked, exitNoRight, "the owner has taken this device's rights; a new request makes it another device"},
-		{node.ErrNoVolume, exitUsage, "holdfast node volume list shows what there is"},
-		{node.ErrVolumeTaken, exitUsage, "holdfast node volume list shows what there is; choose another --name"},
-		{node.ErrMainVolume, exitUsage, "holdfast node pause pauses the node; a main volume that is lost: holdfast node resume --new-volume --operator FILE"},
-		{node.ErrVolumeHolds, exitForbidden, "empty it first: holdfast node volume drain, until the list says drained; with --lost if its disk is gone for good"},
-		{node.ErrVolumeAway, exitForbidden, "mount it again and drain it; if it is gone for good: --lost"},
-		{node.ErrVolumeThere, exitForbidden, "only a volume that is gone is lost: drain this one"},
-		{node.ErrNowhereToMove, exitFull, "add a volume first: holdfast node volume add"},
-		{node.ErrNotEmpty, exitUsage, "name an empty folder, as the mount point of a new disk"},
+		{settings.ErrNoVolume, exitUsage, "holdfast node volume list shows what there is"},
+		{settings.ErrVolumeTaken, exitUsage, "holdfast node volume list shows what there is; choose another --name"},
+		{settings.ErrMainVolume, exitUsage, "holdfast node pause pauses the node; a main volume that is lost: holdfast node resume --new-volume --operator FILE"},
+		{settings.ErrVolumeHolds, exitForbidden, "empty it first: holdfast node volume drain, until the list says drained; with --lost if its disk is gone for good"},
+		{settings.ErrVolumeAway, exitForbidden, "mount it again and drain it; if it is gone for good: --lost"},
+		{settings.ErrVolumeThere, exitForbidden, "only a volume that is gone is lost: drain this one"},
+		{settings.ErrNowhereToMove, exitFull, "add a volume first: holdfast node volume add"},
+		{settings.ErrNotEmpty, exitUsage, "name an empty folder, as the mount point of a new disk"},
 		{disk.ErrVolumeExists, exitUsage, "name an empty folder; a volume of another node is not taken over"},
 		{store.ErrFull, exitFull, "offer more with --capacity"},
 		{store.ErrPaused, exitConfig, "mount the volume; if it is lost: holdfast node resume --new-volume --operator FILE"},
@@ -163,17 +167,17 @@ func causes() []cause {
 		{fs.ErrPermission, exitFailed, "look at who owns what is named; HOLDFAST_HOME and HOLDFAST_CACHE name this machine's own folders"},
 		{erasure.ErrCode, exitUsage, "a lawful code has k at most n/2, as 4/8"},
 
-		{node.ErrNodeExists, exitUsage, "name an empty folder"},
-		{node.ErrVolumeInUse, exitUsage, "only a volume that is lost is replaced"},
-		{node.ErrNoNode, exitUsage, "make one with holdfast node init, or name another folder with --dir"},
-		{node.ErrRunning, exitBusy, "stop the node first, or wait until it has stopped"},
-		{node.ErrUnfinished, exitConfig, "repeat what was interrupted: holdfast node resume --new-volume --operator FILE"},
+		{identity.ErrNodeExists, exitUsage, "name an empty folder"},
+		{identity.ErrVolumeInUse, exitUsage, "only a volume that is lost is replaced"},
+		{settings.ErrNoNode, exitUsage, "make one with holdfast node init, or name another folder with --dir"},
+		{settings.ErrRunning, exitBusy, "stop the node first, or wait until it has stopped"},
+		{identity.ErrUnfinished, exitConfig, "repeat what was interrupted: holdfast node resume --new-volume --operator FILE"},
 		{node.ErrNotRunning, exitFailed, "start it with holdfast node run"},
 		{node.ErrSilent, exitFailed, "it is held or overloaded: look at its process and its log"},
-		{node.ErrName, exitUsage, "choose another name"},
-		{node.ErrKeyFile, exitConfig, "name a key file of the right kind"},
-		{node.ErrKeyMode, exitConfig, "chmod 600 the file"},
-		{node.ErrConfig, exitConfig, "correct node.toml"},
+		{identity.ErrName, exitUsage, "choose another name"},
+		{identity.ErrKeyFile, exitConfig, "name a key file of the right kind"},
+		{identity.ErrKeyMode, exitConfig, "chmod 600 the file"},
+		{settings.ErrConfig, exitConfig, "correct node.toml"},
 
 		{testnet.ErrConfig, exitUsage, "see holdfast testnet up --help"},
 		{testnet.ErrExists, exitUsage, "name another folder, or end the network and remove its folder"},

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node"
+	"holdfast/node/drain"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc"
@@ -37,7 +38,7 @@ func foreign() []any {
 		ledger.Reason{}, ledger.Request{}, ledger.SegmentsError{},
 		p2p.DialBack{}, p2p.Node{}, p2p.PortReported{},
 		ledgerrpc.HeadError{}, ledgerrpc.Request{}, rpc.PeerError{}, rpc.Refusal{}, rpc.Row{}, shardrpc.Info{},
-		node.Status{}, node.Finding{}, node.StopReport{}, node.DrainReceipt{}, node.DrainStatus{},
+		node.Status{}, node.Finding{}, drain.StopReport{}, drain.Receipt{}, drain.Status{},
 	}
 }
 

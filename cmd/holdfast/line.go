@@ -7,7 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/node"
+	"holdfast/node/settings"
 	"holdfast/p2p"
 )
 
@@ -26,7 +26,7 @@ func (r lineRate) String() string {
 
 // Set reads what was typed, as node.toml has it.
 func (r *lineRate) Set(text string) error {
-	var rate node.Rate
+	var rate settings.Rate
 	if err := rate.UnmarshalText([]byte(text)); err != nil {
 		return err
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/ledger"
-	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/policy"
 )
 
 // allowFlags are those of node allow.
@@ -52,7 +53,7 @@ func (a *app) allowVault(f allowFlags, arg string) error {
 		return err
 	}
 	if f.remove {
-		if err := node.Disallow(f.dir, vault); err != nil {
+		if err := policy.Disallow(f.dir, vault); err != nil {
 			return err
 		}
 		if a.json {
@@ -62,7 +63,7 @@ func (a *app) allowVault(f allowFlags, arg string) error {
 		a.printf("vault %s is not on the node's list; what it holds of it stays\n", vault)
 		return nil
 	}
-	one := node.Allowance{Vault: vault}
+	one := policy.Allowance{Vault: vault}
 	if f.quota != "" {
 		if one.Quota, err = parseQuota(f.quota); err != nil {
 			return err
@@ -74,7 +75,7 @@ func (a *app) allowVault(f allowFlags, arg string) error {
 	if one.Until, err = parseUntil(f.until, time.Now()); err != nil {
 		return err
 	}
-	if err := node.Allow(f.dir, one); err != nil {
+	if err := policy.Allow(f.dir, one); err != nil {
 		return err
 	}
 	a.printAllowed(one, false)
@@ -82,11 +83,11 @@ func (a *app) allowVault(f allowFlags, arg string) error {
 }
 
 func (a *app) installGrant(f allowFlags) error {
-	g, err := node.InstallGrant(f.dir, f.grant)
+	g, err := policy.InstallGrant(f.dir, f.grant)
 	if err != nil {
 		return err
 	}
-	one := node.Allowance{Vault: g.Vault, Quota: g.Quota}
+	one := policy.Allowance{Vault: g.Vault, Quota: g.Quota}
 	if g.Expires != 0 {
 		one.Until = ledger.Time(g.Expires)
 	}
@@ -95,19 +96,19 @@ func (a *app) installGrant(f allowFlags) error {
 }
 
 func (a *app) listAllowed(dir string) error {
-	list, err := node.Allowances(dir)
+	list, err := policy.Allowances(dir)
 	if err != nil {
 		return err
 	}
-	grants, err := node.Grants(dir)
-	if err != nil && !errors.Is(err, node.ErrNoCertificate) {
+	grants, err := policy.Grants(dir)
+	if err != nil && !errors.Is(err, identity.ErrNoCertificate) {
 		return err
 	}
 	for _, one := range list {
 		a.printAllowed(one, false)
 	}
 	for _, one := range grants {
-		if !slices.ContainsFunc(list, func(own node.Allowance) bool { return own.Vault == one.Vault }) {
+		if !slices.ContainsFunc(list, func(own policy.Allowance) bool { return own.Vault == one.Vault }) {
 			a.printAllowed(one, true)
 		}
 	}
@@ -118,7 +119,7 @@ func (a *app) listAllowed(dir string) error {
 }
 
 // printAllowed says what a vault gets; granted on all of the operator's nodes or here.
-func (a *app) printAllowed(one node.Allowance, granted bool) {
+func (a *app) printAllowed(one policy.Allowance, granted bool) {
 	if a.json {
 		fields := map[string]any{"message_type": "node_allow", "vault": one.Vault.String(), "quota": one.Quota, "grant": granted}
 		if !one.Until.IsZero() {

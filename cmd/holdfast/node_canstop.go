@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/node"
+	"holdfast/node/drain"
 )
 
 func nodeCanStop(a *app) *cobra.Command {
@@ -31,7 +32,7 @@ func nodeCanStop(a *app) *cobra.Command {
 
 var errCannotStop = errors.New("this node should not be stopped now")
 
-func (a *app) printCanStop(report node.StopReport) error {
+func (a *app) printCanStop(report drain.StopReport) error {
 	if a.json {
 		if err := a.emitStruct("node_can_stop", report); err != nil {
 			return err

@@ -10,13 +10,13 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/node"
+	"holdfast/node/settings"
 )
 
 // What goes wrong with a node is explained by its folder and disks, never by what merchants have.
 func TestNodesAreExplainedAsNodes(t *testing.T) {
 	for _, err := range []error{
-		syscall.ENOSPC, syscall.EROFS, syscall.EACCES, syscall.EIO, syscall.EMFILE, syscall.EADDRINUSE, errors.New("anything else"), node.ErrRunning, node.ErrConfig,
+		syscall.ENOSPC, syscall.EROFS, syscall.EACCES, syscall.EIO, syscall.EMFILE, syscall.EADDRINUSE, errors.New("anything else"), settings.ErrRunning, settings.ErrConfig,
 	} {
 		failing := &cobra.Command{RunE: func(*cobra.Command, []string) error {
 			return fmt.Errorf("open node: %w", &fs.PathError{Op: "open", Path: "x", Err: err})

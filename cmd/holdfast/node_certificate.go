@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/node"
+	"holdfast/node/identity"
 	"holdfast/p2p"
 )
 
@@ -22,7 +23,7 @@ func nodeCertificate(a *app) *cobra.Command {
 			if err := needDir(dir); err != nil {
 				return err
 			}
-			cert, err := node.Install(dir, args[0], time.Now())
+			cert, err := identity.Install(dir, args[0], time.Now())
 			if err != nil {
 				return err
 			}

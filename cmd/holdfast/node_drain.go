@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/node"
+	"holdfast/node/drain"
+	"holdfast/node/policy"
 )
 
 func nodeDrain(a *app) *cobra.Command {
@@ -28,7 +30,7 @@ func nodeDrain(a *app) *cobra.Command {
 			if cancel {
 				return a.cancelDrain(c.Context(), dir)
 			}
-			if err := node.Drain(dir, time.Now()); err != nil {
+			if err := policy.Drain(dir, time.Now()); err != nil {
 				return err
 			}
 			return a.followDrain(c.Context(), dir, noWait)
@@ -42,7 +44,7 @@ func nodeDrain(a *app) *cobra.Command {
 }
 
 func (a *app) cancelDrain(ctx context.Context, dir string) error {
-	if err := node.CancelDrain(dir); err != nil {
+	if err := policy.CancelDrain(dir); err != nil {
 		return err
 	}
 	live := node.Await(ctx, dir, takenWithin, func(s node.Status) bool { return s.State != node.StateDraining }) == nil
@@ -102,7 +104,7 @@ func (a *app) followDrain(ctx context.Context, dir string, noWait bool) error {
 
 // printDraining says how much is left, or what is waited for, unless it was said last.
 // It returns what was said.
-func (a *app) printDraining(last string, d node.DrainStatus) string {
+func (a *app) printDraining(last string, d drain.Status) string {
 	text := fmt.Sprintf("draining: %d of %d shards are left here, %s", d.Shards, d.Of, formatSize(d.Bytes))
 	if d.Shards == 0 {
 		for _, v := range d.Vaults {
@@ -129,7 +131,7 @@ func (a *app) sayOnce(last, text string) string {
 	return text
 }
 
-func (a *app) printDrained(dir string, d node.DrainStatus) error {
+func (a *app) printDrained(dir string, d drain.Status) error {
 	if a.json {
 		return a.emitStruct("node_drain", d)
 	}
@@ -148,7 +150,7 @@ func (a *app) printDrained(dir string, d node.DrainStatus) error {
 }
 
 func (a *app) verifyDrain(path string) error {
-	r, err := node.VerifyDrain(path)
+	r, err := drain.VerifyReceipt(path)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/internal/typed"
-	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
 	"holdfast/p2p"
 )
 
@@ -16,7 +17,7 @@ import (
 type nodeFlags struct {
 	dir, capacity string
 	router        string
-	config        node.Config
+	config        settings.Config
 }
 
 func (n *nodeFlags) add(c *cobra.Command) {
@@ -29,7 +30,7 @@ func (n *nodeFlags) add(c *cobra.Command) {
 	f.StringVar(&n.router, "router", "", "who passes the port on from outside: auto (the router is found, and asked by UPnP and NAT-PMP), its address, or off; default auto, and off in networks named test-* and for nodes that listen on loopback")
 	f.StringSliceVar(&n.config.Bootstrap, "bootstrap", nil, "multiaddr of a node of the network, or a file with one a line; none for the first node")
 	f.StringVar(&n.config.Network, "network", "", "name of the network")
-	f.StringVar(&n.config.Admin, "admin", node.DefaultAdmin, "loopback address for status and metrics")
+	f.StringVar(&n.config.Admin, "admin", settings.DefaultAdmin, "loopback address for status and metrics")
 }
 
 // read completes the configuration.
@@ -48,7 +49,7 @@ func (n *nodeFlags) read(a *app) (err error) {
 
 // routerOf is what a new node's configuration says of the router. Nothing is asked of any by
 // default where a network is for trying out, or nobody outside is to come in.
-func routerOf(flag string, c node.Config) string {
+func routerOf(flag string, c settings.Config) string {
 	inside := func(addr string) bool {
 		return strings.HasPrefix(addr, "/ip4/127.") || strings.HasPrefix(addr, "/ip6/::1/")
 	}
@@ -87,12 +88,12 @@ func nodeInit(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) initNode(dir, operator string, config node.Config) error {
+func (a *app) initNode(dir, operator string, config settings.Config) error {
 	key, name, err := a.operatorKey(operator)
 	if err != nil {
 		return err
 	}
-	cert, err := node.Init(node.InitConfig{Dir: dir, Config: config, Operator: key, OperatorName: name, Now: time.Now})
+	cert, err := identity.Init(identity.InitConfig{Dir: dir, Config: config, Operator: key, OperatorName: name, Now: time.Now})
 	if err != nil {
 		return err
 	}

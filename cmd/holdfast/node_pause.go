@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/node"
+	"holdfast/node/policy"
 )
 
 func nodePause(a *app) *cobra.Command {
@@ -27,7 +28,7 @@ func nodePause(a *app) *cobra.Command {
 			if end.IsZero() {
 				return usagef("--until is needed")
 			}
-			if err := node.Pause(dir, end, reason, now); err != nil {
+			if err := policy.Pause(dir, end, reason, now); err != nil {
 				return err
 			}
 			live := node.Await(c.Context(), dir, takenWithin, func(s node.Status) bool { return s.State == node.StateAway || s.State == node.StatePaused }) == nil
@@ -57,7 +58,7 @@ func (a *app) sayLive(live bool, next string) {
 
 // backFromPause is node resume without a new volume.
 func (a *app) backFromPause(ctx context.Context, dir string) error {
-	if err := node.Resume(dir); err != nil {
+	if err := policy.Resume(dir); err != nil {
 		return err
 	}
 	live := node.Await(ctx, dir, takenWithin, func(s node.Status) bool { return s.State != node.StateAway }) == nil

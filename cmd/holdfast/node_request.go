@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/node"
+	"holdfast/node/identity"
 	"holdfast/p2p"
 )
 
@@ -43,7 +43,7 @@ func (a *app) prepareNode(n *nodeFlags, newVolume bool) error {
 	case isNew && newVolume:
 		return usagef("--new-volume is for a node that is there")
 	case newVolume:
-		return node.PrepareVolume(n.dir, time.Now)
+		return identity.PrepareVolume(n.dir, time.Now)
 	case !isNew:
 		return nil
 	case n.capacity == "" || n.config.Network == "":
@@ -52,11 +52,11 @@ func (a *app) prepareNode(n *nodeFlags, newVolume bool) error {
 	if err := n.read(a); err != nil {
 		return err
 	}
-	return node.Prepare(n.dir, n.config, time.Now)
+	return identity.Prepare(n.dir, n.config, time.Now)
 }
 
 func (a *app) requestCertificate(dir, out string) error {
-	r, text, err := node.Request(dir, time.Now)
+	r, text, err := identity.Request(dir, time.Now)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/node"
+	"holdfast/node/identity"
 	"holdfast/p2p"
 )
 
@@ -30,7 +30,7 @@ func nodeResume(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			cert, err := node.Renew(dir, key, name, time.Now)
+			cert, err := identity.Renew(dir, key, name, time.Now)
 			if err != nil {
 				return err
 			}

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/node"
+	"holdfast/node/volume"
 )
 
 func nodeScrub(a *app) *cobra.Command {
@@ -35,7 +36,7 @@ func nodeScrub(a *app) *cobra.Command {
 	return c
 }
 
-func scrubStatus(c *cobra.Command, dir string, now bool) (node.ScrubStatus, error) {
+func scrubStatus(c *cobra.Command, dir string, now bool) (volume.ScrubStatus, error) {
 	if now {
 		return node.Scrub(c.Context(), dir)
 	}

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/node"
+	"holdfast/node/volume"
 )
 
 // printStanding says what the members of each vault say of this node, the worst first
@@ -35,7 +36,7 @@ func (a *app) printStanding(s node.Status) {
 	a.printScrub(s.Scrub)
 }
 
-func (a *app) printScrub(s node.ScrubStatus) {
+func (a *app) printScrub(s volume.ScrubStatus) {
 	switch {
 	case s.Running:
 		a.printf("scrub    %.0f %% since %s, %d shards, %d bad, %d not read\n", 100*s.Progress, s.Started.Format(time.DateOnly), s.Shards, s.Bad, s.Skipped)

@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/node"
+	"holdfast/node/settings"
+	"holdfast/node/volume"
 )
 
 func nodeVolume(a *app) *cobra.Command {
@@ -19,9 +21,9 @@ func nodeVolume(a *app) *cobra.Command {
 	}
 	c.AddCommand(
 		volumeAdd(a), volumeList(a), volumeResize(a),
-		volumeVerb(a, node.VolumeDrain, "move what is on a volume to the others", "Takes nothing new from now on, and moves its shards to the other volumes, each verified there before it is removed here. It\ngoes on after a restart. When the list says \"drained\" the volume can be removed; resume takes the drain back."),
-		volumeVerb(a, node.VolumePause, "close a volume, so that its disk can be taken out", "While it is paused the node says of its shards neither that they are there nor that they are not."),
-		volumeVerb(a, node.VolumeResume, "end a pause or a drain", ""),
+		volumeVerb(a, settings.VolumeDrain, "move what is on a volume to the others", "Takes nothing new from now on, and moves its shards to the other volumes, each verified there before it is removed here. It\ngoes on after a restart. When the list says \"drained\" the volume can be removed; resume takes the drain back."),
+		volumeVerb(a, settings.VolumePause, "close a volume, so that its disk can be taken out", "While it is paused the node says of its shards neither that they are there nor that they are not."),
+		volumeVerb(a, settings.VolumeResume, "end a pause or a drain", ""),
 		volumeRemove(a),
 	)
 	return group(c)
@@ -48,7 +50,7 @@ func volumeAdd(a *app) *cobra.Command {
 			if name == "" {
 				name = strings.ToLower(filepath.Base(path))
 			}
-			return a.changeVolume(c.Context(), dir, node.VolumeChange{Do: node.VolumeAdd, Name: name, Path: path, Capacity: capacity})
+			return a.changeVolume(c.Context(), dir, settings.VolumeChange{Do: settings.VolumeAdd, Name: name, Path: path, Capacity: capacity})
 		},
 	}
 	dirFlag(c, &dir)
@@ -71,7 +73,7 @@ func volumeResize(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return a.changeVolume(c.Context(), dir, node.VolumeChange{Do: node.VolumeResize, Name: args[0], Capacity: capacity})
+			return a.changeVolume(c.Context(), dir, settings.VolumeChange{Do: settings.VolumeResize, Name: args[0], Capacity: capacity})
 		},
 	}
 	dirFlag(c, &dir)
@@ -79,13 +81,13 @@ func volumeResize(a *app) *cobra.Command {
 	return c
 }
 
-func volumeVerb(a *app, do node.VolumeVerb, short, long string) *cobra.Command {
+func volumeVerb(a *app, do settings.VolumeVerb, short, long string) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
 		Use: string(do) + " NAME --dir DIR", Short: short, Long: long, Args: exactly(1),
 		Example: "  holdfast node volume " + string(do) + " disk2 --dir /srv/holdfast",
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.changeVolume(c.Context(), dir, node.VolumeChange{Do: do, Name: args[0]})
+			return a.changeVolume(c.Context(), dir, settings.VolumeChange{Do: do, Name: args[0]})
 		},
 	}
 	dirFlag(c, &dir)
@@ -100,7 +102,7 @@ func volumeRemove(a *app) *cobra.Command {
 		Long:    "A volume that still has shards is not removed: drain it first. With --lost, one whose disk is gone for good: the node then\nsays that its shards are missing, and the network makes them again. Nothing on the disk is changed.",
 		Example: "  holdfast node volume remove disk2 --dir /srv/holdfast",
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.changeVolume(c.Context(), dir, node.VolumeChange{Do: node.VolumeRemove, Name: args[0], Lost: lost})
+			return a.changeVolume(c.Context(), dir, settings.VolumeChange{Do: settings.VolumeRemove, Name: args[0], Lost: lost})
 		},
 	}
 	dirFlag(c, &dir)
@@ -119,7 +121,7 @@ func volumeList(a *app) *cobra.Command {
 			}
 			s, err := node.Ask(c.Context(), dir)
 			if errors.Is(err, node.ErrNotRunning) {
-				s.Volumes, err = node.VolumesOf(dir)
+				s.Volumes, err = volume.Configured(dir)
 				a.say("the node does not run: this is what node.toml says")
 			}
 			if err != nil {
@@ -133,7 +135,7 @@ func volumeList(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) changeVolume(ctx context.Context, dir string, ch node.VolumeChange) error {
+func (a *app) changeVolume(ctx context.Context, dir string, ch settings.VolumeChange) error {
 	if err := needDir(dir); err != nil {
 		return err
 	}
@@ -145,7 +147,7 @@ func (a *app) changeVolume(ctx context.Context, dir string, ch node.VolumeChange
 	return nil
 }
 
-func (a *app) showVolumes(all []node.VolumeStatus) {
+func (a *app) showVolumes(all []volume.Status) {
 	if a.json {
 		a.emit(map[string]any{"message_type": "node_volumes", "volumes": all})
 		return
@@ -169,10 +171,10 @@ func parseOffer(size string) (int64, error) {
 	switch {
 	case err != nil:
 		return 0, err
-	case n < node.MinCapacity:
-		return 0, usagef("--size: %s is too little; %s is the least", size, formatSize(node.MinCapacity))
-	case n > node.MaxCapacity:
-		return 0, usagef("--size: %s is too much; %s is the most", size, formatSize(node.MaxCapacity))
+	case n < settings.MinCapacity:
+		return 0, usagef("--size: %s is too little; %s is the least", size, formatSize(settings.MinCapacity))
+	case n > settings.MaxCapacity:
+		return 0, usagef("--size: %s is too much; %s is the most", size, formatSize(settings.MaxCapacity))
 	}
 	return n, nil
 }

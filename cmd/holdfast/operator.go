@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/internal/typed"
-	"holdfast/node"
+	"holdfast/node/identity"
 )
 
 func operatorCommand(a *app) *cobra.Command {
@@ -31,7 +31,7 @@ func operatorInit(a *app) *cobra.Command {
 				return usagef("--key and --name are needed")
 			}
 			name = typed.Name(name)
-			key, err := node.GenerateKeyFile(file, node.OperatorKey, name)
+			key, err := identity.GenerateKeyFile(file, identity.OperatorKey, name)
 			if errors.Is(err, fs.ErrExist) {
 				return withHint(err, exitUsage, "name another file; a key is never overwritten")
 			}

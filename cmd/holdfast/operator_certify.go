@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/ledger"
-	"holdfast/node"
+	"holdfast/node/identity"
 	"holdfast/p2p"
 )
 
@@ -41,7 +41,7 @@ func operatorCertify(a *app) *cobra.Command {
 }
 
 func (a *app) certifyRequest(f certifyFlags, path string) error {
-	life := node.CertificateLife
+	life := identity.CertificateLife
 	var err error
 	if f.life != "" {
 		if life, err = parseSpan(f.life); err == nil && life < time.Millisecond {
@@ -55,7 +55,7 @@ func (a *app) certifyRequest(f certifyFlags, path string) error {
 	if err != nil {
 		return err
 	}
-	r, err := node.ReadRequest(path)
+	r, err := identity.ReadRequest(path)
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (a *app) certifyRequest(f certifyFlags, path string) error {
 	if err := plainName("--zone", zone); err != nil {
 		return err
 	}
-	cert, text, err := node.Certify(r, key, name, f.zone, time.Now(), life)
+	cert, text, err := identity.Certify(r, key, name, f.zone, time.Now(), life)
 	if err != nil {
 		return err
 	}
@@ -83,7 +83,7 @@ func (a *app) recertify(f certifyFlags) error {
 	if err != nil {
 		return err
 	}
-	cert, err := node.Recertify(f.dir, key, name, time.Now)
+	cert, err := identity.Recertify(f.dir, key, name, time.Now)
 	if err != nil {
 		return err
 	}

@@ -8,7 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/node"
+	"holdfast/node/policy"
 )
 
 func operatorGrant(a *app) *cobra.Command {
@@ -53,7 +53,7 @@ func (a *app) grantVault(g ledger.VaultGrant, key, out string) error {
 	if err != nil {
 		return err
 	}
-	text, err := node.SignGrantFile(operator, g)
+	text, err := policy.SignGrantFile(operator, g)
 	if err != nil {
 		return err
 	}

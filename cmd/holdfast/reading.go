@@ -14,7 +14,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/keyfile"
 	"holdfast/internal/typed"
-	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
 	"holdfast/p2p"
 	"holdfast/vault"
 	"holdfast/vault/guardian"
@@ -152,7 +153,7 @@ func parseQuota(s string) (int64, error) {
 	if err != nil {
 		return 0, usagef("--quota: %w", err)
 	}
-	if n > 0 && n < node.MinCapacity && !strings.ContainsFunc(s, unicode.IsLetter) {
+	if n > 0 && n < settings.MinCapacity && !strings.ContainsFunc(s, unicode.IsLetter) {
 		return 0, usagef("--quota: %s is in bytes, and less than a node can use: write a unit, as %sGB", s, strings.TrimSpace(s))
 	}
 	return n, nil
@@ -183,7 +184,7 @@ func (a *app) warnModeless(path string) {
 
 // operatorKey reads the key of an operator, and his name.
 func (a *app) operatorKey(path string) (ident.PrivateKey, string, error) {
-	key, name, err := node.ReadKeyFile(path, node.OperatorKey)
+	key, name, err := identity.ReadKeyFile(path, identity.OperatorKey)
 	if err == nil {
 		a.warnModeless(path)
 	}

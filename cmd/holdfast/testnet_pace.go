@@ -3,7 +3,7 @@ package main
 import (
 	"time"
 
-	"holdfast/node"
+	"holdfast/node/settings"
 )
 
 // pace is how fast the nodes of a test network notice and repair: what takes a day in a
@@ -16,11 +16,11 @@ var hurried = pace{repairAfter: 30 * time.Second, auditEvery: 5 * time.Second}
 const groupsOfRound = 64
 
 // set writes the pace into a node's configuration.
-func (p pace) set(_ string, c *node.Config) {
-	c.RepairAfter, c.AuditEvery = node.Duration(p.repairAfter), node.Duration(p.auditEvery)
+func (p pace) set(_ string, c *settings.Config) {
+	c.RepairAfter, c.AuditEvery = settings.Duration(p.repairAfter), settings.Duration(p.auditEvery)
 	c.InventoryEvery = 2 * c.AuditEvery
 	if p.repairAfter > 0 {
-		c.RepairTurn = max(c.RepairAfter/3, node.Duration(time.Second))
+		c.RepairTurn = max(c.RepairAfter/3, settings.Duration(time.Second))
 	}
 	if p.auditEvery > 0 {
 		c.AuditSamples = int(24 * time.Hour * groupsOfRound / p.auditEvery)

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/node"
+	"holdfast/node/settings"
 	"holdfast/testnet"
 )
 
@@ -98,10 +99,10 @@ func TestOperatorLeaves(t *testing.T) {
 // nothing is repaired for it.
 func TestRollingRestartRepairsNothing(t *testing.T) {
 	t.Parallel()
-	patient := func(name string, c *node.Config) {
+	patient := func(name string, c *settings.Config) {
 		soakPace(name, c)
-		c.RepairAfter = node.Duration(time.Minute)    // far above what a restart takes anywhere
-		c.AuditEvery = node.Duration(5 * time.Second) // and nobody is called silent who is only slow
+		c.RepairAfter = settings.Duration(time.Minute)    // far above what a restart takes anywhere
+		c.AuditEvery = settings.Duration(5 * time.Second) // and nobody is called silent who is only slow
 	}
 	w := keeper(t, testnet.Config{Nodes: 8, Node: patient}, "4/8")
 	unplaced := int64(0) // shards that a backup could give to nobody: they are placed later

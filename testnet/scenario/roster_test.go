@@ -8,7 +8,8 @@ import (
 	"sync"
 	"testing"
 
-	"holdfast/node"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
 	"holdfast/testnet"
 )
 
@@ -23,7 +24,7 @@ func TestOperatorIsTakenOffTheRoster(t *testing.T) {
 		var text strings.Builder
 		for _, i := range operators {
 			name := fmt.Sprintf("op-%d", i)
-			key, _, err := node.ReadKeyFile(filepath.Join(dir, "net", "operators", name+".key"), node.OperatorKey)
+			key, _, err := identity.ReadKeyFile(filepath.Join(dir, "net", "operators", name+".key"), identity.OperatorKey)
 			must(t, err)
 			fmt.Fprintf(&text, "[[operator]]\nkey = %q\nname = %q\n", key.Public(), name)
 		}
@@ -31,10 +32,10 @@ func TestOperatorIsTakenOffTheRoster(t *testing.T) {
 		must(t, os.Rename(roster+".new", roster))
 	}
 	var once sync.Once
-	closed := func(name string, c *node.Config) {
+	closed := func(name string, c *settings.Config) {
 		once.Do(func() { write(1, 2, 3, 4) }) // their keys are there
 		soakPace(name, c)
-		c.Admission, c.Roster = node.AdmissionRoster, roster
+		c.Admission, c.Roster = settings.AdmissionRoster, roster
 	}
 	w := newWorld(t, Config{Dir: dir, Network: testnet.Config{Nodes: 4, Node: closed}, Seed: newSeed(t)})
 	w.complete(t)

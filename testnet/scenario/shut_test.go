@@ -13,6 +13,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/node"
+	"holdfast/node/settings"
 	"holdfast/testnet"
 )
 
@@ -45,7 +46,7 @@ func (f *forwarding) open(t *testing.T) {
 
 func (f *forwarding) pass(ctx context.Context, c net.Conn) {
 	defer c.Close()
-	config, err := node.ReadConfig(f.dir)
+	config, err := settings.ReadConfig(f.dir)
 	if err != nil {
 		return // it is being made
 	}
@@ -78,7 +79,7 @@ func TestNodesBehindClosedRouters(t *testing.T) {
 		t.Cleanup(func() { r.close() })
 		routers[name] = r
 	}
-	announce := func(name string, c *node.Config) {
+	announce := func(name string, c *settings.Config) {
 		soakPace(name, c)
 		if r := routers[name]; r != nil {
 			_, port, _ := net.SplitHostPort(r.outside)

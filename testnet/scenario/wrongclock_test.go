@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/node"
+	"holdfast/node/identity"
 	"holdfast/testnet"
 )
 
@@ -115,7 +116,7 @@ func TestExpiredCertificates(t *testing.T) {
 	needClocks(t)
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4}, Seed: newSeed(t)})
 	w.complete(t)
-	const later = node.CertificateLife + day
+	const later = identity.CertificateLife + day
 	w.Machine.Ahead = later
 	for _, name := range w.Net.Names() {
 		breakNode(t, w.Net, testnet.Kill, name)

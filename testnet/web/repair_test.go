@@ -10,15 +10,15 @@ import (
 
 	"holdfast/internal/webpage/pagetest"
 	"holdfast/ledger"
-	"holdfast/node"
+	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault"
 )
 
 // hurry lets nodes notice within seconds.
-func hurry(_ string, c *node.Config) {
-	c.AuditEvery, c.InventoryEvery, c.AuditSamples = node.Duration(time.Second), node.Duration(2*time.Second), 1_000_000
-	c.RepairAfter, c.RepairTurn = node.Duration(2*time.Second), node.Duration(time.Second)
+func hurry(_ string, c *settings.Config) {
+	c.AuditEvery, c.InventoryEvery, c.AuditSamples = settings.Duration(time.Second), settings.Duration(2*time.Second), 1_000_000
+	c.RepairAfter, c.RepairTurn = settings.Duration(2*time.Second), settings.Duration(time.Second)
 }
 
 // backUp makes a vault in a network, and a snapshot in it.

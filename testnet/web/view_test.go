@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/node"
+	"holdfast/node/upkeep"
 	"holdfast/testnet"
 )
 
@@ -17,7 +18,7 @@ func seenBy(said ...node.CustodyStatus) []testnet.NodeState {
 		name := string(rune('a' + i))
 		all = append(all, testnet.NodeState{
 			Name: name, Operator: "op-" + name, State: testnet.StateRunning,
-			Status: &node.Status{Free: 1, Vaults: []node.VaultStatus{{Vault: "v", Member: true, Custody: &c}}, Repair: node.RepairStatus{Active: 1, Queue: 2, Rebuilt: 3}},
+			Status: &node.Status{Free: 1, Vaults: []node.VaultStatus{{Vault: "v", Member: true, Custody: &c}}, Repair: upkeep.RepairStatus{Active: 1, Queue: 2, Rebuilt: 3}},
 		})
 	}
 	return all

@@ -1,0 +1,73 @@
+package node
+
+import (
+	"fmt"
+
+	"holdfast/ledger"
+	"holdfast/ledger/member"
+	"holdfast/node/volume"
+)
+
+// This file holds the rule of when an operator is told that a limit is nearly reached,
+// besides that of space: at nine tenths.
+
+// LimitStatus is how much is used of something of which a node keeps only so many.
+type LimitStatus struct {
+	What string `json:"what"`
+	Used int64  `json:"used"`
+	Most int64  `json:"most"`
+}
+
+// The limits that a status names.
+const (
+	limitLedgers = "vaults whose ledgers are here"
+	limitVaults  = "vaults that have shards here"
+	limitKeys    = "vote keys that wait for a charter"
+	limitEntries = "entries of the fullest vault"
+	limitLanes   = "devices that have ever added to one vault"
+)
+
+// limitsOf says how much of each limit is used. Entries are counted by vaults.
+func limitsOf(p *volume.Stores, vaults []VaultStatus) []LimitStatus {
+	entries, lanes := int64(0), int64(0)
+	for _, v := range vaults {
+		if v.Catalog != nil {
+			entries, lanes = max(entries, v.Catalog.Entries), max(lanes, v.Catalog.Lanes)
+		}
+	}
+	return []LimitStatus{
+		{limitLedgers, int64(len(p.Member.All())), int64(p.MaxLedgers)},
+		{limitVaults, int64(len(p.Book.VaultUsage())), int64(p.Book.MaxVaults)},
+		{limitKeys, int64(p.Member.PendingKeys()), member.MaxPendingKeys},
+		{limitEntries, entries, member.DefaultEntries},
+		{limitLanes, lanes, ledger.MaxLanes},
+	}
+}
+
+// ratio is the used part.
+func (l LimitStatus) ratio() float64 { return float64(l.Used) / float64(max(l.Most, 1)) }
+
+// fullest is the largest used part of all limits.
+func (s Status) fullest() (most float64) {
+	for _, l := range s.Limits {
+		most = max(most, l.ratio())
+	}
+	return most
+}
+
+func ofLimits(s Status) (list []Alert) {
+	for _, l := range s.Limits {
+		if l.ratio() < 0.9 {
+			continue
+		}
+		hint := "list the vaults that you want to take, and set vaults = \"listed\" in node.toml: holdfast node allow"
+		switch l.What {
+		case limitEntries:
+			hint = "tell its owner, who sees with holdfast vault device list whether one device adds too much, and can revoke it"
+		case limitLanes:
+			hint = "tell its owner: new machines will need another vault (holdfast vault create); those that are enrolled go on"
+		}
+		list = append(list, Alert{Severity: Warning, Category: "limits", about: l.What, Text: fmt.Sprintf("%s: %d of %d", l.What, l.Used, l.Most), Hint: hint})
+	}
+	return list
+}

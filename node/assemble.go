@@ -1,0 +1,198 @@
+package node
+
+import (
+	"context"
+	"strings"
+	"time"
+
+	"github.com/prometheus/client_golang/prometheus/collectors"
+
+	"holdfast/internal/bg"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/audit"
+	"holdfast/node/catchup"
+	"holdfast/node/drain"
+	"holdfast/node/findings"
+	"holdfast/node/ledgerserver"
+	"holdfast/node/members"
+	"holdfast/node/metrics"
+	"holdfast/node/peers"
+	"holdfast/node/release"
+	"holdfast/node/shardserver"
+	"holdfast/node/traffic"
+	"holdfast/node/upkeep"
+	"holdfast/node/volume"
+	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/rpc"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+)
+
+// auditRules are what the board judges by.
+func (n *Node) auditRules() audit.Rules {
+	vetting := audit.RealVetting
+	if strings.HasPrefix(n.config.Network, "test-") {
+		vetting = audit.TestVetting
+	}
+	return audit.Rules{
+		Every: n.config.AuditEvery.Or(audit.DefaultEvery), RepairAfter: n.config.RepairAfter.Or(audit.DefaultRepair),
+		Vetting: vetting, Now: n.now,
+	}
+}
+
+func (n *Node) openVolume(ctx context.Context) (err error) {
+	n.volume, err = volume.Open(ctx, volume.Config{
+		Dir: n.dir, Keys: n.keys, Volumes: n.volumes, Probes: n.probes, Audits: n.auditRules(), Doubt: n.clock.Doubt,
+		Meters: n.meters, Now: n.now, Log: n.log,
+		OnDisksChanged: n.disksChanged, OnLost: func() { n.reconciles.Trigger() }, OnDamaged: func(key store.Key) { n.mender.Add(key) },
+	})
+	return err
+}
+
+// proverAt reaches a holder that is to show that it has what it is asked for.
+func (n *Node) proverAt(chain ledger.Chain, node ident.PublicKey) release.Prover {
+	return traffic.Holder{Holder: n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters())), Throttle: n.throttle, Class: traffic.ClassAudit}
+}
+
+// assemble makes what works in the background, and registers what peers may ask for.
+func (n *Node) assemble() {
+	net := rpc.Over[p2p.Stream](n.host)
+	n.client = ledgerrpc.NewClient(net, ledgerrpc.Limits{})
+	n.announce = upkeep.NewAnnouncer(n.host, n.keys.Node, n.volume, n.now, n.log)
+	n.takeover = findings.NewTakeover(upkeep.RepairRulesOf(n.config).After, n.now)
+	l := &ledgerserver.Server{
+		Volume: n.volume, OnAccept: n.announce.Hurry, OnRelease: func(vault ident.CID) { n.released.Hurry(vault) },
+		Operator: n.operatorOf, Source: n.host.Source, Peers: n.host.Known, Policy: n.policy, Takeover: n.takeover,
+		OnBehind: func() { n.puller.Hurry() }, Now: n.now, Meters: n.meters, Log: n.log,
+	}
+	n.assembleLoops(l)
+	own := &shardserver.Server{
+		Keys: n.keys, Volume: n.volume, Policy: n.policy, Now: n.now, Meters: n.meters,
+		Throttle: n.throttle,
+		Segments: n.segments,
+		Operator: n.operatorOf,
+		Source:   n.host.Source,
+		Peers:    n.host.Known,
+		Learner:  &shardserver.CharterLearner{Charters: n.charters, Now: n.now},
+	}
+	n.holders = shardrpc.NewClient(net, shardrpc.Limits{})
+	n.mender = upkeep.NewMender(upkeep.MenderConfig{Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Log: n.log, Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {
+		return traffic.Holder{Holder: n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters())), Throttle: n.throttle, Class: traffic.ClassRepair}
+	}})
+	l.Losses = &ledgerserver.LossChecker{Holder: func(chain ledger.Chain, node ident.PublicKey) ledgerserver.Prover { return n.proverAt(chain, node) }}
+	n.auditing = upkeep.NewAuditor(upkeep.AuditorConfig{
+		Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Holders: n.holders, Policy: n.policy, Throttle: n.throttle,
+		Dialled: n.dialled, Find: n.host.Node, Doubt: n.clock.Doubt, Log: n.log,
+	}, n.config)
+	n.rereads = upkeep.NewRereader(upkeep.RereaderConfig{
+		Reads: upkeep.NewReadLog(upkeep.RepairRulesOf(n.config).After, n.now), Volume: n.volume, Node: n.keys.Cert.Node, Holder: n.reader, Log: n.log,
+	})
+	n.rereads.Reads.NetworkOf = members.NewScheduler(n.volume, n.log).NetworkOf
+	n.moved = release.NewMovedSweeper(release.MovedSweeperConfig{
+		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert.Node, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget,
+		Operator: n.keys.Cert.Operator, Drains: func() bool { return !n.policy.Intent().Draining.IsZero() },
+		Members: func(node ident.PublicKey) release.Placer {
+			if node == n.keys.Cert.Node {
+				return l
+			}
+			return n.client.Member(node, ident.Signed{})
+		},
+		Prover: n.proverAt,
+		After:  n.config.MovedAfter.Or(release.DefaultMovedAfter), Dropped: func() { n.steward.CountDropped() }, Now: n.now, Log: n.log,
+	})
+	n.steward = upkeep.NewSteward(upkeep.StewardConfig{
+		Keys: n.keys, Volume: n.volume, Shelf: own, Ledgers: l, Client: n.client, Holders: n.holders, Reads: n.rereads.Reads, Throttle: n.throttle, Directory: directory{n},
+		Member: func(node ident.PublicKey) upkeep.Member { return n.client.Member(node, ident.Signed{}) },
+		Rules:  upkeep.RepairRulesOf(n.config), Takeover: n.takeover, Now: n.now, Log: n.log,
+	})
+	shardrpc.Serve(net, own, shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)})
+	ledgerrpc.Serve(net, ledgerrpc.Config{
+		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l, Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: n.rereads,
+		Admit: l.Admit, Limits: ledgerrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolLedger), Answered: n.meters.Answered(metrics.ProtocolLedger)},
+	})
+	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newGauges(n.look))
+}
+
+// assembleLoops makes the loops.
+func (n *Node) assembleLoops(l *ledgerserver.Server) {
+	who := members.Router{Own: n.keys.Cert.Node, Ledgers: l, Client: n.client}
+	n.segments = &members.SegmentChecker{Witnesses: who, Log: n.log}
+	n.charters = &members.Charters{Volume: n.volume, Witnesses: who, Log: n.log}
+	n.provisional = &release.ProvisionalSweeper{Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.clock.Doubt, Now: n.now, Meters: n.meters, Log: n.log}
+	n.released = release.NewFollower(release.FollowerConfig{
+		Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget, Now: n.now, Meters: n.meters, Log: n.log,
+	})
+	n.puller = catchup.NewPuller(catchup.PullerConfig{
+		Volume: n.volume, Own: l, Takeover: n.takeover, Lost: &n.lostVotes, Node: n.keys.Cert.Node, Now: n.now, Log: n.log,
+		At: func(node ident.PublicKey) catchup.Peer { return n.client.Member(node, ident.Signed{}) },
+	})
+	n.revoked = catchup.NewRevocations(catchup.RevocationsConfig{Volume: n.volume, Charters: n.charters, At: n.puller.At, Log: n.log})
+	n.sweeps = bg.NewLoop("let go of provisional shards", time.Hour, n.provisional.Sweep, bg.Jitter(10*time.Minute), bg.Log(n.log))
+	n.reconciles = bg.NewLoop("reconcile book and shelf", 24*time.Hour, n.volume.Reconcile, bg.AtOnce(), bg.Log(n.log))
+	n.standing = upkeep.NewReputation(upkeep.ReputationConfig{
+		Volume: n.volume, Node: n.keys.Cert.Node, Charters: n.charters, Now: n.now, Log: n.log,
+		At: func(node ident.PublicKey) ledgerrpc.Auditor {
+			if node == n.keys.Cert.Node {
+				return l
+			}
+			return n.client.Member(node, ident.Signed{})
+		},
+	}, n.config.AuditEvery.Or(audit.DefaultEvery))
+	n.scrub = volume.NewScrubber(volume.ScrubberConfig{
+		Volume: n.volume, Every: n.config.ScrubEvery.Or(volume.DefaultScrubEvery), Rate: n.config.ScrubRate, Now: n.now, Log: n.log,
+	})
+	n.drains = bg.NewLoop("drain volumes", volume.DrainEvery, n.volume.Drain, bg.AtOnce(), bg.Log(n.log))
+	n.assembleDrain(l)
+	n.volume.OnResume = func() {
+		n.reconciles.Trigger()
+		n.drains.Trigger()
+		n.puller.Hurry()
+		n.revoked.Hurry()
+		n.announce.Hurry()
+	}
+}
+
+// assembleDrain makes what tells whether this node can be stopped, and follows how it is emptied.
+func (n *Node) assembleDrain(l *ledgerserver.Server) {
+	n.stop = &drain.StopChecker{
+		Volume: n.volume, Node: n.keys.Cert.Node, Charters: n.charters,
+		Nodes: func(ctx context.Context, first ...ident.PublicKey) ([]p2p.Node, error) {
+			some, err := n.host.Some(ctx, peers.SampleSize, first...)
+			return n.dialledOf(ctx, some), err
+		},
+		At: func(node ident.PublicKey) ledgerrpc.Auditor { return n.client.Member(node, ident.Signed{}) }, Now: n.now, Lost: &n.lostVotes,
+	}
+	n.drainer = drain.NewDrainer(drain.DrainerConfig{
+		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent,
+		RefuseCommits: n.policy.RefuseCommits, Segments: n.segments, Now: n.now, Log: n.log,
+		At: func(node ident.PublicKey) ledgerrpc.Counter {
+			if node == n.keys.Cert.Node {
+				return l
+			}
+			return n.client.Member(node, ident.Signed{})
+		},
+	})
+}
+
+// reader returns a holder's shelf in a vault, whose reads are noted.
+func (n *Node) reader(ctx context.Context, vault ident.CID, node ident.PublicKey) (h shardrpc.Holder, err error) {
+	err = n.volume.Use(ctx, func(p *volume.Stores) error {
+		chain, err := p.Member.Chain(vault)
+		if err == nil {
+			h = traffic.Holder{Holder: n.rereads.Track(n.holders.Holder(node, vault, shardrpc.Shown(chain.Charters())), vault, node), Throttle: n.throttle, Class: traffic.ClassRepair}
+		}
+		return err
+	})
+	return h, err
+}
+
+// disksChanged is called when a volume is there that was not, and the book may not know what
+// is on it; or when one was removed, and what was on it is missing.
+func (n *Node) disksChanged() {
+	if n.reconciles != nil { // it is nil while the node is being opened, and then runs at once
+		n.reconciles.Trigger()
+		n.drains.Trigger()
+	}
+}

@@ -1,0 +1,153 @@
+package book
+
+import (
+	"bytes"
+	"maps"
+	"sync"
+
+	"go.etcd.io/bbolt"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger/custody"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+)
+
+// inventories are the digests of what the book says is on the shelf, of each vault,
+// kept until something changes in a bucket. They are made anew after a start: reading
+// a bucket of a vault takes as long as listing it.
+type inventories struct {
+	mu      sync.Mutex
+	vaults  map[ident.CID]*[custody.Buckets]inventoryBucket
+	changes uint64 // since the start
+}
+
+// inventoryBucket is one of them: what it comes to, and whether that is known.
+type inventoryBucket struct {
+	digest  [ident.HashSize]byte
+	shards  int64
+	bytes   int64
+	known   bool
+	changes uint64 // since the start, up to the last one here
+}
+
+// changed says that a shard has come or gone.
+func (i *inventories) changed(key store.Key) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	t := &i.of(key.Vault)[key.Segment.Hash()[0]]
+	i.changes++
+	t.known, t.changes = false, i.changes
+}
+
+// of returns a vault's buckets, for a caller that holds the lock.
+func (i *inventories) of(vault ident.CID) *[custody.Buckets]inventoryBucket {
+	if i.vaults == nil {
+		i.vaults = map[ident.CID]*[custody.Buckets]inventoryBucket{}
+	}
+	all := i.vaults[vault]
+	if all == nil {
+		all = new([custody.Buckets]inventoryBucket)
+		for bucket := range all {
+			all[bucket].changes = i.changes
+		}
+		i.vaults[vault] = all
+	}
+	return all
+}
+
+func (i *inventories) get(vault ident.CID, bucket int) inventoryBucket {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if all := i.vaults[vault]; all != nil {
+		return all[bucket]
+	}
+	return inventoryBucket{changes: i.changes}
+}
+
+// keep remembers what a bucket comes to, unless something has changed since it was begun. Of a vault
+// that has nothing here nothing is remembered: anybody can ask about any number of these.
+func (i *inventories) keep(vault ident.CID, bucket int, t inventoryBucket) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	if t.shards == 0 && i.vaults[vault] == nil {
+		return
+	}
+	if now := &i.of(vault)[bucket]; now.changes == t.changes {
+		*now = t
+	}
+}
+
+// forget drops what is remembered of vaults that have nothing here any more.
+func (i *inventories) forget(empty func(vault ident.CID) bool) {
+	i.mu.Lock()
+	defer i.mu.Unlock()
+	maps.DeleteFunc(i.vaults, func(v ident.CID, _ *[custody.Buckets]inventoryBucket) bool { return empty(v) })
+}
+
+// tally counts and digests one bucket of a vault.
+func (b *Book) tally(vault ident.CID, bucket int) (inventoryBucket, error) {
+	t := b.inventories.get(vault, bucket)
+	if t.known {
+		return t, nil
+	}
+	t = inventoryBucket{known: true, changes: t.changes}
+	var rows []byte
+	err := b.Walk(vault, bucket, shardrpc.Ref{}, func(row []byte, r Record) bool {
+		t.shards, t.bytes = t.shards+1, t.bytes+r.Size
+		rows = append(rows, row...)
+		return true
+	})
+	if err != nil {
+		return t, err
+	}
+	t.digest = custody.SumBucket(rows)
+	b.inventories.keep(vault, bucket, t)
+	return t, nil
+}
+
+// Inventory is all that the book says is on the shelf of a vault.
+func (b *Book) Inventory(vault ident.CID) (custody.Digests, error) {
+	var d custody.Digests
+	for i := range d.Buckets {
+		t, err := b.tally(vault, i)
+		if err != nil {
+			return d, err
+		}
+		d.Buckets[i] = t.digest
+		d.Shards, d.Bytes = d.Shards+t.shards, d.Bytes+t.bytes
+	}
+	return d, nil
+}
+
+// Walk goes through the shards of a bucket that are not in the trash, in order, behind
+// one of them, until f says no. A row is the digest of the segment and the index.
+func (b *Book) Walk(vault ident.CID, bucket int, after shardrpc.Ref, f func(row []byte, r Record) bool) error {
+	if err := b.Flush(); err != nil {
+		return err
+	}
+	first := ident.NewCID(ident.DagCBOR, [ident.HashSize]byte{byte(bucket)}).Bytes()
+	head := len(first) - ident.HashSize // of a CID, before its digest
+	prefix := append(vault.Bytes(), first[:head+1]...)
+	from := prefix
+	if after != (shardrpc.Ref{}) {
+		from = EncodeShardKey(store.Key{Vault: vault, Segment: after.Segment, Index: after.Index})
+	}
+	return b.db.View(func(tx *bbolt.Tx) error {
+		c := tx.Bucket(bucketShards).Cursor()
+		k, v := c.Seek(from)
+		if bytes.Equal(k, from) {
+			k, v = c.Next()
+		}
+		for ; bytes.HasPrefix(k, prefix); k, v = c.Next() {
+			r, err := decodeRecord(v)
+			if err != nil {
+				return err
+			}
+			if !r.Trashed && !f(k[ident.CIDSize+head:], r) {
+				return nil
+			}
+		}
+		return nil
+	})
+}

@@ -1,0 +1,122 @@
+package book
+
+import (
+	"fmt"
+
+	"go.etcd.io/bbolt"
+
+	"holdfast/internal/ident"
+)
+
+// This file holds the rule of how the places for vaults are shared, where everybody may
+// bring one:
+//
+// SPEC: an eighth of the places is for vaults that the operator has listed. Of the rest a
+// network (24 bits of an IPv4 address, 48 of an IPv6 one) may take one while it has taken no
+// more than are left.
+//
+// So one network alone gets half of them, and two get a third each.
+//
+// A place for shards is free again when the last shard has gone; one for a ledger when
+// nothing has come into it for a month, see member.SweepVaults.
+
+// listedPart is the part of the places that is for listed vaults.
+const listedPart = 8
+
+// slots are those for vaults, of which some are taken.
+type slots struct{ most, taken, own int }
+
+// room judges whether a network may bring one vault more; "" is the operator's word.
+func (p slots) room(from string) error {
+	if p.taken >= p.most {
+		return fmt.Errorf("%d vaults are here", p.taken)
+	}
+	if left := p.most - p.most/listedPart - p.taken; from != "" && (left <= 0 || p.own > left) {
+		return fmt.Errorf("%d vaults are here, %d of them from network %s; the operator can list yours: holdfast node allow", p.taken, p.own, from)
+	}
+	return nil
+}
+
+// brought counts the vaults from a network, of those that count.
+func brought(tx *bbolt.Tx, from string, counts func(vault []byte) bool) (n int) {
+	c := tx.Bucket(bucketSources).Cursor()
+	for vault, source := c.First(); vault != nil; vault, source = c.Next() {
+		if string(source) == from && counts(vault) {
+			n++
+		}
+	}
+	return n
+}
+
+// noteSource remembers who brought a vault first.
+func noteSource(tx *bbolt.Tx, vault ident.CID, from string) error {
+	sources := tx.Bucket(bucketSources)
+	if from == "" || sources.Get(vault.Bytes()) != nil {
+		return nil
+	}
+	return sources.Put(vault.Bytes(), []byte(from))
+}
+
+// SetSource remembers from which network a vault came whose ledger is kept.
+func (b *Book) SetSource(vault ident.CID, from string) error {
+	return b.db.Update(func(tx *bbolt.Tx) error { return noteSource(tx, vault, from) })
+}
+
+// RoomForLedger judges whether a network may bring the ledger of one vault more.
+// Kept lists the vaults whose ledgers are here, of at most limit.
+func (b *Book) RoomForLedger(from string, kept []ident.CID, limit int) error {
+	here := map[string]bool{}
+	for _, v := range kept {
+		here[string(v.Bytes())] = true
+	}
+	at := slots{most: limit, taken: len(here)}
+	err := b.db.View(func(tx *bbolt.Tx) error {
+		at.own = brought(tx, from, func(vault []byte) bool { return here[string(vault)] })
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	return at.room(from)
+}
+
+// DropSources forgets who brought vaults of which nothing is here any more.
+func (b *Book) DropSources(hasLedger func(vault ident.CID) bool) error {
+	return b.db.Update(func(tx *bbolt.Tx) error {
+		sources, charters := tx.Bucket(bucketSources), tx.Bucket(bucketCharters)
+		var gone [][]byte
+		err := sources.ForEach(func(k, _ []byte) error {
+			vault, err := ident.CIDFromBytes(k)
+			if err != nil {
+				return err
+			}
+			if !hasLedger(vault) && charters.Get(k) == nil {
+				gone = append(gone, vault.Bytes())
+			}
+			return nil
+		})
+		for _, k := range gone {
+			if err == nil {
+				err = sources.Delete(k)
+			}
+		}
+		return err
+	})
+}
+
+// BySource groups vaults by the network that brought them. A vault without one is its own group.
+func (b *Book) BySource(vaults []ident.CID) (map[string][]ident.CID, error) {
+	groups := map[string][]ident.CID{}
+	err := b.db.View(func(tx *bbolt.Tx) error {
+		sources := tx.Bucket(bucketSources)
+		for _, v := range vaults {
+			from := string(sources.Get(v.Bytes()))
+			if from == "" {
+				from = v.String()
+			}
+			groups[from] = append(groups[from], v)
+		}
+		return nil
+	})
+	return groups, err
+}

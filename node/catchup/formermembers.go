@@ -1,0 +1,44 @@
+package catchup
+
+import (
+	"context"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/volume"
+)
+
+// This file holds what a member asks those who are members no more.
+//
+// SPEC: a successor that leaves out more than f members may leave out all who have heard of a release,
+// or know where a shard has moved. For 30 days the members ask those too.
+
+const formerFor = 30 * 24 * time.Hour
+
+// former takes in what was released, and where shards have moved, from former members.
+func (t *vaultPull) former(ctx context.Context) {
+	var now, former ledger.Charter
+	err := t.Volume.Use(ctx, func(p *volume.Stores) error {
+		chain, err := p.Member.Chain(t.vault)
+		if err == nil {
+			now, former.Members = chain.Current(), chain.Former(t.Now().Add(-formerFor))
+		}
+		return err
+	})
+	if err != nil {
+		return // a paused volume
+	}
+	for _, step := range []func(context.Context, ledger.Charter, ledger.Member) error{t.releases, t.moves} {
+		t.fromAll(ctx, former, func(ctx context.Context, m ledger.Member) error { return step(ctx, now, m) })
+	}
+}
+
+// tellerOf names whose order it is in which a member has something to tell. A former one has his
+// own: his operator may have another node that is a member now.
+func tellerOf(now ledger.Charter, m ledger.Member) ident.PublicKey {
+	if _, member := now.MemberByNode(m.Node); member {
+		return m.Operator
+	}
+	return m.Node
+}

@@ -1,0 +1,24 @@
+package catchup
+
+import (
+	"os"
+	"testing"
+
+	"holdfast/internal/leaktest"
+	"holdfast/ledger"
+)
+
+func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+
+func must(t interface{ Fatal(...any) }, err error) {
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+const (
+	rUnknown   = ledger.ReleaseUnknown
+	rConsented = ledger.ReleaseConsented
+	rCertified = ledger.ReleaseCertified
+	rUndone    = ledger.ReleaseUndone
+)

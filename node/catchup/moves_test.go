@@ -1,0 +1,110 @@
+package catchup
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/ledger/ledgertest"
+	"holdfast/node/nodetest"
+	"holdfast/p2p/ledgerrpc"
+)
+
+// movingPeer counts the later placements that it has shown, and shows others first if it
+// has any.
+type movingPeer struct {
+	Peer
+	shown *int
+	first []ledgerrpc.Placement
+}
+
+func (p movingPeer) Moves(ctx context.Context, vault ident.CID, from ledger.MovesCursor) ([]ledgerrpc.Placement, ledger.MovesCursor, error) {
+	if len(p.first) > 0 {
+		if from.Next < int64(len(p.first)) {
+			*p.shown++
+			return p.first[from.Next : from.Next+1], ledger.MovesCursor{Store: [8]byte{1}, Next: from.Next + 1}, nil
+		}
+		return nil, from, nil
+	}
+	list, next, err := p.Peer.Moves(ctx, vault, from)
+	*p.shown += len(list)
+	return list, next, err
+}
+
+// move is a later receipt of a member for its own shard of every segment of a snapshot.
+func (c *couple) move(s ledgertest.Step, m int) ledgerrpc.Placement { return c.MoveOf(s, m, m) }
+
+// moved are the names of the later placements that a member has of a snapshot.
+func (c *couple) moved(b *nodetest.Bench, s ledgertest.Step) (names []ident.CID) {
+	c.T.Helper()
+	effect, err := ledger.ReadEffect(b.Vault.Charter, s.Entry, s.Body)
+	must(c.T, err)
+	for _, seg := range effect.Segments {
+		list, err := b.Stores().Member.Placements(b.Vault.ID(), seg.CID)
+		must(c.T, err)
+		for _, l := range list {
+			names = append(names, l.Receipt.CID())
+		}
+	}
+	return names
+}
+
+// A member that was away learns where shards have moved, even when nobody would take the
+// receipts any more as new, and is told nothing twice.
+func TestCatchUpWithMoves(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	shown := 0
+	c.peer = movingPeer{Peer: c.There.Ledgers, shown: &shown}
+	step := c.Lane.Snapshot("one", 2)
+	c.Adopt(c.There, c.Lane, step)
+	healed := c.Away.Stores().Board
+	for _, s := range step.Segments() {
+		must(t, healed.Lost(c.There.Vault.ID(), c.There.Vault.Members[3].Node.Public(), custody.Shard{Segment: s, Index: 3}))
+	}
+	c.There.Clock.Advance(time.Minute)
+	for _, m := range []int{1, 2, 3} {
+		must(t, c.There.Ledgers.AddPlacement(t.Context(), c.There.Vault.ID(), c.move(step, m)))
+	}
+	c.Away.Clock.Advance(9 * 24 * time.Hour)
+	for range 2 {
+		must(t, c.puller.runOnce(t.Context()))
+		if want := c.moved(c.There, step); len(want) != 6 || !slices.Equal(c.moved(c.Away, step), want) {
+			t.Errorf("%v, not %v", c.moved(c.Away, step), want)
+		}
+	}
+	if shown != 3 {
+		t.Errorf("%d placements were shown", shown)
+	}
+	// Who has given a receipt since has what it was found not to have.
+	for s := range healed.Missing(c.There.Vault.ID()) {
+		t.Errorf("%+v is still missing", s)
+	}
+}
+
+// What is of a segment that is not here yet is asked for again, but not for ever; what is
+// forged is passed over at once.
+func TestCatchUpWithMovesOfLiars(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	step := c.Lane.Snapshot("one", 1)
+	c.Adopt(c.There, c.Lane, step)
+	early, forged, good := c.move(c.Lane.Snapshot("nobody has it", 1), 1), c.move(step, 2), c.move(step, 3)
+	forged.Certificate = good.Certificate
+	shown := 0
+	c.peer = movingPeer{Peer: c.There.Ledgers, shown: &shown, first: []ledgerrpc.Placement{forged, early, good}}
+	for run := 1; run < movesPatience; run++ {
+		must(t, c.puller.runOnce(t.Context()))
+		if got := c.moved(c.Away, step); len(got) != 0 || shown != run+1 {
+			t.Fatalf("run %d: %v, %d shown", run, got, shown)
+		}
+	}
+	must(t, c.puller.runOnce(t.Context()))
+	if got := c.moved(c.Away, step); len(got) != 1 || got[0] != good.Receipt.CID() {
+		t.Errorf("%v in the end", got)
+	}
+}

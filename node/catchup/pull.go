@@ -1,0 +1,433 @@
+package catchup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/bg"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/findings"
+	"holdfast/node/members"
+	"holdfast/node/volume"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/rpc"
+)
+
+// Peer is another member of a vault, from whom one that was away catches up.
+type Peer interface {
+	Heads(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error)
+	Links(ctx context.Context, vault ident.CID, lane ident.PublicKey, from int64, limit int) ([][]byte, error)
+	Body(ctx context.Context, vault, body ident.CID) ([]byte, error)
+	Released(ctx context.Context, vault ident.CID, from int64, limit int) ([][]byte, error)
+	Cases(ctx context.Context, vault, after ident.CID) ([][]byte, error)
+	Moves(ctx context.Context, vault ident.CID, from ledger.MovesCursor) ([]ledgerrpc.Placement, ledger.MovesCursor, error)
+	confirmer
+	undoer
+}
+
+// keeper is this node's own ledgers, which verify whatever they are given.
+type keeper interface {
+	Adopt(ctx context.Context, vault ident.CID, link, body []byte) error
+	Release(ctx context.Context, vault ident.CID, certificate []byte) error
+	Undone(ctx context.Context, vault ident.CID, certificate []byte) error
+}
+
+var _ Peer = (*ledgerrpc.Member)(nil)
+
+// Puller catches up with the other members of this node's vaults: lanes with their
+// bodies, the owner's first because charters and devices are in it, then releases,
+// then cases, then what guardians confirm, then where shards have moved. It is how a member that was away, a new one, and one that misses a
+// message come to the same state as the others. It needs no vote and gives none; it
+// believes nobody, because everything that it takes proves itself.
+type Puller struct {
+	PullerConfig
+	loop *bg.Loop
+
+	networks *members.Scheduler
+	limit    time.Duration // pullLimit, but for tests
+
+	mu      sync.Mutex
+	hurried bool                     // something is missing here
+	ended   time.Time                // the last run
+	due     time.Time                // when the next one begins without hurry
+	cursors map[pullCursor]pullPlace // in members' releases
+	waits   map[pullCursor]int       // runs in which a member's moves could not be taken in yet
+	late    retryQueue               // undos
+	refused retryQueue               // releases
+	undone  retryQueue               // undos of releases that this member has refused
+}
+
+// PullerConfig holds the dependencies of a Puller.
+type PullerConfig struct {
+	Volume   *volume.Volume
+	Own      keeper
+	Takeover *findings.Takeover
+	Node     ident.PublicKey                 // this one
+	At       func(node ident.PublicKey) Peer // over the network
+	Now      func() time.Time
+	Log      *slog.Logger
+	Lost     *members.LostVotes // told how members answer
+}
+
+type pullCursor struct {
+	vault    ident.CID
+	operator ident.PublicKey
+}
+
+// When it is done, and the bounds of one run. What is left comes with the next, which
+// then begins soon.
+const (
+	pullLook    = time.Second // how often the loop asks whether it is time
+	pullEvery   = 10 * time.Minute
+	pullJitter  = 2 * time.Minute
+	pullSoonest = 5 * time.Second // between two runs, whoever is in a hurry
+	pullEntries = 8192            // of one vault
+	pullPage    = 256
+	pullCases   = 4               // pages of one member
+	pullLimit   = 5 * time.Minute // for one member of a vault: what has come by then stays
+)
+
+// NewPuller returns a Puller that is idle until Run is called.
+func NewPuller(config PullerConfig) *Puller {
+	u := &Puller{PullerConfig: config}
+	u.cursors, u.waits = map[pullCursor]pullPlace{}, map[pullCursor]int{}
+	u.networks, u.limit = members.NewScheduler(u.Volume, u.Log), pullLimit
+	u.loop = bg.NewLoop("catch up", pullLook, u.tick, bg.AtOnce(), bg.Log(u.Log))
+	return u
+}
+
+// Run catches up with the other members until ctx ends.
+func (u *Puller) Run(ctx context.Context) error { return u.networks.Within(u.loop.Run)(ctx) }
+
+// Hurry has the next run begin soon: this node was shown something that it cannot
+// follow without what it misses.
+func (u *Puller) Hurry() {
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.hurried = true
+}
+
+// tick runs if it is time.
+func (u *Puller) tick(ctx context.Context) error {
+	u.mu.Lock()
+	now := u.Now()
+	wait := u.due
+	if u.hurried {
+		wait = u.ended.Add(pullSoonest)
+	}
+	if now.Before(wait) {
+		u.mu.Unlock()
+		return nil
+	}
+	u.hurried = false
+	u.mu.Unlock()
+	err := u.runOnce(ctx)
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	u.ended = u.Now()
+	u.due = u.ended.Add(pullEvery + rand.N(pullJitter))
+	return err
+}
+
+// runOnce catches up in every vault, once.
+func (u *Puller) runOnce(ctx context.Context) error {
+	vaults, err := u.vaults(ctx)
+	if err == nil {
+		err = u.networks.Each(ctx, vaults, u.pull)
+	}
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil {
+		return nil // a paused volume: it is caught up with when it is back
+	}
+	u.forget(vaults)
+	return nil
+}
+
+// pull catches up in some vaults, one after another.
+func (u *Puller) pull(ctx context.Context, vaults []ident.CID) error {
+	more, silent := false, map[ident.PublicKey]bool{}
+	for _, v := range vaults {
+		left, err := u.pullVault(ctx, v, silent)
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		if err != nil {
+			u.Log.Debug("not caught up", "vault", v.String(), "reason", err)
+		}
+		more = more || left
+	}
+	if more {
+		u.Hurry()
+	}
+	return nil
+}
+
+func (u *Puller) vaults(ctx context.Context) (all []ident.CID, err error) {
+	err = u.Volume.Use(ctx, func(p *volume.Stores) error {
+		all = p.Member.All()
+		return nil
+	})
+	return all, err
+}
+
+// pullVault catches up in one vault. It reports whether there was more than fits into
+// one run. Nodes that are silent are noted, and not asked again in this run.
+func (u *Puller) pullVault(ctx context.Context, vault ident.CID, silent map[ident.PublicKey]bool) (more bool, err error) {
+	charter, err := u.charter(ctx, vault)
+	if err != nil {
+		return false, err
+	}
+	nonce, err := members.NewNonce()
+	if err != nil {
+		return false, err
+	}
+	t := &vaultPull{Puller: u, vault: vault, nonce: nonce, left: pullEntries, silent: silent, took: map[ident.PublicKey]time.Duration{}}
+	whole := ctx
+	ctx, cancel := limitOf(ctx, charter, u.limit)
+	defer cancel()
+	// The owner's lane first: charters come with it, and with them other members.
+	for {
+		t.fromAll(ctx, charter, func(ctx context.Context, m ledger.Member) error { return t.lane(ctx, m, charter.Owner) })
+		next, err := u.charter(ctx, vault)
+		if err != nil || next.CID() == charter.CID() || t.left <= 0 {
+			charter = next
+			break
+		}
+		charter = next
+	}
+	for _, step := range []func(context.Context, ledger.Charter, ledger.Member) error{t.lanes, t.releases, t.cases, t.confirmations, t.moves} {
+		t.fromAll(ctx, charter, func(ctx context.Context, m ledger.Member) error { return step(ctx, charter, m) })
+	}
+	t.former(whole) // each has a time of its own
+	ctx, cancel = context.WithTimeout(whole, u.limit)
+	defer cancel()
+	t.undos(ctx, charter)
+	t.retryReleases(ctx)
+	t.retryUndone(ctx)
+	t.followUndos(ctx, charter)
+	t.dropKeys(ctx, charter)
+	return t.left <= 0, ctx.Err()
+}
+
+func (u *Puller) charter(ctx context.Context, vault ident.CID) (c ledger.Charter, err error) {
+	err = u.Volume.Use(ctx, func(p *volume.Stores) error {
+		c, err = p.Member.Charter(vault)
+		return err
+	})
+	return c, err
+}
+
+// limitOf bounds what is done with the members of a vault, one after another: those that may lie
+// can use up their time, and leave another one's to the rest.
+func limitOf(ctx context.Context, charter ledger.Charter, each time.Duration) (context.Context, context.CancelFunc) {
+	return context.WithTimeout(ctx, each*time.Duration(charter.Faults()+1))
+}
+
+// vaultPull is one run through one vault.
+type vaultPull struct {
+	*Puller
+	vault  ident.CID
+	nonce  [16]byte                 // of the heads that are asked for
+	heads  []ident.Signed           // what members answered
+	left   int                      // entries that may still be taken
+	silent map[ident.PublicKey]bool // nodes that did not answer in this run
+
+	took map[ident.PublicKey]time.Duration // how long nodes have been listened to
+}
+
+// fromAll does a step with each other member that answers. Each has its own time, so that one
+// that answers at the last moment, without end, takes none of the others'.
+func (t *vaultPull) fromAll(ctx context.Context, charter ledger.Charter, step func(context.Context, ledger.Member) error) {
+	for _, m := range charter.Members {
+		left := t.limit - t.took[m.Node]
+		if m.Node == t.Node || t.silent[m.Node] || left <= 0 || t.left <= 0 || ctx.Err() != nil {
+			continue
+		}
+		began := time.Now()
+		limited, cancel := context.WithTimeout(ctx, left)
+		err := step(limited, m)
+		late := limited.Err() != nil
+		cancel()
+		t.took[m.Node] += time.Since(began)
+		if err != nil {
+			t.silent[m.Node] = !late && errors.Is(err, members.ErrSilent)
+			t.Log.Debug("not caught up with a member", "member", m.Name, "vault", t.vault.String(), "reason", err)
+		}
+	}
+}
+
+// ask asks a member, within the time that it has.
+func ask[T any](ctx context.Context, f func(ctx context.Context) (T, error)) (T, error) {
+	ctx, cancel := context.WithTimeout(ctx, members.AskLimit)
+	defer cancel()
+	a, err := f(ctx)
+	if err != nil && !refused(err) {
+		err = errors.Join(members.ErrSilent, err)
+	}
+	return a, err
+}
+
+// refused reports whether a member has answered, if only with a refusal.
+func refused(err error) bool {
+	var r *rpc.Refusal
+	return errors.As(err, &r)
+}
+
+// lanes catches up with the lanes that a member has, by its signed heads. They are
+// only a hint: the links prove themselves.
+func (t *vaultPull) lanes(ctx context.Context, charter ledger.Charter, m ledger.Member) error {
+	signed, err := ask(ctx, func(ctx context.Context) (ident.Signed, error) { return t.At(m.Node).Heads(ctx, t.vault, t.nonce) })
+	if t.Lost.Note(members.Voter{Vault: t.vault, Vote: m.Vote}, err) {
+		t.Hurry()
+	}
+	if err != nil {
+		return err
+	}
+	heads, err := ledger.VerifyHeads(signed, charter, m, t.nonce)
+	if err != nil {
+		return err
+	}
+	t.heads = append(t.heads, signed)
+	own, err := t.ownHeads(ctx)
+	for _, h := range heads.Lanes {
+		if err != nil || t.left <= 0 {
+			break
+		}
+		if mine := own[h.Lane]; h.Height > mine.Height || h.Height == mine.Height && h.Entry != mine.Entry {
+			err = t.lane(ctx, m, h.Lane)
+		}
+	}
+	return err
+}
+
+// ownHeads returns where the lanes stand here.
+func (t *vaultPull) ownHeads(ctx context.Context) (map[ident.PublicKey]ledger.LaneHead, error) {
+	own := map[ident.PublicKey]ledger.LaneHead{}
+	err := t.Volume.Use(ctx, func(p *volume.Stores) error {
+		heads, err := p.Member.LaneHeads(t.vault)
+		for _, h := range heads {
+			own[h.Lane] = h
+		}
+		return err
+	})
+	return own, err
+}
+
+// lane takes the links of one lane from a member, from this node's own head on: that
+// one too, because another entry may have taken its place. Each has to be above the one
+// before, so that no member is listened to for ever.
+func (t *vaultPull) lane(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
+	own, err := t.ownHeads(ctx)
+	if err != nil {
+		return err
+	}
+	from, have := max(own[lane].Height, 1), own[lane].Entry
+	for t.left > 0 {
+		links, err := ask(ctx, func(ctx context.Context) ([][]byte, error) {
+			return t.At(m.Node).Links(ctx, t.vault, lane, from, min(pullPage, t.left+1))
+		})
+		if err != nil || len(links) == 0 {
+			return err
+		}
+		for _, l := range links {
+			if t.left <= 0 {
+				return nil
+			}
+			e, err := entryOf(l)
+			if err == nil && (e.Lane != lane || e.Height < from) {
+				err = fmt.Errorf("%w: entry %s is at height %d, and was not asked for", ledger.ErrMismatch, e.CID(), e.Height)
+			}
+			if err == nil && e.CID() != have {
+				err = t.link(ctx, m, l, e.Body)
+			}
+			if err != nil {
+				return err
+			}
+			from = e.Height + 1
+		}
+	}
+	return nil
+}
+
+func entryOf(link []byte) (ledger.Entry, error) {
+	l, err := ledger.ParseLink(link)
+	if err != nil {
+		return ledger.Entry{}, err
+	}
+	return ledger.VerifyEntry(l.Entry)
+}
+
+// link takes one link with its body.
+func (t *vaultPull) link(ctx context.Context, m ledger.Member, encoded []byte, name ident.CID) error {
+	body, err := ask(ctx, func(ctx context.Context) ([]byte, error) { return t.At(m.Node).Body(ctx, t.vault, name) })
+	if err != nil {
+		return err
+	}
+	t.left--
+	return t.Own.Adopt(ctx, t.vault, encoded, body)
+}
+
+// cases takes the newest cases of a member, with what was said about them.
+func (t *vaultPull) cases(ctx context.Context, _ ledger.Charter, m ledger.Member) error {
+	var after ident.CID
+	for range pullCases {
+		page, err := ask(ctx, func(ctx context.Context) ([][]byte, error) { return t.At(m.Node).Cases(ctx, t.vault, after) })
+		if err != nil || len(page) == 0 {
+			return err
+		}
+		for _, encoded := range page {
+			c, err := ledger.ParseCase(encoded)
+			if err != nil {
+				return err
+			}
+			after = c.Request.CID()
+			if err := t.takeCase(ctx, c); err != nil {
+				t.Log.Debug("a case is not taken", "vault", t.vault.String(), "request", after.String(), "reason", err)
+			}
+		}
+	}
+	return nil
+}
+
+func (t *vaultPull) takeCase(ctx context.Context, c ledger.Case) error {
+	return t.Volume.Use(ctx, func(p *volume.Stores) error { return p.Member.AdoptCase(t.vault, c) })
+}
+
+// dropKeys destroys this node's vote keys of earlier charters, once a quorum of the
+// members has the charter in force in force.
+func (t *vaultPull) dropKeys(ctx context.Context, charter ledger.Charter) {
+	if charter.Number < 2 || len(t.heads) == 0 {
+		return
+	}
+	err := t.Volume.Use(ctx, func(p *volume.Stores) error {
+		answers := t.heads
+		if own, err := p.Member.Heads(t.vault, t.nonce); err == nil {
+			answers = append(slices.Clip(answers), own)
+		}
+		return p.Member.DropKeys(t.vault, t.nonce, answers)
+	})
+	if err != nil && !errors.Is(err, ledger.ErrNoQuorum) {
+		t.Log.Warn("vote keys of earlier charters not destroyed", "vault", t.vault.String(), "error", err)
+	}
+}
+
+// forget drops what is remembered of vaults that are not kept any more.
+func (u *Puller) forget(vaults []ident.CID) {
+	for _, l := range []*retryQueue{&u.late, &u.refused, &u.undone} {
+		l.keep(vaults)
+	}
+	u.mu.Lock()
+	defer u.mu.Unlock()
+	maps.DeleteFunc(u.cursors, func(c pullCursor, _ pullPlace) bool { return !slices.Contains(vaults, c.vault) })
+	maps.DeleteFunc(u.waits, func(c pullCursor, _ int) bool { return !slices.Contains(vaults, c.vault) })
+}

@@ -1,0 +1,192 @@
+package catchup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"slices"
+	"time"
+
+	"holdfast/internal/bg"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/book"
+	"holdfast/node/members"
+	"holdfast/node/volume"
+)
+
+// Revocations is how a holder that is no member of a vault learns which devices were
+// revoked, and what the others may do: it reads the owner's lane, as its members have
+// certified it. A member needs none of this. It believes nobody, and one honest member that
+// answers is enough; until it has asked, it serves a device by the grant that it shows.
+type Revocations struct {
+	RevocationsConfig
+	loop     *bg.Loop
+	networks *members.Scheduler
+	limit    time.Duration // pullLimit, but for tests
+}
+
+// RevocationsConfig holds the dependencies of a Revocations.
+type RevocationsConfig struct {
+	Volume   *volume.Volume
+	Charters *members.Charters
+	At       func(node ident.PublicKey) Peer
+	Log      *slog.Logger
+}
+
+const (
+	revokedEvery   = 10 * time.Minute
+	revokedEntries = 4096 // of one vault in one run
+)
+
+// NewRevocations returns a Revocations that is idle until Run is called.
+func NewRevocations(config RevocationsConfig) *Revocations {
+	r := &Revocations{RevocationsConfig: config}
+	r.networks, r.limit = members.NewScheduler(r.Volume, r.Log), pullLimit
+	r.loop = bg.NewLoop("learn of revocations", revokedEvery, r.runOnce, bg.AtOnce(), bg.Jitter(time.Minute), bg.Log(r.Log))
+	return r
+}
+
+// Run reads the owners' lanes until ctx ends.
+func (r *Revocations) Run(ctx context.Context) error { return r.networks.Within(r.loop.Run)(ctx) }
+
+// Hurry begins the next run now.
+func (r *Revocations) Hurry() { r.loop.Trigger() }
+
+// runOnce reads on in every vault that has shards here and no ledger.
+func (r *Revocations) runOnce(ctx context.Context) error {
+	var vaults []ident.CID
+	err := r.Volume.Use(ctx, func(p *volume.Stores) error {
+		members := p.Member.All()
+		for v := range p.Book.VaultUsage() {
+			if !slices.Contains(members, v) {
+				vaults = append(vaults, v)
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		return nil // a paused volume: it is read on when it is back
+	}
+	return volume.IgnorePaused(r.networks.Each(ctx, vaults, r.followAll))
+}
+
+// followAll reads on in some vaults, one after another.
+func (r *Revocations) followAll(ctx context.Context, vaults []ident.CID) error {
+	for _, v := range vaults {
+		if err := r.follow(ctx, v); err != nil {
+			r.Log.Debug("not all revocations are known", "vault", v.String(), "reason", err)
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+// follow reads on in one vault, from every member that answers.
+func (r *Revocations) follow(ctx context.Context, vault ident.CID) error {
+	chain, err := r.Charters.Newest(ctx, vault)
+	if err != nil {
+		return err
+	}
+	ctx, cancel := limitOf(ctx, chain.Current(), r.limit)
+	defer cancel()
+	var failed error
+	for _, m := range chain.Current().Members {
+		failed = errors.Join(failed, r.from(ctx, chain, m))
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	return failed
+}
+
+// from reads on with one member, or, where an entry has been replaced that was not
+// final, all over again. Only what goes further than what is known takes its place.
+func (r *Revocations) from(ctx context.Context, chain ledger.Chain, m ledger.Member) error {
+	known, err := r.known(ctx, chain.ID())
+	if err != nil {
+		return err
+	}
+	begin := known.WithoutRevoked()
+	if !known.Whole {
+		begin = book.OwnerLane{Whole: true}
+	}
+	limited, cancel := context.WithTimeout(ctx, r.limit) // so that one that answers slowly leaves the others their time
+	defer cancel()
+	next, err := r.readOn(limited, chain, m, begin)
+	if errors.Is(err, ledger.ErrFork) {
+		next, err = r.readOn(limited, chain, m, book.OwnerLane{Whole: true})
+	}
+	if next.Height > known.Height || next.Height == known.Height && !known.Whole {
+		err = errors.Join(err, r.keep(context.WithoutCancel(ctx), chain.ID(), next))
+	}
+	return err
+}
+
+// readOn returns how far a member's entries lead, with the error that ended it.
+func (r *Revocations) readOn(ctx context.Context, chain ledger.Chain, m ledger.Member, o book.OwnerLane) (book.OwnerLane, error) {
+	owner := chain.Current().Owner
+	for range revokedEntries / pullPage {
+		links, err := ask(ctx, func(ctx context.Context) ([][]byte, error) {
+			return r.At(m.Node).Links(ctx, chain.ID(), owner, o.Height+1, pullPage)
+		})
+		if err != nil || len(links) == 0 {
+			return o, err
+		}
+		for _, encoded := range links {
+			next, err := r.read(ctx, chain, m, o, encoded)
+			if err != nil {
+				return o, err
+			}
+			o = next
+		}
+	}
+	return o, nil
+}
+
+// read takes one certified entry in.
+func (r *Revocations) read(ctx context.Context, chain ledger.Chain, m ledger.Member, o book.OwnerLane, encoded []byte) (book.OwnerLane, error) {
+	l, err := ledger.ParseLink(encoded)
+	if err != nil {
+		return o, err
+	}
+	if l.Cert.IsZero() {
+		return o, fmt.Errorf("entry of the owner's lane: %w", ledger.ErrNoQuorum)
+	}
+	e, _, err := chain.Verify(l)
+	switch {
+	case err != nil:
+		return o, err
+	case e.Lane != chain.Current().Owner || e.Height != o.Height+1 || e.Prev != o.Entry:
+		return o, fmt.Errorf("entry %s: %w", e.CID(), ledger.ErrFork)
+	}
+	o.Height, o.Entry = e.Height, e.CID()
+	if e.Kind != ledger.KindRevoke && e.Kind != ledger.KindEnrol {
+		return o, nil
+	}
+	body, err := ask(ctx, func(ctx context.Context) ([]byte, error) { return r.At(m.Node).Body(ctx, chain.ID(), e.Body) })
+	if err != nil {
+		return o, err
+	}
+	ch, _ := chain.At(e.Charter)
+	eff, err := ledger.ReadEffect(ch, e, body)
+	if err != nil {
+		return o, err
+	}
+	return o.Apply(eff)
+}
+
+func (r *Revocations) known(ctx context.Context, vault ident.CID) (o book.OwnerLane, err error) {
+	err = r.Volume.Use(ctx, func(p *volume.Stores) error {
+		o, err = p.Book.OwnerLane(vault)
+		return err
+	})
+	return o, err
+}
+
+func (r *Revocations) keep(ctx context.Context, vault ident.CID, o book.OwnerLane) error {
+	return r.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.KeepOwnerLane(vault, o) })
+}

@@ -1,0 +1,101 @@
+package catchup
+
+import (
+	"context"
+	"errors"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/member"
+	"holdfast/node/members"
+	"holdfast/node/volume"
+)
+
+// undoer is a member that is asked to take a release back, and what it knows of it.
+type undoer interface {
+	Undo(ctx context.Context, vault ident.CID, undo ident.Signed) (ident.Signed, error)
+	Standing(ctx context.Context, vault ident.CID, nonce [16]byte, releases []ident.CID) (ident.Signed, error)
+}
+
+// undos carries on what a client has left half done: an undo for which this member has given
+// its word, and which no quorum has certified. What was asked for is signed, so any member
+// may bring it to the others.
+func (t *vaultPull) undos(ctx context.Context, charter ledger.Charter) {
+	var open []member.Undoing
+	err := t.Volume.Use(ctx, func(p *volume.Stores) (err error) {
+		open, err = p.Member.Undoing(t.vault)
+		return err
+	})
+	for _, u := range open {
+		if failed := t.undo(ctx, charter, u); failed != nil {
+			t.Log.Debug("an undo stays open", "vault", t.vault.String(), "release", u.Release.String(), "reason", failed)
+		}
+	}
+	if err != nil {
+		t.Log.Warn("open undos are not known", "vault", t.vault.String(), "error", err)
+	}
+}
+
+// undo has one certified, or settled if that cannot be any more.
+func (t *vaultPull) undo(ctx context.Context, charter ledger.Charter, u member.Undoing) error {
+	cert, _, err := ledger.NewUndoCertificate(u.Release, t.words(ctx, charter, u), charter)
+	if err == nil {
+		return t.Own.Undone(ctx, t.vault, cert)
+	}
+	if !errors.Is(err, ledger.ErrNoQuorum) {
+		return err
+	}
+	nonce, standings, err := t.standings(ctx, charter, u.Release)
+	if err != nil {
+		return err
+	}
+	return t.Volume.Use(ctx, func(p *volume.Stores) error { return p.Member.SettleUndoing(t.vault, u.Release, nonce, standings) })
+}
+
+// standings asks the other members about one release.
+func (t *vaultPull) standings(ctx context.Context, charter ledger.Charter, release ident.CID) (nonce [16]byte, out []ident.Signed, err error) {
+	if nonce, err = members.NewNonce(); err != nil {
+		return nonce, nil, err
+	}
+	for _, a := range members.AskAll(ctx, t.others(charter), func(ctx context.Context, m ledger.Member) (ident.Signed, error) {
+		return t.At(m.Node).Standing(ctx, t.vault, nonce, []ident.CID{release})
+	}) {
+		out = append(out, a.Value)
+	}
+	return nonce, out, nil
+}
+
+// words asks all members for their words, this one among them.
+func (t *vaultPull) words(ctx context.Context, charter ledger.Charter, u member.Undoing) (words []ident.Signed) {
+	if u.Undo.IsZero() {
+		return nil
+	}
+	err := t.Volume.Use(ctx, func(p *volume.Stores) error {
+		own, err := p.Member.Undo(t.vault, u.Undo)
+		words = append(words, own)
+		return err
+	})
+	if err != nil {
+		return nil // it was asked for under an earlier charter
+	}
+	for _, a := range members.AskAll(ctx, t.others(charter), func(ctx context.Context, m ledger.Member) (ident.Signed, error) {
+		word, err := t.At(m.Node).Undo(ctx, t.vault, u.Undo)
+		if err == nil {
+			_, err = ledger.VerifyUndone(word, charter, u.Release)
+		}
+		return word, err
+	}) {
+		words = append(words, a.Value)
+	}
+	return words
+}
+
+// others returns the members that answer, without this one.
+func (t *vaultPull) others(charter ledger.Charter) (others []ledger.Member) {
+	for _, m := range charter.Members {
+		if m.Node != t.Node && !t.silent[m.Node] {
+			others = append(others, m)
+		}
+	}
+	return others
+}

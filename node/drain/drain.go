@@ -1,0 +1,289 @@
+package drain
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"maps"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/bg"
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/node/identity"
+	"holdfast/node/members"
+	"holdfast/node/policy"
+	"holdfast/node/volume"
+	"holdfast/p2p/ledgerrpc"
+)
+
+// Drainer follows how a node that drains is emptied. It moves nothing itself: the vaults'
+// stewards do that, because the node announces that it drains. It ends with a receipt:
+// signed words of a quorum of each vault's members that nothing is left here.
+type Drainer struct {
+	DrainerConfig
+	loop *bg.Loop
+
+	again time.Time // not asked before; of the loop alone
+
+	mu       sync.Mutex
+	progress *Status // nil while the node does not drain
+}
+
+// DrainerConfig holds the dependencies of a Drainer.
+type DrainerConfig struct {
+	Dir           string
+	Keys          identity.Keyring
+	Volume        *volume.Volume
+	Charters      *members.Charters
+	At            func(node ident.PublicKey) ledgerrpc.Counter
+	Intent        func() policy.Intent
+	RefuseCommits func(receipts bool) // whether commits get receipts no more
+	Segments      *members.SegmentChecker
+	Now           func() time.Time
+	Log           *slog.Logger
+}
+
+// drainEvery is how often it is looked how much is left; where members are slow to say
+// so, looking takes one part in so many of the time at most.
+const (
+	drainEvery = 2 * time.Second
+	drainShare = 3
+)
+
+// Status is how far a node is that gives away what it holds.
+type Status struct {
+	Since   time.Time     `json:"since"`
+	Of      int64         `json:"of"`     // shards that were here when this run of the node began to count
+	Shards  int64         `json:"shards"` // that still count as held here
+	Bytes   int64         `json:"bytes"`
+	Vaults  []VaultStatus `json:"vaults"`
+	Voting  int           `json:"voting"`          // vaults in which the node still votes: that does not move
+	Waits   string        `json:"waits,omitempty"` // nothing is left, but something may still come
+	Done    bool          `json:"done"`
+	Receipt string        `json:"receipt,omitempty"` // file
+}
+
+// VaultStatus is one vault of which something is, or was, here.
+type VaultStatus struct {
+	Vault  string `json:"vault"`
+	Shards int64  `json:"shards"`
+	Bytes  int64  `json:"bytes"`
+	Empty  bool   `json:"empty"` // a quorum of the members has signed so
+	Waits  string `json:"waits,omitempty"`
+
+	id    ident.CID
+	chain ledger.Chain
+	words []ident.Signed
+}
+
+// NewDrainer returns a Drainer that is idle until Run is called.
+func NewDrainer(config DrainerConfig) *Drainer {
+	d := &Drainer{DrainerConfig: config}
+	d.loop = bg.NewLoop("follow the drain", drainEvery, d.runOnce, bg.Log(d.Log))
+	return d
+}
+
+// Run follows the drain until ctx ends.
+func (d *Drainer) Run(ctx context.Context) error { return d.loop.Run(ctx) }
+
+// Status is nil while the node does not drain.
+func (d *Drainer) Status() *Status {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	return d.progress
+}
+
+func (d *Drainer) set(s *Status) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.progress = s
+}
+
+// runOnce looks once how much is left, and writes the receipt when it is nothing.
+func (d *Drainer) runOnce(ctx context.Context) error {
+	since := d.Intent().Draining
+	before := d.Status()
+	switch {
+	case since.IsZero():
+		d.RefuseCommits(false)
+		d.set(nil)
+		return nil
+	case before != nil && before.Done && before.Since.Equal(since), d.Volume.Paused() != nil, before != nil && d.Now().Before(d.again):
+		return nil
+	}
+	began := d.Now()
+	s, err := d.count(ctx, since, before)
+	d.again = d.Now().Add(drainShare * d.Now().Sub(began))
+	if err != nil {
+		return err
+	}
+	if s.empty() {
+		if err := d.settle(ctx, s.Vaults); err != nil {
+			s.Waits = err.Error()
+		} else if s, err = d.end(ctx, s); err != nil {
+			return err
+		}
+	}
+	d.set(s)
+	return nil
+}
+
+// end asks once more, now that nothing new can come, and writes the receipt.
+func (d *Drainer) end(ctx context.Context, before *Status) (*Status, error) {
+	s, err := d.count(ctx, before.Since, before)
+	if err == nil && s.empty() {
+		s.Done = true
+		s.Receipt, err = d.finish(s)
+	}
+	if err != nil || !s.Done {
+		d.RefuseCommits(false)
+		return s, err
+	}
+	d.Log.Info("nothing that counts is left here", "receipt", s.Receipt)
+	return s, nil
+}
+
+// count asks how much is left of each vault.
+func (d *Drainer) count(ctx context.Context, since time.Time, before *Status) (*Status, error) {
+	s := &Status{Since: since}
+	vaults, err := d.vaults(ctx, before)
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range vaults {
+		if err := d.ask(ctx, &v); err != nil {
+			v.Waits = err.Error()
+		}
+		s.Shards, s.Bytes = s.Shards+v.Shards, s.Bytes+v.Bytes
+		if !v.chain.IsZero() { // a vault whose charter is not known here
+			if _, votes := v.chain.Current().MemberByNode(d.Keys.Cert.Node); votes {
+				s.Voting++
+			}
+		}
+		s.Vaults = append(s.Vaults, v)
+	}
+	s.Of = s.Shards
+	if before != nil {
+		s.Of = max(s.Of, before.Of)
+	}
+	return s, nil
+}
+
+// empty reports whether nothing is left of any vault.
+func (s *Status) empty() bool {
+	return !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return !v.Empty })
+}
+
+// vaults are those of which something is here, and those that were emptied meanwhile.
+func (d *Drainer) vaults(ctx context.Context, before *Status) ([]VaultStatus, error) {
+	all := map[ident.CID]bool{}
+	if before != nil {
+		for _, v := range before.Vaults {
+			all[v.id] = true
+		}
+	}
+	err := d.Volume.Use(ctx, func(p *volume.Stores) error {
+		for vault := range p.Book.VaultUsage() {
+			all[vault] = true
+		}
+		for _, vault := range p.Member.All() {
+			all[vault] = true
+		}
+		return nil
+	})
+	var out []VaultStatus
+	for _, vault := range slices.SortedFunc(maps.Keys(all), ident.CID.Compare) {
+		out = append(out, VaultStatus{Vault: vault.String(), id: vault})
+	}
+	return out, err
+}
+
+// ask has the members of a vault say what is left. Where this node's own ledger counts
+// shards here, that is answer enough.
+func (d *Drainer) ask(ctx context.Context, v *VaultStatus) (err error) {
+	if v.chain, err = d.Charters.Newest(ctx, v.id); err != nil {
+		v.chain, _ = d.Charters.Remembered(ctx, v.id)
+		if v.chain.IsZero() {
+			return err
+		}
+	}
+	if err := d.own(ctx, v); err != nil || v.Shards > 0 {
+		return err
+	}
+	nonce, err := members.NewNonce()
+	if err != nil {
+		return err
+	}
+	charter := v.chain.Current()
+	type word struct {
+		signed ident.Signed
+		held   ledger.Held
+	}
+	var words []ledger.Held
+	for _, a := range members.AskAll(ctx, charter.Members, func(ctx context.Context, m ledger.Member) (word, error) {
+		signed, err := d.At(m.Node).Held(ctx, v.id, nonce, d.Keys.Cert.Node)
+		if err != nil {
+			return word{}, err
+		}
+		held, err := ledger.VerifyHeld(signed, charter, m, d.Keys.Cert.Node)
+		if err == nil && held.Nonce != nonce {
+			err = ledger.ErrMismatch
+		}
+		return word{signed, held}, err
+	}) {
+		words = append(words, a.Value.held)
+		v.words = append(v.words, a.Value.signed)
+		v.Shards, v.Bytes = max(v.Shards, a.Value.held.Shards), max(v.Bytes, a.Value.held.Bytes)
+	}
+	if v.Empty = ledger.Emptied(charter, words); !v.Empty {
+		v.Waits = fmt.Sprintf("%d of %d members answer, %d must say that nothing is left", len(words), len(charter.Members), charter.Quorum())
+		return nil
+	}
+	v.Shards, v.Bytes = 0, 0
+	return nil
+}
+
+// own counts what this node's own ledger places here, if it has one.
+func (d *Drainer) own(ctx context.Context, v *VaultStatus) error {
+	return d.Volume.Use(ctx, func(p *volume.Stores) error {
+		if !slices.Contains(p.Member.All(), v.id) {
+			return nil
+		}
+		m, err := p.Member.Custody(v.id)
+		if err != nil {
+			return err
+		}
+		held := m.Held()
+		for _, number := range m.Of(d.Keys.Cert.Node) {
+			v.Shards += held[number].Shards
+			v.Bytes += held[number].Bytes
+		}
+		return nil
+	})
+}
+
+// finish writes the receipt, and returns its file.
+func (d *Drainer) finish(s *Status) (string, error) {
+	cert, err := wire.Encode(d.Keys.Signed)
+	if err != nil {
+		return "", err
+	}
+	r := Receipt{
+		V: 1, Node: d.Keys.Cert.Node.String(), Operator: d.Keys.Cert.Operator.String(), Network: d.Keys.Cert.Network, Certificate: cert,
+		Since: s.Since, Time: d.Now().UTC(),
+	}
+	for _, v := range s.Vaults {
+		one, err := drained(v)
+		if err != nil {
+			return "", err
+		}
+		r.Vaults = append(r.Vaults, one)
+	}
+	path := filepath.Join(d.Dir, receiptsName, fmt.Sprintf("drain-%s.json", s.Since.UTC().Format("20060102T150405Z")))
+	return path, r.write(path)
+}

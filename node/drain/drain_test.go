@@ -1,0 +1,151 @@
+package drain
+
+import (
+	"context"
+	"errors"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/members"
+	"holdfast/node/nodetest"
+	"holdfast/node/policy"
+	"holdfast/node/settings"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/shardrpc"
+)
+
+// says is a member who says how many shards a node holds.
+type says struct {
+	b      *nodetest.Bench
+	member int
+	shards *int64
+}
+
+func (s says) Held(_ context.Context, vault ident.CID, nonce [16]byte, node ident.PublicKey) (ident.Signed, error) {
+	m := s.b.Vault.Members[s.member]
+	return ledger.SignHeld(m.Vote, ledger.Held{
+		Vault: vault, Charter: s.b.Vault.Charter.CID(), Nonce: nonce, Operator: m.Operator.Public(), Clock: ledger.Millis(s.b.Clock.Now()), Node: node, Shards: *s.shards,
+	})
+}
+
+// draining is a node that drains, and holds for a vault of 4 members although it is none
+// of them.
+type draining struct {
+	*nodetest.Bench
+	orders *policy.Policy
+	folder string // of the operator's files
+	who    *nodetest.FakeWitnesses
+	left   int64 // shards that are placed here, as members say
+	*Drainer
+}
+
+func newDraining(t *testing.T) *draining {
+	d := &draining{Bench: nodetest.NewBench(t, 4), folder: t.TempDir()}
+	d.orders = nodetest.PolicyIn(t, d.folder, settings.Config{}, d.Clock.Now)
+	d.Shelf.Policy = d.orders
+	d.who = &nodetest.FakeWitnesses{Vault: d.Vault}
+	d.Drainer = &Drainer{DrainerConfig: DrainerConfig{
+		Dir: d.Home, Keys: d.Keys, Volume: d.Bench.Volume, Charters: &members.Charters{Volume: d.Bench.Volume, Witnesses: d.who, Log: d.Log}, Intent: d.orders.Intent,
+		RefuseCommits: d.orders.RefuseCommits, Segments: &members.SegmentChecker{Witnesses: d.who, Log: d.Log}, Now: d.Clock.Now, Log: d.Log,
+		At: func(node ident.PublicKey) ledgerrpc.Counter {
+			for i, m := range d.Vault.Members {
+				if m.Node.Public() == node {
+					return says{d.Bench, i, &d.left}
+				}
+			}
+			return nil
+		},
+	}}
+	return d
+}
+
+func (d *draining) drain(since time.Time) {
+	if since.IsZero() {
+		must(d.T, policy.CancelDrain(d.folder))
+	} else {
+		must(d.T, policy.Drain(d.folder, since))
+	}
+	must(d.T, d.orders.Reload(d.T.Context()))
+}
+
+// look has the drainer look once, later than before.
+func (d *draining) look(t *testing.T) Status {
+	t.Helper()
+	d.Clock.Advance(settleEvery)
+	must(t, d.runOnce(t.Context()))
+	if s := d.Drainer.Status(); s != nil {
+		return *s
+	}
+	return Status{}
+}
+
+// SPEC: a node is not empty while a commit that it has signed a receipt for may still be
+// certified; once it says that it is, it signs none.
+func TestDrainWaitsForCommits(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	g := nodetest.Segment(t, 50_000, 1)
+	s := d.Session()
+	d.MustPut(s, g, 0)
+	receipt := func() error {
+		_, err := s.Receipt(t.Context(), nodetest.Nonce, []shardrpc.Ref{nodetest.Ref(g, 0)})
+		return err
+	}
+	must(t, receipt())
+	d.drain(d.Clock.Now())
+	d.who.Says = d.Say(unknown, unknown, unknown, unknown)
+	if got := d.look(t); got.Done || got.Waits == "" {
+		t.Errorf("a commit is under way: %+v", got)
+	}
+	must(t, receipt()) // the commit goes on
+
+	// It is certified, and this node is one of those that it names.
+	d.who.Says, d.left = d.Say(certified, certified, certified), 1
+	if got := d.look(t); got.Done || got.Shards != 1 {
+		t.Errorf("a shard is here: %+v", got)
+	}
+	d.left = 0
+	got := d.look(t)
+	if !got.Done || got.Waits != "" || got.Receipt != filepath.Join(d.Home, receiptsName, filepath.Base(got.Receipt)) {
+		t.Fatalf("moved: %+v", got)
+	}
+	if r, err := VerifyReceipt(got.Receipt); err != nil || len(r.Vaults) != 1 {
+		t.Errorf("%+v, %v", r, err)
+	}
+	if err := receipt(); !errors.Is(err, shardrpc.ErrFull) {
+		t.Error("a receipt of a node that has said that it is empty:", err)
+	}
+	d.drain(time.Time{})
+	d.look(t)
+	must(t, receipt())
+}
+
+// A commit that was given up is waited for no longer than any could take.
+func TestDrainForgetsWhatWasGivenUp(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	d.MustPut(d.Session(), nodetest.Segment(t, 50_000, 1), 0)
+	d.drain(d.Clock.Now())
+	d.who.Says = d.Say(unknown, unknown, unknown, unknown)
+	if got := d.look(t); got.Done {
+		t.Errorf("%+v", got)
+	}
+	d.Clock.Advance(settleTime)
+	if got := d.look(t); !got.Done {
+		t.Errorf("an hour later: %+v", got)
+	}
+}
+
+// A vault whose charter was lost with the book keeps a drain waiting, and breaks nothing.
+func TestDrainWithoutCharter(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	must(t, d.Stores().Book.Found(nodetest.Segment(t, 50_000, 1).Key(nodetest.VaultA, 0), 25_000))
+	d.drain(d.Clock.Now())
+	if got := d.look(t); got.Done || len(got.Vaults) != 1 || got.Vaults[0].Waits == "" {
+		t.Errorf("%+v", got)
+	}
+}

@@ -1,0 +1,23 @@
+package drain
+
+import (
+	"os"
+	"testing"
+
+	"holdfast/internal/leaktest"
+	"holdfast/ledger"
+)
+
+func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+
+func must(t interface{ Fatal(...any) }, err error) {
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+const (
+	unknown   = ledger.SegmentUnknown
+	locked    = ledger.SegmentLocked
+	certified = ledger.SegmentCertified
+)

@@ -1,0 +1,64 @@
+package findings
+
+import (
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/node/repair"
+	"holdfast/p2p/placement"
+)
+
+// This file holds what a node remembers of the findings that members share.
+//
+// SPEC: what one member does not get from a holder may be its route: it makes nothing lost
+// unless enough others find the same.
+
+// Agreed is what enough members have found of a vault's holders together, when this node last
+// asked them. It asks about what it misses itself, and about nothing else.
+type Agreed struct {
+	Silent   map[ident.PublicKey]repair.Condition // nodes that this one misses
+	Failed   map[ident.PublicKey]bool             // nodes that have failed as a whole
+	Withheld map[ShardAt]time.Time                // since when enough could not read them
+	Leaving  map[ident.PublicKey]time.Time        // nodes that are to leave what they hold, since this one knows
+
+	Candidates []placement.Candidate // who could be given shards, with every operator of the charter
+}
+
+// Takeover decides which shards may get a new holder. The steward records what members agree on;
+// the ledgers consult it before they count a placement. It is safe for concurrent use.
+type Takeover struct {
+	grace time.Duration
+	now   func() time.Time
+
+	mu     sync.Mutex
+	agreed map[ident.CID]Agreed // by vault
+}
+
+// NewTakeover returns one that waits for a silent holder for the given grace period.
+func NewTakeover(grace time.Duration, now func() time.Time) *Takeover {
+	return &Takeover{grace: grace, now: now, agreed: map[ident.CID]Agreed{}}
+}
+
+// Agree replaces what members agree on about the holders of a vault.
+func (t *Takeover) Agree(vault ident.CID, found Agreed) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	t.agreed[vault] = found
+}
+
+// AgreedOn returns what was last recorded for a vault; the zero value if nothing was.
+func (t *Takeover) AgreedOn(vault ident.CID) Agreed {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.agreed[vault]
+}
+
+// KeepOnly forgets all vaults but these.
+func (t *Takeover) KeepOnly(vaults []ident.CID) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	maps.DeleteFunc(t.agreed, func(v ident.CID, _ Agreed) bool { return !slices.Contains(vaults, v) })
+}

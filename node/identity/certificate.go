@@ -1,0 +1,133 @@
+package identity
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"time"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/node/settings"
+)
+
+// The files of a node's folder, beside node.toml.
+const (
+	NodeKeyName     = "keys/node.key"
+	voteKeyName     = "keys/vote.key"
+	CertificateName = "certificate"
+	certificateMax  = ledger.MaxSmall + 1<<10
+)
+
+// CertificateLife is how long a node's certificate is good for; RenewBefore is how
+// long before its end the operator is told to renew it.
+const (
+	CertificateLife = 365 * 24 * time.Hour
+	RenewBefore     = 30 * 24 * time.Hour
+)
+
+// Keyring is what stands in a node's folder beside the volume.
+type Keyring struct {
+	Node, Vote ident.PrivateKey
+	Cert       ledger.NodeCertificate
+	Signed     ident.Signed
+}
+
+// ReadKeys reads the keys and the certificate, and checks that they belong together.
+func ReadKeys(dir string) (k Keyring, err error) {
+	if k, err = readPrivateKeys(dir); err != nil {
+		return k, err
+	}
+	if k.Cert, k.Signed, err = ReadCertificate(dir); err != nil {
+		return k, err
+	}
+	if k.Cert.Node != k.Node.Public() || k.Cert.Vote != k.Vote.Public() {
+		return k, fmt.Errorf("%w: %s", ErrUnfinished, dir)
+	}
+	return k, nil
+}
+
+func readPrivateKeys(dir string) (k Keyring, err error) {
+	if k.Node, _, err = ReadKeyFile(filepath.Join(dir, NodeKeyName), NodeKey); err != nil {
+		return k, err
+	}
+	k.Vote, _, err = ReadKeyFile(filepath.Join(dir, voteKeyName), VoteKey)
+	return k, err
+}
+
+// ReadCertificate reads and verifies the certificate of the node in dir, expired or not. Without
+// one it returns ErrNoCertificate.
+func ReadCertificate(dir string) (ledger.NodeCertificate, ident.Signed, error) {
+	var signed ident.Signed
+	path := filepath.Join(dir, CertificateName)
+	data, err := settings.ReadFile(path, certificateMax)
+	if errors.Is(err, fs.ErrNotExist) {
+		return ledger.NodeCertificate{}, signed, fmt.Errorf("%w: %s", ErrNoCertificate, dir)
+	}
+	if err != nil {
+		return ledger.NodeCertificate{}, signed, fmt.Errorf("read certificate: %w", err)
+	}
+	if err := wire.Decode(data, &signed); err != nil {
+		return ledger.NodeCertificate{}, signed, fmt.Errorf("read certificate %s: %w", path, err)
+	}
+	cert, err := ledger.VerifyNodeCertificate(signed)
+	if err != nil {
+		return cert, signed, fmt.Errorf("read certificate %s: %w", path, err)
+	}
+	return cert, signed, nil
+}
+
+// certify has the operator sign a certificate, and keeps it.
+func certify(c InitConfig, node, vote ident.PublicKey, serial int64) (ledger.NodeCertificate, error) {
+	now := c.Now()
+	signed, err := ledger.SignNodeCertificate(c.Operator, ledger.NodeCertificate{
+		Network: c.Config.Network, Zone: typed.Name(c.Config.Zone), Name: c.OperatorName,
+		Node: node, Vote: vote, Serial: serial,
+		Issued: ledger.Millis(now), Expires: ledger.Millis(now.Add(CertificateLife)),
+	})
+	if err != nil {
+		return ledger.NodeCertificate{}, fmt.Errorf("certify node: %w", err)
+	}
+	if err := writeCertificate(c.Dir, signed); err != nil {
+		return ledger.NodeCertificate{}, fmt.Errorf("certify node: %w", err)
+	}
+	return ledger.VerifyNodeCertificate(signed)
+}
+
+func writeCertificate(dir string, signed ident.Signed) error {
+	data, err := wire.Encode(signed)
+	if err != nil {
+		return fmt.Errorf("write certificate: %w", err)
+	}
+	if err := atomicfile.WriteOwned(filepath.Join(dir, CertificateName), data, 0o600); err != nil {
+		return fmt.Errorf("write certificate: %w", err)
+	}
+	return nil
+}
+
+// Recertify gives a node, which does not run, a certificate for the same keys with
+// the next serial and a new time, and returns it.
+func Recertify(dir string, operator ident.PrivateKey, operatorName string, now func() time.Time) (cert ledger.NodeCertificate, err error) {
+	config, err := settings.ReadConfig(dir)
+	if err != nil {
+		return cert, fmt.Errorf("renew certificate: %w", err)
+	}
+	unlock, err := settings.LockFolder(dir)
+	if err != nil {
+		return cert, fmt.Errorf("renew certificate: %w", err)
+	}
+	defer func() { err = errors.Join(err, unlock()) }()
+	k, err := ReadKeys(dir)
+	if err != nil {
+		return cert, fmt.Errorf("renew certificate: %w", err)
+	}
+	if k.Cert.Operator != operator.Public() {
+		return cert, fmt.Errorf("renew certificate: %w: the node belongs to operator %s", ErrKeyFile, k.Cert.Operator)
+	}
+	c := InitConfig{Dir: dir, Config: config, Operator: operator, OperatorName: operatorName, Now: now}
+	return certify(c, k.Cert.Node, k.Cert.Vote, k.Cert.Serial+1)
+}

@@ -1,0 +1,94 @@
+package ledgerserver
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/findings"
+	"holdfast/node/members"
+	"holdfast/node/metrics"
+	"holdfast/node/policy"
+	"holdfast/node/volume"
+	"holdfast/p2p/ledgerrpc"
+)
+
+// Server is what this node offers as a member of vaults: the backend of the ledger
+// protocol. It keeps no vote of its own: package member does. While the volume is
+// not there it refuses everything, because the votes' locks went with it.
+type Server struct {
+	Volume    *volume.Volume
+	OnRelease func(vault ident.CID)                                           // called when a release was certified, or taken back
+	OnBehind  func()                                                          // called when this member was shown what it cannot follow
+	OnAccept  func()                                                          // called when a new vault is kept
+	Operator  func(ctx context.Context, peer ident.PublicKey) ident.PublicKey // whose node a peer is; zero for none
+	Source    func(peer ident.PublicKey) string                               // the network that a peer is connected from
+	Peers     members.KnownPeers
+	Policy    *policy.Policy
+	Takeover  *findings.Takeover
+	Losses    *LossChecker // nil where no holder can be asked
+	Now       func() time.Time
+	Meters    *metrics.Meters
+	Log       *slog.Logger
+}
+
+var (
+	_ ledgerrpc.Reader  = (*Server)(nil)
+	_ ledgerrpc.Voter   = (*Server)(nil)
+	_ ledgerrpc.Witness = (*Server)(nil)
+	_ ledgerrpc.Placer  = (*Server)(nil)
+)
+
+// Admit judges a request before its parts are read.
+//
+// SPEC: charters, entries and heads are for everybody who names the vault; bodies are
+// for the charter's devices, members and holders, and for whoever proves the owner
+// key. Who signs with it a grant for himself has proved it. Requests, opinions and what
+// follows from them are signed, and for everybody; the arithmetic of what is free is
+// work, and is for those whom the vault knows.
+func (l *Server) Admit(ctx context.Context, r ledgerrpc.Request) error {
+	return l.use(ctx, func(p *volume.Stores) error {
+		switch r.Verb {
+		case ledgerrpc.Entry, ledgerrpc.Body, ledgerrpc.Propose, ledgerrpc.Adopt, ledgerrpc.Place, ledgerrpc.Placements,
+			ledgerrpc.Free, ledgerrpc.Consent, ledgerrpc.Moves, ledgerrpc.Placed, ledgerrpc.Audits, ledgerrpc.Holding, ledgerrpc.Loss, ledgerrpc.NotReadable:
+			return l.known(ctx, p, r)
+		}
+		return nil
+	})
+}
+
+// known lets in whom the vault's owner or charter names.
+func (l *Server) known(ctx context.Context, p *volume.Stores, r ledgerrpc.Request) error {
+	charter, err := p.Member.Charter(r.Vault)
+	if err != nil {
+		return err
+	}
+	if !r.Grant.IsZero() {
+		return l.device(p, charter, r)
+	}
+	if _, ok := charter.MemberByNode(r.Peer); ok {
+		return nil
+	}
+	if o := l.Operator(ctx, r.Peer); !o.IsZero() && charter.Admits(o) {
+		return nil
+	}
+	return fmt.Errorf("%w: neither a device nor a node of this vault", ledger.ErrForbidden)
+}
+
+func (l *Server) device(p *volume.Stores, charter ledger.Charter, r ledgerrpc.Request) error {
+	grant, err := ledger.VerifyGrant(r.Grant, charter.Owner, charter.ID())
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: the grant does not verify", ledger.ErrForbidden)
+	case grant.Device != r.Peer:
+		return fmt.Errorf("%w: the grant is another device's", ledger.ErrForbidden)
+	case l.Peers.Expired(members.NewestGrant(p, r.Vault, grant), charter, l.Now()):
+		return fmt.Errorf("%w: the grant has expired", ledger.ErrForbidden)
+	case p.Member.Revoked(r.Vault, r.Peer):
+		return ledger.ErrRevoked
+	}
+	return nil
+}

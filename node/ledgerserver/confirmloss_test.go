@@ -1,0 +1,86 @@
+package ledgerserver_test
+
+import (
+	"errors"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/ledgerserver"
+	"holdfast/node/nodetest"
+	"holdfast/node/traffic"
+	"holdfast/p2p/shardrpc"
+)
+
+// A member that knows of no loss asks the holder itself, and counts the new one only if that
+// says that it has lost the shard.
+func TestMemberAsksTheHolder(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		says  shardrpc.Outcome
+		err   error
+		taken bool
+		asks  int
+	}{
+		"it has it":            {shardrpc.Proved, nil, false, 1},
+		"it has lost it":       {shardrpc.Missing, nil, true, 1},
+		"its copy is bad":      {shardrpc.Damaged, nil, true, 1},
+		"it sends other bytes": {shardrpc.Lied, nil, true, 3},
+		"it cannot say":        {shardrpc.Unproved, nil, false, 1},
+		"it does not talk":     {0, errors.New("no answer"), false, 1},
+	} {
+		t.Run(name, func(t *testing.T) {
+			pair := nodetest.NewMemberPair(t)
+			k := pair.Lane.Commit("one", 1)
+			last := len(k.Holders) - 1
+			k.Holders, k.Body.Segments[0].Placement[last] = k.Holders[:last], ledger.Nowhere
+			k.Promise(pair.Lane)
+			step := pair.Lane.Finish(k)
+			pair.Adopt(pair.There, pair.Lane, step)
+			var asked []shardrpc.Challenge
+			at := pair.There
+			at.Ledgers.Losses = &ledgerserver.LossChecker{Holder: func(_ ledger.Chain, node ident.PublicKey) ledgerserver.Prover {
+				if node != at.Vault.Members[0].Node.Public() {
+					t.Errorf("node %v is asked", node)
+				}
+				return nodetest.Prover{Outcomes: nodetest.Answers(c.says), Err: c.err, Asked: &asked}
+			}}
+			err := at.Ledgers.AddPlacement(t.Context(), at.Vault.ID(), pair.MoveOf(step, last, 0))
+			if (err == nil) != c.taken || err != nil && !errors.Is(err, ledger.ErrReceipt) || len(asked) != c.asks {
+				t.Errorf("%v, asked for %+v", err, asked)
+			}
+		})
+	}
+}
+
+// An operator who goes on to sign for shards of another has members ask that one now and
+// then: most of what it proves to them in a minute is left for their audits.
+func TestFalseClaimsLeaveRoomForAudits(t *testing.T) {
+	t.Parallel()
+	pair := nodetest.NewMemberPair(t)
+	k := pair.Lane.Commit("many", shardrpc.MaxChallenges)
+	last := len(k.Holders) - 1
+	for i := range k.Body.Segments {
+		k.Body.Segments[i].Placement[last] = ledger.Nowhere
+	}
+	k.Holders = k.Holders[:last]
+	k.Promise(pair.Lane)
+	step := pair.Lane.Finish(k)
+	pair.Adopt(pair.There, pair.Lane, step)
+	var asked []shardrpc.Challenge
+	at := pair.There
+	at.Ledgers.Losses = &ledgerserver.LossChecker{Holder: func(ledger.Chain, ident.PublicKey) ledgerserver.Prover { return nodetest.Prover{Asked: &asked} }}
+	for range 2 {
+		asked = nil
+		for range traffic.GroupsPerMinute / shardrpc.MaxChallenges {
+			if err := at.Ledgers.AddPlacement(t.Context(), at.Vault.ID(), pair.MoveOf(step, last, 0)); !errors.Is(err, ledger.ErrReceipt) {
+				t.Fatalf("it is taken: %v", err)
+			}
+		}
+		if len(asked) != traffic.GroupsPerMinute/ledgerserver.LossPart {
+			t.Errorf("%d groups are asked for in a minute", len(asked))
+		}
+		at.Clock.Advance(time.Minute)
+	}
+}

@@ -1,0 +1,3 @@
+package ledgerserver
+
+const LossPart = lossPart

@@ -1,0 +1,58 @@
+package ledgerserver
+
+import (
+	"context"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/findings"
+	"holdfast/node/volume"
+	"holdfast/p2p/ledgerrpc"
+)
+
+// AddPlacement implements ledgerrpc.Placer.
+func (l *Server) AddPlacement(ctx context.Context, vault ident.CID, pl ledgerrpc.Placement) error {
+	if err := l.place(ctx, vault, pl); err != nil {
+		return refusal(err)
+	}
+	return l.use(ctx, func(p *volume.Stores) error { return findings.RecordReceipt(p, vault, pl) })
+}
+
+// Placements implements ledgerrpc.Placer.
+func (l *Server) Placements(ctx context.Context, vault ident.CID, segments []ident.CID) (out []ledgerrpc.Placement, err error) {
+	err = l.use(ctx, func(p *volume.Stores) error {
+		seen := map[ident.CID]bool{}
+		for _, s := range segments {
+			placed, err := p.Member.Placements(vault, s)
+			if err != nil {
+				return err
+			}
+			for _, pl := range placed {
+				if id := pl.Receipt.CID(); !seen[id] {
+					seen[id] = true
+					out = append(out, ledgerrpc.Placement{Receipt: pl.Receipt, Certificate: pl.Cert})
+				}
+			}
+		}
+		return nil
+	})
+	return out, err
+}
+
+// Moves implements ledgerrpc.Placer.
+func (l *Server) Moves(ctx context.Context, vault ident.CID, from ledger.MovesCursor) (out []ledgerrpc.Placement, next ledger.MovesCursor, err error) {
+	err = l.use(ctx, func(p *volume.Stores) error {
+		list, after, err := p.Member.Moves(vault, from)
+		for _, pl := range list {
+			out = append(out, ledgerrpc.Placement{Receipt: pl.Receipt, Certificate: pl.Cert})
+		}
+		next = after
+		return err
+	})
+	return out, next, err
+}
+
+// Placed implements ledgerrpc.Placer.
+func (l *Server) Placed(ctx context.Context, vault ident.CID, nonce [16]byte, shards []ledger.ShardName) (ident.Signed, error) {
+	return query(ctx, l, func(p *volume.Stores) (ident.Signed, error) { return p.Member.Placed(vault, nonce, shards) })
+}

@@ -1,0 +1,62 @@
+package ledgerserver
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger/member"
+	"holdfast/node/volume"
+	"holdfast/p2p/ledgerrpc"
+)
+
+// Charters implements ledgerrpc.Reader.
+func (l *Server) Charters(ctx context.Context, vault ident.CID) ([]ident.Signed, error) {
+	return query(ctx, l, func(p *volume.Stores) ([]ident.Signed, error) { return p.Member.Charters(vault) })
+}
+
+// Vaults implements ledgerrpc.Reader.
+func (l *Server) Vaults(ctx context.Context, owner [ident.HashSize]byte) (out []ident.Signed, err error) {
+	err = l.use(ctx, func(p *volume.Stores) error {
+		out = p.Member.Vaults(owner)
+		return nil
+	})
+	return out, err
+}
+
+// Heads implements ledgerrpc.Reader.
+func (l *Server) Heads(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
+	return query(ctx, l, func(p *volume.Stores) (ident.Signed, error) { return p.Member.Heads(vault, nonce) })
+}
+
+// Links implements ledgerrpc.Reader.
+func (l *Server) Links(ctx context.Context, vault ident.CID, lane ident.PublicKey, from int64, limit int) ([][]byte, error) {
+	return query(ctx, l, func(p *volume.Stores) ([][]byte, error) { return p.Member.Links(vault, lane, from, limit) })
+}
+
+// Entry implements ledgerrpc.Reader.
+func (l *Server) Entry(ctx context.Context, vault, entry ident.CID) (out []byte, err error) {
+	err = l.use(ctx, func(p *volume.Stores) error {
+		link, err := p.Member.Entry(vault, entry)
+		if errors.Is(err, member.ErrUnknownEntry) {
+			return fmt.Errorf("%w: entry %v", ledgerrpc.ErrNotFound, entry)
+		}
+		if err == nil {
+			out, err = link.Encode()
+		}
+		return err
+	})
+	return out, err
+}
+
+// Body implements ledgerrpc.Reader.
+func (l *Server) Body(ctx context.Context, vault, body ident.CID) (out []byte, err error) {
+	err = l.use(ctx, func(p *volume.Stores) error {
+		if out, err = p.Member.Body(vault, body); errors.Is(err, member.ErrUnknownEntry) {
+			return fmt.Errorf("%w: body %v", ledgerrpc.ErrNotFound, body)
+		}
+		return err
+	})
+	return out, err
+}

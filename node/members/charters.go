@@ -1,0 +1,115 @@
+package members
+
+import (
+	"context"
+	"fmt"
+	"log/slog"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/volume"
+)
+
+// Charters finds the newest charter of a vault, as a holder must before bytes leave:
+// from what it remembers, and by asking the members for what has come since. Each
+// charter proves itself by a quorum of the one before.
+type Charters struct {
+	Volume    *volume.Volume
+	Witnesses Witnesses
+	Shown     ShownCharters
+	Log       *slog.Logger
+}
+
+// Newest returns the charters of a vault, as far as this node's own ledger or anybody knows who
+// is asked and answers: see showncharter.go.
+func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, error) {
+	chain, err := c.Remembered(ctx, vault)
+	for err == nil {
+		known := chain.Len()
+		chain = c.extend(ctx, chain, c.own(ctx, vault, known+1))
+		answers := AskAll(ctx, c.Shown.tellers(chain.Current()), func(ctx context.Context, m ledger.Member) ([][]byte, error) {
+			return c.Witnesses.At(m.Node).Successions(ctx, vault, int64(known)+1)
+		})
+		for _, a := range answers {
+			// Two members may know equally far; what one has sent already is left out.
+			if add := chain.Len() - known; len(a.Value) > add {
+				chain = c.extend(ctx, chain, a.Value[add:])
+			}
+		}
+		if chain.Len() == known {
+			return chain, nil
+		}
+		err = ctx.Err()
+	}
+	return chain, err
+}
+
+// own returns the charters from a number on that this node's ledger has; none if it is no member.
+func (c *Charters) own(ctx context.Context, vault ident.CID, from int) (links [][]byte) {
+	err := c.Volume.Use(ctx, func(p *volume.Stores) (err error) {
+		links, err = p.Member.Successions(vault, int64(from))
+		return err
+	})
+	if err != nil {
+		return nil
+	}
+	return links
+}
+
+// Remembered returns the charters that this node has noted as a holder, the first at least.
+func (c *Charters) Remembered(ctx context.Context, vault ident.CID) (chain ledger.Chain, err error) {
+	err = c.Volume.Use(ctx, func(p *volume.Stores) error {
+		var broken error
+		if chain, broken, err = StoredChain(p, vault); broken != nil {
+			c.Log.Warn("a charter that was remembered does not verify", "vault", vault.String(), "error", broken)
+		}
+		return err
+	})
+	return chain, err
+}
+
+// StoredChain returns the charters that this node knows as a holder, as far as they verify.
+// Broken says why the next one does not: it is asked for again.
+func StoredChain(p *volume.Stores, vault ident.CID) (chain ledger.Chain, broken, err error) {
+	first, err := p.KnownCharter(vault)
+	if err != nil {
+		return chain, nil, fmt.Errorf("vault %v has no charter here: %w", vault, err)
+	}
+	if chain, err = ledger.NewChain(first); err != nil {
+		return chain, nil, err
+	}
+	links, err := p.Book.Links(vault)
+	for _, l := range links {
+		next, broken := AppendLink(chain, l)
+		if broken != nil {
+			return chain, broken, err
+		}
+		chain = next
+	}
+	return chain, nil, err
+}
+
+// extend appends what a member sent, as far as it verifies, and remembers it.
+func (c *Charters) extend(ctx context.Context, chain ledger.Chain, links [][]byte) ledger.Chain {
+	for _, l := range links {
+		next, err := AppendLink(chain, l)
+		if err == nil {
+			err = c.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.AddLink(chain.ID(), next.Len(), l) })
+		}
+		if err != nil {
+			c.Log.Warn("a charter that a member sent is not taken", "vault", chain.ID().String(), "error", err)
+			return chain
+		}
+		chain = next
+	}
+	return chain
+}
+
+// AppendLink parses a link and appends its charter to the chain, if it verifies.
+func AppendLink(chain ledger.Chain, encoded []byte) (ledger.Chain, error) {
+	l, err := ledger.ParseLink(encoded)
+	if err != nil {
+		return chain, err
+	}
+	return chain.Append(l)
+}

@@ -1,0 +1,32 @@
+package members
+
+import (
+	"time"
+
+	"holdfast/ledger"
+	"holdfast/p2p"
+)
+
+// KnownPeers returns what this node remembers of others, their clocks among it. Nil knows
+// nobody.
+type KnownPeers func() []p2p.Node
+
+// Expired reports whether a grant is over.
+//
+// SPEC: a node with a wrong clock ends nobody's right to read. Where most of the vault's other
+// members say that this clock is wrong, a grant has expired if it has by theirs as well.
+func (known KnownPeers) Expired(g ledger.Grant, charter ledger.Charter, now time.Time) bool {
+	if g.ValidAt(now) == nil {
+		return false
+	}
+	if known == nil {
+		return true
+	}
+	var ahead []time.Duration
+	for _, n := range known() {
+		if _, member := charter.MemberByNode(n.Certificate.Node); member && !n.Seen.IsZero() {
+			ahead = append(ahead, n.Skew)
+		}
+	}
+	return g.ValidAt(now.Add(ledger.AgreedOffset(ahead))) != nil
+}

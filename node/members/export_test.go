@@ -1,0 +1,7 @@
+package members
+
+func (n *Scheduler) Working() int {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return len(n.busy)
+}

@@ -1,0 +1,126 @@
+package members
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/node/volume"
+)
+
+// This file holds the rule that slow nodes of one vault hold up no other vault's work.
+//
+// SPEC: vaults that one network has brought are gone through one after another, and networks
+// side by side. A network that takes long is not waited for, and gets no second run beside
+// the first. A vault that no stranger has brought is a network of its own.
+
+const (
+	networksAtOnce  = 32
+	networkPatience = 30 * time.Second // after which the others' next run may begin
+)
+
+// Scheduler is one kind of work on the vaults of this node. Who runs it waits for its end.
+type Scheduler struct {
+	volume *volume.Volume
+	log    *slog.Logger
+	After  func(time.Duration) <-chan time.Time // the timer; time.After by default
+
+	slots chan struct{}
+	all   sync.WaitGroup
+	mu    sync.Mutex
+	busy  map[string]bool
+}
+
+// NewScheduler returns one that groups vaults by the sources in the volume's book.
+func NewScheduler(v *volume.Volume, log *slog.Logger) *Scheduler {
+	return &Scheduler{volume: v, log: log, After: time.After, slots: make(chan struct{}, networksAtOnce), busy: map[string]bool{}}
+}
+
+// Each has f work on the vaults of each network, and returns when all are done, or only slow
+// ones are left, with the errors of those that are done. These go on until f returns, or ctx
+// ends.
+func (n *Scheduler) Each(ctx context.Context, vaults []ident.CID, f func(ctx context.Context, vaults []ident.CID) error) error {
+	groups, err := n.Group(ctx, vaults)
+	if err != nil {
+		return err
+	}
+	done, running := make(chan error, len(groups)), 0
+	for from, some := range groups {
+		if !n.begin(from) {
+			continue
+		}
+		running++
+		n.all.Go(func() {
+			err := n.work(ctx, some, f)
+			n.end(from)
+			done <- err
+		})
+	}
+	late := n.After(networkPatience)
+	var errs []error
+	for ; running > 0; running-- {
+		select {
+		case err := <-done:
+			errs = append(errs, err)
+		case <-late:
+			n.log.Debug("the nodes of some vaults are slow: the others go on without them", "networks", running)
+			return errors.Join(errs...)
+		}
+	}
+	return errors.Join(errs...)
+}
+
+func (n *Scheduler) work(ctx context.Context, vaults []ident.CID, f func(ctx context.Context, vaults []ident.CID) error) error {
+	select {
+	case n.slots <- struct{}{}:
+		defer func() { <-n.slots }()
+		return f(ctx, vaults)
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// Within runs what calls each, and then waits for all that it has begun.
+func (n *Scheduler) Within(run func(ctx context.Context) error) func(ctx context.Context) error {
+	return func(ctx context.Context) error {
+		defer n.all.Wait()
+		return run(ctx)
+	}
+}
+
+func (n *Scheduler) begin(from string) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if n.busy[from] {
+		return false
+	}
+	n.busy[from] = true
+	return true
+}
+
+func (n *Scheduler) end(from string) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	delete(n.busy, from)
+}
+
+// Group sorts vaults by the networks that have brought them.
+func (n *Scheduler) Group(ctx context.Context, vaults []ident.CID) (groups map[string][]ident.CID, err error) {
+	err = n.volume.Use(ctx, func(p *volume.Stores) (err error) {
+		groups, err = p.Book.BySource(vaults)
+		return err
+	})
+	return groups, err
+}
+
+// NetworkOf returns which network has brought a vault. While the volume is away each is one of its own.
+func (n *Scheduler) NetworkOf(vault ident.CID) string {
+	groups, _ := n.Group(context.Background(), []ident.CID{vault})
+	for from := range groups {
+		return from
+	}
+	return vault.String()
+}

@@ -1,0 +1,10 @@
+package peers
+
+import (
+	"os"
+	"testing"
+
+	"holdfast/internal/leaktest"
+)
+
+func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }

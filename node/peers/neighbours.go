@@ -1,0 +1,165 @@
+package peers
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/p2p"
+)
+
+// Neighbours is what the node last saw of the others: how many are up, and how far
+// their clocks are from its own.
+type Neighbours struct {
+	nodes  func(ctx context.Context) ([]p2p.Node, error)
+	Source func(node ident.PublicKey) string // the network that a node is connected from; nil: all are in one
+	wake   chan struct{}                     // somebody wants to know
+
+	mu    sync.Mutex
+	count int
+	skew  time.Duration // the others' median less ours
+}
+
+// NewNeighbours returns one that samples the network by calling nodes.
+func NewNeighbours(nodes func(ctx context.Context) ([]p2p.Node, error)) *Neighbours {
+	return &Neighbours{nodes: nodes, wake: make(chan struct{}, 1)}
+}
+
+// How often the node looks around, and how long it waits for those that do not
+// answer: little while it finds others, then more and more. It costs a greeting of every node
+// that holds shards of its vaults, and of so many others at most.
+const (
+	SampleSize = 128
+	lookMin    = 50 * time.Millisecond
+	lookAgain  = time.Second // at the earliest, if somebody wants to know
+	lookMax    = 5 * time.Minute
+	lookLimit  = 10 * time.Second
+)
+
+// Sample greets the nodes that hold shards of this node's vaults, and returns others, chosen at
+// random.
+//
+// SPEC: the clock of this machine is compared with those of a sample of the network. Who holds shards is
+// in it by chance alone: a vault that a stranger has brought names as many holders as he likes.
+func Sample(ctx context.Context, some func(ctx context.Context, most int, first ...ident.PublicKey) ([]p2p.Node, error), holders []ident.PublicKey) ([]p2p.Node, error) {
+	var greeted sync.WaitGroup
+	defer greeted.Wait()
+	if len(holders) > 0 {
+		greeted.Go(func() { _, _ = some(ctx, 0, holders...) })
+	}
+	return some(ctx, SampleSize)
+}
+
+// Run looks around until ctx ends.
+func (n *Neighbours) Run(ctx context.Context) error {
+	wait := lookMin
+	for {
+		if n.look(ctx, min(4*wait, lookLimit)) {
+			wait = lookMin
+		}
+		if !n.pause(ctx, wait) {
+			return ctx.Err()
+		}
+		wait = min(2*wait, lookMax)
+	}
+}
+
+// pause waits, or less long if somebody wants to know. It is false when ctx ends.
+func (n *Neighbours) pause(ctx context.Context, wait time.Duration) bool {
+	timer, soon := time.NewTimer(wait), time.NewTimer(min(wait, lookAgain))
+	defer timer.Stop()
+	defer soon.Stop()
+	var wake chan struct{} // not before soon
+	for {
+		select {
+		case <-ctx.Done():
+			return false
+		case <-timer.C:
+			return true
+		case <-soon.C:
+			wake = n.wake
+		case <-wake:
+			return true
+		}
+	}
+}
+
+// Refresh has the node look around soon, so that what it says next is new.
+func (n *Neighbours) Refresh() {
+	select {
+	case n.wake <- struct{}{}:
+	default:
+	}
+}
+
+// look asks once, and reports whether others were found.
+func (n *Neighbours) look(ctx context.Context, limit time.Duration) bool {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	nodes, err := n.nodes(ctx)
+	skew := n.agreedSkew(nodes)
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if err != nil && len(nodes) <= n.count {
+		return false // not all were asked
+	}
+	more := len(nodes) > n.count
+	n.count, n.skew = len(nodes), skew
+	return more
+}
+
+// agreedSkew is how far the others' clocks are ahead.
+//
+// SPEC: a clock is off if most operators say so, and most networks: whoever makes up operators on one
+// machine would else stop audits, repair and deletions at every node
+func (n *Neighbours) agreedSkew(nodes []p2p.Node) time.Duration {
+	operators := medianSkew(nodes)
+	if n.Source == nil {
+		return operators
+	}
+	networks := medianBy(nodes, func(one p2p.Node) string { return n.Source(one.Certificate.Node) })
+	switch {
+	case operators > 0 != (networks > 0):
+		return 0
+	case networks.Abs() < operators.Abs():
+		return networks
+	}
+	return operators
+}
+
+// medianSkew is the median of what operators say. Each has one say, however many nodes there are of
+// his.
+func medianSkew(nodes []p2p.Node) time.Duration {
+	return medianBy(nodes, func(n p2p.Node) ident.PublicKey { return n.Certificate.Operator })
+}
+
+func medianBy[K comparable](nodes []p2p.Node, who func(p2p.Node) K) time.Duration {
+	skews := map[K][]time.Duration{}
+	for _, n := range nodes {
+		k := who(n)
+		skews[k] = append(skews[k], n.Skew)
+	}
+	var of []time.Duration
+	for _, one := range skews {
+		of = append(of, median(one))
+	}
+	return median(of)
+}
+
+// median is the lower one of two; 0 of none. It sorts the list.
+func median(list []time.Duration) time.Duration {
+	if len(list) == 0 {
+		return 0
+	}
+	slices.Sort(list)
+	return list[(len(list)-1)/2]
+}
+
+// Seen returns how many nodes answered last, and how far their clocks are ahead of this one.
+func (n *Neighbours) Seen() (count int, skew time.Duration) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	return n.count, n.skew
+}

@@ -1,0 +1,5 @@
+package policy
+
+const GrantsName = grantsName
+
+const IntentName = intentName

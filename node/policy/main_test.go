@@ -1,0 +1,19 @@
+package policy
+
+import (
+	"os"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/leaktest"
+)
+
+func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+
+func must(t interface{ Fatal(...any) }, err error) {
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+var vaultA, vaultB = ident.SumDagCBOR([]byte("vault a")), ident.SumDagCBOR([]byte("vault b"))

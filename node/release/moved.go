@@ -1,0 +1,232 @@
+package release
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"math/rand/v2"
+	"time"
+
+	"holdfast/internal/bg"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/book"
+	"holdfast/node/members"
+	"holdfast/node/traffic"
+	"holdfast/node/volume"
+	"holdfast/p2p/rpc"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+)
+
+// This file holds the rule by which shards that have moved leave a node.
+//
+// SPEC: moved: the shard was lost or its holder is leaving, as f+1 members found, the new
+// holder's receipt is stored by q members, who signed so, and members' own clocks, not the
+// receipt's, say since when; a holder that was there all along and is admitted keeps its
+// copy. A holder lets go of its copy if q members of the newest charter have signed that
+// another node holds the shard, since more than a grace ago by their own clocks; if this node
+// drains, or its operator is admitted no more, or more than f of them, two at least, have
+// found it themselves; and if the other node proves two groups of it to this holder now. The
+// copy goes to the trash, and is erased when all of that holds again after the trash time:
+// until then it is not served, so that no proof can have been fetched from here. A holder in
+// doubt of its clock lets go of nothing. No tombstone is written: the shard may come back.
+
+// MovedSweeper lets go of shards that others hold now.
+type MovedSweeper struct {
+	MovedSweeperConfig
+	loop *bg.Loop
+
+	next   store.Key // behind which the next page begins; of the loop alone
+	review time.Time // when the trash is looked at next; likewise
+	gone   int       // shards that have left in this run; likewise
+	again  int       // runs in which the page before was looked at again; likewise
+}
+
+// MovedSweeperConfig holds the dependencies of a MovedSweeper.
+type MovedSweeperConfig struct {
+	Volume   *volume.Volume
+	Charters *members.Charters
+	Self     ident.PublicKey
+	Operator ident.PublicKey // whose node this is
+	Drains   func() bool     // by its operator's word
+	Members  func(node ident.PublicKey) Placer
+	Prover   func(chain ledger.Chain, node ident.PublicKey) Prover
+	Doubt    func() error // of this machine's clock
+	Budget   int64        // as configured
+	After    time.Duration
+	Now      func() time.Time
+	Log      *slog.Logger
+	Dropped  func() // called for each shard
+}
+
+// Placer is a member, who says who holds what.
+type Placer interface {
+	Placed(ctx context.Context, vault ident.CID, nonce [16]byte, shards []ledger.ShardName) (ident.Signed, error)
+}
+
+// Prover is a holder, who shows that it has what it is asked for.
+type Prover interface {
+	Audit(ctx context.Context, challenges []shardrpc.Challenge) ([]shardrpc.Outcome, error)
+}
+
+// DefaultMovedAfter is the grace.
+const DefaultMovedAfter = 24 * time.Hour
+
+// One run looks at so many shards, of one vault. With the longest time between two runs a
+// node with a million shards has looked at all of them in two days.
+const (
+	movedPage = 4096
+	movedPart = 100 // runs within one grace
+	movedMin  = 200 * time.Millisecond
+	movedMax  = 10 * time.Minute
+
+	// movedAgain is how often a page is looked at again whose new holders are busy: twice as
+	// often as it takes to prove all of it.
+	movedAgain = 2 * movedPage * proofGroups / traffic.GroupsPerMinute
+)
+
+// NewMovedSweeper returns a MovedSweeper that is idle until Run is called.
+func NewMovedSweeper(config MovedSweeperConfig) *MovedSweeper {
+	m := &MovedSweeper{MovedSweeperConfig: config}
+	every := min(max(m.After/movedPart, movedMin), movedMax)
+	m.loop = bg.NewLoop("let go of moved shards", every, m.runOnce, bg.Jitter(every/4), bg.Log(m.Log))
+	return m
+}
+
+// Run removes shards that have moved until ctx ends.
+func (m *MovedSweeper) Run(ctx context.Context) error { return m.loop.Run(ctx) }
+
+// runOnce looks at the next page of shards.
+func (m *MovedSweeper) runOnce(ctx context.Context) error {
+	// SPEC: a holder in doubt of its clock drops nothing.
+	if m.Doubt() != nil {
+		return nil
+	}
+	m.empty(ctx)
+	from := m.next
+	keys, err := m.page(ctx)
+	if err != nil || len(keys) == 0 {
+		return nil // a paused volume, or nothing that is old enough
+	}
+	m.gone = 0
+	err = m.follow(ctx, keys[0].Vault, keys)
+	// A new holder proves only so much in a minute. One that is always busy holds up no others.
+	if errors.Is(err, rpc.ErrBusy) && m.gone > 0 && m.again < movedAgain {
+		m.next, m.again = from, m.again+1
+	} else {
+		m.again = 0
+	}
+	if err != nil {
+		m.Log.Debug("moved shards are kept for now", "vault", keys[0].Vault.String(), "reason", err)
+	}
+	return ctx.Err()
+}
+
+// page returns the next shards of one vault that have been here for longer than the
+// grace, and remembers where to go on.
+func (m *MovedSweeper) page(ctx context.Context) (keys []store.Key, err error) {
+	err = m.Volume.Use(ctx, func(p *volume.Stores) error {
+		old := m.Now().Add(book.Hold - m.After).UnixMilli()
+		found, next, err := p.Book.Page(m.next, movedPage, func(r book.Record) bool { return !r.Trashed && r.Until <= old })
+		if m.next = next; err != nil || len(found) == 0 {
+			return err
+		}
+		for _, k := range found {
+			if k.Vault != found[0].Vault {
+				m.next = keys[len(keys)-1]
+				break
+			}
+			keys = append(keys, k)
+		}
+		return nil
+	})
+	return keys, err
+}
+
+// follow lets go of those of a vault's shards that have moved.
+func (m *MovedSweeper) follow(ctx context.Context, vault ident.CID, keys []store.Key) error {
+	chain, err := m.Charters.Newest(ctx, vault)
+	if err != nil {
+		return err
+	}
+	elsewhere, err := m.suspect(ctx, chain, keys)
+	if err != nil || len(elsewhere) == 0 {
+		return err
+	}
+	answers, err := m.ask(ctx, chain.Current(), elsewhere)
+	if err != nil {
+		return err
+	}
+	for node, keys := range m.moved(chain.Current(), answers, elsewhere) {
+		err = errors.Join(err, m.letGo(ctx, chain, node, keys))
+	}
+	return err
+}
+
+// suspect asks one member that answers, whichever it is, and returns the shards that it
+// places elsewhere. Most are not: so the others are asked about few.
+func (m *MovedSweeper) suspect(ctx context.Context, chain ledger.Chain, keys []store.Key) (elsewhere []store.Key, err error) {
+	charter := chain.Current()
+	for _, i := range rand.Perm(len(charter.Members)) {
+		one := charter
+		one.Members = charter.Members[i : i+1]
+		answers, err := m.ask(ctx, one, keys)
+		if err != nil {
+			return nil, err
+		}
+		for _, a := range answers {
+			for j, s := range a.Shards {
+				if !s.Node.IsZero() && s.Node != m.Self {
+					elsewhere = append(elsewhere, keys[j])
+				}
+			}
+			return elsewhere, nil
+		}
+	}
+	return nil, members.ErrSilent
+}
+
+// moved returns the shards of which this node may let go, by who holds them now.
+func (m *MovedSweeper) moved(charter ledger.Charter, answers []ledger.Placed, keys []store.Key) map[ident.PublicKey][]store.Key {
+	leaves := m.Drains() || !charter.Admits(m.Operator)
+	moved := map[ident.PublicKey][]store.Key{}
+	for i, k := range keys {
+		var since []ledger.Placed
+		for _, a := range answers {
+			// Both times are of the member's own clock.
+			if time.Duration(a.Clock-a.Shards[i].Time)*time.Millisecond >= m.After {
+				since = append(since, a)
+			}
+		}
+		node, ok := ledger.Moved(charter, since, i)
+		if ok && node != m.Self && (leaves || ledger.Relieved(charter, since, i, node)) {
+			moved[node] = append(moved[node], k)
+		}
+	}
+	return moved
+}
+
+// ask asks the members of a charter who holds shards, with a nonce, and returns what
+// those say who answer.
+func (m *MovedSweeper) ask(ctx context.Context, charter ledger.Charter, keys []store.Key) (all []ledger.Placed, err error) {
+	nonce, err := members.NewNonce()
+	if err != nil {
+		return nil, err
+	}
+	names := make([]ledger.ShardName, len(keys))
+	for i, k := range keys {
+		names[i] = ledger.ShardName{Segment: k.Segment, Index: int64(k.Index)}
+	}
+	answers := members.AskAll(ctx, charter.Members, func(ctx context.Context, member ledger.Member) (ledger.Placed, error) {
+		signed, err := m.Members(member.Node).Placed(ctx, charter.ID(), nonce, names)
+		if err != nil {
+			return ledger.Placed{}, err
+		}
+		return ledger.VerifyPlaced(signed, charter, member, nonce, names)
+	})
+	for _, a := range answers {
+		all = append(all, a.Value)
+	}
+	return all, nil
+}

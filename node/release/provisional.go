@@ -1,0 +1,139 @@
+package release
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/book"
+	"holdfast/node/members"
+	"holdfast/node/metrics"
+	"holdfast/node/volume"
+	"holdfast/store"
+)
+
+// This file holds the rule by which provisional shards leave a node.
+//
+// SPEC: provisional: never in a certified entry, the receipt's hold-until has passed,
+// and n-q+f+1 members answer, with a nonce, that none has certified it or holds a
+// lock on it.
+
+// ProvisionalSweeper lets go of provisional shards that nobody needs.
+type ProvisionalSweeper struct {
+	Volume    *volume.Volume
+	Charters  *members.Charters
+	Witnesses members.Witnesses
+	Doubt     func() error // of this machine's clock
+	Now       func() time.Time
+	Meters    *metrics.Meters
+	Log       *slog.Logger
+}
+
+// askAtOnce is how many shards are judged at once.
+const askAtOnce = 256
+
+// Sweep looks at every shard whose time has passed. About a vault whose members do
+// not answer it asks once, and then again in the next sweep.
+func (r *ProvisionalSweeper) Sweep(ctx context.Context) error {
+	if r.Doubt() != nil {
+		return nil // which shards are due is not known
+	}
+	var after store.Key
+	silent := map[ident.CID]bool{}
+	for {
+		keys, next, err := r.page(ctx, after)
+		for len(keys) > 0 && err == nil {
+			vault := keys[0].Vault
+			n := slices.IndexFunc(keys, func(k store.Key) bool { return k.Vault != vault })
+			if n < 0 {
+				n = len(keys)
+			}
+			if !silent[vault] {
+				failed := r.sweepVault(ctx, vault, keys[:n])
+				silent[vault] = failed != nil
+				if failed != nil {
+					r.Log.Debug("provisional shards are kept for now", "vault", vault.String(), "reason", failed)
+				}
+			}
+			keys, err = keys[n:], ctx.Err()
+		}
+		if err != nil || !next.Vault.Defined() {
+			return err
+		}
+		after = next
+	}
+}
+
+func (r *ProvisionalSweeper) page(ctx context.Context, after store.Key) (keys []store.Key, next store.Key, err error) {
+	err = r.Volume.Use(ctx, func(p *volume.Stores) (err error) {
+		now := r.Now()
+		keys, next, err = p.Book.Page(after, askAtOnce, func(rec book.Record) bool { return rec.Due(now) })
+		return err
+	})
+	return keys, next, err
+}
+
+// sweepVault judges shards of one vault. An error says that its members cannot judge
+// now.
+func (r *ProvisionalSweeper) sweepVault(ctx context.Context, vault ident.CID, keys []store.Key) error {
+	chain, err := r.Charters.Newest(ctx, vault)
+	if err != nil {
+		return err
+	}
+	verdicts, err := members.AskSegments(ctx, r.Witnesses, r.Log, chain.Current(), segmentsOf(keys))
+	if err != nil {
+		return err
+	}
+	return r.Volume.Use(ctx, func(p *volume.Stores) error { return r.follow(ctx, p, chain.Current(), keys, verdicts) })
+}
+
+// follow does what the members' verdicts allow.
+func (r *ProvisionalSweeper) follow(ctx context.Context, p *volume.Stores, charter ledger.Charter, keys []store.Key, verdicts map[ident.CID]members.Verdict) error {
+	var certified []ident.CID
+	for _, k := range keys {
+		v := verdicts[k.Segment]
+		switch {
+		case v.Certified > 0:
+			certified = append(certified, k.Segment)
+		case !v.Locked:
+			err := r.letGo(ctx, p, charter, k, v)
+			if err != nil && !errors.Is(err, store.ErrPaused) { // of its volume, perhaps alone
+				return err
+			}
+		}
+	}
+	return p.Book.MarkCertified(charter.ID(), certified)
+}
+
+func segmentsOf(keys []store.Key) (segments []ident.CID) {
+	for _, k := range keys {
+		segments = append(segments, k.Segment)
+	}
+	slices.SortFunc(segments, ident.CID.Compare)
+	return slices.Compact(segments)
+}
+
+// Expired removes one shard, if enough members whose clocks are past its time know
+// nothing of it. Clocks are theirs, so that this node's own, if it is wrong, breaks
+// no promise. A member in doubt of its clock says that it is 0.
+func (r *ProvisionalSweeper) letGo(ctx context.Context, p *volume.Stores, charter ledger.Charter, k store.Key, v members.Verdict) error {
+	rec, known, err := p.Book.Get(k)
+	if err != nil || !known || v.UnknownAfter(rec.Until) < ledger.Proven(len(charter.Members)) {
+		return err
+	}
+	gone, err := p.Book.RemoveProvisional(k, func() error {
+		if err := p.Shelf.Remove(ctx, k); !errors.Is(err, store.ErrNotFound) {
+			return err
+		}
+		return nil
+	})
+	if gone {
+		r.Meters.Expired.Inc()
+		r.Log.Info("let go of a shard that no entry ever named", "shard", k.String(), "vault", k.Vault.String())
+	}
+	return err
+}

@@ -1,0 +1,181 @@
+package release
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/book"
+	"holdfast/node/metrics"
+	"holdfast/store"
+)
+
+// mover moves shards of a release to the trash, back, and out of it. It asks nobody:
+// who calls it has. Each move is durable by itself, so that a node which is killed in
+// between goes on where it was.
+type mover struct {
+	trash  store.Trash
+	book   *book.Book
+	budget int64 // of bytes erased in 24 hours, as configured
+	usage  func(ctx context.Context) (store.Usage, error)
+	now    func() time.Time
+	meters *metrics.Meters
+	log    *slog.Logger
+}
+
+// discard moves every shard of a release that is on the shelf to the trash.
+func (m mover) discard(ctx context.Context, release ledger.Release) error {
+	keys, err := m.book.KeysOf(release)
+	if err != nil {
+		return err
+	}
+	moved := 0
+	for _, k := range keys {
+		gone, failed := m.book.TrashReleased(k, func() error {
+			return m.trash.Discard(ctx, k, store.Reason{Release: release.CID(), Time: ledger.Millis(m.now())})
+		})
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+		// Lost, or in quarantine: reported by the shelf. Or its volume is away: the next look
+		// tries again.
+		if failed != nil && !errors.Is(failed, store.ErrNotFound) && !errors.Is(failed, store.ErrCorrupt) && !errors.Is(failed, store.ErrPaused) {
+			err = cmp.Or(err, failed) // of one disk, perhaps: the others' shards go
+		}
+		if gone {
+			moved++
+		}
+	}
+	if moved > 0 {
+		m.log.Info("released shards are in the trash", "vault", release.Vault.String(), "release", release.CID().String(), "shards", moved)
+	}
+	return errors.Join(err, m.book.FlushIfFull())
+}
+
+// recall brings back what releases have put into the trash.
+func (m mover) recall(ctx context.Context, vault ident.CID, releases []ident.CID) error {
+	back, trouble := 0, error(nil)
+	for d, err := range m.trash.Discards(ctx, vault) {
+		if err != nil {
+			return err
+		}
+		if !slices.Contains(releases, d.Release) {
+			continue
+		}
+		err := m.book.Recall(d, func() error { return m.trash.Recall(ctx, d.Key) })
+		switch {
+		case err == nil, errors.Is(err, store.ErrNotFound):
+			back++
+		case ctx.Err() != nil:
+			return ctx.Err()
+		default:
+			trouble = cmp.Or(trouble, err) // of one disk, perhaps: the others' come back
+		}
+	}
+	if back > 0 {
+		m.log.Info("shards are back from the trash: their release was taken back", "vault", vault.String(), "shards", back)
+	}
+	return trouble
+}
+
+// eraseAtOnce is how many shards get their tombstones in one go.
+const eraseAtOnce = 256
+
+// erase erases the shards of a release that have been in the trash long enough, as
+// far as the budget goes.
+func (m mover) erase(ctx context.Context, release ledger.Release, stay time.Duration) error {
+	due, err := m.overdue(ctx, release, stay)
+	for len(due) > 0 && ctx.Err() == nil {
+		n := min(len(due), eraseAtOnce)
+		done, failed := m.eraseSome(ctx, due[:n])
+		err = cmp.Or(err, failed)
+		if done < n {
+			if failed == nil {
+				m.log.Info("the deletion budget of this day is used up: the rest waits", "vault", release.Vault.String(), "shards", len(due)-done)
+			}
+			return err
+		}
+		due = due[n:]
+	}
+	return err
+}
+
+// overdue lists what a release has in the trash for long enough by this clock. What another
+// release has put there, which may be half taken back, counts from when this one was learnt.
+func (m mover) overdue(ctx context.Context, release ledger.Release, stay time.Duration) (due []store.Discarded, err error) {
+	k, _, err := m.book.Release(release.Vault, release.CID())
+	if err != nil {
+		return nil, err
+	}
+	named := map[ident.CID]bool{}
+	for _, s := range release.Segments {
+		named[s] = true
+	}
+	now := m.now()
+	for d, err := range m.trash.Discards(ctx, release.Vault) {
+		if errors.Is(err, store.ErrPaused) {
+			break // a volume is away: what is in its trash stays there
+		}
+		if err != nil {
+			return nil, err
+		}
+		since := d.Time
+		if d.Release != release.CID() {
+			if !d.Release.Defined() || !named[d.Segment] {
+				continue
+			}
+			since, d.Release = max(since, k.Since), release.CID()
+		}
+		if now.Sub(ledger.Time(since)) >= stay {
+			due = append(due, d)
+		}
+	}
+	return due, nil
+}
+
+// eraseSome erases as many of a list as the budget allows, from its beginning, and returns how
+// many that are. One that cannot be erased, of a bad disk perhaps, does not keep the others.
+func (m mover) eraseSome(ctx context.Context, list []store.Discarded) (int, error) {
+	u, err := m.usage(ctx)
+	if err != nil {
+		return 0, err
+	}
+	list = list[:book.Affordable(list, m.book.Erased(m.now()), book.DeletionBudget(m.budget, u))]
+	if len(list) == 0 {
+		return 0, nil
+	}
+	if err := m.book.AddTombstones(list); err != nil {
+		return 0, err
+	}
+	trouble := error(nil)
+	for _, d := range list {
+		gone, err := m.book.Erase(d.Key, func() error { return m.trash.Erase(ctx, d.Key) })
+		if err != nil && !errors.Is(err, store.ErrNotFound) {
+			trouble = cmp.Or(trouble, err)
+		}
+		if gone {
+			m.meters.Released.Add(float64(d.Bytes))
+			m.log.Info("erased a released shard", "shard", d.Key.String(), "vault", d.Vault.String(), "release", d.Release.String())
+		}
+	}
+	return len(list), cmp.Or(trouble, m.book.FlushIfFull())
+}
+
+// any reports whether something of a release is still here.
+func (m mover) any(ctx context.Context, release ledger.Release) (bool, error) {
+	keys, err := m.book.KeysOf(release)
+	if err != nil || len(keys) > 0 {
+		return true, err
+	}
+	for d, err := range m.trash.Discards(ctx, release.Vault) {
+		if err != nil || d.Release == release.CID() {
+			return true, err
+		}
+	}
+	return false, nil
+}

@@ -1,0 +1,38 @@
+package settings
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/gofrs/flock"
+
+	"holdfast/internal/owner"
+)
+
+// ErrRunning says that a node already runs in a folder, or is just being made there.
+var ErrRunning = errors.New("a node runs in this folder")
+
+const lockName = "run/lock"
+
+// LockFolder makes this process the only one that runs or changes the node in dir.
+// The operating system gives the lock back when the process ends, however it ends.
+func LockFolder(dir string) (unlock func() error, err error) {
+	path := filepath.Join(dir, lockName)
+	if err := owner.MkdirAll(filepath.Dir(path), 0o700); err != nil {
+		return nil, fmt.Errorf("lock node: %w", err)
+	}
+	l := flock.New(path, flock.SetPermissions(0o600), flock.SetFlag(os.O_CREATE|os.O_RDONLY|owner.NoFollow))
+	ok, err := l.TryLock()
+	if err != nil {
+		return nil, fmt.Errorf("lock node: %w", err)
+	}
+	if !ok {
+		return nil, fmt.Errorf("%w: %s", ErrRunning, dir)
+	}
+	if err := owner.Take(path); err != nil {
+		return nil, errors.Join(fmt.Errorf("lock node: %w", err), l.Close())
+	}
+	return l.Close, nil
+}

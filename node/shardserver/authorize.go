@@ -1,0 +1,240 @@
+package shardserver
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/identity"
+	"holdfast/node/members"
+	"holdfast/node/metrics"
+	"holdfast/node/policy"
+	"holdfast/node/traffic"
+	"holdfast/node/volume"
+	"holdfast/p2p/shardrpc"
+)
+
+// This file holds the one rule of who may use a shelf.
+//
+// SPEC: a shelf is open to the charter's devices, and to the nodes of its members and of
+// the operators that it admits; readers.go says which of these get any bytes;
+// a device is whoever's key stands in a grant that the vault's owner has signed. So
+// whoever holds the owner key is let in as well: he signs himself a grant.
+//
+// SPEC: a member's node is a steward: it may put, and ask for a receipt, with the zero
+// nonce, of segments that are certified and of no others. What it puts is the vault's,
+// and no device's.
+
+// Server is what this node offers to devices and members: the backend of the shard
+// protocol.
+type Server struct {
+	Keys     identity.Keyring
+	Volume   *volume.Volume
+	Segments *members.SegmentChecker
+	Policy   *policy.Policy
+	Throttle *traffic.Throttle
+	Now      func() time.Time
+	Meters   *metrics.Meters
+	Operator func(ctx context.Context, peer ident.PublicKey) ident.PublicKey // whose node a peer is; zero for none
+	Source   func(peer ident.PublicKey) string                               // the network that a peer is connected from
+	Peers    members.KnownPeers
+	asked    traffic.ProofLimiter
+	Learner  *CharterLearner // of charters that a peer cannot show; nil: of none
+}
+
+var _ shardrpc.Backend = (*Server)(nil)
+
+// Open implements shardrpc.Backend.
+func (s *Server) Open(ctx context.Context, peer ident.PublicKey, vault ident.CID, c shardrpc.Credential) (shardrpc.Session, error) {
+	v := &session{Server: s, vault: vault, peer: peer, signed: c.Charter, counts: new(atomic.Pointer[ledger.Grant])}
+	err := v.begin(ctx, c)
+	if c.Newest.Defined() && v.charter.CID() != c.Newest && s.Learner.charter(ctx, v) {
+		err = v.begin(ctx, c)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return v, nil
+}
+
+// OpenLocal opens a session of this node on its own shelf. Bandwidth limits do not apply to it,
+// and it is safe for concurrent use.
+func (s *Server) OpenLocal(ctx context.Context, vault ident.CID, c shardrpc.Credential) (shardrpc.Session, error) {
+	own, err := s.Open(ctx, s.Keys.Cert.Node, vault, c)
+	if err != nil {
+		return nil, err
+	}
+	own.(*session).local = true
+	return own, nil
+}
+
+// begin judges what the peer has shown, by what this node knows.
+func (v *session) begin(ctx context.Context, c shardrpc.Credential) error {
+	s, peer, vault := v.Server, v.peer, v.vault
+	return s.Volume.Use(ctx, func(p *volume.Stores) (err error) {
+		if v.signed.IsZero() {
+			if v.signed, err = p.KnownCharter(vault); err != nil {
+				return err
+			}
+		}
+		if v.charter, v.admitted, err = s.admit(p, vault, v.signed, c); err != nil {
+			return err
+		}
+		if v.shown, err = s.granted(ctx, v.charter, peer, c.Grant); err != nil {
+			return err
+		}
+		return v.allowed(p)
+	})
+}
+
+// admit verifies that charters are the vault's, and that this node may hold for it. It
+// returns the newest that is known, and whether that admits this node's operator: one
+// that only an earlier charter admits keeps what it has, and serves it.
+//
+// That a successor is in force is not asked here: what it lets a device do, the owner
+// could let it do by a grant. Members judge receipts, and nothing that is certified is
+// let go of by it.
+func (s *Server) admit(p *volume.Stores, vault ident.CID, signed ident.Signed, c shardrpc.Credential) (newest ledger.Charter, admitted bool, err error) {
+	first, err := ledger.VerifyFirstCharter(signed)
+	switch {
+	case err != nil:
+		return first, false, fmt.Errorf("%w: the charter does not verify", shardrpc.ErrForbidden)
+	case first.ID() != vault:
+		return first, false, fmt.Errorf("%w: the charter is another vault's", shardrpc.ErrForbidden)
+	case first.Network != s.Keys.Cert.Network:
+		return first, false, fmt.Errorf("%w: the vault belongs to network %s", shardrpc.ErrForbidden, first.Network)
+	}
+	charters, err := following(first, c.Successors)
+	if err != nil {
+		return first, false, err
+	}
+	s.Learner.shown(charters[len(charters)-1])
+	if chain, err := p.Member.Chain(vault); err == nil && chain.Len() > len(charters) {
+		charters = chain.Since(chain.ID())
+	}
+	if c.Newest.Defined() && charters[len(charters)-1].CID() != c.Newest {
+		if chain, _, err := members.StoredChain(p, vault); err == nil && chain.Len() > len(charters) {
+			charters = chain.Since(chain.ID())
+		}
+	}
+	ever := slices.ContainsFunc(charters, func(ch ledger.Charter) bool { return ch.Admits(s.Keys.Cert.Operator) })
+	if !ever {
+		return first, false, fmt.Errorf("%w: the charter does not admit this operator", shardrpc.ErrForbidden)
+	}
+	newest = charters[len(charters)-1]
+	return newest, newest.Admits(s.Keys.Cert.Operator), nil
+}
+
+// following verifies that each successor follows the charter before it.
+func following(first ledger.Charter, successors []ident.Signed) ([]ledger.Charter, error) {
+	charters := []ledger.Charter{first}
+	for i, signed := range successors {
+		next, err := ledger.VerifyNextCharter(signed, charters[i])
+		if err != nil {
+			return nil, fmt.Errorf("%w: charter %d does not verify", shardrpc.ErrForbidden, i+2)
+		}
+		charters = append(charters, next)
+	}
+	return charters, nil
+}
+
+// granted verifies the grant that a peer shows. A member's node needs none, nor does
+// one of an operator that the charter admits, and gets the zero one.
+func (s *Server) granted(ctx context.Context, charter ledger.Charter, peer ident.PublicKey, signed ident.Signed) (ledger.Grant, error) {
+	if signed.IsZero() {
+		if _, ok := charter.MemberByNode(peer); ok {
+			return ledger.Grant{}, nil
+		}
+		if o := s.Operator(ctx, peer); !o.IsZero() && charter.Admits(o) {
+			return ledger.Grant{}, nil
+		}
+		return ledger.Grant{}, fmt.Errorf("%w: no grant", shardrpc.ErrForbidden)
+	}
+	grant, err := ledger.VerifyGrant(signed, charter.Owner, charter.ID())
+	switch {
+	case err != nil:
+		return grant, fmt.Errorf("%w: the grant does not verify", shardrpc.ErrForbidden)
+	case grant.Device != peer:
+		return grant, fmt.Errorf("%w: the grant is another device's", shardrpc.ErrForbidden)
+	}
+	return grant, nil
+}
+
+// session is one device, or one holder's node, in one vault.
+type session struct {
+	*Server
+	vault    ident.CID
+	charter  ledger.Charter // the newest that is known
+	admitted bool           // this node, by that charter
+	signed   ident.Signed   // the first charter
+	peer     ident.PublicKey
+	shown    ledger.Grant // by a device; zero for a node
+	counts   *atomic.Pointer[ledger.Grant]
+	local    bool // the peer is this node itself: nothing goes over the network
+}
+
+// steward reports whether the peer has come as a node, not as a device. It is charged
+// with nothing: what it puts is put in the name of the zero device.
+func (s *session) steward() bool { return s.shown.Device.IsZero() }
+
+// device is in whose name the peer puts.
+func (s *session) device() ident.PublicKey { return s.shown.Device }
+
+// grant is what the device may do, as this node knew it when it was last asked for
+// something. See node/members/devicegrant.go.
+func (s *session) grant() ledger.Grant { return *s.counts.Load() }
+
+// allowed judges what can have ended since the session began.
+func (s *session) allowed(p *volume.Stores) error {
+	grant := members.NewestGrant(p, s.vault, s.shown)
+	s.counts.Store(&grant)
+	switch {
+	case s.steward():
+		return nil
+	case s.Peers.Expired(grant, s.charter, s.Now()):
+		return fmt.Errorf("%w: the grant has expired", shardrpc.ErrForbidden)
+	case p.Member.Revoked(s.vault, s.peer) || p.Book.Revoked(s.vault, s.peer):
+		return shardrpc.ErrRevoked
+	}
+	return nil
+}
+
+// writer judges, besides, whether the peer may add with a nonce.
+func (s *session) writer(nonce shardrpc.Nonce) error {
+	switch {
+	case !s.admitted:
+		return fmt.Errorf("%w: the charter does not admit this operator any more", shardrpc.ErrForbidden)
+	case s.steward() && nonce != shardrpc.Nonce{}:
+		return fmt.Errorf("%w: members make no commits", shardrpc.ErrForbidden)
+	case !s.steward() && !s.grant().Rights.CanAppend():
+		return fmt.Errorf("%w: the device may not add", shardrpc.ErrForbidden)
+	}
+	return nil
+}
+
+// repairs judges whether a steward may add shards of these segments: a member's node, by
+// the newest charter that this node knows now. Of a device it asks nothing.
+func (s *session) repairs(ctx context.Context, p *volume.Stores, segments ...ident.CID) error {
+	if !s.steward() {
+		return nil
+	}
+	charter := s.newest(p)
+	if _, member := charter.MemberByNode(s.peer); !member {
+		return fmt.Errorf("%w: only members' nodes repair", shardrpc.ErrForbidden)
+	}
+	return s.Segments.CheckCertified(ctx, p, charter, segments)
+}
+
+// use is Volume.Use for as long as the peer is allowed.
+func (s *session) use(ctx context.Context, f func(p *volume.Stores) error) error {
+	return s.Volume.Use(ctx, func(p *volume.Stores) error {
+		if err := s.allowed(p); err != nil {
+			return err
+		}
+		return f(p)
+	})
+}

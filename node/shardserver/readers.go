@@ -1,0 +1,57 @@
+package shardserver
+
+import (
+	"errors"
+	"fmt"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/volume"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+)
+
+// This file holds the rule of who gets bytes of a vault's shards.
+//
+// SPEC: the vault's devices, and the nodes of its members, who audit and repair. The node
+// of an operator whom the charter merely admits reads nothing: a group of one row follows
+// from the same group of k others, so that with them it would pass audits of what it has
+// thrown away. It has proved to it, group by group, what came here later than its commit:
+// that is how it learns that what it held is elsewhere.
+
+// readsAll judges whether the peer may read, and list what there is.
+func (s *session) readsAll(p *volume.Stores) error {
+	if s.steward() && !s.isMember(p) {
+		return fmt.Errorf("%w: only the vault's devices and its members' nodes read", shardrpc.ErrForbidden)
+	}
+	return nil
+}
+
+// errNotShown is about one shard, and says nothing of whether it is here.
+var errNotShown = errors.New("the shard is not shown to nodes that are no member's")
+
+// readsGroup judges whether the peer may have a group of a shard proved.
+func (s *session) readsGroup(p *volume.Stores, key store.Key) error {
+	if s.readsAll(p) == nil {
+		return nil
+	}
+	if r, known, err := p.Book.Get(key); err != nil || known && r.Nonce != (shardrpc.Nonce{}) {
+		return errors.Join(errNotShown, err)
+	}
+	return nil
+}
+
+// isMember reports whether the peer is this node itself, or that of a member by the newest
+// charter that is known here now.
+func (s *session) isMember(p *volume.Stores) bool {
+	_, member := s.newest(p).MemberByNode(s.peer)
+	return member || s.peer == ident.PublicKey(s.Keys.Cert.Node)
+}
+
+// newest is the newest charter that was shown, or is known here now.
+func (s *session) newest(p *volume.Stores) ledger.Charter {
+	if chain, err := p.Member.Chain(s.vault); err == nil && chain.Current().Number >= s.charter.Number {
+		return chain.Current()
+	}
+	return s.charter
+}

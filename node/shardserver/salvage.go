@@ -1,0 +1,57 @@
+package shardserver
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"syscall"
+
+	"holdfast/node/volume"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+)
+
+// This file holds the rule of what is given of a copy that was found to be damaged.
+//
+// SPEC: one bad group of 16 KiB takes no others with it. The copy does not count as there, in
+// no inventory and in no audit; who asks for what is good of it gets that. What a release has
+// erased is not given again out of quarantine.
+
+// openShard finds a shard for a reader, and for one that takes them, a damaged copy.
+func openShard(ctx context.Context, p *volume.Stores, key store.Key) (store.Shard, error) {
+	shard, err := p.Shelf.Open(ctx, key)
+	if !shardrpc.TakesDamaged(ctx) || !volume.IsAbsent(err) {
+		return shard, err
+	}
+	if err := notErased(p, key); err != nil {
+		return nil, err
+	}
+	return openDamaged(ctx, p, key)
+}
+
+// openDamaged finds a damaged copy. What the ledger says of the segment stands in for a head that is
+// damaged.
+func openDamaged(ctx context.Context, p *volume.Stores, key store.Key) (store.Shard, error) {
+	var descriptor []byte
+	if in, err := p.Member.Introduced(key.Vault, key.Segment); err == nil && len(in.Descriptor) > 0 {
+		descriptor = in.Descriptor
+	}
+	return p.Shelf.Salvage(ctx, key, descriptor)
+}
+
+// whole writes what f does, if f does not fail: so the word that a range is bad arrives as one.
+// A sector that the disk cannot read is bad like any other damage.
+func whole(w io.Writer, f func(w io.Writer) error) error {
+	var b bytes.Buffer
+	err := f(&b)
+	if errors.Is(err, syscall.EIO) {
+		err = fmt.Errorf("%w: %w", store.ErrCorrupt, err)
+	}
+	if err != nil {
+		return err
+	}
+	_, err = w.Write(b.Bytes())
+	return err
+}

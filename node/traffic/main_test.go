@@ -1,0 +1,16 @@
+package traffic
+
+import (
+	"os"
+	"testing"
+
+	"holdfast/internal/leaktest"
+)
+
+func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+
+func must(t interface{ Fatal(...any) }, err error) {
+	if err != nil {
+		t.Fatal(err)
+	}
+}

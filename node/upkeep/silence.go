@@ -1,0 +1,134 @@
+package upkeep
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/node/audit"
+	"holdfast/node/findings"
+	"holdfast/node/members"
+	"holdfast/node/repair"
+)
+
+// This file holds how a steward learns whether others find a holder silent too. What is
+// made of it is ledger.Charter.Silence's rule.
+
+// confirm replaces this node's own view of what is silent, withheld or failed by what all
+// members that answer have found. They are asked only about what this node misses.
+func (s *survey) confirm(ctx context.Context, v *repair.View, in seen) error {
+	holders, own := in.custody.Holders(), make([]repair.Condition, len(in.custody.Holders()))
+	misses := len(in.audited.Failed) > 0
+	for h := range holders {
+		own[h] = v.Condition(h)
+		misses = misses || own[h].Silent > 0
+	}
+	var reports []ledger.AuditReport
+	if misses {
+		var err error
+		if reports, err = s.reports(ctx, in.chain.Current()); err != nil {
+			return err
+		}
+		v.Condition = func(h int) repair.Condition { return s.condition(in, holders[h], own[h], reports) }
+	}
+	withheld, served := s.withheldByAll(ctx, in)
+	failed := s.failedToAll(in, reports)
+	v.Missing = in.missing(withheld, failed)
+	found := findings.Agreed{
+		Silent: map[ident.PublicKey]repair.Condition{}, Failed: failed, Withheld: s.stillWithheld(in, withheld, served),
+		Leaving: s.stillLeaving(in, v), Candidates: v.Candidates,
+	}
+	for h := range holders {
+		if own[h].Silent > 0 {
+			found.Silent[holders[h].Node] = v.Condition(h)
+		}
+	}
+	s.Takeover.Agree(in.chain.ID(), found)
+	return nil
+}
+
+// condition is how a holder is, by what this node and others have found.
+func (s *survey) condition(in seen, holder custody.Holder, own repair.Condition, reports []ledger.AuditReport) repair.Condition {
+	var found []ledger.Sighting
+	if h, known := in.audited.Holders[holder.Node]; known {
+		if _, speaks := s.report(h).Sighting(holder.Node, s.Rules.After); speaks {
+			found = append(found, ledger.Sighting{Operator: s.Keys.Cert.Operator, Silent: own.Silent, Excused: own.Excused})
+		}
+	}
+	for _, r := range reports {
+		if one, speaks := r.Sighting(holder.Node, s.Rules.After); speaks {
+			found = append(found, one)
+		}
+	}
+	all := in.chain.Current().Silence(holder.Operator, found)
+	return repair.Condition{Silent: all.For, Excused: all.Excused, Unconfirmed: all.Unconfirmed, Leaving: own.Leaving, Unreached: own.Silent > 0}
+}
+
+// report is what this node's own audits say of one holder.
+func (s *survey) report(h audit.Holder) ledger.AuditReport {
+	return ledger.AuditReport{Operator: s.Keys.Cert.Operator, Clock: ledger.Millis(s.Now()), Holders: []ledger.HolderReport{h.Report()}}
+}
+
+// failedToAll returns the holders that have failed as a whole in the view of this node and
+// of enough others; none of which f+1 members find that it shows what it holds.
+func (s *survey) failedToAll(in seen, reports []ledger.AuditReport) map[ident.PublicKey]bool {
+	failed, charter := map[ident.PublicKey]bool{}, in.chain.Current()
+	for node := range in.audited.Failed {
+		all := append(slices.Clone(reports), s.report(in.audited.Holders[node]))
+		failed[node] = ledger.HasFailed(all, node, len(charter.Members)) && s.showsTo(in, node, reports) <= charter.Faults()
+	}
+	return failed
+}
+
+// showsTo counts the members to whom a holder shows what it holds. Its own operator is not
+// heard.
+func (s *survey) showsTo(in seen, node ident.PublicKey, reports []ledger.AuditReport) (members int) {
+	for _, r := range reports {
+		h, _ := r.Holder(node)
+		own := slices.ContainsFunc(in.custody.Of(node), func(i int) bool { return in.custody.Holders()[i].Operator == r.Operator })
+		if one, speaks := r.Sighting(node, s.Rules.After); speaks && !own && one.Silent == 0 && h.Failed == 0 {
+			members++
+		}
+	}
+	return members
+}
+
+// reports asks the other members what their audits have found.
+func (s *survey) reports(ctx context.Context, charter ledger.Charter) (all []ledger.AuditReport, err error) {
+	nonce, err := members.NewNonce()
+	if err != nil {
+		return nil, err
+	}
+	for _, a := range members.AskAll(ctx, s.others(charter), func(ctx context.Context, m ledger.Member) (ledger.AuditReport, error) {
+		signed, err := s.Member(m.Node).Audits(ctx, charter.ID(), nonce, ident.PublicKey{})
+		if err != nil {
+			return ledger.AuditReport{}, err
+		}
+		return ledger.VerifyAuditReport(signed, charter, m, nonce)
+	}) {
+		all = append(all, a.Value)
+	}
+	return all, nil
+}
+
+// stillLeaving lists the nodes that are to leave what they hold, since when this one knows.
+func (s *survey) stillLeaving(in seen, v *repair.View) map[ident.PublicKey]time.Time {
+	before, all := s.Takeover.AgreedOn(in.chain.ID()).Leaving, map[ident.PublicKey]time.Time{}
+	for h, holder := range in.custody.Holders() {
+		if v.Condition(h).Leaving {
+			all[holder.Node] = s.first(before[holder.Node])
+		}
+	}
+	return all
+}
+
+// first is now for what was not known before.
+func (s *survey) first(since time.Time) time.Time {
+	if now := s.Now(); since.IsZero() || since.After(now) {
+		return now
+	}
+	return since
+}

@@ -1,0 +1,132 @@
+package upkeep
+
+import (
+	"cmp"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"holdfast/internal/bg"
+	"holdfast/internal/ident"
+	"holdfast/node/repair"
+)
+
+// This file holds the rule that slow nodes of one vault hold up no other network's repairs.
+//
+// SPEC: a repair has five minutes. If it takes half a minute, what its network has brought is
+// repaired beside the others for as long as a silent holder is waited for, with as much time
+// as it takes; those first that have held others up the longest time ago.
+
+const jobLimit = 5 * time.Minute
+
+// slowWork is what a steward does beside its other work. The steward's lock guards slow and jobs.
+type slowWork struct {
+	crew *repair.Crew
+	loop *bg.Loop
+	slow map[string]time.Time // networks, until then
+	jobs []repair.Job         // of the newest plan
+}
+
+// RunSlow repairs the vaults of slow networks until ctx ends. It runs beside Run.
+func (w *Steward) RunSlow(ctx context.Context) error { return w.slowWork.loop.Run(ctx) }
+
+// isSlow notes that the nodes of a vault have held up a job.
+func (w *Steward) isSlow(ctx context.Context, vault ident.CID) {
+	groups, err := w.networks.Group(ctx, []ident.CID{vault})
+	if err != nil {
+		return // a paused volume: nothing is repaired
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for from := range groups {
+		w.slowWork.slow[from] = w.Now().Add(w.Rules.After)
+	}
+}
+
+// apart hands the jobs of slow networks over to the crew for them, and returns the others, of
+// which the networks have their turns.
+func (w *Steward) apart(ctx context.Context, jobs []repair.Job) (others []repair.Job) {
+	from := w.networksOf(ctx, jobs)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := w.Now()
+	maps.DeleteFunc(w.slowWork.slow, func(_ string, until time.Time) bool { return !now.Before(until) })
+	until := func(j repair.Job) time.Time { return w.slowWork.slow[from[j.Charter().ID()]] }
+	w.slowWork.jobs = nil
+	for _, j := range jobs {
+		if !until(j).IsZero() {
+			w.slowWork.jobs = append(w.slowWork.jobs, j)
+		} else {
+			others = append(others, j)
+		}
+	}
+	slices.SortStableFunc(w.slowWork.jobs, func(a, b repair.Job) int { return until(a).Compare(until(b)) })
+	if len(w.slowWork.jobs) > 0 {
+		w.slowWork.loop.Trigger()
+	}
+	return inTurn(others, from)
+}
+
+// networksOf returns which networks have brought the vaults of some jobs.
+func (w *Steward) networksOf(ctx context.Context, jobs []repair.Job) map[ident.CID]string {
+	from := map[ident.CID]string{}
+	for _, j := range jobs {
+		from[j.Charter().ID()] = ""
+	}
+	groups, err := w.networks.Group(ctx, slices.Collect(maps.Keys(from)))
+	if err != nil {
+		return from // a paused volume: nothing is repaired
+	}
+	for name, vaults := range groups {
+		for _, v := range vaults {
+			from[v] = name
+		}
+	}
+	return from
+}
+
+// inTurn orders jobs, which come with the most endangered segment first.
+//
+// SPEC: every other repair is that of the most endangered segment. Those between are of the
+// networks in turn, so that one whose segments are always in danger keeps no other waiting.
+func inTurn(jobs []repair.Job, from map[ident.CID]string) (out []repair.Job) {
+	rounds, turns := make([]int, len(jobs)), make([]int, len(jobs))
+	had := map[string]int{}
+	for i, j := range jobs {
+		network := from[j.Charter().ID()]
+		rounds[i], turns[i] = had[network], i
+		had[network]++
+	}
+	slices.SortStableFunc(turns, func(a, b int) int { return cmp.Compare(rounds[a], rounds[b]) })
+	taken := make([]bool, len(jobs))
+	take := func(i int) {
+		if !taken[i] {
+			taken[i], out = true, append(out, jobs[i])
+		}
+	}
+	danger := 0
+	for _, i := range turns {
+		for danger < len(jobs) && taken[danger] {
+			danger++
+		}
+		if danger < len(jobs) {
+			take(danger)
+		}
+		take(i)
+	}
+	return out
+}
+
+// workSlow repairs what slow networks have brought. What has just been tried waits.
+func (w *Steward) workSlow(ctx context.Context) error {
+	w.mu.Lock()
+	jobs := w.slowWork.jobs
+	w.slowWork.jobs = nil
+	w.mu.Unlock()
+	jobs = slices.DeleteFunc(jobs, func(j repair.Job) bool { return w.segmentBackedOff(segmentOf{j.Charter().ID(), j.Segment.CID}) })
+	if len(jobs) > 0 {
+		w.work(ctx, w.slowWork.crew, jobs)
+	}
+	return nil
+}

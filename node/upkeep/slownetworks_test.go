@@ -1,0 +1,132 @@
+package upkeep
+
+import (
+	"context"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/ledger/ledgertest"
+	"holdfast/node/members"
+	"holdfast/node/nodetest"
+	"holdfast/node/repair"
+)
+
+// tried is a vault that notes which of its segments somebody tries to repair.
+type tried struct {
+	repair.Vault
+	charter  ledger.Charter
+	segments chan ident.CID
+}
+
+func (v tried) Charter() ledger.Charter { return v.charter }
+
+func (v tried) Descriptor(_ context.Context, segment ident.CID) ([]byte, error) {
+	v.segments <- segment
+	return nil, members.ErrSilent
+}
+
+// A vault whose nodes hold a repair up is repaired beside the others for a day, with all that
+// its network has brought, and with none of another one's.
+func TestSlowRepairsHoldUpNoOthers(t *testing.T) {
+	t.Parallel()
+	b, w, _ := newSteward(t)
+	var jobs []repair.Job
+	segments := make(chan ident.CID, 8)
+	for i, from := range []string{"192.0.2.0/24", "192.0.2.0/24", "198.51.100.0/24", ""} {
+		signed, err := ledger.SignCharter(b.Vault.Owner, b.Vault.Draft(string(rune('a'+i))))
+		must(t, err)
+		charter, err := ledger.VerifyFirstCharter(signed)
+		must(t, err)
+		must(t, b.Stores().Book.SetSource(charter.ID(), from))
+		jobs = append(jobs, repair.Job{
+			Vault: tried{charter: charter, segments: segments},
+			Task:  repair.Task{Segment: custody.Segment{CID: ident.SumRaw([]byte{byte(i)})}},
+		})
+	}
+	first := func(jobs []repair.Job) (names []ident.CID) {
+		for _, j := range w.apart(t.Context(), jobs) {
+			names = append(names, j.Segment.CID)
+		}
+		return names
+	}
+	if got := first(jobs); len(got) != 4 {
+		t.Fatalf("%d jobs of 4 are begun at once", len(got))
+	}
+	w.report(repair.Result{Job: jobs[0], Slow: true, Err: repair.ErrSlow})
+	if got := first(jobs); !slices.Equal(got, []ident.CID{jobs[2].Segment.CID, jobs[3].Segment.CID}) {
+		t.Errorf("the others wait, or do not: %d jobs", len(got))
+	}
+	must(t, w.workSlow(t.Context()))
+	close(segments)
+	for s := range segments {
+		if s != jobs[0].Segment.CID && s != jobs[1].Segment.CID {
+			t.Error("another network's is repaired with those of the slow one")
+		}
+	}
+	if len(w.slowWork.jobs) != 0 || !w.segmentBackedOff(segmentOf{jobs[0].Charter().ID(), jobs[0].Segment.CID}) {
+		t.Error("what slow networks have brought is not tried")
+	}
+	b.Clock.Advance(time.Second)
+	w.report(repair.Result{Job: jobs[2], Slow: true})
+	b.Clock.Advance(time.Second)
+	w.report(repair.Result{Job: jobs[0], Slow: true}) // once more
+	if got := first(jobs); len(got) != 1 || w.slowWork.jobs[0].Segment.CID != jobs[2].Segment.CID {
+		t.Error("whoever holds others up again and again comes first")
+	}
+	b.Clock.Advance(w.Rules.After + time.Second)
+	if got := first(jobs); len(got) != 4 {
+		t.Errorf("a day later %d jobs of 4 are begun at once", len(got))
+	}
+}
+
+// However much is to be repaired in other vaults, each gets some of it done, and the plans of
+// all take no more memory than one large vault's.
+func TestPlansAreBounded(t *testing.T) {
+	t.Parallel()
+	b, w, _ := newSteward(t)
+	lost := b.Vault.Members[2].Node.Public()
+	segments := b.Commit(4 * leastTasks)
+	m, err := b.Stores().Member.Custody(b.Vault.ID())
+	must(t, err)
+	for _, s := range segments {
+		must(t, b.Stores().Board.Lost(b.Vault.ID(), lost, nodetest.ShardOf(t, m, s, lost)))
+	}
+	w.Rules.turn = 0
+	w.jobs = make([]repair.Job, 2*allTasks) // of others
+	jobs, err := w.plan(t.Context())
+	must(t, err)
+	if n := len(jobs) - 2*allTasks; n != leastTasks {
+		t.Errorf("%d tasks of %d segments", n, len(segments))
+	}
+	if jobs, err = w.plan(t.Context()); err != nil || len(jobs) != len(segments) {
+		t.Errorf("with room for it %d tasks of %d segments, %v", len(jobs), len(segments), err)
+	}
+}
+
+// A network whose segments are always the most endangered ones keeps no other's waiting.
+func TestNetworksHaveTheirTurns(t *testing.T) {
+	t.Parallel()
+	from, names := map[ident.CID]string{}, "AAAAAAAABAACA"
+	var jobs []repair.Job
+	for i, name := range names {
+		v := ledgertest.NewVault(string(name), 1)
+		from[v.ID()] = string(name)
+		jobs = append(jobs, repair.Job{Vault: tried{charter: v.Charter}, Task: repair.Task{Life: time.Duration(i)}})
+	}
+	order, last := "", map[string]time.Duration{}
+	for _, j := range inTurn(jobs, from) {
+		name := from[j.Charter().ID()]
+		if order += name; j.Life < last[name] {
+			t.Error("of one network the more endangered segment comes later")
+		}
+		last[name] = j.Life
+	}
+	if len(order) != len(names) || strings.Index(order, "B") > 3 || strings.Index(order, "C") > 5 || order[0] != 'A' {
+		t.Errorf("%s becomes %s", names, order)
+	}
+}

@@ -1,0 +1,292 @@
+package upkeep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/node/audit"
+	"holdfast/node/clock"
+	"holdfast/node/findings"
+	"holdfast/node/members"
+	"holdfast/node/repair"
+	"holdfast/node/volume"
+	"holdfast/p2p"
+	"holdfast/p2p/placement"
+)
+
+// survey is one look of a steward at its vaults. Each operator's nodes are asked for once, and
+// only if something is to be repaired.
+type survey struct {
+	*Steward
+	looking sync.Mutex
+	asked   map[ident.PublicKey]bool // operators
+	there   []p2p.Node               // that were found, this one too
+	failed  error
+}
+
+// seen is what the survey reads of one vault on this node.
+type seen struct {
+	chain   ledger.Chain
+	custody *custody.Map
+	audited findings.Audits
+	ill     map[ident.CID]bool
+	unread  []findings.ShardAt // that this node could not read for long
+}
+
+// vaults adds what is to be done for some vaults to the steward's jobs.
+func (s *survey) vaults(ctx context.Context, vaults []ident.CID) (err error) {
+	for _, v := range vaults {
+		jobs, failed := s.vault(ctx, v)
+		s.mu.Lock()
+		s.jobs = append(s.jobs, jobs...)
+		s.mu.Unlock()
+		if failed != nil {
+			err = errors.Join(err, fmt.Errorf("vault %v: %w", v, failed))
+		}
+	}
+	return err
+}
+
+// vault lists what is to be done for one vault.
+func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job, err error) {
+	in, err := s.read(ctx, vault)
+	if err != nil {
+		return nil, err
+	}
+	charter := in.chain.Current()
+	if _, member := charter.MemberByNode(s.Keys.Cert.Node); !member {
+		s.note(vault, repair.Outlook{}, 0)
+		return nil, nil
+	}
+	v := s.view(in)
+	if _, out := repair.Plan(v, 0); out.Damaged+out.Leaving == 0 {
+		s.Takeover.Agree(vault, findings.Agreed{})
+		s.note(vault, out, 0)
+		return nil, nil
+	}
+	if err := s.look(ctx, charter); err != nil {
+		return nil, err
+	}
+	s.offer(&v, in)
+	alive, err := s.elect(ctx, &v, charter)
+	if err != nil {
+		return nil, err
+	}
+	if err := s.confirm(ctx, &v, in); err != nil {
+		return nil, err
+	}
+	memory := s.remember(vault, &v)
+	tasks, out := repair.Plan(v, s.most())
+	memory.end()
+	s.note(vault, out, len(tasks))
+	site, err := s.openVault(ctx, in.chain, s.up(), alive)
+	if err != nil {
+		return nil, err
+	}
+	for _, t := range tasks {
+		jobs = append(jobs, repair.Job{Vault: site, Task: t})
+	}
+	return jobs, nil
+}
+
+// read reads what this node knows of a vault.
+func (s *survey) read(ctx context.Context, vault ident.CID) (in seen, err error) {
+	err = s.Volume.Use(ctx, func(p *volume.Stores) (err error) {
+		if in.chain, err = p.Member.Chain(vault); err != nil {
+			return err
+		}
+		if in.custody, err = p.Member.Custody(vault); err != nil {
+			return err
+		}
+		if in.ill, err = p.Book.IllCoded(vault); err != nil {
+			return err
+		}
+		in.audited = findings.ReadAudits(p.Board, vault)
+		s.Reads.keep(vault, func(at findings.ShardAt) bool { return audit.Holds(in.custody, at.Node, custody.Shard(at.Ref)) })
+		in.unread = stillThere(in.custody, append(s.Reads.of(vault), in.audited.Unanswered...))
+		return nil
+	})
+	return in, err
+}
+
+// view is what can be said without asking anybody. Who is silent there may be so to this
+// node alone.
+func (s *survey) view(in seen) repair.View {
+	holders, charter := in.custody.Holders(), in.chain.Current()
+	shut := s.Reads.shut(in.chain.ID(), s.Rules.After/copyPart)
+	return repair.View{
+		Custody: in.custody, Grace: s.Rules.After, Turn: s.Rules.turn, Me: s.Keys.Cert.Operator,
+		Condition: func(h int) repair.Condition {
+			c := in.audited.Condition(holders[h].Node, s.Rules.After)
+			// A holder whom the charter does not admit any more serves what it has, until
+			// that is elsewhere.
+			c.Leaving = c.Leaving || !charter.Admits(holders[h].Operator)
+			return c
+		},
+		Missing:  in.missing(in.unread, in.failures()),
+		Withheld: func(segment ident.CID) []int { return s.withheld(in, segment, shut) },
+		IllCoded: func(segment ident.CID) bool { return in.ill[segment] },
+	}
+}
+
+// look asks who is there of a vault's operators. A steward whose own clock is off does nothing:
+// its node would sign receipts that others do not take, and take theirs for receipts from the
+// future. Strangers' vaults have no say in that: what is off in the eyes of one is off for all.
+func (s *survey) look(ctx context.Context, charter ledger.Charter) error {
+	s.looking.Lock()
+	defer s.looking.Unlock()
+	operators := s.unasked(charter)
+	if len(operators) == 0 || s.failed != nil {
+		return s.failed
+	}
+	ctx, cancel := context.WithTimeout(ctx, members.AskLimit)
+	defer cancel()
+	others, err := s.Directory.Nodes(ctx, operators)
+	if err != nil && len(others) == 0 {
+		// Of a stranger's vault it may be that nobody is there: others' are looked at all the same.
+		maps.DeleteFunc(s.asked, func(o ident.PublicKey, _ bool) bool { _, now := operators[o]; return now })
+		return errors.Join(members.ErrSilent, err)
+	}
+	if count, skew := s.Directory.Clocks(); clock.Unusable(skew) {
+		s.failed = fmt.Errorf("%w: it is %v from the median of %d other nodes", ledger.ErrClockDoubt, -skew.Round(time.Second), count)
+	}
+	s.there = p2p.Union(append(others, s.Directory.Self()), s.there)
+	return s.failed
+}
+
+// up returns the nodes that were found so far, this one too.
+func (s *survey) up() []p2p.Node {
+	s.looking.Lock()
+	defer s.looking.Unlock()
+	return s.there
+}
+
+// admittedAsked is how many operators of one vault a survey looks for that are no members:
+// others, where there are more, in each survey.
+const admittedAsked = 64
+
+// unasked returns the operators of a vault that this survey has not looked for, with the nodes
+// that are known to be theirs, and notes that it does.
+func (s *survey) unasked(charter ledger.Charter) map[ident.PublicKey][]ident.PublicKey {
+	if s.asked == nil {
+		s.asked = map[ident.PublicKey]bool{}
+	}
+	out := map[ident.PublicKey][]ident.PublicKey{}
+	for _, m := range charter.Members {
+		if !s.asked[m.Operator] {
+			out[m.Operator] = []ident.PublicKey{m.Node}
+		}
+	}
+	for left, i := range rand.Perm(len(charter.Admitted)) {
+		if o := charter.Admitted[i]; left < admittedAsked && !s.asked[o] && out[o] == nil {
+			out[o] = nil
+		}
+	}
+	for o := range out {
+		s.asked[o] = true
+	}
+	return out
+}
+
+// offer adds who may be given shards. Operators that are admitted and do not answer count
+// without space.
+func (s *survey) offer(v *repair.View, in seen) {
+	charter := in.chain.Current()
+	there := map[ident.PublicKey]bool{}
+	for _, n := range s.up() {
+		c := n.Certificate
+		if !charter.Admits(c.Operator) {
+			continue
+		}
+		there[c.Operator] = true
+		v.Candidates = append(v.Candidates, placement.Candidate{
+			Node: c.Node, Operator: c.Operator, Zone: typed.Place(c.Zone), Space: s.room(charter.ID(), n), Weight: in.audited.Weight(c.Node),
+		})
+	}
+	silent := slices.Clone(charter.Admitted)
+	for _, m := range charter.Members {
+		silent = append(silent, m.Operator)
+	}
+	for _, o := range silent {
+		if !there[o] {
+			there[o] = true
+			v.Candidates = append(v.Candidates, placement.Candidate{Operator: o})
+		}
+	}
+}
+
+// elect adds the stewards. A member is alive if it answers, now and under its key, for the
+// vault's ledger: one whose volume is not there, or has lost its ledgers, greets and
+// repairs nothing.
+func (s *survey) elect(ctx context.Context, v *repair.View, charter ledger.Charter) (alive int, err error) {
+	nonce, err := members.NewNonce()
+	if err != nil {
+		return 0, err
+	}
+	answers := members.AskAll(ctx, s.others(charter), func(ctx context.Context, m ledger.Member) (ledger.Heads, error) {
+		ctx, cancel := context.WithTimeout(ctx, electLimit)
+		defer cancel()
+		signed, err := s.Member(m.Node).Heads(ctx, charter.ID(), nonce)
+		if err != nil {
+			return ledger.Heads{}, err
+		}
+		return ledger.VerifyHeads(signed, charter, m, nonce)
+	})
+	up := map[ident.PublicKey]bool{s.Keys.Cert.Operator: true}
+	for _, a := range answers {
+		up[a.Member.Operator] = true
+	}
+	for _, m := range charter.Members {
+		v.Stewards = append(v.Stewards, repair.Steward{Operator: m.Operator, Alive: up[m.Operator]})
+	}
+	return len(up), nil
+}
+
+// others lists the other members whose nodes are there.
+func (s *survey) others(charter ledger.Charter) []ledger.Member {
+	up := s.up()
+	return slices.DeleteFunc(slices.Clone(charter.Members), func(m ledger.Member) bool {
+		return m.Node == s.Keys.Cert.Node || !slices.ContainsFunc(up, func(n p2p.Node) bool { return n.Certificate.Node == m.Node })
+	})
+}
+
+// electLimit is how long a member has to show that it is alive.
+const electLimit = 5 * time.Second
+
+// room is how much of a vault a node may be given: nothing if it says that it will not
+// stay, or has just failed, or if members would not take its receipts because its clock
+// is off or its certificate has expired.
+func (s *survey) room(vault ident.CID, n p2p.Node) int64 {
+	now := s.Now()
+	if n.StateAt(now) != p2p.Serving || n.Certificate.ValidAt(now) != nil || clock.Unusable(n.Skew) || s.targetBackedOff(target{vault, n.Certificate.Node}) {
+		return 0
+	}
+	return n.Space
+}
+
+// remember lets a plan know what this node remembers: who has waited, and what is left
+// alone.
+func (s *survey) remember(vault ident.CID, v *repair.View) *waits {
+	s.mu.Lock()
+	memory := s.waits[vault]
+	if memory == nil {
+		memory = newWaits()
+		s.waits[vault] = memory
+	}
+	s.mu.Unlock()
+	memory.begin()
+	now := s.Now()
+	v.Waited = func(segment ident.CID, live int) time.Duration { return memory.waited(segment, live, now) }
+	v.Busy = func(segment ident.CID) bool { return s.segmentBackedOff(segmentOf{vault, segment}) }
+	return memory
+}

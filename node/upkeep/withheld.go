@@ -1,0 +1,121 @@
+package upkeep
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/node/audit"
+	"holdfast/node/findings"
+	"holdfast/node/members"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/shardrpc"
+)
+
+// This file holds what a steward makes of shards that it could not read.
+//
+// SPEC: one that has to leave its holder is rebuilt after a tenth of repair_after: it moves
+// in any case. Of a holder that stays, a shard is lost only if as many members as it takes
+// for a silent holder could not read it either.
+
+// copyPart is what part of repair_after a copy is tried.
+const copyPart = 10
+
+// stillThere lists those of the shards that the ledger still places with that holder.
+func stillThere(m *custody.Map, shards []findings.ShardAt) []findings.ShardAt {
+	return slices.DeleteFunc(shards, func(at findings.ShardAt) bool { return !audit.Holds(m, at.Node, custody.Shard(at.Ref)) })
+}
+
+// missing makes a view's list of missing shards: what holders have lost by their own word,
+// these, and what the holders that have failed as a whole have not proved since.
+func (in seen) missing(withheld []findings.ShardAt, failed map[ident.PublicKey]bool) func(segment ident.CID) []int {
+	rows := map[ident.CID][]int{}
+	for _, at := range withheld {
+		rows[at.Ref.Segment] = append(rows[at.Ref.Segment], at.Ref.Index)
+	}
+	return func(segment ident.CID) []int {
+		return slices.Concat(in.audited.Lost(in.custody, segment), rows[segment], in.audited.Unproved(in.custody, segment, failed))
+	}
+}
+
+// failures are the holders that have failed in this node's own view.
+func (in seen) failures() map[ident.PublicKey]bool {
+	all := map[ident.PublicKey]bool{}
+	for node := range in.audited.Failed {
+		all[node] = true
+	}
+	return all
+}
+
+// withheld lists the rows of a segment that this node has tried to copy for long enough, or
+// that are with a holder that is shut.
+func (s *survey) withheld(in seen, segment ident.CID, shut map[ident.PublicKey]bool) (rows []int) {
+	found, _ := in.custody.Find(segment)
+	for row, h := range found.Held {
+		if h == custody.Nowhere {
+			continue
+		}
+		at := findings.ShardAt{Vault: in.chain.ID(), Node: in.custody.Holders()[h].Node, Ref: shardrpc.Ref{Segment: segment, Index: row}}
+		if shut[at.Node] || s.Reads.withheld(at, s.Rules.After/copyPart) {
+			rows = append(rows, row)
+		}
+	}
+	return rows
+}
+
+// withheldByAll returns those of the shards that this node could not read which others could
+// not read either, and those that more than f others read. Asking makes them try.
+func (s *survey) withheldByAll(ctx context.Context, in seen) (agreed, served []findings.ShardAt) {
+	some := slices.Clone(in.unread)
+	rand.Shuffle(len(some), func(i, j int) { some[i], some[j] = some[j], some[i] })
+	some = some[:min(len(some), ledgerrpc.MaxUnread)]
+	if len(some) == 0 {
+		return nil, nil
+	}
+	charter, names := in.chain.Current(), make([]ledger.ShardName, len(some))
+	for i, at := range some {
+		names[i] = ledger.ShardName{Segment: at.Ref.Segment, Index: int64(at.Ref.Index)}
+	}
+	answers := members.AskAll(ctx, s.others(charter), func(ctx context.Context, m ledger.Member) ([]ledgerrpc.Readable, error) {
+		return s.Member(m.Node).Unread(ctx, charter.ID(), names)
+	})
+	operators := map[ident.PublicKey]ident.PublicKey{}
+	for _, h := range in.custody.Holders() {
+		operators[h.Node] = h.Operator
+	}
+	for i, at := range some {
+		seen, reads := []ledger.Sighting{{Operator: s.Keys.Cert.Operator, Silent: s.Rules.After}}, 0
+		for _, a := range answers {
+			switch a.Value[i] {
+			case ledgerrpc.Reads:
+				seen, reads = append(seen, ledger.Sighting{Operator: a.Member.Operator}), reads+1
+			case ledgerrpc.Withheld:
+				seen = append(seen, ledger.Sighting{Operator: a.Member.Operator, Silent: s.Rules.After})
+			}
+		}
+		if found := charter.Silence(operators[at.Node], seen); found.For > 0 && !found.Unconfirmed {
+			agreed = append(agreed, at)
+			s.Log.Warn("a shard is rebuilt: its holder answers, and lets no member read it", "vault", at.Vault.String(), "node", at.Node.String(), "shard", at.Ref.String())
+		} else if reads > charter.Faults() {
+			served = append(served, at)
+		}
+	}
+	return agreed, served
+}
+
+// stillWithheld adds what was agreed on before to what is agreed on now: each survey asks about
+// some of the shards that this node cannot read. What others read by now is left out.
+func (s *survey) stillWithheld(in seen, now, served []findings.ShardAt) map[findings.ShardAt]time.Time {
+	before, all := s.Takeover.AgreedOn(in.chain.ID()).Withheld, map[findings.ShardAt]time.Time{}
+	for _, at := range in.unread {
+		since, known := before[at]
+		if known && !slices.Contains(served, at) || slices.Contains(now, at) {
+			all[at] = s.first(since)
+		}
+	}
+	return all
+}

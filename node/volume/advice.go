@@ -1,0 +1,73 @@
+package volume
+
+import (
+	"errors"
+	"io/fs"
+	"syscall"
+
+	"holdfast/store/disk"
+	"holdfast/store/health"
+)
+
+// This file holds what an operator is told to do about a volume that is paused, or whose disk
+// takes no writes.
+
+// What can be wrong with a volume that is there.
+var (
+	errForeign   = errors.New("it belongs to another node or vote key")
+	errNoLedgers = errors.New("its ledgers are gone, and with them the memory of this node's votes")
+)
+
+const adviceLost = "mount the disk again; if it is lost: holdfast node resume --new-volume"
+
+// ReasonOf is what is said about a volume that is paused. One whose disk has a fault is there.
+func ReasonOf(why error) string {
+	if f := (*health.Fault)(nil); errors.As(why, &f) {
+		return f.Error()
+	}
+	return why.Error()
+}
+
+// AdviceOnOther says what to do about a volume besides the main one.
+func AdviceOnOther(why error) string {
+	if why != nil && (errors.As(why, new(*health.Fault)) || health.KindOf(why) != 0) {
+		return AdviceOn(why)
+	}
+	return "mount its disk again, or: holdfast node volume resume; if the disk is lost for good: holdfast node volume remove --lost"
+}
+
+// AdviceOn says what to do about a fault. What goes by itself needs no command.
+func AdviceOn(why error) string {
+	var f *health.Fault
+	errors.As(why, &f)
+	kind := health.KindOf(why)
+	if f != nil {
+		kind = f.Kind
+	}
+	switch {
+	case errors.Is(why, errNoLedgers):
+		return "stop the node and give it a new vote key; the shards stay: holdfast node resume --new-volume"
+	case errors.Is(why, errForeign):
+		return "mount this node's own disk; if that is lost, put this one somewhere else, and: holdfast node resume --new-volume"
+	case errors.Is(why, disk.ErrMarker):
+		return "start the node again: it makes the marker anew where the ledgers beside it are this node's; if they are lost too: holdfast node resume --new-volume"
+	case errors.Is(why, syscall.EMFILE), errors.Is(why, syscall.ENFILE):
+		return "raise the limit of open files (LimitNOFILE= of the service); the node tries again by itself"
+	}
+	switch kind {
+	case health.Still:
+		return "look at the system's log (dmesg), the disk and its cable; the node goes on by itself when the disk does"
+	case health.ReadOnly:
+		return "look at the system's log (dmesg) for the error behind it, check the file system (fsck), mount it for writing again, and start the node again"
+	case health.Full:
+		return "make room on the disk: bytes (df) or inodes (df -i), whichever is used up; what is stored is served meanwhile"
+	case health.Denied:
+		return "give the volume's folder, with all that is in it, to the user that the node runs as (chown -R)"
+	case health.Failing:
+		return "look at the system's log (dmesg) and at the disk's health (smartctl); the node tries again by itself"
+	}
+	if errors.Is(why, fs.ErrNotExist) {
+		return adviceLost
+	}
+	return "holdfast node doctor says what stands in the way; the node tries again by itself. If the disk is lost: holdfast node resume --new-volume"
+}

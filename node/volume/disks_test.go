@@ -1,0 +1,195 @@
+package volume_test
+
+import (
+	"errors"
+	"os"
+	"testing"
+
+	"holdfast/ledger/ledgertest"
+	"holdfast/node/book"
+	"holdfast/node/nodetest"
+	"holdfast/node/settings"
+	"holdfast/node/volume"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+	"holdfast/store/disk"
+)
+
+// Law: while one disk is away the node goes on, of its shards nothing is said, and its
+// book forgets none of them.
+func TestDiskAway(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	path := b.AddDisk("two")
+	s := b.Session()
+	onMain, onTwo := b.Spread(s, "two")
+	must(t, os.Rename(path, path+".away"))
+	must(t, b.Volume.Watch(t.Context()))
+	if v := b.State("two"); v.State != volume.StatePaused || v.Reason == "" {
+		t.Errorf("%+v", v)
+	}
+	if b.Volume.Paused() != nil {
+		t.Error("the node is paused")
+	}
+	b.WantShard(s, onMain)
+	if _, err := nodetest.ReadAll(s, onTwo, 0); !errors.Is(err, shardrpc.ErrPaused) {
+		t.Error("get of what is away:", err)
+	}
+	if _, err := s.Has(t.Context(), []shardrpc.Ref{nodetest.Ref(onTwo, 0)}); !errors.Is(err, shardrpc.ErrPaused) {
+		t.Error("has of what is away:", err)
+	}
+	if _, err := nodetest.Receipt(t, b, s, nodetest.Nonce, nodetest.Ref(onTwo, 0)); !errors.Is(err, shardrpc.ErrPaused) {
+		t.Error("receipt for what is away:", err)
+	}
+	must(t, b.Stores().Reconcile(t.Context()))
+	if _, known := b.Record(onTwo.Key(b.Vault.ID(), 0)); !known {
+		t.Error("the book has forgotten a shard whose disk is away")
+	}
+	b.MustPut(s, nodetest.Segment(t, 100_000, 3), 0) // goes to the main volume
+	if _, err := os.Lstat(path); !errors.Is(err, os.ErrNotExist) {
+		t.Error("something was made in the disk's place:", err)
+	}
+	must(t, os.Rename(path+".away", path))
+	must(t, b.Volume.Watch(t.Context()))
+	b.WantShard(s, onTwo)
+	if v := b.State("two"); v.State != volume.StateServing || v.Shards != 1 {
+		t.Errorf("%+v", v)
+	}
+}
+
+// A disk that was emptied, or another one in its place, is not taken for the one that was
+// there.
+func TestDiskEmptied(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	path := b.AddDisk("two")
+	s := b.Session()
+	onMain, onTwo := b.Spread(s, "two")
+	must(t, os.RemoveAll(path))
+	must(t, b.Volume.Watch(t.Context()))
+	for _, m := range []disk.Marker{
+		{Volume: disk.VolumeID{7}, Node: b.Me.Node.Public(), Vote: b.Me.Vote.Public(), Created: 1},
+		{Volume: disk.VolumeID{8}, Node: ledgertest.Key("another node").Public(), Vote: b.Me.Vote.Public(), Created: 1},
+	} {
+		must(t, os.RemoveAll(path))
+		must(t, disk.Create(path, m))
+		must(t, b.Volume.Watch(t.Context()))
+		if v := b.State("two"); v.State != volume.StatePaused {
+			t.Errorf("%+v", v)
+		}
+		if _, err := nodetest.ReadAll(s, onTwo, 0); !errors.Is(err, shardrpc.ErrPaused) {
+			t.Error("get of what was there:", err)
+		}
+	}
+	b.WantShard(s, onMain)
+	// Its operator says that it is lost: only now its shards are missing.
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}))
+	if _, err := nodetest.ReadAll(s, onTwo, 0); !errors.Is(err, store.ErrNotFound) {
+		t.Error("get of what is lost:", err)
+	}
+	must(t, b.Stores().Reconcile(t.Context()))
+	if _, known := b.Record(onTwo.Key(b.Vault.ID(), 0)); known {
+		t.Error("the book has a shard that is lost")
+	}
+}
+
+// The vote key of the node is another one after the main volume was lost: the other disks
+// go on all the same, for no vote is remembered there.
+func TestDiskOutlivesVoteKey(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	b.AddDisk("two")
+	s := b.Session()
+	_, onTwo := b.Spread(s, "two")
+	must(t, b.Volume.Close())
+	renewed := ledgertest.Key("renewed vote")
+	must(t, os.RemoveAll(b.Dir()))
+	must(t, disk.Create(b.Dir(), disk.Marker{Volume: disk.VolumeID{9}, Node: b.Me.Node.Public(), Vote: renewed.Public(), Created: 2}))
+	b.Volume.Keys.Vote, b.Volume.Keys.Cert.Vote = renewed, renewed.Public()
+	v, err := volume.Open(t.Context(), b.Volume.Config)
+	must(t, err)
+	defer func() { must(t, v.Close()) }()
+	must(t, v.Use(t.Context(), func(p *volume.Stores) error {
+		if err := p.Reconcile(t.Context()); err != nil {
+			return err
+		}
+		if r, known, err := p.Book.Get(onTwo.Key(b.Vault.ID(), 0)); !known || r.Until != b.Clock.Now().Add(book.Hold).UnixMilli() {
+			t.Errorf("the book has %+v, %v, %v", r, known, err)
+		}
+		_, err := p.Shelf.Stat(t.Context(), onTwo.Key(b.Vault.ID(), 0))
+		return err
+	}))
+}
+
+// A disk is emptied into the others, and only then removed; so after a restart in
+// between.
+func TestDrainDisk(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	b := nodetest.NewBenchAt(t, dir, 4)
+	b.AddDisk("two")
+	s := b.Session()
+	onMain, onTwo := b.Spread(s, "two")
+	if err := b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"}); !errors.Is(err, settings.ErrVolumeHolds) {
+		t.Error("removed with a shard:", err)
+	}
+	if err := b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}); !errors.Is(err, settings.ErrVolumeThere) {
+		t.Error("lost while it is there:", err)
+	}
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeDrain, Name: "two"}))
+	if err := b.Change(settings.VolumeChange{Do: settings.VolumeDrain, Name: settings.MainVolume}); !errors.Is(err, settings.ErrNowhereToMove) {
+		t.Error("both drained:", err)
+	}
+	if err := b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"}); !errors.Is(err, settings.ErrVolumeHolds) {
+		t.Error("removed before it was empty:", err)
+	}
+	must(t, b.Volume.Close())
+
+	config, err := settings.ReadConfig(dir)
+	must(t, err)
+	b.Volume.Volumes = settings.NewVolumeList(dir, config)
+	b.Volume, err = volume.Open(t.Context(), b.Volume.Config)
+	must(t, err)
+	b.Shelf.Volume = b.Volume
+	t.Cleanup(func() { must(t, b.Volume.Close()) })
+	if v := b.State("two"); v.State != volume.StateDraining || v.Shards != 1 {
+		t.Errorf("%+v", v)
+	}
+	must(t, b.Volume.Drain(t.Context()))
+	if v := b.State("two"); v.State != volume.StateDrained {
+		t.Errorf("%+v", v)
+	}
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"}))
+	b.WantShard(s, onMain)
+	b.WantShard(s, onTwo)
+	if all := b.Volume.Status(t.Context()); len(all) != 1 || all[0].Shards != 2 {
+		t.Errorf("%+v", all)
+	}
+}
+
+// A disk that its operator pauses is closed, so that it can be taken out; nothing is said
+// of what is on it.
+func TestPauseDisk(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	path := b.AddDisk("two")
+	s := b.Session()
+	_, onTwo := b.Spread(s, "two")
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumePause, Name: "two"}))
+	if _, err := nodetest.ReadAll(s, onTwo, 0); !errors.Is(err, shardrpc.ErrPaused) || b.State("two").State != volume.StatePaused {
+		t.Error(err, b.State("two"))
+	}
+	if err := b.Change(settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}); !errors.Is(err, settings.ErrVolumeThere) {
+		t.Error("lost although it is only paused:", err)
+	}
+	// Nobody has it open.
+	v, err := b.Volume.Volumes.Get("two")
+	must(t, err)
+	id, err := v.MarkerID()
+	must(t, err)
+	d, err := disk.Open(t.Context(), disk.Config{Dir: path, Capacity: 1, Volume: id})
+	must(t, err)
+	must(t, d.Close())
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeResume, Name: "two"}))
+	b.WantShard(s, onTwo)
+}

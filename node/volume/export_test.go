@@ -1,0 +1,36 @@
+package volume
+
+import (
+	"context"
+	"time"
+
+	"holdfast/store/disk"
+	"holdfast/store/health"
+)
+
+// Reopen opens the stores as a running node does when its volume is paused.
+func (v *Volume) Reopen(ctx context.Context) (*Stores, error) { return v.openStores(ctx, false) }
+
+func (s *Scrubber) RunOnce(ctx context.Context) error      { return s.runOnce(ctx) }
+func (s *Scrubber) Recall(ctx context.Context) error       { return s.recall(ctx) }
+func (s *Scrubber) Begin() bool                            { return s.begin() }
+func (s *Scrubber) Page(ctx context.Context) (bool, error) { return s.page(ctx) }
+
+// WaitClosed waits until the stores of a paused volume are closed.
+func (v *Volume) WaitClosed() { v.closing.Wait() }
+
+// Report passes on an event as the shelf does.
+func (v *Volume) Report(e disk.Event) { v.losses.report(e) }
+
+// Stall begins a write to the disk of dir that hangs until ends is closed.
+func (v *Probes) Stall(dir string, ends <-chan struct{}) {
+	v.probes[dir] = health.NewProbe(func() error { <-ends; return nil })
+	_ = v.try(dir, time.Second)
+}
+
+const LeastScrub = leastScrub
+const ScrubName = scrubName
+const ScrubPage = scrubPage
+
+var FreeSpace = freeSpace
+var ScrubRate = scrubRate

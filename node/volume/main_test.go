@@ -1,0 +1,44 @@
+package volume
+
+import (
+	"os"
+	"testing"
+
+	"holdfast/internal/leaktest"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/node/identity"
+	"holdfast/node/settings"
+)
+
+func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+
+func must(t interface{ Fatal(...any) }, err error) {
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+const someNode = "/ip4/192.0.2.1/tcp/4710/p2p/12D3KooWAedwHhuSiqSzFCoDw7FmjaVyk8SjaCDSysupczA2VLAC"
+
+func goodConfig() settings.Config {
+	return settings.Config{
+		Network: "test-net", Zone: "rack 1", Listen: []string{"/ip4/127.0.0.1/tcp/0", "/ip6/::1/tcp/4710"},
+		Bootstrap: []string{someNode, "/dns4/node.example/tcp/1/p2p/x"}, Capacity: 1 << 30, Admin: settings.DefaultAdmin,
+	}
+}
+
+func initConfig(dir string) identity.InitConfig {
+	c := goodConfig()
+	c.Listen, c.Bootstrap = []string{"/ip4/127.0.0.1/tcp/0"}, nil
+	return identity.InitConfig{Dir: dir, Config: c, Operator: ledgertest.Key("operator"), OperatorName: "example", Now: ledgertest.Start}
+}
+
+func testInit(t testing.TB, dir string) ledger.NodeCertificate {
+	t.Helper()
+	cert, err := identity.Init(initConfig(dir))
+	if err != nil {
+		t.Fatal(err)
+	}
+	return cert
+}

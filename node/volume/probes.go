@@ -1,0 +1,179 @@
+package volume
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"holdfast/node/settings"
+	"holdfast/store"
+	"holdfast/store/disk"
+	"holdfast/store/health"
+)
+
+// This file holds the rule of when the disk of a volume is left alone.
+//
+// SPEC: a disk that takes no writes is offered to nobody, and serves what it has. One that
+// stands still is paused, since whoever waits for it waits for ever. On a full one the reserve
+// is given up, so that what was released can go.
+
+// Probes say of each volume, by its folder, whether the disk takes what is written to it. Nil
+// knows of no fault.
+type Probes struct {
+	log *slog.Logger
+
+	mu     sync.Mutex
+	probes map[string]*health.Probe
+	said   map[string]string // what the log was told
+}
+
+const (
+	// ProbeEvery is how often a node calls ProbeDisks, beginning after FirstProbe.
+	ProbeEvery = 10 * time.Second
+	FirstProbe = 2 * time.Second
+	// openPatience is how long a disk may take for a small write before its volume is opened.
+	openPatience = 5 * time.Second
+)
+
+// NewProbes returns probes that know of no fault yet.
+func NewProbes(log *slog.Logger) *Probes {
+	return &Probes{log: log, probes: map[string]*health.Probe{}, said: map[string]string{}}
+}
+
+// of returns the probe of the volume in a folder: it writes where a volume has what is on its
+// way, so that nothing is written if the volume is not there.
+func (v *Probes) of(dir string) *health.Probe {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	p := v.probes[dir]
+	if p == nil {
+		p = health.NewProbe(func() error { return health.WriteSmall(filepath.Join(dir, "tmp")) })
+		v.probes[dir] = p
+	}
+	return p
+}
+
+// Fault returns why the disk of a volume takes no writes, nil if it does.
+func (v *Probes) Fault(dir string) *health.Fault {
+	if v == nil {
+		return nil
+	}
+	return v.of(dir).Fault()
+}
+
+// trouble returns why a volume takes nothing new although it is there: a fault of its disk, or
+// too little left on it.
+func (v *Probes) trouble(dir string) error {
+	if f := v.Fault(dir); f != nil {
+		return f
+	}
+	return lowOnDisk(dir)
+}
+
+// still returns store.ErrPaused while the disk of a volume stands still.
+func (v *Probes) still(dir string) error {
+	if f := v.Fault(dir); f != nil && f.Kind == health.Still {
+		return fmt.Errorf("%w: %w", store.ErrPaused, f)
+	}
+	return nil
+}
+
+// ready returns store.ErrPaused if a volume cannot be opened because of its disk. A full one
+// can be.
+func (v *Probes) ready(dir string) error {
+	if v == nil {
+		return nil
+	}
+	err := v.try(dir, openPatience)
+	var f *health.Fault
+	if err == nil || errors.As(err, &f) && f.Kind == health.Full {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", store.ErrPaused, err)
+}
+
+// try writes to the disk of a volume, and once more if it was full and there was a reserve.
+func (v *Probes) try(dir string, wait time.Duration) error {
+	err := v.of(dir).Try(wait)
+	var f *health.Fault
+	if !errors.As(err, &f) || f.Kind != health.Full {
+		return err
+	}
+	freed, failed := health.UseReserve(dir)
+	if failed != nil {
+		v.log.Warn("the reserve of a full disk is not given up", "folder", dir, "error", failed)
+	}
+	if !freed {
+		return err
+	}
+	v.log.Warn("the disk is full: its reserve is given up, so that what was released can go", "folder", dir)
+	return v.of(dir).Try(wait)
+}
+
+// probeAll tries the disks of volumes, all at once, and keeps their reserves.
+func (v *Probes) probeAll(ctx context.Context, dirs []string) {
+	var all sync.WaitGroup
+	for _, dir := range dirs {
+		all.Go(func() {
+			err := v.try(dir, ProbeEvery)
+			if err == nil {
+				v.reserve(dir)
+			}
+			v.tell(ctx, dir, v.Fault(dir))
+		})
+	}
+	all.Wait()
+}
+
+// reserve makes the reserve of a volume where there is room for it beside the ledgers. Where the
+// volume is not there, as in a mount point without its disk, it makes nothing.
+func (v *Probes) reserve(dir string) {
+	if _, err := os.Lstat(filepath.Join(dir, disk.MarkerName)); err != nil {
+		return
+	}
+	if v == nil || FreeOnDisk(dir) < ReservedBytes+2*health.ReserveSize || InodesOnDisk(dir) < 32*ReservedInodes {
+		return
+	}
+	if err := health.KeepReserve(dir); err != nil {
+		v.log.Debug("no reserve is kept", "folder", dir, "error", err)
+	}
+}
+
+// tell tells the log of a new fault, and of its end.
+func (v *Probes) tell(ctx context.Context, dir string, f *health.Fault) {
+	text := ""
+	if f != nil {
+		text = f.Error()
+	}
+	v.mu.Lock()
+	before := v.said[dir]
+	v.said[dir] = text
+	v.mu.Unlock()
+	switch {
+	case text == before:
+	case f == nil:
+		v.log.InfoContext(ctx, "the disk takes writes again", "folder", dir)
+	default:
+		v.log.ErrorContext(ctx, "the disk takes no writes", "folder", dir, "error", f, "hint", AdviceOn(f))
+	}
+}
+
+// ProbeDisks tries the disks of all volumes that are not closed by their operator.
+func (v *Volume) ProbeDisks(ctx context.Context) error {
+	var dirs []string
+	for _, one := range v.Volumes.All() {
+		switch {
+		case one.Name == settings.MainVolume:
+			dirs = append(dirs, filepath.Join(v.Dir, settings.VolumeName))
+		case one.State != settings.VolumePaused:
+			dirs = append(dirs, one.Path)
+		}
+	}
+	v.Probes.probeAll(ctx, dirs)
+	return nil
+}

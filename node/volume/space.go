@@ -1,0 +1,78 @@
+package volume
+
+import (
+	"context"
+	"fmt"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"holdfast/node/settings"
+	"holdfast/store"
+)
+
+// What is left on the disk for the ledgers and the book: shards do not get it.
+const (
+	ReservedBytes  = 64 << 20
+	ReservedInodes = 64
+)
+
+// roomForShards is what the file system of a volume has for shards, less than nothing if it has
+// not even what is spared.
+func roomForShards(dir string) int64 {
+	if InodesOnDisk(dir) < ReservedInodes {
+		return 0
+	}
+	return FreeOnDisk(dir) - ReservedBytes
+}
+
+// lowOnDisk says that a file system has not even what is spared, nil if it has.
+func lowOnDisk(dir string) error {
+	if free := FreeOnDisk(dir); free < ReservedBytes {
+		return fmt.Errorf("its disk has %d MiB left, and the last %d are for the ledgers: %w", free>>20, int64(ReservedBytes)>>20, syscall.ENOSPC)
+	}
+	if inodes := InodesOnDisk(dir); inodes < ReservedInodes {
+		return fmt.Errorf("its disk has %d inodes left, and the last %d are for the ledgers: %w", inodes, ReservedInodes, syscall.ENOSPC)
+	}
+	return nil
+}
+
+// freeSpace is what can still be put: of what the operator offers, and of what is
+// really there.
+func freeSpace(dir string, u store.Usage) int64 {
+	return max(0, min(u.Capacity-u.Used-besideShards(dir), roomForShards(dir)))
+}
+
+// emptyDatabase is what a database takes in which there is nothing yet.
+const emptyDatabase = 32 << 10
+
+// besideShards is what the databases of a volume have grown to. It counts as used: with many
+// small backups it is more than their shards.
+func besideShards(dir string) (n int64) {
+	for _, name := range []string{"index.db", BookName, boardName, filepath.Join(settings.LedgerName, "member.db")} {
+		if fi, err := os.Stat(filepath.Join(dir, name)); err == nil {
+			n += max(0, fi.Size()-emptyDatabase)
+		}
+	}
+	return n
+}
+
+// free is freeSpace, and nothing while the disk takes no writes.
+func (v *Probes) free(dir string, u store.Usage) int64 {
+	if v.Fault(dir) != nil {
+		return 0
+	}
+	return freeSpace(dir, u)
+}
+
+// Free returns how many bytes all volumes can still take; 0 while the main one is paused.
+func (v *Volume) Free() (free int64) {
+	err := v.Use(context.Background(), func(p *Stores) error {
+		free = p.Shelf.Room(context.Background())
+		return nil
+	})
+	if err != nil {
+		return 0
+	}
+	return free
+}

@@ -1,0 +1,83 @@
+package volume
+
+import (
+	"context"
+	"path/filepath"
+
+	"holdfast/node/settings"
+	"holdfast/store/pool"
+)
+
+// The states that Status reports.
+const (
+	StateServing  = "serving"
+	StatePaused   = "paused"   // absent, or closed by the operator
+	StateDraining = "draining" // its shards move to the other volumes
+	StateDrained  = "drained"  // empty after draining: it can be removed
+)
+
+// Status says how the volumes are, the main one first.
+func (v *Volume) Status(ctx context.Context) []Status {
+	states := map[string]pool.State{}
+	why := v.Use(ctx, func(p *Stores) error {
+		for _, s := range p.Shelf.States(ctx) {
+			states[s.Name] = s
+		}
+		return nil
+	})
+	all := []Status{}
+	for _, one := range v.Volumes.All() {
+		if one.Name == settings.MainVolume {
+			one.Path = filepath.Join(v.Dir, settings.VolumeName)
+		}
+		s, known := states[one.Name]
+		if !known {
+			s.Away = why
+		}
+		status := statusOf(one, s)
+		if status.State != StatePaused {
+			status.Used += besideShards(one.Path)
+			if status.Err = v.Probes.trouble(one.Path); status.Err != nil {
+				status.Fault = status.Err.Error()
+			}
+		}
+		all = append(all, status)
+	}
+	return all
+}
+
+func statusOf(v settings.VolumeConfig, s pool.State) Status {
+	out := Status{
+		Name: v.Name, Path: v.Path, ID: v.ID, State: StateServing, Capacity: v.Capacity,
+		Used: s.Usage.Used, Trash: s.Usage.Trashed, Damaged: s.Usage.Damaged, Free: s.Free, Shards: s.Usage.Shards,
+	}
+	switch {
+	case v.State == settings.VolumePaused:
+		out.State, out.Reason = StatePaused, "its operator wants it so"
+	case s.Away != nil:
+		out.State, out.Reason, out.Err = StatePaused, ReasonOf(s.Away), s.Away
+	case v.State == settings.VolumeDraining && s.Usage.Shards == 0 && s.Usage.Trashed == 0:
+		out.State = StateDrained
+	case v.State == settings.VolumeDraining:
+		out.State = StateDraining
+	}
+	return out
+}
+
+// Status is how one volume is. Sizes are in bytes, and 0 while it is paused.
+type Status struct {
+	Name     string `json:"name"`
+	Path     string `json:"path"`
+	ID       string `json:"id,omitempty"`
+	State    string `json:"state"`            // serving, paused, draining, or drained: it can be removed
+	Reason   string `json:"reason,omitempty"` // why it is paused
+	Capacity int64  `json:"capacity"`
+	Used     int64  `json:"used"` // trash, quarantine and databases included
+	Free     int64  `json:"free"`
+	Shards   int64  `json:"shards"`
+	Trash    int64  `json:"trash"`
+	Damaged  int64  `json:"damaged"`         // in quarantine
+	Fault    string `json:"fault,omitempty"` // why its disk takes no writes
+
+	Err error `json:"-"` // behind Reason or Fault
+}

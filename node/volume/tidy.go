@@ -1,0 +1,54 @@
+package volume
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"holdfast/internal/ident"
+)
+
+// FreeVaultSlots frees the places of vaults into which nothing ever came.
+func (v *Volume) FreeVaultSlots(ctx context.Context, listed func(vault ident.CID) bool) error {
+	return v.useIfPresent(ctx, func(p *Stores) error {
+		usage := p.Book.VaultUsage()
+		_, err := p.Member.SweepVaults(func(id ident.CID) bool { return usage[id].Shards > 0 || listed(id) })
+		return err
+	})
+}
+
+// Tidy destroys vote keys that nothing can need, and forgets vaults of which nothing is here.
+func (v *Volume) Tidy(ctx context.Context) error {
+	return v.useIfPresent(ctx, func(p *Stores) error {
+		hasLedger := func(vault ident.CID) bool {
+			_, err := p.Member.Charter(vault)
+			return err == nil
+		}
+		return errors.Join(p.Member.SweepKeys(), p.Book.DropCharters(), p.Book.DropSources(hasLedger))
+	})
+}
+
+// useIfPresent works on the volume, if it is there.
+func (v *Volume) useIfPresent(ctx context.Context, f func(p *Stores) error) error {
+	err := v.Use(ctx, f)
+	if v.Paused() != nil {
+		return nil
+	}
+	return err
+}
+
+// WriteBook writes the book's pending changes. A paused volume is no error.
+func (v *Volume) WriteBook(ctx context.Context) error {
+	return v.useIfPresent(ctx, func(p *Stores) error { return p.Book.Flush() })
+}
+
+// Reconcile makes the book agree with the shelf. A paused volume is no error.
+func (v *Volume) Reconcile(ctx context.Context) error {
+	return v.useIfPresent(ctx, func(p *Stores) error { return p.Reconcile(ctx) })
+}
+
+// FreeSlotsEvery is how often places are given back: SweepVaults counts days.
+const FreeSlotsEvery = 24 * time.Hour
+
+// TidyEvery is how often a node looks for what nothing needs any more.
+const TidyEvery = time.Hour
