@@ -70,6 +70,7 @@ func nodeGauges() []gauge {
 		newGauge("holdfast_node_state", "1 for the state that the node is in.", func(s Status, set func(float64, ...string)) {
 			oneOf(s.State, nodeStates(), func(v float64, state string) { set(v, state) })
 		}, "state"),
+		plain("holdfast_node_serving", "1 while the volume is there and the node serves.", func(s Status) float64 { return truth(serves(s.State)) }),
 		plain("holdfast_node_start_time_seconds", "When the node was started.", func(s Status) float64 { return float64(s.Started.Unix()) }),
 		plain("holdfast_certificate_expiry_timestamp_seconds", "When the node's certificate expires.", func(s Status) float64 { return float64(s.Expires.Unix()) }),
 		plain("holdfast_clock_doubt", "1 while this machine's clock is not believed.", func(s Status) float64 { return truth(s.Doubt != "") }),
@@ -114,6 +115,7 @@ func volumeGauges() []gauge {
 		bytes("used", "Bytes on the volume, trash and quarantine included.", func(v volume.Status) int64 { return v.Used }),
 		bytes("free", "Bytes that can still be put.", func(v volume.Status) int64 { return v.Free }),
 		bytes("trash", "Bytes in the trash.", func(v volume.Status) int64 { return v.Trash }),
+		plain("holdfast_trash_bytes", "Bytes in the trash of all volumes.", func(s Status) float64 { return float64(s.Trash) }),
 		bytes("reclaimable", "Bytes in quarantine, which the operator may remove.", func(v volume.Status) int64 { return v.Damaged }),
 		newGauge("holdfast_shards_stored", "Shards on the volume.", func(s Status, set func(float64, ...string)) {
 			for _, v := range s.Volumes {
