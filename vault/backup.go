@@ -238,10 +238,11 @@ func (c *commit) archive(ctx context.Context) (snapshot.Snapshot, []snapshot.Unr
 	}
 	held := c.heldBefore()
 	c.archiver.Options.WasMounted = func(path string) bool { return held[c.pathID(path)] }
+	c.archiver.Options.MountPoints = c.mountPoints()
 	var err error
 	snap.Root, snap.Stats, snap.Unread, err = c.archiver.Paths(ctx, c.given)
 	if err == nil {
-		snap.Emptied = c.emptied(ctx, snap.Stats)
+		snap.Emptied, snap.Omitted = c.emptied(ctx, snap.Stats), c.archiver.Omitted()
 	}
 	return snap, snap.Unread, err
 }

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
@@ -47,6 +48,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 		}
 	}
 	mounted, gone := c.archiver.Mounted()
+	c.keepMountPoints(slices.Concat(mounted, gone))
 	for _, p := range mounted {
 		now.add(c.pathID(p))
 	}
@@ -229,4 +231,34 @@ func (c *commit) keepHeld(now, meant filled) {
 		}
 	}
 	writeCache(c.heldPath(), p[max(0, len(p)-mostHeld*heldRow):])
+}
+
+// The rows hold no names, so a second file lists the mount points that backups have passed, newest
+// first, each ended by a zero byte. With it a disk is missed even if its mount point has gone too.
+const (
+	mountsName    = "mounts"
+	maxMountsFile = 1 << 20
+)
+
+func (c *commit) mountsPath() string {
+	return filepath.Join(c.home.vaultDir(c.profile.Name), mountsName)
+}
+
+func (c *commit) mountPoints() []string {
+	p, _ := readLimited(c.mountsPath(), maxMountsFile)
+	return strings.FieldsFunc(string(p), func(r rune) bool { return r == 0 })
+}
+
+func (c *commit) keepMountPoints(now []string) {
+	if len(now) == 0 {
+		return
+	}
+	var p []byte
+	seen := map[string]bool{}
+	for _, path := range slices.Concat(now, c.mountPoints()) {
+		if !seen[path] && len(p)+len(path) < maxMountsFile {
+			seen[path], p = true, append(append(p, path...), 0)
+		}
+	}
+	writeCache(c.mountsPath(), p)
 }

@@ -12,7 +12,8 @@ import (
 	"holdfast/vault"
 )
 
-// A disk below a given path fails one night and is not mounted the next: it is missed both times.
+// A disk below a given path fails one night and is not mounted the next: it is missed every night, also
+// once its mount point has been removed.
 func TestDiskFailsThenIsGone(t *testing.T) {
 	home := t.TempDir()
 	disk := filepath.Join(home, "disk")
@@ -49,6 +50,8 @@ func TestDiskFailsThenIsGone(t *testing.T) {
 		{name: "well", before: func() {}},
 		{name: "its files cannot be read", before: func() { mount(ledger, "fuse", forOther) }, unread: 1},
 		{name: "not mounted", before: func() { unix.Unmount(ledger, unix.MNT_DETACH); unix.Unmount(disk, unix.MNT_DETACH) }, emptied: [][]byte{[]byte(disk)}},
+		{name: "its mount point is gone", before: func() { os.Remove(disk) }, emptied: [][]byte{[]byte(disk)}},
+		{name: "still gone", before: func() {}, emptied: [][]byte{[]byte(disk)}},
 	} {
 		night.before()
 		r, err := m.run(t.Context(), vault.Backup{Paths: []string{home}}, nil)

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"sync"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/keep"
+	"holdfast/vault/snapshot"
 )
 
 // Forget says which snapshots are no longer wanted: those that are named, or all that
@@ -165,6 +167,8 @@ func (s *Session) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	if err != nil {
 		return err
 	}
+	var reading lastView
+	defer reading.close()
 	var list []keep.Snapshot
 	var judged []Snapshot
 	byID := map[string]Snapshot{}
@@ -178,9 +182,11 @@ func (s *Session) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 			continue
 		}
 		byID[snap.ID()], judged = snap, append(judged, snap)
+		lacks, more := snap.Info.Missing()
 		list = append(list, keep.Snapshot{
 			ID: snap.ID(), Number: snap.Link.Entry.Height, Time: snap.Link.Time, Device: devices[snap.Link.Entry.Lane], Host: snap.Info.Host, Paths: snap.Names(), List: snap.list(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
 			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0,
+			Lacks: lacks, LacksMore: more, Content: s.contentOf(ctx, snap, &reading),
 		})
 	}
 	c.beyond = s.besides(judged)
@@ -199,4 +205,42 @@ func (s *Session) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 		}
 	}
 	return nil
+}
+
+// content is a keep.Content.
+type content struct {
+	scope func() snapshot.Scope
+	find  func(path string) error
+}
+
+func (c content) Covers(path string) bool { return c.scope().Covers(path) }
+func (c content) Has(path string) bool    { return !errors.Is(c.find(path), snapshot.ErrNotFound) }
+
+// contentOf reads nothing until the policy asks, which it does only if a newer snapshot lacks a path.
+func (s *Session) contentOf(ctx context.Context, snap Snapshot, last *lastView) content {
+	return content{sync.OnceValue(snap.Info.Scope), func(path string) error {
+		if last.entry != snap.Link.CID {
+			last.close()
+			last.entry = snap.Link.CID
+			last.view, last.err = s.Read(ctx, snap, nil)
+		}
+		if last.err != nil {
+			return last.err
+		}
+		_, err := snapshot.Find(ctx, last.view, snap.Info.Root, path)
+		return err
+	}}
+}
+
+// lastView keeps one snapshot open at a time.
+type lastView struct {
+	entry ident.CID
+	view  *View
+	err   error
+}
+
+func (l *lastView) close() {
+	if l.view != nil {
+		l.view.Close()
+	}
 }

@@ -163,7 +163,7 @@ func (s *Session) Resolve(ctx context.Context, ref string, f Filter) (Snapshot, 
 		return Snapshot{}, err
 	}
 	if ref == Latest {
-		return s.latest(holding(all, f.Holds), closed)
+		return s.latest(holding(s.withoutLinks(ctx, all, f.Holds), f.Holds), closed)
 	}
 	if len(ref) < minPrefix {
 		return Snapshot{}, fmt.Errorf("%w: %q is shorter than %d digits", ErrNoSnapshot, ref, minPrefix)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -25,7 +26,8 @@ func names(typed, source string) bool {
 
 // holding leaves out the snapshots whose sources cannot hold a path; all of them stay if none
 // can. Those of a part of the path go too, if their device backs up the whole of it as well: an
-// hourly backup of one folder does not stand for the nightly one of all.
+// hourly backup of one folder does not stand for the nightly one of all. Those that left the path
+// out stay only if no other has it.
 func holding(all []Snapshot, wanted string) []Snapshot {
 	wanted = path.Clean("/" + wanted)
 	if wanted == "/" {
@@ -37,18 +39,65 @@ func holding(all []Snapshot, wanted string) []Snapshot {
 			whole[snap.Link.Entry.Lane] = snap.Link.Time
 		}
 	}
-	var out []Snapshot
+	var out, omitting []Snapshot
 	for _, snap := range all {
 		last, known := whole[snap.Link.Entry.Lane]
 		part := known && snap.Link.Time.Sub(last) < endedLeast
-		if !snap.Open || snap.Holds(wanted) || !part && slices.ContainsFunc(snap.sources(), func(p string) bool { return meet(p, wanted) }) {
+		switch {
+		case !snap.Open || snap.Holds(wanted):
+			out = append(out, snap)
+		case !snap.meets(wanted):
+		case snap.Omits(wanted):
+			omitting = append(omitting, snap)
+		case !part:
 			out = append(out, snap)
 		}
 	}
-	if !slices.ContainsFunc(out, func(s Snapshot) bool { return s.Open }) {
+	switch {
+	case slices.ContainsFunc(out, func(s Snapshot) bool { return s.Open }):
+		return out
+	case len(omitting) > 0:
+		return append(out, omitting...)
+	}
+	return all
+}
+
+// withoutLinks leaves out the sources whose newest snapshot has only a link at or above a path, if
+// another source was given that link, or a path through it, and so holds the data.
+func (s *Session) withoutLinks(ctx context.Context, all []Snapshot, wanted string) []Snapshot {
+	wanted = path.Clean("/" + wanted)
+	if wanted == "/" {
 		return all
 	}
-	return out
+	newest := newestOfEach(all)
+	maps.DeleteFunc(newest, func(_ sourceKey, snap Snapshot) bool { return !snap.meets(wanted) })
+	if len(newest) < 2 {
+		return all
+	}
+	links := map[sourceKey]string{}
+	for key, snap := range newest {
+		if v, err := s.Read(ctx, snap, nil); err == nil { // otherwise reading the chosen one says why
+			links[key], _ = snapshot.LinkOn(ctx, v, snap.Info.Root, wanted)
+			v.Close()
+		}
+	}
+	linked := map[sourceKey]bool{}
+	for key, link := range links {
+		for other, snap := range newest {
+			linked[key] = linked[key] || link != "" && links[other] == "" && other.lane == key.lane && snap.Info.Scope().Names(link)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(snap Snapshot) bool { return linked[snap.sourceKey()] })
+}
+
+// meets reports whether a source lies at, above or below a path.
+func (s Snapshot) meets(at string) bool {
+	return slices.ContainsFunc(s.sources(), func(p string) bool { return meet(p, at) })
+}
+
+// Omits reports whether the backup deliberately left out all that is at a path in its sources.
+func (s Snapshot) Omits(at string) bool {
+	return s.Info.Omitted != nil && !s.Info.Within && s.Info.Scope().Omits(at)
 }
 
 // sources are the paths that were backed up, as paths in the snapshot.
@@ -85,7 +134,7 @@ func (s Snapshot) list() string {
 // Holds reports whether all of what is at a path was to be backed up, and not only a part of it.
 func (s Snapshot) Holds(at string) bool {
 	at = path.Clean("/" + at)
-	return !s.Info.Within && slices.ContainsFunc(s.sources(), func(p string) bool { return within(at, p) })
+	return !s.Info.Within && slices.ContainsFunc(s.sources(), func(p string) bool { return within(at, p) }) && !s.Omits(at)
 }
 
 // within reports whether a is b or lies in it.
@@ -110,29 +159,35 @@ func (s *Session) Newest(ctx context.Context, f Filter) (open, closed []Snapshot
 	if err != nil {
 		return nil, nil, err
 	}
-	type source struct {
-		lane              ident.PublicKey
-		host, paths, list string
-	}
-	newest := map[source]Snapshot{}
+	out := slices.SortedFunc(maps.Values(newestOfEach(all)), func(a, b Snapshot) int {
+		return cmp.Or(a.Link.Time.Compare(b.Link.Time), a.Link.CID.Compare(b.Link.CID))
+	})
+	return out, closedLast(all), nil
+}
+
+// sourceKey is what the snapshots of one source have in common.
+type sourceKey struct {
+	lane              ident.PublicKey
+	host, paths, list string
+}
+
+func (s Snapshot) sourceKey() sourceKey {
+	paths := slices.Sorted(slices.Values(texts(s.Info.Paths)))
+	return sourceKey{s.Link.Entry.Lane, s.Info.Host, strings.Join(paths, "\x00"), s.list()}
+}
+
+func newestOfEach(all []Snapshot) map[sourceKey]Snapshot {
+	newest := map[sourceKey]Snapshot{}
 	for _, snap := range all {
 		if !snap.Open || snap.Info.Partial {
 			continue
 		}
-		paths := slices.Sorted(slices.Values(texts(snap.Info.Paths)))
-		key := source{snap.Link.Entry.Lane, snap.Info.Host, strings.Join(paths, "\x00"), snap.list()}
+		key := snap.sourceKey()
 		if old, ok := newest[key]; !ok || old.Link.Entry.Height < snap.Link.Entry.Height {
 			newest[key] = snap
 		}
 	}
-	out := make([]Snapshot, 0, len(newest))
-	for _, snap := range newest {
-		out = append(out, snap)
-	}
-	slices.SortFunc(out, func(a, b Snapshot) int {
-		return cmp.Or(a.Link.Time.Compare(b.Link.Time), a.Link.CID.Compare(b.Link.CID))
-	})
-	return out, closedLast(all), nil
+	return newest
 }
 
 // closedLast returns the highest complete snapshot of each lane, where that is closed.

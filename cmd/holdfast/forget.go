@@ -104,6 +104,10 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 		return err
 	}
 	a.printChoice(choice)
+	tellUnmatchedFilter(ctx, s, f.filter, a.warn)
+	for _, tags := range f.policy.UnmatchedTags(choice.Groups) {
+		a.warn("--keep-tag %q keeps nothing: no snapshot has it", strings.Join(tags, ","))
+	}
 	if !f.apply {
 		a.say("%s would be asked for%s; nothing was changed; next: the same with --apply", plural(len(choice.Unasked()), "snapshot"), later(choice, ", "))
 		return nil

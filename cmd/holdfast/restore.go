@@ -42,8 +42,9 @@ func restoreCommand(a *app) *cobra.Command {
 			"Patterns begin at PATH: with latest:/srv/shop, --include /photos means /srv/shop/photos.\n\n" +
 			"Files get the user and group that have the same names here, and otherwise the same numbers.\n" +
 			"Folders that are there already and only lead to what is restored keep mode, owner and times.\n\n" +
-			"--delete removes what is in the restored folders and not in the snapshot, also what a backup\n" +
-			"left out with --exclude: exclude it here too. --dry-run lists it first.",
+			"--delete removes what is in the restored folders and not in the snapshot, except what the backup\n" +
+			"left out. Snapshots of earlier versions do not record that: repeat the backup's --exclude for them.\n" +
+			"--dry-run lists what would be removed.",
 		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --verify\n" +
 			"  holdfast restore latest --all-hosts --target /srv/restore",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -178,7 +179,7 @@ func (r *restoring) one(ctx context.Context, snap vault.Snapshot, sub string, o 
 	}
 	defer v.Close()
 	o.Check, o.Sync = r.session.CheckChunk, true
-	o.Paths = pathTexts(snap.Info.Paths)
+	o.Paths, o.Omitted = pathTexts(snap.Info.Paths), snap.Info.Omitted
 	for _, u := range snap.Info.Unread {
 		o.Unread = append(o.Unread, string(u.Path))
 	}
@@ -221,6 +222,8 @@ func mayDelete(snap vault.Snapshot, o snapshot.RestoreOptions) error {
 		return usagef("--delete: %q was empty when snapshot %.8s was made, as a disk that is not mounted, and would be emptied", info.Emptied[0], snap.ID())
 	case info.Within:
 		return usagef("--delete: snapshot %.8s was made from a list of files, and has not all that is in their folders", snap.ID())
+	case info.Omitted != nil && info.Omitted.Truncated:
+		return usagef("--delete: the backup left out more paths than snapshot %.8s can name, so excluded files cannot be told from new ones", snap.ID())
 	case info.Stats.Unread > int64(len(info.Unread)):
 		return usagef("--delete: the backup could not read %d files, and snapshot %.8s does not name them all", info.Stats.Unread, snap.ID())
 	}
@@ -246,6 +249,7 @@ func (r *restoring) everything(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	tellUnmatchedFilter(ctx, r.session, r.flags.filter, r.warn)
 	for _, snap := range closed {
 		r.warn("not restored: the last snapshot of device %s, %.8s, is closed to this machine: %v", snap.Device, snap.ID(), snap.Closed)
 		r.end.failed++
@@ -273,9 +277,18 @@ func (r *restoring) everything(ctx context.Context) error {
 		slices.Reverse(folders)
 		r.missing = map[string]map[string]bool{}
 	}
+	var scopes []snapshot.Scope
+	for _, snap := range newest {
+		scopes = append(scopes, snap.Info.Scope())
+	}
 	return r.each(ctx, folders, func(i int) error {
 		snap, o := newest[i], r.beside(folders[i])
 		o.Since = since
+		for k, scope := range scopes {
+			if k != i && folders[k] == folders[i] {
+				o.Beside = append(o.Beside, scope)
+			}
+		}
 		if !r.json {
 			r.printf("%s: %s\n", fileName(o.Target), whose(snap))
 		}

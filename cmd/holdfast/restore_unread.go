@@ -15,6 +15,9 @@ func (a *app) tellUnread(snap vault.Snapshot, sub string, o snapshot.RestoreOpti
 	if snap.Info.Partial {
 		a.warn("snapshot %.8s is partial: it lacks what its backup had not finished yet; holdfast snapshots lists the others", snap.ID())
 	}
+	if snap.Omits(sub) {
+		a.warn("snapshot %.8s lacks the content of %s: the backup was told to leave it out", snap.ID(), sub)
+	}
 	if count, first := unreadIn(snap.Info, sub, o); count > 0 {
 		a.warn("snapshot %.8s lacks %s that the backup could not read, as %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), plural(int(count), "item"), first.Path, first.Error)
 	}
@@ -26,7 +29,7 @@ func unreadIn(info snapshot.Snapshot, sub string, o snapshot.RestoreOptions) (co
 	base := strings.TrimSuffix(sub, "/")
 	for _, u := range info.Unread {
 		rel, in := strings.CutPrefix(string(u.Path), base)
-		if !in || rel != "" && rel[0] != '/' || u.Attributes || !o.Include.Empty() && !o.Include.Match(rel) || o.Exclude.Match(rel) {
+		if !in || rel != "" && rel[0] != '/' || u.Attributes || !o.Include.Empty() && !o.Include.Match(rel) || o.Exclude.Excludes(rel) {
 			continue
 		}
 		if count++; count == 1 {
@@ -48,7 +51,7 @@ func lacksWanted(snap vault.Snapshot, sub string, o snapshot.RestoreOptions) boo
 		if !in || !strings.HasPrefix(rel, "/") {
 			return at == sub || strings.HasPrefix(sub, at+"/")
 		}
-		return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Enters(rel)) && !o.Exclude.Match(rel)
+		return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Enters(rel)) && !o.Exclude.Excludes(rel)
 	})
 }
 

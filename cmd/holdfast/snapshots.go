@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"strings"
@@ -40,11 +41,7 @@ func snapshotsCommand(a *app) *cobra.Command {
 			for _, snap := range all {
 				a.printSnapshot(snap)
 			}
-			if len(all) == 0 {
-				if none := s.Unmatched(c.Context(), f); len(none) > 0 {
-					a.say("no snapshot has %s", strings.Join(none, " or "))
-				}
-			}
+			tellUnmatchedFilter(c.Context(), s, f, a.say)
 			a.say("%s; %s", plural(len(all), "snapshot"), newestFound(st))
 			a.tellNews(c.Context(), s)
 			return a.written(nil, "make room and run the same command again")
@@ -53,6 +50,13 @@ func snapshotsCommand(a *app) *cobra.Command {
 	filterFlags(c, &f)
 	c.Flags().BoolVar(&f.Objects, "objects", false, "also what put has stored")
 	return c
+}
+
+// tellUnmatchedFilter names the hosts, paths and tags of a filter that no snapshot has.
+func tellUnmatchedFilter(ctx context.Context, s *vault.Session, f vault.Filter, tell func(string, ...any)) {
+	if none := s.Unmatched(ctx, f); len(none) > 0 {
+		tell("no snapshot has %s", strings.Join(none, " or "))
+	}
 }
 
 func (a *app) printSnapshot(s vault.Snapshot) {
