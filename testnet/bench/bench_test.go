@@ -15,7 +15,7 @@ import (
 func tiny(t *testing.T) Config {
 	t.Setenv("PATH", t.TempDir()) // no restic
 	return Config{
-		Dir: t.TempDir(), Program: program, Size: 4 << 20, Files: 50, Nodes: 4, Each: 3 * time.Millisecond, Many: 30, Snapshots: 2,
+		Dir: t.TempDir(), Program: program, Size: 4 << 20, Files: 50, Nodes: 4, Each: 3 * time.Millisecond, Many: 30, Snapshots: 10,
 		Progress: func(text string) { t.Log(text) },
 	}
 }
@@ -48,8 +48,8 @@ func checkRows(t *testing.T, rows []Row) {
 	want := []string{
 		"file put", "file get", "file backup of known data", "file restore", "file first byte, new view", "file first byte, open view", "tree backup", "tree restore",
 		"small commit, whole command", "small commit, connected", "file backup unchanged",
-		"tree backup unchanged", "file backup 1% changed", "tree backup 1% changed", "many backup", "many backup unchanged",
-		"many restore one, cold cache", "snapshots check", "objects put", "objects get one", "file get with half dead", "tree restore with half dead",
+		"tree backup unchanged", "file backup 1% changed", "tree backup 1% changed", "snapshots check, a tenth", "snapshots check",
+		"many backup", "many backup unchanged", "many restore one, cold cache", "objects put", "objects get one", "file get with half dead", "tree restore with half dead",
 	}
 	var got []string
 	for _, r := range rows {

@@ -62,7 +62,7 @@ func (r *round) many(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	for _, step := range []func(context.Context, *restic) error{r.tinyFiles, r.history, r.objects} {
+	for _, step := range []func(context.Context, *restic) error{r.history, r.tinyFiles, r.objects} {
 		if err := step(ctx, rival); err != nil {
 			return err
 		}
@@ -121,20 +121,29 @@ func (r *round) restoreOne(ctx context.Context, s sample, id, path string) error
 	return nil
 }
 
-// history checks a vault of many snapshots.
+// history checks a vault with a tenth of the snapshots and with all, so that one run shows the growth.
 func (r *round) history(ctx context.Context, rival *restic) error {
 	r.Progress(fmt.Sprintf("make %d snapshots", r.Snapshots))
 	files, err := writeTiny(ctx, filepath.Join(r.dir, "folder"), folderFiles, r.Seed)
 	if err != nil {
 		return err
 	}
-	if err := rival.begin(ctx); err != nil {
+	tenth := r.Snapshots / 10
+	if tenth > 0 {
+		if err := r.snapshots(ctx, files, rival, 0, tenth); err != nil {
+			return err
+		}
+		if err := r.check(ctx, ofMany(SourceSnapshots, "check, a tenth", tenth), rival); err != nil {
+			return err
+		}
+	}
+	if err := r.snapshots(ctx, files, rival, tenth, r.Snapshots); err != nil {
 		return err
 	}
-	if err := r.snapshots(ctx, files, rival); err != nil {
-		return err
-	}
-	s := ofMany(SourceSnapshots, "check", r.Snapshots)
+	return r.check(ctx, ofMany(SourceSnapshots, "check", r.Snapshots), rival)
+}
+
+func (r *round) check(ctx context.Context, s sample, rival *restic) error {
 	checked, _, err := r.command(ctx, s, "check")
 	if err != nil {
 		return err
@@ -143,7 +152,7 @@ func (r *round) history(ctx context.Context, rival *restic) error {
 	return rival.measure(ctx, r, s, "check")
 }
 
-func (r *round) snapshots(ctx context.Context, files tinyTree, rival *restic) error {
+func (r *round) snapshots(ctx context.Context, files tinyTree, rival *restic, from, to int) error {
 	s, err := r.session(ctx)
 	if err != nil {
 		return err
@@ -152,7 +161,7 @@ func (r *round) snapshots(ctx context.Context, files tinyTree, rival *restic) er
 	if _, err := s.Begin(ctx); err != nil {
 		return fmt.Errorf("begin: %w", err)
 	}
-	for i := range r.Snapshots {
+	for i := from; i < to; i++ {
 		if err := os.WriteFile(files.paths[i%len(files.paths)], fmt.Appendf(nil, "%0*d", tinySize, i), 0o644); err != nil {
 			return err
 		}
