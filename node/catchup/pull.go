@@ -331,6 +331,10 @@ func (t *vaultPull) lane(ctx context.Context, m ledger.Member, lane ident.Public
 	if err != nil {
 		return err
 	}
+	charter, err := t.charter(ctx, t.vault)
+	if err != nil {
+		return err
+	}
 	from, have := max(own[lane].Height, 1), own[lane].Entry
 	for t.left > 0 {
 		links, err := ask(ctx, func(ctx context.Context) ([][]byte, error) {
@@ -343,11 +347,12 @@ func (t *vaultPull) lane(ctx context.Context, m ledger.Member, lane ident.Public
 			if t.left <= 0 {
 				return nil
 			}
-			e, err := entryOf(l)
+			e, final, err := entryOf(l)
 			if err == nil && (e.Lane != lane || e.Height < from) {
 				err = fmt.Errorf("%w: entry %s is at height %d, and was not asked for", ledger.ErrMismatch, e.CID(), e.Height)
 			}
-			if err == nil && e.CID() != have {
+			// The head is taken again if it now comes with the acks that bring its charter into force.
+			if err == nil && (e.CID() != have || final && e.Charter == charter.CID()) {
 				err = t.link(ctx, m, l, e.Body)
 			}
 			if err != nil {
@@ -359,12 +364,14 @@ func (t *vaultPull) lane(ctx context.Context, m ledger.Member, lane ident.Public
 	return nil
 }
 
-func entryOf(link []byte) (ledger.Entry, error) {
+// entryOf returns the entry of a link, and whether the link has acks. They are not verified.
+func entryOf(link []byte) (e ledger.Entry, final bool, err error) {
 	l, err := ledger.ParseLink(link)
 	if err != nil {
-		return ledger.Entry{}, err
+		return e, false, err
 	}
-	return ledger.VerifyEntry(l.Entry)
+	e, err = ledger.VerifyEntry(l.Entry)
+	return e, len(l.Acks) > 0, err
 }
 
 // link takes one link with its body.

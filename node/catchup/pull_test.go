@@ -443,3 +443,24 @@ func TestCatchUpOverACharter(t *testing.T) {
 		t.Errorf("charter %v in force, %v", now.CID(), err)
 	}
 }
+
+// A member holds the certificate of a successor and misses the acks that bring it into force.
+func TestCatchUpWithTheAcksOfASuccessor(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	must(t, c.puller.runOnce(t.Context()))
+	v := c.There.Vault
+	link := v.Succeed(c.Owner, v.Next(nil), false, c.Lane)
+	must(t, c.There.Stores().Member.Adopt(v.ID(), link))
+	link.Acks = nil
+	must(t, c.Away.Stores().Member.Adopt(v.ID(), link))
+	c.asked = 0
+	for range 2 {
+		must(t, c.puller.runOnce(t.Context()))
+	}
+	ch, err := c.puller.charter(t.Context(), v.ID())
+	must(t, err)
+	if ch.Number != 2 || c.asked != 1 {
+		t.Errorf("charter %d after %d bodies, want charter 2 after 1", ch.Number, c.asked)
+	}
+}
