@@ -41,6 +41,9 @@ type offering struct {
 	reports []ident.Signed // of a quorum, above attempt 0
 	acks    []ident.Signed // that prove the entry below final; none unless they are asked for
 	floor   int64          // below which too few members sign anything, as they say
+
+	rescue ident.CID          // the request under which the entry is reaffirmed; zero for none
+	basis  ledger.Certificate // with rescue: an earlier certificate of the entry
 }
 
 // newOffering begins where this session has left the height, if it gave up an entry there.
@@ -229,7 +232,8 @@ func (o *offering) become(ctx context.Context, entry ident.CID, reports []ledger
 func (o *offering) prove(ctx context.Context, why error) ([]ident.Signed, error) {
 	s := o.s
 	below, ok := s.history.head(o.entry.Lane)
-	if !ok || below.CID != o.entry.Prev {
+	// The electorate of a rescue proves nothing by ordinary votes: see decideAgain.
+	if !ok || below.CID != o.entry.Prev || o.entry.Kind == ledger.KindRescue {
 		return nil, why
 	}
 	link, err := s.wholeLink(ctx, below)

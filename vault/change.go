@@ -67,6 +67,9 @@ func (s *Session) Change(ctx context.Context, e seal.Entropy, c Change) (Changed
 		return Changed{}, err
 	}
 	out, err := change(ctx, e, c)
+	if errors.Is(err, errOtherSuccessor) {
+		return s.Change(ctx, e, c)
+	}
 	out.Charter = s.charter
 	if err != nil {
 		return out, fmt.Errorf("change charter: %w", err)

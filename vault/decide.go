@@ -19,7 +19,8 @@ type decision struct {
 	entry ledger.Entry
 	link  ledger.Link // without certificate
 
-	stop context.CancelFunc
+	combine func(votes []ident.Signed) ([]byte, ledger.Certificate, error)
+	stop    context.CancelFunc
 
 	mu          sync.Mutex
 	votes       []answer[ident.Signed]
@@ -35,13 +36,13 @@ type decision struct {
 // decide takes an entry through both phases at one attempt. When it comes back without
 // an error, a quorum at least has the certificate.
 func (s *Session) decide(ctx context.Context, o *offering) (*decision, error) {
-	proposal, err := ledger.SignProposal(o.key, ledger.Proposal{Place: o.place(), Entry: o.entry.CID(), Reports: o.reports, Acks: o.acks})
+	proposal, err := ledger.SignProposal(o.key, ledger.Proposal{Place: o.place(), Entry: o.entry.CID(), Reports: o.reports, Acks: o.acks, Rescue: o.rescue})
 	if err != nil {
 		return nil, err
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	d := &decision{s: s, stop: stop, place: o.place(), entry: o.entry, link: o.link, ready: make(chan struct{})}
+	d := &decision{s: s, stop: stop, place: o.place(), entry: o.entry, link: o.link, combine: o.combine, ready: make(chan struct{})}
 	quorum := s.charter.Quorum()
 	wait := quorumWait{Enough: quorum, Grace: writeGrace, Limit: 2 * writeLimit}
 	answers := gather(ctx, s.charter.Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
@@ -95,7 +96,7 @@ func (d *decision) take(a answer[ident.Signed]) {
 				votes = append(votes, v.Value)
 			}
 		}
-		d.cert, d.certificate, d.err = ledger.MakeCertificate(votes, d.s.charter)
+		d.cert, d.certificate, d.err = d.combine(votes)
 	case have+members-len(d.votes) >= quorum:
 		if slices.ContainsFunc(d.votes, func(a answer[ident.Signed]) bool { return bound(a.Err) }) {
 			d.beImpatient()

@@ -94,6 +94,9 @@ func (s *Session) beginOwner(ctx context.Context, e seal.Entropy) error {
 	if _, err := s.Sync(ctx); err != nil {
 		return err
 	}
+	if err := s.finishSuccessor(ctx, e.OwnerKey()); err != nil {
+		return err
+	}
 	if err := s.warnLost(); err != nil {
 		return err
 	}

@@ -14,6 +14,10 @@ import (
 // ErrBeyondRescue says that too few members have kept their votes for the vault to go on.
 var ErrBeyondRescue = errors.New("this vault takes no new data any more; all that is stored can be restored from any member that has it, and a new vault takes new data")
 
+// errOtherSuccessor says that an older successor came into force in place of a rescue. It may name
+// vote keys that are lost, so the change starts again under it.
+var errOtherSuccessor = errors.New("another successor is in force")
+
 // Rescue says how a change goes on whose ordinary way is closed, because too many members
 // have lost their votes. The zero value is for a change that is none.
 type Rescue struct {
@@ -51,8 +55,24 @@ func (s *Session) rescue(ctx context.Context, e seal.Entropy, c Change) (Changed
 	if err := s.enactRescue(ctx, e.OwnerKey(), k); err != nil {
 		return out, err
 	}
+	if s.charter.CID() != k.Request.Successor {
+		return out, errOtherSuccessor
+	}
 	out.Done = true
+	if out.Rescue.Certain && !s.rescuedForCertain() {
+		out.Rescue.Certain = false
+		s.warn("too few members took part in the rescue to prove that no backup was left out: compare holdfast snapshots")
+	}
 	return out, s.settleIn(ctx, e)
+}
+
+// rescuedForCertain reports whether the rescue that brought the charter in force has enough
+// freezes to include every final entry.
+func (s *Session) rescuedForCertain() bool {
+	links := s.chain.Successions()
+	before, _ := s.chain.At(s.charter.Prev)
+	b, err := ledger.ParseCharterBody(links[len(links)-1].Body)
+	return err == nil && len(b.Freezes) >= ledger.Proven(len(before.Members))
 }
 
 // canRescue says whether a rescue is possible, and what it takes.
@@ -172,9 +192,7 @@ func (s *Session) enactRescue(ctx context.Context, owner ident.PrivateKey, k Cas
 	if err != nil {
 		return err
 	}
-	for _, l := range losses {
-		e.Lost = append(e.Lost, l.Operator)
-	}
+	e.Lost = ledger.LostOperators(losses)
 	b := ledger.RescueBody{CharterBody: ledger.CharterBody{Charter: k.papers.successor}, Request: k.papers.request}
 	for by, signed := range k.papers.opinions[ledger.Approve] {
 		if _, ok := whole.Guardian(by); ok {
@@ -204,19 +222,16 @@ func (s *Session) enactRescue(ctx context.Context, owner ident.PrivateKey, k Cas
 	return failed
 }
 
-// tryRescue begins with the freezes of all that answer: the more there are, the surer it
-// is that nothing is left out.
+// tryRescue appends the entry of a rescue. A head of the owner's lane that may be final is
+// reaffirmed instead: a successor then comes into force, and any other entry is proved for the next try.
 func (s *Session) tryRescue(ctx context.Context, owner ident.PrivateKey, e ledger.Entry, b ledger.RescueBody) error {
-	electorate := s.charter.Electorate(e)
-	able := 0
-	for _, a := range s.heard {
-		if _, ok := electorate.Member(a.Member.Operator); ok && a.Err == nil {
-			able++
-		}
+	whole := s.charter
+	if _, ok := s.certifiedSuccessor(); ok {
+		return s.decideAgain(ctx, owner, b.Request.CID(), e.Lost)
 	}
-	s.charter = electorate.Needing(able)
+	electorate := whole.Electorate(e)
 	var err error
-	if b.Freezes, err = s.freeze(ctx, b.Charter); err != nil {
+	if b.Freezes, err = s.freezeMost(ctx, electorate, b.Charter); err != nil {
 		return err
 	}
 	body, err := b.Encode()
@@ -224,6 +239,28 @@ func (s *Session) tryRescue(ctx context.Context, owner ident.PrivateKey, e ledge
 		return err
 	}
 	s.charter = electorate
-	_, err = s.append(ctx, owner, e, body)
+	if _, err = s.append(ctx, owner, e, body); errors.Is(err, ledger.ErrUndecided) {
+		s.charter = whole
+		err = errors.Join(err, s.decideAgain(ctx, owner, b.Request.CID(), e.Lost))
+	}
 	return err
+}
+
+// freezeMost returns the freezes of as many members of an electorate as give one: the more there
+// are, the surer it is that nothing is left out. A member that answers but does not freeze cannot
+// block the rescue.
+func (s *Session) freezeMost(ctx context.Context, electorate ledger.Charter, successor ident.Signed) ([]ident.Signed, error) {
+	able := 0
+	for _, a := range s.heard {
+		if _, ok := electorate.Member(a.Member.Operator); ok && a.Err == nil {
+			able++
+		}
+	}
+	for ; ; able-- {
+		s.charter = electorate.Needing(able)
+		freezes, err := s.freeze(ctx, successor)
+		if !errors.Is(err, ErrNoQuorum) || able <= electorate.Quorum() || ctx.Err() != nil || s.charter.CID() != electorate.CID() {
+			return freezes, err
+		}
+	}
 }

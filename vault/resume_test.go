@@ -29,7 +29,12 @@ func newInterrupted(t *testing.T) interrupted {
 // newMachine makes a network and a vault in it.
 func newMachine(t *testing.T, keepKit func(Kit) error) interrupted {
 	t.Helper()
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4})
+	return newMachineWith(t, 4, keepKit)
+}
+
+func newMachineWith(t *testing.T, nodes int, keepKit func(Kit) error) interrupted {
+	t.Helper()
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -14,11 +14,18 @@ import (
 // the acks of a quorum. Whoever sees one without them collects them, and hands them to
 // all members: it is no right of the owner's.
 
+// certifiedSuccessor returns the head of the owner's lane, and whether it brings a successor of
+// the charter in force.
+func (s *Session) certifiedSuccessor() (Link, bool) {
+	head, ok := s.history.head(s.charter.Owner)
+	return head, ok && head.Entry.Kind.Succeeds() && head.Entry.Charter == s.charter.CID()
+}
+
 // completeCharter brings the charter into force that is certified at the head of the
 // owner's lane under the charter in force; false if there is none.
 func (s *Session) completeCharter(ctx context.Context) (bool, error) {
-	head, ok := s.history.head(s.charter.Owner)
-	if !ok || !head.Entry.Kind.Succeeds() || head.Entry.Charter != s.charter.CID() {
+	head, ok := s.certifiedSuccessor()
+	if !ok {
 		return false, nil
 	}
 	body, err := s.Body(ctx, head)

@@ -1,0 +1,151 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/testnet"
+)
+
+// ownerMachine is a vault without guardians or cooling-off, and its owner's kit.
+type ownerMachine struct {
+	interrupted
+	t   *testing.T
+	kit Kit
+}
+
+func newOwnerMachine(t *testing.T, nodes int) *ownerMachine {
+	o := &ownerMachine{t: t}
+	o.interrupted = newMachineWith(t, nodes, func(k Kit) error { o.kit = k; return nil })
+	return o
+}
+
+func (o *ownerMachine) check(err error) {
+	o.t.Helper()
+	if err != nil {
+		o.t.Fatal(err)
+	}
+}
+
+func (o *ownerMachine) open() *Session {
+	o.t.Helper()
+	s, err := o.home.Open(o.t.Context(), "shop", o.opts)
+	o.check(err)
+	return s
+}
+
+// leaveUndecided certifies an entry of the owner's lane. The members get the certificate only
+// after they have promised a later attempt, so none acknowledges it.
+func (o *ownerMachine) leaveUndecided(kind ledger.Kind) {
+	s, ctx, key := o.open(), o.t.Context(), o.kit.Entropy.OwnerKey()
+	defer s.Close()
+	o.check(s.beginOwner(ctx, o.kit.Entropy))
+	body, err := ledger.RevokeBody{Device: ledgertest.Key("device").Public()}.Encode()
+	if kind == ledger.KindCharter {
+		p, err := s.prepareChange(ctx, o.kit.Entropy, Change{Renew: true})
+		o.check(err)
+		freezes, err := s.freeze(ctx, p.signed)
+		o.check(err)
+		body, err = ledger.CharterBody{Charter: p.signed, Freezes: freezes}.Encode()
+		o.check(err)
+	}
+	o.check(err)
+	signed, err := s.sign(key, ledger.Entry{Kind: kind}, body)
+	o.check(err)
+	e, err := ledger.VerifyEntry(signed)
+	o.check(err)
+	offer := s.newOffering(key, e, signed, body)
+	proposal, err := ledger.SignProposal(key, ledger.Proposal{Place: offer.place(), Entry: e.CID()})
+	o.check(err)
+	later := offer.place()
+	later.Attempt = 1
+	question, err := ledger.SignAttempt(key, ledger.Attempt{Place: later})
+	o.check(err)
+	var votes []ident.Signed
+	for _, m := range s.charter.Members {
+		vote, err := s.voteOf(ctx, m, offer.place(), proposal, offer.link)
+		o.check(err)
+		votes = append(votes, vote)
+		_, err = s.member(m).Report(ctx, s.vault, question)
+		o.check(err)
+	}
+	offer.link.Cert, err = ledger.NewCertificate(votes, s.charter)
+	o.check(err)
+	for _, m := range s.charter.Members {
+		o.check(s.adopt(ctx, m, offer.link))
+	}
+}
+
+func (o *ownerMachine) loseVotes(nodes int) {
+	for i := range nodes {
+		name := fmt.Sprintf("node-%d", i+2)
+		_, err := o.net.Break(o.t.Context(), testnet.Wipe, name)
+		o.check(err)
+		_, err = o.net.Heal(o.t.Context(), name)
+		o.check(err)
+	}
+}
+
+// renew repeats vault change --renew while it waits, and expects all members to vote afterwards.
+func (o *ownerMachine) renew(s *Session) Changed {
+	o.t.Helper()
+	defer s.Close()
+	out, err := Changed{}, ErrWaits
+	for i := 0; i < 3 && errors.Is(err, ErrWaits); i++ {
+		out, err = s.Change(o.t.Context(), o.kit.Entropy, Change{Renew: true})
+	}
+	o.check(err)
+	if v := s.Voters(); !out.Done || v.Able != v.Members {
+		o.t.Errorf("done: %v; %+v", out.Done, v)
+	}
+	return out
+}
+
+func TestChangeAfterAnUndecidedHead(t *testing.T) {
+	for name, c := range map[string]struct {
+		head ledger.Kind
+		lost int
+	}{
+		"successor":                  {ledger.KindCharter, 0},
+		"successor and lost votes":   {ledger.KindCharter, 2},
+		"other entry and lost votes": {ledger.KindRevoke, 2},
+	} {
+		t.Run(name, func(t *testing.T) {
+			o := newOwnerMachine(t, 4)
+			o.leaveUndecided(c.head)
+			o.loseVotes(c.lost)
+			o.renew(o.open())
+		})
+	}
+}
+
+// unfreezing is a member that answers everything except freeze.
+type unfreezing struct{ *ledgerrpc.Member }
+
+func (unfreezing) Freeze(context.Context, ident.CID, ident.Signed) (ident.Signed, error) {
+	return ident.Signed{}, ledger.ErrForbidden
+}
+
+// Five of eight members have their votes and four suffice, but not for a certain result.
+func TestRescueDespiteARefusedFreeze(t *testing.T) {
+	o := newOwnerMachine(t, 8)
+	o.loseVotes(3)
+	s := o.open()
+	_, err := s.Sync(t.Context())
+	o.check(err)
+	for _, a := range s.heard {
+		if a.Err == nil {
+			o.meets(t, s, a.Member, func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf { return unfreezing{truth} })
+			break
+		}
+	}
+	if o.renew(s).Rescue.Certain {
+		t.Error("a rescue with four freezes is called certain")
+	}
+}
