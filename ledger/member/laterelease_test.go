@@ -147,3 +147,54 @@ func TestFormerMembersPrimeNoNewMember(t *testing.T) {
 	must(s.Accept(former.Signed))
 	wantErr(t, s.Release(c.id(), c.forge(&former, forged.CID())), ledger.ErrBehind)
 }
+
+// The certificate is withheld until the members that signed the undo are replaced. The others
+// hold only the undo certificate. New members get the two certificates in either order.
+func TestUndoCertificateCoversAWithheldRelease(t *testing.T) {
+	c := newCourt(t, atOnce)
+	one := c.add("one", 2)
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	second := c.vault.Release(request, one.Segments()[1])
+	withheld, id := c.certify(second, 0, 1, 2), ident.SumDagCBOR(second)
+	first := c.release(request, one.Segments()...)
+	undo, _, err := ledger.NewUndoCertificate(first, c.vault.Undone(first, 3), c.vault.Charter)
+	mustNot(t, err)
+	absent := c.stores[3]
+	mustNot(t, absent.Undone(c.id(), undo))
+	c.wait(100 * day)
+
+	c.vault.Others = []ledgertest.Member{c.vault.Members[0], c.vault.Members[1]}
+	for i := range c.vault.Others { // their disks are replaced
+		c.vault.Others[i].Vote = ledgertest.Key(c.vault.Others[i].Name + " after the loss")
+		cfg := c.config(i)
+		cfg.Dir, cfg.Vote = t.TempDir(), c.vault.Others[i].Vote
+		c.stores[i] = open(t, cfg)
+		must(c.stores[i].Key(c.id(), [16]byte{9}, ""))
+		must(c.stores[i].Accept(c.vault.Signed))
+	}
+	next := c.vault.Next(func(ch *ledger.Charter) {
+		ch.Members[0], ch.Members[1] = c.vault.Others[0].Listed(), c.vault.Others[1].Listed()
+	})
+	mustNot(t, absent.Adopt(c.id(), c.vault.Succeed(c.owner, next, false, c.lane)))
+	for _, s := range c.stores[:2] {
+		follow(t, c.id(), absent, s, c.owner.Key.Public(), c.lane.Key.Public())
+	}
+	// The two releases share a segment. Neither may keep the other one, and its undo, out.
+	if err := c.stores[0].Release(c.id(), withheld); err != nil {
+		t.Error(err)
+	}
+	for _, i := range []int{0, 1, 3} {
+		mustNot(t, errors.Join(c.stores[i].Undone(c.id(), undo), c.stores[i].Release(c.id(), withheld)))
+	}
+	c.wait(30 * day)
+	for _, i := range []int{0, 1, 3} {
+		if got := c.standing(i, id).State; got != ledger.ReleaseUndone {
+			t.Errorf("member %d tells holders state %d", i, got)
+		}
+		// A new member cannot know whether the shards were erased long ago, and signs no undo.
+		if _, err := c.stores[i].Undo(c.id(), c.vault.Undo(c.vault.Owner, id)); errors.Is(err, ledger.ErrTooLate) != (i != 3) {
+			t.Errorf("undo at member %d: %v", i, err)
+		}
+	}
+}

@@ -205,7 +205,8 @@ func parseLockKey(k []byte) (p ledger.Place, err error) {
 	return p, err
 }
 
-// free returns the segments that are free if a request's targets go.
+// free returns the segments that are free if a request's targets go. Now is ledger.Never when a
+// release of a past charter is judged.
 func (v *vault) free(x index, request ledger.Request, now int64) (ledger.Numbers, error) {
 	certified, err := v.needed(x, request, now)
 	if err != nil {
@@ -219,7 +220,7 @@ func (v *vault) free(x index, request ledger.Request, now int64) (ledger.Numbers
 	if err != nil {
 		return nil, err
 	}
-	gone, err := x.goneBesides(request)
+	gone, err := x.goneBesides(request, now == ledger.Never)
 	if err != nil {
 		return nil, err
 	}
@@ -228,8 +229,9 @@ func (v *vault) free(x index, request ledger.Request, now int64) (ledger.Numbers
 
 // goneBesides returns what certified releases have taken, without those of other requests
 // for the same snapshots: such a release may be half taken back, and what it has taken then
-// goes only if it is released once more.
-func (x index) goneBesides(request ledger.Request) (ledger.Numbers, error) {
+// goes only if it is released once more. For a release of a past charter those of its own request are
+// left out too: they may overlap, and a refused one would keep its undo from this member.
+func (x index) goneBesides(request ledger.Request, past bool) (ledger.Numbers, error) {
 	others := map[ident.CID]bool{}
 	for _, t := range request.Targets {
 		x.releasedBy(t, func(by ident.CID, _ int64) bool {
@@ -237,7 +239,9 @@ func (x index) goneBesides(request ledger.Request) (ledger.Numbers, error) {
 			return false
 		})
 	}
-	delete(others, request.CID())
+	if !past {
+		delete(others, request.CID())
+	}
 	if len(others) == 0 {
 		return x.allNumbers(goneBucket)
 	}

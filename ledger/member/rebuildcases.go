@@ -149,6 +149,6 @@ func (b *rebuilder) undo(v *vault, id ident.CID) error {
 		if err != nil {
 			return err
 		}
-		return x.undone(u.Release)
+		return x.undone(u.Release, ledger.Millis(b.store.cfg.Now()))
 	})
 }

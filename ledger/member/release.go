@@ -102,7 +102,7 @@ func (v *vault) release(x index, c ledger.ReleaseCertificate, now time.Time) err
 	if rec.Closed, err = v.isNewTo(x, c); err != nil {
 		return err
 	}
-	if err := v.extendUndo(x, r.CID(), &rec, now); err != nil {
+	if err := x.extendUndo(r.CID(), &rec, ledger.Millis(now)); err != nil {
 		return err
 	}
 	x.touchSegments(r.Segments...)

@@ -71,7 +71,7 @@ func (v *vault) undo(x index, u ledger.Undo, now time.Time) (releaseRecord, erro
 	if err := v.store.cfg.Doubt(); err != nil {
 		return rec, fmt.Errorf("%w: %w", ledger.ErrClockDoubt, err)
 	}
-	if rec.Undo == 0 && rec.late(ledger.Millis(now)) {
+	if rec.Closed || rec.Undo == 0 && rec.late(ledger.Millis(now)) {
 		return rec, fmt.Errorf("%w: release %s", ledger.ErrTooLate, u.Release)
 	}
 	if err := v.checkWhole(x, rec); err != nil {
@@ -136,11 +136,11 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 	if err := atomicfile.WriteOwned(v.dirs.undoPath(u.Release), certificate, 0o600); err != nil {
 		return fmt.Errorf("keep undo: %w", err)
 	}
-	return v.write(func(x index) error { return x.undone(u.Release) })
+	return v.write(func(x index) error { return x.undone(u.Release, ledger.Millis(s.cfg.Now())) })
 }
 
 // undone writes down that a release is taken back.
-func (x index) undone(release ident.CID) error {
+func (x index) undone(release ident.CID, now int64) error {
 	rec, _, err := x.releaseOf(release)
 	if err != nil {
 		return err
@@ -150,6 +150,7 @@ func (x index) undone(release ident.CID) error {
 		x.bucket(undoingBucket).Delete(release.Bytes()),
 		x.file(release, &rec),
 		x.putRelease(release, rec),
+		x.holdBackOthers(rec.Request, now),
 		x.recount(),
 		x.touchRelease(release),
 		x.forget(rec.Request))

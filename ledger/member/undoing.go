@@ -3,7 +3,6 @@ package member
 import (
 	"errors"
 	"fmt"
-	"time"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -115,12 +114,12 @@ func completeUndoing(b *bolt.Bucket) error {
 	return err
 }
 
-// extendUndo takes back a release that arrives after this member has taken back another one of
-// the same request: its certificate was withheld, and holders must not follow it. Refusing it
-// would be unsafe, since this member may be the only one that hears of it late. In that case
-// SettleUndoing ends the undo.
-func (v *vault) extendUndo(x index, release ident.CID, rec *releaseRecord, now time.Time) error {
-	if rec.Closed || rec.Undo > 0 {
+// extendUndo holds back a release that arrives after another one of the same request was undone,
+// by this member or by a quorum: its certificate was withheld, and holders must not follow it.
+// Refusing it would be unsafe, since this member may be the only one that hears of it late. In that
+// case SettleUndoing ends the undo.
+func (x index) extendUndo(release ident.CID, rec *releaseRecord, now int64) error {
+	if rec.Undo > 0 {
 		return nil
 	}
 	stand, undone, err := x.releasesOf(rec.Request)
@@ -132,11 +131,35 @@ func (v *vault) extendUndo(x index, release ident.CID, rec *releaseRecord, now t
 		if err != nil {
 			return err
 		}
-		if other.Undo > 0 {
-			// UndoUnder stays unset: the member signs only after it has judged an undo.
-			rec.Undo = ledger.Millis(now)
-			return x.put(undoingBucket, release.Bytes(), []byte{})
+		if other.Undo > 0 || other.Undone {
+			return x.holdBack(release, rec, now)
 		}
 	}
 	return nil
+}
+
+// holdBackOthers is extendUndo for the releases of a request that came before its undo certificate.
+// Those whose trash time is over here stay: this member may have told holders so.
+func (x index) holdBackOthers(request ident.CID, now int64) error {
+	stand, _, err := x.releasesOf(request)
+	if err != nil {
+		return err
+	}
+	for _, id := range stand {
+		rec, _, err := x.releaseOf(id)
+		if err == nil && rec.Undo == 0 && !rec.Refuted && now < rec.Until {
+			err = errors.Join(x.holdBack(id, &rec, now), x.putRelease(id, rec))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// holdBack makes this member report a release as undone. UndoUnder stays unset: the member signs
+// only after it has judged an undo, and never for a closed release.
+func (x index) holdBack(release ident.CID, rec *releaseRecord, now int64) error {
+	rec.Undo = now
+	return x.put(undoingBucket, release.Bytes(), []byte{})
 }
