@@ -24,7 +24,7 @@ var ErrNone = errors.New("no router passes a port on")
 // ErrAddress says that the address of a router cannot be read.
 var ErrAddress = errors.New("not the address of a router")
 
-// Gateway is a router that can pass ports on.
+// Gateway is a router that can pass ports on. It is for one goroutine.
 type Gateway interface {
 	// Map has the router pass a port of its own on to this port of this machine, for a time,
 	// and returns where it does. That port is the same if it is free. The same call again
@@ -72,8 +72,7 @@ func Find(ctx context.Context, where string) (Gateway, error) {
 	return describedAt(ctx, at)
 }
 
-// search asks by both ways at once. Of two routers that answer the one that speaks UPnP is
-// taken: it says why it refuses.
+// search asks by both protocols at once, and keeps each that answers.
 func search(ctx context.Context) (Gateway, error) {
 	type found struct {
 		gateway Gateway
@@ -86,16 +85,24 @@ func search(ctx context.Context) (Gateway, error) {
 	}()
 	g, err := searchUPnP(ctx)
 	other := <-pmp
-	if err == nil {
+	switch {
+	case err == nil && other.err == nil:
+		return &either{g, other.gateway}, nil
+	case err == nil:
 		return g, nil
-	}
-	if other.err == nil {
+	case other.err == nil:
 		return other.gateway, nil
 	}
-	return nil, fmt.Errorf("%w: %w; %w", ErrNone, err, other.err)
+	return nil, both(err, other.err)
+}
+
+// both joins two errors that wrap ErrNone, and says ErrNone once.
+func both(first, second error) error {
+	return fmt.Errorf("%w; %s", first, strings.TrimPrefix(second.Error(), ErrNone.Error()+": "))
 }
 
 // oneLine keeps what a router says readable.
 func oneLine(err error) error {
-	return fmt.Errorf("%w: %.200s", ErrNone, strings.Join(strings.Fields(err.Error()), " "))
+	text := strings.ReplaceAll(err.Error(), ErrNone.Error()+": ", "")
+	return fmt.Errorf("%w: %.200s", ErrNone, strings.Join(strings.Fields(text), " "))
 }

@@ -23,9 +23,11 @@ func searchPMP(ctx context.Context) (Gateway, error) {
 	if err != nil {
 		return nil, oneLine(err)
 	}
-	_, at, _, err := routes.Route(net.IPv4zero)
+	// Linux routes 0.0.0.0 to loopback, so an address for documentation stands for the
+	// internet. Nothing is sent to it.
+	_, at, _, err := routes.Route(net.IPv4(192, 0, 2, 1))
 	if err != nil || at == nil {
-		return nil, fmt.Errorf("%w: this machine has no router", ErrNone)
+		return nil, fmt.Errorf("%w: this machine has no default route", ErrNone)
 	}
 	return newPMP(ctx, at)
 }
