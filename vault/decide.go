@@ -44,7 +44,7 @@ func (s *Session) decide(ctx context.Context, o *offering) (*decision, error) {
 	defer stop()
 	d := &decision{s: s, stop: stop, place: o.place(), entry: o.entry, link: o.link, combine: o.combine, ready: make(chan struct{})}
 	quorum := s.charter.Quorum()
-	wait := quorumWait{Enough: quorum, Grace: writeGrace, Limit: 2 * writeLimit}
+	wait := quorumWait{Enough: quorum, Grace: writeGrace, Limit: 2 * writeLimit, Absent: s.absent}
 	answers := gather(ctx, s.charter.Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
 		return struct{}{}, d.member(ctx, m, proposal)
 	})
@@ -56,6 +56,12 @@ func (s *Session) decide(ctx context.Context, o *offering) (*decision, error) {
 		return nil, refusal(answers, acks, quorum)
 	}
 	return d, nil
+}
+
+// absent reports whether a member did not answer the last Sync and is still not connected.
+func (s *Session) absent(m ledger.Member) bool {
+	silent := slices.ContainsFunc(s.heard, func(a answer[ledger.Heads]) bool { return a.Member.Node == m.Node && a.Err != nil })
+	return silent && s.host.At(m.Node) == ""
 }
 
 // member takes one member through both phases.

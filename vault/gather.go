@@ -2,6 +2,7 @@ package vault
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"holdfast/ledger"
@@ -23,6 +24,10 @@ type quorumWait struct {
 	// Beside is how many answers without error show that the members that are left hang: they
 	// have besideOthers more, or three times what the others took. 0 is no bound.
 	Beside int
+
+	// Absent reports a member that is known to be down. When enough have answered and only such
+	// members are left, they have askGrace instead of Grace. It may be nil.
+	Absent func(ledger.Member) bool
 }
 
 const besideOthers = 3 * time.Second
@@ -39,7 +44,9 @@ func gather[T any](ctx context.Context, members []ledger.Member, w quorumWait, a
 		a answer[T]
 	}
 	answers := make(chan indexed)
+	var left []int // members that have not answered
 	for i, m := range members {
+		left = append(left, i)
 		go func() {
 			v, err := ask(ctx, m)
 			answers <- indexed{i, answer[T]{m, v, err}}
@@ -60,6 +67,11 @@ func gather[T any](ctx context.Context, members []ledger.Member, w quorumWait, a
 		if good == w.Beside && got.a.Err == nil {
 			late := time.AfterFunc(max(besideOthers, 3*time.Since(begun)), cancel)
 			defer late.Stop()
+		}
+		left = slices.DeleteFunc(left, func(i int) bool { return i == got.i })
+		if good >= w.Enough && w.Absent != nil && !slices.ContainsFunc(left, func(i int) bool { return !w.Absent(members[i]) }) {
+			short := time.AfterFunc(askGrace, cancel)
+			defer short.Stop()
 		}
 	}
 	return out

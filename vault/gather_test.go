@@ -52,6 +52,24 @@ func TestGatherGivesUpTheSlow(t *testing.T) {
 	})
 }
 
+// A slow member has the whole grace, and one that is known to be down does not.
+func TestGatherDoesNotWaitForTheAbsent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		start := time.Now()
+		wait := quorumWait{Enough: 2, Grace: time.Minute, Limit: time.Hour, Absent: func(m ledger.Member) bool { return m.Name == "d" }}
+		answers := gather(t.Context(), someMembers(4), wait, func(ctx context.Context, m ledger.Member) (int, error) {
+			select {
+			case <-time.After(map[string]time.Duration{"c": 10 * time.Second, "d": time.Hour}[m.Name]):
+			case <-ctx.Done():
+			}
+			return 0, ctx.Err()
+		})
+		if took := time.Since(start); took != 10*time.Second+askGrace || succeeded(answers) != 3 {
+			t.Errorf("%d answers after %v", succeeded(answers), took)
+		}
+	})
+}
+
 func TestGatherHasALimit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		start := time.Now()
