@@ -111,10 +111,11 @@ func (c *commit) known(kind seal.Kind, id seal.ChunkID) bool {
 
 // findStored lists the segments that nothing is sent again of. Apart is what was placed
 // with fewer than n shards, if there are operators enough for all n now: so the same command
-// completes what it could not complete before. Left out is what nobody can bring back, because
+// completes what it could not complete before. A node that has refused does not count:
+// sending everything again would not help, and repair completes it when there is room. Left out is what nobody can bring back, because
 // the members find too many of its holders lost: the files may still be here.
 func (c *commit) findStored() {
-	whole := c.open.placer.takers()*c.share() >= c.charter.Coded().N
+	whole := c.open.placer.takers(c.refusers().Refused)*c.share() >= c.charter.Coded().N
 	lost := c.weights.lost()
 	for _, seg := range c.before.segments {
 		switch {

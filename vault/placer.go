@@ -73,11 +73,11 @@ func (p *placer) addWithout(silent placement.Candidate) {
 	}
 }
 
-// takers counts the operators who take shards now.
-func (p *placer) takers() int {
+// takers counts the operators who take shards now, apart from nodes that are known to refuse.
+func (p *placer) takers(refused func(node ident.PublicKey) bool) int {
 	takes := map[ident.PublicKey]bool{}
 	for _, c := range p.candidates {
-		if c.Space > 0 {
+		if c.Space > 0 && !refused(c.Node) {
 			takes[c.Operator] = true
 		}
 	}

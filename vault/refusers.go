@@ -1,9 +1,12 @@
 package vault
 
 import (
+	"fmt"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"sync"
 
@@ -12,21 +15,24 @@ import (
 	"holdfast/vault/object"
 )
 
-// refusers are the nodes that took nothing when they were last asked, a line each in a file
-// of the cache. Losing it costs some bytes that are sent in vain.
+// refusers are the nodes that have refused a row and taken none as large since: a quota that is
+// nearly used up still takes small ones. They are kept in a file of the cache, a line each.
+// Losing it costs some bytes that are sent in vain.
 type refusers struct {
 	path string
 
 	mu    sync.Mutex
-	nodes []string
+	nodes map[string]int // node -> bytes of the largest row that it has refused
 }
 
 const refusersName = "refusers"
 
 func (s *Session) refusers() object.Refusals {
-	r := &refusers{path: filepath.Join(s.home.cacheDir(s.vault), refusersName)}
-	if text, err := os.ReadFile(r.path); err == nil {
-		r.nodes = strings.Fields(string(text))
+	r := &refusers{path: filepath.Join(s.home.cacheDir(s.vault), refusersName), nodes: map[string]int{}}
+	text, _ := os.ReadFile(r.path) // a cache
+	for line := range strings.Lines(string(text)) {
+		node, size, _ := strings.Cut(strings.TrimSpace(line), " ")
+		r.nodes[node], _ = strconv.Atoi(size) // 0 where earlier versions wrote none
 	}
 	return r
 }
@@ -35,21 +41,26 @@ func (s *Session) refusers() object.Refusals {
 func (r *refusers) Refused(node ident.PublicKey) bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	return slices.Contains(r.nodes, node.String())
+	_, ok := r.nodes[node.String()]
+	return ok
 }
 
 // Note implements object.Refusals.
-func (r *refusers) Note(node ident.PublicKey, refuses bool) {
+func (r *refusers) Note(node ident.PublicKey, size int, refuses bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	i := slices.Index(r.nodes, node.String())
+	largest, known := r.nodes[node.String()]
 	switch {
-	case refuses == (i >= 0):
-		return
-	case refuses:
-		r.nodes = append(r.nodes, node.String())
+	case refuses && size > largest:
+		r.nodes[node.String()] = size
+	case !refuses && known && size >= largest:
+		delete(r.nodes, node.String())
 	default:
-		r.nodes = slices.Delete(r.nodes, i, i+1)
+		return
 	}
-	_ = atomicfile.WriteFile(r.path, []byte(strings.Join(r.nodes, "\n")), 0o600) // a full cache stops nothing
+	var text []byte
+	for _, node := range slices.Sorted(maps.Keys(r.nodes)) {
+		text = fmt.Appendln(text, node, r.nodes[node])
+	}
+	_ = atomicfile.WriteFile(r.path, text, 0o600) // a full cache stops nothing
 }

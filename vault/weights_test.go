@@ -94,7 +94,7 @@ func TestPlacerKnowsStates(t *testing.T) {
 	for _, c := range p.candidates {
 		space = append(space, c.Space)
 	}
-	if len(p.candidates) != 4 || space[0] == 0 || space[1] != 0 || space[2] != 0 || space[3] == 0 || p.takers() != 2 || p.candidates[0].Weight != 40 {
+	if len(p.candidates) != 4 || space[0] == 0 || space[1] != 0 || space[2] != 0 || space[3] == 0 || p.takers(func(ident.PublicKey) bool { return false }) != 2 || p.candidates[0].Weight != 40 {
 		t.Fatalf("candidates %+v", p.candidates)
 	}
 	placed, err := p.Place(0)
@@ -122,7 +122,7 @@ func TestPlacerKnowsWhomMembersRefuse(t *testing.T) {
 	c := ledger.NodeCertificate{Network: v.Charter.Network, Operator: other, Expires: ledger.Never}
 	for node, takes := range map[ident.PublicKey]bool{{2}: true, v.Charter.Members[0].Node: false} {
 		c.Node = node
-		if got := s.newPlacer([16]byte{1}, []p2p.Node{{Certificate: c, Space: 1 << 30}}).takers() > 0; got != takes {
+		if got := s.newPlacer([16]byte{1}, []p2p.Node{{Certificate: c, Space: 1 << 30}}).takers(func(ident.PublicKey) bool { return false }) > 0; got != takes {
 			t.Errorf("node %s takes shards: %v", node.Short(), got)
 		}
 	}

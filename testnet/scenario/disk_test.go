@@ -188,6 +188,39 @@ func TestCacheDeletedBetweenCommands(t *testing.T) {
 	must(t, w.RestoreAll(t.Context()))
 }
 
+// A node whose quota is nearly used up offers space and takes small rows. The files are stored once
+// all the same, and repair completes them when the quota is raised.
+func TestQuotaCausesNoWaste(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4, Node: soakPace}, Seed: newSeed(t)})
+	w.complete(t)
+	allow := func(quota string) {
+		s, err := node.Ask(t.Context(), w.Net.NodeDir("node-3"))
+		must(t, err)
+		r, err := w.Machine.Run(t.Context(), "node", "allow", s.Vaults[0].Vault, "--quota", quota, "--dir", w.Net.NodeDir("node-3"))
+		wantCode(t, r, err, 0)
+	}
+	allow("8MiB")
+	must(t, os.WriteFile(filepath.Join(w.Tree.Dir, "large"), noise(20<<20, 1), 0o600))
+	var stored []int64
+	for range 4 {
+		r, err := w.Backup(t.Context(), nil)
+		wantCode(t, r, err, 0)
+		if r.Complete {
+			t.Fatalf("the quota has refused nothing: %v", r)
+		}
+		s, err := node.Ask(t.Context(), w.Net.NodeDir("node-1"))
+		must(t, err)
+		stored = append(stored, s.Vaults[0].Bytes)
+	}
+	if stored[3]-stored[0] > 1<<20 {
+		t.Errorf("bytes on another node after each run: %v", stored)
+	}
+	allow("1GiB")
+	_, err := w.Whole(t.Context())
+	must(t, err)
+}
+
 // While a node that is needed refuses, a backup is not complete, and its files are not stored anew by
 // each run.
 func TestRefusalCausesNoWaste(t *testing.T) {

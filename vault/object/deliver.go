@@ -209,7 +209,7 @@ func (d *delivery) shard(ctx context.Context, shard int, node ident.PublicKey) o
 		var took time.Duration
 		if took, err = d.send(ctx, shard, node); err == nil {
 			d.s.batch.targets.succeed(node)
-			d.w.cfg.Refusals.Note(node, false)
+			d.w.cfg.Refusals.Note(node, len(d.s.rows[shard]), false)
 			d.w.cfg.Counters.Placed.Add(int64(len(d.s.rows[shard])))
 			return outcome{shard: shard, node: node, took: took}
 		}
@@ -220,7 +220,7 @@ func (d *delivery) shard(ctx context.Context, shard int, node ident.PublicKey) o
 			continue
 		}
 		if refuses(err) {
-			d.w.cfg.Refusals.Note(node, true)
+			d.w.cfg.Refusals.Note(node, len(d.s.rows[shard]), true)
 		}
 		node, ok = d.s.batch.targets.after(d.s.number, shard, node, err)
 	}

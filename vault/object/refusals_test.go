@@ -17,7 +17,7 @@ type noted struct{ nodes sync.Map }
 
 func (n *noted) Refused(node ident.PublicKey) bool { _, ok := n.nodes.Load(node); return ok }
 
-func (n *noted) Note(node ident.PublicKey, refuses bool) {
+func (n *noted) Note(node ident.PublicKey, _ int, refuses bool) {
 	if refuses {
 		n.nodes.Store(node, true)
 	} else {
