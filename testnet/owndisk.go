@@ -124,7 +124,12 @@ func (n *Network) mendDisk(ctx context.Context, name string) error {
 	if err := n.runner.kill(ctx, name, n.NodeDir(name)); err != nil {
 		return err
 	}
-	return errors.Join(unmountImage(volume), mountImage(n.image(name), volume))
+	if err := unmountImage(volume); err != nil {
+		return err
+	}
+	// A mount namespace made since has a copy of the mount, which keeps the file system read-only.
+	// Removing the mount point ends every copy.
+	return errors.Join(os.Remove(volume), os.Mkdir(volume, 0o700), mountImage(n.image(name), volume))
 }
 
 // takeDisk moves the volume of a node that has ended back to where it was.

@@ -2,12 +2,28 @@ package testnet
 
 import (
 	"errors"
+	"os/exec"
 	"path/filepath"
 	"testing"
 
 	"holdfast/node"
 	"holdfast/store/disk"
 )
+
+// copyMounts keeps a copy of all mounts until the test ends, as a service or container does that
+// is started meanwhile.
+func copyMounts(t *testing.T) {
+	t.Helper()
+	c := exec.Command("unshare", "--mount", "sh", "-c", "echo; read end")
+	in, err := c.StdinPipe()
+	must(t, err)
+	out, err := c.StdoutPipe()
+	must(t, err)
+	must(t, c.Start())
+	t.Cleanup(func() { in.Close(); c.Wait() })
+	_, err = out.Read(make([]byte, 1))
+	must(t, err)
+}
 
 // A node's disk becomes read-only and full, and its index is cut short; each time the
 // node says so or goes on, and is healed. In the end the volume is where it was.
@@ -49,6 +65,7 @@ func TestMachineFails(t *testing.T) {
 			t.Fatal(err)
 		}
 		says("disk")
+		copyMounts(t)
 		heal()
 	}
 	must(t, n.Down(t.Context()))
