@@ -10,6 +10,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/testnet"
+	"holdfast/vault/local"
 )
 
 // BenchmarkAppend makes an entry of a small commit final, when its segments are stored
@@ -25,14 +26,14 @@ func BenchmarkAppend(b *testing.B) {
 			b.Error(err)
 		}
 	})
-	home := Home{Dir: filepath.Join(b.TempDir(), "home"), Cache: b.TempDir()}
-	_, _, err = home.Create(b.Context(), Create{
-		Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "x", KeepKit: func(Kit) error { return nil },
+	home := local.Home{Dir: filepath.Join(b.TempDir(), "home"), Cache: b.TempDir()}
+	_, _, err = Create(b.Context(), home, CreateOptions{
+		Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "x", KeepKit: func(local.Kit) error { return nil },
 	})
 	if err != nil {
 		b.Fatal(err)
 	}
-	s, err := home.Open(b.Context(), "shop", Options{})
+	s, err := Open(b.Context(), home, "shop", local.Options{})
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -46,7 +47,7 @@ func BenchmarkAppend(b *testing.B) {
 		c, p := prepareSmall(b, s)
 		b.StartTimer()
 		begin := time.Now()
-		final, err := s.append(b.Context(), s.profile.Device, p.entry, p.encoded)
+		final, err := s.Append(b.Context(), s.Profile.Device, p.entry, p.encoded)
 		if err != nil || !final.OnAll() {
 			b.Fatalf("%d acks, %v", final.Acks, err)
 		}

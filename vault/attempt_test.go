@@ -8,14 +8,18 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/testnet"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 )
 
 // secondEntry is another entry for the same height: the draft of the first is lost.
 func (m interrupted) secondEntry(t *testing.T, s *Session, text string) (ident.Signed, []byte) {
 	t.Helper()
-	if err := s.dropDraft(); err != nil {
+	if err := s.DropDraft(); err != nil {
 		t.Fatal(err)
 	}
 	return m.prepareEntry(t, s, text)
@@ -27,22 +31,19 @@ func TestSplitVotes(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
-	voteOf(t, s, s.charter.Members[:2], one, body)
+	voteOf(t, s, s.Charter().Members[:2], one, body)
 	two, body := m.secondEntry(t, s, "two")
-	voteOf(t, s, s.charter.Members[2:], two, body)
+	voteOf(t, s, s.Charter().Members[2:], two, body)
 	s.Close()
 	m.wantHead(t, two.CID())
 	s = m.begin(t)
-	if head, _ := s.history.head(s.lane()); head.Entry.Height != 2 {
+	if head, _ := s.History.Head(s.Device()); head.Entry.Height != 2 {
 		t.Errorf("height %d", head.Entry.Height)
 	}
 	// That the device has signed two is known, proved, and told once.
 	got := s.Evidence(t.Context())
-	if len(got) != 1 || got[0].Place.Lane != s.lane() || got[0].Place.Height != 1 || got[0].Device != "x" || got[0].Members != nil {
+	if len(got) != 1 || got[0].Place.Lane != s.Device() || got[0].Place.Height != 1 || got[0].Device != "x" || got[0].Members != nil {
 		t.Errorf("%+v", got)
-	}
-	if _, ok := s.accusation(append(got[0].Proof, 0)); ok {
-		t.Error("no proof is taken for one")
 	}
 }
 
@@ -51,15 +52,15 @@ func TestSplitVotesAndNoDraft(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
-	voteOf(t, s, s.charter.Members[:2], one, body)
+	voteOf(t, s, s.Charter().Members[:2], one, body)
 	two, body := m.secondEntry(t, s, "two")
-	voteOf(t, s, s.charter.Members[2:], two, body)
-	if err := s.dropDraft(); err != nil {
+	voteOf(t, s, s.Charter().Members[2:], two, body)
+	if err := s.DropDraft(); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
 	s = m.begin(t)
-	head, _ := s.history.head(s.lane())
+	head, _ := s.History.Head(s.Device())
 	if head.CID != one.CID() && head.CID != two.CID() {
 		t.Errorf("head %v", head.CID)
 	}
@@ -71,16 +72,16 @@ func TestHiddenCertificate(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
-	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.charter)
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.Charter())
 	if err != nil {
 		t.Fatal(err)
 	}
-	hiding := s.charter.Members[0]
-	if _, err := s.member(hiding).Certify(t.Context(), s.vault, cert); err != nil {
+	hiding := s.Charter().Members[0]
+	if _, err := s.Member(hiding).Certify(t.Context(), s.Vault(), cert); err != nil {
 		t.Fatal(err)
 	}
-	elsewhere := Home{Dir: m.home.Dir, Cache: t.TempDir()}
-	reader, err := elsewhere.Open(t.Context(), "shop", m.opts)
+	elsewhere := local.Home{Dir: m.home.Dir, Cache: t.TempDir()}
+	reader, err := Open(t.Context(), elsewhere, "shop", m.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -88,32 +89,33 @@ func TestHiddenCertificate(t *testing.T) {
 	if err := reader.followFrom(t, hiding); err != nil {
 		t.Fatal(err)
 	}
+	heads := filepath.Join(m.home.VaultDir("shop"), replica.RememberedName)
+	old := wire.MustEncode(map[string]any{"v": 1, "lanes": []any{map[string]any{"lane": s.Device(), "height": 1, "entry": one.CID()}}})
 	m.breakNode(t, hiding)
 	two, _ := m.secondEntry(t, s, "two")
 	s.Close()
 	s = m.begin(t)
-	if head, _ := s.history.head(s.lane()); head.CID != two.CID() {
+	if head, _ := s.History.Head(s.Device()); head.CID != two.CID() {
 		t.Fatalf("head %v", head.CID)
 	}
 	m.heal(t, hiding)
 	s.Close()
-	if head, _ := reader.history.head(reader.lane()); head.CID != one.CID() {
+	if head, _ := reader.History.Head(reader.Device()); head.CID != one.CID() {
 		t.Errorf("the reader has seen %v", head.CID)
 	}
 	if _, err := reader.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if head, _ := reader.history.head(reader.lane()); head.CID != two.CID() {
+	if head, _ := reader.History.Head(reader.Device()); head.CID != two.CID() {
 		t.Errorf("the reader stays at %v", head.CID)
 	}
 	reader.Close()
 	// One that remembers the first entry, and has lost its cache, goes over as well.
-	old := remembered{V: 1, Lanes: []rememberedLane{{reader.lane(), 1, one.CID()}}}
-	if err := writeRemembered(filepath.Join(m.home.vaultDir("shop"), rememberedName), old); err != nil {
+	if err := os.WriteFile(heads, old, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	elsewhere.Cache = t.TempDir()
-	if reader, err = elsewhere.Open(t.Context(), "shop", m.opts); err != nil {
+	if reader, err = Open(t.Context(), elsewhere, "shop", m.opts); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := reader.Sync(t.Context()); err != nil {
@@ -133,24 +135,24 @@ func TestOvertaken(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
-	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.charter)
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.Charter())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.member(s.charter.Members[0]).Certify(t.Context(), s.vault, cert); err != nil {
+	if _, err := s.Member(s.Charter().Members[0]).Certify(t.Context(), s.Vault(), cert); err != nil {
 		t.Fatal(err)
 	}
 	two, body := m.secondEntry(t, s, "two")
-	m.breakNode(t, s.charter.Members[3])
-	_, err = s.offer(t.Context(), s.profile.Device, two, body)
-	if !errors.Is(err, ErrOvertaken) {
+	m.breakNode(t, s.Charter().Members[3])
+	_, err = s.Offer(t.Context(), s.Profile.Device, two, body)
+	if !errors.Is(err, replica.ErrOvertaken) {
 		t.Fatalf("%v", err)
 	}
-	if head, _ := s.history.head(s.lane()); head.CID != one.CID() {
+	if head, _ := s.History.Head(s.Device()); head.CID != one.CID() {
 		t.Errorf("head %v", head.CID)
 	}
 	s.Close()
-	m.heal(t, s.charter.Members[3])
+	m.heal(t, s.Charter().Members[3])
 	m.wantHead(t, one.CID())
 }
 
@@ -163,21 +165,13 @@ func TestAcksAreLost(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	link, err := s.wholeLink(t.Context(), r.Final.Link)
+	link, err := s.WholeLink(t.Context(), r.Final.Link)
 	if err != nil {
 		t.Fatal(err)
 	}
-	for range 2 { // the first leaves certificates of attempt 1, the second floors above
-		o := s.newOffering(s.profile.Device, r.Final.Link.Entry, link.Entry, link.Body)
-		if free, err := o.next(t.Context()); free || err != nil {
-			t.Fatal(free, err)
-		}
-		if o.floor == 0 {
-			if _, err := o.run(t.Context()); err != nil {
-				t.Fatal(err)
-			}
-		}
-	}
+	at := placeOf(s, r.Final.Link.Entry, 1)
+	certify(t, s, s.Profile.Device, ledger.Proposal{Place: at, Entry: r.Final.Link.CID, Reports: promise(t, s, s.Profile.Device, at)}, link)
+	promise(t, s, s.Profile.Device, placeOf(s, r.Final.Link.Entry, 2))
 	s.Close()
 	s = m.begin(t)
 	defer s.Close()
@@ -185,27 +179,6 @@ func TestAcksAreLost(t *testing.T) {
 	if err != nil || r.Final.Link.Entry.Height != 2 {
 		t.Fatalf("height %d, %v", r.Final.Link.Entry.Height, err)
 	}
-	if _, err := os.Stat(s.draftPath()); err == nil {
-		s.settle()
-	}
-}
-
-// TestFloorsAreHearsay: what no clock can have opened does not move the next attempt.
-func TestFloorsAreHearsay(t *testing.T) {
-	m := newInterrupted(t)
-	s := m.begin(t)
-	one, body := m.prepareEntry(t, s, "one")
-	e, err := ledger.VerifyEntry(one)
-	if err != nil {
-		t.Fatal(err)
-	}
-	o := s.newOffering(s.profile.Device, e, one, body)
-	o.floor = 1 << 60
-	if free, err := o.next(t.Context()); !free || err != nil || o.attempt != 1 {
-		t.Errorf("attempt %d, %v, %v", o.attempt, free, err)
-	}
-	s.Close()
-	m.wantHead(t, one.CID())
 }
 
 // TestLockedAtTheLastAttempt: the members have promised to sign nothing below the last
@@ -213,16 +186,12 @@ func TestFloorsAreHearsay(t *testing.T) {
 func TestLockedAtTheLastAttempt(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
-	one, body := m.prepareEntry(t, s, "one")
+	one, _ := m.prepareEntry(t, s, "one")
 	e, err := ledger.VerifyEntry(one)
 	if err != nil {
 		t.Fatal(err)
 	}
-	o := s.newOffering(s.profile.Device, e, one, body)
-	o.attempt = ledger.Millis(s.options.Now())
-	if _, err := o.collect(t.Context()); err != nil {
-		t.Fatal(err)
-	}
+	promise(t, s, s.Profile.Device, placeOf(s, e, ledger.Millis(s.Options.Now())))
 	s.Close()
 	m.wantHead(t, one.CID())
 }
@@ -231,12 +200,13 @@ func TestLockedAtTheLastAttempt(t *testing.T) {
 // nobody.
 func (s *Session) followFrom(t *testing.T, m ledger.Member) error {
 	t.Helper()
-	if err := s.host.Start(t.Context()); err != nil {
+	if err := s.Host.Start(t.Context()); err != nil {
 		return err
 	}
-	unproved, first := map[ident.PublicKey]error{}, []claim{{m, 1}}
-	err := errors.Join(s.pullLane(t.Context(), s.charter.Owner, first, unproved), s.pullLane(t.Context(), s.lane(), first, unproved))
-	return errors.Join(err, unproved[m.Node])
+	claimed := ledger.Heads{Lanes: []ledger.LaneHead{{Lane: s.Charter().Owner, Height: 1}, {Lane: s.Device(), Height: 1}}}
+	answers := []poll.Answer[ledger.Heads]{{Member: m, Value: claimed}}
+	_, err := s.Pull(t.Context(), answers)
+	return errors.Join(err, answers[0].Err)
 }
 
 func (m interrupted) breakNode(t *testing.T, member ledger.Member) {
@@ -256,14 +226,66 @@ func (m interrupted) heal(t *testing.T, member ledger.Member) {
 // heightAt is what a member says of this machine's lane.
 func (m interrupted) heightAt(t *testing.T, s *Session, member ledger.Member) int64 {
 	t.Helper()
-	answers, _, err := s.askHeads(t.Context())
+	answers, _, err := s.AskHeads(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, a := range answers {
 		if a.Member.Node == member.Node && a.Err == nil {
-			return laneHeight(a.Value, s.lane())
+			return a.Value.Lane(s.Device()).Height
 		}
 	}
 	return -1
+}
+
+func placeOf(s *Session, e ledger.Entry, attempt int64) ledger.Place {
+	return ledger.Place{Vault: s.Vault(), Charter: s.Charter().CID(), Lane: e.Lane, Height: e.Height, Attempt: attempt}
+}
+
+// promise has all members promise to sign nothing below an attempt, and returns their reports.
+func promise(t *testing.T, s *Session, key ident.PrivateKey, at ledger.Place) (reports []ident.Signed) {
+	t.Helper()
+	question, err := ledger.SignAttempt(key, ledger.Attempt{Place: at})
+	must(t, err)
+	for _, m := range s.Charter().Members {
+		report, err := s.Member(m).Report(t.Context(), s.Vault(), question)
+		must(t, err)
+		reports = append(reports, report)
+	}
+	return reports
+}
+
+// certificate collects all members' votes for a proposal.
+func certificate(t *testing.T, s *Session, key ident.PrivateKey, p ledger.Proposal, l ledger.Link) []byte {
+	t.Helper()
+	proposal, err := ledger.SignProposal(key, p)
+	must(t, err)
+	var votes []ident.Signed
+	for _, m := range s.Charter().Members {
+		vote, err := s.AskVote(t.Context(), m, p.Place, proposal, l)
+		must(t, err)
+		votes = append(votes, vote)
+	}
+	cert, err := ledger.NewCertificate(votes, s.Charter())
+	must(t, err)
+	return cert
+}
+
+// certify takes a proposal through both phases at all members, and returns its link with their acks.
+func certify(t *testing.T, s *Session, key ident.PrivateKey, p ledger.Proposal, l ledger.Link) ledger.Link {
+	t.Helper()
+	l.Cert = certificate(t, s, key, p, l)
+	for _, m := range s.Charter().Members {
+		ack, err := s.Member(m).Certify(t.Context(), s.Vault(), l.Cert)
+		must(t, err)
+		l.Acks = append(l.Acks, ack)
+	}
+	return l
+}
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
 }

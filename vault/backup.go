@@ -11,7 +11,11 @@ import (
 
 	"holdfast/internal/typed"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/content"
 	"holdfast/vault/object"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
 
@@ -42,8 +46,8 @@ type Backup struct {
 	// KeepBytes is what a last checkpoint is made for when the context ends; 0 is 64 MiB.
 	KeepBytes int64
 
-	Checkpoint func(Snapshot) // told of each checkpoint, by another goroutine; may be nil
-	Continues  func(Snapshot) // told of the checkpoint of an earlier run that this one goes on from; may be nil
+	Checkpoint func(catalog.Snapshot) // told of each checkpoint, by another goroutine; may be nil
+	Continues  func(catalog.Snapshot) // told of the checkpoint of an earlier run that this one goes on from; may be nil
 }
 
 // Defaults of Backup, and how long the work may go on when the context has ended.
@@ -65,10 +69,10 @@ func (b Backup) withDefaults() Backup {
 		b.KeepBytes = keepBytes
 	}
 	if b.Checkpoint == nil {
-		b.Checkpoint = func(Snapshot) {}
+		b.Checkpoint = func(catalog.Snapshot) {}
 	}
 	if b.Continues == nil {
-		b.Continues = func(Snapshot) {}
+		b.Continues = func(catalog.Snapshot) {}
 	}
 	return b
 }
@@ -76,7 +80,7 @@ func (b Backup) withDefaults() Backup {
 // Result is what an acknowledged backup is. Whoever holds one holds a promise: a
 // quorum has the certificate, and the shards are on disk.
 type Result struct {
-	Final      Final
+	Final      replica.Final
 	Snapshot   snapshot.Snapshot
 	Unread     []snapshot.Unread
 	Notes      snapshot.Notes
@@ -95,29 +99,29 @@ func (r Result) Complete() bool { return r.Durability.Missing == 0 && r.Final.On
 
 // Begin prepares this device to add: one writer on this machine, a view of the
 // ledger that is up to date, and no loose end of an interrupted run.
-func (s *Session) Begin(ctx context.Context) (Standing, error) {
+func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
 	if r := s.Rights(); !r.CanAppend() {
-		return Standing{}, fmt.Errorf("%w: its grant says %q", ErrNoRight, r)
+		return poll.Standing{}, fmt.Errorf("%w: its grant says %q", replica.ErrNoRight, r)
 	}
-	if err := s.claimLane(ctx); err != nil {
-		return Standing{}, err
+	if err := s.ClaimLane(ctx); err != nil {
+		return poll.Standing{}, err
 	}
-	s.lookAhead()
-	st, err := s.syncPatiently(ctx)
+	s.Holders.Prefetch()
+	st, err := s.SyncPatiently(ctx)
 	if err != nil {
 		return st, err
 	}
-	if err := s.allowed(); err != nil {
+	if err := s.CheckGrant(); err != nil {
 		return st, err
 	}
-	if err := s.profile.checkKeys(); err != nil {
+	if err := s.Profile.CheckKeys(); err != nil {
 		return st, err
 	}
-	if err := s.warnLost(); err != nil {
+	if err := s.WarnLost(); err != nil {
 		return st, err
 	}
-	s.learnWeights(ctx)
-	return st, s.resume(ctx)
+	s.Holders.LearnWeights(ctx)
+	return st, s.Resume(ctx)
 }
 
 // Backup stores files or a stream and returns when a quorum has the certificate.
@@ -198,8 +202,8 @@ func (k sink) Tree(ctx context.Context, p []byte) (seal.ChunkID, error) { return
 // Given are the paths that are to be read.
 func (s *Session) describe(b Backup) (snap snapshot.Snapshot, given []string, err error) {
 	snap = snapshot.Snapshot{
-		Vault: s.vault, Lane: s.lane(), Host: b.Host, Tags: typed.Names(strings.Join(b.Tags, ",")), Program: b.Program,
-		Time: snapshot.TimeOf(s.options.Now()),
+		Vault: s.Vault(), Lane: s.Device(), Host: b.Host, Tags: typed.Names(strings.Join(b.Tags, ",")), Program: b.Program,
+		Time: snapshot.TimeOf(s.Options.Now()),
 	}
 	if snap.Host == "" {
 		snap.Host, _ = os.Hostname()
@@ -248,7 +252,7 @@ func (c *commit) archive(ctx context.Context) (snapshot.Snapshot, []snapshot.Unr
 }
 
 func (c *commit) stream(ctx context.Context, snap snapshot.Snapshot) (snapshot.Snapshot, []snapshot.Unread, error) {
-	r, sum := c.job.Stream, newPlainSum(c.job.Object)
+	r, sum := c.job.Stream, content.NewPlainSum(c.job.Object)
 	var err error
 	snap.Root, snap.Stats, err = c.archiver.Stream(ctx, c.job.Name, io.TeeReader(r, sum))
 	if err == nil && snap.Stats.Bytes == 0 && !c.job.AllowEmpty {

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/seal"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
 
@@ -58,11 +59,11 @@ func BenchmarkFirstByte(b *testing.B) {
 	if _, err := s.Sync(b.Context()); err != nil {
 		b.Fatal(err)
 	}
-	snap, err := s.Resolve(b.Context(), "latest", vault.Filter{})
+	snap, err := s.Catalog.Resolve(b.Context(), "latest", catalog.Filter{})
 	if err != nil {
 		b.Fatal(err)
 	}
-	v, err := s.Read(b.Context(), snap, nil)
+	v, err := s.Catalog.Read(b.Context(), snap, nil)
 	if err != nil {
 		b.Fatal(err)
 	}
@@ -70,7 +71,7 @@ func BenchmarkFirstByte(b *testing.B) {
 	v.Close()
 	random := mathrand.New(mathrand.NewPCG(1, 1))
 	for b.Loop() {
-		v, err := s.Read(b.Context(), snap, nil)
+		v, err := s.Catalog.Read(b.Context(), snap, nil)
 		if err != nil {
 			b.Fatal(err)
 		}
@@ -85,7 +86,7 @@ func BenchmarkFirstByte(b *testing.B) {
 var errEnough = errors.New("that is enough")
 
 // rowsOf returns the rows of the one file of a snapshot.
-func rowsOf(b *testing.B, v *vault.View, root seal.ChunkID, file string) []byte {
+func rowsOf(b *testing.B, v *catalog.View, root seal.ChunkID, file string) []byte {
 	var all []byte
 	err := snapshot.Walk(b.Context(), v, root, "/", func(path string, n *snapshot.Node) error {
 		if filepath.Base(path) != filepath.Base(file) {

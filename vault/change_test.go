@@ -11,18 +11,21 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
+	"holdfast/vault/local"
 )
 
 // change runs one change in a session of its own.
-func (m *merchant) change(c vault.Change) (vault.Changed, error) {
+func (m *merchant) change(c charters.Change) (charters.Changed, error) {
 	m.t.Helper()
 	s := m.open()
 	defer s.Close()
-	return s.Change(m.t.Context(), m.kit.Entropy, c)
+	return s.Charters.Change(m.t.Context(), m.kit.Entropy, c)
 }
 
-func (m *merchant) changed(c vault.Change) ledger.Charter {
+func (m *merchant) changed(c charters.Change) ledger.Charter {
 	m.t.Helper()
 	out, err := m.change(c)
 	if err != nil || !out.Done {
@@ -35,10 +38,10 @@ func (m *merchant) changed(c vault.Change) ledger.Charter {
 func createOn(t testing.TB, n *testnet.Network, cooling time.Duration, operators ...ident.PublicKey) *merchant {
 	t.Helper()
 	m := emptyMachine(t, n)
-	_, _, err := m.home.Create(t.Context(), vault.Create{
+	_, _, err := vault.Create(t.Context(), m.home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap()[:1], Retention: time.Hour, Cooling: cooling, Rights: ledger.Full, Device: "machine",
 		Operators: operators, Options: m.options(),
-		KeepKit: func(k vault.Kit) error { m.kit = k; return nil },
+		KeepKit: func(k local.Kit) error { m.kit = k; return nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -62,9 +65,9 @@ func TestChangeRenews(t *testing.T) {
 	m := createVault(t, n)
 	tree := makeTree(t, 31)
 	m.backup(tree)
-	other := m.joined("host", vault.NewDevice{Rights: ledger.Full})
+	other := m.joined("host", devices.NewDevice{Rights: ledger.Full})
 	before := m.charter()
-	next := m.changed(vault.Change{Renew: true})
+	next := m.changed(charters.Change{Renew: true})
 	if next.Number != 2 || next.Prev != before.CID() {
 		t.Fatalf("charter %d after %s", next.Number, next.Prev)
 	}
@@ -81,12 +84,12 @@ func TestChangeRenews(t *testing.T) {
 		t.Errorf("freshness %v", st.Freshness)
 	}
 	empty := emptyMachine(t, n)
-	got, err := empty.home.Claim(t.Context(), vault.Claim{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()})
+	got, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()})
 	if err != nil || got.Charter.CID() != next.CID() || got.Standing.Freshness != ledger.FreshProven {
 		t.Fatalf("charter %d, %+v, %v", got.Charter.Number, got.Standing, err)
 	}
 	empty.restore(r.ID(), tree)
-	if again := m.changed(vault.Change{}); again.CID() != next.CID() {
+	if again := m.changed(charters.Change{}); again.CID() != next.CID() {
 		t.Error("a change of nothing changes the charter")
 	}
 }
@@ -104,7 +107,7 @@ func TestChangeBringsBackAMember(t *testing.T) {
 	if _, err := n.Heal(t.Context(), "node-2"); err != nil {
 		t.Fatal(err)
 	}
-	if next := m.changed(vault.Change{Renew: true}); next.Number != 2 {
+	if next := m.changed(charters.Change{Renew: true}); next.Number != 2 {
 		t.Fatalf("charter %d", next.Number)
 	}
 	if r := m.backup(tree, makeTree(t, 39)); !r.Complete() {
@@ -120,7 +123,7 @@ func TestChangeInterrupted(t *testing.T) {
 	tree := makeTree(t, 35)
 	m.backup(tree)
 	s := m.open()
-	if err := s.FreezeFor(t.Context(), m.kit.Entropy, vault.Change{Renew: true}); err != nil {
+	if err := s.FreezeFor(t.Context(), m.kit.Entropy, charters.Change{Renew: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
@@ -130,7 +133,7 @@ func TestChangeInterrupted(t *testing.T) {
 		t.Errorf("a backup under a frozen charter: %v", err)
 	}
 	m.restore("latest", tree)
-	if next := m.changed(vault.Change{Alter: func(c *ledger.Charter) error { c.Retention = 7200; return nil }}); next.Number != 2 || next.Retention != 7200 {
+	if next := m.changed(charters.Change{Alter: func(c *ledger.Charter) error { c.Retention = 7200; return nil }}); next.Number != 2 || next.Retention != 7200 {
 		t.Errorf("charter %d, retention %d", next.Number, next.Retention)
 	}
 	if err := m.tryBackup([]byte("afterwards")); err != nil {
@@ -145,7 +148,7 @@ func TestChangeUntold(t *testing.T) {
 	tree := makeTree(t, 35)
 	m.backup(tree)
 	s := m.open()
-	if err := s.KeepUntold(t.Context(), m.kit.Entropy, vault.Change{Renew: true}); err != nil {
+	if err := s.KeepUntold(t, m.kit.Entropy, charters.Change{Renew: true}); err != nil {
 		t.Fatal(err)
 	}
 	if err := s.Close(); err != nil {
@@ -177,7 +180,7 @@ func TestChangeReplacesAMember(t *testing.T) {
 	m := createOn(t, n, 0, all[:4]...)
 	tree := makeTree(t, 33)
 	m.backup(tree)
-	replace := vault.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[4]}, Rotate: true}
+	replace := charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[4]}, Rotate: true}
 	next := m.changed(replace)
 	if _, ok := next.Member(all[0]); ok || len(next.Members) != 4 || next.Identity != 2 {
 		t.Fatalf("members %v, identity %d", next.Members, next.Identity)
@@ -188,15 +191,15 @@ func TestChangeReplacesAMember(t *testing.T) {
 	}
 	m.restore("latest", tree)
 	empty := emptyMachine(t, n)
-	if _, err := empty.home.Claim(t.Context(), vault.Claim{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
+	if _, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
 		t.Fatal(err)
 	}
 	empty.restore("latest", tree)
 	// One more of the first members cannot go without anybody's consent.
-	if _, err := m.change(vault.Change{Remove: all[1:2]}); !errors.Is(err, vault.ErrUnguarded) {
+	if _, err := m.change(charters.Change{Remove: all[1:2]}); !errors.Is(err, charters.ErrUnguarded) {
 		t.Errorf("a second member is removed: %v", err)
 	}
-	if _, err := m.change(vault.Change{Replace: map[ident.PublicKey]ident.PublicKey{{1}: {2}}}); !errors.Is(err, vault.ErrNoMember) {
+	if _, err := m.change(charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{{1}: {2}}}); !errors.Is(err, charters.ErrNoMember) {
 		t.Errorf("nobody is replaced: %v", err)
 	}
 	// A member that has joined later and is away holds no change up.
@@ -204,7 +207,7 @@ func TestChangeReplacesAMember(t *testing.T) {
 	if _, err := n.Break(t.Context(), testnet.Kill, "operator="+late.Name); err != nil {
 		t.Fatal(err)
 	}
-	if next := m.changed(vault.Change{Rotate: true}); next.Identity != 3 {
+	if next := m.changed(charters.Change{Rotate: true}); next.Identity != 3 {
 		t.Errorf("charter %d, identity %d", next.Number, next.Identity)
 	}
 }
@@ -215,8 +218,8 @@ func TestChangeReplacesAMember(t *testing.T) {
 func TestChangeThatLowers(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	m := createOn(t, n, 0, operatorsOf(t, n)...)
-	lower := vault.Change{Alter: func(c *ledger.Charter) error { c.Retention = 60; return nil }}
-	if _, err := m.change(lower); !errors.Is(err, vault.ErrUnguarded) {
+	lower := charters.Change{Alter: func(c *ledger.Charter) error { c.Retention = 60; return nil }}
+	if _, err := m.change(lower); !errors.Is(err, charters.ErrUnguarded) {
 		t.Fatalf("retention is lowered without guardians: %v", err)
 	}
 	keys, appoint := appointing(t, m)
@@ -225,25 +228,25 @@ func TestChangeThatLowers(t *testing.T) {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	out, err = m.change(lower)
-	if !errors.Is(err, vault.ErrWaits) || out.Done || !out.Request.Defined() {
+	if !errors.Is(err, charters.ErrWaits) || out.Done || !out.Request.Defined() {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	again, err := m.change(lower)
-	if !errors.Is(err, vault.ErrWaits) || again.Request != out.Request {
+	if !errors.Is(err, charters.ErrWaits) || again.Request != out.Request {
 		t.Fatalf("%+v, %v", again, err)
 	}
 	m.approve(out.Request, keys[0])
-	if _, err := m.change(lower); !errors.Is(err, vault.ErrWaits) {
+	if _, err := m.change(lower); !errors.Is(err, charters.ErrWaits) {
 		t.Fatalf("one guardian is enough: %v", err)
 	}
 	m.approve(out.Request, keys[2])
-	if next := m.changed(vault.Change{Request: out.Request}); next.Retention != 60 || next.Number != 3 {
+	if next := m.changed(charters.Change{Request: out.Request}); next.Retention != 60 || next.Number != 3 {
 		t.Errorf("charter %d, retention %d", next.Number, next.Retention)
 	}
 	if next := m.changed(lower); next.Number != 3 {
 		t.Errorf("charter %d", next.Number)
 	}
-	raise := vault.Change{Alter: func(c *ledger.Charter) error { c.Retention = 3600; return nil }}
+	raise := charters.Change{Alter: func(c *ledger.Charter) error { c.Retention = 3600; return nil }}
 	if next := m.changed(raise); next.Retention != 3600 || next.Number != 4 {
 		t.Errorf("charter %d, retention %d", next.Number, next.Retention)
 	}
@@ -264,9 +267,9 @@ func TestChangeFreezesNobodyTooEarly(t *testing.T) {
 	}
 	t.Cleanup(func() { n.Down(context.Background()) })
 	m := emptyMachine(t, n)
-	_, _, err = m.home.Create(t.Context(), vault.Create{
+	_, _, err = vault.Create(t.Context(), m.home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap()[:1], Cooling: time.Minute, Rights: ledger.Full, Device: "machine", Options: m.options(),
-		KeepKit: func(k vault.Kit) error { m.kit = k; return nil },
+		KeepKit: func(k local.Kit) error { m.kit = k; return nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -274,7 +277,7 @@ func TestChangeFreezesNobodyTooEarly(t *testing.T) {
 	_, appoint := appointing(t, m)
 	for _, at := range []time.Duration{0, 2 * time.Minute} {
 		ahead.Store(int64(at))
-		if _, err := m.change(appoint); !errors.Is(err, vault.ErrWaits) {
+		if _, err := m.change(appoint); !errors.Is(err, charters.ErrWaits) {
 			t.Fatalf("%v later: %v", at, err)
 		}
 	}
@@ -284,14 +287,14 @@ func TestChangeFreezesNobodyTooEarly(t *testing.T) {
 }
 
 // appointing makes three guardians, and the change that appoints them.
-func appointing(t testing.TB, m *merchant) ([]guardian.Key, vault.Change) {
+func appointing(t testing.TB, m *merchant) ([]guardian.Key, charters.Change) {
 	t.Helper()
 	keys, public := people(t, "Ann", "Bob", "Eve")
 	sharing, err := guardian.Split(m.kit.Entropy, m.charter().Salt, public, 2)
 	if err != nil {
 		t.Fatal(err)
 	}
-	return keys, vault.Change{Alter: func(c *ledger.Charter) error {
+	return keys, charters.Change{Alter: func(c *ledger.Charter) error {
 		c.Guardians, c.Threshold, c.Secret = sharing.Guardians, sharing.Threshold, sharing.Secret
 		return nil
 	}}

@@ -2,17 +2,17 @@ package vault
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/vault/catalog"
+	"holdfast/vault/content"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/poll"
+	"holdfast/vault/status"
 )
-
-// ErrIntegrity says that bytes were rejected.
-var ErrIntegrity = errors.New("bytes do not verify")
 
 // Health is what the nodes themselves say of all segments of a vault, now.
 type Health struct {
@@ -30,11 +30,11 @@ type Health struct {
 	Read      int64    // bytes verified
 	Entries   int
 	Snapshots int
-	Chunks    int64      // looked up, with places in segments that are there
-	Missing   int64      // chunks that no segment is known to hold
-	Broken    []string   // snapshots whose trees cannot be walked now, and why
-	Closed    []Snapshot // that this machine cannot open: nothing is known of what they need
-	False     []FalseClaims
+	Chunks    int64              // looked up, with places in segments that are there
+	Missing   int64              // chunks that no segment is known to hold
+	Broken    []string           // snapshots whose trees cannot be walked now, and why
+	Closed    []catalog.Snapshot // that this machine cannot open: nothing is known of what they need
+	False     []content.FalseClaims
 
 	amiss int  // of the closed ones, those that no revoked device has made
 	all   bool // every byte was read: nothing rests on what holders say
@@ -87,19 +87,19 @@ func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 // checkContent looks into what the segments hold, by an index that is made for it from the
 // ledger.
 func (s *Session) checkContent(ctx context.Context, segs []index.Segment, o CheckOptions, h *Health) error {
-	x := index.Temporary(s.indexConfig())
-	s.listed = &listing{x, make(map[ident.CID]bool, len(segs))}
+	x := index.Temporary(s.IndexConfig())
+	s.Content.Listed = &content.Listing{Index: x, Held: make(map[ident.CID]bool, len(segs))}
 	defer func() {
-		s.listed = nil
+		s.Content.Listed = nil
 		x.Close()
 	}()
 	for _, seg := range segs {
-		s.listed.held[seg.CID] = true
+		s.Content.Listed.Held[seg.CID] = true
 	}
-	s.accused = &accused{}
+	s.Content.Accused = &content.Accused{}
 	defer func() {
-		h.False = s.accused.list(s.deviceName)
-		s.accused = nil
+		h.False = s.Content.Accused.List(s.DeviceName)
+		s.Content.Accused = nil
 	}()
 	if err := s.checkTrees(ctx, h); err != nil || o.ReadData <= 0 {
 		return err
@@ -110,22 +110,22 @@ func (s *Session) checkContent(ctx context.Context, segs []index.Segment, o Chec
 // allSegments lists every segment that the ledger names and nobody has let go of.
 func (s *Session) allSegments(ctx context.Context, h *Health) ([]index.Segment, error) {
 	var out []index.Segment
-	for _, lane := range s.lanesOf() {
-		h.Entries += int(s.history.height(lane))
-		n, err := s.laneSegments(ctx, lane, s.history.height(lane))
+	for _, lane := range s.DeviceLanes() {
+		h.Entries += int(s.History.Height(lane))
+		n, err := s.LaneSegments(ctx, lane, s.History.Height(lane))
 		if err != nil {
 			return nil, fmt.Errorf("list segments: %w", err)
 		}
-		out = append(out, n.segments...)
+		out = append(out, n.Segments...)
 	}
-	return slices.DeleteFunc(out, func(seg index.Segment) bool { return s.releases.segments[seg.CID] }), nil
+	return slices.DeleteFunc(out, func(seg index.Segment) bool { return s.Releases.Segments[seg.CID] }), nil
 }
 
 // checkSegments asks about many segments at once.
 func (s *Session) checkSegments(ctx context.Context, r *object.Reader, segs []index.Segment, o CheckOptions, h *Health) error {
 	placed := make([]object.Placed, len(segs))
 	for i, seg := range segs {
-		l, err := location(seg)
+		l, err := content.Location(seg)
 		if err != nil {
 			return err
 		}
@@ -147,7 +147,7 @@ func (s *Session) checkSegments(ctx context.Context, r *object.Reader, segs []in
 
 // judge takes one segment's result into the health of all.
 func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
-	l, err := location(seg)
+	l, err := content.Location(seg)
 	if err != nil {
 		return
 	}
@@ -159,11 +159,11 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 		switch {
 		case sh.Err == nil:
 			good++
-			held[s.operatorOf(sh.Node)]++
+			held[s.OperatorOf(sh.Node)]++
 		case sh.Node.IsZero():
 			h.Unplaced++
 		case len(h.Bad) < maxListed:
-			h.Bad = append(h.Bad, BadShard{seg.CID, sh.Index, sh.Node, s.nameOf(sh.Node), sh.Err})
+			h.Bad = append(h.Bad, BadShard{seg.CID, sh.Index, sh.Node, s.NodeName(sh.Node), sh.Err})
 		}
 	}
 	h.Segments++
@@ -201,4 +201,32 @@ func mayLose(held map[ident.PublicKey]int, k int) int {
 		left -= counts[i]
 	}
 	return may
+}
+
+// Findings are those of a check and of a status of the same time. A check that has not read
+// everything knows of most shards only what their holders say.
+func (h Health) Findings(st status.Status, standing poll.Standing) status.Findings {
+	f := st.Findings(standing)
+	if h.all {
+		f.Lost, f.Doubtful, f.Missing = 0, 0, 0
+	}
+	f.Lost = max(f.Lost, len(h.Lost))
+	f.Missing = max(f.Missing, int64(h.Shards-h.Present))
+	f.Margin = (h.all || f.Margin) && (h.Segments == 0 || st.MarginSafe(h.Operators))
+	f.Wrong = len(h.IllCoded) + len(h.False) + len(h.Broken) + h.amiss + int(min(h.Missing, 1))
+	return f
+}
+
+// Less returns h with no margin that rests on what holders say and have failed to prove to a
+// status of the same time.
+func (h Health) Less(st status.Status) Health {
+	worst := st.Report.Worst
+	if h.all || h.Segments == 0 || st.Report.Segments == 0 {
+		return h
+	}
+	if worst.Margin() < h.Margin {
+		h.Worst, h.K, h.N, h.Margin = worst.Live, worst.Code.K, worst.Code.N, worst.Margin()
+	}
+	h.Operators = min(h.Operators, st.Withstands)
+	return h
 }

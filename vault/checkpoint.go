@@ -8,7 +8,10 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/vault/catalog"
 	"holdfast/vault/object"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 )
 
 // growth is what a run has stored, and when that is enough for a checkpoint.
@@ -128,12 +131,12 @@ func (c *commit) makeCheckpoint(ctx context.Context, over <-chan struct{}) error
 	if err := c.takeOwn(final.Link, p.body, p.done); err != nil {
 		return err
 	}
-	c.settle()
+	c.Flush()
 	c.cut = nil
 	p.part.Forget() // the index has it
 	c.growth.kept.Store(p.part.Stats().Stored)
 	c.last = final.Link.CID
-	c.job.Checkpoint(Snapshot{Link: final.Link, Device: c.history.grants[c.lane()].Name, Open: true, Info: p.snap})
+	c.job.Checkpoint(catalog.Snapshot{Link: final.Link, Device: c.History.Grants[c.Device()].Name, Open: true, Info: p.snap})
 	return nil
 }
 
@@ -178,9 +181,9 @@ func (c *commit) nextRound(ctx context.Context, over <-chan struct{}) (*round, e
 	select {
 	case <-over:
 	default:
-		looking, cancel := context.WithTimeout(ctx, askLimit)
+		looking, cancel := context.WithTimeout(ctx, poll.AskLimit)
 		defer cancel()
-		if nodes, err := c.findNodes(looking); err == nil {
+		if nodes, err := c.Holders.FindNodes(looking); err == nil {
 			return c.newRound(nodes)
 		}
 	}
@@ -197,37 +200,37 @@ const (
 // was refused, the same entry is offered again: the reading goes on in the meantime,
 // and a long backup does not end because of a short outage. When the reading is over
 // it is offered once more, and again if the whole network was out of reach.
-func (c *commit) appendPatiently(ctx context.Context, p prepared, over <-chan struct{}) (Final, error) {
+func (c *commit) appendPatiently(ctx context.Context, p prepared, over <-chan struct{}) (replica.Final, error) {
 	signed := c.cut.signed
 	if signed.IsZero() {
 		var err error
-		if signed, err = c.sign(c.profile.Device, p.entry, p.encoded); err != nil {
-			return Final{}, fmt.Errorf("append entry: %w", err)
+		if signed, err = c.Sign(c.Profile.Device, p.entry, p.encoded); err != nil {
+			return replica.Final{}, fmt.Errorf("append entry: %w", err)
 		}
-		if err := c.keepDraft(draft{V: 1, Entry: signed, Body: p.encoded}); err != nil {
-			return Final{}, fmt.Errorf("append entry: %w", err)
+		if err := c.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: p.encoded}); err != nil {
+			return replica.Final{}, fmt.Errorf("append entry: %w", err)
 		}
 		c.cut.signed = signed
 	}
 	last := false
 	for pause := firstPause; ; pause = min(2*pause, longestPause) {
-		final, err := c.offer(ctx, c.profile.Device, signed, p.encoded)
-		if err == nil || ctx.Err() != nil || !errors.Is(err, ErrNoQuorum) || turnedDown(err) {
+		final, err := c.Offer(ctx, c.Profile.Device, signed, p.encoded)
+		if err == nil || ctx.Err() != nil || !errors.Is(err, poll.ErrNoQuorum) || poll.TurnedDown(err) {
 			return final, err
 		}
 		if last {
-			if !c.line.wasAway(ctx) {
+			if !c.Line.WasAway(ctx) {
 				return final, err
 			}
 			continue
 		}
-		c.warn("a checkpoint has to wait: %v", err)
+		c.Warn("a checkpoint has to wait: %v", err)
 		select {
 		case <-time.After(pause):
 		case <-over:
 			last = true
 		case <-ctx.Done():
-			return Final{}, err
+			return replica.Final{}, err
 		}
 	}
 }

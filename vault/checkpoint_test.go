@@ -18,6 +18,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -25,7 +26,7 @@ import (
 // checkpoints notes which checkpoints a run has made.
 type checkpoints struct {
 	mu   sync.Mutex
-	made []vault.Snapshot
+	made []catalog.Snapshot
 	then func(made int) // called after each; may be nil
 	more chan struct{}  // one for each; see pace
 }
@@ -49,7 +50,7 @@ func (c *checkpoints) pace(ctx context.Context, every int) func(snapshot.Event) 
 	}
 }
 
-func (c *checkpoints) note(s vault.Snapshot) {
+func (c *checkpoints) note(s catalog.Snapshot) {
 	c.mu.Lock()
 	c.made = append(c.made, s)
 	n := len(c.made)
@@ -94,17 +95,17 @@ func (m *merchant) used() int64 {
 
 // view opens a snapshot for reading. Whoever goes on closes the session: a second one
 // would wait for its index.
-func (m *merchant) view(ref string) (*vault.Session, *vault.View) {
+func (m *merchant) view(ref string) (*vault.Session, *catalog.View) {
 	m.t.Helper()
 	s := m.open()
 	if _, err := s.Sync(m.t.Context()); err != nil {
 		m.t.Fatal(err)
 	}
-	snap, err := s.Resolve(m.t.Context(), ref, vault.Filter{})
+	snap, err := s.Catalog.Resolve(m.t.Context(), ref, catalog.Filter{})
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	v, err := s.Read(m.t.Context(), snap, nil)
+	v, err := s.Catalog.Read(m.t.Context(), snap, nil)
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -250,19 +251,19 @@ func TestInterruptedBackup(t *testing.T) {
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Resolve(t.Context(), "latest", vault.Filter{}); !errors.Is(err, vault.ErrOnlyPartial) {
+	if _, err := s.Catalog.Resolve(t.Context(), "latest", catalog.Filter{}); !errors.Is(err, catalog.ErrOnlyPartial) {
 		t.Errorf("latest, with checkpoints only: %v", err)
 	}
-	if begun, err := s.OnlyPartial(t.Context(), vault.Filter{}); err != nil || len(begun) != 1 || begun[0].ID() != last.ID() {
+	if begun, err := s.Catalog.OnlyPartial(t.Context(), catalog.Filter{}); err != nil || len(begun) != 1 || begun[0].ID() != last.ID() {
 		t.Errorf("a source with checkpoints only: %v %v", begun, err)
 	}
 	s.Close()
 	used := m.used()
 	kept := last.Info.Stats.Added
 
-	from, counted := vault.Snapshot{}, &snapshot.Counters{}
+	from, counted := catalog.Snapshot{}, &snapshot.Counters{}
 	r, err := m.run(t.Context(), vault.Backup{
-		Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Counters: counted}, Continues: func(s vault.Snapshot) { from = s },
+		Paths: []string{tree}, Archive: snapshot.ArchiveOptions{Counters: counted}, Continues: func(s catalog.Snapshot) { from = s },
 	}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -469,7 +470,7 @@ func TestContinueTwice(t *testing.T) {
 		}
 	}
 	untilSettled()
-	stopAfter := func(checkpointsMade int) []vault.Snapshot {
+	stopAfter := func(checkpointsMade int) []catalog.Snapshot {
 		ctx, cancel := context.WithCancel(t.Context())
 		c := checkpoints{then: func(made int) {
 			if made == checkpointsMade {
@@ -493,8 +494,8 @@ func TestContinueTwice(t *testing.T) {
 	if v.Snapshot.ID() != first.ID() {
 		t.Errorf("latest is %.8s, not the complete one %.8s", v.Snapshot.ID(), first.ID())
 	}
-	all, err := s.Snapshots(t.Context(), vault.Filter{})
-	if err != nil || len(all) < 6 || slices.ContainsFunc(all[1:], func(s vault.Snapshot) bool { return !s.Info.Partial }) {
+	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
+	if err != nil || len(all) < 6 || slices.ContainsFunc(all[1:], func(s catalog.Snapshot) bool { return !s.Info.Partial }) {
 		t.Errorf("%d snapshots, %v", len(all), err)
 	}
 	s.Close()
@@ -529,7 +530,7 @@ func TestSegmentsOfCheckpointsAreIntroducedOnce(t *testing.T) {
 	}
 	s, _ := m.view("latest")
 	once := map[ident.CID]bool{}
-	all, err := s.Snapshots(t.Context(), vault.Filter{})
+	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	if err != nil || len(all) != len(c.made)+1 {
 		t.Fatalf("%d snapshots, %v", len(all), err)
 	}

@@ -8,7 +8,11 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/content"
+	"holdfast/vault/history"
 	"holdfast/vault/index"
+	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
 
@@ -17,43 +21,43 @@ import (
 // needs stands before it in its lane or comes with it, and the metadata segment that lists its
 // chunks has its new tree objects, too: so each is fetched once.
 func (s *Session) checkTrees(ctx context.Context, h *Health) error {
-	all, err := s.Snapshots(ctx, Filter{Objects: true})
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {
 		return err
 	}
-	open := map[ident.CID]Snapshot{}
+	open := map[ident.CID]catalog.Snapshot{}
 	for _, snap := range all {
 		if snap.Open {
 			open[snap.Link.CID] = snap
 			continue
 		}
 		h.Closed = append(h.Closed, snap)
-		if !s.history.gone[snap.Link.Entry.Lane] {
+		if !s.History.Revoked[snap.Link.Entry.Lane] {
 			h.amiss++
 		}
 	}
-	v := &View{Reader: s.reader(nil)}
+	v := s.Content.Reader(nil)
 	defer v.Close()
 	var missing error
-	for _, lane := range s.lanesOf() {
-		absent, err := s.checkLaneTrees(ctx, v, s.history.lanes[lane], open, h)
+	for _, lane := range s.DeviceLanes() {
+		absent, err := s.checkLaneTrees(ctx, v, s.History.Lanes[lane], open, h)
 		if err != nil {
 			return fmt.Errorf("list chunks: %w", err)
 		}
 		missing = errors.Join(missing, absent)
 	}
 	if missing != nil {
-		s.warn("part of the index is out of reach: %v", missing)
+		s.Warn("part of the index is out of reach: %v", missing)
 	}
 	return nil
 }
 
-func (s *Session) checkLaneTrees(ctx context.Context, v *View, links []Link, open map[ident.CID]Snapshot, h *Health) (missing, err error) {
-	s.fetchBodies(ctx, links)
-	p := parts{s: s, to: s.listed.Index, r: v.Reader, entries: snapshotsOf(links)}
+func (s *Session) checkLaneTrees(ctx context.Context, v *object.Reader, links []history.Link, open map[ident.CID]catalog.Snapshot, h *Health) (missing, err error) {
+	s.FetchBodies(ctx, links)
+	p := content.Parts{Fetcher: s.Content, To: s.Content.Listed.Index, Reader: v, Entries: content.SnapshotsOf(links)}
 	walked := trees{}
-	for i, e := range p.entries {
-		absent, err := p.take(ctx, i)
+	for i, e := range p.Entries {
+		absent, err := p.Take(ctx, i)
 		if err != nil {
 			return missing, err
 		}
@@ -79,7 +83,7 @@ func (s *Session) checkLaneTrees(ctx context.Context, v *View, links []Link, ope
 // that a walk never ends.
 type trees map[seal.ChunkID]bool
 
-func (s *Session) checkTree(ctx context.Context, v snapshot.Source, snap Snapshot, walked trees, h *Health) (err error) {
+func (s *Session) checkTree(ctx context.Context, v snapshot.Source, snap catalog.Snapshot, walked trees, h *Health) (err error) {
 	var begun []seal.ChunkID
 	first := func(id seal.ChunkID) bool {
 		if walked[id] {
@@ -113,13 +117,13 @@ func (s *Session) checkTree(ctx context.Context, v snapshot.Source, snap Snapsho
 // the ledger names and nobody has let go of.
 func (s *Session) lookUp(rows []byte, lane ident.PublicKey, h *Health) error {
 	for i := range len(rows) / snapshot.RowSize {
-		places, err := s.listed.Places(seal.KindData, snapshot.RowAt(rows, i).ID)
+		places, err := s.Content.Listed.Places(seal.KindData, snapshot.RowAt(rows, i).ID)
 		if err != nil {
 			return err
 		}
 		h.Chunks++
 		// SPEC: a writer deduplicates only against chunks that its own lane introduced
-		if !slices.ContainsFunc(places, func(p index.Place) bool { return p.Lane == lane && s.listed.held[p.Segment] }) {
+		if !slices.ContainsFunc(places, func(p index.Place) bool { return p.Lane == lane && s.Content.Listed.Held[p.Segment] }) {
 			h.Missing++
 		}
 	}

@@ -10,6 +10,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/content"
 	"holdfast/vault/index"
 	"holdfast/vault/snapshot"
 )
@@ -49,7 +51,7 @@ func (s *treeShelf) keep(t *testing.T, nodes ...snapshot.Node) seal.ChunkID {
 func TestEachTreeIsWalkedOnce(t *testing.T) {
 	const snapshots, folders = 40, 30
 	shelf := &treeShelf{map[seal.ChunkID][]byte{}, map[seal.ChunkID]int{}}
-	s := &Session{listed: &listing{index.Mem(ident.PublicKey{}), map[ident.CID]bool{}}}
+	s := &Session{Content: &content.Fetcher{Listed: &content.Listing{Index: index.Mem(ident.PublicKey{}), Held: map[ident.CID]bool{}}}}
 	walked, h := trees{}, Health{}
 	file := func(name string) snapshot.Node { return snapshot.Node{Name: []byte(name), Type: snapshot.File} }
 	top := make([]snapshot.Node, folders)
@@ -60,7 +62,7 @@ func TestEachTreeIsWalkedOnce(t *testing.T) {
 	}
 	for n := range snapshots {
 		top[n%folders].Tree = shelf.keep(t, file(fmt.Sprint("new ", n)))
-		snap := Snapshot{Info: snapshot.Snapshot{Root: shelf.keep(t, top...)}}
+		snap := catalog.Snapshot{Info: snapshot.Snapshot{Root: shelf.keep(t, top...)}}
 		for range 2 { // one that is there twice costs nothing
 			if err := s.checkTree(t.Context(), shelf, snap, walked, &h); err != nil {
 				t.Fatal(err)

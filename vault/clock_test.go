@@ -12,6 +12,10 @@ import (
 	"holdfast/node/identity"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
+	"holdfast/vault/holders"
+	"holdfast/vault/poll"
 )
 
 // A machine whose clock is hours or decades off makes a vault, backs up, restores and recovers
@@ -21,18 +25,18 @@ func TestWrongClock(t *testing.T) {
 	n, clock := newNetworkWithClock(t, 4)
 	const year = 365 * 24 * time.Hour
 	ahead := func(d time.Duration) func() time.Time { return func() time.Time { return clock.now().Add(d) } }
-	told := func(what string, st vault.Standing, want time.Duration) {
+	told := func(what string, st poll.Standing, want time.Duration) {
 		t.Helper()
 		if off := st.Clock - want; off.Abs() > time.Minute {
 			t.Errorf("%s: the clock is said to be %v ahead, and is %v", what, st.Clock, want)
 		}
 	}
-	m := createWith(t, n, func(c *vault.Create) { c.Options.Now = ahead(-40 * year) })
+	m := createWith(t, n, func(c *vault.CreateOptions) { c.Options.Now = ahead(-40 * year) })
 	recover := func(what string, off time.Duration, tree string) {
 		t.Helper()
 		empty := emptyMachine(t, n)
 		empty.now = ahead(off)
-		got, err := empty.home.Claim(t.Context(), vault.Claim{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options(), Life: 30 * 24 * time.Hour})
+		got, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options(), Life: 30 * 24 * time.Hour})
 		if err != nil {
 			t.Fatalf("%s: %v", what, err)
 		}
@@ -55,7 +59,7 @@ func TestWrongClock(t *testing.T) {
 	if _, err := s.Begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Backup(t.Context(), vault.Backup{Paths: []string{makeTree(t, 9)}, Program: "test"}); !errors.Is(err, vault.ErrCertificates) {
+	if _, err := s.Backup(t.Context(), vault.Backup{Paths: []string{makeTree(t, 9)}, Program: "test"}); !errors.Is(err, holders.ErrCertificates) {
 		t.Errorf("a backup while all certificates have expired: %v", err)
 	}
 }
@@ -80,7 +84,7 @@ func TestFormerMemberTellsNoTime(t *testing.T) {
 	}
 	of := func(node string) ident.PublicKey { return all[n.OperatorOf(node)] }
 	m := createOn(t, n, 0, of("node-1"), of("node-2"), of("node-3"), of("node-4"))
-	m.changed(vault.Change{Replace: map[ident.PublicKey]ident.PublicKey{of("node-1"): of("node-5")}})
+	m.changed(charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{of("node-1"): of("node-5")}})
 	behind.Store(int64(60 * 24 * time.Hour))
 	for _, away := range []string{"node-2", "node-3", "node-4"} {
 		if _, err := n.Break(t.Context(), testnet.Kill, away); err != nil {
@@ -88,7 +92,7 @@ func TestFormerMemberTellsNoTime(t *testing.T) {
 		}
 	}
 	empty := emptyMachine(t, n)
-	got, err := empty.home.Claim(t.Context(), vault.Claim{
+	got, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{
 		Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options(), Life: 30 * 24 * time.Hour,
 	})
 	if err != nil {

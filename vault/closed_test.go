@@ -7,7 +7,13 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
+	"holdfast/vault/forget"
 	"holdfast/vault/keep"
+	"holdfast/vault/local"
+	"holdfast/vault/replica/replicatest"
 )
 
 // store backs up one small file.
@@ -25,7 +31,7 @@ func (s *Session) store(t *testing.T, b Backup, seed uint64) Result {
 // everything goes on without them.
 func (m interrupted) goesOn(t *testing.T, good Result, closed map[string]error) {
 	t.Helper()
-	s, err := m.home.Open(t.Context(), "shop", m.opts)
+	s, err := Open(t.Context(), m.home, "shop", m.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,7 +39,7 @@ func (m interrupted) goesOn(t *testing.T, good Result, closed map[string]error) 
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	all, err := s.Snapshots(t.Context(), Filter{})
+	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	if err != nil || len(all) != len(closed)+1 {
 		t.Fatalf("%d snapshots, %v", len(all), err)
 	}
@@ -45,19 +51,19 @@ func (m interrupted) goesOn(t *testing.T, good Result, closed map[string]error) 
 		if !shut {
 			continue
 		}
-		if _, err := s.Read(t.Context(), snap, nil); !errors.Is(err, why) {
+		if _, err := s.Catalog.Read(t.Context(), snap, nil); !errors.Is(err, why) {
 			t.Errorf("read what is closed: %v", err)
 		}
-		choice, err := s.Choose(t.Context(), Forget{Refs: []string{snap.ID()[:8]}})
+		choice, err := s.Forget.Choose(t.Context(), forget.Forget{Refs: []string{snap.ID()[:8]}})
 		if err != nil || len(choice.Unasked()) != 1 {
 			t.Errorf("forget what is closed: %+v, %v", choice, err)
 		}
 	}
-	if newest, last, err := s.Newest(t.Context(), Filter{}); err != nil || len(newest) != 1 || len(last) != len(closed) {
+	if newest, last, err := s.Catalog.Newest(t.Context(), catalog.Filter{}); err != nil || len(newest) != 1 || len(last) != len(closed) {
 		t.Errorf("the newest are %d, and %d are closed, %v", len(newest), len(last), err)
 	}
-	for _, ref := range []string{good.ID(), Latest} {
-		snap, err := s.Resolve(t.Context(), ref, Filter{Hosts: []string{good.Snapshot.Host}})
+	for _, ref := range []string{good.ID(), catalog.Latest} {
+		snap, err := s.Catalog.Resolve(t.Context(), ref, catalog.Filter{Hosts: []string{good.Snapshot.Host}})
 		if err != nil || snap.ID() != good.ID() {
 			t.Errorf("%.8s: %.8s, %v", ref, snap.ID(), err)
 		}
@@ -69,7 +75,7 @@ func (m interrupted) goesOn(t *testing.T, good Result, closed map[string]error) 
 	if loss, err := s.WhatIf(t.Context(), nil); err != nil || loss.Snapshots != len(all) {
 		t.Errorf("what if: %+v, %v", loss, err)
 	}
-	choice, err := s.Choose(t.Context(), Forget{Policy: keep.Policy{Last: 1}})
+	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
 	if err != nil || len(choice.Closed) != len(closed) || len(choice.Leave) != 0 {
 		t.Errorf("forget by a policy: %+v, %v", choice, err)
 	}
@@ -84,27 +90,27 @@ func TestClosedSnapshots(t *testing.T) {
 	good := s.store(t, Backup{Name: "a"}, 1)
 	s.Close()
 	recovered := m
-	recovered.home = Home{Dir: t.TempDir(), Cache: t.TempDir()}
-	kit := Kit{Entropy: entropy, Bootstrap: m.net.Bootstrap()}
-	if _, err := recovered.home.Claim(t.Context(), Claim{Kit: kit, Name: "shop", Rights: ledger.Read, Device: "new", Options: m.opts}); err != nil {
+	recovered.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()}
+	kit := local.Kit{Entropy: entropy, Bootstrap: m.net.Bootstrap()}
+	if _, err := devices.Claim(t.Context(), recovered.home, devices.ClaimOptions{Kit: kit, Name: "shop", Rights: ledger.Read, Device: "new", Options: m.opts}); err != nil {
 		t.Fatal(err)
 	}
 	thief := m.joinAs(t, entropy, "stolen", ledger.Append).begin(t)
-	thief.charter.Recipient = thief.profile.Index.Recipient().String()
+	replicatest.Alter(thief.Replica, func(ch *ledger.Charter) { ch.Recipient = thief.Profile.Index.Recipient().String() })
 	bad := thief.store(t, Backup{Name: "a"}, 2)
 	thief.Close()
-	m.goesOn(t, good, map[string]error{bad.ID(): ErrIllSealed})
+	m.goesOn(t, good, map[string]error{bad.ID(): catalog.ErrIllSealed})
 
 	s = m.begin(t)
-	if _, err := s.RevokeDevice(t.Context(), entropy, "stolen"); err != nil {
+	if _, err := s.Registry.RevokeDevice(t.Context(), entropy, "stolen"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Change(t.Context(), entropy, Change{Rotate: true}); err != nil {
+	if _, err := s.Charters.Change(t.Context(), entropy, charters.Change{Rotate: true}); err != nil {
 		t.Fatal(err)
 	}
 	later := s.store(t, Backup{Name: "a"}, 3)
 	s.Close()
-	recovered.goesOn(t, good, map[string]error{bad.ID(): ErrIllSealed, later.ID(): ErrOlderKeys})
+	recovered.goesOn(t, good, map[string]error{bad.ID(): catalog.ErrIllSealed, later.ID(): catalog.ErrOlderKeys})
 
 	// Between a rotation and the enrolments that bring readers the new key, a device adds
 	// what it cannot open itself.
@@ -117,7 +123,7 @@ func TestClosedSnapshots(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.profile.Identities = []seal.Identity{id}
+	s.Profile.Identities = []seal.Identity{id}
 	if _, err := s.Backup(t.Context(), again); err != nil {
 		t.Error("backup of a device that cannot open its last one:", err)
 	}

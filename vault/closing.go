@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"path/filepath"
 	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
 )
 
 // ErrReleased says that a backup counted on data that is being released, and that
@@ -27,12 +30,12 @@ func (s *Session) again(ctx context.Context, b Backup, err error) (bool, error) 
 	if !errors.Is(err, ledger.ErrClosing) || ctx.Err() != nil {
 		return false, err
 	}
-	s.warn("some of what this backup builds on is being released meanwhile; it is sent again")
+	s.Warn("some of what this backup builds on is being released meanwhile; it is sent again")
 	if _, failed := s.Sync(ctx); failed != nil {
 		return false, errors.Join(err, failed)
 	}
-	if !errors.Is(err, ErrGivenUp) { // else the lane is free for another entry already
-		if failed := s.resume(ctx); failed != nil {
+	if !errors.Is(err, replica.ErrGivenUp) { // else the lane is free for another entry already
+		if failed := s.Resume(ctx); failed != nil {
 			return false, failed
 		}
 	}
@@ -54,65 +57,33 @@ const (
 // noteClosing takes in which segments an error calls closing, for later runs too. A refusal names
 // only some of them.
 func (s *Session) noteClosing(ctx context.Context, err error) {
-	named := namedBy(err, ledger.ErrClosing)
+	named := poll.NamedBy(err, ledger.ErrClosing)
 	if len(named) == 0 {
 		return
 	}
-	cases, failed := s.Cases(ctx)
+	cases, failed := s.Requests.Cases(ctx)
 	if failed != nil {
-		s.options.Log.Debug("what is closed besides is not known", "error", failed)
+		s.Options.Log.Debug("what is closed besides is not known", "error", failed)
 	}
-	named = s.council().closedWith(ctx, cases, named)
-	s.leave(named)
+	named = requests.ClosedWith(ctx, s.Council(), cases, named)
+	s.Avoid(named)
 	known := s.knownClosing()
 	for _, id := range named {
 		known = append(known, id.Bytes()...)
 	}
-	writeCache(s.closingPath(), known[max(0, len(known)-mostClosing*ident.CIDSize):])
-}
-
-// maxExplained bounds the requests that one refusal is held against.
-const maxExplained = 64
-
-// closedWith adds to segments that members call closing what they have closed by the same releases:
-// what the requests free that free one of them, whatever has become of these. A member that has
-// consented for nothing refuses all of it, and f+1 others would let the writer do without it.
-func (c council) closedWith(ctx context.Context, cases []Case, named []ident.CID) []ident.CID {
-	known, left := map[ident.CID]bool{}, map[ident.CID]bool{}
-	for _, id := range named {
-		known[id], left[id] = true, true
-	}
-	all, asked := slices.Collect(maps.Keys(known)), 0
-	for _, k := range cases {
-		if k.Request.Kind == ledger.RequestCharter {
-			continue
-		}
-		if asked++; len(left) == 0 || asked > maxExplained || ctx.Err() != nil {
-			break
-		}
-		segments, err := c.freeBy(ctx, c.charter.Faults()+1, k.Request.CID(), nil)
-		if err != nil || !slices.ContainsFunc(segments, func(id ident.CID) bool { return left[id] }) {
-			continue // the next refusal names more
-		}
-		for _, id := range segments {
-			if delete(left, id); !known[id] {
-				known[id], all = true, append(all, id)
-			}
-		}
-	}
-	return all
+	local.WriteCache(s.closingPath(), known[max(0, len(known)-mostClosing*ident.CIDSize):])
 }
 
 // knownClosing returns the names in the file, one after another.
 func (s *Session) knownClosing() []byte {
-	p, err := readLimited(s.closingPath(), mostClosing*ident.CIDSize)
+	p, err := local.ReadLimited(s.closingPath(), mostClosing*ident.CIDSize)
 	if err != nil {
 		return nil
 	}
 	return p[:len(p)-len(p)%ident.CIDSize]
 }
 
-func (s *Session) closingPath() string { return filepath.Join(s.history.dir, closingName) }
+func (s *Session) closingPath() string { return filepath.Join(s.History.Dir, closingName) }
 
 // recallClosing builds nothing on what earlier runs were told.
 func (s *Session) recallClosing() {
@@ -123,23 +94,7 @@ func (s *Session) recallClosing() {
 		}
 	}
 	if len(all) > 0 {
-		s.leave(all)
-	}
-}
-
-// eachError calls f with every error that err is made of.
-func eachError(err error, f func(error)) {
-	if err == nil {
-		return
-	}
-	f(err)
-	switch e := err.(type) {
-	case interface{ Unwrap() error }:
-		eachError(e.Unwrap(), f)
-	case interface{ Unwrap() []error }:
-		for _, one := range e.Unwrap() {
-			eachError(one, f)
-		}
+		s.Avoid(all)
 	}
 }
 
@@ -150,46 +105,17 @@ func eachError(err error, f func(error)) {
 // Some members may have consented to a release that never comes to its end, because others have
 // voted for an entry that needs what it takes: these do not call that free. So f+1 are enough.
 func (s *Session) leavePassed(ctx context.Context) {
-	open, err := s.OpenCases(ctx)
+	open, err := s.Requests.OpenCases(ctx)
 	for _, k := range open {
 		if k.State != ledger.StatePassed || err != nil {
 			continue
 		}
 		var segments []ident.CID
-		if segments, err = s.council().freeBy(ctx, s.charter.Faults()+1, k.Request.CID(), nil); err == nil {
-			s.leave(segments)
+		if segments, err = requests.FreeBy(ctx, s.Council(), s.Charter().Faults()+1, k.Request.CID(), nil); err == nil {
+			s.Avoid(segments)
 		}
 	}
 	if err != nil {
-		s.options.Log.Debug("what may be released is not known", "error", err)
+		s.Options.Log.Debug("what may be released is not known", "error", err)
 	}
-}
-
-// leave notes that segments are on their way out: nothing new is built on them.
-func (s *Session) leave(segments []ident.CID) {
-	if s.leaving == nil {
-		s.leaving = map[ident.CID]bool{}
-	}
-	for _, id := range segments {
-		s.leaving[id] = true
-	}
-	s.avoid()
-}
-
-// avoid tells the index what nothing is to be built on. What came back by an undo of an earlier
-// charter is among it: that may have been kept back until the shards were erased.
-func (s *Session) avoid() {
-	all := maps.Clone(s.leaving)
-	if all == nil {
-		all = map[ident.CID]bool{}
-	}
-	maps.Copy(all, s.releases.segments)
-	for _, c := range s.releases.certs {
-		if c.undo != nil && c.under != s.charter.CID() || c.worth.refused {
-			for _, id := range c.release.Segments {
-				all[id] = true
-			}
-		}
-	}
-	s.index.SetReleased(all)
 }

@@ -9,21 +9,25 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/charters"
+	"holdfast/vault/local"
+	"holdfast/vault/requests"
 )
 
 // askToRelease asks for a snapshot to be forgotten, and makes the release of what that frees.
-func (s *Session) askToRelease(t *testing.T, snap Snapshot, e seal.Entropy) (request ident.CID, release []byte) {
+func (s *Session) askToRelease(t *testing.T, snap catalog.Snapshot, e seal.Entropy) (request ident.CID, release []byte) {
 	t.Helper()
-	asked, err := s.Request(t.Context(), []Snapshot{snap}, "", e.OwnerKey())
+	asked, err := s.Requests.Request(t.Context(), []catalog.Snapshot{snap}, "", e.OwnerKey())
 	if err != nil || len(asked) != 1 {
 		t.Fatalf("%+v, %v", asked, err)
 	}
 	request = asked[0].Request
-	segments, err := s.council().free(t.Context(), request, nil)
+	segments, err := requests.Free(t.Context(), s.Council(), request, nil)
 	if err != nil || len(segments) == 0 {
 		t.Fatalf("%d segments are free: %v", len(segments), err)
 	}
-	release, err = ledger.Release{Vault: s.vault, Charter: s.charter.CID(), Request: request, Segments: segments}.Encode()
+	release, err = ledger.Release{Vault: s.Vault(), Charter: s.Charter().CID(), Request: request, Segments: segments}.Encode()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -33,8 +37,8 @@ func (s *Session) askToRelease(t *testing.T, snap Snapshot, e seal.Entropy) (req
 // halfConsent has two of four members consent to a release, as a client does that dies then.
 func (s *Session) halfConsent(t *testing.T, release []byte) {
 	t.Helper()
-	for _, member := range s.charter.Members[:2] {
-		if _, err := s.member(member).Consent(t.Context(), s.vault, release); err != nil {
+	for _, member := range s.Charter().Members[:2] {
+		if _, err := s.Member(member).Consent(t.Context(), s.Vault(), release); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -56,12 +60,12 @@ func TestHalfConsentedRelease(t *testing.T) {
 	}
 	s.store(t, Backup{Name: "f"}, 1)
 	signed, body := m.prepareEntry(t, s, text)
-	snap, err := s.Resolve(t.Context(), gone.ID(), Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), gone.ID(), catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, release := s.askToRelease(t, snap, entropy)
-	voteOf(t, s, s.charter.Members[2:], signed, body)
+	voteOf(t, s, s.Charter().Members[2:], signed, body)
 	s.halfConsent(t, release)
 	s.Close()
 	s = m.begin(t)
@@ -83,16 +87,16 @@ func TestConsentsOfAVetoedRequest(t *testing.T) {
 	if err := backup(); err != nil {
 		t.Fatal(err)
 	}
-	snap, err := s.Resolve(t.Context(), Latest, Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), catalog.Latest, catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	s.store(t, Backup{Name: "f"}, 1)
 	request, release := s.askToRelease(t, snap, entropy)
 	s.halfConsent(t, release)
-	k, err := s.Case(t.Context(), request.Hex())
+	k, err := s.Requests.Case(t.Context(), request.Hex())
 	if err == nil {
-		_, err = s.Opine(t.Context(), k, ledger.Veto, entropy.OwnerKey())
+		_, err = s.Requests.Opine(t.Context(), k, ledger.Veto, entropy.OwnerKey())
 	}
 	if err != nil {
 		t.Fatal(err)
@@ -110,10 +114,10 @@ func TestConsentsOfAVetoedRequest(t *testing.T) {
 // have been kept back until the shards were erased.
 func TestNothingIsBuiltOnAnOldUndo(t *testing.T) {
 	m, entropy := newOwned(t)
-	m.home = Home{Dir: t.TempDir(), Cache: t.TempDir()} // a vault with a trash time
-	_, _, err := m.home.Create(t.Context(), Create{
+	m.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()} // a vault with a trash time
+	_, _, err := Create(t.Context(), m.home, CreateOptions{
 		Name: "shop", Bootstrap: m.net.Bootstrap(), Rights: ledger.Full, Device: "x", Trash: time.Hour, Options: m.opts,
-		KeepKit: func(k Kit) error { entropy = k.Entropy; return nil },
+		KeepKit: func(k local.Kit) error { entropy = k.Entropy; return nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -128,19 +132,19 @@ func TestNothingIsBuiltOnAnOldUndo(t *testing.T) {
 		}
 	}
 	backup(true)
-	snap, err := s.Resolve(t.Context(), Latest, Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), catalog.Latest, catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked, err := s.Request(t.Context(), []Snapshot{snap}, "", entropy.OwnerKey())
+	asked, err := s.Requests.Request(t.Context(), []catalog.Snapshot{snap}, "", entropy.OwnerKey())
 	if err != nil || len(asked) != 1 {
 		t.Fatalf("%+v, %v", asked, err)
 	}
-	for _, do := range []func(Case) error{
-		func(k Case) error { _, err := s.CarryOut(t.Context(), k); return err },
-		func(k Case) error { _, err := s.Undo(t.Context(), k, entropy.OwnerKey()); return err },
+	for _, do := range []func(requests.Case) error{
+		func(k requests.Case) error { _, err := s.Requests.CarryOut(t.Context(), k); return err },
+		func(k requests.Case) error { _, err := s.Requests.Undo(t.Context(), k, entropy.OwnerKey()); return err },
 	} {
-		k, err := s.Case(t.Context(), asked[0].Request.Hex())
+		k, err := s.Requests.Case(t.Context(), asked[0].Request.Hex())
 		if err == nil {
 			err = do(k)
 		}
@@ -149,7 +153,7 @@ func TestNothingIsBuiltOnAnOldUndo(t *testing.T) {
 		}
 	}
 	backup(false)
-	if done, err := s.Change(t.Context(), entropy, Change{Renew: true}); err != nil || !done.Done {
+	if done, err := s.Charters.Change(t.Context(), entropy, charters.Change{Renew: true}); err != nil || !done.Done {
 		t.Fatalf("%+v, %v", done, err)
 	}
 	s.Close()

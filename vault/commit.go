@@ -15,8 +15,13 @@ import (
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/history"
+	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
 
@@ -33,7 +38,7 @@ type commit struct {
 	common   snapshot.Snapshot // what all snapshots of this run share
 	given    []string          // the paths to read
 	open     *round            // of the entry that is being filled
-	before   numbered          // what the lane has introduced so far
+	before   replica.Numbered  // what the lane has introduced so far
 	own      int               // of it, the segments of this run's checkpoints
 	stored   ownSegments       // of it, those that chunks need not be sent again of
 	partly   ownSegments       // of it, those that chunks are sent again of, but not for ever
@@ -49,7 +54,7 @@ type round struct {
 	nonce  shardrpc.Nonce
 	found  []p2p.Node
 	nodes  map[ident.PublicKey]nodeOf
-	placer *placer
+	placer *holders.Placer
 	next   object.Next
 }
 
@@ -62,10 +67,10 @@ type nodeOf struct {
 // newCommit begins a commit on nodes that are up. Work is the context for what
 // stores: it outlives ctx for a short while.
 func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work context.Context, err error) {
-	if err := checkCode(s.charter, s.charter.Coded()); err != nil {
-		return nil, nil, fmt.Errorf("%w: %w", ErrNoBackups, err)
+	if err := holders.CheckCode(s.Charter(), s.Charter().Coded()); err != nil {
+		return nil, nil, fmt.Errorf("%w: %w", holders.ErrNoBackups, err)
 	}
-	nodes, err := s.findNodes(ctx)
+	nodes, err := s.Holders.FindNodes(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -81,15 +86,15 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 		return nil, nil, err
 	}
 	c.findStored()
-	recipient, err := seal.ParseRecipient(s.charter.Recipient)
+	recipient, err := seal.ParseRecipient(s.Charter().Recipient)
 	if err != nil {
 		return nil, nil, err
 	}
 	work, c.end = c.outlive(ctx)
 	c.writer, err = object.NewWriter(work, object.WriterConfig{
-		Code: s.charter.Coded(), Keys: s.profile.Keys, Recipient: recipient, Index: s.profile.Index.Recipient(),
-		Nonce: c.open.nonce, Placer: c.open.next.Placer, Holder: s.holder, Known: c.known,
-		CheckReceipt: c.open.checkReceipt, Counters: b.Count, Enough: s.enough(), Stored: c.growth.add, Line: s.line, Refusals: s.refusers(),
+		Code: s.Charter().Coded(), Keys: s.Profile.Keys, Recipient: recipient, Index: s.Profile.Index.Recipient(),
+		Nonce: c.open.nonce, Placer: c.open.next.Placer, Holder: s.Holder, Known: c.known,
+		CheckReceipt: c.open.checkReceipt, Counters: b.Count, Enough: s.Holders.MinShards(), Stored: c.growth.add, Line: s.Line, Refusals: s.refusers(),
 	})
 	if err != nil {
 		c.end()
@@ -113,7 +118,7 @@ func (s *Session) newRound(nodes []p2p.Node) (*round, error) {
 	for _, n := range nodes {
 		r.nodes[n.Certificate.Node] = nodeOf{n.Certificate, n.Signed}
 	}
-	r.placer = s.newPlacer(r.nonce, nodes)
+	r.placer = s.Holders.NewPlacer(r.nonce, nodes)
 	r.next = object.Next{Nonce: r.nonce, Placer: r.placer, CheckReceipt: r.checkReceipt}
 	return r, nil
 }
@@ -124,10 +129,10 @@ func (r *round) checkReceipt(node ident.PublicKey, signed ident.Signed, shards [
 	if !ok {
 		return fmt.Errorf("receipt of node %s: no certificate", node.Short())
 	}
-	if err := n.cert.ValidAt(r.options.Now().Add(certificateLeft)); err != nil { // it was valid when the round began
+	if err := n.cert.ValidAt(r.Options.Now().Add(certificateLeft)); err != nil { // it was valid when the round began
 		return err
 	}
-	v, err := ledger.VerifyReceipt(signed, n.cert.Vote, r.vault)
+	v, err := ledger.VerifyReceipt(signed, n.cert.Vote, r.Vault())
 	if err != nil {
 		return err
 	}
@@ -136,9 +141,9 @@ func (r *round) checkReceipt(node ident.PublicKey, signed ident.Signed, shards [
 		want[i] = ledger.ReceiptShard{Segment: h.Segment, Index: int64(h.Index), Shard: h.Payload}
 	}
 	switch {
-	case v.Node != node || v.Device != r.lane() || v.Nonce != r.nonce || v.Charter != r.charter.CID() || !slices.Equal(v.Shards, want):
+	case v.Node != node || v.Device != r.Device() || v.Nonce != r.nonce || v.Charter != r.Charter().CID() || !slices.Equal(v.Shards, want):
 		return fmt.Errorf("receipt of node %s: %w: it is for something else", node.Short(), ledger.ErrMismatch)
-	case ledger.Time(v.Until).Before(r.options.Now().Add(ledger.LeastLeft + timeToOffer)):
+	case ledger.Time(v.Until).Before(r.Options.Now().Add(ledger.LeastLeft + timeToOffer)):
 		return fmt.Errorf("receipt of node %s: %w: it ends at %v", node.Short(), ledger.ErrReceipt, ledger.Time(v.Until).UTC())
 	case len(signed.Object) > receiptRoom*(1+len(shards)):
 		return fmt.Errorf("receipt of node %s: %w: %d bytes for %d shards", node.Short(), ledger.ErrTooLarge, len(signed.Object), len(shards))
@@ -178,13 +183,13 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 	if err != nil {
 		return Result{}, err
 	}
-	final, err := c.appendWhile(ctx, c.profile.Device, p.entry, p.encoded, func(err error) bool {
-		return errors.Is(err, ErrNoQuorum) && !turnedDown(err) && c.line.wasAway(ctx)
+	final, err := c.AppendWhile(ctx, c.Profile.Device, p.entry, p.encoded, func(err error) bool {
+		return errors.Is(err, poll.ErrNoQuorum) && !poll.TurnedDown(err) && c.Line.WasAway(ctx)
 	})
 	if err != nil {
 		return Result{}, err
 	}
-	r := Result{Final: final, Snapshot: p.snap, Durability: c.durability(c.open, p.done), Law: c.open.law(placedAt(p.done)), Segments: c.own + len(p.done.Segments), Silent: c.standing(c.heard).Silent}
+	r := Result{Final: final, Snapshot: p.snap, Durability: c.durability(c.open, p.done), Law: c.open.law(placedAt(p.done)), Segments: c.own + len(p.done.Segments), Silent: c.StandingOf(c.Heard()).Silent}
 	return r, c.takeOwn(final.Link, p.body, p.done)
 }
 
@@ -203,7 +208,7 @@ func (c *commit) prepare(ctx context.Context, r *round, w part, snap snapshot.Sn
 	if err := c.rests(w); err != nil {
 		return prepared{}, err
 	}
-	snap.End = snapshot.TimeOf(c.options.Now())
+	snap.End = snapshot.TimeOf(c.Options.Now())
 	if read := c.archiver.Read(); read != (snapshot.Span{}) && snap.Span().With(read) != snap.Span() {
 		snap.Read = [2]snapshot.Time{read.From, read.To}
 	}
@@ -214,7 +219,7 @@ func (c *commit) prepare(ctx context.Context, r *round, w part, snap snapshot.Sn
 		return prepared{}, err
 	}
 	snap.Refs = ident.SumDagCBOR(refs)
-	if head, ok := c.history.head(c.lane()); ok {
+	if head, ok := c.History.Head(c.Device()); ok {
 		snap.Parent = head.CID
 	}
 	sealed, err := c.sealSnapshot(snap)
@@ -253,19 +258,11 @@ func (c *commit) rests(w part) error {
 // source names what is backed up. A list that is too long to be named is another source than its
 // folders, and than any other list in these: neither has all that the other one may have.
 func (c *commit) source() [16]byte {
-	paths := texts(c.common.Paths)
+	paths := catalog.Texts(c.common.Paths)
 	if c.common.Within {
 		paths = c.given
 	}
-	return snapshot.SourceID(c.profile.Keys, c.common.Host, paths)
-}
-
-func texts(paths [][]byte) []string {
-	var out []string
-	for _, p := range paths {
-		out = append(out, string(p))
-	}
-	return out
+	return snapshot.SourceID(c.Profile.Keys, c.common.Host, paths)
 }
 
 // refs is the reference set: every segment that this snapshot introduces, those of
@@ -276,36 +273,36 @@ func (c *commit) refs(ctx context.Context, introduced int) (ledger.Raw, error) {
 	used := c.stored.needed()
 	maps.Copy(used, c.partly.needed())
 	metas := map[ident.CID]bool{}
-	for _, seg := range c.before.segments {
+	for _, seg := range c.before.Segments {
 		if used[seg.CID] {
-			metas[c.before.metas[seg.Entry]] = true
+			metas[c.before.Metas[seg.Entry]] = true
 		}
 	}
 	maps.Copy(used, metas)
 	c.reused = nil
 	var numbers []int64
-	for _, seg := range c.before.segments {
+	for _, seg := range c.before.Segments {
 		if used[seg.CID] {
 			c.reused = append(c.reused, seg)
 			numbers = append(numbers, seg.Number)
 		}
 	}
-	first := int64(len(c.before.segments))
+	first := int64(len(c.before.Segments))
 	for i := range introduced {
 		numbers = append(numbers, first+int64(i))
 	}
-	set := ledger.Set{Lane: c.lane()}.With(c.lane(), ident.CID{}, ledger.NewSpans(numbers...))
+	set := ledger.Set{Lane: c.Device()}.With(c.Device(), ident.CID{}, ledger.NewSpans(numbers...))
 	return encodeSet(set, func() ledger.Set {
-		base, err := c.newestSet(ctx, c.lane())
+		base, err := c.NewestSet(ctx, c.Device())
 		if err != nil {
-			c.options.Log.Debug("the reference set is written in full", "error", err)
+			c.Options.Log.Debug("the reference set is written in full", "error", err)
 		}
 		return base
 	})
 }
 
 func (c *commit) sealSnapshot(snap snapshot.Snapshot) ([]byte, error) {
-	signed, err := snapshot.SignSnapshot(c.profile.Device, snap)
+	signed, err := snapshot.SignSnapshot(c.Profile.Device, snap)
 	if err != nil {
 		return nil, err
 	}
@@ -313,7 +310,7 @@ func (c *commit) sealSnapshot(snap snapshot.Snapshot) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	recipient, err := seal.ParseRecipient(c.charter.Recipient)
+	recipient, err := seal.ParseRecipient(c.Charter().Recipient)
 	if err != nil {
 		return nil, err
 	}
@@ -350,16 +347,21 @@ func (r *round) body(done object.Commit, sealed []byte, refs ledger.Raw) (ledger
 
 // takeOwn enters the commit into the local index, behind the answer: after settle its
 // chunks are known. The index is a cache: the entry counts whether or not this succeeds.
-func (c *commit) takeOwn(l Link, b ledger.SnapshotBody, done object.Commit) error {
-	segs, err := c.segmentsOf(l, b, int64(len(c.before.segments)))
+func (c *commit) takeOwn(l history.Link, b ledger.SnapshotBody, done object.Commit) error {
+	segs, err := c.SegmentsOf(l, b, int64(len(c.before.Segments)))
 	if err != nil {
 		return err
 	}
-	c.history.introduce(l.CID, segs)
-	c.later.do(func() error { return c.index.AddOwn(l.CID, c.lane(), segs, done.Index) })
-	c.before.segments = append(c.before.segments, segs...)
-	c.before.metas[l.CID] = segs[len(segs)-1].CID
+	c.History.Introduce(l.CID, segs)
+	c.Later(func() error { return c.Index.AddOwn(l.CID, c.Device(), segs, done.Index) })
+	c.before.Segments = append(c.before.Segments, segs...)
+	c.before.Metas[l.CID] = segs[len(segs)-1].CID
 	c.stored.add(true, segs...)
 	c.own += len(segs)
 	return nil
+}
+
+// law says who holds too much of what a commit has placed.
+func (r *round) law(segments [][]ident.PublicKey) []string {
+	return holders.Breaches(r.Charter().Coded(), r.placer.Candidates, segments)
 }

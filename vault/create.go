@@ -1,7 +1,6 @@
 package vault
 
 import (
-	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -10,7 +9,6 @@ import (
 	mathrand "math/rand/v2"
 	"os"
 	"slices"
-	"strings"
 	"time"
 
 	"holdfast/erasure"
@@ -22,11 +20,19 @@ import (
 	"holdfast/p2p/placement"
 	"holdfast/p2p/rpc"
 	"holdfast/seal"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
+	"holdfast/vault/holders"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
+	"holdfast/vault/news"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 )
 
-// Create says what vault to make.
-type Create struct {
+// CreateOptions says what vault to make.
+type CreateOptions struct {
 	Name      string
 	Bootstrap []string
 	Network   string            // learned from the bootstrap node if empty
@@ -40,13 +46,13 @@ type Create struct {
 	Threshold int    // of the guardians; a majority if zero
 	Device    string // what this machine is called
 	Rights    ledger.Rights
-	Options   Options
+	Options   local.Options
 
 	// Confirm is shown what was chosen, and may refuse. Nil agrees.
 	Confirm func(Plan) error
 	// KeepKit is given the recovery kit before anything is published. When it
 	// returns nil the kit must be where a person will find it. It must not be nil.
-	KeepKit func(Kit) error
+	KeepKit func(local.Kit) error
 }
 
 // Plan is what a new vault would be.
@@ -74,91 +80,65 @@ const maxOperators = 20
 
 // Create makes a vault: it finds nodes, writes the charter, has the members accept
 // it, and enrols this machine. When it returns, a quorum keeps the vault's ledger.
-func (h Home) Create(ctx context.Context, c Create) (Profile, Plan, error) {
-	if err := CheckName(c.Name); err != nil {
-		return Profile{}, Plan{}, err
+func Create(ctx context.Context, h local.Home, c CreateOptions) (local.Profile, Plan, error) {
+	if err := local.CheckName(c.Name); err != nil {
+		return local.Profile{}, Plan{}, err
 	}
-	if _, err := os.Stat(h.vaultDir(c.Name)); err == nil {
-		return Profile{}, Plan{}, fmt.Errorf("%w: %s", ErrExists, c.Name)
+	if _, err := os.Stat(h.VaultDir(c.Name)); err == nil {
+		return local.Profile{}, Plan{}, fmt.Errorf("%w: %s", local.ErrExists, c.Name)
 	}
 	if err := errors.Join(c.checkGuardians(), c.checkTimes()); err != nil {
-		return Profile{}, Plan{}, fmt.Errorf("create vault: %w", err)
+		return local.Profile{}, Plan{}, fmt.Errorf("create vault: %w", err)
 	}
-	n, err := h.newVault(ctx, c)
+	n, err := beginVault(ctx, h, c)
 	if err != nil {
-		return Profile{}, Plan{}, fmt.Errorf("create vault: %w", err)
+		return local.Profile{}, Plan{}, fmt.Errorf("create vault: %w", err)
 	}
 	defer n.host.Close()
 	if err := n.make(ctx); err != nil {
-		return Profile{}, n.plan, fmt.Errorf("create vault: %w", err)
+		return local.Profile{}, n.plan, fmt.Errorf("create vault: %w", err)
 	}
 	return n.profile, n.plan, nil
 }
 
 // checkTimes refuses what the members would refuse.
-func (c Create) checkTimes() error {
+func (c CreateOptions) checkTimes() error {
 	return ledger.CheckSettings(ledger.Charter{}, ledger.Charter{Retention: seconds(c.Retention), Cooling: seconds(c.Cooling), Trash: seconds(c.Trash)})
 }
 
 // newVault is a vault while it is being made.
 type newVault struct {
-	Create
-	home    Home
+	CreateOptions
+	home    local.Home
 	host    *p2p.Host
 	entropy seal.Entropy
 	plan    Plan
 	charter ledger.Charter
-	profile Profile
+	profile local.Profile
 	now     time.Time // by the nodes' clocks, where most say that this machine's is wrong
 }
 
-// newVault joins the network as the device that will be enrolled.
-func (h Home) newVault(ctx context.Context, c Create) (*newVault, error) {
-	n := &newVault{Create: c, home: h, profile: Profile{Name: c.Name, Bootstrap: c.Bootstrap}}
-	n.Options = c.Options.fill()
+// beginVault joins the network as the device that will be enrolled.
+func beginVault(ctx context.Context, h local.Home, c CreateOptions) (*newVault, error) {
+	n := &newVault{CreateOptions: c, home: h, profile: local.Profile{Name: c.Name, Bootstrap: c.Bootstrap}}
+	n.Options = c.Options.WithDefaults()
 	var err error
-	if n.profile.Device, n.profile.Index, err = newDevice(); err != nil {
+	if n.profile.Device, n.profile.Index, err = local.NewDeviceKeys(); err != nil {
 		return nil, err
 	}
 	if n.entropy, err = seal.NewEntropy(rand.Reader); err != nil {
 		return nil, err
 	}
-	n.host, err = joinNetwork(ctx, n.profile.Device, c.Network, c.Bootstrap, n.Options)
+	n.host, err = lookup.JoinNetwork(ctx, n.profile.Device, c.Network, c.Bootstrap, n.Options)
 	return n, err
-}
-
-// newDevice makes a device's key and its lane's index identity.
-func newDevice() (ident.PrivateKey, seal.Identity, error) {
-	key, err := ident.GenerateKey(rand.Reader)
-	if err != nil {
-		return key, seal.Identity{}, err
-	}
-	var seed [32]byte
-	if _, err := rand.Read(seed[:]); err != nil {
-		return key, seal.Identity{}, err
-	}
-	id, err := seal.NewIdentity(seed)
-	return key, id, err
-}
-
-// joinNetwork makes a host that only dials.
-func joinNetwork(ctx context.Context, key ident.PrivateKey, network string, bootstrap []string, o Options) (*p2p.Host, error) {
-	host, err := p2p.New(ctx, p2p.Config{Key: key, Network: network, Bootstrap: bootstrap, Now: o.Now, Log: o.Log})
-	if err != nil {
-		return nil, err
-	}
-	if err := host.Start(ctx); err != nil {
-		return nil, errors.Join(fmt.Errorf("%w: %w", ErrNetwork, err), host.Close())
-	}
-	return host, nil
 }
 
 func (n *newVault) make(ctx context.Context) error {
 	nodes, err := n.findNodes(ctx)
 	if err != nil && len(nodes) == 0 {
-		return fmt.Errorf("%w: %w", ErrNetwork, err)
+		return fmt.Errorf("%w: %w", poll.ErrNetwork, err)
 	}
-	n.now = judgedBy(n.Options.Now(), nodes, anyNode)
+	n.now = lookup.JudgedBy(n.Options.Now(), nodes, lookup.AnyNode)
 	if err := n.choose(nodes); err != nil {
 		return err
 	}
@@ -179,7 +159,7 @@ func (n *newVault) make(ctx context.Context) error {
 		return err
 	}
 	if err := n.publish(ctx, signed); err != nil {
-		return errors.Join(err, os.RemoveAll(n.home.vaultDir(n.Name)))
+		return errors.Join(err, os.RemoveAll(n.home.VaultDir(n.Name)))
 	}
 	return nil
 }
@@ -211,21 +191,21 @@ func (n *newVault) choose(nodes []p2p.Node) error {
 	if code == (erasure.Code{}) {
 		var err error
 		if code, err = erasure.ForOperators(len(byOperator)); err != nil {
-			return fmt.Errorf("%w: %d operators found, at least 2 are needed: %w", ErrTooFewNodes, len(byOperator), err)
+			return fmt.Errorf("%w: %d operators found, at least 2 are needed: %w", poll.ErrTooFewNodes, len(byOperator), err)
 		}
 	}
 	if err := code.Check(); err != nil {
 		return err
 	}
 	if missing := placement.MinOperators(code) - len(byOperator); missing > 0 {
-		return fmt.Errorf("%w: %d operators found, %d more are needed for %v", ErrTooFewNodes, len(byOperator), missing, code)
+		return fmt.Errorf("%w: %d operators found, %d more are needed for %v", poll.ErrTooFewNodes, len(byOperator), missing, code)
 	}
 	n.plan = Plan{
 		Code: code, Thin: len(byOperator) < code.N,
 		Guardians: n.Guardians, Threshold: n.Threshold, Alone: max(n.Retention, n.Cooling) + n.Trash,
 	}
 	n.pickMembers(byOperator)
-	return checkCode(ledger.Charter{Members: n.plan.Members, Admitted: n.charter.Admitted}, code)
+	return holders.CheckCode(ledger.Charter{Members: n.plan.Members, Admitted: n.charter.Admitted}, code)
 }
 
 func (n *newVault) pickMembers(byOperator map[ident.PublicKey][]p2p.Node) {
@@ -261,7 +241,7 @@ func (n *newVault) pickMembers(byOperator map[ident.PublicKey][]p2p.Node) {
 // admit chooses who may hold shards besides the members: all who were named, and else so many
 // that a backup still looks for all operators of the charter.
 func (n *newVault) admit(others []ident.PublicKey) []ident.PublicKey {
-	if room := maxSought - len(n.plan.Members); len(n.Operators) == 0 && len(others) > room {
+	if room := local.MaxSought - len(n.plan.Members); len(n.Operators) == 0 && len(others) > room {
 		mathrand.Shuffle(len(others), func(i, j int) { others[i], others[j] = others[j], others[i] })
 		others = others[:room]
 	}
@@ -277,11 +257,11 @@ func foreseen(code erasure.Code, seed [32]byte, candidates []placement.Candidate
 			nodes[shard] = candidates[i].Node
 		}
 	}
-	return breaches(code, candidates, [][]ident.PublicKey{nodes})
+	return holders.Breaches(code, candidates, [][]ident.PublicKey{nodes})
 }
 
 // askKeys asks the members for vote keys that are for this vault alone.
-func (n *newVault) askKeys(ctx context.Context, nodes []p2p.Node) []answer[ownKey] {
+func (n *newVault) askKeys(ctx context.Context, nodes []p2p.Node) []poll.Answer[charters.OwnKey] {
 	client := ledgerrpc.NewClient(rpc.Over[p2p.Stream](n.host), ledgerrpc.Limits{})
 	defer client.Close()
 	var nonce [16]byte
@@ -290,14 +270,14 @@ func (n *newVault) askKeys(ctx context.Context, nodes []p2p.Node) []answer[ownKe
 	for _, node := range nodes {
 		certificates[node.Certificate.Node] = node.Certificate
 	}
-	wait := quorumWait{Enough: len(n.plan.Members), Limit: askLimit}
-	return gather(ctx, n.plan.Members, wait, func(ctx context.Context, m ledger.Member) (ownKey, error) {
+	wait := poll.Wait{Enough: len(n.plan.Members), Limit: poll.AskLimit}
+	return poll.Gather(ctx, n.plan.Members, wait, func(ctx context.Context, m ledger.Member) (charters.OwnKey, error) {
 		signed, err := client.Member(m.Node, ident.Signed{}).Key(ctx, ident.CID{}, nonce)
 		if err != nil {
-			return ownKey{}, err
+			return charters.OwnKey{}, err
 		}
 		k, err := ledger.VerifyMemberKey(signed, certificates[m.Node], ident.CID{}, nonce)
-		return ownKey{vote: k.Vote}, err
+		return charters.OwnKey{Vote: k.Vote}, err
 	})
 }
 
@@ -307,7 +287,7 @@ func (n *newVault) writeCharter() (ident.Signed, error) {
 	if _, err := rand.Read(c.Salt[:]); err != nil {
 		return ident.Signed{}, err
 	}
-	id, err := n.entropy.Identity(c.Salt[:], firstIdentity)
+	id, err := n.entropy.Identity(c.Salt[:], local.FirstIdentity)
 	if err != nil {
 		return ident.Signed{}, err
 	}
@@ -316,8 +296,8 @@ func (n *newVault) writeCharter() (ident.Signed, error) {
 	c.Members, c.Code = n.plan.Members, ledger.Code(n.plan.Code)
 	c.Retention, c.Cooling, c.Trash = seconds(n.Retention), seconds(n.Cooling), seconds(n.Trash)
 	c.Expiry = n.Expiry
-	c.Identity, c.Recipient = firstIdentity, id.Recipient().String()
-	if err := AppointGuardians(n.entropy, n.Guardians, n.Threshold)(c); err != nil {
+	c.Identity, c.Recipient = local.FirstIdentity, id.Recipient().String()
+	if err := charters.AppointGuardians(n.entropy, n.Guardians, n.Threshold)(c); err != nil {
 		return ident.Signed{}, err
 	}
 	signed, err := ledger.SignCharter(n.entropy.OwnerKey(), *c)
@@ -328,8 +308,6 @@ func (n *newVault) writeCharter() (ident.Signed, error) {
 	return signed, err
 }
 
-const firstIdentity = 1
-
 func seconds(d time.Duration) int64 { return int64(d / time.Second) }
 
 // keepProfile keeps the kit first, then the profile: whatever happens after, the
@@ -337,106 +315,63 @@ func seconds(d time.Duration) int64 { return int64(d / time.Second) }
 func (n *newVault) keepProfile(signed ident.Signed, nodes []p2p.Node) error {
 	p := &n.profile
 	p.Vault, p.Charter = n.charter.ID(), signed
-	p.addBootstrap(memberAddrs(n.charter, nodes))
+	p.AddBootstrap(lookup.MemberAddrs(n.charter, nodes))
 	var err error
-	if p.Grant, err = grantFor(n.entropy, n.charter, *p, n.Device, n.Rights, n.now, 0); err != nil {
+	if p.Grant, err = local.SignGrant(n.entropy, n.charter, *p, n.Device, n.Rights, n.now, 0); err != nil {
 		return err
 	}
-	if err := p.takeKeys(n.entropy, n.charter, n.Rights); err != nil {
+	if err := p.DeriveKeys(n.entropy, n.charter, n.Rights); err != nil {
 		return err
 	}
-	kit := Kit{Entropy: n.entropy, Vault: p.Vault, Network: n.charter.Network, Name: n.Name, Bootstrap: p.Bootstrap}
+	kit := local.Kit{Entropy: n.entropy, Vault: p.Vault, Network: n.charter.Network, Name: n.Name, Bootstrap: p.Bootstrap}
 	if err := n.KeepKit(kit); err != nil {
 		return fmt.Errorf("keep recovery kit: %w", err)
 	}
-	if err := n.home.reserve(n.Name); err != nil {
+	if err := n.home.Reserve(n.Name); err != nil {
 		return err
 	}
 	// Its own first steps are no news to who makes it; all that follows is.
-	return errors.Join(n.home.Save(*p), n.home.seenOf(n.Name).write(&seenNews{Begun: true, Owner: 1}))
-}
-
-// memberAddrs returns the addresses of a vault's members, with /p2p/.
-func memberAddrs(c ledger.Charter, nodes []p2p.Node) []string {
-	var out []string
-	for _, n := range nodes {
-		if _, ok := c.MemberByNode(n.Certificate.Node); !ok {
-			continue
-		}
-		for _, a := range n.Addrs {
-			out = append(out, p2p.JoinAddr(a, n.Certificate.Node))
-		}
-	}
-	return out
-}
-
-// grantFor signs what a device may do. A life of 0 never ends.
-func grantFor(e seal.Entropy, c ledger.Charter, p Profile, name string, r ledger.Rights, now time.Time, life time.Duration) (ident.Signed, error) {
-	g := ledger.Grant{
-		Vault: c.ID(), Device: p.Device.Public(), Name: shorten(name), Rights: r,
-		Index: p.Index.Recipient().String(), Issued: ledger.Millis(now),
-	}
-	if life > 0 {
-		g.Expires = ledger.Millis(now.Add(life))
-	}
-	return ledger.SignGrant(e.OwnerKey(), g)
-}
-
-// shorten makes a host's name fit for a grant.
-func shorten(name string) string {
-	name = strings.ToValidUTF8(name, "?")
-	for len(name) > ledger.MaxName {
-		name = strings.ToValidUTF8(name[:ledger.MaxName], "")
-	}
-	return cmp.Or(name, "device")
-}
-
-// takeKeys gives a profile the secrets that go with its rights.
-func (p *Profile) takeKeys(e seal.Entropy, c ledger.Charter, r ledger.Rights) error {
-	var err error
-	p.Keys, p.Identities, err = keysFor(e, c, r)
-	return err
+	return errors.Join(n.home.Save(*p), news.SeenAt(n.home, n.Name).Write(&news.SeenNews{Begun: true, Owner: 1}))
 }
 
 // publish has every member accept the charter, then enrols the device.
 func (n *newVault) publish(ctx context.Context, signed ident.Signed) error {
 	client := ledgerrpc.NewClient(rpc.Over[p2p.Stream](n.host), ledgerrpc.Limits{})
 	defer client.Close()
-	wait := quorumWait{Enough: len(n.charter.Members), Limit: askLimit}
-	answers := gather(ctx, n.charter.Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
+	wait := poll.Wait{Enough: len(n.charter.Members), Limit: poll.AskLimit}
+	answers := poll.Gather(ctx, n.charter.Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
 		word, err := client.Member(m.Node, ident.Signed{}).Accept(ctx, signed)
 		if err != nil {
 			return struct{}{}, err
 		}
 		a, err := ledger.VerifyAcceptance(word, n.charter)
 		if err == nil && a.Operator != m.Operator {
-			err = ErrFork
+			err = poll.ErrFork
 		}
 		return struct{}{}, err
 	})
-	if have := succeeded(answers); have < len(answers) {
-		return fmt.Errorf("%w: %d of %d members accepted: %w", ErrTooFewNodes, have, len(answers), refusal(answers, have, len(answers)))
+	if have := poll.Succeeded(answers); have < len(answers) {
+		return fmt.Errorf("%w: %d of %d members accepted: %w", poll.ErrTooFewNodes, have, len(answers), poll.TooFew(answers, have, len(answers)))
 	}
-	s, err := n.home.connect(ctx, n.profile, n.Options)
+	s, err := replica.Connect(ctx, n.home, n.profile, n.Options)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	_, err = s.enrol(ctx, n.entropy.OwnerKey(), n.profile.Grant)
+	_, err = devices.Enrol(ctx, s, n.entropy.OwnerKey(), n.profile.Grant)
 	return err
 }
 
-// enrol records a grant in the owner's lane.
-func (s *Session) enrol(ctx context.Context, owner ident.PrivateKey, grant ident.Signed) (Final, error) {
-	if _, err := s.Sync(ctx); err != nil {
-		return Final{}, err
+// checkGuardians fills in the threshold, before anybody is asked anything.
+func (c *CreateOptions) checkGuardians() error {
+	if len(c.Guardians) == 0 {
+		if c.Threshold != 0 {
+			return fmt.Errorf("%w: there are no guardians", guardian.ErrThreshold)
+		}
+		return nil
 	}
-	if err := s.resumeLocked(ctx, owner); err != nil {
-		return Final{}, err
+	if c.Threshold == 0 {
+		c.Threshold = guardian.Majority(len(c.Guardians))
 	}
-	body, err := ledger.EnrolBody{Grant: grant}.Encode()
-	if err != nil {
-		return Final{}, err
-	}
-	return s.append(ctx, owner, ledger.Entry{Kind: ledger.KindEnrol}, body)
+	return guardian.Check(c.Guardians, c.Threshold)
 }

@@ -26,7 +26,7 @@ func TestOperatorsWithOddNamesAreChosen(t *testing.T) {
 	}
 	defer host.Close()
 	n := &newVault{host: host}
-	n.Options, n.now = n.Options.fill(), time.Now()
+	n.Options, n.now = n.Options.WithDefaults(), time.Now()
 	var nodes []p2p.Node
 	for _, name := range []string{"Anna", "Anna\r", "\u1780\u200b\u1781", "Anna\t"} {
 		c := ledger.NodeCertificate{Node: key().Public(), Operator: key().Public(), Name: name, Zone: name, Expires: ledger.Never}

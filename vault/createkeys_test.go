@@ -7,6 +7,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/charters"
+	"holdfast/vault/poll"
 )
 
 // A node that names another member's key for a new vault keeps nobody from making it: the vault
@@ -26,10 +28,10 @@ func TestNewVaultTakesNoKeyTwice(t *testing.T) {
 		"certified with another's operator's":  {11, 21, 0},
 	} {
 		n := &newVault{}
-		n.Options = n.Options.fill()
+		n.Options = n.Options.WithDefaults()
 		warned := 0
 		n.Options.Warn = func(string) { warned++ }
-		var answers []answer[ownKey]
+		var answers []poll.Answer[charters.OwnKey]
 		for i := range 3 {
 			m := ledger.Member{Name: string(rune('A' + i)), Operator: key(byte(10 + i)), Node: key(byte(20 + i)), Vote: key(byte(30 + i))}
 			own := byte(i + 1)
@@ -37,11 +39,11 @@ func TestNewVaultTakesNoKeyTwice(t *testing.T) {
 				m.Vote, own = key(c.certified), c.gives
 			}
 			n.plan.Members = append(n.plan.Members, m)
-			answers = append(answers, answer[ownKey]{Member: m, Value: ownKey{vote: key(own)}})
+			answers = append(answers, poll.Answer[charters.OwnKey]{Member: m, Value: charters.OwnKey{Vote: key(own)}})
 		}
 		err := n.takeVoteKeys(answers)
 		if c.want == 0 {
-			if !errors.Is(err, errTaken) || !strings.Contains(err.Error(), "operators A and B") {
+			if !errors.Is(err, charters.ErrTaken) || !strings.Contains(err.Error(), "operators A and B") {
 				t.Errorf("%s: %v", name, err)
 			}
 			continue

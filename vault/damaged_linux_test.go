@@ -14,7 +14,7 @@ import (
 func TestDamagedIndexThatStays(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
-	path := filepath.Join(m.home.Cache, s.vault.Hex(), "index.db")
+	path := filepath.Join(m.home.Cache, s.Vault().Hex(), "index.db")
 	if err := unix.Mount(path, path, "", unix.MS_BIND, ""); err != nil {
 		t.Skip("mount:", err)
 	}

@@ -11,18 +11,20 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/testnet"
+	"holdfast/vault/charters"
+	"holdfast/vault/local"
 )
 
 // ownerMachine is a vault without guardians or cooling-off, and its owner's kit.
 type ownerMachine struct {
 	interrupted
 	t   *testing.T
-	kit Kit
+	kit local.Kit
 }
 
 func newOwnerMachine(t *testing.T, nodes int) *ownerMachine {
 	o := &ownerMachine{t: t}
-	o.interrupted = newMachineWith(t, nodes, func(k Kit) error { o.kit = k; return nil })
+	o.interrupted = newMachineWith(t, nodes, func(k local.Kit) error { o.kit = k; return nil })
 	return o
 }
 
@@ -35,7 +37,7 @@ func (o *ownerMachine) check(err error) {
 
 func (o *ownerMachine) open() *Session {
 	o.t.Helper()
-	s, err := o.home.Open(o.t.Context(), "shop", o.opts)
+	s, err := Open(o.t.Context(), o.home, "shop", o.opts)
 	o.check(err)
 	return s
 }
@@ -45,40 +47,26 @@ func (o *ownerMachine) open() *Session {
 func (o *ownerMachine) leaveUndecided(kind ledger.Kind) {
 	s, ctx, key := o.open(), o.t.Context(), o.kit.Entropy.OwnerKey()
 	defer s.Close()
-	o.check(s.beginOwner(ctx, o.kit.Entropy))
+	o.check(s.Charters.BeginOwner(ctx, o.kit.Entropy))
 	body, err := ledger.RevokeBody{Device: ledgertest.Key("device").Public()}.Encode()
 	if kind == ledger.KindCharter {
-		p, err := s.prepareChange(ctx, o.kit.Entropy, Change{Renew: true})
+		p, err := s.Charters.Prepare(ctx, o.kit.Entropy, charters.Change{Renew: true})
 		o.check(err)
-		freezes, err := s.freeze(ctx, p.signed)
+		freezes, err := s.Charters.Freeze(ctx, p.Signed)
 		o.check(err)
-		body, err = ledger.CharterBody{Charter: p.signed, Freezes: freezes}.Encode()
+		body, err = ledger.CharterBody{Charter: p.Signed, Freezes: freezes}.Encode()
 		o.check(err)
 	}
 	o.check(err)
-	signed, err := s.sign(key, ledger.Entry{Kind: kind}, body)
+	signed, err := s.Sign(key, ledger.Entry{Kind: kind}, body)
 	o.check(err)
 	e, err := ledger.VerifyEntry(signed)
 	o.check(err)
-	offer := s.newOffering(key, e, signed, body)
-	proposal, err := ledger.SignProposal(key, ledger.Proposal{Place: offer.place(), Entry: e.CID()})
-	o.check(err)
-	later := offer.place()
-	later.Attempt = 1
-	question, err := ledger.SignAttempt(key, ledger.Attempt{Place: later})
-	o.check(err)
-	var votes []ident.Signed
-	for _, m := range s.charter.Members {
-		vote, err := s.voteOf(ctx, m, offer.place(), proposal, offer.link)
-		o.check(err)
-		votes = append(votes, vote)
-		_, err = s.member(m).Report(ctx, s.vault, question)
-		o.check(err)
-	}
-	offer.link.Cert, err = ledger.NewCertificate(votes, s.charter)
-	o.check(err)
-	for _, m := range s.charter.Members {
-		o.check(s.adopt(ctx, m, offer.link))
+	link := ledger.Link{V: 1, Entry: signed, Body: body}
+	link.Cert = certificate(o.t, s, key, ledger.Proposal{Place: placeOf(s, e, 0), Entry: e.CID()}, link)
+	promise(o.t, s, key, placeOf(s, e, 1))
+	for _, m := range s.Charter().Members {
+		o.check(s.Adopt(ctx, m, link))
 	}
 }
 
@@ -93,12 +81,12 @@ func (o *ownerMachine) loseVotes(nodes int) {
 }
 
 // renew repeats vault change --renew while it waits, and expects all members to vote afterwards.
-func (o *ownerMachine) renew(s *Session) Changed {
+func (o *ownerMachine) renew(s *Session) charters.Changed {
 	o.t.Helper()
 	defer s.Close()
-	out, err := Changed{}, ErrWaits
-	for i := 0; i < 3 && errors.Is(err, ErrWaits); i++ {
-		out, err = s.Change(o.t.Context(), o.kit.Entropy, Change{Renew: true})
+	out, err := charters.Changed{}, charters.ErrWaits
+	for i := 0; i < 3 && errors.Is(err, charters.ErrWaits); i++ {
+		out, err = s.Charters.Change(o.t.Context(), o.kit.Entropy, charters.Change{Renew: true})
 	}
 	o.check(err)
 	if v := s.Voters(); !out.Done || v.Able != v.Members {
@@ -139,7 +127,7 @@ func TestRescueDespiteARefusedFreeze(t *testing.T) {
 	s := o.open()
 	_, err := s.Sync(t.Context())
 	o.check(err)
-	for _, a := range s.heard {
+	for _, a := range s.Heard() {
 		if a.Err == nil {
 			o.meets(t, s, a.Member, func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf { return unfreezing{truth} })
 			break

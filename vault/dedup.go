@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
 	"holdfast/vault/index"
 	"holdfast/vault/snapshot"
 )
@@ -18,27 +19,18 @@ func (c *commit) loadOwn(ctx context.Context) error {
 	if !errors.Is(err, index.ErrCorrupt) {
 		return err
 	}
-	c.warn("the local index is damaged, and is read from the nodes again (%v)", err)
-	c.replaceIndex(ctx)
+	c.Warn("the local index is damaged, and is read from the nodes again (%v)", err)
+	c.ReplaceIndex(ctx)
 	return c.takeInOwn(ctx)
 }
 
-// replaceIndex begins a damaged index anew, with where shards are now.
-func (s *Session) replaceIndex(ctx context.Context) {
-	if s.renewIndex() != nil { // Windows keeps the file until this process ends
-		s.index = index.Mem(s.lane())
-	}
-	s.avoid()
-	s.takeMoves(ctx, s.askMoves(ctx)())
-}
-
 func (c *commit) takeInOwn(ctx context.Context) error {
-	r := c.reader(nil)
+	r := c.Content.Reader(nil)
 	defer r.Close()
 	var missing, err error
-	c.before, missing, err = c.loadIndex(ctx, r, c.lane(), c.history.height(c.lane()))
+	c.before, missing, err = c.Content.LoadIndex(ctx, r, c.Device(), c.History.Height(c.Device()))
 	if missing != nil {
-		c.warn("part of the index is out of reach; what it lists is stored again (%v)", missing)
+		c.Warn("part of the index is out of reach; what it lists is stored again (%v)", missing)
 	}
 	return err
 }
@@ -102,8 +94,8 @@ const mostCopies = 2
 // segment that is as whole as one could be made now, or so often that it is left to the
 // members to complete it.
 func (c *commit) known(kind seal.Kind, id seal.ChunkID) bool {
-	place, ok := c.index.Own(kind, id, c.lane())
-	if ok && c.partly.has(place.Segment) && c.index.Copies(kind, id, c.lane()) >= mostCopies {
+	place, ok := c.Index.Own(kind, id, c.Device())
+	if ok && c.partly.has(place.Segment) && c.Index.Copies(kind, id, c.Device()) >= mostCopies {
 		return c.partly.use(place.Segment)
 	}
 	return ok && c.stored.use(place.Segment)
@@ -111,13 +103,13 @@ func (c *commit) known(kind seal.Kind, id seal.ChunkID) bool {
 
 // findStored lists the segments that nothing is sent again of. Apart is what was placed
 // with fewer than n shards, if there are operators enough for all n now: so the same command
-// completes what it could not complete before. A node that has refused does not count:
-// sending everything again would not help, and repair completes it when there is room. Left out is what nobody can bring back, because
-// the members find too many of its holders lost: the files may still be here.
+// completes what it could not complete before. A node that has refused does not count: sending
+// everything again would not help, and repair completes it when there is room. Left out is what
+// cannot be rebuilt, because the members find too many of its holders lost: the files may still be here.
 func (c *commit) findStored() {
-	whole := c.open.placer.takers(c.refusers().Refused)*c.share() >= c.charter.Coded().N
-	lost := c.weights.lost()
-	for _, seg := range c.before.segments {
+	whole := c.open.placer.Takers(c.refusers().Refused)*c.Holders.Share() >= c.Charter().Coded().N
+	lost := c.Holders.Weights.Lost()
+	for _, seg := range c.before.Segments {
 		switch {
 		case len(lost) > 0 && c.isLost(seg, lost):
 		case whole && placed(seg.Nodes) < len(seg.Nodes):
@@ -139,7 +131,7 @@ func (s *Session) isLost(seg index.Segment, lost map[ident.PublicKey]bool) bool 
 			left++
 		}
 	}
-	return gone > 0 && left < s.dataRows(seg)
+	return gone > 0 && left < s.DataRows(seg)
 }
 
 // placed counts the shards that somebody holds.
@@ -163,7 +155,7 @@ const maxEarlier = 3
 // chunk of it is known to be stored.
 func (c *commit) comparePrevious(ctx context.Context) (done func(), err error) {
 	nothing := func() {}
-	if c.job.Force || c.job.Stream != nil || len(c.job.Objects) > 0 || c.needRead() != nil {
+	if c.job.Force || c.job.Stream != nil || len(c.job.Objects) > 0 || c.CheckRead() != nil {
 		return nothing, nil
 	}
 	earlier, err := c.earlier(ctx)
@@ -179,7 +171,7 @@ func (c *commit) comparePrevious(ctx context.Context) (done func(), err error) {
 	if len(earlier) == 0 {
 		return nothing, nil
 	}
-	r := c.reader(nil)
+	r := c.Content.Reader(nil)
 	var known []*lookedUp
 	for _, snap := range earlier {
 		known = append(known, c.newLookedUp(r, snap.Info))
@@ -189,15 +181,15 @@ func (c *commit) comparePrevious(ctx context.Context) (done func(), err error) {
 }
 
 // earlier returns the snapshots of the same source to compare with, newest first.
-func (c *commit) earlier(ctx context.Context) ([]Snapshot, error) {
+func (c *commit) earlier(ctx context.Context) ([]catalog.Snapshot, error) {
 	source := c.source()
-	links := c.history.lanes[c.lane()]
-	var out []Snapshot
+	links := c.History.Lanes[c.Device()]
+	var out []catalog.Snapshot
 	for i := len(links) - 1; i >= 0; i-- {
-		if links[i].Entry.Source != source || c.isForgotten(links[i].CID) {
+		if links[i].Entry.Source != source || c.IsForgotten(links[i].CID) {
 			continue
 		}
-		snap, err := c.look(ctx, links[i])
+		snap, err := c.Catalog.Open(ctx, links[i])
 		if err != nil {
 			return nil, err
 		}
@@ -259,7 +251,7 @@ func (l *lookedUp) nodes(nodes []snapshot.Node) {
 	if len(l.segments)+len(ids) > maxLookedUp || l.segments == nil {
 		l.segments = make(map[seal.ChunkID]ident.CID, len(ids))
 	}
-	for i, p := range l.index.OwnAll(seal.KindData, ids, l.lane()) {
+	for i, p := range l.Index.OwnAll(seal.KindData, ids, l.Device()) {
 		l.segments[ids[i]] = p.Segment
 	}
 }

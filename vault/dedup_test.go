@@ -14,6 +14,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/index"
+	"holdfast/vault/local"
+	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
 
@@ -53,7 +55,7 @@ func newLaneBed(t testing.TB) *laneBed {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { x.Close() })
-	l := &laneBed{commit: &commit{Session: &Session{index: x, profile: Profile{Device: device}}}}
+	l := &laneBed{commit: &commit{Session: newSession(&replica.Replica{Index: x, Profile: local.Profile{Device: device}})}}
 	l.source = laneSource{mu: &l.mu, trees: map[seal.ChunkID][]byte{}}
 	return l
 }
@@ -109,7 +111,7 @@ func (l *laneBed) enter(t testing.TB, name string, leave func(seal.ChunkID) bool
 		l.stored.add(false, index.Segment{CID: seg.Segment})
 	}
 	entry := ident.SumDagCBOR([]byte(name))
-	if err := l.index.AddCommit(entry, l.lane(), segmentOf(name, seal.KindTree), part); err != nil {
+	if err := l.Index.AddCommit(entry, l.Device(), segmentOf(name, seal.KindTree), part); err != nil {
 		t.Fatal(err)
 	}
 }

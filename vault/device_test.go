@@ -12,12 +12,17 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
+	"holdfast/vault/replica"
 )
 
 // request has a machine ask, and returns the file.
 func (m *merchant) request(name string) string {
 	m.t.Helper()
-	text, _, err := m.home.Request("shop", name, m.options())
+	text, _, err := devices.RequestToJoin(m.home, "shop", name, m.options())
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -29,17 +34,17 @@ func (m *merchant) request(name string) string {
 }
 
 // admits has the owner answer a request, and returns the invitation.
-func (m *merchant) admits(request string, n vault.NewDevice) (vault.Invite, error) {
+func (m *merchant) admits(request string, n devices.NewDevice) (devices.Invite, error) {
 	m.t.Helper()
 	var err error
-	if n.Request, err = vault.ReadRequest(request); err != nil {
+	if n.Request, err = devices.ReadRequest(request); err != nil {
 		m.t.Fatal(err)
 	}
 	s := m.open()
 	defer s.Close()
-	invite, _, err := s.AddDevice(m.t.Context(), m.kit.Entropy, n)
+	invite, _, err := s.Registry.AddDevice(m.t.Context(), m.kit.Entropy, n)
 	if err != nil {
-		return vault.Invite{}, err
+		return devices.Invite{}, err
 	}
 	text, err := invite.Text()
 	if err != nil {
@@ -49,18 +54,18 @@ func (m *merchant) admits(request string, n vault.NewDevice) (vault.Invite, erro
 	if err := os.WriteFile(path, text, 0o600); err != nil {
 		m.t.Fatal(err)
 	}
-	return vault.ReadInvite(path)
+	return devices.ReadInvite(path)
 }
 
 // joined is a machine that has joined by request and invitation.
-func (m *merchant) joined(name string, n vault.NewDevice) *merchant {
+func (m *merchant) joined(name string, n devices.NewDevice) *merchant {
 	m.t.Helper()
 	other := emptyMachine(m.t, m.net)
 	invite, err := m.admits(other.request(name), n)
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	got, err := other.home.Join(m.t.Context(), vault.Join{Invite: invite, Vault: m.kit.Vault, Options: other.options()})
+	got, err := devices.Join(m.t.Context(), other.home, devices.JoinOptions{Invite: invite, Vault: m.kit.Vault, Options: other.options()})
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -96,29 +101,29 @@ func TestJoinByInvitation(t *testing.T) {
 	tree := makeTree(t, 11)
 	m.backup(tree)
 
-	host := m.joined("host", vault.NewDevice{Rights: ledger.Append})
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})
 	r := host.backup(tree)
 	m.restore(r.ID(), tree)
 	s, err := host.sync()
 	if err != nil {
 		t.Fatal(err)
 	}
-	snap, err := s.Resolve(t.Context(), r.ID(), vault.Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), r.ID(), catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Read(t.Context(), snap, nil); !errors.Is(err, vault.ErrNoRight) || snap.Open {
+	if _, err := s.Catalog.Read(t.Context(), snap, nil); !errors.Is(err, replica.ErrNoRight) || snap.Open {
 		t.Errorf("a device that may only add reads: %v", err)
 	}
 
-	reader := m.joined("reader", vault.NewDevice{Rights: ledger.Read, Life: time.Hour})
+	reader := m.joined("reader", devices.NewDevice{Rights: ledger.Read, Life: time.Hour})
 	reader.restore(r.ID(), tree) // two devices have a latest one
-	if err := reader.tryBackup([]byte("x")); !errors.Is(err, vault.ErrNoRight) {
+	if err := reader.tryBackup([]byte("x")); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("a device that may only read adds: %v", err)
 	}
 	later := reader.options()
 	later.Now = func() time.Time { return time.Now().Add(2 * time.Hour) }
-	old, err := reader.home.Open(t.Context(), "shop", later)
+	old, err := vault.Open(t.Context(), reader.home, "shop", later)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -126,7 +131,7 @@ func TestJoinByInvitation(t *testing.T) {
 	if _, err := old.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := old.Read(t.Context(), snap, nil); !errors.Is(err, vault.ErrNoRight) {
+	if _, err := old.Catalog.Read(t.Context(), snap, nil); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("reads after the grant's end: %v", err)
 	}
 }
@@ -138,29 +143,29 @@ func TestJoinRefusals(t *testing.T) {
 	m := createVault(t, n)
 	host := emptyMachine(t, n)
 	request := host.request("host")
-	invite, err := m.admits(request, vault.NewDevice{Rights: ledger.Append})
+	invite, err := m.admits(request, devices.NewDevice{Rights: ledger.Append})
 	if err != nil {
 		t.Fatal(err)
 	}
-	join := func(on *merchant, j vault.Join) error {
+	join := func(on *merchant, j devices.JoinOptions) error {
 		j.Options = on.options()
-		_, err := on.home.Join(t.Context(), j)
+		_, err := devices.Join(t.Context(), on.home, j)
 		return err
 	}
-	if err := join(emptyMachine(t, n), vault.Join{Invite: invite, Name: "shop"}); !errors.Is(err, vault.ErrNotInvited) {
+	if err := join(emptyMachine(t, n), devices.JoinOptions{Invite: invite, Name: "shop"}); !errors.Is(err, local.ErrNotInvited) {
 		t.Errorf("another machine: %v", err)
 	}
 	other := createVault(t, n)
-	if err := join(host, vault.Join{Invite: invite, Vault: other.kit.Vault}); !errors.Is(err, vault.ErrMismatch) {
+	if err := join(host, devices.JoinOptions{Invite: invite, Vault: other.kit.Vault}); !errors.Is(err, devices.ErrMismatch) {
 		t.Errorf("another vault: %v", err)
 	}
-	if err := join(host, vault.Join{Invite: invite, Name: "no name"}); !errors.Is(err, vault.ErrName) {
+	if err := join(host, devices.JoinOptions{Invite: invite, Name: "no name"}); !errors.Is(err, local.ErrName) {
 		t.Errorf("no name: %v", err)
 	}
-	if err := join(host, vault.Join{Invite: invite}); err != nil {
+	if err := join(host, devices.JoinOptions{Invite: invite}); err != nil {
 		t.Errorf("after all that: %v", err)
 	}
-	if err := join(host, vault.Join{Invite: invite, Name: "again"}); !errors.Is(err, vault.ErrNotInvited) {
+	if err := join(host, devices.JoinOptions{Invite: invite, Name: "again"}); !errors.Is(err, local.ErrNotInvited) {
 		t.Errorf("twice: %v", err)
 	}
 
@@ -168,13 +173,13 @@ func TestJoinRefusals(t *testing.T) {
 	wrong[0] ^= 1
 	s := m.open()
 	defer s.Close()
-	if _, _, err := s.AddDevice(t.Context(), wrong, vault.NewDevice{}); !errors.Is(err, vault.ErrWrongWords) {
+	if _, _, err := s.Registry.AddDevice(t.Context(), wrong, devices.NewDevice{}); !errors.Is(err, lookup.ErrWrongWords) {
 		t.Errorf("wrong words: %v", err)
 	}
-	if _, err := s.RevokeDevice(t.Context(), wrong, "host"); !errors.Is(err, vault.ErrWrongWords) {
+	if _, err := s.Registry.RevokeDevice(t.Context(), wrong, "host"); !errors.Is(err, lookup.ErrWrongWords) {
 		t.Errorf("wrong words: %v", err)
 	}
-	if _, err := s.RevokeDevice(t.Context(), m.kit.Entropy, "nobody"); !errors.Is(err, vault.ErrNoDevice) {
+	if _, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "nobody"); !errors.Is(err, replica.ErrNoDevice) {
 		t.Errorf("no such device: %v", err)
 	}
 }
@@ -185,22 +190,22 @@ func TestRevoke(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := makeTree(t, 12)
-	host := m.joined("host", vault.NewDevice{Rights: ledger.Full})
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Full})
 	kept := host.backup(tree)
 	busy := host.open()
 	if _, err := busy.Begin(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	snap, err := busy.Resolve(t.Context(), kept.ID(), vault.Filter{})
+	snap, err := busy.Catalog.Resolve(t.Context(), kept.ID(), catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	s := m.open()
-	r, err := s.RevokeDevice(t.Context(), m.kit.Entropy, "host")
+	r, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "host")
 	if err != nil || r.Final.Acks != 4 || r.Device.Grant.Name != "host" {
 		t.Fatalf("revoke: %+v, %v", r.Final, err)
 	}
-	if _, err := s.RevokeDevice(t.Context(), m.kit.Entropy, r.Device.Grant.Device.String()); !errors.Is(err, ledger.ErrRevoked) {
+	if _, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, r.Device.Grant.Device.String()); !errors.Is(err, ledger.ErrRevoked) {
 		t.Errorf("revoked twice: %v", err)
 	}
 	s.Close()
@@ -211,17 +216,17 @@ func TestRevoke(t *testing.T) {
 	if _, err := busy.Backup(t.Context(), vault.Backup{Name: "f", Stream: bytes.NewReader(noise(1, 1<<20)), Program: "test"}); !errors.Is(err, ledger.ErrRevoked) && !errors.Is(err, shardrpc.ErrRevoked) {
 		t.Errorf("a run that was under way goes on: %v", err)
 	}
-	if v, err := busy.Read(t.Context(), snap, nil); err == nil {
+	if v, err := busy.Catalog.Read(t.Context(), snap, nil); err == nil {
 		if _, err := v.Tree(t.Context(), snap.Info.Root); !errors.Is(err, shardrpc.ErrRevoked) {
 			t.Errorf("a run that was under way reads on: %v", err)
 		}
 		v.Close()
 	}
 	busy.Close()
-	if _, err := host.sync(); !errors.Is(err, vault.ErrNoRight) || !errors.Is(err, ledger.ErrRevoked) {
+	if _, err := host.sync(); !errors.Is(err, replica.ErrNoRight) || !errors.Is(err, ledger.ErrRevoked) {
 		t.Errorf("a revoked device looks: %v", err)
 	}
-	if err := host.tryBackup([]byte("x")); !errors.Is(err, vault.ErrNoRight) || !errors.Is(err, ledger.ErrRevoked) {
+	if err := host.tryBackup([]byte("x")); !errors.Is(err, replica.ErrNoRight) || !errors.Is(err, ledger.ErrRevoked) {
 		t.Errorf("a revoked device adds: %v", err)
 	}
 	m.restore(kept.ID(), tree)
@@ -236,19 +241,19 @@ func TestAddAgain(t *testing.T) {
 	first := m.backup(tree)
 	host := emptyMachine(t, n)
 	request := host.request("host")
-	invite, err := m.admits(request, vault.NewDevice{Rights: ledger.Append})
+	invite, err := m.admits(request, devices.NewDevice{Rights: ledger.Append})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := host.home.Join(t.Context(), vault.Join{Invite: invite, Options: host.options()}); err != nil {
+	if _, err := devices.Join(t.Context(), host.home, devices.JoinOptions{Invite: invite, Options: host.options()}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := m.admits(request, vault.NewDevice{Rights: ledger.Full}); err != nil {
+	if _, err := m.admits(request, devices.NewDevice{Rights: ledger.Full}); err != nil {
 		t.Fatal(err)
 	}
 	host.restore(first.ID(), tree)
 	host.backup(tree)
-	if _, err := m.admits(request, vault.NewDevice{Rights: ledger.Append}); err != nil {
+	if _, err := m.admits(request, devices.NewDevice{Rights: ledger.Append}); err != nil {
 		t.Fatal(err)
 	}
 	s, err := host.sync()
@@ -262,14 +267,14 @@ func TestAddAgain(t *testing.T) {
 	s.Close()
 	s = m.open()
 	defer s.Close()
-	if _, err := s.RevokeDevice(t.Context(), m.kit.Entropy, "host"); err != nil {
+	if _, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "host"); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := m.admits(request, vault.NewDevice{Rights: ledger.Full}); !errors.Is(err, vault.ErrBusy) {
+	if _, err := m.admits(request, devices.NewDevice{Rights: ledger.Full}); !errors.Is(err, local.ErrBusy) {
 		t.Errorf("two writers on one machine: %v", err)
 	}
 	s.Close()
-	if _, err := m.admits(request, vault.NewDevice{Rights: ledger.Full}); !errors.Is(err, ledger.ErrRevoked) {
+	if _, err := m.admits(request, devices.NewDevice{Rights: ledger.Full}); !errors.Is(err, ledger.ErrRevoked) {
 		t.Errorf("a revoked device comes back: %v", err)
 	}
 }
@@ -280,15 +285,15 @@ func TestQuotaOfADevice(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	const quota = 8 << 20
-	host := m.joined("host", vault.NewDevice{Rights: ledger.Append, Quota: quota})
-	use := func(on *merchant) vault.DeviceUse {
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append, Quota: quota})
+	use := func(on *merchant) devices.DeviceUse {
 		t.Helper()
 		s, err := on.sync()
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		uses, err := s.DeviceUses(t.Context())
+		uses, err := s.Registry.DeviceUses(t.Context())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -298,7 +303,7 @@ func TestQuotaOfADevice(t *testing.T) {
 			}
 		}
 		t.Fatal("the device is not listed")
-		return vault.DeviceUse{}
+		return devices.DeviceUse{}
 	}
 	if u := use(m); u.Used != 0 || u.Bound != quota || u.Unbounded || u.Nodes != 4 || u.Silent != 0 {
 		t.Errorf("before: %+v", u)

@@ -1,6 +1,4 @@
-// Package vault knows the merchant's side: how a vault is made, joined and opened,
-// how a backup becomes an entry that a quorum holds, and how files come back. It
-// does not know how bytes are coded or carried (vault/object, p2p), nor what a
-// member checks before it votes (ledger), and it never prints. It stands on those
-// packages and assembles them by hand into a session.
+// Package vault opens a Session and does what a merchant does with it: create a vault, back up, and
+// check. It does not verify the ledger, code or carry bytes, or print. It assembles the packages below
+// it, none of which calls back up; docs/architecture.md lists them in order.
 package vault

@@ -12,6 +12,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/forget"
 	"holdfast/vault/keep"
 )
 
@@ -42,7 +43,7 @@ func newNetworkWithClock(t testing.TB, nodes int) (*testnet.Network, *clock) {
 func TestPolicyAsksForWhatMayGo(t *testing.T) {
 	n, clock := newNetworkWithClock(t, 4)
 	guardians, public := people(t, "Anna", "Ben")
-	m := createWith(t, n, func(c *vault.Create) {
+	m := createWith(t, n, func(c *vault.CreateOptions) {
 		c.Options.Now = clock.now
 		c.Retention, c.Cooling, c.Guardians, c.Threshold = time.Hour, 72*time.Hour, public, 2
 	})
@@ -58,10 +59,10 @@ func TestPolicyAsksForWhatMayGo(t *testing.T) {
 	backup("22")
 	backup("333")
 
-	choose := func() (*vault.Session, vault.Choice) {
+	choose := func() (*vault.Session, forget.Choice) {
 		t.Helper()
 		s := m.synced()
-		c, err := s.Choose(t.Context(), vault.Forget{Policy: keep.Policy{Last: 1}})
+		c, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -84,7 +85,7 @@ func TestPolicyAsksForWhatMayGo(t *testing.T) {
 	if len(c.Unasked()) != 2 || len(c.Later) != 0 {
 		t.Fatalf("after the retention %d are asked for, %d later", len(c.Unasked()), len(c.Later))
 	}
-	asked, err := s.Request(t.Context(), c.Unasked(), "a test", ident.PrivateKey{})
+	asked, err := s.Requests.Request(t.Context(), c.Unasked(), "a test", ident.PrivateKey{})
 	if err != nil || len(asked) != 1 {
 		t.Fatalf("asked %d times: %v", len(asked), err)
 	}
@@ -95,11 +96,11 @@ func TestPolicyAsksForWhatMayGo(t *testing.T) {
 	if len(c.Asked) != 2 || len(c.Unasked()) != 0 || len(c.Later) != 1 {
 		t.Errorf("the next night %d are asked for already, %d now, %d later", len(c.Asked), len(c.Unasked()), len(c.Later))
 	}
-	k, err := s.Case(t.Context(), asked[0].Request.Hex()[:8])
+	k, err := s.Requests.Case(t.Context(), asked[0].Request.Hex()[:8])
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Opine(t.Context(), k, ledger.Veto, guardians[0].Approval); err != nil {
+	if _, err := s.Requests.Opine(t.Context(), k, ledger.Veto, guardians[0].Approval); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()

@@ -23,8 +23,8 @@ type Durability struct {
 // durability speaks of every segment that the snapshot needs, also of those that
 // earlier commits placed.
 func (c *commit) durability(r *round, done object.Commit) Durability {
-	code := c.charter.Coded()
-	d := Durability{K: code.K, N: code.N, Target: code.N, Safe: c.enough(), MinShards: code.N, Missing: done.Incomplete}
+	code := c.Charter().Coded()
+	d := Durability{K: code.K, N: code.N, Target: code.N, Safe: c.Holders.MinShards(), MinShards: code.N, Missing: done.Incomplete}
 	operators, zones := map[ident.PublicKey]bool{}, map[string]bool{}
 	for _, seg := range done.Segments {
 		have := 0
@@ -47,8 +47,8 @@ func (c *commit) durability(r *round, done object.Commit) Durability {
 		have := placed(seg.Nodes)
 		d.Missing += len(seg.Nodes) - have
 		if have < code.N || len(seg.Nodes) != code.N {
-			own := erasure.Code{K: c.dataRows(seg), N: len(seg.Nodes)}
-			d.weigh(have, own, c.enoughOf(own))
+			own := erasure.Code{K: c.DataRows(seg), N: len(seg.Nodes)}
+			d.weigh(have, own, c.Holders.MinShardsOf(own))
 		}
 	}
 	return d

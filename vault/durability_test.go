@@ -8,6 +8,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/replica"
+	"holdfast/vault/replica/replicatest"
 )
 
 // A segment is judged by its own code, also after the vault's was changed: one that is whole makes
@@ -27,10 +29,12 @@ func TestDurabilityOfAnEarlierCode(t *testing.T) {
 		{erasure.Code{K: 4, N: 8}, erasure.Code{K: 4, N: 8}, 2, OutcomeAway},
 		{erasure.Code{K: 4, N: 8}, erasure.Code{K: 4, N: 8}, 3, OutcomeThin},
 	} {
-		m := commit{Session: &Session{index: index.Mem(ident.PublicKey{})}}
-		m.charter.Code = ledger.Code(c.is)
+		m := commit{Session: newSession(&replica.Replica{Index: index.Mem(ident.PublicKey{})})}
+		replicatest.Alter(m.Replica, func(ch *ledger.Charter) { ch.Code = ledger.Code(c.is) })
 		for i := range 8 { // f is 2
-			m.charter.Members = append(m.charter.Members, ledger.Member{Operator: ident.PublicKey{byte(i + 1)}})
+			replicatest.Alter(m.Replica, func(ch *ledger.Charter) {
+				ch.Members = append(ch.Members, ledger.Member{Operator: ident.PublicKey{byte(i + 1)}})
+			})
 		}
 		d := erasure.Descriptor{V: 1, K: uint64(c.was.K), N: uint64(c.was.N), Size: 1}
 		nodes := make([]ident.PublicKey, c.was.N)

@@ -10,6 +10,8 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/vault/catalog"
+	"holdfast/vault/local"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -91,12 +93,12 @@ type lastHeld struct {
 
 func (l *lastHeld) open(ctx context.Context) {
 	l.looked = true
-	if l.needRead() != nil {
+	if l.CheckRead() != nil {
 		return
 	}
 	earlier, err := l.earlier(ctx)
 	if err == nil && len(earlier) > 0 && !earlier[len(earlier)-1].Info.Partial {
-		l.info, l.source = earlier[len(earlier)-1].Info, l.reader(nil)
+		l.info, l.source = earlier[len(earlier)-1].Info, l.Content.Reader(nil)
 	}
 }
 
@@ -127,7 +129,7 @@ func (l *lastHeld) held(ctx context.Context, path string, emptyOnes bool) bool {
 		return nil
 	})
 	if err != nil && !found && !errors.Is(err, snapshot.ErrNotFound) {
-		l.warn("%s holds no files; whether it held some in the last snapshot cannot be seen now (%v)", path, err)
+		l.Warn("%s holds no files; whether it held some in the last snapshot cannot be seen now (%v)", path, err)
 	}
 	return found
 }
@@ -143,7 +145,7 @@ func (h filled) add(id [16]byte) { h[id] = true }
 func (c *commit) pathID(path string) [16]byte { return c.idUnder(c.common.Host, path) }
 
 func (c *commit) idUnder(host string, paths ...string) [16]byte {
-	return snapshot.SourceID(c.profile.Keys, host, paths)
+	return snapshot.SourceID(c.Profile.Keys, host, paths)
 }
 
 // The file has a row for each path of each source: source and path. It stands beside the profile:
@@ -161,7 +163,7 @@ const anyName = ""
 // wasRead is in the place of a path, for a source that may hold nothing.
 var wasRead [16]byte
 
-func (c *commit) heldPath() string { return filepath.Join(c.home.vaultDir(c.profile.Name), heldName) }
+func (c *commit) heldPath() string { return filepath.Join(c.Home.VaultDir(c.Profile.Name), heldName) }
 
 // jobID names this source as it is backed up by these rules. All jobs of one source begin with the same
 // half of its name.
@@ -182,8 +184,8 @@ func (c *commit) heldBefore() filled {
 	if len(out) > 0 || c.common.Within {
 		return out
 	}
-	before := c.heldRows(c.idUnder(anyName, texts(c.common.Paths)...))
-	for _, path := range texts(c.common.Paths) {
+	before := c.heldRows(c.idUnder(anyName, catalog.Texts(c.common.Paths)...))
+	for _, path := range catalog.Texts(c.common.Paths) {
 		if before[c.idUnder(anyName, path)] {
 			out.add(c.pathID(path))
 		}
@@ -193,7 +195,7 @@ func (c *commit) heldBefore() filled {
 
 func (c *commit) heldRows(source [16]byte) filled {
 	out := filled{}
-	p, _ := readLimited(c.heldPath(), mostHeld*heldRow)
+	p, _ := local.ReadLimited(c.heldPath(), mostHeld*heldRow)
 	for row := range slices.Chunk(p[:len(p)-len(p)%heldRow], heldRow) {
 		if bytes.Equal(row[:16], source[:]) {
 			out.add([16]byte(row[16:]))
@@ -209,16 +211,16 @@ func (c *commit) keepHeld(now, meant filled) {
 	next := map[[16]byte]filled{}
 	if !c.common.Within { // a list holds other files each night
 		whatever := filled{}
-		for _, path := range texts(c.common.Paths) {
+		for _, path := range catalog.Texts(c.common.Paths) {
 			if now[c.pathID(path)] {
 				whatever.add(c.idUnder(anyName, path))
 			}
 		}
-		next[c.idUnder(anyName, texts(c.common.Paths)...)] = whatever
+		next[c.idUnder(anyName, catalog.Texts(c.common.Paths)...)] = whatever
 	}
 	source := c.source()
 	next[source], next[c.jobID()] = now, now
-	old, _ := readLimited(c.heldPath(), mostHeld*heldRow)
+	old, _ := local.ReadLimited(c.heldPath(), mostHeld*heldRow)
 	var p []byte
 	for row := range slices.Chunk(old[:len(old)-len(old)%heldRow], heldRow) {
 		if next[[16]byte(row)] == nil && !(bytes.Equal(row[:8], source[:8]) && meant[[16]byte(row[16:])]) {
@@ -230,7 +232,7 @@ func (c *commit) keepHeld(now, meant filled) {
 			p = append(append(p, key[:]...), id[:]...)
 		}
 	}
-	writeCache(c.heldPath(), p[max(0, len(p)-mostHeld*heldRow):])
+	local.WriteCache(c.heldPath(), p[max(0, len(p)-mostHeld*heldRow):])
 }
 
 // The rows hold no names, so a second file lists the mount points that backups have passed, newest
@@ -241,11 +243,11 @@ const (
 )
 
 func (c *commit) mountsPath() string {
-	return filepath.Join(c.home.vaultDir(c.profile.Name), mountsName)
+	return filepath.Join(c.Home.VaultDir(c.Profile.Name), mountsName)
 }
 
 func (c *commit) mountPoints() []string {
-	p, _ := readLimited(c.mountsPath(), maxMountsFile)
+	p, _ := local.ReadLimited(c.mountsPath(), maxMountsFile)
 	return strings.FieldsFunc(string(p), func(r rune) bool { return r == 0 })
 }
 
@@ -260,5 +262,5 @@ func (c *commit) keepMountPoints(now []string) {
 			seen[path], p = true, append(append(p, path...), 0)
 		}
 	}
-	writeCache(c.mountsPath(), p)
+	local.WriteCache(c.mountsPath(), p)
 }

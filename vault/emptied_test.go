@@ -9,6 +9,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/devices"
 	"holdfast/vault/snapshot"
 )
 
@@ -61,7 +62,7 @@ func TestEmptiedSource(t *testing.T) {
 		}
 	}
 	// A device that may only add cannot read its last snapshot. Its cache may be gone every night.
-	host := m.joined("host", vault.NewDevice{Rights: ledger.Append})
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})
 	for _, want := range []int{0, 1} {
 		r, err := host.run(t.Context(), vault.Backup{Paths: []string{home}}, nil)
 		if err != nil || len(r.Snapshot.Emptied) != want {

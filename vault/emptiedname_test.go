@@ -4,6 +4,8 @@ import (
 	"os"
 	"testing"
 
+	"holdfast/vault/local"
+	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
 
@@ -11,8 +13,8 @@ import (
 // before, as a container is. What one of several machines lacks, which are backed up from here under
 // their names, is nothing to miss for another one.
 func TestHeldUnderAnotherName(t *testing.T) {
-	s := &Session{home: Home{Dir: t.TempDir()}, profile: Profile{Name: "shop"}}
-	if err := os.MkdirAll(s.home.vaultDir("shop"), 0o700); err != nil {
+	s := newSession(&replica.Replica{Home: local.Home{Dir: t.TempDir()}, Profile: local.Profile{Name: "shop"}})
+	if err := os.MkdirAll(s.Home.VaultDir("shop"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	for i, night := range []struct {
@@ -44,8 +46,8 @@ func TestHeldUnderAnotherName(t *testing.T) {
 // A backup that leaves a disk out, or is told that it may be empty, changes what other jobs of the same
 // folder know of their disks only in what it was told.
 func TestHeldByOtherRules(t *testing.T) {
-	s := &Session{home: Home{Dir: t.TempDir()}, profile: Profile{Name: "shop"}}
-	if err := os.MkdirAll(s.home.vaultDir("shop"), 0o700); err != nil {
+	s := newSession(&replica.Replica{Home: local.Home{Dir: t.TempDir()}, Profile: local.Profile{Name: "shop"}})
+	if err := os.MkdirAll(s.Home.VaultDir("shop"), 0o700); err != nil {
 		t.Fatal(err)
 	}
 	exclude, err := snapshot.NewMatcher([]string{"/srv/disk"}, nil)

@@ -2,52 +2,64 @@ package vault
 
 import (
 	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"testing"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/charters"
+	"holdfast/vault/poll"
 )
 
 // HandOpinion hands a guardian's signed opinion to all members.
 func (s *Session) HandOpinion(ctx context.Context, stance ledger.Stance, opinion ident.Signed) error {
-	wait := quorumWait{Enough: len(s.charter.Members), Limit: askLimit}
-	answers := gather(ctx, s.charter.Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
-		return struct{}{}, s.member(m).Opine(ctx, s.vault, stance, opinion)
+	wait := poll.Wait{Enough: len(s.Charter().Members), Limit: poll.AskLimit}
+	answers := poll.Gather(ctx, s.Charter().Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
+		return struct{}{}, s.Member(m).Opine(ctx, s.Vault(), stance, opinion)
 	})
-	return firstError(answers)
+	var failed error
+	for _, a := range answers {
+		failed = errors.Join(failed, a.Err)
+	}
+	return failed
 }
 
 // FreezeFor takes a change as far as the freezes, as a run does that is killed then.
-func (s *Session) FreezeFor(ctx context.Context, e seal.Entropy, c Change) error {
-	if err := s.beginOwner(ctx, e); err != nil {
+func (s *Session) FreezeFor(ctx context.Context, e seal.Entropy, c charters.Change) error {
+	if err := s.Charters.BeginOwner(ctx, e); err != nil {
 		return err
 	}
-	p, err := s.prepareChange(ctx, e, c)
+	p, err := s.Charters.Prepare(ctx, e, c)
 	if err == nil {
-		_, err = s.freeze(ctx, p.signed)
+		_, err = s.Charters.Freeze(ctx, p.Signed)
 	}
 	return err
 }
 
 // KeepUntold makes a change final and notes the charter on this machine, as a run does that is
 // killed before it has told a member.
-func (s *Session) KeepUntold(ctx context.Context, e seal.Entropy, c Change) error {
-	if err := s.beginOwner(ctx, e); err != nil {
+func (s *Session) KeepUntold(t *testing.T, e seal.Entropy, c charters.Change) error {
+	ctx := t.Context()
+	if err := s.Charters.BeginOwner(ctx, e); err != nil {
 		return err
 	}
-	p, err := s.prepareChange(ctx, e, c)
+	p, err := s.Charters.Prepare(ctx, e, c)
 	if err != nil {
 		return err
 	}
-	freezes, err := s.freeze(ctx, p.signed)
+	freezes, err := s.Charters.Freeze(ctx, p.Signed)
 	if err != nil {
 		return err
 	}
-	body, err := ledger.CharterBody{Charter: p.signed, Freezes: freezes}.Encode()
+	body, err := ledger.CharterBody{Charter: p.Signed, Freezes: freezes}.Encode()
 	if err != nil {
 		return err
 	}
-	signed, err := s.sign(e.OwnerKey(), ledger.Entry{Kind: ledger.KindCharter}, body)
+	signed, err := s.Sign(e.OwnerKey(), ledger.Entry{Kind: ledger.KindCharter}, body)
 	if err != nil {
 		return err
 	}
@@ -55,26 +67,21 @@ func (s *Session) KeepUntold(ctx context.Context, e seal.Entropy, c Change) erro
 	if err != nil {
 		return err
 	}
-	d, err := s.newOffering(e.OwnerKey(), entry, signed, body).run(ctx)
+	link := certify(t, s, e.OwnerKey(), ledger.Proposal{Place: placeOf(s, entry, 0), Entry: entry.CID()}, ledger.Link{V: 1, Entry: signed, Body: body})
+	encoded, err := link.Encode()
 	if err != nil {
 		return err
 	}
-	if _, err := s.made(d); err != nil {
-		return err
-	}
-	chain, err := s.chain.Append(d.final())
-	if err != nil {
-		return err
-	}
-	return s.setChain(ctx, chain)
+	dir := filepath.Join(s.Home.CacheDir(s.Vault()), "charters")
+	return errors.Join(os.MkdirAll(dir, 0o700), os.WriteFile(filepath.Join(dir, fmt.Sprint(s.Chain().Len()+1)), encoded, 0o600))
 }
 
 // HalfUndo has two members take a release back, as a client does that is killed then.
 func (s *Session) HalfUndo(ctx context.Context, release ident.CID) error {
-	signed, err := ledger.SignUndo(s.profile.Device, ledger.Undo{Vault: s.vault, Charter: s.charter.CID(), Release: release, Clock: ledger.Millis(s.options.Now())})
-	for _, m := range s.charter.Members[:2] {
+	signed, err := ledger.SignUndo(s.Profile.Device, ledger.Undo{Vault: s.Vault(), Charter: s.Charter().CID(), Release: release, Clock: ledger.Millis(s.Options.Now())})
+	for _, m := range s.Charter().Members[:2] {
 		if err == nil {
-			_, err = s.member(m).Undo(ctx, s.vault, signed)
+			_, err = s.Member(m).Undo(ctx, s.Vault(), signed)
 		}
 	}
 	return err
@@ -83,7 +90,7 @@ func (s *Session) HalfUndo(ctx context.Context, release ident.CID) error {
 // Met returns the operators of the nodes that this session has spoken to, or read of.
 func (s *Session) Met() map[ident.PublicKey]bool {
 	met := map[ident.PublicKey]bool{}
-	for _, n := range s.host.Known() {
+	for _, n := range s.Host.Known() {
 		met[n.Certificate.Operator] = true
 	}
 	return met

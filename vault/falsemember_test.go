@@ -85,14 +85,14 @@ func (b between) Open(ctx context.Context, node ident.PublicKey, protocol string
 // yet. It is made of the true one and its key.
 func (m interrupted) meets(t *testing.T, s *Session, member ledger.Member, other func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf) {
 	t.Helper()
-	over := rpc.Over[p2p.Stream](s.host)
+	over := rpc.Over[p2p.Stream](s.Host)
 	client := ledgerrpc.NewClient(over, ledgerrpc.Limits{})
 	t.Cleanup(client.Close)
-	truth := client.Member(member.Node, s.profile.Grant)
+	truth := client.Member(member.Node, s.Profile.Grant)
 	l := other(truth, m.voteKey(t, member))
 
 	inside := pipenet.New()
-	b := between{over, map[ident.PublicKey]bool{member.Node: true}, inside.Host(s.lane())}
+	b := between{over, map[ident.PublicKey]bool{member.Node: true}, inside.Host(s.Device())}
 	at := inside.Host(member.Node)
 	t.Cleanup(at.Close)
 	ledgerrpc.Serve(at, ledgerrpc.Config{
@@ -100,8 +100,8 @@ func (m interrupted) meets(t *testing.T, s *Session, member ledger.Member, other
 		Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: unreadBy{truth},
 		Admit: func(context.Context, ledgerrpc.Request) error { return nil },
 	})
-	s.members.Close()
-	s.members = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
+	s.LedgerClient.Close()
+	s.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
 }
 
 // voteKey reads a member's key from its node's disk.

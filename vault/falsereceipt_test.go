@@ -55,9 +55,9 @@ func (f *forsworn) Put(_ context.Context, _ shardrpc.Nonce, _ int, descriptor []
 func (f *forsworn) Receipt(_ context.Context, nonce shardrpc.Nonce, refs []shardrpc.Ref) (ident.Signed, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	now := ledger.Millis(f.s.options.Now())
+	now := ledger.Millis(f.s.Options.Now())
 	r := ledger.Receipt{
-		V: 1, Vault: f.s.vault, Charter: f.s.charter.CID(), Device: f.s.lane(), Node: f.node.Node, Nonce: nonce,
+		V: 1, Vault: f.s.Vault(), Charter: f.s.Charter().CID(), Device: f.s.Device(), Node: f.node.Node, Nonce: nonce,
 		Time: now, Until: now + 8*ledger.LeastHold.Milliseconds()/7,
 	}
 	for _, ref := range refs {
@@ -69,20 +69,20 @@ func (f *forsworn) Receipt(_ context.Context, nonce shardrpc.Nonce, refs []shard
 	}{r, nil}
 	padded.More = make([]byte, f.lie(&padded.Receipt))
 	p, err := wire.Encode(padded)
-	return f.vote.Sign(ledger.LabelReceipt, f.s.vault, p), err
+	return f.vote.Sign(ledger.LabelReceipt, f.s.Vault(), p), err
 }
 
 // putForsworn puts such a holder in the place of a true one.
 func putForsworn(t *testing.T, m interrupted, s *Session) *forsworn {
-	member := s.charter.Members[1]
+	member := s.Charter().Members[1]
 	f := &forsworn{s: s, node: member, vote: m.certifiedKey(t, s, member), rows: map[ident.CID]erasure.Descriptor{}}
 	f.lie = func(*ledger.Receipt) int { return 0 }
 	inside := pipenet.New()
 	at := inside.Host(member.Node)
 	t.Cleanup(at.Close)
 	shardrpc.Serve(at, f, shardrpc.Limits{})
-	s.shards.Close()
-	s.shards = shardrpc.NewClient(between{rpc.Over[p2p.Stream](s.host), map[ident.PublicKey]bool{member.Node: true}, inside.Host(s.lane())}, shardrpc.Limits{})
+	s.ShardClient.Close()
+	s.ShardClient = shardrpc.NewClient(between{rpc.Over[p2p.Stream](s.Host), map[ident.PublicKey]bool{member.Node: true}, inside.Host(s.Device())}, shardrpc.Limits{})
 	return f
 }
 
@@ -107,7 +107,7 @@ func TestFalseReceipts(t *testing.T) {
 			return 0
 		}},
 		{"a promise that ends before the members see it", true, func(r *ledger.Receipt) int {
-			r.Until = ledger.Millis(s.options.Now().Add(ledger.LeastLeft)) + 1
+			r.Until = ledger.Millis(s.Options.Now().Add(ledger.LeastLeft)) + 1
 			r.Time = r.Until - ledger.LeastHold.Milliseconds()
 			return 0
 		}},
@@ -132,9 +132,9 @@ func TestCertificateEndsDuringBackup(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer c.close()
-	ends := s.charter.Members[1].Node
+	ends := s.Charter().Members[1].Node
 	n := c.open.nodes[ends]
-	n.cert.Expires = ledger.Millis(s.options.Now()) + 1
+	n.cert.Expires = ledger.Millis(s.Options.Now()) + 1
 	c.open.nodes[ends] = n
 	snap, _, err := c.archive(t.Context())
 	if err != nil {

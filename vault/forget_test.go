@@ -15,22 +15,30 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
+	"holdfast/vault/forget"
 	"holdfast/vault/guardian"
 	"holdfast/vault/keep"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
+	"holdfast/vault/requests"
 	"holdfast/vault/snapshot"
+	"holdfast/vault/visit"
 )
 
 // createWith makes a vault without retention and cooling-off, changed as the test
 // wants it.
-func createWith(t testing.TB, n *testnet.Network, change func(*vault.Create)) *merchant {
+func createWith(t testing.TB, n *testnet.Network, change func(*vault.CreateOptions)) *merchant {
 	t.Helper()
 	m := emptyMachine(t, n)
-	c := vault.Create{
+	c := vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap()[:1], Trash: time.Hour, Rights: ledger.Full, Device: "machine", Options: m.options(),
-		KeepKit: func(k vault.Kit) error { m.kit = k; return nil },
+		KeepKit: func(k local.Kit) error { m.kit = k; return nil },
 	}
 	change(&c)
-	if _, _, err := m.home.Create(t.Context(), c); err != nil {
+	if _, _, err := vault.Create(t.Context(), m.home, c); err != nil {
 		t.Fatal(err)
 	}
 	return m
@@ -59,22 +67,22 @@ func writeRandom(t testing.TB, path string, size int) {
 }
 
 // forget asks for named snapshots and carries out what has passed.
-func (m *merchant) forget(s *vault.Session, owner ident.PrivateKey, refs ...string) []vault.Carried {
+func (m *merchant) forget(s *vault.Session, owner ident.PrivateKey, refs ...string) []requests.Carried {
 	m.t.Helper()
-	choice, err := s.Choose(m.t.Context(), vault.Forget{Refs: refs})
+	choice, err := s.Forget.Choose(m.t.Context(), forget.Forget{Refs: refs})
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	if _, err := s.Request(m.t.Context(), choice.Unasked(), "a test", owner); err != nil {
+	if _, err := s.Requests.Request(m.t.Context(), choice.Unasked(), "a test", owner); err != nil {
 		m.t.Fatal(err)
 	}
 	return m.carryOut(s)
 }
 
 // carryOut carries out every request that has passed.
-func (m *merchant) carryOut(s *vault.Session) (done []vault.Carried) {
+func (m *merchant) carryOut(s *vault.Session) (done []requests.Carried) {
 	m.t.Helper()
-	cases, err := s.Cases(m.t.Context())
+	cases, err := s.Requests.Cases(m.t.Context())
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -82,7 +90,7 @@ func (m *merchant) carryOut(s *vault.Session) (done []vault.Carried) {
 		if k.State != ledger.StatePassed {
 			continue
 		}
-		one, err := s.CarryOut(m.t.Context(), k)
+		one, err := s.Requests.CarryOut(m.t.Context(), k)
 		if err != nil {
 			m.t.Fatal(err)
 		}
@@ -93,7 +101,7 @@ func (m *merchant) carryOut(s *vault.Session) (done []vault.Carried) {
 
 func ids(t testing.TB, s *vault.Session) (out []string) {
 	t.Helper()
-	all, err := s.Snapshots(t.Context(), vault.Filter{Objects: true})
+	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{Objects: true})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -107,7 +115,7 @@ func ids(t testing.TB, s *vault.Session) (out []string) {
 // it stays whole, nothing is stored in what it leaves, and an undo brings it back.
 func TestForget(t *testing.T) {
 	n := newNetwork(t, 4, 4)
-	m := createWith(t, n, func(*vault.Create) {})
+	m := createWith(t, n, func(*vault.CreateOptions) {})
 	tree := makeTree(t, 21)
 	m.backup(tree)
 	extra := filepath.Join(tree, "extra")
@@ -134,7 +142,7 @@ func TestForget(t *testing.T) {
 	if got := ids(t, s); len(got) != 2 || got[1] != last.ID() {
 		t.Errorf("snapshots after the release: %v", got)
 	}
-	if _, err := s.Resolve(t.Context(), gone.ID()[:8], vault.Filter{}); !errors.Is(err, vault.ErrNoSnapshot) {
+	if _, err := s.Catalog.Resolve(t.Context(), gone.ID()[:8], catalog.Filter{}); !errors.Is(err, catalog.ErrNoSnapshot) {
 		t.Errorf("a released snapshot: %v", err)
 	}
 	after, err := s.Check(t.Context(), vault.CheckOptions{Trees: true})
@@ -156,28 +164,28 @@ func TestForget(t *testing.T) {
 	m.restore("latest", tree)
 
 	s = m.synced()
-	k, err := s.Case(t.Context(), done[0].Request.Hex()[:8])
+	k, err := s.Requests.Case(t.Context(), done[0].Request.Hex()[:8])
 	if err != nil || k.State != ledger.StateCertified || k.Segments != done[0].Segments {
 		t.Fatalf("the case: %s, %d segments, %v", k.State, k.Segments, err)
 	}
 	// A client dies between the members' words: whatever becomes of it, nobody is locked out.
-	named := vault.Forget{Refs: []string{gone.ID()[:8]}}
-	if _, err := s.Choose(t.Context(), named); !errors.Is(err, vault.ErrNoSnapshot) {
+	named := forget.Forget{Refs: []string{gone.ID()[:8]}}
+	if _, err := s.Forget.Choose(t.Context(), named); !errors.Is(err, catalog.ErrNoSnapshot) {
 		t.Errorf("asking again for what is released: %v", err)
 	}
 	if err := s.HalfUndo(t.Context(), k.Releases[0]); err != nil {
 		t.Fatal(err)
 	}
-	if c, err := s.Choose(t.Context(), named); err != nil || len(c.Unasked()) != 1 || c.Unasked()[0].ID() != gone.ID() {
+	if c, err := s.Forget.Choose(t.Context(), named); err != nil || len(c.Unasked()) != 1 || c.Unasked()[0].ID() != gone.ID() {
 		t.Errorf("asking again for what is half taken back: %+v, %v", c.Leave, err)
 	}
-	if count, err := s.Undo(t.Context(), k, ident.PrivateKey{}); err != nil || count != 1 {
+	if count, err := s.Requests.Undo(t.Context(), k, ident.PrivateKey{}); err != nil || count != 1 {
 		t.Fatalf("undo: %d, %v", count, err)
 	}
 	if got := ids(t, s); len(got) != 4 {
 		t.Errorf("%d snapshots after the undo", len(got))
 	}
-	if k, err = s.Case(t.Context(), k.ID()); err != nil || k.State != ledger.StateUndone {
+	if k, err = s.Requests.Case(t.Context(), k.ID()); err != nil || k.State != ledger.StateUndone {
 		t.Errorf("the case after the undo: %s, %v", k.State, err)
 	}
 	// The nodes hear of the undo one after the other, and take the shards out of their
@@ -191,11 +199,11 @@ func TestForget(t *testing.T) {
 
 // dump writes one file of a snapshot.
 func (m *merchant) dump(s *vault.Session, id, path string, w io.Writer) error {
-	snap, err := s.Resolve(m.t.Context(), id, vault.Filter{})
+	snap, err := s.Catalog.Resolve(m.t.Context(), id, catalog.Filter{})
 	if err != nil {
 		return err
 	}
-	v, err := s.Read(m.t.Context(), snap, nil)
+	v, err := s.Catalog.Read(m.t.Context(), snap, nil)
 	if err != nil {
 		return err
 	}
@@ -222,7 +230,7 @@ func eventually(t testing.TB, what string, holds func() bool) {
 // nothing on the machine remembers it.
 func TestForgetEmptyMachine(t *testing.T) {
 	n := newNetwork(t, 4, 4)
-	m := createWith(t, n, func(*vault.Create) {})
+	m := createWith(t, n, func(*vault.CreateOptions) {})
 	tree := makeTree(t, 22)
 	first := m.backup(tree)
 	second := m.backup(tree)
@@ -232,7 +240,7 @@ func TestForgetEmptyMachine(t *testing.T) {
 	}
 	s.Close()
 	empty := emptyMachine(t, n)
-	if _, err := empty.home.Claim(t.Context(), vault.Claim{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
+	if _, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
 		t.Fatal(err)
 	}
 	if got := ids(t, empty.synced()); len(got) != 1 || got[0] != second.ID() {
@@ -244,53 +252,53 @@ func TestForgetEmptyMachine(t *testing.T) {
 // TestForgetByPolicy chooses by the policy, asks for nothing twice, and says so.
 func TestForgetByPolicy(t *testing.T) {
 	n := newNetwork(t, 4, 4)
-	m := createWith(t, n, func(c *vault.Create) { c.Cooling = time.Hour })
+	m := createWith(t, n, func(c *vault.CreateOptions) { c.Cooling = time.Hour })
 	tree := makeTree(t, 23)
 	for range 3 {
 		m.backup(tree)
 	}
 	s := m.synced()
-	f := vault.Forget{Policy: keep.Policy{Last: 1}}
-	choice, err := s.Choose(t.Context(), f)
+	f := forget.Forget{Policy: keep.Policy{Last: 1}}
+	choice, err := s.Forget.Choose(t.Context(), f)
 	if err != nil || len(choice.Leave) != 2 || len(choice.Unasked()) != 2 || len(choice.Groups) != 1 {
 		t.Fatalf("choice: %+v, %v", choice, err)
 	}
-	if _, err := s.Request(t.Context(), choice.Unasked(), "", ident.PrivateKey{}); !errors.Is(err, vault.ErrNeedsOwner) {
+	if _, err := s.Requests.Request(t.Context(), choice.Unasked(), "", ident.PrivateKey{}); !errors.Is(err, requests.ErrNeedsOwner) {
 		t.Errorf("a device asks without guardians: %v", err)
 	}
-	asked, err := s.Request(t.Context(), choice.Unasked(), "", m.owner())
+	asked, err := s.Requests.Request(t.Context(), choice.Unasked(), "", m.owner())
 	if err != nil || len(asked) != 1 || asked[0].Kind != ledger.RequestRelease || asked[0].Targets != 2 || asked[0].Kept != 4 {
 		t.Fatalf("asked: %+v, %v", asked, err)
 	}
-	choice, err = s.Choose(t.Context(), f)
+	choice, err = s.Forget.Choose(t.Context(), f)
 	if err != nil || len(choice.Leave) != 2 || len(choice.Unasked()) != 0 || len(choice.Asked) != 2 {
 		t.Errorf("choice after the request: %+v, %v", choice, err)
 	}
 	if done := m.carryOut(s); len(done) != 0 || len(ids(t, s)) != 3 {
 		t.Errorf("carried out in the cooling-off: %+v", done)
 	}
-	open, err := s.OpenCases(t.Context())
+	open, err := s.Requests.OpenCases(t.Context())
 	if err != nil || len(open) != 1 || open[0].State != ledger.StateCooling {
 		t.Fatalf("open: %+v, %v", open, err)
 	}
-	if kept, err := s.Opine(t.Context(), open[0], ledger.Veto, ident.PrivateKey{}); err != nil || kept != 4 {
+	if kept, err := s.Requests.Opine(t.Context(), open[0], ledger.Veto, ident.PrivateKey{}); err != nil || kept != 4 {
 		t.Errorf("the device's veto: %d, %v", kept, err)
 	}
-	if open, err = s.OpenCases(t.Context()); err != nil || len(open) != 0 {
+	if open, err = s.Requests.OpenCases(t.Context()); err != nil || len(open) != 0 {
 		t.Errorf("open after the veto: %+v, %v", open, err)
 	}
-	choice, err = s.Choose(t.Context(), f)
+	choice, err = s.Forget.Choose(t.Context(), f)
 	if err != nil || len(choice.Refused) != 2 || len(choice.Unasked()) != 0 {
 		t.Errorf("a policy asks again after a veto: %+v, %v", choice, err)
 	}
-	if _, err := s.Change(t.Context(), m.kit.Entropy, vault.Change{Renew: true}); err != nil {
+	if _, err := s.Charters.Change(t.Context(), m.kit.Entropy, charters.Change{Renew: true}); err != nil {
 		t.Fatal(err)
 	}
-	choice, err = s.Choose(t.Context(), f)
+	choice, err = s.Forget.Choose(t.Context(), f)
 	if err != nil || len(choice.Refused) != 2 || len(choice.Unasked()) != 0 {
 		t.Errorf("a policy asks again after a veto and a change of the charter: %+v, %v", choice, err)
 	}
-	choice, err = s.Choose(t.Context(), vault.Forget{Refs: []string{choice.Leave[0].ID()}})
+	choice, err = s.Forget.Choose(t.Context(), forget.Forget{Refs: []string{choice.Leave[0].ID()}})
 	if err != nil || len(choice.Unasked()) != 1 {
 		t.Errorf("a person asks again after a veto: %+v, %v", choice, err)
 	}
@@ -299,7 +307,7 @@ func TestForgetByPolicy(t *testing.T) {
 // A request was made for everything, and the policy is for some snapshots alone by now: it does not
 // let go of the others.
 func TestNarrowerPolicy(t *testing.T) {
-	m := createWith(t, newNetwork(t, 4, 4), func(c *vault.Create) { c.Cooling = time.Hour })
+	m := createWith(t, newNetwork(t, 4, 4), func(c *vault.CreateOptions) { c.Cooling = time.Hour })
 	tree := makeTree(t, 29)
 	for _, tag := range []string{"weekly", "nightly", "nightly"} {
 		if _, err := m.run(t.Context(), vault.Backup{Paths: []string{tree}, Tags: []string{tag}, CheckpointBytes: 1 << 30}, nil); err != nil {
@@ -307,25 +315,25 @@ func TestNarrowerPolicy(t *testing.T) {
 		}
 	}
 	s := m.synced()
-	f := vault.Forget{Policy: keep.Policy{Last: 1}}
-	all, err := s.Choose(t.Context(), f)
+	f := forget.Forget{Policy: keep.Policy{Last: 1}}
+	all, err := s.Forget.Choose(t.Context(), f)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Request(t.Context(), all.Unasked(), "", m.owner()); err != nil {
+	if _, err := s.Requests.Request(t.Context(), all.Unasked(), "", m.owner()); err != nil {
 		t.Fatal(err)
 	}
-	open, err := s.OpenCases(t.Context())
+	open, err := s.Requests.OpenCases(t.Context())
 	if err != nil || len(open) != 1 || len(open[0].Request.Targets) != 2 {
 		t.Fatalf("open: %+v, %v", open, err)
 	}
 	f.Filter.Tags = []string{"nightly"}
-	nightly, err := s.Choose(t.Context(), f)
+	nightly, err := s.Forget.Choose(t.Context(), f)
 	if err != nil || !all.Covers(open[0]) || !nightly.Concerns(open[0]) || nightly.Covers(open[0]) {
 		t.Errorf("the policy for nightly ones would carry out what takes the weekly one, too: %v", err)
 	}
 	for _, named := range [][]string{{all.Leave[0].ID()}, {all.Leave[0].ID(), all.Leave[1].ID()}} {
-		c, err := s.Choose(t.Context(), vault.Forget{Refs: named})
+		c, err := s.Forget.Choose(t.Context(), forget.Forget{Refs: named})
 		if err != nil || !c.Concerns(open[0]) || c.Covers(open[0]) != (len(named) == 2) {
 			t.Errorf("%d of 2 snapshots are named, and the request for both is covered: %v, %v", len(named), c.Covers(open[0]), err)
 		}
@@ -336,7 +344,7 @@ func TestNarrowerPolicy(t *testing.T) {
 // device, and the rest waits for the owner.
 func TestRoutineExpiry(t *testing.T) {
 	n := newNetwork(t, 4, 4)
-	m := createWith(t, n, func(c *vault.Create) { c.Expiry = ledger.Expiry{After: 1, Newer: 2} })
+	m := createWith(t, n, func(c *vault.CreateOptions) { c.Expiry = ledger.Expiry{After: 1, Newer: 2} })
 	tree := makeTree(t, 24)
 	var made []string
 	for range 4 {
@@ -348,11 +356,11 @@ func TestRoutineExpiry(t *testing.T) {
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	choice, err := s.Choose(t.Context(), vault.Forget{Refs: made[:2]})
+	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Refs: made[:2]})
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked, err := s.Request(t.Context(), choice.Unasked(), "", ident.PrivateKey{})
+	asked, err := s.Requests.Request(t.Context(), choice.Unasked(), "", ident.PrivateKey{})
 	if err != nil || len(asked) != 1 || asked[0].Kind != ledger.RequestExpiry {
 		t.Fatalf("asked: %+v, %v", asked, err)
 	}
@@ -362,11 +370,11 @@ func TestRoutineExpiry(t *testing.T) {
 	if got := ids(t, s); len(got) != 2 {
 		t.Errorf("%d snapshots are left", len(got))
 	}
-	choice, err = s.Choose(t.Context(), vault.Forget{Refs: made[2:3]})
+	choice, err = s.Forget.Choose(t.Context(), forget.Forget{Refs: made[2:3]})
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.Request(t.Context(), choice.Unasked(), "", ident.PrivateKey{}); !errors.Is(err, vault.ErrNeedsOwner) {
+	if _, err := s.Requests.Request(t.Context(), choice.Unasked(), "", ident.PrivateKey{}); !errors.Is(err, requests.ErrNeedsOwner) {
 		t.Errorf("a snapshot with one newer one of two: %v", err)
 	}
 }
@@ -376,7 +384,7 @@ func TestRoutineExpiry(t *testing.T) {
 func TestGuardians(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	var keys []guardian.Key
-	m := createWith(t, n, func(c *vault.Create) {
+	m := createWith(t, n, func(c *vault.CreateOptions) {
 		for _, name := range []string{"anna", "ben", "cleo"} {
 			k, err := guardian.Generate(name)
 			if err != nil {
@@ -392,10 +400,10 @@ func TestGuardians(t *testing.T) {
 	if done := m.forget(s, ident.PrivateKey{}, first.ID()); len(done) != 0 {
 		t.Fatalf("carried out without approvals: %+v", done)
 	}
-	where := vault.Lookup{Vault: s.Vault(), Bootstrap: n.Bootstrap()[1:2], Options: m.options()}
-	opine := func(k guardian.Key, stance ledger.Stance) vault.Case {
+	where := lookup.Lookup{Vault: s.Vault(), Bootstrap: n.Bootstrap()[1:2], Options: m.options()}
+	opine := func(k guardian.Key, stance ledger.Stance) requests.Case {
 		t.Helper()
-		v, err := where.Visit(t.Context())
+		v, err := visit.Open(t.Context(), where)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -446,7 +454,7 @@ func TestGuardians(t *testing.T) {
 // it counts on. It sends again what they hold, in the same run, and is whole.
 func TestReleasedMeanwhile(t *testing.T) {
 	n := newNetwork(t, 4, 4)
-	m := createWith(t, n, func(*vault.Create) {})
+	m := createWith(t, n, func(*vault.CreateOptions) {})
 	tree := makeTree(t, 26)
 	m.backup(tree)
 	extra := filepath.Join(tree, "extra")
@@ -493,7 +501,7 @@ func TestReleasedMeanwhile(t *testing.T) {
 // why, and the next run sends everything.
 func TestStreamReleasedMeanwhile(t *testing.T) {
 	n := newNetwork(t, 4, 4)
-	m := createWith(t, n, func(*vault.Create) {})
+	m := createWith(t, n, func(*vault.CreateOptions) {})
 	data := make([]byte, 3<<20)
 	rand.Read(data)
 	m.backup(makeTree(t, 27))
@@ -537,7 +545,7 @@ func (f onRead) Read([]byte) (int, error) {
 // yet: a stream counts on nothing that it may take.
 func TestStreamBuildsOnNothingThatMayGo(t *testing.T) {
 	n := newNetwork(t, 4, 4)
-	m := createWith(t, n, func(*vault.Create) {})
+	m := createWith(t, n, func(*vault.CreateOptions) {})
 	data := make([]byte, 3<<20)
 	rand.Read(data)
 	m.backup(makeTree(t, 28))
@@ -554,11 +562,11 @@ func TestStreamBuildsOnNothingThatMayGo(t *testing.T) {
 		if i > 0 {
 			break
 		}
-		choice, err := s.Choose(t.Context(), vault.Forget{Refs: []string{last.ID()}})
+		choice, err := s.Forget.Choose(t.Context(), forget.Forget{Refs: []string{last.ID()}})
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Request(t.Context(), choice.Unasked(), "", m.owner()); err != nil {
+		if _, err := s.Requests.Request(t.Context(), choice.Unasked(), "", m.owner()); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -574,7 +582,7 @@ func TestStreamBuildsOnNothingThatMayGo(t *testing.T) {
 // disk, and what stays is whole.
 func TestErased(t *testing.T) {
 	n := newNetwork(t, 4, 4)
-	m := createWith(t, n, func(c *vault.Create) { c.Trash = time.Second })
+	m := createWith(t, n, func(c *vault.CreateOptions) { c.Trash = time.Second })
 	tree := makeTree(t, 29)
 	m.backup(tree)
 	extra := filepath.Join(tree, "extra")

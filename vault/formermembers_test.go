@@ -15,6 +15,8 @@ import (
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/seal"
 	"holdfast/testnet"
+	"holdfast/vault/charters"
+	"holdfast/vault/local"
 )
 
 // formerMember answers as if the first charter was in force.
@@ -32,22 +34,22 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 	}
 	t.Cleanup(func() { n.Down(context.Background()) })
 	dir := t.TempDir()
-	m := interrupted{n, Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}, Options{}}
+	m := interrupted{n, local.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}, local.Options{}}
 	var entropy seal.Entropy
 	create := func(name string, operators ...ident.PublicKey) ledger.Charter {
-		_, _, err := m.home.Create(t.Context(), Create{
+		_, _, err := Create(t.Context(), m.home, CreateOptions{
 			Name: name, Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "x", Operators: operators,
-			KeepKit: func(k Kit) error { entropy = k.Entropy; return nil },
+			KeepKit: func(k local.Kit) error { entropy = k.Entropy; return nil },
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		s, err := m.home.Open(t.Context(), name, m.opts)
+		s, err := Open(t.Context(), m.home, name, m.opts)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		return s.charter
+		return s.Charter()
 	}
 	var all []ident.PublicKey
 	for _, x := range create("other").Members {
@@ -59,14 +61,14 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 		keys[x.Node] = m.voteKey(t, x)
 	}
 	s := m.begin(t)
-	old := s.history.heads()
+	old := s.History.Heads()
 	s.Close()
 	before := filepath.Join(dir, "before")
 	if err := os.CopyFS(before, os.DirFS(m.home.Cache)); err != nil {
 		t.Fatal(err)
 	}
 	s = m.begin(t)
-	out, err := s.Change(t.Context(), entropy, Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[4]}})
+	out, err := s.Charters.Change(t.Context(), entropy, charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[4]}})
 	if err != nil || !out.Done {
 		t.Fatalf("%+v, %v", out, err)
 	}
@@ -78,21 +80,21 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 		if away {
 			m.home.Cache = before
 		}
-		s, err := m.home.Open(t.Context(), "shop", m.opts)
+		s, err := Open(t.Context(), m.home, "shop", m.opts)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer s.Close()
 		if away {
-			s.contacts.At = 1 // it has looked around long ago
+			s.Contacts.At = 1 // it has looked around long ago
 		}
-		over, inside := rpc.Over[p2p.Stream](s.host), pipenet.New()
+		over, inside := rpc.Over[p2p.Stream](s.Host), pipenet.New()
 		client := ledgerrpc.NewClient(over, ledgerrpc.Limits{})
 		defer client.Close()
-		b := between{over, map[ident.PublicKey]bool{}, inside.Host(s.lane())}
+		b := between{over, map[ident.PublicKey]bool{}, inside.Host(s.Device())}
 		for _, x := range first.Members {
 			b.false[x.Node] = true
-			truth := client.Member(x.Node, s.profile.Grant)
+			truth := client.Member(x.Node, s.Profile.Grant)
 			l := formerMember{falseMember{Member: truth, key: keys[x.Node], heads: func(h *ledger.Heads) {
 				h.Charter, h.Lanes = first.CID(), nil
 				for lane, l := range old {
@@ -117,11 +119,11 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 				Admit: func(context.Context, ledgerrpc.Request) error { return nil },
 			})
 		}
-		s.members.Close()
-		s.members = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
+		s.LedgerClient.Close()
+		s.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
 		st, err := s.Sync(t.Context())
-		if err != nil || s.charter.CID() != out.Charter.CID() {
-			t.Errorf("away: %v: charter %d counts, %+v, %v", away, s.charter.Number, st, err)
+		if err != nil || s.Charter().CID() != out.Charter.CID() {
+			t.Errorf("away: %v: charter %d counts, %+v, %v", away, s.Charter().Number, st, err)
 		}
 	}
 }

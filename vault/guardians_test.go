@@ -9,7 +9,11 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
 )
 
 // people makes guardians' keys.
@@ -29,7 +33,7 @@ func people(t testing.TB, names ...string) (keys []guardian.Key, public []guardi
 func createGuarded(t testing.TB, n *testnet.Network, public []guardian.Public, threshold int) *merchant {
 	t.Helper()
 	m := emptyMachine(t, n)
-	_, plan, err := m.home.Create(t.Context(), vault.Create{
+	_, plan, err := vault.Create(t.Context(), m.home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap()[:1], Retention: time.Hour, Rights: ledger.Full, Device: "machine", Options: m.options(),
 		Guardians: public, Threshold: threshold,
 		Confirm: func(p vault.Plan) error {
@@ -38,7 +42,7 @@ func createGuarded(t testing.TB, n *testnet.Network, public []guardian.Public, t
 			}
 			return nil
 		},
-		KeepKit: func(k vault.Kit) error { m.kit = k; return nil },
+		KeepKit: func(k local.Kit) error { m.kit = k; return nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -59,8 +63,8 @@ func TestRecoverWithGuardians(t *testing.T) {
 	tree := makeTree(t, 21)
 	m.backup(tree)
 
-	where := vault.Lookup{Vault: m.kit.Vault, Bootstrap: n.Bootstrap()[3:], Options: m.options()}
-	own, err := where.ShareOf(t.Context(), keys[0])
+	where := lookup.Lookup{Vault: m.kit.Vault, Bootstrap: n.Bootstrap()[3:], Options: m.options()}
+	own, err := devices.ShareOf(t.Context(), where, keys[0])
 	if err != nil || own.Charter.CID() != m.kit.Vault || own.Newest.CID() != m.kit.Vault || own.Charter.Threshold != 2 {
 		t.Fatalf("Anna's share: %v, threshold %d", err, own.Charter.Threshold)
 	}
@@ -78,7 +82,7 @@ func TestRecoverWithGuardians(t *testing.T) {
 		t.Fatal(err)
 	}
 
-	if _, err := vault.ReadKit(strings.NewReader(paper.Text())); !errors.Is(err, vault.ErrKit) || !strings.Contains(err.Error(), "--share") {
+	if _, err := local.ReadKit(strings.NewReader(paper.Text())); !errors.Is(err, local.ErrKit) || !strings.Contains(err.Error(), "--share") {
 		t.Errorf("a share where the kit belongs: %v", err)
 	}
 	read, err := guardian.ParseShareFile([]byte(paper.Text()))
@@ -86,8 +90,8 @@ func TestRecoverWithGuardians(t *testing.T) {
 		t.Fatal(err)
 	}
 	empty := emptyMachine(t, n)
-	recovery := vault.Recovery{
-		Lookup:        vault.Lookup{Options: empty.options()},
+	recovery := devices.Recovery{
+		Lookup:        lookup.Lookup{Options: empty.options()},
 		Contributions: []guardian.Contribution{{From: "anna.txt", File: read}, {From: "cleo.key", Key: keys[2]}},
 	}
 	kit, err := recovery.Kit(t.Context())
@@ -97,7 +101,7 @@ func TestRecoverWithGuardians(t *testing.T) {
 	if kit.Entropy != m.kit.Entropy || kit.Vault != m.kit.Vault || kit.Network != m.kit.Network {
 		t.Fatalf("another kit came back: vault %s in %s", kit.Vault, kit.Network)
 	}
-	got, err := empty.home.Claim(t.Context(), vault.Claim{Kit: kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()})
+	got, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -117,7 +121,7 @@ func TestRecoveryRefuses(t *testing.T) {
 	bare := createVault(t, n)
 
 	shareOf := func(m *merchant, k guardian.Key) guardian.Contribution {
-		own, err := vault.Lookup{Vault: m.kit.Vault, Bootstrap: n.Bootstrap(), Options: m.options()}.ShareOf(t.Context(), k)
+		own, err := devices.ShareOf(t.Context(), lookup.Lookup{Vault: m.kit.Vault, Bootstrap: n.Bootstrap(), Options: m.options()}, k)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -140,12 +144,12 @@ func TestRecoveryRefuses(t *testing.T) {
 		"a share of another vault":   {nil, given{anna, foreign}, guardian.ErrForeign},
 		"one that says it is of it":  {nil, given{anna, nameless}, guardian.ErrForeign},
 		"shares of another vault":    {other, given{anna, shareOf(m, keys[1])}, guardian.ErrForeign},
-		"keys that name no vault":    {nil, given{key(keys[0]), key(keys[1])}, vault.ErrUnnamed},
+		"keys that name no vault":    {nil, given{key(keys[0]), key(keys[1])}, devices.ErrUnnamed},
 		"a vault without guardians":  {bare, given{key(keys[0]), key(keys[1])}, guardian.ErrNoSecret},
 		"keys of another vault":      {m, given{key(strangers[0]), key(strangers[1])}, guardian.ErrWrongKey},
 		"nothing, of a vault's name": {m, nil, guardian.ErrTooFew},
 	} {
-		r := vault.Recovery{Lookup: vault.Lookup{Bootstrap: n.Bootstrap()[:1], Options: m.options()}, Contributions: c.given}
+		r := devices.Recovery{Lookup: lookup.Lookup{Bootstrap: n.Bootstrap()[:1], Options: m.options()}, Contributions: c.given}
 		if c.vault != nil {
 			r.Vault = c.vault.kit.Vault
 		}
@@ -153,7 +157,7 @@ func TestRecoveryRefuses(t *testing.T) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
-	if _, err := (vault.Lookup{Vault: m.kit.Vault, Bootstrap: n.Bootstrap(), Options: m.options()}).ShareOf(t.Context(), strangers[0]); !errors.Is(err, guardian.ErrWrongKey) {
+	if _, err := devices.ShareOf(t.Context(), (lookup.Lookup{Vault: m.kit.Vault, Bootstrap: n.Bootstrap(), Options: m.options()}), strangers[0]); !errors.Is(err, guardian.ErrWrongKey) {
 		t.Errorf("a stranger asks for a share: %v", err)
 	}
 }
@@ -172,10 +176,10 @@ func TestCreateRefusesGuardians(t *testing.T) {
 		"four of three":                 {public, 4, guardian.ErrThreshold},
 		"one twice":                     {[]guardian.Public{public[0], public[1], public[0]}, 2, guardian.ErrTwice},
 	} {
-		h := vault.Home{Dir: t.TempDir(), Cache: t.TempDir()}
-		_, _, err := h.Create(t.Context(), vault.Create{
+		h := local.Home{Dir: t.TempDir(), Cache: t.TempDir()}
+		_, _, err := vault.Create(t.Context(), h, vault.CreateOptions{
 			Name: "shop", Guardians: c.people, Threshold: c.threshold, Rights: ledger.Full,
-			KeepKit: func(vault.Kit) error { t.Error("a kit for a vault that cannot be"); return nil },
+			KeepKit: func(local.Kit) error { t.Error("a kit for a vault that cannot be"); return nil },
 		})
 		if !errors.Is(err, c.want) {
 			t.Errorf("%s: %v", name, err)
@@ -199,19 +203,19 @@ func TestRecoverAfterGuardiansChanged(t *testing.T) {
 	kim, _ := people(t, "Kim")
 	keys := []guardian.Key{former[0], former[1], kim[0]}
 	public := []guardian.Public{keys[0].Public(), keys[1].Public(), keys[2].Public()}
-	out, err := m.change(vault.Change{Alter: vault.AppointGuardians(m.kit.Entropy, public, 2)})
-	if !errors.Is(err, vault.ErrWaits) {
+	out, err := m.change(charters.Change{Alter: charters.AppointGuardians(m.kit.Entropy, public, 2)})
+	if !errors.Is(err, charters.ErrWaits) {
 		t.Fatalf("a guardian is replaced without the others: %v", err)
 	}
 	m.approve(out.Request, keys[0])
 	m.approve(out.Request, keys[1])
-	if c := m.changed(vault.Change{Request: out.Request}); c.Number != 3 {
+	if c := m.changed(charters.Change{Request: out.Request}); c.Number != 3 {
 		t.Fatalf("charter %d", c.Number)
 	}
 
-	where := vault.Lookup{Vault: m.kit.Vault, Bootstrap: n.Bootstrap(), Options: m.options()}
+	where := lookup.Lookup{Vault: m.kit.Vault, Bootstrap: n.Bootstrap(), Options: m.options()}
 	for key, number := range map[*guardian.Key]int64{&keys[0]: 3, &keys[2]: 3, &former[2]: 2} {
-		own, err := where.ShareOf(t.Context(), *key)
+		own, err := devices.ShareOf(t.Context(), where, *key)
 		if err != nil || own.Charter.Number != number || own.Newest.Number != 3 {
 			t.Errorf("%s has a share of charter %d, the newest is %d: %v", key.Name, own.Charter.Number, own.Newest.Number, err)
 		}
@@ -225,17 +229,17 @@ func TestRecoverAfterGuardiansChanged(t *testing.T) {
 		"a former one and an old":    {[]guardian.Contribution{key(former[2]), key(keys[0])}, nil},
 		"a former one and the new":   {[]guardian.Contribution{key(former[2]), key(keys[2])}, guardian.ErrWrongKey},
 	} {
-		kit, err := vault.Recovery{Lookup: where, Contributions: c.given}.Kit(t.Context())
+		kit, err := devices.Recovery{Lookup: where, Contributions: c.given}.Kit(t.Context())
 		if !errors.Is(err, c.want) || (err == nil) != (kit.Entropy == m.kit.Entropy) {
 			t.Errorf("%s: %v", name, err)
 		}
 	}
 	empty := emptyMachine(t, n)
-	kit, err := vault.Recovery{Lookup: where, Contributions: []guardian.Contribution{key(keys[0]), key(keys[2])}}.Kit(t.Context())
+	kit, err := devices.Recovery{Lookup: where, Contributions: []guardian.Contribution{key(keys[0]), key(keys[2])}}.Kit(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := empty.home.Claim(t.Context(), vault.Claim{Kit: kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
+	if _, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
 		t.Fatal(err)
 	}
 	empty.restore("latest", tree)

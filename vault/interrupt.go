@@ -67,7 +67,7 @@ func (c *commit) interrupt(ctx, work context.Context, err error) error {
 			break
 		}
 		if failed := c.checkpoint(work, over); failed != nil {
-			c.warn("what was placed since the last checkpoint could not be kept: %v", failed)
+			c.Warn("what was placed since the last checkpoint could not be kept: %v", failed)
 			break
 		}
 	}

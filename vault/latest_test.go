@@ -10,7 +10,8 @@ import (
 
 	"holdfast/internal/wire"
 	"holdfast/ledger"
-	"holdfast/ledger/ledgertest"
+	"holdfast/vault/catalog"
+	"holdfast/vault/forget"
 	"holdfast/vault/keep"
 	"holdfast/vault/snapshot"
 )
@@ -26,9 +27,9 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 	object := s.store(t, Backup{Name: "contract", Object: true}, 2)
 	s.Close()
 	machine := m.joinAs(t, entropy, "reader", ledger.Read)
-	latest := func(m interrupted, f Filter) (Snapshot, error) {
+	latest := func(m interrupted, f catalog.Filter) (catalog.Snapshot, error) {
 		t.Helper()
-		s, err := m.home.Open(t.Context(), "shop", m.opts)
+		s, err := Open(t.Context(), m.home, "shop", m.opts)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -36,9 +37,9 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 		if _, err := s.Sync(t.Context()); err != nil {
 			t.Fatal(err)
 		}
-		return s.Resolve(t.Context(), Latest, f)
+		return s.Catalog.Resolve(t.Context(), catalog.Latest, f)
 	}
-	if got, err := latest(machine, Filter{}); err != nil || got.ID() != good.ID() {
+	if got, err := latest(machine, catalog.Filter{}); err != nil || got.ID() != good.ID() {
 		t.Errorf("latest of the only device that has any: %.8s, %v", got.ID(), err)
 	}
 
@@ -72,11 +73,11 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 	c.close()
 	thief.Close()
 
-	same := Filter{Hosts: []string{"db-01"}, Paths: []string{"/dump.sql"}}
+	same := catalog.Filter{Hosts: []string{"db-01"}, Paths: []string{"/dump.sql"}}
 	if got, err := latest(m, same); err != nil || got.ID() != good.ID() {
 		t.Errorf("latest on the machine itself: %.8s of device %s, %v", got.ID(), got.Device, err)
 	}
-	if got, err := latest(machine, same); !errors.Is(err, ErrManyDevicesMatch) || !strings.Contains(err.Error(), "stolen (") || !strings.Contains(err.Error(), " x (") {
+	if got, err := latest(machine, same); !errors.Is(err, catalog.ErrManyDevicesMatch) || !strings.Contains(err.Error(), "stolen (") || !strings.Contains(err.Error(), " x (") {
 		t.Errorf("latest on another machine: %.8s, %v", got.ID(), err)
 	}
 	for device, want := range map[string]Result{"x": good, "stolen": bad} {
@@ -87,7 +88,7 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 	}
 
 	s = m.begin(t)
-	found, err := s.FindObject(t.Context(), object.Snapshot.Object)
+	found, err := s.Catalog.FindObject(t.Context(), object.Snapshot.Object)
 	if err != nil || found.ID() != object.ID() {
 		t.Errorf("the object is in %.8s, not %.8s: %v", found.ID(), object.ID(), err)
 	}
@@ -96,22 +97,8 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 	if h, err := s.Check(soon, CheckOptions{Trees: true}); err != nil || h.Snapshots != 4 || h.Missing != 0 || len(h.Broken) != 0 {
 		t.Errorf("check: %+v, %v", h, err)
 	}
-	choice, err := s.Choose(t.Context(), Forget{Policy: keep.Policy{Last: 1}})
+	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
 	if err != nil || len(choice.Leave) != 0 || len(choice.Groups) != 2 {
 		t.Errorf("another device's snapshot takes the place of this one's: %+v, %v", choice, err)
-	}
-}
-
-// TestLatestIsHighest: of two snapshots of a device the later one has the higher entry, also
-// where the members' clocks had it otherwise.
-func TestLatestIsHighest(t *testing.T) {
-	s := &Session{profile: Profile{Device: ledgertest.Key("laptop")}}
-	var byTime []Snapshot
-	for i, height := range []int64{1, 3, 2} {
-		l := Link{Entry: ledger.Entry{Lane: s.lane(), Height: height}, Time: ledgertest.Start().Add(time.Duration(i) * time.Minute)}
-		byTime = append(byTime, Snapshot{Link: l, Open: true})
-	}
-	if got, err := s.latest(byTime, nil); err != nil || got.Link.Entry.Height != 3 {
-		t.Errorf("height %d, %v", got.Link.Entry.Height, err)
 	}
 }

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/placement"
+	"holdfast/vault/holders"
 )
 
 // zoned makes candidates, zones[i] of them in zone "z<i>".
@@ -34,7 +35,7 @@ func TestBreachesOfACommit(t *testing.T) {
 		}
 		return out
 	}
-	got := breaches(code, nodes, [][]ident.PublicKey{at(0, 1, 3, 3), at(0, 1, 2, 3), at(0, 1, 2, 2)})
+	got := holders.Breaches(code, nodes, [][]ident.PublicKey{at(0, 1, 3, 3), at(0, 1, 2, 3), at(0, 1, 2, 2)})
 	if want := []string{`zone "z0" holds 4 shards of a segment, of which 2 may be lost`}; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
@@ -42,11 +43,11 @@ func TestBreachesOfACommit(t *testing.T) {
 	for i := range nowhere {
 		nowhere[i].Zone = ""
 	}
-	if got := breaches(code, nowhere, [][]ident.PublicKey{at(0, 1, 2, 3)}); len(got) != 0 {
+	if got := holders.Breaches(code, nowhere, [][]ident.PublicKey{at(0, 1, 2, 3)}); len(got) != 0 {
 		t.Errorf("nodes of no zone are in none: %q", got)
 	}
 	stranger := ledgertest.Key("nobody's").Public()
-	if got := breaches(code, nodes, [][]ident.PublicKey{{stranger, {}, stranger, stranger}}); len(got) != 0 {
+	if got := holders.Breaches(code, nodes, [][]ident.PublicKey{{stranger, {}, stranger, stranger}}); len(got) != 0 {
 		t.Errorf("who is not known breaks nothing: %q", got)
 	}
 	if got := foreseen(code, [32]byte{1}, nodes); len(got) != 1 {

@@ -17,6 +17,9 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/vault/catalog"
+	"holdfast/vault/charters"
+	"holdfast/vault/local"
 	"holdfast/vault/snapshot"
 )
 
@@ -272,20 +275,20 @@ func TestBeliefs(t *testing.T) {
 		}
 	}
 	s = m.begin(t)
-	if out, err := s.Change(t.Context(), entropy, Change{Renew: true}); err != nil || !out.Done {
+	if out, err := s.Charters.Change(t.Context(), entropy, charters.Change{Renew: true}); err != nil || !out.Done {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	backup(s)
 	backup(s)
-	first, err := s.Resolve(t.Context(), is.all[0], Filter{})
+	first, err := s.Catalog.Resolve(t.Context(), is.all[0], catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	asked, err := s.Request(t.Context(), []Snapshot{first}, "no longer needed", entropy.OwnerKey())
+	asked, err := s.Requests.Request(t.Context(), []catalog.Snapshot{first}, "no longer needed", entropy.OwnerKey())
 	if err != nil || len(asked) != 1 {
 		t.Fatalf("%+v, %v", asked, err)
 	}
-	now := s.charter
+	now := s.Charter()
 	is.request, is.charter = asked[0].Request.Hex(), now.CID()
 	s.Close()
 	for range *lies {
@@ -301,7 +304,7 @@ func TestBeliefs(t *testing.T) {
 		if r.IntN(3) == 0 {
 			tamper(t, r, device.home.Cache)
 		}
-		s, err := device.home.Open(t.Context(), "shop", Options{})
+		s, err := Open(t.Context(), device.home, "shop", local.Options{})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -328,10 +331,10 @@ func TestBeliefs(t *testing.T) {
 // believed holds what a session says against the truth.
 func (is truth) believed(t *testing.T, s *Session) {
 	t.Helper()
-	if s.charter.CID() != is.charter {
-		t.Errorf("charter %d is in force", s.charter.Number)
+	if s.Charter().CID() != is.charter {
+		t.Errorf("charter %d is in force", s.Charter().Number)
 	}
-	all, err := s.Snapshots(t.Context(), Filter{})
+	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	var ids []string
 	for _, one := range all {
 		ids = append(ids, one.ID())
@@ -339,16 +342,16 @@ func (is truth) believed(t *testing.T, s *Session) {
 	if err != nil || !slices.Equal(ids, is.all) {
 		t.Errorf("snapshots %.8s, not %.8s: %v", ids, is.all, err)
 	}
-	cases, err := s.Cases(t.Context())
+	cases, err := s.Requests.Cases(t.Context())
 	if err != nil || len(cases) != 1 || cases[0].ID() != is.request || cases[0].State != ledger.StatePassed {
 		t.Errorf("requests %+v, %v", cases, err)
 	}
-	latest, err := s.Resolve(t.Context(), Latest, Filter{})
+	latest, err := s.Catalog.Resolve(t.Context(), catalog.Latest, catalog.Filter{})
 	if err != nil || latest.ID() != is.latest {
 		t.Fatalf("latest is %.8s: %v", latest.ID(), err)
 	}
 	for _, snap := range all {
-		v, err := s.Read(t.Context(), snap, nil)
+		v, err := s.Catalog.Read(t.Context(), snap, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

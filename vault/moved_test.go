@@ -15,6 +15,9 @@ import (
 	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/devices"
+	"holdfast/vault/local"
+	"holdfast/vault/status"
 )
 
 // quickRepair makes nodes repair what has been away for a second.
@@ -37,9 +40,9 @@ func TestReadersFollowRepair(t *testing.T) {
 		}
 	})
 	m := emptyMachine(t, n)
-	_, _, err = m.home.Create(t.Context(), vault.Create{
+	_, _, err = vault.Create(t.Context(), m.home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap(), Code: erasure.Code{K: 2, N: 4}, Retention: time.Hour, Rights: ledger.Full, Device: "machine",
-		Options: m.options(), KeepKit: func(k vault.Kit) error { m.kit = k; return nil },
+		Options: m.options(), KeepKit: func(k local.Kit) error { m.kit = k; return nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +55,7 @@ func TestReadersFollowRepair(t *testing.T) {
 	}
 	first := before.Holders[0].Name
 	breakOperator(t, n, first)
-	after := m.statusUntil(func(st vault.Status) bool { return st.Whole() && byOperator(st)[first] == 0 })
+	after := m.statusUntil(func(st status.Status) bool { return st.Whole() && byOperator(st)[first] == 0 })
 	if after.Report.Shards != before.Report.Shards {
 		t.Errorf("%d shards, before %d", after.Report.Shards, before.Report.Shards)
 	}
@@ -62,7 +65,7 @@ func TestReadersFollowRepair(t *testing.T) {
 	empty := emptyMachine(t, n)
 	var asked bytes.Buffer
 	empty.log = slog.New(slog.NewTextHandler(&locked{w: &asked}, &slog.HandlerOptions{Level: slog.LevelDebug}))
-	if _, err := empty.home.Claim(t.Context(), vault.Claim{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
+	if _, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
 		t.Fatal(err)
 	}
 	empty.restore("latest", tree)
@@ -90,7 +93,7 @@ func breakOperator(t *testing.T, n *testnet.Network, operator string) {
 	}
 }
 
-func byOperator(st vault.Status) map[string]int64 {
+func byOperator(st status.Status) map[string]int64 {
 	out := map[string]int64{}
 	for _, h := range st.Holders {
 		out[h.Name] += h.Shards
@@ -98,12 +101,12 @@ func byOperator(st vault.Status) map[string]int64 {
 	return out
 }
 
-func (m *merchant) status() vault.Status {
-	return m.statusUntil(func(vault.Status) bool { return true })
+func (m *merchant) status() status.Status {
+	return m.statusUntil(func(status.Status) bool { return true })
 }
 
 // statusUntil asks again until the answer is as wanted.
-func (m *merchant) statusUntil(want func(vault.Status) bool) vault.Status {
+func (m *merchant) statusUntil(want func(status.Status) bool) status.Status {
 	m.t.Helper()
 	ctx, cancel := context.WithTimeout(m.t.Context(), 2*time.Minute)
 	defer cancel()
@@ -113,7 +116,7 @@ func (m *merchant) statusUntil(want func(vault.Status) bool) vault.Status {
 		if _, err := s.Sync(ctx); err != nil {
 			m.t.Fatal(err)
 		}
-		st, err := s.Status(ctx, vault.StatusSamples)
+		st, err := s.Status(ctx, status.StatusSamples)
 		if err != nil {
 			m.t.Fatal(err)
 		}

@@ -21,6 +21,12 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
 
@@ -30,8 +36,8 @@ func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
 type merchant struct {
 	t    testing.TB
 	net  *testnet.Network
-	home vault.Home
-	kit  vault.Kit
+	home local.Home
+	kit  local.Kit
 	log  *slog.Logger
 	now  func() time.Time // the system's clock if nil
 }
@@ -52,19 +58,19 @@ func newNetwork(t testing.TB, nodes, operators int) *testnet.Network {
 
 func emptyMachine(t testing.TB, n *testnet.Network) *merchant {
 	dir := t.TempDir()
-	return &merchant{t: t, net: n, home: vault.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}}
+	return &merchant{t: t, net: n, home: local.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}}
 }
 
-func (m *merchant) options() vault.Options {
-	return vault.Options{Warn: func(text string) { m.t.Log("warning:", text) }, Log: m.log, Now: m.now}
+func (m *merchant) options() local.Options {
+	return local.Options{Warn: func(text string) { m.t.Log("warning:", text) }, Log: m.log, Now: m.now}
 }
 
 func createVault(t testing.TB, n *testnet.Network) *merchant {
 	t.Helper()
 	m := emptyMachine(t, n)
-	_, _, err := m.home.Create(t.Context(), vault.Create{
+	_, _, err := vault.Create(t.Context(), m.home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap()[:1], Retention: time.Hour, Rights: ledger.Full, Device: "machine", Options: m.options(),
-		KeepKit: func(k vault.Kit) error { m.kit = k; return nil },
+		KeepKit: func(k local.Kit) error { m.kit = k; return nil },
 	})
 	if err != nil {
 		t.Fatal(err)
@@ -74,7 +80,7 @@ func createVault(t testing.TB, n *testnet.Network) *merchant {
 
 func (m *merchant) open() *vault.Session {
 	m.t.Helper()
-	s, err := m.home.Open(m.t.Context(), "shop", m.options())
+	s, err := vault.Open(m.t.Context(), m.home, "shop", m.options())
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -97,7 +103,7 @@ func (m *merchant) backup(paths ...string) vault.Result {
 }
 
 // restore brings back a snapshot and compares it with the tree that was backed up.
-func (m *merchant) restore(ref, tree string) vault.Standing {
+func (m *merchant) restore(ref, tree string) poll.Standing {
 	m.t.Helper()
 	s := m.open()
 	defer s.Close()
@@ -105,11 +111,11 @@ func (m *merchant) restore(ref, tree string) vault.Standing {
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	snap, err := s.Resolve(m.t.Context(), ref, vault.Filter{})
+	snap, err := s.Catalog.Resolve(m.t.Context(), ref, catalog.Filter{})
 	if err != nil {
 		m.t.Fatal(err)
 	}
-	v, err := s.Read(m.t.Context(), snap, nil)
+	v, err := s.Catalog.Read(m.t.Context(), snap, nil)
 	if err != nil {
 		m.t.Fatal(err)
 	}
@@ -184,7 +190,7 @@ func TestFirstLight(t *testing.T) {
 		}
 	}
 	empty := emptyMachine(t, n)
-	got, err := empty.home.Claim(t.Context(), vault.Claim{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()})
+	got, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -194,7 +200,7 @@ func TestFirstLight(t *testing.T) {
 	if st := empty.restore("latest", tree); st.Freshness != ledger.FreshUnlessHidden {
 		t.Errorf("4 of 8 members answer, and the head is %v", st.Freshness)
 	}
-	if _, err := empty.open().Begin(t.Context()); !errors.Is(err, vault.ErrNoRight) {
+	if _, err := empty.open().Begin(t.Context()); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("a recovered machine begins to write: %v", err)
 	}
 }
@@ -205,24 +211,24 @@ func TestWordsAlone(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	m.backup(makeTree(t, 2))
-	words := vault.Kit{Entropy: m.kit.Entropy}
+	words := local.Kit{Entropy: m.kit.Entropy}
 	empty := emptyMachine(t, n)
-	got, err := empty.home.Claim(t.Context(), vault.Claim{Kit: words, Name: "shop", Bootstrap: n.Bootstrap()[3:], Rights: ledger.Read, Device: "x", Options: empty.options()})
+	got, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: words, Name: "shop", Bootstrap: n.Bootstrap()[3:], Rights: ledger.Read, Device: "x", Options: empty.options()})
 	if err != nil || got.Profile.Vault != m.kit.Vault {
 		t.Fatalf("words alone: %v", err)
 	}
 	wrong := m.kit
 	wrong.Entropy[0] ^= 1
-	if _, err := empty.home.Claim(t.Context(), vault.Claim{Kit: wrong, Name: "wrong", Rights: ledger.Read, Options: empty.options()}); !errors.Is(err, vault.ErrWrongWords) {
+	if _, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: wrong, Name: "wrong", Rights: ledger.Read, Options: empty.options()}); !errors.Is(err, lookup.ErrWrongWords) {
 		t.Errorf("wrong words with the vault's ID: %v", err)
 	}
-	alone := vault.Kit{Entropy: wrong.Entropy}
-	if _, err := empty.home.Claim(t.Context(), vault.Claim{Kit: alone, Name: "wrong", Bootstrap: n.Bootstrap()[:1], Rights: ledger.Read, Options: empty.options()}); !errors.Is(err, vault.ErrNoVault) {
+	alone := local.Kit{Entropy: wrong.Entropy}
+	if _, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: alone, Name: "wrong", Bootstrap: n.Bootstrap()[:1], Rights: ledger.Read, Options: empty.options()}); !errors.Is(err, local.ErrNoVault) {
 		t.Errorf("wrong words alone: %v", err)
 	}
 	missing := m.kit
 	missing.Vault = ident.SumDagCBOR([]byte("no such charter"))
-	if _, err := empty.home.Claim(t.Context(), vault.Claim{Kit: missing, Name: "wrong", Rights: ledger.Read, Options: empty.options()}); !errors.Is(err, vault.ErrNoVault) || !strings.Contains(err.Error(), m.kit.Vault.String()) {
+	if _, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: missing, Name: "wrong", Rights: ledger.Read, Options: empty.options()}); !errors.Is(err, local.ErrNoVault) || !strings.Contains(err.Error(), m.kit.Vault.String()) {
 		t.Errorf("a vault that is not there: %v", err)
 	}
 	names, err := empty.home.Names()
@@ -297,11 +303,11 @@ func TestStreamAndObject(t *testing.T) {
 	if o.Snapshot.Stats.Added > 100_000 {
 		t.Errorf("%d bytes of known data were stored again", o.Snapshot.Stats.Added)
 	}
-	snap, err := s.Resolve(t.Context(), r.ID(), vault.Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), r.ID(), catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := s.Read(t.Context(), snap, nil)
+	v, err := s.Catalog.Read(t.Context(), snap, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -310,11 +316,11 @@ func TestStreamAndObject(t *testing.T) {
 	if err := snapshot.Dump(t.Context(), v, snap.Info.Root, "/dump.sql", &back); err != nil || !bytes.Equal(back.Bytes(), data) {
 		t.Errorf("the stream did not come back: %d bytes, %v", back.Len(), err)
 	}
-	found, err := s.FindObject(t.Context(), o.Snapshot.Object)
+	found, err := s.Catalog.FindObject(t.Context(), o.Snapshot.Object)
 	if err != nil {
 		t.Fatal(err)
 	}
-	ov, err := s.Read(t.Context(), found, nil)
+	ov, err := s.Catalog.Read(t.Context(), found, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -323,7 +329,7 @@ func TestStreamAndObject(t *testing.T) {
 	if err := ov.WriteObject(t.Context(), o.Snapshot.Object, &back); err != nil || !bytes.Equal(back.Bytes(), data) {
 		t.Errorf("the object did not come back: %v", err)
 	}
-	if _, err := s.FindObject(t.Context(), ident.SumRaw([]byte("other"))); !errors.Is(err, vault.ErrNoSnapshot) {
+	if _, err := s.Catalog.FindObject(t.Context(), ident.SumRaw([]byte("other"))); !errors.Is(err, catalog.ErrNoSnapshot) {
 		t.Errorf("an object that is not there: %v", err)
 	}
 }
@@ -352,7 +358,7 @@ func TestBrokenStream(t *testing.T) {
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if all, err := s.Snapshots(t.Context(), vault.Filter{Objects: true}); err != nil || len(all) != 0 {
+	if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{Objects: true}); err != nil || len(all) != 0 {
 		t.Errorf("%d snapshots after a broken stream, %v", len(all), err)
 	}
 	if _, err := s.Backup(t.Context(), vault.Backup{Name: "x", Stream: strings.NewReader("whole"), Program: "test"}); err != nil {
@@ -405,17 +411,17 @@ func TestTooFewNodes(t *testing.T) {
 	if err == nil {
 		_, err = s.Backup(t.Context(), vault.Backup{Paths: []string{makeTree(t, 5)}, Program: "test"})
 	}
-	if !errors.Is(err, vault.ErrTooFewNodes) || !strings.HasSuffix(err.Error(), "anything: 1") {
+	if !errors.Is(err, poll.ErrTooFewNodes) || !strings.HasSuffix(err.Error(), "anything: 1") {
 		t.Errorf("2 of 4 nodes: %v", err)
 	}
 	if _, err := n.Break(t.Context(), testnet.Kill, "node-3"); err != nil {
 		t.Fatal(err)
 	}
-	_, _, err = m.home.Create(t.Context(), vault.Create{
+	_, _, err = vault.Create(t.Context(), m.home, vault.CreateOptions{
 		Name: "other", Bootstrap: n.Bootstrap(), Rights: ledger.Full,
-		KeepKit: func(vault.Kit) error { t.Error("a kit for a vault that cannot be"); return nil },
+		KeepKit: func(local.Kit) error { t.Error("a kit for a vault that cannot be"); return nil },
 	})
-	if !errors.Is(err, vault.ErrTooFewNodes) {
+	if !errors.Is(err, poll.ErrTooFewNodes) {
 		t.Errorf("a vault on one operator: %v", err)
 	}
 }
@@ -424,9 +430,9 @@ func TestTooFewNodes(t *testing.T) {
 func TestThinVault(t *testing.T) {
 	n := newNetwork(t, 3, 3)
 	m := emptyMachine(t, n)
-	_, plan, err := m.home.Create(t.Context(), vault.Create{
+	_, plan, err := vault.Create(t.Context(), m.home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap(), Code: mustCode(t, "4/8"), Rights: ledger.Full, Device: "x", Options: m.options(),
-		KeepKit: func(k vault.Kit) error { m.kit = k; return nil },
+		KeepKit: func(k local.Kit) error { m.kit = k; return nil },
 	})
 	if err != nil || !plan.Thin {
 		t.Fatalf("thin: %v, %v", plan.Thin, err)
@@ -447,7 +453,7 @@ func TestAppendDevice(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	host := emptyMachine(t, n)
-	if _, err := host.home.Claim(t.Context(), vault.Claim{Kit: m.kit, Name: "shop", Rights: ledger.Append, Device: "web-01", Enrol: true, Options: host.options()}); err != nil {
+	if _, err := devices.Claim(t.Context(), host.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Append, Device: "web-01", Enrol: true, Options: host.options()}); err != nil {
 		t.Fatal(err)
 	}
 	tree := makeTree(t, 6)
@@ -462,11 +468,11 @@ func TestAppendDevice(t *testing.T) {
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	all, err := s.Snapshots(t.Context(), vault.Filter{})
+	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	if err != nil || len(all) != 2 || all[0].Open {
 		t.Fatalf("an append device sees %d snapshots: %v", len(all), err)
 	}
-	if _, err := s.Read(t.Context(), all[0], nil); !errors.Is(err, vault.ErrNoRight) {
+	if _, err := s.Catalog.Read(t.Context(), all[0], nil); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("an append device reads: %v", err)
 	}
 	m.restore(first.ID(), tree)

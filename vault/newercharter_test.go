@@ -6,7 +6,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/testnet"
-	"holdfast/vault"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
 )
 
 // A member that was away while the charter changed comes back, and is the only one of the
@@ -27,7 +28,7 @@ func TestOneFormerMemberHidesNoCharter(t *testing.T) {
 		}
 	}
 	away(3)
-	next := m.changed(vault.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[4]}})
+	next := m.changed(charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[4]}})
 	for i := range 3 {
 		away(i)
 	}
@@ -35,7 +36,7 @@ func TestOneFormerMemberHidesNoCharter(t *testing.T) {
 		t.Fatal(err)
 	}
 	empty := emptyMachine(t, n)
-	got, err := empty.home.Claim(t.Context(), vault.Claim{Kit: m.kit, Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Read, Device: "e", Options: empty.options()})
+	got, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Read, Device: "e", Options: empty.options()})
 	if err != nil || got.Charter.Number != next.Number {
 		t.Errorf("charter %d, not %d: %v", got.Charter.Number, next.Number, err)
 	}

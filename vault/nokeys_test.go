@@ -3,6 +3,8 @@ package vault
 import (
 	"errors"
 	"testing"
+
+	"holdfast/vault/local"
 )
 
 // A profile that has lost one of the vault's keys stores nothing: every machine could compute the
@@ -13,24 +15,24 @@ func TestNothingIsStoredWithoutKeys(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, lose := range map[string]func(p *Profile){
-		"none": func(*Profile) {},
-		"all": func(p *Profile) {
+	for name, lose := range map[string]func(p *local.Profile){
+		"none": func(*local.Profile) {},
+		"all": func(p *local.Profile) {
 			p.Keys = whole.Keys
 			p.Keys.DedupData, p.Keys.DedupTree, p.Keys.Chunker = [32]byte{}, [32]byte{}, [32]byte{}
 		},
-		"the trees": func(p *Profile) { p.Keys.DedupTree = [32]byte{} },
+		"the trees": func(p *local.Profile) { p.Keys.DedupTree = [32]byte{} },
 	} {
 		p := whole
 		lose(&p)
 		if err := m.home.Save(p); err != nil {
 			t.Fatal(err)
 		}
-		s, err := m.home.Open(t.Context(), "shop", m.opts)
+		s, err := Open(t.Context(), m.home, "shop", m.opts)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, err := s.Begin(t.Context()); errors.Is(err, ErrProfile) != (name != "none") {
+		if _, err := s.Begin(t.Context()); errors.Is(err, local.ErrProfile) != (name != "none") {
 			t.Errorf("%s lost: %v", name, err)
 		}
 		s.Close()

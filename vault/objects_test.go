@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
 
@@ -36,11 +37,11 @@ func TestManyObjects(t *testing.T) {
 	find := func(i int) {
 		t.Helper()
 		cid := ident.SumRaw([]byte(text(i)))
-		snap, err := s.FindObject(t.Context(), cid)
+		snap, err := s.Catalog.FindObject(t.Context(), cid)
 		if err != nil {
 			t.Fatal(err)
 		}
-		v, err := s.Read(t.Context(), snap, nil)
+		v, err := s.Catalog.Read(t.Context(), snap, nil)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -59,22 +60,22 @@ func TestManyObjects(t *testing.T) {
 	for i := range count {
 		find(i)
 	}
-	at, err := s.index.Listed(s.lane())
-	if err != nil || at.Height != s.history.height(s.lane()) {
+	at, err := s.Index.Listed(s.Device())
+	if err != nil || at.Height != s.History.Height(s.Device()) {
 		t.Errorf("looked through up to %+v, %v", at, err)
 	}
-	head, _ := s.history.head(s.lane())
-	entries, err := s.index.Objects(ident.SumRaw([]byte(text(0))))
+	head, _ := s.History.Head(s.Device())
+	entries, err := s.Index.Objects(ident.SumRaw([]byte(text(0))))
 	if err != nil || len(entries) != 1 || entries[0] == head.CID {
 		t.Errorf("the first object is in %v, %v", entries, err)
 	}
 	s.Close()
-	if err := os.Remove(filepath.Join(m.home.Cache, s.vault.Hex(), "index.db")); err != nil {
+	if err := os.Remove(filepath.Join(m.home.Cache, s.Vault().Hex(), "index.db")); err != nil {
 		t.Fatal(err)
 	}
 	s = m.begin(t)
 	find(4)
-	all, err := s.Snapshots(t.Context(), Filter{})
+	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	if err != nil || len(all) != 0 {
 		t.Errorf("objects are among the snapshots: %v, %v", all, err)
 	}

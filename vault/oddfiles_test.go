@@ -6,6 +6,10 @@ import (
 	"testing"
 
 	"holdfast/ledger"
+	"holdfast/vault/catalog"
+	"holdfast/vault/charters"
+	"holdfast/vault/history"
+	"holdfast/vault/replica"
 )
 
 // A file of the cache, or the one with the newest heads, that can be neither read nor replaced
@@ -15,7 +19,7 @@ func TestOddFiles(t *testing.T) {
 	s := m.begin(t)
 	s.store(t, Backup{Name: "a"}, 1)
 	s.Close()
-	heads := filepath.Join(m.home.vaultDir("shop"), rememberedName)
+	heads := filepath.Join(m.home.VaultDir("shop"), replica.RememberedName)
 	inWay := func(path string) {
 		t.Helper()
 		if err := os.RemoveAll(path); err != nil {
@@ -32,12 +36,12 @@ func TestOddFiles(t *testing.T) {
 			}
 		},
 		func() { inWay(heads) },
-		func() { inWay(filepath.Join(m.home.cacheDir(s.vault), "index.db")) },
-		func() { inWay(filepath.Join(m.home.cacheDir(s.vault), summaryName)) },
+		func() { inWay(filepath.Join(m.home.CacheDir(s.Vault()), "index.db")) },
+		func() { inWay(filepath.Join(m.home.CacheDir(s.Vault()), history.SummaryName)) },
 	} {
 		spoil()
 		s := m.begin(t)
-		if all, err := s.Snapshots(t.Context(), Filter{}); err != nil || len(all) != made+1 {
+		if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{}); err != nil || len(all) != made+1 {
 			t.Errorf("%d snapshots, not %d: %v", len(all), made+1, err)
 		}
 		s.store(t, Backup{Name: "a"}, 1)
@@ -51,41 +55,41 @@ func TestNewKeyIsNotLost(t *testing.T) {
 	m, entropy := newOwned(t)
 	reader := m.joinAs(t, entropy, "reader", ledger.Read)
 	s := m.begin(t)
-	if _, err := s.Change(t.Context(), entropy, Change{Rotate: true}); err != nil {
+	if _, err := s.Charters.Change(t.Context(), entropy, charters.Change{Rotate: true}); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.renewReaders(t.Context(), entropy); err != nil {
+	if _, err := s.Charters.RenewReaders(t.Context(), entropy); err != nil {
 		t.Fatal(err)
 	}
 	s.store(t, Backup{Name: "a"}, 1)
 	s.Close()
 	open := func() *Session {
 		t.Helper()
-		s, err := reader.home.Open(t.Context(), "shop", m.opts)
+		s, err := Open(t.Context(), reader.home, "shop", m.opts)
 		if err != nil {
 			t.Fatal(err)
 		}
 		return s
 	}
 	s = open()
-	if err := s.host.Start(t.Context()); err != nil {
+	if err := s.Host.Start(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	answers, _, err := s.askHeads(t.Context())
+	answers, _, err := s.AskHeads(t.Context())
 	if err == nil {
-		_, err = s.pull(t.Context(), answers)
+		_, err = s.Pull(t.Context(), answers)
 	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.history.unwritten = summaryEvery // it has been away for a while
+	s.History.Unwritten = history.SummaryEvery // it has been away for a while
 	s.Close()
 	s = open()
 	defer s.Close()
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if all, err := s.Snapshots(t.Context(), Filter{}); err != nil || len(all) != 1 || !all[0].Open {
+	if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{}); err != nil || len(all) != 1 || !all[0].Open {
 		t.Errorf("%+v, %v", all, err)
 	}
 }

@@ -16,6 +16,10 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+	"holdfast/vault/history"
+	"holdfast/vault/local"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -24,28 +28,28 @@ import (
 func (m interrupted) joinAs(t *testing.T, e seal.Entropy, name string, r ledger.Rights) interrupted {
 	t.Helper()
 	other := m
-	other.home = Home{Dir: t.TempDir(), Cache: t.TempDir()}
-	text, _, err := other.home.Request("shop", name, m.opts)
+	other.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()}
+	text, _, err := devices.RequestToJoin(other.home, "shop", name, m.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
 	var signed ident.Signed
-	if err := armour.Decode(labelRequest, text, &signed); err != nil {
+	if err := armour.Decode(local.LabelRequest, text, &signed); err != nil {
 		t.Fatal(err)
 	}
 	request, err := ledger.VerifyJoinRequest(signed)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, err := m.home.Open(t.Context(), "shop", m.opts)
+	s, err := Open(t.Context(), m.home, "shop", m.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
-	invite, _, err := s.AddDevice(t.Context(), e, NewDevice{Request: request, Rights: r})
+	invite, _, err := s.Registry.AddDevice(t.Context(), e, devices.NewDevice{Request: request, Rights: r})
 	if err := errors.Join(err, s.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := other.home.Join(t.Context(), Join{Invite: invite, Options: m.opts}); err != nil {
+	if _, err := devices.Join(t.Context(), other.home, devices.JoinOptions{Invite: invite, Options: m.opts}); err != nil {
 		t.Fatal(err)
 	}
 	return other
@@ -75,12 +79,12 @@ func (f *forger) Finish(ctx context.Context, sealed []byte) (object.Commit, erro
 	last := &done.Segments[len(done.Segments)-1]
 	last.CID, last.Descriptor = id, descriptor
 	for i, node := range last.Nodes {
-		if err := f.s.holder(node).Put(ctx, f.c.open.nonce, i, descriptor, rows[i]); err != nil {
+		if err := f.s.Holder(node).Put(ctx, f.c.open.nonce, i, descriptor, rows[i]); err != nil {
 			return done, err
 		}
 	}
 	for node := range done.Receipts {
-		if done.Receipts[node], err = f.s.holder(node).Receipt(ctx, f.c.open.nonce, held(done.Segments, node)); err != nil {
+		if done.Receipts[node], err = f.s.Holder(node).Receipt(ctx, f.c.open.nonce, held(done.Segments, node)); err != nil {
 			return done, err
 		}
 	}
@@ -103,7 +107,7 @@ func (f *forger) forge(x seal.Index) seal.Index {
 // meta makes A || B || C || trailer, with an empty A.
 func (f *forger) meta(x seal.Index, sealed []byte) []byte {
 	f.t.Helper()
-	recipient, err := seal.ParseRecipient(f.s.charter.Recipient)
+	recipient, err := seal.ParseRecipient(f.s.Charter().Recipient)
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -119,7 +123,7 @@ func (f *forger) meta(x seal.Index, sealed []byte) []byte {
 	if err != nil {
 		f.t.Fatal(err)
 	}
-	b, err := seal.SealBytes(plain, recipient, f.s.profile.Index.Recipient())
+	b, err := seal.SealBytes(plain, recipient, f.s.Profile.Index.Recipient())
 	if err != nil {
 		f.t.Fatal(err)
 	}
@@ -130,7 +134,7 @@ func (f *forger) meta(x seal.Index, sealed []byte) []byte {
 // rows codes a segment.
 func (f *forger) rows(sealed []byte) (ident.CID, []byte, [][]byte) {
 	f.t.Helper()
-	code := f.s.charter.Coded()
+	code := f.s.Charter().Coded()
 	coder, err := erasure.NewCoder(code)
 	if err != nil {
 		f.t.Fatal(err)
@@ -191,7 +195,7 @@ func namesOf(t *testing.T, s *Session, name string, data []byte) []seal.Row {
 }
 
 // commitForged makes an entry of a forged commit.
-func commitForged(t *testing.T, s *Session, want []seal.Row) Link {
+func commitForged(t *testing.T, s *Session, want []seal.Row) history.Link {
 	t.Helper()
 	garbage := bytesOf(99, 12<<20)
 	c, work, err := s.newCommit(t.Context(), Backup{Name: "garbage", Stream: bytes.NewReader(garbage), Program: "test"})
@@ -211,11 +215,11 @@ func commitForged(t *testing.T, s *Session, want []seal.Row) Link {
 	if err != nil {
 		t.Fatal(err)
 	}
-	final, err := c.append(t.Context(), s.profile.Device, p.entry, p.encoded)
+	final, err := c.Append(t.Context(), s.Profile.Device, p.entry, p.encoded)
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.settle()
+	s.Flush()
 	return final.Link
 }
 
@@ -278,16 +282,16 @@ func TestForgedIndex(t *testing.T) {
 
 // checkLoaded takes a lane's index in as a reader does.
 func (s *Session) checkLoaded(ctx context.Context, lane ident.PublicKey) error {
-	r := s.reader(nil)
+	r := s.Content.Reader(nil)
 	defer r.Close()
-	_, missing, err := s.loadIndex(ctx, r, lane, s.history.height(lane))
+	_, missing, err := s.Content.LoadIndex(ctx, r, lane, s.History.Height(lane))
 	return errors.Join(missing, err)
 }
 
 // checkRestored reads a stream back, all lanes' claims known, and checks the vault.
 func checkRestored(t *testing.T, m interrupted, want Result, data []byte) {
 	t.Helper()
-	s, err := m.home.Open(t.Context(), "shop", m.opts)
+	s, err := Open(t.Context(), m.home, "shop", m.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -296,16 +300,16 @@ func checkRestored(t *testing.T, m interrupted, want Result, data []byte) {
 		t.Fatal(err)
 	}
 	// The newest claim is tried first: the forged ones come last.
-	for _, lane := range append([]ident.PublicKey{want.Final.Link.Entry.Lane}, s.lanesOf()...) {
+	for _, lane := range append([]ident.PublicKey{want.Final.Link.Entry.Lane}, s.DeviceLanes()...) {
 		if err := s.checkLoaded(t.Context(), lane); err != nil {
 			t.Fatal(err)
 		}
 	}
-	snap, err := s.Resolve(t.Context(), want.ID(), Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), want.ID(), catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := s.Read(t.Context(), snap, nil)
+	v, err := s.Catalog.Read(t.Context(), snap, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -330,6 +334,6 @@ func checkRestored(t *testing.T, m interrupted, want Result, data []byte) {
 func newOwned(t *testing.T) (interrupted, seal.Entropy) {
 	t.Helper()
 	var entropy seal.Entropy
-	m := newMachine(t, func(k Kit) error { entropy = k.Entropy; return nil })
+	m := newMachine(t, func(k local.Kit) error { entropy = k.Entropy; return nil })
 	return m, entropy
 }

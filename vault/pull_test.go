@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/vault/catalog"
 )
 
 // A member that names entries which do not exist, and shows none, hides no snapshot, neither
@@ -32,12 +33,12 @@ func TestInventedHeadsHideNothing(t *testing.T) {
 	backup(2)
 	newest := backup(3)
 	for name, reader := range map[string]interrupted{"one that is behind": behind, "an empty cache": empty} {
-		s, err := reader.home.Open(t.Context(), "shop", m.opts)
+		s, err := Open(t.Context(), reader.home, "shop", m.opts)
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		reader.meets(t, s, s.charter.Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+		reader.meets(t, s, s.Charter().Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 			return falseMember{
 				Member: truth, key: key,
 				heads: func(h *ledger.Heads) {
@@ -56,7 +57,7 @@ func TestInventedHeadsHideNothing(t *testing.T) {
 		if st.Answers != 3 || len(st.Unproved) != 1 || st.Freshness != ledger.FreshProven {
 			t.Errorf("%s: %+v", name, st)
 		}
-		if all, err := s.Snapshots(t.Context(), Filter{}); err != nil || len(all) != 3 || all[2].ID() != newest {
+		if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{}); err != nil || len(all) != 3 || all[2].ID() != newest {
 			t.Errorf("%s sees %d snapshots, %v", name, len(all), err)
 		}
 	}
@@ -99,19 +100,19 @@ func TestTarryingMember(t *testing.T) {
 	}
 	s.Close()
 	m.home.Cache = t.TempDir()
-	s, err := m.home.Open(t.Context(), "shop", m.opts)
+	s, err := Open(t.Context(), m.home, "shop", m.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
 	var links, bodies, given atomic.Int32
-	m.meets(t, s, s.charter.Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+	m.meets(t, s, s.Charter().Members[0], func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 		return tarrying{falseMember{Member: truth, key: key}, &links, &bodies, &given}
 	})
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if all, err := s.Snapshots(t.Context(), Filter{}); err != nil || len(all) != snapshots {
+	if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{}); err != nil || len(all) != snapshots {
 		t.Errorf("%d snapshots, %v", len(all), err)
 	}
 	if links.Load() > 3 || bodies.Load() > 2 {
@@ -119,17 +120,17 @@ func TestTarryingMember(t *testing.T) {
 	}
 
 	// It says that it has nothing, and another one lacks the newest entry.
-	answers, _, err := s.askHeads(t.Context())
+	answers, _, err := s.AskHeads(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	answers[0].Value.Lanes = nil
 	for i, l := range answers[1].Value.Lanes {
-		if l.Lane == s.lane() {
-			answers[1].Value.Lanes[i].Height, answers[1].Value.Lanes[i].Entry = l.Height-1, s.history.lanes[l.Lane][l.Height-2].CID
+		if l.Lane == s.Device() {
+			answers[1].Value.Lanes[i].Height, answers[1].Value.Lanes[i].Entry = l.Height-1, s.History.Lanes[l.Lane][l.Height-2].CID
 		}
 	}
-	s.complete(t.Context(), answers)
+	s.Spread(t.Context(), answers)
 	if given.Load() != 0 {
 		t.Errorf("it was given %d entries that others have", given.Load())
 	}

@@ -10,6 +10,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/witness"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
 )
 
 // TestReceipt: what a device collects about a snapshot verifies without it, names all
@@ -30,7 +32,7 @@ func TestReceipt(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	snap, err := s.Resolve(t.Context(), r.ID(), vault.Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), r.ID(), catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -50,7 +52,7 @@ func TestReceipt(t *testing.T) {
 		t.Errorf("brief: whole %v, %d segments of %d", brief.Whole, brief.Segments, whole.Segments)
 	}
 
-	w, err := s.Witness()
+	w, err := s.Receipts.Witness()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -68,9 +70,9 @@ func TestReceipt(t *testing.T) {
 }
 
 // shown makes a receipt, and reads its file as a stranger does.
-func shown(t *testing.T, s *vault.Session, snap vault.Snapshot, brief bool) ledger.Shown {
+func shown(t *testing.T, s *vault.Session, snap catalog.Snapshot, brief bool) ledger.Shown {
 	t.Helper()
-	p, err := s.Receipt(t.Context(), snap, brief)
+	p, err := s.Receipts.Issue(t.Context(), snap, brief)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -93,21 +95,21 @@ func shown(t *testing.T, s *vault.Session, snap vault.Snapshot, brief bool) ledg
 func TestReceiptOfAnAppendDevice(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
-	host := m.joined("host", vault.NewDevice{Rights: ledger.Append})
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})
 	r := host.backup(makeTree(t, 22))
 	s, err := host.sync()
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	snap, err := s.Resolve(t.Context(), r.ID(), vault.Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), r.ID(), catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
 	if out := shown(t, s, snap, false); !out.Whole || out.Losses != 2 {
 		t.Errorf("whole %v, %d losses", out.Whole, out.Losses)
 	}
-	if _, err := s.Witness(); err != nil {
+	if _, err := s.Receipts.Witness(); err != nil {
 		t.Error(err)
 	}
 	other, err := m.sync()
@@ -115,7 +117,7 @@ func TestReceiptOfAnAppendDevice(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	if _, err := other.Witness(); !errors.Is(err, vault.ErrNoSnapshot) {
+	if _, err := other.Receipts.Witness(); !errors.Is(err, catalog.ErrNoSnapshot) {
 		t.Errorf("a checkpoint of nothing: %v", err)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"
+	"holdfast/vault/charters"
 )
 
 // TestForeignRecipient: a thief of the words has new data sealed to a key of his own. The
@@ -18,19 +19,19 @@ func TestForeignRecipient(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.changed(vault.Change{Alter: func(c *ledger.Charter) error {
+	m.changed(charters.Change{Alter: func(c *ledger.Charter) error {
 		c.Identity, c.Recipient = c.Identity+1, thief.Recipient().String()
 		return nil
 	}})
 	var said []string
 	options := m.options()
 	options.Warn = func(text string) { said = append(said, text) }
-	s, err := m.home.Open(t.Context(), "shop", options)
+	s, err := vault.Open(t.Context(), m.home, "shop", options)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	out, err := s.Change(t.Context(), m.kit.Entropy, vault.Change{Rotate: true})
+	out, err := s.Charters.Change(t.Context(), m.kit.Entropy, charters.Change{Rotate: true})
 	if err != nil || out.Charter.Recipient == thief.Recipient().String() {
 		t.Fatalf("%+v, %v", out, err)
 	}

@@ -1,12 +1,6 @@
 package vault
 
-import (
-	"context"
-	"fmt"
-
-	"holdfast/internal/ident"
-	"holdfast/ledger"
-)
+import "holdfast/ledger"
 
 // shortSet is the length of a full reference set, in bytes, that is not worth a delta.
 const shortSet = 512
@@ -29,47 +23,4 @@ func encodeSet(set ledger.Set, base func() ledger.Set) (ledger.Raw, error) {
 		return delta, nil
 	}
 	return full, nil
-}
-
-// newestSet returns the reference set of a lane's newest entry: the zero value for a lane
-// without entries. It reads the bodies from the last full set on, or from the entry that
-// it was asked about last.
-func (s *Session) newestSet(ctx context.Context, lane ident.PublicKey) (ledger.Set, error) {
-	links := s.history.lanes[lane]
-	type said struct {
-		link Link
-		refs ledger.RefSet
-	}
-	var back []said
-	var set ledger.Set
-	want := ident.CID{} // the entry whose set is needed next; undefined for the newest
-	for i := len(links) - 1; i >= 0; i-- {
-		if !want.IsZero() && links[i].CID != want {
-			continue
-		}
-		if links[i].CID == s.history.newest.Entry {
-			set = s.history.newest
-			break
-		}
-		b, err := s.snapshotBody(ctx, links[i])
-		if err != nil {
-			return ledger.Set{}, err
-		}
-		r, err := ledger.ParseRefSet(b.Refs)
-		if err != nil {
-			return ledger.Set{}, fmt.Errorf("entry %.8s: %w", links[i].CID.Hex(), err)
-		}
-		back = append(back, said{links[i], r})
-		if want = r.Base; r.IsFull() {
-			break
-		}
-	}
-	for i := len(back) - 1; i >= 0; i-- {
-		var err error
-		if set, err = back[i].refs.Resolve(lane, back[i].link.CID, set); err != nil {
-			return ledger.Set{}, fmt.Errorf("entry %.8s: %w", back[i].link.CID.Hex(), err)
-		}
-	}
-	s.history.newest = set
-	return set, nil
 }

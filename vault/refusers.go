@@ -28,7 +28,7 @@ type refusers struct {
 const refusersName = "refusers"
 
 func (s *Session) refusers() object.Refusals {
-	r := &refusers{path: filepath.Join(s.home.cacheDir(s.vault), refusersName), nodes: map[string]int{}}
+	r := &refusers{path: filepath.Join(s.Home.CacheDir(s.Vault()), refusersName), nodes: map[string]int{}}
 	text, _ := os.ReadFile(r.path) // a cache
 	for line := range strings.Lines(string(text)) {
 		node, size, _ := strings.Cut(strings.TrimSpace(line), " ")

@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 
 	"holdfast/ledger"
+	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
 
@@ -19,18 +20,18 @@ const (
 // given, newest first, to compare with where there is no complete one of the same source: a list
 // names other files each night, or a job is given one more folder. What cannot be opened now is
 // not compared with.
-func (c *commit) related(ctx context.Context) []Snapshot {
+func (c *commit) related(ctx context.Context) []catalog.Snapshot {
 	shares := sharesWith(c.given)
 	seen := map[[16]byte]bool{c.source(): true}
-	links := c.history.lanes[c.lane()]
-	var out []Snapshot
+	links := c.History.Lanes[c.Device()]
+	var out []catalog.Snapshot
 	for i := len(links) - 1; i >= 0 && len(seen) <= maxRelated && len(out) < maxCompared; i-- {
 		l := links[i]
-		if l.Entry.Kind != ledger.KindSnapshot || seen[l.Entry.Source] || c.isForgotten(l.CID) {
+		if l.Entry.Kind != ledger.KindSnapshot || seen[l.Entry.Source] || c.IsForgotten(l.CID) {
 			continue
 		}
 		seen[l.Entry.Source] = true
-		snap, err := c.look(ctx, l)
+		snap, err := c.Catalog.Open(ctx, l)
 		if err != nil {
 			break
 		}
@@ -52,7 +53,7 @@ func sharesWith(given []string) func(snapshot.Snapshot) bool {
 		}
 	}
 	return func(snap snapshot.Snapshot) bool {
-		for _, p := range texts(snap.Paths) {
+		for _, p := range catalog.Texts(snap.Paths) {
 			if above[p] {
 				return true
 			}

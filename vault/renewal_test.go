@@ -9,7 +9,7 @@ import (
 
 	"holdfast/node/policy"
 	"holdfast/testnet"
-	"holdfast/vault"
+	"holdfast/vault/charters"
 )
 
 // TestRenewalThatMisses: a member that has lost its votes and gives no new key is named, and
@@ -34,13 +34,13 @@ func TestRenewalThatMisses(t *testing.T) {
 	if _, err := n.Heal(t.Context(), "node-2"); err != nil {
 		t.Fatal(err)
 	}
-	renew := func() (vault.Changed, error) {
+	renew := func() (charters.Changed, error) {
 		s := m.open()
 		defer s.Close()
-		return s.Change(t.Context(), m.kit.Entropy, vault.Change{Renew: true})
+		return s.Charters.Change(t.Context(), m.kit.Entropy, charters.Change{Renew: true})
 	}
 	out, err := renew()
-	if !errors.Is(err, vault.ErrNoneRenewed) || out.Done || out.Charter.Number != 1 {
+	if !errors.Is(err, charters.ErrNoneRenewed) || out.Done || out.Charter.Number != 1 {
 		t.Fatalf("charter %d, done %v: %v", out.Charter.Number, out.Done, err)
 	}
 	if !strings.Contains(err.Error(), "only the vaults that its operator has listed") {
@@ -49,7 +49,7 @@ func TestRenewalThatMisses(t *testing.T) {
 	if err := policy.Allow(dir, policy.Allowance{Vault: m.charter().ID()}); err != nil {
 		t.Fatal(err)
 	}
-	for tries := 0; errors.Is(err, vault.ErrNoneRenewed) && tries < 100; tries++ {
+	for tries := 0; errors.Is(err, charters.ErrNoneRenewed) && tries < 100; tries++ {
 		out, err = renew() // until the node has read its operator's list
 	}
 	if err != nil || out.Charter.Number != 2 {

@@ -12,6 +12,7 @@ import (
 	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/local"
 )
 
 // hasty sets what a network waits for to seconds.
@@ -39,9 +40,9 @@ func newNetworkOf(t testing.TB, nodes int, of func(string, *settings.Config)) *t
 func createCoded(t testing.TB, n *testnet.Network, code erasure.Code) *merchant {
 	t.Helper()
 	m := emptyMachine(t, n)
-	_, _, err := m.home.Create(t.Context(), vault.Create{
+	_, _, err := vault.Create(t.Context(), m.home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap()[:1], Code: code, Retention: time.Hour, Rights: ledger.Full, Device: "machine", Options: m.options(),
-		KeepKit: func(k vault.Kit) error { m.kit = k; return nil },
+		KeepKit: func(k local.Kit) error { m.kit = k; return nil },
 	})
 	if err != nil {
 		t.Fatal(err)

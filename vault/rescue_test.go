@@ -6,7 +6,10 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/testnet"
-	"holdfast/vault"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 )
 
 // loseVotes has nodes lose their disks, and run again with empty ones.
@@ -22,7 +25,7 @@ func loseVotes(t *testing.T, n *testnet.Network, names ...string) {
 	}
 }
 
-func (m *merchant) voters() vault.Voters {
+func (m *merchant) voters() replica.Voters {
 	m.t.Helper()
 	s := m.open()
 	defer s.Close()
@@ -52,19 +55,19 @@ func TestRescue(t *testing.T) {
 	if v := m.voters(); len(v.Lost) != 3 || v.MayLose() != -1 || v.Accept() {
 		t.Fatalf("after the third loss: %+v", v)
 	}
-	if err := m.tryBackup([]byte("stuck")); !errors.Is(err, vault.ErrVotesLost) || !errors.Is(err, vault.ErrNoQuorum) {
+	if err := m.tryBackup([]byte("stuck")); !errors.Is(err, replica.ErrVotesLost) || !errors.Is(err, poll.ErrNoQuorum) {
 		t.Fatalf("a backup without a quorum: %v", err)
 	}
 	m.restore("latest", tree)
 
-	renew := vault.Change{Renew: true}
+	renew := charters.Change{Renew: true}
 	out, err := m.change(renew)
-	if !errors.Is(err, vault.ErrWaits) || !out.Request.Defined() || len(out.Rescue.Lost) != 3 || !out.Rescue.Certain {
+	if !errors.Is(err, charters.ErrWaits) || !out.Request.Defined() || len(out.Rescue.Lost) != 3 || !out.Rescue.Certain {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	m.approve(out.Request, keys[0])
 	again, err := m.change(renew)
-	if !errors.Is(err, vault.ErrWaits) || again.Request != out.Request {
+	if !errors.Is(err, charters.ErrWaits) || again.Request != out.Request {
 		t.Fatalf("%+v, %v", again, err)
 	}
 	m.approve(out.Request, keys[2])
@@ -80,7 +83,7 @@ func TestRescue(t *testing.T) {
 	}
 	m.restore("latest", tree)
 	empty := emptyMachine(t, n)
-	if _, err := empty.home.Claim(t.Context(), vault.Claim{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
+	if _, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "empty", Options: empty.options()}); err != nil {
 		t.Fatal(err)
 	}
 	empty.restore("latest", tree)

@@ -12,27 +12,32 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/testnet"
+	"holdfast/vault/catalog"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/replica/replicatest"
 )
 
 // interrupted is a machine whose run has ended between two steps.
 type interrupted struct {
 	net  *testnet.Network
-	home Home
-	opts Options
+	home local.Home
+	opts local.Options
 }
 
 func newInterrupted(t *testing.T) interrupted {
 	t.Helper()
-	return newMachine(t, func(Kit) error { return nil })
+	return newMachine(t, func(local.Kit) error { return nil })
 }
 
 // newMachine makes a network and a vault in it.
-func newMachine(t *testing.T, keepKit func(Kit) error) interrupted {
+func newMachine(t *testing.T, keepKit func(local.Kit) error) interrupted {
 	t.Helper()
 	return newMachineWith(t, 4, keepKit)
 }
 
-func newMachineWith(t *testing.T, nodes int, keepKit func(Kit) error) interrupted {
+func newMachineWith(t *testing.T, nodes int, keepKit func(local.Kit) error) interrupted {
 	t.Helper()
 	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes})
 	if err != nil {
@@ -46,10 +51,10 @@ func newMachineWith(t *testing.T, nodes int, keepKit func(Kit) error) interrupte
 	dir := t.TempDir()
 	m := interrupted{
 		n,
-		Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")},
-		Options{Warn: func(text string) { t.Log("warning:", text) }},
+		local.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")},
+		local.Options{Warn: func(text string) { t.Log("warning:", text) }},
 	}
-	_, _, err = m.home.Create(t.Context(), Create{
+	_, _, err = Create(t.Context(), m.home, CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "x", Options: m.opts,
 		KeepKit: keepKit,
 	})
@@ -61,7 +66,7 @@ func newMachineWith(t *testing.T, nodes int, keepKit func(Kit) error) interrupte
 
 func (m interrupted) begin(t *testing.T) *Session {
 	t.Helper()
-	s, err := m.home.Open(t.Context(), "shop", m.opts)
+	s, err := Open(t.Context(), m.home, "shop", m.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -127,11 +132,11 @@ func (m interrupted) storeSome(t *testing.T, s *Session, text string) (*commit, 
 
 func (m interrupted) keepDraft(t *testing.T, s *Session, p prepared) (ident.Signed, []byte) {
 	t.Helper()
-	signed, err := s.sign(s.profile.Device, p.entry, p.encoded)
+	signed, err := s.Sign(s.Profile.Device, p.entry, p.encoded)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.keepDraft(draft{V: 1, Entry: signed, Body: p.encoded}); err != nil {
+	if err := s.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: p.encoded}); err != nil {
 		t.Fatal(err)
 	}
 	return signed, p.encoded
@@ -140,7 +145,7 @@ func (m interrupted) keepDraft(t *testing.T, s *Session, p prepared) (ident.Sign
 // voteOfSome has the first n members vote for an entry.
 func voteOfSome(t *testing.T, s *Session, n int, signed ident.Signed, body []byte) (votes []ident.Signed) {
 	t.Helper()
-	return voteOf(t, s, s.charter.Members[:n], signed, body)
+	return voteOf(t, s, s.Charter().Members[:n], signed, body)
 }
 
 // voteOf has some members vote for an entry.
@@ -150,13 +155,13 @@ func voteOf(t *testing.T, s *Session, members []ledger.Member, signed ident.Sign
 	if err != nil {
 		t.Fatal(err)
 	}
-	at := ledger.Place{Vault: s.vault, Charter: s.charter.CID(), Lane: e.Lane, Height: e.Height}
-	proposal, err := ledger.SignProposal(s.profile.Device, ledger.Proposal{Place: at, Entry: e.CID()})
+	at := ledger.Place{Vault: s.Vault(), Charter: s.Charter().CID(), Lane: e.Lane, Height: e.Height}
+	proposal, err := ledger.SignProposal(s.Profile.Device, ledger.Proposal{Place: at, Entry: e.CID()})
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, m := range members {
-		vote, err := s.voteOf(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
+		vote, err := s.AskVote(t.Context(), m, at, proposal, ledger.Link{Entry: signed, Body: body})
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -170,11 +175,11 @@ func (m interrupted) wantHead(t *testing.T, entry ident.CID) {
 	t.Helper()
 	s := m.begin(t)
 	defer s.Close()
-	head, ok := s.history.head(s.lane())
+	head, ok := s.History.Head(s.Device())
 	if !ok || head.CID != entry {
 		t.Fatalf("the interrupted entry is not the head: %v, %v", ok, head.CID)
 	}
-	if _, err := os.Stat(s.draftPath()); !os.IsNotExist(err) {
+	if _, err := os.Stat(s.DraftPath()); !os.IsNotExist(err) {
 		t.Errorf("the draft is still there: %v", err)
 	}
 	r, err := s.Backup(t.Context(), Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"})
@@ -209,7 +214,7 @@ func TestResumeLocked(t *testing.T) {
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "locked")
 	voteOfSome(t, s, 1, signed, body)
-	if err := s.dropDraft(); err != nil {
+	if err := s.DropDraft(); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
@@ -222,32 +227,32 @@ func TestResumeCertified(t *testing.T) {
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "certified")
-	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, signed, body), s.charter)
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, signed, body), s.Charter())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, err := s.member(s.charter.Members[0]).Certify(t.Context(), s.vault, cert); err != nil {
+	if _, err := s.Member(s.Charter().Members[0]).Certify(t.Context(), s.Vault(), cert); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
-	reader, err := m.home.Open(t.Context(), "shop", m.opts)
+	reader, err := Open(t.Context(), m.home, "shop", m.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
 	if _, err := reader.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	answers, _, err := reader.askHeads(t.Context())
+	answers, _, err := reader.AskHeads(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
 	have := 0
 	for _, a := range answers {
-		if laneHeight(a.Value, reader.lane()) == 1 {
+		if a.Value.Lane(reader.Device()).Height == 1 {
 			have++
 		}
 	}
-	if have < reader.charter.Quorum() {
+	if have < reader.Charter().Quorum() {
 		t.Errorf("%d members have the certificate after a reader has seen it", have)
 	}
 	reader.Close()
@@ -264,14 +269,14 @@ func TestCheckpointCrashes(t *testing.T) {
 		"voted": func(t *testing.T, s *Session, signed ident.Signed, body []byte) { voteOfSome(t, s, 2, signed, body) },
 		"locked": func(t *testing.T, s *Session, signed ident.Signed, body []byte) {
 			voteOfSome(t, s, 1, signed, body)
-			if err := s.dropDraft(); err != nil {
+			if err := s.DropDraft(); err != nil {
 				t.Fatal(err)
 			}
 		},
 		"certified": func(t *testing.T, s *Session, signed ident.Signed, body []byte) {
-			cert, err := ledger.NewCertificate(voteOfSome(t, s, s.charter.Quorum(), signed, body), s.charter)
+			cert, err := ledger.NewCertificate(voteOfSome(t, s, s.Charter().Quorum(), signed, body), s.Charter())
 			if err == nil {
-				_, err = s.member(s.charter.Members[0]).Certify(t.Context(), s.vault, cert)
+				_, err = s.Member(s.Charter().Members[0]).Certify(t.Context(), s.Vault(), cert)
 			}
 			if err != nil {
 				t.Fatal(err)
@@ -281,7 +286,7 @@ func TestCheckpointCrashes(t *testing.T) {
 		t.Run(step, func(t *testing.T) {
 			text := strings.Repeat("what is stored in step "+step+" ", 1000)
 			s := m.begin(t)
-			height := s.history.height(s.lane())
+			height := s.History.Height(s.Device())
 			signed, body := m.prepareCheckpoint(t, s, text)
 			if m.height(t, s) != height {
 				t.Error("something is to be seen before anybody has voted")
@@ -291,7 +296,7 @@ func TestCheckpointCrashes(t *testing.T) {
 			m.wantHead(t, signed.CID())
 
 			s = m.begin(t)
-			snap, err := s.Resolve(t.Context(), signed.CID().Hex(), Filter{})
+			snap, err := s.Catalog.Resolve(t.Context(), signed.CID().Hex(), catalog.Filter{})
 			if err != nil || !snap.Info.Partial {
 				t.Fatalf("the checkpoint: %+v, %v", snap.Info, err)
 			}
@@ -307,14 +312,15 @@ func TestCheckpointCrashes(t *testing.T) {
 // height is what somebody else sees of a lane.
 func (m interrupted) height(t *testing.T, s *Session) int64 {
 	t.Helper()
-	answers, _, err := s.askHeads(t.Context())
+	answers, _, err := s.AskHeads(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	if all := claims(answers)[s.lane()]; len(all) > 0 {
-		return all[0].height
+	var most int64
+	for _, a := range answers {
+		most = max(most, a.Value.Lane(s.Device()).Height)
 	}
-	return 0
+	return most
 }
 
 // TestCrashBeforeCheckpointIsPrepared: data segments are placed, and the metadata
@@ -333,7 +339,7 @@ func TestCrashBeforeCheckpointIsPrepared(t *testing.T) {
 	c.close()
 	s.Close()
 	s = m.begin(t)
-	if all, err := s.Snapshots(t.Context(), Filter{}); err != nil || len(all) != 0 {
+	if all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{}); err != nil || len(all) != 0 {
 		t.Errorf("%d snapshots, %v", len(all), err)
 	}
 	if _, err := s.Backup(t.Context(), Backup{Name: "g", Stream: strings.NewReader("some data"), Program: "test"}); err != nil {
@@ -356,12 +362,12 @@ func TestCheckpointAfterOutage(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	members := s.charter.Members
-	s.charter.Members = nil // nobody is asked
+	members := s.Charter().Members
+	replicatest.Alter(s.Replica, func(ch *ledger.Charter) { ch.Members = nil }) // nobody is asked
 	asked := 0
-	s.options.Warn = func(text string) {
+	s.Options.Warn = func(text string) {
 		if asked++; asked == 1 {
-			s.charter.Members = members
+			replicatest.Alter(s.Replica, func(ch *ledger.Charter) { ch.Members = members })
 		}
 	}
 	if _, err := c.appendPatiently(work, p.prepared, make(chan struct{})); err != nil || asked != 1 {
@@ -415,7 +421,6 @@ func TestLineIsCutAtTheBeginning(t *testing.T) {
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
-	s.hunted = time.Now() // no other node is asked for charters
 	all := func(do func(name string) error) {
 		for _, name := range []string{"node-1", "node-2", "node-3", "node-4"} {
 			if err := do(name); err != nil {
@@ -457,15 +462,15 @@ func TestDraftIsKeptWhileMembersAreAway(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	few, err := m.home.Open(t.Context(), "shop", m.opts)
+	few, err := Open(t.Context(), m.home, "shop", m.opts)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer few.Close()
-	if _, err := few.Begin(t.Context()); !errors.Is(err, ErrNoQuorum) {
+	if _, err := few.Begin(t.Context()); !errors.Is(err, poll.ErrNoQuorum) {
 		t.Errorf("two of four members: %v", err)
 	}
-	if _, err := os.Stat(few.draftPath()); err != nil {
+	if _, err := os.Stat(few.DraftPath()); err != nil {
 		t.Error("the draft is gone:", err)
 	}
 	few.Close()
@@ -488,15 +493,15 @@ func TestHopelessDraft(t *testing.T) {
 		t.Fatal(err)
 	}
 	e.Charter = ident.SumDagCBOR([]byte("another charter"))
-	if signed, err = ledger.SignEntry(s.profile.Device, e); err != nil {
+	if signed, err = ledger.SignEntry(s.Profile.Device, e); err != nil {
 		t.Fatal(err)
 	}
-	if err := s.keepDraft(draft{V: 1, Entry: signed, Body: body}); err != nil {
+	if err := s.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: body}); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
 	s = m.begin(t)
-	if _, err := os.Stat(s.draftPath()); !os.IsNotExist(err) {
+	if _, err := os.Stat(s.DraftPath()); !os.IsNotExist(err) {
 		t.Errorf("the draft is still there: %v", err)
 	}
 	if _, err := s.Backup(t.Context(), Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"}); err != nil {
@@ -508,6 +513,6 @@ func TestHopelessDraft(t *testing.T) {
 func (s *Session) DieVoted(t *testing.T, text string) ident.CID {
 	t.Helper()
 	signed, body := interrupted{}.prepareEntry(t, s, text)
-	voteOfSome(t, s, s.charter.Quorum(), signed, body)
+	voteOfSome(t, s, s.Charter().Quorum(), signed, body)
 	return signed.CID()
 }

@@ -8,7 +8,10 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/seal"
-	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
+	"holdfast/vault/replica"
 )
 
 // TestRevokeReader: after a reader was revoked, new data goes to a recipient that it
@@ -19,17 +22,17 @@ func TestRevokeReader(t *testing.T) {
 	m := createVault(t, n)
 	tree := makeTree(t, 31)
 	first := m.backup(tree)
-	gone := m.joined("gone", vault.NewDevice{Rights: ledger.Read})
-	left := m.joined("left", vault.NewDevice{Rights: ledger.Read})
-	host := m.joined("host", vault.NewDevice{Rights: ledger.Append})
+	gone := m.joined("gone", devices.NewDevice{Rights: ledger.Read})
+	left := m.joined("left", devices.NewDevice{Rights: ledger.Read})
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})
 	gone.restore(first.ID(), tree)
 
 	s := m.open()
-	r, err := s.RevokeDevice(t.Context(), m.kit.Entropy, "gone")
+	r, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "gone")
 	if err != nil || !r.Rotated || s.Charter().Number != 2 || s.Charter().Identity != 2 {
 		t.Fatalf("rotated %v, charter %d with identity %d: %v", r.Rotated, s.Charter().Number, s.Charter().Identity, err)
 	}
-	if _, err := s.RevokeDevice(t.Context(), m.kit.Entropy, "gone"); !errors.Is(err, ledger.ErrRevoked) {
+	if _, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "gone"); !errors.Is(err, ledger.ErrRevoked) {
 		t.Errorf("revoked twice: %v", err)
 	}
 	s.Close()
@@ -42,7 +45,7 @@ func TestRevokeReader(t *testing.T) {
 		left.restore(id, tree)
 		m.restore(id, tree)
 	}
-	if _, err := gone.sync(); !errors.Is(err, vault.ErrNoRight) {
+	if _, err := gone.sync(); !errors.Is(err, replica.ErrNoRight) {
 		t.Errorf("the revoked reader looks: %v", err)
 	}
 	wantSealed(t, m, gone, ours.ID())
@@ -65,8 +68,8 @@ func TestRevokeReader(t *testing.T) {
 func TestRevokeFormerReader(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
-	reader := m.joined("laptop", vault.NewDevice{Rights: ledger.Read})
-	m.joined("host", vault.NewDevice{Rights: ledger.Append})
+	reader := m.joined("laptop", devices.NewDevice{Rights: ledger.Read})
+	m.joined("host", devices.NewDevice{Rights: ledger.Append})
 	p, err := reader.home.Load("shop")
 	if err != nil {
 		t.Fatal(err)
@@ -74,14 +77,14 @@ func TestRevokeFormerReader(t *testing.T) {
 	s := m.open()
 	defer s.Close()
 	request := ledger.JoinRequest{Device: p.Device.Public(), Name: "laptop", Index: p.Index.Recipient().String()}
-	if _, _, err := s.AddDevice(t.Context(), m.kit.Entropy, vault.NewDevice{Request: request, Rights: ledger.Append}); err != nil {
+	if _, _, err := s.Registry.AddDevice(t.Context(), m.kit.Entropy, devices.NewDevice{Request: request, Rights: ledger.Append}); err != nil {
 		t.Fatal(err)
 	}
-	r, err := s.RevokeDevice(t.Context(), m.kit.Entropy, "host")
+	r, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "host")
 	if err != nil || r.Rotated || s.Charter().Identity != 1 {
 		t.Errorf("a device that could never read: rotated %v, identity %d: %v", r.Rotated, s.Charter().Identity, err)
 	}
-	r, err = s.RevokeDevice(t.Context(), m.kit.Entropy, "laptop")
+	r, err = s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "laptop")
 	if err != nil || !r.Rotated || s.Charter().Identity != 2 {
 		t.Fatalf("a former reader: rotated %v, identity %d: %v", r.Rotated, s.Charter().Identity, err)
 	}
@@ -95,8 +98,8 @@ func TestRotateLeavesNoReaderBehind(t *testing.T) {
 	m := createVault(t, n)
 	tree := makeTree(t, 32)
 	m.backup(tree)
-	reader := m.joined("reader", vault.NewDevice{Rights: ledger.Read})
-	if next := m.changed(vault.Change{Rotate: true}); next.Identity != 2 {
+	reader := m.joined("reader", devices.NewDevice{Rights: ledger.Read})
+	if next := m.changed(charters.Change{Rotate: true}); next.Identity != 2 {
 		t.Fatalf("identity %d", next.Identity)
 	}
 	if err := os.WriteFile(filepath.Join(tree, "new"), noise(9, 200_000), 0o600); err != nil {
@@ -118,7 +121,7 @@ func wantSealed(t *testing.T, m, gone *merchant, id string) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	snap, err := s.Resolve(t.Context(), id, vault.Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), id, catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -144,7 +147,7 @@ func shownReceipt(t *testing.T, m *merchant, id string) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	snap, err := s.Resolve(t.Context(), id, vault.Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), id, catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}

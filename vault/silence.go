@@ -24,8 +24,8 @@ const checkPatience = 5 * time.Second
 // checkReader is a reader for Check, which ends with the context.
 func (s *Session) checkReader(ctx context.Context) *object.Reader {
 	q := &silence{nodes: map[ident.PublicKey]error{}}
-	return s.readerOver(nil, func(node ident.PublicKey) shardrpc.Holder {
-		return patient{s.holder(node), node, q, func() bool { return ctx.Err() != nil }}
+	return s.Content.ReaderOver(nil, func(node ident.PublicKey) shardrpc.Holder {
+		return patient{s.Holder(node), node, q, func() bool { return ctx.Err() != nil }}
 	})
 }
 

@@ -9,8 +9,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/poll"
 )
 
 // TestStolenAppendDevice: whoever has a production host has its keys, the channel to
@@ -33,26 +35,26 @@ func TestStolenAppendDevice(t *testing.T) {
 }
 
 // opensNothing gets what the nodes give to every device, and tries all that it has.
-func opensNothing(t *testing.T, s *Session, l Link) {
-	b, err := s.snapshotBody(t.Context(), l)
+func opensNothing(t *testing.T, s *Session, l history.Link) {
+	b, err := s.SnapshotBody(t.Context(), l)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if len(s.profile.Identities) != 0 {
+	if len(s.Profile.Identities) != 0 {
 		t.Error("an append device has a vault identity")
 	}
-	if _, err := seal.OpenBytes(b.Sealed, 1<<20, s.profile.Index); !errors.Is(err, seal.ErrSealed) {
+	if _, err := seal.OpenBytes(b.Sealed, 1<<20, s.Profile.Index); !errors.Is(err, seal.ErrSealed) {
 		t.Errorf("the sealed snapshot: %v", err)
 	}
-	n, err := s.laneSegments(t.Context(), l.Entry.Lane, l.Entry.Height)
+	n, err := s.LaneSegments(t.Context(), l.Entry.Lane, l.Entry.Height)
 	if err != nil {
 		t.Fatal(err)
 	}
-	cfg := s.readerConfig(nil, s.holder)
-	cfg.Identities = []seal.Identity{s.profile.Index}
+	cfg := s.Content.ReaderConfig(nil, s.Holder)
+	cfg.Identities = []seal.Identity{s.Profile.Index}
 	r := object.NewReader(cfg)
 	defer r.Close()
-	for _, seg := range n.segments {
+	for _, seg := range n.Segments {
 		sealed, err := r.Whole(t.Context(), seg.CID)
 		if err != nil || len(sealed) == 0 {
 			t.Errorf("shards are no secret, and were not served: %v", err)
@@ -67,7 +69,7 @@ func opensNothing(t *testing.T, s *Session, l Link) {
 			t.Errorf("a data segment: %v", err)
 		}
 	}
-	if places, err := s.index.Places(seal.KindData, seal.ChunkID{}); err != nil || len(places) != 0 {
+	if places, err := s.Index.Places(seal.KindData, seal.ChunkID{}); err != nil || len(places) != 0 {
 		t.Errorf("places %v, %v", []index.Place(places), err)
 	}
 }
@@ -75,17 +77,17 @@ func opensNothing(t *testing.T, s *Session, l Link) {
 // asksForNoRelease hands every member a request for a release.
 func asksForNoRelease(t *testing.T, s *Session, target ident.CID) {
 	for _, kind := range []ledger.RequestKind{ledger.RequestRelease, ledger.RequestExpiry} {
-		request, err := ledger.SignRequest(s.profile.Device, ledger.Request{
-			Vault: s.vault, Charter: s.charter.CID(), Kind: kind, Targets: []ident.CID{target}, Clock: ledger.Millis(time.Now()),
+		request, err := ledger.SignRequest(s.Profile.Device, ledger.Request{
+			Vault: s.Vault(), Charter: s.Charter().CID(), Kind: kind, Targets: []ident.CID{target}, Clock: ledger.Millis(time.Now()),
 		})
 		if err != nil {
 			t.Fatal(err)
 		}
-		for _, m := range s.charter.Members {
-			if err := s.member(m).Request(t.Context(), s.vault, request, ident.Signed{}); !errors.Is(err, ledger.ErrForbidden) {
+		for _, m := range s.Charter().Members {
+			if err := s.Member(m).Request(t.Context(), s.Vault(), request, ident.Signed{}); !errors.Is(err, ledger.ErrForbidden) {
 				t.Errorf("%s asks %s for it: %v", kind, m.Name, err)
 			}
-			if cases, err := s.member(m).Cases(t.Context(), s.vault, ident.CID{}); err != nil || len(cases) != 0 {
+			if cases, err := s.Member(m).Cases(t.Context(), s.Vault(), ident.CID{}); err != nil || len(cases) != 0 {
 				t.Errorf("%s keeps %d requests, %v", m.Name, len(cases), err)
 			}
 		}
@@ -99,12 +101,12 @@ func revokesNobody(t *testing.T, s *Session, other ident.PublicKey) {
 		t.Fatal(err)
 	}
 	for kind, body := range map[ledger.Kind][]byte{ledger.KindRevoke: revoke, ledger.KindEnrol: enrolment(t, s)} {
-		signed, err := s.sign(s.profile.Device, ledger.Entry{Kind: kind}, body)
+		signed, err := s.Sign(s.Profile.Device, ledger.Entry{Kind: kind}, body)
 		if err != nil {
 			t.Fatal(err)
 		}
-		_, err = s.offer(t.Context(), s.profile.Device, signed, body)
-		if !errors.Is(err, ErrNoQuorum) || !errors.Is(err, ledger.ErrKind) {
+		_, err = s.Offer(t.Context(), s.Profile.Device, signed, body)
+		if !errors.Is(err, poll.ErrNoQuorum) || !errors.Is(err, ledger.ErrKind) {
 			t.Errorf("%s: %v", kind, err)
 		}
 	}
@@ -113,12 +115,12 @@ func revokesNobody(t *testing.T, s *Session, other ident.PublicKey) {
 // enrolment is the device's own grant with full rights, signed by the device.
 func enrolment(t *testing.T, s *Session) []byte {
 	t.Helper()
-	g, err := ledger.VerifyGrant(s.profile.Grant, s.charter.Owner, s.vault)
+	g, err := ledger.VerifyGrant(s.Profile.Grant, s.Charter().Owner, s.Vault())
 	if err != nil {
 		t.Fatal(err)
 	}
 	g.Rights, g.Device = ledger.Full, ident.NewPrivateKey([ident.SeedSize]byte{9}).Public()
-	signed, err := ledger.SignGrant(s.profile.Device, g)
+	signed, err := ledger.SignGrant(s.Profile.Device, g)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -132,7 +134,7 @@ func enrolment(t *testing.T, s *Session) []byte {
 // forgesNoTime adds an entry with a clock twenty hours ahead.
 func forgesNoTime(t *testing.T, s *Session) {
 	began := time.Now().Add(-time.Minute)
-	s.options.Now = func() time.Time { return time.Now().Add(20 * time.Hour) }
+	s.Options.Now = func() time.Time { return time.Now().Add(20 * time.Hour) }
 	r, err := s.Backup(t.Context(), Backup{Name: "f", Stream: bytes.NewReader([]byte("x")), Program: "test"})
 	if err != nil {
 		t.Fatal(err)

@@ -12,7 +12,13 @@ import (
 	"holdfast/ledger"
 	"holdfast/p2p/placement"
 	"holdfast/testnet"
+	"holdfast/vault/catalog"
+	"holdfast/vault/history"
+	"holdfast/vault/holders"
 	"holdfast/vault/index"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/replica/replicatest"
 	"holdfast/vault/snapshot"
 )
 
@@ -38,11 +44,11 @@ func enterVoid(t *testing.T, s *Session, data []byte) []index.Segment {
 		t.Fatal(err)
 	}
 	void := ident.SumDagCBOR([]byte("an entry that never was"))
-	segs, err := s.segmentsOf(Link{CID: void, Entry: ledger.Entry{Lane: s.lane()}}, p.body, 0)
+	segs, err := s.SegmentsOf(history.Link{CID: void, Entry: ledger.Entry{Lane: s.Device()}}, p.body, 0)
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := s.index.AddOwn(void, s.lane(), segs, p.done.Index); err != nil {
+	if err := s.Index.AddOwn(void, s.Device(), segs, p.done.Index); err != nil {
 		t.Fatal(err)
 	}
 	return segs
@@ -73,11 +79,11 @@ func TestIndexWithoutEntry(t *testing.T) {
 // wantFile checks what a file of a snapshot holds.
 func wantFile(t *testing.T, s *Session, id, path string, data []byte) {
 	t.Helper()
-	snap, err := s.Resolve(t.Context(), id, Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), id, catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := s.Read(t.Context(), snap, nil)
+	v, err := s.Catalog.Read(t.Context(), snap, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -125,7 +131,7 @@ func TestDamagedIndexRestores(t *testing.T) {
 		t.Fatal(err)
 	}
 	s.Close()
-	path := filepath.Join(m.home.Cache, s.vault.Hex(), "index.db")
+	path := filepath.Join(m.home.Cache, s.Vault().Hex(), "index.db")
 	p, err := os.ReadFile(path)
 	if err != nil {
 		t.Fatal(err)
@@ -157,7 +163,7 @@ func TestDamageWhileInUse(t *testing.T) {
 	damaged := func() *Session {
 		s.Close()
 		s = m.begin(t)
-		f, err := os.OpenFile(filepath.Join(m.home.Cache, s.vault.Hex(), "index.db"), os.O_WRONLY, 0)
+		f, err := os.OpenFile(filepath.Join(m.home.Cache, s.Vault().Hex(), "index.db"), os.O_WRONLY, 0)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -173,7 +179,7 @@ func TestDamageWhileInUse(t *testing.T) {
 		return s
 	}
 	wantFile(t, damaged(), r.ID(), "/db", data)
-	for _, err := range s.index.Moves() {
+	for _, err := range s.Index.Moves() {
 		t.Fatalf("where shards were moved to is not known: %v", err)
 	}
 	r, err = damaged().Backup(t.Context(), Backup{Name: "db", Stream: bytes.NewReader(data), Program: "test"})
@@ -192,12 +198,12 @@ func TestLostIsSentAgain(t *testing.T) {
 		few.Nodes = append(few.Nodes, node(i))
 		enough.Nodes = append(enough.Nodes, node(i+1))
 	}
-	c := commit{Session: &Session{index: index.Mem(ident.PublicKey{})}}
-	c.charter.Code = ledger.Code{K: 4, N: 8}
-	c.open = &round{placer: &placer{candidates: []placement.Candidate{}}}
-	c.before.segments = []index.Segment{few, enough}
+	c := commit{Session: newSession(&replica.Replica{Index: index.Mem(ident.PublicKey{})})}
+	replicatest.Alter(c.Replica, func(ch *ledger.Charter) { ch.Code = ledger.Code{K: 4, N: 8} })
+	c.open = &round{placer: &holders.Placer{Candidates: []placement.Candidate{}}}
+	c.before.Segments = []index.Segment{few, enough}
 	for i := range 5 {
-		c.weights.Nodes = append(c.weights.Nodes, nodeWeight{Node: node(i), Lost: true})
+		c.Holders.Weights.Nodes = append(c.Holders.Weights.Nodes, holders.NodeWeight{Node: node(i), Lost: true})
 	}
 	if c.findStored(); c.stored.use(few.CID) || !c.stored.use(enough.CID) {
 		t.Errorf("believed to be stored: %v", c.stored.ids)
@@ -253,7 +259,7 @@ func TestKeptAfterFailedCheckpoint(t *testing.T) {
 		}
 	}
 	away(func(name string) error { _, err := m.net.Break(t.Context(), testnet.Kill, name); return err })
-	if _, err = c.appendPatiently(work, p.prepared, over); !errors.Is(err, ErrNoQuorum) {
+	if _, err = c.appendPatiently(work, p.prepared, over); !errors.Is(err, poll.ErrNoQuorum) {
 		t.Fatalf("with two of four members: %v", err)
 	}
 	away(func(name string) error { _, err := m.net.Heal(t.Context(), name); return err })
@@ -268,11 +274,11 @@ func TestKeptAfterFailedCheckpoint(t *testing.T) {
 		t.Fatal(err)
 	}
 	s = m.begin(t)
-	snap, err := s.Resolve(t.Context(), stopped.Last.Hex(), Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), stopped.Last.Hex(), catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}
-	v, err := s.Read(t.Context(), snap, nil)
+	v, err := s.Catalog.Read(t.Context(), snap, nil)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -7,6 +7,8 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
 	"holdfast/vault/snapshot"
 )
 
@@ -16,14 +18,14 @@ func TestTogether(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	owner := createVault(t, n)
 	other := emptyMachine(t, n)
-	if _, err := other.home.Claim(t.Context(), vault.Claim{Kit: owner.kit, Name: "shop", Rights: ledger.Full, Device: "other", Enrol: true, Options: other.options()}); err != nil {
+	if _, err := devices.Claim(t.Context(), other.home, devices.ClaimOptions{Kit: owner.kit, Name: "shop", Rights: ledger.Full, Device: "other", Enrol: true, Options: other.options()}); err != nil {
 		t.Fatal(err)
 	}
 	trees := []string{makeTree(t, 11), makeTree(t, 12)}
 	ids := make([]string, len(trees))
 	together(t, len(trees), func(i int) error {
 		m := []*merchant{owner, other}[i]
-		s, err := m.home.Open(t.Context(), "shop", m.options())
+		s, err := vault.Open(t.Context(), m.home, "shop", m.options())
 		if err != nil {
 			return err
 		}
@@ -47,7 +49,7 @@ func TestTogether(t *testing.T) {
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	all, err := s.Snapshots(t.Context(), vault.Filter{})
+	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	if err != nil || len(all) != 6 {
 		t.Fatalf("%d snapshots, %v", len(all), err)
 	}
@@ -72,7 +74,7 @@ func together(t *testing.T, n int, f func(i int) error) {
 }
 
 func restoreInto(t *testing.T, m *merchant, ref, target string) error {
-	s, err := m.home.Open(t.Context(), "shop", m.options())
+	s, err := vault.Open(t.Context(), m.home, "shop", m.options())
 	if err != nil {
 		return err
 	}
@@ -80,11 +82,11 @@ func restoreInto(t *testing.T, m *merchant, ref, target string) error {
 	if _, err := s.Sync(t.Context()); err != nil {
 		return err
 	}
-	snap, err := s.Resolve(t.Context(), ref, vault.Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), ref, catalog.Filter{})
 	if err != nil {
 		return err
 	}
-	v, err := s.Read(t.Context(), snap, nil)
+	v, err := s.Catalog.Read(t.Context(), snap, nil)
 	if err != nil {
 		return err
 	}

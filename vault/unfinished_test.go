@@ -3,9 +3,8 @@ package vault_test
 import (
 	"testing"
 
-	"holdfast/vault"
-
 	"holdfast/ledger"
+	"holdfast/vault/devices"
 )
 
 // A machine that died between votes and certificate holds back what its entry refers to. It
@@ -13,7 +12,7 @@ import (
 func TestDeadDevice(t *testing.T) {
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
-	host := m.joined("host", vault.NewDevice{Rights: ledger.Append})
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})
 	dying := host.open()
 	if _, err := dying.Begin(t.Context()); err != nil {
 		t.Fatal(err)
@@ -31,7 +30,7 @@ func TestDeadDevice(t *testing.T) {
 		t.Fatalf("unfinished: %+v", left)
 	}
 	before := s.Charter().Number
-	r, err := s.RevokeDevice(t.Context(), m.kit.Entropy, "host")
+	r, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "host")
 	if err != nil || !r.Closed || len(r.Unfinished) > 0 {
 		t.Fatalf("revoke: %+v, %v", r, err)
 	}

@@ -16,7 +16,12 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
 	"holdfast/vault/snapshot"
 )
 
@@ -100,20 +105,20 @@ func unpackOne(r io.Reader, h *tar.Header, dir, path string) error {
 	return errors.Join(os.WriteFile(path, p, 0o600), os.Chmod(path, h.FileInfo().Mode()), os.Chtimes(path, h.ModTime, h.ModTime))
 }
 
-func (o old) options() vault.Options {
-	return vault.Options{Now: o.now, Bootstrap: o.net.Bootstrap(), Warn: func(text string) { o.t.Log("warning:", text) }}
+func (o old) options() local.Options {
+	return local.Options{Now: o.now, Bootstrap: o.net.Bootstrap(), Warn: func(text string) { o.t.Log("warning:", text) }}
 }
 
 // session opens a vault on one of the machines, without its cache.
 func (o old) session(machine, name string) *vault.Session {
 	o.t.Helper()
-	h := vault.Home{Dir: filepath.Join(o.dir, machine), Cache: o.t.TempDir()}
+	h := local.Home{Dir: filepath.Join(o.dir, machine), Cache: o.t.TempDir()}
 	return o.begin(h, name)
 }
 
-func (o old) begin(h vault.Home, name string) *vault.Session {
+func (o old) begin(h local.Home, name string) *vault.Session {
 	o.t.Helper()
-	s, err := h.Open(o.t.Context(), name, o.options())
+	s, err := vault.Open(o.t.Context(), h, name, o.options())
 	if err != nil {
 		o.t.Fatal(err)
 	}
@@ -125,9 +130,9 @@ func (o old) begin(h vault.Home, name string) *vault.Session {
 }
 
 // restore brings back all of a snapshot.
-func (o old) restore(s *vault.Session, snap vault.Snapshot) (target string) {
+func (o old) restore(s *vault.Session, snap catalog.Snapshot) (target string) {
 	o.t.Helper()
-	v, err := s.Read(o.t.Context(), snap, nil)
+	v, err := s.Catalog.Read(o.t.Context(), snap, nil)
 	if err != nil {
 		o.t.Fatal(err)
 	}
@@ -144,7 +149,7 @@ func (o old) restore(s *vault.Session, snap vault.Snapshot) (target string) {
 // wantSource compares the newest snapshot that machine-1 made with its files.
 func (o old) wantSource(s *vault.Session) {
 	o.t.Helper()
-	snap, err := s.Resolve(o.t.Context(), "latest", vault.Filter{Tags: []string{"kept"}})
+	snap, err := s.Catalog.Resolve(o.t.Context(), "latest", catalog.Filter{Tags: []string{"kept"}})
 	if err != nil {
 		o.t.Fatal(err)
 	}
@@ -153,14 +158,14 @@ func (o old) wantSource(s *vault.Session) {
 	}
 }
 
-func (o old) kit(name string) vault.Kit {
+func (o old) kit(name string) local.Kit {
 	o.t.Helper()
 	f, err := os.Open(filepath.Join(o.dir, name))
 	if err != nil {
 		o.t.Fatal(err)
 	}
 	defer f.Close()
-	k, err := vault.ReadKit(f)
+	k, err := local.ReadKit(f)
 	if err != nil {
 		o.t.Fatal(err)
 	}
@@ -173,7 +178,7 @@ func (o old) kit(name string) vault.Kit {
 func TestVersionOne(t *testing.T) {
 	o := openOld(t)
 	s := o.session("machine-1", "shop")
-	snaps, err := s.Snapshots(t.Context(), vault.Filter{})
+	snaps, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	if err != nil || len(snaps) != 5 {
 		t.Fatalf("%d snapshots, %v", len(snaps), err)
 	}
@@ -186,11 +191,11 @@ func TestVersionOne(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	cases, err := s.Cases(t.Context())
+	cases, err := s.Requests.Cases(t.Context())
 	if err != nil || len(cases) != 1 {
 		t.Fatalf("%d requests, %v", len(cases), err)
 	}
-	if _, err := s.Undo(t.Context(), cases[0], cleo.Approval); err != nil {
+	if _, err := s.Requests.Undo(t.Context(), cases[0], cleo.Approval); err != nil {
 		t.Fatal(err)
 	}
 	m := merchant{t: t}
@@ -199,7 +204,7 @@ func TestVersionOne(t *testing.T) {
 		return m.dump(s, cases[0].Request.Targets[0].Hex(), "/srv/shop/gone.bin", &back) == nil && back.Len() == 20000
 	})
 
-	if _, err := s.Change(t.Context(), o.kit("kit.txt").Entropy, vault.Change{Renew: true}); err != nil {
+	if _, err := s.Charters.Change(t.Context(), o.kit("kit.txt").Entropy, charters.Change{Renew: true}); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
@@ -229,23 +234,23 @@ func TestVersionOneIsRecovered(t *testing.T) {
 		given = append(given, c)
 	}
 	words := o.kit("kit.txt")
-	together, err := vault.Recovery{
-		Lookup:        vault.Lookup{Vault: words.Vault, Bootstrap: o.net.Bootstrap(), Options: o.options()},
+	together, err := devices.Recovery{
+		Lookup:        lookup.Lookup{Vault: words.Vault, Bootstrap: o.net.Bootstrap(), Options: o.options()},
 		Contributions: given,
 	}.Kit(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
-	for name, kit := range map[string]vault.Kit{"words": words, "guardians": together} {
+	for name, kit := range map[string]local.Kit{"words": words, "guardians": together} {
 		dir := t.TempDir()
-		h := vault.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}
-		if _, err := h.Claim(t.Context(), vault.Claim{Kit: kit, Name: name, Bootstrap: o.net.Bootstrap(), Rights: ledger.Read, Device: "empty", Options: o.options()}); err != nil {
+		h := local.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}
+		if _, err := devices.Claim(t.Context(), h, devices.ClaimOptions{Kit: kit, Name: name, Bootstrap: o.net.Bootstrap(), Rights: ledger.Read, Device: "empty", Options: o.options()}); err != nil {
 			t.Fatalf("%s: %v", name, err)
 		}
 		o.wantSource(o.begin(h, name))
 	}
 	lone := o.session("machine-1", "lone")
-	snaps, err := lone.Snapshots(t.Context(), vault.Filter{})
+	snaps, err := lone.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	if err != nil || len(snaps) != 1 {
 		t.Fatalf("%d snapshots of the vault without guardians, %v", len(snaps), err)
 	}

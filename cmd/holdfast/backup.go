@@ -228,7 +228,7 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 	a.printBackup(r, moved{files.Bytes.Load(), count.Placed.Load()}, took)
 	news := a.tellNews(ctx, s)
 	if metrics != "" {
-		sources, _ := a.sources(ctx, s)
+		sources, _ := a.sources(ctx, s.Catalog)
 		if err := writeMetrics(metrics, b, r, took, news, sources); err != nil {
 			a.warn("the metrics could not be written: %v", err)
 		}

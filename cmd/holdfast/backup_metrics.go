@@ -8,13 +8,15 @@ import (
 
 	"holdfast/internal/atomicfile"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/news"
 )
 
 // writeMetrics writes what a backup has done for a textfile collector of Prometheus,
 // whole or not at all. It is written only when there is a snapshot: so the time in it
 // grows old when backups fail. What is news, and the other
 // sources, are left out where they could not be seen (nil).
-func writeMetrics(path string, b vault.Backup, r vault.Result, took time.Duration, news []vault.News, sources []vault.Source) error {
+func writeMetrics(path string, b vault.Backup, r vault.Result, took time.Duration, news []news.News, sources []catalog.Source) error {
 	s := r.Snapshot.Stats
 	complete, safe := 0, 0
 	if r.Complete() {
@@ -52,9 +54,9 @@ func writeMetrics(path string, b vault.Backup, r vault.Result, took time.Duratio
 
 // writeNewsMetrics writes how much has happened in the vault that nobody has acknowledged on
 // this machine, by kind, and how much of it can still be stopped or taken back.
-func writeNewsMetrics(out *strings.Builder, source string, news []vault.News) {
-	open, count := 0, map[vault.NewsKind]int{}
-	for _, n := range news {
+func writeNewsMetrics(out *strings.Builder, source string, items []news.News) {
+	open, count := 0, map[news.NewsKind]int{}
+	for _, n := range items {
 		count[n.Kind]++
 		if n.Open {
 			open++
@@ -62,7 +64,7 @@ func writeNewsMetrics(out *strings.Builder, source string, news []vault.News) {
 	}
 	const name = "holdfast_vault_news"
 	fmt.Fprintf(out, "# HELP %s What has happened in the vault and was not acknowledged here.\n# TYPE %s gauge\n", name, name)
-	for _, kind := range vault.NewsKinds() {
+	for _, kind := range news.NewsKinds() {
 		fmt.Fprintf(out, "%s{source=\"%s\",kind=\"%s\"} %d\n", name, source, kind, count[kind])
 	}
 	fmt.Fprintf(out, "# HELP %s_open Of these, what can still be stopped or taken back.\n# TYPE %s_open gauge\n%s_open{source=\"%s\"} %d\n", name, name, name, source, open)

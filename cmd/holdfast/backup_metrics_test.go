@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/news"
 	"holdfast/vault/snapshot"
 )
 
@@ -17,7 +19,7 @@ import (
 func TestBackupMetrics(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.prom")
 	r := vault.Result{Snapshot: snapshot.Snapshot{Host: "web-01"}}
-	if err := writeMetrics(path, vault.Backup{Paths: []string{"/srv/a \"b\"\n\\c", "/srv/\xff"}}, r, 1500*time.Millisecond, []vault.News{{Kind: vault.NewsRequest, Open: true}, {Kind: vault.NewsCharter}}, nil); err != nil {
+	if err := writeMetrics(path, vault.Backup{Paths: []string{"/srv/a \"b\"\n\\c", "/srv/\xff"}}, r, 1500*time.Millisecond, []news.News{{Kind: news.NewsRequest, Open: true}, {Kind: news.NewsCharter}}, nil); err != nil {
 		t.Fatal(err)
 	}
 	text, err := os.ReadFile(path)
@@ -59,7 +61,7 @@ func TestBackupMetrics(t *testing.T) {
 func TestSourceMetrics(t *testing.T) {
 	now := time.Date(2026, 3, 2, 12, 0, 0, 0, time.UTC)
 	var out strings.Builder
-	writeSourceMetrics(&out, "db:/srv", []vault.Source{
+	writeSourceMetrics(&out, "db:/srv", []catalog.Source{
 		{Device: "web", Host: "web", Paths: []string{"/a", "/b\""}, Last: now.Add(-time.Hour), Due: now.Add(time.Hour), Ended: now.Add(time.Hour)},
 		{Device: "old", Host: "old", Paths: []string{"/a"}, Last: now.Add(-time.Hour), Due: now.Add(-time.Hour), Ended: now.Add(-time.Minute), Empty: true},
 		{Device: "web", Host: "web", Paths: []string{"/a", "/b\""}, Last: now.Add(-2 * time.Hour)}, // another list there
@@ -91,7 +93,7 @@ func TestLongListsInMetrics(t *testing.T) {
 		t.Errorf("labels of %d and %d bytes, the same: %v", len(a), len(b), a == b)
 	}
 	app, out, _ := testApp()
-	app.printSources([]vault.Source{{Host: "web", Paths: []string{long}}}, time.Now(), false)
+	app.printSources([]catalog.Source{{Host: "web", Paths: []string{long}}}, time.Now(), false)
 	if len(out.String()) > 2*maxSourceName {
 		t.Errorf("%d bytes are printed", len(out.String()))
 	}
@@ -101,13 +103,13 @@ func TestLongListsInMetrics(t *testing.T) {
 // code.
 func TestSourcesThatNeedSomebody(t *testing.T) {
 	now := time.Now()
-	all := make([]vault.Source, mostHolders, mostHolders+2)
+	all := make([]catalog.Source, mostHolders, mostHolders+2)
 	for i := range all {
-		all[i] = vault.Source{Host: "well", Paths: []string{"/srv"}, Last: now}
+		all[i] = catalog.Source{Host: "well", Paths: []string{"/srv"}, Last: now}
 	}
 	all = append(all,
-		vault.Source{Host: "late", Paths: []string{"/srv"}, Last: now.Add(-50 * time.Hour), Every: 24 * time.Hour, Due: now.Add(-14 * time.Hour), Ended: now.Add(time.Hour)},
-		vault.Source{Host: "disk", Paths: []string{"/mnt"}, Last: now, Empty: true, Full: now.Add(-24 * time.Hour)})
+		catalog.Source{Host: "late", Paths: []string{"/srv"}, Last: now.Add(-50 * time.Hour), Every: 24 * time.Hour, Due: now.Add(-14 * time.Hour), Ended: now.Add(time.Hour)},
+		catalog.Source{Host: "disk", Paths: []string{"/mnt"}, Last: now, Empty: true, Full: now.Add(-24 * time.Hour)})
 	a, out, errs := testApp()
 	a.printSources(all, now, false)
 	for _, want := range []string{"late:/srv  (overdue: it is backed up every 24h00m at least)", "disk:/mnt  (it was empty; the last full snapshot is of ", "and 2 more sources"} {

@@ -15,6 +15,11 @@ import (
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/content"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/status"
 )
 
 func checkCommand(a *app) *cobra.Command {
@@ -79,7 +84,7 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	if err != nil {
 		return err
 	}
-	now, err := s.Status(ctx, vault.StatusSamples)
+	now, err := s.Status(ctx, status.StatusSamples)
 	if err != nil {
 		return err
 	}
@@ -98,7 +103,7 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 
 // closedEnd chooses the exit code where nothing is wrong but that snapshots are closed. What
 // a revoked device has left so is no news.
-func closedEnd(closed []vault.Snapshot, devices []vault.Device) error {
+func closedEnd(closed []catalog.Snapshot, devices []replica.Device) error {
 	revoked := map[ident.PublicKey]bool{}
 	for _, d := range devices {
 		revoked[d.Grant.Device] = d.Revoked
@@ -107,7 +112,7 @@ func closedEnd(closed []vault.Snapshot, devices []vault.Device) error {
 	for _, snap := range closed {
 		switch {
 		case revoked[snap.Link.Entry.Lane]:
-		case errors.Is(snap.Closed, vault.ErrOlderKeys):
+		case errors.Is(snap.Closed, catalog.ErrOlderKeys):
 			end = cmp.Or(end, withHint(errClosed, exitNoRight, "check on a device that has the vault's newest key, or recover the vault here again: holdfast recover --name NAME --phrase-file FILE"))
 		default:
 			return withHint(errClosed, exitIntegrity, "look at the device that made them; holdfast vault device revoke stops it, and holdfast forget SNAP --apply removes them")
@@ -116,7 +121,7 @@ func closedEnd(closed []vault.Snapshot, devices []vault.Device) error {
 	return end
 }
 
-func (a *app) printCheck(h vault.Health, now vault.Status, ch ledger.Charter, st vault.Standing, took time.Duration) {
+func (a *app) printCheck(h vault.Health, now status.Status, ch ledger.Charter, st poll.Standing, took time.Duration) {
 	findings := h.Findings(now, st)
 	if !a.json {
 		a.printSentence(headline(findings, now, ch, st))
@@ -151,7 +156,7 @@ func (a *app) printCheck(h vault.Health, now vault.Status, ch ledger.Charter, st
 	}
 }
 
-func closedJSON(all []vault.Snapshot) []map[string]any {
+func closedJSON(all []catalog.Snapshot) []map[string]any {
 	out := []map[string]any{}
 	for _, snap := range all {
 		out = append(out, map[string]any{"id": snap.ID(), "device": snap.Device, "reason": oneLine(snap.Closed.Error())})
@@ -159,7 +164,7 @@ func closedJSON(all []vault.Snapshot) []map[string]any {
 	return out
 }
 
-func falseClaimsJSON(all []vault.FalseClaims) []map[string]any {
+func falseClaimsJSON(all []content.FalseClaims) []map[string]any {
 	out := []map[string]any{}
 	for _, f := range all {
 		out = append(out, map[string]any{"device": f.Lane.String(), "name": f.Name, "chunks": f.Chunks, "segment": f.Segment.String(), "reason": oneLine(f.Why.Error())})

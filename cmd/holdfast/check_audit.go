@@ -6,7 +6,8 @@ import (
 	"time"
 
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/poll"
+	"holdfast/vault/status"
 )
 
 // audit has every holder prove what it holds, as members do, and says what came of it.
@@ -17,7 +18,7 @@ func (a *app) audit(ctx context.Context) error {
 		return err
 	}
 	defer s.Close()
-	st, err := s.Status(ctx, vault.AuditSamples)
+	st, err := s.Status(ctx, status.AuditSamples)
 	if err != nil {
 		return err
 	}
@@ -33,7 +34,7 @@ func (a *app) audit(ctx context.Context) error {
 	return nil
 }
 
-func (a *app) printAudit(st vault.Status, ch ledger.Charter, standing vault.Standing, took time.Duration) {
+func (a *app) printAudit(st status.Status, ch ledger.Charter, standing poll.Standing, took time.Duration) {
 	if a.json {
 		fields := statusJSON(st, standing)
 		fields["message_type"], fields["freshness"], fields["seconds_elapsed"] = "audit", standing.Freshness.String(), took.Seconds()

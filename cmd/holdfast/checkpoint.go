@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"holdfast/vault"
+	"holdfast/vault/catalog"
 )
 
 // checkpoints tells of what a backup keeps on the way, and remembers it for the case
@@ -25,7 +26,7 @@ func (a *app) watchCheckpoints(b *vault.Backup, bars *progress) *checkpoints {
 	return c
 }
 
-func (c *checkpoints) made(s vault.Snapshot) {
+func (c *checkpoints) made(s catalog.Snapshot) {
 	c.mu.Lock()
 	c.last = s.ID()[:8]
 	c.mu.Unlock()
@@ -38,7 +39,7 @@ func (c *checkpoints) made(s vault.Snapshot) {
 	c.bars.note("checkpoint %s: %s, %s placed so far", s.ID()[:8], plural(int(s.Info.Stats.Files), "file"), formatSize(s.Info.Stats.Stored))
 }
 
-func (c *checkpoints) continues(s vault.Snapshot) {
+func (c *checkpoints) continues(s catalog.Snapshot) {
 	if c.app.json {
 		c.app.emit(map[string]any{"message_type": "continue", "snapshot_id": s.ID(), "files": s.Info.Stats.Files})
 		return

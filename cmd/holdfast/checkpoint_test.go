@@ -10,6 +10,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/history"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -46,7 +48,7 @@ func TestExplainWithCheckpoint(t *testing.T) {
 
 // A checkpoint is marked in the list, for people and for programs.
 func TestPartialIsMarked(t *testing.T) {
-	s := vault.Snapshot{Link: vault.Link{CID: ident.SumDagCBOR([]byte("entry"))}, Open: true, Info: snapshot.Snapshot{Host: "web-01", Paths: [][]byte{[]byte("/srv")}}}
+	s := catalog.Snapshot{Link: history.Link{CID: ident.SumDagCBOR([]byte("entry"))}, Open: true, Info: snapshot.Snapshot{Host: "web-01", Paths: [][]byte{[]byte("/srv")}}}
 	for _, partial := range []bool{false, true} {
 		s.Info.Partial = partial
 		for _, json := range []bool{false, true} {
@@ -66,7 +68,7 @@ func TestPartialIsMarked(t *testing.T) {
 
 // A checkpoint is told of above the bars, and in JSON on a line of its own.
 func TestCheckpointIsTold(t *testing.T) {
-	s := vault.Snapshot{Link: vault.Link{CID: ident.SumDagCBOR([]byte("entry"))}, Open: true}
+	s := catalog.Snapshot{Link: history.Link{CID: ident.SumDagCBOR([]byte("entry"))}, Open: true}
 	for _, json := range []bool{false, true} {
 		var out bytes.Buffer
 		a := &app{out: &out, err: &out, json: json}

@@ -9,6 +9,9 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+	"holdfast/vault/local"
 )
 
 // recoverLife is how long a recovered machine may read before it has to show the
@@ -45,21 +48,21 @@ func recoverCommand(a *app) *cobra.Command {
 }
 
 // claim reads what `join` and `recover` share.
-func (a *app) claim(phrase string, args, bootstrap []string, name, device, rights string) (vault.Claim, error) {
+func (a *app) claim(phrase string, args, bootstrap []string, name, device, rights string) (devices.ClaimOptions, error) {
 	r, err := ledger.ParseRights(rights)
 	if err != nil {
-		return vault.Claim{}, usage(err)
+		return devices.ClaimOptions{}, usage(err)
 	}
 	kit, err := a.readKit(phrase)
 	if err != nil {
-		return vault.Claim{}, err
+		return devices.ClaimOptions{}, err
 	}
 	return a.claimWith(kit, r, args, bootstrap, name, device)
 }
 
 // claimWith is a claim with a kit, wherever it came from.
-func (a *app) claimWith(kit vault.Kit, rights ledger.Rights, args, bootstrap []string, name, device string) (vault.Claim, error) {
-	c := vault.Claim{Kit: kit, Rights: rights, Name: name, Device: device, Options: a.options()}
+func (a *app) claimWith(kit local.Kit, rights ledger.Rights, args, bootstrap []string, name, device string) (devices.ClaimOptions, error) {
+	c := devices.ClaimOptions{Kit: kit, Rights: rights, Name: name, Device: device, Options: a.options()}
 	var err error
 	if len(args) == 1 {
 		if c.Vault, err = ident.ParseCID(args[0]); err != nil {
@@ -75,12 +78,12 @@ func (a *app) claimWith(kit vault.Kit, rights ledger.Rights, args, bootstrap []s
 	return c, nil
 }
 
-func (a *app) runClaim(ctx context.Context, c vault.Claim, messageType string) error {
+func (a *app) runClaim(ctx context.Context, c devices.ClaimOptions, messageType string) error {
 	h, err := home()
 	if err != nil {
 		return err
 	}
-	got, err := h.Claim(ctx, c)
+	got, err := devices.Claim(ctx, h, c)
 	if err != nil {
 		return err
 	}
@@ -88,7 +91,7 @@ func (a *app) runClaim(ctx context.Context, c vault.Claim, messageType string) e
 }
 
 // claimed says what a machine has come to, and how sure it is of the newest head.
-func (a *app) claimed(ctx context.Context, h vault.Home, got vault.Claimed, rights ledger.Rights, messageType string) error {
+func (a *app) claimed(ctx context.Context, h local.Home, got devices.Claimed, rights ledger.Rights, messageType string) error {
 	snapshots, err := a.countSnapshots(ctx, h, got.Profile.Name)
 	if err != nil {
 		return err
@@ -118,12 +121,12 @@ func (a *app) claimed(ctx context.Context, h vault.Home, got vault.Claimed, righ
 	return nil
 }
 
-func (a *app) countSnapshots(ctx context.Context, h vault.Home, name string) (int, error) {
-	s, err := h.Open(ctx, name, a.options())
+func (a *app) countSnapshots(ctx context.Context, h local.Home, name string) (int, error) {
+	s, err := vault.Open(ctx, h, name, a.options())
 	if err != nil {
 		return 0, err
 	}
 	defer s.Close()
-	all, err := s.Snapshots(ctx, vault.Filter{})
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{})
 	return len(all), err
 }

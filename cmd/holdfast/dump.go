@@ -5,12 +5,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
 
 func dumpCommand(a *app) *cobra.Command {
-	var f vault.Filter
+	var f catalog.Filter
 	c := &cobra.Command{
 		Use: "dump SNAP:PATH", Short: "write one file, or a folder as tar, to standard output", GroupID: groupRecovery, Args: exactly(1),
 		Example: "  holdfast dump latest:/shop.sql | psql shop\n  holdfast dump latest:/srv/shop > shop.tar",
@@ -45,7 +45,7 @@ func dumpCommand(a *app) *cobra.Command {
 			if err == nil {
 				err = w.Flush()
 			}
-			if err == nil && ref == vault.Latest && v.Snapshot.Lacks(sub) {
+			if err == nil && ref == catalog.Latest && v.Snapshot.Lacks(sub) {
 				err = lacking()
 			}
 			return err

@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	"holdfast/vault"
+	"holdfast/vault/replica"
 )
 
 // printEvidence says loudly who has signed two entries for one place. With --json the
 // proof is in it: hexadecimal bytes that anyone verifies with the charter.
-func (a *app) printEvidence(all []vault.Accusation) {
+func (a *app) printEvidence(all []replica.Accusation) {
 	for _, e := range all {
 		if a.json {
 			a.emit(map[string]any{
@@ -22,7 +22,7 @@ func (a *app) printEvidence(all []vault.Accusation) {
 	}
 }
 
-func accusation(e vault.Accusation) string {
+func accusation(e replica.Accusation) string {
 	if len(e.Members) > 0 {
 		return fmt.Sprintf("ATTENTION: %s have voted for two entries at height %d of device %s: they have lied, or restored an older image",
 			strings.Join(e.Members, ", "), e.Place.Height, e.Device)

@@ -10,7 +10,8 @@ import (
 	"syscall"
 	"testing"
 
-	"holdfast/vault"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
 )
 
 // TestExitTable holds the table of the program against the one in the documents.
@@ -62,14 +63,14 @@ func TestExplain(t *testing.T) {
 		err  error
 		want exit
 	}{
-		{fmt.Errorf("open vault: %w", vault.ErrNoVault), exitNoVault},
-		{fmt.Errorf("x: %w", fmt.Errorf("y: %w", vault.ErrWrongWords)), exitWrongPhrase},
+		{fmt.Errorf("open vault: %w", local.ErrNoVault), exitNoVault},
+		{fmt.Errorf("x: %w", fmt.Errorf("y: %w", lookup.ErrWrongWords)), exitWrongPhrase},
 		{usagef("no"), exitUsage},
 		{fmt.Errorf("open index: %w", &fs.PathError{Op: "write", Path: "x", Err: syscall.ENOSPC}), exitFull},
 		{fmt.Errorf("open index: %w", &fs.PathError{Op: "open", Path: "x", Err: syscall.EACCES}), exitFailed},
 		{errors.New("anything else"), exitFailed},
 		{interrupted{errors.New("x")}, exitInterrupted},
-		{withHint(vault.ErrNoVault, exitUnread, "hint"), exitUnread},
+		{withHint(local.ErrNoVault, exitUnread, "hint"), exitUnread},
 	} {
 		if got := explain(c.err); got.exit != c.want || got.hint == "" {
 			t.Errorf("%v: exit %d, hint %q", c.err, got.exit.code, got.hint)
@@ -88,7 +89,7 @@ func TestInterruptionWithHint(t *testing.T) {
 func TestErrorIsTwoLines(t *testing.T) {
 	var out, errs bytes.Buffer
 	a := &app{out: &out, err: &errs}
-	if code := a.fail(fmt.Errorf("one\ntwo: %w", vault.ErrNoVault)); code != exitNoVault.code {
+	if code := a.fail(fmt.Errorf("one\ntwo: %w", local.ErrNoVault)); code != exitNoVault.code {
 		t.Errorf("exit %d", code)
 	}
 	lines := strings.Split(strings.TrimSuffix(errs.String(), "\n"), "\n")

@@ -13,12 +13,15 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/forget"
 	"holdfast/vault/keep"
+	"holdfast/vault/requests"
 )
 
 // forgetFlags are the flags of `forget`.
 type forgetFlags struct {
-	filter         vault.Filter
+	filter         catalog.Filter
 	policy         keep.Policy
 	within         string
 	tags           []string
@@ -99,7 +102,7 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 		return err
 	}
 	defer s.Close()
-	choice, err := s.Choose(ctx, vault.Forget{Refs: args, Filter: f.filter, Policy: f.policy, Early: f.phrase != ""})
+	choice, err := s.Forget.Choose(ctx, forget.Forget{Refs: args, Filter: f.filter, Policy: f.policy, Early: f.phrase != ""})
 	if err != nil {
 		return err
 	}
@@ -123,7 +126,7 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 
 // later says how many snapshots a policy leaves for a later run, behind a separator; nothing
 // if there are none.
-func later(c vault.Choice, separator string) string {
+func later(c forget.Choice, separator string) string {
 	if len(c.Later) == 0 {
 		return ""
 	}
@@ -141,9 +144,9 @@ func later(c vault.Choice, separator string) string {
 }
 
 // runNamed carries out what has passed for the named snapshots, and not for others beside them.
-func (a *app) runNamed(ctx context.Context, s *vault.Session, c vault.Choice) error {
-	var wider []vault.Case
-	err := a.runAll(ctx, s, func(k vault.Case) bool {
+func (a *app) runNamed(ctx context.Context, s *vault.Session, c forget.Choice) error {
+	var wider []requests.Case
+	err := a.runAll(ctx, s, func(k requests.Case) bool {
 		if k.State == ledger.StatePassed && c.Concerns(k) && !c.Covers(k) {
 			wider = append(wider, k)
 			return false
@@ -161,8 +164,8 @@ func (a *app) runNamed(ctx context.Context, s *vault.Session, c vault.Choice) er
 // runPolicy carries out what has passed of what a policy lets go of, and what earlier
 // requests have freed together. What waits is said, and is no failure: the same command goes
 // on with it on another night.
-func (a *app) runPolicy(ctx context.Context, s *vault.Session, c vault.Choice) error {
-	waiting, err := a.carryOut(ctx, s, func(k vault.Case) bool {
+func (a *app) runPolicy(ctx context.Context, s *vault.Session, c forget.Choice) error {
+	waiting, err := a.carryOut(ctx, s, func(k requests.Case) bool {
 		covers := c.Covers(k)
 		switch kept := c.Spares(k); {
 		case covers || !c.Concerns(k) || !k.State.Open():
@@ -189,7 +192,7 @@ func (a *app) runPolicy(ctx context.Context, s *vault.Session, c vault.Choice) e
 }
 
 // askFor makes the requests for what nobody has asked for yet.
-func (a *app) askFor(ctx context.Context, s *vault.Session, leave []vault.Snapshot, f forgetFlags) error {
+func (a *app) askFor(ctx context.Context, s *vault.Session, leave []catalog.Snapshot, f forgetFlags) error {
 	if len(leave) == 0 {
 		return nil
 	}
@@ -197,7 +200,7 @@ func (a *app) askFor(ctx context.Context, s *vault.Session, leave []vault.Snapsh
 	if err != nil {
 		return err
 	}
-	asked, err := s.Request(ctx, leave, f.reason, owner)
+	asked, err := s.Requests.Request(ctx, leave, f.reason, owner)
 	for _, one := range asked {
 		if a.json {
 			a.emit(map[string]any{"message_type": "release_request", "request": one.Request.Hex(), "kind": one.Kind, "snapshots": one.Targets, "members": one.Kept})
@@ -205,7 +208,7 @@ func (a *app) askFor(ctx context.Context, s *vault.Session, leave []vault.Snapsh
 		}
 		a.say("asked for %s: request %.8s, which %s keep", plural(one.Targets, "snapshot"), one.Request.Hex(), plural(one.Kept, "member"))
 	}
-	if errors.Is(err, vault.ErrNeedsOwner) {
+	if errors.Is(err, requests.ErrNeedsOwner) {
 		return withHint(err, exitNoRight, "the same with --phrase-file: the owner asks, and everybody has the cooling-off to veto; for a job of every night agree to routine expiry once: holdfast vault change --expiry-after 90d --phrase-file FILE")
 	}
 	return err
@@ -220,13 +223,13 @@ func (a *app) ownerOf(s *vault.Session, phrase string) (ident.PrivateKey, error)
 	if err != nil {
 		return ident.PrivateKey{}, err
 	}
-	if err := s.Words(kit.Entropy); err != nil {
+	if err := s.CheckWords(kit.Entropy); err != nil {
 		return ident.PrivateKey{}, err
 	}
 	return kit.Entropy.OwnerKey(), nil
 }
 
-func (a *app) printChoice(c vault.Choice) {
+func (a *app) printChoice(c forget.Choice) {
 	for _, g := range c.Groups {
 		if !a.json {
 			a.printf("host %s  paths %s  device %s\n", g.Host, strings.Join(g.Paths, " "), g.Device)
@@ -260,7 +263,7 @@ func (a *app) printChoice(c vault.Choice) {
 }
 
 // waitText says why a snapshot is asked for on a later run.
-func waitText(w vault.Wait) string {
+func waitText(w forget.Wait) string {
 	if w.Until.IsZero() {
 		return "later: " + w.Why
 	}

@@ -4,11 +4,11 @@ import (
 	"fmt"
 
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/poll"
 )
 
 // newestFound says how sure it is that no member knows a newer snapshot than this machine.
-func newestFound(st vault.Standing) string {
+func newestFound(st poll.Standing) string {
 	silent := st.Members - st.Answers
 	switch {
 	case st.Freshness == ledger.FreshProven:

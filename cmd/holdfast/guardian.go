@@ -13,8 +13,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
 )
 
 func guardianCommand(a *app) *cobra.Command {
@@ -88,7 +90,7 @@ func guardianShareShow(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			own, err := where.ShareOf(c.Context(), key)
+			own, err := devices.ShareOf(c.Context(), where, key)
 			if err != nil {
 				return err
 			}
@@ -131,8 +133,8 @@ func (a *app) keepShare(f guardian.ShareFile, path string) error {
 
 // lookup says which vault is meant and where to ask for it: by its ID and bootstrap
 // addresses, on any machine, as this machine knows it, or as the key file names it.
-func (a *app) lookup(f placeFlags) (vault.Lookup, error) {
-	l := vault.Lookup{Network: f.network, Options: a.options()}
+func (a *app) lookup(f placeFlags) (lookup.Lookup, error) {
+	l := lookup.Lookup{Network: f.network, Options: a.options()}
 	var err error
 	if l.Bootstrap, err = a.addresses(f.bootstrap); err != nil {
 		return l, err
@@ -146,7 +148,7 @@ func (a *app) lookup(f placeFlags) (vault.Lookup, error) {
 		return l, err
 	}
 	name, err := h.Find(a.vault)
-	if errors.Is(err, vault.ErrNoVault) {
+	if errors.Is(err, local.ErrNoVault) {
 		if place, ok := a.placeIn(f.key); ok {
 			l.Vault, l.Network, l.Bootstrap = place.Vault, cmp.Or(l.Network, place.Network), append(l.Bootstrap, place.Bootstrap...)
 			return l, nil

@@ -8,8 +8,8 @@ import (
 
 	"holdfast/internal/visible"
 	"holdfast/ledger"
-	"holdfast/vault"
 	"holdfast/vault/guardian"
+	"holdfast/vault/requests"
 )
 
 func guardianConfirm(a *app) *cobra.Command {
@@ -87,10 +87,10 @@ func guardianList(a *app) *cobra.Command {
 
 // printGuardianList has a line for each guardian. Those of a charter that gives nobody a
 // share have nothing to confirm.
-func (a *app) printGuardianList(ch ledger.Charter, all []vault.Confirmed) {
+func (a *app) printGuardianList(ch ledger.Charter, all []requests.Confirmed) {
 	if len(all) == 0 {
 		for _, g := range ch.Guardians {
-			all = append(all, vault.Confirmed{Name: g.Name, Key: g.Key})
+			all = append(all, requests.Confirmed{Name: g.Name, Key: g.Key})
 		}
 	}
 	now := time.Now()

@@ -7,7 +7,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/requests"
+	"holdfast/vault/visit"
 )
 
 // placeFlags say where a guardian, on any machine, finds the vault.
@@ -23,12 +24,12 @@ func (f *placeFlags) add(c *cobra.Command) {
 }
 
 // visit finds the vault that --vault names.
-func (a *app) visit(ctx context.Context, f placeFlags) (*vault.Visit, error) {
+func (a *app) visit(ctx context.Context, f placeFlags) (*visit.Visit, error) {
 	where, err := a.lookup(f)
 	if err != nil {
 		return nil, err
 	}
-	return where.Visit(ctx)
+	return visit.Open(ctx, where)
 }
 
 func guardianRequests(a *app) *cobra.Command {
@@ -58,7 +59,7 @@ func guardianRequests(a *app) *cobra.Command {
 
 // speakAsGuardian visits the vault with a guardian's key, finds the request, and lets do
 // say something about it.
-func (a *app) speakAsGuardian(ctx context.Context, ref, file string, f placeFlags, do func(*vault.Visit, vault.Case, ident.PrivateKey) error) error {
+func (a *app) speakAsGuardian(ctx context.Context, ref, file string, f placeFlags, do func(*visit.Visit, requests.Case, ident.PrivateKey) error) error {
 	key, err := a.guardianKey(file)
 	if err != nil {
 		return err
@@ -84,7 +85,7 @@ func guardianOpine(a *app, stance ledger.Stance) *cobra.Command {
 		Long:    longOf(stance) + "\nWorks on any machine, with the vault's ID and the address of a node.",
 		Example: "  holdfast guardian " + string(stance) + " 1a2b3c4d --key anna.key --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.speakAsGuardian(c.Context(), args[0], file, f, func(v *vault.Visit, k vault.Case, key ident.PrivateKey) error {
+			return a.speakAsGuardian(c.Context(), args[0], file, f, func(v *visit.Visit, k requests.Case, key ident.PrivateKey) error {
 				kept, err := v.Opine(c.Context(), k, stance, key)
 				if err == nil {
 					a.printOpinion(k, stance, kept)
@@ -106,7 +107,7 @@ func guardianUndo(a *app) *cobra.Command {
 		Long:    "Asks the members to take a release back. One guardian is enough, as long as the trash time is\nnot over. Works on any machine, with the vault's ID and the address of a node.",
 		Example: "  holdfast guardian undo 1a2b3c4d --key anna.key --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.speakAsGuardian(c.Context(), args[0], file, f, func(v *vault.Visit, k vault.Case, key ident.PrivateKey) error {
+			return a.speakAsGuardian(c.Context(), args[0], file, f, func(v *visit.Visit, k requests.Case, key ident.PrivateKey) error {
 				n, err := v.Undo(c.Context(), k, key)
 				if err == nil {
 					a.printUndone(k, n)

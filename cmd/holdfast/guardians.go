@@ -13,8 +13,10 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
 )
 
 // guardiansOf reads the public files that --guardian names.
@@ -75,39 +77,39 @@ func guardedBy(c ledger.Charter) string {
 }
 
 // claimFrom reads what recover works with: words, or what guardians bring.
-func (a *app) claimFrom(ctx context.Context, phrase string, shares, args, bootstrap []string, name string) (vault.Claim, error) {
+func (a *app) claimFrom(ctx context.Context, phrase string, shares, args, bootstrap []string, name string) (devices.ClaimOptions, error) {
 	if len(shares) == 0 {
 		if phrase == "" {
-			return vault.Claim{}, usagef("--phrase-file is needed, or --share for each guardian who helps")
+			return devices.ClaimOptions{}, usagef("--phrase-file is needed, or --share for each guardian who helps")
 		}
 		return a.claim(phrase, args, bootstrap, name, hostname(), string(ledger.Read))
 	}
 	if phrase != "" {
-		return vault.Claim{}, usagef("--phrase-file or --share, not both")
+		return devices.ClaimOptions{}, usagef("--phrase-file or --share, not both")
 	}
 	kit, err := a.recoverKit(ctx, shares, args, bootstrap)
 	if err != nil {
-		return vault.Claim{}, err
+		return devices.ClaimOptions{}, err
 	}
 	return a.claimWith(kit, ledger.Read, args, bootstrap, name, hostname())
 }
 
-func (a *app) recoverKit(ctx context.Context, shares, args, bootstrap []string) (vault.Kit, error) {
-	r := vault.Recovery{Lookup: vault.Lookup{Options: a.options()}}
+func (a *app) recoverKit(ctx context.Context, shares, args, bootstrap []string) (local.Kit, error) {
+	r := devices.Recovery{Lookup: lookup.Lookup{Options: a.options()}}
 	var err error
 	if len(args) == 1 {
 		if r.Vault, err = ident.ParseCID(args[0]); err != nil {
-			return vault.Kit{}, usagef("VAULT: %w", err)
+			return local.Kit{}, usagef("VAULT: %w", err)
 		}
 	}
 	if r.Bootstrap, err = a.addresses(bootstrap); err != nil {
-		return vault.Kit{}, err
+		return local.Kit{}, err
 	}
 	known := len(r.Bootstrap)
 	for _, path := range shares {
 		c, err := a.contribution(path)
 		if err != nil {
-			return vault.Kit{}, orUsage(err)
+			return local.Kit{}, orUsage(err)
 		}
 		r.Contributions = append(r.Contributions, c)
 		known += len(c.File.Bootstrap)
@@ -116,7 +118,7 @@ func (a *app) recoverKit(ctx context.Context, shares, args, bootstrap []string) 
 		}
 	}
 	if known == 0 {
-		return vault.Kit{}, usagef("--bootstrap is needed: no share and no key file names an address")
+		return local.Kit{}, usagef("--bootstrap is needed: no share and no key file names an address")
 	}
 	return r.Kit(ctx)
 }

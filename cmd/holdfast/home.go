@@ -12,6 +12,8 @@ import (
 
 	"holdfast/p2p"
 	"holdfast/vault"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
 )
 
 // Environment variables of a merchant's machine.
@@ -23,9 +25,9 @@ const (
 
 // home is where this machine keeps its profiles and its cache. Without a cache folder of the
 // user the cache is beside the profiles.
-func home() (vault.Home, error) {
+func home() (local.Home, error) {
 	findUser()
-	h := vault.Home{Dir: os.Getenv(envHome), Cache: os.Getenv(envCache)}
+	h := local.Home{Dir: os.Getenv(envHome), Cache: os.Getenv(envCache)}
 	if h.Dir == "" {
 		dir, err := os.UserConfigDir()
 		if err != nil {
@@ -53,8 +55,8 @@ func findUser() {
 	}
 }
 
-func (a *app) options() vault.Options {
-	return vault.Options{
+func (a *app) options() local.Options {
+	return local.Options{
 		Now:  a.now,
 		Warn: func(text string) { a.warn("%s", text) },
 		Wait: time.Duration(a.wait), Rates: p2p.Rates{Up: int64(a.up), Down: int64(a.down)},
@@ -74,7 +76,7 @@ func (a *app) openToAdd(ctx context.Context) (*vault.Session, error) {
 	return a.openWith(ctx, o)
 }
 
-func (a *app) openWith(ctx context.Context, o vault.Options) (*vault.Session, error) {
+func (a *app) openWith(ctx context.Context, o local.Options) (*vault.Session, error) {
 	h, err := home()
 	if err != nil {
 		return nil, err
@@ -84,31 +86,31 @@ func (a *app) openWith(ctx context.Context, o vault.Options) (*vault.Session, er
 		ref = os.Getenv(envVault)
 	}
 	name, err := h.Find(ref)
-	if errors.Is(err, vault.ErrNoVault) {
+	if errors.Is(err, local.ErrNoVault) {
 		err = fmt.Errorf("%w in %s", err, h.Dir)
 	}
 	if err != nil {
 		return nil, err
 	}
-	return h.Open(ctx, name, o)
+	return vault.Open(ctx, h, name, o)
 }
 
 // synced opens the vault and brings the view of it up to date.
-func (a *app) synced(ctx context.Context) (*vault.Session, vault.Standing, error) {
+func (a *app) synced(ctx context.Context) (*vault.Session, poll.Standing, error) {
 	return a.syncedWith(ctx, a.options())
 }
 
 // syncedToRead is synced for a command that only reads what is stored.
-func (a *app) syncedToRead(ctx context.Context) (*vault.Session, vault.Standing, error) {
+func (a *app) syncedToRead(ctx context.Context) (*vault.Session, poll.Standing, error) {
 	o := a.options()
 	o.Reads = true
 	return a.syncedWith(ctx, o)
 }
 
-func (a *app) syncedWith(ctx context.Context, o vault.Options) (*vault.Session, vault.Standing, error) {
+func (a *app) syncedWith(ctx context.Context, o local.Options) (*vault.Session, poll.Standing, error) {
 	s, err := a.openWith(ctx, o)
 	if err != nil {
-		return nil, vault.Standing{}, err
+		return nil, poll.Standing{}, err
 	}
 	st, err := s.Sync(ctx)
 	if err != nil {
@@ -120,7 +122,7 @@ func (a *app) syncedWith(ctx context.Context, o vault.Options) (*vault.Session, 
 }
 
 // warnStanding says what a reader has to know about how new its view is.
-func (a *app) warnStanding(st vault.Standing) {
+func (a *app) warnStanding(st poll.Standing) {
 	for _, lane := range st.Older {
 		a.warn("the members show an older head of lane %s than this machine has seen: somebody has gone back", lane)
 	}

@@ -12,11 +12,13 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
 
 func lsCommand(a *app) *cobra.Command {
-	var f vault.Filter
+	var f catalog.Filter
 	var long bool
 	c := &cobra.Command{
 		Use: "ls SNAP [PATH]", Short: "list the files in a snapshot", GroupID: groupMerchant, Args: between(1, 2),
@@ -62,14 +64,14 @@ func needPath(arg string) error {
 }
 
 // toRead finds the snapshot that a command reads, to get at the path sub in it.
-func toRead(ctx context.Context, s *vault.Session, ref, sub string, f vault.Filter) (vault.Snapshot, error) {
+func toRead(ctx context.Context, s *vault.Session, ref, sub string, f catalog.Filter) (catalog.Snapshot, error) {
 	if !s.Rights().CanRead() {
-		return vault.Snapshot{}, errMayNotRead()
+		return catalog.Snapshot{}, errMayNotRead()
 	}
 	f.Holds = sub
-	snap, err := s.Resolve(ctx, ref, f)
-	if errors.Is(err, vault.ErrNoSnapshot) {
-		if none := s.Unmatched(ctx, f); len(none) > 0 {
+	snap, err := s.Catalog.Resolve(ctx, ref, f)
+	if errors.Is(err, catalog.ErrNoSnapshot) {
+		if none := s.Catalog.Unmatched(ctx, f); len(none) > 0 {
 			err = fmt.Errorf("%w; none at all has %s", err, strings.Join(none, " or "))
 		}
 	}
@@ -77,28 +79,28 @@ func toRead(ctx context.Context, s *vault.Session, ref, sub string, f vault.Filt
 }
 
 // notInside says what a snapshot holds if a path is not in it.
-func notInside(err error, snap vault.Snapshot) error {
+func notInside(err error, snap catalog.Snapshot) error {
 	if !errors.Is(err, snapshot.ErrNotFound) {
 		return err
 	}
 	return withHint(err, exitFailed, fmt.Sprintf("snapshot %s holds %s; holdfast snapshots lists the others, and --path chooses among them", snap.ID()[:8], sourceText(snap)))
 }
 
-func errMayNotRead() error { return fmt.Errorf("%w: it may add and not read", vault.ErrNoRight) }
+func errMayNotRead() error { return fmt.Errorf("%w: it may add and not read", replica.ErrNoRight) }
 
 // view opens a snapshot for reading what is at sub. The function that it returns closes everything.
-func (a *app) view(ctx context.Context, ref, sub string, f vault.Filter) (*vault.View, func(), error) {
+func (a *app) view(ctx context.Context, ref, sub string, f catalog.Filter) (*catalog.View, func(), error) {
 	s, _, err := a.syncedToRead(ctx)
 	if err != nil {
 		return nil, nil, err
 	}
 	snap, err := toRead(ctx, s, ref, sub, f)
-	if err == nil && ref == vault.Latest && (sub == "/" || !snap.Holds(sub)) && len(f.Paths) == 0 {
+	if err == nil && ref == catalog.Latest && (sub == "/" || !snap.Holds(sub)) && len(f.Paths) == 0 {
 		a.tellOthers(ctx, s, snap)
 	}
 	if err == nil {
-		var v *vault.View
-		if v, err = s.Read(ctx, snap, nil); err == nil {
+		var v *catalog.View
+		if v, err = s.Catalog.Read(ctx, snap, nil); err == nil {
 			return v, func() { v.Close(); s.Close() }, nil
 		}
 	}

@@ -7,6 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/vault"
+	"holdfast/vault/news"
+	"holdfast/vault/requests"
 )
 
 func newsCommand(a *app) *cobra.Command {
@@ -23,20 +25,20 @@ func newsCommand(a *app) *cobra.Command {
 				return err
 			}
 			defer s.Close()
-			cases, err := s.Cases(c.Context())
+			cases, err := s.Requests.Cases(c.Context())
 			if err != nil {
 				return err
 			}
-			list, err := s.News(c.Context(), cases)
+			list, err := s.News.News(c.Context(), cases)
 			if all {
-				list, err = s.AllNews(c.Context(), cases), nil
+				list, err = s.News.AllNews(c.Context(), cases), nil
 			}
 			a.printNews(list)
 			if err != nil {
 				return err
 			}
 			if seen {
-				err = s.Seen(list)
+				err = s.News.Seen(list)
 			} else if len(list) > 0 && !all {
 				a.say("next: holdfast news --seen, once you have looked")
 			}
@@ -48,7 +50,7 @@ func newsCommand(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) printNews(list []vault.News) {
+func (a *app) printNews(list []news.News) {
 	for _, n := range list {
 		if a.json {
 			a.emit(newsJSON(n))
@@ -61,7 +63,7 @@ func (a *app) printNews(list []vault.News) {
 	}
 }
 
-func newsTime(n vault.News) string {
+func newsTime(n news.News) string {
 	if n.Time.IsZero() {
 		return "                   "
 	}
@@ -73,8 +75,8 @@ const mostNews = 5
 
 // tellNews shows what people have not acknowledged yet, beside what a command is for. It
 // returns all of that, and nil if it cannot be seen.
-func (a *app) tellNews(ctx context.Context, s *vault.Session) []vault.News {
-	cases, err := s.Cases(ctx)
+func (a *app) tellNews(ctx context.Context, s *vault.Session) []news.News {
+	cases, err := s.Requests.Cases(ctx)
 	if err != nil {
 		a.warn("whether somebody asks to delete something cannot be seen: %v", err)
 		return nil
@@ -82,8 +84,8 @@ func (a *app) tellNews(ctx context.Context, s *vault.Session) []vault.News {
 	return a.tellNewsOf(ctx, s, cases)
 }
 
-func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []vault.Case) []vault.News {
-	list, err := s.News(ctx, cases)
+func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests.Case) []news.News {
+	list, err := s.News.News(ctx, cases)
 	if err != nil {
 		a.warn("%v", err)
 	}
@@ -101,5 +103,5 @@ func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []vault.Ca
 	if len(list) > 0 {
 		a.say("next: holdfast news --seen, once you have looked")
 	}
-	return append([]vault.News{}, list...)
+	return append([]news.News{}, list...)
 }

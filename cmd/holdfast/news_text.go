@@ -8,11 +8,12 @@ import (
 	"time"
 
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/news"
+	"holdfast/vault/requests"
 )
 
 // newsText says in one sentence what has happened, and what can be done about it.
-func newsText(n vault.News) string {
+func newsText(n news.News) string {
 	text := whatHappened(n)
 	if next := nextStep(n); next != "" {
 		text += "; " + next
@@ -20,28 +21,28 @@ func newsText(n vault.News) string {
 	return text
 }
 
-func whatHappened(n vault.News) string {
+func whatHappened(n news.News) string {
 	switch n.Kind {
-	case vault.NewsCharter:
+	case news.NewsCharter:
 		return fmt.Sprintf("charter %d is in force: %s", n.Charter.Number, strings.Join(changes(n.Before, n.Charter), ", "))
-	case vault.NewsEnrolled:
+	case news.NewsEnrolled:
 		return named("device", n.Who) + " was enrolled, or given other rights"
-	case vault.NewsRevoked:
+	case news.NewsRevoked:
 		return named("device", n.Who) + " was revoked"
 	}
 	what := fmt.Sprintf("request %s (%s)", n.Case.ID()[:8], subject(*n.Case))
 	switch n.Kind {
-	case vault.NewsRequest:
+	case news.NewsRequest:
 		return asked(*n.Case, n.Charter)
-	case vault.NewsApproval:
+	case news.NewsApproval:
 		return n.Who + " has approved " + what
-	case vault.NewsVeto:
+	case news.NewsVeto:
 		return n.Who + " has vetoed " + what
-	case vault.NewsUndone:
+	case news.NewsUndone:
 		return what + " was carried out and taken back"
-	case vault.NewsRelease:
+	case news.NewsRelease:
 		return fmt.Sprintf("%s was carried out: what it deletes is gone for good after %s", what, n.Until.Format(time.DateTime))
-	case vault.NewsLastLook:
+	case news.NewsLastLook:
 		if len(n.Case.Releases) > 0 {
 			return fmt.Sprintf("LAST LOOK: what %s deletes is gone for good after %s", what, n.Until.Format(time.DateTime))
 		}
@@ -58,7 +59,7 @@ func named(what, name string) string {
 }
 
 // nextStep is the command that stops or undoes what is still open.
-func nextStep(n vault.News) string {
+func nextStep(n news.News) string {
 	switch {
 	case !n.Open:
 		return ""
@@ -131,7 +132,7 @@ func changes(before, after ledger.Charter) (all []string) {
 
 // wanted lists what the charter would change that a request is for: who approves or vetoes it
 // has to know. None for other requests, and for one that is void.
-func wanted(k vault.Case, ch ledger.Charter) []string {
+func wanted(k requests.Case, ch ledger.Charter) []string {
 	next, ok := k.Successor(ch)
 	if !ok {
 		return nil
@@ -139,7 +140,7 @@ func wanted(k vault.Case, ch ledger.Charter) []string {
 	return changes(ch, next)
 }
 
-func newsJSON(n vault.News) map[string]any {
+func newsJSON(n news.News) map[string]any {
 	fields := map[string]any{
 		"message_type": "news", "id": n.ID, "kind": n.Kind, "who": n.Who, "open": n.Open, "charter": n.Charter.Number, "message": newsText(n),
 	}

@@ -162,12 +162,12 @@ func (a *app) get(ctx context.Context, cid ident.CID, output string) error {
 		return err
 	}
 	defer s.Close()
-	snap, err := s.FindObject(ctx, cid)
+	snap, err := s.Catalog.FindObject(ctx, cid)
 	if err != nil {
 		return err
 	}
 	count := &object.Counters{}
-	v, err := s.Read(ctx, snap, count)
+	v, err := s.Catalog.Read(ctx, snap, count)
 	if err != nil {
 		return err
 	}

@@ -17,8 +17,8 @@ import (
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 	"holdfast/p2p"
-	"holdfast/vault"
 	"holdfast/vault/guardian"
+	"holdfast/vault/local"
 )
 
 // This file holds how flags read the texts that people save: lists of addresses and keys,
@@ -160,19 +160,19 @@ func parseQuota(s string) (int64, error) {
 }
 
 // readKit reads a kit or words from a file; - is standard input.
-func (a *app) readKit(path string) (vault.Kit, error) {
+func (a *app) readKit(path string) (local.Kit, error) {
 	if path == "" {
-		return vault.Kit{}, usagef("--phrase-file is needed: a file with the kit or the 24 words, or - for standard input")
+		return local.Kit{}, usagef("--phrase-file is needed: a file with the kit or the 24 words, or - for standard input")
 	}
 	if path == "-" {
-		return vault.ReadKit(a.in)
+		return local.ReadKit(a.in)
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return vault.Kit{}, usage(err)
+		return local.Kit{}, usage(err)
 	}
 	defer f.Close()
-	return vault.ReadKit(f)
+	return local.ReadKit(f)
 }
 
 // warnModeless says that others who use this machine could read a key.

@@ -7,11 +7,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/receipt"
+	"holdfast/vault/replica"
 )
 
 // receiptFlags are the flags of `receipt`.
 type receiptFlags struct {
-	filter     vault.Filter
+	filter     catalog.Filter
 	brief      bool
 	checkpoint string
 	since      int64
@@ -59,7 +62,7 @@ func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 		return err
 	}
 	defer s.Close()
-	snap, err := s.Resolve(ctx, ref, f.filter)
+	snap, err := s.Catalog.Resolve(ctx, ref, f.filter)
 	if err != nil {
 		return err
 	}
@@ -68,10 +71,10 @@ func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 			return err
 		}
 	}
-	p, err := s.Receipt(ctx, snap, f.brief)
-	if errors.Is(err, vault.ErrTooMuch) {
+	p, err := s.Receipts.Issue(ctx, snap, f.brief)
+	if errors.Is(err, receipt.ErrTooMuch) {
 		a.warn("%v: the receipt is about what the snapshot brought alone", err)
-		p, err = s.Receipt(ctx, snap, true)
+		p, err = s.Receipts.Issue(ctx, snap, true)
 	}
 	if err != nil {
 		return err
@@ -86,11 +89,11 @@ func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 
 // writeCheckpoint writes the proof that the snapshot is in its lane's checkpoint, or
 // what a witness is sent.
-func (a *app) writeCheckpoint(s *vault.Session, snap vault.Snapshot, f receiptFlags) error {
+func (a *app) writeCheckpoint(s *vault.Session, snap catalog.Snapshot, f receiptFlags) error {
 	if snap.Link.Entry.Lane != s.Device() {
-		return withHint(vault.ErrNoRight, exitNoRight, "only the device that made the snapshot can sign its lane's checkpoint: "+snap.Device)
+		return withHint(replica.ErrNoRight, exitNoRight, "only the device that made the snapshot can sign its lane's checkpoint: "+snap.Device)
 	}
-	w, err := s.Witness()
+	w, err := s.Receipts.Witness()
 	if err != nil {
 		return err
 	}

@@ -7,7 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
 )
 
 func releaseCommand(a *app) *cobra.Command {
@@ -30,7 +31,7 @@ func releaseList(a *app) *cobra.Command {
 				return err
 			}
 			defer s.Close()
-			cases, err := s.Cases(c.Context())
+			cases, err := s.Requests.Cases(c.Context())
 			if err != nil {
 				return err
 			}
@@ -43,7 +44,7 @@ func releaseList(a *app) *cobra.Command {
 }
 
 // printCases prints a line for each case; without all only those that matter now.
-func (a *app) printCases(cases []vault.Case, ch ledger.Charter, all bool) {
+func (a *app) printCases(cases []requests.Case, ch ledger.Charter, all bool) {
 	open := 0
 	for _, k := range cases {
 		if k.State.Open() {
@@ -60,7 +61,7 @@ func (a *app) printCases(cases []vault.Case, ch ledger.Charter, all bool) {
 	a.say("%s open; next: holdfast release show REQUEST", plural(open, "request"))
 }
 
-func (a *app) printCase(k vault.Case, ch ledger.Charter) {
+func (a *app) printCase(k requests.Case, ch ledger.Charter) {
 	if a.json {
 		a.emit(caseJSON(k, ch))
 		return
@@ -76,7 +77,7 @@ func (a *app) printCase(k vault.Case, ch ledger.Charter) {
 }
 
 // subject says what a request is about.
-func subject(k vault.Case) string {
+func subject(k requests.Case) string {
 	switch {
 	case k.Request.Rescues():
 		return "new vote keys without the votes that are lost"
@@ -87,7 +88,7 @@ func subject(k vault.Case) string {
 }
 
 // asker says who made a request, as far as the charter tells.
-func asker(k vault.Case, ch ledger.Charter) string {
+func asker(k requests.Case, ch ledger.Charter) string {
 	if k.Request.By == ch.Owner {
 		return "the owner"
 	}
@@ -104,7 +105,7 @@ func releaseShow(a *app) *cobra.Command {
 				return err
 			}
 			defer s.Close()
-			k, err := s.Case(c.Context(), args[0])
+			k, err := s.Requests.Case(c.Context(), args[0])
 			if err != nil {
 				return err
 			}
@@ -114,7 +115,7 @@ func releaseShow(a *app) *cobra.Command {
 	}
 }
 
-func (a *app) showCase(k vault.Case, ch ledger.Charter, unfinished []vault.Unfinished) {
+func (a *app) showCase(k requests.Case, ch ledger.Charter, unfinished []replica.Unfinished) {
 	if a.json {
 		fields := caseJSON(k, ch)
 		fields["unfinished"] = unfinishedJSON(unfinished)
@@ -159,7 +160,7 @@ func (a *app) showCase(k vault.Case, ch ledger.Charter, unfinished []vault.Unfin
 	}
 }
 
-func coolsUntil(k vault.Case, ch ledger.Charter) (time.Time, bool) {
+func coolsUntil(k requests.Case, ch ledger.Charter) (time.Time, bool) {
 	cooling := ch.Terms().Cooling
 	if k.Request.Rescues() {
 		cooling = ch.RescueWait()
@@ -168,14 +169,14 @@ func coolsUntil(k vault.Case, ch ledger.Charter) (time.Time, bool) {
 }
 
 // whoMayVeto says what can still be done against a request.
-func whoMayVeto(k vault.Case, ch ledger.Charter) string {
+func whoMayVeto(k requests.Case, ch ledger.Charter) string {
 	if len(ch.Guardians) > 0 {
 		return "any guardian can veto until it is carried out: holdfast guardian veto " + k.ID()[:8] + " --key FILE"
 	}
 	return "the owner and every device with full rights can veto until it is carried out: holdfast release veto " + k.ID()[:8]
 }
 
-func caseJSON(k vault.Case, ch ledger.Charter) map[string]any {
+func caseJSON(k requests.Case, ch ledger.Charter) map[string]any {
 	fields := map[string]any{
 		"message_type": "release", "request": k.ID(), "short_id": k.ID()[:8], "kind": k.Request.Kind, "state": k.State, "why": k.Why,
 		"by": k.Request.By.String(), "owner": k.Request.By == ch.Owner, "reason": k.Request.Reason, "time": ledger.Time(k.Request.Clock),
@@ -201,7 +202,7 @@ func caseJSON(k vault.Case, ch ledger.Charter) map[string]any {
 	return fields
 }
 
-func voicesJSON(voices []vault.Voice) []map[string]any {
+func voicesJSON(voices []requests.Voice) []map[string]any {
 	out := []map[string]any{}
 	for _, v := range voices {
 		out = append(out, map[string]any{"name": v.Name, "key": v.Key.String(), "time": v.Time, "members": v.Kept})

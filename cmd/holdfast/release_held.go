@@ -3,11 +3,11 @@ package main
 import (
 	"time"
 
-	"holdfast/vault"
+	"holdfast/vault/replica"
 )
 
 // printUnfinished says what may keep segments from being released, and what ends that.
-func (a *app) printUnfinished(list []vault.Unfinished) {
+func (a *app) printUnfinished(list []replica.Unfinished) {
 	for _, u := range list {
 		since := "at an unknown time"
 		if !u.Since.IsZero() {
@@ -23,7 +23,7 @@ func (a *app) printUnfinished(list []vault.Unfinished) {
 	}
 }
 
-func unfinishedJSON(list []vault.Unfinished) []map[string]any {
+func unfinishedJSON(list []replica.Unfinished) []map[string]any {
 	out := []map[string]any{}
 	for _, u := range list {
 		fields := map[string]any{"device": u.Device.String(), "name": u.Name, "revoked": u.Revoked, "entry": u.Entry.Hex(), "members": u.Members}

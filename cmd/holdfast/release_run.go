@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/requests"
 )
 
 func releaseRun(a *app) *cobra.Command {
@@ -27,7 +28,7 @@ func releaseRun(a *app) *cobra.Command {
 			defer s.Close()
 			named := map[ident.CID]bool{}
 			for _, ref := range args {
-				k, err := s.Case(c.Context(), ref)
+				k, err := s.Requests.Case(c.Context(), ref)
 				if err != nil {
 					return err
 				}
@@ -37,27 +38,27 @@ func releaseRun(a *app) *cobra.Command {
 				named[k.Request.CID()] = true
 			}
 			if len(args) > 0 {
-				return a.runAll(c.Context(), s, func(k vault.Case) bool { return named[k.Request.CID()] })
+				return a.runAll(c.Context(), s, func(k requests.Case) bool { return named[k.Request.CID()] })
 			}
 			if err := a.runLeftover(c.Context(), s); err != nil {
 				return err
 			}
-			return a.runAll(c.Context(), s, func(k vault.Case) bool { return k.State != ledger.StateCertified })
+			return a.runAll(c.Context(), s, func(k requests.Case) bool { return k.State != ledger.StateCertified })
 		},
 	}
 }
 
 // runLeftover releases what requests that were carried out have freed together.
 func (a *app) runLeftover(ctx context.Context, s *vault.Session) error {
-	cases, err := s.Cases(ctx)
+	cases, err := s.Requests.Cases(ctx)
 	if err != nil {
 		return err
 	}
-	k, ok := vault.Leftover(cases)
+	k, ok := requests.Leftover(cases)
 	if !ok {
 		return nil
 	}
-	done, err := s.CarryOut(ctx, k)
+	done, err := s.Requests.CarryOut(ctx, k)
 	if a.json {
 		a.printCarried(done, k)
 	} else if len(done.Releases) > 0 {
@@ -71,7 +72,7 @@ var errWaiting = errors.New("not deleted")
 
 // runAll carries out the requests that have passed, of those that are meant. What others
 // wait for is an error.
-func (a *app) runAll(ctx context.Context, s *vault.Session, meant func(vault.Case) bool) error {
+func (a *app) runAll(ctx context.Context, s *vault.Session, meant func(requests.Case) bool) error {
 	waiting, err := a.carryOut(ctx, s, meant)
 	if err != nil || len(waiting) == 0 {
 		return err
@@ -81,8 +82,8 @@ func (a *app) runAll(ctx context.Context, s *vault.Session, meant func(vault.Cas
 
 // carryOut carries out the requests that have passed, of those that are meant, and returns
 // those that wait. One that fails does not keep the others from being carried out.
-func (a *app) carryOut(ctx context.Context, s *vault.Session, meant func(vault.Case) bool) (waiting []vault.Case, err error) {
-	cases, err := s.Cases(ctx)
+func (a *app) carryOut(ctx context.Context, s *vault.Session, meant func(requests.Case) bool) (waiting []requests.Case, err error) {
+	cases, err := s.Requests.Cases(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -90,7 +91,7 @@ func (a *app) carryOut(ctx context.Context, s *vault.Session, meant func(vault.C
 		switch {
 		case !meant(k) || k.Request.Kind == ledger.RequestCharter:
 		case k.State == ledger.StatePassed || k.State == ledger.StateCertified:
-			done, failed := s.CarryOut(ctx, k)
+			done, failed := s.Requests.CarryOut(ctx, k)
 			a.printCarried(done, k)
 			if err = errors.Join(err, failed); ctx.Err() != nil {
 				return waiting, err
@@ -104,11 +105,11 @@ func (a *app) carryOut(ctx context.Context, s *vault.Session, meant func(vault.C
 }
 
 // waitsFor says why a request is not carried out.
-func waitsFor(k vault.Case) error {
+func waitsFor(k requests.Case) error {
 	return fmt.Errorf("%w: request %.8s is %s: %s", errWaiting, k.ID(), k.State, k.Why)
 }
 
-func (a *app) printCarried(done vault.Carried, k vault.Case) {
+func (a *app) printCarried(done requests.Carried, k requests.Case) {
 	if len(done.Releases) == 0 {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/requests"
 )
 
 // keyFlags are how somebody says who they are: a guardian with a key file, or the owner
@@ -32,7 +33,7 @@ func (a *app) keyOf(s *vault.Session, f keyFlags) (ident.PrivateKey, error) {
 }
 
 // speak finds the request and the key, and lets do say something with it.
-func (a *app) speak(ctx context.Context, ref string, f keyFlags, do func(*vault.Session, vault.Case, ident.PrivateKey) error) error {
+func (a *app) speak(ctx context.Context, ref string, f keyFlags, do func(*vault.Session, requests.Case, ident.PrivateKey) error) error {
 	s, _, err := a.synced(ctx)
 	if err != nil {
 		return err
@@ -42,7 +43,7 @@ func (a *app) speak(ctx context.Context, ref string, f keyFlags, do func(*vault.
 	if err != nil {
 		return err
 	}
-	k, err := s.Case(ctx, ref)
+	k, err := s.Requests.Case(ctx, ref)
 	if err != nil {
 		return err
 	}
@@ -56,8 +57,8 @@ func releaseOpine(a *app, stance ledger.Stance) *cobra.Command {
 		Long:    longOf(stance),
 		Example: "  holdfast release " + string(stance) + " 1a2b3c4d --key anna.key",
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.speak(c.Context(), args[0], f, func(s *vault.Session, k vault.Case, key ident.PrivateKey) error {
-				kept, err := s.Opine(c.Context(), k, stance, key)
+			return a.speak(c.Context(), args[0], f, func(s *vault.Session, k requests.Case, key ident.PrivateKey) error {
+				kept, err := s.Requests.Opine(c.Context(), k, stance, key)
 				if err == nil {
 					a.printOpinion(k, stance, kept)
 				}
@@ -83,7 +84,7 @@ func longOf(stance ledger.Stance) string {
 	return "Signs that you do not agree: one veto of a guardian ends a request. In a vault without\nguardians the owner and every device with full rights can veto."
 }
 
-func (a *app) printOpinion(k vault.Case, stance ledger.Stance, kept int) {
+func (a *app) printOpinion(k requests.Case, stance ledger.Stance, kept int) {
 	if a.json {
 		a.emit(map[string]any{"message_type": "opinion", "request": k.ID(), "stance": stance, "members": kept})
 		return
@@ -101,8 +102,8 @@ func releaseUndo(a *app) *cobra.Command {
 			"quorum has agreed.",
 		Example: "  holdfast release undo 1a2b3c4d\n  holdfast release undo 1a2b3c4d --key anna.key",
 		RunE: func(c *cobra.Command, args []string) error {
-			return a.speak(c.Context(), args[0], f, func(s *vault.Session, k vault.Case, key ident.PrivateKey) error {
-				n, err := s.Undo(c.Context(), k, key)
+			return a.speak(c.Context(), args[0], f, func(s *vault.Session, k requests.Case, key ident.PrivateKey) error {
+				n, err := s.Requests.Undo(c.Context(), k, key)
 				if err == nil {
 					a.printUndone(k, n)
 				}
@@ -114,7 +115,7 @@ func releaseUndo(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) printUndone(k vault.Case, releases int) {
+func (a *app) printUndone(k requests.Case, releases int) {
 	if a.json {
 		a.emit(map[string]any{"message_type": "undone", "request": k.ID(), "releases": releases})
 		return

@@ -13,13 +13,15 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/object"
+	"holdfast/vault/poll"
 	"holdfast/vault/snapshot"
 )
 
 // restoreFlags are how a restore was typed.
 type restoreFlags struct {
-	filter           vault.Filter
+	filter           catalog.Filter
 	options          snapshot.RestoreOptions
 	include, exclude []string
 	overwrite        string
@@ -79,7 +81,7 @@ func (f *restoreFlags) read(arg string) error {
 	if err := needPath(arg); err != nil {
 		return err
 	}
-	if f.allHosts && arg != vault.Latest {
+	if f.allHosts && arg != catalog.Latest {
 		return usagef("--all-hosts goes with latest, not with %q", arg)
 	}
 	if f.allHosts && o.Delete {
@@ -112,7 +114,7 @@ type restoring struct {
 	*app
 	flags    restoreFlags
 	session  *vault.Session
-	standing vault.Standing
+	standing poll.Standing
 	end      restoreEnd
 
 	// missing are the paths that could not be restored, by the folder of their host. It is nil
@@ -154,31 +156,31 @@ func (r *restoring) named(ctx context.Context, arg string) error {
 	if !r.json {
 		r.printf("%s\n", whose(snap))
 	}
-	if ref == vault.Latest && (sub == "/" || !snap.Holds(sub)) && len(r.flags.filter.Paths) == 0 {
+	if ref == catalog.Latest && (sub == "/" || !snap.Holds(sub)) && len(r.flags.filter.Paths) == 0 {
 		r.tellOthers(ctx, r.session, snap)
 	}
-	r.end.lacks = ref == vault.Latest && lacksWanted(snap, sub, r.flags.options)
+	r.end.lacks = ref == catalog.Latest && lacksWanted(snap, sub, r.flags.options)
 	return r.one(ctx, snap, sub, r.flags.options)
 }
 
 // whose says which device made a snapshot, and when. The host is what the device says.
-func whose(snap vault.Snapshot) string {
+func whose(snap catalog.Snapshot) string {
 	return fmt.Sprintf("snapshot %s of device %s, host %s, made at %s", snap.ID()[:8], snap.Device, snap.Info.Host, snap.Link.Time.Format(time.DateTime))
 }
 
 // one restores a snapshot, or what is in sub.
-func (r *restoring) one(ctx context.Context, snap vault.Snapshot, sub string, o snapshot.RestoreOptions) error {
+func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) error {
 	start := time.Now()
 	if err := mayDelete(snap, o); err != nil {
 		return err
 	}
 	count, files := &object.Counters{}, &snapshot.Counters{}
-	v, err := r.session.Read(ctx, snap, count)
+	v, err := r.session.Catalog.Read(ctx, snap, count)
 	if err != nil {
 		return err
 	}
 	defer v.Close()
-	o.Check, o.Sync = r.session.CheckChunk, true
+	o.Check, o.Sync = r.session.Content.CheckChunk, true
 	o.Paths, o.Omitted = pathTexts(snap.Info.Paths), snap.Info.Omitted
 	for _, u := range snap.Info.Unread {
 		o.Unread = append(o.Unread, string(u.Path))
@@ -212,7 +214,7 @@ func (r *restoring) one(ctx context.Context, snap vault.Snapshot, sub string, o 
 }
 
 // mayDelete refuses to delete by a snapshot that lacks files which were there.
-func mayDelete(snap vault.Snapshot, o snapshot.RestoreOptions) error {
+func mayDelete(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 	info := snap.Info
 	switch {
 	case !o.Delete:
@@ -245,7 +247,7 @@ func (r *restoring) everything(ctx context.Context) error {
 	if !r.session.Rights().CanRead() {
 		return errMayNotRead()
 	}
-	newest, closed, err := r.session.Newest(ctx, r.flags.filter)
+	newest, closed, err := r.session.Catalog.Newest(ctx, r.flags.filter)
 	if err != nil {
 		return err
 	}
@@ -254,7 +256,7 @@ func (r *restoring) everything(ctx context.Context) error {
 		r.warn("not restored: the last snapshot of device %s, %.8s, is closed to this machine: %v", snap.Device, snap.ID(), snap.Closed)
 		r.end.failed++
 	}
-	begun, err := r.session.OnlyPartial(ctx, r.flags.filter)
+	begun, err := r.session.Catalog.OnlyPartial(ctx, r.flags.filter)
 	if err != nil {
 		return err
 	}
@@ -263,11 +265,11 @@ func (r *restoring) everything(ctx context.Context) error {
 		r.end.failed++
 	}
 	if len(newest) == 0 {
-		return fmt.Errorf("%w: there is none to restore", vault.ErrNoSnapshot)
+		return fmt.Errorf("%w: there is none to restore", catalog.ErrNoSnapshot)
 	}
 	all := newest
 	if f := r.flags.filter; len(f.Devices)+len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 { // what is left out has its folder, too
-		if all, _, err = r.session.Newest(ctx, vault.Filter{}); err != nil {
+		if all, _, err = r.session.Catalog.Newest(ctx, catalog.Filter{}); err != nil {
 			return err
 		}
 	}
@@ -292,7 +294,7 @@ func (r *restoring) everything(ctx context.Context) error {
 		if !r.json {
 			r.printf("%s: %s\n", fileName(o.Target), whose(snap))
 		}
-		r.session.WarnEmptied(snap)
+		r.session.Catalog.WarnEmptied(snap)
 		r.end.lacks = r.end.lacks || lacksWanted(snap, "/", o)
 		return r.one(ctx, snap, "/", o)
 	})

@@ -14,17 +14,18 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
 )
 
 // maxOthers is how many other sources are named beside the latest snapshot.
 const maxOthers = 5
 
 // tellOthers says what else the vault holds than the snapshot that was taken for the latest.
-func (a *app) tellOthers(ctx context.Context, s *vault.Session, taken vault.Snapshot) {
+func (a *app) tellOthers(ctx context.Context, s *vault.Session, taken catalog.Snapshot) {
 	if a.quiet || a.json {
 		return // nobody reads it, and it opens every snapshot
 	}
-	newest, _, err := s.Newest(ctx, vault.Filter{})
+	newest, _, err := s.Catalog.Newest(ctx, catalog.Filter{})
 	if err != nil {
 		return // the command says so if it cannot go on
 	}
@@ -34,7 +35,7 @@ func (a *app) tellOthers(ctx context.Context, s *vault.Session, taken vault.Snap
 			others = append(others, fmt.Sprintf("%s of host %s (%s)", sourceText(snap), snap.Info.Host, snap.Link.Time.Format(time.DateTime)))
 		}
 	}
-	begun, _ := s.OnlyPartial(ctx, vault.Filter{}) // an error has ended this above
+	begun, _ := s.Catalog.OnlyPartial(ctx, catalog.Filter{}) // an error has ended this above
 	for _, snap := range begun {
 		others = append(others, fmt.Sprintf("%s of host %s (never finished, as partial snapshot %.8s)", sourceText(snap), snap.Info.Host, snap.ID()))
 	}
@@ -47,7 +48,7 @@ func (a *app) tellOthers(ctx context.Context, s *vault.Session, taken vault.Snap
 	a.say("this is the latest of %s; the vault also holds %s. --path chooses one, restore --all-hosts takes the newest of each", sourceText(taken), strings.Join(others, ", "))
 }
 
-func sameSource(a, b vault.Snapshot) bool {
+func sameSource(a, b catalog.Snapshot) bool {
 	if a.Info.Within && a.Link.Entry.Source != b.Link.Entry.Source {
 		return false // another list
 	}
@@ -55,7 +56,7 @@ func sameSource(a, b vault.Snapshot) bool {
 }
 
 // sourceText names what was backed up in a few words.
-func sourceText(snap vault.Snapshot) string {
+func sourceText(snap catalog.Snapshot) string {
 	paths := snap.Names()
 	if len(paths) > 2 {
 		paths = append(paths[:2:2], fmt.Sprintf("%d more", len(paths)-2))
@@ -67,7 +68,7 @@ func sourceText(snap vault.Snapshot) string {
 // say that they are the same host, each has its key in the name, and so has a source whose path
 // differs in case alone from another's: none writes into another's folder, on any disk. The same
 // sources get the same folders in every run, whichever was backed up last.
-func hostFolders(snaps, all []vault.Snapshot) []string {
+func hostFolders(snaps, all []catalog.Snapshot) []string {
 	devices := map[string]map[ident.PublicKey]bool{} // by the folder's name in lower case
 	for _, snap := range slices.Concat(snaps, all) {
 		name := strings.ToLower(hostFolder(snap.Info.Host))
@@ -94,7 +95,7 @@ func hostFolders(snaps, all []vault.Snapshot) []string {
 }
 
 // bySource returns the places of snapshots in an order that does not depend on when they were made.
-func bySource(snaps []vault.Snapshot) []int {
+func bySource(snaps []catalog.Snapshot) []int {
 	order := make([]int, len(snaps))
 	for i := range order {
 		order[i] = i
@@ -108,7 +109,7 @@ func bySource(snaps []vault.Snapshot) []int {
 }
 
 // takeFolder reports whether a snapshot can be restored into a folder beside what is there.
-func takeFolder(taken map[string]string, name string, snap vault.Snapshot) bool {
+func takeFolder(taken map[string]string, name string, snap catalog.Snapshot) bool {
 	claims := map[string]string{strings.ToLower(name): snap.Link.Entry.Lane.String() + "\x00" + snap.Info.Host}
 	for _, p := range pathTexts(snap.Info.Paths) {
 		for at := p; at != "/" && at != "."; at = path.Dir(at) {

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -18,8 +18,8 @@ import (
 // No device gets at another's folder by what it calls its host.
 func TestHostFolders(t *testing.T) {
 	a, b := ledgertest.Key("a").Public(), ledgertest.Key("b").Public()
-	of := func(lane int, host string, paths ...string) vault.Snapshot {
-		s := vault.Snapshot{Info: snapshot.Snapshot{Host: host}}
+	of := func(lane int, host string, paths ...string) catalog.Snapshot {
+		s := catalog.Snapshot{Info: snapshot.Snapshot{Host: host}}
 		for _, p := range paths {
 			s.Info.Paths = append(s.Info.Paths, []byte(p))
 		}
@@ -29,7 +29,7 @@ func TestHostFolders(t *testing.T) {
 		}
 		return s
 	}
-	all := []vault.Snapshot{of(0, "db"), of(0, "web"), of(1, "DB"), of(0, "../x"), of(0, ""), of(0, ".."), of(1, "a/b"),
+	all := []catalog.Snapshot{of(0, "db"), of(0, "web"), of(1, "DB"), of(0, "../x"), of(0, ""), of(0, ".."), of(1, "a/b"),
 		of(0, "web", "/srv/shop"), of(0, "web", "/SRV"), of(0, "web", "/srv"), of(1, "a/b", "/srv")}
 	want := []string{"db-" + a.Short(), "web", "DB-" + b.Short(), "_x", "unnamed", "unnamed-" + a.Short(), "a_b", "web-" + a.Short(), "web", "web-" + a.Short(), "a_b"}
 	if got := hostFolders(all, nil); !slices.Equal(got, want) {
@@ -42,7 +42,7 @@ func TestHostFolders(t *testing.T) {
 		t.Errorf("in another order:\n%q, not\n%q", got, want)
 	}
 	// One device alone does not get the other's folder.
-	if got := hostFolders([]vault.Snapshot{of(0, "db")}, all); got[0] != "db-"+a.Short() {
+	if got := hostFolders([]catalog.Snapshot{of(0, "db")}, all); got[0] != "db-"+a.Short() {
 		t.Errorf("one of two: %q", got)
 	}
 }
@@ -50,8 +50,8 @@ func TestHostFolders(t *testing.T) {
 // A list of files is told apart from the folder that it lies in, and from another list there: the
 // latest of one does not stand for the others.
 func TestListIsAnotherSource(t *testing.T) {
-	of := func(source byte, within bool) vault.Snapshot {
-		s := vault.Snapshot{Info: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/srv")}, Within: within}}
+	of := func(source byte, within bool) catalog.Snapshot {
+		s := catalog.Snapshot{Info: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/srv")}, Within: within}}
 		s.Link.Entry.Source = [16]byte{source}
 		return s
 	}

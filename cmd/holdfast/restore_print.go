@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"holdfast/seal"
-	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -19,7 +19,7 @@ var errNotRestored = errors.New("some files could not be restored; they are list
 
 // restored is what there is to say of one snapshot.
 type restored struct {
-	snap  vault.Snapshot
+	snap  catalog.Snapshot
 	sum   snapshot.Summary
 	count *object.Counters
 	dry   bool

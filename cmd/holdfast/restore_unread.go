@@ -5,13 +5,13 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
 
 // tellUnread says what a snapshot lacks of what was wanted from it, for the backup could not read
 // it: the last backup before a disk has failed lacks most, and earlier ones have it.
-func (a *app) tellUnread(snap vault.Snapshot, sub string, o snapshot.RestoreOptions) {
+func (a *app) tellUnread(snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) {
 	if snap.Info.Partial {
 		a.warn("snapshot %.8s is partial: it lacks what its backup had not finished yet; holdfast snapshots lists the others", snap.ID())
 	}
@@ -44,7 +44,7 @@ func unreadIn(info snapshot.Snapshot, sub string, o snapshot.RestoreOptions) (co
 
 // lacksWanted reports whether a folder was empty when the snapshot was made, and held files before,
 // that is wanted, or has in it what is.
-func lacksWanted(snap vault.Snapshot, sub string, o snapshot.RestoreOptions) bool {
+func lacksWanted(snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) bool {
 	return slices.ContainsFunc(snap.Info.Emptied, func(p []byte) bool {
 		at := snapshot.PathIn(string(p))
 		rel, in := strings.CutPrefix(at, strings.TrimSuffix(sub, "/"))
@@ -56,7 +56,7 @@ func lacksWanted(snap vault.Snapshot, sub string, o snapshot.RestoreOptions) boo
 }
 
 // tellLink says that what was named is a link in the snapshot, and where its files are.
-func (a *app) tellLink(snap vault.Snapshot, sub, target string) {
+func (a *app) tellLink(snap catalog.Snapshot, sub, target string) {
 	if target == "" {
 		return
 	}

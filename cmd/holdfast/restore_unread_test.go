@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
 
@@ -44,7 +44,7 @@ func TestPartialIsTold(t *testing.T) {
 	for _, partial := range []bool{true, false} {
 		a, _, errs := testApp()
 		a.quiet = true
-		a.tellUnread(vault.Snapshot{Info: snapshot.Snapshot{Partial: partial}}, "/", snapshot.RestoreOptions{})
+		a.tellUnread(catalog.Snapshot{Info: snapshot.Snapshot{Partial: partial}}, "/", snapshot.RestoreOptions{})
 		if told := strings.Contains(errs.String(), "is partial"); told != partial {
 			t.Errorf("partial %v: %q", partial, errs)
 		}
@@ -53,7 +53,7 @@ func TestPartialIsTold(t *testing.T) {
 
 // A disk that was not mounted is missing from the latest snapshot also if patterns choose it.
 func TestChosenPathIsLacking(t *testing.T) {
-	snap := vault.Snapshot{Info: snapshot.Snapshot{Emptied: [][]byte{[]byte("/mnt/photos")}}}
+	snap := catalog.Snapshot{Info: snapshot.Snapshot{Emptied: [][]byte{[]byte("/mnt/photos")}}}
 	for _, c := range []struct {
 		sub, include, exclude string
 		want                  bool
@@ -83,7 +83,7 @@ func TestLinkIsTold(t *testing.T) {
 	for target, want := range map[string]string{"": "", "releases/42": ":/srv/releases/42\n", "/data/shop": ":/data/shop\n"} {
 		a, _, errs := testApp()
 		a.quiet = true
-		a.tellLink(vault.Snapshot{}, "/srv/current", target)
+		a.tellLink(catalog.Snapshot{}, "/srv/current", target)
 		if got := errs.String(); !strings.HasSuffix(got, want) || (got == "") != (want == "") {
 			t.Errorf("%q: %q", target, got)
 		}

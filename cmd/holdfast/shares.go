@@ -6,12 +6,13 @@ import (
 	"time"
 
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/requests"
+	"holdfast/vault/status"
 )
 
 // printShares says which guardians have confirmed that they have their shares, for the
 // shares of the charter in force, and how long ago.
-func (a *app) printShares(ch ledger.Charter, st vault.Status) {
+func (a *app) printShares(ch ledger.Charter, st status.Status) {
 	if len(ch.Secret) == 0 {
 		return
 	}
@@ -32,7 +33,7 @@ func (a *app) printShares(ch ledger.Charter, st vault.Status) {
 
 // shares says in one line how many guardians have confirmed their shares, and names
 // those who have not.
-func shares(ch ledger.Charter, all []vault.Confirmed) string {
+func shares(ch ledger.Charter, all []requests.Confirmed) string {
 	silent := unconfirmed(all)
 	text := fmt.Sprintf("shares: %d of %s confirmed", len(all)-len(silent), plural(len(all), "guardian"))
 	if len(silent) == 0 {
@@ -46,7 +47,7 @@ func shares(ch ledger.Charter, all []vault.Confirmed) string {
 }
 
 // unconfirmed names those who have not confirmed the shares of today.
-func unconfirmed(all []vault.Confirmed) []string {
+func unconfirmed(all []requests.Confirmed) []string {
 	names := []string{}
 	for _, g := range all {
 		if g.Time.IsZero() {
@@ -57,7 +58,7 @@ func unconfirmed(all []vault.Confirmed) []string {
 }
 
 // sharesJSON has nothing where the charter gives nobody a share, or no member answers.
-func sharesJSON(ch ledger.Charter, st vault.Status) map[string]any {
+func sharesJSON(ch ledger.Charter, st status.Status) map[string]any {
 	if len(ch.Secret) == 0 || st.GuardiansErr != nil {
 		return nil
 	}
@@ -71,7 +72,7 @@ func sharesJSON(ch ledger.Charter, st vault.Status) map[string]any {
 }
 
 // confirmedJSON is one guardian. Without a confirmation there is no time.
-func confirmedJSON(g vault.Confirmed, now time.Time) map[string]any {
+func confirmedJSON(g requests.Confirmed, now time.Time) map[string]any {
 	fields := map[string]any{"name": g.Name, "key": g.Key.String(), "confirmed": !g.Time.IsZero(), "old": g.Old(now), "kept": g.Kept}
 	if !g.Time.IsZero() {
 		fields["time"], fields["age"] = g.Time, max(now.Sub(g.Time), 0).Seconds()

@@ -10,10 +10,12 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/replica"
 )
 
 // filterFlags are --device, --host, --path and --tag.
-func filterFlags(c *cobra.Command, f *vault.Filter) {
+func filterFlags(c *cobra.Command, f *catalog.Filter) {
 	c.Flags().StringSliceVar(&f.Devices, "device", nil, "only snapshots of this device, by its name or key")
 	c.Flags().StringSliceVar(&f.Hosts, "host", nil, "only snapshots of this host")
 	c.Flags().StringArrayVar(&f.Paths, "path", nil, "only snapshots of this path")
@@ -21,7 +23,7 @@ func filterFlags(c *cobra.Command, f *vault.Filter) {
 }
 
 func snapshotsCommand(a *app) *cobra.Command {
-	var f vault.Filter
+	var f catalog.Filter
 	c := &cobra.Command{
 		Use: "snapshots", Short: "list what the vault holds", GroupID: groupMerchant, Args: exactly(0),
 		Long: "Lists the snapshots, oldest first. \"partial\" marks the checkpoints of backups: each holds the\n" +
@@ -34,7 +36,7 @@ func snapshotsCommand(a *app) *cobra.Command {
 				return err
 			}
 			defer s.Close()
-			all, err := s.Snapshots(c.Context(), f)
+			all, err := s.Catalog.Snapshots(c.Context(), f)
 			if err != nil {
 				return err
 			}
@@ -53,18 +55,18 @@ func snapshotsCommand(a *app) *cobra.Command {
 }
 
 // tellUnmatchedFilter names the hosts, paths and tags of a filter that no snapshot has.
-func tellUnmatchedFilter(ctx context.Context, s *vault.Session, f vault.Filter, tell func(string, ...any)) {
-	if none := s.Unmatched(ctx, f); len(none) > 0 {
+func tellUnmatchedFilter(ctx context.Context, s *vault.Session, f catalog.Filter, tell func(string, ...any)) {
+	if none := s.Catalog.Unmatched(ctx, f); len(none) > 0 {
 		tell("no snapshot has %s", strings.Join(none, " or "))
 	}
 }
 
-func (a *app) printSnapshot(s vault.Snapshot) {
+func (a *app) printSnapshot(s catalog.Snapshot) {
 	if a.json {
 		a.emit(snapshotJSON(s))
 		return
 	}
-	if errors.Is(s.Closed, vault.ErrNoRight) {
+	if errors.Is(s.Closed, replica.ErrNoRight) {
 		a.printf("%s  %s  %-12s  (this device may add and not read)\n", s.ID()[:8], s.Link.Time.Format(time.DateTime), s.Device)
 		return
 	}
@@ -88,7 +90,7 @@ func (a *app) printSnapshot(s vault.Snapshot) {
 }
 
 // closedLine says whose a snapshot is that this machine cannot open, and why not.
-func closedLine(s vault.Snapshot) string {
+func closedLine(s catalog.Snapshot) string {
 	at := "time unknown"
 	if !s.Link.Time.IsZero() {
 		at = s.Link.Time.Format(time.DateTime)
@@ -104,7 +106,7 @@ func pathTexts(paths [][]byte) []string {
 	return out
 }
 
-func snapshotJSON(s vault.Snapshot) map[string]any {
+func snapshotJSON(s catalog.Snapshot) map[string]any {
 	fields := map[string]any{
 		"message_type": "snapshot", "id": s.ID(), "short_id": s.ID()[:8], "time": s.Link.Time, "device": s.Device,
 		"lane": s.Link.Entry.Lane.String(), "height": s.Link.Entry.Height,

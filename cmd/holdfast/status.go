@@ -12,6 +12,10 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/poll"
+	"holdfast/vault/requests"
+	"holdfast/vault/status"
 )
 
 func statusCommand(a *app) *cobra.Command {
@@ -45,16 +49,16 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 		return err
 	}
 	defer s.Close()
-	cases, heard, err := s.CasesHeard(ctx)
+	cases, heard, err := s.Requests.CasesHeard(ctx)
 	blind := err != nil
 	if blind {
 		a.warn("whether somebody asks to delete something cannot be seen: %v", err)
 	}
-	st, err := s.Status(ctx, vault.StatusSamples)
+	st, err := s.Status(ctx, status.StatusSamples)
 	if err != nil {
 		return err
 	}
-	sources, seen := a.sources(ctx, s)
+	sources, seen := a.sources(ctx, s.Catalog)
 	a.printStatus(s, standing, st, cases, sources, verbose)
 	missing := a.warnSources(sources, st.Asked)
 	if metrics != "" {
@@ -95,7 +99,7 @@ func unseen(requests, sources bool) string {
 // attention is what --exit-code makes of a status. A request that was acknowledged waits all
 // the same; one that the charter itself lets pass does not wait for anybody. What was not looked
 // at is not well.
-func attention(unseen string, safe bool, cases []vault.Case, ch ledger.Charter, missing string) error {
+func attention(unseen string, safe bool, cases []requests.Case, ch ledger.Charter, missing string) error {
 	for _, k := range cases {
 		if k.State.Open() && k.Request.Kind != ledger.RequestExpiry {
 			return withHint(fmt.Errorf("%w: request %s (%s) is %s", errAttention, k.ID()[:8], subject(k), k.State), exitAttention, whoMayVeto(k, ch))
@@ -112,7 +116,7 @@ func attention(unseen string, safe bool, cases []vault.Case, ch ledger.Charter, 
 	return nil
 }
 
-func (a *app) printStatus(s *vault.Session, standing vault.Standing, st vault.Status, cases []vault.Case, sources []vault.Source, verbose bool) {
+func (a *app) printStatus(s *vault.Session, standing poll.Standing, st status.Status, cases []requests.Case, sources []catalog.Source, verbose bool) {
 	open := openCases(cases)
 	if a.json {
 		fields := statusJSON(st, standing)
@@ -153,8 +157,8 @@ func (a *app) printStatus(s *vault.Session, standing vault.Standing, st vault.St
 	}
 }
 
-func openCases(cases []vault.Case) []vault.Case {
-	var out []vault.Case
+func openCases(cases []requests.Case) []requests.Case {
+	var out []requests.Case
 	for _, k := range cases {
 		if k.State.Open() {
 			out = append(out, k)
@@ -182,7 +186,7 @@ func deletion(ch ledger.Charter) string {
 }
 
 // alarm says loudly that somebody asks for what destroys, or could.
-func alarm(k vault.Case, ch ledger.Charter) string {
+func alarm(k requests.Case, ch ledger.Charter) string {
 	text := "ATTENTION: " + asked(k, ch)
 	if k.Why != "" {
 		text += " (" + k.Why + ")"
@@ -191,7 +195,7 @@ func alarm(k vault.Case, ch ledger.Charter) string {
 }
 
 // asked says who asks for what, and how far that has come.
-func asked(k vault.Case, ch ledger.Charter) string {
+func asked(k requests.Case, ch ledger.Charter) string {
 	what := "delete " + plural(len(k.Request.Targets), "snapshot")
 	if k.Request.Kind == ledger.RequestCharter {
 		what = "lower the vault's protection"
@@ -205,7 +209,7 @@ func asked(k vault.Case, ch ledger.Charter) string {
 	return fmt.Sprintf("%s asks to %s; request %s is %s", asker(k, ch), what, k.ID()[:8], k.State)
 }
 
-func openJSON(open []vault.Case, ch ledger.Charter) []map[string]any {
+func openJSON(open []requests.Case, ch ledger.Charter) []map[string]any {
 	out := []map[string]any{}
 	for _, k := range open {
 		fields := caseJSON(k, ch)

@@ -6,12 +6,13 @@ import (
 	"testing"
 
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/poll"
 )
 
 type unreadSources struct{}
 
-func (unreadSources) Sources(context.Context) ([]vault.Source, error) { return nil, vault.ErrNetwork }
+func (unreadSources) Sources(context.Context) ([]catalog.Source, error) { return nil, poll.ErrNetwork }
 
 // What a status could not look at is no reason to end with 0.
 func TestUnseenIsNotWell(t *testing.T) {

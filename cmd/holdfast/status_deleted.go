@@ -4,11 +4,12 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/vault"
+	"holdfast/vault/requests"
+	"holdfast/vault/status"
 )
 
 // allDeleted says what is left to do in a vault whose snapshots were all deleted.
-func allDeleted(st vault.Status) string {
+func allDeleted(st status.Status) string {
 	text := "every snapshot was deleted"
 	last := st.Deleted[0]
 	if !st.InTrash() {
@@ -30,7 +31,7 @@ func allDeleted(st vault.Status) string {
 }
 
 // whoDeleted says when and by which request the last snapshots were deleted.
-func whoDeleted(all []vault.Deletion) string {
+func whoDeleted(all []requests.Deletion) string {
 	last := all[0]
 	text := fmt.Sprintf("%s by request %.8s", plural(last.Snapshots, "snapshot"), last.Request.Hex())
 	if !last.At.IsZero() {
@@ -42,7 +43,7 @@ func whoDeleted(all []vault.Deletion) string {
 	return text
 }
 
-func deletedJSON(all []vault.Deletion) []map[string]any {
+func deletedJSON(all []requests.Deletion) []map[string]any {
 	out := []map[string]any{}
 	for _, d := range all {
 		fields := map[string]any{"request": d.Request.Hex(), "snapshots": d.Snapshots}

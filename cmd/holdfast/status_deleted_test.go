@@ -7,7 +7,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
+	"holdfast/vault/status"
 )
 
 // A vault is called empty only if nothing was ever in it. If all was deleted it says when and by
@@ -15,13 +18,13 @@ import (
 func TestNothingIsStored(t *testing.T) {
 	now, day := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC), 24*time.Hour
 	gone := "not safe: every snapshot was deleted, and none can be brought back: 2 snapshots by request 154b69cb at 2026-02-28 12:00:00; next: holdfast backup PATH"
-	deleted := func(until time.Time) []vault.Deletion {
-		return []vault.Deletion{{Request: ident.SumDagCBOR([]byte("request")), Snapshots: 2, At: now.Add(-day), Until: until}}
+	deleted := func(until time.Time) []requests.Deletion {
+		return []requests.Deletion{{Request: ident.SumDagCBOR([]byte("request")), Snapshots: 2, At: now.Add(-day), Until: until}}
 	}
 	unknown := deleted(time.Time{})
 	unknown[0].Unknown = true
 	for _, c := range []struct {
-		deleted []vault.Deletion
+		deleted []requests.Deletion
 		fresh   ledger.Freshness
 		want    string
 		safe    bool
@@ -33,8 +36,8 @@ func TestNothingIsStored(t *testing.T) {
 		{unknown, ledger.FreshUnlessHidden, "not safe: every snapshot was deleted; too few members answered", false},
 		{deleted(time.Time{}), ledger.FreshProven, gone, false},
 	} {
-		st := vault.Status{Asked: now, Deleted: c.deleted, Voters: vault.Voters{Members: 4, Quorum: 3, Able: 4}}
-		standing := vault.Standing{Freshness: c.fresh, Answers: 4, Members: 4}
+		st := status.Status{Asked: now, Deleted: c.deleted, Voters: replica.Voters{Members: 4, Quorum: 3, Able: 4}}
+		standing := poll.Standing{Freshness: c.fresh, Answers: 4, Members: 4}
 		if got := safety(st.Findings(standing), st, ledger.Charter{}, standing); !strings.HasPrefix(got, c.want) {
 			t.Errorf("%s\nnot %s", got, c.want)
 		}

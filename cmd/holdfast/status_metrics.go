@@ -5,12 +5,14 @@ import (
 	"strings"
 
 	"holdfast/internal/atomicfile"
-	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/poll"
+	"holdfast/vault/status"
 )
 
 // writeStatusMetrics writes what a status has found for a textfile collector of Prometheus,
 // whole or not at all. Name is what this machine calls the vault.
-func writeStatusMetrics(path, name string, st vault.Status, standing vault.Standing, sources []vault.Source) error {
+func writeStatusMetrics(path, name string, st status.Status, standing poll.Standing, sources []catalog.Source) error {
 	safe := 0
 	if st.Findings(standing).Verdict().Safe() {
 		safe = 1

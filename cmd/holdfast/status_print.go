@@ -10,13 +10,15 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
-	"holdfast/vault"
+	"holdfast/vault/poll"
+	"holdfast/vault/requests"
+	"holdfast/vault/status"
 )
 
 // statusJSON is what can be counted of a status. Margins are counts of segments by their
 // margin; a margin below 0 is out of reach. What is safe is all that there is: where newer
 // snapshots may exist that nobody has shown, it is not said.
-func statusJSON(st vault.Status, standing vault.Standing) map[string]any {
+func statusJSON(st status.Status, standing poll.Standing) map[string]any {
 	r := st.Report
 	margins := map[string]int{}
 	for margin, n := range r.Margins {
@@ -43,7 +45,7 @@ func statusJSON(st vault.Status, standing vault.Standing) map[string]any {
 // thousandths rounds what is no more exact than that.
 func thousandths(x float64) float64 { return math.Round(1000*x) / 1000 }
 
-func aloneJSON(all []vault.Alone) map[string]any {
+func aloneJSON(all []status.Alone) map[string]any {
 	out := map[string]any{}
 	for _, x := range all {
 		out[string(x.Kind)] = map[string]any{"name": x.Name, "margin": x.Margin}
@@ -51,7 +53,7 @@ func aloneJSON(all []vault.Alone) map[string]any {
 	return out
 }
 
-func holdersJSON(st vault.Status) []map[string]any {
+func holdersJSON(st status.Status) []map[string]any {
 	out := []map[string]any{}
 	for _, h := range st.Holders {
 		fields := map[string]any{
@@ -70,7 +72,7 @@ func holdersJSON(st vault.Status) []map[string]any {
 }
 
 // printHolders says what was asked, what came of it, and how evenly the shards lie.
-func (a *app) printHolders(st vault.Status) {
+func (a *app) printHolders(st status.Status) {
 	if st.Report.Segments == 0 {
 		return
 	}
@@ -104,7 +106,7 @@ func (a *app) printHolders(st vault.Status) {
 }
 
 // proof says since when everything is proved by the members' audits.
-func proof(st vault.Status) string {
+func proof(st status.Status) string {
 	if st.Members == 0 {
 		return "no member says what its audits have found"
 	}
@@ -113,7 +115,7 @@ func proof(st vault.Status) string {
 	}
 	oldest, ok := st.Oldest()
 	if !ok {
-		if slices.ContainsFunc(st.Holders, func(h vault.HolderStatus) bool { return h.Doubted || h.State != "" && h.State != ledger.HolderOK }) {
+		if slices.ContainsFunc(st.Holders, func(h status.HolderStatus) bool { return h.Doubted || h.State != "" && h.State != ledger.HolderOK }) {
 			return fmt.Sprintf("some holders have not proved everything that they store (as %s say, and samples)", plural(st.Members, "member"))
 		}
 		return fmt.Sprintf("the first check is still running (as %s say)", plural(st.Members, "member"))
@@ -123,7 +125,7 @@ func proof(st vault.Status) string {
 }
 
 // trouble says what is wrong with a holder; nothing if all is well.
-func trouble(h vault.HolderStatus) string {
+func trouble(h status.HolderStatus) string {
 	var parts []string
 	switch {
 	case h.Err != nil:
@@ -144,7 +146,7 @@ func trouble(h vault.HolderStatus) string {
 
 // lacks says what a holder that answers has not shown. Samples stand for the shards that it
 // was not asked for.
-func lacks(h vault.HolderStatus) (parts []string) {
+func lacks(h status.HolderStatus) (parts []string) {
 	sampled := int64(h.Asked) < h.Shards
 	gone := h.Missing
 	if sampled {
@@ -171,7 +173,7 @@ func notShown(shards int64) string {
 }
 
 // alone says what one loss would do: of a node, of an operator, of a zone.
-func alone(st vault.Status) string {
+func alone(st status.Status) string {
 	party := "operator"
 	if st.Withstands != st.Report.Worst.Margin() {
 		party = "shard" // some operators have several of a segment
@@ -197,7 +199,7 @@ func alone(st vault.Status) string {
 }
 
 // printHeard says when the guardians have last spoken with their keys.
-func (a *app) printHeard(ch ledger.Charter, cases []vault.Case) {
+func (a *app) printHeard(ch ledger.Charter, cases []requests.Case) {
 	for _, g := range ch.Guardians {
 		if at := heard(g, cases); !at.IsZero() {
 			a.printf("  %s has spoken %s ago\n", g.Name, age(at, time.Now()))
@@ -206,9 +208,9 @@ func (a *app) printHeard(ch ledger.Charter, cases []vault.Case) {
 }
 
 // heard returns when a guardian has last approved or vetoed anything; zero for never.
-func heard(g ledger.Guardian, cases []vault.Case) (last time.Time) {
+func heard(g ledger.Guardian, cases []requests.Case) (last time.Time) {
 	for _, k := range cases {
-		for _, voices := range [][]vault.Voice{k.Approvals, k.Vetoes} {
+		for _, voices := range [][]requests.Voice{k.Approvals, k.Vetoes} {
 			for _, v := range voices {
 				if v.Key == g.Key && v.Time.After(last) {
 					last = v.Time
@@ -219,7 +221,7 @@ func heard(g ledger.Guardian, cases []vault.Case) (last time.Time) {
 	return last
 }
 
-func heardJSON(ch ledger.Charter, cases []vault.Case) []map[string]any {
+func heardJSON(ch ledger.Charter, cases []requests.Case) []map[string]any {
 	out := []map[string]any{}
 	for _, g := range ch.Guardians {
 		fields := map[string]any{"name": g.Name}

@@ -7,7 +7,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
-	"holdfast/vault"
+	"holdfast/vault/status"
 )
 
 // What is said of missing shards is what can become of them: that members bring them back
@@ -20,9 +20,9 @@ func TestOutlook(t *testing.T) {
 	}
 	spare := ch
 	spare.Admitted = []ident.PublicKey{ledgertest.Key("spare").Public()}
-	away := func(operators ...ident.PublicKey) (st vault.Status) {
+	away := func(operators ...ident.PublicKey) (st status.Status) {
 		for _, o := range operators {
-			st.Holders = append(st.Holders, vault.HolderStatus{Operator: o, Name: o.Short(), Err: errors.New("out of reach")})
+			st.Holders = append(st.Holders, status.HolderStatus{Operator: o, Name: o.Short(), Err: errors.New("out of reach")})
 		}
 		return st
 	}
@@ -37,7 +37,7 @@ func TestOutlook(t *testing.T) {
 		"somebody can":              {outlook(away(a), spare, 3), "bring back"},
 		"for one, and not for both": {outlook(away(a, b), spare, 3), "held: bring it back, or put another"},
 		"he is replaced already":    {outlook(away(former), ch, 4), "bring back"},
-		"the holder itself can":     {outlook(vault.Status{Holders: []vault.HolderStatus{{Operator: a, Missing: 1}}}, ch, 4), "bring back"},
+		"the holder itself can":     {outlook(status.Status{Holders: []status.HolderStatus{{Operator: a, Missing: 1}}}, ch, 4), "bring back"},
 	} {
 		if !strings.Contains(c.got, c.want) {
 			t.Errorf("%s: %q", name, c.got)

@@ -8,19 +8,19 @@ import (
 	"time"
 
 	"holdfast/internal/visible"
-	"holdfast/vault"
+	"holdfast/vault/catalog"
 )
 
 // maxSourceName is how much of a source's name is printed: a list may have very many paths.
 const maxSourceName = 1000
 
-// sourceLister is a vault.Session.
+// sourceLister is a catalog.Catalog.
 type sourceLister interface {
-	Sources(context.Context) ([]vault.Source, error)
+	Sources(context.Context) ([]catalog.Source, error)
 }
 
 // sources lists what is backed up and when that was last done; false if it cannot be seen.
-func (a *app) sources(ctx context.Context, s sourceLister) ([]vault.Source, bool) {
+func (a *app) sources(ctx context.Context, s sourceLister) ([]catalog.Source, bool) {
 	all, err := s.Sources(ctx)
 	if err != nil {
 		a.warn("when each source was last backed up cannot be seen: %v", err)
@@ -31,13 +31,13 @@ func (a *app) sources(ctx context.Context, s sourceLister) ([]vault.Source, bool
 
 // printSources lists every source with its last backup; without verbose only the first ones
 // where there are many, and those with which something is wrong before the others.
-func (a *app) printSources(all []vault.Source, now time.Time, verbose bool) {
+func (a *app) printSources(all []catalog.Source, now time.Time, verbose bool) {
 	if len(all) == 0 {
 		return
 	}
 	listed := slices.Clone(all)
 	if !verbose && len(listed) > mostHolders {
-		slices.SortStableFunc(listed, func(x, y vault.Source) int {
+		slices.SortStableFunc(listed, func(x, y catalog.Source) int {
 			return strings.Compare(sourceTrouble(y, now), sourceTrouble(x, now))
 		})
 		listed = listed[:mostHolders]
@@ -56,7 +56,7 @@ func (a *app) printSources(all []vault.Source, now time.Time, verbose bool) {
 }
 
 // sourceTrouble says what is wrong with a source; nothing if all is well.
-func sourceTrouble(src vault.Source, now time.Time) string {
+func sourceTrouble(src catalog.Source, now time.Time) string {
 	switch {
 	case src.Empty && src.Full.IsZero():
 		return "it was empty, and no full snapshot is left"
@@ -70,7 +70,7 @@ func sourceTrouble(src vault.Source, now time.Time) string {
 
 // warnSources tells of every source that needs somebody, and returns the first that is
 // overdue. The backup of an empty one has ended with a code of its own.
-func (a *app) warnSources(all []vault.Source, now time.Time) (first string) {
+func (a *app) warnSources(all []catalog.Source, now time.Time) (first string) {
 	for _, src := range all {
 		why := sourceTrouble(src, now)
 		if why == "" {
@@ -85,7 +85,7 @@ func (a *app) warnSources(all []vault.Source, now time.Time) (first string) {
 	return first
 }
 
-func sourcesJSON(all []vault.Source, now time.Time) []map[string]any {
+func sourcesJSON(all []catalog.Source, now time.Time) []map[string]any {
 	out := []map[string]any{}
 	for _, src := range all {
 		fields := map[string]any{
@@ -107,8 +107,8 @@ func sourcesJSON(all []vault.Source, now time.Time) []map[string]any {
 // has seen it: so a machine that has died is missed by the others. A source without a rhythm,
 // or one that was given up, is never due. Of lists of files in one folder, which have the same
 // name, the one that was backed up last counts: a collector refuses a series that comes twice.
-func writeSourceMetrics(out *strings.Builder, reporter string, all []vault.Source, now time.Time) {
-	newest := map[string]vault.Source{}
+func writeSourceMetrics(out *strings.Builder, reporter string, all []catalog.Source, now time.Time) {
+	newest := map[string]catalog.Source{}
 	var names []string
 	for _, src := range all {
 		labels := fmt.Sprintf("device=\"%s\",host=\"%s\",paths=\"%s\"", labelText(src.Device), labelText(src.Host), labelText(strings.Join(src.Paths, " ")))
@@ -122,13 +122,13 @@ func writeSourceMetrics(out *strings.Builder, reporter string, all []vault.Sourc
 	}
 	for _, m := range []struct {
 		name, help string
-		value      func(vault.Source) (int64, bool)
+		value      func(catalog.Source) (int64, bool)
 	}{
-		{"last_backup_timestamp_seconds", "When the newest snapshot of this source was made.", func(s vault.Source) (int64, bool) { return s.Last.Unix(), true }},
-		{"due_timestamp_seconds", "When the next one is late, by the source's own rhythm.", func(s vault.Source) (int64, bool) {
+		{"last_backup_timestamp_seconds", "When the newest snapshot of this source was made.", func(s catalog.Source) (int64, bool) { return s.Last.Unix(), true }},
+		{"due_timestamp_seconds", "When the next one is late, by the source's own rhythm.", func(s catalog.Source) (int64, bool) {
 			return s.Due.Unix(), !s.Due.IsZero() && now.Before(s.Ended)
 		}},
-		{"empty", "1 if it held files before and held none then.", func(s vault.Source) (int64, bool) {
+		{"empty", "1 if it held files before and held none then.", func(s catalog.Source) (int64, bool) {
 			if s.Empty {
 				return 1, true
 			}

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"holdfast/internal/visible"
-	"holdfast/vault"
+	"holdfast/vault/status"
 )
 
 // mostHolders is how many holders a status lists without --verbose: first those with which
@@ -14,13 +14,13 @@ const mostHolders = 16
 
 // printTable lists the holders: what each must have, how many samples it has proved now, and
 // since when it has proved to members all that it was asked for.
-func (a *app) printTable(st vault.Status, verbose bool) {
+func (a *app) printTable(st status.Status, verbose bool) {
 	if len(st.Holders) == 0 {
 		return
 	}
 	holders := slices.Clone(st.Holders)
 	if !verbose && len(holders) > mostHolders {
-		slices.SortStableFunc(holders, func(x, y vault.HolderStatus) int { return wellness(x) - wellness(y) })
+		slices.SortStableFunc(holders, func(x, y status.HolderStatus) int { return wellness(x) - wellness(y) })
 		holders = holders[:mostHolders]
 	}
 	a.printf("%-16s %-12s %-12s %8s %8s  %s\n", "operator", "node", "zone", "shards", "proved", "since")
@@ -32,7 +32,7 @@ func (a *app) printTable(st vault.Status, verbose bool) {
 	}
 }
 
-func wellness(h vault.HolderStatus) int {
+func wellness(h status.HolderStatus) int {
 	if trouble(h) == "" {
 		return 1
 	}
@@ -40,7 +40,7 @@ func wellness(h vault.HolderStatus) int {
 }
 
 // since says since when a holder has proved all, or in a few words why it has not.
-func since(h vault.HolderStatus, st vault.Status) string {
+func since(h status.HolderStatus, st status.Status) string {
 	switch {
 	case h.Err != nil:
 		return cut(reason(h.Err), 30)

@@ -3,18 +3,19 @@ package main
 import (
 	"fmt"
 
-	"holdfast/vault"
+	"holdfast/vault/replica"
+	"holdfast/vault/status"
 )
 
 // printVoters names the members that have lost their votes, and what to do.
-func (a *app) printVoters(v vault.Voters) {
+func (a *app) printVoters(v replica.Voters) {
 	if len(v.Lost) > 0 {
 		a.printf("ATTENTION: %s; %s; next: holdfast vault change --renew --phrase-file KIT\n", v.Names(), untilStuck(v))
 	}
 }
 
 // untilStuck says how many more members may lose their votes.
-func untilStuck(v vault.Voters) string {
+func untilStuck(v replica.Voters) string {
 	switch left := v.MayLose(); {
 	case left < 0:
 		return fmt.Sprintf("no backup is possible any more: %d of %d members have their votes, and %d are needed", v.Members-len(v.Lost), v.Members, v.Quorum)
@@ -26,7 +27,7 @@ func untilStuck(v vault.Voters) string {
 }
 
 // refusesBackups says why nothing can be added now.
-func refusesBackups(st vault.Status) string {
+func refusesBackups(st status.Status) string {
 	v := st.Voters
 	if v.Accept() && st.Room.Code != nil {
 		return fmt.Sprintf("no backup is possible: %v", st.Room.Code)
@@ -37,7 +38,7 @@ func refusesBackups(st vault.Status) string {
 	return fmt.Sprintf("no backup is possible now: %d of %d members vote, and %d are needed", v.Able, v.Members, v.Quorum)
 }
 
-func votersJSON(st vault.Status) map[string]any {
+func votersJSON(st status.Status) map[string]any {
 	v := st.Voters
 	lost := []map[string]any{}
 	for _, l := range v.Lost {

@@ -6,15 +6,17 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
-	"holdfast/vault"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/status"
 )
 
 // A vault that takes no backup is not called safe, however whole its shards are.
 func TestNoBackupIsNotSafe(t *testing.T) {
-	whole := vault.Status{Report: custody.Report{Segments: 1, Shards: 8, Live: 8}}
-	standing := vault.Standing{Freshness: ledger.FreshProven, Answers: 8, Members: 8}
-	lost := func(n int) vault.Voters {
-		return vault.Voters{Members: 8, Quorum: 6, Able: 8 - n, Lost: make([]vault.LostMember, n)}
+	whole := status.Status{Report: custody.Report{Segments: 1, Shards: 8, Live: 8}}
+	standing := poll.Standing{Freshness: ledger.FreshProven, Answers: 8, Members: 8}
+	lost := func(n int) replica.Voters {
+		return replica.Voters{Members: 8, Quorum: 6, Able: 8 - n, Lost: make([]replica.LostMember, n)}
 	}
 	for n, want := range []struct{ begin, warning string }{
 		{"every byte is safe", "if 3 more lose them no backup is possible"},

@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/charters"
 )
 
 // changeFlags are the flags of `vault change`.
@@ -74,8 +75,8 @@ func vaultChange(a *app) *cobra.Command {
 }
 
 // change reads the flags that need no network. Operators are found later.
-func (f changeFlags) change() (vault.Change, error) {
-	c := vault.Change{Renew: f.renew, Rotate: f.rotate, RequestOnly: f.requestOnly, Reason: f.reason, Coded: f.code != ""}
+func (f changeFlags) change() (charters.Change, error) {
+	c := charters.Change{Renew: f.renew, Rotate: f.rotate, RequestOnly: f.requestOnly, Reason: f.reason, Coded: f.code != ""}
 	alter, err := f.times()
 	if err != nil {
 		return c, err
@@ -134,7 +135,7 @@ func (f changeFlags) times() ([]func(*ledger.Charter), error) {
 	return out, nil
 }
 
-func (a *app) changeVault(ctx context.Context, c vault.Change, f changeFlags, request string) error {
+func (a *app) changeVault(ctx context.Context, c charters.Change, f changeFlags, request string) error {
 	public, err := guardiansOf(f.guardians)
 	if err != nil {
 		return err
@@ -158,14 +159,14 @@ func (a *app) changeVault(ctx context.Context, c vault.Change, f changeFlags, re
 		return err
 	}
 	if request != "" {
-		k, err := s.Case(ctx, request)
+		k, err := s.Requests.Case(ctx, request)
 		if err != nil {
 			return err
 		}
 		c.Request = k.Request.CID()
 	}
 	if len(public) > 0 {
-		alter, appoint := c.Alter, vault.AppointGuardians(kit.Entropy, public, f.threshold)
+		alter, appoint := c.Alter, charters.AppointGuardians(kit.Entropy, public, f.threshold)
 		c.Alter = func(ch *ledger.Charter) error {
 			if err := alter(ch); err != nil {
 				return err
@@ -174,7 +175,7 @@ func (a *app) changeVault(ctx context.Context, c vault.Change, f changeFlags, re
 		}
 	}
 	before := s.Charter()
-	out, err := s.Change(ctx, kit.Entropy, c)
+	out, err := s.Charters.Change(ctx, kit.Entropy, c)
 	if err != nil && !out.Request.Defined() && !out.Done {
 		return err
 	}
@@ -186,13 +187,13 @@ func (a *app) changeVault(ctx context.Context, c vault.Change, f changeFlags, re
 }
 
 // operators finds out whom the flags mean.
-func (f changeFlags) operators(ctx context.Context, s *vault.Session, c *vault.Change) error {
+func (f changeFlags) operators(ctx context.Context, s *vault.Session, c *charters.Change) error {
 	for _, list := range []struct {
 		refs []string
 		to   *[]ident.PublicKey
 	}{{f.add, &c.Add}, {f.remove, &c.Remove}, {f.admit, &c.Admit}} {
 		for _, ref := range list.refs {
-			key, err := s.FindOperator(ctx, ref)
+			key, err := s.Charters.FindOperator(ctx, ref)
 			if err != nil {
 				return err
 			}
@@ -204,11 +205,11 @@ func (f changeFlags) operators(ctx context.Context, s *vault.Session, c *vault.C
 		if !ok {
 			return usagef("--replace: %q is not OLD=NEW", pair)
 		}
-		from, err := s.FindOperator(ctx, old)
+		from, err := s.Charters.FindOperator(ctx, old)
 		if err != nil {
 			return err
 		}
-		to, err := s.FindOperator(ctx, other)
+		to, err := s.Charters.FindOperator(ctx, other)
 		if err != nil {
 			return err
 		}
@@ -221,7 +222,7 @@ func (f changeFlags) operators(ctx context.Context, s *vault.Session, c *vault.C
 }
 
 // reportChange says what has become of a change.
-func (a *app) reportChange(out vault.Changed, err error) {
+func (a *app) reportChange(out charters.Changed, err error) {
 	state := "done"
 	switch {
 	case err != nil && !out.Done:

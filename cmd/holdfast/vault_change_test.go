@@ -7,7 +7,10 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/holders"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/status"
 )
 
 // A vault whose code members accept no backup with is not called safe, and the command that ends
@@ -15,13 +18,13 @@ import (
 func TestCodeThatTakesNoBackup(t *testing.T) {
 	ch := ledger.Charter{Members: make([]ledger.Member, 10), Code: ledger.Code{K: 2, N: 4}}
 	cause := errors.New("members accept no backup with this code")
-	st := vault.Status{Voters: vault.Voters{Members: 10, Quorum: 7, Able: 10}, Room: vault.Room{Shards: 4, Needed: 5, Code: cause, Codes: []erasure.Code{{K: 4, N: 10}}}}
-	standing := vault.Standing{Freshness: ledger.FreshProven, Answers: 10, Members: 10}
+	st := status.Status{Voters: replica.Voters{Members: 10, Quorum: 7, Able: 10}, Room: holders.Room{Shards: 4, Needed: 5, Code: cause, Codes: []erasure.Code{{K: 4, N: 10}}}}
+	standing := poll.Standing{Freshness: ledger.FreshProven, Answers: 10, Members: 10}
 	got := headline(st.Findings(standing), st, ch, standing)
 	if !strings.HasPrefix(got, "not safe: no backup is possible: "+cause.Error()) || !strings.HasSuffix(got, "next: holdfast vault change --code 4/10 --phrase-file KIT") {
 		t.Errorf("status: %s", got)
 	}
-	if e := explain(errors.Join(vault.ErrNoBackups, vault.ErrCode)); e.exit != exitConfig || !strings.Contains(e.hint, "holdfast vault change --phrase-file KIT") {
+	if e := explain(errors.Join(holders.ErrNoBackups, holders.ErrCode)); e.exit != exitConfig || !strings.Contains(e.hint, "holdfast vault change --phrase-file KIT") {
 		t.Errorf("backup: %+v", e)
 	}
 	for _, f := range []changeFlags{{expiryNewer: -1}, {code: "2/4", expiryNewer: -1}} {

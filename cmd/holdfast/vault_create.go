@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/local"
 )
 
 // createFlags are the flags of `vault create`.
@@ -70,9 +71,9 @@ func vaultCreate(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) createConfig(name string, f createFlags) (vault.Create, error) {
+func (a *app) createConfig(name string, f createFlags) (vault.CreateOptions, error) {
 	f.device = typed.Name(f.device)
-	c := vault.Create{Name: typed.Plain(name), Network: typed.Plain(f.network), Device: f.device, Options: a.options()}
+	c := vault.CreateOptions{Name: typed.Plain(name), Network: typed.Plain(f.network), Device: f.device, Options: a.options()}
 	err := plainName("--device", f.device)
 	if err != nil {
 		return c, err
@@ -130,7 +131,7 @@ func (f createFlags) expiry() (ledger.Expiry, error) {
 	return ledger.Expiry{After: int64(after / time.Second), Newer: f.expiryNewer}, err
 }
 
-func (a *app) create(ctx context.Context, c vault.Create, f createFlags) error {
+func (a *app) create(ctx context.Context, c vault.CreateOptions, f createFlags) error {
 	h, err := home()
 	if err != nil {
 		return err
@@ -145,11 +146,11 @@ func (a *app) create(ctx context.Context, c vault.Create, f createFlags) error {
 		c.Confirm = a.confirmPlan
 	}
 	kept := false
-	c.KeepKit = func(k vault.Kit) error {
+	c.KeepKit = func(k local.Kit) error {
 		kept = true
 		return a.keepKit(k, f)
 	}
-	p, plan, err := h.Create(ctx, c)
+	p, plan, err := vault.Create(ctx, h, c)
 	if err != nil && kept {
 		return errors.Join(err, dropKit(f))
 	}
@@ -160,7 +161,7 @@ func (a *app) create(ctx context.Context, c vault.Create, f createFlags) error {
 	return nil
 }
 
-func (a *app) keepKit(k vault.Kit, f createFlags) error {
+func (a *app) keepKit(k local.Kit, f createFlags) error {
 	if err := atomicfile.WriteFile(f.kit, []byte(k.Text()), 0o600); err != nil {
 		return err
 	}
@@ -184,7 +185,7 @@ func dropKit(f createFlags) (errs error) {
 	return errs
 }
 
-func (a *app) created(p vault.Profile, plan vault.Plan, f createFlags) {
+func (a *app) created(p local.Profile, plan vault.Plan, f createFlags) {
 	if plan.Thin {
 		a.warn("%d operators for %v: some hold more than one shard of a segment", len(plan.Members), plan.Code)
 	}

@@ -25,7 +25,7 @@ func TestKitAndWordsAreTwoFiles(t *testing.T) {
 	} {
 		f := createFlags{phraseOut: words, yes: true}
 		a, _, _ := testApp()
-		err := a.create(context.Background(), vault.Create{Name: "shop"}, f)
+		err := a.create(context.Background(), vault.CreateOptions{Name: "shop"}, f)
 		if err == nil || strings.Contains(err.Error(), "are one file") != one || one && explain(err).exit != exitUsage {
 			t.Errorf("--phrase-out %q: %v", words, err)
 		}

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/atomicfile"
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/devices"
 )
 
 func vaultDevice(a *app) *cobra.Command {
@@ -48,7 +49,7 @@ func deviceAdd(a *app) *cobra.Command {
 	return c
 }
 
-func (f addFlags) device(path string) (n vault.NewDevice, err error) {
+func (f addFlags) device(path string) (n devices.NewDevice, err error) {
 	if f.rights == "" {
 		return n, usagef("--rights is needed: append, read or full")
 	}
@@ -71,7 +72,7 @@ func (f addFlags) device(path string) (n vault.NewDevice, err error) {
 			return n, usagef("--expires: rights that end at once are none")
 		}
 	}
-	if n.Request, err = vault.ReadRequest(path); err != nil {
+	if n.Request, err = devices.ReadRequest(path); err != nil {
 		return n, unreadable(err)
 	}
 	return n, nil
@@ -97,7 +98,7 @@ func (a *app) addDevice(ctx context.Context, path string, f addFlags) error {
 		return err
 	}
 	defer s.Close()
-	invite, _, err := s.AddDevice(ctx, kit.Entropy, n)
+	invite, _, err := s.Registry.AddDevice(ctx, kit.Entropy, n)
 	if err != nil {
 		return err
 	}
@@ -133,7 +134,7 @@ func deviceList(a *app) *cobra.Command {
 				return err
 			}
 			defer s.Close()
-			uses, err := s.DeviceUses(c.Context())
+			uses, err := s.Registry.DeviceUses(c.Context())
 			if err != nil {
 				return err
 			}
@@ -145,7 +146,7 @@ func deviceList(a *app) *cobra.Command {
 	}
 }
 
-func (a *app) printDevice(u vault.DeviceUse) {
+func (a *app) printDevice(u devices.DeviceUse) {
 	g := u.Grant
 	if a.json {
 		a.emit(deviceJSON(u))
@@ -155,7 +156,7 @@ func (a *app) printDevice(u vault.DeviceUse) {
 }
 
 // deviceTerms says within what a device may add, and until when.
-func deviceTerms(u vault.DeviceUse) string {
+func deviceTerms(u devices.DeviceUse) string {
 	text := ""
 	if bound := boundText(u); bound != "" {
 		text = "   can add " + bound
@@ -167,7 +168,7 @@ func deviceTerms(u vault.DeviceUse) string {
 }
 
 // boundText says what a thief of the device could still add; empty: nothing.
-func boundText(u vault.DeviceUse) string {
+func boundText(u devices.DeviceUse) string {
 	switch {
 	case u.Unbounded:
 		return "without limit: it has no quota (" + formatSize(u.Bound) + " are free)"
@@ -177,7 +178,7 @@ func boundText(u vault.DeviceUse) string {
 	return ""
 }
 
-func deviceJSON(u vault.DeviceUse) map[string]any {
+func deviceJSON(u devices.DeviceUse) map[string]any {
 	fields := map[string]any{
 		"message_type": "device", "name": u.Grant.Name, "device": u.Grant.Device.String(), "rights": u.Grant.Rights, "revoked": u.Revoked,
 		"entries": u.Entries, "last": u.Last, "used": u.Used, "quota_per_node": u.Grant.Quota, "nodes": u.Nodes, "silent": u.Silent,
@@ -211,7 +212,7 @@ func deviceRevoke(a *app) *cobra.Command {
 				return err
 			}
 			defer s.Close()
-			r, err := s.RevokeDevice(c.Context(), kit.Entropy, args[0])
+			r, err := s.Registry.RevokeDevice(c.Context(), kit.Entropy, args[0])
 			if err != nil {
 				return err
 			}
@@ -223,7 +224,7 @@ func deviceRevoke(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) printRevoked(r vault.Revoked) {
+func (a *app) printRevoked(r devices.Revoked) {
 	g := r.Device.Grant
 	if a.json {
 		a.emit(map[string]any{
@@ -251,7 +252,7 @@ func (a *app) printRevoked(r vault.Revoked) {
 // printBounds says what each device that may add and not read could still add: it
 // stands on the host that is most likely to be broken into.
 func (a *app) printBounds(ctx context.Context, s *vault.Session) error {
-	uses, err := s.DeviceUses(ctx)
+	uses, err := s.Registry.DeviceUses(ctx)
 	if err != nil {
 		return err
 	}

@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/devices"
 )
 
 // joinFlags are the flags of `vault join`.
@@ -77,7 +77,7 @@ func (a *app) writeRequest(f joinFlags) error {
 	if err := absent(f.request); err != nil {
 		return err
 	}
-	text, key, err := h.Request(f.name, f.device, a.options())
+	text, key, err := devices.RequestToJoin(h, f.name, f.device, a.options())
 	if err != nil {
 		return err
 	}
@@ -106,8 +106,8 @@ func (a *app) takeInvite(ctx context.Context, args []string, f joinFlags) error 
 	if err != nil {
 		return err
 	}
-	j := vault.Join{Name: f.name, Options: a.options()}
-	if j.Invite, err = vault.ReadInvite(f.invite); err != nil {
+	j := devices.JoinOptions{Name: f.name, Options: a.options()}
+	if j.Invite, err = devices.ReadInvite(f.invite); err != nil {
 		return unreadable(err)
 	}
 	if len(args) == 1 {
@@ -118,7 +118,7 @@ func (a *app) takeInvite(ctx context.Context, args []string, f joinFlags) error 
 	if j.Bootstrap, err = a.addresses(f.bootstrap); err != nil {
 		return err
 	}
-	got, err := h.Join(ctx, j)
+	got, err := devices.Join(ctx, h, j)
 	if err != nil {
 		return err
 	}

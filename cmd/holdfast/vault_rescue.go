@@ -5,12 +5,12 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/vault"
+	"holdfast/vault/charters"
 )
 
 // rescueWaits says why a change is a rescue, what it takes, and how sure its result is;
 // nothing for any other change.
-func rescueWaits(out vault.Changed) []string {
+func rescueWaits(out charters.Changed) []string {
 	r := out.Rescue
 	if len(r.Lost) == 0 {
 		return nil

@@ -6,27 +6,28 @@ import (
 	"strings"
 
 	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/vault/poll"
+	"holdfast/vault/status"
 )
 
 // headline answers in one sentence whether the vault is safe, and what is next.
-func headline(f vault.Findings, st vault.Status, ch ledger.Charter, standing vault.Standing) string {
+func headline(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
 	switch f.Verdict() {
-	case vault.VerdictSafe:
+	case status.VerdictSafe:
 		return fmt.Sprintf("safe: every byte is there; %s; %s", mayGo(st.Withstands), provedSince(st))
-	case vault.VerdictReduced:
+	case status.VerdictReduced:
 		return fmt.Sprintf("safe: every byte can be read; %s; %d of %s are missing; next: %s", mayGo(st.Withstands), f.Missing, plural(int(f.Shards), "shard"), nextForShards(st, ch, standing))
-	case vault.VerdictEmpty, vault.VerdictDeleted:
+	case status.VerdictEmpty, status.VerdictDeleted:
 		return safety(f, st, ch, standing)
-	case vault.VerdictUnknown:
+	case status.VerdictUnknown:
 		return fmt.Sprintf("not known to be safe: only %d of %d members answer; next: bring back %s", standing.Answers, standing.Members, some(standing.Silent))
-	case vault.VerdictNoBackups:
+	case status.VerdictNoBackups:
 		return "not safe: " + refusesBackups(st) + "; next: " + nextForBackups(st, standing)
-	case vault.VerdictWrong:
+	case status.VerdictWrong:
 		return "not safe: something stored is wrong, or cannot be opened; next: look at what is named here"
-	case vault.VerdictLost:
+	case status.VerdictLost:
 		return fmt.Sprintf("not safe: %d of %s cannot be read now; next: %s", f.Lost, plural(f.Segments, "segment"), nextForShards(st, ch, standing))
-	case vault.VerdictDoubtful:
+	case status.VerdictDoubtful:
 		return fmt.Sprintf("not safe: whether %s can be read is in doubt; next: holdfast check --read-data", plural(f.Doubtful, "segment"))
 	}
 	read := "every byte can be read"
@@ -37,14 +38,14 @@ func headline(f vault.Findings, st vault.Status, ch ledger.Charter, standing vau
 }
 
 // provedSince says how old the proof is that a verdict rests on.
-func provedSince(st vault.Status) string {
+func provedSince(st status.Status) string {
 	if oldest, ok := st.Oldest(); ok && st.Members >= st.Believable {
 		return "the oldest proof is of " + age(oldest, st.Asked) + " ago"
 	}
 	return "proved by samples only, just now"
 }
 
-func nextForBackups(st vault.Status, standing vault.Standing) string {
+func nextForBackups(st status.Status, standing poll.Standing) string {
 	switch {
 	case st.Voters.Accept() && len(st.Room.Codes) > 0:
 		return fmt.Sprintf("holdfast vault change --code %v --phrase-file KIT", st.Room.Codes[0])
@@ -59,7 +60,7 @@ func nextForBackups(st vault.Status, standing vault.Standing) string {
 }
 
 // nextForShards says what brings missing shards back.
-func nextForShards(st vault.Status, ch ledger.Charter, standing vault.Standing) string {
+func nextForShards(st status.Status, ch ledger.Charter, standing poll.Standing) string {
 	away, able := awayFrom(st, ch)
 	switch {
 	case standing.Answers < ch.Quorum() && len(standing.Silent) > 0:
@@ -84,32 +85,32 @@ func some(names []string) string {
 }
 
 // safety says what the headline rests on.
-func safety(f vault.Findings, st vault.Status, ch ledger.Charter, standing vault.Standing) string {
+func safety(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
 	r := st.Report
 	if len(st.Deleted) > 0 {
 		return allDeleted(st)
 	}
 	switch f.Verdict() {
-	case vault.VerdictSafe:
+	case status.VerdictSafe:
 		return "every byte is safe: all " + plural(int(r.Shards), "shard") + " are there (asked just now); any " + plural(st.Withstands, "operator") + " may be lost"
-	case vault.VerdictEmpty:
+	case status.VerdictEmpty:
 		return "nothing is stored yet; next: holdfast backup PATH"
-	case vault.VerdictUnknown:
+	case status.VerdictUnknown:
 		if r.Segments == 0 {
 			return "this machine knows of no snapshot, but only " + plural(standing.Answers, "member") + " answered: there may be some; look again when more are up"
 		}
 		return "all " + plural(int(r.Shards), "shard") + " that this machine knows of are there, but only " + plural(standing.Answers, "member") +
 			" answered: newer snapshots may exist, and nothing is known of these"
-	case vault.VerdictNoBackups:
+	case status.VerdictNoBackups:
 		if r.Segments == 0 {
 			return "not safe: " + refusesBackups(st) + "; nothing is stored yet"
 		}
 		return "not safe: " + refusesBackups(st) + "; what is stored is whole: all " + plural(int(r.Shards), "shard") + " are there (asked just now)"
-	case vault.VerdictLost:
+	case status.VerdictLost:
 		return "not safe: " + plural(f.Lost, "segment") + " cannot be rebuilt from what answers now"
-	case vault.VerdictDoubtful:
+	case status.VerdictDoubtful:
 		return "not safe: " + plural(f.Doubtful, "segment") + " can be rebuilt only if holders that have failed samples have the rest of what they list"
-	case vault.VerdictWrong:
+	case status.VerdictWrong:
 		return "not safe: something that is stored does not verify, or cannot be opened"
 	}
 	return fmt.Sprintf("every byte can be read, but shards are missing: the worst segment has %s and needs %d; %s; %s",
@@ -118,7 +119,7 @@ func safety(f vault.Findings, st vault.Status, ch ledger.Charter, standing vault
 
 // outlook says what becomes of missing shards: members rebuild them if a quorum is up, and
 // if there are n operators to hold them.
-func outlook(st vault.Status, ch ledger.Charter, answers int) string {
+func outlook(st status.Status, ch ledger.Charter, answers int) string {
 	away, able := awayFrom(st, ch)
 	switch {
 	case answers < ch.Quorum():
@@ -132,7 +133,7 @@ func outlook(st vault.Status, ch ledger.Charter, answers int) string {
 // awayFrom names the operators of holders that do not answer, and counts those that may hold
 // shards, as far as one can tell from that. What a holder that answers has lost goes back to
 // itself.
-func awayFrom(st vault.Status, ch ledger.Charter) (away []string, able int) {
+func awayFrom(st status.Status, ch ledger.Charter) (away []string, able int) {
 	able = ch.Operators()
 	for _, h := range st.Holders {
 		if h.Err == nil || slices.Contains(away, h.Name) {

@@ -12,7 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/witness"
-	"holdfast/vault"
+	"holdfast/vault/devices"
 )
 
 // verifyFlags are the flags of `verify-receipt`.
@@ -54,7 +54,7 @@ func (a *app) verifyReceipt(path string, f verifyFlags) error {
 			return usagef("--vault: %w", err)
 		}
 		if id != shown.Chain.ID() {
-			return fmt.Errorf("%w: it is of vault %s", vault.ErrMismatch, shown.Chain.ID())
+			return fmt.Errorf("%w: it is of vault %s", devices.ErrMismatch, shown.Chain.ID())
 		}
 	}
 	var head *witness.Checkpoint

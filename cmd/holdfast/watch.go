@@ -12,6 +12,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/vault"
+	"holdfast/vault/local"
+	"holdfast/vault/news"
+	"holdfast/vault/visit"
 )
 
 // watchFlags are the flags of `watch`.
@@ -64,7 +67,7 @@ type watcher struct {
 	tell   tellers
 	vault  ident.CID
 	look   look
-	passed vault.SeenFile
+	passed news.SeenFile
 	now    func() time.Time
 }
 
@@ -80,8 +83,8 @@ func (a *app) watcher(f watchFlags) (*watcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	visit := func(ctx context.Context) ([]vault.News, error) {
-		v, err := where.Visit(ctx)
+	visit := func(ctx context.Context) ([]news.News, error) {
+		v, err := visit.Open(ctx, where)
 		if err != nil {
 			return nil, err
 		}
@@ -90,9 +93,9 @@ func (a *app) watcher(f watchFlags) (*watcher, error) {
 	}
 	look := visit
 	if name, err := h.Find(where.Vault.Hex()); err == nil { // a device knows the others' names
-		look = a.lookOn(func(ctx context.Context) ([]vault.News, error) { return a.newsOf(ctx, h, name) }, visit)
+		look = a.lookOn(func(ctx context.Context) ([]news.News, error) { return a.newsOf(ctx, h, name) }, visit)
 	}
-	w := &watcher{app: a, tell: f.tell, vault: where.Vault, look: look, passed: h.Watched(where.Vault), now: time.Now}
+	w := &watcher{app: a, tell: f.tell, vault: where.Vault, look: look, passed: news.Watched(h, where.Vault), now: time.Now}
 	w.where = " --vault " + where.Vault.String()
 	for _, addr := range where.Bootstrap[:min(len(where.Bootstrap), 2)] {
 		w.where += " --bootstrap " + addr
@@ -101,12 +104,12 @@ func (a *app) watcher(f watchFlags) (*watcher, error) {
 }
 
 // look returns the news of a vault.
-type look func(ctx context.Context) ([]vault.News, error)
+type look func(ctx context.Context) ([]news.News, error)
 
 // lookOn looks as a device, and as somebody without one where that fails: a thief may have
 // revoked the device so that nobody is told.
 func (a *app) lookOn(device, visit look) look {
-	return func(ctx context.Context) ([]vault.News, error) {
+	return func(ctx context.Context) ([]news.News, error) {
 		all, err := device(ctx)
 		if err == nil || ctx.Err() != nil {
 			return all, err
@@ -116,8 +119,8 @@ func (a *app) lookOn(device, visit look) look {
 	}
 }
 
-func (a *app) newsOf(ctx context.Context, h vault.Home, name string) ([]vault.News, error) {
-	s, err := h.Open(ctx, name, a.options())
+func (a *app) newsOf(ctx context.Context, h local.Home, name string) ([]news.News, error) {
+	s, err := vault.Open(ctx, h, name, a.options())
 	if err != nil {
 		return nil, err
 	}
@@ -129,11 +132,11 @@ func (a *app) newsOf(ctx context.Context, h vault.Home, name string) ([]vault.Ne
 	if err != nil {
 		return nil, err
 	}
-	cases, err := s.Cases(ctx)
+	cases, err := s.Requests.Cases(ctx)
 	if err != nil {
 		return nil, err
 	}
-	return s.AllNews(ctx, cases), nil
+	return s.News.AllNews(ctx, cases), nil
 }
 
 func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error {
@@ -176,20 +179,20 @@ func (w *watcher) round(ctx context.Context) error {
 		list, noList := file.Unseen(all)
 		unkept = cmp.Or(unkept, noWay, noList)
 		for _, n := range list {
-			news := w.news(n)
+			items := w.news(n)
 			if !said[n.ID] {
-				w.print(n, news)
+				w.print(n, items)
 			}
 			said[n.ID] = true
-			if err := way.pass(ctx, news); err != nil {
+			if err := way.pass(ctx, items); err != nil {
 				failed, left[n.ID] = errors.Join(failed, err), true
 				continue
 			}
-			unkept = cmp.Or(unkept, file.Add([]vault.News{n}))
+			unkept = cmp.Or(unkept, file.Add([]news.News{n}))
 		}
 	}
 	// A way that is new some day begins with what has gone every way.
-	unkept = cmp.Or(unkept, w.passed.Add(slices.DeleteFunc(slices.Clone(all), func(n vault.News) bool { return left[n.ID] })))
+	unkept = cmp.Or(unkept, w.passed.Add(slices.DeleteFunc(slices.Clone(all), func(n news.News) bool { return left[n.ID] })))
 	if failed != nil {
 		failed = withHint(fmt.Errorf("not all news were passed on: %w", failed), exitFailed, "run the same command again: it passes on what is left")
 	}
@@ -197,7 +200,7 @@ func (w *watcher) round(ctx context.Context) error {
 }
 
 // news is what is passed on. Who reads it may have to act from a machine that does not know the vault.
-func (w *watcher) news(n vault.News) map[string]any {
+func (w *watcher) news(n news.News) map[string]any {
 	fields := newsJSON(n)
 	fields["vault"] = w.vault.String()
 	if n.Open && len(n.Charter.Guardians) > 0 {
@@ -206,7 +209,7 @@ func (w *watcher) news(n vault.News) map[string]any {
 	return fields
 }
 
-func (w *watcher) print(n vault.News, fields map[string]any) {
+func (w *watcher) print(n news.News, fields map[string]any) {
 	if w.json {
 		w.emit(fields)
 		return

@@ -11,7 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/vault"
+	"holdfast/vault/news"
+	"holdfast/vault/requests"
 )
 
 // mailboxes is a mail server on loopback that has some mailboxes, and refuses mail for others.
@@ -88,9 +89,9 @@ func TestMailForSomebodyWhoIsGone(t *testing.T) {
 	server := newMailboxes(t, anna, cleo)
 	w := &watcher{
 		app: &app{out: io.Discard, err: io.Discard}, tell: tellers{to: []string{anna, ben, cleo}, from: "holdfast@example.org", server: server.addr},
-		passed: vault.SeenFile(filepath.Join(t.TempDir(), "passed")), now: time.Now,
-		look: func(context.Context) ([]vault.News, error) {
-			return []vault.News{{ID: "a", Kind: vault.NewsVeto, Open: true, Case: &vault.Case{}}}, nil
+		passed: news.SeenFile(filepath.Join(t.TempDir(), "passed")), now: time.Now,
+		look: func(context.Context) ([]news.News, error) {
+			return []news.News{{ID: "a", Kind: news.NewsVeto, Open: true, Case: &requests.Case{}}}, nil
 		},
 	}
 	for range 2 {

@@ -19,7 +19,9 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/vault"
+	"holdfast/vault/news"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
 )
 
 // mailServer takes one mail on loopback, and refuses it if told to.
@@ -121,9 +123,9 @@ func TestWatchTriesAgain(t *testing.T) {
 	now, failure := time.Now(), error(nil)
 	w := &watcher{
 		app: &app{out: io.Discard, err: io.Discard}, tell: tellers{webhook: hook.URL, server: "localhost:25"},
-		passed: vault.SeenFile(filepath.Join(t.TempDir(), "passed")), now: func() time.Time { return now },
-		look: func(context.Context) ([]vault.News, error) {
-			return []vault.News{{ID: "a", Kind: vault.NewsVeto, Open: true, Case: &vault.Case{}}}, failure
+		passed: news.SeenFile(filepath.Join(t.TempDir(), "passed")), now: func() time.Time { return now },
+		look: func(context.Context) ([]news.News, error) {
+			return []news.News{{ID: "a", Kind: news.NewsVeto, Open: true, Case: &requests.Case{}}}, failure
 		},
 	}
 	if err := w.round(t.Context()); err == nil || calls != 1 {
@@ -166,9 +168,9 @@ func TestWatchWaysAreApart(t *testing.T) {
 	away := error(nil)
 	watch := func(file string, tell tellers) error {
 		w := &watcher{
-			app: &app{out: io.Discard, err: io.Discard}, tell: tell, passed: vault.SeenFile(filepath.Join(dir, file)), now: time.Now,
-			look: func(context.Context) ([]vault.News, error) {
-				return []vault.News{{ID: "a", Kind: vault.NewsVeto, Open: true, Case: &vault.Case{}}}, away
+			app: &app{out: io.Discard, err: io.Discard}, tell: tell, passed: news.SeenFile(filepath.Join(dir, file)), now: time.Now,
+			look: func(context.Context) ([]news.News, error) {
+				return []news.News{{ID: "a", Kind: news.NewsVeto, Open: true, Case: &requests.Case{}}}, away
 			},
 		}
 		return w.round(t.Context())
@@ -208,8 +210,8 @@ func TestCronLine(t *testing.T) {
 // A device that a thief has revoked goes on to tell what happens.
 func TestWatchOfARevokedDevice(t *testing.T) {
 	a := &app{out: io.Discard, err: io.Discard}
-	revoked := func(context.Context) ([]vault.News, error) { return nil, vault.ErrNoRight }
-	visit := func(context.Context) ([]vault.News, error) { return []vault.News{{ID: "a"}}, nil }
+	revoked := func(context.Context) ([]news.News, error) { return nil, replica.ErrNoRight }
+	visit := func(context.Context) ([]news.News, error) { return []news.News{{ID: "a"}}, nil }
 	if list, err := a.lookOn(revoked, visit)(t.Context()); err != nil || len(list) != 1 {
 		t.Errorf("%v, %v", list, err)
 	}

@@ -9,7 +9,8 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/vault"
+	"holdfast/vault/poll"
+	"holdfast/vault/status"
 )
 
 func whatifCommand(a *app) *cobra.Command {
@@ -33,13 +34,13 @@ func whatifCommand(a *app) *cobra.Command {
 	return c
 }
 
-func parsePartiesToLose(lose []string) ([]vault.Party, error) {
+func parsePartiesToLose(lose []string) ([]status.Party, error) {
 	if len(lose) == 0 {
 		return nil, usagef("--lose is needed: operator=NAME, zone=NAME or node=KEY")
 	}
-	var parties []vault.Party
+	var parties []status.Party
 	for _, text := range lose {
-		p, err := vault.ParseParty(text)
+		p, err := status.ParseParty(text)
 		if err != nil {
 			return nil, usagef("--lose: %w", err)
 		}
@@ -52,14 +53,14 @@ func parsePartiesToLose(lose []string) ([]vault.Party, error) {
 
 var errWouldBeLost = errors.New("something would be lost")
 
-func (a *app) whatif(ctx context.Context, parties []vault.Party) error {
+func (a *app) whatif(ctx context.Context, parties []status.Party) error {
 	s, standing, err := a.synced(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
 	loss, err := s.WhatIf(ctx, parties)
-	if errors.Is(err, vault.ErrNoParty) || errors.Is(err, vault.ErrManyParties) {
+	if errors.Is(err, status.ErrNoParty) || errors.Is(err, status.ErrManyParties) {
 		return usagef("--lose %w", err)
 	}
 	if err != nil {
@@ -72,7 +73,7 @@ func (a *app) whatif(ctx context.Context, parties []vault.Party) error {
 	return nil
 }
 
-func (a *app) printLoss(parties []vault.Party, standing vault.Standing, loss vault.Loss) {
+func (a *app) printLoss(parties []status.Party, standing poll.Standing, loss status.Loss) {
 	var names []string
 	for _, p := range parties {
 		names = append(names, p.String())
@@ -123,7 +124,7 @@ func (a *app) printLoss(parties []vault.Party, standing vault.Standing, loss vau
 }
 
 // afterwards answers in one sentence what a loss would do, and what is next.
-func afterwards(loss vault.Loss, standing vault.Standing) string {
+func afterwards(loss status.Loss, standing poll.Standing) string {
 	st := loss.After
 	backups := "backups would go on"
 	if st.Voters.Accept() && !st.Room.Enough() {
@@ -136,13 +137,13 @@ func afterwards(loss vault.Loss, standing vault.Standing) string {
 		backups = fmt.Sprintf("no backup would be possible: %d of %d members would vote, and %d are needed", st.Voters.Able, st.Voters.Members, st.Voters.Quorum)
 	}
 	switch st.Findings(standing).Verdict() {
-	case vault.VerdictLost:
+	case status.VerdictLost:
 		return fmt.Sprintf("not safe: %d of %s would be lost; next: spread new backups over more operators", len(loss.Broken), plural(loss.Snapshots, "snapshot"))
-	case vault.VerdictDoubtful:
+	case status.VerdictDoubtful:
 		return "not safe: some data might be lost; next: holdfast check --read-data"
-	case vault.VerdictEmpty, vault.VerdictDeleted:
+	case status.VerdictEmpty, status.VerdictDeleted:
 		return "there is nothing to lose; " + backups
-	case vault.VerdictUnknown:
+	case status.VerdictUnknown:
 		return "not known: newer snapshots may exist; what is known would survive; " + backups
 	}
 	return "every byte would survive; " + backups

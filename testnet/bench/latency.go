@@ -10,6 +10,8 @@ import (
 
 	"holdfast/seal"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/local"
 	"holdfast/vault/snapshot"
 )
 
@@ -23,7 +25,7 @@ const (
 // session opens the client's vault in this process, to time what a command does
 // after it has connected.
 func (r *round) session(ctx context.Context) (*vault.Session, error) {
-	return vault.Home{Dir: r.client.home(), Cache: r.client.cache()}.Open(ctx, vaultName, vault.Options{})
+	return vault.Open(ctx, local.Home{Dir: r.client.home(), Cache: r.client.cache()}, vaultName, local.Options{})
 }
 
 // commits backs up one small file, each time with other bytes: as a command, and
@@ -106,7 +108,7 @@ func (r *round) ranges(ctx context.Context) error {
 	if _, err := s.Sync(ctx); err != nil {
 		return err
 	}
-	snap, err := s.FindObject(ctx, r.stored.object)
+	snap, err := s.Catalog.FindObject(ctx, r.stored.object)
 	if err != nil {
 		return err
 	}
@@ -135,7 +137,7 @@ func (r *round) ranges(ctx context.Context) error {
 // viewer reads ranges of an object and compares them with the original.
 type viewer struct {
 	session  *vault.Session
-	snap     vault.Snapshot
+	snap     catalog.Snapshot
 	original *os.File
 	size     int64
 	random   *rand.Rand
@@ -169,12 +171,12 @@ func (v *viewer) times(ctx context.Context, cold bool) ([]float64, error) {
 
 // opened is a view with the object's content rows.
 type opened struct {
-	*vault.View
+	*catalog.View
 	rows []byte
 }
 
 func (v *viewer) open(ctx context.Context) (*opened, error) {
-	view, err := v.session.Read(ctx, v.snap, nil)
+	view, err := v.session.Catalog.Read(ctx, v.snap, nil)
 	if err != nil {
 		return nil, err
 	}

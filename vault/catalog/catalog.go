@@ -1,0 +1,207 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/vault/content"
+	"holdfast/vault/history"
+	"holdfast/vault/replica"
+	"holdfast/vault/snapshot"
+)
+
+// Catalog lists, selects and opens a vault's snapshots, as of the last Sync.
+type Catalog struct {
+	*replica.Replica
+	content *content.Fetcher
+}
+
+// New returns the Catalog of an open vault.
+func New(rep *replica.Replica, c *content.Fetcher) *Catalog {
+	return &Catalog{Replica: rep, content: c}
+}
+
+// Snapshot is a certified snapshot as this machine can show it.
+type Snapshot struct {
+	Link   history.Link
+	Device string            // the lane's name
+	Open   bool              // this device can read what follows
+	Info   snapshot.Snapshot // zero unless Open
+	Closed error             // why it is not Open
+}
+
+// ID is the name by which people call it.
+func (s Snapshot) ID() string { return s.Link.CID.Hex() }
+
+// Filter chooses snapshots.
+type Filter struct {
+	Devices            []string // names or keys, as FindDevice reads them
+	Hosts, Paths, Tags []string
+	Objects            bool // what `put` has stored, too
+	// Holds is a path that is to be read. Latest passes over snapshots whose sources cannot
+	// hold it, if there are others.
+	Holds string
+}
+
+// What can be wrong when a snapshot is named.
+var (
+	ErrNoSnapshot     = errors.New("no such snapshot")
+	ErrManySnapshots  = errors.New("several snapshots begin with that")
+	errNothingMatches = errors.New("no snapshot matches")
+	errAllDeleted     = errors.New("every snapshot was deleted; holdfast status says whether they can be brought back")
+	// ErrOnlyPartial says that there are only checkpoints, which have to be named.
+	ErrOnlyPartial = errors.New("there are only partial snapshots, of backups that were not finished")
+)
+
+// looksInside reports whether only an open snapshot can match.
+func (f Filter) looksInside() bool { return len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 }
+
+// matches reports whether a snapshot has one of the hosts, all of the paths and one
+// of the tag lists (a list like "a,b" wants all of its tags).
+func (f Filter) matches(s Snapshot) bool {
+	if !f.Objects && s.Info.Object.Defined() {
+		return false
+	}
+	if !f.looksInside() || !s.Open {
+		return !f.looksInside()
+	}
+	if len(f.Hosts) > 0 && !slices.Contains(f.Hosts, s.Info.Host) {
+		return false
+	}
+	for _, p := range f.Paths {
+		if !slices.ContainsFunc(s.Names(), func(q string) bool { return names(p, q) }) {
+			return false
+		}
+	}
+	return len(f.Tags) == 0 || slices.ContainsFunc(f.Tags, func(list string) bool {
+		tags := typed.Names(list)
+		return len(tags) > 0 && !slices.ContainsFunc(tags, func(tag string) bool { return !typed.HasName(s.Info.Tags, tag) })
+	})
+}
+
+// Snapshots lists what the vault holds, oldest first, as of the last Sync. What a
+// certified release has forgotten is not in it: its bytes are going, or are gone. What
+// cannot be opened is in it and says why; whether a filter for hosts, paths or tags means
+// it, nobody can see, and a warning counts what is left out for that.
+func (cat *Catalog) Snapshots(ctx context.Context, f Filter) ([]Snapshot, error) {
+	all, closed, err := cat.list(ctx, f)
+	if n := len(closed); err == nil && n > 0 && f.looksInside() && len(cat.Profile.Identities) > 0 {
+		last := closed[n-1]
+		cat.Warn("what is closed to this machine may match as well: %d in all, the last %.8s of device %s (%v)", n, last.ID(), last.Device, last.Closed)
+	}
+	return all, err
+}
+
+// list returns the snapshots that match, oldest first, and the closed ones of the same
+// devices, whether they match or not, lane by lane.
+func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot, err error) {
+	lanes, err := cat.lanesNamed(f.Devices)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, lane := range lanes {
+		if len(cat.Profile.Identities) > 0 {
+			cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.IsForgotten(l.CID) }))
+		}
+		for _, l := range cat.History.Lanes[lane] {
+			if l.Entry.Kind != ledger.KindSnapshot || cat.IsForgotten(l.CID) {
+				continue
+			}
+			snap, err := cat.Open(ctx, l)
+			if err != nil {
+				return nil, nil, err
+			}
+			if !snap.Open {
+				closed = append(closed, snap)
+			}
+			if f.matches(snap) {
+				all = append(all, snap)
+			}
+		}
+	}
+	for i := range all {
+		err := cat.ProveTime(ctx, &all[i].Link)
+		if err != nil && endsList(ctx, err) {
+			return nil, nil, err
+		}
+		if err != nil { // without a time it is never the newest, nor too old to keep
+			all[i] = Snapshot{Link: all[i].Link, Device: all[i].Device, Closed: err}
+			closed = append(closed, all[i])
+		}
+	}
+	sort.SliceStable(all, func(i, j int) bool {
+		if !all[i].Link.Time.Equal(all[j].Link.Time) {
+			return all[i].Link.Time.Before(all[j].Link.Time)
+		}
+		return all[i].Link.CID.Compare(all[j].Link.CID) < 0
+	})
+	return all, closed, nil
+}
+
+// lanesNamed returns the lanes of some devices; of all for none.
+func (cat *Catalog) lanesNamed(devices []string) ([]ident.PublicKey, error) {
+	if len(devices) == 0 {
+		return cat.DeviceLanes(), nil
+	}
+	var out []ident.PublicKey
+	for _, ref := range devices {
+		d, err := cat.FindDevice(ref)
+		if err != nil {
+			return nil, err
+		}
+		if !slices.Contains(out, d.Grant.Device) {
+			out = append(out, d.Grant.Device)
+		}
+	}
+	return out, nil
+}
+
+// MinPrefix is the shortest beginning of an ID that names a snapshot.
+const MinPrefix = 4
+
+// Resolve finds one snapshot: by the beginning of its ID, or "latest", the newest
+// complete one among those that match the filter, of one device.
+func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot, error) {
+	ref = typed.Ref(ref)
+	f.Objects = ref != Latest
+	all, closed, err := cat.list(ctx, f)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	if ref == Latest {
+		return cat.latest(holding(cat.withoutLinks(ctx, all, f.Holds), f.Holds), closed)
+	}
+	if len(ref) < MinPrefix {
+		return Snapshot{}, fmt.Errorf("%w: %q is shorter than %d digits", ErrNoSnapshot, ref, MinPrefix)
+	}
+	var found []Snapshot
+	for _, snap := range all {
+		if strings.HasPrefix(snap.ID(), ref) {
+			found = append(found, snap)
+		}
+	}
+	switch len(found) {
+	case 0:
+		return Snapshot{}, cat.missing(ref)
+	case 1:
+		return found[0], nil
+	}
+	return Snapshot{}, fmt.Errorf("%w: %s", ErrManySnapshots, ref)
+}
+
+// missing says why there is no snapshot of a name.
+func (cat *Catalog) missing(ref string) error {
+	for entry, request := range cat.Releases.Forgotten {
+		if strings.HasPrefix(entry.Hex(), strings.ToLower(ref)) {
+			return fmt.Errorf("%w: %s was released by request %.8s", ErrNoSnapshot, ref, request.Hex())
+		}
+	}
+	return fmt.Errorf("%w: %s", ErrNoSnapshot, ref)
+}

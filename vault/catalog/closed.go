@@ -1,0 +1,96 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/seal"
+	"holdfast/vault/history"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/snapshot"
+)
+
+// This file holds the rule of what a snapshot that cannot be opened stops: itself, and
+// nothing else. A device that may only add can add what nobody can open.
+
+// Why a snapshot is closed to a machine, besides what may be wrong with its bytes.
+var (
+	// ErrIllSealed says that the device that made it is to blame.
+	ErrIllSealed = errors.New("the vault's key does not open what its device has sealed")
+	// ErrOlderKeys says that another machine may open it.
+	ErrOlderKeys = errors.New("the vault's key was changed before it was made, and this machine does not have the new one")
+)
+
+// Open opens a snapshot if this machine can, and says in Closed why not. It fails where
+// the others would fail as well.
+func (cat *Catalog) Open(ctx context.Context, l history.Link) (Snapshot, error) {
+	snap := Snapshot{Link: l, Device: cat.History.Grants[l.Entry.Lane].Name}
+	if len(cat.Profile.Identities) == 0 {
+		snap.Closed = replica.ErrNoRight
+		return snap, nil
+	}
+	info, err := cat.openSnapshot(ctx, l)
+	switch {
+	case err == nil:
+		snap.Info, snap.Open = info, true
+	case endsList(ctx, err):
+		return snap, err
+	default:
+		snap.Closed = err
+	}
+	return snap, nil
+}
+
+// endsList reports whether an error is about this machine or the network, and not about one
+// snapshot: the command ends, the device has no rights, or no member answers.
+func endsList(ctx context.Context, err error) bool {
+	if ctx.Err() != nil || errors.Is(err, replica.ErrNoRight) {
+		return true
+	}
+	said := []error{ledgerrpc.ErrUnknownEntry, ledgerrpc.ErrNotFound, ledgerrpc.ErrCorrupt, ledgerrpc.ErrLied, poll.ErrFork}
+	return errors.Is(err, poll.ErrNetwork) && !slices.ContainsFunc(said, func(e error) bool { return errors.Is(err, e) })
+}
+
+// openSnapshot opens and verifies the sealed snapshot of an entry: it must be signed
+// by the lane that the entry belongs to.
+func (cat *Catalog) openSnapshot(ctx context.Context, l history.Link) (snapshot.Snapshot, error) {
+	b, err := cat.SnapshotBody(ctx, l)
+	if err != nil {
+		return snapshot.Snapshot{}, err
+	}
+	return cat.unseal(l, b.Sealed)
+}
+
+func (cat *Catalog) unseal(l history.Link, sealed []byte) (snapshot.Snapshot, error) {
+	var failed error
+	for _, id := range cat.Profile.Identities {
+		p, err := seal.OpenBytes(sealed, snapshot.MaxSnapshot, id)
+		if err != nil {
+			failed = err
+			continue
+		}
+		var signed ident.Signed
+		if err := wire.Decode(p, &signed); err != nil {
+			return snapshot.Snapshot{}, err
+		}
+		return snapshot.VerifySnapshot(signed, l.Entry.Lane, cat.Vault())
+	}
+	if !errors.Is(failed, seal.ErrSealed) {
+		return snapshot.Snapshot{}, failed
+	}
+	return snapshot.Snapshot{}, cat.whyNot(l)
+}
+
+// whyNot says whose fault it is that no key of this machine opens a snapshot.
+func (cat *Catalog) whyNot(l history.Link) error {
+	ch, ok := cat.Chain().At(l.Entry.Charter)
+	if ok && slices.ContainsFunc(cat.Profile.Identities, func(id seal.Identity) bool { return id.Recipient().String() == ch.Recipient }) {
+		return ErrIllSealed
+	}
+	return ErrOlderKeys
+}

@@ -1,0 +1,97 @@
+package catalog
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/ident"
+)
+
+// Latest is the name of the newest complete snapshot that matches.
+const Latest = "latest"
+
+// ErrManyDevicesMatch says that the latest snapshot may be that of several devices, none of
+// them this one. A device can give its snapshots any host and paths: whose is meant is for a
+// person to say.
+var ErrManyDevicesMatch = errors.New("snapshots of several devices match")
+
+// latest chooses among the snapshots that match. This device's own comes before all others,
+// whatever their time; without one, that of the only device that has any. Of one device's it
+// is the highest in its lane: clocks may have been wrong. A device that cannot read chooses
+// among closed ones.
+func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
+	newest := map[ident.PublicKey]Snapshot{}
+	partial := false
+	for _, snap := range all {
+		switch {
+		case snap.Info.Partial:
+			partial = true
+		case snap.Open || len(cat.Profile.Identities) == 0:
+			if e := snap.Link.Entry; e.Height > newest[e.Lane].Link.Entry.Height {
+				newest[e.Lane] = snap
+			}
+		}
+	}
+	byTime := slices.SortedFunc(maps.Values(newest), func(a, b Snapshot) int { return b.Link.Time.Compare(a.Link.Time) })
+	found, own := newest[cat.Device()]
+	switch {
+	case own:
+		if other := byTime[0]; other.Link.CID != found.Link.CID {
+			cat.Warn("device %s has a newer snapshot that matches, %.8s; --device %s chooses it", other.Device, other.ID(), cat.DeviceRef(other.Link.Entry.Lane))
+		}
+	case len(byTime) > 1:
+		return Snapshot{}, cat.manyMatch(byTime)
+	case len(byTime) == 1:
+		found = byTime[0]
+	case partial:
+		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, ErrOnlyPartial)
+	case len(closed) > 0:
+		last := closed[len(closed)-1]
+		return Snapshot{}, fmt.Errorf("%w: %w, but for what is closed to this machine, as %.8s of device %s (%v)", ErrNoSnapshot, errNothingMatches, last.ID(), last.Device, last.Closed)
+	case cat.AllDeleted():
+		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, errAllDeleted)
+	default:
+		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, errNothingMatches)
+	}
+	cat.warnNewer(found, closed)
+	cat.WarnEmptied(found)
+	return found, nil
+}
+
+// WarnEmptied tells that a snapshot, which was taken for being the newest, lacks what earlier
+// ones have.
+func (cat *Catalog) WarnEmptied(snap Snapshot) {
+	if len(snap.Info.Emptied) > 0 {
+		cat.Warn("snapshot %.8s holds nothing of %q, which was empty at the time; earlier ones do: holdfast snapshots", snap.ID(), snap.Info.Emptied[0])
+	}
+}
+
+// warnNewer tells of what the same device has added since, and this machine cannot open.
+func (cat *Catalog) warnNewer(latest Snapshot, closed []Snapshot) {
+	for _, snap := range slices.Backward(closed) {
+		if e := snap.Link.Entry; e.Lane == latest.Link.Entry.Lane && e.Height > latest.Link.Entry.Height {
+			cat.Warn("a newer snapshot than %.8s is closed to this machine: %.8s of device %s (%v)", latest.ID(), snap.ID(), snap.Device, snap.Closed)
+			return
+		}
+	}
+}
+
+// maxNamed bounds the devices that an error lists.
+const maxNamed = 5
+
+// manyMatch names the devices whose newest snapshots match. What a device says in them is
+// not repeated: it could be long enough to hide the others.
+func (cat *Catalog) manyMatch(newest []Snapshot) error {
+	var each []string
+	for _, snap := range newest[:min(len(newest), maxNamed)] {
+		each = append(each, fmt.Sprintf("%s (%s)", cat.DeviceRef(snap.Link.Entry.Lane), snap.Link.Time.Format(time.DateTime)))
+	}
+	if more := len(newest) - len(each); more > 0 {
+		each = append(each, fmt.Sprintf("%d more", more))
+	}
+	return fmt.Errorf("%w: %s", ErrManyDevicesMatch, strings.Join(each, ", "))
+}

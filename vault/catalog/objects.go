@@ -1,0 +1,167 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/content"
+	"holdfast/vault/index"
+	"holdfast/vault/snapshot"
+)
+
+// ErrIntegrity says that bytes were rejected.
+var ErrIntegrity = errors.New("bytes do not verify")
+
+// pathOf returns where a snapshot has an object; false if it has none of that name.
+func pathOf(info snapshot.Snapshot, object ident.CID) (path string, ok bool) {
+	i := slices.Index(info.Objects, object)
+	if i < 0 && info.Object == object {
+		i = 0
+	}
+	if i < 0 || i >= len(info.Paths) {
+		return "", false
+	}
+	return string(info.Paths[i]), true
+}
+
+// FindObject returns the snapshot that holds an object that `put` has stored. Any device can
+// say that it has stored it: where several do, the bytes are read and compared here, and the
+// one whose are right is returned. Which snapshots hold which objects is kept in the index, so
+// only those are opened that were added since the last time.
+func (cat *Catalog) FindObject(ctx context.Context, object ident.CID) (Snapshot, error) {
+	if err := cat.CheckRead(); err != nil {
+		return Snapshot{}, err
+	}
+	newest, err := cat.newestWith(ctx, object, cat.listedWith)
+	if err == nil && len(newest) == 0 { // a damaged cache hides nothing
+		newest, err = cat.newestWith(ctx, object, func(context.Context, ident.PublicKey, ident.CID) func(ident.CID) bool {
+			return func(ident.CID) bool { return true }
+		})
+	}
+	if err != nil {
+		return Snapshot{}, err
+	}
+	for i, snap := range newest {
+		if i == len(newest)-1 || cat.holds(ctx, snap, object) {
+			return snap, ctx.Err()
+		}
+	}
+	return Snapshot{}, fmt.Errorf("%w: no object %s", ErrNoSnapshot, object)
+}
+
+// newestWith returns the newest snapshot of each lane that has an object, the newest first.
+// Only those are opened that may tells of.
+func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may func(context.Context, ident.PublicKey, ident.CID) func(entry ident.CID) bool) (out []Snapshot, err error) {
+	for _, lane := range cat.DeviceLanes() {
+		mayHave := may(ctx, lane, object)
+		for _, l := range slices.Backward(cat.History.Lanes[lane]) {
+			if l.Entry.Kind != ledger.KindSnapshot || cat.IsForgotten(l.CID) || !mayHave(l.CID) {
+				continue
+			}
+			snap, err := cat.Open(ctx, l)
+			if err == nil {
+				err = cat.ProveTime(ctx, &snap.Link)
+			}
+			if err != nil && endsList(ctx, err) {
+				return nil, err
+			}
+			if _, ok := pathOf(snap.Info, object); ok && snap.Open {
+				out = append(out, snap)
+				break
+			}
+		}
+	}
+	slices.SortStableFunc(out, func(a, b Snapshot) int { return b.Link.Time.Compare(a.Link.Time) })
+	return out, nil
+}
+
+// listedWith tells of the entries that hold an object by the index, which it brings up to date.
+func (cat *Catalog) listedWith(ctx context.Context, lane ident.PublicKey, object ident.CID) func(ident.CID) bool {
+	err := cat.listObjects(ctx, lane)
+	entries, failed := cat.Index.Objects(object)
+	if err = errors.Join(err, failed); err != nil {
+		cat.Options.Log.Debug("which snapshots hold which objects is not known", "error", err)
+	}
+	return func(entry ident.CID) bool { return slices.Contains(entries, entry) }
+}
+
+// listObjects opens the snapshots of a lane that were added since the last time, and notes
+// which objects they hold. A machine that has got another key looks at all of them again.
+func (cat *Catalog) listObjects(ctx context.Context, lane ident.PublicKey) error {
+	links := cat.History.Lanes[lane]
+	at, err := cat.Index.Listed(lane)
+	if err != nil {
+		return err
+	}
+	from := at.Height
+	if at.Keys != len(cat.Profile.Identities) || from > int64(len(links)) || from > 0 && links[from-1].CID != at.Entry {
+		from = 0
+	}
+	if from == int64(len(links)) {
+		return nil
+	}
+	cat.FetchBodies(ctx, links[from:])
+	held := map[ident.CID][]ident.CID{}
+	last := links[len(links)-1]
+	for _, l := range content.SnapshotsOf(links[from:]) {
+		if cat.IsForgotten(l.CID) {
+			continue
+		}
+		snap, err := cat.Open(ctx, l.Link)
+		if err != nil {
+			return err
+		}
+		objects := snap.Info.Objects
+		if len(objects) == 0 && snap.Info.Object.Defined() {
+			objects = []ident.CID{snap.Info.Object}
+		}
+		for _, o := range objects {
+			held[o] = append(held[o], l.CID)
+		}
+	}
+	return cat.Index.AddObjects(lane, index.Listed{Height: last.Entry.Height, Entry: last.CID, Keys: len(cat.Profile.Identities)}, held)
+}
+
+// holds reports whether all of an object comes back from a snapshot, and is the object.
+func (cat *Catalog) holds(ctx context.Context, snap Snapshot, object ident.CID) bool {
+	v, err := cat.Read(ctx, snap, nil)
+	if err != nil {
+		return false
+	}
+	defer v.Close()
+	return v.WriteObject(ctx, object, io.Discard) == nil
+}
+
+// WriteObject writes an object's bytes and compares them with its CID.
+func (v *View) WriteObject(ctx context.Context, object ident.CID, w io.Writer) error {
+	path, ok := pathOf(v.Snapshot.Info, object)
+	if !ok {
+		return fmt.Errorf("object %s: %w: its snapshot names no file", object, ErrIntegrity)
+	}
+	sum := content.NewPlainSum(true)
+	if err := snapshot.Dump(ctx, v, v.Snapshot.Info.Root, path, content.Summed{W: w, Sum: sum}); err != nil {
+		return err
+	}
+	if sum.CID() != object {
+		return fmt.Errorf("object %s: %w", object, ErrIntegrity)
+	}
+	return nil
+}
+
+// ObjectSize returns how long an object is.
+func (v *View) ObjectSize(ctx context.Context, object ident.CID) (int64, error) {
+	path, ok := pathOf(v.Snapshot.Info, object)
+	if !ok {
+		return 0, fmt.Errorf("object %s: %w: its snapshot names no file", object, ErrIntegrity)
+	}
+	n, err := snapshot.Find(ctx, v, v.Snapshot.Info.Root, path)
+	if err != nil {
+		return 0, err
+	}
+	return n.Size, nil
+}

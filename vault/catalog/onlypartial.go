@@ -1,0 +1,81 @@
+package catalog
+
+import (
+	"context"
+	"path"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+)
+
+// OnlyPartial returns the newest partial snapshot of each source whose backup has never been
+// finished: no complete snapshot of the same device and host was to hold all that it names. Newest
+// has none of them.
+func (cat *Catalog) OnlyPartial(ctx context.Context, f Filter) ([]Snapshot, error) {
+	all, _, err := cat.list(ctx, Filter{Devices: f.Devices})
+	return slices.DeleteFunc(onlyPartial(all), func(snap Snapshot) bool { return !f.matches(snap) }), err
+}
+
+func onlyPartial(all []Snapshot) []Snapshot {
+	type source struct {
+		hostOf
+		paths string
+	}
+	of := func(snap Snapshot) source { return source{ownerOf(snap), strings.Join(snap.sources(), "\x00")} }
+	last, whole := map[source]Snapshot{}, finishedIn(all)
+	for _, snap := range all {
+		if snap.Open && snap.Info.Partial && snap.Link.Entry.Height > last[of(snap)].Link.Entry.Height {
+			last[of(snap)] = snap
+		}
+	}
+	var out []Snapshot
+	for _, snap := range all {
+		if snap.Open && snap.Info.Partial && last[of(snap)].Link.Entry.Height == snap.Link.Entry.Height && !whole[ownerOf(snap)].holdAll(snap) {
+			out = append(out, snap)
+		}
+	}
+	return out
+}
+
+// hostOf is a machine, as its device and host name say.
+type hostOf struct {
+	lane ident.PublicKey
+	host string
+}
+
+func ownerOf(snap Snapshot) hostOf { return hostOf{snap.Link.Entry.Lane, snap.Info.Host} }
+
+// finished is what complete snapshots of one machine were given: true for a path with all that is in
+// it, false for a folder of which a list named some files.
+type finished map[string]bool
+
+func finishedIn(all []Snapshot) map[hostOf]finished {
+	out := map[hostOf]finished{}
+	for _, snap := range all {
+		if !snap.Open || snap.Info.Partial {
+			continue
+		}
+		of := ownerOf(snap)
+		if out[of] == nil {
+			out[of] = finished{}
+		}
+		for _, p := range snap.sources() {
+			out[of][p] = out[of][p] || !snap.Info.Within
+		}
+	}
+	return out
+}
+
+// holdAll reports whether they were to hold all that a partial snapshot names.
+func (f finished) holdAll(partial Snapshot) bool {
+	return !slices.ContainsFunc(partial.sources(), func(p string) bool {
+		if _, listed := f[p]; listed && partial.Info.Within {
+			return false
+		}
+		for !f[p] && p != "/" {
+			p = path.Dir(p)
+		}
+		return !f[p]
+	})
+}

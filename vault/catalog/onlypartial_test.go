@@ -1,0 +1,37 @@
+package catalog
+
+import (
+	"slices"
+	"testing"
+
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+)
+
+// A machine that was lost before its first backup was whole has only partial snapshots. They are
+// told of, and not those of a backup that was finished later, or is part of another one.
+func TestOnlyPartial(t *testing.T) {
+	height := int64(0)
+	of := func(host string, partial bool, paths ...string) Snapshot {
+		height++
+		s := Snapshot{Open: true}
+		s.Info.Host, s.Info.Partial = host, partial
+		s.Link.Entry = ledger.Entry{Lane: ledgertest.Key("a").Public(), Height: height}
+		for _, p := range paths {
+			s.Info.Paths = append(s.Info.Paths, []byte(p))
+		}
+		return s
+	}
+	all := []Snapshot{
+		of("web", true, "/srv"), of("web", false, "/srv"), of("web", true, "/srv"), of("web", true, "/srv/shop"),
+		of("mail", true, "/srv"), of("mail", true, "/srv"), of("db", false, "/etc"), of("db", true, "/etc", "/srv"),
+	}
+	got := onlyPartial(all)
+	var heights []int64
+	for _, snap := range got {
+		heights = append(heights, snap.Link.Entry.Height)
+	}
+	if !slices.Equal(heights, []int64{6, 8}) {
+		t.Errorf("snapshots %v", heights)
+	}
+}

@@ -1,0 +1,30 @@
+package catalog
+
+import (
+	"context"
+	"fmt"
+
+	"holdfast/vault/content"
+	"holdfast/vault/object"
+)
+
+// View is one snapshot opened for reading. The caller closes it.
+type View struct {
+	*content.Stored
+	Snapshot Snapshot
+}
+
+// Read opens a snapshot. Count is for progress bars; it may be nil.
+func (cat *Catalog) Read(ctx context.Context, snap Snapshot, count *object.Counters) (*View, error) {
+	if err := cat.CheckRead(); err != nil {
+		return nil, err
+	}
+	if !snap.Open {
+		return nil, fmt.Errorf("snapshot %.8s of device %s is closed: %w", snap.ID(), snap.Device, snap.Closed)
+	}
+	chunks, err := cat.content.Open(ctx, snap.Link, count)
+	if err != nil {
+		return nil, fmt.Errorf("open snapshot %.8s: %w", snap.ID(), err)
+	}
+	return &View{chunks, snap}, nil
+}

@@ -1,0 +1,233 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/snapshot"
+)
+
+// names reports whether a path, as it is typed, stands for one that was backed up. A relative
+// one begins at the current folder, or is the name of a stream.
+func names(typed, source string) bool {
+	if path.Clean(typed) == source || path.Clean("/"+typed) == source {
+		return true
+	}
+	abs, err := snapshot.AbsolutePaths([]string{typed})
+	return err == nil && abs[0] == source
+}
+
+// holding leaves out the snapshots whose sources cannot hold a path; all of them stay if none
+// can. Those of a part of the path go too, if their device backs up the whole of it as well: an
+// hourly backup of one folder does not stand for the nightly one of all. Those that left the path
+// out stay only if no other has it.
+func holding(all []Snapshot, wanted string) []Snapshot {
+	wanted = path.Clean("/" + wanted)
+	if wanted == "/" {
+		return all
+	}
+	whole := map[ident.PublicKey]time.Time{} // the newest of each device
+	for _, snap := range all {
+		if snap.Open && !snap.Info.Partial && snap.Holds(wanted) {
+			whole[snap.Link.Entry.Lane] = snap.Link.Time
+		}
+	}
+	var out, omitting []Snapshot
+	for _, snap := range all {
+		last, known := whole[snap.Link.Entry.Lane]
+		part := known && snap.Link.Time.Sub(last) < endedLeast
+		switch {
+		case !snap.Open || snap.Holds(wanted):
+			out = append(out, snap)
+		case !snap.meets(wanted):
+		case snap.Omits(wanted):
+			omitting = append(omitting, snap)
+		case !part:
+			out = append(out, snap)
+		}
+	}
+	switch {
+	case slices.ContainsFunc(out, func(s Snapshot) bool { return s.Open }):
+		return out
+	case len(omitting) > 0:
+		return append(out, omitting...)
+	}
+	return all
+}
+
+// withoutLinks leaves out the sources whose newest snapshot has only a link at or above a path, if
+// another source was given that link, or a path through it, and so holds the data.
+func (cat *Catalog) withoutLinks(ctx context.Context, all []Snapshot, wanted string) []Snapshot {
+	wanted = path.Clean("/" + wanted)
+	if wanted == "/" {
+		return all
+	}
+	newest := newestOfEach(all)
+	maps.DeleteFunc(newest, func(_ sourceKey, snap Snapshot) bool { return !snap.meets(wanted) })
+	if len(newest) < 2 {
+		return all
+	}
+	links := map[sourceKey]string{}
+	for key, snap := range newest {
+		if v, err := cat.Read(ctx, snap, nil); err == nil { // otherwise reading the chosen one says why
+			links[key], _ = snapshot.LinkOn(ctx, v, snap.Info.Root, wanted)
+			v.Close()
+		}
+	}
+	linked := map[sourceKey]bool{}
+	for key, link := range links {
+		for other, snap := range newest {
+			linked[key] = linked[key] || link != "" && links[other] == "" && other.lane == key.lane && snap.Info.Scope().Names(link)
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(snap Snapshot) bool { return linked[snap.sourceKey()] })
+}
+
+// meets reports whether a source lies at, above or below a path.
+func (s Snapshot) meets(at string) bool {
+	return slices.ContainsFunc(s.sources(), func(p string) bool { return meet(p, at) })
+}
+
+// Omits reports whether the backup deliberately left out all that is at a path in its sources.
+func (s Snapshot) Omits(at string) bool {
+	return s.Info.Omitted != nil && !s.Info.Within && s.Info.Scope().Omits(at)
+}
+
+// sources are the paths that were backed up, as paths in the snapshot.
+func (s Snapshot) sources() []string {
+	out := make([]string, len(s.Info.Paths))
+	for i, p := range s.Info.Paths {
+		out[i] = snapshot.PathIn(string(p))
+	}
+	return out
+}
+
+// Names are the paths that were backed up, as people know them and as a Filter takes them. Of a
+// list that is too long to be named they are the folders of its files, and say so: it does not
+// stand for these.
+func (s Snapshot) Names() []string {
+	names := Texts(s.Info.Paths)
+	for i := range names {
+		if s.Info.Within {
+			names[i] += " (a list)"
+		}
+	}
+	return names
+}
+
+// ListID tells apart the lists of files in the same folders; empty if the snapshot was made of all
+// that is in its paths.
+func (s Snapshot) ListID() string {
+	if !s.Info.Within {
+		return ""
+	}
+	return string(s.Link.Entry.Source[:])
+}
+
+// Holds reports whether all of what is at a path was to be backed up, and not only a part of it.
+func (s Snapshot) Holds(at string) bool {
+	at = path.Clean("/" + at)
+	return !s.Info.Within && slices.ContainsFunc(s.sources(), func(p string) bool { return within(at, p) }) && !s.Omits(at)
+}
+
+// within reports whether a is b or lies in it.
+func within(a, b string) bool { return a == b || b == "/" || strings.HasPrefix(a, b+"/") }
+
+// meet reports whether one path lies in the other.
+func meet(a, b string) bool { return within(a, b) || within(b, a) }
+
+// Lacks reports whether something was empty when the snapshot was made, and held files before, of
+// what is at a path of it.
+func (s Snapshot) Lacks(at string) bool {
+	at = path.Clean("/" + at)
+	return slices.ContainsFunc(s.Info.Emptied, func(p []byte) bool { return meet(snapshot.PathIn(string(p)), at) })
+}
+
+// Newest returns the newest complete snapshot of each source: of one device, one host and the
+// same paths. Of a device's it is the highest in its lane. They come oldest first. Closed are
+// the last ones of devices, unless f looks inside, that this machine cannot open: what is newest
+// of such a device is older than it should be, or missing.
+func (cat *Catalog) Newest(ctx context.Context, f Filter) (open, closed []Snapshot, err error) {
+	all, err := cat.Snapshots(ctx, f)
+	if err != nil {
+		return nil, nil, err
+	}
+	out := slices.SortedFunc(maps.Values(newestOfEach(all)), func(a, b Snapshot) int {
+		return cmp.Or(a.Link.Time.Compare(b.Link.Time), a.Link.CID.Compare(b.Link.CID))
+	})
+	return out, closedLast(all), nil
+}
+
+// sourceKey is what the snapshots of one source have in common.
+type sourceKey struct {
+	lane              ident.PublicKey
+	host, paths, list string
+}
+
+func (s Snapshot) sourceKey() sourceKey {
+	paths := slices.Sorted(slices.Values(Texts(s.Info.Paths)))
+	return sourceKey{s.Link.Entry.Lane, s.Info.Host, strings.Join(paths, "\x00"), s.ListID()}
+}
+
+func newestOfEach(all []Snapshot) map[sourceKey]Snapshot {
+	newest := map[sourceKey]Snapshot{}
+	for _, snap := range all {
+		if !snap.Open || snap.Info.Partial {
+			continue
+		}
+		key := snap.sourceKey()
+		if old, ok := newest[key]; !ok || old.Link.Entry.Height < snap.Link.Entry.Height {
+			newest[key] = snap
+		}
+	}
+	return newest
+}
+
+// closedLast returns the highest complete snapshot of each lane, where that is closed.
+func closedLast(all []Snapshot) []Snapshot {
+	last := map[ident.PublicKey]Snapshot{}
+	for _, snap := range all {
+		if e := snap.Link.Entry; !snap.Info.Partial && e.Height > last[e.Lane].Link.Entry.Height {
+			last[e.Lane] = snap
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(snap Snapshot) bool {
+		return snap.Open || last[snap.Link.Entry.Lane].Link.CID != snap.Link.CID
+	})
+}
+
+// Unmatched returns those values of a filter that no snapshot has, as flags.
+func (cat *Catalog) Unmatched(ctx context.Context, f Filter) []string {
+	var out []string
+	try := func(flag, value string, one Filter) {
+		one.Devices = f.Devices
+		if all, _, err := cat.list(ctx, one); err == nil && len(all) == 0 {
+			out = append(out, fmt.Sprintf("--%s %q", flag, value))
+		}
+	}
+	for _, host := range f.Hosts {
+		try("host", host, Filter{Hosts: []string{host}})
+	}
+	for _, p := range f.Paths {
+		try("path", p, Filter{Paths: []string{p}})
+	}
+	for _, tag := range f.Tags {
+		try("tag", tag, Filter{Tags: []string{tag}})
+	}
+	return out
+}
+
+func Texts(paths [][]byte) []string {
+	var out []string
+	for _, p := range paths {
+		out = append(out, string(p))
+	}
+	return out
+}

@@ -1,0 +1,110 @@
+package catalog
+
+import (
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+	"time"
+
+	"holdfast/ledger/ledgertest"
+	"holdfast/vault/snapshot"
+)
+
+// A path chooses the snapshots whose sources can hold it: those above it, and those in it.
+func TestHolding(t *testing.T) {
+	of := func(paths ...string) Snapshot {
+		s := Snapshot{Open: true}
+		for _, p := range paths {
+			s.Info.Paths = append(s.Info.Paths, []byte(p))
+		}
+		return s
+	}
+	all := []Snapshot{of("/srv/shop"), of("/srv/mail", "/etc"), of("/dump.sql"), of("/srv/shop2")}
+	for wanted, want := range map[string]string{
+		"": "0123", "/": "0123", "/srv/shop": "0", "/srv/shop/a": "0", "/srv": "013", "/etc/passwd": "1", "dump.sql": "2", "/none": "0123", "/srv/shop2/": "3",
+	} {
+		got := ""
+		for _, snap := range holding(all, wanted) {
+			for i := range all {
+				if &all[i].Info.Paths[0][0] == &snap.Info.Paths[0][0] {
+					got += string(rune('0' + i))
+				}
+			}
+		}
+		if got != want {
+			t.Errorf("%q: %s, not %s", wanted, got, want)
+		}
+	}
+}
+
+// A path is not taken from a backup of a part of it while the same device backs up the whole; a
+// whole one that was given up long ago does not count, nor does another device's.
+func TestHoldingWhole(t *testing.T) {
+	day := func(n int, lane string, paths ...string) Snapshot {
+		s := Snapshot{Open: true}
+		s.Link.Entry.Lane, s.Link.Time = ledgertest.Key(lane).Public(), time.Unix(0, 0).AddDate(0, 0, n)
+		for _, p := range paths {
+			s.Info.Paths = append(s.Info.Paths, []byte(p))
+		}
+		return s
+	}
+	uploads := day(11, "a", "/srv/shop/uploads")
+	listed := day(11, "a", "/srv/shop")
+	listed.Info.Within = true
+	if got := holding([]Snapshot{day(10, "a", "/srv"), listed}, "/srv/shop"); len(got) != 1 {
+		t.Errorf("a list of files stands for their folder")
+	}
+	for name, c := range map[string]struct {
+		whole Snapshot
+		want  int
+	}{
+		"both go on":     {day(10, "a", "/srv"), 1},
+		"the whole ends": {day(-30, "a", "/srv"), 2},
+		"another device": {day(10, "b", "/srv"), 2},
+	} {
+		if got := holding([]Snapshot{c.whole, uploads}, "/srv/shop"); len(got) != c.want {
+			t.Errorf("%s: %d are left, not %d", name, len(got), c.want)
+		}
+		if got := holding([]Snapshot{c.whole, uploads}, "/srv/shop/uploads/a"); len(got) != 2 {
+			t.Errorf("%s: of what both hold %d are left", name, len(got))
+		}
+	}
+}
+
+// A path may be typed as it is seen from the current folder.
+func TestFilterPaths(t *testing.T) {
+	here, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for typed, source := range map[string]string{
+		"shop": here + "/shop", "./shop/": here + "/shop", ".": here, "..": filepath.Dir(here), "/srv/shop/": "/srv/shop", "dump.sql": "/dump.sql",
+	} {
+		s := Snapshot{Open: true, Info: snapshot.Snapshot{Paths: [][]byte{[]byte(source)}}}
+		if !(Filter{Paths: []string{typed}}).matches(s) {
+			t.Errorf("%q does not mean %s", typed, source)
+		}
+		if (Filter{Paths: []string{strings.TrimSuffix(typed, "/") + "x"}}).matches(s) {
+			t.Errorf("%qx means %s", typed, source)
+		}
+	}
+}
+
+// The path of a folder does not mean a list of files in it, which would pass for its latest backup.
+func TestFilterPathsOfLists(t *testing.T) {
+	list := Snapshot{Open: true, Info: snapshot.Snapshot{Paths: [][]byte{[]byte("/srv")}, Within: true}}
+	if (Filter{Paths: []string{"/srv"}}).matches(list) || !(Filter{Paths: list.Names()}).matches(list) {
+		t.Errorf("the folder's path means %q, or that does not mean itself", list.Names())
+	}
+}
+
+// A snapshot lacks what was empty at its time, for whoever wants that or a folder around it.
+func TestLacks(t *testing.T) {
+	s := Snapshot{Info: snapshot.Snapshot{Emptied: [][]byte{[]byte("/srv/disk")}}}
+	for at, want := range map[string]bool{"/": true, "/srv": true, "/srv/disk": true, "/srv/disk/photos": true, "/srv/disk2": false, "/srv/shop": false} {
+		if s.Lacks(at) != want {
+			t.Errorf("%s: %v", at, !want)
+		}
+	}
+}

@@ -1,0 +1,266 @@
+package charters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/seal"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
+)
+
+// Changer makes the owner's changes to the charter.
+type Changer struct {
+	*replica.Replica
+	requests *requests.Desk
+}
+
+// New returns the Changer of an open vault.
+func New(rep *replica.Replica, r *requests.Desk) *Changer {
+	return &Changer{Replica: rep, requests: r}
+}
+
+// Change is what to change in a vault's charter. Every change gives the members new
+// vote keys; the zero value changes nothing else.
+type Change struct {
+	Replace map[ident.PublicKey]ident.PublicKey // operators of members, and who takes their place
+	Add     []ident.PublicKey                   // operators who become members
+	Remove  []ident.PublicKey                   // operators who are members no more
+	Admit   []ident.PublicKey                   // operators whose nodes may hold shards
+	Renew   bool                                // change the vote keys even if nothing else changes
+	Rotate  bool                                // new data goes to the vault's next identity
+	Alter   func(*ledger.Charter) error         // whatever else; it may be called again, and must be the same; nil for nothing
+	Coded   bool                                // Alter names the code for new data: no other one is chosen
+
+	Request     ident.CID // goes on with the successor that this request names; zero for none
+	RequestOnly bool      // a change that has to wait is asked for and not tried
+	Reason      string    // for people, in a request
+
+	Thaw bool // another charter, even if no member needs it
+}
+
+// Changed is what came of a change.
+type Changed struct {
+	Charter ledger.Charter // in force now
+	Done    bool           // the change is in force, or there was nothing to change
+	Request ident.CID      // of a change that waits; zero for one that need not
+	Lowers  []string       // why it has to wait
+	Rescue  Rescue         // what it takes where the ordinary way is closed
+}
+
+// What can become of a change, besides that it is in force.
+var (
+	// ErrWaits says that a change has been asked for and has not passed yet.
+	ErrWaits = errors.New("the change waits")
+	// ErrUnguarded says that a change lowers protection and can never pass, because the
+	// vault has no guardians.
+	ErrUnguarded = errors.New("without guardians no protection is lowered")
+	// ErrNoMember says that somebody is named as a member who is none.
+	ErrNoMember = errors.New("not a member of the vault")
+)
+
+// maxRounds bounds how often one call begins a change again because the owner's lane has
+// moved under it.
+const maxRounds = 4
+
+// Change changes the vault's charter: it makes a successor, has a quorum of the members
+// freeze the charter in force, and makes the successor final. One that lowers protection
+// is asked for first, and the same call completes it when it has passed: before that it
+// returns ErrWaits, or the reason for which it never will. Every step may be repeated:
+// after a crash the same call goes on.
+func (chg *Changer) Change(ctx context.Context, e seal.Entropy, c Change) (Changed, error) {
+	change := chg.change
+	if err := chg.BeginOwner(ctx, e); errors.Is(err, replica.ErrVotesLost) {
+		change = chg.rescue
+	} else if err != nil {
+		return Changed{}, err
+	}
+	out, err := change(ctx, e, c)
+	if errors.Is(err, errOtherSuccessor) {
+		return chg.Change(ctx, e, c)
+	}
+	out.Charter = chg.Charter()
+	if err != nil {
+		return out, fmt.Errorf("change charter: %w", err)
+	}
+	return out, nil
+}
+
+func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Changed, error) {
+	p, err := chg.Prepare(ctx, e, c)
+	if err != nil || p.Signed.IsZero() {
+		return Changed{Done: err == nil, Request: p.request, Lowers: p.lowers}, err
+	}
+	out := Changed{Request: p.request, Lowers: p.lowers}
+	if c.RequestOnly && p.waits {
+		return out, nil
+	}
+	if err := chg.admitMembers(ctx, p.next); err != nil {
+		return out, err
+	}
+	if err := chg.hasPassed(ctx, p); err != nil {
+		return out, err
+	}
+	if err := chg.enact(ctx, e.OwnerKey(), p); err != nil {
+		return out, p.explain(err)
+	}
+	out.Done = true
+	if err := chg.settleIn(ctx, e); err != nil || !c.Renew {
+		return out, err
+	}
+	return out, p.renewal.after()
+}
+
+// Planned is a successor on its way.
+type Planned struct {
+	Signed  ident.Signed // zero if there is nothing to change
+	next    ledger.Charter
+	waiting ledger.Waiting
+	waits   bool
+	lowers  []string
+	request ident.CID // that it waits for
+	renewal renewal
+}
+
+// explain says that members who refuse to freeze have only not waited long enough.
+func (p Planned) explain(err error) error {
+	if p.waits && (errors.Is(err, ledger.ErrNotPassed) || errors.Is(err, ledger.ErrLowers)) && !errors.Is(err, ledger.ErrVetoed) && !errors.Is(err, ledger.ErrSettled) {
+		return fmt.Errorf("%w: request %.8s: %w", ErrWaits, p.request.Hex(), err)
+	}
+	return err
+}
+
+// hasPassed returns ErrWaits for a successor whose request has not passed at a quorum. The
+// members where it has passed would freeze, and take no backup until the others do as well:
+// for days, if these have heard later of what guardians say.
+func (chg *Changer) hasPassed(ctx context.Context, p Planned) error {
+	if !p.waits {
+		return nil
+	}
+	cases, err := chg.requests.Cases(ctx)
+	for _, k := range cases {
+		if k.Request.CID() == p.request && k.State.Open() && k.State != ledger.StatePassed {
+			return fmt.Errorf("%w: request %.8s: %w: %s: %s", ErrWaits, k.ID(), ledger.ErrNotPassed, k.State, k.Why)
+		}
+	}
+	return err
+}
+
+// Prepare makes the successor, or finds the one that was asked for before.
+func (chg *Changer) Prepare(ctx context.Context, e seal.Entropy, c Change) (Planned, error) {
+	next, err := chg.successor(ctx, e, c)
+	if err == nil {
+		err = fitCode(&next, c.Coded)
+	}
+	if err != nil {
+		return Planned{}, err
+	}
+	same, err := alike(next, chg.Charter())
+	if err != nil || same && !c.Renew && !c.Thaw && c.Request.IsZero() {
+		return Planned{}, err
+	}
+	if err := ledger.CheckSettings(chg.Charter(), next); err != nil {
+		return Planned{}, err
+	}
+	p := chg.plan(next)
+	if err := p.waiting.Check(); err != nil {
+		return p, fmt.Errorf("%w: %s", ErrUnguarded, strings.Join(p.lowers, "; "))
+	}
+	if p.waits || c.Request.Defined() {
+		found, err := chg.asked(ctx, c.Request, next)
+		if err != nil {
+			return p, err
+		}
+		if !found.Signed.IsZero() {
+			return found, nil
+		}
+	}
+	if p.renewal, err = chg.askKeys(ctx, &p.next); err == nil && c.Renew {
+		err = p.renewal.before()
+	}
+	if err != nil {
+		return p, err
+	}
+	if p.Signed, err = ledger.SignCharter(e.OwnerKey(), p.next); err != nil {
+		return p, err
+	}
+	if p.next, err = ledger.VerifyNextCharter(p.Signed, chg.Charter()); err != nil {
+		return p, err
+	}
+	if p.waits {
+		p.request, err = chg.askForChange(ctx, e.OwnerKey(), p.Signed, c.Reason)
+	}
+	return p, err
+}
+
+// plan says what a successor has to wait for.
+func (chg *Changer) plan(next ledger.Charter) Planned {
+	w := chg.Chain().Waiting(next, chg.Options.Now())
+	return Planned{next: next, waiting: w, waits: w.Waits(), lowers: w.Why()}
+}
+
+// enact takes a successor through freeze, votes and acks. When the owner's lane moves
+// meanwhile it begins again.
+func (chg *Changer) enact(ctx context.Context, owner ident.PrivateKey, p Planned) error {
+	var failed error
+	for range maxRounds {
+		freezes, err := chg.Freeze(ctx, p.Signed)
+		if err != nil {
+			return errors.Join(failed, err)
+		}
+		body, err := ledger.CharterBody{Charter: p.Signed, Freezes: freezes, Waited: p.waiting.Waited, Passed: p.waiting.Passed}.Encode()
+		if err != nil {
+			return err
+		}
+		_, failed = chg.Append(ctx, owner, ledger.Entry{Kind: ledger.KindCharter}, body)
+		if chg.Charter().CID() == p.next.CID() {
+			chg.Flush()
+			return nil
+		}
+		if ctx.Err() != nil || failed == nil || chg.Charter().CID() != p.next.Prev {
+			break
+		}
+		if _, err := chg.Sync(ctx); err != nil {
+			return errors.Join(failed, err)
+		}
+	}
+	if failed == nil {
+		failed = replica.ErrOvertaken
+	}
+	return failed
+}
+
+// settleIn does what a charter in force needs on this machine, at its new members, and
+// at the devices that read: they are given its identity.
+func (chg *Changer) settleIn(ctx context.Context, e seal.Entropy) error {
+	if r := chg.Rights(); r.CanRead() && int64(len(chg.Profile.Identities)) != chg.Charter().Identity {
+		if err := chg.Profile.DeriveKeys(e, chg.Charter(), r); err != nil {
+			return err
+		}
+		if err := chg.Home.Save(chg.Profile); err != nil {
+			return err
+		}
+	}
+	if err := chg.admitMembers(ctx, chg.Charter()); err != nil {
+		return err
+	}
+	if _, err := chg.Sync(ctx); err != nil {
+		return err
+	}
+	_, err := chg.RenewReaders(ctx, e)
+	return err
+}
+
+// rotate makes the vault's next identity the recipient of new data.
+func rotate(e seal.Entropy, c *ledger.Charter) error {
+	id, err := e.Identity(c.Salt[:], uint64(c.Identity+1))
+	if err != nil {
+		return err
+	}
+	c.Identity, c.Recipient = c.Identity+1, id.Recipient().String()
+	return nil
+}

@@ -1,0 +1,4 @@
+// Package charters changes a vault's charter with the owner's key: it drafts a successor, collects vote
+// keys, waits where protection is lowered, freezes and enacts. It also rescues a vault whose members have
+// lost their votes. Which changes must wait is decided by package ledger.
+package charters

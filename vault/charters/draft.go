@@ -1,0 +1,302 @@
+package charters
+
+import (
+	"bytes"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	mathrand "math/rand/v2"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/placement"
+	"holdfast/seal"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+)
+
+// successor makes the charter that a change asks for, without new vote keys. What is so
+// already is left as it is.
+func (chg *Changer) successor(ctx context.Context, e seal.Entropy, c Change) (ledger.Charter, error) {
+	next := chg.Charter()
+	next.Number, next.Vault, next.Prev = chg.Charter().Number+1, chg.Vault(), chg.Charter().CID()
+	next.Created, next.Keys = ledger.Millis(chg.Options.Now()), nil
+	next.Members, next.Admitted = slices.Clone(next.Members), slices.Clone(next.Admitted)
+	if err := chg.changeMembers(ctx, &next, c); err != nil {
+		return next, err
+	}
+	for _, o := range c.Admit {
+		if !next.Admits(o) {
+			next.Admitted = append(next.Admitted, o)
+		}
+	}
+	slices.SortFunc(next.Admitted, ident.PublicKey.Compare)
+	if c.Alter != nil {
+		if err := c.Alter(&next); err != nil {
+			return next, err
+		}
+	}
+	if c.Rotate {
+		if err := rotate(e, &next); err != nil {
+			return next, err
+		}
+	}
+	if n, least := next.Operators(), placement.MinOperators(next.Coded()); n < least {
+		return next, fmt.Errorf("%w: %d operators, %v needs %d", poll.ErrTooFewNodes, n, next.Coded(), least)
+	}
+	return next, nil
+}
+
+// changeMembers takes members out and brings others in, in the charter's order.
+func (chg *Changer) changeMembers(ctx context.Context, next *ledger.Charter, c Change) error {
+	out, in := slices.Clone(c.Remove), slices.Clone(c.Add)
+	for old, other := range c.Replace {
+		_, has := next.Member(old)
+		_, had := next.Member(other)
+		if !has && !had {
+			return fmt.Errorf("replace operator %s: %w", old.Short(), ErrNoMember)
+		}
+		out, in = append(out, old), append(in, other)
+	}
+	next.Members = slices.DeleteFunc(next.Members, func(m ledger.Member) bool { return slices.Contains(out, m.Operator) })
+	in = slices.DeleteFunc(in, func(o ident.PublicKey) bool {
+		return slices.ContainsFunc(next.Members, func(m ledger.Member) bool { return m.Operator == o })
+	})
+	if len(in) == 0 {
+		return nil
+	}
+	nodes, err := chg.Host.NodesOf(ctx, chg.NodesOf(in))
+	if err != nil && len(nodes) == 0 {
+		return fmt.Errorf("%w: %w", poll.ErrNetwork, err)
+	}
+	for _, o := range in {
+		m, err := nodeOfOperator(nodes, o)
+		if err != nil {
+			return err
+		}
+		next.Members = append(next.Members, m)
+	}
+	slices.SortFunc(next.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
+	return nil
+}
+
+// nodeOfOperator chooses the node of an operator that has the most space.
+func nodeOfOperator(nodes []p2p.Node, operator ident.PublicKey) (ledger.Member, error) {
+	var best p2p.Node
+	for _, n := range nodes {
+		if n.Certificate.Operator == operator && (best.Signed.IsZero() || n.Space > best.Space) {
+			best = n
+		}
+	}
+	if best.Signed.IsZero() {
+		return ledger.Member{}, fmt.Errorf("%w: no node of operator %s is up", poll.ErrTooFewNodes, operator.Short())
+	}
+	c := best.Certificate
+	return ledger.Member{Operator: c.Operator, Name: c.Name, Node: c.Node, Vote: c.Vote, Zone: c.Zone}, nil
+}
+
+// OwnKey is a member's vote key for the next charter, with its node's word for it.
+type OwnKey struct {
+	Vote  ident.PublicKey
+	proof ledger.KeyProof
+}
+
+// askKeys asks the members of a successor for vote keys of their own, and puts them into
+// it. One that was a member before and does not answer keeps its key; of a new one a key
+// is needed.
+func (chg *Changer) askKeys(ctx context.Context, next *ledger.Charter) (renewal, error) {
+	wait := poll.Wait{Enough: len(next.Members), Limit: poll.AskLimit}
+	answers := poll.Gather(ctx, next.Members, wait, func(ctx context.Context, m ledger.Member) (OwnKey, error) {
+		n, err := chg.Host.Node(ctx, m.Node)
+		if err != nil {
+			return OwnKey{}, err
+		}
+		signed, err := chg.Member(m).Key(ctx, chg.Vault(), ledger.KeyNonce(next.Prev))
+		if err != nil {
+			return OwnKey{}, err
+		}
+		p := ledger.KeyProof{Word: signed, Cert: n.Signed}
+		k, err := ledger.VerifyFreshKeyProof(p, chg.Charter(), chg.Options.Now())
+		if err == nil && (k.Operator != m.Operator || k.Node != m.Node) {
+			err = poll.ErrFork
+		}
+		return OwnKey{k.Vote, p}, err
+	})
+	lost := chg.Voters().Lost
+	RefuseTaken(next.Members, answers, mathrand.Perm(len(next.Members)), func(m ledger.Member) bool {
+		_, was := chg.Charter().MemberByNode(m.Node)
+		return !was || slices.ContainsFunc(lost, func(l replica.LostMember) bool { return l.Operator == m.Operator })
+	})
+	for i, a := range answers {
+		_, was := chg.Charter().MemberByNode(a.Member.Node)
+		switch {
+		case a.Err == nil:
+			next.Members[i].Vote = a.Value.Vote
+			next.Keys = append(next.Keys, a.Value.proof)
+		case !was:
+			return renewal{}, fmt.Errorf("ask %s for a vote key: %w", a.Member.Name, a.Err)
+		default:
+			chg.Warn("%s gives no new vote key and keeps the old one: %v", a.Member.Name, a.Err)
+		}
+	}
+	return renewalOf(lost, answers), nil
+}
+
+// alike reports whether two charters of one vault say the same but for their place in
+// the chain, the time, the vote keys, and how the secret is split among the same
+// guardians.
+func alike(a, b ledger.Charter) (bool, error) {
+	p, err := substance(a)
+	if err != nil {
+		return false, err
+	}
+	q, err := substance(b)
+	return bytes.Equal(p, q), err
+}
+
+func substance(c ledger.Charter) ([]byte, error) {
+	c.V, c.Number, c.Vault, c.Prev, c.Created, c.Keys = 1, 1, ident.CID{}, ident.CID{}, 0, nil
+	c.Members = slices.Clone(c.Members)
+	for i := range c.Members {
+		c.Members[i].Vote = c.Members[i].Node
+	}
+	c.Guardians, c.Secret = slices.Clone(c.Guardians), nil
+	for i := range c.Guardians {
+		c.Guardians[i].Envelope, c.Guardians[i].Share = nil, [32]byte{}
+	}
+	return wire.Encode(c)
+}
+
+// admitMembers has the nodes that a charter brings in keep the vault, and hands them its
+// lanes as far as they are known here, the owner's first. A member of the first charter
+// whose volume was lost, and its ledgers with it, is brought in again. Whoever is a member
+// already, and does not answer or fails, holds nobody up.
+func (chg *Changer) admitMembers(ctx context.Context, next ledger.Charter) error {
+	wait := poll.Wait{Enough: len(next.Members), Limit: 2 * poll.WriteLimit}
+	var failed error
+	for _, a := range poll.Gather(ctx, next.Members, wait, func(ctx context.Context, m ledger.Member) (was bool, err error) {
+		if _, was = chg.Chain().First().MemberByNode(m.Node); was && !chg.forgotten(ctx, m) {
+			return was, nil
+		}
+		return was, chg.admit(ctx, m)
+	}) {
+		_, member := chg.Charter().MemberByNode(a.Member.Node)
+		switch {
+		case a.Err == nil:
+		case a.Value:
+			chg.Warn("%s has lost its ledgers, and is not ready to vote again: %v", a.Member.Name, a.Err)
+		case member:
+			chg.Warn("%s is not ready to vote yet: %v", a.Member.Name, a.Err)
+		default:
+			failed = errors.Join(failed, fmt.Errorf("%s: %w", a.Member.Name, a.Err))
+		}
+	}
+	return failed
+}
+
+// forgotten reports whether a member says that it does not know the vault.
+func (chg *Changer) forgotten(ctx context.Context, m ledger.Member) bool {
+	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	defer cancel()
+	_, err := chg.Member(m).Heads(ctx, chg.Vault(), [16]byte{})
+	return errors.Is(err, ledgerrpc.ErrUnknownVault)
+}
+
+func (chg *Changer) admit(ctx context.Context, m ledger.Member) error {
+	// One that is behind has accepted before, and signs when it has everything.
+	if _, err := chg.Member(m).Accept(ctx, chg.Profile.Charter); err != nil && !errors.Is(err, ledger.ErrBehind) {
+		return err
+	}
+	lanes := []ident.PublicKey{chg.Charter().Owner}
+	for lane := range chg.History.Lanes {
+		if lane != chg.Charter().Owner {
+			lanes = append(lanes, lane)
+		}
+	}
+	for _, lane := range lanes {
+		if err := chg.handLane(ctx, m, lane); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// handLane hands a member what it lacks of a lane: it is asked where it stands by being
+// given the newest entry.
+func (chg *Changer) handLane(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
+	head, ok := chg.History.Head(lane)
+	if !ok {
+		return nil
+	}
+	err := chg.HandOver(ctx, m, head)
+	if !errors.Is(err, ledger.ErrBehind) && !errors.Is(err, ledger.ErrCharter) {
+		return err
+	}
+	return chg.CatchUp(ctx, m, lane, poll.HeadOf(err))
+}
+
+// askForChange signs a request for a successor and hands it to all members. It counts
+// when so many have it that nobody can make it unseen.
+func (chg *Changer) askForChange(ctx context.Context, owner ident.PrivateKey, successor ident.Signed, reason string) (ident.CID, error) {
+	return chg.askFor(ctx, owner, successor, ledger.Request{Reason: reason})
+}
+
+// askFor signs a request for a successor, of which the rest is filled in, and hands it out.
+func (chg *Changer) askFor(ctx context.Context, owner ident.PrivateKey, successor ident.Signed, r ledger.Request) (ident.CID, error) {
+	r.Vault, r.Charter, r.Kind, r.Successor = chg.Vault(), chg.Charter().CID(), ledger.RequestCharter, successor.CID()
+	r.Clock = ledger.Millis(chg.Options.Now())
+	if _, err := rand.Read(r.Nonce[:]); err != nil {
+		return ident.CID{}, err
+	}
+	signed, err := ledger.SignRequest(owner, r)
+	if err != nil {
+		return ident.CID{}, err
+	}
+	_, err = chg.Council().Tell(ctx, func(ctx context.Context, m poll.Seat) error { return m.Request(ctx, chg.Vault(), signed, successor) })
+	return signed.CID(), err
+}
+
+// asked finds an open request of the owner for a successor: that with a name, or one
+// whose successor says what the wanted one says. None is the zero value.
+func (chg *Changer) asked(ctx context.Context, request ident.CID, want ledger.Charter) (Planned, error) {
+	cases, err := chg.requests.Cases(ctx)
+	if err != nil {
+		return Planned{}, err
+	}
+	for _, k := range cases {
+		r := k.Request
+		if r.Kind != ledger.RequestCharter || r.Charter != chg.Charter().CID() || r.By != chg.Charter().Owner {
+			continue
+		}
+		next, err := ledger.VerifyNextCharter(k.Papers.Successor, chg.Charter())
+		if err != nil {
+			continue
+		}
+		same, err := alike(next, want)
+		if err != nil {
+			return Planned{}, err
+		}
+		if request.Defined() && r.CID() != request || request.IsZero() && (!same || !k.State.Open()) {
+			continue
+		}
+		// Members refuse what an older holdfast has asked for: it is asked for anew.
+		if err := ledger.CheckVoteKeys(chg.Charter(), next, chg.Options.Now()); err != nil {
+			if request.Defined() {
+				return Planned{}, fmt.Errorf("request %.8s: %w: %w", request.Hex(), ledger.ErrSettled, err)
+			}
+			continue
+		}
+		p := chg.plan(next)
+		p.Signed, p.request = k.Papers.Successor, r.CID()
+		return p, p.waiting.Check()
+	}
+	if request.Defined() {
+		return Planned{}, fmt.Errorf("%w: %.8s asks for no change of the charter in force", ledger.ErrUnknownRequest, request.Hex())
+	}
+	return Planned{}, nil
+}

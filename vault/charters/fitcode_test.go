@@ -1,0 +1,29 @@
+package charters
+
+import (
+	"errors"
+	"testing"
+
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/vault/holders"
+)
+
+// A change that leaves a charter with such a code gives it another one, unless that was named.
+func TestChangeOfMembersFitsTheCode(t *testing.T) {
+	ch := ledgertest.NewVault("code", 10).Charter
+	for _, c := range []struct {
+		code, want ledger.Code
+		named      bool
+	}{
+		{ledger.Code{K: 2, N: 4}, ledger.Code{K: 4, N: 10}, false},
+		{ledger.Code{K: 2, N: 4}, ledger.Code{K: 2, N: 4}, true},
+		{ledger.Code{K: 3, N: 6}, ledger.Code{K: 3, N: 6}, false},
+	} {
+		next := ch
+		next.Code = c.code
+		if err := fitCode(&next, c.named); next.Code != c.want || errors.Is(err, holders.ErrCode) != c.named {
+			t.Errorf("%v, named %v: %v, %v", c.code, c.named, next.Code, err)
+		}
+	}
+}

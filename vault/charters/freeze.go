@@ -1,0 +1,162 @@
+package charters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/poll"
+)
+
+// frozen is a member's freeze, as it signed it and as it was verified.
+type frozen struct {
+	signed ident.Signed
+	freeze ledger.Freeze
+}
+
+// Freeze has members freeze the charter in force for a successor, and returns the
+// freezes of a quorum, sorted by operator, that agree with what is here. All members
+// that answer hold every start of them then. A claim of a member that nobody can prove
+// makes its freeze count for nothing.
+func (chg *Changer) Freeze(ctx context.Context, successor ident.Signed) ([]ident.Signed, error) {
+	for range maxRounds {
+		answers, err := chg.askFreezes(ctx, successor)
+		if err != nil {
+			return nil, err
+		}
+		if chg.lacks(answers) {
+			if _, err := chg.Sync(ctx); err != nil {
+				return nil, err
+			}
+		}
+		chosen, starts := chg.choose(answers)
+		if len(chosen) < chg.Charter().Quorum() {
+			return nil, fmt.Errorf("%w: %d of the %d needed freezes can be proved", poll.ErrNoQuorum, len(chosen), chg.Charter().Quorum())
+		}
+		if err := chg.level(ctx, answers, starts); err != nil {
+			return nil, err
+		}
+		// The charter stands on the head of the owner's lane: if that has gone on, the
+		// members are asked again.
+		head, _ := chg.History.Head(chg.Charter().Owner)
+		if starts[chg.Charter().Owner].Height == head.Entry.Height {
+			return chosen, nil
+		}
+		for _, m := range chg.Charter().Members {
+			if err := chg.handLane(ctx, m, chg.Charter().Owner); err != nil && ctx.Err() == nil {
+				chg.Options.Log.Debug("a member does not take the owner's lane", "member", m.Name, "error", err)
+			}
+		}
+	}
+	return nil, fmt.Errorf("%w: members do not agree on the owner's lane", poll.ErrNoQuorum)
+}
+
+// askFreezes asks all members, and returns when they have answered: freezes of a quorum
+// at least.
+func (chg *Changer) askFreezes(ctx context.Context, successor ident.Signed) ([]poll.Answer[frozen], error) {
+	quorum := chg.Charter().Quorum()
+	wait := poll.Wait{Enough: quorum, Grace: poll.WriteGrace, Limit: poll.WriteLimit}
+	answers := poll.Gather(ctx, chg.Charter().Members, wait, func(ctx context.Context, m ledger.Member) (frozen, error) {
+		signed, err := chg.Member(m).Freeze(ctx, chg.Vault(), successor)
+		if err != nil {
+			return frozen{}, err
+		}
+		f, err := ledger.VerifyFreeze(signed, chg.Charter())
+		if err == nil && f.Operator != m.Operator {
+			err = fmt.Errorf("freeze of %s: %w", m.Name, poll.ErrFork)
+		}
+		return frozen{signed, f}, err
+	})
+	if have := poll.Succeeded(answers); have < quorum {
+		return nil, poll.TooFew(answers, have, quorum)
+	}
+	return answers, nil
+}
+
+// has reports whether an entry that somebody claims is in the history.
+func (chg *Changer) has(l ledger.LaneStart) bool {
+	links := chg.History.Lanes[l.Lane]
+	return l.Height <= int64(len(links)) && links[l.Height-1].CID == l.Entry
+}
+
+// lacks reports whether a freeze names an entry that is not in the history.
+func (chg *Changer) lacks(answers []poll.Answer[frozen]) bool {
+	for _, a := range answers {
+		if a.Err == nil && !chg.agreesWith(a.Value.freeze) {
+			return true
+		}
+	}
+	return false
+}
+
+func (chg *Changer) agreesWith(f ledger.Freeze) bool {
+	for _, l := range f.Lanes {
+		if !chg.has(l) {
+			return false
+		}
+	}
+	return true
+}
+
+// choose takes the freezes of a quorum whose claims are proved, in the members' order,
+// and returns where the successor starts.
+func (chg *Changer) choose(answers []poll.Answer[frozen]) ([]ident.Signed, map[ident.PublicKey]ledger.LaneStart) {
+	var signed []ident.Signed
+	var freezes []ledger.Freeze
+	for _, a := range answers {
+		if a.Err == nil && len(signed) < chg.Charter().Quorum() && chg.agreesWith(a.Value.freeze) {
+			signed, freezes = append(signed, a.Value.signed), append(freezes, a.Value.freeze)
+		}
+	}
+	starts := map[ident.PublicKey]ledger.LaneStart{}
+	for _, l := range ledger.Starts(freezes) {
+		starts[l.Lane] = l
+	}
+	return signed, starts
+}
+
+// level brings the members that have frozen up to the starts. A quorum has to hold them.
+func (chg *Changer) level(ctx context.Context, answers []poll.Answer[frozen], starts map[ident.PublicKey]ledger.LaneStart) error {
+	freezes := map[ident.PublicKey]ledger.Freeze{}
+	var members []ledger.Member
+	for _, a := range answers {
+		if a.Err == nil {
+			freezes[a.Member.Operator] = a.Value.freeze
+			members = append(members, a.Member)
+		}
+	}
+	wait := poll.Wait{Enough: len(members), Limit: 2 * poll.WriteLimit}
+	levelled := poll.Gather(ctx, members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
+		return struct{}{}, chg.levelOne(ctx, m, freezes[m.Operator], starts)
+	})
+	if have := poll.Succeeded(levelled); have < chg.Charter().Quorum() {
+		return poll.TooFew(levelled, have, chg.Charter().Quorum())
+	}
+	return nil
+}
+
+func (chg *Changer) levelOne(ctx context.Context, m ledger.Member, f ledger.Freeze, starts map[ident.PublicKey]ledger.LaneStart) error {
+	at := map[ident.PublicKey]ledger.LaneStart{}
+	for _, l := range f.Lanes {
+		at[l.Lane] = l
+	}
+	var failed error
+	for lane, start := range starts {
+		has := at[lane]
+		if has.Height >= start.Height {
+			continue
+		}
+		for _, l := range chg.History.Above(lane, has.Height) {
+			if l.Entry.Height > start.Height {
+				break
+			}
+			if err := chg.HandOver(ctx, m, l); err != nil {
+				failed = errors.Join(failed, err)
+				break
+			}
+		}
+	}
+	return failed
+}

@@ -1,0 +1,56 @@
+package charters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/poll"
+)
+
+var (
+	// ErrNoOperator says that a word names no operator.
+	ErrNoOperator = errors.New("no operator has that name")
+	// ErrManyOperators says that a word names more than one.
+	ErrManyOperators = errors.New("several operators have that name")
+)
+
+// minOperatorPrefix is the shortest beginning of a key that names an operator.
+const minOperatorPrefix = 6
+
+// FindOperator finds an operator by his public key, or, among the members and those
+// whose nodes are up, by his name or the beginning of his key.
+func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicKey, error) {
+	if key, err := ident.ParsePublicKey(ref); err == nil {
+		return key, nil
+	}
+	var found []ident.PublicKey
+	take := func(name string, key ident.PublicKey) {
+		meant := name == ref || len(ref) >= minOperatorPrefix && (strings.HasPrefix(key.String(), ref) || strings.HasPrefix(key.Short(), ref))
+		if meant && !slices.Contains(found, key) {
+			found = append(found, key)
+		}
+	}
+	for _, m := range chg.Charter().Members {
+		take(m.Name, m.Operator)
+	}
+	if len(found) == 0 {
+		nodes, err := chg.Host.Nodes(ctx)
+		if err != nil && len(nodes) == 0 {
+			return ident.PublicKey{}, fmt.Errorf("%w: %w", poll.ErrNetwork, err)
+		}
+		for _, n := range nodes {
+			take(n.Certificate.Name, n.Certificate.Operator)
+		}
+	}
+	switch len(found) {
+	case 0:
+		return ident.PublicKey{}, fmt.Errorf("%w: %s", ErrNoOperator, ref)
+	case 1:
+		return found[0], nil
+	}
+	return ident.PublicKey{}, fmt.Errorf("%w: %s stands for %d operators", ErrManyOperators, ref, len(found))
+}

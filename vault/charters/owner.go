@@ -1,0 +1,37 @@
+package charters
+
+import (
+	"context"
+	"errors"
+
+	"holdfast/ledger"
+	"holdfast/seal"
+)
+
+// BeginOwner makes the session one that may write to the owner's lane: the words are
+// the vault's, nobody else on this machine writes, the view is new, and what an
+// interrupted run has begun is finished.
+func (chg *Changer) BeginOwner(ctx context.Context, e seal.Entropy) error {
+	if err := chg.CheckWords(e); err != nil {
+		return err
+	}
+	if err := chg.ClaimLane(ctx); err != nil {
+		return err
+	}
+	if _, err := chg.Sync(ctx); err != nil {
+		return err
+	}
+	if err := chg.FinishSuccessor(ctx, e.OwnerKey()); err != nil {
+		return err
+	}
+	if err := chg.WarnLost(); err != nil {
+		return err
+	}
+	chg.checkRecipient(e)
+	// Under a frozen charter a snapshot waits for the next one, which only the owner can
+	// bring: that must not wait for the snapshot.
+	if err := chg.Resume(ctx); err != nil && !errors.Is(err, ledger.ErrFrozen) {
+		return err
+	}
+	return chg.ResumeLocked(ctx, e.OwnerKey())
+}

@@ -1,0 +1,89 @@
+package charters
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+)
+
+// What can become of a change that is to give the members new vote keys. A member that only
+// is silent keeps its key, which is still good; one that has lost its votes has not come back
+// before a charter names another.
+var (
+	// ErrNoneRenewed says that of the members that have lost their votes none gives a new
+	// key: the charter was not changed.
+	ErrNoneRenewed = errors.New("no member that has lost its votes gives a new vote key")
+	// ErrNotRenewed says that some of them gave none. The charter is in force, and the others
+	// are back.
+	ErrNotRenewed = errors.New("a member that has lost its votes gives no new vote key")
+)
+
+// renewal is what members that have lost their votes have answered.
+type renewal struct {
+	back int      // members that gave a new key
+	left []string // those that did not, with the reason
+}
+
+// renewalOf goes through the answers to the question for vote keys.
+func renewalOf[K any](lost []replica.LostMember, answers []poll.Answer[K]) (r renewal) {
+	for _, a := range answers {
+		i := slices.IndexFunc(lost, func(l replica.LostMember) bool { return l.Operator == a.Member.Operator })
+		switch {
+		case i < 0:
+		case a.Err == nil:
+			r.back++
+		default:
+			r.left = append(r.left, fmt.Sprintf("%s %s: %v", lost[i].Name, lost[i].Why, a.Err))
+		}
+	}
+	return r
+}
+
+// before judges whether a change for the sake of new keys is worth a charter.
+func (r renewal) before() error {
+	if r.back == 0 && len(r.left) > 0 {
+		return fmt.Errorf("%w: %s", ErrNoneRenewed, strings.Join(r.left, "; "))
+	}
+	return nil
+}
+
+// after names those who are not back when the charter is in force.
+func (r renewal) after() error {
+	if len(r.left) > 0 {
+		return fmt.Errorf("%w: %s", ErrNotRenewed, strings.Join(r.left, "; "))
+	}
+	return nil
+}
+
+// ErrTaken says that a member's new vote key is another's.
+var ErrTaken = errors.New("the vote key that it gives is another member's")
+
+// RefuseTaken takes no key from a member that stands for another one in the successor, or that
+// another one gives too: a charter names no key twice, and one member could stop every change.
+// Of those that give the same key the one gets it that needs a key. Of several it is the last in
+// an order that is drawn anew each time: a member that names the others' keys stops none for ever.
+func RefuseTaken(members []ledger.Member, answers []poll.Answer[OwnKey], order []int, needs func(ledger.Member) bool) {
+	given := make([]ident.PublicKey, len(answers))
+	for i, a := range answers {
+		if a.Err == nil {
+			given[i] = a.Value.Vote
+		}
+	}
+	for i, key := range given {
+		for j, other := range members {
+			if i == j || key.IsZero() {
+				continue
+			}
+			stands := key == other.Operator || key == other.Node || key == other.Vote
+			if stands || key == given[j] && (!needs(members[i]) || needs(other) && order[j] > order[i]) {
+				answers[i].Err = ErrTaken
+			}
+		}
+	}
+}

@@ -1,0 +1,269 @@
+package charters
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/seal"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
+)
+
+// ErrBeyondRescue says that too few members have kept their votes for the vault to go on.
+var ErrBeyondRescue = errors.New("this vault takes no new data any more; all that is stored can be restored from any member that has it, and a new vault takes new data")
+
+// errOtherSuccessor says that an older successor came into force in place of a rescue. It may name
+// vote keys that are lost, so the change starts again under it.
+var errOtherSuccessor = errors.New("another successor is in force")
+
+// Rescue says how a change goes on whose ordinary way is closed, because too many members
+// have lost their votes. The zero value is for a change that is none.
+type Rescue struct {
+	Lost    []string // operators whose members have lost their votes
+	Kept    int      // members that have them
+	Needed  int      // of these, have to take part
+	Certain bool     // so many that no backup which was acknowledged can be left out, even if some of them lie
+}
+
+// rescue brings new vote keys into force without the votes that are lost: it asks for
+// that, or completes what was asked for before, when guardians have approved it and the
+// time is over. Every step may be repeated.
+func (chg *Changer) rescue(ctx context.Context, e seal.Entropy, c Change) (Changed, error) {
+	out, err := chg.canRescue(ctx, c)
+	if err != nil {
+		return out, err
+	}
+	k, err := chg.askedRescue(ctx)
+	if err != nil {
+		return out, err
+	}
+	if !k.Request.Rescues() {
+		if out.Request, err = chg.askRescue(ctx, e, c.Reason); err == nil && !c.RequestOnly {
+			err = fmt.Errorf("%w: request %.8s", ErrWaits, out.Request.Hex())
+		}
+		return out, err
+	}
+	out.Request = k.Request.CID()
+	if c.RequestOnly {
+		return out, nil
+	}
+	if k.Says(ledger.StatePassed) < out.Rescue.Needed {
+		return out, fmt.Errorf("%w: request %s is %s: %s", ErrWaits, k.ID()[:8], k.State, k.Why)
+	}
+	if err := chg.enactRescue(ctx, e.OwnerKey(), k); err != nil {
+		return out, err
+	}
+	if chg.Charter().CID() != k.Request.Successor {
+		return out, errOtherSuccessor
+	}
+	out.Done = true
+	if out.Rescue.Certain && !chg.rescuedForCertain() {
+		out.Rescue.Certain = false
+		chg.Warn("too few members took part in the rescue to prove that no backup was left out: compare holdfast snapshots")
+	}
+	return out, chg.settleIn(ctx, e)
+}
+
+// rescuedForCertain reports whether the rescue that brought the charter in force has enough
+// freezes to include every final entry.
+func (chg *Changer) rescuedForCertain() bool {
+	links := chg.Chain().Successions()
+	before, _ := chg.Chain().At(chg.Charter().Prev)
+	b, err := ledger.ParseCharterBody(links[len(links)-1].Body)
+	return err == nil && len(b.Freezes) >= ledger.Proven(len(before.Members))
+}
+
+// canRescue says whether a rescue is possible, and what it takes.
+func (chg *Changer) canRescue(ctx context.Context, c Change) (Changed, error) {
+	v := chg.Voters()
+	kept := v.Members - len(v.Lost)
+	out := Changed{Rescue: Rescue{Kept: kept, Needed: ledger.RescueQuorum(v.Members), Certain: kept >= ledger.Proven(v.Members)}}
+	for _, l := range v.Lost {
+		out.Rescue.Lost = append(out.Rescue.Lost, l.Name)
+	}
+	if kept < out.Rescue.Needed {
+		return out, fmt.Errorf("%w: %w: %d of %d members have kept their votes, and %d are needed", replica.ErrVotesLost, ErrBeyondRescue, kept, v.Members, out.Rescue.Needed)
+	}
+	next, err := chg.successor(ctx, seal.Entropy{}, Change{Alter: c.Alter})
+	if err == nil {
+		var same bool
+		if same, err = alike(next, chg.Charter()); err == nil && (!same || c.Rotate || len(c.Replace)+len(c.Add)+len(c.Remove)+len(c.Admit) > 0) {
+			err = fmt.Errorf("%w: first the members need new vote keys: holdfast vault change --renew", replica.ErrVotesLost)
+		}
+	}
+	return out, err
+}
+
+// askedRescue finds the owner's open request for a rescue of the charter in force; the
+// zero value if there is none.
+func (chg *Changer) askedRescue(ctx context.Context) (requests.Case, error) {
+	cases, err := chg.requests.Cases(ctx)
+	for _, k := range cases {
+		if r := k.Request; r.Rescues() && r.By == chg.Charter().Owner && r.Charter == chg.Charter().CID() && k.State.Open() {
+			return k, nil
+		}
+	}
+	return requests.Case{}, err
+}
+
+// askRescue has the members that have lost their votes keep the vault again and say that
+// they are lost, and asks for a successor that gives all members new vote keys.
+func (chg *Changer) askRescue(ctx context.Context, e seal.Entropy, reason string) (ident.CID, error) {
+	next, err := chg.successor(ctx, e, Change{})
+	if err != nil {
+		return ident.CID{}, err
+	}
+	renewal, err := chg.askKeys(ctx, &next)
+	if err == nil {
+		err = renewal.before()
+	}
+	if err != nil {
+		return ident.CID{}, err
+	}
+	losses, err := chg.losses(ctx, next)
+	if err != nil {
+		return ident.CID{}, err
+	}
+	signed, err := ledger.SignCharter(e.OwnerKey(), next)
+	if err != nil {
+		return ident.CID{}, err
+	}
+	return chg.askFor(ctx, e.OwnerKey(), signed, ledger.Request{Reason: reason, Losses: losses})
+}
+
+// losses collects the words of so many members that no quorum is left without them.
+func (chg *Changer) losses(ctx context.Context, next ledger.Charter) ([]ledger.LossProof, error) {
+	var members []ledger.Member
+	for _, l := range chg.Voters().Lost {
+		if m, ok := next.Member(l.Operator); ok {
+			members = append(members, m)
+		}
+	}
+	wait := poll.Wait{Enough: len(members), Limit: 2 * poll.WriteLimit}
+	answers := poll.Gather(ctx, members, wait, chg.LossOf)
+	need := ledger.Unhidden(len(chg.Charter().Members))
+	var out []ledger.LossProof
+	for _, a := range answers {
+		if a.Err == nil && len(out) < need {
+			out = append(out, a.Value)
+		}
+	}
+	if len(out) < need {
+		return nil, poll.TooFew(answers, len(out), need)
+	}
+	return out, nil
+}
+
+// ErrOtherKey says that members would refuse a rescue with a member's loss.
+var ErrOtherKey = errors.New("it asks for another vote key than the successor names for it")
+
+// LossOf asks a member, as the successor names it, for its word, and verifies it. One that does
+// not know the vault any more is given it.
+func (chg *Changer) LossOf(ctx context.Context, m ledger.Member) (ledger.LossProof, error) {
+	n, err := chg.Host.Node(ctx, m.Node)
+	if err != nil {
+		return ledger.LossProof{}, err
+	}
+	if chg.forgotten(ctx, m) {
+		if err := chg.admit(ctx, m); err != nil {
+			return ledger.LossProof{}, err
+		}
+	}
+	signed, err := chg.Member(m).Loss(ctx, chg.Vault(), ledger.KeyNonce(chg.Charter().CID()))
+	p := ledger.LossProof{Loss: signed, Cert: n.Signed}
+	if err != nil {
+		return p, err
+	}
+	l, err := ledger.VerifyLoss(p, chg.Charter())
+	if err == nil && l.Next != m.Vote {
+		err = ErrOtherKey
+	}
+	return p, err
+}
+
+// enactRescue takes a rescue that has passed through freeze, votes and acks of the members
+// that have kept their votes.
+func (chg *Changer) enactRescue(ctx context.Context, owner ident.PrivateKey, k requests.Case) error {
+	whole := chg.Charter()
+	e := ledger.Entry{Kind: ledger.KindRescue}
+	losses, err := ledger.VerifyLosses(k.Request.Losses, whole)
+	if err != nil {
+		return err
+	}
+	e.Lost = ledger.LostOperators(losses)
+	b := ledger.RescueBody{CharterBody: ledger.CharterBody{Charter: k.Papers.Successor}, Request: k.Papers.Request}
+	for by, signed := range k.Papers.Opinions[ledger.Approve] {
+		if _, ok := whole.Guardian(by); ok {
+			b.Approvals = append(b.Approvals, signed)
+		}
+	}
+	slices.SortFunc(b.Approvals, func(a, b ident.Signed) int { return a.CID().Compare(b.CID()) })
+	defer func() {
+		if chg.Charter().CID() == whole.CID() {
+			chg.VoteAs(whole)
+		}
+	}()
+	var failed error
+	for range maxRounds {
+		if failed = chg.tryRescue(ctx, owner, e, b); chg.Charter().CID() != whole.CID() {
+			chg.Flush()
+			return nil
+		}
+		chg.VoteAs(whole)
+		if ctx.Err() != nil || failed == nil {
+			break
+		}
+		if _, err := chg.Sync(ctx); err != nil {
+			return errors.Join(failed, err)
+		}
+	}
+	return failed
+}
+
+// tryRescue appends the entry of a rescue. A head of the owner's lane that may be final is
+// reaffirmed instead: a successor then comes into force, and any other entry is proved for the next try.
+func (chg *Changer) tryRescue(ctx context.Context, owner ident.PrivateKey, e ledger.Entry, b ledger.RescueBody) error {
+	whole := chg.Charter()
+	if _, ok := chg.CertifiedSuccessor(); ok {
+		return chg.DecideAgain(ctx, owner, b.Request.CID(), e.Lost)
+	}
+	electorate := whole.Electorate(e)
+	var err error
+	if b.Freezes, err = chg.freezeMost(ctx, electorate, b.Charter); err != nil {
+		return err
+	}
+	body, err := b.Encode()
+	if err != nil {
+		return err
+	}
+	chg.VoteAs(electorate)
+	if _, err = chg.Append(ctx, owner, e, body); errors.Is(err, ledger.ErrUndecided) {
+		chg.VoteAs(whole)
+		err = errors.Join(err, chg.DecideAgain(ctx, owner, b.Request.CID(), e.Lost))
+	}
+	return err
+}
+
+// freezeMost returns the freezes of as many members of an electorate as give one: the more there
+// are, the surer it is that nothing is left out. A member that answers but does not freeze cannot
+// block the rescue.
+func (chg *Changer) freezeMost(ctx context.Context, electorate ledger.Charter, successor ident.Signed) ([]ident.Signed, error) {
+	able := 0
+	for _, a := range chg.Heard() {
+		if _, ok := electorate.Member(a.Member.Operator); ok && a.Err == nil {
+			able++
+		}
+	}
+	for ; ; able-- {
+		chg.VoteAs(electorate.Needing(able))
+		freezes, err := chg.Freeze(ctx, successor)
+		if !errors.Is(err, poll.ErrNoQuorum) || able <= electorate.Quorum() || ctx.Err() != nil || chg.Charter().CID() != electorate.CID() {
+			return freezes, err
+		}
+	}
+}

@@ -1,0 +1,3 @@
+// Package content reads the stored chunks of a snapshot: it loads index parts on demand, locates segments,
+// and notes holders that hang or fail. It does not interpret trees, and leaves decoding to vault/object.
+package content

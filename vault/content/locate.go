@@ -1,0 +1,104 @@
+package content
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/index"
+	"holdfast/vault/object"
+	"holdfast/vault/replica"
+)
+
+// locate says where a segment's shards are now, from the index. Readers may call it at
+// once.
+func (fet *Fetcher) locate(segment ident.CID) (object.Location, error) {
+	return fet.locateIn(fet.Index, segment)
+}
+
+// locateIn is locate with an index that need not know what was moved. That the one in the cache is
+// damaged does not matter to it.
+func (fet *Fetcher) locateIn(x *index.Index, segment ident.CID) (object.Location, error) {
+	seg, ok, err := x.Segment(segment)
+	if err == nil && ok && x != fet.Index {
+		var known index.Segment
+		if known, _, err = fet.Index.Segment(segment); errors.Is(err, index.ErrCorrupt) {
+			err = nil
+		}
+		seg.Moves = known.Moves
+	}
+	if err != nil {
+		return object.Location{}, err
+	}
+	if !ok {
+		return object.Location{}, fmt.Errorf("locate segment %.8s: %w", segment.Hex(), object.ErrUnknownChunk)
+	}
+	if len(seg.Moves) == 0 {
+		return Location(seg)
+	}
+	l, err := Location(seg)
+	if err == nil {
+		l.Nodes = fet.PlacedNow(l.Nodes, seg.Moves, int(l.Descriptor.K))
+	}
+	return l, err
+}
+
+func Location(seg index.Segment) (object.Location, error) {
+	d, err := erasure.ParseDescriptor(seg.Descriptor)
+	if err != nil {
+		return object.Location{}, err
+	}
+	return object.Location{Descriptor: d, Nodes: seg.Nodes}, nil
+}
+
+// LoadIndex makes sure that the index knows every chunk of a lane up to a height: it
+// reads the index parts that it has not taken in yet, from the nodes. Parts that are
+// out of reach are in missing, and the rest goes on.
+func (fet *Fetcher) LoadIndex(ctx context.Context, r *object.Reader, lane ident.PublicKey, upto int64) (n replica.Numbered, missing, err error) {
+	n, unknown, err := fet.unlisted(ctx, lane, upto)
+	if err != nil {
+		return n, nil, err
+	}
+	p := Parts{Fetcher: fet, To: fet.Index, Reader: r, Entries: unknown}
+	missing, err = p.takeAll(ctx)
+	return n, missing, err
+}
+
+// unlisted returns a lane's segments up to a height, and the entries there whose index parts
+// have not been taken in.
+func (fet *Fetcher) unlisted(ctx context.Context, lane ident.PublicKey, upto int64) (n replica.Numbered, unknown []partOf, err error) {
+	fet.Flush()
+	n = replica.Numbered{Metas: map[ident.CID]ident.CID{}}
+	var entries []ident.CID
+	links := fet.History.Lanes[lane][:min(upto, fet.History.Height(lane))]
+	for _, l := range links {
+		entries = append(entries, l.CID)
+	}
+	done, err := fet.Index.DoneAll(entries)
+	if err != nil {
+		return n, nil, err
+	}
+	if slices.Contains(done, false) {
+		fet.FetchBodies(ctx, links)
+	}
+	for i, l := range links {
+		if l.Entry.Kind != ledger.KindSnapshot {
+			continue
+		}
+		first := int64(len(n.Segments))
+		segs, err := fet.IntroducedBy(ctx, l, first)
+		if err != nil {
+			return n, nil, err
+		}
+		n.Segments = append(n.Segments, segs...)
+		n.Metas[l.CID] = segs[len(segs)-1].CID
+		if !done[i] && !fet.Releases.Segments[n.Metas[l.CID]] {
+			unknown = append(unknown, partOf{l, first})
+		}
+	}
+	return n, unknown, fet.MoveTo(n.Segments)
+}

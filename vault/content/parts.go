@@ -1,0 +1,146 @@
+package content
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/history"
+	"holdfast/vault/index"
+	"holdfast/vault/object"
+)
+
+// Parts are the index parts of some entries on their way into an index. While one is taken
+// in, those after it are fetched.
+type Parts struct {
+	Fetcher *Fetcher
+	To      *index.Index
+	Reader  *object.Reader
+	Entries []partOf
+	metas   []ident.CID // metadata segments of the first entries, whose segments the index has
+}
+
+// partOf is an entry and the number of its first segment in the lane.
+type partOf struct {
+	history.Link
+	first int64
+}
+
+// partsAhead is how many metadata segments are fetched before their turn.
+const partsAhead = 12
+
+// SnapshotsOf leaves out the entries that introduce nothing.
+func SnapshotsOf(links []history.Link) (out []partOf) {
+	for _, l := range links {
+		if l.Entry.Kind == ledger.KindSnapshot {
+			out = append(out, partOf{Link: l})
+		}
+	}
+	return out
+}
+
+// Take enters the segments and chunks of the i-th entry into the index. What is out of reach
+// is absent.
+func (p *Parts) Take(ctx context.Context, i int) (absent, err error) {
+	for len(p.metas) < min(len(p.Entries), i+1+partsAhead) {
+		err := p.list(ctx, p.Entries[len(p.metas)])
+		if err != nil && len(p.metas) <= i {
+			return nil, err
+		}
+		if err != nil {
+			break // told when its turn comes
+		}
+	}
+	e, meta := p.Entries[i], p.metas[i]
+	if p.Fetcher.Releases.Segments[meta] {
+		return nil, nil // what listed its chunks is let go of with all that it listed
+	}
+	x, err := p.Reader.Index(ctx, meta)
+	if err != nil {
+		if ctx.Err() != nil {
+			return nil, err
+		}
+		return fmt.Errorf("index of entry %.8s: %w", e.CID.Hex(), err), nil
+	}
+	return nil, p.To.AddCommit(e.CID, e.Entry.Lane, meta, x)
+}
+
+// list enters an entry's segments into the index, and begins to fetch its index part.
+func (p *Parts) list(ctx context.Context, e partOf) error {
+	segs, err := p.Fetcher.FullSegments(ctx, e.Link, e.first)
+	if err != nil {
+		return err
+	}
+	if err := p.To.AddSegments(e.CID, segs); err != nil {
+		return err
+	}
+	meta := segs[len(segs)-1].CID
+	p.metas = append(p.metas, meta)
+	if !p.Fetcher.Releases.Segments[meta] {
+		p.Reader.Ahead(ctx, meta)
+	}
+	return nil
+}
+
+// takeAll takes all entries in. Those that are out of reach are in missing, and the rest goes
+// on.
+func (p *Parts) takeAll(ctx context.Context) (missing, err error) {
+	for i := range p.Entries {
+		absent, err := p.Take(ctx, i)
+		if err != nil {
+			return nil, err
+		}
+		missing = errors.Join(missing, absent)
+	}
+	return missing, nil
+}
+
+// wantedParts are the index parts that a snapshot names and this machine does not have. They are
+// taken in when a chunk is looked up that is not known, the newest first: for one file of a
+// million that is a fraction of them. Readers call it at the same time.
+type wantedParts struct {
+	mu   sync.Mutex
+	left int
+	take func() error // the next one
+}
+
+func (fet *Fetcher) newWantedParts(ctx context.Context, p Parts) *wantedParts {
+	w := &wantedParts{left: len(p.Entries)}
+	w.take = func() error {
+		absent, err := p.Take(ctx, len(p.Entries)-w.left)
+		if err = errors.Join(absent, err); err != nil && ctx.Err() == nil {
+			fet.Warn("part of the index is out of reach: %v", err)
+		}
+		return ctx.Err()
+	}
+	return w
+}
+
+// find looks for places, and takes parts in until there are some. It looks once more when none is
+// left: another reader may have taken the last one since.
+func (w *wantedParts) find(look func() ([]index.Place, error)) ([]index.Place, error) {
+	places, err := look()
+	for more := true; more && len(places) == 0 && err == nil; {
+		more = w.more()
+		places, err = look()
+	}
+	return places, err
+}
+
+// more takes one part in; false if there is none left.
+func (w *wantedParts) more() bool {
+	if w == nil {
+		return false
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.left == 0 {
+		return false
+	}
+	err := w.take()
+	w.left--
+	return err == nil
+}

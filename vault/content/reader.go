@@ -1,0 +1,71 @@
+package content
+
+import (
+	"errors"
+
+	"holdfast/internal/ident"
+	"holdfast/p2p/shardrpc"
+	"holdfast/vault/object"
+	"holdfast/vault/replica"
+)
+
+// Fetcher reads a vault's stored chunks from their holders.
+type Fetcher struct {
+	*replica.Replica
+
+	// Set only while a check runs.
+	Listed  *Listing // read in place of the cached index
+	Accused *Accused // collects false claims, which are warnings otherwise
+
+	hanging hanging
+	unread  unread
+}
+
+// New returns the Fetcher of an open vault.
+func New(rep *replica.Replica) *Fetcher {
+	return &Fetcher{Replica: rep}
+}
+
+// Reader opens what the vault holds. The caller closes it.
+func (fet *Fetcher) Reader(counters *object.Counters) *object.Reader {
+	return fet.ReaderOver(counters, fet.Holder)
+}
+
+func (fet *Fetcher) ReaderOver(counters *object.Counters, holder func(ident.PublicKey) shardrpc.Holder) *object.Reader {
+	return object.NewReader(fet.ReaderConfig(counters, holder))
+}
+
+func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.PublicKey) shardrpc.Holder) object.ReaderConfig {
+	x := fet.Index
+	if fet.Listed != nil {
+		x = fet.Listed.Index
+	}
+	fet.hanging.over(fet.Charter(), fet.History.Holders)
+	return object.ReaderConfig{
+		Keys: fet.Profile.Keys, Identities: append(fet.Profile.Identities, fet.Profile.Index),
+		Places: x.Places, Locate: func(segment ident.CID) (object.Location, error) { return fet.locateIn(x, segment) },
+		Holder:   func(node ident.PublicKey) shardrpc.Holder { return watchedHolder{holder(node), node, &fet.hanging} },
+		Counters: counters, Line: fet.ObjectLine(),
+		Fault: func(node ident.PublicKey, ref shardrpc.Ref, err error) {
+			fet.Options.Log.Debug("a holder failed", "node", node.String(), "shard", ref.String(), "error", err)
+			fet.unread.note(node, ref)
+			if errors.Is(err, shardrpc.ErrLied) || errors.Is(err, shardrpc.ErrCorrupt) {
+				fet.Warn("node %s gave bad bytes for shard %d of segment %.8s; other shards are used", node.Short(), ref.Index, ref.Segment.Hex())
+			}
+		},
+		FalsePlace: fet.Accuse, IllCoded: fet.reportIllCoded,
+		Salvaged: func(segment ident.CID) {
+			fet.Warn("segment %.8s has too few whole shards left, and was put together from damaged ones: run holdfast check", segment.Hex())
+		},
+	}
+}
+
+// reportIllCoded names the lane whose segment does not decode, although each row is what
+// its descriptor says. It may be called by several goroutines at once.
+func (fet *Fetcher) reportIllCoded(segment ident.CID) {
+	lane := "unknown"
+	if seg, ok, err := fet.Index.Segment(segment); err == nil && ok {
+		lane = seg.Lane.Short()
+	}
+	fet.Warn("segment %.8s was ill-coded by its writer, lane %s; its data rows are whole, and nothing else can stand for them", segment.Hex(), lane)
+}

@@ -1,0 +1,100 @@
+package content
+
+import (
+	"context"
+	"errors"
+	"sync"
+
+	"holdfast/internal/ident"
+	"holdfast/seal"
+	"holdfast/vault/history"
+	"holdfast/vault/index"
+	"holdfast/vault/object"
+)
+
+// Listing is what a check reads by: an index that was made for it, and the segments that the
+// ledger names and nobody has let go of.
+type Listing struct {
+	*index.Index
+	Held map[ident.CID]bool
+}
+
+// relist makes an index of what some entries have introduced, as the ledger and the nodes
+// say, and not the cache. Parts that are out of reach are in missing. The caller closes it.
+func (fet *Fetcher) relist(ctx context.Context, links []history.Link) (x *index.Index, missing, err error) {
+	x = index.Temporary(fet.IndexConfig())
+	cfg := fet.ReaderConfig(nil, fet.Holder)
+	cfg.Locate = func(segment ident.CID) (object.Location, error) { return fet.locateIn(x, segment) }
+	r := object.NewReader(cfg)
+	defer r.Close()
+	fet.FetchBodies(ctx, links)
+	p := Parts{Fetcher: fet, To: x, Reader: r, Entries: SnapshotsOf(links)}
+	if missing, err = p.takeAll(ctx); err != nil {
+		return nil, nil, errors.Join(err, x.Close())
+	}
+	return x, missing, nil
+}
+
+// relisted stands behind the index in the cache while one snapshot is read: what that one
+// does not know is looked up in the ledger, once for all.
+type relisted struct {
+	s    *Fetcher
+	want *wantedParts // of the index in the cache; nil for none
+	list func() (*index.Index, error)
+	once sync.Once
+	x    *index.Index // nil if there is none
+}
+
+func (fet *Fetcher) newRelisted(ctx context.Context, links []history.Link) *relisted {
+	return &relisted{s: fet, list: func() (*index.Index, error) {
+		fet.Warn("the local index lacks something that this snapshot needs; it is looked up in the ledger")
+		x, _, err := fet.relist(ctx, links)
+		return x, err
+	}}
+}
+
+func (r *relisted) index() *index.Index {
+	r.once.Do(func() {
+		x, err := r.list()
+		if err != nil {
+			r.s.Options.Log.Debug("nothing is looked up in the ledger", "error", err)
+		}
+		r.x = x
+	})
+	return r.x
+}
+
+// places is for object.ReaderConfig.
+func (r *relisted) places(kind seal.Kind, id seal.ChunkID) ([]index.Place, error) {
+	places, err := r.want.find(func() ([]index.Place, error) { return r.s.Index.Places(kind, id) })
+	if len(places) > 0 && err == nil {
+		return places, nil
+	}
+	if x := r.index(); x != nil {
+		return x.Places(kind, id)
+	}
+	return places, err
+}
+
+// rest takes in one more part of the index; false if there is none.
+func (r *relisted) rest() bool { return r.want.more() }
+
+// locate is for object.ReaderConfig.
+func (r *relisted) locate(segment ident.CID) (object.Location, error) {
+	l, err := r.s.locate(segment)
+	if err == nil {
+		return l, nil
+	}
+	if x := r.index(); x != nil {
+		return r.s.locateIn(x, segment)
+	}
+	return l, err
+}
+
+// close is called when nothing is read any more.
+func (r *relisted) close() {
+	r.once.Do(func() {})
+	if r.x != nil {
+		r.x.Close()
+	}
+}

@@ -1,0 +1,77 @@
+package content
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/seal"
+	"holdfast/vault/history"
+	"holdfast/vault/index"
+	"holdfast/vault/object"
+)
+
+// Stored is the stored data of one snapshot. It implements snapshot.Source. The caller closes it.
+type Stored struct {
+	*object.Reader
+	relisted *relisted // nil if the reader's index knows everything
+}
+
+// Close ends the reading.
+func (c *Stored) Close() {
+	c.Reader.Close()
+	if c.relisted != nil {
+		c.relisted.close()
+	}
+}
+
+// Open opens the chunks of a snapshot's entry. Index parts that this machine lacks are read from
+// the nodes as they are needed. Count is for progress bars; it may be nil.
+func (fet *Fetcher) Open(ctx context.Context, l history.Link, count *object.Counters) (*Stored, error) {
+	e := l.Entry
+	again := fet.newRelisted(ctx, fet.History.Lanes[e.Lane][:min(e.Height, fet.History.Height(e.Lane))])
+	cfg := fet.ReaderConfig(count, fet.Holder)
+	cfg.Places, cfg.Locate, cfg.Rest = again.places, again.locate, again.rest
+	r := object.NewReader(cfg)
+	wanted, err := fet.namedBy(ctx, l)
+	if errors.Is(err, index.ErrCorrupt) {
+		fet.ReplaceIndex(ctx)
+		wanted, err = fet.namedBy(ctx, l)
+	}
+	if err != nil && !errors.Is(err, index.ErrCorrupt) { // the ledger stands in for a damaged index
+		r.Close()
+		return nil, err
+	}
+	if len(wanted) > 0 {
+		again.want = fet.newWantedParts(ctx, Parts{Fetcher: fet, To: fet.Index, Reader: r, Entries: wanted})
+	}
+	return &Stored{r, again}, nil
+}
+
+// namedBy returns the entries whose index parts a snapshot needs and this machine has not
+// taken in, the newest first.
+func (fet *Fetcher) namedBy(ctx context.Context, l history.Link) ([]partOf, error) {
+	e := l.Entry
+	n, unknown, err := fet.unlisted(ctx, e.Lane, e.Height)
+	if err != nil || len(unknown) == 0 {
+		return nil, err
+	}
+	set, err := fet.ReferenceSet(ctx, l, 0)
+	if err != nil {
+		return nil, err
+	}
+	// SPEC: a reference set has the metadata segments that list the chunks of its snapshot
+	numbers := map[ident.CID]int64{}
+	for _, seg := range n.Segments {
+		numbers[seg.CID] = seg.Number
+	}
+	unknown = slices.DeleteFunc(unknown, func(p partOf) bool { return !set.Contains(e.Lane, numbers[n.Metas[p.CID]]) })
+	slices.Reverse(unknown)
+	return unknown, nil
+}
+
+// CheckChunk is for snapshot.RestoreOptions: it holds a chunk against its keyed ID.
+func (fet *Fetcher) CheckChunk(kind seal.Kind, id seal.ChunkID, plain []byte) error {
+	return fet.Profile.Keys.Check(kind, id, plain)
+}

@@ -1,0 +1,160 @@
+package devices
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/rpc"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+)
+
+// ClaimOptions is how a machine that has nothing but a kit comes to a profile.
+type ClaimOptions struct {
+	Kit       local.Kit
+	Name      string // on this machine; the kit's name, or "recovered", if empty
+	Vault     ident.CID
+	Bootstrap []string
+	Device    string
+	Rights    ledger.Rights
+	Options   local.Options
+	Enrol     bool          // record the device in the owner's lane (needs a quorum)
+	Life      time.Duration // of the grant; 0 for ever
+}
+
+// Claimed is what was found.
+type Claimed struct {
+	Profile  local.Profile
+	Charter  ledger.Charter
+	Standing poll.Standing
+}
+
+// Claim finds the vault that the words own, verifies it from the charter on, and
+// makes a profile for this machine. With the vault's ID, words that do not derive the
+// charter's owner key are ErrWrongWords; without it, no vault found can mean wrong
+// words or a network without it, and the error says so.
+func Claim(ctx context.Context, h local.Home, c ClaimOptions) (Claimed, error) {
+	c.Options = c.Options.WithDefaults()
+	c.Options.Reads = !c.Enrol
+	if !c.Vault.Defined() {
+		c.Vault = c.Kit.Vault
+	}
+	name, err := claimName(h, c)
+	if err != nil {
+		return Claimed{}, err
+	}
+	key, index, err := local.NewDeviceKeys()
+	if err != nil {
+		return Claimed{}, err
+	}
+	bootstrap := append(c.Bootstrap, lookup.SoundAddresses(c.Kit.Bootstrap, c.Bootstrap, c.Options)...)
+	host, err := lookup.JoinNetwork(ctx, key, c.Kit.Network, bootstrap, c.Options)
+	if err != nil {
+		return Claimed{}, fmt.Errorf("join network: %w", err)
+	}
+	f := lookup.Finder{Host: host, Client: ledgerrpc.NewClient(rpc.Over[p2p.Stream](host), ledgerrpc.Limits{}), Owner: c.Kit.Entropy.OwnerKey().Public()}
+	signed, nodes, err := f.Find(ctx, c.Vault)
+	f.Client.Close()
+	if err := errors.Join(err, host.Close()); err != nil {
+		return Claimed{}, fmt.Errorf("find vault: %w", err)
+	}
+	p := local.Profile{Name: name, Device: key, Index: index, Charter: signed, Bootstrap: bootstrap}
+	return claimProfile(ctx, h, c, p, nodes)
+}
+
+func claimName(h local.Home, c ClaimOptions) (string, error) {
+	name := c.Name
+	if name == "" {
+		name = c.Kit.Name
+	}
+	if name == "" {
+		name = "recovered"
+	}
+	if err := local.CheckName(name); err != nil {
+		return "", err
+	}
+	if _, err := os.Stat(h.VaultDir(name)); err == nil {
+		return "", fmt.Errorf("%w: %s", local.ErrExists, name)
+	}
+	return name, nil
+}
+
+// claimProfile makes the profile and looks at the vault through it.
+func claimProfile(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile, nodes []p2p.Node) (Claimed, error) {
+	charter, err := ledger.VerifyFirstCharter(p.Charter)
+	if err != nil {
+		return Claimed{}, err
+	}
+	p.Vault = charter.ID()
+	p.AddBootstrap(lookup.MemberAddrs(charter, nodes))
+	now := lookup.JudgedBy(c.Options.Now(), nodes, lookup.MemberOf(charter))
+	if p.Grant, err = local.SignGrant(c.Kit.Entropy, charter, p, c.Device, c.Rights, now, c.Life); err != nil {
+		return Claimed{}, err
+	}
+	if err := p.DeriveKeys(c.Kit.Entropy, charter, c.Rights); err != nil {
+		return Claimed{}, err
+	}
+	if err := h.Reserve(p.Name); err != nil {
+		return Claimed{}, err
+	}
+	out, err := enter(ctx, h, c, p)
+	if err != nil {
+		return out, errors.Join(err, os.RemoveAll(h.VaultDir(p.Name)))
+	}
+	return out, nil
+}
+
+func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (Claimed, error) {
+	if err := h.Save(p); err != nil {
+		return Claimed{}, err
+	}
+	s, err := replica.Connect(ctx, h, p, c.Options)
+	if err != nil {
+		return Claimed{}, err
+	}
+	defer s.Close()
+	st, err := s.Sync(ctx)
+	if renewGrant(s, c) {
+		st, err = s.Sync(ctx)
+	}
+	if err != nil {
+		return Claimed{}, err
+	}
+	// The charter in force may have another recipient than the first.
+	if err := s.Profile.DeriveKeys(c.Kit.Entropy, s.Charter(), c.Rights); err != nil {
+		return Claimed{}, err
+	}
+	if err := h.Save(s.Profile); err != nil {
+		return Claimed{}, err
+	}
+	if c.Enrol {
+		if _, err := Enrol(ctx, s, c.Kit.Entropy.OwnerKey(), s.Profile.Grant); err != nil {
+			return Claimed{}, err
+		}
+	}
+	return Claimed{Profile: s.Profile, Charter: s.Charter(), Standing: st}, nil
+}
+
+// renewGrant makes this machine's grant anew, and returns true, if it is not of the time that the
+// members in force tell: it was made by the clocks of the first charter's, who may have left.
+func renewGrant(rep *replica.Replica, c ClaimOptions) bool {
+	g, err := ledger.VerifyGrant(rep.Profile.Grant, rep.Charter().Owner, rep.Vault())
+	now := rep.Options.Now()
+	if err != nil || now.Sub(ledger.Time(g.Issued)).Abs() <= ledger.ClockSkew {
+		return false
+	}
+	grant, err := local.SignGrant(c.Kit.Entropy, rep.Charter(), rep.Profile, c.Device, c.Rights, now, c.Life)
+	if err == nil {
+		rep.Profile.Grant = grant
+	}
+	return err == nil
+}

@@ -1,0 +1,158 @@
+package devices
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/seal"
+	"holdfast/vault/charters"
+	"holdfast/vault/holders"
+	"holdfast/vault/local"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
+)
+
+// Registry enrols and revokes a vault's devices.
+type Registry struct {
+	*replica.Replica
+	holders  *holders.Selector
+	requests *requests.Desk
+	charters *charters.Changer
+}
+
+// New returns the Registry of an open vault.
+func New(rep *replica.Replica, h *holders.Selector, r *requests.Desk, c *charters.Changer) *Registry {
+	return &Registry{Replica: rep, holders: h, requests: r, charters: c}
+}
+
+// NewDevice is what the owner lets a machine do that has asked.
+type NewDevice struct {
+	Request ledger.JoinRequest
+	Rights  ledger.Rights
+	Quota   int64         // bytes of shards, on all operators together; 0 for no limit
+	Life    time.Duration // 0 for ever
+}
+
+// AddDevice enrols a machine that has asked: it records its grant in the owner's lane,
+// with the keys that go with the rights sealed to it. The invitation that it returns
+// is what the machine needs besides. To add a device again replaces what it may do.
+func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice) (Invite, replica.Final, error) {
+	if err := reg.charters.BeginOwner(ctx, e); err != nil {
+		return Invite{}, replica.Final{}, err
+	}
+	if reg.History.Revoked[n.Request.Device] {
+		return Invite{}, replica.Final{}, fmt.Errorf("add device %s: %w and cannot come back under the same key", n.Request.Name, ledger.ErrRevoked)
+	}
+	now := reg.Options.Now()
+	g := ledger.Grant{
+		Vault: reg.Vault(), Device: n.Request.Device, Name: local.ShortName(n.Request.Name), Rights: n.Rights,
+		Quota: quotaOfNode(n.Quota, reg.Charter()), Index: n.Request.Index,
+		// Of two grants the one that was issued later counts, whatever this machine's clock says.
+		Issued: max(ledger.Millis(now), reg.History.Grants[n.Request.Device].Issued+1),
+	}
+	if n.Life > 0 {
+		g.Expires = ledger.Millis(now.Add(n.Life))
+	}
+	signed, err := ledger.SignGrant(e.OwnerKey(), g)
+	if err != nil {
+		return Invite{}, replica.Final{}, fmt.Errorf("add device: %w", err)
+	}
+	final, err := reg.charters.EnrolSealed(ctx, e, signed, g)
+	if err != nil {
+		return Invite{}, replica.Final{}, fmt.Errorf("add device: %w", err)
+	}
+	i := Invite{V: inviteVersion, Name: reg.Profile.Name, Charter: reg.Profile.Charter, Grant: signed, Bootstrap: reg.Profile.Bootstrap, charter: reg.Charter(), grant: g}
+	return i, final, nil
+}
+
+// quotaOfNode is what each node takes at most, so that all operators together take
+// the quota: a node knows only what it has itself.
+func quotaOfNode(total int64, c ledger.Charter) int64 {
+	n := int64(max(c.Operators(), 1))
+	return (total + n - 1) / n
+}
+
+// Revoked is what came of a revocation.
+type Revoked struct {
+	Device  replica.Device
+	Final   replica.Final // of the entry; zero if it was there before
+	Rotated bool          // new data goes to a recipient that the device cannot open
+
+	// What the device has left unfinished holds segments back until the next charter.
+	Closed     bool                 // that charter is in force
+	Unfinished []replica.Unfinished // it is not, and Why says for what reason
+	Why        error
+}
+
+// ErrNotRotated says that a reader was revoked, and that what is added from now on can
+// still be opened with what it has. The same call goes on.
+var ErrNotRotated = errors.New("the device is revoked, but the vault's recipient is not changed yet")
+
+// RevokeDevice takes a device's rights, for ever. When it returns, a quorum knows; a
+// member that is away learns of it when it is back. If the device was ever given the
+// identity in force, new data goes to the vault's next one, and the readers that are left are
+// given that. What the device has left unfinished is brought to an end, so that it holds no
+// segment back for ever.
+func (reg *Registry) RevokeDevice(ctx context.Context, e seal.Entropy, ref string) (Revoked, error) {
+	if err := reg.charters.BeginOwner(ctx, e); err != nil {
+		return Revoked{}, err
+	}
+	d, err := reg.FindDevice(ref)
+	if err != nil {
+		return Revoked{}, err
+	}
+	r := Revoked{Device: d}
+	if !d.Revoked {
+		r.Final, err = reg.revoke(ctx, e, d.Grant.Device)
+		// A change that was interrupted, whoever made it, must not keep a device in.
+		if errors.Is(err, ledger.ErrFrozen) {
+			if _, err = reg.charters.Change(ctx, e, charters.Change{Thaw: true}); err == nil {
+				r.Final, err = reg.revoke(ctx, e, d.Grant.Device)
+			}
+		}
+		if err != nil {
+			return Revoked{}, fmt.Errorf("revoke device %s: %w", d.Grant.Name, err)
+		}
+	}
+	did := !d.Revoked
+	could, rotated, err := reg.rotateAfter(ctx, e, d.Grant.Device)
+	if err != nil {
+		return r, fmt.Errorf("revoke device %s: %w: %w", d.Grant.Name, ErrNotRotated, err)
+	}
+	r.Rotated, did = could, did || rotated
+	r.Closed, r.Unfinished, r.Why = reg.closeLane(ctx, e, d.Grant.Device)
+	if !did && !r.Closed && len(r.Unfinished) == 0 {
+		return Revoked{}, fmt.Errorf("revoke device %s: %w before", d.Grant.Name, ledger.ErrRevoked)
+	}
+	return r, nil
+}
+
+// revoke records a revocation in the owner's lane.
+func (reg *Registry) revoke(ctx context.Context, e seal.Entropy, device ident.PublicKey) (replica.Final, error) {
+	body, err := ledger.RevokeBody{Device: device}.Encode()
+	if err != nil {
+		return replica.Final{}, err
+	}
+	final, err := reg.Append(ctx, e.OwnerKey(), ledger.Entry{Kind: ledger.KindRevoke}, body)
+	reg.Flush()
+	return final, err
+}
+
+// Enrol records a grant in the owner's lane.
+func Enrol(ctx context.Context, rep *replica.Replica, owner ident.PrivateKey, grant ident.Signed) (replica.Final, error) {
+	if _, err := rep.Sync(ctx); err != nil {
+		return replica.Final{}, err
+	}
+	if err := rep.ResumeLocked(ctx, owner); err != nil {
+		return replica.Final{}, err
+	}
+	body, err := ledger.EnrolBody{Grant: grant}.Encode()
+	if err != nil {
+		return replica.Final{}, err
+	}
+	return rep.Append(ctx, owner, ledger.Entry{Kind: ledger.KindEnrol}, body)
+}

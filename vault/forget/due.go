@@ -1,0 +1,102 @@
+package forget
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/history"
+	"holdfast/vault/requests"
+)
+
+// Wait says why a policy does not ask for a snapshot yet that it lets go of.
+type Wait struct {
+	Until time.Time // when that is over; zero if no clock tells
+	Why   string
+}
+
+// postpone notes which snapshots that a policy lets go of are to be asked for on a later
+// run, and not now:
+//
+//   - those whose retention is not over, since no member consents to these;
+//   - those that routine expiry will let go of, if the charter has one: they need nobody's
+//     approval then. Early asks for them all the same;
+//   - all others while guardians, or the cooling-off, have an earlier request of this
+//     policy before them, and for the length of a cooling-off after a veto. So a job that
+//     runs every night sends one request, and not one for each night.
+func (pl *Planner) postpone(ctx context.Context, cases []requests.Case, early bool, c *Choice) error {
+	now := pl.Options.Now()
+	var due []history.Link
+	for _, snap := range c.Unasked() {
+		l := snap.Link
+		if err := pl.ProveTime(ctx, &l); err != nil {
+			return err
+		}
+		if !pl.retained(now, c, pl.requests.TermsOf(l).Retention, l) {
+			due = append(due, l)
+		}
+	}
+	// One request obeys the strictest charter of all its targets.
+	strictest := pl.requests.TermsOf(due...).Retention
+	due = slices.DeleteFunc(due, func(l history.Link) bool { return pl.retained(now, c, strictest, l) })
+
+	var ids []ident.CID
+	for _, l := range due {
+		ids = append(ids, l.CID)
+	}
+	_, rest, err := pl.requests.ByExpiry(ctx, ids, now)
+	if err != nil {
+		return err
+	}
+	wait, waits := lull(cases, *c, pl.Charter().Terms().Cooling, now)
+	for _, l := range due {
+		if !slices.Contains(rest, l.CID) {
+			continue
+		}
+		e := pl.requests.TermsOf(l).Expiry
+		switch {
+		case e != (ledger.Expiry{}) && !early:
+			c.Later[l.CID] = Wait{l.Time.Add(time.Duration(e.After) * time.Second), fmt.Sprintf("routine expiry takes it, with %d newer ones", e.Newer)}
+		case waits:
+			c.Later[l.CID] = wait
+		}
+	}
+	return nil
+}
+
+// retained notes a snapshot whose retention is not over.
+func (pl *Planner) retained(now time.Time, c *Choice, retention time.Duration, l history.Link) bool {
+	until := l.Time.Add(retention)
+	if !now.Before(until) {
+		return false
+	}
+	c.Later[l.CID] = Wait{until, "retention"}
+	return true
+}
+
+// lull reports whether people have to be left alone with further requests of a policy, and
+// what for.
+func lull(cases []requests.Case, c Choice, cooling time.Duration, now time.Time) (Wait, bool) {
+	leaving := map[ident.CID]bool{}
+	for _, snap := range c.Leave {
+		leaving[snap.Link.CID] = true
+	}
+	for _, k := range cases {
+		if k.Request.Kind != ledger.RequestRelease || !slices.ContainsFunc(k.Request.Targets, func(t ident.CID) bool { return leaving[t] }) {
+			continue
+		}
+		if k.State.Open() && k.State != ledger.StatePassed {
+			return Wait{Why: fmt.Sprintf("request %.8s is %s", k.ID(), k.State)}, true
+		}
+		for _, v := range k.Vetoes {
+			until := v.Time.Add(cooling)
+			if k.State == ledger.StateVetoed && !v.Time.After(now) && now.Before(until) {
+				return Wait{until, fmt.Sprintf("%s has vetoed request %.8s", v.Name, k.ID())}, true
+			}
+		}
+	}
+	return Wait{}, false
+}

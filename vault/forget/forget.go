@@ -1,0 +1,287 @@
+package forget
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+	"sync"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/catalog"
+	"holdfast/vault/keep"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
+	"holdfast/vault/snapshot"
+)
+
+// Planner works out which snapshots a forget command asks to release.
+type Planner struct {
+	*replica.Replica
+	catalog  *catalog.Catalog
+	requests *requests.Desk
+}
+
+// New returns the Planner of an open vault.
+func New(rep *replica.Replica, c *catalog.Catalog, r *requests.Desk) *Planner {
+	return &Planner{Replica: rep, catalog: c, requests: r}
+}
+
+// Forget says which snapshots are no longer wanted: those that are named, or all that
+// a policy does not keep.
+type Forget struct {
+	Refs   []string // beginnings of IDs; the rest counts only without
+	Filter catalog.Filter
+	Policy keep.Policy
+	Early  bool // a policy asks also for what routine expiry would let go of later
+}
+
+// Choice is what a Forget means for the vault as it is.
+type Choice struct {
+	Groups []keep.Group            // what the policy says; none if snapshots were named
+	Leave  []catalog.Snapshot      // what is no longer wanted, oldest first
+	Asked  map[ident.CID]ident.CID // of these, what an open request names already -> the request
+
+	// Refused is what was asked for before and vetoed, or taken back -> that request. A
+	// policy does not ask for it again: a job that runs every night would tire those out
+	// who say no. Whoever names the snapshot asks again.
+	Refused map[ident.CID]ident.CID
+
+	// Later is what a policy lets go of and does not ask for yet. Named snapshots are asked
+	// for at once.
+	Later map[ident.CID]Wait
+
+	// Closed is what this machine cannot open: no policy is applied to it, and it is
+	// forgotten by name only.
+	Closed []catalog.Snapshot
+
+	// beyond are the snapshots of the vault that were not named, or that the policy was not to look
+	// at, or could not.
+	beyond map[ident.CID]bool
+}
+
+// Unasked returns what is no longer wanted and is to be asked for now.
+func (c Choice) Unasked() []catalog.Snapshot {
+	var out []catalog.Snapshot
+	for _, snap := range c.Leave {
+		_, asked := c.Asked[snap.Link.CID]
+		_, refused := c.Refused[snap.Link.CID]
+		_, later := c.Later[snap.Link.CID]
+		if !asked && !refused && !later {
+			out = append(out, snap)
+		}
+	}
+	return out
+}
+
+// Concerns reports whether a request names one of the snapshots that are no longer wanted.
+func (c Choice) Concerns(k requests.Case) bool {
+	return slices.ContainsFunc(c.Leave, func(snap catalog.Snapshot) bool { return slices.Contains(k.Request.Targets, snap.Link.CID) })
+}
+
+// Spares returns the snapshots that the policy keeps and a request names: it may have been
+// made under another policy.
+func (c Choice) Spares(k requests.Case) (kept []string) {
+	named := map[string]bool{}
+	for _, t := range k.Request.Targets {
+		named[t.Hex()] = true
+	}
+	for _, g := range c.Groups {
+		for _, d := range g.Decisions {
+			if d.Stays() && named[d.ID] {
+				kept = append(kept, d.ID)
+			}
+		}
+	}
+	return kept
+}
+
+// Covers reports whether all that a request names, and that is still there, is no longer wanted. A
+// request may have been made for more than is named, or than the filter lets through, now.
+func (c Choice) Covers(k requests.Case) bool {
+	return c.Concerns(k) && len(c.Spares(k)) == 0 && !slices.ContainsFunc(k.Request.Targets, func(t ident.CID) bool { return c.beyond[t] })
+}
+
+// Choose finds what a Forget means, as of the last Sync. Nothing is changed.
+func (pl *Planner) Choose(ctx context.Context, f Forget) (Choice, error) {
+	c := Choice{Asked: map[ident.CID]ident.CID{}, Refused: map[ident.CID]ident.CID{}, Later: map[ident.CID]Wait{}}
+	var err error
+	if len(f.Refs) > 0 {
+		c.Leave, err = pl.resolveAll(ctx, f.Refs)
+		c.beyond = pl.besides(c.Leave)
+	} else {
+		err = pl.applyPolicy(ctx, f, &c)
+	}
+	if err != nil {
+		return Choice{}, err
+	}
+	cases, err := pl.requests.Cases(ctx)
+	if err != nil {
+		return Choice{}, err
+	}
+	for _, k := range cases {
+		if k.State.Open() {
+			for _, t := range k.Request.Targets {
+				c.Asked[t] = k.Request.CID()
+			}
+		}
+	}
+	if len(f.Refs) > 0 {
+		return c, nil
+	}
+	if c.Refused, err = pl.vetoed(cases); err != nil {
+		return Choice{}, err
+	}
+	return c, pl.postpone(ctx, cases, f.Early, &c)
+}
+
+// resolveAll finds named snapshots, each once. One whose release is half taken back can be
+// named, too.
+func (pl *Planner) resolveAll(ctx context.Context, refs []string) ([]catalog.Snapshot, error) {
+	var out []catalog.Snapshot
+	seen := map[ident.CID]bool{}
+	for _, ref := range refs {
+		snap, err := pl.catalog.Resolve(ctx, ref, catalog.Filter{})
+		if errors.Is(err, catalog.ErrNoSnapshot) {
+			if half, ok := pl.halfReleased(ctx, ref); ok {
+				snap, err = half, nil
+			}
+		}
+		if err != nil {
+			return nil, err
+		}
+		if !seen[snap.Link.CID] {
+			seen[snap.Link.CID] = true
+			out = append(out, snap)
+		}
+	}
+	return out, nil
+}
+
+// besides returns the other snapshots that the vault holds.
+func (pl *Planner) besides(these []catalog.Snapshot) map[ident.CID]bool {
+	out := map[ident.CID]bool{}
+	for _, lane := range pl.DeviceLanes() {
+		for _, l := range pl.History.Lanes[lane] {
+			out[l.CID] = l.Entry.Kind == ledger.KindSnapshot && !pl.IsForgotten(l.CID)
+		}
+	}
+	for _, snap := range these {
+		delete(out, snap.Link.CID)
+	}
+	return out
+}
+
+// applyPolicy lets the policy choose. Who cannot read does not see host, paths and
+// tags, and cannot choose by them. What `put` has stored is forgotten by name only.
+func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
+	if err := pl.CheckRead(); err != nil {
+		return err
+	}
+	all, err := pl.catalog.Snapshots(ctx, f.Filter)
+	if err != nil {
+		return err
+	}
+	var reading lastView
+	defer reading.close()
+	var list []keep.Snapshot
+	var judged []catalog.Snapshot
+	byID := map[string]catalog.Snapshot{}
+	devices := map[ident.PublicKey]string{}
+	for _, lane := range pl.DeviceLanes() {
+		devices[lane] = pl.DeviceRef(lane)
+	}
+	for _, snap := range all {
+		if !snap.Open {
+			c.Closed = append(c.Closed, snap)
+			continue
+		}
+		byID[snap.ID()], judged = snap, append(judged, snap)
+		lacks, more := snap.Info.Missing()
+		list = append(list, keep.Snapshot{
+			ID: snap.ID(), Number: snap.Link.Entry.Height, Time: snap.Link.Time, Device: devices[snap.Link.Entry.Lane], Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
+			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0,
+			Lacks: lacks, LacksMore: more, Content: pl.contentOf(ctx, snap, &reading),
+		})
+	}
+	c.beyond = pl.besides(judged)
+	c.Groups = f.Policy.Groups(list)
+	leaving := map[ident.CID]bool{}
+	for _, g := range c.Groups {
+		for _, d := range g.Decisions {
+			if !d.Stays() {
+				leaving[byID[d.ID].Link.CID] = true
+			}
+		}
+	}
+	for _, snap := range all {
+		if leaving[snap.Link.CID] {
+			c.Leave = append(c.Leave, snap)
+		}
+	}
+	return nil
+}
+
+// content is a keep.Content.
+type content struct {
+	scope func() snapshot.Scope
+	find  func(path string) error
+}
+
+func (c content) Covers(path string) bool { return c.scope().Covers(path) }
+func (c content) Has(path string) bool    { return !errors.Is(c.find(path), snapshot.ErrNotFound) }
+
+// contentOf reads nothing until the policy asks, which it does only if a newer snapshot lacks a path.
+func (pl *Planner) contentOf(ctx context.Context, snap catalog.Snapshot, last *lastView) content {
+	return content{sync.OnceValue(snap.Info.Scope), func(path string) error {
+		if last.entry != snap.Link.CID {
+			last.close()
+			last.entry = snap.Link.CID
+			last.view, last.err = pl.catalog.Read(ctx, snap, nil)
+		}
+		if last.err != nil {
+			return last.err
+		}
+		_, err := snapshot.Find(ctx, last.view, snap.Info.Root, path)
+		return err
+	}}
+}
+
+// lastView keeps one snapshot open at a time.
+type lastView struct {
+	entry ident.CID
+	view  *catalog.View
+	err   error
+}
+
+func (l *lastView) close() {
+	if l.view != nil {
+		l.view.Close()
+	}
+}
+
+// This file holds the rule of when a snapshot that was released can be asked for again.
+//
+// SPEC: a release that more members take back than holders can do without, and that no quorum
+// takes back, neither goes on nor ends. Its snapshots can be asked for again, by a new request.
+
+// halfReleased returns a snapshot that is in no list because of releases which are all half
+// taken back, by the beginning of its ID; false if there is no such one, or several.
+func (pl *Planner) halfReleased(ctx context.Context, ref string) (snap catalog.Snapshot, found bool) {
+	if len(ref) < catalog.MinPrefix {
+		return catalog.Snapshot{}, false
+	}
+	for lane, links := range pl.History.Lanes {
+		for _, l := range links {
+			if !pl.IsForgotten(l.CID) || !strings.HasPrefix(l.CID.Hex(), strings.ToLower(ref)) {
+				continue
+			}
+			if found {
+				return catalog.Snapshot{}, false
+			}
+			snap, found = catalog.Snapshot{Link: l, Device: pl.History.Grants[lane].Name}, true
+		}
+	}
+	return snap, found && requests.HalfTakenBack(ctx, pl.Council(), pl.Releases.Of(snap.Link.CID))
+}

@@ -1,0 +1,68 @@
+package forget
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"slices"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/local"
+	"holdfast/vault/requests"
+)
+
+// This file holds the rule of what a policy does not ask for, although it does not keep it: what
+// somebody has vetoed or taken back. Who names the snapshot can ask again.
+//
+// Members call a request void when the charter changes, and forget a veto after half a year: so this
+// machine notes what it was told, beside the profile.
+
+const (
+	vetoedName  = "vetoed"
+	vetoedRow   = 2 * ident.CIDSize // snapshot and request
+	vetoedLimit = 64 << 20
+)
+
+// vetoed returns the snapshots that somebody wanted to stay, each with the request that named it.
+func (pl *Planner) vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error) {
+	path := filepath.Join(pl.Home.VaultDir(pl.Profile.Name), vetoedName)
+	noted, err := local.ReadLimited(path, vetoedLimit)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("read what was vetoed or taken back: %w", err)
+	}
+	out := map[ident.CID]ident.CID{}
+	for row := range slices.Chunk(noted[:len(noted)-len(noted)%vetoedRow], vetoedRow) {
+		snapshot, bad := ident.CIDFromBytes(row[:ident.CIDSize])
+		request, worse := ident.CIDFromBytes(row[ident.CIDSize:])
+		if bad == nil && worse == nil && !pl.IsForgotten(snapshot) {
+			out[snapshot] = request
+		}
+	}
+	for _, k := range cases {
+		if k.State != ledger.StateUndone && (len(k.Vetoes) == 0 || k.State.Open()) {
+			continue
+		}
+		for _, t := range k.Request.Targets {
+			out[t] = k.Request.CID()
+		}
+	}
+	if now := vetoedRows(out); !bytes.Equal(now, noted) {
+		if err := atomicfile.WriteFile(path, now, 0o600); err != nil {
+			pl.Warn("what was vetoed or taken back could not be noted on this machine: %v", err)
+		}
+	}
+	return out, nil
+}
+
+func vetoedRows(all map[ident.CID]ident.CID) []byte {
+	var rows [][]byte
+	for snapshot, request := range all {
+		rows = append(rows, append(snapshot.Bytes(), request.Bytes()...))
+	}
+	slices.SortFunc(rows, bytes.Compare)
+	return slices.Concat(rows...)
+}

@@ -1,0 +1,32 @@
+package forget
+
+import (
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/replica/replicatest"
+	"holdfast/vault/requests"
+	"holdfast/vault/requests/requeststest"
+)
+
+// Members forget a veto after half a year. A policy asks all the same for nothing that somebody has
+// vetoed.
+func TestVetoIsRemembered(t *testing.T) {
+	b := requeststest.NewQuickChamber(t, 4)
+	vetoed, _ := b.Snapshot("vetoed", 1)
+	gone, _ := b.Snapshot("gone", 1)
+	request := b.Request(b.Vault.Owner, []ident.CID{vetoed, gone})
+	_, err := requests.Opine(t.Context(), b.Council, b.Only(), ledger.Veto, b.Vault.Owner)
+	b.Must(err)
+
+	s := New(replicatest.New(t, b.Vault), nil, nil)
+	b.Must(s.Home.Reserve("shop"))
+	if all, err := s.vetoed([]requests.Case{b.Only()}); err != nil || len(all) != 2 {
+		t.Errorf("after the veto: %v, %v", all, err)
+	}
+	s.Releases.Forgotten[gone] = ident.SumDagCBOR([]byte("another request")) // by who has named it since
+	if all, err := s.vetoed(nil); err != nil || len(all) != 1 || all[vetoed] != request.CID() {
+		t.Errorf("when no member speaks of it: %v, %v", all, err)
+	}
+}

@@ -1,0 +1,48 @@
+package history
+
+import (
+	"sync"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/index"
+)
+
+// Holders says whose node each is that holds shards, or did, by certificates that were
+// verified. It may be used by several goroutines at once.
+type Holders struct {
+	mu sync.RWMutex
+	m  map[ident.PublicKey]index.Holder // by node
+
+	names map[ident.PublicKey]string // by operator
+}
+
+func newHolders() *Holders {
+	return &Holders{m: map[ident.PublicKey]index.Holder{}, names: map[ident.PublicKey]string{}}
+}
+
+// Know keeps whose node it is. Of two certificates of one operator the one with the
+// higher serial counts. Whoever certifies the node of somebody else takes nothing over.
+func (k *Holders) Know(h index.Holder) {
+	k.mu.Lock()
+	defer k.mu.Unlock()
+	if old, ok := k.m[h.Node]; !ok || h.Operator == old.Operator && h.Serial > old.Serial {
+		k.m[h.Node] = h
+		if h.Name != "" {
+			k.names[h.Operator] = h.Name
+		}
+	}
+}
+
+// NameOf returns what an operator has called himself in a certificate; "" if none is known.
+func (k *Holders) NameOf(operator ident.PublicKey) string {
+	k.mu.RLock()
+	defer k.mu.RUnlock()
+	return k.names[operator]
+}
+
+func (k *Holders) Get(node ident.PublicKey) (index.Holder, bool) {
+	k.mu.RLock()
+	defer k.mu.RUnlock()
+	h, ok := k.m[node]
+	return h, ok
+}

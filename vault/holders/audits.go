@@ -1,0 +1,45 @@
+package holders
+
+import (
+	"context"
+	"crypto/rand"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/poll"
+)
+
+// AskAudits asks the members, and waits for a quorum, what their audits have found, with a
+// fresh nonce. Who does not answer, or signs what does not verify, is heard as if he had
+// said nothing. What several say is put together by audited.
+func (s *Selector) AskAudits(ctx context.Context) []ledger.AuditReport {
+	var nonce [16]byte
+	rand.Read(nonce[:]) // never fails: crypto/rand ends the program instead
+	wait := poll.Wait{Enough: s.Charter().Quorum(), Grace: poll.AskGrace, Limit: poll.AskLimit}
+	var out []ledger.AuditReport
+	for _, a := range poll.Gather(ctx, s.Charter().Members, wait, func(ctx context.Context, m ledger.Member) (ledger.AuditReport, error) {
+		signed, err := s.Member(m).Audits(ctx, s.Vault(), nonce, ident.PublicKey{})
+		if err != nil {
+			return ledger.AuditReport{}, err
+		}
+		return ledger.VerifyAuditReport(signed, s.Charter(), m, nonce)
+	}) {
+		if a.Err != nil {
+			s.Options.Log.Debug("a member says nothing of its audits", "member", a.Member.Name, "error", a.Err)
+			continue
+		}
+		out = append(out, a.Value)
+	}
+	return out
+}
+
+// MinAuditors is how many members have to speak of a holder so that those who lie cannot
+// say more of it, or less, than an honest one: 2f+1.
+func (s *Selector) MinAuditors() int { return 2*s.Charter().Faults() + 1 }
+
+// Audited puts together what members' audits have found about a holder; false if fewer
+// than least speak of it.
+func Audited(reports []ledger.AuditReport, node ident.PublicKey, least int) (ledger.HolderReport, bool) {
+	h, members := ledger.Judged(reports, node)
+	return h, members >= least
+}

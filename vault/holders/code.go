@@ -1,0 +1,31 @@
+package holders
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"holdfast/erasure"
+	"holdfast/ledger"
+)
+
+var (
+	// ErrCode says that members would refuse every backup with a code.
+	ErrCode = errors.New("members accept no backup with this code")
+	// ErrNoBackups says that the code of the charter in force is such a one.
+	ErrNoBackups = errors.New("no backup is possible")
+)
+
+// CheckCode returns an ErrCode that names codes that would do, if members would refuse every
+// backup under a charter with a code.
+func CheckCode(c ledger.Charter, code erasure.Code) error {
+	if c.Takes(code) {
+		return nil
+	}
+	var others []string
+	for _, o := range c.Codes(code.K) {
+		others = append(others, o.String())
+	}
+	return fmt.Errorf("%w: %v survives the loss of %d operators, and with %d members it has to survive that of %d; possible: %s",
+		ErrCode, code, code.N-code.K, len(c.Members), c.Away(), strings.Join(others, ", "))
+}

@@ -1,0 +1,120 @@
+package holders
+
+import (
+	"errors"
+	"slices"
+
+	"github.com/zeebo/blake3"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/p2p/placement"
+)
+
+// Placer says which node is to hold which shard, by the rule of p2p/placement, for
+// one commit.
+type Placer struct {
+	seed       [32]byte
+	code       erasure.Code
+	Candidates []placement.Candidate
+	placed     map[int][]int // segment -> shard -> index of the candidate
+}
+
+// NewPlacer takes the nodes that are up and that the charter admits, each with the weight
+// that the members' audits give it. Operators who are down count all the same: a vault of
+// eight operators does not become one of four because four are out of reach. Who moves
+// away what he holds, has said that he will be away, or has a certificate that has expired,
+// gets nothing more.
+func (s *Selector) NewPlacer(nonce [16]byte, nodes []p2p.Node) *Placer {
+	p := &Placer{code: s.Charter().Coded(), placed: map[int][]int{}}
+	p.seed = blake3.Sum256(append(s.Vault().Bytes(), nonce[:]...))
+	for _, n := range nodes {
+		c := n.Certificate
+		if s.Charter().Admits(c.Operator) {
+			candidate := placement.Candidate{Node: c.Node, Operator: c.Operator, Zone: typed.Place(c.Zone), Space: n.Space, Weight: s.Weights.of(c.Node)}
+			if now := s.Options.Now(); n.StateAt(now) != p2p.Serving || ledger.CheckHolder(s.Charter(), c, now) != nil {
+				candidate.Space = 0
+			}
+			p.Candidates = append(p.Candidates, candidate)
+		}
+	}
+	p.addSilent(s.Charter())
+	p.Candidates = placement.Bound(p.Candidates)
+	return p
+}
+
+// addSilent adds the members who are not up. Others whom the charter admits count where members
+// let nobody have more than one shard of a segment because of them.
+func (p *Placer) addSilent(c ledger.Charter) {
+	for _, m := range c.Members {
+		p.addWithout(placement.Candidate{Node: m.Node, Operator: m.Operator, Zone: typed.Place(m.Zone)})
+	}
+	if c.Operators() < p.code.N {
+		return
+	}
+	for _, o := range c.Admitted {
+		if placement.Operators(p.Candidates) >= p.code.N { // more would count as zones that could take shards
+			return
+		}
+		p.addWithout(placement.Candidate{Node: o, Operator: o}) // it gets nothing: any key stands for its node
+	}
+}
+
+// addWithout adds an operator who takes nothing, unless he has a node that is up.
+func (p *Placer) addWithout(silent placement.Candidate) {
+	if !slices.ContainsFunc(p.Candidates, func(c placement.Candidate) bool { return c.Operator == silent.Operator }) {
+		p.Candidates = append(p.Candidates, silent)
+	}
+}
+
+// Takers counts the operators who take shards now, apart from nodes that are known to refuse.
+func (p *Placer) Takers(refused func(node ident.PublicKey) bool) int {
+	takes := map[ident.PublicKey]bool{}
+	for _, c := range p.Candidates {
+		if c.Space > 0 && !refused(c.Node) {
+			takes[c.Operator] = true
+		}
+	}
+	return len(takes)
+}
+
+// Place implements object.Placer. Shards for which there is no operator stay with
+// nobody; whether the others are enough is not decided here.
+func (p *Placer) Place(segment int) ([]ident.PublicKey, error) {
+	chosen, err := placement.Choose(p.seed, segment, p.code, p.Candidates)
+	var few placement.ErrTooFew
+	if err != nil && !errors.As(err, &few) {
+		return nil, err
+	}
+	p.placed[segment] = chosen
+	nodes := make([]ident.PublicKey, len(chosen))
+	for shard, i := range chosen {
+		if i != placement.None {
+			nodes[shard] = p.Candidates[i].Node
+		}
+	}
+	return nodes, nil
+}
+
+// Spare implements object.Placer.
+func (p *Placer) Spare(segment, shard int, failed map[ident.PublicKey]bool) (ident.PublicKey, bool) {
+	placed := p.placed[segment]
+	if placed == nil {
+		return ident.PublicKey{}, false
+	}
+	left := slices.Clone(p.Candidates)
+	for i, c := range left {
+		if failed[c.Node] {
+			left[i].Space = 0
+		}
+	}
+	for _, i := range placement.Spares(p.seed, segment, p.code, left, placed, shard) {
+		placed[shard] = i
+		return p.Candidates[i].Node, true
+	}
+	placed[shard] = placement.None
+	return ident.PublicKey{}, false
+}

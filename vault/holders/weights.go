@@ -1,0 +1,110 @@
+package holders
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/p2p/placement"
+	"holdfast/vault/local"
+)
+
+// Weights is what the members' audits say of the nodes' standing: how much of their share
+// of new shards they are to get. The file behind it is a cache: without it every node
+// gets its whole share until the members are heard.
+type Weights struct {
+	V     int64        `cbor:"v"`
+	At    int64        `cbor:"at"` // ms; when the members were heard
+	Nodes []NodeWeight `cbor:"nodes"`
+}
+
+// NodeWeight is the standing of one node.
+type NodeWeight struct {
+	Node   ident.PublicKey `cbor:"node"`
+	Weight int64           `cbor:"weight"`         // 0 to ledger.FullWeight
+	Lost   bool            `cbor:"lost,omitempty"` // what it held is repaired
+}
+
+const (
+	weightsName    = "weights"
+	weightsVersion = 1
+	weightsLimit   = 1 << 20
+
+	weightsFresh = time.Hour      // the members are not asked again before
+	weightsValid = 24 * time.Hour // what they have said is forgotten
+)
+
+// of returns the weight of a node; its whole share if nothing is known of it. Standing
+// lessens what a node gets, and never takes everything: who has none is found out about by
+// giving him a little.
+func (w Weights) of(node ident.PublicKey) int {
+	for _, n := range w.Nodes {
+		if n.Node == node {
+			return int(max(1, min(n.Weight, placement.Full)))
+		}
+	}
+	return placement.Full
+}
+
+// Lost returns the nodes that the members have given up.
+func (w Weights) Lost() map[ident.PublicKey]bool {
+	lost := map[ident.PublicKey]bool{}
+	for _, n := range w.Nodes {
+		if n.Lost {
+			lost[n.Node] = true
+		}
+	}
+	return lost
+}
+
+// LearnWeights brings what is known of the nodes' standing up to date, if it is old.
+func (s *Selector) LearnWeights(ctx context.Context) {
+	now := s.Options.Now()
+	path := filepath.Join(s.Home.CacheDir(s.Vault()), weightsName)
+	if w, ok := readWeights(path); ok {
+		age := now.Sub(ledger.Time(w.At))
+		if age >= 0 && age < weightsValid {
+			s.Weights = w
+		}
+		if age >= 0 && age < weightsFresh {
+			return
+		}
+	}
+	reports := s.AskAudits(ctx)
+	if len(reports) < s.Charter().Quorum() {
+		return // so few could be liars, most of them
+	}
+	s.Weights = weigh(reports, s.MinAuditors(), now)
+	if p, err := wire.Encode(s.Weights); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
+		local.WriteCache(path, p)
+	}
+}
+
+func readWeights(path string) (w Weights, ok bool) {
+	p, err := local.ReadLimited(path, weightsLimit)
+	return w, err == nil && wire.DecodeVersion(p, weightsVersion, &w) == nil
+}
+
+// weigh takes the median of what the members say of each node that so many at least speak
+// of.
+func weigh(reports []ledger.AuditReport, least int, now time.Time) Weights {
+	w := Weights{V: weightsVersion, At: ledger.Millis(now), Nodes: []NodeWeight{}}
+	seen := map[ident.PublicKey]bool{}
+	for _, r := range reports {
+		for _, h := range r.Holders {
+			if seen[h.Node] {
+				continue
+			}
+			seen[h.Node] = true
+			if judged, ok := Audited(reports, h.Node, least); ok {
+				lost := judged.State == ledger.HolderGone || judged.State == ledger.HolderFailed
+				w.Nodes = append(w.Nodes, NodeWeight{h.Node, judged.Weight, lost})
+			}
+		}
+	}
+	return w
+}

@@ -1,0 +1,38 @@
+package local
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+)
+
+// cacheTag tells backup programs that a folder can be left out (bford.info/cachedir).
+const cacheTag = "Signature: 8a477f597d28d172789f06886806bc55\n# holdfast's cache of one vault. It can be deleted at any time.\n"
+
+// TagCache marks the cache of a vault, and nothing beside it: that may be anybody's.
+func TagCache(dir string) {
+	path := filepath.Join(dir, "CACHEDIR.TAG")
+	if _, err := os.Lstat(path); err != nil {
+		WriteCache(path, []byte(cacheTag))
+	}
+}
+
+// WriteCache replaces a file of the cache at once, or leaves it as it was.
+func WriteCache(path string, p []byte) {
+	tmp := path + ".tmp" + strconv.Itoa(os.Getpid())
+	if os.WriteFile(tmp, p, 0o600) != nil || os.Rename(tmp, path) != nil {
+		os.Remove(tmp)
+	}
+}
+
+func ReadLimited(path string, limit int64) ([]byte, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if info.Size() > limit {
+		return nil, fmt.Errorf("%s is longer than %d bytes", path, limit)
+	}
+	return os.ReadFile(path)
+}

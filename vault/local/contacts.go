@@ -1,0 +1,82 @@
+package local
+
+import (
+	"path/filepath"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+)
+
+// This file holds the rule whom a merchant dials.
+//
+// SPEC: a backup looks for the operators of its charter and greets nobody else's nodes, about
+// maxGreeted of them. Where their nodes were is remembered, so that only who is not there any
+// more, or has no room, is looked for in the network.
+
+const (
+	MaxGreeted = 64 // nodes, for one backup
+	MaxSought  = 50 // operators, for one backup: so many of a longer charter, members first
+
+	contactsName    = "nodes"
+	contactsVersion = 1
+	contactsLimit   = 1 << 20
+	contactsValid   = 7 * 24 * time.Hour // for so long an operator's new nodes may be missed while an old one has room
+)
+
+// Contacts is where this machine has reached nodes of a vault's operators. The file behind it
+// is a cache: without it they are looked for in the network.
+type Contacts struct {
+	V     int64     `cbor:"v"`
+	At    int64     `cbor:"at"` // ms; when all operators were looked for
+	Nodes []Contact `cbor:"nodes"`
+}
+
+type Contact struct {
+	Node     ident.PublicKey `cbor:"node"`
+	Operator ident.PublicKey `cbor:"operator"`
+	Addr     string          `cbor:"addr"` // with /p2p/
+}
+
+func (h Home) ContactsPath(vault ident.CID) string {
+	return filepath.Join(h.CacheDir(vault), contactsName)
+}
+
+func ReadContacts(path string) (c Contacts) {
+	p, err := ReadLimited(path, contactsLimit)
+	if err != nil || wire.DecodeVersion(p, contactsVersion, &c) != nil {
+		return Contacts{}
+	}
+	return c
+}
+
+func (c Contacts) Addrs() (out []string) {
+	for _, n := range c.Nodes {
+		out = append(out, n.Addr)
+	}
+	return out
+}
+
+// Recent reports whether all operators were looked for not long ago.
+func (c Contacts) Recent(now time.Time) bool {
+	age := now.Sub(ledger.Time(c.At))
+	return age >= 0 && age < contactsValid
+}
+
+// After returns what is known when some nodes were reached, at most so many of each operator.
+// One that was not stays while there is room: it may be down for an hour.
+func (c Contacts) After(reached []Contact, each int) Contacts {
+	next := Contacts{V: contactsVersion, At: c.At, Nodes: []Contact{}}
+	seen, count := map[ident.PublicKey]bool{}, map[ident.PublicKey]int{}
+	for _, n := range slices.Concat(reached, c.Nodes) {
+		if !seen[n.Node] && count[n.Operator] < each && len(next.Nodes) < MaxGreeted {
+			next.Nodes = append(next.Nodes, n)
+			count[n.Operator]++
+		}
+		seen[n.Node] = true
+	}
+	slices.SortFunc(next.Nodes, func(a, b Contact) int { return a.Node.Compare(b.Node) })
+	return next
+}

@@ -1,0 +1,100 @@
+package local
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/seal"
+	"holdfast/vault/guardian"
+)
+
+// Kit is what a person needs to get everything back on an empty machine: the
+// words, and, so that nobody can present another vault, the vault's ID.
+type Kit struct {
+	Entropy   seal.Entropy
+	Vault     ident.CID // zero: the words alone
+	Network   string
+	Bootstrap []string
+	Name      string // what its owner calls the vault
+}
+
+// ErrKit says that a file is neither a kit nor words.
+var ErrKit = errors.New("neither a recovery kit nor 24 words")
+
+// maxKit limits what is read of a kit: 24 words and a few addresses.
+const maxKit = 64 << 10
+
+const kitText = `holdfast recovery kit
+
+Whoever has the words on the next line can read everything in this vault.
+Keep this on paper, where a fire that takes the servers does not take it.
+
+phrase: %s
+vault: %s
+network: %s
+name: %s
+`
+
+// Text is the kit as it is kept: lines of the form "key: value", and prose that a
+// reader skips.
+func (k Kit) Text() string {
+	var b strings.Builder
+	fmt.Fprintf(&b, kitText, k.Entropy.Phrase(), k.Vault, k.Network, k.Name)
+	for _, a := range k.Bootstrap {
+		fmt.Fprintf(&b, "bootstrap: %s\n", a)
+	}
+	b.WriteString("\nOn any machine, with this text in a file:\n\n" +
+		"  holdfast recover --phrase-file FILE\n  holdfast restore latest --target DIR\n")
+	return b.String()
+}
+
+// ReadKit reads a kit's text as people save, mail and type it, or a text in which the 24
+// words stand. Addresses come as they stand there: one may be damaged.
+func ReadKit(r io.Reader) (Kit, error) {
+	k, err := readKit(r)
+	if err != nil {
+		return Kit{}, fmt.Errorf("read kit: %w", err)
+	}
+	return k, nil
+}
+
+func readKit(r io.Reader) (k Kit, err error) {
+	text, err := typed.Read(r, maxKit)
+	if typed.Unfit(err) {
+		err = fmt.Errorf("%w: %w", ErrKit, err)
+	}
+	if err != nil {
+		return k, err
+	}
+	plain, found := typed.Letter(text), false
+	var place guardian.Place
+	for _, f := range typed.Fields(plain, append(guardian.PlaceKeys(), "phrase", "name")...) {
+		if err := place.Read(f); err != nil {
+			return k, err
+		}
+		switch {
+		case f.Key == "name":
+			k.Name = typed.Plain(f.Value())
+		case f.Key == "phrase" && found:
+			return k, fmt.Errorf("%w: line %d: a second phrase", ErrKit, f.Line)
+		case f.Key == "phrase":
+			found = true
+			if k.Entropy, err = seal.ParsePhrase(strings.Join(f.Rest, "\n")); err != nil {
+				return k, fmt.Errorf("phrase: %w (line %d)", err, f.Line)
+			}
+		}
+	}
+	k.Vault, k.Network, k.Bootstrap = place.Vault, place.Network, place.Bootstrap
+	if found {
+		return k, nil
+	}
+	if _, err := guardian.ParseShareFile(text); err == nil {
+		return k, fmt.Errorf("%w: it is a guardian's share, for recover --share", ErrKit)
+	}
+	k.Entropy, err = seal.ParsePhrase(plain)
+	return k, err
+}

@@ -1,0 +1,41 @@
+package local
+
+import (
+	"log/slog"
+	"time"
+
+	"holdfast/p2p"
+)
+
+// Options are what the program around a session decides.
+type Options struct {
+	Now       func() time.Time // time.Now if nil
+	Log       *slog.Logger     // silent if nil
+	Warn      func(string)     // told of what a person should know; may be nil
+	Bootstrap []string         // more addresses than the profile has
+
+	// Adds makes Open wait for its turn to write: what is opened while another command
+	// writes has to do without the local index.
+	Adds  bool
+	Wait  time.Duration // how long a writer waits for another one on this machine
+	Waits func()        // told when it begins to; may be nil
+
+	// Reads says that nothing is done but to read what is stored: members that hang hold that up
+	// for seconds only, however many they are.
+	Reads bool
+
+	Rates p2p.Rates // limits of what is sent and received
+}
+
+func (o Options) WithDefaults() Options {
+	if o.Now == nil {
+		o.Now = time.Now
+	}
+	if o.Log == nil {
+		o.Log = slog.New(slog.DiscardHandler)
+	}
+	if o.Warn == nil {
+		o.Warn = func(string) {}
+	}
+	return o
+}

@@ -1,0 +1,214 @@
+package lookup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/rpc"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+)
+
+// What can be wrong with words.
+var (
+	ErrWrongWords  = errors.New("wrong words")
+	ErrManyVaults  = errors.New("the words open several vaults")
+	errNothingHere = errors.New("no member of a vault with this owner answers")
+)
+
+// Finder looks for the vault of an owner.
+type Finder struct {
+	Host   *p2p.Host
+	Client *ledgerrpc.Client
+	Owner  ident.PublicKey
+}
+
+// Find asks the members that the DHT knows, and, because the DHT is only a hint, other
+// nodes.
+func (f Finder) Find(ctx context.Context, vault ident.CID) (ident.Signed, []p2p.Node, error) {
+	nodes, err := WhoMayKnow(ctx, f.Host, vault)
+	if err != nil && len(nodes) == 0 {
+		return ident.Signed{}, nil, fmt.Errorf("%w: %w", poll.ErrNetwork, err)
+	}
+	if vault.Defined() {
+		signed, err := f.byVault(ctx, vault, nodes)
+		if errors.Is(err, local.ErrNoVault) || errors.Is(err, ErrWrongWords) {
+			// Who types an ID from paper may get it wrong, and the words right.
+			if own, none := f.byOwner(ctx, nodes); none == nil {
+				err = fmt.Errorf("%w; the words open another vault, which can be named instead: %s", err, own.CID())
+			}
+		}
+		return signed, nodes, err
+	}
+	signed, err := f.byOwner(ctx, nodes)
+	return signed, nodes, err
+}
+
+// byVault fetches a charter by its CID: nobody can show another one. Then the words
+// decide.
+func (f Finder) byVault(ctx context.Context, vault ident.CID, nodes []p2p.Node) (ident.Signed, error) {
+	found := f.ask(ctx, nodes, firstOf(vault), func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
+		return m.Charters(ctx, vault)
+	})
+	signed, err := f.first(ctx, vault, found)
+	if err != nil {
+		return signed, err
+	}
+	charter, err := ledger.VerifyFirstCharter(signed)
+	if err != nil {
+		return signed, err
+	}
+	if charter.Owner != f.Owner {
+		return signed, fmt.Errorf("%w: they are not those of vault %s", ErrWrongWords, vault)
+	}
+	return signed, nil
+}
+
+// first returns the charter that the vault is called by: one that was found, or else
+// the one in the DHT's hint. A node that shows it with a false signature hides
+// nothing.
+func (f Finder) first(ctx context.Context, vault ident.CID, found []ident.Signed) (ident.Signed, error) {
+	for _, s := range found {
+		if s.CID() != vault {
+			continue
+		}
+		if _, err := ledger.VerifyFirstCharter(s); err == nil {
+			return s, nil
+		}
+	}
+	hint, err := f.Host.GetHint(ctx, vault)
+	if err != nil {
+		return ident.Signed{}, fmt.Errorf("%w: %s", local.ErrNoVault, vault)
+	}
+	return hint.Charter, nil
+}
+
+// byOwner asks which vaults the words own. Several are a question to the person.
+func (f Finder) byOwner(ctx context.Context, nodes []p2p.Node) (ident.Signed, error) {
+	id := f.Owner.ID()
+	if more, err := f.Host.FindOwner(ctx, id); err == nil {
+		nodes = append(nodes, more...)
+	}
+	owned := func(c ledger.Charter) bool { return c.Owner == f.Owner }
+	found := f.ask(ctx, nodes, owned, func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
+		return m.Vaults(ctx, id)
+	})
+	var own []ident.Signed
+	names := ""
+	for _, signed := range found {
+		if slices.ContainsFunc(own, func(s ident.Signed) bool { return s.CID() == signed.CID() }) {
+			continue
+		}
+		own = append(own, signed)
+		names += " " + signed.CID().String()
+	}
+	switch len(own) {
+	case 0:
+		return ident.Signed{}, fmt.Errorf("%w: %w: the words may be wrong, or the network is not the one", local.ErrNoVault, errNothingHere)
+	case 1:
+		return own[0], nil
+	}
+	return ident.Signed{}, fmt.Errorf("%w:%s", ErrManyVaults, names)
+}
+
+// firstOf says which charter is the first of a vault.
+func firstOf(vault ident.CID) func(ledger.Charter) bool {
+	return func(c ledger.Charter) bool { return c.ID() == vault }
+}
+
+// ask asks all nodes at once for first charters, and returns those that verify and are right,
+// none of them twice. Nodes that hang hold up the others only where these know nothing; what
+// is not right is nothing.
+func (f Finder) ask(ctx context.Context, nodes []p2p.Node, right func(ledger.Charter) bool, question func(context.Context, *ledgerrpc.Member) ([]ident.Signed, error)) []ident.Signed {
+	for _, beside := range []int{(len(nodes) + 1) / 2, 0} {
+		answers := AskNodes(ctx, nodes, beside, func(ctx context.Context, node ident.PublicKey) ([]ident.Signed, error) {
+			shown, err := question(ctx, f.Client.Member(node, ident.Signed{}))
+			if refusal := (*rpc.Refusal)(nil); errors.As(err, &refusal) {
+				return nil, nil // it knows no such vault
+			}
+			return shown, err
+		})
+		found := slices.DeleteFunc(shownBy(answers), func(s ident.Signed) bool {
+			c, err := ledger.VerifyFirstCharter(s)
+			return err != nil || !right(c)
+		})
+		if len(found) > 0 || poll.Succeeded(answers) == len(answers) || ctx.Err() != nil {
+			return found
+		}
+	}
+	return nil
+}
+
+// shownBy returns the charters of several answers.
+func shownBy(answers []poll.Answer[[]ident.Signed]) (found []ident.Signed) {
+	type shown struct {
+		charter   ident.CID
+		signature ident.Signature
+	}
+	seen := map[shown]bool{}
+	for _, a := range answers {
+		if a.Err != nil {
+			continue
+		}
+		for _, s := range a.Value {
+			if is := (shown{s.CID(), s.Signature}); !seen[is] {
+				seen[is] = true
+				found = append(found, s)
+			}
+		}
+	}
+	return found
+}
+
+// JoinNetwork makes a host that only dials.
+func JoinNetwork(ctx context.Context, key ident.PrivateKey, network string, bootstrap []string, o local.Options) (*p2p.Host, error) {
+	host, err := p2p.New(ctx, p2p.Config{Key: key, Network: network, Bootstrap: bootstrap, Now: o.Now, Log: o.Log})
+	if err != nil {
+		return nil, err
+	}
+	if err := host.Start(ctx); err != nil {
+		return nil, errors.Join(fmt.Errorf("%w: %w", poll.ErrNetwork, err), host.Close())
+	}
+	return host, nil
+}
+
+// MemberAddrs returns the addresses of a vault's members, with /p2p/.
+func MemberAddrs(c ledger.Charter, nodes []p2p.Node) []string {
+	var out []string
+	for _, n := range nodes {
+		if _, ok := c.MemberByNode(n.Certificate.Node); !ok {
+			continue
+		}
+		for _, a := range n.Addrs {
+			out = append(out, p2p.JoinAddr(a, n.Certificate.Node))
+		}
+	}
+	return out
+}
+
+// SoundAddresses leaves out of the addresses that stood on a paper those that are damaged,
+// with a warning for each. If all are, and there are no others, it returns them all:
+// joining then says why.
+func SoundAddresses(addrs, others []string, o local.Options) []string {
+	var out, damaged []string
+	for _, a := range addrs {
+		if p2p.CheckAddress(a) == nil {
+			out = append(out, a)
+		} else if !slices.Contains(damaged, a) {
+			damaged = append(damaged, a)
+		}
+	}
+	if len(out)+len(others) == 0 {
+		return addrs
+	}
+	for _, a := range damaged {
+		o.WithDefaults().Warn(fmt.Sprintf("the line \"bootstrap: %s\" is damaged; the other addresses are tried", a))
+	}
+	return out
+}

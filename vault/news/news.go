@@ -1,0 +1,231 @@
+package news
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/history"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
+)
+
+// Feed lists the news of a vault for one of its devices.
+type Feed struct {
+	*replica.Replica
+}
+
+// New returns the Feed of an open vault.
+func New(rep *replica.Replica) *Feed {
+	return &Feed{Replica: rep}
+}
+
+// NewsKind is what sort of thing has happened.
+type NewsKind string
+
+// The kinds of news.
+const (
+	NewsCharter  NewsKind = "charter"  // another charter came into force
+	NewsEnrolled NewsKind = "enrolled" // a device, or other rights of one
+	NewsRevoked  NewsKind = "revoked"  // a device
+	NewsRequest  NewsKind = "request"  // somebody asks to delete, or to lower protection
+	NewsApproval NewsKind = "approval" // of a request
+	NewsVeto     NewsKind = "veto"     // of a request
+	NewsRelease  NewsKind = "release"  // what a request named was let go of
+	NewsUndone   NewsKind = "undone"   // a release was taken back
+	NewsLastLook NewsKind = "last_look"
+)
+
+// NewsKinds lists all kinds.
+func NewsKinds() []NewsKind {
+	return []NewsKind{NewsCharter, NewsEnrolled, NewsRevoked, NewsRequest, NewsApproval, NewsVeto, NewsRelease, NewsUndone, NewsLastLook}
+}
+
+// News is one thing that has happened in a vault, and that its people should know of.
+type News struct {
+	ID   string // the same on every machine
+	Kind NewsKind
+	Time time.Time // zero if it is not known here
+	Who  string    // the device's or the guardian's name; empty if it is not known here
+
+	Charter ledger.Charter // the one that came into force; else the one that is in force
+	Before  ledger.Charter // the one before that; zero unless a charter is the news
+	Case    *requests.Case // for requests and what comes of them
+	Until   time.Time      // when a request may be carried out, or a release is final; zero if it is neither
+	Open    bool           // it can still be stopped, or taken back
+
+	place int64 // in the owner's lane
+}
+
+// lastLook returns how long before the end of a time everybody is reminded of it.
+func lastLook(whole time.Duration) time.Duration { return min(3*24*time.Hour, whole/3) }
+
+// Chronicle is what news are read from.
+type Chronicle struct {
+	Charters []ledger.Charter // all, the first too
+	Owner    []history.Link   // the owner's lane
+	Device   func(l history.Link) string
+	Cases    []requests.Case
+	Released func(id ident.CID) (at time.Time, charter ident.CID) // when and under which a release was certified
+	Unusual  map[ident.CID]bool                                   // requests for routine expiry that are news all the same
+	Now      time.Time
+}
+
+// News lists all that has happened, what is open first, and else the newest first.
+func (c Chronicle) News() (all []News) {
+	current := c.Charters[len(c.Charters)-1]
+	for i, ch := range c.Charters[1:] {
+		all = append(all, News{ID: ch.CID().Hex(), Kind: NewsCharter, Time: ledger.Time(ch.Created), Charter: ch, Before: c.Charters[i]})
+	}
+	for _, l := range c.Owner {
+		kind := NewsEnrolled
+		switch l.Entry.Kind {
+		case ledger.KindRevoke:
+			kind = NewsRevoked
+		case ledger.KindEnrol:
+		default:
+			continue // charters are above
+		}
+		all = append(all, News{ID: l.CID.Hex(), Kind: kind, Time: l.Time, Who: c.Device(l), Charter: current, place: l.Entry.Height})
+	}
+	for i := range c.Cases {
+		k := &c.Cases[i]
+		if k.Request.Kind == ledger.RequestExpiry && !c.Unusual[k.Request.CID()] {
+			continue // the charter has agreed to it; every night's would hide the rest
+		}
+		all = append(all, c.ofCase(k, current)...)
+	}
+	slices.SortStableFunc(all, func(a, b News) int {
+		if a.Open != b.Open {
+			return cmp.Compare(order(a.Open), order(b.Open))
+		}
+		return b.Time.Compare(a.Time)
+	})
+	return all
+}
+
+func order(open bool) int {
+	if open {
+		return 0
+	}
+	return 1
+}
+
+func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
+	id, terms := k.ID(), ch.Terms()
+	base := News{Charter: ch, Case: k}
+	of := func(kind NewsKind, suffix string, at time.Time, who string) News {
+		n := base
+		n.ID, n.Kind, n.Time, n.Who = id+suffix, kind, at, who
+		return n
+	}
+	asked := of(NewsRequest, "", ledger.Time(k.Request.Clock), "")
+	asked.Open = k.State.Open()
+	if until, ok := k.Soonest(terms.Cooling, len(ch.Guardians) > 0); ok && asked.Open {
+		asked.Until = until
+	}
+	out := []News{asked}
+	for _, v := range k.Approvals {
+		out = append(out, of(NewsApproval, "/approved/"+v.Key.String(), v.Time, v.Name))
+	}
+	for _, v := range k.Vetoes {
+		out = append(out, of(NewsVeto, "/vetoed/"+v.Key.String(), v.Time, v.Name))
+	}
+	if k.State == ledger.StateUndone {
+		out = append(out, of(NewsUndone, "/undone", time.Time{}, ""))
+	}
+	for _, r := range k.Releases {
+		at, charter := c.Released(r)
+		n := of(NewsRelease, "/released/"+r.Hex(), at, "")
+		n.Until = at.Add(c.trash(charter))
+		n.Open = c.Now.Before(n.Until)
+		out = append(out, n)
+	}
+	for _, n := range out {
+		whole := terms.Cooling
+		if n.Kind == NewsRelease {
+			whole = n.Until.Sub(n.Time)
+		}
+		if n.Open && !n.Until.IsZero() && c.Now.After(n.Until.Add(-lastLook(whole))) {
+			n.ID, n.Kind = n.ID+"/last", NewsLastLook
+			out = append(out, n)
+		}
+	}
+	return out
+}
+
+// trash returns how long a release can be taken back. A longer time that a later charter has
+// brought is not for it: whoever holds the owner's key could put off the last look with that.
+func (c Chronicle) trash(charter ident.CID) time.Duration {
+	for _, ch := range c.Charters {
+		if ch.CID() == charter {
+			return ch.Terms().Trash
+		}
+	}
+	return 0
+}
+
+// News lists what has happened in the vault, as of the last Sync and of these cases, and has
+// not been seen on this machine: see Seen. What can still be stopped comes first.
+func (feed *Feed) News(ctx context.Context, cases []requests.Case) ([]News, error) {
+	all, err := SeenAt(feed.Home, feed.Profile.Name).Unseen(feed.everything(cases))
+	feed.date(ctx, all)
+	return all, err
+}
+
+// AllNews is News with what was seen.
+func (feed *Feed) AllNews(ctx context.Context, cases []requests.Case) []News {
+	all := feed.everything(cases)
+	feed.date(ctx, all)
+	return all
+}
+
+// Seen notes that a person has seen news on this machine.
+func (feed *Feed) Seen(news []News) error { return SeenAt(feed.Home, feed.Profile.Name).Add(news) }
+
+func (feed *Feed) everything(cases []requests.Case) []News {
+	return Chronicle{
+		Charters: feed.Chain().Since(feed.Vault()), Owner: feed.History.Lanes[feed.Charter().Owner], Device: feed.deviceIn, Cases: cases,
+		Released: feed.Releases.CertifiedAt, Unusual: feed.tookFromSilent(), Now: feed.Options.Now(),
+	}.News()
+}
+
+// date puts the times to entries whose certificates were not looked at, as far as they can be.
+func (feed *Feed) date(ctx context.Context, news []News) {
+	owner := feed.History.Lanes[feed.Charter().Owner]
+	for i, n := range news {
+		if !n.Time.IsZero() || n.Kind != NewsEnrolled && n.Kind != NewsRevoked {
+			continue
+		}
+		if l := owner[n.place-1]; feed.ProveTime(ctx, &l) == nil {
+			news[i].Time = l.Time
+		}
+	}
+}
+
+// deviceIn returns the name of the device that an entry of the owner's lane is about.
+func (feed *Feed) deviceIn(l history.Link) string {
+	body, ok := feed.History.CachedBody(l)
+	if !ok {
+		return ""
+	}
+	if l.Entry.Kind == ledger.KindRevoke {
+		b, err := ledger.ParseRevokeBody(body)
+		if err != nil {
+			return ""
+		}
+		return feed.History.Grants[b.Device].Name
+	}
+	b, err := ledger.ParseEnrolBody(body)
+	if err != nil {
+		return ""
+	}
+	g, err := ledger.VerifyGrant(b.Grant, feed.Charter().Owner, feed.Vault())
+	if err != nil {
+		return ""
+	}
+	return g.Name
+}

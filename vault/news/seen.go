@@ -1,0 +1,158 @@
+package news
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/vault/local"
+)
+
+// SeenNews is what people have seen on this machine. It is no cache: it stands beside the
+// profile.
+type SeenNews struct {
+	V      int64    `cbor:"v"`
+	Begun  bool     `cbor:"begun"`            // the vault was looked at before
+	Owner  int64    `cbor:"owner"`            // height in the owner's lane to which a vault was made here
+	News   []string `cbor:"news"`             // IDs, sorted
+	Looked int64    `cbor:"looked,omitempty"` // ms; when a watch has last seen the vault
+	Blind  int64    `cbor:"blind,omitempty"`  // ms; when it has last told that it could not
+}
+
+const (
+	seenName    = "seen"
+	seenVersion = 1
+	seenLimit   = 64 << 20
+)
+
+func (s *SeenNews) has(n News) bool {
+	_, found := slices.BinarySearch(s.News, n.ID)
+	return found || n.place > 0 && n.place <= s.Owner
+}
+
+func (s *SeenNews) add(news []News) {
+	for _, n := range news {
+		s.News = append(s.News, n.ID)
+	}
+	slices.Sort(s.News)
+	s.News = slices.Compact(s.News)
+}
+
+// SeenFile is where a machine keeps which news people have seen, or a program has passed on.
+type SeenFile string
+
+// SeenAt is what people have seen of a vault at this machine.
+func SeenAt(h local.Home, name string) SeenFile {
+	return SeenFile(filepath.Join(h.VaultDir(name), seenName))
+}
+
+// Watched is what a watch over a vault has passed on. No profile is needed for it.
+func Watched(h local.Home, vault ident.CID) SeenFile {
+	return SeenFile(filepath.Join(h.Dir, "watch", vault.Hex()))
+}
+
+// Way is the file of one way in which a watch passes news on. A new way begins with what is in
+// this file.
+func (f SeenFile) Way(name string) (SeenFile, error) {
+	way := f + SeenFile("-"+ident.SumRaw([]byte(name)).Hex()[:16])
+	if _, err := os.Stat(string(way)); errors.Is(err, os.ErrNotExist) {
+		return way, way.Write(f.read())
+	}
+	return way, nil
+}
+
+// Unseen returns what is not in the file. At the first look, what is over is no news, and the
+// file begins with it. The news are right also if the file cannot be written.
+func (f SeenFile) Unseen(all []News) (news []News, err error) {
+	seen := f.read()
+	if !seen.Begun {
+		seen.Begun = true
+		seen.add(slices.DeleteFunc(slices.Clone(all), func(n News) bool { return n.Open }))
+		err = f.Write(seen)
+	}
+	return slices.DeleteFunc(slices.Clone(all), seen.has), err
+}
+
+// Add notes news as seen.
+func (f SeenFile) Add(news []News) error {
+	seen := f.read()
+	before := len(seen.News)
+	if seen.add(news); len(seen.News) == before {
+		return nil
+	}
+	return f.Write(seen)
+}
+
+// Looked notes when a watch has seen the vault.
+func (f SeenFile) Looked(now time.Time) error {
+	return f.change(func(s *SeenNews) { s.Looked = ledger.Millis(now) })
+}
+
+// Blind returns since when a watch has not seen the vault, if that is so long ago and was not
+// told for as long; else the zero time. A watch begins with its first question.
+func (f SeenFile) Blind(now time.Time, after time.Duration) (since time.Time, err error) {
+	err = f.change(func(s *SeenNews) {
+		if s.Looked == 0 || s.Looked > ledger.Millis(now) { // the clock was ahead
+			s.Looked = ledger.Millis(now)
+		}
+		s.Blind = min(s.Blind, ledger.Millis(now))
+		if now.Sub(ledger.Time(max(s.Looked, s.Blind))) >= after {
+			since = ledger.Time(s.Looked)
+		}
+	})
+	return since, err
+}
+
+// ToldBlind notes that it was told.
+func (f SeenFile) ToldBlind(now time.Time) error {
+	return f.change(func(s *SeenNews) { s.Blind = ledger.Millis(now) })
+}
+
+// change writes the file anew if f changes it.
+func (f SeenFile) change(do func(*SeenNews)) error {
+	seen := f.read()
+	was := *seen
+	if do(seen); was.Looked == seen.Looked && was.Blind == seen.Blind {
+		return nil
+	}
+	return f.Write(seen)
+}
+
+// read returns what the file holds. Of one that cannot be read, only that there was one: what was
+// seen is told again then, and nothing is missed.
+func (f SeenFile) read() *SeenNews {
+	p, err := local.ReadLimited(string(f), seenLimit)
+	if errors.Is(err, os.ErrNotExist) {
+		return &SeenNews{}
+	}
+	var s SeenNews
+	if err != nil || wire.DecodeVersion(p, seenVersion, &s) != nil {
+		return &SeenNews{Begun: true}
+	}
+	return &s
+}
+
+func (f SeenFile) Write(s *SeenNews) error {
+	s.V = seenVersion
+	if s.News == nil {
+		s.News = []string{}
+	}
+	p, err := wire.Encode(s)
+	if err == nil {
+		err = os.MkdirAll(filepath.Dir(string(f)), 0o700)
+	}
+	if err == nil {
+		err = atomicfile.WriteFile(string(f), p, 0o600)
+	}
+	if err != nil {
+		return fmt.Errorf("note which news were seen: %w", err)
+	}
+	return nil
+}

@@ -1,0 +1,23 @@
+package news
+
+import (
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+)
+
+// tookFromSilent returns the requests that have taken snapshots of silent devices.
+func (feed *Feed) tookFromSilent() map[ident.CID]bool {
+	if len(feed.Releases.Forgotten) == 0 {
+		return nil // a vault may have a million entries to go through
+	}
+	from, out := feed.Releases.SilentFrom(feed.CharterNamed), map[ident.CID]bool{}
+	for _, lane := range feed.DeviceLanes() {
+		head, _ := feed.History.Head(lane)
+		last := head.Time
+		if last.IsZero() {
+			last = ledger.Time(head.Entry.Clock)
+		}
+		feed.Releases.AddSilent(out, from, feed.History.Lanes[lane], last)
+	}
+	return out
+}

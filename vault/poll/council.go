@@ -1,0 +1,122 @@
+package poll
+
+import (
+	"context"
+	"crypto/rand"
+	"fmt"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p/ledgerrpc"
+)
+
+// Council is a vault's members as somebody with a say about requests sees them: a
+// device through its session, or a guardian who has no more than a key. It is used by
+// one goroutine at a time.
+type Council struct {
+	InForce ledger.Charter // in force
+	Grants  func(device ident.PublicKey) (g ledger.Grant, enrolled, revoked bool)
+	Member  func(ledger.Member) Seat
+	Now     func() time.Time
+	Reads   bool // see Options.Reads
+}
+
+var _ ledger.GrantView = Council{}
+
+// Seat is what one member is asked. *ledgerrpc.Member is one.
+type Seat interface {
+	ledgerrpc.Docket
+	ledgerrpc.Releaser
+	ledgerrpc.Undoer
+}
+
+// Charter implements ledger.GrantView.
+func (c Council) Charter() ledger.Charter { return c.InForce }
+
+// Grant implements ledger.GrantView.
+func (c Council) Grant(device ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) {
+	return c.Grants(device)
+}
+
+func (c Council) Quorum() int { return c.InForce.Quorum() }
+
+// Patience is how long members are waited for at the beginning of a command. Whether a vault
+// takes backups, and what a rescue may leave out, is judged by who answers: so those that are slow
+// beside the others are given up only when a quorum has answered. Who only reads needs half of
+// them.
+func (c Council) Patience() Wait {
+	n := len(c.InForce.Members)
+	w := Wait{Enough: n, Grace: AskGrace, Limit: AskLimit, Beside: c.Quorum()}
+	if c.Reads {
+		w.Beside = (n + 1) / 2
+	}
+	return w
+}
+
+// Ask asks every member, and waits for all of them.
+func Ask[T any](ctx context.Context, c Council, question func(context.Context, Seat) (T, error)) []Answer[T] {
+	wait := Wait{Enough: len(c.InForce.Members), Limit: AskLimit}
+	return Gather(ctx, c.InForce.Members, wait, func(ctx context.Context, m ledger.Member) (T, error) {
+		return question(ctx, c.Member(m))
+	})
+}
+
+// Tell hands something signed to every member, and returns how many keep it.
+//
+// SPEC: Approvals and vetoes count for the CLI when n-q+f+1 members have persisted
+// them. So each quorum holds an honest member that has them.
+func (c Council) Tell(ctx context.Context, give func(context.Context, Seat) error) (int, error) {
+	answers := Ask(ctx, c, func(ctx context.Context, m Seat) (struct{}, error) {
+		return struct{}{}, give(ctx, m)
+	})
+	kept, need := Succeeded(answers), ledger.Proven(len(c.InForce.Members))
+	if kept < need {
+		return kept, TooFew(answers, kept, need)
+	}
+	return kept, nil
+}
+
+// EachPage calls f with one page after another of what a member shows, until f returns false.
+func (c Council) EachPage(ctx context.Context, m Seat, f func([]ledger.Case) bool) error {
+	var after ident.CID
+	for {
+		shown, err := m.Cases(ctx, c.InForce.ID(), after)
+		if err != nil || len(shown) == 0 {
+			return err
+		}
+		var page []ledger.Case
+		for _, p := range shown {
+			k, err := ledger.VerifyCase(p, c.InForce.ID())
+			if err != nil {
+				f(page)
+				return fmt.Errorf("%w: %w", ErrFork, err)
+			}
+			page = append(page, k)
+			after = k.Asked().CID()
+		}
+		if !f(page) {
+			return nil
+		}
+	}
+}
+
+// ReleaseStates returns what the members that answer know of some releases, at most
+// ledger.MaxStates.
+func (c Council) ReleaseStates(ctx context.Context, asked []ident.CID) []ledger.Standing {
+	var nonce [16]byte
+	rand.Read(nonce[:]) // never fails: crypto/rand ends the program instead
+	answers := Ask(ctx, c, func(ctx context.Context, m Seat) (ident.Signed, error) {
+		return m.Standing(ctx, c.InForce.ID(), nonce, asked)
+	})
+	var out []ledger.Standing
+	for _, a := range answers {
+		if a.Err != nil {
+			continue
+		}
+		if st, err := ledger.VerifyStanding(a.Value, c.InForce, a.Member, nonce, asked); err == nil {
+			out = append(out, st)
+		}
+	}
+	return out
+}

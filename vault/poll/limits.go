@@ -1,0 +1,24 @@
+package poll
+
+import (
+	"errors"
+	"time"
+)
+
+// How long members are waited for.
+const (
+	AskLimit   = 10 * time.Second // for a small answer
+	AskGrace   = 300 * time.Millisecond
+	WriteLimit = 60 * time.Second // for a vote or an ack
+	WriteGrace = 5 * time.Second  // exit 0 wants all members; this long the late ones may take
+)
+
+// What can go wrong between a device and the members.
+var (
+	ErrNetwork  = errors.New("network out of reach")
+	ErrNoQuorum = errors.New("too few members answered")
+	ErrFork     = errors.New("a member showed something that contradicts the vault's history")
+)
+
+// ErrTooFewNodes says that a commit cannot be placed: more operators are needed.
+var ErrTooFewNodes = errors.New("too few nodes")

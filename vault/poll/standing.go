@@ -1,0 +1,36 @@
+package poll
+
+import (
+	"fmt"
+	"time"
+
+	"holdfast/ledger"
+)
+
+func (c Council) Standing(answers int) Standing {
+	n := len(c.InForce.Members)
+	return Standing{Answers: answers, Members: n, Freshness: ledger.Judge(n, answers)}
+}
+
+// Standing says how sure a reader can be of the newest heads.
+type Standing struct {
+	Freshness ledger.Freshness
+	Answers   int // members that answered
+	Members   int
+	Silent    []string // names of those that did not
+	Unproved  []string // names of those that named entries and did not show them
+	Older     []string // lanes of which an older head was seen than this machine remembers
+
+	// Clock is how far this machine's clock is ahead of the members', by which everything is
+	// judged then; 0 if it is about right.
+	Clock time.Duration
+}
+
+// Enough returns an error if so few members answered that a quorum may have taken something in
+// which none of them knows.
+func (st Standing) Enough() error {
+	if st.Freshness == ledger.FreshUnknown {
+		return fmt.Errorf("%w: only %d of %d members answered", ErrNetwork, st.Answers, st.Members)
+	}
+	return nil
+}

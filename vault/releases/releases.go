@@ -1,0 +1,337 @@
+package releases
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+)
+
+// Set is what this machine has seen certified of what the vault let go of. Each
+// certificate was verified: a member can hide one, and cannot invent one. The file
+// behind it is a cache; what it holds is verified again when it is read.
+type Set struct {
+	path     string
+	seen     map[ident.PublicKey]int64 // member's node -> the number of the last it has shown
+	Certs    map[ident.CID]*Release    // by the releases' names
+	Requests map[ident.CID]ident.Signed
+
+	// What follows from the above, of all that was not taken back.
+	Segments  map[ident.CID]bool      // that are gone, or will be
+	Forgotten map[ident.CID]ident.CID // snapshot's entry -> the request that forgot it
+}
+
+// Release is one certified release.
+type Release struct {
+	Cert, Undo []byte // the latter nil unless it was taken back
+	Content    ledger.Release
+	Certified  time.Time // when it was certified
+	Under      ident.CID // the charter under which it was taken back
+	Worth      worth     // if one of the charters is not in force any more
+
+	targets []ident.CID // of its request, once that is here
+	beyond  bool        // one of them came after its charter
+}
+
+func New(dir string) *Set {
+	return &Set{
+		path: filepath.Join(dir, releasesName), seen: map[ident.PublicKey]int64{}, Certs: map[ident.CID]*Release{},
+		Requests: map[ident.CID]ident.Signed{}, Segments: map[ident.CID]bool{}, Forgotten: map[ident.CID]ident.CID{},
+	}
+}
+
+// releasesFile is the form in which they are kept.
+type releasesFile struct {
+	V        int64          `cbor:"v"`
+	Seen     []releasesSeen `cbor:"seen"`
+	Released []releasedFile `cbor:"released"`
+	Requests []ident.Signed `cbor:"requests"`
+}
+
+type releasesSeen struct {
+	Node ident.PublicKey `cbor:"node"`
+	Seq  int64           `cbor:"seq"`
+}
+
+type releasedFile struct {
+	Cert   ledger.Raw `cbor:"cert"`
+	Undo   ledger.Raw `cbor:"undo,omitzero"`
+	Stands bool       `cbor:"stands,omitempty"` // as in worth
+	Undone bool       `cbor:"undone,omitempty"`
+}
+
+const (
+	releasesName    = "releases"
+	releasesVersion = 1
+	releasesLimit   = 1 << 30
+)
+
+// CharterBy finds one of a vault's charters.
+type CharterBy func(ident.CID) (ledger.Charter, bool)
+
+// Add verifies one release that a member shows, and reports whether it is news.
+func (r *Set) Add(cert, undo []byte, charters CharterBy) (news bool, err error) {
+	said, err := ledger.ReadReleaseCertificate(cert)
+	if err != nil {
+		return false, err
+	}
+	have := r.Certs[said.CID()]
+	if have == nil {
+		ch, ok := charters(said.Charter)
+		if !ok {
+			return false, fmt.Errorf("release %s: %w", said.CID(), ledger.ErrCharter)
+		}
+		c, err := ledger.VerifyReleaseCertificate(cert, ch)
+		if err != nil {
+			return false, err
+		}
+		have = &Release{Cert: cert, Content: c.Released(), Certified: c.Time()}
+		r.Certs[said.CID()], news = have, true
+	}
+	if len(undo) == 0 || have.Undo != nil {
+		return news, nil
+	}
+	u, err := ledger.ReadUndoCertificate(undo)
+	if err == nil && u.Release != said.CID() {
+		err = fmt.Errorf("release %s: %w: another one was taken back", said.CID(), ledger.ErrMismatch)
+	}
+	if err != nil {
+		return news, err
+	}
+	ch, ok := charters(u.Charter)
+	if !ok {
+		return news, fmt.Errorf("undo of release %s: %w", u.Release, ledger.ErrCharter)
+	}
+	if _, err := ledger.VerifyUndoCertificate(undo, ch); err != nil {
+		return news, err
+	}
+	if of, ok := charters(said.Charter); !ok || ch.Number < of.Number {
+		return news, fmt.Errorf("undo of release %s: %w: of an earlier charter", u.Release, ledger.ErrCharter)
+	}
+	have.Undo, have.Under = undo, u.Charter
+	return true, nil
+}
+
+// Conclude draws the conclusions anew.
+func (r *Set) Conclude() {
+	r.Segments, r.Forgotten = map[ident.CID]bool{}, map[ident.CID]ident.CID{}
+	for _, c := range r.Certs {
+		if !c.Forgets() {
+			continue
+		}
+		for _, id := range c.Content.Segments {
+			r.Segments[id] = true
+		}
+		request, err := ledger.VerifyRequest(r.Requests[c.Content.Request], c.Content.Vault)
+		if err != nil {
+			continue // it is asked for anew
+		}
+		c.targets = request.Targets
+		for _, entry := range request.Targets {
+			r.Forgotten[entry] = request.CID()
+		}
+	}
+}
+
+// wanted returns the requests that releases are of and that are not here.
+func (r *Set) wanted() map[ident.CID]bool {
+	out := map[ident.CID]bool{}
+	for _, c := range r.Certs {
+		if _, ok := r.Requests[c.Content.Request]; !ok {
+			out[c.Content.Request] = true
+		}
+	}
+	return out
+}
+
+// unexplained reports whether a release is of a request that is not here.
+func (r *Set) unexplained() bool { return len(r.wanted()) > 0 }
+
+// explain takes in those of some requests that are wanted, and reports whether there was one.
+func (r *Set) explain(wanted map[ident.CID]bool, some ...ident.Signed) (news bool) {
+	for _, signed := range some {
+		if id := signed.CID(); wanted[id] {
+			r.Requests[id], news = signed, true
+			delete(wanted, id)
+		}
+	}
+	return news
+}
+
+// Load takes the file in, as far as it verifies.
+func (r *Set) Load(charters CharterBy) {
+	var f releasesFile
+	p, err := local.ReadLimited(r.path, releasesLimit)
+	if err != nil || wire.DecodeVersion(p, releasesVersion, &f) != nil {
+		return
+	}
+	for _, c := range f.Released {
+		if _, err := r.Add(c.Cert, c.Undo, charters); err != nil {
+			return // what a member's numbers leave out is asked for anew
+		}
+		if said, err := ledger.ReadReleaseCertificate(c.Cert); err == nil {
+			r.Certs[said.CID()].Worth = worth{stands: c.Stands, undone: c.Undone}
+		}
+	}
+	r.explain(r.wanted(), f.Requests...)
+	for _, s := range f.Seen {
+		r.seen[s.Node] = s.Seq
+	}
+	r.Conclude()
+}
+
+// Save writes the file. A failure costs a download later, no more.
+func (r *Set) Save() {
+	f := releasesFile{V: releasesVersion, Seen: []releasesSeen{}, Released: []releasedFile{}, Requests: []ident.Signed{}}
+	for node, seq := range r.seen {
+		f.Seen = append(f.Seen, releasesSeen{node, seq})
+	}
+	for _, c := range r.Certs {
+		f.Released = append(f.Released, releasedFile{c.Cert, c.Undo, c.Worth.stands, c.Worth.undone})
+	}
+	for _, s := range r.Requests {
+		f.Requests = append(f.Requests, s)
+	}
+	p, err := wire.Encode(f)
+	if err == nil && os.MkdirAll(filepath.Dir(r.path), 0o700) == nil {
+		local.WriteCache(r.path, p)
+	}
+}
+
+// Shown is what one member shows behind the number that it showed last.
+type Shown struct {
+	list []ledger.Released
+	seq  int64
+}
+
+// Ask begins to ask every member what was released since it was asked last.
+// What it returns waits for the answers, and must be called.
+func Ask(ctx context.Context, c poll.Council, r *Set) func() []poll.Answer[Shown] {
+	from := maps.Clone(r.seen)
+	answers := make(chan []poll.Answer[Shown], 1)
+	go func() {
+		answers <- poll.Gather(ctx, c.InForce.Members, c.Patience(), func(ctx context.Context, m ledger.Member) (Shown, error) {
+			list, seq, err := Fetch(ctx, c.Member(m), c.InForce.ID(), from[m.Node])
+			return Shown{list, seq}, err
+		})
+	}()
+	return func() []poll.Answer[Shown] { return <-answers }
+}
+
+// Learn takes in what members have shown, as far as it is proved, and looks for the
+// requests that it is about. It reports whether anything is new.
+func Learn(ctx context.Context, c poll.Council, r *Set, shown []poll.Answer[Shown], charters CharterBy) (news bool, err error) {
+	for _, a := range shown {
+		if a.Value.seq > r.seen[a.Member.Node] {
+			r.seen[a.Member.Node], news = a.Value.seq, true
+		}
+		var wrong error // the first: a member may make up any number
+		for _, one := range a.Value.list {
+			if _, failed := r.Add(one.Cert, one.Undo, charters); failed != nil && wrong == nil {
+				wrong = fmt.Errorf("%s shows a release that does not verify: %w", a.Member.Name, failed)
+			}
+		}
+		err = errors.Join(err, wrong)
+	}
+	if weigh(ctx, c, r, shown) {
+		news = true
+	}
+	if news || r.unexplained() {
+		findRequests(ctx, c, r)
+		r.Conclude()
+		news = true
+	}
+	return news, err
+}
+
+// findRequests looks for the requests of releases, as far back as there are any. One that nobody shows
+// leaves its snapshots in the list, and its segments out of what is counted on.
+func findRequests(ctx context.Context, c poll.Council, r *Set) {
+	wanted := r.wanted()
+	for _, m := range c.InForce.Members {
+		if len(wanted) == 0 || ctx.Err() != nil {
+			return
+		}
+		// An honest member has little more than the requests of releases.
+		left := len(r.Certs) + maxUnreleased
+		limited, cancel := context.WithTimeout(ctx, poll.AskLimit*time.Duration(left/maxUnreleased))
+		// What one member does not know, or show, the next may.
+		c.EachPage(limited, c.Member(m), func(page []ledger.Case) bool {
+			for _, k := range page {
+				r.explain(wanted, k.Request)
+			}
+			left -= len(page)
+			return left > 0 && len(wanted) > 0
+		})
+		cancel()
+	}
+}
+
+// maxUnreleased is above the number of requests that a member remembers and has released nothing of.
+const maxUnreleased = 4096
+
+// What one member is listened to about releases at once. What is behind it is asked for the next time.
+const (
+	mostReleased  = 256 << 20 // bytes
+	leastReleased = 1 << 10   // that one counts for, however short it is
+)
+
+var errManyReleased = errors.New("it shows more releases than are taken in at once")
+
+// Fetch fetches what one member has to show behind a number.
+func Fetch(ctx context.Context, m poll.Seat, vault ident.CID, seq int64) (out []ledger.Released, last int64, err error) {
+	size := 0
+	for last = seq; size < mostReleased; {
+		page, err := m.Released(ctx, vault, last+1, ledgerrpc.MaxReleased)
+		if err != nil || len(page) == 0 {
+			return out, last, err
+		}
+		for _, p := range page {
+			one, err := ledger.ParseReleased(p)
+			if err == nil && one.Seq <= last {
+				err = poll.ErrFork
+			}
+			if err != nil {
+				return out, last, err
+			}
+			out, last = append(out, one), one.Seq
+			size += max(len(p), leastReleased)
+		}
+	}
+	return out, last, errManyReleased
+}
+
+// Of returns the releases that have forgotten a snapshot and stand, by their requests.
+func (r *Set) Of(entry ident.CID) map[ident.CID][]ident.CID {
+	out := map[ident.CID][]ident.CID{}
+	for id, c := range r.Certs {
+		request, err := ledger.VerifyRequest(r.Requests[c.Content.Request], c.Content.Vault)
+		if err != nil || !c.Forgets() {
+			continue
+		}
+		for _, t := range request.Targets {
+			if t == entry {
+				out[request.CID()] = append(out[request.CID()], id)
+			}
+		}
+	}
+	return out
+}
+
+// CertifiedAt returns when a release was certified, and under which charter.
+func (r *Set) CertifiedAt(id ident.CID) (time.Time, ident.CID) {
+	if c := r.Certs[id]; c != nil {
+		return c.Certified, c.Content.Charter
+	}
+	return time.Time{}, ident.CID{}
+}

@@ -1,0 +1,270 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/vault/history"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+)
+
+// Final is an entry that a quorum has on disk.
+type Final struct {
+	Link    history.Link
+	Acks    int // members that have the certificate
+	Members int
+}
+
+// OnAll reports whether every member has it.
+func (f Final) OnAll() bool { return f.Acks == f.Members }
+
+// Draft is an entry before it is certified. It is on disk before the first member
+// sees it: a writer that comes back offers the same entry again, never another one
+// at its height.
+type Draft struct {
+	V     int64        `cbor:"v"`
+	Entry ident.Signed `cbor:"entry"`
+	Body  []byte       `cbor:"body"`
+}
+
+const draftName = "draft"
+
+func (rep *Replica) DraftPath() string {
+	return filepath.Join(rep.Home.VaultDir(rep.Profile.Name), draftName)
+}
+
+// Append adds an entry to a lane: it is signed, kept as a draft, voted for by a
+// quorum, certified, and stored by a quorum. The lane's head is the one of the last
+// Sync. Only an entry that comes back from here has been acknowledged. What stands in
+// the body of a snapshot or a charter counts from the head: only another entry is made
+// again when one of an interrupted run comes first.
+func (rep *Replica) Append(ctx context.Context, key ident.PrivateKey, e ledger.Entry, body []byte) (Final, error) {
+	return rep.AppendWhile(ctx, key, e, body, func(error) bool { return false })
+}
+
+// AppendWhile is append that offers the same entry again while again says so of an error.
+func (rep *Replica) AppendWhile(ctx context.Context, key ident.PrivateKey, e ledger.Entry, body []byte, again func(error) bool) (Final, error) {
+	for {
+		signed, err := rep.Sign(key, e, body)
+		if err != nil {
+			return Final{}, fmt.Errorf("append entry: %w", err)
+		}
+		if err := rep.KeepDraft(Draft{V: 1, Entry: signed, Body: body}); err != nil {
+			return Final{}, fmt.Errorf("append entry: %w", err)
+		}
+		final, err := rep.Offer(ctx, key, signed, body)
+		for again(err) {
+			final, err = rep.Offer(ctx, key, signed, body)
+		}
+		switch {
+		case errors.Is(err, ErrGivenUp):
+			return Final{}, errors.Join(err, rep.DropDraft())
+		case errors.Is(err, ErrOvertaken) && e.Kind != ledger.KindSnapshot && !e.Kind.Succeeds():
+			continue
+		}
+		return final, err
+	}
+}
+
+// Sign puts an entry on top of its lane.
+func (rep *Replica) Sign(key ident.PrivateKey, e ledger.Entry, body []byte) (ident.Signed, error) {
+	head, _ := rep.History.Head(key.Public())
+	e.Vault, e.Charter = rep.vault, rep.charter.CID()
+	e.Height, e.Prev = head.Entry.Height+1, head.CID
+	e.Body, e.Clock = ident.SumDagCBOR(body), rep.Options.Now().UnixMilli()
+	return ledger.SignEntry(key, e)
+}
+
+// Offer makes an entry final, and removes its draft then. If another entry of the lane
+// has to come first, it makes that one final, and the error is ErrOvertaken.
+func (rep *Replica) Offer(ctx context.Context, key ident.PrivateKey, signed ident.Signed, body []byte) (Final, error) {
+	e, err := ledger.VerifyEntry(signed)
+	if err != nil {
+		return Final{}, fmt.Errorf("offer entry: %w", err)
+	}
+	o := rep.newOffering(key, e, signed, body)
+	d, err := o.run(ctx)
+	if err != nil {
+		return Final{}, fmt.Errorf("append entry %d: %w", e.Height, err)
+	}
+	f, err := rep.made(d)
+	if err == nil && d.entry.Kind.Succeeds() {
+		err = rep.succeed(ctx, d.final())
+	}
+	if err == nil && d.entry.CID() != e.CID() {
+		rep.Flush()
+		return Final{}, fmt.Errorf("append entry %d: %w: %.8s", e.Height, ErrOvertaken, d.entry.CID().Hex())
+	}
+	return f, err
+}
+
+// made takes a final entry into the history. Its draft is removed, with what else is
+// left for later.
+func (rep *Replica) made(d *decision) (Final, error) {
+	e, body := d.entry, d.link.Body
+	encoded, err := ledger.Link{V: 1, Entry: d.link.Entry, Cert: d.cert}.Encode()
+	if err != nil {
+		return Final{}, err
+	}
+	l := history.Link{CID: e.CID(), Entry: e, Time: d.certificate.Time()}
+	if err := rep.History.CheckNext(e); err == nil {
+		rep.History.Add(l)
+		if e.Lane == rep.charter.Owner {
+			err = rep.applyBody(l, body)
+		}
+	}
+	rep.proofs = map[ident.CID][]ident.Signed{}
+	if d.place.Attempt > 0 {
+		rep.proofs[l.CID] = d.acks
+	}
+	heads := rep.History.Heads()
+	rep.later.do(func() error {
+		rep.History.CacheBody(l, body)
+		rep.History.CacheLink(e, encoded)
+		if _, err := rememberHeads(rep.Home, rep.Profile.Name, heads, func(head history.Link) bool { return head.CID == l.CID }); err != nil {
+			return fmt.Errorf("remember the heads: %w", err)
+		}
+		return rep.DropDraft()
+	})
+	return Final{l, len(d.acks), len(rep.charter.Members)}, nil
+}
+
+// AskVote asks one member for its vote; one that is behind, or has a head that lost its
+// place, is brought up to date first.
+func (rep *Replica) AskVote(ctx context.Context, m ledger.Member, at ledger.Place, proposal ident.Signed, l ledger.Link) (ident.Signed, error) {
+	vote, err := rep.Member(m).Propose(ctx, rep.vault, proposal, l.Entry, l.Body)
+	if errors.Is(err, ledger.ErrBehind) || errors.Is(err, ledger.ErrFork) {
+		if err := rep.bringUp(ctx, m, at.Lane); err != nil {
+			return vote, fmt.Errorf("bring %s up to date: %w", m.Name, err)
+		}
+		vote, err = rep.Member(m).Propose(ctx, rep.vault, proposal, l.Entry, l.Body)
+	}
+	if err != nil {
+		return vote, err
+	}
+	v, err := ledger.VerifyVote(vote, rep.charter)
+	if err != nil {
+		return vote, err
+	}
+	if v.Operator != m.Operator || v.Place != at || v.Entry != l.Entry.CID() {
+		return vote, fmt.Errorf("vote of %s: %w", m.Name, poll.ErrFork)
+	}
+	return vote, nil
+}
+
+// bringUp hands a member what it lacks of the owner's lane and of a lane; of all lanes
+// for an entry of the owner's.
+func (rep *Replica) bringUp(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
+	h, err := rep.headsOf(ctx, m, [16]byte{})
+	if err != nil {
+		return err
+	}
+	lanes := []ident.PublicKey{rep.charter.Owner, lane}
+	if lane == rep.charter.Owner { // a charter takes every lane for granted
+		lanes = slices.Collect(maps.Keys(rep.History.Lanes))
+	}
+	for _, l := range lanes {
+		if err := rep.CatchUp(ctx, m, l, rep.below(h.Lane(l))); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// KeepDraft writes a draft. What is left to do for the entry before it, the removal
+// of its own draft among that, is done first.
+func (rep *Replica) KeepDraft(d Draft) error {
+	rep.Flush()
+	data, err := wire.Encode(d)
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(rep.DraftPath(), data, 0o600)
+}
+
+func (rep *Replica) DropDraft() error {
+	if err := os.Remove(rep.DraftPath()); err != nil && !errors.Is(err, os.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
+// Resume finishes what an interrupted run has begun: the draft of this machine, or
+// an entry of this lane on which a member holds a lock. It is called before a new
+// entry is made.
+func (rep *Replica) Resume(ctx context.Context) error {
+	data, err := local.ReadLimited(rep.DraftPath(), ledger.MaxBody+history.MaxLink)
+	if errors.Is(err, os.ErrNotExist) {
+		return rep.ResumeLocked(ctx, rep.Profile.Device)
+	}
+	if err != nil {
+		return fmt.Errorf("read draft: %w", err)
+	}
+	var d Draft
+	if err := wire.Decode(data, &d); err != nil {
+		rep.Warn("the draft of an interrupted run is damaged and was dropped")
+		return errors.Join(rep.DropDraft(), rep.ResumeLocked(ctx, rep.Profile.Device))
+	}
+	return rep.resumeEntry(ctx, rep.Profile.Device, d.Entry, d.Body)
+}
+
+// resumeEntry offers an entry again unless its height is taken.
+func (rep *Replica) resumeEntry(ctx context.Context, key ident.PrivateKey, signed ident.Signed, body []byte) error {
+	e, err := ledger.VerifyEntry(signed)
+	if err != nil || e.Lane != key.Public() || e.Vault != rep.vault || e.Height <= rep.History.Height(e.Lane) {
+		return rep.DropDraft()
+	}
+	if e.Charter != rep.charter.CID() { // it is above the start of the charter in force, and void
+		rep.Warn("the charter has changed since an interrupted run; its data is sent again")
+		return rep.DropDraft()
+	}
+	defer rep.Flush()
+	_, err = rep.Offer(ctx, key, signed, body)
+	switch {
+	case errors.Is(err, ErrGivenUp):
+		rep.Warn("an interrupted run could not be finished (%v); its data is sent again", err)
+		return rep.DropDraft()
+	case err != nil && !errors.Is(err, ErrOvertaken):
+		return fmt.Errorf("finish an interrupted run: %w", err)
+	}
+	return nil
+}
+
+// openLock returns a member's lock above the head of a lane, or none.
+func (rep *Replica) openLock(h ledger.Heads, lane ident.PublicKey) ledger.Lock {
+	if l := h.Lane(lane).Lock; l.Height > rep.History.Height(lane) {
+		return l
+	}
+	return ledger.Lock{}
+}
+
+// ResumeLocked finds an entry of a lane that members have locked and nobody has
+// certified: its key signed it and the draft is lost.
+func (rep *Replica) ResumeLocked(ctx context.Context, key ident.PrivateKey) error {
+	for _, a := range rep.heard {
+		if a.Err != nil {
+			continue
+		}
+		lock := rep.openLock(a.Value, key.Public())
+		if lock == (ledger.Lock{}) {
+			continue
+		}
+		link, err := rep.lockedEntry(ctx, a.Member, lock.Entry)
+		if err != nil {
+			rep.Warn("%s holds an entry of an interrupted run and did not hand it out: %v", a.Member.Name, err)
+			continue
+		}
+		return rep.resumeEntry(ctx, key, link.Entry, link.Body)
+	}
+	return nil
+}

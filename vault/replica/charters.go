@@ -1,0 +1,205 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
+	"holdfast/vault/poll"
+)
+
+// The charters of a vault, from the first to the one in force, as this machine has
+// verified them: each by the votes and acks of a quorum of the one before. Members
+// are asked for more as soon as one of them says that it has gone over to another.
+// The files behind it are a cache, and are verified when they are read.
+
+const charterName = "charters"
+
+func charterPath(dir string, number int) string {
+	return filepath.Join(dir, charterName, strconv.Itoa(number))
+}
+
+// readChain returns the charters that the cache proves, the first at least.
+func readChain(dir string, first ident.Signed) (ledger.Chain, error) {
+	chain, err := ledger.NewChain(first)
+	if err != nil {
+		return chain, err
+	}
+	for {
+		p, err := local.ReadLimited(charterPath(dir, chain.Len()+1), ledger.MaxLink)
+		if err != nil {
+			return chain, nil
+		}
+		next, err := lookup.Extend(chain, [][]byte{p})
+		if err != nil {
+			return chain, nil
+		}
+		chain = next
+	}
+}
+
+// keepChain writes the newest charters to the cache. A failure costs a download later.
+func keepChain(dir string, chain ledger.Chain, known int) {
+	if os.MkdirAll(filepath.Join(dir, charterName), 0o700) != nil {
+		return
+	}
+	for i, l := range chain.Successions()[known-1:] {
+		if p, err := l.Encode(); err == nil {
+			local.WriteCache(charterPath(dir, known+1+i), p)
+		}
+	}
+}
+
+// moved reports whether a member's answer may mean that it signs under a charter that
+// this machine does not know: the key is another one, or it is no member any more, or
+// it is one that is not ready yet.
+func moved(err error) bool {
+	for _, e := range []error{ident.ErrSignature, ledger.ErrMismatch, ledger.ErrNotMember, ledger.ErrCharter, ledger.ErrBehind, ledger.ErrFrozen} {
+		if errors.Is(err, e) {
+			return true
+		}
+	}
+	return false
+}
+
+// after asks one node for the charters after the newest that is known here, all of
+// them.
+func (rep *Replica) after(ctx context.Context, node ident.PublicKey) ledger.Chain {
+	chain, err := lookup.ChainAfter(ctx, rep.LedgerClient.Member(node, rep.Profile.Grant), rep.chain)
+	if err != nil {
+		rep.Options.Log.Debug("no more charters", "node", node.String(), "error", err)
+	}
+	return chain
+}
+
+// Others than the members are asked for charters so often, and waited for so long: it has just answered a
+// hello.
+const (
+	huntEvery = 10 * time.Minute
+	huntLimit = 3 * time.Second
+)
+
+// asksOthers reports whether others than the members are asked for newer charters though enough of
+// these answer: where this machine has but the first charter, as after a recovery or without its cache,
+// and where a machine that backs up has not looked around for a week.
+//
+// SPEC: who knows a charter asks others than its members, too, for what came after it: they may be
+// few, and hide it together
+func (rep *Replica) asksOthers() bool {
+	begins := rep.chain.Len() == 1 && len(rep.History.Lanes) == 0
+	return begins || rep.Contacts.At > 0 && !rep.Contacts.Recent(rep.Options.Now())
+}
+
+// followAnybody asks whoever may know the vault for charters: the members that this machine
+// knows may have been replaced, and those of them that answer may not know it, or not say so.
+func (rep *Replica) followAnybody(ctx context.Context) ledger.Chain {
+	if now := rep.Options.Now(); rep.hunted.IsZero() || now.Sub(rep.hunted).Abs() >= huntEvery {
+		rep.hunted = now
+	} else {
+		return rep.chain
+	}
+	nodes, err := lookup.WhoMayKnow(ctx, rep.Host, rep.vault)
+	if err != nil && len(nodes) == 0 {
+		rep.hunted = time.Time{}
+		return rep.chain
+	}
+	ctx, cancel := context.WithTimeout(ctx, huntLimit)
+	defer cancel()
+	found := rep.chain
+	for _, a := range lookup.AskNodes(ctx, nodes, 0, func(ctx context.Context, node ident.PublicKey) (ledger.Chain, error) {
+		return rep.after(ctx, node), nil
+	}) {
+		found = lookup.Longest(found, a.Value)
+	}
+	return found
+}
+
+// setChain goes over to a longer chain: what stands in the history above the starts of
+// its charters is void, and is taken out.
+func (rep *Replica) setChain(ctx context.Context, chain ledger.Chain) error {
+	known, before := rep.chain.Len(), rep.charter
+	rep.chain, rep.charter = chain, chain.Current()
+	rep.begun, rep.proofs = map[ident.PublicKey]begunHeight{}, map[ident.CID][]ident.Signed{}
+	if err := rep.meet(ctx, before); err != nil {
+		return err
+	}
+	for lane := range rep.History.Lanes {
+		if err := rep.cutVoid(ctx, lane); err != nil {
+			return fmt.Errorf("take void entries out of lane %s: %w", lane.Short(), err)
+		}
+	}
+	keepChain(rep.History.Dir, chain, known) // last: who finds it there looks for nothing void
+	return nil
+}
+
+// cutVoid takes the entries of a lane out that the chain does not allow.
+func (rep *Replica) cutVoid(ctx context.Context, lane ident.PublicKey) error {
+	links := rep.History.Lanes[lane]
+	keep := len(links)
+	for i, l := range links {
+		if rep.chain.Stands(l.Entry, l.CID) != nil {
+			keep = i
+			break
+		}
+	}
+	if keep == len(links) {
+		return nil
+	}
+	rep.Warn("%d entries of lane %s were certified and never final; a change of the charter made them void", len(links)-keep, lane.Short())
+	return rep.cut(ctx, lane, int64(keep))
+}
+
+// cut shortens a lane. Of the owner's lane, what is left is read again; the index, which
+// may know chunks that nothing refers to any more, is begun anew.
+func (rep *Replica) cut(ctx context.Context, lane ident.PublicKey, keep int64) error {
+	rep.Flush()
+	// First: after a crash it can still be seen in the cache that these entries are void.
+	if err := forgetHeads(rep.Home, rep.Profile.Name, rep.History.Above(lane, keep)); err != nil {
+		rep.Warn("entries that are void could not be forgotten on this machine: %v", err)
+	}
+	rep.History.Cut(lane, keep)
+	if lane != rep.charter.Owner {
+		return rep.renewIndex()
+	}
+	rep.History.Unenrol()
+	for _, l := range rep.History.Lanes[lane] {
+		body, err := rep.Body(ctx, l)
+		if err == nil {
+			err = rep.applyBody(l, body)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// meet adds the addresses of new members to the profile, as far as the network knows
+// them: one day the others may all be gone.
+func (rep *Replica) meet(ctx context.Context, before ledger.Charter) error {
+	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	defer cancel()
+	var nodes []p2p.Node
+	for _, m := range rep.charter.Members {
+		if _, known := before.MemberByNode(m.Node); known {
+			continue
+		}
+		if n, err := rep.Host.Node(ctx, m.Node); err == nil {
+			nodes = append(nodes, n)
+		}
+	}
+	if len(nodes) == 0 {
+		return nil
+	}
+	rep.Profile.AddBootstrap(lookup.MemberAddrs(rep.charter, nodes))
+	return rep.Home.Save(rep.Profile)
+}

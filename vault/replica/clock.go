@@ -1,0 +1,79 @@
+package replica
+
+import (
+	"sync/atomic"
+	"time"
+
+	"holdfast/ledger"
+)
+
+// This file holds the rule of which clock a machine of the merchant's goes by.
+//
+// SPEC: time is judged by the members' clocks. A machine whose own is wrong, as after a dead
+// battery or on a live stick, reads, recovers and backs up like any other, and is told how
+// wrong it is.
+
+// clock is this machine's, set right by what the members say. It is safe for concurrent use.
+// Nil knows no members.
+type clock struct {
+	own    func() time.Time
+	passed func(since time.Time) time.Duration // since a look at own, also if that was set meanwhile
+	heard  atomic.Pointer[heard]               // nil: own is about right
+}
+
+// heard is what members have said: how far own was behind theirs, see ledger.AgreedOffset.
+type heard struct {
+	at     time.Time // by own
+	behind time.Duration
+}
+
+func newClock(own func() time.Time) *clock {
+	return &clock{own: own, passed: func(since time.Time) time.Duration { return own().Sub(since) }}
+}
+
+// now returns the time by which everything is judged. A clock that was wrong may be set at any
+// moment, as some seconds after a machine has started: what members have said holds from when they
+// said it.
+func (c *clock) now() time.Time {
+	if h := c.heard.Load(); h != nil {
+		return h.at.Add(h.behind + c.passed(h.at))
+	}
+	return c.own()
+}
+
+func (c *clock) offset() time.Duration {
+	if c == nil || c.heard.Load() == nil {
+		return 0
+	}
+	return c.heard.Load().behind
+}
+
+// look returns what this machine's clock says, for ahead and hear.
+func (c *clock) look() time.Time {
+	if c == nil {
+		return time.Time{}
+	}
+	return c.own()
+}
+
+// ahead returns how far a member's clock, which has just been told, is ahead of what this machine's
+// said at a look.
+func (c *clock) ahead(at time.Time, told int64) time.Duration {
+	if c == nil {
+		return 0
+	}
+	return ledger.Time(told).Sub(at.Add(c.passed(at)))
+}
+
+// hear takes in how far the clocks of members are ahead of what this machine's said at a look. Where
+// nobody answers, what was heard before holds.
+func (c *clock) hear(at time.Time, ahead []time.Duration) {
+	if c == nil || len(ahead) == 0 {
+		return
+	}
+	if behind := ledger.AgreedOffset(ahead); behind != 0 {
+		c.heard.Store(&heard{at, behind})
+	} else {
+		c.heard.Store(nil)
+	}
+}

@@ -1,0 +1,82 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+)
+
+// The head of the owner's lane can be certified while too few members acknowledge it: they have
+// promised a later attempt, or have lost their votes. Only the owner can then decide it again.
+
+// FinishSuccessor brings a certified successor into force that Sync could not complete. If no
+// quorum is left to decide it, it waits for a rescue.
+func (rep *Replica) FinishSuccessor(ctx context.Context, owner ident.PrivateKey) error {
+	head, ok := rep.CertifiedSuccessor()
+	if !ok || head.Entry.Kind != ledger.KindRescue && rep.Voters().MayLose() < 0 {
+		return nil
+	}
+	if err := rep.DecideAgain(ctx, owner, ident.CID{}, nil); err != nil {
+		return err
+	}
+	_, err := rep.Sync(ctx)
+	return err
+}
+
+// DecideAgain makes the head of the owner's lane final at a later attempt, and brings it into
+// force if it is a successor. With the request of a rescue that has passed, the members reaffirm
+// it without the lost ones.
+func (rep *Replica) DecideAgain(ctx context.Context, owner ident.PrivateKey, rescue ident.CID, lost []ident.PublicKey) error {
+	head, _ := rep.History.Head(rep.charter.Owner)
+	link, err := rep.WholeLink(ctx, head)
+	if err != nil {
+		return err
+	}
+	_, cert, err := rep.chain.Verify(link)
+	if err != nil {
+		return err
+	}
+	o := &offering{rep: rep, key: owner, entry: head.Entry, link: ledger.Link{V: 1, Entry: link.Entry, Body: link.Body}, attempt: cert.Attempt}
+	electorate := rep.charter.Electorate(head.Entry)
+	if rescue.Defined() && head.Entry.Kind != ledger.KindRescue {
+		electorate, o.rescue, o.basis = rep.charter.Reaffirming(lost), rescue, cert
+	}
+	final, err := o.runLater(ctx, electorate)
+	switch {
+	case err != nil:
+		return fmt.Errorf("decide entry %.8s again: %w", head.CID.Hex(), err)
+	case head.Entry.Kind.Succeeds():
+		return rep.succeed(ctx, final)
+	}
+	rep.proofs[head.CID] = final.Acks
+	return nil
+}
+
+// runLater has an electorate decide a certified entry at a later attempt, and returns its link
+// with their acks.
+func (o *offering) runLater(ctx context.Context, electorate ledger.Charter) (ledger.Link, error) {
+	whole, entry := o.rep.charter, o.entry.CID()
+	o.rep.charter = electorate
+	defer func() { o.rep.charter = whole }()
+	if _, err := o.next(ctx); err != nil {
+		return ledger.Link{}, err
+	}
+	d, err := o.run(ctx)
+	if o.entry.CID() != entry {
+		err = fmt.Errorf("%w: entry %.8s has taken its place", ErrOvertaken, o.entry.CID().Hex())
+	}
+	if err != nil {
+		return ledger.Link{}, err
+	}
+	return d.final(), nil
+}
+
+// combine makes the certificate of a quorum's votes for the entry.
+func (o *offering) combine(votes []ident.Signed) ([]byte, ledger.Certificate, error) {
+	if o.rescue.Defined() {
+		return ledger.Reaffirm(o.basis, votes, o.rep.charter)
+	}
+	return ledger.MakeCertificate(votes, o.rep.charter)
+}

@@ -1,0 +1,105 @@
+package replica
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"slices"
+	"sort"
+	"strings"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+)
+
+// DeviceName returns what a lane's device is called.
+func (rep *Replica) DeviceName(lane ident.PublicKey) string {
+	return cmp.Or(rep.History.Grants[lane].Name, lane.Short())
+}
+
+// What can be wrong when a device is named.
+var (
+	ErrNoDevice    = errors.New("no such device")
+	ErrManyDevices = errors.New("several devices have that name")
+)
+
+// FindDevice finds an enrolled device by its key, the beginning of its key, or its
+// name. Of several with one name those that were revoked do not count.
+func (rep *Replica) FindDevice(ref string) (Device, error) {
+	all := rep.Devices()
+	var found []Device
+	for _, d := range all {
+		key := d.Grant.Device.String()
+		if key == ref {
+			return d, nil
+		}
+		if d.Grant.Name == ref || len(ref) >= MinKeyPrefix && (strings.HasPrefix(key, ref) || strings.HasPrefix(d.Grant.Device.Short(), ref)) {
+			found = append(found, d)
+		}
+	}
+	if len(found) > 1 {
+		found = slices.DeleteFunc(found, func(d Device) bool { return d.Revoked })
+	}
+	switch len(found) {
+	case 0:
+		return Device{}, fmt.Errorf("%w: %s", ErrNoDevice, ref)
+	case 1:
+		return found[0], nil
+	}
+	return Device{}, fmt.Errorf("%w: %s", ErrManyDevices, ref)
+}
+
+// MinKeyPrefix is the shortest beginning of a key that names somebody.
+const MinKeyPrefix = 6
+
+// DeviceRef returns what FindDevice finds a device by: its name, or its key where others
+// are called the same or a shell would read more than a name.
+func (rep *Replica) DeviceRef(lane ident.PublicKey) string {
+	name := rep.History.Grants[lane].Name
+	if d, err := rep.FindDevice(name); err == nil && d.Grant.Device == lane && isWord(name) {
+		return name
+	}
+	return lane.Short()
+}
+
+// isWord reports whether a shell and a flag take a text as it is, and a line has room for it.
+func isWord(text string) bool {
+	return text != "" && len(text) <= 40 && text[0] != '-' && !strings.ContainsFunc(text, func(r rune) bool {
+		return !(r >= 'a' && r <= 'z' || r >= 'A' && r <= 'Z' || r >= '0' && r <= '9' || strings.ContainsRune("._-", r))
+	})
+}
+
+// DeviceLanes returns the devices' lanes.
+func (rep *Replica) DeviceLanes() []ident.PublicKey {
+	var out []ident.PublicKey
+	for lane := range rep.History.Lanes {
+		if lane != rep.charter.Owner {
+			out = append(out, lane)
+		}
+	}
+	slices.SortFunc(out, ident.PublicKey.Compare)
+	return out
+}
+
+// Devices lists who may do what, as of the last Sync.
+type Device struct {
+	Grant   ledger.Grant
+	Revoked bool
+	Entries int64
+	Last    time.Time // of its newest entry
+}
+
+// Devices lists the enrolled devices, sorted by name.
+func (rep *Replica) Devices() []Device {
+	var out []Device
+	for key, g := range rep.History.Grants {
+		d := Device{Grant: g, Revoked: rep.History.Revoked[key], Entries: rep.History.Height(key)}
+		if head, ok := rep.History.Head(key); ok {
+			d.Last = head.Time
+		}
+		out = append(out, d)
+	}
+	sort.Slice(out, func(i, j int) bool { return out[i].Grant.Name < out[j].Grant.Name })
+	return out
+}

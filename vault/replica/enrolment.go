@@ -1,0 +1,124 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"holdfast/ledger"
+	"holdfast/seal"
+	"holdfast/vault/local"
+)
+
+// takeEnrolment brings this machine's profile up to what the owner's lane says of it:
+// a newer grant, and the keys that are sealed to it. So a reader gets the vault's next
+// identity when the owner has changed it, without a word being typed.
+func (rep *Replica) takeEnrolment(ctx context.Context) error {
+	signed, enrolled := rep.History.SignedGrants[rep.Device()]
+	if !enrolled {
+		return nil
+	}
+	if rep.History.Sealed == nil && rep.lacksKeys() {
+		rep.findSealed(ctx)
+	}
+	p, changed := rep.Profile, false
+	own, err := ledger.VerifyGrant(p.Grant, rep.charter.Owner, rep.vault)
+	if signed.CID() != p.Grant.CID() && (err != nil || own.Issued <= rep.History.Grants[rep.Device()].Issued) {
+		p.Grant, changed = signed, true
+	}
+	if sealed := rep.History.Sealed; sealed != nil {
+		keys, ids, err := local.OpenKeys(sealed, p.Index)
+		switch {
+		case err != nil:
+			rep.Warn("the keys that the owner has sealed for this machine cannot be opened: %v", err)
+		case p.Keys != (seal.Keys{}) && keys != p.Keys:
+			// The words give a vault one set of keys, for ever. What is stored with another
+			// set nobody reads who has only the words.
+			rep.Warn("somebody has sealed other keys for this machine than the vault has: someone else has your words. The keys are not used; move to a new vault")
+		case keys != p.Keys || !covers(p.Identities, ids, rep.History.Grants[rep.Device()].Rights):
+			p.Keys, p.Identities, changed = keys, ids, true
+		}
+	}
+	if changed {
+		rep.Profile = p
+		if err := rep.Home.Save(p); err != nil {
+			return err
+		}
+	}
+	rep.History.Sealed = nil
+	return nil
+}
+
+// lacksKeys reports whether the profile is without keys that the device should have. The
+// cache may know its enrolment and the profile not: a run can end between the two, and a
+// profile can come back from an old disk.
+func (rep *Replica) lacksKeys() bool {
+	if rep.Profile.Keys == (seal.Keys{}) {
+		return true
+	}
+	inForce := func(id seal.Identity) bool { return id.Recipient().String() == rep.charter.Recipient }
+	return rep.History.Grants[rep.Device()].Rights.CanRead() && !slices.ContainsFunc(rep.Profile.Identities, inForce)
+}
+
+// findSealed reads again what the owner has sealed for this device last, if that is within
+// reach.
+func (rep *Replica) findSealed(ctx context.Context) {
+	for _, l := range slices.Backward(rep.History.Lanes[rep.charter.Owner]) {
+		if l.Entry.Kind != ledger.KindEnrol {
+			continue
+		}
+		p, err := rep.Body(ctx, l)
+		if err != nil {
+			return
+		}
+		b, err := ledger.ParseEnrolBody(p)
+		if err != nil {
+			return
+		}
+		g, err := ledger.VerifyGrant(b.Grant, rep.charter.Owner, rep.vault)
+		if err == nil && g.Device == rep.Device() && len(b.Sealed) > 0 {
+			rep.History.Sealed = b.Sealed
+			return
+		}
+	}
+}
+
+// covers reports whether a device has what was sealed to it. A reader that has more has
+// it from the words, and keeps it; who may not read any more keeps nothing.
+func covers(have, sealed []seal.Identity, r ledger.Rights) bool {
+	if !r.CanRead() {
+		return len(have) == len(sealed)
+	}
+	for _, id := range sealed {
+		if !slices.ContainsFunc(have, func(h seal.Identity) bool { return sameIdentity(h, id) }) {
+			return false
+		}
+	}
+	return true
+}
+
+func sameIdentity(a, b seal.Identity) bool { return a.Seed() == b.Seed() }
+
+// CheckGrant judges this device's own grant, so that a person is told the reason before
+// anything is tried: it was revoked, or has ended.
+func (rep *Replica) CheckGrant() error {
+	g, err := ledger.VerifyGrant(rep.Profile.Grant, rep.charter.Owner, rep.vault)
+	switch {
+	case err != nil:
+		return fmt.Errorf("%w: its grant does not verify", ErrNoRight)
+	case rep.History.Revoked[rep.Device()]:
+		return fmt.Errorf("%w: %w", ErrNoRight, ledger.ErrRevoked)
+	case g.ValidAt(rep.Options.Now()) != nil:
+		return fmt.Errorf("%w: its grant ended on %s", ErrNoRight, ledger.Time(g.Expires).UTC().Format("2006-01-02 15:04 MST"))
+	}
+	return nil
+}
+
+// revokedBy believes members who say that this device was revoked, if one of so many
+// cannot lie. A revoked device is not given the entry that says so.
+func (rep *Replica) revokedBy(members int) error {
+	if members <= rep.charter.Faults() {
+		return nil
+	}
+	return fmt.Errorf("%w: %w", ErrNoRight, ledger.ErrRevoked)
+}

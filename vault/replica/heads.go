@@ -1,0 +1,112 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/vault/history"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+)
+
+// remembered is what this machine has once seen as the heads. It is no cache: it
+// is what a rollback is noticed by.
+type remembered struct {
+	V     int64            `cbor:"v"`
+	Lanes []rememberedLane `cbor:"lanes"`
+}
+
+type rememberedLane struct {
+	Lane   ident.PublicKey `cbor:"lane"`
+	Height int64           `cbor:"height"`
+	Entry  ident.CID       `cbor:"entry"`
+}
+
+func readRemembered(path string) (remembered, error) {
+	r := remembered{V: 1}
+	p, err := local.ReadLimited(path, history.MaxLink)
+	if errors.Is(err, os.ErrNotExist) {
+		return r, nil
+	}
+	if err != nil {
+		return r, fmt.Errorf("read remembered heads: %w", err)
+	}
+	if err := wire.Decode(p, &r); err != nil {
+		return remembered{V: 1}, fmt.Errorf("read remembered heads: %w: %w", local.ErrProfile, err)
+	}
+	return r, nil
+}
+
+// RememberedName is the file in the profile that a rollback is noticed by.
+const RememberedName = "heads"
+
+// rememberHeads compares heads with what this machine saw before, and keeps the higher
+// ones. It returns the lanes that have gone back. Another entry in the place of one is
+// ErrFork, unless it may stand there. A damaged file is begun anew, with ErrProfile.
+func rememberHeads(h local.Home, name string, heads map[ident.PublicKey]history.Link, mayReplace func(history.Link) bool) (older []string, err error) {
+	path := filepath.Join(h.VaultDir(name), RememberedName)
+	old, damaged := readRemembered(path)
+	if damaged != nil && !errors.Is(damaged, local.ErrProfile) {
+		return nil, damaged
+	}
+	next := remembered{V: 1}
+	seen := map[ident.PublicKey]bool{}
+	changed := false
+	for _, r := range old.Lanes {
+		seen[r.Lane] = true
+		head, ok := heads[r.Lane]
+		switch {
+		case !ok || head.Entry.Height < r.Height:
+			older = append(older, r.Lane.String())
+		case head.Entry.Height > r.Height:
+			r.Height, r.Entry, changed = head.Entry.Height, head.CID, true
+		case head.CID != r.Entry && mayReplace(head):
+			r.Entry, changed = head.CID, true
+		case head.CID != r.Entry:
+			return nil, fmt.Errorf("lane %s at height %d: %w", r.Lane.Short(), r.Height, poll.ErrFork)
+		}
+		next.Lanes = append(next.Lanes, r)
+	}
+	for lane, head := range heads {
+		if !seen[lane] {
+			next.Lanes = append(next.Lanes, rememberedLane{lane, head.Entry.Height, head.CID})
+			changed = true
+		}
+	}
+	if !changed {
+		return older, damaged
+	}
+	return older, errors.Join(damaged, writeRemembered(path, next))
+}
+
+// forgetHeads forgets heads that have turned out to be void: a lane that is shorter
+// because of them has not gone back.
+func forgetHeads(h local.Home, name string, void []history.Link) error {
+	path := filepath.Join(h.VaultDir(name), RememberedName)
+	r, err := readRemembered(path)
+	if err != nil {
+		return err
+	}
+	kept := slices.DeleteFunc(slices.Clone(r.Lanes), func(l rememberedLane) bool {
+		return slices.ContainsFunc(void, func(v history.Link) bool { return v.CID == l.Entry })
+	})
+	if len(kept) == len(r.Lanes) {
+		return nil
+	}
+	r.Lanes = kept
+	return writeRemembered(path, r)
+}
+
+func writeRemembered(path string, r remembered) error {
+	data, err := wire.Encode(r)
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(path, data, 0o600)
+}

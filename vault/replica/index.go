@@ -1,0 +1,84 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"maps"
+
+	"github.com/zeebo/blake3"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/index"
+)
+
+// renewIndex begins the index anew.
+func (rep *Replica) renewIndex() error {
+	if err := rep.Index.Close(); err != nil {
+		return err
+	}
+	if err := index.Remove(rep.IndexConfig()); err != nil {
+		return err
+	}
+	rep.Index = rep.openIndex()
+	return nil
+}
+
+// Avoid notes that segments are on their way out: nothing new is built on them.
+func (rep *Replica) Avoid(segments []ident.CID) {
+	if rep.leaving == nil {
+		rep.leaving = map[ident.CID]bool{}
+	}
+	for _, id := range segments {
+		rep.leaving[id] = true
+	}
+	rep.updateAvoided()
+}
+
+// updateAvoided tells the index what nothing is to be built on. What came back by an undo of an earlier
+// charter is among it: that may have been kept back until the shards were erased.
+func (rep *Replica) updateAvoided() {
+	all := maps.Clone(rep.leaving)
+	if all == nil {
+		all = map[ident.CID]bool{}
+	}
+	maps.Copy(all, rep.Releases.Segments)
+	for _, c := range rep.Releases.Certs {
+		if c.Undo != nil && c.Under != rep.charter.CID() || c.Worth.Refused {
+			for _, id := range c.Content.Segments {
+				all[id] = true
+			}
+		}
+	}
+	rep.Index.SetReleased(all)
+}
+
+// ReplaceIndex begins a damaged index anew, with where shards are now.
+func (rep *Replica) ReplaceIndex(ctx context.Context) {
+	if rep.renewIndex() != nil { // Windows keeps the file until this process ends
+		rep.Index = index.Mem(rep.Device())
+	}
+	rep.updateAvoided()
+	rep.takeMoves(ctx, rep.askMoves(ctx)())
+}
+
+// openIndex opens the cache on disk. While another command has it, or where it cannot be
+// written, this one does with an index in memory, which it fills from the nodes.
+func (rep *Replica) openIndex() *index.Index {
+	x, err := index.Open(rep.IndexConfig())
+	if err == nil {
+		return x
+	}
+	if !errors.Is(err, index.ErrBusy) {
+		rep.Warn("the local index cannot be used, and is read from the nodes: %v", err)
+	}
+	return index.Mem(rep.Device())
+}
+
+func (rep *Replica) IndexConfig() index.Config {
+	seed := rep.Profile.Device.Seed()
+	c := index.Config{Dir: rep.Home.Cache, Vault: rep.vault, Lane: rep.Device()}
+	blake3.DeriveKey(indexContext, append(seed[:], rep.vault.Bytes()...), c.Key[:])
+	return c
+}
+
+const indexContext = "holdfast 2026-12 records of a vault's index in the cache v1"

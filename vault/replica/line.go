@@ -1,0 +1,131 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"holdfast/p2p"
+	"holdfast/vault/object"
+	"holdfast/vault/poll"
+)
+
+// Line is this machine's way to the nodes. Work that has begun waits while it is cut. It is
+// safe for concurrent use.
+type Line struct {
+	host *p2p.Host
+
+	mu      sync.Mutex
+	waiting int       // calls of Await
+	since   time.Time // of the first of them
+	gaveUp  time.Time // when the last of them gave up; zero if the network came back
+}
+
+// How long a run that has begun waits for the network, and how often it looks.
+const (
+	awayLimit   = 24 * time.Hour
+	awayPause   = time.Second
+	awayLongest = 15 * time.Second
+)
+
+// Sent implements object.Line.
+func (l *Line) Sent() int64 { return l.host.Sent() }
+
+// Received implements object.Line.
+func (l *Line) Received() int64 { return l.host.Received() }
+
+// Silent implements object.Line.
+func (l *Line) Silent() time.Duration { return l.host.Silent() }
+
+// InReach implements object.Line.
+func (l *Line) InReach(ctx context.Context) bool { return l.host.InReach(ctx) }
+
+// Await implements object.Line.
+func (l *Line) Await(ctx context.Context) (err error) {
+	l.begin()
+	defer func() { l.end(err == nil) }()
+	for pause := awayPause; ; pause = min(2*pause, awayLongest) {
+		select {
+		case <-time.After(pause):
+		case <-ctx.Done():
+			return context.Cause(ctx)
+		}
+		if l.host.InReach(ctx) {
+			return nil
+		}
+		if away := l.Away(); away > awayLimit {
+			return fmt.Errorf("%w for %s", poll.ErrNetwork, away.Truncate(time.Minute))
+		}
+	}
+}
+
+// WasAway reports whether the network was out of reach, and returns when it is back.
+func (l *Line) WasAway(ctx context.Context) bool {
+	return ctx.Err() == nil && !l.InReach(ctx) && l.Await(ctx) == nil
+}
+
+// SyncPatiently is Sync for a run that writes: if the network goes away when a node has already
+// answered, it waits until it is back. Where none has, the run has not begun, and ends.
+func (rep *Replica) SyncPatiently(ctx context.Context) (poll.Standing, error) {
+	for again := false; ; again = true {
+		st, err := rep.Sync(ctx)
+		if !errors.Is(err, poll.ErrNetwork) || rep.Line.Received() == 0 {
+			return st, err
+		}
+		if rep.Line.InReach(ctx) {
+			if again {
+				return st, err // the members are silent, and not the line
+			}
+			continue // it may have come back just now
+		}
+		rep.Warn("no node can be reached any more; waiting, and going on when the network is back")
+		if rep.Line.Await(ctx) != nil {
+			return st, err
+		}
+	}
+}
+
+// begin counts a call. What is tried once more when all have given up waits for the same outage.
+func (l *Line) begin() {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.waiting++; l.waiting == 1 && time.Since(l.gaveUp) > time.Minute {
+		l.since = time.Now()
+	}
+}
+
+func (l *Line) end(back bool) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	l.waiting--
+	if l.gaveUp = time.Now(); back {
+		l.gaveUp = time.Time{}
+	}
+}
+
+// Away is how long the network has been out of reach; 0 if it is not, as far as is known.
+func (l *Line) Away() time.Duration {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	if l.waiting == 0 {
+		return 0
+	}
+	return max(time.Since(l.since), 1)
+}
+
+// ObjectLine is the session's; nil where a test has none.
+func (rep *Replica) ObjectLine() object.Line {
+	if rep.Line == nil {
+		return nil
+	}
+	return rep.Line
+}
+
+// Away returns for how long no node has answered a run that waits for the network, and 0
+// while it does not wait. It may be called at any time.
+func (rep *Replica) Away() time.Duration { return rep.Line.Away() }
+
+// Received returns how many bytes have come from nodes. It may be called at any time.
+func (rep *Replica) Received() int64 { return rep.Host.Received() }

@@ -1,0 +1,23 @@
+package replica
+
+import (
+	"testing"
+	"time"
+)
+
+// Rows are sent twice before a holder is given up. The second time waits for no further day.
+func TestOneOutageOneWait(t *testing.T) {
+	l := &Line{}
+	l.begin()
+	l.since = time.Now().Add(-awayLimit)
+	l.end(false)
+	l.begin()
+	if away := l.Away(); away < awayLimit {
+		t.Errorf("the same outage is new after %v", away)
+	}
+	l.end(true)
+	l.begin()
+	if away := l.Away(); away > time.Minute {
+		t.Errorf("an outage that has just begun lasts %v", away)
+	}
+}

@@ -1,0 +1,250 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/vault/index"
+	"holdfast/vault/poll"
+)
+
+// What one member is asked for in one Sync. The next one goes on behind what has come by then.
+const (
+	maxMovePages = 4096
+	movesLimit   = time.Minute
+)
+
+// movesPage is what a member shows at once of where shards have moved.
+type movesPage struct {
+	list []ledger.Placement
+	next ledger.MovesCursor
+	from ledger.MovesCursor // where it was asked to begin
+}
+
+// askMoves begins to ask every member where shards have moved since it was asked last.
+// What it returns waits for the answers, and must be called.
+func (rep *Replica) askMoves(ctx context.Context) func() []poll.Answer[movesPage] {
+	from := map[ident.PublicKey]ledger.MovesCursor{}
+	for _, m := range rep.charter.Members {
+		from[m.Node] = rep.movesKnown(m)
+	}
+	answers := make(chan []poll.Answer[movesPage], 1)
+	members, wait := rep.charter.Members, rep.Council().Patience()
+	go func() {
+		answers <- poll.Gather(ctx, members, wait, func(ctx context.Context, m ledger.Member) (movesPage, error) {
+			return rep.movesOf(ctx, m, from[m.Node])
+		})
+	}()
+	return func() []poll.Answer[movesPage] { return <-answers }
+}
+
+// movesKnown returns how far a member's moves are known. Without an index they are asked
+// for from the beginning.
+func (rep *Replica) movesKnown(m ledger.Member) ledger.MovesCursor {
+	c, err := rep.Index.Cursor(m.Node)
+	if err != nil {
+		return ledger.MovesCursor{}
+	}
+	return ledger.MovesCursor(c)
+}
+
+func (rep *Replica) movesOf(ctx context.Context, m ledger.Member, from ledger.MovesCursor) (movesPage, error) {
+	list, next, err := rep.Member(m).Moves(ctx, rep.vault, from)
+	page := movesPage{next: next, from: from}
+	for _, p := range list {
+		page.list = append(page.list, ledger.Placement{V: 1, Receipt: p.Receipt, Cert: p.Certificate})
+	}
+	return page, err
+}
+
+// takeMoves takes in what the members have shown, and what they have behind it. A member
+// that cannot be asked costs nothing but what it alone knows: the place that an entry
+// names is tried then.
+func (rep *Replica) takeMoves(ctx context.Context, shown []poll.Answer[movesPage]) {
+	answered := 0
+	for _, a := range shown {
+		if a.Err == nil {
+			answered++
+		}
+	}
+	// SPEC: a move counts if f+1 members count it, or all of fewer that answer.
+	need := min(rep.charter.Faults()+1, max(answered, 1))
+	news := false
+	for _, a := range shown {
+		some, err := rep.takeMovesOf(ctx, a, need, rep.movesOf)
+		if news = news || some; err != nil {
+			rep.Options.Log.Debug("where shards have moved is not known from a member", "member", a.Member.Name, "error", err)
+		}
+	}
+	if news {
+		rep.learnHolders()
+	}
+}
+
+// takeMovesOf takes in what one member has shown, and by more what it has behind that. One that
+// answers at the last moment, without end, keeps nobody from his data.
+func (rep *Replica) takeMovesOf(ctx context.Context, a poll.Answer[movesPage], need int, more func(context.Context, ledger.Member, ledger.MovesCursor) (movesPage, error)) (news bool, err error) {
+	ctx, cancel := context.WithTimeout(ctx, movesLimit)
+	defer cancel()
+	page, err := a.Value, a.Err
+	if at := rep.movesKnown(a.Member); err == nil && at != page.from { // the index was begun anew since, and knows nothing of what came before
+		page, err = more(ctx, a.Member, at)
+	}
+	for range maxMovePages {
+		if err != nil || len(page.list) == 0 {
+			break
+		}
+		news = true
+		if err = rep.takePageOfMoves(a.Member, page, need); err == nil {
+			page, err = more(ctx, a.Member, page.next)
+		}
+	}
+	return news, err
+}
+
+// errMoves says that a member has shown nothing that verifies: it is asked for no more of it
+// in this Sync.
+var errMoves = errors.New("no later placement of a page verifies")
+
+// takePageOfMoves verifies a page and writes it down with the place where it ends. What
+// does not verify, or too few members count, is left out: any holder may sign that it has a
+// shard, and members know whether its holder had lost it. What is
+// from the future by this machine's clock may be from now by everybody else's: then the
+// page is asked for again, next time.
+func (rep *Replica) takePageOfMoves(m ledger.Member, page movesPage, need int) error {
+	var good []shownMove
+	var bad, early error
+	for _, l := range page.list {
+		r, c, err := rep.chain.VerifyPlacement(l)
+		switch {
+		case err != nil:
+			bad = err
+		case r.CheckTime(rep.Options.Now()) != nil:
+			early = r.CheckTime(rep.Options.Now())
+		default:
+			good = append(good, shownMove{l.Receipt.CID(), r, c})
+		}
+	}
+	if bad != nil {
+		rep.Warn("%s shows a later placement that does not verify: %v", m.Name, bad)
+	}
+	moves, holders, err := rep.countMoves(m, good, need)
+	if err != nil {
+		return err
+	}
+	at := index.Cursor(page.next)
+	if early != nil {
+		at = index.Cursor(rep.movesKnown(m))
+	}
+	if err := rep.Index.AddMoves(m.Node, at, moves, holders); err != nil {
+		return err
+	}
+	if bad != nil && len(good) == 0 {
+		return errMoves
+	}
+	return early
+}
+
+// shownMove is a later placement that verifies.
+type shownMove struct {
+	name    ident.CID
+	receipt ledger.Receipt
+	cert    ledger.NodeCertificate
+}
+
+// countMoves returns what so many members count as this one does.
+func (rep *Replica) countMoves(m ledger.Member, shown []shownMove, need int) (moves []index.Move, holders []index.Holder, err error) {
+	names := make([]ident.CID, len(shown))
+	for i, l := range shown {
+		names[i] = l.name
+	}
+	counted, err := rep.Index.Tell(m.Node, names, need)
+	if err != nil {
+		return nil, nil, err
+	}
+	for _, l := range shown {
+		if !counted[l.name] {
+			continue
+		}
+		c := l.cert
+		holders = append(holders, index.Holder{Node: c.Node, Operator: c.Operator, Zone: c.Zone, Name: c.Name, Serial: c.Serial})
+		for _, sh := range l.receipt.Shards {
+			moves = append(moves, index.Move{
+				Segment: sh.Segment, Shard: int(sh.Index), Node: c.Node, Operator: c.Operator, Time: l.receipt.Time, Receipt: l.name,
+			})
+		}
+	}
+	return moves, holders, nil
+}
+
+// MoveTo brings segments, as their entries place them, up to where their shards are now.
+func (rep *Replica) MoveTo(segs []index.Segment) error {
+	at := make(map[ident.CID]int, len(segs))
+	moved := map[int][]index.Move{}
+	for m, err := range rep.Index.Moves() {
+		if err != nil {
+			return fmt.Errorf("look up where shards are now: %w", err)
+		}
+		if len(at) == 0 { // most vaults have no moves
+			for i, seg := range segs {
+				at[seg.CID] = i
+			}
+		}
+		if i, ok := at[m.Segment]; ok {
+			moved[i] = append(moved[i], m)
+		}
+	}
+	for i, moves := range moved {
+		segs[i].Nodes = rep.PlacedNow(segs[i].Nodes, moves, rep.DataRows(segs[i]))
+	}
+	return nil
+}
+
+// DataRows returns the k of a segment, which may come without its descriptor.
+func (rep *Replica) DataRows(seg index.Segment) int {
+	if known, ok, err := rep.Index.Segment(seg.CID); len(seg.Descriptor) == 0 && ok && err == nil {
+		seg = known
+	}
+	if d, err := erasure.ParseDescriptor(seg.Descriptor); err == nil {
+		return int(d.K)
+	}
+	return rep.charter.Coded().K
+}
+
+// PlacedNow returns who holds the shards of a segment that its entry gave to nodes, by
+// what was moved since. Which moves count is custody's rule, the members' as well as ours:
+// nobody draws all shards of a segment to himself by signing that he has them.
+func (rep *Replica) PlacedNow(nodes []ident.PublicKey, moves []index.Move, k int) []ident.PublicKey {
+	m := custody.New()
+	held := make([]int, len(nodes))
+	for shard, node := range nodes {
+		if held[shard] = custody.Nowhere; !node.IsZero() {
+			held[shard] = m.Holder(custodian(rep.holderOf(node)))
+		}
+	}
+	rep.settleMoves(m, held, moves, k)
+	out := make([]ident.PublicKey, len(held))
+	for shard, h := range held {
+		if h != custody.Nowhere {
+			out[shard] = m.Holders()[h].Node
+		}
+	}
+	return out
+}
+
+// settleMoves brings the holders of a segment, by their numbers in a map, up to what was
+// moved.
+func (rep *Replica) settleMoves(m *custody.Map, held []int, moves []index.Move, k int) {
+	claims := make([]custody.Claim, len(moves))
+	for i, move := range moves {
+		by := custody.Holder{Node: move.Node, Operator: move.Operator, Zone: rep.holderOf(move.Node).Zone}
+		claims[i] = custody.Claim{Index: move.Shard, Holder: m.Holder(by), Time: move.Time, Receipt: move.Receipt}
+	}
+	m.Settle(held, claims, rep.chain.Share(erasure.Code{K: k, N: len(held)}))
+}

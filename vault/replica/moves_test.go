@@ -1,0 +1,209 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/vault/history"
+	"holdfast/vault/index"
+	"holdfast/vault/poll"
+)
+
+// shelves are nodes called by letters, and - for nobody.
+func shelves(names string) (out []ident.PublicKey) {
+	for _, c := range names {
+		key := ident.PublicKey{}
+		if c != '-' {
+			key = ledgertest.Key("shelf " + string(c)).Public()
+		}
+		out = append(out, key)
+	}
+	return out
+}
+
+// shelfOwner is the operator of a node: that of a small letter runs the capital one, too.
+func shelfOwner(name rune) ident.PublicKey {
+	if name < 'a' {
+		name += 'a' - 'A'
+	}
+	return ledgertest.Key("owner " + string(name)).Public()
+}
+
+// movedTo is one move of a shard to a node, at a time.
+func movedTo(shard int, node rune, time int64) index.Move {
+	return index.Move{
+		Segment: ident.SumDagCBOR([]byte("s")), Shard: shard, Node: shelves(string(node))[0], Operator: shelfOwner(node), Time: time,
+		Receipt: ident.SumDagCBOR([]byte{byte(node), byte(time)}),
+	}
+}
+
+// Shards are where the newest receipts say, as far as no operator draws more to himself
+// than he may have; nobody's claim erases what others have moved before.
+func TestPlacedNow(t *testing.T) {
+	v := ledgertest.NewVault("moves", 4)
+	chain, err := ledger.NewChain(v.Signed)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := &Replica{chain: chain, charter: v.Charter, History: history.New("")}
+	for _, c := range "abcdxyBDX" {
+		s.History.Holders.Know(index.Holder{Node: shelves(string(c))[0], Operator: shelfOwner(c)})
+	}
+	if s.charter.Operators() != 4 || ledger.MostShards(s.charter.Coded(), 4) != 1 {
+		t.Fatalf("%d operators, code %v", s.charter.Operators(), s.charter.Coded())
+	}
+	for name, c := range map[string]struct {
+		body  string
+		moves []index.Move
+		want  string
+	}{
+		"nothing moved":               {"abcd", nil, "abcd"},
+		"repaired":                    {"abcd", []index.Move{movedTo(1, 'x', 5)}, "axcd"},
+		"completed":                   {"ab-d", []index.Move{movedTo(2, 'x', 5)}, "abxd"},
+		"moved to another of his own": {"abcd", []index.Move{movedTo(1, 'B', 5)}, "aBcd"},
+		"took another's place":        {"abcd", []index.Move{movedTo(0, 'b', 6), movedTo(1, 'x', 5)}, "bxcd"},
+		"no such shard":               {"abcd", []index.Move{movedTo(7, 'x', 5)}, "abcd"},
+		"claims everything":           {"abcd", []index.Move{movedTo(3, 'x', 8), movedTo(1, 'X', 6), movedTo(2, 'x', 7), movedTo(0, 'x', 5)}, "xbcd"},
+		"has one and claims the rest": {"abcd", []index.Move{movedTo(0, 'd', 5), movedTo(1, 'D', 6)}, "abcd"},
+		"erases nobody":               {"abcd", []index.Move{movedTo(0, 'y', 5), movedTo(0, 'x', 9), movedTo(1, 'x', 6)}, "yxcd"},
+	} {
+		t.Run(name, func(t *testing.T) {
+			if got := s.PlacedNow(shelves(c.body), c.moves, 2); !slices.Equal(got, shelves(c.want)) {
+				t.Errorf("not %s", c.want)
+			}
+		})
+	}
+}
+
+// laterPlacement is a member's receipt for one shard that it got at a time.
+func laterPlacement(t *testing.T, v *ledgertest.Vault, at time.Time) ledger.Placement {
+	t.Helper()
+	m := v.Members[0]
+	receipt, err := ledger.SignReceipt(m.Vote, ledger.Receipt{
+		Vault: v.ID(), Charter: v.Charter.CID(), Device: m.Node.Public(), Node: m.Node.Public(), Time: ledger.Millis(at), Until: ledger.Millis(at.AddDate(1, 0, 0)),
+		Shards: []ledger.ReceiptShard{{Segment: ident.SumDagCBOR([]byte("s")), Index: 1, Shard: ident.SumRaw([]byte("shard"))}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return ledger.Placement{V: 1, Receipt: receipt, Cert: m.Certificate}
+}
+
+// What a member shows of moves is verified. One that verifies nowhere ends its turn, and
+// one that is too early by this machine's clock is asked for again when it is not.
+func TestPagesOfMoves(t *testing.T) {
+	c := newCachedLane(t, 1)
+	s := c.open()
+	defer c.close(s)
+	warnings := 0
+	s.Options.Warn = func(string) { warnings++ }
+	m := s.charter.Members[0]
+	good, late := laterPlacement(t, c.vault, ledgertest.Start()), laterPlacement(t, c.vault, ledgertest.Start().Add(2*ledger.ClockSkew))
+	forged := good
+	forged.Receipt.Object = append(slices.Clone(good.Receipt.Object), 0)
+	for _, step := range []struct {
+		what  string
+		list  []ledger.Placement
+		next  int64 // that the member says
+		known int64 // and that is kept
+		ok    bool
+		moves int
+	}{
+		{"nothing verifies", []ledger.Placement{forged, forged}, 5, 5, false, 0},
+		{"too early", []ledger.Placement{good, late}, 9, 5, false, 1},
+		{"some verifies", []ledger.Placement{forged, good}, 12, 12, true, 1},
+	} {
+		err := s.takePageOfMoves(m, movesPage{list: step.list, next: ledger.MovesCursor{Next: step.next}}, 1)
+		moves := 0
+		for range s.Index.Moves() {
+			moves++
+		}
+		if (err == nil) != step.ok || s.movesKnown(m).Next != step.known || moves != step.moves {
+			t.Errorf("%s: %v, known up to %d, %d moves", step.what, err, s.movesKnown(m).Next, moves)
+		}
+	}
+	if warnings != 2 {
+		t.Errorf("%d warnings for two pages", warnings)
+	}
+}
+
+// One member that shows receipts which others do not count moves nothing.
+func TestMovesOfOneMember(t *testing.T) {
+	c := newCachedLane(t, 1)
+	s := c.open()
+	defer c.close(s)
+	list := []ledger.Placement{laterPlacement(t, c.vault, ledgertest.Start())}
+	for i, want := range []int{0, 0, 1, 1} {
+		m := s.charter.Members[i/2] // each shows it twice
+		if err := s.takePageOfMoves(m, movesPage{list: list, next: ledger.MovesCursor{Next: int64(i + 1)}}, 2); err != nil {
+			t.Fatal(err)
+		}
+		moves := 0
+		for range s.Index.Moves() {
+			moves++
+		}
+		if moves != want {
+			t.Errorf("step %d: %d moves, not %d", i, moves, want)
+		}
+	}
+}
+
+// All that one member shows in a Sync has one end, however many pages it has and however slowly it
+// answers; what has come by then stays.
+func TestMovesHaveAnEnd(t *testing.T) {
+	c := newCachedLane(t, 1)
+	s := c.open()
+	defer c.close(s)
+	page := movesPage{list: []ledger.Placement{laterPlacement(t, c.vault, ledgertest.Start())}, next: ledger.MovesCursor{Next: 1}}
+	var ends []time.Time
+	news, err := s.takeMovesOf(t.Context(), poll.Answer[movesPage]{Member: s.charter.Members[0], Value: page, Err: nil}, 1, func(ctx context.Context, _ ledger.Member, from ledger.MovesCursor) (movesPage, error) {
+		end, ok := ctx.Deadline()
+		if !ok {
+			t.Fatal("it is waited for without end")
+		}
+		if ends = append(ends, end); len(ends) == 3 {
+			return movesPage{}, context.DeadlineExceeded
+		}
+		return movesPage{list: page.list, next: ledger.MovesCursor{Next: from.Next + 1}}, nil
+	})
+	if !news || !errors.Is(err, context.DeadlineExceeded) || s.movesKnown(s.charter.Members[0]).Next != 3 {
+		t.Errorf("%v, %v, known up to %d", news, err, s.movesKnown(s.charter.Members[0]).Next)
+	}
+	if len(slices.Compact(ends)) != 1 || time.Until(ends[0]) > movesLimit {
+		t.Errorf("it has until %v", ends)
+	}
+}
+
+// An index that is begun anew between a question and its answer, as where an entry turns out to be
+// void, is told of all that was moved, and not only of what is new: else old shards would be looked
+// for where they were years ago.
+func TestRenewedIndexKnowsOldMoves(t *testing.T) {
+	c := newCachedLane(t, 1)
+	s := c.open()
+	defer c.close(s)
+	m := s.charter.Members[0]
+	shown := []ledger.Placement{laterPlacement(t, c.vault, ledgertest.Start()), laterPlacement(t, c.vault, ledgertest.Start().Add(time.Second))}
+	ask := func(_ context.Context, _ ledger.Member, from ledger.MovesCursor) (movesPage, error) {
+		return movesPage{list: shown[from.Next:], next: ledger.MovesCursor{Next: int64(len(shown))}, from: from}, nil
+	}
+	if err := s.takePageOfMoves(m, movesPage{list: shown[:1], next: ledger.MovesCursor{Next: 1}}, 1); err != nil {
+		t.Fatal(err)
+	}
+	page, _ := ask(t.Context(), m, s.movesKnown(m))
+	if err := s.renewIndex(); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.takeMovesOf(t.Context(), poll.Answer[movesPage]{Member: m, Value: page, Err: nil}, 1, ask); err != nil {
+		t.Fatal(err)
+	}
+	told, err := s.Index.Tell(m.Node, []ident.CID{shown[0].Receipt.CID()}, 2)
+	if err != nil || !told[shown[0].Receipt.CID()] {
+		t.Errorf("the index does not know the first move: %v", err)
+	}
+}

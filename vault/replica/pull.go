@@ -1,0 +1,114 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/vault/poll"
+)
+
+// errUnproved says of a member that it names entries which it does not show.
+var errUnproved = fmt.Errorf("%w: it names entries that it cannot show", poll.ErrFork)
+
+// claim is how far a member says that it has a lane.
+type claim struct {
+	member ledger.Member
+	height int64
+}
+
+// claims lists, for each lane, what members say, the greatest height first.
+func claims(answers []poll.Answer[ledger.Heads]) map[ident.PublicKey][]claim {
+	out := map[ident.PublicKey][]claim{}
+	for _, a := range answers {
+		if a.Err != nil {
+			continue
+		}
+		for _, l := range a.Value.Lanes {
+			out[l.Lane] = append(out[l.Lane], claim{a.Member, l.Height})
+		}
+	}
+	for _, list := range out {
+		slices.SortStableFunc(list, func(a, b claim) int { return cmp.Compare(b.height, a.height) })
+	}
+	return out
+}
+
+// Pull fetches the entries that members say they have and that are not here yet. Each who
+// says more than is here is asked: one that names entries which do not exist hides none of
+// those that do. Its answer becomes an error, and counts for nothing in what is returned.
+func (rep *Replica) Pull(ctx context.Context, answers []poll.Answer[ledger.Heads]) (poll.Standing, error) {
+	all, unproved := claims(answers), map[ident.PublicKey]error{}
+	// The owner's lane says whose the other lanes are.
+	err := rep.pullLane(ctx, rep.charter.Owner, all[rep.charter.Owner], unproved)
+	delete(all, rep.charter.Owner)
+	for lane, list := range all {
+		if err == nil {
+			err = rep.pullLane(ctx, lane, list, unproved)
+		}
+	}
+	for i, a := range answers {
+		if failed := unproved[a.Member.Node]; failed != nil {
+			answers[i].Err = fmt.Errorf("%w: %w", errUnproved, failed)
+			rep.Warn("%s names entries that it cannot show, and is not counted: %v", a.Member.Name, failed)
+		}
+	}
+	return rep.StandingOf(answers), err
+}
+
+// pullLane fetches the links of a lane that are not here yet from those who say that they
+// have them, and notes who did not show them. They take turns, a page each, those last that were
+// slow before: one that hands them out slowly, or one by one, delays the others by no more than its
+// turns, and not for each lane.
+func (rep *Replica) pullLane(ctx context.Context, lane ident.PublicKey, list []claim, unproved map[ident.PublicKey]error) error {
+	revoked, took, turns := 0, rep.linkPaces.all(), slices.Clone(list)
+	slices.SortStableFunc(turns, func(a, b claim) int {
+		return cmp.Compare(took[a.member.Node].Truncate(noticedPace), took[b.member.Node].Truncate(noticedPace))
+	})
+	for ; len(turns) > 0; turns = turns[1:] {
+		c := turns[0]
+		if rep.History.Height(lane) >= c.height || unproved[c.member.Node] != nil {
+			continue
+		}
+		err := rep.pullFrom(ctx, c.member, lane)
+		if err != nil && ctx.Err() != nil {
+			return err
+		}
+		if errors.Is(err, ledger.ErrRevoked) {
+			revoked++
+		}
+		if err != nil {
+			unproved[c.member.Node] = err
+		}
+		turns = append(turns, c)
+	}
+	return rep.revokedBy(revoked)
+}
+
+// pullFrom fetches one page of links from a member.
+func (rep *Replica) pullFrom(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
+	from, begun := rep.History.Height(lane)+1, time.Now()
+	links, err := rep.Member(m).Links(ctx, rep.vault, lane, from, ledgerrpc.MaxLinks)
+	rep.linkPaces.note(m.Node, time.Since(begun), err)
+	if err != nil {
+		return fmt.Errorf("fetch entries from %s: %w", m.Name, err)
+	}
+	if len(links) == 0 {
+		return fmt.Errorf("fetch entries from %s: %w: none above %d", m.Name, poll.ErrFork, from-1)
+	}
+	if l, err := rep.verifyLink(links[0]); err == nil && rep.History.CheckNext(l.Entry) != nil {
+		if err := rep.replaceHead(ctx, m, lane); err != nil {
+			return fmt.Errorf("fetch entries from %s: %w", m.Name, err)
+		}
+	}
+	if err := rep.takePage(ctx, lane, links, &m); err != nil {
+		return fmt.Errorf("verify entry from %s: %w", m.Name, err)
+	}
+	return nil
+}

@@ -1,0 +1,46 @@
+package replica
+
+import (
+	"context"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/history"
+	"holdfast/vault/poll"
+	"holdfast/vault/releases"
+)
+
+// AllDeleted reports whether the vault has held snapshots, and every one was deleted.
+func (rep *Replica) AllDeleted() bool {
+	for _, lane := range rep.DeviceLanes() {
+		if slices.ContainsFunc(rep.History.Lanes[lane], func(l history.Link) bool { return l.Entry.Kind == ledger.KindSnapshot && !rep.IsForgotten(l.CID) }) {
+			return false
+		}
+	}
+	return len(rep.Releases.Forgotten) > 0
+}
+
+// takeReleased takes in what the members have shown to a session.
+func (rep *Replica) takeReleased(ctx context.Context, shown []poll.Answer[releases.Shown]) {
+	news, err := releases.Learn(ctx, rep.Council(), rep.Releases, shown, rep.CharterNamed)
+	if err != nil {
+		rep.Warn("%v", err)
+	}
+	if news {
+		rep.Releases.Save()
+	}
+	rep.Releases.RefuseBeyond(rep.chain, rep.History.Lanes)
+	rep.updateAvoided()
+}
+
+// SyncReleases asks all members what was released since they were asked last.
+func (rep *Replica) SyncReleases(ctx context.Context) {
+	rep.takeReleased(ctx, releases.Ask(ctx, rep.Council(), rep.Releases)())
+}
+
+// IsForgotten reports whether a certified release has forgotten a snapshot.
+func (rep *Replica) IsForgotten(entry ident.CID) bool {
+	_, ok := rep.Releases.Forgotten[entry]
+	return ok
+}

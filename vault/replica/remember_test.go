@@ -1,0 +1,52 @@
+package replica
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/vault/history"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+)
+
+// Whatever members show: a device knows the highest heads that it has seen, says when it
+// is shown older ones or none, and takes no other entry in the place of one that was final.
+func TestHeadsAreRemembered(t *testing.T) {
+	h, lane := local.Home{Dir: t.TempDir()}, ledgertest.Key("laptop").Public()
+	if err := os.MkdirAll(h.VaultDir("shop"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	at := func(height int64, name string) map[ident.PublicKey]history.Link {
+		return map[ident.PublicKey]history.Link{lane: {CID: ident.SumDagCBOR([]byte(name)), Entry: ledger.Entry{Height: height}}}
+	}
+	gone := []string{lane.String()}
+	never := func(history.Link) bool { return false }
+	void := func(l history.Link) bool { return l.CID == ident.SumDagCBOR([]byte("d")) }
+	for _, c := range []struct {
+		what  string
+		heads map[ident.PublicKey]history.Link
+		may   func(history.Link) bool
+		older []string
+		err   error
+	}{
+		{"the first", at(2, "b"), never, nil, nil},
+		{"a newer one", at(3, "c"), never, nil, nil},
+		{"an older one", at(2, "b"), never, gone, nil},
+		{"none", nil, never, gone, nil},
+		{"the newest again", at(3, "c"), never, nil, nil},
+		{"another in its place", at(3, "x"), never, nil, poll.ErrFork},
+		{"an older one, after all that", at(2, "b"), never, gone, nil},
+		{"another in the place of a void one", at(3, "d"), void, nil, nil},
+		{"the void one", at(3, "c"), void, nil, poll.ErrFork},
+	} {
+		older, err := rememberHeads(h, "shop", c.heads, c.may)
+		if !slices.Equal(older, c.older) || !errors.Is(err, c.err) || c.err == nil && err != nil {
+			t.Errorf("%s: %v have gone back, %v", c.what, older, err)
+		}
+	}
+}

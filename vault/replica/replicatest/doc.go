@@ -1,0 +1,2 @@
+// Package replicatest makes replicas without a network, for tests of the layers above.
+package replicatest

@@ -1,0 +1,279 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/history"
+	"holdfast/vault/lookup"
+	"holdfast/vault/poll"
+	"holdfast/vault/releases"
+)
+
+// AskHeads asks all members of the newest charter for their heads with a fresh nonce.
+// One who signs under another charter is asked for that as well, or is given the newest.
+func (rep *Replica) AskHeads(ctx context.Context) ([]poll.Answer[ledger.Heads], poll.Standing, error) {
+	told := false
+	for {
+		answers, newest, err := rep.askHeadsOnce(ctx)
+		if err != nil {
+			return nil, poll.Standing{}, err
+		}
+		st := rep.StandingOf(answers)
+		if newest.Len() <= rep.chain.Len() && (st.Freshness != ledger.FreshProven || rep.asksOthers()) {
+			newest = rep.followAnybody(ctx)
+		}
+		if newest.Len() <= rep.chain.Len() && !told && rep.isAhead(answers, st) {
+			told = true
+			rep.tellAgain(ctx)
+			continue
+		}
+		if newest.Len() <= rep.chain.Len() {
+			if st.Answers == 0 {
+				err = fmt.Errorf("ask members for their heads: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
+			}
+			return answers, st, err
+		}
+		if err := rep.setChain(ctx, newest); err != nil {
+			return nil, poll.Standing{}, err
+		}
+	}
+}
+
+// askHeadsOnce asks the members of the charter that this machine knows, and returns the
+// longest chain of charters that they have shown.
+func (rep *Replica) askHeadsOnce(ctx context.Context) ([]poll.Answer[ledger.Heads], ledger.Chain, error) {
+	var nonce [16]byte
+	if _, err := rand.Read(nonce[:]); err != nil {
+		return nil, ledger.Chain{}, err
+	}
+	var mu sync.Mutex
+	var ahead []time.Duration // the members' clocks
+	at := rep.clock.look()
+	newest := rep.chain
+	answers := poll.Gather(ctx, rep.charter.Members, rep.Council().Patience(), func(ctx context.Context, m ledger.Member) (ledger.Heads, error) {
+		h, err := rep.headsOf(ctx, m, nonce)
+		if err == nil {
+			mu.Lock()
+			ahead = append(ahead, rep.clock.ahead(at, h.Clock))
+			mu.Unlock()
+		}
+		if err == nil && h.Charter != rep.charter.CID() {
+			err = fmt.Errorf("heads of %s: %w", m.Name, ledger.ErrCharter)
+		}
+		if err != nil && moved(err) {
+			chain := rep.after(ctx, m.Node)
+			mu.Lock()
+			defer mu.Unlock()
+			newest = lookup.Longest(newest, chain)
+		}
+		return h, err
+	})
+	rep.clock.hear(at, ahead)
+	return answers, newest, nil
+}
+
+func (rep *Replica) headsOf(ctx context.Context, m ledger.Member, nonce [16]byte) (ledger.Heads, error) {
+	signed, err := rep.Member(m).Heads(ctx, rep.vault, nonce)
+	if err != nil {
+		return ledger.Heads{}, err
+	}
+	return ledger.VerifyHeads(signed, rep.charter, m, nonce)
+}
+
+// StandingOf says how much the answers of members are worth.
+func (rep *Replica) StandingOf(answers []poll.Answer[ledger.Heads]) poll.Standing {
+	n := len(rep.charter.Members)
+	st := poll.Standing{Answers: poll.Succeeded(answers), Members: n, Clock: -rep.clock.offset()}
+	st.Freshness = ledger.Judge(n, st.Answers)
+	for _, a := range answers {
+		switch {
+		case errors.Is(a.Err, errUnproved):
+			st.Unproved = append(st.Unproved, a.Member.Name)
+		case a.Err != nil:
+			st.Silent = append(st.Silent, a.Member.Name)
+		}
+	}
+	return st
+}
+
+// Sync brings this machine's view of the vault up to what the members answer, and
+// says how sure that is. Every link is verified from the charter on; the DHT and the
+// cache decide nothing.
+func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
+	if !rep.joined {
+		rep.joined = true
+		if err := rep.Host.Start(ctx); err != nil { // it keeps trying; the answers decide
+			rep.Options.Log.Debug("no bootstrap node answers yet", "error", err)
+		}
+	}
+	released := releases.Ask(ctx, rep.Council(), rep.Releases)
+	moved := rep.askMoves(ctx)
+	answers, st, err := rep.AskHeads(ctx)
+	shown, moves := released(), moved()
+	if err != nil {
+		return st, err
+	}
+	if err := rep.follow(ctx, answers); err != nil {
+		return st, err
+	}
+	if st, err = rep.Pull(ctx, answers); err != nil {
+		return st, err
+	}
+	done, err := rep.completeCharter(ctx)
+	if err != nil {
+		rep.Warn("a change of the charter is under way and could not be completed: %v", err)
+	}
+	if done {
+		return rep.Sync(ctx)
+	}
+	if err := rep.takeEnrolment(ctx); err != nil {
+		rep.Warn("what the owner has changed for this device could not be written down, and is tried again: %v", err)
+	}
+	rep.takeReleased(ctx, shown)
+	rep.takeMoves(ctx, moves)
+	rep.Spread(ctx, answers)
+	rep.Flush()
+	st.Older, err = rememberHeads(rep.Home, rep.Profile.Name, rep.History.Heads(), func(l history.Link) bool { return rep.mayReplace(ctx, l) })
+	if err != nil && !errors.Is(err, poll.ErrFork) { // a full disk keeps nobody from his data
+		rep.Warn("the newest entries could not be noted on this machine: %v", err)
+		err = nil
+	}
+	rep.heard = answers
+	return st, err
+}
+
+// Spread hands what a quorum may not have to members that lack it, so that what this
+// reader acts on is final. Those that lack least come first: one that says that it has
+// nothing is not handed everything in place of them.
+func (rep *Replica) Spread(ctx context.Context, answers []poll.Answer[ledger.Heads]) {
+	for lane, height := range rep.History.Heights() {
+		lacking := rep.charter.Quorum()
+		var behind []poll.Answer[ledger.Heads]
+		for _, a := range answers {
+			switch {
+			case a.Err != nil:
+			case rep.agrees(a.Value.Lane(lane)) && laneHeight(a.Value, lane) >= height:
+				lacking--
+			default:
+				behind = append(behind, a)
+			}
+		}
+		slices.SortStableFunc(behind, func(a, b poll.Answer[ledger.Heads]) int {
+			return cmp.Compare(rep.below(b.Value.Lane(lane)), rep.below(a.Value.Lane(lane)))
+		})
+		for _, a := range behind {
+			if lacking <= 0 {
+				break
+			}
+			if err := rep.CatchUp(ctx, a.Member, lane, rep.below(a.Value.Lane(lane))); err != nil {
+				rep.Warn("%s could not be brought up to date: %v", a.Member.Name, err)
+				continue
+			}
+			lacking--
+		}
+	}
+}
+
+func laneHeight(h ledger.Heads, lane ident.PublicKey) int64 { return h.Lane(lane).Height }
+
+// below returns the height up to which a member needs nothing of a lane.
+func (rep *Replica) below(l ledger.LaneHead) int64 {
+	if rep.agrees(l) {
+		return l.Height
+	}
+	return l.Height - 1
+}
+
+// CatchUp sends a member the links of a lane above a height, with their bodies.
+func (rep *Replica) CatchUp(ctx context.Context, m ledger.Member, lane ident.PublicKey, above int64) error {
+	for _, l := range rep.History.Above(lane, above) {
+		if err := rep.HandOver(ctx, m, l); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// HandOver sends a member one link with its body.
+func (rep *Replica) HandOver(ctx context.Context, m ledger.Member, l history.Link) error {
+	if link, ok := rep.succession(l.CID); ok {
+		return rep.Adopt(ctx, m, link)
+	}
+	body, err := rep.Body(ctx, l)
+	if err != nil {
+		return err
+	}
+	link, err := rep.encodedLink(ctx, l)
+	if err != nil {
+		return err
+	}
+	return rep.Member(m).Adopt(ctx, rep.vault, link, body)
+}
+
+// encodedLink returns an entry with its certificate as it came, from the cache or
+// from a member.
+func (rep *Replica) encodedLink(ctx context.Context, l history.Link) ([]byte, error) {
+	is := func(p []byte) bool {
+		got, err := rep.verifyLink(p)
+		return err == nil && got.CID == l.CID
+	}
+	if p := rep.History.CachedLink(l.Entry.Lane, l.Entry.Height); p != nil && is(p) {
+		return p, nil
+	}
+	var failed error
+	for _, m := range rep.charter.Members {
+		links, err := rep.Member(m).Links(ctx, rep.vault, l.Entry.Lane, l.Entry.Height, 1)
+		if err == nil && len(links) == 1 && is(links[0]) {
+			return links[0], nil
+		}
+		if ctx.Err() != nil {
+			return nil, ctx.Err()
+		}
+		if err == nil {
+			err = fmt.Errorf("%s: %w", m.Name, poll.ErrFork)
+		}
+		failed = errors.Join(failed, err)
+	}
+	return nil, fmt.Errorf("fetch entry %.8s: %w: %w", l.CID.Hex(), poll.ErrNetwork, failed)
+}
+
+// Body returns an entry's body, from the cache or from a member, checked by its CID.
+func (rep *Replica) Body(ctx context.Context, l history.Link) ([]byte, error) {
+	if p, ok := rep.History.CachedBody(l); ok {
+		return p, nil
+	}
+	var failed error
+	revoked := 0
+	for _, m := range rep.readiest() {
+		begun := time.Now()
+		p, err := rep.Member(m).Body(ctx, rep.vault, l.Entry.Body)
+		if err == nil && ident.SumDagCBOR(p) != l.Entry.Body {
+			err = fmt.Errorf("%s: %w", m.Name, poll.ErrFork)
+		}
+		rep.paces.note(m.Node, time.Since(begun), err)
+		if err == nil {
+			rep.History.CacheBody(l, p)
+			return p, nil
+		}
+		if ctx.Err() != nil {
+			return nil, err
+		}
+		if errors.Is(err, ledger.ErrRevoked) {
+			revoked++
+		}
+		failed = errors.Join(failed, err)
+	}
+	if err := rep.revokedBy(revoked); err != nil {
+		return nil, err
+	}
+	return nil, fmt.Errorf("fetch body of entry %.8s: %w: %w", l.CID.Hex(), poll.ErrNetwork, failed)
+}

@@ -1,0 +1,73 @@
+package replica
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+)
+
+// Unfinished is an entry that members have voted for and that no quorum has certified: its
+// device died on the way. It may still be certified, so members release nothing that it
+// refers to.
+type Unfinished struct {
+	Device  ident.PublicKey
+	Name    string // of the device
+	Revoked bool   // it cannot finish it any more
+	Entry   ident.CID
+	Since   time.Time // on the device's clock; zero if no member hands the entry out
+	Members int       // that have voted for it
+}
+
+// Unfinished returns the entries of all devices but this one that were unfinished at the
+// last Sync, the oldest first.
+//
+// SPEC: an open vote ends when the lane goes on, or when the next charter fixes the lane's
+// end by the freezes of a quorum: above it everything is void.
+func (rep *Replica) Unfinished(ctx context.Context) []Unfinished {
+	var out []Unfinished
+	for _, a := range rep.heard {
+		if a.Err != nil {
+			continue
+		}
+		for _, h := range a.Value.Lanes {
+			lock := rep.openLock(a.Value, h.Lane)
+			if lock == (ledger.Lock{}) || h.Lane == rep.Device() {
+				continue
+			}
+			i := slices.IndexFunc(out, func(u Unfinished) bool { return u.Entry == lock.Entry })
+			if i < 0 {
+				g, _, revoked := rep.GrantOf(h.Lane)
+				out = append(out, Unfinished{Device: h.Lane, Name: g.Name, Revoked: revoked, Entry: lock.Entry})
+				i = len(out) - 1
+			}
+			out[i].Members++
+			if out[i].Since.IsZero() {
+				out[i].Since = rep.madeAt(ctx, a.Member, lock.Entry)
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b Unfinished) int { return cmp.Or(a.Since.Compare(b.Since), a.Entry.Compare(b.Entry)) })
+	return out
+}
+
+// madeAt returns when an entry was made, as its writer says; zero if the member does not
+// show it.
+func (rep *Replica) madeAt(ctx context.Context, m ledger.Member, entry ident.CID) time.Time {
+	p, err := rep.Member(m).Entry(ctx, rep.vault, entry)
+	if err != nil {
+		return time.Time{}
+	}
+	link, err := ledger.ParseLink(p)
+	if err != nil {
+		return time.Time{}
+	}
+	e, err := ledger.VerifyEntry(link.Entry)
+	if err != nil || e.CID() != entry {
+		return time.Time{}
+	}
+	return ledger.Time(e.Clock)
+}

@@ -1,0 +1,129 @@
+package replica
+
+import (
+	"context"
+	"fmt"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/history"
+	"holdfast/vault/poll"
+)
+
+// readHistory takes in what the cache holds: what was summarized as it is, what came
+// later as far as it hangs together.
+func (rep *Replica) readHistory() {
+	if err := rep.readSummary(); err != nil {
+		rep.Options.Log.Debug("history is verified from its beginning", "reason", err)
+	}
+	lanes := append([]ident.PublicKey{rep.charter.Owner}, rep.History.CachedLanes()...)
+	for _, lane := range lanes {
+		for {
+			page := rep.History.CachedPage(lane)
+			if len(page) == 0 || rep.takePage(context.Background(), lane, page, nil) != nil {
+				break
+			}
+		}
+	}
+}
+
+// takeIn verifies a link as it came from a member (or, with nil, from the cache) and
+// adds it to the history: the lane's signature, its place behind the head, the
+// device's enrolment, and the votes of a quorum.
+func (rep *Replica) takeIn(ctx context.Context, encoded []byte, from *ledger.Member) error {
+	l, err := rep.verifyLink(encoded)
+	if err != nil {
+		return err
+	}
+	if err := rep.History.CheckNext(l.Entry); err != nil {
+		return err
+	}
+	if l.Entry.Lane == rep.charter.Owner {
+		if err := rep.applyOwner(ctx, l, from); err != nil {
+			return err
+		}
+	} else if _, ok := rep.History.Grants[l.Entry.Lane]; !ok {
+		return fmt.Errorf("%w: lane %s was never enrolled", poll.ErrFork, l.Entry.Lane.Short())
+	}
+	rep.History.Add(l)
+	if from != nil {
+		rep.History.CacheLink(l.Entry, encoded)
+	}
+	return nil
+}
+
+func (rep *Replica) verifyLink(encoded []byte) (history.Link, error) {
+	link, err := ledger.ParseLink(encoded)
+	if err != nil {
+		return history.Link{}, err
+	}
+	if link.Cert.IsZero() {
+		return history.Link{}, fmt.Errorf("%w: an entry without a certificate", poll.ErrFork)
+	}
+	e, cert, err := rep.chain.Verify(link)
+	if err != nil {
+		return history.Link{}, err
+	}
+	return history.Link{CID: e.CID(), Entry: e, Time: cert.Time()}, nil
+}
+
+// applyOwner reads an entry of the owner's lane: who is enrolled, who no more.
+func (rep *Replica) applyOwner(ctx context.Context, l history.Link, from *ledger.Member) error {
+	body, ok := rep.History.CachedBody(l)
+	if !ok {
+		if from == nil {
+			return fmt.Errorf("%w: the body is not in the cache", poll.ErrNetwork)
+		}
+		p, err := rep.Member(*from).Body(ctx, rep.vault, l.Entry.Body)
+		if err != nil {
+			return err
+		}
+		if ident.SumDagCBOR(p) != l.Entry.Body {
+			return fmt.Errorf("%w: a body that the entry does not name", poll.ErrFork)
+		}
+		body = p
+		rep.History.CacheBody(l, p)
+	}
+	return rep.applyBody(l, body)
+}
+
+func (rep *Replica) applyBody(l history.Link, body []byte) error {
+	switch l.Entry.Kind {
+	case ledger.KindEnrol:
+		b, err := ledger.ParseEnrolBody(body)
+		if err != nil {
+			return err
+		}
+		g, err := ledger.VerifyGrant(b.Grant, rep.charter.Owner, rep.vault)
+		if err != nil {
+			return err
+		}
+		rep.History.Enrol(g, b.Grant)
+		if g.Device == rep.Device() && len(b.Sealed) > 0 {
+			rep.History.Sealed = b.Sealed
+		}
+	case ledger.KindRevoke:
+		b, err := ledger.ParseRevokeBody(body)
+		if err != nil {
+			return err
+		}
+		rep.History.Revoked[b.Device] = true
+	}
+	return nil
+}
+
+// writeSummary caches the history. A failure only costs time later.
+func (rep *Replica) writeSummary() {
+	if err := rep.History.Save(rep.Profile.Device, rep.chain); err != nil {
+		rep.Options.Log.Debug("the history was not cached", "error", err)
+	}
+}
+
+// readSummary replaces the history with the cached one, if that is authentic.
+func (rep *Replica) readSummary() error {
+	h, err := history.Load(rep.History.Dir, rep.Profile.Device, rep.chain)
+	if err == nil {
+		rep.History = h
+	}
+	return err
+}

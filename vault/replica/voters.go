@@ -1,0 +1,92 @@
+package replica
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/vault/poll"
+)
+
+// ErrVotesLost says that so many members have lost their votes that no quorum is left
+// under the charter in force: nothing can be added any more before it has a successor.
+var ErrVotesLost = errors.New("too many members have lost their votes")
+
+// Voters says which members can vote for the next entry.
+type Voters struct {
+	Members int
+	Quorum  int
+	Able    int          // members that answered as ones that vote
+	Lost    []LostMember // members whose votes are lost: they vote again when a charter names another key
+}
+
+// LostMember is a member that cannot vote under the key that the charter in force names.
+type LostMember struct {
+	Operator ident.PublicKey
+	Name     string // of its operator
+	Why      string
+}
+
+// Accept reports whether enough members vote for a new entry to be final now.
+func (v Voters) Accept() bool { return v.Able >= v.Quorum }
+
+// MayLose returns how many more members may lose their votes while a quorum is left,
+// those that are silent counted as ones that come back. Below 0 none is left.
+func (v Voters) MayLose() int { return v.Members - len(v.Lost) - v.Quorum }
+
+// Names returns the operators whose members have lost their votes, each with the reason.
+func (v Voters) Names() string {
+	var names []string
+	for _, l := range v.Lost {
+		names = append(names, fmt.Sprintf("%s %s", l.Name, l.Why))
+	}
+	return strings.Join(names, ", ")
+}
+
+// Voters says who can vote, by the members' answers to the last Sync.
+func (rep *Replica) Voters() Voters { return rep.VotersWithout(nil) }
+
+// VotersWithout says the same as if some nodes were gone.
+func (rep *Replica) VotersWithout(gone map[ident.PublicKey]bool) Voters {
+	v := Voters{Members: len(rep.charter.Members), Quorum: rep.charter.Quorum()}
+	for _, a := range rep.heard {
+		if a.Err == nil && !gone[a.Member.Node] {
+			v.Able++
+		}
+		if why := votesLost(a.Err); why != "" {
+			v.Lost = append(v.Lost, LostMember{a.Member.Operator, a.Member.Name, why})
+		}
+	}
+	return v
+}
+
+// votesLost says what a member's refusal to sign its heads shows: nothing if it may vote
+// again by itself.
+func votesLost(err error) string {
+	switch {
+	case errors.Is(err, ledgerrpc.ErrForgotten):
+		return "has lost its votes"
+	case errors.Is(err, ledgerrpc.ErrUnknownVault):
+		return "does not know the vault any more"
+	case errors.Is(err, ledger.ErrNotMember), errors.Is(err, ident.ErrSignature):
+		return "has another vote key"
+	}
+	return ""
+}
+
+// WarnLost tells a writer which members have lost their votes. Where no quorum is left
+// it is an error: what would be sent could never become a snapshot.
+func (rep *Replica) WarnLost() error {
+	v := rep.Voters()
+	switch {
+	case len(v.Lost) == 0:
+		return nil
+	case v.MayLose() < 0:
+		return fmt.Errorf("%w: %w: %s; %d of %d are left, and %d are needed", poll.ErrNoQuorum, ErrVotesLost, v.Names(), v.Members-len(v.Lost), v.Members, v.Quorum)
+	}
+	rep.Warn("%s; no backup is possible once %d of %d members have lost their votes: holdfast vault change --renew gives them new keys", v.Names(), v.Members-v.Quorum+1, v.Members)
+	return nil
+}

@@ -1,0 +1,382 @@
+package requests
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/poll"
+	"holdfast/vault/releases"
+)
+
+// Case is a request with what was said about it, put together from what the members
+// show. What is signed was verified; what only members say stands in Views.
+type Case struct {
+	Request   ledger.Request
+	Approvals []Voice
+	Vetoes    []Voice
+	Views     []CaseView // of the members that answered and know it
+	Members   int        // that there are
+	Quorum    int
+
+	// State is how far the request has come: no further than a quorum of the members
+	// goes along. Why says what is missing, in the words of one of them.
+	State ledger.CaseState
+	Why   string
+
+	Releases []ident.CID // that a quorum has certified, and not taken back; verified
+	Segments int         // in all that were certified
+
+	Papers papers
+}
+
+// Voice is one approval or veto.
+type Voice struct {
+	Key  ident.PublicKey
+	Name string    // the guardian's, or the device's
+	Time time.Time // on the clock of who signed
+	Kept int       // members that have it
+}
+
+// CaseView is what one member says about a case.
+type CaseView struct {
+	Member   string
+	State    ledger.CaseState
+	Why      string
+	First    time.Time // when the member first saw the request
+	Approved time.Time // when it had all the approvals; zero before
+}
+
+// papers are the signed parts of a case, and who has them.
+type papers struct {
+	Request, Successor ident.Signed
+	Opinions           map[ledger.Stance]map[ident.PublicKey]ident.Signed
+	held               map[ident.PublicKey]*ledger.Case // member's node -> what it showed
+	answered           map[ident.PublicKey]bool         // members' nodes
+}
+
+// MaxCasePages bounds how much of its past one member is heard about. All requests that may still
+// pass fit into so many, with successors as long as can be.
+const MaxCasePages = 24
+
+// Collect asks all members for their cases and puts them together, the newest first.
+func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error) {
+	answers := poll.Ask(ctx, c, func(ctx context.Context, m poll.Seat) ([]ledger.Case, error) {
+		return casesOf(ctx, c, m)
+	})
+	st := c.Standing(poll.Succeeded(answers))
+	for _, a := range answers {
+		if a.Err != nil {
+			st.Silent = append(st.Silent, a.Member.Name)
+		}
+	}
+	if st.Answers == 0 {
+		return nil, st, fmt.Errorf("ask members for requests: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
+	}
+	return merge(c, answers), st, nil
+}
+
+// casesOf fetches the cases of one member, page by page. Those of which something was released come
+// last, and there are more of them every year: where the line or the time does not do for all, a
+// member has answered when it has come to these.
+func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (out []ledger.Case, err error) {
+	pages := 0
+	err = c.EachPage(ctx, m, func(page []ledger.Case) bool {
+		out = append(out, page...)
+		pages++
+		return pages < MaxCasePages
+	})
+	if n := len(out); n > 0 && !errors.Is(err, poll.ErrFork) && len(out[n-1].Releases)+len(out[n-1].Undone) > 0 {
+		err = nil
+	}
+	return out, err
+}
+
+// merge puts the members' cases together. It is pure.
+func merge(c poll.Council, answers []poll.Answer[[]ledger.Case]) []Case {
+	all := map[ident.CID]*Case{}
+	answered := map[ident.PublicKey]bool{}
+	for _, a := range answers {
+		if a.Err != nil {
+			continue
+		}
+		answered[a.Member.Node] = true
+		for i := range a.Value {
+			addShown(c, all, a.Member, &a.Value[i])
+		}
+	}
+	var out []Case
+	for _, k := range all {
+		if isRelevant(c, *k) {
+			conclude(c, k)
+			k.Papers.answered = answered
+			out = append(out, *k)
+		}
+	}
+	slices.SortFunc(out, func(a, b Case) int {
+		return cmp.Or(-a.first().Compare(b.first()), a.Request.CID().Compare(b.Request.CID()))
+	})
+	return out
+}
+
+// addShown adds one member's case to what others have shown of it.
+func addShown(c poll.Council, all map[ident.CID]*Case, m ledger.Member, shown *ledger.Case) {
+	r := shown.Asked()
+	k := all[r.CID()]
+	if k == nil {
+		k = &Case{Request: r, Members: len(c.InForce.Members), Quorum: c.Quorum(), Papers: papers{
+			Request: shown.Request, Opinions: map[ledger.Stance]map[ident.PublicKey]ident.Signed{ledger.Approve: {}, ledger.Veto: {}},
+			held: map[ident.PublicKey]*ledger.Case{},
+		}}
+		all[r.CID()] = k
+	}
+	if k.Papers.held[m.Node] != nil {
+		return // a member that shows a case twice is heard once
+	}
+	k.Papers.held[m.Node] = shown
+	// A charter's name does not cover its signature: one member could spoil it for all.
+	if r.Kind == ledger.RequestCharter && !mayFollow(c, k.Papers.Successor) {
+		k.Papers.Successor = shown.Successor
+	}
+	k.Approvals = addVoices(c, k, k.Approvals, ledger.Approve, shown.Approvals)
+	k.Vetoes = addVoices(c, k, k.Vetoes, ledger.Veto, shown.Vetoes)
+	v := CaseView{Member: m.Name, State: shown.State, Why: shown.Why, First: ledger.Time(shown.First)}
+	if shown.Approved > 0 {
+		v.Approved = ledger.Time(shown.Approved)
+	}
+	k.Views = append(k.Views, v)
+}
+
+// mayFollow reports whether a signed charter is a successor of the one in force.
+func mayFollow(c poll.Council, successor ident.Signed) bool {
+	_, err := ledger.VerifyNextCharter(successor, c.InForce)
+	return err == nil
+}
+
+// addVoices adds the opinions that a member has to the voices, where who signed has a say.
+func addVoices(c poll.Council, k *Case, voices []Voice, stance ledger.Stance, list []ident.Signed) []Voice {
+	for _, signed := range list {
+		o, err := ledger.ReadOpinion(signed, stance)
+		if err != nil || ledger.CheckVoice(c, stance, o.By, c.Now()) != nil {
+			continue
+		}
+		i := slices.IndexFunc(voices, func(v Voice) bool { return v.Key == o.By })
+		if i < 0 {
+			k.Papers.Opinions[stance][o.By] = signed
+			voices = append(voices, Voice{Key: o.By, Name: nameOf(c, o.By), Time: ledger.Time(o.Clock)})
+			i = len(voices) - 1
+		}
+		voices[i].Kept++
+	}
+	return voices
+}
+
+// nameOf returns how a key that may ask or have a say is called.
+func nameOf(c poll.Council, key ident.PublicKey) string {
+	if g, ok := c.InForce.Guardian(key); ok {
+		return g.Name
+	}
+	if key == c.InForce.Owner {
+		return "the owner"
+	}
+	if g, ok, _ := c.Grants(key); ok {
+		return g.Name
+	}
+	return key.Short()
+}
+
+// isRelevant reports whether a request is worth a person's time: who asks may ask, or more
+// members than can lie say that they keep it.
+func isRelevant(c poll.Council, k Case) bool {
+	return ledger.CheckAsker(c, k.Request, c.Now()) == nil || len(k.Views) > ledger.Faults(k.Members)
+}
+
+// progress orders the states of a request that is not at its end.
+var progress = []ledger.CaseState{ledger.StateRequested, ledger.StateCooling, ledger.StateRetained, ledger.StatePassed, ledger.StateCertified}
+
+// conclude says how far a case has come. A veto is proved by its signature. Everything
+// else takes as many members as are needed to act, or so many that no quorum is left
+// without one of them.
+func conclude(c poll.Council, k *Case) {
+	if len(k.Vetoes) > 0 && k.Says(ledger.StateVetoed) > 0 && !overridden(c, k) {
+		k.State, k.Why = ledger.StateVetoed, "vetoed by "+k.Vetoes[0].Name
+		return
+	}
+	for _, end := range []ledger.CaseState{ledger.StateUndone, ledger.StateVoid, ledger.StateExpired} {
+		if k.Says(end) > k.Members-k.Quorum {
+			k.State = end
+			k.Why = k.why(end)
+			return
+		}
+	}
+	k.State = ledger.StateRequested
+	for i := len(progress) - 1; i >= 0; i-- {
+		if k.Says(progress[i:]...) >= k.Quorum {
+			k.State = progress[i]
+			break
+		}
+	}
+	k.Why = k.why(k.State)
+	if k.Why == "" && k.State == ledger.StateRequested {
+		k.Why = fmt.Sprintf("%d of %d members know it", len(k.Views), k.Members)
+	}
+}
+
+// overridden reports whether the opinions that are here prove that a veto does not count: one
+// member that says otherwise must not keep a guardian in his place.
+func overridden(c poll.Council, k *Case) bool {
+	next, err := ledger.VerifyNextCharter(k.Papers.Successor, c.InForce)
+	if err != nil {
+		return false
+	}
+	signed := func(s ledger.Stance) []ident.Signed { return slices.Collect(maps.Values(k.Papers.Opinions[s])) }
+	whole, err := ledger.NewCase(ledger.Case{
+		Request: k.Papers.Request, Successor: k.Papers.Successor, Approvals: signed(ledger.Approve), Vetoes: signed(ledger.Veto),
+	})
+	return err == nil && whole.Overridden(ledger.Facts{Charter: c.InForce, Next: next})
+}
+
+// Says counts the members in one of the states.
+func (k Case) Says(states ...ledger.CaseState) int {
+	n := 0
+	for _, v := range k.Views {
+		if slices.Contains(states, v.State) {
+			n++
+		}
+	}
+	return n
+}
+
+// why returns a reason of a member in a state: of those that the quorum waits for. The
+// reasons of one state differ in times at most.
+func (k Case) why(state ledger.CaseState) string {
+	var reasons []string
+	for _, v := range k.Views {
+		if v.State == state && v.Why != "" {
+			reasons = append(reasons, v.Why)
+		}
+	}
+	if len(reasons) == 0 {
+		return ""
+	}
+	slices.SortFunc(reasons, strings.Compare)
+	return reasons[min(len(reasons), k.Quorum)-1]
+}
+
+// first returns when a member first saw the request: the middle one's word.
+func (k Case) first() time.Time {
+	var all []time.Time
+	for _, v := range k.Views {
+		all = append(all, v.First)
+	}
+	slices.SortFunc(all, time.Time.Compare)
+	return all[len(all)/2]
+}
+
+// CoolsUntil returns when enough members will have waited for the cooling-off of the
+// charter in force, by their own clocks; false while too few have begun to.
+func (k Case) CoolsUntil(cooling time.Duration, guardians bool) (time.Time, bool) {
+	return k.cooled(k.Quorum, cooling, guardians)
+}
+
+// Soonest is CoolsUntil if those members that can lie do not wait, whatever they say.
+func (k Case) Soonest(cooling time.Duration, guardians bool) (time.Time, bool) {
+	return k.cooled(k.Quorum-ledger.Faults(k.Members), cooling, guardians)
+}
+
+// cooled returns when so many members will have waited.
+func (k Case) cooled(members int, cooling time.Duration, guardians bool) (time.Time, bool) {
+	var begun []time.Time
+	for _, v := range k.Views {
+		from := v.First
+		if guardians {
+			from = v.Approved
+		}
+		if !from.IsZero() {
+			begun = append(begun, from)
+		}
+	}
+	if len(begun) < members || k.Request.Kind == ledger.RequestExpiry {
+		return time.Time{}, false
+	}
+	slices.SortFunc(begun, time.Time.Compare)
+	return begun[members-1].Add(cooling), true
+}
+
+// spread hands the papers of open cases, and vetoes, to the members that lack them:
+// whoever looks helps, so that what one member has heard all come to know. What a
+// member does not take is missing in its next answer, too. It ends at the limit for an
+// answer: a member that takes nothing must not hold up every backup, which looks as well.
+func spread(ctx context.Context, c poll.Council, r *releases.Set, cases []Case) {
+	wait := poll.Wait{Enough: len(c.InForce.Members), Limit: poll.AskLimit}
+	poll.Gather(ctx, c.InForce.Members, wait, func(ctx context.Context, m ledger.Member) (none struct{}, err error) {
+		for _, k := range cases {
+			if ctx.Err() != nil {
+				break
+			}
+			if k.Papers.answered[m.Node] && (k.State.Open() || k.State == ledger.StateVetoed) {
+				handOver(ctx, c, m, k)
+			}
+			handReleases(ctx, c, m, r, k)
+		}
+		return none, ctx.Err()
+	})
+}
+
+// handOver brings one member what it did not show.
+func handOver(ctx context.Context, c poll.Council, m ledger.Member, k Case) {
+	p, vault := k.Papers, c.InForce.ID()
+	held := p.held[m.Node]
+	if held == nil {
+		if c.Member(m).Request(ctx, vault, p.Request, p.Successor) != nil {
+			return
+		}
+		held = &ledger.Case{}
+	}
+	for stance, has := range map[ledger.Stance][]ident.PublicKey{ledger.Approve: held.Approvers(), ledger.Veto: held.Vetoers()} {
+		for by, signed := range p.Opinions[stance] {
+			if !slices.Contains(has, by) && c.Member(m).Opine(ctx, vault, stance, signed) != nil {
+				return
+			}
+		}
+	}
+}
+
+// maxExplained bounds the requests that one refusal is held against.
+const maxExplained = 64
+
+// ClosedWith adds to segments that members call closing what they have closed by the same releases:
+// what the requests free that free one of them, whatever has become of these. A member that has
+// consented for nothing refuses all of it, and f+1 others would let the writer do without it.
+func ClosedWith(ctx context.Context, c poll.Council, cases []Case, named []ident.CID) []ident.CID {
+	known, left := map[ident.CID]bool{}, map[ident.CID]bool{}
+	for _, id := range named {
+		known[id], left[id] = true, true
+	}
+	all, asked := slices.Collect(maps.Keys(known)), 0
+	for _, k := range cases {
+		if k.Request.Kind == ledger.RequestCharter {
+			continue
+		}
+		if asked++; len(left) == 0 || asked > maxExplained || ctx.Err() != nil {
+			break
+		}
+		segments, err := FreeBy(ctx, c, c.InForce.Faults()+1, k.Request.CID(), nil)
+		if err != nil || !slices.ContainsFunc(segments, func(id ident.CID) bool { return left[id] }) {
+			continue // the next refusal names more
+		}
+		for _, id := range segments {
+			if delete(left, id); !known[id] {
+				known[id], all = true, append(all, id)
+			}
+		}
+	}
+	return all
+}

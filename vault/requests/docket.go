@@ -1,0 +1,161 @@
+package requests
+
+import (
+	"cmp"
+	"context"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/poll"
+	"holdfast/vault/releases"
+	"holdfast/vault/replica"
+)
+
+// Desk makes, lists and carries out requests as one of the vault's devices.
+type Desk struct {
+	*replica.Replica
+}
+
+// New returns the Desk of an open vault.
+func New(rep *replica.Replica) *Desk {
+	return &Desk{Replica: rep}
+}
+
+// Cases asks the members what was requested, the newest first, and hands each member
+// what it has not heard yet. What is certified is what this machine has verified, as
+// of the last Sync.
+func (desk *Desk) Cases(ctx context.Context) ([]Case, error) {
+	cases, _, err := desk.CasesHeard(ctx)
+	return cases, err
+}
+
+// CasesHeard is Cases, and says how many members have answered: with too few there may be
+// requests that none of them knows, and a warning says so.
+func (desk *Desk) CasesHeard(ctx context.Context) ([]Case, poll.Standing, error) {
+	cases, st, err := Docket(ctx, desk.Council(), desk.Releases)
+	if err == nil && st.Freshness == ledger.FreshUnknown {
+		desk.Warn("only %d of %d members answered: there may be requests that they do not know", st.Answers, st.Members)
+	}
+	return cases, st, err
+}
+
+// Docket is cases with what was verified of releases, and everything spread.
+func Docket(ctx context.Context, c poll.Council, r *releases.Set) ([]Case, poll.Standing, error) {
+	cases, st, err := Collect(ctx, c)
+	if err != nil {
+		return nil, st, err
+	}
+	cases = append(cases, unheard(c, r, cases)...)
+	for i := range cases {
+		settle(r, &cases[i])
+	}
+	spread(ctx, c, r, cases)
+	return cases, st, nil
+}
+
+// unheard returns the requests that no member has shown and of which a release was taken back, or may
+// still be: of many released requests members show the newest, as far as the line does for them. Here
+// certificates prove them.
+func unheard(c poll.Council, r *releases.Set, heard []Case) (out []Case) {
+	known := map[ident.CID]bool{}
+	for _, k := range heard {
+		known[k.Request.CID()] = true
+	}
+	for _, one := range r.Certs {
+		id := one.Content.Request
+		if known[id] || one.Worth.Refused || !one.TakenBack() && c.Now().Sub(one.Certified) > ledger.MostTrash {
+			continue
+		}
+		known[id] = true
+		if request, err := ledger.VerifyRequest(r.Requests[id], one.Content.Vault); err == nil {
+			out = append(out, Case{Request: request, Members: len(c.InForce.Members), Quorum: c.Quorum()})
+		}
+	}
+	slices.SortFunc(out, func(a, b Case) int {
+		return cmp.Or(cmp.Compare(b.Request.Clock, a.Request.Clock), a.Request.CID().Compare(b.Request.CID()))
+	})
+	return out
+}
+
+// handReleases hands a member the certificates of a case that it has answered without.
+func handReleases(ctx context.Context, c poll.Council, m ledger.Member, r *releases.Set, k Case) {
+	held := k.Papers.held[m.Node]
+	if held == nil {
+		return
+	}
+	for id, one := range r.Certs {
+		if one.Content.Request != k.Request.CID() || slices.Contains(held.Undone, id) {
+			continue
+		}
+		if !slices.Contains(held.Releases, id) && c.Member(m).Release(ctx, c.InForce.ID(), one.Cert) != nil {
+			continue // the next view shows that it is missing
+		}
+		if one.Undo != nil {
+			c.Member(m).Undone(ctx, c.InForce.ID(), one.Undo)
+		}
+	}
+}
+
+// OpenCases returns the cases that can still come to something.
+func (desk *Desk) OpenCases(ctx context.Context) ([]Case, error) {
+	cases, err := desk.Cases(ctx)
+	return slices.DeleteFunc(cases, func(k Case) bool { return !k.State.Open() }), err
+}
+
+// Case finds one by the beginning of its request's name.
+func (desk *Desk) Case(ctx context.Context, ref string) (Case, error) {
+	cases, err := desk.Cases(ctx)
+	if err != nil {
+		return Case{}, err
+	}
+	return Find(cases, ref)
+}
+
+// settle lets certificates decide: a member's word does not.
+func settle(r *releases.Set, k *Case) {
+	for id, c := range r.Certs {
+		if c.Content.Request != k.Request.CID() || c.Worth.Refused {
+			continue
+		}
+		k.Segments += len(c.Content.Segments)
+		if c.TakenBack() {
+			k.State, k.Why = ledger.StateUndone, "its release was taken back"
+			continue
+		}
+		k.Releases = append(k.Releases, id)
+		if k.State != ledger.StateUndone {
+			k.State, k.Why = ledger.StateCertified, ""
+		}
+	}
+	if k.State == ledger.StateCertified && len(k.Releases) == 0 {
+		k.State = ledger.StatePassed // until its certificate is here
+	}
+}
+
+// CarryOut drives a request that has passed to its end, and takes in what came of it.
+func (desk *Desk) CarryOut(ctx context.Context, k Case) (Carried, error) {
+	out, err := CarryOut(ctx, desk.Council(), k)
+	desk.SyncReleases(ctx)
+	return out, err
+}
+
+// Opine approves or vetoes a request. The zero key stands for this device, which has a
+// say only where there are no guardians. It returns how many members keep the opinion.
+func (desk *Desk) Opine(ctx context.Context, k Case, stance ledger.Stance, key ident.PrivateKey) (int, error) {
+	return Opine(ctx, desk.Council(), k, stance, desk.keyOr(key))
+}
+
+// Undo takes a case's certified releases back, and returns how many.
+func (desk *Desk) Undo(ctx context.Context, k Case, key ident.PrivateKey) (int, error) {
+	n, err := Undo(ctx, desk.Council(), k, desk.keyOr(key))
+	desk.SyncReleases(ctx)
+	return n, err
+}
+
+func (desk *Desk) keyOr(key ident.PrivateKey) ident.PrivateKey {
+	if key.IsZero() {
+		return desk.Profile.Device
+	}
+	return key
+}

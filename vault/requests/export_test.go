@@ -1,0 +1,3 @@
+package requests
+
+var ReleaseSegments = releaseSegments

@@ -1,0 +1,134 @@
+package requests
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/vault/catalog"
+	"holdfast/vault/poll"
+)
+
+// What can be wrong with the name of a request.
+var (
+	ErrNoRequest    = errors.New("no such request")
+	ErrManyRequests = errors.New("several requests begin with that")
+	// ErrNothingReleased says that there is nothing to take back.
+	ErrNothingReleased = errors.New("nothing was released")
+	// ErrNoSay says that a key is none that is asked about a request.
+	ErrNoSay = errors.New("this key has no say in it")
+)
+
+// Find finds one case by the beginning of its request's name.
+func Find(cases []Case, ref string) (Case, error) {
+	ref = typed.Ref(ref)
+	if len(ref) < catalog.MinPrefix {
+		return Case{}, fmt.Errorf("%w: %q is shorter than %d digits", ErrNoRequest, ref, catalog.MinPrefix)
+	}
+	var found []Case
+	for _, k := range cases {
+		if strings.HasPrefix(k.ID(), ref) {
+			found = append(found, k)
+		}
+	}
+	switch len(found) {
+	case 0:
+		return Case{}, fmt.Errorf("%w: %s", ErrNoRequest, ref)
+	case 1:
+		return found[0], nil
+	}
+	return Case{}, fmt.Errorf("%w: %s", ErrManyRequests, ref)
+}
+
+// ID is the name by which people call the request.
+func (k Case) ID() string { return k.Request.CID().Hex() }
+
+// Successor returns the charter that a request is for, if it may follow the one in force.
+func (k Case) Successor(now ledger.Charter) (ledger.Charter, bool) {
+	if k.Request.Kind != ledger.RequestCharter {
+		return ledger.Charter{}, false
+	}
+	next, err := ledger.VerifyNextCharter(k.Papers.Successor, now)
+	return next, err == nil
+}
+
+// Opine signs an approval or a veto and gives it to all members. It returns how many
+// keep it.
+func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, key ident.PrivateKey) (int, error) {
+	if err := ledger.CheckVoice(c, stance, key.Public(), c.Now()); err != nil {
+		return 0, fmt.Errorf("%s request %.8s: %w: %w", stance, k.ID(), ErrNoSay, err)
+	}
+	signed, err := ledger.SignOpinion(key, stance, ledger.Opinion{
+		Vault: k.Request.Vault, Charter: k.Request.Charter, Request: k.Request.CID(), Clock: ledger.Millis(c.Now()),
+	})
+	if err != nil {
+		return 0, err
+	}
+	kept, err := c.Tell(ctx, func(ctx context.Context, m poll.Seat) error {
+		return m.Opine(ctx, c.InForce.ID(), stance, signed)
+	})
+	if err != nil {
+		return kept, fmt.Errorf("%s request %.8s: %w", stance, k.ID(), err)
+	}
+	return kept, nil
+}
+
+// Undo takes a case's certified releases back, and returns how many: a quorum has to
+// say so, and each member says it only in time.
+func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (int, error) {
+	if err := ledger.CheckUndoer(c, key.Public(), c.Now()); err != nil {
+		return 0, fmt.Errorf("take back a release: %w: %w", ErrNoSay, err)
+	}
+	if len(k.Releases) == 0 {
+		return 0, fmt.Errorf("request %.8s: %w: it is %s", k.ID(), ErrNothingReleased, k.State)
+	}
+	done := 0
+	for _, release := range slices.SortedFunc(slices.Values(k.Releases), ident.CID.Compare) {
+		if err := undoOne(ctx, c, release, key); err != nil {
+			return done, fmt.Errorf("take back release %.8s: %w", release.Hex(), err)
+		}
+		done++
+	}
+	return done, nil
+}
+
+func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.PrivateKey) error {
+	signed, err := ledger.SignUndo(key, ledger.Undo{
+		Vault: c.InForce.ID(), Charter: c.InForce.CID(), Release: release, Clock: ledger.Millis(c.Now()),
+	})
+	if err != nil {
+		return err
+	}
+	answers := poll.Gather(ctx, c.InForce.Members, poll.Wait{Enough: len(c.InForce.Members), Limit: poll.AskLimit},
+		func(ctx context.Context, m ledger.Member) (ident.Signed, error) {
+			word, err := c.Member(m).Undo(ctx, c.InForce.ID(), signed)
+			if err != nil {
+				return word, err
+			}
+			w, err := ledger.VerifyUndone(word, c.InForce, release)
+			if err == nil && w.Operator != m.Operator {
+				err = poll.ErrFork
+			}
+			return word, err
+		})
+	var words []ident.Signed
+	for _, a := range answers {
+		if a.Err == nil {
+			words = append(words, a.Value)
+		}
+	}
+	if len(words) < c.Quorum() {
+		return poll.TooFew(answers, len(words), c.Quorum())
+	}
+	cert, _, err := ledger.NewUndoCertificate(release, words, c.InForce)
+	if err != nil {
+		return err
+	}
+	_, err = c.Tell(ctx, func(ctx context.Context, m poll.Seat) error { return m.Undone(ctx, c.InForce.ID(), cert) })
+	return err
+}

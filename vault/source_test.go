@@ -1,0 +1,34 @@
+package vault
+
+import (
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/local"
+	"holdfast/vault/replica"
+	"holdfast/vault/snapshot"
+)
+
+// Only what a machine calls itself may be another name of the same machine.
+func TestWhoseNameAHostIs(t *testing.T) {
+	s := newSession(&replica.Replica{Options: local.Options{Now: time.Now}, Profile: local.Profile{Device: ident.NewPrivateKey([32]byte{1})}})
+	for _, host := range []string{"", "db"} {
+		snap, _, err := s.describe(Backup{Paths: []string{"/srv"}, Host: host})
+		if err != nil || snap.Host == "" || snap.OwnName != (host == "") {
+			t.Errorf("--host %q: host %q, its own name: %v, %v", host, snap.Host, snap.OwnName, err)
+		}
+	}
+}
+
+// A list of files is another source than the folder that it names, and than another list in it.
+func TestSourceOfList(t *testing.T) {
+	id := func(given ...string) [16]byte {
+		c := &commit{Session: newSession(&replica.Replica{}), common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/srv")}}, given: given}
+		c.common.Within = given[0] != "/srv"
+		return c.source()
+	}
+	if folder, a, b := id("/srv"), id("/srv/1", "/srv/2"), id("/srv/2", "/srv/3"); folder == a || a == b || a != id("/srv/2", "/srv/1") {
+		t.Error("members would let go of a folder for lists of its files, or of a list for another one")
+	}
+}

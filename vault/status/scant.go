@@ -1,0 +1,48 @@
+package status
+
+import (
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+)
+
+// This file holds the rules of when all that a holder has counts as lost for a status, or is
+// taken off the margin, although it answers.
+//
+// SPEC: judge the holder as a whole: what is not shown counts as lost, in status as well.
+// A few random groups stand for all others: of one that cannot show a quarter of them nobody
+// knows which of the rest it has.
+
+// scantPart is the part of the groups that a holder must not fail to show: one in so many.
+const scantPart = 4
+
+// scant reports whether a holder has shown too little of what its inventory lists. One
+// failure is an accident; who was asked for every shard has shown exactly what is there.
+func (r roll) scant() bool {
+	return r.err == nil && r.unshown > 1 && scantPart*r.unshown > r.proved+r.unshown && int64(r.asked) < r.shards
+}
+
+// hasFailed reports whether f+1 members have found that a node has failed as a whole.
+func (insp *Inspector) hasFailed(reports []ledger.AuditReport, node ident.PublicKey) bool {
+	return ledger.HasFailed(reports, node, len(insp.Charter().Members))
+}
+
+// doubted reports whether a holder that has not failed as a whole could not show something
+// that its inventory lists, now or to the members, who know of so many missing shards. Then
+// nobody knows which of the shards that it was not asked for it has. Who was asked for every
+// shard has shown exactly what is there.
+func (r roll) doubted(known int64) bool {
+	if r.err != nil {
+		return false
+	}
+	return r.unshown > 0 && int64(r.asked) < r.shards || known > int64(len(distinct(r.missing)))
+}
+
+// admitted are the shards that a holder's inventory says it does not have.
+func (r roll) admitted() map[custody.Shard]bool {
+	all := make(map[custody.Shard]bool, len(r.missing))
+	for _, shard := range r.missing {
+		all[shard] = true
+	}
+	return all
+}

@@ -1,0 +1,326 @@
+package status
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/p2p"
+	"holdfast/vault/catalog"
+	"holdfast/vault/holders"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/requests"
+)
+
+// Inspector asks holders and members whether a vault's data is safe.
+type Inspector struct {
+	*replica.Replica
+	catalog  *catalog.Catalog
+	holders  *holders.Selector
+	requests *requests.Desk
+}
+
+// New returns the Inspector of an open vault.
+func New(rep *replica.Replica, c *catalog.Catalog, h *holders.Selector, r *requests.Desk) *Inspector {
+	return &Inspector{Replica: rep, catalog: c, holders: h, requests: r}
+}
+
+// Status says whether every byte is safe, and what could still be lost. It is what the
+// holders have shown when they were asked, held against the ledger; what members' audits
+// have found says how long ago all of it was proved.
+type Status struct {
+	Report     custody.Report // of what has been shown; of its margins all is taken off that a doubted holder has
+	Doubtful   int            // segments of which k shards are left only if doubted holders have what they list
+	Withstands int            // operators that may be lost besides, whichever they are; -1: not now
+	Nodes      int            // nodes that may be, the same way
+	Alone      []Alone        // what the loss of one party alone would do besides: node, operator, zone
+	Effective  custody.Effective
+	Law        []string // who holds more of a segment than may be lost, a line each: the first ones
+	LawCount   int      // of all such segments and parties
+	Holders    []HolderStatus
+	Unplaced   int64          // shards that nobody was ever given
+	Repairing  int64          // shards that most members know to be missing, or with somebody who is gone
+	Asked      time.Time      // when the holders were
+	Members    int            // whose audits were heard
+	Believable int            // that have to speak of a holder before its State, Proof and Why are said
+	Voters     replica.Voters // who can vote for the next backup
+	Room       holders.Room   // where it could be placed
+
+	Deleted []requests.Deletion // where there were snapshots and every one was deleted: what can be brought back longest is first
+
+	Guardians    []requests.Confirmed // see Session.Confirmations
+	GuardiansErr error                // why no member says what they confirm
+
+	up      []p2p.Node
+	charter ledger.Charter
+}
+
+// AcceptsBackups reports whether enough members vote for the next backup, and enough holders
+// have room for it.
+func (st Status) AcceptsBackups() bool { return st.Voters.Accept() && st.Room.Enough() }
+
+// Alone is the party of its kind whose loss would do most harm.
+type Alone struct {
+	Kind   custody.Domain
+	Name   string
+	Margin int // shards left of the segment that it harms most, minus k
+}
+
+// HolderStatus is one node that must have shards of the vault.
+type HolderStatus struct {
+	Node     ident.PublicKey
+	Operator ident.PublicKey
+	Name     string // of its operator
+	Zone     string
+	Shards   int64
+	Missing  int64 // of these, that it has not shown now
+	Asked    int   // groups of bytes that it was asked for, now
+	Proved   int   // and has sent
+	Lied     int   // and has sent wrong
+	Unshown  int   // groups that it has not sent, of shards that its signed list has
+	Scant    bool  // it answers, and has shown so little, now or to members, that all of it counts as missing
+	Doubted  bool  // it has not shown some of what it lists, now or to members: the margin does without it
+	Err      error // why it has not answered; nil if it has
+
+	State ledger.HolderState // by the members' audits; empty if too few speak of it
+	Proof time.Time          // it has held everything since before then, by the same; zero for never
+	Why   string             // what keeps its standing from being the best
+	Known int64              // shards that it lacks, by the same
+
+	holder int // its number in the map
+}
+
+// Whole reports whether every shard of every segment is where it must be. Whether the vault
+// is safe is for the Verdict of its Findings to say.
+func (st Status) Whole() bool { return st.Report.Live == st.Report.Shards }
+
+// InTrash reports whether every snapshot was deleted, and some can, or may, still be brought
+// back.
+func (st Status) InTrash() bool {
+	return len(st.Deleted) > 0 && (st.Deleted[0].Unknown || st.Asked.Before(st.Deleted[0].Until))
+}
+
+// allDeleted reports whether every snapshot was deleted. Where none can be brought back and too
+// few members answer to say so, there may be newer ones.
+func (st Status) allDeleted(standing poll.Standing) bool {
+	return st.InTrash() || len(st.Deleted) > 0 && standing.Freshness != ledger.FreshUnknown
+}
+
+// Lied counts the groups of bytes that holders have sent wrong.
+func (st Status) Lied() (n int) {
+	for _, h := range st.Holders {
+		n += h.Lied
+	}
+	return n
+}
+
+// Oldest is the time since when everything is proved by the members' audits; false if a
+// holder was never audited to the end, or fails to prove something today.
+func (st Status) Oldest() (time.Time, bool) {
+	var oldest time.Time
+	for _, h := range st.Holders {
+		if h.Proof.IsZero() || h.Scant || h.Doubted {
+			return time.Time{}, false
+		}
+		if oldest.IsZero() || h.Proof.Before(oldest) {
+			oldest = h.Proof
+		}
+	}
+	return oldest, !oldest.IsZero()
+}
+
+// maxLawLines bounds the list of a Status.
+const maxLawLines = 16
+
+// StatusSamples and AuditSamples are how many groups of bytes a status and an audit ask
+// of each holder. One that has lost a hundredth of what it holds, and says that it has
+// it, is found by 459 with a chance of 99 in 100: 1 - 0.99^459.
+const (
+	StatusSamples = 16
+	AuditSamples  = 459
+)
+
+// Status asks all holders now, each for so many groups of bytes. Sync has to be called
+// before. What cannot be asked counts as lost: nothing is said from memory.
+func (insp *Inspector) Status(ctx context.Context, samples int) (Status, error) {
+	m, err := insp.Custody(ctx)
+	if err != nil {
+		return Status{}, fmt.Errorf("status: %w", err)
+	}
+	var confirmed []requests.Confirmed
+	var guardiansErr error
+	var group sync.WaitGroup
+	group.Go(func() { confirmed, guardiansErr = insp.requests.Confirmations(ctx) })
+	st, loss, err := insp.askHolders(ctx, m, samples)
+	group.Wait()
+	st.Guardians, st.GuardiansErr = confirmed, guardiansErr
+	if err != nil {
+		return st, fmt.Errorf("status: %w", err)
+	}
+	insp.weigh(&st, m, loss)
+	return st, nil
+}
+
+// askHolders asks all holders, and the members for their audits. What is not shown is in the
+// loss; the status has yet to be weighed.
+func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples int) (Status, *custody.Loss, error) {
+	st := Status{Asked: insp.Options.Now(), charter: insp.Charter(), Believable: insp.holders.MinAuditors(), Voters: insp.Voters()}
+	audits := make(chan []ledger.AuditReport, 1)
+	go func() { audits <- insp.holders.AskAudits(ctx) }()
+	up := make(chan []p2p.Node, 1)
+	go func() { up <- insp.holders.NodesUp(ctx) }()
+	rolls, err := insp.rollCall(samples).call(ctx, m)
+	reports := <-audits
+	st.up = <-up
+	st.Room = insp.holders.Room(st.up, nil)
+	if err != nil {
+		return st, nil, err
+	}
+	st.Members = len(reports)
+	if insp.AllDeleted() {
+		st.Deleted = insp.requests.Deletions(ctx)
+	}
+	return st, insp.takeRolls(&st, m, rolls, reports), nil
+}
+
+// takeRolls lists the holders, and returns as a loss what they have not shown.
+func (insp *Inspector) takeRolls(st *Status, m *custody.Map, rolls []roll, reports []ledger.AuditReport) *custody.Loss {
+	loss := m.Loss()
+	for _, r := range rolls {
+		st.Holders = append(st.Holders, insp.holderStatus(m, r, loss, reports))
+	}
+	slices.SortFunc(st.Holders, func(a, b HolderStatus) int {
+		return cmp.Or(cmp.Compare(a.Name, b.Name), a.Node.Compare(b.Node))
+	})
+	return loss
+}
+
+// weigh says what is left after a loss, and what may be lost besides. What doubted holders
+// have is not called lost, and no margin rests on it.
+func (insp *Inspector) weigh(st *Status, m *custody.Map, loss *custody.Loss) {
+	if !slices.ContainsFunc(st.Holders, func(h HolderStatus) bool { return h.Doubted }) {
+		insp.weighLoss(st, m, loss)
+		return
+	}
+	shown, loss := m.Judge(loss), loss.Clone()
+	for _, h := range st.Holders {
+		if h.Doubted {
+			loss.Holder(h.holder)
+		}
+	}
+	insp.weighLoss(st, m, loss)
+	r := &st.Report
+	st.Doubtful = r.LostCount - shown.LostCount
+	r.Lost, r.LostCount, r.LostBytes = shown.Lost, shown.LostCount, shown.LostBytes
+}
+
+// holderStatus takes one holder's answer into the loss.
+func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, reports []ledger.AuditReport) HolderStatus {
+	h := HolderStatus{
+		Node: r.node, Operator: insp.OperatorOf(r.node), Name: insp.NodeName(r.node), Zone: m.Holders()[r.holder].Zone, Shards: r.shards,
+		Asked: r.asked, Proved: r.proved, Lied: r.lied, Unshown: r.unshown, Err: r.err, holder: r.holder,
+		Scant: r.err == nil && (r.scant() || insp.hasFailed(reports, r.node)),
+	}
+	if judged, ok := holders.Audited(reports, r.node, insp.holders.MinAuditors()); ok {
+		h.State, h.Why = judged.State, judged.Why
+		if judged.Proof > 0 {
+			h.Proof = ledger.Time(judged.Proof)
+		}
+		h.Known = judged.Missing
+	}
+	if r.err != nil || h.Scant {
+		loss.Holder(r.holder)
+		h.Missing = r.shards
+		return h
+	}
+	h.Doubted = r.doubted(h.Known)
+	missing := distinct(r.missing)
+	for _, shard := range missing {
+		loss.Shard(shard.Segment, shard.Index)
+	}
+	h.Missing = int64(len(missing))
+	return h
+}
+
+func distinct(shards []custody.Shard) []custody.Shard {
+	seen := map[custody.Shard]bool{}
+	return slices.DeleteFunc(slices.Clone(shards), func(sh custody.Shard) bool {
+		again := seen[sh]
+		seen[sh] = true
+		return again
+	})
+}
+
+// weighLoss says what is left after a loss, and what may be lost besides.
+func (insp *Inspector) weighLoss(st *Status, m *custody.Map, loss *custody.Loss) {
+	var group sync.WaitGroup
+	group.Go(func() { st.Report, st.Nodes = m.Judge(loss), m.WithstandsNodes(loss) })
+	group.Go(func() { st.Effective, st.Alone = m.Effective(), insp.alone(m, loss) })
+	law, count := m.Law(insp.zonesKnown(m), maxLawLines)
+	st.Withstands = m.Withstands(loss)
+	group.Wait()
+	held := int64(0)
+	for _, h := range st.Holders {
+		held += h.Shards
+		if h.State == ledger.HolderGone {
+			h.Known = h.Shards
+		}
+		st.Repairing += h.Known
+	}
+	st.Unplaced = st.Report.Shards - held
+	st.LawCount = count
+	for _, v := range law {
+		st.Law = append(st.Law, insp.violation(m, v))
+	}
+}
+
+// alone names the parties whose loss alone would do most harm besides a loss.
+func (insp *Inspector) alone(m *custody.Map, loss *custody.Loss) (out []Alone) {
+	all := m.Alone(loss)
+	for _, kind := range []custody.Domain{custody.Node, custody.Operator, custody.Zone} {
+		a := all[kind]
+		if a.Holder == custody.Nowhere {
+			continue
+		}
+		out = append(out, Alone{kind, insp.partyName(kind, m.Holders()[a.Holder]), a.Margin})
+	}
+	return out
+}
+
+// partyName is what people call a party of a kind that a holder belongs to.
+func (insp *Inspector) partyName(kind custody.Domain, h custody.Holder) string {
+	switch kind {
+	case custody.Operator:
+		return insp.OperatorName(h.Operator)
+	case custody.Zone:
+		return h.Zone
+	}
+	return h.Node.Short()
+}
+
+// zonesKnown counts the zones in which the vault's members and holders are.
+func (insp *Inspector) zonesKnown(m *custody.Map) int {
+	zones := map[string]bool{}
+	for _, h := range m.Holders() {
+		zones[typed.Place(h.Zone)] = true
+	}
+	for _, member := range insp.Charter().Members {
+		zones[typed.Place(member.Zone)] = true
+	}
+	delete(zones, "")
+	return len(zones)
+}
+
+// violation says in a line who holds too much of a segment.
+func (insp *Inspector) violation(m *custody.Map, v custody.Violation) string {
+	who := insp.partyName(v.Domain, m.Holders()[v.Holder])
+	return fmt.Sprintf("%s %s holds %d shards of segment %.8s, of which %d may be lost", v.Domain, who, v.Shards, v.Segment.Hex(), v.Most)
+}

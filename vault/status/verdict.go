@@ -1,0 +1,87 @@
+package status
+
+import (
+	"holdfast/ledger"
+	"holdfast/vault/poll"
+)
+
+// Verdict answers whether a vault is safe, and if it is not, says what is worst. It is
+// decided here alone: texts, JSON and exit codes of status, check and whatif follow it.
+type Verdict string
+
+// The verdicts, from the worst to the best.
+const (
+	VerdictDeleted   Verdict = "deleted"    // every snapshot was deleted
+	VerdictLost      Verdict = "lost"       // segments cannot be rebuilt from what is shown
+	VerdictWrong     Verdict = "wrong"      // something that is stored does not verify, or cannot be opened
+	VerdictDoubtful  Verdict = "doubtful"   // segments can be rebuilt only with what doubted holders list and may not have
+	VerdictMissing   Verdict = "missing"    // every byte can be read, shards are missing, and the margin is not safe without them
+	VerdictUnknown   Verdict = "unknown"    // what is known is whole, and newer snapshots may exist
+	VerdictNoBackups Verdict = "no_backups" // what is stored is whole, and no more can be added
+	VerdictReduced   Verdict = "reduced"    // shards are missing, and the margin is safe all the same
+	VerdictEmpty     Verdict = "empty"      // nothing was ever stored
+	VerdictSafe      Verdict = "safe"       // every shard is there, the newest snapshot is known, and the next backup is possible
+)
+
+// Safe reports whether every byte is safe. While an operator is away the others bring back
+// what it held, and it is no alarm as long as the margin lasts. A new vault has nothing to
+// lose.
+func (v Verdict) Safe() bool {
+	return v == VerdictSafe || v == VerdictReduced || v == VerdictEmpty
+}
+
+// SafeMargin reports whether a vault's margin is safe if so many more operators may fail: as
+// many as members ask of every new segment. It is the one rule for status, check and whatif,
+// and for the exit code of a backup.
+func SafeMargin(ch ledger.Charter, mayFail int) bool { return mayFail >= ch.Away() }
+
+// Findings are what a verdict rests on.
+type Findings struct {
+	Deleted   bool  // every snapshot was deleted
+	Segments  int   // that there are
+	Shards    int64 // that there have to be
+	Lost      int   // of these, that too few shards are shown of
+	Doubtful  int   // and those that are enough only if doubted holders have what they list
+	Missing   int64 // shards that are not shown, or not proved
+	Margin    bool  // it is safe, without what is missing or doubtful
+	Wrong     int   // things that do not verify, or cannot be opened
+	Freshness ledger.Freshness
+	Accepts   bool // enough members vote for a new entry, and enough holders have room
+}
+
+// Verdict is the one place that decides.
+func (f Findings) Verdict() Verdict {
+	switch {
+	case f.Deleted:
+		return VerdictDeleted
+	case f.Lost > 0:
+		return VerdictLost
+	case f.Wrong > 0:
+		return VerdictWrong
+	case f.Doubtful > 0:
+		return VerdictDoubtful
+	case f.Missing > 0 && f.Margin && f.Accepts && f.Freshness != ledger.FreshUnknown:
+		return VerdictReduced
+	case f.Missing > 0:
+		return VerdictMissing
+	case f.Freshness == ledger.FreshUnknown:
+		return VerdictUnknown
+	case !f.Accepts:
+		return VerdictNoBackups
+	case f.Segments > 0:
+		return VerdictSafe
+	}
+	return VerdictEmpty
+}
+
+// Findings are what the holders have shown, and how sure it is that the newest snapshot is
+// known.
+func (st Status) Findings(standing poll.Standing) Findings {
+	r := st.Report
+	return Findings{
+		Deleted: st.allDeleted(standing), Segments: r.Segments, Shards: r.Shards, Lost: r.LostCount, Doubtful: st.Doubtful, Missing: r.Shards - r.Live, Margin: st.MarginSafe(st.Withstands),
+		Freshness: standing.Freshness, Accepts: st.AcceptsBackups(),
+	}
+}
+
+func (st Status) MarginSafe(mayFail int) bool { return SafeMargin(st.charter, mayFail) }

@@ -1,0 +1,229 @@
+package status
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/vault/catalog"
+	"holdfast/vault/history"
+	"holdfast/vault/replica"
+)
+
+// What can be wrong with the name of a party.
+var (
+	ErrNoParty     = errors.New("nobody of that name holds shards of this vault, or is a member")
+	ErrManyParties = errors.New("several are called that")
+)
+
+// Party is somebody whose loss is imagined: all nodes of an operator, all in a zone, or
+// one node.
+type Party struct {
+	Kind custody.Domain
+	Name string // of an operator also the beginning of the key; of a node that, or a node's key
+}
+
+// ParseParty reads "operator=NAME", "zone=NAME" or "node=KEY".
+func ParseParty(text string) (Party, error) {
+	kind, name, ok := strings.Cut(text, "=")
+	p := Party{custody.Domain(kind), name}
+	if !ok || name == "" {
+		return p, fmt.Errorf("%q is not operator=NAME, zone=NAME or node=KEY", text)
+	}
+	switch p.Kind {
+	case custody.Node, custody.Operator, custody.Zone:
+		return p, nil
+	}
+	return p, fmt.Errorf("%q: there are operators, zones and nodes, and no %q", text, kind)
+}
+
+// String is the form that ParseParty reads.
+func (p Party) String() string { return string(p.Kind) + "=" + p.Name }
+
+// Loss is what would become of a vault.
+type Loss struct {
+	After     Status // with what holders do not show now, and the votes of those that would be lost
+	Nodes     int    // that hold shards, or may, and would be gone
+	Snapshots int    // that there are
+	Broken    []catalog.Snapshot
+}
+
+// Survives reports whether every byte could be read with what was shown.
+func (l Loss) Survives() bool { return l.After.Report.LostCount == 0 && l.After.Doubtful == 0 }
+
+// WhatIf says what would be lost with some parties, besides what holders do not show now.
+// They are asked as for a Status; Sync has to be called before.
+func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error) {
+	m, err := insp.Custody(ctx)
+	if err != nil {
+		return Loss{}, fmt.Errorf("what if: %w", err)
+	}
+	gone := map[int]bool{}
+	for _, p := range parties {
+		numbers, err := insp.partyHolders(m, p)
+		if err != nil {
+			return Loss{}, fmt.Errorf("%s: %w; there are %s", p, err, insp.partiesOf(m, p.Kind))
+		}
+		for _, i := range numbers {
+			gone[i] = true
+		}
+	}
+	st, loss, err := insp.askHolders(ctx, m, StatusSamples)
+	if err != nil {
+		return Loss{}, fmt.Errorf("what if: %w", err)
+	}
+	nodes := map[ident.PublicKey]bool{}
+	for i := range gone {
+		loss.Holder(i)
+		nodes[m.Holders()[i].Node] = true
+	}
+	insp.weigh(&st, m, loss)
+	st.Voters, st.Room = insp.VotersWithout(nodes), insp.holders.Room(st.up, nodes)
+	out := Loss{After: st, Nodes: len(gone)}
+	all, err := insp.catalog.Snapshots(ctx, catalog.Filter{Objects: true})
+	if err != nil {
+		return out, fmt.Errorf("what if: %w", err)
+	}
+	out.Snapshots = len(all)
+	if st.Report.LostCount > 0 {
+		out.Broken, err = insp.brokenBy(ctx, all, m.Lost(loss))
+	}
+	return out, err
+}
+
+// partyHolders returns the holders, by number, that belong to a party.
+func (insp *Inspector) partyHolders(m *custody.Map, p Party) (out []int, err error) {
+	parties := map[string]bool{}
+	for i, h := range m.Holders() {
+		if !insp.belongs(h, p) {
+			continue
+		}
+		out = append(out, i)
+		switch p.Kind {
+		case custody.Operator:
+			parties[h.Operator.String()] = true
+		case custody.Node:
+			parties[h.Node.String()] = true
+		}
+	}
+	switch {
+	case len(out) == 0:
+		return nil, ErrNoParty
+	case len(parties) > 1:
+		return nil, ErrManyParties
+	}
+	return out, nil
+}
+
+func (insp *Inspector) belongs(h custody.Holder, p Party) bool {
+	switch p.Kind {
+	case custody.Operator:
+		return insp.OperatorName(h.Operator) == p.Name || named(h.Operator, p.Name)
+	case custody.Zone:
+		return typed.Place(h.Zone) == typed.Place(p.Name)
+	}
+	return named(h.Node, p.Name)
+}
+
+// named reports whether a text is the beginning of a key, in either form that people see.
+func named(key ident.PublicKey, text string) bool {
+	return len(text) >= replica.MinKeyPrefix && (strings.HasPrefix(key.String(), text) || strings.HasPrefix(key.Short(), text))
+}
+
+// partiesOf lists who there is of a kind.
+func (insp *Inspector) partiesOf(m *custody.Map, kind custody.Domain) string {
+	var names []string
+	for _, h := range m.Holders() {
+		names = append(names, insp.partyName(kind, h))
+	}
+	slices.Sort(names)
+	names = slices.Compact(names)
+	const most = 20
+	if len(names) > most {
+		names = append(names[:most], fmt.Sprintf("%d more", len(names)-most))
+	}
+	return strings.Join(names, ", ")
+}
+
+// brokenBy returns the snapshots that need one of the lost segments.
+func (insp *Inspector) brokenBy(ctx context.Context, all []catalog.Snapshot, lost map[ident.CID]bool) ([]catalog.Snapshot, error) {
+	numbers := insp.numbersOf(lost)
+	resolved := map[ident.CID]ledger.Set{} // the newest of each lane that others may stand on
+	var out []catalog.Snapshot
+	for _, lane := range insp.DeviceLanes() {
+		clear(resolved)
+		for _, snap := range all {
+			if snap.Link.Entry.Lane != lane {
+				continue
+			}
+			set, err := insp.setOf(ctx, snap.Link, resolved)
+			if err != nil {
+				return nil, fmt.Errorf("what snapshot %.8s needs: %w", snap.ID(), err)
+			}
+			if touches(set, numbers) {
+				out = append(out, snap)
+			}
+		}
+	}
+	slices.SortFunc(out, func(a, b catalog.Snapshot) int { return a.Link.Time.Compare(b.Link.Time) })
+	return out, nil
+}
+
+// numbersOf returns the numbers of segments in their lanes.
+func (insp *Inspector) numbersOf(segments map[ident.CID]bool) map[ident.PublicKey]ledger.Spans {
+	out := map[ident.PublicKey]ledger.Spans{}
+	for _, lane := range insp.DeviceLanes() {
+		var numbers []int64
+		for _, l := range insp.History.Lanes[lane] {
+			in := insp.History.Introduced.Entries[l.CID]
+			n := in.First
+			for rows := in.Rows; len(rows) > 0; n++ {
+				var row history.PlacedRow
+				if row, rows = history.NextRow(rows); segments[row.Segment] {
+					numbers = append(numbers, n)
+				}
+			}
+		}
+		out[lane] = ledger.NewSpans(numbers...)
+	}
+	return out
+}
+
+// setOf resolves a snapshot's reference set on those that were resolved before.
+func (insp *Inspector) setOf(ctx context.Context, l history.Link, resolved map[ident.CID]ledger.Set) (ledger.Set, error) {
+	b, err := insp.SnapshotBody(ctx, l)
+	if err != nil {
+		return ledger.Set{}, err
+	}
+	r, err := ledger.ParseRefSet(b.Refs)
+	if err != nil {
+		return ledger.Set{}, err
+	}
+	if len(resolved) > 4*ledger.MaxDeltas {
+		clear(resolved)
+	}
+	base, known := resolved[r.Base]
+	if !r.IsFull() && !known {
+		set, err := insp.ReferenceSet(ctx, l, 0)
+		resolved[l.CID] = set
+		return set, err
+	}
+	set, err := r.Resolve(l.Entry.Lane, l.CID, base)
+	resolved[l.CID] = set
+	return set, err
+}
+
+func touches(set ledger.Set, numbers map[ident.PublicKey]ledger.Spans) bool {
+	for lane, lost := range numbers {
+		if len(set.Numbers(lane).Common(lost)) > 0 {
+			return true
+		}
+	}
+	return false
+}

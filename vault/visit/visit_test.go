@@ -1,0 +1,97 @@
+package visit
+
+import (
+	"context"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/member"
+	"holdfast/vault/news"
+	"holdfast/vault/releases"
+	"holdfast/vault/requests"
+	"holdfast/vault/requests/requeststest"
+)
+
+// One member that shows nonsense does not keep a guardian from seeing requests, and from a veto.
+func TestVisitDespiteALiar(t *testing.T) {
+	b := requeststest.NewChamber(t, 4, 3)
+	old, _ := b.Snapshot("old", 1)
+	b.Request(b.Lane.Key, []ident.CID{old})
+	liar := b.Vault.Members[0].Node.Public()
+	b.Seats[liar] = falseReleases{StoreSeat: b.Seats[liar].(requeststest.StoreSeat), cert: b.Vault.Release(old, old)}
+	v := &Visit{council: b.Council, releases: releases.New("")}
+	if cases, err := v.Cases(t.Context()); err != nil || len(cases) != 1 {
+		t.Errorf("%d cases, %v", len(cases), err)
+	}
+}
+
+// storeLanes is a member's own store, asked for lanes.
+type storeLanes struct{ store *member.Store }
+
+func (s storeLanes) Heads(_ context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
+	return s.store.Heads(vault, nonce)
+}
+
+func (s storeLanes) Links(_ context.Context, vault ident.CID, lane ident.PublicKey, from int64, limit int) ([][]byte, error) {
+	return s.store.Links(vault, lane, from, limit)
+}
+
+// A guardian keeps no lanes, and is told of it all the same when routine expiry takes snapshots of a
+// device that makes none any more. What it takes of one that goes on is no news.
+func TestGuardianHearsOfExpiryOfASilentDevice(t *testing.T) {
+	for _, silent := range []bool{true, false} {
+		b := requeststest.NewChamberOf(t, 4, 0, func(c *ledger.Charter) {
+			c.Retention, c.Cooling, c.Expiry = 0, 0, ledger.Expiry{After: int64(30 * requeststest.Day / time.Second), Newer: 1}
+		})
+		old, _ := b.Snapshot("old", 1)
+		b.Snapshot("newer", 1)
+		b.Now = b.Now.Add(31 * requeststest.Day)
+		if !silent {
+			b.Snapshot("of today", 1)
+		}
+		r := b.Vault.DraftRequest(ledger.RequestExpiry, old)
+		r.Clock = ledger.Millis(b.Now)
+		request, err := ledger.SignRequest(b.Vault.Owner, r)
+		b.Must(err)
+		for _, s := range b.Stores {
+			b.Must(s.Request(b.Vault.ID(), request, ident.Signed{}))
+		}
+		_, err = requests.CarryOut(t.Context(), b.Council, b.WantState(ledger.StatePassed))
+		b.Must(err)
+		chain, err := ledger.NewChain(b.Vault.Signed)
+		b.Must(err)
+		v := &Visit{council: b.Council, chain: chain, releases: releases.New(""), lanes: func(m ledger.Member) laneReader {
+			return storeLanes{b.Seats[m.Node].(requeststest.StoreSeat).Store}
+		}}
+		items, err := v.News(t.Context())
+		told := slices.ContainsFunc(items, func(n news.News) bool { return n.Kind == news.NewsRelease })
+		if err != nil || told != silent {
+			t.Errorf("silent: %v, told: %v, %v", silent, kindsOf(items), err)
+		}
+	}
+}
+
+// falseReleases is a member that shows a release of no charter of the vault.
+type falseReleases struct {
+	requeststest.StoreSeat
+	cert []byte
+}
+
+func (s falseReleases) Released(_ context.Context, _ ident.CID, from int64, _ int) ([][]byte, error) {
+	if from > 1 {
+		return nil, nil
+	}
+	p, err := ledger.Released{Seq: 1, Cert: s.cert}.Encode()
+	return [][]byte{p}, err
+}
+
+func kindsOf(all []news.News) (out []news.NewsKind) {
+	for _, n := range all {
+		out = append(out, n.Kind)
+	}
+	slices.Sort(out)
+	return out
+}
