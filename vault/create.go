@@ -330,8 +330,7 @@ func (n *newVault) keepProfile(signed ident.Signed, nodes []p2p.Node) error {
 	if err := n.home.Reserve(n.Name); err != nil {
 		return err
 	}
-	// Its own first steps are no news to who makes it; all that follows is.
-	return errors.Join(n.home.Save(*p), news.SeenAt(n.home, n.Name).Write(&news.SeenNews{Begun: true, Owner: 1}))
+	return errors.Join(n.home.Save(*p), news.Created(n.home, n.Name))
 }
 
 // publish has every member accept the charter, then enrols the device.

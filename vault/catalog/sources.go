@@ -224,6 +224,7 @@ func (cat *Catalog) Unmatched(ctx context.Context, f Filter) []string {
 	return out
 }
 
+// Texts returns a snapshot's paths as strings.
 func Texts(paths [][]byte) []string {
 	var out []string
 	for _, p := range paths {

@@ -47,6 +47,7 @@ func (fet *Fetcher) locateIn(x *index.Index, segment ident.CID) (object.Location
 	return l, err
 }
 
+// Location returns where a segment was placed, without later moves.
 func Location(seg index.Segment) (object.Location, error) {
 	d, err := erasure.ParseDescriptor(seg.Descriptor)
 	if err != nil {

@@ -12,6 +12,7 @@ import (
 // it pass.
 type PlainSum struct{ h *blake3.Hasher }
 
+// NewPlainSum returns a sum that hashes only if it is wanted.
 func NewPlainSum(wanted bool) PlainSum {
 	if !wanted {
 		return PlainSum{}

@@ -31,10 +31,12 @@ func (fet *Fetcher) Reader(counters *object.Counters) *object.Reader {
 	return fet.ReaderOver(counters, fet.Holder)
 }
 
+// ReaderOver is Reader with another way to reach the holders.
 func (fet *Fetcher) ReaderOver(counters *object.Counters, holder func(ident.PublicKey) shardrpc.Holder) *object.Reader {
 	return object.NewReader(fet.ReaderConfig(counters, holder))
 }
 
+// ReaderConfig is the configuration of ReaderOver, for callers that replace a part of it.
 func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.PublicKey) shardrpc.Holder) object.ReaderConfig {
 	x := fet.Index
 	if fet.Listed != nil {

@@ -50,7 +50,7 @@ func Join(ctx context.Context, h local.Home, j JoinOptions) (Claimed, error) {
 		return out, fmt.Errorf("join vault: %w", err)
 	}
 	// The keys are in the profile now, which is on the disk. What is left of the request by a
-	// crash before this goes with the next one: see joinkeys.go.
+	// crash before this goes with the next one: see local.Home.SweepPending.
 	h.SweepPending(j.Options.WithDefaults())
 	return out, nil
 }

@@ -20,7 +20,7 @@ type Link struct {
 	CID   ident.CID
 	Entry ledger.Entry
 	// Time is the median of the members' clocks. It is zero until the entry's own
-	// certificate has been verified: see proveTime.
+	// certificate has been verified: see replica.Replica.ProveTime.
 	Time time.Time
 }
 
@@ -47,6 +47,7 @@ const (
 	laneName = "lanes"
 )
 
+// New returns an empty history that is cached in dir.
 func New(dir string) *History {
 	return &History{
 		Dir: dir, Lanes: map[ident.PublicKey][]Link{}, SignedGrants: map[ident.PublicKey]ident.Signed{},
@@ -55,6 +56,7 @@ func New(dir string) *History {
 	}
 }
 
+// Enrol records a device's newest grant.
 func (h *History) Enrol(g ledger.Grant, signed ident.Signed) {
 	h.Grants[g.Device], h.SignedGrants[g.Device] = g, signed
 }
@@ -70,8 +72,10 @@ func (h *History) Introduce(entry ident.CID, segs []index.Segment) {
 	}
 }
 
+// Height returns the number of entries in a lane.
 func (h *History) Height(lane ident.PublicKey) int64 { return int64(len(h.Lanes[lane])) }
 
+// Heights returns the height of every lane.
 func (h *History) Heights() map[ident.PublicKey]int64 {
 	out := map[ident.PublicKey]int64{}
 	for lane, links := range h.Lanes {
@@ -100,6 +104,7 @@ func (h *History) Heads() map[ident.PublicKey]Link {
 	return out
 }
 
+// Above returns the links of a lane above a height. The caller must not change them.
 func (h *History) Above(lane ident.PublicKey, height int64) []Link {
 	links := h.Lanes[lane]
 	return links[min(int64(len(links)), height):]
@@ -174,6 +179,7 @@ func (h *History) CachedLanes() []ident.PublicKey {
 	return out
 }
 
+// BodyPath is the cache file of an entry's body.
 func (h *History) BodyPath(l Link) string {
 	return filepath.Join(h.Dir, bodyName, l.Entry.Body.Hex())
 }
@@ -187,6 +193,7 @@ func (h *History) CachedBody(l Link) ([]byte, bool) {
 	return p, true
 }
 
+// CacheBody writes a body to the cache. A failure only costs a download later.
 func (h *History) CacheBody(l Link, p []byte) {
 	path := h.BodyPath(l)
 	if os.MkdirAll(filepath.Dir(path), 0o700) == nil {

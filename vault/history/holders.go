@@ -40,6 +40,7 @@ func (k *Holders) NameOf(operator ident.PublicKey) string {
 	return k.names[operator]
 }
 
+// Get returns what is known of a node; false if no certificate of it was seen.
 func (k *Holders) Get(node ident.PublicKey) (index.Holder, bool) {
 	k.mu.RLock()
 	defer k.mu.RUnlock()

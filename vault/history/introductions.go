@@ -81,7 +81,7 @@ type PlacedRow struct {
 	nodes   []byte // numbers of placementSize bytes
 }
 
-// next cuts the first row off rows, which are whole.
+// NextRow cuts the first row off rows, which are whole.
 func NextRow(rows []byte) (PlacedRow, []byte) {
 	end := segmentRow + int(rows[segmentRow-1])*placementSize
 	return PlacedRow{
@@ -90,6 +90,7 @@ func NextRow(rows []byte) (PlacedRow, []byte) {
 	}, rows[end:]
 }
 
+// Shards returns the n of the segment's code.
 func (r PlacedRow) Shards() int { return len(r.nodes) / placementSize }
 
 // at returns the number of the node that a shard was given to.

@@ -26,6 +26,7 @@ func WriteCache(path string, p []byte) {
 	}
 }
 
+// ReadLimited reads a file, and fails without reading if it is longer than limit bytes.
 func ReadLimited(path string, limit int64) ([]byte, error) {
 	info, err := os.Stat(path)
 	if err != nil {

@@ -10,8 +10,6 @@ import (
 	"holdfast/ledger"
 )
 
-// This file holds the rule whom a merchant dials.
-//
 // SPEC: a backup looks for the operators of its charter and greets nobody else's nodes, about
 // maxGreeted of them. Where their nodes were is remembered, so that only who is not there any
 // more, or has no room, is looked for in the network.
@@ -34,16 +32,19 @@ type Contacts struct {
 	Nodes []Contact `cbor:"nodes"`
 }
 
+// Contact is the address at which a node last answered.
 type Contact struct {
 	Node     ident.PublicKey `cbor:"node"`
 	Operator ident.PublicKey `cbor:"operator"`
 	Addr     string          `cbor:"addr"` // with /p2p/
 }
 
+// ContactsPath is the cache file of a vault's contacts.
 func (h Home) ContactsPath(vault ident.CID) string {
 	return filepath.Join(h.CacheDir(vault), contactsName)
 }
 
+// ReadContacts returns no contacts if the file is missing or damaged.
 func ReadContacts(path string) (c Contacts) {
 	p, err := ReadLimited(path, contactsLimit)
 	if err != nil || wire.DecodeVersion(p, contactsVersion, &c) != nil {
@@ -52,6 +53,7 @@ func ReadContacts(path string) (c Contacts) {
 	return c
 }
 
+// Addrs returns the addresses to dial.
 func (c Contacts) Addrs() (out []string) {
 	for _, n := range c.Nodes {
 		out = append(out, n.Addr)

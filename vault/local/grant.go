@@ -25,6 +25,7 @@ func NewDeviceKeys() (ident.PrivateKey, seal.Identity, error) {
 	return key, id, err
 }
 
+// FirstIdentity is the number of a new vault's identity; each rotation adds one.
 const FirstIdentity = 1
 
 // SignGrant signs what a device may do. A life of 0 never ends.

@@ -27,6 +27,7 @@ type Options struct {
 	Rates p2p.Rates // limits of what is sent and received
 }
 
+// WithDefaults returns o with Now, Log and Warn set.
 func (o Options) WithDefaults() Options {
 	if o.Now == nil {
 		o.Now = time.Now

@@ -32,4 +32,5 @@ func MemberOf(c ledger.Charter) func(ledger.NodeCertificate) bool {
 	}
 }
 
+// AnyNode makes JudgedBy count every node.
 func AnyNode(ledger.NodeCertificate) bool { return true }

@@ -73,6 +73,7 @@ func WhoMayKnow(ctx context.Context, host *p2p.Host, vault ident.CID) ([]p2p.Nod
 	return p2p.Union(nodes, <-members), err
 }
 
+// Close leaves the network.
 func (f Finder) Close() error {
 	f.Client.Close()
 	return f.Host.Close()
@@ -108,7 +109,7 @@ func (f Finder) Chain(ctx context.Context, vault ident.CID, nodes []p2p.Node) (l
 	return chain, nil
 }
 
-// AskNodes asks all nodes at once. Beside is as in quorumWait.
+// AskNodes asks all nodes at once. Beside is as in poll.Wait.
 func AskNodes[T any](ctx context.Context, nodes []p2p.Node, beside int, question func(ctx context.Context, node ident.PublicKey) (T, error)) []poll.Answer[T] {
 	var asked []ledger.Member
 	for _, n := range nodes {

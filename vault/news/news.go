@@ -171,7 +171,7 @@ func (c Chronicle) trash(charter ident.CID) time.Duration {
 // News lists what has happened in the vault, as of the last Sync and of these cases, and has
 // not been seen on this machine: see Seen. What can still be stopped comes first.
 func (feed *Feed) News(ctx context.Context, cases []requests.Case) ([]News, error) {
-	all, err := SeenAt(feed.Home, feed.Profile.Name).Unseen(feed.everything(cases))
+	all, err := seenAt(feed.Home, feed.Profile.Name).Unseen(feed.everything(cases))
 	feed.date(ctx, all)
 	return all, err
 }
@@ -184,7 +184,7 @@ func (feed *Feed) AllNews(ctx context.Context, cases []requests.Case) []News {
 }
 
 // Seen notes that a person has seen news on this machine.
-func (feed *Feed) Seen(news []News) error { return SeenAt(feed.Home, feed.Profile.Name).Add(news) }
+func (feed *Feed) Seen(news []News) error { return seenAt(feed.Home, feed.Profile.Name).Add(news) }
 
 func (feed *Feed) everything(cases []requests.Case) []News {
 	return Chronicle{

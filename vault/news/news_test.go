@@ -55,7 +55,7 @@ func TestNewsAreToldUntilSeen(t *testing.T) {
 	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	release := ident.SumRaw([]byte("release"))
 	file := SeenFile(filepath.Join(t.TempDir(), "deeper", "seen"))
-	if err := file.Write(&SeenNews{Begun: true}); err != nil {
+	if err := file.write(&seenNews{Begun: true}); err != nil {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {
@@ -128,7 +128,7 @@ func TestNothingUnseenIsLost(t *testing.T) {
 	all := told(ledger.StateCooling, start).News()
 	path := filepath.Join(t.TempDir(), "seen")
 	file := SeenFile(path)
-	if err := file.Write(&SeenNews{Begun: true}); err != nil {
+	if err := file.write(&seenNews{Begun: true}); err != nil {
 		t.Fatal(err)
 	}
 	newest := slices.IndexFunc(all, func(n News) bool { return n.Kind == NewsRevoked })

@@ -15,9 +15,9 @@ import (
 	"holdfast/vault/local"
 )
 
-// SeenNews is what people have seen on this machine. It is no cache: it stands beside the
+// seenNews is what people have seen on this machine. It is no cache: it stands beside the
 // profile.
-type SeenNews struct {
+type seenNews struct {
 	V      int64    `cbor:"v"`
 	Begun  bool     `cbor:"begun"`            // the vault was looked at before
 	Owner  int64    `cbor:"owner"`            // height in the owner's lane to which a vault was made here
@@ -32,12 +32,12 @@ const (
 	seenLimit   = 64 << 20
 )
 
-func (s *SeenNews) has(n News) bool {
+func (s *seenNews) has(n News) bool {
 	_, found := slices.BinarySearch(s.News, n.ID)
 	return found || n.place > 0 && n.place <= s.Owner
 }
 
-func (s *SeenNews) add(news []News) {
+func (s *seenNews) add(news []News) {
 	for _, n := range news {
 		s.News = append(s.News, n.ID)
 	}
@@ -48,9 +48,15 @@ func (s *SeenNews) add(news []News) {
 // SeenFile is where a machine keeps which news people have seen, or a program has passed on.
 type SeenFile string
 
-// SeenAt is what people have seen of a vault at this machine.
-func SeenAt(h local.Home, name string) SeenFile {
+// seenAt is what people have seen of a vault at this machine.
+func seenAt(h local.Home, name string) SeenFile {
 	return SeenFile(filepath.Join(h.VaultDir(name), seenName))
+}
+
+// Created notes that a vault was made on this machine: its first enrolment is no news here, and
+// everything after it is.
+func Created(h local.Home, name string) error {
+	return seenAt(h, name).write(&seenNews{Begun: true, Owner: 1})
 }
 
 // Watched is what a watch over a vault has passed on. No profile is needed for it.
@@ -63,7 +69,7 @@ func Watched(h local.Home, vault ident.CID) SeenFile {
 func (f SeenFile) Way(name string) (SeenFile, error) {
 	way := f + SeenFile("-"+ident.SumRaw([]byte(name)).Hex()[:16])
 	if _, err := os.Stat(string(way)); errors.Is(err, os.ErrNotExist) {
-		return way, way.Write(f.read())
+		return way, way.write(f.read())
 	}
 	return way, nil
 }
@@ -75,7 +81,7 @@ func (f SeenFile) Unseen(all []News) (news []News, err error) {
 	if !seen.Begun {
 		seen.Begun = true
 		seen.add(slices.DeleteFunc(slices.Clone(all), func(n News) bool { return n.Open }))
-		err = f.Write(seen)
+		err = f.write(seen)
 	}
 	return slices.DeleteFunc(slices.Clone(all), seen.has), err
 }
@@ -87,18 +93,18 @@ func (f SeenFile) Add(news []News) error {
 	if seen.add(news); len(seen.News) == before {
 		return nil
 	}
-	return f.Write(seen)
+	return f.write(seen)
 }
 
 // Looked notes when a watch has seen the vault.
 func (f SeenFile) Looked(now time.Time) error {
-	return f.change(func(s *SeenNews) { s.Looked = ledger.Millis(now) })
+	return f.change(func(s *seenNews) { s.Looked = ledger.Millis(now) })
 }
 
 // Blind returns since when a watch has not seen the vault, if that is so long ago and was not
 // told for as long; else the zero time. A watch begins with its first question.
 func (f SeenFile) Blind(now time.Time, after time.Duration) (since time.Time, err error) {
-	err = f.change(func(s *SeenNews) {
+	err = f.change(func(s *seenNews) {
 		if s.Looked == 0 || s.Looked > ledger.Millis(now) { // the clock was ahead
 			s.Looked = ledger.Millis(now)
 		}
@@ -112,34 +118,34 @@ func (f SeenFile) Blind(now time.Time, after time.Duration) (since time.Time, er
 
 // ToldBlind notes that it was told.
 func (f SeenFile) ToldBlind(now time.Time) error {
-	return f.change(func(s *SeenNews) { s.Blind = ledger.Millis(now) })
+	return f.change(func(s *seenNews) { s.Blind = ledger.Millis(now) })
 }
 
 // change writes the file anew if f changes it.
-func (f SeenFile) change(do func(*SeenNews)) error {
+func (f SeenFile) change(do func(*seenNews)) error {
 	seen := f.read()
 	was := *seen
 	if do(seen); was.Looked == seen.Looked && was.Blind == seen.Blind {
 		return nil
 	}
-	return f.Write(seen)
+	return f.write(seen)
 }
 
 // read returns what the file holds. Of one that cannot be read, only that there was one: what was
 // seen is told again then, and nothing is missed.
-func (f SeenFile) read() *SeenNews {
+func (f SeenFile) read() *seenNews {
 	p, err := local.ReadLimited(string(f), seenLimit)
 	if errors.Is(err, os.ErrNotExist) {
-		return &SeenNews{}
+		return &seenNews{}
 	}
-	var s SeenNews
+	var s seenNews
 	if err != nil || wire.DecodeVersion(p, seenVersion, &s) != nil {
-		return &SeenNews{Begun: true}
+		return &seenNews{Begun: true}
 	}
 	return &s
 }
 
-func (f SeenFile) Write(s *SeenNews) error {
+func (f SeenFile) write(s *seenNews) error {
 	s.V = seenVersion
 	if s.News == nil {
 		s.News = []string{}

@@ -39,6 +39,7 @@ func (c Council) Grant(device ident.PublicKey) (g ledger.Grant, enrolled, revoke
 	return c.Grants(device)
 }
 
+// Quorum is the number of members that a decision needs.
 func (c Council) Quorum() int { return c.InForce.Quorum() }
 
 // Patience is how long members are waited for at the beginning of a command. Whether a vault

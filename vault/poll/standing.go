@@ -7,6 +7,7 @@ import (
 	"holdfast/ledger"
 )
 
+// Standing says how fresh a view is that so many members have answered for.
 func (c Council) Standing(answers int) Standing {
 	n := len(c.InForce.Members)
 	return Standing{Answers: answers, Members: n, Freshness: ledger.Judge(n, answers)}

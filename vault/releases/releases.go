@@ -43,6 +43,7 @@ type Release struct {
 	beyond  bool        // one of them came after its charter
 }
 
+// New returns an empty set that Load and Save keep in dir.
 func New(dir string) *Set {
 	return &Set{
 		path: filepath.Join(dir, releasesName), seen: map[ident.PublicKey]int64{}, Certs: map[ident.CID]*Release{},

@@ -39,6 +39,7 @@ type Draft struct {
 
 const draftName = "draft"
 
+// DraftPath is the file that holds an entry from before its first vote until it is final.
 func (rep *Replica) DraftPath() string {
 	return filepath.Join(rep.Home.VaultDir(rep.Profile.Name), draftName)
 }
@@ -192,6 +193,7 @@ func (rep *Replica) KeepDraft(d Draft) error {
 	return atomicfile.WriteFile(rep.DraftPath(), data, 0o600)
 }
 
+// DropDraft removes the draft, if there is one.
 func (rep *Replica) DropDraft() error {
 	if err := os.Remove(rep.DraftPath()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		return err

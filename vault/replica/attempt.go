@@ -233,7 +233,7 @@ func (o *offering) become(ctx context.Context, entry ident.CID, reports []ledger
 func (o *offering) prove(ctx context.Context, why error) ([]ident.Signed, error) {
 	s := o.rep
 	below, ok := s.History.Head(o.entry.Lane)
-	// The electorate of a rescue proves nothing by ordinary votes: see decideAgain.
+	// The electorate of a rescue proves nothing by ordinary votes: see DecideAgain.
 	if !ok || below.CID != o.entry.Prev || o.entry.Kind == ledger.KindRescue {
 		return nil, why
 	}

@@ -82,7 +82,7 @@ func (rep *Replica) DeviceLanes() []ident.PublicKey {
 	return out
 }
 
-// Devices lists who may do what, as of the last Sync.
+// Device is an enrolled device, as of the last Sync.
 type Device struct {
 	Grant   ledger.Grant
 	Revoked bool

@@ -2,12 +2,14 @@ package replica
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/local"
+	"holdfast/vault/lookup"
 )
 
 // takeEnrolment brings this machine's profile up to what the owner's lane says of it:
@@ -121,4 +123,23 @@ func (rep *Replica) revokedBy(members int) error {
 		return nil
 	}
 	return fmt.Errorf("%w: %w", ErrNoRight, ledger.ErrRevoked)
+}
+
+// ErrNoRight says that the device's grant does not cover what was asked.
+var ErrNoRight = errors.New("this device has no right to do that")
+
+// CheckRead fails on a device that may only add.
+func (rep *Replica) CheckRead() error {
+	if len(rep.Profile.Identities) == 0 {
+		return fmt.Errorf("%w: it may add and not read", ErrNoRight)
+	}
+	return rep.CheckGrant()
+}
+
+// CheckWords returns lookup.ErrWrongWords unless the words derive the vault's owner key.
+func (rep *Replica) CheckWords(e seal.Entropy) error {
+	if e.OwnerKey().Public() != rep.charter.Owner {
+		return fmt.Errorf("%w: they are not those of this vault", lookup.ErrWrongWords)
+	}
+	return nil
 }

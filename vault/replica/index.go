@@ -74,6 +74,7 @@ func (rep *Replica) openIndex() *index.Index {
 	return index.Mem(rep.Device())
 }
 
+// IndexConfig describes this device's index, with the key that authenticates its records.
 func (rep *Replica) IndexConfig() index.Config {
 	seed := rep.Profile.Device.Seed()
 	c := index.Config{Dir: rep.Home.Cache, Vault: rep.vault, Lane: rep.Device()}

@@ -115,7 +115,7 @@ func (l *Line) Away() time.Duration {
 	return max(time.Since(l.since), 1)
 }
 
-// ObjectLine is the session's; nil where a test has none.
+// ObjectLine returns the line for readers and writers; nil without a network.
 func (rep *Replica) ObjectLine() object.Line {
 	if rep.Line == nil {
 		return nil

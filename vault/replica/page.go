@@ -14,7 +14,7 @@ import (
 // as the cache has them. What a device has added is verified by the newest certificate
 // among them and the hashes that lead down from it to the head that is known: members
 // vote for nothing that does not follow what is decided. The certificates below are not
-// looked at: all that they say besides is when, and that is for proveTime. The owner's
+// looked at: all that they say besides is when, and that is for ProveTime. The owner's
 // lane, which decides whose the others are, is verified link by link; so is a page that
 // does not hang together, as far as it does.
 func (rep *Replica) takePage(ctx context.Context, lane ident.PublicKey, page [][]byte, from *ledger.Member) error {

@@ -50,7 +50,7 @@ func (rep *Replica) SegmentsOf(l history.Link, b ledger.SnapshotBody, first int6
 
 // Numbered is a lane's segments by their numbers, as its entries introduce them, with
 // their shards where they are now.
-// What loadIndex returns is without descriptors; these are in the index.
+// Segments from IntroducedBy are without descriptors; these are in the index.
 type Numbered struct {
 	Segments []index.Segment
 	Metas    map[ident.CID]ident.CID // entry -> its metadata segment

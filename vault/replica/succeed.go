@@ -165,6 +165,7 @@ func (rep *Replica) hand(ctx context.Context, m ledger.Member, link ledger.Link)
 	return rep.Adopt(ctx, m, link)
 }
 
+// Adopt hands a member a certified link with its body.
 func (rep *Replica) Adopt(ctx context.Context, m ledger.Member, link ledger.Link) error {
 	body := link.Body
 	link.Body = nil

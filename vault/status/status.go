@@ -56,7 +56,7 @@ type Status struct {
 
 	Deleted []requests.Deletion // where there were snapshots and every one was deleted: what can be brought back longest is first
 
-	Guardians    []requests.Confirmed // see Session.Confirmations
+	Guardians    []requests.Confirmed // see requests.Confirmations
 	GuardiansErr error                // why no member says what they confirm
 
 	up      []p2p.Node

@@ -84,4 +84,5 @@ func (st Status) Findings(standing poll.Standing) Findings {
 	}
 }
 
+// MarginSafe is SafeMargin for the charter that the status was made under.
 func (st Status) MarginSafe(mayFail int) bool { return SafeMargin(st.charter, mayFail) }

@@ -30,8 +30,10 @@ type Chamber struct {
 	Seats     map[ident.PublicKey]poll.Seat // by the members' nodes
 }
 
+// Day is the unit of the waiting times.
 const Day = 24 * time.Hour
 
+// NewChamber has the default waiting times.
 func NewChamber(t *testing.T, members, guardians int) *Chamber {
 	t.Helper()
 	return NewChamberOf(t, members, guardians, func(*ledger.Charter) {})
@@ -43,6 +45,7 @@ func NewQuickChamber(t *testing.T, members int) *Chamber {
 	return NewChamberOf(t, members, 0, func(c *ledger.Charter) { c.Retention, c.Cooling = 0, 0 })
 }
 
+// NewChamberOf lets terms change the charter before it is signed.
 func NewChamberOf(t *testing.T, members, guardians int, terms func(*ledger.Charter)) *Chamber {
 	t.Helper()
 	b := &Chamber{T: t, Vault: ledgertest.NewVault("chamber", members), Now: ledgertest.Start(), Seats: map[ident.PublicKey]poll.Seat{}}
@@ -92,6 +95,7 @@ func (b *Chamber) charter(guardians int, terms func(*ledger.Charter)) {
 	b.Must(err)
 }
 
+// Must ends the test on an error.
 func (b *Chamber) Must(err error) {
 	b.T.Helper()
 	if err != nil {
@@ -137,6 +141,7 @@ func (b *Chamber) Draft(tag string, segments int, refers ...int64) (ledgertest.S
 	return b.Lane.Finish(c), ids
 }
 
+// Snapshot certifies a Draft at all members.
 func (b *Chamber) Snapshot(tag string, segments int, refers ...int64) (entry ident.CID, ids []ident.CID) {
 	b.T.Helper()
 	step, ids := b.Draft(tag, segments, refers...)
@@ -185,6 +190,7 @@ func (b *Chamber) Unspread() requests.Case {
 	return cases[0]
 }
 
+// WantState returns the only case, which must be in a state.
 func (b *Chamber) WantState(want ledger.CaseState) requests.Case {
 	b.T.Helper()
 	k := b.Only()
@@ -232,11 +238,13 @@ func (b *Chamber) Take(r *releases.Set, i int) {
 	}
 }
 
+// SameSet compares two lists without regard to order.
 func SameSet(a, b []ident.CID) bool {
 	sort := func(list []ident.CID) []ident.CID { return slices.SortedFunc(slices.Values(list), ident.CID.Compare) }
 	return slices.Equal(sort(a), sort(b))
 }
 
+// Charters finds the charter of the chamber, and no other.
 func (b *Chamber) Charters() releases.CharterBy {
 	return func(id ident.CID) (ledger.Charter, bool) { return b.Vault.Charter, id == b.Vault.Charter.CID() }
 }

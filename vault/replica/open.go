@@ -1,0 +1,123 @@
+package replica
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/rpc"
+	"holdfast/p2p/shardrpc"
+	"holdfast/vault/history"
+	"holdfast/vault/local"
+	"holdfast/vault/releases"
+)
+
+// Open opens the vault that this machine calls name. It speaks to nobody yet but the
+// bootstrap addresses; Sync does.
+func Open(ctx context.Context, h local.Home, name string, o local.Options) (*Replica, error) {
+	p, err := h.Load(name)
+	if err != nil {
+		return nil, err
+	}
+	var unlock func()
+	if o.Adds {
+		if unlock, err = h.Lock(ctx, name, o); err != nil {
+			return nil, err
+		}
+	}
+	rep, err := Connect(ctx, h, p, o)
+	if err != nil {
+		if unlock != nil {
+			unlock()
+		}
+		return nil, fmt.Errorf("open vault %s: %w", name, err)
+	}
+	rep.unlock = unlock
+	return rep, nil
+}
+
+// New returns an empty replica of the vault that a chain of charters describes. It has no network
+// and no index; Connect adds both.
+func New(h local.Home, p local.Profile, chain ledger.Chain, o local.Options) *Replica {
+	rep := &Replica{
+		Home: h, Profile: p, Options: o.WithDefaults(), chain: chain, charter: chain.Current(), vault: chain.ID(),
+		begun: map[ident.PublicKey]begunHeight{}, proofs: map[ident.CID][]ident.Signed{},
+	}
+	rep.clock = newClock(rep.Options.Now)
+	rep.Options.Now = rep.clock.now
+	rep.History, rep.Releases = history.New(h.CacheDir(rep.vault)), releases.New(h.CacheDir(rep.vault))
+	return rep
+}
+
+// Connect makes the host and the clients, and reads the cache.
+func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options) (*Replica, error) {
+	first, err := p.FirstCharter()
+	if err != nil {
+		return nil, err
+	}
+	chain, err := readChain(h.CacheDir(first.ID()), p.Charter)
+	if err != nil {
+		return nil, err
+	}
+	rep := New(h, p, chain, o)
+	h.SweepPending(rep.Options)
+	rep.Contacts = local.ReadContacts(h.ContactsPath(rep.vault))
+	rep.Host, err = p2p.New(ctx, p2p.Config{
+		Key: p.Device, Network: rep.charter.Network, Bootstrap: append(o.Bootstrap, p.Bootstrap...), Reached: rep.Contacts.Addrs(),
+		Now: rep.clock.own, Log: rep.Options.Log, Rates: o.Rates,
+	})
+	if err != nil {
+		return nil, err
+	}
+	rep.Line = &Line{host: rep.Host}
+	network := rpc.Over[p2p.Stream](rep.Host)
+	rep.ShardClient = shardrpc.NewClient(network, shardrpc.Limits{})
+	rep.LedgerClient = ledgerrpc.NewClient(network, ledgerrpc.Limits{})
+	rep.Releases.Load(rep.CharterNamed)
+	rep.Index = rep.openIndex()
+	local.TagCache(h.CacheDir(rep.vault))
+	rep.readHistory()
+	rep.learnHolders()
+	return rep, nil
+}
+
+// ClaimLane makes the session the only one on this machine that writes to the vault.
+func (rep *Replica) ClaimLane(ctx context.Context) error {
+	if rep.unlock != nil {
+		return nil
+	}
+	unlock, err := rep.Home.Lock(ctx, rep.Profile.Name, rep.Options)
+	rep.unlock = unlock
+	return err
+}
+
+// Close writes the caches, gives back the writer's lock and leaves the network.
+func (rep *Replica) Close() error {
+	rep.Flush()
+	if rep.History.Unwritten >= history.SummaryEvery {
+		rep.writeSummary()
+	}
+	err := rep.giveBack()
+	rep.ShardClient.Close()
+	rep.LedgerClient.Close()
+	return errors.Join(err, rep.Host.Close())
+}
+
+// giveBack gives the local index back, which may take a while, and then the lane: a writer that
+// waits for the lane needs both.
+func (rep *Replica) giveBack() (err error) {
+	if rep.Index != nil {
+		if why := rep.Index.Spilled(); why != nil {
+			rep.Warn("the local index could not be written, and will be read from the nodes again: %v", why)
+		}
+		err = rep.Index.Close()
+	}
+	if rep.unlock != nil {
+		rep.unlock()
+	}
+	return err
+}
