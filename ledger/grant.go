@@ -54,6 +54,13 @@ func SignGrant(owner ident.PrivateKey, g Grant) (ident.Signed, error) {
 	return sign(owner, LabelGrant, g.Vault, MaxGrant, g)
 }
 
+// ReadGrant decodes a grant that was verified before.
+func ReadGrant(s ident.Signed) (Grant, error) {
+	var g Grant
+	err := parse(LabelGrant, s.Object, MaxGrant, &g)
+	return verified(g, err)
+}
+
 // VerifyGrant checks a grant by the owner of a vault. Expiry is judged by ValidAt;
 // that nothing revokes it, by whoever knows the owner's lane.
 func VerifyGrant(s ident.Signed, owner ident.PublicKey, vault ident.CID) (Grant, error) {

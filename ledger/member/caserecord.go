@@ -17,6 +17,7 @@ type caseRecord struct {
 	Successor ident.Signed `cbor:"successor,omitzero"`
 	First     int64        `cbor:"first"`              // ms, first sight
 	Approved  int64        `cbor:"approved,omitempty"` // ms, first sight of the last approval needed
+	Lapsed    bool         `cbor:"lapsed,omitempty"`   // void for good: see lapseRequests
 }
 
 const caseVersion = 1
@@ -95,4 +96,36 @@ func (x index) requests() ([]ident.CID, error) {
 		return err
 	})
 	return ids, err
+}
+
+// lapseRequests makes a device's requests void for good before it gets another grant, unless it has
+// had full rights without an end. Else a request could sit out its cooling-off as void, with no
+// reminder to the guardians, and pass at once when the right returns.
+func (x index) lapseRequests(device ident.PublicKey) error {
+	signed, enrolled, err := x.grant(device)
+	if err != nil || !enrolled {
+		return err
+	}
+	if g, err := ledger.ReadGrant(signed); err != nil || g.Rights == ledger.Full && g.Expires == 0 {
+		return err
+	}
+	requests, err := x.requests()
+	if err != nil {
+		return err
+	}
+	for _, id := range requests {
+		rec, err := x.caseOf(id)
+		if err != nil {
+			return err
+		}
+		c, err := ledger.NewCase(ledger.Case{Request: rec.Request, Successor: rec.Successor})
+		if err == nil && c.Asked().By == device {
+			rec.Lapsed = true
+			err = x.putCase(rec)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
 }

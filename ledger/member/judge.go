@@ -13,7 +13,11 @@ import (
 func (v *vault) judge(x index, c ledger.Case, now time.Time) (ledger.CaseState, string, error) {
 	known := &view{index: x, charter: v.inForce()}
 	r := c.Asked()
-	f := ledger.Facts{Charter: v.inForce(), Revoked: ledger.CheckAsker(known, r, now) != nil}
+	rec, err := x.caseOf(r.CID())
+	if err != nil {
+		return "", "", err
+	}
+	f := ledger.Facts{Charter: v.inForce(), Revoked: rec.Lapsed || ledger.CheckAsker(known, r, now) != nil}
 	var failed error
 	f.Terms, failed = v.terms(x, r)
 	f.Targets = func() []ledger.Target {

@@ -57,6 +57,9 @@ func (x index) putCertified(e ledger.Entry, eff ledger.Effect) error {
 }
 
 func (x index) enrol(device ident.PublicKey, grant ident.Signed) error {
+	if err := x.lapseRequests(device); err != nil {
+		return err
+	}
 	p, err := wire.Encode(grant)
 	if err != nil {
 		return err
