@@ -27,6 +27,7 @@ type roll struct {
 	proved  int             // of these, that it has sent
 	lied    int             // and those that it has sent wrong
 	unshown int             // and those that it has not shown, of shards that its inventory lists
+	skipped int             // and those that it was too busy for
 	err     error           // why nothing is known of it now; nil if it has answered
 
 	challenges []shardrpc.Challenge
@@ -172,7 +173,7 @@ func (c rollCall) inventory(ctx context.Context, node ident.PublicKey) (ledger.I
 // in another form, or cannot show now, is missing. One that stays busy keeps its word of
 // the inventory for the rest if it has proved some; its word alone is no proof.
 func (c rollCall) challenge(ctx context.Context, r *roll) error {
-	r.asked = len(r.challenges)
+	r.asked, r.skipped = len(r.challenges), len(r.challenges)
 	admitted := r.admitted()
 	for some := range slices.Chunk(r.challenges, shardrpc.MaxChallenges) {
 		outcomes, err := c.audit(ctx, r.node, some)
@@ -182,6 +183,7 @@ func (c rollCall) challenge(ctx context.Context, r *roll) error {
 		if err != nil {
 			return err
 		}
+		r.skipped -= len(outcomes)
 		for i, o := range outcomes {
 			c.judge(r, some[i], o)
 			if o != shardrpc.Proved && !admitted[custody.Shard(some[i].Ref)] {

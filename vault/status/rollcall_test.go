@@ -210,3 +210,23 @@ func TestForgedInventory(t *testing.T) {
 		t.Error("it was looked into")
 	}
 }
+
+// busyLater answers the first samples, fails one of them, and is busy from then on.
+type busyLater struct{ *fakeShelf }
+
+func (f busyLater) Audit(ctx context.Context, challenges []shardrpc.Challenge) ([]shardrpc.Outcome, error) {
+	f.lost[challenges[0].Ref] = true
+	defer func() { f.busy = 1 << 20 }()
+	return f.fakeShelf.Audit(ctx, challenges)
+}
+
+// A holder that was asked for every shard is in doubt if it fails a sample and leaves others unanswered.
+func TestFailedSampleAndThenBusy(t *testing.T) {
+	b := newRollBed(t, 3*shardrpc.MaxChallenges)
+	r := b.call(AuditSamples)[0]
+	r.proved = 0
+	c := rollCall{shelf: func(ident.PublicKey) shelf { return busyLater{b.shelf(0)} }, pause: func(context.Context) {}}
+	if err := c.challenge(t.Context(), &r); err != nil || !r.doubted(0) {
+		t.Errorf("%d of %d shards proved, %d failed, and it is not doubted: %v", r.proved, r.shards, r.unshown, err)
+	}
+}

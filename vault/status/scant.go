@@ -19,8 +19,11 @@ const scantPart = 4
 // scant reports whether a holder has shown too little of what its inventory lists. One
 // failure is an accident; who was asked for every shard has shown exactly what is there.
 func (r roll) scant() bool {
-	return r.err == nil && r.unshown > 1 && scantPart*r.unshown > r.proved+r.unshown && int64(r.asked) < r.shards
+	return r.err == nil && r.unshown > 1 && scantPart*r.unshown > r.proved+r.unshown && r.sampled()
 }
+
+// sampled reports whether a holder has answered for only some of its shards.
+func (r roll) sampled() bool { return int64(r.asked-r.skipped) < r.shards }
 
 // hasFailed reports whether f+1 members have found that a node has failed as a whole.
 func (insp *Inspector) hasFailed(reports []ledger.AuditReport, node ident.PublicKey) bool {
@@ -35,7 +38,7 @@ func (r roll) doubted(known int64) bool {
 	if r.err != nil {
 		return false
 	}
-	return r.unshown > 0 && int64(r.asked) < r.shards || known > int64(len(distinct(r.missing)))
+	return r.unshown > 0 && r.sampled() || known > int64(len(distinct(r.missing)))
 }
 
 // admitted are the shards that a holder's inventory says it does not have.
