@@ -133,6 +133,13 @@ func (b *Book) VaultUsage() map[ident.CID]Usage {
 	return maps.Clone(b.vaults)
 }
 
+// HasShards reports whether a vault has any shard on this volume.
+func (b *Book) HasShards(vault ident.CID) bool {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.vaults[vault].Shards > 0
+}
+
 // Reserve sets a part of the quotas aside for a put that begins; 0 is no quota. The
 // caller ends with release, after arrived.
 func (b *Book) Reserve(of Account, size, deviceQuota, vaultQuota int64) (release func(), err error) {

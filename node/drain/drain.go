@@ -135,6 +135,11 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 
 // end asks once more, now that nothing new can come, and writes the receipt.
 func (d *Drainer) end(ctx context.Context, before *Status) (*Status, error) {
+	// The book says which vaults to ask, and one that was replaced is empty until it is reconciled.
+	if err := d.Volume.Use(ctx, func(p *volume.Stores) error { return p.Compare(ctx) }); err != nil {
+		d.RefuseCommits(false)
+		return nil, fmt.Errorf("list the shards that are left: %w", err)
+	}
 	s, err := d.count(ctx, before.Since, before)
 	if err == nil && s.empty() {
 		s.Done = true

@@ -149,3 +149,35 @@ func TestDrainWithoutCharter(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// A damaged book is replaced by an empty one, which takes a while to fill from the shelf. The
+// node is not empty meanwhile.
+func TestDrainWithAnEmptyBook(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	key := d.MustPut(d.Session(), nodetest.Segment(t, 50_000, 1), 0)
+	must(t, d.Stores().Book.Forget(key))
+	d.left = 1
+	d.drain(d.Clock.Now())
+	for range 2 {
+		if got := d.look(t); got.Done || got.Shards != 1 {
+			t.Errorf("a shard counts here: %+v", got)
+		}
+	}
+}
+
+// A node that drains takes no put that could bring a lost charter back, so any session does.
+func TestDrainLearnsTheCharterAgain(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	must(t, d.Stores().Book.Found(d.Key(nodetest.Segment(t, 50_000, 1).CID), 25_000))
+	d.left = 1
+	d.drain(d.Clock.Now())
+	if got := d.look(t); got.Shards != 0 || got.Vaults[0].Waits == "" {
+		t.Fatalf("without the charter: %+v", got)
+	}
+	d.Session()
+	if got := d.look(t); got.Shards != 1 {
+		t.Errorf("after a session: %+v", got)
+	}
+}

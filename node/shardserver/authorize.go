@@ -87,6 +87,11 @@ func (v *session) begin(ctx context.Context, c shardrpc.Credential) error {
 		if v.shown, err = s.granted(ctx, v.charter, peer, c.Grant); err != nil {
 			return err
 		}
+		if p.Book.HasShards(vault) {
+			// A book that was replaced has lost the charter, without which no shard leaves and no
+			// drain ends. If it cannot be written now, the next session tries again.
+			_ = p.Book.KeepCharter(vault, v.signed, "")
+		}
 		return v.allowed(p)
 	})
 }
