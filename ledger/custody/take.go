@@ -12,15 +12,13 @@ import (
 // others sign.
 
 // MayTake reports whether an operator's later receipt for a shard may count, when it is
-// first seen: he holds the shard himself, or it is among those that he may take over; and he
-// would hold no more than most of the segment. Free lists the shards that nobody holds, that
-// were lost by their holders, or whose holders leave, in the eyes of who asks, as far as it
-// is this operator's turn to take them.
+// first seen: the shard is among those that he may take over, even if another of his nodes holds
+// it, and he would hold no more than most of the segment. Free lists the shards that nobody
+// holds, that were lost by their holders, or whose holders leave, in the eyes of who asks, as far
+// as it is this operator's turn to take them.
 func (m *Map) MayTake(held []int, index int, operator ident.PublicKey, most int, free []int) bool {
 	if index < 0 || index >= len(held) {
 		return false
 	}
-	h := held[index]
-	own := h != Nowhere && m.holders[h].Operator == operator
-	return (own || slices.Contains(free, index)) && m.room(held, index, operator, most)
+	return slices.Contains(free, index) && m.room(held, index, operator, most)
 }

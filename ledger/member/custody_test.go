@@ -302,7 +302,7 @@ func TestMoves(t *testing.T) {
 	from, to := w.stores[0], w.stores[1]
 	add := func(m int, at time.Duration, shards ...ledger.ReceiptShard) ident.CID {
 		receipt := w.moved(m, at, shards...)
-		if err := from.AddPlacement(w.id(), receipt, w.vault.Members[m].Certificate, everyRow); err != nil {
+		if err := tell(from, w.vault, receipt, w.vault.Members[m].Certificate); err != nil {
 			t.Fatal(err)
 		}
 		return receipt.CID()
@@ -317,7 +317,7 @@ func TestMoves(t *testing.T) {
 				return names, next
 			}
 			for _, l := range list {
-				if err := to.AdoptPlacement(w.id(), l, ident.PublicKey{}, everyRow); err != nil {
+				if err := tell(to, w.vault, l.Receipt, l.Cert); err != nil {
 					t.Fatal(err)
 				}
 				names = append(names, l.Receipt.CID())
@@ -461,7 +461,7 @@ func TestPlacementsWhileNewerOnesCome(t *testing.T) {
 	done := make(chan error, 1)
 	go func() {
 		for i := range 60 {
-			if err := w.stores[0].AddPlacement(w.id(), w.moved(3, time.Duration(i)*time.Second, shard(one, 0, 0)), w.vault.Members[3].Certificate, everyRow); err != nil {
+			if err := tell(w.stores[0], w.vault, w.moved(3, time.Duration(i)*time.Second, shard(one, 0, 0)), w.vault.Members[3].Certificate); err != nil {
 				done <- err
 				return
 			}

@@ -171,7 +171,7 @@ func (w *scripted) place(name string, s ledgertest.Step, minutes int64) {
 		Vault: w.id, Charter: w.vault.Charter.CID(), Device: m.Node.Public(), Node: m.Node.Public(),
 		Shards: []ledger.ReceiptShard{shard(s, 0, 3)}, Time: when, Until: when + 8*24*3600*1000,
 	}))
-	w.add("place "+name, func(store *member.Store) error { return store.AddPlacement(w.id, receipt, m.Certificate, everyRow) }, func(store *member.Store) error {
+	w.add("place "+name, func(store *member.Store) error { return tell(store, w.vault, receipt, m.Certificate) }, func(store *member.Store) error {
 		list, err := store.Placements(w.id, s.Segments()[0])
 		if err != nil || len(list) != 1 || ledger.Millis(ledgertest.Start())+60_000*minutes > must(ledger.VerifyReceipt(list[0].Receipt, m.Vote.Public(), w.id)).Time {
 			return fmt.Errorf("%d placements, %w", len(list), err)

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"bytes"
 	"encoding/binary"
 	"fmt"
 	"slices"
@@ -61,14 +62,24 @@ func (x index) unhear(receipt ident.CID) error {
 	var tellers []ident.PublicKey
 	prefix := receipt.Bytes()
 	c := x.bucket(heardBucket).Cursor()
-	for k, _ := c.Seek(prefix); len(k) == len(prefix)+len(ident.PublicKey{}) && string(k[:len(prefix)]) == string(prefix); k, _ = c.Next() {
-		tellers = append(tellers, ident.PublicKey(k[len(prefix):]))
+	for k, _ := c.Seek(prefix); bytes.HasPrefix(k, prefix); k, _ = c.Next() {
+		from, err := ident.PublicKeyFromBytes(k[len(prefix):])
+		if err != nil {
+			return fmt.Errorf("read teller of receipt %s: %w", receipt, ErrCorrupt)
+		}
+		tellers = append(tellers, from)
 	}
 	for _, from := range tellers {
 		if err := x.bucket(heardBucket).Delete(append(receipt.Bytes(), from.Bytes()...)); err != nil {
 			return err
 		}
-		if err := x.put(heardBucket, from.Bytes(), number(max(x.heardOf(from)-1, 0))); err != nil {
+		var err error
+		if left := x.heardOf(from) - 1; left > 0 {
+			err = x.put(heardBucket, from.Bytes(), number(left))
+		} else {
+			err = x.bucket(heardBucket).Delete(from.Bytes())
+		}
+		if err != nil {
 			return err
 		}
 	}

@@ -16,15 +16,24 @@ import (
 // A member counts a later placement only if it has found itself that the shard was
 // lost, or its holder is to leave, and that it is the new holder's turn to take it over, or if
 // f+1 members count it.
+//
+// A node may sign again for a shard that it holds, so that members who count different receipts
+// of it come to share one. It may not once the shard is lost or is to leave: the newest receipt
+// wins, so it would outdate every repair. Signing again is no finding.
 
 // Left lists the shards of a segment that an operator may take over, as this node has found:
 // nobody holds them, or those who do have lost them, or are to leave; and it is his turn. The
 // holders' numbers are those of Custody, which it may call. Certified says since when a segment
-// is stored of which nobody holds some shards; it may be zero for others. Nil finds none.
+// is stored of which nobody holds some shards; it may be zero for others. The zero operator
+// asks for all such shards, whoever's turn it is. Nil finds none.
 type Left func(s custody.Segment, by ident.PublicKey, certified time.Time) []int
 
 // ErrKept says that a placement is about a shard that its holder keeps.
 var ErrKept = errors.New("its holder keeps it")
+
+// errRepeated says that the node of a placement holds all of its shards already, and has
+// lost some or is to give them up.
+var errRepeated = fmt.Errorf("%w: %w", ledger.ErrReceipt, ErrKept)
 
 // offer is how a placement has come here.
 type offer struct {
@@ -38,9 +47,9 @@ func (v *vault) weigh(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, 
 		return sight{}, fmt.Errorf("%w: %w", ledger.ErrClockDoubt, doubt)
 	}
 	now := ledger.Millis(v.store.cfg.Now())
-	kept := v.mayTake(r, c, t.left)
+	found, kept := v.mayTake(r, c, t.left)
 	if kept == nil {
-		return sight{since: now, found: true}, nil
+		return sight{since: now, found: found}, nil
 	}
 	if !errors.Is(kept, ErrKept) || t.from.IsZero() {
 		return sight{}, kept
@@ -57,45 +66,98 @@ func (v *vault) weigh(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, 
 }
 
 // mayTake returns nil if a receipt takes no shard from a holder that keeps it, and gives its
-// operator no more than an even share.
-func (v *vault) mayTake(r ledger.Receipt, c ledger.NodeCertificate, left Left) error {
-	m, operators := custody.New(), v.inForce().Operators()
-	segments, certified := map[ident.CID]custody.Segment{}, map[ident.CID]int64{}
-	err := v.read(func(x index) error {
-		if err := x.holders(m); err != nil {
+// operator no more than an even share. Found is false if it repeats a placement that this member
+// has only heard of.
+func (v *vault) mayTake(r ledger.Receipt, c ledger.NodeCertificate, left Left) (found bool, err error) {
+	n, err := v.readNamed(r)
+	if err != nil {
+		return false, err
+	}
+	if left == nil {
+		left = func(custody.Segment, ident.PublicKey, time.Time) []int { return nil }
+	}
+	holder, free := n.m.Holder(custody.Holder{Node: c.Node, Operator: c.Operator, Zone: c.Zone}), map[ident.CID][]int{}
+	fresh, found, err := n.withoutRepeats(r.Shards, holder, left)
+	if err != nil {
+		return false, err
+	}
+	operators := v.inForce().Operators()
+	for _, sh := range fresh {
+		s := n.segments[sh.Segment]
+		if _, asked := free[s.CID]; !asked {
+			free[s.CID] = left(s, c.Operator, ledger.Time(n.certified[s.CID]))
+		}
+		if !n.m.MayTake(s.Held, int(sh.Index), c.Operator, s.Code.Share(operators), free[s.CID]) {
+			return false, fmt.Errorf("%w: shard %d of segment %s: %w", ledger.ErrReceipt, sh.Index, sh.Segment, ErrKept)
+		}
+		s.Held[sh.Index] = holder
+	}
+	return found, nil
+}
+
+// namedSegments is what a member knows of the segments that a receipt names.
+type namedSegments struct {
+	m         *custody.Map // holders only
+	segments  map[ident.CID]custody.Segment
+	certified map[ident.CID]int64    // ms, of segments with shards that have no holder
+	heard     map[custody.Shard]bool // placed by a receipt that counts on the word of others
+}
+
+func (v *vault) readNamed(r ledger.Receipt) (namedSegments, error) {
+	n := namedSegments{custody.New(), map[ident.CID]custody.Segment{}, map[ident.CID]int64{}, map[custody.Shard]bool{}}
+	return n, v.read(func(x index) error {
+		if err := x.holders(n.m); err != nil {
 			return err
 		}
-		at := x.custodian(m, v.chain())
+		at := x.custodian(n.m, v.chain())
 		for _, sh := range r.Shards {
-			if _, known := segments[sh.Segment]; known {
+			if _, known := n.segments[sh.Segment]; known {
 				continue
 			}
-			s, _, known, err := at.segment(sh.Segment)
+			s, by, known, err := at.segment(sh.Segment)
 			if err != nil {
 				return err
 			}
-			segments[sh.Segment] = s
+			n.segments[sh.Segment] = s
+			for row, claim := range by {
+				if !claim.Receipt.Defined() {
+					continue
+				}
+				e, err := x.entered(claim.Receipt)
+				if err != nil {
+					return err
+				}
+				n.heard[custody.Shard{Segment: s.CID, Index: row}] = !e.found
+			}
 			if known && slices.Contains(s.Held, custody.Nowhere) {
-				if certified[sh.Segment], err = at.certifiedSince(); err != nil {
+				if n.certified[sh.Segment], err = at.certifiedSince(); err != nil {
 					return err
 				}
 			}
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	holder, free := m.Holder(custody.Holder{Node: c.Node, Operator: c.Operator, Zone: c.Zone}), map[ident.CID][]int{}
-	for _, sh := range r.Shards {
-		s := segments[sh.Segment]
-		if _, asked := free[s.CID]; !asked && left != nil {
-			free[s.CID] = left(s, c.Operator, ledger.Time(certified[s.CID]))
+}
+
+// withoutRepeats returns the shards that a holder does not have yet, and whether it has the others
+// by this member's own finding. If one of those is lost or is to leave, the error is errRepeated,
+// or ErrKept where new shards come with it: the steward then offers smaller receipts.
+func (n namedSegments) withoutRepeats(shards []ledger.ReceiptShard, holder int, left Left) (fresh []ledger.ReceiptShard, found bool, err error) {
+	found, lost := true, false
+	for _, sh := range shards {
+		s, row := n.segments[sh.Segment], int(sh.Index)
+		if holder == custody.Nowhere || row >= len(s.Held) || s.Held[row] != holder {
+			fresh = append(fresh, sh)
+			continue
 		}
-		if !m.MayTake(s.Held, int(sh.Index), c.Operator, s.Code.Share(operators), free[s.CID]) {
-			return fmt.Errorf("%w: shard %d of segment %s: %w", ledger.ErrReceipt, sh.Index, sh.Segment, ErrKept)
-		}
-		s.Held[sh.Index] = holder
+		found = found && !n.heard[custody.Shard{Segment: s.CID, Index: row}]
+		lost = lost || slices.Contains(left(s, ident.PublicKey{}, ledger.Time(n.certified[s.CID])), row)
 	}
-	return nil
+	switch {
+	case !lost:
+		return fresh, found, nil
+	case len(fresh) == 0:
+		return nil, false, errRepeated
+	}
+	return nil, false, fmt.Errorf("%w: it repeats a shard that its node has lost or is to give up: %w", ledger.ErrReceipt, ErrKept)
 }

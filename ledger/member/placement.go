@@ -20,7 +20,8 @@ import (
 // ErrKept as a whole. Of two of one operator for one shard the newer is kept; one that is
 // kept for no shard any more is forgotten. Which of several operators has the shard is what
 // custody.Map.Settle makes of all. It is on the disk when AddPlacement returns nil. While
-// this member doubts its clock it cannot say since when, and takes none.
+// this member doubts its clock it cannot say since when, and takes none. A receipt for shards that
+// were rebuilt on the node that lost them changes nothing, and is no error.
 func (s *Store) AddPlacement(vault ident.CID, receipt, cert ident.Signed, left Left) error {
 	v, err := s.vault(vault)
 	if err != nil {
@@ -93,6 +94,9 @@ func (v *vault) addPlacement(l ledger.Placement, r ledger.Receipt, c ledger.Node
 		return err
 	}
 	at, err := v.weigh(id, r, c, t)
+	if errors.Is(err, errRepeated) && t.from.IsZero() {
+		return nil // the shards were rebuilt where they were lost
+	}
 	if err != nil {
 		return err
 	}

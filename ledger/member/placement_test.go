@@ -1,6 +1,7 @@
 package member_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -16,12 +17,28 @@ import (
 // moved is the receipt of member m for shards of a snapshot, given at a time after
 // the commit.
 func (w *world) moved(m int, at time.Duration, shards ...ledger.ReceiptShard) ident.Signed {
-	holder := w.vault.Members[m]
+	return w.receiptOf(w.vault.Members[m], at, shards...)
+}
+
+// receiptOf is moved for any node.
+func (w *world) receiptOf(holder ledgertest.Member, at time.Duration, shards ...ledger.ReceiptShard) ident.Signed {
 	when := ledger.Millis(ledgertest.Start().Add(at))
 	return must(ledger.SignReceipt(holder.Vote, ledger.Receipt{
 		Vault: w.id(), Charter: w.vault.Charter.CID(), Device: ledgertest.Key("laptop").Public(), Node: holder.Node.Public(),
 		Shards: shards, Time: when, Until: when + 8*24*3600*1000,
 	}))
+}
+
+// tell has the members of a vault tell a store of a placement until it counts there. Only so does
+// a receipt count whose node holds the shard already, and has lost it.
+func tell(store *member.Store, v *ledgertest.Vault, receipt, cert ident.Signed) (err error) {
+	for _, m := range v.Members {
+		err = store.AdoptPlacement(v.ID(), ledger.Placement{V: 1, Receipt: receipt, Cert: cert}, m.Operator.Public(), everyRow)
+		if !errors.Is(err, member.ErrKept) {
+			break
+		}
+	}
+	return err
 }
 
 // shard names shard i of a segment of a snapshot.
@@ -51,7 +68,7 @@ func TestLaterPlacements(t *testing.T) {
 	w.run(lane, s)
 	store := w.stores[0]
 	add := func(m int, receipt ident.Signed) error {
-		return store.AddPlacement(w.id(), receipt, w.vault.Members[m].Certificate, everyRow)
+		return tell(store, w.vault, receipt, w.vault.Members[m].Certificate)
 	}
 	known := func(segment int) (out []ident.CID) {
 		for _, p := range must(store.Placements(w.id(), namesOf(s)[segment])) {

@@ -127,7 +127,11 @@ func (s *solo) place() {
 		Vault: s.vault.ID(), Charter: s.vault.Charter.CID(), Device: s.lane.Key.Public(), Node: m.Node.Public(),
 		Shards: shards, Time: when, Until: when + 8*24*3600*1000,
 	}))
-	if err := s.store.AddPlacement(s.vault.ID(), receipt, m.Certificate, anyRow); err != nil {
+	// The node has these shards already, so the receipt counts only once enough members tell it.
+	for _, teller := range s.vault.Members {
+		err = s.store.AdoptPlacement(s.vault.ID(), ledger.Placement{V: 1, Receipt: receipt, Cert: m.Certificate}, teller.Operator.Public(), anyRow)
+	}
+	if err != nil {
 		s.t.Fatal(err)
 	}
 }

@@ -2,6 +2,7 @@ package catchup
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -10,6 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
 	"holdfast/node/nodetest"
 	"holdfast/p2p/ledgerrpc"
 )
@@ -38,6 +40,18 @@ func (p movingPeer) Moves(ctx context.Context, vault ident.CID, from ledger.Move
 // move is a later receipt of a member for its own shard of every segment of a snapshot.
 func (c *couple) move(s ledgertest.Step, m int) ledgerrpc.Placement { return c.MoveOf(s, m, m) }
 
+// tell has the first members tell one of the pair that they count a placement. It takes f+1, three.
+func (c *couple) tell(b *nodetest.Bench, pl ledgerrpc.Placement, tellers int) {
+	c.T.Helper()
+	allLost := func(custody.Segment, ident.PublicKey, time.Time) []int { return []int{0, 1, 2, 3} }
+	for _, m := range b.Vault.Members[:tellers] {
+		err := b.Stores().Member.AdoptPlacement(b.Vault.ID(), ledger.Placement{V: 1, Receipt: pl.Receipt, Cert: pl.Certificate}, m.Operator.Public(), allLost)
+		if !errors.Is(err, member.ErrKept) {
+			must(c.T, err)
+		}
+	}
+}
+
 // moved are the names of the later placements that a member has of a snapshot.
 func (c *couple) moved(b *nodetest.Bench, s ledgertest.Step) (names []ident.CID) {
 	c.T.Helper()
@@ -62,15 +76,17 @@ func TestCatchUpWithMoves(t *testing.T) {
 	c.peer = movingPeer{Peer: c.There.Ledgers, shown: &shown}
 	step := c.Lane.Snapshot("one", 2)
 	c.Adopt(c.There, c.Lane, step)
+	must(t, c.puller.runOnce(t.Context()))
 	healed := c.Away.Stores().Board
 	for _, s := range step.Segments() {
 		must(t, healed.Lost(c.There.Vault.ID(), c.There.Vault.Members[3].Node.Public(), custody.Shard{Segment: s, Index: 3}))
 	}
 	c.There.Clock.Advance(time.Minute)
-	for _, m := range []int{1, 2, 3} {
-		must(t, c.There.Ledgers.AddPlacement(t.Context(), c.There.Vault.ID(), c.move(step, m)))
-	}
 	c.Away.Clock.Advance(9 * 24 * time.Hour)
+	for _, m := range []int{1, 2, 3} {
+		c.tell(c.There, c.move(step, m), 3)
+		c.tell(c.Away, c.move(step, m), 2)
+	}
 	for range 2 {
 		must(t, c.puller.runOnce(t.Context()))
 		if want := c.moved(c.There, step); len(want) != 6 || !slices.Equal(c.moved(c.Away, step), want) {

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/custody"
 	"holdfast/node/ledgerserver"
 	"holdfast/node/nodetest"
 	"holdfast/node/traffic"
@@ -82,5 +83,23 @@ func TestFalseClaimsLeaveRoomForAudits(t *testing.T) {
 			t.Errorf("%d groups are asked for in a minute", len(asked))
 		}
 		at.Clock.Advance(time.Minute)
+	}
+}
+
+// A holder that audits have found without a shard does not outdate its repair by signing again.
+func TestReceiptForALostShardIsNotStored(t *testing.T) {
+	t.Parallel()
+	pair := nodetest.NewMemberPair(t)
+	at, step := pair.There, pair.Lane.Snapshot("one", 1)
+	pair.Adopt(at, pair.Lane, step)
+	vault, segment := at.Vault.ID(), step.Segments()[0]
+	if err := at.Stores().Board.Lost(vault, at.Vault.Members[3].Node.Public(), custody.Shard{Segment: segment, Index: 3}); err != nil {
+		t.Fatal(err)
+	}
+	if err := at.Ledgers.AddPlacement(t.Context(), vault, pair.MoveOf(step, 3, 3)); err != nil {
+		t.Fatal(err)
+	}
+	if stored, err := at.Stores().Member.Placements(vault, segment); err != nil || len(stored) != 0 {
+		t.Errorf("%d placements, %v", len(stored), err)
 	}
 }

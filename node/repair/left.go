@@ -1,6 +1,7 @@
 package repair
 
 import (
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -25,7 +26,7 @@ func NewJudge(v View) *Judge { return &Judge{newPlanner(v)} }
 
 // Left lists the rows of a segment that their holders have lost, or are to leave, and those
 // that nobody holds, as far as it is an operator's turn to take them over. Of a holder that
-// the view does not know nothing is said.
+// the view does not know nothing is said. The zero operator gets all such rows.
 func (j *Judge) Left(s custody.Segment, by ident.PublicKey) (rows []int) {
 	p := j.planner
 	for _, h := range s.Held {
@@ -36,6 +37,9 @@ func (j *Judge) Left(s custody.Segment, by ident.PublicKey) (rows []int) {
 	f := p.judge(s)
 	if len(f.lost)+len(f.leaving) == 0 {
 		return nil
+	}
+	if by.IsZero() {
+		return slices.Concat(f.lost, f.leaving)
 	}
 	placed, danger := p.placed(s), placement.Endangered(s.Code, f.there())
 	for _, free := range [][]int{f.lost, f.leaving} {
