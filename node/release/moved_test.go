@@ -251,6 +251,7 @@ func TestMovedShardsComeBackFromTheTrash(t *testing.T) {
 		"members place it here again":   func(a *away) { a.edit(4, func(s *scribe) { s.at = a.Me.Node.Public() }) },
 		"members place it with nobody":  func(a *away) { a.edit(4, func(s *scribe) { s.at = ident.PublicKey{} }) },
 		"its new holder has lost it":    func(a *away) { a.proves.Outcomes = nodetest.Answers(shardrpc.Missing, shardrpc.Missing) },
+		"its new holder is silent":      func(a *away) { a.proves.Err = context.DeadlineExceeded },
 		"its new holder sends nonsense": func(a *away) { a.proves.Outcomes = nodetest.Answers(shardrpc.Proved, shardrpc.Lied) },
 	} {
 		t.Run(name, func(t *testing.T) {

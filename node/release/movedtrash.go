@@ -12,6 +12,7 @@ import (
 	"holdfast/node/book"
 	"holdfast/node/members"
 	"holdfast/node/volume"
+	"holdfast/p2p/rpc"
 	"holdfast/store"
 )
 
@@ -109,15 +110,17 @@ func (m *MovedSweeper) emptySome(ctx context.Context, chain ledger.Chain, bin []
 func (m *MovedSweeper) eraseProved(ctx context.Context, at Prover, list []store.Discarded) error {
 	for some := range slices.Chunk(list, proofsAtOnce) {
 		held, err := m.toProve(ctx, some)
-		if err == nil {
-			held, err = proved(ctx, at, held)
-		}
 		if err != nil {
 			return err
 		}
+		// A holder that does not answer proves nothing: the copy in the trash may be the only one.
+		held, failed := proved(ctx, at, held)
+		if errors.Is(failed, rpc.ErrBusy) || ctx.Err() != nil {
+			return errors.Join(failed, ctx.Err())
+		}
 		for _, d := range some {
 			if !slices.ContainsFunc(held, func(h book.HeldShard) bool { return h.Key == d.Key }) {
-				err = errors.Join(err, m.recall(ctx, d, "its new holder does not have it"))
+				err = errors.Join(err, m.recall(ctx, d, "its new holder does not prove it"))
 			} else {
 				err = errors.Join(err, m.erase(ctx, d))
 			}
