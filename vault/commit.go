@@ -189,7 +189,7 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 	if err != nil {
 		return Result{}, err
 	}
-	r := Result{Final: final, Snapshot: p.snap, Durability: c.durability(c.open, p.done), Law: c.open.law(placedAt(p.done)), Segments: c.own + len(p.done.Segments), Silent: c.StandingOf(c.Heard()).Silent}
+	r := Result{Final: final, Snapshot: p.snap, Durability: c.durabilityNow(ctx, c.open, p.done), Law: c.open.law(placedAt(p.done)), Segments: c.own + len(p.done.Segments), Silent: c.StandingOf(c.Heard()).Silent}
 	return r, c.takeOwn(final.Link, p.body, p.done)
 }
 

@@ -1,10 +1,17 @@
 package vault
 
 import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
+	"holdfast/vault/poll"
 )
 
 // Durability says how well the segments of a commit are spread. What is said of one segment is said
@@ -21,8 +28,8 @@ type Durability struct {
 }
 
 // durability speaks of every segment that the snapshot needs, also of those that
-// earlier commits placed.
-func (c *commit) durability(r *round, done object.Commit) Durability {
+// earlier commits placed. Of these, shards with absent holders do not count.
+func (c *commit) durability(r *round, done object.Commit, absent map[ident.PublicKey]bool) Durability {
 	code := c.Charter().Coded()
 	d := Durability{K: code.K, N: code.N, Target: code.N, Safe: c.Holders.MinShards(), MinShards: code.N, Missing: done.Incomplete}
 	operators, zones := map[ident.PublicKey]bool{}, map[string]bool{}
@@ -46,6 +53,11 @@ func (c *commit) durability(r *round, done object.Commit) Durability {
 		counted[seg.CID] = true
 		have := placed(seg.Nodes)
 		d.Missing += len(seg.Nodes) - have
+		for _, node := range seg.Nodes {
+			if absent[node] {
+				have--
+			}
+		}
 		if have < code.N || len(seg.Nodes) != code.N {
 			own := erasure.Code{K: c.DataRows(seg), N: len(seg.Nodes)}
 			d.weigh(have, own, c.Holders.MinShardsOf(own))
@@ -59,4 +71,46 @@ func (d *Durability) weigh(have int, code erasure.Code, safe int) {
 	if have-safe < d.MinShards-d.Safe {
 		d.K, d.N, d.Target, d.MinShards, d.Safe = code.K, code.N, code.N, have, safe
 	}
+}
+
+const (
+	heldSamples = 16          // shards that a doubtful holder is asked about
+	heldGlance  = time.Second // for its answer, where the margin is safe without it
+)
+
+// durabilityNow is durability after asking the holders of reused segments that this round has not
+// found, or that members have given up. One that does not confirm its shards is absent.
+func (c *commit) durabilityNow(ctx context.Context, r *round, done object.Commit) Durability {
+	lost := c.Holders.Weights.Lost()
+	absent, samples := map[ident.PublicKey]bool{}, map[ident.PublicKey][]shardrpc.Ref{}
+	for _, seg := range c.reused {
+		for shard, node := range seg.Nodes {
+			if _, found := r.nodes[node]; !node.IsZero() && (!found || lost[node]) && len(samples[node]) < heldSamples {
+				absent[node], samples[node] = true, append(samples[node], shardrpc.Ref{Segment: seg.CID, Index: shard})
+			}
+		}
+	}
+	worst := c.durability(r, done, absent)
+	if len(absent) == 0 {
+		return worst
+	}
+	limit := heldGlance
+	if worst.MinShards < worst.Safe {
+		limit = poll.AskLimit
+	}
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	var mu sync.Mutex
+	var group sync.WaitGroup
+	for node, refs := range samples {
+		holder := c.Holder(node)
+		group.Go(func() {
+			has, err := holder.Has(ctx, refs)
+			mu.Lock()
+			defer mu.Unlock()
+			absent[node] = err != nil || len(has) != len(refs) || slices.Contains(has, false)
+		})
+	}
+	group.Wait()
+	return c.durability(r, done, absent)
 }

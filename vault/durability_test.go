@@ -45,7 +45,7 @@ func TestDurabilityOfAnEarlierCode(t *testing.T) {
 			}
 		}
 		m.reused = []index.Segment{{CID: d.CID(), Descriptor: d.Encode(), Nodes: nodes}}
-		r := Result{Durability: m.durability(&round{}, object.Commit{})}
+		r := Result{Durability: m.durability(&round{}, object.Commit{}, nil)}
 		if got := r.Outcome(); got != c.want {
 			t.Errorf("%d of %v are missing, and the vault has %v: %s, want %s: %+v", c.missing, c.was, c.is, got, c.want, r.Durability)
 		}

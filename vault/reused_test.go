@@ -1,0 +1,46 @@
+package vault_test
+
+import (
+	"testing"
+
+	"holdfast/ledger"
+	"holdfast/testnet"
+	"holdfast/vault"
+	"holdfast/vault/local"
+)
+
+// A backup that builds on earlier segments has no better margin than these have now, although its new
+// segments all find holders.
+func TestMarginOfReusedSegments(t *testing.T) {
+	n := newNetwork(t, 7, 7)
+	m := emptyMachine(t, n)
+	_, _, err := vault.Create(t.Context(), m.home, vault.CreateOptions{
+		Name: "shop", Bootstrap: n.Bootstrap(), Code: mustCode(t, "2/5"), Rights: ledger.Full, Device: "x", Options: m.options(),
+		KeepKit: func(local.Kit) error { return nil },
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	tree := makeTree(t, 8)
+	m.backup(tree)
+	if r := m.backup(tree); r.Outcome() != vault.OutcomeDone || r.Durability.MinShards != 5 {
+		t.Fatalf("all holders are up: %s, %+v", r.Outcome(), r.Durability)
+	}
+	s := m.open()
+	if _, err := s.Sync(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	first, err := s.LaneSegments(t.Context(), s.Device(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, node := range first.Segments[0].Nodes[:2] {
+		if _, err := n.Break(t.Context(), testnet.Kill, "operator="+s.NodeName(node)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.Close()
+	if r := m.backup(tree); r.Outcome() != vault.OutcomeThin || r.Durability.MinShards != 3 {
+		t.Errorf("2 of 5 holders are gone, and 2 operators must be able to fail: %s, %+v", r.Outcome(), r.Durability)
+	}
+}
