@@ -2,12 +2,15 @@ package releases
 
 import (
 	"context"
+	"crypto/subtle"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/zeebo/blake3"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -19,8 +22,11 @@ import (
 
 // Set is what this machine has seen certified of what the vault let go of. Each
 // certificate was verified: a member can hide one, and cannot invent one. The file
-// behind it is a cache; what it holds is verified again when it is read.
+// behind it is a cache; what it holds is verified again when it is read. No signature shows that
+// the file is complete, so a key of this device authenticates it.
 type Set struct {
+	Key [32]byte // of the cache file; set it before Load
+
 	path     string
 	seen     map[ident.PublicKey]int64 // member's node -> the number of the last it has shown
 	Certs    map[ident.CID]*Release    // by the releases' names
@@ -173,7 +179,8 @@ func (r *Set) explain(wanted map[ident.CID]bool, some ...ident.Signed) (news boo
 func (r *Set) Load(charters CharterBy) {
 	var f releasesFile
 	p, err := local.ReadLimited(r.path, releasesLimit)
-	if err != nil || wire.DecodeVersion(p, releasesVersion, &f) != nil {
+	if err != nil || len(p) < ident.HashSize || subtle.ConstantTimeCompare(p[:ident.HashSize], r.tag(p[ident.HashSize:])) != 1 ||
+		wire.DecodeVersion(p[ident.HashSize:], releasesVersion, &f) != nil {
 		return
 	}
 	for _, c := range f.Released {
@@ -205,8 +212,18 @@ func (r *Set) Save() {
 	}
 	p, err := wire.Encode(f)
 	if err == nil && os.MkdirAll(filepath.Dir(r.path), 0o700) == nil {
-		local.WriteCache(r.path, p)
+		local.WriteCache(r.path, append(r.tag(p), p...))
 	}
+}
+
+// tag authenticates the rest of the file, and stands before it.
+func (r *Set) tag(p []byte) []byte {
+	h, err := blake3.NewKeyed(r.Key[:])
+	if err != nil {
+		panic(err) // the key has the right length
+	}
+	h.Write(p)
+	return h.Sum(nil)
 }
 
 // Shown is what one member shows behind the number that it showed last.

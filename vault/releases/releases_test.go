@@ -191,3 +191,21 @@ func TestInventedReleasesEnd(t *testing.T) {
 		t.Error("what the others have released is not known")
 	}
 }
+
+// A cache file that claims to have read everything from every member hides no release.
+func TestForgedCacheHidesNoRelease(t *testing.T) {
+	b, target, request, _ := certifiedBed(t)
+	dir := t.TempDir()
+	forged := releases.New(dir)
+	for _, m := range b.Vault.Charter.Members {
+		forged.Seen()[m.Node] = 1 << 40
+	}
+	forged.Save()
+	r := releases.New(dir)
+	r.Key[0] = 1
+	r.Load(b.Charters())
+	_, err := releases.Learn(t.Context(), b.Council, r, releases.Ask(t.Context(), b.Council, r)(), b.Charters())
+	if err != nil || r.Forgotten[target] != request.CID() {
+		t.Errorf("the release is not known: %v", err)
+	}
+}

@@ -76,10 +76,14 @@ func (rep *Replica) openIndex() *index.Index {
 
 // IndexConfig describes this device's index, with the key that authenticates its records.
 func (rep *Replica) IndexConfig() index.Config {
+	return index.Config{Dir: rep.Home.Cache, Vault: rep.vault, Lane: rep.Device(), Key: rep.cacheKey(indexContext)}
+}
+
+// cacheKey derives the key with which this device authenticates one part of the vault's cache.
+func (rep *Replica) cacheKey(purpose string) (key [32]byte) {
 	seed := rep.Profile.Device.Seed()
-	c := index.Config{Dir: rep.Home.Cache, Vault: rep.vault, Lane: rep.Device()}
-	blake3.DeriveKey(indexContext, append(seed[:], rep.vault.Bytes()...), c.Key[:])
-	return c
+	blake3.DeriveKey(purpose, append(seed[:], rep.vault.Bytes()...), key[:])
+	return key
 }
 
 const indexContext = "holdfast 2026-12 records of a vault's index in the cache v1"

@@ -11,6 +11,8 @@ import (
 	"holdfast/vault/releases"
 )
 
+const releasesContext = "holdfast 2026-12 releases of a vault in the cache v1"
+
 // AllDeleted reports whether the vault has held snapshots, and every one was deleted.
 func (rep *Replica) AllDeleted() bool {
 	for _, lane := range rep.DeviceLanes() {
