@@ -14,6 +14,7 @@ import (
 	"holdfast/p2p/rpc"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
+	"holdfast/vault/news"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
@@ -141,6 +142,7 @@ func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (
 			return Claimed{}, err
 		}
 	}
+	news.Joined(s)
 	return Claimed{Profile: s.Profile, Charter: s.Charter(), Standing: st}, nil
 }
 

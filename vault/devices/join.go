@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/vault/local"
+	"holdfast/vault/news"
 	"holdfast/vault/replica"
 )
 
@@ -88,5 +89,6 @@ func joinProfile(ctx context.Context, h local.Home, p local.Profile, o local.Opt
 		return Claimed{}, err
 	}
 	saved = true
+	news.Joined(s)
 	return Claimed{Profile: s.Profile, Charter: s.Charter(), Standing: st}, nil
 }

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/history"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 	"holdfast/vault/requests"
 )
@@ -72,6 +73,8 @@ type Chronicle struct {
 	Released func(id ident.CID) (at time.Time, charter ident.CID) // when and under which a release was certified
 	Unusual  map[ident.CID]bool                                   // requests for routine expiry that are news all the same
 	Now      time.Time
+
+	undoEnd map[ident.CID]time.Time // by release, as far as members have told it
 }
 
 // News lists all that has happened, what is open first, and else the newest first.
@@ -92,11 +95,9 @@ func (c Chronicle) News() (all []News) {
 		all = append(all, News{ID: l.CID.Hex(), Kind: kind, Time: l.Time, Who: c.Device(l), Charter: current, place: l.Entry.Height})
 	}
 	for i := range c.Cases {
-		k := &c.Cases[i]
-		if k.Request.Kind == ledger.RequestExpiry && !c.Unusual[k.Request.CID()] {
-			continue // the charter has agreed to it; every night's would hide the rest
+		if k := &c.Cases[i]; !c.routine(*k) {
+			all = append(all, c.ofCase(k, current)...)
 		}
-		all = append(all, c.ofCase(k, current)...)
 	}
 	slices.SortStableFunc(all, func(a, b News) int {
 		if a.Open != b.Open {
@@ -105,6 +106,43 @@ func (c Chronicle) News() (all []News) {
 		return b.Time.Compare(a.Time)
 	})
 	return all
+}
+
+// routine reports whether a request is no news: the charter has agreed to it, and every night's
+// would hide the rest.
+func (c Chronicle) routine(k requests.Case) bool {
+	return k.Request.Kind == ledger.RequestExpiry && !c.Unusual[k.Request.CID()]
+}
+
+// WithUndoEnds asks the members until when they undo the releases that are news. A certificate does not
+// say that: the trash time begins when members receive it, and the requester can keep it back.
+func (c Chronicle) WithUndoEnds(ctx context.Context, members poll.Council) Chronicle {
+	var asked []ident.CID
+	for _, k := range c.Cases {
+		for _, r := range k.Releases {
+			if _, charter := c.Released(r); !c.routine(k) && c.quorumStays(charter) {
+				asked = append(asked, r)
+			}
+		}
+	}
+	c.undoEnd, _ = requests.UndoneUntil(ctx, members, asked)
+	return c
+}
+
+// quorumStays reports whether a quorum of today's members were members under a charter. Others undo
+// none of its releases, whatever time they tell.
+func (c Chronicle) quorumStays(charter ident.CID) bool {
+	i := slices.IndexFunc(c.Charters, func(ch ledger.Charter) bool { return ch.CID() == charter })
+	if i < 0 {
+		return false
+	}
+	current, stay := c.Charters[len(c.Charters)-1], 0
+	for _, m := range current.Members {
+		if _, was := c.Charters[i].MemberByNode(m.Node); was {
+			stay++
+		}
+	}
+	return stay >= current.Quorum()
 }
 
 func order(open bool) int {
@@ -141,6 +179,9 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		at, charter := c.Released(r)
 		n := of(NewsRelease, "/released/"+r.Hex(), at, "")
 		n.Until = at.Add(c.trash(charter))
+		if end := c.undoEnd[r]; end.After(n.Until) {
+			n.Until = end
+		}
 		n.Open = c.Now.Before(n.Until)
 		out = append(out, n)
 	}
@@ -171,14 +212,14 @@ func (c Chronicle) trash(charter ident.CID) time.Duration {
 // News lists what has happened in the vault, as of the last Sync and of these cases, and has
 // not been seen on this machine: see Seen. What can still be stopped comes first.
 func (feed *Feed) News(ctx context.Context, cases []requests.Case) ([]News, error) {
-	all, err := seenAt(feed.Home, feed.Profile.Name).Unseen(feed.everything(cases))
+	all, err := seenAt(feed.Home, feed.Profile.Name).Unseen(feed.everything(ctx, cases))
 	feed.date(ctx, all)
 	return all, err
 }
 
 // AllNews is News with what was seen.
 func (feed *Feed) AllNews(ctx context.Context, cases []requests.Case) []News {
-	all := feed.everything(cases)
+	all := feed.everything(ctx, cases)
 	feed.date(ctx, all)
 	return all
 }
@@ -186,11 +227,15 @@ func (feed *Feed) AllNews(ctx context.Context, cases []requests.Case) []News {
 // Seen notes that a person has seen news on this machine.
 func (feed *Feed) Seen(news []News) error { return seenAt(feed.Home, feed.Profile.Name).Add(news) }
 
-func (feed *Feed) everything(cases []requests.Case) []News {
+func (feed *Feed) everything(ctx context.Context, cases []requests.Case) []News {
+	return feed.chronicle(cases).WithUndoEnds(ctx, feed.Council()).News()
+}
+
+func (feed *Feed) chronicle(cases []requests.Case) Chronicle {
 	return Chronicle{
 		Charters: feed.Chain().Since(feed.Vault()), Owner: feed.History.Lanes[feed.Charter().Owner], Device: feed.deviceIn, Cases: cases,
 		Released: feed.Releases.CertifiedAt, Unusual: feed.tookFromSilent(), Now: feed.Options.Now(),
-	}.News()
+	}
 }
 
 // date puts the times to entries whose certificates were not looked at, as far as they can be.

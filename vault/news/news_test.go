@@ -196,7 +196,7 @@ func TestExpiryOfASilentDeviceIsNews(t *testing.T) {
 		s.Releases.Certs[release] = &releases.Release{Content: ledger.Release{Vault: v.ID(), Charter: v.ID(), Request: request.CID()}, Certified: start.Add(after)}
 		s.Releases.Requests[request.CID()] = asked
 		s.Releases.Conclude()
-		got := kindsOf(s.everything([]requests.Case{{Request: request, State: ledger.StateCertified, Releases: []ident.CID{release}}}))
+		got := kindsOf(s.chronicle([]requests.Case{{Request: request, State: ledger.StateCertified, Releases: []ident.CID{release}}}).News())
 		if !slices.Equal(got, want) {
 			t.Errorf("after %v: %v", after, got)
 		}
@@ -225,5 +225,20 @@ func TestLastLookDespiteALaterCharter(t *testing.T) {
 	c.Charters = append(c.Charters, later)
 	if list := c.News(); !slices.ContainsFunc(list, func(n News) bool { return n.Kind == NewsLastLook && n.Until.Equal(start.Add(44*requeststest.Day)) }) {
 		t.Errorf("%v", kindsOf(list))
+	}
+}
+
+// A machine that has joined is told what happened between that and its first look.
+func TestFirstLookAfterJoining(t *testing.T) {
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	file := SeenFile(filepath.Join(t.TempDir(), "seen"))
+	if err := file.write(&seenNews{Owner: 1, Joined: ledger.Millis(start.Add(requeststest.Day))}); err != nil {
+		t.Fatal(err)
+	}
+	c := told(ledger.StateCertified, start.Add(60*requeststest.Day), ident.SumRaw([]byte("release")))
+	c.Charters[1].Created = ledger.Millis(start)
+	list, err := file.Unseen(c.News())
+	if err != nil || !slices.Equal(kindsOf(list), []NewsKind{NewsRelease, NewsRevoked}) {
+		t.Errorf("%v, %v", kindsOf(list), err)
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/local"
+	"holdfast/vault/replica"
 )
 
 // seenNews is what people have seen on this machine. It is no cache: it stands beside the
@@ -20,10 +21,11 @@ import (
 type seenNews struct {
 	V      int64    `cbor:"v"`
 	Begun  bool     `cbor:"begun"`            // the vault was looked at before
-	Owner  int64    `cbor:"owner"`            // height in the owner's lane to which a vault was made here
+	Owner  int64    `cbor:"owner"`            // height in the owner's lane at which this machine made or joined the vault
 	News   []string `cbor:"news"`             // IDs, sorted
 	Looked int64    `cbor:"looked,omitempty"` // ms; when a watch has last seen the vault
 	Blind  int64    `cbor:"blind,omitempty"`  // ms; when it has last told that it could not
+	Joined int64    `cbor:"joined,omitempty"` // ms; when this machine joined, if it did not make the vault
 }
 
 const (
@@ -35,6 +37,11 @@ const (
 func (s *seenNews) has(n News) bool {
 	_, found := slices.BinarySearch(s.News, n.ID)
 	return found || n.place > 0 && n.place <= s.Owner
+}
+
+// afterJoining reports whether something is known to have happened since this machine joined.
+func (s *seenNews) afterJoining(n News) bool {
+	return s.Joined > 0 && (n.place > s.Owner || n.Time.After(ledger.Time(s.Joined)))
 }
 
 func (s *seenNews) add(news []News) {
@@ -59,6 +66,15 @@ func Created(h local.Home, name string) error {
 	return seenAt(h, name).write(&seenNews{Begun: true, Owner: 1})
 }
 
+// Joined makes everything from now on news for a machine that has just joined. Without the note its
+// first look passes over what is no longer open.
+func Joined(rep *replica.Replica) {
+	joined := &seenNews{Owner: rep.History.Height(rep.Charter().Owner), Joined: ledger.Millis(rep.Options.Now())}
+	if err := seenAt(rep.Home, rep.Name()).write(joined); err != nil {
+		rep.Warn("%v", err)
+	}
+}
+
 // Watched is what a watch over a vault has passed on. No profile is needed for it.
 func Watched(h local.Home, vault ident.CID) SeenFile {
 	return SeenFile(filepath.Join(h.Dir, "watch", vault.Hex()))
@@ -74,13 +90,13 @@ func (f SeenFile) Way(name string) (SeenFile, error) {
 	return way, nil
 }
 
-// Unseen returns what is not in the file. At the first look, what is over is no news, and the
-// file begins with it. The news are right also if the file cannot be written.
+// Unseen returns what is not in the file. At the first look, what is over is no news, unless it
+// came after this machine joined. The news are right also if the file cannot be written.
 func (f SeenFile) Unseen(all []News) (news []News, err error) {
 	seen := f.read()
 	if !seen.Begun {
 		seen.Begun = true
-		seen.add(slices.DeleteFunc(slices.Clone(all), func(n News) bool { return n.Open }))
+		seen.add(slices.DeleteFunc(slices.Clone(all), func(n News) bool { return n.Open || seen.afterJoining(n) }))
 		err = f.write(seen)
 	}
 	return slices.DeleteFunc(slices.Clone(all), seen.has), err

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -405,4 +406,33 @@ func TestLiar(t *testing.T) {
 		t.Errorf("%d segments were released: %+v", len(got), done)
 	}
 	b.WantState(ledger.StateCertified)
+}
+
+// A request that was reported as void gets no reminder, so it must not pass when its device has
+// full rights again.
+func TestVoidRequestStaysVoid(t *testing.T) {
+	for name, between := range map[string]func(*requeststest.Chamber) ident.Signed{
+		"lowered": func(b *requeststest.Chamber) ident.Signed { return b.Vault.Grant(b.Lane.Key, ledger.Append) },
+		"expired": func(b *requeststest.Chamber) ident.Signed {
+			g := b.Grant
+			g.Expires = ledger.Millis(b.Now.Add(time.Hour))
+			signed, err := ledger.SignGrant(b.Vault.Owner, g)
+			b.Must(err)
+			return signed
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			b := requeststest.NewChamberOf(t, 4, 3, func(c *ledger.Charter) { c.Retention, c.Cooling = 0, int64(14*requeststest.Day/time.Second) })
+			old, _ := b.Snapshot("old", 1)
+			b.Request(b.Lane.Key, []ident.CID{old})
+			b.Approve(2)
+			b.Run(b.Owner, b.Owner.Enrol(b.Vault.Grant(b.Lane.Key, ledger.Full)))
+			b.WantState(ledger.StateCooling)
+			b.Run(b.Owner, b.Owner.Enrol(between(b)))
+			b.Now = b.Now.Add(15 * requeststest.Day)
+			b.WantState(ledger.StateVoid)
+			b.Run(b.Owner, b.Owner.Enrol(b.Vault.Grant(b.Lane.Key, ledger.Full)))
+			b.WantState(ledger.StateVoid)
+		})
+	}
 }

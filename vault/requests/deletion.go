@@ -42,7 +42,7 @@ func (desk *Desk) Deletions(ctx context.Context) []Deletion {
 	for _, asked := range releases {
 		all = append(all, asked...)
 	}
-	until, known := undoneUntil(ctx, desk.Council(), all)
+	until, known := UndoneUntil(ctx, desk.Council(), all)
 	var out []Deletion
 	for request, n := range count {
 		d := Deletion{Request: request, Snapshots: n, At: last[request], Unknown: !known}
@@ -59,9 +59,9 @@ func (desk *Desk) Deletions(ctx context.Context) []Deletion {
 	return out
 }
 
-// undoneUntil returns, for each release that a quorum could take back, until when it could;
+// UndoneUntil returns, for each release that a quorum could take back, until when it could;
 // false if no quorum answers.
-func undoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out map[ident.CID]time.Time, known bool) {
+func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out map[ident.CID]time.Time, known bool) {
 	out = map[ident.CID]time.Time{}
 	for asked := range slices.Chunk(releases, ledger.MaxStates) {
 		ends := make([][]int64, len(asked))

@@ -95,3 +95,41 @@ func kindsOf(all []news.News) (out []news.NewsKind) {
 	slices.Sort(out)
 	return out
 }
+
+// The trash time begins when members get a certificate. One that was kept back for longer than that
+// is still reported as a deletion that can be undone, and has its last look.
+func TestLastLookAtAReleaseThatWasKeptBack(t *testing.T) {
+	b := requeststest.NewChamberOf(t, 4, 0, func(c *ledger.Charter) { c.Retention, c.Cooling, c.Trash = 0, 0, int64(6*requeststest.Day/time.Second) })
+	old, segments := b.Snapshot("old", 1)
+	b.Snapshot("new", 1)
+	release := b.Vault.Release(b.Request(b.Vault.Owner, []ident.CID{old}).CID(), segments...)
+	var consents []ident.Signed
+	for _, s := range b.Stores {
+		consent, err := s.Consent(b.Vault.ID(), release)
+		b.Must(err)
+		consents = append(consents, consent)
+	}
+	cert, _, err := ledger.NewReleaseCertificate(release, consents, b.Vault.Charter)
+	b.Must(err)
+	b.Now = b.Now.Add(7 * requeststest.Day)
+	for _, s := range b.Stores {
+		b.Must(s.Release(b.Vault.ID(), cert))
+	}
+	chain, err := ledger.NewChain(b.Vault.Signed)
+	b.Must(err)
+	v := &Visit{council: b.Council, chain: chain, releases: releases.New(""), lanes: func(m ledger.Member) laneReader {
+		return storeLanes{b.Seats[m.Node].(requeststest.StoreSeat).Store}
+	}}
+	end := b.Now.Add(6 * requeststest.Day)
+	for _, step := range []struct {
+		left time.Duration
+		want []news.NewsKind
+	}{{6 * requeststest.Day, []news.NewsKind{news.NewsRelease}}, {requeststest.Day, []news.NewsKind{news.NewsLastLook, news.NewsRelease}}, {-requeststest.Day, nil}} {
+		b.Now = end.Add(-step.left)
+		all, err := v.News(t.Context())
+		open := slices.DeleteFunc(all, func(n news.News) bool { return !n.Open || !n.Until.Equal(end) })
+		if err != nil || !slices.Equal(kindsOf(open), step.want) {
+			t.Errorf("%v before the end: %v, %v", step.left, kindsOf(open), err)
+		}
+	}
+}

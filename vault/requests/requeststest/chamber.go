@@ -23,7 +23,7 @@ type Chamber struct {
 	Stores    []*member.Store
 	Owner     *ledgertest.Lane
 	Lane      *ledgertest.Lane // the device's
-	grant     ledger.Grant
+	Grant     ledger.Grant
 	Guardians []ident.PrivateKey
 	Now       time.Time
 	Council   poll.Council
@@ -64,13 +64,13 @@ func NewChamberOf(t *testing.T, members, guardians int, terms func(*ledger.Chart
 		b.Seats[m.Node.Public()] = StoreSeat{s}
 	}
 	signed := b.Vault.Grant(b.Lane.Key, ledger.Full)
-	b.run(b.Owner, b.Owner.Enrol(signed))
+	b.Run(b.Owner, b.Owner.Enrol(signed))
 	var err error
-	b.grant, err = ledger.VerifyGrant(signed, b.Vault.Charter.Owner, b.Vault.ID())
+	b.Grant, err = ledger.VerifyGrant(signed, b.Vault.Charter.Owner, b.Vault.ID())
 	b.Must(err)
 	b.Council = poll.Council{
 		InForce: b.Vault.Charter, Now: func() time.Time { return b.Now },
-		Grants: func(d ident.PublicKey) (ledger.Grant, bool, bool) { return b.grant, d == b.grant.Device, false },
+		Grants: func(d ident.PublicKey) (ledger.Grant, bool, bool) { return b.Grant, d == b.Grant.Device, false },
 		Member: func(m ledger.Member) poll.Seat { return b.Seats[m.Node] },
 	}
 	return b
@@ -103,8 +103,8 @@ func (b *Chamber) Must(err error) {
 	}
 }
 
-// run takes a step through all members.
-func (b *Chamber) run(l *ledgertest.Lane, s ledgertest.Step) ident.CID {
+// Run takes a step through all members.
+func (b *Chamber) Run(l *ledgertest.Lane, s ledgertest.Step) ident.CID {
 	b.T.Helper()
 	var votes []ident.Signed
 	for _, m := range b.Stores {
@@ -145,7 +145,7 @@ func (b *Chamber) Draft(tag string, segments int, refers ...int64) (ledgertest.S
 func (b *Chamber) Snapshot(tag string, segments int, refers ...int64) (entry ident.CID, ids []ident.CID) {
 	b.T.Helper()
 	step, ids := b.Draft(tag, segments, refers...)
-	return b.run(b.Lane, step), ids
+	return b.Run(b.Lane, step), ids
 }
 
 // Request makes a request by a key and gives it to some members, all if none is named.
