@@ -9,6 +9,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/ledger"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
 )
@@ -143,7 +144,8 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 		return "not safe: some data might be lost; next: holdfast check --read-data"
 	case status.VerdictEmpty, status.VerdictDeleted:
 		return "there is nothing to lose; " + backups
-	case status.VerdictUnknown:
+	}
+	if standing.Freshness == ledger.FreshUnknown {
 		return "not known: newer snapshots may exist; what is known would survive; " + backups
 	}
 	return "every byte would survive; " + backups
