@@ -29,8 +29,9 @@ var cells = regexp.MustCompile(`[^\n\t|:=>]+[\n\t|:=>]?`)
 func wordsOf(text string) words {
 	list := strings.Fields(english)
 	var out words
+	label := 0 // the number before the colon that ended the last cell
 	for _, line := range cells.FindAllString(strings.ToLower(typed.Plain(text)), -1) {
-		number, begin := 0, len(out)
+		number, begin := label, len(out)
 		for _, part := range parts(line) {
 			if n, err := strconv.Atoi(part); err == nil {
 				number = n
@@ -39,12 +40,16 @@ func wordsOf(text string) words {
 			out = append(out, word{text: part, place: place(list, part), number: number, first: len(out) == begin})
 			number = 0
 		}
+		colon := strings.HasSuffix(line, ":") || strings.HasSuffix(line, "=")
+		if label = 0; colon {
+			label = number
+		}
 		if len(out) == begin {
 			continue
 		}
 		end := &out[len(out)-1]
-		if end.last = true; strings.HasSuffix(line, ":") || strings.HasSuffix(line, "=") {
-			end.place = -1 // a title, as "phrase:"
+		if end.last = true; colon && (label == 0 || end.number == 0) {
+			end.place = -1 // a title, as "phrase:", but not the word in "1: swarm 2:"
 		}
 	}
 	return out

@@ -30,6 +30,8 @@ var written = map[string]func([]string) string{
 	"a title":        func(w []string) string { return "Recovery words of the shop:\n" + strings.Join(w, " ") },
 	"a title beside": func(w []string) string { return "My words: " + strings.Join(w, " ") },
 	"a note below":   func(w []string) string { return strings.Join(w, " ") + "\n\nKeep them in the safe!\n" },
+	"colons":         func(w []string) string { return numbered(w, "#%d: %s ") },
+	"colon columns":  func(w []string) string { return strings.ReplaceAll(columns(w, 2), ".", ":") },
 	"two columns":    func(w []string) string { return columns(w, 2) },
 	"three columns":  func(w []string) string { return columns(w, 3) },
 	"four columns":   func(w []string) string { return columns(w, 4) },

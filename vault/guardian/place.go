@@ -28,7 +28,7 @@ func (p *Place) Read(f typed.Field) (err error) {
 	case "vault":
 		var vault ident.CID
 		value, _ := f.Unwrap(func(s string) bool {
-			vault, err = ident.ParseCID(strings.ToLower(s))
+			vault, err = ident.ParseCID(misread.Replace(strings.ToLower(s)))
 			return err == nil
 		})
 		if err != nil {

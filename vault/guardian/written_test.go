@@ -23,6 +23,7 @@ func TestWrittenShares(t *testing.T) {
 		"dashes":           strings.ReplaceAll(text, "-", "–"),
 		"French colons":    strings.ReplaceAll(text, ": ", "\u00a0: "),
 		"capitals":         strings.ReplaceAll(strings.ReplaceAll(text, s.Code(), strings.ToUpper(s.Code())), "share:", "SHARE:"),
+		"digits in the ID": strings.ReplaceAll(text, f.Vault.String(), strings.NewReplacer("o", "0", "l", "1", "b", "8").Replace(f.Vault.String())),
 		"a title above":    "Backup, second share\n" + text,
 	} {
 		got, err := ParseShareFile([]byte(given))
