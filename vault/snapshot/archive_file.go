@@ -172,6 +172,7 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	j.node.Xattrs = r.xattrs(j.path, func() ([]Xattr, error) { return fileXattrs(f) })
 	exposeMappedWrites(f, j.node.CTime)
 	in := newPieceReader(r, f, before)
+	defer in.holes.finish()
 	if err := r.store(ctx, j, in); err != nil {
 		return err
 	}
@@ -214,6 +215,7 @@ type pieceReader struct {
 	pairs []int64 // the pieces, as extents
 	size  int64
 	whole bool // no holes
+	holes holeProgress
 
 	piece   int   // the one in hand
 	at      int64 // and how much of it was read
@@ -236,7 +238,7 @@ func newPieceReader(r *archiving, f *os.File, info fs.FileInfo) *pieceReader {
 		}
 		if err == nil && (len(pairs) != 2 || pairs[0] != 0 || pairs[1] != p.size) {
 			p.pairs, p.whole = pairs, false
-			r.count.Spared.Add(p.size - sumLengths(pairs))
+			p.holes = newHoleProgress(r.count, p.size, pairs)
 			return p
 		}
 	}
@@ -268,6 +270,7 @@ func (p *pieceReader) Read(b []byte) (int, error) {
 	p.at += int64(n)
 	p.read += int64(n)
 	p.count.Bytes.Add(int64(n))
+	p.holes.advance(n)
 	switch {
 	case err == io.EOF:
 		p.short = true

@@ -211,9 +211,13 @@ func (r *restoring) fill(ctx context.Context, f *os.File, n *Node, with filling)
 		src.data, src.buf = dataReader(f, n), make([]byte, maxChunk)
 	}
 	var end, data int64
+	holes := newHoleProgress(r.count, n.Size, n.pieces())
 	put := func(off int64, p []byte) error {
 		end = off + int64(len(p))
+		holes.advance(len(p))
 		if src.there {
+			data += int64(len(p))
+			r.count.Spared.Add(int64(len(p)))
 			return nil
 		}
 		k, err := f.WriteAt(p, off)
@@ -234,7 +238,7 @@ func (r *restoring) fill(ctx context.Context, f *os.File, n *Node, with filling)
 			err = onTarget(f.Truncate(n.Size))
 		}
 	}
-	r.count.Spared.Add(n.Size - data)
+	r.count.Spared.Add(n.Size - data - holes.counted)
 	return err
 }
 
