@@ -78,15 +78,18 @@ func (a *app) printSnapshot(s catalog.Snapshot) {
 	if len(s.Info.Tags) > 0 {
 		tags = "  [" + strings.Join(s.Info.Tags, ",") + "]"
 	}
-	partial := ""
+	mark := ""
 	if s.Info.Partial {
-		partial = "  partial"
+		mark = "  partial"
+	}
+	if len(s.Info.Emptied) > 0 {
+		mark = "  emptied"
 	}
 	device := ""
 	if s.Device != s.Info.Host { // a device can give its snapshots any host
 		device = "  device " + s.Device
 	}
-	a.printf("%s  %s  %-12s  %9s  %s%s%s%s\n", s.ID()[:8], s.Link.Time.Format(time.DateTime), s.Info.Host, formatSize(s.Info.Stats.Bytes), strings.Join(s.Names(), " "), device, tags, partial)
+	a.printf("%s  %s  %-12s  %9s  %s%s%s%s\n", s.ID()[:8], s.Link.Time.Format(time.DateTime), s.Info.Host, formatSize(s.Info.Stats.Bytes), strings.Join(s.Names(), " "), device, tags, mark)
 }
 
 // closedLine says whose a snapshot is that this machine cannot open, and why not.
@@ -117,6 +120,8 @@ func snapshotJSON(s catalog.Snapshot) map[string]any {
 	if s.Open {
 		fields["hostname"], fields["username"] = s.Info.Host, s.Info.User
 		pathsField(fields, "paths", s.Info.Paths)
+		pathsField(fields, "emptied", s.Info.Emptied)
+		fields["unread"] = s.Info.Stats.Unread
 		fields["tags"] = s.Info.Tags
 		fields["started"], fields["partial"], fields["program_version"] = s.Info.Started(), s.Info.Partial, s.Info.Program
 		fields["total_files"], fields["total_bytes"], fields["data_added"] = s.Info.Stats.Files, s.Info.Stats.Bytes, s.Info.Stats.Added
