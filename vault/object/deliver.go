@@ -207,6 +207,7 @@ func (d *delivery) shard(ctx context.Context, shard int, node ident.PublicKey) o
 	var excused excuses
 	for ok {
 		var took time.Duration
+		strikes := d.s.batch.targets.strikesOf(node)
 		if took, err = d.send(ctx, shard, node); err == nil {
 			d.s.batch.targets.succeed(node)
 			d.w.cfg.Refusals.Note(node, len(d.s.rows[shard]), false)
@@ -222,7 +223,7 @@ func (d *delivery) shard(ctx context.Context, shard int, node ident.PublicKey) o
 		if refuses(err) {
 			d.w.cfg.Refusals.Note(node, len(d.s.rows[shard]), true)
 		}
-		node, ok = d.s.batch.targets.after(d.s.number, shard, node, err)
+		node, ok = d.s.batch.targets.after(d.s.number, shard, node, strikes, err)
 	}
 	return outcome{shard: shard, err: fmt.Errorf("shard %d: %w", shard, err)}
 }

@@ -161,6 +161,21 @@ func TestPassingFailureCostsNothing(t *testing.T) {
 	}
 }
 
+// A connection that breaks takes the rows of several segments with it. That is one strike.
+func TestRowsThatFailTogetherAreOneStrike(t *testing.T) {
+	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
+	targets, node := newTargets(b.writerConfig().Placer), b.key(0)
+	before := targets.strikesOf(node)
+	for segment := range 3 {
+		if next, ok := targets.after(segment, 0, node, before, rpc.ErrBroken); !ok || next != node {
+			t.Fatalf("the row of segment %d is not sent again", segment)
+		}
+	}
+	if _, ok := targets.after(0, 0, node, targets.strikesOf(node), rpc.ErrBroken); ok || !targets.gone(node) {
+		t.Error("a node that fails again is kept")
+	}
+}
+
 func TestRefusedReceipt(t *testing.T) {
 	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
 	var asked sync.Map

@@ -85,12 +85,23 @@ func (t *targets) succeed(node ident.PublicKey) {
 	delete(t.strikes, node)
 }
 
-// after decides who tries next after a node has failed: the same once more, if the
-// failure may pass, or a spare.
-func (t *targets) after(segment, shard int, node ident.PublicKey, err error) (ident.PublicKey, bool) {
+// strikesOf returns how often in a row a node has failed.
+func (t *targets) strikesOf(node ident.PublicKey) int {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	if t.strikes[node]++; !lasting(err) && t.strikes[node] < maxStrikes {
+	return t.strikes[node]
+}
+
+// after decides who tries next after a node has failed: the same once more, if the
+// failure may pass, or a spare. Before is strikesOf the node when the attempt began: rows
+// that one broken connection takes with it are one strike.
+func (t *targets) after(segment, shard int, node ident.PublicKey, before int, err error) (ident.PublicKey, bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.strikes[node] <= before {
+		t.strikes[node]++
+	}
+	if !lasting(err) && !t.failed[node] && t.strikes[node] < maxStrikes {
 		return node, true
 	}
 	t.reasons[node] = err
