@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"syscall"
 
+	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/store/health"
 )
@@ -60,7 +61,11 @@ func AdviceOn(why error) string {
 	case health.ReadOnly:
 		return "look at the system's log (dmesg) for the error behind it, check the file system (fsck), mount it for writing again, and start the node again"
 	case health.Full:
-		return "make room on the disk: bytes (df) or inodes (df -i), whichever is used up; what is stored is served meanwhile"
+		const room = "make room on the disk: bytes (df) or inodes (df -i), whichever is used up; "
+		if errors.Is(why, store.ErrPaused) {
+			return room + "the node tries again by itself"
+		}
+		return room + "what is stored is served meanwhile"
 	case health.Denied:
 		return "give the volume's folder, with all that is in it, to the user that the node runs as (chown -R)"
 	case health.Failing:

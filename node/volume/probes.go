@@ -52,7 +52,12 @@ func (v *Probes) of(dir string) *health.Probe {
 	defer v.mu.Unlock()
 	p := v.probes[dir]
 	if p == nil {
-		p = health.NewProbe(func() error { return health.WriteSmall(filepath.Join(dir, "tmp")) })
+		p = health.NewProbe(func() error {
+			if FreeOnDisk(dir) < health.ReserveSize { // a small write may still fit, but no database can grow
+				v.giveUpReserve(dir)
+			}
+			return health.WriteSmall(filepath.Join(dir, "tmp"))
+		})
 		v.probes[dir] = p
 	}
 	return p
@@ -104,15 +109,22 @@ func (v *Probes) try(dir string, wait time.Duration) error {
 	if !errors.As(err, &f) || f.Kind != health.Full {
 		return err
 	}
+	if !v.giveUpReserve(dir) {
+		return err
+	}
+	return v.of(dir).Try(wait)
+}
+
+// giveUpReserve removes the reserve of a volume, and reports whether there was one.
+func (v *Probes) giveUpReserve(dir string) bool {
 	freed, failed := health.UseReserve(dir)
 	if failed != nil {
 		v.log.Warn("the reserve of a full disk is not given up", "folder", dir, "error", failed)
 	}
-	if !freed {
-		return err
+	if freed {
+		v.log.Warn("the disk is full: its reserve is given up, so that what was released can go", "folder", dir)
 	}
-	v.log.Warn("the disk is full: its reserve is given up, so that what was released can go", "folder", dir)
-	return v.of(dir).Try(wait)
+	return freed
 }
 
 // probeAll tries the disks of volumes, all at once, and keeps their reserves.

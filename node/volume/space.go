@@ -20,7 +20,7 @@ const (
 // roomForShards is what the file system of a volume has for shards, less than nothing if it has
 // not even what is spared.
 func roomForShards(dir string) int64 {
-	if InodesOnDisk(dir) < ReservedInodes {
+	if InodesOnDisk(dir) <= ReservedInodes {
 		return 0
 	}
 	return FreeOnDisk(dir) - ReservedBytes
@@ -31,7 +31,7 @@ func lowOnDisk(dir string) error {
 	if free := FreeOnDisk(dir); free < ReservedBytes {
 		return fmt.Errorf("its disk has %d MiB left, and the last %d are for the ledgers: %w", free>>20, int64(ReservedBytes)>>20, syscall.ENOSPC)
 	}
-	if inodes := InodesOnDisk(dir); inodes < ReservedInodes {
+	if inodes := InodesOnDisk(dir); inodes <= ReservedInodes {
 		return fmt.Errorf("its disk has %d inodes left, and the last %d are for the ledgers: %w", inodes, ReservedInodes, syscall.ENOSPC)
 	}
 	return nil

@@ -1,0 +1,56 @@
+package volume
+
+import (
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"strings"
+	"syscall"
+	"testing"
+
+	"holdfast/store/health"
+)
+
+// smallDisk mounts a small file system with a volume's reserve on it.
+func smallDisk(t *testing.T) (dir string, probes *Probes) {
+	t.Helper()
+	dir = t.TempDir()
+	if err := syscall.Mount("tmpfs", dir, "tmpfs", 0, "size=80m,nr_inodes=200"); err != nil {
+		t.Skip("cannot mount:", err)
+	}
+	t.Cleanup(func() { must(t, syscall.Unmount(dir, syscall.MNT_DETACH)) })
+	must(t, os.Mkdir(filepath.Join(dir, "tmp"), 0o700))
+	must(t, health.KeepReserve(dir))
+	probes = NewProbes(slog.New(slog.DiscardHandler))
+	must(t, probes.trouble(dir))
+	return dir, probes
+}
+
+// The inodes that the reserve gives back are for the ledgers: the disk still counts as full.
+func TestDiskWithoutInodesOffersNothing(t *testing.T) {
+	dir, probes := smallDisk(t)
+	for i := range InodesOnDisk(dir) {
+		must(t, os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), nil, 0o600))
+	}
+	probes.probeAll(t.Context(), []string{dir})
+	if err := probes.trouble(dir); err == nil || roomForShards(dir) > 0 {
+		t.Errorf("%d bytes are offered; trouble: %v", roomForShards(dir), err)
+	}
+}
+
+// A disk with room for a test write, but not for a database to grow, gives up its reserve.
+func TestNearlyFullDiskGivesUpItsReserve(t *testing.T) {
+	dir, probes := smallDisk(t)
+	must(t, os.WriteFile(filepath.Join(dir, "foreign"), make([]byte, FreeOnDisk(dir)-16<<10), 0o600))
+	must(t, probes.ready(dir))
+	if free := FreeOnDisk(dir); free < health.ReserveSize {
+		t.Errorf("%d bytes are free", free)
+	}
+}
+
+func TestPausedVolumeIsNotSaidToServe(t *testing.T) {
+	if advice := AdviceOn(unopened(syscall.ENOSPC)); !strings.Contains(advice, "make room") || strings.Contains(advice, "served") {
+		t.Error(advice)
+	}
+}
