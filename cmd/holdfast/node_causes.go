@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/node/identity"
 	"holdfast/p2p"
 	"holdfast/store"
 )
@@ -37,6 +38,8 @@ func aboutNodes(c *cobra.Command) *cobra.Command {
 // hintNothingNode is hintNothing for a node.
 const hintNothingNode = "nothing was changed; run the command again when the cause is gone"
 
+const hintRestoreFile = "restore this file, and no other, from your copy of the node's folder; the shards are not affected"
+
 // nodeCauses go before causes for errors of nodes.
 func nodeCauses() []cause {
 	return []cause{
@@ -48,6 +51,8 @@ func nodeCauses() []cause {
 		{store.ErrFull, exitFull, "offer more with --capacity, or make room on the disk of the node's folder"},
 		{syscall.ENOSPC, exitFull, "make room on the disk of the node's folder: bytes (df) or inodes (df -i), whichever is used up"},
 		{fs.ErrPermission, exitFailed, "run the command as the user that the node runs as, or as root; the files in the node's folder belong to that user (ls -l)"},
+		{identity.ErrDamagedKey, exitConfig, hintRestoreFile},
+		{identity.ErrDamagedCertificate, exitFailed, hintRestoreFile},
 		{p2p.ErrConfig, exitConfig, "correct the addresses or the name of the network in node.toml"},
 		{p2p.ErrUnreachable, exitNetwork, "check bootstrap in node.toml, and that those nodes are up"},
 	}

@@ -4,12 +4,15 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"os"
+	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
 
 	"github.com/spf13/cobra"
 
+	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
 
@@ -34,5 +37,24 @@ func TestNodesAreExplainedAsNodes(t *testing.T) {
 	}
 	if got := explain(ofNode{usagef("--dir is needed")}); got.exit != exitUsage {
 		t.Errorf("%+v", got)
+	}
+}
+
+func TestDamagedIdentityNamesTheRemedy(t *testing.T) {
+	dir := t.TempDir()
+	if err := os.Mkdir(filepath.Join(dir, "keys"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{identity.NodeKeyName, identity.CertificateName} {
+		if err := os.WriteFile(filepath.Join(dir, name), nil, 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	_, key := identity.ReadKeys(dir)
+	_, _, certificate := identity.ReadCertificate(dir)
+	for _, err := range []error{key, certificate} {
+		if got := explain(ofNode{err}); got.hint != hintRestoreFile || got.exit != explain(err).exit {
+			t.Errorf("%v: %+v", err, got)
+		}
 	}
 }

@@ -30,6 +30,12 @@ const (
 	RenewBefore     = 30 * 24 * time.Hour
 )
 
+// What can be wrong with the files that make up a node's identity.
+var (
+	ErrDamagedKey         = errors.New("a key of the node is damaged")
+	ErrDamagedCertificate = errors.New("the node's certificate is damaged")
+)
+
 // Keyring is what stands in a node's folder beside the volume.
 type Keyring struct {
 	Node, Vote ident.PrivateKey
@@ -52,10 +58,12 @@ func ReadKeys(dir string) (k Keyring, err error) {
 }
 
 func readPrivateKeys(dir string) (k Keyring, err error) {
-	if k.Node, _, err = ReadKeyFile(filepath.Join(dir, NodeKeyName), NodeKey); err != nil {
-		return k, err
+	if k.Node, _, err = ReadKeyFile(filepath.Join(dir, NodeKeyName), NodeKey); err == nil {
+		k.Vote, _, err = ReadKeyFile(filepath.Join(dir, voteKeyName), VoteKey)
 	}
-	k.Vote, _, err = ReadKeyFile(filepath.Join(dir, voteKeyName), VoteKey)
+	if errors.Is(err, ErrKeyFile) {
+		err = fmt.Errorf("%w: %w", ErrDamagedKey, err)
+	}
 	return k, err
 }
 
@@ -72,11 +80,11 @@ func ReadCertificate(dir string) (ledger.NodeCertificate, ident.Signed, error) {
 		return ledger.NodeCertificate{}, signed, fmt.Errorf("read certificate: %w", err)
 	}
 	if err := wire.Decode(data, &signed); err != nil {
-		return ledger.NodeCertificate{}, signed, fmt.Errorf("read certificate %s: %w", path, err)
+		return ledger.NodeCertificate{}, signed, fmt.Errorf("%w: read certificate %s: %w", ErrDamagedCertificate, path, err)
 	}
 	cert, err := ledger.VerifyNodeCertificate(signed)
 	if err != nil {
-		return cert, signed, fmt.Errorf("read certificate %s: %w", path, err)
+		return cert, signed, fmt.Errorf("%w: read certificate %s: %w", ErrDamagedCertificate, path, err)
 	}
 	return cert, signed, nil
 }
