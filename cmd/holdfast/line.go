@@ -65,6 +65,12 @@ func (p *progress) away() string {
 	return fmt.Sprintf("no node can be reached for %s; waiting, and going on when the network is back", formatSpan(p.line.Away().Truncate(time.Second)))
 }
 
+// placing is the progress shown for rows on their way to holders. A slow line takes minutes for one
+// row, so bytes count when they are sent; only acknowledgements complete the last percent.
+func placing(acknowledged, sent, total int64) int64 {
+	return max(acknowledged, min(sent, total-total/100))
+}
+
 // hangEvery is how often it is looked for nodes that hang.
 const hangEvery = time.Second
 

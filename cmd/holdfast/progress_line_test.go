@@ -121,3 +121,12 @@ func TestLineRate(t *testing.T) {
 		}
 	}
 }
+
+// The bar moves while rows are on their way, and is full only when all are acknowledged.
+func TestPlacing(t *testing.T) {
+	for _, c := range []struct{ acknowledged, sent, want int64 }{{0, 400, 400}, {500, 400, 500}, {500, 3000, 990}, {1000, 3000, 1000}} {
+		if got := placing(c.acknowledged, c.sent, 1000); got != c.want {
+			t.Errorf("%+v: %d", c, got)
+		}
+	}
+}
