@@ -2,6 +2,7 @@ package book
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"maps"
@@ -24,6 +25,52 @@ type OwnerLane struct {
 	Revoked []ident.PublicKey `cbor:"revoked"`
 	Grants  []DeviceGrant     `cbor:"grants,omitempty"`
 	Whole   bool              `cbor:"whole,omitempty"` // grants were read too: false for what an earlier version has kept
+	Head    *LaneHead         `cbor:"head,omitempty"`  // nil if the highest entry cannot be taken back
+}
+
+// LaneHead is what takes back the highest entry of an OwnerLane. That entry may not be final, and
+// a certificate of a higher attempt then replaces it.
+type LaneHead struct {
+	Attempt int64           `cbor:"attempt"`
+	Prev    ident.CID       `cbor:"prev,omitzero"`
+	Device  ident.PublicKey `cbor:"device,omitzero"`   // that it enrols or revokes
+	Revokes bool            `cbor:"revokes,omitempty"` // Device is the last of Revoked
+	Before  []DeviceGrant   `cbor:"before,omitempty"`  // the grant that Device had, if any
+}
+
+// Append takes in the next entry, certified at an attempt. Eff is zero for one that changes no device.
+func (o OwnerLane) Append(e ledger.Entry, attempt int64, eff ledger.Effect) (OwnerLane, error) {
+	h := &LaneHead{Attempt: attempt, Prev: e.Prev, Device: cmp.Or(eff.Revoked, eff.Grant.Device), Revokes: !eff.Revoked.IsZero()}
+	o.Height, o.Entry, o.Head = e.Height, e.CID(), h
+	if h.Device.IsZero() {
+		return o, nil
+	}
+	if i := slices.IndexFunc(o.Grants, func(g DeviceGrant) bool { return g.Device == h.Device }); i >= 0 {
+		h.Before = []DeviceGrant{o.Grants[i]}
+	}
+	return o.Apply(eff)
+}
+
+// WithoutHead returns the lane before its highest entry, or o if that cannot be taken back.
+func (o OwnerLane) WithoutHead() OwnerLane {
+	h := o.Head
+	if h == nil {
+		return o
+	}
+	o.Height, o.Entry, o.Head = o.Height-1, h.Prev, nil
+	o.Grants = append(o.grantsBut(h.Device), h.Before...)
+	if h.Revokes {
+		o.Revoked = o.Revoked[:max(len(o.Revoked)-1, 0)]
+	}
+	return o
+}
+
+// Replaces reports whether o is newer than what is known: higher, or certified at a higher attempt.
+func (o OwnerLane) Replaces(known OwnerLane) bool {
+	if o.Height != known.Height {
+		return o.Height > known.Height
+	}
+	return !known.Whole || o.Head != nil && (known.Head == nil || o.Head.Attempt > known.Head.Attempt)
 }
 
 // maxRevoked is how many revoked devices of one vault are remembered: the newest. A vault whose members

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"time"
 
 	"holdfast/internal/bg"
@@ -54,13 +53,12 @@ func (r *Revocations) Run(ctx context.Context) error { return r.networks.Within(
 // Hurry begins the next run now.
 func (r *Revocations) Hurry() { r.loop.Trigger() }
 
-// runOnce reads on in every vault that has shards here and no ledger.
+// runOnce reads on in every vault that has shards here, unless this node's ledger follows it.
 func (r *Revocations) runOnce(ctx context.Context) error {
 	var vaults []ident.CID
 	err := r.Volume.Use(ctx, func(p *volume.Stores) error {
-		members := p.Member.All()
 		for v := range p.Book.VaultUsage() {
-			if !slices.Contains(members, v) {
+			if !hasLiveLedger(p, v) {
 				vaults = append(vaults, v)
 			}
 		}
@@ -70,6 +68,18 @@ func (r *Revocations) runOnce(ctx context.Context) error {
 		return nil // a paused volume: it is read on when it is back
 	}
 	return volume.IgnorePaused(r.networks.Each(ctx, vaults, r.followAll))
+}
+
+// hasLiveLedger reports whether this node is a member under the newest charter that it knows.
+// Having a ledger is not enough: any peer can have a holder accept the first charter, whose
+// members may be gone.
+func hasLiveLedger(p *volume.Stores, vault ident.CID) bool {
+	chain, err := p.Member.Chain(vault)
+	if err != nil {
+		return false
+	}
+	successors, err := p.Book.Links(vault)
+	return err == nil && chain.Len() > len(successors) && p.Member.Seated(vault)
 }
 
 // followAll reads on in some vaults, one after another.
@@ -103,33 +113,35 @@ func (r *Revocations) follow(ctx context.Context, vault ident.CID) error {
 	return failed
 }
 
-// from reads on with one member, or, where an entry has been replaced that was not
-// final, all over again. Only what goes further than what is known takes its place.
+// from reads on with one member, beginning with the known head: it may have been replaced.
+// If an earlier version has kept that head, it reads all over again. Only what is newer than
+// what is known takes its place.
 func (r *Revocations) from(ctx context.Context, chain ledger.Chain, m ledger.Member) error {
 	known, err := r.known(ctx, chain.ID())
 	if err != nil {
 		return err
 	}
-	begin := known.WithoutRevoked()
+	begin := known.WithoutRevoked().WithoutHead()
 	if !known.Whole {
 		begin = book.OwnerLane{Whole: true}
 	}
 	limited, cancel := context.WithTimeout(ctx, r.limit) // so that one that answers slowly leaves the others their time
 	defer cancel()
-	next, err := r.readOn(limited, chain, m, begin)
+	until := known.Height + revokedEntries
+	next, err := r.readOn(limited, chain, m, begin, until)
 	if errors.Is(err, ledger.ErrFork) {
-		next, err = r.readOn(limited, chain, m, book.OwnerLane{Whole: true})
+		next, err = r.readOn(limited, chain, m, book.OwnerLane{Whole: true}, until)
 	}
-	if next.Height > known.Height || next.Height == known.Height && !known.Whole {
+	if next.Replaces(known) {
 		err = errors.Join(err, r.keep(context.WithoutCancel(ctx), chain.ID(), next))
 	}
 	return err
 }
 
-// readOn returns how far a member's entries lead, with the error that ended it.
-func (r *Revocations) readOn(ctx context.Context, chain ledger.Chain, m ledger.Member, o book.OwnerLane) (book.OwnerLane, error) {
+// readOn returns how far a member's entries lead, up to about a height, with the error that ended it.
+func (r *Revocations) readOn(ctx context.Context, chain ledger.Chain, m ledger.Member, o book.OwnerLane, until int64) (book.OwnerLane, error) {
 	owner := chain.Current().Owner
-	for range revokedEntries / pullPage {
+	for o.Height < until {
 		links, err := ask(ctx, func(ctx context.Context) ([][]byte, error) {
 			return r.At(m.Node).Links(ctx, chain.ID(), owner, o.Height+1, pullPage)
 		})
@@ -156,16 +168,15 @@ func (r *Revocations) read(ctx context.Context, chain ledger.Chain, m ledger.Mem
 	if l.Cert.IsZero() {
 		return o, fmt.Errorf("entry of the owner's lane: %w", ledger.ErrNoQuorum)
 	}
-	e, _, err := chain.Verify(l)
+	e, cert, err := chain.Verify(l)
 	switch {
 	case err != nil:
 		return o, err
 	case e.Lane != chain.Current().Owner || e.Height != o.Height+1 || e.Prev != o.Entry:
 		return o, fmt.Errorf("entry %s: %w", e.CID(), ledger.ErrFork)
 	}
-	o.Height, o.Entry = e.Height, e.CID()
 	if e.Kind != ledger.KindRevoke && e.Kind != ledger.KindEnrol {
-		return o, nil
+		return o.Append(e, cert.Attempt, ledger.Effect{})
 	}
 	body, err := ask(ctx, func(ctx context.Context) ([]byte, error) { return r.At(m.Node).Body(ctx, chain.ID(), e.Body) })
 	if err != nil {
@@ -176,7 +187,7 @@ func (r *Revocations) read(ctx context.Context, chain ledger.Chain, m ledger.Mem
 	if err != nil {
 		return o, err
 	}
-	return o.Apply(eff)
+	return o.Append(e, cert.Attempt, eff)
 }
 
 func (r *Revocations) known(ctx context.Context, vault ident.CID) (o book.OwnerLane, err error) {

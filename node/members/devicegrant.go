@@ -20,7 +20,7 @@ func NewestGrant(p *volume.Stores, vault ident.CID, shown ledger.Grant) ledger.G
 		return shown
 	}
 	known, ok := p.Book.Grant(vault, shown.Device)
-	if g, enrolled := p.Member.Grant(vault, shown.Device); enrolled {
+	if g, enrolled := p.Member.Grant(vault, shown.Device); enrolled && (!ok || g.Issued >= known.Issued) {
 		known, ok = book.SummarizeGrant(g), true
 	}
 	if !ok || shown.Issued > known.Issued {
