@@ -247,7 +247,7 @@ func (x index) goneBesides(request ledger.Request, past bool) (ledger.Numbers, e
 	}
 	gone := ledger.Numbers{}
 	return gone, x.eachRelease(func(r releaseRecord) error {
-		if r.certified() && !r.void() && !others[r.Request] {
+		if r.takes() && !others[r.Request] {
 			gone.AddAll(r.numbers())
 		}
 		return nil

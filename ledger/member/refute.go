@@ -27,11 +27,11 @@ func (v *vault) refute(x index, e ledger.Entry) error {
 	}
 	taken := false
 	for _, l := range needs.Lanes {
-		gone, err := x.spans(goneBucket, l.Lane)
+		closing, err := x.spans(closingBucket, l.Lane)
 		if err != nil {
 			return err
 		}
-		taken = taken || len(gone.Common(l.Numbers)) > 0
+		taken = taken || len(closing.Common(l.Numbers)) > 0
 	}
 	if !taken {
 		return nil

@@ -98,7 +98,7 @@ func (v *vault) release(x index, c ledger.ReleaseCertificate, now time.Time) err
 		return err
 	}
 	// SPEC: A member signs undone only within the trash time since it first held the certificate
-	rec.Until, rec.Refuted = ledger.Millis(now.Add(trash)), false
+	rec.Until, rec.Refuted, rec.Kept = ledger.Millis(now.Add(trash)), false, false
 	if rec.Closed, err = v.isNewTo(x, c); err != nil {
 		return err
 	}

@@ -26,6 +26,7 @@ type releaseRecord struct {
 	UndoUnder ident.CID     `cbor:"undounder,omitzero"`  // the charter of that word
 	Undone    bool          `cbor:"undone,omitempty"`    // the certificate of a quorum is here
 	Refuted   bool          `cbor:"refuted,omitempty"`   // a later charter's entry needs what it takes
+	Kept      bool          `cbor:"kept,omitempty"`      // a quorum reports it as undone, so holders keep its shards
 }
 
 type laneNumbers struct {
@@ -39,6 +40,9 @@ func (r releaseRecord) certified() bool { return r.Seq > 0 }
 
 // void reports whether a release takes nothing: it was taken back, or a later entry proves it wrong.
 func (r releaseRecord) void() bool { return r.Undone || r.Refuted }
+
+// takes reports whether a release's segments are gone, or go: they are not audited or repaired.
+func (r releaseRecord) takes() bool { return r.certified() && !r.void() && !r.Kept }
 
 // state is what is told of a release.
 func (r releaseRecord) state() ledger.ReleaseState {
@@ -229,7 +233,7 @@ func (x index) recount() error {
 			return nil
 		}
 		closing.AddAll(r.numbers())
-		if r.certified() {
+		if r.takes() {
 			gone.AddAll(r.numbers())
 		}
 		return nil

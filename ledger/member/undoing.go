@@ -88,8 +88,42 @@ func (s *Store) SettleUndoing(vault, release ident.CID, nonce [16]byte, answers 
 			return err
 		}
 		rec.Undo, rec.UndoUnder, rec.Closed = 0, ident.CID{}, true
-		return errors.Join(x.bucket(undoingBucket).Delete(release.Bytes()), x.putRelease(release, rec), x.forget(rec.Request))
+		return errors.Join(x.bucket(undoingBucket).Delete(release.Bytes()), x.putKept(release, rec, false), x.forget(rec.Request))
 	})
+}
+
+// ResumeCustody has the segments of a release audited and repaired again, once this member and a
+// quorum report it as undone: holders then keep its shards, although there may never be an undo
+// certificate. The segments stay closed to new entries. Answers are as for SettleUndoing; fewer
+// than a quorum is ErrNoQuorum, and changes nothing.
+func (s *Store) ResumeCustody(vault, release ident.CID, nonce [16]byte, answers []ident.Signed) error {
+	v, err := s.vault(vault)
+	if err != nil {
+		return err
+	}
+	ch := v.inForce()
+	undone := saying(ch, release, nonce, answers, func(st ledger.Standing) bool { return st.States[0].State == ledger.ReleaseUndone })
+	if undone < ch.Quorum() {
+		return fmt.Errorf("resume custody of release %s: %w: %d of %d members report it undone", release, ledger.ErrNoQuorum, undone, ch.Quorum())
+	}
+	v.releasing.Lock()
+	defer v.releasing.Unlock()
+	return v.write(func(x index) error {
+		rec, _, err := x.releaseOf(release)
+		if err != nil || rec.Undo == 0 || rec.Kept {
+			return err
+		}
+		return x.putKept(release, rec, true)
+	})
+}
+
+// putKept writes a release's record, with whether its segments are in custody.
+func (x index) putKept(release ident.CID, rec releaseRecord, kept bool) error {
+	if rec.Kept == kept {
+		return x.putRelease(release, rec)
+	}
+	rec.Kept = kept
+	return errors.Join(x.putRelease(release, rec), x.recount(), x.touchRelease(release))
 }
 
 // completeUndoing enters the words that a former version has given and not kept apart: what

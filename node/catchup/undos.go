@@ -36,7 +36,8 @@ func (t *vaultPull) undos(ctx context.Context, charter ledger.Charter) {
 	}
 }
 
-// undo has one certified, or settled if that cannot be any more.
+// undo has one certified, or settled if that cannot be any more. While it is neither, the shards
+// that holders keep are looked after.
 func (t *vaultPull) undo(ctx context.Context, charter ledger.Charter, u member.Undoing) error {
 	cert, _, err := ledger.NewUndoCertificate(u.Release, t.words(ctx, charter, u), charter)
 	if err == nil {
@@ -49,7 +50,15 @@ func (t *vaultPull) undo(ctx context.Context, charter ledger.Charter, u member.U
 	if err != nil {
 		return err
 	}
-	return t.Volume.Use(ctx, func(p *volume.Stores) error { return p.Member.SettleUndoing(t.vault, u.Release, nonce, standings) })
+	return t.Volume.Use(ctx, func(p *volume.Stores) error {
+		if err := p.Member.SettleUndoing(t.vault, u.Release, nonce, standings); !errors.Is(err, ledger.ErrNoQuorum) {
+			return err
+		}
+		if own, err := p.Member.Standing(t.vault, nonce, []ident.CID{u.Release}); err == nil {
+			standings = append(standings, own)
+		}
+		return p.Member.ResumeCustody(t.vault, u.Release, nonce, standings)
+	})
 }
 
 // standings asks the other members about one release.

@@ -105,6 +105,41 @@ func TestUndoIsCarriedOn(t *testing.T) {
 	}
 }
 
+// A withheld release of an undone request gets no undo certificate. Once a quorum reports it as
+// undone, its segments are audited and repaired again.
+func TestHeldBackReleaseStaysInCustody(t *testing.T) {
+	t.Parallel()
+	c, first := newReleased(t)
+	v, b := c.Away.Vault, c.Away
+	second := v.Release(first.Request) // undone; first is the one that was withheld
+	cert, made, err := ledger.NewReleaseCertificate(second, v.Consents(second, v.Charter.Quorum()), v.Charter)
+	must(t, err)
+	id := made.Released().CID()
+	undo, _, err := ledger.NewUndoCertificate(id, v.Undone(id, v.Charter.Quorum()), v.Charter)
+	must(t, err)
+	must(t, b.Ledgers.Release(t.Context(), v.ID(), cert))
+	must(t, b.Ledgers.Undone(t.Context(), v.ID(), undo))
+	for _, step := range []struct {
+		others       int
+		undone, want bool
+	}{{3, true, false}, {4, true, true}, {0, true, true}, {5, false, false}} {
+		c.puller.At = func(node ident.PublicKey) Peer {
+			for _, m := range v.Members[:step.others] {
+				if m.Node.Public() == node {
+					return speaker{member: m, vault: v, undone: step.undone}
+				}
+			}
+			return deafPeer{}
+		}
+		c.puller.undoAll(t, v.ID())
+		m, err := b.Stores().Member.Custody(v.ID())
+		must(t, err)
+		if _, kept := m.Find(first.Segments[0]); kept != step.want {
+			t.Errorf("%+v: in custody: %v", step, kept)
+		}
+	}
+}
+
 // undoAll is the part of a run that is about undos.
 func (u *Puller) undoAll(t *testing.T, vault ident.CID) {
 	t.Helper()
