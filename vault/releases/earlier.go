@@ -25,13 +25,17 @@ type worth struct {
 	undone  bool // a quorum takes it back
 	Refused bool // so many do without its certificate that no holder can follow it
 	erased  bool // a quorum says that it is for good: its shards may be erased
+
+	Withheld bool // an undo of the same request covers it: see withheld.go
 }
 
 // TakenBack reports whether a release is taken back.
 func (c *Release) TakenBack() bool { return c.Undo != nil && !c.Worth.erased }
 
 // Forgets reports whether what was released is gone, or goes.
-func (c *Release) Forgets() bool { return !c.TakenBack() && !c.Worth.Refused && !c.beyond }
+func (c *Release) Forgets() bool {
+	return !c.TakenBack() && !c.Worth.Refused && !c.Worth.Withheld && !c.beyond
+}
 
 // RefuseBeyond leaves releases out that forget a snapshot of a later charter than their own, whatever
 // members say of them, and also if few answer: no member takes such a one.

@@ -71,10 +71,11 @@ type releasesSeen struct {
 }
 
 type releasedFile struct {
-	Cert   ledger.Raw `cbor:"cert"`
-	Undo   ledger.Raw `cbor:"undo,omitzero"`
-	Stands bool       `cbor:"stands,omitempty"` // as in worth
-	Undone bool       `cbor:"undone,omitempty"`
+	Cert     ledger.Raw `cbor:"cert"`
+	Undo     ledger.Raw `cbor:"undo,omitzero"`
+	Stands   bool       `cbor:"stands,omitempty"` // as in worth
+	Undone   bool       `cbor:"undone,omitempty"`
+	Withheld bool       `cbor:"withheld,omitempty"`
 }
 
 const (
@@ -188,7 +189,7 @@ func (r *Set) Load(charters CharterBy) {
 			return // what a member's numbers leave out is asked for anew
 		}
 		if said, err := ledger.ReadReleaseCertificate(c.Cert); err == nil {
-			r.Certs[said.CID()].Worth = worth{stands: c.Stands, undone: c.Undone}
+			r.Certs[said.CID()].Worth = worth{stands: c.Stands, undone: c.Undone, Withheld: c.Withheld}
 		}
 	}
 	r.explain(r.wanted(), f.Requests...)
@@ -205,7 +206,7 @@ func (r *Set) Save() {
 		f.Seen = append(f.Seen, releasesSeen{node, seq})
 	}
 	for _, c := range r.Certs {
-		f.Released = append(f.Released, releasedFile{c.Cert, c.Undo, c.Worth.stands, c.Worth.undone})
+		f.Released = append(f.Released, releasedFile{c.Cert, c.Undo, c.Worth.stands, c.Worth.undone, c.Worth.Withheld})
 	}
 	for _, s := range r.Requests {
 		f.Requests = append(f.Requests, s)
@@ -262,6 +263,9 @@ func Learn(ctx context.Context, c poll.Council, r *Set, shown []poll.Answer[Show
 		err = errors.Join(err, wrong)
 	}
 	if weigh(ctx, c, r, shown) {
+		news = true
+	}
+	if weighWithheld(ctx, c, r, shown) {
 		news = true
 	}
 	if news || r.unexplained() {
