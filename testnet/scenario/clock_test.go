@@ -12,6 +12,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/local"
 )
 
 // clocks are those of all nodes: three hours ago while the network is made, so that
@@ -49,7 +50,7 @@ func (c *clocks) begin(ctx context.Context, n *testnet.Network) error {
 // of its own.
 type clocked struct {
 	t    *testing.T
-	home vault.Home
+	home local.Home
 }
 
 func newClocked(t *testing.T, nodes int, node string, off time.Duration) clocked {
@@ -60,10 +61,10 @@ func newClocked(t *testing.T, nodes int, node string, off time.Duration) clocked
 	t.Cleanup(func() { must(t, n.Down(context.Background())) })
 	must(t, clock.begin(t.Context(), n))
 	dir := t.TempDir()
-	c := clocked{t, vault.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}}
-	_, _, err = c.home.Create(t.Context(), vault.Create{
+	c := clocked{t, local.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}}
+	_, _, err = vault.Create(t.Context(), c.home, vault.CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "x", Retention: time.Hour,
-		KeepKit: func(vault.Kit) error { return nil },
+		KeepKit: func(local.Kit) error { return nil },
 	})
 	must(t, err)
 	return c
@@ -71,7 +72,7 @@ func newClocked(t *testing.T, nodes int, node string, off time.Duration) clocked
 
 func (c clocked) backup(now func() time.Time, text string) (vault.Result, error) {
 	c.t.Helper()
-	s, err := c.home.Open(c.t.Context(), "shop", vault.Options{Now: now, Warn: func(text string) { c.t.Log("warning:", text) }})
+	s, err := vault.Open(c.t.Context(), c.home, "shop", local.Options{Now: now, Warn: func(text string) { c.t.Log("warning:", text) }})
 	if err != nil {
 		return vault.Result{}, err
 	}
