@@ -83,7 +83,8 @@ func (h *Host) DialBack(ctx context.Context, node ident.PublicKey, ports []uint1
 	if err != nil {
 		return DialBack{}, err
 	}
-	if _, err := h.greet(ctx, p, 0); err != nil { // it answers nobody who has not said hello
+	// The node dials the addresses of the last hello, so that must be a new one.
+	if _, err := h.greet(ctx, p, time.Nanosecond); err != nil {
 		return DialBack{}, err
 	}
 	st, err := h.Open(ctx, node, dialBackProtocol)

@@ -84,6 +84,22 @@ func TestDialledAfterARestart(t *testing.T) {
 	}
 }
 
+// A node that has learnt its address after it connected, as from its router, is judged by the new
+// address at once.
+func TestDialledAtANewAddress(t *testing.T) {
+	a := start(t, func(_ *Config, tm *timing) { tm.fresh, tm.recent = time.Hour, time.Hour })
+	b := start(t, withBootstrap(a.Addrs()...))
+	until(t, "it is known", func() bool { return tableSize(a) == 1 })
+	said, _ := a.nodes.get(b.ID())
+	said.Addrs = []string{deadAddr(t)}
+	a.nodes.put(said.Node, said.conn, a.Now())
+	a.dials.proofs.put(b.host.ID(), ErrUnreachable)
+	got, err := b.DialBack(t.Context(), a.ID(), []uint16{portOf(t, b)})
+	if err != nil || !got.Reached || got.Missed {
+		t.Errorf("it is told %+v, %v", got, err)
+	}
+}
+
 // A node whose own connections come from another address than the one at which it listens is dialled
 // as often as anybody wants to know whether that is possible: what succeeds uses no attempts up.
 func TestDialledFromElsewhere(t *testing.T) {

@@ -96,6 +96,9 @@ func (h *Host) admit(p peer.ID, n Node, conn string) Node {
 	if h.News != nil && (before.State != known.State || !before.Until.Equal(known.Until)) {
 		h.News()
 	}
+	if !slices.Equal(before.Addrs, known.Addrs) {
+		h.dials.proofs.forgetFailure(p, time.Now())
+	}
 	h.host.Peerstore().AddAddrs(p, parseAddrs(p, known.Addrs), peerstore.RecentlyConnectedAddrTTL)
 	h.dials.admitted(p)
 	h.protect(p)

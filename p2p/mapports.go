@@ -36,10 +36,10 @@ func (h *Host) Router() (text string, good bool) {
 }
 
 // How long a router passes a port on, and how often it is asked again. One that was restarted
-// has forgotten it.
+// has forgotten it, and one that has reconnected has another address.
 const (
 	routerLease = time.Hour
-	routerRenew = 10 * time.Minute
+	routerRenew = 2 * time.Minute
 	routerRetry = time.Minute
 	routerLimit = 15 * time.Second // for one question
 )
