@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"io/fs"
 	"maps"
 	"regexp"
 	"slices"
@@ -41,6 +42,14 @@ func (r *archiving) miss(path string, src *sources) {
 	}
 }
 
+// isScratch reports whether programs fill and empty a mounted file system all the time: it is kept
+// in memory, or is open to all users as /tmp is.
+func isScratch(f *folder) bool {
+	const shared = fs.ModeSticky | 0o002
+	info, err := f.self.Stat()
+	return isMemory(f.self) || err == nil && info.Mode()&shared == shared
+}
+
 // missUnseen notes the disks whose mount points have disappeared with them.
 func (r *archiving) missUnseen(given []string) {
 	if len(r.mounts.unseen) == 0 {
@@ -61,17 +70,16 @@ var transientMount = regexp.MustCompile(`[0-9a-f]{32}|/pods/[0-9a-f-]{36}/` +
 	`|/snap/[^/]+/x?[0-9]+$|/\.mount_|/\.zfs/|/\.snapshots?/`)
 
 // Mounted returns the folders, by their paths in the snapshot, at which other file systems
-// with files were mounted below the given paths in the last call of Paths; and those that hold
-// no file, cannot be read or no longer exist, and were such a folder before, as ArchiveOptions.WasMounted says. A
-// file system that is mounted is missed only if it is empty, and not kept in memory. It is for after
-// that call.
+// with data were mounted below the given paths in the last call of Paths; and those that hold
+// no data, cannot be read or no longer exist, and were such a folder before, as ArchiveOptions.WasMounted
+// says. A mounted file system for temporary files is never missed. It is for after that call.
 func (a *Archiver) Mounted() (here, gone []string) {
 	run := a.run.Load()
 	if run == nil {
 		return nil, nil
 	}
 	for _, s := range run.mounts.here {
-		if s.stored.files.Load() > 0 {
+		if s.stored.sized.Load() > 0 {
 			here = append(here, s.path)
 		}
 	}

@@ -132,3 +132,44 @@ func TestMountOfContainer(t *testing.T) {
 		t.Errorf("%q is missed when the container is stopped", here)
 	}
 }
+
+// A disk that was wiped or replaced is mounted, and is seldom without any name.
+func TestMountedDiskHoldsNoData(t *testing.T) {
+	for name, c := range map[string]struct {
+		emptyFile, exclude string
+		mode               os.FileMode
+		missed             bool
+	}{
+		"new file system":   {mode: 0o755, missed: true},
+		"only empty files":  {emptyFile: "/dumps/shop.sql", mode: 0o755, missed: true},
+		"temporary files":   {mode: 0o777 | os.ModeSticky},
+		"all of it ignored": {exclude: "disk/*", mode: 0o755},
+	} {
+		t.Run(name, func(t *testing.T) {
+			dir, content := t.TempDir(), t.TempDir()
+			f, err := os.Open(content)
+			must(t, err)
+			defer f.Close()
+			if isMemory(f) || isLayered(f) {
+				t.Skip("the temporary folder is not on a disk")
+			}
+			if err := unix.Mount("none", dir, "tmpfs", 0, ""); err != nil {
+				t.Skip("mount:", err)
+			}
+			defer unix.Unmount(dir, unix.MNT_DETACH)
+			disk := dir + "/disk"
+			must(t, os.Mkdir(disk, 0o755))
+			must(t, unix.Mount(content, disk, "", unix.MS_BIND, ""))
+			must(t, os.Mkdir(disk+"/lost+found", 0o700))
+			must(t, os.Chmod(disk, c.mode))
+			if c.emptyFile != "" {
+				putFile(t, disk+c.emptyFile, "")
+			}
+			a := Archiver{Options: ArchiveOptions{Exclude: matcher(t, strings.Fields(c.exclude)...), WasMounted: func(p string) bool { return p == disk }}}
+			_, _, _, err = a.Paths(t.Context(), []string{dir})
+			if here, gone := a.Mounted(); err != nil || here != nil || slices.Contains(gone, disk) != c.missed {
+				t.Errorf("mounted: %q, gone: %q, %v", here, gone, err)
+			}
+		})
+	}
+}

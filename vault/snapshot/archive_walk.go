@@ -117,6 +117,7 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 		default:
 			r.skip(v.path(), "", err)
 			r.miss(v.path(), v.src)
+			v.parent.obscure = true
 		}
 		return
 	}
@@ -294,6 +295,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	if err != nil && !left {
 		r.lost(v.in, v.name, path, Dir, err)
 		r.miss(path, v.src)
+		v.parent.obscure = v.parent.obscure || v.name != "lost+found" // on every new disk, and only for root
 		return
 	}
 	if err == nil {
@@ -323,6 +325,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 		r.walkFolder(ctx, f, v, d)
 	}
 	v.parent.filled = v.parent.filled || d.filled
+	v.parent.obscure = v.parent.obscure || d.obscure
 	d.leave(ctx)
 	r.count.Dirs.Add(1)
 	r.report.tell(Event{Path: path, Type: Dir, Action: Done})
@@ -349,13 +352,14 @@ func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendi
 		}
 		r.visit(ctx, visit{in: f, name: name, src: under, dev: v.dev, parent: d, marked: tagged && name != only})
 	}
-	if tagged || len(names) > 0 && !d.wanted && r.options.Exclude.empties(d.path) {
+	omitted := tagged || len(names) > 0 && !d.wanted && r.options.Exclude.empties(d.path)
+	if omitted {
 		r.omit(d.path)
 	}
 	delete(r.mounts.unseen, d.path)
 	r.settleGhosts(f, d)
-	empty := len(names) == 0 && !(d.mounted && isMemory(f.self)) // programs fill and empty memory all the time
-	if empty || !d.filled && !d.mounted {
+	// A mounted disk may hold data that was left out or could not be examined.
+	if !d.filled && (!d.mounted || !omitted && !d.obscure && !isScratch(f)) {
 		r.miss(d.path, v.src)
 	}
 }

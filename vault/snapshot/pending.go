@@ -24,6 +24,7 @@ type pendingDir struct {
 	mounted bool     // the walk's: another file system begins with it
 	wanted  bool     // the walk's: it holds a name that is not excluded
 	filled  bool     // the walk's: it holds a file that is not empty and not left out, there or below
+	obscure bool     // the walk's: something in it could not be examined, there or below
 
 	mu     sync.Mutex
 	writer dirWriter
