@@ -149,11 +149,14 @@ func (c *commit) idUnder(host string, paths ...string) [16]byte {
 }
 
 // The file has a row for each path of each source: source and path. It stands beside the profile:
-// without it no disk is missed.
+// without it no disk is missed. Long lists have a second file, since their rows would displace all
+// others.
 const (
-	heldName = "held"
-	heldRow  = 32
-	mostHeld = 1 << 15
+	heldName      = "held"
+	heldListsName = "held-lists"
+	heldRow       = 32
+	mostHeld      = 1 << 15
+	longList      = 100 // paths
 )
 
 // anyName stands for the machine whatever it is called: under it is what the last backup of the
@@ -163,7 +166,15 @@ const anyName = ""
 // wasRead is in the place of a path, for a source that may hold nothing.
 var wasRead [16]byte
 
-func (c *commit) heldPath() string { return filepath.Join(c.Home.VaultDir(c.Profile.Name), heldName) }
+// heldPaths returns the file for this job's rows, and then the other one.
+func (c *commit) heldPaths() []string {
+	dir := c.Home.VaultDir(c.Profile.Name)
+	paths := []string{filepath.Join(dir, heldName), filepath.Join(dir, heldListsName)}
+	if len(c.job.Archive.Listed) > longList {
+		slices.Reverse(paths)
+	}
+	return paths
+}
 
 // jobID names this source as it is backed up by these rules. All jobs of one source begin with the same
 // half of its name.
@@ -175,7 +186,7 @@ func (c *commit) jobID() [16]byte {
 
 // heldBefore returns the rows of this source: those of the last backup by the same rules, since one
 // that leaves a disk out knows nothing of it; or else of any. Where a machine has another name than
-// before, as a container has each time, the paths count that were given.
+// before, as a container has each time, the paths count that were given, and the disks below them.
 func (c *commit) heldBefore() filled {
 	out := c.heldRows(c.jobID())
 	if len(out) == 0 {
@@ -185,7 +196,7 @@ func (c *commit) heldBefore() filled {
 		return out
 	}
 	before := c.heldRows(c.idUnder(anyName, catalog.Texts(c.common.Paths)...))
-	for _, path := range catalog.Texts(c.common.Paths) {
+	for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
 		if before[c.idUnder(anyName, path)] {
 			out.add(c.pathID(path))
 		}
@@ -195,10 +206,15 @@ func (c *commit) heldBefore() filled {
 
 func (c *commit) heldRows(source [16]byte) filled {
 	out := filled{}
-	p, _ := local.ReadLimited(c.heldPath(), mostHeld*heldRow)
-	for row := range slices.Chunk(p[:len(p)-len(p)%heldRow], heldRow) {
-		if bytes.Equal(row[:16], source[:]) {
-			out.add([16]byte(row[16:]))
+	for _, file := range c.heldPaths() {
+		p, _ := local.ReadLimited(file, mostHeld*heldRow)
+		for row := range slices.Chunk(p[:len(p)-len(p)%heldRow], heldRow) {
+			if bytes.Equal(row[:16], source[:]) {
+				out.add([16]byte(row[16:]))
+			}
+		}
+		if len(out) > 0 {
+			break
 		}
 	}
 	return out
@@ -211,7 +227,7 @@ func (c *commit) keepHeld(now, meant filled) {
 	next := map[[16]byte]filled{}
 	if !c.common.Within { // a list holds other files each night
 		whatever := filled{}
-		for _, path := range catalog.Texts(c.common.Paths) {
+		for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
 			if now[c.pathID(path)] {
 				whatever.add(c.idUnder(anyName, path))
 			}
@@ -220,7 +236,8 @@ func (c *commit) keepHeld(now, meant filled) {
 	}
 	source := c.source()
 	next[source], next[c.jobID()] = now, now
-	old, _ := local.ReadLimited(c.heldPath(), mostHeld*heldRow)
+	file := c.heldPaths()[0]
+	old, _ := local.ReadLimited(file, mostHeld*heldRow)
 	var p []byte
 	for row := range slices.Chunk(old[:len(old)-len(old)%heldRow], heldRow) {
 		if next[[16]byte(row)] == nil && !(bytes.Equal(row[:8], source[:8]) && meant[[16]byte(row[16:])]) {
@@ -232,7 +249,7 @@ func (c *commit) keepHeld(now, meant filled) {
 			p = append(append(p, key[:]...), id[:]...)
 		}
 	}
-	local.WriteCache(c.heldPath(), p[max(0, len(p)-mostHeld*heldRow):])
+	local.WriteCache(file, p[max(0, len(p)-mostHeld*heldRow):])
 }
 
 // The rows hold no names, so a second file lists the mount points that backups have passed, newest

@@ -2,6 +2,7 @@ package vault
 
 import (
 	"os"
+	"strconv"
 	"testing"
 
 	"holdfast/vault/local"
@@ -13,10 +14,7 @@ import (
 // before, as a container is. What one of several machines lacks, which are backed up from here under
 // their names, is nothing to miss for another one.
 func TestHeldUnderAnotherName(t *testing.T) {
-	s := newSession(&replica.Replica{Home: local.Home{Dir: t.TempDir()}, Profile: local.Profile{Name: "shop"}})
-	if err := os.MkdirAll(s.Home.VaultDir("shop"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	s := heldSession(t)
 	for i, night := range []struct {
 		host, path   string
 		held, before bool
@@ -46,10 +44,7 @@ func TestHeldUnderAnotherName(t *testing.T) {
 // A backup that leaves a disk out, or is told that it may be empty, changes what other jobs of the same
 // folder know of their disks only in what it was told.
 func TestHeldByOtherRules(t *testing.T) {
-	s := newSession(&replica.Replica{Home: local.Home{Dir: t.TempDir()}, Profile: local.Profile{Name: "shop"}})
-	if err := os.MkdirAll(s.Home.VaultDir("shop"), 0o700); err != nil {
-		t.Fatal(err)
-	}
+	s := heldSession(t)
 	exclude, err := snapshot.NewMatcher([]string{"/srv/disk"}, nil)
 	if err != nil {
 		t.Fatal(err)
@@ -80,5 +75,48 @@ func TestHeldByOtherRules(t *testing.T) {
 			meant.add(disk)
 		}
 		c.keepHeld(now, meant)
+	}
+}
+
+func heldSession(t *testing.T) *Session {
+	s := newSession(&replica.Replica{Home: local.Home{Dir: t.TempDir()}, Profile: local.Profile{Name: "shop"}})
+	if err := os.MkdirAll(s.Home.VaultDir("shop"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	return s
+}
+
+// withDisk backs up /srv, and reports whether a disk below it was known before.
+func withDisk(s *Session, host string) bool {
+	c := &commit{Session: s, common: snapshot.Snapshot{Host: host, Paths: [][]byte{[]byte("/srv")}}}
+	disk := c.pathID("/srv/disk")
+	known := c.heldBefore()[disk]
+	c.keepMountPoints([]string{"/srv/disk"})
+	c.keepHeld(filled{disk: true}, nil)
+	return known
+}
+
+func TestMountUnderAnotherName(t *testing.T) {
+	s := heldSession(t)
+	if withDisk(s, "pod-1") || !withDisk(s, "pod-2") {
+		t.Error("a disk is not known from the last backup under another host name")
+	}
+}
+
+func TestLongListLeavesOtherJobsTheirDisks(t *testing.T) {
+	s := heldSession(t)
+	withDisk(s, "web")
+	list, folders := &commit{Session: s, common: snapshot.Snapshot{Host: "web"}}, filled{}
+	for i := range mostHeld / 3 {
+		path := "/photos/" + strconv.Itoa(i)
+		list.job.Archive.Listed, list.common.Paths = append(list.job.Archive.Listed, path), append(list.common.Paths, []byte(path))
+		folders.add(list.pathID(path))
+	}
+	list.keepHeld(folders, nil)
+	if !withDisk(s, "web") {
+		t.Error("the list has displaced the disk of another job")
+	}
+	if !list.heldBefore()[list.pathID("/photos/0")] {
+		t.Error("the list does not know its own folders")
 	}
 }
