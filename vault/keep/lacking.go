@@ -16,25 +16,36 @@ type Content interface {
 
 // keepLacking keeps, for each path that the newest complete snapshot lacks, the newest one that
 // has it. If that lacks a part of the path in turn, the search continues for the part.
+//
+// Where a snapshot lacks more paths than it names, any older one that lacks fewer may hold a last
+// copy: these stay, back to one that names all it lacks.
 func keepLacking(newestFirst []Decision) {
 	var wanted []string
-	first, unnamed := true, false
+	var unnamed *Decision // the snapshot whose unnamed paths are still wanted
+	first := true
 	for i := range newestFirst {
-		switch d := &newestFirst[i]; {
-		case d.Partial:
-		case first:
-			first, wanted, unnamed = false, d.Lacks, d.LacksMore
-		case unnamed && !d.LacksMore:
-			wanted, unnamed = d.supply([]string{"/"}), false
-		default:
-			wanted = d.supply(wanted)
+		d := &newestFirst[i]
+		if d.Partial {
+			continue
+		}
+		if unnamed != nil && (!d.LacksMore || d.Unread < unnamed.Unread) {
+			wanted, unnamed = append([]string{"/"}, wanted...), nil
+		}
+		needed := first
+		if first {
+			first, wanted = false, d.Lacks
+		} else {
+			wanted, needed = d.supply(wanted)
+		}
+		if needed && d.LacksMore && unnamed == nil {
+			unnamed = d
 		}
 	}
 }
 
 // supply keeps the snapshot if it has any of the wanted paths, and returns those still wanted. A
 // path that did not exist then is given up, so files that were never readable keep nothing.
-func (d *Decision) supply(wanted []string) (rest []string) {
+func (d *Decision) supply(wanted []string) (rest []string, supplied bool) {
 	lacks, has := map[string]bool{}, map[string]bool{}
 	for _, p := range d.Lacks {
 		lacks[p] = true
@@ -58,7 +69,7 @@ func (d *Decision) supply(wanted []string) (rest []string) {
 		}
 	}
 	slices.Sort(rest)
-	return slices.Compact(rest)
+	return slices.Compact(rest), len(has) > 0
 }
 
 // inAny reports whether a path or a folder above it is in the set.

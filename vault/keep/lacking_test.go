@@ -9,8 +9,8 @@ import (
 	"holdfast/vault/keep"
 )
 
-// content is a snapshot as words: /p is lacking, -/p did not exist, x/p was excluded, and + says
-// that more is lacking.
+// content is a snapshot as words: /p is lacking, -/p did not exist, x/p was excluded, and each + is
+// a lacking path that is not named.
 type content []string
 
 func (c content) Covers(p string) bool { return !slices.Contains(c, "x"+p) }
@@ -26,12 +26,15 @@ func TestLastCopyStays(t *testing.T) {
 		", x/a, /a":               "02",
 		",, + /a, + /a":           "13",
 		", + -/a, /a":             "02",
+		", + /a, + + /a":          "012",
+		"+ /a, + /a, + + /a":      "12",
+		", + /a, /b":              "012",
 	} {
 		var group []keep.Snapshot
 		for i, night := range strings.Split(nights, ",") {
 			words := strings.Fields(night)
 			lacks := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w[0] != '/' })
-			group = append(group, keep.Snapshot{ID: fmt.Sprint(i), Number: int64(i + 1), Lacks: lacks, LacksMore: slices.Contains(words, "+"), Content: content(words)})
+			group = append(group, keep.Snapshot{ID: fmt.Sprint(i), Number: int64(i + 1), Lacks: lacks, LacksMore: slices.Contains(words, "+"), Unread: int64(strings.Count(night, "+")), Content: content(words)})
 		}
 		if got := strings.Join(staying(keep.Policy{Last: 1}.Apply(group)), ""); got != want {
 			t.Errorf("%q: %s stay, want %s", nights, got, want)

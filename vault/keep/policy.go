@@ -47,6 +47,7 @@ type Snapshot struct {
 
 	Lacks     []string // paths in the snapshot that were emptied or could not be read
 	LacksMore bool     // Lacks does not name them all
+	Unread    int64    // how many paths could not be read, named or not
 	Content   Content  // may be nil if no snapshot of the group lacks anything
 }
 
