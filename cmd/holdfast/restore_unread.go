@@ -20,6 +20,8 @@ func (a *app) tellUnread(snap catalog.Snapshot, sub string, o snapshot.RestoreOp
 	}
 	if count, first := unreadIn(snap.Info, sub, o); count > 0 {
 		a.warn("snapshot %.8s lacks %s that the backup could not read, as %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), plural(int(count), "item"), first.Path, first.Error)
+	} else if _, more := snap.Info.Missing(); more {
+		a.warn("snapshot %.8s may lack files here: the backup could not read more items than it names; earlier ones may have them: holdfast snapshots", snap.ID())
 	}
 }
 
@@ -29,7 +31,7 @@ func unreadIn(info snapshot.Snapshot, sub string, o snapshot.RestoreOptions) (co
 	base := strings.TrimSuffix(sub, "/")
 	for _, u := range info.Unread {
 		rel, in := strings.CutPrefix(string(u.Path), base)
-		if !in || rel != "" && rel[0] != '/' || u.Attributes || !o.Include.Empty() && !o.Include.Match(rel) || o.Exclude.Excludes(rel) {
+		if !in || rel != "" && rel[0] != '/' || u.Attributes || !o.Include.Empty() && !o.Include.Match(rel) && !o.Include.Enters(rel) || o.Exclude.Excludes(rel) {
 			continue
 		}
 		if count++; count == 1 {

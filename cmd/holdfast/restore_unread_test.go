@@ -32,9 +32,21 @@ func TestUnreadIn(t *testing.T) {
 		{"/srv/mail", snapshot.RestoreOptions{}, 0},
 		{"/srv/shop", snapshot.RestoreOptions{Exclude: patterns("/ledger")}, 0},
 		{"/srv", snapshot.RestoreOptions{Include: patterns("/shop2")}, 1},
+		{"/srv", snapshot.RestoreOptions{Include: patterns("/shop2/x/*.pdf")}, 1},
 	} {
 		if got, first := unreadIn(info, c.sub, c.o); got != c.want || got > 0 && len(first.Path) == 0 {
 			t.Errorf("%s: %d, as %q, not %d", c.sub, got, first.Path, c.want)
+		}
+	}
+}
+
+func TestUnnamedUnreadIsTold(t *testing.T) {
+	for _, unread := range []int64{1, 2} {
+		a, _, errs := testApp()
+		info := snapshot.Snapshot{Stats: snapshot.Stats{Unread: unread}, Unread: []snapshot.Unread{{Path: []byte("/srv/a")}}}
+		a.tellUnread(catalog.Snapshot{Info: info}, "/srv/z", snapshot.RestoreOptions{})
+		if told := strings.Contains(errs.String(), "may lack"); told != (unread > 1) {
+			t.Errorf("%d unread: %q", unread, errs)
 		}
 	}
 }

@@ -134,7 +134,8 @@ func (s Snapshot) ListID() string {
 // Holds reports whether all of what is at a path was to be backed up, and not only a part of it.
 func (s Snapshot) Holds(at string) bool {
 	at = path.Clean("/" + at)
-	return !s.Info.Within && slices.ContainsFunc(s.sources(), func(p string) bool { return within(at, p) }) && !s.Omits(at)
+	given := !s.Info.Within && slices.ContainsFunc(s.sources(), func(p string) bool { return within(at, p) })
+	return given && (s.Info.Omitted == nil || s.Info.Scope().Covers(at))
 }
 
 // within reports whether a is b or lies in it.

@@ -108,3 +108,16 @@ func TestLacks(t *testing.T) {
 		}
 	}
 }
+
+// A backup that left a folder out, except for a path named inside it, has only a part of it.
+func TestHoldingPartOfOmitted(t *testing.T) {
+	whole := Snapshot{Open: true, Info: snapshot.Snapshot{Paths: [][]byte{[]byte("/home")}}}
+	part := Snapshot{Open: true, Info: snapshot.Snapshot{
+		Paths: [][]byte{[]byte("/"), []byte("/home/anna")}, Omitted: &snapshot.Omitted{Paths: [][]byte{[]byte("/home")}},
+	}}
+	for wanted, want := range map[string]int{"/home": 1, "/home/bob": 1, "/home/anna": 2} {
+		if got := holding([]Snapshot{whole, part}, wanted); len(got) != want || got[0].Info.Omitted != nil {
+			t.Errorf("%s: %d are left, want %d", wanted, len(got), want)
+		}
+	}
+}
