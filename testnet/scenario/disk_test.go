@@ -197,8 +197,7 @@ func TestQuotaCausesNoWaste(t *testing.T) {
 	allow := func(quota string) {
 		s, err := node.Ask(t.Context(), w.Net.NodeDir("node-3"))
 		must(t, err)
-		r, err := w.Machine.Run(t.Context(), "node", "allow", s.Vaults[0].Vault, "--quota", quota, "--dir", w.Net.NodeDir("node-3"))
-		wantCode(t, r, err, 0)
+		w.operate(t, "node-3", "allow", s.Vaults[0].Vault, "--quota", quota)
 	}
 	allow("8MiB")
 	must(t, os.WriteFile(filepath.Join(w.Tree.Dir, "large"), noise(20<<20, 1), 0o600))
