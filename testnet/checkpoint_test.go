@@ -13,6 +13,8 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/local"
 	"holdfast/vault/snapshot"
 )
 
@@ -20,8 +22,8 @@ import (
 // a test, backs up until it is killed.
 const clientEnv = "HOLDFAST_TESTNET_CLIENT"
 
-func clientHome(dir string) vault.Home {
-	return vault.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}
+func clientHome(dir string) local.Home {
+	return local.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}
 }
 
 // beClient backs up with small checkpoints, names each of them on standard output,
@@ -31,7 +33,7 @@ func beClient(dir string) {
 	files := 0
 	_, err := backUp(context.Background(), dir, vault.Backup{
 		CheckpointBytes: 1 << 20,
-		Checkpoint: func(s vault.Snapshot) {
+		Checkpoint: func(s catalog.Snapshot) {
 			fmt.Println("checkpoint", s.ID(), s.Info.Stats.Added)
 			made <- struct{}{}
 		},
@@ -47,7 +49,7 @@ func beClient(dir string) {
 }
 
 func backUp(ctx context.Context, dir string, b vault.Backup) (vault.Result, error) {
-	s, err := clientHome(dir).Open(ctx, "shop", vault.Options{})
+	s, err := vault.Open(ctx, clientHome(dir), "shop", local.Options{})
 	if err != nil {
 		return vault.Result{}, err
 	}
@@ -69,8 +71,8 @@ func TestKilledClient(t *testing.T) {
 	ctx, dir := t.Context(), t.TempDir()
 	n, err := Up(ctx, Config{Dir: filepath.Join(dir, "net"), Nodes: 4, Capacity: 1 << 30, Program: program})
 	down(t, n, err)
-	_, _, err = clientHome(dir).Create(ctx, vault.Create{
-		Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "machine", KeepKit: func(vault.Kit) error { return nil },
+	_, _, err = vault.Create(ctx, clientHome(dir), vault.CreateOptions{
+		Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "machine", KeepKit: func(local.Kit) error { return nil },
 	})
 	must(t, err)
 	const files, size = 64, 300_000
@@ -93,10 +95,10 @@ func TestKilledClient(t *testing.T) {
 	last := all[len(all)-1]
 	holds := restore(t, dir, last.ID(), t.TempDir()).Files // its figures may be a file ahead of its tree
 	used := usedBytes(t, n)
-	var from vault.Snapshot
+	var from catalog.Snapshot
 	count := &snapshot.Counters{}
 	begun := time.Now()
-	r, err := backUp(ctx, dir, vault.Backup{Continues: func(s vault.Snapshot) { from = s }, Archive: snapshot.ArchiveOptions{Counters: count}})
+	r, err := backUp(ctx, dir, vault.Backup{Continues: func(s catalog.Snapshot) { from = s }, Archive: snapshot.ArchiveOptions{Counters: count}})
 	must(t, err)
 	t.Logf("killed after %d checkpoints with %d of %d bytes; the rerun added %d in %v, skipped %d files; nodes hold %d, then %d",
 		told, kept, whole, r.Snapshot.Stats.Added, time.Since(begun).Round(time.Millisecond), count.Skipped.Load(), used, usedBytes(t, n))
@@ -140,14 +142,14 @@ func killAfter(t *testing.T, dir string, checkpoints int) (told int, kept int64)
 	return told, kept
 }
 
-func snapshotsOf(t *testing.T, dir string) []vault.Snapshot {
+func snapshotsOf(t *testing.T, dir string) []catalog.Snapshot {
 	t.Helper()
-	s, err := clientHome(dir).Open(t.Context(), "shop", vault.Options{})
+	s, err := vault.Open(t.Context(), clientHome(dir), "shop", local.Options{})
 	must(t, err)
 	defer s.Close()
 	_, err = s.Sync(t.Context())
 	must(t, err)
-	all, err := s.Snapshots(t.Context(), vault.Filter{})
+	all, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
 	must(t, err)
 	return all
 }
@@ -164,14 +166,14 @@ func restoreAll(t *testing.T, dir, ref string) {
 // restore brings back what a snapshot holds of the tree.
 func restore(t *testing.T, dir, ref, target string) snapshot.Summary {
 	t.Helper()
-	s, err := clientHome(dir).Open(t.Context(), "shop", vault.Options{})
+	s, err := vault.Open(t.Context(), clientHome(dir), "shop", local.Options{})
 	must(t, err)
 	defer s.Close()
 	_, err = s.Sync(t.Context())
 	must(t, err)
-	snap, err := s.Resolve(t.Context(), ref, vault.Filter{})
+	snap, err := s.Catalog.Resolve(t.Context(), ref, catalog.Filter{})
 	must(t, err)
-	v, err := s.Read(t.Context(), snap, nil)
+	v, err := s.Catalog.Read(t.Context(), snap, nil)
 	must(t, err)
 	defer v.Close()
 	r := snapshot.Restorer{Source: v, Options: snapshot.RestoreOptions{Target: target}}

@@ -13,6 +13,7 @@ import (
 	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/local"
 )
 
 // hurry lets nodes notice within seconds.
@@ -25,13 +26,13 @@ func hurry(_ string, c *settings.Config) {
 func backUp(t *testing.T, n *testnet.Network) {
 	t.Helper()
 	dir := t.TempDir()
-	home := vault.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}
-	_, _, err := home.Create(t.Context(), vault.Create{
-		Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "machine", KeepKit: func(vault.Kit) error { return nil },
+	home := local.Home{Dir: filepath.Join(dir, "home"), Cache: filepath.Join(dir, "cache")}
+	_, _, err := vault.Create(t.Context(), home, vault.CreateOptions{
+		Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "machine", KeepKit: func(local.Kit) error { return nil },
 	})
 	must(t, err)
 	must(t, os.WriteFile(filepath.Join(dir, "file"), make([]byte, 3<<20), 0o600))
-	s, err := home.Open(t.Context(), "shop", vault.Options{})
+	s, err := vault.Open(t.Context(), home, "shop", local.Options{})
 	must(t, err)
 	defer s.Close()
 	_, err = s.Begin(t.Context())
