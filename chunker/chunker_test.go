@@ -10,6 +10,7 @@ import (
 	"testing/iotest"
 
 	"holdfast/chunker"
+	"holdfast/internal/seeded"
 )
 
 // cut returns copies of a stream's chunks.
@@ -117,8 +118,8 @@ func TestCutsDoNotDependOnReadSizes(t *testing.T) {
 		data := random(3, n)
 		want := sizes(cut(t, chunker.New([32]byte{1}), bytes.NewReader(data)))
 		c := chunker.New([32]byte{1})
-		seed := rand.Uint64()
-		t.Logf("%d bytes: %d chunks, seed %d", n, len(want), seed)
+		seed := seeded.Seed(t)
+		t.Logf("%d bytes: %d chunks", n, len(want))
 		for name, r := range map[string]io.Reader{
 			"halves":        iotest.HalfReader(bytes.NewReader(data)),
 			"data with EOF": iotest.DataErrReader(bytes.NewReader(data)),

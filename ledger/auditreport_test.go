@@ -1,6 +1,7 @@
 package ledger_test
 
 import (
+	oldrand "math/rand" // for testing/quick
 	"math/rand/v2"
 	"slices"
 	"strings"
@@ -8,6 +9,7 @@ import (
 	"testing/quick"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
@@ -112,7 +114,7 @@ func TestJudged(t *testing.T) {
 			between(h.Missing, func(s ledger.HolderReport) int64 { return s.Missing }) &&
 			between(int64(rank(h.State)), func(s ledger.HolderReport) int64 { return int64(rank(s.State)) })
 	}
-	if err := quick.Check(check, nil); err != nil {
+	if err := quick.Check(check, &quick.Config{Rand: oldrand.New(oldrand.NewSource(int64(seeded.Seed(t))))}); err != nil {
 		t.Error(err)
 	}
 	if h, members := ledger.Judged([]ledger.AuditReport{{}}, node); members != 0 || h != (ledger.HolderReport{}) {

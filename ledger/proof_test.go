@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
@@ -179,8 +180,7 @@ func wrapped(data []byte) []byte {
 // Law: no bit of a proof can be changed so that it shows something else. An optional
 // key that is spoilt is an unknown one, and what stood there is not shown.
 func TestProofFlippedBits(t *testing.T) {
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 1))
 	w := newWorld()
 	file := must(w.proof().Encode())

@@ -15,6 +15,8 @@ import (
 	_ "holdfast/internal/seeded"
 
 	"pgregory.net/rapid"
+
+	"holdfast/internal/race"
 )
 
 func randomBytes(seed byte, n int) []byte {
@@ -147,7 +149,7 @@ func TestCompressUsesItsBuffer(t *testing.T) {
 		}
 		Compress(dst, noise)
 	})
-	if n > 1 && !raceDetector { // the pools may be emptied by a garbage collection
+	if n > 1 && !race.Enabled { // a garbage collection may empty the pools; the race detector does so at random
 		t.Errorf("%v allocations", n)
 	}
 }

@@ -10,6 +10,8 @@ import (
 
 	"filippo.io/age"
 	"pgregory.net/rapid"
+
+	"holdfast/internal/seeded"
 )
 
 func TestSealBytesLaw(t *testing.T) {
@@ -73,8 +75,7 @@ func TestChangedSection(t *testing.T) {
 	pieces := []piece{{textBytes(1, 150_000), KindData}, {randomBytes(1, 150_000), KindData}}
 	var buf bytes.Buffer
 	writeSection(t, &buf, 0, false, pieces, id.Recipient())
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	r := rand.New(rand.NewPCG(seed, 0))
 	for range 200 {
 		p := bytes.Clone(buf.Bytes())

@@ -6,6 +6,8 @@ import (
 
 	"filippo.io/age"
 	"pgregory.net/rapid"
+
+	"holdfast/internal/race"
 )
 
 // sealedLength asks age itself.
@@ -123,6 +125,7 @@ func TestTargetSize(t *testing.T) {
 
 // TestTargetsAreWhatAgeMakes seals a target's length for real.
 func TestTargetsAreWhatAgeMakes(t *testing.T) {
+	race.Skip(t, "encrypts 320 MiB, by one goroutine")
 	to := testIdentity(t, 1).Recipient()
 	for k := 1; k <= 10; k++ {
 		if got := sealedLength(t, int(TargetSize(k)), to); got%int64(k*16384) != 0 || got > 32<<20 {

@@ -4,11 +4,13 @@ import (
 	"errors"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/node"
 )
 
 // TestSplit cuts a network in two halves and makes it whole again.
 func TestSplit(t *testing.T) {
+	race.Skip(t, "its nodes are other processes, built without the race detector")
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

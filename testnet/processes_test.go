@@ -12,12 +12,14 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
 
 func TestProcesses(t *testing.T) {
+	race.Skip(t, "its nodes are other processes, built without the race detector")
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

@@ -28,6 +28,7 @@ func (m interrupted) secondEntry(t *testing.T, s *Session, text string) (ident.S
 // TestSplitVotes: two interrupted runs have left the members bound to two entries, and
 // neither can find a quorum at the first attempt.
 func TestSplitVotes(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
@@ -49,6 +50,7 @@ func TestSplitVotes(t *testing.T) {
 
 // TestSplitVotesAndNoDraft: the same, and nobody but the members has the entries.
 func TestSplitVotesAndNoDraft(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
@@ -69,6 +71,7 @@ func TestSplitVotesAndNoDraft(t *testing.T) {
 // TestHiddenCertificate: an entry was certified, and only a member that is away knows.
 // The run goes on without it, and brings it over when it is back.
 func TestHiddenCertificate(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
@@ -132,6 +135,7 @@ func TestHiddenCertificate(t *testing.T) {
 // TestOvertaken: the only members that are up have the certificate of an entry that
 // this machine did not see when it began. It comes first; the next run goes on.
 func TestOvertaken(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")
@@ -159,6 +163,7 @@ func TestOvertaken(t *testing.T) {
 // TestAcksAreLost: members do not know whether the head is decided, and will not give
 // their acks again: they have reported since. The head is decided once more.
 func TestAcksAreLost(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	r, err := s.Backup(t.Context(), Backup{Name: "f", Stream: strings.NewReader("one"), Program: "test"})
@@ -184,6 +189,7 @@ func TestAcksAreLost(t *testing.T) {
 // TestLockedAtTheLastAttempt: the members have promised to sign nothing below the last
 // attempt that their clocks allow, and an honest run goes on a moment later.
 func TestLockedAtTheLastAttempt(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, _ := m.prepareEntry(t, s, "one")

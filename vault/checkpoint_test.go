@@ -185,6 +185,7 @@ func untilSettled() { time.Sleep(120 * time.Millisecond) }
 // TestCheckpointsOfARun: several checkpoints in one run; each restores, none is the
 // latest, and the whole is there in the end. The next run stores nothing again.
 func TestCheckpointsOfARun(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := bigTree(t, 40)
@@ -226,6 +227,7 @@ func TestCheckpointsOfARun(t *testing.T) {
 // TestInterruptedBackup: the run is cancelled after some checkpoints. What they hold
 // is neither stored nor read again by the next run.
 func TestInterruptedBackup(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := bigTree(t, 60)
@@ -294,6 +296,7 @@ func treeSize(t *testing.T, tree string) (n int64) {
 // TestKeptAtTheEnd: a cancelled run keeps what is worth it in a last checkpoint, and
 // nothing if it is little.
 func TestKeptAtTheEnd(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	data := noise(77, 24<<20)
@@ -335,6 +338,7 @@ func (h *held) Read(p []byte) (int, error) {
 // TestInterruptedStream: a huge stream has no file in its checkpoints, and is
 // deduplicated against them all the same.
 func TestInterruptedStream(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	data := noise(5, 48<<20)
@@ -381,6 +385,7 @@ func (f failed) Read([]byte) (int, error) { return 0, f.err }
 
 // TestCheckpointsByTime: also a slow stream is kept, however little comes of it.
 func TestCheckpointsByTime(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	made := make(chan struct{}, 100)
@@ -419,6 +424,7 @@ func (s *stepped) Read(p []byte) (int, error) {
 // TestCheckpointsThenTooFewNodes: the network goes away in the middle. The run fails,
 // and the next one goes on from the last checkpoint.
 func TestCheckpointsThenTooFewNodes(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := bigTree(t, 60)
@@ -459,6 +465,7 @@ func TestCheckpointsThenTooFewNodes(t *testing.T) {
 // TestContinueTwice: two runs are interrupted, the second one early. The third knows
 // what either has read, and `latest` is the snapshot from before all of them.
 func TestContinueTwice(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := bigTree(t, 50)
@@ -517,6 +524,7 @@ func TestContinueTwice(t *testing.T) {
 // from outside, over more entries than deltas may follow each other: sets are full, and
 // stay small, because the numbers of a run follow each other.
 func TestSegmentsOfCheckpointsAreIntroducedOnce(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := bigTree(t, 68)

@@ -49,6 +49,7 @@ func (s *treeShelf) keep(t *testing.T, nodes ...snapshot.Node) seal.ChunkID {
 // A check costs what is different in the snapshots, and not their number times their files:
 // each tree object is read once.
 func TestEachTreeIsWalkedOnce(t *testing.T) {
+	t.Parallel()
 	const snapshots, folders = 40, 30
 	shelf := &treeShelf{map[seal.ChunkID][]byte{}, map[seal.ChunkID]int{}}
 	s := &Session{Content: &content.Fetcher{Listed: &content.Listing{Index: index.Mem(ident.PublicKey{}), Held: map[ident.CID]bool{}}}}

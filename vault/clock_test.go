@@ -22,6 +22,7 @@ import (
 // like any other, and is told how wrong the clock is. When all certificates have expired, reading
 // and recovery go on, and a backup names the operators who have to renew theirs.
 func TestWrongClock(t *testing.T) {
+	t.Parallel()
 	n, clock := newNetworkWithClock(t, 4)
 	const year = 365 * 24 * time.Hour
 	ahead := func(d time.Duration) func() time.Time { return func() time.Time { return clock.now().Add(d) } }
@@ -67,8 +68,9 @@ func TestWrongClock(t *testing.T) {
 // Who was a member once does not say what time it is: a machine that recovers gets a grant that
 // holds by the clocks of today's members.
 func TestFormerMemberTellsNoTime(t *testing.T) {
+	t.Parallel()
 	var behind atomic.Int64
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5, Operators: 5, Clock: func(name string) func() time.Time {
+	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5, Operators: 5, Clock: func(name string) func() time.Time {
 		if name == "node-1" {
 			return func() time.Time { return time.Now().Add(-time.Duration(behind.Load())) }
 		}

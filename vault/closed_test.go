@@ -85,6 +85,7 @@ func (m interrupted) goesOn(t *testing.T, good Result, closed map[string]error) 
 // machine that was recovered with the words is not given the vault's next key. What is
 // closed stops nothing else.
 func TestClosedSnapshots(t *testing.T) {
+	t.Parallel()
 	m, entropy := newOwned(t)
 	s := m.begin(t)
 	good := s.store(t, Backup{Name: "a"}, 1)

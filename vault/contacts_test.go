@@ -13,6 +13,7 @@ import (
 // A charter that is made in a large network names so many operators that a backup still looks
 // for all of them; and all who were named.
 func TestChartersStayShort(t *testing.T) {
+	t.Parallel()
 	var nodes []p2p.Node
 	var operators []ident.PublicKey
 	for i := range 300 {

@@ -13,6 +13,7 @@ import (
 // Certificates hold names as they were typed. Screens show what cannot be seen in them, so
 // it keeps no operator out.
 func TestOperatorsWithOddNamesAreChosen(t *testing.T) {
+	t.Parallel()
 	key := func() ident.PrivateKey {
 		k, err := ident.GenerateKey(rand.Reader)
 		if err != nil {

@@ -14,6 +14,7 @@ import (
 // A node that names another member's key for a new vault keeps nobody from making it: the vault
 // takes the key of the node's certificate. If that is another's as well, both are named.
 func TestNewVaultTakesNoKeyTwice(t *testing.T) {
+	t.Parallel()
 	key := func(i byte) ident.PublicKey { return ident.NewPrivateKey([32]byte{i}).Public() }
 	for name, c := range map[string]struct {
 		certified, gives byte // the vote key of the first member: in its certificate, and as it says

@@ -12,6 +12,7 @@ import (
 // The index turns out to be damaged, and the system does not let go of a file that is open, as
 // Windows does not and a mount point is not removed either: the backup is made all the same.
 func TestDamagedIndexThatStays(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	path := filepath.Join(m.home.Cache, s.Vault().Hex(), "index.db")

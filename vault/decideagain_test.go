@@ -96,6 +96,7 @@ func (o *ownerMachine) renew(s *Session) charters.Changed {
 }
 
 func TestChangeAfterAnUndecidedHead(t *testing.T) {
+	t.Parallel()
 	for name, c := range map[string]struct {
 		head ledger.Kind
 		lost int
@@ -122,6 +123,7 @@ func (unfreezing) Freeze(context.Context, ident.CID, ident.Signed) (ident.Signed
 
 // Five of eight members have their votes and four suffice, but not for a certain result.
 func TestRescueDespiteARefusedFreeze(t *testing.T) {
+	t.Parallel()
 	o := newOwnerMachine(t, 8)
 	o.loseVotes(3)
 	s := o.open()

@@ -96,6 +96,7 @@ func (m *merchant) tryBackup(p []byte) error {
 // TestJoinByInvitation: a machine becomes a device without a secret leaving another
 // one, and has what its rights ask for, and no more.
 func TestJoinByInvitation(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := makeTree(t, 11)
@@ -139,6 +140,7 @@ func TestJoinByInvitation(t *testing.T) {
 // TestJoinRefusals: an invitation is for one machine and one vault, and stands for
 // nothing that the ledger does not say.
 func TestJoinRefusals(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	host := emptyMachine(t, n)
@@ -187,6 +189,7 @@ func TestJoinRefusals(t *testing.T) {
 // TestRevoke: a revoked device is refused by members and by holders, is told so, and
 // cannot come back. What it has added stays.
 func TestRevoke(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := makeTree(t, 12)
@@ -235,6 +238,7 @@ func TestRevoke(t *testing.T) {
 // TestAddAgain: to add a device again replaces what it may do, and it takes what is
 // sealed to it without a word being typed.
 func TestAddAgain(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := makeTree(t, 13)
@@ -282,6 +286,7 @@ func TestAddAgain(t *testing.T) {
 // TestQuotaOfADevice: what a stolen device can add is bounded, by every node, and
 // shown; a node that is silent counts as empty.
 func TestQuotaOfADevice(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	const quota = 8 << 20

@@ -26,7 +26,7 @@ func (c *clock) jump(d time.Duration) { c.ahead.Add(int64(d)) }
 func newNetworkWithClock(t testing.TB, nodes int) (*testnet.Network, *clock) {
 	t.Helper()
 	c := &clock{}
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Operators: nodes, Clock: func(string) func() time.Time { return c.now }})
+	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Operators: nodes, Clock: func(string) func() time.Time { return c.now }})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -41,6 +41,7 @@ func newNetworkWithClock(t testing.TB, nodes int) (*testnet.Network, *clock) {
 // A policy that runs every night asks for what may go now. Guardians have one request before
 // them, and are left alone for a while after a veto.
 func TestPolicyAsksForWhatMayGo(t *testing.T) {
+	t.Parallel()
 	n, clock := newNetworkWithClock(t, 4)
 	guardians, public := people(t, "Anna", "Ben")
 	m := createWith(t, n, func(c *vault.CreateOptions) {

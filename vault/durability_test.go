@@ -15,6 +15,7 @@ import (
 // A segment is judged by its own code, also after the vault's was changed: one that is whole makes
 // no backup thin, night after night, and one that lacks too much does.
 func TestDurabilityOfAnEarlierCode(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		was, is erasure.Code
 		missing int

@@ -15,6 +15,7 @@ import (
 // A disk below a given path fails one night and is not mounted the next: it is missed every night, also
 // once its mount point has been removed.
 func TestDiskFailsThenIsGone(t *testing.T) {
+	t.Parallel()
 	home := t.TempDir()
 	disk := filepath.Join(home, "disk")
 	ledger := filepath.Join(disk, "ledger")

@@ -16,6 +16,7 @@ import (
 // TestEmptiedSource: a given path that held files and holds none is listed in the snapshot
 // until it holds some again, or until somebody says that it is meant to be empty.
 func TestEmptiedSource(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	dir := t.TempDir()

@@ -89,6 +89,7 @@ func putForsworn(t *testing.T, m interrupted, s *Session) *forsworn {
 // A holder whose receipt the members would refuse holds nothing, and the backup is made
 // without it.
 func TestFalseReceipts(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	f := putForsworn(t, m, s)
@@ -126,6 +127,7 @@ func TestFalseReceipts(t *testing.T) {
 // A holder whose certificate ends while a backup runs is left out of the entry, which members
 // would refuse.
 func TestCertificateEndsDuringBackup(t *testing.T) {
+	t.Parallel()
 	s := newInterrupted(t).begin(t)
 	c, _, err := s.newCommit(t.Context(), Backup{Name: "f", Stream: strings.NewReader("text"), Program: "test"})
 	if err != nil {
@@ -156,6 +158,7 @@ func TestCertificateEndsDuringBackup(t *testing.T) {
 // Where one operator takes nothing, the same files are stored once more, to complete them, and
 // not by every backup.
 func TestFullOperatorHasNothingStoredForEver(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	f := putForsworn(t, m, s)

@@ -114,6 +114,7 @@ func ids(t testing.TB, s *vault.Session) (out []string) {
 // TestForget: a snapshot that was released is not in any list, what others share with
 // it stays whole, nothing is stored in what it leaves, and an undo brings it back.
 func TestForget(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
 	tree := makeTree(t, 21)
@@ -229,6 +230,7 @@ func eventually(t testing.TB, what string, holds func() bool) {
 // TestForgetEmptyMachine: who recovers does not see what was released either, although
 // nothing on the machine remembers it.
 func TestForgetEmptyMachine(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
 	tree := makeTree(t, 22)
@@ -251,6 +253,7 @@ func TestForgetEmptyMachine(t *testing.T) {
 
 // TestForgetByPolicy chooses by the policy, asks for nothing twice, and says so.
 func TestForgetByPolicy(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(c *vault.CreateOptions) { c.Cooling = time.Hour })
 	tree := makeTree(t, 23)
@@ -307,6 +310,7 @@ func TestForgetByPolicy(t *testing.T) {
 // A request was made for everything, and the policy is for some snapshots alone by now: it does not
 // let go of the others.
 func TestNarrowerPolicy(t *testing.T) {
+	t.Parallel()
 	m := createWith(t, newNetwork(t, 4, 4), func(c *vault.CreateOptions) { c.Cooling = time.Hour })
 	tree := makeTree(t, 29)
 	for _, tag := range []string{"weekly", "nightly", "nightly"} {
@@ -343,6 +347,7 @@ func TestNarrowerPolicy(t *testing.T) {
 // TestRoutineExpiry: what the charter has agreed to goes at once, on the word of a
 // device, and the rest waits for the owner.
 func TestRoutineExpiry(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(c *vault.CreateOptions) { c.Expiry = ledger.Expiry{After: 1, Newer: 2} })
 	tree := makeTree(t, 24)
@@ -382,6 +387,7 @@ func TestRoutineExpiry(t *testing.T) {
 // TestGuardians: guardians on machines that know nothing but the vault's ID approve,
 // and one of them vetoes.
 func TestGuardians(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	var keys []guardian.Key
 	m := createWith(t, n, func(c *vault.CreateOptions) {
@@ -453,6 +459,7 @@ func TestGuardians(t *testing.T) {
 // TestReleasedMeanwhile: while a backup runs, the snapshot is released whose segments
 // it counts on. It sends again what they hold, in the same run, and is whole.
 func TestReleasedMeanwhile(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
 	tree := makeTree(t, 26)
@@ -500,6 +507,7 @@ func TestReleasedMeanwhile(t *testing.T) {
 // TestStreamReleasedMeanwhile: a stream cannot be read again. It makes no snapshot, says
 // why, and the next run sends everything.
 func TestStreamReleasedMeanwhile(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
 	data := make([]byte, 3<<20)
@@ -544,6 +552,7 @@ func (f onRead) Read([]byte) (int, error) {
 // TestStreamBuildsOnNothingThatMayGo: a request has passed and nobody has carried it out
 // yet: a stream counts on nothing that it may take.
 func TestStreamBuildsOnNothingThatMayGo(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
 	data := make([]byte, 3<<20)
@@ -581,6 +590,7 @@ func TestStreamBuildsOnNothingThatMayGo(t *testing.T) {
 // TestErased: when the trash time is over too, the bytes are gone from every node's
 // disk, and what stays is whole.
 func TestErased(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(c *vault.CreateOptions) { c.Trash = time.Second })
 	tree := makeTree(t, 29)

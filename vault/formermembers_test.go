@@ -28,7 +28,8 @@ func (formerMember) Successions(context.Context, ident.CID, int64) ([][]byte, er
 // machine that has nothing but the first charter, after a recovery or without its cache, nor to one
 // that was away for long.
 func TestFormerQuorumHidesNothing(t *testing.T) {
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5})
+	t.Parallel()
+	n, err := StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -57,6 +57,7 @@ func createGuarded(t testing.TB, n *testnet.Network, public []guardian.Public, t
 // gets every byte back with two of three guardians: one gives a share on paper, the
 // other a key.
 func TestRecoverWithGuardians(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	keys, public := people(t, "Anna", "Ben", "Cleo")
 	m := createGuarded(t, n, public, 0)
@@ -113,6 +114,7 @@ func TestRecoverWithGuardians(t *testing.T) {
 
 // TestRecoveryRefuses names what is wrong with what guardians bring.
 func TestRecoveryRefuses(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	keys, public := people(t, "Anna", "Ben", "Cleo")
 	m := createGuarded(t, n, public, 2)
@@ -164,6 +166,7 @@ func TestRecoveryRefuses(t *testing.T) {
 
 // TestCreateRefusesGuardians before anybody is asked anything.
 func TestCreateRefusesGuardians(t *testing.T) {
+	t.Parallel()
 	_, public := people(t, "Anna", "Ben", "Cleo")
 	for name, c := range map[string]struct {
 		people    []guardian.Public
@@ -192,6 +195,7 @@ func TestCreateRefusesGuardians(t *testing.T) {
 // the one who is none any more is told so. What the former ones could open together
 // they still can: the root secret is the same.
 func TestRecoverAfterGuardiansChanged(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := makeTree(t, 22)

@@ -20,6 +20,7 @@ import (
 // machine's host and paths, and says that it holds that machine's object. Neither takes the
 // place of what the machine itself has stored.
 func TestLatestOfSeveralDevices(t *testing.T) {
+	t.Parallel()
 	m, entropy := newOwned(t)
 	job := Backup{Host: "db-01", Name: "dump.sql"}
 	s := m.begin(t)

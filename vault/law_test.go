@@ -27,6 +27,7 @@ func zoned(zones ...int) (out []placement.Candidate) {
 
 // Who holds too much is said once, at its worst; what keeps to the law is not said.
 func TestBreachesOfACommit(t *testing.T) {
+	t.Parallel()
 	code := erasure.Code{K: 2, N: 4}
 	nodes := zoned(3, 1)
 	at := func(all ...int) (out []ident.PublicKey) {

@@ -14,6 +14,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
@@ -246,6 +247,8 @@ type truth struct {
 // was changed, or was changed itself. So it is with a device that may only add: what it calls
 // stored the others can read.
 func TestBeliefs(t *testing.T) {
+	race.Skip(t, "opens many sessions, one after another")
+	t.Parallel()
 	m, entropy := newOwned(t)
 	r := rand.New(rand.NewPCG(*liesSeed, 0))
 	var is truth

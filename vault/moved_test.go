@@ -30,7 +30,8 @@ func quickRepair(_ string, c *settings.Config) {
 // it, a backup that needs it is whole, and an empty machine reads it without asking the
 // one who had it before.
 func TestReadersFollowRepair(t *testing.T) {
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 6, Node: quickRepair})
+	t.Parallel()
+	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 6, Node: quickRepair})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ type merchant struct {
 
 func newNetwork(t testing.TB, nodes, operators int) *testnet.Network {
 	t.Helper()
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Operators: operators})
+	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Operators: operators})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -168,6 +168,7 @@ func makeTree(t *testing.T, seed uint64) string {
 // TestFirstLight is the main job: back up, lose n-k operators and the machine,
 // recover with the kit on an empty one, and get every byte back.
 func TestFirstLight(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 8, 8)
 	m := createVault(t, n)
 	tree := makeTree(t, 1)
@@ -208,6 +209,7 @@ func TestFirstLight(t *testing.T) {
 // TestWordsAlone finds the vault by the owner's key, and tells wrong words from a
 // missing vault.
 func TestWordsAlone(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	m.backup(makeTree(t, 2))
@@ -239,6 +241,7 @@ func TestWordsAlone(t *testing.T) {
 
 // TestSecondBackup stores only what is new, and keeps the first snapshot whole.
 func TestSecondBackup(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := makeTree(t, 3)
@@ -281,6 +284,7 @@ func takeBack(t *testing.T, tree string, changed time.Time) string {
 
 // TestStreamAndObject covers what comes from standard input.
 func TestStreamAndObject(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	data := make([]byte, 5<<20+123)
@@ -346,6 +350,7 @@ func (f *failing) Read(p []byte) (int, error) {
 
 // TestBrokenStream makes no snapshot, and the next run is as if nothing had been.
 func TestBrokenStream(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	s := m.open()
@@ -368,6 +373,7 @@ func TestBrokenStream(t *testing.T) {
 
 // TestCheckAndStatus count what is there, and what is not.
 func TestCheckAndStatus(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	m.backup(makeTree(t, 4))
@@ -399,6 +405,7 @@ func TestCheckAndStatus(t *testing.T) {
 
 // TestTooFewNodes refuses before anything is read, and says how many are missing.
 func TestTooFewNodes(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	for _, name := range []string{"node-1", "node-2"} {
@@ -428,6 +435,7 @@ func TestTooFewNodes(t *testing.T) {
 
 // TestThinVault: with fewer operators than shards nobody holds more than n-k.
 func TestThinVault(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 3, 3)
 	m := emptyMachine(t, n)
 	_, plan, err := vault.Create(t.Context(), m.home, vault.CreateOptions{
@@ -450,6 +458,7 @@ func TestThinVault(t *testing.T) {
 
 // TestAppendDevice may add and not read.
 func TestAppendDevice(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	host := emptyMachine(t, n)

@@ -14,6 +14,7 @@ import (
 // former charter that answers. It does not hide that there is a newer one: the member that
 // came with that is found by whoever has the kit alone.
 func TestOneFormerMemberHidesNoCharter(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 5, 5)
 	all := operatorsOf(t, n)
 	m := createOn(t, n, 0, all[:4]...)

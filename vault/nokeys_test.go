@@ -10,6 +10,7 @@ import (
 // A profile that has lost one of the vault's keys stores nothing: every machine could compute the
 // names of its chunks.
 func TestNothingIsStoredWithoutKeys(t *testing.T) {
+	t.Parallel()
 	m, _ := newOwned(t)
 	whole, err := m.home.Load("shop")
 	if err != nil {

@@ -17,6 +17,7 @@ import (
 // Several objects are one snapshot, each is found by its CID, and only what was added since
 // the last time is opened for it; a cache that was lost or damaged hides none.
 func TestManyObjects(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	const count = 6

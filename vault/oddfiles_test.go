@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
@@ -15,6 +16,8 @@ import (
 // A file of the cache, or the one with the newest heads, that can be neither read nor replaced
 // keeps nobody from his snapshots, or from making more.
 func TestOddFiles(t *testing.T) {
+	race.Skip(t, "opens many sessions, one after another")
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	s.store(t, Backup{Name: "a"}, 1)
@@ -52,6 +55,7 @@ func TestOddFiles(t *testing.T) {
 // A reader whose run ends after it has read that it has a new key, and before the key is in its
 // profile, gets it the next time.
 func TestNewKeyIsNotLost(t *testing.T) {
+	t.Parallel()
 	m, entropy := newOwned(t)
 	reader := m.joinAs(t, entropy, "reader", ledger.Read)
 	s := m.begin(t)

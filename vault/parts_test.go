@@ -12,6 +12,7 @@ import (
 // A machine that knows nothing reads one snapshot: it fetches the index parts that this one
 // names, and no others; and all bodies at once.
 func TestOnlyWantedPartsAreRead(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	const streams = 5

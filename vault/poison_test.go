@@ -237,6 +237,7 @@ func bytesOf(seed uint64, n int) []byte {
 // and directories. The other device sends them all the same, everybody reads the true
 // ones, and a check names the lane that lied.
 func TestForgedIndex(t *testing.T) {
+	t.Parallel()
 	m, entropy := newOwned(t)
 	stolen := m.joinAs(t, entropy, "stolen", ledger.Append)
 	data := bytesOf(7, 5<<20)

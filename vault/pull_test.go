@@ -16,6 +16,7 @@ import (
 // from a machine that knows the first of them nor from one that knows nothing yet; and it
 // does not count among those that prove a head.
 func TestInventedHeadsHideNothing(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	backup := func(seed uint64) string {
 		s := m.begin(t)
@@ -90,6 +91,7 @@ func (l tarrying) Adopt(context.Context, ident.CID, []byte, []byte) error {
 // A member can let each answer come at the last moment. It is waited for a few times, and not
 // once for each snapshot there is.
 func TestTarryingMember(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	const snapshots = 8

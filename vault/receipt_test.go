@@ -17,6 +17,7 @@ import (
 // TestReceipt: what a device collects about a snapshot verifies without it, names all
 // that the snapshot needs, and is in the lane's checkpoint.
 func TestReceipt(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := makeTree(t, 21)
@@ -93,6 +94,7 @@ func shown(t *testing.T, s *vault.Session, snap catalog.Snapshot, brief bool) le
 // TestReceiptOfAnAppendDevice: who cannot read can show what it has stored; a device
 // signs no checkpoint of a lane in which there is nothing.
 func TestReceiptOfAnAppendDevice(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})

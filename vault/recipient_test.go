@@ -13,6 +13,7 @@ import (
 // TestForeignRecipient: a thief of the words has new data sealed to a key of his own. The
 // owner is told as soon as he uses the words, and a rotation makes new data his again.
 func TestForeignRecipient(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	thief, err := seal.NewIdentity([32]byte{1})

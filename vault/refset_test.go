@@ -7,6 +7,8 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
@@ -15,7 +17,9 @@ import (
 // the older ones no more, takes at most 10 bytes of reference sets for each MB that it
 // stores; and what is written means the set.
 func TestReferenceSetsAreSmall(t *testing.T) {
-	seed := rand.Uint64()
+	race.Skip(t, "2,000 snapshots, by one goroutine")
+	t.Parallel()
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	lane := ledgertest.Key("device").Public()
 	var base ledger.Set

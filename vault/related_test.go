@@ -13,6 +13,7 @@ import (
 // TestOtherPathsEachNight: what has not changed is not read again when a list names other files
 // than the night before, or a job is given one more folder.
 func TestOtherPathsEachNight(t *testing.T) {
+	t.Parallel()
 	m := createVault(t, newNetwork(t, 4, 4))
 	dir := t.TempDir()
 	file := func(i int) string { return filepath.Join(dir, "shop", fmt.Sprint(i%2), fmt.Sprint(i)) }

@@ -16,6 +16,7 @@ import (
 // no charter is used up; when its operator lets it take the vault, the same change brings it
 // back.
 func TestRenewalThatMisses(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	if _, err := n.Break(t.Context(), testnet.Wipe, "node-2"); err != nil {

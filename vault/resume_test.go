@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault/catalog"
@@ -39,7 +40,7 @@ func newMachine(t *testing.T, keepKit func(local.Kit) error) interrupted {
 
 func newMachineWith(t *testing.T, nodes int, keepKit func(local.Kit) error) interrupted {
 	t.Helper()
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes})
+	n, err := StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -190,6 +191,7 @@ func (m interrupted) wantHead(t *testing.T, entry ident.CID) {
 
 // TestResumeDraft: the client died before any member saw the entry.
 func TestResumeDraft(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, _ := m.prepareEntry(t, s, "draft")
@@ -199,6 +201,7 @@ func TestResumeDraft(t *testing.T) {
 
 // TestResumeVoted: it died when some members had voted.
 func TestResumeVoted(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "voted")
@@ -210,6 +213,7 @@ func TestResumeVoted(t *testing.T) {
 // TestResumeLocked: it died when some members had voted, and its draft is lost. The
 // members hand it out.
 func TestResumeLocked(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "locked")
@@ -224,6 +228,7 @@ func TestResumeLocked(t *testing.T) {
 // TestResumeCertified: it died when a quorum had voted and one member had the
 // certificate. A reader that comes first completes it.
 func TestResumeCertified(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "certified")
@@ -263,6 +268,8 @@ func TestResumeCertified(t *testing.T) {
 // voted there is nothing to be seen; in the end the entry is there once, partial, and
 // what it has introduced is not stored again.
 func TestCheckpointCrashes(t *testing.T) {
+	race.Skip(t, "opens many sessions, one after another")
+	t.Parallel()
 	m := newInterrupted(t)
 	for step, after := range map[string]func(t *testing.T, s *Session, signed ident.Signed, body []byte){
 		"draft": func(*testing.T, *Session, ident.Signed, []byte) {},
@@ -326,6 +333,7 @@ func (m interrupted) height(t *testing.T, s *Session) int64 {
 // TestCrashBeforeCheckpointIsPrepared: data segments are placed, and the metadata
 // segment too, and no entry is signed. Nothing is to be seen, now and later.
 func TestCrashBeforeCheckpointIsPrepared(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	c, work := m.storeSome(t, s, "some data")
@@ -350,6 +358,7 @@ func TestCrashBeforeCheckpointIsPrepared(t *testing.T) {
 // TestCheckpointAfterOutage: members do not answer when a checkpoint is to be
 // certified. It waits for them, as long as there is something to read.
 func TestCheckpointAfterOutage(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	c, work := m.storeSome(t, s, "some data")
@@ -378,6 +387,7 @@ func TestCheckpointAfterOutage(t *testing.T) {
 // TestCheckpointWhileLineIsCut: the line is cut when the last checkpoint is to be certified, and
 // everything is read. The run waits for the network.
 func TestCheckpointWhileLineIsCut(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	c, work := m.storeSome(t, s, "some data")
@@ -453,6 +463,7 @@ func TestLineIsCutAtTheBeginning(t *testing.T) {
 // up, and those that are vote. The entry must not be given up for another one: at its
 // height nothing else could find a quorum any more.
 func TestDraftIsKeptWhileMembersAreAway(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, _ := m.prepareEntry(t, s, "away")
@@ -485,6 +496,7 @@ func TestDraftIsKeptWhileMembersAreAway(t *testing.T) {
 // TestHopelessDraft: a draft that a quorum refuses for good is given up, and the run
 // goes on.
 func TestHopelessDraft(t *testing.T) {
+	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "hopeless")

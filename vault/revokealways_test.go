@@ -12,6 +12,7 @@ import (
 
 // TestRevokeFrozen: a change that was interrupted keeps no device in.
 func TestRevokeFrozen(t *testing.T) {
+	t.Parallel()
 	m := createVault(t, newNetwork(t, 2, 2))
 	gone := m.joined("gone", devices.NewDevice{Rights: ledger.Read})
 	s := m.open()

@@ -18,6 +18,7 @@ import (
 // cannot open, and the readers that are left get the identity for it without a word
 // being typed on their machines.
 func TestRevokeReader(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := makeTree(t, 31)
@@ -66,6 +67,7 @@ func TestRevokeReader(t *testing.T) {
 // TestRevokeFormerReader: a device that could read was made one that may only add, and has
 // kept what it had.
 func TestRevokeFormerReader(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	reader := m.joined("laptop", devices.NewDevice{Rights: ledger.Read})
@@ -94,6 +96,7 @@ func TestRevokeFormerReader(t *testing.T) {
 
 // Whoever rotates without revoking anybody leaves no reader behind.
 func TestRotateLeavesNoReaderBehind(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	tree := makeTree(t, 32)

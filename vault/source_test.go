@@ -12,6 +12,7 @@ import (
 
 // Only what a machine calls itself may be another name of the same machine.
 func TestWhoseNameAHostIs(t *testing.T) {
+	t.Parallel()
 	s := newSession(&replica.Replica{Options: local.Options{Now: time.Now}, Profile: local.Profile{Device: ident.NewPrivateKey([32]byte{1})}})
 	for _, host := range []string{"", "db"} {
 		snap, _, err := s.describe(Backup{Paths: []string{"/srv"}, Host: host})
@@ -23,6 +24,7 @@ func TestWhoseNameAHostIs(t *testing.T) {
 
 // A list of files is another source than the folder that it names, and than another list in it.
 func TestSourceOfList(t *testing.T) {
+	t.Parallel()
 	id := func(given ...string) [16]byte {
 		c := &commit{Session: newSession(&replica.Replica{}), common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/srv")}}, given: given}
 		c.common.Within = given[0] != "/srv"

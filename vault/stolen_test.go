@@ -20,6 +20,7 @@ import (
 // release, revokes nobody, enrols nobody, and its clock
 // decides nothing.
 func TestStolenAppendDevice(t *testing.T) {
+	t.Parallel()
 	m, entropy := newOwned(t)
 	s := m.begin(t)
 	earlier, err := s.Backup(t.Context(), Backup{Name: "secret", Stream: bytes.NewReader(bytesOf(1, 300_000)), Program: "test"})

@@ -11,6 +11,7 @@ import (
 
 // A merchant who has found its operators once dials them and no stranger.
 func TestBackupMeetsNoStranger(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 5, 5)
 	var own, others []ident.PublicKey
 	for _, m := range createVault(t, n).charter().Members {

@@ -54,6 +54,7 @@ func (m interrupted) certifiedKey(t *testing.T, s *Session, member ledger.Member
 
 // One member that gives a key which another has, or gives as well, stops no change.
 func TestKeysOfOthersStopNoChange(t *testing.T) {
+	t.Parallel()
 	m, entropy := newOwned(t)
 	for name, key := range map[string]func(s *Session, honest ledger.Member) ident.PublicKey{
 		"its node's": func(_ *Session, honest ledger.Member) ident.PublicKey { return honest.Node },
@@ -99,6 +100,7 @@ func (a amnesiac) Loss(context.Context, ident.CID, [16]byte) (ident.Signed, erro
 // A member that asks for another key in its loss than it has given before is left out of a
 // rescue: with it the members would refuse the request, each time anew.
 func TestLossWithAnotherKey(t *testing.T) {
+	t.Parallel()
 	m, _ := newOwned(t)
 	s := m.begin(t)
 	liar := s.Charter().Members[0]

@@ -15,6 +15,7 @@ import (
 // Two devices add to one vault at the same time, each in its own lane, and restores
 // run beside each other: nobody waits for, or harms, anybody.
 func TestTogether(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	owner := createVault(t, n)
 	other := emptyMachine(t, n)

@@ -10,6 +10,7 @@ import (
 // A machine that died between votes and certificate holds back what its entry refers to. It
 // is named, and the revocation of its device ends that.
 func TestDeadDevice(t *testing.T) {
+	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})

@@ -176,6 +176,7 @@ func (o old) kit(name string) local.Kit {
 // TestVersionOne opens what the first released format stored: every snapshot, what is in
 // the trash, and from an empty machine; and the vault goes on, through new charters too.
 func TestVersionOne(t *testing.T) {
+	t.Parallel()
 	o := openOld(t)
 	s := o.session("machine-1", "shop")
 	snaps, err := s.Catalog.Snapshots(t.Context(), catalog.Filter{})
@@ -224,6 +225,7 @@ func TestVersionOne(t *testing.T) {
 // TestVersionOneIsRecovered gets the files back from an empty machine, with the words and
 // with two guardians.
 func TestVersionOneIsRecovered(t *testing.T) {
+	t.Parallel()
 	o := openOld(t)
 	var given []guardian.Contribution
 	for _, name := range []string{"anna.key", "cleo.key"} {

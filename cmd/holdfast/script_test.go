@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"holdfast/internal/race"
 )
 
 // TestMain lets this test program be the shipped one, under its name: scripts run
@@ -21,6 +23,7 @@ func TestMain(m *testing.M) {
 //	defer PROGRAM ARG...         runs it when the script has ended, however it ends
 //	code NUMBER PROGRAM ARG...   runs it and expects this exit code
 func TestScripts(t *testing.T) {
+	race.Skip(t, "starts the program hundreds of times")
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
 		Setup: func(e *testscript.Env) error {

@@ -1,6 +1,8 @@
 package seeded
 
 import (
+	"flag"
+	"fmt"
 	"slices"
 	"testing"
 
@@ -14,5 +16,16 @@ func TestSameValues(t *testing.T) {
 	}
 	if len(runs[0]) < 2 || !slices.Equal(runs[0], runs[1]) {
 		t.Errorf("%d and %d values differ", len(runs[0]), len(runs[1]))
+	}
+}
+
+func TestSeedFollowsTheFlag(t *testing.T) {
+	before := Seed(t)
+	if before == 0 {
+		t.Error("the seed is 0, which lets rapid choose a new one in each run")
+	}
+	defer flag.Set(flagName, fmt.Sprint(before))
+	if err := flag.Set(flagName, "7"); err != nil || Seed(t) != 7 {
+		t.Errorf("-%s 7 gives seed %d, %v", flagName, Seed(t), err)
 	}
 }

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger/custody"
 )
 
@@ -183,6 +184,7 @@ func play(seed uint64, r rules) string {
 
 // Whoever signs for the shards of others, at whatever time, gets none that its holder has.
 func TestLiarsGainNothing(t *testing.T) {
+	race.Skip(t, "many rounds by one goroutine")
 	from, to := uint64(1), uint64(400)
 	if *liarsSeed > 0 {
 		from, to = *liarsSeed, *liarsSeed
@@ -196,6 +198,7 @@ func TestLiarsGainNothing(t *testing.T) {
 
 // Each rule is needed: without it the search finds what the liars gain.
 func TestWeakRulesOfCustodyAreFound(t *testing.T) {
+	race.Skip(t, "many rounds by one goroutine")
 	for name, r := range map[string]rules{"a holder that serves is displaced": {anyRow: true}, "n-k rows for one": {noShare: true}, "one member is believed": {oneWord: true}} {
 		found := ""
 		for seed := uint64(1); found == "" && seed <= 1500; seed++ {
@@ -211,6 +214,7 @@ func TestWeakRulesOfCustodyAreFound(t *testing.T) {
 // With 40 operators and a code of 4/8, five who sign for a row of every segment can destroy
 // no more segments together than placement has given them.
 func TestFiveOfFortyGatherNothing(t *testing.T) {
+	race.Skip(t, "many rounds by one goroutine")
 	const operators, liars, segments = 40, 5, 10000
 	random, m, code := rand.New(rand.NewPCG(40, 5)), custody.New(), erasure.Code{K: 4, N: 8}
 	for i := range operators {

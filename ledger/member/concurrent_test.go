@@ -6,9 +6,9 @@ import (
 	"math/rand/v2"
 	"sync"
 	"testing"
-	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -110,8 +110,7 @@ func readAll(t *testing.T, w *world, lane ident.PublicKey) {
 // everything.
 func TestNoForks(t *testing.T) {
 	t.Parallel()
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	w := newWorld(t, 4)
 	lane := w.device("liar")

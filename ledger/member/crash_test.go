@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -200,9 +202,9 @@ func certifiedAt(t *testing.T, s *member.Store, v *ledgertest.Vault, lane ident.
 // acknowledged entry is there with body and certificate, and no place ever gets a
 // vote for a second entry.
 func TestCrash(t *testing.T) {
+	race.Skip(t, "kills child processes that have one goroutine each")
 	t.Parallel()
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	dir, v := t.TempDir(), crashVault()
 	p := &promises{votes: map[string]string{}, acks: map[string]string{}}

@@ -13,12 +13,17 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 )
 
-const crashReleaseDir = "HOLDFAST_TEST_CRASH_RELEASE_DIR"
+const (
+	crashReleaseDir  = "HOLDFAST_TEST_CRASH_RELEASE_DIR"
+	crashReleaseSeed = "HOLDFAST_TEST_CRASH_RELEASE_SEED"
+)
 
 // crashCase is what the killed processes have in common: a request that has passed, of
 // a snapshot whose segments nothing else needs.
@@ -86,8 +91,9 @@ func TestCrashReleaseChild(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	random := rand.New(rand.NewPCG(must(strconv.ParseUint(os.Getenv(crashReleaseSeed), 10, 64)), 0))
 	for {
-		if err := c.promise(s, rand.IntN(crashSegments)); err != nil {
+		if err := c.promise(s, random.IntN(crashSegments)); err != nil {
 			say("broken %v", err)
 			return
 		}
@@ -176,9 +182,9 @@ func (p said) hold(t *testing.T, c *crashCase, s *member.Store) {
 // what refers to the segment, is given again in the same words, and every certificate
 // and word of undoing is still known.
 func TestCrashRelease(t *testing.T) {
+	race.Skip(t, "kills child processes that have one goroutine each")
 	t.Parallel()
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	c, dir := newCrashCase(), t.TempDir()
 	c.prepare(t, dir)
@@ -188,7 +194,7 @@ func TestCrashRelease(t *testing.T) {
 		rounds = 2
 	}
 	for range rounds {
-		p.round(t, dir, random.IntN(25), time.Duration(random.IntN(8000))*time.Microsecond)
+		p.round(t, dir, random.Uint64(), random.IntN(25), time.Duration(random.IntN(8000))*time.Microsecond)
 		s, err := member.Open(c.config(dir))
 		if err != nil {
 			t.Fatal(err)
@@ -204,10 +210,10 @@ func TestCrashRelease(t *testing.T) {
 }
 
 // round runs one child and kills it some time after it has said so many lines.
-func (p said) round(t *testing.T, dir string, lines int, more time.Duration) {
+func (p said) round(t *testing.T, dir string, seed uint64, lines int, more time.Duration) {
 	t.Helper()
 	child := exec.Command(os.Args[0], "-test.run=^TestCrashReleaseChild$", "-test.count=1")
-	child.Env = append(os.Environ(), crashReleaseDir+"="+dir)
+	child.Env = append(os.Environ(), crashReleaseDir+"="+dir, fmt.Sprint(crashReleaseSeed, "=", seed))
 	child.Stderr = os.Stderr
 	out, err := child.StdoutPipe()
 	mustNot(t, err)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
@@ -39,7 +40,7 @@ type history struct {
 // one that is kept up to date, and one that is loaded.
 func TestCustodyFollowsTheLedger(t *testing.T) {
 	t.Parallel()
-	h := &history{court: newCourt(t, atOnce), random: rand.New(rand.NewPCG(newSeed(t), 0))}
+	h := &history{court: newCourt(t, atOnce), random: rand.New(rand.NewPCG(seeded.Seed(t), 0))}
 	steps := []struct {
 		what string
 		step func()

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -261,7 +263,8 @@ func TestEveryWriteChild(t *testing.T) {
 // A member that is killed before any of its writes, in a transaction, in a file or
 // between them: it has kept what it promised, and goes on from there.
 func TestEveryWrite(t *testing.T) {
-	chosen := newSeed(t)
+	race.Skip(t, "kills child processes that have one goroutine each")
+	chosen := seeded.Seed(t)
 	v, stages := script()
 	made, ended, _ := life(t, 0)
 	if !ended {

@@ -8,13 +8,15 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
 
 // A release of a segment and a new entry that refers to it are never both certified:
 // many schedules over real stores of four members, one of whom signs whatever it is
-// asked to. HOLDFAST_SEED runs one again.
+// asked to.
 
 // duels is a court in which each of some segments is wanted by a release and by an entry.
 type duels struct {
@@ -139,7 +141,8 @@ func released(t testing.TB, d *duels, release []byte, consents map[int]ident.Sig
 }
 
 func TestReleaseAndReferenceExclude(t *testing.T) {
-	s, courts, rounds := newSeed(t), 2, 20
+	race.Skip(t, "many rounds by one goroutine")
+	s, courts, rounds := seeded.Seed(t), 2, 20
 	if testing.Short() {
 		courts = 1
 	}
@@ -168,7 +171,7 @@ func TestReleaseAndReferenceExclude(t *testing.T) {
 // The check can fail: with members who consent without regard to their votes, both are
 // certified.
 func TestExclusionIsNeeded(t *testing.T) {
-	s, rounds := newSeed(t), 10
+	s, rounds := seeded.Seed(t), 10
 	r := rand.New(rand.NewPCG(s, 0))
 	liar := r.IntN(4)
 	votes, consents := newDuels(t, liar, rounds), newDuels(t, liar, rounds)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -17,6 +18,7 @@ import (
 // Strangers who ask for all the vote keys that there are keep neither a vault that is here
 // from the keys of its next charter, nor another network from creating one.
 func TestVoteKeysAreShared(t *testing.T) {
+	race.Skip(t, "many rounds by one goroutine")
 	t.Parallel()
 	w := newWorld(t, 4)
 	s := w.stores[0]

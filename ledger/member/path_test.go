@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -222,6 +223,7 @@ func TestCatchUp(t *testing.T) {
 // Deltas are resolved by what is in the index, down to a full set, and there is an
 // end to them.
 func TestDeltas(t *testing.T) {
+	race.Skip(t, "many rounds by one goroutine")
 	t.Parallel()
 	w := newWorld(t, 2)
 	lane := w.device("laptop")

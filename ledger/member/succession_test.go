@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -505,6 +506,7 @@ func TestKeysAreDestroyed(t *testing.T) {
 
 // One key waits for each nonce; what nobody uses is destroyed in time.
 func TestPendingKeys(t *testing.T) {
+	race.Skip(t, "many rounds by one goroutine")
 	v := ledgertest.NewVault("keys", 1)
 	cfg := config(t.TempDir(), v, 0)
 	var after time.Duration

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 )
 
@@ -39,7 +40,7 @@ func goesOn(v vault, random *rand.Rand) bool {
 
 // TestLockedLane: time opens new attempts, so that no lane is locked for ever.
 func TestLockedLane(t *testing.T) {
-	s := newSeed(t)
+	s := seeded.Seed(t)
 	stuck := false
 	for i := range min(*schedules, 1000) {
 		random := rand.New(rand.NewPCG(s, uint64(i)))

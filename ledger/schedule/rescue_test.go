@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 )
 
@@ -74,7 +75,7 @@ func (w *world) rescue(reaffirm bool) bool {
 // In whatever state a forger leaves the owner's lane, a rescue goes on from it and loses no
 // final entry. Without reaffirming the head, some states are stuck.
 func TestVotesLostAtAnyStep(t *testing.T) {
-	seed, stuck := newSeed(t), false
+	seed, stuck := seeded.Seed(t), false
 	for i := range max(*schedules/10, 1000) {
 		random := rand.New(rand.NewPCG(seed, uint64(i)))
 		n := 4 + random.IntN(5)

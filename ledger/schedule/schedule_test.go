@@ -6,25 +6,12 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 )
 
-// The flags of longer runs: go test ./ledger/schedule -schedules 1000000 -seed 7
-var (
-	schedules = flag.Int("schedules", 20_000, "how many random schedules each test plays")
-	seed      = flag.Uint64("seed", 0, "of what is random; 0: another one each time")
-)
-
-// newSeed is logged, so that a run can be repeated with -seed.
-func newSeed(t *testing.T) uint64 {
-	t.Helper()
-	s := *seed
-	if s == 0 {
-		s = rand.Uint64()
-	}
-	t.Logf("-seed %d", s)
-	return s
-}
+// For a longer run: go test ./ledger/schedule -schedules 1000000 -rapid.seed 7
+var schedules = flag.Int("schedules", 20_000, "how many random schedules each test plays")
 
 // tally counts what schedules came to, to show that they were not about nothing.
 type tally struct{ certs, finals, charters, releases, erased int }
@@ -113,7 +100,7 @@ func hold(t *testing.T, schedule func(vault, *rand.Rand) *world) {
 		n := 4 + random.IntN(4)
 		return sound(n, ledger.Faults(n))
 	}
-	n, played, found := play(*schedules, newSeed(t), some, schedule)
+	n, played, found := play(*schedules, seeded.Seed(t), some, schedule)
 	t.Logf("%d schedules: %+v", played, n)
 	if found != "" || n.finals == 0 {
 		t.Errorf("%d entries became final; %s", n.finals, found)
@@ -124,7 +111,7 @@ func hold(t *testing.T, schedule func(vault, *rand.Rand) *world) {
 // with liars, an entry that counts as final before a quorum holds its certificate, a vote
 // on top of what may still be replaced, and each of the rules that tie lanes together.
 func TestWeakRulesAreFound(t *testing.T) {
-	s := newSeed(t)
+	s := seeded.Seed(t)
 	for name, c := range map[string]struct {
 		vault
 		schedule func(vault, *rand.Rand) *world
@@ -199,7 +186,7 @@ func calm(net *network, c *writer, rounds int) bool {
 // TestHonestWriter: whatever happens to an honest writer, what it was told is stored stays,
 // and when a quorum of honest members hears it again, it stores its next entry.
 func TestHonestWriter(t *testing.T) {
-	s := newSeed(t)
+	s := seeded.Seed(t)
 	stored, finals := 0, 0
 	for i := range *schedules {
 		random := rand.New(rand.NewPCG(s, uint64(i)))

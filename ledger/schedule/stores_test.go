@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -267,7 +268,7 @@ func (c clerk) expected(err error) error {
 // TestForgedStores: a forger and a liar, against real stores that are killed now and then.
 func TestForgedStores(t *testing.T) {
 	t.Parallel()
-	s := newSeed(t)
+	s := seeded.Seed(t)
 	count := min(*schedules/250, 900)
 	if testing.Short() {
 		count /= 4
@@ -284,7 +285,7 @@ func TestForgedStores(t *testing.T) {
 // be revoked, by real members.
 func TestForgedStoresNearLimits(t *testing.T) {
 	t.Parallel()
-	s := newSeed(t)
+	s := seeded.Seed(t)
 	const devices = 8
 	full, count := 0, uint64(min(*schedules/10000, 20))
 	for vault := uint64(0); vault < count || full == 0 && vault < 20; vault++ {

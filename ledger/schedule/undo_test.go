@@ -4,6 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 )
 
@@ -103,7 +104,7 @@ func TestForgedUndo(t *testing.T) {
 		n := 4 + random.IntN(4)
 		return sound(n, ledger.Faults(n))
 	}
-	if _, played, found := play(*schedules, newSeed(t), some, forgeUndo); found != "" {
+	if _, played, found := play(*schedules, seeded.Seed(t), some, forgeUndo); found != "" {
 		t.Errorf("after %d schedules: %s", played, found)
 	}
 }

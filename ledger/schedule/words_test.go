@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
@@ -151,7 +152,7 @@ func steal(seed uint64, count int, weak ledger.Rule) string {
 // TestWordsAlone: whatever the owner's key makes of a vault at once, the law holds; and
 // each rule by which successors wait is needed for that.
 func TestWordsAlone(t *testing.T) {
-	s := newSeed(t)
+	s := seeded.Seed(t)
 	if got := steal(s, min(*schedules/1000, 1000), -1); got != "" {
 		t.Error("the words alone get", got)
 	}

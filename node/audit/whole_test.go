@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/rpc"
@@ -120,9 +122,9 @@ var faults = map[string]func(h *holder, random *rand.Rand, on bool){
 // Whatever mix of liars and honest faults there is: who lacks most of what he should have is
 // known as such by f+1 members within two days, and nobody honest is ever taken for one.
 func TestMixesOfLiarsAndFaults(t *testing.T) {
+	race.Skip(t, "simulates weeks, by one goroutine")
 	const segments = 400
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	any := func(names []string) string { return names[random.IntN(len(names))] }
 	for range 12 {

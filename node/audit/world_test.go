@@ -17,6 +17,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/leaktest"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/rpc"
@@ -82,11 +83,10 @@ type holder struct {
 // newWorld makes n holders, of which the first members audit, and segments of code n/2.
 func newWorld(t testing.TB, n, members, segments int, rowSize int64) *world {
 	w := &world{
-		t: t, seed: rand.Uint64(), now: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC),
+		t: t, seed: seeded.Seed(t), now: time.Date(2026, 12, 1, 0, 0, 0, 0, time.UTC),
 		rules:  Rules{Every: DefaultEvery, RepairAfter: DefaultRepair, Vetting: TestVetting},
 		config: Config{Samples: DefaultSamples, Inventory: DefaultInventory, Patience: Patience(DefaultEvery)},
 	}
-	t.Logf("seed %d", w.seed)
 	w.random = rand.New(rand.NewPCG(w.seed, 0))
 	m := custody.New()
 	for i := range n {

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
@@ -164,8 +165,7 @@ func TestInventoryFollows(t *testing.T) {
 	t.Parallel()
 	b := nodetest.NewBench(t, 4)
 	s := b.Session()
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	there := map[store.Key]storetest.Segment{}
 	for step := range 120 {

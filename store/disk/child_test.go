@@ -9,11 +9,13 @@ import (
 	"math/rand/v2"
 	"os"
 	"os/exec"
+	"strconv"
 	"strings"
 	"sync"
 	"testing"
 	"time"
 
+	"holdfast/internal/seeded"
 	"holdfast/store"
 	"holdfast/store/storetest"
 )
@@ -23,6 +25,8 @@ import (
 const (
 	childEnv = "HOLDFAST_DISK_TEST_CHILD"
 	childDir = "HOLDFAST_DISK_TEST_DIR"
+
+	childSeed = "HOLDFAST_DISK_TEST_SEED"
 )
 
 var children = map[string]func(){"writer": writerChild, "mounts": mountsChild}
@@ -52,9 +56,14 @@ func writerChild() {
 		}
 		fmt.Println(what, seed, index)
 	}
+	first, err := strconv.ParseUint(os.Getenv(childSeed), 10, 64)
+	if err != nil {
+		fmt.Println("error", err)
+		return
+	}
 	for w := range 4 {
 		go func() {
-			random := rand.New(rand.NewPCG(rand.Uint64(), uint64(w)))
+			random := rand.New(rand.NewPCG(first, uint64(w)))
 			for {
 				seed := random.Uint64N(16)
 				s, err := childSegment(seed)
@@ -82,14 +91,14 @@ func writerChild() {
 }
 
 // startChild starts the test binary again.
-func startChild(t *testing.T, name, dir string) (*exec.Cmd, *bufio.Scanner) {
+func startChild(t *testing.T, name, dir string, seed uint64) (*exec.Cmd, *bufio.Scanner) {
 	t.Helper()
 	self, err := os.Executable()
 	if err != nil {
 		t.Fatal(err)
 	}
 	cmd := exec.Command(self)
-	cmd.Env = append(os.Environ(), childEnv+"="+name, childDir+"="+dir)
+	cmd.Env = append(os.Environ(), childEnv+"="+name, childDir+"="+dir, fmt.Sprint(childSeed, "=", seed))
 	cmd.Stderr = os.Stderr
 	out, err := cmd.StdoutPipe()
 	if err != nil {
@@ -126,9 +135,10 @@ func TestKilledWriters(t *testing.T) {
 	}
 	config := newVolume(t, 1<<30)
 	promises := make(map[store.Key]promise)
+	random := rand.New(rand.NewPCG(seeded.Seed(t), 0))
 	for round := range 6 {
-		cmd, lines := startChild(t, "writer", config.Dir)
-		for range 1 + rand.IntN(120) {
+		cmd, lines := startChild(t, "writer", config.Dir, random.Uint64())
+		for range 1 + random.IntN(120) {
 			if !lines.Scan() {
 				t.Fatalf("the writer has ended: %v", lines.Err())
 			}

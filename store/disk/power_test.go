@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/store"
 	"holdfast/store/storetest"
 )
@@ -325,8 +326,7 @@ func keep(t *testing.T, d *Disk, segments []storetest.Segment, promises map[stor
 // they are right at once.
 func TestPowerFailures(t *testing.T) {
 	segments := []storetest.Segment{segment(t, 1000, 1), segment(t, 60_000, 2), segment(t, 2*600_000, 3)}
-	seed := uint64(time.Now().UnixNano())
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for i := range 16 {
 		journaling := i%2 == 0

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/seeded"
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/store/storetest"
@@ -72,8 +73,7 @@ func drainerChild() {
 // Law: a process that is killed at any moment of a drain loses no shard, and the next one
 // goes on.
 func TestKilledDrains(t *testing.T) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	dir := t.TempDir()
 	var segments []storetest.Segment

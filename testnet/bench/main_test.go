@@ -8,12 +8,16 @@ import (
 	"testing"
 
 	"holdfast/internal/leaktest"
+	"holdfast/internal/race"
 )
 
 // program is the shipped program, built once.
 var program string
 
 func TestMain(m *testing.M) {
+	if race.Enabled {
+		return // the work is done by other processes, which are built without the race detector
+	}
 	dir, err := os.MkdirTemp("", "bench-program-")
 	if err == nil {
 		program = filepath.Join(dir, "holdfast")
@@ -30,7 +34,7 @@ func TestMain(m *testing.M) {
 }
 
 func build(to string) error {
-	out, err := exec.Command("go", "build", "-o", to, "holdfast/cmd/holdfast").CombinedOutput()
+	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", to, "holdfast/cmd/holdfast").CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}

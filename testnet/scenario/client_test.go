@@ -12,6 +12,7 @@ import (
 // A client that is killed at random points leaves nothing half-visible, takes nothing
 // back, and its next run continues.
 func TestClientKilled(t *testing.T) {
+	t.Parallel()
 	seed := newSeed(t)
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4}, Seed: seed})
 	random := rand.New(rand.NewPCG(seed, 11))

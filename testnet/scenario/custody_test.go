@@ -17,6 +17,26 @@ import (
 // These scenarios leave a network alone after something has befallen it, and look
 // whether it comes back to all its shards by itself.
 
+// sized returns a network that has spare nodes beyond those that its code needs, and that code.
+// Every node audits every other, so the cost grows with the square of their number: only -long
+// has eight.
+func sized(spare int) (network testnet.Config, code string) {
+	switch {
+	case !*long:
+		return testnet.Config{Nodes: 4 + spare}, "2/4"
+	case spare == 0:
+		return testnet.Config{Nodes: 8}, "4/8"
+	}
+	return testnet.Config{Nodes: 8}, "3/6"
+}
+
+// newKeeper is a keeper on a network that is sized.
+func newKeeper(t *testing.T, spare int) *World {
+	t.Helper()
+	network, code := sized(spare)
+	return keeper(t, network, code)
+}
+
 // keeper is a world that has backed up enough for several segments.
 func keeper(t *testing.T, network testnet.Config, code string) *World {
 	t.Helper()
@@ -44,23 +64,23 @@ func (w *World) wantWhole(t *testing.T) {
 	must(t, w.RestoreAll(t.Context()))
 }
 
-// One of eight is wiped, and nobody does anything: the others take its shards.
+// One node is wiped, and nobody does anything: the others take its shards.
 func TestWipedNodeIsReplacedByOthers(t *testing.T) {
 	t.Parallel()
-	w := keeper(t, testnet.Config{Nodes: 8}, "3/6")
+	w := newKeeper(t, 1)
 	breakNode(t, w.Net, testnet.Wipe, "node-2")
 	w.wantWhole(t)
 }
 
-// All eight are needed, and one is wiped: when its operator has made a new volume,
+// All nodes are needed, and one is wiped: when its operator has made a new volume,
 // the shards come back to it.
 func TestWipedNodeIsFilledAgain(t *testing.T) {
 	t.Parallel()
-	w := keeper(t, testnet.Config{Nodes: 8}, "4/8")
-	breakNode(t, w.Net, testnet.Wipe, "node-5")
-	heal(t, w.Net, "node-5")
+	w := newKeeper(t, 0)
+	breakNode(t, w.Net, testnet.Wipe, "node-3")
+	heal(t, w.Net, "node-3")
 	w.wantWhole(t)
-	if shards(t, w.Net, "node-5") == 0 {
+	if shards(t, w.Net, "node-3") == 0 {
 		t.Error("the new volume is empty")
 	}
 }
@@ -84,7 +104,7 @@ func TestHalfIsWipedAtOnce(t *testing.T) {
 // An operator with three nodes leaves, without a word.
 func TestOperatorLeaves(t *testing.T) {
 	t.Parallel()
-	w := keeper(t, testnet.Config{Nodes: 8}, "3/6")
+	w := newKeeper(t, 1)
 	for range 2 {
 		_, err := w.Net.Add(t.Context(), "op-1")
 		must(t, err)
@@ -104,7 +124,9 @@ func TestRollingRestartRepairsNothing(t *testing.T) {
 		c.RepairAfter = settings.Duration(time.Minute)    // far above what a restart takes anywhere
 		c.AuditEvery = settings.Duration(5 * time.Second) // and nobody is called silent who is only slow
 	}
-	w := keeper(t, testnet.Config{Nodes: 8, Node: patient}, "4/8")
+	network, code := sized(0)
+	network.Node = patient
+	w := keeper(t, network, code)
 	unplaced := int64(0) // shards that a backup could give to nobody: they are placed later
 	for _, name := range w.Net.Names() {
 		must(t, w.Tree.Change())
@@ -127,7 +149,7 @@ func TestRollingRestartRepairsNothing(t *testing.T) {
 // files are gone, and its index does not know.
 func TestSilentLossIsFound(t *testing.T) {
 	t.Parallel()
-	w := keeper(t, testnet.Config{Nodes: 8}, "4/8")
+	w := newKeeper(t, 0)
 	files := shardFiles(t, w.Net, "node-4")
 	for _, f := range files[:1+len(files)/100] {
 		must(t, os.Remove(f))
@@ -138,10 +160,11 @@ func TestSilentLossIsFound(t *testing.T) {
 // Bits rot in a hundred places.
 func TestRotIsScrubbedAndRepaired(t *testing.T) {
 	t.Parallel()
-	w := keeper(t, testnet.Config{Nodes: 8}, "4/8")
+	w := newKeeper(t, 0)
 	random := rand.New(rand.NewPCG(newSeed(t), 7))
 	var files []string
-	for _, name := range []string{"node-1", "node-2", "node-3", "node-4"} {
+	names := w.Net.Names()
+	for _, name := range names[:len(names)/2] { // n-k
 		files = append(files, shardFiles(t, w.Net, name)...)
 	}
 	for range 100 {
@@ -154,10 +177,10 @@ func TestRotIsScrubbedAndRepaired(t *testing.T) {
 // The stewards are killed while they repair, one after another.
 func TestStewardsAreKilled(t *testing.T) {
 	t.Parallel()
-	w := keeper(t, testnet.Config{Nodes: 8}, "3/6")
+	w := newKeeper(t, 2)
 	breakNode(t, w.Net, testnet.Wipe, "node-2")
 	wait(t, "somebody repairs", func() bool { return w.repairs(t) })
-	for _, name := range []string{"node-5", "node-7", "node-1", "node-5"} {
+	for _, name := range []string{"node-5", "node-6", "node-1", "node-5"} {
 		breakNode(t, w.Net, testnet.Kill, name)
 		heal(t, w.Net, name)
 	}
@@ -177,7 +200,7 @@ func (w *World) repairs(t *testing.T) bool {
 // Where a lost shard could go there is no space: it goes elsewhere, or waits for room.
 func TestFullNodesDelayRepair(t *testing.T) {
 	t.Parallel()
-	w := keeper(t, testnet.Config{Nodes: 8}, "3/6")
+	w := newKeeper(t, 2)
 	breakNode(t, w.Net, testnet.Fill, "node-1")
 	breakNode(t, w.Net, testnet.Wipe, "node-2")
 	w.wantWhole(t)

@@ -9,16 +9,18 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"runtime"
 	"testing"
 	"time"
 
 	"holdfast/internal/leaktest"
+	"holdfast/internal/race"
 	"holdfast/testnet"
 )
 
 // The flags of longer runs: go test ./testnet/scenario -long, or one figure alone.
 var (
-	long  = flag.Bool("long", false, "everything at full size: 200 killed clients, a file of 5 GiB, a soak of 10 minutes, nodes held and networks split for a minute")
+	long  = flag.Bool("long", false, "everything at full size: repairs among 8 nodes, 200 killed clients, a file of 5 GiB, a soak of 10 minutes, nodes held and networks split for a minute")
 	kills = flag.Int("kills", 0, "how often TestClientKilled kills its client; 0: 8, with -long 200")
 	seed  = flag.Uint64("seed", 0, "of what is random; 0: 1, or with -long another one each time")
 )
@@ -27,7 +29,13 @@ var (
 var program string
 
 func TestMain(m *testing.M) {
+	if race.Enabled {
+		return // the work is done by other processes, which are built without the race detector
+	}
 	flag.Parse()
+	if !*long {
+		raiseParallelism()
+	}
 	dir, err := os.MkdirTemp("", "scenario-program-")
 	if err == nil {
 		program = filepath.Join(dir, "holdfast")
@@ -43,8 +51,21 @@ func TestMain(m *testing.M) {
 	os.Exit(status)
 }
 
+// raiseParallelism runs at least four scenarios at once, unless -parallel says otherwise. The
+// default is one for each core, but a scenario mostly waits for timers of its nodes.
+func raiseParallelism() {
+	given := false
+	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
+	if given {
+		return
+	}
+	if err := flag.Set("test.parallel", fmt.Sprint(max(4, runtime.GOMAXPROCS(0)))); err != nil {
+		panic(err)
+	}
+}
+
 func build(to string) error {
-	out, err := exec.Command("go", "build", "-o", to, "holdfast/cmd/holdfast").CombinedOutput()
+	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", to, "holdfast/cmd/holdfast").CombinedOutput()
 	if err != nil {
 		return fmt.Errorf("%w: %s", err, out)
 	}

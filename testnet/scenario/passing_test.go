@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -26,7 +27,7 @@ func pass(t *testing.T) {
 // shards. When they go on, nothing is missing.
 func TestHeldNodesComeBack(t *testing.T) {
 	t.Parallel()
-	w := keeper(t, testnet.Config{Nodes: 8}, "3/6")
+	w := newKeeper(t, 2)
 	breakNode(t, w.Net, testnet.Stop, "node-3")
 	breakNode(t, w.Net, testnet.Stop, "node-6")
 	must(t, w.Restore(t.Context(), len(w.kept)-1, nil))
@@ -45,13 +46,17 @@ func TestHeldNodesComeBack(t *testing.T) {
 // certifies anything. When it is whole again, nothing is missing.
 func TestSplitNetwork(t *testing.T) {
 	t.Parallel()
-	apart := testnet.Config{Nodes: 8, Apart: []string{"node-5", "node-6", "node-7", "node-8"}}
-	w := keeper(t, apart, "4/8")
+	network, code := sized(0)
+	for i := range network.Nodes / 2 {
+		network.Apart = append(network.Apart, fmt.Sprint("node-", network.Nodes-i))
+	}
+	w := keeper(t, network, code)
 	must(t, w.Net.Split())
 	must(t, w.Restore(t.Context(), len(w.kept)-1, nil))
 	must(t, w.Tree.Change())
 	r, err := w.Backup(t.Context(), nil)
 	must(t, err)
+	t.Logf("the backup during the split: %v", r)
 	if r.Was(0, 4) {
 		t.Errorf("a backup by half of the members: %v", r)
 	}
@@ -72,10 +77,9 @@ func TestClockAnHourOffDuringRepair(t *testing.T) {
 				t.Skip("with -long")
 			}
 			clock := &clocks{node: "node-2", off: by}
-			w := newWorld(t, Config{
-				Network: testnet.Config{Nodes: 8, Node: soakPace, Clock: clock.of}, Code: "3/6",
-				Before: clock.begin,
-			})
+			network, code := sized(2)
+			network.Node, network.Clock = soakPace, clock.of
+			w := newWorld(t, Config{Network: network, Code: code, Before: clock.begin})
 			for range 3 {
 				must(t, w.Tree.Change())
 				w.complete(t)

@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/race"
 	"holdfast/node/repair"
 )
 
@@ -88,6 +89,7 @@ func alone(code erasure.Code, afr float64, replace time.Duration) Config {
 // Independent losses, seen: as many as the formula says. It takes the time of a repair
 // as random, the model knows it; where it is short that makes little difference.
 func TestLossesAgainstTheFormula(t *testing.T) {
+	race.Skip(t, "simulates many years")
 	c := alone(erasure.Code{K: 2, N: 4}, 0.8, 4*24*time.Hour)
 	c.Years, c.Runs, c.Seed = 10, 1000, 99
 	all, err := histories(t.Context(), filled(t, c), c.Runs)
@@ -108,6 +110,7 @@ func TestLossesAgainstTheFormula(t *testing.T) {
 
 // The formula stands in for independent losses only if none was observed and its premises hold.
 func TestFormulaStandsInForRareLosses(t *testing.T) {
+	race.Skip(t, "simulates many years")
 	for name, tc := range map[string]struct {
 		change func(*Config)
 		method string
@@ -130,6 +133,7 @@ func TestFormulaStandsInForRareLosses(t *testing.T) {
 
 // Nobody repairs: what is left after years is binomial.
 func TestAbandoned(t *testing.T) {
+	race.Skip(t, "simulates many years")
 	c := quiet(30, erasure.Code{K: 3, N: 6})
 	c.AFR, c.RepairRate, c.Years, c.Runs = 0.05, 0, 10, 60
 	all, err := histories(t.Context(), filled(t, c), c.Runs)
@@ -148,6 +152,7 @@ func TestAbandoned(t *testing.T) {
 
 // A bad version alone: a segment is lost if more than n-k of its operators run it.
 func TestVersionBugAgainstTheFormula(t *testing.T) {
+	race.Skip(t, "simulates many years")
 	c := quiet(8, erasure.Code{K: 4, N: 8})
 	c.VersionBug, c.VersionShare, c.Runs, c.NodeData, c.Segments = 0.01, 0.3, 6, 1<<30, 2
 	var r Report
@@ -164,6 +169,7 @@ func TestVersionBugAgainstTheFormula(t *testing.T) {
 
 // Absences alone: segments cannot be read for as long as the binomial formula says.
 func TestUnreadableAgainstTheFormula(t *testing.T) {
+	race.Skip(t, "simulates many years")
 	c := quiet(16, erasure.Code{K: 4, N: 8})
 	c.Offline, c.Outage, c.Grace, c.Years, c.Runs = 0.2, 6*time.Hour, 30*24*time.Hour, 2, 12
 	all, err := histories(t.Context(), filled(t, c), c.Runs)
@@ -196,6 +202,7 @@ func lost(t *testing.T, change func(*Config)) int {
 
 // Better care never loses more, but for what chance can explain.
 func TestLaws(t *testing.T) {
+	race.Skip(t, "simulates many years")
 	weeks := func(n int) time.Duration { return time.Duration(n) * 7 * 24 * time.Hour }
 	for name, c := range map[string]struct{ worse, better func(*Config) }{
 		"repair rate": {func(c *Config) { c.RepairRate = 1 << 19 }, func(c *Config) { c.RepairRate = 64 << 20 }},
@@ -213,6 +220,7 @@ func TestLaws(t *testing.T) {
 
 // A planner that does not do its work is seen in the figures.
 func TestBrokenPlannerIsNoticed(t *testing.T) {
+	race.Skip(t, "simulates many years")
 	good := lost(t, func(c *Config) { c.Runs = 6 })
 	for name, broken := range map[string]Planner{
 		"repairs nothing": func(v repair.View, limit int) ([]repair.Task, repair.Outlook) {

@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/vault/snapshot"
 )
 
@@ -130,6 +131,7 @@ func TestTimeToComeHidesNoSource(t *testing.T) {
 
 // A list of many files that grows every night does not hold up who asks which source is overdue.
 func TestGrowingListIsOneSource(t *testing.T) {
+	race.Skip(t, "is timed, and has one goroutine")
 	const nights, files = 20, 10_000
 	var paths []string
 	for i := range files + nights {

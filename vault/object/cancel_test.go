@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/p2p/shardrpc"
 	. "holdfast/p2p/shardrpc/shardrpctest"
 	"holdfast/seal"
@@ -205,6 +206,7 @@ func (b *bed) allIdle(r *Reader) {
 
 // A writer takes as much memory for much data as for little.
 func TestMemoryOfPut(t *testing.T) {
+	race.Skip(t, "moves 70 MiB or more")
 	b := newBed(t, erasure.Code{K: 4, N: 8}, 0)
 	w := b.writer(func(c *WriterConfig) {
 		c.Holder = func(ident.PublicKey) shardrpc.Holder { return discard{} }
@@ -240,6 +242,7 @@ func TestMemoryOfPut(t *testing.T) {
 }
 
 func TestMemoryOfGet(t *testing.T) {
+	race.Skip(t, "moves 70 MiB or more")
 	b := newBed(t, erasure.Code{K: 4, N: 8}, 0)
 	w := b.writer()
 	const files = 2

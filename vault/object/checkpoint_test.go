@@ -12,6 +12,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/p2p/shardrpc"
 	. "holdfast/p2p/shardrpc/shardrpctest"
 )
@@ -122,8 +123,7 @@ func TestCheckpointsHoldWhatWasReturned(t *testing.T) {
 	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
 	w := b.writer()
 	const files, writers = 60, 4
-	seed := rand.Uint64()
-	t.Log("seed", seed)
+	seed := seeded.Seed(t)
 	var mu sync.Mutex
 	done := map[int]Content{}
 	data := func(i int) []byte { return noise(10<<10+i*7000, uint64(i%40)) } // many are the beginning of others

@@ -9,11 +9,13 @@ import (
 
 	"holdfast/chunker"
 	"holdfast/erasure"
+	"holdfast/internal/race"
 	"holdfast/p2p/shardrpc/shardrpctest"
 	"holdfast/seal"
 )
 
 func TestRoundTripOfAllSizes(t *testing.T) {
+	race.Skip(t, "moves 70 MiB or more")
 	b := newBed(t, erasure.Code{K: 4, N: 8}, 0)
 	w := b.writer()
 	var data [][]byte
@@ -43,6 +45,7 @@ func TestRoundTripOfAllSizes(t *testing.T) {
 }
 
 func TestRoundTripOfAllCodes(t *testing.T) {
+	race.Skip(t, "moves 70 MiB or more")
 	for _, operators := range []int{2, 5, 20} {
 		code, err := erasure.ForOperators(operators)
 		if err != nil {
@@ -66,6 +69,7 @@ func TestRoundTripOfAllCodes(t *testing.T) {
 
 // Full segments have the target's size: rows of whole Bao groups.
 func TestSizesOfSegments(t *testing.T) {
+	race.Skip(t, "moves 70 MiB or more")
 	b := newBed(t, erasure.Code{K: 4, N: 8}, 0)
 	w := b.writer()
 	b.store(w, noise(70<<20, 1))

@@ -13,7 +13,7 @@ import (
 // A folder at which a disk was mounted is noticed when it is empty; other empty folders are
 // nobody's business.
 func TestMounted(t *testing.T) {
-	dir := t.TempDir()
+	dir := dirForMounts(t)
 	disk := filepath.Join(dir, "srv/disk")
 	for _, d := range []string{disk, filepath.Join(dir, "srv/spool"), filepath.Join(dir, "srv/blank")} {
 		if err := os.MkdirAll(d, 0o755); err != nil {

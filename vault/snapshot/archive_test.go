@@ -173,7 +173,7 @@ func TestArchiveGivenInExcluded(t *testing.T) {
 // A dry run counts the same and stores nothing.
 func TestArchiveDryRun(t *testing.T) {
 	dir := t.TempDir()
-	randomTree(t, seeded(t), dir, 150)
+	randomTree(t, newRandom(t), dir, 150)
 	putFile(t, filepath.Join(dir, "file"), "content")
 	m := newMemStore()
 	_, want := archive(t, m, ArchiveOptions{}, dir)
@@ -192,7 +192,7 @@ func TestArchiveDryRun(t *testing.T) {
 // The same tree gives the same objects, however many files are read at once.
 func TestArchiveIsDeterministic(t *testing.T) {
 	dir := t.TempDir()
-	randomTree(t, seeded(t), dir, 150)
+	randomTree(t, newRandom(t), dir, 150)
 	putFile(t, filepath.Join(dir, "file"), "content")
 	m := newMemStore()
 	tree := func(workers int) seal.ChunkID { // the parents may change meanwhile

@@ -92,7 +92,7 @@ type silentSource struct{ Source }
 func (silentSource) Chunks(_ context.Context, _ []byte, _ func(int, []byte) error) error { return nil }
 
 func TestExtents(t *testing.T) {
-	rng := seeded(t)
+	rng := newRandom(t)
 	for range 12 {
 		var e extents
 		covered := map[int64]bool{}

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/seal"
 )
@@ -246,6 +247,7 @@ func TestDirReaderRests(t *testing.T) {
 
 // 100,000 entries are written and read in seconds, a part at a time.
 func TestLargeDirectory(t *testing.T) {
+	race.Skip(t, "100,000 entries, by one goroutine")
 	m := newMemStore()
 	nodes := numbered(100_000)
 	start := time.Now()

@@ -38,7 +38,7 @@ func TestKernelFileSystems(t *testing.T) {
 // They are known by their type, wherever they are mounted, be it on a file. What programs keep in
 // memory is stored.
 func TestKernelMounts(t *testing.T) {
-	dir := t.TempDir()
+	dir := dirForMounts(t)
 	for _, d := range []string{"chroot/proc", "chroot/tmp"} {
 		if err := os.MkdirAll(filepath.Join(dir, d), 0o755); err != nil {
 			t.Fatal(err)
@@ -88,4 +88,15 @@ func TestKernelMountOnMissingDisk(t *testing.T) {
 	if _, gone := a.Mounted(); !slices.Equal(gone, []string{disk}) {
 		t.Errorf("missed: %q", gone)
 	}
+}
+
+// dirForMounts returns an empty folder. It skips the test if that is below /dev, where a backup
+// ignores mounts.
+func dirForMounts(t *testing.T) string {
+	t.Helper()
+	dir := t.TempDir()
+	if strings.HasPrefix(dir, "/dev/") {
+		t.Skip("TMPDIR is below /dev")
+	}
+	return dir
 }

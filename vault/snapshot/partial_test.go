@@ -93,7 +93,7 @@ func entered(paths []string, dir string) bool {
 // and it only grows.
 func TestPartialAtAnyMoment(t *testing.T) {
 	dir := t.TempDir()
-	randomTree(t, seeded(t), dir, 400)
+	randomTree(t, newRandom(t), dir, 400)
 	m := newMemStore()
 	a := &Archiver{Sink: m, Options: ArchiveOptions{Workers: 4}}
 	done := make(chan seal.ChunkID, 1)

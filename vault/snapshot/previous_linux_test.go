@@ -14,7 +14,7 @@ import (
 // An incremental run reads only what has changed, gives the same tree as a full
 // one, and looks at each part of the earlier snapshot once.
 func TestPrevious(t *testing.T) {
-	rng := seeded(t)
+	rng := newRandom(t)
 	for round := range 3 {
 		dir := t.TempDir()
 		randomTree(t, rng, dir, 150)
@@ -150,7 +150,7 @@ func TestPreviousOutOfOrder(t *testing.T) {
 	inner := m.tree(t, numbered(900)...)
 	root := m.tree(t, Node{Name: []byte("a"), Type: Dir, Tree: inner}, Node{Name: []byte("b"), Type: Dir, Tree: inner})
 	p := NewPrevious(m.source(), root, muchLater())
-	rng := seeded(t)
+	rng := newRandom(t)
 	for range 300 {
 		i := rng.IntN(1000)
 		path := fmt.Sprintf("/%c/%06d", 'a'+rng.IntN(3), i)

@@ -10,20 +10,11 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"holdfast/internal/seeded"
 )
 
-// seeded returns a random source whose seed is logged and can be set.
-func seeded(t testing.TB) *rand.Rand {
-	t.Helper()
-	seed := uint64(time.Now().UnixNano())
-	if s := os.Getenv("HOLDFAST_SEED"); s != "" {
-		if _, err := fmt.Sscan(s, &seed); err != nil {
-			t.Fatal(err)
-		}
-	}
-	t.Logf("HOLDFAST_SEED=%d", seed)
-	return rand.New(rand.NewPCG(seed, 1))
-}
+func newRandom(t testing.TB) *rand.Rand { return rand.New(rand.NewPCG(seeded.Seed(t), 1)) }
 
 // treeMaker makes random trees of everything that a file system can hold.
 type treeMaker struct {

@@ -213,7 +213,7 @@ func TestTarUnpacks(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	randomTree(t, seeded(t), src, 150)
+	randomTree(t, newRandom(t), src, 150)
 	putFile(t, src+"/file", "file")
 	m := newMemStore()
 	root, _ := archive(t, m, ArchiveOptions{}, src)

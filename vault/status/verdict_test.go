@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/history"
@@ -70,7 +71,7 @@ func TestMembersHaveFoundMore(t *testing.T) {
 // What a status says is held against what the holders truly have. Only one that has lost
 // something, and has shown every sample, can make it say too much.
 func TestVerdictAgainstTruth(t *testing.T) {
-	seed := rand.Uint64()
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	verdicts := map[Verdict]int{}
 	for run := range 100 {

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 )
@@ -149,8 +150,7 @@ func testNotFound(t *testing.T, u Subject) {
 }
 
 func testRange(t *testing.T, u Subject) {
-	seed := rand.Uint64()
-	t.Logf("seed %d", seed)
+	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	for i, size := range []int{1, 16384, 16385, 100_000, 2<<20 + 3} {
 		s := NewSegment(t, erasure.Code{K: 1, N: 2}, size, uint64(i))
