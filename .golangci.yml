@@ -43,6 +43,10 @@ linters:
       - path: _test\.go
         linters: [funlen, bodyclose, forbidigo] # time is synthetic there, and children print
 
+issues:
+  max-issues-per-linter: 0
+  max-same-issues: 0
+
 formatters:
   enable:
     - gofmt
