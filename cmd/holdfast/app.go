@@ -61,7 +61,7 @@ func execute(ctx context.Context, args []string, a *app) int {
 func newRoot(a *app) *cobra.Command {
 	root := &cobra.Command{
 		Use:           "holdfast",
-		Short:         "backups that no server and no administrator can destroy",
+		Short:         "keep backups that no single server or administrator can destroy",
 		Long:          rootHelp,
 		Example:       "  holdfast demo\n  holdfast vault create shop --bootstrap ADDR\n  holdfast backup /srv/shop\n  holdfast status",
 		Version:       version(),
@@ -72,11 +72,11 @@ func newRoot(a *app) *cobra.Command {
 	root.SetFlagErrorFunc(func(_ *cobra.Command, err error) error { return usage(err) })
 	f := root.PersistentFlags()
 	f.BoolVar(&a.json, "json", false, "print JSON lines on standard output, and nothing else")
-	f.VarPF(loudness{&a.quiet, &a.twice}, "quiet", "q", "no progress, no status lines; -qq: nothing but warnings and errors, for jobs such as backup").NoOptDefVal = "true"
+	f.VarPF(loudness{&a.quiet, &a.twice}, "quiet", "q", "hide progress and status lines; -qq also hides the results of jobs such as backup").NoOptDefVal = "true"
 	root.AddGroup(
 		&cobra.Group{ID: groupTry, Title: "Try it out:"},
-		&cobra.Group{ID: groupMerchant, Title: "Back up and restore:"},
-		&cobra.Group{ID: groupRecovery, Title: "On the worst day:"},
+		&cobra.Group{ID: groupMerchant, Title: "Back up and manage a vault:"},
+		&cobra.Group{ID: groupRecovery, Title: "Restore and recover:"},
 		&cobra.Group{ID: groupGuardian, Title: "Guard a vault:"},
 		&cobra.Group{ID: groupOperator, Title: "Contribute disk:"},
 	)
@@ -141,7 +141,7 @@ func between(lo, hi int) cobra.PositionalArgs {
 func argCheck(check cobra.PositionalArgs) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if check(c, args) != nil {
-			return usagef("%s takes other arguments than the %d given: %s", c.CommandPath(), len(args), c.UseLine())
+			return usagef("wrong number of arguments for %s (%d given); usage: %s", c.CommandPath(), len(args), c.UseLine())
 		}
 		return nil
 	}

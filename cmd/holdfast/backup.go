@@ -28,17 +28,18 @@ func backupCommand(a *app) *cobra.Command {
 	var f backupFlags
 	c := &cobra.Command{
 		Use: "backup PATH...", Short: "store files, folders or a stream as a snapshot", GroupID: groupMerchant,
-		Long: "Reads the paths and stores what is new. It says \"durable\" only when the shards are on the\n" +
-			"operators' disks and a quorum of the members has the certificate.\n\n" +
-			"At least every 5 minutes or 4 GiB it makes a checkpoint: a snapshot of its own, marked partial,\n" +
-			"with all files that are complete. After an interruption of any kind the same command continues\n" +
-			"from it: what is in it is neither read nor sent again. Ctrl-C makes a last one, if 64 MiB or more\n" +
-			"would be lost and it can be done in 20 seconds; a second Ctrl-C ends at once. \"latest\" is never\n" +
-			"a checkpoint; name it by its ID to restore from it.\n\n" +
-			"What is named is what is stored. A link that is named is followed, and what it leads to gets its\n" +
-			"name, unless that is in the same backup; links in folders stay links. Pipes and devices are refused:\n" +
-			"give what is in them as standard input, with --stdin-name.\n\n" +
-			"Exit codes: 0 done; 3 done, some sources could not be read, or one that held files is empty;\n4 saved, but with less than a safe margin.",
+		Long: "Reads the paths and stores what is new. The backup is reported as \"durable\" only when its\n" +
+			"shards are on the operators' disks and a quorum of the members has the certificate.\n\n" +
+			"At least every 5 minutes or 4 GiB it saves a checkpoint: a snapshot, marked partial, of all\n" +
+			"files finished so far. After any interruption the same command continues from the checkpoint,\n" +
+			"without reading or sending those files again. Ctrl-C saves a last checkpoint if 64 MiB or more\n" +
+			"would be lost and it takes at most 20 seconds; a second Ctrl-C stops at once. \"latest\" never\n" +
+			"means a checkpoint: to restore one, give its ID.\n\n" +
+			"A symbolic link given as PATH is followed, and its target is stored under the link's name,\n" +
+			"unless the target is in the same backup. Links inside folders are stored as links. Pipes and\n" +
+			"devices are refused: send their content to standard input, with --stdin-name.\n\n" +
+			"Exit codes: 0 done; 3 done, but some sources could not be read, or one that held files is empty;\n" +
+			"4 saved, but with less than a safe margin.",
 		Example: "  holdfast backup /srv/shop --exclude '*.tmp' --tag nightly\n  pg_dump shop | holdfast backup --stdin-name shop.sql\n  holdfast backup --stdin-name shop.sql --from-command -- pg_dump shop",
 		RunE: func(c *cobra.Command, args []string) error {
 			b, done, err := a.backupConfig(c.Context(), args, f)
@@ -47,7 +48,7 @@ func backupCommand(a *app) *cobra.Command {
 			}
 			defer done()
 			if f.dryRun && b.Stream != nil {
-				return usagef("--dry-run: what a stream holds is known only when it has been read")
+				return usagef("--dry-run cannot be used with a stream: its size is known only after reading it")
 			}
 			if f.dryRun {
 				return a.dryRun(c.Context(), b)
@@ -56,22 +57,22 @@ func backupCommand(a *app) *cobra.Command {
 		},
 	}
 	fl := c.Flags()
-	fl.StringSliceVar(&f.tags, "tag", nil, "tag of the snapshot")
-	fl.StringVar(&f.host, "host", "", "host name in the snapshot (default: this machine's)")
-	fl.StringArrayVar(&f.exclude, "exclude", nil, "pattern of what to leave out: *.tmp anywhere, /srv/tmp from the root, ./tmp in this folder")
-	fl.StringArrayVar(&f.iexclude, "iexclude", nil, "the same, upper and lower case alike")
-	fl.StringArrayVar(&f.excludeFiles, "exclude-file", nil, "file with a pattern a line; lines that begin with # are comments")
-	fl.BoolVar(&f.caches, "exclude-caches", false, "leave out what is in folders with a CACHEDIR.TAG, as holdfast's own cache has")
-	fl.StringArrayVar(&f.ifPresent, "exclude-if-present", nil, "leave out what is in folders that hold this file; with FILE:TEXT if it begins with TEXT")
-	fl.BoolVar(&f.oneFS, "one-file-system", false, "stay on the file systems of the given paths; what is mounted below them is named and left out")
-	fl.StringArrayVar(&f.filesFrom, "files-from", nil, "file with a path a line, or as find -print0 writes them; - for standard input")
-	fl.BoolVarP(&f.dryRun, "dry-run", "n", false, "read nothing and store nothing; say what would be done")
-	fl.BoolVar(&f.force, "force", false, "read all files again, also those that seem unchanged")
-	fl.BoolVar(&f.allowEmpty, "allow-empty", false, "take an empty stream, and folders that held files and hold none any more")
+	fl.StringSliceVar(&f.tags, "tag", nil, "add this tag to the snapshot; can be repeated")
+	fl.StringVar(&f.host, "host", "", "host name to record in the snapshot (default: this machine's)")
+	fl.StringArrayVar(&f.exclude, "exclude", nil, "exclude this pattern: *.tmp anywhere, /srv/tmp from the root, ./tmp in the current folder")
+	fl.StringArrayVar(&f.iexclude, "iexclude", nil, "like --exclude, but ignore case")
+	fl.StringArrayVar(&f.excludeFiles, "exclude-file", nil, "read exclude patterns from this file, one per line; lines that begin with # are comments")
+	fl.BoolVar(&f.caches, "exclude-caches", false, "exclude the content of folders with a CACHEDIR.TAG, such as holdfast's own cache")
+	fl.StringArrayVar(&f.ifPresent, "exclude-if-present", nil, "exclude the content of folders that contain this file; with FILE:TEXT, only if it begins with TEXT")
+	fl.BoolVar(&f.oneFS, "one-file-system", false, "stay on the file systems of the given paths; mounts below them are listed and skipped")
+	fl.StringArrayVar(&f.filesFrom, "files-from", nil, "read paths from this file, one per line or from find -print0; - for standard input")
+	fl.BoolVarP(&f.dryRun, "dry-run", "n", false, "show what would be backed up, without reading or storing files")
+	fl.BoolVar(&f.force, "force", false, "read all files again, even those that seem unchanged")
+	fl.BoolVar(&f.allowEmpty, "allow-empty", false, "accept an empty stream, and folders that held files and are now empty")
 	fl.StringVar(&f.stdinName, "stdin-name", "", "store standard input as a file of this name")
-	fl.BoolVar(&f.command, "from-command", false, "store what the command behind -- prints; if it fails there is no snapshot")
+	fl.BoolVar(&f.command, "from-command", false, "store the output of the command after --; if it fails, no snapshot is made")
 	a.lineFlags(c)
-	fl.StringVar(&f.metrics, "metrics-textfile", "", "write when and what was backed up to FILE, for a textfile collector of Prometheus")
+	fl.StringVar(&f.metrics, "metrics-textfile", "", "write backup metrics to this file, for the Prometheus textfile collector")
 	return c
 }
 
@@ -107,20 +108,20 @@ func (a *app) backupConfig(ctx context.Context, args []string, f backupFlags) (v
 func (a *app) streamConfig(ctx context.Context, b vault.Backup, args []string, f backupFlags) (vault.Backup, func(), error) {
 	nothing := func() {}
 	if f.stdinName == "" {
-		return b, nothing, usagef("--stdin-name is needed: what the stream is to be called")
+		return b, nothing, usagef("--stdin-name is needed: the file name under which the stream is stored")
 	}
 	if len(f.filesFrom) > 0 {
-		return b, nothing, usagef("either --files-from or --stdin-name: a stream is a snapshot of its own")
+		return b, nothing, usagef("--files-from cannot be used with --stdin-name: a stream is a snapshot of its own")
 	}
 	b.Name, b.Stream = f.stdinName, a.in
 	if !f.command {
 		if len(args) > 0 {
-			return b, nothing, usagef("either paths or --stdin-name")
+			return b, nothing, usagef("PATH cannot be used with --stdin-name: give one or the other")
 		}
 		return b, nothing, nil
 	}
 	if len(args) == 0 {
-		return b, nothing, usagef("--from-command needs a command behind --")
+		return b, nothing, usagef("--from-command needs a command after --")
 	}
 	s := &commandStream{cmd: exec.CommandContext(ctx, args[0], args[1:]...)}
 	s.cmd.Stderr = a.err

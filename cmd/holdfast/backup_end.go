@@ -8,8 +8,8 @@ import (
 )
 
 var (
-	errEmptied = errors.New("saved, but what held files before is empty; earlier snapshots have them")
-	errBelow   = errors.New("saved, but the margin is below the one that holdfast status calls safe")
+	errEmptied = errors.New("saved, but a source that held files before is empty; earlier snapshots have those files")
+	errBelow   = errors.New("saved, but with less than a safe margin")
 )
 
 // backupEnd chooses the exit code of a backup that was acknowledged, by its outcome alone.
@@ -18,7 +18,7 @@ func (a *app) backupEnd(r vault.Result) error {
 		a.warn("%s held files in the last snapshot and holds none now", fileName(p))
 	}
 	if r.Snapshot.Stats.Files == 0 && len(r.Snapshot.Emptied) == 0 {
-		a.warn("there was no file to back up, and the snapshot has none")
+		a.warn("there was no file to back up; the snapshot is empty")
 	}
 	a.tellNotes(r.Notes)
 	a.tellChanged(r.Snapshot.Stats)
@@ -27,9 +27,9 @@ func (a *app) backupEnd(r vault.Result) error {
 	case vault.OutcomeUnread:
 		return unread
 	case vault.OutcomeEmptied:
-		return withHint(errEmptied, exitUnread, "mount the disk, or make the dump, and run the same command again; with --allow-empty if it is meant to be empty")
+		return withHint(errEmptied, exitUnread, "mount the disk or create the dump, then run the same command again; add --allow-empty if the source is meant to be empty")
 	case vault.OutcomeThin:
-		return withHint(errBelow, exitBelow, "run the same command again when more operators are up; holdfast status says what may be lost now")
+		return withHint(errBelow, exitBelow, "run the same command again when more operators are up; holdfast status shows the current margin")
 	case vault.OutcomeAway:
 		a.warn("%s", awayText(r))
 	}

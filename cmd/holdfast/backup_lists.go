@@ -19,7 +19,7 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 		return nil, nil, usagef("-: standard input needs a name: --stdin-name NAME stores it, --files-from - reads paths from it")
 	}
 	if slices.Contains(args, "") {
-		return nil, nil, usagef("a PATH is empty, as of a variable that is not set; the current folder is .")
+		return nil, nil, usagef("a PATH is empty (is a shell variable not set?); for the current folder, use .")
 	}
 	paths = slices.Clone(args)
 	for _, name := range files {

@@ -31,14 +31,14 @@ func writeMetrics(path string, b vault.Backup, r vault.Result, took time.Duratio
 		value      any
 	}{
 		{"last_success_timestamp_seconds", "When the newest snapshot of this source was finished.", r.Snapshot.End.Time().Unix()},
-		{"duration_seconds", "How long it took.", took.Seconds()},
-		{"files", "Files in it.", s.Files},
-		{"bytes", "Bytes of its files.", s.Bytes},
+		{"duration_seconds", "Duration of the backup.", took.Seconds()},
+		{"files", "Files in the snapshot.", s.Files},
+		{"bytes", "Total size of the files in the snapshot.", s.Bytes},
 		{"added_bytes", "Bytes that were not stored before.", s.Added},
 		{"unread_files", "Sources that could not be read.", s.Unread},
 		{"complete", "1 if every segment has all its shards and every member the certificate.", complete},
-		{"safe", "1 if the margin is one that holdfast status calls safe.", safe},
-		{"empty_paths", "Paths that held files in the snapshot before and held none now.", len(r.Snapshot.Emptied)},
+		{"safe", "1 if the margin is safe, as holdfast status defines it.", safe},
+		{"empty_paths", "Paths that held files in the previous snapshot and are now empty.", len(r.Snapshot.Emptied)},
 	} {
 		name := "holdfast_backup_" + m.name
 		fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %s gauge\n%s{source=\"%s\"} %v\n", name, m.help, name, name, sourceLabel(b, r), m.value)
@@ -63,11 +63,11 @@ func writeNewsMetrics(out *strings.Builder, source string, items []news.News) {
 		}
 	}
 	const name = "holdfast_vault_news"
-	fmt.Fprintf(out, "# HELP %s What has happened in the vault and was not acknowledged here.\n# TYPE %s gauge\n", name, name)
+	fmt.Fprintf(out, "# HELP %s Events in the vault that are not acknowledged on this machine.\n# TYPE %s gauge\n", name, name)
 	for _, kind := range news.NewsKinds() {
 		fmt.Fprintf(out, "%s{source=\"%s\",kind=\"%s\"} %d\n", name, source, kind, count[kind])
 	}
-	fmt.Fprintf(out, "# HELP %s_open Of these, what can still be stopped or taken back.\n# TYPE %s_open gauge\n%s_open{source=\"%s\"} %d\n", name, name, name, source, open)
+	fmt.Fprintf(out, "# HELP %s_open Unacknowledged events that can still be vetoed or undone.\n# TYPE %s_open gauge\n%s_open{source=\"%s\"} %d\n", name, name, name, source, open)
 }
 
 // sourceLabel names what was backed up, as a label's value: the host, and the paths or

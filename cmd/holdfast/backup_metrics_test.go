@@ -112,7 +112,7 @@ func TestSourcesThatNeedSomebody(t *testing.T) {
 		catalog.Source{Host: "disk", Paths: []string{"/mnt"}, Last: now, Empty: true, Full: now.Add(-24 * time.Hour)})
 	a, out, errs := testApp()
 	a.printSources(all, now, false)
-	for _, want := range []string{"late:/srv  (overdue: it is backed up every 24h00m at least)", "disk:/mnt  (it was empty; the last full snapshot is of ", "and 2 more sources"} {
+	for _, want := range []string{"late:/srv  (overdue: it is backed up every 24h00m at least)", "disk:/mnt  (it was empty; the last full snapshot is from ", "and 2 more sources"} {
 		if !strings.Contains(out.String(), want) {
 			t.Errorf("no %q in\n%s", want, out)
 		}

@@ -27,17 +27,18 @@ func checkCommand(a *app) *cobra.Command {
 	var subset string
 	c := &cobra.Command{
 		Use: "check", Short: "verify the vault from the nodes, not from caches", GroupID: groupMerchant, Args: exactly(0),
-		Long: "Asks every holder for every shard, and walks every snapshot if this device can read. With\n" +
-			"--read-data all shards are fetched and verified, all n of them, and compared with each other,\n" +
-			"and a device that can read opens every chunk. A lane that says what is not so is named.\n\n" +
-			"With --audit it asks no more than members' audits do, and needs no right to read: each holder\n" +
-			"signs a list of all that it has, and proves 459 random samples, which finds the loss of one\n" +
-			"hundredth of its shards with 99 %.",
+		Long: "Asks every holder for every shard and, if this device has read rights, walks every snapshot.\n" +
+			"With --read-data all n shards of each segment are fetched, verified and compared with each\n" +
+			"other, and a device with read rights decrypts every chunk. A device that has recorded false\n" +
+			"chunk locations is reported.\n\n" +
+			"--audit runs the same check as the members' audits and needs no read rights: each holder signs a\n" +
+			"list of its shards and proves 459 random samples. This detects the loss of 1 % of its shards\n" +
+			"with a probability of 99 %.",
 		Example: "  holdfast check\n  holdfast check --audit\n  holdfast check --read-data\n  holdfast check --read-data-subset 5%",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if audit {
 				if all || subset != "" {
-					return usagef("--audit or --read-data, not both")
+					return usagef("--audit cannot be used with --read-data or --read-data-subset")
 				}
 				return a.audit(c.Context())
 			}
@@ -57,14 +58,14 @@ func checkCommand(a *app) *cobra.Command {
 	}
 	c.Flags().BoolVar(&audit, "audit", false, "have every holder prove random samples of what it holds")
 	c.Flags().BoolVar(&all, "read-data", false, "read and verify all shards")
-	c.Flags().StringVar(&subset, "read-data-subset", "", "read and verify this part of every shard, as 5%")
+	c.Flags().StringVar(&subset, "read-data-subset", "", "read and verify this percentage of every shard, such as 5%")
 	return c
 }
 
 var (
 	errBadShards = errors.New("some shards are missing or wrong; everything can still be read")
-	errReach     = errors.New("some segments cannot be rebuilt from what answers now")
-	errBadData   = errors.New("the vault holds what does not verify")
+	errReach     = errors.New("some segments cannot be rebuilt from the nodes that answer now")
+	errBadData   = errors.New("some data in the vault failed verification")
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
 )
 
@@ -92,11 +93,11 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	a.printCheck(h.Less(now), now, s.Charter(), st, time.Since(start))
 	switch {
 	case len(h.IllCoded) > 0 || h.Missing > 0 || len(h.False) > 0:
-		return withHint(errBadData, exitIntegrity, "the lists above name what to look at; restore from another snapshot")
+		return withHint(errBadData, exitIntegrity, "the damaged items are listed above; restore from another snapshot")
 	case findings.Lost > 0, len(h.Broken) > 0:
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up")
 	case findings.Missing > 0:
-		return withHint(errBadShards, exitBelow, "the margin above says how many more may go; heal or replace the nodes that are named")
+		return withHint(errBadShards, exitBelow, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
 	return closedEnd(h.Closed, s.Devices())
 }
@@ -115,7 +116,7 @@ func closedEnd(closed []catalog.Snapshot, devices []replica.Device) error {
 		case errors.Is(snap.Closed, catalog.ErrOlderKeys):
 			end = cmp.Or(end, withHint(errClosed, exitNoRight, "check on a device that has the vault's newest key, or recover the vault here again: holdfast recover --name NAME --phrase-file FILE"))
 		default:
-			return withHint(errClosed, exitIntegrity, "look at the device that made them; holdfast vault device revoke stops it, and holdfast forget SNAP --apply removes them")
+			return withHint(errClosed, exitIntegrity, "check the device that made them; holdfast vault device revoke blocks it, and holdfast forget SNAP --apply removes them")
 		}
 	}
 	return end
@@ -146,10 +147,10 @@ func (a *app) printCheck(h vault.Health, now status.Status, ch ledger.Charter, s
 		a.printf("%s\n", closedLine(snap))
 	}
 	for _, s := range h.IllCoded {
-		a.printf("segment %s was ill-coded by its writer\n", s)
+		a.printf("segment %s was encoded incorrectly by the device that wrote it\n", s)
 	}
 	for _, f := range h.False {
-		a.printf("device %s %s: %s not where its lane says, as in segment %.8s\n", f.Name, short(f.Lane.String()), plural(f.Chunks, "chunk"), f.Segment.Hex())
+		a.printf("device %s %s: %s not where the device recorded, for example in segment %.8s\n", f.Name, short(f.Lane.String()), plural(f.Chunks, "chunk"), f.Segment.Hex())
 	}
 	if h.Segments > 0 {
 		a.printf("worst segment: %d of %d shards, any %d rebuild it\n", h.Worst, h.N, h.K)

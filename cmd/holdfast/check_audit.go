@@ -25,11 +25,11 @@ func (a *app) audit(ctx context.Context) error {
 	a.printAudit(st, s.Charter(), standing, time.Since(start))
 	switch {
 	case st.Lied() > 0:
-		return withHint(errBadData, exitIntegrity, "the holders that are named have sent wrong bytes; members' audits and repair see to it")
+		return withHint(errBadData, exitIntegrity, "the holders that are named have sent wrong bytes; the members repair those shards, and holdfast status shows their progress")
 	case st.Report.LostCount > 0:
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up")
 	case !st.Whole():
-		return withHint(errBadShards, exitBelow, "the members repair what stays away; holdfast status shows their progress")
+		return withHint(errBadShards, exitBelow, "the members rebuild shards that stay missing; holdfast status shows their progress")
 	}
 	return nil
 }

@@ -79,11 +79,11 @@ func interruptedBackup(i *vault.Interrupted) explained {
 	}
 	switch {
 	case id == "":
-		return explained{exitInterrupted, "interrupted before a checkpoint was made", "run the same command again; what this run has placed is sent again"}
+		return explained{exitInterrupted, "interrupted before a checkpoint was made", "run the same command again; the data of this run will be sent again"}
 	case i.Kept:
 		return explained{exitInterrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was placed", id), again + " from it"}
 	}
-	return explained{exitInterrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was placed until it was made", id), again + " from it"}
+	return explained{exitInterrupted, fmt.Sprintf("interrupted; checkpoint %s keeps what was sent before it", id), again + " from it"}
 }
 
 // withKept puts the hint about a checkpoint behind the cause's own.
@@ -93,7 +93,7 @@ func withKept(err error, e explained) explained {
 		return e
 	}
 	if e.hint == hintNothing {
-		e.hint = "run it again when the cause is gone"
+		e.hint = "fix the cause and run the command again"
 	}
 	e.hint += "; " + c.hint()
 	return e

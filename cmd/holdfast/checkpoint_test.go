@@ -25,7 +25,7 @@ func TestExplainInterruptedBackup(t *testing.T) {
 	}{
 		{vault.Interrupted{Err: context.Canceled}, "before a checkpoint was made", "run the same command again"},
 		{vault.Interrupted{Err: context.Canceled, Last: id, Kept: true}, "checkpoint " + id.Hex()[:8] + " keeps what was placed", "the same command continues"},
-		{vault.Interrupted{Err: context.Canceled, Last: id}, "until it was made", "the same command continues"},
+		{vault.Interrupted{Err: context.Canceled, Last: id}, "keeps what was sent before it", "the same command continues"},
 	} {
 		got := explain(interrupted{checkpointed{fmt.Errorf("x: %w", &c.i), id.Hex()[:8]}})
 		if got.exit != exitInterrupted || !strings.Contains(got.message, c.message) || !strings.Contains(got.hint, c.hint) {

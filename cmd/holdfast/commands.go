@@ -13,8 +13,8 @@ func commands(a *app) []*cobra.Command {
 		receiptCommand(a), dumpCommand(a), getCommand(a), recoverCommand(a), guardianCommand(a), releaseCommand(a),
 	)
 	for _, c := range merchant {
-		c.PersistentFlags().StringVar(&a.vault, "vault", "", "name or ID of the vault; not needed with one on this machine")
-		c.PersistentFlags().Var(&a.wait, "retry-lock", "how long to wait for another holdfast that writes to the vault on this machine, as 2h")
+		c.PersistentFlags().StringVar(&a.vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")
+		c.PersistentFlags().Var(&a.wait, "retry-lock", "how long to wait for another holdfast process that is writing to the vault, such as 2h")
 	}
 	return append(merchant, verifyReceiptCommand(a), demoCommand(a), testnetCommand(a), nodeCommand(a), operatorCommand(a))
 }
@@ -24,7 +24,7 @@ func commands(a *app) []*cobra.Command {
 func group(c *cobra.Command) *cobra.Command {
 	c.Args = func(c *cobra.Command, args []string) error {
 		if len(args) > 0 {
-			return usagef("%s: no verb %q in this version", c.CommandPath(), args[0])
+			return usagef("%s: unknown command %q", c.CommandPath(), args[0])
 		}
 		return nil
 	}

@@ -27,12 +27,13 @@ const (
 
 func demoCommand(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "demo [PATH]", Short: "the whole story on this machine in under a minute", GroupID: groupTry, Args: between(0, 1),
-		Long: "Starts 8 nodes of 8 operators as real processes, backs up PATH (the Go toolchain's source if\n" +
-			"none is given), lets an administrator with the owner's words try to delete it all, wipes two\n" +
-			"nodes while a restore runs, kills two more operators, throws the merchant's machine and the\n" +
-			"paper away, recovers with two of three guardians on an empty machine, compares every file.\n" +
-			"It needs nothing but this machine, and leaves nothing running and nothing behind.",
+		Use: "demo [PATH]", Short: "demonstrate backup, failures and recovery on this machine", GroupID: groupTry, Args: between(0, 1),
+		Long: "Starts 8 nodes of 8 operators as real processes and backs up PATH (default: the Go toolchain's\n" +
+			"source). An administrator with the recovery words then tries to delete everything, two nodes are\n" +
+			"wiped during a restore, two more are killed, and the merchant's machine and recovery kit are\n" +
+			"destroyed. Two of three guardians recover the vault on a new machine, and every file is\n" +
+			"compared. The demo takes under a minute, uses only this machine, and leaves no processes or\n" +
+			"files behind.",
 		Example: "  holdfast demo\n  holdfast demo ~/Documents",
 		RunE: func(c *cobra.Command, args []string) error {
 			source, err := demoSource(args)
@@ -55,13 +56,13 @@ func demoSource(args []string) (string, error) {
 			return "", err
 		}
 		if _, err := os.Lstat(path); err != nil {
-			return "", withHint(err, exitUsage, "name a file or folder that is there")
+			return "", withHint(err, exitUsage, "name an existing file or folder")
 		}
 		return path, nil
 	}
 	out, err := exec.Command("go", "env", "GOROOT").Output()
 	if err != nil {
-		return "", usagef("no Go toolchain here to back up; name a PATH")
+		return "", usagef("no Go toolchain found to use as sample data; name a PATH")
 	}
 	return filepath.EvalSymlinks(filepath.Join(strings.TrimSpace(string(out)), "src"))
 }
@@ -125,7 +126,7 @@ func (a *app) demo(ctx context.Context, source string) (err error) {
 		{"three people make guardians' keys, each on a machine of their own", s.makeGuardians},
 		{"make a vault; the recovery kit goes on paper, a share of it to each guardian", s.create},
 		{"back up " + source, s.backUp},
-		{"an administrator with the owner's words tries to delete everything", s.rogue},
+		{"an administrator with the recovery words tries to delete everything", s.rogue},
 		{"wipe the disks of 2 nodes while a restore runs", s.restoreUnderFire},
 		{"kill 2 more operators: half of all disks are gone", s.killTwo},
 		{"throw the merchant's machine away, and burn the paper", s.loseMachine},
@@ -176,7 +177,7 @@ func (s *story) finish() {
 		s.emit(map[string]any{"message_type": "summary", "seconds_elapsed": total.Seconds(), "steps": s.step, "identical": true})
 		return
 	}
-	s.printf("\nhalf of the operators, the merchant's machine and the paper were lost, and one administrator was against it; every byte is back (%s)\n", formatSpan(total))
+	s.printf("\nhalf of the operators, the merchant's machine and the paper were lost, and an administrator tried to delete everything; every byte is back (%s)\n", formatSpan(total))
 }
 
 // cleanUp ends the nodes and removes the folder, also after an interruption.

@@ -16,7 +16,7 @@ func (s *story) rogue(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.note("he asks, and the nodes refuse: %s", why.Message)
+	s.note("the nodes refuse the request: %s", why.Message)
 	if _, err := s.call(ctx, oldMachine, nil, "release", "approve", why.Request, "--key", s.guardianKey("cleo")); err != nil {
 		return err
 	}
@@ -24,12 +24,12 @@ func (s *story) rogue(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.note("with the key of a guardian whom he has robbed: %s", again.Message)
+	s.note("they refuse again with a stolen guardian key: %s", again.Message)
 	if _, err := s.call(ctx, "home-of-anna", nil, "guardian", "veto", why.Request, "--key", s.guardianKey("anna"),
 		"--vault", s.vaultID, "--bootstrap", s.network.BootstrapFile()); err != nil {
 		return err
 	}
-	s.note("anna, who reads of it on her own machine, vetoes; it is over, and nothing was deleted")
+	s.note("anna sees the request on her own machine and vetoes it; nothing was deleted")
 	return nil
 }
 

@@ -19,7 +19,7 @@ func (s *story) makeGuardians(ctx context.Context) error {
 			return err
 		}
 	}
-	s.note("any two of them will open the vault; one of them alone opens nothing")
+	s.note("any two of them can recover the vault; one alone cannot")
 	return nil
 }
 

@@ -92,7 +92,7 @@ func (s *story) restoreUnderFire(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	s.note("node-1 and node-2 have lost everything; the restore did not notice: %d files, %s identical", c.Files, formatSize(c.Bytes))
+	s.note("node-1 and node-2 have lost everything; the restore was not affected: %d files, %s identical", c.Files, formatSize(c.Bytes))
 	return removeAll(filepath.Join(s.dir, "during"))
 }
 
@@ -111,12 +111,12 @@ func (s *story) killTwo(ctx context.Context) error {
 			return err
 		}
 	}
-	s.note("4 of 8 operators have nothing left or answer no more")
+	s.note("4 of 8 operators are wiped or down")
 	return nil
 }
 
 func (s *story) loseMachine(context.Context) error {
-	s.note("keys, profile, cache and the 24 words are gone; what is left is three people")
+	s.note("keys, profile, cache and the 24 words are gone; only the three guardians are left")
 	return errors.Join(removeAll(filepath.Join(s.dir, oldMachine)), removeAll(filepath.Dir(s.kit())))
 }
 

@@ -16,10 +16,10 @@ func dumpCommand(a *app) *cobra.Command {
 		Example: "  holdfast dump latest:/shop.sql | psql shop\n  holdfast dump latest:/srv/shop > shop.tar",
 		RunE: func(c *cobra.Command, args []string) error {
 			if a.json {
-				return usagef("--json prints lines, not a file; use holdfast restore")
+				return usagef("--json cannot be used with dump, which writes raw data; use holdfast restore")
 			}
 			if terminal(a.out) {
-				return usagef("standard output is a terminal; send it into a file or a pipe")
+				return usagef("standard output is a terminal; redirect it to a file or a pipe")
 			}
 			if err := needPath(args[0]); err != nil {
 				return err

@@ -40,7 +40,7 @@ func refuseEmpty(c *cobra.Command) {
 // notEmpty is the value of a flag that is not empty when it is given.
 type notEmpty struct{ pflag.Value }
 
-var errEmptyValue = errors.New("it is empty, as of a variable that is not set; give it a value, or leave the flag out")
+var errEmptyValue = errors.New("the value is empty (is a shell variable not set?); give a value, or leave the flag out")
 
 // Set reads what was typed.
 func (f notEmpty) Set(text string) error {

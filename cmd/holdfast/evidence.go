@@ -24,9 +24,9 @@ func (a *app) printEvidence(all []replica.Accusation) {
 
 func accusation(e replica.Accusation) string {
 	if len(e.Members) > 0 {
-		return fmt.Sprintf("ATTENTION: %s have voted for two entries at height %d of device %s: they have lied, or restored an older image",
+		return fmt.Sprintf("ATTENTION: %s have voted for two entries at height %d of device %s: they are dishonest, or were restored from an older disk image",
 			strings.Join(e.Members, ", "), e.Place.Height, e.Device)
 	}
-	return fmt.Sprintf("note: device %s has signed two entries for height %d: a run of it was interrupted and lost its draft, or somebody else has its key",
+	return fmt.Sprintf("note: device %s has signed two entries for height %d: an interrupted run lost its draft, or its key is in use elsewhere",
 		e.Device, e.Place.Height)
 }

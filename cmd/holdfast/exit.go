@@ -82,7 +82,7 @@ func (interrupted) Error() string   { return "interrupted" }
 func (i interrupted) Unwrap() error { return i.err }
 
 // hintNothing is what is said about errors that nothing else is known about.
-const hintNothing = "nothing was saved; run the command again when the cause is gone"
+const hintNothing = "nothing was saved; fix the cause and run the command again"
 
 func explain(err error) explained { return withKept(err, explainCause(err)) }
 
@@ -97,7 +97,7 @@ func explainCause(err error) explained {
 		if errors.As(in.err, &h) {
 			return explained{exitInterrupted, "interrupted", h.hint}
 		}
-		return explained{exitInterrupted, "interrupted", "nothing half-done is left behind that counts; run the same command again"}
+		return explained{exitInterrupted, "interrupted", "nothing was left in an inconsistent state; run the same command again"}
 	}
 	var h hinted
 	if errors.As(err, &h) {

@@ -32,16 +32,18 @@ type forgetFlags struct {
 func forgetCommand(a *app) *cobra.Command {
 	var f forgetFlags
 	c := &cobra.Command{
-		Use: "forget [SNAP...]", Short: "say which snapshots are no longer wanted", GroupID: groupMerchant,
-		Long: "Names snapshots, or says with --keep-* which stay: for each device, host and set of paths by\n" +
-			"itself, and always the newest complete one that is not empty. Without --apply nothing happens but\n" +
-			"a list. With it the members are asked, and what they let go of at once goes: what the charter's\n" +
-			"routine expiry covers. The rest waits for approvals of guardians and for the cooling-off, and any\n" +
-			"guardian can veto; the same command, or holdfast release run, carries it out when its time has come.\n\n" +
-			"With --keep-* it can run every night: it asks only for what may go now, carries out what has passed,\n" +
-			"leaves the rest for a later night, and ends with 0. While guardians have one request before them it\n" +
-			"sends them no other. What was vetoed or taken back is asked for again by name only. For named\n" +
-			"snapshots exit code 14 says that something is waiting.",
+		Use: "forget [SNAP...]", Short: "delete snapshots, by ID or by a --keep-* policy", GroupID: groupMerchant,
+		Long: "Name the snapshots to delete, or choose with --keep-* which to keep. A policy applies to each\n" +
+			"device, host and set of paths separately, and always keeps the newest complete snapshot that is\n" +
+			"not empty. Without --apply the command only prints a list. With --apply it sends a request to\n" +
+			"the members. Snapshots covered by the charter's routine expiry are deleted at once. The others\n" +
+			"wait for the guardians' approval and the cooling-off period, and any guardian can veto. Once the\n" +
+			"request has passed, the same command or holdfast release run carries it out.\n\n" +
+			"With --keep-* the command can run every night: it requests only what may be deleted now, carries\n" +
+			"out requests that have passed, leaves the rest for a later run, and exits with 0. It sends the\n" +
+			"guardians one request at a time. A snapshot whose deletion was vetoed or undone is requested\n" +
+			"again only if you name it. For named snapshots, exit code 14 means that the request is still\n" +
+			"waiting.",
 		Example: "  holdfast forget --keep-daily 7 --keep-weekly 4 --keep-monthly 12\n  holdfast forget --keep-last 30 --apply\n  holdfast forget 9e07c1aa --apply --reason \"wrong folder\"",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.finish(args); err != nil {
@@ -51,17 +53,17 @@ func forgetCommand(a *app) *cobra.Command {
 		},
 	}
 	fl := c.Flags()
-	fl.IntVar(&f.policy.Last, "keep-last", 0, "keep the last N; -1 keeps all, here and below")
+	fl.IntVar(&f.policy.Last, "keep-last", 0, "keep the last N snapshots; N = -1 keeps all, in every --keep flag that takes a count")
 	fl.IntVar(&f.policy.Hourly, "keep-hourly", 0, "keep the newest of each of the last N hours that have one")
 	fl.IntVar(&f.policy.Daily, "keep-daily", 0, "keep the newest of each of the last N days that have one")
 	fl.IntVar(&f.policy.Weekly, "keep-weekly", 0, "keep the newest of each of the last N weeks that have one")
 	fl.IntVar(&f.policy.Monthly, "keep-monthly", 0, "keep the newest of each of the last N months that have one")
 	fl.IntVar(&f.policy.Yearly, "keep-yearly", 0, "keep the newest of each of the last N years that have one")
-	fl.StringVar(&f.within, "keep-within", "", "keep what is not older than this, counted back from the newest: 30d, 6m (months), 1y")
-	fl.StringArrayVar(&f.tags, "keep-tag", nil, "keep what has this tag, or all of a,b")
-	fl.BoolVar(&f.apply, "apply", false, "ask the members, and let go of what may go")
-	fl.StringVar(&f.reason, "reason", "", "what the guardians are told")
-	fl.StringVar(&f.phrase, "phrase-file", "", "ask as the owner, with the kit or the 24 words; - for standard input")
+	fl.StringVar(&f.within, "keep-within", "", "keep snapshots made within this time before the newest one: 30d, 6m (months), 1y")
+	fl.StringArrayVar(&f.tags, "keep-tag", nil, "keep snapshots with this tag; a,b means both tags")
+	fl.BoolVar(&f.apply, "apply", false, "request the deletion, and carry out what is allowed now (default: only print the list)")
+	fl.StringVar(&f.reason, "reason", "", "reason shown to the guardians")
+	fl.StringVar(&f.phrase, "phrase-file", "", "sign the request as the owner: file with the kit or the 24 words; - for standard input")
 	filterFlags(c, &f.filter)
 	return c
 }
@@ -81,17 +83,17 @@ func (f *forgetFlags) finish(args []string) error {
 	}
 	for _, n := range []int{f.policy.Last, f.policy.Hourly, f.policy.Daily, f.policy.Weekly, f.policy.Monthly, f.policy.Yearly} {
 		if n < keep.All {
-			return usagef("--keep-...: %d is no count; -1 keeps all", n)
+			return usagef("--keep-...: %d is not a valid count; -1 keeps all", n)
 		}
 	}
 	filtered := len(f.filter.Devices)+len(f.filter.Hosts)+len(f.filter.Paths)+len(f.filter.Tags) > 0
 	switch {
 	case len(args) == 0 && f.policy.Empty():
-		return usagef("name snapshots, or say with --keep-... what stays")
+		return usagef("name the snapshots to delete, or choose what to keep with --keep-...")
 	case len(args) > 0 && (!f.policy.Empty() || filtered):
-		return usagef("either named snapshots, or --keep-... with --device, --host, --path and --tag")
+		return usagef("named snapshots cannot be combined with --keep-..., --device, --host, --path or --tag")
 	case len(f.reason) > ledger.MaxReason:
-		return usagef("--reason has at most %d bytes", ledger.MaxReason)
+		return usagef("--reason is too long: at most %d bytes", ledger.MaxReason)
 	}
 	return nil
 }
@@ -112,7 +114,7 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 		a.warn("--keep-tag %q keeps nothing: no snapshot has it", strings.Join(tags, ","))
 	}
 	if !f.apply {
-		a.say("%s would be asked for%s; nothing was changed; next: the same with --apply", plural(len(choice.Unasked()), "snapshot"), later(choice, ", "))
+		a.say("%s would be requested for deletion%s; nothing was changed; next: run the same command with --apply", plural(len(choice.Unasked()), "snapshot"), later(choice, ", "))
 		return nil
 	}
 	if err := a.askFor(ctx, s, choice.Unasked(), f); err != nil {
@@ -158,7 +160,7 @@ func (a *app) runNamed(ctx context.Context, s *vault.Session, c forget.Choice) e
 	}
 	id := wider[0].ID()[:8]
 	return withHint(fmt.Errorf("%w: request %s has passed, and also names snapshots that are not named here", errWaiting, id), exitForbidden,
-		fmt.Sprintf("holdfast release show %s lists them all, and holdfast release run %s lets go of them all; after a veto these can be asked for alone", id, id))
+		fmt.Sprintf("holdfast release show %s lists them all, and holdfast release run %s deletes them all; to delete only these, veto that request first", id, id))
 }
 
 // runPolicy carries out what has passed of what a policy lets go of, and what earlier
@@ -170,9 +172,9 @@ func (a *app) runPolicy(ctx context.Context, s *vault.Session, c forget.Choice) 
 		switch kept := c.Spares(k); {
 		case covers || !c.Concerns(k) || !k.State.Open():
 		case len(kept) == 0:
-			a.say("request %.8s also names snapshots that were not to be looked at here, and is not carried out; next: holdfast release show %.8s", k.ID(), k.ID())
+			a.say("request %.8s also names snapshots outside this selection, and is not carried out; next: holdfast release show %.8s", k.ID(), k.ID())
 		default:
-			a.warn("request %.8s names %s that this policy keeps, as %.8s; it is not carried out here; next: holdfast release show %.8s", k.ID(), plural(len(kept), "snapshot"), kept[0], k.ID())
+			a.warn("request %.8s names %s that this policy keeps, such as %.8s; it is not carried out here; next: holdfast release show %.8s", k.ID(), plural(len(kept), "snapshot"), kept[0], k.ID())
 		}
 		return covers
 	})
@@ -206,10 +208,10 @@ func (a *app) askFor(ctx context.Context, s *vault.Session, leave []catalog.Snap
 			a.emit(map[string]any{"message_type": "release_request", "request": one.Request.Hex(), "kind": one.Kind, "snapshots": one.Targets, "members": one.Kept})
 			continue
 		}
-		a.say("asked for %s: request %.8s, which %s keep", plural(one.Targets, "snapshot"), one.Request.Hex(), plural(one.Kept, "member"))
+		a.say("asked to delete %s: request %.8s, stored by %s", plural(one.Targets, "snapshot"), one.Request.Hex(), plural(one.Kept, "member"))
 	}
 	if errors.Is(err, requests.ErrNeedsOwner) {
-		return withHint(err, exitNoRight, "the same with --phrase-file: the owner asks, and everybody has the cooling-off to veto; for a job of every night agree to routine expiry once: holdfast vault change --expiry-after 90d --phrase-file FILE")
+		return withHint(err, exitNoRight, "add --phrase-file to request it as the owner, which starts the cooling-off period; for a nightly job, enable routine expiry once: holdfast vault change --expiry-after 90d --phrase-file FILE")
 	}
 	return err
 }

@@ -21,11 +21,11 @@ import (
 
 func guardianCommand(a *app) *cobra.Command {
 	c := &cobra.Command{
-		Use: "guardian", Short: "be a guardian: one of the people who recover a vault and decide together", GroupID: groupGuardian,
+		Use: "guardian", Short: "act as a guardian: approve or veto requests, and help recover a vault", GroupID: groupGuardian,
 		Example: "  holdfast guardian init --key anna.key --name Anna\n  holdfast guardian confirm --key anna.key --vault VAULT --bootstrap ADDR",
 	}
 	share := &cobra.Command{
-		Use: "share", Short: "look at your share of a vault's recovery key",
+		Use: "share", Short: "show your share of a vault's recovery key",
 		Example: "  holdfast guardian share show --key anna.key --vault VAULT --bootstrap ADDR",
 	}
 	share.AddCommand(guardianShareShow(a))
@@ -36,7 +36,7 @@ func guardianCommand(a *app) *cobra.Command {
 func guardianInit(a *app) *cobra.Command {
 	var file, name string
 	c := &cobra.Command{
-		Use: "init --key FILE", Short: "make a guardian's key", Args: exactly(0),
+		Use: "init --key FILE", Short: "create a guardian key", Args: exactly(0),
 		Long: "Writes FILE, which you keep secret, and FILE.pub, which you give to the owner of the vault.\n" +
 			"The key opens your share of the recovery key, and signs what you approve or veto.",
 		Example: "  holdfast guardian init --key anna.key --name Anna",
@@ -62,13 +62,13 @@ func guardianInit(a *app) *cobra.Command {
 			}
 			a.printf("guardian %s %s\n", name, public.Key)
 			a.say("keep %s secret, and keep a copy", file)
-			a.say("give %s to the owner of the vault, and read the key above to them by another way", guardian.PublicPath(file))
+			a.say("give %s to the owner of the vault, and confirm the key above with them separately, for example by phone", guardian.PublicPath(file))
 			return nil
 		},
 	}
 	f := c.Flags()
 	f.StringVar(&file, "key", "", "where to write the key")
-	f.StringVar(&name, "name", "", "what the owner and the other guardians see (default: the file's name)")
+	f.StringVar(&name, "name", "", "name shown to the owner and the other guardians (default: the key file's name)")
 	return c
 }
 
@@ -76,10 +76,10 @@ func guardianShareShow(a *app) *cobra.Command {
 	var file, out, network string
 	var bootstrap []string
 	c := &cobra.Command{
-		Use: "show --key FILE", Short: "open your envelope, and print the share", Args: exactly(0),
-		Long: "Fetches the vault's charter, opens your envelope in it, checks the share and prints it, with\n" +
-			"what whoever recovers needs to find the vault. On a machine that knows the vault, --vault and\n" +
-			"--bootstrap are not needed. Whoever has enough shares can read everything in the vault.",
+		Use: "show --key FILE", Short: "decrypt and print your share of the recovery key", Args: exactly(0),
+		Long: "Fetches the vault's charter, decrypts and verifies your share, and prints it with the details\n" +
+			"needed to find the vault. On a machine that knows the vault, --vault and --bootstrap are not\n" +
+			"needed. Keep the share secret: enough shares together can read everything in the vault.",
 		Example: "  holdfast guardian share show --key anna.key --vault VAULT --bootstrap ADDR --out anna-share.txt\n  holdfast guardian share show --key anna.key --vault shop",
 		RunE: func(c *cobra.Command, _ []string) error {
 			key, err := a.guardianKey(file)
@@ -110,8 +110,8 @@ func guardianShareShow(a *app) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&file, "key", "", "the guardian's key file")
 	f.StringVar(&out, "out", "", "write the share to this file, readable by you alone, instead of printing it")
-	f.StringSliceVar(&bootstrap, "bootstrap", nil, "multiaddr of a node, or a file with one a line")
-	f.StringVar(&network, "network", "", "name of the network (default: what the bootstrap node says)")
+	f.StringSliceVar(&bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
+	f.StringVar(&network, "network", "", "name of the network (default: that of the bootstrap node)")
 	return c
 }
 

@@ -16,12 +16,12 @@ func guardianConfirm(a *app) *cobra.Command {
 	var f placeFlags
 	var file string
 	c := &cobra.Command{
-		Use: "confirm --key FILE", Short: "open your envelope, and tell everybody that your share is right", Args: exactly(0),
-		Long: "Fetches the vault's charter, opens your envelope in it, checks the share, and leaves a signed word\n" +
-			"with the vault's members: holdfast status then says that you have your share, and since when. The\n" +
-			"word tells nothing of the share. Do it when you become a guardian, whenever the guardians change,\n" +
-			"and once a year. Works on any machine, with the vault's ID and the address of a node.\n" +
-			"The key file then names both, and with enough such files alone the vault can be recovered.",
+		Use: "confirm --key FILE", Short: "verify your share, and record a confirmation with the members", Args: exactly(0),
+		Long: "Fetches the vault's charter, decrypts and verifies your share, and sends the members a signed\n" +
+			"confirmation, which holdfast status shows with its age. The confirmation reveals nothing about\n" +
+			"the share. Confirm when you become a guardian, whenever the guardians change, and once a year.\n\n" +
+			"Works on any machine, given the vault's ID and the address of a node. Both are then saved in the\n" +
+			"key file, so that enough key files alone can recover the vault.",
 		Example: "  holdfast guardian confirm --key anna.key --vault VAULT --bootstrap ADDR\n  holdfast guardian confirm --key anna.key --vault shop",
 		RunE: func(c *cobra.Command, _ []string) error {
 			key, err := a.guardianKey(file)
@@ -36,14 +36,14 @@ func guardianConfirm(a *app) *cobra.Command {
 			defer v.Close()
 			share, kept, err := v.Confirm(c.Context(), key)
 			if errors.Is(err, ledger.ErrExpired) || errors.Is(err, ledger.ErrSuperseded) {
-				return withHint(err, exitClock, "set this machine's clock: the members compare the time with theirs, and with the last one")
+				return withHint(err, exitClock, "correct this machine's clock: the members compare the time with their own, and with your last confirmation")
 			}
 			if err != nil {
 				return err
 			}
 			ch := v.Charter()
 			if err := guardian.Remember(file, v.Place()); err != nil {
-				a.warn("the key file does not name the vault, so that recovery with it needs the vault's ID and --bootstrap: %v", err)
+				a.warn("could not save the vault's ID in the key file; recovery with it will need the ID and --bootstrap: %v", err)
 			}
 			if a.json {
 				a.emit(map[string]any{
@@ -52,7 +52,7 @@ func guardianConfirm(a *app) *cobra.Command {
 				})
 				return nil
 			}
-			a.printf("confirmed: share %d of %d is right; %d of %d members keep your word\n", share.Index, share.Of, kept, len(ch.Members))
+			a.printf("confirmed: share %d of %d is right; %d of %d members have your confirmation\n", share.Index, share.Of, kept, len(ch.Members))
 			return nil
 		},
 	}
@@ -64,8 +64,8 @@ func guardianConfirm(a *app) *cobra.Command {
 func guardianList(a *app) *cobra.Command {
 	var f placeFlags
 	c := &cobra.Command{
-		Use: "list", Short: "list the vault's guardians, and who has confirmed the share", Args: exactly(0),
-		Long:    "Works on any machine, with the vault's ID and the address of a node.",
+		Use: "list", Short: "list the guardians, and whether each has confirmed their share", Args: exactly(0),
+		Long:    "Works on any machine, given the vault's ID and the address of a node.",
 		Example: "  holdfast guardian list --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, _ []string) error {
 			v, err := a.visit(c.Context(), f)

@@ -19,8 +19,8 @@ type placeFlags struct {
 }
 
 func (f *placeFlags) add(c *cobra.Command) {
-	c.Flags().StringSliceVar(&f.bootstrap, "bootstrap", nil, "multiaddr of a node, or a file with one a line")
-	c.Flags().StringVar(&f.network, "network", "", "name of the network (default: what the bootstrap node says)")
+	c.Flags().StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
+	c.Flags().StringVar(&f.network, "network", "", "name of the network (default: that of the bootstrap node)")
 }
 
 // visit finds the vault that --vault names.
@@ -36,7 +36,7 @@ func guardianRequests(a *app) *cobra.Command {
 	var f placeFlags
 	var all bool
 	c := &cobra.Command{
-		Use: "requests", Short: "list what is asked of the guardians", Args: exactly(0),
+		Use: "requests", Short: "list requests to delete snapshots or lower protection", Args: exactly(0),
 		Example: "  holdfast guardian requests --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, _ []string) error {
 			v, err := a.visit(c.Context(), f)
@@ -53,7 +53,7 @@ func guardianRequests(a *app) *cobra.Command {
 		},
 	}
 	f.add(c)
-	c.Flags().BoolVar(&all, "all", false, "also those that failed")
+	c.Flags().BoolVar(&all, "all", false, "also list failed requests")
 	return c
 }
 
@@ -82,7 +82,7 @@ func guardianOpine(a *app, stance ledger.Stance) *cobra.Command {
 	var file string
 	c := &cobra.Command{
 		Use: string(stance) + " REQUEST --key FILE", Short: shortOf(stance), Args: exactly(1),
-		Long:    longOf(stance) + "\nWorks on any machine, with the vault's ID and the address of a node.",
+		Long:    longOf(stance) + "\nWorks on any machine, given the vault's ID and the address of a node.",
 		Example: "  holdfast guardian " + string(stance) + " 1a2b3c4d --key anna.key --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.speakAsGuardian(c.Context(), args[0], file, f, func(v *visit.Visit, k requests.Case, key ident.PrivateKey) error {
@@ -103,8 +103,9 @@ func guardianUndo(a *app) *cobra.Command {
 	var f placeFlags
 	var file string
 	c := &cobra.Command{
-		Use: "undo REQUEST --key FILE", Short: "take back what was released, while nodes still have it", Args: exactly(1),
-		Long:    "Asks the members to take a release back. One guardian is enough, as long as the trash time is\nnot over. Works on any machine, with the vault's ID and the address of a node.",
+		Use: "undo REQUEST --key FILE", Short: "undo a deletion while the data is still in the trash", Args: exactly(1),
+		Long: "Asks the members to undo a deletion. One guardian is enough, until the trash period ends. Works\n" +
+			"on any machine, given the vault's ID and the address of a node.",
 		Example: "  holdfast guardian undo 1a2b3c4d --key anna.key --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.speakAsGuardian(c.Context(), args[0], file, f, func(v *visit.Visit, k requests.Case, key ident.PrivateKey) error {

@@ -80,12 +80,12 @@ func guardedBy(c ledger.Charter) string {
 func (a *app) claimFrom(ctx context.Context, phrase string, shares, args, bootstrap []string, name string) (devices.ClaimOptions, error) {
 	if len(shares) == 0 {
 		if phrase == "" {
-			return devices.ClaimOptions{}, usagef("--phrase-file is needed, or --share for each guardian who helps")
+			return devices.ClaimOptions{}, usagef("--phrase-file is needed, or one --share for each guardian")
 		}
 		return a.claim(phrase, args, bootstrap, name, hostname(), string(ledger.Read))
 	}
 	if phrase != "" {
-		return devices.ClaimOptions{}, usagef("--phrase-file or --share, not both")
+		return devices.ClaimOptions{}, usagef("--phrase-file cannot be used with --share")
 	}
 	kit, err := a.recoverKit(ctx, shares, args, bootstrap)
 	if err != nil {
@@ -138,7 +138,7 @@ func (a *app) contribution(path string) (guardian.Contribution, error) {
 // writeNew writes a file that only its owner can read, and replaces none.
 func writeNew(path, text string) error {
 	if _, err := os.Lstat(path); err == nil {
-		return usagef("%s is already there; name another file", path)
+		return usagef("%s already exists; name another file", path)
 	}
 	return atomicfile.WriteFile(path, []byte(text), 0o600)
 }

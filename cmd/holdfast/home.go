@@ -61,7 +61,7 @@ func (a *app) options() local.Options {
 		Warn: func(text string) { a.warn("%s", text) },
 		Wait: time.Duration(a.wait), Rates: p2p.Rates{Up: int64(a.up), Down: int64(a.down)},
 		Waits: func() {
-			a.say("another holdfast writes to this vault on this machine; waiting for it, at most %s (--retry-lock)", a.wait)
+			a.say("another holdfast process is writing to this vault; waiting for it, at most %s (--retry-lock)", a.wait)
 		},
 	}
 }
@@ -124,14 +124,14 @@ func (a *app) syncedWith(ctx context.Context, o local.Options) (*vault.Session, 
 // warnStanding says what a reader has to know about how new its view is.
 func (a *app) warnStanding(st poll.Standing) {
 	for _, lane := range st.Older {
-		a.warn("the members show an older head of lane %s than this machine has seen: somebody has gone back", lane)
+		a.warn("the members show an older history of lane %s than this machine has seen: they may have been rolled back", lane)
 	}
 	if st.Clock != 0 {
 		where := "ahead of"
 		if st.Clock < 0 {
 			where = "behind"
 		}
-		a.warn("this machine's clock is %s %s those of the vault's members; their time is used; set this clock right", formatSpan(st.Clock.Abs()), where)
+		a.warn("this machine's clock is %s %s those of the vault's members; their time is used; correct this machine's clock", formatSpan(st.Clock.Abs()), where)
 	}
 	if st.Freshness == 0 {
 		a.warn("only %d of %d members answered: newer snapshots may exist", st.Answers, st.Members)

@@ -7,7 +7,7 @@ func (a *app) sayLaw(broken []string) {
 		return // it stands in the result
 	}
 	for _, line := range broken {
-		a.warn("%s: with the operators that there are it cannot be spread better; operators in other zones would", line)
+		a.warn("%s: the available operators allow no better spread; add operators in other zones", line)
 	}
 }
 

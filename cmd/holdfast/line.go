@@ -31,7 +31,7 @@ func (r *lineRate) Set(text string) error {
 		return err
 	}
 	if rate != 0 && rate < p2p.LeastRate {
-		return fmt.Errorf("%q is too little for a transfer: at least %s/s, or 0 for no limit", text, formatSize(p2p.LeastRate))
+		return fmt.Errorf("%q is too low: at least %s/s, or 0 for no limit", text, formatSize(p2p.LeastRate))
 	}
 	*r = lineRate(rate)
 	return nil
@@ -39,8 +39,8 @@ func (r *lineRate) Set(text string) error {
 
 // lineFlags lets a command leave some of the line to others.
 func (a *app) lineFlags(c *cobra.Command) {
-	c.Flags().Var(&a.up, "limit-upload", "send no more than this in a second, as 2MB or 10Mbit (default: no limit)")
-	c.Flags().Var(&a.down, "limit-download", "receive no more than this in a second")
+	c.Flags().Var(&a.up, "limit-upload", "upload limit per second, such as 2MB or 10Mbit (default: no limit)")
+	c.Flags().Var(&a.down, "limit-download", "download limit per second, such as 2MB or 10Mbit (default: no limit)")
 }
 
 // theLine is what a session knows of this machine's way to the nodes.
@@ -62,7 +62,7 @@ func (p *progress) away() string {
 	if p.line == nil || p.line.Away() == 0 {
 		return ""
 	}
-	return fmt.Sprintf("no node can be reached for %s; waiting, and going on when the network is back", formatSpan(p.line.Away().Truncate(time.Second)))
+	return fmt.Sprintf("no node can be reached for %s; waiting for the network to come back", formatSpan(p.line.Away().Truncate(time.Second)))
 }
 
 // placing is the progress shown for rows on their way to holders. A slow line takes minutes for one

@@ -40,11 +40,11 @@ func lsCommand(a *app) *cobra.Command {
 				a.printNodeLine(path, n, long)
 				return nil
 			})
-			return a.written(notInside(err, v.Snapshot), "make room and run the same command again")
+			return a.written(notInside(err, v.Snapshot), "free disk space and run the same command again")
 		},
 	}
 	filterFlags(c, &f)
-	c.Flags().BoolVarP(&long, "long", "l", false, "with mode, owner, size and time")
+	c.Flags().BoolVarP(&long, "long", "l", false, "show mode, owner, size and time")
 	return c
 }
 
@@ -58,7 +58,7 @@ func splitRef(arg string) (ref, sub string) {
 // the snapshot would be written where a part of it is meant.
 func needPath(arg string) error {
 	if ref, sub, colon := strings.Cut(arg, ":"); colon && strings.TrimSpace(sub) == "" {
-		return usagef("%q names no path behind the colon; all of the snapshot is %s alone, or %s:/", arg, ref, ref)
+		return usagef("%q has no path after the colon; for the whole snapshot, use %s or %s:/", arg, ref, ref)
 	}
 	return nil
 }
@@ -72,7 +72,7 @@ func toRead(ctx context.Context, s *vault.Session, ref, sub string, f catalog.Fi
 	snap, err := s.Catalog.Resolve(ctx, ref, f)
 	if errors.Is(err, catalog.ErrNoSnapshot) {
 		if none := s.Catalog.Unmatched(ctx, f); len(none) > 0 {
-			err = fmt.Errorf("%w; none at all has %s", err, strings.Join(none, " or "))
+			err = fmt.Errorf("%w; no snapshot has %s", err, strings.Join(none, " or "))
 		}
 	}
 	return snap, err
@@ -86,7 +86,9 @@ func notInside(err error, snap catalog.Snapshot) error {
 	return withHint(err, exitFailed, fmt.Sprintf("snapshot %s holds %s; holdfast snapshots lists the others, and --path chooses among them", snap.ID()[:8], sourceText(snap)))
 }
 
-func errMayNotRead() error { return fmt.Errorf("%w: it may add and not read", replica.ErrNoRight) }
+func errMayNotRead() error {
+	return fmt.Errorf("%w: it can add backups but not read them", replica.ErrNoRight)
+}
 
 // view opens a snapshot for reading what is at sub. The function that it returns closes everything.
 func (a *app) view(ctx context.Context, ref, sub string, f catalog.Filter) (*catalog.View, func(), error) {

@@ -14,10 +14,11 @@ import (
 func newsCommand(a *app) *cobra.Command {
 	var all, seen bool
 	c := &cobra.Command{
-		Use: "news", Short: "what has happened in the vault: charters, devices, requests, deletions", GroupID: groupMerchant, Args: exactly(0),
-		Long: "Lists what has happened in the vault and was not acknowledged on this machine. backup, snapshots\n" +
-			"and status show it as well, until it is: holdfast news --seen. What can still be stopped or taken\n" +
-			"back comes first, and is shown once more before it is too late. holdfast watch passes news on.",
+		Use: "news", Short: "list changes to the vault: charters, devices, requests, deletions", GroupID: groupMerchant, Args: exactly(0),
+		Long: "Lists the events in the vault that have not been acknowledged on this machine. backup, snapshots\n" +
+			"and status also show them, until you run holdfast news --seen. Events that can still be vetoed\n" +
+			"or undone come first, and are shown once more before their deadline. holdfast watch forwards\n" +
+			"them.",
 		Example: "  holdfast news\n  holdfast news --seen",
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, _, err := a.synced(c.Context())
@@ -40,13 +41,13 @@ func newsCommand(a *app) *cobra.Command {
 			if seen {
 				err = s.News.Seen(list)
 			} else if len(list) > 0 && !all {
-				a.say("next: holdfast news --seen, once you have looked")
+				a.say("next: holdfast news --seen, after you have read the news")
 			}
 			return err
 		},
 	}
-	c.Flags().BoolVar(&all, "all", false, "also what was acknowledged")
-	c.Flags().BoolVar(&seen, "seen", false, "acknowledge what is listed")
+	c.Flags().BoolVar(&all, "all", false, "also list acknowledged events")
+	c.Flags().BoolVar(&seen, "seen", false, "acknowledge the listed events")
 	return c
 }
 
@@ -78,7 +79,7 @@ const mostNews = 5
 func (a *app) tellNews(ctx context.Context, s *vault.Session) []news.News {
 	cases, err := s.Requests.Cases(ctx)
 	if err != nil {
-		a.warn("whether somebody asks to delete something cannot be seen: %v", err)
+		a.warn("cannot check for deletion requests: %v", err)
 		return nil
 	}
 	return a.tellNewsOf(ctx, s, cases)
@@ -101,7 +102,7 @@ func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests
 		writef(a.err, "news: %s\n", newsText(n))
 	}
 	if len(list) > 0 {
-		a.say("next: holdfast news --seen, once you have looked")
+		a.say("next: holdfast news --seen, after you have read the news")
 	}
 	return append([]news.News{}, list...)
 }

@@ -39,12 +39,12 @@ func whatHappened(n news.News) string {
 	case news.NewsVeto:
 		return n.Who + " has vetoed " + what
 	case news.NewsUndone:
-		return what + " was carried out and taken back"
+		return what + " was carried out, then undone"
 	case news.NewsRelease:
-		return fmt.Sprintf("%s was carried out: what it deletes is gone for good after %s", what, n.Until.Format(time.DateTime))
+		return fmt.Sprintf("%s was carried out: what it deletes cannot be brought back after %s", what, n.Until.Format(time.DateTime))
 	case news.NewsLastLook:
 		if len(n.Case.Releases) > 0 {
-			return fmt.Sprintf("LAST LOOK: what %s deletes is gone for good after %s", what, n.Until.Format(time.DateTime))
+			return fmt.Sprintf("LAST LOOK: what %s deletes cannot be brought back after %s", what, n.Until.Format(time.DateTime))
 		}
 		return fmt.Sprintf("LAST LOOK: %s can be carried out from %s on", what, n.Until.Format(time.DateTime))
 	}
@@ -66,9 +66,9 @@ func nextStep(n news.News) string {
 	case len(n.Case.Releases) == 0:
 		return whoMayVeto(*n.Case, n.Charter)
 	case len(n.Charter.Guardians) > 0:
-		return "any guardian can take it back: holdfast guardian undo " + n.Case.ID()[:8] + " --key FILE"
+		return "any guardian can undo it: holdfast guardian undo " + n.Case.ID()[:8] + " --key FILE"
 	}
-	return "the owner and every device with full rights can take it back: holdfast release undo " + n.Case.ID()[:8]
+	return "the owner and every device with full rights can undo it: holdfast release undo " + n.Case.ID()[:8]
 }
 
 // changes lists what one charter has that the one before had not, and the other way round.
@@ -83,7 +83,7 @@ func changes(before, after ledger.Charter) (all []string) {
 	}
 	for _, m := range before.Members {
 		if _, ok := after.Member(m.Operator); !ok {
-			all = append(all, m.Name+" is no member any more")
+			all = append(all, m.Name+" is no longer a member")
 		}
 	}
 	for _, g := range after.Guardians {
@@ -96,7 +96,7 @@ func changes(before, after ledger.Charter) (all []string) {
 	}
 	for _, g := range before.Guardians {
 		if _, ok := after.Guardian(g.Key); !ok {
-			all = append(all, g.Name+" is no guardian any more")
+			all = append(all, g.Name+" is no longer a guardian")
 		}
 	}
 	if before.Threshold != after.Threshold {
@@ -108,7 +108,7 @@ func changes(before, after ledger.Charter) (all []string) {
 	switch e := after.Expiry; {
 	case e == before.Expiry:
 	case e == (ledger.Expiry{}):
-		all = append(all, "no snapshot expires without being asked about")
+		all = append(all, "routine expiry is off")
 	default:
 		all = append(all, fmt.Sprintf("snapshots expire after %s if there are %d newer ones", formatSpan(time.Duration(e.After)*time.Second), e.Newer))
 	}
@@ -116,13 +116,13 @@ func changes(before, after ledger.Charter) (all []string) {
 		all = append(all, fmt.Sprintf("%d operators may hold shards, not %d", is, was))
 	}
 	if n := len(slices.DeleteFunc(slices.Clone(after.Admitted), before.Admits)); n > 0 {
-		all = append(all, plural(n, "operator")+" may hold shards that might not")
+		all = append(all, plural(n, "operator")+" newly allowed to hold shards")
 	}
 	if before.Code != after.Code {
 		all = append(all, fmt.Sprintf("new data is coded %d/%d", after.Code.K, after.Code.N))
 	}
 	if before.Recipient != after.Recipient {
-		all = append(all, "new data has another key")
+		all = append(all, "new data is encrypted with a new key")
 	}
 	if len(all) == 0 { // each charter has new vote keys
 		all = append(all, "it changes nothing but the members' vote keys")

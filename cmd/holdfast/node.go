@@ -6,7 +6,7 @@ import (
 
 func nodeCommand(a *app) *cobra.Command {
 	c := &cobra.Command{
-		Use: "node", Short: "run a node: contribute disk", GroupID: groupOperator,
+		Use: "node", Short: "set up and run a storage node", GroupID: groupOperator,
 		Example: "  holdfast node init --dir /srv/holdfast --operator operator.key --capacity 500GB \\\n    --zone rack-1 --listen /ip4/0.0.0.0/tcp/4710 --bootstrap ADDR --network NAME\n  holdfast node run --dir /srv/holdfast\n  holdfast node status --dir /srv/holdfast",
 	}
 	c.AddCommand(nodeInit(a), nodeRun(a), nodeStatus(a), nodeScrub(a), nodeResume(a), nodeVolume(a),

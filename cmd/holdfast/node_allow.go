@@ -21,8 +21,11 @@ type allowFlags struct {
 func nodeAllow(a *app) *cobra.Command {
 	var f allowFlags
 	c := &cobra.Command{
-		Use: "allow [VAULT] --dir DIR", Short: "say which vaults a node takes, and how much of each", Args: between(0, 1),
-		Long:    "Gives a vault room on this node, whether it runs or not. With vaults = \"listed\" in node.toml\nthe node takes no others. What is written here goes before a grant on all of the operator's\nnodes (--grant). Without a vault it lists what is allowed. Nothing that the node holds goes.",
+		Use: "allow [VAULT] --dir DIR", Short: "allow a vault on a node, and set its quota", Args: between(0, 1),
+		Long: "Gives a vault space on this node, whether or not the node is running. With vaults = \"listed\"\n" +
+			"in node.toml, the node accepts no other vaults. A setting made here overrides an operator's\n" +
+			"grant (--grant). Without VAULT, the command lists the allowed vaults. It never removes stored\n" +
+			"data.",
 		Example: "  holdfast node allow VAULT --quota 500GB --dir /srv/holdfast\n  holdfast node allow VAULT --remove --dir /srv/holdfast\n  holdfast node allow --grant vault.grant --dir /srv/holdfast",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if err := needDir(f.dir); err != nil {
@@ -32,7 +35,7 @@ func nodeAllow(a *app) *cobra.Command {
 			case f.grant != "" && len(args) == 0 && f.quota == "" && f.until == "" && !f.remove:
 				return a.installGrant(f)
 			case f.grant != "" || f.remove && (len(args) == 0 || f.quota != "" || f.until != ""):
-				return usagef("--grant stands alone, and --remove with a vault")
+				return usagef("--grant takes no VAULT, --quota, --until or --remove; --remove needs a VAULT, and takes no --quota or --until")
 			case len(args) == 0:
 				return a.listAllowed(f.dir)
 			}
@@ -40,9 +43,9 @@ func nodeAllow(a *app) *cobra.Command {
 		},
 	}
 	dirFlag(c, &f.dir)
-	c.Flags().StringVar(&f.quota, "quota", "", "how many bytes the node takes, as 500GB; no limit if it is not given")
-	c.Flags().StringVar(&f.until, "until", "", "when it ends, as 2027-12-31 or 90d; it has no end if it is not given")
-	c.Flags().StringVar(&f.grant, "grant", "", "a grant that holdfast operator grant has written")
+	c.Flags().StringVar(&f.quota, "quota", "", "space that the vault may use on this node, such as 500GB (default: no limit)")
+	c.Flags().StringVar(&f.until, "until", "", "end date or duration, such as 2027-12-31 or 90d (default: no end)")
+	c.Flags().StringVar(&f.grant, "grant", "", "install this grant file, written by holdfast operator grant")
 	c.Flags().BoolVar(&f.remove, "remove", false, "take the vault off the list")
 	return c
 }
@@ -60,7 +63,7 @@ func (a *app) allowVault(f allowFlags, arg string) error {
 			a.emit(map[string]any{"message_type": "node_allow", "dir": f.dir, "vault": vault.String(), "removed": true})
 			return nil
 		}
-		a.printf("vault %s is not on the node's list; what it holds of it stays\n", vault)
+		a.printf("vault %s is not on the node's list; its stored shards stay\n", vault)
 		return nil
 	}
 	one := policy.Allowance{Vault: vault}
@@ -69,7 +72,7 @@ func (a *app) allowVault(f allowFlags, arg string) error {
 			return err
 		}
 		if one.Quota == 0 {
-			return usagef("--quota 0 is no room: leave --quota out for no limit, or take the vault off the list with --remove")
+			return usagef("--quota 0 is not allowed: leave --quota out for no limit, or take the vault off the list with --remove")
 		}
 	}
 	if one.Until, err = parseUntil(f.until, time.Now()); err != nil {
@@ -113,7 +116,7 @@ func (a *app) listAllowed(dir string) error {
 		}
 	}
 	if len(list)+len(grants) == 0 {
-		a.say("no vault is listed: what node.toml says of all of them holds")
+		a.say("no vault is listed: the settings in node.toml apply to all vaults")
 	}
 	return nil
 }

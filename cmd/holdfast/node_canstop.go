@@ -12,8 +12,10 @@ import (
 func nodeCanStop(a *app) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
-		Use: "can-stop --dir DIR", Short: "say whether a node can be stopped now", Args: exactly(0),
-		Long:    "Ends with 0 if everything that the node holds or votes for could do without it now: each\nsegment keeps enough shards on nodes that answer to lose another operator, and each vault\nenough members for backups. Ends with 7 if not: wait, or bring the others back first.",
+		Use: "can-stop --dir DIR", Short: "check whether a node can be stopped now", Args: exactly(0),
+		Long: "Exits with 0 if the node can be stopped now: each segment would keep enough shards on reachable\n" +
+			"nodes to survive the loss of another operator, and each vault would keep enough members for\n" +
+			"backups. Exits with 7 otherwise: wait, or bring the other nodes back first.",
 		Example: "  holdfast node can-stop --dir /srv/holdfast && systemctl restart holdfast-node",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := needDir(dir); err != nil {
@@ -50,7 +52,7 @@ func (a *app) printCanStop(report drain.StopReport) error {
 		}
 	}
 	if !report.Can {
-		return withHint(errCannotStop, exitCannotStop, "wait until the others are back, or what is missing is repaired, and ask again")
+		return withHint(errCannotStop, exitCannotStop, "wait until the other nodes are back or the missing shards are rebuilt, then run holdfast node can-stop again")
 	}
 	switch n := len(report.Vaults); {
 	case a.json:

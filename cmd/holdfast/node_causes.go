@@ -36,20 +36,20 @@ func aboutNodes(c *cobra.Command) *cobra.Command {
 }
 
 // hintNothingNode is hintNothing for a node.
-const hintNothingNode = "nothing was changed; run the command again when the cause is gone"
+const hintNothingNode = "nothing was changed; fix the cause and run the command again"
 
 const hintRestoreFile = "restore this file, and no other, from your copy of the node's folder; the shards are not affected"
 
 // nodeCauses go before causes for errors of nodes.
 func nodeCauses() []cause {
 	return []cause{
-		{syscall.EADDRINUSE, exitConfig, "another program has that port, or another copy of this node: end it, or choose another port for listen or admin in node.toml"},
+		{syscall.EADDRINUSE, exitConfig, "another program or another copy of this node uses that port: stop it, or change listen or admin in node.toml"},
 		{syscall.EADDRNOTAVAIL, exitConfig, "correct listen or admin in node.toml: this machine does not have that address"},
 		{syscall.EMFILE, exitFailed, "raise the limit of open files: ulimit -n, or LimitNOFILE= of the service"},
 		{syscall.EROFS, exitFailed, "mount the disk of the node's folder for writing; the system's log (dmesg) says why it is read-only"},
 		{syscall.EIO, exitFailed, "look at the system's log (dmesg) and at the disk's health (smartctl)"},
-		{store.ErrFull, exitFull, "offer more with --capacity, or make room on the disk of the node's folder"},
-		{syscall.ENOSPC, exitFull, "make room on the disk of the node's folder: bytes (df) or inodes (df -i), whichever is used up"},
+		{store.ErrFull, exitFull, "offer more with --capacity, or free space on the disk of the node's folder"},
+		{syscall.ENOSPC, exitFull, "free space on the disk of the node's folder: bytes (df) or inodes (df -i), whichever is used up"},
 		{fs.ErrPermission, exitFailed, "run the command as the user that the node runs as, or as root; the files in the node's folder belong to that user (ls -l)"},
 		{identity.ErrDamagedKey, exitConfig, hintRestoreFile},
 		{identity.ErrDamagedCertificate, exitFailed, hintRestoreFile},

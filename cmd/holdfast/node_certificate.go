@@ -16,8 +16,9 @@ const takenWithin = 10 * time.Second
 func nodeCertificate(a *app) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
-		Use: "certificate FILE --dir DIR", Short: "give a node the certificate that its operator has made", Args: exactly(1),
-		Long:    "Verifies the certificate against the node's keys and installs it. A node that runs takes it at\nonce; nothing is interrupted.",
+		Use: "certificate FILE --dir DIR", Short: "install a certificate signed by the node's operator", Args: exactly(1),
+		Long: "Verifies the certificate against the node's keys and installs it. A running node uses it at\n" +
+			"once, without a restart.",
 		Example: "  holdfast node certificate node.cert --dir /srv/holdfast",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := needDir(dir); err != nil {
@@ -36,9 +37,9 @@ func nodeCertificate(a *app) *cobra.Command {
 				})
 				return nil
 			}
-			a.printf("node %s of operator %s has certificate %d, good until %s\n", p2p.PeerID(cert.Node), cert.Name, cert.Serial, expires.Format(time.DateOnly))
+			a.printf("node %s of operator %s has certificate %d, valid until %s\n", p2p.PeerID(cert.Node), cert.Name, cert.Serial, expires.Format(time.DateOnly))
 			if live {
-				a.printf("the node shows it to the others already\n")
+				a.printf("the running node already uses it\n")
 			} else {
 				a.say("next: holdfast node run --dir %s", dir)
 			}

@@ -13,8 +13,9 @@ import (
 func nodeDoctor(a *app) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
-		Use: "doctor --dir DIR", Short: "examine a node: clock, disk, limits, ports, certificate, and the way in", Args: exactly(0),
-		Long:    "Looks at what usually goes wrong, and says what to do. If the node runs, up to three other\nnodes are asked to dial it. It ends with 0 if nothing keeps the node from doing its part, and\nwith 1 otherwise.",
+		Use: "doctor --dir DIR", Short: "check a node's clock, disk, limits, ports, certificate and reachability", Args: exactly(0),
+		Long: "Checks for common problems and suggests a fix for each. If the node is running, up to three\n" +
+			"other nodes try to connect to it. Exits with 0 if the node can work, and with 1 otherwise.",
 		Example: "  holdfast node doctor --dir /srv/holdfast",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := needDir(dir); err != nil {
@@ -40,7 +41,7 @@ func examineNode(ctx context.Context, dir string) ([]node.Finding, error) {
 	return found, err
 }
 
-var errUnwell = errors.New("something keeps the node from doing its part")
+var errUnwell = errors.New("the node has a problem that keeps it from working")
 
 func (a *app) printFindings(found []node.Finding) error {
 	worst := node.Worst(found)
@@ -58,11 +59,11 @@ func (a *app) printFindings(found []node.Finding) error {
 	}
 	switch worst {
 	case node.Bad:
-		return withHint(errUnwell, exitFailed, "see what is bad above")
+		return withHint(errUnwell, exitFailed, "fix the checks marked bad above, then run holdfast node doctor again")
 	case node.Dubious:
-		a.say("the node can do its part; see the warnings")
+		a.say("the node can work; see the warnings above")
 	default:
-		a.say("the node is well; nothing to do")
+		a.say("the node is healthy; nothing to do")
 	}
 	return nil
 }

@@ -17,8 +17,13 @@ func nodeDrain(a *app) *cobra.Command {
 	var dir, verify string
 	var cancel, noWait bool
 	c := &cobra.Command{
-		Use: "drain --dir DIR", Short: "have a node give away all that it holds", Args: exactly(0),
-		Long:    "The node takes nothing new, goes on serving, and the others move to themselves what it holds.\nIt ends when a quorum of the members of each vault have signed that nothing is left, with a\nreceipt in the node's folder: then the disk can be wiped. Interrupted, the draining goes on;\n--cancel takes it back at any time. What the node votes for does not move: see the end.",
+		Use: "drain --dir DIR", Short: "move all of a node's shards to other nodes", Args: exactly(0),
+		Long: "The node accepts no new shards and keeps serving while other nodes copy its shards. The drain is\n" +
+			"complete when a quorum of each vault's members has signed that nothing is left. A receipt is\n" +
+			"then written to the node's folder. The drain continues if this command is interrupted; --cancel\n" +
+			"stops it at any time.\n\n" +
+			"A drain does not move the node's votes. The last line of the output says whether the node can be\n" +
+			"stopped and wiped, or must first be replaced as a member.",
 		Example: "  holdfast node drain --dir /srv/holdfast\n  holdfast node drain --dir /srv/holdfast --cancel\n  holdfast node drain --verify drain-20261128T075600Z.json",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if verify != "" {
@@ -37,9 +42,9 @@ func nodeDrain(a *app) *cobra.Command {
 		},
 	}
 	dirFlag(c, &dir)
-	c.Flags().BoolVar(&cancel, "cancel", false, "serve again, with what is still here")
-	c.Flags().BoolVar(&noWait, "no-wait", false, "return as soon as the node has begun")
-	c.Flags().StringVar(&verify, "verify", "", "verify the receipt of a drain, without a network")
+	c.Flags().BoolVar(&cancel, "cancel", false, "cancel the drain, and accept new shards again")
+	c.Flags().BoolVar(&noWait, "no-wait", false, "return as soon as the drain has started")
+	c.Flags().StringVar(&verify, "verify", "", "verify this drain receipt, offline")
 	return c
 }
 
@@ -53,9 +58,9 @@ func (a *app) cancelDrain(ctx context.Context, dir string) error {
 		return nil
 	}
 	if live {
-		a.printf("the node serves again, with what is still here\n")
+		a.printf("the drain is cancelled; the node accepts new shards again\n")
 	} else {
-		a.printf("the draining is taken back; the node does not run, or has not answered\n")
+		a.printf("the drain is cancelled; the node is not running, or has not answered\n")
 	}
 	return nil
 }
@@ -75,13 +80,13 @@ func (a *app) followDrain(ctx context.Context, dir string, noWait bool) error {
 		s, err := node.Ask(ctx, dir)
 		switch {
 		case errors.Is(err, node.ErrNotRunning):
-			return withHint(err, exitFailed, "it begins when the node runs: holdfast node run; --cancel takes it back")
+			return withHint(err, exitFailed, "the drain starts when the node runs: holdfast node run; to cancel it, use --cancel")
 		case err != nil && ctx.Err() == nil && !errors.Is(err, node.ErrSilent):
 			return err
 		case err == nil && s.Drain != nil && (s.Drain.Done || noWait):
 			return a.printDrained(dir, *s.Drain)
 		case err == nil && s.State == node.StatePaused:
-			last = a.sayOnce(last, "the volume is not there, and the draining goes on when it is: "+s.Reason)
+			last = a.sayOnce(last, "the volume is unavailable, and the drain continues when it is back: "+s.Reason)
 		case err == nil && s.Drain != nil:
 			text := a.printDraining(last, *s.Drain)
 			switch {
@@ -94,9 +99,9 @@ func (a *app) followDrain(ctx context.Context, dir string, noWait bool) error {
 		}
 		select {
 		case <-ctx.Done():
-			return withHint(ctx.Err(), exitInterrupted, "the draining goes on; the same command follows it, and --cancel takes it back")
+			return withHint(ctx.Err(), exitInterrupted, "the drain continues; run the same command to follow it, or add --cancel to stop it")
 		case <-stuck:
-			a.say("nothing has left for a minute: there may be no operator who could take it; then another one has to join, or the vault's owner replaces this one: holdfast vault change")
+			a.say("no shard has moved for a minute; if no other operator can take the shards, a new one must join, or the vault's owner must replace this one: holdfast vault change")
 		case <-tick.C:
 		}
 	}
@@ -136,13 +141,13 @@ func (a *app) printDrained(dir string, d drain.Status) error {
 		return a.emitStruct("node_drain", d)
 	}
 	if !d.Done {
-		a.printf("the node drains: %d shards are left here, %s\n", d.Shards, formatSize(d.Bytes))
-		a.say("see holdfast node status; --cancel takes it back")
+		a.printf("the node is draining: %d shards are left here, %s\n", d.Shards, formatSize(d.Bytes))
+		a.say("follow it with holdfast node status; --cancel stops it")
 		return nil
 	}
-	a.printf("drained: nothing that counts is left here; receipt %s\n", d.Receipt)
+	a.printf("drained: no needed shard is left here; receipt %s\n", d.Receipt)
 	if d.Voting > 0 {
-		a.printf("the node still votes in %s: their owners replace it with holdfast vault change, until then keep it running\n", plural(int(d.Voting), "vault"))
+		a.printf("the node still votes in %s: keep it running until each owner has replaced it with holdfast vault change\n", plural(int(d.Voting), "vault"))
 	} else {
 		a.printf("safe to stop and to wipe\n")
 	}
@@ -166,7 +171,7 @@ func (a *app) verifyDrain(path string) error {
 		a.printf("node %s says that it held nothing of any vault on %s\n", r.Node, r.Time.Format(time.RFC3339))
 		return nil
 	}
-	a.printf("node %s held nothing on %s, say a quorum of the members of each of %s\n", r.Node, r.Time.Format(time.RFC3339), plural(len(r.Vaults), "vault"))
+	a.printf("node %s held nothing on %s, confirmed by a quorum of the members of each of %s\n", r.Node, r.Time.Format(time.RFC3339), plural(len(r.Vaults), "vault"))
 	for _, v := range r.Vaults {
 		a.printf("vault %s\n", v.Vault)
 	}

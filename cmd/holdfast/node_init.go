@@ -23,12 +23,12 @@ type nodeFlags struct {
 func (n *nodeFlags) add(c *cobra.Command) {
 	f := c.Flags()
 	dirFlag(c, &n.dir)
-	f.StringVar(&n.capacity, "capacity", "", "how much disk to offer, as 500GB")
-	f.StringVar(&n.config.Zone, "zone", "default", "what fails together: a rack, a room, a provider")
+	f.StringVar(&n.capacity, "capacity", "", "disk space to offer, such as 500GB")
+	f.StringVar(&n.config.Zone, "zone", "default", "name for the nodes that can fail together: a rack, a site, a provider")
 	f.StringSliceVar(&n.config.Listen, "listen", []string{"/ip4/127.0.0.1/tcp/0"}, "multiaddr to listen on")
-	f.StringSliceVar(&n.config.Announce, "announce", nil, "multiaddr that others are told, if it is another than those listened on")
-	f.StringVar(&n.router, "router", "", "who passes the port on from outside: auto (the router is found, and asked by UPnP and NAT-PMP), its address, or off; default auto, and off in networks named test-* and for nodes that listen on loopback")
-	f.StringSliceVar(&n.config.Bootstrap, "bootstrap", nil, "multiaddr of a node of the network, or a file with one a line; none for the first node")
+	f.StringSliceVar(&n.config.Announce, "announce", nil, "public address (multiaddr) of the node, if it differs from --listen")
+	f.StringVar(&n.router, "router", "", "router to ask for port forwarding by UPnP or NAT-PMP: auto, its address, or off (default: auto; off with --announce, on loopback, and in networks named test-*)")
+	f.StringSliceVar(&n.config.Bootstrap, "bootstrap", nil, "address of another node (multiaddr), or a file with one address per line; omit for the first node")
 	f.StringVar(&n.config.Network, "network", "", "name of the network")
 	f.StringVar(&n.config.Admin, "admin", settings.DefaultAdmin, "loopback address for status and metrics")
 }
@@ -68,7 +68,7 @@ func nodeInit(a *app) *cobra.Command {
 	var n nodeFlags
 	var operator string
 	c := &cobra.Command{
-		Use: "init", Short: "make a node in an empty folder", Args: exactly(0),
+		Use: "init", Short: "create a node in an empty folder", Args: exactly(0),
 		Example: "  holdfast node init --dir /srv/holdfast --operator operator.key --capacity 500GB \\\n    --zone rack-1 --listen /ip4/0.0.0.0/tcp/4710 --bootstrap ADDR --network NAME",
 		RunE: func(*cobra.Command, []string) error {
 			if err := needDir(n.dir); err != nil {
@@ -84,7 +84,7 @@ func nodeInit(a *app) *cobra.Command {
 		},
 	}
 	n.add(c)
-	c.Flags().StringVar(&operator, "operator", "", "the operator's key file; with the key kept offline: holdfast node request")
+	c.Flags().StringVar(&operator, "operator", "", "the operator's key file; if the key is kept offline, use holdfast node request")
 	return c
 }
 
@@ -107,7 +107,7 @@ func (a *app) initNode(dir, operator string, config settings.Config) error {
 	}
 	a.printf("node %s of operator %s in network %s, offering %s\n", id, name, cert.Network, formatSize(config.Capacity))
 	if config.Router != "" {
-		a.say("the node asks the router to pass its port on, by UPnP or NAT-PMP; where that is not possible, forward the port of %s to this machine yourself", strings.Join(config.Listen, ", "))
+		a.say("the node asks the router to forward its port, by UPnP or NAT-PMP; if that fails, forward the port of %s to this machine yourself", strings.Join(config.Listen, ", "))
 	}
 	a.say("next: holdfast node run --dir %s; then holdfast node status says whether others can dial the node", dir)
 	return nil

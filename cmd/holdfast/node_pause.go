@@ -14,7 +14,9 @@ func nodePause(a *app) *cobra.Command {
 	var dir, until, reason string
 	c := &cobra.Command{
 		Use: "pause --dir DIR --until TIME", Short: "announce that a node will be down for a while", Args: exactly(0),
-		Long:    "Tells the other nodes that this one may be down until a time, at most 7 days ahead: nobody\nrepairs meanwhile what it holds, unless a backup depends on it, and nothing new goes to it.\nThe node goes on as long as it runs. holdfast node resume takes it back.",
+		Long: "Tells the other nodes that this node may be down until TIME, at most 7 days ahead. Until then it\n" +
+			"receives no new shards, and its shards are not rebuilt elsewhere unless a backup depends on\n" +
+			"them. The node keeps serving while it runs. holdfast node resume ends the pause.",
 		Example: "  holdfast node pause --dir /srv/holdfast --until 2026-12-10 --reason holiday\n  holdfast node pause --dir /srv/holdfast --until 6h",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := needDir(dir); err != nil {
@@ -37,13 +39,13 @@ func nodePause(a *app) *cobra.Command {
 				return nil
 			}
 			a.printf("the node is announced as away until %s\n", end.Format(time.RFC3339))
-			a.sayLive(live, "stop it when you like; holdfast node can-stop says whether others are missing just now")
+			a.sayLive(live, "you can stop it now; holdfast node can-stop checks first whether other nodes are down")
 			return nil
 		},
 	}
 	dirFlag(c, &dir)
-	c.Flags().StringVar(&until, "until", "", "when it is back, as 2026-12-10, 2026-12-10T18:00:00Z or 6h")
-	c.Flags().StringVar(&reason, "reason", "", "why, for people")
+	c.Flags().StringVar(&until, "until", "", "end of the pause, such as 2026-12-10, 2026-12-10T18:00:00Z or 6h")
+	c.Flags().StringVar(&reason, "reason", "", "reason to announce with the pause")
 	return c
 }
 
@@ -53,7 +55,7 @@ func (a *app) sayLive(live bool, next string) {
 		a.say("%s", next)
 		return
 	}
-	a.say("the node does not run, or has not answered: it is announced when it does")
+	a.say("the node is not running, or has not answered; it announces the change when it runs")
 }
 
 // backFromPause is node resume without a new volume.

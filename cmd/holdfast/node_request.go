@@ -14,8 +14,12 @@ func nodeRequest(a *app) *cobra.Command {
 	var out string
 	var newVolume bool
 	c := &cobra.Command{
-		Use: "request --dir DIR --out FILE", Short: "ask the operator, whose key is kept offline, for a certificate", Args: exactly(0),
-		Long:    "Writes a file that is no secret. The operator answers it with another, on the machine that has\nhis key: holdfast operator certify. With --capacity and --network it first makes a node in an\nempty folder. Without them it asks for the next certificate of the node that is there, which\ngoes on running. With --new-volume it gives a node, whose volume is lost for good, an empty one.",
+		Use: "request --dir DIR --out FILE", Short: "write a certificate request for an operator key that is kept offline", Args: exactly(0),
+		Long: "Writes a request file, which is not secret. The operator signs it on the machine that has the\n" +
+			"key, with holdfast operator certify. With --capacity and --network, the command first creates a\n" +
+			"node in an empty folder. Without them, it requests the next certificate for the existing node,\n" +
+			"which can keep running. With --new-volume, it replaces a permanently lost volume with an empty\n" +
+			"one.",
 		Example: "  holdfast node request --dir /srv/holdfast --capacity 500GB --zone rack-1 \\\n    --listen /ip4/0.0.0.0/tcp/4710 --bootstrap ADDR --network NAME --out node.req\n  holdfast node request --dir /srv/holdfast --out node.req",
 		RunE: func(*cobra.Command, []string) error {
 			if err := needDir(n.dir); err != nil {
@@ -32,7 +36,7 @@ func nodeRequest(a *app) *cobra.Command {
 	}
 	n.add(c)
 	c.Flags().StringVar(&out, "out", "", "where to write the request")
-	c.Flags().BoolVar(&newVolume, "new-volume", false, "the old volume is lost for good")
+	c.Flags().BoolVar(&newVolume, "new-volume", false, "replace a permanently lost volume with an empty one")
 	return c
 }
 
@@ -41,7 +45,7 @@ func (a *app) prepareNode(n *nodeFlags, newVolume bool) error {
 	isNew := n.capacity != "" || n.config.Network != ""
 	switch {
 	case isNew && newVolume:
-		return usagef("--new-volume is for a node that is there")
+		return usagef("--new-volume is for an existing node; leave out --capacity and --network")
 	case newVolume:
 		return identity.PrepareVolume(n.dir, time.Now)
 	case !isNew:
@@ -71,6 +75,6 @@ func (a *app) requestCertificate(dir, out string) error {
 		return nil
 	}
 	a.printf("node %s asks for certificate %d in network %s, zone %s\n", p2p.PeerID(r.Node), r.Serial+1, r.Network, r.Zone)
-	a.say("take %s to the operator's key: holdfast operator certify %s --key FILE --out node.cert", out, out)
+	a.say("take %s to the machine with the operator's key: holdfast operator certify %s --key FILE --out node.cert", out, out)
 	return nil
 }

@@ -14,7 +14,10 @@ func nodeResume(a *app) *cobra.Command {
 	var newVolume bool
 	c := &cobra.Command{
 		Use: "resume --dir DIR [--new-volume --operator FILE]", Short: "end a pause, or give a node a new, empty volume in place of a lost one", Args: exactly(0),
-		Long:    "Without --new-volume it takes back what holdfast node pause has announced.\n\nA volume that is back is found by the node itself. One that is lost for good is replaced by\nan empty one with a new vote key: whoever lost a ledger must not vote again under the key\nthat signed it. The node must not be running.",
+		Long: "Without --new-volume, ends the pause announced by holdfast node pause.\n\n" +
+			"The node detects a remounted volume by itself. --new-volume replaces a permanently lost volume\n" +
+			"with an empty one and creates a new vote key, because a node that has lost its ledger must not\n" +
+			"vote with the old key again. Stop the node first.",
 		Example: "  holdfast node resume --dir /srv/holdfast\n  holdfast node resume --dir /srv/holdfast --new-volume --operator operator.key",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := needDir(dir); err != nil {
@@ -24,7 +27,7 @@ func nodeResume(a *app) *cobra.Command {
 				return a.backFromPause(c.Context(), dir)
 			}
 			if !newVolume || operator == "" {
-				return usagef("--new-volume and --operator belong together; with the key kept offline: holdfast node request --new-volume")
+				return usagef("--new-volume and --operator must be given together; if the key is kept offline: holdfast node request --new-volume")
 			}
 			key, name, err := a.operatorKey(operator)
 			if err != nil {
@@ -44,7 +47,7 @@ func nodeResume(a *app) *cobra.Command {
 		},
 	}
 	dirFlag(c, &dir)
-	c.Flags().BoolVar(&newVolume, "new-volume", false, "the old volume is lost for good")
+	c.Flags().BoolVar(&newVolume, "new-volume", false, "replace a permanently lost volume with an empty one")
 	c.Flags().StringVar(&operator, "operator", "", "the operator's key file")
 	return c
 }

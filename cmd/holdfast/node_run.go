@@ -15,8 +15,10 @@ func nodeRun(a *app) *cobra.Command {
 	var dir, level string
 	var withStdin bool
 	c := &cobra.Command{
-		Use: "run --dir DIR", Short: "run a node until it is told to stop", Args: exactly(0),
-		Long:    "Runs the node in the foreground; its log goes to standard error. If its volume is not there\n(not mounted, say), the node is paused: it takes nothing, writes nothing elsewhere, and goes\non by itself when the volume is back.",
+		Use: "run --dir DIR", Short: "run a node in the foreground", Args: exactly(0),
+		Long: "Runs the node in the foreground and logs to standard error. If its volume is unavailable (for\n" +
+			"example, not mounted), the node pauses: it accepts no shards, writes nothing elsewhere, and\n" +
+			"resumes when the volume is back.",
 		Example: "  holdfast node run --dir /srv/holdfast",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := needDir(dir); err != nil {
@@ -42,7 +44,7 @@ func nodeRun(a *app) *cobra.Command {
 	}
 	dirFlag(c, &dir)
 	c.Flags().StringVar(&level, "log-level", "info", "debug, info, warn or error")
-	c.Flags().BoolVar(&withStdin, "exit-with-stdin", false, "stop when standard input is closed: a supervisor that dies takes the node with it")
+	c.Flags().BoolVar(&withStdin, "exit-with-stdin", false, "stop when standard input is closed, so that the node exits with its supervisor")
 	return c
 }
 
@@ -50,7 +52,7 @@ func nodeRun(a *app) *cobra.Command {
 func (a *app) logger(level string) (*slog.Logger, error) {
 	var l slog.Level
 	if err := l.UnmarshalText([]byte(level)); err != nil {
-		return nil, usagef("--log-level: %q is none of debug, info, warn, error", level)
+		return nil, usagef("--log-level: %q is not one of debug, info, warn, error", level)
 	}
 	return visible.NewLog(a.err, !terminal(a.err), l), nil
 }

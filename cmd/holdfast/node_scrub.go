@@ -26,13 +26,13 @@ func nodeScrub(a *app) *cobra.Command {
 			}
 			a.printScrub(s)
 			if now {
-				a.say("it goes on while the node serves; holdfast node scrub --dir %s says how far it is", dir)
+				a.say("the scrub runs in the background; holdfast node scrub --dir %s shows its progress", dir)
 			}
 			return nil
 		},
 	}
 	dirFlag(c, &dir)
-	c.Flags().BoolVar(&now, "now", false, "begin to read everything now")
+	c.Flags().BoolVar(&now, "now", false, "start verifying all shards now")
 	return c
 }
 

@@ -41,7 +41,7 @@ func (a *app) printScrub(s volume.ScrubStatus) {
 	case s.Running:
 		a.printf("scrub    %.0f %% since %s, %d shards, %d bad, %d not read\n", 100*s.Progress, s.Started.Format(time.DateOnly), s.Shards, s.Bad, s.Skipped)
 	case s.Finished.IsZero():
-		a.printf("scrub    the volumes have not been read through yet\n")
+		a.printf("scrub    no pass has finished yet\n")
 	default:
 		a.printf("scrub    everything read by %s: %d shards, %s, %d bad, %d not read\n", s.Finished.Format(time.DateOnly), s.Shards, formatSize(s.Bytes), s.Bad, s.Skipped)
 	}

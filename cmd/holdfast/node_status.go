@@ -54,10 +54,10 @@ func (a *app) printNode(dir string, s node.Status) {
 	}
 	a.printStanding(s)
 	if s.Doubt != "" {
-		a.printf("%s: until it is set right this node consents to no deletion and erases nothing\n", s.Doubt)
+		a.printf("%s: until it is corrected, this node approves no deletion and erases nothing\n", s.Doubt)
 	}
 	if s.ClockBad {
-		a.printf("the clock is %s from that of the other nodes: set it right\n", formatSpan(time.Duration(math.Abs(s.Skew)*float64(time.Second))))
+		a.printf("the clock is %s from that of the other nodes: correct it\n", formatSpan(time.Duration(math.Abs(s.Skew)*float64(time.Second))))
 	}
 	for _, one := range s.Alerts {
 		a.printf("%s: %s: %s\n", one.Severity, one.Category, one.Text)
@@ -84,7 +84,7 @@ func next(s node.Status) string {
 		return "whether others can dial it is not known yet"
 	}
 	if n := s.Unrecoverable(); n > 0 {
-		return plural(int(n), "segment") + " of its vaults cannot be rebuilt from the nodes that serve: other operators have to bring theirs back"
+		return plural(int(n), "segment") + " of its vaults cannot be rebuilt from the nodes that are up: other operators must bring their nodes back"
 	}
 	return "nothing to do"
 }

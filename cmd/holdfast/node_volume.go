@@ -16,13 +16,19 @@ import (
 func nodeVolume(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "volume", Short: "add, resize, empty and remove the disks of a node",
-		Long:    "A node keeps shards on several disks, each with a marker. The volume \"main\" is the one in the node's folder and has the\nledgers as well; the others hold shards alone, and each can be away without hurting the rest. The verbs work while the node\nruns, and while it does not.",
+		Long: "A node can store shards on several disks, called volumes, each identified by a marker. The\n" +
+			"volume \"main\" is in the node's folder and also holds the ledgers. The others hold only shards,\n" +
+			"and each can be unavailable without affecting the rest. These commands work whether or not the\n" +
+			"node is running.",
 		Example: "  holdfast node volume add /mnt/disk2 --dir /srv/holdfast --size 4TB\n  holdfast node volume list --dir /srv/holdfast\n  holdfast node volume drain disk2 --dir /srv/holdfast\n  holdfast node volume remove disk2 --dir /srv/holdfast",
 	}
 	c.AddCommand(
 		volumeAdd(a), volumeList(a), volumeResize(a),
-		volumeVerb(a, settings.VolumeDrain, "move what is on a volume to the others", "Takes nothing new from now on, and moves its shards to the other volumes, each verified there before it is removed here. It\ngoes on after a restart. When the list says \"drained\" the volume can be removed; resume takes the drain back."),
-		volumeVerb(a, settings.VolumePause, "close a volume, so that its disk can be taken out", "While it is paused the node says of its shards neither that they are there nor that they are not."),
+		volumeVerb(a, settings.VolumeDrain, "move a volume's shards to the other volumes", "The volume accepts no new shards, and its shards move to the other volumes. Each is verified\n"+
+			"there before it is removed here. The drain continues after a restart. When\n"+
+			"holdfast node volume list shows \"drained\", the volume can be removed.\n"+
+			"holdfast node volume resume cancels the drain."),
+		volumeVerb(a, settings.VolumePause, "close a volume, so that its disk can be taken out", "While a volume is paused, the node reports its shards as neither present nor missing."),
 		volumeVerb(a, settings.VolumeResume, "end a pause or a drain", ""),
 		volumeRemove(a),
 	)
@@ -32,8 +38,9 @@ func nodeVolume(a *app) *cobra.Command {
 func volumeAdd(a *app) *cobra.Command {
 	var dir, name, size string
 	c := &cobra.Command{
-		Use: "add PATH --dir DIR --size SIZE", Short: "offer another disk", Args: exactly(1),
-		Long:    "Makes an empty volume at PATH, which should be the mount point of a disk of its own. A volume of this node that is there\nalready is taken as it is.",
+		Use: "add PATH --dir DIR --size SIZE", Short: "add a disk to a node", Args: exactly(1),
+		Long: "Creates an empty volume at PATH, which should be the mount point of a separate disk. If PATH\n" +
+			"already holds a volume of this node, it is added with its content.",
 		Example: "  holdfast node volume add /mnt/disk2 --dir /srv/holdfast --size 4TB",
 		RunE: func(c *cobra.Command, args []string) error {
 			if size == "" {
@@ -54,16 +61,17 @@ func volumeAdd(a *app) *cobra.Command {
 		},
 	}
 	dirFlag(c, &dir)
-	c.Flags().StringVar(&name, "name", "", "of the volume: a-z, 0-9 and -; the last part of PATH if it is not given")
-	c.Flags().StringVar(&size, "size", "", "how much of the disk to offer, as 4TB")
+	c.Flags().StringVar(&name, "name", "", "name of the volume, from a-z, 0-9 and - (default: the last part of PATH)")
+	c.Flags().StringVar(&size, "size", "", "disk space to offer, such as 4TB")
 	return c
 }
 
 func volumeResize(a *app) *cobra.Command {
 	var dir, size string
 	c := &cobra.Command{
-		Use: "resize NAME --dir DIR --size SIZE", Short: "offer more or less of a disk", Args: exactly(1),
-		Long:    "Holds at once. What is there stays, if it is more: nothing new comes until it is less.",
+		Use: "resize NAME --dir DIR --size SIZE", Short: "change how much space a volume offers", Args: exactly(1),
+		Long: "Takes effect at once. If the volume holds more than the new size, its shards stay, and it\n" +
+			"accepts no new ones until it is below that size.",
 		Example: "  holdfast node volume resize main --dir /srv/holdfast --size 500GB",
 		RunE: func(c *cobra.Command, args []string) error {
 			if size == "" {
@@ -77,7 +85,7 @@ func volumeResize(a *app) *cobra.Command {
 		},
 	}
 	dirFlag(c, &dir)
-	c.Flags().StringVar(&size, "size", "", "how much of the disk to offer, as 4TB")
+	c.Flags().StringVar(&size, "size", "", "disk space to offer, such as 4TB")
 	return c
 }
 
@@ -98,15 +106,17 @@ func volumeRemove(a *app) *cobra.Command {
 	var dir string
 	var lost bool
 	c := &cobra.Command{
-		Use: "remove NAME --dir DIR", Short: "end the use of a volume that is drained, or lost", Args: exactly(1),
-		Long:    "A volume that still has shards is not removed: drain it first. With --lost, one whose disk is gone for good: the node then\nsays that its shards are missing, and the network makes them again. Nothing on the disk is changed.",
+		Use: "remove NAME --dir DIR", Short: "remove a drained or lost volume", Args: exactly(1),
+		Long: "A volume that still has shards must be drained first. Use --lost if its disk is permanently\n" +
+			"gone: the node then reports those shards as missing, and the network rebuilds them. Nothing on\n" +
+			"the disk is changed.",
 		Example: "  holdfast node volume remove disk2 --dir /srv/holdfast",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.changeVolume(c.Context(), dir, settings.VolumeChange{Do: settings.VolumeRemove, Name: args[0], Lost: lost})
 		},
 	}
 	dirFlag(c, &dir)
-	c.Flags().BoolVar(&lost, "lost", false, "the disk is gone for good, with what was on it")
+	c.Flags().BoolVar(&lost, "lost", false, "the disk and its shards are permanently lost")
 	return c
 }
 
@@ -122,7 +132,7 @@ func volumeList(a *app) *cobra.Command {
 			s, err := node.Ask(c.Context(), dir)
 			if errors.Is(err, node.ErrNotRunning) {
 				s.Volumes, err = volume.Configured(dir)
-				a.say("the node does not run: this is what node.toml says")
+				a.say("the node is not running: showing the volumes in node.toml")
 			}
 			if err != nil {
 				return err
@@ -172,9 +182,9 @@ func parseOffer(size string) (int64, error) {
 	case err != nil:
 		return 0, err
 	case n < settings.MinCapacity:
-		return 0, usagef("--size: %s is too little; %s is the least", size, formatSize(settings.MinCapacity))
+		return 0, usagef("--size: %s is too small; the minimum is %s", size, formatSize(settings.MinCapacity))
 	case n > settings.MaxCapacity:
-		return 0, usagef("--size: %s is too much; %s is the most", size, formatSize(settings.MaxCapacity))
+		return 0, usagef("--size: %s is too large; the maximum is %s", size, formatSize(settings.MaxCapacity))
 	}
 	return n, nil
 }

@@ -12,7 +12,7 @@ import (
 
 func operatorCommand(a *app) *cobra.Command {
 	c := &cobra.Command{
-		Use: "operator", Short: "be an operator: the person or organisation that runs nodes",
+		Use: "operator", Short: "manage an operator's key, node certificates and grants",
 		GroupID: groupOperator, Example: "  holdfast operator init --key operator.key --name example-org",
 	}
 	c.AddCommand(operatorInit(a), operatorCertify(a), operatorGrant(a))
@@ -22,8 +22,9 @@ func operatorCommand(a *app) *cobra.Command {
 func operatorInit(a *app) *cobra.Command {
 	var file, name string
 	c := &cobra.Command{
-		Use: "init --key FILE --name NAME", Short: "make an operator's key",
-		Long:    "Makes the key that certifies your nodes. It can be kept offline: holdfast node request and\nholdfast operator certify carry what it signs to and fro.",
+		Use: "init --key FILE --name NAME", Short: "create an operator key",
+		Long: "Creates the key that certifies your nodes. It can be kept offline: holdfast node request and\n" +
+			"holdfast operator certify then exchange files between the two machines.",
 		Example: "  holdfast operator init --key operator.key --name example-org",
 		Args:    exactly(0),
 		RunE: func(*cobra.Command, []string) error {
@@ -48,6 +49,6 @@ func operatorInit(a *app) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&file, "key", "", "where to write the key")
-	c.Flags().StringVar(&name, "name", "", "what merchants see")
+	c.Flags().StringVar(&name, "name", "", "operator name shown to merchants")
 	return c
 }

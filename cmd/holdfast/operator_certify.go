@@ -20,7 +20,10 @@ func operatorCertify(a *app) *cobra.Command {
 	var f certifyFlags
 	c := &cobra.Command{
 		Use: "certify [REQUEST] --key FILE (--out FILE | --dir DIR)", Short: "certify a node, or renew its certificate", Args: between(0, 1),
-		Long:    "Answers the request of a node with its next certificate, on any machine: the operator's key\nneed never be on the node's. Compare the node that is shown with what that machine says.\nWith --dir it renews the certificate of a node in a folder here, which must not be running.",
+		Long: "Signs a node's request and writes its next certificate. This works on any machine, so the\n" +
+			"operator's key never has to be on the node. Compare the node ID shown with the one that\n" +
+			"holdfast node request printed. With --dir, renews the certificate of a stopped node on this\n" +
+			"machine.",
 		Example: "  holdfast operator certify node.req --key operator.key --zone rack-1 --out node.cert\n  holdfast operator certify --key operator.key --dir /srv/holdfast",
 		RunE: func(_ *cobra.Command, args []string) error {
 			switch {
@@ -35,8 +38,8 @@ func operatorCertify(a *app) *cobra.Command {
 	c.Flags().StringVar(&f.key, "key", "", "the operator's key file")
 	c.Flags().StringVar(&f.dir, "dir", "", "the folder of a node on this machine")
 	c.Flags().StringVar(&f.out, "out", "", "where to write the certificate")
-	c.Flags().StringVar(&f.zone, "zone", "", "what fails together with the node; as the request proposes if it is not given")
-	c.Flags().StringVar(&f.life, "for", "", "how long the certificate is good for, as 90d; a year if it is not given")
+	c.Flags().StringVar(&f.zone, "zone", "", "the node's zone: a rack, a site, a provider (default: the zone in the request)")
+	c.Flags().StringVar(&f.life, "for", "", "validity of the certificate, such as 90d (default: one year)")
 	return c
 }
 
@@ -72,7 +75,7 @@ func (a *app) certifyRequest(f certifyFlags, path string) error {
 	}
 	a.certified(cert, map[string]any{"file": f.out})
 	if f.zone == "" {
-		a.say("zone %s is what the node proposes; --zone certifies another", cert.Zone)
+		a.say("zone %s comes from the node's request; use --zone to certify another", cert.Zone)
 	}
 	a.say("next, on the node's machine: holdfast node certificate %s --dir DIR", f.out)
 	return nil
@@ -101,6 +104,6 @@ func (a *app) certified(cert ledger.NodeCertificate, fields map[string]any) {
 		a.emit(fields)
 		return
 	}
-	a.printf("node %s has certificate %d, good until %s\n", p2p.PeerID(cert.Node), cert.Serial, expires.Format(time.DateOnly))
+	a.printf("node %s has certificate %d, valid until %s\n", p2p.PeerID(cert.Node), cert.Serial, expires.Format(time.DateOnly))
 	a.printf("operator %s   network %s   zone %s\n", cert.Name, cert.Network, cert.Zone)
 }

@@ -14,8 +14,10 @@ import (
 func operatorGrant(a *app) *cobra.Command {
 	var key, quota, until, out string
 	c := &cobra.Command{
-		Use: "grant VAULT --quota SIZE --key FILE --out FILE", Short: "give a vault room on all of your nodes", Args: exactly(1),
-		Long:    "Signs a grant: each of the operator's nodes takes shards of the vault, up to a quota. Put the\nfile on each node: holdfast node allow --grant FILE. A later grant for the same vault replaces it.",
+		Use: "grant VAULT --quota SIZE --key FILE --out FILE", Short: "give a vault space on all of your nodes", Args: exactly(1),
+		Long: "Signs a grant that lets each of the operator's nodes store shards of the vault, up to a quota.\n" +
+			"Install the file on each node with holdfast node allow --grant FILE. A later grant for the same\n" +
+			"vault replaces it.",
 		Example: "  holdfast operator grant VAULT --quota 500GB --key operator.key --out vault.grant",
 		RunE: func(_ *cobra.Command, args []string) error {
 			if key == "" || quota == "" || out == "" {
@@ -42,8 +44,8 @@ func operatorGrant(a *app) *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&key, "key", "", "the operator's key file")
-	f.StringVar(&quota, "quota", "", "how many bytes each node takes, as 500GB; 0 for no limit")
-	f.StringVar(&until, "until", "", "when it ends, as 2027-12-31 or 90d; it has no end if it is not given")
+	f.StringVar(&quota, "quota", "", "space that the vault may use on each node, such as 500GB; 0 for no limit")
+	f.StringVar(&until, "until", "", "end date or duration, such as 2027-12-31 or 90d (default: no end)")
 	f.StringVar(&out, "out", "", "where to write the grant")
 	return c
 }
@@ -77,7 +79,7 @@ func (a *app) grantVault(g ledger.VaultGrant, key, out string) error {
 func vaultArg(s string) (ident.CID, error) {
 	vault, err := ident.ParseCID(typed.Plain(s))
 	if err != nil {
-		return vault, usagef("not a vault's ID: %.80q (holdfast vault show prints it)", s)
+		return vault, usagef("not a vault ID: %.80q (holdfast vault show prints it)", s)
 	}
 	return vault, nil
 }

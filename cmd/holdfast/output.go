@@ -35,7 +35,7 @@ func (a *app) wrote(err error) {
 	}
 }
 
-var errCut = errors.New("the results are not whole: there is no room for standard output")
+var errCut = errors.New("the output is incomplete: no disk space is left for standard output")
 
 // written is the end of a command whose results somebody works with. Hint says how to get them.
 func (a *app) written(end error, hint string) error {

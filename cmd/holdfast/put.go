@@ -22,8 +22,10 @@ func putCommand(a *app) *cobra.Command {
 	var allowEmpty bool
 	c := &cobra.Command{
 		Use: "put FILE...|-", Short: "store objects and print their CIDs", GroupID: groupMerchant, Args: between(1, snapshot.MaxObjects),
-		Long: "Stores a file, or standard input, and prints the CID of its plaintext (v1, raw, BLAKE3). The CID\nis kept under the seal: no node learns it. Several files are stored together, in one snapshot, which\n" +
-			"is much faster than one by one; each line of the output is a CID, two spaces and the file.",
+		Long: "Stores a file, or standard input, and prints the content ID (CID) of its plaintext (v1, raw,\n" +
+			"BLAKE3). The CID is stored encrypted, so no node learns it. Several files go into one snapshot,\n" +
+			"which is much faster than storing them one by one; each output line is then a CID, two spaces\n" +
+			"and the file name.",
 		Example: "  holdfast put contract.pdf\n  holdfast put invoices/*.pdf > cids.txt\n  tar c dir | holdfast put -",
 		RunE: func(c *cobra.Command, args []string) error {
 			if len(args) > 1 {
@@ -38,7 +40,7 @@ func putCommand(a *app) *cobra.Command {
 		},
 	}
 	a.lineFlags(c)
-	c.Flags().BoolVar(&allowEmpty, "allow-empty", false, "store standard input also if it is empty; an empty FILE always is")
+	c.Flags().BoolVar(&allowEmpty, "allow-empty", false, "accept empty standard input; an empty FILE is always accepted")
 	return c
 }
 
@@ -51,7 +53,7 @@ func (a *app) openObject(arg string) (io.ReadCloser, string, error) {
 		return nil, "", usagef("%s is a folder; use holdfast backup", arg)
 	}
 	if err == nil && !info.Mode().IsRegular() {
-		return nil, "", usagef("%s is no regular file; use holdfast put - < %s", arg, arg)
+		return nil, "", usagef("%s is not a regular file; use holdfast put - < %s", arg, arg)
 	}
 	f, err := os.Open(arg)
 	if err != nil {
@@ -67,7 +69,7 @@ func (a *app) putAll(ctx context.Context, args []string) error {
 	taken := map[string]bool{}
 	for _, arg := range args {
 		if arg == "-" {
-			return usagef("standard input (-) is stored by itself, not with other files")
+			return usagef("standard input (-) cannot be stored together with files")
 		}
 		r, name, err := a.openObject(arg)
 		if err != nil {
@@ -143,16 +145,16 @@ func getCommand(a *app) *cobra.Command {
 				return usage(err)
 			}
 			if output == "" && a.json {
-				return usagef("--json prints lines, not an object; use --output FILE")
+				return usagef("--json needs --output FILE: the object cannot share standard output with JSON lines")
 			}
 			if output == "" && terminal(a.out) {
-				return usagef("standard output is a terminal; use --output FILE, or send it into a file or a pipe")
+				return usagef("standard output is a terminal; use --output FILE, or redirect it to a file or a pipe")
 			}
 			return a.get(c.Context(), cid, output)
 		},
 	}
 	a.lineFlags(c)
-	c.Flags().StringVarP(&output, "output", "o", "", "write to this file; it appears when it is complete")
+	c.Flags().StringVarP(&output, "output", "o", "", "write to this file, which appears only when complete (default: standard output)")
 	return c
 }
 

@@ -47,7 +47,7 @@ func (a *app) addresses(given []string) ([]string, error) {
 		}
 		for _, addr := range strings.Fields(plain) {
 			if p2p.CheckAddress(addr) != nil {
-				return nil, fmt.Errorf("--bootstrap: %w: %q is not the whole address of a node, as %s", p2p.ErrConfig, addr, addressForm)
+				return nil, fmt.Errorf("--bootstrap: %w: %q is not a complete node address, such as %s", p2p.ErrConfig, addr, addressForm)
 			}
 			out = append(out, addr)
 		}
@@ -60,7 +60,7 @@ func (a *app) addresses(given []string) ([]string, error) {
 func (a *app) readAddresses(path string) ([]string, error) {
 	p, err := typed.ReadFile(path, maxList)
 	if errors.Is(err, fs.ErrNotExist) {
-		return nil, usagef("--bootstrap: %q is neither an address, as %s, nor a file", path, addressForm)
+		return nil, usagef("--bootstrap: %q is neither an address, such as %s, nor a file", path, addressForm)
 	}
 	if err != nil {
 		return nil, usagef("--bootstrap: %w", err)
@@ -68,13 +68,13 @@ func (a *app) readAddresses(path string) ([]string, error) {
 	var out []string
 	for n, addr := range listedAddresses(typed.Letter(p)) {
 		if p2p.CheckAddress(addr) != nil {
-			a.warn("--bootstrap: %s: line %d: %.120q is not the whole address of a node, as %s", path, n, addr, addressForm)
+			a.warn("--bootstrap: %s: line %d: %.120q is not a complete node address, such as %s", path, n, addr, addressForm)
 			continue
 		}
 		out = append(out, addr)
 	}
 	if len(out) == 0 {
-		return nil, usagef("--bootstrap: %s has no address of a node, as %s", path, addressForm)
+		return nil, usagef("--bootstrap: %s contains no node address, such as %s", path, addressForm)
 	}
 	return out, nil
 }
@@ -118,7 +118,7 @@ func readOperators(path string) ([]ident.PublicKey, error) {
 		for i, word := range words(line) {
 			key, err := ident.ParsePublicKey(word)
 			if err != nil && (i == 0 || strings.HasPrefix(word, "z6Mk")) {
-				return nil, usagef("--operators: %s: line %d: %.80q is not an operator's public key, as z6Mk... (holdfast vault show and node status print them)", path, n, word)
+				return nil, usagef("--operators: %s: line %d: %.80q is not an operator's public key, such as z6Mk... (holdfast vault show and node status print them)", path, n, word)
 			}
 			if err == nil && !slices.Contains(out, key) {
 				out = append(out, key)
@@ -126,7 +126,7 @@ func readOperators(path string) ([]ident.PublicKey, error) {
 		}
 	}
 	if len(out) == 0 {
-		return nil, usagef("--operators: %s names no operator: write a public key a line, or leave the flag out", path)
+		return nil, usagef("--operators: %s names no operator: write one public key per line, or leave the flag out", path)
 	}
 	return out, nil
 }
@@ -141,7 +141,7 @@ func parseUntil(s string, now time.Time) (time.Time, error) {
 		return until, usagef("--until: %w", err)
 	}
 	if !until.After(now) {
-		return until, usagef("--until: %s is past", s)
+		return until, usagef("--until: %s is in the past", s)
 	}
 	return until, nil
 }
@@ -154,7 +154,7 @@ func parseQuota(s string) (int64, error) {
 		return 0, usagef("--quota: %w", err)
 	}
 	if n > 0 && n < settings.MinCapacity && !strings.ContainsFunc(s, unicode.IsLetter) {
-		return 0, usagef("--quota: %s is in bytes, and less than a node can use: write a unit, as %sGB", s, strings.TrimSpace(s))
+		return 0, usagef("--quota: %s is in bytes, and less than a node can use: write a unit, such as %sGB", s, strings.TrimSpace(s))
 	}
 	return n, nil
 }
@@ -178,7 +178,7 @@ func (a *app) readKit(path string) (local.Kit, error) {
 // warnModeless says that others who use this machine could read a key.
 func (a *app) warnModeless(path string) {
 	if guard, _, err := keyfile.Of(path); err == nil && guard == keyfile.Modeless {
-		a.warn("%s is on a disk that knows no modes, as USB sticks: while it is mounted, other users of this machine may read the key", path)
+		a.warn("%s is on a disk without file permissions, such as a USB stick: while it is mounted, other users of this machine may read the key", path)
 	}
 }
 

@@ -24,11 +24,11 @@ func receiptCommand(a *app) *cobra.Command {
 	var f receiptFlags
 	c := &cobra.Command{
 		Use: "receipt SNAP > FILE", Short: "write a receipt that proves who stores a snapshot", GroupID: groupMerchant, Args: exactly(1),
-		Long: "Writes one file to standard output that anybody can verify offline and without a key, with\n" +
-			"holdfast verify-receipt: who certified the snapshot and when, and which operators signed that\n" +
-			"they hold its shards. Nothing in it is secret, and it opens nothing.\n\n" +
-			"With --checkpoint, on the device that made the snapshot, also the head of its lane as a C2SP\n" +
-			"checkpoint, which outside witnesses may cosign, with the proof that the snapshot is in it.",
+		Long: "Writes a receipt to standard output. It shows which members certified the snapshot and when, and\n" +
+			"which operators signed that they hold its shards. holdfast verify-receipt verifies it offline\n" +
+			"and without a key. A receipt contains no secrets and gives no access to the data.\n\n" +
+			"On the device that made the snapshot, --checkpoint also writes a C2SP checkpoint of that\n" +
+			"device's history, which outside witnesses can cosign, and a proof that it includes the snapshot.",
 		Example: "  holdfast receipt latest > shop.receipt\n  holdfast receipt 1a2b3c4d --checkpoint shop.tlog-proof > shop.receipt",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.receipt(c.Context(), args[0], f)
@@ -36,21 +36,21 @@ func receiptCommand(a *app) *cobra.Command {
 	}
 	filterFlags(c, &f.filter)
 	fl := c.Flags()
-	fl.BoolVar(&f.brief, "brief", false, "only what the snapshot brought, not what it shares with earlier ones")
-	fl.StringVar(&f.checkpoint, "checkpoint", "", "write the lane's checkpoint, with the proof that the snapshot is in it, to this file")
-	fl.Int64Var(&f.since, "since", -1, "with --checkpoint: write what a witness is sent that has last cosigned so many entries")
+	fl.BoolVar(&f.brief, "brief", false, "cover only the data that the snapshot added, not data shared with earlier ones")
+	fl.StringVar(&f.checkpoint, "checkpoint", "", "write a checkpoint, and the proof that it includes the snapshot, to this file")
+	fl.Int64Var(&f.since, "since", -1, "with --checkpoint: write the update for a witness that last cosigned this number of entries")
 	return c
 }
 
 func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 	if a.json {
-		return usagef("--json prints lines, not a file; holdfast verify-receipt FILE --json says what is in it")
+		return usagef("--json cannot be used with receipt, which writes a file; holdfast verify-receipt FILE --json prints its content")
 	}
 	if terminal(a.out) {
-		return usagef("standard output is a terminal; send it into a file")
+		return usagef("standard output is a terminal; redirect it to a file")
 	}
 	if f.since >= 0 && f.checkpoint == "" {
-		return usagef("--since belongs to --checkpoint")
+		return usagef("--since needs --checkpoint")
 	}
 	if f.checkpoint != "" {
 		if err := absent(f.checkpoint); err != nil {
@@ -73,7 +73,7 @@ func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 	}
 	p, err := s.Receipts.Issue(ctx, snap, f.brief)
 	if errors.Is(err, receipt.ErrTooMuch) {
-		a.warn("%v: the receipt is about what the snapshot brought alone", err)
+		a.warn("%v: the receipt covers only the data that the snapshot added", err)
 		p, err = s.Receipts.Issue(ctx, snap, true)
 	}
 	if err != nil {
@@ -91,7 +91,7 @@ func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 // what a witness is sent.
 func (a *app) writeCheckpoint(s *vault.Session, snap catalog.Snapshot, f receiptFlags) error {
 	if snap.Link.Entry.Lane != s.Device() {
-		return withHint(replica.ErrNoRight, exitNoRight, "only the device that made the snapshot can sign its lane's checkpoint: "+snap.Device)
+		return withHint(replica.ErrNoRight, exitNoRight, "only the device that made the snapshot can sign its checkpoint: "+snap.Device)
 	}
 	w, err := s.Receipts.Witness()
 	if err != nil {
@@ -111,6 +111,6 @@ func (a *app) writeCheckpoint(s *vault.Session, snap catalog.Snapshot, f receipt
 	if err := replaceKind(f.checkpoint, text); err != nil {
 		return err
 	}
-	a.say("a witness knows this lane by the key %s", w.Key)
+	a.say("witnesses verify this device's checkpoints with the key %s", w.Key)
 	return nil
 }

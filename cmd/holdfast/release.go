@@ -23,7 +23,7 @@ func releaseCommand(a *app) *cobra.Command {
 func releaseList(a *app) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
-		Use: "list", Short: "list the requests that are open, and what was released", Args: exactly(0),
+		Use: "list", Short: "list open requests and completed deletions", Args: exactly(0),
 		Example: "  holdfast release list\n  holdfast release list --all",
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, _, err := a.synced(c.Context())
@@ -39,7 +39,7 @@ func releaseList(a *app) *cobra.Command {
 			return nil
 		},
 	}
-	c.Flags().BoolVar(&all, "all", false, "also those that failed")
+	c.Flags().BoolVar(&all, "all", false, "also list failed requests")
 	return c
 }
 
@@ -55,7 +55,7 @@ func (a *app) printCases(cases []requests.Case, ch ledger.Charter, all bool) {
 		}
 	}
 	if open == 0 {
-		a.say("nobody asks for anything")
+		a.say("no request is open")
 		return
 	}
 	a.say("%s open; next: holdfast release show REQUEST", plural(open, "request"))
@@ -97,7 +97,7 @@ func asker(k requests.Case, ch ledger.Charter) string {
 
 func releaseShow(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "show REQUEST", Short: "say who asks for what, who approves, and what is missing", Args: exactly(1),
+		Use: "show REQUEST", Short: "show a request, its approvals, and what it still needs", Args: exactly(1),
 		Example: "  holdfast release show 1a2b3c4d",
 		RunE: func(c *cobra.Command, args []string) error {
 			s, _, err := a.synced(c.Context())

@@ -13,13 +13,13 @@ func (a *app) printUnfinished(list []replica.Unfinished) {
 		if !u.Since.IsZero() {
 			since = "at " + u.Since.Format(time.DateTime)
 		}
-		a.printf("held back: what entry %.8s of device %s refers to, which was begun %s and never finished (%d members have voted for it)\n",
+		a.printf("held back: the data of entry %.8s of device %s, which was begun %s and never finished (%d members have voted for it)\n",
 			u.Entry.Hex(), u.Name, since, u.Members)
 		if u.Revoked {
-			a.say("the device is revoked; the next charter ends it: holdfast vault change --renew --phrase-file FILE")
+			a.say("the device is revoked; a new charter cancels the entry: holdfast vault change --renew --phrase-file FILE")
 			continue
 		}
-		a.say("the next backup of that machine ends it; if the machine is gone: holdfast vault device revoke %s --phrase-file FILE", short(u.Device.String()))
+		a.say("the next backup of that machine resolves this; if the machine is gone: holdfast vault device revoke %s --phrase-file FILE", short(u.Device.String()))
 	}
 }
 

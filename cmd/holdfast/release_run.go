@@ -15,10 +15,11 @@ import (
 
 func releaseRun(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "run [REQUEST...]", Short: "carry out what has passed",
-		Long: "Asks the members which segments nobody needs any more, collects their consents and hands out\n" +
-			"the certificate, for every request that has passed, or for those that are named, and for what\n" +
-			"earlier requests have freed together. It can be stopped at any time; the next one goes on. Exit code 14 says what is still waiting.",
+		Use: "run [REQUEST...]", Short: "carry out deletion requests that have passed",
+		Long: "Carries out the named requests, or all that have passed: finds the segments that no snapshot\n" +
+			"needs any more, collects the members' consent, and distributes the certificate. Without REQUEST\n" +
+			"it also deletes segments that earlier requests have freed together. It can be interrupted at any\n" +
+			"time; the next run continues. Exit code 14 means that a request is still waiting.",
 		Example: "  holdfast release run\n  holdfast release run 1a2b3c4d",
 		RunE: func(c *cobra.Command, args []string) error {
 			s, _, err := a.synced(c.Context())
@@ -33,7 +34,7 @@ func releaseRun(a *app) *cobra.Command {
 					return err
 				}
 				if !k.State.Open() && k.State != ledger.StateCertified {
-					return withHint(waitsFor(k), exitForbidden, "the request failed; only a new one can pass")
+					return withHint(waitsFor(k), exitForbidden, "the request has failed; make a new one")
 				}
 				named[k.Request.CID()] = true
 			}
@@ -77,7 +78,7 @@ func (a *app) runAll(ctx context.Context, s *vault.Session, meant func(requests.
 	if err != nil || len(waiting) == 0 {
 		return err
 	}
-	return withHint(waitsFor(waiting[0]), exitForbidden, "it goes on by the same command when its time has come; "+whoMayVeto(waiting[0], s.Charter()))
+	return withHint(waitsFor(waiting[0]), exitForbidden, "run the same command again when the request has passed; "+whoMayVeto(waiting[0], s.Charter()))
 }
 
 // carryOut carries out the requests that have passed, of those that are meant, and returns
@@ -125,5 +126,5 @@ func (a *app) printCarried(done requests.Carried, k requests.Case) {
 		return
 	}
 	a.printf("released %s and %s by request %.8s\n", plural(len(k.Request.Targets), "snapshot"), plural(done.Segments, "segment"), done.Request.Hex())
-	a.say("nodes keep the bytes in their trash for a while: holdfast release undo %.8s takes it back", done.Request.Hex())
+	a.say("nodes keep the data until the trash period ends; to bring it back: holdfast release undo %.8s", done.Request.Hex())
 }

@@ -17,13 +17,13 @@ type keyFlags struct{ key, phrase string }
 
 func (f *keyFlags) add(c *cobra.Command) {
 	c.Flags().StringVar(&f.key, "key", "", "the guardian's key file")
-	c.Flags().StringVar(&f.phrase, "phrase-file", "", "as the owner, with the kit or the 24 words; - for standard input")
+	c.Flags().StringVar(&f.phrase, "phrase-file", "", "act as the owner: file with the kit or the 24 words; - for standard input")
 }
 
 // keyOf reads the key; the zero key stands for this device.
 func (a *app) keyOf(s *vault.Session, f keyFlags) (ident.PrivateKey, error) {
 	if f.key != "" && f.phrase != "" {
-		return ident.PrivateKey{}, usagef("either --key or --phrase-file")
+		return ident.PrivateKey{}, usagef("--key cannot be used with --phrase-file")
 	}
 	if f.key == "" {
 		return a.ownerOf(s, f.phrase)
@@ -72,16 +72,18 @@ func releaseOpine(a *app, stance ledger.Stance) *cobra.Command {
 
 func shortOf(stance ledger.Stance) string {
 	if stance == ledger.Approve {
-		return "agree to a request, as a guardian"
+		return "approve a request, as a guardian"
 	}
-	return "end a request"
+	return "veto a request"
 }
 
 func longOf(stance ledger.Stance) string {
 	if stance == ledger.Approve {
-		return "Signs that you agree. When enough guardians do, the cooling-off begins, in which any of them\ncan still veto."
+		return "Signs your approval. When enough guardians have approved, the cooling-off period begins, during\n" +
+			"which any of them can still veto."
 	}
-	return "Signs that you do not agree: one veto of a guardian ends a request. In a vault without\nguardians the owner and every device with full rights can veto."
+	return "Signs your veto. One guardian's veto ends a request. In a vault without guardians, the owner and\n" +
+		"every device with full rights can veto."
 }
 
 func (a *app) printOpinion(k requests.Case, stance ledger.Stance, kept int) {
@@ -96,10 +98,9 @@ func (a *app) printOpinion(k requests.Case, stance ledger.Stance, kept int) {
 func releaseUndo(a *app) *cobra.Command {
 	var f keyFlags
 	c := &cobra.Command{
-		Use: "undo REQUEST", Short: "take back what was released, while nodes still have it", Args: exactly(1),
-		Long: "Asks the members to take a release back, which the owner, a guardian or a device with full\n" +
-			"rights can, as long as the trash time is not over. The snapshots are there again when a\n" +
-			"quorum has agreed.",
+		Use: "undo REQUEST", Short: "undo a deletion while the data is still in the trash", Args: exactly(1),
+		Long: "Asks the members to undo a deletion. The owner, a guardian or a device with full rights can do\n" +
+			"this until the trash period ends. The snapshots are back once a quorum has agreed.",
 		Example: "  holdfast release undo 1a2b3c4d\n  holdfast release undo 1a2b3c4d --key anna.key",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.speak(c.Context(), args[0], f, func(s *vault.Session, k requests.Case, key ident.PrivateKey) error {
@@ -120,5 +121,5 @@ func (a *app) printUndone(k requests.Case, releases int) {
 		a.emit(map[string]any{"message_type": "undone", "request": k.ID(), "releases": releases})
 		return
 	}
-	a.printf("took back %s by request %s; its snapshots are there again\n", plural(releases, "release"), k.ID()[:8])
+	a.printf("undid %s of request %s; its snapshots are back\n", plural(releases, "release"), k.ID()[:8])
 }

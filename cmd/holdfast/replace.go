@@ -29,7 +29,7 @@ func replaceKind(path string, text []byte) error {
 		return usage(err)
 	}
 	if !bytes.Equal(old[:n], kind) {
-		return usagef("%s is already there and is something else; name another file", path)
+		return usagef("%s already exists and is a different kind of file; name another file", path)
 	}
 	return atomicfile.WriteFile(path, text, 0o644)
 }

@@ -33,20 +33,20 @@ func restoreCommand(a *app) *cobra.Command {
 	var f restoreFlags
 	c := &cobra.Command{
 		Use: "restore SNAP[:PATH] --target DIR", Short: "write a snapshot's files into a folder", GroupID: groupRecovery, Args: exactly(1),
-		Long: "Writes under DIR what SNAP holds, with its full paths; with SNAP:PATH, what is in PATH. Nothing\n" +
-			"is ever written outside DIR. The same command continues an interrupted restore: what is\n" +
-			"already there and the same is not fetched again.\n\n" +
-			"\"latest\" is the newest complete snapshot of this device; where it has none that matches, that\n" +
-			"of the only other device that has. Of several devices choose one with --device. With\n" +
-			"latest:PATH it is the newest that can hold PATH. The first line says whose snapshot it is.\n" +
-			"--all-hosts restores the newest snapshot of every host and source, each host in a folder of\n" +
-			"its own.\n\n" +
+		Long: "Restores the files of SNAP under DIR, with their full paths; with SNAP:PATH, only the content of\n" +
+			"PATH. Nothing is ever written outside DIR. The same command continues an interrupted restore:\n" +
+			"files that are already restored are not fetched again.\n\n" +
+			"\"latest\" is the newest complete snapshot of this device. If this device has none that matches\n" +
+			"and exactly one other device has, that device's is used; if several have, choose one with\n" +
+			"--device. latest:PATH is the newest snapshot that can contain PATH. The first line of the output\n" +
+			"names the device. --all-hosts restores the newest snapshot of every host and source, each host\n" +
+			"into its own folder.\n\n" +
 			"Patterns begin at PATH: with latest:/srv/shop, --include /photos means /srv/shop/photos.\n\n" +
-			"Files get the user and group that have the same names here, and otherwise the same numbers.\n" +
-			"Folders that are there already and only lead to what is restored keep mode, owner and times.\n\n" +
+			"Owners and groups are restored by name, or by number if this machine does not know the name.\n" +
+			"Existing parent folders of the restored paths keep their mode, owner and times.\n\n" +
 			"--delete removes what is in the restored folders and not in the snapshot, except what the backup\n" +
-			"left out. Snapshots of earlier versions do not record that: repeat the backup's --exclude for them.\n" +
-			"--dry-run lists what would be removed.",
+			"excluded. Snapshots of earlier versions do not record exclusions: repeat the backup's --exclude\n" +
+			"for them. --dry-run lists what would be removed.",
 		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --verify\n" +
 			"  holdfast restore latest --all-hosts --target /srv/restore",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -61,10 +61,10 @@ func restoreCommand(a *app) *cobra.Command {
 	a.lineFlags(c)
 	fl, o := c.Flags(), &f.options
 	fl.StringVar(&o.Target, "target", "", "the folder to restore into")
-	fl.StringArrayVar(&f.include, "include", nil, "pattern of what to restore, beginning at PATH")
-	fl.StringArrayVar(&f.exclude, "exclude", nil, "pattern of what to leave out")
-	fl.BoolVarP(&o.DryRun, "dry-run", "n", false, "write nothing; say what would be done")
-	fl.StringVar(&f.overwrite, "overwrite", "if-changed", "which files that are there to replace: if-changed, if-newer (only by newer ones), always or never")
+	fl.StringArrayVar(&f.include, "include", nil, "restore only what matches this pattern, beginning at PATH")
+	fl.StringArrayVar(&f.exclude, "exclude", nil, "skip what matches this pattern, beginning at PATH")
+	fl.BoolVarP(&o.DryRun, "dry-run", "n", false, "show what would be done, without writing anything")
+	fl.StringVar(&f.overwrite, "overwrite", "if-changed", "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never")
 	fl.BoolVar(&o.Delete, "delete", false, "remove what is in restored folders and not in the snapshot")
 	fl.BoolVar(&o.NumericIDs, "numeric-ids", false, "restore owners by their numbers, not by their names")
 	fl.BoolVar(&f.allHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")
@@ -82,7 +82,7 @@ func (f *restoreFlags) read(arg string) error {
 		return err
 	}
 	if f.allHosts && arg != catalog.Latest {
-		return usagef("--all-hosts goes with latest, not with %q", arg)
+		return usagef("--all-hosts works only with latest, not with %q", arg)
 	}
 	if f.allHosts && o.Delete {
 		return usagef("--delete cannot be used with --all-hosts: sources of one host share a folder")
@@ -221,9 +221,9 @@ func mayDelete(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 	case info.Partial:
 		return usagef("--delete: snapshot %.8s is partial, and would delete what was not backed up yet", snap.ID())
 	case len(info.Emptied) > 0:
-		return usagef("--delete: %q was empty when snapshot %.8s was made, as a disk that is not mounted, and would be emptied", info.Emptied[0], snap.ID())
+		return usagef("--delete: %q was empty when snapshot %.8s was made, perhaps an unmounted disk, and would be emptied", info.Emptied[0], snap.ID())
 	case info.Within:
-		return usagef("--delete: snapshot %.8s was made from a list of files, and has not all that is in their folders", snap.ID())
+		return usagef("--delete: snapshot %.8s was made from a list of files, and does not cover everything in their folders", snap.ID())
 	case info.Omitted != nil && info.Omitted.Truncated:
 		return usagef("--delete: the backup left out more paths than snapshot %.8s can name, so excluded files cannot be told from new ones", snap.ID())
 	case info.Stats.Unread > int64(len(info.Unread)):
@@ -253,7 +253,7 @@ func (r *restoring) everything(ctx context.Context) error {
 	}
 	tellUnmatchedFilter(ctx, r.session, r.flags.filter, r.warn)
 	for _, snap := range closed {
-		r.warn("not restored: the last snapshot of device %s, %.8s, is closed to this machine: %v", snap.Device, snap.ID(), snap.Closed)
+		r.warn("not restored: the last snapshot of device %s, %.8s, cannot be opened on this machine: %v", snap.Device, snap.ID(), snap.Closed)
 		r.end.failed++
 	}
 	begun, err := r.session.Catalog.OnlyPartial(ctx, r.flags.filter)
@@ -261,7 +261,7 @@ func (r *restoring) everything(ctx context.Context) error {
 		return err
 	}
 	for _, snap := range begun {
-		r.warn("not restored: a backup of host %s, %s, was never finished; restore %.8s has what it had stored", snap.Info.Host, sourceText(snap), snap.ID())
+		r.warn("not restored: a backup of host %s, %s, was never finished; its partial snapshot is %.8s", snap.Info.Host, sourceText(snap), snap.ID())
 		r.end.failed++
 	}
 	if len(newest) == 0 {
@@ -313,7 +313,7 @@ func (r *restoring) each(ctx context.Context, folders []string, one func(i int) 
 		if ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) || r.missing != nil {
 			return err
 		}
-		r.warn("not restored in %s: %v; the others go on", folder, err)
+		r.warn("not restored in %s: %v; continuing with the others", folder, err)
 		first = cmp.Or(first, err)
 	}
 	return first

@@ -77,10 +77,10 @@ func (a *app) printFailures(sum snapshot.Summary) {
 		a.warn("%s: restored as %s: %v", f.Path, f.Name, f.Err)
 	}
 	if more := sum.Renamed - int64(len(sum.Renames)); more > 0 {
-		a.warn("and %d more that have another name", more)
+		a.warn("and %d more that were restored under another name", more)
 	}
 	for _, u := range sum.Unset {
-		a.warn("%s of %s could not be set, as of %s: %v; the data is there", u.What, plural(int(u.Count), "item"), u.Path, u.Err)
+		a.warn("%s of %s could not be set, for example of %s: %v; the data is there", u.What, plural(int(u.Count), "item"), u.Path, u.Err)
 	}
 	if len(sum.Unknown) > 0 {
 		a.warn("not known by name on this machine, and restored by number: %s", strings.Join(sum.Unknown, ", "))
@@ -116,15 +116,15 @@ func (r *restoring) printRestore(x restored) {
 
 // tellNewer says what became of files that were changed after the snapshot.
 func (r *restoring) tellNewer(x restored) {
-	files := fmt.Sprintf("%s, as %s", plural(int(x.sum.Newer), "file"), x.sum.NewerPath)
+	files := fmt.Sprintf("%s, such as %s", plural(int(x.sum.Newer), "file"), x.sum.NewerPath)
 	switch {
 	case x.sum.Newer == 0 || r.end.asked && !r.end.kept:
 	case r.end.kept:
-		r.say("newer here than in the snapshot, and left: %s", files)
+		r.say("newer here than in the snapshot, and kept: %s", files)
 	case x.dry:
-		r.warn("newer here than in the snapshot, and would be replaced: %s; --overwrite if-newer leaves them", files)
+		r.warn("newer here than in the snapshot, and would be replaced: %s; --overwrite if-newer keeps them", files)
 	default:
-		r.warn("newer here than in the snapshot, and replaced: %s; --overwrite if-newer leaves them", files)
+		r.warn("newer here than in the snapshot, and replaced: %s; --overwrite if-newer keeps them", files)
 	}
 }
 
@@ -142,7 +142,7 @@ func (r *restoring) askNewer(ctx context.Context, look snapshot.Restorer, root s
 	if err != nil || sum.Newer == 0 {
 		return wanted, err
 	}
-	writef(r.err, "newer in %s than in the snapshot: %s, as %s. Replace them? [y/N] ", fileName(o.Target), plural(int(sum.Newer), "file"), sum.NewerPath)
+	writef(r.err, "newer in %s than in the snapshot: %s, such as %s. Replace them? [y/N] ", fileName(o.Target), plural(int(sum.Newer), "file"), sum.NewerPath)
 	r.end.asked = true
 	line, _ := bufio.NewReader(r.in).ReadString('\n')
 	if word := strings.ToLower(strings.TrimSpace(line)); word == "y" || word == "yes" {
@@ -190,7 +190,7 @@ func (r *restoring) tellUnmatched() error {
 	o, at := &r.flags.options, r.end.patterns
 	begin := fmt.Sprintf("patterns begin at %s in the snapshot", at.Begin)
 	if at.Example != "" {
-		begin += fmt.Sprintf(", as in --include %q", at.Example)
+		begin += fmt.Sprintf(", for example --include %q", at.Example)
 	}
 	var without []string
 	for _, p := range o.Include.Unmatched() {
@@ -213,7 +213,7 @@ func (r *restoring) tellUnmatched() error {
 
 var (
 	errRenamed = errors.New("everything was restored, some of it under other names; they are listed above")
-	errLacks   = errors.New("restored, but the latest snapshot lacks what was empty when it was made; earlier ones have it")
+	errLacks   = errors.New("restored, but a source was empty when the latest snapshot was made; earlier snapshots have its files")
 	errUnset   = errors.New("all data was restored, but not every owner, mode, time or attribute; see above")
 )
 
@@ -226,7 +226,7 @@ func lacking() error {
 func (e *restoreEnd) err() error {
 	switch {
 	case e.lost:
-		return withHint(errNotRestored, exitLost, "the list above is what is lost; everything else was restored")
+		return withHint(errNotRestored, exitLost, "the files listed above are lost; everything else was restored")
 	case e.unreachable:
 		return withHint(errNotRestored, exitOutOfReach, "run the same command again when more nodes are up; it continues")
 	case e.failed > 0:
@@ -234,9 +234,9 @@ func (e *restoreEnd) err() error {
 	case e.lacks:
 		return lacking()
 	case e.renamed > 0:
-		return withHint(errRenamed, exitUnread, "the target cannot hold all names as they are; another disk may")
+		return withHint(errRenamed, exitUnread, "the target's file system does not allow all of the names; to keep them, restore to another file system")
 	case e.unset > 0:
-		return withHint(errUnset, exitUnread, "the target or this user may not take them; as root on another disk the same command sets them")
+		return withHint(errUnset, exitUnread, "this user or the target's file system cannot set them; run the same command as root, or restore to another file system")
 	}
 	return nil
 }

@@ -16,10 +16,10 @@ func (a *app) tellUnread(snap catalog.Snapshot, sub string, o snapshot.RestoreOp
 		a.warn("snapshot %.8s is partial: it lacks what its backup had not finished yet; holdfast snapshots lists the others", snap.ID())
 	}
 	if snap.Omits(sub) {
-		a.warn("snapshot %.8s lacks the content of %s: the backup was told to leave it out", snap.ID(), sub)
+		a.warn("snapshot %.8s lacks the content of %s: it was excluded from the backup", snap.ID(), sub)
 	}
 	if count, first := unreadIn(snap.Info, sub, o); count > 0 {
-		a.warn("snapshot %.8s lacks %s that the backup could not read, as %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), plural(int(count), "item"), first.Path, first.Error)
+		a.warn("snapshot %.8s lacks %s that the backup could not read, such as %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), plural(int(count), "item"), first.Path, first.Error)
 	} else if _, more := snap.Info.Missing(); more {
 		a.warn("snapshot %.8s may lack files here: the backup could not read more items than it names; earlier ones may have them: holdfast snapshots", snap.ID())
 	}
@@ -65,5 +65,5 @@ func (a *app) tellLink(snap catalog.Snapshot, sub, target string) {
 	if !path.IsAbs(target) {
 		target = path.Join(path.Dir(sub), target)
 	}
-	a.warn("%s is a link in the snapshot, and nothing but the link was restored; what it leads to, if it was backed up, is %.8s:%s", sub, snap.ID(), target)
+	a.warn("%s is a link in the snapshot, and only the link was restored; its target, if it was backed up, is %.8s:%s", sub, snap.ID(), target)
 }

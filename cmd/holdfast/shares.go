@@ -17,16 +17,16 @@ func (a *app) printShares(ch ledger.Charter, st status.Status) {
 		return
 	}
 	if st.GuardiansErr != nil {
-		a.printf("shares: no member says which guardians have confirmed theirs: %s\n", reason(st.GuardiansErr))
+		a.printf("shares: the guardians' confirmations could not be fetched: %s\n", reason(st.GuardiansErr))
 		return
 	}
 	a.printf("%s\n", shares(ch, st.Guardians))
 	for _, g := range st.Guardians {
 		switch {
 		case g.Old(st.Asked):
-			a.printf("  %s has confirmed %s ago: ask again\n", g.Name, age(g.Time, st.Asked))
+			a.printf("  %s confirmed %s ago: ask again\n", g.Name, age(g.Time, st.Asked))
 		case !g.Time.IsZero():
-			a.printf("  %s has confirmed %s ago\n", g.Name, age(g.Time, st.Asked))
+			a.printf("  %s confirmed %s ago\n", g.Name, age(g.Time, st.Asked))
 		}
 	}
 }
@@ -41,9 +41,9 @@ func shares(ch ledger.Charter, all []requests.Confirmed) string {
 	}
 	text += fmt.Sprintf("; not yet: %s", strings.Join(silent, ", "))
 	if have := len(all) - len(silent); have < int(ch.Threshold) {
-		text += fmt.Sprintf("; whether the key can be recovered nobody knows before %d have", ch.Threshold)
+		text += fmt.Sprintf("; recovery is unverified until %d have confirmed", ch.Threshold)
 	}
-	return text + "; next, each of them: holdfast guardian confirm"
+	return text + "; next, each of them runs: holdfast guardian confirm"
 }
 
 // unconfirmed names those who have not confirmed the shares of today.

@@ -19,16 +19,16 @@ func filterFlags(c *cobra.Command, f *catalog.Filter) {
 	c.Flags().StringSliceVar(&f.Devices, "device", nil, "only snapshots of this device, by its name or key")
 	c.Flags().StringSliceVar(&f.Hosts, "host", nil, "only snapshots of this host")
 	c.Flags().StringArrayVar(&f.Paths, "path", nil, "only snapshots of this path")
-	c.Flags().StringArrayVar(&f.Tags, "tag", nil, "only snapshots with this tag, or all of a,b")
+	c.Flags().StringArrayVar(&f.Tags, "tag", nil, "only snapshots with this tag; a,b means both tags")
 }
 
 func snapshotsCommand(a *app) *cobra.Command {
 	var f catalog.Filter
 	c := &cobra.Command{
-		Use: "snapshots", Short: "list what the vault holds", GroupID: groupMerchant, Args: exactly(0),
-		Long: "Lists the snapshots, oldest first. \"partial\" marks the checkpoints of backups: each holds the\n" +
-			"files that were complete when it was made. \"closed\" says why this machine cannot open one; it\n" +
-			"stops nothing else, and holdfast forget can name it.",
+		Use: "snapshots", Short: "list the snapshots in the vault", GroupID: groupMerchant, Args: exactly(0),
+		Long: "Lists the snapshots, oldest first. \"partial\" marks a backup's checkpoint, which holds the\n" +
+			"files finished up to that point. \"closed\" marks a snapshot that this machine cannot open, with\n" +
+			"the reason. A closed snapshot does not affect the others, and holdfast forget can delete it.",
 		Example: "  holdfast snapshots\n  holdfast snapshots --host web-01 --tag nightly",
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, st, err := a.synced(c.Context())
@@ -46,11 +46,11 @@ func snapshotsCommand(a *app) *cobra.Command {
 			tellUnmatchedFilter(c.Context(), s, f, a.say)
 			a.say("%s; %s", plural(len(all), "snapshot"), newestFound(st))
 			a.tellNews(c.Context(), s)
-			return a.written(nil, "make room and run the same command again")
+			return a.written(nil, "free disk space and run the same command again")
 		},
 	}
 	filterFlags(c, &f)
-	c.Flags().BoolVar(&f.Objects, "objects", false, "also what put has stored")
+	c.Flags().BoolVar(&f.Objects, "objects", false, "also list objects stored with holdfast put")
 	return c
 }
 
@@ -67,7 +67,7 @@ func (a *app) printSnapshot(s catalog.Snapshot) {
 		return
 	}
 	if errors.Is(s.Closed, replica.ErrNoRight) {
-		a.printf("%s  %s  %-12s  (this device may add and not read)\n", s.ID()[:8], s.Link.Time.Format(time.DateTime), s.Device)
+		a.printf("%s  %s  %-12s  (this device can add backups but not read them)\n", s.ID()[:8], s.Link.Time.Format(time.DateTime), s.Device)
 		return
 	}
 	if !s.Open {

@@ -22,24 +22,25 @@ func statusCommand(a *app) *cobra.Command {
 	var exitCode, verbose bool
 	var metrics string
 	c := &cobra.Command{
-		Use: "status", Short: "is every byte safe, and what may be lost", GroupID: groupMerchant, Args: exactly(0),
-		Long: "Asks every holder, now, for a signed list of what it has and for some of its bytes, and holds\n" +
-			"them against the ledger; nothing is said from memory. Members' audits say since when everything\n" +
-			"is proved. holdfast check looks at every shard, and with --read-data reads it.\n\n" +
-			"The first line says whether the vault is safe, and what is next. It is safe if every byte\n" +
-			"can be read, as many more operators may fail as members ask of new data, the newest snapshot is\n" +
-			"known, and the next backup is possible. No margin rests on a holder that has failed to show\n" +
-			"something: samples stand for all that it has.\n\n" +
-			"With --exit-code it ends with 8 if not every byte is safe, if something waits that would delete or\n" +
-			"lower protection, if a source is overdue by its own rhythm, or if one of these cannot be seen.",
+		Use: "status", Short: "show whether the vault is safe, and how many operators may fail", GroupID: groupMerchant, Args: exactly(0),
+		Long: "Asks every holder for a signed list of its shards and for samples of their bytes, and compares\n" +
+			"them with the ledger; no cached result is used. The members' audits show when all data was last\n" +
+			"proved. holdfast check examines every shard, and reads it with --read-data.\n\n" +
+			"The first line says whether the vault is safe, and what to do next. The vault is safe if every\n" +
+			"byte can be read, the margin is at least what members require of new data, the newest snapshot\n" +
+			"is known, and the next backup is possible. A holder that fails a sample does not count towards\n" +
+			"the margin.\n\n" +
+			"With --exit-code the command exits with 8 if the vault is not safe, a request to delete or to\n" +
+			"lower protection is waiting, a source is overdue by its usual backup interval, or one of these\n" +
+			"cannot be checked.",
 		Example: "  holdfast status\n  holdfast status --json\n  holdfast status --exit-code || mail -s holdfast me@example.org </dev/null",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.status(c.Context(), exitCode, verbose, metrics)
 		},
 	}
-	c.Flags().BoolVar(&exitCode, "exit-code", false, "end with 8 where something has to be looked at")
-	c.Flags().BoolVar(&verbose, "verbose", false, "list every holder and source, also if there are many")
-	c.Flags().StringVar(&metrics, "metrics-textfile", "", "write whether the vault is safe, and when each source was last backed up, to FILE, for a textfile collector of Prometheus")
+	c.Flags().BoolVar(&exitCode, "exit-code", false, "exit with 8 if the vault needs attention")
+	c.Flags().BoolVar(&verbose, "verbose", false, "list every holder and source, even if there are many")
+	c.Flags().StringVar(&metrics, "metrics-textfile", "", "write safety and last-backup metrics to this file, for the Prometheus textfile collector")
 	return c
 }
 
@@ -52,7 +53,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	cases, heard, err := s.Requests.CasesHeard(ctx)
 	blind := err != nil
 	if blind {
-		a.warn("whether somebody asks to delete something cannot be seen: %v", err)
+		a.warn("cannot check for deletion requests: %v", err)
 	}
 	st, err := s.Status(ctx, status.StatusSamples)
 	if err != nil {
@@ -83,13 +84,13 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 }
 
 // errAttention says that somebody has to look.
-var errAttention = errors.New("this needs somebody's attention")
+var errAttention = errors.New("the vault needs attention")
 
 // unseen names what a status could not look at; empty if it has seen everything.
 func unseen(requests, sources bool) string {
 	switch {
 	case requests:
-		return "whether somebody asks to delete something"
+		return "for deletion requests"
 	case sources:
 		return "when each source was last backed up"
 	}
@@ -107,11 +108,11 @@ func attention(unseen string, safe bool, cases []requests.Case, ch ledger.Charte
 	}
 	switch {
 	case unseen != "":
-		return withHint(fmt.Errorf("%w: nobody says %s", errAttention, unseen), exitAttention, "try again when more members answer")
+		return withHint(fmt.Errorf("%w: cannot check %s", errAttention, unseen), exitAttention, "try again when more members answer")
 	case !safe:
-		return withHint(fmt.Errorf("%w: not every byte is safe", errAttention), exitAttention, "what holdfast status prints says why, and what is next")
+		return withHint(fmt.Errorf("%w: not every byte is safe", errAttention), exitAttention, "the first line of holdfast status gives the reason and the next step")
 	case missing != "":
-		return withHint(fmt.Errorf("%w: %s", errAttention, missing), exitAttention, "run its backup by hand, and read what it says")
+		return withHint(fmt.Errorf("%w: %s", errAttention, missing), exitAttention, "run that backup by hand and check its output")
 	}
 	return nil
 }
@@ -145,7 +146,7 @@ func (a *app) printStatus(s *vault.Session, standing poll.Standing, st status.St
 		a.printf("  silent: %s\n", name)
 	}
 	for _, name := range standing.Unproved {
-		a.printf("  names entries that it does not show: %s\n", name)
+		a.printf("  claims entries that it does not provide: %s\n", name)
 	}
 	a.printf("%s\n", guardedBy(s.Charter()))
 	a.printHeard(s.Charter(), cases)
@@ -180,7 +181,7 @@ func deletion(ch ledger.Charter) string {
 	}
 	text := fmt.Sprintf("%s %s, and %d of %d members", begin, who, ch.Quorum(), len(ch.Members))
 	if e := ch.Expiry; e != (ledger.Expiry{}) {
-		text += fmt.Sprintf("; the members alone suffice after %s with %d newer snapshots", formatSpan(time.Duration(e.After)*time.Second), e.Newer)
+		text += fmt.Sprintf("; routine expiry needs only the members, after %s with %d newer snapshots", formatSpan(time.Duration(e.After)*time.Second), e.Newer)
 	}
 	return text
 }
@@ -204,7 +205,7 @@ func asked(k requests.Case, ch ledger.Charter) string {
 		}
 	}
 	if n := len(k.Request.Losses); n > 0 {
-		what = fmt.Sprintf("go on without the votes that %d members say they have lost", n)
+		what = fmt.Sprintf("continue without the votes that %d members report as lost", n)
 	}
 	return fmt.Sprintf("%s asks to %s; request %s is %s", asker(k, ch), what, k.ID()[:8], k.State)
 }

@@ -38,7 +38,7 @@ func whoDeleted(all []requests.Deletion) string {
 		text += " at " + last.At.Format(time.DateTime)
 	}
 	if len(all) > 1 {
-		text += ", others before; holdfast release list names all"
+		text += ", others earlier; holdfast release list shows them all"
 	}
 	return text
 }

@@ -22,7 +22,7 @@ func writeStatusMetrics(path, name string, st status.Status, standing poll.Stand
 		name, help string
 		value      any
 	}{
-		{"safe", "1 if holdfast status calls the vault safe.", safe},
+		{"safe", "1 if holdfast status reports the vault as safe.", safe},
 		{"operators_may_fail", "Operators that may fail, whichever they are, before data is lost.", st.Withstands},
 		{"time_seconds", "When the holders were asked.", st.Asked.Unix()},
 	} {

@@ -101,27 +101,27 @@ func (a *app) printHolders(st status.Status) {
 		a.printf("law: and %d more\n", more)
 	}
 	if st.Repairing > 0 {
-		a.printf("repair: members know of %s to bring back\n", plural(int(st.Repairing), "shard"))
+		a.printf("repair: members have found %s to rebuild\n", plural(int(st.Repairing), "shard"))
 	}
 }
 
 // proof says since when everything is proved by the members' audits.
 func proof(st status.Status) string {
 	if st.Members == 0 {
-		return "no member says what its audits have found"
+		return "no member has reported audit results"
 	}
 	if st.Members < st.Believable {
-		return fmt.Sprintf("only %s told what audits have found; %d have to, since some may lie", plural(st.Members, "member"), st.Believable)
+		return fmt.Sprintf("only %s reported audit results; %d are needed, since some may lie", plural(st.Members, "member"), st.Believable)
 	}
 	oldest, ok := st.Oldest()
 	if !ok {
 		if slices.ContainsFunc(st.Holders, func(h status.HolderStatus) bool { return h.Doubted || h.State != "" && h.State != ledger.HolderOK }) {
-			return fmt.Sprintf("some holders have not proved everything that they store (as %s say, and samples)", plural(st.Members, "member"))
+			return fmt.Sprintf("some holders have not proved everything that they store (according to %s, and samples)", plural(st.Members, "member"))
 		}
-		return fmt.Sprintf("the first check is still running (as %s say)", plural(st.Members, "member"))
+		return fmt.Sprintf("the first check is still running (according to %s)", plural(st.Members, "member"))
 	}
 	age := max(st.Asked.Sub(oldest), 0)
-	return fmt.Sprintf("every holder has proved what it holds; the oldest proof is of %s ago (as %s say)", formatSpan(age.Truncate(time.Second)), plural(st.Members, "member"))
+	return fmt.Sprintf("every holder has proved what it holds; the oldest proof is from %s ago (according to %s)", formatSpan(age.Truncate(time.Second)), plural(st.Members, "member"))
 }
 
 // trouble says what is wrong with a holder; nothing if all is well.
@@ -131,12 +131,12 @@ func trouble(h status.HolderStatus) string {
 	case h.Err != nil:
 		parts = append(parts, fmt.Sprintf("%s; %s", reason(h.Err), notShown(h.Shards)))
 	case h.Scant:
-		parts = append(parts, fmt.Sprintf("it has shown too little (%d of %s now): none of its %s counts", h.Proved, plural(h.Asked, "sample"), plural(int(h.Shards), "shard")))
+		parts = append(parts, fmt.Sprintf("it has proved too few samples (%d of %s now): none of its %s counts", h.Proved, plural(h.Asked, "sample"), plural(int(h.Shards), "shard")))
 	default:
 		parts = lacks(h)
 	}
 	if h.State != "" && h.State != ledger.HolderOK {
-		parts = append(parts, "audits call it "+string(h.State))
+		parts = append(parts, "audits rate it as "+string(h.State))
 	}
 	if len(parts) > 0 && h.Why != "" {
 		parts = append(parts, h.Why)
@@ -167,9 +167,9 @@ func lacks(h status.HolderStatus) (parts []string) {
 
 func notShown(shards int64) string {
 	if shards == 1 {
-		return "1 shard is not shown"
+		return "1 shard is unavailable"
 	}
-	return plural(int(shards), "shard") + " are not shown"
+	return plural(int(shards), "shard") + " are unavailable"
 }
 
 // alone says what one loss would do: of a node, of an operator, of a zone.
@@ -202,7 +202,7 @@ func alone(st status.Status) string {
 func (a *app) printHeard(ch ledger.Charter, cases []requests.Case) {
 	for _, g := range ch.Guardians {
 		if at := heard(g, cases); !at.IsZero() {
-			a.printf("  %s has spoken %s ago\n", g.Name, age(at, time.Now()))
+			a.printf("  %s last approved or vetoed %s ago\n", g.Name, age(at, time.Now()))
 		}
 	}
 }

@@ -33,11 +33,11 @@ func TestOutlook(t *testing.T) {
 	}{
 		"a quorum is missing":       {outlook(away(a), ch, 2), "nothing is repaired or backed up before 3 of the 4 members answer"},
 		"nobody can take it":        {outlook(away(a), ch, 3), "admits no other operator to take what " + a.Short() + " held"},
-		"one node of two":           {outlook(away(a, a), spare, 3), "bring back"},
-		"somebody can":              {outlook(away(a), spare, 3), "bring back"},
+		"one node of two":           {outlook(away(a, a), spare, 3), "rebuild shards"},
+		"somebody can":              {outlook(away(a), spare, 3), "rebuild shards"},
 		"for one, and not for both": {outlook(away(a, b), spare, 3), "held: bring it back, or put another"},
-		"he is replaced already":    {outlook(away(former), ch, 4), "bring back"},
-		"the holder itself can":     {outlook(status.Status{Holders: []status.HolderStatus{{Operator: a, Missing: 1}}}, ch, 4), "bring back"},
+		"he is replaced already":    {outlook(away(former), ch, 4), "rebuild shards"},
+		"the holder itself can":     {outlook(status.Status{Holders: []status.HolderStatus{{Operator: a, Missing: 1}}}, ch, 4), "rebuild shards"},
 	} {
 		if !strings.Contains(c.got, c.want) {
 			t.Errorf("%s: %q", name, c.got)

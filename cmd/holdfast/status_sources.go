@@ -23,7 +23,7 @@ type sourceLister interface {
 func (a *app) sources(ctx context.Context, s sourceLister) ([]catalog.Source, bool) {
 	all, err := s.Sources(ctx)
 	if err != nil {
-		a.warn("when each source was last backed up cannot be seen: %v", err)
+		a.warn("cannot check when each source was last backed up: %v", err)
 		return nil, false
 	}
 	return all, true
@@ -61,7 +61,7 @@ func sourceTrouble(src catalog.Source, now time.Time) string {
 	case src.Empty && src.Full.IsZero():
 		return "it was empty, and no full snapshot is left"
 	case src.Empty:
-		return "it was empty; the last full snapshot is of " + src.Full.Local().Format(time.DateTime)
+		return "it was empty; the last full snapshot is from " + src.Full.Local().Format(time.DateTime)
 	case src.Overdue(now):
 		return "overdue: it is backed up every " + formatSpan(src.Every) + " at least"
 	}
@@ -125,10 +125,10 @@ func writeSourceMetrics(out *strings.Builder, reporter string, all []catalog.Sou
 		value      func(catalog.Source) (int64, bool)
 	}{
 		{"last_backup_timestamp_seconds", "When the newest snapshot of this source was made.", func(s catalog.Source) (int64, bool) { return s.Last.Unix(), true }},
-		{"due_timestamp_seconds", "When the next one is late, by the source's own rhythm.", func(s catalog.Source) (int64, bool) {
+		{"due_timestamp_seconds", "When the next backup is overdue, judged by the source's usual interval.", func(s catalog.Source) (int64, bool) {
 			return s.Due.Unix(), !s.Due.IsZero() && now.Before(s.Ended)
 		}},
-		{"empty", "1 if it held files before and held none then.", func(s catalog.Source) (int64, bool) {
+		{"empty", "1 if the source held files earlier and was empty at its last backup.", func(s catalog.Source) (int64, bool) {
 			if s.Empty {
 				return 1, true
 			}

@@ -20,9 +20,9 @@ func untilStuck(v replica.Voters) string {
 	case left < 0:
 		return fmt.Sprintf("no backup is possible any more: %d of %d members have their votes, and %d are needed", v.Members-len(v.Lost), v.Members, v.Quorum)
 	case left == 0:
-		return "if one more loses them no backup is possible"
+		return "if one more member loses its votes, no backup is possible"
 	default:
-		return fmt.Sprintf("if %d more lose them no backup is possible", left+1)
+		return fmt.Sprintf("if %d more members lose their votes, no backup is possible", left+1)
 	}
 }
 

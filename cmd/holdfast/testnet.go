@@ -12,7 +12,7 @@ import (
 
 func testnetCommand(a *app) *cobra.Command {
 	c := &cobra.Command{
-		Use: "testnet", Short: "a network of real node processes on this machine", GroupID: groupTry,
+		Use: "testnet", Short: "run a test network of real node processes on this machine", GroupID: groupTry,
 		Example: "  holdfast testnet up --nodes 8 --operators 8 --dir /tmp/net\n  holdfast testnet break --dir /tmp/net wipe node-3\n  holdfast testnet heal --dir /tmp/net node-3\n  holdfast testnet down --dir /tmp/net",
 	}
 	c.AddCommand(testnetUp(a), testnetStatus(a), testnetBreak(a), testnetHeal(a), testnetAdd(a), testnetWeb(a), testnetDown(a), testnetBench(a), testnetSoak(a), testnetSim(a))
@@ -25,7 +25,7 @@ func testnetUp(a *app) *cobra.Command {
 	var show bool
 	pace := hurried
 	c := &cobra.Command{
-		Use: "up --dir DIR", Short: "start a network; returns when it is ready", Args: exactly(0),
+		Use: "up --dir DIR", Short: "start a network and wait until it is ready", Args: exactly(0),
 		Example: "  holdfast testnet up --nodes 8 --operators 8 --dir /tmp/net",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := needDir(config.Dir); err != nil {
@@ -61,10 +61,10 @@ func testnetUp(a *app) *cobra.Command {
 	f.IntVar(&config.Operators, "operators", 0, "number of operators (default: one for each node)")
 	f.IntVar(&config.Zones, "zones", 0, "number of zones (default: one for each operator)")
 	f.StringVar(&config.Network, "network", testnet.DefaultNetwork, "name of the network; begins with test-")
-	spanFlag(c, &pace.repairAfter, "repair-after", pace.repairAfter, "how long nodes wait for one that is down before what it held is repaired (a real node: 24h)")
-	spanFlag(c, &pace.auditEvery, "audit-every", pace.auditEvery, "how often members audit every holder (a real node: 2h)")
-	f.BoolVar(&show, "web", false, "then show it in a browser, until interrupted")
-	f.StringVar(&capacity, "capacity", "20GiB", "disk that each node offers")
+	spanFlag(c, &pace.repairAfter, "repair-after", pace.repairAfter, "how long a node may be down before its shards are rebuilt; real networks use 24h")
+	spanFlag(c, &pace.auditEvery, "audit-every", pace.auditEvery, "time between audits of each holder; real networks use 2h")
+	f.BoolVar(&show, "web", false, "also serve a web page of the network, until interrupted")
+	f.StringVar(&capacity, "capacity", "20GiB", "disk space that each node offers")
 	return c
 }
 
@@ -171,7 +171,7 @@ func testnetHeal(a *app) *cobra.Command {
 func testnetDown(a *app) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
-		Use: "down --dir DIR", Short: "end all nodes; the folder stays", Args: exactly(0),
+		Use: "down --dir DIR", Short: "stop all nodes, and keep the folder", Args: exactly(0),
 		Example: "  holdfast testnet down --dir /tmp/net",
 		RunE: func(c *cobra.Command, _ []string) error {
 			n, err := attach(dir)

@@ -5,7 +5,7 @@ import "github.com/spf13/cobra"
 func testnetAdd(a *app) *cobra.Command {
 	var dir, operator string
 	c := &cobra.Command{
-		Use: "add --dir DIR", Short: "add one more node; returns when it is ready", Args: exactly(0),
+		Use: "add --dir DIR", Short: "add a node and wait until it is ready", Args: exactly(0),
 		Example: "  holdfast testnet add --dir /tmp/net\n  holdfast testnet add --dir /tmp/net --operator op-2",
 		RunE: func(c *cobra.Command, _ []string) error {
 			n, err := attach(dir)
@@ -20,6 +20,6 @@ func testnetAdd(a *app) *cobra.Command {
 		},
 	}
 	networkFlag(c, &dir)
-	c.Flags().StringVar(&operator, "operator", "", "whose it is, such as op-9 (default: a new operator's)")
+	c.Flags().StringVar(&operator, "operator", "", "operator of the new node, such as op-9 (default: a new operator)")
 	return c
 }

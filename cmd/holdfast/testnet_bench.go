@@ -35,14 +35,16 @@ func testnetBench(a *app) *cobra.Command {
 	var only []string
 	var quick bool
 	c := &cobra.Command{
-		Use: "bench", Short: "measure this machine's limits, and holdfast against them", Args: exactly(0),
-		Long: "Measures the primitives of the data path, then the program itself against a network of node\n" +
-			"processes on loopback, with every shard flushed to disk: throughput, CPU and memory of client and\n" +
-			"nodes, and how near that is to the floor that the primitives set. Sources are in the page cache.\n" +
-			"Everything that comes back is compared with its source. It needs room for about six times SIZE, and\n" +
-			"4 GB for the tree; nothing is left behind. The part 'many' measures what grows in numbers. Restic, where\n" +
-			"it is installed, does the same as put, get and many on a folder of this disk. Run it when nothing\n" +
-			"else runs: the column 'rest' tells what did.",
+		Use: "bench", Short: "measure holdfast's speed against this machine's limits", Args: exactly(0),
+		Long: "Measures the primitives of the data path, then holdfast itself against node processes on\n" +
+			"loopback, with every shard flushed to disk. It reports throughput, the CPU and memory of client\n" +
+			"and nodes, and how close these are to the limit (\"floor\") that the primitives set. Sources are\n" +
+			"in the page cache, and all restored data is compared with them. The part 'many' measures large\n" +
+			"numbers of files and snapshots. If restic is installed, it runs put, get and many on a local\n" +
+			"folder for comparison.\n\n" +
+			"The benchmark needs disk space of about six times --size, plus 4 GB for the tree, and leaves\n" +
+			"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
+			"processes.",
 		Example: "  holdfast testnet bench --quick\n  holdfast testnet bench --only put,get --runs 3 --dir /srv/scratch",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if quick {
@@ -80,16 +82,16 @@ func testnetBench(a *app) *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&config.Dir, "dir", "", "where a scratch folder is made (default: the system's)")
+	f.StringVar(&config.Dir, "dir", "", "parent of the scratch folder (default: the system's temporary folder)")
 	f.StringVar(&size, "size", benchSize, "size of the incompressible file")
 	f.IntVar(&config.Files, "files", benchFiles, "number of files in the tree")
-	f.IntVar(&config.Many, "many", benchMany, "number of tiny files in the part of that name")
+	f.IntVar(&config.Many, "many", benchMany, "number of tiny files in the part 'many'")
 	f.IntVar(&config.Snapshots, "snapshots", benchHistory, "number of snapshots that a check is measured with")
 	f.IntVar(&config.Nodes, "nodes", 8, "number of nodes, each of its own operator")
-	f.StringSliceVar(&only, "only", nil, "parts: "+partNames())
-	f.IntVar(&config.Runs, "runs", 1, "do all of it as often; figures are medians")
-	f.Uint64Var(&config.Seed, "seed", 1, "of the data")
-	f.BoolVar(&quick, "quick", false, "a small one: --size "+quickSize+" --files 2000")
+	f.StringSliceVar(&only, "only", nil, "run only these parts (default: all): "+partNames())
+	f.IntVar(&config.Runs, "runs", 1, "number of repetitions; figures are medians")
+	f.Uint64Var(&config.Seed, "seed", 1, "random seed for the test data")
+	f.BoolVar(&quick, "quick", false, "run a small benchmark: --size "+quickSize+" --files 2000")
 	return c
 }
 
@@ -114,7 +116,7 @@ func (a *app) bench(ctx context.Context, config bench.Config) (err error) {
 	case errors.Is(err, bench.ErrConfig):
 		return usage(err)
 	case errors.Is(err, bench.ErrDiffers):
-		return withHint(err, exitIntegrity, "the figures above are worth nothing; report this")
+		return withHint(err, exitIntegrity, "the figures above are invalid; report this as a bug")
 	}
 	return err
 }

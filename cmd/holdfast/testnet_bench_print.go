@@ -71,7 +71,7 @@ func writeRows(out io.Writer, r bench.Report) {
 	}
 	fmt.Fprintln(out, "Measured. MB: 10^6 bytes of the source. CPU: seconds for 10^9 of them, of the client, all nodes, and the\nrest of the machine. Memory: the peak in MB, of the client and the largest node.")
 	if !bench.Accounted {
-		fmt.Fprintln(out, "CPU and memory of processes are not to be had on this system.")
+		fmt.Fprintln(out, "CPU and memory of processes cannot be measured on this system.")
 	}
 	fmt.Fprintln(out)
 	counted := func(r bench.Row) bool { return r.Part == bench.Many }

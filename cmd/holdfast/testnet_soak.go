@@ -14,14 +14,15 @@ import (
 func testnetSoak(a *app) *cobra.Command {
 	var config scenario.SoakConfig
 	c := &cobra.Command{
-		Use: "soak", Short: "torment a network at random, and see that nothing acknowledged is lost", Args: exactly(0),
-		Long: "Starts 8 nodes of 8 operators and runs backups and restores at random, while nodes are killed, held, wiped,\n" +
-			"filled and corrupted, leave and are replaced, disks fail, clocks are wrong, lines are slow, cut or split the\n" +
-			"network, clients are killed and caches lost: never more than half of the nodes in one season. After each the\n" +
-			"network has to repair itself. All that was acknowledged has to read back, at any time and in the end, and each\n" +
-			"node has to say what is wrong with it, and nothing else. Every step is printed; the same seed makes the same\n" +
-			"choices. Disks and lines fail only for root on Linux. With --dir the folder is kept; without, it is kept only\n" +
-			"if something went wrong.",
+		Use: "soak", Short: "inject random faults, and verify that no acknowledged backup is lost", Args: exactly(0),
+		Long: "Starts 8 nodes of 8 operators and runs random backups and restores while injecting faults. Nodes\n" +
+			"are killed, suspended, wiped, filled, corrupted and replaced; disks fail; clocks are wrong;\n" +
+			"links are slow or cut, or split the network; clients are killed and caches lost. Each round of\n" +
+			"faults (\"season\") affects at most half of the nodes, and the network must then repair itself.\n" +
+			"Every acknowledged backup must be readable throughout, and each node must report its faults and\n" +
+			"no others.\n\n" +
+			"Every step is printed, and the same seed makes the same choices. Disk and link faults need root\n" +
+			"on Linux. The folder is kept if --dir is given or the run fails.",
 		Example: "  holdfast testnet soak --duration 10m\n  holdfast testnet soak --dir /tmp/soak --duration 1h --seed 42",
 		RunE: func(c *cobra.Command, _ []string) error {
 			var err error
@@ -35,9 +36,9 @@ func testnetSoak(a *app) *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&config.Dir, "dir", "", "an empty folder for the network and all that is compared (default: a temporary one)")
-	spanFlag(c, &config.Duration, "duration", time.Minute, "how long things happen; then everything is restored once more")
-	f.Uint64Var(&config.Seed, "seed", 0, "of all choices (default: another one each time)")
+	f.StringVar(&config.Dir, "dir", "", "an empty folder for the network and the test data (default: a temporary one)")
+	spanFlag(c, &config.Duration, "duration", time.Minute, "how long to inject faults before the final restore, such as 10m")
+	f.Uint64Var(&config.Seed, "seed", 0, "random seed (default: a new one for each run)")
 	return c
 }
 
@@ -61,7 +62,7 @@ func (a *app) soak(ctx context.Context, config scenario.SoakConfig) error {
 	}
 	done, err := scenario.Soak(ctx, config)
 	if err != nil {
-		a.say("what is there is kept in %s", config.Dir)
+		a.say("the files of this run are kept in %s", config.Dir)
 		return err
 	}
 	if a.json {

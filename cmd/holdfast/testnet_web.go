@@ -13,7 +13,8 @@ func testnetWeb(a *app) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
 		Use: "web --dir DIR", Short: "show a network in a browser, with buttons to break and heal it", Args: exactly(0),
-		Long:    "Serves a page at a free port of 127.0.0.1 until it is interrupted; the nodes go on. The address\nholds a secret: whoever knows it can break the network.",
+		Long: "Serves a page on a free port of 127.0.0.1 until interrupted; the nodes keep running. Keep the\n" +
+			"address private: it contains a secret that allows breaking the network.",
 		Example: "  holdfast testnet web --dir /tmp/net",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if _, err := attach(dir); err != nil {
@@ -37,7 +38,7 @@ func (a *app) showNetwork(ctx context.Context, dir string) error {
 		a.emit(map[string]any{"message_type": "testnet_web", "url": s.URL()})
 	} else {
 		a.printf("%s\n", s.URL())
-		a.say("open this address in a browser of this machine; Ctrl-C ends the page, the nodes go on until: holdfast testnet down --dir %s", dir)
+		a.say("open this address in a browser on this machine; Ctrl-C stops only the page; to stop the nodes: holdfast testnet down --dir %s", dir)
 	}
 	return s.Serve(ctx)
 }

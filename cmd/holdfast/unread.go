@@ -36,7 +36,7 @@ func (a *app) unread(s snapshot.Stats, list []snapshot.Unread) error {
 		a.warn("and %d more that could not be read", missing-named)
 	}
 	if lacks != nil && !a.json {
-		a.warn("%s saved without some extended attributes, as %s: %s; the data is there", plural(int(s.Attributes), "file"), lacks.Path, lacks.Error)
+		a.warn("%s saved without some extended attributes, such as %s: %s; the data is there", plural(int(s.Attributes), "file"), lacks.Path, lacks.Error)
 	}
 	switch {
 	case missing > 0:

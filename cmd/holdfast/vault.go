@@ -12,7 +12,7 @@ import (
 
 func vaultCommand(a *app) *cobra.Command {
 	c := &cobra.Command{
-		Use: "vault", Short: "make, join and look at vaults", GroupID: groupMerchant,
+		Use: "vault", Short: "create, join, show and change vaults", GroupID: groupMerchant,
 		Example: "  holdfast vault create shop --bootstrap ADDR\n  holdfast vault join --request join.txt\n  holdfast vault show",
 	}
 	c.AddCommand(vaultCreate(a), vaultJoin(a), vaultShow(a), vaultList(a), vaultDevice(a), vaultChange(a))
@@ -21,7 +21,7 @@ func vaultCommand(a *app) *cobra.Command {
 
 func vaultShow(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use: "show", Short: "say what the vault's charter says", Args: exactly(0), Example: "  holdfast vault show",
+		Use: "show", Short: "show the vault's charter: members, guardians and waiting times", Args: exactly(0), Example: "  holdfast vault show",
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, err := a.open(c.Context())
 			if err != nil {
@@ -99,7 +99,7 @@ func (a *app) printVault(s *vault.Session) {
 		a.printf("  member %-16s operator %s   zone %s\n", visible.Name(m.Name), short(m.Operator), visible.Name(m.Zone))
 	}
 	if len(v.Others) > 0 {
-		a.printf("  may hold shards besides: %s\n", strings.Join(v.Others, ", "))
+		a.printf("  also allowed to hold shards: %s\n", strings.Join(v.Others, ", "))
 	}
 	span := func(seconds int64) string {
 		if seconds == 0 {

@@ -30,14 +30,15 @@ type changeFlags struct {
 func vaultChange(a *app) *cobra.Command {
 	var f changeFlags
 	c := &cobra.Command{
-		Use: "change [REQUEST] --phrase-file FILE", Short: "change the vault's charter", Args: between(0, 1),
-		Long: "Makes a new charter and brings it into force with a quorum of the members. What raises\n" +
-			"protection, or replaces few members, takes effect at once. What lowers it is asked for, waits\n" +
-			"for the guardians and the cooling-off, and is completed by the same command, or with the\n" +
-			"request's name. Every change gives the members new vote keys.\n\n" +
-			"Where so many members have lost their votes that no quorum is left, --renew asks for a rescue:\n" +
-			"guardians approve it, it waits for 30 days at least (without guardians 60), and the same command\n" +
-			"completes it. Nothing that is stored is sent again.",
+		Use: "change [REQUEST] --phrase-file FILE", Short: "change the vault's charter: members, guardians and waiting times", Args: between(0, 1),
+		Long: "Creates a new charter and puts it into force with a quorum of the members. A change that raises\n" +
+			"protection, or replaces only a few members, takes effect at once. A change that lowers\n" +
+			"protection becomes a request, which waits for the guardians and the cooling-off period. Complete\n" +
+			"it by running the same command again, or by giving its ID as REQUEST. Every change gives the\n" +
+			"members new vote keys.\n\n" +
+			"If so many members have lost their votes that no quorum is left, --renew requests a rescue. The\n" +
+			"guardians approve it, it waits at least 30 days (60 without guardians), and the same command\n" +
+			"completes it. No stored data is sent again.",
 		Example: "  holdfast vault change --replace alpha=omega --phrase-file kit.txt\n" +
 			"  holdfast vault change --guardian anna.key.pub --guardian ben.key.pub --guardian cleo.key.pub --threshold 2 --phrase-file kit.txt\n" +
 			"  holdfast vault change --retention 7d --reason \"less space\" --phrase-file kit.txt",
@@ -54,23 +55,23 @@ func vaultChange(a *app) *cobra.Command {
 		},
 	}
 	fl := c.Flags()
-	fl.StringVar(&f.phrase, "phrase-file", "", "the kit, or the 24 words; - for standard input")
-	fl.StringSliceVar(&f.replace, "replace", nil, "OLD=NEW: an operator takes the place of a member")
-	fl.StringSliceVar(&f.add, "add-member", nil, "an operator who becomes a member: his name or public key")
-	fl.StringSliceVar(&f.remove, "remove-member", nil, "an operator who is a member no more")
-	fl.StringSliceVar(&f.admit, "admit", nil, "an operator whose nodes may hold shards")
-	fl.BoolVar(&f.renew, "renew", false, "new vote keys for all members, and nothing else")
-	fl.BoolVar(&f.rotate, "rotate", false, "new data goes to the vault's next identity")
-	fl.StringVar(&f.retention, "retention", "", "nothing can be deleted before, by anyone")
-	fl.StringVar(&f.cooling, "cooling-off", "", "how long every release waits")
-	fl.StringVar(&f.trash, "trash", "", "how long a release can be undone")
-	fl.StringVar(&f.expiryAfter, "expiry-after", "", "routine expiry: of what age (0 ends it)")
-	fl.Int64Var(&f.expiryNewer, "expiry-newer", -1, "routine expiry: with how many newer snapshots of the same source (default: as it was, or 7)")
-	fl.StringVar(&f.code, "code", "", "erasure code K/N for new data (default: as it was, or by the number of operators where members would accept no backup with it)")
-	fl.StringSliceVar(&f.guardians, "guardian", nil, "the public file of each guardian there is to be, those who stay included")
-	fl.IntVar(&f.threshold, "threshold", 0, "how many guardians recover the key together, and approve (default: a majority)")
-	fl.BoolVar(&f.requestOnly, "request-only", false, "ask for what has to wait, and do not try it")
-	fl.StringVar(&f.reason, "reason", "", "what the guardians are told")
+	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
+	fl.StringSliceVar(&f.replace, "replace", nil, "replace a member with another operator: OLD=NEW, by name or public key")
+	fl.StringSliceVar(&f.add, "add-member", nil, "add this operator as a member, by name or public key")
+	fl.StringSliceVar(&f.remove, "remove-member", nil, "remove this member, by name or public key")
+	fl.StringSliceVar(&f.admit, "admit", nil, "allow this operator's nodes to hold shards, by name or public key")
+	fl.BoolVar(&f.renew, "renew", false, "give all members new vote keys, without other changes")
+	fl.BoolVar(&f.rotate, "rotate", false, "encrypt new data with a new vault key")
+	fl.StringVar(&f.retention, "retention", "", "minimum time for which every snapshot is kept, such as 30d")
+	fl.StringVar(&f.cooling, "cooling-off", "", "waiting time in which a deletion can be vetoed, such as 14d")
+	fl.StringVar(&f.trash, "trash", "", "how long a deletion can be undone, such as 7d")
+	fl.StringVar(&f.expiryAfter, "expiry-after", "", "routine expiry: age after which snapshots can be deleted without guardians, such as 90d; 0 turns it off")
+	fl.Int64Var(&f.expiryNewer, "expiry-newer", -1, "routine expiry: number of newer snapshots of the same source that must exist; -1 keeps the current number, or 7 if none is set")
+	fl.StringVar(&f.code, "code", "", "erasure code K/N for new data (default: unchanged, or chosen by the number of operators if the current code allows no backup)")
+	fl.StringSliceVar(&f.guardians, "guardian", nil, "a guardian's .pub file; repeat for every guardian, including those who stay")
+	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
+	fl.BoolVar(&f.requestOnly, "request-only", false, "only submit the request for a change that has to wait; do not try to complete it")
+	fl.StringVar(&f.reason, "reason", "", "reason shown to the guardians")
 	return c
 }
 
@@ -141,7 +142,7 @@ func (a *app) changeVault(ctx context.Context, c charters.Change, f changeFlags,
 		return err
 	}
 	if len(public) == 0 && f.threshold != 0 {
-		return usagef("--threshold needs the guardians: their envelopes are made anew")
+		return usagef("--threshold needs --guardian for every guardian: all shares are created again")
 	}
 	kit, err := a.readKit(f.phrase)
 	if err != nil {
@@ -181,7 +182,7 @@ func (a *app) changeVault(ctx context.Context, c charters.Change, f changeFlags,
 	}
 	a.reportChange(out, err)
 	if out.Done && len(out.Charter.Secret) > 0 && !ledger.SameShares(before, out.Charter) {
-		a.say("all shares are new: ask each guardian to try it now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", s.Vault())
+		a.say("all shares are new: ask each guardian to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", s.Vault())
 	}
 	return err
 }

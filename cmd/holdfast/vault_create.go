@@ -37,10 +37,10 @@ type createFlags struct {
 func vaultCreate(a *app) *cobra.Command {
 	var f createFlags
 	c := &cobra.Command{
-		Use: "create NAME --bootstrap ADDR", Short: "make a vault, and a recovery kit for it", Args: exactly(1),
-		Long: "Finds operators, writes the vault's charter, has its members accept it, and enrols this\n" +
-			"machine. The recovery kit is written before anything is published; the words are not kept\n" +
-			"on this machine.",
+		Use: "create NAME --bootstrap ADDR", Short: "create a vault and its recovery kit", Args: exactly(1),
+		Long: "Finds operators, writes the vault's charter, has its members accept it, and enrols this machine.\n" +
+			"The recovery kit is written before anything is published. holdfast keeps no other copy of the 24\n" +
+			"words.",
 		Example: "  holdfast vault create shop --bootstrap /ip4/192.0.2.1/tcp/4710/p2p/12D3Koo...\n  holdfast vault create shop --bootstrap net/bootstrap --kit kit.txt --yes\n" +
 			"  holdfast vault create shop --bootstrap ADDR --guardian anna.key.pub --guardian ben.key.pub --guardian cleo.key.pub --threshold 2",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -52,22 +52,22 @@ func vaultCreate(a *app) *cobra.Command {
 		},
 	}
 	fl := c.Flags()
-	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "multiaddr of a node, or a file with one a line")
-	fl.StringVar(&f.network, "network", "", "name of the network (default: what the bootstrap node says)")
-	fl.StringVar(&f.code, "code", "", "erasure code K/N (default: by the number of operators)")
-	fl.StringVar(&f.operators, "operators", "", "file with the operators to choose from, a public key a line")
-	fl.StringVar(&f.retention, "retention", "30d", "nothing can be deleted before, by anyone")
-	fl.StringVar(&f.cooling, "cooling-off", "14d", "how long every release waits")
-	fl.StringVar(&f.trash, "trash", "7d", "how long nodes keep what was released, so that it can be undone")
-	fl.StringVar(&f.expiryAfter, "expiry-after", "", "snapshots that are older may be forgotten without guardians (default: none may)")
-	fl.Int64Var(&f.expiryNewer, "expiry-newer", expiryNewer, "of those, only what has so many newer complete snapshots of the same device and source")
+	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
+	fl.StringVar(&f.network, "network", "", "name of the network (default: that of the bootstrap node)")
+	fl.StringVar(&f.code, "code", "", "erasure code K/N, such as 4/8 (default: chosen by the number of operators)")
+	fl.StringVar(&f.operators, "operators", "", "file with the operators to choose from, one public key per line (default: all that are found)")
+	fl.StringVar(&f.retention, "retention", "30d", "minimum time for which every snapshot is kept, such as 30d")
+	fl.StringVar(&f.cooling, "cooling-off", "14d", "waiting time in which a deletion can be vetoed, such as 14d")
+	fl.StringVar(&f.trash, "trash", "7d", "how long nodes keep deleted data, so that a deletion can be undone")
+	fl.StringVar(&f.expiryAfter, "expiry-after", "", "routine expiry: age after which snapshots can be deleted without guardians, such as 90d (default: never)")
+	fl.Int64Var(&f.expiryNewer, "expiry-newer", expiryNewer, "routine expiry: number of newer complete snapshots of the same device and source that must exist")
 	fl.StringVar(&f.rights, "rights", string(ledger.Full), "what this machine may do: append or full")
 	fl.StringVar(&f.kit, "kit", "", "where to write the recovery kit (default: NAME-kit.txt)")
-	fl.StringVar(&f.phraseOut, "phrase-out", "", "write the 24 words alone to this file, too")
-	fl.StringVar(&f.device, "device", hostname(), "what this machine is called")
-	fl.StringSliceVar(&f.guardians, "guardian", nil, "a guardian's public file; at least two")
-	fl.IntVar(&f.threshold, "threshold", 0, "how many guardians recover the key together, and approve (default: a majority)")
-	fl.BoolVar(&f.yes, "yes", false, "no questions, for scripts")
+	fl.StringVar(&f.phraseOut, "phrase-out", "", "also write the 24 words, without the rest of the kit, to this file")
+	fl.StringVar(&f.device, "device", hostname(), "device name of this machine")
+	fl.StringSliceVar(&f.guardians, "guardian", nil, "a guardian's .pub file; repeat for each guardian, at least twice")
+	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
+	fl.BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
 	return c
 }
 
@@ -126,7 +126,7 @@ func (f createFlags) expiry() (ledger.Expiry, error) {
 	}
 	after, err := parseSpan(f.expiryAfter)
 	if err == nil && (after < time.Second || f.expiryNewer < 0) {
-		err = usagef("--expiry-after: at least a second, and --expiry-newer is a count")
+		err = usagef("--expiry-after must be at least a second, and --expiry-newer must not be negative")
 	}
 	return ledger.Expiry{After: int64(after / time.Second), Newer: f.expiryNewer}, err
 }
@@ -201,18 +201,18 @@ func (a *app) created(p local.Profile, plan vault.Plan, f createFlags) {
 	a.showGuardians(a.out, plan.Guardians, plan.Threshold)
 	a.showAlone(a.out, plan)
 	if len(plan.Guardians) > 0 {
-		a.say("ask each guardian to try it now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", p.Vault)
+		a.say("ask each guardian to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", p.Vault)
 	}
-	a.say("print %s and keep it where no fire takes it together with this machine; next: holdfast backup PATH", f.kit)
+	a.say("print %s and keep it in a safe place, away from this machine; next: holdfast backup PATH", f.kit)
 }
 
 // confirmPlan shows the operators with their fingerprints, and asks.
 func (a *app) confirmPlan(p vault.Plan) error {
 	if !terminal(a.in) {
-		return usagef("standard input is no terminal to ask on; use --yes")
+		return usagef("cannot ask for confirmation: standard input is not a terminal; use --yes")
 	}
 	a.showPlan(p)
-	writef(a.err, "make this vault? [y/N] ")
+	writef(a.err, "create this vault? [y/N] ")
 	line, err := bufio.NewReader(a.in).ReadString('\n')
 	if err != nil {
 		return vault.ErrDeclined
@@ -238,6 +238,6 @@ func (a *app) showPlan(p vault.Plan) {
 // showAlone says what one person with the kit can do where there are no guardians.
 func (a *app) showAlone(w io.Writer, p vault.Plan) {
 	if len(p.Guardians) == 0 {
-		writef(w, "whoever has the kit can delete everything in %s, unless somebody looks and vetoes; with guardians nobody can alone: holdfast vault change --phrase-file KIT --guardian FILE --guardian FILE\n", formatSpan(p.Alone))
+		writef(w, "the kit alone is enough to delete everything in %s, unless the request is vetoed; to require approval, add guardians: holdfast vault change --phrase-file KIT --guardian FILE --guardian FILE\n", formatSpan(p.Alone))
 	}
 }

@@ -15,7 +15,7 @@ func (f createFlags) kitFiles() error {
 		return err
 	}
 	if oneFile(f.kit, f.phraseOut) {
-		return usagef("--kit and --phrase-out are one file, %s; the kit has the words too: name another file, or leave --phrase-out away", f.phraseOut)
+		return usagef("--kit and --phrase-out are one file, %s; the kit has the words too: name another file, or leave out --phrase-out", f.phraseOut)
 	}
 	return absent(f.phraseOut)
 }

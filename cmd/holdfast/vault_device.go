@@ -15,7 +15,7 @@ import (
 
 func vaultDevice(a *app) *cobra.Command {
 	c := &cobra.Command{
-		Use: "device", Short: "add, look at and revoke the devices of a vault",
+		Use: "device", Short: "add, list and revoke the devices of a vault",
 		Example: "  holdfast vault device add web-01.txt --rights append --quota 500GB --phrase-file kit.txt\n  holdfast vault device list\n  holdfast vault device revoke web-01 --phrase-file kit.txt",
 	}
 	c.AddCommand(deviceAdd(a), deviceList(a), deviceRevoke(a))
@@ -32,19 +32,20 @@ func deviceAdd(a *app) *cobra.Command {
 	var f addFlags
 	c := &cobra.Command{
 		Use: "add FILE --rights RIGHTS --phrase-file FILE", Short: "enrol a machine that has written a join request", Args: exactly(1),
-		Long: "Records the machine in the owner's lane, which needs the words and a quorum of the members, and\n" +
-			"writes the invitation that it needs. The quota is for its shards on all operators together:\n" +
-			"at a code of 4/8 half of it is data. Adding a machine again replaces what it may do.",
+		Long: "Records the machine in the vault's ledger and writes an invitation for it. This needs the\n" +
+			"recovery words and a quorum of the members. The quota counts the machine's shards on all\n" +
+			"operators together: with code 4/8, half of it is data. Adding a machine again replaces its\n" +
+			"rights.",
 		Example: "  holdfast vault device add web-01.txt --rights append --quota 500GB --phrase-file kit.txt\n  holdfast vault device add laptop.txt --rights read --expires 90d --phrase-file kit.txt --invite laptop-invite.txt",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.addDevice(c.Context(), args[0], f)
 		},
 	}
 	fl := c.Flags()
-	fl.StringVar(&f.rights, "rights", "", "what it may do: append, read or full")
-	fl.StringVar(&f.quota, "quota", "", "how much it may store, in shards, as 500GB (default: no limit)")
-	fl.StringVar(&f.expires, "expires", "", "when its rights end, from now on, as 90d (default: never)")
-	fl.StringVar(&f.phrase, "phrase-file", "", "the kit, or the 24 words; - for standard input")
+	fl.StringVar(&f.rights, "rights", "", "rights of the device: append, read or full")
+	fl.StringVar(&f.quota, "quota", "", "space for the device's shards, redundancy included, such as 500GB (default: no limit)")
+	fl.StringVar(&f.expires, "expires", "", "time until its rights expire, such as 90d (default: never)")
+	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	fl.StringVar(&f.invite, "invite", "", "where to write the invitation (default: FILE.invite)")
 	return c
 }
@@ -61,7 +62,7 @@ func (f addFlags) device(path string) (n devices.NewDevice, err error) {
 			return n, err
 		}
 		if n.Quota == 0 || !n.Rights.CanAppend() {
-			return n, usagef("--quota is for devices that add, and above 0")
+			return n, usagef("--quota must be above 0, and needs append or full rights")
 		}
 	}
 	if f.expires != "" {
@@ -69,7 +70,7 @@ func (f addFlags) device(path string) (n devices.NewDevice, err error) {
 			return n, err
 		}
 		if n.Life == 0 {
-			return n, usagef("--expires: rights that end at once are none")
+			return n, usagef("--expires must be longer than 0")
 		}
 	}
 	if n.Request, err = devices.ReadRequest(path); err != nil {
@@ -125,9 +126,9 @@ func (a *app) addDevice(ctx context.Context, path string, f addFlags) error {
 func deviceList(a *app) *cobra.Command {
 	return &cobra.Command{
 		Use: "list", Short: "list the enrolled devices, and what each may still add", Args: exactly(0), Example: "  holdfast vault device list",
-		Long: "Asks every node, now, what each device uses. The bound is what a thief of the device could\n" +
-			"still add; a node that does not answer counts as empty. A device that may only add is told\n" +
-			"of itself alone: it sees no other device.",
+		Long: "Asks every node how much space each device uses. \"can add\" is the most that a thief with the\n" +
+			"device could still store; a node that does not answer counts as empty. A device with append\n" +
+			"rights sees only itself.",
 		RunE: func(c *cobra.Command, _ []string) error {
 			s, _, err := a.synced(c.Context())
 			if err != nil {
@@ -193,14 +194,15 @@ func deviceJSON(u devices.DeviceUse) map[string]any {
 func deviceRevoke(a *app) *cobra.Command {
 	var phrase string
 	c := &cobra.Command{
-		Use: "revoke DEVICE --phrase-file FILE", Short: "take a device's rights, for ever", Args: exactly(1),
-		Long: "DEVICE is its name, its key, or the beginning of its key. Records the revocation in the owner's\n" +
-			"lane, which needs the words and a quorum of the members; from then on they refuse the device.\n" +
-			"What it has added stays, and what it has read it may have kept. After a device that can read,\n" +
-			"new data is sealed to the vault's next recipient, and the readers that are left get its key.\n" +
-			"After 16 changes in two years that waits for the cooling-off: the same command completes it.\n" +
-			"A backup that the device has left unfinished would keep data from being released: the\n" +
-			"members get new vote keys then, which ends it, unless a request to delete is open.",
+		Use: "revoke DEVICE --phrase-file FILE", Short: "revoke a device permanently", Args: exactly(1),
+		Long: "DEVICE is a name, a key, or the beginning of a key. The revocation is recorded in the vault's\n" +
+			"ledger, which needs the recovery words and a quorum of the members; from then on they refuse the\n" +
+			"device. Its backups stay, and it may have kept copies of what it has read.\n\n" +
+			"If the device had read rights, new data is encrypted with a new key, which the remaining devices\n" +
+			"with read rights receive. After 16 changes in two years, this waits for the cooling-off period;\n" +
+			"run the same command again to complete it.\n\n" +
+			"An unfinished backup of the device would block the deletion of data. To cancel that backup the\n" +
+			"members get new vote keys, unless a request to delete is open.",
 		Example: "  holdfast vault device revoke web-01 --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) error {
 			kit, err := a.readKit(phrase)
@@ -220,7 +222,7 @@ func deviceRevoke(a *app) *cobra.Command {
 			return nil
 		},
 	}
-	c.Flags().StringVar(&phrase, "phrase-file", "", "the kit, or the 24 words; - for standard input")
+	c.Flags().StringVar(&phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	return c
 }
 
@@ -239,13 +241,13 @@ func (a *app) printRevoked(r devices.Revoked) {
 		a.printf("device %s %s is revoked (%s)\n", g.Name, short(g.Device.String()), known)
 	}
 	if r.Closed {
-		a.say("a backup that it had left unfinished is void, and holds nothing back any more")
+		a.say("its unfinished backup is cancelled, and no longer blocks deletions")
 	}
 	if len(r.Unfinished) > 0 {
-		a.warn("a backup that it has left unfinished keeps data from being released until the next charter (%v); then: holdfast vault change --renew --phrase-file FILE", r.Why)
+		a.warn("its unfinished backup blocks the deletion of data until the next charter (%v); next: holdfast vault change --renew --phrase-file FILE", r.Why)
 	}
 	if r.Rotated {
-		a.say("new data goes to a recipient that this device cannot open; what it could read before it may have kept")
+		a.say("new data is encrypted with a key that this device does not have; it may have kept copies of older data")
 	}
 }
 

@@ -25,11 +25,12 @@ func vaultJoin(a *app) *cobra.Command {
 	var f joinFlags
 	c := &cobra.Command{
 		Use: "join [VAULT] --request FILE | --invite FILE | --phrase-file FILE", Short: "make this machine a device of a vault", Args: between(0, 1),
-		Long: "Without the words, in three steps: this machine writes a request, the owner answers it with\n" +
-			"an invitation (holdfast vault device add), and this machine takes that. None of the two files\n" +
-			"is secret; the invitation must come from the owner, and VAULT makes sure of it.\n\n" +
-			"With the words, at once: records this machine in the owner's lane, which needs a quorum of\n" +
-			"the members. VAULT is the vault's ID; a kit and an invitation name it themselves.",
+		Long: "Without the recovery words, joining takes three steps: this machine writes a request\n" +
+			"(--request), the owner answers with an invitation (holdfast vault device add), and this machine\n" +
+			"accepts it (--invite). Neither file is secret. The invitation must come from the owner: give\n" +
+			"VAULT to verify that.\n\n" +
+			"With the recovery words (--phrase-file), this machine is enrolled in one step, which needs a\n" +
+			"quorum of the members. VAULT is the vault's ID; it is optional with a kit or an invitation.",
 		Example: "  holdfast vault join --request web-01.txt --name shop\n  holdfast vault join VAULT --invite web-01.txt.invite\n  holdfast vault join --phrase-file kit.txt --rights append",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.join(c.Context(), args, f)
@@ -37,12 +38,12 @@ func vaultJoin(a *app) *cobra.Command {
 	}
 	fl := c.Flags()
 	fl.StringVar(&f.request, "request", "", "write a request for the owner to this file")
-	fl.StringVar(&f.invite, "invite", "", "the owner's answer to a request")
-	fl.StringVar(&f.phrase, "phrase-file", "", "the kit, or the 24 words; - for standard input")
-	fl.StringVar(&f.name, "name", "", "what this machine calls the vault")
-	fl.StringVar(&f.rights, "rights", string(ledger.Full), "with the words: what this machine may do: append, read or full")
-	fl.StringVar(&f.device, "device", hostname(), "what this machine is called")
-	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "multiaddr of a node, or a file with one a line")
+	fl.StringVar(&f.invite, "invite", "", "invitation file from the owner")
+	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
+	fl.StringVar(&f.name, "name", "", "name of the vault on this machine (default: the name it already has)")
+	fl.StringVar(&f.rights, "rights", string(ledger.Full), "with --phrase-file: rights of this machine: append, read or full")
+	fl.StringVar(&f.device, "device", hostname(), "device name of this machine")
+	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	return c
 }
 
@@ -52,7 +53,7 @@ func (a *app) join(ctx context.Context, args []string, f joinFlags) error {
 		return usagef("--request, --invite and --phrase-file exclude each other")
 	case f.request != "":
 		if len(args) > 0 {
-			return usagef("a request names no vault: the owner's answer does")
+			return usagef("--request takes no VAULT: the owner's invitation names the vault")
 		}
 		return a.writeRequest(f)
 	case f.invite != "":
@@ -96,7 +97,7 @@ func (a *app) writeRequest(f joinFlags) error {
 // absent fails if there is something at a path that is to be written.
 func absent(path string) error {
 	if _, err := os.Lstat(path); err == nil {
-		return usagef("%s is already there; name another file", path)
+		return usagef("%s already exists; name another file", path)
 	}
 	return nil
 }

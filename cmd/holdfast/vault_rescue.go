@@ -25,8 +25,8 @@ func rescueWaits(out charters.Changed) []string {
 		sure = "nothing that was acknowledged is left out, unless members hide it: compare holdfast snapshots afterwards"
 	}
 	return []string{
-		fmt.Sprintf("%s have lost their votes, and the other %d members make no quorum: this is a rescue", strings.Join(slices.Sorted(slices.Values(r.Lost)), ", "), r.Kept),
-		fmt.Sprintf("%s, and it cools off for %s, in which it can be vetoed", who, formatSpan(ch.RescueWait())),
-		fmt.Sprintf("%d members that have their votes then take part; %s", r.Needed, sure),
+		fmt.Sprintf("%s have lost their votes, and the other %d members are not a quorum: this is a rescue", strings.Join(slices.Sorted(slices.Values(r.Lost)), ", "), r.Kept),
+		fmt.Sprintf("%s, and it waits for %s, during which it can be vetoed", who, formatSpan(ch.RescueWait())),
+		fmt.Sprintf("%d members that still have their votes then take part; %s", r.Needed, sure),
 	}
 }

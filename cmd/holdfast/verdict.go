@@ -24,7 +24,7 @@ func headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	case status.VerdictNoBackups:
 		return "not safe: " + refusesBackups(st) + "; next: " + nextForBackups(st, standing)
 	case status.VerdictWrong:
-		return "not safe: something stored is wrong, or cannot be opened; next: look at what is named here"
+		return "not safe: some stored data is damaged, or cannot be opened; next: check the items listed below"
 	case status.VerdictLost:
 		return fmt.Sprintf("not safe: %d of %s cannot be read now; next: %s", f.Lost, plural(f.Segments, "segment"), nextForShards(st, ch, standing))
 	case status.VerdictDoubtful:
@@ -40,7 +40,7 @@ func headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 // provedSince says how old the proof is that a verdict rests on.
 func provedSince(st status.Status) string {
 	if oldest, ok := st.Oldest(); ok && st.Members >= st.Believable {
-		return "the oldest proof is of " + age(oldest, st.Asked) + " ago"
+		return "the oldest proof is from " + age(oldest, st.Asked) + " ago"
 	}
 	return "proved by samples only, just now"
 }
@@ -52,7 +52,7 @@ func nextForBackups(st status.Status, standing poll.Standing) string {
 	case len(st.Room.Expired) > 0 && !st.Room.Enough():
 		return "have " + some(st.Room.Expired) + " renew their nodes' certificates"
 	case st.Voters.Accept() && len(standing.Silent) == 0:
-		return "ask the operators for room, or holdfast vault change --replace OLD=NEW"
+		return "ask the operators for more space, or holdfast vault change --replace OLD=NEW"
 	case len(st.Voters.Lost) > 0:
 		return "holdfast vault change --renew --phrase-file KIT"
 	}
@@ -105,13 +105,13 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 		if r.Segments == 0 {
 			return "not safe: " + refusesBackups(st) + "; nothing is stored yet"
 		}
-		return "not safe: " + refusesBackups(st) + "; what is stored is whole: all " + plural(int(r.Shards), "shard") + " are there (asked just now)"
+		return "not safe: " + refusesBackups(st) + "; the stored data is intact: all " + plural(int(r.Shards), "shard") + " are there (asked just now)"
 	case status.VerdictLost:
-		return "not safe: " + plural(f.Lost, "segment") + " cannot be rebuilt from what answers now"
+		return "not safe: " + plural(f.Lost, "segment") + " cannot be rebuilt from the nodes that answer now"
 	case status.VerdictDoubtful:
 		return "not safe: " + plural(f.Doubtful, "segment") + " can be rebuilt only if holders that have failed samples have the rest of what they list"
 	case status.VerdictWrong:
-		return "not safe: something that is stored does not verify, or cannot be opened"
+		return "not safe: some stored data failed verification, or cannot be opened"
 	}
 	return fmt.Sprintf("every byte can be read, but shards are missing: the worst segment has %s and needs %d; %s; %s",
 		plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands), outlook(st, ch, standing.Answers))
@@ -127,7 +127,7 @@ func outlook(st status.Status, ch ledger.Charter, answers int) string {
 	case stuck(away, able, ch):
 		return fmt.Sprintf("the vault admits no other operator to take what %s held: bring it back, or put another in its place: holdfast vault change --replace OLD=NEW", strings.Join(away, ", "))
 	}
-	return "the members bring back what stays away; look again: holdfast status"
+	return "the members rebuild shards that stay missing; check again: holdfast status"
 }
 
 // awayFrom names the operators of holders that do not answer, and counts those that may hold

@@ -21,17 +21,18 @@ type verifyFlags struct{ vault, checkpoint string }
 func verifyReceiptCommand(a *app) *cobra.Command {
 	var f verifyFlags
 	c := &cobra.Command{
-		Use: "verify-receipt FILE", Short: "say what a receipt shows, without a key and without a network", GroupID: groupMerchant, Args: exactly(1),
-		Long: "Verifies every signature in a receipt, from the vault's first charter on, and says which members\n" +
-			"certified the snapshot, when, and which operators signed that they hold it. Whose vault it is, and\n" +
-			"who these operators are, is for you to know: compare their keys with what they have published.",
+		Use: "verify-receipt FILE", Short: "verify a receipt, offline and without a key", GroupID: groupMerchant, Args: exactly(1),
+		Long: "Verifies every signature in a receipt, from the vault's first charter on. Shows which members\n" +
+			"certified the snapshot and when, and which operators signed that they hold it. A receipt does\n" +
+			"not prove who the owner and the operators are: compare their keys with those they have\n" +
+			"published.",
 		Example: "  holdfast verify-receipt shop.receipt\n  holdfast verify-receipt shop.receipt --vault bafyr4i... --checkpoint shop.tlog-proof",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return a.verifyReceipt(args[0], f)
 		},
 	}
-	c.Flags().StringVar(&f.vault, "vault", "", "the ID of the vault that it must be of")
-	c.Flags().StringVar(&f.checkpoint, "checkpoint", "", "the checkpoint in which the snapshot must be")
+	c.Flags().StringVar(&f.vault, "vault", "", "require that the receipt belongs to the vault with this ID")
+	c.Flags().StringVar(&f.checkpoint, "checkpoint", "", "require that this checkpoint file includes the snapshot")
 	return c
 }
 
@@ -54,7 +55,7 @@ func (a *app) verifyReceipt(path string, f verifyFlags) error {
 			return usagef("--vault: %w", err)
 		}
 		if id != shown.Chain.ID() {
-			return fmt.Errorf("%w: it is of vault %s", devices.ErrMismatch, shown.Chain.ID())
+			return fmt.Errorf("%w: it belongs to vault %s", devices.ErrMismatch, shown.Chain.ID())
 		}
 	}
 	var head *witness.Checkpoint
@@ -110,9 +111,9 @@ func (a *app) printShown(s ledger.Shown, head *witness.Checkpoint) {
 	for _, v := range s.Voters {
 		a.printf("  voted %-16s %s   %s\n", v.Member.Name, stampText(v.Clock), v.Member.Operator)
 	}
-	what := "all that it needs"
+	what := "all of its data"
 	if !s.Whole {
-		what = "what it brought; what it shares with earlier snapshots is not in this file"
+		what = "the data that it added; data shared with earlier snapshots is not covered"
 	}
 	a.printf("held: %s, %s (%s)\n", plural(s.Segments, "segment"), formatSize(s.Bytes), what)
 	for _, h := range s.Holders {

@@ -60,7 +60,7 @@ func (f formatted) Format(s fmt.State, verb rune) {
 // plainName refuses a new name that others could not be shown as it is.
 func plainName(flag, name string) error {
 	if !visible.Plain(name) {
-		return usagef("%s: %q has characters that cannot be seen", flag, name)
+		return usagef("%s: %q contains invisible characters", flag, name)
 	}
 	return nil
 }

@@ -33,13 +33,14 @@ func (f *watchFlags) add(c *cobra.Command) {
 func watchCommand(a *app) *cobra.Command {
 	var f watchFlags
 	c := &cobra.Command{
-		Use: "watch", Short: "pass on what happens in a vault: to a command, a webhook, by mail", GroupID: groupMerchant, Args: exactly(0),
-		Long: "Looks again and again for what has happened in a vault, prints it, and passes it on. It runs on any\n" +
-			"machine, a guardian's too: with the vault's ID and the address of a node it needs no right to read.\n" +
-			"What could not be passed on is tried again the next time, by the way that has failed. It tells\n" +
-			"as well when nobody could be asked for a day. Before a cooling-off or a trash time ends it reminds.\n\n" +
-			"The command of --exec gets the news as a line of JSON on its standard input, and HOLDFAST_NEWS_KIND,\n" +
-			"HOLDFAST_NEWS_OPEN and HOLDFAST_NEWS_TEXT in its environment. A webhook gets the same JSON by POST.",
+		Use: "watch", Short: "forward a vault's news to a command, a webhook or by mail", GroupID: groupMerchant, Args: exactly(0),
+		Long: "Checks a vault for news at regular intervals, prints it, and forwards it. It runs on any\n" +
+			"machine, including a guardian's: it needs the vault's ID and the address of a node, but no read\n" +
+			"rights. A failed delivery is retried at the next check. It also reports when the vault has been\n" +
+			"unreachable for a day, and sends a reminder before a cooling-off or trash period ends.\n\n" +
+			"The --exec command receives each event as a JSON line on standard input, and HOLDFAST_NEWS_KIND,\n" +
+			"HOLDFAST_NEWS_OPEN and HOLDFAST_NEWS_TEXT in its environment. A webhook receives the same JSON\n" +
+			"by POST.",
 		Example: "  holdfast watch --mail anna@example.org --smtp localhost:25\n" +
 			"  holdfast watch --once --vault VAULT --bootstrap ADDR --exec 'wall \"$HOLDFAST_NEWS_TEXT\"'\n  holdfast watch install --mail anna@example.org",
 		RunE: func(c *cobra.Command, _ []string) error {
@@ -54,8 +55,8 @@ func watchCommand(a *app) *cobra.Command {
 		},
 	}
 	f.add(c)
-	spanFlag(c, &f.every, "every", 15*time.Minute, "how long to wait before it looks again")
-	c.Flags().BoolVar(&f.once, "once", false, "look once, and end")
+	spanFlag(c, &f.every, "every", 15*time.Minute, "time between checks, such as 15m")
+	c.Flags().BoolVar(&f.once, "once", false, "check once, then exit")
 	c.AddCommand(watchInstall(a), watchRemove(a))
 	return c
 }
@@ -114,7 +115,7 @@ func (a *app) lookOn(device, visit look) look {
 		if err == nil || ctx.Err() != nil {
 			return all, err
 		}
-		a.warn("%v; looking as somebody without a device", err)
+		a.warn("%v; checking without this device's key instead", err)
 		return visit(ctx)
 	}
 }
@@ -141,7 +142,7 @@ func (a *app) newsOf(ctx context.Context, h local.Home, name string) ([]news.New
 
 func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error {
 	if every < time.Second {
-		return usagef("--every: at least a second")
+		return usagef("--every must be at least a second")
 	}
 	for {
 		err := w.round(ctx)
@@ -149,7 +150,7 @@ func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error
 			return err
 		}
 		if err != nil {
-			w.warn("%v; it is tried again in %s", err, formatSpan(every))
+			w.warn("%v; retrying in %s", err, formatSpan(every))
 		}
 		select {
 		case <-ctx.Done():
@@ -164,7 +165,7 @@ func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error
 func (w *watcher) round(ctx context.Context) error {
 	all, err := w.look(ctx)
 	if err != nil {
-		err = errors.Join(fmt.Errorf("look at vault %.8s: %w", w.vault.Hex(), err), w.blind(ctx, err))
+		err = errors.Join(fmt.Errorf("check vault %.8s: %w", w.vault.Hex(), err), w.blind(ctx, err))
 		if len(all) == 0 {
 			return err
 		}
@@ -194,7 +195,7 @@ func (w *watcher) round(ctx context.Context) error {
 	// A way that is new some day begins with what has gone every way.
 	unkept = cmp.Or(unkept, w.passed.Add(slices.DeleteFunc(slices.Clone(all), func(n news.News) bool { return left[n.ID] })))
 	if failed != nil {
-		failed = withHint(fmt.Errorf("not all news were passed on: %w", failed), exitFailed, "run the same command again: it passes on what is left")
+		failed = withHint(fmt.Errorf("not all news was forwarded: %w", failed), exitFailed, "run the same command again: it forwards the rest")
 	}
 	return errors.Join(failed, err, unkept)
 }
@@ -223,7 +224,7 @@ func (w *watcher) blind(ctx context.Context, why error) error {
 	if since.IsZero() {
 		return err
 	}
-	text := fmt.Sprintf("nobody could say since %s what happens in vault %.8s: %v", since.Format(time.DateTime), w.vault.Hex(), why)
+	text := fmt.Sprintf("no check has succeeded since %s for vault %.8s: %v", since.Format(time.DateTime), w.vault.Hex(), why)
 	told := false
 	for _, way := range w.tell.ways() {
 		failed := way.pass(ctx, map[string]any{

@@ -25,17 +25,18 @@ func watchInstall(a *app) *cobra.Command {
 	var f watchFlags
 	var user bool
 	c := &cobra.Command{
-		Use: "install", Short: "have systemd run the watch", Args: exactly(0),
-		Long: "Writes a service and a timer for systemd and starts them: for the whole machine if root asks, else\n" +
-			"for this user (loginctl enable-linger keeps it running when nobody is logged in). It takes the flags\n" +
-			"of watch. The same command again changes it; holdfast watch remove ends it. Each vault has its own.",
+		Use: "install", Short: "install a systemd timer that runs holdfast watch", Args: exactly(0),
+		Long: "Writes and starts a systemd service and timer for one vault: system-wide when run as root,\n" +
+			"otherwise for this user (loginctl enable-linger keeps it running after logout). It takes the\n" +
+			"flags of holdfast watch. Run it again to change the settings; holdfast watch remove uninstalls\n" +
+			"it.",
 		Example: "  holdfast watch install --mail anna@example.org --smtp mail.example.org:587",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := f.tell.check(); err != nil {
 				return err
 			}
 			if f.every < time.Minute {
-				return usagef("--every: at least a minute")
+				return usagef("--every must be at least a minute")
 			}
 			w, err := a.watcher(f)
 			if err != nil {
@@ -45,15 +46,15 @@ func watchInstall(a *app) *cobra.Command {
 		},
 	}
 	f.add(c)
-	spanFlag(c, &f.every, "every", 15*time.Minute, "how long to wait before it looks again")
-	c.Flags().BoolVar(&user, "user", os.Geteuid() != 0, "for this user, not for the whole machine")
+	spanFlag(c, &f.every, "every", 15*time.Minute, "time between checks, such as 15m")
+	c.Flags().BoolVar(&user, "user", os.Geteuid() != 0, "install for this user instead of system-wide")
 	return c
 }
 
 func watchRemove(a *app) *cobra.Command {
 	var user bool
 	c := &cobra.Command{
-		Use: "remove", Short: "end the watch that systemd runs", Args: exactly(0), Example: "  holdfast watch remove",
+		Use: "remove", Short: "remove the systemd timer of holdfast watch", Args: exactly(0), Example: "  holdfast watch remove",
 		RunE: func(c *cobra.Command, _ []string) error {
 			dir, err := unitDir(user)
 			if err != nil {
@@ -81,7 +82,7 @@ func watchRemove(a *app) *cobra.Command {
 			return a.removeWatch(c, strings.TrimSuffix(timers[0], ".timer"), user)
 		},
 	}
-	c.Flags().BoolVar(&user, "user", os.Geteuid() != 0, "that of this user, not of the whole machine")
+	c.Flags().BoolVar(&user, "user", os.Geteuid() != 0, "remove this user's timer instead of the system-wide one")
 	return c
 }
 
@@ -89,9 +90,9 @@ func watchRemove(a *app) *cobra.Command {
 func (a *app) removeWatch(c *cobra.Command, unit string, user bool) error {
 	err := errors.Join(systemctl(c, user, "disable", "--now", filepath.Base(unit)+".timer"), os.Remove(unit+".timer"), os.Remove(unit+".service"))
 	if err = errors.Join(err, systemctl(c, user, "daemon-reload")); err != nil {
-		return withHint(err, exitFailed, "where there is no systemd, take the line out of crontab -e")
+		return withHint(err, exitFailed, "without systemd, remove the line with crontab -e")
 	}
-	a.say("the watch has ended")
+	a.say("the watch is removed")
 	return nil
 }
 
@@ -119,9 +120,9 @@ func (a *app) installWatch(c *cobra.Command, w *watcher, f watchFlags, user bool
 		return err
 	}
 	args := append([]string{program, "watch", "--once", "--vault", w.vault.String()}, watchArgs(f)...)
-	service := "[Unit]\nDescription=Pass on what happens in a holdfast vault\nWants=network-online.target\nAfter=network-online.target\n\n" +
+	service := "[Unit]\nDescription=Forward the news of a holdfast vault\nWants=network-online.target\nAfter=network-online.target\n\n" +
 		"[Service]\nType=oneshot\nEnvironment=" + unitWord(envHome+"="+h.Dir) + " " + unitWord(envCache+"="+h.Cache) + "\nExecStart=" + unitLine(args) + "\n"
-	timer := fmt.Sprintf("[Unit]\nDescription=Look again and again at a holdfast vault\n\n[Timer]\nOnActiveSec=1s\nOnUnitInactiveSec=%ds\n\n[Install]\nWantedBy=timers.target\n", int(f.every.Seconds()))
+	timer := fmt.Sprintf("[Unit]\nDescription=Check a holdfast vault for news regularly\n\n[Timer]\nOnActiveSec=1s\nOnUnitInactiveSec=%ds\n\n[Install]\nWantedBy=timers.target\n", int(f.every.Seconds()))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
 	}
@@ -136,10 +137,10 @@ func (a *app) installWatch(c *cobra.Command, w *watcher, f watchFlags, user bool
 		err = systemctl(c, user, "enable", "--now", unit+".timer")
 	}
 	if err != nil {
-		return withHint(err, exitFailed, "nothing watches yet; where there is no systemd, add this line with crontab -e: "+
+		return withHint(err, exitFailed, "the watch is not running; without systemd, add this line with crontab -e: "+
 			cronLine(f.every, append([]string{"env", envHome + "=" + h.Dir, envCache + "=" + h.Cache}, args...)))
 	}
-	a.say("systemd looks at the vault every %s; what it says: journalctl %s-u %s", formatSpan(f.every), userFlag(user), unit)
+	a.say("systemd checks the vault every %s; to read the log: journalctl %s-u %s", formatSpan(f.every), userFlag(user), unit)
 	return nil
 }
 

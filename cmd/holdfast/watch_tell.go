@@ -39,13 +39,13 @@ const tellLimit = time.Minute
 
 func (t *tellers) add(c *cobra.Command) {
 	f := c.Flags()
-	f.StringVar(&t.command, "exec", "", "command to run for each piece of news")
-	f.StringVar(&t.webhook, "webhook", "", "address to which each is sent by POST, as JSON")
-	f.StringSliceVar(&t.to, "mail", nil, "whom to write a mail")
-	f.StringVar(&t.server, "smtp", "localhost:25", "the mail server; it is spoken to encrypted where it offers that")
-	f.StringVar(&t.from, "mail-from", "holdfast@"+hostname(), "who sends the mails")
-	f.StringVar(&t.user, "smtp-user", "", "who logs in at the mail server; its password is in --smtp-password-file")
-	f.StringVar(&t.password, "smtp-password-file", "", "file with the password")
+	f.StringVar(&t.command, "exec", "", "shell command to run for each event")
+	f.StringVar(&t.webhook, "webhook", "", "URL to which each event is sent as JSON, by POST")
+	f.StringSliceVar(&t.to, "mail", nil, "mail address to notify; can be repeated")
+	f.StringVar(&t.server, "smtp", "localhost:25", "mail server as HOST:PORT; STARTTLS is used if offered")
+	f.StringVar(&t.from, "mail-from", "holdfast@"+hostname(), "sender address of the mails")
+	f.StringVar(&t.user, "smtp-user", "", "user name for the mail server; needs --smtp-password-file")
+	f.StringVar(&t.password, "smtp-password-file", "", "file with the password for the mail server")
 }
 
 // check refuses at once what could never be passed on.
@@ -59,10 +59,10 @@ func (t tellers) check() error {
 		}
 	}
 	if _, _, err := net.SplitHostPort(t.server); err != nil {
-		return usagef("--smtp: want HOST:PORT: %w", err)
+		return usagef("--smtp must be HOST:PORT: %w", err)
 	}
 	if (t.user == "") != (t.password == "") {
-		return usagef("--smtp-user and --smtp-password-file are given together")
+		return usagef("--smtp-user and --smtp-password-file must be given together")
 	}
 	return nil
 }
@@ -152,10 +152,10 @@ func (t tellers) post(ctx context.Context, line []byte) error {
 		if leadsToAnswer(ctx, a, at) {
 			return nil
 		}
-		return fmt.Errorf("--webhook: it answers %s and has not taken the message: name the address that it leads to, %s", a.Status, at)
+		return fmt.Errorf("--webhook: the server answered %s and did not accept the message; use the address that it redirects to, %s", a.Status, at)
 	}
 	if a.StatusCode >= 300 {
-		return fmt.Errorf("--webhook: it answers %s", a.Status)
+		return fmt.Errorf("--webhook: the server answered %s", a.Status)
 	}
 	return nil
 }

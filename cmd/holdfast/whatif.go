@@ -17,11 +17,11 @@ import (
 func whatifCommand(a *app) *cobra.Command {
 	var lose []string
 	c := &cobra.Command{
-		Use: "whatif --lose operator=NAME", Short: "what would be lost with some operators, zones or nodes", GroupID: groupMerchant, Args: exactly(0),
-		Long: "Says what would be left if operators, zones or nodes were gone for ever, all at once: which\n" +
-			"segments could not be rebuilt, which snapshots need them, and whether a backup would still be\n" +
-			"possible. The holders are asked as for holdfast status: what they do not show now is no help then.\n" +
-			"The exit code is 21 if something would be lost.",
+		Use: "whatif --lose operator=NAME", Short: "show what would be lost if some operators, zones or nodes failed", GroupID: groupMerchant, Args: exactly(0),
+		Long: "Shows the effect of permanently losing the given operators, zones or nodes at the same time:\n" +
+			"which segments could not be rebuilt, which snapshots need them, and whether a backup would still\n" +
+			"be possible. The holders are checked as in holdfast status, and shards that are missing now\n" +
+			"count as lost. Exits with 21 if data would be lost.",
 		Example: "  holdfast whatif --lose operator=acme\n  holdfast whatif --lose operator=acme --lose zone=north\n  holdfast whatif --lose node=z6Mkr9... --json",
 		RunE: func(c *cobra.Command, _ []string) error {
 			parties, err := parsePartiesToLose(lose)
@@ -31,7 +31,7 @@ func whatifCommand(a *app) *cobra.Command {
 			return a.whatif(c.Context(), parties)
 		},
 	}
-	c.Flags().StringArrayVar(&lose, "lose", nil, "operator=NAME, zone=NAME or node=KEY; give it several times to lose all of them at once")
+	c.Flags().StringArrayVar(&lose, "lose", nil, "operator=NAME, zone=NAME or node=KEY; repeat to lose several at once")
 	return c
 }
 
@@ -52,7 +52,7 @@ func parsePartiesToLose(lose []string) ([]status.Party, error) {
 	return parties, nil
 }
 
-var errWouldBeLost = errors.New("something would be lost")
+var errWouldBeLost = errors.New("data would be lost")
 
 func (a *app) whatif(ctx context.Context, parties []status.Party) error {
 	s, standing, err := a.synced(ctx)
@@ -69,7 +69,7 @@ func (a *app) whatif(ctx context.Context, parties []status.Party) error {
 	}
 	a.printLoss(parties, standing, loss)
 	if !loss.Survives() {
-		return withHint(errWouldBeLost, exitOutOfReach, "spread new backups over more operators or zones; what is lost only if all of these go at once is said above")
+		return withHint(errWouldBeLost, exitOutOfReach, "spread new backups over more operators or zones; the losses above occur only if all of these fail at once")
 	}
 	return nil
 }
@@ -103,7 +103,7 @@ func (a *app) printLoss(parties []status.Party, standing poll.Standing, loss sta
 	a.printSentence(afterwards(loss, standing))
 	a.printf("without %s: %s less, %d of %s left\n", strings.Join(names, ", "), plural(loss.Nodes, "node"), r.Live, plural(int(r.Shards), "shard"))
 	for _, snap := range loss.Broken {
-		a.printf("snapshot %s of %s could not be restored whole\n", snap.ID()[:8], snap.Link.Time.Local().Format("2006-01-02 15:04"))
+		a.printf("snapshot %s of %s could not be restored completely\n", snap.ID()[:8], snap.Link.Time.Local().Format("2006-01-02 15:04"))
 	}
 	for _, h := range st.Holders {
 		if line := trouble(h); line != "" {
@@ -116,7 +116,7 @@ func (a *app) printLoss(parties []status.Party, standing poll.Standing, loss sta
 	case r.Segments == 0:
 		a.printf("nothing is stored yet\n")
 	case st.Doubtful > 0 && r.LostCount == 0:
-		a.printf("%s would be in doubt: they need what holders list and have not proved\n", plural(st.Doubtful, "segment"))
+		a.printf("%s would be in doubt: they need shards that holders list but have not proved\n", plural(st.Doubtful, "segment"))
 	case r.LostCount == 0:
 		a.printf("every byte would survive: the worst segment has %s and needs %d; %s\n", plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands))
 	default:
