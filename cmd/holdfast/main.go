@@ -1,5 +1,3 @@
-// Command holdfast keeps backups on many independent operators' disks, so that no
-// server, no administrator, and no minority of either can destroy them.
 package main
 
 import (

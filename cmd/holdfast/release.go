@@ -143,7 +143,7 @@ func (a *app) showCase(k requests.Case, ch ledger.Charter, unfinished []replica.
 	for _, v := range k.Vetoes {
 		a.printf("vetoed by %s at %s (%d of %d members have it)\n", v.Name, v.Time.Format(time.DateTime), v.Kept, k.Members)
 	}
-	if until, ok := coolsUntil(k, ch); ok && k.State.Open() {
+	if until, ok := k.CoolsUntil(ch); ok && k.State.Open() {
 		a.printf("cooling off until %s\n", until.Format(time.DateTime))
 	}
 	for _, v := range k.Views {
@@ -158,14 +158,6 @@ func (a *app) showCase(k requests.Case, ch ledger.Charter, unfinished []replica.
 	if k.State.Open() {
 		a.say("%s", whoMayVeto(k, ch))
 	}
-}
-
-func coolsUntil(k requests.Case, ch ledger.Charter) (time.Time, bool) {
-	cooling := ch.Terms().Cooling
-	if k.Request.Rescues() {
-		cooling = ch.RescueWait()
-	}
-	return k.CoolsUntil(cooling, len(ch.Guardians) > 0)
 }
 
 // whoMayVeto says what can still be done against a request.
@@ -191,7 +183,7 @@ func caseJSON(k requests.Case, ch ledger.Charter) map[string]any {
 	if all := wanted(k, ch); len(all) > 0 {
 		fields["changes"] = all
 	}
-	if until, ok := coolsUntil(k, ch); ok {
+	if until, ok := k.CoolsUntil(ch); ok {
 		fields["cooling_until"] = until
 	}
 	views := []map[string]any{}

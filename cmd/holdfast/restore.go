@@ -159,7 +159,7 @@ func (r *restoring) named(ctx context.Context, arg string) error {
 	if ref == catalog.Latest && (sub == "/" || !snap.Holds(sub)) && len(r.flags.filter.Paths) == 0 {
 		r.tellOthers(ctx, r.session, snap)
 	}
-	r.end.lacks = ref == catalog.Latest && lacksWanted(snap, sub, r.flags.options)
+	r.end.lacks = ref == catalog.Latest && snap.Info.EmptiedIn(sub, r.flags.options)
 	return r.one(ctx, snap, sub, r.flags.options)
 }
 
@@ -171,8 +171,9 @@ func whose(snap catalog.Snapshot) string {
 // one restores a snapshot, or what is in sub.
 func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) error {
 	start := time.Now()
-	if err := mayDelete(snap, o); err != nil {
-		return err
+	if err := snap.Info.CheckDelete(); o.Delete && err != nil {
+		return withHint(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), err), exitUsage,
+			"restore without --delete, or choose another snapshot: holdfast snapshots")
 	}
 	count, files := &object.Counters{}, &snapshot.Counters{}
 	v, err := r.session.Catalog.Read(ctx, snap, count)
@@ -210,25 +211,6 @@ func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, 
 	r.tellUnread(snap, sub, o)
 	r.tellLink(snap, sub, sum.Link)
 	r.printRestore(restored{snap, sum, count, o.DryRun, time.Since(start)})
-	return nil
-}
-
-// mayDelete refuses to delete by a snapshot that lacks files which were there.
-func mayDelete(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
-	info := snap.Info
-	switch {
-	case !o.Delete:
-	case info.Partial:
-		return usagef("--delete: snapshot %.8s is partial, and would delete what was not backed up yet", snap.ID())
-	case len(info.Emptied) > 0:
-		return usagef("--delete: %q was empty when snapshot %.8s was made, perhaps an unmounted disk, and would be emptied", info.Emptied[0], snap.ID())
-	case info.Within:
-		return usagef("--delete: snapshot %.8s was made from a list of files, and does not cover everything in their folders", snap.ID())
-	case info.Omitted != nil && info.Omitted.Truncated:
-		return usagef("--delete: the backup left out more paths than snapshot %.8s can name, so excluded files cannot be told from new ones", snap.ID())
-	case info.Stats.Unread > int64(len(info.Unread)):
-		return usagef("--delete: the backup could not read %d files, and snapshot %.8s does not name them all", info.Stats.Unread, snap.ID())
-	}
 	return nil
 }
 
@@ -295,7 +277,7 @@ func (r *restoring) everything(ctx context.Context) error {
 			r.printf("%s: %s\n", fileName(o.Target), whose(snap))
 		}
 		r.session.Catalog.WarnEmptied(snap)
-		r.end.lacks = r.end.lacks || lacksWanted(snap, "/", o)
+		r.end.lacks = r.end.lacks || snap.Info.EmptiedIn("/", o)
 		return r.one(ctx, snap, "/", o)
 	})
 }

@@ -281,9 +281,13 @@ func (k Case) first() time.Time {
 }
 
 // CoolsUntil returns when enough members will have waited for the cooling-off of the
-// charter in force, by their own clocks; false while too few have begun to.
-func (k Case) CoolsUntil(cooling time.Duration, guardians bool) (time.Time, bool) {
-	return k.cooled(k.Quorum, cooling, guardians)
+// charter in force, by their own clocks; false while too few have begun to. A rescue waits longer.
+func (k Case) CoolsUntil(ch ledger.Charter) (time.Time, bool) {
+	cooling := ch.Terms().Cooling
+	if k.Request.Rescues() {
+		cooling = ch.RescueWait()
+	}
+	return k.cooled(k.Quorum, cooling, len(ch.Guardians) > 0)
 }
 
 // Soonest is CoolsUntil if those members that can lie do not wait, whatever they say.

@@ -36,7 +36,7 @@ func TestReleaseWaits(t *testing.T) {
 	b.Now = b.Now.Add(10 * requeststest.Day)
 	b.Approve(2)
 	k = b.WantState(ledger.StateCooling)
-	if until, ok := k.CoolsUntil(14*requeststest.Day, true); !ok || !until.Equal(b.Now.Add(14*requeststest.Day)) {
+	if until, ok := k.CoolsUntil(b.Vault.Charter); !ok || !until.Equal(b.Now.Add(14*requeststest.Day)) {
 		t.Errorf("cooling off until %v, %v", until, ok)
 	}
 	b.Now = b.Now.Add(15 * requeststest.Day)

@@ -1,0 +1,60 @@
+package snapshot
+
+import (
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+)
+
+// CheckDelete returns why the snapshot must not be restored with RestoreOptions.Delete: it lacks
+// files that existed at the time of the backup, and the restore would remove them. It returns nil
+// if deleting is safe.
+func (s Snapshot) CheckDelete() error {
+	switch {
+	case s.Partial:
+		return errors.New("it is partial, so files that were not backed up yet would be deleted")
+	case len(s.Emptied) > 0:
+		return fmt.Errorf("%q was empty during the backup, perhaps an unmounted disk, and would be emptied", s.Emptied[0])
+	case s.Within:
+		return errors.New("it was made from a list of files, and does not cover everything in their folders")
+	case s.Omitted != nil && s.Omitted.Truncated:
+		return errors.New("the backup excluded more paths than it could record, so excluded files cannot be told from new ones")
+	case s.Stats.Unread > int64(len(s.Unread)):
+		return fmt.Errorf("the backup could not read %d files, and did not record all their names", s.Stats.Unread)
+	}
+	return nil
+}
+
+// UnreadIn counts the items at or below sub that the backup could not read and the patterns of o
+// select, and returns the first. Items whose names were not recorded count only in a restore of
+// everything.
+func (s Snapshot) UnreadIn(sub string, o RestoreOptions) (count int64, first Unread) {
+	base := strings.TrimSuffix(sub, "/")
+	for _, u := range s.Unread {
+		rel, in := strings.CutPrefix(string(u.Path), base)
+		if !in || rel != "" && rel[0] != '/' || u.Attributes || !o.Include.Empty() && !o.Include.Match(rel) && !o.Include.Enters(rel) || o.Exclude.Excludes(rel) {
+			continue
+		}
+		if count++; count == 1 {
+			first = u
+		}
+	}
+	if all := s.Stats.Unread - s.Stats.Attributes; count > 0 && base == "" && o.Include.Empty() && o.Exclude.Empty() {
+		count = max(count, all)
+	}
+	return count, first
+}
+
+// EmptiedIn reports whether a restore of sub with the patterns of o touches a source that was empty
+// during the backup and held files before.
+func (s Snapshot) EmptiedIn(sub string, o RestoreOptions) bool {
+	return slices.ContainsFunc(s.Emptied, func(p []byte) bool {
+		at := PathIn(string(p))
+		rel, in := strings.CutPrefix(at, strings.TrimSuffix(sub, "/"))
+		if !in || !strings.HasPrefix(rel, "/") {
+			return at == sub || strings.HasPrefix(sub, at+"/")
+		}
+		return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Enters(rel)) && !o.Exclude.Excludes(rel)
+	})
+}
