@@ -162,7 +162,7 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 	}
 	asked := of(NewsRequest, "", ledger.Time(k.Request.Clock), "")
 	asked.Open = k.State.Open()
-	if until, ok := k.Soonest(terms.Cooling, len(ch.Guardians) > 0); ok && asked.Open {
+	if until, ok := k.Soonest(ch); ok && asked.Open {
 		asked.Until = until
 	}
 	out := []News{asked}

@@ -242,3 +242,18 @@ func TestFirstLookAfterJoining(t *testing.T) {
 		t.Errorf("%v, %v", kindsOf(list), err)
 	}
 }
+
+// The last look at a rescue comes before the end of its own, longer wait.
+func TestLastLookAtARescue(t *testing.T) {
+	start := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
+	end := start.Add(told(ledger.StateCooling, start).Charters[1].RescueWait())
+	for now, want := range map[time.Time]bool{start.Add(13 * requeststest.Day): false, end.Add(-requeststest.Day): true} {
+		c := told(ledger.StateCooling, now)
+		c.Cases[0].Request.Losses = make([]ledger.LossProof, 1)
+		list := c.News()
+		i := slices.IndexFunc(list, func(n News) bool { return n.Kind == NewsLastLook })
+		if i >= 0 != want || want && !list[i].Until.Equal(end) {
+			t.Errorf("on %v: %v", now, kindsOf(list))
+		}
+	}
+}

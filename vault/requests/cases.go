@@ -280,19 +280,27 @@ func (k Case) first() time.Time {
 	return all[len(all)/2]
 }
 
+
+
 // CoolsUntil returns when enough members will have waited for the cooling-off of the
-// charter in force, by their own clocks; false while too few have begun to. A rescue waits longer.
+// charter in force, by their own clocks; false while too few have begun to.
 func (k Case) CoolsUntil(ch ledger.Charter) (time.Time, bool) {
-	cooling := ch.Terms().Cooling
-	if k.Request.Rescues() {
-		cooling = ch.RescueWait()
-	}
-	return k.cooled(k.Quorum, cooling, len(ch.Guardians) > 0)
+	members, cooling := k.wait(ch)
+	return k.cooled(members, cooling, len(ch.Guardians) > 0)
 }
 
 // Soonest is CoolsUntil if those members that can lie do not wait, whatever they say.
-func (k Case) Soonest(cooling time.Duration, guardians bool) (time.Time, bool) {
-	return k.cooled(k.Quorum-ledger.Faults(k.Members), cooling, guardians)
+func (k Case) Soonest(ch ledger.Charter) (time.Time, bool) {
+	members, cooling := k.wait(ch)
+	return k.cooled(max(1, members-ledger.Faults(k.Members)), cooling, len(ch.Guardians) > 0)
+}
+
+// wait returns how many members must have waited, and for how long. A rescue takes fewer and longer.
+func (k Case) wait(ch ledger.Charter) (members int, cooling time.Duration) {
+	if k.Request.Rescues() {
+		return ledger.RescueQuorum(k.Members), ch.RescueWait()
+	}
+	return k.Quorum, ch.Terms().Cooling
 }
 
 // cooled returns when so many members will have waited.
