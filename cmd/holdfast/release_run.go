@@ -91,7 +91,7 @@ func (a *app) carryOut(ctx context.Context, s *vault.Session, meant func(request
 	for _, k := range cases {
 		switch {
 		case !meant(k) || k.Request.Kind == ledger.RequestCharter:
-		case k.State == ledger.StatePassed || k.State == ledger.StateCertified:
+		case k.Due():
 			done, failed := s.Requests.CarryOut(ctx, k)
 			a.printCarried(done, k)
 			if err = errors.Join(err, failed); ctx.Err() != nil {

@@ -182,10 +182,7 @@ func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, 
 	}
 	defer v.Close()
 	o.Check, o.Sync = r.session.Content.CheckChunk, true
-	o.Paths, o.Omitted = pathTexts(snap.Info.Paths), snap.Info.Omitted
-	for _, u := range snap.Info.Unread {
-		o.Unread = append(o.Unread, string(u.Path))
-	}
+	o = snap.Info.Limit(o)
 	if o.Overwrite, err = r.askNewer(ctx, snapshot.Restorer{Source: v, Options: o}, snap.Info.Root, sub); err != nil {
 		return notInside(err, snap)
 	}
@@ -255,7 +252,7 @@ func (r *restoring) everything(ctx context.Context) error {
 			return err
 		}
 	}
-	folders, since := hostFolders(newest, all), time.Now()
+	folders, since := catalog.HostFolders(newest, all), time.Now()
 	if r.flags.options.Overwrite == snapshot.Never {
 		slices.Reverse(newest)
 		slices.Reverse(folders)

@@ -102,7 +102,7 @@ func unseen(requests, sources bool) string {
 // at is not well.
 func attention(unseen string, safe bool, cases []requests.Case, ch ledger.Charter, missing string) error {
 	for _, k := range cases {
-		if k.State.Open() && k.Request.Kind != ledger.RequestExpiry {
+		if k.NeedsAttention() {
 			return withHint(fmt.Errorf("%w: request %s (%s) is %s", errAttention, k.ID()[:8], subject(k), k.State), exitAttention, whoMayVeto(k, ch))
 		}
 	}

@@ -2,7 +2,6 @@ package main
 
 import (
 	"fmt"
-	"slices"
 	"strings"
 
 	"holdfast/ledger"
@@ -61,7 +60,7 @@ func nextForBackups(st status.Status, standing poll.Standing) string {
 
 // nextForShards says what brings missing shards back.
 func nextForShards(st status.Status, ch ledger.Charter, standing poll.Standing) string {
-	away, able := awayFrom(st, ch)
+	away, stuck := st.Away(ch)
 	switch {
 	case standing.Answers < ch.Quorum() && len(standing.Silent) > 0:
 		return "bring back " + some(standing.Silent)
@@ -69,7 +68,7 @@ func nextForShards(st status.Status, ch ledger.Charter, standing poll.Standing) 
 		return nextForBackups(st, standing)
 	case st.Report.LostCount > 0 && len(away) > 0:
 		return "bring back " + some(away)
-	case stuck(away, able, ch):
+	case stuck:
 		return "bring back " + some(away) + ", or holdfast vault change --replace OLD=NEW"
 	}
 	return "give the members time to repair, then holdfast status"
@@ -120,36 +119,14 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 // outlook says what becomes of missing shards: members rebuild them if a quorum is up, and
 // if there are n operators to hold them.
 func outlook(st status.Status, ch ledger.Charter, answers int) string {
-	away, able := awayFrom(st, ch)
+	away, stuck := st.Away(ch)
 	switch {
 	case answers < ch.Quorum():
 		return fmt.Sprintf("nothing is repaired or backed up before %d of the %d members answer", ch.Quorum(), len(ch.Members))
-	case stuck(away, able, ch):
+	case stuck:
 		return fmt.Sprintf("the vault admits no other operator to take what %s held: bring it back, or put another in its place: holdfast vault change --replace OLD=NEW", strings.Join(away, ", "))
 	}
 	return "the members rebuild shards that stay missing; check again: holdfast status"
-}
-
-// awayFrom names the operators of holders that do not answer, and counts those that may hold
-// shards, as far as one can tell from that. What a holder that answers has lost goes back to
-// itself.
-func awayFrom(st status.Status, ch ledger.Charter) (away []string, able int) {
-	able = ch.Operators()
-	for _, h := range st.Holders {
-		if h.Err == nil || slices.Contains(away, h.Name) {
-			continue
-		}
-		away = append(away, h.Name)
-		if ch.Admits(h.Operator) {
-			able--
-		}
-	}
-	return away, able
-}
-
-// stuck reports whether the vault admits nobody who could take what others held.
-func stuck(away []string, able int, ch ledger.Charter) bool {
-	return len(away) > 0 && able < ch.Coded().N && ch.Roster.IsZero()
 }
 
 // mayGo says how many operators may be lost besides.

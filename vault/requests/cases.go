@@ -280,8 +280,6 @@ func (k Case) first() time.Time {
 	return all[len(all)/2]
 }
 
-
-
 // CoolsUntil returns when enough members will have waited for the cooling-off of the
 // charter in force, by their own clocks; false while too few have begun to.
 func (k Case) CoolsUntil(ch ledger.Charter) (time.Time, bool) {
@@ -392,3 +390,7 @@ func ClosedWith(ctx context.Context, c poll.Council, cases []Case, named []ident
 	}
 	return all
 }
+
+// NeedsAttention reports whether a person should look at the request: it is open, and is not the
+// routine expiry that the charter has agreed to.
+func (k Case) NeedsAttention() bool { return k.State.Open() && k.Request.Kind != ledger.RequestExpiry }

@@ -58,3 +58,15 @@ func (s Snapshot) EmptiedIn(sub string, o RestoreOptions) bool {
 		return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Enters(rel)) && !o.Exclude.Excludes(rel)
 	})
 }
+
+// Limit returns options that tell a restore what the backup covered, so that Delete spares the rest.
+func (s Snapshot) Limit(o RestoreOptions) RestoreOptions {
+	o.Paths, o.Unread, o.Omitted = nil, nil, s.Omitted
+	for _, p := range s.Paths {
+		o.Paths = append(o.Paths, string(p))
+	}
+	for _, u := range s.Unread {
+		o.Unread = append(o.Unread, string(u.Path))
+	}
+	return o
+}

@@ -1,6 +1,8 @@
 package status
 
 import (
+	"slices"
+
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 )
@@ -86,3 +88,19 @@ func (st Status) Findings(standing poll.Standing) Findings {
 
 // MarginSafe is SafeMargin for the charter that the status was made under.
 func (st Status) MarginSafe(mayFail int) bool { return SafeMargin(st.charter, mayFail) }
+
+// Away names the operators of holders that do not answer. Stuck says that the charter admits too few
+// others to take over what they held, so repair cannot finish without them.
+func (st Status) Away(ch ledger.Charter) (away []string, stuck bool) {
+	able := ch.Operators()
+	for _, h := range st.Holders {
+		if h.Err == nil || slices.Contains(away, h.Name) {
+			continue
+		}
+		away = append(away, h.Name)
+		if ch.Admits(h.Operator) {
+			able--
+		}
+	}
+	return away, len(away) > 0 && able < ch.Coded().N && ch.Roster.IsZero()
+}

@@ -1,0 +1,42 @@
+package catalog
+
+import (
+	"slices"
+	"testing"
+
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/vault/snapshot"
+)
+
+// No device gets at another's folder by what it calls its host.
+func TestHostFolders(t *testing.T) {
+	a, b := ledgertest.Key("a").Public(), ledgertest.Key("b").Public()
+	of := func(lane int, host string, paths ...string) Snapshot {
+		s := Snapshot{Info: snapshot.Snapshot{Host: host}}
+		for _, p := range paths {
+			s.Info.Paths = append(s.Info.Paths, []byte(p))
+		}
+		s.Link.Entry = ledger.Entry{Lane: a}
+		if lane == 1 {
+			s.Link.Entry.Lane = b
+		}
+		return s
+	}
+	all := []Snapshot{of(0, "db"), of(0, "web"), of(1, "DB"), of(0, "../x"), of(0, ""), of(0, ".."), of(1, "a/b"),
+		of(0, "web", "/srv/shop"), of(0, "web", "/SRV"), of(0, "web", "/srv"), of(1, "a/b", "/srv")}
+	want := []string{"db-" + a.Short(), "web", "DB-" + b.Short(), "_x", "unnamed", "unnamed-" + a.Short(), "a_b", "web-" + a.Short(), "web", "web-" + a.Short(), "a_b"}
+	if got := HostFolders(all, nil); !slices.Equal(got, want) {
+		t.Errorf("\n%q, not\n%q", got, want)
+	}
+	// Another night they were backed up in another order.
+	slices.Reverse(all)
+	slices.Reverse(want)
+	if got := HostFolders(all, nil); !slices.Equal(got, want) {
+		t.Errorf("in another order:\n%q, not\n%q", got, want)
+	}
+	// One device alone does not get the other's folder.
+	if got := HostFolders([]Snapshot{of(0, "db")}, all); got[0] != "db-"+a.Short() {
+		t.Errorf("one of two: %q", got)
+	}
+}
