@@ -16,6 +16,8 @@ linters:
     - funlen           # a function of 60 lines does too much
 
   settings:
+    staticcheck:
+      checks: ["SA*"]  # not its rules of style
     funlen:
       lines: 60
       statements: -1

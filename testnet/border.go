@@ -131,11 +131,11 @@ func (b *border) copy(dst, src net.Conn, line *pace, always bool) {
 			if err != nil {
 				return
 			}
-			time.Sleep(time.Until(left))
+			time.Sleep(time.Until(left)) //nolint:forbidigo // simulates the rate of the line
 		}
 	})
 	for c := range chunks {
-		time.Sleep(time.Until(c.there))
+		time.Sleep(time.Until(c.there)) //nolint:forbidigo // simulates the delay of the line
 		if !always {
 			b.wait()
 		}

@@ -16,4 +16,4 @@ func must(t interface{ Fatal(...any) }, err error) {
 	}
 }
 
-var vaultA, vaultB = ident.SumDagCBOR([]byte("vault a")), ident.SumDagCBOR([]byte("vault b"))
+var vaultA = ident.SumDagCBOR([]byte("vault a"))

@@ -84,13 +84,13 @@ func TestVeto(t *testing.T) {
 	signed := b.Request(b.Lane.Key, []ident.CID{old})
 	b.Approve(2)
 	b.Now = b.Now.Add(40 * requeststest.Day)
-	k := b.WantState(ledger.StatePassed)
+	b.WantState(ledger.StatePassed)
 	veto, err := ledger.SignOpinion(b.Guardians[2], ledger.Veto, ledger.Opinion{
 		Vault: b.Vault.ID(), Charter: b.Vault.Charter.CID(), Request: signed.CID(), Clock: ledger.Millis(b.Now),
 	})
 	b.Must(err)
 	b.Must(b.Stores[1].Opine(b.Vault.ID(), ledger.Veto, veto))
-	k = b.Unspread()
+	k := b.Unspread()
 	if k.State != ledger.StateVetoed || k.Vetoes[0].Kept != 1 || k.Why != "vetoed by guardian 2" {
 		t.Errorf("vetoes: %+v, %q", k.Vetoes, k.Why)
 	}

@@ -222,7 +222,7 @@ func (r *archiving) settleGhosts(f *folder, d *pendingDir) {
 			return true
 		})
 		if len(d.ghosts) > 0 {
-			time.Sleep(ghostPause)
+			time.Sleep(ghostPause) //nolint:forbidigo // at most ghostLooks short pauses; there is no event to wait for
 		}
 	}
 }
