@@ -109,6 +109,11 @@ func (x index) lapseRequests(device ident.PublicKey) error {
 	if g, err := ledger.ReadGrant(signed); err != nil || g.Rights == ledger.Full && g.Expires == 0 {
 		return err
 	}
+	return x.voidRequests(device)
+}
+
+// voidRequests makes a device's requests void for good.
+func (x index) voidRequests(device ident.PublicKey) error {
 	requests, err := x.requests()
 	if err != nil {
 		return err

@@ -111,13 +111,17 @@ func (x index) rollBack(u undo) error {
 	if err != nil || u.device.IsZero() && u.revoked.IsZero() {
 		return err
 	}
+	// What the entry has made void stays so: see lapseRequests.
 	if string(x.get(revokedBucket, u.revoked.Bytes())) == string(id.Bytes()) {
-		return x.bucket(revokedBucket).Delete(u.revoked.Bytes())
+		return errors.Join(x.voidRequests(u.revoked), x.bucket(revokedBucket).Delete(u.revoked.Bytes()))
 	}
-	switch {
-	case u.device.IsZero():
+	if u.device.IsZero() {
 		return nil
-	case u.before.IsZero():
+	}
+	if err := x.lapseRequests(u.device); err != nil {
+		return err
+	}
+	if u.before.IsZero() {
 		return x.bucket(grantsBucket).Delete(u.device.Bytes())
 	}
 	p, err := wire.Encode(u.before)
