@@ -4,8 +4,8 @@ import (
 	"context"
 	"errors"
 
-	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/poll"
 )
 
 // BeginOwner makes the session one that may write to the owner's lane: the words are
@@ -28,9 +28,9 @@ func (chg *Changer) BeginOwner(ctx context.Context, e seal.Entropy) error {
 		return err
 	}
 	chg.checkRecipient(e)
-	// Under a frozen charter a snapshot waits for the next one, which only the owner can
-	// bring: that must not wait for the snapshot.
-	if err := chg.Resume(ctx); err != nil && !errors.Is(err, ledger.ErrFrozen) {
+	// A snapshot may wait for what only the owner can do, like ending a freeze, revoking a device
+	// or replacing a member: that must not wait for the snapshot.
+	if err := chg.Resume(ctx); err != nil && !errors.Is(err, poll.ErrNoQuorum) {
 		return err
 	}
 	return chg.ResumeLocked(ctx, e.OwnerKey())

@@ -22,6 +22,9 @@ type RefusedError struct {
 
 func (r RefusedError) Unwrap() error { return r.error }
 
+// AnyFirm reports whether a member has refused for good.
+func (r RefusedError) AnyFirm() bool { return r.firmly > 0 }
+
 // TooFew says why too few members agreed: with the reason that most of them gave,
 // if they gave one, else that they are out of reach.
 func TooFew[T any](answers []Answer[T], have, need int) error {

@@ -89,11 +89,17 @@ func (rep *Replica) Sign(key ident.PrivateKey, e ledger.Entry, body []byte) (ide
 // Offer makes an entry final, and removes its draft then. If another entry of the lane
 // has to come first, it makes that one final, and the error is ErrOvertaken.
 func (rep *Replica) Offer(ctx context.Context, key ident.PrivateKey, signed ident.Signed, body []byte) (Final, error) {
+	return rep.offer(ctx, key, signed, body, false)
+}
+
+// offer is Offer. An optional entry is given up whatever the members' reasons are.
+func (rep *Replica) offer(ctx context.Context, key ident.PrivateKey, signed ident.Signed, body []byte, optional bool) (Final, error) {
 	e, err := ledger.VerifyEntry(signed)
 	if err != nil {
 		return Final{}, fmt.Errorf("offer entry: %w", err)
 	}
 	o := rep.newOffering(key, e, signed, body)
+	o.optional = optional
 	d, err := o.run(ctx)
 	if err != nil {
 		return Final{}, fmt.Errorf("append entry %d: %w", e.Height, err)
@@ -231,8 +237,13 @@ func (rep *Replica) resumeEntry(ctx context.Context, key ident.PrivateKey, signe
 		return rep.DropDraft()
 	}
 	defer rep.Flush()
-	_, err = rep.Offer(ctx, key, signed, body)
+	// What keeps members from an old entry of the owner, like a freeze or a limit, may end only with his next one.
+	owners := e.Lane == rep.charter.Owner
+	_, err = rep.offer(ctx, key, signed, body, owners)
 	switch {
+	case errors.Is(err, ErrGivenUp) && owners:
+		rep.Warn("an interrupted change could not be finished, and is dropped: %v", err)
+		return rep.DropDraft()
 	case errors.Is(err, ErrGivenUp):
 		rep.Warn("an interrupted run could not be finished (%v); its data is sent again", err)
 		return rep.DropDraft()

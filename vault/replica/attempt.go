@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -43,6 +44,10 @@ type offering struct {
 	acks    []ident.Signed // that prove the entry below final; none unless they are asked for
 	floor   int64          // below which too few members sign anything, as they say
 
+	renewed     bool              // this offering has opened its attempt
+	optional    bool              // the entry is given up if it fails and the reports allow that
+	withholding []ident.PublicKey // operators that have reported an entry and not handed it out
+
 	rescue ident.CID          // the request under which the entry is reaffirmed; zero for none
 	basis  ledger.Certificate // with rescue: an earlier certificate of the entry
 }
@@ -71,75 +76,103 @@ func (o *offering) place() ledger.Place {
 // run makes the entry final, or the one to which reports bind it. Each step is one of
 // the two round trips of an append, until a quorum of the members that are up agrees.
 func (o *offering) run(ctx context.Context) (*decision, error) {
+	var err error
 	for range maxAttempts {
-		d, err := o.rep.decide(ctx, o)
-		if err == nil {
+		var d *decision
+		if d, err = o.rep.decide(ctx, o); err == nil {
 			return d, nil
 		}
-		var r poll.RefusedError
-		switch {
-		case ctx.Err() != nil || !errors.As(err, &r):
-			return nil, err
-		case r.Undecided > 0 && len(o.acks) == 0:
-			if o.acks, err = o.prove(ctx, err); err != nil {
-				return nil, err
-			}
-			continue
-		case r.Bound == 0 && !poll.Hopeless(err, o.rep.charter):
-			return nil, err
-		}
-		o.floor = max(o.floor, r.Floor)
-		free, failed := o.next(ctx)
-		switch {
-		case poll.Hopeless(failed, o.rep.charter):
-			return nil, fmt.Errorf("%w: %w: %w", ErrGivenUp, err, failed)
-		case failed != nil:
-			return nil, fmt.Errorf("%w; and the next attempt: %w", err, failed)
-		case free && r.Bound == 0:
-			o.rep.begun[o.entry.Lane] = begunHeight{o.entry.Height, o.attempt, o.reports}
-			return nil, fmt.Errorf("%w: %w", ErrGivenUp, err)
+		if failed := o.retry(ctx, err); failed != nil {
+			return nil, failed
 		}
 	}
-	return nil, fmt.Errorf("%w after %d attempts", poll.ErrNoQuorum, maxAttempts)
+	return nil, fmt.Errorf("%w after %d attempts: %w", poll.ErrNoQuorum, maxAttempts, err)
+}
+
+// retry prepares the next proposal after one has failed, or returns why there is none. A liar
+// chooses his refusal, so no single refusal may keep the writer from giving an entry up.
+func (o *offering) retry(ctx context.Context, err error) error {
+	var r poll.RefusedError
+	if ctx.Err() != nil || !errors.As(err, &r) {
+		return err
+	}
+	hopeless := poll.Hopeless(err, o.rep.charter)
+	if r.Undecided > 0 && len(o.acks) == 0 && !hopeless {
+		if o.acks, err = o.prove(ctx, err); err == nil {
+			return nil
+		}
+	}
+	giveUp := hopeless || o.optional && (r.Bound == 0 || o.renewed)
+	// Members repeat their votes without judging again: only a new attempt shows how many refuse.
+	if !giveUp && r.Bound == 0 && (o.renewed || !r.AnyFirm()) {
+		return err
+	}
+	// Too few may have answered to outnumber a liar, so his floor must not make the writer wait for clocks.
+	if r.Floor < ledger.FreeAttempts {
+		o.floor = max(o.floor, r.Floor)
+	}
+	free, failed := o.next(ctx)
+	switch {
+	case poll.Hopeless(failed, o.rep.charter):
+		return fmt.Errorf("%w: %w: %w", ErrGivenUp, err, failed)
+	case failed != nil:
+		return fmt.Errorf("%w; and the next attempt: %w", err, failed)
+	case free && giveUp:
+		o.rep.begun[o.entry.Lane] = begunHeight{o.entry.Height, o.attempt, o.reports}
+		return fmt.Errorf("%w: %w", ErrGivenUp, err)
+	}
+	return nil
 }
 
 // next goes on to a later attempt: it collects reports of a quorum, and becomes the
-// entry to which they bind it. Free says that they bind it to none.
+// entry to which they bind it. Free says that they bind it to none. Any quorum's reports
+// will do, so those of members that withhold their entry are replaced by others.
 func (o *offering) next(ctx context.Context) (free bool, err error) {
-	var reports []ledger.Report
 	o.attempt = o.later()
+	var withheld error
+	for {
+		reports, err := o.open(ctx)
+		if err != nil {
+			return false, errors.Join(err, withheld)
+		}
+		o.renewed = true
+		entry, bound := ledger.Bound(reports)
+		if !bound || entry == o.entry.CID() {
+			return !bound, nil
+		}
+		if withheld = o.become(ctx, entry, reports); withheld == nil {
+			return false, nil
+		}
+	}
+}
+
+// open collects a quorum's reports, at the lowest attempt that their floors allow.
+func (o *offering) open(ctx context.Context) (reports []ledger.Report, err error) {
 	for range maxAttempts {
 		var answers []poll.Answer[report]
 		if answers, err = o.collect(ctx); err == nil {
-			o.reports, reports = nil, nil
+			o.reports = nil
 			for _, a := range answers {
 				if a.Err == nil {
 					o.reports, reports = append(o.reports, a.Value.signed), append(reports, a.Value.report)
 				}
 			}
-			break
+			return reports, nil
 		}
 		var r poll.RefusedError
 		switch {
 		case !errors.As(err, &r) || ctx.Err() != nil:
-			return false, err
+			return nil, err
 		case r.Floor > o.attempt:
 			o.floor = r.Floor
 			o.attempt = o.later()
 		case r.Early == 0:
-			return false, err
+			return nil, err
 		case !wait(ctx, earlyWait):
-			return false, err
+			return nil, err
 		}
 	}
-	if err != nil {
-		return false, err
-	}
-	entry, bound := ledger.Bound(reports)
-	if !bound || entry == o.entry.CID() {
-		return !bound, nil
-	}
-	return false, o.become(ctx, entry, reports)
+	return nil, err
 }
 
 // later returns the next attempt: above what members say that they have promised. That is
@@ -169,6 +202,8 @@ type report struct {
 	report ledger.Report
 }
 
+var errWithheld = errors.New("it reports an entry that it does not hand out")
+
 // collect asks all members for their reports at the place, until a quorum has answered.
 func (o *offering) collect(ctx context.Context) ([]poll.Answer[report], error) {
 	s, at := o.rep, o.place()
@@ -179,6 +214,9 @@ func (o *offering) collect(ctx context.Context) ([]poll.Answer[report], error) {
 	quorum := s.charter.Quorum()
 	wait := poll.Wait{Enough: quorum, Limit: poll.WriteLimit}
 	answers := poll.Gather(ctx, s.charter.Members, wait, func(ctx context.Context, m ledger.Member) (report, error) {
+		if slices.Contains(o.withholding, m.Operator) {
+			return report{}, errWithheld
+		}
 		signed, err := s.Member(m).Report(ctx, s.vault, question)
 		if errors.Is(err, ledger.ErrBehind) {
 			if err = s.bringUp(ctx, m, at.Lane); err == nil {
@@ -201,7 +239,7 @@ func (o *offering) collect(ctx context.Context) ([]poll.Answer[report], error) {
 }
 
 // become fetches the entry to which reports bind the lane from a member that has its
-// certificate, and makes it what is offered.
+// certificate, and makes it what is offered. It notes those that do not hand it out.
 func (o *offering) become(ctx context.Context, entry ident.CID, reports []ledger.Report) error {
 	var failed error
 	for _, r := range reports {
@@ -212,12 +250,12 @@ func (o *offering) become(ctx context.Context, entry ident.CID, reports []ledger
 		}
 		link, err := o.rep.lockedEntry(ctx, m, entry)
 		if err != nil {
-			failed = errors.Join(failed, err)
+			failed, o.withholding = errors.Join(failed, err), append(o.withholding, m.Operator)
 			continue
 		}
 		e, err := ledger.VerifyEntry(link.Entry)
 		if err != nil || e.Lane != o.entry.Lane || e.Height != o.entry.Height {
-			failed = errors.Join(failed, poll.ErrFork, err)
+			failed, o.withholding = errors.Join(failed, poll.ErrFork, err), append(o.withholding, m.Operator)
 			continue
 		}
 		link.Cert = nil

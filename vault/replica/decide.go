@@ -22,6 +22,7 @@ type decision struct {
 
 	combine func(votes []ident.Signed) ([]byte, ledger.Certificate, error)
 	stop    context.CancelFunc
+	patient bool // the attempt is new: a member that claims to be bound must not cut the others short
 
 	mu          sync.Mutex
 	votes       []poll.Answer[ident.Signed]
@@ -43,7 +44,7 @@ func (rep *Replica) decide(ctx context.Context, o *offering) (*decision, error) 
 	}
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	d := &decision{rep: rep, stop: stop, place: o.place(), entry: o.entry, link: o.link, combine: o.combine, ready: make(chan struct{})}
+	d := &decision{rep: rep, stop: stop, patient: o.renewed, place: o.place(), entry: o.entry, link: o.link, combine: o.combine, ready: make(chan struct{})}
 	quorum := rep.charter.Quorum()
 	wait := poll.Wait{Enough: quorum, Grace: poll.WriteGrace, Limit: 2 * poll.WriteLimit, Absent: rep.absent}
 	answers := poll.Gather(ctx, rep.charter.Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
@@ -105,7 +106,7 @@ func (d *decision) take(a poll.Answer[ident.Signed]) {
 		}
 		d.cert, d.certificate, d.err = d.combine(votes)
 	case have+members-len(d.votes) >= quorum:
-		if slices.ContainsFunc(d.votes, func(a poll.Answer[ident.Signed]) bool { return poll.IsBound(a.Err) }) {
+		if !d.patient && slices.ContainsFunc(d.votes, func(a poll.Answer[ident.Signed]) bool { return poll.IsBound(a.Err) }) {
 			d.shortenDeadline()
 		}
 		return

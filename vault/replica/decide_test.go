@@ -100,4 +100,12 @@ func TestDecisionNeedsAQuorumAndNoMore(t *testing.T) {
 	if !errors.As(d.err, &r) || r.Bound != 1 {
 		t.Errorf("bound: %v", d.err)
 	}
+
+	// At a new attempt the others get their whole time: a liar could claim it at every one.
+	d, _ = begin()
+	d.patient = true
+	refuse(d, 1)
+	if decided(d) || d.patience != nil {
+		t.Error("one member cuts the others short")
+	}
 }

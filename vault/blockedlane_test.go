@@ -1,0 +1,141 @@
+package vault
+
+import (
+	"context"
+	"strings"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/vault/charters"
+	"holdfast/vault/replica"
+)
+
+// A change is killed when three of four members have frozen. The next entry of the owner's lane
+// gets the fourth member's vote, and can never be finished. It must not block the successor.
+func TestLockOfARefusedEntryBlocksNoChange(t *testing.T) {
+	o := newOwnerMachine(t, 4)
+	s, ctx, key := o.open(), t.Context(), o.kit.Entropy.OwnerKey()
+	must(t, s.Charters.BeginOwner(ctx, o.kit.Entropy))
+	p, err := s.Charters.Prepare(ctx, o.kit.Entropy, charters.Change{Renew: true})
+	must(t, err)
+	members := s.Charter().Members
+	for _, m := range members[1:] {
+		_, err := s.Member(m).Freeze(ctx, s.Vault(), p.Signed)
+		must(t, err)
+	}
+	body, err := ledger.RevokeBody{Device: ledgertest.Key("device").Public()}.Encode()
+	must(t, err)
+	signed, err := s.Sign(key, ledger.Entry{Kind: ledger.KindRevoke}, body)
+	must(t, err)
+	e, err := ledger.VerifyEntry(signed)
+	must(t, err)
+	proposal, err := ledger.SignProposal(key, ledger.Proposal{Place: placeOf(s, e, 0), Entry: e.CID()})
+	must(t, err)
+	_, err = s.Member(members[0]).Propose(ctx, s.Vault(), proposal, signed, body)
+	must(t, err)
+	s.Close()
+	o.renew(o.open())
+	if got := o.begin(t).Evidence(ctx); len(got) > 0 {
+		t.Errorf("the owner is accused: %+v", got)
+	}
+}
+
+// refusesVotes is a member that answers every proposal with one refusal.
+type refusesVotes struct {
+	*ledgerrpc.Member
+	refusal error
+}
+
+func (r refusesVotes) Propose(context.Context, ident.CID, ident.Signed, ident.Signed, []byte) (ident.Signed, error) {
+	return ident.Signed{}, r.refusal
+}
+
+// spoilDraft has members refuse the draft for good unless they have voted for it, as they do
+// when its receipts have run out.
+func spoilDraft(t *testing.T, s *Session, signed ident.Signed) {
+	t.Helper()
+	must(t, s.KeepDraft(replica.Draft{V: 1, Entry: signed, Body: []byte("another body")}))
+	s.Close()
+}
+
+// backupWith makes a backup in a new session, in which one member may be another.
+func (m interrupted) backupWith(t *testing.T, member ledger.Member, other func(*ledgerrpc.Member, ident.PrivateKey) everythingOf) {
+	t.Helper()
+	s, err := Open(t.Context(), m.home, "shop", m.opts)
+	must(t, err)
+	defer s.Close()
+	m.meets(t, s, member, other)
+	_, err = s.Begin(t.Context())
+	must(t, err)
+	_, err = s.Backup(t.Context(), Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"})
+	must(t, err)
+}
+
+func TestLiarKeepsNoRefusedDraftAlive(t *testing.T) {
+	for name, refusal := range map[string]func(now int64) error{
+		"locked":    func(int64) error { return ledgerrpc.ErrLocked },
+		"undecided": func(int64) error { return ledger.ErrUndecided },
+		"floor": func(now int64) error {
+			return &ledgerrpc.HeadError{Err: ledger.ErrAttempt, Floor: now + ledger.ClockSkew.Milliseconds()/2}
+		},
+	} {
+		t.Run(name, func(t *testing.T) {
+			m := newInterrupted(t)
+			s := m.begin(t)
+			signed, _ := m.prepareEntry(t, s, "one")
+			spoilDraft(t, s, signed)
+			m.backupWith(t, s.Charter().Members[0], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
+				return refusesVotes{truth, refusal(ledger.Millis(s.Options.Now()))}
+			})
+		})
+	}
+}
+
+// Two members repeat their votes, one refuses for good, and one is gone.
+func TestOldVotesKeepNoRefusedDraftAlive(t *testing.T) {
+	m := newInterrupted(t)
+	s := m.begin(t)
+	signed, body := m.prepareEntry(t, s, "one")
+	voteOfSome(t, s, 2, signed, body)
+	spoilDraft(t, s, signed)
+	m.backupWith(t, s.Charter().Members[3], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
+		return refusesVotes{truth, ledgerrpc.ErrPaused}
+	})
+}
+
+// hidesEntry is a member that reports a certificate which it alone has, and hands out no entry.
+type hidesEntry struct {
+	*ledgerrpc.Member
+	key      ident.PrivateKey
+	operator ident.PublicKey
+	cert     []byte
+}
+
+func (h hidesEntry) Report(_ context.Context, _ ident.CID, attempt ident.Signed) (ident.Signed, error) {
+	a, err := ledger.VerifyAttempt(attempt)
+	if err != nil {
+		return ident.Signed{}, err
+	}
+	return ledger.SignReport(h.key, ledger.Report{Place: a.Place, Operator: h.operator, Highest: h.cert})
+}
+
+func (hidesEntry) Entry(context.Context, ident.CID, ident.CID) ([]byte, error) {
+	return nil, ledgerrpc.ErrNotFound
+}
+
+func TestReportedEntryThatIsWithheldBlocksNoLane(t *testing.T) {
+	m := newInterrupted(t)
+	s := m.begin(t)
+	one, body := m.prepareEntry(t, s, "one")
+	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, one, body), s.Charter())
+	must(t, err)
+	m.secondEntry(t, s, "two")
+	s.Close()
+	liar := s.Charter().Members[0]
+	m.backupWith(t, liar, func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+		return hidesEntry{truth, key, liar.Operator, cert}
+	})
+}
