@@ -59,8 +59,14 @@ func TestNoNetwork(t *testing.T) {
 }
 
 func TestFreePorts(t *testing.T) {
-	ports, err := freePorts(50)
+	var n, other Network
+	defer n.releasePorts()
+	defer other.releasePorts()
+	ports, err := n.freePorts(50)
 	must(t, err)
+	if other.reserve(ports[0]) {
+		t.Error("two networks have the same port")
+	}
 	slices.Sort(ports)
 	if len(slices.Compact(ports)) != 50 {
 		t.Error("a port twice")

@@ -100,6 +100,7 @@ func (n *Network) Down(ctx context.Context) error {
 		thawed := n.thaw(name) // nothing ends that waits for its disk
 		return errors.Join(thawed, n.runner.stop(ctx, name, n.NodeDir(name)), n.takeDisk(ctx, name))
 	})
+	n.releasePorts()
 	if n.border != nil {
 		err = errors.Join(err, n.border.close())
 	}

@@ -1,10 +1,7 @@
 package testnet
 
 import (
-	"errors"
 	"fmt"
-	"math/rand/v2"
-	"net"
 	"path/filepath"
 	"slices"
 	"time"
@@ -29,7 +26,7 @@ func (n *Network) initNodes(c Config) error {
 			return err
 		}
 	}
-	ports, err := freePorts(c.Nodes + len(c.Apart))
+	ports, err := n.freePorts(c.Nodes + len(c.Apart))
 	if err != nil {
 		return err
 	}
@@ -92,34 +89,4 @@ func (n *Network) initNode(d nodeDesc, c settings.Config, now func() time.Time) 
 	}
 	_, err = identity.Init(identity.InitConfig{Dir: n.NodeDir(d.Name), Operator: key, OperatorName: operator, Now: now, Config: c})
 	return err
-}
-
-// Ports are taken from below those that systems give to outgoing connections, so
-// that a node finds its own free when it is started again.
-const (
-	firstPort = 20000
-	lastPort  = 32000
-)
-
-var errNoPort = errors.New("no free port")
-
-// freePorts finds TCP ports of 127.0.0.1 that nobody listens on now.
-func freePorts(n int) ([]int, error) {
-	var ports []int
-	start := rand.IntN(lastPort - firstPort)
-	for i := range lastPort - firstPort {
-		if len(ports) == n {
-			return ports, nil
-		}
-		port := firstPort + (start+i)%(lastPort-firstPort)
-		l, err := net.Listen("tcp4", fmt.Sprintf("127.0.0.1:%d", port))
-		if err != nil {
-			continue
-		}
-		if err := l.Close(); err != nil {
-			return nil, fmt.Errorf("find a free port: %w", err)
-		}
-		ports = append(ports, port)
-	}
-	return nil, errNoPort
 }

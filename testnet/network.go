@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -26,6 +27,8 @@ type Network struct {
 	mu      sync.Mutex
 	desc    description // Add makes it longer
 	outside *Outside    // nil if nobody has asked for it
+
+	reserved []net.PacketConn // see freePorts
 }
 
 // description is what network.json holds, so that another process can take over.

@@ -263,7 +263,7 @@ func TestChangeThatLowers(t *testing.T) {
 func TestChangeFreezesNobodyTooEarly(t *testing.T) {
 	t.Parallel()
 	var ahead atomic.Int64
-	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Clock: func(name string) func() time.Time {
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Clock: func(name string) func() time.Time {
 		if name == "node-1" || name == "node-2" {
 			return func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
 		}

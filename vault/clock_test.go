@@ -70,7 +70,7 @@ func TestWrongClock(t *testing.T) {
 func TestFormerMemberTellsNoTime(t *testing.T) {
 	t.Parallel()
 	var behind atomic.Int64
-	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5, Operators: 5, Clock: func(name string) func() time.Time {
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5, Operators: 5, Clock: func(name string) func() time.Time {
 		if name == "node-1" {
 			return func() time.Time { return time.Now().Add(-time.Duration(behind.Load())) }
 		}

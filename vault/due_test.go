@@ -26,7 +26,7 @@ func (c *clock) jump(d time.Duration) { c.ahead.Add(int64(d)) }
 func newNetworkWithClock(t testing.TB, nodes int) (*testnet.Network, *clock) {
 	t.Helper()
 	c := &clock{}
-	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Operators: nodes, Clock: func(string) func() time.Time { return c.now }})
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Operators: nodes, Clock: func(string) func() time.Time { return c.now }})
 	if err != nil {
 		t.Fatal(err)
 	}

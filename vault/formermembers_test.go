@@ -29,7 +29,7 @@ func (formerMember) Successions(context.Context, ident.CID, int64) ([][]byte, er
 // that was away for long.
 func TestFormerQuorumHidesNothing(t *testing.T) {
 	t.Parallel()
-	n, err := StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5})
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -31,7 +31,7 @@ func quickRepair(_ string, c *settings.Config) {
 // one who had it before.
 func TestReadersFollowRepair(t *testing.T) {
 	t.Parallel()
-	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 6, Node: quickRepair})
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 6, Node: quickRepair})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -44,7 +44,7 @@ type merchant struct {
 
 func newNetwork(t testing.TB, nodes, operators int) *testnet.Network {
 	t.Helper()
-	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Operators: operators})
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Operators: operators})
 	if err != nil {
 		t.Fatal(err)
 	}

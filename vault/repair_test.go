@@ -25,7 +25,7 @@ func newHastyNetwork(t testing.TB, nodes int) *testnet.Network { return newNetwo
 
 func newNetworkOf(t testing.TB, nodes int, of func(string, *settings.Config)) *testnet.Network {
 	t.Helper()
-	n, err := vault.StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Node: of})
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Node: of})
 	if err != nil {
 		t.Fatal(err)
 	}

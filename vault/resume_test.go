@@ -40,7 +40,7 @@ func newMachine(t *testing.T, keepKit func(local.Kit) error) interrupted {
 
 func newMachineWith(t *testing.T, nodes int, keepKit func(local.Kit) error) interrupted {
 	t.Helper()
-	n, err := StartNetwork(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes})
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes})
 	if err != nil {
 		t.Fatal(err)
 	}
