@@ -17,10 +17,11 @@ import (
 type Line struct {
 	host *p2p.Host
 
-	mu      sync.Mutex
-	waiting int       // calls of Await
-	since   time.Time // of the first of them
-	gaveUp  time.Time // when the last of them gave up; zero if the network came back
+	mu       sync.Mutex
+	waiting  int       // calls of Await
+	since    time.Time // of the first of them
+	gaveUp   time.Time // when the last of them gave up; zero if the network came back
+	cameBack time.Time // when the last outage ended
 }
 
 // How long a run that has begun waits for the network, and how often it looks.
@@ -28,6 +29,7 @@ const (
 	awayLimit   = 24 * time.Hour
 	awayPause   = time.Second
 	awayLongest = 15 * time.Second
+	awaySettle  = time.Minute
 )
 
 // Sent implements object.Line.
@@ -61,9 +63,19 @@ func (l *Line) Await(ctx context.Context) (err error) {
 	}
 }
 
-// WasAway reports whether the network was out of reach, and returns when it is back.
+// WasAway reports whether the network was out of reach, and returns when it is back. Not all nodes
+// answer again at once, so for awaySettle after an outage it says yes, after a pause.
 func (l *Line) WasAway(ctx context.Context) bool {
+	if l.settling() {
+		return wait(ctx, awayPause)
+	}
 	return ctx.Err() == nil && !l.InReach(ctx) && l.Await(ctx) == nil
+}
+
+func (l *Line) settling() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return time.Since(l.cameBack) < awaySettle
 }
 
 // SyncPatiently is Sync for a run that writes: if the network goes away when a node has already
@@ -101,7 +113,7 @@ func (l *Line) end(back bool) {
 	defer l.mu.Unlock()
 	l.waiting--
 	if l.gaveUp = time.Now(); back {
-		l.gaveUp = time.Time{}
+		l.gaveUp, l.cameBack = time.Time{}, l.gaveUp
 	}
 }
 

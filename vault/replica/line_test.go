@@ -2,6 +2,7 @@ package replica
 
 import (
 	"testing"
+	"testing/synctest"
 	"time"
 )
 
@@ -20,4 +21,20 @@ func TestOneOutageOneWait(t *testing.T) {
 	if away := l.Away(); away > time.Minute {
 		t.Errorf("an outage that has just begun lasts %v", away)
 	}
+}
+
+// When the first node answers after an outage, the members may not yet.
+func TestLineSettles(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		l := &Line{}
+		l.begin()
+		l.end(true)
+		if !l.WasAway(t.Context()) {
+			t.Error("a failure right after the outage ends the run")
+		}
+		time.Sleep(awaySettle)
+		if l.settling() {
+			t.Error("failures are tried again without end")
+		}
+	})
 }
