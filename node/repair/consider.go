@@ -83,7 +83,18 @@ func (p *planner) ill(s custody.Segment) bool { return p.IllCoded != nil && p.Il
 // acts reports whether the plan's steward is the one to do something, now.
 func (p *planner) acts(c concern) bool {
 	s := c.segment.CID
-	return (p.Busy == nil || !p.Busy(s)) && p.mine(s, c.finding.there())
+	return (p.Busy == nil || !p.Busy(s)) && (p.mine(s, c.finding.there()) || p.lostHere(c))
+}
+
+// lostHere reports whether the plan's steward is to rebuild a row that its own operator has lost.
+//
+// SPEC: A member does not wait for shards that its own operator has lost, since the others may not know yet.
+func (p *planner) lostHere(c concern) bool {
+	_, member := p.wait(c.segment.CID)
+	return member && !c.move && slices.ContainsFunc(c.finding.lost, func(row int) bool {
+		h := c.segment.Held[row]
+		return h != custody.Nowhere && p.holders[h].Operator == p.Me
+	})
 }
 
 // count takes a segment that is not whole in.

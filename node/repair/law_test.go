@@ -361,8 +361,8 @@ func sameTask(a, b Task) bool {
 func TestOneStewardAtATime(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		w := newWorld(8)
-		s := w.add(1, erasure.Code{K: 3, N: 6}, 0, 1, 2, 3, 4, 5)
-		w.missing[s] = []int{0}
+		s := w.add(1, erasure.Code{K: 3, N: 6}, 7, 1, 2, 3, 4, 5)
+		w.missing[s] = []int{0} // of an operator that is no member
 		v := w.view()
 		alive := 0
 		for i := range rapid.IntRange(1, 7).Draw(t, "members") {

@@ -75,6 +75,20 @@ func TestMissingRowsComeBackToTheHealedNode(t *testing.T) {
 	}
 }
 
+// A member that has lost a disk rebuilds its rows at once, wherever it stands in the order.
+func TestOwnLossWaitsForNoTurn(t *testing.T) {
+	for loser := range 4 {
+		w := newWorld(8)
+		w.missing[w.add(1, code36, 0, 1, 2, 3, 4, 5)] = []int{loser}
+		v := w.view()
+		for i := range 4 {
+			v.Stewards = append(v.Stewards, Steward{key('o', i), true})
+		}
+		v.Me, v.Waited = key('o', loser), func(ident.CID, int) time.Duration { return 0 }
+		only(t, v)
+	}
+}
+
 func TestLostForGood(t *testing.T) {
 	w := newWorld(8)
 	w.add(1, code36, 0, 1, 2, 3, 4, 5)
@@ -205,7 +219,7 @@ func TestIncompleteCommits(t *testing.T) {
 func TestStewardsTakeTurns(t *testing.T) {
 	w := newWorld(8)
 	s := w.add(1, code36, 0, 1, 2, 3, 4, 5)
-	w.missing[s] = []int{0}
+	w.missing[s] = []int{5} // of an operator that is no member
 	v := w.view()
 	for i := range 4 {
 		v.Stewards = append(v.Stewards, Steward{key('o', i), true})

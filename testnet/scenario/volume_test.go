@@ -31,12 +31,11 @@ func walk(t *testing.T, dir string, f func(path string, info fs.FileInfo)) {
 }
 
 // One of a node's two disks dies. The node goes on with the other, and when the disk is declared
-// lost its shards are rebuilt without waiting for repair_after.
+// lost its shards are rebuilt without waiting for an audit or for other members.
 func TestLostVolumeIsRebuilt(t *testing.T) {
 	t.Parallel()
-	patient := func(name string, c *settings.Config) {
-		soakPace(name, c)
-		c.RepairAfter = settings.Duration(24 * time.Hour)
+	patient := func(_ string, c *settings.Config) { // a steward looks every 20th of repair_after
+		c.RepairAfter, c.RepairTurn = settings.Duration(100*time.Second), settings.Duration(time.Hour)
 	}
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4, Capacity: 256 << 20, Node: patient}, Seed: newSeed(t)})
 	const name = "node-2"
