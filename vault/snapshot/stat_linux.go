@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"io"
 	"io/fs"
 	"os"
 	"syscall"
@@ -52,7 +53,7 @@ func knowsHoles(f *os.File) bool {
 
 // findExtents asks where the data of a file is, up to size. A file without
 // holes, or a system that does not say, gives one piece.
-func findExtents(f *os.File, size int64) ([]int64, error) {
+func findExtents(f io.Seeker, size int64) ([]int64, error) {
 	var e extents
 	for at := int64(0); at < size; {
 		data, err := f.Seek(at, unix.SEEK_DATA)
@@ -69,10 +70,7 @@ func findExtents(f *os.File, size int64) ([]int64, error) {
 		if err != nil {
 			return nil, err
 		}
-		if hole <= data {
-			break // it shrank between the two calls
-		}
-		at = min(hole, size)
+		at = min(max(hole, data+1), size) // a hole may have been punched there between the two calls
 		e.add(data, at-data)
 	}
 	return e.pairs, nil
