@@ -43,11 +43,11 @@ func (r *archiving) miss(path string, src *sources) {
 }
 
 // isScratch reports whether programs fill and empty a mounted file system all the time: it is kept
-// in memory, or is open to all users as /tmp is.
-func isScratch(f *folder) bool {
+// in memory, or is a folder tmp that is open to all users. Mail folders and shares have that mode too.
+func isScratch(f *folder, path string) bool {
 	const shared = fs.ModeSticky | 0o002
 	info, err := f.self.Stat()
-	return isMemory(f.self) || err == nil && info.Mode()&shared == shared
+	return isMemory(f.self) || err == nil && info.Mode()&shared == shared && strings.HasSuffix(path, "/tmp")
 }
 
 // missUnseen notes the disks whose mount points have disappeared with them.

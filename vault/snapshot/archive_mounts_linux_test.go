@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -136,13 +137,15 @@ func TestMountOfContainer(t *testing.T) {
 // A disk that was wiped or replaced is mounted, and is seldom without any name.
 func TestMountedDiskHoldsNoData(t *testing.T) {
 	for name, c := range map[string]struct {
-		emptyFile, exclude string
-		mode               os.FileMode
-		missed             bool
+		name, emptyFile, exclude string
+		mode                     os.FileMode
+		missed                   bool
 	}{
 		"new file system":   {mode: 0o755, missed: true},
 		"only empty files":  {emptyFile: "/dumps/shop.sql", mode: 0o755, missed: true},
-		"temporary files":   {mode: 0o777 | os.ModeSticky},
+		"temporary files":   {name: "tmp", mode: 0o777 | os.ModeSticky},
+		"shared by users":   {name: "mail", mode: 0o777 | os.ModeSticky, missed: true},
+		"a part selected":   {exclude: "disk/* !disk/data", mode: 0o755, missed: true},
 		"all of it ignored": {exclude: "disk/*", mode: 0o755},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -157,7 +160,7 @@ func TestMountedDiskHoldsNoData(t *testing.T) {
 				t.Skip("mount:", err)
 			}
 			defer unix.Unmount(dir, unix.MNT_DETACH)
-			disk := dir + "/disk"
+			disk := dir + "/" + cmp.Or(c.name, "disk")
 			must(t, os.Mkdir(disk, 0o755))
 			must(t, unix.Mount(content, disk, "", unix.MS_BIND, ""))
 			must(t, os.Mkdir(disk+"/lost+found", 0o700))

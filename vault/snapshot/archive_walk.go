@@ -359,7 +359,8 @@ func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendi
 	delete(r.mounts.unseen, d.path)
 	r.settleGhosts(f, d)
 	// A mounted disk may hold data that was left out or could not be examined.
-	if !d.filled && (!d.mounted || !omitted && !d.obscure && !isScratch(f)) {
+	ignored := tagged || omitted && !r.options.Exclude.takesBackIn(d.path)
+	if !d.filled && (!d.mounted || !ignored && !d.obscure && !isScratch(f, d.path)) {
 		r.miss(d.path, v.src)
 	}
 }

@@ -130,6 +130,17 @@ func (m *Matcher) empties(folder string) bool {
 	})
 }
 
+// takesBackIn reports whether a pattern that begins with ! could match something in a folder.
+func (m *Matcher) takesBackIn(folder string) bool {
+	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
+		name := folder
+		if p.fold {
+			name = lower(name)
+		}
+		return p.negated && p.below(split(name))
+	})
+}
+
 // matchItself does not look at parents: for a walk that has left out what is in
 // excluded directories, and was told to go on in one of them.
 func (m *Matcher) matchItself(name string) bool { return m.match(name, true) }
