@@ -37,8 +37,8 @@ func keepLacking(newestFirst []Decision) {
 		} else {
 			wanted, needed = d.supply(wanted)
 		}
-		if needed && d.LacksMore && unnamed == nil {
-			unnamed = d
+		if needed && d.LacksMore {
+			unnamed = d // it lacks no fewer than the one it replaces
 		}
 	}
 }

@@ -29,6 +29,7 @@ func TestLastCopyStays(t *testing.T) {
 		", + /a, + + /a":          "012",
 		"+ /a, + /a, + + /a":      "12",
 		", + /a, /b":              "012",
+		", + /b, + + /b, + /a /b": "0123",
 	} {
 		var group []keep.Snapshot
 		for i, night := range strings.Split(nights, ",") {
