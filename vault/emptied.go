@@ -170,7 +170,7 @@ var wasRead [16]byte
 func (c *commit) heldPaths() []string {
 	dir := c.Home.VaultDir(c.Profile.Name)
 	paths := []string{filepath.Join(dir, heldName), filepath.Join(dir, heldListsName)}
-	if len(c.job.Archive.Listed) > longList {
+	if len(c.common.Paths) > longList { // from a file, or from a pattern of the shell
 		slices.Reverse(paths)
 	}
 	return paths

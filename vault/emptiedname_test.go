@@ -109,7 +109,7 @@ func TestLongListLeavesOtherJobsTheirDisks(t *testing.T) {
 	list, folders := &commit{Session: s, common: snapshot.Snapshot{Host: "web"}}, filled{}
 	for i := range mostHeld / 3 {
 		path := "/photos/" + strconv.Itoa(i)
-		list.job.Archive.Listed, list.common.Paths = append(list.job.Archive.Listed, path), append(list.common.Paths, []byte(path))
+		list.common.Paths = append(list.common.Paths, []byte(path))
 		folders.add(list.pathID(path))
 	}
 	list.keepHeld(folders, nil)
