@@ -39,7 +39,8 @@ func (s *soak) endSeason(ctx context.Context) error {
 	}
 	s.Machine.Ahead = 0
 	if s.voters < soakNodes-s.done.Left {
-		r, _, err := s.repeat(ctx, func(r Report) bool { return !r.Was(20) }, "vault", "change", "--renew", "--phrase-file", s.Kit)
+		// Exit 4 says that a member gave no new key in time: the same command asks it again.
+		r, _, err := s.repeat(ctx, func(r Report) bool { return !r.Was(4, 20) }, "vault", "change", "--renew", "--phrase-file", s.Kit)
 		if err != nil {
 			return err
 		}
