@@ -57,7 +57,7 @@ func VerifyAcks(acks []ident.Signed, ch Charter) (Place, ident.CID, error) {
 			return Place{}, ident.CID{}, mismatch(LabelAck, "entry %s at %v", a.Entry, a.Place)
 		}
 		if seen[a.Operator] {
-			return Place{}, ident.CID{}, invalid(LabelAck, "two of operator %s", a.Operator)
+			return Place{}, ident.CID{}, invalid(LabelAck, "two acks from operator %s", a.Operator)
 		}
 		seen[a.Operator] = true
 	}
@@ -69,7 +69,7 @@ func VerifyAcks(acks []ident.Signed, ch Charter) (Place, ident.CID, error) {
 
 func (a Ack) validate() error {
 	if !structure(a.Entry) {
-		return invalid(LabelAck, "entry names no structure")
+		return invalid(LabelAck, "entry has a missing or invalid CID")
 	}
 	return a.Place.validate(LabelAck)
 }

@@ -101,7 +101,7 @@ func (r AuditReport) validate() error {
 		return invalid(LabelAuditReport, "charter, clock or number of holders")
 	}
 	if !ascending(r.Holders, func(h HolderReport) ident.PublicKey { return h.Node }) {
-		return invalid(LabelAuditReport, "holders are not sorted, or one is there twice")
+		return invalid(LabelAuditReport, "holders are not sorted or contain a duplicate")
 	}
 	for _, h := range r.Holders {
 		if !validTime(h.Since) || !validTime(h.Proof) || h.Weight < 0 || h.Weight > FullWeight || h.Missing < 0 || h.Missing > h.Shards ||

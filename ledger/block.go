@@ -53,7 +53,7 @@ func (c Chain) hurries(now time.Time) []string {
 	}
 	switch {
 	case n >= MostHurried:
-		return []string{fmt.Sprintf("%d charters have come into force at once in two years", n)}
+		return []string{fmt.Sprintf("%d charters took effect without a waiting time in the last two years", n)}
 	case len(c.steps) >= MaxCharters-ReservedCharters:
 		return []string{fmt.Sprintf("only %d more charters are possible", MaxCharters-len(c.steps))}
 	}

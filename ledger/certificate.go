@@ -76,7 +76,7 @@ func (c *Certificate) verify(ch Charter) error {
 			return mismatch(labelCertificate, "vote %d is for entry %s at %v", i, v.Entry, v.Place)
 		// SPEC: sorted by operator, of distinct members
 		case i > 0 && last.Compare(v.Operator) >= 0:
-			return invalid(labelCertificate, "votes are not sorted by operator, or one is there twice")
+			return invalid(labelCertificate, "votes are not sorted by operator or contain a duplicate")
 		}
 		last = v.Operator
 		c.voters = append(c.voters, v.Operator)

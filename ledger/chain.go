@@ -286,7 +286,7 @@ func (c Chain) VerifyPlacement(l Placement) (Receipt, NodeCertificate, error) {
 func (c Chain) checkLate(r Receipt) error {
 	i := c.find(r.Charter)
 	if i+1 < len(c.steps) && Time(r.Time).After(c.steps[i+1].since.Add(LateReceipt)) {
-		return fmt.Errorf("%w: it was given after its charter's time", ErrReceipt)
+		return fmt.Errorf("%w: it was issued after its charter was replaced", ErrReceipt)
 	}
 	return nil
 }

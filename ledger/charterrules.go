@@ -28,7 +28,7 @@ func (c Charter) checkChain() error {
 	case first != c.Vault.IsZero() || first != c.Prev.IsZero():
 		return invalid(LabelCharter, "vault and prev do not fit number %d", c.Number)
 	case !first && (!structure(c.Vault) || !structure(c.Prev)):
-		return invalid(LabelCharter, "vault or prev names no structure")
+		return invalid(LabelCharter, "vault or prev has a missing or invalid CID")
 	case !validNetwork(c.Network):
 		return invalid(LabelCharter, "network %q", c.Network)
 	case c.Owner.IsZero():
@@ -43,10 +43,10 @@ func (c Charter) checkMembers() error {
 		return invalid(LabelCharter, "%d members", len(c.Members))
 	}
 	if len(c.Keys) > MaxMembers {
-		return invalid(LabelCharter, "%d words for vote keys", len(c.Keys))
+		return invalid(LabelCharter, "%d vote key statements", len(c.Keys))
 	}
 	if !ascending(c.Members, func(m Member) ident.PublicKey { return m.Operator }) {
-		return invalid(LabelCharter, "members are not sorted by operator, or one is there twice")
+		return invalid(LabelCharter, "members are not sorted by operator or contain a duplicate")
 	}
 	seen := make(map[ident.PublicKey]bool, 3*len(c.Members))
 	for _, m := range c.Members {
@@ -55,7 +55,7 @@ func (c Charter) checkMembers() error {
 		}
 		for _, k := range []ident.PublicKey{m.Operator, m.Node, m.Vote} {
 			if k.IsZero() || seen[k] {
-				return invalid(LabelCharter, "member key %s is missing or there twice", k)
+				return invalid(LabelCharter, "member key %s is missing or duplicated", k)
 			}
 			seen[k] = true
 		}
@@ -69,11 +69,11 @@ func (c Charter) checkAdmitted() error {
 	case len(c.Admitted) > MaxAdmitted:
 		return invalid(LabelCharter, "%d admitted operators", len(c.Admitted))
 	case !ascending(c.Admitted, func(k ident.PublicKey) ident.PublicKey { return k }):
-		return invalid(LabelCharter, "admitted operators are not sorted, or one is there twice")
+		return invalid(LabelCharter, "admitted operators are not sorted or contain a duplicate")
 	case !c.Roster.IsZero() && len(c.Admitted) > 0:
 		return invalid(LabelCharter, "both a roster and admitted operators")
 	case !c.Roster.IsZero() && !structure(c.Roster):
-		return invalid(LabelCharter, "roster names no structure")
+		return invalid(LabelCharter, "roster has a missing or invalid CID")
 	}
 	return nil
 }

@@ -112,7 +112,7 @@ func checkPlace(ch Charter, p Proposal, e Entry) error {
 func checkRights(v View, e Entry, now time.Time) error {
 	if e.Lane == v.Charter().Owner {
 		if e.Kind == KindSnapshot {
-			return fmt.Errorf("%w: %s in the owner's", ErrKind, e.Kind)
+			return fmt.Errorf("%w: %s in the owner's lane", ErrKind, e.Kind)
 		}
 		return nil
 	}
@@ -121,9 +121,9 @@ func checkRights(v View, e Entry, now time.Time) error {
 	case revoked:
 		return fmt.Errorf("device %s: %w", e.Lane, ErrRevoked)
 	case !enrolled:
-		return fmt.Errorf("%w: %s is no device of the vault", ErrForbidden, e.Lane)
+		return fmt.Errorf("%w: %s is not a device of the vault", ErrForbidden, e.Lane)
 	case e.Kind != KindSnapshot:
-		return fmt.Errorf("%w: %s in a device's", ErrKind, e.Kind)
+		return fmt.Errorf("%w: %s in a device's lane", ErrKind, e.Kind)
 	case !g.Rights.CanAppend():
 		return fmt.Errorf("%w: device %s has rights %s", ErrForbidden, e.Lane, g.Rights)
 	}

@@ -83,7 +83,7 @@ func checkHolders(ch Charter, table []ident.Signed, now time.Time, verify func(i
 		case err != nil:
 			return nil, fmt.Errorf("holder %d: %w", i, err)
 		case seen[c.Node]:
-			return nil, fmt.Errorf("holder %d: %w: node %s is there twice", i, ErrHolder, c.Node)
+			return nil, fmt.Errorf("holder %d: %w: node %s is listed twice", i, ErrHolder, c.Node)
 		}
 		seen[c.Node] = true
 		holders = append(holders, c)
@@ -96,14 +96,14 @@ func checkHolders(ch Charter, table []ident.Signed, now time.Time, verify func(i
 func CheckHolder(ch Charter, c NodeCertificate, now time.Time) error {
 	switch {
 	case c.Network != ch.Network:
-		return fmt.Errorf("%w: node %s is of network %q", ErrHolder, c.Node, c.Network)
+		return fmt.Errorf("%w: node %s belongs to network %q", ErrHolder, c.Node, c.Network)
 	case !ch.Admits(c.Operator):
 		return fmt.Errorf("%w: operator %s", ErrHolder, c.Operator)
 	}
 	// SPEC: A member's node holds shards only for its own operator, whatever other certificates
 	// say.
 	if m, ok := ch.MemberByNode(c.Node); ok && m.Operator != c.Operator {
-		return fmt.Errorf("%w: node %s is that of operator %s", ErrHolder, c.Node, m.Operator)
+		return fmt.Errorf("%w: node %s belongs to operator %s", ErrHolder, c.Node, m.Operator)
 	}
 	return c.ValidAt(now)
 }

@@ -59,7 +59,7 @@ func checkStandstill(certs []Certificate, losses []Loss, now time.Time) error {
 	for _, c := range certs {
 		for _, l := range losses {
 			if at, ok := c.votedAt(l.Operator); ok && at > l.Clock && at <= Millis(now.Add(ClockSkew)) {
-				return fmt.Errorf("%w: operator %s has voted after it had lost its votes", ErrQuorumLives, l.Operator)
+				return fmt.Errorf("%w: operator %s voted after losing its votes", ErrQuorumLives, l.Operator)
 			}
 		}
 	}

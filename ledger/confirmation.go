@@ -33,7 +33,7 @@ func SignConfirmation(by ident.PrivateKey, ch Charter, at time.Time) (ident.Sign
 	case !ok:
 		return ident.Signed{}, noGuardian(by.Public())
 	case len(ch.Secret) == 0:
-		return ident.Signed{}, invalid(LabelConfirm, "charter %s gives nobody a share", ch.CID())
+		return ident.Signed{}, invalid(LabelConfirm, "charter %s has no guardian shares", ch.CID())
 	}
 	c := Confirmation{V: version, Vault: ch.ID(), Charter: ch.CID(), By: g.Key, Share: g.Share, Clock: Millis(at)}
 	if err := c.validate(); err != nil {
@@ -69,13 +69,13 @@ func VerifyConfirmation(s ident.Signed, charters []Charter) (Confirmation, error
 	case g.Share != c.Share || len(opened.Secret) == 0:
 		return Confirmation{}, mismatch(LabelConfirm, "not the share of guardian %q", g.Name)
 	case !SameShares(opened, now):
-		return Confirmation{}, fmt.Errorf("%s: %w: shares were dealt anew after number %d", LabelConfirm, ErrCharter, opened.Number)
+		return Confirmation{}, fmt.Errorf("%s: %w: new shares were issued after charter %d", LabelConfirm, ErrCharter, opened.Number)
 	}
 	return verified(c, check(s, c.By, LabelConfirm, c.Vault))
 }
 
 func noGuardian(key ident.PublicKey) error {
-	return fmt.Errorf("%s: %w: %s is no guardian", LabelConfirm, ErrForbidden, key)
+	return fmt.Errorf("%s: %w: %s is not a guardian", LabelConfirm, ErrForbidden, key)
 }
 
 func parseConfirmation(s ident.Signed) (Confirmation, error) {

@@ -62,7 +62,7 @@ func (f Freeze) validate() error {
 		return invalid(LabelFreeze, "charter, clock or number of lanes")
 	}
 	if !ascending(f.Lanes, func(l LaneStart) ident.PublicKey { return l.Lane }) {
-		return invalid(LabelFreeze, "lanes are not sorted, or one is there twice")
+		return invalid(LabelFreeze, "lanes are not sorted or contain a duplicate")
 	}
 	for _, l := range f.Lanes {
 		if l.Height < 1 || l.Attempt < 0 || !structure(l.Entry) {

@@ -91,7 +91,7 @@ func (g Grant) validate(owner ident.PublicKey) error {
 	case err != nil:
 		return invalid(LabelGrant, "rights %.20q", string(g.Rights))
 	case g.Device == owner:
-		return invalid(LabelGrant, "the owner is no device")
+		return invalid(LabelGrant, "the owner is not a device")
 	case !validName(g.Name):
 		return invalid(LabelGrant, "name")
 	case g.Quota < 0:

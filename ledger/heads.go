@@ -66,7 +66,7 @@ func (h Heads) validate() error {
 		return invalid(LabelHeads, "charter, clock or number of lanes")
 	}
 	if !ascending(h.Lanes, func(l LaneHead) ident.PublicKey { return l.Lane }) {
-		return invalid(LabelHeads, "lanes are not sorted, or one is there twice")
+		return invalid(LabelHeads, "lanes are not sorted or contain a duplicate")
 	}
 	for _, l := range h.Lanes {
 		if l.Height < 0 || (l.Height == 0) != l.Entry.IsZero() || !l.Entry.IsZero() && !structure(l.Entry) {

@@ -56,7 +56,7 @@ func (h *VaultHint) validate(vault ident.CID) error {
 		return err
 	}
 	if _, ok := ch.MemberByNode(h.Node); !ok {
-		return invalid(what, "node %s is no member", h.Node)
+		return invalid(what, "node %s is not a member", h.Node)
 	}
 	if len(h.Members) > MaxMembers || h.Seq < 0 {
 		return invalid(what, "%d members, seq %d", len(h.Members), h.Seq)
@@ -64,7 +64,7 @@ func (h *VaultHint) validate(vault ident.CID) error {
 	seen := make(map[ident.PublicKey]bool, len(h.Members))
 	for _, m := range h.Members {
 		if seen[m.Node] || !validAddrs(m.Addrs) {
-			return invalid(what, "member node %s is there twice, or has too many addresses", m.Node)
+			return invalid(what, "member node %s is listed twice or has too many addresses", m.Node)
 		}
 		seen[m.Node] = true
 	}

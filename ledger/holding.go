@@ -60,7 +60,7 @@ func (h holdings) addCommit(ch Charter, e Entry, b SnapshotBody, segments []Segm
 		}
 		r := receipts[i]
 		if err == nil && (r.Node != certs[i].Node || r.Device != e.Lane || r.Charter != ch.CID() || r.Nonce != b.Nonce || r.Later() || !slices.Equal(r.Shards, want[i])) {
-			err = fmt.Errorf("%w: it is for something else", ErrReceipt)
+			err = fmt.Errorf("%w: it does not match the request", ErrReceipt)
 		}
 		if err != nil {
 			return fmt.Errorf("receipt %d: %w", i, err)

@@ -59,21 +59,21 @@ func (c Case) Judge(f Facts, now time.Time) (CaseState, string) {
 	r := c.request
 	switch {
 	case len(c.Undone) > 0:
-		return StateUndone, "a release of it was taken back"
+		return StateUndone, "one of its releases was undone"
 	case r.Charter != f.Charter.CID():
 		return StateVoid, "another charter is in force"
 	case f.Revoked:
-		return StateVoid, "who asked has lost the right to"
+		return StateVoid, "the requester no longer has permission"
 	}
 	if r.Kind == RequestCharter && f.Next.wordless(f.Charter) {
-		return StateVoid, "no node gives its word for the new vote keys: " + askAnew
+		return StateVoid, "the new vote keys are not signed by their nodes: " + askAnew
 	}
 	override := c.Overridden(f)
 	if vetoers := c.Vetoers(); len(vetoers) > 0 && !override {
 		return StateVetoed, fmt.Sprintf("vetoed by %s", nameOf(f.Charter, vetoers[0]))
 	}
 	if now.After(c.expires(override)) {
-		return StateExpired, "it was not settled in time"
+		return StateExpired, "it was not completed in time"
 	}
 	return c.progress(f, override, now)
 }
@@ -107,7 +107,7 @@ func (c Case) progress(f Facts, override bool, now time.Time) (CaseState, string
 func (c Case) targets(f Facts, now time.Time) (CaseState, string) {
 	t := f.Terms
 	if c.request.Kind == RequestExpiry && t.Expiry == (Expiry{}) {
-		return StateRetained, "the charter agrees to no routine expiry"
+		return StateRetained, "the charter does not allow routine expiry"
 	}
 	targets := f.Targets()
 	if len(targets) != len(c.request.Targets) {
@@ -129,7 +129,7 @@ func (c Case) targets(f Facts, now time.Time) (CaseState, string) {
 		// SPEC: newer complete snapshots of its lane and source that are neither targets nor
 		// released.
 		case c.request.Kind == RequestExpiry && target.Newer < t.Expiry.Newer:
-			return StateRetained, fmt.Sprintf("snapshot %s has %d newer ones of %d", name, target.Newer, t.Expiry.Newer)
+			return StateRetained, fmt.Sprintf("snapshot %s has %d of the %d newer snapshots required", name, target.Newer, t.Expiry.Newer)
 		}
 	}
 	return StatePassed, ""

@@ -90,7 +90,7 @@ func (l Link) verifyAcks(ch Charter, e Entry, c Certificate) error {
 		case a.Place != c.place || a.Entry != c.Entry:
 			return mismatch(labelLink, "ack %d is of entry %s at %v", i, a.Entry, a.Place)
 		case i > 0 && last.Compare(a.Operator) >= 0:
-			return invalid(labelLink, "acks are not sorted by operator, or one is there twice")
+			return invalid(labelLink, "acks are not sorted by operator or contain a duplicate")
 		}
 		last = a.Operator
 	}

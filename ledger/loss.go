@@ -88,7 +88,7 @@ func VerifyLosses(proofs []LossProof, ch Charter) ([]Loss, error) {
 		case err != nil:
 			return nil, fmt.Errorf("loss %d: %w", i, err)
 		case i > 0 && losses[i-1].Operator.Compare(l.Operator) >= 0:
-			return nil, invalid(LabelLoss, "losses are not sorted by operator, or one is there twice")
+			return nil, invalid(LabelLoss, "losses are not sorted by operator or contain a duplicate")
 		}
 		losses = append(losses, l)
 	}

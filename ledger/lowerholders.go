@@ -25,7 +25,7 @@ func admitsStrangers(base, prev, next Charter) []string {
 	if !added || strangers <= base.Away() {
 		return nil
 	}
-	return []string{fmt.Sprintf("%d operators are added to those who may hold shards, %d may be", strangers, base.Away())}
+	return []string{fmt.Sprintf("%d more operators may hold shards (the limit is %d)", strangers, base.Away())}
 }
 
 // holders returns the operators whose nodes may hold shards, each once.
@@ -65,7 +65,7 @@ func changesRoster(prev, next Charter) []string {
 	if next.Roster == prev.Roster {
 		return nil
 	}
-	return []string{"another list says who may hold shards"}
+	return []string{"the list of operators that may hold shards is replaced"}
 }
 
 // lowersFaults keeps a vault from being shrunk until one liar is enough.
@@ -75,5 +75,5 @@ func lowersFaults(base, prev, next Charter) []string {
 	if f := next.Faults(); f >= base.Faults() || f >= prev.Faults() {
 		return nil
 	}
-	return []string{fmt.Sprintf("the members withstand %d liars instead of %d", next.Faults(), prev.Faults())}
+	return []string{fmt.Sprintf("the members tolerate %d dishonest members instead of %d", next.Faults(), prev.Faults())}
 }

@@ -29,10 +29,10 @@ func lowersMembers(base, next Charter) []string {
 	var why []string
 	most := base.Faults()
 	if n := absent(base, next); n > most {
-		why = append(why, fmt.Sprintf("%d members are removed, %d may be", n, most))
+		why = append(why, fmt.Sprintf("%d members are removed (the limit is %d)", n, most))
 	}
 	if n := absent(next, base); n > most {
-		why = append(why, fmt.Sprintf("%d members are added, %d may be", n, most))
+		why = append(why, fmt.Sprintf("%d members are added (the limit is %d)", n, most))
 	}
 	return why
 }
@@ -66,12 +66,12 @@ func lowersGuardians(prev, next Charter) []string {
 		case !ok:
 			why = append(why, fmt.Sprintf("guardian %q is added", g.Name))
 		case old != i || !sameGuardian(prev.Guardians[old], g):
-			why = append(why, fmt.Sprintf("guardian %q gets another share", g.Name))
+			why = append(why, fmt.Sprintf("guardian %q gets a different share", g.Name))
 		}
 	}
 	// The secret that the shares open: another one would leave them worth nothing.
 	if !bytes.Equal(next.Secret, prev.Secret) {
-		why = append(why, "the guardians' shares open another secret")
+		why = append(why, "the guardians' shares open a different secret")
 	}
 	for _, g := range prev.Guardians {
 		if _, ok := was[g.Key]; ok {
@@ -124,7 +124,7 @@ func CheckLowering(base, prev, next Charter) (waits bool, err error) {
 	why := Lowers(base, prev, next)
 	// SPEC: without guardians there is no lowering at all
 	if len(why) > 0 && len(prev.Guardians) == 0 {
-		return true, fmt.Errorf("%w: without guardians no protection is lowered: %s", ErrForbidden, why[0])
+		return true, fmt.Errorf("%w: protection cannot be lowered without guardians: %s", ErrForbidden, why[0])
 	}
 	return len(why) > 0 || Appoints(prev, next), nil
 }

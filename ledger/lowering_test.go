@@ -59,10 +59,10 @@ func TestLowers(t *testing.T) {
 		{"one of 4 replaced", 4, func(c *ledger.Charter) { replace(c, 1) }, ""},
 		{"one of 4 removed", 4, func(c *ledger.Charter) { remove(c, 1) }, ""},
 		{"one of 4 added", 4, func(c *ledger.Charter) { add(c, 1) }, ""},
-		{"2 of 4 removed", 4, func(c *ledger.Charter) { remove(c, 2) }, "2 members are removed, 1 may be"},
-		{"2 added to 4", 4, func(c *ledger.Charter) { add(c, 2) }, "2 members are added, 1 may be"},
-		{"one of 3 removed", 3, func(c *ledger.Charter) { remove(c, 1) }, "1 members are removed, 0 may be"},
-		{"one added to 3", 3, func(c *ledger.Charter) { add(c, 1) }, "1 members are added, 0 may be"},
+		{"2 of 4 removed", 4, func(c *ledger.Charter) { remove(c, 2) }, "2 members are removed (the limit is 1)"},
+		{"2 added to 4", 4, func(c *ledger.Charter) { add(c, 2) }, "2 members are added (the limit is 1)"},
+		{"one of 3 removed", 3, func(c *ledger.Charter) { remove(c, 1) }, "1 members are removed (the limit is 0)"},
+		{"one added to 3", 3, func(c *ledger.Charter) { add(c, 1) }, "1 members are added (the limit is 0)"},
 		{"2 of 7 replaced", 7, func(c *ledger.Charter) { replace(c, 2) }, ""},
 		{"another node of an operator", 3, func(c *ledger.Charter) {
 			c.Members[0].Node = ledgertest.Key("other node").Public()
@@ -71,11 +71,11 @@ func TestLowers(t *testing.T) {
 		{"guardian added", 4, func(c *ledger.Charter) {
 			c.Guardians = append(c.Guardians, ledger.Guardian{Name: "Kim", Key: ledgertest.Key("Kim").Public(), Envelope: []byte("e")})
 		}, `guardian "Kim" is added`},
-		{"guardian with another envelope", 4, func(c *ledger.Charter) { c.Guardians[0].Envelope = []byte("empty") }, `guardian "Ann" gets another share`},
-		{"guardian with another share", 4, func(c *ledger.Charter) { c.Guardians[0].Share[0] ^= 1 }, `guardian "Ann" gets another share`},
-		{"guardian with another name", 4, func(c *ledger.Charter) { c.Guardians[0].Name = "An" }, `guardian "An" gets another share`},
-		{"guardians in another order", 4, func(c *ledger.Charter) { slices.Reverse(c.Guardians) }, `guardian "Eve" gets another share`},
-		{"another secret", 4, func(c *ledger.Charter) { c.Secret = []byte("garbage") }, "the guardians' shares open another secret"},
+		{"guardian with another envelope", 4, func(c *ledger.Charter) { c.Guardians[0].Envelope = []byte("empty") }, `guardian "Ann" gets a different share`},
+		{"guardian with another share", 4, func(c *ledger.Charter) { c.Guardians[0].Share[0] ^= 1 }, `guardian "Ann" gets a different share`},
+		{"guardian with another name", 4, func(c *ledger.Charter) { c.Guardians[0].Name = "An" }, `guardian "An" gets a different share`},
+		{"guardians in another order", 4, func(c *ledger.Charter) { slices.Reverse(c.Guardians) }, `guardian "Eve" gets a different share`},
+		{"another secret", 4, func(c *ledger.Charter) { c.Secret = []byte("garbage") }, "the guardians' shares open a different secret"},
 		{"threshold lowered", 4, func(c *ledger.Charter) { c.Threshold = 1 }, "1 approvals are enough instead of 2"},
 		{"threshold raised", 4, func(c *ledger.Charter) { c.Threshold = 3 }, ""},
 		{"retention lowered", 4, func(c *ledger.Charter) { c.Retention-- }, "the retention is"},

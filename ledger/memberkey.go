@@ -51,10 +51,10 @@ func VerifyMemberKey(s ident.Signed, c NodeCertificate, vault ident.CID, nonce [
 func (k MemberKey) validate() error {
 	switch {
 	case k.Vault.Defined() && !structure(k.Vault):
-		return invalid(LabelMemberKey, "vault names no structure")
+		return invalid(LabelMemberKey, "vault has a missing or invalid CID")
 	// SPEC: operator, node and vote key MUST differ
 	case k.Vote.IsZero() || k.Vote == k.Operator || k.Vote == k.Node:
-		return invalid(LabelMemberKey, "one key in two places")
+		return invalid(LabelMemberKey, "the same key is used twice")
 	case !validTime(k.Clock):
 		return invalid(LabelMemberKey, "clock %d", k.Clock)
 	}

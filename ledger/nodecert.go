@@ -64,7 +64,7 @@ func (c NodeCertificate) validate() error {
 		return invalid(what, "name or zone")
 	// SPEC: Operator, node and vote key MUST differ.
 	case c.Operator == c.Node || c.Operator == c.Vote || c.Node == c.Vote:
-		return invalid(what, "one key in two places")
+		return invalid(what, "the same key is used twice")
 	case c.Serial < 0:
 		return invalid(what, "serial %d", c.Serial)
 	case !validTime(c.Issued) || !validTime(c.Expires) || c.Issued >= c.Expires:

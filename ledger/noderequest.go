@@ -69,7 +69,7 @@ func (r NodeRequest) validate() error {
 	case !validName(r.Zone):
 		return invalid(what, "zone")
 	case r.Node == r.Vote:
-		return invalid(what, "one key in two places")
+		return invalid(what, "the same key is used twice")
 	case r.Serial < 0:
 		return invalid(what, "serial %d", r.Serial)
 	case !validTime(r.Created):

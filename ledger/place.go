@@ -24,7 +24,7 @@ func (p Place) String() string {
 func (p Place) validate(what ident.Label) error {
 	switch {
 	case !structure(p.Vault) || !structure(p.Charter):
-		return invalid(what, "vault or charter names no structure")
+		return invalid(what, "vault or charter has a missing or invalid CID")
 	case p.Height < 1 || p.Attempt < 0:
 		return invalid(what, "height %d, attempt %d", p.Height, p.Attempt)
 	}

@@ -66,7 +66,7 @@ func (r Receipt) CheckLater(ch Charter, now time.Time) error {
 	case r.CheckTime(now) != nil:
 		return r.CheckTime(now)
 	case Time(r.Time).Before(now.Add(-OldestLater)):
-		return fmt.Errorf("%w: it was given at %v, and is offered only now", ErrReceipt, Time(r.Time).UTC())
+		return fmt.Errorf("%w: it was issued at %v, too long ago", ErrReceipt, Time(r.Time).UTC())
 	}
 	return nil
 }
@@ -75,7 +75,7 @@ func (r Receipt) CheckLater(ch Charter, now time.Time) error {
 // until then.
 func (r Receipt) CheckTime(now time.Time) error {
 	if Time(r.Time).After(now.Add(ClockSkew)) {
-		return fmt.Errorf("%w: it is from the future", ErrReceipt)
+		return fmt.Errorf("%w: it is dated in the future", ErrReceipt)
 	}
 	return nil
 }

@@ -97,7 +97,7 @@ func (p Proposal) VerifyReports(ch Charter) ([]Report, error) {
 func (p Proposal) validate() error {
 	switch {
 	case !structure(p.Entry):
-		return invalid(LabelProposal, "entry names no structure")
+		return invalid(LabelProposal, "entry has a missing or invalid CID")
 	case len(p.Reports) > MaxMembers || len(p.Acks) > MaxMembers:
 		return invalid(LabelProposal, "%d reports, %d acks", len(p.Reports), len(p.Acks))
 	case (p.Attempt > 0) != (len(p.Reports) > 0):

@@ -78,7 +78,7 @@ func (r Receipt) validate() error {
 			return invalid(what, "index %d", s.Index)
 		// SPEC: sorted by (s, i), none twice
 		case i > 0 && r.Shards[i-1].compare(s) >= 0:
-			return invalid(what, "shards are not sorted, or one is there twice")
+			return invalid(what, "shards are not sorted or contain a duplicate")
 		}
 	}
 	// SPEC: at least 7 days after time

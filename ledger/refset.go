@@ -50,10 +50,10 @@ func (r RefSet) IsFull() bool { return r.Base.IsZero() }
 
 func (r RefSet) validate() error {
 	if len(r.Lanes) > MaxLanes || !ascending(r.Lanes, func(l LaneRefs) ident.PublicKey { return l.Lane }) {
-		return fmt.Errorf("%w: lanes are not sorted, or one is there twice", ErrRefs)
+		return fmt.Errorf("%w: lanes are not sorted or contain a duplicate", ErrRefs)
 	}
 	if !r.IsFull() && !structure(r.Base) {
-		return fmt.Errorf("%w: base names no entry", ErrRefs)
+		return fmt.Errorf("%w: base is not an entry's CID", ErrRefs)
 	}
 	total := 0
 	for _, l := range r.Lanes {
@@ -70,7 +70,7 @@ func (r RefSet) validate() error {
 
 func (l LaneRefs) validate(full bool) error {
 	if !l.UpTo.IsZero() && !structure(l.UpTo) {
-		return fmt.Errorf("%w: upto names no entry", ErrRefs)
+		return fmt.Errorf("%w: upto is not an entry's CID", ErrRefs)
 	}
 	if full && (len(l.Drop) > 0 || len(l.Spans) == 0) {
 		return fmt.Errorf("%w: a full set drops numbers, or names a lane without any", ErrRefs)

@@ -54,7 +54,7 @@ func (r Release) CID() ident.CID { return r.cid }
 
 func (r Release) validate() error {
 	if !structure(r.Vault) || !structure(r.Charter) || !structure(r.Request) {
-		return invalid(labelRelease, "vault, charter or request names no structure")
+		return invalid(labelRelease, "vault, charter or request has a missing or invalid CID")
 	}
 	// SPEC: sorted, none twice, at most 4,096.
 	if !validNames(r.Segments) {
@@ -193,7 +193,7 @@ func (c ReleaseCertificate) Time() time.Time {
 // checkWords holds that words of distinct members are enough for a quorum.
 func checkWords(words []ident.Signed, ch Charter, what ident.Label, verify func(ident.Signed) (ident.PublicKey, error)) error {
 	if len(words) > len(ch.Members) {
-		return invalid(what, "%d words of %d members", len(words), len(ch.Members))
+		return invalid(what, "%d statements from %d members", len(words), len(ch.Members))
 	}
 	// SPEC: at least q, of distinct members
 	if len(words) < ch.Quorum() {
@@ -203,10 +203,10 @@ func checkWords(words []ident.Signed, ch Charter, what ident.Label, verify func(
 	for i, s := range words {
 		operator, err := verify(s)
 		if err != nil {
-			return fmt.Errorf("word %d: %w", i, err)
+			return fmt.Errorf("statement %d: %w", i, err)
 		}
 		if i > 0 && last.Compare(operator) >= 0 {
-			return invalid(what, "words are not sorted by operator, or one is there twice")
+			return invalid(what, "statements are not sorted by operator or contain a duplicate")
 		}
 		last = operator
 	}

@@ -62,11 +62,11 @@ func readRescue(prev Charter, e Entry, body []byte) (Succession, error) {
 		return Succession{}, err
 	}
 	if !slices.EqualFunc(losses, e.Lost, func(l Loss, k ident.PublicKey) bool { return l.Operator == k }) {
-		return Succession{}, invalid(LabelEntry, "it names other members than have lost their votes")
+		return Succession{}, invalid(LabelEntry, "the members it names are not those that lost their votes")
 	}
 	// SPEC: waited and passed are absent, and the base stays
 	if b.Waited || b.Passed {
-		return Succession{}, invalid(labelBody, "a rescue says that it has waited as another successor")
+		return Succession{}, invalid(labelBody, "a rescue is marked as having waited like an ordinary change")
 	}
 	if err := verifyApprovals(b.Approvals, r, prev); err != nil {
 		return Succession{}, err
@@ -92,7 +92,7 @@ func verifyApprovals(signed []ident.Signed, r Request, ch Charter) error {
 			return err
 		}
 		if _, ok := ch.Guardian(o.By); !ok {
-			return fmt.Errorf("%w: %s is no guardian", ErrForbidden, o.By)
+			return fmt.Errorf("%w: %s is not a guardian", ErrForbidden, o.By)
 		}
 		seen[o.By] = true
 	}
@@ -107,7 +107,7 @@ func verifyApprovals(signed []ident.Signed, r Request, ch Charter) error {
 func checkRenewal(prev, next Charter, losses []Loss) error {
 	for _, l := range losses {
 		if m, ok := next.Member(l.Operator); !ok || m.Vote != l.Next {
-			return invalid(LabelCharter, "operator %s gets another vote key than it has asked for", l.Operator)
+			return invalid(LabelCharter, "operator %s gets a vote key that it did not request", l.Operator)
 		}
 	}
 	same := next

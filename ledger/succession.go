@@ -73,7 +73,7 @@ func readSuccession(prev Charter, e Entry, body []byte) (Succession, error) {
 		return Succession{}, fmt.Errorf("entry %s: %w: %s", e.CID(), ErrCharter, e.Charter)
 	}
 	if e.Lane != prev.Owner {
-		return Succession{}, fmt.Errorf("%w: %s in a device's", ErrKind, e.Kind)
+		return Succession{}, fmt.Errorf("%w: %s in a device's lane", ErrKind, e.Kind)
 	}
 	next, err := VerifyNextCharter(b.Charter, prev)
 	if err != nil {
@@ -106,7 +106,7 @@ func verifyFreezes(signed []ident.Signed, ch Charter) ([]LaneStart, error) {
 		case err != nil:
 			return nil, fmt.Errorf("freeze %d: %w", i, err)
 		case i > 0 && freezes[i-1].Operator.Compare(f.Operator) >= 0:
-			return nil, invalid(labelBody, "freezes are not sorted by operator, or one is there twice")
+			return nil, invalid(labelBody, "freezes are not sorted by operator or contain a duplicate")
 		}
 		freezes = append(freezes, f)
 	}

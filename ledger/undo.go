@@ -107,7 +107,7 @@ func ReadUndoCertificate(p []byte) (UndoCertificate, error) {
 		return UndoCertificate{}, err
 	}
 	if !structure(c.Vault) || !structure(c.Charter) || !structure(c.Release) {
-		return UndoCertificate{}, invalid(labelUndoing, "vault, charter or release names no structure")
+		return UndoCertificate{}, invalid(labelUndoing, "vault, charter or release has a missing or invalid CID")
 	}
 	return c, nil
 }

@@ -25,9 +25,9 @@ func CheckAsker(v GrantView, r Request, now time.Time) error {
 	case r.By == ch.Owner:
 		return nil
 	case r.Kind == RequestCharter:
-		return fmt.Errorf("%w: only the owner asks for a charter", ErrForbidden)
+		return fmt.Errorf("%w: only the owner can request a charter change", ErrForbidden)
 	case len(ch.Guardians) == 0 && r.Kind != RequestExpiry:
-		return fmt.Errorf("%w: without guardians only the owner asks", ErrForbidden)
+		return fmt.Errorf("%w: without guardians only the owner can make a request", ErrForbidden)
 	}
 	return checkFull(v, r.By, now)
 }
@@ -41,7 +41,7 @@ func CheckVoice(v GrantView, stance Stance, key ident.PublicKey, now time.Time) 
 	}
 	switch {
 	case stance != Veto || len(ch.Guardians) > 0:
-		return fmt.Errorf("%w: %s is no guardian", ErrForbidden, key)
+		return fmt.Errorf("%w: %s is not a guardian", ErrForbidden, key)
 	case key == ch.Owner:
 		return nil
 	}
@@ -62,7 +62,7 @@ func checkFull(v GrantView, key ident.PublicKey, now time.Time) error {
 	g, enrolled, revoked := v.Grant(key)
 	switch {
 	case !enrolled || revoked:
-		return fmt.Errorf("%w: %s is no device of the vault", ErrForbidden, key)
+		return fmt.Errorf("%w: %s is not a device of the vault", ErrForbidden, key)
 	case g.Rights != Full:
 		return fmt.Errorf("%w: device %s has rights %s", ErrForbidden, key, g.Rights)
 	}

@@ -64,7 +64,7 @@ func CheckVoteKeys(prev, next Charter, now time.Time) error {
 	}
 	for _, m := range next.renewed(prev) {
 		if k, ok := own[m.Vote]; !ok || k.Operator != m.Operator || k.Node != m.Node {
-			return fmt.Errorf("%w: charter %d has a new vote key for %s without its node's word: %s", ErrForbidden, next.Number, m.Name, askAnew)
+			return fmt.Errorf("%w: charter %d has a new vote key for %s that its node has not signed: %s", ErrForbidden, next.Number, m.Name, askAnew)
 		}
 	}
 	return nil

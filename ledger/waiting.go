@@ -88,5 +88,5 @@ func (w Waiting) Check() error {
 	if len(w.Lowers) == 0 || w.guarded {
 		return nil
 	}
-	return fmt.Errorf("%w: without guardians no protection is lowered, appoint guardians first: %s", ErrForbidden, w.Lowers[0].Text)
+	return fmt.Errorf("%w: protection cannot be lowered without guardians; appoint guardians first: %s", ErrForbidden, w.Lowers[0].Text)
 }

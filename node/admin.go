@@ -119,7 +119,7 @@ const instanceHeader = "Holdfast-Instance"
 func loopbackOnly(instance string, next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if settings.CheckAdmin(r.Host) != nil || foreign(r) {
-			http.Error(w, "only for this machine", http.StatusForbidden)
+			http.Error(w, "only connections from this machine are allowed", http.StatusForbidden)
 			return
 		}
 		w.Header().Set(instanceHeader, instance)
@@ -169,13 +169,13 @@ func (n *Node) serveCanStop(w http.ResponseWriter, r *http.Request) {
 // asks others to dial.
 func (n *Node) serveDoctor(w http.ResponseWriter, r *http.Request) {
 	if !n.examining.TryLock() {
-		http.Error(w, "an examination is under way", http.StatusTooManyRequests)
+		http.Error(w, "a doctor check is already running", http.StatusTooManyRequests)
 		return
 	}
 	defer n.examining.Unlock()
 	w.Header().Set("Content-Type", "application/json")
 	if err := json.NewEncoder(w).Encode(n.examine(r.Context())); err != nil {
-		n.log.Debug("examination not sent", "error", err)
+		n.log.Debug("doctor report not sent", "error", err)
 	}
 }
 

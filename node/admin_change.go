@@ -33,7 +33,7 @@ const changeHeader = "Holdfast-Change"
 func withKey(key string, next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		if subtle.ConstantTimeCompare([]byte(r.Header.Get(changeHeader)), []byte(key)) != 1 {
-			http.Error(w, "only for who can read the node's folder", http.StatusForbidden)
+			http.Error(w, "read access to the node's folder is required", http.StatusForbidden)
 			return
 		}
 		next(w, r)

@@ -20,7 +20,7 @@ import (
 // What Ask can find instead of an answer.
 var (
 	// ErrNotRunning says that no node runs in a folder.
-	ErrNotRunning = errors.New("no node runs in this folder")
+	ErrNotRunning = errors.New("no node is running in this folder")
 	// ErrSilent says that a node runs and does not answer.
 	ErrSilent = errors.New("the node does not answer")
 	// ErrNotReady says that a node runs and cannot serve.
@@ -124,7 +124,7 @@ func Doctor(ctx context.Context, dir string) ([]Finding, error) {
 	}
 	var found []Finding
 	if err := json.Unmarshal(p, &found); err != nil {
-		return nil, fmt.Errorf("read examination: %w", err)
+		return nil, fmt.Errorf("read doctor report: %w", err)
 	}
 	return found, nil
 }

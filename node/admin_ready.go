@@ -61,11 +61,11 @@ func (n *Node) readiness() []check {
 	count, skew := n.neighbours.Seen()
 	network := check{"network", true, fmt.Sprintf("ok (%d peers)", count)}
 	if clock.Unusable(skew) {
-		network = check{"clock", false, fmt.Sprintf("is %v from that of %d peers", -skew.Round(time.Second), count)}
+		network = check{"clock", false, fmt.Sprintf("differs by %v from that of %d peers", -skew.Round(time.Second), count)}
 	}
 	state, reason := n.state()
 	if f := n.probes.Fault(filepath.Join(n.dir, settings.VolumeName)); serves(state) && f != nil && f.Kind != health.Full {
-		return []check{{checkVolume, false, "takes nothing new: " + f.Error()}, network}
+		return []check{{checkVolume, false, "accepts no new data: " + f.Error()}, network}
 	}
 	if serves(state) {
 		return []check{{checkVolume, true, "ok"}, network, n.reachable()}

@@ -20,7 +20,7 @@ const (
 func (n *Node) serveVolumes(w http.ResponseWriter, r *http.Request) {
 	var ch settings.VolumeChange
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, changeLimit)).Decode(&ch); err != nil {
-		http.Error(w, "no change of a volume", http.StatusBadRequest)
+		http.Error(w, "not a valid volume change", http.StatusBadRequest)
 		return
 	}
 	all, err := n.changeVolume(r.Context(), ch)

@@ -63,7 +63,7 @@ func (n *Node) alerts(s Status) []Alert {
 		n.ofConfig(), n.ofRoster(agreed), n.ofCopies(),
 	)
 	for _, err := range n.policy.Errors() {
-		list = append(list, Alert{Severity: Warning, Category: "configuration", about: err.Error(), Text: err.Error(), Hint: "correct the file; until then the node goes on by what it read before"})
+		list = append(list, Alert{Severity: Warning, Category: "configuration", about: err.Error(), Text: err.Error(), Hint: "correct the file; until then the node uses the last valid version"})
 	}
 	return n.alarms.date(append(list, ofRecords(n.stored())...), n.now())
 }
@@ -131,12 +131,12 @@ func ofState(s Status) (list []Alert) {
 	case StatePaused:
 		list = append(list, Alert{Severity: Critical, Category: "volume", Text: s.Reason, Hint: volume.AdviceOn(s.why)})
 	case StateDraining:
-		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node gives away what it holds, " + s.Reason, Hint: "holdfast node drain --cancel takes it back"})
+		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node is moving its shards to other nodes, " + s.Reason, Hint: "to stop the drain, run holdfast node drain --cancel"})
 	case StateAway:
-		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node has announced that it is away, " + s.Reason, Hint: "holdfast node resume, when it is back"})
+		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node has announced that it is away, " + s.Reason, Hint: "run holdfast node resume when it is back"})
 	}
 	if s.Doubt != "" {
-		list = append(list, Alert{Severity: Critical, Category: "clock", Text: s.Doubt, Hint: "set this machine's clock right; until then the node consents to no deletion and erases nothing"})
+		list = append(list, Alert{Severity: Critical, Category: "clock", Text: s.Doubt, Hint: "correct this machine's clock; until then the node approves no deletion and erases nothing"})
 	}
 	return list
 }
@@ -144,20 +144,20 @@ func ofState(s Status) (list []Alert) {
 func ofDisk(s Status) (list []Alert) {
 	for _, v := range s.Volumes {
 		if v.Damaged > 0 {
-			list = append(list, Alert{Severity: Warning, Category: "disk", about: v.Name, Text: fmt.Sprintf("volume %s has put %d bytes of corrupt shards into quarantine", v.Name, v.Damaged), Hint: "look at the disk's health; what is in quarantine is yours to remove"})
+			list = append(list, Alert{Severity: Warning, Category: "disk", about: v.Name, Text: fmt.Sprintf("volume %s has put %d bytes of corrupt shards into quarantine", v.Name, v.Damaged), Hint: "check the disk's health; you may delete the quarantined files"})
 		}
 		if v.State == volume.StatePaused && s.State != StatePaused {
 			list = append(list, Alert{Severity: Warning, Category: "volume", about: v.Name, Text: fmt.Sprintf("volume %s is paused: %s", v.Name, v.Reason), Hint: volume.AdviceOnOther(v.Err)})
 		}
 		if v.Fault != "" && v.State != volume.StatePaused {
-			one := Alert{Severity: Warning, Category: "disk", about: v.Name + " takes no writes", Text: fmt.Sprintf("volume %s takes nothing new: %s", v.Name, v.Fault), Hint: volume.AdviceOn(v.Err)}
+			one := Alert{Severity: Warning, Category: "disk", about: v.Name + " takes no writes", Text: fmt.Sprintf("volume %s accepts no new data: %s", v.Name, v.Fault), Hint: volume.AdviceOn(v.Err)}
 			if v.Name == settings.MainVolume {
 				one.Severity = Critical // the ledgers are there
 			}
 			list = append(list, one)
 		}
 		if v.State == volume.StateServing && v.Free < v.Capacity/spaceLow {
-			list = append(list, Alert{Severity: Warning, Category: "space", about: v.Name, Text: fmt.Sprintf("volume %s can take %d bytes more of %d", v.Name, v.Free, v.Capacity), Hint: "offer more, or add a volume; a full node keeps and serves what it has"})
+			list = append(list, Alert{Severity: Warning, Category: "space", about: v.Name, Text: fmt.Sprintf("volume %s has %d of %d bytes free", v.Name, v.Free, v.Capacity), Hint: "raise the capacity or add a volume; a full node still keeps and serves its data"})
 		}
 	}
 	return list
@@ -167,13 +167,13 @@ func ofCertificate(s Status, now time.Time) []Alert {
 	left := s.Expires.Sub(now)
 	one := Alert{
 		Severity: Warning, Category: "certificate", Text: fmt.Sprintf("the certificate expires on %s", s.Expires.UTC().Format(time.DateOnly)),
-		Hint: "holdfast node request, holdfast operator certify, and holdfast node certificate while the node runs",
+		Hint: "renew it with holdfast node request, holdfast operator certify and holdfast node certificate; the node can keep running",
 	}
 	switch {
 	case left >= identity.RenewBefore:
 		return nil
 	case left <= 0:
-		one.Severity, one.Text = Critical, fmt.Sprintf("the certificate expired on %s: what this node stores is read, and it gets nothing new", s.Expires.UTC().Format(time.DateOnly))
+		one.Severity, one.Text = Critical, fmt.Sprintf("the certificate expired on %s: stored data can still be read, but the node receives no new data", s.Expires.UTC().Format(time.DateOnly))
 	case left < expiresSoon:
 		one.Severity = Critical
 	}
@@ -183,14 +183,14 @@ func ofCertificate(s Status, now time.Time) []Alert {
 func ofNetwork(s Status, now time.Time, expectsOthers bool) []Alert {
 	if s.refusals > s.Peers {
 		return []Alert{{
-			Severity: Critical, Category: "network", Text: fmt.Sprintf("%d other nodes let this one not in, %d do: %s", s.refusals, s.Peers, s.refusal),
-			Hint: "if it is the certificate: holdfast node request, operator certify, node certificate; if it is the roster: have this operator put on it",
+			Severity: Critical, Category: "network", Text: fmt.Sprintf("%d other nodes refuse this one, %d accept it: %s", s.refusals, s.Peers, s.refusal),
+			Hint: "if the certificate is refused, renew it with holdfast node request, operator certify and node certificate; if the operator is not on the roster, ask to have it added",
 		}}
 	}
 	if s.Peers > 0 || !expectsOthers || now.Sub(s.Started) < aloneFor {
 		return nil
 	}
-	return []Alert{{Severity: Critical, Category: "network", Text: "no other node answers", Hint: "holdfast node doctor says what stands in the way"}}
+	return []Alert{{Severity: Critical, Category: "network", Text: "no other node answers", Hint: "run holdfast node doctor to find the cause"}}
 }
 
 // leastQuota is what a vault needs to store anything worth the name.
@@ -202,7 +202,7 @@ func ofQuota(bytes int64) []Alert {
 	if bytes == 0 || bytes >= leastQuota {
 		return nil
 	}
-	return []Alert{{Severity: Warning, Category: "configuration", about: "vault_quota", Text: fmt.Sprintf("vault_quota in node.toml is %d bytes: no vault can store anything here", bytes), Hint: fmt.Sprintf("write a unit, as \"%dGB\"; to take nothing new: vaults = \"listed\"", bytes)}}
+	return []Alert{{Severity: Warning, Category: "configuration", about: "vault_quota", Text: fmt.Sprintf("vault_quota in node.toml is %d bytes: no vault can store anything here", bytes), Hint: fmt.Sprintf("write a unit, as \"%dGB\"; to refuse new vaults, set vaults = \"listed\"", bytes)}}
 }
 
 func (n *Node) ofCopies() []Alert {
@@ -211,8 +211,8 @@ func (n *Node) ofCopies() []Alert {
 		return nil
 	}
 	return []Alert{{
-		Severity: Critical, Category: "copy", Text: "another process runs with this node's key, at " + at + ": the node takes nothing new until one of them is ended",
-		Hint: "end the copy for good; if both are needed, make the second one anew: holdfast node init",
+		Severity: Critical, Category: "copy", Text: "another process runs with this node's key, at " + at + ": the node accepts no new data until one of them is stopped",
+		Hint: "shut the copy down permanently; if you need two nodes, create the second with holdfast node init",
 	}}
 }
 
@@ -226,7 +226,7 @@ func (n *Node) ofRoster(now time.Time) []Alert {
 	if err == nil {
 		return nil
 	}
-	return []Alert{{Severity: Critical, Category: "roster", Text: err.Error() + ": the other nodes of the network let this one not in", Hint: "have whoever keeps the network's roster put this operator on it, and put that file here too"}}
+	return []Alert{{Severity: Critical, Category: "roster", Text: err.Error() + ": the other nodes of the network refuse this one", Hint: "ask the roster's maintainer to add this operator, then copy the new roster here too"}}
 }
 
 // ofConfig says that node.toml has been changed since the node was started, or cannot be used.
@@ -236,7 +236,7 @@ func (n *Node) ofConfig() []Alert {
 	}
 	current := n.volumes.WhileUnchanged(func() { n.written.Reload() })
 	if err := n.written.Err(); err != nil {
-		return []Alert{{Severity: Warning, Category: "configuration", about: settings.ConfigName, Text: err.Error(), Hint: "correct node.toml before the next start: until then the node goes on by what it read when it started"}}
+		return []Alert{{Severity: Warning, Category: "configuration", about: settings.ConfigName, Text: err.Error(), Hint: "correct node.toml before the next start: until then the node uses the settings it started with"}}
 	}
 	keys := settings.ChangedKeys(n.written.Get(), n.config, current)
 	if len(keys) == 0 {
@@ -244,6 +244,6 @@ func (n *Node) ofConfig() []Alert {
 	}
 	return []Alert{{
 		Severity: Warning, Category: "configuration", about: settings.ConfigName,
-		Text: fmt.Sprintf("node.toml has been changed since the node was started: %s", strings.Join(keys, ", ")), Hint: "start the node again to have it hold",
+		Text: fmt.Sprintf("node.toml has been changed since the node was started: %s", strings.Join(keys, ", ")), Hint: "restart the node to apply the change",
 	}}
 }

@@ -22,7 +22,7 @@ type LimitStatus struct {
 const (
 	limitLedgers = "vaults whose ledgers are here"
 	limitVaults  = "vaults that have shards here"
-	limitKeys    = "vote keys that wait for a charter"
+	limitKeys    = "vote keys not yet used by a charter"
 	limitEntries = "entries of the fullest vault"
 	limitLanes   = "devices that have ever added to one vault"
 )
@@ -60,12 +60,12 @@ func ofLimits(s Status) (list []Alert) {
 		if l.ratio() < 0.9 {
 			continue
 		}
-		hint := "list the vaults that you want to take, and set vaults = \"listed\" in node.toml: holdfast node allow"
+		hint := "list the vaults to accept with holdfast node allow, and set vaults = \"listed\" in node.toml"
 		switch l.What {
 		case limitEntries:
-			hint = "tell its owner, who sees with holdfast vault device list whether one device adds too much, and can revoke it"
+			hint = "tell the vault's owner: holdfast vault device list shows whether one device adds too much and should be revoked"
 		case limitLanes:
-			hint = "tell its owner: new machines will need another vault (holdfast vault create); those that are enrolled go on"
+			hint = "tell its owner: new machines will need another vault (holdfast vault create); enrolled machines keep working"
 		}
 		list = append(list, Alert{Severity: Warning, Category: "limits", about: l.What, Text: fmt.Sprintf("%s: %d of %d", l.What, l.Used, l.Most), Hint: hint})
 	}

@@ -16,7 +16,7 @@ func ofRecords(stored float64) []Alert {
 		return nil
 	}
 	return []Alert{{
-		Severity: Info, Category: "network", about: "records", Text: "the memory for records of the DHT is nearly full: operators with the most records here go without",
-		Hint: "nothing is lost, others keep them too; where one operator publishes far too much, take it off the roster",
+		Severity: Info, Category: "network", about: "records", Text: "the DHT record store is nearly full: records of the operators that have the most here are not kept",
+		Hint: "nothing is lost, as other nodes keep the records too; if one operator publishes far too many, remove it from the roster",
 	}}
 }

@@ -10,7 +10,7 @@ func ofSegments(s Status) []Alert {
 	first := s.IllCoded[0]
 	return []Alert{{
 		Severity: Warning, Category: "segments",
-		Text: fmt.Sprintf("%d segments are ill-coded by whoever wrote them and are not repaired; the first is %s of lane %s", len(s.IllCoded), first.Segment, first.Lane),
-		Hint: "tell the vault's owner: the backups of that device have to be made again by a program that is in order",
+		Text: fmt.Sprintf("%d segments were encoded incorrectly by their writer and cannot be repaired; the first is %s of lane %s", len(s.IllCoded), first.Segment, first.Lane),
+		Hint: "tell the vault's owner: that device's backups must be made again with a working copy of holdfast",
 	}}
 }

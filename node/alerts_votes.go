@@ -36,13 +36,13 @@ func ofVotes(s Status) (list []Alert) {
 		one.Text = fmt.Sprintf("%d of %d members of vault %s have lost their votes (%s); ", len(v.Lost), v.Members, vault.Vault, strings.Join(v.Lost, ", "))
 		if v.Own {
 			one.Severity = Critical
-			one.Text = "this node has lost its votes and signs nothing more for the vault; " + one.Text
+			one.Text = "this node has lost its votes and can no longer sign for the vault; " + one.Text
 		}
 		if left := v.MayLose(); left < 0 {
 			one.Severity = Critical
 			one.Text += "no backup is possible any more"
 		} else {
-			one.Text += fmt.Sprintf("no backup is possible once %d have", v.Members-v.Quorum+1)
+			one.Text += fmt.Sprintf("no backup is possible once %d have lost them", v.Members-v.Quorum+1)
 		}
 		list = append(list, one)
 	}

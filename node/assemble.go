@@ -129,8 +129,8 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 		At: func(node ident.PublicKey) catchup.Peer { return n.client.Member(node, ident.Signed{}) },
 	})
 	n.revoked = catchup.NewRevocations(catchup.RevocationsConfig{Volume: n.volume, Charters: n.charters, At: n.puller.At, Log: n.log})
-	n.sweeps = bg.NewLoop("let go of provisional shards", time.Hour, n.provisional.Sweep, bg.Jitter(10*time.Minute), bg.Log(n.log))
-	n.reconciles = bg.NewLoop("reconcile book and shelf", 24*time.Hour, n.volume.Reconcile, bg.AtOnce(), bg.Log(n.log))
+	n.sweeps = bg.NewLoop("remove provisional shards", time.Hour, n.provisional.Sweep, bg.Jitter(10*time.Minute), bg.Log(n.log))
+	n.reconciles = bg.NewLoop("reconcile shard records with the disk", 24*time.Hour, n.volume.Reconcile, bg.AtOnce(), bg.Log(n.log))
 	n.standing = upkeep.NewReputation(upkeep.ReputationConfig{
 		Volume: n.volume, Node: n.keys.Cert.Node, Charters: n.charters, Now: n.now, Log: n.log,
 		At: func(node ident.PublicKey) ledgerrpc.Auditor {

@@ -77,16 +77,16 @@ func Examine(ctx context.Context, dir string, now time.Time) ([]Finding, error) 
 	if err != nil {
 		return []Finding{bad(checkConfig, "correct node.toml", "%v", err)}, nil
 	}
-	found := []Finding{good(checkConfig, "node.toml can be used")}
+	found := []Finding{good(checkConfig, "node.toml is valid")}
 	cert, _, err := identity.ReadCertificate(dir)
 	if err != nil {
-		return append(found, bad(checkCertificate, "holdfast node request asks the operator for one", "%v", err)), nil
+		return append(found, bad(checkCertificate, "run holdfast node request to ask the operator for one", "%v", err)), nil
 	}
 	found = append(found, examineCertificate(cert, c, now), examineRoster(dir, c, cert, now))
-	found = append(found, skipped(checkClock, "other nodes' clocks are seen while the node runs"))
+	found = append(found, skipped(checkClock, "clocks can be compared only while the node runs"))
 	found = append(found, examineDisks(ctx, dir, c, leastRoom)...)
 	found = append(found, examineLimits(), examinePorts(c, true))
-	return append(found, skipped(checkDialBack, "others are asked to dial the node while it runs")), nil
+	return append(found, skipped(checkDialBack, "incoming connections can be tested only while the node runs")), nil
 }
 
 // examine looks at this node, while it runs, and asks others to dial it.
@@ -118,7 +118,7 @@ func (n *Node) offered(ctx context.Context) func(v settings.VolumeConfig) int64 
 // examineFiles says whether what the operator has changed since the start can be used.
 func (n *Node) examineFiles() Finding {
 	if errs := n.policy.Errors(); len(errs) > 0 {
-		return bad(checkConfig, "correct the file; until then the node goes on by what it read before", "%v", errors.Join(errs...))
+		return bad(checkConfig, "correct the file; until then the node uses the last valid version", "%v", errors.Join(errs...))
 	}
 	if _, err := settings.ReadConfig(n.dir); err != nil {
 		return bad(checkConfig, "correct node.toml before the next start", "%v", err)
@@ -126,11 +126,11 @@ func (n *Node) examineFiles() Finding {
 	if changed := n.ofConfig(); len(changed) > 0 {
 		return dubious(checkConfig, changed[0].Hint, "%s", changed[0].Text)
 	}
-	return good(checkConfig, "node.toml and what stands beside it can be used")
+	return good(checkConfig, "node.toml and the other configuration files are valid")
 }
 
 func examineCertificate(cert ledger.NodeCertificate, c settings.Config, now time.Time) Finding {
-	const renew = "holdfast node request, holdfast operator certify, holdfast node certificate"
+	const renew = "get a new one with holdfast node request, holdfast operator certify and holdfast node certificate"
 	left := ledger.Time(cert.Expires).Sub(now)
 	switch {
 	case cert.ValidAt(now) != nil:
@@ -138,37 +138,37 @@ func examineCertificate(cert ledger.NodeCertificate, c settings.Config, now time
 	case cert.Network != c.Network:
 		return bad(checkCertificate, renew, "the certificate is for network %s, and node.toml says %s", cert.Network, c.Network)
 	case typed.Place(cert.Zone) != typed.Place(c.Zone):
-		return dubious(checkCertificate, "correct node.toml, or have another certificate made", "the certificate says zone %q, which is what counts, and node.toml says %q", cert.Zone, c.Zone)
+		return dubious(checkCertificate, "correct node.toml, or request a new certificate", "the certificate says zone %q and node.toml says %q; the certificate takes precedence", cert.Zone, c.Zone)
 	case left < identity.RenewBefore:
 		return dubious(checkCertificate, renew, "certificate %d ends in %d days", cert.Serial, int(left.Hours()/24))
 	}
-	return good(checkCertificate, "certificate %d of operator %s, zone %s, is good for %d days", cert.Serial, cert.Name, cert.Zone, int(left.Hours()/24))
+	return good(checkCertificate, "certificate %d of operator %s, zone %s, is valid for %d days", cert.Serial, cert.Name, cert.Zone, int(left.Hours()/24))
 }
 
 func examineRoster(dir string, c settings.Config, cert ledger.NodeCertificate, now time.Time) Finding {
 	if c.Admission != settings.AdmissionRoster {
-		return good(checkRoster, "the network is open: nodes of any operator are let in")
+		return good(checkRoster, "the network is open: nodes of any operator are admitted")
 	}
 	r, err := policy.ReadAdmission(policy.RosterPath(dir, c))
 	if err != nil {
 		return bad(checkRoster, "correct the roster", "%v", err)
 	}
 	if err := r.Admit(cert, now); err != nil {
-		return bad(checkRoster, "the other nodes, if they have the same roster, let this one not in", "%v", err)
+		return bad(checkRoster, "other nodes with the same roster will refuse this one", "%v", err)
 	}
-	return good(checkRoster, "%d operators are let in, %s among them", r.Len(), cert.Name)
+	return good(checkRoster, "%d operators are admitted, %s among them", r.Len(), cert.Name)
 }
 
 func (n *Node) examineClock() Finding {
 	count, skew := n.neighbours.Seen()
 	if doubt := n.clock.Doubt(); doubt != nil {
-		return bad(checkClock, "set this machine's clock right; a time service keeps it so", "%v", doubt)
+		return bad(checkClock, "correct this machine's clock and enable a time service (NTP)", "%v", doubt)
 	}
 	if count == 0 {
-		return skipped(checkClock, "no other node has told its time")
+		return skipped(checkClock, "no other node has reported its time")
 	}
 	if skew.Abs() > clock.Tolerance/10 {
-		return dubious(checkClock, "let a time service set it", "the clock is %v from the median of %d other nodes", -skew.Round(time.Second), count)
+		return dubious(checkClock, "enable a time service (NTP)", "the clock differs by %v from the median of %d other nodes", -skew.Round(time.Second), count)
 	}
 	return good(checkClock, "within %v of the median of %d other nodes", skew.Abs().Round(time.Millisecond), count)
 }

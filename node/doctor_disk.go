@@ -62,10 +62,10 @@ func examineDisk(ctx context.Context, folder string, room int64, ifLost string) 
 		if errors.Is(err, disk.ErrMarker) {
 			return []Finding{bad(checkDisk, volume.AdviceOn(err), "the volume's marker is damaged: %v", err)}
 		}
-		return []Finding{bad(checkDisk, "mount the disk; if it is lost: "+ifLost, "the volume is not there: %v", err)}
+		return []Finding{bad(checkDisk, "mount the disk; if it is lost: "+ifLost, "the volume is missing: %v", err)}
 	}
 	if inodes := volume.InodesOnDisk(folder); inodes < volume.ReservedInodes {
-		return []Finding{bad(checkDisk, volume.AdviceOn(syscall.ENOSPC), "the file system has %d inodes free: it takes no more files", inodes), examineFsync(ctx, folder)}
+		return []Finding{bad(checkDisk, volume.AdviceOn(syscall.ENOSPC), "the file system has %d inodes free: no more files can be created", inodes), examineFsync(ctx, folder)}
 	}
 	return []Finding{judgeRoom(volume.FreeOnDisk(folder), room), examineFsync(ctx, folder)}
 }
@@ -73,13 +73,13 @@ func examineDisk(ctx context.Context, folder string, room int64, ifLost string) 
 func judgeRoom(free, room int64) Finding {
 	switch {
 	case free == math.MaxInt64:
-		return dubious(checkDisk, "", "the volume is there; its file system does not say what is free")
+		return dubious(checkDisk, "", "the volume is present; its file system does not report free space")
 	case free < volume.ReservedBytes:
-		return bad(checkDisk, "make room: the ledger and the book have to grow", "the file system has %d MiB free", free>>20)
+		return bad(checkDisk, "free some space: the ledgers and shard records need room to grow", "the file system has %d MiB free", free>>20)
 	case free < room:
-		return dubious(checkDisk, "offer less, or make room", "the file system has %d MiB free, and the volume should take %d MiB more", free>>20, room>>20)
+		return dubious(checkDisk, "lower the capacity or free some space", "the file system has %d MiB free, but the volume's capacity needs %d MiB more", free>>20, room>>20)
 	}
-	return good(checkDisk, "the volume is there; its file system has %d MiB free", free>>20)
+	return good(checkDisk, "the volume is present; its file system has %d MiB free", free>>20)
 }
 
 // examineFsync writes small files and waits until they are on the disk. It says nothing
@@ -96,7 +96,7 @@ func examineFsync(ctx context.Context, folder string) Finding {
 			return err
 		})
 		if errors.Is(err, volume.ErrSlow) {
-			return bad(checkFsync, volume.AdviceOn(&health.Fault{Kind: health.Still}), "a small file is not on the disk after %v: it stands still", fsyncPatience)
+			return bad(checkFsync, volume.AdviceOn(&health.Fault{Kind: health.Still}), "a small test write has not finished after %v: the disk is stalled", fsyncPatience)
 		}
 		if err != nil {
 			return bad(checkFsync, volume.AdviceOn(err), "%v", err)
@@ -107,11 +107,11 @@ func examineFsync(ctx context.Context, folder string) Finding {
 	median := took[len(took)/2]
 	switch {
 	case median > fsyncBad:
-		return bad(checkFsync, "look at the disk: every shard waits for this", "a small file takes %v to be on the disk", median.Round(time.Millisecond))
+		return bad(checkFsync, "check the disk: every shard write has this delay", "a small test write took %v", median.Round(time.Millisecond))
 	case median > fsyncSlow:
-		return dubious(checkFsync, "every shard waits for this; is another program busy on the disk?", "a small file takes %v to be on the disk", median.Round(time.Millisecond))
+		return dubious(checkFsync, "every shard write has this delay; check whether another program is using the disk", "a small test write took %v", median.Round(time.Millisecond))
 	}
-	return good(checkFsync, "a small file is on the disk after %v", median.Round(10*time.Microsecond))
+	return good(checkFsync, "a small test write took %v", median.Round(10*time.Microsecond))
 }
 
 // probe writes one small file and removes it.

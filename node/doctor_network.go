@@ -29,15 +29,15 @@ func examinePorts(c settings.Config, free bool) Finding {
 		if free && port != "0" {
 			l, err := net.Listen("tcp", net.JoinHostPort(host, port))
 			if err != nil {
-				return bad(checkPorts, "let another program give the port up, or listen elsewhere", "%s: %v", addr, err)
+				return bad(checkPorts, "stop the program that uses the port, or listen on another one", "%s: %v", addr, err)
 			}
 			l.Close()
 		}
 		if ip := net.ParseIP(host); ip != nil && ip.IsLoopback() && !strings.HasPrefix(c.Network, "test-") {
-			return dubious(checkPorts, "listen on /ip4/0.0.0.0/tcp/PORT", "%s is reached from this machine alone", addr)
+			return dubious(checkPorts, "listen on /ip4/0.0.0.0/tcp/PORT", "%s can be reached only from this machine", addr)
 		}
 		if port == "0" && !strings.HasPrefix(c.Network, "test-") {
-			return dubious(checkPorts, "choose a port", "%s is another port after each start", addr)
+			return dubious(checkPorts, "choose a fixed port", "%s gets a different port at each start", addr)
 		}
 	}
 	return good(checkPorts, "%s", strings.Join(c.Listen, ", "))
@@ -48,11 +48,11 @@ func (n *Node) examineNetwork(ctx context.Context) []Finding {
 	nodes, err := n.host.Some(ctx, peers.SampleSize)
 	switch {
 	case err != nil && len(nodes) == 0:
-		return []Finding{bad(checkPeers, "look at bootstrap in node.toml", "%v", err)}
+		return []Finding{bad(checkPeers, "check bootstrap in node.toml", "%v", err)}
 	case len(nodes) == 0 && len(n.config.Bootstrap) > 0:
-		return []Finding{bad(checkPeers, "look at bootstrap in node.toml, and at the way out of this machine", "no other node answers"), skipped(checkDialBack, "nobody is there to dial")}
+		return []Finding{bad(checkPeers, "check bootstrap in node.toml and this machine's outgoing connections", "no other node answers"), skipped(checkDialBack, "no other node is available for the test")}
 	case len(nodes) == 0:
-		return []Finding{skipped(checkPeers, "this is the network's first node, and the only one"), skipped(checkDialBack, "nobody is there to dial")}
+		return []Finding{skipped(checkPeers, "this is the network's first node, and the only one"), skipped(checkDialBack, "no other node is available for the test")}
 	}
 	return []Finding{good(checkPeers, "%d other nodes answer", len(nodes)), n.examineWayIn(ctx)}
 }
@@ -60,7 +60,7 @@ func (n *Node) examineNetwork(ctx context.Context) []Finding {
 // examineWayIn asks nodes of different operators to dial this one.
 func (n *Node) examineWayIn(ctx context.Context) Finding {
 	if len(n.announcedPorts()) == 0 {
-		return bad(checkDialBack, "listen on an address", "the node tells others no address")
+		return bad(checkDialBack, "set `listen` in node.toml", "the node announces no address")
 	}
 	r := n.wayIn.Ask(ctx)
 	if r.Elsewhere && r.Reached == 0 {
@@ -75,15 +75,15 @@ func (n *Node) examineWayIn(ctx context.Context) Finding {
 func judgeWayIn(reached, asked int, seen []string, why string, told []string) Finding {
 	switch {
 	case asked == 0:
-		return skipped(checkDialBack, "no other node has answered the question")
+		return skipped(checkDialBack, "no other node answered the request to dial back")
 	case reached == 0:
-		return bad(checkDialBack, "let the port through firewall and router", "%d nodes see this one at %s and do not get through to %s", asked, strings.Join(seen, ", "), why)
+		return bad(checkDialBack, "open the port in the firewall and router", "%d nodes see this one at %s and cannot connect to %s", asked, strings.Join(seen, ", "), why)
 	case reached < asked:
-		return dubious(checkDialBack, "let the port through firewall and router", "%d of %d nodes get through; the others not to %s", reached, asked, why)
+		return dubious(checkDialBack, "open the port in the firewall and router", "%d of %d nodes can connect; the others cannot connect to %s", reached, asked, why)
 	case !tells(told, seen):
-		return dubious(checkDialBack, "set `announce` in node.toml to the address that others can reach", "others get through at %s, and the node tells them only %s", strings.Join(seen, ", "), strings.Join(peers.BareAddrs(told), ", "))
+		return dubious(checkDialBack, "set `announce` in node.toml to the address that others can reach", "other nodes can connect at %s, but the node announces only %s", strings.Join(seen, ", "), strings.Join(peers.BareAddrs(told), ", "))
 	}
-	return good(checkDialBack, "%d nodes get through at %s", reached, strings.Join(seen, ", "))
+	return good(checkDialBack, "%d nodes can connect at %s", reached, strings.Join(seen, ", "))
 }
 
 // tells reports whether one of the addresses that others are told is one that they see,

@@ -70,18 +70,18 @@ func nodeGauges() []gauge {
 		newGauge("holdfast_node_state", "1 for the state that the node is in.", func(s Status, set func(float64, ...string)) {
 			oneOf(s.State, nodeStates(), func(v float64, state string) { set(v, state) })
 		}, "state"),
-		plain("holdfast_node_serving", "1 while the volume is there and the node serves.", func(s Status) float64 { return truth(serves(s.State)) }),
+		plain("holdfast_node_serving", "1 while the volume is present and the node serves.", func(s Status) float64 { return truth(serves(s.State)) }),
 		plain("holdfast_node_start_time_seconds", "When the node was started.", func(s Status) float64 { return float64(s.Started.Unix()) }),
 		plain("holdfast_certificate_expiry_timestamp_seconds", "When the node's certificate expires.", func(s Status) float64 { return float64(s.Expires.Unix()) }),
-		plain("holdfast_clock_doubt", "1 while this machine's clock is not believed.", func(s Status) float64 { return truth(s.Doubt != "") }),
-		plain("holdfast_clock_offset_seconds", "This clock less the median of the others'.", func(s Status) float64 { return s.Skew }),
+		plain("holdfast_clock_doubt", "1 while this machine's clock is not trusted.", func(s Status) float64 { return truth(s.Doubt != "") }),
+		plain("holdfast_clock_offset_seconds", "Offset of this clock from the median of the other nodes' clocks.", func(s Status) float64 { return s.Skew }),
 		plain("holdfast_peers", "Other nodes that are up.", func(s Status) float64 { return float64(s.Peers) }),
-		newGauge("holdfast_reachable", "1 if other nodes can dial this one, 0 if none can, between them if some can; not there before any has tried.", func(s Status, set func(float64, ...string)) {
+		newGauge("holdfast_reachable", "1 if other nodes can dial this one, 0 if none can, a fraction if some can; absent until one has tried.", func(s Status, set func(float64, ...string)) {
 			if s.Reach.Asked > 0 && s.Reach.State != string(wayin.Unknown) {
 				set(float64(s.Reach.Reached) / float64(s.Reach.Asked))
 			}
 		}),
-		newGauge("holdfast_alert", "Alerts that stand, as in the node's status.", func(s Status, set func(float64, ...string)) {
+		newGauge("holdfast_alert", "Active alerts, as in the node's status.", func(s Status, set func(float64, ...string)) {
 			count := map[[2]string]float64{}
 			for _, a := range s.Alerts {
 				count[[2]string{string(a.Severity), a.Category}]++
@@ -90,10 +90,10 @@ func nodeGauges() []gauge {
 				set(n, of[0], of[1])
 			}
 		}, "severity", "category"),
-		plain("holdfast_provide_due_records", "Vaults that this node is to announce to the network.", func(s Status) float64 { return float64(s.Announce) }),
-		plain("holdfast_provide_overdue_records", "Of these, nobody has heard for a quarter of an hour.", func(s Status) float64 { return float64(s.AnnounceOverdue) }),
-		plain("holdfast_limit_used_ratio", "The used part of the limit that is nearest: of vaults, waiting vote keys, or a vault's entries.", Status.fullest),
-		plain("holdfast_vaults", "Vaults of which something is kept.", func(s Status) float64 { return float64(len(s.Vaults)) }),
+		plain("holdfast_provide_due_records", "Vaults that this node must announce to the network.", func(s Status) float64 { return float64(s.Announce) }),
+		plain("holdfast_provide_overdue_records", "Vaults whose announcement is at least 15 minutes overdue.", func(s Status) float64 { return float64(s.AnnounceOverdue) }),
+		plain("holdfast_limit_used_ratio", "Used fraction of the fullest limit: vaults, pending vote keys, or a vault's entries.", Status.fullest),
+		plain("holdfast_vaults", "Vaults with data on this node.", func(s Status) float64 { return float64(len(s.Vaults)) }),
 	}
 }
 
@@ -113,7 +113,7 @@ func volumeGauges() []gauge {
 		}, "volume", "state"),
 		bytes("allocated", "Bytes that the operator offers.", func(v volume.Status) int64 { return v.Capacity }),
 		bytes("used", "Bytes on the volume, trash and quarantine included.", func(v volume.Status) int64 { return v.Used }),
-		bytes("free", "Bytes that can still be put.", func(v volume.Status) int64 { return v.Free }),
+		bytes("free", "Bytes that can still be stored.", func(v volume.Status) int64 { return v.Free }),
 		bytes("trash", "Bytes in the trash.", func(v volume.Status) int64 { return v.Trash }),
 		plain("holdfast_trash_bytes", "Bytes in the trash of all volumes.", func(s Status) float64 { return float64(s.Trash) }),
 		bytes("reclaimable", "Bytes in quarantine, which the operator may remove.", func(v volume.Status) int64 { return v.Damaged }),
@@ -126,14 +126,14 @@ func volumeGauges() []gauge {
 }
 
 func trafficGauges() []gauge {
-	moved := newGauge("holdfast_transfer_bytes_total", "Payload bytes that came in and went out, by what they were moved for.", func(s Status, set func(float64, ...string)) {
+	moved := newGauge("holdfast_transfer_bytes_total", "Payload bytes received and sent, by purpose.", func(s Status, set func(float64, ...string)) {
 		for _, c := range s.Traffic.Classes {
 			set(float64(c.In), "in", c.Class)
 			set(float64(c.Out), "out", c.Class)
 		}
 	}, "dir", "class")
 	moved.kind = prometheus.CounterValue
-	return []gauge{moved, newGauge("holdfast_rate_limit_bytes", "The limit that holds now, in bytes a second; 0 for none.", func(s Status, set func(float64, ...string)) {
+	return []gauge{moved, newGauge("holdfast_rate_limit_bytes", "Current rate limit in bytes per second; 0 for none.", func(s Status, set func(float64, ...string)) {
 		set(float64(s.Traffic.LimitIn), "in")
 		set(float64(s.Traffic.LimitOut), "out")
 	}, "dir")}

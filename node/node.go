@@ -127,7 +127,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if err := identity.SweepKeys(n.dir); err != nil {
-		n.log.Warn("vote keys that are out of use are not destroyed", "error", err)
+		n.log.Warn("cannot destroy retired vote keys", "error", err)
 	}
 	if n.policy, err = policy.Load(n.dir, n.config, n.keys, n.now, n.log); err != nil {
 		return err
@@ -160,7 +160,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	if n.contacts, err = peers.ReadContacts(n.dir); err != nil {
-		n.log.Warn("where other nodes were reached is forgotten", "error", err)
+		n.log.Warn("cannot load the saved addresses of other nodes", "error", err)
 	}
 	n.wayIn = n.watchWayIn()
 	n.clones = peers.NewCloneWatch(peers.CloneWatchConfig{Find: func(ctx context.Context) ([]string, bool, error) { return n.host.Copy(ctx) }, Now: n.now, Log: n.log})
@@ -190,7 +190,7 @@ func (n *Node) Run(ctx context.Context) error {
 	}
 	g.Go("admin", func(ctx context.Context) error { return n.admin.serve(ctx, n.adminHandler(n.registry)) })
 	g.Go("network", n.host.Start)
-	g.Go("look around", n.neighbours.Run)
+	g.Go("find peers", n.neighbours.Run)
 	g.Go("ask others to dial this node", n.wayIn.Loop.Run)
 	g.Go("announce", n.announce.Run)
 	g.Go("provisional", n.sweeps.Run)
@@ -199,26 +199,26 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("follow releases", n.released.Run)
 	g.Go("catch up", n.puller.Run)
 	g.Go("learn of revocations", n.revoked.Run)
-	g.Go("give places back", bg.NewLoop("give places back", volume.FreeSlotsEvery, func(ctx context.Context) error { return n.volume.FreeVaultSlots(ctx, n.policy.Listed) }, bg.Log(n.log)).Run)
+	g.Go("free vault slots", bg.NewLoop("free vault slots", volume.FreeSlotsEvery, func(ctx context.Context) error { return n.volume.FreeVaultSlots(ctx, n.policy.Listed) }, bg.Log(n.log)).Run)
 	loop("tidy up", volume.TidyEvery, n.volume.Tidy)
 	loop("remember nodes", peers.ContactsEvery, func(context.Context) error { return n.contacts.Note(n.host.Reached(), time.Now()) })
 	g.Go("raise alarms", bg.NewLoop("raise alarms", raiseEvery, n.raise, bg.AtOnce(), bg.Log(n.log)).Run)
 	g.Go("follow the drain", n.drainer.Run)
-	loop("follow the operator", watchEvery, n.policy.Reload)
+	loop("reload policy files", watchEvery, n.policy.Reload)
 	g.Go("audit holders", n.auditing.Run)
-	g.Go("ask for own standing", n.standing.Run)
-	g.Go("read the volumes through", n.scrub.Run)
-	g.Go("say what is lost", n.volume.RunLosses)
-	g.Go("mend damaged shards", n.mender.Run)
-	g.Go("ask suspects again", n.auditing.RunProbes)
+	g.Go("fetch own audit results", n.standing.Run)
+	g.Go("scrub volumes", n.scrub.Run)
+	g.Go("report lost shards", n.volume.RunLosses)
+	g.Go("repair damaged shards", n.mender.Run)
+	g.Go("probe suspect holders", n.auditing.RunProbes)
 	g.Go("look for a copy of the node", n.clones.Run)
 	g.Go("repair", n.steward.Run)
 	g.Go("repair where nodes are slow", n.steward.RunSlow)
-	g.Go("let go of moved shards", n.moved.Run)
-	g.Go("read what others could not", n.rereads.Run)
+	g.Go("remove moved shards", n.moved.Run)
+	g.Go("check shards reported unreadable", n.rereads.Run)
 	loop("watch volume", watchEvery, n.volume.Watch)
-	g.Go("try the disks", bg.NewLoop("try the disks", volume.ProbeEvery, n.volume.ProbeDisks, bg.First(volume.FirstProbe), bg.Log(n.log)).Run)
-	loop("write book", writeEvery, n.volume.WriteBook)
+	g.Go("probe disks", bg.NewLoop("probe disks", volume.ProbeEvery, n.volume.ProbeDisks, bg.First(volume.FirstProbe), bg.Log(n.log)).Run)
+	loop("write shard records", writeEvery, n.volume.WriteBook)
 	loop("watch clock", clock.CheckEvery, n.watchClock)
 	<-ctx.Done()
 	n.stopping.Store(true)
@@ -235,9 +235,9 @@ func (n *Node) watchClock(context.Context) error {
 	doubt := n.clock.Doubt()
 	switch was := n.doubted.Swap(doubt != nil); {
 	case doubt != nil && !was:
-		n.log.Error("this node consents to nothing and erases nothing until its clock is set right", "error", doubt)
+		n.log.Error("this node approves no deletion and erases nothing until its clock is corrected", "error", doubt)
 	case doubt == nil && was:
-		n.log.Info("the clock is believed again")
+		n.log.Info("the clock is trusted again")
 	}
 	return n.clock.Remember()
 }

@@ -67,19 +67,19 @@ func judge(s Status) sentence {
 	said := strings.TrimSuffix(worst.Text, ".") + ". " + worst.Hint
 	switch {
 	case s.State == StateStopping:
-		return sentence{classStill, "The node stops."}
+		return sentence{classStill, "The node is stopping."}
 	case worst.Severity == Critical:
 		return sentence{classBad, said}
 	case s.ClockBad:
-		return sentence{classBad, "The clock is " + offset(s.Skew) + " from that of the other nodes. Set it right."}
+		return sentence{classBad, "The clock differs by " + offset(s.Skew) + " from that of the other nodes. Correct it."}
 	case worst.Severity == Warning, worst.Severity == Info:
 		return sentence{classWatch, said}
 	case s.Peers == 0:
 		return sentence{classWatch, "The node sees no other node yet."}
 	case s.Unrecoverable() > 0:
-		return sentence{classWatch, fmt.Sprintf("The node serves. Segments of its vaults that cannot be rebuilt from the nodes that serve: %d. Other operators have to bring theirs back.", s.Unrecoverable())}
+		return sentence{classWatch, fmt.Sprintf("The node is serving. Segments of its vaults that cannot be rebuilt from the nodes that are up: %d. Other operators must bring their nodes back.", s.Unrecoverable())}
 	}
-	return sentence{classGood, "The node serves; there is nothing to do."}
+	return sentence{classGood, "The node is serving; there is nothing to do."}
 }
 
 // offset writes a number of seconds with its sign.

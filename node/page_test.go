@@ -61,7 +61,7 @@ func TestSentence(t *testing.T) {
 		{Status{Alerts: []Alert{{Severity: Warning, Text: "soon.", Hint: "renew"}, {Severity: Info}}}, classWatch, "soon. renew"},
 		{Status{Skew: -3600, ClockBad: true, Alerts: []Alert{{Severity: Warning}}}, classBad, "−1 h 0 min"},
 		{Status{ClockBad: true, Alerts: []Alert{{Severity: Critical, Text: "no marker"}}}, classBad, "no marker"},
-		{Status{State: StateStopping, Alerts: []Alert{{Severity: Critical}}}, classStill, "stops"},
+		{Status{State: StateStopping, Alerts: []Alert{{Severity: Critical}}}, classStill, "is stopping"},
 	} {
 		if got := judge(c.status); got.Class != c.class || !strings.Contains(got.Text, c.text) {
 			t.Errorf("%+v: %+v", c.status, got)

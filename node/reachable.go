@@ -63,11 +63,11 @@ func ofReach(s Status) []Alert {
 	if s.Reach.State != string(wayin.Shut) {
 		return nil
 	}
-	hint := "let the port through firewall and router, or set `announce` in node.toml to the address that others can reach; holdfast node doctor tries again"
+	hint := "open the port in the firewall and router, or set `announce` in node.toml to the address that others can reach; holdfast node doctor tries again"
 	if s.Reach.Router != "" {
 		hint = s.Reach.Router + "; " + hint
 	} else {
-		hint += "; `router = \"auto\"` in node.toml has the node ask the router by itself"
+		hint += "; `router = \"auto\"` in node.toml makes the node request port forwarding from the router"
 	}
 	return []Alert{{Severity: Critical, Category: "network", about: "way in", Text: s.Reach.Text, Hint: hint}}
 }

@@ -124,7 +124,7 @@ func (h *Host) askDialBack(s *stream, ports []uint16, a *dialBackAnswer) error {
 	// Only then may this node ask again.
 	switch _, err := r.ReadByte(); {
 	case err == nil:
-		return fmt.Errorf("%w: bytes behind the answer", ErrHello)
+		return fmt.Errorf("%w: extra bytes after the answer", ErrHello)
 	case err != io.EOF:
 		return failed(err)
 	}
@@ -177,7 +177,7 @@ func (h *Host) dialBack(ctx context.Context, s *stream, q dialBackRequest) dialB
 	addr, ok := netip.AddrFromSlice(ip)
 	switch {
 	case !h.admitted(p):
-		return dialBackAnswer{Refused: "only for nodes that have said hello"}
+		return dialBackAnswer{Refused: "only for nodes that have completed the hello exchange"}
 	case len(q.Ports) == 0 || len(q.Ports) > MaxPorts:
 		return dialBackAnswer{Refused: fmt.Sprintf("%d ports, not 1 to %d", len(q.Ports), MaxPorts)}
 	case err != nil || !ok:

@@ -74,7 +74,7 @@ func TestDialBackForStrangers(t *testing.T) {
 		return a, readHello(s, &a)
 	}
 	a, err := ask(func(s network.Stream) { wire.Send(s, dialBackRequest{V: 1, Ports: []uint16{22}}) })
-	if err != nil || !strings.Contains(a.Refused, "said hello") || len(a.Failures) > 0 {
+	if err != nil || !strings.Contains(a.Refused, "hello exchange") || len(a.Failures) > 0 {
 		t.Errorf("a stranger gets %+v, %v", a, err)
 	}
 	for name, send := range map[string]func(network.Stream){

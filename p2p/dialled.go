@@ -25,7 +25,7 @@ import (
 
 // ErrFamily says that this host cannot judge whether a node can be dialled: it has no address
 // of any family in which the node says where it is.
-var ErrFamily = errors.New("no family of addresses in common")
+var ErrFamily = errors.New("no address family (IPv4, IPv6) in common")
 
 // Dialled makes sure that this host can open a connection to a node: it returns nil if it
 // has opened one within a time, or opens one now, at any address that it knows of the node.
@@ -91,7 +91,7 @@ func (h *Host) whereIs(ctx context.Context, p peer.ID, node ident.PublicKey) (ou
 	e, _ := h.nodes.get(node)
 	known := parseAddrs(p, e.addrs())
 	if len(known) == 0 {
-		return nil, fmt.Errorf("%w: it says no address", ErrUnreachable)
+		return nil, fmt.Errorf("%w: it announces no address", ErrUnreachable)
 	}
 	own, elsewhere := h.interfaces(), false
 	for _, a := range known {

@@ -46,7 +46,7 @@ func (g *guard) meet(ctx context.Context, p peer.ID) error {
 		return err
 	}
 	if g.h.knownToFail(key) {
-		return fmt.Errorf("%w: it has just failed", ErrUnreachable)
+		return fmt.Errorf("%w: the last attempt failed moments ago", ErrUnreachable)
 	}
 	_, err = g.h.greet(ctx, p, 0)
 	return err

@@ -123,7 +123,7 @@ func (h *Host) round(whom []peer.ID, attempts map[peer.ID]attempt, result chan<-
 	forEach(due, greetAtOnce, func(p peer.ID) {
 		_, err := h.greet(h.alive, p, 0)
 		if err != nil {
-			h.Log.Log(h.alive, gravity(err), "cannot join by this node", "error", err)
+			h.Log.Log(h.alive, gravity(err), "cannot join through this node", "error", err)
 		}
 		if result != nil {
 			result <- err

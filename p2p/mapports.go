@@ -54,7 +54,7 @@ func (h *Host) mapPorts() {
 			router, wait = nil, routerRetry // it may have another address now
 			h.lead(nil)
 			h.routed.say(false, err.Error())
-			h.Log.Info("the router passes no port on", "error", err)
+			h.Log.Info("the router forwards no port", "error", err)
 		}
 		cancel()
 		if !h.sleep(wait) {
@@ -68,7 +68,7 @@ func (h *Host) mapPorts() {
 	defer cancel()
 	for _, port := range h.routedPorts() {
 		if err := router.Unmap(ctx, port); err != nil {
-			h.Log.Debug("port that the router passes on", "port", port, "error", err)
+			h.Log.Debug("port forwarded by the router", "port", port, "error", err)
 		}
 	}
 }
@@ -97,7 +97,7 @@ func (h *Host) askRouter(ctx context.Context, router *gateway.Gateway) (err erro
 		return errors.Join(errs...)
 	}
 	h.lead(mapped)
-	h.routed.say(true, fmt.Sprintf("the router passes %s on, by %s", strings.Join(formatAddrs(mapped), ", "), *router))
+	h.routed.say(true, fmt.Sprintf("the router forwards %s, using %s", strings.Join(formatAddrs(mapped), ", "), *router))
 	return nil
 }
 

@@ -105,7 +105,7 @@ func readDirectory(plain io.ReaderAt, n int64) ([]Row, error) {
 		q := p[i*rowSize:][:rowSize]
 		r, err := parsePlace(q[:32], q[32:])
 		if err == nil && (int64(r.Offset) < last || r.end() > at) {
-			err = fmt.Errorf("%w: it overlaps, is out of order, or ends behind byte %d", ErrMalformed, at)
+			err = fmt.Errorf("%w: it overlaps, is out of order, or ends after byte %d", ErrMalformed, at)
 		}
 		if err != nil {
 			return nil, fmt.Errorf("read directory: row %d: %w", i, err)

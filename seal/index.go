@@ -48,7 +48,7 @@ func (x Index) check() error {
 			segment, last = c.Segment, 0
 		}
 		if int64(c.Offset) < last || c.end() > ends[segment] {
-			return fmt.Errorf("chunk row %d: %w: it overlaps, is out of order, or ends behind its section", i, ErrMalformed)
+			return fmt.Errorf("chunk row %d: %w: it overlaps, is out of order, or ends after its section", i, ErrMalformed)
 		}
 		last = c.end()
 	}
@@ -62,7 +62,7 @@ func (x Index) sectionEnds() ([]int64, error) {
 	seen := make(map[ident.CID]bool, len(x.Segments))
 	for i, s := range x.Segments {
 		if s.Segment.Defined() && s.Segment.Codec() != ident.DagCBOR || seen[s.Segment] {
-			return nil, fmt.Errorf("segment row %d: %w: %v is no segment, or stands there twice", i, ErrMalformed, s.Segment)
+			return nil, fmt.Errorf("segment row %d: %w: %v is not a segment or is listed twice", i, ErrMalformed, s.Segment)
 		}
 		seen[s.Segment] = true
 		n, ok := plainSize(int64(min(s.Size, MaxSealed+1)), int64(s.Header))

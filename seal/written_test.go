@@ -119,7 +119,7 @@ func TestWrongWordsAreNamed(t *testing.T) {
 		"below a title":    {"The shop\n" + strings.Join(with(6, "hovdfast"), " "), `word 7 is not in the list: "hovdfast"`},
 		"two":              {strings.Join(append(with(6, "hovdfast")[:10:10], append([]string{"xyz"}, good[11:]...)...), " "), `word 7 "hovdfast", 11 "xyz"`},
 		"one is missing":   {"My words:\n" + strings.Join(good[1:], " "), "23 words instead of 24"},
-		"in the wrong row": {strings.Join(slices.Concat([]string{good[1], good[0]}, good[2:]), " "), "words 1 and 2 may stand the other way round"},
+		"in the wrong row": {strings.Join(slices.Concat([]string{good[1], good[0]}, good[2:]), " "), "words 1 and 2 may be swapped"},
 		"two phrases":      {Entropy{9}.Phrase() + "\n" + Entropy{8}.Phrase(), "2 ways"},
 	} {
 		_, err := ParsePhrase(c.text)

@@ -101,7 +101,7 @@ func (all words) repairs() string {
 		r := all.reading()
 		r[i-1], r[i] = r[i], r[i-1]
 		if _, ok := r.entropy(); ok {
-			out = append(out, fmt.Sprintf("words %d and %d may stand the other way round", i, i+1))
+			out = append(out, fmt.Sprintf("words %d and %d may be swapped", i, i+1))
 		}
 	}
 	if len(out) == 0 || len(out) > 3 {

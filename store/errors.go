@@ -17,11 +17,11 @@ var (
 
 	// ErrPaused: the volume is not there (not mounted, or another one is), so
 	// nothing can be said about any shard. It is never to be read as a loss.
-	ErrPaused = errors.New("volume is not there")
+	ErrPaused = errors.New("volume is missing")
 
 	// ErrMismatch: the key, the descriptor and the bytes do not belong together.
 	// Nothing was kept.
-	ErrMismatch = errors.New("bytes are not those that the descriptor names")
+	ErrMismatch = errors.New("data does not match the descriptor")
 
 	// ErrRange: the range asked for is empty or not inside the payload.
 	ErrRange = errors.New("range is empty or outside of the shard")

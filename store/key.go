@@ -35,7 +35,7 @@ func (k Key) Compare(o Key) int {
 // asks this first.
 func (k Key) Describes(descriptor []byte) (erasure.Descriptor, error) {
 	if !k.Valid() {
-		return erasure.Descriptor{}, fmt.Errorf("%w: no key of a shard", ErrMismatch)
+		return erasure.Descriptor{}, fmt.Errorf("%w: invalid shard key", ErrMismatch)
 	}
 	if len(descriptor) > erasure.MaxDescriptor || ident.SumDagCBOR(descriptor) != k.Segment {
 		return erasure.Descriptor{}, fmt.Errorf("%w: descriptor of another segment", ErrMismatch)

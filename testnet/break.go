@@ -29,7 +29,7 @@ const (
 func Harms() []Harm { return []Harm{Kill, Stop, Wipe, Corrupt, Fill} }
 
 // ErrHarm says that there is no such way to break a node.
-var ErrHarm = errors.New("not a way to break a node")
+var ErrHarm = errors.New("unknown way to break a node")
 
 const volumeName = "volume"
 

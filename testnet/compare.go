@@ -127,7 +127,7 @@ func noMore(ctx context.Context, want, got string) error {
 			return err
 		}
 		if _, err := os.Lstat(filepath.Join(want, rel)); err != nil {
-			return fmt.Errorf("%w: %s is too many", ErrDiffers, rel)
+			return fmt.Errorf("%w: %s is unexpected", ErrDiffers, rel)
 		}
 		return nil
 	})

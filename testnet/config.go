@@ -48,7 +48,7 @@ const (
 // What can be wrong with a test network.
 var (
 	ErrConfig = errors.New("not a network that can be started")
-	ErrExists = errors.New("the folder already holds something")
+	ErrExists = errors.New("the folder is not empty")
 )
 
 // clock is a node's clock.
@@ -85,7 +85,7 @@ func (c *Config) fill() error {
 	}
 	switch {
 	case c.Nodes < 1 || c.Nodes > MaxNodes:
-		return fmt.Errorf("%w: %d nodes; 1 to %d can be", ErrConfig, c.Nodes, MaxNodes)
+		return fmt.Errorf("%w: %d nodes; 1 to %d are possible", ErrConfig, c.Nodes, MaxNodes)
 	case c.Operators < 1 || c.Operators > c.Nodes:
 		return fmt.Errorf("%w: %d operators for %d nodes", ErrConfig, c.Operators, c.Nodes)
 	case c.Zones < 1 || c.Zones > c.Operators:

@@ -11,7 +11,7 @@ import (
 	"holdfast/node"
 )
 
-var errInProcess = errors.New("a node inside this process cannot be held")
+var errInProcess = errors.New("a node inside this process cannot be suspended")
 
 // goroutines runs each node inside this process, by the constructor that the
 // program uses.

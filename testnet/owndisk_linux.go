@@ -29,7 +29,7 @@ func run(name string, args ...string) error {
 // written to it.
 func makeImage(path string, size int64) error {
 	if os.Geteuid() != 0 {
-		return fmt.Errorf("%w: that takes root", ErrDisk)
+		return fmt.Errorf("%w: root is required", ErrDisk)
 	}
 	f, err := os.OpenFile(path, os.O_CREATE|os.O_EXCL|os.O_WRONLY, 0o600)
 	if err != nil {
@@ -84,7 +84,7 @@ func canTurnReadOnly(mounted string) error {
 		err = unix.Access(path, unix.W_OK)
 	}
 	if err != nil {
-		return fmt.Errorf("%w: this kernel makes none fail: %w", ErrDisk, err)
+		return fmt.Errorf("%w: this kernel cannot simulate disk failures: %w", ErrDisk, err)
 	}
 	return nil
 }

@@ -17,7 +17,7 @@ import (
 
 // ErrReleased says that a backup counted on data that is being released, and that
 // what it read is not there any more to be sent again.
-var ErrReleased = errors.New("what this backup builds on is being released")
+var ErrReleased = errors.New("data that this backup reuses is being deleted")
 
 // maxAgain bounds how often one backup begins again.
 const maxAgain = 4
@@ -30,7 +30,7 @@ func (s *Session) again(ctx context.Context, b Backup, err error) (bool, error) 
 	if !errors.Is(err, ledger.ErrClosing) || ctx.Err() != nil {
 		return false, err
 	}
-	s.Warn("some of what this backup builds on is being released meanwhile; it is sent again")
+	s.Warn("some data that this backup reuses is being deleted; it is sent again")
 	if _, failed := s.Sync(ctx); failed != nil {
 		return false, errors.Join(err, failed)
 	}
@@ -63,7 +63,7 @@ func (s *Session) noteClosing(ctx context.Context, err error) {
 	}
 	cases, failed := s.Requests.Cases(ctx)
 	if failed != nil {
-		s.Options.Log.Debug("what is closed besides is not known", "error", failed)
+		s.Options.Log.Debug("cannot list other segments that are being released", "error", failed)
 	}
 	named = requests.ClosedWith(ctx, s.Council(), cases, named)
 	s.Avoid(named)
@@ -116,6 +116,6 @@ func (s *Session) leavePassed(ctx context.Context) {
 		}
 	}
 	if err != nil {
-		s.Options.Log.Debug("what may be released is not known", "error", err)
+		s.Options.Log.Debug("cannot determine which segments may be released", "error", err)
 	}
 }

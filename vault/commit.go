@@ -142,7 +142,7 @@ func (r *round) checkReceipt(node ident.PublicKey, signed ident.Signed, shards [
 	}
 	switch {
 	case v.Node != node || v.Device != r.Device() || v.Nonce != r.nonce || v.Charter != r.Charter().CID() || !slices.Equal(v.Shards, want):
-		return fmt.Errorf("receipt of node %s: %w: it is for something else", node.Short(), ledger.ErrMismatch)
+		return fmt.Errorf("receipt of node %s: %w: it does not match this commit", node.Short(), ledger.ErrMismatch)
 	case ledger.Time(v.Until).Before(r.Options.Now().Add(ledger.LeastLeft + timeToOffer)):
 		return fmt.Errorf("receipt of node %s: %w: it ends at %v", node.Short(), ledger.ErrReceipt, ledger.Time(v.Until).UTC())
 	case len(signed.Object) > receiptRoom*(1+len(shards)):
@@ -243,7 +243,7 @@ func (c *commit) prepare(ctx context.Context, r *round, w part, snap snapshot.Sn
 }
 
 // errNotFinal says that a snapshot would refer to a checkpoint that is in no certified entry.
-var errNotFinal = errors.New("what was stored before is in no certified entry")
+var errNotFinal = errors.New("data stored earlier in this backup is not in a certified entry")
 
 // rests checks what "durable" and "kept" rest on: all that a snapshot refers to is in the
 // part that is made for it, or in certified entries of this lane. What stored names is; so

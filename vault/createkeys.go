@@ -17,7 +17,7 @@ func (n *newVault) takeVoteKeys(answers []poll.Answer[charters.OwnKey]) error {
 	charters.RefuseTaken(members, answers, nil, func(ledger.Member) bool { return false })
 	for i, a := range answers {
 		if a.Err != nil {
-			n.Options.Warn(fmt.Sprintf("%s gives no vote key of its own for this vault: %v", a.Member.Name, a.Err))
+			n.Options.Warn(fmt.Sprintf("%s did not provide a separate vote key for this vault: %v", a.Member.Name, a.Err))
 			continue
 		}
 		members[i].Vote = a.Value.Vote

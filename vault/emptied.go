@@ -129,7 +129,7 @@ func (l *lastHeld) held(ctx context.Context, path string, emptyOnes bool) bool {
 		return nil
 	})
 	if err != nil && !found && !errors.Is(err, snapshot.ErrNotFound) {
-		l.Warn("%s holds no files; whether it held some in the last snapshot cannot be seen now (%v)", path, err)
+		l.Warn("%s holds no files; cannot check now whether it held any in the last snapshot (%v)", path, err)
 	}
 	return found
 }

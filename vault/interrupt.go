@@ -67,7 +67,7 @@ func (c *commit) interrupt(ctx, work context.Context, err error) error {
 			break
 		}
 		if failed := c.checkpoint(work, over); failed != nil {
-			c.Warn("what was placed since the last checkpoint could not be kept: %v", failed)
+			c.Warn("data uploaded since the last checkpoint could not be committed: %v", failed)
 			break
 		}
 	}

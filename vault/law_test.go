@@ -37,7 +37,7 @@ func TestBreachesOfACommit(t *testing.T) {
 		return out
 	}
 	got := holders.Breaches(code, nodes, [][]ident.PublicKey{at(0, 1, 3, 3), at(0, 1, 2, 3), at(0, 1, 2, 2)})
-	if want := []string{`zone "z0" holds 4 shards of a segment, of which 2 may be lost`}; !slices.Equal(got, want) {
+	if want := []string{`zone "z0" holds 4 shards of a segment that can lose only 2`}; !slices.Equal(got, want) {
 		t.Errorf("%q", got)
 	}
 	nowhere := zoned(3, 1)

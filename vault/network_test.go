@@ -418,7 +418,7 @@ func TestTooFewNodes(t *testing.T) {
 	if err == nil {
 		_, err = s.Backup(t.Context(), vault.Backup{Paths: []string{makeTree(t, 5)}, Program: "test"})
 	}
-	if !errors.Is(err, poll.ErrTooFewNodes) || !strings.HasSuffix(err.Error(), "anything: 1") {
+	if !errors.Is(err, poll.ErrTooFewNodes) || !strings.HasSuffix(err.Error(), "store data: 1") {
 		t.Errorf("2 of 4 nodes: %v", err)
 	}
 	if _, err := n.Break(t.Context(), testnet.Kill, "node-3"); err != nil {

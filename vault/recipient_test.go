@@ -36,7 +36,7 @@ func TestForeignRecipient(t *testing.T) {
 	if err != nil || out.Charter.Recipient == thief.Recipient().String() {
 		t.Fatalf("%+v, %v", out, err)
 	}
-	if !strings.Contains(strings.Join(said, "\n"), "sealed to a key that is not yours") {
+	if !strings.Contains(strings.Join(said, "\n"), "encrypts new data to a key that is not yours") {
 		t.Errorf("the owner is told %q", said)
 	}
 }

@@ -17,7 +17,7 @@ import (
 // that is named: by status, and by a backup.
 func TestCodeThatTakesNoBackup(t *testing.T) {
 	ch := ledger.Charter{Members: make([]ledger.Member, 10), Code: ledger.Code{K: 2, N: 4}}
-	cause := errors.New("members accept no backup with this code")
+	cause := errors.New("members accept no backup with this erasure code")
 	st := status.Status{Voters: replica.Voters{Members: 10, Quorum: 7, Able: 10}, Room: holders.Room{Shards: 4, Needed: 5, Code: cause, Codes: []erasure.Code{{K: 4, N: 10}}}}
 	standing := poll.Standing{Freshness: ledger.FreshProven, Answers: 10, Members: 10}
 	got := headline(st.Findings(standing), st, ch, standing)

@@ -77,7 +77,7 @@ func ParseDuration(s string, m M) (time.Duration, error) {
 			n, clear, ok = number(p.number + "0")
 		}
 		if !clear {
-			return 0, unclear{fmt.Errorf("%w: %q could mean a thousand times more or less", ErrDuration, s)}
+			return 0, unclear{fmt.Errorf("%w: %q is ambiguous: the separator could mark thousands or decimals", ErrDuration, s)}
 		}
 		if total += n * float64(unit); !known || !ok || total >= math.MaxInt64 {
 			return 0, wrong

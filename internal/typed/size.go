@@ -46,7 +46,7 @@ func ParseSize(s string) (Size, error) {
 	n, clear, ok := number(strings.TrimSpace(digits))
 	switch {
 	case !clear:
-		return 0, fmt.Errorf("%w: %q could mean a thousand times more or less (write 1500GB or 1.5GB)", ErrSize, s)
+		return 0, fmt.Errorf("%w: %q is ambiguous: the separator could mark thousands or decimals (write 1500GB or 1.5GB)", ErrSize, s)
 	case !ok || !known || n*factor >= math.MaxInt64 || n > 0 && n*factor < 1:
 		return 0, fmt.Errorf("%w: %q (write 500GB or 32MiB)", ErrSize, s)
 	}

@@ -49,7 +49,7 @@ func Read(r io.Reader, limit int64) ([]byte, error) {
 
 // documents are what people take for texts, by their first bytes.
 var documents = map[string]string{
-	"PK\x03\x04": "a document of a word processor, or an archive", "\xd0\xcf\x11\xe0": "a document of a word processor", `{\rtf`: "a document of a word processor",
+	"PK\x03\x04": "a word processor document, or an archive", "\xd0\xcf\x11\xe0": "a word processor document", `{\rtf`: "a word processor document",
 	"%PDF-": "a PDF", "\x89PNG\r\n": "a picture", "\xff\xd8\xff": "a picture",
 }
 

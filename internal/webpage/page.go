@@ -28,7 +28,7 @@ func Parse(files fs.FS, pattern string, own map[string]any) *Page {
 func (p *Page) Serve(w http.ResponseWriter, data any) {
 	var b bytes.Buffer
 	if err := p.template.ExecuteTemplate(&b, "page.html", data); err != nil {
-		http.Error(w, "the page cannot be made", http.StatusInternalServerError)
+		http.Error(w, "the page cannot be rendered", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/html; charset=utf-8")

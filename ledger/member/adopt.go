@@ -55,7 +55,7 @@ func (v *vault) heal(e ledger.Entry, l ledger.Link, eff ledger.Effect) error {
 	if _, _, err := v.readEntry(e.CID()); err == nil {
 		return nil
 	}
-	v.store.cfg.Log.Warn("file of an entry is repaired", "vault", v.id, "entry", e.CID())
+	v.store.cfg.Log.Warn("repaired an entry file", "vault", v.id, "entry", e.CID())
 	size, err := v.dirs.writeEntry(e.CID(), l)
 	if err != nil {
 		return fmt.Errorf("keep entry: %w", err)

@@ -98,6 +98,6 @@ func (v *vault) removeCase(c ledger.Case) {
 		}
 	}
 	if err != nil {
-		v.store.cfg.Log.Warn("files of an old request are not removed", "vault", v.id, "request", request, "error", err)
+		v.store.cfg.Log.Warn("cannot remove the files of an old request", "vault", v.id, "request", request, "error", err)
 	}
 }

@@ -139,7 +139,7 @@ func (v *vault) succeed(link ledger.Link) error {
 		}
 	})
 	if err == nil {
-		v.store.cfg.Log.Info("a charter is in force", "vault", v.id, "number", next.Len(), "charter", next.Current().CID())
+		v.store.cfg.Log.Info("new charter in force", "vault", v.id, "number", next.Len(), "charter", next.Current().CID())
 	}
 	return err
 }
@@ -155,7 +155,7 @@ func (v *vault) takeBackVoid(x index, next ledger.Chain) error {
 	}
 	for _, lane := range lanes {
 		if err := v.takeBackAbove(x, next.Start(next.Current().CID(), lane)); err != nil {
-			return fmt.Errorf("take back void entries of lane %s: %w", lane, err)
+			return fmt.Errorf("remove void entries of lane %s: %w", lane, err)
 		}
 	}
 	return x.dropCharter(old)

@@ -80,7 +80,7 @@ func (v *vault) charters() []ledger.Charter { return v.chain().Since(v.id) }
 // flush: it may have other shares, and what was confirmed of the old ones is dropped.
 func (x index) newest(charters []ledger.Charter) error {
 	if x.get(chartersBucket, number(int64(len(charters)+1))) != nil {
-		return fmt.Errorf("%w: another one comes into force", ledger.ErrCharter)
+		return fmt.Errorf("%w: another charter is taking effect", ledger.ErrCharter)
 	}
 	return nil
 }
@@ -171,7 +171,7 @@ func (v *vault) tidyConfirmations() {
 		}
 	}
 	if err != nil {
-		v.store.cfg.Log.Warn("files of former guardians are not removed", "vault", v.id, "error", err)
+		v.store.cfg.Log.Warn("cannot remove the files of former guardians", "vault", v.id, "error", err)
 	}
 }
 
@@ -214,7 +214,7 @@ func (v *vault) readConfirmation(name string) (ledger.Confirmation, ident.Signed
 	}
 	c, err := ledger.VerifyConfirmation(signed, v.charters())
 	if err == nil && v.dirs.confirmationPath(c.By) != path {
-		err = fmt.Errorf("%w: it is that of %s", ErrCorrupt, c.By)
+		err = fmt.Errorf("%w: it belongs to %s", ErrCorrupt, c.By)
 	}
 	return c, signed, err
 }

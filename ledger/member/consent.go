@@ -98,7 +98,7 @@ func (c *consenting) judge(x index) error {
 	case err != nil:
 		return err
 	case c.rec.state() == ledger.ReleaseUndone:
-		return fmt.Errorf("%w: the release was taken back", ledger.ErrSettled)
+		return fmt.Errorf("%w: the release was undone", ledger.ErrSettled)
 	case c.given:
 		return nil
 	}

@@ -35,7 +35,7 @@ func (s *Store) Custody(vault ident.CID) (*custody.Map, error) {
 	}
 	if err != nil {
 		h.doubt()
-		return nil, fmt.Errorf("read who holds the shards of vault %s: %w", vault, err)
+		return nil, fmt.Errorf("read the shard holders of vault %s: %w", vault, err)
 	}
 	if h.given == nil {
 		h.given = h.m.Clone()

@@ -204,7 +204,7 @@ func (s *Store) AdoptCase(vault ident.CID, c ledger.Case) error {
 	for stance, list := range opinionsOf(c) {
 		for _, o := range list {
 			if err := s.Opine(vault, stance, o); err != nil {
-				s.cfg.Log.Debug("opinion is not taken", "vault", vault, "error", err)
+				s.cfg.Log.Debug("approval or veto rejected", "vault", vault, "error", err)
 			}
 		}
 	}
@@ -275,7 +275,7 @@ func (v *vault) tell(x index, request ident.CID) ([]byte, error) {
 		}
 		c.State = ledger.StateCertified
 		if x.checkNoUndoing(c) != nil {
-			c.Why = "this member takes a release of it back, and a quorum does not yet: release undo goes on with that; if it is too late, forget SNAPSHOT asks for it again"
+			c.Why = "this member has accepted an undo, but a quorum has not yet: run release undo to finish it; if it is too late, run forget SNAPSHOT again"
 		}
 	}
 	return c.Encode()

@@ -56,7 +56,7 @@ func (v *vault) checkRoom(x index, by ident.PublicKey, now time.Time) error {
 	case all.above(askersParts):
 		return fmt.Errorf("%w: %d open requests", ErrFull, all.open)
 	case !owner && devices.above(devicesParts):
-		return fmt.Errorf("%w: %d open requests by devices; the owner can ask", ErrFull, devices.open)
+		return fmt.Errorf("%w: %d open requests by devices; the owner can still make one", ErrFull, devices.open)
 	case !owner && own.more(devices):
 		return fmt.Errorf("%w: %d open requests by this device", ErrFull, own.open)
 	}

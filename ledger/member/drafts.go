@@ -51,7 +51,7 @@ func (v *vault) removeFiles(entries []ident.CID) {
 	for _, id := range entries {
 		for _, path := range []string{v.dirs.entryPath(id), v.dirs.certPath(id)} {
 			if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-				v.store.cfg.Log.Warn("file of a void entry is not removed", "vault", v.id, "error", err)
+				v.store.cfg.Log.Warn("cannot remove the file of a void entry", "vault", v.id, "error", err)
 			}
 		}
 	}

@@ -18,7 +18,7 @@ var (
 	ErrLocked = ledger.ErrLocked
 	// ErrForgotten says that the votes under this vote key were lost, and that it
 	// signs nothing more for this vault.
-	ErrForgotten = errors.New("vote store was lost, this vote key signs nothing more")
+	ErrForgotten = errors.New("the vote store was lost, so this vote key can no longer sign")
 	// ErrFull says that this member keeps no more vaults, or entries or devices of
 	// this vault.
 	ErrFull = errors.New("limit of this member is reached")
@@ -30,11 +30,11 @@ var (
 	ErrCorrupt = errors.New("file is missing or damaged")
 	// ErrGone says that the database under this member was taken away: what it would
 	// promise would not last.
-	ErrGone = errors.New("member's store is not there any more")
+	ErrGone = errors.New("the member's store is missing")
 	// ErrNoIndex says that there are files, and no database that remembers this member's
 	// votes: it is missing, empty, damaged, another node's, or older than the files. See
 	// Rebuild.
-	ErrNoIndex = errors.New("the memory of votes is lost")
+	ErrNoIndex = errors.New("the record of votes is lost")
 )
 
 // StateError is a refusal because of where a lane stands. Err is ledger.ErrBehind,

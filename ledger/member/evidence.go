@@ -50,7 +50,7 @@ func (v *vault) equivocated(p ledger.Proposal, signed ident.Signed) error {
 // forked keeps two certificates for one place: more members than may lie have signed
 // both.
 func (v *vault) forked(at ledger.Place, a, b []byte) error {
-	v.store.cfg.Log.Error("two certificates for one place", "vault", v.id, "place", at.String())
+	v.store.cfg.Log.Error("two conflicting certificates for one ledger position", "vault", v.id, "place", at.String())
 	return v.putEvidence(evidenceOfMembers, at, ledger.Forked(a, b))
 }
 

@@ -82,7 +82,7 @@ func (f *filler) receipts(x index, left int) (int, error) {
 		}
 		_, r, cert, err := f.vault.dirs.readPlacement(id, f.vault.chain())
 		if err != nil {
-			f.vault.store.cfg.Log.Warn("placement is left out", "vault", f.vault.id, "receipt", id, "error", err)
+			f.vault.store.cfg.Log.Warn("placement skipped", "vault", f.vault.id, "receipt", id, "error", err)
 			continue
 		}
 		if _, err := x.place(id, r, cert, sight{}); err != nil {
@@ -138,7 +138,7 @@ func (f *filler) entries(x index, left int) (int, error) {
 func (f *filler) entry(x index, id ident.CID) error {
 	eff, err := f.read(x, id)
 	if err != nil {
-		f.vault.store.cfg.Log.Warn("entry is left out", "vault", f.vault.id, "entry", id, "error", err)
+		f.vault.store.cfg.Log.Warn("entry skipped", "vault", f.vault.id, "entry", id, "error", err)
 		return nil
 	}
 	return x.completeTable(id, eff)

@@ -41,7 +41,7 @@ func (v *vault) forget(c ledger.Certificate) error {
 		lost := v.voteKey().Public()
 		v.forgotten.Store(&lost)
 		key = lost
-		v.store.cfg.Log.Error("a vote of this member is not in its store, it signs nothing more", "vault", v.id, "place", at.String(), "entry", c.Entry)
+		v.store.cfg.Log.Error("a vote of this member is missing from its store; it has stopped signing", "vault", v.id, "place", at.String(), "entry", c.Entry)
 		return nil
 	}, func(x index) error { return x.putForgotten(key, ledger.Millis(v.store.cfg.Now())) })
 }

@@ -76,7 +76,7 @@ func (x index) unused() bool {
 func (s *Store) forget(v *vault) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	errUsed := errors.New("the vault is used")
+	errUsed := errors.New("the vault is in use")
 	err := s.db.Update(func(tx *bolt.Tx) error {
 		if err := v.in(tx, nil, func(x index) error {
 			if !x.unused() {
@@ -95,7 +95,7 @@ func (s *Store) forget(v *vault) error {
 		return err
 	}
 	delete(s.vaults, v.id)
-	s.cfg.Log.Info("a vault into which nothing ever came is forgotten", "vault", v.id)
+	s.cfg.Log.Info("removed a vault that never stored anything", "vault", v.id)
 	return errors.Join(s.dropKeysOf(v.inForce()), os.RemoveAll(v.dirs.root), atomicfile.SyncDir(s.cfg.Dir))
 }
 

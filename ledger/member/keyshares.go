@@ -85,7 +85,7 @@ func (r *keyring) makeRoom(from string) error {
 	}
 	most := slices.MaxFunc(slices.Sorted(maps.Keys(waiting)), func(a, b string) int { return cmp.Compare(len(waiting[a]), len(waiting[b])) })
 	if len(waiting[from])+1 >= len(waiting[most]) {
-		return fmt.Errorf("%w: %d vote keys wait, %d of them were asked for from the same network", ErrFull, total, len(waiting[from]))
+		return fmt.Errorf("%w: %d vote keys are pending, %d of them requested from the same network", ErrFull, total, len(waiting[from]))
 	}
 	newest := slices.MaxFunc(waiting[most], func(a, b voteKey) int { return a.made.Compare(b.made) })
 	return r.remove(newest.key.Public())

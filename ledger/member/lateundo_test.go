@@ -67,7 +67,7 @@ func TestUndoWithoutCertificate(t *testing.T) {
 	}
 	c.wantState(c.first, ledger.StateCertified)
 	for _, p := range must(c.stores[0].Cases(c.id(), ident.CID{})) {
-		if k := must(ledger.ParseCase(p)); k.Asked().CID() == c.first && !strings.Contains(k.Why, "takes a release of it back") {
+		if k := must(ledger.ParseCase(p)); k.Asked().CID() == c.first && !strings.Contains(k.Why, "has accepted an undo") {
 			t.Errorf("the case says: %s", k.Why)
 		}
 	}

@@ -57,7 +57,7 @@ func (s *Store) letGoOld() error {
 			err = v.write(func(x index) error { return x.letGo(charter) })
 		}
 		if err != nil {
-			return fmt.Errorf("let go of old consents of vault %s: %w", v.id, err)
+			return fmt.Errorf("remove old consents of vault %s: %w", v.id, err)
 		}
 	}
 	return nil

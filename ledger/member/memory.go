@@ -86,7 +86,7 @@ func (s *Store) remember() (clean bool, err error) {
 	case !known:
 		err = noVaults(s.cfg.Dir, "nothing was ever written to the database")
 	case len(node) > 0 && string(node) != string(s.cfg.Node.Bytes()):
-		err = fmt.Errorf("%w: the database is of another node", ErrNoIndex)
+		err = fmt.Errorf("%w: the database belongs to another node", ErrNoIndex)
 	case opened < before:
 		err = fmt.Errorf("%w: the database is older than the files beside it (opened %d times of %d)", ErrNoIndex, opened, before)
 	case !clean:
@@ -143,7 +143,7 @@ func (s *Store) count() error {
 		return err
 	}
 	if err := atomicfile.WriteOwned(filepath.Join(s.cfg.Dir, openedName), []byte(strconv.FormatUint(next, 10)+"\n"), 0o600); err != nil {
-		s.cfg.Log.Warn("how often the database was opened is not written beside it", "error", err)
+		s.cfg.Log.Warn("cannot write the database's open counter", "error", err)
 	}
 	return nil
 }
@@ -153,7 +153,7 @@ func (s *Store) count() error {
 func (s *Store) openedBefore() uint64 {
 	n, err := openedBefore(s.cfg.Dir)
 	if err != nil {
-		s.cfg.Log.Warn("how often the database was opened is not known", "error", err)
+		s.cfg.Log.Warn("cannot read the database's open counter", "error", err)
 	}
 	return n
 }

@@ -65,7 +65,7 @@ func (v *vault) readMoves(list []move) (out []ledger.Placement, next int64) {
 	for _, m := range list {
 		l, counts, err := v.keptPlacement(m.receipt)
 		if err != nil {
-			v.store.cfg.Log.Warn("placement is not told", "vault", v.id, "receipt", m.receipt, "error", err)
+			v.store.cfg.Log.Warn("cannot read a placement; it is left out of the answer", "vault", v.id, "receipt", m.receipt, "error", err)
 		}
 		if !counts {
 			next = m.seq + 1

@@ -29,7 +29,7 @@ import (
 type Left func(s custody.Segment, by ident.PublicKey, certified time.Time) []int
 
 // ErrKept says that a placement is about a shard that its holder keeps.
-var ErrKept = errors.New("its holder keeps it")
+var ErrKept = errors.New("its current holder still has it")
 
 // errRepeated says that the node of a placement holds all of its shards already, and has
 // lost some or is to give them up.

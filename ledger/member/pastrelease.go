@@ -94,7 +94,7 @@ func (s *Store) Seated(vault ident.CID) bool {
 func (v *vault) checkSeated() error {
 	c := v.constitution()
 	if _, named := c.chain.Current().MemberByNode(v.store.cfg.Node); !named || !c.ready {
-		return fmt.Errorf("vault %s: %w: this node takes releases once it is a member and has caught up", v.id, ledger.ErrBehind)
+		return fmt.Errorf("vault %s: %w: this node accepts releases once it is a member and has caught up", v.id, ledger.ErrBehind)
 	}
 	return nil
 }

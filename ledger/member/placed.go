@@ -16,11 +16,11 @@ func (s *Store) Placed(vault ident.CID, nonce [16]byte, shards []ledger.ShardNam
 		return ident.Signed{}, err
 	}
 	if len(shards) > ledger.MaxNames {
-		return ident.Signed{}, fmt.Errorf("say who holds shards: %w: %d of them", ledger.ErrTooLarge, len(shards))
+		return ident.Signed{}, fmt.Errorf("list shard holders: %w: %d of them", ledger.ErrTooLarge, len(shards))
 	}
 	// SPEC: A member that doubts its clock asks again later, and answers no placed.
 	if doubt := s.cfg.Doubt(); doubt != nil {
-		return ident.Signed{}, fmt.Errorf("say who holds shards: %w: %w", ledger.ErrClockDoubt, doubt)
+		return ident.Signed{}, fmt.Errorf("list shard holders: %w: %w", ledger.ErrClockDoubt, doubt)
 	}
 	p := ledger.Placed{
 		Vault: v.id, Charter: v.inForce().CID(), Nonce: nonce, Operator: s.cfg.Operator, Clock: ledger.Millis(s.cfg.Now()),
@@ -43,7 +43,7 @@ func (s *Store) Placed(vault ident.CID, nonce [16]byte, shards []ledger.ShardNam
 		err = s.present()
 	}
 	if err != nil {
-		return ident.Signed{}, fmt.Errorf("say who holds shards: %w", err)
+		return ident.Signed{}, fmt.Errorf("list shard holders: %w", err)
 	}
 	return ledger.SignPlaced(v.voteKey(), p)
 }

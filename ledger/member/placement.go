@@ -118,7 +118,7 @@ func (v *vault) addPlacement(l ledger.Placement, r ledger.Receipt, c ledger.Node
 	}
 	for _, old := range gone {
 		if err := os.Remove(v.dirs.placementPath(old)); err != nil {
-			v.store.cfg.Log.Warn("placement is not removed", "vault", v.id, "receipt", old, "error", err)
+			v.store.cfg.Log.Warn("cannot remove a placement", "vault", v.id, "receipt", old, "error", err)
 		}
 	}
 	return nil

@@ -69,7 +69,7 @@ type rebuilder struct {
 
 func (b *rebuilder) skip(err error) {
 	b.found.Skipped = append(b.found.Skipped, err)
-	b.store.cfg.Log.Warn("file is left out", "error", err)
+	b.store.cfg.Log.Warn("file skipped", "error", err)
 }
 
 func (b *rebuilder) all() error {

@@ -66,5 +66,5 @@ func (v *vault) mayWrite(x index, lane ident.PublicKey) error {
 	if lane == v.inForce().Owner || x.get(grantsBucket, lane.Bytes()) != nil && !x.revoked(lane) {
 		return v.checkNewLane(x, lane)
 	}
-	return fmt.Errorf("%w: %s is no device of the vault", ledger.ErrForbidden, lane)
+	return fmt.Errorf("%w: %s is not a device of the vault", ledger.ErrForbidden, lane)
 }

@@ -30,7 +30,7 @@ func (s *Store) Loss(vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 		return ident.Signed{}, err
 	}
 	if err := v.write(func(x index) error { return x.putForgotten(m.Vote, ledger.Millis(s.cfg.Now())) }); err != nil {
-		return ident.Signed{}, fmt.Errorf("put vote key out of use: %w", err)
+		return ident.Signed{}, fmt.Errorf("retire vote key: %w", err)
 	}
 	v.forgotten.Store(&m.Vote)
 	if err := s.keys.destroy(m.Vote); err != nil {

@@ -74,7 +74,7 @@ func (v *vault) settleBehind() {
 	v.settling = true
 	v.store.behind.Go(func() {
 		if err := v.settle(); err != nil {
-			v.store.cfg.Log.Warn("entries are not among the files yet", "vault", v.id, "error", err)
+			v.store.cfg.Log.Warn("cannot write entries to their files yet", "vault", v.id, "error", err)
 		}
 		v.mu.Lock()
 		defer v.mu.Unlock()

@@ -75,7 +75,7 @@ func (v *vault) undo(x index, u ledger.Undo, now time.Time) (releaseRecord, erro
 		return rec, fmt.Errorf("%w: release %s", ledger.ErrTooLate, u.Release)
 	}
 	if err := v.checkWhole(x, rec); err != nil {
-		return rec, fmt.Errorf("release %s: what it has forgotten is not whole any more: %w", u.Release, err)
+		return rec, fmt.Errorf("release %s: the deleted snapshots are no longer complete: %w", u.Release, err)
 	}
 	rec.Undo, rec.UndoUnder = ledger.Millis(now), ch.CID()
 	return rec, nil

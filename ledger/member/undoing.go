@@ -57,7 +57,7 @@ func (x index) putUndoing(release ident.CID, undo ident.Signed) error {
 func (x index) checkNoUndoing(c ledger.Case) error {
 	for _, id := range c.Releases {
 		if x.get(undoingBucket, id.Bytes()) != nil {
-			return fmt.Errorf("%w: its release %s is being taken back", ledger.ErrSettled, id)
+			return fmt.Errorf("%w: its release %s is being undone", ledger.ErrSettled, id)
 		}
 	}
 	return nil
@@ -78,7 +78,7 @@ func (s *Store) SettleUndoing(vault, release ident.CID, nonce [16]byte, answers 
 		return st.States[0].State == ledger.ReleaseCertified && st.Clock >= st.States[0].Until
 	})
 	if need := ledger.Proven(len(ch.Members)); past < need {
-		return fmt.Errorf("settle undo of release %s: %w: %d of %d members are past it", release, ledger.ErrNoQuorum, past, need)
+		return fmt.Errorf("settle undo of release %s: %w: the undo period is over for %d of %d members", release, ledger.ErrNoQuorum, past, need)
 	}
 	v.releasing.Lock()
 	defer v.releasing.Unlock()

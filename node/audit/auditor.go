@@ -88,7 +88,7 @@ func (a *Auditor) vault(ctx context.Context, b *Board, v Vault) error {
 func (a *Auditor) plan(b *Board, v Vault, nodes map[ident.PublicKey]*stock) ([]*visit, error) {
 	var nonce [32]byte
 	if _, err := io.ReadFull(a.Rand, nonce[:]); err != nil {
-		return nil, fmt.Errorf("draw audits: %w", err)
+		return nil, fmt.Errorf("choose audit samples: %w", err)
 	}
 	var visits []*visit
 	operators := map[ident.PublicKey]ident.PublicKey{}

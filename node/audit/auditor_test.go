@@ -185,7 +185,7 @@ func TestWrongBytes(t *testing.T) {
 			w.round()
 		}
 		got := w.of(m, h)
-		if lied != (got.Missing == 1) || lied != (got.Weight < before.Weight) || lied != strings.Contains(got.Why, "sent bytes that are not the shard's") {
+		if lied != (got.Missing == 1) || lied != (got.Weight < before.Weight) || lied != strings.Contains(got.Why, "sent corrupt shard data") {
 			t.Errorf("%d times: %+v", times, got)
 		}
 		// One fault counts once.
@@ -347,7 +347,7 @@ func TestGone(t *testing.T) {
 		}
 		w.round()
 		got := w.of(m, h)
-		if got.State != ledger.HolderGone || got.Down < 24*time.Hour || w.now.Sub(got.Since) < 24*time.Hour || !strings.Contains(got.Why, "has not served since") {
+		if got.State != ledger.HolderGone || got.Down < 24*time.Hour || w.now.Sub(got.Since) < 24*time.Hour || !strings.Contains(got.Why, "has been down since") {
 			t.Errorf("%s: %+v", name, got)
 		}
 		h.down = nil

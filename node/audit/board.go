@@ -59,11 +59,11 @@ func OpenBoard(path string, rules Rules) (*Board, error) {
 func tryBoard(path string, rules Rules) (*Board, error) {
 	db, err := mapped.OpenWhole(path, bbolt.Options{Timeout: 5 * time.Second, FreelistType: bbolt.FreelistMapType})
 	if err != nil {
-		return nil, fmt.Errorf("open board: %w", err)
+		return nil, fmt.Errorf("open audit database: %w", err)
 	}
 	b := &Board{db: db, rules: rules, nodes: map[ident.PublicKey]*reach{}, holders: map[place]*record{}, changed: map[place]bool{}}
 	if err := db.Update(b.load); err != nil {
-		return nil, errors.Join(fmt.Errorf("open board: %w", err), db.Close())
+		return nil, errors.Join(fmt.Errorf("open audit database: %w", err), db.Close())
 	}
 	return b, nil
 }
@@ -153,7 +153,7 @@ func (b *Board) Flush() error {
 		return nil
 	})
 	if err != nil {
-		return fmt.Errorf("write board: %w", err)
+		return fmt.Errorf("write audit database: %w", err)
 	}
 	clear(b.changed)
 	return nil
@@ -265,7 +265,7 @@ func (at place) key() []byte { return append(at.vault.Bytes(), at.node[:]...) }
 
 const placeSize = ident.CIDSize + len(ident.PublicKey{})
 
-var errBoard = errors.New("the board of audits is damaged")
+var errBoard = errors.New("the audit database is damaged")
 
 func parsePlace(k []byte) (at place, err error) {
 	if len(k) < placeSize {

@@ -143,15 +143,15 @@ func TestWeight(t *testing.T) {
 		"new":                    {func(r *reach, _ *record) { r.First = ledger.Millis(now.Add(-20 * day)) }, 50, "new: 100 of 100 audits passed, here for 20 of 21 days"},
 		"seldom audited":         {func(_ *reach, v *record) { v.Passed = 99 }, 50, "new: 99 of 100 audits passed, here for 40 of 21 days"},
 		"up for four fifths":     {func(r *reach, _ *record) { r.Up = up(80) }, 1000, ""},
-		"up for two fifths":      {func(r *reach, _ *record) { r.Up = up(40) }, 500, "served 40 % of the time in the last 30 days, 80 % is enough"},
+		"up for two fifths":      {func(r *reach, _ *record) { r.Up = up(40) }, 500, "served 40 % of the time in the last 30 days (80 % needed)"},
 		"down, for a day so far": {func(r *reach, _ *record) { r.Up = up(0)[:3] }, 1000, ""},
 		"one in ten failed":      {func(_ *reach, v *record) { v.Score = 900_000 }, 500, "90.0 % of its latest audits passed"},
 		"half failed":            {func(_ *reach, v *record) { v.Score = 500_000 }, leastWeight, "50.0 % of its latest audits passed"},
-		"half the transfers":     {func(r *reach, _ *record) { r.Moved = 500_000 }, 750, "50 % of its latest transfers went well"},
+		"half the transfers":     {func(r *reach, _ *record) { r.Moved = 500_000 }, 750, "50 % of its latest transfers succeeded"},
 		"it has lied": {func(_ *reach, v *record) { v.Score, v.Lies, v.Lied = 900_000, 1, ledger.Millis(now) }, 500,
-			"90.0 % of its latest audits passed, and it has sent bytes that are not the shard's, last on 2026-12-31"},
+			"90.0 % of its latest audits passed, and it sent corrupt shard data, most recently on 2026-12-31"},
 		"two reasons": {func(r *reach, v *record) { r.Up, v.Score = up(40), 900_000 }, 250,
-			"90.0 % of its latest audits passed; served 40 % of the time in the last 30 days, 80 % is enough"},
+			"90.0 % of its latest audits passed; served 40 % of the time in the last 30 days (80 % needed)"},
 	} {
 		r, v := old, good
 		c.change(&r, &v)

@@ -102,7 +102,7 @@ func (w *visit) unlisted(ctx context.Context, peer Peer, said ledger.Inventory, 
 			return lacks, true
 		}
 	}
-	w.auditor.Log.Warn("an inventory has no end", "node", w.at.node.String(), "vault", w.at.vault.String(), "bucket", bucket)
+	w.auditor.Log.Warn("an inventory has too many pages", "node", w.at.node.String(), "vault", w.at.vault.String(), "bucket", bucket)
 	return nil, false
 }
 

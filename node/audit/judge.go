@@ -74,18 +74,18 @@ func because(h Holder, mute bool, why string) string {
 	var state string
 	switch h.State {
 	case ledger.HolderSuspect:
-		state = "does not answer since " + at
+		state = "has not answered since " + at
 		if mute {
-			state = "answers, and proves nothing that it is asked for, or too little, since " + at
+			state = "answers, but has proved too few of the requested shards since " + at
 		}
 	case ledger.HolderFailed:
-		state = "has shown too little of what it was asked for: what it has not proved since " + at + " counts as lost"
+		state = "failed too many audits: data not proved since " + at + " counts as lost"
 	case ledger.HolderPaused:
-		state = "its volume is not there since " + at
+		state = "its volume has been missing since " + at
 	case ledger.HolderGone:
-		state = "has not served since " + at + ", or only now and then: what it held is to be placed elsewhere"
+		state = "has been down since " + at + ", all or much of the time: its shards will be rebuilt elsewhere"
 	case ledger.HolderAway:
-		state = "has said that it is away until " + h.Until.UTC().Format("2006-01-02 15:04 UTC")
+		state = "announced that it is away until " + h.Until.UTC().Format("2006-01-02 15:04 UTC")
 	}
 	return join(state, lacking(h), why)
 }

@@ -28,7 +28,7 @@ type Vaults func(ctx context.Context) iter.Seq2[Vault, error]
 
 // ErrNotAsked says that a question was not put to a holder, for a reason of this node's
 // own: it says nothing about the holder.
-var ErrNotAsked = errors.New("this node has not asked")
+var ErrNotAsked = errors.New("this node did not send the request")
 
 // Peer is a holder as the auditor sees it in one vault. What is not asked because of this
 // node's own limits is ErrNotAsked.

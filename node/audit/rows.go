@@ -132,7 +132,7 @@ func (b *Board) rows(at place, shards []custody.Shard, f func(tx *bbolt.Tx, key 
 
 func (b *Board) update(f func(tx *bbolt.Tx) error) error {
 	if err := b.db.Update(f); err != nil {
-		return fmt.Errorf("write board: %w", err)
+		return fmt.Errorf("write audit database: %w", err)
 	}
 	return nil
 }

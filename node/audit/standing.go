@@ -54,11 +54,11 @@ func weight(r reach, v record, rules Vetting, now time.Time) (w int, why string)
 	}
 	lower(max(v.Score-auditsFloor, 0)*million/(million-auditsFloor), "%.1f %% of its latest audits passed%s", percent(v.Score), v.lies())
 	up := r.Up.share()
-	lower(min(up*million/enoughUp, million), "served %.0f %% of the time in the last 30 days, 80 %% is enough", percent(up))
-	lower(million/2+r.Moved/2, "%.0f %% of its latest transfers went well", percent(r.Moved))
-	lower(min(v.Showing.share()*million/enoughShown, million), "showed %.0f %% of what it was asked for lately, 75 %% is enough", percent(v.Showing.share()))
+	lower(min(up*million/enoughUp, million), "served %.0f %% of the time in the last 30 days (80 %% needed)", percent(up))
+	lower(million/2+r.Moved/2, "%.0f %% of its latest transfers succeeded", percent(r.Moved))
+	lower(min(v.Showing.share()*million/enoughShown, million), "proved %.0f %% of recently requested data (75 %% needed)", percent(v.Showing.share()))
 	if v.Whole.Failed > 0 {
-		lower(0, "takes nothing until it has proved what it holds")
+		lower(0, "gets no new shards until it has proved those it holds")
 	}
 	return int(max(full, leastWeight)), strings.Join(reasons, "; ")
 }
@@ -72,7 +72,7 @@ func (v record) lies() string {
 	if v.Lies == 0 {
 		return ""
 	}
-	return fmt.Sprintf(", and it has sent bytes that are not the shard's, last on %s", ledger.Time(v.Lied).UTC().Format(time.DateOnly))
+	return fmt.Sprintf(", and it sent corrupt shard data, most recently on %s", ledger.Time(v.Lied).UTC().Format(time.DateOnly))
 }
 
 // towards moves a share a part of the way to all, or to nothing.

@@ -51,7 +51,7 @@ func (w *visit) run(ctx context.Context, b *Board) {
 	w.contact = Silent
 	peer, err := w.auditor.Peers.Peer(ctx, w.at.vault, w.at.node)
 	if err != nil {
-		w.auditor.Log.Warn("a holder cannot be asked", "node", w.at.node.String(), "vault", w.at.vault.String(), "error", err)
+		w.auditor.Log.Warn("cannot audit a holder", "node", w.at.node.String(), "vault", w.at.vault.String(), "error", err)
 		return
 	}
 	if w.at.node != w.auditor.Me {

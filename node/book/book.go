@@ -78,7 +78,7 @@ func Open(path string, hold time.Duration, now func() time.Time) (*Book, error) 
 func tryBook(path string, hold time.Duration, now func() time.Time) (*Book, error) {
 	db, err := mapped.OpenWhole(path, bbolt.Options{Timeout: 5 * time.Second, FreelistType: bbolt.FreelistMapType})
 	if err != nil {
-		return nil, fmt.Errorf("open book: %w", err)
+		return nil, fmt.Errorf("open shard records: %w", err)
 	}
 	b := &Book{db: db, hold: hold, now: now, Doubt: func() error { return nil }, MaxVaults: MaxVaults, pending: map[store.Key]change{}, accounts: newAccounts()}
 	err = b.load()
@@ -87,7 +87,7 @@ func tryBook(path string, hold time.Duration, now func() time.Time) (*Book, erro
 		err = db.Forget()
 	}
 	if err != nil {
-		return nil, errors.Join(fmt.Errorf("open book: %w", err), db.Close())
+		return nil, errors.Join(fmt.Errorf("open shard records: %w", err), db.Close())
 	}
 	return b, nil
 }
@@ -181,7 +181,7 @@ func (b *Book) lookup(key store.Key) (r Record, known bool, err error) {
 		return err
 	})
 	if err != nil {
-		return Record{}, false, fmt.Errorf("read book: %w", err)
+		return Record{}, false, fmt.Errorf("read shard records: %w", err)
 	}
 	return r, known, nil
 }
@@ -327,7 +327,7 @@ func (b *Book) covered(keys []store.Key, until time.Time) (bool, error) {
 		return nil
 	})
 	if err != nil {
-		return false, fmt.Errorf("read book: %w", err)
+		return false, fmt.Errorf("read shard records: %w", err)
 	}
 	return all, nil
 }

@@ -45,7 +45,7 @@ func (b *Book) Flush() error {
 	}
 	maps.Copy(batch, b.pending) // what came meanwhile is newer
 	b.pending = batch
-	return fmt.Errorf("write book: %w", err)
+	return fmt.Errorf("write shard records: %w", err)
 }
 
 // writeChanges writes records, and what they change of the accounts.

@@ -50,7 +50,7 @@ func (b *Book) IllCodedBy(vault ident.CID) (map[ident.CID]ident.PublicKey, error
 		return nil
 	})
 	if err != nil {
-		return nil, fmt.Errorf("read ill-coded segments: %w", err)
+		return nil, fmt.Errorf("read incorrectly encoded segments: %w", err)
 	}
 	return all, nil
 }

@@ -26,7 +26,7 @@ func (r Record) Due(now time.Time) bool {
 }
 
 // ErrDamaged says that a record cannot be decoded.
-var ErrDamaged = errors.New("the book of shards is damaged")
+var ErrDamaged = errors.New("the shard records are damaged")
 
 const (
 	deviceSize   = len(ident.PublicKey{})

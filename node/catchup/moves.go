@@ -83,7 +83,7 @@ func (t *vaultPull) takeMoves(ctx context.Context, at pullCursor, list []ledgerr
 		if early && t.wait(at) || !early && !worthless(err) {
 			return err
 		}
-		t.Log.Debug("a later placement is not taken", "vault", t.vault.String(), "receipt", pl.Receipt.CID().String(), "reason", err)
+		t.Log.Debug("updated placement rejected", "vault", t.vault.String(), "receipt", pl.Receipt.CID().String(), "reason", err)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -399,7 +399,7 @@ func (t *vaultPull) cases(ctx context.Context, _ ledger.Charter, m ledger.Member
 			}
 			after = c.Request.CID()
 			if err := t.takeCase(ctx, c); err != nil {
-				t.Log.Debug("a case is not taken", "vault", t.vault.String(), "request", after.String(), "reason", err)
+				t.Log.Debug("request from another member rejected", "vault", t.vault.String(), "request", after.String(), "reason", err)
 			}
 		}
 	}

@@ -64,7 +64,7 @@ func (t *vaultPull) release(ctx context.Context, past *pastRequests, at pullCurs
 	case refused && len(r.Undo) > 0:
 		// It was taken back, and what it had released is in use again.
 		if err = t.rememberUndo(ctx, about, r.Undo); err != nil && !errors.Is(err, errNoRoom) {
-			t.Log.Debug("the undo of a refused release is not remembered", "vault", t.vault.String(), "release", about.CID().String(), "reason", err)
+			t.Log.Debug("cannot save the undo of a refused release", "vault", t.vault.String(), "release", about.CID().String(), "reason", err)
 			err = nil
 		}
 	case refused:
@@ -182,7 +182,7 @@ func (t *vaultPull) retryReleases(ctx context.Context) {
 			return nil
 		}
 		if err != nil {
-			t.Log.Debug("a release is not taken", "vault", t.vault.String(), "reason", err)
+			t.Log.Debug("release rejected", "vault", t.vault.String(), "reason", err)
 		}
 		return err
 	})
@@ -223,7 +223,7 @@ func (p *pastRequests) find(ctx context.Context, request ident.CID) (ledger.Case
 		}
 		_, found := p.page[request]
 		if !found && (known || len(p.behind) == before || len(p.behind) > maxPastRequests) {
-			return ledger.Case{}, fmt.Errorf("%w: %s is not shown", ledger.ErrUnknownRequest, request)
+			return ledger.Case{}, fmt.Errorf("%w: %s was not sent", ledger.ErrUnknownRequest, request)
 		}
 	}
 }

@@ -32,7 +32,7 @@ const (
 	maxToRetryBytes = 16 << 20 // of all vaults together: anybody can bring one, with members who show what they like
 )
 
-var errNoRoom = errors.New("too many certificates wait already")
+var errNoRoom = errors.New("too many certificates are already queued")
 
 // add keeps a certificate, or returns errNoRoom.
 //
@@ -100,7 +100,7 @@ func (t *vaultPull) followUndos(ctx context.Context, charter ledger.Charter) {
 	t.late.retry(t.vault, func(r retried) error {
 		err := t.followUndo(ctx, charter, r)
 		if err != nil {
-			t.Log.Debug("an undo is not followed", "vault", t.vault.String(), "reason", err)
+			t.Log.Debug("cannot apply an undo", "vault", t.vault.String(), "reason", err)
 		}
 		return err
 	})

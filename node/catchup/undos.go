@@ -28,11 +28,11 @@ func (t *vaultPull) undos(ctx context.Context, charter ledger.Charter) {
 	})
 	for _, u := range open {
 		if failed := t.undo(ctx, charter, u); failed != nil {
-			t.Log.Debug("an undo stays open", "vault", t.vault.String(), "release", u.Release.String(), "reason", failed)
+			t.Log.Debug("an undo is still pending", "vault", t.vault.String(), "release", u.Release.String(), "reason", failed)
 		}
 	}
 	if err != nil {
-		t.Log.Warn("open undos are not known", "vault", t.vault.String(), "error", err)
+		t.Log.Warn("cannot list pending undos", "vault", t.vault.String(), "error", err)
 	}
 }
 

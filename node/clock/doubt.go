@@ -80,10 +80,10 @@ func (w *Watch) Doubt() error {
 	case w.jumped.Abs() > Tolerance:
 		return fmt.Errorf("%w: it has jumped by %v since the node was started", ledger.ErrClockDoubt, w.jumped.Round(time.Second))
 	case w.last.Sub(w.wall) > Tolerance:
-		return fmt.Errorf("%w: it says %s, and %s has been before (%s); if it is right now, remove that file and start the node again", ledger.ErrClockDoubt,
+		return fmt.Errorf("%w: it shows %s, but the later time %s was already recorded (%s); if the clock is correct now, remove that file and restart the node", ledger.ErrClockDoubt,
 			w.wall.UTC().Format(time.RFC3339), w.last.UTC().Format(time.RFC3339), w.path)
 	case count > 0 && skew.Abs() > Tolerance:
-		return fmt.Errorf("%w: it is %v from the median of %d other nodes", ledger.ErrClockDoubt, -skew.Round(time.Second), count)
+		return fmt.Errorf("%w: it differs by %v from the median of %d other nodes", ledger.ErrClockDoubt, -skew.Round(time.Second), count)
 	}
 	return nil
 }
@@ -111,7 +111,7 @@ func (w *Watch) Remember() error {
 	w.last = now
 	w.mu.Unlock()
 	if err := atomicfile.WriteOwned(w.path, []byte(now.UTC().Format(time.RFC3339)+"\n"), 0o644); err != nil {
-		return fmt.Errorf("remember clock: %w", err)
+		return fmt.Errorf("save clock reading: %w", err)
 	}
 	return nil
 }

@@ -64,7 +64,7 @@ func (v stopView) judge() StopVault {
 	case out.Short > 0:
 		out.Why = fmt.Sprintf("%d segments would have fewer shards than they need: the worst %d of %d", out.Short, out.Worst, out.Needed)
 	case member && out.Up < out.Quorum:
-		out.Why = fmt.Sprintf("%d members would be up, and it takes %d to take a backup", out.Up, out.Quorum)
+		out.Why = fmt.Sprintf("%d members would be up, but a backup needs %d", out.Up, out.Quorum)
 	}
 	return out
 }
@@ -116,5 +116,5 @@ func (v stopView) estimate(out *StopVault) {
 	if out.Worst < out.Needed {
 		out.Short = 1
 	}
-	out.Unknown = "this node is no member of the vault: whether all of its segments are complete is not known here"
+	out.Unknown = "this node is not a member of the vault and cannot tell whether all its segments are complete"
 }

@@ -48,7 +48,7 @@ func TestCanStopWithoutVotes(t *testing.T) {
 	t.Parallel()
 	w := newStopWorld(t, []int{1, 2, 3, 4, 5, 6})
 	w.view.lost = func(m ledger.Member) bool { return m.Node == w.node(1) || m.Node == w.node(2) }
-	if got := w.view.judge(); got.Up != 4 || !strings.Contains(got.Why, "4 members would be up, and it takes 5") {
+	if got := w.view.judge(); got.Up != 4 || !strings.Contains(got.Why, "4 members would be up, but a backup needs 5") {
 		t.Errorf("%+v", got)
 	}
 }
@@ -73,7 +73,7 @@ func TestCanStop(t *testing.T) {
 		"a shard that audits miss":            {[][]int{whole}, nil, []custody.Shard{{Segment: stopSegment(0), Index: 4}}, "1 segments", 1},
 		"the shard here is missing":           {[][]int{whole}, []int{3}, []custody.Shard{{Segment: stopSegment(0), Index: 0}}, "", 0},
 		"a shard that has no holder":          {[][]int{{0, 1, 2, 3, 4, custody.Nowhere}}, nil, nil, "1 segments", 1},
-		"too few members, none of the shards": {[][]int{elsewhere}, []int{1, 2, 6}, nil, "3 members would be up, and it takes 5", 0},
+		"too few members, none of the shards": {[][]int{elsewhere}, []int{1, 2, 6}, nil, "3 members would be up, but a backup needs 5", 0},
 		"an empty vault":                      {nil, nil, nil, "", 0},
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -149,7 +149,7 @@ func (d *Drainer) end(ctx context.Context, before *Status) (*Status, error) {
 		d.RefuseCommits(false)
 		return s, err
 	}
-	d.Log.Info("nothing that counts is left here", "receipt", s.Receipt)
+	d.Log.Info("drain complete: no needed shards are left on this node", "receipt", s.Receipt)
 	return s, nil
 }
 
@@ -246,7 +246,7 @@ func (d *Drainer) ask(ctx context.Context, v *VaultStatus) (err error) {
 		v.Shards, v.Bytes = max(v.Shards, a.Value.held.Shards), max(v.Bytes, a.Value.held.Bytes)
 	}
 	if v.Empty = ledger.Emptied(charter, words); !v.Empty {
-		v.Waits = fmt.Sprintf("%d of %d members answer, %d must say that nothing is left", len(words), len(charter.Members), charter.Quorum())
+		v.Waits = fmt.Sprintf("%d of %d members answer, %d must confirm that nothing is left", len(words), len(charter.Members), charter.Quorum())
 		return nil
 	}
 	v.Shards, v.Bytes = 0, 0

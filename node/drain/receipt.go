@@ -131,7 +131,7 @@ func (r Receipt) certified() (ledger.NodeCertificate, error) {
 	}
 	cert, err := ledger.VerifyNodeCertificate(signed)
 	if err == nil && (cert.Node.String() != r.Node || cert.Operator.String() != r.Operator || cert.Network != r.Network) {
-		err = fmt.Errorf("%w: the certificate is of node %s", ledger.ErrMismatch, cert.Node)
+		err = fmt.Errorf("%w: the certificate is for node %s", ledger.ErrMismatch, cert.Node)
 	}
 	return cert, err
 }
@@ -148,7 +148,7 @@ func (v VaultProof) verify(node ledger.NodeCertificate) (at time.Time, err error
 		return at, err
 	}
 	if chain.ID().String() != v.Vault || chain.Current().Network != node.Network {
-		return at, fmt.Errorf("%w: the charter is of vault %s in network %s", ledger.ErrMismatch, chain.ID(), chain.Current().Network)
+		return at, fmt.Errorf("%w: the charter is for vault %s in network %s", ledger.ErrMismatch, chain.ID(), chain.Current().Network)
 	}
 	for _, l := range v.Links {
 		if chain, err = members.AppendLink(chain, l); err != nil {
@@ -165,7 +165,7 @@ func (v VaultProof) verify(node ledger.NodeCertificate) (at time.Time, err error
 		words, clocks = append(words, h), append(clocks, h.Clock)
 	}
 	if !ledger.Emptied(chain.Current(), words) {
-		return at, fmt.Errorf("%w: of members who say that nothing is left", ledger.ErrNoQuorum)
+		return at, fmt.Errorf("%w: too few members confirm that nothing is left", ledger.ErrNoQuorum)
 	}
 	slices.Sort(clocks)
 	return ledger.Time(clocks[len(clocks)/2]), nil

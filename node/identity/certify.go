@@ -92,7 +92,7 @@ func fits(dir string, c settings.Config, cert ledger.NodeCertificate, now time.T
 	case cert.Node != node:
 		return fmt.Errorf("%w: it is for node %s", ErrCertificateFile, cert.Node)
 	case cert.Vote != vote:
-		return fmt.Errorf("%w: it is for another vote key; ask for one by a new request", ErrCertificateFile)
+		return fmt.Errorf("%w: it is for another vote key; ask for a new one with holdfast node request", ErrCertificateFile)
 	case cert.Network != c.Network:
 		return fmt.Errorf("%w: it is for network %s", ErrCertificateFile, cert.Network)
 	}
@@ -109,7 +109,7 @@ func fits(dir string, c settings.Config, cert ledger.NodeCertificate, now time.T
 		return err
 	// SPEC: a node belongs to one operator. Vaults name it by both keys.
 	case old.Operator != cert.Operator:
-		return fmt.Errorf("%w: it is by operator %s, and the node belongs to %s", ErrCertificateFile, cert.Operator, old.Operator)
+		return fmt.Errorf("%w: it was issued by operator %s, but the node belongs to %s", ErrCertificateFile, cert.Operator, old.Operator)
 	case cert.Serial <= old.Serial:
 		return fmt.Errorf("%w: its serial is %d, and the node has %d", ErrCertificateFile, cert.Serial, old.Serial)
 	}

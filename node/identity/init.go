@@ -24,7 +24,7 @@ var (
 	ErrNoCertificate = errors.New("the node has no certificate yet")
 	// ErrUnfinished says that keys and certificate do not belong together: a Renew
 	// was interrupted, and has to be repeated.
-	ErrUnfinished = errors.New("the certificate is for other keys than those of the node")
+	ErrUnfinished = errors.New("the certificate does not match the node's keys")
 )
 
 // InitConfig is what `node init` is told.

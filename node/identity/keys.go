@@ -27,7 +27,7 @@ import (
 var (
 	ErrKeyFile = errors.New("not a key file of this kind")
 	ErrKeyMode = errors.New("key file can be read by others")
-	ErrName    = errors.New("a name has 1 to 64 bytes of printable text")
+	ErrName    = errors.New("a name must have 1 to 64 bytes of printable text")
 )
 
 // KeyKind says what a key file holds; a key of one kind is never taken for another.

@@ -30,12 +30,12 @@ func replacement(dir string, old ledger.NodeCertificate) (volumeMaker, error) {
 		return nil, err
 	}
 	if err == nil && !lostLedgers(volume) {
-		return nil, fmt.Errorf("%w, and whole: %s", ErrVolumeInUse, volume)
+		return nil, fmt.Errorf("%w and intact: %s", ErrVolumeInUse, volume)
 	}
 	if err == nil || holdsAny(filepath.Join(volume, "shards")) {
 		node, vote, unproved := member.Whose(filepath.Join(volume, settings.LedgerName))
 		if unproved == nil && node == old.Node && vote == old.Vote {
-			return nil, fmt.Errorf("%w, only its marker is lost: start the node, which makes it anew: %s", ErrVolumeInUse, volume)
+			return nil, fmt.Errorf("%w, only its marker is lost: start the node to recreate it: %s", ErrVolumeInUse, volume)
 		}
 		return keepShards, nil
 	}

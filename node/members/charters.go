@@ -61,7 +61,7 @@ func (c *Charters) Remembered(ctx context.Context, vault ident.CID) (chain ledge
 	err = c.Volume.Use(ctx, func(p *volume.Stores) error {
 		var broken error
 		if chain, broken, err = StoredChain(p, vault); broken != nil {
-			c.Log.Warn("a charter that was remembered does not verify", "vault", vault.String(), "error", broken)
+			c.Log.Warn("a saved charter does not verify", "vault", vault.String(), "error", broken)
 		}
 		return err
 	})
@@ -97,7 +97,7 @@ func (c *Charters) extend(ctx context.Context, chain ledger.Chain, links [][]byt
 			err = c.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.AddLink(chain.ID(), next.Len(), l) })
 		}
 		if err != nil {
-			c.Log.Warn("a charter that a member sent is not taken", "vault", chain.ID().String(), "error", err)
+			c.Log.Warn("charter from a member rejected", "vault", chain.ID().String(), "error", err)
 			return chain
 		}
 		chain = next

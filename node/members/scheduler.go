@@ -66,7 +66,7 @@ func (n *Scheduler) Each(ctx context.Context, vaults []ident.CID, f func(ctx con
 		case err := <-done:
 			errs = append(errs, err)
 		case <-late:
-			n.log.Debug("the nodes of some vaults are slow: the others go on without them", "networks", running)
+			n.log.Debug("the nodes of some vaults are slow; other vaults are processed without waiting for them", "networks", running)
 			return errors.Join(errs...)
 		}
 	}

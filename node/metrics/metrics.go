@@ -43,7 +43,7 @@ func New(r prometheus.Registerer, version string) *Meters {
 		r.MustRegister(refusals[protocol])
 	}
 	requests := prometheus.NewHistogramVec(prometheus.HistogramOpts{
-		Name: "holdfast_request_duration_seconds", Help: "How long requests of peers took, from the end of the question to the end of the answer.",
+		Name: "holdfast_request_duration_seconds", Help: "Duration of peers' requests, from the end of the request to the end of the response.",
 		Buckets: []float64{.001, .005, .02, .1, .5, 2, 10, 60},
 	}, []string{"rpc", "code"})
 	trouble := prometheus.NewCounterVec(prometheus.CounterOpts{
@@ -60,7 +60,7 @@ func New(r prometheus.Registerer, version string) *Meters {
 		Expired:  counter("holdfast_shards_let_go_total", "Provisional shards removed because no entry ever named them."),
 		Released: counter("holdfast_released_bytes_total", "Bytes erased because a release of their vault was certified."),
 		corrupt:  counter("holdfast_shards_corrupt_total", "Shards found corrupt and put into quarantine."),
-		lost:     counter("holdfast_shards_lost_total", "Shards that are gone although nobody removed them."),
+		lost:     counter("holdfast_shards_lost_total", "Shards that disappeared without the node removing them."),
 	}
 }
 

@@ -51,7 +51,7 @@ func (c *CloneWatch) look(ctx context.Context) error {
 	for left := 1; left > 0; left-- {
 		addrs, suspect, err := c.Find(ctx)
 		if err != nil {
-			c.Log.Debug("whether this node was copied is not known now", "reason", err)
+			c.Log.Debug("cannot check now whether a copy of this node is running", "reason", err)
 			return nil
 		}
 		if len(addrs) > 0 {

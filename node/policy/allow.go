@@ -85,7 +85,7 @@ func parseAllowances(text string) (allowances, error) {
 		case l.Quota < 0:
 			return nil, fmt.Errorf("vault %s: quota %d", vault, l.Quota)
 		case a[vault].Vault.Defined():
-			return nil, fmt.Errorf("vault %s stands there twice", vault)
+			return nil, fmt.Errorf("vault %s is listed twice", vault)
 		}
 		a[vault] = Allowance{vault, int64(l.Quota), l.Until}
 	}

@@ -73,9 +73,9 @@ func readIntent(path string) (Intent, error) {
 func Pause(dir string, until time.Time, reason string, now time.Time) error {
 	switch left := until.Sub(now); {
 	case left <= 0:
-		return fmt.Errorf("%w: %s is past", ErrAway, until.Format(time.RFC3339))
+		return fmt.Errorf("%w: %s is in the past", ErrAway, until.Format(time.RFC3339))
 	case left > p2p.MaxAway:
-		return fmt.Errorf("%w: it may be at most %d days; let the node be drained for a longer one", ErrAway, int(p2p.MaxAway.Hours()/24))
+		return fmt.Errorf("%w: it may be at most %d days; drain the node for a longer absence", ErrAway, int(p2p.MaxAway.Hours()/24))
 	case len(reason) > ledger.MaxReason || !identity.Printable(reason):
 		return fmt.Errorf("%w: it must be one line of at most %d bytes", ErrReason, ledger.MaxReason)
 	}

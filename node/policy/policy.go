@@ -107,7 +107,7 @@ func (o *Policy) Reload(ctx context.Context) error {
 	o.told, o.until = state, until
 	o.mu.Unlock()
 	if news {
-		o.log.Info("announces its state", "state", string(state), "until", until)
+		o.log.Info("announcing the node's state", "state", string(state), "until", until)
 	}
 	if news || renewed { // after an expired certificate the others give this node nothing before they know
 		err = errors.Join(err, o.Announce(ctx))
@@ -134,7 +134,7 @@ func (o *Policy) show(c certificate) error {
 		return o.unshown
 	}
 	o.shown = c
-	o.log.Info("shows its next certificate", "serial", c.Serial, "expires", ledger.Time(c.Expires))
+	o.log.Info("using the new certificate", "serial", c.Serial, "expires", ledger.Time(c.Expires))
 	return nil
 }
 
@@ -143,11 +143,11 @@ func (o *Policy) show(c certificate) error {
 func (o *Policy) fits(c certificate) error {
 	switch old := o.shown; {
 	case c.Operator != old.Operator:
-		return fmt.Errorf("%w: it is by operator %s, and the node belongs to %s", identity.ErrCertificateFile, c.Operator, old.Operator)
+		return fmt.Errorf("%w: it was issued by operator %s, but the node belongs to %s", identity.ErrCertificateFile, c.Operator, old.Operator)
 	case c.Vote != old.Vote:
-		return fmt.Errorf("%w: another vote key takes a restart", identity.ErrCertificateFile)
+		return fmt.Errorf("%w: a different vote key requires a restart", identity.ErrCertificateFile)
 	case c.Serial < old.Serial:
-		return fmt.Errorf("%w: its serial is %d, and others are shown %d", identity.ErrCertificateFile, c.Serial, old.Serial)
+		return fmt.Errorf("%w: its serial is %d, and the certificate in use has %d", identity.ErrCertificateFile, c.Serial, old.Serial)
 	}
 	if err := o.Renew(c.signed); err != nil {
 		return fmt.Errorf("%w: %w", identity.ErrCertificateFile, err)
@@ -195,7 +195,7 @@ func (o *Policy) Quota(vault ident.CID) (int64, error) {
 		return 0, nil
 	}
 	if !o.TakesShards() {
-		return 0, fmt.Errorf("%w: the node takes nothing new", shardrpc.ErrFull)
+		return 0, fmt.Errorf("%w: the node accepts no new data", shardrpc.ErrFull)
 	}
 	one, ok := o.allowed.Get()[vault]
 	if !ok {
@@ -203,11 +203,11 @@ func (o *Policy) Quota(vault ident.CID) (int64, error) {
 	}
 	switch {
 	case !ok && o.config.Vaults == settings.VaultsListed:
-		return 0, fmt.Errorf("%w: this node takes only the vaults that its operator has listed", shardrpc.ErrForbidden)
+		return 0, fmt.Errorf("%w: this node accepts only the vaults that its operator has listed", shardrpc.ErrForbidden)
 	case !ok:
 		return o.config.VaultQuota, nil
 	case over(one.Until, o.now()):
-		return 0, fmt.Errorf("%w: this node takes this vault's shards until %s", shardrpc.ErrForbidden, one.Until.UTC().Format(time.RFC3339))
+		return 0, fmt.Errorf("%w: this node accepts this vault's shards only until %s", shardrpc.ErrForbidden, one.Until.UTC().Format(time.RFC3339))
 	}
 	return one.Quota, nil
 }
@@ -253,7 +253,7 @@ func (o *Policy) RefuseCommits(refuse bool) { o.emptied.Store(refuse) }
 // CheckCommits reports whether this node still signs receipts for commits.
 func (o *Policy) CheckCommits() error {
 	if o != nil && o.emptied.Load() {
-		return fmt.Errorf("%w: the node has given away what it held", shardrpc.ErrFull)
+		return fmt.Errorf("%w: the node has been drained", shardrpc.ErrFull)
 	}
 	return nil
 }

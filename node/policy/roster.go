@@ -99,10 +99,10 @@ func (r Roster) Len() int { return len(r.names) }
 // by operator: who stood there twice would count twice.
 func (r *Roster) add(key ident.PublicKey, l listed) error {
 	if before, ok := r.names[key]; ok {
-		return fmt.Errorf("the key %s stands there twice: as %q and as %q", key, before.name, l.name)
+		return fmt.Errorf("the key %s is listed twice: as %q and as %q", key, before.name, l.name)
 	}
 	if before, ok := r.keys[typed.Name(l.name)]; ok {
-		return fmt.Errorf("the name stands there twice: with the key %s and with %s", before, key)
+		return fmt.Errorf("the name is listed twice: with the key %s and with %s", before, key)
 	}
 	r.names[key], r.keys[typed.Name(l.name)] = l, key
 	return nil

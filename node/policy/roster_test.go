@@ -26,9 +26,9 @@ func TestRosterFile(t *testing.T) {
 	a, b := ledgertest.Key("a").Public(), ledgertest.Key("b").Public()
 	for name, c := range map[string]struct{ text, want string }{
 		"two":               {rosterLine(a, "org-a", "") + rosterLine(b, "org-b", "until = 2030-01-01"), ""},
-		"one with two keys": {rosterLine(a, "org-a", "") + rosterLine(b, "org-a", ""), "the name stands there twice"},
-		"two names":         {rosterLine(a, "org-a", "") + rosterLine(a, "org-b", ""), "stands there twice: as \"org-a\" and as \"org-b\""},
-		"the same twice":    {rosterLine(a, "org-a", "") + rosterLine(a, "org-a", ""), "stands there twice"},
+		"one with two keys": {rosterLine(a, "org-a", "") + rosterLine(b, "org-a", ""), "the name is listed twice"},
+		"two names":         {rosterLine(a, "org-a", "") + rosterLine(a, "org-b", ""), "is listed twice: as \"org-a\" and as \"org-b\""},
+		"the same twice":    {rosterLine(a, "org-a", "") + rosterLine(a, "org-a", ""), "is listed twice"},
 		"nobody":            {"", "0 operators"},
 		"no key":            {"[[operator]]\nname = \"x\"\n", "operator \"x\""},
 		"no name":           {rosterLine(a, "", ""), identity.ErrName.Error()},

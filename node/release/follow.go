@@ -117,7 +117,7 @@ func (r *Follower) visit(ctx context.Context, vault ident.CID) {
 	r.mu.Unlock()
 	wait, err := r.look(ctx, vault)
 	if err != nil {
-		r.Log.Debug("releases are not followed for now", "vault", vault.String(), "reason", err)
+		r.Log.Debug("cannot process releases for now", "vault", vault.String(), "reason", err)
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -202,7 +202,7 @@ func (r *Follower) followOne(ctx context.Context, chain ledger.Chain, id ident.C
 		return r.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.UndoRelease(chain.ID(), id) })
 	}
 	if !c.mayTrash() {
-		return fmt.Errorf("release %v: %d of %d members confirm it, %d have taken it back, %d have another charter in force",
+		return fmt.Errorf("release %v: %d of %d members confirm it, %d have undone it, %d have another charter in force",
 			id, c.certified, c.members, c.undone, c.elsewhere)
 	}
 	return r.Volume.Use(ctx, func(p *volume.Stores) error {

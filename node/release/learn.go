@@ -20,7 +20,7 @@ func (r *Follower) learn(ctx context.Context, chain ledger.Chain) error {
 	answers := members.AskAll(ctx, chain.Current().Members, func(ctx context.Context, m ledger.Member) (struct{}, error) {
 		err := r.learnFrom(ctx, chain, m)
 		if err != nil && ctx.Err() == nil {
-			r.Log.Debug("a member's releases are not taken", "member", m.Name, "error", err)
+			r.Log.Debug("releases from a member rejected", "member", m.Name, "error", err)
 		}
 		return struct{}{}, err
 	})
@@ -74,7 +74,7 @@ func takeReleases(p *volume.Stores, chain ledger.Chain, operator ident.PublicKey
 	return failed
 }
 
-var errManyReleases = errors.New("too many releases are followed already")
+var errManyReleases = errors.New("too many releases are already being tracked")
 
 func takeRelease(p *volume.Stores, chain ledger.Chain, r ledger.Released) error {
 	release, err := ledger.ReadReleaseCertificate(r.Cert)

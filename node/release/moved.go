@@ -90,7 +90,7 @@ const (
 func NewMovedSweeper(config MovedSweeperConfig) *MovedSweeper {
 	m := &MovedSweeper{MovedSweeperConfig: config}
 	every := min(max(m.After/movedPart, movedMin), movedMax)
-	m.loop = bg.NewLoop("let go of moved shards", every, m.runOnce, bg.Jitter(every/4), bg.Log(m.Log))
+	m.loop = bg.NewLoop("remove moved shards", every, m.runOnce, bg.Jitter(every/4), bg.Log(m.Log))
 	return m
 }
 

@@ -129,7 +129,7 @@ func (m *MovedSweeper) drop(ctx context.Context, node ident.PublicKey, held []bo
 				m.Dropped()
 				m.gone++
 				m.review = time.Time{}
-				m.Log.Info("let go of a shard that another node holds now: it is in the trash", "shard", h.Key.String(), "vault", h.Key.Vault.String(), "holder", node.String())
+				m.Log.Info("moved a shard to the trash: another node holds it now", "shard", h.Key.String(), "vault", h.Key.Vault.String(), "holder", node.String())
 			}
 		}
 		return cmp.Or(trouble, p.Book.FlushIfFull())

@@ -94,7 +94,7 @@ func (m *MovedSweeper) emptySome(ctx context.Context, chain ledger.Chain, bin []
 		node, still := to[d.Key]
 		switch {
 		case !still:
-			err = errors.Join(err, m.recall(ctx, d, "members do not say any more that another node holds it"))
+			err = errors.Join(err, m.recall(ctx, d, "members no longer confirm that another node holds it"))
 		case m.Now().Sub(ledger.Time(d.Time)) >= trash:
 			due[node] = append(due[node], d)
 		}
@@ -154,12 +154,12 @@ func (m *MovedSweeper) recall(ctx context.Context, d store.Discarded, why string
 		return p.Book.ForgetMoved(d.Key)
 	})
 	if err == nil {
-		m.Log.Info("a shard is back from the trash", "shard", d.Key.String(), "vault", d.Vault.String(), "reason", why)
+		m.Log.Info("restored a shard from the trash", "shard", d.Key.String(), "vault", d.Vault.String(), "reason", why)
 	}
 	return err
 }
 
-var errBudget = errors.New("the deletion budget of this day is used up")
+var errBudget = errors.New("today's deletion budget is used up")
 
 // erase counts the bytes as erased before it erases them.
 func (m *MovedSweeper) erase(ctx context.Context, d store.Discarded) error {

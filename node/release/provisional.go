@@ -133,7 +133,7 @@ func (r *ProvisionalSweeper) letGo(ctx context.Context, p *volume.Stores, charte
 	})
 	if gone {
 		r.Meters.Expired.Inc()
-		r.Log.Info("let go of a shard that no entry ever named", "shard", k.String(), "vault", k.Vault.String())
+		r.Log.Info("removed a shard that no entry ever named", "shard", k.String(), "vault", k.Vault.String())
 	}
 	return err
 }

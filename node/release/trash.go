@@ -78,7 +78,7 @@ func (m mover) recall(ctx context.Context, vault ident.CID, releases []ident.CID
 		}
 	}
 	if back > 0 {
-		m.log.Info("shards are back from the trash: their release was taken back", "vault", vault.String(), "shards", back)
+		m.log.Info("restored shards from the trash: their release was undone", "vault", vault.String(), "shards", back)
 	}
 	return trouble
 }
@@ -96,7 +96,7 @@ func (m mover) erase(ctx context.Context, release ledger.Release, stay time.Dura
 		err = cmp.Or(err, failed)
 		if done < n {
 			if failed == nil {
-				m.log.Info("the deletion budget of this day is used up: the rest waits", "vault", release.Vault.String(), "shards", len(due)-done)
+				m.log.Info("today's deletion budget is used up: the rest waits", "vault", release.Vault.String(), "shards", len(due)-done)
 			}
 			return err
 		}

@@ -207,7 +207,7 @@ func (k *clerk) receipt(ctx context.Context, b *batch) (p ledger.Placement, err 
 		return p, fmt.Errorf("%w: %w", ErrReceipt, err)
 	}
 	if c.Node != b.node || !names(r, refs) {
-		return p, fmt.Errorf("%w: it is about something else", ErrReceipt)
+		return p, fmt.Errorf("%w: it does not match the request", ErrReceipt)
 	}
 	return p, nil
 }

@@ -118,11 +118,11 @@ func (c Config) Validate() error {
 func (c Config) checkAdmission() error {
 	switch {
 	case c.Admission != "" && c.Admission != AdmissionOpen && c.Admission != AdmissionRoster:
-		return fmt.Errorf("%w: admission is %q or %q", ErrConfig, AdmissionOpen, AdmissionRoster)
+		return fmt.Errorf("%w: admission must be %q or %q", ErrConfig, AdmissionOpen, AdmissionRoster)
 	case (c.Admission == AdmissionRoster) != (c.Roster != ""):
-		return fmt.Errorf("%w: admission = %q and roster belong together", ErrConfig, AdmissionRoster)
+		return fmt.Errorf("%w: admission = %q and roster must be set together", ErrConfig, AdmissionRoster)
 	case c.Vaults != "" && c.Vaults != VaultsOpen && c.Vaults != VaultsListed:
-		return fmt.Errorf("%w: vaults is %q or %q", ErrConfig, VaultsOpen, VaultsListed)
+		return fmt.Errorf("%w: vaults must be %q or %q", ErrConfig, VaultsOpen, VaultsListed)
 	}
 	return nil
 }

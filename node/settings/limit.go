@@ -21,7 +21,7 @@ type Hour string
 func (h Hour) minutes() (int, error) {
 	t, err := time.Parse("15:04", string(h))
 	if err != nil || len(h) != len("15:04") {
-		return 0, fmt.Errorf("%q is no time of the day, as 07:00", string(h))
+		return 0, fmt.Errorf("%q is not a time of day such as 07:00", string(h))
 	}
 	return t.Hour()*60 + t.Minute(), nil
 }
@@ -48,7 +48,7 @@ func checkBandwidth(limits []Limit) error {
 
 func (l Limit) check() error {
 	if (l.From == "") != (l.To == "") {
-		return errors.New("from and to stand together, or neither for the whole day")
+		return errors.New("set both from and to, or neither for the whole day")
 	}
 	if l.From != "" {
 		_, from := l.From.minutes()

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrRunning says that a node already runs in a folder, or is just being made there.
-var ErrRunning = errors.New("a node runs in this folder")
+var ErrRunning = errors.New("a node is running in this folder")
 
 const lockName = "run/lock"
 

@@ -27,11 +27,11 @@ func (r *Rate) UnmarshalText(text []byte) error {
 	}
 	plain = strings.TrimSuffix(plain, "ps")
 	if eitherUnit.MatchString(plain) {
-		return fmt.Errorf("%q could mean bits or bytes: write \"100Mbit\" or \"100MB\", which is meant by the second", text)
+		return fmt.Errorf("%q could mean bits or bytes: write \"100Mbit\" or \"100MB\" (per second)", text)
 	}
 	n, err := typed.ParseSize(plain)
 	if err != nil {
-		return fmt.Errorf("%q is no rate like \"20MiB\" or \"100Mbit\", which is meant by the second", text)
+		return fmt.Errorf("%q is not a rate such as \"20MiB\" or \"100Mbit\" (per second)", text)
 	}
 	*r = Rate(n / share)
 	return nil

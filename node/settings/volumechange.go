@@ -43,7 +43,7 @@ func (c *Config) ChangeVolume(ch VolumeChange) error {
 	case VolumeResume:
 		v.State = VolumeServing
 	default:
-		err = fmt.Errorf("%w: %q is nothing that is done with a volume", ErrConfig, ch.Do)
+		err = fmt.Errorf("%w: %q is not a volume operation", ErrConfig, ch.Do)
 	}
 	if err == nil {
 		c.SetVolume(v)

@@ -43,12 +43,12 @@ const MaxVolumes = 64
 var (
 	ErrNoVolume      = errors.New("the node has no such volume")
 	ErrVolumeTaken   = errors.New("the node has a volume of that name, path or ID")
-	ErrMainVolume    = errors.New("the main volume has the ledgers: it is neither paused nor removed")
-	ErrVolumeHolds   = errors.New("the volume has shards, or still takes them")
-	ErrVolumeAway    = errors.New("the volume is not there")
-	ErrVolumeThere   = errors.New("the volume is there")
+	ErrMainVolume    = errors.New("the main volume holds the ledgers and cannot be paused or removed")
+	ErrVolumeHolds   = errors.New("the volume still holds or accepts shards")
+	ErrVolumeAway    = errors.New("the volume is missing")
+	ErrVolumeThere   = errors.New("the volume is present")
 	ErrNotEmpty      = errors.New("the folder for a volume is not empty")
-	ErrNowhereToMove = errors.New("there is no other volume that takes shards")
+	ErrNowhereToMove = errors.New("there is no other volume that accepts shards")
 )
 
 // AllVolumes returns all volumes, the main one first.
@@ -113,7 +113,7 @@ func (v VolumeConfig) Check() error {
 	}
 	if v.Name == MainVolume {
 		if v.Path != "" || v.ID != "" || v.Capacity != 0 {
-			return errors.New("it is in the node's own folder, and its capacity is that of the node")
+			return errors.New("the main volume uses the node's folder and capacity; remove path, id and capacity")
 		}
 		if v.State == VolumePaused {
 			return ErrMainVolume
@@ -122,7 +122,7 @@ func (v VolumeConfig) Check() error {
 		return errors.New("path must be absolute, capacity a number of bytes, and id what holdfast node volume add has written")
 	}
 	if !slices.Contains([]VolumeState{VolumeServing, VolumePaused, VolumeDraining}, v.State) {
-		return fmt.Errorf("state is none of %q, %q and nothing", VolumePaused, VolumeDraining)
+		return fmt.Errorf("state must be %q, %q or empty", VolumePaused, VolumeDraining)
 	}
 	return nil
 }
@@ -131,7 +131,7 @@ func (v VolumeConfig) Check() error {
 func (v VolumeConfig) MarkerID() (id disk.VolumeID, err error) {
 	p, err := hex.DecodeString(v.ID)
 	if err != nil || len(p) != len(id) {
-		return id, fmt.Errorf("%q is no volume's ID", v.ID)
+		return id, fmt.Errorf("%q is not a volume ID", v.ID)
 	}
 	return disk.VolumeID(p), nil
 }

@@ -57,7 +57,7 @@ func (w *Watched[T]) Reload() bool {
 	value, err := w.read(w.path)
 	if w.why = err; err != nil {
 		if before == nil || before.Error() != err.Error() {
-			w.log.Error("the file cannot be used; the node goes on by what it read before", "file", w.path, "error", err)
+			w.log.Error("the file cannot be used; the node uses the last valid version", "file", w.path, "error", err)
 		}
 		return false
 	}

@@ -214,7 +214,7 @@ func (s *session) writer(nonce shardrpc.Nonce) error {
 	case !s.admitted:
 		return fmt.Errorf("%w: the charter does not admit this operator any more", shardrpc.ErrForbidden)
 	case s.steward() && nonce != shardrpc.Nonce{}:
-		return fmt.Errorf("%w: members make no commits", shardrpc.ErrForbidden)
+		return fmt.Errorf("%w: members cannot make commits", shardrpc.ErrForbidden)
 	case !s.steward() && !s.grant().Rights.CanAppend():
 		return fmt.Errorf("%w: the device may not add", shardrpc.ErrForbidden)
 	}
@@ -229,7 +229,7 @@ func (s *session) repairs(ctx context.Context, p *volume.Stores, segments ...ide
 	}
 	charter := s.newest(p)
 	if _, member := charter.MemberByNode(s.peer); !member {
-		return fmt.Errorf("%w: only members' nodes repair", shardrpc.ErrForbidden)
+		return fmt.Errorf("%w: only members' nodes may repair", shardrpc.ErrForbidden)
 	}
 	return s.Segments.CheckCertified(ctx, p, charter, segments)
 }

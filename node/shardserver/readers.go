@@ -22,13 +22,13 @@ import (
 // readsAll judges whether the peer may read, and list what there is.
 func (s *session) readsAll(p *volume.Stores) error {
 	if s.steward() && !s.isMember(p) {
-		return fmt.Errorf("%w: only the vault's devices and its members' nodes read", shardrpc.ErrForbidden)
+		return fmt.Errorf("%w: only the vault's devices and its members' nodes may read", shardrpc.ErrForbidden)
 	}
 	return nil
 }
 
 // errNotShown is about one shard, and says nothing of whether it is here.
-var errNotShown = errors.New("the shard is not shown to nodes that are no member's")
+var errNotShown = errors.New("the shard is not served to nodes that are not members")
 
 // readsGroup judges whether the peer may have a group of a shard proved.
 func (s *session) readsGroup(p *volume.Stores, key store.Key) error {

@@ -51,7 +51,7 @@ func (a *ProofLimiter) Take(of ProofAsker, groups, pages float64, now time.Time)
 		return fmt.Errorf("%w: %d groups and %d pages of inventory a minute", shardrpc.ErrBusy, GroupsPerMinute, PagesPerMinute)
 	}
 	if _, known := a.used[of]; !known && !a.room(now) {
-		return fmt.Errorf("%w: too many ask for proofs", shardrpc.ErrBusy)
+		return fmt.Errorf("%w: too many peers are requesting proofs", shardrpc.ErrBusy)
 	}
 	u.groups, u.pages = u.groups+groups, u.pages+pages
 	a.used[of] = u

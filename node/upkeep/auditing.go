@@ -62,7 +62,7 @@ func NewAuditor(config AuditorConfig, c settings.Config) *Auditor {
 	}}
 	a.networks = members.NewScheduler(a.Volume, a.Log)
 	a.rounds = bg.NewLoop("audit holders", every, a.round, bg.First(every/8), bg.Jitter(every/8), bg.Log(a.Log))
-	a.probes = bg.NewLoop("ask suspects again", every, a.probe, bg.Jitter(every/8), bg.Log(a.Log))
+	a.probes = bg.NewLoop("probe suspect holders", every, a.probe, bg.Jitter(every/8), bg.Log(a.Log))
 	return a
 }
 

@@ -50,6 +50,6 @@ func (w *Steward) recordIllCoded(ctx context.Context, at segmentOf) {
 		}
 		return p.Book.AddIllCoded(at.vault, at.segment, lane)
 	})
-	w.Log.Error("a segment is ill-coded by its writer: it is not repaired, and nothing of it is dropped",
+	w.Log.Error("a segment was encoded incorrectly by its writer: it cannot be repaired, and all its shards are kept",
 		"vault", at.vault.String(), "segment", at.segment.String(), "lane", lane.String(), "error", err)
 }

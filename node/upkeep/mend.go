@@ -59,7 +59,7 @@ type mending struct {
 func NewMender(config MenderConfig) *Mender {
 	m := &Mender{MenderConfig: config}
 	m.waits = map[store.Key]mending{}
-	m.loop = bg.NewLoop("mend damaged shards", mendEvery, m.runOnce, bg.Log(m.Log))
+	m.loop = bg.NewLoop("repair damaged shards", mendEvery, m.runOnce, bg.Log(m.Log))
 	return m
 }
 
@@ -100,9 +100,9 @@ func (m *Mender) runOnce(ctx context.Context) error {
 		}
 		m.mu.Unlock()
 		if err == nil {
-			m.Log.Info("a damaged shard is whole again", "vault", key.Vault.String(), "segment", key.Segment.String(), "row", key.Index)
+			m.Log.Info("repaired a damaged shard", "vault", key.Vault.String(), "segment", key.Segment.String(), "row", key.Index)
 		} else {
-			m.Log.Debug("a damaged shard cannot be mended now", "segment", key.Segment.String(), "row", key.Index, "error", err)
+			m.Log.Debug("cannot repair a damaged shard now", "segment", key.Segment.String(), "row", key.Index, "error", err)
 		}
 	}
 	return nil

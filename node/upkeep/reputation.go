@@ -56,7 +56,7 @@ type ReputationConfig struct {
 func NewReputation(config ReputationConfig, every time.Duration) *Reputation {
 	o := &Reputation{ReputationConfig: config}
 	o.networks = members.NewScheduler(o.Volume, o.Log)
-	o.loop = bg.NewLoop("ask for own standing", every, o.runOnce, bg.First(every/60), bg.Jitter(every/8), bg.Log(o.Log))
+	o.loop = bg.NewLoop("fetch own audit results", every, o.runOnce, bg.First(every/60), bg.Jitter(every/8), bg.Log(o.Log))
 	return o
 }
 

@@ -49,7 +49,7 @@ const (
 func NewRereader(config RereaderConfig) *Rereader {
 	r := &Rereader{RereaderConfig: config}
 	every := min(max(r.Reads.after/rereadPart, rereadMin), rereadMax)
-	r.loop = bg.NewLoop("read what others could not", every, r.runOnce, bg.Log(r.Log), bg.Jitter(every/4))
+	r.loop = bg.NewLoop("check shards reported unreadable", every, r.runOnce, bg.Log(r.Log), bg.Jitter(every/4))
 	return r
 }
 

@@ -165,7 +165,7 @@ func (w *Steward) Run(ctx context.Context) error { return w.networks.Within(w.lo
 func (w *Steward) runOnce(ctx context.Context) error {
 	jobs, err := w.plan(ctx)
 	if err != nil && ctx.Err() == nil && !errors.Is(err, store.ErrPaused) {
-		w.Log.Warn("not all vaults are looked after for now", "error", err)
+		w.Log.Warn("cannot check all vaults for repair now", "error", err)
 	}
 	slices.SortStableFunc(jobs, func(a, b repair.Job) int { return cmp.Compare(a.Life/time.Second, b.Life/time.Second) })
 	if jobs = w.apart(ctx, jobs); len(jobs) > 0 {
@@ -227,7 +227,7 @@ func (w *Steward) report(r repair.Result) {
 		w.recordIllCoded(context.Background(), at)
 	case errors.Is(r.Err, context.Canceled):
 	case errors.Is(r.Err, repair.ErrSlow):
-		log.Info("the nodes of a vault are slow: it is repaired beside the others")
+		log.Info("the nodes of a vault are slow: it is repaired separately")
 	default:
 		log.Warn("not repaired for now", "rows", r.Rows, "error", r.Err)
 	}

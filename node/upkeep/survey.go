@@ -158,7 +158,7 @@ func (s *survey) look(ctx context.Context, charter ledger.Charter) error {
 		return errors.Join(members.ErrSilent, err)
 	}
 	if count, skew := s.Directory.Clocks(); clock.Unusable(skew) {
-		s.failed = fmt.Errorf("%w: it is %v from the median of %d other nodes", ledger.ErrClockDoubt, -skew.Round(time.Second), count)
+		s.failed = fmt.Errorf("%w: it differs by %v from the median of %d other nodes", ledger.ErrClockDoubt, -skew.Round(time.Second), count)
 	}
 	s.there = p2p.Union(append(others, s.Directory.Self()), s.there)
 	return s.failed

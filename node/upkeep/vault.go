@@ -82,7 +82,7 @@ func transfersWith(v *volume.Volume, node ident.PublicKey) func(ctx context.Cont
 func (v *repairVault) Certificate(_ context.Context, node ident.PublicKey) (ident.Signed, error) {
 	signed, known := v.nodes[node]
 	if !known {
-		return signed, fmt.Errorf("node %v is not there", node)
+		return signed, fmt.Errorf("node %v is not available", node)
 	}
 	return signed, nil
 }
@@ -119,12 +119,12 @@ func (v *repairVault) AddPlacement(ctx context.Context, p ledger.Placement) (hav
 			kept.Add(1)
 		}
 		if err != nil {
-			v.Log.Debug("a member does not take a placement", "member", m.Name, "reason", err)
+			v.Log.Debug("a member did not accept a placement", "member", m.Name, "reason", err)
 		}
 		return struct{}{}, err
 	})
 	if kept.Load() > 0 {
-		err = fmt.Errorf("%w: %d members do not find the shards lost", ledger.ErrReceipt, kept.Load())
+		err = fmt.Errorf("%w: %d members do not agree that the shards are lost", ledger.ErrReceipt, kept.Load())
 	}
 	return have + len(answers), v.alive - int(kept.Load()), err
 }

@@ -99,7 +99,7 @@ func (s *survey) withheldByAll(ctx context.Context, in seen) (agreed, served []f
 		}
 		if found := charter.Silence(operators[at.Node], seen); found.For > 0 && !found.Unconfirmed {
 			agreed = append(agreed, at)
-			s.Log.Warn("a shard is rebuilt: its holder answers, and lets no member read it", "vault", at.Vault.String(), "node", at.Node.String(), "shard", at.Ref.String())
+			s.Log.Warn("rebuilding a shard: its holder answers but serves it to no member", "vault", at.Vault.String(), "node", at.Node.String(), "shard", at.Ref.String())
 		} else if reads > charter.Faults() {
 			served = append(served, at)
 		}

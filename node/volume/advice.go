@@ -16,7 +16,7 @@ import (
 // What can be wrong with a volume that is there.
 var (
 	errForeign   = errors.New("it belongs to another node or vote key")
-	errNoLedgers = errors.New("its ledgers are gone, and with them the memory of this node's votes")
+	errNoLedgers = errors.New("its ledgers are missing, including the record of this node's votes")
 )
 
 const adviceLost = "mount the disk again; if it is lost: holdfast node resume --new-volume"
@@ -49,15 +49,15 @@ func AdviceOn(why error) string {
 	case errors.Is(why, errNoLedgers):
 		return "stop the node and give it a new vote key; the shards stay: holdfast node resume --new-volume"
 	case errors.Is(why, errForeign):
-		return "mount this node's own disk; if that is lost, put this one somewhere else, and: holdfast node resume --new-volume"
+		return "mount this node's own disk; if that is lost, move this one elsewhere and run holdfast node resume --new-volume"
 	case errors.Is(why, disk.ErrMarker):
-		return "start the node again: it makes the marker anew where the ledgers beside it are this node's; if they are lost too: holdfast node resume --new-volume"
+		return "restart the node: it recreates the marker if the ledgers on the volume belong to this node; if they are lost too: holdfast node resume --new-volume"
 	case errors.Is(why, syscall.EMFILE), errors.Is(why, syscall.ENFILE):
 		return "raise the limit of open files (LimitNOFILE= of the service); the node tries again by itself"
 	}
 	switch kind {
 	case health.Still:
-		return "look at the system's log (dmesg), the disk and its cable; the node goes on by itself when the disk does"
+		return "look at the system's log (dmesg), the disk and its cable; the node resumes when the disk responds again"
 	case health.ReadOnly:
 		return "look at the system's log (dmesg) for the error behind it, check the file system (fsck), mount it for writing again, and start the node again"
 	case health.Full:
@@ -65,14 +65,14 @@ func AdviceOn(why error) string {
 		if errors.Is(why, store.ErrPaused) {
 			return room + "the node tries again by itself"
 		}
-		return room + "what is stored is served meanwhile"
+		return room + "stored data is still served"
 	case health.Denied:
-		return "give the volume's folder, with all that is in it, to the user that the node runs as (chown -R)"
+		return "make the user that the node runs as the owner of the volume's folder and its contents (chown -R)"
 	case health.Failing:
 		return "look at the system's log (dmesg) and at the disk's health (smartctl); the node tries again by itself"
 	}
 	if errors.Is(why, fs.ErrNotExist) {
 		return adviceLost
 	}
-	return "holdfast node doctor says what stands in the way; the node tries again by itself. If the disk is lost: holdfast node resume --new-volume"
+	return "run holdfast node doctor to find the cause; the node tries again by itself. If the disk is lost: holdfast node resume --new-volume"
 }

@@ -62,7 +62,7 @@ func (d *disks) follow(ctx context.Context) error {
 
 var (
 	errRemoved  = fmt.Errorf("%w: it was removed", store.ErrPaused)
-	errOperator = fmt.Errorf("%w: its operator wants it so", store.ErrPaused)
+	errOperator = fmt.Errorf("%w: requested by its operator", store.ErrPaused)
 )
 
 func (d *disks) followOne(ctx context.Context, v settings.VolumeConfig) error {
@@ -133,7 +133,7 @@ func (d *disks) attach(v settings.VolumeConfig, open *disk.Disk) error {
 		return errors.Join(err, open.Close())
 	}
 	d.away[v.Name] = ""
-	d.log.Info("volume is there", "volume", v.Name, "path", v.Path)
+	d.log.Info("volume is present", "volume", v.Name, "path", v.Path)
 	d.changed()
 	return nil
 }
@@ -210,7 +210,7 @@ func (d *disks) tell(name string, why error) {
 		d.log.Info("volume is closed", "volume", name, "reason", why)
 		return
 	}
-	d.log.Error("volume is away: nothing is said of what is on it, and nothing is written in its place", "volume", name, "error", why)
+	d.log.Error("volume is unavailable: its shards are not reported on, and nothing is written to its path", "volume", name, "error", why)
 }
 
 // all returns what is open, the main one too.

@@ -30,7 +30,7 @@ func (v *Volume) mendMarker(dir string, why error) (m disk.Marker, err error) {
 	if err := disk.Remark(dir, m); err != nil {
 		return m, errors.Join(why, err)
 	}
-	v.Log.Warn("the volume's marker was damaged or lost, and is made anew: the ledgers are this node's", "folder", dir, "error", why)
+	v.Log.Warn("the volume's marker was damaged or lost, and has been recreated: the ledgers belong to this node", "folder", dir, "error", why)
 	return disk.ReadMarker(dir)
 }
 
@@ -41,6 +41,6 @@ func (d *disks) mendMarker(v settings.VolumeConfig, id disk.VolumeID) (m disk.Ma
 	if err := disk.Remark(v.Path, disk.Marker{Volume: id, Node: d.node, Vote: d.vote, Created: d.now().Unix()}); err != nil {
 		return m, fmt.Errorf("%w: %w", disk.ErrMarker, err)
 	}
-	d.log.Warn("the volume's marker was damaged, and is made anew", "volume", v.Name, "path", v.Path)
+	d.log.Warn("the volume's marker was damaged, and has been recreated", "volume", v.Name, "path", v.Path)
 	return disk.ReadMarker(v.Path)
 }

@@ -119,10 +119,10 @@ func (v *Probes) try(dir string, wait time.Duration) error {
 func (v *Probes) giveUpReserve(dir string) bool {
 	freed, failed := health.UseReserve(dir)
 	if failed != nil {
-		v.log.Warn("the reserve of a full disk is not given up", "folder", dir, "error", failed)
+		v.log.Warn("cannot free the reserved space of a full disk", "folder", dir, "error", failed)
 	}
 	if freed {
-		v.log.Warn("the disk is full: its reserve is given up, so that what was released can go", "folder", dir)
+		v.log.Warn("the disk is full: freed its reserved space so that released shards can be deleted", "folder", dir)
 	}
 	return freed
 }
@@ -152,7 +152,7 @@ func (v *Probes) reserve(dir string) {
 		return
 	}
 	if err := health.KeepReserve(dir); err != nil {
-		v.log.Debug("no reserve is kept", "folder", dir, "error", err)
+		v.log.Debug("cannot reserve disk space", "folder", dir, "error", err)
 	}
 }
 
@@ -169,9 +169,9 @@ func (v *Probes) tell(ctx context.Context, dir string, f *health.Fault) {
 	switch {
 	case text == before:
 	case f == nil:
-		v.log.InfoContext(ctx, "the disk takes writes again", "folder", dir)
+		v.log.InfoContext(ctx, "the disk is writable again", "folder", dir)
 	default:
-		v.log.ErrorContext(ctx, "the disk takes no writes", "folder", dir, "error", f, "hint", AdviceOn(f))
+		v.log.ErrorContext(ctx, "the disk is not writable", "folder", dir, "error", f, "hint", AdviceOn(f))
 	}
 }
 

@@ -78,7 +78,7 @@ type ScrubberConfig struct {
 // NewScrubber returns a Scrubber that is idle until Run is called.
 func NewScrubber(config ScrubberConfig) *Scrubber {
 	s := &Scrubber{ScrubberConfig: config}
-	s.loop = bg.NewLoop("read the volumes through", min(s.Every, time.Hour), s.runOnce, bg.Jitter(min(s.Every, time.Hour)/8), bg.Log(s.Log))
+	s.loop = bg.NewLoop("scrub volumes", min(s.Every, time.Hour), s.runOnce, bg.Jitter(min(s.Every, time.Hour)/8), bg.Log(s.Log))
 	return s
 }
 
@@ -193,7 +193,7 @@ func (s *Scrubber) move(next store.Key) {
 		return
 	}
 	s.mark.Running, s.mark.Finished, s.mark.Progress = false, s.Now(), 1
-	s.Log.Info("the volumes were read through", "shards", s.mark.Shards, "bytes", s.mark.Bytes, "bad", s.mark.Bad, "skipped", s.mark.Skipped)
+	s.Log.Info("scrub complete", "shards", s.mark.Shards, "bytes", s.mark.Bytes, "bad", s.mark.Bad, "skipped", s.mark.Skipped)
 }
 
 func (s *Scrubber) write(ctx context.Context) error {
@@ -266,7 +266,7 @@ func (s *Scrubber) count(size int64, err error) {
 // the volume is not there nothing is known.
 func (s *Scrubber) Status(ctx context.Context) ScrubStatus {
 	if err := s.recall(ctx); err != nil && !errors.Is(err, store.ErrPaused) {
-		s.Log.Debug("how far the volumes were read through is not known", "error", err)
+		s.Log.Debug("cannot read the scrub's saved progress", "error", err)
 	}
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -29,10 +29,10 @@ func roomForShards(dir string) int64 {
 // lowOnDisk says that a file system has not even what is spared, nil if it has.
 func lowOnDisk(dir string) error {
 	if free := FreeOnDisk(dir); free < ReservedBytes {
-		return fmt.Errorf("its disk has %d MiB left, and the last %d are for the ledgers: %w", free>>20, int64(ReservedBytes)>>20, syscall.ENOSPC)
+		return fmt.Errorf("its disk has %d MiB left, and the last %d are reserved for the ledgers: %w", free>>20, int64(ReservedBytes)>>20, syscall.ENOSPC)
 	}
 	if inodes := InodesOnDisk(dir); inodes <= ReservedInodes {
-		return fmt.Errorf("its disk has %d inodes left, and the last %d are for the ledgers: %w", inodes, ReservedInodes, syscall.ENOSPC)
+		return fmt.Errorf("its disk has %d inodes left, and the last %d are reserved for the ledgers: %w", inodes, ReservedInodes, syscall.ENOSPC)
 	}
 	return nil
 }

@@ -53,7 +53,7 @@ func statusOf(v settings.VolumeConfig, s pool.State) Status {
 	}
 	switch {
 	case v.State == settings.VolumePaused:
-		out.State, out.Reason = StatePaused, "its operator wants it so"
+		out.State, out.Reason = StatePaused, "requested by its operator"
 	case s.Away != nil:
 		out.State, out.Reason, out.Err = StatePaused, ReasonOf(s.Away), s.Away
 	case v.State == settings.VolumeDraining && s.Usage.Shards == 0 && s.Usage.Trashed == 0:

@@ -183,7 +183,7 @@ func (v *Volume) rebuildMember(c member.Config) (*member.Store, error) {
 	if err != nil {
 		return nil, err
 	}
-	v.Log.Error("the memory of this node's votes was lost: it votes no more for the vaults it has", "vaults", found.Vaults, "entries", found.Entries)
+	v.Log.Error("the record of this node's votes was lost: it can no longer vote in its existing vaults", "vaults", found.Vaults, "entries", found.Entries)
 	return member.Open(c)
 }
 

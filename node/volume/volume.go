@@ -69,7 +69,7 @@ func notify(callback func()) {
 // has ended does not notice. Other errors are the operator's to deal with.
 func Open(ctx context.Context, c Config) (*Volume, error) {
 	v := &Volume{Config: c}
-	v.losses = &lossQueue{volume: v, node: c.Keys.Cert.Node, loop: bg.NewLoop("say what is lost", 0, v.RecordLosses, bg.Log(c.Log))}
+	v.losses = &lossQueue{volume: v, node: c.Keys.Cert.Node, loop: bg.NewLoop("report lost shards", 0, v.RecordLosses, bg.Log(c.Log))}
 	p, err := v.openStores(ctx, true)
 	var system syscall.Errno
 	if err != nil && !errors.Is(err, store.ErrPaused) {
@@ -80,7 +80,7 @@ func Open(ctx context.Context, c Config) (*Volume, error) {
 	}
 	v.parts, v.why = p, err
 	if err != nil {
-		v.Log.Error("volume is not there: nothing is taken, and nothing is written in its place", "error", err, "hint", AdviceOn(err))
+		v.Log.Error("volume is missing: no shards are accepted, and nothing is written to its path", "error", err, "hint", AdviceOn(err))
 	}
 	return v, nil
 }
@@ -170,7 +170,7 @@ func (v *Volume) pause(p *Stores, why error) {
 		defer v.mu.Unlock()
 		v.busy = false
 	})
-	v.Log.Error("volume paused: nothing is taken, and nothing is written in its place", "error", why, "hint", AdviceOn(why))
+	v.Log.Error("volume paused: no shards are accepted, and nothing is written to its path", "error", why, "hint", AdviceOn(why))
 }
 
 // Watch looks whether the volume is still there, or there again.
@@ -230,7 +230,7 @@ func (v *Volume) Close() error {
 	p := v.parts
 	v.parts, v.closed = nil, true
 	if v.why == nil {
-		v.why = fmt.Errorf("%w: the node stops", store.ErrPaused)
+		v.why = fmt.Errorf("%w: the node is stopping", store.ErrPaused)
 	}
 	v.mu.Unlock()
 	if p != nil {

@@ -52,7 +52,7 @@ func (r *Report) add(d p2p.DialBack) {
 		r.Reached++
 	case failure == "":
 		r.Elsewhere = true
-		r.Why = "they get through at " + d.Observed + ", and the node tells others only " + strings.Join(r.Told, ", ")
+		r.Why = "they can connect at " + d.Observed + ", but the node announces only " + strings.Join(r.Told, ", ")
 	default:
 		r.Why = failure
 	}
@@ -88,12 +88,12 @@ func (r Report) String() string {
 	seen := strings.Join(r.Seen, ", ")
 	switch r.State() {
 	case Open:
-		return fmt.Sprintf("%d nodes get through at %s", r.Reached, seen)
+		return fmt.Sprintf("%d nodes can connect at %s", r.Reached, seen)
 	case Partly:
-		return fmt.Sprintf("%d of %d nodes get through; the others not: %s", r.Reached, r.Asked, r.Why)
+		return fmt.Sprintf("%d of %d nodes can connect; the others cannot: %s", r.Reached, r.Asked, r.Why)
 	case Shut:
 		if r.Elsewhere {
-			return "no other node finds this one: " + r.Why
+			return "no other node can find this one: " + r.Why
 		}
 		return fmt.Sprintf("no other node can dial this one, which they see at %s: %s", seen, r.Why)
 	}

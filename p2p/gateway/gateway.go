@@ -19,7 +19,7 @@ import (
 const Auto = "auto"
 
 // ErrNone says that no router answers, or that the one that does passes no port on.
-var ErrNone = errors.New("no router passes a port on")
+var ErrNone = errors.New("no router forwards a port")
 
 // ErrAddress says that the address of a router cannot be read.
 var ErrAddress = errors.New("not the address of a router")

@@ -56,7 +56,7 @@ func (p pmp) outside(ctx context.Context) (netip.Addr, error) {
 	}
 	ip := netip.AddrFrom4(answer.ExternalIPAddress)
 	if ip.IsUnspecified() {
-		return netip.Addr{}, fmt.Errorf("%w: the router has no address outside", ErrNone)
+		return netip.Addr{}, fmt.Errorf("%w: the router has no external address", ErrNone)
 	}
 	return ip, nil
 }

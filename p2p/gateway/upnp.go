@@ -81,7 +81,7 @@ func of(ctx context.Context, root *goupnp.RootDevice, at *url.URL) (Gateway, err
 			services = append(services, &internetgateway2.WANPPPConnection1{ServiceClient: client})
 		}
 	})
-	failed := errors.New("the device at " + at.Host + " is no router")
+	failed := errors.New("the device at " + at.Host + " is not a router")
 	for _, s := range services {
 		g := &upnp{service: s, self: self, ports: map[uint16]uint16{}}
 		if _, err := g.outside(ctx); err != nil {
@@ -111,7 +111,7 @@ func (u *upnp) outside(ctx context.Context) (netip.Addr, error) {
 	}
 	ip, err := netip.ParseAddr(text)
 	if err != nil || ip.IsUnspecified() {
-		return netip.Addr{}, fmt.Errorf("%w: the router has no address outside", ErrNone)
+		return netip.Addr{}, fmt.Errorf("%w: the router has no external address", ErrNone)
 	}
 	return ip.Unmap(), nil
 }

@@ -63,7 +63,7 @@ func encodeShards(shards []ledger.ShardName) ([]byte, error) {
 	p := make([]byte, 0, shardName*len(shards))
 	for _, s := range shards {
 		if s.Segment.Codec() != ident.DagCBOR || s.Index < 0 || s.Index >= erasure.MaxShards {
-			return nil, fmt.Errorf("encode shard %d of %v: %w: no name of a shard", s.Index, s.Segment, ErrBadRequest)
+			return nil, fmt.Errorf("encode shard %d of %v: %w: invalid shard name", s.Index, s.Segment, ErrBadRequest)
 		}
 		p = binary.BigEndian.AppendUint32(append(p, s.Segment.Bytes()...), uint32(s.Index))
 	}
@@ -80,7 +80,7 @@ func parseShards(p []byte) ([]ledger.ShardName, error) {
 		c, err := ident.CIDFromBytes(p[:ident.CIDSize])
 		index := binary.BigEndian.Uint32(p[ident.CIDSize:])
 		if err != nil || c.Codec() != ident.DagCBOR || index >= erasure.MaxShards {
-			return nil, fmt.Errorf("parse shards: %w: no name of a shard", ErrBadRequest)
+			return nil, fmt.Errorf("parse shards: %w: invalid shard name", ErrBadRequest)
 		}
 		shards = append(shards, ledger.ShardName{Segment: c, Index: int64(index)})
 	}

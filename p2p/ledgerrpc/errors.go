@@ -16,10 +16,10 @@ var (
 	ErrUnknownVault = errors.New("the vault is not known here")
 	ErrUnknownEntry = errors.New("the member has not seen the entry that is certified")
 	ErrNotFound     = errors.New("the member does not have that")
-	ErrFull         = errors.New("the member keeps no more vaults")
+	ErrFull         = errors.New("the member accepts no more vaults")
 	ErrLocked       = errors.New("the member has voted for another entry at this place")
-	ErrPaused       = errors.New("the member's store is not there")
-	ErrForgotten    = errors.New("the member has lost its votes under this key and signs nothing more")
+	ErrPaused       = errors.New("the member's store is missing")
+	ErrForgotten    = errors.New("the member has lost its votes under this key and can no longer sign")
 	ErrCorrupt      = errors.New("what was asked for is damaged on the member's disk")
 
 	ErrBusy       = rpc.ErrBusy
@@ -29,7 +29,7 @@ var (
 
 // ErrLied is not a refusal: the member has sent something else than what it was
 // asked for by name.
-var ErrLied = errors.New("the member sent something else than what was asked for")
+var ErrLied = errors.New("the member's answer does not match the request")
 
 // HeadError is a refusal because of the entry's place: ledger.ErrStale, ErrBehind,
 // ErrFork, ErrAttempt or ErrUndecided, ErrLocked or ErrUnknownEntry, with what the
@@ -139,7 +139,7 @@ func parseHead(p []byte) (head, error) {
 	}
 	noLock := h.Lock == ledger.Lock{}
 	if h.Height < 0 || h.Floor < 0 || (h.Height > 0) != h.Entry.Defined() || !noLock && (h.Lock.Height < 1 || h.Lock.Attempt < 0) {
-		return head{}, fmt.Errorf("%w: no place in a lane", wire.ErrMalformed)
+		return head{}, fmt.Errorf("%w: invalid position in a lane", wire.ErrMalformed)
 	}
 	return h, nil
 }

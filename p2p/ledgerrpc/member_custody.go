@@ -27,7 +27,7 @@ func (m *Member) Moves(ctx context.Context, vault ident.CID, from ledger.MovesCu
 		// A cursor that stands still would be asked for without end.
 		next = ledger.MovesCursor{Store: a.Store, Next: a.Next}
 		if len(list) > 0 && next.Store == from.Store && next.Next <= from.Next {
-			return fmt.Errorf("%w: the cursor does not go on", rpc.ErrProtocol)
+			return fmt.Errorf("%w: the cursor does not advance", rpc.ErrProtocol)
 		}
 		c.Settle()
 		return nil

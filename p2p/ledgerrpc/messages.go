@@ -109,7 +109,7 @@ func encodeSegments(segments []ident.CID) ([]byte, error) {
 	p := make([]byte, 0, ident.CIDSize*len(segments))
 	for _, c := range segments {
 		if c.Codec() != ident.DagCBOR {
-			return nil, fmt.Errorf("encode segment %v: %w: no name of a segment", c, ErrBadRequest)
+			return nil, fmt.Errorf("encode segment %v: %w: invalid segment name", c, ErrBadRequest)
 		}
 		p = append(p, c.Bytes()...)
 	}
@@ -125,7 +125,7 @@ func parseSegments(p []byte) ([]ident.CID, error) {
 	for ; len(p) > 0; p = p[ident.CIDSize:] {
 		c, err := ident.CIDFromBytes(p[:ident.CIDSize])
 		if err != nil || c.Codec() != ident.DagCBOR {
-			return nil, fmt.Errorf("parse segments: %w: no name of a segment", ErrBadRequest)
+			return nil, fmt.Errorf("parse segments: %w: invalid segment name", ErrBadRequest)
 		}
 		segments = append(segments, c)
 	}

@@ -69,7 +69,7 @@ func (m *Member) Unread(ctx context.Context, vault ident.CID, shards []ledger.Sh
 	var found []Readable
 	err = m.ask(ctx, NotReadable, m.vaultRequest(NotReadable, vault, [][]byte{p}), [][]byte{p}, rpc.Bounds{Count: 1, Each: MaxUnread, Total: MaxUnread}, func(parts [][]byte) error {
 		if len(parts) != 1 || len(parts[0]) != len(shards) {
-			return fmt.Errorf("%w: not a word for each shard", rpc.ErrProtocol)
+			return fmt.Errorf("%w: not one answer for each shard", rpc.ErrProtocol)
 		}
 		for _, b := range parts[0] {
 			if b > byte(Withheld) {

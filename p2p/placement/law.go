@@ -95,7 +95,7 @@ func (b Breach) String() string {
 	if b.Operator.IsZero() {
 		who = fmt.Sprintf("zone %q", b.Zone)
 	}
-	return fmt.Sprintf("%s holds %d shards of a segment, of which %d may be lost", who, b.Shards, b.Most)
+	return fmt.Sprintf("%s holds %d shards of a segment that can lose only %d", who, b.Shards, b.Most)
 }
 
 // Breaches returns who holds more of a placed segment than may be lost: operators, of

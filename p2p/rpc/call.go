@@ -86,7 +86,7 @@ func (c *Call) askLong(refusals Refusals, answer any, pieces [][]byte) error {
 		case sendErr := <-sent:
 			return c.outcome(err, sendErr)
 		case <-time.After(c.limits.Linger):
-			err = fmt.Errorf("%w: it has answered what it has not read", ErrProtocol)
+			err = fmt.Errorf("%w: it answered before reading the whole request", ErrProtocol)
 		}
 	}
 	c.stream.Reset()

@@ -14,13 +14,13 @@ import (
 var (
 	ErrTimeout  = errors.New("the peer is silent or too slow")
 	ErrBroken   = errors.New("the stream broke")
-	ErrProtocol = errors.New("the peer does not keep to the protocol")
+	ErrProtocol = errors.New("the peer violates the protocol")
 	ErrClosed   = errors.New("closed")
 )
 
 // Refusals that every protocol has.
 var (
-	ErrInternal   = errors.New("the peer failed for a reason of its own")
+	ErrInternal   = errors.New("the peer had an internal error")
 	ErrBadRequest = errors.New("the peer does not understand the request")
 	ErrBusy       = errors.New("the peer is busy")
 	ErrRefused    = errors.New("the peer refused for a reason that this version does not know")

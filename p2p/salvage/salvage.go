@@ -141,7 +141,7 @@ func (s *Segment) gather(ctx context.Context, but int, off, n int64, stripe [][]
 }
 
 // errNothing says that a row cannot be had from anybody.
-var errNothing = errors.New("no holder has anything of the row")
+var errNothing = errors.New("no holder has any part of the row")
 
 // fetch gets a range of a row from its holder, also from a copy that is damaged elsewhere.
 func (s *Segment) fetch(ctx context.Context, row int, off int64, dst []byte) error {

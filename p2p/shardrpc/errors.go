@@ -31,7 +31,7 @@ var (
 // ErrLied is not a refusal: the holder has sent bytes that are not those of the
 // shard. It is what counts against a holder; ErrCorrupt is a holder that says itself
 // that its copy is bad.
-var ErrLied = errors.New("the holder sent bytes that are not those of the shard")
+var ErrLied = errors.New("the holder sent corrupt shard data")
 
 // refusals is the table of docs/protocol.md, section 3.
 var refusals = rpc.NewRefusals(

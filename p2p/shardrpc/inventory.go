@@ -11,7 +11,7 @@ func encodeListed(shards []Ref) ([]byte, error) {
 	p := make([]byte, 0, custody.RowBytes*len(shards))
 	for _, r := range shards {
 		if !r.valid() {
-			return nil, fmt.Errorf("encode shard %v: %w: no name of a shard", r, ErrBadRequest)
+			return nil, fmt.Errorf("encode shard %v: %w: invalid shard name", r, ErrBadRequest)
 		}
 		p = custody.AppendRow(p, custody.Row{Digest: r.Segment.Hash(), Index: uint16(r.Index)})
 	}
@@ -49,7 +49,7 @@ func parseAfter(p []byte, bucket byte) (Ref, error) {
 	}
 	shards, err := parseListed(p, bucket, Ref{})
 	if err != nil || len(shards) != 1 {
-		return Ref{}, fmt.Errorf("parse bucket: %w: no shard to begin behind", ErrBadRequest)
+		return Ref{}, fmt.Errorf("parse bucket: %w: invalid shard to start after", ErrBadRequest)
 	}
 	return shards[0], nil
 }

@@ -139,7 +139,7 @@ func decode(p []byte, v any) error {
 
 func parseRef(segment ident.CID, index uint64) (Ref, error) {
 	if index >= erasure.MaxShards || segment.Codec() != ident.DagCBOR {
-		return Ref{}, fmt.Errorf("%w: no name of a shard", ErrBadRequest)
+		return Ref{}, fmt.Errorf("%w: invalid shard name", ErrBadRequest)
 	}
 	return Ref{Segment: segment, Index: int(index)}, nil
 }

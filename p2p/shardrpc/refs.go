@@ -23,7 +23,7 @@ func encodeRefs(refs []Ref) ([]byte, error) {
 	p := make([]byte, 0, refSize*len(refs))
 	for _, r := range refs {
 		if !r.valid() {
-			return nil, fmt.Errorf("encode shard %v: %w: no name of a shard", r, ErrBadRequest)
+			return nil, fmt.Errorf("encode shard %v: %w: invalid shard name", r, ErrBadRequest)
 		}
 		p = append(p, r.Segment.Bytes()...)
 		p = binary.LittleEndian.AppendUint32(p, uint32(r.Index))
@@ -41,11 +41,11 @@ func parseRefs(p []byte) ([]Ref, error) {
 		c, err := ident.CIDFromBytes(p[:ident.CIDSize])
 		i := binary.LittleEndian.Uint32(p[ident.CIDSize:])
 		if err != nil || i >= erasure.MaxShards {
-			return nil, fmt.Errorf("parse shards: %w: no name of a shard", ErrBadRequest)
+			return nil, fmt.Errorf("parse shards: %w: invalid shard name", ErrBadRequest)
 		}
 		r := Ref{Segment: c, Index: int(i)}
 		if !r.valid() {
-			return nil, fmt.Errorf("parse shards: %w: no name of a shard", ErrBadRequest)
+			return nil, fmt.Errorf("parse shards: %w: invalid shard name", ErrBadRequest)
 		}
 		refs = append(refs, r)
 	}

@@ -70,7 +70,7 @@ func (v *visit) auth(ctx context.Context, x *rpc.Exchange, request []byte) error
 		return err
 	}
 	if m.Vault.Codec() != ident.DagCBOR {
-		return fmt.Errorf("%w: no ID of a vault", ErrBadRequest)
+		return fmt.Errorf("%w: invalid vault ID", ErrBadRequest)
 	}
 	if err := x.Expect(authBounds, m.Parts...); err != nil {
 		return err

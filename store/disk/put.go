@@ -38,7 +38,7 @@ func (d *Disk) unwritable(err error) error {
 	if !errors.As(err, &path) && !errors.As(err, &link) || errors.Is(err, store.ErrFull) || errors.Is(err, store.ErrPaused) || health.KindOf(err) == 0 {
 		return err
 	}
-	return fmt.Errorf("%w: the disk takes no writes: %w", store.ErrFull, err)
+	return fmt.Errorf("%w: the disk is not writable: %w", store.ErrFull, err)
 }
 
 // explain finds the refusal behind an error of the operating system: no space, or

@@ -43,7 +43,7 @@ func (s *space) reserve(size int64, room, beside func() int64) error {
 	}
 	// What others on their way have written already counts twice: for a moment, and on the safe side.
 	if room != nil && size > room()-s.reserved {
-		return fmt.Errorf("%w: the rest of the disk is for the ledgers", store.ErrFull)
+		return fmt.Errorf("%w: the rest of the disk is reserved for the ledgers", store.ErrFull)
 	}
 	s.reserved += size
 	return nil

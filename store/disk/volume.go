@@ -50,7 +50,7 @@ func (v *volume) stat() (fs.FileInfo, error) {
 		return nil, fmt.Errorf("%w: %w", store.ErrPaused, err)
 	}
 	if !fi.Mode().IsRegular() {
-		return nil, fmt.Errorf("%w: %s is no file", store.ErrPaused, v.path)
+		return nil, fmt.Errorf("%w: %s is not a file", store.ErrPaused, v.path)
 	}
 	return fi, nil
 }

@@ -32,15 +32,15 @@ func (f *Fault) Error() string {
 	since := f.Since.UTC().Format("2006-01-02 15:04:05 UTC")
 	switch f.Kind {
 	case Still:
-		return "the disk stands still: nothing has been written since " + since
+		return "the disk is stalled: nothing has been written since " + since
 	case ReadOnly:
-		return fmt.Sprintf("the disk is read-only since %s (%v)", since, f.Err)
+		return fmt.Sprintf("the disk has been read-only since %s (%v)", since, f.Err)
 	case Full:
-		return fmt.Sprintf("the disk is full since %s (%v)", since, f.Err)
+		return fmt.Sprintf("the disk has been full since %s (%v)", since, f.Err)
 	case Denied:
 		return fmt.Sprintf("this user may not write to the disk (%v)", f.Err)
 	}
-	return fmt.Sprintf("the disk fails since %s (%v)", since, f.Err)
+	return fmt.Sprintf("the disk has been failing since %s (%v)", since, f.Err)
 }
 
 // Unwrap returns the system's error.

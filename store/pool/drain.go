@@ -77,7 +77,7 @@ func (p *Pool) Empty(ctx context.Context, name string) (bool, error) {
 	return err == nil, err
 }
 
-var errNotEmpty = errors.New("something is there")
+var errNotEmpty = errors.New("the volume is not empty")
 
 // removal is the work of one Drain.
 type removal struct {

@@ -66,7 +66,7 @@ func (p *Pool) Add(v Volume) error {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.find(v.Name) != nil {
-		return fmt.Errorf("add volume: there are two of the name %q", v.Name)
+		return fmt.Errorf("add volume: two volumes are named %q", v.Name)
 	}
 	p.volumes = append(p.volumes, &volume{Volume: v, why: fmt.Errorf("%w: %s was not opened yet", store.ErrPaused, v.Name)})
 	return nil

@@ -132,7 +132,7 @@ func (p *Pool) Erase(ctx context.Context, key store.Key) error {
 		if err == nil {
 			err = store.ErrNotFound
 		}
-		return fmt.Errorf("erase shard %v, which is on the shelf: %w", key, err)
+		return fmt.Errorf("erase shard %v, which is not in the trash: %w", key, err)
 	}
 	return all.all(func(s Shelf) error { return s.Erase(ctx, key) })
 }

@@ -27,10 +27,10 @@ type symptom struct {
 func symptoms() map[testnet.Harm]symptom {
 	return map[testnet.Harm]symptom{
 		testnet.Wipe:       {"volume", "", true},
-		testnet.Fill:       {"space", "can take", false},
+		testnet.Fill:       {"space", "bytes free", false},
 		testnet.ReadOnly:   {"disk", "read-only", true},
 		testnet.Crammed:    {"disk", "left", false},
-		testnet.Standstill: {"volume", "stands still", true},
+		testnet.Standstill: {"volume", "stalled", true},
 		wrongClock:         {"clock", "", false},
 		lostVotes:          {"votes", "this node has lost its votes", false},
 	}

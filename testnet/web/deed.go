@@ -43,9 +43,9 @@ const (
 
 var (
 	errDeed = errors.New("no such button")
-	errBusy = errors.New("something is being done to it already")
+	errBusy = errors.New("another action on it is still running")
 
-	errEnding = errors.New("the page is about to end")
+	errEnding = errors.New("the server is shutting down")
 )
 
 func newDeeds(c Config) *deeds {

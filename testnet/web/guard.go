@@ -10,7 +10,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 	same := http.NewCrossOriginProtection().Handler(next)
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Host != s.listener.Addr().String() {
-			http.Error(w, "only for this machine", http.StatusForbidden)
+			http.Error(w, "only connections from this machine are allowed", http.StatusForbidden)
 			return
 		}
 		same.ServeHTTP(w, r)

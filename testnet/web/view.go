@@ -102,7 +102,7 @@ func (v *view) judge(worst int) sentence {
 	nodes := fmt.Sprintf("%d of %d nodes serve", v.Up, v.Nodes)
 	switch {
 	case v.Nodes == 0:
-		return sentence{classStill, "Looking at the network."}
+		return sentence{classStill, "Checking the network."}
 	case v.Segments == 0 && down == 0:
 		return sentence{classGood, fmt.Sprintf("All %d nodes serve. No backup has been made yet.", v.Nodes)}
 	case v.Segments == 0:
@@ -110,7 +110,7 @@ func (v *view) judge(worst int) sentence {
 	case worst < 0:
 		return sentence{classBad, "Some segments have fewer shards than it takes to rebuild them: heal nodes that still hold some. " + nodes + "."}
 	case worst == 0:
-		return sentence{classBad, "Everything can be read, and some segments can lose no shard more. " + nodes + "."}
+		return sentence{classBad, "Everything can be read, but some segments cannot lose another shard. " + nodes + "."}
 	case v.Below > 0:
 		return sentence{classWatch, fmt.Sprintf("Everything can be read: every segment can lose %s more. %s.", shards(worst), nodes)}
 	case down > 0:

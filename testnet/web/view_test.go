@@ -32,11 +32,11 @@ func TestView(t *testing.T) {
 		nodes       []testnet.NodeState
 		class, text string
 	}{
-		{"nothing", nil, classStill, "Looking"},
+		{"nothing", nil, classStill, "Checking"},
 		{"no backup", seenBy(node.CustodyStatus{}), classGood, "No backup has been made yet"},
 		{"safe", seenBy(safe, safe), classGood, "each segment can lose 2 shards"},
 		{"one is worried", seenBy(safe, node.CustodyStatus{Segments: 10, Target: 2, Worst: 1, Below: 3, Margins: []int64{0, 3, 7}}), classWatch, "every segment can lose 1 shard more"},
-		{"at the edge", seenBy(node.CustodyStatus{Segments: 10, Target: 2, Worst: 0, Below: 3, AtRisk: 3, Margins: []int64{3, 0, 7}}), classBad, "can lose no shard more"},
+		{"at the edge", seenBy(node.CustodyStatus{Segments: 10, Target: 2, Worst: 0, Below: 3, AtRisk: 3, Margins: []int64{3, 0, 7}}), classBad, "cannot lose another shard"},
 		{"lost", seenBy(node.CustodyStatus{Segments: 10, Target: 2, Worst: -1, Below: 3, AtRisk: 3, Lost: 3, Margins: []int64{0, 0, 7}}, safe), classBad, "fewer shards than it takes"},
 		{"a node is away", append(seenBy(safe), testnet.NodeState{Name: "x", State: testnet.StateDead}), classWatch, "1 of 2 nodes serve"},
 	} {

@@ -53,7 +53,7 @@ type Filter struct {
 // What can be wrong when a snapshot is named.
 var (
 	ErrNoSnapshot     = errors.New("no such snapshot")
-	ErrManySnapshots  = errors.New("several snapshots begin with that")
+	ErrManySnapshots  = errors.New("several snapshot IDs have that prefix")
 	errNothingMatches = errors.New("no snapshot matches")
 	errAllDeleted     = errors.New("every snapshot was deleted; holdfast status says whether they can be brought back")
 	// ErrOnlyPartial says that there are only checkpoints, which have to be named.
@@ -94,7 +94,7 @@ func (cat *Catalog) Snapshots(ctx context.Context, f Filter) ([]Snapshot, error)
 	all, closed, err := cat.list(ctx, f)
 	if n := len(closed); err == nil && n > 0 && f.looksInside() && len(cat.Profile.Identities) > 0 {
 		last := closed[n-1]
-		cat.Warn("what is closed to this machine may match as well: %d in all, the last %.8s of device %s (%v)", n, last.ID(), last.Device, last.Closed)
+		cat.Warn("snapshots that this machine cannot open may also match: %d in all, the last %.8s of device %s (%v)", n, last.ID(), last.Device, last.Closed)
 	}
 	return all, err
 }

@@ -21,7 +21,7 @@ import (
 // Why a snapshot is closed to a machine, besides what may be wrong with its bytes.
 var (
 	// ErrIllSealed says that the device that made it is to blame.
-	ErrIllSealed = errors.New("the vault's key does not open what its device has sealed")
+	ErrIllSealed = errors.New("its device encrypted it in a way that the vault's key cannot decrypt")
 	// ErrOlderKeys says that another machine may open it.
 	ErrOlderKeys = errors.New("the vault's key was changed before it was made, and this machine does not have the new one")
 )

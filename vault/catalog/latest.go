@@ -51,7 +51,7 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, ErrOnlyPartial)
 	case len(closed) > 0:
 		last := closed[len(closed)-1]
-		return Snapshot{}, fmt.Errorf("%w: %w, but for what is closed to this machine, as %.8s of device %s (%v)", ErrNoSnapshot, errNothingMatches, last.ID(), last.Device, last.Closed)
+		return Snapshot{}, fmt.Errorf("%w: %w, except perhaps snapshots that this machine cannot open, such as %.8s of device %s (%v)", ErrNoSnapshot, errNothingMatches, last.ID(), last.Device, last.Closed)
 	case cat.AllDeleted():
 		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, errAllDeleted)
 	default:
@@ -66,7 +66,7 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 // ones have.
 func (cat *Catalog) WarnEmptied(snap Snapshot) {
 	if len(snap.Info.Emptied) > 0 {
-		cat.Warn("snapshot %.8s holds nothing of %q, which was empty at the time; earlier ones do: holdfast snapshots", snap.ID(), snap.Info.Emptied[0])
+		cat.Warn("snapshot %.8s has no files in %q, which was empty at the time; earlier ones do: see holdfast snapshots", snap.ID(), snap.Info.Emptied[0])
 	}
 }
 
@@ -74,7 +74,7 @@ func (cat *Catalog) WarnEmptied(snap Snapshot) {
 func (cat *Catalog) warnNewer(latest Snapshot, closed []Snapshot) {
 	for _, snap := range slices.Backward(closed) {
 		if e := snap.Link.Entry; e.Lane == latest.Link.Entry.Lane && e.Height > latest.Link.Entry.Height {
-			cat.Warn("a newer snapshot than %.8s is closed to this machine: %.8s of device %s (%v)", latest.ID(), snap.ID(), snap.Device, snap.Closed)
+			cat.Warn("a snapshot newer than %.8s cannot be opened on this machine: %.8s of device %s (%v)", latest.ID(), snap.ID(), snap.Device, snap.Closed)
 			return
 		}
 	}

@@ -85,7 +85,7 @@ func (cat *Catalog) listedWith(ctx context.Context, lane ident.PublicKey, object
 	err := cat.listObjects(ctx, lane)
 	entries, failed := cat.Index.Objects(object)
 	if err = errors.Join(err, failed); err != nil {
-		cat.Options.Log.Debug("which snapshots hold which objects is not known", "error", err)
+		cat.Options.Log.Debug("cannot look up which snapshots hold which objects", "error", err)
 	}
 	return func(entry ident.CID) bool { return slices.Contains(entries, entry) }
 }

@@ -20,7 +20,7 @@ func (cat *Catalog) Read(ctx context.Context, snap Snapshot, count *object.Count
 		return nil, err
 	}
 	if !snap.Open {
-		return nil, fmt.Errorf("snapshot %.8s of device %s is closed: %w", snap.ID(), snap.Device, snap.Closed)
+		return nil, fmt.Errorf("snapshot %.8s of device %s cannot be opened: %w", snap.ID(), snap.Device, snap.Closed)
 	}
 	chunks, err := cat.content.Open(ctx, snap.Link, count)
 	if err != nil {

@@ -55,10 +55,10 @@ type Changed struct {
 // What can become of a change, besides that it is in force.
 var (
 	// ErrWaits says that a change has been asked for and has not passed yet.
-	ErrWaits = errors.New("the change waits")
+	ErrWaits = errors.New("the change is pending")
 	// ErrUnguarded says that a change lowers protection and can never pass, because the
 	// vault has no guardians.
-	ErrUnguarded = errors.New("without guardians no protection is lowered")
+	ErrUnguarded = errors.New("protection cannot be lowered without guardians")
 	// ErrNoMember says that somebody is named as a member who is none.
 	ErrNoMember = errors.New("not a member of the vault")
 )

@@ -141,7 +141,7 @@ func (chg *Changer) askKeys(ctx context.Context, next *ledger.Charter) (renewal,
 		case !was:
 			return renewal{}, fmt.Errorf("ask %s for a vote key: %w", a.Member.Name, a.Err)
 		default:
-			chg.Warn("%s gives no new vote key and keeps the old one: %v", a.Member.Name, a.Err)
+			chg.Warn("%s did not provide a new vote key and keeps the old one: %v", a.Member.Name, a.Err)
 		}
 	}
 	return renewalOf(lost, answers), nil
@@ -296,7 +296,7 @@ func (chg *Changer) asked(ctx context.Context, request ident.CID, want ledger.Ch
 		return p, p.waiting.Check()
 	}
 	if request.Defined() {
-		return Planned{}, fmt.Errorf("%w: %.8s asks for no change of the charter in force", ledger.ErrUnknownRequest, request.Hex())
+		return Planned{}, fmt.Errorf("%w: %.8s is not a request to change the current charter", ledger.ErrUnknownRequest, request.Hex())
 	}
 	return Planned{}, nil
 }

@@ -46,7 +46,7 @@ func (chg *Changer) Freeze(ctx context.Context, successor ident.Signed) ([]ident
 		}
 		for _, m := range chg.Charter().Members {
 			if err := chg.handLane(ctx, m, chg.Charter().Owner); err != nil && ctx.Err() == nil {
-				chg.Options.Log.Debug("a member does not take the owner's lane", "member", m.Name, "error", err)
+				chg.Options.Log.Debug("a member did not accept the owner's lane", "member", m.Name, "error", err)
 			}
 		}
 	}

@@ -52,5 +52,5 @@ func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicK
 	case 1:
 		return found[0], nil
 	}
-	return ident.PublicKey{}, fmt.Errorf("%w: %s stands for %d operators", ErrManyOperators, ref, len(found))
+	return ident.PublicKey{}, fmt.Errorf("%w: %s matches %d operators", ErrManyOperators, ref, len(found))
 }

@@ -9,6 +9,6 @@ func (chg *Changer) checkRecipient(e seal.Entropy) {
 	salt := chg.Charter().Salt
 	id, err := e.Identity(salt[:], uint64(chg.Charter().Identity))
 	if err == nil && id.Recipient().String() != chg.Charter().Recipient {
-		chg.Warn("charter %d has new data sealed to a key that is not yours: someone else has your words. Make new data yours with holdfast vault change --rotate, and move to a new vault", chg.Charter().Number)
+		chg.Warn("charter %d encrypts new data to a key that is not yours: someone else has your recovery words. Switch back to your own key with holdfast vault change --rotate, and move to a new vault", chg.Charter().Number)
 	}
 }

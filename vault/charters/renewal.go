@@ -18,10 +18,10 @@ import (
 var (
 	// ErrNoneRenewed says that of the members that have lost their votes none gives a new
 	// key: the charter was not changed.
-	ErrNoneRenewed = errors.New("no member that has lost its votes gives a new vote key")
+	ErrNoneRenewed = errors.New("none of the members that lost their votes provided a new vote key")
 	// ErrNotRenewed says that some of them gave none. The charter is in force, and the others
 	// are back.
-	ErrNotRenewed = errors.New("a member that has lost its votes gives no new vote key")
+	ErrNotRenewed = errors.New("a member that lost its votes did not provide a new vote key")
 )
 
 // renewal is what members that have lost their votes have answered.
@@ -62,7 +62,7 @@ func (r renewal) after() error {
 }
 
 // ErrTaken says that a member's new vote key is another's.
-var ErrTaken = errors.New("the vote key that it gives is another member's")
+var ErrTaken = errors.New("its vote key belongs to another member")
 
 // RefuseTaken takes no key from a member that stands for another one in the successor, or that
 // another one gives too: a charter names no key twice, and one member could stop every change.

@@ -15,11 +15,11 @@ import (
 )
 
 // ErrBeyondRescue says that too few members have kept their votes for the vault to go on.
-var ErrBeyondRescue = errors.New("this vault takes no new data any more; all that is stored can be restored from any member that has it, and a new vault takes new data")
+var ErrBeyondRescue = errors.New("this vault no longer accepts new data; stored data can be restored from any member that has it; create a new vault for new backups")
 
 // errOtherSuccessor says that an older successor came into force in place of a rescue. It may name
 // vote keys that are lost, so the change starts again under it.
-var errOtherSuccessor = errors.New("another successor is in force")
+var errOtherSuccessor = errors.New("a different charter change has taken effect")
 
 // Rescue says how a change goes on whose ordinary way is closed, because too many members
 // have lost their votes. The zero value is for a change that is none.
@@ -160,7 +160,7 @@ func (chg *Changer) losses(ctx context.Context, next ledger.Charter) ([]ledger.L
 }
 
 // ErrOtherKey says that members would refuse a rescue with a member's loss.
-var ErrOtherKey = errors.New("it asks for another vote key than the successor names for it")
+var ErrOtherKey = errors.New("its vote key differs from the one in the new charter")
 
 // LossOf asks a member, as the successor names it, for its word, and verifies it. One that does
 // not know the vault any more is given it.

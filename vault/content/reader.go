@@ -52,12 +52,12 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 			fet.Options.Log.Debug("a holder failed", "node", node.String(), "shard", ref.String(), "error", err)
 			fet.unread.note(node, ref)
 			if errors.Is(err, shardrpc.ErrLied) || errors.Is(err, shardrpc.ErrCorrupt) {
-				fet.Warn("node %s gave bad bytes for shard %d of segment %.8s; other shards are used", node.Short(), ref.Index, ref.Segment.Hex())
+				fet.Warn("node %s sent corrupt data for shard %d of segment %.8s; other shards are used", node.Short(), ref.Index, ref.Segment.Hex())
 			}
 		},
 		FalsePlace: fet.Accuse, IllCoded: fet.reportIllCoded,
 		Salvaged: func(segment ident.CID) {
-			fet.Warn("segment %.8s has too few whole shards left, and was put together from damaged ones: run holdfast check", segment.Hex())
+			fet.Warn("segment %.8s has too few intact shards left and was rebuilt from damaged ones: run holdfast check", segment.Hex())
 		},
 	}
 }
@@ -69,5 +69,5 @@ func (fet *Fetcher) reportIllCoded(segment ident.CID) {
 	if seg, ok, err := fet.Index.Segment(segment); err == nil && ok {
 		lane = seg.Lane.Short()
 	}
-	fet.Warn("segment %.8s was ill-coded by its writer, lane %s; its data rows are whole, and nothing else can stand for them", segment.Hex(), lane)
+	fet.Warn("segment %.8s was encoded incorrectly by its writer, lane %s; its data shards are intact but cannot be rebuilt if lost", segment.Hex(), lane)
 }

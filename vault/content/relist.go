@@ -57,7 +57,7 @@ func (r *relisted) index() *index.Index {
 	r.once.Do(func() {
 		x, err := r.list()
 		if err != nil {
-			r.s.Options.Log.Debug("nothing is looked up in the ledger", "error", err)
+			r.s.Options.Log.Debug("cannot look up segments in the ledger", "error", err)
 		}
 		r.x = x
 	})

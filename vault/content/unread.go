@@ -64,7 +64,7 @@ func (fet *Fetcher) TellUnread() {
 	for _, m := range fet.Charter().Members {
 		all.Go(func() {
 			if _, err := fet.Member(m).Unread(ctx, fet.Vault(), shards); err != nil {
-				fet.Options.Log.Debug("a member does not hear of unread shards", "member", m.Name, "reason", err)
+				fet.Options.Log.Debug("cannot report unreadable shards to a member", "member", m.Name, "reason", err)
 			}
 		})
 	}

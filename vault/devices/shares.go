@@ -15,7 +15,7 @@ import (
 )
 
 // ErrUnnamed says that shares do not tell which vault they belong to.
-var ErrUnnamed = errors.New("nothing names the vault")
+var ErrUnnamed = errors.New("no vault ID was given")
 
 // Recovery is what guardians bring to an empty machine.
 type Recovery struct {

@@ -59,7 +59,7 @@ func (pl *Planner) postpone(ctx context.Context, cases []requests.Case, early bo
 		e := pl.requests.TermsOf(l).Expiry
 		switch {
 		case e != (ledger.Expiry{}) && !early:
-			c.Later[l.CID] = Wait{l.Time.Add(time.Duration(e.After) * time.Second), fmt.Sprintf("routine expiry takes it, with %d newer ones", e.Newer)}
+			c.Later[l.CID] = Wait{l.Time.Add(time.Duration(e.After) * time.Second), fmt.Sprintf("routine expiry applies once there are %d newer snapshots", e.Newer)}
 		case waits:
 			c.Later[l.CID] = wait
 		}

@@ -32,7 +32,7 @@ func (pl *Planner) vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error
 	path := filepath.Join(pl.Home.VaultDir(pl.Profile.Name), vetoedName)
 	noted, err := local.ReadLimited(path, vetoedLimit)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
-		return nil, fmt.Errorf("read what was vetoed or taken back: %w", err)
+		return nil, fmt.Errorf("read vetoes and undos: %w", err)
 	}
 	out := map[ident.CID]ident.CID{}
 	for row := range slices.Chunk(noted[:len(noted)-len(noted)%vetoedRow], vetoedRow) {
@@ -52,7 +52,7 @@ func (pl *Planner) vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error
 	}
 	if now := vetoedRows(out); !bytes.Equal(now, noted) {
 		if err := atomicfile.WriteFile(path, now, 0o600); err != nil {
-			pl.Warn("what was vetoed or taken back could not be noted on this machine: %v", err)
+			pl.Warn("cannot save vetoes and undos on this machine: %v", err)
 		}
 	}
 	return out, nil

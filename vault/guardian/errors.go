@@ -12,9 +12,9 @@ var (
 	// ErrPublicFile says that a file is not a guardian's public file, or is damaged.
 	ErrPublicFile = errors.New("not a guardian's public file")
 	// ErrName says that nobody can be called that.
-	ErrName = errors.New("a name has 1 to 64 bytes of printable text")
+	ErrName = errors.New("a name must have 1 to 64 bytes of printable text")
 	// ErrThreshold says that so many guardians cannot have such a threshold.
-	ErrThreshold = errors.New("a threshold is at least 2 and at most the number of guardians")
+	ErrThreshold = errors.New("the threshold must be at least 2 and at most the number of guardians")
 	// ErrTwice says that one guardian is named twice.
 	ErrTwice = errors.New("a guardian is named twice")
 

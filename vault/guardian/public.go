@@ -79,7 +79,7 @@ func ReadPublic(path string) (Public, error) {
 // ErrPublicFile, and says so if it is the secret file instead.
 func ParsePublic(text []byte) (Public, error) {
 	if IsKey(text) {
-		return Public{}, fmt.Errorf("%w: it is the secret key file; its owner keeps it to himself", ErrPublicFile)
+		return Public{}, fmt.Errorf("%w: it is the secret key file, which must stay with the guardian", ErrPublicFile)
 	}
 	values, err := fields(text, publicMagic, "guardian")
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 // ErrCrowded says that a key file has no room for the place of one more vault.
-var ErrCrowded = errors.New("the key file names as many vaults as it can")
+var ErrCrowded = errors.New("the key file cannot list any more vaults")
 
 // Places returns the vaults that a guardian's key file names, with addresses: lines that
 // Remember has written. What is damaged is left out, since the key is good without it.

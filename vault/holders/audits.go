@@ -25,7 +25,7 @@ func (s *Selector) AskAudits(ctx context.Context) []ledger.AuditReport {
 		return ledger.VerifyAuditReport(signed, s.Charter(), m, nonce)
 	}) {
 		if a.Err != nil {
-			s.Options.Log.Debug("a member says nothing of its audits", "member", a.Member.Name, "error", a.Err)
+			s.Options.Log.Debug("a member did not report its audits", "member", a.Member.Name, "error", a.Err)
 			continue
 		}
 		out = append(out, a.Value)

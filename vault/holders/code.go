@@ -11,7 +11,7 @@ import (
 
 var (
 	// ErrCode says that members would refuse every backup with a code.
-	ErrCode = errors.New("members accept no backup with this code")
+	ErrCode = errors.New("members accept no backup with this erasure code")
 	// ErrNoBackups says that the code of the charter in force is such a one.
 	ErrNoBackups = errors.New("no backup is possible")
 )

@@ -107,7 +107,7 @@ func (s *Selector) FindNodes(ctx context.Context) ([]p2p.Node, error) {
 		return nil, fmt.Errorf("%w: %s", ErrCertificates, strings.Join(expired, ", "))
 	}
 	if missing > 0 {
-		return nil, fmt.Errorf("%w: operators missing to store anything: %d", poll.ErrTooFewNodes, missing)
+		return nil, fmt.Errorf("%w: more operators needed to store data: %d", poll.ErrTooFewNodes, missing)
 	}
 	return nodes, nil
 }

@@ -161,7 +161,7 @@ func (x *Index) Cursor(member ident.PublicKey) (Cursor, error) {
 		}
 	})
 	if err != nil {
-		return Cursor{}, fmt.Errorf("look up how far moves are known: %w", err)
+		return Cursor{}, fmt.Errorf("read the progress of shard moves: %w", err)
 	}
 	return c, nil
 }

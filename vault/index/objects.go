@@ -85,7 +85,7 @@ func (x *Index) Listed(lane ident.PublicKey) (l Listed, err error) {
 		}
 	})
 	if err != nil {
-		return Listed{}, fmt.Errorf("look up how far objects are known: %w", err)
+		return Listed{}, fmt.Errorf("read the progress of the object list: %w", err)
 	}
 	return l, nil
 }

@@ -12,7 +12,7 @@ import (
 
 // errSpilled says that the file takes nothing more, and that the index goes on in memory:
 // the same operation succeeds when it is begun again.
-var errSpilled = errors.New("the index goes on in memory")
+var errSpilled = errors.New("keeping the index in memory from now on")
 
 // spilling keeps tables in a file for as long as the disk takes them, and then in memory. A
 // cache on a full disk slows a backup or a restore down, and does not stop it. What comes

@@ -43,7 +43,7 @@ func (x *Index) Tell(member ident.PublicKey, receipts []ident.CID, need int) (ma
 		return put(t, tableState, keyToldBy+string(member[:]), binary.LittleEndian.AppendUint64(nil, uint64(max(maxTold-room, 0))))
 	}
 	if err := again(func() error { return x.update(write) }); err != nil {
-		return nil, fmt.Errorf("note who counts moves: %w", err)
+		return nil, fmt.Errorf("save the sources of shard moves: %w", err)
 	}
 	return counted, nil
 }

@@ -29,7 +29,7 @@ func (h Home) SweepPending(o Options) {
 	entries, err := os.ReadDir(h.pendingDir())
 	if len(entries) == 0 {
 		if err != nil && !errors.Is(err, fs.ErrNotExist) {
-			o.Warn(fmt.Sprintf("keys of join requests cannot be looked through: %v", err))
+			o.Warn(fmt.Sprintf("cannot list the keys of join requests: %v", err))
 		}
 		return
 	}
@@ -45,7 +45,7 @@ func (h Home) SweepPending(o Options) {
 			continue
 		}
 		if err := atomicfile.Destroy(filepath.Join(h.pendingDir(), e.Name())); err != nil {
-			o.Warn(fmt.Sprintf("the keys of a join request that is over stay on this machine: %v", err))
+			o.Warn(fmt.Sprintf("cannot remove the keys of a finished join request from this machine: %v", err))
 		}
 	}
 }

@@ -30,8 +30,8 @@ const maxKit = 64 << 10
 
 const kitText = `holdfast recovery kit
 
-Whoever has the words on the next line can read everything in this vault.
-Keep this on paper, where a fire that takes the servers does not take it.
+Anyone who has the words on the next line can read everything in this vault.
+Keep this on paper, in a different building from the servers.
 
 phrase: %s
 vault: %s

@@ -110,7 +110,7 @@ func (f Finder) byOwner(ctx context.Context, nodes []p2p.Node) (ident.Signed, er
 	}
 	switch len(own) {
 	case 0:
-		return ident.Signed{}, fmt.Errorf("%w: %w: the words may be wrong, or the network is not the one", local.ErrNoVault, errNothingHere)
+		return ident.Signed{}, fmt.Errorf("%w: %w: the words may be wrong, or this is the wrong network", local.ErrNoVault, errNothingHere)
 	case 1:
 		return own[0], nil
 	}

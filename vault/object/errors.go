@@ -21,13 +21,13 @@ var (
 var (
 	// ErrOutOfReach says that fewer than k shards of a segment can be had now. The
 	// reasons of the holders are wrapped beside it.
-	ErrOutOfReach = errors.New("fewer than k shards of the segment can be had now")
+	ErrOutOfReach = errors.New("fewer than k shards of the segment are available now")
 	// ErrLost says that so many holders have answered that they do not have their
 	// shard, or sent another one, that fewer than k can be left.
 	ErrLost = errors.New("fewer than k shards of the segment are left")
 	// ErrIllCoded says that rows which are all right by their CIDs do not belong
 	// together: the segment's writer is to blame, and no holder.
-	ErrIllCoded = errors.New("the segment was ill-coded by its writer")
+	ErrIllCoded = errors.New("the segment was encoded incorrectly by its writer")
 	// ErrUnknownChunk says that no place of a chunk is known.
 	ErrUnknownChunk = errors.New("no segment is known to hold the chunk")
 	// ErrUnreadable says that every known place of a chunk has failed.

@@ -17,7 +17,7 @@ const (
 var (
 	ErrNetwork  = errors.New("network out of reach")
 	ErrNoQuorum = errors.New("too few members answered")
-	ErrFork     = errors.New("a member showed something that contradicts the vault's history")
+	ErrFork     = errors.New("a member sent data that contradicts the vault's history")
 )
 
 // ErrTooFewNodes says that a commit cannot be placed: more operators are needed.

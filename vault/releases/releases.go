@@ -111,7 +111,7 @@ func (r *Set) Add(cert, undo []byte, charters CharterBy) (news bool, err error) 
 	}
 	u, err := ledger.ReadUndoCertificate(undo)
 	if err == nil && u.Release != said.CID() {
-		err = fmt.Errorf("release %s: %w: another one was taken back", said.CID(), ledger.ErrMismatch)
+		err = fmt.Errorf("release %s: %w: a different release was undone", said.CID(), ledger.ErrMismatch)
 	}
 	if err != nil {
 		return news, err
@@ -257,7 +257,7 @@ func Learn(ctx context.Context, c poll.Council, r *Set, shown []poll.Answer[Show
 		var wrong error // the first: a member may make up any number
 		for _, one := range a.Value.list {
 			if _, failed := r.Add(one.Cert, one.Undo, charters); failed != nil && wrong == nil {
-				wrong = fmt.Errorf("%s shows a release that does not verify: %w", a.Member.Name, failed)
+				wrong = fmt.Errorf("%s sent a release that does not verify: %w", a.Member.Name, failed)
 			}
 		}
 		err = errors.Join(err, wrong)
@@ -308,7 +308,7 @@ const (
 	leastReleased = 1 << 10   // that one counts for, however short it is
 )
 
-var errManyReleased = errors.New("it shows more releases than are taken in at once")
+var errManyReleased = errors.New("it sent more releases than can be processed at once")
 
 // Fetch fetches what one member has to show behind a number.
 func Fetch(ctx context.Context, m poll.Seat, vault ident.CID, seq int64) (out []ledger.Released, last int64, err error) {

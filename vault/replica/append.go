@@ -274,7 +274,7 @@ func (rep *Replica) ResumeLocked(ctx context.Context, key ident.PrivateKey) erro
 		}
 		link, err := rep.lockedEntry(ctx, a.Member, lock.Entry)
 		if err != nil {
-			rep.Warn("%s holds an entry of an interrupted run and did not hand it out: %v", a.Member.Name, err)
+			rep.Warn("%s holds an entry of an interrupted run and did not send it: %v", a.Member.Name, err)
 			continue
 		}
 		return rep.resumeEntry(ctx, key, link.Entry, link.Body)

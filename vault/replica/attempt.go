@@ -21,7 +21,7 @@ var (
 	ErrOvertaken = errors.New("an entry of an interrupted run came first")
 	// ErrGivenUp says that too many members refuse the entry for good, and that it will
 	// never be final: another one may be made at its height.
-	ErrGivenUp = errors.New("the entry is refused for good")
+	ErrGivenUp = errors.New("the entry was permanently refused")
 )
 
 const (

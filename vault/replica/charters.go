@@ -154,7 +154,7 @@ func (rep *Replica) cutVoid(ctx context.Context, lane ident.PublicKey) error {
 	if keep == len(links) {
 		return nil
 	}
-	rep.Warn("%d entries of lane %s were certified and never final; a change of the charter made them void", len(links)-keep, lane.Short())
+	rep.Warn("%d entries of lane %s were certified but never became final; a change of the charter made them void", len(links)-keep, lane.Short())
 	return rep.cut(ctx, lane, int64(keep))
 }
 
@@ -164,7 +164,7 @@ func (rep *Replica) cut(ctx context.Context, lane ident.PublicKey, keep int64) e
 	rep.Flush()
 	// First: after a crash it can still be seen in the cache that these entries are void.
 	if err := forgetHeads(rep.Home, rep.Profile.Name, rep.History.Above(lane, keep)); err != nil {
-		rep.Warn("entries that are void could not be forgotten on this machine: %v", err)
+		rep.Warn("cannot remove void entries from this machine: %v", err)
 	}
 	rep.History.Cut(lane, keep)
 	if lane != rep.charter.Owner {

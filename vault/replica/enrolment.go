@@ -36,7 +36,7 @@ func (rep *Replica) takeEnrolment(ctx context.Context) error {
 		case p.Keys != (seal.Keys{}) && keys != p.Keys:
 			// The words give a vault one set of keys, for ever. What is stored with another
 			// set nobody reads who has only the words.
-			rep.Warn("somebody has sealed other keys for this machine than the vault has: someone else has your words. The keys are not used; move to a new vault")
+			rep.Warn("the keys sent to this machine are not the vault's keys: someone else has your recovery words. The keys are not used; move to a new vault")
 		case keys != p.Keys || !covers(p.Identities, ids, rep.History.Grants[rep.Device()].Rights):
 			p.Keys, p.Identities, changed = keys, ids, true
 		}
@@ -126,12 +126,12 @@ func (rep *Replica) revokedBy(members int) error {
 }
 
 // ErrNoRight says that the device's grant does not cover what was asked.
-var ErrNoRight = errors.New("this device has no right to do that")
+var ErrNoRight = errors.New("this device does not have permission to do that")
 
 // CheckRead fails on a device that may only add.
 func (rep *Replica) CheckRead() error {
 	if len(rep.Profile.Identities) == 0 {
-		return fmt.Errorf("%w: it may add and not read", ErrNoRight)
+		return fmt.Errorf("%w: it may add backups but not read them", ErrNoRight)
 	}
 	return rep.CheckGrant()
 }

@@ -82,7 +82,7 @@ func (rep *Replica) Admitted() []string {
 func (rep *Replica) learnHolders() {
 	moved, err := rep.Index.Holders()
 	if err != nil {
-		rep.Options.Log.Debug("whose nodes shards have moved to is not known", "error", err)
+		rep.Options.Log.Debug("cannot determine the operators of the nodes that shards moved to", "error", err)
 	}
 	for _, h := range moved {
 		rep.History.Holders.Know(h)

@@ -92,7 +92,7 @@ func (rep *Replica) SyncPatiently(ctx context.Context) (poll.Standing, error) {
 			}
 			continue // it may have come back just now
 		}
-		rep.Warn("no node can be reached any more; waiting, and going on when the network is back")
+		rep.Warn("no node can be reached any more; waiting to resume when the network is back")
 		if rep.Line.Await(ctx) != nil {
 			return st, err
 		}

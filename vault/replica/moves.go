@@ -79,7 +79,7 @@ func (rep *Replica) takeMoves(ctx context.Context, shown []poll.Answer[movesPage
 	for _, a := range shown {
 		some, err := rep.takeMovesOf(ctx, a, need, rep.movesOf)
 		if news = news || some; err != nil {
-			rep.Options.Log.Debug("where shards have moved is not known from a member", "member", a.Member.Name, "error", err)
+			rep.Options.Log.Debug("cannot fetch shard moves from a member", "member", a.Member.Name, "error", err)
 		}
 	}
 	if news {
@@ -132,7 +132,7 @@ func (rep *Replica) takePageOfMoves(m ledger.Member, page movesPage, need int) e
 		}
 	}
 	if bad != nil {
-		rep.Warn("%s shows a later placement that does not verify: %v", m.Name, bad)
+		rep.Warn("%s sent a later placement that does not verify: %v", m.Name, bad)
 	}
 	moves, holders, err := rep.countMoves(m, good, need)
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 )
 
 // errUnproved says of a member that it names entries which it does not show.
-var errUnproved = fmt.Errorf("%w: it names entries that it cannot show", poll.ErrFork)
+var errUnproved = fmt.Errorf("%w: it lists entries that it cannot send", poll.ErrFork)
 
 // claim is how far a member says that it has a lane.
 type claim struct {
@@ -56,7 +56,7 @@ func (rep *Replica) Pull(ctx context.Context, answers []poll.Answer[ledger.Heads
 	for i, a := range answers {
 		if failed := unproved[a.Member.Node]; failed != nil {
 			answers[i].Err = fmt.Errorf("%w: %w", errUnproved, failed)
-			rep.Warn("%s names entries that it cannot show, and is not counted: %v", a.Member.Name, failed)
+			rep.Warn("%s lists entries that it cannot send, and is not counted: %v", a.Member.Name, failed)
 		}
 	}
 	return rep.StandingOf(answers), err

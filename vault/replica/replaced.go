@@ -42,7 +42,7 @@ func (rep *Replica) agrees(l ledger.LaneHead) bool {
 
 // errTwoCertificates says that more members than may lie have signed two entries at one
 // place.
-var errTwoCertificates = fmt.Errorf("%w: two certificates at one place", poll.ErrFork)
+var errTwoCertificates = fmt.Errorf("%w: two conflicting certificates for one ledger position", poll.ErrFork)
 
 // replaceHead asks a member for the entry at the height of a lane's head, and goes over
 // to it if its certificate is of a later attempt.
@@ -69,7 +69,7 @@ func (rep *Replica) replaceHead(ctx context.Context, m ledger.Member, lane ident
 	case is < was:
 		return nil
 	}
-	rep.Warn("entry %.8s was certified and never final; entry %.8s has taken its place", head.CID.Hex(), other.CID.Hex())
+	rep.Warn("entry %.8s was certified but never became final; entry %.8s has taken its place", head.CID.Hex(), other.CID.Hex())
 	if err := rep.cut(ctx, lane, head.Entry.Height-1); err != nil {
 		return err
 	}

@@ -136,7 +136,7 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 		return rep.Sync(ctx)
 	}
 	if err := rep.takeEnrolment(ctx); err != nil {
-		rep.Warn("what the owner has changed for this device could not be written down, and is tried again: %v", err)
+		rep.Warn("the owner's changes for this device could not be saved and will be retried: %v", err)
 	}
 	rep.takeReleased(ctx, shown)
 	rep.takeMoves(ctx, moves)
@@ -144,7 +144,7 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 	rep.Flush()
 	st.Older, err = rememberHeads(rep.Home, rep.Profile.Name, rep.History.Heads(), func(l history.Link) bool { return rep.mayReplace(ctx, l) })
 	if err != nil && !errors.Is(err, poll.ErrFork) { // a full disk keeps nobody from his data
-		rep.Warn("the newest entries could not be noted on this machine: %v", err)
+		rep.Warn("the newest entries could not be saved on this machine: %v", err)
 		err = nil
 	}
 	rep.heard = answers

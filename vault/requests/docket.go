@@ -120,7 +120,7 @@ func settle(r *releases.Set, k *Case) {
 		}
 		k.Segments += len(c.Content.Segments)
 		if c.TakenBack() {
-			k.State, k.Why = ledger.StateUndone, "its release was taken back"
+			k.State, k.Why = ledger.StateUndone, "its release was undone"
 			continue
 		}
 		k.Releases = append(k.Releases, id)

@@ -17,11 +17,11 @@ import (
 // What can be wrong with the name of a request.
 var (
 	ErrNoRequest    = errors.New("no such request")
-	ErrManyRequests = errors.New("several requests begin with that")
+	ErrManyRequests = errors.New("several request IDs have that prefix")
 	// ErrNothingReleased says that there is nothing to take back.
 	ErrNothingReleased = errors.New("nothing was released")
 	// ErrNoSay says that a key is none that is asked about a request.
-	ErrNoSay = errors.New("this key has no say in it")
+	ErrNoSay = errors.New("this key may not approve or veto the request")
 )
 
 // Find finds one case by the beginning of its request's name.
@@ -82,7 +82,7 @@ func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, ke
 // say so, and each member says it only in time.
 func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (int, error) {
 	if err := ledger.CheckUndoer(c, key.Public(), c.Now()); err != nil {
-		return 0, fmt.Errorf("take back a release: %w: %w", ErrNoSay, err)
+		return 0, fmt.Errorf("undo a release: %w: %w", ErrNoSay, err)
 	}
 	if len(k.Releases) == 0 {
 		return 0, fmt.Errorf("request %.8s: %w: it is %s", k.ID(), ErrNothingReleased, k.State)
@@ -90,7 +90,7 @@ func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (in
 	done := 0
 	for _, release := range slices.SortedFunc(slices.Values(k.Releases), ident.CID.Compare) {
 		if err := undoOne(ctx, c, release, key); err != nil {
-			return done, fmt.Errorf("take back release %.8s: %w", release.Hex(), err)
+			return done, fmt.Errorf("undo release %.8s: %w", release.Hex(), err)
 		}
 		done++
 	}

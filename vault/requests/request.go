@@ -18,7 +18,7 @@ import (
 
 // ErrNeedsOwner says that only the owner may ask: in a vault without guardians nobody
 // else is asked before something goes early.
-var ErrNeedsOwner = errors.New("without guardians only the owner asks for a release")
+var ErrNeedsOwner = errors.New("without guardians only the owner can request a release")
 
 // Asked is one request that was made now.
 type Asked struct {

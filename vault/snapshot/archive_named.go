@@ -13,7 +13,7 @@ import (
 
 // What a path that was given can be, besides files and folders.
 var (
-	errDangling = errors.New("a link to something that is not there")
+	errDangling = errors.New("a link whose target does not exist")
 	errPipe     = errors.New("a pipe; to store what comes out of it, give it as standard input: --stdin-name NAME < PIPE")
 	errDevice   = errors.New("a device; to store what is on it, give it as standard input: --stdin-name NAME < DEVICE")
 )

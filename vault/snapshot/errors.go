@@ -30,9 +30,9 @@ var (
 	// restored, and that it was left alone.
 	ErrInTheWay = errors.New("something else is in the way")
 	// ErrClash says that the target takes two names of the snapshot for one.
-	ErrClash = errors.New("the target takes its name for that of another file")
+	ErrClash = errors.New("the target file system treats its name as that of another file")
 	// ErrName says that the target cannot hold a name.
-	ErrName = errors.New("the target cannot hold its name")
+	ErrName = errors.New("the target file system does not allow its name")
 	// ErrEmptySource says that a folder was empty when it was backed up, and that nothing
 	// is deleted for that.
 	ErrEmptySource = errors.New("it is empty in the snapshot, so nothing was deleted in it")
@@ -46,10 +46,10 @@ var (
 // What is listed for a source that could not be read as it was.
 var (
 	errGhost    = errors.New("the folder lists it, and it cannot be found")
-	errEndless  = errors.New("it says that it is empty and has more than 16 MiB; the rest is not stored")
+	errEndless  = errors.New("it reports size 0 but has more than 16 MiB; the rest is not stored")
 	errReplaced = errors.New("replaced while it was read")
 	errDepth    = errors.New("too many levels of directories")
-	errTooLarge = errors.New("too large to be described")
+	errTooLarge = errors.New("its metadata is too large")
 )
 
 // isGone reports whether an error says that a file was removed; on a share that is known

@@ -8,7 +8,7 @@ import (
 
 var (
 	errVolume = errors.New("another disk is mounted here; name this path as well to back it up")
-	errCloud  = errors.New("it lies in a cloud, and not on this disk")
+	errCloud  = errors.New("it is stored in the cloud, not on this disk")
 )
 
 // usualMode is a file's mode without what only Windows tells apart. A junction, which is no folder

@@ -29,7 +29,7 @@ func (c rollCall) drawChallenges(ctx context.Context, m *custody.Map, rolls []ro
 	}
 	descriptors, err := c.descriptors(ctx, segments)
 	if err != nil {
-		return fmt.Errorf("choose what holders are asked for: %w", err)
+		return fmt.Errorf("choose audit samples: %w", err)
 	}
 	for i := range rolls {
 		for _, shard := range drawn[i] {

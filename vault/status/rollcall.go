@@ -61,7 +61,7 @@ func (insp *Inspector) rollCall(samples int) rollCall {
 			return n.Certificate, err
 		},
 		lied: func(node ident.PublicKey, ref shardrpc.Ref) {
-			insp.Warn("node %s gave bad bytes for shard %d of segment %.8s", node.Short(), ref.Index, ref.Segment.Hex())
+			insp.Warn("node %s sent corrupt data for shard %d of segment %.8s", node.Short(), ref.Index, ref.Segment.Hex())
 		},
 	}
 }

@@ -322,5 +322,5 @@ func (insp *Inspector) zonesKnown(m *custody.Map) int {
 // violation says in a line who holds too much of a segment.
 func (insp *Inspector) violation(m *custody.Map, v custody.Violation) string {
 	who := insp.partyName(v.Domain, m.Holders()[v.Holder])
-	return fmt.Sprintf("%s %s holds %d shards of segment %.8s, of which %d may be lost", v.Domain, who, v.Shards, v.Segment.Hex(), v.Most)
+	return fmt.Sprintf("%s %s holds %d shards of segment %.8s, which can lose only %d", v.Domain, who, v.Shards, v.Segment.Hex(), v.Most)
 }

@@ -18,8 +18,8 @@ import (
 
 // What can be wrong with the name of a party.
 var (
-	ErrNoParty     = errors.New("nobody of that name holds shards of this vault, or is a member")
-	ErrManyParties = errors.New("several are called that")
+	ErrNoParty     = errors.New("no holder or member of this vault has that name")
+	ErrManyParties = errors.New("the name is ambiguous")
 )
 
 // Party is somebody whose loss is imagined: all nodes of an operator, all in a zone, or
@@ -40,7 +40,7 @@ func ParseParty(text string) (Party, error) {
 	case custody.Node, custody.Operator, custody.Zone:
 		return p, nil
 	}
-	return p, fmt.Errorf("%q: there are operators, zones and nodes, and no %q", text, kind)
+	return p, fmt.Errorf("%q: use operator, zone or node, not %q", text, kind)
 }
 
 // String is the form that ParseParty reads.
