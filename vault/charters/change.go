@@ -237,22 +237,24 @@ func (chg *Changer) enact(ctx context.Context, owner ident.PrivateKey, p Planned
 // settleIn does what a charter in force needs on this machine, at its new members, and
 // at the devices that read: they are given its identity.
 func (chg *Changer) settleIn(ctx context.Context, e seal.Entropy) error {
-	if r := chg.Rights(); r.CanRead() && int64(len(chg.Profile.Identities)) != chg.Charter().Identity {
-		if err := chg.Profile.DeriveKeys(e, chg.Charter(), r); err != nil {
-			return err
-		}
-		if err := chg.Home.Save(chg.Profile); err != nil {
-			return err
-		}
-	}
 	if err := chg.admitMembers(ctx, chg.Charter()); err != nil {
 		return err
 	}
 	if _, err := chg.Sync(ctx); err != nil {
 		return err
 	}
-	_, err := chg.RenewReaders(ctx, e)
-	return err
+	if _, err := chg.RenewReaders(ctx, e); err != nil {
+		return err
+	}
+	// Last: a revocation rotates only if the owner's lane shows that the device has the identity.
+	r := chg.Rights()
+	if !r.CanRead() || int64(len(chg.Profile.Identities)) == chg.Charter().Identity {
+		return nil
+	}
+	if err := chg.Profile.DeriveKeys(e, chg.Charter(), r); err != nil {
+		return err
+	}
+	return chg.Home.Save(chg.Profile)
 }
 
 // rotate makes the vault's next identity the recipient of new data.
