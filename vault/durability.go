@@ -79,7 +79,8 @@ const (
 )
 
 // durabilityNow is durability after asking the holders of reused segments that this round has not
-// found, or that members have given up. One that does not confirm its shards is absent.
+// found, or that members have given up. One that does not confirm its shards is absent. So is one
+// that has failed audits, whatever it would say.
 func (c *commit) durabilityNow(ctx context.Context, r *round, done object.Commit) Durability {
 	lost := c.Holders.Weights.Lost()
 	absent, samples := map[ident.PublicKey]bool{}, map[ident.PublicKey][]shardrpc.Ref{}
@@ -103,6 +104,9 @@ func (c *commit) durabilityNow(ctx context.Context, r *round, done object.Commit
 	var mu sync.Mutex
 	var group sync.WaitGroup
 	for node, refs := range samples {
+		if c.Holders.Weights.Failed(node) {
+			continue
+		}
 		holder := c.Holder(node)
 		group.Go(func() {
 			has, err := holder.Has(ctx, refs)

@@ -6,6 +6,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/holders"
 	"holdfast/vault/local"
 )
 
@@ -42,5 +43,24 @@ func TestMarginOfReusedSegments(t *testing.T) {
 	s.Close()
 	if r := m.backup(tree); r.Outcome() != vault.OutcomeThin || r.Durability.MinShards != 3 {
 		t.Errorf("2 of 5 holders are gone, and 2 operators must be able to fail: %s, %+v", r.Outcome(), r.Durability)
+	}
+}
+
+// A holder that has failed the members' audits may still list every shard. No margin rests on that.
+func TestFailedHoldersGiveNoMargin(t *testing.T) {
+	m := createVault(t, newNetwork(t, 4, 4))
+	tree := makeTree(t, 9)
+	m.backup(tree)
+	s := m.open()
+	if _, err := s.Begin(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	s.Holders.Weights.Nodes = nil
+	for _, member := range s.Charter().Members[:2] {
+		s.Holders.Weights.Nodes = append(s.Holders.Weights.Nodes, holders.NodeWeight{Node: member.Node, Lost: true, Failed: true})
+	}
+	r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{tree}, Program: "test"})
+	if err != nil || r.Outcome() != vault.OutcomeThin {
+		t.Errorf("2 of 4 holders have failed: %s, %+v, %v", r.Outcome(), r.Durability, err)
 	}
 }

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"time"
 
 	"holdfast/vault"
@@ -32,5 +33,13 @@ func (a *app) printBackup(r vault.Result, m moved, took time.Duration) {
 	} else { // scripts read this line
 		a.printf("snapshot %s  %s  %s  new %s  stored %s  took %s\n", r.ID()[:8], plural(int(s.Files), "file"), formatSize(s.Bytes), formatSize(s.Added), formatSize(s.Stored), formatSpan(took))
 	}
-	a.printf("durable: every segment has at least %d of %d shards on %d operators; any %d rebuild it; %d of %d members have the certificate\n", d.MinShards, d.N, d.Operators, d.K, r.Final.Acks, r.Final.Members)
+	a.printf("%s; %d of %d members have the certificate\n", durableText(d), r.Final.Acks, r.Final.Members)
+}
+
+// durableText says "durable" only if every segment of the snapshot can be rebuilt now.
+func durableText(d vault.Durability) string {
+	if d.MinShards < d.K {
+		return fmt.Sprintf("not durable: earlier data that it reuses has %d of %d shards within reach, and %d are needed", d.MinShards, d.N, d.K)
+	}
+	return fmt.Sprintf("durable: every segment has at least %d of %d shards on %d operators; any %d rebuild it", d.MinShards, d.N, d.Operators, d.K)
 }

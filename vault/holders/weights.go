@@ -4,6 +4,7 @@ import (
 	"context"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -25,14 +26,16 @@ type Weights struct {
 // NodeWeight is the standing of one node.
 type NodeWeight struct {
 	Node   ident.PublicKey `cbor:"node"`
-	Weight int64           `cbor:"weight"`         // 0 to ledger.FullWeight
-	Lost   bool            `cbor:"lost,omitempty"` // what it held is repaired
+	Weight int64           `cbor:"weight"`           // 0 to ledger.FullWeight
+	Lost   bool            `cbor:"lost,omitempty"`   // what it held is repaired
+	Failed bool            `cbor:"failed,omitempty"` // it is lost for failed audits, so its own list proves nothing
 }
 
 const (
 	weightsName    = "weights"
 	weightsVersion = 1
 	weightsLimit   = 1 << 20
+	weightsContext = "holdfast 2026-12 weights of a vault's holders in the cache v1"
 
 	weightsFresh = time.Hour      // the members are not asked again before
 	weightsValid = 24 * time.Hour // what they have said is forgotten
@@ -61,11 +64,17 @@ func (w Weights) Lost() map[ident.PublicKey]bool {
 	return lost
 }
 
+// Failed reports whether the members have given up a node because it failed their audits.
+func (w Weights) Failed(node ident.PublicKey) bool {
+	return slices.ContainsFunc(w.Nodes, func(n NodeWeight) bool { return n.Node == node && n.Failed })
+}
+
 // LearnWeights brings what is known of the nodes' standing up to date, if it is old.
 func (s *Selector) LearnWeights(ctx context.Context) {
 	now := s.Options.Now()
 	path := filepath.Join(s.Home.CacheDir(s.Vault()), weightsName)
-	if w, ok := readWeights(path); ok {
+	key := s.CacheKey(weightsContext) // a forged file could hide that holders are lost
+	if w, ok := readWeights(path, key); ok {
 		age := now.Sub(ledger.Time(w.At))
 		if age >= 0 && age < weightsValid {
 			s.Weights = w
@@ -80,13 +89,13 @@ func (s *Selector) LearnWeights(ctx context.Context) {
 	}
 	s.Weights = weigh(reports, s.MinAuditors(), now)
 	if p, err := wire.Encode(s.Weights); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
-		local.WriteCache(path, p)
+		local.WriteTagged(path, key, p)
 	}
 }
 
-func readWeights(path string) (w Weights, ok bool) {
-	p, err := local.ReadLimited(path, weightsLimit)
-	return w, err == nil && wire.DecodeVersion(p, weightsVersion, &w) == nil
+func readWeights(path string, key [32]byte) (w Weights, ok bool) {
+	p, ok := local.ReadTagged(path, key, weightsLimit)
+	return w, ok && wire.DecodeVersion(p, weightsVersion, &w) == nil
 }
 
 // weigh takes the median of what the members say of each node that so many at least speak
@@ -101,8 +110,8 @@ func weigh(reports []ledger.AuditReport, least int, now time.Time) Weights {
 			}
 			seen[h.Node] = true
 			if judged, ok := Audited(reports, h.Node, least); ok {
-				lost := judged.State == ledger.HolderGone || judged.State == ledger.HolderFailed
-				w.Nodes = append(w.Nodes, NodeWeight{h.Node, judged.Weight, lost})
+				failed := judged.State == ledger.HolderFailed
+				w.Nodes = append(w.Nodes, NodeWeight{h.Node, judged.Weight, failed || judged.State == ledger.HolderGone, failed})
 			}
 		}
 	}

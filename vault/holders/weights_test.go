@@ -45,6 +45,16 @@ func TestWeights(t *testing.T) {
 	}
 }
 
+// A node that has failed audits is told apart from one that stayed away.
+func TestWeightsKnowWhoFailed(t *testing.T) {
+	r := reportOf(0, 0)
+	r.Holders[0].State, r.Holders[1].State = ledger.HolderFailed, ledger.HolderGone
+	w := weigh([]ledger.AuditReport{r}, 1, ledgertest.Start())
+	if len(w.Lost()) != 2 || !w.Failed(ident.PublicKey{'a'}) || w.Failed(ident.PublicKey{'b'}) {
+		t.Errorf("%+v", w.Nodes)
+	}
+}
+
 // What was heard is kept, is good for an hour without asking, and is forgotten after a day.
 func TestWeightsAreKept(t *testing.T) {
 	v := ledgertest.NewVault("weights", 2)
@@ -66,6 +76,10 @@ func TestWeightsAreKept(t *testing.T) {
 		}
 		local.WriteCache(path, p)
 		s := New(rep)
+		if s.LearnWeights(nobody); s.Weights.of(node) != placement.Full {
+			t.Error("a forged file is believed")
+		}
+		local.WriteTagged(path, rep.CacheKey(weightsContext), p)
 		s.LearnWeights(nobody)
 		if got := s.Weights.of(node); got != want {
 			t.Errorf("%v old: weight %d, want %d", age, got, want)

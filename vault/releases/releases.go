@@ -2,15 +2,12 @@ package releases
 
 import (
 	"context"
-	"crypto/subtle"
 	"errors"
 	"fmt"
 	"maps"
 	"os"
 	"path/filepath"
 	"time"
-
-	"github.com/zeebo/blake3"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -179,9 +176,8 @@ func (r *Set) explain(wanted map[ident.CID]bool, some ...ident.Signed) (news boo
 // Load takes the file in, as far as it verifies.
 func (r *Set) Load(charters CharterBy) {
 	var f releasesFile
-	p, err := local.ReadLimited(r.path, releasesLimit)
-	if err != nil || len(p) < ident.HashSize || subtle.ConstantTimeCompare(p[:ident.HashSize], r.tag(p[ident.HashSize:])) != 1 ||
-		wire.DecodeVersion(p[ident.HashSize:], releasesVersion, &f) != nil {
+	p, ok := local.ReadTagged(r.path, r.Key, releasesLimit)
+	if !ok || wire.DecodeVersion(p, releasesVersion, &f) != nil {
 		return
 	}
 	for _, c := range f.Released {
@@ -213,18 +209,8 @@ func (r *Set) Save() {
 	}
 	p, err := wire.Encode(f)
 	if err == nil && os.MkdirAll(filepath.Dir(r.path), 0o700) == nil {
-		local.WriteCache(r.path, append(r.tag(p), p...))
+		local.WriteTagged(r.path, r.Key, p)
 	}
-}
-
-// tag authenticates the rest of the file, and stands before it.
-func (r *Set) tag(p []byte) []byte {
-	h, err := blake3.NewKeyed(r.Key[:])
-	if err != nil {
-		panic(err) // the key has the right length
-	}
-	h.Write(p)
-	return h.Sum(nil)
 }
 
 // Shown is what one member shows behind the number that it showed last.

@@ -76,11 +76,11 @@ func (rep *Replica) openIndex() *index.Index {
 
 // IndexConfig describes this device's index, with the key that authenticates its records.
 func (rep *Replica) IndexConfig() index.Config {
-	return index.Config{Dir: rep.Home.Cache, Vault: rep.vault, Lane: rep.Device(), Key: rep.cacheKey(indexContext)}
+	return index.Config{Dir: rep.Home.Cache, Vault: rep.vault, Lane: rep.Device(), Key: rep.CacheKey(indexContext)}
 }
 
-// cacheKey derives the key with which this device authenticates one part of the vault's cache.
-func (rep *Replica) cacheKey(purpose string) (key [32]byte) {
+// CacheKey derives the key with which this device authenticates one part of the vault's cache.
+func (rep *Replica) CacheKey(purpose string) (key [32]byte) {
 	seed := rep.Profile.Device.Seed()
 	blake3.DeriveKey(purpose, append(seed[:], rep.vault.Bytes()...), key[:])
 	return key

@@ -77,7 +77,7 @@ func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options
 	network := rpc.Over[p2p.Stream](rep.Host)
 	rep.ShardClient = shardrpc.NewClient(network, shardrpc.Limits{})
 	rep.LedgerClient = ledgerrpc.NewClient(network, ledgerrpc.Limits{})
-	rep.Releases.Key = rep.cacheKey(releasesContext)
+	rep.Releases.Key = rep.CacheKey(releasesContext)
 	rep.Releases.Load(rep.CharterNamed)
 	rep.Index = rep.openIndex()
 	local.TagCache(h.CacheDir(rep.vault))
