@@ -111,6 +111,7 @@ func (c *commit) findStored() {
 	lost := c.Holders.Weights.Lost()
 	for _, seg := range c.before.Segments {
 		switch {
+		case c.Index.IsReleased(c.before.Metas[seg.Entry]): // the snapshot would have to refer to that too
 		case len(lost) > 0 && c.isLost(seg, lost):
 		case whole && placed(seg.Nodes) < len(seg.Nodes):
 			c.partly.add(false, seg)

@@ -215,6 +215,21 @@ func TestLostIsSentAgain(t *testing.T) {
 	}
 }
 
+// A release can take a metadata segment before the data that it lists. Members refuse a snapshot
+// that refers to it, so that data is sent again.
+func TestDataWithoutItsListIsSentAgain(t *testing.T) {
+	name := func(text string) ident.CID { return ident.SumDagCBOR([]byte(text)) }
+	c := commit{Session: newSession(&replica.Replica{Index: index.Mem(ident.PublicKey{})})}
+	c.open = &round{placer: &holders.Placer{Candidates: []placement.Candidate{}}}
+	replicatest.Alter(c.Replica, func(ch *ledger.Charter) { ch.Code = ledger.Code{K: 4, N: 8} })
+	c.before.Segments = []index.Segment{{CID: name("unlisted"), Entry: name("first")}, {CID: name("listed"), Entry: name("second")}}
+	c.before.Metas = map[ident.CID]ident.CID{name("first"): name("released"), name("second"): name("stays")}
+	c.Index.SetReleased(map[ident.CID]bool{name("released"): true})
+	if c.findStored(); c.stored.use(name("unlisted")) || !c.stored.use(name("listed")) {
+		t.Errorf("believed to be stored: %v", c.stored.ids)
+	}
+}
+
 // TestKeptAfterFailedCheckpoint: a checkpoint cannot be certified while the run is being
 // cancelled, and the members are back a moment later. What is said to be kept restores.
 func TestKeptAfterFailedCheckpoint(t *testing.T) {

@@ -18,7 +18,7 @@ func (x *Index) Places(kind seal.Kind, id seal.ChunkID) ([]Place, error) {
 		return nil, fmt.Errorf("look up chunk %v: %w", id, err)
 	}
 	sort.SliceStable(found, func(a, b int) bool {
-		if gone, other := x.isReleased(found[a].Segment), x.isReleased(found[b].Segment); gone != other {
+		if gone, other := x.IsReleased(found[a].Segment), x.IsReleased(found[b].Segment); gone != other {
 			return other
 		}
 		if own, other := found[a].Lane == x.lane, found[b].Lane == x.lane; own != other {
@@ -65,7 +65,7 @@ func (x *Index) OwnAll(kind seal.Kind, ids []seal.ChunkID, lane ident.PublicKey)
 // own chooses the first place that is a reason not to send a chunk again.
 func (x *Index) own(found []candidate, lane ident.PublicKey) (Place, bool) {
 	for _, f := range found {
-		if x.isReleased(f.Segment) {
+		if x.IsReleased(f.Segment) {
 			continue
 		}
 		if f.Lane == lane && !lane.IsZero() {
@@ -80,7 +80,7 @@ func (x *Index) Copies(kind seal.Kind, id seal.ChunkID, lane ident.PublicKey) in
 	found, err := x.find(kind, id)
 	n := 0
 	for _, f := range found {
-		if err == nil && f.Lane == lane && !x.isReleased(f.Segment) {
+		if err == nil && f.Lane == lane && !x.IsReleased(f.Segment) {
 			n++
 		}
 	}

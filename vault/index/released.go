@@ -8,8 +8,8 @@ import "holdfast/internal/ident"
 // whoever opens the index asks the ledger anew. The caller changes it no more.
 func (x *Index) SetReleased(segments map[ident.CID]bool) { x.released.Store(&segments) }
 
-// isReleased reports whether a segment is one of them.
-func (x *Index) isReleased(segment ident.CID) bool {
+// IsReleased reports whether a segment is in the set of SetReleased.
+func (x *Index) IsReleased(segment ident.CID) bool {
 	set := x.released.Load()
 	return set != nil && (*set)[segment]
 }
