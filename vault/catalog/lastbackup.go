@@ -116,7 +116,7 @@ func withoutSucceeded(all []Source) []Source {
 	out := slices.Clone(all)
 	for i := range out {
 		for _, old := range all {
-			if s := &out[i]; s.Every == 0 && !s.revoked && !old.Due.IsZero() && s.succeeds(old) {
+			if s := &out[i]; s.Every == 0 && !old.Due.IsZero() && s.succeeds(old) {
 				s.Every = old.Every
 				s.lateAfter(max(old.Due.Sub(old.Last), lateYoung))
 			}
@@ -133,8 +133,9 @@ func (s *Source) lateAfter(pause time.Duration) {
 
 // succeeds goes by the time of the newest backup as well: that of the first is only what the device
 // says. One whose clock was ahead would hide itself, and another machine's source for as long.
+// A revoked device is never overdue, so it takes nothing over from a device in use.
 func (s Source) succeeds(old Source) bool {
-	return old.Host != "" && s.first.After(old.Last) && s.Last.After(old.Last) && s.goesOnWith(old)
+	return old.Host != "" && (!s.revoked || old.revoked) && s.first.After(old.Last) && s.Last.After(old.Last) && s.goesOnWith(old)
 }
 
 // goesOnWith reports whether a source has all paths of an older one: the same on another device,

@@ -103,16 +103,26 @@ func TestOneByHandHidesNothing(t *testing.T) {
 	for name, byHand := range map[string]Source{
 		"a folder more": {Device: "web", Host: "web", Paths: []string{"/etc", "/srv"}},
 		"a new machine": {Device: "new", Host: "web", Paths: []string{"/srv"}},
-		"revoked":       {Device: "new", Host: "web", Paths: []string{"/srv"}, revoked: true},
 	} {
 		byHand.first, byHand.Last = at(22), at(22)
 		left := withoutSucceeded([]Source{old, byHand})
 		if len(left) != 1 || left[0].Last != at(22) {
 			t.Fatalf("%s: left are %+v", name, left)
 		}
-		if got := left[0]; got.Overdue(at(23)) || got.Overdue(at(24)) == byHand.revoked {
+		if got := left[0]; got.Overdue(at(23)) || !got.Overdue(at(24)) {
 			t.Errorf("%s: it is overdue at %v", name, got.Due)
 		}
+	}
+}
+
+// A revoked device is never overdue, so it must not take over the source of one that is in use.
+func TestRevokedDeviceHidesNoSource(t *testing.T) {
+	at := func(day int) time.Time { return time.Date(2026, 3, day, 0, 0, 0, 0, time.UTC) }
+	web := Source{Device: "web", Host: "web", Paths: []string{"/srv"}, first: at(1), Last: at(20), Every: 24 * time.Hour}
+	web.lateAfter(36 * time.Hour)
+	stolen := Source{Device: "till", Host: "web", Paths: []string{"/srv"}, first: at(21), Last: at(21), revoked: true}
+	if left := withoutSucceeded([]Source{web, stolen}); len(left) != 2 || !left[0].Overdue(at(24)) || left[1].Overdue(at(24)) {
+		t.Errorf("left are %+v", left)
 	}
 }
 

@@ -209,6 +209,11 @@ func conclude(c poll.Council, k *Case) {
 		k.State, k.Why = ledger.StateVetoed, "vetoed by "+k.Vetoes[0].Name
 		return
 	}
+	// A visitor cannot verify that a device has a say. With so many members, no quorum consents.
+	if len(k.Vetoes) == 0 && k.Says(ledger.StateVetoed) >= ledger.Proven(k.Members) {
+		k.State, k.Why = ledger.StateVetoed, "vetoed by a device"
+		return
+	}
 	for _, end := range []ledger.CaseState{ledger.StateUndone, ledger.StateVoid, ledger.StateExpired} {
 		if k.Says(end) > k.Members-k.Quorum {
 			k.State = end

@@ -103,6 +103,25 @@ func TestVeto(t *testing.T) {
 	}
 }
 
+// A visitor knows no devices and cannot verify their veto. It believes the members once no quorum
+// can do without an honest one that has the veto.
+func TestVisitorSeesTheVetoOfADevice(t *testing.T) {
+	b := requeststest.NewChamber(t, 4, 0)
+	old, _ := b.Snapshot("old", 2)
+	signed := b.Request(b.Vault.Owner, []ident.CID{old})
+	veto, err := ledger.SignOpinion(b.Lane.Key, ledger.Veto, ledger.Opinion{
+		Vault: b.Vault.ID(), Charter: b.Vault.Charter.CID(), Request: signed.CID(), Clock: ledger.Millis(b.Now),
+	})
+	b.Must(err)
+	b.Council.Grants = func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return }
+	for i, s := range b.Stores {
+		b.Must(s.Opine(b.Vault.ID(), ledger.Veto, veto))
+		if k := b.Unspread(); (k.State == ledger.StateVetoed) != (i >= 2) {
+			t.Errorf("%d members have the veto: %s", i+1, k.State)
+		}
+	}
+}
+
 // TestSpread: a request and its approvals that one member has heard all come to know.
 func TestSpread(t *testing.T) {
 	b := requeststest.NewChamber(t, 4, 3)
