@@ -7,10 +7,14 @@ import (
 	"holdfast/vault/poll"
 )
 
+const wentBack = "the members show less than this machine has seen before"
+
 // newestFound says how sure it is that no member knows a newer snapshot than this machine.
 func newestFound(st poll.Standing) string {
 	silent := st.Members - st.Answers
 	switch {
+	case len(st.Older) > 0:
+		return "newer entries are missing: " + wentBack
 	case st.Freshness == ledger.FreshProven:
 		return fmt.Sprintf("newest snapshot found (%d of %d members answered, enough to prove it)", st.Answers, st.Members)
 	case silent == 1:

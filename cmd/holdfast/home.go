@@ -133,7 +133,7 @@ func (a *app) warnStanding(st poll.Standing) {
 		}
 		a.warn("this machine's clock is %s %s those of the vault's members; their time is used; correct this machine's clock", formatSpan(st.Clock.Abs()), where)
 	}
-	if st.Freshness == 0 {
+	if st.Freshness == 0 && len(st.Older) == 0 {
 		a.warn("only %d of %d members answered: newer snapshots may exist", st.Answers, st.Members)
 	}
 }

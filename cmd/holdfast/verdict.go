@@ -19,6 +19,9 @@ func headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	case status.VerdictEmpty, status.VerdictDeleted:
 		return safety(f, st, ch, standing)
 	case status.VerdictUnknown:
+		if len(standing.Older) > 0 {
+			return "not known to be safe: " + wentBack + "; next: ask the operators whether nodes are away or were restored from old images"
+		}
 		return fmt.Sprintf("not known to be safe: only %d of %d members answer; next: bring back %s", standing.Answers, standing.Members, some(standing.Silent))
 	case status.VerdictNoBackups:
 		return "not safe: " + refusesBackups(st) + "; next: " + nextForBackups(st, standing)
@@ -95,6 +98,9 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 	case status.VerdictEmpty:
 		return "nothing is stored yet; next: holdfast backup PATH"
 	case status.VerdictUnknown:
+		if len(standing.Older) > 0 {
+			return "not known to be safe: " + wentBack
+		}
 		if r.Segments == 0 {
 			return "this machine knows of no snapshot, but only " + plural(standing.Answers, "member") + " answered: there may be some; look again when more are up"
 		}

@@ -20,7 +20,7 @@ type Standing struct {
 	Members   int
 	Silent    []string // names of those that did not
 	Unproved  []string // names of those that named entries and did not show them
-	Older     []string // lanes of which an older head was seen than this machine remembers
+	Older     []string // lanes of which an older head was seen than this machine remembers; Freshness is unknown then
 
 	// Clock is how far this machine's clock is ahead of the members', by which everything is
 	// judged then; 0 if it is about right.
@@ -28,8 +28,11 @@ type Standing struct {
 }
 
 // Enough returns an error if so few members answered that a quorum may have taken something in
-// which none of them knows.
+// which none of them knows, or if they show less than this machine has seen.
 func (st Standing) Enough() error {
+	if len(st.Older) > 0 {
+		return fmt.Errorf("%w: the members show less than this machine has seen", ErrNetwork)
+	}
 	if st.Freshness == ledger.FreshUnknown {
 		return fmt.Errorf("%w: only %d of %d members answered", ErrNetwork, st.Answers, st.Members)
 	}

@@ -46,6 +46,24 @@ func readRemembered(path string) (remembered, error) {
 // RememberedName is the file in the profile that a rollback is noticed by.
 const RememberedName = "heads"
 
+// rememberedHeads returns the heads that this machine has seen so far; none if the file is unusable,
+// which rememberHeads reports.
+func (rep *Replica) rememberedHeads() remembered {
+	r, _ := readRemembered(filepath.Join(rep.Home.VaultDir(rep.Profile.Name), RememberedName))
+	return r
+}
+
+// above returns those of some lanes in which r is above a height. With r read before the members
+// were asked, an entry that another command has added meanwhile is not taken for a rollback.
+func (r remembered) above(heights map[ident.PublicKey]int64, lanes []string) (out []string) {
+	for _, l := range r.Lanes {
+		if name := l.Lane.String(); l.Height > heights[l.Lane] && slices.Contains(lanes, name) {
+			out = append(out, name)
+		}
+	}
+	return out
+}
+
 // rememberHeads compares heads with what this machine saw before, and keeps the higher
 // ones. It returns the lanes that have gone back. Another entry in the place of one is
 // ErrFork, unless it may stand there. A damaged file is begun anew, with ErrProfile.

@@ -50,3 +50,14 @@ func TestHeadsAreRemembered(t *testing.T) {
 		}
 	}
 }
+
+// An entry that another command adds during a Sync is no rollback.
+func TestConcurrentEntryIsNoRollback(t *testing.T) {
+	lane := ledgertest.Key("laptop").Public()
+	before, older := remembered{Lanes: []rememberedLane{{Lane: lane, Height: 2}}}, []string{lane.String()}
+	for shown, want := range map[int64][]string{1: older, 2: nil} {
+		if got := before.above(map[ident.PublicKey]int64{lane: shown}, older); !slices.Equal(got, want) {
+			t.Errorf("members show height %d: %v", shown, got)
+		}
+	}
+}

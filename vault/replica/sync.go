@@ -115,12 +115,16 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 			rep.Options.Log.Debug("no bootstrap node answers yet", "error", err)
 		}
 	}
-	released := releases.Ask(ctx, rep.Council(), rep.Releases)
-	moved := rep.askMoves(ctx)
+	before, asked := rep.rememberedHeads(), rep.charter.Members
+	released, moved := releases.Ask(ctx, rep.Council(), rep.Releases), rep.askMoves(ctx)
 	answers, st, err := rep.AskHeads(ctx)
 	shown, moves := released(), moved()
 	if err != nil {
 		return st, err
+	}
+	if !slices.EqualFunc(asked, rep.charter.Members, func(a, b ledger.Member) bool { return a.Node == b.Node }) {
+		released, moved = releases.Ask(ctx, rep.Council(), rep.Releases), rep.askMoves(ctx)
+		shown, moves = released(), moved()
 	}
 	if err := rep.follow(ctx, answers); err != nil {
 		return st, err
@@ -142,7 +146,10 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 	rep.takeMoves(ctx, moves)
 	rep.Spread(ctx, answers)
 	rep.Flush()
-	st.Older, err = rememberHeads(rep.Home, rep.Profile.Name, rep.History.Heads(), func(l history.Link) bool { return rep.mayReplace(ctx, l) })
+	older, err := rememberHeads(rep.Home, rep.Profile.Name, rep.History.Heads(), func(l history.Link) bool { return rep.mayReplace(ctx, l) })
+	if st.Older = before.above(rep.History.Heights(), older); len(st.Older) > 0 {
+		st.Freshness = ledger.FreshUnknown
+	}
 	if err != nil && !errors.Is(err, poll.ErrFork) { // a full disk keeps nobody from his data
 		rep.Warn("the newest entries could not be saved on this machine: %v", err)
 		err = nil

@@ -1,0 +1,79 @@
+package vault_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/testnet"
+	"holdfast/vault/charters"
+	"holdfast/vault/replica"
+	"holdfast/vault/status"
+)
+
+// The first Sync of a machine without a cache asks the members in force for releases.
+func TestFirstSyncAsksNewMembers(t *testing.T) {
+	n := newNetwork(t, 5, 5)
+	all := operatorsOf(t, n)
+	m := createWith(t, n, func(c *vault.CreateOptions) { c.Operators = all[:4] })
+	first := m.charter()
+	tree := makeTree(t, 62)
+	gone := m.backup(tree)
+	m.changed(charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[4]}})
+	m.backup(tree)
+	s := m.synced()
+	m.forget(s, m.owner(), gone.ID())
+	s.Close()
+	for _, old := range first.Members {
+		if _, err := n.Break(t.Context(), testnet.Kill, "operator="+old.Name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := os.RemoveAll(m.home.Cache); err != nil {
+		t.Fatal(err)
+	}
+	if !m.synced().IsForgotten(gone.Final.Link.CID) {
+		t.Error("the deletion is not known")
+	}
+}
+
+// A vault is not safe while members show less than this machine has seen.
+func TestOlderHeadIsNotSafe(t *testing.T) {
+	m := createVault(t, newNetwork(t, 4, 4))
+	head := m.backup(makeTree(t, 63)).Final.Link
+	type lane struct {
+		Lane   ident.PublicKey `cbor:"lane"`
+		Height int64           `cbor:"height"`
+		Entry  ident.CID       `cbor:"entry"`
+	}
+	p, err := wire.Encode(struct {
+		V     int64  `cbor:"v"`
+		Lanes []lane `cbor:"lanes"`
+	}{1, []lane{{head.Entry.Lane, head.Entry.Height + 1, ident.SumDagCBOR([]byte("newer"))}}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	path := filepath.Join(m.home.VaultDir("shop"), replica.RememberedName)
+	if err := os.WriteFile(path, p, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	s := m.open()
+	wantVerdict := func(want status.Verdict) {
+		t.Helper()
+		standing, err := s.Sync(t.Context())
+		if err != nil {
+			t.Fatal(err)
+		}
+		st, err := s.Status(t.Context(), status.StatusSamples)
+		if got := st.Findings(standing).Verdict(); err != nil || got != want {
+			t.Errorf("%s, want %s: %v", got, want, err)
+		}
+	}
+	wantVerdict(status.VerdictUnknown)
+	if err := os.Remove(path); err != nil {
+		t.Fatal(err)
+	}
+	wantVerdict(status.VerdictSafe)
+}
