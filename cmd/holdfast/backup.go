@@ -207,7 +207,7 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 	start := time.Now()
 	st, err := s.Begin(ctx)
 	if err != nil {
-		return err
+		return a.tellNewsDespite(ctx, s, err)
 	}
 	a.warnStanding(st)
 	count, files := &object.Counters{}, &snapshot.Counters{}
@@ -225,7 +225,7 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 	scanned()
 	bars.close()
 	if err != nil {
-		return kept.explain(err)
+		return a.tellNewsDespite(ctx, s, kept.explain(err))
 	}
 	took := time.Since(start)
 	a.printBackup(r, moved{files.Bytes.Load(), count.Placed.Load()}, took)

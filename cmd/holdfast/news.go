@@ -85,6 +85,15 @@ func (a *app) tellNews(ctx context.Context, s *vault.Session) []news.News {
 	return a.tellNewsOf(ctx, s, cases)
 }
 
+// tellNewsDespite shows the news after a command has failed, and returns the failure: a thief must
+// not be able to silence them by making backups fail.
+func (a *app) tellNewsDespite(ctx context.Context, s *vault.Session, failure error) error {
+	if ctx.Err() == nil && len(s.Heard()) > 0 {
+		a.tellNews(ctx, s)
+	}
+	return failure
+}
+
 func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests.Case) []news.News {
 	list, err := s.News.News(ctx, cases)
 	if err != nil {

@@ -97,7 +97,7 @@ func (a *app) put(ctx context.Context, b vault.Backup, args []string) error {
 	defer s.Close()
 	start := time.Now()
 	if _, err := s.Begin(ctx); err != nil {
-		return err
+		return a.tellNewsDespite(ctx, s, err)
 	}
 	count, files := &object.Counters{}, &snapshot.Counters{}
 	bars := a.watch(ctx, []stage{
@@ -110,7 +110,7 @@ func (a *app) put(ctx context.Context, b vault.Backup, args []string) error {
 	result, err := s.Backup(ctx, b)
 	bars.close()
 	if err != nil {
-		return kept.explain(err)
+		return a.tellNewsDespite(ctx, s, kept.explain(err))
 	}
 	cid := result.Snapshot.Object
 	for i, object := range result.Snapshot.Objects {
@@ -130,6 +130,7 @@ func (a *app) put(ctx context.Context, b vault.Backup, args []string) error {
 	} else if len(result.Snapshot.Objects) == 0 {
 		a.printf("%s\n", cid)
 	}
+	a.tellNews(ctx, s)
 	a.sayLaw(result.Law)
 	return a.written(a.backupEnd(result), "everything is stored; holdfast snapshots --objects --json has the CIDs")
 }

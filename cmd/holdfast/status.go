@@ -13,6 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/news"
 	"holdfast/vault/poll"
 	"holdfast/vault/requests"
 	"holdfast/vault/status"
@@ -62,17 +63,19 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	sources, seen := a.sources(ctx, s.Catalog)
 	a.printStatus(s, standing, st, cases, sources, verbose)
 	missing := a.warnSources(sources, st.Asked)
+	a.printEvidence(s.Evidence(ctx))
+	failed := a.printBounds(ctx, s)
+	var told []news.News
+	if !blind {
+		told = a.tellNewsOf(ctx, s, cases)
+	}
 	if metrics != "" {
-		if err := writeStatusMetrics(metrics, s.Name(), st, standing, sources); err != nil {
+		if err := writeStatusMetrics(metrics, s.Name(), st, standing, told, sources); err != nil {
 			a.warn("the metrics could not be written: %v", err)
 		}
 	}
-	a.printEvidence(s.Evidence(ctx))
-	if err := a.printBounds(ctx, s); err != nil {
-		return err
-	}
-	if !blind {
-		a.tellNewsOf(ctx, s, cases)
+	if failed != nil {
+		return failed
 	}
 	if st.Report.LostCount > 0 {
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up; holdfast check lists what is missing")

@@ -6,13 +6,15 @@ import (
 
 	"holdfast/internal/atomicfile"
 	"holdfast/vault/catalog"
+	"holdfast/vault/news"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
 )
 
 // writeStatusMetrics writes what a status has found for a textfile collector of Prometheus,
-// whole or not at all. Name is what this machine calls the vault.
-func writeStatusMetrics(path, name string, st status.Status, standing poll.Standing, sources []catalog.Source) error {
+// whole or not at all. Name is what this machine calls the vault. Told is nil if the news could not
+// be seen.
+func writeStatusMetrics(path, name string, st status.Status, standing poll.Standing, told []news.News, sources []catalog.Source) error {
 	safe := 0
 	if st.Findings(standing).Verdict().Safe() {
 		safe = 1
@@ -28,6 +30,9 @@ func writeStatusMetrics(path, name string, st status.Status, standing poll.Stand
 	} {
 		metric := "holdfast_status_" + m.name
 		fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %s gauge\n%s{vault=\"%s\"} %v\n", metric, m.help, metric, metric, labelText(name), m.value)
+	}
+	if told != nil {
+		writeNewsMetrics(&out, "status:"+labelText(name), told)
 	}
 	writeSourceMetrics(&out, "status:"+labelText(name), sources, st.Asked)
 	return atomicfile.WriteFile(path, []byte(out.String()), 0o644)
