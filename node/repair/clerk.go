@@ -187,6 +187,9 @@ func (k *clerk) record(ctx context.Context, b *batch) (recorded, error) {
 	}
 	r := recorded{charter: b.vault.Charter()}
 	r.have, r.could, r.why = b.vault.AddPlacement(ctx, p)
+	if errors.Is(r.why, ErrReceipt) {
+		return recorded{}, &TargetError{b.node, r.why}
+	}
 	return r, nil
 }
 

@@ -31,7 +31,8 @@ type Vault interface {
 	Certificate(ctx context.Context, node ident.PublicKey) (ident.Signed, error)
 
 	// AddPlacement gives a later placement to all members, and returns how many hold it,
-	// and how many there are at present that could.
+	// and how many there are at present that could. ErrReceipt says that the new holder has
+	// signed what no member may take.
 	AddPlacement(ctx context.Context, p ledger.Placement) (have, could int, err error)
 }
 

@@ -118,13 +118,18 @@ func inTurn(jobs []repair.Job, from map[ident.CID]string) (out []repair.Job) {
 	return out
 }
 
-// workSlow repairs what slow networks have brought. What has just been tried waits.
+// workSlow repairs what slow networks have brought. What has just been tried waits, and so does
+// a job for a new holder that has failed since the plan was made.
 func (w *Steward) workSlow(ctx context.Context) error {
 	w.mu.Lock()
 	jobs := w.slowWork.jobs
 	w.slowWork.jobs = nil
 	w.mu.Unlock()
-	jobs = slices.DeleteFunc(jobs, func(j repair.Job) bool { return w.segmentBackedOff(segmentOf{j.Charter().ID(), j.Segment.CID}) })
+	jobs = slices.DeleteFunc(jobs, func(j repair.Job) bool {
+		vault := j.Charter().ID()
+		failed := func(to repair.Place) bool { return w.targetBackedOff(target{vault, to.Node}) }
+		return w.segmentBackedOff(segmentOf{vault, j.Segment.CID}) || slices.ContainsFunc(j.To, failed)
+	})
 	if len(jobs) > 0 {
 		w.work(ctx, w.slowWork.crew, jobs)
 	}

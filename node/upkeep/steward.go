@@ -40,11 +40,12 @@ type Steward struct {
 	counters counters
 
 	mu             sync.Mutex
-	waits          map[ident.CID]*waits    // by vault
-	segmentBackoff map[segmentOf]time.Time // segments that were given up, until then
-	targetBackoff  map[target]time.Time    // new holders that failed, until then
-	queues         map[ident.CID]*queue    // by vault
-	jobs           []repair.Job            // that were found, and are not begun
+	waits          map[ident.CID]*waits         // by vault
+	segmentBackoff map[segmentOf]time.Time      // segments that were given up, until then
+	targetBackoff  map[target]time.Time         // new holders that failed, until then
+	operatorPause  map[operatorIn]operatorPause // operators of these
+	queues         map[ident.CID]*queue         // by vault
+	jobs           []repair.Job                 // that were found, and are not begun
 }
 
 // StewardConfig holds the dependencies of a Steward.
@@ -146,7 +147,7 @@ const (
 func NewSteward(config StewardConfig) *Steward {
 	w := &Steward{StewardConfig: config}
 	w.waits, w.segmentBackoff, w.targetBackoff = map[ident.CID]*waits{}, map[segmentOf]time.Time{}, map[target]time.Time{}
-	w.queues = map[ident.CID]*queue{}
+	w.queues, w.operatorPause = map[ident.CID]*queue{}, map[operatorIn]operatorPause{}
 	w.crew = repair.NewCrew(repair.Config{
 		Self: w.Keys.Cert.Node, Rate: w.Rules.rate, Limit: jobLimit, Log: w.Log, Began: w.began, Report: w.report, Moved: w.counters.carried,
 	})
@@ -249,6 +250,7 @@ func (w *Steward) settle(at segmentOf, r repair.Result) {
 		w.segmentBackoff[at] = w.Now().Add(min(pause, time.Minute))
 	case errors.As(r.Err, &failed):
 		w.targetBackoff[target{at.vault, failed.Node}] = until
+		w.pauseOperator(at.vault, r, failed.Node, pause)
 	default:
 		w.segmentBackoff[at] = until
 	}
@@ -262,6 +264,7 @@ func (w *Steward) forget(vaults []ident.CID) {
 	now := w.Now()
 	maps.DeleteFunc(w.waits, func(v ident.CID, _ *waits) bool { return !slices.Contains(vaults, v) })
 	maps.DeleteFunc(w.queues, func(v ident.CID, _ *queue) bool { return !slices.Contains(vaults, v) })
+	maps.DeleteFunc(w.operatorPause, func(_ operatorIn, p operatorPause) bool { return now.Sub(p.since) > p.length+w.Rules.After })
 	w.Takeover.KeepOnly(vaults)
 	for at, until := range w.segmentBackoff {
 		if !now.Before(until) {

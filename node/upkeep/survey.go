@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/ledger/member"
 	"holdfast/node/audit"
 	"holdfast/node/clock"
 	"holdfast/node/findings"
@@ -202,13 +203,19 @@ func (s *survey) unasked(charter ledger.Charter) map[ident.PublicKey][]ident.Pub
 // without space.
 func (s *survey) offer(v *repair.View, in seen) {
 	charter := in.chain.Current()
-	there := map[ident.PublicKey]bool{}
+	there, nodes := map[ident.PublicKey]bool{}, map[ident.PublicKey][]ident.PublicKey{}
+	for _, h := range in.custody.Holders() {
+		nodes[h.Operator] = append(nodes[h.Operator], h.Node)
+	}
 	for _, n := range s.up() {
 		c := n.Certificate
 		if !charter.Admits(c.Operator) {
 			continue
 		}
 		there[c.Operator] = true
+		if known := nodes[c.Operator]; len(known) >= member.MaxNodes && !slices.Contains(known, c.Node) {
+			n.Space = 0 // the ledger would keep its receipts and place nothing with it
+		}
 		v.Candidates = append(v.Candidates, placement.Candidate{
 			Node: c.Node, Operator: c.Operator, Zone: typed.Place(c.Zone), Space: s.room(charter.ID(), n), Weight: in.audited.Weight(c.Node),
 		})
@@ -268,7 +275,8 @@ const electLimit = 5 * time.Second
 // is off or its certificate has expired.
 func (s *survey) room(vault ident.CID, n p2p.Node) int64 {
 	now := s.Now()
-	if n.StateAt(now) != p2p.Serving || n.Certificate.ValidAt(now) != nil || clock.Unusable(n.Skew) || s.targetBackedOff(target{vault, n.Certificate.Node}) {
+	failed := s.targetBackedOff(target{vault, n.Certificate.Node}) || s.operatorPaused(operatorIn{vault, n.Certificate.Operator})
+	if n.StateAt(now) != p2p.Serving || n.Certificate.ValidAt(now) != nil || clock.Unusable(n.Skew) || failed {
 		return 0
 	}
 	return n.Space

@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/member"
 	"holdfast/node/findings"
 	"holdfast/node/members"
 	"holdfast/node/repair"
@@ -102,6 +104,8 @@ func (v *repairVault) AddPlacement(ctx context.Context, p ledger.Placement) (hav
 			return 0, v.alive, err
 		}
 		have = 1
+	case faultyReceipt(err):
+		return 0, v.alive, fmt.Errorf("%w: %w", repair.ErrReceipt, err)
 	case errors.Is(err, ledger.ErrReceipt):
 		kept.Add(1)
 	default:
@@ -127,4 +131,14 @@ func (v *repairVault) AddPlacement(ctx context.Context, p ledger.Placement) (hav
 		err = fmt.Errorf("%w: %d members do not agree that the shards are lost", ledger.ErrReceipt, kept.Load())
 	}
 	return have + len(answers), v.alive - int(kept.Load()), err
+}
+
+// faultyReceipt reports whether the ledger refused a receipt for what its signer wrote in it: the
+// time, the charter or the shards' CIDs.
+func faultyReceipt(err error) bool {
+	if errors.Is(err, member.ErrKept) || errors.Is(err, member.ErrNotYet) {
+		return false
+	}
+	return slices.ContainsFunc([]error{ledger.ErrReceipt, ledger.ErrCharter, ledger.ErrHolder, ledger.ErrExpired, ledger.ErrTooLarge},
+		func(fault error) bool { return errors.Is(err, fault) })
 }

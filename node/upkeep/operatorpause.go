@@ -1,0 +1,66 @@
+package upkeep
+
+import (
+	"context"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/repair"
+)
+
+// This file holds the rule by which a steward passes over an operator whose node has failed as a
+// new holder. Plans choose the same operator for a row every time, so one with many nodes could
+// fail with one after the other for ever.
+//
+// The operator gets nothing in the first half of a pause. In the second half its other nodes are
+// tried, since there may be no other place. Slow failures double the pause, so that several
+// operators cannot each outlast the pause of the others.
+
+// longestPausePart is what part of the grace a pause lasts at most.
+const longestPausePart = 4
+
+// operatorIn is an operator in one vault.
+type operatorIn struct {
+	vault    ident.CID
+	operator ident.PublicKey
+}
+
+type operatorPause struct {
+	since  time.Time
+	length time.Duration
+}
+
+// pauseOperator begins a pause for the operator of a node, unless one is running. The caller holds
+// the lock.
+func (w *Steward) pauseOperator(vault ident.CID, r repair.Result, node ident.PublicKey, length time.Duration) {
+	signed, err := r.Certificate(context.Background(), node)
+	if err != nil {
+		return // the node is gone
+	}
+	c, err := ledger.VerifyNodeCertificate(signed)
+	if err != nil {
+		return
+	}
+	at, now := operatorIn{vault, c.Operator}, w.Now()
+	last := w.operatorPause[at]
+	if last.within(now, last.length) {
+		return
+	}
+	if r.Slow {
+		length = max(length, min(2*last.length, w.Rules.After/longestPausePart))
+	}
+	w.operatorPause[at] = operatorPause{now, length}
+}
+
+// operatorPaused reports whether all nodes of an operator are passed over.
+func (w *Steward) operatorPaused(at operatorIn) bool {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	p := w.operatorPause[at]
+	return p.within(w.Now(), p.length/2)
+}
+
+func (p operatorPause) within(now time.Time, d time.Duration) bool {
+	return !now.Before(p.since) && now.Sub(p.since) < d
+}

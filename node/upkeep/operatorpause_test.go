@@ -1,0 +1,181 @@
+package upkeep
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
+	"holdfast/node/nodetest"
+	"holdfast/node/repair"
+	"holdfast/p2p"
+	"holdfast/p2p/placement"
+	"holdfast/p2p/shardrpc"
+)
+
+// signer is a new holder that proves every shard, and signs the receipt that it is given.
+type signer struct {
+	shardrpc.Holder
+	receipt ident.Signed
+}
+
+func (signer) Has(context.Context, []shardrpc.Ref) ([]bool, error) { return []bool{true}, nil }
+
+func (signer) Range(context.Context, shardrpc.Ref, ident.CID, int64, int64, int64, []byte) ([]byte, error) {
+	return nil, nil
+}
+
+func (s signer) Receipt(context.Context, shardrpc.Nonce, []shardrpc.Ref) (ident.Signed, error) {
+	return s.receipt, nil
+}
+
+// oneHolder is a steward's vault in which every node is the same holder.
+type oneHolder struct {
+	repair.Vault
+	holder shardrpc.Holder
+	cert   ident.Signed
+}
+
+func (v oneHolder) Certificate(context.Context, ident.PublicKey) (ident.Signed, error) {
+	return v.cert, nil
+}
+
+func (v oneHolder) Holder(ident.PublicKey) shardrpc.Holder { return v.holder }
+
+// jobFor returns the job of the next plan for a segment.
+func (x *turns) jobFor(t *testing.T, segment ident.CID) repair.Job {
+	t.Helper()
+	x.steward.Rules.turn = 0
+	jobs, err := x.steward.plan(t.Context())
+	must(t, err)
+	i := slices.IndexFunc(jobs, func(j repair.Job) bool { return j.Segment.CID == segment })
+	if i < 0 {
+		t.Fatal("the segment is not in the plan")
+	}
+	return jobs[i]
+}
+
+// memberAt returns the member whose node this is.
+func (x *turns) memberAt(node ident.PublicKey) ledgertest.Member {
+	return x.Vault.Members[slices.IndexFunc(x.Vault.Members, func(m ledgertest.Member) bool { return m.Node.Public() == node })]
+}
+
+// anotherNode returns a further node of a member's operator.
+func anotherNode(t *testing.T, m ledgertest.Member, i int) p2p.Node {
+	c := m.Describe()
+	c.Node, c.Vote = ledgertest.Key(fmt.Sprint("node ", i)).Public(), ledgertest.Key(fmt.Sprint("vote ", i)).Public()
+	signed, err := ledger.SignNodeCertificate(m.Operator, c)
+	must(t, err)
+	return p2p.Node{Certificate: nodetest.Verified(t, signed), Signed: signed, Space: 1 << 30}
+}
+
+// A new holder that takes a shard and signs a receipt that members refuse is never audited for
+// it. If it stayed the first choice, the shard would stay lost.
+func TestFaultyReceiptsBlockNoRepair(t *testing.T) {
+	t.Parallel()
+	x := newTurns(t)
+	for i, spoil := range []func(*ledger.Receipt){
+		func(r *ledger.Receipt) { r.Time -= (2 * ledger.OldestLater).Milliseconds() },
+		func(r *ledger.Receipt) { r.Time += (2 * ledger.ClockSkew).Milliseconds() },
+		func(r *ledger.Receipt) { r.Shards[0].Shard = ident.SumRaw([]byte("another shard")) },
+		func(r *ledger.Receipt) { r.Charter = ident.SumDagCBOR([]byte("another charter")) },
+	} {
+		x.Clock.Advance(3 * time.Hour)
+		j := x.jobFor(t, x.lost[i])
+		liar := x.memberAt(j.To[0].Node)
+		descriptor, err := j.Descriptor(t.Context(), j.Segment.CID)
+		must(t, err)
+		d, err := erasure.ParseDescriptor(descriptor)
+		must(t, err)
+		r := ledger.Receipt{
+			Vault: x.Vault.ID(), Charter: x.Vault.ID(), Device: x.Keys.Cert.Node, Node: liar.Node.Public(),
+			Time: ledger.Millis(x.Clock.Now()), Until: ledger.Millis(x.Clock.Now().Add(9 * 24 * time.Hour)),
+			Shards: []ledger.ReceiptShard{{Segment: j.Segment.CID, Index: 3, Shard: d.Shards[3]}},
+		}
+		spoil(&r)
+		signed, err := ledger.SignReceipt(liar.Vote, r)
+		must(t, err)
+		j.Vault.(*repairVault).nodes = nil // no other member is asked
+		j.Vault = oneHolder{j.Vault, signer{receipt: signed}, liar.Certificate}
+		x.steward.crew.Work(t.Context(), []repair.Job{j}, nil)
+		if x.steward.segmentBackedOff(segmentOf{x.Vault.ID(), j.Segment.CID}) {
+			t.Errorf("fault %d: the segment waits for the same holder", i)
+		} else if x.jobFor(t, j.Segment.CID).To[0].Node == liar.Node.Public() {
+			t.Errorf("fault %d: the same holder is chosen again", i)
+		}
+	}
+}
+
+// An operator cannot keep its turn by failing with one node after the other. Its other nodes are
+// still tried before the failed one is.
+func TestOperatorsThatFailArePassedOver(t *testing.T) {
+	t.Parallel()
+	x := newTurns(t)
+	first := x.memberAt(x.jobFor(t, x.lost[0]).To[0].Node)
+	own := map[ident.PublicKey]bool{first.Node.Public(): true}
+	for i := range 3 {
+		n := anotherNode(t, first, i)
+		x.who.others, own[n.Certificate.Node] = append(x.who.others, n), true
+	}
+	for _, skipped := range []time.Duration{retryMax / 2, retryMax, 2 * retryMax} {
+		j := x.jobFor(t, x.lost[0])
+		failed := j.To[0].Node
+		x.steward.settle(segmentOf{x.Vault.ID(), x.lost[0]}, repair.Result{Job: j, Slow: true, Err: &repair.TargetError{Node: failed, Err: errors.New("hangs")}})
+		x.Clock.Advance(skipped - time.Second)
+		if own[x.jobFor(t, x.lost[0]).To[0].Node] {
+			t.Fatalf("the operator is not passed over for %v", skipped)
+		}
+		x.Clock.Advance(time.Second)
+		if next := x.jobFor(t, x.lost[0]).To[0].Node; !own[next] || next == failed && skipped < retryMax {
+			t.Fatalf("after %v the operator's other nodes are not tried", skipped)
+		}
+		x.Clock.Advance(skipped)
+	}
+}
+
+// The crew for slow vaults works from a plan that may be older than the last failure.
+func TestOldPlansSkipFailedHolders(t *testing.T) {
+	t.Parallel()
+	x := newTurns(t)
+	j, begun := x.jobFor(t, x.lost[0]), make(chan ident.CID, 1)
+	x.steward.settle(segmentOf{x.Vault.ID(), x.lost[0]}, repair.Result{Job: j, Err: &repair.TargetError{Node: j.To[0].Node, Err: errors.New("hangs")}})
+	j.Vault = tried{charter: x.Vault.Charter, segments: begun}
+	x.steward.slowWork.jobs = []repair.Job{j}
+	must(t, x.steward.workSlow(t.Context()))
+	if len(begun) > 0 {
+		t.Error("the failed holder is tried again at once")
+	}
+}
+
+// A ledger places nothing with an operator's nodes beyond member.MaxNodes.
+func TestNodesBeyondTheLimitGetNothing(t *testing.T) {
+	t.Parallel()
+	b, w, who := newSteward(t)
+	old, fresh := b.Vault.Members[1], anotherNode(t, b.Vault.Members[1], 0)
+	who.others = append(who.others, fresh)
+	s := &survey{Steward: w}
+	must(t, s.look(t.Context(), b.Vault.Charter))
+	in, err := s.read(t.Context(), b.Vault.ID())
+	must(t, err)
+	in.custody = custody.New()
+	in.custody.Holder(custody.Holder{Node: old.Node.Public(), Operator: old.Operator.Public()})
+	for i := range member.MaxNodes - 1 {
+		in.custody.Holder(custody.Holder{Node: ident.PublicKey{byte(i), byte(i >> 8)}, Operator: old.Operator.Public()})
+	}
+	var v repair.View
+	s.offer(&v, in)
+	takes := func(node ident.PublicKey) bool {
+		return slices.ContainsFunc(v.Candidates, func(c placement.Candidate) bool { return c.Node == node && c.Takes() })
+	}
+	if !takes(old.Node.Public()) || takes(fresh.Certificate.Node) {
+		t.Errorf("candidates: %+v", v.Candidates)
+	}
+}
