@@ -375,6 +375,34 @@ func TestAwayForAWeekAtMost(t *testing.T) {
 	}
 }
 
+// A holder that serves nothing, and ends and renews its announcement every day, is gone after the
+// week and the grace. Serving restores the allowance.
+func TestAnnouncingAgainProlongsNoAbsence(t *testing.T) {
+	for _, down := range []error{rpc.ErrTimeout, shardrpc.ErrForbidden} {
+		w := newWorld(t, 4, 1, 10, 1<<16)
+		w.pass(24 * time.Hour)
+		h, m := w.holders[2], w.members[0]
+		away := func(days int) ledger.HolderState {
+			h.down = down
+			for range days {
+				m.board.Announced(h.key.Public(), ledger.HolderOK, time.Time{})
+				m.board.Announced(h.key.Public(), ledger.HolderAway, w.now.Add(MaxAway))
+				w.pass(24 * time.Hour)
+			}
+			return w.of(m, h).State
+		}
+		if got := away(9); got != ledger.HolderGone {
+			t.Errorf("%v for nine days: %s", down, got)
+		}
+		h.down = nil
+		m.board.Announced(h.key.Public(), ledger.HolderOK, time.Time{})
+		w.pass(3 * 24 * time.Hour)
+		if got := away(2); got != ledger.HolderAway {
+			t.Errorf("%v for two days, after serving for three: %s", down, got)
+		}
+	}
+}
+
 // A suspect that was met elsewhere is asked again before its turn, and is ok at once.
 func TestProbe(t *testing.T) {
 	w := newWorld(t, 4, 1, 40, 1<<20)

@@ -13,7 +13,8 @@ import (
 // serving for the grace, plus up to seven days of announced absence.
 //
 // One answer ends a silence, and not a habit: a node that has served for less than a quarter
-// of four days is gone until it has for more.
+// of four days is gone until it has for more. Announced absences share one allowance, which
+// only serving restores: announcing anew prolongs nothing.
 
 // Contact is how a node took a question.
 type Contact int
@@ -37,6 +38,7 @@ type reach struct {
 	Excused  int64           `cbor:"exc,omitempty"`     // the same, while it was announced to be
 	Away     int64           `cbor:"away,omitempty"`    // until when it is announced to be away
 	Left     int64           `cbor:"left,omitempty"`    // when that was first said; 0 if it is not
+	Absent   int64           `cbor:"abs,omitempty"`     // ms of announced absence, less the time that it has served since; MaxAway at most
 	Draining bool            `cbor:"drain,omitempty"`   // it has said that it moves its shards elsewhere
 	Moved    int64           `cbor:"moved"`             // transfers that went well, in millionths, lately
 	Up       uptime          `cbor:"up"`
@@ -63,6 +65,12 @@ func (r *reach) heard(c Contact, now time.Time, within time.Duration) {
 	case r.Last != Served:
 		r.Down += between(r.Asked, t, within)
 	}
+	switch passed := between(r.Asked, t, within); {
+	case r.away(now):
+		r.Absent = min(r.Absent+passed, MaxAway.Milliseconds())
+	case c == Served && r.Last == Served && t >= r.Away:
+		r.Absent = max(r.Absent-passed, 0)
+	}
 	if !r.away(now) {
 		r.Up.count(t, c == Served)
 	}
@@ -77,7 +85,9 @@ func between(from, to int64, within time.Duration) int64 {
 	return 0
 }
 
-func (r *reach) away(now time.Time) bool { return ledger.Millis(now) < r.Away }
+func (r *reach) away(now time.Time) bool {
+	return ledger.Millis(now) < r.Away && r.Absent < MaxAway.Milliseconds()
+}
 
 // state says how the node is, and since when.
 func (r *reach) state(now time.Time, repairAfter time.Duration) (ledger.HolderState, int64) {
