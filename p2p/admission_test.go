@@ -8,6 +8,9 @@ import (
 	"testing"
 	"time"
 
+	pb "github.com/libp2p/go-libp2p-kad-dht/pb"
+	record "github.com/libp2p/go-libp2p-record"
+
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
@@ -95,5 +98,25 @@ func TestNodeOfTwoOperators(t *testing.T) {
 	c.advance(2 * time.Hour) // the first certificate is over
 	if refused := say(certifyBy(t, second, r.key.Public(), later)); refused != "" {
 		t.Errorf("after the end of the first certificate: %q", refused)
+	}
+}
+
+// One node must not get a share of the DHT's store for each operator that it makes up.
+func TestInventedOperatorsGetNoShare(t *testing.T) {
+	listed, bringing, key := newKey(t), newKey(t), newKey(t)
+	h := start(t, withAdmit(only(listed.Public(), bringing.Public())))
+	start(t, withKey(key), withCertificate(certifyBy(t, bringing, key.Public(), nil)), withBootstrap(h.Addrs()...))
+	bringer, err := peerOf(key.Public())
+	if err != nil {
+		t.Fatal(err)
+	}
+	until(t, "the bringer is known", func() bool { return h.operatorOf(bringer) == bringing.Public() })
+	for name, c := range map[string]struct{ by, want ident.PrivateKey }{"listed": {listed, listed}, "invented": {newKey(t), bringing}} {
+		node := newKey(t)
+		m := pb.NewMessage(pb.Message_PUT_VALUE, []byte(nodeKey(node.Public())), 0)
+		m.Record = record.MakePutRecord(nodeKey(node.Public()), recordBy(t, node, certifyBy(t, c.by, node.Public(), nil), 1))
+		if got, valid := h.countsTo(m, bringer); !valid || got != c.want.Public() {
+			t.Errorf("%s operator: the record counts to %v, valid %v", name, got, valid)
+		}
 	}
 }

@@ -41,13 +41,16 @@ func (b *bringers) take(key string) ident.PublicKey {
 }
 
 // countsTo returns the operator to whose share a value counts, and false if the value is
-// not valid. A node's record counts to who certified the node; a hint to the operator of
-// the member that signed it, where this node knows that member, since members and whole
-// charters can be made up; and else to the operator whose node brings it.
+// not valid. A node's record counts to who certified the node, if this node admits it; a hint to
+// the operator of the member that signed it, where this node knows that member. Operators, members
+// and whole charters can be made up, so all else counts to the operator whose node brings it.
 func (h *Host) countsTo(m *pb.Message, bringer peer.ID) (ident.PublicKey, bool) {
 	key, value := string(m.GetKey()), m.GetRecord().GetValue()
 	if strings.HasPrefix(key, "/"+nodeSpace+"/") {
 		r, err := nodeValidator{h.Network(), h.Now}.parse(key, value)
+		if err == nil && h.Admit(r.Certificate()) != nil {
+			return h.operatorOf(bringer), true
+		}
 		return r.Certificate().Operator, err == nil
 	}
 	hint, err := hintValidator{}.parse(key, value)
