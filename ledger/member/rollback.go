@@ -118,11 +118,11 @@ func (x index) rollBack(u undo) error {
 	if u.device.IsZero() {
 		return nil
 	}
+	if u.before.IsZero() { // its next grant will be a first one, which voids nothing
+		return errors.Join(x.voidRequests(u.device), x.bucket(grantsBucket).Delete(u.device.Bytes()))
+	}
 	if err := x.lapseRequests(u.device); err != nil {
 		return err
-	}
-	if u.before.IsZero() {
-		return x.bucket(grantsBucket).Delete(u.device.Bytes())
 	}
 	p, err := wire.Encode(u.before)
 	if err != nil {
