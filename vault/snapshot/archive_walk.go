@@ -88,8 +88,11 @@ func (r *archiving) ancestor(s *sources) Node {
 	info, err := os.Stat(s.path)
 	if err == nil && info.IsDir() {
 		n, _, _ := r.owners.meta(s.name, info)
-		in := folderByPath(filepath.Dir(s.path))
-		n.Xattrs, _ = in.xattrs(filepath.Base(s.path))
+		path := s.path
+		if real, err := filepath.EvalSymlinks(path); err == nil {
+			path = real // the ACL belongs with the mode
+		}
+		n.Xattrs, _ = folderByPath(filepath.Dir(path)).xattrs(filepath.Base(path))
 		return n
 	}
 	return Node{Name: []byte(s.name), Type: Dir, Mode: 0o700, MTime: TimeOf(r.options.Now())}

@@ -117,7 +117,7 @@ const aheadJobs = 128
 // one file under its own name. Files are written under temporary names (they begin
 // with .holdfast-) and renamed when they are complete, metadata included: a crash
 // or a full disk leaves no half file under a real name, and the same call
-// continues where it stopped. Owners are restored only by root, setuid and setgid
+// continues where it stopped. Owners are restored only by root, groups also by their members, setuid and setgid
 // bits of files only together with their owners.
 //
 // A path that cannot be restored is listed in the summary and the rest goes on.

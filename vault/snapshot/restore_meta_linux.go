@@ -52,11 +52,13 @@ func (h handle) proc() string { return fmt.Sprintf("/proc/self/fd/%d", h.fd()) }
 // if it fails.
 func (r *restoring) setMeta(h handle, n *Node, path string) {
 	uid, gid := r.owners.of(n)
-	owned := uid == int64(os.Geteuid()) && gid == int64(os.Getegid())
+	var owned bool
 	if r.asRoot {
 		err := unix.Fchownat(h.fd(), "", int(uid), int(gid), unix.AT_EMPTY_PATH)
 		owned = err == nil
 		r.miss(path, "owner", err)
+	} else {
+		owned = h.setGroup(gid) && uid == int64(os.Geteuid())
 	}
 	if n.Type != Symlink {
 		r.miss(path, "extended attributes", h.removeXattrs(n))
@@ -78,6 +80,15 @@ func (r *restoring) setMeta(h handle, n *Node, path string) {
 		r.miss(path, "mode", h.chmod(uint32(mode)))
 	}
 	r.miss(path, "time", h.setTime(n.MTime))
+}
+
+// setGroup reports whether the thing has the group now. Users may choose among their own groups.
+func (h handle) setGroup(gid int64) bool {
+	var st unix.Stat_t
+	if unix.Fstat(h.fd(), &st) == nil && int64(st.Gid) == gid {
+		return true // a needless change would clear capabilities
+	}
+	return unix.Fchownat(h.fd(), "", -1, int(gid), unix.AT_EMPTY_PATH) == nil
 }
 
 // aclXattrs begin the names of the attributes that hold POSIX ACLs.

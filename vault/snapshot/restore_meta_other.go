@@ -21,15 +21,17 @@ func openHandle(in *folder, name string, _ Type) (handle, error) {
 
 func (h handle) close() {}
 
-// setMeta sets mode and time, and as root the owner. What else a node says is kept
+// setMeta sets group, mode and time, and as root the owner. What else a node says is kept
 // on Linux alone. What fails is noted for path.
 func (r *restoring) setMeta(h handle, n *Node, path string) {
 	uid, gid := r.owners.of(n)
-	owned := uid == int64(os.Geteuid()) && gid == int64(os.Getegid())
+	var owned bool
 	if r.asRoot {
 		err := h.in.root.Lchown(h.name, int(uid), int(gid))
 		owned = err == nil
 		r.miss(path, "owner", err)
+	} else {
+		owned = h.setGroup(gid) && uid == int64(os.Geteuid())
 	}
 	if n.Type == Symlink {
 		return
@@ -41,6 +43,9 @@ func (r *restoring) setMeta(h handle, n *Node, path string) {
 	r.miss(path, "mode", h.in.root.Chmod(h.name, fileMode(bits)))
 	r.miss(path, "time", h.setTime(n.MTime))
 }
+
+// setGroup reports whether the thing has the group now. Users may choose among their own groups.
+func (h handle) setGroup(gid int64) bool { return h.in.root.Lchown(h.name, -1, int(gid)) == nil }
 
 func makeSpecial(_ *folder, _ string, n *Node) error {
 	return fmt.Errorf("make %s: %w", n.Type, errors.ErrUnsupported)
