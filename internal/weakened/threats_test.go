@@ -30,7 +30,7 @@ func readRows(t *testing.T) []row {
 	}
 	var rows []row
 	for _, line := range strings.Split(table, "\n")[1:] {
-		if !strings.HasPrefix(line, "|") {
+		if !strings.HasPrefix(line, "| ") || strings.HasPrefix(line, "| Impossible |") {
 			continue
 		}
 		r, folder := row{line, map[named]bool{}}, ""
