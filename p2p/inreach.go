@@ -17,6 +17,9 @@ const askedForLife = 16
 // not counted, so that the first half MiB of each connection is missing.
 func (h *Host) Sent() int64 { return h.traffic.sent.Load() }
 
+// Written returns how many bytes connections have taken, including what is still in buffers.
+func (h *Host) Written() int64 { return h.traffic.written.Load() }
+
 // Received returns how many bytes have come from other nodes.
 func (h *Host) Received() int64 { return h.traffic.received.Load() }
 

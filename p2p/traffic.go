@@ -23,6 +23,7 @@ const LeastRate = 32 << 10
 // traffic counts the bytes of a host's connections, and keeps them within the limits.
 type traffic struct {
 	sent     atomic.Int64
+	written  atomic.Int64 // sent, and what may still be in this machine's buffers
 	received atomic.Int64
 	heard    atomic.Int64 // when bytes came last, in ms of the wall clock: a machine that sleeps hears nothing
 	begun    time.Time
@@ -161,6 +162,7 @@ func (m *metered) Write(p []byte) (done int, err error) {
 
 // count adds what must have left the machine: all but the last bytes.
 func (m *metered) count(n int) {
+	m.traffic.written.Add(int64(n))
 	m.moved.Add(int64(n))
 	now := int64(time.Since(m.traffic.begun))
 	if now-m.last.Swap(now) > int64(drained) {

@@ -142,5 +142,5 @@ func (rep *Replica) Away() time.Duration { return rep.Line.Away() }
 // Received returns how many bytes have come from nodes. It may be called at any time.
 func (rep *Replica) Received() int64 { return rep.Host.Received() }
 
-// Sent returns how many bytes have left for nodes. It may be called at any time.
-func (rep *Replica) Sent() int64 { return rep.Host.Sent() }
+// Written returns how many bytes were written to nodes. It may be called at any time.
+func (rep *Replica) Written() int64 { return rep.Host.Written() }
