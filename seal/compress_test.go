@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
+
 	_ "holdfast/internal/seeded"
 
 	"pgregory.net/rapid"

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/testnet"
+	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/replica"
 	"holdfast/vault/status"

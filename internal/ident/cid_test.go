@@ -14,6 +14,7 @@ import (
 	"github.com/ipfs/go-cid"
 	"github.com/multiformats/go-multibase"
 	"github.com/multiformats/go-multihash"
+
 	_ "holdfast/internal/seeded"
 
 	"pgregory.net/rapid"
