@@ -59,9 +59,9 @@ func (r *restoring) settle(ctx context.Context, j *restoreJob, buf *[]byte) erro
 	return nil
 }
 
-// isSame reports whether what is there seems the same, and with Verify is.
+// isSame reports whether what is there seems the same and, where content is compared, is.
 func (r *restoring) isSame(ctx context.Context, j *restoreJob, buf *[]byte) bool {
-	return j.keep && (!r.options.Verify || j.node.Type != File || r.verifyFound(ctx, j, buf) == nil)
+	return j.keep && (!r.options.Verify && !j.compare || j.node.Type != File || r.verifyFound(ctx, j, buf) == nil)
 }
 
 // keep sets the metadata of what is there.

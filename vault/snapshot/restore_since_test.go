@@ -71,3 +71,22 @@ func TestFolderTakesThePlaceOfAnOlderLink(t *testing.T) {
 		wantFile(t, filepath.Join(o.Target, "srv/shop/ledger"), "orders")
 	}
 }
+
+// Some programs keep a file's size and time when they change it, such as those for encrypted containers.
+func TestNewerSnapshotWithSameSizeAndTime(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("no time of change here")
+	}
+	m := newMemStore()
+	tree := func(content string) seal.ChunkID {
+		return m.tree(t, m.file(t, "container", []byte(content)), m.file(t, "same", []byte("same")))
+	}
+	for _, when := range []Overwrite{IfNewer, IfChanged} {
+		o := RestoreOptions{Target: t.TempDir(), Overwrite: when, Since: time.Now().Add(-time.Minute), Check: testCheck}
+		restore(t, m, tree("older"), "/", o)
+		if sum := restore(t, m, tree("newer"), "/", o); sum.Skipped != 1 {
+			t.Errorf("%v: %d files kept, want 1", when, sum.Skipped)
+		}
+		wantFile(t, filepath.Join(o.Target, "container"), "newer")
+	}
+}

@@ -20,6 +20,8 @@ type restoreJob struct {
 	spot spot          // its name in the target
 	keep bool          // what is there seems the same: set metadata only
 	link *restoredLink // of a file with several names; nil otherwise
+
+	compare bool // an older snapshot put it there, so equal size and time do not prove equal content
 }
 
 func (j *restoreJob) path() string { return j.dir.run.base + j.rel }
@@ -152,6 +154,7 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		}
 		return 0, fmt.Errorf("%w: a directory", ErrInTheWay)
 	case r.options.Overwrite != Always && d.looksSame(s.name, n, info):
+		j.compare = r.options.Check != nil && r.placed(info)
 		return toKeep, nil
 	case r.placed(info):
 		return toWrite, nil
