@@ -15,32 +15,43 @@ import (
 
 // HostFolders gives each snapshot a folder that is called as its host. Where several devices of all
 // say that they are the same host, each has its key in the name, and so has a source whose path
-// differs in case alone from another's: none writes into another's folder, on any disk. The same
-// sources get the same folders in every run, whichever was backed up last.
+// differs in case alone from another's, and a host whose name contains a device's key: none writes
+// into another's folder, on any disk. The same sources get the same folders in every run, whichever
+// was backed up last.
 func HostFolders(snaps, all []Snapshot) []string {
 	devices := map[string]map[ident.PublicKey]bool{} // by the folder's name in lower case
+	keys := map[string]bool{}                        // as they appear in such names
 	for _, snap := range slices.Concat(snaps, all) {
 		name := strings.ToLower(hostFolder(snap.Info.Host))
 		if devices[name] == nil {
 			devices[name] = map[ident.PublicKey]bool{}
 		}
 		devices[name][snap.Link.Entry.Lane] = true
+		keys["-"+strings.ToLower(snap.Link.Entry.Lane.Short())] = true
 	}
 	taken := map[string]string{} // folders, and paths in them, in lower case: by whom, and as what
 	out := make([]string, len(snaps))
 	for rank, i := range bySource(snaps) {
 		lane, host := snaps[i].Link.Entry.Lane, hostFolder(snaps[i].Info.Host)
-		names := []string{host, host + "-" + lane.Short(), fmt.Sprintf("%s-%s-%d", host, lane.Short(), rank)}
-		if len(devices[strings.ToLower(host)]) > 1 {
-			names = names[1:]
+		lower := strings.ToLower(host)
+		if out[i] = host; len(devices[lower]) == 1 && !containsAny(lower, keys) && takeFolder(taken, host, snaps[i]) {
+			continue
 		}
-		for _, out[i] = range names {
-			if takeFolder(taken, out[i], snaps[i]) {
-				break
-			}
+		out[i] = host + "-" + lane.Short()
+		for n := rank; !takeFolder(taken, out[i], snaps[i]); n++ {
+			out[i] = fmt.Sprintf("%s-%s-%d", host, lane.Short(), n)
 		}
 	}
 	return out
+}
+
+func containsAny(s string, parts map[string]bool) bool {
+	for part := range parts {
+		if strings.Contains(s, part) {
+			return true
+		}
+	}
+	return false
 }
 
 // bySource returns the places of snapshots in an order that does not depend on when they were made.

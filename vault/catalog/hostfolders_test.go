@@ -2,8 +2,10 @@ package catalog
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/snapshot"
@@ -39,4 +41,28 @@ func TestHostFolders(t *testing.T) {
 	if got := HostFolders([]Snapshot{of(0, "db")}, all); got[0] != "db-"+a.Short() {
 		t.Errorf("one of two: %q", got)
 	}
+}
+
+// A stolen device calls itself by every name that the other's folder could get.
+func TestHostNamedAfterAnotherFolder(t *testing.T) {
+	a, b := ledgertest.Key("a").Public(), ledgertest.Key("b").Public()
+	for _, lanes := range [][2]ident.PublicKey{{a, b}, {b, a}} {
+		victim, thief := lanes[0], lanes[1]
+		all := []Snapshot{hosted(victim, "web"), hosted(thief, "web"), hosted(thief, "web-"+victim.Short()), hosted(thief, "WEB-"+victim.Short()+"-3")}
+		together := HostFolders(all, all)
+		if together[0] != "web-"+victim.Short() {
+			t.Errorf("the victim gets %q", together[0])
+		}
+		for _, folder := range slices.Concat(together[1:], HostFolders(all[1:], all)) {
+			if strings.EqualFold(folder, together[0]) {
+				t.Errorf("both devices get %q", folder)
+			}
+		}
+	}
+}
+
+func hosted(lane ident.PublicKey, host string) Snapshot {
+	s := Snapshot{Open: true, Info: snapshot.Snapshot{Host: host}}
+	s.Link.Entry.Lane = lane
+	return s
 }
