@@ -22,6 +22,7 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 		return nil, nil, usagef("a PATH is empty (is a shell variable not set?); for the current folder, use .")
 	}
 	paths = slices.Clone(args)
+	var empty []string
 	for _, name := range files {
 		p, err := a.readList(name)
 		if err != nil {
@@ -31,12 +32,18 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 			_, err := os.Lstat(path)
 			return err == nil
 		})
+		if len(more) == 0 {
+			empty = append(empty, name)
+		}
 		paths = append(paths, more...)
 		for _, path := range more {
 			if !strings.HasSuffix(path, "/") { // what a link leads to is meant
 				listed = append(listed, path)
 			}
 		}
+	}
+	if len(empty) > 0 && len(paths) > 0 { // with no path at all, the backup is refused
+		a.warn("--files-from: %s names no path; only the other paths are backed up", strings.Join(empty, ", "))
 	}
 	if len(listed) == 0 {
 		return paths, nil, nil

@@ -50,3 +50,12 @@ func TestPathsFrom(t *testing.T) {
 		t.Error("- is taken for a path")
 	}
 }
+
+func TestEmptyListBesideOtherPaths(t *testing.T) {
+	var said strings.Builder
+	a := app{in: strings.NewReader("# nothing\n"), err: &said}
+	paths, _, err := a.pathsFrom([]string{"/srv/c"}, []string{"-"})
+	if err != nil || len(paths) != 1 || !strings.Contains(said.String(), "warning: --files-from: - names no path") {
+		t.Errorf("%q, %v, said %q", paths, err, said.String())
+	}
+}
