@@ -155,8 +155,8 @@ func TestCertificateEndsDuringBackup(t *testing.T) {
 	}
 }
 
-// Where one operator takes nothing, the same files are stored once more, to complete them, and
-// not by every backup.
+// Where one operator refuses, files are stored once and repair has to complete them. What is new
+// when there is room again is complete.
 func TestFullOperatorHasNothingStoredForEver(t *testing.T) {
 	t.Parallel()
 	m := newInterrupted(t)
@@ -178,20 +178,16 @@ func TestFullOperatorHasNothingStoredForEver(t *testing.T) {
 	}
 	write("a")
 	f.full = true
-	backup()
-	f.full = false
-	if r := backup(); r.Durability.Missing != 0 {
-		t.Errorf("with room again %d shards are missing", r.Durability.Missing)
-	}
-	write("b")
-	f.full = true
-	backup()
-	if r := backup(); r.Snapshot.Stats.Added < size {
-		t.Errorf("nothing is tried to complete a backup: %d bytes are new", r.Snapshot.Stats.Added)
-	}
-	for range 2 {
+	first := backup()
+	for range 3 {
 		if r := backup(); r.Snapshot.Stats.Added >= size || r.Durability.Missing == 0 {
 			t.Errorf("%d bytes are stored again, %d shards are missing", r.Snapshot.Stats.Added, r.Durability.Missing)
 		}
+	}
+	f.full = false
+	dir = t.TempDir()
+	write("b")
+	if r := backup(); first.Durability.Missing == 0 || r.Durability.Missing != 0 {
+		t.Errorf("%d shards were missing, and with room again %d are", first.Durability.Missing, r.Durability.Missing)
 	}
 }
