@@ -163,5 +163,8 @@ func (l *Server) place(ctx context.Context, vault ident.CID, pl ledgerrpc.Placem
 	if errors.Is(err, member.ErrKept) && l.confirm(ctx, vault, pl) {
 		err = add()
 	}
+	if errors.Is(err, member.ErrKept) {
+		l.OnBehind() // if others have counted it, the steward does not offer it again
+	}
 	return err
 }

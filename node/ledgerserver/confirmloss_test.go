@@ -51,6 +51,9 @@ func TestMemberAsksTheHolder(t *testing.T) {
 			if (err == nil) != c.taken || err != nil && !errors.Is(err, ledger.ErrReceipt) || len(asked) != c.asks {
 				t.Errorf("%v, asked for %+v", err, asked)
 			}
+			if caughtUp := at.Behind > 0; caughtUp == c.taken {
+				t.Errorf("accepted: %v, asks the other members soon: %v", c.taken, caughtUp)
+			}
 		})
 	}
 }
