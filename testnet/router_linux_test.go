@@ -182,9 +182,9 @@ func TestNodeFindsItsRouter(t *testing.T) {
 		serve      func(t *testing.T, r *router)
 		port, says string
 	}{
-		"UPnP":         {func(t *testing.T, r *router) { r.serveUPnP(t, true) }, "4710", "by UPnP"},
-		"NAT-PMP":      {func(t *testing.T, r *router) { r.servePMP(t) }, "5710", "by NAT-PMP"},
-		"UPnP refuses": {func(t *testing.T, r *router) { r.serveUPnP(t, false); r.servePMP(t) }, "5710", "by NAT-PMP"},
+		"UPnP":         {func(t *testing.T, r *router) { r.serveUPnP(t, true) }, "4710", "using UPnP"},
+		"NAT-PMP":      {func(t *testing.T, r *router) { r.servePMP(t) }, "5710", "using NAT-PMP"},
+		"UPnP refuses": {func(t *testing.T, r *router) { r.serveUPnP(t, false); r.servePMP(t) }, "5710", "using NAT-PMP"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
