@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/node/identity"
 	"holdfast/testnet"
@@ -22,6 +23,7 @@ import (
 // like any other, and is told how wrong the clock is. When all certificates have expired, reading
 // and recovery go on, and a backup names the operators who have to renew theirs.
 func TestWrongClock(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n, clock := newNetworkWithClock(t, 4)
 	const year = 365 * 24 * time.Hour
@@ -68,6 +70,7 @@ func TestWrongClock(t *testing.T) {
 // Who was a member once does not say what time it is: a machine that recovers gets a grant that
 // holds by the clocks of today's members.
 func TestFormerMemberTellsNoTime(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	var behind atomic.Int64
 	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5, Operators: 5, Clock: func(name string) func() time.Time {

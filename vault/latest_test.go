@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
@@ -20,6 +21,7 @@ import (
 // machine's host and paths, and says that it holds that machine's object. Neither takes the
 // place of what the machine itself has stored.
 func TestLatestOfSeveralDevices(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	job := Backup{Host: "db-01", Name: "dump.sql"}

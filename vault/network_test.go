@@ -18,6 +18,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/leaktest"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -209,6 +210,7 @@ func TestFirstLight(t *testing.T) {
 // TestWordsAlone finds the vault by the owner's key, and tells wrong words from a
 // missing vault.
 func TestWordsAlone(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -241,6 +243,7 @@ func TestWordsAlone(t *testing.T) {
 
 // TestSecondBackup stores only what is new, and keeps the first snapshot whole.
 func TestSecondBackup(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -284,6 +287,7 @@ func takeBack(t *testing.T, tree string, changed time.Time) string {
 
 // TestStreamAndObject covers what comes from standard input.
 func TestStreamAndObject(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -405,6 +409,7 @@ func TestCheckAndStatus(t *testing.T) {
 
 // TestTooFewNodes refuses before anything is read, and says how many are missing.
 func TestTooFewNodes(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -435,6 +440,7 @@ func TestTooFewNodes(t *testing.T) {
 
 // TestThinVault: with fewer operators than shards nobody holds more than n-k.
 func TestThinVault(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 3, 3)
 	m := emptyMachine(t, n)

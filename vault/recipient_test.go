@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"
@@ -13,6 +14,7 @@ import (
 // TestForeignRecipient: a thief of the words has new data sealed to a key of his own. The
 // owner is told as soon as he uses the words, and a rotation makes new data his again.
 func TestForeignRecipient(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/policy"
@@ -88,6 +89,7 @@ func (m *merchant) wantWhole() {
 // One of eight is wiped, and nobody does anything: operators that held nothing of its
 // segments take its rows.
 func TestRepairOntoSpareOperators(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newHastyNetwork(t, 8)
 	m := createCoded(t, n, erasure.Code{K: 3, N: 6})
@@ -103,6 +105,7 @@ func TestRepairOntoSpareOperators(t *testing.T) {
 // Every operator is needed, and one's volume is lost: when he has made a new one, his
 // rows come back to it.
 func TestRepairOntoTheHealedNode(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newHastyNetwork(t, 8)
 	m := createCoded(t, n, erasure.Code{K: 4, N: 8})
@@ -148,6 +151,7 @@ func TestRepairAfterHalfIsLost(t *testing.T) {
 
 // Restarts within the grace cost nothing: no shard is rebuilt, and none is moved.
 func TestRestartsCostNothing(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetworkOf(t, 6, func(name string, c *settings.Config) {
 		hasty(name, c)
@@ -172,6 +176,7 @@ func TestRestartsCostNothing(t *testing.T) {
 // A node that drains has its shards copied to others, and then lets go of them: every
 // one that left is recorded by a quorum and proved by its new holder.
 func TestDrainedNodeIsEmptied(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetworkOf(t, 7, func(name string, c *settings.Config) {
 		hasty(name, c)

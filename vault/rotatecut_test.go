@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/charters"
@@ -25,6 +26,7 @@ func (m *merchant) opensNewData(ch ledger.Charter) bool {
 // A rotation is interrupted as soon as its machine has the new identity. Revoking that machine
 // later still rotates.
 func TestRevokeAfterInterruptedRotation(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	m := createVault(t, newNetwork(t, 4, 4))
 	laptop := m.joined("laptop", devices.NewDevice{Rights: ledger.Full})
 	ctx, cancel := context.WithCancel(t.Context())

@@ -10,6 +10,8 @@ import (
 	"testing"
 
 	"go.etcd.io/bbolt"
+
+	"holdfast/internal/race"
 )
 
 func must(t testing.TB, err error) {
@@ -38,6 +40,7 @@ func mappedMB(t testing.TB) int {
 // Law: memory that was only read through is given back, and the database is as it was,
 // also to who reads and writes it meanwhile.
 func TestForget(t *testing.T) {
+	race.Skip(t, "the detector distorts memory figures")
 	if runtime.GOOS != "linux" {
 		t.Skip("only where the system takes the advice")
 	}

@@ -13,3 +13,7 @@ func Skip(t testing.TB, reason string) {
 		t.Skip("not under the race detector:", reason)
 	}
 }
+
+// Sequential is the reason for a test that runs one command after another on a network of its own.
+// What runs at once inside a command is raced by the tests of its package that do not skip.
+const Sequential = "it runs one command after another on its own network"

@@ -10,9 +10,10 @@ import (
 	"testing"
 	"testing/iotest"
 
-	_ "holdfast/internal/seeded"
-
 	"pgregory.net/rapid"
+
+	"holdfast/internal/race"
+	_ "holdfast/internal/seeded"
 )
 
 func readFrame(s string, limit int) ([]byte, error) {
@@ -99,6 +100,7 @@ func TestReadFrameLengths(t *testing.T) {
 
 // A frame that announces 32 GiB costs no more memory than what arrives.
 func TestReadFrameMemoryGrowsWithWhatArrives(t *testing.T) {
+	race.Skip(t, "the detector distorts memory figures")
 	for _, sent := range []int{0, 1 << 10, 1 << 20} {
 		in := "\xff\xff\xff\xff\x7f" + strings.Repeat("a", sent)
 		used := allocated(func() {
