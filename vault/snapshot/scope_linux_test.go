@@ -276,7 +276,7 @@ func TestWindowsPaths(t *testing.T) {
 
 func TestMountWithANamedFile(t *testing.T) {
 	for _, oneFS := range []bool{false, true} {
-		dir := t.TempDir()
+		dir := dirForMounts(t)
 		disk := dir + "/disk"
 		must(t, os.Mkdir(disk, 0o755))
 		if err := unix.Mount("none", disk, "tmpfs", 0, ""); err != nil {
