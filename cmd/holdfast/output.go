@@ -70,8 +70,12 @@ func (a *app) printSentence(text string) {
 	}
 }
 
-// wrap breaks a text between words, so that no line is wider than it has to be.
+// wrap breaks a text between words, so that no line is wider than it has to be. A width of 0, as
+// serial consoles and containers report it, leaves the text alone.
 func wrap(text string, width int) string {
+	if width <= 0 {
+		return text
+	}
 	var out strings.Builder
 	at := 0
 	for i, word := range strings.Fields(text) {

@@ -119,3 +119,11 @@ func TestProgress(t *testing.T) {
 		t.Errorf("%v, %q", got, stderr)
 	}
 }
+
+func TestWrapWithoutAWidth(t *testing.T) {
+	for width, want := range map[int]string{0: "every byte is safe", 10: "every byte\nis safe"} {
+		if got := wrap("every byte is safe", width); got != want {
+			t.Errorf("width %d: %q", width, got)
+		}
+	}
+}
