@@ -298,7 +298,10 @@ func TestProtection(t *testing.T) {
 	for i := range protectedPeers + 10 {
 		nodes[0].protect(peer.ID(fmt.Sprint("peer", i)))
 	}
-	if n := len(nodes[0].protected); n != 1+protectedPeers/8 { // those that it has not met count as one operator's
+	nodes[0].mu.Lock()
+	n := len(nodes[0].protected)
+	nodes[0].mu.Unlock()
+	if n != 1+protectedPeers/8 { // those that it has not met count as one operator's
 		t.Errorf("%d nodes are protected", n)
 	}
 	nodes[1].Close()
