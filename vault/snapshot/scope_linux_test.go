@@ -17,13 +17,6 @@ import (
 	"holdfast/seal"
 )
 
-func must(t *testing.T, err error) {
-	t.Helper()
-	if err != nil {
-		t.Fatal(err)
-	}
-}
-
 // plant creates files, each with its path as content, and links written as name>target.
 func plant(t *testing.T, dir, items string) {
 	t.Helper()

@@ -224,3 +224,10 @@ func nodesObject(v uint64, nodes []Node) treeObject { return treeObject{V: v, No
 func partsObject(v uint64, ids []seal.ChunkID) treeObject { return treeObject{V: v, Parts: &ids} }
 
 func chunksObject(v uint64, rows []byte) treeObject { return treeObject{V: v, Chunks: &rows} }
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}

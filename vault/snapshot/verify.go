@@ -1,10 +1,12 @@
 package snapshot
 
 import (
+	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"os"
+	"slices"
 
 	"holdfast/seal"
 )
@@ -50,14 +52,58 @@ func (r *restoring) verify(ctx context.Context, f *os.File, n *Node, buf *[]byte
 	return err
 }
 
-// verifyFound does that with a file that was there before.
+// verifyFound does that with a file that was there before, which may also have data where the
+// snapshot has holes.
 func (r *restoring) verifyFound(ctx context.Context, j *restoreJob, buf *[]byte) error {
 	f, err := j.dir.folder.open(j.spot.name)
 	if err != nil {
 		return onTarget(err)
 	}
 	defer f.Close()
-	return r.verify(ctx, f, &j.node, buf)
+	if err := r.verify(ctx, f, &j.node, buf); err != nil {
+		return err
+	}
+	return verifyHoles(ctx, f, &j.node, *buf)
+}
+
+// verifyHoles checks that a file holds zeros outside the node's pieces. The file's own holes are
+// read only where the file system cannot be trusted to report them.
+func verifyHoles(ctx context.Context, f *os.File, n *Node, buf []byte) error {
+	if len(n.Extents) == 0 && !n.Hole() {
+		return nil
+	}
+	stored := []int64{0, n.Size}
+	if pairs, err := findExtents(f, n.Size); err == nil && knowsHoles(f) {
+		stored = pairs
+	}
+	var hole int64 // where it begins; it ends at the next piece
+	for piece := range slices.Chunk(slices.Concat(n.pieces(), []int64{n.Size, 0}), 2) {
+		for data := range slices.Chunk(stored, 2) {
+			if err := verifyZeros(ctx, f, max(hole, data[0]), min(piece[0], data[0]+data[1]), buf); err != nil {
+				return err
+			}
+		}
+		hole = piece[0] + piece[1]
+	}
+	return nil
+}
+
+// verifyZeros checks a range of a file, which may be empty.
+func verifyZeros(ctx context.Context, f *os.File, from, to int64, buf []byte) error {
+	for from < to {
+		if ctx.Err() != nil {
+			return context.Cause(ctx)
+		}
+		p := buf[:min(int64(len(buf)), to-from)]
+		if _, err := f.ReadAt(p, from); err != nil {
+			return fmt.Errorf("read again: %w", cause(err))
+		}
+		if bytes.Count(p, []byte{0}) != len(p) {
+			return fmt.Errorf("%w: data in a hole", ErrVerify)
+		}
+		from += int64(len(p))
+	}
+	return nil
 }
 
 // dataReader reads the data of a file as its node describes it, holes left out.
