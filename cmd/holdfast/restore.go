@@ -269,6 +269,9 @@ func (r *restoring) everything(ctx context.Context) error {
 			if k != i && folders[k] == folders[i] {
 				o.Beside = append(o.Beside, scope)
 			}
+			if k < i && folders[k] == folders[i] {
+				o.Older = append(o.Older, scope)
+			}
 		}
 		if !r.json {
 			r.printf("%s: %s\n", fileName(o.Target), whose(snap))

@@ -64,9 +64,11 @@ type RestoreOptions struct {
 	Leave     map[string]bool
 	Overwrite Overwrite
 	// Since, unless zero, is when restores of older snapshots into the same target have begun:
-	// what they have put there is replaced, also by a file with an earlier time or, given Check,
-	// by one that differs only in content.
+	// what they have put there is replaced, also by a file with an earlier time.
 	Since time.Time
+	// Older are the scopes of those snapshots. Given Check, a file in one of them that seems the
+	// same is compared by content.
+	Older []Scope
 	// Paths are what was backed up. Folders above them are only on the way: those that
 	// are in the target already keep mode, owner and times.
 	Paths []string

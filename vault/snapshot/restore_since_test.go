@@ -73,17 +73,20 @@ func TestFolderTakesThePlaceOfAnOlderLink(t *testing.T) {
 }
 
 // Some programs keep a file's size and time when they change it, such as those for encrypted containers.
+// The target's clock is of no help: on exFAT, no time tells that a restore has just written a file.
 func TestNewerSnapshotWithSameSizeAndTime(t *testing.T) {
-	if runtime.GOOS == "windows" {
-		t.Skip("no time of change here")
-	}
 	m := newMemStore()
 	tree := func(content string) seal.ChunkID {
 		return m.tree(t, m.file(t, "container", []byte(content)), m.file(t, "same", []byte("same")))
 	}
 	for _, when := range []Overwrite{IfNewer, IfChanged} {
-		o := RestoreOptions{Target: t.TempDir(), Overwrite: when, Since: time.Now().Add(-time.Minute), Check: testCheck}
+		o := RestoreOptions{Target: t.TempDir(), Overwrite: when, Check: testCheck}
 		restore(t, m, tree("older"), "/", o)
+		o.Since, o.Older = time.Now().Add(time.Minute), []Scope{newScope([]string{"/other"}, nil)}
+		if sum := restore(t, m, tree("newer"), "/", o); sum.Skipped != 2 {
+			t.Errorf("%v: content is compared where sources do not overlap", when)
+		}
+		o.Older = append(o.Older, newScope([]string{"/"}, nil))
 		if sum := restore(t, m, tree("newer"), "/", o); sum.Skipped != 1 {
 			t.Errorf("%v: %d files kept, want 1", when, sum.Skipped)
 		}

@@ -21,7 +21,7 @@ type restoreJob struct {
 	keep bool          // what is there seems the same: set metadata only
 	link *restoredLink // of a file with several names; nil otherwise
 
-	compare bool // an older snapshot put it there, so equal size and time do not prove equal content
+	compare bool // an older snapshot may have put it there, so equal size and time do not prove equal content
 }
 
 func (j *restoreJob) path() string { return j.dir.run.base + j.rel }
@@ -154,7 +154,7 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		}
 		return 0, fmt.Errorf("%w: a directory", ErrInTheWay)
 	case r.options.Overwrite != Always && d.looksSame(s.name, n, info):
-		j.compare = r.options.Check != nil && r.placed(info)
+		j.compare = r.options.Check != nil && slices.ContainsFunc(r.options.Older, func(s Scope) bool { return s.Covers(j.path()) })
 		return toKeep, nil
 	case r.placed(info):
 		return toWrite, nil
