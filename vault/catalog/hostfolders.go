@@ -9,6 +9,8 @@ import (
 	"strings"
 	"unicode"
 
+	"golang.org/x/text/unicode/norm"
+
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 )
@@ -19,22 +21,22 @@ import (
 // into another's folder, on any disk. The same sources get the same folders in every run, whichever
 // was backed up last.
 func HostFolders(snaps, all []Snapshot) []string {
-	devices := map[string]map[ident.PublicKey]bool{} // by the folder's name in lower case
+	devices := map[string]map[ident.PublicKey]bool{} // by the folder's folded name
 	keys := map[string]bool{}                        // as they appear in such names
 	for _, snap := range slices.Concat(snaps, all) {
-		name := strings.ToLower(hostFolder(snap.Info.Host))
+		name := foldName(hostFolder(snap.Info.Host))
 		if devices[name] == nil {
 			devices[name] = map[ident.PublicKey]bool{}
 		}
 		devices[name][snap.Link.Entry.Lane] = true
-		keys["-"+strings.ToLower(snap.Link.Entry.Lane.Short())] = true
+		keys["-"+foldName(snap.Link.Entry.Lane.Short())] = true
 	}
-	taken := map[string]string{} // folders, and paths in them, in lower case: by whom, and as what
+	taken := map[string]string{} // folders, and paths in them, folded: by whom, and as what
 	out := make([]string, len(snaps))
 	for rank, i := range bySource(snaps) {
 		lane, host := snaps[i].Link.Entry.Lane, hostFolder(snaps[i].Info.Host)
-		lower := strings.ToLower(host)
-		if out[i] = host; len(devices[lower]) == 1 && !containsAny(lower, keys) && takeFolder(taken, host, snaps[i]) {
+		folded := foldName(host)
+		if out[i] = host; len(devices[folded]) == 1 && !containsAny(folded, keys) && takeFolder(taken, host, snaps[i]) {
 			continue
 		}
 		out[i] = host + "-" + lane.Short()
@@ -70,10 +72,10 @@ func bySource(snaps []Snapshot) []int {
 
 // takeFolder reports whether a snapshot can be restored into a folder beside what is there.
 func takeFolder(taken map[string]string, name string, snap Snapshot) bool {
-	claims := map[string]string{strings.ToLower(name): snap.Link.Entry.Lane.String() + "\x00" + snap.Info.Host}
+	claims := map[string]string{foldName(name): snap.Link.Entry.Lane.String() + "\x00" + snap.Info.Host}
 	for _, p := range Texts(snap.Info.Paths) {
 		for at := p; at != "/" && at != "."; at = path.Dir(at) {
-			claims[strings.ToLower(name+"\x00"+at)] = at
+			claims[foldName(name+"\x00"+at)] = at
 		}
 	}
 	for key, claim := range claims {
@@ -85,19 +87,26 @@ func takeFolder(taken map[string]string, name string, snap Snapshot) bool {
 	return true
 }
 
-// hostFolder makes one path element of what a device calls its host.
+// foldName is the same for names that some disk takes for one. Lower case is not enough: exFAT
+// confuses the two small sigmas, and full case folding also ß with ss, and drops invisible marks.
+func foldName(name string) string {
+	return strings.ReplaceAll(strings.Map(func(r rune) rune {
+		if unicode.In(r, unicode.Variation_Selector, unicode.Other_Default_Ignorable_Code_Point) {
+			return -1
+		}
+		return unicode.ToLower(unicode.ToUpper(r))
+	}, norm.NFKD.String(name)), "ß", "ss")
+}
+
+// hostFolder makes one path element of what a device calls its host. It has no ~, as the short
+// names that FAT and NTFS give other folders have, and no dot or space at its end, which they drop.
 func hostFolder(host string) string {
 	name := strings.Map(func(r rune) rune {
-		if !unicode.IsPrint(r) || strings.ContainsRune(`"*/:<>?\|`, r) {
+		if !unicode.IsPrint(r) || strings.ContainsRune(`"*/:<>?\|~`, r) {
 			return '_'
 		}
 		return r
 	}, typed.Name(host))
-	if name = strings.Trim(name, ". "); name == "" {
-		return "unnamed"
-	}
-	if r := []rune(name); len(r) > 60 {
-		name = string(r[:60])
-	}
-	return name
+	r := []rune(strings.TrimLeft(name, ". "))
+	return cmp.Or(strings.TrimRight(string(r[:min(len(r), 60)]), ". "), "unnamed")
 }

@@ -66,3 +66,21 @@ func hosted(lane ident.PublicKey, host string) Snapshot {
 	s.Link.Entry.Lane = lane
 	return s
 }
+
+// Disks take more names for one than those that differ in the case of ASCII letters.
+func TestHostNamedLikeAnother(t *testing.T) {
+	a, b := ledgertest.Key("a").Public(), ledgertest.Key("b").Public()
+	for _, hosts := range [][2]string{
+		{"νέος", "νέοσ"}, {"shop", "\u017fhop"}, {"kasse", "kaße"}, {"files", "\ufb01les"}, {"shop", "sh\u034fop\ufe0f"},
+		{"shop", "shop" + strings.Repeat(".", 60) + "x"},
+	} {
+		got := HostFolders([]Snapshot{hosted(a, hosts[0]), hosted(b, hosts[1])}, nil)
+		if got[0] != hosts[0]+"-"+a.Short() || !strings.HasSuffix(got[1], "-"+b.Short()) {
+			t.Errorf("%q get %q", hosts, got)
+		}
+	}
+	got := HostFolders([]Snapshot{hosted(a, "büro"), hosted(b, "buro"), hosted(a, "webserver"), hosted(b, "WEBSER~1")}, nil)
+	if want := []string{"büro", "buro", "webserver", "WEBSER_1"}; !slices.Equal(got, want) {
+		t.Errorf("%q, not %q", got, want)
+	}
+}
