@@ -242,6 +242,7 @@ func (c *commit) archive(ctx context.Context) (snapshot.Snapshot, []snapshot.Unr
 	}
 	held := c.heldBefore()
 	c.archiver.Options.WasMounted = func(path string) bool { return held[c.pathID(path)] }
+	c.archiver.Options.NewRules = !c.knowsRules() && len(c.heldRows(c.source())) > 0
 	c.archiver.Options.MountPoints = c.mountPoints()
 	var err error
 	snap.Root, snap.Stats, snap.Unread, err = c.archiver.Paths(ctx, c.given)

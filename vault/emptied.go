@@ -29,7 +29,7 @@ const mostEmptied = 1000
 // is listed as unread.
 func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	before, now, meant := c.heldBefore(), filled{}, filled{}
-	sure := len(c.heldRows(c.jobID())) > 0 // before tells all; else it may be of other rules
+	sure := c.knowsRules() // before tells all; else it may be of other rules
 	withoutFiles, withoutBytes := c.archiver.Bare()
 	bare, blank, listed := setOf(withoutFiles), setOf(withoutBytes), setOf(c.job.Archive.Listed)
 	last := lastHeld{commit: c}
@@ -183,6 +183,9 @@ func (c *commit) jobID() [16]byte {
 	copy(id[8:], rules[8:])
 	return id
 }
+
+// knowsRules reports whether this source was backed up by the same rules before.
+func (c *commit) knowsRules() bool { return len(c.heldRows(c.jobID())) > 0 }
 
 // heldBefore returns the rows of this source: those of the last backup by the same rules, since one
 // that leaves a disk out knows nothing of it; or else of any. Where a machine has another name than

@@ -72,6 +72,8 @@ type ArchiveOptions struct {
 	OneFileSystem bool
 	// WasMounted, if set, is asked about folders that hold no file but empty ones, or cannot be read; see Mounted.
 	WasMounted func(path string) bool
+	// NewRules says that WasMounted answers from a backup with other exclusions.
+	NewRules bool
 	// MountPoints are earlier results of Mounted. WasMounted is also asked about those that no longer exist.
 	MountPoints []string
 	// Unchanged is given the path and fresh metadata of a file. If it returns

@@ -139,7 +139,7 @@ func TestMountedDiskHoldsNoData(t *testing.T) {
 	for name, c := range map[string]struct {
 		name, emptyFile, exclude string
 		mode                     os.FileMode
-		missed                   bool
+		newRules, missed         bool
 	}{
 		"new file system":   {mode: 0o755, missed: true},
 		"only empty files":  {emptyFile: "/dumps/shop.sql", mode: 0o755, missed: true},
@@ -147,6 +147,11 @@ func TestMountedDiskHoldsNoData(t *testing.T) {
 		"shared by users":   {name: "mail", mode: 0o777 | os.ModeSticky, missed: true},
 		"a part selected":   {exclude: "disk/* !disk/data", mode: 0o755, missed: true},
 		"all of it ignored": {exclude: "disk/*", mode: 0o755},
+
+		"newly ignored, with a general exception": {emptyFile: "/film", exclude: "disk/* !keep.o", newRules: true, mode: 0o755},
+		"the exception has gone":                  {emptyFile: "/film", exclude: "disk/* !keep.o", mode: 0o755, missed: true},
+		"new rules and a new file system":         {exclude: "disk/* !keep.o", newRules: true, mode: 0o755, missed: true},
+		"new rules that select a part":            {emptyFile: "/film", exclude: "disk/* !/**/disk/data", newRules: true, mode: 0o755, missed: true},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, content := t.TempDir(), t.TempDir()
@@ -169,6 +174,7 @@ func TestMountedDiskHoldsNoData(t *testing.T) {
 				putFile(t, disk+c.emptyFile, "")
 			}
 			a := Archiver{Options: ArchiveOptions{Exclude: matcher(t, strings.Fields(c.exclude)...), WasMounted: func(p string) bool { return p == disk }}}
+			a.Options.NewRules = c.newRules
 			_, _, _, err = a.Paths(t.Context(), []string{dir})
 			if here, gone := a.Mounted(); err != nil || here != nil || slices.Contains(gone, disk) != c.missed {
 				t.Errorf("mounted: %q, gone: %q, %v", here, gone, err)

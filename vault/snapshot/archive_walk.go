@@ -281,6 +281,9 @@ func (r *archiving) isOfKernel(v *visit, id identity) bool {
 	return !v.named() && in.known && id.known && in.dev != id.dev && v.in.beginsKernel(v.name)
 }
 
+// lostAndFound is on every new disk, and only root can read it.
+const lostAndFound = "lost+found"
+
 func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, info fs.FileInfo) {
 	path := v.path()
 	if v.parent.level >= maxDepth-1 {
@@ -298,7 +301,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	if err != nil && !left {
 		r.lost(v.in, v.name, path, Dir, err)
 		r.miss(path, v.src)
-		v.parent.obscure = v.parent.obscure || v.name != "lost+found" // on every new disk, and only for root
+		v.parent.obscure = v.parent.obscure || v.name != lostAndFound
 		return
 	}
 	if err == nil {
@@ -361,8 +364,10 @@ func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendi
 	}
 	delete(r.mounts.unseen, d.path)
 	r.settleGhosts(f, d)
-	// A mounted disk may hold data that was left out or could not be examined.
-	ignored := tagged || omitted && !r.options.Exclude.takesBackIn(d.path)
+	// A mounted disk may hold data that was left out or could not be examined. If the rules have
+	// changed and the disk is not blank, they explain why nothing of it is stored any more.
+	explained := r.options.NewRules && !slices.Equal(names, []string{lostAndFound})
+	ignored := tagged || omitted && !r.options.Exclude.takesBackIn(d.path, !explained)
 	if !d.filled && (!d.mounted || !ignored && !d.obscure && !isScratch(f, d.path)) {
 		r.miss(d.path, v.src)
 	}

@@ -131,13 +131,14 @@ func (m *Matcher) empties(folder string) bool {
 }
 
 // takesBackIn reports whether a pattern that begins with ! could match something in a folder.
-func (m *Matcher) takesBackIn(folder string) bool {
+// One that is not anchored could in every folder, and counts only with unanchored.
+func (m *Matcher) takesBackIn(folder string, unanchored bool) bool {
 	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
 		name := folder
 		if p.fold {
 			name = lower(name)
 		}
-		return p.negated && p.below(split(name))
+		return p.negated && (p.anchored || unanchored) && p.below(split(name))
 	})
 }
 
