@@ -17,10 +17,11 @@ import (
 // errUnproved says of a member that it names entries which it does not show.
 var errUnproved = fmt.Errorf("%w: it lists entries that it cannot send", poll.ErrFork)
 
-// claim is how far a member says that it has a lane.
+// claim is the head that a member says it has in a lane.
 type claim struct {
 	member ledger.Member
 	height int64
+	entry  ident.CID
 }
 
 // claims lists, for each lane, what members say, the greatest height first.
@@ -31,7 +32,7 @@ func claims(answers []poll.Answer[ledger.Heads]) map[ident.PublicKey][]claim {
 			continue
 		}
 		for _, l := range a.Value.Lanes {
-			out[l.Lane] = append(out[l.Lane], claim{a.Member, l.Height})
+			out[l.Lane] = append(out[l.Lane], claim{a.Member, l.Height, l.Entry})
 		}
 	}
 	for _, list := range out {
@@ -88,7 +89,37 @@ func (rep *Replica) pullLane(ctx context.Context, lane ident.PublicKey, list []c
 		}
 		turns = append(turns, c)
 	}
-	return rep.revokedBy(revoked)
+	if err := rep.revokedBy(revoked); err != nil {
+		return err
+	}
+	return rep.settleHead(ctx, lane, list, unproved)
+}
+
+// settleHead asks each member that names another entry at the height of a lane's head for it: the
+// head that was pulled may have lost its place. A member is asked once. It shows its latest
+// certificate, and none is later than that of the final entry.
+func (rep *Replica) settleHead(ctx context.Context, lane ident.PublicKey, list []claim, unproved map[ident.PublicKey]error) error {
+	for left := slices.Clone(list); ; {
+		head, _ := rep.History.Head(lane)
+		height := head.Entry.Height
+		i := slices.IndexFunc(left, func(c claim) bool {
+			return c.height >= max(height, 1) && c.entry != head.CID && unproved[c.member.Node] == nil
+		})
+		if i < 0 {
+			return nil
+		}
+		m := left[i].member
+		if left[i].height > height { // the head was cut for an entry whose member then failed
+			return rep.pullLane(ctx, lane, list, unproved)
+		}
+		left = slices.Delete(left, i, i+1)
+		if err := rep.replaceHead(ctx, m, lane); err != nil {
+			if ctx.Err() != nil || errors.Is(err, errTwoCertificates) {
+				return err
+			}
+			unproved[m.Node] = err
+		}
+	}
 }
 
 // pullFrom fetches one page of links from a member.

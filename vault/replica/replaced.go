@@ -56,7 +56,7 @@ func (rep *Replica) replaceHead(ctx context.Context, m ledger.Member, lane ident
 		return err
 	}
 	other, err := rep.verifyLink(links[0])
-	if err != nil || other.CID == head.CID || other.Entry.Prev != head.Entry.Prev || other.Entry.Height != head.Entry.Height {
+	if err != nil || other.CID == head.CID || other.Entry.Lane != lane || other.Entry.Prev != head.Entry.Prev || other.Entry.Height != head.Entry.Height {
 		return err
 	}
 	mine, err := rep.encodedLink(ctx, head)

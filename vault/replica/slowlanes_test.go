@@ -37,7 +37,7 @@ func TestSlowMemberAndManyLanes(t *testing.T) {
 	c.profile = local.Profile{Name: "shop", Vault: v.ID(), Charter: v.Signed, Grant: v.Grant(key, ledger.Full), Device: key}
 	s := c.open()
 	defer c.close(s)
-	owner, links := v.OwnerLane(), map[ident.PublicKey][]byte{}
+	owner, links, heads := v.OwnerLane(), map[ident.PublicKey][]byte{}, map[ident.PublicKey]ident.CID{}
 	for i := range 6 {
 		key := ledgertest.Key(fmt.Sprint("device ", i))
 		c.take(s, owner, owner.Enrol(v.Grant(key, ledger.Full)))
@@ -47,7 +47,7 @@ func TestSlowMemberAndManyLanes(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		links[key.Public()] = p
+		links[key.Public()], heads[key.Public()] = p, l.Entry.CID()
 	}
 	inside, asked := pipenet.New(), [2]atomic.Int32{}
 	for i, m := range v.Charter.Members {
@@ -60,9 +60,9 @@ func TestSlowMemberAndManyLanes(t *testing.T) {
 	}
 	s.LedgerClient.Close()
 	s.LedgerClient = ledgerrpc.NewClient(inside.Host(s.Device()), ledgerrpc.Limits{})
-	for lane := range links {
+	for lane, head := range heads {
 		unproved := map[ident.PublicKey]error{}
-		if err := s.pullLane(t.Context(), lane, []claim{{v.Charter.Members[0], 1}, {v.Charter.Members[1], 1}}, unproved); err != nil || len(unproved) > 0 || s.History.Height(lane) != 1 {
+		if err := s.pullLane(t.Context(), lane, []claim{{v.Charter.Members[0], 1, head}, {v.Charter.Members[1], 1, head}}, unproved); err != nil || len(unproved) > 0 || s.History.Height(lane) != 1 {
 			t.Fatalf("height %d, %v, %v", s.History.Height(lane), err, unproved)
 		}
 	}
