@@ -12,6 +12,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/charters"
+	"holdfast/vault/local"
 	"holdfast/vault/poll"
 )
 
@@ -94,4 +95,24 @@ func (s *Session) Met() map[ident.PublicKey]bool {
 		met[n.Certificate.Operator] = true
 	}
 	return met
+}
+
+// OfferKeysToOne has one member vote for an enrolment that gives a device the identity in force, as
+// a run does that is killed then and loses its draft. It returns the sealed keys.
+func (s *Session) OfferKeysToOne(t *testing.T, e seal.Entropy, device ident.PublicKey) []byte {
+	g := s.History.Grants[device]
+	sealed, err := local.SealKeys(e, s.Charter(), g.Rights, g.Index)
+	must(t, err)
+	body, err := ledger.EnrolBody{Grant: s.History.SignedGrants[device], Sealed: sealed}.Encode()
+	must(t, err)
+	signed, err := s.Sign(e.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, body)
+	must(t, err)
+	entry, err := ledger.VerifyEntry(signed)
+	must(t, err)
+	at := placeOf(s, entry, 0)
+	proposal, err := ledger.SignProposal(e.OwnerKey(), ledger.Proposal{Place: at, Entry: entry.CID()})
+	must(t, err)
+	_, err = s.AskVote(t.Context(), s.Charter().Members[0], at, proposal, ledger.Link{V: 1, Entry: signed, Body: body})
+	must(t, err)
+	return sealed
 }

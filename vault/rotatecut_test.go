@@ -9,8 +9,10 @@ import (
 	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"
+	"holdfast/vault/local"
 )
 
 // opensNewData reports whether a machine's profile has the identity that a charter seals to.
@@ -49,5 +51,39 @@ func TestRevokeAfterInterruptedRotation(t *testing.T) {
 	}
 	if laptop.opensNewData(s.Charter()) {
 		t.Errorf("the revoked device has identity %d, which is in force", s.Charter().Identity)
+	}
+}
+
+// An enrolment with the new identity reaches one member, which then goes away. The device may have
+// fetched it there, so revoking the device rotates.
+func TestRevokeAfterUnfinishedRenewal(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	n := newNetwork(t, 4, 4)
+	m := createVault(t, n)
+	laptop := m.joined("laptop", devices.NewDevice{Rights: ledger.Read})
+	p, err := laptop.home.Load("shop")
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := m.open()
+	if err := s.KeepUntold(t, m.kit.Entropy, charters.Change{Rotate: true}); err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
+	s = m.synced()
+	sealed := s.OfferKeysToOne(t, m.kit.Entropy, p.Device.Public())
+	_, leaked, err := local.OpenKeys(sealed, p.Index)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.Break(t.Context(), testnet.Kill, "operator="+s.Charter().Members[0].Name); err != nil {
+		t.Fatal(err)
+	}
+	r, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "laptop")
+	if err != nil || !r.Rotated {
+		t.Fatalf("rotated %v: %v", r.Rotated, err)
+	}
+	if slices.ContainsFunc(leaked, func(id seal.Identity) bool { return id.Recipient().String() == s.Charter().Recipient }) {
+		t.Errorf("the revoked device can have identity %d, which is in force", s.Charter().Identity)
 	}
 }

@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 )
@@ -47,29 +48,41 @@ func (chg *Changer) RenewReaders(ctx context.Context, e seal.Entropy) (renewed i
 }
 
 // IdentitiesGiven returns the number of the newest vault identity that each device was ever
-// given. A device that was made one that may only add has kept what it had; one that could
-// never read is not in the map.
+// given; one that could never read is not in the map. A device that has lost the right to read
+// counts as having the identity in force at that time: an enrolment that was never certified
+// may have reached it.
 func (chg *Changer) IdentitiesGiven(ctx context.Context) (map[ident.PublicKey]int64, error) {
-	given := map[ident.PublicKey]int64{}
+	given, reads := map[ident.PublicKey]int64{}, map[ident.PublicKey]bool{}
 	for _, l := range chg.History.Lanes[chg.Charter().Owner] {
-		if l.Entry.Kind != ledger.KindEnrol {
+		if l.Entry.Kind != ledger.KindEnrol && l.Entry.Kind != ledger.KindRevoke {
 			continue
 		}
-		p, err := chg.Body(ctx, l)
+		device, mayRead, err := chg.readRightIn(ctx, l)
 		if err != nil {
 			return nil, err
 		}
-		b, err := ledger.ParseEnrolBody(p)
-		if err != nil {
-			return nil, err
+		if ch, ok := chg.Chain().At(l.Entry.Charter); ok && (mayRead || reads[device]) {
+			given[device] = max(given[device], ch.Identity)
 		}
-		g, err := ledger.VerifyGrant(b.Grant, chg.Charter().Owner, chg.Vault())
-		if err != nil {
-			return nil, err
-		}
-		if ch, ok := chg.Chain().At(l.Entry.Charter); ok && g.Rights.CanRead() {
-			given[g.Device] = max(given[g.Device], ch.Identity)
-		}
+		reads[device] = mayRead
 	}
 	return given, nil
+}
+
+// readRightIn returns the device of an enrolment or revocation, and whether it may read afterwards.
+func (chg *Changer) readRightIn(ctx context.Context, l history.Link) (device ident.PublicKey, mayRead bool, err error) {
+	p, err := chg.Body(ctx, l)
+	if err != nil {
+		return device, false, err
+	}
+	if l.Entry.Kind == ledger.KindRevoke {
+		b, err := ledger.ParseRevokeBody(p)
+		return b.Device, false, err
+	}
+	b, err := ledger.ParseEnrolBody(p)
+	if err != nil {
+		return device, false, err
+	}
+	g, err := ledger.VerifyGrant(b.Grant, chg.Charter().Owner, chg.Vault())
+	return g.Device, g.Rights.CanRead(), err
 }
