@@ -36,7 +36,12 @@ func TestFirstSyncAsksNewMembers(t *testing.T) {
 	if err := os.RemoveAll(m.home.Cache); err != nil {
 		t.Fatal(err)
 	}
-	if !m.synced().IsForgotten(gone.Final.Link.CID) {
+	s = m.open()
+	s.Home.Dir = os.DevNull // a profile that cannot be saved stops no Sync
+	if _, err := s.Sync(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if !s.IsForgotten(gone.Final.Link.CID) {
 		t.Error("the deletion is not known")
 	}
 }

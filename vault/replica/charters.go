@@ -129,8 +129,8 @@ func (rep *Replica) setChain(ctx context.Context, chain ledger.Chain) error {
 	known, before := rep.chain.Len(), rep.charter
 	rep.chain, rep.charter = chain, chain.Current()
 	rep.begun, rep.proofs = map[ident.PublicKey]begunHeight{}, map[ident.CID][]ident.Signed{}
-	if err := rep.meet(ctx, before); err != nil {
-		return err
+	if err := rep.meet(ctx, before); err != nil { // a full disk must not block a restore
+		rep.Warn("the addresses of new members could not be saved on this machine: %v", err)
 	}
 	for lane := range rep.History.Lanes {
 		if err := rep.cutVoid(ctx, lane); err != nil {
