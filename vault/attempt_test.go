@@ -15,6 +15,7 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/status"
 )
 
 // secondEntry is another entry for the same height: the draft of the first is lost.
@@ -43,7 +44,7 @@ func TestSplitVotes(t *testing.T) {
 		t.Errorf("height %d", head.Entry.Height)
 	}
 	// That the device has signed two is known, proved, and told once.
-	got := s.Evidence(t.Context())
+	got := status.Evidence(t.Context(), s.Replica)
 	if len(got) != 1 || got[0].Place.Lane != s.Device() || got[0].Place.Height != 1 || got[0].Device != "x" || got[0].Members != nil {
 		t.Errorf("%+v", got)
 	}

@@ -12,6 +12,7 @@ import (
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/charters"
 	"holdfast/vault/replica"
+	"holdfast/vault/status"
 )
 
 // A change is killed when three of four members have frozen. The next entry of the owner's lane
@@ -40,7 +41,7 @@ func TestLockOfARefusedEntryBlocksNoChange(t *testing.T) {
 	must(t, err)
 	s.Close()
 	o.renew(o.open())
-	if got := o.begin(t).Evidence(ctx); len(got) > 0 {
+	if got := status.Evidence(ctx, o.begin(t).Replica); len(got) > 0 {
 		t.Errorf("the owner is accused: %+v", got)
 	}
 }

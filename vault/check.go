@@ -8,9 +8,11 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
+	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
+	"holdfast/vault/segments"
 	"holdfast/vault/status"
 )
 
@@ -98,7 +100,7 @@ func (s *Session) checkContent(ctx context.Context, segs []index.Segment, o Chec
 	}
 	s.Content.Accused = &content.Accused{}
 	defer func() {
-		h.False = s.Content.Accused.List(s.DeviceName)
+		h.False = s.Content.Accused.List(s.History.DeviceName)
 		s.Content.Accused = nil
 	}()
 	if err := s.checkTrees(ctx, h); err != nil || o.ReadData <= 0 {
@@ -112,7 +114,7 @@ func (s *Session) allSegments(ctx context.Context, h *Health) ([]index.Segment, 
 	var out []index.Segment
 	for _, lane := range s.DeviceLanes() {
 		h.Entries += int(s.History.Height(lane))
-		n, err := s.LaneSegments(ctx, lane, s.History.Height(lane))
+		n, err := segments.OfLane(ctx, s.Replica, lane, s.History.Height(lane))
 		if err != nil {
 			return nil, fmt.Errorf("list segments: %w", err)
 		}
@@ -159,11 +161,11 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 		switch {
 		case sh.Err == nil:
 			good++
-			held[s.OperatorOf(sh.Node)]++
+			held[segments.OperatorOf(s.Replica, sh.Node)]++
 		case sh.Node.IsZero():
 			h.Unplaced++
 		case len(h.Bad) < maxListed:
-			h.Bad = append(h.Bad, BadShard{seg.CID, sh.Index, sh.Node, s.NodeName(sh.Node), sh.Err})
+			h.Bad = append(h.Bad, BadShard{seg.CID, sh.Index, sh.Node, holders.NodeName(s.Replica, sh.Node), sh.Err})
 		}
 	}
 	h.Segments++

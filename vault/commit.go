@@ -21,7 +21,7 @@ import (
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
-	"holdfast/vault/replica"
+	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
 )
 
@@ -38,7 +38,7 @@ type commit struct {
 	common   snapshot.Snapshot // what all snapshots of this run share
 	given    []string          // the paths to read
 	open     *round            // of the entry that is being filled
-	before   replica.Numbered  // what the lane has introduced so far
+	before   segments.Numbered // what the lane has introduced so far
 	own      int               // of it, the segments of this run's checkpoints
 	stored   ownSegments       // of it, those that chunks need not be sent again of
 	partly   ownSegments       // of it, those that chunks are sent again of, but not for ever
@@ -293,7 +293,7 @@ func (c *commit) refs(ctx context.Context, introduced int) (ledger.Raw, error) {
 	}
 	set := ledger.Set{Lane: c.Device()}.With(c.Device(), ident.CID{}, ledger.NewSpans(numbers...))
 	return encodeSet(set, func() ledger.Set {
-		base, err := c.NewestSet(ctx, c.Device())
+		base, err := segments.NewestSet(ctx, c.Replica, c.Device())
 		if err != nil {
 			c.Options.Log.Debug("the reference set is written in full", "error", err)
 		}
@@ -348,7 +348,7 @@ func (r *round) body(done object.Commit, sealed []byte, refs ledger.Raw) (ledger
 // takeOwn enters the commit into the local index, behind the answer: after settle its
 // chunks are known. The index is a cache: the entry counts whether or not this succeeds.
 func (c *commit) takeOwn(l history.Link, b ledger.SnapshotBody, done object.Commit) error {
-	segs, err := c.SegmentsOf(l, b, int64(len(c.before.Segments)))
+	segs, err := c.History.SegmentsOf(l, b, int64(len(c.before.Segments)))
 	if err != nil {
 		return err
 	}

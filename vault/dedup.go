@@ -9,6 +9,7 @@ import (
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/index"
+	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
 )
 
@@ -132,7 +133,7 @@ func (s *Session) isLost(seg index.Segment, lost map[ident.PublicKey]bool) bool 
 			left++
 		}
 	}
-	return gone > 0 && left < s.DataRows(seg)
+	return gone > 0 && left < segments.DataRows(s.Replica, seg)
 }
 
 // placed counts the shards that somebody holds.
@@ -187,7 +188,7 @@ func (c *commit) earlier(ctx context.Context) ([]catalog.Snapshot, error) {
 	links := c.History.Lanes[c.Device()]
 	var out []catalog.Snapshot
 	for i := len(links) - 1; i >= 0; i-- {
-		if links[i].Entry.Source != source || c.IsForgotten(links[i].CID) {
+		if links[i].Entry.Source != source || c.Releases.IsForgotten(links[i].CID) {
 			continue
 		}
 		snap, err := c.Catalog.Open(ctx, links[i])

@@ -15,6 +15,7 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
+	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/replica"
@@ -184,7 +185,7 @@ func TestJoinRefusals(t *testing.T) {
 	if _, err := s.Registry.RevokeDevice(t.Context(), wrong, "host"); !errors.Is(err, lookup.ErrWrongWords) {
 		t.Errorf("wrong words: %v", err)
 	}
-	if _, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "nobody"); !errors.Is(err, replica.ErrNoDevice) {
+	if _, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "nobody"); !errors.Is(err, history.ErrNoDevice) {
 		t.Errorf("no such device: %v", err)
 	}
 }

@@ -12,6 +12,7 @@ import (
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
+	"holdfast/vault/segments"
 )
 
 // Durability says how well the segments of a commit are spread. What is said of one segment is said
@@ -59,7 +60,7 @@ func (c *commit) durability(r *round, done object.Commit, absent map[ident.Publi
 			}
 		}
 		if have < code.N || len(seg.Nodes) != code.N {
-			own := erasure.Code{K: c.DataRows(seg), N: len(seg.Nodes)}
+			own := erasure.Code{K: segments.DataRows(c.Replica, seg), N: len(seg.Nodes)}
 			d.weigh(have, own, c.Holders.MinShardsOf(own))
 		}
 	}

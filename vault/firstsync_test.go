@@ -41,7 +41,7 @@ func TestFirstSyncAsksNewMembers(t *testing.T) {
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if !s.IsForgotten(gone.Final.Link.CID) {
+	if !s.Releases.IsForgotten(gone.Final.Link.CID) {
 		t.Error("the deletion is not known")
 	}
 }

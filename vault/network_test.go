@@ -495,7 +495,7 @@ func TestAppendDevice(t *testing.T) {
 	if _, err := owner.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if devices := owner.Devices(); len(devices) != 2 {
+	if devices := owner.History.Devices(); len(devices) != 2 {
 		t.Errorf("devices: %+v", devices)
 	}
 }

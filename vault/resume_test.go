@@ -416,7 +416,7 @@ func TestCheckpointWhileLineIsCut(t *testing.T) {
 	healed := make(chan struct{})
 	go func() {
 		defer close(healed)
-		for s.Away() == 0 && work.Err() == nil {
+		for s.Line.Away() == 0 && work.Err() == nil {
 			time.Sleep(10 * time.Millisecond)
 		}
 		all(func(name string) error { _, err := m.net.Heal(t.Context(), name); return err })
@@ -448,7 +448,7 @@ func TestLineIsCutAtTheBeginning(t *testing.T) {
 	over, healed := make(chan struct{}), make(chan struct{})
 	go func() {
 		defer close(healed)
-		for s.Away() == 0 {
+		for s.Line.Away() == 0 {
 			select {
 			case <-over:
 				return

@@ -9,6 +9,7 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
+	"holdfast/vault/segments"
 )
 
 // A backup that builds on earlier segments has no better margin than these have now, although its new
@@ -32,12 +33,12 @@ func TestMarginOfReusedSegments(t *testing.T) {
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	first, err := s.LaneSegments(t.Context(), s.Device(), 1)
+	first, err := segments.OfLane(t.Context(), s.Replica, s.Device(), 1)
 	if err != nil {
 		t.Fatal(err)
 	}
 	for _, node := range first.Segments[0].Nodes[:2] {
-		if _, err := n.Break(t.Context(), testnet.Kill, "operator="+s.NodeName(node)); err != nil {
+		if _, err := n.Break(t.Context(), testnet.Kill, "operator="+holders.NodeName(s.Replica, node)); err != nil {
 			t.Fatal(err)
 		}
 	}

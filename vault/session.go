@@ -2,6 +2,7 @@ package vault
 
 import (
 	"context"
+	"time"
 
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
@@ -64,3 +65,10 @@ func (s *Session) Close() error {
 
 // Hanging names the operators whose nodes were asked for bytes and send nothing. It may be called at any time.
 func (s *Session) Hanging() []string { return s.Content.Hanging() }
+
+// Away returns for how long no node has answered a run that waits for the network, and 0
+// while it does not wait. It may be called at any time.
+func (s *Session) Away() time.Duration { return s.Line.Away() }
+
+// Received returns how many bytes have come from nodes. It may be called at any time.
+func (s *Session) Received() int64 { return s.Host.Received() }

@@ -14,6 +14,7 @@ import (
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
+	"holdfast/vault/segments"
 )
 
 // TestStolenAppendDevice: whoever has a production host has its keys, the channel to
@@ -39,7 +40,7 @@ func TestStolenAppendDevice(t *testing.T) {
 
 // opensNothing gets what the nodes give to every device, and tries all that it has.
 func opensNothing(t *testing.T, s *Session, l history.Link) {
-	b, err := s.SnapshotBody(t.Context(), l)
+	b, err := segments.SnapshotBody(t.Context(), s.Replica, l)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -49,7 +50,7 @@ func opensNothing(t *testing.T, s *Session, l history.Link) {
 	if _, err := seal.OpenBytes(b.Sealed, 1<<20, s.Profile.Index); !errors.Is(err, seal.ErrSealed) {
 		t.Errorf("the sealed snapshot: %v", err)
 	}
-	n, err := s.LaneSegments(t.Context(), l.Entry.Lane, l.Entry.Height)
+	n, err := segments.OfLane(t.Context(), s.Replica, l.Entry.Lane, l.Entry.Height)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -45,7 +45,7 @@ func enterVoid(t *testing.T, s *Session, data []byte) []index.Segment {
 		t.Fatal(err)
 	}
 	void := ident.SumDagCBOR([]byte("an entry that never was"))
-	segs, err := s.SegmentsOf(history.Link{CID: void, Entry: ledger.Entry{Lane: s.Device()}}, p.body, 0)
+	segs, err := s.History.SegmentsOf(history.Link{CID: void, Entry: ledger.Entry{Lane: s.Device()}}, p.body, 0)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -28,7 +28,7 @@ func TestDeadDevice(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer s.Close()
-	left := s.Unfinished(t.Context())
+	left := devices.UnfinishedEntries(t.Context(), s.Replica)
 	if len(left) != 1 || left[0].Entry != entry || left[0].Name != "host" || left[0].Members != 3 || left[0].Since.IsZero() || left[0].Revoked {
 		t.Fatalf("unfinished: %+v", left)
 	}
@@ -40,7 +40,7 @@ func TestDeadDevice(t *testing.T) {
 	if _, err := s.Sync(t.Context()); err != nil {
 		t.Fatal(err)
 	}
-	if left := s.Unfinished(t.Context()); len(left) > 0 || s.Charter().Number != before+1 {
+	if left := devices.UnfinishedEntries(t.Context(), s.Replica); len(left) > 0 || s.Charter().Number != before+1 {
 		t.Errorf("after the revocation: %+v, charter %d", left, s.Charter().Number)
 	}
 }

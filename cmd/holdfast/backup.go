@@ -215,7 +215,7 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 	total, scanned := a.scan(ctx, b)
 	bars := a.watch(ctx, []stage{
 		{"read", files.Passed, total},
-		{"place", func() int64 { return placing(count.Placed.Load(), s.Written(), count.Coded.Load()) }, count.Coded.Load},
+		{"place", func() int64 { return placing(count.Placed.Load(), s.Host.Written(), count.Coded.Load()) }, count.Coded.Load},
 	}, func() map[string]any {
 		return map[string]any{"files_done": files.Files.Load(), "bytes_placed": count.Placed.Load()}
 	})

@@ -26,6 +26,7 @@ import (
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
+	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
@@ -122,8 +123,8 @@ func causes() []cause {
 		{charters.ErrManyOperators, exitUsage, "name the operator by its public key: holdfast vault show, holdfast node status"},
 		{charters.ErrNoOperator, exitUsage, "name the operator by its public key: holdfast vault show, holdfast node status"},
 		{ledger.ErrLowers, exitForbidden, "request the change first: holdfast vault change"},
-		{replica.ErrNoDevice, exitUsage, "holdfast vault device list shows them"},
-		{replica.ErrManyDevices, exitUsage, "name it by its key: holdfast vault device list --json"},
+		{history.ErrNoDevice, exitUsage, "holdfast vault device list shows them"},
+		{history.ErrManyDevices, exitUsage, "name it by its key: holdfast vault device list --json"},
 		{catalog.ErrIntegrity, exitIntegrity, "run holdfast check --read-data"},
 		{poll.ErrFork, exitIntegrity, "two conflicting histories are signed by the same member; keep this message and check that member: holdfast status"},
 		{local.ErrProfile, exitConfig, "run holdfast recover or holdfast vault join again, with --phrase-file KIT and another --name"},

@@ -17,8 +17,8 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
+	"holdfast/vault/history"
 	"holdfast/vault/poll"
-	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )
 
@@ -99,12 +99,12 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	case findings.Missing > 0:
 		return withHint(errBadShards, exitBelow, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
-	return closedEnd(h.Closed, s.Devices())
+	return closedEnd(h.Closed, s.History.Devices())
 }
 
 // closedEnd chooses the exit code where nothing is wrong but that snapshots are closed. What
 // a revoked device has left so is no news.
-func closedEnd(closed []catalog.Snapshot, devices []replica.Device) error {
+func closedEnd(closed []catalog.Snapshot, devices []history.Device) error {
 	revoked := map[ident.PublicKey]bool{}
 	for _, d := range devices {
 		revoked[d.Grant.Device] = d.Revoked

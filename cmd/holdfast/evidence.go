@@ -4,12 +4,12 @@ import (
 	"fmt"
 	"strings"
 
-	"holdfast/vault/replica"
+	"holdfast/vault/status"
 )
 
 // printEvidence says loudly who has signed two entries for one place. With --json the
 // proof is in it: hexadecimal bytes that anyone verifies with the charter.
-func (a *app) printEvidence(all []replica.Accusation) {
+func (a *app) printEvidence(all []status.Accusation) {
 	for _, e := range all {
 		if a.json {
 			a.emit(map[string]any{
@@ -22,7 +22,7 @@ func (a *app) printEvidence(all []replica.Accusation) {
 	}
 }
 
-func accusation(e replica.Accusation) string {
+func accusation(e status.Accusation) string {
 	if len(e.Members) > 0 {
 		return fmt.Sprintf("ATTENTION: %s have voted for two entries at height %d of device %s: they are dishonest, or were restored from an older disk image",
 			strings.Join(e.Members, ", "), e.Place.Height, e.Device)

@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/ledger"
-	"holdfast/vault/replica"
+	"holdfast/vault/devices"
 	"holdfast/vault/requests"
 )
 
@@ -109,13 +109,13 @@ func releaseShow(a *app) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			a.showCase(k, s.Charter(), s.Unfinished(c.Context()))
+			a.showCase(k, s.Charter(), devices.UnfinishedEntries(c.Context(), s.Replica))
 			return nil
 		},
 	}
 }
 
-func (a *app) showCase(k requests.Case, ch ledger.Charter, unfinished []replica.Unfinished) {
+func (a *app) showCase(k requests.Case, ch ledger.Charter, unfinished []devices.Unfinished) {
 	if a.json {
 		fields := caseJSON(k, ch)
 		fields["unfinished"] = unfinishedJSON(unfinished)

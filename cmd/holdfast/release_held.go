@@ -3,11 +3,11 @@ package main
 import (
 	"time"
 
-	"holdfast/vault/replica"
+	"holdfast/vault/devices"
 )
 
 // printUnfinished says what may keep segments from being released, and what ends that.
-func (a *app) printUnfinished(list []replica.Unfinished) {
+func (a *app) printUnfinished(list []devices.Unfinished) {
 	for _, u := range list {
 		since := "at an unknown time"
 		if !u.Since.IsZero() {
@@ -23,7 +23,7 @@ func (a *app) printUnfinished(list []replica.Unfinished) {
 	}
 }
 
-func unfinishedJSON(list []replica.Unfinished) []map[string]any {
+func unfinishedJSON(list []devices.Unfinished) []map[string]any {
 	out := []map[string]any{}
 	for _, u := range list {
 		fields := map[string]any{"device": u.Device.String(), "name": u.Name, "revoked": u.Revoked, "entry": u.Entry.Hex(), "members": u.Members}

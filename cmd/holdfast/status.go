@@ -63,7 +63,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	sources, seen := a.sources(ctx, s.Catalog)
 	a.printStatus(s, standing, st, cases, sources, verbose)
 	missing := a.warnSources(sources, st.Asked)
-	a.printEvidence(s.Evidence(ctx))
+	a.printEvidence(status.Evidence(ctx, s.Replica))
 	failed := a.printBounds(ctx, s)
 	var told []news.News
 	if !blind {
@@ -129,7 +129,7 @@ func (a *app) printStatus(s *vault.Session, standing poll.Standing, st status.St
 			"message_type": "vault_status", "name": s.Name(), "vault": s.Vault().String(),
 			"freshness": standing.Freshness.String(), "answers": standing.Answers, "members": standing.Members, "silent": standing.Silent, "unproved": standing.Unproved, "clock_offset_seconds": standing.Clock.Seconds(),
 			"guardians": len(s.Charter().Guardians), "threshold": s.Charter().Threshold, "guardians_heard": heardJSON(s.Charter(), cases),
-			"devices": len(s.Devices()), "requests": openJSON(open, s.Charter()), "sources": sourcesJSON(sources, st.Asked),
+			"devices": len(s.History.Devices()), "requests": openJSON(open, s.Charter()), "sources": sourcesJSON(sources, st.Asked),
 		})
 		a.emit(fields)
 		return

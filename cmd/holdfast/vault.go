@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/visible"
 	"holdfast/vault"
+	"holdfast/vault/holders"
 )
 
 func vaultCommand(a *app) *cobra.Command {
@@ -80,7 +81,7 @@ func vaultFields(s *vault.Session) vaultJSON {
 		Name: s.Name(), Vault: s.Vault().String(), Network: c.Network, Code: c.Coded().String(), Quorum: c.Quorum(),
 		Admitted: len(c.Admitted), Retention: c.Retention, Cooling: c.Cooling, Trash: c.Trash,
 		ExpiryAfter: c.Expiry.After, ExpiryNewer: c.Expiry.Newer, Guardians: len(c.Guardians), Threshold: c.Threshold,
-		Device: s.Device().String(), Rights: string(s.Rights()), Created: s.Created(), Charter: c.Number, Others: s.Admitted(),
+		Device: s.Device().String(), Rights: string(s.Rights()), Created: s.Created(), Charter: c.Number, Others: holders.Admitted(s.Replica),
 	}
 	for _, m := range c.Members {
 		v.Members = append(v.Members, memberJSON{m.Name, m.Operator.String(), m.Node.String(), m.Zone})

@@ -108,10 +108,10 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 	}
 	for _, lane := range lanes {
 		if len(cat.Profile.Identities) > 0 {
-			cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.IsForgotten(l.CID) }))
+			cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.Releases.IsForgotten(l.CID) }))
 		}
 		for _, l := range cat.History.Lanes[lane] {
-			if l.Entry.Kind != ledger.KindSnapshot || cat.IsForgotten(l.CID) {
+			if l.Entry.Kind != ledger.KindSnapshot || cat.Releases.IsForgotten(l.CID) {
 				continue
 			}
 			snap, err := cat.Open(ctx, l)
@@ -152,7 +152,7 @@ func (cat *Catalog) lanesNamed(devices []string) ([]ident.PublicKey, error) {
 	}
 	var out []ident.PublicKey
 	for _, ref := range devices {
-		d, err := cat.FindDevice(ref)
+		d, err := cat.History.FindDevice(ref)
 		if err != nil {
 			return nil, err
 		}

@@ -12,6 +12,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
 )
 
@@ -59,7 +60,7 @@ func endsList(ctx context.Context, err error) bool {
 // openSnapshot opens and verifies the sealed snapshot of an entry: it must be signed
 // by the lane that the entry belongs to.
 func (cat *Catalog) openSnapshot(ctx context.Context, l history.Link) (snapshot.Snapshot, error) {
-	b, err := cat.SnapshotBody(ctx, l)
+	b, err := segments.SnapshotBody(ctx, cat.Replica, l)
 	if err != nil {
 		return snapshot.Snapshot{}, err
 	}

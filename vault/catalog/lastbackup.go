@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/history"
+	"holdfast/vault/segments"
 )
 
 // Source is what one device backs up together, with its newest backup.
@@ -169,10 +170,10 @@ const mostEmpty = 64
 
 // sourceOf looks at the newest snapshots of one source; false if there are none that count.
 func (cat *Catalog) sourceOf(ctx context.Context, lane ident.PublicKey, links []history.Link) (Source, bool, error) {
-	src := Source{Device: cat.DeviceRef(lane)}
+	src := Source{Device: cat.History.DeviceRef(lane)}
 	looked := 0
 	for _, l := range slices.Backward(links) {
-		if cat.IsForgotten(l.CID) {
+		if cat.Releases.IsForgotten(l.CID) {
 			continue
 		}
 		snap, err := cat.Open(ctx, l)
@@ -181,7 +182,7 @@ func (cat *Catalog) sourceOf(ctx context.Context, lane ident.PublicKey, links []
 		}
 		partial := snap.Info.Partial
 		if !snap.Open {
-			if partial, err = cat.IsPartial(ctx, l); err != nil && endsList(ctx, err) {
+			if partial, err = segments.IsPartial(ctx, cat.Replica, l); err != nil && endsList(ctx, err) {
 				return src, false, err
 			}
 		}
@@ -241,7 +242,7 @@ func (cat *Catalog) completeTimes(ctx context.Context, links []history.Link) []t
 	known := true
 	for _, l := range slices.Backward(links) {
 		if known && len(times) <= rhythmMany {
-			partial, err := cat.IsPartial(ctx, l)
+			partial, err := segments.IsPartial(ctx, cat.Replica, l)
 			if known = err == nil; partial {
 				continue
 			}

@@ -41,7 +41,7 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 	switch {
 	case own:
 		if other := byTime[0]; other.Link.CID != found.Link.CID {
-			cat.Warn("device %s has a newer snapshot that matches, %.8s; --device %s chooses it", other.Device, other.ID(), cat.DeviceRef(other.Link.Entry.Lane))
+			cat.Warn("device %s has a newer snapshot that matches, %.8s; --device %s chooses it", other.Device, other.ID(), cat.History.DeviceRef(other.Link.Entry.Lane))
 		}
 	case len(byTime) > 1:
 		return Snapshot{}, cat.manyMatch(byTime)
@@ -88,7 +88,7 @@ const maxNamed = 5
 func (cat *Catalog) manyMatch(newest []Snapshot) error {
 	var each []string
 	for _, snap := range newest[:min(len(newest), maxNamed)] {
-		each = append(each, fmt.Sprintf("%s (%s)", cat.DeviceRef(snap.Link.Entry.Lane), snap.Link.Time.Format(time.DateTime)))
+		each = append(each, fmt.Sprintf("%s (%s)", cat.History.DeviceRef(snap.Link.Entry.Lane), snap.Link.Time.Format(time.DateTime)))
 	}
 	if more := len(newest) - len(each); more > 0 {
 		each = append(each, fmt.Sprintf("%d more", more))

@@ -60,7 +60,7 @@ func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may func(c
 	for _, lane := range cat.DeviceLanes() {
 		mayHave := may(ctx, lane, object)
 		for _, l := range slices.Backward(cat.History.Lanes[lane]) {
-			if l.Entry.Kind != ledger.KindSnapshot || cat.IsForgotten(l.CID) || !mayHave(l.CID) {
+			if l.Entry.Kind != ledger.KindSnapshot || cat.Releases.IsForgotten(l.CID) || !mayHave(l.CID) {
 				continue
 			}
 			snap, err := cat.Open(ctx, l)
@@ -109,7 +109,7 @@ func (cat *Catalog) listObjects(ctx context.Context, lane ident.PublicKey) error
 	held := map[ident.CID][]ident.CID{}
 	last := links[len(links)-1]
 	for _, l := range content.SnapshotsOf(links[from:]) {
-		if cat.IsForgotten(l.CID) {
+		if cat.Releases.IsForgotten(l.CID) {
 			continue
 		}
 		snap, err := cat.Open(ctx, l.Link)

@@ -16,6 +16,7 @@ import (
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/placement"
 	"holdfast/seal"
+	"holdfast/vault/holders"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
@@ -70,7 +71,7 @@ func (chg *Changer) changeMembers(ctx context.Context, next *ledger.Charter, c C
 	if len(in) == 0 {
 		return nil
 	}
-	nodes, err := chg.Host.NodesOf(ctx, chg.NodesOf(in))
+	nodes, err := chg.Host.NodesOf(ctx, holders.NodesOf(chg.Replica, in))
 	if err != nil && len(nodes) == 0 {
 		return fmt.Errorf("%w: %w", poll.ErrNetwork, err)
 	}

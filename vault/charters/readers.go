@@ -34,7 +34,7 @@ func (chg *Changer) RenewReaders(ctx context.Context, e seal.Entropy) (renewed i
 	if err != nil {
 		return 0, err
 	}
-	for _, d := range chg.Devices() {
+	for _, d := range chg.History.Devices() {
 		g := d.Grant
 		if d.Revoked || !g.Rights.CanRead() || g.ValidAt(chg.Options.Now()) != nil || given[g.Device] >= chg.Charter().Identity {
 			continue

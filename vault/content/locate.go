@@ -11,7 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/replica"
+	"holdfast/vault/segments"
 )
 
 // locate says where a segment's shards are now, from the index. Readers may call it at
@@ -42,7 +42,7 @@ func (fet *Fetcher) locateIn(x *index.Index, segment ident.CID) (object.Location
 	}
 	l, err := Location(seg)
 	if err == nil {
-		l.Nodes = fet.PlacedNow(l.Nodes, seg.Moves, int(l.Descriptor.K))
+		l.Nodes = segments.PlacedNow(fet.Replica, l.Nodes, seg.Moves, int(l.Descriptor.K))
 	}
 	return l, err
 }
@@ -59,7 +59,7 @@ func Location(seg index.Segment) (object.Location, error) {
 // LoadIndex makes sure that the index knows every chunk of a lane up to a height: it
 // reads the index parts that it has not taken in yet, from the nodes. Parts that are
 // out of reach are in missing, and the rest goes on.
-func (fet *Fetcher) LoadIndex(ctx context.Context, r *object.Reader, lane ident.PublicKey, upto int64) (n replica.Numbered, missing, err error) {
+func (fet *Fetcher) LoadIndex(ctx context.Context, r *object.Reader, lane ident.PublicKey, upto int64) (n segments.Numbered, missing, err error) {
 	n, unknown, err := fet.unlisted(ctx, lane, upto)
 	if err != nil {
 		return n, nil, err
@@ -71,9 +71,9 @@ func (fet *Fetcher) LoadIndex(ctx context.Context, r *object.Reader, lane ident.
 
 // unlisted returns a lane's segments up to a height, and the entries there whose index parts
 // have not been taken in.
-func (fet *Fetcher) unlisted(ctx context.Context, lane ident.PublicKey, upto int64) (n replica.Numbered, unknown []partOf, err error) {
+func (fet *Fetcher) unlisted(ctx context.Context, lane ident.PublicKey, upto int64) (n segments.Numbered, unknown []partOf, err error) {
 	fet.Flush()
-	n = replica.Numbered{Metas: map[ident.CID]ident.CID{}}
+	n = segments.Numbered{Metas: map[ident.CID]ident.CID{}}
 	var entries []ident.CID
 	links := fet.History.Lanes[lane][:min(upto, fet.History.Height(lane))]
 	for _, l := range links {
@@ -91,7 +91,7 @@ func (fet *Fetcher) unlisted(ctx context.Context, lane ident.PublicKey, upto int
 			continue
 		}
 		first := int64(len(n.Segments))
-		segs, err := fet.IntroducedBy(ctx, l, first)
+		segs, err := segments.IntroducedBy(ctx, fet.Replica, l, first)
 		if err != nil {
 			return n, nil, err
 		}
@@ -101,5 +101,5 @@ func (fet *Fetcher) unlisted(ctx context.Context, lane ident.PublicKey, upto int
 			unknown = append(unknown, partOf{l, first})
 		}
 	}
-	return n, unknown, fet.MoveTo(n.Segments)
+	return n, unknown, segments.MoveTo(fet.Replica, n.Segments)
 }

@@ -11,6 +11,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/segments"
 )
 
 // Parts are the index parts of some entries on their way into an index. While one is taken
@@ -70,7 +71,7 @@ func (p *Parts) Take(ctx context.Context, i int) (absent, err error) {
 
 // list enters an entry's segments into the index, and begins to fetch its index part.
 func (p *Parts) list(ctx context.Context, e partOf) error {
-	segs, err := p.Fetcher.FullSegments(ctx, e.Link, e.first)
+	segs, err := segments.OfEntry(ctx, p.Fetcher.Replica, e.Link, e.first)
 	if err != nil {
 		return err
 	}

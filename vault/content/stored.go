@@ -10,6 +10,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/segments"
 )
 
 // Stored is the stored data of one snapshot. It implements snapshot.Source. The caller closes it.
@@ -57,7 +58,7 @@ func (fet *Fetcher) namedBy(ctx context.Context, l history.Link) ([]partOf, erro
 	if err != nil || len(unknown) == 0 {
 		return nil, err
 	}
-	set, err := fet.ReferenceSet(ctx, l, 0)
+	set, err := segments.ReferenceSet(ctx, fet.Replica, l, 0)
 	if err != nil {
 		return nil, err
 	}

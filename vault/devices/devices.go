@@ -10,6 +10,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/charters"
+	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
@@ -78,13 +79,13 @@ func quotaOfNode(total int64, c ledger.Charter) int64 {
 
 // Revoked is what came of a revocation.
 type Revoked struct {
-	Device  replica.Device
+	Device  history.Device
 	Final   replica.Final // of the entry; zero if it was there before
 	Rotated bool          // new data goes to a recipient that the device cannot open
 
 	// What the device has left unfinished holds segments back until the next charter.
-	Closed     bool                 // that charter is in force
-	Unfinished []replica.Unfinished // it is not, and Why says for what reason
+	Closed     bool         // that charter is in force
+	Unfinished []Unfinished // it is not, and Why says for what reason
 	Why        error
 }
 
@@ -101,7 +102,7 @@ func (reg *Registry) RevokeDevice(ctx context.Context, e seal.Entropy, ref strin
 	if err := reg.charters.BeginOwner(ctx, e); err != nil {
 		return Revoked{}, err
 	}
-	d, err := reg.FindDevice(ref)
+	d, err := reg.History.FindDevice(ref)
 	if err != nil {
 		return Revoked{}, err
 	}

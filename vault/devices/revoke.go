@@ -8,18 +8,17 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/charters"
-	"holdfast/vault/replica"
 )
 
 // closeLane ends what a revoked device has left unfinished, by a charter that changes
 // nothing but the members' vote keys. While requests are open it does not: they would be
 // void. It returns what is still unfinished, and why.
-func (reg *Registry) closeLane(ctx context.Context, e seal.Entropy, device ident.PublicKey) (closed bool, left []replica.Unfinished, why error) {
+func (reg *Registry) closeLane(ctx context.Context, e seal.Entropy, device ident.PublicKey) (closed bool, left []Unfinished, why error) {
 	if _, err := reg.Sync(ctx); err != nil {
 		return false, nil, err
 	}
-	of := func() []replica.Unfinished {
-		return slices.DeleteFunc(reg.Unfinished(ctx), func(u replica.Unfinished) bool { return u.Device != device })
+	of := func() []Unfinished {
+		return slices.DeleteFunc(UnfinishedEntries(ctx, reg.Replica), func(u Unfinished) bool { return u.Device != device })
 	}
 	if left = of(); len(left) == 0 {
 		return false, nil, nil

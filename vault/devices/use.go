@@ -8,13 +8,13 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/history"
 	"holdfast/vault/poll"
-	"holdfast/vault/replica"
 )
 
 // DeviceUse is a device with what the nodes say, now, that it uses.
 type DeviceUse struct {
-	replica.Device
+	history.Device
 	Used   int64 // bytes of shards, by the nodes that answered
 	Nodes  int   // of admitted operators, members that are silent included
 	Silent int   // of them, those that did not answer
@@ -31,8 +31,8 @@ const usesGrace = 2 * time.Second
 // DeviceUses asks the nodes what every device uses. Sync has to be called before. A
 // device that may only add is told about itself.
 func (reg *Registry) DeviceUses(ctx context.Context) ([]DeviceUse, error) {
-	var asked []replica.Device
-	for _, d := range reg.Devices() {
+	var asked []history.Device
+	for _, d := range reg.History.Devices() {
 		if reg.Rights().CanRead() || d.Grant.Device == reg.Device() {
 			asked = append(asked, d)
 		}
@@ -74,7 +74,7 @@ func (reg *Registry) shelves(found func(func(ledger.Member) bool)) []ledger.Memb
 }
 
 // usesOf asks every shelf about some devices.
-func (reg *Registry) usesOf(ctx context.Context, shelves []ledger.Member, devices []replica.Device) []DeviceUse {
+func (reg *Registry) usesOf(ctx context.Context, shelves []ledger.Member, devices []history.Device) []DeviceUse {
 	keys := make([]ident.PublicKey, len(devices))
 	uses := make([]DeviceUse, len(devices))
 	for i, d := range devices {
@@ -94,7 +94,7 @@ func (reg *Registry) usesOf(ctx context.Context, shelves []ledger.Member, device
 }
 
 // mayAdd reports whether a device can add anything now.
-func (reg *Registry) mayAdd(d replica.Device) bool {
+func (reg *Registry) mayAdd(d history.Device) bool {
 	return !d.Revoked && d.Grant.Rights.CanAppend() && d.Grant.ValidAt(reg.Options.Now()) == nil
 }
 

@@ -164,7 +164,7 @@ func (pl *Planner) besides(these []catalog.Snapshot) map[ident.CID]bool {
 	out := map[ident.CID]bool{}
 	for _, lane := range pl.DeviceLanes() {
 		for _, l := range pl.History.Lanes[lane] {
-			out[l.CID] = l.Entry.Kind == ledger.KindSnapshot && !pl.IsForgotten(l.CID)
+			out[l.CID] = l.Entry.Kind == ledger.KindSnapshot && !pl.Releases.IsForgotten(l.CID)
 		}
 	}
 	for _, snap := range these {
@@ -190,7 +190,7 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	byID := map[string]catalog.Snapshot{}
 	devices := map[ident.PublicKey]string{}
 	for _, lane := range pl.DeviceLanes() {
-		devices[lane] = pl.DeviceRef(lane)
+		devices[lane] = pl.History.DeviceRef(lane)
 	}
 	for _, snap := range all {
 		if !snap.Open {
@@ -274,7 +274,7 @@ func (pl *Planner) halfReleased(ctx context.Context, ref string) (snap catalog.S
 	}
 	for lane, links := range pl.History.Lanes {
 		for _, l := range links {
-			if !pl.IsForgotten(l.CID) || !strings.HasPrefix(l.CID.Hex(), strings.ToLower(ref)) {
+			if !pl.Releases.IsForgotten(l.CID) || !strings.HasPrefix(l.CID.Hex(), strings.ToLower(ref)) {
 				continue
 			}
 			if found {

@@ -38,7 +38,7 @@ func (pl *Planner) vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error
 	for row := range slices.Chunk(noted[:len(noted)-len(noted)%vetoedRow], vetoedRow) {
 		snapshot, bad := ident.CIDFromBytes(row[:ident.CIDSize])
 		request, worse := ident.CIDFromBytes(row[ident.CIDSize:])
-		if bad == nil && worse == nil && !pl.IsForgotten(snapshot) {
+		if bad == nil && worse == nil && !pl.Releases.IsForgotten(snapshot) {
 			out[snapshot] = request
 		}
 	}

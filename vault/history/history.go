@@ -39,6 +39,9 @@ type History struct {
 	Holders    *Holders   // of all that the bodies name, and of later placements
 	NewestSet  ledger.Set // the reference set that was resolved last
 	Unwritten  int        // entries that are not in the summary on disk, or not all of it
+
+	certificates certificates       // of holders
+	Partial      map[ident.CID]bool // by entry whose body was read: whether the snapshot is a checkpoint
 }
 
 const (
@@ -52,7 +55,7 @@ func New(dir string) *History {
 	return &History{
 		Dir: dir, Lanes: map[ident.PublicKey][]Link{}, SignedGrants: map[ident.PublicKey]ident.Signed{},
 		Grants: map[ident.PublicKey]ledger.Grant{}, Revoked: map[ident.PublicKey]bool{},
-		Introduced: newIntroductions(), Holders: newHolders(),
+		Introduced: newIntroductions(), Holders: newHolders(), Partial: map[ident.CID]bool{},
 	}
 }
 
@@ -212,4 +215,12 @@ func (h *History) CachedPage(lane ident.PublicKey) (page [][]byte) {
 		page = append(page, p)
 	}
 	return page
+}
+
+// OpenLock returns a member's lock above the head of a lane, or none.
+func (h *History) OpenLock(heads ledger.Heads, lane ident.PublicKey) ledger.Lock {
+	if l := heads.Lane(lane).Lock; l.Height > h.Height(lane) {
+		return l
+	}
+	return ledger.Lock{}
 }

@@ -6,6 +6,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/index"
 )
@@ -167,4 +168,32 @@ func (in Introduced) IntroducesAny(wanted map[ident.CID]bool) bool {
 		}
 	}
 	return false
+}
+
+// SegmentsOf turns an entry's body into the index's form; first is the number of its
+// first segment in the lane.
+func (h *History) SegmentsOf(l Link, b ledger.SnapshotBody, first int64) ([]index.Segment, error) {
+	var nodes []ident.PublicKey
+	for _, signed := range b.Holders {
+		c, err := h.certificates.verify(signed)
+		if err != nil {
+			return nil, err
+		}
+		nodes = append(nodes, c.Node)
+		h.Holders.Know(index.Holder{Node: c.Node, Operator: c.Operator, Zone: c.Zone, Name: c.Name, Serial: c.Serial})
+	}
+	var out []index.Segment
+	for i, n := range b.Segments {
+		seg := index.Segment{
+			CID: ident.SumDagCBOR(n.Descriptor), Lane: l.Entry.Lane, Entry: l.CID, Number: first + int64(i),
+			Descriptor: n.Descriptor, Nodes: make([]ident.PublicKey, len(n.Placement)), Meta: i == len(b.Segments)-1,
+		}
+		for shard, at := range n.Placement {
+			if int(at) < len(nodes) {
+				seg.Nodes[shard] = nodes[at]
+			}
+		}
+		out = append(out, seg)
+	}
+	return out, nil
 }

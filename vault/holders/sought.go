@@ -18,13 +18,13 @@ import (
 // sought says whom a backup looks for.
 func (s *Selector) sought() p2p.Search {
 	operators := s.operators()
-	q := s.NodesOf(operators[:min(len(operators), local.MaxSought)])
+	q := NodesOf(s.Replica, operators[:min(len(operators), local.MaxSought)])
 	q.Enough, q.Each, q.Recent = s.holdersOfAll(), s.each(), s.Contacts.Recent(s.Options.Now())
 	return q
 }
 
 // AllSought looks for all nodes that may hold shards.
-func (s *Selector) AllSought() p2p.Search { return s.NodesOf(s.operators()) }
+func (s *Selector) AllSought() p2p.Search { return NodesOf(s.Replica, s.operators()) }
 
 // each is how many nodes of one operator a backup needs to know.
 func (s *Selector) each() int {

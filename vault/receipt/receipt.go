@@ -14,6 +14,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/segments"
 )
 
 // Issuer makes proofs about snapshots that verify offline.
@@ -99,7 +100,7 @@ func segmentsIn(body []byte) ([]ident.CID, error) {
 // lanesBelow lists every entry of the lanes that a snapshot's reference set names, up
 // to where it counts them, sorted by lane and height.
 func (iss *Issuer) lanesBelow(ctx context.Context, l history.Link) ([]history.Link, error) {
-	set, err := iss.ReferenceSet(ctx, l, 0)
+	set, err := segments.ReferenceSet(ctx, iss.Replica, l, 0)
 	if err != nil {
 		return nil, err
 	}

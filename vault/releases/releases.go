@@ -343,3 +343,9 @@ func (r *Set) CertifiedAt(id ident.CID) (time.Time, ident.CID) {
 	}
 	return time.Time{}, ident.CID{}
 }
+
+// IsForgotten reports whether a certified release has forgotten a snapshot.
+func (s *Set) IsForgotten(entry ident.CID) bool {
+	_, ok := s.Forgotten[entry]
+	return ok
+}

@@ -253,14 +253,6 @@ func (rep *Replica) resumeEntry(ctx context.Context, key ident.PrivateKey, signe
 	return nil
 }
 
-// openLock returns a member's lock above the head of a lane, or none.
-func (rep *Replica) openLock(h ledger.Heads, lane ident.PublicKey) ledger.Lock {
-	if l := h.Lane(lane).Lock; l.Height > rep.History.Height(lane) {
-		return l
-	}
-	return ledger.Lock{}
-}
-
 // ResumeLocked finds an entry of a lane that members have locked and nobody has
 // certified: its key signed it and the draft is lost.
 func (rep *Replica) ResumeLocked(ctx context.Context, key ident.PrivateKey) error {
@@ -268,7 +260,7 @@ func (rep *Replica) ResumeLocked(ctx context.Context, key ident.PrivateKey) erro
 		if a.Err != nil {
 			continue
 		}
-		lock := rep.openLock(a.Value, key.Public())
+		lock := rep.History.OpenLock(a.Value, key.Public())
 		if lock == (ledger.Lock{}) {
 			continue
 		}

@@ -18,9 +18,3 @@ func TestFloorsAreHearsay(t *testing.T) {
 		}
 	}
 }
-
-func TestEvidenceMustParse(t *testing.T) {
-	if _, ok := new(Replica).accusation([]byte{0}); ok {
-		t.Error("bytes that are no evidence accuse a device")
-	}
-}

@@ -134,13 +134,3 @@ func (rep *Replica) ObjectLine() object.Line {
 	}
 	return rep.Line
 }
-
-// Away returns for how long no node has answered a run that waits for the network, and 0
-// while it does not wait. It may be called at any time.
-func (rep *Replica) Away() time.Duration { return rep.Line.Away() }
-
-// Received returns how many bytes have come from nodes. It may be called at any time.
-func (rep *Replica) Received() int64 { return rep.Host.Received() }
-
-// Written returns how many bytes were written to nodes. It may be called at any time.
-func (rep *Replica) Written() int64 { return rep.Host.Written() }

@@ -3,13 +3,10 @@ package replica
 import (
 	"context"
 	"errors"
-	"fmt"
 	"time"
 
-	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/ledger/custody"
 	"holdfast/vault/index"
 	"holdfast/vault/poll"
 )
@@ -183,68 +180,14 @@ func (rep *Replica) countMoves(m ledger.Member, shown []shownMove, need int) (mo
 	return moves, holders, nil
 }
 
-// MoveTo brings segments, as their entries place them, up to where their shards are now.
-func (rep *Replica) MoveTo(segs []index.Segment) error {
-	at := make(map[ident.CID]int, len(segs))
-	moved := map[int][]index.Move{}
-	for m, err := range rep.Index.Moves() {
-		if err != nil {
-			return fmt.Errorf("look up where shards are now: %w", err)
-		}
-		if len(at) == 0 { // most vaults have no moves
-			for i, seg := range segs {
-				at[seg.CID] = i
-			}
-		}
-		if i, ok := at[m.Segment]; ok {
-			moved[i] = append(moved[i], m)
-		}
+// learnHolders reads whose nodes those are that shards have moved to. Without it such a
+// node counts as its own operator.
+func (rep *Replica) learnHolders() {
+	moved, err := rep.Index.Holders()
+	if err != nil {
+		rep.Options.Log.Debug("cannot determine the operators of the nodes that shards moved to", "error", err)
 	}
-	for i, moves := range moved {
-		segs[i].Nodes = rep.PlacedNow(segs[i].Nodes, moves, rep.DataRows(segs[i]))
+	for _, h := range moved {
+		rep.History.Holders.Know(h)
 	}
-	return nil
-}
-
-// DataRows returns the k of a segment, which may come without its descriptor.
-func (rep *Replica) DataRows(seg index.Segment) int {
-	if known, ok, err := rep.Index.Segment(seg.CID); len(seg.Descriptor) == 0 && ok && err == nil {
-		seg = known
-	}
-	if d, err := erasure.ParseDescriptor(seg.Descriptor); err == nil {
-		return int(d.K)
-	}
-	return rep.charter.Coded().K
-}
-
-// PlacedNow returns who holds the shards of a segment that its entry gave to nodes, by
-// what was moved since. Which moves count is custody's rule, the members' as well as ours:
-// nobody draws all shards of a segment to himself by signing that he has them.
-func (rep *Replica) PlacedNow(nodes []ident.PublicKey, moves []index.Move, k int) []ident.PublicKey {
-	m := custody.New()
-	held := make([]int, len(nodes))
-	for shard, node := range nodes {
-		if held[shard] = custody.Nowhere; !node.IsZero() {
-			held[shard] = m.Holder(custodian(rep.holderOf(node)))
-		}
-	}
-	rep.settleMoves(m, held, moves, k)
-	out := make([]ident.PublicKey, len(held))
-	for shard, h := range held {
-		if h != custody.Nowhere {
-			out[shard] = m.Holders()[h].Node
-		}
-	}
-	return out
-}
-
-// settleMoves brings the holders of a segment, by their numbers in a map, up to what was
-// moved.
-func (rep *Replica) settleMoves(m *custody.Map, held []int, moves []index.Move, k int) {
-	claims := make([]custody.Claim, len(moves))
-	for i, move := range moves {
-		by := custody.Holder{Node: move.Node, Operator: move.Operator, Zone: rep.holderOf(move.Node).Zone}
-		claims[i] = custody.Claim{Index: move.Shard, Holder: m.Holder(by), Time: move.Time, Receipt: move.Receipt}
-	}
-	m.Settle(held, claims, rep.chain.Share(erasure.Code{K: k, N: len(held)}))
 }

@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
@@ -16,7 +15,9 @@ const releasesContext = "holdfast 2026-12 releases of a vault in the cache v1"
 // AllDeleted reports whether the vault has held snapshots, and every one was deleted.
 func (rep *Replica) AllDeleted() bool {
 	for _, lane := range rep.DeviceLanes() {
-		if slices.ContainsFunc(rep.History.Lanes[lane], func(l history.Link) bool { return l.Entry.Kind == ledger.KindSnapshot && !rep.IsForgotten(l.CID) }) {
+		if slices.ContainsFunc(rep.History.Lanes[lane], func(l history.Link) bool {
+			return l.Entry.Kind == ledger.KindSnapshot && !rep.Releases.IsForgotten(l.CID)
+		}) {
 			return false
 		}
 	}
@@ -39,10 +40,4 @@ func (rep *Replica) takeReleased(ctx context.Context, shown []poll.Answer[releas
 // SyncReleases asks all members what was released since they were asked last.
 func (rep *Replica) SyncReleases(ctx context.Context) {
 	rep.takeReleased(ctx, releases.Ask(ctx, rep.Council(), rep.Releases)())
-}
-
-// IsForgotten reports whether a certified release has forgotten a snapshot.
-func (rep *Replica) IsForgotten(entry ident.CID) bool {
-	_, ok := rep.Releases.Forgotten[entry]
-	return ok
 }

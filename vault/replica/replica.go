@@ -2,6 +2,7 @@ package replica
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -47,9 +48,7 @@ type Replica struct {
 	begun  map[ident.PublicKey]begunHeight // lanes in which an entry was given up
 	proofs map[ident.CID][]ident.Signed    // acks that prove a lane's head final, where its attempt is above 0
 
-	leaving      map[ident.CID]bool // segments that members called closing
-	partial      map[ident.CID]bool // by entry: whether the snapshot is a checkpoint
-	certificates certificates       // of holders
+	leaving map[ident.CID]bool // segments that members called closing
 
 	unlock func()
 	later  later
@@ -63,18 +62,12 @@ func (rep *Replica) Heard() []poll.Answer[ledger.Heads] { return rep.heard }
 
 // Council returns the members of the charter in force, asked as this device.
 func (rep *Replica) Council() poll.Council {
-	return poll.Council{InForce: rep.charter, Grants: rep.GrantOf, Now: rep.Options.Now, Member: func(m ledger.Member) poll.Seat { return rep.Member(m) }, Reads: rep.Options.Reads}
+	return poll.Council{InForce: rep.charter, Grants: rep.History.GrantOf, Now: rep.Options.Now, Member: func(m ledger.Member) poll.Seat { return rep.Member(m) }, Reads: rep.Options.Reads}
 }
 
 // CharterNamed returns one of the charters that have been in force.
 func (rep *Replica) CharterNamed(id ident.CID) (ledger.Charter, bool) {
 	return rep.chain.At(id)
-}
-
-// GrantOf returns what the owner's lane says about a device.
-func (rep *Replica) GrantOf(device ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) {
-	g, enrolled = rep.History.Grants[device]
-	return g, enrolled, rep.History.Revoked[device]
 }
 
 // Member is one member's ledger as this device sees it.
@@ -119,3 +112,15 @@ func (rep *Replica) Holder(node ident.PublicKey) shardrpc.Holder {
 // VoteAs makes entries and freezes count under c, which is the charter in force with another
 // electorate. A rescue uses it, and must restore the charter in force if it fails.
 func (rep *Replica) VoteAs(c ledger.Charter) { rep.charter = c }
+
+// DeviceLanes returns the devices' lanes.
+func (rep *Replica) DeviceLanes() []ident.PublicKey {
+	var out []ident.PublicKey
+	for lane := range rep.History.Lanes {
+		if lane != rep.charter.Owner {
+			out = append(out, lane)
+		}
+	}
+	slices.SortFunc(out, ident.PublicKey.Compare)
+	return out
+}

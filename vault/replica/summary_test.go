@@ -75,9 +75,15 @@ func (c *cachedLane) take(s *Replica, l *ledgertest.Lane, step ledgertest.Step) 
 	}
 	if step.Entry.Kind == ledger.KindSnapshot {
 		head, _ := s.History.Head(l.Key.Public())
-		if _, err := s.IntroducedBy(c.t.Context(), head, l.Count); err != nil {
+		body, err := ledger.ParseSnapshotBody(step.Body)
+		if err != nil {
 			c.t.Fatal(err)
 		}
+		segs, err := s.History.SegmentsOf(head, body, l.Count)
+		if err != nil {
+			c.t.Fatal(err)
+		}
+		s.History.Introduce(head.CID, segs)
 	}
 	l.Advance(step)
 }
@@ -142,9 +148,9 @@ func TestOpeningReadsNoBodies(t *testing.T) {
 		t.Fatalf("height %d", n)
 	}
 	for _, l := range s.History.Lanes[c.lane.Key.Public()] {
-		segs, err := s.IntroducedBy(t.Context(), l, -1)
-		if err != nil || len(segs) != 2 || segs[0].Number != 2*(l.Entry.Height-1) || !segs[1].Meta || len(segs[0].Nodes) != 2 {
-			t.Fatalf("entry %d: %+v, %v", l.Entry.Height, segs, err)
+		segs, known := s.History.Introduced.Get(l)
+		if !known || len(segs) != 2 || segs[0].Number != 2*(l.Entry.Height-1) || !segs[1].Meta || len(segs[0].Nodes) != 2 {
+			t.Fatalf("entry %d: %+v", l.Entry.Height, segs)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/segments"
 )
 
 // ErrNeedsOwner says that only the owner may ask: in a vault without guardians nobody
@@ -157,10 +158,10 @@ func (desk *Desk) newerComplete(ctx context.Context, links []history.Link, leavi
 		if want <= 0 {
 			break
 		}
-		if l.Entry.Kind != ledger.KindSnapshot || l.Entry.Source != links[0].Entry.Source || leaving[l.CID] || desk.IsForgotten(l.CID) {
+		if l.Entry.Kind != ledger.KindSnapshot || l.Entry.Source != links[0].Entry.Source || leaving[l.CID] || desk.Releases.IsForgotten(l.CID) {
 			continue
 		}
-		partial, err := desk.IsPartial(ctx, l)
+		partial, err := segments.IsPartial(ctx, desk.Replica, l)
 		if err != nil {
 			return false, err
 		}

@@ -15,6 +15,7 @@ import (
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/poll"
+	"holdfast/vault/segments"
 )
 
 // roll is what one holder has shown of what it must have, just now.
@@ -54,7 +55,10 @@ type rollCall struct {
 // rollCall is the session's own, which asks each holder for so many groups.
 func (insp *Inspector) rollCall(samples int) rollCall {
 	return rollCall{
-		vault: insp.Vault(), samples: samples, descriptors: insp.Descriptors, pause: pauseBusy,
+		vault: insp.Vault(), samples: samples, pause: pauseBusy,
+		descriptors: func(ctx context.Context, ids []ident.CID) (map[ident.CID]erasure.Descriptor, error) {
+			return segments.Descriptors(ctx, insp.Replica, ids)
+		},
 		shelf: func(node ident.PublicKey) shelf { return insp.Holder(node) },
 		certificate: func(ctx context.Context, node ident.PublicKey) (ledger.NodeCertificate, error) {
 			n, err := insp.Host.Node(ctx, node)

@@ -18,6 +18,7 @@ import (
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 	"holdfast/vault/requests"
+	"holdfast/vault/segments"
 )
 
 // Inspector asks holders and members whether a vault's data is safe.
@@ -151,7 +152,7 @@ const (
 // Status asks all holders now, each for so many groups of bytes. Sync has to be called
 // before. What cannot be asked counts as lost: nothing is said from memory.
 func (insp *Inspector) Status(ctx context.Context, samples int) (Status, error) {
-	m, err := insp.Custody(ctx)
+	m, err := segments.Custody(ctx, insp.Replica)
 	if err != nil {
 		return Status{}, fmt.Errorf("status: %w", err)
 	}
@@ -225,7 +226,7 @@ func (insp *Inspector) weigh(st *Status, m *custody.Map, loss *custody.Loss) {
 // holderStatus takes one holder's answer into the loss.
 func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, reports []ledger.AuditReport) HolderStatus {
 	h := HolderStatus{
-		Node: r.node, Operator: insp.OperatorOf(r.node), Name: insp.NodeName(r.node), Zone: m.Holders()[r.holder].Zone, Shards: r.shards,
+		Node: r.node, Operator: segments.OperatorOf(insp.Replica, r.node), Name: holders.NodeName(insp.Replica, r.node), Zone: m.Holders()[r.holder].Zone, Shards: r.shards,
 		Asked: r.asked, Proved: r.proved, Lied: r.lied, Unshown: r.unshown, Err: r.err, holder: r.holder,
 		Scant: r.err == nil && (r.scant() || insp.hasFailed(reports, r.node)),
 	}
@@ -299,7 +300,7 @@ func (insp *Inspector) alone(m *custody.Map, loss *custody.Loss) (out []Alone) {
 func (insp *Inspector) partyName(kind custody.Domain, h custody.Holder) string {
 	switch kind {
 	case custody.Operator:
-		return insp.OperatorName(h.Operator)
+		return holders.OperatorName(insp.Replica, h.Operator)
 	case custody.Zone:
 		return h.Zone
 	}

@@ -10,6 +10,7 @@ import (
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/segments"
 )
 
 const largeStatus = "HOLDFAST_TEST_LARGE_STATUS"
@@ -28,7 +29,7 @@ func BenchmarkStatusLarge(b *testing.B) {
 // largeVerdict says the status of a vault whose holders have everything. What it takes to
 // make such holders is a lap of its own.
 func largeVerdict(t *testing.T, s *Inspector, laps *laps) {
-	m, err := s.Custody(t.Context())
+	m, err := segments.Custody(t.Context(), s.Replica)
 	if err != nil || m.Len() != 1_000_000 {
 		t.Fatal(m.Len(), err)
 	}

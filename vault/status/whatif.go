@@ -13,7 +13,8 @@ import (
 	"holdfast/ledger/custody"
 	"holdfast/vault/catalog"
 	"holdfast/vault/history"
-	"holdfast/vault/replica"
+	"holdfast/vault/holders"
+	"holdfast/vault/segments"
 )
 
 // What can be wrong with the name of a party.
@@ -60,7 +61,7 @@ func (l Loss) Survives() bool { return l.After.Report.LostCount == 0 && l.After.
 // WhatIf says what would be lost with some parties, besides what holders do not show now.
 // They are asked as for a Status; Sync has to be called before.
 func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error) {
-	m, err := insp.Custody(ctx)
+	m, err := segments.Custody(ctx, insp.Replica)
 	if err != nil {
 		return Loss{}, fmt.Errorf("what if: %w", err)
 	}
@@ -124,7 +125,7 @@ func (insp *Inspector) partyHolders(m *custody.Map, p Party) (out []int, err err
 func (insp *Inspector) belongs(h custody.Holder, p Party) bool {
 	switch p.Kind {
 	case custody.Operator:
-		return insp.OperatorName(h.Operator) == p.Name || named(h.Operator, p.Name)
+		return holders.OperatorName(insp.Replica, h.Operator) == p.Name || named(h.Operator, p.Name)
 	case custody.Zone:
 		return typed.Place(h.Zone) == typed.Place(p.Name)
 	}
@@ -133,7 +134,7 @@ func (insp *Inspector) belongs(h custody.Holder, p Party) bool {
 
 // named reports whether a text is the beginning of a key, in either form that people see.
 func named(key ident.PublicKey, text string) bool {
-	return len(text) >= replica.MinKeyPrefix && (strings.HasPrefix(key.String(), text) || strings.HasPrefix(key.Short(), text))
+	return len(text) >= history.MinKeyPrefix && (strings.HasPrefix(key.String(), text) || strings.HasPrefix(key.Short(), text))
 }
 
 // partiesOf lists who there is of a kind.
@@ -197,7 +198,7 @@ func (insp *Inspector) numbersOf(segments map[ident.CID]bool) map[ident.PublicKe
 
 // setOf resolves a snapshot's reference set on those that were resolved before.
 func (insp *Inspector) setOf(ctx context.Context, l history.Link, resolved map[ident.CID]ledger.Set) (ledger.Set, error) {
-	b, err := insp.SnapshotBody(ctx, l)
+	b, err := segments.SnapshotBody(ctx, insp.Replica, l)
 	if err != nil {
 		return ledger.Set{}, err
 	}
@@ -210,7 +211,7 @@ func (insp *Inspector) setOf(ctx context.Context, l history.Link, resolved map[i
 	}
 	base, known := resolved[r.Base]
 	if !r.IsFull() && !known {
-		set, err := insp.ReferenceSet(ctx, l, 0)
+		set, err := segments.ReferenceSet(ctx, insp.Replica, l, 0)
 		resolved[l.CID] = set
 		return set, err
 	}

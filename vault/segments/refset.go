@@ -1,4 +1,4 @@
-package replica
+package segments
 
 import (
 	"context"
@@ -8,11 +8,12 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/history"
+	"holdfast/vault/replica"
 )
 
 // ReferenceSet resolves a snapshot's reference set, on which so many deltas stand.
-func (rep *Replica) ReferenceSet(ctx context.Context, l history.Link, above int) (ledger.Set, error) {
-	b, err := rep.SnapshotBody(ctx, l)
+func ReferenceSet(ctx context.Context, rep *replica.Replica, l history.Link, above int) (ledger.Set, error) {
+	b, err := SnapshotBody(ctx, rep, l)
 	if err != nil {
 		return ledger.Set{}, err
 	}
@@ -27,7 +28,7 @@ func (rep *Replica) ReferenceSet(ctx context.Context, l history.Link, above int)
 		if i < 0 || above > ledger.MaxDeltas {
 			return ledger.Set{}, fmt.Errorf("entry %.8s: %w: base %s", l.CID.Hex(), ledger.ErrRefs, r.Base)
 		}
-		if base, err = rep.ReferenceSet(ctx, links[i], above+1); err != nil {
+		if base, err = ReferenceSet(ctx, rep, links[i], above+1); err != nil {
 			return ledger.Set{}, err
 		}
 	}
@@ -37,7 +38,7 @@ func (rep *Replica) ReferenceSet(ctx context.Context, l history.Link, above int)
 // NewestSet returns the reference set of a lane's newest entry: the zero value for a lane
 // without entries. It reads the bodies from the last full set on, or from the entry that
 // it was asked about last.
-func (rep *Replica) NewestSet(ctx context.Context, lane ident.PublicKey) (ledger.Set, error) {
+func NewestSet(ctx context.Context, rep *replica.Replica, lane ident.PublicKey) (ledger.Set, error) {
 	links := rep.History.Lanes[lane]
 	type said struct {
 		link history.Link
@@ -54,7 +55,7 @@ func (rep *Replica) NewestSet(ctx context.Context, lane ident.PublicKey) (ledger
 			set = rep.History.NewestSet
 			break
 		}
-		b, err := rep.SnapshotBody(ctx, links[i])
+		b, err := SnapshotBody(ctx, rep, links[i])
 		if err != nil {
 			return ledger.Set{}, err
 		}
@@ -79,17 +80,14 @@ func (rep *Replica) NewestSet(ctx context.Context, lane ident.PublicKey) (ledger
 
 // IsPartial reports whether a snapshot is a checkpoint. Its body is read once: the newest ones
 // are asked about for each that goes.
-func (rep *Replica) IsPartial(ctx context.Context, l history.Link) (bool, error) {
-	if partial, known := rep.partial[l.CID]; known {
+func IsPartial(ctx context.Context, rep *replica.Replica, l history.Link) (bool, error) {
+	if partial, known := rep.History.Partial[l.CID]; known {
 		return partial, nil
 	}
-	b, err := rep.SnapshotBody(ctx, l)
+	b, err := SnapshotBody(ctx, rep, l)
 	if err != nil {
 		return false, err
 	}
-	if rep.partial == nil {
-		rep.partial = map[ident.CID]bool{}
-	}
-	rep.partial[l.CID] = b.Partial
+	rep.History.Partial[l.CID] = b.Partial
 	return b.Partial, nil
 }

@@ -1,4 +1,4 @@
-package replica
+package devices
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/replica"
 )
 
 // Unfinished is an entry that members have voted for and that no quorum has certified: its
@@ -22,31 +23,31 @@ type Unfinished struct {
 	Members int       // that have voted for it
 }
 
-// Unfinished returns the entries of all devices but this one that were unfinished at the
+// UnfinishedEntries returns the entries of all devices but this one that were unfinished at the
 // last Sync, the oldest first.
 //
 // SPEC: an open vote ends when the lane goes on, or when the next charter fixes the lane's
 // end by the freezes of a quorum: above it everything is void.
-func (rep *Replica) Unfinished(ctx context.Context) []Unfinished {
+func UnfinishedEntries(ctx context.Context, rep *replica.Replica) []Unfinished {
 	var out []Unfinished
-	for _, a := range rep.heard {
+	for _, a := range rep.Heard() {
 		if a.Err != nil {
 			continue
 		}
 		for _, h := range a.Value.Lanes {
-			lock := rep.openLock(a.Value, h.Lane)
+			lock := rep.History.OpenLock(a.Value, h.Lane)
 			if lock == (ledger.Lock{}) || h.Lane == rep.Device() {
 				continue
 			}
 			i := slices.IndexFunc(out, func(u Unfinished) bool { return u.Entry == lock.Entry })
 			if i < 0 {
-				g, _, revoked := rep.GrantOf(h.Lane)
+				g, _, revoked := rep.History.GrantOf(h.Lane)
 				out = append(out, Unfinished{Device: h.Lane, Name: g.Name, Revoked: revoked, Entry: lock.Entry})
 				i = len(out) - 1
 			}
 			out[i].Members++
 			if out[i].Since.IsZero() {
-				out[i].Since = rep.madeAt(ctx, a.Member, lock.Entry)
+				out[i].Since = madeAt(ctx, rep, a.Member, lock.Entry)
 			}
 		}
 	}
@@ -56,8 +57,8 @@ func (rep *Replica) Unfinished(ctx context.Context) []Unfinished {
 
 // madeAt returns when an entry was made, as its writer says; zero if the member does not
 // show it.
-func (rep *Replica) madeAt(ctx context.Context, m ledger.Member, entry ident.CID) time.Time {
-	p, err := rep.Member(m).Entry(ctx, rep.vault, entry)
+func madeAt(ctx context.Context, rep *replica.Replica, m ledger.Member, entry ident.CID) time.Time {
+	p, err := rep.Member(m).Entry(ctx, rep.Vault(), entry)
 	if err != nil {
 		return time.Time{}
 	}

@@ -1,4 +1,4 @@
-package replica
+package segments
 
 import (
 	"context"
@@ -11,33 +11,34 @@ import (
 	"holdfast/ledger/custody"
 	"holdfast/vault/history"
 	"holdfast/vault/index"
+	"holdfast/vault/replica"
 )
 
 // Custody says who holds what of the vault: every segment that the entries introduce and
 // nobody has let go of, where its shards are now. It is what the ledger says, as of the
 // last Sync; whether the holders have it is asked by Status. A body that this machine has
 // never read is read from the members.
-func (rep *Replica) Custody(ctx context.Context) (*custody.Map, error) {
+func Custody(ctx context.Context, rep *replica.Replica) (*custody.Map, error) {
 	rep.Flush()
-	entries, err := rep.introducing(ctx)
+	entries, err := introducing(ctx, rep)
 	if err != nil {
 		return nil, fmt.Errorf("list segments: %w", err)
 	}
 	m := custody.New()
-	for _, member := range rep.charter.Members { // whether it holds anything yet or not
-		m.Holder(custodian(rep.holderOf(member.Node)))
+	for _, member := range rep.Charter().Members { // whether it holds anything yet or not
+		m.Holder(custodian(holderOf(rep, member.Node)))
 	}
 	numbers := make([]int, len(rep.History.Introduced.Nodes))
 	for i, node := range rep.History.Introduced.Nodes {
-		numbers[i] = m.Holder(custodian(rep.holderOf(node)))
+		numbers[i] = m.Holder(custodian(holderOf(rep, node)))
 	}
 	half := len(entries) / 2 // two processors are enough
-	m.Fill(rep.placed(entries[:half], numbers), rep.placed(entries[half:], numbers))
-	return m, rep.moveIn(m)
+	m.Fill(placed(rep, entries[:half], numbers), placed(rep, entries[half:], numbers))
+	return m, moveIn(rep, m)
 }
 
 // introducing returns the rows of all entries of all lanes, entry by entry.
-func (rep *Replica) introducing(ctx context.Context) ([]history.Introduced, error) {
+func introducing(ctx context.Context, rep *replica.Replica) ([]history.Introduced, error) {
 	var entries []history.Introduced
 	for _, lane := range rep.DeviceLanes() {
 		number := int64(0)
@@ -45,7 +46,7 @@ func (rep *Replica) introducing(ctx context.Context) ([]history.Introduced, erro
 			if l.Entry.Kind != ledger.KindSnapshot {
 				continue
 			}
-			in, err := rep.introduction(ctx, l, number)
+			in, err := introduction(ctx, rep, l, number)
 			if err != nil {
 				return nil, err
 			}
@@ -59,7 +60,7 @@ func (rep *Replica) introducing(ctx context.Context) ([]history.Introduced, erro
 // placed yields the segments that entries introduce and nobody has let go of, as their
 // entries place them. Numbers are those that a map has given to the nodes that the rows
 // count. The holders of a segment are valid until the next one.
-func (rep *Replica) placed(entries []history.Introduced, numbers []int) iter.Seq[custody.Segment] {
+func placed(rep *replica.Replica, entries []history.Introduced, numbers []int) iter.Seq[custody.Segment] {
 	released := rep.Releases.Segments
 	return func(yield func(custody.Segment) bool) {
 		var held [erasure.MaxShards]int
@@ -86,42 +87,42 @@ func custodian(h index.Holder) custody.Holder {
 
 // introduction returns the rows of what an entry introduced, from its body if that has
 // not been read before.
-func (rep *Replica) introduction(ctx context.Context, l history.Link, first int64) (history.Introduced, error) {
+func introduction(ctx context.Context, rep *replica.Replica, l history.Link, first int64) (history.Introduced, error) {
 	if in, known := rep.History.Introduced.Entries[l.CID]; known {
 		return in, nil
 	}
-	if _, err := rep.IntroducedBy(ctx, l, first); err != nil {
+	if _, err := IntroducedBy(ctx, rep, l, first); err != nil {
 		return history.Introduced{}, err
 	}
 	return rep.History.Introduced.Entries[l.CID], nil
 }
 
 // moveIn brings a map up to where the shards are now.
-func (rep *Replica) moveIn(m *custody.Map) error {
+func moveIn(rep *replica.Replica, m *custody.Map) error {
 	var moves []index.Move
 	for move, err := range rep.Index.Moves() {
 		if err != nil {
 			return fmt.Errorf("look up where shards are now: %w", err)
 		}
 		if len(moves) > 0 && moves[0].Segment != move.Segment {
-			rep.moveSegment(m, moves)
+			moveSegment(rep, m, moves)
 			moves = moves[:0]
 		}
 		moves = append(moves, move)
 	}
 	if len(moves) > 0 {
-		rep.moveSegment(m, moves)
+		moveSegment(rep, m, moves)
 	}
 	return nil
 }
 
-func (rep *Replica) moveSegment(m *custody.Map, moves []index.Move) {
+func moveSegment(rep *replica.Replica, m *custody.Map, moves []index.Move) {
 	seg, ok := m.Find(moves[0].Segment)
 	if !ok {
 		return // it is released, or its entry is not here
 	}
 	before := slices.Clone(seg.Held)
-	rep.settleMoves(m, seg.Held, moves, seg.Code.K)
+	settleMoves(rep, m, seg.Held, moves, seg.Code.K)
 	for shard, h := range seg.Held {
 		if h != before[shard] {
 			m.Move(seg.CID, shard, h)

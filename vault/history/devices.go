@@ -1,4 +1,4 @@
-package replica
+package history
 
 import (
 	"cmp"
@@ -14,8 +14,8 @@ import (
 )
 
 // DeviceName returns what a lane's device is called.
-func (rep *Replica) DeviceName(lane ident.PublicKey) string {
-	return cmp.Or(rep.History.Grants[lane].Name, lane.Short())
+func (h *History) DeviceName(lane ident.PublicKey) string {
+	return cmp.Or(h.Grants[lane].Name, lane.Short())
 }
 
 // What can be wrong when a device is named.
@@ -26,8 +26,8 @@ var (
 
 // FindDevice finds an enrolled device by its key, the beginning of its key, or its
 // name. Of several with one name those that were revoked do not count.
-func (rep *Replica) FindDevice(ref string) (Device, error) {
-	all := rep.Devices()
+func (h *History) FindDevice(ref string) (Device, error) {
+	all := h.Devices()
 	var found []Device
 	for _, d := range all {
 		key := d.Grant.Device.String()
@@ -55,9 +55,9 @@ const MinKeyPrefix = 6
 
 // DeviceRef returns what FindDevice finds a device by: its name, or its key where others
 // are called the same or a shell would read more than a name.
-func (rep *Replica) DeviceRef(lane ident.PublicKey) string {
-	name := rep.History.Grants[lane].Name
-	if d, err := rep.FindDevice(name); err == nil && d.Grant.Device == lane && isWord(name) {
+func (h *History) DeviceRef(lane ident.PublicKey) string {
+	name := h.Grants[lane].Name
+	if d, err := h.FindDevice(name); err == nil && d.Grant.Device == lane && isWord(name) {
 		return name
 	}
 	return lane.Short()
@@ -70,18 +70,6 @@ func isWord(text string) bool {
 	})
 }
 
-// DeviceLanes returns the devices' lanes.
-func (rep *Replica) DeviceLanes() []ident.PublicKey {
-	var out []ident.PublicKey
-	for lane := range rep.History.Lanes {
-		if lane != rep.charter.Owner {
-			out = append(out, lane)
-		}
-	}
-	slices.SortFunc(out, ident.PublicKey.Compare)
-	return out
-}
-
 // Device is an enrolled device, as of the last Sync.
 type Device struct {
 	Grant   ledger.Grant
@@ -91,15 +79,21 @@ type Device struct {
 }
 
 // Devices lists the enrolled devices, sorted by name.
-func (rep *Replica) Devices() []Device {
+func (h *History) Devices() []Device {
 	var out []Device
-	for key, g := range rep.History.Grants {
-		d := Device{Grant: g, Revoked: rep.History.Revoked[key], Entries: rep.History.Height(key)}
-		if head, ok := rep.History.Head(key); ok {
+	for key, g := range h.Grants {
+		d := Device{Grant: g, Revoked: h.Revoked[key], Entries: h.Height(key)}
+		if head, ok := h.Head(key); ok {
 			d.Last = head.Time
 		}
 		out = append(out, d)
 	}
 	sort.Slice(out, func(i, j int) bool { return out[i].Grant.Name < out[j].Grant.Name })
 	return out
+}
+
+// GrantOf returns what the owner's lane says about a device.
+func (h *History) GrantOf(device ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) {
+	g, enrolled = h.Grants[device]
+	return g, enrolled, h.Revoked[device]
 }

@@ -1,4 +1,4 @@
-package replica
+package status
 
 import (
 	"bytes"
@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 )
 
 // Accusation is a proof that somebody has signed two entries for one place of a lane:
@@ -21,10 +22,10 @@ type Accusation struct {
 
 // Evidence asks all members for what was signed twice, and returns what is true, once
 // each. It is no proof against a member that it keeps some.
-func (rep *Replica) Evidence(ctx context.Context) []Accusation {
-	wait := poll.Wait{Enough: len(rep.charter.Members), Grace: poll.AskGrace, Limit: poll.AskLimit}
-	answers := poll.Gather(ctx, rep.charter.Members, wait, func(ctx context.Context, m ledger.Member) ([][]byte, error) {
-		return rep.Member(m).Evidence(ctx, rep.vault)
+func Evidence(ctx context.Context, rep *replica.Replica) []Accusation {
+	wait := poll.Wait{Enough: len(rep.Charter().Members), Grace: poll.AskGrace, Limit: poll.AskLimit}
+	answers := poll.Gather(ctx, rep.Charter().Members, wait, func(ctx context.Context, m ledger.Member) ([][]byte, error) {
+		return rep.Member(m).Evidence(ctx, rep.Vault())
 	})
 	var out []Accusation
 	for _, a := range answers {
@@ -32,7 +33,7 @@ func (rep *Replica) Evidence(ctx context.Context) []Accusation {
 			if slices.ContainsFunc(out, func(o Accusation) bool { return bytes.Equal(o.Proof, p) }) {
 				continue
 			}
-			if accusation, ok := rep.accusation(p); ok {
+			if accusation, ok := accusation(rep, p); ok {
 				out = append(out, accusation)
 			}
 		}
@@ -41,17 +42,17 @@ func (rep *Replica) Evidence(ctx context.Context) []Accusation {
 }
 
 // accusation verifies a piece of evidence under the charter that it is about.
-func (rep *Replica) accusation(p []byte) (Accusation, bool) {
+func accusation(rep *replica.Replica, p []byte) (Accusation, bool) {
 	e, err := ledger.ParseEvidence(p)
 	if err != nil {
 		return Accusation{}, false
 	}
-	for _, ch := range rep.chain.Since(rep.chain.First().CID()) {
+	for _, ch := range rep.Chain().Since(rep.Chain().First().CID()) {
 		who, err := e.Verify(ch)
 		if err != nil {
 			continue
 		}
-		a := Accusation{Accused: who, Device: rep.DeviceName(who.Place.Lane), Proof: p}
+		a := Accusation{Accused: who, Device: rep.History.DeviceName(who.Place.Lane), Proof: p}
 		for _, k := range who.Operators {
 			a.Members = append(a.Members, memberName(ch, k))
 		}

@@ -1,0 +1,61 @@
+package holders
+
+import (
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/vault/replica"
+	"holdfast/vault/segments"
+)
+
+// NodesOf looks for all nodes of some operators.
+func NodesOf(rep *replica.Replica, operators []ident.PublicKey) p2p.Search {
+	q := p2p.Search{Operators: map[ident.PublicKey][]ident.PublicKey{}}
+	for _, o := range operators {
+		q.Operators[o] = nil
+	}
+	add := func(operator, node ident.PublicKey) {
+		if known, ok := q.Operators[operator]; ok && !slices.Contains(known, node) {
+			q.Operators[operator] = append(known, node)
+		}
+	}
+	for _, m := range rep.Charter().Members {
+		add(m.Operator, m.Node)
+	}
+	for _, c := range rep.Contacts.Nodes {
+		add(c.Operator, c.Node)
+	}
+	return q
+}
+
+// NodeName returns the name of the operator whose node it is.
+func NodeName(rep *replica.Replica, node ident.PublicKey) string {
+	return OperatorName(rep, segments.OperatorOf(rep, node))
+}
+
+// OperatorName returns how an operator is called: as the charter has it, or else as he has
+// called himself in the certificates of his nodes, unless a member has that name, or else
+// by the key.
+func OperatorName(rep *replica.Replica, operator ident.PublicKey) string {
+	if m, ok := rep.Charter().Member(operator); ok {
+		return m.Name
+	}
+	name := rep.History.Holders.NameOf(operator)
+	if name == "" || slices.ContainsFunc(rep.Charter().Members, func(m ledger.Member) bool { return m.Name == name }) {
+		return operator.Short()
+	}
+	return name
+}
+
+// Admitted returns the names of the operators who may hold shards and are no members.
+func Admitted(rep *replica.Replica) []string {
+	var out []string
+	for _, operator := range rep.Charter().Admitted {
+		if _, member := rep.Charter().Member(operator); !member {
+			out = append(out, OperatorName(rep, operator))
+		}
+	}
+	return out
+}
