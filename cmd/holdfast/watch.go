@@ -1,11 +1,9 @@
 package main
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -172,28 +170,19 @@ func (w *watcher) round(ctx context.Context) error {
 	} else {
 		err = w.passed.Looked(w.now())
 	}
-	_, unkept := w.passed.Unseen(all)
-	left, said := map[string]bool{}, map[string]bool{}
-	var failed error
+	said := map[string]bool{}
+	var routes []news.Route
 	for _, way := range w.tell.ways() {
-		file, noWay := w.passed.Way(way.name())
-		list, noList := file.Unseen(all)
-		unkept = cmp.Or(unkept, noWay, noList)
-		for _, n := range list {
+		routes = append(routes, news.Route{Name: way.name(), Pass: func(n news.News) error {
 			items := w.news(n)
 			if !said[n.ID] {
 				w.print(n, items)
 			}
 			said[n.ID] = true
-			if err := way.pass(ctx, items); err != nil {
-				failed, left[n.ID] = errors.Join(failed, err), true
-				continue
-			}
-			unkept = cmp.Or(unkept, file.Add([]news.News{n}))
-		}
+			return way.pass(ctx, items)
+		}})
 	}
-	// A way that is new some day begins with what has gone every way.
-	unkept = cmp.Or(unkept, w.passed.Add(slices.DeleteFunc(slices.Clone(all), func(n news.News) bool { return left[n.ID] })))
+	failed, unkept := w.passed.Deliver(all, routes)
 	if failed != nil {
 		failed = withHint(fmt.Errorf("not all news was forwarded: %w", failed), exitFailed, "run the same command again: it forwards the rest")
 	}

@@ -80,9 +80,8 @@ func Watched(h local.Home, vault ident.CID) SeenFile {
 	return SeenFile(filepath.Join(h.Dir, "watch", vault.Hex()))
 }
 
-// Way is the file of one way in which a watch passes news on. A new way begins with what is in
-// this file.
-func (f SeenFile) Way(name string) (SeenFile, error) {
+// way is the file of one route. A new one begins with what is in this file.
+func (f SeenFile) way(name string) (SeenFile, error) {
 	way := f + SeenFile("-"+ident.SumRaw([]byte(name)).Hex()[:16])
 	if _, err := os.Stat(string(way)); errors.Is(err, os.ErrNotExist) {
 		return way, way.write(f.read())

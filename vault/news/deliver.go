@@ -1,0 +1,35 @@
+package news
+
+import (
+	"cmp"
+	"errors"
+	"slices"
+)
+
+// Route is one way in which a watch passes news on, such as a webhook.
+type Route struct {
+	Name string // tells routes apart across runs
+	Pass func(News) error
+}
+
+// Deliver passes to each route what it has not taken yet. News counts as delivered on a route only
+// after Pass succeeded, so a crash or a failure repeats it and never drops it. It returns the
+// routes' errors and, apart from them, an error of noting what was delivered, which stops nothing.
+func (f SeenFile) Deliver(all []News, routes []Route) (failed, unkept error) {
+	_, unkept = f.Unseen(all)
+	left := map[string]bool{}
+	for _, route := range routes {
+		file, noWay := f.way(route.Name)
+		list, noList := file.Unseen(all)
+		unkept = cmp.Or(unkept, noWay, noList)
+		for _, n := range list {
+			if err := route.Pass(n); err != nil {
+				failed, left[n.ID] = errors.Join(failed, err), true
+				continue
+			}
+			unkept = cmp.Or(unkept, file.Add([]News{n}))
+		}
+	}
+	// A route that is added later begins with what has taken every route.
+	return failed, cmp.Or(unkept, f.Add(slices.DeleteFunc(slices.Clone(all), func(n News) bool { return left[n.ID] })))
+}
