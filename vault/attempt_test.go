@@ -21,7 +21,7 @@ import (
 // secondEntry is another entry for the same height: the draft of the first is lost.
 func (m interrupted) secondEntry(t *testing.T, s *Session, text string) (ident.Signed, []byte) {
 	t.Helper()
-	if err := s.DropDraft(); err != nil {
+	if err := s.DropDraft(s.Device()); err != nil {
 		t.Fatal(err)
 	}
 	return m.prepareEntry(t, s, text)
@@ -60,7 +60,7 @@ func TestSplitVotesAndNoDraft(t *testing.T) {
 	voteOf(t, s, s.Charter().Members[:2], one, body)
 	two, body := m.secondEntry(t, s, "two")
 	voteOf(t, s, s.Charter().Members[2:], two, body)
-	if err := s.DropDraft(); err != nil {
+	if err := s.DropDraft(s.Device()); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()

@@ -180,7 +180,7 @@ func (m interrupted) wantHead(t *testing.T, entry ident.CID) {
 	if !ok || head.CID != entry {
 		t.Fatalf("the interrupted entry is not the head: %v, %v", ok, head.CID)
 	}
-	if _, err := os.Stat(s.DraftPath()); !os.IsNotExist(err) {
+	if _, err := os.Stat(s.DraftPath(s.Device())); !os.IsNotExist(err) {
 		t.Errorf("the draft is still there: %v", err)
 	}
 	r, err := s.Backup(t.Context(), Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"})
@@ -221,7 +221,7 @@ func TestResumeLocked(t *testing.T) {
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "locked")
 	voteOfSome(t, s, 1, signed, body)
-	if err := s.DropDraft(); err != nil {
+	if err := s.DropDraft(s.Device()); err != nil {
 		t.Fatal(err)
 	}
 	s.Close()
@@ -279,7 +279,7 @@ func TestCheckpointCrashes(t *testing.T) {
 		"voted": func(t *testing.T, s *Session, signed ident.Signed, body []byte) { voteOfSome(t, s, 2, signed, body) },
 		"locked": func(t *testing.T, s *Session, signed ident.Signed, body []byte) {
 			voteOfSome(t, s, 1, signed, body)
-			if err := s.DropDraft(); err != nil {
+			if err := s.DropDraft(s.Device()); err != nil {
 				t.Fatal(err)
 			}
 		},
@@ -488,7 +488,7 @@ func TestDraftIsKeptWhileMembersAreAway(t *testing.T) {
 	if _, err := few.Begin(t.Context()); !errors.Is(err, poll.ErrNoQuorum) {
 		t.Errorf("two of four members: %v", err)
 	}
-	if _, err := os.Stat(few.DraftPath()); err != nil {
+	if _, err := os.Stat(few.DraftPath(few.Device())); err != nil {
 		t.Error("the draft is gone:", err)
 	}
 	few.Close()
@@ -521,7 +521,7 @@ func TestHopelessDraft(t *testing.T) {
 	}
 	s.Close()
 	s = m.begin(t)
-	if _, err := os.Stat(s.DraftPath()); !os.IsNotExist(err) {
+	if _, err := os.Stat(s.DraftPath(s.Device())); !os.IsNotExist(err) {
 		t.Errorf("the draft is still there: %v", err)
 	}
 	if _, err := s.Backup(t.Context(), Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"}); err != nil {

@@ -224,7 +224,14 @@ func (chg *Changer) enact(ctx context.Context, owner ident.PrivateKey, p Planned
 		if ctx.Err() != nil || failed == nil || chg.Charter().CID() != p.next.Prev {
 			break
 		}
-		if _, err := chg.Sync(ctx); err != nil {
+		_, err = chg.Sync(ctx)
+		if err == nil { // members may hold a lock on the entry: another one at its place would be evidence
+			_, err = chg.ResumeDraft(ctx, owner)
+		}
+		if chg.Charter().CID() == p.next.CID() {
+			return nil
+		}
+		if err != nil {
 			return errors.Join(failed, err)
 		}
 	}

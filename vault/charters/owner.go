@@ -33,5 +33,5 @@ func (chg *Changer) BeginOwner(ctx context.Context, e seal.Entropy) error {
 	if err := chg.Resume(ctx); err != nil && !errors.Is(err, poll.ErrNoQuorum) {
 		return err
 	}
-	return chg.ResumeLocked(ctx, e.OwnerKey())
+	return chg.ResumeLane(ctx, e.OwnerKey())
 }

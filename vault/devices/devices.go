@@ -148,7 +148,7 @@ func Enrol(ctx context.Context, rep *replica.Replica, owner ident.PrivateKey, gr
 	if _, err := rep.Sync(ctx); err != nil {
 		return replica.Final{}, err
 	}
-	if err := rep.ResumeLocked(ctx, owner); err != nil {
+	if err := rep.ResumeLane(ctx, owner); err != nil {
 		return replica.Final{}, err
 	}
 	body, err := ledger.EnrolBody{Grant: grant}.Encode()

@@ -5,16 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"maps"
-	"os"
-	"path/filepath"
 	"slices"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/history"
-	"holdfast/vault/local"
 	"holdfast/vault/poll"
 )
 
@@ -27,22 +22,6 @@ type Final struct {
 
 // OnAll reports whether every member has it.
 func (f Final) OnAll() bool { return f.Acks == f.Members }
-
-// Draft is an entry before it is certified. It is on disk before the first member
-// sees it: a writer that comes back offers the same entry again, never another one
-// at its height.
-type Draft struct {
-	V     int64        `cbor:"v"`
-	Entry ident.Signed `cbor:"entry"`
-	Body  []byte       `cbor:"body"`
-}
-
-const draftName = "draft"
-
-// DraftPath is the file that holds an entry from before its first vote until it is final.
-func (rep *Replica) DraftPath() string {
-	return filepath.Join(rep.Home.VaultDir(rep.Profile.Name), draftName)
-}
 
 // Append adds an entry to a lane: it is signed, kept as a draft, voted for by a
 // quorum, certified, and stored by a quorum. The lane's head is the one of the last
@@ -69,7 +48,7 @@ func (rep *Replica) AppendWhile(ctx context.Context, key ident.PrivateKey, e led
 		}
 		switch {
 		case errors.Is(err, ErrGivenUp):
-			return Final{}, errors.Join(err, rep.DropDraft())
+			return Final{}, errors.Join(err, rep.DropDraft(key.Public()))
 		case errors.Is(err, ErrOvertaken) && e.Kind != ledger.KindSnapshot && !e.Kind.Succeeds():
 			continue
 		}
@@ -134,14 +113,14 @@ func (rep *Replica) made(d *decision) (Final, error) {
 	if d.place.Attempt > 0 {
 		rep.proofs[l.CID] = d.acks
 	}
-	heads := rep.History.Heads()
+	heads, draft := rep.History.Heads(), rep.DraftPath(e.Lane) // the charter may change meanwhile
 	rep.later.do(func() error {
 		rep.History.CacheBody(l, body)
 		rep.History.CacheLink(e, encoded)
 		if _, err := rememberHeads(rep.Home, rep.Profile.Name, heads, func(head history.Link) bool { return head.CID == l.CID }); err != nil {
 			return fmt.Errorf("remember the heads: %w", err)
 		}
-		return rep.DropDraft()
+		return removeDraft(draft)
 	})
 	return Final{l, len(d.acks), len(rep.charter.Members)}, nil
 }
@@ -188,65 +167,61 @@ func (rep *Replica) bringUp(ctx context.Context, m ledger.Member, lane ident.Pub
 	return nil
 }
 
-// KeepDraft writes a draft. What is left to do for the entry before it, the removal
-// of its own draft among that, is done first.
-func (rep *Replica) KeepDraft(d Draft) error {
-	rep.Flush()
-	data, err := wire.Encode(d)
-	if err != nil {
-		return err
-	}
-	return atomicfile.WriteFile(rep.DraftPath(), data, 0o600)
-}
-
-// DropDraft removes the draft, if there is one.
-func (rep *Replica) DropDraft() error {
-	if err := os.Remove(rep.DraftPath()); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
-// Resume finishes what an interrupted run has begun: the draft of this machine, or
-// an entry of this lane on which a member holds a lock. It is called before a new
-// entry is made.
+// Resume finishes what an interrupted run has begun in this device's lane. It is called before a
+// new entry is made.
 func (rep *Replica) Resume(ctx context.Context) error {
-	data, err := local.ReadLimited(rep.DraftPath(), ledger.MaxBody+history.MaxLink)
-	if errors.Is(err, os.ErrNotExist) {
-		return rep.ResumeLocked(ctx, rep.Profile.Device)
-	}
-	if err != nil {
-		return fmt.Errorf("read draft: %w", err)
-	}
-	var d Draft
-	if err := wire.Decode(data, &d); err != nil {
-		rep.Warn("the draft of an interrupted run is damaged and was dropped")
-		return errors.Join(rep.DropDraft(), rep.ResumeLocked(ctx, rep.Profile.Device))
-	}
-	return rep.resumeEntry(ctx, rep.Profile.Device, d.Entry, d.Body)
+	return rep.ResumeLane(ctx, rep.Profile.Device)
 }
 
-// resumeEntry offers an entry again unless its height is taken.
-func (rep *Replica) resumeEntry(ctx context.Context, key ident.PrivateKey, signed ident.Signed, body []byte) error {
+// ResumeLane finishes the draft of a key's lane or, if there is none, an entry of that lane on
+// which a member holds a lock.
+func (rep *Replica) ResumeLane(ctx context.Context, key ident.PrivateKey) error {
+	if found, err := rep.ResumeDraft(ctx, key); found || err != nil {
+		return err
+	}
+	return rep.ResumeLocked(ctx, key)
+}
+
+// ResumeDraft finishes the draft of a key's lane, or gives it up. It reports whether there was one
+// that could still become final.
+func (rep *Replica) ResumeDraft(ctx context.Context, key ident.PrivateKey) (found bool, err error) {
+	d, err := rep.readDraft(key.Public())
+	if err != nil {
+		return false, err
+	}
+	e, ok := rep.pending(d.Entry, key.Public())
+	if !ok {
+		return false, rep.DropDraft(key.Public())
+	}
+	return true, rep.resumeEntry(ctx, key, e, ledger.Link{Entry: d.Entry, Body: d.Body})
+}
+
+// pending verifies an entry, and reports whether it can still become final in a lane.
+func (rep *Replica) pending(signed ident.Signed, lane ident.PublicKey) (ledger.Entry, bool) {
 	e, err := ledger.VerifyEntry(signed)
-	if err != nil || e.Lane != key.Public() || e.Vault != rep.vault || e.Height <= rep.History.Height(e.Lane) {
-		return rep.DropDraft()
+	if err != nil || e.Lane != lane || e.Vault != rep.vault || e.Height <= rep.History.Height(lane) {
+		return e, false
 	}
-	if e.Charter != rep.charter.CID() { // it is above the start of the charter in force, and void
+	void := e.Charter != rep.charter.CID() // it is above the start of the charter in force
+	if void && lane != rep.charter.Owner {
 		rep.Warn("the charter has changed since an interrupted run; its data is sent again")
-		return rep.DropDraft()
 	}
+	return e, !void
+}
+
+// resumeEntry offers a pending entry again.
+func (rep *Replica) resumeEntry(ctx context.Context, key ident.PrivateKey, e ledger.Entry, l ledger.Link) error {
 	defer rep.Flush()
 	// What keeps members from an old entry of the owner, like a freeze or a limit, may end only with his next one.
 	owners := e.Lane == rep.charter.Owner
-	_, err = rep.offer(ctx, key, signed, body, owners)
+	_, err := rep.offer(ctx, key, l.Entry, l.Body, owners)
 	switch {
 	case errors.Is(err, ErrGivenUp) && owners:
 		rep.Warn("an interrupted change could not be finished, and is dropped: %v", err)
-		return rep.DropDraft()
+		return rep.DropDraft(e.Lane)
 	case errors.Is(err, ErrGivenUp):
 		rep.Warn("an interrupted run could not be finished (%v); its data is sent again", err)
-		return rep.DropDraft()
+		return rep.DropDraft(e.Lane)
 	case err != nil && !errors.Is(err, ErrOvertaken):
 		return fmt.Errorf("finish an interrupted run: %w", err)
 	}
@@ -269,7 +244,9 @@ func (rep *Replica) ResumeLocked(ctx context.Context, key ident.PrivateKey) erro
 			rep.Warn("%s holds an entry of an interrupted run and did not send it: %v", a.Member.Name, err)
 			continue
 		}
-		return rep.resumeEntry(ctx, key, link.Entry, link.Body)
+		if e, ok := rep.pending(link.Entry, key.Public()); ok {
+			return rep.resumeEntry(ctx, key, e, link)
+		}
 	}
 	return nil
 }
