@@ -23,10 +23,11 @@ import (
 type worth struct {
 	stands  bool // so many hold its certificate that holders can follow it
 	undone  bool // a quorum takes it back
-	Refused bool // so many do without its certificate that no holder can follow it
+	Refused bool // so many do without its certificate that no holder can follow it, unless they lie
 	erased  bool // a quorum says that it is for good: its shards may be erased
 
-	Withheld bool // an undo of the same request covers it: see withheld.go
+	contested bool // so many confirm it that holders can follow it if liars join them
+	Withheld  bool // an undo of the same request covers it: see withheld.go
 }
 
 // TakenBack reports whether a release is taken back.
@@ -36,6 +37,10 @@ func (c *Release) TakenBack() bool { return c.Undo != nil && !c.Worth.erased }
 func (c *Release) Forgets() bool {
 	return !c.TakenBack() && !c.Worth.Refused && !c.Worth.Withheld && !c.beyond
 }
+
+// Harmless reports whether a release is refused, and too few members confirm it for holders to follow
+// it even with the help of liars. Any other release is announced, also while its snapshots stay listed.
+func (c *Release) Harmless() bool { return c.Worth.Refused && !c.Worth.contested }
 
 // RefuseBeyond leaves releases out that forget a snapshot of a later charter than their own, whatever
 // members say of them, and also if few answer: no member takes such a one.
@@ -167,6 +172,7 @@ func (w worth) judge(said []ledger.Standing, i, members int) worth {
 	}
 	w = w.heard(holding, undone, members)
 	w.Refused = !w.stands && without > members-ledger.Proven(members)
+	w.contested = w.Refused && holding-undone+ledger.Faults(members) >= ledger.Proven(members)
 	w.erased = !w.undone && over >= ledger.Quorum(members)
 	return w
 }

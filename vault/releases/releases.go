@@ -7,6 +7,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -334,6 +335,21 @@ func (r *Set) Of(entry ident.CID) map[ident.CID][]ident.CID {
 		}
 	}
 	return out
+}
+
+// Forgetting returns the requests whose releases stand and forget one of some snapshots, sorted.
+func (r *Set) Forgetting(entries []ident.CID) (requests []ident.CID) {
+	named := map[ident.CID]bool{}
+	for _, id := range entries {
+		named[id] = true
+	}
+	for _, c := range r.Certs {
+		if c.Forgets() && slices.ContainsFunc(c.targets, func(t ident.CID) bool { return named[t] }) {
+			requests = append(requests, c.Content.Request)
+		}
+	}
+	slices.SortFunc(requests, ident.CID.Compare)
+	return slices.Compact(requests)
 }
 
 // CertifiedAt returns when a release was certified, and under which charter.

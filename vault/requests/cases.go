@@ -35,6 +35,8 @@ type Case struct {
 	Segments int         // in all that were certified
 
 	Papers papers
+
+	proved *releases.Set // all verified releases of the vault; nil unless the case is from Docket
 }
 
 // Voice is one approval or veto.
@@ -215,7 +217,7 @@ func conclude(c poll.Council, k *Case) {
 		return
 	}
 	for _, end := range []ledger.CaseState{ledger.StateUndone, ledger.StateVoid, ledger.StateExpired} {
-		if k.Says(end) > k.Members-k.Quorum {
+		if k.Says(end) > k.Members-k.Quorum && !mayStillPass(c, k) {
 			k.State = end
 			k.Why = k.why(end)
 			return
@@ -231,7 +233,18 @@ func conclude(c poll.Council, k *Case) {
 	k.Why = k.why(k.State)
 	if k.Why == "" && k.State == ledger.StateRequested {
 		k.Why = fmt.Sprintf("%d of %d members know it", len(k.Views), k.Members)
+		if ended := k.Says(ledger.StateVoid, ledger.StateExpired); ended > k.Members-k.Quorum {
+			k.Why += fmt.Sprintf("; %d call it void or expired, too few to prove that it cannot pass", ended)
+		}
 	}
+}
+
+// mayStillPass reports whether members that judge a request open could be part of a quorum. Liars
+// may call it ended and consent all the same, so only n-q+f+1 members overrule them.
+func mayStillPass(c poll.Council, k *Case) bool {
+	open := slices.ContainsFunc(k.Views, func(v CaseView) bool { return v.State.Open() })
+	ended := k.Says(ledger.StateUndone, ledger.StateVoid, ledger.StateExpired)
+	return open && ended < ledger.Proven(k.Members) && k.Request.Charter == c.InForce.CID()
 }
 
 // overridden reports whether the opinions that are here prove that a veto does not count: one

@@ -42,8 +42,11 @@ func TestConclude(t *testing.T) {
 		{"vetoed passed passed passed", 1, vetoed},
 		{"passed passed passed passed", 1, passed}, // a veto that all others override
 		{"expired passed passed passed", 0, passed},
-		{"expired expired passed passed", 0, expired},
-		{"void void requested", 0, void},
+		{"expired expired passed passed", 0, requested}, // one of the first two may lie, and consent
+		{"expired expired expired passed", 0, expired},
+		{"void void requested", 0, requested},
+		{"void void expired requested", 0, void},
+		{"void void", 0, void},
 		{"undone certified certified certified", 0, certified},
 		{"undone undone certified certified", 0, undone},
 	} {

@@ -64,7 +64,7 @@ func unheard(c poll.Council, r *releases.Set, heard []Case) (out []Case) {
 	}
 	for _, one := range r.Certs {
 		id := one.Content.Request
-		if known[id] || one.Worth.Refused || !one.TakenBack() && c.Now().Sub(one.Certified) > ledger.MostTrash {
+		if known[id] || one.Harmless() || !one.TakenBack() && c.Now().Sub(one.Certified) > ledger.MostTrash {
 			continue
 		}
 		known[id] = true
@@ -114,8 +114,9 @@ func (desk *Desk) Case(ctx context.Context, ref string) (Case, error) {
 
 // settle lets certificates decide: a member's word does not.
 func settle(r *releases.Set, k *Case) {
+	k.proved = r
 	for id, c := range r.Certs {
-		if c.Content.Request != k.Request.CID() || c.Worth.Refused {
+		if c.Content.Request != k.Request.CID() || c.Harmless() {
 			continue
 		}
 		k.Segments += len(c.Content.Segments)

@@ -79,7 +79,8 @@ func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, ke
 }
 
 // Undo takes a case's certified releases back, and returns how many: a quorum has to
-// say so, and each member says it only in time.
+// say so, and each member says it only in time. It tries every release, whatever becomes of the
+// others. A nil error means that the request's snapshots are back.
 func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (int, error) {
 	if err := ledger.CheckUndoer(c, key.Public(), c.Now()); err != nil {
 		return 0, fmt.Errorf("undo a release: %w: %w", ErrNoSay, err)
@@ -88,13 +89,34 @@ func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (in
 		return 0, fmt.Errorf("request %.8s: %w: it is %s", k.ID(), ErrNothingReleased, k.State)
 	}
 	done := 0
+	var failed error
 	for _, release := range slices.SortedFunc(slices.Values(k.Releases), ident.CID.Compare) {
 		if err := undoOne(ctx, c, release, key); err != nil {
-			return done, fmt.Errorf("undo release %.8s: %w", release.Hex(), err)
+			failed = errors.Join(failed, fmt.Errorf("undo release %.8s: %w", release.Hex(), err))
+		} else {
+			done++
 		}
-		done++
 	}
-	return done, nil
+	switch others := k.alsoDeletedBy(); {
+	case failed != nil && done > 0:
+		return done, fmt.Errorf("only %d of %d releases were undone: %w", done, len(k.Releases), failed)
+	case failed == nil && len(others) > 0:
+		return done, fmt.Errorf("request %.8s is undone, but snapshots that it names are still deleted; also undo request %s", k.ID(), strings.Join(others, ", "))
+	}
+	return done, failed
+}
+
+// alsoDeletedBy returns the short IDs of other requests whose releases delete one of k's snapshots.
+func (k Case) alsoDeletedBy() (others []string) {
+	if k.proved == nil {
+		return nil
+	}
+	for _, request := range k.proved.Forgetting(k.Request.Targets) {
+		if request != k.Request.CID() {
+			others = append(others, request.Hex()[:8])
+		}
+	}
+	return others
 }
 
 func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.PrivateKey) error {
