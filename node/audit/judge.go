@@ -51,7 +51,9 @@ func (b *Board) judge(at place) Holder {
 		h.Down = max(h.Down, b.rules.RepairAfter)
 	}
 	answers := state == ledger.HolderOK || state == ledger.HolderDraining
-	mute := v.Mute.Since > 0 && answers
+	// A new outage does not bring back a holder that has proved nothing for the grace.
+	outage := state == ledger.HolderSuspect || state == ledger.HolderPaused
+	mute := v.Mute.Since > 0 && (answers || outage && v.Mute.state(b.rules.RepairAfter) == ledger.HolderGone)
 	if mute {
 		state, since = v.Mute.state(b.rules.RepairAfter), v.Mute.Since
 	}

@@ -42,6 +42,8 @@ type reach struct {
 	Draining bool            `cbor:"drain,omitempty"`   // it has said that it moves its shards elsewhere
 	Moved    int64           `cbor:"moved"`             // transfers that went well, in millionths, lately
 	Up       uptime          `cbor:"up"`
+
+	served int64 // times that it has served; not stored
 }
 
 func newReach(operator ident.PublicKey, now time.Time) reach {
@@ -60,6 +62,7 @@ func (r *reach) heard(c Contact, now time.Time, within time.Duration) {
 	switch {
 	case c == Served:
 		r.Down, r.Excused = 0, 0
+		r.served++
 	case r.Last != Served && r.away(now):
 		r.Excused += between(r.Asked, t, within)
 	case r.Last != Served:

@@ -25,6 +25,8 @@ type record struct {
 	Mute      mute    `cbor:"mute"`      // how long it has answered, and proved nothing, or too little
 	Whole     whole   `cbor:"whole"`     // whether it has failed as a whole
 	Showing   showing `cbor:"showing"`   // what part of the groups that were drawn it has shown lately
+
+	unanswered unanswered // not stored
 }
 
 func newRecord() record { return record{Score: million} }

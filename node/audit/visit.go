@@ -20,21 +20,22 @@ type visit struct {
 	stock   *stock
 	random  *rand.Rand
 
-	alert       int64 // challenges besides the usual ones
-	closer      int64 // the same, while something speaks against the holder as a whole
-	hurry       bool  // an inventory is due at once
-	inventoried int64 // when there was one last, ms
+	alert       int64  // challenges besides the usual ones
+	closer      int64  // the same, while something speaks against the holder as a whole
+	hurry       bool   // an inventory is due at once
+	inventoried int64  // when there was one last, ms
+	owed        []pick // challenges that it has missed: before the round, and then with it
 
 	contact  Contact
-	asked    bool  // a request went out
-	withheld bool  // one did not, because of this node's own limits
-	refused  bool  // one was refused
-	refusals int64 // groups in those that were
-	drawn    drawn // what came of random groups
-	failures int   // requests without an answer
-	news     bool  // a shard that was drawn is not there, by the holder's own word
-	spoke    said  // of what was drawn
-	issued   int64 // groups that were asked for
+	asked    bool   // a request went out
+	withheld bool   // one did not, because of this node's own limits
+	refused  bool   // one was refused
+	declined []pick // groups in those that were
+	drawn    drawn  // what came of random groups
+	failures int    // requests without an answer
+	news     bool   // a shard that was drawn is not there, by the holder's own word
+	spoke    said   // of what was drawn
+	issued   int64  // groups that were asked for
 	passed   int64
 	proved   []custody.Shard
 	denied   []custody.Shard // by its own word, missing or bad
@@ -55,16 +56,19 @@ func (w *visit) run(ctx context.Context, b *Board) {
 		return
 	}
 	if w.at.node != w.auditor.Me {
-		w.challenge(ctx, peer, w.stock.picks)
+		picks := w.challenges()
+		w.challenge(ctx, peer, picks)
 		w.news = len(w.denied) > 0
 		w.drawn = w.draws()
 		if w.spoke = w.saying(); !w.asked {
 			w.contact = w.auditor.sign(ctx, w.at)
 		}
 		if w.contact != Served {
+			w.owed = w.missed(picks)
 			return // one that hangs holds up the others no longer than it must
 		}
 		w.retest(ctx, peer, b)
+		w.owed = w.missed(w.declined)
 	}
 	w.contact = Served
 	if now := ledger.Millis(b.rules.Now()); w.hurry || w.news || due(w.inventoried, now, w.auditor.Inventory, w.at.node) {
@@ -106,7 +110,7 @@ func (w *visit) request(ctx context.Context, peer Peer, picks []pick) {
 	switch {
 	case refusal(err):
 		w.refused = true
-		w.refusals += int64(len(challenges))
+		w.declined = append(w.declined, asked...)
 		if w.contact == Silent { // it was busy: that need not be so for everything
 			w.contact = w.auditor.sign(ctx, w.at)
 		}

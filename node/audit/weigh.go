@@ -21,11 +21,12 @@ func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
 	v := b.record(w.at)
 	v.Whole.heard(proved, lacks, untold, now)
 	v.Showing.heard(proved, proved+lacks+untold, now)
-	scant, silent := v.Whole.Scant, w.contact != Served && !b.reach(w.at.node, ident.PublicKey{}).away(b.rules.Now())
+	r := b.reach(w.at.node, ident.PublicKey{})
+	scant, silent := v.Whole.Scant, w.contact != Served && !r.away(b.rules.Now())
 	if v.Whole.Failed > 0 {
 		scant = 0 // that it shows too little is known: it is gone only if it shows nothing
 	}
-	v.Mute.heard(w.spoke, silent, scant, now, 3*b.rules.Every)
+	v.Mute.heard(v.unanswered.heard(w.spoke, w.owed, r.served), silent, scant, now, 3*b.rules.Every)
 	turned := true
 	switch {
 	case w.spoke == something && v.Missing >= v.Shards && (v.Whole != whole{} || v.Mute != mute{}):

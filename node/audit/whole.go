@@ -45,7 +45,7 @@ type drawn struct {
 
 // draws sorts what has come of the round so far: nothing but random groups.
 func (w *visit) draws() drawn {
-	return drawn{w.passed, slices.Concat(w.denied, w.lied), slices.Concat(w.silent, w.excused), w.refusals}
+	return drawn{w.passed, slices.Concat(w.denied, w.lied), slices.Concat(w.silent, w.excused), int64(len(w.declined))}
 }
 
 // counts says how many groups were proved, how many are lacking and how many were not

@@ -1,0 +1,43 @@
+package audit
+
+import (
+	"slices"
+
+	"holdfast/p2p/shardrpc"
+)
+
+// This file holds the rule that neither an outage nor a refusal cancels a challenge. A holder could
+// otherwise be busy or fall silent whenever it is asked for a shard that it has dropped, and end
+// each silence by answering a probe or the audit of another vault.
+//
+// SPEC: Challenges that a holder misses or refuses are repeated in the next round. If it misses
+// them again although it has served in between, it counts as a holder that answers and proves nothing
+
+// unanswered is what a holder has missed in one vault. It is kept in memory only.
+type unanswered struct {
+	picks  []pick // the oldest first, no more than one request takes
+	served int64  // reach.served when it last missed them
+}
+
+// challenges returns the groups to ask for: first those that the holder has missed.
+func (w *visit) challenges() []pick {
+	old := slices.DeleteFunc(slices.Clone(w.owed), func(p pick) bool { return !Holds(w.vault.Map, w.at.node, p.Shard) })
+	fresh := slices.DeleteFunc(slices.Clone(w.stock.picks), func(p pick) bool { return slices.Contains(old, p) })
+	return append(old, fresh...)
+}
+
+// missed returns those of some challenges for which the holder has given no result.
+func (w *visit) missed(picks []pick) []pick {
+	told := slices.Concat(w.proved, w.denied, w.lied)
+	picks = slices.DeleteFunc(picks, func(p pick) bool { return slices.Contains(told, p.Shard) })
+	return picks[:min(len(picks), shardrpc.MaxChallenges)]
+}
+
+// heard takes in what a holder has missed in a round, and returns what its answers count as.
+func (u *unanswered) heard(s said, missed []pick, served int64) said {
+	if s == unasked && len(missed) > 0 && len(u.picks) > 0 && served != u.served {
+		s = nothing
+	}
+	*u = unanswered{missed, served}
+	return s
+}
