@@ -135,10 +135,11 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 
 // end asks once more, now that nothing new can come, and writes the receipt.
 func (d *Drainer) end(ctx context.Context, before *Status) (*Status, error) {
-	// The book says which vaults to ask, and one that was replaced is empty until it is reconciled.
-	if err := d.Volume.Use(ctx, func(p *volume.Stores) error { return p.Compare(ctx) }); err != nil {
+	if err := d.Volume.Use(ctx, func(p *volume.Stores) error { return completeBook(ctx, p) }); err != nil {
 		d.RefuseCommits(false)
-		return nil, fmt.Errorf("list the shards that are left: %w", err)
+		d.again = d.Now().Add(settleEvery)
+		before.Waits = fmt.Sprintf("cannot list the shards that are left: %v", err)
+		return before, nil
 	}
 	s, err := d.count(ctx, before.Since, before)
 	if err == nil && s.empty() {
@@ -151,6 +152,27 @@ func (d *Drainer) end(ctx context.Context, before *Status) (*Status, error) {
 	}
 	d.Log.Info("drain complete: no needed shards are left on this node", "receipt", s.Receipt)
 	return s, nil
+}
+
+// completeBook enters what is on the volumes into the book, which says which vaults to ask: one that
+// was replaced is empty. It fails while a volume is away, since that may hold another vault's shards.
+func completeBook(ctx context.Context, p *volume.Stores) error {
+	if err := allPresent(ctx, p); err != nil {
+		return err
+	}
+	if err := p.Compare(ctx); err != nil {
+		return err
+	}
+	return allPresent(ctx, p)
+}
+
+func allPresent(ctx context.Context, p *volume.Stores) error {
+	for _, s := range p.Shelf.States(ctx) {
+		if s.Away != nil {
+			return fmt.Errorf("volume %s is missing or paused; bring it back, or remove it with node volume remove", s.Name)
+		}
+	}
+	return nil
 }
 
 // count asks how much is left of each vault.

@@ -3,7 +3,9 @@ package drain
 import (
 	"context"
 	"errors"
+	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -179,5 +181,26 @@ func TestDrainLearnsTheCharterAgain(t *testing.T) {
 	d.Session()
 	if got := d.look(t); got.Shards != 1 {
 		t.Errorf("after a session: %+v", got)
+	}
+}
+
+// A book that was replaced cannot be filled from a volume that is away, which may hold shards that count.
+func TestDrainWaitsForAMissingVolume(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	path := d.AddDisk("two")
+	key := d.MustPut(d.Session(), nodetest.Segment(t, 50_000, 1), 0)
+	must(t, os.Rename(path, path+".away"))
+	must(t, d.Bench.Volume.Watch(t.Context()))
+	must(t, d.Stores().Book.Forget(key))
+	d.left = 1
+	d.drain(d.Clock.Now())
+	if got := d.look(t); got.Done || !strings.Contains(got.Waits, "volume two") {
+		t.Fatalf("while the volume is away: %+v", got)
+	}
+	must(t, os.Rename(path+".away", path))
+	must(t, d.Bench.Volume.Watch(t.Context()))
+	if got := d.look(t); got.Done || got.Shards != 1 {
+		t.Errorf("when it is back: %+v", got)
 	}
 }
