@@ -15,7 +15,8 @@ import (
 //
 // The operator gets nothing in the first half of a pause. In the second half its other nodes are
 // tried, since there may be no other place. Slow failures double the pause, so that several
-// operators cannot each outlast the pause of the others.
+// operators cannot each outlast the pause of the others. One during a pause doubles the next, so that
+// an operator cannot keep the crew busy for as long as it is passed over.
 
 // longestPausePart is what part of the grace a pause lasts at most.
 const longestPausePart = 4
@@ -29,6 +30,7 @@ type operatorIn struct {
 type operatorPause struct {
 	since  time.Time
 	length time.Duration
+	slow   bool // another job has failed slowly meanwhile
 }
 
 // pauseOperator begins a pause for the operator of a node, unless one is running. The caller holds
@@ -45,12 +47,14 @@ func (w *Steward) pauseOperator(vault ident.CID, r repair.Result, node ident.Pub
 	at, now := operatorIn{vault, c.Operator}, w.Now()
 	last := w.operatorPause[at]
 	if last.within(now, last.length) {
+		last.slow = last.slow || r.Slow
+		w.operatorPause[at] = last
 		return
 	}
-	if r.Slow {
+	if r.Slow || last.slow {
 		length = max(length, min(2*last.length, w.Rules.After/longestPausePart))
 	}
-	w.operatorPause[at] = operatorPause{now, length}
+	w.operatorPause[at] = operatorPause{since: now, length: length}
 }
 
 // operatorPaused reports whether all nodes of an operator are passed over.

@@ -179,3 +179,21 @@ func TestNodesBeyondTheLimitGetNothing(t *testing.T) {
 		t.Errorf("candidates: %+v", v.Candidates)
 	}
 }
+
+// An operator cannot keep its pauses short by failing quickly first, and slowly while they run.
+func TestSlowFailuresDuringAPauseCount(t *testing.T) {
+	t.Parallel()
+	x := newTurns(t)
+	j := x.jobFor(t, x.lost[0])
+	at := operatorIn{x.Vault.ID(), x.memberAt(j.To[0].Node).Operator.Public()}
+	for _, pause := range []time.Duration{retryMax, 2 * retryMax, 4 * retryMax} {
+		for _, slow := range []bool{false, true} {
+			x.steward.settle(segmentOf{at.vault, x.lost[0]}, repair.Result{Job: j, Slow: slow, Err: &repair.TargetError{Node: j.To[0].Node, Err: errors.New("fails")}})
+		}
+		x.Clock.Advance(pause/2 - time.Second)
+		if !x.steward.operatorPaused(at) {
+			t.Fatalf("the operator is not passed over for %v", pause/2)
+		}
+		x.Clock.Advance(pause/2 + time.Second)
+	}
+}
