@@ -63,7 +63,7 @@ func (t *vaultPull) release(ctx context.Context, past *pastRequests, at pullCurs
 	switch refused := errors.Is(err, ledger.ErrNotFree); {
 	case refused && len(r.Undo) > 0:
 		// It was taken back, and what it had released is in use again.
-		if err = t.rememberUndo(ctx, about, r.Undo); err != nil && !errors.Is(err, errNoRoom) {
+		if err = t.rememberUndo(ctx, about, r.Undo); err != nil && !comesAgain(err) {
 			t.Log.Debug("cannot save the undo of a refused release", "vault", t.vault.String(), "release", about.CID().String(), "reason", err)
 			err = nil
 		}
@@ -73,11 +73,16 @@ func (t *vaultPull) release(ctx context.Context, past *pastRequests, at pullCurs
 		err = t.takeUndo(ctx, r.Undo)
 	}
 	// A member that does not show the request of an old release hides nothing else by it.
-	if err != nil && !errors.Is(err, errNoRoom) && !errors.Is(err, ledger.ErrUnknownRequest) {
+	if err != nil && !comesAgain(err) {
 		return err
 	}
 	t.pass(at, r.Seq, err == nil)
 	return nil
+}
+
+// comesAgain reports whether a release that failed with err is passed over for now, and shown again.
+func comesAgain(err error) bool {
+	return errors.Is(err, errNoRoom) || errors.Is(err, ledger.ErrUnknownRequest) || errors.Is(err, ledger.ErrCharter)
 }
 
 // pullPlace is how far a member's releases have been looked through.

@@ -292,3 +292,30 @@ func TestRepeatedRequestsEnd(t *testing.T) {
 		t.Errorf("%d requests are shown: %v", len(page), err)
 	}
 }
+
+// An undo under a charter that is not here yet is asked for again, also if its release is refused.
+func TestUndoOfAnUnknownCharterComesAgain(t *testing.T) {
+	t.Parallel()
+	p := &past{couple: newCouple(t)}
+	p.court = p.There.Quorum()
+	undone := p.released("undone")
+	shown, err := ledger.ParseReleased(p.court.Serves[0])
+	must(t, err)
+	p.court.Undo(undone)
+	p.take()
+	p.snapshot("uses it again", 0)
+	p.renew()
+	must(t, p.puller.runOnce(t.Context()))
+
+	v := p.There.Vault
+	v.GoOver(v.Next(nil))
+	shown.Undo, _, err = ledger.NewUndoCertificate(undone.CID(), v.Undone(undone.CID(), v.Charter.Quorum()), v.Charter)
+	must(t, err)
+	encoded, err := shown.Encode()
+	must(t, err)
+	pull, at := &vaultPull{Puller: p.puller, vault: v.ID()}, pullCursor{vault: v.ID()}
+	must(t, pull.release(t.Context(), &pastRequests{}, at, encoded))
+	if pull.again(at); pull.next(at) != shown.Seq {
+		t.Errorf("the next release asked for is %d, not %d", pull.next(at), shown.Seq)
+	}
+}
