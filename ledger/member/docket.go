@@ -13,7 +13,8 @@ import (
 )
 
 // Request keeps a request, and with one of kind charter its signed successor. What is
-// known already is kept as it is. It is on the disk when Request returns nil.
+// known already is kept as it is. It is on the disk when Request returns nil. A new one is
+// ledger.ErrClockDoubt while the clock is in doubt.
 func (s *Store) Request(vault ident.CID, request, successor ident.Signed) error {
 	v, err := s.vault(vault)
 	if err != nil {
@@ -34,6 +35,9 @@ func (s *Store) Request(vault ident.CID, request, successor ident.Signed) error 
 		known = x.get(casesBucket, r.CID().Bytes()) != nil
 		if known {
 			return nil
+		}
+		if err := s.checkClock(); err != nil {
+			return err
 		}
 		return v.checkRequest(x, r, successor, now)
 	})
@@ -110,7 +114,8 @@ func (v *vault) checkPastRequest(x index, r ledger.Request) error {
 }
 
 // Opine keeps an approval or a veto of a request that is known here: the first one of
-// each key. It is on the disk when Opine returns nil.
+// each key. It is on the disk when Opine returns nil. While the clock is in doubt a veto is kept,
+// and a new approval is ledger.ErrClockDoubt.
 func (s *Store) Opine(vault ident.CID, stance ledger.Stance, opinion ident.Signed) error {
 	v, err := s.vault(vault)
 	if err != nil {
@@ -138,6 +143,9 @@ func (s *Store) Opine(vault ident.CID, stance ledger.Stance, opinion ident.Signe
 		known = x.get(opinionsBucket, key) != nil
 		if known {
 			return nil
+		}
+		if err := s.checkClock(); err != nil && stance == ledger.Approve {
+			return err
 		}
 		return v.checkOpinion(x, c, stance, o, now)
 	})

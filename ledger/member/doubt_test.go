@@ -3,8 +3,11 @@ package member_test
 import (
 	"errors"
 	"testing"
+	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 )
 
 // A member in doubt of its clock says what it knows of segments, and nothing by which a
@@ -42,5 +45,50 @@ func TestSegmentsWhileFrozen(t *testing.T) {
 		if after := clock(i); before == 0 || after != 0 {
 			t.Errorf("member %d gives the time %d, and %d when it has frozen", i, before, after)
 		}
+	}
+}
+
+// Clocks that are set back for a while shorten neither the cooling-off nor the time for an undo.
+func TestNoWaitBeginsInDoubt(t *testing.T) {
+	c := newCourt(t)
+	one := c.add("one", 1)
+	c.wait(40 * day)
+	id, s := c.id(), c.stores[0]
+	setBack := func(f func()) {
+		c.wait(-20 * day)
+		c.doubt = errors.New("it has jumped")
+		f()
+		c.wait(20 * day)
+		c.doubt = nil
+	}
+	opine := func(stance ledger.Stance, request ident.CID, guardian int) error {
+		return s.Opine(id, stance, c.vault.Opinion(ledgertest.GuardianKey(guardian), stance, request))
+	}
+	setBack(func() {
+		wantErr(t, s.Request(id, c.vault.Request(c.vault.Owner, ledger.RequestRelease, one.Entry.CID()), ident.Signed{}), ledger.ErrClockDoubt)
+	})
+
+	request := c.ask(ledger.RequestRelease, one)
+	c.wait(time.Second)
+	vetoed := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0)
+	setBack(func() {
+		mustNot(t, opine(ledger.Approve, request, 0)) // known already
+		mustNot(t, opine(ledger.Veto, vetoed, 2))
+		_ = opine(ledger.Approve, request, 1)
+	})
+	c.opine(ledger.Approve, request, 1)
+	c.wantState(request, ledger.StateCooling)
+	if got := c.state(0, vetoed); got != ledger.StateVetoed {
+		t.Errorf("after a veto in doubt: %s", got)
+	}
+
+	c.wait(14 * day)
+	release := c.vault.Release(request, one.Segments()[0])
+	cert := c.certify(release, 0, 1, 2)
+	setBack(func() { _ = s.Release(id, cert) })
+	c.tell(cert)
+	if _, err := s.Undo(id, c.vault.Undo(c.vault.Owner, ident.SumDagCBOR(release))); err != nil {
+		t.Error("an undo right after the release:", err)
 	}
 }

@@ -14,7 +14,8 @@ import (
 // Release keeps a release certificate. From then on its segments are gone and its
 // request's targets released, whether or not this member has consented, until a quorum
 // takes it back. The entries that introduce the segments must be here; the request need
-// not be. It is on the disk when Release returns nil; what is known is kept as it is.
+// not be. It is on the disk when Release returns nil; what is known is kept as it is. A new one
+// is ledger.ErrClockDoubt while the clock is in doubt.
 func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	v, err := s.vault(vault)
 	if err != nil {
@@ -39,6 +40,9 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	err = v.read(func(x index) error {
 		rec, _, err := x.releaseOf(c.Released().CID())
 		if known = rec.Undone || rec.certified() && !rec.Refuted; err != nil || known {
+			return err
+		}
+		if err := s.checkClock(); err != nil {
 			return err
 		}
 		if err := v.checkSeated(); err != nil {
