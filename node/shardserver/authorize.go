@@ -121,7 +121,8 @@ func (s *Server) admit(p *volume.Stores, vault ident.CID, signed ident.Signed, c
 	if chain, err := p.Member.Chain(vault); err == nil && chain.Len() > len(charters) {
 		charters = chain.Since(chain.ID())
 	}
-	if c.Newest.Defined() && charters[len(charters)-1].CID() != c.Newest {
+	unshown := c.Newest.Defined() && charters[len(charters)-1].CID() != c.Newest
+	if unshown || c.Grant.IsZero() && remembersMore(p, vault, len(charters)) {
 		if chain, _, err := members.StoredChain(p, vault); err == nil && chain.Len() > len(charters) {
 			charters = chain.Since(chain.ID())
 		}
@@ -132,6 +133,13 @@ func (s *Server) admit(p *volume.Stores, vault ident.CID, signed ident.Signed, c
 	}
 	newest = charters[len(charters)-1]
 	return newest, newest.Admits(s.Keys.Cert.Operator), nil
+}
+
+// remembersMore reports whether the book has more than so many charters of a vault. A node's rights
+// come from the charter alone, so it must not choose an older one.
+func remembersMore(p *volume.Stores, vault ident.CID, charters int) bool {
+	links, err := p.Book.Links(vault)
+	return err == nil && len(links) >= charters
 }
 
 // following verifies that each successor follows the charter before it.

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/members"
 	"holdfast/node/nodetest"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
@@ -175,5 +176,29 @@ func TestRevokedDevice(t *testing.T) {
 	r := ledgerrpc.Request{Peer: device.Public(), Verb: ledgerrpc.Body, Vault: b.Vault.ID(), Grant: cred.Grant}
 	if err := b.Ledgers.Admit(t.Context(), r); !errors.Is(err, ledger.ErrRevoked) {
 		t.Error("a revoked device gets bodies:", err)
+	}
+}
+
+// A former member is not let in by leaving out the charter that removed it.
+func TestFormerMemberShowsAnOldCharter(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	b.MustPut(b.Session(), nodetest.Segment(t, 10_000, 1), 0)
+	v, old := b.Vault, shardrpc.Credential{Charter: b.Vault.Signed}
+	former, stays := v.Members[1].Node.Public(), v.Members[2].Node.Public()
+	link := v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) {
+		c.Members = slices.DeleteFunc(c.Members, func(m ledger.Member) bool { return m.Node == former })
+	}), false)
+	encoded, err := link.Encode()
+	must(t, err)
+	must(t, b.Stores().Book.AddLink(v.ID(), 2, encoded))
+	if _, broken, err := members.StoredChain(b.Stores(), v.ID()); broken != nil || err != nil {
+		t.Fatal(broken, err)
+	}
+	if _, err := b.Open(former, old); !errors.Is(err, shardrpc.ErrForbidden) {
+		t.Error("the former member:", err)
+	}
+	if _, err := b.Open(stays, old); err != nil {
+		t.Error("a member that is behind:", err)
 	}
 }
