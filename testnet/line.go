@@ -17,6 +17,7 @@ type pace struct {
 	mu   sync.Mutex
 	line Line
 	free time.Time // when all that was sent has left
+	sent int64     // bytes
 }
 
 func (p *pace) set(l Line) {
@@ -29,6 +30,7 @@ func (p *pace) set(l Line) {
 func (p *pace) send(n int, now time.Time) (left, there time.Time) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	p.sent += int64(n)
 	if p.free.Before(now) {
 		p.free = now
 	}
@@ -36,4 +38,10 @@ func (p *pace) send(n int, now time.Time) (left, there time.Time) {
 		p.free = p.free.Add(time.Duration(float64(n) / float64(p.line.Rate) * float64(time.Second)))
 	}
 	return p.free, p.free.Add(p.line.Delay)
+}
+
+func (p *pace) carried() int64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return p.sent
 }

@@ -39,3 +39,6 @@ func (o *Outside) Start(start func() error) error { return o.border.far.do(start
 func (o *Outside) Shape(l Line) { o.border.shape(l) }
 func (o *Outside) Cut()         { o.border.shut() }
 func (o *Outside) Mend()        { o.border.reopen() }
+
+// Carried returns how many bytes the line has taken to the nodes, and back.
+func (o *Outside) Carried() (up, down int64) { return o.border.up.carried(), o.border.down.carried() }

@@ -11,6 +11,8 @@ import (
 	"holdfast/testnet"
 )
 
+const shopSize = 3 << 20
+
 // shop is a merchant behind a line of his own: 4 Mbit/s each way, and 80 ms there and back. What he
 // has to store, two shards for each byte, takes a time on its way out.
 func shop(t *testing.T) (w *World, data string, line *testnet.Outside, out time.Duration) {
@@ -19,7 +21,7 @@ func shop(t *testing.T) (w *World, data string, line *testnet.Outside, out time.
 	line, err := w.Net.Outside()
 	apart(t, err)
 	must(t, err)
-	const size, rate = 3 << 20, 512 << 10
+	const size, rate = shopSize, 512 << 10
 	data = t.TempDir()
 	must(t, os.WriteFile(filepath.Join(data, "noise"), noise(size, 9), 0o600))
 	w.Machine.Place = line.Start
@@ -34,19 +36,24 @@ func wantBack(t *testing.T, data, target string) {
 	must(t, err)
 }
 
-// Over a slow line a backup is complete, in little more than the time that its bytes take, and so is a
-// restore, for which half of them are enough.
+// Over a slow line a backup is complete and sends each shard once, and a restore fetches little more than
+// the data. That the line is kept busy is shown in virtual time, by TestSmallLine of vault/object.
 func TestSlowLine(t *testing.T) {
 	t.Parallel()
-	w, data, _, out := shop(t)
+	w, data, line, out := shop(t)
 	r, err := w.Machine.Run(t.Context(), "backup", data)
 	wantCode(t, r, err, 0)
+	sent, before := line.Carried()
+	if !r.Complete || r.Took < out*3/4 || sent > 2*shopSize*5/4 {
+		t.Errorf("%v; %d bytes were sent", r, sent)
+	}
 	target := t.TempDir()
 	back, err := w.Machine.Run(t.Context(), "restore", r.Snapshot, "--target", target)
 	wantCode(t, back, err, 0)
-	t.Logf("backup %v, restore %v; the line takes %v and %v", r.Took, back.Took, out, out/2)
-	if !r.Complete || r.Took < out*3/4 || r.Took > 2*out+10*time.Second || back.Took > out+10*time.Second {
-		t.Errorf("%v; %v", r, back)
+	_, after := line.Carried()
+	t.Logf("sent %d bytes in %v, fetched %d in %v", sent, r.Took, after-before, back.Took)
+	if after-before > shopSize*3/2 {
+		t.Errorf("%d bytes were fetched for %d", after-before, shopSize)
 	}
 	wantBack(t, data, target)
 }

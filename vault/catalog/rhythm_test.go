@@ -2,10 +2,10 @@ package catalog
 
 import (
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
-	"holdfast/internal/race"
 	"holdfast/vault/snapshot"
 )
 
@@ -139,25 +139,32 @@ func TestTimeToComeHidesNoSource(t *testing.T) {
 	}
 }
 
-// A list of many files that grows every night does not hold up who asks which source is overdue.
-func TestGrowingListIsOneSource(t *testing.T) {
-	race.Skip(t, "is timed, and has one goroutine")
-	const nights, files = 20, 10_000
+// growingList is the backups of 20 nights, of a list of files that grows by one each night.
+func growingList(files int) (all []Source) {
+	const nights = 20
 	var paths []string
 	for i := range files + nights {
 		paths = append(paths, fmt.Sprintf("/srv/shop/photos/%08d.jpeg", i))
 	}
-	var all []Source
 	for i := range nights {
 		at := time.Date(2026, 3, 1+i, 0, 0, 0, 0, time.UTC)
 		all = append(all, Source{Device: "web", Host: "web", Paths: paths[:files+i], first: at, Last: at})
 	}
-	start := time.Now()
-	if left := withoutSucceeded(all); len(left) != 1 || !left[0].Last.Equal(all[nights-1].Last) {
+	return all
+}
+
+func TestGrowingListIsOneSource(t *testing.T) {
+	all := growingList(100)
+	newest := all[len(all)-1].Last
+	if left := withoutSucceeded(all); len(left) != 1 || !left[0].Last.Equal(newest) {
 		t.Errorf("%d sources are left", len(left))
 	}
-	if took := time.Since(start); took > time.Second {
-		t.Errorf("it took %v", took)
+}
+
+func BenchmarkGrowingList(b *testing.B) {
+	all := growingList(10_000)
+	for b.Loop() {
+		withoutSucceeded(slices.Clone(all))
 	}
 }
 
