@@ -252,7 +252,7 @@ func (r *restoring) everything(ctx context.Context) error {
 			return err
 		}
 	}
-	folders, since := catalog.HostFolders(newest, all), time.Now()
+	folders, shared := catalog.HostFolders(newest, all), map[string]*snapshot.Shared{}
 	if r.flags.options.Overwrite == snapshot.Never {
 		slices.Reverse(newest)
 		slices.Reverse(folders)
@@ -264,13 +264,11 @@ func (r *restoring) everything(ctx context.Context) error {
 	}
 	return r.each(ctx, folders, func(i int) error {
 		snap, o := newest[i], r.beside(folders[i])
-		o.Since = since
+		o.Shared = cmp.Or(shared[folders[i]], snapshot.NewShared())
+		shared[folders[i]] = o.Shared
 		for k, scope := range scopes {
 			if k != i && folders[k] == folders[i] {
 				o.Beside = append(o.Beside, scope)
-			}
-			if k < i && folders[k] == folders[i] {
-				o.Older = append(o.Older, scope)
 			}
 		}
 		if !r.json {

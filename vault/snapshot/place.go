@@ -28,6 +28,7 @@ type place struct {
 	disk   *disk
 	before *listing
 	given  map[string]bool // folded names that have their places, on a disk that folds them
+	shared *Shared         // nil if no other snapshot writes here
 	spot   spot
 	made   bool
 	bad    bool // it could not be made; that is listed
@@ -42,6 +43,7 @@ type place struct {
 func (d *place) child(n *Node) *place {
 	c := &place{run: d.run, parent: d, rel: d.rel + "/" + string(n.Name), node: *n}
 	c.way = !d.run.selects(c.rel) || d.run.scope.onTheWay(c.path())
+	c.shared = d.run.sharedIn(c.path())
 	c.pending.Store(1)
 	d.pending.Add(1)
 	return c
@@ -87,7 +89,7 @@ func (d *place) enter() error {
 	case info == nil:
 	case info.IsDir():
 		return d.merge(info)
-	case d.run.options.Overwrite != Never && d.run.placed(info), d.run.yields(d.path(), info): // of another snapshot
+	case p.placed(s.name, info) && (d.run.options.Overwrite != Never || d.run.yields(d.path(), info)):
 		if !dry {
 			err = p.folder.root.Remove(s.name)
 		}

@@ -11,7 +11,6 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
-	"time"
 
 	"golang.org/x/sync/errgroup"
 
@@ -63,12 +62,6 @@ type RestoreOptions struct {
 	// Leave are paths in the snapshot that are not restored, nor is what lies in them.
 	Leave     map[string]bool
 	Overwrite Overwrite
-	// Since, unless zero, is when restores of older snapshots into the same target have begun:
-	// what they have put there is replaced, also by a file with an earlier time.
-	Since time.Time
-	// Older are the scopes of those snapshots. Given Check, a file in one of them that seems the
-	// same is compared by content.
-	Older []Scope
 	// Paths are what was backed up. Folders above them are only on the way: those that
 	// are in the target already keep mode, owner and times.
 	Paths []string
@@ -77,6 +70,10 @@ type RestoreOptions struct {
 	// Beside are the scopes of other snapshots that go into the same target. A link does not
 	// replace data at a path that one of them names.
 	Beside []Scope
+	// Shared, if set, is the same for the restores of all these snapshots. What an earlier one has
+	// put in place is replaced, also by a file with an earlier time; given Check, it is compared by
+	// content if it seems the same.
+	Shared *Shared
 	// NumericIDs restores owners by their numbers. Without it a user or group that has
 	// the same name here gets what it had.
 	NumericIDs bool

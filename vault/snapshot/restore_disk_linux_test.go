@@ -137,6 +137,38 @@ func TestRestoreOtherSpelling(t *testing.T) {
 	wantFile(t, disk+"/folder/x", "new")
 }
 
+// Time stamps on these disks do not tell that a restore has just written a file.
+func TestNewerSnapshotOnCoarseDisks(t *testing.T) {
+	for _, mkfs := range [][]string{{"mkfs.exfat"}, {"mkfs.ext4", "-q", "-I", "128"}} {
+		t.Run(mkfs[0], func(t *testing.T) { wantNewerSnapshot(t, mountImage(t, mkfs...)) })
+	}
+}
+
+// One job backs up /srv, which holds Shop, and another /srv/shop. A stick takes both for one folder.
+func TestFoldedNamesOfTwoSnapshots(t *testing.T) {
+	disk, m := mountImage(t, foldingDisks[0]), newMemStore()
+	dir := func(name string, n Node) Node {
+		return Node{Name: []byte(name), Type: Dir, Mode: 0o755, Tree: m.tree(t, n)}
+	}
+	paths, names := []string{"/srv", "/srv/shop"}, []string{"Shop", "shop"}
+	for when := range Overwrite(4) {
+		for _, order := range [][]int{{0, 1}, {1, 0}} {
+			target := fmt.Sprintf("%s/%v%d", disk, when, order[0])
+			for run := range 2 {
+				o, renamed := sharing(target, when), int64(0)
+				for _, i := range order {
+					o.Paths, o.Beside = paths[i:i+1], []Scope{newScope(paths[1-i:2-i], nil)}
+					root := m.tree(t, dir("srv", dir(names[i], m.file(t, "conf", []byte(paths[i])))))
+					renamed += restore(t, m, root, "/", o).Renamed
+				}
+				if got := contents(t, target); len(got) != 2 || len(listDir(t, target)) != 5 || renamed != 1 {
+					t.Errorf("%v, order %v, run %d: %v, %d renamed", when, order, run, got, renamed)
+				}
+			}
+		}
+	}
+}
+
 // A disk with coarse time stamps is no reason to write everything again, and a file of
 // another time is still another file.
 func TestRestoreCoarseTimes(t *testing.T) {

@@ -59,9 +59,11 @@ func (r *restoring) settle(ctx context.Context, j *restoreJob, buf *[]byte) erro
 	return nil
 }
 
-// isSame reports whether what is there seems the same and, where content is compared, is.
+// isSame reports whether what is there seems the same and, where content is compared, is. Two
+// snapshots may hold different versions with the same size and time.
 func (r *restoring) isSame(ctx context.Context, j *restoreJob, buf *[]byte) bool {
-	return j.keep && (!r.options.Verify && !j.compare || j.node.Type != File || r.verifyFound(ctx, j, buf) == nil)
+	compare := r.options.Verify || j.placed != nil && r.options.Check != nil
+	return j.keep && (!compare || j.node.Type != File || r.verifyFound(ctx, j, buf) == nil)
 }
 
 // keep sets the metadata of what is there.
@@ -139,7 +141,7 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 			return fmt.Errorf("%w: a directory: %w", ErrInTheWay, cause(err))
 		}
 	}
-	if err == nil && j.spot.why == nil && r.changedSince(j, info) && !r.yields(j.path(), info) {
+	if err == nil && j.spot.why == nil && r.changedSince(j, info) {
 		return fmt.Errorf("%w: it was made or changed during the restore", ErrInTheWay)
 	}
 	err = d.folder.root.Rename(temp, j.spot.name)
@@ -159,11 +161,13 @@ func (r *restoring) changedSince(j *restoreJob, info fs.FileInfo) bool {
 	switch {
 	case isUnfinished(info):
 		return false
+	case j.placed != nil && j.placed.Size() == info.Size() && j.placed.ModTime().Equal(info.ModTime()):
+		return false
 	case r.options.Overwrite != IfNewer:
 		return r.options.Overwrite == Never
 	default:
 		at := j.dir.changedAt(j.spot.name, &j.node, info)
-		return at.After(j.node.MTime.Time()) && !j.dir.disk.sameTime(at, j.node.MTime) && !r.placed(info)
+		return at.After(j.node.MTime.Time()) && !j.dir.disk.sameTime(at, j.node.MTime)
 	}
 }
 

@@ -114,7 +114,7 @@ func (d *place) refuses(name string) error {
 	}
 	if d.disk.folds() {
 		key := foldName(name)
-		if d.given[key] {
+		if d.given[key] || !d.shared.claimName(d.at, name) {
 			return ErrClash
 		}
 		if d.given == nil {

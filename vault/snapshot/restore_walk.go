@@ -21,7 +21,7 @@ type restoreJob struct {
 	keep bool          // what is there seems the same: set metadata only
 	link *restoredLink // of a file with several names; nil otherwise
 
-	compare bool // an older snapshot may have put it there, so equal size and time do not prove equal content
+	placed fs.FileInfo // what another snapshot has put there; nil if none has
 }
 
 func (j *restoreJob) path() string { return j.dir.run.base + j.rel }
@@ -106,6 +106,7 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 		return
 	}
 	j.keep = verdict == toKeep
+	j.record()
 	d.pending.Add(1)
 	if !r.links.claim(&j) {
 		return // its first name is being restored
@@ -141,10 +142,13 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		return 0, err
 	}
 	j.spot = s
+	if d.placed(s.name, info) {
+		j.placed = info
+	}
 	switch {
 	case info == nil || n.Type == File && isUnfinished(info):
 		return toWrite, nil
-	case n.Type == File && r.yields(j.path(), info):
+	case n.Type == File && j.placed != nil && r.yields(j.path(), info):
 		return toWrite, nil
 	case r.options.Overwrite == Never || r.namedBeside(j, info) || r.linksToSame(j, info):
 		return toLeave, nil
@@ -154,9 +158,8 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		}
 		return 0, fmt.Errorf("%w: a directory", ErrInTheWay)
 	case r.options.Overwrite != Always && d.looksSame(s.name, n, info):
-		j.compare = r.options.Check != nil && slices.ContainsFunc(r.options.Older, func(s Scope) bool { return s.Covers(j.path()) })
 		return toKeep, nil
-	case r.placed(info):
+	case j.placed != nil:
 		return toWrite, nil
 	}
 	at := d.changedAt(s.name, n, info)
@@ -169,10 +172,10 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 	return toWrite, nil
 }
 
-// yields reports whether info is a link from another snapshot, at a path where this one has
+// yields reports whether what another snapshot has placed is a link, at a path where this one has
 // followed the link and holds the data.
 func (r *restoring) yields(path string, info fs.FileInfo) bool {
-	return info.Mode()&fs.ModeSymlink != 0 && r.scope.Names(path) && r.placed(info)
+	return info.Mode()&fs.ModeSymlink != 0 && r.scope.Names(path)
 }
 
 // namedBeside reports the reverse: a link would replace data that another snapshot stored by name.
@@ -202,18 +205,6 @@ func (d *place) changedAt(name string, n *Node, info fs.FileInfo) time.Time {
 		return file.ModTime()
 	}
 	return at
-}
-
-// placed reports whether a file came into the target after Since, with an earlier time of its own:
-// a restore has put it there.
-func (r *restoring) placed(info fs.FileInfo) bool {
-	since := r.options.Since
-	if since.IsZero() || !info.ModTime().Before(since) {
-		return false
-	}
-	var n Node
-	fillSystem(&n, info)
-	return !n.CTime.Time().Before(since)
 }
 
 // looksSame compares without reading content.

@@ -239,10 +239,10 @@ func TestNamedDataBeatsALink(t *testing.T) {
 	jobs := [][]string{{dir + "/srv"}, {dir + "/srv/db", dir + "/srv/data/shop"}}
 	for when := range Overwrite(4) {
 		for _, order := range [][]int{{0, 1}, {1, 0}} {
-			target := t.TempDir()
+			target, shared := t.TempDir(), NewShared()
 			for _, i := range order {
 				root, o := scoped(t, m, ArchiveOptions{}, jobs[i]...)
-				o.Target, o.Overwrite, o.Since, o.Beside = target, when, time.Now().Add(-time.Hour), []Scope{newScope(jobs[1-i], nil)}
+				o.Target, o.Overwrite, o.Shared, o.Beside = target, when, shared, []Scope{newScope(jobs[1-i], nil)}
 				restore(t, m, root, dir, o)
 			}
 			wantFile(t, target+"/srv/db", dir+"/disk/db")
