@@ -174,7 +174,7 @@ func (r *restoring) changedSince(j *restoreJob, info fs.FileInfo) bool {
 // writeFile fills the file of that temporary name, or of the one that it sets.
 func (r *restoring) writeFile(ctx context.Context, j *restoreJob, temp *string, buf *[]byte) error {
 	r.report.tell(Event{Path: j.path(), Type: File, Action: Started, Size: j.node.Size})
-	f, found, err := r.openTemp(j, temp)
+	f, found, err := r.openTemp(ctx, j, temp)
 	if err != nil {
 		return err
 	}
@@ -182,15 +182,15 @@ func (r *restoring) writeFile(ctx context.Context, j *restoreJob, temp *string, 
 	if err == nil && r.back != nil && !j.dir.disk.flushed {
 		err = onTarget(syncFile(f))
 	}
+	if err == nil && r.options.Verify { // while it is private: a part with its final owner is not continued
+		err = r.verify(ctx, f, &j.node, buf)
+	}
 	if err == nil {
 		n := j.node
 		if r.waits(j) {
 			n.MTime = unfinished
 		}
 		r.setMeta(handle{in: j.dir.folder, name: *temp, file: f}, &n, j.path())
-	}
-	if err == nil && r.options.Verify {
-		err = r.verify(ctx, f, &j.node, buf)
 	}
 	closed := f.Close()
 	if err == nil {

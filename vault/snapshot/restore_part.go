@@ -4,6 +4,7 @@ import (
 	"context"
 	"encoding/hex"
 	"io"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -31,24 +32,69 @@ func partName(n *Node) (name, family string) {
 }
 
 // openTemp makes the file that is to become j, or opens its part.
-func (r *restoring) openTemp(j *restoreJob, temp *string) (f *os.File, found bool, err error) {
+func (r *restoring) openTemp(ctx context.Context, j *restoreJob, temp *string) (f *os.File, found bool, err error) {
 	in := j.dir.folder
 	if j.node.Size >= partSize && r.options.Check != nil {
 		name, family := partName(&j.node)
 		j.dir.before.dropOthers(in, name, family)
-		if f, found = openPart(in, name); f != nil {
+		f, found = openPart(in, name)
+		if found && !r.canContinue(ctx, f, j) {
+			if ctx.Err() != nil {
+				f.Close()
+				return nil, false, context.Cause(ctx)
+			}
+			in.root.Remove(name)
+			f.Close()
+			if f, found = openPart(in, name); found { // it could not be removed
+				f.Close()
+				f = nil
+			}
+		}
+		if f != nil {
 			*temp = name
 			return f, found, nil
 		}
 	}
-	f, err = in.root.OpenFile(*temp, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err = createPrivate(in, *temp)
 	return f, false, onTarget(err)
+}
+
+func createPrivate(in *folder, name string) (*os.File, error) {
+	return in.root.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+}
+
+// canContinue checks all of a part but its chunks: it is private, and has no data in the file's
+// holes or past its end, which nothing would overwrite.
+func (r *restoring) canContinue(ctx context.Context, f *os.File, j *restoreJob) bool {
+	info, err := f.Stat()
+	return err == nil && info.Size() <= j.node.Size && r.isPrivate(j.dir.folder, info) &&
+		verifyHoles(ctx, f, &j.node, info.Size(), make([]byte, holeRead)) == nil
+}
+
+// isPrivate reports whether a file has the owner and mode that createPrivate gives in its folder;
+// sticks and shares choose their own. Another user may hold any other file open.
+func (r *restoring) isPrivate(in *folder, info fs.FileInfo) bool {
+	name := r.tempName()
+	f, err := createPrivate(in, name)
+	if err != nil {
+		return false
+	}
+	fresh, err := f.Stat()
+	f.Close()
+	in.root.Remove(name)
+	if err != nil {
+		return false
+	}
+	var got, want Node
+	fillSystem(&got, info)
+	fillSystem(&want, fresh)
+	return got.UID == want.UID && info.Mode() == fresh.Mode()
 }
 
 // openPart returns nil if another run writes the part. What is not a plain file with one name
 // is no part of ours: it is removed, and never written to.
 func openPart(in *folder, name string) (f *os.File, found bool) {
-	f, err := in.root.OpenFile(name, os.O_RDWR|os.O_CREATE|os.O_EXCL, 0o600)
+	f, err := createPrivate(in, name)
 	if os.IsExist(err) {
 		found = true
 		f, err = in.root.OpenFile(name, os.O_RDWR|readFlags, 0)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"runtime"
 	"strings"
 	"testing"
 
@@ -24,6 +25,10 @@ func TestRestoreContinuesLargeFile(t *testing.T) {
 	}{
 		"as it was":        {func(*testing.T, string) error { return nil }, 8},
 		"damaged":          {func(_ *testing.T, part string) error { return writeAt(part, 4<<20+5, "x") }, 13},
+		"data in a hole":   {func(_ *testing.T, part string) error { return writeAt(part, 6<<20, "x") }, 17},
+		"too long":         {func(_ *testing.T, part string) error { return writeAt(part, 20<<20, "x") }, 17},
+		"another user's":   {func(t *testing.T, part string) error { return openToOthers(t, part, 65534, 0o600) }, 17},
+		"open to all":      {func(t *testing.T, part string) error { return openToOthers(t, part, -1, 0o644) }, 17},
 		"cut":              {func(_ *testing.T, part string) error { return os.Truncate(part, 2<<20) }, 15},
 		"a link elsewhere": {func(t *testing.T, part string) error { return replaceByLink(t, part, os.Link) }, 17},
 		"a symbolic link":  {func(t *testing.T, part string) error { return replaceByLink(t, part, os.Symlink) }, 17},
@@ -78,6 +83,22 @@ func writeAt(path string, off int64, text string) error {
 	}
 	_, err = f.WriteAt([]byte(text), off)
 	return errors.Join(err, f.Close())
+}
+
+// openToOthers empties a part and keeps it open, as another user could. It must get no data.
+func openToOthers(t *testing.T, part string, uid int, mode os.FileMode) error {
+	if runtime.GOOS == "windows" || uid >= 0 && os.Geteuid() != 0 {
+		t.Skip("cannot give the file to others")
+	}
+	f, err := os.Create(part)
+	must(t, err)
+	t.Cleanup(func() {
+		defer f.Close()
+		if n, _ := f.ReadAt(make([]byte, 1), 0); n > 0 {
+			t.Error("the data was written into a file that others can read")
+		}
+	})
+	return errors.Join(f.Chown(uid, -1), f.Chmod(mode))
 }
 
 // replaceByLink puts a link to a file outside of the target in the place of a part. It must

@@ -15,7 +15,7 @@ import (
 // again; for small ones that would take longer than the restore.
 const verifySync = 1 << 20
 
-// verify reads a file again and checks every chunk of it. The error is ErrVerify
+// verify reads a file again and checks every chunk and hole. The error is ErrVerify
 // if it is another content, or the error of reading it.
 func (r *restoring) verify(ctx context.Context, f *os.File, n *Node, buf *[]byte) error {
 	info, err := f.Stat()
@@ -49,31 +49,30 @@ func (r *restoring) verify(ctx context.Context, f *os.File, n *Node, buf *[]byte
 		}
 		return nil
 	})
-	return err
+	if err != nil {
+		return err
+	}
+	return verifyHoles(ctx, f, n, n.Size, *buf)
 }
 
-// verifyFound does that with a file that was there before, which may also have data where the
-// snapshot has holes.
+// verifyFound does that with a file that was there before.
 func (r *restoring) verifyFound(ctx context.Context, j *restoreJob, buf *[]byte) error {
 	f, err := j.dir.folder.open(j.spot.name)
 	if err != nil {
 		return onTarget(err)
 	}
 	defer f.Close()
-	if err := r.verify(ctx, f, &j.node, buf); err != nil {
-		return err
-	}
-	return verifyHoles(ctx, f, &j.node, *buf)
+	return r.verify(ctx, f, &j.node, buf)
 }
 
-// verifyHoles checks that a file holds zeros outside the node's pieces. The file's own holes are
-// read only where the file system cannot be trusted to report them.
-func verifyHoles(ctx context.Context, f *os.File, n *Node, buf []byte) error {
+// verifyHoles checks that a file of that size holds zeros outside the node's pieces. The file's own
+// holes are read only where the file system cannot be trusted to report them.
+func verifyHoles(ctx context.Context, f *os.File, n *Node, size int64, buf []byte) error {
 	if len(n.Extents) == 0 && !n.Hole() {
 		return nil
 	}
-	stored := []int64{0, n.Size}
-	if pairs, err := findExtents(f, n.Size); err == nil && knowsHoles(f) {
+	stored := []int64{0, size}
+	if pairs, err := findExtents(f, size); err == nil && knowsHoles(f) {
 		stored = pairs
 	}
 	var hole int64 // where it begins; it ends at the next piece
