@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"sync/atomic"
 	"time"
 
@@ -99,7 +100,15 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	case findings.Missing > 0:
 		return withHint(errBadShards, exitBelow, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
-	return closedEnd(h.Closed, s.History.Devices())
+	return cmp.Or(closedEnd(h.Closed, s.History.Devices()), incomplete(st))
+}
+
+// incomplete returns an error if the vault may hold snapshots that a check has not seen.
+func incomplete(st poll.Standing) error {
+	if err := st.Enough(); err != nil {
+		return withHint(fmt.Errorf("only the known snapshots were checked: %w", err), exitNetwork, "try again when more members answer; holdfast status names the silent ones")
+	}
+	return nil
 }
 
 // closedEnd chooses the exit code where nothing is wrong but that snapshots are closed. What

@@ -31,7 +31,7 @@ func (a *app) audit(ctx context.Context) error {
 	case !st.Whole():
 		return withHint(errBadShards, exitBelow, "the members rebuild shards that stay missing; holdfast status shows their progress")
 	}
-	return nil
+	return incomplete(standing)
 }
 
 func (a *app) printAudit(st status.Status, ch ledger.Charter, standing poll.Standing, took time.Duration) {

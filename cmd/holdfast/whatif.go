@@ -71,7 +71,7 @@ func (a *app) whatif(ctx context.Context, parties []status.Party) error {
 	if !loss.Survives() {
 		return withHint(errWouldBeLost, exitOutOfReach, "spread new backups over more operators or zones; the losses above occur only if all of these fail at once")
 	}
-	return nil
+	return incomplete(standing)
 }
 
 func (a *app) printLoss(parties []status.Party, standing poll.Standing, loss status.Loss) {
@@ -113,6 +113,8 @@ func (a *app) printLoss(parties []status.Party, standing poll.Standing, loss sta
 	switch {
 	case len(st.Deleted) > 0:
 		a.printf("every snapshot was deleted; whether they can be brought back: holdfast status\n")
+	case r.Segments == 0 && standing.Freshness == ledger.FreshUnknown:
+		a.printf("%s\n", newestFound(standing))
 	case r.Segments == 0:
 		a.printf("nothing is stored yet\n")
 	case st.Doubtful > 0 && r.LostCount == 0:
