@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -30,7 +31,8 @@ func (s staleMember) Links(ctx context.Context, vault ident.CID, lane ident.Publ
 }
 
 // One member shows a certified entry that lost its place to a final one. The first Sync of a
-// machine that has seen neither ends at the final one, whichever member it asks first.
+// machine that has seen neither ends at the final one, whichever member it asks first, and
+// even if its cache takes no entries and no member shows the lost one again.
 func TestFirstSyncEndsAtTheFinalHead(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
@@ -46,11 +48,15 @@ func TestFirstSyncEndsAtTheFinalHead(t *testing.T) {
 	must(t, err)
 	lane, members := s.Device(), s.Charter().Members
 	s.Close()
-	for _, member := range []ledger.Member{members[0], members[3]} {
+	for round, member := range []ledger.Member{members[0], members[3], members[0]} {
+		uncached := round == 2
 		reader, err := Open(t.Context(), local.Home{Dir: m.home.Dir, Cache: t.TempDir()}, "shop", m.opts)
 		must(t, err)
 		defer reader.Close()
 		must(t, os.RemoveAll(filepath.Join(m.home.VaultDir("shop"), replica.RememberedName)))
+		if uncached {
+			reader.History.Dir = os.DevNull
+		}
 		m.meets(t, reader, member, func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 			heads := func(h *ledger.Heads) {
 				for i := range h.Lanes {
@@ -59,13 +65,30 @@ func TestFirstSyncEndsAtTheFinalHead(t *testing.T) {
 					}
 				}
 			}
-			return staleMember{falseMember{Member: truth, key: key, heads: heads}, lane, link}
+			stale := staleMember{falseMember{Member: truth, key: key, heads: heads}, lane, link}
+			if uncached {
+				return showsOnce{stale, new(atomic.Bool)}
+			}
+			return stale
 		})
 		st, err := reader.Sync(t.Context())
 		if head, _ := reader.History.Head(lane); err != nil || head.CID != final.CID() || st.Freshness != ledger.FreshProven {
 			t.Errorf("%s is stale: the head is %.8s, want %.8s; %v, %v", member.Name, head.CID.Hex(), final.CID().Hex(), st.Freshness, err)
 		}
 	}
+}
+
+// showsOnce is a staleMember that does not show its link a second time.
+type showsOnce struct {
+	staleMember
+	shown *atomic.Bool
+}
+
+func (s showsOnce) Links(ctx context.Context, vault ident.CID, lane ident.PublicKey, from int64, limit int) ([][]byte, error) {
+	if lane == s.lane && s.shown.Swap(true) {
+		return nil, nil
+	}
+	return s.staleMember.Links(ctx, vault, lane, from, limit)
 }
 
 // The first entries of all lanes have the same height and no predecessor. A member that shows one in

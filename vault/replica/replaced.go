@@ -60,10 +60,11 @@ func (rep *Replica) replaceHead(ctx context.Context, m ledger.Member, lane ident
 		return err
 	}
 	mine, err := rep.encodedLink(ctx, head)
-	if err != nil {
-		return err
-	}
 	switch was, is := attemptOf(mine), attemptOf(links[0]); {
+	case err != nil:
+		if !rep.isGivenUp(ctx, head) {
+			return err
+		}
 	case is == was:
 		return fmt.Errorf("lane %s at height %d: %w", lane.Short(), head.Entry.Height, errTwoCertificates)
 	case is < was:
@@ -74,6 +75,26 @@ func (rep *Replica) replaceHead(ctx context.Context, m ledger.Member, lane ident
 		return err
 	}
 	return rep.takeIn(ctx, links[0], &m)
+}
+
+// isGivenUp reports whether so many members show another entry in a head's place that the head cannot
+// be final. It decides where the head's certificate is neither in the cache nor with any member.
+func (rep *Replica) isGivenUp(ctx context.Context, head history.Link) bool {
+	n := len(rep.charter.Members)
+	wait := poll.Wait{Enough: n, Limit: poll.AskLimit}
+	answers := poll.Gather(ctx, rep.charter.Members, wait, func(ctx context.Context, m ledger.Member) ([][]byte, error) {
+		return rep.Member(m).Links(ctx, rep.vault, head.Entry.Lane, head.Entry.Height, 1)
+	})
+	others := 0
+	for _, a := range answers {
+		if a.Err != nil || len(a.Value) != 1 {
+			continue
+		}
+		if l, err := rep.verifyLink(a.Value[0]); err == nil && l.CID != head.CID {
+			others++
+		}
+	}
+	return others >= ledger.Proven(n)
 }
 
 // mayReplace reports whether a head can have taken the place of another certified entry,
