@@ -132,10 +132,14 @@ func (rep *Replica) setChain(ctx context.Context, chain ledger.Chain) error {
 	if err := rep.meet(ctx, before); err != nil { // a full disk must not block a restore
 		rep.Warn("the addresses of new members could not be saved on this machine: %v", err)
 	}
+	var failed error
 	for lane := range rep.History.Lanes {
 		if err := rep.cutVoid(ctx, lane); err != nil {
-			return fmt.Errorf("take void entries out of lane %s: %w", lane.Short(), err)
+			failed = errors.Join(failed, fmt.Errorf("take void entries out of lane %s: %w", lane.Short(), err))
 		}
+	}
+	if failed != nil {
+		return failed
 	}
 	keepChain(rep.History.Dir, chain, known) // last: who finds it there looks for nothing void
 	return nil
@@ -176,7 +180,8 @@ func (rep *Replica) cut(ctx context.Context, lane ident.PublicKey, keep int64) e
 		if err == nil {
 			err = rep.applyBody(l, body)
 		}
-		if err != nil {
+		if err != nil { // the rest is fetched again, so the grants always match the lane
+			rep.History.Cut(lane, l.Entry.Height-1)
 			return err
 		}
 	}
