@@ -62,7 +62,7 @@ func (v *Visit) lastEntries(ctx context.Context, wait poll.Wait) map[ident.Publi
 				return last, err
 			}
 			for _, p := range page {
-				l, err := v.prove(p, head.Lane, head.Height)
+				l, _, err := v.prove(p, head.Lane, head.Height)
 				if err != nil {
 					return last, err
 				}

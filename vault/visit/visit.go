@@ -1,6 +1,7 @@
 package visit
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -105,46 +106,57 @@ func (v *Visit) News(ctx context.Context) ([]news.News, error) {
 	}.WithUndoEnds(ctx, v.council).News(), st.Enough()
 }
 
-// lane fetches the entries of a lane from the member that proves most.
-func (v *Visit) lane(ctx context.Context, lane ident.PublicKey, wait poll.Wait) (longest []history.Link) {
-	for _, a := range poll.Gather(ctx, v.council.InForce.Members, wait, func(ctx context.Context, m ledger.Member) ([]history.Link, error) {
+// provedLane is a lane as far as one member has proved it.
+type provedLane struct {
+	links   []history.Link
+	attempt int64 // of the last link's certificate
+}
+
+// lane fetches the entries of a lane from the member that proves most. Of two heads at one height, the
+// one certified at the earlier attempt has lost its place.
+func (v *Visit) lane(ctx context.Context, lane ident.PublicKey, wait poll.Wait) []history.Link {
+	var best provedLane
+	for _, a := range poll.Gather(ctx, v.council.InForce.Members, wait, func(ctx context.Context, m ledger.Member) (provedLane, error) {
 		return v.laneOf(ctx, m, lane)
 	}) {
-		if len(a.Value) > len(longest) { // also of one that broke off: each link is proved
-			longest = a.Value
+		// Also of a member that broke off: each link is proved.
+		if cmp.Or(cmp.Compare(len(a.Value.links), len(best.links)), cmp.Compare(a.Value.attempt, best.attempt)) > 0 {
+			best = a.Value
 		}
 	}
-	return longest
+	return best.links
 }
 
 // laneOf fetches a lane from one member.
-func (v *Visit) laneOf(ctx context.Context, m ledger.Member, lane ident.PublicKey) (links []history.Link, err error) {
+func (v *Visit) laneOf(ctx context.Context, m ledger.Member, lane ident.PublicKey) (got provedLane, err error) {
 	for {
-		page, err := v.lanes(m).Links(ctx, v.chain.ID(), lane, int64(len(links)+1), ledgerrpc.MaxLinks)
+		page, err := v.lanes(m).Links(ctx, v.chain.ID(), lane, int64(len(got.links)+1), ledgerrpc.MaxLinks)
 		if err != nil || len(page) == 0 {
-			return links, err
+			return got, err
 		}
 		for _, p := range page {
-			l, err := v.prove(p, lane, int64(len(links)+1))
-			if err != nil || len(links) > 0 && l.Entry.Prev != links[len(links)-1].CID {
-				return links, errors.Join(poll.ErrFork, err)
+			height := len(got.links)
+			l, attempt, err := v.prove(p, lane, int64(height+1))
+			if err != nil || height > 0 && l.Entry.Prev != got.links[height-1].CID {
+				return got, errors.Join(poll.ErrFork, err)
 			}
-			links = append(links, l)
+			got = provedLane{append(got.links, l), attempt}
 		}
 	}
 }
 
-// prove verifies an encoded link, which must stand in a lane at a height.
-func (v *Visit) prove(encoded []byte, lane ident.PublicKey, height int64) (history.Link, error) {
+// prove verifies an encoded link, which must stand in a lane at a height. It also returns the attempt
+// of its certificate.
+func (v *Visit) prove(encoded []byte, lane ident.PublicKey, height int64) (history.Link, int64, error) {
 	link, err := ledger.ParseLink(encoded)
 	if err != nil {
-		return history.Link{}, err
+		return history.Link{}, 0, err
 	}
 	e, cert, err := v.chain.Verify(link)
 	if err != nil || e.Lane != lane || e.Height != height {
-		return history.Link{}, errors.Join(poll.ErrFork, err)
+		return history.Link{}, 0, errors.Join(poll.ErrFork, err)
 	}
-	return history.Link{CID: e.CID(), Entry: e, Time: cert.Time()}, nil
+	return history.Link{CID: e.CID(), Entry: e, Time: cert.Time()}, cert.Attempt, nil
 }
 
 // Case finds a request by the beginning of its name.

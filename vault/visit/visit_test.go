@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 	"holdfast/vault/news"
 	"holdfast/vault/releases"
@@ -70,6 +71,40 @@ func TestGuardianHearsOfExpiryOfASilentDevice(t *testing.T) {
 		told := slices.ContainsFunc(items, func(n news.News) bool { return n.Kind == news.NewsRelease })
 		if err != nil || told != silent {
 			t.Errorf("silent: %v, told: %v, %v", silent, kindsOf(items), err)
+		}
+	}
+}
+
+// shownLane is a member that shows some links as all of every lane.
+type shownLane struct {
+	laneReader
+	links [][]byte
+}
+
+func (s shownLane) Links(_ context.Context, _ ident.CID, _ ident.PublicKey, from int64, _ int) ([][]byte, error) {
+	return s.links[from-1:], nil
+}
+
+// A member that shows an entry which lost its place does not hide the enrolment that took it.
+func TestLostEntryHidesNoEnrolment(t *testing.T) {
+	b := requeststest.NewChamber(t, 4, 0)
+	chain, err := ledger.NewChain(b.Vault.Signed)
+	b.Must(err)
+	owner, thief := b.Vault.OwnerLane(), ledgertest.Key("thief")
+	final := owner.Enrol(b.Vault.Grant(thief, ledger.Full))
+	lostLink, err := b.Vault.LinkOf(owner.Revoke(thief.Public()), 0, 0, 1, 2).Encode()
+	b.Must(err)
+	finalLink, err := b.Vault.LinkOf(final, 1, 1, 2, 3).Encode()
+	b.Must(err)
+	for _, liar := range b.Vault.Charter.Members {
+		v := &Visit{council: b.Council, chain: chain, releases: releases.New(""), lanes: func(m ledger.Member) laneReader {
+			if m.Node == liar.Node {
+				return shownLane{links: [][]byte{lostLink}}
+			}
+			return shownLane{links: [][]byte{finalLink}}
+		}}
+		if all, err := v.News(t.Context()); err != nil || len(all) != 1 || all[0].ID != final.Entry.CID().Hex() {
+			t.Errorf("%s lies: %v, %v", liar.Name, kindsOf(all), err)
 		}
 	}
 }
