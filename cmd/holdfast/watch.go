@@ -114,7 +114,11 @@ func (a *app) lookOn(device, visit look) look {
 			return all, err
 		}
 		a.warn("%v; checking without this device's key instead", err)
-		return visit(ctx)
+		seen, err := visit(ctx)
+		if err != nil && len(seen) == 0 { // the device may have seen a part
+			return all, err
+		}
+		return seen, err
 	}
 }
 
@@ -124,18 +128,7 @@ func (a *app) newsOf(ctx context.Context, h local.Home, name string) ([]news.New
 		return nil, err
 	}
 	defer s.Close()
-	st, err := s.Sync(ctx)
-	if err == nil {
-		err = st.Enough()
-	}
-	if err != nil {
-		return nil, err
-	}
-	cases, err := s.Requests.Cases(ctx)
-	if err != nil {
-		return nil, err
-	}
-	return s.News.AllNews(ctx, cases), nil
+	return s.News.Look(ctx)
 }
 
 func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error {

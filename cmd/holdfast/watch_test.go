@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"holdfast/vault/news"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 	"holdfast/vault/requests"
 )
@@ -214,5 +215,10 @@ func TestWatchOfARevokedDevice(t *testing.T) {
 	visit := func(context.Context) ([]news.News, error) { return []news.News{{ID: "a"}}, nil }
 	if list, err := a.lookOn(revoked, visit)(t.Context()); err != nil || len(list) != 1 {
 		t.Errorf("%v, %v", list, err)
+	}
+	part := func(context.Context) ([]news.News, error) { return []news.News{{ID: "a"}}, poll.ErrNetwork }
+	none := func(context.Context) ([]news.News, error) { return nil, poll.ErrNetwork }
+	if list, err := a.lookOn(part, none)(t.Context()); err == nil || len(list) != 1 {
+		t.Errorf("the device has seen a part, the visit nothing: %v, %v", list, err)
 	}
 }

@@ -224,6 +224,20 @@ func (feed *Feed) AllNews(ctx context.Context, cases []requests.Case) []News {
 	return all
 }
 
+// Look syncs and lists all news, for a watch. If too few members answered to rule out more, the news
+// come with an error.
+func (feed *Feed) Look(ctx context.Context) ([]News, error) {
+	st, err := feed.Sync(ctx)
+	if err != nil {
+		return nil, err
+	}
+	cases, heard, err := requests.Docket(ctx, feed.Council(), feed.Releases)
+	if err != nil {
+		return nil, err
+	}
+	return feed.AllNews(ctx, cases), cmp.Or(st.Enough(), heard.Enough())
+}
+
 // Seen notes that a person has seen news on this machine.
 func (feed *Feed) Seen(news []News) error { return seenAt(feed.Home, feed.Profile.Name).Add(news) }
 

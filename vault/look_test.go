@@ -1,0 +1,43 @@
+package vault
+
+import (
+	"context"
+	"errors"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/race"
+	"holdfast/ledger"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/testnet"
+	"holdfast/vault/poll"
+)
+
+// hidesRequests is a member that answers everything but questions about requests.
+type hidesRequests struct{ *ledgerrpc.Member }
+
+func (hidesRequests) Cases(context.Context, ident.CID, ident.CID) ([][]byte, error) {
+	return nil, ledger.ErrBehind
+}
+
+// Enough members answer about heads, and too few about requests: a watch has not seen the vault.
+func TestLookNeedsAnswersAboutRequests(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := newInterrupted(t)
+	s, err := Open(t.Context(), m.home, "shop", m.opts)
+	must(t, err)
+	defer s.Close()
+	members := s.Charter().Members
+	m.meets(t, s, members[0], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf { return hidesRequests{truth} })
+	_, err = s.News.Look(t.Context())
+	must(t, err)
+	for _, member := range members[2:] {
+		_, err := m.net.Break(t.Context(), testnet.Kill, "operator="+member.Name)
+		must(t, err)
+	}
+	if all, err := s.News.Look(t.Context()); !errors.Is(err, poll.ErrNetwork) || len(all) == 0 {
+		t.Errorf("%d news, %v", len(all), err)
+	}
+	must(t, s.StandingOf(s.Heard()).Enough())
+}
