@@ -58,7 +58,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	}
 	st, err := s.Status(ctx, status.StatusSamples)
 	if err != nil {
-		return err
+		return a.tellNewsDespite(ctx, s, err)
 	}
 	sources, seen := a.sources(ctx, s.Catalog)
 	a.printStatus(s, standing, st, cases, sources, verbose)

@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -215,6 +216,9 @@ func deviceRevoke(a *app) *cobra.Command {
 			}
 			defer s.Close()
 			r, err := s.Registry.RevokeDevice(c.Context(), kit.Entropy, args[0])
+			if errors.Is(err, devices.ErrNotRotated) && r.Device.Grant.Device == s.Device() {
+				return withHint(err, exitNoRight, "this device has revoked itself; on another device, or after holdfast recover, run: holdfast vault device revoke "+s.Device().String()+" --phrase-file FILE")
+			}
 			if err != nil {
 				return err
 			}
