@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/ledger"
 	"holdfast/testnet"
 )
 
@@ -40,7 +41,8 @@ func (s *soak) endSeason(ctx context.Context) error {
 	s.Machine.Ahead = 0
 	if s.voters < soakNodes-s.done.Left {
 		// Exit 4 says that a member gave no new key in time: the same command asks it again.
-		r, _, err := s.repeat(ctx, func(r Report) bool { return !r.Was(4, 20) }, "vault", "change", "--renew", "--phrase-file", s.Kit)
+		runs := 0
+		r, _, err := s.repeat(ctx, func(r Report) bool { runs++; return !r.Was(4, 20) }, "vault", "change", "--renew", "--phrase-file", s.Kit)
 		if err != nil {
 			return err
 		}
@@ -49,6 +51,7 @@ func (s *soak) endSeason(ctx context.Context) error {
 		}
 		s.note("the members have new keys")
 		s.voters = soakNodes - s.done.Left
+		s.renewals += runs
 	}
 	took, err := s.Whole(ctx)
 	s.note("every shard is there again, after %v", took.Round(100*time.Millisecond))
@@ -60,6 +63,10 @@ func (s *soak) endSeason(ctx context.Context) error {
 	}
 	return s.allWell(ctx)
 }
+
+// mayRenew reports whether members may still lose their votes. After ledger.MostHurried charters the next
+// one waits for longer than a soak runs. Some are left for renewals that have to be repeated.
+func (s *soak) mayRenew() bool { return s.renewals < ledger.MostHurried-4 }
 
 // cut splits the network, if those who may be harmed are those who can be cut off and
 // all of them are well.
@@ -83,7 +90,7 @@ func (s *soak) sortedFar() []string {
 // place. With it goes a vote, so that this happens once in a run.
 func (s *soak) leave(ctx context.Context) error {
 	name := s.pick(s.victims)
-	if _, broken := s.state[name]; broken || s.split || s.done.Left > 0 || s.voters < soakNodes || slices.Contains(s.far, name) {
+	if _, broken := s.state[name]; broken || s.split || s.done.Left > 0 || s.voters < soakNodes || !s.mayRenew() || slices.Contains(s.far, name) {
 		return nil
 	}
 	delete(s.rotten, name)

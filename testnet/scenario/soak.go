@@ -58,14 +58,15 @@ type Soaked struct {
 type soak struct {
 	SoakConfig
 	*World
-	random  *rand.Rand
-	nodes   []string                // one of each operator
-	victims []string                // of these, who may be harmed now
-	state   map[string]testnet.Harm // of victims that are broken now
-	voters  int                     // members that have their vote
-	far     []string                // nodes that can be cut off from all others; none where the system does not allow it
-	split   bool                    // they are
-	until   int                     // step with which the season ends
+	random   *rand.Rand
+	nodes    []string                // one of each operator
+	victims  []string                // of these, who may be harmed now
+	state    map[string]testnet.Harm // of victims that are broken now
+	voters   int                     // members that have their vote
+	renewals int                     // runs of vault change --renew
+	far      []string                // nodes that can be cut off from all others; none where the system does not allow it
+	split    bool                    // they are
+	until    int                     // step with which the season ends
 
 	listener *listener
 	outside  *testnet.Outside // where the merchant is; nil where the system does not allow it

@@ -175,7 +175,7 @@ func (s *soak) choose(hows ...testnet.Harm) (string, testnet.Harm) {
 	}
 	how := hows[s.random.IntN(len(hows))]
 	switch {
-	case (how == testnet.Wipe || how == lostVotes) && soakNodes-s.voters >= soakWiped:
+	case (how == testnet.Wipe || how == lostVotes) && (soakNodes-s.voters >= soakWiped || !s.mayRenew()):
 		how = testnet.Kill
 	case how == wrongClock && slices.Contains(slices.Collect(maps.Values(s.state)), wrongClock):
 		how = testnet.Kill // most clocks are right
