@@ -2,17 +2,22 @@ package vault_test
 
 import (
 	"context"
+	"errors"
+	"os"
 	"slices"
 	"testing"
 	"time"
 
 	"holdfast/internal/race"
+	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 )
 
 // opensNewData reports whether a machine's profile has the identity that a charter seals to.
@@ -85,5 +90,55 @@ func TestRevokeAfterUnfinishedRenewal(t *testing.T) {
 	}
 	if slices.ContainsFunc(leaked, func(id seal.Identity) bool { return id.Recipient().String() == s.Charter().Recipient }) {
 		t.Errorf("the revoked device can have identity %d, which is in force", s.Charter().Identity)
+	}
+}
+
+// An append device is being given the right to read when all members but one fail. The enrolment is
+// never certified, so revoking the device does not rotate: that member must not have its keys.
+func TestUnfinishedRaiseDisclosesNoKey(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createVault(t, n)
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})
+	p, err := host.home.Load("shop")
+	if err != nil {
+		t.Fatal(err)
+	}
+	raise := devices.NewDevice{Request: ledger.JoinRequest{Device: p.Device.Public(), Name: "host", Index: p.Index.Recipient().String()}}
+	s := m.synced()
+	add := func(rights ledger.Rights) error {
+		raise.Rights = rights
+		_, _, err := s.Registry.AddDevice(t.Context(), m.kit.Entropy, raise)
+		return err
+	}
+	if err := add(ledger.Read); err != nil {
+		t.Fatal(err)
+	}
+	if host.synced(); !host.opensNewData(s.Charter()) {
+		t.Error("the device has not got the key with its right to read")
+	}
+	if err := add(ledger.Append); err != nil {
+		t.Fatal(err)
+	}
+	for _, member := range s.Charter().Members[1:] {
+		if _, err := n.Break(t.Context(), testnet.Kill, "operator="+member.Name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := add(ledger.Read); !errors.Is(err, poll.ErrNoQuorum) {
+		t.Fatalf("with one member: %v", err)
+	}
+	var sent replica.Draft
+	data, err := os.ReadFile(s.DraftPath(s.Charter().Owner))
+	if err := errors.Join(err, wire.Decode(data, &sent)); err != nil {
+		t.Fatal(err)
+	}
+	body, err := ledger.ParseEnrolBody(sent.Body)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, leaked, _ := local.OpenKeys(body.Sealed, p.Index); len(leaked) > 0 {
+		t.Error("the member has the vault's key for a device that the ledger does not allow to read")
 	}
 }

@@ -62,6 +62,13 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 	if err != nil {
 		return Invite{}, replica.Final{}, fmt.Errorf("add device: %w", err)
 	}
+	// A member can pass on the keys of an entry that is never certified. The right to read is
+	// recorded first, so that a later revocation of this device rotates the key in any case.
+	if old, enrolled := reg.History.Grants[g.Device]; enrolled && !old.Rights.CanRead() && g.Rights.CanRead() {
+		if _, err := Enrol(ctx, reg.Replica, e.OwnerKey(), signed); err != nil {
+			return Invite{}, replica.Final{}, fmt.Errorf("add device: %w", err)
+		}
+	}
 	final, err := reg.charters.EnrolSealed(ctx, e, signed, g)
 	if err != nil {
 		return Invite{}, replica.Final{}, fmt.Errorf("add device: %w", err)
