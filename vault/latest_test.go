@@ -105,3 +105,29 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 		t.Errorf("another device's snapshot takes the place of this one's: %+v, %v", choice, err)
 	}
 }
+
+// A thief claims to have stored an object again that the device had stored before the theft. Once the
+// device is revoked, the true one is found.
+func TestObjectOfARevokedDevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, entropy := newOwned(t)
+	stolen := m.joinAs(t, entropy, "stolen", ledger.Append).begin(t)
+	object := stolen.store(t, Backup{Name: "contract", Object: true}, 1)
+	c, _, err := stolen.newCommit(t.Context(), Backup{Object: true, Name: "contract", Stream: bytes.NewReader(bytesOf(2, 1000)), Program: "test"})
+	must(t, err)
+	snap, _, err := c.archive(t.Context())
+	must(t, err)
+	snap.Object = object.Snapshot.Object
+	_, err = c.finish(t.Context(), snap)
+	must(t, err)
+	c.close()
+	stolen.Close()
+
+	s := m.begin(t)
+	_, err = s.Registry.RevokeDevice(t.Context(), entropy, "stolen")
+	must(t, err)
+	if found, err := s.Catalog.FindObject(t.Context(), snap.Object); err != nil || found.ID() != object.ID() {
+		t.Errorf("the object is in %.8s, not %.8s: %v", found.ID(), object.ID(), err)
+	}
+}

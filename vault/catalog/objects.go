@@ -54,8 +54,8 @@ func (cat *Catalog) FindObject(ctx context.Context, object ident.CID) (Snapshot,
 	return Snapshot{}, fmt.Errorf("%w: no object %s", ErrNoSnapshot, object)
 }
 
-// newestWith returns the newest snapshot of each lane that has an object, the newest first.
-// Only those are opened that may tells of.
+// newestWith returns the newest snapshot of each lane that has an object, the newest first. Of a
+// revoked device it returns all: the newest may be a thief's. Only those are opened that may tells of.
 func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may func(context.Context, ident.PublicKey, ident.CID) func(entry ident.CID) bool) (out []Snapshot, err error) {
 	for _, lane := range cat.DeviceLanes() {
 		mayHave := may(ctx, lane, object)
@@ -72,7 +72,9 @@ func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may func(c
 			}
 			if _, ok := pathOf(snap.Info, object); ok && snap.Open {
 				out = append(out, snap)
-				break
+				if !cat.History.Revoked[lane] {
+					break
+				}
 			}
 		}
 	}
