@@ -22,14 +22,18 @@ const (
 func (x *Index) Tell(member ident.PublicKey, receipts []ident.CID, need int) (map[ident.CID]bool, error) {
 	counted := make(map[ident.CID]bool, len(receipts))
 	write := func(t tx) error {
-		room := maxTold - toldBy(t, member)
+		room, freed := maxTold-toldBy(t, member), map[ident.PublicKey]int{}
 		for _, r := range receipts {
 			key := keyTold + string(r.Bytes())
 			p, _ := get(t, tableState, key)
 			told := string(p)
 			if told != toldAll && !slices.Contains(tellers(told), member) {
+				earlier := tellers(told)
 				told += string(member[:])
-				if len(tellers(told)) >= need {
+				if len(earlier)+1 >= need {
+					for _, m := range earlier {
+						freed[m]++
+					}
 					told = toldAll
 				} else if room--; room < 0 {
 					continue
@@ -40,7 +44,12 @@ func (x *Index) Tell(member ident.PublicKey, receipts []ident.CID, need int) (ma
 			}
 			counted[r] = told == toldAll || len(tellers(told)) >= need
 		}
-		return put(t, tableState, keyToldBy+string(member[:]), binary.LittleEndian.AppendUint64(nil, uint64(max(maxTold-room, 0))))
+		for m, n := range freed {
+			if err := putToldBy(t, m, toldBy(t, m)-n); err != nil {
+				return err
+			}
+		}
+		return putToldBy(t, member, maxTold-room)
 	}
 	if err := again(func() error { return x.update(write) }); err != nil {
 		return nil, fmt.Errorf("save the sources of shard moves: %w", err)
@@ -53,6 +62,10 @@ func toldBy(t tx, member ident.PublicKey) int {
 		return int(min(binary.LittleEndian.Uint64(p), maxTold))
 	}
 	return 0
+}
+
+func putToldBy(t tx, member ident.PublicKey, n int) error {
+	return put(t, tableState, keyToldBy+string(member[:]), binary.LittleEndian.AppendUint64(nil, uint64(max(n, 0))))
 }
 
 // tellers reads the members that count a receipt.

@@ -24,3 +24,19 @@ func TestTell(t *testing.T) {
 		}
 	})
 }
+
+// Only receipts that still wait for other members use up a member's room.
+func TestCountedReceiptsTakeNoRoom(t *testing.T) {
+	x := Mem(lane(1))
+	for member, list := range [][]ident.CID{{cid("a"), cid("b")}, {cid("a")}, {cid("a")}} {
+		_, err := x.Tell(lane(byte(member+1)), list, 3)
+		must(t, err)
+	}
+	must(t, x.view(func(state tx) {
+		for member, want := range []int{1, 0, 0} {
+			if got := toldBy(state, lane(byte(member+1))); got != want {
+				t.Errorf("%d receipts wait for member %d, not %d", got, member+1, want)
+			}
+		}
+	}))
+}
