@@ -47,7 +47,7 @@ func watchCommand(a *app) *cobra.Command {
 			}
 			w, err := a.watcher(f)
 			if err != nil {
-				return err
+				return a.cannotWatch(c.Context(), f.tell, err)
 			}
 			return w.run(c.Context(), f.once, f.every)
 		},
@@ -100,6 +100,21 @@ func (a *app) watcher(f watchFlags) (*watcher, error) {
 		w.where += " --bootstrap " + addr
 	}
 	return w, nil
+}
+
+// cannotWatch counts a watch that cannot start as a failed check, and returns why. Under a timer,
+// the warning after a day is the only sign of a removed file of addresses or a damaged profile.
+func (a *app) cannotWatch(ctx context.Context, tell tellers, why error) error {
+	id, unknown := a.vaultID()
+	h, err := home()
+	if unknown != nil || err != nil {
+		return why
+	}
+	w := &watcher{app: a, tell: tell, vault: id, passed: news.Watched(h, id), now: time.Now}
+	if err := w.blind(ctx, why); err != nil {
+		a.warn("%v", err)
+	}
+	return why
 }
 
 // look returns the news of a vault.

@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -13,6 +14,8 @@ import (
 
 	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/vault/local"
 )
 
 // watchUnits is how systemd's names of all watches begin: a guardian may watch several vaults.
@@ -120,8 +123,9 @@ func (a *app) installWatch(c *cobra.Command, w *watcher, f watchFlags, user bool
 		return err
 	}
 	args := append([]string{program, "watch", "--once", "--vault", w.vault.String()}, watchArgs(f)...)
+	env := watchEnv(h)
 	service := "[Unit]\nDescription=Forward the news of a holdfast vault\nWants=network-online.target\nAfter=network-online.target\n\n" +
-		"[Service]\nType=oneshot\nEnvironment=" + unitWord(envHome+"="+h.Dir) + " " + unitWord(envCache+"="+h.Cache) + "\nExecStart=" + unitLine(args) + "\n"
+		"[Service]\nType=oneshot\nEnvironment=" + unitWord(env[0]) + " " + unitWord(env[1]) + "\nExecStart=" + unitLine(args) + "\n"
 	timer := fmt.Sprintf("[Unit]\nDescription=Check a holdfast vault for news regularly\n\n[Timer]\nOnActiveSec=1s\nOnUnitInactiveSec=%ds\n\n[Install]\nWantedBy=timers.target\n", int(f.every.Seconds()))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -138,7 +142,7 @@ func (a *app) installWatch(c *cobra.Command, w *watcher, f watchFlags, user bool
 	}
 	if err != nil {
 		return withHint(err, exitFailed, "the watch is not running; without systemd, add this line with crontab -e: "+
-			cronLine(f.every, append([]string{"env", envHome + "=" + h.Dir, envCache + "=" + h.Cache}, args...)))
+			cronLine(f.every, slices.Concat([]string{"env"}, env, args)))
 	}
 	a.say("systemd checks the vault every %s; to read the log: journalctl %s-u %s", formatSpan(f.every), userFlag(user), unit)
 	return nil
@@ -162,6 +166,11 @@ func cronLine(every time.Duration, args []string) string {
 
 const plainInShell = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_=./:@,+"
 
+// watchEnv names this machine's home and cache for a command that runs in another directory.
+func watchEnv(h local.Home) []string {
+	return []string{envHome + "=" + absolute(h.Dir), envCache + "=" + absolute(h.Cache)}
+}
+
 // watchArgs gives the flags again, as they were typed.
 func watchArgs(f watchFlags) (args []string) {
 	for _, one := range []struct{ flag, value string }{
@@ -173,7 +182,11 @@ func watchArgs(f watchFlags) (args []string) {
 		}
 	}
 	for _, at := range f.place.bootstrap {
-		if !strings.HasPrefix(at, "/ip") && !strings.HasPrefix(at, "/dns") {
+		plain := typed.Plain(at)
+		if plain == "" {
+			continue
+		}
+		if !strings.HasPrefix(plain, "/ip") && !strings.HasPrefix(plain, "/dns") {
 			at = absolute(at)
 		}
 		args = append(args, "--bootstrap", at)

@@ -1,0 +1,62 @@
+package main
+
+import (
+	"io"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/local"
+	"holdfast/vault/news"
+)
+
+// A timer runs a watch whose file of addresses has been removed. After a day, that is reported.
+func TestWatchThatCannotStart(t *testing.T) {
+	h, id := local.Home{Dir: t.TempDir()}, ident.SumDagCBOR([]byte("vault"))
+	t.Setenv(envHome, h.Dir)
+	posted := make(chan string, 2)
+	hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
+		body, _ := io.ReadAll(q.Body)
+		posted <- string(body)
+	}))
+	defer hook.Close()
+	if err := news.Watched(h, id).Looked(time.Now().Add(-2 * blindAfter)); err != nil {
+		t.Fatal(err)
+	}
+	args := []string{"watch", "--once", "--vault", id.String(), "--bootstrap", filepath.Join(h.Dir, "kit.txt"), "--webhook", hook.URL}
+	for range 2 {
+		if code := execute(t.Context(), args, &app{out: io.Discard, err: io.Discard}); code != 64 {
+			t.Errorf("exit code %d", code)
+		}
+	}
+	if len(posted) != 1 {
+		t.Fatalf("%d warnings", len(posted))
+	}
+	if text := <-posted; !strings.Contains(text, `"kind":"blind"`) || !strings.Contains(text, "kit.txt") {
+		t.Errorf("the warning is %s", text)
+	}
+}
+
+// An installed watch runs in another directory, and must find there what was named here.
+func TestInstalledWatchHasNoRelativePaths(t *testing.T) {
+	t.Chdir(t.TempDir())
+	dir, err := os.Getwd()
+	if err != nil {
+		t.Fatal(err)
+	}
+	want := []string{envHome + "=" + filepath.Join(dir, "home"), envCache + "=" + filepath.Join(dir, "cache")}
+	if got := watchEnv(local.Home{Dir: "home", Cache: "cache"}); !slices.Equal(got, want) {
+		t.Errorf("environment %q", got)
+	}
+	pasted := " /ip4/127.0.0.1/tcp/4710"
+	want = []string{"--bootstrap", filepath.Join(dir, "nodes"), "--bootstrap", pasted}
+	if got := watchArgs(watchFlags{place: placeFlags{bootstrap: []string{"nodes", pasted, " "}}}); !slices.Equal(got, want) {
+		t.Errorf("arguments %q", got)
+	}
+}
