@@ -14,7 +14,9 @@ import (
 // directory.
 var SkipDir = fs.SkipDir
 
-func isEnd(err error) bool { return errors.Is(err, io.EOF) }
+// isEnd reports whether a dirReader has passed its last node. An error that only wraps io.EOF is
+// the source's, as of a broken connection: the directory has more.
+func isEnd(err error) bool { return err == io.EOF }
 
 // Walk calls f for the node at path and, if it is a directory, for everything in
 // it, parents first and in the order of names; paths begin with a slash. For the

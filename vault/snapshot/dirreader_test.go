@@ -1,0 +1,47 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"path/filepath"
+	"testing"
+
+	"holdfast/seal"
+)
+
+// cutSource fails on one tree object with an error that wraps io.EOF, as a closed connection does.
+type cutSource struct {
+	Source
+	at seal.ChunkID
+}
+
+var errCut = fmt.Errorf("the holder is gone: %w", io.EOF)
+
+func (s cutSource) Tree(ctx context.Context, id seal.ChunkID) ([]byte, error) {
+	if id == s.at {
+		return nil, errCut
+	}
+	return s.Source.Tree(ctx, id)
+}
+
+// A directory does not end where its next part cannot be read.
+func TestClosedConnectionEndsNoDirectory(t *testing.T) {
+	m := newMemStore()
+	second := m.tree(t, m.file(t, "b", []byte("b")))
+	root := m.rawTree(t, partsObject(treeVersion, []seal.ChunkID{m.tree(t, m.file(t, "a", []byte("a"))), second}))
+	src, target := cutSource{m.source(), second}, t.TempDir()
+	putFile(t, filepath.Join(target, "b"), "b")
+	r := Restorer{Source: src, Options: RestoreOptions{Target: target, Delete: true}}
+	if sum, err := r.Restore(t.Context(), root, "/"); !errors.Is(err, errCut) {
+		t.Errorf("restore: %d failed, %d deleted, %v", sum.Failed, sum.Deleted, err)
+	}
+	wantFile(t, filepath.Join(target, "b"), "b")
+	if err := Tar(t.Context(), src, root, "/", io.Discard); !errors.Is(err, errCut) {
+		t.Errorf("tar: %v", err)
+	}
+	if _, err := Find(t.Context(), src, root, "/b"); !errors.Is(err, errCut) {
+		t.Errorf("find: %v", err)
+	}
+}
