@@ -134,7 +134,7 @@ func (d *place) mkdir() error {
 	if err := d.open(info); err != nil {
 		return err
 	}
-	if d.way || d.run.options.Overwrite == Never {
+	if d.keepsMeta() {
 		d.early(in, d.spot.name)
 	}
 	return nil
@@ -180,7 +180,31 @@ func (d *place) merge(info fs.FileInfo) error {
 	if err == nil {
 		err = d.list()
 	}
+	if err == nil && !d.keepsMeta() {
+		d.restrict()
+	}
 	return err
+}
+
+// keepsMeta reports whether the directory ends with the metadata that it has when it is entered.
+func (d *place) keepsMeta() bool { return d.way || d.run.options.Overwrite == Never }
+
+// restrict takes from a directory that was there what its node does not grant, before anything is
+// restored in it: a file of mode 0644 may be private by its folder alone. Failures are listed when
+// the directory gets its final metadata.
+func (d *place) restrict() {
+	info, err := d.folder.self.Stat()
+	if err != nil || d.run.options.DryRun {
+		return
+	}
+	var now Node
+	fillSystem(&now, info)
+	n := d.node
+	n.Mode, n.MTime = modeBits(info.Mode())&^(0o077&^n.Mode), TimeOf(info.ModTime())
+	if now.UID == 0 { // like a new directory, it stays root's while root writes there
+		n.UID, n.User = 0, ""
+	}
+	d.run.applyMeta(handle{in: d.folder, name: ".", file: d.folder.self}, &n, func(string, error) {})
 }
 
 // done lets go of the directory. The last one to do so finishes it.
@@ -217,7 +241,7 @@ func (d *place) finishMeta() error {
 		}
 	}
 	in, name := d.parent.folder, d.spot.name
-	if d.found && (d.way || d.run.options.Overwrite == Never) {
+	if d.found && d.keepsMeta() {
 		return d.giveBack(in, name)
 	}
 	d.run.setMeta(handle{in: in, name: name, file: d.folder.self}, &d.node, d.path())

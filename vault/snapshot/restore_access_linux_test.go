@@ -56,3 +56,52 @@ func TestLinkedParentKeepsACL(t *testing.T) {
 		t.Errorf("the parent has mode %o and no ACL", n.Mode)
 	}
 }
+
+// While files arrive, an existing folder is open to no user whom the snapshot's keeps out, nor to one
+// whom it kept out before.
+func TestExistingFolderIsRestrictedFirst(t *testing.T) {
+	needRoot(t)
+	const anna, bob = 4711, 4712
+	for name, c := range map[string]struct {
+		owner, mode int
+		inPlace     bool
+		during      [3]uint32 // owner, group, mode
+	}{
+		"open":        {0, 0o777, false, [3]uint32{0, anna, 0o750}},
+		"the target":  {0, 0o755, true, [3]uint32{0, anna, 0o750}},
+		"another's":   {bob, 0o750, false, [3]uint32{anna, anna, 0o750}},
+		"more closed": {anna, 0o700, false, [3]uint32{anna, anna, 0o700}},
+	} {
+		m, dir := newMemStore(), t.TempDir()
+		home := filepath.Join(dir, "home")
+		must(t, os.Mkdir(home, 0o700))
+		_ = unix.Setxattr(home, aclXattrs+"access", aclXattr(), 0) // where the disk has ACLs
+		must(t, os.Chown(home, c.owner, c.owner))
+		must(t, unix.Chmod(home, uint32(c.mode)))
+		root := m.tree(t, Node{Name: []byte("home"), Type: Dir, Mode: 0o750, UID: anna, GID: anna, Tree: m.tree(t, m.file(t, "diary", []byte("x")))})
+		o, sub := RestoreOptions{Target: dir}, "/"
+		if c.inPlace {
+			for _, e := range slices.Backward(split(dir)) {
+				root = m.tree(t, Node{Name: []byte(e), Type: Dir, Mode: 0o755, Tree: root})
+			}
+			o.Target, sub = home, home
+		}
+		want := func(when string, want [3]uint32) {
+			var st unix.Stat_t
+			err := unix.Stat(home, &st)
+			_, noACL := unix.Getxattr(home, aclXattrs+"access", nil)
+			if got := [3]uint32{st.Uid, st.Gid, st.Mode & 0o7777}; err != nil || got != want || noACL == nil {
+				t.Errorf("%s, %s: %o, want %o; ACL %v; %v", name, when, got, want, noACL == nil, err)
+			}
+		}
+		o.Progress = func(e Event) {
+			if e.Action == Started {
+				want("during the restore", c.during)
+			}
+		}
+		if sum := restore(t, m, root, sub, o); sum.Files != 1 {
+			t.Errorf("%s: %+v", name, sum)
+		}
+		want("afterwards", [3]uint32{anna, anna, 0o750})
+	}
+}

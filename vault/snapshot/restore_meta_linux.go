@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"bytes"
 	"fmt"
 	"os"
 	"slices"
@@ -45,31 +46,31 @@ func (h handle) fd() int { return int(h.file.Fd()) }
 
 func (h handle) proc() string { return fmt.Sprintf("/proc/self/fd/%d", h.fd()) }
 
-// setMeta sets owner, extended attributes, mode and times, in this order: a change
+// applyMeta sets owner, extended attributes, mode and times, in this order: a change
 // of owner clears setuid bits and capabilities, and a read-only mode forbids
 // attributes. ACLs and attributes of users that the node does not have are removed: the
-// target's folders may have handed them down. Everything is tried, and noted for path
-// if it fails.
-func (r *restoring) setMeta(h handle, n *Node, path string) {
+// target's folders may have handed them down. Everything is tried, and note gets
+// each result.
+func (r *restoring) applyMeta(h handle, n *Node, note func(what string, err error)) {
 	uid, gid := r.owners.of(n)
 	var owned bool
 	if r.asRoot {
 		err := unix.Fchownat(h.fd(), "", int(uid), int(gid), unix.AT_EMPTY_PATH)
 		owned = err == nil
-		r.miss(path, "owner", err)
+		note("owner", err)
 	} else {
 		owned = h.setGroup(gid) && uid == int64(os.Geteuid())
 	}
 	if n.Type != Symlink {
-		r.miss(path, "extended attributes", h.removeXattrs(n))
+		note("extended attributes", h.removeXattrs(n))
 	}
-	for _, x := range n.Xattrs {
+	for _, x := range slices.Backward(n.Xattrs) { // user.* first: an ACL sets the mode too
 		if name := string(x.Name); r.asRoot || !privileged(name) {
 			what := "extended attributes"
 			if strings.HasPrefix(name, aclXattrs) {
 				what = "ACL"
 			}
-			r.miss(path, what, h.setXattr(name, x.Value))
+			note(what, h.setXattr(name, x.Value))
 		}
 	}
 	if n.Type != Symlink {
@@ -77,9 +78,9 @@ func (r *restoring) setMeta(h handle, n *Node, path string) {
 		if !owned && n.Type != Dir {
 			mode &^= unix.S_ISUID | unix.S_ISGID // they would mean another owner
 		}
-		r.miss(path, "mode", h.chmod(uint32(mode)))
+		note("mode", h.chmod(uint32(mode)))
 	}
-	r.miss(path, "time", h.setTime(n.MTime))
+	note("time", h.setTime(n.MTime))
 }
 
 // setGroup reports whether the thing has the group now. Users may choose among their own groups.
@@ -134,11 +135,16 @@ func privileged(name string) bool {
 	return strings.HasPrefix(name, "security.") || strings.HasPrefix(name, "trusted.")
 }
 
+// setXattr also succeeds on a read-only file that was kept and has the value already.
 func (h handle) setXattr(name string, value []byte) error {
-	if h.bare {
-		return unix.Setxattr(h.proc(), name, value, 0)
+	if !h.bare {
+		return unix.Fsetxattr(h.fd(), name, value, 0)
 	}
-	return unix.Fsetxattr(h.fd(), name, value, 0)
+	has, err := readGrowing(func(p []byte) (int, error) { return unix.Getxattr(h.proc(), name, p) })
+	if err == nil && bytes.Equal(has, value) {
+		return nil
+	}
+	return unix.Setxattr(h.proc(), name, value, 0)
 }
 
 func (h handle) chmod(mode uint32) error {

@@ -21,15 +21,15 @@ func openHandle(in *folder, name string, _ Type) (handle, error) {
 
 func (h handle) close() {}
 
-// setMeta sets group, mode and time, and as root the owner. What else a node says is kept
-// on Linux alone. What fails is noted for path.
-func (r *restoring) setMeta(h handle, n *Node, path string) {
+// applyMeta sets group, mode and time, and as root the owner. What else a node says is kept
+// on Linux alone. Note gets each result.
+func (r *restoring) applyMeta(h handle, n *Node, note func(what string, err error)) {
 	uid, gid := r.owners.of(n)
 	var owned bool
 	if r.asRoot {
 		err := h.in.root.Lchown(h.name, int(uid), int(gid))
 		owned = err == nil
-		r.miss(path, "owner", err)
+		note("owner", err)
 	} else {
 		owned = h.setGroup(gid) && uid == int64(os.Geteuid())
 	}
@@ -40,8 +40,8 @@ func (r *restoring) setMeta(h handle, n *Node, path string) {
 	if !owned && n.Type != Dir {
 		bits &^= 0o6000
 	}
-	r.miss(path, "mode", h.in.root.Chmod(h.name, fileMode(bits)))
-	r.miss(path, "time", h.setTime(n.MTime))
+	note("mode", h.in.root.Chmod(h.name, fileMode(bits)))
+	note("time", h.setTime(n.MTime))
 }
 
 // setGroup reports whether the thing has the group now. Users may choose among their own groups.

@@ -74,6 +74,11 @@ func (r *restoring) fail(path string, t Type, err error) {
 	}
 }
 
+// setMeta gives a thing the metadata of a node, and lists what fails under path.
+func (r *restoring) setMeta(h handle, n *Node, path string) {
+	r.applyMeta(h, n, func(what string, err error) { r.miss(path, what, err) })
+}
+
 // miss notes metadata that could not be set.
 func (r *restoring) miss(path, what string, err error) {
 	if err == nil {

@@ -51,7 +51,9 @@ func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 	r.alone = !r.options.DryRun && lockAlone(target.self)
 	switch {
 	case found != nil:
-		err = top.list()
+		if err = top.list(); err == nil && top.node.Type == Dir {
+			top.restrict()
+		}
 	case top.node.Type == Dir && top.early(target, "."):
 		top.node = Node{}
 	}

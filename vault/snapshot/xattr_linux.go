@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"os"
@@ -46,6 +47,8 @@ func fileXattrs(f *os.File) ([]Xattr, error) {
 		func(key string, p []byte) (int, error) { return unix.Fgetxattr(fd, key, p) })
 }
 
+// readXattrs returns all that can be read, sorted, also with an error: one attribute that fails must
+// not cost the ACL, or make the node invalid.
 func readXattrs(list func([]byte) (int, error), get func(string, []byte) (int, error)) ([]Xattr, error) {
 	keys, err := readGrowing(list)
 	if err == unix.ENOTSUP {
@@ -55,25 +58,25 @@ func readXattrs(list func([]byte) (int, error), get func(string, []byte) (int, e
 		return nil, fmt.Errorf("list extended attributes: %w", err)
 	}
 	var out []Xattr
+	var failed error
 	total := 0
-	for key := range strings.SplitSeq(string(keys), "\x00") {
+	for _, key := range slices.Compact(slices.Sorted(strings.SplitSeq(string(keys), "\x00"))) {
 		if key == "" {
 			continue
 		}
 		value, err := readGrowing(func(p []byte) (int, error) { return get(key, p) })
-		if err == unix.ENODATA {
-			continue // removed since
+		switch {
+		case err == unix.ENODATA: // removed since
+		case err != nil:
+			failed = cmp.Or(failed, fmt.Errorf("read extended attribute %q: %w", key, err))
+		case total+len(key)+len(value) > maxXattrs || len(key) > maxXattrName:
+			failed = cmp.Or(failed, fmt.Errorf("extended attributes: %w", errTooLarge))
+		default:
+			total += len(key) + len(value)
+			out = append(out, Xattr{[]byte(key), bytes.Clone(value)})
 		}
-		if err != nil {
-			return out, fmt.Errorf("read extended attribute %q: %w", key, err)
-		}
-		if total += len(key) + len(value); total > maxXattrs || len(key) > maxXattrName {
-			return out, fmt.Errorf("extended attributes: %w", errTooLarge)
-		}
-		out = append(out, Xattr{[]byte(key), bytes.Clone(value)})
 	}
-	slices.SortFunc(out, func(a, b Xattr) int { return bytes.Compare(a.Name, b.Name) })
-	return out, nil
+	return out, failed
 }
 
 // readGrowing calls read with larger buffers until the answer fits.
