@@ -7,17 +7,34 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/vault/snapshot"
 )
 
 // OnlyPartial returns the newest partial snapshot of each source whose backup has never been
 // finished: no complete snapshot of the same device and host was to hold all that it names. Newest
 // has none of them.
 func (cat *Catalog) OnlyPartial(ctx context.Context, f Filter) ([]Snapshot, error) {
-	all, _, err := cat.list(ctx, Filter{Devices: f.Devices})
+	all, _, err := cat.list(ctx, Filter{Devices: f.Devices, Objects: true})
 	return slices.DeleteFunc(onlyPartial(all), func(snap Snapshot) bool { return !f.matches(snap) }), err
 }
 
+// withoutPuts leaves out each finished put and its checkpoints, which name no object but have its start.
+func withoutPuts(all []Snapshot) []Snapshot {
+	type run struct {
+		lane  ident.PublicKey
+		start snapshot.Time
+	}
+	puts := map[run]bool{}
+	for _, snap := range all {
+		if snap.Info.Object.Defined() {
+			puts[run{snap.Link.Entry.Lane, snap.Info.Time}] = true
+		}
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(snap Snapshot) bool { return puts[run{snap.Link.Entry.Lane, snap.Info.Time}] })
+}
+
 func onlyPartial(all []Snapshot) []Snapshot {
+	all = withoutPuts(all)
 	type source struct {
 		hostOf
 		paths string

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
@@ -26,7 +27,10 @@ func TestOnlyPartial(t *testing.T) {
 		of("web", true, "/srv"), of("web", false, "/srv"), of("web", true, "/srv"), of("web", true, "/srv/shop"),
 		of("mail", true, "/srv"), of("mail", true, "/srv"), of("db", false, "/etc"), of("db", true, "/etc", "/srv"),
 	}
-	got := onlyPartial(all)
+	// A large put makes checkpoints too. It finishes these, and no backup of the same name.
+	checkpoint, put := of("mail", true, "/srv"), of("mail", false, "/srv")
+	checkpoint.Info.Time[0], put.Info.Time[0], put.Info.Object = 1, 1, ident.SumRaw(nil)
+	got := onlyPartial(append(all, checkpoint, put))
 	var heights []int64
 	for _, snap := range got {
 		heights = append(heights, snap.Link.Entry.Height)
