@@ -125,7 +125,7 @@ func (c *crashCase) promise(s *member.Store, i int) error {
 	say("released %d -", i)
 	// Once one is taken back it consents to nothing more of this request, and repeats itself:
 	// that comes after enough others.
-	if others, err := s.Released(id, 9, 1); err != nil || len(others) == 0 || i%4 != 1 {
+	if others, err := s.Released(id, 1, 9); err != nil || len(others) < 9 || i%4 != 1 {
 		return err
 	}
 	word, err := s.Undo(id, c.vault.Undo(c.vault.Owner, name))

@@ -272,3 +272,30 @@ func TestOldRequestWaitsForItsRelease(t *testing.T) {
 		t.Errorf("the request is %s", got)
 	}
 }
+
+// Each release counts on the one before it. A rebuild under the next charter takes them all, and a
+// reader that asks from its old number is shown all of them again.
+func TestRebuildOfEarlierReleases(t *testing.T) {
+	const releases = 5
+	c := newCourt(t, atOnce)
+	steps := []ledgertest.Step{c.add("first", 1)}
+	for i := range int64(releases) {
+		steps = append(steps, c.add(fmt.Sprint(i), 1, i))
+	}
+	for _, step := range steps[:releases] {
+		request := c.ask(ledger.RequestRelease, step)
+		c.opine(ledger.Approve, request, 0, 1)
+		c.release(request, c.free(0, request)...)
+		c.wait(8 * day)
+	}
+	c.renew()
+	seen := must(c.stores[3].Released(c.id(), 1, 10))[releases-1].Seq
+	mustNot(t, c.stores[3].Close())
+	if found := must(member.Rebuild(c.config(3))); found.Releases != releases {
+		t.Errorf("%d releases; skipped: %v", found.Releases, found.Skipped)
+	}
+	c.stores[3] = open(t, c.config(3))
+	if list := must(c.stores[3].Released(c.id(), seen+1, 10)); len(list) != releases {
+		t.Errorf("%d releases above the old numbers", len(list))
+	}
+}

@@ -181,10 +181,17 @@ func (r *keyring) destroy(public ident.PublicKey) error {
 // destroyOf makes all keys unusable that were made for a vault, or, for none, for vaults that
 // were to be created.
 func (r *keyring) destroyOf(vault ident.CID) error {
+	return r.destroyIf(func(k voteKey) bool { return k.vault == vault })
+}
+
+// destroyAll makes all keys unusable.
+func (r *keyring) destroyAll() error { return r.destroyIf(func(voteKey) bool { return true }) }
+
+func (r *keyring) destroyIf(match func(voteKey) bool) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	for public, k := range r.all {
-		if k.vault != vault {
+		if !match(k) {
 			continue
 		}
 		if err := r.remove(public); err != nil {

@@ -84,7 +84,9 @@ func (s *Store) remember() (clean bool, err error) {
 	}
 	switch before := s.openedBefore(); {
 	case !known:
-		err = noVaults(s.cfg.Dir, "nothing was ever written to the database")
+		if err = noVaults(s.cfg.Dir, "nothing was ever written to the database"); err == nil {
+			err = s.keys.destroyAll() // a key is made after the database, so these have outlived their votes
+		}
 	case len(node) > 0 && string(node) != string(s.cfg.Node.Bytes()):
 		err = fmt.Errorf("%w: the database belongs to another node", ErrNoIndex)
 	case opened < before:

@@ -9,6 +9,7 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 )
@@ -134,4 +135,17 @@ func TestStartsWhereNothingCanBeWrittenBeside(t *testing.T) {
 	must(w.propose(0, step))
 	_, err := w.propose(0, lane.Snapshot("another one at its place", 1))
 	wantErr(t, err, member.ErrLocked)
+}
+
+// If only the keys are left of a member's folder, they sign nothing more.
+func TestKeysDoNotOutliveTheDatabase(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t)
+	must(c.stores[0].Key(ident.CID{}, [16]byte{1}, ""))
+	mustNot(t, c.stores[0].Close())
+	mustNot(t, errors.Join(os.Remove(filepath.Join(c.dirs[0], database)), os.RemoveAll(filepath.Join(c.dirs[0], c.id().Hex()))))
+	c.stores[0] = open(t, c.config(0))
+	if n := c.keys(0); n != 0 {
+		t.Errorf("%d keys are left", n)
+	}
 }

@@ -1,9 +1,13 @@
 package member
 
 import (
+	"errors"
 	"fmt"
+	"io/fs"
 	"os"
+	"slices"
 	"strings"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -13,21 +17,43 @@ import (
 // times begin again: cooling-off goes on from now, and it takes back nothing of what
 // was certified before. Consents that it gave are lost with its vote key.
 func (b *rebuilder) cases(v *vault) error {
-	for _, take := range []struct {
-		dir, suffix string
-		one         func(v *vault, id ident.CID) error
-	}{
-		{v.dirs.request, "", b.request},
-		{v.dirs.release, "", b.release},
-		{v.dirs.release, undoSuffix, b.undo},
-		{v.dirs.request, "." + string(ledger.Approve), b.opinion(ledger.Approve)},
-		{v.dirs.request, "." + string(ledger.Veto), b.opinion(ledger.Veto)},
-	} {
-		if err := b.each(v, take.dir, take.suffix, take.one); err != nil {
+	if err := b.each(v, v.dirs.request, "", b.request); err != nil {
+		return err
+	}
+	if err := b.releases(v); err != nil {
+		return err
+	}
+	for _, stance := range []ledger.Stance{ledger.Approve, ledger.Veto} {
+		if err := b.each(v, v.dirs.request, "."+string(stance), b.opinion(stance)); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// releases takes in releases in the order in which they were certified, each with its undo: one of
+// an earlier charter is judged again, and may count on those before it.
+func (b *rebuilder) releases(v *vault) error {
+	var ids []ident.CID
+	times := map[ident.CID]time.Time{}
+	err := b.each(v, v.dirs.release, "", func(v *vault, id ident.CID) error {
+		c, err := v.readRelease(id)
+		if err == nil {
+			ids, times[id] = append(ids, id), c.Time()
+		}
+		return err
+	})
+	slices.SortStableFunc(ids, func(a, b ident.CID) int { return times[a].Compare(times[b]) })
+	for _, id := range ids {
+		failed := b.release(v, id)
+		if _, absent := os.Stat(v.dirs.undoPath(id)); failed == nil && !errors.Is(absent, fs.ErrNotExist) {
+			failed = b.undo(v, id)
+		}
+		if failed != nil {
+			b.skip(fmt.Errorf("release %s: %w", id.Hex(), failed))
+		}
+	}
+	return err
 }
 
 // each goes through the files of a folder whose names have a suffix. What a file is
@@ -93,20 +119,25 @@ func (b *rebuilder) opinion(stance ledger.Stance) func(*vault, ident.CID) error 
 	}
 }
 
-func (b *rebuilder) release(v *vault, id ident.CID) error {
+// readRelease reads and verifies the file of a release certificate.
+func (v *vault) readRelease(id ident.CID) (c ledger.ReleaseCertificate, err error) {
 	r, err := v.dirs.readReleased(id, false)
 	if err != nil {
-		return err
+		return c, err
 	}
 	about, err := ledger.ReadReleaseCertificate(r.Cert)
 	if err != nil {
-		return err
+		return c, err
 	}
 	ch, err := v.charterOf(about.Charter)
 	if err != nil {
-		return err
+		return c, err
 	}
-	c, err := ledger.VerifyReleaseCertificate(r.Cert, ch)
+	return ledger.VerifyReleaseCertificate(r.Cert, ch)
+}
+
+func (b *rebuilder) release(v *vault, id ident.CID) error {
+	c, err := v.readRelease(id)
 	if err != nil {
 		return err
 	}

@@ -140,7 +140,7 @@ func TestUndo(t *testing.T) {
 			t.Errorf("member %d says %d", i, got)
 		}
 		list := must(c.stores[i].Released(c.id(), 1, 10))
-		if len(list) != 1 || list[0].Undo == nil || list[0].Seq != 2 {
+		if len(list) != 1 || list[0].Undo == nil || list[0].Seq != ledger.Millis(ledgertest.Start())+1 {
 			t.Errorf("member %d serves %d releases", i, len(list))
 		}
 	}

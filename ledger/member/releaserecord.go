@@ -129,7 +129,9 @@ func (x index) releasesOf(request ident.CID) (stand, undone []ident.CID, err err
 	return stand, undone, nil
 }
 
-// file puts a certified release at the end of the order, and under its request.
+// file puts a certified release at the end of the order, and under its request. Numbers begin at
+// the time when the vault was accepted or its database rebuilt, so they are above all that a lost
+// database gave out: readers that ask from an old number miss nothing.
 func (x index) file(id ident.CID, r *releaseRecord) error {
 	b := x.bucket(releasedBucket)
 	if r.Seq > 0 {
@@ -137,16 +139,13 @@ func (x index) file(id ident.CID, r *releaseRecord) error {
 			return err
 		}
 	}
-	next, err := b.NextSequence()
-	if err != nil {
-		return err
-	}
-	r.Seq = int64(next)
+	r.Seq = max(int64(b.Sequence())+1, x.number(aboutAccepted), x.number(aboutLoss))
 	state := byte(standsByte)
 	if r.Undone {
 		state = undoneByte
 	}
 	return errors.Join(
+		b.SetSequence(uint64(r.Seq)),
 		b.Put(number(r.Seq), id.Bytes()),
 		x.put(requestedBucket, append(r.Request.Bytes(), id.Bytes()...), []byte{state}))
 }
