@@ -233,6 +233,13 @@ func (chg *Changer) tryRescue(ctx context.Context, owner ident.PrivateKey, e led
 		return chg.DecideAgain(ctx, owner, b.Request.CID(), e.Lost)
 	}
 	electorate := whole.Electorate(e)
+	// Members may hold a lock on the entry of an earlier try: another one at its place would be evidence.
+	if d := chg.Drafted(owner.Public()); d.Kind == e.Kind && slices.Equal(d.Lost, e.Lost) {
+		chg.VoteAs(electorate)
+		if _, err := chg.ResumeDraft(ctx, owner); err != nil || chg.Charter().CID() != whole.CID() {
+			return err
+		}
+	}
 	var err error
 	if b.Freezes, err = chg.freezeMost(ctx, electorate, b.Charter); err != nil {
 		return err

@@ -68,6 +68,13 @@ func (rep *Replica) readDraft(lane ident.PublicKey) (d Draft, err error) {
 	return d, nil
 }
 
+// Drafted returns the entry of a lane's draft; the zero value if none can be read.
+func (rep *Replica) Drafted(lane ident.PublicKey) ledger.Entry {
+	d, _ := rep.readDraft(lane)
+	e, _ := ledger.VerifyEntry(d.Entry)
+	return e
+}
+
 // DropDraft removes a lane's draft, if there is one.
 func (rep *Replica) DropDraft(lane ident.PublicKey) error { return removeDraft(rep.DraftPath(lane)) }
 
