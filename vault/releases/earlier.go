@@ -26,7 +26,7 @@ type worth struct {
 	Refused bool // so many do without its certificate that no holder can follow it, unless they lie
 	erased  bool // a quorum says that it is for good: its shards may be erased
 
-	contested bool // so many confirm it that holders can follow it if liars join them
+	contested bool // so few deny it that holders can follow it if the liars among them confirm it
 	Withheld  bool // an undo of the same request covers it: see withheld.go
 }
 
@@ -38,7 +38,7 @@ func (c *Release) Forgets() bool {
 	return !c.TakenBack() && !c.Worth.Refused && !c.Worth.Withheld && !c.beyond
 }
 
-// Harmless reports whether a release is refused, and too few members confirm it for holders to follow
+// Harmless reports whether a release is refused, and too many members deny it for holders to follow
 // it even with the help of liars. Any other release is announced, also while its snapshots stay listed.
 func (c *Release) Harmless() bool { return c.Worth.Refused && !c.Worth.contested }
 
@@ -172,7 +172,8 @@ func (w worth) judge(said []ledger.Standing, i, members int) worth {
 	}
 	w = w.heard(holding, undone, members)
 	w.Refused = !w.stands && without > members-ledger.Proven(members)
-	w.contested = w.Refused && holding-undone+ledger.Faults(members) >= ledger.Proven(members)
+	// A member that is silent here may confirm it to holders.
+	w.contested = w.Refused && without+undone < ledger.Quorum(members)
 	w.erased = !w.undone && over >= ledger.Quorum(members)
 	return w
 }

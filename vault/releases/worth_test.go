@@ -44,3 +44,14 @@ func TestUndoOutlivesLiars(t *testing.T) {
 		}
 	}
 }
+
+// A member that does not answer may hold a release and confirm it to holders.
+func TestSilenceMakesNoReleaseHarmless(t *testing.T) {
+	var said []ledger.Standing
+	for _, state := range []ledger.ReleaseState{ledger.ReleaseUnknown, ledger.ReleaseUnknown, ledger.ReleaseCertified} {
+		said = append(said, ledger.Standing{States: []ledger.ReleaseStanding{{State: state}}})
+	}
+	if one := (Release{Worth: worth{}.judge(said, 0, 4)}); one.Harmless() {
+		t.Errorf("%+v", one.Worth)
+	}
+}

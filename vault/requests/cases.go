@@ -230,6 +230,10 @@ func conclude(c poll.Council, k *Case) {
 			break
 		}
 	}
+	if k.State == ledger.StateRequested && outlived(c, k) {
+		k.State, k.Why = ledger.StateExpired, "it was not completed in time"
+		return
+	}
 	k.Why = k.why(k.State)
 	if k.Why == "" && k.State == ledger.StateRequested {
 		k.Why = fmt.Sprintf("%d of %d members know it", len(k.Views), k.Members)
@@ -245,6 +249,20 @@ func mayStillPass(c poll.Council, k *Case) bool {
 	open := slices.ContainsFunc(k.Views, func(v CaseView) bool { return v.State.Open() })
 	ended := k.Says(ledger.StateUndone, ledger.StateVoid, ledger.StateExpired)
 	return open && ended < ledger.Proven(k.Members) && k.Request.Charter == c.InForce.CID()
+}
+
+// outlived reports whether a request is too old to pass by its own signed clock, and no more members
+// disagree than may lie. Honest members forget old requests, so their word alone would not end one
+// that a liar keeps showing, and the owner would wait for it instead of asking again.
+func outlived(c poll.Council, k *Case) bool {
+	if k.Says(progress...) > ledger.Faults(k.Members) {
+		return false
+	}
+	life := ledger.RequestLife
+	if overridden(c, k) {
+		life *= 2
+	}
+	return c.Now().After(ledger.Time(k.Request.Clock).Add(life + ledger.ClockSkew))
 }
 
 // overridden reports whether the opinions that are here prove that a veto does not count: one

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/ledger"
 	"holdfast/vault/poll"
@@ -57,7 +58,7 @@ func TestConclude(t *testing.T) {
 		for range c.vetos {
 			k.Vetoes = append(k.Vetoes, Voice{Name: "anna"})
 		}
-		conclude(poll.Council{}, &k)
+		conclude(poll.Council{Now: func() time.Time { return ledger.Time(k.Request.Clock) }}, &k)
 		if k.State != c.want {
 			t.Errorf("%s, %d vetoes: %s, not %s", c.says, c.vetos, k.State, c.want)
 		}

@@ -54,3 +54,37 @@ func TestRequestThatCanPassIsShownAsOpen(t *testing.T) {
 		t.Errorf("%d segments were released", done.Segments)
 	}
 }
+
+// remembers is a member that goes on showing the cases of an earlier day.
+type remembers struct {
+	poll.Seat
+	page [][]byte
+}
+
+func (s remembers) Cases(_ context.Context, _, after ident.CID) ([][]byte, error) {
+	if after.Defined() {
+		return nil, nil
+	}
+	return s.page, nil
+}
+
+// Honest members forget an old request when a new one comes. A liar still shows it as open.
+func TestForgottenRequestIsExpired(t *testing.T) {
+	b := requeststest.NewChamber(t, 4, 3)
+	entry, _ := b.Snapshot("one", 1)
+	old := b.Request(b.Vault.Owner, []ident.CID{entry}, 1)
+	page, err := b.Stores[1].Cases(b.Vault.ID(), ident.CID{})
+	b.Must(err)
+	liar := b.Vault.Members[1].Node.Public()
+	b.Seats[liar] = remembers{b.Seats[liar], page}
+	b.Now = b.Now.Add(ledger.RequestLife)
+	b.WantState(ledger.StateRequested) // known to one member, and handed to the others
+
+	b.Now = b.Now.Add(ledger.RequestKept + requeststest.Day)
+	b.Request(b.Vault.Owner, []ident.CID{entry})
+	cases, _, err := requests.Collect(t.Context(), b.Council)
+	b.Must(err)
+	if k, err := requests.Find(cases, old.CID().Hex()); err != nil || len(k.Views) != 1 || k.State != ledger.StateExpired {
+		t.Errorf("%d members show it, and it is %s: %v", len(k.Views), k.State, err)
+	}
+}
