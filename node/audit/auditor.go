@@ -77,11 +77,11 @@ func (a *Auditor) vault(ctx context.Context, b *Board, v Vault) error {
 		a.Log.Warn("no holder answers: this node may be cut off", "vault", v.ID.String(), "holders", others)
 		return nil
 	}
-	var errs []error
+	errs := []error{b.forgetMoved(v)} // first: holders are weighed by the shards that they hold now
 	for _, w := range visits {
 		errs = append(errs, w.enter(b))
 	}
-	return errors.Join(append(errs, b.forgetMoved(v))...)
+	return errors.Join(errs...)
 }
 
 // plan decides what each holder is asked.

@@ -49,6 +49,7 @@ var (
 	bucketDoubts  = []byte("doubts")  // vault, node, shard -> doubt
 	bucketMissing = []byte("missing") // vault, node, shard -> absence
 	bucketShown   = []byte("shown")   // vault, node, shard -> 1; proved by a holder since it has failed as a whole
+	bucketGroups  = []byte("groups")  // vault, node, shard -> the group that failed; see groups.go
 )
 
 // OpenBoard opens the board at path. A damaged one, and no other, is put aside for an empty one.
@@ -69,7 +70,7 @@ func tryBoard(path string, rules Rules) (*Board, error) {
 }
 
 func (b *Board) load(tx *bbolt.Tx) error {
-	for _, name := range [][]byte{bucketNodes, bucketHolders, bucketDoubts, bucketMissing, bucketShown} {
+	for _, name := range [][]byte{bucketNodes, bucketHolders, bucketDoubts, bucketMissing, bucketShown, bucketGroups} {
 		if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 			return err
 		}

@@ -42,7 +42,7 @@ func (w *visit) inventory(ctx context.Context, peer Peer, b *Board, now int64) {
 		}
 	}
 	w.compared = now
-	w.confirm(ctx, peer, lacking)
+	w.confirm(ctx, peer, b, lacking)
 	w.listedAgain(b)
 }
 
@@ -124,10 +124,10 @@ func beyond(s custody.Shard, page []shardrpc.Ref) bool {
 
 // confirm enters what the inventory lacks, and asks for some of it at once: where a
 // challenge agrees, the shard is missing without a second look.
-func (w *visit) confirm(ctx context.Context, peer Peer, lacking []custody.Shard) {
+func (w *visit) confirm(ctx context.Context, peer Peer, b *Board, lacking []custody.Shard) {
 	w.lacking = lacking
 	if w.at.node != w.auditor.Me {
-		w.challenge(ctx, peer, w.anyGroups(lacking[:min(len(lacking), 2*shardrpc.MaxChallenges)]))
+		w.challenge(ctx, peer, w.groupsOf(b, lacking[:min(len(lacking), 2*shardrpc.MaxChallenges)]))
 	}
 	// What it has proved in spite of its inventory it has.
 	for _, s := range w.proved {

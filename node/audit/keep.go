@@ -26,7 +26,7 @@ func (b *Board) Keep(vaults map[ident.CID]bool) error {
 	err := b.update(func(tx *bbolt.Tx) error {
 		var errs []error
 		for vault := range gone {
-			for _, bucket := range [][]byte{bucketHolders, bucketDoubts, bucketMissing, bucketShown} {
+			for _, bucket := range [][]byte{bucketHolders, bucketDoubts, bucketMissing, bucketShown, bucketGroups} {
 				errs = append(errs, drop(tx.Bucket(bucket), vault.Bytes()))
 			}
 		}

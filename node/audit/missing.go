@@ -186,7 +186,7 @@ func forgetRow(tx *bbolt.Tx, key []byte) (found int64, err error) {
 	if a, known := parseAbsence(tx.Bucket(bucketMissing).Get(key)); known && !a.promised() {
 		found = 1
 	}
-	return found, errors.Join(tx.Bucket(bucketDoubts).Delete(key), tx.Bucket(bucketMissing).Delete(key))
+	return found, errors.Join(tx.Bucket(bucketDoubts).Delete(key), tx.Bucket(bucketMissing).Delete(key), tx.Bucket(bucketGroups).Delete(key))
 }
 
 // entered returns those of the shards that are missing, or in doubt: mostly none, and
@@ -226,7 +226,7 @@ func (b *Board) open(at place, random *rand.Rand) (talked, silent []custody.Shar
 		if wire.Decode(e.value, &d) != nil {
 			continue
 		}
-		if d.Sources == fromSilence && len(silent) < silentLimit {
+		if d.Sources&^fromInventory == fromSilence && len(silent) < silentLimit {
 			silent = append(silent, e.shard)
 		}
 		if d.Sources&(fromChallenge|fromExcuse) != 0 && len(talked) < retestLimit {

@@ -28,8 +28,8 @@ func (w *visit) challenges() []pick {
 
 // missed returns those of some challenges for which the holder has given no result.
 func (w *visit) missed(picks []pick) []pick {
-	told := slices.Concat(w.proved, w.denied, w.lied)
-	picks = slices.DeleteFunc(picks, func(p pick) bool { return slices.Contains(told, p.Shard) })
+	told := slices.Concat(w.denied, w.lied)
+	picks = slices.DeleteFunc(picks, func(p pick) bool { return slices.Contains(w.proofs, p) || slices.Contains(told, p.Shard) })
 	return picks[:min(len(picks), shardrpc.MaxChallenges)]
 }
 

@@ -37,6 +37,8 @@ type visit struct {
 	spoke    said   // of what was drawn
 	issued   int64  // groups that were asked for
 	passed   int64
+	proofs   []pick
+	failed   []pick // not proved, and not refused
 	proved   []custody.Shard
 	denied   []custody.Shard // by its own word, missing or bad
 	silent   []custody.Shard // not answered for
@@ -123,7 +125,7 @@ func (w *visit) request(ctx context.Context, peer Peer, picks []pick) {
 		if o == shardrpc.Lied {
 			o = w.again(ctx, peer, challenges[i])
 		}
-		w.sort(o, asked[i].Shard)
+		w.sort(o, asked[i])
 	}
 }
 
@@ -161,6 +163,7 @@ func (w *visit) narrow(ctx context.Context, peer Peer, picks []pick) {
 			return
 		}
 	}
+	w.failed = append(w.failed, picks...)
 	for _, p := range picks {
 		w.silent = append(w.silent, p.Shard)
 	}
@@ -190,11 +193,15 @@ func (w *visit) again(ctx context.Context, peer Peer, c shardrpc.Challenge) shar
 	return shardrpc.Lied
 }
 
-func (w *visit) sort(o shardrpc.Outcome, s custody.Shard) {
-	switch o {
-	case shardrpc.Proved:
+func (w *visit) sort(o shardrpc.Outcome, p pick) {
+	s := p.Shard
+	if o == shardrpc.Proved {
 		w.passed++
-		w.proved = append(w.proved, s)
+		w.proofs, w.proved = append(w.proofs, p), append(w.proved, s)
+		return
+	}
+	w.failed = append(w.failed, p)
+	switch o {
 	case shardrpc.Missing, shardrpc.Damaged:
 		w.denied = append(w.denied, s)
 	case shardrpc.Lied:
@@ -209,20 +216,22 @@ func (w *visit) sort(o shardrpc.Outcome, s custody.Shard) {
 // spoils no other.
 func (w *visit) retest(ctx context.Context, peer Peer, b *Board) {
 	talked, silent := b.open(w.at, w.random)
-	w.challenge(ctx, peer, w.anyGroups(talked))
-	for _, p := range w.anyGroups(silent) {
+	w.challenge(ctx, peer, w.groupsOf(b, talked))
+	for _, p := range w.groupsOf(b, silent) {
 		w.request(ctx, peer, []pick{p})
 	}
 }
 
-// anyGroups draws one group of each shard. Shards that the ledger does not place with the
-// holder any more are left out.
-func (w *visit) anyGroups(shards []custody.Shard) (picks []pick) {
+// groupsOf picks one group of each shard: the one that failed, or else a random one. Shards that
+// the ledger does not place with the holder any more are left out.
+func (w *visit) groupsOf(b *Board, shards []custody.Shard) (picks []pick) {
 	for _, s := range shards {
 		if !Holds(w.vault.Map, w.at.node, s) {
 			continue
 		}
-		if _, size, err := w.vault.Shard(s); err == nil {
+		if group, known := b.failedGroup(w.at, s); known {
+			picks = append(picks, pick{s, group})
+		} else if _, size, err := w.vault.Shard(s); err == nil {
 			picks = append(picks, pick{s, w.random.Int64N(store.Groups(size))})
 		}
 	}
@@ -237,7 +246,7 @@ func (w *visit) enter(b *Board) error {
 	if w.contact == Served {
 		b.closer(w.at, w.alert)
 	}
-	errs := []error{b.Found(w.at.vault, w.at.node, append(w.proved, w.back...)...)}
+	errs := []error{b.Found(w.at.vault, w.at.node, append(b.cleared(w.at, w.proofs), w.back...)...)}
 	doubt := func(from source, shards []custody.Shard) {
 		if len(shards) > 0 {
 			_, err := b.doubted(w.at, from, shards)
@@ -256,5 +265,5 @@ func (w *visit) enter(b *Board) error {
 	if w.contact != Served {
 		proved, lacks, untold = 0, 0, 0
 	}
-	return errors.Join(append(errs, err, b.weigh(w, proved, lacks, untold))...)
+	return errors.Join(append(errs, err, b.noteGroups(w.at, w.failed), b.weigh(w, proved, lacks, untold))...)
 }

@@ -16,6 +16,9 @@ import (
 // weigh takes in what came of the random groups of a visit: how many were proved, were
 // lacking, and were not shown. Those of a holder that does not answer are none.
 func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
+	if err := b.hideMissing(w.at); err != nil {
+		return err
+	}
 	now := ledger.Millis(b.rules.Now())
 	b.mu.Lock()
 	v := b.record(w.at)
@@ -90,6 +93,17 @@ func (b *Board) hide(at place, shards []custody.Shard) error {
 	defer b.mu.Unlock()
 	b.record(at).Whole.Shown -= taken
 	return err
+}
+
+// hideMissing forgets what was shown of shards that are missing now, so that none counts twice.
+func (b *Board) hideMissing(at place) error {
+	var missing []custody.Shard
+	for e := range b.each(bucketShown, at.key()) {
+		if b.knows(at, e.shard) {
+			missing = append(missing, e.shard)
+		}
+	}
+	return b.hide(at, missing)
 }
 
 // hideMoved forgets what was shown of shards that the ledger does not place there any more.
