@@ -139,7 +139,19 @@ func (p *planner) task(c concern) Task {
 		}
 	}
 	t.From, t.Sure = p.sources(c, t.To)
+	t.Unread = p.unread(c.segment, t.To)
 	return t
+}
+
+// unread lists the rows that go back to the node that withholds them.
+func (p *planner) unread(s custody.Segment, to []Place) (rows []int) {
+	for _, at := range to {
+		h := s.Held[at.Row]
+		if h != custody.Nowhere && p.holders[h].Node == at.Node && p.Withheld != nil && slices.Contains(p.Withheld(s.CID), at.Row) {
+			rows = append(rows, at.Row)
+		}
+	}
+	return rows
 }
 
 // placed returns where the rows of a segment are among the planner's nodes.

@@ -160,7 +160,7 @@ func (c *Crew) begin(ctx context.Context, j Job, soon <-chan struct{}) (release 
 // footprint is how many bytes of rows a task holds at once: k to rebuild from, and those
 // that are made of them. One more, asked for when another was slow, is seldom there.
 func (t Task) footprint() int64 {
-	rows := len(t.To)
+	rows := len(t.To) + len(t.Unread)
 	if !t.Move {
 		rows += t.Segment.Code.K
 	}

@@ -119,8 +119,17 @@ func (c *Crew) put(ctx context.Context, j Job, d erasure.Descriptor, descriptor,
 	return nil
 }
 
-// prove has a holder show one piece of a row, at random.
+// prove has a holder show one piece of a row, at random. A holder that has withheld the row serves
+// all of it: it passes samples anyway, and would be given the row again for ever.
 func (c *Crew) prove(ctx context.Context, j Job, d erasure.Descriptor, to Place) error {
+	if slices.Contains(j.Unread, to.Row) {
+		if err := c.budget.spend(ctx, d.RowSize()); err != nil {
+			return err
+		}
+		row, err := c.fetch(ctx, j, d, to)
+		c.rows.put(row)
+		return err
+	}
 	var seed [8]byte
 	if _, err := rand.Read(seed[:]); err != nil {
 		return err

@@ -28,7 +28,8 @@ type View struct {
 	Missing func(segment ident.CID) []int
 
 	// Withheld lists the shards of a segment that Me has tried to copy for long, and could
-	// not. Those of holders that leave are rebuilt instead. Nil: none of any segment.
+	// not. Those of holders that leave are rebuilt instead; one that goes back to its holder has to
+	// be read whole. Nil: none of any segment.
 	Withheld func(segment ident.CID) []int
 
 	// Since says how long a row of a segment has been lost, or its holder to leave; of one that
@@ -87,6 +88,7 @@ type Task struct {
 	To      []Place // rows to be rebuilt, or moved, and who gets them; at least one
 	From    []Place // rows that are there, those to be asked first before the others; at least k, or the same rows as To in a move
 	Sure    int     // so many of From, the first ones, are of holders that answer
+	Unread  []int   // rows of To that go back to a node from which they could not be read
 	Life    time.Duration
 	Move    bool // the rows are copied from their holders; else rebuilt from any k
 }
