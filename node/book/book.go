@@ -261,7 +261,7 @@ func (b *Book) Found(key store.Key, size int64) error {
 			r.Trashed = false
 			return r, true
 		}
-		return Record{Size: size, Until: b.holdUntil()}, true
+		return Record{Size: size, Until: b.foundUntil()}, true
 	})
 }
 

@@ -236,11 +236,11 @@ func (b *Book) Charter(vault ident.CID) (charter ident.Signed, known bool, err e
 // Broken returns why the database is no longer usable, or nil.
 func (b *Book) Broken() error { return b.db.Failed() }
 
-// Prune forgets unused charters, and undone releases and tombstones that are old enough. It does
-// nothing while the clock is in doubt, because their age is unknown then.
+// Prune forgets unused charters, and undone releases and tombstones that are old enough, and dates the
+// holds that are undated. It does nothing while the clock is in doubt.
 func (b *Book) Prune() error {
 	if b.Doubt() != nil {
 		return nil
 	}
-	return errors.Join(b.DropCharters(), b.pruneReleases(), b.pruneTombs(maxTombs))
+	return errors.Join(b.dateHolds(), b.DropCharters(), b.pruneReleases(), b.pruneTombs(maxTombs))
 }

@@ -55,7 +55,7 @@ func (b *Book) Erase(key store.Key, erase func() error) (gone bool, err error) {
 func (b *Book) SetTrashed(key store.Key, size int64, in bool) error {
 	return b.change(key, func(r Record, known bool) (Record, bool) {
 		if !known {
-			r = Record{Size: size, Until: b.holdUntil()}
+			r = Record{Size: size, Until: b.foundUntil()}
 		}
 		r.Trashed = in
 		return r, true
