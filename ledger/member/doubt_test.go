@@ -92,3 +92,28 @@ func TestNoWaitBeginsInDoubt(t *testing.T) {
 		t.Error("an undo right after the release:", err)
 	}
 }
+
+// Clocks that are set back during a backup do not shorten its retention.
+func TestNoRetentionBeginsInDoubt(t *testing.T) {
+	c := newCourt(t, atOnce, func(ch *ledger.Charter) { ch.Retention = 30 * 24 * 3600 })
+	date := func() {
+		for _, s := range c.stores {
+			mustNot(t, s.DateEntries())
+		}
+	}
+	c.doubt = errors.New("it has jumped") // back by 40 days
+	one := c.add("one", 1)
+	date()
+	c.wait(40 * day)
+	c.doubt = nil
+
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	c.wantState(request, ledger.StateRetained)
+	date()
+	c.wait(29 * day)
+	date()
+	c.wantState(request, ledger.StateRetained)
+	c.wait(2 * day)
+	c.wantState(request, ledger.StatePassed)
+}

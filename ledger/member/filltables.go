@@ -23,7 +23,7 @@ func (s *Store) fill() error {
 			return fmt.Errorf("find who holds the shards of vault %s: %w", id, err)
 		}
 	}
-	return nil
+	return s.DateEntries()
 }
 
 // filler goes through one vault.

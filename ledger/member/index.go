@@ -43,6 +43,7 @@ const (
 	contestedBucket  = "contested"  // segment CID that more than one entry has brought
 	heldBucket       = "held"       // entry CID -> body, while it is in no file
 	unsettledBucket  = "unsettled"  // entry CID, certified and not among the files yet
+	undatedBucket    = "undated"    // entry CID that arrived while the clock was in doubt, see undated.go
 	chartersBucket   = "charters"   // number, 2 for the first successor -> link with body and acks
 	aboutBucket      = "about"      // see about.go
 
@@ -67,7 +68,7 @@ func bucketNames() []string {
 		revokedBucket, placementsBucket, receiptsBucket, heldBucket, unsettledBucket, chartersBucket, aboutBucket,
 		casesBucket, opinionsBucket, releasesBucket, listsBucket, requestedBucket, releasedBucket, closingBucket, goneBucket,
 		forgottenBucket, undoingBucket, movesBucket, pulledBucket, tablesBucket, holdersBucket, contestedBucket,
-		confirmationsBucket, heardBucket,
+		confirmationsBucket, heardBucket, undatedBucket,
 	}
 }
 
@@ -82,7 +83,7 @@ type record struct {
 	Certified bool            `cbor:"certified,omitempty"`
 	Attempt   int64           `cbor:"attempt,omitempty"` // of the certificate in the link
 	Unsure    bool            `cbor:"unsure,omitempty"`  // see ledger.LaneState.Sure
-	Seen      int64           `cbor:"seen,omitempty"`    // ms, this member's first sight of it
+	Seen      int64           `cbor:"seen,omitempty"`    // ms, this member's first sight of it, or undated
 	Source    []byte          `cbor:"source,omitempty"`  // of a complete snapshot
 }
 
@@ -110,6 +111,9 @@ func (x index) entry(id ident.CID) (record, bool, error) {
 func (x index) putEntry(id ident.CID, r record) error {
 	r.V = recordVersion
 	p, err := wire.Encode(r)
+	if err == nil && r.Seen == undated {
+		err = x.put(undatedBucket, id.Bytes(), []byte{})
+	}
 	if err != nil {
 		return err
 	}

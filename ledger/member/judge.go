@@ -110,6 +110,9 @@ func (v *vault) targets(x index, r ledger.Request) ([]ledger.Target, error) {
 		if entries[i], err = ledger.ReadEntry(l.Entry); err != nil {
 			return nil, err
 		}
+		if rec.Seen == undated {
+			rec.Seen = ledger.Millis(v.store.cfg.Now())
+		}
 		if seen := ledger.Time(rec.Seen); seen.After(at) {
 			at = seen
 		}

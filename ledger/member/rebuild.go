@@ -271,7 +271,7 @@ func (b *rebuilder) entry(v *vault, f file) error {
 			return err
 		}
 		b.found.Entries++
-		rec := record{Count: before.Count + int64(len(eff.Segments)), Size: fi.Size(), Certified: true, Attempt: f.attempt, Unsure: !now.Sure, Seen: ledger.Millis(b.store.cfg.Now())}
+		rec := record{Count: before.Count + int64(len(eff.Segments)), Size: fi.Size(), Certified: true, Attempt: f.attempt, Unsure: !now.Sure, Seen: b.store.firstSight()}
 		return errors.Join(x.putLink(f.entry, l, eff, rec), x.putCertified(f.entry, eff))
 	})
 }

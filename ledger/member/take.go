@@ -283,7 +283,7 @@ func (t *taking) keepLink(x index) error {
 		}
 		rec = record{
 			Count: before.Count + int64(len(t.eff.Segments)), Size: t.adopted.size, Certified: true,
-			Attempt: t.now.Attempt, Unsure: !t.now.Sure, Seen: cmp.Or(rec.Seen, ledger.Millis(t.vault.store.cfg.Now())),
+			Attempt: t.now.Attempt, Unsure: !t.now.Sure, Seen: cmp.Or(rec.Seen, t.vault.store.firstSight()),
 		}
 		return errors.Join(x.putLink(t.entry, t.adopted.link, t.eff, rec), x.bucket(heldBucket).Delete(id.Bytes()))
 	}
