@@ -5,15 +5,12 @@ import (
 	"context"
 	"errors"
 	"io"
-	"io/fs"
-	"os"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/erasure"
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
@@ -145,44 +142,19 @@ func (a *app) create(ctx context.Context, c vault.CreateOptions, f createFlags) 
 	if !f.yes {
 		c.Confirm = a.confirmPlan
 	}
-	kept := false
+	var written newFiles
 	c.KeepKit = func(k local.Kit) error {
-		kept = true
-		return a.keepKit(k, f)
+		if err := written.write(f.kit, k.Text()); err != nil || f.phraseOut == "" {
+			return err
+		}
+		return written.write(f.phraseOut, k.Entropy.Phrase()+"\n")
 	}
 	p, plan, err := vault.Create(ctx, h, c)
-	if err != nil && kept {
-		return errors.Join(err, dropKit(f))
-	}
-	if err != nil {
-		return err
+	if err != nil { // a kit that stayed would be printed, although its words open nothing
+		return errors.Join(err, written.remove())
 	}
 	a.created(p, plan, f)
 	return nil
-}
-
-func (a *app) keepKit(k local.Kit, f createFlags) error {
-	if err := atomicfile.WriteFile(f.kit, []byte(k.Text()), 0o600); err != nil {
-		return err
-	}
-	if f.phraseOut == "" {
-		return nil
-	}
-	return atomicfile.WriteFile(f.phraseOut, []byte(k.Entropy.Phrase()+"\n"), 0o600)
-}
-
-// dropKit removes the kit of a vault that was not made: its words open nothing, and whoever
-// prints them would believe otherwise.
-func dropKit(f createFlags) (errs error) {
-	for _, path := range []string{f.kit, f.phraseOut} {
-		if path == "" {
-			continue
-		}
-		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
-			errs = errors.Join(errs, err)
-		}
-	}
-	return errs
 }
 
 func (a *app) created(p local.Profile, plan vault.Plan, f createFlags) {

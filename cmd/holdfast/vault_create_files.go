@@ -1,11 +1,16 @@
 package main
 
 import (
+	"cmp"
+	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"strings"
 
 	"golang.org/x/text/unicode/norm"
+
+	"holdfast/internal/atomicfile"
 )
 
 // kitFiles refuses files of a new vault that are there already, and one file for both: the words
@@ -30,4 +35,30 @@ func oneFile(a, b string) bool {
 	inA, errA := os.Stat(filepath.Dir(a))
 	inB, errB := os.Stat(filepath.Dir(b))
 	return errA == nil && errB == nil && os.SameFile(inA, inB)
+}
+
+// newFiles are the files with secrets that one run has created.
+type newFiles []string
+
+// write creates a file and never replaces one: since kitFiles looked, as while the confirmation
+// waited, another run may have put the only copy of its vault's words there.
+func (files *newFiles) write(path, text string) error {
+	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return cmp.Or(absent(path), err)
+	}
+	*files = append(*files, path)
+	if err := f.Close(); err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(path, []byte(text), 0o600)
+}
+
+func (files newFiles) remove() (errs error) {
+	for _, path := range files {
+		if err := os.Remove(path); err != nil && !errors.Is(err, fs.ErrNotExist) {
+			errs = errors.Join(errs, err)
+		}
+	}
+	return errs
 }

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/ledger"
+	"holdfast/testnet"
 	"holdfast/vault"
 )
 
@@ -29,5 +31,34 @@ func TestKitAndWordsAreTwoFiles(t *testing.T) {
 		if err == nil || strings.Contains(err.Error(), "are one file") != one || one && explain(err).exit != exitUsage {
 			t.Errorf("--phrase-out %q: %v", words, err)
 		}
+	}
+}
+
+// One run waits for its confirmation while another creates the vault. When the first goes on, it must
+// neither replace nor remove the other's kit.
+func TestCreateKeepsTheKitOfAnotherRun(t *testing.T) {
+	t.Setenv(envHome, t.TempDir())
+	t.Setenv(envCache, t.TempDir())
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 2, Operators: 2})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer n.Down(context.Background())
+	a, _, _ := testApp()
+	f := createFlags{kit: filepath.Join(t.TempDir(), "kit.txt"), yes: true}
+	other := vault.CreateOptions{Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "machine"}
+	var kit []byte
+	waiting := other
+	waiting.Confirm = func(vault.Plan) error {
+		err := a.create(t.Context(), other, f)
+		kit, _ = os.ReadFile(f.kit)
+		return err
+	}
+	failed := a.create(t.Context(), waiting, f)
+	if now, err := os.ReadFile(f.kit); err != nil || len(kit) == 0 || string(now) != string(kit) {
+		t.Fatalf("the kit of the created vault is gone or replaced: %v, after %v", err, failed)
+	}
+	if failed == nil || explain(failed).exit != exitUsage {
+		t.Errorf("the waiting run: %v", failed)
 	}
 }
