@@ -86,12 +86,16 @@ func changes(before, after ledger.Charter) (all []string) {
 			all = append(all, m.Name+" is no longer a member")
 		}
 	}
-	for _, g := range after.Guardians {
+	for i, g := range after.Guardians {
 		switch was, ok := before.Guardian(g.Key); {
 		case !ok:
 			all = append(all, g.Name+" is a guardian")
 		case was.Share != g.Share || !bytes.Equal(was.Envelope, g.Envelope) || !bytes.Equal(before.Secret, after.Secret):
 			all = append(all, g.Name+" has another share")
+		case was.Name != g.Name:
+			all = append(all, "guardian "+was.Name+" is renamed "+g.Name)
+		case i >= len(before.Guardians) || before.Guardians[i].Key != g.Key: // a share fits only its position
+			all = append(all, g.Name+"'s share has another position")
 		}
 	}
 	for _, g := range before.Guardians {
@@ -117,6 +121,9 @@ func changes(before, after ledger.Charter) (all []string) {
 	}
 	if n := len(slices.DeleteFunc(slices.Clone(after.Admitted), before.Admits)); n > 0 {
 		all = append(all, plural(n, "operator")+" newly allowed to hold shards")
+	}
+	if before.Roster != after.Roster {
+		all = append(all, "the roster of operators that may hold shards is changed")
 	}
 	if before.Code != after.Code {
 		all = append(all, fmt.Sprintf("new data is coded %d/%d", after.Code.K, after.Code.N))
