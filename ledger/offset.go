@@ -24,3 +24,10 @@ func AgreedOffset(ahead []time.Duration) time.Duration {
 	}
 	return 0
 }
+
+// VouchedOffset is AgreedOffset where so many members may lie, and may be the only ones to answer:
+// it is 0 unless more than these say that the reader's clock is wrong.
+func VouchedOffset(ahead []time.Duration, faults int) time.Duration {
+	silent := make([]time.Duration, max(0, 2*faults-len(ahead))) // counted as agreeing with the reader
+	return AgreedOffset(slices.Concat(ahead, silent))
+}

@@ -33,3 +33,25 @@ func TestAgreedOffset(t *testing.T) {
 		}
 	}
 }
+
+func TestVouchedOffset(t *testing.T) {
+	const h, year = time.Hour, 365 * 24 * time.Hour
+	for _, c := range []struct {
+		ahead  []time.Duration
+		faults int
+		want   time.Duration
+	}{
+		{nil, 1, 0},
+		{[]time.Duration{2 * h}, 0, 2 * h},
+		{[]time.Duration{year}, 1, 0},
+		{[]time.Duration{-year}, 1, 0},
+		{[]time.Duration{2 * h, year}, 1, 2 * h},
+		{[]time.Duration{0, year, year}, 2, 0},
+		{[]time.Duration{2 * h, year, year}, 2, 2 * h},
+		{[]time.Duration{-2 * h, -year, -year}, 2, -2 * h},
+	} {
+		if got := ledger.VouchedOffset(c.ahead, c.faults); got != c.want {
+			t.Errorf("%v with %d liars: %v, want %v", c.ahead, c.faults, got, c.want)
+		}
+	}
+}

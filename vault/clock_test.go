@@ -3,6 +3,7 @@ package vault_test
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -16,7 +17,10 @@ import (
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"
 	"holdfast/vault/holders"
+	"holdfast/vault/lookup"
+	"holdfast/vault/news"
 	"holdfast/vault/poll"
+	"holdfast/vault/visit"
 )
 
 // A machine whose clock is hours or decades off makes a vault, backs up, restores and recovers
@@ -106,5 +110,51 @@ func TestFormerMemberTellsNoTime(t *testing.T) {
 	g, err := ledger.VerifyGrant(got.Profile.Grant, got.Charter.Owner, got.Profile.Vault)
 	if err != nil || g.ValidAt(time.Now()) != nil {
 		t.Errorf("the new machine's grant is from %s to %s, %v", ledger.Time(g.Issued), ledger.Time(g.Expires), err)
+	}
+}
+
+// A watch reaches only one member, whose clock says that a trash period is about to end. A reminder
+// is sent once, so this must not call it up, on a device or without one.
+func TestLoneMemberUsesUpNoReminder(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	const day = 24 * time.Hour
+	var ahead atomic.Int64
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Clock: func(name string) func() time.Time {
+		if name == "node-1" {
+			return func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+		}
+		return time.Now
+	}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { n.Down(context.Background()) })
+	m := createWith(t, n, func(c *vault.CreateOptions) { c.Trash = 30 * day })
+	first := m.backup(makeTree(t, 1))
+	s := m.synced()
+	if done := m.forget(s, m.owner(), first.ID()); len(done) != 1 {
+		t.Fatalf("carried out: %+v", done)
+	}
+	where := lookup.Lookup{Vault: s.Vault(), Bootstrap: n.Bootstrap()[:1], Options: m.options()}
+	for _, away := range []string{"node-2", "node-3", "node-4"} {
+		if _, err := n.Break(t.Context(), testnet.Kill, away); err != nil {
+			t.Fatal(err)
+		}
+	}
+	ahead.Store(int64(29 * day))
+	v, err := visit.Open(t.Context(), where)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Close()
+	for who, look := range map[string]func(context.Context) ([]news.News, error){"a device": s.News.Look, "a guardian": v.News} {
+		all, err := look(t.Context())
+		has := func(kind news.NewsKind) bool {
+			return slices.ContainsFunc(all, func(n news.News) bool { return n.Kind == kind && n.Open })
+		}
+		if !errors.Is(err, poll.ErrNetwork) || !has(news.NewsRelease) || has(news.NewsLastLook) {
+			t.Errorf("%s: release %v, reminder %v, %v", who, has(news.NewsRelease), has(news.NewsLastLook), err)
+		}
 	}
 }

@@ -11,6 +11,15 @@ import (
 // this machine's own is wrong: for who has not spoken to members yet. Each operator counts
 // once.
 func JudgedBy(own time.Time, nodes []p2p.Node, counts func(ledger.NodeCertificate) bool) time.Time {
+	return own.Add(ledger.AgreedOffset(skews(nodes, counts)))
+}
+
+// VouchedBy is JudgedBy the members of a charter, of which those that may lie cannot set the time alone.
+func VouchedBy(own time.Time, nodes []p2p.Node, c ledger.Charter) time.Time {
+	return own.Add(ledger.VouchedOffset(skews(nodes, MemberOf(c)), c.Faults()))
+}
+
+func skews(nodes []p2p.Node, counts func(ledger.NodeCertificate) bool) []time.Duration {
 	ahead := map[string]time.Duration{}
 	for _, n := range nodes {
 		if counts(n.Certificate) && !n.Seen.IsZero() {
@@ -21,7 +30,7 @@ func JudgedBy(own time.Time, nodes []p2p.Node, counts func(ledger.NodeCertificat
 	for _, d := range ahead {
 		all = append(all, d)
 	}
-	return own.Add(ledger.AgreedOffset(all))
+	return all
 }
 
 // MemberOf reports whether a certificate is that of a member's node.

@@ -248,7 +248,7 @@ func (feed *Feed) everything(ctx context.Context, cases []requests.Case) []News 
 func (feed *Feed) chronicle(cases []requests.Case) Chronicle {
 	return Chronicle{
 		Charters: feed.Chain().Since(feed.Vault()), Owner: feed.History.Lanes[feed.Charter().Owner], Device: feed.deviceIn, Cases: cases,
-		Released: feed.Releases.CertifiedAt, Unusual: feed.tookFromSilent(), Now: feed.Options.Now(),
+		Released: feed.Releases.CertifiedAt, Unusual: feed.tookFromSilent(), Now: feed.Council().Now(),
 	}
 }
 

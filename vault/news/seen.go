@@ -69,7 +69,7 @@ func Created(h local.Home, name string) error {
 // Joined makes everything from now on news for a machine that has just joined. Without the note its
 // first look passes over what is no longer open.
 func Joined(rep *replica.Replica) {
-	joined := &seenNews{Owner: rep.History.Height(rep.Charter().Owner), Joined: ledger.Millis(rep.Options.Now())}
+	joined := &seenNews{Owner: rep.History.Height(rep.Charter().Owner), Joined: ledger.Millis(rep.Council().Now())}
 	if err := seenAt(rep.Home, rep.Name()).write(joined); err != nil {
 		rep.Warn("%v", err)
 	}

@@ -18,8 +18,8 @@ type Council struct {
 	InForce ledger.Charter // in force
 	Grants  func(device ident.PublicKey) (g ledger.Grant, enrolled, revoked bool)
 	Member  func(ledger.Member) Seat
-	Now     func() time.Time
-	Reads   bool // see Options.Reads
+	Now     func() time.Time // f members alone cannot set it
+	Reads   bool             // see Options.Reads
 }
 
 var _ ledger.GrantView = Council{}

@@ -23,8 +23,9 @@ type clock struct {
 
 // heard is what members have said: how far own was behind theirs, see ledger.AgreedOffset.
 type heard struct {
-	at     time.Time // by own
-	behind time.Duration
+	at      time.Time // by own
+	behind  time.Duration
+	vouched time.Duration // see ledger.VouchedOffset
 }
 
 func newClock(own func() time.Time) *clock {
@@ -39,6 +40,17 @@ func (c *clock) now() time.Time {
 		return h.at.Add(h.behind + c.passed(h.at))
 	}
 	return c.own()
+}
+
+// vouchedNow is Options.Now, as far as more members say so than may lie. Requests and news are judged
+// by it: a reminder that a liar calls up early is not repeated when it is due.
+func (rep *Replica) vouchedNow() time.Time {
+	if c := rep.clock; c != nil {
+		if h := c.heard.Load(); h != nil && h.vouched != h.behind {
+			return h.at.Add(h.vouched + c.passed(h.at))
+		}
+	}
+	return rep.Options.Now()
 }
 
 func (c *clock) offset() time.Duration {
@@ -67,12 +79,12 @@ func (c *clock) ahead(at time.Time, told int64) time.Duration {
 
 // hear takes in how far the clocks of members are ahead of what this machine's said at a look. Where
 // nobody answers, what was heard before holds.
-func (c *clock) hear(at time.Time, ahead []time.Duration) {
+func (c *clock) hear(at time.Time, ahead []time.Duration, faults int) {
 	if c == nil || len(ahead) == 0 {
 		return
 	}
 	if behind := ledger.AgreedOffset(ahead); behind != 0 {
-		c.heard.Store(&heard{at, behind})
+		c.heard.Store(&heard{at, behind, ledger.VouchedOffset(ahead, faults)})
 	} else {
 		c.heard.Store(nil)
 	}

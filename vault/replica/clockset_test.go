@@ -32,7 +32,7 @@ func TestClockIsSetMeanwhile(t *testing.T) {
 			step(0)
 			ahead := []time.Duration{c.ahead(at, ledger.Millis(start.Add(passed)))}
 			step(1)
-			c.hear(at, append(ahead, c.ahead(at, ledger.Millis(start.Add(passed)))))
+			c.hear(at, append(ahead, c.ahead(at, ledger.Millis(start.Add(passed)))), 1)
 			for i := 2; i < 4; i++ {
 				step(i)
 				if got := c.now().Sub(start.Add(passed)); got != 0 {

@@ -77,7 +77,7 @@ func (rep *Replica) askHeadsOnce(ctx context.Context) ([]poll.Answer[ledger.Head
 		}
 		return h, err
 	})
-	rep.clock.hear(at, ahead)
+	rep.clock.hear(at, ahead, rep.charter.Faults())
 	return answers, newest, nil
 }
 
