@@ -187,11 +187,9 @@ func (v *visit) nodeName() string {
 // lost counts something as vanished if an error says so and it is really gone. Anything
 // else is listed.
 func (r *archiving) lost(in *folder, name, path string, t Type, err error) {
-	if isGone(err) {
-		if _, now := in.lstat(name); isGone(now) {
-			r.vanish(path, t)
-			return
-		}
+	if isGone(err) && in.lacks(name) {
+		r.vanish(path, t)
+		return
 	}
 	r.skip(path, t, err)
 }

@@ -52,8 +52,8 @@ var (
 	errTooLarge = errors.New("its metadata is too large")
 )
 
-// isGone reports whether an error says that a file was removed; on a share that is known
-// only when an open one is read.
+// isGone reports whether an error says that a file may have been removed; on a share that is
+// known only when an open one is read.
 func isGone(err error) bool { return errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ESTALE) }
 
 // cause strips the operation and the path from an error of package os: the

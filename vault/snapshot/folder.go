@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"errors"
 	"fmt"
 	"io"
 	"io/fs"
@@ -8,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync/atomic"
+	"syscall"
 )
 
 // folder is a directory of the file system, opened once and then used relative to
@@ -97,6 +99,16 @@ func (f *folder) lstat(name string) (fs.FileInfo, error) {
 		return os.Lstat(filepath.Join(f.path, name))
 	}
 	return f.root.Lstat(name)
+}
+
+// lacks reports whether a name is known not to exist. A stale handle does not tell: the folder may
+// have been removed, or the whole share be out of reach. Then the path decides.
+func (f *folder) lacks(name string) bool {
+	_, err := f.lstat(name)
+	if errors.Is(err, syscall.ESTALE) {
+		_, err = os.Lstat(filepath.Join(f.path, name))
+	}
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 func (f *folder) readlink(name string) (string, error) {
