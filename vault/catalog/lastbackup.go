@@ -115,9 +115,14 @@ func (cat *Catalog) sourcesIn(ctx context.Context, lane ident.PublicKey) ([]Sour
 // machine, does not hide that the nightly ones have stopped.
 func withoutSucceeded(all []Source) []Source {
 	out := slices.Clone(all)
+	oldestFirst := make([]*Source, len(out)) // a rhythm is handed on through several
 	for i := range out {
-		for _, old := range all {
-			if s := &out[i]; s.Every == 0 && !old.Due.IsZero() && s.succeeds(old) {
+		oldestFirst[i] = &out[i]
+	}
+	slices.SortStableFunc(oldestFirst, func(a, b *Source) int { return a.Last.Compare(b.Last) })
+	for _, s := range oldestFirst {
+		for _, old := range out {
+			if s.Every == 0 && !old.Due.IsZero() && s.succeeds(old) {
 				s.Every = old.Every
 				s.lateAfter(max(old.Due.Sub(old.Last), lateYoung))
 			}

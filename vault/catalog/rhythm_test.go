@@ -115,6 +115,18 @@ func TestOneByHandHidesNothing(t *testing.T) {
 	}
 }
 
+// Nor do two by hand, of which only the first goes on with the nightly ones.
+func TestTwoByHandHideNothing(t *testing.T) {
+	at := func(day int) time.Time { return time.Date(2026, 3, day, 0, 0, 0, 0, time.UTC) }
+	old := Source{Device: "web", Host: "web", Paths: []string{"/srv"}, first: at(1), Last: at(20), Every: 24 * time.Hour}
+	old.lateAfter(36 * time.Hour)
+	same := Source{Device: "new", Host: "web", Paths: []string{"/srv"}, first: at(21), Last: at(21)}
+	more := Source{Device: "new", Host: "web", Paths: []string{"/etc", "/srv"}, first: at(22), Last: at(22)}
+	if left := withoutSucceeded([]Source{more, same, old}); len(left) != 1 || left[0].Overdue(at(23)) || !left[0].Overdue(at(24)) {
+		t.Errorf("left are %+v", left)
+	}
+}
+
 // A revoked device is never overdue, so it must not take over the source of one that is in use.
 func TestRevokedDeviceHidesNoSource(t *testing.T) {
 	at := func(day int) time.Time { return time.Date(2026, 3, day, 0, 0, 0, 0, time.UTC) }
