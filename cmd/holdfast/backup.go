@@ -22,6 +22,7 @@ type backupFlags struct {
 	caches, oneFS, dryRun, force, allowEmpty                    bool
 	host, stdinName, metrics                                    string
 	command                                                     bool
+	order                                                       patternOrder
 }
 
 func backupCommand(a *app) *cobra.Command {
@@ -62,6 +63,7 @@ func backupCommand(a *app) *cobra.Command {
 	fl.StringArrayVar(&f.exclude, "exclude", nil, "exclude this pattern: *.tmp anywhere, /srv/tmp from the root, ./tmp in the current folder")
 	fl.StringArrayVar(&f.iexclude, "iexclude", nil, "like --exclude, but ignore case")
 	fl.StringArrayVar(&f.excludeFiles, "exclude-file", nil, "read exclude patterns from this file, one per line; lines that begin with # are comments")
+	f.order.watch(fl)
 	fl.BoolVar(&f.caches, "exclude-caches", false, "exclude the content of folders with a CACHEDIR.TAG, such as holdfast's own cache")
 	fl.StringArrayVar(&f.ifPresent, "exclude-if-present", nil, "exclude the content of folders that contain this file; with FILE:TEXT, only if it begins with TEXT")
 	fl.BoolVar(&f.oneFS, "one-file-system", false, "stay on the file systems of the given paths; mounts below them are listed and skipped")

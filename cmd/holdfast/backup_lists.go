@@ -103,6 +103,7 @@ func endsNames(p []byte) bool {
 // excludes compiles the patterns of flags and files.
 func (a *app) excludes(f backupFlags) (*snapshot.Matcher, error) {
 	exact, folded := slices.Clone(f.exclude), slices.Clone(f.iexclude)
+	inFile := map[string][]string{}
 	for _, name := range f.excludeFiles {
 		p, err := a.readList(name)
 		if err != nil {
@@ -110,9 +111,12 @@ func (a *app) excludes(f backupFlags) (*snapshot.Matcher, error) {
 		}
 		for _, line := range typed.Lines(typed.Text(p)) {
 			if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-				exact = append(exact, line)
+				exact, inFile[name] = append(exact, line), append(inFile[name], line)
 			}
 		}
+	}
+	if pattern, flag := f.order.tooEarly(inFile); pattern != "" {
+		a.warn("%s does not cancel the patterns of --%s, which are applied after it; to cancel them, give it last, with --iexclude", pattern, flag)
 	}
 	for _, patterns := range [][]string{exact, folded} {
 		for i, p := range patterns {

@@ -1,0 +1,42 @@
+package main
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// A pattern with ! that is typed last, and applied before what it is to cancel, would leave files
+// out in silence.
+func TestCancellingPatternThatComesTooEarly(t *testing.T) {
+	dir := t.TempDir()
+	t.Chdir(dir)
+	for name, text := range map[string]string{"logs": "*.log\n", "keep": "!shop.log\n", "shop.log": "sales"} {
+		if err := os.WriteFile(filepath.Join(dir, name), []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for flags, cancels := range map[string]bool{
+		"--exclude-file logs --exclude !shop.log":               false,
+		"--exclude *.o --exclude-file logs --exclude !shop.log": false,
+		"--iexclude *.LOG --exclude !shop.log":                  false,
+		"--iexclude *.LOG --exclude-file keep":                  false,
+		"--exclude *.log --exclude !shop.log --iexclude *.o":    true,
+		"--exclude *.log --exclude-file keep":                   true,
+		"--exclude-file logs --exclude-file keep":               true,
+		"--exclude-file logs --iexclude !shop.log":              true,
+	} {
+		var out, warnings strings.Builder
+		c := backupCommand(&app{out: &out, err: &warnings})
+		c.SetOut(io.Discard)
+		c.SetArgs(append(strings.Fields(flags), "--dry-run", dir))
+		if err := c.ExecuteContext(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(out.String(), "3 files") != cancels || strings.Contains(warnings.String(), "warning: !shop.log") == cancels {
+			t.Errorf("%s: %s%s", flags, &out, &warnings)
+		}
+	}
+}
