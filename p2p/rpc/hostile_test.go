@@ -8,6 +8,7 @@ import (
 	"os"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"holdfast/internal/ident"
@@ -206,6 +207,19 @@ func (s *scripted) Reset()                           {}
 func (s *scripted) SetReadDeadline(time.Time) error  { return nil }
 func (s *scripted) SetWriteDeadline(time.Time) error { return nil }
 func (s *scripted) Remote() ident.PublicKey          { return key(3) }
+
+// A client that writes faster than it reads still has time to see its refusal, which a reset would drop.
+func TestRefusalOutlastsTheDrain(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		limits := rpc.Limits{Linger: time.Second, Drain: 1 << 10}
+		frame := wire.AppendFrame(nil, wire.MustEncode(request{"refuse", []uint64{1 << 20}}))
+		began := time.Now()
+		rpc.NewGate(limits).Serve(t.Context(), &scripted{Reader: io.MultiReader(bytes.NewReader(frame), zeros{})}, table, echo)
+		if took := time.Since(began); took != limits.Linger {
+			t.Errorf("the stream was reset after %v", took)
+		}
+	})
+}
 
 // FuzzServe: whatever a client sends, the server ends the stream, and what it has
 // answered is frames with the parts that they announce.

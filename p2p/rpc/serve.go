@@ -75,7 +75,7 @@ func (x *Exchange) next(ctx context.Context, refusals Refusals, answer func(cont
 	}
 	x.answered(number)
 	if last {
-		x.linger()
+		x.linger(ctx)
 	}
 	return !last
 }
@@ -104,10 +104,14 @@ func (x *Exchange) answer(ctx context.Context, request []byte, answer func(conte
 
 // linger waits until the peer has seen the last answer: a reset that came at once
 // would take the answer with it. Meanwhile what still comes is forgotten.
-func (x *Exchange) linger() {
+func (x *Exchange) linger(ctx context.Context) {
 	_ = x.stream.CloseWrite()
 	x.in.allowNoMore(x.limits.Linger)
-	_, _ = io.CopyN(io.Discard, x.r, x.limits.Drain)
+	ctx, cancel := context.WithTimeout(ctx, x.limits.Linger)
+	defer cancel()
+	if _, err := io.CopyN(io.Discard, x.r, x.limits.Drain); err == nil {
+		<-ctx.Done() // the peer is still writing, so it has not seen the answer
+	}
 	x.stream.Reset()
 }
 
