@@ -9,6 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/race"
 	"holdfast/vault"
 )
@@ -18,7 +19,11 @@ import (
 func TestDiskFailsThenIsGone(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
-	home := t.TempDir()
+	home, err := os.MkdirTemp(effort.Disk, "home") //nolint:usetesting // t.TempDir may be below /dev, where a backup ignores mounts
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(home) })
 	disk := filepath.Join(home, "disk")
 	ledger := filepath.Join(disk, "ledger")
 	if err := os.Mkdir(disk, 0o755); err != nil {

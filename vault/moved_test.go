@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/effort"
 	"holdfast/ledger"
 	"holdfast/node/settings"
 	"holdfast/testnet"
@@ -30,6 +31,7 @@ func quickRepair(_ string, c *settings.Config) {
 // it, a backup that needs it is whole, and an empty machine reads it without asking the
 // one who had it before.
 func TestReadersFollowRepair(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 6, Node: quickRepair})
 	if err != nil {

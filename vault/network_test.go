@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/leaktest"
 	"holdfast/internal/race"
@@ -31,7 +32,10 @@ import (
 	"holdfast/vault/snapshot"
 )
 
-func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+func TestMain(m *testing.M) {
+	effort.InMemory()
+	os.Exit(leaktest.Run(m))
+}
 
 // merchant is one machine of a merchant, with the kit of its vault.
 type merchant struct {

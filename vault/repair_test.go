@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/effort"
 	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/node"
@@ -89,6 +90,7 @@ func (m *merchant) wantWhole() {
 // One of eight is wiped, and nobody does anything: operators that held nothing of its
 // segments take its rows.
 func TestRepairOntoSpareOperators(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newHastyNetwork(t, 8)
@@ -128,6 +130,7 @@ func TestRepairOntoTheHealedNode(t *testing.T) {
 // Half of all are lost at once: everything reads, and when they are replaced everything
 // is whole again.
 func TestRepairAfterHalfIsLost(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	n := newHastyNetwork(t, 8)
 	m := createCoded(t, n, erasure.Code{K: 4, N: 8})
@@ -151,6 +154,7 @@ func TestRepairAfterHalfIsLost(t *testing.T) {
 
 // Restarts within the grace cost nothing: no shard is rebuilt, and none is moved.
 func TestRestartsCostNothing(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetworkOf(t, 6, func(name string, c *settings.Config) {
@@ -176,6 +180,7 @@ func TestRestartsCostNothing(t *testing.T) {
 // A node that drains has its shards copied to others, and then lets go of them: every
 // one that left is recorded by a quorum and proved by its new holder.
 func TestDrainedNodeIsEmptied(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetworkOf(t, 7, func(name string, c *settings.Config) {

@@ -2,6 +2,7 @@ package main
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"strconv"
@@ -9,6 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/race"
 )
 
@@ -31,7 +33,13 @@ func TestScripts(t *testing.T) {
 			e.Setenv("HOLDFAST_CACHE", e.WorkDir+"/cache")
 			return nil
 		},
-		Cmds:               map[string]func(ts *testscript.TestScript, neg bool, args []string){"defer": runAtEnd, "code": expectCode},
+		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){"defer": runAtEnd, "code": expectCode},
+		Condition: func(name string) (bool, error) {
+			if name != "all" {
+				return false, fmt.Errorf("unknown condition %q", name)
+			}
+			return effort.All(), nil
+		},
 		RequireUniqueNames: true,
 	})
 }

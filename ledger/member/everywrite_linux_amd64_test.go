@@ -12,6 +12,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/internal/seeded"
@@ -276,7 +277,7 @@ func TestEveryWrite(t *testing.T) {
 	case testing.Short():
 		kills = kills[:5]
 	default:
-		kills = kills[:min(made, 12)]
+		kills = kills[:min(made, effort.Pick(5, 12))]
 	}
 	t.Logf("%d writes, killed before %d of them", made, len(kills))
 	for _, last := range kills {

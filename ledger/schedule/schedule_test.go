@@ -6,12 +6,13 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/seeded"
 	"holdfast/ledger"
 )
 
 // For a longer run: go test ./ledger/schedule -schedules 1000000 -rapid.seed 7
-var schedules = flag.Int("schedules", 20_000, "how many random schedules each test plays")
+var schedules = flag.Int("schedules", effort.Pick(10_000, 20_000), "how many random schedules each test plays")
 
 // tally counts what schedules came to, to show that they were not about nothing.
 type tally struct{ certs, finals, charters, releases, erased int }

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/internal/seeded"
@@ -55,6 +56,7 @@ func (h *holder) restore() {
 // whatever he says of the others, and no lucky group makes it better. Who has everything
 // again proves it, and is as good as before.
 func TestKeepsOneInTen(t *testing.T) {
+	race.Skip(t, "simulates weeks, by one goroutine")
 	const segments = 2000
 	for name, act := range ways {
 		t.Run(name, func(t *testing.T) {
@@ -127,7 +129,7 @@ func TestMixesOfLiarsAndFaults(t *testing.T) {
 	seed := seeded.Seed(t)
 	random := rand.New(rand.NewPCG(seed, 0))
 	any := func(names []string) string { return names[random.IntN(len(names))] }
-	for range 12 {
+	for range effort.Pick(3, 12) {
 		members := []int{2, 4, 7}[random.IntN(3)]
 		w := newWorld(t, 8, members, segments, 1<<20)
 		w.pass(24 * time.Hour)

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"holdfast/internal/effort"
 )
 
 func tiny(t *testing.T) Config {
@@ -23,6 +25,7 @@ func tiny(t *testing.T) Config {
 // TestRun runs all of it with tiny sources. That what came back is what was stored it
 // checks itself: see TestNoticesDifferences.
 func TestRun(t *testing.T) {
+	effort.Slow(t)
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
@@ -119,6 +122,7 @@ func TestConfig(t *testing.T) {
 // TestInterrupted ends the context at each of the steps: the benchmark ends at once
 // and leaves no process.
 func TestInterrupted(t *testing.T) {
+	effort.Slow(t)
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

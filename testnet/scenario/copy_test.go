@@ -8,12 +8,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/testnet"
 )
 
 // A node's folder was copied, and both copies run: both say so, and take nothing new. When one has
 // ended, its operator is told of nothing but a node.toml that was changed since the start.
 func TestNodeRunsTwice(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4, Node: soakPace}, Seed: newSeed(t)})
 	w.complete(t)

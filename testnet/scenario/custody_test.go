@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/node"
 	"holdfast/node/settings"
 	"holdfast/testnet"
@@ -88,6 +89,7 @@ func TestWipedNodeIsFilledAgain(t *testing.T) {
 // Half of all are wiped at once: everything still reads; when replacements are there,
 // nothing is missing any more.
 func TestHalfIsWipedAtOnce(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := keeper(t, testnet.Config{Nodes: 8}, "4/8")
 	gone := []string{"node-1", "node-3", "node-6", "node-8"}
@@ -103,6 +105,7 @@ func TestHalfIsWipedAtOnce(t *testing.T) {
 
 // An operator with three nodes leaves, without a word.
 func TestOperatorLeaves(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newKeeper(t, 1)
 	for range 2 {
@@ -118,6 +121,7 @@ func TestOperatorLeaves(t *testing.T) {
 // All nodes are restarted, one after another, while backups run: nothing is lost, and
 // nothing is repaired for it.
 func TestRollingRestartRepairsNothing(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	patient := func(name string, c *settings.Config) {
 		soakPace(name, c)
@@ -176,6 +180,7 @@ func TestRotIsScrubbedAndRepaired(t *testing.T) {
 
 // The stewards are killed while they repair, one after another.
 func TestStewardsAreKilled(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newKeeper(t, 2)
 	breakNode(t, w.Net, testnet.Wipe, "node-2")
@@ -199,6 +204,7 @@ func (w *World) repairs(t *testing.T) bool {
 
 // Where a lost shard could go there is no space: it goes elsewhere, or waits for room.
 func TestFullNodesDelayRepair(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newKeeper(t, 2)
 	breakNode(t, w.Net, testnet.Fill, "node-1")

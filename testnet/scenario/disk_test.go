@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/node"
 	"holdfast/testnet"
 )
@@ -20,6 +21,7 @@ func volumeOf(n *testnet.Network, name string) string {
 // forks, and what it has lost is read from the others until the network has brought it
 // back.
 func TestOlderDiskImage(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4, Node: soakPace}, Seed: newSeed(t)})
 	backup := func() {
@@ -191,6 +193,7 @@ func TestCacheDeletedBetweenCommands(t *testing.T) {
 // A node whose quota is nearly used up offers space and takes small rows. The files are stored once
 // all the same, and repair completes them when the quota is raised.
 func TestQuotaCausesNoWaste(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4, Node: soakPace}, Seed: newSeed(t)})
 	w.complete(t)

@@ -13,6 +13,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/leaktest"
 	"holdfast/internal/race"
 	"holdfast/testnet"
@@ -33,8 +34,11 @@ func TestMain(m *testing.M) {
 		return // the work is done by other processes, which are built without the race detector
 	}
 	flag.Parse()
-	if !*long {
+	if *long {
+		os.Setenv("HOLDFAST_TESTS", "all")
+	} else {
 		raiseParallelism()
+		effort.InMemory()
 	}
 	dir, err := os.MkdirTemp("", "scenario-program-")
 	if err == nil {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/testnet"
 )
 
@@ -43,6 +44,7 @@ func members(t *testing.T, n *testnet.Network) (voting, holding []string) {
 // other node of its operator, and nothing is missing. What one had taken already is
 // missing in the end, and the same command puts it elsewhere.
 func TestHolderKilledDuringPut(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 8, Operators: 4}})
 	_, holding := members(t, w.Net)
@@ -74,6 +76,7 @@ func TestHolderKilledDuringPut(t *testing.T) {
 // to take the shard: it is not complete, and says how many there are. The same command
 // completes it when the node is back.
 func TestNodeKilledDuringPut(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 8}})
 	f := w.feed(t)
@@ -94,6 +97,7 @@ func TestNodeKilledDuringPut(t *testing.T) {
 // Half of the nodes are killed one after another while a restore reads: it goes on as
 // long as k are left.
 func TestNodesKilledDuringRestore(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 8}})
 	data := noise(5*full, 3)
@@ -116,6 +120,7 @@ func TestNodesKilledDuringRestore(t *testing.T) {
 // it to come back: a holder that stalls is given up. When the node goes on, the same
 // command completes the backup.
 func TestNodeHeldDuringPut(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 8}})
 	f := w.feed(t)
@@ -136,6 +141,7 @@ func TestNodeHeldDuringPut(t *testing.T) {
 
 // Nodes are held while a restore reads from them: others are asked instead.
 func TestNodesHeldDuringRestore(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 8}})
 	data := noise(2*full, 3)

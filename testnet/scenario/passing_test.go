@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/testnet"
 )
 
@@ -26,6 +27,7 @@ func pass(t *testing.T) {
 // Nodes are held for longer than the grace: everything reads, and the others take their
 // shards. When they go on, nothing is missing.
 func TestHeldNodesComeBack(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newKeeper(t, 2)
 	breakNode(t, w.Net, testnet.Stop, "node-3")
@@ -45,6 +47,7 @@ func TestHeldNodesComeBack(t *testing.T) {
 // The network is split in two halves, for longer than the grace: both read, neither
 // certifies anything. When it is whole again, nothing is missing.
 func TestSplitNetwork(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	network, code := sized(0)
 	for i := range network.Nodes / 2 {
@@ -70,6 +73,7 @@ func TestSplitNetwork(t *testing.T) {
 // A node's clock is an hour off while the network has to repair what another has lost:
 // the others do it, and give that one nothing.
 func TestClockAnHourOffDuringRepair(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	for name, by := range map[string]time.Duration{"ahead": time.Hour, "behind": -time.Hour} {
 		t.Run(name, func(t *testing.T) {

@@ -11,6 +11,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/testnet"
 )
 
@@ -18,6 +19,7 @@ import (
 // come back. The others find each other where they have reached each other before, the merchant finds
 // them, and so does an empty machine with the kit.
 func TestBootstrapNodeIsGone(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	first := func(_ context.Context, n *testnet.Network) error {
 		return os.WriteFile(n.BootstrapFile(), []byte(n.Bootstrap()[0]+"\n"), 0o600)

@@ -11,6 +11,7 @@ import (
 	"sync"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/settings"
@@ -71,6 +72,7 @@ func (f *forwarding) pass(ctx context.Context, c net.Conn) {
 // connected to them; nobody can dial them. They say so wherever their operators look, get no new
 // shards, and what they hold is rebuilt elsewhere. With the forwarding back, all is well again.
 func TestNodesBehindClosedRouters(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	dir, routers := t.TempDir(), map[string]*forwarding{}
 	for _, name := range []string{"node-5", "node-6"} {

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/testnet"
 )
 
@@ -39,6 +40,7 @@ func wantBack(t *testing.T, data, target string) {
 // Over a slow line a backup is complete and sends each shard once, and a restore fetches little more than
 // the data. That the line is kept busy is shown in virtual time, by TestSmallLine of vault/object.
 func TestSlowLine(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w, data, line, out := shop(t)
 	r, err := w.Machine.Run(t.Context(), "backup", data)
@@ -61,6 +63,7 @@ func TestSlowLine(t *testing.T) {
 // The merchant's line is away in the midst of a backup, and of a restore: both wait, and go on. What
 // takes longer is said.
 func TestLineIsCut(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w, data, line, _ := shop(t)
 	line.Shape(testnet.Line{Rate: 1 << 20, Delay: 15 * time.Millisecond})

@@ -4,11 +4,14 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"holdfast/internal/effort"
 )
 
 // Random faults within n-k, one after another and during backups and restores: what
 // was acknowledged always reads back.
 func TestSoak(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")

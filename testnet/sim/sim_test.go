@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/effort"
 	"holdfast/internal/race"
 	"holdfast/node/repair"
 )
@@ -89,6 +90,7 @@ func alone(code erasure.Code, afr float64, replace time.Duration) Config {
 // Independent losses, seen: as many as the formula says. It takes the time of a repair
 // as random, the model knows it; where it is short that makes little difference.
 func TestLossesAgainstTheFormula(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, "simulates many years")
 	c := alone(erasure.Code{K: 2, N: 4}, 0.8, 4*24*time.Hour)
 	c.Years, c.Runs, c.Seed = 10, 1000, 99
@@ -220,6 +222,7 @@ func TestLaws(t *testing.T) {
 
 // A planner that does not do its work is seen in the figures.
 func TestBrokenPlannerIsNoticed(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, "simulates many years")
 	good := lost(t, func(c *Config) { c.Runs = 6 })
 	for name, broken := range map[string]Planner{
