@@ -83,6 +83,31 @@ func TestArchiveVanishing(t *testing.T) {
 	}
 }
 
+// The files of a folder that is removed while the walk is in it have vanished, unless the folder was named.
+func TestFolderVanishesUnderTheWalk(t *testing.T) {
+	for _, named := range []bool{false, true} {
+		dir := t.TempDir()
+		spool := filepath.Join(dir, "spool")
+		for _, f := range []string{"orders", "spool/a", "spool/b", "spool/c"} {
+			putFile(t, filepath.Join(dir, f), f)
+		}
+		o := ArchiveOptions{Workers: 1, Excludes: []func(string, *Node) bool{func(path string, _ *Node) bool {
+			if path == filepath.Join(spool, "a") {
+				must(t, os.RemoveAll(spool))
+			}
+			return false
+		}}}
+		source := dir
+		if named {
+			source = spool
+		}
+		_, stats, listed := troubled(t, newMemStore(), o, source)
+		if (stats.Unread > 0) != named || stats.Unread+stats.Vanished != 3 {
+			t.Errorf("named %v: %q %+v", named, listed, stats)
+		}
+	}
+}
+
 // What changes while it is read is kept as it was read, and counted.
 func TestArchiveChanging(t *testing.T) {
 	for name, c := range map[string]struct {

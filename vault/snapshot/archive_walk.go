@@ -206,6 +206,9 @@ const (
 func (r *archiving) settleGhosts(f *folder, d *pendingDir) {
 	for look := 1; len(d.ghosts) > 0; look++ {
 		names, err := f.again()
+		if isGone(err) && d.parent != nil && d.source == d.parent.source && f.removed() {
+			names, err = nil, nil // neither a given path nor a mounted disk: its files have vanished with it
+		}
 		d.ghosts = slices.DeleteFunc(d.ghosts, func(name string) bool {
 			path := d.path + "/" + name
 			switch _, listed := slices.BinarySearch(names, name); {

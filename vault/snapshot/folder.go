@@ -111,6 +111,12 @@ func (f *folder) lacks(name string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
+// removed reports whether the folder's own path is known not to exist.
+func (f *folder) removed() bool {
+	_, err := os.Lstat(f.path)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
 func (f *folder) readlink(name string) (string, error) {
 	if f.root == nil {
 		return os.Readlink(filepath.Join(f.path, name))
