@@ -116,6 +116,7 @@ type hidesEntry struct {
 	key      ident.PrivateKey
 	operator ident.PublicKey
 	cert     []byte
+	asked    func() // for the entry
 }
 
 func (h hidesEntry) Report(_ context.Context, _ ident.CID, attempt ident.Signed) (ident.Signed, error) {
@@ -126,8 +127,22 @@ func (h hidesEntry) Report(_ context.Context, _ ident.CID, attempt ident.Signed)
 	return ledger.SignReport(h.key, ledger.Report{Place: a.Place, Operator: h.operator, Highest: h.cert})
 }
 
-func (hidesEntry) Entry(context.Context, ident.CID, ident.CID) ([]byte, error) {
+func (h hidesEntry) Entry(context.Context, ident.CID, ident.CID) ([]byte, error) {
+	h.asked()
 	return nil, ledgerrpc.ErrNotFound
+}
+
+// reportsLate is an honest member that is in no quorum of reports before its turn has come.
+type reportsLate struct {
+	*ledgerrpc.Member
+	turn context.Context
+}
+
+func (r reportsLate) Report(ctx context.Context, vault ident.CID, attempt ident.Signed) (ident.Signed, error) {
+	if r.turn.Err() == nil {
+		return ident.Signed{}, ledgerrpc.ErrPaused
+	}
+	return r.Member.Report(ctx, vault, attempt)
 }
 
 func TestReportedEntryThatIsWithheldBlocksNoLane(t *testing.T) {
@@ -139,8 +154,23 @@ func TestReportedEntryThatIsWithheldBlocksNoLane(t *testing.T) {
 	must(t, err)
 	m.secondEntry(t, s, "two")
 	s.Close()
+	s, err = Open(t.Context(), m.home, "shop", m.opts)
+	must(t, err)
+	defer s.Close()
 	liar := s.Charter().Members[0]
-	m.backupWith(t, liar, func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
-		return hidesEntry{truth, key, liar.Operator, cert}
+	turn, asked := context.WithCancel(t.Context())
+	defer asked()
+	m.meetsAll(t, s, s.Charter().Members[:2], func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+		if i == 0 {
+			return hidesEntry{truth, key, liar.Operator, cert, asked}
+		}
+		return reportsLate{truth, turn}
 	})
+	_, err = s.Begin(t.Context())
+	must(t, err)
+	_, err = s.Backup(t.Context(), Backup{Name: "g", Stream: strings.NewReader("more"), Program: "test"})
+	must(t, err)
+	if turn.Err() == nil {
+		t.Error("the liar was never asked for its entry")
+	}
 }

@@ -85,21 +85,29 @@ func (b between) Open(ctx context.Context, node ident.PublicKey, protocol string
 // yet. It is made of the true one and its key.
 func (m interrupted) meets(t *testing.T, s *Session, member ledger.Member, other func(truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf) {
 	t.Helper()
+	m.meetsAll(t, s, []ledger.Member{member}, func(_ int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf { return other(truth, key) })
+}
+
+// meetsAll is meets for several members.
+func (m interrupted) meetsAll(t *testing.T, s *Session, members []ledger.Member, other func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf) {
+	t.Helper()
 	over := rpc.Over[p2p.Stream](s.Host)
 	client := ledgerrpc.NewClient(over, ledgerrpc.Limits{})
 	t.Cleanup(client.Close)
-	truth := client.Member(member.Node, s.Profile.Grant)
-	l := other(truth, m.voteKey(t, member))
-
-	inside := pipenet.New()
-	b := between{over, map[ident.PublicKey]bool{member.Node: true}, inside.Host(s.Device())}
-	at := inside.Host(member.Node)
-	t.Cleanup(at.Close)
-	ledgerrpc.Serve(at, ledgerrpc.Config{
-		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l,
-		Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: unreadBy{truth},
-		Admit: func(context.Context, ledgerrpc.Request) error { return nil },
-	})
+	inside, replaced := pipenet.New(), map[ident.PublicKey]bool{}
+	for i, member := range members {
+		truth := client.Member(member.Node, s.Profile.Grant)
+		l := other(i, truth, m.voteKey(t, member))
+		replaced[member.Node] = true
+		at := inside.Host(member.Node)
+		t.Cleanup(at.Close)
+		ledgerrpc.Serve(at, ledgerrpc.Config{
+			Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l,
+			Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: unreadBy{truth},
+			Admit: func(context.Context, ledgerrpc.Request) error { return nil },
+		})
+	}
+	b := between{over, replaced, inside.Host(s.Device())}
 	s.LedgerClient.Close()
 	s.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
 }
