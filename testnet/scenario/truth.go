@@ -186,11 +186,12 @@ func shorten(text string) string {
 
 // allWell waits until every node that is there has nothing to complain of.
 func (s *soak) allWell(ctx context.Context) error {
-	if err := s.clearQuarantines(ctx); err != nil {
-		return err
-	}
 	began := time.Now()
 	last, err := s.expect(ctx, func() (string, bool) {
+		// A scrub can still find damage in shards that no snapshot needs.
+		if err := s.clearQuarantines(ctx); err != nil {
+			return err.Error(), false
+		}
 		for _, name := range s.nodes {
 			status, err := node.Ask(ctx, s.Net.NodeDir(name))
 			if err != nil {
