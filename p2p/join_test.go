@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/ledger"
 )
 
@@ -122,6 +123,7 @@ func TestStartIsPatientOnlyAsLongAsItsContext(t *testing.T) {
 // and in the list: what it stores can be read. The list says that it has, and the next
 // certificate takes its place.
 func TestCertificateExpires(t *testing.T) {
+	effort.Slow(t)
 	var c clock
 	watch := start(t, withClock(c.now))
 	key := newKey(t)

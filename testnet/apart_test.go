@@ -4,12 +4,14 @@ import (
 	"errors"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/race"
 	"holdfast/node"
 )
 
 // TestSplit cuts a network in two halves and makes it whole again.
 func TestSplit(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, "its nodes are other processes, built without the race detector")
 	if testing.Short() {
 		t.Skip("starts processes")

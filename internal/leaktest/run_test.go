@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"holdfast/internal/effort"
 )
 
 // childEnv tells this program, started again by its test, how long the goroutine lives
@@ -25,6 +27,7 @@ func TestChild(t *testing.T) {
 
 // A goroutine that ends late is no leak, one that stays is, and is named.
 func TestLeaks(t *testing.T) {
+	effort.Slow(t)
 	for life, leaks := range map[string]bool{"0s": false, "700ms": false, "1h": true} {
 		t.Run(life, func(t *testing.T) {
 			t.Parallel()

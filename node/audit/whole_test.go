@@ -56,6 +56,7 @@ func (h *holder) restore() {
 // whatever he says of the others, and no lucky group makes it better. Who has everything
 // again proves it, and is as good as before.
 func TestKeepsOneInTen(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, "simulates weeks, by one goroutine")
 	const segments = 2000
 	for name, act := range ways {

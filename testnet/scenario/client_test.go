@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/testnet"
 )
 
@@ -21,7 +22,7 @@ func TestClientKilled(t *testing.T) {
 	case rounds == 0 && *long:
 		rounds = 200
 	case rounds == 0:
-		rounds = 8
+		rounds = effort.Pick(4, 8)
 	}
 	usual := w.complete(t).Took
 	killed, round := 0, 0

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -99,6 +100,7 @@ func (c clocked) wantRight(now func() time.Time, text string) {
 // Clocks that are an hour apart, a node's or the merchant's, hold up nothing, and do
 // not move the time of an entry: that is the members' median.
 func TestClocksAnHourApart(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	for _, by := range []time.Duration{-time.Hour, time.Hour} {
 		wrong := func() time.Time { return time.Now().Add(by) }

@@ -76,6 +76,7 @@ func TestWipedNodeIsReplacedByOthers(t *testing.T) {
 // All nodes are needed, and one is wiped: when its operator has made a new volume,
 // the shards come back to it.
 func TestWipedNodeIsFilledAgain(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newKeeper(t, 0)
 	breakNode(t, w.Net, testnet.Wipe, "node-3")

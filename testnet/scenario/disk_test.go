@@ -162,6 +162,7 @@ func stateOf(t *testing.T, n *testnet.Network, name string) string {
 
 // The cache is deleted before each command, and while nothing runs nothing is missed.
 func TestCacheDeletedBetweenCommands(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4}, Seed: newSeed(t)})
 	forget := func() { must(t, os.RemoveAll(w.Machine.Cache())) }

@@ -7,11 +7,13 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/testnet"
 )
 
 // What a person limits stays limited, and what goes over such a line is complete.
 func TestLimitedRates(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4}, Seed: newSeed(t)})
 	const size, rate = 4 << 20, "4MiB" // which takes two seconds with a copy of each byte, and one back

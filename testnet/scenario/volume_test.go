@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/node"
 	"holdfast/node/settings"
 	"holdfast/testnet"
@@ -33,6 +34,7 @@ func walk(t *testing.T, dir string, f func(path string, info fs.FileInfo)) {
 // One of a node's two disks dies. The node goes on with the other, and when the disk is declared
 // lost its shards are rebuilt without waiting for an audit or for other members.
 func TestLostVolumeIsRebuilt(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	patient := func(_ string, c *settings.Config) { // a steward looks every 20th of repair_after
 		c.RepairAfter, c.RepairTurn = settings.Duration(100*time.Second), settings.Duration(time.Hour)

@@ -10,6 +10,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/testnet"
@@ -112,6 +113,7 @@ func (w *World) wantAlerts(t *testing.T, name string, want ...string) {
 // All certificates have expired, and nobody has renewed them: what is stored is read and recovered,
 // a backup names the operators, and so does each node. Renewed while the nodes run, all is as before.
 func TestExpiredCertificates(t *testing.T) {
+	effort.Slow(t)
 	t.Parallel()
 	needClocks(t)
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4}, Seed: newSeed(t)})

@@ -154,6 +154,7 @@ func TestAbandoned(t *testing.T) {
 
 // A bad version alone: a segment is lost if more than n-k of its operators run it.
 func TestVersionBugAgainstTheFormula(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, "simulates many years")
 	c := quiet(8, erasure.Code{K: 4, N: 8})
 	c.VersionBug, c.VersionShare, c.Runs, c.NodeData, c.Segments = 0.01, 0.3, 6, 1<<30, 2

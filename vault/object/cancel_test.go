@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/p2p/shardrpc"
@@ -242,6 +243,7 @@ func TestMemoryOfPut(t *testing.T) {
 }
 
 func TestMemoryOfGet(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, "moves 70 MiB or more")
 	b := newBed(t, erasure.Code{K: 4, N: 8}, 0)
 	w := b.writer()
