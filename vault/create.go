@@ -155,10 +155,13 @@ func (n *newVault) make(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := n.keepProfile(signed, nodes); err != nil {
+	if err := n.reserve(signed, nodes); err != nil {
 		return err
 	}
-	if err := n.publish(ctx, signed); err != nil {
+	if err = errors.Join(n.home.Save(n.profile), news.Created(n.home, n.Name)); err == nil {
+		err = n.publish(ctx, signed)
+	}
+	if err != nil {
 		return errors.Join(err, os.RemoveAll(n.home.VaultDir(n.Name)))
 	}
 	return nil
@@ -310,9 +313,9 @@ func (n *newVault) writeCharter() (ident.Signed, error) {
 
 func seconds(d time.Duration) int64 { return int64(d / time.Second) }
 
-// keepProfile keeps the kit first, then the profile: whatever happens after, the
-// words that open the vault exist.
-func (n *newVault) keepProfile(signed ident.Signed, nodes []p2p.Node) error {
+// reserve completes the profile, keeps the kit and then takes the vault's name: whatever happens
+// after, the words that open the vault exist.
+func (n *newVault) reserve(signed ident.Signed, nodes []p2p.Node) error {
 	p := &n.profile
 	p.Vault, p.Charter = n.charter.ID(), signed
 	p.AddBootstrap(lookup.MemberAddrs(n.charter, nodes))
@@ -327,10 +330,7 @@ func (n *newVault) keepProfile(signed ident.Signed, nodes []p2p.Node) error {
 	if err := n.KeepKit(kit); err != nil {
 		return fmt.Errorf("keep recovery kit: %w", err)
 	}
-	if err := n.home.Reserve(n.Name); err != nil {
-		return err
-	}
-	return errors.Join(n.home.Save(*p), news.Created(n.home, n.Name))
+	return n.home.Reserve(n.Name)
 }
 
 // publish has every member accept the charter, then enrols the device.

@@ -89,6 +89,8 @@ func causes() []cause {
 		{catalog.ErrManySnapshots, exitUsage, "give more digits of the ID"},
 		{local.ErrAmbiguous, exitUsage, "choose one with --vault"},
 		{local.ErrNoVault, exitNoVault, "list this machine's vaults with holdfast vault list; add one with vault create, vault join or recover"},
+		{local.ErrFileExists, exitUsage, hintUsage},
+		{local.ErrOneFile, exitUsage, hintUsage},
 		{local.ErrExists, exitUsage, "choose another name (with --name for join and recover)"},
 		{local.ErrName, exitUsage, "choose another name"},
 		{vault.ErrDeclined, exitFailed, "no vault was created; to choose the operators, use --operators FILE"},

@@ -69,9 +69,9 @@ func (h hinted) Unwrap() error { return h.err }
 func withHint(err error, e exit, hint string) error { return hinted{err, e, hint} }
 
 // usage marks an error as a mistake in the command line.
-func usage(err error) error {
-	return hinted{err, exitUsage, "run the command with --help to see an example"}
-}
+func usage(err error) error { return hinted{err, exitUsage, hintUsage} }
+
+const hintUsage = "run the command with --help to see an example"
 
 func usagef(format string, args ...any) error { return usage(fmt.Errorf(format, args...)) }
 

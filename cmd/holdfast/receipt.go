@@ -8,6 +8,7 @@ import (
 
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/local"
 	"holdfast/vault/receipt"
 	"holdfast/vault/replica"
 )
@@ -53,7 +54,7 @@ func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 		return usagef("--since needs --checkpoint")
 	}
 	if f.checkpoint != "" {
-		if err := absent(f.checkpoint); err != nil {
+		if err := local.Absent(f.checkpoint); err != nil {
 			return err
 		}
 	}

@@ -1,13 +1,8 @@
 package main
 
 import (
-	"cmp"
 	"context"
-	"errors"
 	"fmt"
-	"maps"
-	"path/filepath"
-	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -116,11 +111,6 @@ type restoring struct {
 	session  *vault.Session
 	standing poll.Standing
 	end      restoreEnd
-
-	// missing are the paths that could not be restored, by the folder of their host. It is nil
-	// where another snapshot may give another version of them.
-	missing map[string]map[string]bool
-	into    string // the folder that is restored into now
 }
 
 func (a *app) restore(ctx context.Context, arg string, f restoreFlags) error {
@@ -133,6 +123,7 @@ func (a *app) restore(ctx context.Context, arg string, f restoreFlags) error {
 		a.say("%s", hangs(st.Silent))
 	}
 	r := restoring{app: a, flags: f, session: s, standing: st}
+	r.flags.options.Progress = r.event(f.options.DryRun)
 	if f.allHosts {
 		err = r.everything(ctx)
 	} else {
@@ -186,7 +177,7 @@ func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, 
 	if o.Overwrite, err = r.askNewer(ctx, snapshot.Restorer{Source: v, Options: o}, snap.Info.Root, sub); err != nil {
 		return notInside(err, snap)
 	}
-	o.Counters, o.Progress = files, r.event(o.DryRun)
+	o.Counters = files
 	allFiles, total, measured := extent(ctx, v, snap, sub, o)
 	defer measured()
 	bars := r.watch(ctx, []stage{{"fetch", files.Passed, total}},
@@ -211,66 +202,25 @@ func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, 
 	return nil
 }
 
-// beside returns the options for the next snapshot in a host's folder. Where nothing is replaced, a
-// file whose newest version is out of reach stays away: an older one would hold its place for good.
-func (r *restoring) beside(folder string) snapshot.RestoreOptions {
-	o := r.flags.options
-	o.Target = filepath.Join(o.Target, folder)
-	r.into, o.Leave = folder, maps.Clone(r.missing[folder])
-	return o
-}
-
-// everything restores the newest snapshot of every host and source, the oldest first: where
-// two hold the same file the newer one stays. Where nothing is replaced the newest comes first.
+// everything restores the newest snapshot of every host and source.
 func (r *restoring) everything(ctx context.Context) error {
 	if !r.session.Rights().CanRead() {
 		return errMayNotRead()
 	}
-	newest, closed, err := r.session.Catalog.Newest(ctx, r.flags.filter)
+	hosts, err := r.session.Catalog.AllHosts(ctx, r.flags.filter)
 	if err != nil {
 		return err
 	}
 	tellUnmatchedFilter(ctx, r.session, r.flags.filter, r.warn)
-	for _, snap := range closed {
+	for _, snap := range hosts.Closed {
 		r.warn("not restored: the last snapshot of device %s, %.8s, cannot be opened on this machine: %v", snap.Device, snap.ID(), snap.Closed)
 		r.end.failed++
 	}
-	begun, err := r.session.Catalog.OnlyPartial(ctx, r.flags.filter)
-	if err != nil {
-		return err
-	}
-	for _, snap := range begun {
+	for _, snap := range hosts.Unfinished {
 		r.warn("not restored: a backup of host %s, %s, was never finished; its partial snapshot is %.8s", snap.Info.Host, sourceText(snap), snap.ID())
 		r.end.failed++
 	}
-	if len(newest) == 0 {
-		return fmt.Errorf("%w: there is none to restore", catalog.ErrNoSnapshot)
-	}
-	all := newest
-	if f := r.flags.filter; len(f.Devices)+len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 { // what is left out has its folder, too
-		if all, _, err = r.session.Catalog.Newest(ctx, catalog.Filter{}); err != nil {
-			return err
-		}
-	}
-	folders, shared := catalog.HostFolders(newest, all), map[string]*snapshot.Shared{}
-	if r.flags.options.Overwrite == snapshot.Never {
-		slices.Reverse(newest)
-		slices.Reverse(folders)
-		r.missing = map[string]map[string]bool{}
-	}
-	var scopes []snapshot.Scope
-	for _, snap := range newest {
-		scopes = append(scopes, snap.Info.Scope())
-	}
-	return r.each(ctx, folders, func(i int) error {
-		snap, o := newest[i], r.beside(folders[i])
-		o.Shared = cmp.Or(shared[folders[i]], snapshot.NewShared())
-		shared[folders[i]] = o.Shared
-		for k, scope := range scopes {
-			if k != i && folders[k] == folders[i] {
-				o.Beside = append(o.Beside, scope)
-			}
-		}
+	return hosts.Restore(ctx, r.flags.options, r.warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 		if !r.json {
 			r.printf("%s: %s\n", fileName(o.Target), whose(snap))
 		}
@@ -278,23 +228,4 @@ func (r *restoring) everything(ctx context.Context) error {
 		r.end.lacks = r.end.lacks || snap.Info.EmptiedIn("/", o)
 		return r.one(ctx, snap, "/", o)
 	})
-}
-
-// each restores one source after another. One that cannot be read at all keeps nothing from the
-// others, and ends the command in its own way when these are done. Where nothing is replaced, an
-// older source could take its place, and it ends the command at once.
-func (r *restoring) each(ctx context.Context, folders []string, one func(i int) error) error {
-	var first error
-	for i, folder := range folders {
-		err := one(i)
-		if err == nil {
-			continue
-		}
-		if ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) || r.missing != nil {
-			return err
-		}
-		r.warn("not restored in %s: %v; continuing with the others", folder, err)
-		first = cmp.Or(first, err)
-	}
-	return first
 }

@@ -34,7 +34,6 @@ func (r *restoring) event(dry bool) func(snapshot.Event) {
 		case e.Action == snapshot.Failed:
 			r.end.lost = r.end.lost || errors.Is(e.Err, object.ErrLost)
 			r.end.unreachable = r.end.unreachable || errors.Is(e.Err, object.ErrOutOfReach)
-			r.miss(e.Path)
 		case e.Action == snapshot.Deleted && dry && r.json:
 			fields := map[string]any{"message_type": "verbose_status", "action": "deleted", "size": e.Size}
 			pathField(fields, e.Path)
@@ -43,17 +42,6 @@ func (r *restoring) event(dry bool) func(snapshot.Event) {
 			r.printf("would delete %s\n", fileName(e.Path))
 		}
 	}
-}
-
-// miss notes a path for beside.
-func (r *restoring) miss(path string) {
-	if r.missing == nil {
-		return
-	}
-	if r.missing[r.into] == nil {
-		r.missing[r.into] = map[string]bool{}
-	}
-	r.missing[r.into][path] = true
 }
 
 // printFailures lists what was not restored, and then what is not as it was.
@@ -137,7 +125,7 @@ func (r *restoring) askNewer(ctx context.Context, look snapshot.Restorer, root s
 		return o.Overwrite, nil
 	}
 	wanted := o.Overwrite
-	o.DryRun, o.Verify, o.Delete = true, false, false
+	o.DryRun, o.Verify, o.Delete, o.Progress = true, false, false, nil
 	sum, err := look.Restore(ctx, root, sub)
 	if err != nil || sum.Newer == 0 {
 		return wanted, err

@@ -136,22 +136,17 @@ func (a *app) create(ctx context.Context, c vault.CreateOptions, f createFlags) 
 	if f.kit == "" {
 		f.kit = c.Name + "-kit.txt"
 	}
-	if err := f.kitFiles(); err != nil {
+	files := &local.KitFiles{Kit: f.kit, Words: f.phraseOut}
+	if err := files.Check(); err != nil {
 		return err
 	}
 	if !f.yes {
 		c.Confirm = a.confirmPlan
 	}
-	var written newFiles
-	c.KeepKit = func(k local.Kit) error {
-		if err := written.write(f.kit, k.Text()); err != nil || f.phraseOut == "" {
-			return err
-		}
-		return written.write(f.phraseOut, k.Entropy.Phrase()+"\n")
-	}
+	c.KeepKit = files.Write
 	p, plan, err := vault.Create(ctx, h, c)
-	if err != nil { // a kit that stayed would be printed, although its words open nothing
-		return errors.Join(err, written.remove())
+	if err != nil {
+		return errors.Join(err, files.Remove())
 	}
 	a.created(p, plan, f)
 	return nil

@@ -12,6 +12,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/devices"
+	"holdfast/vault/local"
 )
 
 func vaultDevice(a *app) *cobra.Command {
@@ -88,7 +89,7 @@ func (a *app) addDevice(ctx context.Context, path string, f addFlags) error {
 	if f.invite == "" {
 		f.invite = path + ".invite"
 	}
-	if err := absent(f.invite); err != nil {
+	if err := local.Absent(f.invite); err != nil {
 		return err
 	}
 	kit, err := a.readKit(f.phrase)

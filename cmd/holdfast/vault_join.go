@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"os"
 
 	"github.com/spf13/cobra"
 
@@ -12,6 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/devices"
+	"holdfast/vault/local"
 )
 
 // joinFlags are the flags of `vault join`.
@@ -75,7 +75,7 @@ func (a *app) writeRequest(f joinFlags) error {
 	if err != nil {
 		return err
 	}
-	if err := absent(f.request); err != nil {
+	if err := local.Absent(f.request); err != nil {
 		return err
 	}
 	text, key, err := devices.RequestToJoin(h, f.name, f.device, a.options())
@@ -91,14 +91,6 @@ func (a *app) writeRequest(f joinFlags) error {
 	}
 	a.printf("device %s %s\nrequest %s\n", f.device, key, fileName(f.request))
 	a.say("hand %s to the vault's owner, who answers with holdfast vault device add; next here: holdfast vault join --invite FILE", f.request)
-	return nil
-}
-
-// absent fails if there is something at a path that is to be written.
-func absent(path string) error {
-	if _, err := os.Lstat(path); err == nil {
-		return usagef("%s already exists; name another file", path)
-	}
 	return nil
 }
 

@@ -1,0 +1,106 @@
+package catalog
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"path/filepath"
+	"slices"
+
+	"holdfast/vault/snapshot"
+)
+
+// AllHosts is a restore of the newest snapshot of every host and source, each host into its own folder.
+type AllHosts struct {
+	Closed     []Snapshot // the last snapshots of devices, which this machine cannot open
+	Unfinished []Snapshot // partial snapshots of sources that have no complete one
+
+	newest  []Snapshot // oldest first
+	folders []string   // of newest
+}
+
+// AllHosts selects the snapshots. A host has the same folder whatever the filter leaves out.
+func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err error) {
+	if h.newest, h.Closed, err = cat.Newest(ctx, f); err != nil {
+		return h, err
+	}
+	if h.Unfinished, err = cat.OnlyPartial(ctx, f); err != nil {
+		return h, err
+	}
+	all := h.newest
+	if len(f.Devices)+len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 {
+		if all, _, err = cat.Newest(ctx, Filter{}); err != nil {
+			return h, err
+		}
+	}
+	h.folders = HostFolders(h.newest, all)
+	return h, nil
+}
+
+// Restore calls one for each snapshot, with the options for its host's folder in o.Target. One must pass
+// the restore's events to the options' Progress.
+//
+// Where two sources of a host hold the same file, the newer one ends up on the disk: the oldest is
+// restored first, or the newest if nothing may be replaced. A source that fails is reported to warn, and
+// its error is returned after the others are restored. If nothing may be replaced, an older version would
+// keep its place for good: so a failed source ends the restore, and a failed file is left out of older sources.
+func (h AllHosts) Restore(ctx context.Context, o snapshot.RestoreOptions, warn func(string, ...any), one func(Snapshot, snapshot.RestoreOptions) error) error {
+	if len(h.newest) == 0 {
+		return fmt.Errorf("%w: there is none to restore", ErrNoSnapshot)
+	}
+	order, never := slices.All(h.newest), o.Overwrite == snapshot.Never
+	if never {
+		order = slices.Backward(h.newest)
+	}
+	hosts := map[string]*hostTarget{}
+	var first error
+	for i, snap := range order {
+		folder := h.folders[i]
+		if hosts[folder] == nil {
+			hosts[folder] = &hostTarget{filepath.Join(o.Target, folder), snapshot.NewShared(), map[string]bool{}}
+		}
+		err := one(snap, hosts[folder].options(o, h.beside(i)))
+		if err == nil {
+			continue
+		}
+		if never || ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) {
+			return err
+		}
+		warn("not restored in %s: %v; continuing with the others", folder, err)
+		first = cmp.Or(first, err)
+	}
+	return first
+}
+
+// beside returns the scopes of the other snapshots in the folder of snapshot i.
+func (h AllHosts) beside(i int) (scopes []snapshot.Scope) {
+	for k, snap := range h.newest {
+		if k != i && h.folders[k] == h.folders[i] {
+			scopes = append(scopes, snap.Info.Scope())
+		}
+	}
+	return scopes
+}
+
+// hostTarget is what the restores into one folder share.
+type hostTarget struct {
+	path   string
+	shared *snapshot.Shared
+	failed map[string]bool // paths that older sources must not fill
+}
+
+func (f *hostTarget) options(o snapshot.RestoreOptions, beside []snapshot.Scope) snapshot.RestoreOptions {
+	o.Target, o.Shared, o.Beside, o.Leave = f.path, f.shared, beside, maps.Clone(f.failed)
+	progress, never := o.Progress, o.Overwrite == snapshot.Never
+	o.Progress = func(e snapshot.Event) {
+		if never && e.Action == snapshot.Failed {
+			f.failed[e.Path] = true
+		}
+		if progress != nil {
+			progress(e)
+		}
+	}
+	return o
+}
