@@ -87,6 +87,7 @@ func TestHintThatSomeRefuse(t *testing.T) {
 // The trap of the empty routing table: where nobody can be asked, the answer is not
 // "not found".
 func TestAskingNobody(t *testing.T) {
+	t.Parallel()
 	alone := start(t)
 	charter, vault := vaultOf(t, alone)
 	if _, err := alone.GetHint(t.Context(), vault); !errors.Is(err, ErrUnreachable) || errors.Is(err, ErrNotFound) {

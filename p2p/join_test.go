@@ -123,6 +123,7 @@ func TestStartIsPatientOnlyAsLongAsItsContext(t *testing.T) {
 // and in the list: what it stores can be read. The list says that it has, and the next
 // certificate takes its place.
 func TestCertificateExpires(t *testing.T) {
+	t.Parallel()
 	effort.Slow(t)
 	var c clock
 	watch := start(t, withClock(c.now))

@@ -70,6 +70,7 @@ func TestClientFindsNodesWhoseAddressesOthersClaim(t *testing.T) {
 // One bootstrap node is left alive, and the DHT is full of the dead: some refuse
 // connections, one accepts them and says nothing.
 func TestClientFindsTheLiving(t *testing.T) {
+	t.Parallel()
 	nodes := cluster(t, 7)
 	meshed(t, nodes...)
 	silent, refusing := nodes[4].Addrs(), nodes[5].Addrs()

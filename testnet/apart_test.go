@@ -11,6 +11,7 @@ import (
 
 // TestSplit cuts a network in two halves and makes it whole again.
 func TestSplit(t *testing.T) {
+	t.Parallel()
 	effort.Slow(t)
 	race.Skip(t, "its nodes are other processes, built without the race detector")
 	if testing.Short() {

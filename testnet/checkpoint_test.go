@@ -65,6 +65,7 @@ func backUp(ctx context.Context, dir string, b vault.Backup) (vault.Result, erro
 // be restored, nothing else is to be seen, and the rerun neither reads nor stores it
 // again.
 func TestKilledClient(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("starts processes")
 	}

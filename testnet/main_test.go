@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/leaktest"
 )
 
@@ -36,6 +37,7 @@ func TestMain(m *testing.M) {
 		os.RemoveAll(dir)
 		os.Exit(1)
 	}
+	effort.Crowd()
 	status := leaktest.Run(m)
 	os.RemoveAll(dir)
 	os.Exit(status)

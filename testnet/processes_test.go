@@ -19,6 +19,7 @@ import (
 )
 
 func TestProcesses(t *testing.T) {
+	t.Parallel()
 	race.Skip(t, "its nodes are other processes, built without the race detector")
 	if testing.Short() {
 		t.Skip("starts processes")

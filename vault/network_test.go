@@ -34,6 +34,7 @@ import (
 
 func TestMain(m *testing.M) {
 	effort.InMemory()
+	effort.Crowd()
 	os.Exit(leaktest.Run(m))
 }
 

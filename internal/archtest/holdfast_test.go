@@ -38,12 +38,19 @@ func eachSystem(t *testing.T, check func(t *testing.T, goos string)) {
 	}
 }
 
+// graphs holds each system's graph for the tests that follow.
+var graphs = map[string]Graph{}
+
 func graph(t *testing.T, goos string) Graph {
 	t.Helper()
+	if g, ok := graphs[goos]; ok {
+		return g
+	}
 	g, err := List(t.Context(), root, goos)
 	if err != nil {
 		t.Fatal(err)
 	}
+	graphs[goos] = g
 	return g
 }
 

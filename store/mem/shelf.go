@@ -10,11 +10,11 @@ import (
 	"slices"
 	"sync"
 
+	"lukechampine.com/blake3/bao"
+
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/store"
-
-	"lukechampine.com/blake3/bao"
 )
 
 // Shelf keeps shards in a map.
@@ -96,21 +96,21 @@ func (s *Shelf) release(size int64) {
 
 // receive reads and checks one row. Its memory grows with what arrives.
 func receive(ctx context.Context, d erasure.Descriptor, key store.Key, r io.Reader) (*shard, error) {
-	var payload bytes.Buffer
 	size, root := d.RowSize(), d.Shards[key.Index]
-	n, err := io.CopyN(&payload, contextReader{ctx, r}, size)
+	payload := make([]byte, size)
+	n, err := io.ReadFull(contextReader{ctx, r}, payload)
 	switch {
-	case errors.Is(err, io.EOF):
+	case errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return nil, fmt.Errorf("%w: stream ends after %d of %d bytes: %w", store.ErrMismatch, n, size, io.ErrUnexpectedEOF)
 	case err != nil:
 		return nil, err
 	}
-	outboard, sum := bao.EncodeBuf(payload.Bytes(), store.Group, true)
+	outboard, sum := bao.EncodeBuf(payload, store.Group, true)
 	if sum != root.Hash() {
 		return nil, fmt.Errorf("%w: payload has another CID", store.ErrMismatch)
 	}
 	info := store.Info{Key: key, Size: size}
-	return &shard{info: info, root: root, payload: payload.Bytes(), outboard: outboard}, ctx.Err()
+	return &shard{info: info, root: root, payload: payload, outboard: outboard}, ctx.Err()
 }
 
 // contextReader stops reading when its context ends.

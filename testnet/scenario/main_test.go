@@ -9,7 +9,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"runtime"
 	"testing"
 	"time"
 
@@ -37,7 +36,7 @@ func TestMain(m *testing.M) {
 	if *long {
 		os.Setenv("HOLDFAST_TESTS", "all")
 	} else {
-		raiseParallelism()
+		effort.Crowd()
 		effort.InMemory()
 	}
 	dir, err := os.MkdirTemp("", "scenario-program-")
@@ -53,19 +52,6 @@ func TestMain(m *testing.M) {
 	status := leaktest.Run(m)
 	os.RemoveAll(dir)
 	os.Exit(status)
-}
-
-// raiseParallelism runs at least four scenarios at once, unless -parallel says otherwise. The
-// default is one for each core, but a scenario mostly waits for timers of its nodes.
-func raiseParallelism() {
-	given := false
-	flag.Visit(func(f *flag.Flag) { given = given || f.Name == "test.parallel" })
-	if given {
-		return
-	}
-	if err := flag.Set("test.parallel", fmt.Sprint(max(4, runtime.GOMAXPROCS(0)))); err != nil {
-		panic(err)
-	}
 }
 
 func build(to string) error {

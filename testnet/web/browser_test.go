@@ -14,6 +14,7 @@ import (
 // A person watches a network in a browser, breaks a node and heals it, by mouse and by
 // keyboard, and adds an operator.
 func TestPageInBrowser(t *testing.T) {
+	t.Parallel()
 	n, s := show(t, 4)
 	b := pagetest.Open(t, s.URL())
 	b.Do("open", chromedp.Navigate(s.URL()))
@@ -50,6 +51,7 @@ func TestPageInBrowser(t *testing.T) {
 
 // Without scripts the page says the same, and its buttons work.
 func TestPageWithoutScripts(t *testing.T) {
+	t.Parallel()
 	n, s := show(t, 2)
 	b := pagetest.Open(t, s.URL())
 	b.NoScripts()

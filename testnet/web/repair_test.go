@@ -44,6 +44,7 @@ func backUp(t *testing.T, n *testnet.Network) {
 // A person breaks a node and watches how the margin falls, and how it comes back when
 // its operator has another one.
 func TestRepairIsSeen(t *testing.T) {
+	t.Parallel()
 	if testing.Short() {
 		t.Skip("waits for repair")
 	}
