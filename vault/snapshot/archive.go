@@ -249,12 +249,6 @@ func (r *archiving) skip(path string, t Type, err error) {
 	r.report.tell(Event{Path: path, Type: t, Action: Failed, Err: err})
 }
 
-// vanish counts what was removed since its folder was listed.
-func (r *archiving) vanish(path string, t Type) {
-	r.vanished.Add(1)
-	r.report.tell(Event{Path: path, Type: t, Action: Vanished})
-}
-
 // stored counts a node that is in the tree.
 func (r *archiving) stored(s *slot) {
 	if !s.way {

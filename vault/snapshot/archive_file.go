@@ -114,7 +114,7 @@ func (r *archiving) readOne(ctx context.Context, j fileJob) (next fileJob, again
 		if given := j.slot.given; given != nil && !given.inFolder() {
 			r.skip(j.path, File, source.err)
 		} else {
-			r.lost(j.in, j.name, j.path, File, source.err)
+			r.lost(&visit{in: j.in, name: j.name, parent: j.dir}, j.path, File, source.err)
 		}
 		j.in.release()
 		j.dir.drop(ctx, j.slot)

@@ -74,3 +74,31 @@ func TestStaleFileHasNotVanished(t *testing.T) {
 		t.Errorf("%q %+v", listed, stats)
 	}
 }
+
+// Nor has it if the share is then unmounted, so that its path leads into an empty mount point.
+func TestFileOfAnUnmountedShareHasNotVanished(t *testing.T) {
+	dir := t.TempDir()
+	share := filepath.Join(dir, "share")
+	dump := filepath.Join(share, "sub", "dump")
+	mount := func() error {
+		t.Cleanup(func() { unix.Unmount(share, unix.MNT_DETACH) })
+		return unix.Mount("share", share, "tmpfs", 0, "")
+	}
+	must(t, os.Mkdir(share, 0o700))
+	if err := mount(); err != nil {
+		t.Skip("mount:", err)
+	}
+	putFile(t, dump, "rows")
+	var failed error
+	_, stats, listed := troubled(t, newMemStore(), ArchiveOptions{Progress: before(dump, func() {
+		if failed = makeStale(t, dump); failed == nil {
+			failed = mount() // an empty one hides it
+		}
+	})}, dir)
+	if failed != nil {
+		t.Skip("mount:", failed)
+	}
+	if stats.Unread != 1 || stats.Vanished != 0 {
+		t.Errorf("%q %+v", listed, stats)
+	}
+}

@@ -108,6 +108,37 @@ func TestFolderVanishesUnderTheWalk(t *testing.T) {
 	}
 }
 
+// If a named folder goes while the walk is in its last subfolder, as when a file system snapshot is
+// rotated, the rest is unread. A folder that find has listed vanishes like any other.
+func TestSourceGoesUnderTheWalk(t *testing.T) {
+	for _, how := range []string{"removed", "replaced", "listed"} {
+		dir := t.TempDir()
+		shop := filepath.Join(dir, "shop")
+		for _, f := range []string{"a", "b", "c"} {
+			putFile(t, filepath.Join(shop, "photos", f), f)
+		}
+		a := Archiver{Sink: newMemStore(), Options: ArchiveOptions{Excludes: []func(string, *Node) bool{func(path string, _ *Node) bool {
+			if path == filepath.Join(shop, "photos/a") {
+				must(t, os.Rename(shop, shop+".old"))
+				if how == "replaced" {
+					must(t, os.Mkdir(shop, 0o700))
+				}
+				must(t, os.RemoveAll(shop+".old"))
+			}
+			return false
+		}}}}
+		paths, unread := []string{shop}, int64(3)
+		if how == "listed" {
+			paths, unread = []string{dir, shop, filepath.Join(shop, "photos")}, 0
+			a.Options.Listed = paths
+		}
+		_, stats, list, err := a.Paths(t.Context(), paths)
+		if err != nil || stats.Unread != unread || stats.Vanished != 3-unread {
+			t.Errorf("%s: %+v %+v, %v", how, list, stats, err)
+		}
+	}
+}
+
 // What changes while it is read is kept as it was read, and counted.
 func TestArchiveChanging(t *testing.T) {
 	for name, c := range map[string]struct {

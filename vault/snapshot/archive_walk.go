@@ -186,9 +186,9 @@ func (v *visit) nodeName() string {
 
 // lost counts something as vanished if an error says so and it is really gone. Anything
 // else is listed.
-func (r *archiving) lost(in *folder, name, path string, t Type, err error) {
-	if isGone(err) && in.lacks(name) {
-		r.vanish(path, t)
+func (r *archiving) lost(v *visit, path string, t Type, err error) {
+	if isGone(err) && v.in.lacks(v.name) {
+		r.vanish(v.parent, path, t)
 		return
 	}
 	r.skip(path, t, err)
@@ -206,8 +206,8 @@ const (
 func (r *archiving) settleGhosts(f *folder, d *pendingDir) {
 	for look := 1; len(d.ghosts) > 0; look++ {
 		names, err := f.again()
-		if isGone(err) && d.parent != nil && d.source == d.parent.source && f.removed() {
-			names, err = nil, nil // neither a given path nor a mounted disk: its files have vanished with it
+		if isGone(err) && f.removed() {
+			names, err = nil, nil // its files have gone with it
 		}
 		d.ghosts = slices.DeleteFunc(d.ghosts, func(name string) bool {
 			path := d.path + "/" + name
@@ -216,7 +216,7 @@ func (r *archiving) settleGhosts(f *folder, d *pendingDir) {
 				r.skip(path, "", err)
 				r.miss(path, d.source.under(name))
 			case !listed:
-				r.vanish(path, "")
+				r.vanish(d, path, "")
 			case look == ghostLooks:
 				r.skip(path, "", errGhost)
 				r.miss(path, d.source.under(name))
@@ -300,7 +300,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 		return
 	}
 	if err != nil && !left {
-		r.lost(v.in, v.name, path, Dir, err)
+		r.lost(&v, path, Dir, err)
 		r.miss(path, v.src)
 		v.parent.obscure = v.parent.obscure || v.name != lostAndFound
 		return
@@ -314,9 +314,14 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	if v.src != nil {
 		d.source = v.src
 	}
-	if from := v.parent.dev; err == nil && !v.named() && from.known && from.dev != id.dev && !v.in.sameMount(v.name) && !isLayered(f.self) {
+	from := v.parent.dev
+	mount := err == nil && from.known && from.dev != id.dev && !v.in.sameMount(v.name) && !isLayered(f.self)
+	if mount && !v.named() {
 		d.mounted = true
 		r.mounts.enter(d)
+	}
+	if v.named() && !v.src.inFolder() || mount && !transientMount.MatchString(path) {
+		d.origin = &origin{filepath.Join(v.in.path, v.name), info}
 	}
 	if left {
 		r.omit(path)
@@ -380,7 +385,7 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
 	if n.Type == Symlink {
 		target, err := v.in.readlink(v.name)
 		if err != nil {
-			r.lost(v.in, v.name, path, n.Type, err)
+			r.lost(&v, path, n.Type, err)
 			return
 		}
 		if isVolume(target) && r.options.OneFileSystem {

@@ -46,6 +46,7 @@ var (
 // What is listed for a source that could not be read as it was.
 var (
 	errGhost    = errors.New("the folder lists it, and it cannot be found")
+	errOrigin   = errors.New("the backed-up folder or its disk disappeared during the backup")
 	errEndless  = errors.New("it reports size 0 but has more than 16 MiB; the rest is not stored")
 	errReplaced = errors.New("replaced while it was read")
 	errDepth    = errors.New("too many levels of directories")

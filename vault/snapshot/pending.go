@@ -18,6 +18,7 @@ type pendingDir struct {
 	parent *pendingDir
 	slot   *slot    // its place in the parent; nil for the root
 	source *sources // the given path that it belongs to, or is on the way to
+	origin *origin  // the nearest at or above it; nil if there is none
 
 	dev     identity // of the directory itself, once the walk is in it
 	ghosts  []string // the walk's: names that were listed and not found
@@ -49,7 +50,7 @@ func newPendingDir(run *archiving, parent *pendingDir, n Node) *pendingDir {
 	if parent != nil {
 		d.path = parent.path + "/" + string(n.Name)
 		d.level = parent.level + 1
-		d.source = parent.source
+		d.source, d.origin = parent.source, parent.origin
 		d.slot = parent.reserveDir(&slot{node: n, dir: d})
 	}
 	return d
