@@ -97,12 +97,12 @@ func (a *app) backupConfig(ctx context.Context, args []string, f backupFlags) (v
 	if len(b.Paths) == 0 {
 		return b, nothing, usagef("name what to back up: a PATH, --files-from or --stdin-name")
 	}
-	matcher, err := a.excludes(f)
+	matcher, asTyped, err := a.excludes(f)
 	if err != nil {
 		return b, nothing, err
 	}
 	b.Archive = snapshot.ArchiveOptions{
-		Listed: listed, Exclude: matcher, ExcludeCaches: f.caches, ExcludeIfPresent: f.ifPresent, OneFileSystem: f.oneFS,
+		Listed: listed, Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.caches, ExcludeIfPresent: f.ifPresent, OneFileSystem: f.oneFS,
 	}
 	return b, nothing, nil
 }

@@ -1,9 +1,11 @@
 package main
 
 import (
-	"strings"
+	"slices"
 
 	"github.com/spf13/pflag"
+
+	"holdfast/vault/snapshot"
 )
 
 // patternOrder is the order in which a backup's pattern flags were typed. They are applied in
@@ -26,26 +28,30 @@ func (o *patternOrder) watch(flags *pflag.FlagSet) {
 	}
 }
 
-// tooEarly returns the first pattern with ! that is applied before a flag that it was typed after,
-// and that flag. The pattern is empty if there is none. InFile has the patterns of each --exclude-file.
-func (o patternOrder) tooEarly(inFile map[string][]string) (pattern, flag string) {
-	var last patternArg // of those so far, the one that is applied last
-	for _, arg := range o {
-		if arg.rank >= last.rank {
-			last = arg
-			continue
-		}
-		patterns := []string{arg.value}
-		if arg.flag == "exclude-file" {
-			patterns = inFile[arg.value]
-		}
-		for _, p := range patterns {
-			if strings.HasPrefix(p, "!") {
-				return p, last.flag
-			}
-		}
+// asTyped compiles the patterns in this order; nil if they are applied in it. InFile has the
+// patterns of each --exclude-file.
+func (o patternOrder) asTyped(inFile map[string][]string) (*snapshot.Matcher, error) {
+	if slices.IsSortedFunc(o, func(a, b patternArg) int { return a.rank - b.rank }) {
+		return nil, nil
 	}
-	return "", ""
+	all := new(snapshot.Matcher)
+	for _, arg := range o {
+		var exact, folded []string
+		switch arg.flag {
+		case "exclude":
+			exact = []string{arg.value}
+		case "exclude-file":
+			exact = inFile[arg.value]
+		default:
+			folded = []string{arg.value}
+		}
+		m, err := compileExcludes(exact, folded)
+		if err != nil {
+			return nil, err
+		}
+		all.Append(m)
+	}
+	return all, nil
 }
 
 // watched is a flag's value that reports what it is set to.

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// A pattern with ! that is typed last, and applied before what it is to cancel, would leave files
-// out in silence.
+// A pattern with ! that is typed last, and applied before what it is to cancel, leaves a wanted file
+// out: the backup does not end with 0.
 func TestCancellingPatternThatComesTooEarly(t *testing.T) {
 	dir := t.TempDir()
 	t.Chdir(dir)
@@ -27,15 +27,17 @@ func TestCancellingPatternThatComesTooEarly(t *testing.T) {
 		"--exclude *.log --exclude-file keep":                   true,
 		"--exclude-file logs --exclude-file keep":               true,
 		"--exclude-file logs --iexclude !shop.log":              true,
+		"--iexclude *.o --exclude *.log --exclude !shop.log":    true,
+		"--exclude-file keep --exclude *.log":                   true,
 	} {
 		var out, warnings strings.Builder
 		c := backupCommand(&app{out: &out, err: &warnings})
 		c.SetOut(io.Discard)
 		c.SetArgs(append(strings.Fields(flags), "--dry-run", dir))
-		if err := c.ExecuteContext(t.Context()); err != nil {
-			t.Fatal(err)
+		if err := c.ExecuteContext(t.Context()); (err == nil) != cancels || err != nil && explain(err).exit != exitUnread {
+			t.Errorf("%s: %v", flags, err)
 		}
-		if strings.Contains(out.String(), "3 files") != cancels || strings.Contains(warnings.String(), "warning: !shop.log") == cancels {
+		if strings.Contains(out.String(), "3 files") != cancels || strings.Contains(warnings.String(), "shop.log") == cancels {
 			t.Errorf("%s: %s%s", flags, &out, &warnings)
 		}
 	}

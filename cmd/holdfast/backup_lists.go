@@ -100,14 +100,14 @@ func endsNames(p []byte) bool {
 	return bytes.IndexByte(p, 0) >= 0 && !bytes.HasPrefix(p, []byte("\xff\xfe")) && !bytes.HasPrefix(p, []byte("\xfe\xff")) && bytes.IndexByte(p, '\n') < 0
 }
 
-// excludes compiles the patterns of flags and files.
-func (a *app) excludes(f backupFlags) (*snapshot.Matcher, error) {
-	exact, folded := slices.Clone(f.exclude), slices.Clone(f.iexclude)
+// excludes compiles the patterns of flags and files, for Exclude and AsTyped of snapshot.ArchiveOptions.
+func (a *app) excludes(f backupFlags) (applied, asTyped *snapshot.Matcher, err error) {
+	exact := slices.Clone(f.exclude)
 	inFile := map[string][]string{}
 	for _, name := range f.excludeFiles {
 		p, err := a.readList(name)
 		if err != nil {
-			return nil, usagef("--exclude-file: %w", err)
+			return nil, nil, usagef("--exclude-file: %w", err)
 		}
 		for _, line := range typed.Lines(typed.Text(p)) {
 			if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
@@ -115,9 +115,15 @@ func (a *app) excludes(f backupFlags) (*snapshot.Matcher, error) {
 			}
 		}
 	}
-	if pattern, flag := f.order.tooEarly(inFile); pattern != "" {
-		a.warn("%s does not cancel the patterns of --%s, which are applied after it; to cancel them, give it last, with --iexclude", pattern, flag)
+	if applied, err = compileExcludes(exact, f.iexclude); err == nil {
+		asTyped, err = f.order.asTyped(inFile)
 	}
+	return applied, asTyped, err
+}
+
+// compileExcludes reads patterns as they are typed on this machine, in the current folder.
+func compileExcludes(exact, folded []string) (*snapshot.Matcher, error) {
+	exact, folded = slices.Clone(exact), slices.Clone(folded)
 	for _, patterns := range [][]string{exact, folded} {
 		for i, p := range patterns {
 			patterns[i] = snapshot.Typed(p)

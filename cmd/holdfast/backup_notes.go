@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 
 	"holdfast/vault/snapshot"
@@ -18,6 +19,9 @@ func (a *app) tellNotes(n snapshot.Notes) {
 	}
 	if len(n.Unmatched) > 0 {
 		a.say("%s matched nothing: %s", plural(len(n.Unmatched), "pattern"), first(n.Unmatched, len(n.Unmatched)))
+	}
+	if slices.ContainsFunc(n.Unmatched, func(p string) bool { return strings.HasPrefix(p, "!") }) {
+		a.say("a ! pattern cancels only patterns before it, and nothing inside an excluded folder")
 	}
 }
 

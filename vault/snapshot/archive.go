@@ -55,6 +55,9 @@ type ArchiveOptions struct {
 	// Exclude leaves out what it matches, by paths in the snapshot. What was
 	// given by name is never left out, also in a directory that is.
 	Exclude *Matcher
+	// AsTyped, if set, has the patterns of Exclude in the order in which they were typed. What only
+	// Exclude matches was wanted: it is left out, and listed as unread.
+	AsTyped *Matcher
 	// ExcludeCaches leaves out what is in directories with a valid CACHEDIR.TAG,
 	// except the tag.
 	ExcludeCaches bool

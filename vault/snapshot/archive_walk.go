@@ -105,6 +105,9 @@ func (r *archiving) visit(ctx context.Context, v visit) {
 	}
 	v.excluded = !v.named() && (v.marked || r.options.Exclude.matchItself(v.path()))
 	v.parent.wanted = v.parent.wanted || !v.excluded
+	if typed := r.options.AsTyped; v.excluded && !v.marked && typed != nil && !typed.matchItself(v.path()) {
+		r.skip(v.path(), "", errOrder)
+	}
 	if v.excluded && v.src == nil && !r.options.Exclude.asksAbout(v.path()) { // a share whose server is away would hold us up
 		r.report.tell(Event{Path: v.path(), Action: Excluded})
 		return

@@ -47,6 +47,7 @@ var (
 var (
 	errGhost    = errors.New("the folder lists it, and it cannot be found")
 	errOrigin   = errors.New("the backed-up folder or its disk disappeared during the backup")
+	errOrder    = errors.New("excluded despite a later ! pattern: type the flags in the order in which they apply, --exclude, --exclude-file, --iexclude; to keep it, end with --iexclude '!PATTERN'")
 	errEndless  = errors.New("it reports size 0 but has more than 16 MiB; the rest is not stored")
 	errReplaced = errors.New("replaced while it was read")
 	errDepth    = errors.New("too many levels of directories")

@@ -34,7 +34,7 @@ type pattern struct {
 	fold     bool // without regard to case
 	stars    bool // holds **
 	text     string
-	used     *atomic.Bool // it matched something, or could have in a folder that was left out
+	used     *atomic.Bool // see Unmatched
 }
 
 // NewMatcher compiles patterns; those of folded ignore case, and come after the
@@ -53,6 +53,9 @@ func NewMatcher(exact, folded []string) (*Matcher, error) {
 	}
 	return m, nil
 }
+
+// Append adds the patterns of another Matcher after those of m.
+func (m *Matcher) Append(later *Matcher) { m.patterns = append(m.patterns, later.patterns...) }
 
 func (m *Matcher) add(s string, fold bool) error {
 	p := pattern{fold: fold, text: s, used: new(atomic.Bool)}
@@ -155,7 +158,7 @@ func (m *Matcher) match(name string, whole bool) bool {
 	meant := false
 	for i := range m.patterns {
 		p := &m.patterns[i]
-		if p.negated != meant && p.used.Load() {
+		if p.negated != meant && (p.negated || p.used.Load()) {
 			continue // it could not change anything
 		}
 		elements := exact

@@ -9,7 +9,8 @@ import (
 )
 
 // Unmatched returns the patterns that have matched nothing so far, as they were given.
-// A pattern that could only match in folders that were left out is not among them.
+// A pattern that could only match in folders that were left out is not among them. One that
+// begins with ! is, unless it has cancelled a match.
 func (m *Matcher) Unmatched() []string {
 	if m == nil {
 		return nil
@@ -57,7 +58,7 @@ func (m *Matcher) unusedIn(path string) iter.Seq[*pattern] {
 		}
 		for i := range m.patterns {
 			p := &m.patterns[i]
-			if p.used.Load() {
+			if p.negated || p.used.Load() {
 				continue
 			}
 			name := path

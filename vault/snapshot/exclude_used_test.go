@@ -55,3 +55,19 @@ func TestUnmatched(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+// A pattern with ! is named unless it has cancelled a match: it does nothing before the pattern that it
+// is meant to cancel, as in rsync's order, or inside an excluded folder.
+func TestUnmatchedCancellations(t *testing.T) {
+	dir := t.TempDir()
+	for _, f := range []string{"shop.log", "mail.log", "cache/keep"} {
+		putFile(t, filepath.Join(dir, f), f)
+	}
+	a := Archiver{Options: ArchiveOptions{Exclude: matcher(t, "!shop.log", "*.log", "!mail.log", "cache", "!cache/keep")}}
+	if _, _, _, err := a.Paths(t.Context(), []string{dir}); err != nil {
+		t.Fatal(err)
+	}
+	if got, want := a.Notes().Unmatched, []string{"!shop.log", "!cache/keep"}; !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
