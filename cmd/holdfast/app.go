@@ -83,6 +83,7 @@ func newRoot(a *app) *cobra.Command {
 	for _, c := range commands(a) {
 		strictFamily(c)
 		refuseEmpty(c)
+		decimalCounts(c)
 		root.AddCommand(c)
 	}
 	return root
