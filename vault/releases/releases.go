@@ -238,15 +238,19 @@ func Ask(ctx context.Context, c poll.Council, r *Set) func() []poll.Answer[Shown
 // requests that it is about. It reports whether anything is new.
 func Learn(ctx context.Context, c poll.Council, r *Set, shown []poll.Answer[Shown], charters CharterBy) (news bool, err error) {
 	for _, a := range shown {
-		if a.Value.seq > r.seen[a.Member.Node] {
-			r.seen[a.Member.Node], news = a.Value.seq, true
-		}
+		seq := a.Value.seq
 		var wrong error // the first: a member may make up any number
 		for _, one := range a.Value.list {
-			if _, failed := r.Add(one.Cert, one.Undo, charters); failed != nil && wrong == nil {
+			_, failed := r.Add(one.Cert, one.Undo, charters)
+			if errors.Is(failed, ledger.ErrCharter) { // it is asked for again: the charter may be known by then
+				seq = min(seq, one.Seq-1)
+			}
+			if failed != nil && wrong == nil {
 				wrong = fmt.Errorf("%s sent a release that does not verify: %w", a.Member.Name, failed)
 			}
 		}
+		r.seen[a.Member.Node] = max(seq, r.seen[a.Member.Node])
+		news = news || len(a.Value.list) > 0
 		err = errors.Join(err, wrong)
 	}
 	if weigh(ctx, c, r, shown) {

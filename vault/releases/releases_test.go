@@ -209,3 +209,19 @@ func TestForgedCacheHidesNoRelease(t *testing.T) {
 		t.Errorf("the release is not known: %v", err)
 	}
 }
+
+// A release of a charter that this machine has yet to learn is asked for again.
+func TestReleaseOfAnUnknownCharterIsNotSkipped(t *testing.T) {
+	b, target, _, _ := certifiedBed(t)
+	r := releases.New(t.TempDir())
+	learn := func(charters releases.CharterBy) error {
+		_, err := releases.Learn(t.Context(), b.Council, r, releases.Ask(t.Context(), b.Council, r)(), charters)
+		return err
+	}
+	if err := learn(func(ident.CID) (ledger.Charter, bool) { return ledger.Charter{}, false }); !errors.Is(err, ledger.ErrCharter) {
+		t.Fatal(err)
+	}
+	if err := learn(b.Charters()); err != nil || !r.IsForgotten(target) {
+		t.Errorf("%d releases: %v", len(r.Certs), err)
+	}
+}
