@@ -79,6 +79,10 @@ func changes(before, after ledger.Charter) (all []string) {
 			all = append(all, m.Name+" is a member")
 		case was.Node != m.Node:
 			all = append(all, m.Name+" has another node")
+		case was.Name != m.Name:
+			all = append(all, "member "+was.Name+" is renamed "+m.Name)
+		case was.Zone != m.Zone:
+			all = append(all, m.Name+" is in another zone")
 		}
 	}
 	for _, m := range before.Members {

@@ -13,8 +13,11 @@ import (
 func TestChanges(t *testing.T) {
 	key := func(i byte) ident.PublicKey { return ident.NewPrivateKey([32]byte{i}).Public() }
 	before := ledger.Charter{Guardians: []ledger.Guardian{{Name: "Anna", Key: key(1)}, {Name: "Ben", Key: key(2)}}, Threshold: 2, Admitted: []ident.PublicKey{key(3)}}
+	before.Members = []ledger.Member{{Name: "acme"}}
 	for want, change := range map[string]func(*ledger.Charter){
 		"it changes nothing but the members' vote keys":           func(*ledger.Charter) {},
+		"member acme is renamed bolt":                             func(c *ledger.Charter) { c.Members = []ledger.Member{{Name: "bolt"}} },
+		"acme is in another zone":                                 func(c *ledger.Charter) { c.Members = []ledger.Member{{Name: "acme", Zone: "north"}} },
 		"Anna is no longer a guardian":                            func(c *ledger.Charter) { c.Guardians = c.Guardians[1:] },
 		"Ben has another share":                                   func(c *ledger.Charter) { c.Guardians[1].Share[0] = 1 },
 		"Anna has another share":                                  func(c *ledger.Charter) { c.Secret = []byte{1} },

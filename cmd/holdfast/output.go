@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"maps"
 	"os"
 	"strings"
 	"syscall"
@@ -118,7 +117,7 @@ func (a *app) emitErr(fields map[string]any) { a.line(a.err, fields) }
 
 func (a *app) line(w interface{ Write([]byte) (int, error) }, fields map[string]any) error {
 	fields["v"] = jsonVersion
-	maps.DeleteFunc(fields, func(_ string, value any) bool { return noJSONTime(value) })
+	dropOddTimes(fields)
 	p, err := json.Marshal(fields)
 	if err != nil {
 		p = []byte(`{"v":1,"message_type":"exit_error","message":"a line could not be encoded"}`)
@@ -144,11 +143,23 @@ func (a *app) fail(err error) int {
 	return e.exit.code
 }
 
-// noJSONTime reports whether a value is a time that JSON has no form for: the clock of a file
-// or of another device may say anything, and must not cost the line.
-func noJSONTime(value any) bool {
-	t, ok := value.(time.Time)
-	return ok && (t.Year() < 0 || t.Year() > 9999)
+// dropOddTimes removes, at any depth, the times that JSON has no form for: the clock of a file,
+// a member or another device may say anything, and must not cost the line.
+func dropOddTimes(fields map[string]any) {
+	for key, value := range fields {
+		switch v := value.(type) {
+		case time.Time:
+			if v.Year() < 0 || v.Year() > 9999 {
+				delete(fields, key)
+			}
+		case map[string]any:
+			dropOddTimes(v)
+		case []map[string]any:
+			for _, inner := range v {
+				dropOddTimes(inner)
+			}
+		}
+	}
 }
 
 // oneLine joins the lines of what the libraries below say.

@@ -99,6 +99,7 @@ func (t tellers) name() string {
 // pass passes one piece of news on in every way. Texts of others are made visible first.
 func (t tellers) pass(ctx context.Context, news map[string]any) error {
 	news["v"] = jsonVersion
+	dropOddTimes(news)
 	line, err := json.Marshal(news)
 	if err != nil {
 		return err
