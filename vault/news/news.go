@@ -59,6 +59,7 @@ type News struct {
 	Open    bool           // it can still be stopped, or taken back
 
 	place int64 // in the owner's lane
+	later bool  // Until is a second deadline, which has its own reminder: one may have been sent for the first
 }
 
 // lastLook returns how long before the end of a time everybody is reminded of it.
@@ -74,14 +75,19 @@ type Chronicle struct {
 	Unusual  map[ident.CID]bool                                   // requests for routine expiry that are news all the same
 	Now      time.Time
 
-	undoEnd map[ident.CID]time.Time // by release, as far as members have told it
+	undoEnd map[ident.CID]requests.UndoEnd // by release, as far as members have told it
 }
 
 // News lists all that has happened, what is open first, and else the newest first.
 func (c Chronicle) News() (all []News) {
 	current := c.Charters[len(c.Charters)-1]
+	successions := slices.DeleteFunc(slices.Clone(c.Owner), func(l history.Link) bool { return !l.Entry.Kind.Succeeds() })
 	for i, ch := range c.Charters[1:] {
-		all = append(all, News{ID: ch.CID().Hex(), Kind: NewsCharter, Time: ledger.Time(ch.Created), Charter: ch, Before: c.Charters[i]})
+		n := News{ID: ch.CID().Hex(), Kind: NewsCharter, Time: ledger.Time(ch.Created), Charter: ch, Before: c.Charters[i]}
+		if i < len(successions) { // its date is the owner's word, and may be long before it came into force
+			n.place = successions[i].Entry.Height
+		}
+		all = append(all, n)
 	}
 	for _, l := range c.Owner {
 		kind := NewsEnrolled
@@ -163,7 +169,7 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 	asked := of(NewsRequest, "", ledger.Time(k.Request.Clock), "")
 	asked.Open = k.State.Open()
 	if until, ok := k.Soonest(ch); ok && asked.Open {
-		asked.Until = until
+		asked.Until, asked.later = until, k.Overridden
 	}
 	out := []News{asked}
 	for _, v := range k.Approvals {
@@ -179,8 +185,11 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		at, charter := c.Released(r)
 		n := of(NewsRelease, "/released/"+r.Hex(), at, "")
 		n.Until = at.Add(c.trash(charter))
-		if end := c.undoEnd[r]; end.After(n.Until) {
-			n.Until = end
+		if end := c.undoEnd[r]; end.Quorum.After(n.Until) {
+			// A liar must not use up the second reminder with an early time.
+			window := lastLook(c.trash(charter))
+			n.later = end.Quorum.Sub(n.Until) > window && end.Vouched.Sub(end.Quorum) <= window
+			n.Until = end.Quorum
 		}
 		n.Open = c.Now.Before(n.Until)
 		out = append(out, n)
@@ -192,6 +201,9 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		}
 		if n.Open && !n.Until.IsZero() && c.Now.After(n.Until.Add(-lastLook(whole))) {
 			n.ID, n.Kind = n.ID+"/last", NewsLastLook
+			if n.later {
+				n.ID += "/later"
+			}
 			out = append(out, n)
 		}
 	}

@@ -236,9 +236,8 @@ func TestFirstLookAfterJoining(t *testing.T) {
 		t.Fatal(err)
 	}
 	c := told(ledger.StateCertified, start.Add(60*requeststest.Day), ident.SumRaw([]byte("release")))
-	c.Charters[1].Created = ledger.Millis(start)
 	list, err := file.Unseen(c.News())
-	if err != nil || !slices.Equal(kindsOf(list), []NewsKind{NewsRelease, NewsRevoked}) {
+	if err != nil || !slices.Equal(kindsOf(list), []NewsKind{NewsCharter, NewsRelease, NewsRevoked}) {
 		t.Errorf("%v, %v", kindsOf(list), err)
 	}
 }

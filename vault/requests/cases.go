@@ -31,6 +31,9 @@ type Case struct {
 	State ledger.CaseState
 	Why   string
 
+	// Overridden says that an honest member has its only veto, which does not count: it waits longer.
+	Overridden bool
+
 	Releases []ident.CID // that a quorum has certified, and not taken back; verified
 	Segments int         // in all that were certified
 
@@ -164,11 +167,13 @@ func mayFollow(c poll.Council, successor ident.Signed) bool {
 
 // addVoices adds the opinions that a member has to the voices, where who signed has a say.
 func addVoices(c poll.Council, k *Case, voices []Voice, stance ledger.Stance, list []ident.Signed) []Voice {
+	counted := map[ident.PublicKey]bool{} // a member may show one twice
 	for _, signed := range list {
 		o, err := ledger.ReadOpinion(signed, stance)
-		if err != nil || ledger.CheckVoice(c, stance, o.By, c.Now()) != nil {
+		if err != nil || counted[o.By] || ledger.CheckVoice(c, stance, o.By, c.Now()) != nil {
 			continue
 		}
+		counted[o.By] = true
 		i := slices.IndexFunc(voices, func(v Voice) bool { return v.Key == o.By })
 		if i < 0 {
 			k.Papers.Opinions[stance][o.By] = signed
@@ -216,6 +221,12 @@ func conclude(c poll.Council, k *Case) {
 		k.State, k.Why = ledger.StateVetoed, "vetoed by a device"
 		return
 	}
+	k.Overridden = len(k.Vetoes) > 0 && k.Vetoes[0].Kept > ledger.Faults(k.Members) && overridden(c, k)
+	concludeUnvetoed(c, k)
+}
+
+// concludeUnvetoed is conclude for a case that no veto has ended.
+func concludeUnvetoed(c poll.Council, k *Case) {
 	for _, end := range []ledger.CaseState{ledger.StateUndone, ledger.StateVoid, ledger.StateExpired} {
 		if k.Says(end) > k.Members-k.Quorum && !mayStillPass(c, k) {
 			k.State = end
@@ -246,9 +257,13 @@ func conclude(c poll.Council, k *Case) {
 // mayStillPass reports whether members that judge a request open could be part of a quorum. Liars
 // may call it ended and consent all the same, so only n-q+f+1 members overrule them.
 func mayStillPass(c poll.Council, k *Case) bool {
-	open := slices.ContainsFunc(k.Views, func(v CaseView) bool { return v.State.Open() })
 	ended := k.Says(ledger.StateUndone, ledger.StateVoid, ledger.StateExpired)
-	return open && ended < ledger.Proven(k.Members) && k.Request.Charter == c.InForce.CID()
+	return k.openSomewhere() && ended < ledger.Proven(k.Members) && k.Request.Charter == c.InForce.CID()
+}
+
+// openSomewhere reports whether any member judges the request open.
+func (k Case) openSomewhere() bool {
+	return slices.ContainsFunc(k.Views, func(v CaseView) bool { return v.State.Open() })
 }
 
 // outlived reports whether a request is too old to pass by its own signed clock, and no more members
@@ -329,10 +344,14 @@ func (k Case) Soonest(ch ledger.Charter) (time.Time, bool) {
 	return k.cooled(max(1, members-ledger.Faults(k.Members)), cooling, len(ch.Guardians) > 0)
 }
 
-// wait returns how many members must have waited, and for how long. A rescue takes fewer and longer.
+// wait returns how many members must have waited, and for how long. A rescue takes fewer and longer,
+// and an overridden veto longer.
 func (k Case) wait(ch ledger.Charter) (members int, cooling time.Duration) {
 	if k.Request.Rescues() {
 		return ledger.RescueQuorum(k.Members), ch.RescueWait()
+	}
+	if k.Overridden {
+		return k.Quorum, max(ch.Terms().Cooling, ledger.RequestLife)
 	}
 	return k.Quorum, ch.Terms().Cooling
 }
@@ -340,6 +359,7 @@ func (k Case) wait(ch ledger.Charter) (members int, cooling time.Duration) {
 // cooled returns when so many members will have waited.
 func (k Case) cooled(members int, cooling time.Duration, guardians bool) (time.Time, bool) {
 	var begun []time.Time
+	earliest := ledger.Time(k.Request.Clock).Add(-ledger.ClockSkew) // no honest member takes it before
 	for _, v := range k.Views {
 		from := v.First
 		if guardians {
@@ -353,46 +373,10 @@ func (k Case) cooled(members int, cooling time.Duration, guardians bool) (time.T
 		return time.Time{}, false
 	}
 	slices.SortFunc(begun, time.Time.Compare)
+	if begun[members-1].Before(earliest) {
+		return earliest.Add(cooling), true
+	}
 	return begun[members-1].Add(cooling), true
-}
-
-// spread hands the papers of open cases, and vetoes, to the members that lack them:
-// whoever looks helps, so that what one member has heard all come to know. What a
-// member does not take is missing in its next answer, too. It ends at the limit for an
-// answer: a member that takes nothing must not hold up every backup, which looks as well.
-func spread(ctx context.Context, c poll.Council, r *releases.Set, cases []Case) {
-	wait := poll.Wait{Enough: len(c.InForce.Members), Limit: poll.AskLimit}
-	poll.Gather(ctx, c.InForce.Members, wait, func(ctx context.Context, m ledger.Member) (none struct{}, err error) {
-		for _, k := range cases {
-			if ctx.Err() != nil {
-				break
-			}
-			if k.Papers.answered[m.Node] && (k.State.Open() || k.State == ledger.StateVetoed) {
-				handOver(ctx, c, m, k)
-			}
-			handReleases(ctx, c, m, r, k)
-		}
-		return none, ctx.Err()
-	})
-}
-
-// handOver brings one member what it did not show.
-func handOver(ctx context.Context, c poll.Council, m ledger.Member, k Case) {
-	p, vault := k.Papers, c.InForce.ID()
-	held := p.held[m.Node]
-	if held == nil {
-		if c.Member(m).Request(ctx, vault, p.Request, p.Successor) != nil {
-			return
-		}
-		held = &ledger.Case{}
-	}
-	for stance, has := range map[ledger.Stance][]ident.PublicKey{ledger.Approve: held.Approvers(), ledger.Veto: held.Vetoers()} {
-		for by, signed := range p.Opinions[stance] {
-			if !slices.Contains(has, by) && c.Member(m).Opine(ctx, vault, stance, signed) != nil {
-				return
-			}
-		}
-	}
 }
 
 // maxExplained bounds the requests that one refusal is held against.

@@ -399,7 +399,9 @@ func TestLiarHidesNoSuccessor(t *testing.T) {
 	b.WantState(ledger.StateVetoed)
 	b.Approve(2)
 	b.Now = b.Now.Add(89 * requeststest.Day)
-	b.WantState(ledger.StateCooling)
+	if until, _ := b.WantState(ledger.StateCooling).CoolsUntil(b.Vault.Charter); !until.Equal(b.Now.Add(requeststest.Day)) {
+		t.Errorf("it cools off until %v", until)
+	}
 	b.Now = b.Now.Add(requeststest.Day)
 	b.WantState(ledger.StatePassed)
 }

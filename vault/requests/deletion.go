@@ -47,7 +47,7 @@ func (desk *Desk) Deletions(ctx context.Context) []Deletion {
 	for request, n := range count {
 		d := Deletion{Request: request, Snapshots: n, At: last[request], Unknown: !known}
 		for i, id := range releases[request] {
-			if at := until[id]; i == 0 || at.Before(d.Until) {
+			if at := until[id].Quorum; i == 0 || at.Before(d.Until) {
 				d.Until = at
 			}
 		}
@@ -59,10 +59,16 @@ func (desk *Desk) Deletions(ctx context.Context) []Deletion {
 	return out
 }
 
+// UndoEnd is until when members say that they take a release back.
+type UndoEnd struct {
+	Quorum  time.Time // so long a quorum does; a liar in it can name an earlier time
+	Vouched time.Time // so long f+1 do, of whom one is honest
+}
+
 // UndoneUntil returns, for each release that a quorum could take back, until when it could;
 // false if no quorum answers.
-func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out map[ident.CID]time.Time, known bool) {
-	out = map[ident.CID]time.Time{}
+func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out map[ident.CID]UndoEnd, known bool) {
+	out = map[ident.CID]UndoEnd{}
 	for asked := range slices.Chunk(releases, ledger.MaxStates) {
 		ends := make([][]int64, len(asked))
 		said := c.ReleaseStates(ctx, asked)
@@ -77,7 +83,7 @@ func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out
 		for i, id := range asked {
 			slices.Sort(ends[i])
 			if at := len(ends[i]) - c.Quorum(); at >= 0 && ends[i][at] > 0 {
-				out[id] = ledger.Time(ends[i][at])
+				out[id] = UndoEnd{ledger.Time(ends[i][at]), ledger.Time(ends[i][len(ends[i])-1-c.InForce.Faults()])}
 			}
 		}
 	}
