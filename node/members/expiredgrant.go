@@ -14,7 +14,7 @@ type KnownPeers func() []p2p.Node
 // Expired reports whether a grant is over.
 //
 // SPEC: a node with a wrong clock ends nobody's right to read. Where most of the vault's other
-// members say that this clock is wrong, a grant has expired if it has by theirs as well.
+// members, and more than f, say that this clock is wrong, a grant has expired if it has by theirs as well.
 func (known KnownPeers) Expired(g ledger.Grant, charter ledger.Charter, now time.Time) bool {
 	if g.ValidAt(now) == nil {
 		return false
@@ -28,5 +28,5 @@ func (known KnownPeers) Expired(g ledger.Grant, charter ledger.Charter, now time
 			ahead = append(ahead, n.Skew)
 		}
 	}
-	return g.ValidAt(now.Add(ledger.AgreedOffset(ahead))) != nil
+	return g.ValidAt(now.Add(ledger.VouchedOffset(ahead, charter.Faults()))) != nil
 }

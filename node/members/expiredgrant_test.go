@@ -47,6 +47,8 @@ func TestWrongClockEndsNoGrant(t *testing.T) {
 		{"three members whose clocks are right", right.Sub(b.Clock.Now()), 3, true},
 		{"three members with the same clock", 0, 3, false},
 		{"no members", 0, 0, false},
+		{"one member, which may lie", right.Sub(b.Clock.Now()), 1, false},
+		{"two members whose clocks are right", right.Sub(b.Clock.Now()), 2, true},
 		{"members by whose clocks it has expired too", -24 * time.Hour, 3, false},
 	} {
 		clocks(c2.offset, c2.members)
