@@ -194,8 +194,8 @@ func (m *MovedSweeper) moved(charter ledger.Charter, answers []ledger.Placed, ke
 	for i, k := range keys {
 		var since []ledger.Placed
 		for _, a := range answers {
-			// Both times are of the member's own clock.
-			if time.Duration(a.Clock-a.Shards[i].Time)*time.Millisecond >= m.After {
+			// Both times are of the member's own clock. That of an undated entry is too far off for a Duration.
+			if a.Clock-a.Shards[i].Time >= m.After.Milliseconds() {
 				since = append(since, a)
 			}
 		}

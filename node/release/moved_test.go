@@ -128,6 +128,7 @@ func TestWhatLeavesAsMoved(t *testing.T) {
 		"they name this one":           {func(a *away) { a.edit(4, func(s *scribe) { s.at = a.Me.Node.Public() }) }, false},
 		"they name nobody":             {func(a *away) { a.edit(4, func(s *scribe) { s.at = ident.PublicKey{} }) }, false},
 		"it moved within the grace":    {func(a *away) { a.edit(2, func(s *scribe) { s.since = a.Clock.Now().Add(-23 * time.Hour) }) }, false},
+		"the entry is not dated yet":   {func(a *away) { a.edit(4, func(s *scribe) { s.since = ledger.Time(ledger.Never) }) }, false},
 		"another charter is in force":  {func(a *away) { a.edit(2, func(s *scribe) { s.charge = a.segment.CID }) }, false},
 		"two sign with another key":    {func(a *away) { a.edit(2, func(s *scribe) { s.vote = a.Vault.Members[3].Vote }) }, false},
 		"two answer an older question": {func(a *away) { a.edit(2, func(s *scribe) { s.edit = func(p *ledger.Placed) { p.Nonce[0] ^= 1 } }) }, false},
