@@ -139,19 +139,22 @@ func (p *planner) task(c concern) Task {
 		}
 	}
 	t.From, t.Sure = p.sources(c, t.To)
-	t.Unread = p.unread(c.segment, t.To)
+	t.Back, t.Unread = p.back(c.segment, t.To)
 	return t
 }
 
-// unread lists the rows that go back to the node that withholds them.
-func (p *planner) unread(s custody.Segment, to []Place) (rows []int) {
+// back lists the rows that go back to the node that has lost them, and those of them that it withholds.
+func (p *planner) back(s custody.Segment, to []Place) (rows, unread []int) {
 	for _, at := range to {
-		h := s.Held[at.Row]
-		if h != custody.Nowhere && p.holders[h].Node == at.Node && p.Withheld != nil && slices.Contains(p.Withheld(s.CID), at.Row) {
-			rows = append(rows, at.Row)
+		if h := s.Held[at.Row]; h == custody.Nowhere || p.holders[h].Node != at.Node {
+			continue
+		}
+		rows = append(rows, at.Row)
+		if p.Withheld != nil && slices.Contains(p.Withheld(s.CID), at.Row) {
+			unread = append(unread, at.Row)
 		}
 	}
-	return rows
+	return rows, unread
 }
 
 // placed returns where the rows of a segment are among the planner's nodes.

@@ -45,7 +45,7 @@ func (c *Crew) deliver(ctx context.Context, j Job) ([]Place, error) {
 func (c *Crew) there(ctx context.Context, j Job, d erasure.Descriptor) (arrived, todo []Place) {
 	for _, to := range j.To {
 		has, err := j.Holder(to.Node).Has(ctx, []shardrpc.Ref{{Segment: j.Segment.CID, Index: to.Row}})
-		if err == nil && len(has) == 1 && has[0] && c.prove(ctx, j, d, to) == nil {
+		if err == nil && len(has) == 1 && has[0] && c.proveKept(ctx, j, d, to) == nil {
 			arrived = append(arrived, to)
 		} else {
 			todo = append(todo, to)
@@ -123,12 +123,7 @@ func (c *Crew) put(ctx context.Context, j Job, d erasure.Descriptor, descriptor,
 // all of it: it passes samples anyway, and would be given the row again for ever.
 func (c *Crew) prove(ctx context.Context, j Job, d erasure.Descriptor, to Place) error {
 	if slices.Contains(j.Unread, to.Row) {
-		if err := c.budget.spend(ctx, d.RowSize()); err != nil {
-			return err
-		}
-		row, err := c.fetch(ctx, j, d, to)
-		c.rows.put(row)
-		return err
+		return c.readWhole(ctx, j, d, to)
 	}
 	var seed [8]byte
 	if _, err := rand.Read(seed[:]); err != nil {
@@ -138,5 +133,24 @@ func (c *Crew) prove(ctx context.Context, j Job, d erasure.Descriptor, to Place)
 	off := int64(binary.BigEndian.Uint64(seed[:])%uint64(store.Groups(size))) * store.GroupSize
 	n := min(store.GroupSize, size-off)
 	_, err := j.Holder(to.Node).Range(ctx, shardrpc.Ref{Segment: j.Segment.CID, Index: to.Row}, d.Shards[to.Row], size, off, n, nil)
+	return err
+}
+
+// proveKept is prove for a row that was not sent. A holder that has lost only some of its groups
+// passes most samples, so it serves all of it.
+func (c *Crew) proveKept(ctx context.Context, j Job, d erasure.Descriptor, to Place) error {
+	if slices.Contains(j.Back, to.Row) {
+		return c.readWhole(ctx, j, d, to)
+	}
+	return c.prove(ctx, j, d, to)
+}
+
+// readWhole reads a row from a holder and verifies it.
+func (c *Crew) readWhole(ctx context.Context, j Job, d erasure.Descriptor, at Place) error {
+	if err := c.budget.spend(ctx, d.RowSize()); err != nil {
+		return err
+	}
+	row, err := c.fetch(ctx, j, d, at)
+	c.rows.put(row)
 	return err
 }

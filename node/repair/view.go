@@ -88,7 +88,8 @@ type Task struct {
 	To      []Place // rows to be rebuilt, or moved, and who gets them; at least one
 	From    []Place // rows that are there, those to be asked first before the others; at least k, or the same rows as To in a move
 	Sure    int     // so many of From, the first ones, are of holders that answer
-	Unread  []int   // rows of To that go back to a node from which they could not be read
+	Back    []int   // rows of To that go back to the node that has lost them
+	Unread  []int   // rows of Back that could not be read from it
 	Life    time.Duration
 	Move    bool // the rows are copied from their holders; else rebuilt from any k
 }

@@ -3,6 +3,7 @@ package repair
 import (
 	"context"
 	"errors"
+	"sync/atomic"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -30,18 +31,46 @@ func (withholder) Get(context.Context, shardrpc.Ref, ident.CID, int64, []byte) (
 	return nil, shardrpc.ErrBusy
 }
 
-// The turn for a withheld row can be its own holder's, although another operator has room. That
-// holder serves the row or fails as a target, so that the steward passes over it.
-func TestWithholderHasToServeTheRow(t *testing.T) {
-	s := newSite(t, 7)
-	g := s.segment(1)
+// viewOf places one segment on the first six nodes of a site, and offers all nodes as new holders.
+func (s *site) viewOf(segment ident.CID, rowSize int64) View {
 	m := custody.New()
 	v := View{Custody: m, Condition: func(int) Condition { return Condition{} }}
 	for _, n := range s.net.Nodes {
 		m.Holder(custody.Holder{Node: n.Key.Public(), Operator: n.Operator.Public()})
 		v.Candidates = append(v.Candidates, placement.Candidate{Node: n.Key.Public(), Operator: n.Operator.Public(), Space: 1 << 40, Weight: placement.Full})
 	}
-	m.Add(custody.Segment{CID: g.Name(), Code: code36, RowSize: g.Parsed.RowSize(), Held: []int{0, 1, 2, 3, 4, 5}})
+	m.Add(custody.Segment{CID: segment, Code: code36, RowSize: rowSize, Held: []int{0, 1, 2, 3, 4, 5}})
+	return v
+}
+
+// A holder that has lost a few groups of a row still lists it and passes most samples. That is no
+// repair: the row is sent again, unless the holder serves all of it.
+func TestPartlyLostRowIsSentAgain(t *testing.T) {
+	s := newSite(t, 6)
+	g := s.segment(1)
+	v := s.viewOf(g.Name(), g.Parsed.RowSize())
+	v.Missing = func(ident.CID) []int { return []int{2} }
+	for _, c := range []struct {
+		holders Vault
+		want    int64
+	}{{withholding{s, s.net.Nodes[2].Key.Public()}, g.Parsed.RowSize()}, {s, 0}} {
+		var sent atomic.Int64
+		crew := s.crew()
+		crew.Moved = func(_, written int64) { sent.Add(written) }
+		s.results = nil
+		crew.Work(t.Context(), []Job{{c.holders, only(t, v)}}, never())
+		if r := s.result(); r.Err != nil || sent.Load() != c.want {
+			t.Errorf("%d bytes were sent, want %d: %v", sent.Load(), c.want, r.Err)
+		}
+	}
+}
+
+// The turn for a withheld row can be its own holder's, although another operator has room. That
+// holder serves the row or fails as a target, so that the steward passes over it.
+func TestWithholderHasToServeTheRow(t *testing.T) {
+	s := newSite(t, 7)
+	g := s.segment(1)
+	v := s.viewOf(g.Name(), g.Parsed.RowSize())
 	back := 0
 	for row := range g.Rows {
 		v.Missing = func(ident.CID) []int { return []int{row} }
