@@ -67,6 +67,10 @@ func (n *Node) assemble() {
 		Operator: n.operatorOf, Source: n.host.Source, Peers: n.host.Known, Policy: n.policy, Takeover: n.takeover,
 		OnBehind: func() { n.puller.Hurry() }, Now: n.now, Meters: n.meters, Log: n.log,
 	}
+	n.rereads = upkeep.NewRereader(upkeep.RereaderConfig{
+		Reads: upkeep.NewReadLog(upkeep.RepairRulesOf(n.config).After, n.now), Volume: n.volume, Node: n.keys.Cert.Node, Holder: n.reader, Log: n.log,
+	})
+	n.rereads.Reads.NetworkOf = members.NewScheduler(n.volume, n.log).NetworkOf
 	n.assembleLoops(l)
 	own := &shardserver.Server{
 		Keys: n.keys, Volume: n.volume, Policy: n.policy, Now: n.now, Meters: n.meters,
@@ -86,10 +90,6 @@ func (n *Node) assemble() {
 		Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Holders: n.holders, Policy: n.policy, Throttle: n.throttle,
 		Dialled: n.dialled, Find: n.host.Node, Doubt: n.clock.Doubt, Log: n.log,
 	}, n.config)
-	n.rereads = upkeep.NewRereader(upkeep.RereaderConfig{
-		Reads: upkeep.NewReadLog(upkeep.RepairRulesOf(n.config).After, n.now), Volume: n.volume, Node: n.keys.Cert.Node, Holder: n.reader, Log: n.log,
-	})
-	n.rereads.Reads.NetworkOf = members.NewScheduler(n.volume, n.log).NetworkOf
 	n.moved = release.NewMovedSweeper(release.MovedSweeperConfig{
 		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert.Node, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget,
 		Operator: n.keys.Cert.Operator, Drains: func() bool { return !n.policy.Intent().Draining.IsZero() },
@@ -125,7 +125,7 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 		Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget, Now: n.now, Meters: n.meters, Log: n.log,
 	})
 	n.puller = catchup.NewPuller(catchup.PullerConfig{
-		Volume: n.volume, Own: l, Takeover: n.takeover, Lost: &n.lostVotes, Node: n.keys.Cert.Node, Now: n.now, Log: n.log,
+		Volume: n.volume, Own: l, Takeover: n.takeover, Unread: n.rereads, Lost: &n.lostVotes, Node: n.keys.Cert.Node, Now: n.now, Log: n.log,
 		At: func(node ident.PublicKey) catchup.Peer { return n.client.Member(node, ident.Signed{}) },
 	})
 	n.revoked = catchup.NewRevocations(catchup.RevocationsConfig{Volume: n.volume, Charters: n.charters, At: n.puller.At, Log: n.log})

@@ -24,7 +24,7 @@ const (
 // moves takes what a member knows of where shards have moved since it was last asked. How
 // far that was is kept with what was taken, so that both are lost together.
 func (t *vaultPull) moves(ctx context.Context, charter ledger.Charter, m ledger.Member) error {
-	at, teller := pullCursor{t.vault, m.Operator}, tellerOf(charter, m)
+	teller := tellerOf(charter, m)
 	from, err := t.pulled(ctx, teller)
 	for range movesPages {
 		if err != nil {
@@ -37,7 +37,7 @@ func (t *vaultPull) moves(ctx context.Context, charter ledger.Charter, m ledger.
 		if err != nil || len(page.list) == 0 {
 			return err
 		}
-		if err := t.takeMoves(ctx, at, page.list); err != nil {
+		if err := t.takeMoves(ctx, m, page.list); err != nil {
 			return err
 		}
 		if err := t.setPulled(ctx, teller, page.next); err != nil {
@@ -68,7 +68,8 @@ type movesPage struct {
 // takeMoves takes a page in. What is not valid is passed over. What may become so, because
 // its segment or charter is not here yet, ends the run, and is asked for again in the next
 // ones: but not for ever, because the member may have what nobody else has.
-func (t *vaultPull) takeMoves(ctx context.Context, at pullCursor, list []ledgerrpc.Placement) error {
+func (t *vaultPull) takeMoves(ctx context.Context, m ledger.Member, list []ledgerrpc.Placement) error {
+	at := pullCursor{t.vault, m.Operator}
 	for _, pl := range list {
 		err := t.Volume.Use(ctx, func(p *volume.Stores) error {
 			if err := p.Member.AdoptPlacement(t.vault, ledger.Placement{V: 1, Receipt: pl.Receipt, Cert: pl.Certificate}, at.operator, t.Takeover.Allowed(p, t.vault)); err != nil {
@@ -78,6 +79,11 @@ func (t *vaultPull) takeMoves(ctx context.Context, at pullCursor, list []ledgerr
 		})
 		if err == nil {
 			continue
+		}
+		if errors.Is(err, member.ErrKept) {
+			if err := t.readDisputed(ctx, m, pl); err != nil {
+				return err
+			}
 		}
 		early := errors.Is(err, ledger.ErrCharter) || errors.Is(err, member.ErrNotYet)
 		if early && t.wait(at) || !early && !worthless(err) {
@@ -89,6 +95,24 @@ func (t *vaultPull) takeMoves(ctx context.Context, at pullCursor, list []ledgerr
 	defer t.mu.Unlock()
 	delete(t.waits, at)
 	return nil
+}
+
+// readDisputed has this node read the shards that another member counts with a new holder, from
+// their holders in its own ledger. Its audits may never draw the few groups that such a holder has
+// dropped, and the other member no longer audits the shard there.
+//
+// SPEC: So do members that refuse a placement which another member counts.
+func (t *vaultPull) readDisputed(ctx context.Context, m ledger.Member, pl ledgerrpc.Placement) error {
+	var shards []ledger.ShardName
+	err := t.Volume.Use(ctx, func(p *volume.Stores) (err error) {
+		shards, err = findings.HeldByOthers(p, t.vault, pl)
+		return err
+	})
+	if err != nil || len(shards) == 0 {
+		return err
+	}
+	_, err = t.Unread.Unread(ctx, m.Node, t.vault, shards[:min(len(shards), ledgerrpc.MaxUnread)])
+	return err
 }
 
 // worthless reports whether an error is about what was sent, and not about this node.

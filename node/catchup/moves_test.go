@@ -124,3 +124,44 @@ func TestCatchUpWithMovesOfLiars(t *testing.T) {
 		t.Errorf("%v in the end", got)
 	}
 }
+
+// unreadLog records the shards that a member is told to read.
+type unreadLog struct {
+	by     ident.PublicKey
+	shards []ledger.ShardName
+}
+
+func (u *unreadLog) Unread(_ context.Context, peer ident.PublicKey, _ ident.CID, shards []ledger.ShardName) ([]ledgerrpc.Readable, error) {
+	u.by, u.shards = peer, append(u.shards, shards...)
+	return make([]ledgerrpc.Readable, len(shards)), nil
+}
+
+// One member has found that a holder dropped a group of a shard, and counts a new holder. Samples
+// rarely show that loss to the others, so they read the shard whole.
+func TestDisputedShardsAreRead(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	k := c.Lane.Commit("one", 1)
+	spare := len(k.Holders) - 1
+	k.Holders, k.Body.Segments[0].Placement[spare] = k.Holders[:spare], ledger.Nowhere
+	k.Promise(c.Lane)
+	step := c.Lane.Finish(k)
+	c.Adopt(c.There, c.Lane, step)
+	vault, segment := c.There.Vault.ID(), step.Segments()[0]
+
+	c.tell(c.There, c.move(step, 1), 3)
+	must(t, c.puller.runOnce(t.Context()))
+	if len(c.unread.shards) != 0 {
+		t.Errorf("%v are read, although both members agree", c.unread.shards)
+	}
+
+	must(t, c.There.Stores().Board.Lost(vault, c.There.Vault.Members[0].Node.Public(), custody.Shard{Segment: segment}))
+	must(t, c.There.Ledgers.AddPlacement(t.Context(), vault, c.MoveOf(step, spare, 0)))
+	must(t, c.puller.runOnce(t.Context()))
+	if want := []ledger.ShardName{{Segment: segment}}; !slices.Equal(c.unread.shards, want) || c.unread.by != c.There.Me.Node.Public() {
+		t.Errorf("%v are read for %v, want %v", c.unread.shards, c.unread.by, want)
+	}
+	if got := c.moved(c.Away, step); len(got) != 1 {
+		t.Errorf("%d placements count, want only the undisputed one", len(got))
+	}
+}

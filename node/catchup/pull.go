@@ -70,6 +70,7 @@ type PullerConfig struct {
 	Volume   *volume.Volume
 	Own      keeper
 	Takeover *findings.Takeover
+	Unread   ledgerrpc.Unread                // this node's own
 	Node     ident.PublicKey                 // this one
 	At       func(node ident.PublicKey) Peer // over the network
 	Now      func() time.Time

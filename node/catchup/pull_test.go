@@ -23,6 +23,7 @@ type couple struct {
 	puller *Puller
 	peer   Peer // what the other pulls from
 	asked  int  // times that it was asked for a body
+	unread unreadLog
 }
 
 func newCouple(t *testing.T) *couple { return coupleOf(nodetest.NewMemberPair(t)) }
@@ -35,7 +36,7 @@ func coupleOf(p *nodetest.MemberPair) *couple {
 	c := &couple{MemberPair: p}
 	c.peer = countingPeer{c.There.Ledgers, &c.asked}
 	c.puller = NewPuller(PullerConfig{
-		Volume: c.Away.Volume, Own: c.Away.Ledgers, Takeover: c.Away.Takeover, Lost: &members.LostVotes{},
+		Volume: c.Away.Volume, Own: c.Away.Ledgers, Takeover: c.Away.Takeover, Unread: &c.unread, Lost: &members.LostVotes{},
 		Node: c.Away.Me.Node.Public(), Now: c.Away.Clock.Now, Log: c.Away.Log,
 		At: func(node ident.PublicKey) Peer {
 			if node == c.There.Me.Node.Public() {

@@ -4,6 +4,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/node/audit"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
 )
@@ -25,6 +26,24 @@ func RecordProof(p *volume.Stores, vault ident.CID, pl ledgerrpc.Placement) erro
 		return err
 	}
 	return p.Board.Found(vault, r.Node, shards...)
+}
+
+// HeldByOthers returns the shards of a receipt that this node's ledger does not place with its signer.
+func HeldByOthers(p *volume.Stores, vault ident.CID, pl ledgerrpc.Placement) (names []ledger.ShardName, err error) {
+	r, shards, err := VerifyPlacement(p, vault, pl)
+	if err != nil {
+		return nil, err
+	}
+	m, err := p.Member.Custody(vault)
+	if err != nil {
+		return nil, err
+	}
+	for _, s := range shards {
+		if !audit.Holds(m, r.Node, s) {
+			names = append(names, ledger.ShardName{Segment: s.Segment, Index: int64(s.Index)})
+		}
+	}
+	return names, nil
 }
 
 // VerifyPlacement verifies a placement, and returns the shards that its receipt names.
