@@ -31,6 +31,10 @@ func (s *Store) Accept(charter ident.Signed) (ident.Signed, error) {
 // keep writes a new vault down. The files come first: a folder that the database
 // does not know is made again.
 func (s *Store) keep(v *vault) error {
+	// The file of a first key names no vault, so only one accepted first charter may name that key.
+	if s.keys.namesForeign(v.inForce()) {
+		return fmt.Errorf("%w: it names a vote key of another vault", ledger.ErrNotMember)
+	}
 	// SPEC: A new member gets accept with the first charter, which it takes because it holds a
 	// pending key for the vault
 	_, waits := s.keys.waiting(v.id)

@@ -34,7 +34,7 @@ func (s *Store) DropKeys(vault ident.CID, nonce [16]byte, answers []ident.Signed
 	own, _ := now.Member(s.cfg.Operator)
 	for _, ch := range chain.Since(chain.ID()) {
 		if m, ok := ch.Member(s.cfg.Operator); ok && m.Node == s.cfg.Node && m.Vote != own.Vote {
-			if err := s.keys.destroy(m.Vote); err != nil {
+			if err := s.keys.destroy(v.id, m.Vote); err != nil {
 				return err
 			}
 		}

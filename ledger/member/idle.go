@@ -102,7 +102,7 @@ func (s *Store) forget(v *vault) error {
 // dropKeysOf destroys the vote key that was made for a charter.
 func (s *Store) dropKeysOf(ch ledger.Charter) error {
 	if m, ok := ch.Member(s.cfg.Operator); ok && m.Node == s.cfg.Node {
-		return s.keys.destroy(m.Vote)
+		return s.keys.destroy(ch.ID(), m.Vote)
 	}
 	return nil
 }

@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -46,7 +47,7 @@ type keyFile struct {
 // voteKey is a key that waits for a charter, or that one names.
 type voteKey struct {
 	key     ident.PrivateKey
-	vault   ident.CID
+	vault   ident.CID // for a vault that was to be created, undefined until its first charter is read
 	nonce   [16]byte
 	made    time.Time
 	from    string // see keyshares.go
@@ -117,12 +118,32 @@ func (r *keyring) path(public ident.PublicKey) string {
 	return filepath.Join(r.dir, fmt.Sprintf("%x", public[:]))
 }
 
-// get returns a key that is here.
-func (r *keyring) get(public ident.PublicKey) (ident.PrivateKey, bool) {
+// serves reports whether a charter may name k. Charters are public, so any vault can name the key
+// of another one; it must get no power over that key.
+//
+// SPEC: A member key belongs to one vault
+func (k voteKey) serves(ch ledger.Charter) bool {
+	return k.vault == ch.ID() || !k.vault.Defined() && ch.Number == 1
+}
+
+// get returns a key that is here and that a charter may name.
+func (r *keyring) get(ch ledger.Charter, public ident.PublicKey) (ident.PrivateKey, bool) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	k, ok := r.all[public]
-	return k.key, ok
+	if k, ok := r.all[public]; ok && k.serves(ch) {
+		return k.key, true
+	}
+	return ident.PrivateKey{}, false
+}
+
+// namesForeign reports whether a charter names a key that belongs to another vault.
+func (r *keyring) namesForeign(ch ledger.Charter) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	return slices.ContainsFunc(ch.Members, func(m ledger.Member) bool {
+		k, ok := r.all[m.Vote]
+		return ok && !k.serves(ch)
+	})
 }
 
 // waiting returns a key that waits for a charter of a vault, the newest of several.
@@ -138,15 +159,17 @@ func (r *keyring) waiting(vault ident.CID) (key ident.PrivateKey, ok bool) {
 	return key, ok
 }
 
-// used notes that a charter names keys: they wait no longer, and stay until they are
-// destroyed.
-func (r *keyring) used(ch ledger.Charter) {
+// used notes that charters name keys: they wait no longer, and belong to that vault until they
+// are destroyed.
+func (r *keyring) used(charters ...ledger.Charter) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, m := range ch.Members {
-		if k, ok := r.all[m.Vote]; ok {
-			k.pending = false
-			r.all[m.Vote] = k
+	for _, ch := range charters {
+		for _, m := range ch.Members {
+			if k, ok := r.all[m.Vote]; ok && k.serves(ch) {
+				k.vault, k.pending = ch.ID(), false
+				r.all[m.Vote] = k
+			}
 		}
 	}
 }
@@ -170,16 +193,18 @@ func (r *keyring) write(k voteKey) error {
 	return atomicfile.WriteOwned(r.path(k.key.Public()), p, 0o600)
 }
 
-// destroy makes a key unusable for ever, also one whose file is damaged; one that is not here
-// is no error.
-func (r *keyring) destroy(public ident.PublicKey) error {
+// destroy makes a key of a vault unusable for ever, also one whose file is damaged. A key that is
+// not here, or is another vault's, is left alone without an error.
+func (r *keyring) destroy(vault ident.CID, public ident.PublicKey) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
+	if k, ok := r.all[public]; ok && k.vault != vault {
+		return nil
+	}
 	return r.remove(public)
 }
 
-// destroyOf makes all keys unusable that were made for a vault, or, for none, for vaults that
-// were to be created.
+// destroyOf makes all keys of a vault unusable.
 func (r *keyring) destroyOf(vault ident.CID) error {
 	return r.destroyIf(func(k voteKey) bool { return k.vault == vault })
 }
@@ -269,5 +294,5 @@ func (s *Store) keyOf(ch ledger.Charter) (ident.PrivateKey, bool) {
 	if m.Vote == s.cfg.Vote.Public() {
 		return s.cfg.Vote, true
 	}
-	return s.keys.get(m.Vote)
+	return s.keys.get(ch, m.Vote)
 }

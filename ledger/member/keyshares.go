@@ -22,6 +22,9 @@ import (
 // MaxPendingKeys is how many keys wait that strangers have asked for.
 const MaxPendingKeys = 1024
 
+// lossesSource is the network to which the keys of losses with any other nonce count.
+const lossesSource = "losses"
+
 // ask returns the key that waits for a vault under a nonce, or makes this one. It is on
 // the disk, and waits from now on if no stranger asks for it: a charter may name it as long
 // as the word for it is good.
@@ -91,20 +94,23 @@ func (r *keyring) makeRoom(from string) error {
 	return r.remove(newest.key.Public())
 }
 
-// belong notes that keys wait for a vault whose ledger is here now: no stranger's keys take
-// their places.
+// belong notes that the ledger of a vault is here now: no stranger's key takes the place of the
+// newest that each network has asked for it. The others still count toward the limit.
 func (r *keyring) belong(vault ident.CID) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for public, k := range r.all {
-		if !k.pending || k.vault != vault || k.from == "" {
-			continue
+	newest := map[string]voteKey{}
+	for _, k := range r.all {
+		if k.pending && k.vault == vault && k.from != "" && !k.made.Before(newest[k.from].made) {
+			newest[k.from] = k
 		}
+	}
+	for _, k := range newest {
 		k.from = ""
 		if err := r.write(k); err != nil {
 			return fmt.Errorf("keep vote key: %w", err)
 		}
-		r.all[public] = k
+		r.all[k.key.Public()] = k
 	}
 	return nil
 }

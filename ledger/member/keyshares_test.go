@@ -103,3 +103,25 @@ func TestKeyFilesAfterACrash(t *testing.T) {
 		t.Errorf("%d files are left", len(left))
 	}
 }
+
+// Neither accepting a vault nor asking for losses takes a stranger's keys out of the limit.
+func TestVoteKeysStayWithinTheLimit(t *testing.T) {
+	t.Parallel()
+	v := ledgertest.NewVault("invented", 1)
+	cfg := config(t.TempDir(), v, 0)
+	cfg.Vote = ledgertest.Key("not the key in the charter")
+	s := open(t, cfg)
+	for i := range byte(4) {
+		must(s.Key(v.ID(), [16]byte{1, i}, "a network"))
+	}
+	must(s.Accept(v.Signed))
+	if n := s.PendingKeys(); n != 3 {
+		t.Errorf("%d keys count after the vault was accepted, want all but one", n)
+	}
+	before := s.PendingKeys()
+	must(s.Loss(v.ID(), [16]byte{2}))
+	must(s.Loss(v.ID(), ledger.KeyNonce(v.ID())))
+	if n := s.PendingKeys() - before; n != 1 {
+		t.Errorf("%d keys of losses count, want the one with an arbitrary nonce", n)
+	}
+}

@@ -10,6 +10,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 )
@@ -148,4 +149,31 @@ func TestKeysDoNotOutliveTheDatabase(t *testing.T) {
 	if n := c.keys(0); n != 0 {
 		t.Errorf("%d keys are left", n)
 	}
+}
+
+// The database is damaged, and the folder of a vault is lost with it. Its vote key is left.
+func TestKeysDoNotOutliveTheirVault(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 4)
+	first := w.vault.Signed
+	lane := w.device("laptop")
+	w.succeed(w.renewal(0, 1, 2, 3), false, 0, 1, 2, 3)
+	must(w.propose(0, lane.Snapshot("one", 1)))
+	mustNot(t, w.stores[0].Close())
+	mustNot(t, errors.Join(os.Truncate(filepath.Join(w.dirs[0], database), 100), os.RemoveAll(filepath.Join(w.dirs[0], w.id().Hex()))))
+	cfg := config(w.dirs[0], w.vault, 0)
+	_, err := member.Open(cfg)
+	wantErr(t, err, member.ErrNoIndex)
+	must(member.Rebuild(cfg))
+	w.stores[0] = open(t, cfg)
+
+	must(w.stores[0].Key(w.id(), ledger.KeyNonce(w.vault.Charter.CID()), ""))
+	must(w.stores[0].Accept(first))
+	for _, p := range must(w.stores[1].Links(w.id(), w.vault.Charter.Owner, 1, 10)) {
+		l := must(ledger.ParseLink(p))
+		l.Body = must(w.stores[1].Body(w.id(), must(ledger.VerifyEntry(l.Entry)).Body))
+		mustNot(t, w.stores[0].Adopt(w.id(), l))
+	}
+	_, err = w.propose(0, lane.Snapshot("another one at its place", 1))
+	wantErr(t, err, ledger.ErrNotMember)
 }

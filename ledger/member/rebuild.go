@@ -29,7 +29,7 @@ const rebuildName = databaseName + ".new"
 // there is put aside, so that it can be looked at. All of it
 // comes back but the locks: a vote key that stands in a charter found here signs
 // nothing more for that vault (ErrForgotten), until a charter names another. Keys that a
-// charter may name which cannot be read are destroyed. What the store then serves is what
+// missing or unreadable charter may name are destroyed. What the store then serves is what
 // the files prove.
 func Rebuild(cfg Config) (Rebuilt, error) {
 	cfg, err := cfg.withDefaults()
@@ -77,21 +77,21 @@ func (b *rebuilder) all() error {
 	if err != nil {
 		return err
 	}
+	found := map[ident.CID]bool{}
 	for _, name := range names {
 		v, err := b.vault(name)
 		if err != nil {
 			b.skip(fmt.Errorf("vault %s: %w", name, err))
-			if err := errors.Join(b.store.keys.destroyOf(hexCID(name)), b.store.keys.destroyOf(ident.CID{})); err != nil {
-				return err
-			}
 			continue
 		}
 		if err := b.fill(v); err != nil {
 			return fmt.Errorf("vault %s: %w", v.id, err)
 		}
 		b.found.Vaults++
+		found[v.id] = true
 	}
-	return nil
+	// Any other key may have voted in a vault whose files are lost too.
+	return b.store.keys.destroyIf(func(k voteKey) bool { return !found[k.vault] })
 }
 
 // vault reads the charter of a folder.
@@ -154,6 +154,7 @@ func (b *rebuilder) charters(v *vault, x index) error {
 		}
 		chain = next
 	}
+	b.store.keys.used(chain.Since(v.id)...)
 	later, err := v.dirs.hasCharterAfter(int64(chain.Len()))
 	if err == nil && later {
 		b.skip(fmt.Errorf("vault %s: %w: charter %d or a later one", v.id, ErrCorrupt, chain.Len()+1))

@@ -25,7 +25,11 @@ func (s *Store) Loss(vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 	if err := s.cfg.Doubt(); err != nil {
 		return ident.Signed{}, fmt.Errorf("%w: %w", ledger.ErrClockDoubt, err)
 	}
-	next, err := s.keys.ask(voteKey{vault: vault, nonce: nonce, made: s.cfg.Now()})
+	key := voteKey{vault: vault, nonce: nonce, made: s.cfg.Now()}
+	if nonce != ledger.KeyNonce(v.inForce().CID()) {
+		key.from = lossesSource
+	}
+	next, err := s.keys.ask(key)
 	if err != nil {
 		return ident.Signed{}, err
 	}
@@ -33,7 +37,7 @@ func (s *Store) Loss(vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 		return ident.Signed{}, fmt.Errorf("retire vote key: %w", err)
 	}
 	v.forgotten.Store(&m.Vote)
-	if err := s.keys.destroy(m.Vote); err != nil {
+	if err := s.keys.destroy(v.id, m.Vote); err != nil {
 		return ident.Signed{}, err
 	}
 	return ledger.SignLoss(s.cfg.Vote, ledger.Loss{

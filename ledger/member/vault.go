@@ -76,14 +76,12 @@ func (s *Store) loadVault(id ident.CID, x index) (*vault, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.keys.used(chain.Since(id)...)
 	now, err := v.under(x, chain)
 	if err != nil {
 		return nil, err
 	}
 	v.now.Store(now)
-	for _, ch := range chain.Since(id) {
-		s.keys.used(ch)
-	}
 	if key := x.forgottenKey(); !key.IsZero() {
 		v.forgotten.Store(&key)
 	}
