@@ -290,11 +290,13 @@ func (v *vault) tell(x index, request ident.CID) ([]byte, error) {
 }
 
 // openFirst sorts requests: those that may still pass, then others of which nothing was released,
-// then the rest; of all the newest by first sight, and then by name.
+// each the newest by first sight; then the rest, the one whose release arrived last first. A
+// certificate may come long after its request, and must be seen while it can be undone.
 func (v *vault) openFirst(x index, after ident.CID) ([]ident.CID, error) {
 	type seen struct {
 		id    ident.CID
 		rank  int
+		last  int64 // number of its newest release
 		first int64
 	}
 	const (
@@ -316,7 +318,14 @@ func (v *vault) openFirst(x index, after ident.CID) ([]ident.CID, error) {
 		if err != nil {
 			return nil, err
 		}
-		rank := released
+		rank, last := released, int64(0)
+		for _, release := range append(stand, undone...) {
+			rec, _, err := x.releaseOf(release)
+			if err != nil {
+				return nil, err
+			}
+			last = max(last, rec.Seq)
+		}
 		if len(stand)+len(undone) == 0 {
 			c, err := x.gather(id)
 			if err != nil {
@@ -326,10 +335,10 @@ func (v *vault) openFirst(x index, after ident.CID) ([]ident.CID, error) {
 				rank = open
 			}
 		}
-		list = append(list, seen{id, rank, r.First})
+		list = append(list, seen{id, rank, last, r.First})
 	}
 	slices.SortFunc(list, func(a, b seen) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.first, a.first), a.id.Compare(b.id))
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.last, a.last), cmp.Compare(b.first, a.first), a.id.Compare(b.id))
 	})
 	ids = ids[:0]
 	for _, l := range list {

@@ -299,3 +299,26 @@ func TestRebuildOfEarlierReleases(t *testing.T) {
 		t.Errorf("%d releases above the old numbers", len(list))
 	}
 }
+
+// A database is rebuilt while the clock is set back. A reader that asks from its old number still
+// hears of the releases that arrive once the clock is right.
+func TestRebuildUnderAnEarlierClock(t *testing.T) {
+	c := newCourt(t, atOnce)
+	one, two := c.add("one", 1), c.add("two", 1)
+	release := func(step ledgertest.Step) {
+		request := c.ask(ledger.RequestRelease, step)
+		c.opine(ledger.Approve, request, 0, 1)
+		c.release(request, step.Segments()...)
+	}
+	release(one)
+	seen := must(c.stores[3].Released(c.id(), 1, 10))[0].Seq
+	mustNot(t, c.stores[3].Close())
+	c.wait(-365 * day)
+	must(member.Rebuild(c.config(3)))
+	c.wait(366 * day)
+	c.stores[3] = open(t, c.config(3))
+	release(two)
+	if list := must(c.stores[3].Released(c.id(), seen+1, 10)); len(list) != 1 {
+		t.Errorf("%d releases above the old number", len(list))
+	}
+}

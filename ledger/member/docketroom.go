@@ -118,13 +118,21 @@ func (v *vault) settled(x index, now time.Time, but ident.CID) (gone []ledger.Ca
 	if err != nil {
 		return nil, err
 	}
+	// A consent may be part of a withheld certificate. Without its request, that release could be
+	// neither announced nor undone.
+	//
+	// SPEC: A request stays while the member holds a consent or a certificate for it
+	stays := map[ident.CID]bool{but: true}
+	err = x.eachRelease(func(r releaseRecord) error {
+		stays[r.Request] = true
+		return nil
+	})
+	if err != nil {
+		return nil, err
+	}
 	var void []ledger.Case
 	for _, id := range ids {
-		stand, undone, err := x.releasesOf(id)
-		if err != nil {
-			return nil, err
-		}
-		if id == but || len(stand)+len(undone) > 0 {
+		if stays[id] {
 			continue
 		}
 		c, err := x.gather(id)

@@ -110,8 +110,10 @@ func (v *vault) release(x index, c ledger.ReleaseCertificate, now time.Time) err
 		return err
 	}
 	x.touchSegments(r.Segments...)
+	// Numbers follow the clock, so they are above all that a lost database gave out: readers that ask
+	// from an old number miss nothing.
 	return errors.Join(
-		x.file(r.CID(), &rec),
+		x.file(r.CID(), &rec, ledger.Millis(now)),
 		x.putRelease(r.CID(), rec),
 		x.put(listsBucket, r.CID().Bytes(), bytes.Clone(c.Release)),
 		x.addNumbers(closingBucket, numbers),

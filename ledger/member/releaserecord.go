@@ -129,17 +129,16 @@ func (x index) releasesOf(request ident.CID) (stand, undone []ident.CID, err err
 	return stand, undone, nil
 }
 
-// file puts a certified release at the end of the order, and under its request. Numbers begin at
-// the time when the vault was accepted or its database rebuilt, so they are above all that a lost
-// database gave out: readers that ask from an old number miss nothing.
-func (x index) file(id ident.CID, r *releaseRecord) error {
+// file puts a certified release at the end of the order, with a number of at least least, and under
+// its request.
+func (x index) file(id ident.CID, r *releaseRecord, least int64) error {
 	b := x.bucket(releasedBucket)
 	if r.Seq > 0 {
 		if err := b.Delete(number(r.Seq)); err != nil {
 			return err
 		}
 	}
-	r.Seq = max(int64(b.Sequence())+1, x.number(aboutAccepted), x.number(aboutLoss))
+	r.Seq = max(int64(b.Sequence())+1, least)
 	state := byte(standsByte)
 	if r.Undone {
 		state = undoneByte

@@ -148,7 +148,7 @@ func (x index) undone(release ident.CID, now int64) error {
 	rec.Undone = true
 	return errors.Join(
 		x.bucket(undoingBucket).Delete(release.Bytes()),
-		x.file(release, &rec),
+		x.file(release, &rec, 0), // the clock may be in doubt
 		x.putRelease(release, rec),
 		x.holdBackOthers(rec.Request, now),
 		x.recount(),
