@@ -82,7 +82,7 @@ func (r *restoring) keep(j *restoreJob) error {
 // write makes the thing under a temporary name, complete with metadata, and then
 // renames it.
 func (r *restoring) write(ctx context.Context, j *restoreJob, buf *[]byte) error {
-	temp := r.tempName()
+	temp, failures := r.tempName(), r.times.failures.Load()
 	in := j.dir.folder
 	var err error
 	switch j.node.Type {
@@ -107,7 +107,7 @@ func (r *restoring) write(ctx context.Context, j *restoreJob, buf *[]byte) error
 		}
 		return err
 	}
-	r.finishLater(j)
+	r.finishLater(j, failures)
 	return nil
 }
 

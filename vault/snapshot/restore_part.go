@@ -66,6 +66,7 @@ func createPrivate(in *folder, name string) (*os.File, error) {
 // canContinue checks all of a part but its chunks: it is private, and has no data in the file's
 // holes or past its end, which nothing would overwrite.
 func (r *restoring) canContinue(ctx context.Context, f *os.File, j *restoreJob) bool {
+	dropCache(f) // it may hold data that the disk failed to write
 	info, err := f.Stat()
 	return err == nil && info.Size() <= j.node.Size && r.isPrivate(j.dir.folder, info) &&
 		verifyHoles(ctx, f, &j.node, info.Size(), make([]byte, holeRead)) == nil

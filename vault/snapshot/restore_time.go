@@ -5,7 +5,9 @@ import (
 	"io/fs"
 	"os"
 	"path"
+	"slices"
 	"sync"
+	"sync/atomic"
 )
 
 // A file that is being restored gets its own time when its data is on the disk, and has
@@ -21,6 +23,7 @@ type restoredFile struct {
 	dir, name string // the folder's path in the target
 	node      string // path in the snapshot
 	mtime     Time
+	failures  int64 // restoredTimes.failures before its first write
 }
 
 // restoredTimes are the times that are still to be set.
@@ -28,6 +31,10 @@ type restoredTimes struct {
 	mu       sync.Mutex
 	files    []restoredFile
 	settling sync.Mutex // held while files are flushed and get their times
+
+	// failures counts failed flushes. The system reports a lost write only once, so a later flush
+	// proves nothing about a file that was begun before the failure.
+	failures atomic.Int64
 }
 
 // fileCost is what a file counts for besides its data when it is decided to flush.
@@ -39,18 +46,18 @@ func (r *restoring) waits(j *restoreJob) bool {
 }
 
 // finishLater notes a file that is in its place.
-func (r *restoring) finishLater(j *restoreJob) {
+func (r *restoring) finishLater(j *restoreJob, failures int64) {
 	if !r.waits(j) {
 		return
 	}
 	r.back.wrote(fileCost)
 	r.times.mu.Lock()
 	defer r.times.mu.Unlock()
-	r.times.files = append(r.times.files, restoredFile{j.dir.at, j.spot.name, j.path(), j.node.MTime})
+	r.times.files = append(r.times.files, restoredFile{j.dir.at, j.spot.name, j.path(), j.node.MTime, failures})
 }
 
 // settleTimes brings everything that is in its place to the disk, and then gives the files
-// their own times. If the disk fails they keep unfinished.
+// their own times. If the disk fails they keep unfinished, as do those being written.
 func (r *restoring) settleTimes() error {
 	r.times.settling.Lock()
 	defer r.times.settling.Unlock()
@@ -59,8 +66,10 @@ func (r *restoring) settleTimes() error {
 	r.times.files = nil
 	r.times.mu.Unlock()
 	if err := r.syncDisks(); err != nil {
+		r.times.failures.Add(1)
 		return err
 	}
+	files = slices.DeleteFunc(files, func(f restoredFile) bool { return f.failures != r.times.failures.Load() })
 	for len(files) > 0 {
 		n := 1
 		for n < len(files) && files[n].dir == files[0].dir {

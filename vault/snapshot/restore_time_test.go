@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"testing"
@@ -68,5 +69,47 @@ func TestLateTimeLeavesChanges(t *testing.T) {
 	}})
 	if info, err := os.Stat(path); err != nil || time.Since(info.ModTime()) > time.Minute {
 		t.Errorf("the time of a changed file: %v, %v", info, err)
+	}
+}
+
+// The system reports a lost write once, so the next flush succeeds. A file that was being written
+// when a flush failed must not count as restored in the next run. A later one does.
+func TestFailedFlushLeavesFilesUnfinished(t *testing.T) {
+	m := newMemStore()
+	root := m.tree(t, m.file(t, "during", []byte("one")), m.file(t, "later", []byte("two")))
+	target := t.TempDir()
+	broken, err := openFolder(target)
+	must(t, err)
+	broken.release()
+	var run *restoring
+	run = newRestoring(m.source(), RestoreOptions{Target: target, Workers: 1, Sync: true, Progress: func(e Event) {
+		if e.Action != Started || e.Path != "/during" {
+			return
+		}
+		use := func(d *disk) {
+			run.mu.Lock()
+			defer run.mu.Unlock()
+			run.disks = []*disk{d}
+		}
+		use(&disk{folder: broken})
+		if run.settleTimes() == nil && run.top.disk.flushed {
+			t.Error("the flush has not failed")
+		}
+		use(run.top.disk)
+	}})
+	defer run.releaseDisks()
+	ctx, cancel := context.WithCancelCause(t.Context())
+	defer cancel(nil)
+	run.cancel = cancel
+	top, err := openFolder(target)
+	must(t, err)
+	n := &Node{Type: Dir, Tree: root}
+	must(t, run.begin(top, nil, n))
+	must(t, run.all(ctx, n))
+	if !run.top.disk.flushed {
+		t.Skip("files are flushed one by one on this disk")
+	}
+	if sum := restore(t, m, root, "", RestoreOptions{Target: target}); sum.Files != 1 || sum.Skipped != 1 {
+		t.Errorf("the next run writes %d files and skips %d, want 1 and 1", sum.Files, sum.Skipped)
 	}
 }
