@@ -188,9 +188,9 @@ func (v *visit) nodeName() string {
 }
 
 // lost counts something as vanished if an error says so and it is really gone. Anything
-// else is listed.
+// else is listed, and so is a path that was given by itself.
 func (r *archiving) lost(v *visit, path string, t Type, err error) {
-	if isGone(err) && v.in.lacks(v.name) {
+	if (!v.named() || v.src.inFolder()) && isGone(err) && v.in.lacks(v.name) {
 		r.vanish(v.parent, path, t)
 		return
 	}
@@ -349,7 +349,9 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 // walkFolder visits what is in a directory.
 func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendingDir) {
 	names, err := f.names()
-	if err != nil {
+	if isGone(err) && f.removed() {
+		r.vanish(d, d.path, Dir)
+	} else if err != nil {
 		r.skip(d.path, Dir, err)
 	}
 	only, tagged := r.tagIn(f)
