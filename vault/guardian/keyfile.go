@@ -19,7 +19,7 @@ import (
 const (
 	keyMagic     = "holdfast-guardian v1"
 	keyContext   = "holdfast v1 guardian key file"
-	keyLimit     = 4 << 10
+	keyLimit     = 4 << 10 // of what is written; editors and mail make it longer
 	secretSize   = ident.SeedSize + 32 + checksumSize
 	publicSuffix = ".pub"
 )
@@ -82,7 +82,7 @@ func ReadKey(path string) (Key, error) {
 	if guard == keyfile.Exposed {
 		return Key{}, fmt.Errorf("read guardian's key %s: %w (mode %o; want 600)", path, ErrKeyMode, mode)
 	}
-	p, err := typed.ReadFile(path, keyLimit)
+	p, err := typed.ReadFile(path, shareLimit)
 	if typed.Unfit(err) {
 		err = fmt.Errorf("%w: %w", ErrKeyFile, err)
 	}

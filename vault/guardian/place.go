@@ -8,8 +8,8 @@ import (
 	"holdfast/internal/typed"
 )
 
-// maxAddrs is how many addresses a text may name.
-const maxAddrs = 64
+// MaxAddrs is how many addresses a text may name.
+const MaxAddrs = 64
 
 // Place says which vault is meant, and where the network is found: what stands beside a
 // secret that people keep.
@@ -41,8 +41,8 @@ func (p *Place) Read(f typed.Field) (err error) {
 	case "network":
 		p.Network = typed.Plain(f.Value())
 	case "bootstrap":
-		if len(p.Bootstrap) == maxAddrs {
-			return fmt.Errorf("line %d: more than %d addresses", f.Line, maxAddrs)
+		if len(p.Bootstrap) == MaxAddrs {
+			return fmt.Errorf("line %d: more than %d addresses", f.Line, MaxAddrs)
 		}
 		if addr, _ := f.Unwrap(typed.IsAddress); addr != "" {
 			p.Bootstrap = append(p.Bootstrap, addr)
@@ -55,7 +55,7 @@ func (p *Place) Read(f typed.Field) (err error) {
 func (p Place) text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "vault: %s\nnetwork: %s\n", p.Vault, p.Network)
-	for _, a := range p.Bootstrap[:min(len(p.Bootstrap), maxAddrs)] {
+	for _, a := range p.Bootstrap[:min(len(p.Bootstrap), MaxAddrs)] {
 		fmt.Fprintf(&b, "bootstrap: %s\n", a)
 	}
 	return b.String()

@@ -38,7 +38,7 @@ func Remember(path string, place Place) error {
 	if err != nil {
 		return fmt.Errorf("write guardian's key: %w", err)
 	}
-	old, err := typed.ReadFile(path, keyLimit)
+	old, err := typed.ReadFile(path, shareLimit)
 	if err != nil {
 		return fmt.Errorf("write guardian's key: %w", err)
 	}

@@ -71,3 +71,27 @@ func TestShared(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// A key file that names several vaults is still read after an editor has saved it as UTF-16.
+func TestFullKeyFileAsUTF16(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "anna.key")
+	k := must(Init(path, "Anna"))
+	for _, name := range []string{"shop", "farm", "home"} {
+		if err := Remember(path, placeOf(name, 8)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	wide := []byte{0xff, 0xfe}
+	for _, c := range must(os.ReadFile(path)) {
+		wide = append(wide, c, 0)
+	}
+	if err := os.WriteFile(path, wide, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if c, err := ReadContribution(path); err != nil || c.Key.Public() != k.Public() || len(c.Places) != 3 {
+		t.Errorf("%d vaults, %v", len(c.Places), err)
+	}
+	if err := Remember(path, placeOf("shop", 1)); err != nil {
+		t.Error(err)
+	}
+}

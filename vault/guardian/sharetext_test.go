@@ -49,7 +49,7 @@ func TestManyAddresses(t *testing.T) {
 	for i := range f.Bootstrap {
 		f.Bootstrap[i] = "/ip4/192.0.2.1/tcp/" + strconv.Itoa(i+1)
 	}
-	if got, err := ParseShareFile([]byte(f.Text())); err != nil || len(got.Bootstrap) != maxAddrs {
+	if got, err := ParseShareFile([]byte(f.Text())); err != nil || len(got.Bootstrap) != MaxAddrs {
 		t.Errorf("%d addresses, %v", len(got.Bootstrap), err)
 	}
 }
@@ -100,7 +100,7 @@ func TestShareFileRefuses(t *testing.T) {
 		"two shares":             text + text,
 		"too long":               strings.Repeat("a", 1<<11),
 		"a broken vault":         strings.Replace(text, "vault: b", "vault: x", 1),
-		"too many addresses":     text + strings.Repeat("bootstrap: /ip4/192.0.2.1/tcp/1\n", maxAddrs),
+		"too many addresses":     text + strings.Repeat("bootstrap: /ip4/192.0.2.1/tcp/1\n", MaxAddrs),
 		"number 0":               wrong(func(s *Share) { s.Index = 0 }),
 		"number 4 of 3":          wrong(func(s *Share) { s.Index = 4 }),
 		"1 of 3":                 wrong(func(s *Share) { s.Threshold = 1 }),

@@ -44,7 +44,7 @@ name: %s
 func (k Kit) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, kitText, k.Entropy.Phrase(), k.Vault, k.Network, k.Name)
-	for _, a := range k.Bootstrap {
+	for _, a := range k.Bootstrap[:min(len(k.Bootstrap), guardian.MaxAddrs)] {
 		fmt.Fprintf(&b, "bootstrap: %s\n", a)
 	}
 	b.WriteString("\nOn any machine, with this text in a file:\n\n" +

@@ -86,3 +86,14 @@ func FuzzReadKit(f *testing.F) {
 		}
 	})
 }
+
+// A vault that was created with more addresses than a reader takes has a kit that can be read.
+func TestKitWithManyAddresses(t *testing.T) {
+	k := testKit(t)
+	for range 100 {
+		k.Bootstrap = append(k.Bootstrap, k.Bootstrap[0])
+	}
+	if got, err := ReadKit(strings.NewReader(k.Text())); err != nil || got.Entropy != k.Entropy || len(got.Bootstrap) < 2 {
+		t.Errorf("%d addresses, %v", len(got.Bootstrap), err)
+	}
+}
