@@ -113,6 +113,10 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 	for _, tags := range f.policy.UnmatchedTags(choice.Groups) {
 		a.warn("--keep-tag %q keeps nothing: no snapshot has it", strings.Join(tags, ","))
 	}
+	for _, k := range choice.Contested {
+		kept := choice.Spares(k)
+		a.warn("request %.8s asks to delete %s that this policy keeps, such as %.8s; it is not carried out here; next: holdfast release show %.8s", k.ID(), plural(len(kept), "snapshot"), kept[0], k.ID())
+	}
 	if !f.apply {
 		a.say("%s would be requested for deletion%s; nothing was changed; next: run the same command with --apply", plural(len(choice.Unasked()), "snapshot"), later(choice, ", "))
 		return nil
@@ -169,12 +173,8 @@ func (a *app) runNamed(ctx context.Context, s *vault.Session, c forget.Choice) e
 func (a *app) runPolicy(ctx context.Context, s *vault.Session, c forget.Choice) error {
 	waiting, err := a.carryOut(ctx, s, func(k requests.Case) bool {
 		covers := c.Covers(k)
-		switch kept := c.Spares(k); {
-		case covers || !c.Concerns(k) || !k.State.Open():
-		case len(kept) == 0:
+		if !covers && c.Concerns(k) && k.State.Open() && len(c.Spares(k)) == 0 {
 			a.say("request %.8s also names snapshots outside this selection, and is not carried out; next: holdfast release show %.8s", k.ID(), k.ID())
-		default:
-			a.warn("request %.8s names %s that this policy keeps, such as %.8s; it is not carried out here; next: holdfast release show %.8s", k.ID(), plural(len(kept), "snapshot"), kept[0], k.ID())
 		}
 		return covers
 	})

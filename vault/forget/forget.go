@@ -52,6 +52,10 @@ type Choice struct {
 	// for at once.
 	Later map[ident.CID]Wait
 
+	// Contested are the open requests that name snapshots which the policy keeps. The policy
+	// counts on these snapshots, and may let others go that would replace them.
+	Contested []requests.Case
+
 	// Closed is what this machine cannot open: no policy is applied to it, and it is
 	// forgotten by name only.
 	Closed []catalog.Snapshot
@@ -124,6 +128,9 @@ func (pl *Planner) Choose(ctx context.Context, f Forget) (Choice, error) {
 		if k.State.Open() {
 			for _, t := range k.Request.Targets {
 				c.Asked[t] = k.Request.CID()
+			}
+			if len(c.Spares(k)) > 0 {
+				c.Contested = append(c.Contested, k)
 			}
 		}
 	}
