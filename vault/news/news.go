@@ -201,7 +201,10 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		}
 		if n.Open && !n.Until.IsZero() && c.Now.After(n.Until.Add(-lastLook(whole))) {
 			n.ID, n.Kind = n.ID+"/last", NewsLastLook
-			if n.later {
+			switch {
+			case k.Request.Rescues(): // so few members carry it out that a liar's date may count, and use up a single reminder
+				n.ID += "/" + c.Now.UTC().Format(time.DateOnly)
+			case n.later:
 				n.ID += "/later"
 			}
 			out = append(out, n)

@@ -107,3 +107,25 @@ func TestBackdatedCharterAfterJoining(t *testing.T) {
 		}
 	}
 }
+
+// A liar says that a rescue had its approvals at once, or the owner backdates the request. Whenever the
+// wait of the honest member ends, a reminder comes in its last days.
+func TestRescueIsRemindedOfDespiteAnEarlyDate(t *testing.T) {
+	const day = requeststest.Day
+	start, file := time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC), SeenFile(filepath.Join(t.TempDir(), "seen"))
+	honest := start.Add(40 * day)
+	at := func(now time.Time) Chronicle {
+		c := told(ledger.StateCooling, now)
+		k := &c.Cases[0]
+		k.Members, k.Quorum, k.Request.Losses = 4, 3, make([]ledger.LossProof, 2)
+		k.Views = []requests.CaseView{{First: honest}, {First: start}}
+		return c
+	}
+	end := honest.Add(at(start).Charters[1].RescueWait())
+	reminded(t, file, at(end.Add(-10*day)))
+	for i, want := range []int{1, 0} {
+		if got := reminded(t, file, at(end.Add(-day).Add(time.Duration(i)*time.Hour))); len(got) != want {
+			t.Errorf("check %d of the last day: %d reminders", i+1, len(got))
+		}
+	}
+}
