@@ -145,6 +145,9 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	case status.VerdictDoubtful:
 		return "not safe: some data might be lost; next: holdfast check --read-data"
 	case status.VerdictEmpty, status.VerdictDeleted:
+		if st.InTrash() {
+			return "not safe: every snapshot is in the trash, which whatif does not examine; next: holdfast status"
+		}
 		return "there is nothing to lose; " + backups
 	}
 	if standing.Freshness == ledger.FreshUnknown {

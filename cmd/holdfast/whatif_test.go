@@ -3,10 +3,12 @@ package main
 import (
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/poll"
+	"holdfast/vault/requests"
 	"holdfast/vault/status"
 )
 
@@ -16,6 +18,17 @@ func TestWhatifWithTooFewMembers(t *testing.T) {
 	for freshness, want := range map[ledger.Freshness]string{ledger.FreshUnknown: "not known: ", ledger.FreshProven: "every byte would survive"} {
 		if got := afterwards(loss, poll.Standing{Freshness: freshness}); !strings.HasPrefix(got, want) {
 			t.Errorf("%v: %s", freshness, got)
+		}
+	}
+}
+
+// What is in the trash can still be lost, and whatif does not examine it.
+func TestWhatifWithEverythingInTheTrash(t *testing.T) {
+	now := time.Date(2026, 3, 1, 12, 0, 0, 0, time.UTC)
+	for until, want := range map[time.Time]string{now.Add(time.Hour): "not safe: every snapshot is in the trash", {}: "there is nothing to lose"} {
+		loss := status.Loss{After: status.Status{Asked: now, Deleted: []requests.Deletion{{Snapshots: 1, Until: until}}}}
+		if got := afterwards(loss, poll.Standing{Freshness: ledger.FreshProven}); !strings.HasPrefix(got, want) {
+			t.Errorf("until %v: %s", until, got)
 		}
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
+	"holdfast/vault/releases"
 )
 
 // Deletion is what a certified request has taken out of the list of snapshots.
@@ -23,12 +24,16 @@ type Deletion struct {
 // Deletions asks the members until when the snapshots that were deleted can be brought back.
 // Those that go for good last come first.
 func (desk *Desk) Deletions(ctx context.Context) []Deletion {
+	return deletionsOf(ctx, desk.Council(), desk.Releases)
+}
+
+func deletionsOf(ctx context.Context, members poll.Council, r *releases.Set) []Deletion {
 	count := map[ident.CID]int{}
-	for _, request := range desk.Releases.Forgotten {
+	for _, request := range r.Forgotten {
 		count[request]++
 	}
 	releases, last := map[ident.CID][]ident.CID{}, map[ident.CID]time.Time{}
-	for id, c := range desk.Releases.Certs {
+	for id, c := range r.Certs {
 		request := c.Content.Request
 		if !c.Forgets() || count[request] == 0 {
 			continue
@@ -42,31 +47,43 @@ func (desk *Desk) Deletions(ctx context.Context) []Deletion {
 	for _, asked := range releases {
 		all = append(all, asked...)
 	}
-	until, known := UndoneUntil(ctx, desk.Council(), all)
+	until, known := UndoneUntil(ctx, members, all)
+	now := members.Now()
 	var out []Deletion
 	for request, n := range count {
-		d := Deletion{Request: request, Snapshots: n, At: last[request], Unknown: !known}
+		d, possible := Deletion{Request: request, Snapshots: n, At: last[request], Unknown: !known}, true
 		for i, id := range releases[request] {
 			if at := until[id].Quorum; i == 0 || at.Before(d.Until) {
 				d.Until = at
 			}
+			possible = possible && now.Before(until[id].Possible)
+		}
+		if possible && !now.Before(d.Until) {
+			d.Until, d.Unknown = time.Time{}, true
 		}
 		out = append(out, d)
 	}
+	end := func(d Deletion) time.Time {
+		if d.Unknown {
+			return now
+		}
+		return d.Until
+	}
 	slices.SortFunc(out, func(a, b Deletion) int {
-		return cmp.Or(b.Until.Compare(a.Until), b.At.Compare(a.At), a.Request.Compare(b.Request))
+		return cmp.Or(end(b).Compare(end(a)), b.At.Compare(a.At), a.Request.Compare(b.Request))
 	})
 	return out
 }
 
 // UndoEnd is until when members say that they take a release back.
 type UndoEnd struct {
-	Quorum  time.Time // so long a quorum does; a liar in it can name an earlier time
-	Vouched time.Time // so long f+1 do, of whom one is honest
+	Quorum   time.Time // so long a quorum does; a liar in it can name an earlier time
+	Vouched  time.Time // so long f+1 do, of whom one is honest
+	Possible time.Time // so long a quorum does if the silent members do
 }
 
-// UndoneUntil returns, for each release that a quorum could take back, until when it could;
-// false if no quorum answers.
+// UndoneUntil returns, for each release, until when it can be taken back; false if no quorum
+// answers.
 func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out map[ident.CID]UndoEnd, known bool) {
 	out = map[ident.CID]UndoEnd{}
 	for asked := range slices.Chunk(releases, ledger.MaxStates) {
@@ -82,10 +99,17 @@ func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out
 		}
 		for i, id := range asked {
 			slices.Sort(ends[i])
-			if at := len(ends[i]) - c.Quorum(); at >= 0 && ends[i][at] > 0 {
-				out[id] = UndoEnd{ledger.Time(ends[i][at]), ledger.Time(ends[i][len(ends[i])-1-c.InForce.Faults()])}
-			}
+			silent := len(c.InForce.Members) - len(said)
+			out[id] = UndoEnd{namedBy(ends[i], c.Quorum()), namedBy(ends[i], c.InForce.Faults()+1), namedBy(ends[i], c.Quorum()-silent)}
 		}
 	}
 	return out, true
+}
+
+// namedBy returns the latest time that so many of some sorted ends reach; zero if there is none.
+func namedBy(ends []int64, members int) time.Time {
+	if at := len(ends) - members; at >= 0 && at < len(ends) && ends[at] > 0 {
+		return ledger.Time(ends[at])
+	}
+	return time.Time{}
 }

@@ -1,3 +1,5 @@
 package requests
 
 var ReleaseSegments = releaseSegments
+
+var DeletionsOf = deletionsOf
