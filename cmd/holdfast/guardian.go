@@ -139,7 +139,8 @@ func (a *app) lookup(f placeFlags) (lookup.Lookup, error) {
 	if l.Bootstrap, err = a.addresses(f.bootstrap); err != nil {
 		return l, err
 	}
-	if id, err := ident.ParseCID(typed.Plain(a.vault)); err == nil && len(l.Bootstrap) > 0 {
+	id, noID := ident.ParseCID(typed.Plain(a.vaultRef()))
+	if noID == nil && len(l.Bootstrap) > 0 {
 		l.Vault = id
 		return l, nil
 	}
@@ -147,7 +148,12 @@ func (a *app) lookup(f placeFlags) (lookup.Lookup, error) {
 	if err != nil {
 		return l, err
 	}
-	name, err := h.Find(a.vault)
+	name, err := h.Find(a.vaultRef())
+	if noID == nil && errors.Is(err, local.ErrAmbiguous) { // several profiles of one vault
+		l.Vault = id
+		l.Bootstrap, err = addressesOf(h, id)
+		return l, err
+	}
 	if errors.Is(err, local.ErrNoVault) {
 		if place, ok := a.placeIn(f.key); ok {
 			l.Vault, l.Network, l.Bootstrap = place.Vault, cmp.Or(l.Network, place.Network), append(l.Bootstrap, place.Bootstrap...)
@@ -161,6 +167,17 @@ func (a *app) lookup(f placeFlags) (lookup.Lookup, error) {
 	p, err := h.Load(name)
 	l.Vault, l.Bootstrap = p.Vault, append(l.Bootstrap, p.Bootstrap...)
 	return l, err
+}
+
+// addressesOf returns the bootstrap addresses in all of this machine's profiles of a vault.
+func addressesOf(h local.Home, id ident.CID) (all []string, err error) {
+	names, err := h.Names()
+	for _, name := range names {
+		if p, err := h.Load(name); err == nil && p.Vault == id {
+			all = append(all, p.Bootstrap...)
+		}
+	}
+	return all, err
 }
 
 // placeIn returns the one vault that a guardian's key file names, or of several the one

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -81,11 +82,7 @@ func (a *app) openWith(ctx context.Context, o local.Options) (*vault.Session, er
 	if err != nil {
 		return nil, err
 	}
-	ref := a.vault
-	if ref == "" {
-		ref = os.Getenv(envVault)
-	}
-	name, err := h.Find(ref)
+	name, err := h.Find(a.vaultRef())
 	if errors.Is(err, local.ErrNoVault) {
 		err = fmt.Errorf("%w in %s", err, h.Dir)
 	}
@@ -94,6 +91,9 @@ func (a *app) openWith(ctx context.Context, o local.Options) (*vault.Session, er
 	}
 	return vault.Open(ctx, h, name, o)
 }
+
+// vaultRef is the name or ID that --vault gives, or else the environment.
+func (a *app) vaultRef() string { return cmp.Or(a.vault, os.Getenv(envVault)) }
 
 // synced opens the vault and brings the view of it up to date.
 func (a *app) synced(ctx context.Context) (*vault.Session, poll.Standing, error) {

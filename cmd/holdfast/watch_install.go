@@ -64,7 +64,7 @@ func watchRemove(a *app) *cobra.Command {
 				return err
 			}
 			unit := watchUnits + "*"
-			if a.vault != "" {
+			if a.vaultRef() != "" {
 				id, err := a.vaultID()
 				if err != nil {
 					return err
@@ -101,7 +101,7 @@ func (a *app) removeWatch(c *cobra.Command, unit string, user bool) error {
 
 // vaultID is the vault that --vault names. One that this machine does not know is named by its ID.
 func (a *app) vaultID() (ident.CID, error) {
-	if id, err := ident.ParseCID(a.vault); err == nil {
+	if id, err := ident.ParseCID(a.vaultRef()); err == nil {
 		return id, nil
 	}
 	where, err := a.lookup(placeFlags{})
@@ -157,11 +157,16 @@ func cronLine(every time.Duration, args []string) string {
 	}
 	words := make([]string, len(args))
 	for i, arg := range args {
-		if words[i] = arg; strings.ContainsFunc(arg, func(r rune) bool { return !strings.ContainsRune(plainInShell, r) }) {
-			words[i] = "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-		}
+		words[i] = quotedForShell(arg)
 	}
 	return when + " * * * * " + strings.ReplaceAll(strings.Join(words, " "), "%", `\%`) // cron ends a command at a bare %
+}
+
+func quotedForShell(arg string) string {
+	if !strings.ContainsFunc(arg, func(r rune) bool { return !strings.ContainsRune(plainInShell, r) }) {
+		return arg
+	}
+	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
 }
 
 const plainInShell = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_=./:@,+"
@@ -174,7 +179,7 @@ func watchEnv(h local.Home) []string {
 // watchArgs gives the flags again, as they were typed.
 func watchArgs(f watchFlags) (args []string) {
 	for _, one := range []struct{ flag, value string }{
-		{"--network", f.place.network}, {"--exec", f.tell.command}, {"--webhook", f.tell.webhook}, {"--smtp", f.tell.server},
+		{"--network", f.place.network}, {"--exec", fromHere(f.tell.command)}, {"--webhook", f.tell.webhook}, {"--smtp", f.tell.server},
 		{"--mail-from", f.tell.from}, {"--smtp-user", f.tell.user}, {"--smtp-password-file", absolute(f.tell.password)},
 	} {
 		if one.value != "" {
@@ -195,6 +200,17 @@ func watchArgs(f watchFlags) (args []string) {
 		args = append(args, "--mail", who)
 	}
 	return args
+}
+
+// fromHere makes a shell command change to the current directory first, if it names a file relative to it.
+func fromHere(command string) string {
+	for word := range strings.FieldsSeq(command) {
+		word = strings.Trim(word, `"';`)
+		if info, err := os.Stat(word); err == nil && info.Mode().IsRegular() && !filepath.IsAbs(word) {
+			return "cd " + quotedForShell(absolute(".")) + "; " + command
+		}
+	}
+	return command
 }
 
 func absolute(path string) string {

@@ -1,17 +1,21 @@
 package main
 
 import (
+	"errors"
 	"io"
 	"net/http"
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"runtime"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
 )
@@ -58,5 +62,48 @@ func TestInstalledWatchHasNoRelativePaths(t *testing.T) {
 	want = []string{"--bootstrap", filepath.Join(dir, "nodes"), "--bootstrap", pasted}
 	if got := watchArgs(watchFlags{place: placeFlags{bootstrap: []string{"nodes", pasted, " "}}}); !slices.Equal(got, want) {
 		t.Errorf("arguments %q", got)
+	}
+}
+
+// The command of an installed watch runs in the directory in which it was typed.
+func TestInstalledWatchFindsItsCommand(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("needs sh")
+	}
+	dir := filepath.Join(t.TempDir(), "anna's")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(filepath.Join(dir, "tell.sh"), nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	args := watchArgs(watchFlags{tell: tellers{command: "sh tell.sh"}})
+	t.Chdir(t.TempDir())
+	if err := (tellers{command: args[1]}).pass(t.Context(), map[string]any{}); err != nil {
+		t.Errorf("%q: %v", args, err)
+	}
+}
+
+// A timer names its vault by the ID. It goes on when the vault is recovered beside its old profile.
+func TestWatchFindsItsVault(t *testing.T) {
+	h, v := local.Home{Dir: t.TempDir()}, ledgertest.NewVault("watched", 4)
+	t.Setenv(envHome, h.Dir)
+	for _, name := range []string{"shop", "recovered"} {
+		key, index, err := local.NewDeviceKeys()
+		p := local.Profile{Name: name, Vault: v.ID(), Charter: v.Signed, Device: key, Index: index, Grant: v.Grant(key, ledger.Append), Bootstrap: []string{name}}
+		if err := errors.Join(err, h.Reserve(name), h.Save(p)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	for _, c := range []struct {
+		flag, env string
+		want      []string
+	}{{v.ID().String(), "shop", []string{"recovered", "shop"}}, {"", "shop", []string{"shop"}}} {
+		t.Setenv(envVault, c.env)
+		where, err := (&app{vault: c.flag}).lookup(placeFlags{})
+		if err != nil || where.Vault != v.ID() || !slices.Equal(where.Bootstrap, c.want) {
+			t.Errorf("%+v: %v, %v", c, where.Bootstrap, err)
+		}
 	}
 }
