@@ -9,6 +9,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/devices"
@@ -27,7 +29,7 @@ func vaultDevice(a *app) *cobra.Command {
 // addFlags are the flags of `vault device add`.
 type addFlags struct {
 	rights, quota, expires string
-	phrase, invite         string
+	phrase, invite, key    string
 }
 
 func deviceAdd(a *app) *cobra.Command {
@@ -37,7 +39,9 @@ func deviceAdd(a *app) *cobra.Command {
 		Long: "Records the machine in the vault's ledger and writes an invitation for it. This needs the\n" +
 			"recovery words and a quorum of the members. The quota counts the machine's shards on all\n" +
 			"operators together: with code 4/8, half of it is data. Adding a machine again replaces its\n" +
-			"rights.",
+			"rights.\n\n" +
+			"A request that was swapped on its way would enrol another machine. To rule that out, pass the\n" +
+			"key that the machine printed with --device.",
 		Example: "  holdfast vault device add web-01.txt --rights append --quota 500GB --phrase-file kit.txt\n  holdfast vault device add laptop.txt --rights read --expires 90d --phrase-file kit.txt --invite laptop-invite.txt",
 		RunE: func(c *cobra.Command, args []string) error {
 			return a.addDevice(c.Context(), args[0], f)
@@ -45,6 +49,7 @@ func deviceAdd(a *app) *cobra.Command {
 	}
 	fl := c.Flags()
 	fl.StringVar(&f.rights, "rights", "", "rights of the device: append, read or full")
+	fl.StringVar(&f.key, "device", "", "the machine's key, as holdfast vault join --request printed it; any other request is refused")
 	fl.StringVar(&f.quota, "quota", "", "space for the device's shards, redundancy included, such as 500GB (default: no limit)")
 	fl.StringVar(&f.expires, "expires", "", "time until its rights expire, such as 90d (default: never)")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
@@ -78,7 +83,23 @@ func (f addFlags) device(path string) (n devices.NewDevice, err error) {
 	if n.Request, err = devices.ReadRequest(path); err != nil {
 		return n, unreadable(err)
 	}
-	return n, nil
+	return n, checkRequester(path, n.Request, f.key)
+}
+
+// checkRequester refuses a join request that is not signed by the key that was typed, if one was.
+func checkRequester(path string, r ledger.JoinRequest, typedKey string) error {
+	if typedKey == "" {
+		return nil
+	}
+	key, err := ident.ParsePublicKey(typed.Plain(typedKey))
+	if err != nil {
+		return usagef("--device must be the whole key that holdfast vault join --request printed: %w", err)
+	}
+	if key != r.Device {
+		return withHint(fmt.Errorf("the join request %s is from another machine, with the key %s", path, r.Device), exitConfig,
+			"do not enrol it; get the file from your machine again, by another route")
+	}
+	return nil
 }
 
 func (a *app) addDevice(ctx context.Context, path string, f addFlags) error {
@@ -91,6 +112,9 @@ func (a *app) addDevice(ctx context.Context, path string, f addFlags) error {
 	}
 	if err := local.Absent(f.invite); err != nil {
 		return err
+	}
+	if f.key == "" && n.Rights.CanRead() {
+		a.warn("--device was not given: the machine with the key %s can read all backups once it is enrolled; if yours printed another key, revoke this one at once", n.Request.Device)
 	}
 	kit, err := a.readKit(f.phrase)
 	if err != nil {
