@@ -157,7 +157,7 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 // assembleDrain makes what tells whether this node can be stopped, and follows how it is emptied.
 func (n *Node) assembleDrain(l *ledgerserver.Server) {
 	n.stop = &drain.StopChecker{
-		Volume: n.volume, Node: n.keys.Cert.Node, Charters: n.charters,
+		Volume: n.volume, Node: n.keys.Cert.Node, Operator: n.keys.Cert.Operator, Charters: n.charters,
 		Nodes: func(ctx context.Context, first ...ident.PublicKey) ([]p2p.Node, error) {
 			some, err := n.host.Some(ctx, peers.SampleSize, first...)
 			return n.dialledOf(ctx, some), err
@@ -166,7 +166,7 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 	}
 	n.drainer = drain.NewDrainer(drain.DrainerConfig{
 		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent,
-		RefuseCommits: n.policy.RefuseCommits, Segments: n.segments, Now: n.now, Log: n.log,
+		RefuseCommits: n.policy.RefuseCommits, Witnesses: n.charters.Witnesses, Now: n.now, Log: n.log,
 		At: func(node ident.PublicKey) ledgerrpc.Counter {
 			if node == n.keys.Cert.Node {
 				return l

@@ -40,6 +40,7 @@ type stopView struct {
 	me      ident.PublicKey
 	up      func(node ident.PublicKey) bool // it answers, serves, and has not said that it goes away
 	custody *custody.Map                    // nil for a vault of which this node is no member
+	removed bool                            // custody is from when this node was a member
 	lost    func(ledger.Member) bool        // it has lost its votes, up or not
 	missing map[custody.Shard]bool          // shards that audits miss
 	holders []ident.PublicKey               // where custody is not known: who holds shards, as members say
@@ -48,7 +49,7 @@ type stopView struct {
 
 // judge says what stopping the node would leave.
 func (v stopView) judge() StopVault {
-	out := StopVault{Vault: v.charter.ID().String(), Member: v.custody != nil, Quorum: v.charter.Quorum()}
+	out := StopVault{Vault: v.charter.ID().String(), Member: v.custody != nil && !v.removed, Quorum: v.charter.Quorum()}
 	for _, m := range v.charter.Members {
 		if m.Node != v.me && v.up(m.Node) && !v.lost(m) {
 			out.Up++
@@ -58,6 +59,9 @@ func (v stopView) judge() StopVault {
 		v.segments(&out)
 	} else {
 		v.estimate(&out)
+	}
+	if v.removed {
+		out.Unknown = "this node's operator was removed from the vault, so it cannot tell whether all its segments are complete"
 	}
 	_, member := v.charter.MemberByNode(v.me)
 	switch {

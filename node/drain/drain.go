@@ -43,7 +43,7 @@ type DrainerConfig struct {
 	At            func(node ident.PublicKey) ledgerrpc.Counter
 	Intent        func() policy.Intent
 	RefuseCommits func(receipts bool) // whether commits get receipts no more
-	Segments      *members.SegmentChecker
+	Witnesses     members.Witnesses
 	Now           func() time.Time
 	Log           *slog.Logger
 }
@@ -122,10 +122,8 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if s.empty() {
-		if err := d.settle(ctx, s.Vaults); err != nil {
-			s.Waits = err.Error()
-		} else if s, err = d.end(ctx, s); err != nil {
+	if s.empty() && d.settle(ctx, s) {
+		if s, err = d.end(ctx, s); err != nil {
 			return err
 		}
 	}
@@ -142,6 +140,13 @@ func (d *Drainer) end(ctx context.Context, before *Status) (*Status, error) {
 		return before, nil
 	}
 	s, err := d.count(ctx, before.Since, before)
+	if err == nil && s.empty() {
+		// The book may have gained shards of open commits.
+		if !d.settle(ctx, s) {
+			return s, nil
+		}
+		s, err = d.count(ctx, s.Since, s)
+	}
 	if err == nil && s.empty() {
 		s.Done = true
 		s.Receipt, err = d.finish(s)

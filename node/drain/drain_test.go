@@ -51,7 +51,7 @@ func newDraining(t *testing.T) *draining {
 	d.who = &nodetest.FakeWitnesses{Vault: d.Vault}
 	d.Drainer = &Drainer{DrainerConfig: DrainerConfig{
 		Dir: d.Home, Keys: d.Keys, Volume: d.Bench.Volume, Charters: &members.Charters{Volume: d.Bench.Volume, Witnesses: d.who, Log: d.Log}, Intent: d.orders.Intent,
-		RefuseCommits: d.orders.RefuseCommits, Segments: &members.SegmentChecker{Witnesses: d.who, Log: d.Log}, Now: d.Clock.Now, Log: d.Log,
+		RefuseCommits: d.orders.RefuseCommits, Witnesses: d.who, Now: d.Clock.Now, Log: d.Log,
 		At: func(node ident.PublicKey) ledgerrpc.Counter {
 			for i, m := range d.Vault.Members {
 				if m.Node.Public() == node {
@@ -125,6 +125,30 @@ func TestDrainWaitsForCommits(t *testing.T) {
 	must(t, receipt())
 }
 
+// A certificate may have reached only one honest member. The others, and a liar who confirms it and
+// so can have the book mark it, are a quorum that places nothing here.
+func TestDrainWaitsUntilEveryQuorumKnowsACommit(t *testing.T) {
+	t.Parallel()
+	for name, marked := range map[string]bool{"provisional": false, "marked as certified": true} {
+		t.Run(name, func(t *testing.T) {
+			d := newDraining(t)
+			key := d.MustPut(d.Session(), nodetest.Segment(t, 50_000, 1), 0)
+			if marked {
+				must(t, d.Stores().Book.MarkCertified(key.Vault, []ident.CID{key.Segment}))
+			}
+			d.drain(d.Clock.Now())
+			d.who.Says = d.Say(certified, certified, locked, locked)
+			if got := d.look(t); got.Done || got.Waits == "" {
+				t.Fatal("the drain does not wait although only two of four know the certificate")
+			}
+			d.who.Says = d.Say(certified, certified, certified)
+			if got := d.look(t); !got.Done {
+				t.Error("three know it, and the shard has moved:", got.Waits)
+			}
+		})
+	}
+}
+
 // A commit that was given up is waited for no longer than any could take.
 func TestDrainForgetsWhatWasGivenUp(t *testing.T) {
 	t.Parallel()
@@ -165,6 +189,22 @@ func TestDrainWithAnEmptyBook(t *testing.T) {
 		if got := d.look(t); got.Done || got.Shards != 1 {
 			t.Errorf("a shard counts here: %+v", got)
 		}
+	}
+}
+
+// A shard that a replaced book does not list yet may belong to an open commit.
+func TestDrainWithAnEmptyBookWaitsForCommits(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	must(t, d.Stores().Book.Forget(d.MustPut(d.Session(), nodetest.Segment(t, 50_000, 1), 0)))
+	d.drain(d.Clock.Now())
+	d.who.Says = d.Say(locked, locked, locked, locked)
+	if got := d.look(t); got.Done || got.Waits == "" {
+		t.Fatal("the drain does not wait for the commit")
+	}
+	d.who.Says = d.Say(certified, certified, certified)
+	if got := d.look(t); !got.Done {
+		t.Error("it is certified, and the shard has moved:", got.Waits)
 	}
 }
 

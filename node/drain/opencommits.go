@@ -3,11 +3,13 @@ package drain
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/book"
+	"holdfast/node/members"
 	"holdfast/node/volume"
 	"holdfast/store"
 )
@@ -17,8 +19,9 @@ import (
 //
 // SPEC: members place with a node what is certified, and a commit is certified minutes
 // after the node has signed its receipt. So a node that seems to be empty signs receipts
-// for commits no more, and is empty only if every shard that has come within an hour is in
-// a certified entry by then, and a quorum of members, asked after that, place none with it.
+// for commits no more, and is empty only if n-q+f+1 members say of every shard that has come within
+// an hour that it is certified, and a quorum of members, asked after that, place none with it.
+// One of that quorum is then honest and knows the entry.
 
 // settleTime is how long after its first shard a commit may still be certified. A writer
 // commits every five minutes, or more often.
@@ -27,16 +30,17 @@ const settleTime = time.Hour
 // settleEvery is how often it is looked again, while something is open.
 const settleEvery = 30 * time.Second
 
-// settle refuses receipts from now on, and returns nil if nothing that has come lately is
-// open. Otherwise receipts are signed again, and the error says what is waited for.
-func (d *Drainer) settle(ctx context.Context, vaults []VaultStatus) error {
+// settle refuses receipts from now on, and reports whether nothing that has come lately is
+// open. Otherwise receipts are signed again, and s says what is waited for.
+func (d *Drainer) settle(ctx context.Context, s *Status) bool {
 	d.RefuseCommits(true)
-	err := d.settled(ctx, vaults)
+	err := d.settled(ctx, s.Vaults)
 	if err != nil {
 		d.RefuseCommits(false)
 		d.again = d.Now().Add(settleEvery)
+		s.Waits = err.Error()
 	}
-	return err
+	return err == nil
 }
 
 func (d *Drainer) settled(ctx context.Context, vaults []VaultStatus) error {
@@ -49,12 +53,13 @@ func (d *Drainer) settled(ctx context.Context, vaults []VaultStatus) error {
 	return d.Volume.Use(ctx, func(p *volume.Stores) error {
 		var after store.Key
 		for {
-			keys, next, err := p.Book.Page(after, ledger.MaxStates, func(r book.Record) bool { return !r.Certified && !r.Trashed && r.Until > lately })
+			// The book marks a shard as certified on the word of fewer members, so that is no help here.
+			keys, next, err := p.Book.Page(after, ledger.MaxStates, func(r book.Record) bool { return !r.Trashed && r.Until > lately })
 			if err != nil {
 				return err
 			}
 			for vault, segments := range byVault(keys) {
-				if err := d.Segments.CheckCertified(ctx, p, charters[vault], segments); err != nil {
+				if err := d.checkKnown(ctx, charters[vault], segments); err != nil {
 					return fmt.Errorf("a backup that names this node may be under way: %w", err)
 				}
 			}
@@ -64,6 +69,23 @@ func (d *Drainer) settled(ctx context.Context, vaults []VaultStatus) error {
 			after = next
 		}
 	})
+}
+
+// checkKnown returns nil if every quorum has an honest member that knows the segments as certified.
+func (d *Drainer) checkKnown(ctx context.Context, charter ledger.Charter, segments []ident.CID) error {
+	slices.SortFunc(segments, ident.CID.Compare)
+	segments = slices.Compact(segments)
+	verdicts, err := members.AskSegments(ctx, d.Witnesses, d.Log, charter, segments)
+	if err != nil {
+		return err
+	}
+	needed := ledger.Proven(len(charter.Members))
+	for _, s := range segments {
+		if n := verdicts[s].Certified; n < needed {
+			return fmt.Errorf("%d members know segment %v as certified, %d must", n, s, needed)
+		}
+	}
+	return nil
 }
 
 func byVault(keys []store.Key) map[ident.CID][]ident.CID {

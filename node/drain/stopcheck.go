@@ -22,6 +22,7 @@ import (
 type StopChecker struct {
 	Volume   *volume.Volume
 	Node     ident.PublicKey
+	Operator ident.PublicKey // whose node this is
 	Charters *members.Charters
 	At       func(node ident.PublicKey) ledgerrpc.Auditor
 	Nodes    func(ctx context.Context, first ...ident.PublicKey) ([]p2p.Node, error) // these, and others
@@ -107,17 +108,25 @@ func (s *StopChecker) known(ctx context.Context, answering map[ident.PublicKey]b
 	err = s.Volume.Use(ctx, func(p *volume.Stores) error {
 		elsewhere := p.Book.VaultUsage()
 		for _, vault := range p.Member.All() {
-			delete(elsewhere, vault)
 			charter, err := p.Member.Charter(vault)
 			if err != nil {
 				return err
 			}
-			v := stopView{charter: charter, me: s.Node, lost: s.lostIn(vault), missing: map[custody.Shard]bool{}, up: serving(p.Board, vault, answering)}
+			// A former member audits no more, so it asks like any holder. Members do not answer a removed
+			// operator: that one has only its old ledger.
+			_, member := charter.MemberByNode(s.Node)
+			if !member && charter.Admits(s.Operator) {
+				continue
+			}
+			delete(elsewhere, vault)
+			v := stopView{charter: charter, me: s.Node, removed: !member, lost: s.lostIn(vault), missing: map[custody.Shard]bool{}, up: serving(p.Board, vault, answering)}
 			if v.custody, err = p.Member.Custody(vault); err != nil {
 				return err
 			}
 			for shard := range p.Board.Missing(vault) {
-				v.missing[shard.Shard] = true
+				if audit.Holds(v.custody, shard.Node, shard.Shard) { // else it has been rebuilt since
+					v.missing[shard.Shard] = true
+				}
 			}
 			views = append(views, v)
 		}

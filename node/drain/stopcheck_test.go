@@ -1,0 +1,98 @@
+package drain
+
+import (
+	"context"
+	"slices"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/ledger/ledgertest"
+	"holdfast/node/members"
+	"holdfast/node/nodetest"
+	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
+)
+
+// reports is a member whose audits have found every other member's node gone.
+type reports struct {
+	b    *nodetest.Bench
+	node ident.PublicKey
+}
+
+func (r reports) Audits(_ context.Context, vault ident.CID, nonce [16]byte, _ ident.PublicKey) (ident.Signed, error) {
+	v := r.b.Vault
+	m := v.Members[slices.IndexFunc(v.Members, func(m ledgertest.Member) bool { return m.Node.Public() == r.node })]
+	report := ledger.AuditReport{Vault: vault, Charter: v.Charter.CID(), Nonce: nonce, Operator: m.Operator.Public(), Clock: ledger.Millis(r.b.Clock.Now())}
+	for _, h := range v.Charter.Members {
+		report.Holders = append(report.Holders, ledger.HolderReport{Node: h.Node, State: ledger.HolderGone, Since: 1, Shards: 1})
+	}
+	slices.SortFunc(report.Holders, func(a, b ledger.HolderReport) int { return a.Node.Compare(b.Node) })
+	return ledger.SignAuditReport(m.Vote, report)
+}
+
+// checkStop asks whether the bench's node can be stopped while every member answers a hello.
+func checkStop(t *testing.T, b *nodetest.Bench) (bool, StopVault) {
+	t.Helper()
+	s := StopChecker{
+		Volume: b.Volume, Node: b.Keys.Cert.Node, Operator: b.Keys.Cert.Operator, Lost: &members.LostVotes{}, Now: b.Clock.Now,
+		Charters: &members.Charters{Volume: b.Volume, Witnesses: &nodetest.FakeWitnesses{Vault: b.Vault}, Log: b.Log},
+		At:       func(node ident.PublicKey) ledgerrpc.Auditor { return reports{b, node} },
+		Nodes: func(context.Context, ...ident.PublicKey) (nodes []p2p.Node, _ error) {
+			for _, m := range b.Vault.Members {
+				nodes = append(nodes, p2p.Node{Certificate: nodetest.Verified(t, m.Certificate)})
+			}
+			return nodes, nil
+		},
+	}
+	got, err := s.Check(t.Context())
+	if err != nil || len(got.Vaults) != 1 {
+		t.Fatalf("%+v, %v", got, err)
+	}
+	return got.Can, got.Vaults[0]
+}
+
+// A finding about a shard's earlier holder stays on the board until the next round of audits. The
+// rebuilt shard counts meanwhile.
+func TestCanStopAfterARepair(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t)
+	vault, board := s.Vault.ID(), s.Stores().Board
+	m, err := s.Stores().Member.Custody(vault)
+	must(t, err)
+	shard := func(member int) custody.Shard {
+		return nodetest.ShardOf(t, m, s.Certified.CID, s.Vault.Members[member].Node.Public())
+	}
+	must(t, board.Lost(vault, ledgertest.Key("earlier holder").Public(), shard(3)))
+	must(t, board.Lost(vault, s.Vault.Members[0].Node.Public(), shard(0)))
+	if can, got := checkStop(t, s.Bench); can || got.Short != 1 || got.Worst != 2 {
+		t.Errorf("%+v", got)
+	}
+}
+
+// A former member keeps its ledger but audits no more, so its own board shows no loss.
+func TestCanStopAsAFormerMember(t *testing.T) {
+	t.Parallel()
+	for name, admitted := range map[string]bool{"still admitted": true, "removed": false} {
+		t.Run(name, func(t *testing.T) {
+			s := nodetest.NewStocked(t)
+			v := s.Vault
+			link := v.Succeed(s.Owner, v.Next(func(c *ledger.Charter) {
+				c.Members = slices.DeleteFunc(c.Members, func(m ledger.Member) bool { return m.Node == s.Keys.Cert.Node })
+				if admitted {
+					c.Admitted = []ident.PublicKey{s.Keys.Cert.Operator}
+				}
+			}), false, s.Lane)
+			body := link.Body
+			link.Body = nil
+			encoded, err := link.Encode()
+			must(t, err)
+			must(t, s.Ledgers.Adopt(t.Context(), v.ID(), encoded, body))
+			// Members answer no operator that was removed.
+			if can, got := checkStop(t, s.Bench); can == admitted || got.Member || got.Unknown == "" {
+				t.Errorf("%+v", got)
+			}
+		})
+	}
+}
