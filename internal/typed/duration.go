@@ -46,8 +46,8 @@ var timeUnits = map[string]time.Duration{
 	"ms": time.Millisecond, "us": time.Microsecond, "µs": time.Microsecond, "μs": time.Microsecond, "ns": time.Nanosecond,
 }
 
-// one is a number and its unit.
-var one = regexp.MustCompile(`^([0-9][0-9 '_]*[.,]?[0-9]*(?:e[0-9]+)?|[.,][0-9]+)\s*([a-zµμ]+)(?:\s*,\s|\s)*`)
+// one is a number and its unit. A comma after it separates, as in 1y,6mo: it begins no decimals.
+var one = regexp.MustCompile(`^([0-9][0-9 '_]*[.,]?[0-9]*(?:e[0-9]+)?|[.,][0-9]+)\s*([a-zµμ]+)[\s,]*`)
 
 // ParseDuration reads a duration as people write it: numbers with units.
 //
@@ -73,7 +73,7 @@ func ParseDuration(s string, m M) (time.Duration, error) {
 			}
 		}
 		n, clear, ok := number(p.number)
-		if !clear && unit <= time.Second { // as Go writes 1.234s
+		if !clear && unit <= time.Second && !strings.Contains(p.number, ",") { // as Go writes 1.234s
 			n, clear, ok = number(p.number + "0")
 		}
 		if !clear {
@@ -96,7 +96,7 @@ type part struct{ number, unit string }
 func partsOf(text string) (parts []part) {
 	for text != "" {
 		found := one.FindStringSubmatch(text)
-		if found == nil {
+		if found == nil || len(parts) > 0 && text[0] == '.' { // 1yr.6mo may mean 6 months or 0.6
 			return nil
 		}
 		parts, text = append(parts, part{strings.TrimSpace(found[1]), found[2]}), text[len(found[0]):]

@@ -21,13 +21,14 @@ func TestDurations(t *testing.T) {
 		"2y5m7d": 2*year + 5*month + 7*day, "2y5m7d3h": 2*year + 5*month + 7*day + 3*time.Hour, "1y6m": year + 6*month, "5m7d": 5*month + 7*day,
 		"1h30m": 90 * time.Minute, "1h 30m": 90 * time.Minute, "10m0s": 10 * time.Minute, "1d12h30m": 36*time.Hour + 30*time.Minute, "1 year, 2 weeks": year + 14*day,
 		"1.5d": 36 * time.Hour, "1,5d": 36 * time.Hour, ".5h": 30 * time.Minute, "1.234s": 1234 * time.Millisecond, "1e3d": 1000 * day, "+30d": 30 * day, "0": 0, "0d": 0,
+		"1y,6mo": year + 6*month, "1y,6m": year + 6*month, "2 weeks ,3 days": 17 * day, "1d,1,5h": day + 90*time.Minute,
 		"30d.": 30 * day, "“30d”": 30 * day, "３０d": 30 * day, "30\u00a0d": 30 * day, "1 000 h": 1000 * time.Hour, "1_000h": 1000 * time.Hour,
 	} {
 		if got, err := ParseDuration(text, Refused); err != nil || got != want {
 			t.Errorf("%q: %v, %v; want %v", text, got, err, want)
 		}
 	}
-	for _, text := range []string{"", "30", "d", "-5d", "P30D", "30T", "24:00", "½d", "infd", "1.500d", "2,000 h", "300y", "1x", "1d30", "6m", "6M", "1d30m", "5m3h", "6m "} {
+	for _, text := range []string{"", "30", "d", "-5d", "P30D", "30T", "24:00", "½d", "infd", "1.500d", "2,000 h", "300y", "1x", "1d30", "1yr.6mo", "604,800s", "6m", "6M", "1d30m", "5m3h", "6m "} {
 		if got, err := ParseDuration(text, Refused); !errors.Is(err, ErrDuration) || !strings.Contains(err.Error(), text) {
 			t.Errorf("%q: %v, %v", text, got, err)
 		}
