@@ -11,6 +11,9 @@ import (
 // MaxAddrs is how many addresses a text may name.
 const MaxAddrs = 64
 
+// idPrefix begins every vault's ID, and no word or share.
+const idPrefix = "baf"
+
 // Place says which vault is meant, and where the network is found: what stands beside a
 // secret that people keep.
 type Place struct {
@@ -31,6 +34,9 @@ func (p *Place) Read(f typed.Field) (err error) {
 			vault, err = ident.ParseCID(misread.Replace(strings.ToLower(s)))
 			return err == nil
 		})
+		if err != nil && !strings.HasPrefix(strings.ToLower(value), idPrefix) { // it may be the words, or a share
+			return fmt.Errorf("line %d: the text after \"vault\" is not a vault's ID, which begins with %s: compare it with the paper: %w", f.Line, idPrefix, err)
+		}
 		if err != nil {
 			return fmt.Errorf("line %d: %q is not a vault's ID: compare it with the paper: %w", f.Line, value, err)
 		}

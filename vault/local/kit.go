@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"regexp"
 	"strings"
 
 	"holdfast/internal/ident"
@@ -71,6 +72,12 @@ func readKit(r io.Reader) (k Kit, err error) {
 		return k, err
 	}
 	plain, found := typed.Letter(text), false
+	if wordsAlone(plain) {
+		k.Entropy, err = seal.ParsePhrase(plain)
+		if err == nil {
+			return k, nil
+		}
+	}
 	var place guardian.Place
 	for _, f := range typed.Fields(plain, append(guardian.PlaceKeys(), "phrase", "name")...) {
 		if err := place.Read(f); err != nil {
@@ -98,3 +105,10 @@ func readKit(r io.Reader) (k Kit, err error) {
 	k.Entropy, err = seal.ParsePhrase(plain)
 	return k, err
 }
+
+// token is a word or an ID, without the number before it.
+var token = regexp.MustCompile(`\pL[\pL\d]*`)
+
+// wordsAlone reports whether a text is too short for more than 24 words and a label. It has no fields
+// then, though a line may look like one: vault, phrase, name and network are in the word list.
+func wordsAlone(text string) bool { return len(token.FindAllString(text, 26)) <= 25 }

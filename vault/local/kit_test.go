@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"crypto/rand"
 	"errors"
+	"sort"
 	"strings"
 	"testing"
 
@@ -95,5 +96,27 @@ func TestKitWithManyAddresses(t *testing.T) {
 	}
 	if got, err := ReadKit(strings.NewReader(k.Text())); err != nil || got.Entropy != k.Entropy || len(got.Bootstrap) < 2 {
 		t.Errorf("%d addresses, %v", len(got.Bootstrap), err)
+	}
+}
+
+// The keys of a kit are in the word list too, and a table's row may begin with one.
+func TestWordsInTable(t *testing.T) {
+	for _, key := range []string{"vault", "phrase", "name", "network"} {
+		withFirst := func(n int) seal.Entropy { return seal.Entropy{byte(n >> 3), byte(n << 5)} }
+		e := withFirst(sort.Search(2048, func(n int) bool { return withFirst(n).Phrase() >= key }))
+		for _, text := range []string{strings.ReplaceAll(e.Phrase(), " ", "\t"), strings.ReplaceAll(e.Phrase(), " ", " | "), key + ":\n" + e.Phrase()} {
+			got, err := ReadKit(strings.NewReader(text))
+			if err != nil || got.Entropy != e || got.Name != "" || got.Network != "" {
+				t.Errorf("%q: name %q, network %q, %v", text, got.Name, got.Network, err)
+			}
+		}
+	}
+}
+
+// Errors go to logs and mail, so none repeats words that stand where the vault's ID belongs.
+func TestKitErrorHidesWords(t *testing.T) {
+	_, err := ReadKit(strings.NewReader("Words of the shop\nVault:\n" + seal.Entropy{}.Phrase()))
+	if err == nil || !strings.Contains(err.Error(), "line 2") || strings.Contains(err.Error(), "abandon") {
+		t.Errorf("got %v", err)
 	}
 }
