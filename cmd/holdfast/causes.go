@@ -86,6 +86,7 @@ func causes() []cause {
 		{catalog.ErrOnlyPartial, exitFailed, "to restore one, give its ID from holdfast snapshots; to finish the newest, run the same backup command again"},
 		{catalog.ErrNoSnapshot, exitFailed, "list the snapshots with holdfast snapshots"},
 		{vault.ErrTooManyObjects, exitUsage, "store them in several runs, or as files: holdfast backup FOLDER"},
+		{catalog.ErrManyPaths, exitUsage, "give --path one of the two in full"},
 		{catalog.ErrManySnapshots, exitUsage, "give more digits of the ID"},
 		{local.ErrAmbiguous, exitUsage, "choose one with --vault"},
 		{local.ErrNoVault, exitNoVault, "list this machine's vaults with holdfast vault list; add one with vault create, vault join or recover"},

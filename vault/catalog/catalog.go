@@ -126,6 +126,9 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 			}
 		}
 	}
+	if err := f.checkPaths(all); err != nil {
+		return nil, nil, err
+	}
 	for i := range all {
 		err := cat.ProveTime(ctx, &all[i].Link)
 		if err != nil && endsList(ctx, err) {

@@ -3,6 +3,7 @@ package catalog
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"path"
@@ -15,13 +16,37 @@ import (
 )
 
 // names reports whether a path, as it is typed, stands for one that was backed up. A relative
-// one begins at the current folder, or is the name of a stream.
+// one begins at the current folder or, as the name of a stream does, at the root; with . or .. in it,
+// only at the current folder.
 func names(typed, source string) bool {
-	if path.Clean(typed) == source || path.Clean("/"+typed) == source {
+	dotted := slices.ContainsFunc(strings.Split(typed, "/"), func(name string) bool { return name == "." || name == ".." })
+	if path.Clean(typed) == source || !dotted && path.Clean("/"+typed) == source {
 		return true
 	}
 	abs, err := snapshot.AbsolutePaths([]string{typed})
 	return err == nil && abs[0] == source
+}
+
+// ErrManyPaths says that a relative path of a filter stands for two that were backed up.
+var ErrManyPaths = errors.New("the path is ambiguous")
+
+// checkPaths returns ErrManyPaths if the snapshots that match do so by different readings of a path.
+func (f Filter) checkPaths(matching []Snapshot) error {
+	for _, typed := range slices.DeleteFunc(slices.Clone(f.Paths), path.IsAbs) {
+		meant := ""
+		for _, snap := range matching {
+			for _, source := range snap.Names() {
+				if source == meant || !names(typed, source) {
+					continue
+				}
+				if meant != "" {
+					return fmt.Errorf("%w: %q could mean %q or %q", ErrManyPaths, typed, meant, source)
+				}
+				meant = source
+			}
+		}
+	}
+	return nil
 }
 
 // holding leaves out the snapshots whose sources cannot hold a path; all of them stay if none

@@ -121,3 +121,17 @@ func TestHoldingPartOfOmitted(t *testing.T) {
 		}
 	}
 }
+
+// A path with . or .. begins at the current folder alone: "." does not select the backups of "/".
+func TestDottedPathIsNotRooted(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "shop")
+	if err := os.Mkdir(dir, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	for typed, rooted := range map[string]string{".": "/", "./": "/", "..": "/", "./etc": "/etc", "../etc": "/etc", "a/..": "/"} {
+		if names(typed, rooted) || !names(typed, filepath.Join(dir, typed)) {
+			t.Errorf("%q selects %q, or not the path from the current folder", typed, rooted)
+		}
+	}
+}
