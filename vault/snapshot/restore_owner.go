@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"context"
 	"fmt"
 	"maps"
 	"os/user"
@@ -8,6 +9,8 @@ import (
 	"strconv"
 	"strings"
 	"sync"
+
+	"holdfast/seal"
 )
 
 // localOwners finds the numbers that users and groups have on this machine. They go by their
@@ -27,19 +30,16 @@ const userList = "/etc/passwd"
 // bringsUsers reports whether the users of the snapshot's machine are restored as well: with a
 // whole system, wherever it is put together, or into their place here. Then the snapshot's
 // numbers are right, whatever this machine calls them until then.
-func (r *restoring) bringsUsers() bool {
-	rel, in := strings.CutPrefix(userList, r.base)
-	covered := false
-	for at := range r.scope.given {
-		covered = covered || at == userList || strings.HasPrefix(userList, at+"/")
-	}
-	switch {
-	case len(r.options.Paths) == 0 || !in || !covered || !strings.HasPrefix(rel, "/") || !r.selects(rel):
+func (r *restoring) bringsUsers(ctx context.Context, root seal.ChunkID, subpath string) bool {
+	if len(r.options.Paths) == 0 || !strings.HasPrefix(userList+"/", join(subpath)+"/") {
 		return false
-	case r.inPlace():
-		return r.options.Overwrite == IfChanged || r.options.Overwrite == Always
 	}
-	return r.base == "" && r.scope.given[""]
+	brings := r.base == "" && r.scope.given[""]
+	if r.inPlace() {
+		_, err := Find(ctx, r.src, root, userList) // a backup for a move to another machine may exclude it
+		brings = err == nil && (r.options.Overwrite == IfChanged || r.options.Overwrite == Always)
+	}
+	return brings && r.selects(strings.TrimPrefix(userList, r.base)) // last: a pattern that selects counts as used
 }
 
 // of returns the owner that a node has here.
