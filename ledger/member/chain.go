@@ -114,6 +114,9 @@ func (v *vault) succeed(link ledger.Link) error {
 	if err == nil {
 		err = v.dirs.writeSuccession(next, encoded)
 	}
+	if err == nil {
+		err = v.store.keys.mark(next.Current())
+	}
 	if err != nil {
 		return fmt.Errorf("keep charter: %w", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 
 	"holdfast/ledger"
@@ -52,7 +53,7 @@ func TestDamagedVoteKey(t *testing.T) {
 	lane := w.device("laptop")
 	w.succeed(w.renewal(0, 1, 2, 3), false, 0, 1, 2, 3)
 	mustNot(t, w.stores[0].Close())
-	files := must(filepath.Glob(filepath.Join(w.dirs[0], "keys", "*")))
+	files := must(filepath.Glob(filepath.Join(w.dirs[0], "keys", strings.Repeat("?", 64))))
 	if len(files) != 1 {
 		t.Fatalf("%d keys", len(files))
 	}

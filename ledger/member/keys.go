@@ -242,11 +242,11 @@ func (r *keyring) remove(public ident.PublicKey) error {
 		return fmt.Errorf("destroy vote key: %w", err)
 	}
 	delete(r.all, public)
-	return nil
+	return r.unmark(public)
 }
 
 // Key returns this node's word for a vote key of its own for a vault, signed with its
-// certificate's vote key. The key is on the disk. The same nonce gets the same key
+// certificate's vote key. The key is on the disk. The same nonce and network get the same key
 // while it waits; a key that no charter names in time is destroyed. From is the network
 // that a stranger asks from, and "" for a vault that the caller knows.
 func (s *Store) Key(vault ident.CID, nonce [16]byte, from string) (ident.Signed, error) {

@@ -177,3 +177,24 @@ func TestKeysDoNotOutliveTheirVault(t *testing.T) {
 	_, err = w.propose(0, lane.Snapshot("another one at its place", 1))
 	wantErr(t, err, ledger.ErrNotMember)
 }
+
+// The database is lost with every file of the newest charter. Its key then looks like a pending one.
+func TestKeysDoNotOutliveTheirCharter(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 4)
+	lane := w.device("laptop")
+	w.succeed(w.renewal(0, 1, 2, 3), false, 0, 1, 2, 3)
+	must(w.propose(0, lane.Snapshot("one", 1)))
+	mustNot(t, w.stores[0].Close())
+	charter := filepath.Join(w.dirs[0], w.id().Hex(), "charter", "2")
+	mustNot(t, errors.Join(os.Remove(charter), os.Remove(charter+".link")))
+	cfg := config(w.dirs[0], w.vault, 0)
+	must(member.Rebuild(cfg))
+	w.stores[0] = open(t, cfg)
+
+	for _, p := range must(w.stores[1].Successions(w.id(), 2)) {
+		mustNot(t, w.stores[0].Adopt(w.id(), must(ledger.ParseLink(p))))
+	}
+	_, err := w.propose(0, lane.Snapshot("another one at its place", 1))
+	wantErr(t, err, ledger.ErrNotMember)
+}

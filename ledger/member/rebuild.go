@@ -90,8 +90,9 @@ func (b *rebuilder) all() error {
 		b.found.Vaults++
 		found[v.id] = true
 	}
-	// Any other key may have voted in a vault whose files are lost too.
-	return b.store.keys.destroyIf(func(k voteKey) bool { return !found[k.vault] })
+	// These keys may have voted in a vault, or under a charter, whose files are lost too.
+	keys := b.store.keys
+	return keys.destroyIf(func(k voteKey) bool { return !found[k.vault] || k.pending && keys.marked(k.key.Public()) })
 }
 
 // vault reads the charter of a folder.

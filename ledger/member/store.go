@@ -130,6 +130,7 @@ func (s *Store) start(clean bool) error {
 		err = s.load()
 	}
 	if err == nil {
+		s.markKeys()
 		err = errors.Join(s.allowLanes(), s.letGoOld())
 	}
 	if err == nil {

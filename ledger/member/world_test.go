@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -208,7 +209,7 @@ func later(d time.Duration) func() time.Time {
 // keys counts the vote keys in a member's folder.
 func (w *world) keys(i int) int {
 	w.t.Helper()
-	entries, err := os.ReadDir(filepath.Join(w.dirs[i], "keys"))
+	entries, err := filepath.Glob(filepath.Join(w.dirs[i], "keys", strings.Repeat("?", 64)))
 	if err != nil {
 		w.t.Fatal(err)
 	}
