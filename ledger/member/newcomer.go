@@ -20,3 +20,27 @@ func (v *vault) isNewTo(x index, c ledger.ReleaseCertificate) (bool, error) {
 	since := max(x.number(aboutAccepted), x.number(aboutLoss))
 	return !ok || m.Operator != v.store.cfg.Operator || ledger.Millis(c.Time()) < since, nil
 }
+
+// correctBeginnings resets the times that isNewTo compares with, where a clock that was ahead has put
+// them in the future: this member would undo no release until then. It does nothing while the clock is
+// in doubt.
+func (v *vault) correctBeginnings() error {
+	now := v.store.firstSight()
+	if now == undated {
+		return nil
+	}
+	for _, name := range []string{aboutAccepted, aboutLoss} {
+		ahead := false
+		err := v.read(func(x index) error {
+			ahead = x.number(name) > now+ledger.ClockSkew.Milliseconds()
+			return nil
+		})
+		if err == nil && ahead {
+			err = v.write(func(x index) error { return x.putNumber(name, now) })
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}

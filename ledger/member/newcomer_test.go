@@ -56,6 +56,39 @@ func TestNewMembersTakeNoOldReleaseBack(t *testing.T) {
 	}
 }
 
+// A member accepts a vault, or rebuilds its database, with its clock a year ahead. Once the clock is
+// corrected it undoes later releases like any other member.
+func TestClockAheadBlocksNoUndo(t *testing.T) {
+	t.Parallel()
+	for _, event := range []string{"accept", "rebuild"} {
+		t.Run(event, func(t *testing.T) {
+			c := newCourt(t, atOnce)
+			mustNot(t, c.stores[3].Close())
+			ahead := c.config(3)
+			ahead.Now = later(365 * day)
+			if event == "accept" {
+				c.dirs[3] = t.TempDir()
+				ahead.Dir = c.dirs[3]
+				s := open(t, ahead)
+				must(s.Accept(c.vault.Signed))
+				mustNot(t, s.Close())
+			} else {
+				must(member.Rebuild(ahead))
+			}
+			c.stores[3] = open(t, c.config(3))
+			c.succeed(c.renewal(3), false, 0, 1, 2)
+			follow(t, c.id(), c.stores[0], c.stores[3], c.owner.Key.Public())
+
+			one := c.add("one", 1)
+			request := c.ask(ledger.RequestRelease, one)
+			c.opine(ledger.Approve, request, 0, 1)
+			release := c.release(request, one.Segments()...)
+			_, err := c.stores[3].Undo(c.id(), c.vault.Undo(c.vault.Owner, release))
+			mustNot(t, err)
+		})
+	}
+}
+
 // follow has one store take in what another one has: lanes, requests and releases.
 func follow(t *testing.T, vault ident.CID, from, to *member.Store, lanes ...ident.PublicKey) {
 	t.Helper()

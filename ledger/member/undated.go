@@ -30,12 +30,13 @@ func (s *Store) firstSight() int64 {
 }
 
 // DateEntries starts the retention of the entries that arrived while the clock was in doubt, unless
-// it still is. Open calls it, and the node has to call it regularly.
+// it still is, and corrects a vault's beginning that was dated by a clock ahead. Open calls it,
+// and the node has to call it regularly.
 func (s *Store) DateEntries() (err error) {
 	for _, id := range s.All() {
 		v, failed := s.vault(id)
 		if failed == nil {
-			failed = v.dateEntries()
+			failed = errors.Join(v.correctBeginnings(), v.dateEntries())
 		}
 		if failed != nil && !errors.Is(failed, ErrUnknownVault) {
 			err = errors.Join(err, fmt.Errorf("date the entries of vault %s: %w", id, failed))
