@@ -26,22 +26,12 @@ const MaxPendingKeys = 1024
 const lossesSource = "losses"
 
 // ask returns the key that waits for a vault under a nonce, or makes this one. It is on
-// the disk, and waits from now on if no stranger asks for it: a charter may name it as long
-// as the word for it is good.
+// the disk, and waits from now on: a charter may name it as long as the word for it is good.
 func (r *keyring) ask(k voteKey) (ident.PrivateKey, error) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
-	for _, other := range r.all {
-		if other.pending && other.vault == k.vault && other.nonce == k.nonce {
-			if k.from == "" && k.made.Sub(other.made) > PendingKey {
-				other.made = k.made
-				if err := r.write(other); err != nil {
-					return ident.PrivateKey{}, fmt.Errorf("keep vote key: %w", err)
-				}
-				r.all[other.key.Public()] = other
-			}
-			return other.key, nil
-		}
+	if known, ok := r.match(k); ok {
+		return known.key, r.renew(known, k)
 	}
 	if k.from != "" {
 		if err := r.makeRoom(k.from); err != nil {
@@ -58,6 +48,45 @@ func (r *keyring) ask(k voteKey) (ident.PrivateKey, error) {
 	k.pending = true
 	r.all[k.key.Public()] = k
 	return k.key, nil
+}
+
+// match returns the newest pending key that answers a request. The caller holds the lock.
+//
+// Nonces are public, and a network can have its own keys evicted at any time. So it never gets to
+// choose the key of another network by asking first.
+//
+// SPEC: A key that counts toward one subnet is not given to another.
+func (r *keyring) match(asked voteKey) (newest voteKey, ok bool) {
+	for public, k := range r.all {
+		foreign := k.from != "" && asked.from != "" && k.from != asked.from
+		if !k.pending || k.vault != asked.vault || k.nonce != asked.nonce || foreign {
+			continue
+		}
+		if !ok || cmp.Or(k.made.Compare(newest.made), public.Compare(newest.key.Public())) > 0 {
+			newest, ok = k, true
+		}
+	}
+	return newest, ok
+}
+
+// renew restarts the waiting time of a key that is asked for again, and takes it out of the limit if
+// the request does not count toward it. The caller holds the lock.
+func (r *keyring) renew(k, asked voteKey) error {
+	aged, exempt := asked.made.Sub(k.made) > PendingKey, asked.from == "" && k.from != ""
+	if !aged && !exempt {
+		return nil
+	}
+	if aged {
+		k.made = asked.made
+	}
+	if exempt {
+		k.from = ""
+	}
+	if err := r.write(k); err != nil {
+		return fmt.Errorf("keep vote key: %w", err)
+	}
+	r.all[k.key.Public()] = k
+	return nil
 }
 
 // PendingKeys returns how many keys wait that strangers have asked for.

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/ledger"
@@ -123,5 +124,69 @@ func TestVoteKeysStayWithinTheLimit(t *testing.T) {
 	must(s.Loss(v.ID(), ledger.KeyNonce(v.ID())))
 	if n := s.PendingKeys() - before; n != 1 {
 		t.Errorf("%d keys of losses count, want the one with an arbitrary nonce", n)
+	}
+}
+
+// The nonce of a succession is public. A stranger asks for it first, and has its key evicted
+// after the owner has put the node's answer into the successor.
+func TestStrangersEvictNoKeyOfASuccessor(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, "many rounds by one goroutine")
+	t.Parallel()
+	for _, role := range []string{"member", "new member"} {
+		t.Run(role, func(t *testing.T) {
+			v, now := ledgertest.NewVault("victim", 4), ledgertest.Start()
+			owner, node := v.OwnerLane(), v.Members[0]
+			if role == "new member" {
+				node = ledgertest.NewMember("newcomer")
+			}
+			s := open(t, member.Config{Dir: t.TempDir(), Operator: node.Operator.Public(), Node: node.Node.Public(), Vote: node.Vote, Now: func() time.Time { return now }})
+			for i := range member.MaxPendingKeys - 1 {
+				must(s.Key(ident.CID{}, [16]byte{byte(i), byte(i >> 8)}, "stranger"))
+			}
+			now = now.Add(time.Second)
+			unchanged := func(*ledger.Charter) {}
+			nonce := ledger.KeyNonce(v.Charter.CID())
+			if role == "member" {
+				must(s.Accept(v.Signed))
+				nonce = ledger.KeyNonce(v.Next(unchanged).CID())
+			}
+			must(s.Key(v.ID(), nonce, "stranger"))
+			m := node.Listed()
+			if role == "member" {
+				succeedBy(t, s, v, owner, unchanged)
+			}
+			cert := must(ledger.VerifyNodeCertificate(node.Certificate))
+			m.Vote = must(ledger.VerifyMemberKey(must(s.Key(v.ID(), nonce, "owner")), cert, v.ID(), nonce)).Vote
+			for i := range byte(3) {
+				must(s.Key(v.ID(), [16]byte{1, i}, "stranger's second network"))
+			}
+			must(s.Accept(v.Signed))
+			change := with(m)
+			if role == "member" {
+				change = func(c *ledger.Charter) { c.Members[0] = m }
+			}
+			succeedBy(t, s, v, owner, change)
+			if _, lost := s.VotesLost(v.ID()); lost {
+				t.Error("the key that the charter names is destroyed")
+			}
+		})
+	}
+}
+
+// A future member keeps its key for as long as its last answer is good.
+func TestKeyOfANewMemberOutlastsItsWord(t *testing.T) {
+	t.Parallel()
+	v, now := ledgertest.NewVault("keys", 1), ledgertest.Start()
+	cfg := config(t.TempDir(), v, 0)
+	cfg.Now = func() time.Time { return now }
+	s := open(t, cfg)
+	for range 2 {
+		must(s.Key(v.ID(), ledger.KeyNonce(v.ID()), "owner"))
+		now = now.Add(ledger.WordLife)
+	}
+	mustNot(t, s.SweepKeys())
+	if n := s.PendingKeys(); n != 1 {
+		t.Errorf("%d keys", n)
 	}
 }
