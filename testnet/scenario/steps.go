@@ -196,7 +196,7 @@ func (s *soak) harm(ctx context.Context) error {
 }
 
 func (s *soak) breakNode(ctx context.Context, how testnet.Harm, name string) error {
-	s.listener.harm(name)
+	s.listener.harm(name, how)
 	if err := s.strike(ctx, how, name); err != nil {
 		return fmt.Errorf("break %s: %w", name, err)
 	}

@@ -60,12 +60,13 @@ type listener struct {
 	mu     sync.Mutex
 	harmed map[string]bool // in this season, or before and not yet well
 	rotten map[string]bool // have said that shards are damaged
+	spoilt map[string]bool // have had shards damaged, in any season
 	wrong  error           // the first complaint of one that is well
 }
 
 func listen(ctx context.Context, n *testnet.Network) *listener {
 	ctx, stop := context.WithCancel(ctx)
-	l := &listener{net: n, stop: stop, done: make(chan struct{}), harmed: map[string]bool{}, rotten: map[string]bool{}}
+	l := &listener{net: n, stop: stop, done: make(chan struct{}), harmed: map[string]bool{}, rotten: map[string]bool{}, spoilt: map[string]bool{}}
 	go l.run(ctx)
 	return l
 }
@@ -99,8 +100,10 @@ func (l *listener) hear(s testnet.NodeState) {
 		return
 	}
 	for _, a := range complaints(s.Status) {
-		if a.Category == "disk" && strings.Contains(a.Text, "corrupt shards") {
+		// Nobody reads a shard that no snapshot needs, so a scrub may find its damage seasons later.
+		if a.Category == "disk" && strings.Contains(a.Text, "corrupt shards") && l.spoilt[s.Name] {
 			l.rotten[s.Name] = true
+			continue
 		}
 		if l.harmed[s.Name] || l.wrong != nil {
 			continue
@@ -110,10 +113,13 @@ func (l *listener) hear(s testnet.NodeState) {
 }
 
 // harm is called before a node is harmed, and well when all of them are as they should be.
-func (l *listener) harm(name string) {
+func (l *listener) harm(name string, how testnet.Harm) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.harmed[name] = true
+	if how == testnet.Corrupt {
+		l.spoilt[name], l.rotten[name] = true, false
+	}
 }
 
 func (l *listener) well() {
