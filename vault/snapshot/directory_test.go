@@ -317,3 +317,14 @@ func BenchmarkDirectory(b *testing.B) {
 		}
 	})
 }
+
+// What no reader would accept is not written.
+func TestWriterRefusesNamesOutOfOrder(t *testing.T) {
+	for _, second := range []string{"a", "b"} {
+		w := dirWriter{sink: newMemStore()}
+		must(t, w.add(t.Context(), &Node{Name: []byte("b"), Type: File}))
+		if err := w.add(t.Context(), &Node{Name: []byte(second), Type: File}); !errors.Is(err, ErrTree) {
+			t.Errorf("%s after b: %v", second, err)
+		}
+	}
+}

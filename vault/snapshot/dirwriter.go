@@ -26,10 +26,16 @@ type dirWriter struct {
 	nodes []cbor.RawMessage
 	size  int
 	parts []seal.ChunkID
+	last  string // the name added last
 }
 
-// add appends a node, which must be valid and come after the one before.
+// add appends a node, which must be valid. One that does not come after the one before is an
+// ErrTree: no reader would accept the directory.
 func (w *dirWriter) add(ctx context.Context, n *Node) error {
+	if w.last != "" && string(n.Name) <= w.last {
+		return fmt.Errorf("node %q: %w: names out of order or twice", clip(n.Name), ErrTree)
+	}
+	w.last = string(n.Name)
 	p, err := wire.Encode(n)
 	if err != nil {
 		return err

@@ -151,13 +151,14 @@ func (f *folder) again() ([]string, error) {
 	return f.names()
 }
 
-// names lists the directory, sorted bytewise. Names that were read before an
-// error are returned with it.
+// names lists the directory, sorted bytewise and each name once: the system may list a
+// file twice that is replaced meanwhile. Names that were read before an error are
+// returned with it.
 func (f *folder) names() ([]string, error) {
 	if f.self == nil {
 		return nil, fmt.Errorf("list %q: not opened", f.path)
 	}
 	names, err := f.self.Readdirnames(-1)
 	slices.Sort(names)
-	return names, err
+	return slices.Compact(names), err
 }

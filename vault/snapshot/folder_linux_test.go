@@ -1,0 +1,35 @@
+package snapshot
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"slices"
+	"syscall"
+	"testing"
+)
+
+// A file that is replaced while its folder is listed may be listed twice. It is stored once: a
+// directory with a name twice cannot be read.
+func TestNameListedTwice(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"a", "b", "c"} {
+		must(t, os.Mkdir(filepath.Join(dir, name), 0o700))
+	}
+	f, err := openFolder(dir)
+	must(t, err)
+	defer f.release()
+	_, err = f.self.Readdirnames(1) // the other two wait in the buffer
+	must(t, err)
+	_, err = syscall.Seek(int(f.self.Fd()), 0, io.SeekStart) // and all three follow them
+	must(t, err)
+
+	m := newMemStore()
+	run := newArchiving(m, ArchiveOptions{})
+	run.cancel = func(err error) { t.Error(err) }
+	run.walkFolder(t.Context(), f, visit{}, run.root)
+	run.root.leave(t.Context())
+	if got := paths(t, m, run.root.id, "/"); !slices.Equal(got, []string{"/a", "/b", "/c"}) {
+		t.Errorf("stored: %q", got)
+	}
+}
