@@ -72,7 +72,7 @@ func (f Filter) matches(s Snapshot) bool {
 	if !f.looksInside() || !s.Open {
 		return !f.looksInside()
 	}
-	if len(f.Hosts) > 0 && !slices.Contains(f.Hosts, s.Info.Host) {
+	if len(f.Hosts) > 0 && !typed.HasName(f.Hosts, s.Info.Host) {
 		return false
 	}
 	for _, p := range f.Paths {

@@ -19,6 +19,7 @@ import (
 // one begins at the current folder or, as the name of a stream does, at the root; with . or .. in it,
 // only at the current folder.
 func names(typed, source string) bool {
+	source = path.Clean(source) // a stream's name is recorded as it was typed
 	dotted := slices.ContainsFunc(strings.Split(typed, "/"), func(name string) bool { return name == "." || name == ".." })
 	if path.Clean(typed) == source || !dotted && path.Clean("/"+typed) == source {
 		return true
@@ -36,7 +37,7 @@ func (f Filter) checkPaths(matching []Snapshot) error {
 		meant := ""
 		for _, snap := range matching {
 			for _, source := range snap.Names() {
-				if source == meant || !names(typed, source) {
+				if source = path.Clean(source); source == meant || !names(typed, source) {
 					continue
 				}
 				if meant != "" {

@@ -135,3 +135,31 @@ func TestDottedPathIsNotRooted(t *testing.T) {
 		}
 	}
 }
+
+// A stream's name is recorded as it was typed, and means the file that it became.
+func TestStreamNames(t *testing.T) {
+	of := func(path string) Snapshot {
+		return Snapshot{Open: true, Info: snapshot.Snapshot{Paths: [][]byte{[]byte(path)}}}
+	}
+	for _, name := range []string{"/shop.sql", "./shop.sql", "../shop.sql", "db/../shop.sql"} {
+		all := []Snapshot{of("/shop.sql"), of("/" + name)}
+		if got := holding(all, "/shop.sql"); len(got) != 2 {
+			t.Errorf("latest:/shop.sql passes over the stream %q", name)
+		}
+		for _, typed := range []string{"/shop.sql", "shop.sql"} {
+			f := Filter{Paths: []string{typed}}
+			if err := f.checkPaths(all); err != nil || !f.matches(all[1]) {
+				t.Errorf("--path %s does not select the stream %q: %v", typed, name, err)
+			}
+		}
+	}
+}
+
+func TestFilterHostsInAnyForm(t *testing.T) {
+	s := Snapshot{Open: true, Info: snapshot.Snapshot{Host: "bu\u0308ro"}}
+	for typed, want := range map[string]bool{"b\u00fcro": true, " bu\u0308ro": true, "buro": false} {
+		if got := (Filter{Hosts: []string{typed}}).matches(s); got != want {
+			t.Errorf("--host %q: %v", typed, got)
+		}
+	}
+}

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"maps"
+	"path"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -126,13 +127,14 @@ func PathIn(path string) string { return "/" + strings.Join(elements(path), "/")
 
 // elements are the names on the way from the root to an absolute path. A Windows
 // volume is the first one, without what cannot stand in a name: C: becomes C.
-func elements(path string) []string {
-	volume, rest := cutVolume(path)
+// Dots are resolved, since the name of a stream is recorded as it was typed.
+func elements(abs string) []string {
+	volume, rest := cutVolume(abs)
 	var out []string
 	if v := strings.Trim(strings.NewReplacer(":", "", `\`, "_", "/", "_").Replace(volume), "_"); v != "" {
 		out = append(out, v)
 	}
-	for e := range strings.SplitSeq(rest, "/") {
+	for e := range strings.SplitSeq(path.Clean("/"+rest), "/") {
 		if e != "" {
 			out = append(out, e)
 		}
