@@ -87,7 +87,7 @@ func (h Home) Find(ref string) (string, error) {
 			return n, nil
 		}
 		p, err := h.Load(n)
-		if strings.EqualFold(n, ref) || err == nil && (strings.HasPrefix(p.Vault.String(), ref) || strings.HasPrefix(p.Vault.Hex(), ref)) {
+		if strings.EqualFold(n, ref) || err == nil && begins(p.Vault, ref) {
 			found = append(found, n)
 		}
 	}
@@ -98,6 +98,17 @@ func (h Home) Find(ref string) (string, error) {
 		return found[0], nil
 	}
 	return "", fmt.Errorf("%w begin with %s: %s", ErrAmbiguous, ref, strings.Join(found, ", "))
+}
+
+// The shortest beginnings that name a vault, so that a mistyped name passes for none. In
+// its text form every ID has the same first 7 characters.
+const (
+	minHexPrefix  = 4
+	minTextPrefix = 11
+)
+
+func begins(id ident.CID, ref string) bool {
+	return len(ref) >= minHexPrefix && strings.HasPrefix(id.Hex(), ref) || len(ref) >= minTextPrefix && strings.HasPrefix(id.String(), ref)
 }
 
 // Reserve makes the folder of a new vault; it fails if the name is taken.
