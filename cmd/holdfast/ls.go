@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
@@ -48,10 +49,10 @@ func lsCommand(a *app) *cobra.Command {
 	return c
 }
 
-// splitRef parts SNAP:PATH.
+// splitRef parts SNAP:PATH. SNAP comes as the catalog reads it, so that Latest is latest everywhere.
 func splitRef(arg string) (ref, sub string) {
 	ref, sub, _ = strings.Cut(arg, ":")
-	return ref, path.Clean("/" + sub)
+	return typed.Ref(ref), path.Clean("/" + sub)
 }
 
 // needPath refuses SNAP: with nothing behind the colon, as of a variable that is not set: all of
