@@ -159,6 +159,9 @@ func lacks(h status.HolderStatus) (parts []string) {
 		parts = append(parts, fmt.Sprintf("%d of %s failed: about %d of its %d shards may be missing",
 			h.Unshown, plural(h.Asked, "sample"), (h.Shards*int64(h.Unshown)+int64(h.Asked)-1)/int64(h.Asked), h.Shards))
 	}
+	if h.Skipped > 0 {
+		parts = append(parts, fmt.Sprintf("it was too busy for %s; try again in a minute", plural(h.Skipped, "sample")))
+	}
 	if h.Known > h.Missing {
 		parts = append(parts, fmt.Sprintf("members have found %s missing", plural(int(h.Known), "shard")))
 	}

@@ -174,8 +174,8 @@ func (c rollCall) inventory(ctx context.Context, node ident.PublicKey) (ledger.I
 }
 
 // challenge asks a holder for the groups that were chosen. What it does not have, or has
-// in another form, or cannot show now, is missing. One that stays busy keeps its word of
-// the inventory for the rest if it has proved some; its word alone is no proof.
+// in another form, or cannot show now, is missing. One that stays busy is doubted if it has
+// proved some, and otherwise counts as silent.
 func (c rollCall) challenge(ctx context.Context, r *roll) error {
 	r.asked, r.skipped = len(r.challenges), len(r.challenges)
 	admitted := r.admitted()

@@ -230,3 +230,26 @@ func TestFailedSampleAndThenBusy(t *testing.T) {
 		t.Errorf("%d of %d shards proved, %d failed, and it is not doubted: %v", r.proved, r.shards, r.unshown, err)
 	}
 }
+
+// evasive says that it is busy when it is asked for a shard that it has lost.
+type evasive struct{ *fakeShelf }
+
+func (f evasive) Audit(ctx context.Context, challenges []shardrpc.Challenge) ([]shardrpc.Outcome, error) {
+	for _, c := range challenges {
+		if f.lost[c.Ref] {
+			return nil, shardrpc.ErrBusy
+		}
+	}
+	return f.fakeShelf.Audit(ctx, challenges)
+}
+
+// A holder cannot choose the samples that it answers.
+func TestBusyInsteadOfFailing(t *testing.T) {
+	b := newRollBed(t, 600)
+	r := roll{shards: 600, challenges: b.call(AuditSamples)[0].challenges}
+	b.shelf(0).lost[r.challenges[shardrpc.MaxChallenges].Ref] = true
+	c := rollCall{shelf: func(ident.PublicKey) shelf { return evasive{b.shelf(0)} }, pause: func(context.Context) {}}
+	if err := c.challenge(t.Context(), &r); err != nil || !r.doubted(0) {
+		t.Errorf("%d of %d samples proved, and it is not doubted: %v", r.proved, r.asked, err)
+	}
+}

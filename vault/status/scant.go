@@ -33,12 +33,13 @@ func (insp *Inspector) hasFailed(reports []ledger.AuditReport, node ident.Public
 // doubted reports whether a holder that has not failed as a whole could not show something
 // that its inventory lists, now or to the members, who know of so many missing shards. Then
 // nobody knows which of the shards that it was not asked for it has. Who was asked for every
-// shard has shown exactly what is there.
+// shard has shown exactly what is there. A skipped sample counts too: a holder can claim to be
+// busy whenever it is asked for what it has lost.
 func (r roll) doubted(known int64) bool {
 	if r.err != nil {
 		return false
 	}
-	return r.unshown > 0 && r.sampled() || known > int64(len(distinct(r.missing)))
+	return r.unshown+r.skipped > 0 && r.sampled() || known > int64(len(distinct(r.missing)))
 }
 
 // admitted are the shards that a holder's inventory says it does not have.
