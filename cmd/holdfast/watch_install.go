@@ -123,9 +123,9 @@ func (a *app) installWatch(c *cobra.Command, w *watcher, f watchFlags, user bool
 		return err
 	}
 	args := append([]string{program, "watch", "--once", "--vault", w.vault.String()}, watchArgs(f)...)
-	env := watchEnv(h)
+	env := append(watchEnv(h), deliveryEnv(f.tell)...)
 	service := "[Unit]\nDescription=Forward the news of a holdfast vault\nWants=network-online.target\nAfter=network-online.target\n\n" +
-		"[Service]\nType=oneshot\nEnvironment=" + unitWord(env[0]) + " " + unitWord(env[1]) + "\nExecStart=" + unitLine(args) + "\n"
+		"[Service]\nType=oneshot\nEnvironment=" + unitWords(env) + "\nExecStart=" + unitLine(args) + "\n"
 	timer := fmt.Sprintf("[Unit]\nDescription=Check a holdfast vault for news regularly\n\n[Timer]\nOnActiveSec=1s\nOnUnitInactiveSec=%ds\n\n[Install]\nWantedBy=timers.target\n", int(f.every.Seconds()))
 	if err := os.MkdirAll(dir, 0o755); err != nil {
 		return err
@@ -174,6 +174,20 @@ const plainInShell = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ012345
 // watchEnv names this machine's home and cache for a command that runs in another directory.
 func watchEnv(h local.Home) []string {
 	return []string{envHome + "=" + absolute(h.Dir), envCache + "=" + absolute(h.Cache)}
+}
+
+// deliveryEnv returns the variables of this shell on which a delivery may depend. A timer starts without them.
+func deliveryEnv(t tellers) (env []string) {
+	names := []string{"HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR"}
+	if t.command != "" {
+		names = append(names, "PATH")
+	}
+	for _, name := range names {
+		if value := os.Getenv(name); value != "" {
+			env = append(env, name+"="+value)
+		}
+	}
+	return env
 }
 
 // watchArgs gives the flags again, as they were typed.
@@ -248,10 +262,12 @@ func systemctl(c *cobra.Command, user bool, args ...string) error {
 }
 
 // unitLine writes a command as systemd reads it: nothing in it is expanded.
-func unitLine(args []string) string {
-	words := make([]string, len(args))
-	for i, arg := range args {
-		words[i] = strings.ReplaceAll(unitWord(arg), "$", "$$")
+func unitLine(args []string) string { return strings.ReplaceAll(unitWords(args), "$", "$$") }
+
+func unitWords(texts []string) string {
+	words := make([]string, len(texts))
+	for i, text := range texts {
+		words[i] = unitWord(text)
 	}
 	return strings.Join(words, " ")
 }
