@@ -323,7 +323,7 @@ func (n *newVault) reserve(signed ident.Signed, nodes []p2p.Node) error {
 	if p.Grant, err = local.SignGrant(n.entropy, n.charter, *p, n.Device, n.Rights, n.now, 0); err != nil {
 		return err
 	}
-	if err := p.DeriveKeys(n.entropy, n.charter, n.Rights); err != nil {
+	if err := p.DeriveKeys(n.entropy, []ledger.Charter{n.charter}, n.Rights); err != nil {
 		return err
 	}
 	kit := local.Kit{Entropy: n.entropy, Vault: p.Vault, Network: n.charter.Network, Name: n.Name, Bootstrap: p.Bootstrap}

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
+	"holdfast/vault/charters"
 	"holdfast/vault/index"
 	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
@@ -107,11 +108,14 @@ func (c *commit) known(kind seal.Kind, id seal.ChunkID) bool {
 // completes what it could not complete before. A node that has refused does not count: sending
 // everything again would not help, and repair completes it when there is room. Left out is what
 // cannot be rebuilt, because the members find too many of its holders lost: the files may still be here.
+// So is what may be sealed to a thief's key.
 func (c *commit) findStored() {
 	whole := c.open.placer.Takers(c.refusers().Refused)*c.Holders.Share() >= c.Charter().Coded().N
 	lost := c.Holders.Weights.Lost()
+	reusable := c.reusableEntries()
 	for _, seg := range c.before.Segments {
 		switch {
+		case !reusable[seg.Entry]:
 		case c.Index.IsReleased(c.before.Metas[seg.Entry]): // the snapshot would have to refer to that too
 		case len(lost) > 0 && c.isLost(seg, lost):
 		case whole && placed(seg.Nodes) < len(seg.Nodes):
@@ -120,6 +124,18 @@ func (c *commit) findStored() {
 			c.stored.add(false, seg)
 		}
 	}
+}
+
+// reusableEntries returns the entries of this device's lane that stand under charters.Reusable.
+func (s *Session) reusableEntries() map[ident.CID]bool {
+	under, entries := map[ident.CID]bool{}, map[ident.CID]bool{}
+	for _, ch := range charters.Reusable(s.Chain()) {
+		under[ch.CID()] = true
+	}
+	for _, l := range s.History.Lanes[s.Device()] {
+		entries[l.CID] = under[l.Entry.Charter]
+	}
+	return entries
 }
 
 // isLost reports whether fewer than k shards of a segment are with holders that are not lost.

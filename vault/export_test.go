@@ -41,34 +41,42 @@ func (s *Session) FreezeFor(ctx context.Context, e seal.Entropy, c charters.Chan
 	return err
 }
 
-// KeepUntold makes a change final and notes the charter on this machine, as a run does that is
-// killed before it has told a member.
-func (s *Session) KeepUntold(t *testing.T, e seal.Entropy, c charters.Change) error {
+// CertifyChange has the members acknowledge a change, of which the session takes no note.
+func (s *Session) CertifyChange(t *testing.T, e seal.Entropy, c charters.Change) (ledger.Link, error) {
 	ctx := t.Context()
 	if err := s.Charters.BeginOwner(ctx, e); err != nil {
-		return err
+		return ledger.Link{}, err
 	}
 	p, err := s.Charters.Prepare(ctx, e, c)
 	if err != nil {
-		return err
+		return ledger.Link{}, err
 	}
 	freezes, err := s.Charters.Freeze(ctx, p.Signed)
 	if err != nil {
-		return err
+		return ledger.Link{}, err
 	}
 	body, err := ledger.CharterBody{Charter: p.Signed, Freezes: freezes}.Encode()
 	if err != nil {
-		return err
+		return ledger.Link{}, err
 	}
 	signed, err := s.Sign(e.OwnerKey(), ledger.Entry{Kind: ledger.KindCharter}, body)
 	if err != nil {
-		return err
+		return ledger.Link{}, err
 	}
 	entry, err := ledger.VerifyEntry(signed)
 	if err != nil {
+		return ledger.Link{}, err
+	}
+	return certify(t, s, e.OwnerKey(), ledger.Proposal{Place: placeOf(s, entry, 0), Entry: entry.CID()}, ledger.Link{V: 1, Entry: signed, Body: body}), nil
+}
+
+// KeepUntold makes a change final and notes the charter on this machine, as a run does that is
+// killed before it has told a member.
+func (s *Session) KeepUntold(t *testing.T, e seal.Entropy, c charters.Change) error {
+	link, err := s.CertifyChange(t, e, c)
+	if err != nil {
 		return err
 	}
-	link := certify(t, s, e.OwnerKey(), ledger.Proposal{Place: placeOf(s, entry, 0), Entry: entry.CID()}, ledger.Link{V: 1, Entry: signed, Body: body})
 	encoded, err := link.Encode()
 	if err != nil {
 		return err
@@ -101,7 +109,7 @@ func (s *Session) Met() map[ident.PublicKey]bool {
 // a run does that is killed then and loses its draft. It returns the sealed keys.
 func (s *Session) OfferKeysToOne(t *testing.T, e seal.Entropy, device ident.PublicKey) []byte {
 	g := s.History.Grants[device]
-	sealed, err := local.SealKeys(e, s.Charter(), g.Rights, g.Index)
+	sealed, err := local.SealKeys(e, s.Chain().Since(s.Vault()), g.Rights, g.Index)
 	must(t, err)
 	body, err := ledger.EnrolBody{Grant: s.History.SignedGrants[device], Sealed: sealed}.Encode()
 	must(t, err)

@@ -1,44 +1,143 @@
 package vault_test
 
 import (
+	"bytes"
 	"strings"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/charters"
+	"holdfast/vault/devices"
 )
 
-// TestForeignRecipient: a thief of the words has new data sealed to a key of his own. The
-// owner is told as soon as he uses the words, and a rotation makes new data his again.
+// rotateWarned rotates the vault's key, and reports whether the owner was warned of a foreign one.
+func (m *merchant) rotateWarned() bool {
+	m.t.Helper()
+	var said []string
+	options := m.options()
+	options.Warn = func(text string) { said = append(said, text) }
+	s, err := vault.Open(m.t.Context(), m.home, "shop", options)
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	defer s.Close()
+	if out, err := s.Charters.Change(m.t.Context(), m.kit.Entropy, charters.Change{Rotate: true}); err != nil {
+		m.t.Fatalf("%+v, %v", out, err)
+	}
+	return strings.Contains(strings.Join(said, "\n"), "a key that is not yours")
+}
+
+// sealTo is the change by which a thief of the words names the next identity and its recipient.
+func sealTo(step int64, identity func(c *ledger.Charter) (seal.Identity, error)) charters.Change {
+	return charters.Change{Alter: func(c *ledger.Charter) error {
+		c.Identity += step
+		id, err := identity(c)
+		if err == nil {
+			c.Recipient = id.Recipient().String()
+		}
+		return err
+	}}
+}
+
+func thiefsIdentity(*ledger.Charter) (seal.Identity, error) { return seal.NewIdentity([32]byte{1}) }
+
+// A thief of the words has new data sealed to another key, and may switch back to hide that. The
+// owner is warned when the words are used. After a rotation no device reuses what was sealed so.
 func TestForeignRecipient(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 4, 4))
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})
+	own := func(c *ledger.Charter) (seal.Identity, error) {
+		return m.kit.Entropy.Identity(c.Salt[:], uint64(c.Identity))
+	}
+	var content []byte
+	backup := func() vault.Result {
+		s := host.open()
+		defer s.Close()
+		if _, err := s.Begin(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		r, err := s.Backup(t.Context(), vault.Backup{Name: "f", Stream: bytes.NewReader(content), Program: "test"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+	for i, hides := range []bool{false, true} {
+		content = bytes.Repeat([]byte{byte(i)}, 1000)
+		m.changed(sealTo(1, thiefsIdentity))
+		backup()
+		if hides {
+			m.changed(sealTo(1, own))
+		}
+		if !m.rotateWarned() {
+			t.Errorf("hidden %v: the owner is not warned", hides)
+		}
+		id := backup().Final.Link.CID.Hex()
+		var got bytes.Buffer
+		s := m.synced()
+		if err := m.dump(s, id, "/f", &got); err != nil || !bytes.Equal(got.Bytes(), content) {
+			t.Errorf("hidden %v: the backup after the rotation cannot be read: %v", hides, err)
+		}
+		s.Close()
+	}
+	if m.rotateWarned() {
+		t.Error("the warning outlasts the rotation")
+	}
+	if r := backup(); r.Segments != 1 {
+		t.Errorf("%d segments after an ordinary rotation: the data was sent again", r.Segments)
+	}
+}
+
+// A thief of the words chooses the number of the identity. Recovery and rotation derive no keys for
+// the numbers in between: there may be 2^62 of them.
+func TestHighIdentityNumber(t *testing.T) {
+	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
-	thief, err := seal.NewIdentity([32]byte{1})
+	if out, err := m.change(sealTo(2500, thiefsIdentity)); !out.Done {
+		t.Fatal(err)
+	}
+	empty := emptyMachine(t, n)
+	got, err := devices.Claim(t.Context(), empty.home, devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "new", Options: empty.options()})
 	if err != nil {
 		t.Fatal(err)
 	}
-	m.changed(charters.Change{Alter: func(c *ledger.Charter) error {
-		c.Identity, c.Recipient = c.Identity+1, thief.Recipient().String()
-		return nil
-	}})
-	var said []string
-	options := m.options()
-	options.Warn = func(text string) { said = append(said, text) }
-	s, err := vault.Open(t.Context(), m.home, "shop", options)
+	first, err := ledger.VerifyFirstCharter(got.Profile.Charter)
+	if err != nil || len(got.Profile.Identities) != 2 || !empty.opensNewData(first) {
+		t.Errorf("%d identities for two charters: %v", len(got.Profile.Identities), err)
+	}
+	m.rotateWarned()
+}
+
+// An interrupted rotation becomes final while a reader is being enrolled. The reader gets the new identity.
+func TestEnrolmentOvertakenByRotation(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createVault(t, n)
+	laptop := m.joined("laptop", devices.NewDevice{Rights: ledger.Read})
+	p, err := laptop.home.Load("shop")
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer s.Close()
-	out, err := s.Charters.Change(t.Context(), m.kit.Entropy, charters.Change{Rotate: true})
-	if err != nil || out.Charter.Recipient == thief.Recipient().String() {
-		t.Fatalf("%+v, %v", out, err)
+	s, device := m.open(), p.Device.Public()
+	if _, err := s.CertifyChange(t, m.kit.Entropy, charters.Change{Rotate: true}); err != nil {
+		t.Fatal(err)
 	}
-	if !strings.Contains(strings.Join(said, "\n"), "encrypts new data to a key that is not yours") {
-		t.Errorf("the owner is told %q", said)
+	if _, err := s.Charters.EnrolSealed(t.Context(), m.kit.Entropy, s.History.SignedGrants[device], s.History.Grants[device]); err != nil {
+		t.Fatal(err)
+	}
+	if laptop.synced(); s.Charter().Identity != 2 || !laptop.opensNewData(s.Charter()) {
+		t.Errorf("the reader lacks identity %d", s.Charter().Identity)
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"holdfast/internal/ident"
@@ -255,21 +256,12 @@ func (chg *Changer) settleIn(ctx context.Context, e seal.Entropy) error {
 	}
 	// Last: a revocation rotates only if the owner's lane shows that the device has the identity.
 	r := chg.Rights()
-	if !r.CanRead() || int64(len(chg.Profile.Identities)) == chg.Charter().Identity {
+	inForce := func(id seal.Identity) bool { return id.Recipient().String() == chg.Charter().Recipient }
+	if !r.CanRead() || slices.ContainsFunc(chg.Profile.Identities, inForce) {
 		return nil
 	}
-	if err := chg.Profile.DeriveKeys(e, chg.Charter(), r); err != nil {
+	if err := chg.Profile.DeriveKeys(e, chg.Chain().Since(chg.Vault()), r); err != nil {
 		return err
 	}
 	return chg.Home.Save(chg.Profile)
-}
-
-// rotate makes the vault's next identity the recipient of new data.
-func rotate(e seal.Entropy, c *ledger.Charter) error {
-	id, err := e.Identity(c.Salt[:], uint64(c.Identity+1))
-	if err != nil {
-		return err
-	}
-	c.Identity, c.Recipient = c.Identity+1, id.Recipient().String()
-	return nil
 }

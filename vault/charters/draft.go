@@ -43,7 +43,7 @@ func (chg *Changer) successor(ctx context.Context, e seal.Entropy, c Change) (le
 		}
 	}
 	if c.Rotate {
-		if err := rotate(e, &next); err != nil {
+		if err := chg.rotate(e, &next); err != nil {
 			return next, err
 		}
 	}

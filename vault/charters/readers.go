@@ -14,15 +14,14 @@ import (
 
 // EnrolSealed records a grant in the owner's lane, with the device's keys.
 func (chg *Changer) EnrolSealed(ctx context.Context, e seal.Entropy, signed ident.Signed, g ledger.Grant) (replica.Final, error) {
-	sealed, err := local.SealKeys(e, chg.Charter(), g.Rights, g.Index)
-	if err != nil {
-		return replica.Final{}, err
-	}
-	body, err := ledger.EnrolBody{Grant: signed, Sealed: sealed}.Encode()
-	if err != nil {
-		return replica.Final{}, err
-	}
-	final, err := chg.Append(ctx, e.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, body)
+	// The keys are sealed again if an interrupted rotation comes first.
+	final, err := chg.AppendMade(ctx, e.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, func() ([]byte, error) {
+		sealed, err := local.SealKeys(e, chg.Chain().Since(chg.Vault()), g.Rights, g.Index)
+		if err != nil {
+			return nil, err
+		}
+		return ledger.EnrolBody{Grant: signed, Sealed: sealed}.Encode()
+	})
 	chg.Flush()
 	return final, err
 }

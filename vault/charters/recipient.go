@@ -1,14 +1,57 @@
 package charters
 
-import "holdfast/seal"
+import (
+	"slices"
 
-// checkRecipient warns of new data that the vault's own words do not open. Who else has the
-// words can bring in such a charter, and members cannot know it from a rotation: only the
-// words tell whose key the recipient is.
-func (chg *Changer) checkRecipient(e seal.Entropy) {
-	salt := chg.Charter().Salt
-	id, err := e.Identity(salt[:], uint64(chg.Charter().Identity))
-	if err == nil && id.Recipient().String() != chg.Charter().Recipient {
-		chg.Warn("charter %d encrypts new data to a key that is not yours: someone else has your recovery words. Switch back to your own key with holdfast vault change --rotate, and move to a new vault", chg.Charter().Number)
+	"holdfast/ledger"
+	"holdfast/seal"
+)
+
+// A thief of the words can bring in a charter with a recipient that the words do not open.
+// Members and devices cannot tell it from a rotation: only the words show whose key it is.
+//
+// SPEC: a writer reuses no segment from before a charter that skips an identity number. The
+// owner's rotation skips one if a foreign recipient has been named since the last skip.
+
+// Reusable returns the charters whose segments a new snapshot may refer to, the oldest first.
+func Reusable(chain ledger.Chain) []ledger.Charter {
+	all := chain.Since(chain.First().CID())
+	for i := len(all) - 1; i > 0; i-- {
+		if all[i].Identity-all[i-1].Identity > 1 {
+			return all[i:]
+		}
 	}
+	return all
+}
+
+// foreignRecipient returns the newest reusable charter whose recipient the words do not open.
+func (chg *Changer) foreignRecipient(e seal.Entropy) (ledger.Charter, bool) {
+	sameIdentity := func(a, b ledger.Charter) bool { return a.Identity == b.Identity }
+	for _, c := range slices.Backward(slices.CompactFunc(Reusable(chg.Chain()), sameIdentity)) {
+		if id, err := e.Identity(c.Salt[:], uint64(c.Identity)); err == nil && id.Recipient().String() != c.Recipient {
+			return c, true
+		}
+	}
+	return ledger.Charter{}, false
+}
+
+// checkRecipient warns if new snapshots may hold data that the vault's own words do not open.
+func (chg *Changer) checkRecipient(e seal.Entropy) {
+	if c, found := chg.foreignRecipient(e); found {
+		chg.Warn("charter %d encrypts new data to a key that is not yours: someone else has your recovery words. Switch back to your own key with holdfast vault change --rotate, and move to a new vault", c.Number)
+	}
+}
+
+// rotate makes the vault's next identity the recipient of new data.
+func (chg *Changer) rotate(e seal.Entropy, c *ledger.Charter) error {
+	number := c.Identity + 1
+	if _, found := chg.foreignRecipient(e); found {
+		number++
+	}
+	id, err := e.Identity(c.Salt[:], uint64(number))
+	if err != nil {
+		return err
+	}
+	c.Identity, c.Recipient = number, id.Recipient().String()
+	return nil
 }

@@ -101,7 +101,7 @@ func claimProfile(ctx context.Context, h local.Home, c ClaimOptions, p local.Pro
 	if p.Grant, err = local.SignGrant(c.Kit.Entropy, charter, p, c.Device, c.Rights, now, c.Life); err != nil {
 		return Claimed{}, err
 	}
-	if err := p.DeriveKeys(c.Kit.Entropy, charter, c.Rights); err != nil {
+	if err := p.DeriveKeys(c.Kit.Entropy, []ledger.Charter{charter}, c.Rights); err != nil {
 		return Claimed{}, err
 	}
 	if err := h.Reserve(p.Name); err != nil {
@@ -131,7 +131,7 @@ func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (
 		return Claimed{}, err
 	}
 	// The charter in force may have another recipient than the first.
-	if err := s.Profile.DeriveKeys(c.Kit.Entropy, s.Charter(), c.Rights); err != nil {
+	if err := s.Profile.DeriveKeys(c.Kit.Entropy, s.Chain().Since(s.Vault()), c.Rights); err != nil {
 		return Claimed{}, err
 	}
 	if err := h.Save(s.Profile); err != nil {

@@ -2,6 +2,7 @@ package local
 
 import (
 	"fmt"
+	"slices"
 
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -19,16 +20,20 @@ type deviceKeys struct {
 
 const deviceKeysVersion = 1
 
-// keysFor derives what a device with these rights may have, from the number of the
-// vault identity in force down.
-func keysFor(e seal.Entropy, c ledger.Charter, r ledger.Rights) (seal.Keys, []seal.Identity, error) {
-	keys := e.Keys(c.Salt[:])
+// keysFor derives what a device with these rights may have, for a vault's charters from the first
+// on. Only identities that a charter names are derived: a thief of the words can choose any number.
+func keysFor(e seal.Entropy, charters []ledger.Charter, r ledger.Rights) (seal.Keys, []seal.Identity, error) {
+	salt := charters[0].Salt[:]
+	keys := e.Keys(salt)
 	if !r.CanRead() {
 		return keys, nil, nil
 	}
 	var ids []seal.Identity
-	for i := c.Identity; i >= FirstIdentity; i-- {
-		id, err := e.Identity(c.Salt[:], uint64(i))
+	for i, c := range slices.Backward(charters) {
+		if i > 0 && c.Identity == charters[i-1].Identity {
+			continue
+		}
+		id, err := e.Identity(salt, uint64(c.Identity))
 		if err != nil {
 			return keys, nil, err
 		}
@@ -38,12 +43,12 @@ func keysFor(e seal.Entropy, c ledger.Charter, r ledger.Rights) (seal.Keys, []se
 }
 
 // SealKeys makes the sealed part of an enrolment.
-func SealKeys(e seal.Entropy, c ledger.Charter, r ledger.Rights, index string) ([]byte, error) {
+func SealKeys(e seal.Entropy, charters []ledger.Charter, r ledger.Rights, index string) ([]byte, error) {
 	to, err := seal.ParseRecipient(index)
 	if err != nil {
 		return nil, err
 	}
-	keys, ids, err := keysFor(e, c, r)
+	keys, ids, err := keysFor(e, charters, r)
 	if err != nil {
 		return nil, err
 	}

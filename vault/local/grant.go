@@ -25,7 +25,7 @@ func NewDeviceKeys() (ident.PrivateKey, seal.Identity, error) {
 	return key, id, err
 }
 
-// FirstIdentity is the number of a new vault's identity; each rotation adds one.
+// FirstIdentity is the number of a new vault's identity; each rotation raises it.
 const FirstIdentity = 1
 
 // SignGrant signs what a device may do. A life of 0 never ends.
@@ -49,9 +49,9 @@ func ShortName(name string) string {
 	return cmp.Or(name, "device")
 }
 
-// DeriveKeys gives a profile the secrets that go with its rights.
-func (p *Profile) DeriveKeys(e seal.Entropy, c ledger.Charter, r ledger.Rights) error {
+// DeriveKeys gives a profile the secrets that go with its rights, for a vault's charters from the first on.
+func (p *Profile) DeriveKeys(e seal.Entropy, charters []ledger.Charter, r ledger.Rights) error {
 	var err error
-	p.Keys, p.Identities, err = keysFor(e, c, r)
+	p.Keys, p.Identities, err = keysFor(e, charters, r)
 	return err
 }

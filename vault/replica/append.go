@@ -34,7 +34,20 @@ func (rep *Replica) Append(ctx context.Context, key ident.PrivateKey, e ledger.E
 
 // AppendWhile is append that offers the same entry again while again says so of an error.
 func (rep *Replica) AppendWhile(ctx context.Context, key ident.PrivateKey, e ledger.Entry, body []byte, again func(error) bool) (Final, error) {
+	return rep.appendMade(ctx, key, e, func() ([]byte, error) { return body, nil }, again)
+}
+
+// AppendMade is Append for a body that depends on the charter: it is made each time the entry is.
+func (rep *Replica) AppendMade(ctx context.Context, key ident.PrivateKey, e ledger.Entry, makeBody func() ([]byte, error)) (Final, error) {
+	return rep.appendMade(ctx, key, e, makeBody, func(error) bool { return false })
+}
+
+func (rep *Replica) appendMade(ctx context.Context, key ident.PrivateKey, e ledger.Entry, makeBody func() ([]byte, error), again func(error) bool) (Final, error) {
 	for {
+		body, err := makeBody()
+		if err != nil {
+			return Final{}, err
+		}
 		signed, err := rep.Sign(key, e, body)
 		if err != nil {
 			return Final{}, fmt.Errorf("append entry: %w", err)
