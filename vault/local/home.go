@@ -100,15 +100,11 @@ func (h Home) Find(ref string) (string, error) {
 	return "", fmt.Errorf("%w begin with %s: %s", ErrAmbiguous, ref, strings.Join(found, ", "))
 }
 
-// The shortest beginnings that name a vault, so that a mistyped name passes for none. In
-// its text form every ID has the same first 7 characters.
-const (
-	minHexPrefix  = 4
-	minTextPrefix = 11
-)
+// commonPrefix is how many characters the text forms of all vault IDs share. They name no vault.
+const commonPrefix = 7
 
 func begins(id ident.CID, ref string) bool {
-	return len(ref) >= minHexPrefix && strings.HasPrefix(id.Hex(), ref) || len(ref) >= minTextPrefix && strings.HasPrefix(id.String(), ref)
+	return strings.HasPrefix(id.Hex(), ref) || len(ref) > commonPrefix && strings.HasPrefix(id.String(), ref)
 }
 
 // Reserve makes the folder of a new vault; it fails if the name is taken.

@@ -155,16 +155,16 @@ func FuzzProfile(f *testing.F) {
 	})
 }
 
-// A mistyped name does not pass for the beginning of an ID.
+// The characters with which every ID begins name no vault. Any other prefix does.
 func TestFindVaultByShortPrefix(t *testing.T) {
 	h := testHome(t)
 	id := testProfile(t, h, "shop").Vault
-	for _, ref := range []string{"b", id.String()[:8], id.Hex()[:3]} {
+	for _, ref := range []string{id.String()[:4], id.String()[:7]} {
 		if name, err := h.Find(ref); !errors.Is(err, ErrNoVault) {
 			t.Errorf("%s: %q, %v", ref, name, err)
 		}
 	}
-	for _, ref := range []string{id.String()[:11], id.Hex()[:4]} {
+	for _, ref := range []string{id.String()[:8], id.Hex()[:1]} {
 		if name, err := h.Find(ref); name != "shop" {
 			t.Errorf("%s: %q, %v", ref, name, err)
 		}
