@@ -322,3 +322,20 @@ func TestRebuildUnderAnEarlierClock(t *testing.T) {
 		t.Errorf("%d releases above the old number", len(list))
 	}
 }
+
+// Requests that had expired before a rebuild do not count as open after it: they would keep out the
+// request for a rescue.
+func TestRebuildReopensNoRequest(t *testing.T) {
+	c := newCourt(t)
+	one := c.add("one", 1)
+	c.stores = c.stores[:1]
+	for range ledger.MaxOpen {
+		c.wait(time.Second)
+		c.ask(ledger.RequestRelease, one)
+	}
+	c.wait(ledger.RequestLife + day)
+	mustNot(t, c.stores[0].Close())
+	must(member.Rebuild(c.config(0)))
+	c.stores[0] = open(t, c.config(0))
+	c.ask(ledger.RequestRelease, one)
+}

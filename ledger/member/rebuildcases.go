@@ -88,6 +88,10 @@ func (b *rebuilder) request(v *vault, id ident.CID) error {
 		return err
 	}
 	rec := caseRecord{Request: f.Request, Successor: f.Successor, First: ledger.Millis(b.store.cfg.Now())}
+	// An expired request must not take room again. This member signs nothing more under its charter.
+	if b.store.cfg.Now().After(ledger.Time(r.Clock).Add(ledger.RequestLife)) {
+		rec.First = r.Clock
+	}
 	b.found.Requests++
 	return v.rewrite(func(x index) error { return x.putCase(rec) })
 }
