@@ -37,12 +37,17 @@ func (s *Store) Free(vault, request, after ident.CID) (segments []ident.CID, mor
 	return segments, more, err
 }
 
-// Consent judges a release and returns this member's consent. Before it signs, the
+// Consent is ConsentFor without a known requester.
+func (s *Store) Consent(vault ident.CID, release []byte) (ident.Signed, error) {
+	return s.ConsentFor(vault, ident.PublicKey{}, release)
+}
+
+// ConsentFor judges a release and returns this member's consent. Before it signs, the
 // consent is on the disk with all that is closed by it: from then on this member votes
 // for no entry that refers to a segment of the release, unless a quorum undoes it. A
 // segment that an entry refers to for which it has voted is not free. The same release
-// gets the same consent.
-func (s *Store) Consent(vault ident.CID, release []byte) (ident.Signed, error) {
+// gets the same consent. Asker is the device or operator whose share it counts toward: see MaxRepeats.
+func (s *Store) ConsentFor(vault ident.CID, asker ident.PublicKey, release []byte) (ident.Signed, error) {
 	v, err := s.voting(vault)
 	if err != nil {
 		return ident.Signed{}, err
@@ -58,7 +63,16 @@ func (s *Store) Consent(vault ident.CID, release []byte) (ident.Signed, error) {
 	defer v.releasing.Unlock()
 	c := &consenting{vault: v, release: r, encoded: release}
 	// The first judgement is remembered as far as it is work, and holds no change up.
-	if err := v.read(c.judge); err != nil {
+	err = v.read(func(x index) error {
+		if err := c.judge(x); err != nil || c.given || c.rec.certified() {
+			return err
+		}
+		if repeat, err := c.isRepeat(x); err != nil || !repeat {
+			return err
+		}
+		return v.repeats.add(asker, s.cfg.Now())
+	})
+	if err != nil {
 		return ident.Signed{}, err
 	}
 	if err := v.change(c.judge, c.keep); err != nil {

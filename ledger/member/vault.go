@@ -29,6 +29,7 @@ type vault struct {
 	ownerFiles sync.Mutex   // see lockOwnerFiles
 
 	releasing sync.Mutex // held while requests, opinions, releases and confirmations are kept
+	repeats   repeats    // guarded by releasing
 	needing   sync.Mutex // guards needs
 	needs     needs
 	held      holdings // who holds what
@@ -49,7 +50,7 @@ func (s *Store) newVault(signed ident.Signed) (*vault, error) {
 	if err != nil {
 		return nil, err
 	}
-	v := &vault{store: s, id: chain.ID(), signed: signed, dirs: vaultDir(s.cfg.Dir, chain.ID())}
+	v := &vault{store: s, id: chain.ID(), signed: signed, dirs: vaultDir(s.cfg.Dir, chain.ID()), repeats: repeats{}}
 	v.now.Store(s.founded(chain))
 	return v, nil
 }

@@ -46,7 +46,27 @@ func (l *Server) Free(ctx context.Context, vault, request, after ident.CID) (seg
 
 // Consent implements ledgerrpc.Releaser.
 func (l *Server) Consent(ctx context.Context, vault ident.CID, release []byte) (ident.Signed, error) {
-	return query(ctx, l, func(p *volume.Stores) (ident.Signed, error) { return p.Member.Consent(vault, release) })
+	return query(ctx, l, func(p *volume.Stores) (ident.Signed, error) {
+		charter, err := p.Member.Charter(vault)
+		if err != nil {
+			return ident.Signed{}, err
+		}
+		return p.Member.ConsentFor(vault, l.party(charter, ledgerrpc.Asker(ctx)), release)
+	})
+}
+
+// party returns whose share a peer uses: its operator's if the vault admits that one, because an operator
+// can certify any number of nodes, and else its own. Admit has looked such a node up.
+func (l *Server) party(charter ledger.Charter, peer ident.PublicKey) ident.PublicKey {
+	if l.Peers == nil {
+		return peer
+	}
+	for _, n := range l.Peers() {
+		if n.Certificate.Node == peer && charter.Admits(n.Certificate.Operator) {
+			return n.Certificate.Operator
+		}
+	}
+	return peer
 }
 
 // Release implements ledgerrpc.Releaser.
