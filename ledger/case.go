@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"fmt"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -83,6 +84,9 @@ func (c Case) Asked() Request { return c.request }
 
 // Certified reports whether a release of it ever was certified.
 func (c Case) Certified() bool { return len(c.Releases)+len(c.Undone) > 0 }
+
+// Old reports whether the member first saw the request so long ago that it can neither pass nor come again.
+func (c Case) Old(now time.Time) bool { return now.After(Time(c.First).Add(RequestKept)) }
 
 // Approvers returns the keys that approve, each once, in the order in which they came.
 func (c Case) Approvers() []ident.PublicKey { return voices(c.approvals) }

@@ -1,10 +1,8 @@
 package member
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
-	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -224,15 +222,13 @@ const (
 	MaxCases = 256
 	// MaxCaseBytes is how long they are together, if there is more than one.
 	MaxCaseBytes = 8 << 20
-	// maxPastBytes is the same where something was released of the last one: there are more of
-	// these every year, and who looks for open ones does not wait for them.
+	// maxPastBytes is the same where the last one is released or inert: there are more of these
+	// every year, and a client that looks for open ones does not wait for them.
 	maxPastBytes = 256 << 10
 )
 
 // Cases returns encoded cases from the one after a request on; the undefined CID asks for the
-// first. Those that may still pass come first, so that no number of others hides one that people
-// have to see, then others of which nothing was released; of all the newest. None means that there
-// are no more.
+// first. They are in the order of openFirst. None means that there are no more.
 func (s *Store) Cases(vault, after ident.CID) ([][]byte, error) {
 	v, err := s.vault(vault)
 	if err != nil {
@@ -245,17 +241,13 @@ func (s *Store) Cases(vault, after ident.CID) ([][]byte, error) {
 			return err
 		}
 		total := 0
-		for _, id := range order[:min(len(order), MaxCases)] {
-			p, err := v.tell(x, id)
-			if err != nil {
-				return err
-			}
-			stand, undone, err := x.releasesOf(id)
+		for _, l := range order[:min(len(order), MaxCases)] {
+			p, err := v.tell(x, l.id)
 			if err != nil {
 				return err
 			}
 			most := MaxCaseBytes
-			if len(stand)+len(undone) > 0 {
+			if l.rank >= rankReleased {
 				most = maxPastBytes
 			}
 			if total += len(p); len(out) > 0 && total > most {
@@ -287,83 +279,4 @@ func (v *vault) tell(x index, request ident.CID) ([]byte, error) {
 		}
 	}
 	return c.Encode()
-}
-
-// openFirst sorts requests: those that may still pass, then others of which nothing was released,
-// each the newest by first sight; then the rest, the one whose release arrived last first. A
-// certificate may come long after its request, and must be seen while it can be undone.
-func (v *vault) openFirst(x index, after ident.CID) ([]ident.CID, error) {
-	type seen struct {
-		id    ident.CID
-		rank  int
-		last  int64 // number of its newest release
-		first int64
-	}
-	const (
-		open = iota
-		ended
-		released
-	)
-	ids, err := x.requests()
-	if err != nil {
-		return nil, err
-	}
-	var list []seen
-	for _, id := range ids {
-		r, err := x.caseOf(id)
-		if err != nil {
-			return nil, err
-		}
-		stand, undone, err := x.releasesOf(id)
-		if err != nil {
-			return nil, err
-		}
-		rank, last := released, int64(0)
-		for _, release := range append(stand, undone...) {
-			rec, _, err := x.releaseOf(release)
-			if err != nil {
-				return nil, err
-			}
-			last = max(last, rec.Seq)
-		}
-		if len(stand)+len(undone) == 0 {
-			c, err := x.gather(id)
-			if err != nil {
-				return nil, err
-			}
-			if rank = ended; v.mayPass(c) {
-				rank = open
-			}
-		}
-		list = append(list, seen{id, rank, last, r.First})
-	}
-	slices.SortFunc(list, func(a, b seen) int {
-		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.last, a.last), cmp.Compare(b.first, a.first), a.id.Compare(b.id))
-	})
-	ids = ids[:0]
-	for _, l := range list {
-		ids = append(ids, l.id)
-	}
-	if !after.Defined() {
-		return ids, nil
-	}
-	i := slices.Index(ids, after)
-	if i < 0 {
-		return nil, fmt.Errorf("%w: %s", ledger.ErrUnknownRequest, after)
-	}
-	return ids[i+1:], nil
-}
-
-// mayPass reports whether a request of which nothing was released may pass one day. A guardian's
-// veto of a charter may be overridden.
-func (v *vault) mayPass(c ledger.Case) bool {
-	r, ch, vetoers := c.Asked(), v.inForce(), c.Vetoers()
-	if r.Charter != ch.CID() || v.store.cfg.Now().After(ledger.Time(c.First).Add(ledger.RequestKept)) {
-		return false
-	}
-	if r.Kind == ledger.RequestCharter && len(vetoers) == 1 {
-		_, guardian := ch.Guardian(vetoers[0])
-		return guardian
-	}
-	return len(vetoers) == 0
 }

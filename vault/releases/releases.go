@@ -290,7 +290,7 @@ func findRequests(ctx context.Context, c poll.Council, r *Set) {
 	}
 }
 
-// maxUnreleased is above the number of requests that a member remembers and has released nothing of.
+// maxUnreleased is above the number of requests that a member lists before those with releases.
 const maxUnreleased = 4096
 
 // What one member is listened to about releases at once. What is behind it is asked for the next time.

@@ -88,7 +88,7 @@ func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error)
 	return merge(c, answers), st, nil
 }
 
-// casesOf fetches the cases of one member, page by page. Those of which something was released come
+// casesOf fetches the cases of one member, page by page. Those that are released, void or old come
 // last, and there are more of them every year: where the line or the time does not do for all, a
 // member has answered when it has come to these.
 func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (out []ledger.Case, err error) {
@@ -98,10 +98,15 @@ func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (out []ledger.Cas
 		pages++
 		return pages < MaxCasePages
 	})
-	if n := len(out); n > 0 && !errors.Is(err, poll.ErrFork) && len(out[n-1].Releases)+len(out[n-1].Undone) > 0 {
+	if n := len(out); n > 0 && !errors.Is(err, poll.ErrFork) && isPast(out[n-1], c.Now()) {
 		err = nil
 	}
 	return out, err
+}
+
+// isPast reports whether a member lists a case behind all that may still pass.
+func isPast(k ledger.Case, now time.Time) bool {
+	return k.Certified() || k.State == ledger.StateVoid || !k.State.Open() && k.Old(now)
 }
 
 // merge puts the members' cases together. It is pure.

@@ -1,0 +1,105 @@
+package member
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+)
+
+// The ranks in which requests are listed, so that no number of others hides one that people have to see.
+const (
+	rankOpen     = iota // it may still pass
+	rankVetoed          // others may lack its veto
+	rankReleased        // it has a release certificate
+	rankInert           // void or old: kept only in case a certificate comes. Even a revoked device can add these
+)
+
+// listed is a request with what it is sorted by.
+type listed struct {
+	id    ident.CID
+	rank  int
+	last  int64 // number of its newest release
+	first int64
+}
+
+// openFirst returns the requests behind one, by rank, and then the newest by first sight. Of those with
+// releases, the one whose release arrived last is first: a certificate may come long after its request,
+// and must be seen while it can be undone.
+func (v *vault) openFirst(x index, after ident.CID) ([]listed, error) {
+	ids, err := x.requests()
+	if err != nil {
+		return nil, err
+	}
+	list := make([]listed, len(ids))
+	for i, id := range ids {
+		if list[i], err = v.listed(x, id); err != nil {
+			return nil, err
+		}
+	}
+	slices.SortFunc(list, func(a, b listed) int {
+		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.last, a.last), cmp.Compare(b.first, a.first), a.id.Compare(b.id))
+	})
+	if !after.Defined() {
+		return list, nil
+	}
+	i := slices.IndexFunc(list, func(l listed) bool { return l.id == after })
+	if i < 0 {
+		return nil, fmt.Errorf("%w: %s", ledger.ErrUnknownRequest, after)
+	}
+	return list[i+1:], nil
+}
+
+func (v *vault) listed(x index, id ident.CID) (listed, error) {
+	r, err := x.caseOf(id)
+	if err != nil {
+		return listed{}, err
+	}
+	l := listed{id: id, rank: rankReleased, first: r.First}
+	stand, undone, err := x.releasesOf(id)
+	if err != nil {
+		return l, err
+	}
+	for _, release := range append(stand, undone...) {
+		rec, _, err := x.releaseOf(release)
+		if err != nil {
+			return l, err
+		}
+		l.last = max(l.last, rec.Seq)
+	}
+	if len(stand)+len(undone) == 0 {
+		l.rank, err = v.rankUnreleased(x, id, r.Lapsed)
+	}
+	return l, err
+}
+
+// rankUnreleased returns the rank of a request without a release certificate.
+func (v *vault) rankUnreleased(x index, id ident.CID, lapsed bool) (int, error) {
+	c, err := x.gather(id)
+	if err != nil {
+		return 0, err
+	}
+	r, now := c.Asked(), v.store.cfg.Now()
+	known := &view{index: x, charter: v.inForce()}
+	void := lapsed || r.Charter != known.charter.CID() || ledger.CheckAsker(known, r, now) != nil
+	switch {
+	case void || c.Old(now):
+		return rankInert, known.err
+	case v.mayPass(c):
+		return rankOpen, known.err
+	}
+	return rankVetoed, known.err
+}
+
+// mayPass reports whether a request has no veto that is final. A guardian's veto of a charter may be
+// overridden.
+func (v *vault) mayPass(c ledger.Case) bool {
+	vetoers := c.Vetoers()
+	if c.Asked().Kind == ledger.RequestCharter && len(vetoers) == 1 {
+		_, guardian := v.inForce().Guardian(vetoers[0])
+		return guardian
+	}
+	return len(vetoers) == 0
+}
