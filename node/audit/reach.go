@@ -80,12 +80,9 @@ func (r *reach) heard(c Contact, now time.Time, within time.Duration) {
 	r.Last, r.Asked = c, t
 }
 
-// between is how much of the time between two questions somebody has looked.
+// between is how much of the time between two questions counts: a longer gap is cut to within.
 func between(from, to int64, within time.Duration) int64 {
-	if passed := to - from; passed >= 0 && passed <= within.Milliseconds() {
-		return passed
-	}
-	return 0
+	return min(max(to-from, 0), within.Milliseconds())
 }
 
 func (r *reach) away(now time.Time) bool {

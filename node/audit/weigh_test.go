@@ -4,7 +4,9 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/rpc"
 )
 
 // What is asked of one shard is what the lists of missing and proved ones say of it.
@@ -40,5 +42,20 @@ func TestLacksIsWhatTheListsSay(t *testing.T) {
 	}
 	if lacks[some] == 0 || lacks[failed] < 350 || len(lacks) != 2 {
 		t.Errorf("missing: %v", lacks)
+	}
+}
+
+// Rounds that are far apart delay the finding that a holder is gone, but do not prevent it.
+func TestGoneWithRoundsFarApart(t *testing.T) {
+	w := newWorld(t, 4, 1, 40, 1<<20)
+	m, h := w.members[0], w.holders[2]
+	w.round()
+	h.down = rpc.ErrTimeout
+	for gaps := range 5 {
+		w.now = w.now.Add(5 * DefaultEvery)
+		w.round()
+		if got := w.of(m, h); got.Down != time.Duration(gaps)*3*DefaultEvery || (got.State == ledger.HolderGone) != (gaps == 4) {
+			t.Fatalf("after %d gaps: %+v", gaps, got)
+		}
 	}
 }
