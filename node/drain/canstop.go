@@ -40,16 +40,18 @@ type stopView struct {
 	me      ident.PublicKey
 	up      func(node ident.PublicKey) bool // it answers, serves, and has not said that it goes away
 	custody *custody.Map                    // nil for a vault of which this node is no member
-	removed bool                            // custody is from when this node was a member
 	lost    func(ledger.Member) bool        // it has lost its votes, up or not
 	missing map[custody.Shard]bool          // shards that audits miss
 	holders []ident.PublicKey               // where custody is not known: who holds shards, as members say
 	most    int                             // where custody is not known: shards of one segment on one holder, at most
+
+	unaudited bool // the members' audits have not seen this node's shards yet, so holders may lack others too
+	absent    int  // other admitted operators of which no node is up
 }
 
 // judge says what stopping the node would leave.
 func (v stopView) judge() StopVault {
-	out := StopVault{Vault: v.charter.ID().String(), Member: v.custody != nil && !v.removed, Quorum: v.charter.Quorum()}
+	out := StopVault{Vault: v.charter.ID().String(), Member: v.custody != nil, Quorum: v.charter.Quorum()}
 	for _, m := range v.charter.Members {
 		if m.Node != v.me && v.up(m.Node) && !v.lost(m) {
 			out.Up++
@@ -59,9 +61,6 @@ func (v stopView) judge() StopVault {
 		v.segments(&out)
 	} else {
 		v.estimate(&out)
-	}
-	if v.removed {
-		out.Unknown = "this node's operator was removed from the vault, so it cannot tell whether all its segments are complete"
 	}
 	_, member := v.charter.MemberByNode(v.me)
 	switch {
@@ -115,6 +114,9 @@ func (v stopView) estimate(out *StopVault) {
 		if h != v.me && !v.up(h) {
 			down += v.most
 		}
+	}
+	if v.unaudited {
+		down = max(down, v.absent*v.most)
 	}
 	out.Worst, out.Needed = code.N-down-v.most, code.K+v.charter.Away()
 	if out.Worst < out.Needed {

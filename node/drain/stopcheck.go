@@ -2,6 +2,7 @@ package drain
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 	"time"
@@ -30,6 +31,9 @@ type StopChecker struct {
 	Now      func() time.Time
 }
 
+// errRemoved says why a removed operator's node never learns that its shards have moved.
+var errRemoved = errors.New("this node's operator was removed; ask the vault's owner whether the shards here are still needed")
+
 // Check asks about every vault of which something is here. A node whose volume is not
 // there serves nothing: nothing depends on it now.
 func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
@@ -56,15 +60,29 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 		views = append(views, v)
 	}
 	if unmet := unmet(views, answering); len(unmet) > 0 {
-		nodes, _ = s.Nodes(ctx, unmet...)
-		maps.Copy(answering, s.answering(nodes))
+		more, _ := s.Nodes(ctx, unmet...)
+		maps.Copy(answering, s.answering(more))
+		nodes = append(nodes, more...)
 	}
 	for _, v := range views {
+		v.absent = s.absent(v.charter, nodes, answering)
 		one := v.judge()
 		out.Can = out.Can && one.Why == ""
 		out.Vaults = append(out.Vaults, one)
 	}
 	return out, nil
+}
+
+// absent counts the other operators that a charter admits and of which no node is up.
+func (s *StopChecker) absent(charter ledger.Charter, nodes []p2p.Node, answering map[ident.PublicKey]bool) int {
+	up := map[ident.PublicKey]bool{s.Operator: true}
+	for _, n := range nodes {
+		if answering[n.Certificate.Node] {
+			up[n.Certificate.Operator] = true
+		}
+	}
+	maps.DeleteFunc(up, func(operator ident.PublicKey, _ bool) bool { return !charter.Admits(operator) })
+	return charter.Operators() - len(up)
 }
 
 // unmet lists members and holders that were not among the nodes that answered: in a large
@@ -112,14 +130,11 @@ func (s *StopChecker) known(ctx context.Context, answering map[ident.PublicKey]b
 			if err != nil {
 				return err
 			}
-			// A former member audits no more, so it asks like any holder. Members do not answer a removed
-			// operator: that one has only its old ledger.
-			_, member := charter.MemberByNode(s.Node)
-			if !member && charter.Admits(s.Operator) {
-				continue
+			if _, member := charter.MemberByNode(s.Node); !member {
+				continue // a former member audits no more, so it asks like any holder
 			}
 			delete(elsewhere, vault)
-			v := stopView{charter: charter, me: s.Node, removed: !member, lost: s.lostIn(vault), missing: map[custody.Shard]bool{}, up: serving(p.Board, vault, answering)}
+			v := stopView{charter: charter, me: s.Node, lost: s.lostIn(vault), missing: map[custody.Shard]bool{}, up: serving(p.Board, vault, answering)}
 			if v.custody, err = p.Member.Custody(vault); err != nil {
 				return err
 			}
@@ -157,7 +172,9 @@ func (s *StopChecker) ask(ctx context.Context, vault ident.CID, answering map[id
 	if err != nil {
 		return v, err
 	}
-	v.charter = chain.Current()
+	if v.charter = chain.Current(); !v.charter.Admits(s.Operator) {
+		return v, errRemoved
+	}
 	v.most = placement.Share(v.charter.Coded(), v.charter.Operators())
 	nonce, err := members.NewNonce()
 	if err != nil {
@@ -177,6 +194,8 @@ func (s *StopChecker) ask(ctx context.Context, vault ident.CID, answering map[id
 		return v, members.ErrSilent
 	}
 	v.holders = reportedHolders(reports)
+	mine, reporters := ledger.Judged(reports, s.Node)
+	v.unaudited = reporters <= v.charter.Faults() || mine.Shards == 0
 	v.up = func(node ident.PublicKey) bool {
 		h, members := ledger.Judged(reports, node)
 		return answering[node] && (members == 0 || servesAs(h.State) && h.Missing == 0)

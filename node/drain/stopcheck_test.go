@@ -3,6 +3,7 @@ package drain
 import (
 	"context"
 	"slices"
+	"strings"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -15,17 +16,18 @@ import (
 	"holdfast/p2p/ledgerrpc"
 )
 
-// reports is a member whose audits have found every other member's node gone.
+// reports is a member whose audits have found each of some holders gone.
 type reports struct {
-	b    *nodetest.Bench
-	node ident.PublicKey
+	b       *nodetest.Bench
+	node    ident.PublicKey
+	holders []ledger.Member
 }
 
 func (r reports) Audits(_ context.Context, vault ident.CID, nonce [16]byte, _ ident.PublicKey) (ident.Signed, error) {
 	v := r.b.Vault
 	m := v.Members[slices.IndexFunc(v.Members, func(m ledgertest.Member) bool { return m.Node.Public() == r.node })]
 	report := ledger.AuditReport{Vault: vault, Charter: v.Charter.CID(), Nonce: nonce, Operator: m.Operator.Public(), Clock: ledger.Millis(r.b.Clock.Now())}
-	for _, h := range v.Charter.Members {
+	for _, h := range r.holders {
 		report.Holders = append(report.Holders, ledger.HolderReport{Node: h.Node, State: ledger.HolderGone, Since: 1, Shards: 1})
 	}
 	slices.SortFunc(report.Holders, func(a, b ledger.HolderReport) int { return a.Node.Compare(b.Node) })
@@ -35,12 +37,18 @@ func (r reports) Audits(_ context.Context, vault ident.CID, nonce [16]byte, _ id
 // checkStop asks whether the bench's node can be stopped while every member answers a hello.
 func checkStop(t *testing.T, b *nodetest.Bench) (bool, StopVault) {
 	t.Helper()
+	return checkStopWith(t, b, b.Vault.Members, b.Vault.Charter.Members)
+}
+
+// checkStopWith is checkStop where only some members answer a hello and some holders were audited.
+func checkStopWith(t *testing.T, b *nodetest.Bench, up []ledgertest.Member, audited []ledger.Member) (bool, StopVault) {
+	t.Helper()
 	s := StopChecker{
 		Volume: b.Volume, Node: b.Keys.Cert.Node, Operator: b.Keys.Cert.Operator, Lost: &members.LostVotes{}, Now: b.Clock.Now,
 		Charters: &members.Charters{Volume: b.Volume, Witnesses: &nodetest.FakeWitnesses{Vault: b.Vault}, Log: b.Log},
-		At:       func(node ident.PublicKey) ledgerrpc.Auditor { return reports{b, node} },
+		At:       func(node ident.PublicKey) ledgerrpc.Auditor { return reports{b, node, audited} },
 		Nodes: func(context.Context, ...ident.PublicKey) (nodes []p2p.Node, _ error) {
-			for _, m := range b.Vault.Members {
+			for _, m := range up {
 				nodes = append(nodes, p2p.Node{Certificate: nodetest.Verified(t, m.Certificate)})
 			}
 			return nodes, nil
@@ -71,28 +79,45 @@ func TestCanStopAfterARepair(t *testing.T) {
 	}
 }
 
+// formerMember returns a stocked node that a successor charter has left out.
+func formerMember(t *testing.T, admitted bool) *nodetest.Bench {
+	t.Helper()
+	s := nodetest.NewStocked(t)
+	v := s.Vault
+	link := v.Succeed(s.Owner, v.Next(func(c *ledger.Charter) {
+		c.Members = slices.DeleteFunc(c.Members, func(m ledger.Member) bool { return m.Node == s.Keys.Cert.Node })
+		if admitted {
+			c.Admitted = []ident.PublicKey{s.Keys.Cert.Operator}
+		}
+	}), false, s.Lane)
+	body := link.Body
+	link.Body = nil
+	encoded, err := link.Encode()
+	must(t, err)
+	must(t, s.Ledgers.Adopt(t.Context(), v.ID(), encoded, body))
+	return s.Bench
+}
+
 // A former member keeps its ledger but audits no more, so its own board shows no loss.
 func TestCanStopAsAFormerMember(t *testing.T) {
 	t.Parallel()
-	for name, admitted := range map[string]bool{"still admitted": true, "removed": false} {
-		t.Run(name, func(t *testing.T) {
-			s := nodetest.NewStocked(t)
-			v := s.Vault
-			link := v.Succeed(s.Owner, v.Next(func(c *ledger.Charter) {
-				c.Members = slices.DeleteFunc(c.Members, func(m ledger.Member) bool { return m.Node == s.Keys.Cert.Node })
-				if admitted {
-					c.Admitted = []ident.PublicKey{s.Keys.Cert.Operator}
-				}
-			}), false, s.Lane)
-			body := link.Body
-			link.Body = nil
-			encoded, err := link.Encode()
-			must(t, err)
-			must(t, s.Ledgers.Adopt(t.Context(), v.ID(), encoded, body))
-			// Members answer no operator that was removed.
-			if can, got := checkStop(t, s.Bench); can == admitted || got.Member || got.Unknown == "" {
-				t.Errorf("%+v", got)
-			}
-		})
+	if can, got := checkStop(t, formerMember(t, true)); can || got.Member || got.Short == 0 {
+		t.Errorf("still admitted: %+v", got)
+	}
+	if can, got := checkStop(t, formerMember(t, false)); can || got.Member || !strings.Contains(got.Why, "removed") {
+		t.Errorf("removed: %+v", got)
+	}
+}
+
+// Audit reports list no holder until the round after a vault's first backup.
+func TestCanStopBeforeTheFirstAudit(t *testing.T) {
+	t.Parallel()
+	b := formerMember(t, true)
+	others := slices.DeleteFunc(slices.Clone(b.Vault.Members), func(m ledgertest.Member) bool { return m.Node.Public() == b.Keys.Cert.Node })
+	if can, got := checkStopWith(t, b, others, nil); !can {
+		t.Errorf("all are up: %+v", got)
+	}
+	if can, got := checkStopWith(t, b, others[1:], nil); can {
+		t.Errorf("a holder is down: %+v", got)
 	}
 }
