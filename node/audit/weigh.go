@@ -61,7 +61,7 @@ func (b *Board) relieve(vault ident.CID, nodes map[ident.PublicKey]*stock) {
 	defer b.mu.Unlock()
 	for at, v := range b.holders {
 		if k := nodes[at.node]; at.vault == vault && (k == nil || k.shards == 0) && (v.Whole != whole{} || v.Mute != mute{}) {
-			v.Whole, v.Mute, v.Shards = whole{}, mute{}, 0
+			v.Whole, v.Mute, v.Shards = whole{Shown: v.Whole.Shown}, mute{}, 0 // hideMoved counts Shown down
 			b.changed[at] = true
 		}
 	}

@@ -59,3 +59,16 @@ func TestGoneWithRoundsFarApart(t *testing.T) {
 		}
 	}
 }
+
+// A failed holder that loses its last shards to others starts with none counted as proved.
+func TestRelievedHolderHasShownNothing(t *testing.T) {
+	w := newWorld(t, 4, 1, 40, 1<<20)
+	w.round()
+	b, at := w.members[0].board, place{w.vault.ID, w.holders[2].key.Public()}
+	must(t, b.show(at, w.holders[2].any(3)))
+	b.relieve(at.vault, nil)
+	must(t, b.hideMoved(Vault{ID: at.vault, Map: custody.New()}))
+	if got := b.holders[at].Whole; got != (whole{}) {
+		t.Errorf("%+v", got)
+	}
+}
