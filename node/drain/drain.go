@@ -280,10 +280,11 @@ func (d *Drainer) ask(ctx context.Context, v *VaultStatus) (err error) {
 	return nil
 }
 
-// own counts what this node's own ledger places here, if it has one.
+// own counts what this node's own ledger places here, if it is a member. A former member's ledger
+// misses later releases.
 func (d *Drainer) own(ctx context.Context, v *VaultStatus) error {
 	return d.Volume.Use(ctx, func(p *volume.Stores) error {
-		if !slices.Contains(p.Member.All(), v.id) {
+		if _, member := v.chain.Current().MemberByNode(d.Keys.Cert.Node); !member || !slices.Contains(p.Member.All(), v.id) {
 			return nil
 		}
 		m, err := p.Member.Custody(v.id)

@@ -44,8 +44,10 @@ type draining struct {
 	*Drainer
 }
 
-func newDraining(t *testing.T) *draining {
-	d := &draining{Bench: nodetest.NewBench(t, 4), folder: t.TempDir()}
+func newDraining(t *testing.T) *draining { return drainingOn(t, nodetest.NewBench(t, 4)) }
+
+func drainingOn(t *testing.T, b *nodetest.Bench) *draining {
+	d := &draining{Bench: b, folder: t.TempDir()}
 	d.orders = nodetest.PolicyIn(t, d.folder, settings.Config{}, d.Clock.Now)
 	d.Shelf.Policy = d.orders
 	d.who = &nodetest.FakeWitnesses{Vault: d.Vault}
@@ -146,6 +148,21 @@ func TestDrainWaitsUntilEveryQuorumKnowsACommit(t *testing.T) {
 				t.Error("three know it, and the shard has moved:", got.Waits)
 			}
 		})
+	}
+}
+
+// A former member accepts no releases, so its ledger may place shards here that are needed no more.
+func TestDrainOfAFormerMember(t *testing.T) {
+	t.Parallel()
+	d := drainingOn(t, formerMember(t, true))
+	d.Clock.Advance(2 * settleTime)
+	d.drain(d.Clock.Now())
+	if d.left = 1; d.look(t).Done {
+		t.Fatal("the drain is done although the members place a shard here")
+	}
+	d.left = 0
+	if got := d.look(t); !got.Done {
+		t.Errorf("the members place nothing here, but %d shards count", got.Shards)
 	}
 }
 
