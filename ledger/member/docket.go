@@ -225,6 +225,8 @@ const (
 	// maxPastBytes is the same where the last one is released or inert: there are more of these
 	// every year, and a client that looks for open ones does not wait for them.
 	maxPastBytes = 256 << 10
+	// maxFirstBytes is the same for the first page: it shows a client on a slow line that this member answers.
+	maxFirstBytes = 512 << 10
 )
 
 // Cases returns encoded cases from the one after a request on; the undefined CID asks for the
@@ -249,6 +251,8 @@ func (s *Store) Cases(vault, after ident.CID) ([][]byte, error) {
 			most := MaxCaseBytes
 			if l.rank >= rankReleased {
 				most = maxPastBytes
+			} else if !after.Defined() {
+				most = maxFirstBytes
 			}
 			if total += len(p); len(out) > 0 && total > most {
 				return nil

@@ -17,6 +17,8 @@ const (
 	maxCases = 1024
 	// maxVoid is how many are remembered that are void: those cannot come to life again.
 	maxVoid = 256
+	// caseUnit is the size that counts as one request. Clients have to fetch them all.
+	caseUnit = 64 << 10
 
 	// Of the open requests, and of those that are remembered, all devices together get so
 	// many parts: the rest is the owner's. One device may ask while it has fewer than are left
@@ -44,11 +46,12 @@ func (v *vault) checkRoom(x index, by ident.PublicKey, now time.Time) error {
 			continue
 		}
 		open := len(c.Vetoes) == 0 && now.Before(ledger.Time(c.First).Add(ledger.RequestLife))
-		all.add(open)
+		weight := 1 + (len(c.Request.Object)+len(c.Successor.Object))/caseUnit
+		all.add(open, weight)
 		if asker := c.Asked().By; asker != v.inForce().Owner {
-			devices.add(open)
+			devices.add(open, weight)
 			if asker == by {
-				own.add(open)
+				own.add(open, weight)
 			}
 		}
 	}
@@ -63,12 +66,12 @@ func (v *vault) checkRoom(x index, by ident.PublicKey, now time.Time) error {
 	return nil
 }
 
-// asked counts requests.
+// asked counts requests, a large one as several.
 type asked struct{ open, kept int }
 
-func (a *asked) add(open bool) {
-	if a.kept++; open {
-		a.open++
+func (a *asked) add(open bool, weight int) {
+	if a.kept += weight; open {
+		a.open += weight
 	}
 }
 

@@ -6,6 +6,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
 )
 
 // What was released comes in short pages: it grows every night, and who looks for what is open must
@@ -40,4 +42,24 @@ func TestPastCasesComeInShortPages(t *testing.T) {
 	if rest := must(store.Cases(c.id(), first)); len(rest) != 1 {
 		t.Errorf("%d released requests behind the first", len(rest))
 	}
+}
+
+// Large requests take more of the room, so that clients can fetch all that may pass.
+func TestLargeRequestsTakeMoreRoom(t *testing.T) {
+	c := newCourt(t)
+	successor := c.vault.Next(func(ch *ledger.Charter) {
+		ledgertest.Guardians(60, 2)(ch)
+		for i := range ch.Guardians {
+			ch.Guardians[i].Envelope = make([]byte, ledger.MaxEnvelope)
+		}
+	})
+	ask := func(i int) error {
+		r := c.vault.DraftRequest(ledger.RequestCharter)
+		r.Successor, r.Reason = successor.CID(), fmt.Sprint(i)
+		return c.stores[0].Request(c.id(), must(ledger.SignRequest(c.vault.Owner, r)), successor)
+	}
+	for i := range 8 {
+		mustNot(t, ask(i))
+	}
+	wantErr(t, ask(8), member.ErrFull)
 }

@@ -76,6 +76,7 @@ func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error)
 	answers := poll.Ask(ctx, c, func(ctx context.Context, m poll.Seat) ([]ledger.Case, error) {
 		return casesOf(ctx, c, m)
 	})
+	awaitSlow(ctx, c, answers)
 	st := c.Standing(poll.Succeeded(answers))
 	for _, a := range answers {
 		if a.Err != nil {
@@ -86,6 +87,33 @@ func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error)
 		return nil, st, fmt.Errorf("ask members for requests: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
 	}
 	return merge(c, answers), st, nil
+}
+
+// slowLimit is how long members are waited for whose cases did not all arrive within poll.AskLimit.
+const slowLimit = 10 * time.Minute
+
+// awaitSlow asks the members again that were cut off after their first cases, and replaces their answers.
+// Large requests must not keep others from being seen and vetoed. Liars alone cannot cause the wait.
+func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledger.Case]) {
+	var slow []ledger.Member
+	var at []int
+	for i, a := range answers {
+		if a.Err != nil && len(a.Value) > 0 && !errors.Is(a.Err, poll.ErrFork) {
+			slow, at = append(slow, a.Member), append(at, i)
+		}
+	}
+	missing := c.Quorum() - poll.Succeeded(answers)
+	if missing <= 0 || len(slow) <= c.InForce.Faults() || ctx.Err() != nil {
+		return
+	}
+	// The last f may be liars that never finish.
+	wait := poll.Wait{Enough: min(missing, len(slow)-c.InForce.Faults()), Grace: poll.AskLimit, Limit: slowLimit}
+	again := poll.Gather(ctx, slow, wait, func(ctx context.Context, m ledger.Member) ([]ledger.Case, error) {
+		return casesOf(ctx, c, c.Member(m))
+	})
+	for i, a := range again {
+		answers[at[i]] = a
+	}
 }
 
 // casesOf fetches the cases of one member, page by page. Those that are released, void or old come
