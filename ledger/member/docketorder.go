@@ -12,7 +12,7 @@ import (
 // The ranks in which requests are listed, so that no number of others hides one that people have to see.
 const (
 	rankOpen     = iota // it may still pass
-	rankVetoed          // others may lack its veto
+	rankVetoed          // others may lack its veto, and policies respect that even once the request is void
 	rankReleased        // it has a release certificate
 	rankInert           // void or old: kept only in case a certificate comes. Even a revoked device can add these
 )
@@ -85,9 +85,9 @@ func (v *vault) rankUnreleased(x index, id ident.CID, lapsed bool) (int, error) 
 	known := &view{index: x, charter: v.inForce()}
 	void := lapsed || r.Charter != known.charter.CID() || ledger.CheckAsker(known, r, now) != nil
 	switch {
-	case void || c.Old(now):
+	case void && len(c.Vetoes) == 0 || c.Old(now):
 		return rankInert, known.err
-	case v.mayPass(c):
+	case !void && v.mayPass(c):
 		return rankOpen, known.err
 	}
 	return rankVetoed, known.err

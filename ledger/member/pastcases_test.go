@@ -63,3 +63,19 @@ func TestLargeRequestsTakeMoreRoom(t *testing.T) {
 	}
 	wantErr(t, ask(8), member.ErrFull)
 }
+
+// A policy does not ask again for what was vetoed under an earlier charter, so that veto is listed before
+// the releases, of which a client may get only some.
+func TestVetoOfAnEarlierCharterComesBeforeReleases(t *testing.T) {
+	c := newCourt(t, atOnce)
+	one, two := c.add("one", 1), c.add("two", 1)
+	vetoed, done := c.ask(ledger.RequestRelease, one), c.ask(ledger.RequestRelease, two)
+	c.opine(ledger.Veto, vetoed, 0)
+	c.opine(ledger.Approve, done, 0, 1)
+	c.release(done, two.Segments()...)
+	c.renew()
+	page := must(c.stores[0].Cases(c.id(), ident.CID{}))
+	if first := must(ledger.VerifyCase(page[0], c.id())).Asked().CID(); first != vetoed {
+		t.Errorf("%v is listed first", first)
+	}
+}

@@ -132,9 +132,9 @@ func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (out []ledger.Cas
 	return out, err
 }
 
-// isPast reports whether a member lists a case behind all that may still pass.
+// isPast reports whether a member lists a case behind all that may still pass or have a recent veto.
 func isPast(k ledger.Case, now time.Time) bool {
-	return k.Certified() || k.State == ledger.StateVoid || !k.State.Open() && k.Old(now)
+	return k.Certified() || k.State == ledger.StateVoid && len(k.Vetoes) == 0 || !k.State.Open() && k.Old(now)
 }
 
 // merge puts the members' cases together. It is pure.
