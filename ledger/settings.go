@@ -15,9 +15,13 @@ const (
 	MostRetention = 30 * 366 * 24 * time.Hour
 )
 
-// CheckSettings decides whether a charter may bring in its times: ErrSetting if a request
-// could never pass under it. A successor may keep what prev has; of a first charter prev
-// is the zero value.
+// mostIdentityStep lets a rotation skip one identity number. A larger step could take the last
+// number, and no rotation would be possible after it.
+const mostIdentityStep = 2
+
+// CheckSettings decides whether a charter may bring in its times and its identity number:
+// ErrSetting if a request could never pass under it. A successor may keep what prev has; of a
+// first charter prev is the zero value.
 //
 // SPEC: cooling is at most 60 days, trash 90 days and retention 30 years of 366 days, unless
 // unchanged from the predecessor.
@@ -34,6 +38,10 @@ func CheckSettings(prev, next Charter) error {
 		if t.will > t.was && seconds(t.will) > t.most {
 			return fmt.Errorf("%w: a %s of %d days, at most %d are possible", ErrSetting, t.name, t.will/(24*3600), int64(t.most/(24*time.Hour)))
 		}
+	}
+	// SPEC: identity rises by at most 2
+	if prev.Number > 0 && next.Identity-prev.Identity > mostIdentityStep {
+		return invalid(LabelCharter, "identity %d after %d", next.Identity, prev.Identity)
 	}
 	return nil
 }

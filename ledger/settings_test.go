@@ -2,6 +2,7 @@ package ledger_test
 
 import (
 	"errors"
+	"math"
 	"testing"
 	"time"
 
@@ -27,6 +28,19 @@ func TestSettings(t *testing.T) {
 	} {
 		if err := ledger.CheckSettings(c.prev, c.next); (err == nil) != c.fits || err != nil && !errors.Is(err, ledger.ErrSetting) {
 			t.Errorf("%s: %v", what, err)
+		}
+	}
+}
+
+// A successor skips at most one identity number, so the numbers outlast the charters.
+func TestIdentityStep(t *testing.T) {
+	r := newReign(4, ledgertest.Guardians(3, 2))
+	prev := r.chain.Current()
+	for step, fits := range map[int64]bool{0: true, 1: true, 2: true, 3: false, math.MaxInt64 - prev.Identity: false} {
+		next := prev
+		next.Identity += step
+		if err := ledger.CheckSettings(prev, next); (err == nil) != fits {
+			t.Errorf("a step of %d: %v", step, err)
 		}
 	}
 }

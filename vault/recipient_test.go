@@ -2,6 +2,7 @@ package vault_test
 
 import (
 	"bytes"
+	"math"
 	"strings"
 	"testing"
 
@@ -95,15 +96,18 @@ func TestForeignRecipient(t *testing.T) {
 	}
 }
 
-// A thief of the words chooses the number of the identity. Recovery and rotation derive no keys for
-// the numbers in between: there may be 2^62 of them.
+// A thief of the words cannot use up the identity numbers. Recovery derives no keys for skipped
+// numbers: earlier members allowed 2^62 of them.
 func TestHighIdentityNumber(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
-	if out, err := m.change(sealTo(2500, thiefsIdentity)); !out.Done {
+	if out, _ := m.change(sealTo(math.MaxInt64-1, thiefsIdentity)); out.Done {
+		t.Fatal("a charter has taken the last identity number")
+	}
+	if out, err := m.change(sealTo(2, thiefsIdentity)); !out.Done {
 		t.Fatal(err)
 	}
 	empty := emptyMachine(t, n)

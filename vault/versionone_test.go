@@ -217,6 +217,9 @@ func TestVersionOne(t *testing.T) {
 			t.Fatal(err)
 		}
 		r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{filepath.Join(o.dir, "source")}, Program: "test"})
+		if st := r.Snapshot.Stats; machine == "machine-1" && st.Added >= st.Bytes {
+			t.Errorf("%d of %d bytes added: nothing that version 1 stored was reused", st.Added, st.Bytes)
+		}
 		if err != nil || !r.Complete() {
 			t.Errorf("%s: backup: %v, complete %v", machine, err, r.Complete())
 		}
