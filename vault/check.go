@@ -54,7 +54,7 @@ type BadShard struct {
 // Safe reports whether every byte can be read, nothing was rejected and nothing is closed.
 // Whether the vault is safe is for its Verdict to say.
 func (h Health) Safe() bool {
-	return h.Margin >= 0 && len(h.IllCoded) == 0 && h.Missing == 0 && len(h.Broken) == 0 && len(h.Closed) == 0 && len(h.False) == 0
+	return h.Margin >= 0 && len(h.Lost) == 0 && len(h.IllCoded) == 0 && h.Missing == 0 && len(h.Broken) == 0 && len(h.Closed) == 0 && len(h.False) == 0
 }
 
 // CheckOptions say how hard to look.
@@ -106,7 +106,7 @@ func (s *Session) checkContent(ctx context.Context, segs []index.Segment, o Chec
 	if err := s.checkTrees(ctx, h); err != nil || o.ReadData <= 0 {
 		return err
 	}
-	return s.checkClaims(ctx, o.ReadData)
+	return s.checkClaims(ctx, o.ReadData, h)
 }
 
 // allSegments lists every segment that the ledger names and nobody has let go of.

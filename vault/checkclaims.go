@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,16 +18,16 @@ import (
 
 // checkClaims opens a part of all chunks that the lanes say they have stored, and
 // holds each against its keyed name.
-func (s *Session) checkClaims(ctx context.Context, part float64) error {
+func (s *Session) checkClaims(ctx context.Context, part float64, h *Health) error {
 	for _, lane := range s.DeviceLanes() {
-		if err := s.checkLane(ctx, lane, part); err != nil {
+		if err := s.checkLane(ctx, lane, part, h); err != nil {
 			return fmt.Errorf("check claims of lane %s: %w", lane.Short(), err)
 		}
 	}
 	return nil
 }
 
-func (s *Session) checkLane(ctx context.Context, lane ident.PublicKey, part float64) error {
+func (s *Session) checkLane(ctx context.Context, lane ident.PublicKey, part float64, h *Health) error {
 	cfg := s.Content.ReaderConfig(nil, s.Holder)
 	cfg.Places = func(kind seal.Kind, id seal.ChunkID) ([]index.Place, error) {
 		all, err := s.Content.Listed.Places(kind, id)
@@ -42,26 +43,41 @@ func (s *Session) checkLane(ctx context.Context, lane ident.PublicKey, part floa
 		if l.Entry.Kind != ledger.KindSnapshot || s.Releases.Segments[n.Metas[l.CID]] {
 			continue
 		}
-		x, err := r.Index(ctx, n.Metas[l.CID])
+		meta := n.Metas[l.CID]
+		x, err := r.Index(ctx, meta)
+		h.noteUnread(meta, err)
+		if err == nil {
+			for segment, err := range s.checkIndex(ctx, r, lane, x, part) {
+				h.noteUnread(cmp.Or(segment, meta), err)
+			}
+		}
 		if ctx.Err() != nil {
 			return ctx.Err()
-		}
-		if err != nil {
-			continue // that it cannot be had is told of by the check of its segment
-		}
-		if err := s.checkIndex(ctx, r, lane, x, part); err != nil {
-			return err
 		}
 	}
 	return nil
 }
 
-// checkIndex reads chunks of one commit, in the order in which they are stored. What
-// is out of reach accuses nobody.
-func (s *Session) checkIndex(ctx context.Context, r *object.Reader, lane ident.PublicKey, x seal.Index, part float64) error {
+// noteUnread lists a segment as lost if a read has failed for lack of shards. Its holders may
+// have gone away since the shards were checked.
+func (h *Health) noteUnread(segment ident.CID, err error) {
+	if outOfReach(err) && len(h.Lost) < maxListed && !slices.Contains(h.Lost, segment.String()) {
+		h.Lost = append(h.Lost, segment.String())
+	}
+}
+
+func outOfReach(err error) bool {
+	return errors.Is(err, object.ErrOutOfReach) || errors.Is(err, object.ErrLost)
+}
+
+// checkIndex reads chunks of one commit, in the order in which they are stored. What is out of
+// reach accuses no lane: its error is returned by segment, with the zero CID for the metadata segment.
+func (s *Session) checkIndex(ctx context.Context, r *object.Reader, lane ident.PublicKey, x seal.Index, part float64) map[ident.CID]error {
 	var rows []byte
+	var segments []ident.CID // of the rows
+	unread := map[ident.CID]error{}
 	for _, c := range x.Chunks {
-		if rand.Float64() >= part {
+		if ctx.Err() != nil || rand.Float64() >= part {
 			continue
 		}
 		segment := x.Segments[c.Segment].Segment
@@ -73,24 +89,25 @@ func (s *Session) checkIndex(ctx context.Context, r *object.Reader, lane ident.P
 			continue
 		}
 		if c.Kind == seal.KindTree {
-			if _, err := r.Tree(ctx, c.ID); err != nil && ctx.Err() != nil {
-				return ctx.Err()
+			if _, err := r.Tree(ctx, c.ID); outOfReach(err) {
+				unread[segment] = err
 			}
 			continue
 		}
-		rows = snapshot.AppendRow(rows, snapshot.Row{ID: c.ID, Length: int64(c.Plain)})
+		rows, segments = snapshot.AppendRow(rows, snapshot.Row{ID: c.ID, Length: int64(c.Plain)}), append(segments, segment)
 	}
-	for len(rows) > 0 {
+	for len(rows) > 0 && ctx.Err() == nil {
 		done := 0
-		if err := r.Chunks(ctx, rows, func(i int, _ []byte) error { done = i + 1; return nil }); err == nil {
-			return nil
+		err := r.Chunks(ctx, rows, func(i int, _ []byte) error { done = i + 1; return nil })
+		if done == len(segments) {
+			break
 		}
-		if ctx.Err() != nil {
-			return ctx.Err()
+		if outOfReach(err) {
+			unread[segments[done]] = err
 		}
-		rows = rows[(done+1)*snapshot.RowSize:]
+		rows, segments = rows[(done+1)*snapshot.RowSize:], segments[done+1:]
 	}
-	return nil
+	return unread
 }
 
 var errNoSegment = errors.New("no entry has introduced the segment")

@@ -1,0 +1,60 @@
+package vault_test
+
+import (
+	"io/fs"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/effort"
+	"holdfast/internal/race"
+	"holdfast/vault"
+	"holdfast/vault/status"
+)
+
+// A data segment goes out of reach after its shards were verified and before its chunks are
+// decrypted. The check does not call the vault safe.
+func TestSegmentLostDuringCheck(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	const size = 400_000
+	n := newNetwork(t, 4, 4)
+	m, tree := createVault(t, n), t.TempDir()
+	if err := os.WriteFile(filepath.Join(tree, "f"), noise(1, size), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	m.backup(tree)
+	s := m.open()
+	defer s.Close()
+	standing, err := s.Sync(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	st, err := s.Status(t.Context(), status.StatusSamples)
+	if err != nil {
+		t.Fatal(err)
+	}
+	removeData := func(path string, d fs.DirEntry, _ error) error {
+		if info, err := d.Info(); err == nil && info.Mode().IsRegular() && info.Size() >= size/2 {
+			return os.Remove(path)
+		}
+		return nil
+	}
+	h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1, Trees: true, Progress: func(done, total int) {
+		if done < total {
+			return
+		}
+		for _, name := range n.Names() {
+			if err := filepath.WalkDir(filepath.Join(n.NodeDir(name), "volume", "shards"), removeData); err != nil {
+				t.Error(err)
+			}
+		}
+	}})
+	if err != nil || h.Present != h.Shards || len(h.Broken) > 0 {
+		t.Fatalf("%+v, %v", h, err)
+	}
+	if v := h.Findings(st, standing).Verdict(); v != status.VerdictLost || len(h.Lost) != 1 || h.Safe() {
+		t.Errorf("verdict %s with %d lost segments", v, len(h.Lost))
+	}
+}
