@@ -29,6 +29,10 @@ type signer struct {
 
 func (signer) Has(context.Context, []shardrpc.Ref) ([]bool, error) { return []bool{true}, nil }
 
+func (signer) Get(context.Context, shardrpc.Ref, ident.CID, int64, []byte) ([]byte, error) {
+	return nil, nil
+}
+
 func (signer) Range(context.Context, shardrpc.Ref, ident.CID, int64, int64, int64, []byte) ([]byte, error) {
 	return nil, nil
 }
