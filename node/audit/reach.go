@@ -51,9 +51,8 @@ func newReach(operator ident.PublicKey, now time.Time) reach {
 }
 
 // heard takes an answer in, or that there was none. The time in which a node is down
-// is added up between questions, and never for longer at once than within, so that it
-// is time in which somebody has looked: a machine that was off itself, or whose clock
-// was set, has not.
+// is added up between questions, and never for longer at once than within: the
+// auditor may have been off itself, or its clock may have been set.
 func (r *reach) heard(c Contact, now time.Time, within time.Duration) {
 	t := ledger.Millis(now)
 	if c != r.Last {

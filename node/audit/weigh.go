@@ -36,7 +36,7 @@ func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
 		// Nothing is left that it could prove, and all of it is repaired: it may get it again.
 		v.Whole, v.Mute = whole{}, mute{}
 	case v.Whole.Failed == 0 && v.Whole.fails(lacks, now, v.Mute, b.rules):
-		v.Whole.Failed, v.Whole.Clean, v.Mute, v.Hurry = now, 0, mute{}, true
+		v.Whole.Failed, v.Whole.Clean, v.Whole.Shown, v.Mute, v.Hurry = now, 0, 0, mute{}, true
 	case v.Whole.Failed > 0 && v.Whole.recovered(v.Inventory, v.Shards, v.Missing):
 		v.Whole, v.Mute = whole{}, mute{}
 	default:

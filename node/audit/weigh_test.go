@@ -72,3 +72,19 @@ func TestRelievedHolderHasShownNothing(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+// A crash can leave proved shards on record for a holder that has not failed. They do not count
+// when it fails later.
+func TestFailedHolderStartsWithNothingShown(t *testing.T) {
+	w := newWorld(t, 4, 1, 40, 1<<20)
+	w.round()
+	b, at := w.members[0].board, place{w.vault.ID, w.holders[2].key.Public()}
+	must(t, b.show(at, w.holders[2].any(3)))
+	for range 2 {
+		w.now = w.now.Add(DefaultEvery)
+		must(t, b.weigh(&visit{at: at}, 0, lacksMost, 0))
+	}
+	if got := w.of(w.members[0], w.holders[2]); got.FailedSince.IsZero() || got.Missing != got.Shards {
+		t.Errorf("%+v", got)
+	}
+}
