@@ -10,6 +10,9 @@ import (
 	"holdfast/ledger"
 )
 
+// ErrVoidUndo is the ledger.ErrTooLate of an undo certificate that can never count.
+var ErrVoidUndo = fmt.Errorf("%w: it is of a later charter than the undo", ledger.ErrTooLate)
+
 // Undo judges an undo and returns this member's word that the release is taken back.
 // The release's certificate must be here, and its trash time not have passed on this
 // member's clock since. From then on this member tells holders that it is undone. The
@@ -120,7 +123,7 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 			return fmt.Errorf("%w: no certificate of release %s", ledger.ErrUnknownRequest, u.Release)
 		// SPEC: An undo certificate of a charter before the release's is void.
 		case !v.chain().Undoes(u.Charter, rec.Charter):
-			return fmt.Errorf("%w: release %s is of a later charter", ledger.ErrTooLate, u.Release)
+			return fmt.Errorf("%w: release %s", ErrVoidUndo, u.Release)
 		case u.Charter != v.inForce().CID():
 			// Holders may have erased its shards, because this member has told them so.
 			if rec.Closed && !elsewhere && ledger.Millis(s.cfg.Now()) >= rec.Until {

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/member"
 	"holdfast/node/members"
 	"holdfast/node/volume"
 )
@@ -150,6 +151,9 @@ func (t *vaultPull) takeUndo(ctx context.Context, cert []byte) error {
 		return nil
 	}
 	err := t.Own.Undone(ctx, t.vault, cert)
+	if errors.Is(err, member.ErrVoidUndo) {
+		return nil // it would keep a valid one out of the queue
+	}
 	if !errors.Is(err, ledger.ErrTooLate) {
 		return err
 	}

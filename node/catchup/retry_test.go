@@ -86,3 +86,39 @@ func TestWhatWaitsIsBounded(t *testing.T) {
 		t.Errorf("%d bytes are left of what was taken", l.size)
 	}
 }
+
+// A former quorum can sign an undo for a release of a later charter. It is void, and must not take
+// that release's place in the queue of late undos.
+func TestVoidUndoIsNotQueued(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	b, v := c.Away, c.Away.Vault
+	step := c.Lane.Snapshot("one", 1)
+	must(t, c.puller.runOnce(t.Context()))
+	c.Adopt(b, c.Lane, step)
+	former := *v
+	link := v.Succeed(c.Owner, v.Next(nil), false, c.Lane)
+	body := link.Body
+	link.Body = nil
+	encoded, err := link.Encode()
+	must(t, err)
+	must(t, b.Ledgers.Adopt(t.Context(), v.ID(), encoded, body))
+	request := v.Request(v.Owner, ledger.RequestRelease, step.Entry.CID())
+	must(t, b.Ledgers.Request(t.Context(), v.ID(), request, ident.Signed{}))
+	release := v.Release(request.CID(), step.Segments()[0])
+	r, err := ledger.ParseRelease(release)
+	must(t, err)
+	served := ledger.Released{Seq: 1}
+	served.Cert, _, err = ledger.NewReleaseCertificate(release, v.Consents(release, v.Charter.Quorum()), v.Charter)
+	must(t, err)
+	served.Undo, _, err = ledger.NewUndoCertificate(r.CID(), former.Undone(r.CID(), former.Charter.Quorum()), former.Charter)
+	must(t, err)
+	shown, err := served.Encode()
+	must(t, err)
+
+	must(t, (&vaultPull{Puller: c.puller, vault: r.Vault}).release(t.Context(), &pastRequests{}, pullCursor{}, shown))
+	c.wantStanding(r, rCertified)
+	if queued := c.puller.late.vaults[r.Vault]; len(queued) > 0 {
+		t.Error("the void undo is queued")
+	}
+}
