@@ -3,6 +3,7 @@ package drain
 import (
 	"fmt"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
@@ -43,10 +44,17 @@ type stopView struct {
 	lost    func(ledger.Member) bool        // it has lost its votes, up or not
 	missing map[custody.Shard]bool          // shards that audits miss
 	holders []ident.PublicKey               // where custody is not known: who holds shards, as members say
-	most    int                             // where custody is not known: shards of one segment on one holder, at most
+	shares  []share                         // where custody is not known: of each code that the vault has had
 
-	unaudited bool // the members' audits have not seen this node's shards yet, so holders may lack others too
+	here      held // what this node has
+	unaudited bool // the members' audits have not seen all of that yet, so holders may lack others too
 	absent    int  // other admitted operators of which no node is up
+}
+
+// share is how many shards of a segment of some code one holder has, at most.
+type share struct {
+	code erasure.Code
+	most int
 }
 
 // judge says what stopping the node would leave.
@@ -105,20 +113,28 @@ func (v stopView) segments(out *StopVault) {
 	}
 }
 
-// estimate goes by the charter's code, and takes each holder that is not up for one that
-// has an operator's even share of every segment.
+// estimate takes each holder that is not up for one that has its whole share of every segment.
+// Earlier codes count only while a holder is down: no segment here may have them, and waiting
+// would not change the answer.
 func (v stopView) estimate(out *StopVault) {
-	code := v.charter.Coded()
 	down := 0
 	for _, h := range v.holders {
 		if h != v.me && !v.up(h) {
-			down += v.most
+			down++
 		}
 	}
 	if v.unaudited {
-		down = max(down, v.absent*v.most)
+		down = max(down, v.absent)
 	}
-	out.Worst, out.Needed = code.N-down-v.most, code.K+v.charter.Away()
+	for _, s := range v.shares {
+		if down == 0 && s.code != v.charter.Coded() {
+			continue
+		}
+		left, needed := s.code.N-down*s.most-min(v.here.most, s.most), s.code.K+v.charter.Away()
+		if out.Needed == 0 || left-needed < out.Worst-out.Needed {
+			out.Worst, out.Needed = left, needed
+		}
+	}
 	if out.Worst < out.Needed {
 		out.Short = 1
 	}

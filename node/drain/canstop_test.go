@@ -98,7 +98,8 @@ func TestCanStopWhereNoMember(t *testing.T) {
 	t.Parallel()
 	for most := 1; most <= 2; most++ {
 		w := newStopWorld(t)
-		w.view.custody, w.view.me, w.view.most = nil, ledgertest.Key("elsewhere").Public(), most
+		w.view.custody, w.view.me, w.view.here.most = nil, ledgertest.Key("elsewhere").Public(), most
+		w.view.shares = []share{{w.view.charter.Coded(), most}}
 		for i := range 6 {
 			w.view.holders = append(w.view.holders, w.node(i))
 		}

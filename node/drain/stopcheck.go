@@ -11,11 +11,12 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
+	"holdfast/node/book"
 	"holdfast/node/members"
 	"holdfast/node/volume"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/p2p/placement"
+	"holdfast/store"
 )
 
 // StopChecker answers whether this node can be stopped, from what it knows now: who answers
@@ -50,8 +51,14 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 	if err != nil {
 		return out, err
 	}
+	var here map[ident.CID]held
+	if len(others) > 0 {
+		if here, err = s.count(ctx); err != nil {
+			return out, err
+		}
+	}
 	for _, vault := range others {
-		v, err := s.ask(ctx, vault, answering)
+		v, err := s.ask(ctx, vault, here[vault], answering)
 		if err != nil {
 			out.Can = false
 			out.Vaults = append(out.Vaults, StopVault{Vault: vault.String(), Why: "its members do not answer: " + err.Error()})
@@ -71,6 +78,38 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 		out.Vaults = append(out.Vaults, one)
 	}
 	return out, nil
+}
+
+// held is what this node has of a vault, outside the trash.
+type held struct {
+	shards int64
+	most   int // of one segment
+}
+
+// countPage is how many shard records are read at once.
+const countPage = 4096
+
+// count goes through the book, where the shards of a segment follow each other.
+func (s *StopChecker) count(ctx context.Context) (map[ident.CID]held, error) {
+	all := map[ident.CID]held{}
+	err := s.Volume.Use(ctx, func(p *volume.Stores) error {
+		var last store.Key
+		for run := 0; ctx.Err() == nil; {
+			keys, next, err := p.Book.Page(last, countPage, func(r book.Record) bool { return !r.Trashed })
+			for _, k := range keys {
+				if k.Vault != last.Vault || k.Segment != last.Segment {
+					run = 0
+				}
+				last, run = k, run+1
+				all[k.Vault] = held{all[k.Vault].shards + 1, max(all[k.Vault].most, run)}
+			}
+			if err != nil || !next.Vault.Defined() {
+				return err
+			}
+		}
+		return ctx.Err()
+	})
+	return all, err
 }
 
 // absent counts the other operators that a charter admits and of which no node is up.
@@ -166,8 +205,8 @@ func serving(board *audit.Board, vault ident.CID, answering map[ident.PublicKey]
 func servesAs(s ledger.HolderState) bool { return s == ledger.HolderOK || s == ledger.HolderDraining }
 
 // ask describes a vault of which this node is no member, by its members' audit reports.
-func (s *StopChecker) ask(ctx context.Context, vault ident.CID, answering map[ident.PublicKey]bool) (stopView, error) {
-	v := stopView{me: s.Node, lost: s.lostIn(vault)}
+func (s *StopChecker) ask(ctx context.Context, vault ident.CID, here held, answering map[ident.PublicKey]bool) (stopView, error) {
+	v := stopView{me: s.Node, here: here, lost: s.lostIn(vault)}
 	chain, err := s.Charters.Newest(ctx, vault)
 	if err != nil {
 		return v, err
@@ -175,7 +214,11 @@ func (s *StopChecker) ask(ctx context.Context, vault ident.CID, answering map[id
 	if v.charter = chain.Current(); !v.charter.Admits(s.Operator) {
 		return v, errRemoved
 	}
-	v.most = placement.Share(v.charter.Coded(), v.charter.Operators())
+	for _, c := range chain.Since(chain.ID()) {
+		if !slices.ContainsFunc(v.shares, func(s share) bool { return s.code == c.Coded() }) {
+			v.shares = append(v.shares, share{c.Coded(), chain.Share(c.Coded())})
+		}
+	}
 	nonce, err := members.NewNonce()
 	if err != nil {
 		return v, err
@@ -195,7 +238,7 @@ func (s *StopChecker) ask(ctx context.Context, vault ident.CID, answering map[id
 	}
 	v.holders = reportedHolders(reports)
 	mine, reporters := ledger.Judged(reports, s.Node)
-	v.unaudited = reporters <= v.charter.Faults() || mine.Shards == 0
+	v.unaudited = reporters <= v.charter.Faults() || mine.Shards != here.shards
 	v.up = func(node ident.PublicKey) bool {
 		h, members := ledger.Judged(reports, node)
 		return answering[node] && (members == 0 || servesAs(h.State) && h.Missing == 0)

@@ -2,10 +2,12 @@ package drain
 
 import (
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
@@ -14,6 +16,8 @@ import (
 	"holdfast/node/nodetest"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store/storetest"
 )
 
 // reports is a member whose audits have found each of some holders gone.
@@ -83,19 +87,32 @@ func TestCanStopAfterARepair(t *testing.T) {
 func formerMember(t *testing.T, admitted bool) *nodetest.Bench {
 	t.Helper()
 	s := nodetest.NewStocked(t)
-	v := s.Vault
-	link := v.Succeed(s.Owner, v.Next(func(c *ledger.Charter) {
+	leave(t, s, admitted)
+	return s.Bench
+}
+
+// leave takes a stocked node out of the members.
+func leave(t *testing.T, s *nodetest.Stocked, admitted bool) {
+	t.Helper()
+	succeed(t, s, func(c *ledger.Charter) {
 		c.Members = slices.DeleteFunc(c.Members, func(m ledger.Member) bool { return m.Node == s.Keys.Cert.Node })
 		if admitted {
-			c.Admitted = []ident.PublicKey{s.Keys.Cert.Operator}
+			c.Admitted = append(slices.Clone(c.Admitted), s.Keys.Cert.Operator)
+			slices.SortFunc(c.Admitted, ident.PublicKey.Compare)
 		}
-	}), false, s.Lane)
+	})
+}
+
+// succeed puts a changed charter into force.
+func succeed(t *testing.T, s *nodetest.Stocked, change func(*ledger.Charter)) {
+	t.Helper()
+	v := s.Vault
+	link := v.Succeed(s.Owner, v.Next(change), false, s.Lane)
 	body := link.Body
 	link.Body = nil
 	encoded, err := link.Encode()
 	must(t, err)
 	must(t, s.Ledgers.Adopt(t.Context(), v.ID(), encoded, body))
-	return s.Bench
 }
 
 // A former member keeps its ledger but audits no more, so its own board shows no loss.
@@ -119,5 +136,51 @@ func TestCanStopBeforeTheFirstAudit(t *testing.T) {
 	}
 	if can, got := checkStopWith(t, b, others[1:], nil); can {
 		t.Errorf("a holder is down: %+v", got)
+	}
+}
+
+// A backup since the last audits may have given shards to a holder that they do not list.
+func TestCanStopAfterAnUnauditedBackup(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t) // with two shards, of which the audits report one
+	leave(t, s, true)
+	me := []ledger.Member{s.Me.Listed()}
+	if can, got := checkStopWith(t, s.Bench, s.Vault.Members, me); !can {
+		t.Errorf("all are up: %+v", got)
+	}
+	if can, got := checkStopWith(t, s.Bench, s.Vault.Members[1:], me); can {
+		t.Errorf("a holder is down: %+v", got)
+	}
+}
+
+// Stored segments keep their code and their holders when the charter changes.
+func TestCanStopWithOlderSegments(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t)
+	device := ledgertest.Key("full")
+	session, err := s.Open(device.Public(), shardrpc.Credential{Charter: s.Vault.Signed, Grant: s.Vault.Grant(device, ledger.Full)})
+	must(t, err)
+	succeed(t, s, func(c *ledger.Charter) { c.Code = ledger.Code{K: 4, N: 8} }) // two shards each
+	up := slices.Clone(s.Vault.Members[:3])
+	for i := range 4 {
+		m := ledgertest.NewMember(fmt.Sprint("joiner-", i))
+		up = append(up, m)
+		succeed(t, s, func(c *ledger.Charter) {
+			c.Admitted = append(slices.Clone(c.Admitted), m.Operator.Public())
+			slices.SortFunc(c.Admitted, ident.PublicKey.Compare)
+		})
+	}
+	leave(t, s, true)
+	if can, got := checkStopWith(t, s.Bench, up, nil); !can || got.Worst != 7 {
+		t.Errorf("one shard of each segment is here: %+v", got)
+	}
+	if can, got := checkStopWith(t, s.Bench, up[1:], nil); can || got.Worst != 2 {
+		t.Errorf("a holder of a 2/4 segment is down: %+v", got)
+	}
+	g := storetest.NewSegment(t, erasure.Code{K: 4, N: 8}, 40_000, 3)
+	s.MustPut(session, g, 0)
+	s.MustPut(session, g, 1)
+	if can, got := checkStopWith(t, s.Bench, up, nil); !can || got.Worst != 6 {
+		t.Errorf("two shards of a segment are here: %+v", got)
 	}
 }
