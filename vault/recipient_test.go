@@ -2,6 +2,7 @@ package vault_test
 
 import (
 	"bytes"
+	"errors"
 	"math"
 	"strings"
 	"testing"
@@ -13,6 +14,7 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"
+	"holdfast/vault/local"
 )
 
 // rotateWarned rotates the vault's key, and reports whether the owner was warned of a foreign one.
@@ -120,6 +122,37 @@ func TestHighIdentityNumber(t *testing.T) {
 		t.Errorf("%d identities for two charters: %v", len(got.Profile.Identities), err)
 	}
 	m.rotateWarned()
+}
+
+// A thief of the words enrols a machine again, with other keys, before it has joined. The words
+// could restore nothing that it stored with these.
+func TestForeignKeysBeforeJoining(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m, host := createVault(t, n), emptyMachine(t, n)
+	invite, err := m.admits(host.request("host"), devices.NewDevice{Rights: ledger.Append})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s, other := m.synced(), m.kit.Entropy
+	other[0]++
+	sealed, err := local.SealKeys(other, s.Chain().Since(s.Vault()), ledger.Append, s.History.Grants[invite.Device()].Index)
+	if err != nil {
+		t.Fatal(err)
+	}
+	body, err := ledger.EnrolBody{Grant: invite.Grant, Sealed: sealed}.Encode()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Append(t.Context(), m.kit.Entropy.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, body); err != nil {
+		t.Fatal(err)
+	}
+	got, err := devices.Join(t.Context(), host.home, devices.JoinOptions{Invite: invite, Options: host.options()})
+	if !errors.Is(err, devices.ErrNotEnrolled) {
+		t.Errorf("joined with the vault's keys: %v; error: %v", got.Profile.Keys == s.Profile.Keys, err)
+	}
 }
 
 // An interrupted rotation becomes final while a reader is being enrolled. The reader gets the new identity.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"iter"
 	"slices"
 
 	"holdfast/ledger"
@@ -30,6 +31,11 @@ func (rep *Replica) takeEnrolment(ctx context.Context) error {
 	}
 	if sealed := rep.History.Sealed; sealed != nil {
 		keys, ids, err := local.OpenKeys(sealed, p.Index)
+		if err == nil && p.Keys == (seal.Keys{}) {
+			if err := rep.checkFirstKeys(ctx, keys); err != nil {
+				return err
+			}
+		}
 		switch {
 		case err != nil:
 			rep.Warn("the keys that the owner has sealed for this machine cannot be opened: %v", err)
@@ -65,24 +71,63 @@ func (rep *Replica) lacksKeys() bool {
 // findSealed reads again what the owner has sealed for this device last, if that is within
 // reach.
 func (rep *Replica) findSealed(ctx context.Context) {
-	for _, l := range slices.Backward(rep.History.Lanes[rep.charter.Owner]) {
-		if l.Entry.Kind != ledger.KindEnrol {
-			continue
-		}
-		p, err := rep.Body(ctx, l)
-		if err != nil {
-			return
-		}
-		b, err := ledger.ParseEnrolBody(p)
-		if err != nil {
-			return
-		}
-		g, err := ledger.VerifyGrant(b.Grant, rep.charter.Owner, rep.vault)
-		if err == nil && g.Device == rep.Device() && len(b.Sealed) > 0 {
+	for b, err := range rep.sealedEnrolments(ctx) {
+		if err == nil {
 			rep.History.Sealed = b.Sealed
-			return
+		}
+		return
+	}
+}
+
+// sealedEnrolments yields this device's enrolments that carry keys, the newest first. It ends after
+// an error.
+func (rep *Replica) sealedEnrolments(ctx context.Context) iter.Seq2[ledger.EnrolBody, error] {
+	return func(yield func(ledger.EnrolBody, error) bool) {
+		for _, l := range slices.Backward(rep.History.Lanes[rep.charter.Owner]) {
+			if l.Entry.Kind != ledger.KindEnrol {
+				continue
+			}
+			var b ledger.EnrolBody
+			p, err := rep.Body(ctx, l)
+			if err == nil {
+				b, err = ledger.ParseEnrolBody(p)
+			}
+			if err != nil {
+				yield(b, err)
+				return
+			}
+			g, err := ledger.VerifyGrant(b.Grant, rep.charter.Owner, rep.vault)
+			if err == nil && g.Device == rep.Device() && len(b.Sealed) > 0 && !yield(b, nil) {
+				return
+			}
 		}
 	}
+}
+
+// checkFirstKeys decides whether a device that has no keys yet may take these. A thief of the words
+// can enrol it too, with keys that the words do not give.
+//
+// SPEC: a device without keys takes them only if an enrolment with keys has the grant of its
+// invitation, and all its enrolments have the same keys.
+func (rep *Replica) checkFirstKeys(ctx context.Context, keys seal.Keys) error {
+	invited := false
+	for b, err := range rep.sealedEnrolments(ctx) {
+		if err != nil {
+			return err
+		}
+		other, _, err := local.OpenKeys(b.Sealed, rep.Profile.Index)
+		if err != nil {
+			continue
+		}
+		if other != keys {
+			return errors.New("this machine was sent two different sets of keys: someone else has the recovery words; move to a new vault")
+		}
+		invited = invited || b.Grant.CID() == rep.Profile.Grant.CID()
+	}
+	if !invited {
+		return errors.New("the members that answer do not show the enrolment that the invitation is for")
+	}
+	return nil
 }
 
 // covers reports whether a device has what was sealed to it. A reader that has more has

@@ -140,7 +140,7 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 		return rep.Sync(ctx)
 	}
 	if err := rep.takeEnrolment(ctx); err != nil {
-		rep.Warn("the owner's changes for this device could not be saved and will be retried: %v", err)
+		rep.Warn("the owner's changes for this device were not applied: %v", err)
 	}
 	rep.takeReleased(ctx, shown)
 	rep.takeMoves(ctx, moves)
