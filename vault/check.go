@@ -205,16 +205,26 @@ func mayLose(held map[ident.PublicKey]int, k int) int {
 	return may
 }
 
+// settles reports whether a check overrules the doubts of a status that follows it: it has read
+// every byte, and no more shards have gone since. A full reading can take hours.
+func (h Health) settles(st status.Status) bool {
+	absent := int64(h.Unplaced)
+	for _, holder := range st.Holders {
+		absent += holder.Absent
+	}
+	return h.all && absent <= int64(h.Shards-h.Present)
+}
+
 // Findings are those of a check and of a status of the same time. A check that has not read
 // everything knows of most shards only what their holders say.
 func (h Health) Findings(st status.Status, standing poll.Standing) status.Findings {
-	f := st.Findings(standing)
-	if h.all {
+	f, settled := st.Findings(standing), h.settles(st)
+	if settled {
 		f.Lost, f.Doubtful, f.Missing = 0, 0, 0
 	}
 	f.Lost = max(f.Lost, len(h.Lost))
 	f.Missing = max(f.Missing, int64(h.Shards-h.Present))
-	f.Margin = (h.all || f.Margin) && (h.Segments == 0 || st.MarginSafe(h.Operators))
+	f.Margin = (settled || f.Margin) && (h.Segments == 0 || st.MarginSafe(h.Operators))
 	f.Wrong = len(h.IllCoded) + len(h.False) + len(h.Broken) + h.amiss + int(min(h.Missing, 1))
 	return f
 }
@@ -223,7 +233,7 @@ func (h Health) Findings(st status.Status, standing poll.Standing) status.Findin
 // status of the same time.
 func (h Health) Less(st status.Status) Health {
 	worst := st.Report.Worst
-	if h.all || h.Segments == 0 || st.Report.Segments == 0 {
+	if h.settles(st) || h.Segments == 0 || st.Report.Segments == 0 {
 		return h
 	}
 	if worst.Margin() < h.Margin {

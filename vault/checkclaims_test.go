@@ -58,3 +58,44 @@ func TestSegmentLostDuringCheck(t *testing.T) {
 		t.Errorf("verdict %s with %d lost segments", v, len(h.Lost))
 	}
 }
+
+// Holders lose their shards after a check has read them, and before the status that ends the check.
+// The full reading does not overrule what they show later.
+func TestShardsLostAfterTheyWereRead(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createVault(t, n)
+	if err := m.tryBackup(noise(1, 400_000)); err != nil {
+		t.Fatal(err)
+	}
+	s := m.open()
+	defer s.Close()
+	standing, err := s.Sync(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1, Trees: true})
+	if err != nil || h.Present != h.Shards {
+		t.Fatalf("%+v, %v", h, err)
+	}
+	remove := func(path string, d fs.DirEntry, err error) error {
+		if err != nil || d.IsDir() {
+			return err
+		}
+		return os.Remove(path)
+	}
+	for _, name := range n.Names()[:3] {
+		if err := filepath.WalkDir(filepath.Join(n.NodeDir(name), "volume", "shards"), remove); err != nil {
+			t.Fatal(err)
+		}
+	}
+	st, err := s.Status(t.Context(), status.StatusSamples)
+	if err != nil || st.Report.LostCount == 0 {
+		t.Fatalf("%+v, %v", st.Report, err)
+	}
+	if v, may := h.Findings(st, standing).Verdict(), h.Less(st).Operators; v != status.VerdictLost || may >= 0 {
+		t.Errorf("verdict %s, and %d operators may be lost", v, may)
+	}
+}

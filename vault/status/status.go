@@ -3,6 +3,7 @@ package status
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"sync"
@@ -13,6 +14,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
+	"holdfast/p2p/shardrpc"
 	"holdfast/vault/catalog"
 	"holdfast/vault/holders"
 	"holdfast/vault/poll"
@@ -83,6 +85,7 @@ type HolderStatus struct {
 	Zone     string
 	Shards   int64
 	Missing  int64 // of these, that it has not shown now
+	Absent   int64 // of Missing, those that it lacks by its answers, or all if it is silent; being busy or scant adds none
 	Asked    int   // groups of bytes that it was asked for, now
 	Proved   int   // and has sent
 	Lied     int   // and has sent wrong
@@ -238,13 +241,16 @@ func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, 
 		}
 		h.Known = judged.Missing
 	}
+	missing := distinct(r.missing)
+	if h.Absent = int64(len(missing)); r.err != nil && !errors.Is(r.err, shardrpc.ErrBusy) {
+		h.Absent = r.shards
+	}
 	if r.err != nil || h.Scant {
 		loss.Holder(r.holder)
 		h.Missing = r.shards
 		return h
 	}
 	h.Doubted = r.doubted(h.Known)
-	missing := distinct(r.missing)
 	for _, shard := range missing {
 		loss.Shard(shard.Segment, shard.Index)
 	}
