@@ -134,6 +134,7 @@ func closedEnd(closed []catalog.Snapshot, devices []history.Device) error {
 func (a *app) printCheck(h vault.Health, now status.Status, ch ledger.Charter, st poll.Standing, took time.Duration) {
 	findings := h.Findings(now, st)
 	if !a.json {
+		now.Withstands = h.Operators // the samples may have missed what the check has found
 		a.printSentence(headline(findings, now, ch, st))
 	}
 	a.printBad(h.Bad)
