@@ -31,7 +31,7 @@ type Case struct {
 	vetoes    []Opinion
 }
 
-// MaxCaseReleases is how many releases of one request a case names: the newest.
+// MaxCaseReleases is how many releases of one request an encoded case names, undone ones first.
 const MaxCaseReleases = 4096
 
 // ParseCase checks the form of a case, and of what is signed in it. No signature is
@@ -40,6 +40,9 @@ func ParseCase(p []byte) (Case, error) {
 	var c Case
 	if err := parse(labelCase, p, MaxCase, &c); err != nil {
 		return Case{}, err
+	}
+	if len(c.Releases)+len(c.Undone) > MaxCaseReleases {
+		return Case{}, fmt.Errorf("case: %w", ErrTooLarge)
 	}
 	return verified(c, c.read())
 }
@@ -72,6 +75,8 @@ func NewCase(c Case) (Case, error) { return verified(c, c.read()) }
 // Encode returns c's bytes.
 func (c Case) Encode() ([]byte, error) {
 	c.V = version
+	c.Undone = c.Undone[:min(len(c.Undone), MaxCaseReleases)]
+	c.Releases = c.Releases[:min(len(c.Releases), MaxCaseReleases-len(c.Undone))]
 	p, err := wire.Encode(c)
 	if err == nil && len(p) > MaxCase {
 		err = fmt.Errorf("encode case: %w: %d bytes", ErrTooLarge, len(p))
@@ -87,6 +92,17 @@ func (c Case) Certified() bool { return len(c.Releases)+len(c.Undone) > 0 }
 
 // Old reports whether the member first saw the request so long ago that it can neither pass nor come again.
 func (c Case) Old(now time.Time) bool { return now.After(Time(c.First).Add(RequestKept)) }
+
+// VetoIsFinal reports whether the request has a veto that nothing can override: any but a single guardian's
+// veto of a charter.
+func (c Case) VetoIsFinal(inForce Charter) bool {
+	vetoers := c.Vetoers()
+	if c.request.Kind == RequestCharter && len(vetoers) == 1 {
+		_, guardian := inForce.Guardian(vetoers[0])
+		return !guardian
+	}
+	return len(vetoers) > 0
+}
 
 // Approvers returns the keys that approve, each once, in the order in which they came.
 func (c Case) Approvers() []ident.PublicKey { return voices(c.approvals) }
@@ -115,7 +131,7 @@ func (c *Case) read() error {
 	if c.request.Kind == RequestCharter && c.Successor.CID() != c.request.Successor {
 		return mismatch(labelCase, "successor %s", c.Successor.CID())
 	}
-	if len(c.Approvals) > MaxOpinions || len(c.Vetoes) > MaxOpinions || len(c.Releases)+len(c.Undone) > MaxCaseReleases {
+	if len(c.Approvals) > MaxOpinions || len(c.Vetoes) > MaxOpinions {
 		return fmt.Errorf("case: %w", ErrTooLarge)
 	}
 	if c.approvals, err = c.opinions(Approve, c.Approvals); err != nil {

@@ -230,7 +230,8 @@ const (
 )
 
 // Cases returns encoded cases from the one after a request on; the undefined CID asks for the
-// first. They are in the order of openFirst. None means that there are no more.
+// first. They are in the order of openFirst. None means that there are no more. If after names a
+// certified release and no request, they are the case of its request alone, without opinions.
 func (s *Store) Cases(vault, after ident.CID) ([][]byte, error) {
 	v, err := s.vault(vault)
 	if err != nil {
@@ -238,6 +239,16 @@ func (s *Store) Cases(vault, after ident.CID) ([][]byte, error) {
 	}
 	var out [][]byte
 	err = v.read(func(x index) error {
+		// With unknown keys, one object can be both. It then counts as a request, or paging would jump.
+		if rec, _, err := x.releaseOf(after); err != nil {
+			return err
+		} else if rec.certified() && x.get(casesBucket, after.Bytes()) == nil {
+			p, err := x.bareCase(rec.Request, after)
+			if err == nil {
+				out = append(out, p)
+			}
+			return err
+		}
 		order, err := v.openFirst(x, after)
 		if err != nil {
 			return err
@@ -262,6 +273,16 @@ func (s *Store) Cases(vault, after ident.CID) ([][]byte, error) {
 		return nil
 	})
 	return out, err
+}
+
+// bareCase encodes the request of a release and little else, so that its length is bounded by the request's.
+func (x index) bareCase(request, release ident.CID) ([]byte, error) {
+	rec, err := x.caseOf(request)
+	if err != nil {
+		return nil, err
+	}
+	c := ledger.Case{Request: rec.Request, Successor: rec.Successor, First: rec.First, Releases: []ident.CID{release}, State: ledger.StateCertified}
+	return c.Encode()
 }
 
 // tell encodes a case with this member's view of it.

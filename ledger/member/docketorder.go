@@ -87,19 +87,8 @@ func (v *vault) rankUnreleased(x index, id ident.CID, lapsed bool) (int, error) 
 	switch {
 	case void && len(c.Vetoes) == 0 || c.Old(now):
 		return rankInert, known.err
-	case !void && v.mayPass(c):
+	case !void && !c.VetoIsFinal(known.charter):
 		return rankOpen, known.err
 	}
 	return rankVetoed, known.err
-}
-
-// mayPass reports whether a request has no veto that is final. A guardian's veto of a charter may be
-// overridden.
-func (v *vault) mayPass(c ledger.Case) bool {
-	vetoers := c.Vetoers()
-	if c.Asked().Kind == ledger.RequestCharter && len(vetoers) == 1 {
-		_, guardian := v.inForce().Guardian(vetoers[0])
-		return guardian
-	}
-	return len(vetoers) == 0
 }

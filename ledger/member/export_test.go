@@ -63,3 +63,23 @@ func PromiseIn(t *testing.T, s *Store, vault ident.CID, lanes []ident.PublicKey)
 		t.Fatal(err)
 	}
 }
+
+// PutReleases files certified releases of a request, without segments or certificates.
+func PutReleases(t *testing.T, s *Store, vault, request ident.CID, releases ...ident.CID) {
+	t.Helper()
+	err := s.vaults[vault].write(func(x index) error {
+		for _, id := range releases {
+			rec := releaseRecord{Request: request, Charter: vault, Until: ledger.Never}
+			if err := x.file(id, &rec, 0); err != nil {
+				return err
+			}
+			if err := x.putRelease(id, rec); err != nil {
+				return err
+			}
+		}
+		return nil
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+}

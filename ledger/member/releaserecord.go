@@ -118,8 +118,6 @@ func (x index) releasesOf(request ident.CID) (stand, undone []ident.CID, err err
 		switch {
 		case err != nil:
 			return nil, nil, err
-		case len(stand)+len(undone) == ledger.MaxCaseReleases:
-			return stand, undone, nil
 		case len(p) == 1 && p[0] == undoneByte:
 			undone = append(undone, id)
 		default:

@@ -250,7 +250,7 @@ func (feed *Feed) Look(ctx context.Context) ([]News, error) {
 	if err != nil {
 		return nil, err
 	}
-	return feed.AllNews(ctx, cases), cmp.Or(st.Enough(), heard.Enough())
+	return feed.AllNews(ctx, cases), cmp.Or(st.Enough(), heard.Enough(), feed.Releases.Explained(feed.Council().Now()))
 }
 
 // Seen notes that a person has seen news on this machine.

@@ -271,6 +271,7 @@ func Learn(ctx context.Context, c poll.Council, r *Set, shown []poll.Answer[Show
 // leaves its snapshots in the list, and its segments out of what is counted on.
 func findRequests(ctx context.Context, c poll.Council, r *Set) {
 	wanted := r.wanted()
+	var cut []ledger.Member // their lists were not read to the end
 	for _, m := range c.InForce.Members {
 		if len(wanted) == 0 || ctx.Err() != nil {
 			return
@@ -279,7 +280,7 @@ func findRequests(ctx context.Context, c poll.Council, r *Set) {
 		left := len(r.Certs) + maxUnreleased
 		limited, cancel := context.WithTimeout(ctx, poll.AskLimit*time.Duration(left/maxUnreleased))
 		// What one member does not know, or show, the next may.
-		c.EachPage(limited, c.Member(m), func(page []ledger.Case) bool {
+		err := c.EachPage(limited, c.Member(m), func(page []ledger.Case) bool {
 			for _, k := range page {
 				r.explain(wanted, k.Request)
 			}
@@ -287,6 +288,12 @@ func findRequests(ctx context.Context, c poll.Council, r *Set) {
 			return left > 0 && len(wanted) > 0
 		})
 		cancel()
+		if err != nil || left <= 0 {
+			cut = append(cut, m)
+		}
+	}
+	for _, m := range cut {
+		r.lookUp(ctx, c.Member(m), wanted)
 	}
 }
 

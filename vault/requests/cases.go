@@ -3,7 +3,6 @@ package requests
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"maps"
 	"slices"
@@ -87,54 +86,6 @@ func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error)
 		return nil, st, fmt.Errorf("ask members for requests: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
 	}
 	return merge(c, answers), st, nil
-}
-
-// slowLimit is how long members are waited for whose cases did not all arrive within poll.AskLimit.
-const slowLimit = 10 * time.Minute
-
-// awaitSlow asks the members again that were cut off after their first cases, and replaces their answers.
-// Large requests must not keep others from being seen and vetoed. Liars alone cannot cause the wait.
-func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledger.Case]) {
-	var slow []ledger.Member
-	var at []int
-	for i, a := range answers {
-		if a.Err != nil && len(a.Value) > 0 && !errors.Is(a.Err, poll.ErrFork) {
-			slow, at = append(slow, a.Member), append(at, i)
-		}
-	}
-	missing := c.Quorum() - poll.Succeeded(answers)
-	if missing <= 0 || len(slow) <= c.InForce.Faults() || ctx.Err() != nil {
-		return
-	}
-	// The last f may be liars that never finish.
-	wait := poll.Wait{Enough: min(missing, len(slow)-c.InForce.Faults()), Grace: poll.AskLimit, Limit: slowLimit}
-	again := poll.Gather(ctx, slow, wait, func(ctx context.Context, m ledger.Member) ([]ledger.Case, error) {
-		return casesOf(ctx, c, c.Member(m))
-	})
-	for i, a := range again {
-		answers[at[i]] = a
-	}
-}
-
-// casesOf fetches the cases of one member, page by page. Those that are released, void or old come
-// last, and there are more of them every year: where the line or the time does not do for all, a
-// member has answered when it has come to these.
-func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (out []ledger.Case, err error) {
-	pages := 0
-	err = c.EachPage(ctx, m, func(page []ledger.Case) bool {
-		out = append(out, page...)
-		pages++
-		return pages < MaxCasePages
-	})
-	if n := len(out); n > 0 && !errors.Is(err, poll.ErrFork) && isPast(out[n-1], c.Now()) {
-		err = nil
-	}
-	return out, err
-}
-
-// isPast reports whether a member lists a case behind all that may still pass or have a recent veto.
-func isPast(k ledger.Case, now time.Time) bool {
-	return k.Certified() || k.State == ledger.StateVoid && len(k.Vetoes) == 0 || !k.State.Open() && k.Old(now)
 }
 
 // merge puts the members' cases together. It is pure.

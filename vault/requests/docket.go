@@ -36,6 +36,8 @@ func (desk *Desk) CasesHeard(ctx context.Context) ([]Case, poll.Standing, error)
 	cases, st, err := Docket(ctx, desk.Council(), desk.Releases)
 	if err == nil && st.Freshness == ledger.FreshUnknown {
 		desk.Warn("only %d of %d members answered: there may be requests that they do not know", st.Answers, st.Members)
+	} else if hidden := desk.Releases.Explained(desk.Council().Now()); err == nil && hidden != nil {
+		desk.Warn("%v", hidden)
 	}
 	return cases, st, err
 }

@@ -103,7 +103,7 @@ func (v *Visit) News(ctx context.Context) ([]news.News, error) {
 	return news.Chronicle{
 		Charters: v.chain.Since(v.chain.ID()), Device: func(history.Link) string { return "" }, Owner: v.lane(ctx, v.council.InForce.Owner, poll.Wait{Enough: len(v.council.InForce.Members), Limit: poll.AskLimit}), Cases: cases,
 		Released: v.releases.CertifiedAt, Unusual: v.tookFromSilent(ctx), Now: v.council.Now(),
-	}.WithUndoEnds(ctx, v.council).News(), st.Enough()
+	}.WithUndoEnds(ctx, v.council).News(), cmp.Or(st.Enough(), v.releases.Explained(v.council.Now()))
 }
 
 // provedLane is a lane as far as one member has proved it.
