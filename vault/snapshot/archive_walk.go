@@ -346,9 +346,26 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	r.report.tell(Event{Path: path, Type: Dir, Action: Done})
 }
 
+// steadyNames returns the names in a folder. One that may have changed meanwhile is listed a second time,
+// and the names of both count: btrfs leaves out a file that is replaced during a listing.
+func (f *folder) steadyNames() ([]string, error) {
+	began := TimeOf(time.Now()) //nolint:forbidigo // compared with a stamp from the system's clock
+	names, err := f.names()
+	if err != nil {
+		return names, err
+	}
+	if info, err := f.self.Stat(); err == nil && TimeOf(info.ModTime()).settled(Span{began, began}) {
+		return names, nil
+	}
+	more, err := f.again()
+	names = append(names, more...)
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
 // walkFolder visits what is in a directory.
 func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendingDir) {
-	names, err := f.names()
+	names, err := f.steadyNames()
 	if isGone(err) && f.removed() {
 		r.vanish(d, d.path, Dir)
 	} else if err != nil {

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"syscall"
 	"testing"
+	"time"
 )
 
 // A file that is replaced while its folder is listed may be listed twice. It is stored once: a
@@ -23,6 +24,29 @@ func TestNameListedTwice(t *testing.T) {
 	must(t, err)
 	_, err = syscall.Seek(int(f.self.Fd()), 0, io.SeekStart) // and all three follow them
 	must(t, err)
+
+	m := newMemStore()
+	run := newArchiving(m, ArchiveOptions{})
+	run.cancel = func(err error) { t.Error(err) }
+	run.walkFolder(t.Context(), f, visit{}, run.root)
+	run.root.leave(t.Context())
+	if got := paths(t, m, run.root.id, "/"); !slices.Equal(got, []string{"/a", "/b", "/c"}) {
+		t.Errorf("stored: %q", got)
+	}
+}
+
+// btrfs leaves a file out of a listing if it is replaced meanwhile. It is stored all the same.
+func TestNameMissingFromListing(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"a", "b", "c"} {
+		must(t, os.Mkdir(filepath.Join(dir, name), 0o700))
+	}
+	f, err := openFolder(dir)
+	must(t, err)
+	defer f.release()
+	_, err = f.self.Readdirnames(1) // the walk's listing lacks this one
+	must(t, err)
+	must(t, os.Chtimes(dir, time.Time{}, time.Now().Add(time.Hour))) // changed after the listing began
 
 	m := newMemStore()
 	run := newArchiving(m, ArchiveOptions{})
