@@ -2,11 +2,11 @@ package snapshot
 
 import (
 	"archive/tar"
-	"bytes"
 	"context"
 	"fmt"
 	"io"
 	"path"
+	"strings"
 
 	"holdfast/seal"
 )
@@ -81,6 +81,9 @@ func (t *tarWriter) linked(name string, n *Node) (string, bool) {
 	return "", false
 }
 
+// paxName escapes an attribute's name so that GNU tar decodes it: a PAX key cannot hold "=".
+var paxName = strings.NewReplacer("=", "%3D", "%3D", "%253D", "%25", "%2525")
+
 // tarHeader describes a node; nil for what tar has no word for.
 func tarHeader(name string, n *Node) *tar.Header {
 	h := &tar.Header{
@@ -106,13 +109,10 @@ func tarHeader(name string, n *Node) *tar.Header {
 		return nil
 	}
 	for _, x := range n.Xattrs {
-		if bytes.IndexByte(x.Name, '=') >= 0 {
-			continue // such a name cannot stand in a PAX record
-		}
 		if h.PAXRecords == nil {
 			h.PAXRecords = map[string]string{}
 		}
-		h.PAXRecords["SCHILY.xattr."+string(x.Name)] = string(x.Value)
+		h.PAXRecords["SCHILY.xattr."+paxName.Replace(string(x.Name))] = string(x.Value)
 	}
 	return h
 }

@@ -130,6 +130,9 @@ func TestTar(t *testing.T) {
 			if string(body) != "odd" || h.ModTime.Nanosecond() != 123456789 || h.PAXRecords["SCHILY.xattr.user.a"] != "\x00\x01\xff" {
 				t.Errorf("%+v %q", h, body)
 			}
+			if h.PAXRecords["SCHILY.xattr.user.b%3Dc"] != "no" {
+				t.Errorf("an attribute with = in its name is missing: %q", h.PAXRecords)
+			}
 		case "twin":
 			if h.Typeflag != tar.TypeLink || h.Linkname != "odd\xff" {
 				t.Errorf("%+v", h)
