@@ -73,40 +73,7 @@ func nextStep(n news.News) string {
 
 // changes lists what one charter has that the one before had not, and the other way round.
 func changes(before, after ledger.Charter) (all []string) {
-	for _, m := range after.Members {
-		switch was, ok := before.Member(m.Operator); {
-		case !ok:
-			all = append(all, m.Name+" is a member")
-		case was.Node != m.Node:
-			all = append(all, m.Name+" has another node")
-		case was.Name != m.Name:
-			all = append(all, "member "+was.Name+" is renamed "+m.Name)
-		case was.Zone != m.Zone:
-			all = append(all, m.Name+" is in another zone")
-		}
-	}
-	for _, m := range before.Members {
-		if _, ok := after.Member(m.Operator); !ok {
-			all = append(all, m.Name+" is no longer a member")
-		}
-	}
-	for i, g := range after.Guardians {
-		switch was, ok := before.Guardian(g.Key); {
-		case !ok:
-			all = append(all, g.Name+" is a guardian")
-		case was.Share != g.Share || !bytes.Equal(was.Envelope, g.Envelope) || !bytes.Equal(before.Secret, after.Secret):
-			all = append(all, g.Name+" has another share")
-		case was.Name != g.Name:
-			all = append(all, "guardian "+was.Name+" is renamed "+g.Name)
-		case i >= len(before.Guardians) || before.Guardians[i].Key != g.Key: // a share fits only its position
-			all = append(all, g.Name+"'s share has another position")
-		}
-	}
-	for _, g := range before.Guardians {
-		if _, ok := after.Guardian(g.Key); !ok {
-			all = append(all, g.Name+" is no longer a guardian")
-		}
-	}
+	all = append(memberChanges(before, after), guardianChanges(before, after)...)
 	if before.Threshold != after.Threshold {
 		all = append(all, fmt.Sprintf("%d guardians have to approve, not %d", after.Threshold, before.Threshold))
 	}
@@ -137,6 +104,48 @@ func changes(before, after ledger.Charter) (all []string) {
 	}
 	if len(all) == 0 { // each charter has new vote keys
 		all = append(all, "it changes nothing but the members' vote keys")
+	}
+	return all
+}
+
+func memberChanges(before, after ledger.Charter) (all []string) {
+	for _, m := range after.Members {
+		switch was, ok := before.Member(m.Operator); {
+		case !ok:
+			all = append(all, m.Name+" is a member")
+		case was.Node != m.Node:
+			all = append(all, m.Name+" has another node")
+		case was.Name != m.Name:
+			all = append(all, "member "+was.Name+" is renamed "+m.Name)
+		case was.Zone != m.Zone:
+			all = append(all, m.Name+" is in another zone")
+		}
+	}
+	for _, m := range before.Members {
+		if _, ok := after.Member(m.Operator); !ok {
+			all = append(all, m.Name+" is no longer a member")
+		}
+	}
+	return all
+}
+
+func guardianChanges(before, after ledger.Charter) (all []string) {
+	for i, g := range after.Guardians {
+		switch was, ok := before.Guardian(g.Key); {
+		case !ok:
+			all = append(all, g.Name+" is a guardian")
+		case was.Share != g.Share || !bytes.Equal(was.Envelope, g.Envelope) || !bytes.Equal(before.Secret, after.Secret):
+			all = append(all, g.Name+" has another share")
+		case was.Name != g.Name:
+			all = append(all, "guardian "+was.Name+" is renamed "+g.Name)
+		case i >= len(before.Guardians) || before.Guardians[i].Key != g.Key: // a share fits only its position
+			all = append(all, g.Name+"'s share has another position")
+		}
+	}
+	for _, g := range before.Guardians {
+		if _, ok := after.Guardian(g.Key); !ok {
+			all = append(all, g.Name+" is no longer a guardian")
+		}
 	}
 	return all
 }

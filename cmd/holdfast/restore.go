@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
@@ -76,7 +77,7 @@ func (f *restoreFlags) read(arg string) error {
 	if err := needPath(arg); err != nil {
 		return err
 	}
-	if f.allHosts && arg != catalog.Latest {
+	if f.allHosts && typed.Ref(arg) != catalog.Latest {
 		return usagef("--all-hosts works only with latest, not with %q", arg)
 	}
 	if f.allHosts && o.Delete {
