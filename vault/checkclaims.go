@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"math/rand/v2"
 	"slices"
+	"sync/atomic"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -29,9 +30,22 @@ func (s *Session) checkClaims(ctx context.Context, part float64, h *Health) erro
 
 func (s *Session) checkLane(ctx context.Context, lane ident.PublicKey, part float64, h *Health) error {
 	cfg := s.Content.ReaderConfig(nil, s.Holder)
+	// A read that fails in this machine's index has checked nothing, and says nothing about the lane.
+	var failed atomic.Pointer[error]
+	note := func(err error) error {
+		if err != nil && !errors.Is(err, object.ErrUnknownChunk) {
+			failed.CompareAndSwap(nil, &err)
+		}
+		return err
+	}
 	cfg.Places = func(kind seal.Kind, id seal.ChunkID) ([]index.Place, error) {
 		all, err := s.Content.Listed.Places(kind, id)
-		return slices.DeleteFunc(all, func(p index.Place) bool { return p.Lane != lane }), err
+		return slices.DeleteFunc(all, func(p index.Place) bool { return p.Lane != lane }), note(err)
+	}
+	locate := cfg.Locate
+	cfg.Locate = func(segment ident.CID) (object.Location, error) {
+		l, err := locate(segment)
+		return l, note(err)
 	}
 	r := object.NewReader(cfg)
 	defer r.Close()
@@ -53,6 +67,9 @@ func (s *Session) checkLane(ctx context.Context, lane ident.PublicKey, part floa
 		}
 		if ctx.Err() != nil {
 			return ctx.Err()
+		}
+		if err := failed.Load(); err != nil {
+			return *err
 		}
 	}
 	return nil
