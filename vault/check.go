@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger/custody"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
 	"holdfast/vault/holders"
@@ -40,6 +41,10 @@ type Health struct {
 
 	amiss int  // of the closed ones, those that no revoked device has made
 	all   bool // every byte was read: nothing rests on what holders say
+
+	failed map[custody.Shard]bool   // every bad shard; Bad lists only the first ones
+	served map[ident.PublicKey]bool // nodes with a good shard
+	faults map[ident.PublicKey]int  // bad shards by node
 }
 
 // BadShard is a shard that its holder does not have, or has in another form.
@@ -70,7 +75,7 @@ const maxListed = 1000
 // Check asks the nodes, and not this machine's cache, about every segment of every
 // lane. Sync has to be called before.
 func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
-	h := Health{Worst: -1, all: o.ReadData >= 1}
+	h := Health{Worst: -1, all: o.ReadData >= 1, failed: map[custody.Shard]bool{}, served: map[ident.PublicKey]bool{}, faults: map[ident.PublicKey]int{}}
 	r := s.checkReader(ctx)
 	defer r.Close()
 	segs, err := s.allSegments(ctx, &h)
@@ -158,9 +163,14 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 	for _, sh := range c.Shards {
 		h.Shards++
 		h.Read += sh.Verified
+		if sh.Err != nil {
+			h.failed[custody.Shard{Segment: seg.CID, Index: sh.Index}] = true
+			h.faults[sh.Node]++
+		}
 		switch {
 		case sh.Err == nil:
 			good++
+			h.served[sh.Node] = true
 			held[segments.OperatorOf(s.Replica, sh.Node)]++
 		case sh.Node.IsZero():
 			h.Unplaced++
@@ -205,14 +215,38 @@ func mayLose(held map[ident.PublicKey]int, k int) int {
 	return may
 }
 
+// lapsed reports whether a later status misses a shard of a holder that the check found good. A full
+// reading can take hours.
+func (h Health) lapsed(holder status.HolderStatus) bool {
+	return holder.Silent() && h.served[holder.Node] || slices.ContainsFunc(holder.Lacks, func(sh custody.Shard) bool { return !h.failed[sh] })
+}
+
 // settles reports whether a check overrules the doubts of a status that follows it: it has read
-// every byte, and no more shards have gone since. A full reading can take hours.
+// every byte, and no good shard has gone since.
 func (h Health) settles(st status.Status) bool {
-	absent := int64(h.Unplaced)
+	return h.all && !slices.ContainsFunc(st.Holders, h.lapsed)
+}
+
+// operatorsAfter is Operators after a later status. If that status counts on shards that the check found
+// bad, neither knows the whole loss: each operator that has lapsed since is taken off the check's margin.
+func (h Health) operatorsAfter(st status.Status) int {
+	lapsed, overlooked := map[ident.PublicKey]bool{}, false
 	for _, holder := range st.Holders {
-		absent += holder.Absent
+		if h.lapsed(holder) {
+			lapsed[holder.Operator] = true
+		}
+		faults := h.faults[holder.Node]
+		for _, sh := range holder.Lacks {
+			if h.failed[sh] {
+				faults--
+			}
+		}
+		overlooked = overlooked || faults > 0 && holder.Err == nil && !holder.Scant && !holder.Doubted
 	}
-	return h.all && absent <= int64(h.Shards-h.Present)
+	if !overlooked || h.Operators < 0 {
+		return h.Operators
+	}
+	return max(h.Operators-len(lapsed), 0)
 }
 
 // Findings are those of a check and of a status of the same time. A check that has not read
@@ -224,7 +258,7 @@ func (h Health) Findings(st status.Status, standing poll.Standing) status.Findin
 	}
 	f.Lost = max(f.Lost, len(h.Lost))
 	f.Missing = max(f.Missing, int64(h.Shards-h.Present))
-	f.Margin = (settled || f.Margin) && (h.Segments == 0 || st.MarginSafe(h.Operators))
+	f.Margin = (settled || f.Margin) && (h.Segments == 0 || st.MarginSafe(h.operatorsAfter(st)))
 	f.Wrong = len(h.IllCoded) + len(h.False) + len(h.Broken) + h.amiss + int(min(h.Missing, 1))
 	return f
 }
@@ -239,6 +273,6 @@ func (h Health) Less(st status.Status) Health {
 	if worst.Margin() < h.Margin {
 		h.Worst, h.K, h.N, h.Margin = worst.Live, worst.Code.K, worst.Code.N, worst.Margin()
 	}
-	h.Operators = min(h.Operators, st.Withstands)
+	h.Operators = min(h.operatorsAfter(st), st.Withstands)
 	return h
 }

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/effort"
 	"holdfast/internal/race"
+	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/status"
 )
@@ -92,6 +93,60 @@ func TestShardsLostAfterTheyWereRead(t *testing.T) {
 		}
 	}
 	st, err := s.Status(t.Context(), status.StatusSamples)
+	if err != nil || st.Report.LostCount == 0 {
+		t.Fatalf("%+v, %v", st.Report, err)
+	}
+	if v, may := h.Findings(st, standing).Verdict(), h.Less(st).Operators; v != status.VerdictLost || may >= 0 {
+		t.Errorf("verdict %s, and %d operators may be lost", v, may)
+	}
+}
+
+// One holder is without its shards during a check and has them back afterwards, when the others lose
+// one segment. Fewer shards are missing than before, but not the same ones.
+func TestReturnedShardsOffsetNoLoss(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createVault(t, n)
+	for i, size := range []int{400_000, 1000, 1000} {
+		if err := m.tryBackup(noise(uint64(i+1), size)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := m.open()
+	defer s.Close()
+	standing, err := s.Sync(t.Context())
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := n.Break(t.Context(), testnet.Kill, n.Names()[3]); err != nil {
+		t.Fatal(err)
+	}
+	h, err := s.Check(t.Context(), vault.CheckOptions{ReadData: 1})
+	if err != nil || h.Shards-h.Present < 3 {
+		t.Fatalf("%+v, %v", h, err)
+	}
+	st, err := s.Status(t.Context(), status.StatusSamples)
+	if v := h.Findings(st, standing).Verdict(); err != nil || v != status.VerdictReduced {
+		t.Fatalf("verdict %s, %v", v, err)
+	}
+	if _, err := n.Heal(t.Context(), n.Names()[3]); err != nil {
+		t.Fatal(err)
+	}
+	removeData := func(path string, d fs.DirEntry, _ error) error {
+		if info, err := d.Info(); err == nil && info.Mode().IsRegular() && info.Size() >= 200_000 {
+			return os.Remove(path)
+		}
+		return nil
+	}
+	for _, name := range n.Names()[:3] {
+		if err := filepath.WalkDir(filepath.Join(n.NodeDir(name), "volume", "shards"), removeData); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.Close()
+	st, err = m.synced().Status(t.Context(), status.StatusSamples)
 	if err != nil || st.Report.LostCount == 0 {
 		t.Fatalf("%+v, %v", st.Report, err)
 	}

@@ -84,16 +84,16 @@ type HolderStatus struct {
 	Name     string // of its operator
 	Zone     string
 	Shards   int64
-	Missing  int64 // of these, that it has not shown now
-	Absent   int64 // of Missing, those that it lacks by its answers, or all if it is silent; being busy or scant adds none
-	Asked    int   // groups of bytes that it was asked for, now
-	Proved   int   // and has sent
-	Lied     int   // and has sent wrong
-	Unshown  int   // groups that it has not sent, of shards that its signed list has
-	Skipped  int   // groups that it was too busy for
-	Scant    bool  // it answers, and has shown so little, now or to members, that all of it counts as missing
-	Doubted  bool  // it has not shown some of what it lists, now or to members: the margin does without it
-	Err      error // why it has not answered; nil if it has
+	Missing  int64           // of these, that it has not shown now
+	Lacks    []custody.Shard // by its own answers; being busy or scant adds none
+	Asked    int             // groups of bytes that it was asked for, now
+	Proved   int             // and has sent
+	Lied     int             // and has sent wrong
+	Unshown  int             // groups that it has not sent, of shards that its signed list has
+	Skipped  int             // groups that it was too busy for
+	Scant    bool            // it answers, and has shown so little, now or to members, that all of it counts as missing
+	Doubted  bool            // it has not shown some of what it lists, now or to members: the margin does without it
+	Err      error           // why it has not answered; nil if it has
 
 	State ledger.HolderState // by the members' audits; empty if too few speak of it
 	Proof time.Time          // it has held everything since before then, by the same; zero for never
@@ -106,6 +106,9 @@ type HolderStatus struct {
 // Whole reports whether every shard of every segment is where it must be. Whether the vault
 // is safe is for the Verdict of its Findings to say.
 func (st Status) Whole() bool { return st.Report.Live == st.Report.Shards }
+
+// Silent reports whether a holder has not answered, other than by being busy.
+func (h HolderStatus) Silent() bool { return h.Err != nil && !errors.Is(h.Err, shardrpc.ErrBusy) }
 
 // InTrash reports whether every snapshot was deleted, and some can, or may, still be brought
 // back.
@@ -242,9 +245,7 @@ func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, 
 		h.Known = judged.Missing
 	}
 	missing := distinct(r.missing)
-	if h.Absent = int64(len(missing)); r.err != nil && !errors.Is(r.err, shardrpc.ErrBusy) {
-		h.Absent = r.shards
-	}
+	h.Lacks = missing
 	if r.err != nil || h.Scant {
 		loss.Holder(r.holder)
 		h.Missing = r.shards

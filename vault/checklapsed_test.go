@@ -1,0 +1,31 @@
+package vault
+
+import (
+	"errors"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/custody"
+	"holdfast/vault/poll"
+	"holdfast/vault/status"
+)
+
+// With the code 2/4, a check finds one shard corrupt, which its holder still lists. Then another holder
+// fails. The check and the status each see three shards, and two are left.
+func TestLossesAddUpAcrossACheck(t *testing.T) {
+	corrupt, gone := ident.PublicKey{1}, ident.PublicKey{2}
+	h := Health{
+		Segments: 1, Shards: 4, Present: 3, Margin: 1, Operators: 1, all: true,
+		failed: map[custody.Shard]bool{{}: true}, faults: map[ident.PublicKey]int{corrupt: 1}, served: map[ident.PublicKey]bool{gone: true},
+	}
+	st := status.Status{Withstands: 1, Holders: []status.HolderStatus{{Node: corrupt, Operator: corrupt}, {Node: gone, Operator: gone}}}
+	st.Report.Segments = 1
+	for _, want := range []int{1, 0} {
+		safe := h.Findings(st, poll.Standing{Freshness: ledger.FreshProven}).Margin
+		if may := h.Less(st).Operators; may != want || safe != (want > 0) {
+			t.Errorf("%d operators may be lost, want %d; safe margin: %v", may, want, safe)
+		}
+		st.Holders[1].Err = errors.New("no answer")
+	}
+}
