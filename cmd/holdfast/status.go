@@ -81,7 +81,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up; holdfast check lists what is missing")
 	}
 	if exitCode {
-		return attention(unseen(blind || heard.Enough() != nil, !seen), st.Findings(standing).Verdict().Safe(), cases, s.Charter(), missing)
+		return attention(unseen(blind || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil, !seen), st.Findings(standing).Verdict().Safe(), cases, s.Charter(), missing)
 	}
 	return nil
 }
