@@ -41,3 +41,27 @@ func TestLookNeedsAnswersAboutRequests(t *testing.T) {
 	}
 	must(t, s.StandingOf(s.Heard()).Enough())
 }
+
+// hidesReleases is a member that answers everything but questions about releases.
+type hidesReleases struct{ *ledgerrpc.Member }
+
+func (hidesReleases) Released(context.Context, ident.CID, int64, int) ([][]byte, error) {
+	return nil, ledger.ErrBehind
+}
+
+// All members answer about heads, and too few about releases: the snapshots may have been deleted.
+func TestSyncNeedsAnswersAboutReleases(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := newInterrupted(t)
+	s, err := Open(t.Context(), m.home, "shop", m.opts)
+	must(t, err)
+	defer s.Close()
+	m.meetsAll(t, s, s.Charter().Members[1:], func(_ int, truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf { return hidesReleases{truth} })
+	if st, err := s.Sync(t.Context()); err != nil || st.Freshness != ledger.FreshUnknown || len(st.Silent) != 3 {
+		t.Errorf("%+v, %v", st, err)
+	}
+	if all, err := s.News.Look(t.Context()); !errors.Is(err, poll.ErrNetwork) || len(all) == 0 {
+		t.Errorf("%d news, %v", len(all), err)
+	}
+}

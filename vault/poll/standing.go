@@ -38,3 +38,19 @@ func (st Standing) Enough() error {
 	}
 	return nil
 }
+
+// AlsoAsked returns the standing of a view that also rests on the answers to another question. If too
+// few members answered that one, the standing is theirs.
+func AlsoAsked[T any](st Standing, answers []Answer[T]) Standing {
+	heard := Succeeded(answers)
+	if st.Freshness == ledger.FreshUnknown || ledger.Judge(len(answers), heard) != ledger.FreshUnknown {
+		return st
+	}
+	st.Freshness, st.Answers, st.Silent, st.Unproved = ledger.FreshUnknown, heard, nil, nil
+	for _, a := range answers {
+		if a.Err != nil {
+			st.Silent = append(st.Silent, a.Member.Name)
+		}
+	}
+	return st
+}

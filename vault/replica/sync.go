@@ -122,7 +122,9 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 	if err != nil {
 		return st, err
 	}
-	if !slices.EqualFunc(asked, rep.charter.Members, func(a, b ledger.Member) bool { return a.Node == b.Node }) {
+	// AskHeads may have found other members, or reached some only at its second try.
+	if !slices.EqualFunc(asked, rep.charter.Members, func(a, b ledger.Member) bool { return a.Node == b.Node }) ||
+		poll.AlsoAsked(st, shown).Freshness != st.Freshness {
 		released, moved = releases.Ask(ctx, rep.Council(), rep.Releases), rep.askMoves(ctx)
 		shown, moves = released(), moved()
 	}
@@ -143,6 +145,7 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 		rep.Warn("the owner's changes for this device were not applied: %v", err)
 	}
 	rep.takeReleased(ctx, shown)
+	st = poll.AlsoAsked(st, shown)
 	rep.takeMoves(ctx, moves)
 	rep.Spread(ctx, answers)
 	rep.Flush()

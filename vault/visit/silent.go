@@ -33,7 +33,7 @@ func (v *Visit) tookFromSilent(ctx context.Context) map[ident.CID]bool {
 	wait := poll.Wait{Enough: v.council.Quorum(), Grace: poll.AskGrace, Limit: poll.AskLimit} // there may be many devices
 	for lane, last := range v.lastEntries(ctx, wait) {
 		if last.Before(latest) {
-			v.releases.AddSilent(out, from, v.lane(ctx, lane, wait), last)
+			v.releases.AddSilent(out, from, bestLane(v.askLane(ctx, lane, wait)), last)
 		}
 	}
 	return out

@@ -87,7 +87,8 @@ func (v *Visit) docket(ctx context.Context) ([]requests.Case, poll.Standing, err
 	shown := releases.Ask(ctx, v.council, v.releases)()
 	// What does not verify is not taken in: it must not hide what other members show.
 	releases.Learn(ctx, v.council, v.releases, shown, v.charterNamed)
-	return requests.Docket(ctx, v.council, v.releases)
+	cases, st, err := requests.Docket(ctx, v.council, v.releases)
+	return cases, poll.AlsoAsked(st, shown), err
 }
 
 func (v *Visit) charterNamed(id ident.CID) (ledger.Charter, bool) { return v.chain.At(id) }
@@ -100,8 +101,10 @@ func (v *Visit) News(ctx context.Context) ([]news.News, error) {
 	if err != nil {
 		return nil, err
 	}
+	lanes := v.askLane(ctx, v.council.InForce.Owner, poll.Wait{Enough: len(v.council.InForce.Members), Limit: poll.AskLimit})
+	st = poll.AlsoAsked(st, lanes)
 	return news.Chronicle{
-		Charters: v.chain.Since(v.chain.ID()), Device: func(history.Link) string { return "" }, Owner: v.lane(ctx, v.council.InForce.Owner, poll.Wait{Enough: len(v.council.InForce.Members), Limit: poll.AskLimit}), Cases: cases,
+		Charters: v.chain.Since(v.chain.ID()), Device: func(history.Link) string { return "" }, Owner: bestLane(lanes), Cases: cases,
 		Released: v.releases.CertifiedAt, Unusual: v.tookFromSilent(ctx), Now: v.council.Now(),
 	}.WithUndoEnds(ctx, v.council).News(), cmp.Or(st.Enough(), v.releases.Explained(v.council.Now()))
 }
@@ -112,13 +115,18 @@ type provedLane struct {
 	attempt int64 // of the last link's certificate
 }
 
-// lane fetches the entries of a lane from the member that proves most. Of two heads at one height, the
-// one certified at the earlier attempt has lost its place.
-func (v *Visit) lane(ctx context.Context, lane ident.PublicKey, wait poll.Wait) []history.Link {
-	var best provedLane
-	for _, a := range poll.Gather(ctx, v.council.InForce.Members, wait, func(ctx context.Context, m ledger.Member) (provedLane, error) {
+// askLane fetches a lane from every member.
+func (v *Visit) askLane(ctx context.Context, lane ident.PublicKey, wait poll.Wait) []poll.Answer[provedLane] {
+	return poll.Gather(ctx, v.council.InForce.Members, wait, func(ctx context.Context, m ledger.Member) (provedLane, error) {
 		return v.laneOf(ctx, m, lane)
-	}) {
+	})
+}
+
+// bestLane returns the entries of the member that proves most. Of two heads at one height, the
+// one certified at the earlier attempt has lost its place.
+func bestLane(answers []poll.Answer[provedLane]) []history.Link {
+	var best provedLane
+	for _, a := range answers {
 		// Also of a member that broke off: each link is proved.
 		if cmp.Or(cmp.Compare(len(a.Value.links), len(best.links)), cmp.Compare(a.Value.attempt, best.attempt)) > 0 {
 			best = a.Value

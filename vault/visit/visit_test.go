@@ -2,6 +2,7 @@ package visit
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 	"holdfast/vault/news"
+	"holdfast/vault/poll"
 	"holdfast/vault/releases"
 	"holdfast/vault/requests"
 	"holdfast/vault/requests/requeststest"
@@ -165,6 +167,46 @@ func TestLastLookAtAReleaseThatWasKeptBack(t *testing.T) {
 		open := slices.DeleteFunc(all, func(n news.News) bool { return !n.Open || !n.Until.Equal(end) })
 		if err != nil || !slices.Equal(kindsOf(open), step.want) {
 			t.Errorf("%v before the end: %v, %v", step.left, kindsOf(open), err)
+		}
+	}
+}
+
+// noReleases is a member that does not answer about releases.
+type noReleases struct{ requeststest.StoreSeat }
+
+func (noReleases) Released(context.Context, ident.CID, int64, int) ([][]byte, error) {
+	return nil, ledger.ErrBehind
+}
+
+// noLinks is a member that does not answer about lanes.
+type noLinks struct{ laneReader }
+
+func (noLinks) Links(context.Context, ident.CID, ident.PublicKey, int64, int) ([][]byte, error) {
+	return nil, ledger.ErrBehind
+}
+
+// A watch has not seen the vault if too few members answer one of its questions.
+func TestNewsNeedAnswersToEveryQuestion(t *testing.T) {
+	for _, c := range []struct {
+		releases, links int // members that do not answer
+		want            error
+	}{{2, 2, nil}, {3, 0, poll.ErrNetwork}, {0, 3, poll.ErrNetwork}} {
+		b := requeststest.NewChamber(t, 4, 0)
+		chain, err := ledger.NewChain(b.Vault.Signed)
+		b.Must(err)
+		lanes := map[ident.PublicKey]laneReader{}
+		for i, m := range b.Vault.Charter.Members {
+			seat := b.Seats[m.Node].(requeststest.StoreSeat)
+			if lanes[m.Node] = (storeLanes{seat.Store}); i < c.links {
+				lanes[m.Node] = noLinks{}
+			}
+			if i < c.releases {
+				b.Seats[m.Node] = noReleases{seat}
+			}
+		}
+		v := &Visit{council: b.Council, chain: chain, releases: releases.New(""), lanes: func(m ledger.Member) laneReader { return lanes[m.Node] }}
+		if _, err := v.News(t.Context()); !errors.Is(err, c.want) {
+			t.Errorf("%+v: %v", c, err)
 		}
 	}
 }
