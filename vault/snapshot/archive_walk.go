@@ -346,21 +346,35 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	r.report.tell(Event{Path: path, Type: Dir, Action: Done})
 }
 
-// steadyNames returns the names in a folder. One that may have changed meanwhile is listed a second time,
-// and the names of both count: btrfs leaves out a file that is replaced during a listing.
+// steadyNames returns the names in a folder. btrfs leaves out a file that is replaced between the opening
+// of its folder and the end of the listing. So a folder that may have changed is listed a second time,
+// and the names of both listings count, as do those that arrive during the second.
 func (f *folder) steadyNames() ([]string, error) {
-	began := TimeOf(time.Now()) //nolint:forbidigo // compared with a stamp from the system's clock
 	names, err := f.names()
-	if err != nil {
+	if err != nil || f.unchanged() {
 		return names, err
 	}
-	if info, err := f.self.Stat(); err == nil && TimeOf(info.ModTime()).settled(Span{began, began}) {
-		return names, nil
+	arrived := func() []string { return nil }
+	if hidesReplaced(f.self) {
+		arrived = watchRenames(f)
 	}
 	more, err := f.again()
-	names = append(names, more...)
+	names = slices.Concat(names, more, arrived())
 	slices.Sort(names)
 	return slices.Compact(names), err
+}
+
+// unchanged reports whether the folder is known to be as it was opened. Its mtime alone does not
+// tell: rsync sets that back.
+func (f *folder) unchanged() bool {
+	info, err := f.self.Stat()
+	if err != nil {
+		return false
+	}
+	var n Node
+	fillSystem(&n, info)
+	since := Span{f.opened, f.opened}
+	return TimeOf(info.ModTime()).settled(since) && n.CTime.settled(since)
 }
 
 // walkFolder visits what is in a directory.

@@ -10,6 +10,7 @@ import (
 	"slices"
 	"sync/atomic"
 	"syscall"
+	"time"
 )
 
 // folder is a directory of the file system, opened once and then used relative to
@@ -24,6 +25,8 @@ type folder struct {
 	root *os.Root
 	self *os.File // the same directory, for calls that need a descriptor
 	refs atomic.Int32
+
+	opened Time // just before self was
 }
 
 // folderByPath is the directory of a path that was given; nothing is opened.
@@ -43,12 +46,13 @@ func openFolder(path string) (*folder, error) {
 }
 
 func newFolder(root *os.Root, path string) (*folder, error) {
+	opened := TimeOf(time.Now()) //nolint:forbidigo // compared with stamps from the system's clock
 	self, err := root.Open(".")
 	if err != nil {
 		root.Close()
 		return nil, err
 	}
-	f := &folder{path: path, root: root, self: self}
+	f := &folder{path: path, root: root, self: self, opened: opened}
 	f.refs.Store(1)
 	return f, nil
 }

@@ -5,6 +5,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"syscall"
 	"testing"
 	"time"
@@ -46,7 +47,7 @@ func TestNameMissingFromListing(t *testing.T) {
 	defer f.release()
 	_, err = f.self.Readdirnames(1) // the walk's listing lacks this one
 	must(t, err)
-	must(t, os.Chtimes(dir, time.Time{}, time.Now().Add(time.Hour))) // changed after the listing began
+	must(t, os.Chtimes(dir, time.Time{}, time.Unix(1e9, 0))) // changed, and dated back as by rsync
 
 	m := newMemStore()
 	run := newArchiving(m, ArchiveOptions{})
@@ -55,5 +56,36 @@ func TestNameMissingFromListing(t *testing.T) {
 	run.root.leave(t.Context())
 	if got := paths(t, m, run.root.id, "/"); !slices.Equal(got, []string{"/a", "/b", "/c"}) {
 		t.Errorf("stored: %q", got)
+	}
+}
+
+// On btrfs a listing is as old as the opening of its folder, however late it is read.
+func TestChangedSinceOpening(t *testing.T) {
+	f, err := openFolder(t.TempDir())
+	must(t, err)
+	defer f.release()
+	for shift, want := range map[time.Duration]bool{-time.Hour: false, time.Hour: true} {
+		f.opened = TimeOf(time.Now().Add(shift))
+		if got := f.unchanged(); got != want {
+			t.Errorf("opened %v after its last change: unchanged is %v", shift, got)
+		}
+	}
+}
+
+func TestWatchRenames(t *testing.T) {
+	dir := t.TempDir()
+	f, err := openFolder(dir)
+	must(t, err)
+	defer f.release()
+	arrived := watchRenames(f)
+	var want []string
+	for i := range 255 { // every length of a name, and more than one read returns
+		name := strings.Repeat("n", i+1)
+		must(t, os.WriteFile(filepath.Join(dir, "temp"), nil, 0o600))
+		must(t, os.Rename(filepath.Join(dir, "temp"), filepath.Join(dir, name)))
+		want = append(want, name)
+	}
+	if got := arrived(); !slices.Equal(got, want) {
+		t.Errorf("%d names arrived, not these %d: %q", len(got), len(want), got)
 	}
 }
