@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/placement"
 	"holdfast/testnet"
 	"holdfast/vault/catalog"
@@ -18,7 +19,6 @@ import (
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/poll"
-	"holdfast/vault/replica"
 	"holdfast/vault/replica/replicatest"
 	"holdfast/vault/snapshot"
 )
@@ -198,10 +198,23 @@ func TestDamageWhileInUse(t *testing.T) {
 	wantFile(t, s, r.ID(), "/db", data)
 }
 
+// commitOn returns a commit at 4/8, without a network, of a device whose lane has introduced the segments.
+func commitOn(t *testing.T, stored ...index.Segment) *commit {
+	t.Helper()
+	rep := replicatest.New(t, ledgertest.NewVault("stored", 1))
+	for _, seg := range stored {
+		link := history.Link{CID: seg.Entry, Entry: ledger.Entry{Charter: rep.Vault()}}
+		rep.History.Lanes[rep.Device()] = append(rep.History.Lanes[rep.Device()], link)
+	}
+	replicatest.Alter(rep, func(ch *ledger.Charter) { ch.Code = ledger.Code{K: 4, N: 8} })
+	c := &commit{Session: newSession(rep), open: &round{placer: &holders.Placer{Candidates: []placement.Candidate{}}}}
+	c.before.Segments = stored
+	return c
+}
+
 // What the members find lost is sent again once fewer than k shards are left; what repair
 // can bring back is not.
 func TestLostIsSentAgain(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	node := func(i int) ident.PublicKey { return ident.PublicKey{byte(i + 1)} }
 	few, enough := index.Segment{CID: ident.SumDagCBOR([]byte("few"))}, index.Segment{CID: ident.SumDagCBOR([]byte("enough"))}
@@ -209,10 +222,7 @@ func TestLostIsSentAgain(t *testing.T) {
 		few.Nodes = append(few.Nodes, node(i))
 		enough.Nodes = append(enough.Nodes, node(i+1))
 	}
-	c := commit{Session: newSession(&replica.Replica{Index: index.Mem(ident.PublicKey{})})}
-	replicatest.Alter(c.Replica, func(ch *ledger.Charter) { ch.Code = ledger.Code{K: 4, N: 8} })
-	c.open = &round{placer: &holders.Placer{Candidates: []placement.Candidate{}}}
-	c.before.Segments = []index.Segment{few, enough}
+	c := commitOn(t, few, enough)
 	for i := range 5 {
 		c.Holders.Weights.Nodes = append(c.Holders.Weights.Nodes, holders.NodeWeight{Node: node(i), Lost: true})
 	}
@@ -225,10 +235,7 @@ func TestLostIsSentAgain(t *testing.T) {
 // that refers to it, so that data is sent again.
 func TestDataWithoutItsListIsSentAgain(t *testing.T) {
 	name := func(text string) ident.CID { return ident.SumDagCBOR([]byte(text)) }
-	c := commit{Session: newSession(&replica.Replica{Index: index.Mem(ident.PublicKey{})})}
-	c.open = &round{placer: &holders.Placer{Candidates: []placement.Candidate{}}}
-	replicatest.Alter(c.Replica, func(ch *ledger.Charter) { ch.Code = ledger.Code{K: 4, N: 8} })
-	c.before.Segments = []index.Segment{{CID: name("unlisted"), Entry: name("first")}, {CID: name("listed"), Entry: name("second")}}
+	c := commitOn(t, index.Segment{CID: name("unlisted"), Entry: name("first")}, index.Segment{CID: name("listed"), Entry: name("second")})
 	c.before.Metas = map[ident.CID]ident.CID{name("first"): name("released"), name("second"): name("stays")}
 	c.Index.SetReleased(map[ident.CID]bool{name("released"): true})
 	if c.findStored(); c.stored.use(name("unlisted")) || !c.stored.use(name("listed")) {
