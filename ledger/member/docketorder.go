@@ -29,6 +29,10 @@ type listed struct {
 // releases, the one whose release arrived last is first: a certificate may come long after its request,
 // and must be seen while it can be undone.
 func (v *vault) openFirst(x index, after ident.CID) ([]listed, error) {
+	// Clients probe with an unknown request, so this refusal must not wait for the sorting.
+	if after.Defined() && x.get(casesBucket, after.Bytes()) == nil {
+		return nil, fmt.Errorf("%w: %s", ledger.ErrUnknownRequest, after)
+	}
 	ids, err := x.requests()
 	if err != nil {
 		return nil, err
@@ -42,14 +46,7 @@ func (v *vault) openFirst(x index, after ident.CID) ([]listed, error) {
 	slices.SortFunc(list, func(a, b listed) int {
 		return cmp.Or(cmp.Compare(a.rank, b.rank), cmp.Compare(b.last, a.last), cmp.Compare(b.first, a.first), a.id.Compare(b.id))
 	})
-	if !after.Defined() {
-		return list, nil
-	}
-	i := slices.IndexFunc(list, func(l listed) bool { return l.id == after })
-	if i < 0 {
-		return nil, fmt.Errorf("%w: %s", ledger.ErrUnknownRequest, after)
-	}
-	return list[i+1:], nil
+	return list[slices.IndexFunc(list, func(l listed) bool { return l.id == after })+1:], nil
 }
 
 func (v *vault) listed(x index, id ident.CID) (listed, error) {

@@ -45,6 +45,7 @@ type Release struct {
 
 	targets []ident.CID // of its request, once that is here
 	beyond  bool        // one of them came after its charter
+	late    bool        // its certificate is old, but it is still in the trash: see markLate
 }
 
 // New returns an empty set that Load and Save keep in dir.
@@ -292,6 +293,7 @@ func findRequests(ctx context.Context, c poll.Council, r *Set) {
 			cut = append(cut, m)
 		}
 	}
+	r.markLate(ctx, c)
 	for _, m := range cut {
 		r.lookUp(ctx, c.Member(m), wanted)
 	}

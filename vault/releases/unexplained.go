@@ -18,7 +18,8 @@ import (
 // lookUpLimit is how long one member is asked for single requests.
 const lookUpLimit = time.Minute
 
-// withoutRequest returns the releases that holders may follow and whose request is not here, newest first.
+// withoutRequest returns the releases that holders may follow and whose request is not here: late ones
+// first, then the newest.
 func (r *Set) withoutRequest() (out []*Release) {
 	for _, c := range r.Certs {
 		if _, ok := r.Requests[c.Content.Request]; !ok && !c.Harmless() {
@@ -26,9 +27,38 @@ func (r *Set) withoutRequest() (out []*Release) {
 		}
 	}
 	slices.SortFunc(out, func(a, b *Release) int {
+		if a.late != b.late {
+			if a.late {
+				return -1
+			}
+			return 1
+		}
 		return cmp.Or(b.Certified.Compare(a.Certified), a.Content.CID().Compare(b.Content.CID()))
 	})
 	return out
+}
+
+// markLate asks the members which old releases without a request are still in the trash. A liar can withhold
+// a certificate for longer than any trash time, which starts only when a member gets it.
+func (r *Set) markLate(ctx context.Context, c poll.Council) {
+	var old []ident.CID
+	for _, one := range r.withoutRequest() {
+		if !one.TakenBack() && c.Now().Sub(one.Certified) > ledger.MostTrash {
+			old = append(old, one.Content.CID())
+		}
+	}
+	for some := range slices.Chunk(old, ledger.MaxStates) {
+		said := c.ReleaseStates(ctx, some)
+		for i, id := range some {
+			inTrash := 0
+			for _, st := range said {
+				if st.States[i].State == ledger.ReleaseCertified && st.Clock < st.States[i].Until {
+					inTrash++
+				}
+			}
+			r.Certs[id].late = inTrash > c.InForce.Faults()
+		}
+	}
 }
 
 // lookUp asks a member for the wanted requests one by one, until an answer is late. A member that lacks
@@ -59,7 +89,7 @@ func (r *Set) lookUp(ctx context.Context, m poll.Seat, wanted map[ident.CID]bool
 // has shown its request.
 func (r *Set) Explained(now time.Time) error {
 	for _, c := range r.withoutRequest() {
-		if !c.TakenBack() && now.Sub(c.Certified) <= ledger.MostTrash {
+		if !c.TakenBack() && (c.late || now.Sub(c.Certified) <= ledger.MostTrash) {
 			return fmt.Errorf("%w: request %.8s has deleted snapshots, but no member has shown it; try again", poll.ErrNoQuorum, c.Content.Request.Hex())
 		}
 	}

@@ -75,8 +75,12 @@ func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error)
 	answers := poll.Ask(ctx, c, func(ctx context.Context, m poll.Seat) ([]ledger.Case, error) {
 		return casesOf(ctx, c, m)
 	})
-	awaitSlow(ctx, c, answers)
+	failed := awaitSlow(ctx, c, answers)
 	st := c.Standing(poll.Succeeded(answers))
+	// The owner's key chooses which members have a request, and can spoil the lists of just those.
+	if failed > c.InForce.Faults() && st.Freshness != ledger.FreshProven {
+		st.Freshness = ledger.FreshUnknown
+	}
 	for _, a := range answers {
 		if a.Err != nil {
 			st.Silent = append(st.Silent, a.Member.Name)
@@ -184,8 +188,11 @@ func nameOf(c poll.Council, key ident.PublicKey) string {
 }
 
 // isRelevant reports whether a request is worth a person's time: who asks may ask, or more
-// members than can lie say that they keep it.
+// members than can lie say that they keep it. A visitor knows no devices, so a guardian's approval is enough.
 func isRelevant(c poll.Council, k Case) bool {
+	if _, enrolled, revoked := c.Grant(k.Request.By); !enrolled && !revoked && len(k.Approvals) > 0 && k.Request.Charter == c.InForce.CID() {
+		return true
+	}
 	return ledger.CheckAsker(c, k.Request, c.Now()) == nil || len(k.Views) > ledger.Faults(k.Members)
 }
 

@@ -59,9 +59,8 @@ func Docket(ctx context.Context, c poll.Council, r *releases.Set) ([]Case, poll.
 	return cases, st, nil
 }
 
-// unheard returns the requests that no member has shown and of which a release was taken back, or may
-// still be: of many released requests members show the newest, as far as the line does for them. Here
-// certificates prove them.
+// unheard returns the requests with a release that no member has shown, because its list was cut short.
+// Their certificates prove them. An old one counts too: a withheld certificate starts its trash time late.
 func unheard(c poll.Council, r *releases.Set, heard []Case) (out []Case) {
 	known := map[ident.CID]bool{}
 	for _, k := range heard {
@@ -69,7 +68,7 @@ func unheard(c poll.Council, r *releases.Set, heard []Case) (out []Case) {
 	}
 	for _, one := range r.Certs {
 		id := one.Content.Request
-		if known[id] || one.Harmless() || !one.TakenBack() && c.Now().Sub(one.Certified) > ledger.MostTrash {
+		if known[id] || one.Harmless() {
 			continue
 		}
 		known[id] = true

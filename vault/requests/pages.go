@@ -24,14 +24,15 @@ var errMoved = errors.New("its requests changed while they were listed")
 
 // awaitSlow asks the members again that are there but were cut off, and replaces their answers. Liars alone
 // cannot cause the wait. If even that time is too short for all vetoed requests, it does without the rest.
-func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledger.Case]) {
+// It returns how many of those members have failed again.
+func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledger.Case]) (failed int) {
 	missing := c.Quorum() - poll.Succeeded(answers)
 	if missing <= 0 || ctx.Err() != nil {
-		return
+		return 0
 	}
 	slow := cutOff(ctx, c, answers)
 	if len(slow) <= c.InForce.Faults() {
-		return
+		return 0
 	}
 	// The last f may be liars that never finish.
 	wait := poll.Wait{Enough: min(missing, len(slow)-c.InForce.Faults()), Grace: poll.AskLimit, Limit: slowLimit}
@@ -43,7 +44,11 @@ func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledg
 			a.Err = nil
 		}
 		answers[slices.IndexFunc(answers, func(b poll.Answer[[]ledger.Case]) bool { return b.Member.Node == a.Member.Node })] = a
+		if a.Err != nil {
+			failed++
+		}
 	}
+	return failed
 }
 
 // cutOff returns the members that failed although they are there. One of which nothing arrived may have a
