@@ -29,6 +29,7 @@ type Visit struct {
 	releases *releases.Set // that members have shown in this visit; kept nowhere
 	place    guardian.Place
 	lanes    func(ledger.Member) laneReader
+	warn     func(string)
 }
 
 // Open joins the network and finds the vault's members. The caller closes it.
@@ -48,7 +49,7 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 		InForce: chain.Current(), Now: now,
 		Grants: func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return g, false, false },
 		Member: func(m ledger.Member) poll.Seat { return f.Client.Member(m.Node, ident.Signed{}) },
-	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: oneOfEach(lookup.MemberAddrs(chain.Current(), nodes))}, lanes}, nil
+	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: oneOfEach(lookup.MemberAddrs(chain.Current(), nodes))}, lanes, l.Options.WithDefaults().Warn}, nil
 }
 
 // Place says where the vault is found: what a guardian keeps beside the key.
@@ -77,9 +78,12 @@ func (v *Visit) Close() error { return v.finder.Close() }
 func (v *Visit) Charter() ledger.Charter { return v.council.InForce }
 
 // Cases lists what was requested, the newest first, and hands each member what it has
-// not heard yet.
+// not heard yet. It warns if the list may be incomplete.
 func (v *Visit) Cases(ctx context.Context) ([]requests.Case, error) {
-	cases, _, err := v.docket(ctx)
+	cases, st, err := v.docket(ctx)
+	if doubt := cmp.Or(st.Enough(), v.releases.Explained(v.council.Now())); err == nil && doubt != nil {
+		v.warn("there may be more requests: " + doubt.Error())
+	}
 	return cases, err
 }
 

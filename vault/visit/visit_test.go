@@ -208,5 +208,10 @@ func TestNewsNeedAnswersToEveryQuestion(t *testing.T) {
 		if _, err := v.News(t.Context()); !errors.Is(err, c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
+		warned := false
+		v.warn = func(string) { warned = true }
+		if _, err := v.Cases(t.Context()); err != nil || warned != (c.releases > 2) {
+			t.Errorf("%+v: a guardian's list: %v, warned: %v", c, err, warned)
+		}
 	}
 }
