@@ -34,7 +34,6 @@ import (
 
 func TestMain(m *testing.M) {
 	effort.InMemory()
-	effort.Crowd()
 	os.Exit(leaktest.Run(m))
 }
 

@@ -17,15 +17,7 @@ import (
 // TestMain lets this test program be the shipped one, under its name: scripts run
 // it, and so do the test networks that they start.
 func TestMain(m *testing.M) {
-	testscript.Main(crowded{m}, map[string]func(){"holdfast": main})
-}
-
-// crowded changes test flags only in the process that runs tests, not in those that act as the program.
-type crowded struct{ *testing.M }
-
-func (m crowded) Run() int {
-	effort.Crowd()
-	return m.M.Run()
+	testscript.Main(m, map[string]func(){"holdfast": main})
 }
 
 // TestScripts runs testdata/script. Besides the usual commands there are
