@@ -141,7 +141,8 @@ func TestNodeMoves(t *testing.T) {
 	}
 }
 
-// dialled counts how often a host connects to a peer.
+// dialled counts how often a host connects to a peer for a caller whose context has the dialled as a key.
+// Background loops dial too.
 type dialled struct {
 	host.Host
 	peer  peer.ID
@@ -149,7 +150,7 @@ type dialled struct {
 }
 
 func (d *dialled) Connect(ctx context.Context, info peer.AddrInfo) error {
-	if info.ID == d.peer {
+	if info.ID == d.peer && ctx.Value(d) != nil {
 		d.times.Add(1)
 	}
 	return d.Host.Connect(ctx, info)
@@ -167,15 +168,17 @@ func TestSilentNodeIsDialledOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	until(t, "its record", func() bool { _, err := c.record(t.Context(), nodes[2].ID()); return err == nil })
+	until(t, "its address", func() bool {
+		return c.connect(t.Context(), counted.peer) == nil && len(c.addrsOf(counted.peer, nodes[2].ID())) > 0
+	})
 	addr := nodes[2].Addrs()[0]
 	nodes[2].Close()
 	mute(t, addr)
 	until(t, "its end", func() bool { return c.host.Network().Connectedness(counted.peer) != network.Connected })
-	before := counted.times.Load()
-	if err := c.connect(t.Context(), counted.peer); !errors.Is(err, ErrUnreachable) {
+	if err := c.connect(context.WithValue(t.Context(), counted, true), counted.peer); !errors.Is(err, ErrUnreachable) {
 		t.Fatal(err)
 	}
-	if n := counted.times.Load() - before; n != 1 {
+	if n := counted.times.Load(); n != 1 {
 		t.Errorf("it is dialled %d times", n)
 	}
 }
