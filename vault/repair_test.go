@@ -186,6 +186,7 @@ func TestDrainedNodeIsEmptied(t *testing.T) {
 	n := newNetworkOf(t, 7, func(name string, c *settings.Config) {
 		hasty(name, c)
 		c.MovedAfter = settings.Duration(time.Second)
+		c.RepairAfter = settings.Duration(time.Minute) // a node that is only slow loses no shards
 	})
 	m := createCoded(t, n, erasure.Code{K: 2, N: 4})
 	tree := makeTree(t, 15)
