@@ -2,9 +2,6 @@ package main
 
 import (
 	"context"
-	"time"
-
-	"github.com/spf13/cobra"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -13,39 +10,6 @@ import (
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
 )
-
-// recoverLife is how long a recovered machine may read before it has to show the
-// words again.
-const recoverLife = 30 * 24 * time.Hour
-
-func recoverCommand(a *app) *cobra.Command {
-	var phrase, name string
-	var bootstrap, shares []string
-	c := &cobra.Command{
-		Use: "recover [VAULT] --phrase-file FILE | --share FILE --share FILE", Short: "recover a vault on a new machine, with the kit or with guardians", GroupID: groupRecovery, Args: between(0, 1),
-		Long: "Finds the vault, verifies its history from the first charter on, reports whether newer snapshots\n" +
-			"may exist, and gives this machine read access. With --phrase-file, FILE is the recovery kit or a\n" +
-			"file with only the 24 words. With --share, each FILE comes from a guardian: the output of\n" +
-			"holdfast guardian share show, or the guardian's key file. Then run holdfast snapshots and\n" +
-			"holdfast restore.",
-		Example: "  holdfast recover --phrase-file kit.txt\n  holdfast recover --phrase-file words.txt --bootstrap /ip4/192.0.2.1/tcp/4710/p2p/12D3Koo...\n" +
-			"  holdfast recover --share anna.txt --share ben.txt\n  holdfast recover VAULT --share anna.key --share ben.txt --bootstrap ADDR",
-		RunE: func(c *cobra.Command, args []string) error {
-			claim, err := a.claimFrom(c.Context(), phrase, shares, args, bootstrap, name)
-			if err != nil {
-				return err
-			}
-			claim.Life = recoverLife
-			return a.runClaim(c.Context(), claim, "recover")
-		},
-	}
-	f := c.Flags()
-	f.StringVar(&phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
-	f.StringArrayVar(&shares, "share", nil, "a guardian's share or key file; repeat for each guardian; - for standard input")
-	f.StringVar(&name, "name", "", "name of the vault on this machine (default: the name it already has)")
-	f.StringSliceVar(&bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
-	return c
-}
 
 // claim reads what `join` and `recover` share.
 func (a *app) claim(phrase string, args, bootstrap []string, name, device, rights string) (devices.ClaimOptions, error) {

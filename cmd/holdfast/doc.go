@@ -9,7 +9,7 @@
 // A command is in the file of its name: backup.go, node_drain.go for "node drain". Further files
 // with the same prefix hold its parts, such as restore_print.go. The exceptions and the shared files:
 //
-//	claim.go                   recover, and the part of vault join that uses the recovery words
+//	claim.go                   what recover and vault join share: getting a profile with the recovery words
 //	put.go                     put and get
 //	guardian_opine.go          guardian requests, approve, veto and undo
 //	release_speak.go           release approve, veto and undo
