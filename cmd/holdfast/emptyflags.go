@@ -16,7 +16,7 @@ var neverEmpty = []string{
 	"keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
 	"replace", "add-member", "remove-member", "admit", "guardian", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "rights", "quota", "expires", "until", "for", "grant", "out",
-	"exec", "webhook", "mail",
+	"exec", "webhook", "mail", "page", "language",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup

@@ -73,15 +73,22 @@ func guardianInit(a *app) *cobra.Command {
 }
 
 func guardianShareShow(a *app) *cobra.Command {
-	var file, out, network string
+	var file, out, page, tag, network string
 	var bootstrap []string
 	c := &cobra.Command{
 		Use: "show --key FILE", Short: "decrypt and print your share of the recovery key", Args: exactly(0),
 		Long: "Fetches the vault's charter, decrypts and verifies your share, and prints it with the details\n" +
 			"needed to find the vault. On a machine that knows the vault, --vault and --bootstrap are not\n" +
 			"needed. Keep the share secret: enough shares together can read everything in the vault.",
-		Example: "  holdfast guardian share show --key anna.key --vault VAULT --bootstrap ADDR --out anna-share.txt\n  holdfast guardian share show --key anna.key --vault shop",
+		Example: "  holdfast guardian share show --key anna.key --vault VAULT --bootstrap ADDR --out anna-share.txt\n  holdfast guardian share show --key anna.key --vault shop --page anna-share.html",
 		RunE: func(c *cobra.Command, _ []string) error {
+			language, err := languageOf(tag)
+			if err != nil {
+				return err
+			}
+			if out != "" && page != "" {
+				return usagef("--out cannot be used with --page")
+			}
 			key, err := a.guardianKey(file)
 			if err != nil {
 				return err
@@ -97,6 +104,9 @@ func guardianShareShow(a *app) *cobra.Command {
 			if own.Charter.Number != own.Newest.Number {
 				a.warn("this share is of charter %d of the vault; the one in force, number %d, names other guardians", own.Charter.Number, own.Newest.Number)
 			}
+			if page != "" {
+				return a.keepSharePage(language, own, key.Name, page)
+			}
 			if out != "" {
 				return a.keepShare(own.File, out)
 			}
@@ -110,6 +120,8 @@ func guardianShareShow(a *app) *cobra.Command {
 	f := c.Flags()
 	f.StringVar(&file, "key", "", "the guardian's key file")
 	f.StringVar(&out, "out", "", "write the share to this file, readable by you alone, instead of printing it")
+	f.StringVar(&page, "page", "", "write the share to this file as an HTML page for printing, readable by you alone")
+	languageFlag(c, &tag)
 	f.StringSliceVar(&bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	f.StringVar(&network, "network", "", "name of the network (default: that of the bootstrap node)")
 	return c

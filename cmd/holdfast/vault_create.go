@@ -2,6 +2,7 @@ package main
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -28,7 +29,8 @@ type createFlags struct {
 	threshold                  int
 	trash, expiryAfter         string
 	expiryNewer                int64
-	yes                        bool
+	language                   string
+	yes, noPaper               bool
 }
 
 func vaultCreate(a *app) *cobra.Command {
@@ -37,7 +39,9 @@ func vaultCreate(a *app) *cobra.Command {
 		Use: "create NAME --bootstrap ADDR", Short: "create a vault and its recovery kit", Args: exactly(1),
 		Long: "Finds operators, writes the vault's charter, has its members accept it, and enrols this machine.\n" +
 			"The recovery kit is written before anything is published. holdfast keeps no other copy of the 24\n" +
-			"words.",
+			"words.\n\n" +
+			"Beside the kit go a page for printing, which is as secret as the kit, and a card for each guardian.\n" +
+			"Without --yes, you are then asked for three of the words.",
 		Example: "  holdfast vault create shop --bootstrap /ip4/192.0.2.1/tcp/4710/p2p/12D3Koo...\n  holdfast vault create shop --bootstrap net/bootstrap --kit kit.txt --yes\n" +
 			"  holdfast vault create shop --bootstrap ADDR --guardian anna.key.pub --guardian ben.key.pub --guardian cleo.key.pub --threshold 2",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -64,7 +68,9 @@ func vaultCreate(a *app) *cobra.Command {
 	fl.StringVar(&f.device, "device", hostname(), "device name of this machine")
 	fl.StringSliceVar(&f.guardians, "guardian", nil, "a guardian's .pub file; repeat for each guardian, at least twice")
 	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
-	fl.BoolVar(&f.yes, "yes", false, "do not ask for confirmation")
+	fl.BoolVar(&f.yes, "yes", false, "do not ask for confirmation, or for words of the kit")
+	fl.BoolVar(&f.noPaper, "no-paper", false, "write neither the kit's page for printing nor the guardians' cards")
+	languageFlag(c, &f.language)
 	return c
 }
 
@@ -136,6 +142,10 @@ func (a *app) create(ctx context.Context, c vault.CreateOptions, f createFlags) 
 	if f.kit == "" {
 		f.kit = c.Name + "-kit.txt"
 	}
+	language, err := languageOf(f.language)
+	if err != nil {
+		return err
+	}
 	files := &local.KitFiles{Kit: f.kit, Words: f.phraseOut}
 	if err := files.Check(); err != nil {
 		return err
@@ -143,34 +153,50 @@ func (a *app) create(ctx context.Context, c vault.CreateOptions, f createFlags) 
 	if !f.yes {
 		c.Confirm = a.confirmPlan
 	}
-	c.KeepKit = files.Write
+	var kit local.Kit
+	c.KeepKit = func(k local.Kit) error {
+		kit = k
+		return files.Write(k)
+	}
 	p, plan, err := vault.Create(ctx, h, c)
 	if err != nil {
 		return errors.Join(err, files.Remove())
 	}
-	a.created(p, plan, f)
+	var printed papers
+	if !f.noPaper {
+		printed = a.firstPapers(language, f.kit, kit, p)
+	}
+	a.created(p, plan, f, printed)
+	if !f.yes {
+		a.askWords(kit.Entropy, cmp.Or(printed.page, f.kit))
+	}
 	return nil
 }
 
-func (a *app) created(p local.Profile, plan vault.Plan, f createFlags) {
+func (a *app) created(p local.Profile, plan vault.Plan, f createFlags, printed papers) {
 	if plan.Thin {
 		a.warn("%d operators for %v: some hold more than one shard of a segment", len(plan.Members), plan.Code)
 	}
 	a.sayLaw(plan.Law)
 	if a.json {
-		a.emit(map[string]any{
+		a.emit(printed.addTo(map[string]any{
 			"message_type": "initialized", "law": listOf(plan.Law), "id": p.Vault.String(), "vault": p.Vault.String(), "name": p.Name, "network": plan.Network,
 			"code": plan.Code.String(), "members": len(plan.Members), "guardians": len(plan.Guardians), "threshold": plan.Threshold, "kit": f.kit, "device": p.Device.Public().String(),
-		})
+		}))
 		return
 	}
 	a.printf("vault %s %s\ncode %v on %d operators\nkit %s\n", p.Name, p.Vault, plan.Code, len(plan.Members), fileName(f.kit))
+	a.showPapers(printed)
 	a.showGuardians(a.out, plan.Guardians, plan.Threshold)
 	a.showAlone(a.out, plan)
 	if len(plan.Guardians) > 0 {
 		a.say("ask each guardian to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", p.Vault)
 	}
-	a.say("print %s and keep it in a safe place, away from this machine; next: holdfast backup PATH", f.kit)
+	if printed.page == "" {
+		a.say("print %s and keep it in a safe place, away from this machine; next: holdfast backup PATH", f.kit)
+		return
+	}
+	a.say("print %s and keep it in a safe place, away from this machine; then delete it and %s: both hold the words; next: holdfast backup PATH", printed.page, f.kit)
 }
 
 // confirmPlan shows the operators with their fingerprints, and asks.

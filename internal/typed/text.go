@@ -54,7 +54,9 @@ var documents = map[string]string{
 }
 
 // Unfit reports whether an error of Read is about what was read, and not about reading.
-func Unfit(err error) bool { return errors.Is(err, ErrLong) || errors.Is(err, ErrNotText) }
+func Unfit(err error) bool {
+	return errors.Is(err, ErrLong) || errors.Is(err, ErrNotText) || errors.Is(err, ErrCard)
+}
 
 // Text returns the text of a file as editors save it: UTF-8 with or without a mark, or
 // UTF-16; lines end with \n, \r\n, or \r alone. In what it returns they end with \n.

@@ -45,7 +45,7 @@ func ReadContribution(path string) (Contribution, error) {
 // ReadContributionFrom reads what is in a file of either kind, under a name for
 // errors.
 func ReadContributionFrom(r io.Reader, from string) (Contribution, error) {
-	text, err := typed.Read(r, shareLimit)
+	text, err := typed.ReadOrPage(r, shareLimit)
 	switch {
 	case typed.Unfit(err):
 		return Contribution{}, fmt.Errorf("read share %s: %w: %w", from, ErrShare, err)

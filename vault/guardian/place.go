@@ -57,12 +57,28 @@ func (p *Place) Read(f typed.Field) (err error) {
 	return nil
 }
 
-// text returns the lines that Read takes, at most so many addresses as it takes.
-func (p Place) text() string {
+// Text returns the lines that Read takes, at most so many addresses as it takes.
+func (p Place) Text() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "vault: %s\nnetwork: %s\n", p.Vault, p.Network)
 	for _, a := range p.Bootstrap[:min(len(p.Bootstrap), MaxAddrs)] {
 		fmt.Fprintf(&b, "bootstrap: %s\n", a)
 	}
 	return b.String()
+}
+
+// OneOfEach sorts addresses so that the first ones are of different nodes.
+func OneOfEach(addrs []string) []string {
+	seen, again := map[string]bool{}, []string(nil)
+	var out []string
+	for _, a := range addrs {
+		node := a[strings.LastIndex(a, "/")+1:]
+		if seen[node] {
+			again = append(again, a)
+			continue
+		}
+		seen[node] = true
+		out = append(out, a)
+	}
+	return append(out, again...)
 }

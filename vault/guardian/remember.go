@@ -67,7 +67,7 @@ func remembering(old []byte, place Place) (string, error) {
 		b.WriteString(head)
 		for _, p := range places {
 			p.Bootstrap = p.Bootstrap[:min(len(p.Bootstrap), most)]
-			b.WriteString("\n" + p.text())
+			b.WriteString("\n" + p.Text())
 		}
 		if b.Len() > keyLimit {
 			continue

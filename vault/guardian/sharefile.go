@@ -34,7 +34,7 @@ share: %s
 // reader takes, and prose that it skips. It is a secret.
 func (f ShareFile) Text() string {
 	s := f.Share
-	return fmt.Sprintf(shareText, s.Index, s.Of, s.Threshold, s.Code()) + Place{f.Vault, f.Network, f.Bootstrap}.text() +
+	return fmt.Sprintf(shareText, s.Index, s.Of, s.Threshold, s.Code()) + Place{f.Vault, f.Network, f.Bootstrap}.Text() +
 		"\nOn any machine, with enough of them in files:\n\n  holdfast recover --share FILE --share FILE\n"
 }
 

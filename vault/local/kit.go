@@ -64,7 +64,7 @@ func ReadKit(r io.Reader) (Kit, error) {
 }
 
 func readKit(r io.Reader) (k Kit, err error) {
-	text, err := typed.Read(r, maxKit)
+	text, err := typed.ReadOrPage(r, maxKit)
 	if typed.Unfit(err) {
 		err = fmt.Errorf("%w: %w", ErrKit, err)
 	}

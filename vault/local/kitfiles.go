@@ -83,6 +83,16 @@ func (f *KitFiles) create(path, text string) error {
 	return atomicfile.WriteFile(path, []byte(text), 0o600)
 }
 
+// WriteNew writes one more file as a kit is written: readable by its owner alone, and never over
+// another. If it fails, it leaves no file.
+func WriteNew(path string, content []byte) error {
+	var f KitFiles
+	if err := f.create(path, string(content)); err != nil {
+		return errors.Join(err, f.Remove())
+	}
+	return nil
+}
+
 // Remove removes what Write created. The kit of a vault that was not made would open nothing.
 func (f *KitFiles) Remove() (errs error) {
 	for _, path := range f.written {

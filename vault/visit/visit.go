@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"time"
 
 	"holdfast/internal/ident"
@@ -49,27 +48,11 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 		InForce: chain.Current(), Now: now,
 		Grants: func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return g, false, false },
 		Member: func(m ledger.Member) poll.Seat { return f.Client.Member(m.Node, ident.Signed{}) },
-	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: oneOfEach(lookup.MemberAddrs(chain.Current(), nodes))}, lanes, l.Options.WithDefaults().Warn}, nil
+	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: guardian.OneOfEach(lookup.MemberAddrs(chain.Current(), nodes))}, lanes, l.Options.WithDefaults().Warn}, nil
 }
 
 // Place says where the vault is found: what a guardian keeps beside the key.
 func (v *Visit) Place() guardian.Place { return v.place }
-
-// oneOfEach sorts addresses so that the first ones are of different nodes.
-func oneOfEach(addrs []string) []string {
-	seen, again := map[string]bool{}, []string(nil)
-	var out []string
-	for _, a := range addrs {
-		node := a[strings.LastIndex(a, "/")+1:]
-		if seen[node] {
-			again = append(again, a)
-			continue
-		}
-		seen[node] = true
-		out = append(out, a)
-	}
-	return append(out, again...)
-}
 
 // Close leaves the network.
 func (v *Visit) Close() error { return v.finder.Close() }
