@@ -17,6 +17,7 @@ var neverEmpty = []string{
 	"replace", "add-member", "remove-member", "admit", "guardian", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "rights", "quota", "expires", "until", "for", "grant", "out",
 	"exec", "webhook", "mail", "page", "language",
+	"first", "report", "at",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup

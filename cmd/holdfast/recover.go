@@ -23,7 +23,7 @@ type recoverFlags struct {
 }
 
 func recoverCommand(a *app) *cobra.Command {
-	f := recoverFlags{restore: restoreFlags{allHosts: true, overwrite: "if-changed"}}
+	f := recoverFlags{restore: restoreFlags{allHosts: true, overwrite: "if-changed", reportAll: true}}
 	c := &cobra.Command{
 		Use: "recover [VAULT] --phrase-file FILE | --share FILE --share FILE", Short: "recover a vault on a new machine, with the kit or with guardians", GroupID: groupRecovery, Args: between(0, 1),
 		Long: "Finds the vault, verifies its history from the first charter on, reports whether newer snapshots\n" +
@@ -46,12 +46,14 @@ func recoverCommand(a *app) *cobra.Command {
 	fl.StringVar(&f.name, "name", "", "name of the vault on this machine (default: the name it already has)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	fl.StringVar(&f.restore.options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
+	f.restore.worstDayFlags(c)
+	a.lineFlags(c)
 	return c
 }
 
 // read checks the flags, and completes f.restore.options.
 func (f *recoverFlags) read() error {
-	if f.restore.options.Target == "" {
+	if r := &f.restore; r.options.Target == "" && len(r.first) == 0 && !r.options.Partial && r.report == "" {
 		return nil
 	}
 	return f.restore.read(catalog.Latest)

@@ -23,6 +23,10 @@ type restoreFlags struct {
 	overwrite        string
 	chosen           bool // overwrite was typed
 	allHosts         bool
+	first            []string
+	passes           []*snapshot.Matcher // of first
+	report           string
+	reportAll        bool // without --report, the target gets a report of every file
 }
 
 func restoreCommand(a *app) *cobra.Command {
@@ -44,7 +48,7 @@ func restoreCommand(a *app) *cobra.Command {
 			"excluded. Snapshots of earlier versions do not record exclusions: repeat the backup's --exclude\n" +
 			"for them. --dry-run lists what would be removed.",
 		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --verify\n" +
-			"  holdfast restore latest --all-hosts --target /srv/restore",
+			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial",
 		RunE: func(c *cobra.Command, args []string) error {
 			f.chosen = c.Flags().Changed("overwrite")
 			if err := f.read(args[0]); err != nil {
@@ -55,6 +59,7 @@ func restoreCommand(a *app) *cobra.Command {
 	}
 	filterFlags(c, &f.filter)
 	a.lineFlags(c)
+	f.worstDayFlags(c)
 	fl, o := c.Flags(), &f.options
 	fl.StringVar(&o.Target, "target", "", "the folder to restore into")
 	fl.StringArrayVar(&f.include, "include", nil, "restore only what matches this pattern, beginning at PATH")
@@ -66,6 +71,14 @@ func restoreCommand(a *app) *cobra.Command {
 	fl.BoolVar(&f.allHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")
 	fl.BoolVar(&o.Verify, "verify", false, "read every restored file again and compare")
 	return c
+}
+
+// worstDayFlags adds the flags that restore and recover share.
+func (f *restoreFlags) worstDayFlags(c *cobra.Command) {
+	fl := c.Flags()
+	fl.StringArrayVar(&f.first, "first", nil, "restore what matches this pattern before the rest; repeat in order of importance")
+	fl.BoolVar(&f.options.Partial, "partial", false, "also write damaged files, with zeros where data is missing, and list the byte ranges")
+	fl.StringVar(&f.report, "report", "", "write the state of every file to this file, as JSON lines")
 }
 
 // read checks the flags.
@@ -90,10 +103,13 @@ func (f *restoreFlags) read(arg string) error {
 	if o.Include, err = fromTop(f.include); err == nil {
 		o.Exclude, err = fromTop(f.exclude)
 	}
+	if f.report != "" && o.DryRun {
+		return usagef("--report cannot be used with --dry-run, which writes nothing")
+	}
 	if err != nil {
 		return usage(err)
 	}
-	return nil
+	return f.readFirst()
 }
 
 // fromTop compiles patterns of a restore: ./photos is what lies directly in the target.
@@ -105,15 +121,6 @@ func fromTop(patterns []string) (*snapshot.Matcher, error) {
 	return snapshot.NewMatcher(out, nil)
 }
 
-// restoring is one restore command.
-type restoring struct {
-	*app
-	flags    restoreFlags
-	session  *vault.Session
-	standing poll.Standing
-	end      restoreEnd
-}
-
 func (a *app) restore(ctx context.Context, arg string, f restoreFlags) error {
 	s, st, err := a.syncedToRead(ctx)
 	if err != nil {
@@ -123,25 +130,26 @@ func (a *app) restore(ctx context.Context, arg string, f restoreFlags) error {
 	if len(st.Silent) > 0 {
 		a.say("%s", hangs(st.Silent))
 	}
-	r := restoring{app: a, flags: f, session: s, standing: st}
-	r.flags.options.Progress = r.event(f.options.DryRun)
-	if f.allHosts {
-		err = r.everything(ctx)
-	} else {
-		err = r.named(ctx, arg)
-	}
-	if err == nil {
-		err = r.tellUnmatched()
-	}
-	if err != nil {
-		return err
-	}
-	return r.end.err()
+	return a.restoreIn(ctx, s, st, arg, f)
 }
 
-func (r *restoring) named(ctx context.Context, arg string) error {
+// restoreIn restores from the network of an open vault.
+func (a *app) restoreIn(ctx context.Context, s *vault.Session, st poll.Standing, arg string, f restoreFlags) error {
+	src := restoreSource{checkChunk: s.Content.CheckChunk, network: s, standing: st, opened: s.Catalog.WarnEmptied}
+	src.read = func(ctx context.Context, snap catalog.Snapshot, count *object.Counters) (snapshotData, error) {
+		return s.Catalog.Read(ctx, snap, count)
+	}
+	return a.restoreFrom(src, f, func(r *restoring) error {
+		if f.allHosts {
+			return r.everything(ctx, s)
+		}
+		return r.named(ctx, s, arg)
+	})
+}
+
+func (r *restoring) named(ctx context.Context, s *vault.Session, arg string) error {
 	ref, sub := splitRef(arg)
-	snap, err := toRead(ctx, r.session, ref, sub, r.flags.filter)
+	snap, err := toRead(ctx, s, ref, sub, r.flags.filter)
 	if err != nil {
 		return err
 	}
@@ -149,10 +157,10 @@ func (r *restoring) named(ctx context.Context, arg string) error {
 		r.printf("%s\n", whose(snap))
 	}
 	if ref == catalog.Latest && (sub == "/" || !snap.Holds(sub)) && len(r.flags.filter.Paths) == 0 {
-		r.tellOthers(ctx, r.session, snap)
+		r.tellOthers(ctx, s, snap)
 	}
 	r.end.lacks = ref == catalog.Latest && snap.Info.EmptiedIn(sub, r.flags.options)
-	return r.one(ctx, snap, sub, r.flags.options)
+	return r.single(ctx, snap, sub)
 }
 
 // whose says which device made a snapshot, and when. The host is what the device says.
@@ -160,73 +168,15 @@ func whose(snap catalog.Snapshot) string {
 	return fmt.Sprintf("snapshot %s of device %s, host %s, made at %s", snap.ID()[:8], snap.Device, snap.Info.Host, snap.Link.Time.Format(time.DateTime))
 }
 
-// one restores a snapshot, or what is in sub.
-func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) error {
-	start := time.Now()
-	if err := snap.Info.CheckDelete(); o.Delete && err != nil {
-		return withHint(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), err), exitUsage,
-			"restore without --delete, or choose another snapshot: holdfast snapshots")
-	}
-	count, files := &object.Counters{}, &snapshot.Counters{}
-	v, err := r.session.Catalog.Read(ctx, snap, count)
-	if err != nil {
-		return err
-	}
-	defer v.Close()
-	o.Check, o.Sync = r.session.Content.CheckChunk, true
-	o = snap.Info.Limit(o)
-	if o.Overwrite, err = r.askNewer(ctx, snapshot.Restorer{Source: v, Options: o}, snap.Info.Root, sub); err != nil {
-		return notInside(err, snap)
-	}
-	o.Counters = files
-	allFiles, total, measured := extent(ctx, v, snap, sub, o)
-	defer measured()
-	bars := r.watch(ctx, []stage{{"fetch", files.Passed, total}},
-		func() map[string]any {
-			return map[string]any{"files_restored": files.Files.Load(), "total_files": allFiles()}
-		})
-	bars.over(r.session, r.standing.Silent...)
-	restorer := snapshot.Restorer{Source: v, Options: o}
-	sum, err := restorer.Restore(ctx, snap.Info.Root, sub)
-	bars.close()
-	r.printFailures(sum)
-	r.end.add(sum)
-	if err != nil {
-		return notInside(err, snap)
-	}
-	if len(o.Include.Unmatched()) > 0 && sum.Files+sum.Dirs+sum.Others+sum.Skipped+sum.Failed == 0 {
-		return nil // tellUnmatched has the word
-	}
-	r.tellUnread(snap, sub, o)
-	r.tellLink(snap, sub, sum.Link)
-	r.printRestore(restored{snap, sum, count, o.DryRun, time.Since(start)})
-	return nil
-}
-
 // everything restores the newest snapshot of every host and source.
-func (r *restoring) everything(ctx context.Context) error {
-	if !r.session.Rights().CanRead() {
+func (r *restoring) everything(ctx context.Context, s *vault.Session) error {
+	if !s.Rights().CanRead() {
 		return errMayNotRead()
 	}
-	hosts, err := r.session.Catalog.AllHosts(ctx, r.flags.filter)
+	hosts, err := s.Catalog.AllHosts(ctx, r.flags.filter)
 	if err != nil {
 		return err
 	}
-	tellUnmatchedFilter(ctx, r.session, r.flags.filter, r.warn)
-	for _, snap := range hosts.Closed {
-		r.warn("not restored: the last snapshot of device %s, %.8s, cannot be opened on this machine: %v", snap.Device, snap.ID(), snap.Closed)
-		r.end.failed++
-	}
-	for _, snap := range hosts.Unfinished {
-		r.warn("not restored: a backup of host %s, %s, was never finished; its partial snapshot is %.8s", snap.Info.Host, sourceText(snap), snap.ID())
-		r.end.failed++
-	}
-	return hosts.Restore(ctx, r.flags.options, r.warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
-		if !r.json {
-			r.printf("%s: %s\n", fileName(o.Target), whose(snap))
-		}
-		r.session.Catalog.WarnEmptied(snap)
-		r.end.lacks = r.end.lacks || snap.Info.EmptiedIn("/", o)
-		return r.one(ctx, snap, "/", o)
-	})
+	tellUnmatchedFilter(ctx, s, r.flags.filter, r.warn)
+	return r.hosts(ctx, hosts)
 }

@@ -50,10 +50,11 @@ func (a *app) printFailures(sum snapshot.Summary) {
 		if a.json {
 			fields := map[string]any{"message_type": "error", "during": "restore", "item": strings.ToValidUTF8(f.Path, "\uFFFD"), "error": map[string]any{"message": f.Err.Error()}}
 			pathField(fields, f.Path)
+			damageFields(fields, f.Err)
 			a.emitErr(fields)
 			continue
 		}
-		a.warn("%s: %v", f.Path, f.Err)
+		a.warn("%s: %s%v", f.Path, gapsText(f.Err), f.Err)
 	}
 	if more := sum.Failed - int64(len(sum.Failures)); more > 0 {
 		a.warn("and %d more that could not be restored", more)
@@ -73,6 +74,25 @@ func (a *app) printFailures(sum snapshot.Summary) {
 	if len(sum.Unknown) > 0 {
 		a.warn("not known by name on this machine, and restored by number: %s", strings.Join(sum.Unknown, ", "))
 	}
+}
+
+// maxGaps is how many byte ranges of one file are printed. The report has all.
+const maxGaps = 3
+
+// gapsText names the first byte ranges that a file lacks; it is empty if err has none.
+func gapsText(err error) string {
+	var damage *snapshot.Damage
+	if !errors.As(err, &damage) {
+		return ""
+	}
+	var ranges []string
+	for _, g := range damage.Gaps[:min(len(damage.Gaps), maxGaps)] {
+		ranges = append(ranges, fmt.Sprintf("%d-%d", g.Offset, g.Offset+g.Length-1))
+	}
+	if more := len(damage.Gaps) - len(ranges); more > 0 {
+		ranges = append(ranges, fmt.Sprintf("%d more ranges", more))
+	}
+	return "lacks bytes " + strings.Join(ranges, ", ") + ": "
 }
 
 func (r *restoring) printRestore(x restored) {
@@ -126,6 +146,7 @@ func (r *restoring) askNewer(ctx context.Context, look snapshot.Restorer, root s
 	}
 	wanted := o.Overwrite
 	o.DryRun, o.Verify, o.Delete, o.Progress = true, false, false, nil
+	o.Early, o.First = nil, nil
 	sum, err := look.Restore(ctx, root, sub)
 	if err != nil || sum.Newer == 0 {
 		return wanted, err
@@ -210,11 +231,22 @@ func lacking() error {
 	return withHint(errLacks, exitUnread, "holdfast snapshots lists the earlier ones; name one by its ID")
 }
 
+// after returns the result of a restore that has ended with err. A source that is lost counts for
+// more than one that is out of reach, whichever came first.
+func (e *restoreEnd) after(err error) error {
+	if err == nil || e.lost && !isLost(err) && errors.Is(err, object.ErrOutOfReach) {
+		return e.err()
+	}
+	return err
+}
+
 // err chooses the exit code by the worst of what was not restored.
 func (e *restoreEnd) err() error {
 	switch {
+	case e.lost && e.unreachable:
+		return withHint(errNotRestored, exitLost, "some of the files listed above are lost; run the same command again for the others when more nodes are up")
 	case e.lost:
-		return withHint(errNotRestored, exitLost, "the files listed above are lost; everything else was restored")
+		return withHint(errNotRestored, exitLost, "the files listed above are lost; everything else was restored; --partial writes what is left of damaged files")
 	case e.unreachable:
 		return withHint(errNotRestored, exitOutOfReach, "run the same command again when more nodes are up; it continues")
 	case e.failed > 0:

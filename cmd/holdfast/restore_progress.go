@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"sync/atomic"
 
@@ -8,12 +9,48 @@ import (
 	"holdfast/vault/snapshot"
 )
 
+// acrossHosts lets the progress of one snapshot count from those before it, to the end of all.
+type acrossHosts struct {
+	files, bytes         int64 // of all snapshots; 0 if patterns choose among them
+	filesDone, bytesDone int64 // of those before
+}
+
+func (h *acrossHosts) expect(all []catalog.Snapshot, o snapshot.RestoreOptions) {
+	if !o.Include.Empty() || !o.Exclude.Empty() {
+		return
+	}
+	for _, snap := range all {
+		h.files += snap.Info.Stats.Files
+		h.bytes += snap.Info.Stats.Bytes
+	}
+}
+
+// pass notes the end of a snapshot.
+func (h *acrossHosts) pass(snap catalog.Snapshot) {
+	if h.bytes > 0 {
+		h.filesDone += snap.Info.Stats.Files
+		h.bytesDone += snap.Info.Stats.Bytes
+	}
+}
+
+// showProgress shows what o.Counters count, until stop is called.
+func (r *restoring) showProgress(ctx context.Context, data snapshot.Source, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) (stop func()) {
+	files, bytes, measured := extent(ctx, data, snap, sub, o)
+	all := r.progress
+	done := func() int64 { return all.bytesDone + o.Counters.Passed() }
+	bars := r.watch(ctx, []stage{{"fetch", done, func() int64 { return cmp.Or(all.bytes, bytes()) }}}, func() map[string]any {
+		return map[string]any{"files_restored": all.filesDone + o.Counters.Files.Load(), "total_files": cmp.Or(all.files, files())}
+	})
+	bars.over(r.network, r.standing.Silent...)
+	return func() { bars.close(); measured() }
+}
+
 // extent finds out how many files and bytes a restore will pass, so that its progress has an
 // end: the snapshot says it of all that is in it, and a part is looked through beside the
 // restore. Both are 0 until they are known; stop ends the look and waits for it.
-func extent(ctx context.Context, v *catalog.View, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) (files, bytes func() int64, stop func()) {
+func extent(ctx context.Context, v snapshot.Source, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) (files, bytes func() int64, stop func()) {
 	var f, b atomic.Int64
-	if sub == "/" && o.Include.Empty() && o.Exclude.Empty() {
+	if sub == "/" && o.Include.Empty() && o.Exclude.Empty() && o.First == nil {
 		f.Store(snap.Info.Stats.Files)
 		b.Store(snap.Info.Stats.Bytes)
 		return f.Load, b.Load, func() {}

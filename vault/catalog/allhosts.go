@@ -19,6 +19,8 @@ type AllHosts struct {
 
 	newest  []Snapshot // oldest first
 	folders []string   // of newest
+
+	targets map[string]*hostTarget // by folder; nil unless there were early passes
 }
 
 // AllHosts selects the snapshots. A host has the same folder whatever the filter leaves out.
@@ -37,6 +39,26 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 	}
 	h.folders = HostFolders(h.newest, all)
 	return h, nil
+}
+
+// HostsOf is AllHosts for snapshots that were found without a ledger. They come oldest first.
+func HostsOf(all []Snapshot) AllHosts {
+	h := AllHosts{Closed: closedLast(all), Unfinished: onlyPartial(all)}
+	h.newest = newestInOrder(slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return s.Info.Object.Defined() }))
+	h.folders = HostFolders(h.newest, h.newest)
+	return h
+}
+
+// Snapshots returns what is restored, oldest first.
+func (h AllHosts) Snapshots() []Snapshot { return h.newest }
+
+// WithEarlyPasses returns h for several calls of Restore: early passes, and then the full one.
+func (h AllHosts) WithEarlyPasses() AllHosts {
+	h.targets = map[string]*hostTarget{}
+	for _, folder := range h.folders {
+		h.targets[folder] = &hostTarget{shared: snapshot.NewShared(), early: snapshot.NewEarly()}
+	}
+	return h
 }
 
 // Restore calls one for each snapshot, with the options for its host's folder in o.Target. One must pass
@@ -59,8 +81,9 @@ func (h AllHosts) Restore(ctx context.Context, o snapshot.RestoreOptions, warn f
 	for i, snap := range order {
 		folder := h.folders[i]
 		if hosts[folder] == nil {
-			hosts[folder] = &hostTarget{filepath.Join(o.Target, folder), snapshot.NewShared(), map[string]bool{}}
+			hosts[folder] = h.target(o.Target, folder)
 		}
+		o.Turn++
 		err := one(snap, hosts[folder].options(o, h.beside(i)))
 		if err == nil {
 			continue
@@ -72,6 +95,13 @@ func (h AllHosts) Restore(ctx context.Context, o snapshot.RestoreOptions, warn f
 		first = cmp.Or(first, err)
 	}
 	return first
+}
+
+// target begins one pass over a folder.
+func (h AllHosts) target(top, folder string) *hostTarget {
+	t := *cmp.Or(h.targets[folder], &hostTarget{shared: snapshot.NewShared()})
+	t.path, t.failed = filepath.Join(top, folder), map[string]bool{}
+	return &t
 }
 
 // beside returns the scopes of the other snapshots in the folder of snapshot i.
@@ -88,11 +118,13 @@ func (h AllHosts) beside(i int) (scopes []snapshot.Scope) {
 type hostTarget struct {
 	path   string
 	shared *snapshot.Shared
+	early  *snapshot.Early
 	failed map[string]bool // paths that older sources must not fill
 }
 
 func (f *hostTarget) options(o snapshot.RestoreOptions, beside []snapshot.Scope) snapshot.RestoreOptions {
 	o.Target, o.Shared, o.Beside, o.Leave = f.path, f.shared, beside, maps.Clone(f.failed)
+	o.Early = f.early
 	progress, never := o.Progress, o.Overwrite == snapshot.Never
 	o.Progress = func(e snapshot.Event) {
 		if never && e.Action == snapshot.Failed {

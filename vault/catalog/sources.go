@@ -186,10 +186,13 @@ func (cat *Catalog) Newest(ctx context.Context, f Filter) (open, closed []Snapsh
 	if err != nil {
 		return nil, nil, err
 	}
-	out := slices.SortedFunc(maps.Values(newestOfEach(all)), func(a, b Snapshot) int {
+	return newestInOrder(all), closedLast(all), nil
+}
+
+func newestInOrder(all []Snapshot) []Snapshot {
+	return slices.SortedFunc(maps.Values(newestOfEach(all)), func(a, b Snapshot) int {
 		return cmp.Or(a.Link.Time.Compare(b.Link.Time), a.Link.CID.Compare(b.Link.CID))
 	})
-	return out, closedLast(all), nil
 }
 
 // sourceKey is what the snapshots of one source have in common.

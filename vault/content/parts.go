@@ -106,6 +106,8 @@ type wantedParts struct {
 	mu   sync.Mutex
 	left int
 	take func() error // the next one
+
+	failed error // of the first part that could not be read; of one that may come back, if there is any
 }
 
 func (fet *Fetcher) newWantedParts(ctx context.Context, p Parts) *wantedParts {
@@ -114,10 +116,23 @@ func (fet *Fetcher) newWantedParts(ctx context.Context, p Parts) *wantedParts {
 		absent, err := p.Take(ctx, len(p.Entries)-w.left)
 		if err = errors.Join(absent, err); err != nil && ctx.Err() == nil {
 			fet.Warn("part of the index is out of reach: %v", err)
+			if w.failed == nil || errors.Is(err, object.ErrOutOfReach) {
+				w.failed = err
+			}
 		}
 		return ctx.Err()
 	}
 	return w
+}
+
+// absent returns why parts are missing; nil if none is.
+func (w *wantedParts) absent() error {
+	if w == nil {
+		return nil
+	}
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	return w.failed
 }
 
 // find looks for places, and takes parts in until there are some. It looks once more when none is

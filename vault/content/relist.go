@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"sync"
+	"sync/atomic"
 
 	"holdfast/internal/ident"
 	"holdfast/seal"
@@ -40,26 +41,28 @@ func (fet *Fetcher) relist(ctx context.Context, links []history.Link) (x *index.
 type relisted struct {
 	s    *Fetcher
 	want *wantedParts // of the index in the cache; nil for none
-	list func() (*index.Index, error)
+	list func() (x *index.Index, missing, err error)
 	once sync.Once
 	x    *index.Index // nil if there is none
+
+	missing atomic.Pointer[error] // why x lacks parts
 }
 
 func (fet *Fetcher) newRelisted(ctx context.Context, links []history.Link) *relisted {
-	return &relisted{s: fet, list: func() (*index.Index, error) {
+	return &relisted{s: fet, list: func() (x *index.Index, missing, err error) {
 		fet.Warn("the local index lacks something that this snapshot needs; it is looked up in the ledger")
-		x, _, err := fet.relist(ctx, links)
-		return x, err
+		return fet.relist(ctx, links)
 	}}
 }
 
 func (r *relisted) index() *index.Index {
 	r.once.Do(func() {
-		x, err := r.list()
+		x, missing, err := r.list()
 		if err != nil {
 			r.s.Options.Log.Debug("cannot look up segments in the ledger", "error", err)
 		}
 		r.x = x
+		r.missing.Store(&missing)
 	})
 	return r.x
 }
@@ -74,6 +77,18 @@ func (r *relisted) places(kind seal.Kind, id seal.ChunkID) ([]index.Place, error
 		return x.Places(kind, id)
 	}
 	return places, err
+}
+
+// unlisted is for object.ReaderConfig. Parts that the snapshot names come first: others that are
+// missing say little about its chunks.
+func (r *relisted) unlisted() error {
+	if err := r.want.absent(); err != nil {
+		return err
+	}
+	if missing := r.missing.Load(); missing != nil {
+		return *missing
+	}
+	return nil
 }
 
 // rest takes in one more part of the index; false if there is none.

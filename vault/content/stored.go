@@ -34,6 +34,7 @@ func (fet *Fetcher) Open(ctx context.Context, l history.Link, count *object.Coun
 	again := fet.newRelisted(ctx, fet.History.Lanes[e.Lane][:min(e.Height, fet.History.Height(e.Lane))])
 	cfg := fet.ReaderConfig(count, fet.Holder)
 	cfg.Places, cfg.Locate, cfg.Rest = again.places, again.locate, again.rest
+	cfg.Unlisted = again.unlisted
 	r := object.NewReader(cfg)
 	wanted, err := fet.namedBy(ctx, l)
 	if errors.Is(err, index.ErrCorrupt) {

@@ -26,7 +26,7 @@ func (r *Reader) resolve(kind seal.Kind, id seal.ChunkID) (wanted, error) {
 		return wanted{}, fmt.Errorf("read chunk %v: %w", id, err)
 	}
 	if len(places) == 0 {
-		return wanted{}, fmt.Errorf("read chunk %v: %w", id, ErrUnknownChunk)
+		return wanted{}, fmt.Errorf("read chunk %v: %w", id, lostOnlyIfAll(ErrUnknownChunk, r.unlisted()))
 	}
 	return wanted{kind: kind, id: id, places: places}, nil
 }
@@ -54,7 +54,27 @@ func (r *Reader) read(ctx context.Context, w wanted, dst []byte) ([]byte, error)
 		}
 		reasons = append(reasons, fmt.Errorf("in segment %v of %v: %w", p.Segment, p.Lane, err))
 	}
-	return nil, fmt.Errorf("read chunk %v: %w: %w", w.id, ErrUnreadable, errors.Join(reasons...))
+	if err := r.unlisted(); errors.Is(err, ErrOutOfReach) {
+		reasons = append(reasons, err)
+	}
+	return nil, fmt.Errorf("read chunk %v: %w: %w", w.id, ErrUnreadable, lostOnlyIfAll(reasons...))
+}
+
+func (r *Reader) unlisted() error {
+	if r.cfg.Unlisted == nil {
+		return nil
+	}
+	return r.cfg.Unlisted()
+}
+
+// lostOnlyIfAll joins the failures of all ways to a chunk. While one of them may come back, the
+// result is not ErrLost.
+func lostOnlyIfAll(reasons ...error) error {
+	all := errors.Join(reasons...)
+	if errors.Is(all, ErrLost) && errors.Is(all, ErrOutOfReach) {
+		return fmt.Errorf("%w: %s", ErrOutOfReach, all.Error())
+	}
+	return all
 }
 
 // findMore adds places to those that have all failed. It looks once more when there is no rest:

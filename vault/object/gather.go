@@ -30,6 +30,8 @@ type gathering struct {
 	second map[int]bool
 	rows   []int // by slot
 	short  shortage
+	open   int  // slots that are still being filled
+	failed bool // one of the others has stayed empty
 }
 
 // gather returns which row is in which slot. First names the row that each slot
@@ -44,10 +46,11 @@ func (g *gathering) gather(ctx context.Context, first []int) ([]int, error) {
 			g.short.add(fmt.Errorf("shard %d: %w", row, errNobody))
 		}
 	}
+	g.open = len(first)
 	var group sync.WaitGroup
 	for slot, row := range first {
 		group.Go(func() {
-			if !g.fill(ctx, slot, row) {
+			if g.ends(g.fill(ctx, slot, row)) {
 				cancel(ErrOutOfReach)
 			}
 		})
@@ -59,6 +62,17 @@ func (g *gathering) gather(ctx context.Context, first []int) ([]int, error) {
 		return nil, err
 	}
 	return g.rows, nil
+}
+
+// ends notes the end of a slot, and reports whether the gathering has failed. The other slots are
+// waited for while their answers could prove the segment lost.
+func (g *gathering) ends(filled bool) bool {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	g.open--
+	g.failed = g.failed || !filled
+	spare := g.t.n() - g.t.k()
+	return g.failed && (g.short.gone > spare || g.short.gone+g.open <= spare)
 }
 
 // fill tries rows until one is in the slot, and returns false if none is left.

@@ -23,6 +23,9 @@ type ReaderConfig struct {
 	// it is asked when all of these have failed, and reports whether to ask Places again.
 	// May be nil.
 	Rest func() bool
+	// Unlisted returns why Places may not know all places: the errors of index parts that could
+	// not be read. May be nil.
+	Unlisted func() error
 	// Locate returns where a segment's shards are.
 	Locate func(segment ident.CID) (Location, error)
 	Holder func(node ident.PublicKey) shardrpc.Holder

@@ -24,9 +24,9 @@ func Measure(ctx context.Context, src Source, root seal.ChunkID, subpath string,
 		rel := strings.TrimPrefix(path, base)
 		switch {
 		case rel == "":
-		case n.Type == Dir && !run.descends(rel):
+		case n.Type == Dir && !(run.descends(rel) && run.leadsToDue(rel)):
 			return SkipDir
-		case n.Type == File && run.selects(rel):
+		case n.Type == File && run.selects(rel) && run.isDue(rel):
 			files++
 			bytes += n.Size
 		}

@@ -83,6 +83,16 @@ type RestoreOptions struct {
 	Delete bool
 	// Unread are the paths that the backup could not read.
 	Unread []string
+	// Partial reads on where the source fails, and writes what there is of the file: see Damage.
+	// Lost, if set, tells which of the source's errors are final.
+	Partial bool
+	Lost    func(error) bool
+	// Early, if set, is the same for all early passes and full restores into the target. First is
+	// the pattern of an early pass, and nil otherwise: see EarlyPass. Turn is the snapshot's place
+	// in the order in which several are restored there.
+	Early *Early
+	First *Matcher
+	Turn  int
 	// DryRun writes nothing, and counts and reports what would be done.
 	DryRun bool
 	// Verify reads every file again before it gets its name, large ones from the
@@ -155,9 +165,10 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 		return Summary{}, fmt.Errorf("restore: open target: %w", err)
 	}
 	err = run.all(ctx, n)
-	if found == nil && target != nil && !r.Options.Include.Empty() && run.count.untouched() {
+	if found == nil && target != nil && (!r.Options.Include.Empty() || r.Options.First != nil) && run.count.untouched() {
 		os.Remove(r.Options.Target) // it was made for nothing; what is in it keeps it
 	}
+	run.src, run.copies.files = nil, nil // Early may keep the run
 	sum := run.summary()
 	sum.Link = string(n.Target)
 	return sum, err
@@ -216,6 +227,7 @@ func newRestoring(src Source, o RestoreOptions) *restoring {
 	if r.count == nil {
 		r.count = new(Counters)
 	}
+	r.followEarly()
 	return r
 }
 

@@ -54,8 +54,7 @@ func (r *restoring) settle(ctx context.Context, j *restoreJob, buf *[]byte) erro
 		return err
 	}
 	r.copies.add(&j.node, j.at())
-	r.renamed(j.path(), j.spot)
-	r.done(j.path(), &j.node)
+	r.inPlaceNow(j, true)
 	return nil
 }
 
@@ -74,8 +73,7 @@ func (r *restoring) keep(j *restoreJob) error {
 	}
 	defer h.close()
 	r.setMeta(h, &j.node, j.path())
-	r.renamed(j.path(), j.spot)
-	r.same(j.path(), &j.node)
+	r.inPlaceNow(j, false)
 	return nil
 }
 
@@ -94,6 +92,9 @@ func (r *restoring) write(ctx context.Context, j *restoreJob, buf *[]byte) error
 		}
 	default:
 		err = onTarget(makeSpecial(in, temp, &j.node))
+	}
+	if damage := (*Damage)(nil); errors.As(err, &damage) {
+		return r.keepDamaged(j, temp, damage)
 	}
 	if err == nil && j.node.Type != File {
 		err = r.setMetaOf(j, temp)
@@ -133,6 +134,9 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 		j.spot = spot{name: otherName(string(j.node.Name)), why: ErrClash}
 		info, err = d.folder.lstat(j.spot.name)
 	}
+	if err == nil && j.damaged && !isDamaged(info) {
+		return errOccupied
+	}
 	if err == nil && info.IsDir() {
 		if r.options.Overwrite != Always {
 			return ErrInTheWay
@@ -159,7 +163,7 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 // judged, which has to stay.
 func (r *restoring) changedSince(j *restoreJob, info fs.FileInfo) bool {
 	switch {
-	case isUnfinished(info):
+	case isIncomplete(info):
 		return false
 	case j.placed != nil && j.placed.Size() == info.Size() && j.placed.ModTime().Equal(info.ModTime()):
 		return false
@@ -178,7 +182,11 @@ func (r *restoring) writeFile(ctx context.Context, j *restoreJob, temp *string, 
 	if err != nil {
 		return err
 	}
-	err = r.fill(ctx, f, &j.node, filling{buf: buf, found: found})
+	if with := (filling{buf: buf, found: found}); r.options.Partial {
+		err = r.fillPartial(ctx, f, j, with)
+	} else {
+		err = r.fill(ctx, f, &j.node, with)
+	}
 	if err == nil && r.back != nil && !j.dir.disk.flushed {
 		err = onTarget(syncFile(f))
 	}
@@ -203,11 +211,13 @@ func (r *restoring) writeFile(ctx context.Context, j *restoreJob, temp *string, 
 type filling struct {
 	buf   *[]byte
 	found bool // the file is a part from an earlier run
+
+	salvage *salvage // nil if the first missing chunk ends the file
 }
 
 // fill writes a file's data where it belongs; what is left out is a hole.
 func (r *restoring) fill(ctx context.Context, f *os.File, n *Node, with filling) error {
-	if n.Size >= partSize && !with.found && len(n.Extents) == 0 && !n.Hole() {
+	if n.Size >= partSize && !with.found && with.salvage == nil && len(n.Extents) == 0 && !n.Hole() {
 		return r.fillLarge(ctx, f, n)
 	}
 	src := &continued{Source: r.src, check: r.options.Check}
@@ -231,7 +241,11 @@ func (r *restoring) fill(ctx context.Context, f *os.File, n *Node, with filling)
 		return onTarget(err)
 	}
 	copied, err := r.copyContent(ctx, n, with.buf, put)
-	if !copied {
+	switch {
+	case copied:
+	case with.salvage != nil:
+		err = with.salvage.place(ctx, src, n, put)
+	default:
 		err = placeContent(ctx, src, n, put)
 	}
 	if err == nil && end < n.Size {

@@ -105,8 +105,7 @@ func (r *restoring) linkUp(ctx context.Context, j *restoreJob, buf *[]byte) {
 		return
 	}
 	if r.linked(j) {
-		r.renamed(j.path(), j.spot)
-		r.same(j.path(), &j.node)
+		r.inPlaceNow(j, false)
 		return
 	}
 	err := r.makeLink(j)
@@ -125,8 +124,7 @@ func (r *restoring) linkUp(ctx context.Context, j *restoreJob, buf *[]byte) {
 		r.fail(j.path(), j.node.Type, err)
 		return
 	}
-	r.renamed(j.path(), j.spot)
-	r.done(j.path(), &j.node)
+	r.inPlaceNow(j, true)
 }
 
 // linked reports whether both names are one file already.

@@ -118,6 +118,7 @@ func (r *restoring) summary() Summary {
 	s.Skipped, s.SkippedBytes = r.count.Skipped.Load(), r.count.SkippedBytes.Load()
 	slices.SortStableFunc(s.Failures, func(a, b Failure) int { return strings.Compare(a.Path, b.Path) })
 	slices.SortStableFunc(s.Renames, func(a, b Renamed) int { return strings.Compare(a.Path, b.Path) })
+	s.Unset = slices.Clone(s.Unset) // a later pass goes on with the original
 	slices.SortStableFunc(s.Unset, func(a, b Unset) int { return int(b.Count - a.Count) })
 	s.Unknown = r.owners.unknown()
 	s.Patterns = r.patterns()

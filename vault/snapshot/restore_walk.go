@@ -22,6 +22,8 @@ type restoreJob struct {
 	link *restoredLink // of a file with several names; nil otherwise
 
 	placed fs.FileInfo // what another snapshot has put there; nil if none has
+
+	damaged bool // it has gaps, and replaces only another such file
 }
 
 func (j *restoreJob) path() string { return j.dir.run.base + j.rel }
@@ -52,11 +54,14 @@ func (r *restoring) walk(ctx context.Context, d *place, tree seal.ChunkID, level
 			r.leaf(ctx, d, n)
 			continue
 		}
-		if r.descends(rel) {
+		switch {
+		case !r.descends(rel):
+			r.options.Exclude.leftOut(rel)
+		case !r.leadsToDue(rel):
+			d.passOver(string(n.Name))
+		default:
 			reader.rest()
 			r.walkChild(ctx, d, n, level)
-		} else {
-			r.options.Exclude.leftOut(rel)
 		}
 	}
 }
@@ -64,11 +69,14 @@ func (r *restoring) walk(ctx context.Context, d *place, tree seal.ChunkID, level
 func (r *restoring) walkChild(ctx context.Context, d *place, n *Node, level int) {
 	c := d.child(n)
 	defer c.done()
-	if r.selects(c.rel) && !c.make() {
+	if r.selects(c.rel) && r.isDue(c.rel) && !c.make() {
 		return
 	}
 	if err := r.walk(ctx, c, c.node.Tree, level+1); err != nil && ctx.Err() == nil {
 		r.fail(c.path(), Dir, err)
+	}
+	if r.options.First != nil && !c.made && r.selects(c.rel) {
+		d.passOver(string(c.node.Name))
 	}
 }
 
@@ -87,13 +95,22 @@ func (r *restoring) descends(rel string) bool {
 // leaf decides on something that is not a directory and hands it to the workers.
 func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 	j := restoreJob{dir: d, node: *n, rel: d.rel + "/" + string(n.Name)}
-	if !r.selects(j.rel) || !d.make() {
+	if !r.selects(j.rel) {
+		return
+	}
+	if !r.isDue(j.rel) {
+		d.passOver(string(n.Name))
+		return
+	}
+	if !d.make() {
 		return
 	}
 	verdict, err := r.judge(&j)
 	switch {
 	case err != nil:
 		r.fail(j.path(), n.Type, err)
+		return
+	case verdict == wasEarly:
 		return
 	case verdict == toLeave || r.options.DryRun && verdict == toKeep:
 		r.renamed(j.path(), j.spot)
@@ -125,9 +142,10 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 type verdict int
 
 const (
-	toWrite verdict = iota + 1 // nothing is there, or it is to be replaced
-	toKeep                     // it is there and seems the same
-	toLeave                    // something is there and must stay
+	toWrite  verdict = iota + 1 // nothing is there, or it is to be replaced
+	toKeep                      // it is there and seems the same
+	toLeave                     // something is there and must stay
+	wasEarly                    // an early pass has restored it
 )
 
 // judge finds the place of a thing, and decides about what is there.
@@ -146,7 +164,9 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		j.placed = info
 	}
 	switch {
-	case info == nil || n.Type == File && isUnfinished(info):
+	case info != nil && r.cameEarly(j):
+		return wasEarly, nil
+	case info == nil || n.Type == File && isIncomplete(info):
 		return toWrite, nil
 	case n.Type == File && j.placed != nil && r.yields(j.path(), info):
 		return toWrite, nil
@@ -163,7 +183,8 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		return toWrite, nil
 	}
 	at := d.changedAt(s.name, n, info)
-	if at.After(n.MTime.Time()) && !d.disk.sameTime(at, n.MTime) {
+	again := r.options.First != nil && r.options.Overwrite == IfNewer // the full restore counts what stays
+	if at.After(n.MTime.Time()) && !d.disk.sameTime(at, n.MTime) && !again {
 		r.newer(j.path())
 	}
 	if r.options.Overwrite == IfNewer && !at.Before(n.MTime.Time()) {

@@ -1,0 +1,76 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"strings"
+	"time"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
+)
+
+// readFirst compiles --first: each pattern is one early pass.
+func (f *restoreFlags) readFirst() error {
+	f.passes = nil
+	if len(f.first) > 0 && f.options.Delete {
+		return usagef("--first cannot be used with --delete, which would remove what programs add to the first files' folders")
+	}
+	for _, p := range f.first {
+		if strings.HasPrefix(p, "!") {
+			return usagef("--first %q: a pattern cannot begin with !; name what comes first", p)
+		}
+		m, err := fromTop([]string{p})
+		if err != nil {
+			return usagef("--first: %w", err)
+		}
+		f.passes = append(f.passes, m)
+	}
+	return nil
+}
+
+// earlyTotal is what one early pass has done in all snapshots.
+type earlyTotal struct{ files, bytes, failed int64 }
+
+// early runs pass once for each pattern of --first. Only what would end the full restore ends it:
+// that one reports the failures.
+func (r *restoring) early(ctx context.Context, o snapshot.RestoreOptions, pass func(snapshot.RestoreOptions) error) error {
+	if o.DryRun {
+		return nil
+	}
+	for i, m := range r.flags.passes {
+		start := time.Now()
+		r.first = earlyTotal{}
+		if err := pass(o.EarlyPass(m)); ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) {
+			return err
+		}
+		r.printFirst(r.flags.first[i], len(m.Unmatched()) > 0, time.Since(start))
+	}
+	return nil
+}
+
+// earlyIn is the early pass over one snapshot.
+func (r *restoring) earlyIn(ctx context.Context, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) error {
+	sum, _, err := r.write(ctx, snap, sub, o)
+	r.first.files += sum.Files + sum.Others + sum.Skipped
+	r.first.bytes += sum.Bytes + sum.SkippedBytes
+	if r.first.failed += sum.Failed; err != nil {
+		r.first.failed++
+	}
+	return err
+}
+
+func (r *restoring) printFirst(pattern string, unmatched bool, took time.Duration) {
+	t := r.first
+	switch {
+	case t.failed > 0:
+		r.warn("--first %q is incomplete: %s failed, and will be tried again with the rest", pattern, plural(int(t.failed), "item"))
+	case unmatched:
+		r.warn("nothing matches --first %q", pattern)
+	case !r.json:
+		r.printf("--first %q is ready: %s, %s in %s\n", pattern, plural(int(t.files), "file"), formatSize(t.bytes), formatSpan(took))
+	}
+	if r.json {
+		r.emit(map[string]any{"message_type": "first", "pattern": pattern, "files": t.files, "bytes": t.bytes, "files_failed": t.failed, "seconds_elapsed": took.Seconds()})
+	}
+}

@@ -1,0 +1,193 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/object"
+	"holdfast/vault/snapshot"
+)
+
+// Names of reports in the target. No host's folder begins with a dot, and --delete spares their prefix.
+const (
+	reportName  = ".holdfast-report.jsonl"
+	missingName = ".holdfast-missing.jsonl"
+)
+
+// States of a file in a report.
+const (
+	stateRestored   = "restored"
+	stateUnchanged  = "unchanged"
+	stateDeleted    = "deleted"
+	stateLost       = "lost"
+	stateOutOfReach = "out_of_reach"
+	stateFailed     = "failed"
+)
+
+// restoreReport is a file with one JSON line for each item of a restore. Its last line is a summary, so
+// a report that was cut short can be recognised.
+type restoreReport struct {
+	app         *app
+	path        string
+	inTarget    bool // the name is ours, and what a snapshot may have put there is not followed
+	onlyMissing bool // the file is made when data is missing, and lists only that
+
+	file   *os.File
+	out    *bufio.Writer
+	err    error
+	states map[string]int64
+}
+
+// newReport chooses the report of a restore: the file of --report, or one in the target.
+func (a *app) newReport(f restoreFlags) *restoreReport {
+	r := &restoreReport{app: a, path: f.report, states: map[string]int64{}}
+	switch {
+	case f.options.DryRun:
+		r.path = ""
+	case f.report == "" && f.reportAll:
+		r.path, r.inTarget = filepath.Join(f.options.Target, reportName), true
+	case f.report == "":
+		r.path, r.inTarget, r.onlyMissing = filepath.Join(f.options.Target, missingName), true, true
+	}
+	return r
+}
+
+// begin replaces the report of an earlier run.
+func (r *restoreReport) begin() error {
+	if r.inTarget {
+		os.Remove(r.path) // if it stays, open fails
+		return nil
+	}
+	if r.path != "" && r.open() != nil {
+		return usagef("--report: %w", r.err)
+	}
+	return nil
+}
+
+func (r *restoreReport) open() error {
+	flags := os.O_WRONLY | os.O_CREATE | os.O_TRUNC
+	if r.inTarget {
+		flags |= os.O_EXCL
+		os.MkdirAll(filepath.Dir(r.path), 0o700) // if it fails, so does OpenFile
+	}
+	if r.file, r.err = os.OpenFile(r.path, flags, 0o600); r.err == nil {
+		r.out = bufio.NewWriter(r.file)
+	}
+	return r.err
+}
+
+func (r *restoreReport) write(fields map[string]any) {
+	if r.path == "" || r.err != nil || r.out == nil && r.open() != nil {
+		return
+	}
+	r.err = r.app.line(r.out, fields)
+}
+
+// item notes what has become of a path of a snapshot that goes into target.
+func (r *restoreReport) item(snap catalog.Snapshot, target string, e snapshot.Event) {
+	state := stateOf(e)
+	if state == "" {
+		return
+	}
+	r.states[state]++
+	var damage *snapshot.Damage
+	if damaged := errors.As(e.Err, &damage); r.onlyMissing && !damaged && state != stateLost && state != stateOutOfReach {
+		return
+	}
+	fields := map[string]any{"message_type": "file", "state": state, "type": e.Type, "snapshot_id": snap.ID(), "target": target}
+	pathField(fields, cmp.Or(e.Path, "/"))
+	if e.Err != nil {
+		fields["error"] = oneLine(e.Err.Error())
+	} else {
+		fields["size"] = e.Size
+	}
+	damageFields(fields, e.Err)
+	r.write(fields)
+}
+
+// stateOf returns nothing for an event that is not reported. A folder is reported only if it fails.
+func stateOf(e snapshot.Event) string {
+	switch {
+	case e.Action == snapshot.Failed && isLost(e.Err):
+		return stateLost
+	case e.Action == snapshot.Failed && errors.Is(e.Err, object.ErrOutOfReach):
+		return stateOutOfReach
+	case e.Action == snapshot.Failed:
+		return stateFailed
+	case e.Action == snapshot.Deleted:
+		return stateDeleted
+	case e.Action == snapshot.Done && e.Type != snapshot.Dir:
+		return stateRestored
+	case e.Action == snapshot.Unchanged:
+		return stateUnchanged
+	}
+	return ""
+}
+
+func isLost(err error) bool { return errors.Is(err, object.ErrLost) }
+
+// damageFields adds the byte ranges that a file lacks, if err has them.
+func damageFields(fields map[string]any, err error) {
+	var damage *snapshot.Damage
+	if !errors.As(err, &damage) {
+		return
+	}
+	gaps := make([]map[string]any, len(damage.Gaps))
+	for i, g := range damage.Gaps {
+		gaps[i] = map[string]any{"offset": g.Offset, "length": g.Length, "lost": g.Lost}
+	}
+	fields["missing"], fields["written"] = gaps, damage.Unwritten == nil
+}
+
+// renames notes the items that did not get their own names.
+func (r *restoreReport) renames(snap catalog.Snapshot, target string, sum snapshot.Summary) {
+	if r.onlyMissing {
+		return
+	}
+	for _, x := range sum.Renames {
+		fields := map[string]any{"message_type": "renamed", "snapshot_id": snap.ID(), "target": target, "name": x.Name}
+		pathField(fields, x.Path)
+		r.write(fields)
+	}
+}
+
+// close ends the report with the restore's result, and reports whether a complete file was written.
+func (r *restoreReport) close(end error) (written bool) {
+	if r.out == nil {
+		return false
+	}
+	code := exitDone.code
+	if end != nil {
+		code = explain(end).exit.code
+	}
+	r.write(map[string]any{"message_type": "summary", "states": r.states, "exit_code": code})
+	r.err = cmp.Or(r.err, r.out.Flush())
+	r.file.Sync() // it may be a pipe
+	r.err = cmp.Or(r.err, r.file.Close())
+	return r.err == nil
+}
+
+// finish closes the report, says where it is, and returns the command's result.
+func (r *restoreReport) finish(end error) error {
+	written := r.close(end)
+	switch {
+	case written && r.app.json:
+		fields := map[string]any{"message_type": "report", "states": r.states}
+		pathField(fields, r.path)
+		r.app.emit(fields)
+	case written && r.onlyMissing:
+		r.app.warn("the list of what is missing is in %s", r.path)
+	case written:
+		r.app.say("the state of every file is in %s", fileName(r.path))
+	case r.err != nil && end == nil:
+		return withHint(fmt.Errorf("everything was restored, but the report is incomplete: %w", r.err), exitUnread, "run the same command again with --report FILE on another disk")
+	case r.err != nil:
+		r.app.warn("the report is incomplete: %v; --report FILE writes it elsewhere", r.err)
+	}
+	return end
+}

@@ -1,0 +1,163 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"time"
+
+	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/object"
+	"holdfast/vault/poll"
+	"holdfast/vault/snapshot"
+)
+
+// This file holds the part of a restore that does not depend on where chunks come from.
+
+// snapshotData is one snapshot, opened for reading.
+type snapshotData interface {
+	snapshot.Source
+	Close()
+}
+
+// restoreSource is where a restore reads: the network, or disks.
+type restoreSource struct {
+	read       func(context.Context, catalog.Snapshot, *object.Counters) (snapshotData, error)
+	checkChunk func(kind seal.Kind, id seal.ChunkID, plain []byte) error
+	network    theLine // nil without a network
+	standing   poll.Standing
+	opened     func(catalog.Snapshot) // told of each snapshot of all hosts before it is restored; may be nil
+}
+
+// restoring is one restore command.
+type restoring struct {
+	*app
+	restoreSource
+	flags  restoreFlags
+	end    restoreEnd
+	report *restoreReport
+
+	first    earlyTotal
+	answers  map[string]snapshot.Overwrite // by snapshot: what askNewer has returned
+	progress acrossHosts
+}
+
+// restoreFrom runs do, which calls hosts or single, and ends with the report and the exit code.
+func (a *app) restoreFrom(src restoreSource, f restoreFlags, do func(*restoring) error) error {
+	r := &restoring{app: a, restoreSource: src, flags: f, report: a.newReport(f), answers: map[string]snapshot.Overwrite{}}
+	if err := r.report.begin(); err != nil {
+		return err
+	}
+	err := do(r)
+	if err == nil {
+		err = r.tellUnmatched()
+	}
+	return r.report.finish(r.end.after(err))
+}
+
+// single restores one snapshot, or what is in sub.
+func (r *restoring) single(ctx context.Context, snap catalog.Snapshot, sub string) error {
+	o := r.flags.options
+	if len(r.flags.passes) > 0 {
+		o.Early = snapshot.NewEarly()
+	}
+	if err := r.early(ctx, o, func(o snapshot.RestoreOptions) error { return r.earlyIn(ctx, snap, sub, o) }); err != nil {
+		return err
+	}
+	return r.one(ctx, snap, sub, o)
+}
+
+// hosts restores the newest snapshot of every host and source.
+func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
+	for _, snap := range hosts.Closed {
+		r.passOver(snap, fmt.Errorf("the last snapshot of device %s, %.8s, cannot be opened on this machine: %v", snap.Device, snap.ID(), snap.Closed))
+	}
+	for _, snap := range hosts.Unfinished {
+		r.passOver(snap, fmt.Errorf("a backup of host %s, %s, was never finished; its partial snapshot is %.8s", snap.Info.Host, sourceText(snap), snap.ID()))
+	}
+	if len(r.flags.passes) > 0 {
+		hosts = hosts.WithEarlyPasses()
+	}
+	err := r.early(ctx, r.flags.options, func(o snapshot.RestoreOptions) error {
+		return hosts.Restore(ctx, o, func(string, ...any) {}, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+			return r.earlyIn(ctx, snap, "/", o)
+		})
+	})
+	if err != nil {
+		return err
+	}
+	r.progress.expect(hosts.Snapshots(), r.flags.options)
+	return hosts.Restore(ctx, r.flags.options, r.warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+		if !r.json {
+			r.printf("%s: %s\n", fileName(o.Target), whose(snap))
+		}
+		if r.opened != nil {
+			r.opened(snap)
+		}
+		r.end.lacks = r.end.lacks || snap.Info.EmptiedIn("/", o)
+		defer r.progress.pass(snap)
+		return r.one(ctx, snap, "/", o)
+	})
+}
+
+// passOver reports a source that has no snapshot to restore.
+func (r *restoring) passOver(snap catalog.Snapshot, why error) {
+	r.warn("not restored: %v", why)
+	r.end.failed++
+	r.report.item(snap, r.flags.options.Target, snapshot.Event{Type: snapshot.Dir, Action: snapshot.Failed, Err: why})
+}
+
+// one is the full restore of one snapshot, with all that is said about it.
+func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) error {
+	start := time.Now()
+	if err := snap.Info.CheckDelete(); o.Delete && err != nil {
+		return withHint(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), err), exitUsage,
+			"restore without --delete, or choose another snapshot: holdfast snapshots")
+	}
+	next, event := o.Progress, r.event(o.DryRun)
+	o.Progress = func(e snapshot.Event) {
+		event(e)
+		r.report.item(snap, o.Target, e)
+		if next != nil {
+			next(e)
+		}
+	}
+	sum, count, err := r.write(ctx, snap, sub, o)
+	r.printFailures(sum)
+	r.report.renames(snap, o.Target, sum)
+	r.end.add(sum)
+	if err != nil {
+		o.Progress(snapshot.Event{Path: sub, Type: snapshot.Dir, Action: snapshot.Failed, Err: err})
+		return notInside(err, snap)
+	}
+	if len(o.Include.Unmatched()) > 0 && sum.Files+sum.Dirs+sum.Others+sum.Skipped+sum.Failed == 0 {
+		return nil // tellUnmatched has the word
+	}
+	r.tellUnread(snap, sub, o)
+	r.tellLink(snap, sub, sum.Link)
+	r.printRestore(restored{snap, sum, count, o.DryRun, time.Since(start)})
+	return nil
+}
+
+// write makes one pass over a snapshot, and shows its progress.
+func (r *restoring) write(ctx context.Context, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) (sum snapshot.Summary, count *object.Counters, err error) {
+	count = &object.Counters{}
+	data, err := r.read(ctx, snap, count)
+	if err != nil {
+		return sum, count, err
+	}
+	defer data.Close()
+	o.Check, o.Sync, o.Lost = r.checkChunk, true, isLost
+	o = snap.Info.Limit(o)
+	if _, asked := r.answers[snap.ID()]; !asked {
+		answer, err := r.askNewer(ctx, snapshot.Restorer{Source: data, Options: o}, snap.Info.Root, sub)
+		if err != nil {
+			return sum, count, err
+		}
+		r.answers[snap.ID()] = answer
+	}
+	o.Overwrite, o.Counters = r.answers[snap.ID()], &snapshot.Counters{}
+	defer r.showProgress(ctx, data, snap, sub, o)()
+	sum, err = (&snapshot.Restorer{Source: data, Options: o}).Restore(ctx, snap.Info.Root, sub)
+	return sum, count, err
+}

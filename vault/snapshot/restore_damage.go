@@ -1,0 +1,146 @@
+package snapshot
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+)
+
+// This file holds the rule of where a file with missing data goes, with RestoreOptions.Partial.
+//
+// SPEC: A damaged file counts as failed. It takes its name only from nothing or from an earlier
+// damaged file, and has a time by which every later restore knows it and writes it again.
+
+// damagedTime is the time of such a file. Its seconds are whole and even, so that coarse clocks keep it.
+var damagedTime = Time{320_760_000, 0} // 1980-03-01
+
+// Why a damaged file was not written.
+var (
+	errNothingLeft = errors.New("none of its data is available")
+	errOccupied    = errors.New("another file has its name and was kept")
+	errUnmarked    = errors.New("the target does not keep the date that marks a damaged file")
+)
+
+// Gap is a range of a file whose data is missing.
+type Gap struct {
+	Offset, Length int64
+	Lost           bool // for good, by RestoreOptions.Lost
+}
+
+// Damage is the failure of a file that was read with RestoreOptions.Partial.
+type Damage struct {
+	Gaps []Gap // ascending
+	// Unwritten says why the file is not in the target. If it is nil, the file is there with zeros in the gaps.
+	Unwritten error
+
+	lost, other error // the source's first error of each kind
+}
+
+// Missing returns the number of bytes in the gaps.
+func (d *Damage) Missing() (n int64) {
+	for _, g := range d.Gaps {
+		n += g.Length
+	}
+	return n
+}
+
+func (d *Damage) Error() string {
+	state := "written with zeros in their place"
+	if d.Unwritten != nil {
+		state = "not written: " + d.Unwritten.Error()
+	}
+	return fmt.Sprintf("%d bytes are missing; %s: %v", d.Missing(), state, errors.Join(d.lost, d.other))
+}
+
+// Unwrap returns the source's errors.
+func (d *Damage) Unwrap() error { return errors.Join(d.lost, d.other) }
+
+// add notes a gap after all others.
+func (d *Damage) add(g Gap, err error) {
+	switch {
+	case g.Lost && d.lost == nil:
+		d.lost = err
+	case !g.Lost && d.other == nil:
+		d.other = err
+	}
+	if n := len(d.Gaps) - 1; n >= 0 && d.Gaps[n].Lost == g.Lost && d.Gaps[n].Offset+d.Gaps[n].Length == g.Offset {
+		d.Gaps[n].Length += g.Length
+		return
+	}
+	d.Gaps = append(d.Gaps, g)
+}
+
+// fillPartial is fill that goes on where the source fails. The error is a *Damage if there are gaps.
+func (r *restoring) fillPartial(ctx context.Context, f *os.File, j *restoreJob, with filling) error {
+	s := &salvage{options: &r.options, dirty: with.found}
+	if with.found {
+		s.copies = append(s.copies, f)
+	}
+	if there := j.openFound(); there != nil {
+		defer there.Close()
+		s.copies = append(s.copies, there)
+	}
+	with.salvage = s
+	if err := r.fill(ctx, f, &j.node, with); err != nil || len(s.damage.Gaps) == 0 {
+		return err
+	}
+	if err := syncFile(f); err != nil {
+		return onTarget(err)
+	}
+	return &s.damage
+}
+
+// openFound opens the regular file that has the job's name; nil if there is none.
+func (j *restoreJob) openFound() *os.File {
+	if !j.spot.found {
+		return nil
+	}
+	if info, err := j.dir.folder.lstat(j.spot.name); err != nil || !info.Mode().IsRegular() {
+		return nil
+	}
+	f, _ := j.dir.folder.open(j.spot.name) // it only helps
+	return f
+}
+
+// placeDamaged marks a damaged file and gives it its name.
+func (r *restoring) placeDamaged(j *restoreJob, temp string) error {
+	marked := *j
+	marked.damaged, marked.node.MTime = true, damagedTime
+	marked.node.Mode &^= 0o6000 // a program with gaps must not run with its owner's rights
+	if err := r.setMetaOf(&marked, temp); err != nil {
+		return err
+	}
+	if info, err := j.dir.folder.lstat(temp); err != nil || !isDamaged(info) {
+		return errUnmarked
+	}
+	if err := r.rename(&marked, temp); err != nil {
+		return err
+	}
+	r.renamed(j.path(), marked.spot)
+	return nil
+}
+
+// keepDamaged puts a damaged file in its place if it may, and returns the failure to list.
+func (r *restoring) keepDamaged(j *restoreJob, temp string, d *Damage) error {
+	d.Unwritten = errNothingLeft
+	if d.Missing() < sumLengths(j.node.pieces()) {
+		d.Unwritten = r.placeDamaged(j, temp)
+	}
+	if d.Unwritten != nil {
+		j.dir.folder.root.Remove(temp)
+	}
+	if errors.Is(d.Unwritten, ErrFull) {
+		return d.Unwritten
+	}
+	return d
+}
+
+// isDamaged reports whether a restore wrote a file with gaps, and nothing has changed it since.
+func isDamaged(info fs.FileInfo) bool {
+	return info.Mode().IsRegular() && TimeOf(info.ModTime()) == damagedTime
+}
+
+// isIncomplete reports whether a restore has left a file that must be written again.
+func isIncomplete(info fs.FileInfo) bool { return isUnfinished(info) || isDamaged(info) }

@@ -1,0 +1,134 @@
+package snapshot
+
+import (
+	"bytes"
+	"errors"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"holdfast/seal"
+)
+
+var errGone, errAway = errors.New("gone"), errors.New("away")
+
+func noise(n int) []byte {
+	p := make([]byte, n)
+	rand.NewChaCha8([32]byte{}).Read(p)
+	return p
+}
+
+// failRows makes chunks of a file fail, by their numbers.
+func failRows(m *memStore, n Node, with map[int]error) {
+	failing := map[seal.ChunkID]error{}
+	for i, err := range with {
+		failing[RowAt(n.Content, i).ID] = err
+	}
+	m.failChunk = func(id seal.ChunkID) error { return failing[id] }
+}
+
+// damageOf restores with Partial, and returns the one failure.
+func damageOf(t *testing.T, m *memStore, root seal.ChunkID, o RestoreOptions) *Damage {
+	t.Helper()
+	o.Partial, o.Check, o.Lost = true, testCheck, func(err error) bool { return errors.Is(err, errGone) }
+	sum, err := (&Restorer{Source: m.source(), Options: o}).Restore(t.Context(), root, "")
+	var d *Damage
+	if err != nil || sum.Failed != 1 || !errors.As(sum.Failures[0].Err, &d) {
+		t.Fatalf("%+v: %v", sum, err)
+	}
+	return d
+}
+
+// wantGaps compares a damaged file with the whole one.
+func wantGaps(t *testing.T, path string, whole []byte, d *Damage, gaps ...Gap) {
+	t.Helper()
+	if !slices.Equal(d.Gaps, gaps) || d.Unwritten != nil {
+		t.Fatalf("gaps %v, want %v; unwritten: %v", d.Gaps, gaps, d.Unwritten)
+	}
+	want := slices.Clone(whole)
+	for _, g := range gaps {
+		clear(want[g.Offset:][:g.Length])
+	}
+	if got, err := os.ReadFile(path); err != nil || !bytes.Equal(got, want) {
+		t.Fatalf("%d bytes that differ outside the gaps: %v", len(got), err)
+	}
+}
+
+// Gaps are ranges of the file, also across its holes. A later run keeps what an earlier one has
+// saved, and no overwrite rule takes a damaged file for a whole one.
+func TestPartialFile(t *testing.T) {
+	data := noise(18000)
+	whole := slices.Concat(data[:4000], make([]byte, 1000), data[4000:])
+	for _, overwrite := range []Overwrite{IfChanged, IfNewer, Never} {
+		m := newMemStore()
+		n := m.file(t, "db", data)
+		n.Extents, n.Size = []int64{0, 4000, 5000, 14000}, 19000
+		root := m.tree(t, n, m.file(t, "whole", []byte("whole")))
+		o := RestoreOptions{Target: t.TempDir(), Overwrite: overwrite}
+		path := filepath.Join(o.Target, "db")
+
+		failRows(m, n, map[int]error{1: errGone, 2: errGone, 5: errAway})
+		d := damageOf(t, m, root, o)
+		wantGaps(t, path, whole, d, Gap{3000, 1000, true}, Gap{5000, 5000, true}, Gap{16000, 3000, false})
+		if !errors.Is(d, errGone) || !errors.Is(d, errAway) {
+			t.Errorf("causes: %v", d)
+		}
+		wantFile(t, filepath.Join(o.Target, "whole"), "whole")
+
+		failRows(m, n, map[int]error{0: errAway, 2: errGone})
+		wantGaps(t, path, whole, damageOf(t, m, root, o), Gap{7000, 3000, true})
+
+		m.failChunk = nil
+		if sum := restore(t, m, root, "", o); sum.Files != 1 {
+			t.Errorf("overwrite %v: %+v", overwrite, sum)
+		}
+		wantFile(t, path, string(whole))
+	}
+}
+
+func TestPartialWritesNothingOverAFile(t *testing.T) {
+	m := newMemStore()
+	n := m.file(t, "db", noise(9000))
+	root := m.tree(t, n)
+	o := RestoreOptions{Target: t.TempDir(), Overwrite: Always}
+	failRows(m, n, map[int]error{0: errGone, 1: errGone, 2: errGone})
+	if d := damageOf(t, m, root, o); d.Unwritten != errNothingLeft || len(listDir(t, o.Target)) > 0 {
+		t.Errorf("nothing left: %v, %q", d, listDir(t, o.Target))
+	}
+	putFile(t, filepath.Join(o.Target, "db"), "yesterday's")
+	failRows(m, n, map[int]error{1: errGone})
+	if d := damageOf(t, m, root, o); d.Unwritten != errOccupied || len(listDir(t, o.Target)) != 1 {
+		t.Errorf("in the way: %v, %q", d, listDir(t, o.Target))
+	}
+	wantFile(t, filepath.Join(o.Target, "db"), "yesterday's")
+}
+
+// A lost chunk list is one gap, and the lists after it are read.
+func TestPartialChunkList(t *testing.T) {
+	m, data := newMemStore(), noise(9000)
+	n := m.file(t, "db", data)
+	for row := range slices.Chunk(n.Content, RowSize) {
+		p, err := encodeChunkList(row)
+		must(t, err)
+		id, _ := m.Tree(t.Context(), p)
+		n.List = append(append(n.List, id[:]...), 0xb8, 0x0b, 0, 0, 0, 0, 0, 0)
+	}
+	n.Content = nil
+	delete(m.trees, n.Lists()[1])
+	o := RestoreOptions{Target: t.TempDir()}
+	wantGaps(t, filepath.Join(o.Target, "db"), data, damageOf(t, m, m.tree(t, n), o), Gap{3000, 3000, false})
+}
+
+// What a power failure has left in a large file's part does not show in a gap.
+func TestPartialContinuesPart(t *testing.T) {
+	m, data := newMemStore(), noise(partSize)
+	m.size = maxChunk
+	n := m.file(t, "image", data)
+	o := RestoreOptions{Target: t.TempDir()}
+	part, _ := partName(&n)
+	must(t, os.WriteFile(filepath.Join(o.Target, part), append(slices.Clip(data[:maxChunk]), "stray"...), 0o600))
+	failRows(m, n, map[int]error{0: errGone, 1: errGone})
+	wantGaps(t, filepath.Join(o.Target, "image"), data, damageOf(t, m, m.tree(t, n), o), Gap{maxChunk, maxChunk, true})
+}

@@ -1,0 +1,124 @@
+package snapshot
+
+import (
+	"maps"
+	"sync"
+
+	"github.com/zeebo/blake3"
+)
+
+// This file holds the rule of how some files are restored before the others.
+//
+// SPEC: An early pass restores what its pattern matches and reports nothing. The full restore
+// that follows reports these files as its own and does not touch them again: they may be in use
+// by then. It tries again whatever an early pass did not put in place.
+
+// Early records what early passes have put into one target. The passes and the full restores
+// run one after another.
+type Early struct {
+	mu    sync.Mutex
+	items map[[16]byte]earlyItem // by the hash of the path in the target
+	runs  map[int]*restoring     // the last early pass of each turn
+}
+
+type earlyItem struct {
+	turn    int
+	written bool // and not found there
+}
+
+// NewEarly returns an empty record, for one target.
+func NewEarly() *Early {
+	return &Early{items: map[[16]byte]earlyItem{}, runs: map[int]*restoring{}}
+}
+
+// EarlyPass returns the options of an early pass for a pattern. o.Early must be set.
+func (o RestoreOptions) EarlyPass(first *Matcher) RestoreOptions {
+	o.First, o.Delete, o.Partial = first, false, false
+	return o
+}
+
+func earlyKey(at string) [16]byte {
+	sum := blake3.Sum256([]byte(at))
+	return [16]byte(sum[:16])
+}
+
+// find returns what is at a path, if it is from this turn or a later one.
+func (e *Early) find(at string, turn int) (earlyItem, bool) {
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	item, ok := e.items[earlyKey(at)]
+	return item, ok && item.turn >= turn
+}
+
+// isDue reports whether this pass restores a selected path.
+func (r *restoring) isDue(rel string) bool {
+	return r.options.First == nil || r.options.First.Match(rel)
+}
+
+// leadsToDue reports whether this pass may restore something in a folder.
+func (r *restoring) leadsToDue(rel string) bool { return r.isDue(rel) || r.options.First.Below(rel) }
+
+// passOver keeps the place of a name that a later pass restores, on a disk that folds names.
+func (d *place) passOver(name string) {
+	if d.given == nil {
+		d.given = map[string]bool{}
+	}
+	d.given[foldName(name)] = true
+}
+
+// inPlaceNow counts and reports something that was written, or found there.
+func (r *restoring) inPlaceNow(j *restoreJob, written bool) {
+	r.renamed(j.path(), j.spot)
+	if written {
+		r.done(j.path(), &j.node)
+	} else {
+		r.same(j.path(), &j.node)
+	}
+	if e := r.options.Early; r.options.First != nil {
+		e.mu.Lock()
+		defer e.mu.Unlock()
+		e.items[earlyKey(j.at())] = earlyItem{r.options.Turn, written}
+	}
+}
+
+// cameEarly reports whether an early pass has restored the job, and then counts it.
+func (r *restoring) cameEarly(j *restoreJob) bool {
+	if r.options.Early == nil {
+		return false
+	}
+	item, ok := r.options.Early.find(j.at(), r.options.Turn)
+	switch {
+	case !ok:
+		return false
+	case item.written:
+		r.count.Bytes.Add(j.node.Size)
+		r.done(j.path(), &j.node)
+	default:
+		r.same(j.path(), &j.node)
+	}
+	r.renamed(j.path(), j.spot)
+	return true
+}
+
+// followEarly takes over what the last early pass of this turn has to report, and its files with
+// several names, unless another snapshot has replaced them.
+func (r *restoring) followEarly() {
+	e := r.options.Early
+	if e == nil {
+		return
+	}
+	if last := e.runs[r.options.Turn]; last != nil {
+		r.unset, r.sum.Unset = last.unset, last.sum.Unset
+		r.sum.Newer, r.sum.NewerPath = last.sum.Newer, last.sum.NewerPath
+		r.owners.users, r.owners.groups, r.owners.missing = last.owners.users, last.owners.groups, last.owners.missing
+		r.links.files = last.links.files
+		maps.DeleteFunc(r.links.files, func(_ [2]int64, l *restoredLink) bool {
+			item, ok := e.find(l.first, r.options.Turn)
+			return !l.known || !ok || item.turn != r.options.Turn
+		})
+	}
+	delete(e.runs, r.options.Turn)
+	if r.options.First != nil {
+		e.runs[r.options.Turn] = r
+	}
+}
