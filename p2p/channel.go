@@ -5,11 +5,8 @@ import (
 	"net"
 	"sync"
 
-	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/peer"
-	"github.com/libp2p/go-libp2p/core/protocol"
 	"github.com/libp2p/go-libp2p/core/sec"
-	tptu "github.com/libp2p/go-libp2p/p2p/net/upgrader"
 )
 
 // tlsChannel is TLS over connections that move many records with one call
@@ -18,17 +15,6 @@ import (
 type tlsChannel struct {
 	*handshake
 	traffic *traffic
-}
-
-// newTLSChannel returns what makes the channels of a host whose bytes are counted.
-func newTLSChannel(t *traffic) func(protocol.ID, crypto.PrivKey, []tptu.StreamMuxer) (*tlsChannel, error) {
-	return func(id protocol.ID, key crypto.PrivKey, muxers []tptu.StreamMuxer) (*tlsChannel, error) {
-		below, err := newHandshake(id, key, muxers)
-		if err != nil {
-			return nil, err
-		}
-		return &tlsChannel{below, t}, nil
-	}
 }
 
 // SecureInbound implements sec.SecureTransport.

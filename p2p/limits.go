@@ -4,10 +4,11 @@ import (
 	"slices"
 	"time"
 
-	libp2p "github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/libp2p/go-libp2p/core/protocol"
 	rcmgr "github.com/libp2p/go-libp2p/p2p/host/resource-manager"
 	"github.com/libp2p/go-libp2p/p2p/net/connmgr"
+	"github.com/libp2p/go-libp2p/p2p/protocol/identify"
 	"github.com/libp2p/go-libp2p/x/rate"
 )
 
@@ -32,7 +33,7 @@ const (
 // address, which breaks transfers and several nodes behind one router.
 func newResourceManager() (network.ResourceManager, error) {
 	l := rcmgr.DefaultLimits
-	libp2p.SetDefaultServiceLimits(&l)
+	limitIdentify(&l)
 	l.SystemBaseLimit = rcmgr.BaseLimit{
 		Conns: connsMax, ConnsInbound: connsMax, ConnsOutbound: connsMax,
 		Streams: 1 << 15, StreamsInbound: 1 << 14, StreamsOutbound: 1 << 14,
@@ -51,6 +52,21 @@ func newResourceManager() (network.ResourceManager, error) {
 			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: 56, ConnCount: connsPerIP}}),
 		rcmgr.WithConnRateLimiters(connRate()),
 		rcmgr.WithMetricsDisabled())
+}
+
+// limitIdentify bounds the only service of libp2p that a host runs. Anyone may call it, and no gate of ours
+// stands before it.
+func limitIdentify(l *rcmgr.ScalingLimitConfig) {
+	all := rcmgr.BaseLimit{Streams: 256, StreamsInbound: 128, StreamsOutbound: 128, Memory: 8 << 20}
+	one := rcmgr.BaseLimit{Streams: 32, StreamsInbound: 16, StreamsOutbound: 16, Memory: 1 << 20}
+	var fixed rcmgr.BaseLimitIncrease
+	l.AddServiceLimit(identify.ServiceName, all, fixed)
+	l.AddServicePeerLimit(identify.ServiceName, one, fixed)
+	one.Memory = memoryBudget // the limits above are reached first
+	for _, id := range []protocol.ID{identify.ID, identify.IDPush} {
+		l.AddProtocolLimit(id, all, fixed)
+		l.AddProtocolPeerLimit(id, one, fixed)
+	}
 }
 
 // connRate allows one address 5 new connections each second, and a burst of 64.

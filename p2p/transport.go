@@ -4,12 +4,11 @@ import (
 	"fmt"
 	"time"
 
-	libp2p "github.com/libp2p/go-libp2p"
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
+	tptu "github.com/libp2p/go-libp2p/p2p/net/upgrader"
 	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
-	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
 	ma "github.com/multiformats/go-multiaddr"
 )
 
@@ -41,38 +40,19 @@ func newTransport(s settings, t timing, guard *dialGuard, own *ownAddrs, moved *
 	if err != nil {
 		return nil, fmt.Errorf("read key: %w", err)
 	}
-	rm, err := newResourceManager()
-	if err != nil {
-		return nil, fmt.Errorf("set limits: %w", err)
-	}
-	cm, err := newConnManager()
-	if err != nil {
-		return nil, fmt.Errorf("set limits: %w", err)
-	}
 	mux := *yamux.DefaultTransport
 	mux.InitialStreamWindowSize, mux.MaxStreamWindowSize = yamuxWindow, yamuxMaxWindow
 	mux.MaxMessageSize = muxFrame - muxHeader
 	mux.ConnectionWriteTimeout = muxPatience
-	opts := []libp2p.Option{
-		libp2p.Identity(key),
-		libp2p.NoListenAddrs,
-		libp2p.Transport(tcp.NewTCPTransport, tcp.DisableReuseport(), tcp.WithConnectionTimeout(t.dial)),
-		libp2p.Security(libp2ptls.ID, newTLSChannel(moved)),
-		libp2p.Muxer(yamux.ID, &mux),
-		libp2p.ResourceManager(rm),
-		libp2p.ConnectionManager(cm),
-		libp2p.ConnectionGater(guard),
-		libp2p.DialRanker(preferTCP),
-		libp2p.WithDialTimeout(t.dial),
-		libp2p.DisableRelay(),
-		libp2p.ForceReachabilityPublic(),
-		libp2p.DisableIdentifyAddressDiscovery(),
-		libp2p.Ping(false),
-		libp2p.UserAgent("holdfast"),
-		libp2p.AddrsFactory(own.forAll),
-		metrics(s),
+	muxers := []tptu.StreamMuxer{{ID: yamux.ID, Muxer: &mux}}
+	below, err := newHandshake(libp2ptls.ID, key, muxers)
+	if err != nil {
+		return nil, fmt.Errorf("start network: %w", err)
 	}
-	h, err := libp2p.New(opts...)
+	h, err := assemble(parts{
+		key: key, security: &tlsChannel{below, moved}, muxers: muxers,
+		gater: guard, addrs: own.forAll, dial: t.dial, metrics: s.Registerer,
+	})
 	if err != nil {
 		return nil, fmt.Errorf("start network: %w", err)
 	}
@@ -87,13 +67,6 @@ func listen(h host.Host, addrs []ma.Multiaddr) error {
 		}
 	}
 	return nil
-}
-
-func metrics(s settings) libp2p.Option {
-	if s.Registerer == nil {
-		return libp2p.DisableMetrics()
-	}
-	return libp2p.PrometheusRegisterer(s.Registerer)
 }
 
 // preferTCP dials TCP at once, everything else a little later. For each byte QUIC

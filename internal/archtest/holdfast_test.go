@@ -4,6 +4,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"runtime"
 	"testing"
 )
 
@@ -93,4 +94,15 @@ func TestNodeCannotDecrypt(t *testing.T) {
 			t.Errorf("%s needs %s", node, pkg)
 		}
 	})
+}
+
+// One import of libp2p's root package would add some 140 packages that parse network input and are never used.
+func TestOnlyTCPIsLinked(t *testing.T) {
+	closure, err := Closure(t.Context(), root, runtime.GOOS, module+"/cmd/holdfast")
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, pkg := range Within(closure, "github.com/pion", "github.com/quic-go", "go.uber.org/fx") {
+		t.Errorf("the program links %s", pkg)
+	}
 }

@@ -1,0 +1,149 @@
+package p2p
+
+import (
+	"errors"
+	"io"
+	"slices"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/connmgr"
+	"github.com/libp2p/go-libp2p/core/crypto"
+	"github.com/libp2p/go-libp2p/core/event"
+	"github.com/libp2p/go-libp2p/core/host"
+	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/libp2p/go-libp2p/core/sec"
+	"github.com/libp2p/go-libp2p/p2p/host/autonat"
+	basichost "github.com/libp2p/go-libp2p/p2p/host/basic"
+	"github.com/libp2p/go-libp2p/p2p/host/eventbus"
+	"github.com/libp2p/go-libp2p/p2p/host/peerstore/pstoremem"
+	rcmgr "github.com/libp2p/go-libp2p/p2p/host/resource-manager"
+	"github.com/libp2p/go-libp2p/p2p/net/swarm"
+	tptu "github.com/libp2p/go-libp2p/p2p/net/upgrader"
+	"github.com/libp2p/go-libp2p/p2p/transport/tcp"
+	"github.com/prometheus/client_golang/prometheus"
+)
+
+// parts are what a libp2p host is made of.
+type parts struct {
+	key      crypto.PrivKey
+	security sec.SecureTransport
+	muxers   []tptu.StreamMuxer
+	gater    connmgr.ConnectionGater // nil lets everyone pass
+	addrs    basichost.AddrsFactory  // nil announces the listening addresses
+	dial     time.Duration
+	metrics  prometheus.Registerer // nil for none
+}
+
+// assembly is a host being put together. It remembers what must be closed if a later step fails.
+type assembly struct {
+	parts
+	opened []io.Closer
+}
+
+// assemble starts a libp2p host that speaks TCP and listens nowhere yet. It does not call libp2p.New,
+// which links QUIC, WebRTC and a dependency injector into the program even where none of them is used.
+func assemble(p parts) (host.Host, error) {
+	a := assembly{parts: p}
+	h, err := a.host()
+	if err != nil {
+		for _, c := range slices.Backward(a.opened) {
+			err = errors.Join(err, c.Close())
+		}
+		return nil, err
+	}
+	return h, nil
+}
+
+func (a *assembly) host() (host.Host, error) {
+	bus := a.bus()
+	sw, err := a.swarm(bus)
+	if err != nil {
+		return nil, err
+	}
+	if err := a.addTCP(sw); err != nil {
+		return nil, err
+	}
+	conns, err := newConnManager()
+	if err != nil {
+		return nil, err
+	}
+	a.opened = append(a.opened, conns)
+	h, err := basichost.NewHost(sw, &basichost.HostOpts{
+		EventBus: bus, ConnManager: conns, AddrsFactory: a.addrs, UserAgent: "holdfast",
+		EnableMetrics: a.metrics != nil, PrometheusRegisterer: a.metrics,
+	})
+	if err != nil {
+		return nil, err
+	}
+	h.Start()
+	a.opened = []io.Closer{h} // it closes all its parts
+	return h, a.declareReachable(h)
+}
+
+func (a *assembly) bus() event.Bus {
+	if a.metrics == nil {
+		return eventbus.NewBus()
+	}
+	return eventbus.NewBus(eventbus.WithMetricsTracer(eventbus.NewMetricsTracer(eventbus.WithRegisterer(a.metrics))))
+}
+
+func (a *assembly) swarm(bus event.Bus) (*swarm.Swarm, error) {
+	id, err := peer.IDFromPrivateKey(a.key)
+	if err != nil {
+		return nil, err
+	}
+	peers, err := pstoremem.NewPeerstore()
+	if err != nil {
+		return nil, err
+	}
+	a.opened = append(a.opened, peers)
+	if err := errors.Join(peers.AddPrivKey(id, a.key), peers.AddPubKey(id, a.key.GetPublic())); err != nil {
+		return nil, err
+	}
+	limits, err := newResourceManager()
+	if err != nil {
+		return nil, err
+	}
+	a.opened = append(a.opened, limits)
+	opts := []swarm.Option{
+		swarm.WithResourceManager(limits), swarm.WithConnectionGater(a.gater),
+		swarm.WithDialRanker(preferTCP), swarm.WithDialTimeout(a.dial),
+	}
+	if a.metrics != nil {
+		rcmgr.MustRegisterWith(a.metrics)
+		opts = append(opts, swarm.WithMetricsTracer(swarm.NewMetricsTracer(swarm.WithRegisterer(a.metrics))))
+	}
+	sw, err := swarm.NewSwarm(id, peers, bus, opts...)
+	if err != nil {
+		return nil, err
+	}
+	a.opened = append(a.opened, sw)
+	return sw, nil
+}
+
+func (a *assembly) addTCP(sw *swarm.Swarm) error {
+	upgrader, err := tptu.New([]sec.SecureTransport{a.security}, a.muxers, nil, sw.ResourceManager(), a.gater)
+	if err != nil {
+		return err
+	}
+	transport, err := tcp.NewTCPTransport(upgrader, sw.ResourceManager(), nil, tcp.DisableReuseport(), tcp.WithConnectionTimeout(a.dial))
+	if err != nil {
+		return err
+	}
+	return sw.AddTransport(transport)
+}
+
+// declareReachable keeps libp2p from probing: package wayin of the node finds out whether others can dial it.
+func (a *assembly) declareReachable(h *basichost.BasicHost) error {
+	opts := []autonat.Option{autonat.WithReachability(network.ReachabilityPublic)}
+	if a.metrics != nil {
+		opts = append(opts, autonat.WithMetricsTracer(autonat.NewMetricsTracer(autonat.WithRegisterer(a.metrics))))
+	}
+	nat, err := autonat.New(h, opts...)
+	if err != nil {
+		return err
+	}
+	h.SetAutoNat(nat)
+	return nil
+}
