@@ -37,6 +37,7 @@ func Equivocated(a, b ident.Signed) Evidence {
 
 // Forked returns the evidence of two encoded certificates, the same in either order.
 func Forked(a, b []byte) Evidence {
+	a, b = embeddable(a), embeddable(b)
 	if bytes.Compare(a, b) > 0 {
 		a, b = b, a
 	}

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -42,7 +43,10 @@ type Proof struct {
 
 // Encode returns the file of a proof.
 func (p Proof) Encode() ([]byte, error) {
-	p.V = version
+	p.V, p.Link.Cert, p.Successions = version, embeddable(p.Link.Cert), slices.Clone(p.Successions)
+	for i, l := range p.Successions {
+		p.Successions[i].Cert = embeddable(l.Cert)
+	}
 	data, err := wire.Encode(p)
 	if err == nil && len(proofMagic)+len(data)+ident.HashSize > MaxProof {
 		err = fmt.Errorf("%s: %w: %d bytes of at most %d", labelProof, ErrTooLarge, len(data), MaxProof)

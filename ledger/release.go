@@ -163,7 +163,7 @@ func VerifyReleaseCertificate(p []byte, ch Charter) (ReleaseCertificate, error) 
 
 func parseReleaseCertificate(p []byte) (ReleaseCertificate, error) {
 	var c ReleaseCertificate
-	if err := parse(labelReleased, p, MaxReleaseCertificate, &c); err != nil {
+	if err := parseEmbeddable(labelReleased, p, MaxReleaseCertificate, &c); err != nil {
 		return ReleaseCertificate{}, err
 	}
 	var err error

@@ -103,7 +103,7 @@ func NewUndoCertificate(release ident.CID, words []ident.Signed, ch Charter) ([]
 // certificate is about. Nothing in it is proved.
 func ReadUndoCertificate(p []byte) (UndoCertificate, error) {
 	var c UndoCertificate
-	if err := parse(labelUndoing, p, MaxUndoCertificate, &c); err != nil {
+	if err := parseEmbeddable(labelUndoing, p, MaxUndoCertificate, &c); err != nil {
 		return UndoCertificate{}, err
 	}
 	if !structure(c.Vault) || !structure(c.Charter) || !structure(c.Release) {

@@ -20,9 +20,12 @@ const (
 
 // Validate reports whether p is exactly one item of the restricted DAG-CBOR of
 // docs/format.md, section 2. It copies nothing and reads each byte once.
-func Validate(p []byte) error {
+func Validate(p []byte) error { return ValidateDepth(p, maxDepth) }
+
+// ValidateDepth is Validate with a lower limit on the levels.
+func ValidateDepth(p []byte, levels int) error {
 	s := scanner{p: p}
-	if err := s.item(0); err != nil {
+	if err := s.item(max(0, maxDepth-levels)); err != nil {
 		return err
 	}
 	if s.left() > 0 {
