@@ -98,6 +98,7 @@ func causes() []cause {
 		{requests.ErrNoRequest, exitFailed, "list the requests with holdfast release list --all"},
 		{requests.ErrManyRequests, exitUsage, "give more digits of the request's ID"},
 		{requests.ErrNothingReleased, exitFailed, "to stop a request that has not been carried out: holdfast release veto REQUEST"},
+		{requests.ErrCarriedOut, exitFailed, "until the trash period ends, run holdfast release undo REQUEST, or holdfast guardian undo REQUEST"},
 		{requests.ErrNoSay, exitNoRight, "use a guardian's key (--key FILE); in a vault without guardians, the owner and devices with full rights can veto"},
 		{vault.ErrReleased, exitFailed, "no snapshot was made; the same command sends it all again"},
 		{ledger.ErrVetoed, exitForbidden, "it was vetoed: holdfast release show REQUEST; only a new request can pass"},

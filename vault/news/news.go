@@ -125,14 +125,23 @@ func (c Chronicle) routine(k requests.Case) bool {
 func (c Chronicle) WithUndoEnds(ctx context.Context, members poll.Council) Chronicle {
 	var asked []ident.CID
 	for _, k := range c.Cases {
-		for _, r := range k.Releases {
-			if _, charter := c.Released(r); !c.routine(k) && c.quorumStays(charter) {
+		for _, r := range k.Undoable() {
+			if _, charter := c.certified(k, r); !c.routine(k) && c.quorumStays(charter) {
 				asked = append(asked, r)
 			}
 		}
 	}
 	c.undoEnd, _ = requests.UndoneUntil(ctx, members, asked)
 	return c
+}
+
+// certified returns when and under which charter a release was certified. Without its certificate the
+// time is zero.
+func (c Chronicle) certified(k requests.Case, release ident.CID) (time.Time, ident.CID) {
+	if slices.Contains(k.Releases, release) {
+		return c.Released(release)
+	}
+	return time.Time{}, k.Request.Charter
 }
 
 // quorumStays reports whether a quorum of today's members were members under a charter. Others undo
@@ -159,7 +168,7 @@ func order(open bool) int {
 }
 
 func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
-	id, terms := k.ID(), ch.Terms()
+	id, terms, releases := k.ID(), ch.Terms(), k.Undoable()
 	base := News{Charter: ch, Case: k}
 	of := func(kind NewsKind, suffix string, at time.Time, who string) News {
 		n := base
@@ -168,7 +177,7 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 	}
 	asked := of(NewsRequest, "", ledger.Time(k.Request.Clock), "")
 	asked.Open = k.State.Open()
-	if until, ok := k.Soonest(ch); ok && asked.Open {
+	if until, ok := k.Soonest(ch); ok && asked.Open && len(releases) == 0 {
 		asked.Until, asked.later = until, k.Overridden
 	}
 	out := []News{asked}
@@ -181,8 +190,11 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 	if k.State == ledger.StateUndone {
 		out = append(out, of(NewsUndone, "/undone", time.Time{}, ""))
 	}
-	for _, r := range k.Releases {
-		at, charter := c.Released(r)
+	for _, r := range releases {
+		at, charter := c.certified(*k, r)
+		if !slices.Contains(k.Releases, r) && c.undoEnd[r].Quorum.IsZero() {
+			continue // it is announced once its deadline is known
+		}
 		n := of(NewsRelease, "/released/"+r.Hex(), at, "")
 		n.Until = at.Add(c.trash(charter))
 		if end := c.undoEnd[r]; end.Quorum.After(n.Until) {

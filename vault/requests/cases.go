@@ -38,7 +38,8 @@ type Case struct {
 
 	Papers papers
 
-	proved *releases.Set // all verified releases of the vault; nil unless the case is from Docket
+	proved   *releases.Set    // all verified releases of the vault; nil unless the case is from Docket
+	unproved []ledger.Request // all requests with a release whose certificate has not arrived; from Docket too
 }
 
 // Voice is one approval or veto.

@@ -52,6 +52,7 @@ func Docket(ctx context.Context, c poll.Council, r *releases.Set) ([]Case, poll.
 	for i := range cases {
 		settle(r, &cases[i])
 	}
+	noteUnproved(cases)
 	told := spread(ctx, c, r, cases)
 	for i := range cases {
 		doubtVeto(c, &cases[i], told[cases[i].Request.CID()])

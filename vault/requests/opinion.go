@@ -20,6 +20,8 @@ var (
 	ErrManyRequests = errors.New("several request IDs have that prefix")
 	// ErrNothingReleased says that there is nothing to take back.
 	ErrNothingReleased = errors.New("nothing was released")
+	// ErrCarriedOut says that a veto came after the release.
+	ErrCarriedOut = errors.New("the snapshots were already deleted, and a veto does not bring them back")
 	// ErrNoSay says that a key is none that is asked about a request.
 	ErrNoSay = errors.New("this key may not approve or veto the request")
 )
@@ -58,7 +60,7 @@ func (k Case) Successor(now ledger.Charter) (ledger.Charter, bool) {
 }
 
 // Opine signs an approval or a veto and gives it to all members. It returns how many
-// keep it.
+// keep it. A veto after a release stops further ones, and is ErrCarriedOut.
 func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, key ident.PrivateKey) (int, error) {
 	if err := ledger.CheckVoice(c, stance, key.Public(), c.Now()); err != nil {
 		return 0, fmt.Errorf("%s request %.8s: %w: %w", stance, k.ID(), ErrNoSay, err)
@@ -72,6 +74,9 @@ func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, ke
 	kept, err := c.Tell(ctx, func(ctx context.Context, m poll.Seat) error {
 		return m.Opine(ctx, c.InForce.ID(), stance, signed)
 	})
+	if err == nil && stance == ledger.Veto && k.State != ledger.StateUndone && len(k.Undoable()) > 0 {
+		err = ErrCarriedOut
+	}
 	if err != nil {
 		return kept, fmt.Errorf("%s request %.8s: %w", stance, k.ID(), err)
 	}
@@ -85,12 +90,13 @@ func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (in
 	if err := ledger.CheckUndoer(c, key.Public(), c.Now()); err != nil {
 		return 0, fmt.Errorf("undo a release: %w: %w", ErrNoSay, err)
 	}
-	if len(k.Releases) == 0 {
+	standing := k.Undoable()
+	if len(standing) == 0 {
 		return 0, fmt.Errorf("request %.8s: %w: it is %s", k.ID(), ErrNothingReleased, k.State)
 	}
 	done := 0
 	var failed error
-	for _, release := range slices.SortedFunc(slices.Values(k.Releases), ident.CID.Compare) {
+	for _, release := range standing {
 		if err := undoOne(ctx, c, release, key); err != nil {
 			failed = errors.Join(failed, fmt.Errorf("undo release %.8s: %w", release.Hex(), err))
 		} else {
@@ -99,7 +105,7 @@ func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (in
 	}
 	switch others := k.alsoDeletedBy(); {
 	case failed != nil && done > 0:
-		return done, fmt.Errorf("only %d of %d releases were undone: %w", done, len(k.Releases), failed)
+		return done, fmt.Errorf("only %d of %d releases were undone: %w", done, len(standing), failed)
 	case failed == nil && len(others) > 0:
 		return done, fmt.Errorf("request %.8s is undone, but snapshots that it names are still deleted; also undo request %s", k.ID(), strings.Join(others, ", "))
 	}
@@ -111,7 +117,13 @@ func (k Case) alsoDeletedBy() (others []string) {
 	if k.proved == nil {
 		return nil
 	}
-	for _, request := range k.proved.Forgetting(k.Request.Targets) {
+	requests := k.proved.Forgetting(k.Request.Targets)
+	for _, r := range k.unproved {
+		if !slices.Contains(requests, r.CID()) && shareTarget(r, k.Request) {
+			requests = append(requests, r.CID())
+		}
+	}
+	for _, request := range requests {
 		if request != k.Request.CID() {
 			others = append(others, request.Hex()[:8])
 		}

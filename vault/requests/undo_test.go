@@ -78,3 +78,20 @@ func TestUndoNamesAnotherDeletion(t *testing.T) {
 		t.Errorf("the second request: %v", err)
 	}
 }
+
+// The other deletion is also named if no certificate has arrived.
+func TestUndoNamesAnotherDeletionWithoutCertificates(t *testing.T) {
+	b := requeststest.NewQuickChamber(t, 4)
+	entry, _ := b.Snapshot("one", 2)
+	for range 2 {
+		b.Now = b.Now.Add(requeststest.Day)
+		_, err := requests.CarryOut(t.Context(), b.Council, caseOf(b, b.Request(b.Vault.Owner, []ident.CID{entry})))
+		b.Must(err)
+	}
+	cases, _, err := requests.Docket(t.Context(), b.Council, releases.New(""))
+	b.Must(err)
+	n, err := requests.Undo(t.Context(), b.Council, cases[0], b.Vault.Owner)
+	if n != 1 || err == nil || !strings.Contains(err.Error(), "also undo request "+cases[1].ID()[:8]) {
+		t.Errorf("%d undone: %v", n, err)
+	}
+}

@@ -1,0 +1,85 @@
+package visit
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/news"
+	"holdfast/vault/poll"
+	"holdfast/vault/releases"
+	"holdfast/vault/requests"
+	"holdfast/vault/requests/requeststest"
+)
+
+// floodedReleases is a member whose earlier certificates take up all the time that a visit has.
+type floodedReleases struct{ poll.Seat }
+
+func (floodedReleases) Released(context.Context, ident.CID, int64, int) ([][]byte, error) {
+	return nil, context.DeadlineExceeded
+}
+
+// inventsRelease is a member that names a release which does not exist.
+type inventsRelease struct{ poll.Seat }
+
+func (s inventsRelease) Cases(ctx context.Context, vault, after ident.CID) ([][]byte, error) {
+	page, err := s.Seat.Cases(ctx, vault, after)
+	for i, p := range page {
+		k, failed := ledger.ParseCase(p)
+		if failed == nil {
+			k.Releases = []ident.CID{vault, vault}
+			page[i], failed = k.Encode()
+		}
+		err = errors.Join(err, failed)
+	}
+	return page, err
+}
+
+// One member or device can have more releases certified than a visit ever fetches. A guardian still hears of
+// a later deletion, is told that a veto comes too late, and can undo it.
+func TestFloodOfReleasesBlocksNoUndo(t *testing.T) {
+	b := requeststest.NewChamberOf(t, 4, 3, func(c *ledger.Charter) {
+		c.Retention, c.Cooling, c.Trash = 0, 0, int64(7*requeststest.Day/time.Second)
+	})
+	entry, _ := b.Snapshot("one", 1)
+	request := b.Request(b.Vault.Owner, []ident.CID{entry}).CID()
+	b.Approve(2)
+	_, err := requests.CarryOut(t.Context(), b.Council, b.Only())
+	b.Must(err)
+	for node, seat := range b.Seats {
+		b.Seats[node] = floodedReleases{seat}
+	}
+	liar := b.Vault.Members[0].Node.Public()
+	b.Seats[liar] = inventsRelease{b.Seats[liar]}
+	chain, err := ledger.NewChain(b.Vault.Signed)
+	b.Must(err)
+	v := &Visit{council: b.Council, chain: chain, releases: releases.New(""), warn: func(string) {}, lanes: func(ledger.Member) laneReader {
+		return storeLanes{b.Stores[1]}
+	}}
+
+	expect := func(want ...news.NewsKind) {
+		t.Helper()
+		all, err := v.News(t.Context())
+		ahead := kindsOf(slices.DeleteFunc(all, func(n news.News) bool { return !n.Until.After(b.Now) }))
+		if err == nil || !slices.Equal(ahead, want) {
+			t.Errorf("news with a deadline: %v, want %v and an error: %v", ahead, want, err)
+		}
+	}
+	expect(news.NewsRelease)
+	b.Now = b.Now.Add(6 * requeststest.Day)
+	expect(news.NewsLastLook, news.NewsRelease)
+
+	k, err := v.Case(t.Context(), request.Hex())
+	b.Must(err)
+	if _, err := v.Opine(t.Context(), k, ledger.Veto, b.Guardians[2]); !errors.Is(err, requests.ErrCarriedOut) {
+		t.Errorf("a veto after the release: %v", err)
+	}
+	n, err := v.Undo(t.Context(), k, b.Guardians[2])
+	if _, undone := b.Released(1); n != 1 || undone != 1 || err != nil {
+		t.Errorf("%d reported and %d undone: %v", n, undone, err)
+	}
+}
