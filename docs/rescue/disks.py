@@ -1,0 +1,132 @@
+"""Ledger files and shards on the disks, and segments rebuilt from shards (sections 6 and 7).
+
+Files are only ever opened for reading.
+"""
+
+import collections
+import os
+import re
+import stat
+import struct
+
+import cbor2
+
+from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, verify, warn
+
+HEADER = struct.Struct("<8sII36sI")  # magic, version, length of the descriptor, vault, index
+
+
+def read(path, offset=0, length=65 << 20):
+    """Reads part of a regular file. The default length covers the largest ledger file."""
+    status = os.lstat(path)
+    if not stat.S_ISREG(status.st_mode):
+        return b""
+    with open(path, "rb") as file:
+        file.seek(offset)
+        return file.read(min(length, status.st_size))
+
+
+def multiplication_tables():
+    """Returns tables for bytes.translate: tables[a][b] is a·b in GF(2^8) with the polynomial 0x11d."""
+    double = bytes(b << 1 ^ (0x11D if b & 0x80 else 0) for b in range(256))
+    tables = [bytes(256)]
+    for a in range(1, 256):
+        even = tables[a // 2].translate(double)
+        tables.append(bytes(product ^ b for b, product in enumerate(even)) if a & 1 else even)
+    return tables
+
+
+TIMES = multiplication_tables()
+
+
+def rebuild_row(wanted, rows):
+    """Returns a row from k others {index: payload}, by Lagrange interpolation."""
+    total = 0
+    for index, payload in rows.items():
+        factor = 1
+        for other in rows.keys() - {index}:
+            factor = TIMES[factor][TIMES[index ^ other].index(wanted ^ other)]  # index divides
+        total ^= int.from_bytes(payload.translate(TIMES[factor]), "little")
+    return total.to_bytes(len(payload), "little")
+
+
+class Disks:
+    """Everything below some folders. What cannot be surveyed is listed in gaps."""
+
+    def __init__(self, folders):
+        self.folders = folders
+        self.gaps = []
+        self.ledger = collections.defaultdict(dict)  # (vault's digest, kind): {name: [path...]}
+        self.shards = collections.defaultdict(list)  # segment CID: [(index, path, descriptor length)...]
+        for folder, names in self.walk(lambda error: None, skip=("shards", "trash")):
+            if match := re.search(r"/([0-9a-f]{64})/(charter|entry|request|release)$", folder):
+                for name in names:
+                    self.ledger[match[1], match[2]].setdefault(name, []).append(f"{folder}/{name}")
+
+    def walk(self, on_error, skip):
+        for top in self.folders:
+            for folder, below, names in os.walk(top, onerror=on_error):
+                below[:] = sorted(set(below) - set(skip))
+                yield folder, sorted(names)
+
+    def charters(self):
+        """Returns {(vault ID, owner): [charter...]} of all charters that their owner has signed."""
+        found, seen = collections.defaultdict(list), set()
+        for path in (path for (_, kind), files in self.ledger.items() if kind == "charter"
+                     for name, paths in files.items() if name.isdigit() for path in paths):
+            with attempt(path):
+                data = read(path)
+                if data not in seen:
+                    seen.add(data)
+                    name, charter = verify(cbor2.loads(data), b"charter", "owner")
+                    found[cid(charter["vault"]) if "vault" in charter else name, charter["owner"]].append(charter)
+        return found
+
+    def ledger_file(self, vault, kind, name, parse):
+        """Returns parse(content) of the first copy of a ledger file that parses, or None."""
+        for path in self.ledger[vault[4:].hex(), kind].get(name, []):
+            with attempt(path):
+                return parse(read(path))
+        return None
+
+    def ledger_names(self, vault, kind):
+        return sorted(self.ledger[vault[4:].hex(), kind])
+
+    def survey(self, vault):
+        """Finds the vault's shards by their headers, whatever the files are called."""
+        for folder, names in self.walk(lambda e: self.gaps.append(f"{e.filename}: {e.strerror}"), skip=("keys",)):
+            headers = {}
+            for path in (f"{folder}/{name}" for name in names):
+                with attempt(path, self.gaps.append):
+                    start = read(path, 0, HEADER.size)
+                    if len(start) == HEADER.size and start[:8] == b"hfshrd1\0" and start[16:52] == vault:
+                        headers[path] = read(path, 0, HEADER.size + min(HEADER.unpack(start)[2], 16384) + 32)
+            checksums = blake3_each([header[:-32] for header in headers.values()])
+            digests = blake3_each([header[HEADER.size:-32] for header in headers.values()])
+            for (path, header), checksum, digest in zip(headers.items(), checksums, digests):
+                _, version, length, _, index = HEADER.unpack_from(header)
+                if checksum != header[-32:]:
+                    warn(f"{path}: the header is damaged")
+                elif version != 1:
+                    self.gaps.append(f"{path}: version {version} is unknown to this reader")
+                else:
+                    self.shards[DAG_CBOR + digest].append((index, path, length))
+
+    def segment(self, name):
+        """Returns a sealed segment from k shards that match their CIDs, data rows first."""
+        rows = {}
+        for index, path, length in sorted(self.shards.get(name, [])):
+            if index in rows:
+                continue
+            with attempt(path):
+                descriptor = decode(read(path, HEADER.size, length))
+                k, size = descriptor["k"], descriptor["size"]
+                if not (1 <= k <= 127 and 1 <= size <= 1 << 30):
+                    raise Failure("the descriptor is invalid")
+                payload = read(path, HEADER.size + length + 32, -(-size // k))
+                if blake3(payload) != cid(descriptor["shards"][index])[4:]:
+                    raise Failure("the shard is damaged")
+                rows[index] = payload
+                if len(rows) == k:
+                    return memoryview(b"".join(rows.get(i) or rebuild_row(i, rows) for i in range(k)))[:size]
+        raise Failure(f"too few intact shards ({len(rows)}); add disks of other operators")

@@ -1,0 +1,205 @@
+"""The snapshots, chunks and trees of one vault (sections 4 to 6)."""
+
+import sqlite3
+import struct
+
+import cbor2
+import zstandard
+
+from basics import BATCH, DAG_CBOR, Failure, age_identity, attempt, blake3_each, cid, decode, unseal, verify
+from keys import derive
+
+DATA, TREE = 0, 1  # kinds of chunks
+MAX_CHUNK = 4 << 20
+UNNAMED_IDENTITIES = 8  # tried above the highest that a charter on the disks names
+
+
+def split(segment):
+    """Returns the sealed section, index part and snapshot; a data segment has only the first."""
+    if segment[-32:-24] != b"hfmeta1\0":
+        return segment, None, None
+    a, b, c = struct.unpack("<QQQ", segment[-24:])
+    return segment[:a], segment[a:a + b], segment[a + b:a + b + c]
+
+
+def directory(section):
+    """Returns the rows (chunk ID, offset, stored length, length, kind, coding) of a section."""
+    magic, version, count, offset = struct.unpack("<8sIIQ8x", section[-32:])
+    if (magic, version, offset + 48 * count) != (b"hfsect1\0", 1, len(section) - 32):
+        raise Failure("the section's footer is unknown to this reader")
+    return struct.iter_unpack("<32sIIIBB2x", section[offset:-32])
+
+
+def expand(stored, length, coding):
+    if coding == 0:
+        return stored
+    if coding != 1 or length > MAX_CHUNK or zstandard.frame_content_size(stored) != length:
+        raise Failure("a chunk has an invalid coding or length")
+    return zstandard.ZstdDecompressor().decompress(stored)
+
+
+class Vault:
+    """A vault on some disks. Its tables are in a temporary file without a name, to bound memory."""
+
+    def __init__(self, disks, vault_id, root, charters):
+        self.disks, self.id = disks, vault_id
+        salt, named = charters[0]["salt"], {charter["identity"] for charter in charters}
+        numbers = sorted(named, reverse=True) + [max(named) + 1 + i for i in range(UNNAMED_IDENTITIES)]
+        self.identities = [age_identity(derive(root, salt, f"identity {i}")) for i in numbers]
+        self.dedup_keys = {DATA: derive(root, salt, "dedup data"), TREE: derive(root, salt, "dedup tree")}
+        self.db = sqlite3.connect("")
+        self.db.executescript("""
+            create table places (chunk, segment, primary key (chunk, segment)) without rowid;
+            create table trees (chunk primary key, content);""")
+        self.snapshots = {}  # ID: snapshot, with "notes" added
+        self.metadata, self.data = set(), set()  # segments, as entries describe them
+        self.indexed = set()  # segments whose chunks are in places, or that cannot be read
+        self.trees_read = set()  # segments whose tree objects are in trees
+        disks.survey(vault_id)
+        self.read_entries()
+        self.read_segments_without_entry()
+
+    def add_snapshot(self, name, sealed, notes):
+        signed = cbor2.loads(unseal(sealed, self.identities))
+        _, snapshot = verify(signed, b"snapshot", "lane", self.id)
+        notes += ["checkpoint"] if snapshot.get("partial") else []
+        self.snapshots[name[4:].hex()] = snapshot | {"notes": notes}
+
+    def parse_entry(self, data):
+        link = decode(data)
+        name, entry = verify(link["entry"], b"entry", "lane", self.id)
+        if blake3_each([link["body"]]) != [cid(entry["body"])[4:]]:
+            raise Failure("the entry's body is damaged")
+        return name, decode(link["body"]) if entry["kind"] == "snapshot" else None
+
+    def forgotten(self):
+        """Returns the entries that a release names and no undo brings back."""
+        def targets(data):
+            return [cid(target) for target in decode(decode(data)["request"]["o"]).get("targets", [])]
+
+        entries, names = set(), set(self.disks.ledger_names(self.id, "release"))
+        for name in names:
+            if "." not in name and name + ".undo" not in names:
+                request = self.disks.ledger_file(self.id, "release", name,
+                                                 lambda data: cid(decode(data)["release"]["request"])[4:].hex())
+                entries.update(self.disks.ledger_file(self.id, "request", request, targets) or [])
+        return entries
+
+    def read_entries(self):
+        forgotten = self.forgotten()
+        for file in self.disks.ledger_names(self.id, "entry"):
+            if "." in file:
+                continue
+            with attempt(f"entry {file}", self.disks.gaps.append):
+                entry = self.disks.ledger_file(self.id, "entry", file, self.parse_entry)
+                if entry is None:
+                    raise Failure("no copy is intact")
+                name, body = entry
+                if body:
+                    self.add_snapshot(name, body["sealed"], ["forgotten"] if name in forgotten else [])
+                    *data, metadata = (DAG_CBOR + d for d in blake3_each([s["d"] for s in body["segments"]]))
+                    self.data.update(data)
+                    self.metadata.add(metadata)
+
+    def read_segments_without_entry(self):
+        """Finds the snapshots whose entries are lost, or only in a database."""
+        for name in sorted(self.disks.shards.keys() - self.data - self.metadata):
+            with attempt(f"segment {name[4:].hex()}, which may hold a snapshot", self.disks.gaps.append):
+                _, _, sealed = split(self.disks.segment(name))
+                if sealed:
+                    self.metadata.add(name)
+                    self.add_snapshot(name, sealed, ["no entry"])
+
+    def read_index_parts(self):
+        for name in sorted(self.metadata & self.disks.shards.keys()):
+            with attempt(f"index part in segment {name[4:].hex()}"):
+                part = unseal(split(self.disks.segment(name))[1], self.identities)
+                magic, version, segment_count, chunk_count = struct.unpack_from("<8sIII", part)
+                if (magic, version) != (b"hfindx1\0", 1):
+                    raise Failure("its header is unknown to this reader")
+                start = 32 + 48 * segment_count
+                segments = [s if any(s) else name for s, in struct.iter_unpack("36s12x", part[32:start])]
+                rows = struct.iter_unpack("<32sI16x", part[start:start + 52 * chunk_count])
+                self.add_places((chunk, segments[number]) for chunk, number in rows)
+                self.indexed.update(segments + [name])
+
+    def read_directories(self):
+        """Indexes the segments that no index part lists. Returns whether there were any."""
+        names = sorted(self.disks.shards.keys() - self.indexed)
+        self.indexed.update(names)
+        for name in names:
+            with attempt(f"segment {name[4:].hex()}"):
+                self.add_places((row[0], name) for row in directory(self.section(name)))
+        return bool(names)
+
+    def add_places(self, rows):
+        self.db.executemany("insert or ignore into places values (?, ?)", rows)
+
+    def section(self, name):
+        return unseal(split(self.disks.segment(name))[0], self.identities)
+
+    def chunks(self, segment, kind, wanted):
+        """Yields (ID, plaintext) of the segment's chunks with wanted(ID), if the two match."""
+        def verified(batch):
+            digests = blake3_each([plain for _, plain in batch], self.dedup_keys[kind])
+            return [pair for pair, digest in zip(batch, digests) if pair[0] == digest]
+
+        batch, size = [], 0
+        with attempt(f"segment {segment[4:].hex()}"):
+            section = self.section(segment)
+            for chunk, offset, stored, length, row_kind, coding in directory(section):
+                if row_kind == kind and wanted(chunk):
+                    batch.append((chunk, expand(section[offset:offset + stored], length, coding)))
+                    size += len(batch[-1][1])
+                if len(batch) == BATCH or size > 2 * MAX_CHUNK:
+                    yield from verified(batch)
+                    batch, size = [], 0
+        yield from verified(batch)
+
+    def tree(self, chunk):
+        """Returns a tree object. All those of a segment are kept, so that it is read only once."""
+        while not (row := self.db.execute("select content from trees where chunk = ?", [chunk]).fetchone()):
+            places = self.db.execute("select segment from places where chunk = ?", [chunk])
+            if unread := {segment for segment, in places} - self.trees_read:
+                segment = min(unread)
+                self.trees_read.add(segment)
+                self.db.executemany("insert or ignore into trees values (?, ?)",
+                                    self.chunks(segment, TREE, lambda _: True))
+            elif not self.read_directories():
+                raise Failure("its list of contents is in no readable segment")
+        return decode(row[0])
+
+    def walk(self, tree, only, report, path=()):
+        """Yields (path, node), each directory before its content, on the way to and below only."""
+        with attempt(b"/" + b"/".join(path), report):
+            listing = self.tree(tree)
+            for part in listing.get("parts", []):
+                yield from self.walk(part, only, report, path)
+            for node in listing.get("nodes", []):
+                name = node["name"]
+                if name in (b"", b".", b"..") or b"/" in name or b"\0" in name:
+                    report(f"{b'/'.join(path)!r} has the invalid name {name!r}")
+                elif len(path) >= len(only) or name == only[len(path)]:
+                    yield path + (name,), node
+                    if node["type"] == "dir":
+                        yield from self.walk(node["tree"], only, report, path + (name,))
+
+    def pieces(self, node):
+        """Yields (chunk ID, start in the chunk, length, offset in the file) for a file's data."""
+        lists = (self.tree(chunk)["chunks"] for chunk, in struct.iter_unpack("32s8x", node.get("list", b"")))
+        rows = lists if "list" in node else [node.get("content", b"")]
+        whole = [0, node.get("size", 0)] if "list" in node or "content" in node else []
+        numbers = iter(node.get("extents", whole))
+        extents, room = zip(numbers, numbers), 0
+        for chunk, length in (row for part in rows for row in struct.iter_unpack("<32sI", part)):
+            start = 0
+            while start < length:
+                if room == 0:
+                    offset, room = next(extents, (0, 0))
+                if room <= 0 or offset + room > node["size"]:
+                    raise Failure("its chunks do not fit its size")
+                count = min(room, length - start)
+                yield chunk, start, count, offset
+                start, offset, room = start + count, offset + count, room - count
+        if room or next(extents, None):
+            raise Failure("its chunks do not fill its size")
