@@ -1,17 +1,12 @@
 package vault_test
 
 import (
-	"archive/tar"
 	"bytes"
 	"context"
-	"errors"
-	"io"
 	"os"
 	"path/filepath"
 	"testing"
 	"time"
-
-	"github.com/klauspost/compress/zstd"
 
 	"holdfast/internal/race"
 	"holdfast/ledger"
@@ -24,6 +19,7 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/snapshot"
+	"holdfast/vault/vaulttest"
 )
 
 // old is a copy of what format version 1 stored, see testdata/version-1.md, on a network
@@ -38,7 +34,7 @@ type old struct {
 func openOld(t *testing.T) old {
 	t.Helper()
 	o := old{t: t, dir: t.TempDir()}
-	unpack(t, filepath.Join("testdata", "version-1.tar.zst"), o.dir)
+	vaulttest.Unpack(t, filepath.Join("testdata", "version-1.tar.zst"), o.dir)
 	began, then := time.Now(), time.Date(2026, 12, 19, 0, 10, 0, 0, time.UTC)
 	o.now = func() time.Time { return then.Add(time.Since(began)) }
 	n, err := testnet.Reopen(t.Context(), testnet.Config{Dir: filepath.Join(o.dir, "net"), Clock: func(string) func() time.Time { return o.now }})
@@ -52,58 +48,6 @@ func openOld(t *testing.T) old {
 	})
 	o.net = n
 	return o
-}
-
-// unpack writes the archive's files, folders and links.
-func unpack(t *testing.T, archive, dir string) {
-	t.Helper()
-	f, err := os.Open(archive)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer f.Close()
-	z, err := zstd.NewReader(f)
-	if err != nil {
-		t.Fatal(err)
-	}
-	defer z.Close()
-	times := map[string]time.Time{} // of folders, which what is put into them changes
-	for r := tar.NewReader(z); ; {
-		h, err := r.Next()
-		if errors.Is(err, io.EOF) {
-			break
-		}
-		if err == nil {
-			err = unpackOne(r, h, dir, filepath.Join(dir, h.Name))
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-		if h.Typeflag == tar.TypeDir {
-			times[filepath.Join(dir, h.Name)] = h.ModTime
-		}
-	}
-	for path, at := range times {
-		if err := os.Chtimes(path, at, at); err != nil {
-			t.Fatal(err)
-		}
-	}
-}
-
-func unpackOne(r io.Reader, h *tar.Header, dir, path string) error {
-	switch h.Typeflag {
-	case tar.TypeDir:
-		return errors.Join(os.MkdirAll(path, 0o700), os.Chmod(path, h.FileInfo().Mode()))
-	case tar.TypeSymlink:
-		return os.Symlink(h.Linkname, path)
-	case tar.TypeLink:
-		return os.Link(filepath.Join(dir, h.Linkname), path)
-	}
-	p, err := io.ReadAll(r)
-	if err != nil {
-		return err
-	}
-	return errors.Join(os.WriteFile(path, p, 0o600), os.Chmod(path, h.FileInfo().Mode()), os.Chtimes(path, h.ModTime, h.ModTime))
 }
 
 func (o old) options() local.Options {

@@ -28,6 +28,7 @@ type app struct {
 	up, down lineRate // limits of what is sent and received
 
 	silent   bool // -qq for a job: no results either
+	offline  bool // data comes from disks, so no node is to blame for a pause
 	reported bool // an exit code was chosen and said by the verb itself
 
 	cut atomic.Bool // results are missing on standard output: see written

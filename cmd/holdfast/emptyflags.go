@@ -16,6 +16,7 @@ var neverEmpty = []string{
 	"keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
 	"replace", "add-member", "remove-member", "admit", "guardian", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "rights", "quota", "expires", "until", "for", "grant", "out",
+	"from", "snapshot", "copy-to",
 	"exec", "webhook", "mail", "page", "language",
 	"first", "report", "at",
 }

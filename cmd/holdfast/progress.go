@@ -110,14 +110,17 @@ func (p *progress) show() {
 }
 
 // note writes a status line, above the bars if there are any.
-func (p *progress) note(format string, args ...any) {
+func (p *progress) note(format string, args ...any) { p.above(func() { p.app.say(format, args...) }) }
+
+// above clears the bars, so that what write prints stays.
+func (p *progress) above(write func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if len(p.drawn) > 0 {
 		fmt.Fprintf(p.app.err, "\x1b[%dA\x1b[J", p.rows(p.width()))
 		p.drawn = nil
 	}
-	p.app.say(format, args...)
+	write()
 }
 
 // figures reads the stages. The caller holds the lock.
@@ -134,7 +137,7 @@ func (p *progress) silence(all []figures) string {
 	if text := p.away(); text != "" {
 		return text
 	}
-	if p.heard() {
+	if p.app.offline || p.heard() {
 		return ""
 	}
 	for i, s := range p.stages {

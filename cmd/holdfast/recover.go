@@ -48,7 +48,7 @@ func recoverCommand(a *app) *cobra.Command {
 	fl.StringVar(&f.restore.options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
 	f.restore.worstDayFlags(c)
 	a.lineFlags(c)
-	return c
+	return a.withOffline(c, &f)
 }
 
 // read checks the flags, and completes f.restore.options.

@@ -27,6 +27,7 @@ type restoreSource struct {
 	network    theLine // nil without a network
 	standing   poll.Standing
 	opened     func(catalog.Snapshot) // told of each snapshot of all hosts before it is restored; may be nil
+	lacking    func(catalog.Snapshot) // told of each snapshot that was not restored whole; may be nil
 }
 
 // restoring is one restore command.
@@ -126,6 +127,9 @@ func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, 
 	r.printFailures(sum)
 	r.report.renames(snap, o.Target, sum)
 	r.end.add(sum)
+	if r.lacking != nil && (err != nil || sum.Failed > 0) {
+		r.lacking(snap)
+	}
 	if err != nil {
 		o.Progress(snapshot.Event{Path: sub, Type: snapshot.Dir, Action: snapshot.Failed, Err: err})
 		return notInside(err, snap)

@@ -12,6 +12,7 @@ import (
 
 	"holdfast/internal/effort"
 	"holdfast/internal/race"
+	"holdfast/vault/vaulttest"
 )
 
 // TestMain lets this test program be the shipped one, under its name: scripts run
@@ -24,6 +25,7 @@ func TestMain(m *testing.M) {
 //
 //	defer PROGRAM ARG...         runs it when the script has ended, however it ends
 //	code NUMBER PROGRAM ARG...   runs it and expects this exit code
+//	version1                     unpacks the network of format version 1
 func TestScripts(t *testing.T) {
 	race.Skip(t, "starts the program hundreds of times")
 	testscript.Run(t, testscript.Params{
@@ -33,7 +35,12 @@ func TestScripts(t *testing.T) {
 			e.Setenv("HOLDFAST_CACHE", e.WorkDir+"/cache")
 			return nil
 		},
-		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){"defer": runAtEnd, "code": expectCode},
+		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
+			"defer": runAtEnd, "code": expectCode,
+			"version1": func(ts *testscript.TestScript, _ bool, _ []string) {
+				vaulttest.Unpack(t, "../../vault/testdata/version-1.tar.zst", ts.MkAbs("."))
+			},
+		},
 		Condition: func(name string) (bool, error) {
 			if name != "all" {
 				return false, fmt.Errorf("unknown condition %q", name)

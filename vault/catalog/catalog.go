@@ -181,22 +181,11 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 	if ref == Latest {
 		return cat.latest(holding(cat.withoutLinks(ctx, all, f.Holds), f.Holds), closed)
 	}
-	if len(ref) < MinPrefix {
-		return Snapshot{}, fmt.Errorf("%w: %q is shorter than %d digits", ErrNoSnapshot, ref, MinPrefix)
+	snap, err := Named(all, ref)
+	if errors.Is(err, ErrNoSnapshot) && len(ref) >= MinPrefix {
+		err = cat.missing(ref)
 	}
-	var found []Snapshot
-	for _, snap := range all {
-		if strings.HasPrefix(snap.ID(), ref) {
-			found = append(found, snap)
-		}
-	}
-	switch len(found) {
-	case 0:
-		return Snapshot{}, cat.missing(ref)
-	case 1:
-		return found[0], nil
-	}
-	return Snapshot{}, fmt.Errorf("%w: %s", ErrManySnapshots, ref)
+	return snap, err
 }
 
 // missing says why there is no snapshot of a name.

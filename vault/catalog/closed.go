@@ -5,8 +5,6 @@ import (
 	"errors"
 	"slices"
 
-	"holdfast/internal/ident"
-	"holdfast/internal/wire"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/seal"
 	"holdfast/vault/history"
@@ -68,23 +66,14 @@ func (cat *Catalog) openSnapshot(ctx context.Context, l history.Link) (snapshot.
 }
 
 func (cat *Catalog) unseal(l history.Link, sealed []byte) (snapshot.Snapshot, error) {
-	var failed error
-	for _, id := range cat.Profile.Identities {
-		p, err := seal.OpenBytes(sealed, snapshot.MaxSnapshot, id)
-		if err != nil {
-			failed = err
-			continue
-		}
-		var signed ident.Signed
-		if err := wire.Decode(p, &signed); err != nil {
-			return snapshot.Snapshot{}, err
-		}
-		return snapshot.VerifySnapshot(signed, l.Entry.Lane, cat.Vault())
+	signed, err := Unseal(sealed, cat.Profile.Identities)
+	switch {
+	case errors.Is(err, seal.ErrSealed):
+		return snapshot.Snapshot{}, cat.whyNot(l)
+	case err != nil:
+		return snapshot.Snapshot{}, err
 	}
-	if !errors.Is(failed, seal.ErrSealed) {
-		return snapshot.Snapshot{}, failed
-	}
-	return snapshot.Snapshot{}, cat.whyNot(l)
+	return snapshot.VerifySnapshot(signed, l.Entry.Lane, cat.Vault())
 }
 
 // whyNot says whose fault it is that no key of this machine opens a snapshot.

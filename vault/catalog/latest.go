@@ -65,8 +65,8 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 // WarnEmptied tells that a snapshot, which was taken for being the newest, lacks what earlier
 // ones have.
 func (cat *Catalog) WarnEmptied(snap Snapshot) {
-	if len(snap.Info.Emptied) > 0 {
-		cat.Warn("snapshot %.8s has no files in %q, which was empty at the time; earlier ones do: see holdfast snapshots", snap.ID(), snap.Info.Emptied[0])
+	if text := snap.EmptiedText(); text != "" {
+		cat.Warn("%s; earlier ones do: see holdfast snapshots", text)
 	}
 }
 

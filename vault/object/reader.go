@@ -52,6 +52,9 @@ type ReaderConfig struct {
 	// Salvaged is told of a segment that was put together from damaged shards, since too few are
 	// whole. May be nil.
 	Salvaged func(segment ident.CID)
+	// Guesses says that what holders give of damaged shards may be unverified. A salvaged row that is
+	// wrong is then lost, and not the writer's fault.
+	Guesses bool
 	// Random returns a number from 0 to below n: it decides which healthy reads go
 	// through the decoder. It is called by several goroutines at once. Nil is the
 	// program's own source; a test has one that it can foresee.

@@ -59,7 +59,7 @@ func (r *Reader) salvaged(t *target, before, now error) error {
 	case now == nil:
 		r.cfg.Salvaged(t.segment)
 		return nil
-	case errors.Is(now, salvage.ErrIllCoded):
+	case errors.Is(now, salvage.ErrIllCoded) && !r.cfg.Guesses:
 		return errors.Join(ErrIllCoded, now)
 	}
 	return before

@@ -1,0 +1,133 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"sync/atomic"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/object"
+	"holdfast/vault/offline"
+	"holdfast/vault/snapshot"
+)
+
+var errMissing = errors.New("not everything can be restored from these disks; what is missing is listed above")
+
+func recoverMissing(a *app) *cobra.Command {
+	f, readData := offlineFlags{recoverFlags: &recoverFlags{}}, false
+	c := &cobra.Command{
+		Use: "missing [VAULT] --from DIR... --phrase-file FILE | --share FILE --share FILE", Short: "list what some disks lack, and which operators' disks would help", Args: between(0, 1),
+		Long: "Lists the paths that recover --offline cannot restore from these disks, and the operators who were\n" +
+			"given the missing shards. It writes no file and uses no network. It reads the folders of the snapshots\n" +
+			"and counts shard files; only --read-data also finds damage that no earlier run has met.",
+		Example: "  holdfast recover missing --from /mnt/a --from /mnt/b --phrase-file kit.txt",
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := f.check(); err != nil {
+				return err
+			}
+			d, err := a.openDisks(c.Context(), args, f)
+			if err != nil {
+				return err
+			}
+			defer d.close()
+			return a.written(d.missing(c.Context(), f.snapshot, readData), "free disk space and run the same command again")
+		},
+	}
+	f.sourceFlags(c)
+	fl := c.Flags()
+	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
+	fl.StringArrayVar(&f.shares, "share", nil, "a guardian's share or key file; repeat for each guardian; - for standard input")
+	fl.BoolVar(&readData, "read-data", false, "read and verify all data")
+	fl.String("target", "", "ignored, so that the flags of recover --offline can be repeated")
+	return c
+}
+
+func (d *deadDisks) missing(ctx context.Context, named string, readData bool) error {
+	snaps, sub, lost, err := d.toInspect(ctx, named)
+	if errors.Is(err, object.ErrLost) {
+		return d.lost(ctx, nil, err)
+	}
+	if err != nil {
+		return err
+	}
+	var incomplete []catalog.Snapshot
+	for _, snap := range snaps {
+		whole, err := d.inspect(ctx, snap, sub, readData)
+		if err != nil {
+			return notInside(err, snap)
+		}
+		if !whole {
+			incomplete = append(incomplete, snap)
+		}
+	}
+	switch {
+	case lost || len(incomplete) > 0:
+		return d.lost(ctx, incomplete, errMissing)
+	case readData:
+		d.say("nothing is missing; all data was read and verified")
+	default:
+		d.say("no shard is missing; the files' data was not read, and --read-data verifies it")
+	}
+	return nil
+}
+
+// toInspect returns what a recovery would restore, and whether a source has no snapshot for it.
+func (d *deadDisks) toInspect(ctx context.Context, named string) (snaps []catalog.Snapshot, sub string, lost bool, err error) {
+	if named != "" {
+		snap, sub, err := d.named(named)
+		return []catalog.Snapshot{snap}, sub, false, err
+	}
+	c, err := d.newest(ctx)
+	for _, s := range c.Lost {
+		d.warn("%v", errSnapshotLost(s))
+	}
+	for _, s := range c.Closed {
+		d.warn("%v", errSnapshotLost(d.Describe(s)))
+	}
+	for _, s := range c.Unfinished {
+		d.warn("not inspected: a backup of host %s, %s, was never finished; its partial snapshot is %.8s", s.Info.Host, sourceText(s), s.ID())
+	}
+	return c.Snapshots(), "/", len(c.Lost)+len(c.Closed) > 0, err
+}
+
+func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub string, readData bool) (whole bool, err error) {
+	if !d.json {
+		d.printf("%s: %s\n", whose(snap), sourceText(snap))
+	}
+	d.tellProof(snap)
+	var passed atomic.Int64
+	how := offline.Inspection{ReadData: readData, Passed: func(n int64) { passed.Add(n) }}
+	bars := d.watch(ctx, []stage{{"read", passed.Load, func() int64 { return snap.Info.Stats.Bytes }}}, nil)
+	how.Found = func(l offline.Loss) error {
+		bars.above(func() { d.printLoss(snap, l) })
+		return nil
+	}
+	t, err := d.Inspect(ctx, snap, sub, how)
+	bars.close()
+	switch {
+	case err != nil:
+	case d.json:
+		d.emit(map[string]any{
+			"message_type": "summary", "snapshot_id": snap.ID(), "hostname": snap.Info.Host, "proof": d.Describe(snap).Proof, "data_read": readData,
+			"total_files": t.Files, "total_bytes": t.Bytes, "files_missing": t.LostFiles, "dirs_missing": t.LostDirs, "bytes_missing": t.MissingBytes,
+		})
+	default:
+		d.printf("  %s seen, %s; incomplete: %s, %s\n", plural(int(t.Files), "file"), formatSize(t.Bytes), plural(int(t.LostFiles), "file"), plural(int(t.LostDirs), "folder"))
+	}
+	return t.Whole(), err
+}
+
+func (d *deadDisks) printLoss(snap catalog.Snapshot, l offline.Loss) {
+	switch {
+	case d.json:
+		fields := map[string]any{"message_type": "missing", "snapshot_id": snap.ID(), "type": l.Type, "size": l.Size, "bytes_missing": l.Missing}
+		pathField(fields, l.Path)
+		d.emit(fields)
+	case l.Type == snapshot.Dir:
+		d.printf("  %s: the folder cannot be listed\n", fileName(l.Path))
+	default:
+		d.printf("  %s: lacks %s of %s\n", fileName(l.Path), formatSize(l.Missing), formatSize(l.Size))
+	}
+}

@@ -1,0 +1,177 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/object"
+	"holdfast/vault/offline"
+)
+
+// offlineFlags are the flags of a recovery from disks.
+type offlineFlags struct {
+	*recoverFlags
+	offline, list    bool
+	from             []string
+	snapshot, copyTo string
+}
+
+// withOffline gives the recover command its other source, the disks of dead nodes.
+func (a *app) withOffline(c *cobra.Command, shared *recoverFlags) *cobra.Command {
+	f, online := offlineFlags{recoverFlags: shared}, c.RunE
+	c.Long += "\n\nWith --offline it needs no network: it restores from the disks of nodes, which may be old, damaged\n" +
+		"and mounted read-only. The same command continues after an interruption, or with more disks."
+	c.Example += "\n  holdfast recover --offline --from /mnt/a --from /mnt/b --phrase-file kit.txt --target /srv/restore"
+	f.sourceFlags(c)
+	c.Flags().BoolVar(&f.list, "list", false, "with --offline: list the snapshots on the disks, and restore nothing")
+	c.Flags().StringVar(&f.copyTo, "copy-to", "", "with --offline: first read each disk once, in order, into this folder, then work from the copies")
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if f.offline {
+			return a.recoverOffline(c.Context(), args, f)
+		}
+		if len(f.from) > 0 || f.list || f.snapshot+f.copyTo != "" {
+			return usagef("--from, --snapshot, --list and --copy-to need --offline")
+		}
+		return online(c, args)
+	}
+	c.AddCommand(recoverMissing(a))
+	return c
+}
+
+// sourceFlags adds the flags that recover and recover missing share.
+func (f *offlineFlags) sourceFlags(c *cobra.Command) {
+	fl := c.Flags()
+	fl.BoolVar(&f.offline, "offline", false, "read the disks of nodes, and use no network")
+	fl.StringArrayVar(&f.from, "from", nil, "a node's folder or volume, or a folder that contains several; repeat for each")
+	fl.StringVar(&f.snapshot, "snapshot", "", "from disks, take SNAP[:PATH] and not the newest snapshot of every host and source")
+}
+
+// check reads the flags before any disk is.
+func (f *offlineFlags) check() error {
+	ref, sub := splitRef(f.snapshot)
+	switch {
+	case len(f.from) == 0:
+		return usagef("--from is needed: a node's folder or volume; repeat it for each disk")
+	case len(f.bootstrap) > 0 || f.name != "":
+		return usagef("--bootstrap and --name cannot be used with --offline, which uses no network and makes no profile")
+	case f.phrase != "" && len(f.shares) > 0:
+		return usagef("--phrase-file cannot be used with --share")
+	case ref == catalog.Latest && sub != "/":
+		return usagef("--snapshot %s: give a snapshot's ID before the path; --list shows them", f.snapshot)
+	case ref == catalog.Latest:
+		f.snapshot = ""
+	}
+	return needPath(f.snapshot)
+}
+
+func (f *offlineFlags) checkRestore() error {
+	if err := f.check(); err != nil {
+		return err
+	}
+	if f.list && f.snapshot+f.restore.options.Target != "" {
+		return usagef("--list cannot be used with --target or --snapshot")
+	}
+	if f.list {
+		return nil
+	}
+	return f.restore.read(catalog.Latest)
+}
+
+func (a *app) recoverOffline(ctx context.Context, args []string, f offlineFlags) error {
+	if err := f.checkRestore(); err != nil {
+		return err
+	}
+	d, err := a.openDisks(ctx, args, f)
+	if err != nil {
+		return err
+	}
+	defer d.close()
+	if f.list {
+		return d.printList()
+	}
+	src := restoreSource{checkChunk: d.CheckChunk, opened: d.tellProof}
+	src.read = func(_ context.Context, _ catalog.Snapshot, count *object.Counters) (snapshotData, error) {
+		return d.Read(count), nil
+	}
+	var incomplete []catalog.Snapshot
+	src.lacking = func(snap catalog.Snapshot) { incomplete = append(incomplete, snap) }
+	err = a.restoreFrom(src, f.restore, func(r *restoring) error {
+		if f.snapshot != "" {
+			return d.restoreNamed(ctx, r, f.snapshot)
+		}
+		return d.restoreNewest(ctx, r)
+	})
+	if err == nil || ctx.Err() != nil || explain(err).exit != exitLost {
+		return err
+	}
+	return d.lost(ctx, incomplete, errMissing)
+}
+
+func (d *deadDisks) restoreNamed(ctx context.Context, r *restoring, arg string) error {
+	snap, sub, err := d.named(arg)
+	if err != nil {
+		return err
+	}
+	if !r.json {
+		r.printf("%s\n", whose(snap))
+	}
+	d.tellProof(snap)
+	return r.single(ctx, snap, sub)
+}
+
+func (d *deadDisks) restoreNewest(ctx context.Context, r *restoring) error {
+	choice, err := d.newest(ctx)
+	for _, snap := range choice.Lost {
+		r.passOver(snap.Snapshot, errSnapshotLost(snap))
+		r.end.lost = true
+	}
+	if errors.Is(err, object.ErrLost) {
+		r.passOver(catalog.Snapshot{}, err)
+	}
+	if err != nil {
+		return err
+	}
+	return r.hosts(ctx, choice.AllHosts)
+}
+
+func errSnapshotLost(s offline.Snapshot) error {
+	return fmt.Errorf("snapshot %.8s of device %s: %w", s.ID(), s.Device, s.Closed)
+}
+
+// named finds the snapshot of SNAP[:PATH].
+func (d *deadDisks) named(arg string) (catalog.Snapshot, string, error) {
+	ref, sub := splitRef(arg)
+	snap, err := d.Named(ref)
+	switch {
+	case err != nil:
+		err = withHint(err, explain(err).exit, "--list shows the snapshots that these disks have")
+	case !snap.Open:
+		err = errSnapshotLost(snap)
+	}
+	return snap.Snapshot, sub, err
+}
+
+// newest chooses the newest snapshot of every host and source, and says what it passes over.
+func (d *deadDisks) newest(ctx context.Context) (offline.Choice, error) {
+	c, err := d.Newest(ctx)
+	if err != nil {
+		return c, err
+	}
+	if c.Deleted {
+		d.warn("every snapshot of this vault was deleted; the newest are taken, as far as their shards are still there")
+	}
+	for _, s := range c.Passed {
+		d.warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, sourceText(s.Snapshot), doubt(s), s.ID())
+	}
+	if len(c.Snapshots())+len(c.Closed)+len(c.Unfinished) > 0 {
+		return c, nil
+	}
+	if len(d.Snapshots) > len(c.Lost) {
+		return c, withHint(fmt.Errorf("%w: none is restored without being named", catalog.ErrNoSnapshot), exitFailed, "--list shows those that these disks have, and --snapshot takes one")
+	}
+	return c, fmt.Errorf("no snapshot can be read from these disks: %w", object.ErrLost)
+}

@@ -1,0 +1,156 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/disks"
+	"holdfast/vault/offline"
+)
+
+// deadDisks is a vault on the disks of nodes that do not run.
+type deadDisks struct {
+	*app
+	*offline.Vault
+	set     *disks.Set
+	damage  *disks.Map
+	mapPath string
+}
+
+// mapName is the file in the cache that says which blocks could not be read.
+const mapName = "bad-blocks.jsonl"
+
+func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *deadDisks, err error) {
+	cfg, err := a.offlineKey(args, f)
+	if err != nil {
+		return nil, err
+	}
+	a.offline = true
+	d := &deadDisks{app: a, damage: &disks.Map{}}
+	if err := d.find(ctx, f.from); err != nil {
+		return nil, err
+	}
+	for _, path := range []string{f.restore.options.Target, f.restore.report, f.copyTo} {
+		if v := d.set.Holds(path); path != "" && v != nil {
+			return nil, usagef("%s is inside the volume %s, and nothing is written to the disks that are read", path, v.Dir)
+		}
+	}
+	cfg.Disks, cfg.Scratch = d.set, d.keepMap()
+	if f.copyTo != "" {
+		cfg.Disks, err = d.copyFirst(ctx, cfg, f.copyTo)
+	}
+	if err == nil {
+		err = d.read(ctx, cfg)
+	}
+	if err != nil {
+		d.damage.Close()
+		return nil, d.explainOpen(err)
+	}
+	d.printFindings()
+	return d, nil
+}
+
+// offlineKey reads the words or the shares, and the vault's ID if one is given.
+func (a *app) offlineKey(args []string, f offlineFlags) (cfg offline.Config, err error) {
+	if len(args) == 1 {
+		if cfg.Vault, err = ident.ParseCID(args[0]); err != nil {
+			return cfg, usagef("VAULT: %w", err)
+		}
+	}
+	for _, path := range f.shares {
+		c, err := a.contribution(path)
+		if err != nil {
+			return cfg, orUsage(err)
+		}
+		cfg.Shares = append(cfg.Shares, c)
+	}
+	if len(f.shares) > 0 {
+		return cfg, nil
+	}
+	if f.phrase == "" {
+		return cfg, usagef("--phrase-file is needed, or one --share for each guardian")
+	}
+	kit, err := a.readKit(f.phrase)
+	cfg.Entropy, cfg.Vault = kit.Entropy, cmp.Or(cfg.Vault, kit.Vault)
+	return cfg, err
+}
+
+func (d *deadDisks) find(ctx context.Context, from []string) (err error) {
+	d.set, err = disks.Find(ctx, disks.Config{From: from, Map: d.damage, Warn: d.warn})
+	switch {
+	case errors.Is(err, fs.ErrPermission):
+		return withHint(err, exitFailed, hintDenied)
+	case errors.Is(err, disks.ErrNoVolume):
+		return withHint(err, exitUsage, "give --from a node's folder, or the folder that has its shards and ledger")
+	}
+	return err
+}
+
+const hintDenied = "a node's files belong to the user that ran it: run the same command as root"
+
+// keepMap opens the map of bad blocks, and returns a folder for temporary files. A rescue system may
+// have no writable cache.
+func (d *deadDisks) keepMap() string {
+	h, err := home()
+	dir := filepath.Join(h.Cache, "offline")
+	if err == nil && d.set.Holds(dir) == nil && d.damage.Keep(filepath.Join(dir, mapName)) == nil {
+		d.mapPath = filepath.Join(dir, mapName)
+		return dir
+	}
+	d.warn("the cache folder cannot be written, so bad blocks are not remembered for the next run; %s sets another", envCache)
+	return os.TempDir()
+}
+
+// copyFirst copies the vault's files from each disk, and returns the volumes in the folder: also those
+// that earlier runs have copied from other disks.
+func (d *deadDisks) copyFirst(ctx context.Context, cfg offline.Config, dir string) (*disks.Set, error) {
+	vaults, err := offline.Identify(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	bars := d.watchReading(ctx)
+	copied, err := d.set.CopyTo(ctx, dir, vaults)
+	bars.close()
+	if err != nil {
+		return nil, withHint(err, explain(err).exit, "check that the folder of --copy-to is writable and has room; the same command continues")
+	}
+	d.printCopied(copied, dir)
+	err = d.find(ctx, []string{dir})
+	return d.set, err
+}
+
+func (d *deadDisks) watchReading(ctx context.Context) *progress {
+	return d.watch(ctx, []stage{{"read", d.set.BytesRead, func() int64 { return 0 }}}, nil)
+}
+
+func (d *deadDisks) read(ctx context.Context, cfg offline.Config) (err error) {
+	defer d.watchReading(ctx).close()
+	d.Vault, err = offline.Open(ctx, cfg)
+	return err
+}
+
+func (d *deadDisks) explainOpen(err error) error {
+	absent := errors.Is(err, offline.ErrNoVault) || errors.Is(err, offline.ErrNoCharter)
+	switch {
+	case absent && d.set != nil && d.set.Denied():
+		return withHint(err, exitFailed, hintDenied)
+	case errors.Is(err, offline.ErrNoVault):
+		return withHint(err, exitNoVault, "give the disks of this vault's operators, or the kit of a vault that is on these")
+	case errors.Is(err, offline.ErrNoCharter):
+		return withHint(err, exitLost, "check the words, and add the whole volume of any node that holds this vault: the charter is in its ledger folder and in book.db")
+	}
+	return err
+}
+
+func (d *deadDisks) close() {
+	if d.damage.Skipped() {
+		d.say("blocks that an earlier run could not read were skipped; to try them again, delete %s", fileName(d.mapPath))
+	}
+	d.Close()
+	d.damage.Close()
+}

@@ -1,0 +1,156 @@
+package main
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"time"
+
+	"holdfast/internal/visible"
+	"holdfast/vault/catalog"
+	"holdfast/vault/disks"
+	"holdfast/vault/offline"
+)
+
+// printFindings says what the disks have, and why they may not show the newest snapshot.
+func (d *deadDisks) printFindings() {
+	f := d.Findings
+	if d.json {
+		d.emit(map[string]any{
+			"message_type": "disks", "vault": d.ID.String(), "volumes": len(d.set.Volumes), "ledgers": f.Ledgers, "members": f.Members,
+			"shard_files": f.ShardFiles, "segments": f.Segments, "snapshots": len(d.Snapshots), "entries_damaged": f.Damaged,
+			"entries_absent": f.Gaps, "segments_unexplained": f.Unexplained, "snapshots_foreign": f.Foreign,
+		})
+	} else {
+		d.printf("vault %s\n%s, %d with its ledger: %s, %s\n", d.ID, plural(len(d.set.Volumes), "volume"), f.Ledgers, plural(f.ShardFiles, "shard file"), plural(len(d.Snapshots), "snapshot"))
+	}
+	switch {
+	case f.Members == 0:
+		d.warn("no copy of the first charter is intact: the keys come from a damaged or later one, and no certificate can be verified")
+	case f.BrokenChain:
+		d.warn("a change of the charter cannot be verified from these disks, nor can the certificates after it")
+	}
+	if f.Damaged+f.Gaps > 0 {
+		d.warn("the ledger on these disks is incomplete; unreadable entries: %d, absent snapshots: %d", f.Damaged, f.Gaps)
+	}
+	if f.Unexplained > 0 {
+		d.warn("newer snapshots may exist: no entry here names %s with too few shards to be read; more disks may show them", plural(f.Unexplained, "segment"))
+	}
+	if f.Foreign > 0 {
+		d.warn("ignored: %s that no known device of this vault has signed", plural(f.Foreign, "snapshot"))
+	}
+	d.say("the disks show the vault as it was when they last ran; later snapshots are not on them")
+}
+
+func (d *deadDisks) printCopied(c disks.Copied, dir string) {
+	if d.json {
+		d.emit(map[string]any{"message_type": "copied", "files": c.Files, "bytes": c.Bytes, "files_skipped": c.Skipped, "files_damaged": c.Damaged})
+		return
+	}
+	d.printf("copied %s, %s to %s; %d were there already, %d could not be read whole\n", plural(int(c.Files), "file"), formatSize(c.Bytes), fileName(dir), c.Skipped, c.Damaged)
+}
+
+// doubt says why a snapshot is not as good as a certified one; it is empty if it is.
+func doubt(s offline.Snapshot) string {
+	switch {
+	case s.Released:
+		return "was deleted"
+	case s.Revoked:
+		return "has no certificate, and its device was revoked"
+	case s.Abandoned:
+		return "is of a backup that failed"
+	case s.Proof == offline.Signed:
+		return "is signed by its device, but has no certificate on these disks"
+	case s.Proof == offline.NoEntry:
+		return "is signed by its device, but has no ledger entry on these disks"
+	}
+	return ""
+}
+
+func (d *deadDisks) tellProof(snap catalog.Snapshot) {
+	if text := doubt(d.Describe(snap)); text != "" {
+		d.warn("snapshot %.8s %s; its files are verified as usual", snap.ID(), text)
+	}
+	if text := snap.EmptiedText(); text != "" {
+		d.warn("%s; earlier ones do: see --list", text)
+	}
+}
+
+func (d *deadDisks) printList() error {
+	for _, s := range d.Snapshots {
+		if !d.json {
+			d.printSnapshot(s.Snapshot)
+			if text := doubt(s); text != "" {
+				d.printf("          %s\n", text)
+			}
+			continue
+		}
+		fields := snapshotJSON(s.Snapshot)
+		fields["height"], fields["proof"] = s.Height, s.Proof
+		fields["released"], fields["abandoned"], fields["revoked"] = s.Released, s.Abandoned, s.Revoked
+		d.emit(fields)
+	}
+	return d.written(nil, "free disk space and run the same command again")
+}
+
+// lost says which disks would help and which earlier snapshots are whole, and returns the end of the command.
+func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err error) error {
+	help := d.Help()
+	d.printHelp(help)
+	for _, snap := range incomplete {
+		s, ok := d.Earlier(ctx, snap)
+		switch {
+		case ok && d.json:
+			d.emit(map[string]any{"message_type": "earlier", "snapshot_id": s.ID(), "instead_of": snap.ID(), "time": s.Link.Time})
+		case ok:
+			d.printf("in place of %.8s, the earlier snapshot %.8s of %s seems whole: --snapshot %.8s\n", snap.ID(), s.ID(), s.Link.Time.Format(time.DateTime), s.ID())
+		}
+	}
+	if d.set.Denied() {
+		return withHint(err, exitFailed, hintDenied)
+	}
+	return withHint(err, exitLost, fmt.Sprintf("run the same command with more disks%s; recover --offline --partial writes what is left of damaged files", bestOf(help)))
+}
+
+// maxHinted is how many operators a hint names.
+const maxHinted = 4
+
+func bestOf(h offline.Help) string {
+	var names []string
+	for _, o := range h.Operators {
+		if !o.Given && len(names) < maxHinted {
+			names = append(names, visible.Name(o.Name))
+		}
+	}
+	if len(names) == 0 {
+		return ""
+	}
+	return ", such as those of " + strings.Join(names, " or ")
+}
+
+func (d *deadDisks) printHelp(h offline.Help) {
+	if d.json {
+		operators := []map[string]any{}
+		for _, o := range h.Operators {
+			operators = append(operators, map[string]any{"name": o.Name, "operator": o.Key.String(), "segments": o.Segments, "given": o.Given})
+		}
+		d.emit(map[string]any{"message_type": "needed", "segments": h.Segments, "shards": h.Shards, "operators": operators})
+		return
+	}
+	if h.Segments > 0 {
+		d.printf("too few shards: %s; the worst lacks %s\n", plural(h.Segments, "segment"), plural(h.Shards, "shard"))
+	}
+	if len(h.Operators) > 0 {
+		d.printf("the disks of these operators would help:\n")
+	}
+	for _, o := range h.Operators {
+		text := "a member; no entry here says which shards it holds"
+		if o.Segments > 0 {
+			text = fmt.Sprintf("holds missing shards of %s", plural(o.Segments, "segment"))
+		}
+		if o.Given {
+			text += "; the disk given is too old or damaged"
+		}
+		d.printf("  %-16s %s  %s\n", visible.Name(o.Name), o.Key, text)
+	}
+}

@@ -1,0 +1,195 @@
+package disks
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"iter"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"holdfast/store/disk"
+)
+
+// File is an open file on a disk that may fail.
+type File interface {
+	io.ReaderAt
+	io.Closer
+	Stat() (fs.FileInfo, error)
+}
+
+var (
+	errNotRegular = errors.New("not a regular file")
+	errUnreadable = errors.New("the disk cannot read these bytes")
+)
+
+// OpenRegular opens a file for reading. It opens no pipe or device, which could block or have effects.
+func OpenRegular(path string) (File, error) {
+	info, err := os.Stat(path)
+	if err != nil {
+		return nil, err
+	}
+	if !info.Mode().IsRegular() {
+		return nil, &fs.PathError{Op: "open", Path: path, Err: errNotRegular}
+	}
+	return os.Open(path)
+}
+
+func openFolder(dir string) (*os.File, error) {
+	return os.Open(dir + string(filepath.Separator) + ".") // fails for anything but a folder
+}
+
+// trouble reports what cannot be read, once for each cause. What is absent is no trouble.
+func (s *Set) trouble(path string, err error) {
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
+		return
+	}
+	if errors.Is(err, fs.ErrPermission) {
+		s.denied.Store(true)
+	}
+	if e := (*fs.PathError)(nil); errors.As(err, &e) {
+		err = e.Err
+	}
+	if _, told := s.warned.LoadOrStore(err.Error(), true); !told {
+		s.cfg.Warn("cannot read %s: %v; continuing without it, and without others that fail in the same way", path, err)
+	}
+}
+
+// List yields what can be read of a folder, in no order.
+func (s *Set) List(dir string) iter.Seq[fs.DirEntry] {
+	return func(yield func(fs.DirEntry) bool) {
+		f, err := openFolder(dir)
+		if err != nil {
+			s.trouble(dir, err)
+			return
+		}
+		defer f.Close()
+		for err == nil {
+			var some []fs.DirEntry
+			some, err = f.ReadDir(512)
+			for _, e := range some {
+				if !yield(e) {
+					return
+				}
+			}
+		}
+		if !errors.Is(err, io.EOF) {
+			s.trouble(dir, err)
+		}
+	}
+}
+
+// blockSize is how much is given up for one error of a disk.
+const blockSize = 4 << 10
+
+// Careful is a file whose bad blocks are tried once, noted in the map, and never read again.
+type Careful struct {
+	set  *Set
+	file File
+	id   fileID
+}
+
+// Open opens a file on one of the volumes. The caller closes it.
+func (s *Set) Open(path string) (*Careful, error) {
+	f, err := s.cfg.Open(path)
+	if err != nil {
+		s.trouble(path, err)
+		return nil, err
+	}
+	info, err := f.Stat()
+	if err != nil {
+		s.trouble(path, err)
+		return nil, errors.Join(err, f.Close())
+	}
+	return &Careful{s, f, idOf(path, info)}, nil
+}
+
+// Close closes the file.
+func (c *Careful) Close() error { return c.file.Close() }
+
+// Size returns the length of the file.
+func (c *Careful) Size() int64 { return c.id.Size }
+
+// ReadAt reads all that can be read of a range and fills the rest with zeros. It returns len(p) or,
+// with an error, the number of bytes before the first that is missing.
+func (c *Careful) ReadAt(p []byte, off int64) (good int, err error) {
+	there := int(max(0, min(int64(len(p)), c.id.Size-off)))
+	clear(p[there:])
+	good = there
+	for at := 0; at < there; {
+		n := c.readRun(p[at:there], off+int64(at))
+		if at += n; at < there {
+			good, err = min(good, at), errUnreadable
+			skip := min(there-at, int(blockSize-(off+int64(at))%blockSize))
+			clear(p[at : at+skip])
+			at += skip
+		}
+	}
+	if err == nil && there < len(p) {
+		err = io.EOF
+	}
+	return good, err
+}
+
+// readRun reads up to the next bad block, and notes it if it is new.
+func (c *Careful) readRun(p []byte, off int64) int {
+	p = p[:c.set.cfg.Map.before(c.id, off, len(p))]
+	if len(p) == 0 {
+		return 0
+	}
+	n, err := c.file.ReadAt(p, off)
+	c.set.read.Add(int64(n))
+	if n < len(p) && !errors.Is(err, io.EOF) {
+		n += c.locate(p[n:], off+int64(n))
+	}
+	return n
+}
+
+// locate goes on block by block after a failed read: the system may have refused all of it for one block.
+func (c *Careful) locate(p []byte, off int64) (n int) {
+	for n < len(p) {
+		at := off + int64(n)
+		block := p[n:min(len(p), n+int(blockSize-at%blockSize))]
+		if _, err := c.file.ReadAt(block, at); err != nil {
+			c.set.trouble(c.id.Path, err)
+			c.set.cfg.Map.note(c.id, at/blockSize)
+			return n
+		}
+		c.set.read.Add(int64(len(block)))
+		n += len(block)
+	}
+	return n
+}
+
+// ReadFile returns a file of at most limit bytes, with zeros for its bad blocks.
+func (s *Set) ReadFile(path string, limit int64) ([]byte, error) {
+	f, err := s.Open(path)
+	if err != nil {
+		return nil, err
+	}
+	defer f.Close()
+	if f.Size() > limit {
+		return nil, fmt.Errorf("%s: larger than %d bytes", path, limit)
+	}
+	p := make([]byte, f.Size())
+	f.ReadAt(p, 0) // the caller verifies the content
+	return p, nil
+}
+
+// head returns the start of a file, long enough for a shard's header; nil if it cannot be opened.
+func (s *Set) head(path string) []byte {
+	f, err := s.Open(path)
+	if err != nil {
+		return nil
+	}
+	defer f.Close()
+	p := make([]byte, min(f.Size(), blockSize))
+	f.ReadAt(p, 0) // the caller verifies the content
+	if d, err := disk.HeaderDescriptor(p); err != nil || disk.PayloadOffset(d) > int64(len(p)) {
+		p = make([]byte, min(f.Size(), disk.MaxHeader))
+		f.ReadAt(p, 0)
+	}
+	return p
+}

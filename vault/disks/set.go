@@ -1,0 +1,248 @@
+package disks
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+
+	"holdfast/internal/ident"
+	"holdfast/store/disk"
+)
+
+// ErrNoVolume says that no given folder holds anything of a node.
+var ErrNoVolume = errors.New("no volume of a node was found")
+
+const (
+	// searchDepth is how many folders below a given one a volume may be.
+	searchDepth = 6
+	// maxLoose bounds the shard files that are remembered for one volume because their names
+	// do not say where they are.
+	maxLoose = 1 << 18
+
+	maxMarker = 4 << 10
+
+	ledgerName = "ledger"
+	orphanage  = "lost+found"
+)
+
+// Config says where the disks are.
+type Config struct {
+	From []string // nodes' folders, volumes, or folders that contain them
+	Map  *Map     // nil: damage is remembered for this run only
+	Warn func(format string, args ...any)
+	// Open opens a regular file for reading; nil is the system's.
+	Open func(path string) (File, error)
+}
+
+// Set is the volumes that were found. It is safe for concurrent use.
+type Set struct {
+	Volumes []*Volume // sorted by path
+
+	cfg    Config
+	read   atomic.Int64
+	denied atomic.Bool
+	warned sync.Map // of volumes and causes
+}
+
+// Volume is one folder with shards, a ledger, or both.
+type Volume struct {
+	Dir  string
+	Node ident.PublicKey // as its marker claims; zero if that is unreadable
+
+	loose map[segmentKey][]Copy // in quarantine, or known only by their headers
+	count int                   // of loose
+	info  fs.FileInfo
+}
+
+type segmentKey struct{ vault, segment ident.CID }
+
+// Find looks for volumes in and below the given folders. A folder without any is reported to Warn.
+func Find(ctx context.Context, cfg Config) (*Set, error) {
+	if cfg.Map == nil {
+		cfg.Map = &Map{}
+	}
+	if cfg.Open == nil {
+		cfg.Open = OpenRegular
+	}
+	s := &Set{cfg: cfg}
+	for _, dir := range cfg.From {
+		if err := s.addFrom(ctx, dir); err != nil {
+			return nil, err
+		}
+	}
+	switch {
+	case len(s.Volumes) == 0 && s.Denied():
+		return nil, fmt.Errorf("%w: %w", ErrNoVolume, fs.ErrPermission)
+	case len(s.Volumes) == 0:
+		return nil, ErrNoVolume
+	}
+	slices.SortFunc(s.Volumes, func(a, b *Volume) int { return strings.Compare(a.Dir, b.Dir) })
+	return s, nil
+}
+
+func (s *Set) addFrom(ctx context.Context, given string) error {
+	dir, err := filepath.Abs(given)
+	if err != nil {
+		return err
+	}
+	info, err := os.Stat(dir)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return fmt.Errorf("%w: %w", ErrNoVolume, err)
+	case err != nil:
+		s.trouble(dir, err)
+	case !info.IsDir():
+		return fmt.Errorf("%w: %s is not a folder", ErrNoVolume, given)
+	case !s.search(ctx, dir, 0) && !s.addHeap(ctx, dir):
+		s.cfg.Warn("%s holds no volume and no shard file", given)
+	}
+	return ctx.Err()
+}
+
+// search adds the volumes at or below dir, and reports whether there are any. Of links it follows
+// only those directly in a given folder and those named as a node's volume, so that it ends.
+func (s *Set) search(ctx context.Context, dir string, depth int) (found bool) {
+	if depth > searchDepth || ctx.Err() != nil {
+		return false
+	}
+	if filepath.Base(dir) == orphanage {
+		return s.addHeap(ctx, dir)
+	}
+	if s.isVolume(dir) {
+		s.addVolume(dir)
+		s.addHeap(ctx, filepath.Join(dir, orphanage))
+		found = true
+	}
+	for e := range s.List(dir) {
+		linked := e.Type()&fs.ModeSymlink != 0 && (depth == 0 || e.Name() == "volume")
+		if (e.IsDir() || linked) && !(found && isPart(dir, e.Name())) && s.search(ctx, filepath.Join(dir, e.Name()), depth+1) {
+			found = true
+		}
+	}
+	return found
+}
+
+// isPart reports whether a name in a volume is one of the folders that hold its files.
+func isPart(dir, name string) bool {
+	shards, trash := disk.Raw(dir).Trees()
+	return slices.Contains([]string{shards, trash, disk.Raw(dir).Quarantine(), filepath.Join(dir, ledgerName)}, filepath.Join(dir, name))
+}
+
+// isVolume does not depend on the marker, which may be lost.
+func (s *Set) isVolume(dir string) bool {
+	_, err := os.Lstat(filepath.Join(dir, disk.MarkerName))
+	return err == nil || len(s.vaultsOn(&Volume{Dir: dir})) > 0
+}
+
+func (s *Set) addVolume(dir string) {
+	v := s.newVolume(dir)
+	if v == nil {
+		return
+	}
+	if p, err := s.ReadFile(filepath.Join(dir, disk.MarkerName), maxMarker); err == nil {
+		m, _ := disk.ParseMarker(p) // a damaged marker names no node
+		v.Node = m.Node
+	}
+	quarantine := disk.Raw(dir).Quarantine()
+	for e := range s.List(quarantine) {
+		if k, ok := disk.ParseQuarantined(e.Name()); ok {
+			v.addLoose(Copy{Key: k, Path: filepath.Join(quarantine, e.Name()), Quarantined: true})
+		}
+	}
+	s.Volumes = append(s.Volumes, v)
+}
+
+// newVolume returns nil for a folder that is in the set already, under any name.
+func (s *Set) newVolume(dir string) *Volume {
+	info, err := os.Stat(dir)
+	if err != nil || slices.ContainsFunc(s.Volumes, func(v *Volume) bool { return os.SameFile(v.info, info) }) {
+		return nil
+	}
+	return &Volume{Dir: dir, info: info, loose: map[segmentKey][]Copy{}}
+}
+
+func (v *Volume) addLoose(c Copy) {
+	if v.count++; v.count <= maxLoose {
+		k := segmentKey{c.Key.Vault, c.Key.Segment}
+		v.loose[k] = append(v.loose[k], c)
+	}
+}
+
+// addHeap adds a folder of shard files that have lost their names, as a file system check leaves
+// them, and reports whether it has any.
+func (s *Set) addHeap(ctx context.Context, dir string) bool {
+	f, err := openFolder(dir)
+	if err != nil { // no warning: lost+found is closed to all but root, and usually empty
+		return false
+	}
+	f.Close()
+	v := s.newVolume(dir)
+	if v == nil {
+		return true
+	}
+	s.sniff(ctx, v, dir, 0)
+	if v.count > 0 {
+		s.Volumes = append(s.Volumes, v)
+	}
+	return v.count > 0
+}
+
+func (s *Set) sniff(ctx context.Context, v *Volume, dir string, depth int) {
+	for e := range s.List(dir) {
+		path := filepath.Join(dir, e.Name())
+		switch {
+		case ctx.Err() != nil:
+			return
+		case e.IsDir() && depth < searchDepth:
+			s.sniff(ctx, v, path, depth+1)
+		case e.Type().IsRegular():
+			if k, err := disk.ParseKey(s.head(path)); err == nil {
+				v.addLoose(Copy{Key: k, Path: path})
+			}
+		}
+	}
+}
+
+// Holds returns the volume that a path is in, or would be in once it is made; nil for none.
+func (s *Set) Holds(path string) *Volume {
+	if i := slices.IndexFunc(s.Volumes, func(v *Volume) bool { return within(path, v.Dir) }); i >= 0 {
+		return s.Volumes[i]
+	}
+	return nil
+}
+
+// within reports whether a path, which need not exist, is a folder or leads into it.
+func within(path, dir string) bool {
+	folder, err := os.Stat(dir)
+	if err != nil {
+		return false
+	}
+	path, _ = filepath.Abs(path) // an empty result is in no folder
+	for ; ; path = filepath.Dir(path) {
+		if resolved, err := filepath.EvalSymlinks(path); err == nil {
+			path = resolved
+		}
+		if info, err := os.Stat(path); err == nil && os.SameFile(info, folder) {
+			return true
+		}
+		if path == filepath.Dir(path) {
+			return false
+		}
+	}
+}
+
+// Ledger returns the folder of a vault's ledger files, which only members have.
+func (v *Volume) Ledger(vault ident.CID) string { return filepath.Join(v.Dir, ledgerName, vault.Hex()) }
+
+// BytesRead counts what was read from the volumes so far.
+func (s *Set) BytesRead() int64 { return s.read.Load() }
+
+// Denied reports whether this user was not allowed to read a file or folder.
+func (s *Set) Denied() bool { return s.denied.Load() }

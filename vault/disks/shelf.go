@@ -1,0 +1,186 @@
+package disks
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"sync"
+	"sync/atomic"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/store"
+	"holdfast/store/disk"
+	"holdfast/vault/object"
+)
+
+// ErrNoDescriptor says that no file of a segment has a readable header, and the ledger does not describe it.
+var ErrNoDescriptor = errors.New("no shard of the segment is readable")
+
+// Shelf is one vault's shards on all volumes. It is safe for concurrent use.
+type Shelf struct {
+	set       *Set
+	vault     ident.CID
+	described func(segment ident.CID) []byte
+
+	mu       sync.Mutex
+	segments map[ident.CID]*segment
+	nodes    []ident.PublicKey
+
+	flipped atomic.Int64 // offset in its group of the last bit that was corrected
+}
+
+// maxSegments is how many segments' files are remembered.
+const maxSegments = 64
+
+// Shelf returns the shards of a vault. Described returns a segment's descriptor from another source
+// than the shard files, or nil.
+func (s *Set) Shelf(vault ident.CID, described func(segment ident.CID) []byte) *Shelf {
+	return &Shelf{set: s, vault: vault, described: described}
+}
+
+// segment is what the volumes have of one segment.
+type segment struct {
+	erasure.Descriptor
+	shelf *Shelf
+	start int64          // of the payload in each file
+	rows  [][]*shardFile // by row
+
+	mu     sync.Mutex // held while groups are mended
+	coder  *erasure.Coder
+	mended map[int64][][]byte // by group: all rows, nil for those that are lost
+}
+
+func (sh *Shelf) segment(cid ident.CID) (*segment, error) {
+	sh.mu.Lock()
+	seg := sh.segments[cid]
+	sh.mu.Unlock()
+	if seg != nil {
+		return seg, nil
+	}
+	seg, err := sh.find(cid)
+	if err != nil {
+		return nil, fmt.Errorf("segment %.8s: %w: %w", cid.Hex(), object.ErrLost, err)
+	}
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	if sh.segments == nil || len(sh.segments) >= maxSegments {
+		sh.segments = map[ident.CID]*segment{}
+	}
+	sh.segments[cid] = seg
+	return seg, nil
+}
+
+func (sh *Shelf) find(cid ident.CID) (*segment, error) {
+	var copies []Copy
+	encoded := sh.described(cid)
+	if encoded == nil {
+		copies = sh.set.copies(sh.vault, cid, 0)
+		if encoded = sh.descriptorIn(cid, copies); encoded == nil {
+			return nil, ErrNoDescriptor
+		}
+	}
+	d, err := erasure.ParseDescriptor(encoded)
+	if err != nil {
+		return nil, err
+	}
+	if copies == nil {
+		copies = sh.set.copies(sh.vault, cid, int(d.N))
+	}
+	seg := &segment{Descriptor: d, shelf: sh, start: disk.PayloadOffset(encoded), rows: make([][]*shardFile, d.N)}
+	for _, c := range copies {
+		if row := c.Key.Index; row < len(seg.rows) {
+			seg.rows[row] = append(seg.rows[row], &shardFile{Copy: c, seg: seg})
+		}
+	}
+	return seg, nil
+}
+
+// descriptorIn returns the descriptor from the first header that has it, or puts it together from
+// damaged ones; nil if that fails.
+func (sh *Shelf) descriptorIn(cid ident.CID, copies []Copy) []byte {
+	var damaged [][]byte
+	for _, c := range copies {
+		p, err := disk.HeaderDescriptor(sh.set.head(c.Path))
+		if err != nil {
+			continue
+		}
+		if ident.SumDagCBOR(p) == cid {
+			return p
+		}
+		damaged = append(damaged, p)
+	}
+	for p := range readings(damaged) {
+		if ident.SumDagCBOR(p) == cid || len(p) <= blockSize && unflip(p, cid) {
+			return p
+		}
+	}
+	return nil
+}
+
+// unflip corrects one wrong bit in a descriptor.
+func unflip(p []byte, cid ident.CID) bool {
+	for bit := range 8 * len(p) {
+		if p[bit/8] ^= 1 << (bit % 8); ident.SumDagCBOR(p) == cid {
+			return true
+		}
+		p[bit/8] ^= 1 << (bit % 8)
+	}
+	return false
+}
+
+// Locate is for object.ReaderConfig. Each row that has a file gets a node key that stands for nothing else.
+func (sh *Shelf) Locate(cid ident.CID) (object.Location, error) {
+	seg, err := sh.segment(cid)
+	if err != nil {
+		return object.Location{}, err
+	}
+	l := object.Location{Descriptor: seg.Descriptor, Nodes: make([]ident.PublicKey, seg.N)}
+	sh.mu.Lock()
+	defer sh.mu.Unlock()
+	for row, files := range seg.rows {
+		if row == len(sh.nodes) {
+			sh.nodes = append(sh.nodes, ident.NewPrivateKey([ident.SeedSize]byte{byte(row)}).Public())
+		}
+		if len(files) > 0 {
+			l.Nodes[row] = sh.nodes[row]
+		}
+	}
+	return l, nil
+}
+
+// Stock says which shards of a segment seem whole: they have a file of the right length that is not in
+// quarantine and has shown no damage so far. It reads no payload.
+type Stock struct {
+	Needed int    // k
+	Whole  []bool // by row
+}
+
+// Lacking returns how many more whole shards would make the segment readable for certain.
+func (s Stock) Lacking() int {
+	n := s.Needed
+	for _, whole := range s.Whole {
+		if whole {
+			n--
+		}
+	}
+	return max(0, n)
+}
+
+// Stock looks at the files of a segment.
+func (sh *Shelf) Stock(cid ident.CID) (Stock, error) {
+	seg, err := sh.segment(cid)
+	if err != nil {
+		return Stock{}, err
+	}
+	s, size := Stock{int(seg.K), make([]bool, seg.N)}, seg.start+seg.RowSize()+store.OutboardSize(seg.RowSize())
+	for row, files := range seg.rows {
+		for _, f := range files {
+			info, err := os.Stat(f.Path)
+			if err == nil && info.Size() == size && !f.Quarantined && !sh.set.cfg.Map.damaged(idOf(f.Path, info)) {
+				s.Whole[row] = true
+			}
+		}
+	}
+	return s, nil
+}

@@ -1,0 +1,75 @@
+package offline
+
+import (
+	"context"
+	"slices"
+
+	"holdfast/vault/catalog"
+)
+
+// Choice is what a recovery restores if no snapshot is named.
+type Choice struct {
+	catalog.AllHosts
+	// Deleted says that all snapshots were released, and the newest of these are chosen.
+	Deleted bool
+	// Passed are snapshots that would be the newest of their sources, but are released or of a revoked
+	// device, and can still be opened.
+	Passed []Snapshot
+	// Lost are snapshots that may be the newest of their sources, and of which only the entry's head is left.
+	Lost []Snapshot
+}
+
+// Newest chooses the newest complete snapshot of every host and source.
+func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
+	c.Deleted = !slices.ContainsFunc(v.Snapshots, func(s Snapshot) bool { return s.counts() && !s.Released }) &&
+		slices.ContainsFunc(v.Snapshots, Snapshot.counts)
+	counts := func(s Snapshot) bool { return s.counts() && s.Released == c.Deleted }
+	c.AllHosts = catalog.HostsOf(v.where(func(s Snapshot) bool { return counts(s) && !s.bodiless() }))
+	src := v.Read(nil)
+	defer src.Close()
+	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return !s.Abandoned && s.Open }))
+	for _, other := range others.Snapshots() {
+		if s := v.Describe(other); !counts(s) {
+			if _, err := src.Reader.Tree(ctx, s.Info.Root); err == nil {
+				c.Passed = append(c.Passed, s)
+			}
+		}
+	}
+	for _, s := range v.Snapshots {
+		if counts(s) && s.bodiless() && !slices.ContainsFunc(v.Snapshots, func(later Snapshot) bool { return counts(later) && later.replaces(s) }) {
+			c.Lost = append(c.Lost, s)
+		}
+	}
+	return c, ctx.Err()
+}
+
+func (s Snapshot) counts() bool { return !s.Abandoned && !s.Revoked }
+
+// replaces reports whether s is a later complete snapshot of the same source, by their entries.
+func (s Snapshot) replaces(old Snapshot) bool {
+	a, b := s.Link.Entry, old.Link.Entry
+	return a.Lane == b.Lane && a.Source == b.Source && a.Height > b.Height && !s.Info.Partial
+}
+
+func (v *Vault) where(keep func(Snapshot) bool) (out []catalog.Snapshot) {
+	for _, s := range v.Snapshots {
+		if keep(s) {
+			out = append(out, s.Snapshot)
+		}
+	}
+	return out
+}
+
+// Describe returns what is known of one of the vault's snapshots.
+func (v *Vault) Describe(snap catalog.Snapshot) Snapshot {
+	return v.Snapshots[slices.IndexFunc(v.Snapshots, func(s Snapshot) bool { return s.Link.CID == snap.Link.CID })]
+}
+
+// Named finds a snapshot by the beginning of its ID, whatever its state.
+func (v *Vault) Named(ref string) (Snapshot, error) {
+	snap, err := catalog.Named(v.where(func(Snapshot) bool { return true }), ref)
+	if err != nil {
+		return Snapshot{}, err
+	}
+	return v.Describe(snap), nil
+}

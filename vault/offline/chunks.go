@@ -1,0 +1,170 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"sync"
+
+	"holdfast/internal/ident"
+	"holdfast/seal"
+	"holdfast/vault/index"
+	"holdfast/vault/object"
+)
+
+// commit is where a snapshot's index part is.
+type commit struct {
+	lane ident.PublicKey
+	meta ident.CID
+}
+
+// chunkIndex finds chunks. It reads the commits' index parts as they are needed, the newest first. After
+// the last it reads the directories of the segments that none of them lists, so that a lost index part
+// costs no data. It is safe for concurrent use.
+type chunkIndex struct {
+	v      *Vault
+	x      *index.Index
+	reader *object.Reader // for metadata; finds only what is in x
+
+	// These read under the context of Open: object.ReaderConfig's lookups have none.
+	addCommit      func(commit) error
+	addDirectories func()
+
+	mu      sync.Mutex
+	waiting []commit // oldest first
+	scanned bool     // or not yet allowed
+	listed  map[segmentTag]bool
+	failure error // of x
+}
+
+// maxIndexPart is the size of the largest index part that is read: five million chunks. Beyond it the
+// segments' directories are.
+const maxIndexPart = 256 << 20
+
+func newChunkIndex(ctx context.Context, v *Vault, x *index.Index) *chunkIndex {
+	cfg := v.readerConfig(nil)
+	cfg.Places, cfg.CacheSegments = x.Places, 1
+	c := &chunkIndex{v: v, x: x, reader: object.NewReader(cfg), scanned: true, listed: map[segmentTag]bool{}}
+	c.addCommit = func(of commit) error { return c.readPart(ctx, of) }
+	c.addDirectories = func() { c.readDirectories(ctx) }
+	return c
+}
+
+func (c *chunkIndex) close() error {
+	c.reader.Close()
+	return c.x.Close()
+}
+
+// expect names the snapshots whose commits may be read.
+func (c *chunkIndex) expect(all []Snapshot) {
+	for _, s := range all {
+		if s.meta.Defined() {
+			c.waiting = append(c.waiting, commit{s.Link.Entry.Lane, s.meta})
+		}
+	}
+	c.scanned = false
+}
+
+// places is for object.ReaderConfig.
+func (c *chunkIndex) places(kind seal.Kind, id seal.ChunkID) ([]index.Place, error) {
+	places, err := c.x.Places(kind, id)
+	for more := true; more && len(places) == 0 && err == nil; {
+		more = c.more()
+		places, err = c.x.Places(kind, id)
+	}
+	if len(places) == 0 && err == nil {
+		c.mu.Lock()
+		defer c.mu.Unlock()
+		err = c.failure // a chunk is not lost because the index could not be written
+	}
+	return places, err
+}
+
+// more adds to the index; false if there is nothing left to add.
+func (c *chunkIndex) more() bool {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	switch n := len(c.waiting); {
+	case n > 0:
+		next := c.waiting[n-1]
+		c.waiting = c.waiting[:n-1]
+		c.note(next.meta, c.addCommit(next))
+	case !c.scanned:
+		c.scanned = true
+		c.addDirectories()
+	default:
+		return false
+	}
+	return true
+}
+
+// note remembers a segment whose chunks are unknown because it is short of shards.
+func (c *chunkIndex) note(segment ident.CID, err error) {
+	if isLost(err) && !c.v.released[tagOf(segment)] {
+		c.v.short.addUnlisted(segment)
+	}
+}
+
+func (c *chunkIndex) readPart(ctx context.Context, of commit) error {
+	parts, err := c.reader.Parts(ctx, of.meta)
+	if err != nil {
+		return err
+	}
+	if parts.B > maxIndexPart {
+		return seal.ErrTooLarge
+	}
+	part, err := c.reader.Index(ctx, of.meta)
+	if err != nil {
+		return err
+	}
+	if c.v.knows(of.lane) { // a stranger's list hides no segment
+		c.listed[tagOf(of.meta)] = true
+		for _, s := range part.Segments {
+			c.listed[tagOf(s.Segment)] = true
+		}
+	}
+	return c.add(of, part)
+}
+
+func (c *chunkIndex) add(of commit, part seal.Index) error {
+	err := c.x.AddCommit(of.meta, of.lane, of.meta, part)
+	if err != nil && !errors.Is(err, index.ErrCommit) {
+		c.failure = fmt.Errorf("index the chunks: %w", err)
+	}
+	return err
+}
+
+func (c *chunkIndex) readDirectories(ctx context.Context) {
+	for segment := range c.v.cfg.Disks.Survey(ctx, c.v.ID) {
+		if !c.listed[tagOf(segment)] {
+			c.note(segment, c.readDirectory(ctx, segment))
+		}
+	}
+}
+
+// readDirectory indexes the section that a segment begins with.
+func (c *chunkIndex) readDirectory(ctx context.Context, segment ident.CID) error {
+	l, err := c.v.shelf.Locate(segment)
+	if err != nil {
+		return err
+	}
+	size := int64(l.Descriptor.Size)
+	if parts, err := c.reader.Parts(ctx, segment); err == nil {
+		size = parts.A
+	}
+	if size > maxIndexPart {
+		return seal.ErrTooLarge
+	}
+	rows, err := c.reader.Directory(ctx, segment, size)
+	if err != nil {
+		return err
+	}
+	const nonceAndTag = 32
+	part := seal.Index{Segments: []seal.IndexSegment{{Header: uint32(seal.SealedSize(0, 1) - nonceAndTag), Size: uint64(size)}}}
+	part.Chunks = slices.Grow(part.Chunks, len(rows))
+	for _, r := range rows {
+		part.Chunks = append(part.Chunks, seal.IndexChunk{Row: r})
+	}
+	return c.add(commit{c.v.owner, segment}, part)
+}

@@ -1,0 +1,210 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/store/disk"
+	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
+)
+
+// entry is one that its lane's key has signed.
+type entry struct {
+	ledger.Entry
+	certified bool
+	attempt   int64
+	time      time.Time // of the certificate, or else by the device's clock
+	void      bool      // a change of charter has left it out
+
+	meta   ident.CID          // the metadata segment; zero if no volume has the body
+	info   *snapshot.Snapshot // nil if it cannot be opened
+	closed error              // why not
+}
+
+// device is what is known of a lane.
+type device struct {
+	name    string
+	issued  int64 // of the grant that names it
+	known   bool  // it belongs to the vault
+	revoked bool
+}
+
+func (v *Vault) device(lane ident.PublicKey) *device {
+	if v.devices[lane] == nil {
+		v.devices[lane] = &device{name: lane.Short()}
+	}
+	return v.devices[lane]
+}
+
+func (v *Vault) knows(lane ident.PublicKey) bool {
+	return v.devices[lane] != nil && v.devices[lane].known
+}
+
+// digests returns the names in one folder of all volumes' ledgers, without a suffix.
+func (v *Vault) digests(folder, suffix string) []ident.CID {
+	all := map[ident.CID]bool{}
+	for _, volume := range v.cfg.Disks.Volumes {
+		for e := range v.cfg.Disks.List(filepath.Join(volume.Ledger(v.ID), folder)) {
+			if id, ok := disk.ParseDigest(strings.TrimSuffix(e.Name(), suffix)); ok {
+				all[id] = true
+			}
+		}
+	}
+	return slices.SortedFunc(maps.Keys(all), ident.CID.Compare)
+}
+
+// readEntries reads every entry from the first volumes that have its parts. Those without a certificate
+// wait until the owner's lane has said which devices there are.
+func (v *Vault) readEntries(ctx context.Context) {
+	v.countLedgers()
+	var waiting []ident.CID
+	for _, id := range v.digests("entry", ".cert") {
+		if ctx.Err() != nil {
+			return
+		}
+		e, body := v.readEntry(id)
+		switch {
+		case e == nil:
+			v.Findings.Damaged++
+		case e.Lane == v.owner:
+			v.applyOwner(e, body)
+		case e.certified:
+			v.device(e.Lane).known = true
+			v.adopt(e, body)
+		default:
+			waiting = append(waiting, id)
+		}
+	}
+	v.Findings.Foreign += twice(waiting, func(id ident.CID) bool { return ctx.Err() != nil || v.adoptUncertified(ctx, id) })
+}
+
+// twice offers again what was refused: a later snapshot may have proved the device. It counts what is refused twice.
+func twice(ids []ident.CID, take func(ident.CID) bool) int {
+	left := slices.DeleteFunc(slices.Clone(ids), take)
+	if len(left) == len(ids) {
+		return len(left)
+	}
+	return len(slices.DeleteFunc(left, take))
+}
+
+func (v *Vault) countLedgers() {
+	for _, volume := range v.cfg.Disks.Volumes {
+		for range v.cfg.Disks.List(filepath.Join(volume.Ledger(v.ID), "entry")) {
+			v.Findings.Ledgers++
+			break
+		}
+	}
+}
+
+// readEntry collects an entry, its body and its certificate, each from any file that has it intact. The
+// entry is nil if none has.
+func (v *Vault) readEntry(id ident.CID) (e *entry, body []byte) {
+	for _, name := range []string{id.Hex(), id.Hex() + ".cert"} {
+		for p := range readings(v.cfg.Disks, v.ID, ledger.MaxLink, "entry", name) {
+			l, err := ledger.ParseLink(p)
+			if err != nil {
+				continue
+			}
+			if e == nil {
+				if e = v.verifyEntry(id, l.Entry); e == nil {
+					continue
+				}
+			}
+			if body == nil && ident.SumDagCBOR(l.Body) == e.Body {
+				body = l.Body
+			}
+			if v.certify(e, l.Cert); e.certified && body != nil {
+				return e, body
+			}
+		}
+	}
+	return e, body
+}
+
+func (v *Vault) verifyEntry(id ident.CID, s ident.Signed) *entry {
+	e, err := ledger.VerifyEntry(s)
+	if err != nil || e.CID() != id || e.Vault != v.ID {
+		return nil
+	}
+	return &entry{Entry: e, time: ledger.Time(e.Clock), void: errors.Is(v.charters.chain.Allows(e), ledger.ErrVoid)}
+}
+
+func (v *Vault) certify(e *entry, cert ledger.Raw) {
+	ch, ok := v.charter(e.Charter)
+	if e.certified || !ok || cert.IsZero() {
+		return
+	}
+	if c, err := ledger.VerifyCertificate(cert, ch.Electorate(e.Entry)); err == nil && c.Certifies(e.Entry) == nil {
+		e.certified, e.attempt, e.time = true, c.Attempt, c.Time()
+	}
+}
+
+// applyOwner needs no certificate: the owner's signature says who the devices are.
+func (v *Vault) applyOwner(e *entry, body []byte) {
+	switch e.Kind {
+	case ledger.KindEnrol:
+		b, _ := ledger.ParseEnrolBody(body) // without a body there is no grant
+		if g, err := ledger.VerifyGrant(b.Grant, v.owner, v.ID); err == nil && g.Issued >= v.device(g.Device).issued {
+			d := v.device(g.Device)
+			d.name, d.issued, d.known = g.Name, g.Issued, true
+		}
+	case ledger.KindRevoke:
+		if b, err := ledger.ParseRevokeBody(body); err == nil {
+			v.device(b.Device).revoked = true
+		}
+	}
+}
+
+// adoptUncertified reports whether the entry is of one of the vault's devices.
+func (v *Vault) adoptUncertified(ctx context.Context, id ident.CID) bool {
+	e, body := v.readEntry(id)
+	if e == nil {
+		return false
+	}
+	if !v.knows(e.Lane) {
+		v.open(e, body)
+		if e.info == nil || !v.proveDevice(ctx, *e.info, e.meta) {
+			return false
+		}
+	}
+	v.adopt(e, body)
+	return true
+}
+
+// adopt takes in an entry of one of the vault's devices.
+func (v *Vault) adopt(e *entry, body []byte) {
+	if e.Kind == ledger.KindSnapshot {
+		v.entries[e.CID()] = e
+		v.bodies.add(e.CID(), v.open(e, body))
+	}
+}
+
+// open decrypts an entry's snapshot, and returns its segments.
+func (v *Vault) open(e *entry, body []byte) []ledger.Segment {
+	b, err := ledger.ParseSnapshotBody(body)
+	if err != nil {
+		return nil
+	}
+	segments, err := b.ParseSegments()
+	if err != nil {
+		return nil
+	}
+	e.meta = segments[len(segments)-1].CID
+	signed, err := catalog.Unseal(b.Sealed, v.ids)
+	var info snapshot.Snapshot
+	if err == nil {
+		info, err = snapshot.VerifySnapshot(signed, e.Lane, v.ID)
+	}
+	if e.closed = err; err == nil {
+		e.info = &info
+	}
+	return segments
+}

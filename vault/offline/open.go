@@ -1,0 +1,167 @@
+package offline
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/seal"
+	"holdfast/vault/disks"
+	"holdfast/vault/guardian"
+	"holdfast/vault/index"
+	"holdfast/vault/object"
+)
+
+// Config says which vault to read, and from where.
+type Config struct {
+	Disks *disks.Set
+	Vault ident.CID // zero: the only one that the key opens
+
+	Entropy seal.Entropy            // the root secret, unless there are Shares
+	Shares  []guardian.Contribution // what guardians bring
+
+	Scratch string // folder for the index of chunks, which is removed at the end
+}
+
+// Vault is what the disks have of one vault. The caller closes it.
+type Vault struct {
+	ID        ident.CID
+	Snapshots []Snapshot // oldest first
+	Findings  Findings
+
+	cfg      Config
+	charters charters
+	owner    ident.PublicKey
+	keys     seal.Keys
+	ids      []seal.Identity
+	shelf    *disks.Shelf
+	chunks   *chunkIndex
+	devices  map[ident.PublicKey]*device
+	entries  map[ident.CID]*entry
+	bodies   bodies
+	released map[segmentTag]bool
+	short    shortSegments
+}
+
+// Findings say how much of the vault's history the disks show.
+type Findings struct {
+	Members     int  // of the newest charter; 0 if no charter is intact
+	Ledgers     int  // volumes with ledger files of this vault
+	ShardFiles  int  // of this vault
+	Segments    int  // that these belong to
+	Damaged     int  // entries of which no volume has a readable file
+	Gaps        int  // entries that are absent below a later one
+	Unexplained int  // segments that no entry names and that have too few shards to be read
+	Foreign     int  // snapshots that no device of the vault has signed
+	BrokenChain bool // there is a later charter whose certificate cannot be verified
+}
+
+// Open finds the vault and its snapshots. It reads the ledger files, the names of the shard files, and the
+// last bytes of segments that no entry names.
+func Open(ctx context.Context, cfg Config) (*Vault, error) {
+	all, err := unlock(ctx, cfg)
+	if err != nil {
+		return nil, err
+	}
+	for _, u := range all {
+		v, err := load(ctx, cfg, u)
+		if err != nil {
+			return nil, err
+		}
+		if !u.charters.chain.IsZero() || len(v.Snapshots) > 0 { // a salvaged salt is right if it opens something
+			return v, nil
+		}
+		v.Close()
+	}
+	return nil, ErrNoCharter
+}
+
+// Identify returns the vaults whose files Open would need. It reads only charters. Where the disks have
+// none, as when they are copied one at a time, these are all that the user may mean.
+func Identify(ctx context.Context, cfg Config) ([]ident.CID, error) {
+	all, err := unlock(ctx, cfg)
+	if errors.Is(err, ErrNoCharter) || len(all) > 1 {
+		return wanted(cfg)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return []ident.CID{all[0].vault}, nil
+}
+
+func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
+	v := &Vault{
+		ID: u.vault, cfg: cfg, charters: u.charters, owner: u.entropy.OwnerKey().Public(), keys: u.entropy.Keys(u.salt[:]),
+		devices: map[ident.PublicKey]*device{}, entries: map[ident.CID]*entry{}, released: map[segmentTag]bool{},
+	}
+	var err error
+	if v.ids, err = identities(u); err != nil {
+		return nil, err
+	}
+	if n := len(u.charters.signed); n > 0 {
+		v.Findings.Members, v.Findings.BrokenChain = len(u.charters.signed[n-1].Members), n > u.charters.chain.Len()
+	}
+	v.shelf = cfg.Disks.Shelf(v.ID, v.descriptor)
+	at := index.Config{Dir: cfg.Scratch, Vault: v.ID}
+	rand.Read(at.Key[:])
+	v.chunks = newChunkIndex(ctx, v, index.Temporary(at))
+	v.readEntries(ctx)
+	orphans := v.findOrphans(ctx)
+	v.order(orphans, v.readReleases())
+	v.chunks.expect(v.Snapshots)
+	if err := ctx.Err(); err != nil {
+		return nil, errors.Join(fmt.Errorf("read the disks: %w", err), v.Close())
+	}
+	return v, nil
+}
+
+// Close removes the index of chunks.
+func (v *Vault) Close() error { return v.chunks.close() }
+
+// CheckChunk is for snapshot.RestoreOptions.
+func (v *Vault) CheckChunk(kind seal.Kind, id seal.ChunkID, plain []byte) error {
+	return v.keys.Check(kind, id, plain)
+}
+
+func (v *Vault) readerConfig(count *object.Counters) object.ReaderConfig {
+	return v.shelf.Attach(object.ReaderConfig{Keys: v.keys, Identities: v.ids, Counters: count})
+}
+
+// spareIdentities is how many identities after the newest charter's are tried: the disks may have shards
+// of a time from which they have no charter.
+const spareIdentities = 32
+
+// identities returns those that the charters name, the newest first, and then the spare ones.
+func identities(u unlocked) ([]seal.Identity, error) {
+	named := map[int64]bool{}
+	for _, c := range u.charters.signed {
+		named[c.Identity] = true
+	}
+	numbers := slices.Sorted(maps.Keys(named))
+	slices.Reverse(numbers)
+	next := uint64(1)
+	if len(numbers) > 0 {
+		next = uint64(numbers[0]) + 1
+	}
+	var ids []seal.Identity
+	for i := range len(numbers) + spareIdentities {
+		number := next + uint64(i-len(numbers))
+		if i < len(numbers) {
+			number = uint64(numbers[i])
+		}
+		id, err := u.entropy.Identity(u.salt[:], number)
+		if err != nil {
+			return nil, err
+		}
+		ids = append(ids, id)
+	}
+	return ids, nil
+}
+
+// charter returns the charter that an object names, if it was in force.
+func (v *Vault) charter(id ident.CID) (ledger.Charter, bool) { return v.charters.chain.At(id) }

@@ -1,0 +1,68 @@
+package offline
+
+import (
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+)
+
+// readReleases returns the entries that a quorum has released and not brought back, and notes their segments.
+func (v *Vault) readReleases() map[ident.CID]bool {
+	targets := map[ident.CID]bool{}
+	for _, id := range v.digests("release", "") {
+		r, ok := v.readRelease(id)
+		if !ok || v.isUndone(r) {
+			continue
+		}
+		for _, segment := range r.Segments {
+			v.released[tagOf(segment)] = true
+		}
+		for _, entry := range v.readTargets(r.Request) {
+			targets[entry] = true
+		}
+	}
+	return targets
+}
+
+func (v *Vault) readRelease(id ident.CID) (ledger.Release, bool) {
+	for p := range readings(v.cfg.Disks, v.ID, ledger.MaxReleaseCertificate, "release", id.Hex()) {
+		r, err := ledger.ReadReleaseCertificate(p)
+		ch, ok := v.charter(r.Charter)
+		if err != nil || !ok || r.CID() != id {
+			continue
+		}
+		if _, err := ledger.VerifyReleaseCertificate(p, ch); err == nil {
+			return r, true
+		}
+	}
+	return ledger.Release{}, false
+}
+
+func (v *Vault) isUndone(r ledger.Release) bool {
+	for p := range readings(v.cfg.Disks, v.ID, ledger.MaxReleaseCertificate, "release", r.CID().Hex()+".undo") {
+		u, err := ledger.ReadUndoCertificate(p)
+		if err != nil || u.Release != r.CID() || !v.charters.chain.Undoes(u.Charter, r.Charter) {
+			continue
+		}
+		ch, _ := v.charter(u.Charter)
+		if _, err := ledger.VerifyUndoCertificate(p, ch); err == nil {
+			return true
+		}
+	}
+	return false
+}
+
+func (v *Vault) readTargets(request ident.CID) []ident.CID {
+	for p := range readings(v.cfg.Disks, v.ID, ledger.MaxRequest+maxCharterFile+ledger.MaxSmall, "request", request.Hex()) {
+		var file struct {
+			Request ident.Signed `cbor:"request"`
+		}
+		if wire.Decode(p, &file) != nil {
+			continue
+		}
+		if r, err := ledger.VerifyRequest(file.Request, v.ID); err == nil && r.CID() == request {
+			return r.Targets
+		}
+	}
+	return nil
+}

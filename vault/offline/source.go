@@ -1,0 +1,68 @@
+package offline
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"holdfast/seal"
+	"holdfast/vault/object"
+	"holdfast/vault/snapshot"
+)
+
+// Source is a snapshot.Source over the disks. What it cannot read is object.ErrLost: waiting does not help.
+// The caller closes it.
+type Source struct {
+	*object.Reader
+	v *Vault
+}
+
+// Read opens the vault's chunks. Count is for progress bars; it may be nil.
+func (v *Vault) Read(count *object.Counters) *Source {
+	cfg := v.readerConfig(count)
+	cfg.Places, cfg.Rest = v.chunks.places, v.chunks.more
+	return &Source{object.NewReader(cfg), v}
+}
+
+// Tree implements snapshot.Source.
+func (s *Source) Tree(ctx context.Context, id seal.ChunkID) ([]byte, error) {
+	p, err := s.Reader.Tree(ctx, id)
+	return p, s.explain(ctx, err, seal.KindTree, id)
+}
+
+// Chunks implements snapshot.Source.
+func (s *Source) Chunks(ctx context.Context, rows []byte, f func(i int, plain []byte) error) error {
+	next := 0
+	err := s.Reader.Chunks(ctx, rows, func(i int, plain []byte) error {
+		next = i + 1
+		return f(i, plain)
+	})
+	if err == nil || next >= len(rows)/snapshot.RowSize {
+		return err
+	}
+	return s.explain(ctx, err, seal.KindData, snapshot.RowAt(rows, next).ID)
+}
+
+// errLost has one short text for all the ways in which a chunk fails: it is printed for every file.
+type errLost struct{}
+
+func (errLost) Error() string { return "these disks have too few readable shards of it" }
+func (errLost) Unwrap() error { return object.ErrLost }
+
+func isLost(err error) bool {
+	return slices.ContainsFunc([]error{object.ErrLost, object.ErrOutOfReach, object.ErrUnreadable, object.ErrUnknownChunk},
+		func(e error) bool { return errors.Is(err, e) })
+}
+
+// explain notes which segments a chunk that failed is in.
+func (s *Source) explain(ctx context.Context, err error, kind seal.Kind, id seal.ChunkID) error {
+	switch {
+	case !isLost(err):
+		return err
+	case ctx.Err() != nil:
+		return context.Cause(ctx)
+	}
+	places, _ := s.v.chunks.x.Places(kind, id) // they only add to the advice
+	s.v.short.addChunk(places)
+	return errLost{}
+}
