@@ -1,6 +1,7 @@
 package testnet
 
 import (
+	"encoding/binary"
 	"errors"
 	"hash/fnv"
 	"io/fs"
@@ -9,9 +10,8 @@ import (
 	"path/filepath"
 )
 
-// corruptShards flips one bit in the second half of every shard file, where payload
-// and outboard are, and returns how many files there were. The same seed flips the
-// same bits.
+// corruptShards flips one bit in the payload of every shard file, and returns how many
+// files there were. The same seed flips the same bits.
 func corruptShards(dir, seed string) (int, error) {
 	h := fnv.New64a()
 	h.Write([]byte(seed))
@@ -40,7 +40,8 @@ func flipBit(path string, random *rand.Rand) error {
 	if err != nil || info.Size() == 0 {
 		return err
 	}
-	at := info.Size()/2 + random.Int64N(info.Size()-info.Size()/2)
+	from, to := payloadOf(f, info.Size())
+	at := from + random.Int64N(to-from)
 	var b [1]byte
 	if _, err := f.ReadAt(b[:], at); err != nil {
 		return err
@@ -48,4 +49,18 @@ func flipBit(path string, random *rand.Rand) error {
 	b[0] ^= 1 << random.IntN(8)
 	_, err = f.WriteAt(b[:], at)
 	return err
+}
+
+// payloadOf returns a range within the payload of a shard file (docs/format.md, section 7), or the second
+// half of any other file. Damage to the outboard would go unnoticed by a reader of the whole payload.
+func payloadOf(f *os.File, size int64) (from, to int64) {
+	const atLength, fixedHeader, fixedOutboard = 12, 88, 8
+	var length [4]byte
+	if _, err := f.ReadAt(length[:], atLength); err == nil {
+		from = fixedHeader + int64(binary.LittleEndian.Uint32(length[:]))
+		if rest := size - from - fixedOutboard; rest > 0 {
+			return from, from + rest - rest/256 // 64 bytes of outboard for each 16 KiB
+		}
+	}
+	return size / 2, size
 }

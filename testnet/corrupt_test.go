@@ -2,6 +2,7 @@ package testnet
 
 import (
 	"bytes"
+	"fmt"
 	"math/bits"
 	"os"
 	"path/filepath"
@@ -44,6 +45,25 @@ func TestCorruptShards(t *testing.T) {
 	}
 	if n, err := corruptShards(filepath.Join(dir, "not there"), "x"); n != 0 || err != nil {
 		t.Error(n, err)
+	}
+}
+
+// In a shard file, neither the header nor the outboard is hit.
+func TestCorruptHitsThePayload(t *testing.T) {
+	const descriptor, payload = 200, 10
+	clean := make([]byte, 88+descriptor+payload+8)
+	clean[12] = descriptor
+	dir := t.TempDir()
+	path := filepath.Join(dir, "shard.0")
+	for seed := range 50 {
+		must(t, os.WriteFile(path, clean, 0o600))
+		_, err := corruptShards(dir, fmt.Sprint(seed))
+		must(t, err)
+		p, err := os.ReadFile(path)
+		must(t, err)
+		if bytes.Equal(p[88+descriptor:][:payload], make([]byte, payload)) {
+			t.Fatalf("seed %d leaves the payload whole", seed)
+		}
 	}
 }
 
