@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -62,7 +61,6 @@ func (m *merchant) charter() ledger.Charter {
 // TestChangeRenews: every member gets another vote key; what was stored before is read,
 // and more is stored, by a device that was away meanwhile.
 func TestChangeRenews(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -100,7 +98,6 @@ func TestChangeRenews(t *testing.T) {
 // TestChangeBringsBackAMember: a member whose volume was lost, and its ledgers with it,
 // keeps the vault again, and votes in it under another key.
 func TestChangeBringsBackAMember(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -123,7 +120,6 @@ func TestChangeBringsBackAMember(t *testing.T) {
 // TestChangeInterrupted: a run that is killed when the members have frozen holds other
 // machines up, and takes nothing from them; the same command, or another change, goes on.
 func TestChangeInterrupted(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -151,7 +147,6 @@ func TestChangeInterrupted(t *testing.T) {
 // TestChangeUntold: the only machine of a vault is killed when it has noted a new charter, and
 // before it has told a member. It tells them the next time, and reads and adds as before.
 func TestChangeUntold(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := createVault(t, newNetwork(t, 4, 4))
 	tree := makeTree(t, 35)
@@ -184,7 +179,6 @@ func operatorsOf(t testing.TB, n *testnet.Network) []ident.PublicKey {
 // not; when f others are away the vault goes on. A rotated recipient is read by who has
 // the words.
 func TestChangeReplacesAMember(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 5, 5)
 	all := operatorsOf(t, n)
@@ -227,7 +221,6 @@ func TestChangeReplacesAMember(t *testing.T) {
 // for the cooling-off; with them, a lowering waits for two of them, and the same call
 // completes it.
 func TestChangeThatLowers(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createOn(t, n, 0, operatorsOf(t, n)...)
@@ -268,7 +261,6 @@ func TestChangeThatLowers(t *testing.T) {
 // A change that has passed at some members only stops no backup: those would freeze for it,
 // and the others would not.
 func TestChangeFreezesNobodyTooEarly(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	var ahead atomic.Int64
 	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Clock: func(name string) func() time.Time {

@@ -7,7 +7,6 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/devices"
@@ -17,7 +16,6 @@ import (
 // TestEmptiedSource: a given path that held files and holds none is listed in the snapshot
 // until it holds some again, or until somebody says that it is meant to be empty.
 func TestEmptiedSource(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

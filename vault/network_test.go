@@ -19,7 +19,6 @@ import (
 	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/leaktest"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -214,7 +213,6 @@ func TestFirstLight(t *testing.T) {
 // TestWordsAlone finds the vault by the owner's key, and tells wrong words from a
 // missing vault.
 func TestWordsAlone(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -247,7 +245,6 @@ func TestWordsAlone(t *testing.T) {
 
 // TestSecondBackup stores only what is new, and keeps the first snapshot whole.
 func TestSecondBackup(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -291,7 +288,6 @@ func takeBack(t *testing.T, tree string, changed time.Time) string {
 
 // TestStreamAndObject covers what comes from standard input.
 func TestStreamAndObject(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -413,7 +409,6 @@ func TestCheckAndStatus(t *testing.T) {
 
 // TestTooFewNodes refuses before anything is read, and says how many are missing.
 func TestTooFewNodes(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -444,7 +439,6 @@ func TestTooFewNodes(t *testing.T) {
 
 // TestThinVault: with fewer operators than shards nobody holds more than n-k.
 func TestThinVault(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 3, 3)
 	m := emptyMachine(t, n)

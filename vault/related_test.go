@@ -6,7 +6,6 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/race"
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
 )
@@ -14,7 +13,6 @@ import (
 // TestOtherPathsEachNight: what has not changed is not read again when a list names other files
 // than the night before, or a job is given one more folder.
 func TestOtherPathsEachNight(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := createVault(t, newNetwork(t, 4, 4))
 	dir := t.TempDir()

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/history"
@@ -22,7 +21,6 @@ import (
 // release, revokes nobody, enrols nobody, and its clock
 // decides nothing.
 func TestStolenAppendDevice(t *testing.T) {
-	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	s := m.begin(t)
