@@ -28,6 +28,7 @@ import (
 	"holdfast/vault/guardian"
 	"holdfast/vault/history"
 	"holdfast/vault/holders"
+	"holdfast/vault/incident"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/object"
@@ -157,6 +158,9 @@ func causes() []cause {
 		{p2p.ErrConfig, exitConfig, "correct the addresses or the name of the network"},
 		{p2p.ErrNetwork, exitConfig, "the node belongs to another network: check --network"},
 
+		{incident.ErrNotExport, exitConfig, "give the file that holdfast incident export has written; a newer one may need a newer holdfast"},
+		{incident.ErrFalse, exitIntegrity, "ask the sender for the file as it was exported; this copy proves nothing"},
+		{incident.ErrUnsealed, exitIntegrity, "ask for a new export, made while more members are up"},
 		{ledger.ErrNotProof, exitConfig, "give a file that holdfast receipt has written; a newer one may need a newer holdfast"},
 		{ledger.ErrProof, exitIntegrity, "ask the sender for the file again; this copy proves nothing"},
 		{witness.ErrProof, exitIntegrity, "ask the sender for the checkpoint again; the receipt may still verify without --checkpoint"},

@@ -17,7 +17,7 @@ var neverEmpty = []string{
 	"replace", "add-member", "remove-member", "admit", "guardian", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "rights", "quota", "expires", "until", "for", "grant", "out",
 	"from", "snapshot", "copy-to",
-	"exec", "webhook", "mail", "page", "language",
+	"exec", "webhook", "mail", "page", "language", "fingerprint",
 	"first", "report", "at",
 }
 

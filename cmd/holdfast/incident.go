@@ -1,0 +1,138 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/vault/incident"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+)
+
+func incidentCommand(a *app) *cobra.Command {
+	c := &cobra.Command{
+		Use: "incident", Short: "export and verify signed evidence of deletions and changes", GroupID: groupMerchant,
+		Example: "  holdfast incident export > incident.html\n  holdfast incident verify incident.html --vault bafyr4i...",
+	}
+	c.AddCommand(incidentExport(a), incidentVerify(a))
+	return group(c)
+}
+
+func incidentExport(a *app) *cobra.Command {
+	var f placeFlags
+	c := &cobra.Command{
+		Use: "export", Short: "write who requested, approved, vetoed and deleted what, and when", Args: exactly(0),
+		Long: "Writes an HTML page, or JSON with --json, to standard output. Both hold the signed originals,\n" +
+			"countersigned by the members, and no file names or contents. Works on any machine, given the\n" +
+			"vault's ID and the address of a node; on one of the vault's devices, devices are named too.\n" +
+			"If too few members answer, the export is written with its gaps, and the exit code is 20.",
+		Example: "  holdfast incident export > incident.html\n  holdfast incident export --vault VAULT --bootstrap ADDR --json > incident.json",
+		RunE:    func(c *cobra.Command, _ []string) error { return a.exportIncident(c.Context(), f) },
+	}
+	f.add(c)
+	c.Flags().StringVar(&f.key, "key", "", "a guardian's key file, to take the vault's ID and addresses from")
+	return c
+}
+
+func (a *app) exportIncident(ctx context.Context, f placeFlags) error {
+	if terminal(a.out) && !a.json {
+		return usagef("standard output is a terminal; redirect it to a file, such as incident.html")
+	}
+	where, err := a.lookup(f)
+	if err != nil {
+		return err
+	}
+	r, err := incident.Export(ctx, where, a.deviceGrants(ctx))
+	if err != nil {
+		return err
+	}
+	form := r.Page
+	if a.json {
+		form = r.JSON
+	}
+	file, err := form()
+	if err != nil {
+		return err
+	}
+	if err := a.printFile(string(file)); err != nil {
+		return fmt.Errorf("write export: %w", err)
+	}
+	a.warnGaps(r)
+	if !r.Sealed || !r.Enough {
+		return withHint(fmt.Errorf("%w: the export was written, but has gaps", poll.ErrNoQuorum), exitNetwork, "keep this file, and export again to another when more members are up")
+	}
+	a.say("exported %s and %s; note the fingerprint apart from the file: %s", plural(len(r.Requests), "request"), plural(len(r.Events), "event"), r.Fingerprint)
+	a.say("to check it: holdfast incident verify FILE --vault %s", r.Vault)
+	return nil
+}
+
+// deviceGrants returns the grants that name the vault's devices, if this machine is one of them.
+func (a *app) deviceGrants(ctx context.Context) (grants []ident.Signed) {
+	s, _, err := a.syncedToRead(ctx)
+	if err == nil {
+		defer s.Close()
+		grants, err = incident.Grants(ctx, s.Replica)
+	}
+	if err != nil && !errors.Is(err, local.ErrNoVault) && ctx.Err() == nil {
+		a.warn("devices may appear without their names: %v", err)
+	}
+	return grants
+}
+
+func (a *app) warnGaps(r *incident.Report) {
+	for _, gap := range r.Gaps {
+		a.warn("%s", gap)
+	}
+}
+
+func incidentVerify(a *app) *cobra.Command {
+	var fingerprint string
+	c := &cobra.Command{
+		Use: "verify FILE --vault ID", Short: "verify an export, offline and without a key", Args: exactly(1),
+		Long: "Verifies every signature in a page or JSON from holdfast incident export, that all it shows is\n" +
+			"what the signed originals say, and that nothing was removed after the members countersigned it.\n" +
+			"Take the vault's ID from a source that you trust, not from the file.",
+		Example: "  holdfast incident verify incident.html --vault bafyr4i...",
+		RunE:    func(_ *cobra.Command, args []string) error { return a.verifyIncident(args[0], fingerprint) },
+	}
+	c.Flags().StringVar(&fingerprint, "fingerprint", "", "require this fingerprint, as printed at the export")
+	return c
+}
+
+func (a *app) verifyIncident(path, fingerprint string) error {
+	vault, err := ident.ParseCID(typed.Plain(a.vaultRef()))
+	if err != nil {
+		return usagef("--vault is needed, with the vault's ID, which begins with baf")
+	}
+	file, err := typed.ReadFile(path, incident.MaxFile)
+	if typed.Unfit(err) {
+		return fmt.Errorf("%w: %s is a document, a picture, or too long", incident.ErrNotExport, path)
+	}
+	if err != nil {
+		return unreadable(err)
+	}
+	r, err := incident.Verify(file, vault)
+	if err != nil {
+		return err
+	}
+	if fingerprint != "" && !strings.EqualFold(typed.Plain(fingerprint), r.Fingerprint) {
+		return fmt.Errorf("%w: it is another export, with fingerprint %s", incident.ErrFalse, r.Fingerprint)
+	}
+	if a.json {
+		a.emit(map[string]any{
+			"message_type": "incident_verified", "vault": r.Vault, "fingerprint": r.Fingerprint, "sealed_at": r.SealedAt,
+			"requests": len(r.Requests), "events": len(r.Events), "gaps": r.Gaps,
+		})
+		return nil
+	}
+	a.printf("verified: %s and %s of vault %s\n", plural(len(r.Requests), "request"), plural(len(r.Events), "event"), r.Vault)
+	a.printf("unchanged since the members countersigned it, %s\nfingerprint %s\n", stampText(r.SealedAt), r.Fingerprint)
+	a.warnGaps(r)
+	return nil
+}

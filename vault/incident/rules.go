@@ -1,0 +1,69 @@
+package incident
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/ledger"
+)
+
+// rules says what a charter lays down, a sentence for each subject.
+func rules(c ledger.Charter) []string {
+	var members, guardians []string
+	for _, m := range c.Members {
+		members = append(members, fmt.Sprintf("%s (%s, node %s)", quote(m.Name), m.Operator.Short(), m.Node.Short()))
+	}
+	for _, g := range c.Guardians {
+		guardians = append(guardians, fmt.Sprintf("%s (%s)", quote(g.Name), g.Key.Short()))
+	}
+	approval, expiry := "There are no guardians.", "There is no routine expiry."
+	if len(guardians) > 0 {
+		approval = fmt.Sprintf("The guardians are %s; a request needs the approval of %d.", strings.Join(guardians, ", "), c.Threshold)
+	}
+	if c.Expiry.After > 0 {
+		expiry = fmt.Sprintf("A backup may expire without approval after %s, if its source has at least %s.", span(c.Expiry.After), count(int(c.Expiry.Newer), "newer backup"))
+	}
+	return []string{
+		fmt.Sprintf("The members are %s; a quorum is %d.", strings.Join(members, ", "), c.Quorum()),
+		approval,
+		fmt.Sprintf("Every backup is kept for at least %s.", span(c.Retention)),
+		fmt.Sprintf("The waiting time for vetoes is %s.", span(c.Cooling)),
+		fmt.Sprintf("A deletion can be undone for %s.", span(c.Trash)),
+		expiry,
+		fmt.Sprintf("New data is stored in %d parts, of which any %d restore it.", c.Code.N, c.Code.K),
+		fmt.Sprintf("Other operators who may store data: %s.", admitted(c)),
+		fmt.Sprintf("New data is encrypted with key number %d.", c.Identity),
+	}
+}
+
+func admitted(c ledger.Charter) string {
+	if c.Roster.Defined() {
+		return "those of list " + short(c.Roster)
+	}
+	if len(c.Admitted) == 0 {
+		return "none"
+	}
+	var keys []string
+	for _, k := range c.Admitted {
+		keys = append(keys, k.Short())
+	}
+	return strings.Join(keys, ", ")
+}
+
+// changedRules lists the rules that differ between two charters.
+func changedRules(prev, next ledger.Charter) (out []string) {
+	before := rules(prev)
+	for i, rule := range rules(next) {
+		if rule != before[i] {
+			out = append(out, "Before: "+before[i]+" After: "+rule)
+		}
+	}
+	if !slices.EqualFunc(prev.Guardians, next.Guardians, func(a, b ledger.Guardian) bool { return a.Share == b.Share }) {
+		out = append(out, "The guardians’ shares of the recovery key are replaced.")
+	}
+	if len(out) == 0 {
+		out = append(out, "It differs only in technical details, such as the members’ voting keys.")
+	}
+	return out
+}
