@@ -34,7 +34,7 @@ type sheet struct {
 
 func (l Language) newSheet(name string, place guardian.Place, p People) *sheet {
 	s := &sheet{Language: l, Place: place, Name: name, Addrs: chooseAddrs(place.Bootstrap, printedAddrs, printedBytes)}
-	s.Operators, s.Guardians = fitNames(p.Operators, 20, 260), fitNames(p.guardianNames(), 7, 260)
+	s.Operators, s.Guardians = fitNames(p.Operators, 20, 200), fitNames(p.guardianNames(), 7, 200)
 	s.values = map[string]any{"threshold": p.Threshold, "of": len(p.Guardians)}
 	return s
 }
