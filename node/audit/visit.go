@@ -153,7 +153,8 @@ func refusal(err error) bool {
 func (w *visit) narrow(ctx context.Context, peer Peer, picks []pick) {
 	w.failures++
 	if len(picks) > 1 && w.failures <= failureLimit && ctx.Err() == nil {
-		if w.failures == 1 {
+		// A holder that has answered in this round stays Served: silence must not cancel its answers.
+		if w.failures == 1 && w.contact != Served {
 			w.contact = w.auditor.sign(ctx, w.at)
 		}
 		if w.contact == Served {
