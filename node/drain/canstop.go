@@ -49,6 +49,8 @@ type stopView struct {
 	here      held // what this node has
 	unaudited bool // the members' audits have not seen all of that yet, so holders may lack others too
 	absent    int  // other admitted operators of which no node is up
+
+	answering map[ident.PublicKey]bool // nodes that answer and have not said that they go away
 }
 
 // share is how many shards of a segment of some code one holder has, at most.
@@ -113,19 +115,30 @@ func (v stopView) segments(out *StopVault) {
 	}
 }
 
+// down counts the other holders that are not up. An absent operator may be one of the silent
+// holders, but not one of those that answer and fail their audits.
+func (v stopView) down() int {
+	failing, silent := 0, 0
+	for _, h := range v.holders {
+		switch {
+		case h == v.me || v.up(h):
+		case v.answering[h]:
+			failing++
+		default:
+			silent++
+		}
+	}
+	if v.unaudited {
+		silent = max(silent, v.absent)
+	}
+	return failing + silent
+}
+
 // estimate takes each holder that is not up for one that has its whole share of every segment.
 // Earlier codes count only while a holder is down: no segment here may have them, and waiting
 // would not change the answer.
 func (v stopView) estimate(out *StopVault) {
-	down := 0
-	for _, h := range v.holders {
-		if h != v.me && !v.up(h) {
-			down++
-		}
-	}
-	if v.unaudited {
-		down = max(down, v.absent)
-	}
+	down := v.down()
 	for _, s := range v.shares {
 		if down == 0 && s.code != v.charter.Coded() {
 			continue

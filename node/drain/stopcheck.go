@@ -206,7 +206,7 @@ func servesAs(s ledger.HolderState) bool { return s == ledger.HolderOK || s == l
 
 // ask describes a vault of which this node is no member, by its members' audit reports.
 func (s *StopChecker) ask(ctx context.Context, vault ident.CID, here held, answering map[ident.PublicKey]bool) (stopView, error) {
-	v := stopView{me: s.Node, here: here, lost: s.lostIn(vault)}
+	v := stopView{me: s.Node, here: here, answering: answering, lost: s.lostIn(vault)}
 	chain, err := s.Charters.Newest(ctx, vault)
 	if err != nil {
 		return v, err

@@ -184,3 +184,18 @@ func TestCanStopWithOlderSegments(t *testing.T) {
 		t.Errorf("two shards of a segment are here: %+v", got)
 	}
 }
+
+// A holder that answers without its shards and an absent operator that the audits do not list are two losses.
+func TestCanStopAddsLossesToUnauditedHolders(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t)
+	leave(t, s, true)
+	wiped := []ledger.Member{s.Vault.Members[1].Listed()}
+	_, one := checkStopWith(t, s.Bench, s.Vault.Members, wiped)
+	if _, got := checkStopWith(t, s.Bench, s.Vault.Members[1:], wiped); got.Worst != one.Worst-1 {
+		t.Errorf("one more is absent: %+v, before %+v", got, one)
+	}
+	if _, got := checkStopWith(t, s.Bench, slices.Delete(slices.Clone(s.Vault.Members), 1, 2), wiped); got.Worst != one.Worst {
+		t.Errorf("the same one is absent: %+v, before %+v", got, one)
+	}
+}
