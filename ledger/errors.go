@@ -109,8 +109,8 @@ var (
 	// ErrClosing says that an entry refers to a segment that is being released. It
 	// comes in a *SegmentsError.
 	ErrClosing = errors.New("a segment that the entry refers to is being released")
-	// ErrSuperseded says that a newer confirmation of the same guardian is kept.
-	ErrSuperseded = errors.New("a newer confirmation of this guardian is kept")
+	// ErrSuperseded says that a newer confirmation or drill report of the same signer is kept.
+	ErrSuperseded = errors.New("a newer confirmation or drill report of this signer is kept")
 )
 
 // SegmentsError is a refusal because of segments: ErrNotFree or ErrClosing.

@@ -44,6 +44,7 @@ const (
 	LabelPlaced          ident.Label = "placed"
 	LabelAuditReport     ident.Label = "audit-report"
 	LabelLoss            ident.Label = "loss"
+	LabelDrill           ident.Label = "drill"
 )
 
 // version is the only version of every structure here.

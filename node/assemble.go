@@ -109,7 +109,7 @@ func (n *Node) assemble() {
 	})
 	shardrpc.Serve(net, own, shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)})
 	ledgerrpc.Serve(net, ledgerrpc.Config{
-		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l, Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: n.rereads,
+		Reader: l, Voter: l, Witness: l, Placer: l, Auditor: l, Counter: l, Successor: l, Docket: l, Releaser: l, Undoer: l, Unread: n.rereads, DrillBook: l,
 		Admit: l.Admit, Limits: ledgerrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolLedger), Answered: n.meters.Answered(metrics.ProtocolLedger)},
 	})
 	n.registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), newGauges(n.look))

@@ -27,6 +27,7 @@ import (
 //	<vault hex>/request/...            see casefiles.go
 //	<vault hex>/release/...            see casefiles.go
 //	<vault hex>/confirmation/...       see confirmation.go
+//	<vault hex>/drill/...              see drill.go
 type dirs struct{ root, charter, entry, placement, request, release, confirmation string }
 
 const (

@@ -25,6 +25,8 @@ type vault struct {
 	files   sync.Mutex // held while files of entries are written behind or repaired
 	placing sync.Mutex // held while a placement is kept
 
+	drilling sync.Mutex // held while a drill report is kept
+
 	drafting   sync.RWMutex // shared by votes whose entries are being written to files
 	ownerFiles sync.Mutex   // see lockOwnerFiles
 

@@ -29,6 +29,7 @@ type Peer interface {
 	Released(ctx context.Context, vault ident.CID, from int64, limit int) ([][]byte, error)
 	Cases(ctx context.Context, vault, after ident.CID) ([][]byte, error)
 	Moves(ctx context.Context, vault ident.CID, from ledger.MovesCursor) ([]ledgerrpc.Placement, ledger.MovesCursor, error)
+	Drills(ctx context.Context, vault ident.CID) ([]ident.Signed, error)
 	confirmer
 	undoer
 }
@@ -206,7 +207,7 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, silent map[iden
 		}
 		charter = next
 	}
-	for _, step := range []func(context.Context, ledger.Charter, ledger.Member) error{t.lanes, t.releases, t.cases, t.confirmations, t.moves} {
+	for _, step := range []func(context.Context, ledger.Charter, ledger.Member) error{t.lanes, t.releases, t.cases, t.confirmations, t.moves, t.drills} {
 		t.fromAll(ctx, charter, func(ctx context.Context, m ledger.Member) error { return step(ctx, charter, m) })
 	}
 	t.former(whole) // each has a time of its own

@@ -129,6 +129,10 @@ func (deafPeer) Confirmations(context.Context, ident.CID) ([]ident.Signed, error
 	return nil, nodetest.ErrNoAnswer
 }
 
+func (deafPeer) Drills(context.Context, ident.CID) ([]ident.Signed, error) {
+	return nil, nodetest.ErrNoAnswer
+}
+
 func (deafPeer) Moves(context.Context, ident.CID, ledger.MovesCursor) ([]ledgerrpc.Placement, ledger.MovesCursor, error) {
 	return nil, ledger.MovesCursor{}, nodetest.ErrNoAnswer
 }

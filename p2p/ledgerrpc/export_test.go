@@ -66,6 +66,8 @@ func Messages(vault, name ident.CID, lane ident.PublicKey, grant ident.Signed) m
 		"cases after":         casesRequest{Op: Cases, Vault: vault, After: name},
 		"confirm":             vaultRequest{Op: Confirm, Vault: vault, Parts: []uint64{400}},
 		"confirmations":       vaultRequest{Op: Confirmations, Vault: vault},
+		"drill":               vaultRequest{Op: Drill, Vault: vault, Parts: []uint64{400}},
+		"drills":              vaultRequest{Op: Drills, Vault: vault},
 		"free":                freeRequest{Op: Free, Vault: vault, Request: name},
 		"free after":          freeRequest{Op: Free, Vault: vault, Request: name, After: vault, Grant: grant},
 		"free answer":         freeAnswer{Parts: []uint64{72}, More: true},

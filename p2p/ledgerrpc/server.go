@@ -9,7 +9,7 @@ import (
 	"holdfast/p2p/rpc"
 )
 
-// Config is what a member serves with. All of its fields but Limits are needed.
+// Config is what a member serves with. All of its fields but Limits and DrillBook are needed.
 type Config struct {
 	Reader  Reader
 	Voter   Voter
@@ -23,6 +23,7 @@ type Config struct {
 	Releaser  Releaser
 	Undoer    Undoer
 	Unread    Unread
+	DrillBook DrillBook
 
 	// Admit judges a request before anything of its parts is read. What it returns is
 	// the answer, unless it is nil. Charters, entries and heads are for everybody who
@@ -90,6 +91,8 @@ func (s *server) answer(ctx context.Context, x *rpc.Exchange, request []byte) er
 		return s.confirm(ctx, x, request)
 	case Confirmations:
 		return s.confirmations(ctx, x, request)
+	case Drill, Drills:
+		return s.drill(ctx, x, request)
 	case Free:
 		return s.free(ctx, x, request)
 	case Consent, Release, Undo, Undone:
