@@ -49,7 +49,7 @@ func metricLabels(t *testing.T) map[string][]string {
 // named returns the metrics that a text names, parts of histograms by their whole.
 // What clients write is cmd's, and its tests'.
 func named(text string) []string {
-	clients := regexp.MustCompile(`^holdfast_(backup|vault_news|source|status)_?`)
+	clients := regexp.MustCompile(`^holdfast_(backup|vault_news|source|status|drill)_?`)
 	var names []string
 	for _, name := range regexp.MustCompile(`\bholdfast_[a-z0-9_]+`).FindAllString(text, -1) {
 		for _, part := range []string{"_bucket", "_sum", "_count"} {

@@ -4,7 +4,7 @@ import "github.com/spf13/cobra"
 
 // commands lists the verbs.
 func commands(a *app) []*cobra.Command {
-	jobs := []*cobra.Command{backupCommand(a), checkCommand(a), statusCommand(a), restoreCommand(a), forgetCommand(a)}
+	jobs := []*cobra.Command{backupCommand(a), checkCommand(a), statusCommand(a), restoreCommand(a), forgetCommand(a), drillCommand(a)}
 	for _, c := range jobs {
 		c.PreRun = func(*cobra.Command, []string) { a.silent = a.twice }
 	}

@@ -104,6 +104,8 @@ func screens() map[string]any {
 		"check":            (*app).printCheck,
 		"bad shards":       (*app).printBad,
 		"evidence":         (*app).printEvidence,
+		"drill":            (*app).printDrill,
+		"drills":           (*app).printDrillAlarms,
 		"what if":          (*app).printLoss,
 		"devices":          (*app).printDevice,
 		"snapshots":        (*app).printSnapshot,

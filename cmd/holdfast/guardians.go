@@ -102,14 +102,24 @@ func (a *app) recoverKit(ctx context.Context, shares, args, bootstrap []string) 
 			return local.Kit{}, usagef("VAULT: %w", err)
 		}
 	}
-	if r.Bootstrap, err = a.addresses(bootstrap); err != nil {
+	if err := a.readShares(&r, shares, bootstrap); err != nil {
 		return local.Kit{}, err
 	}
+	return r.Kit(ctx)
+}
+
+// readShares adds what guardians bring to a recovery, and addresses.
+func (a *app) readShares(r *devices.Recovery, shares, bootstrap []string) error {
+	given, err := a.addresses(bootstrap)
+	if err != nil {
+		return err
+	}
+	r.Bootstrap = append(given, r.Bootstrap...)
 	known := len(r.Bootstrap)
 	for _, path := range shares {
 		c, err := a.contribution(path)
 		if err != nil {
-			return local.Kit{}, orUsage(err)
+			return orUsage(err)
 		}
 		r.Contributions = append(r.Contributions, c)
 		known += len(c.File.Bootstrap)
@@ -118,9 +128,9 @@ func (a *app) recoverKit(ctx context.Context, shares, args, bootstrap []string) 
 		}
 	}
 	if known == 0 {
-		return local.Kit{}, usagef("--bootstrap is needed: no share and no key file names an address")
+		return usagef("--bootstrap is needed: no share and no key file names an address")
 	}
-	return r.Kit(ctx)
+	return nil
 }
 
 // contribution reads what one guardian brings; - is standard input.

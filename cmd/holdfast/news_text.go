@@ -14,6 +14,9 @@ import (
 
 // newsText says in one sentence what has happened, and what can be done about it.
 func newsText(n news.News) string {
+	if n.Text != "" {
+		return n.Text
+	}
 	text := whatHappened(n)
 	if next := nextStep(n); next != "" {
 		text += "; " + next

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -13,6 +14,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/drillbook"
 	"holdfast/vault/news"
 	"holdfast/vault/poll"
 	"holdfast/vault/requests"
@@ -32,8 +34,8 @@ func statusCommand(a *app) *cobra.Command {
 			"is known, and the next backup is possible. A holder that fails a sample does not count towards\n" +
 			"the margin.\n\n" +
 			"With --exit-code the command exits with 8 if the vault is not safe, a request to delete or to\n" +
-			"lower protection is waiting, a source is overdue by its usual backup interval, or one of these\n" +
-			"cannot be checked.",
+			"lower protection is waiting, a source is overdue by its usual backup interval, a drill has\n" +
+			"failed or is overdue, or one of these cannot be checked.",
 		Example: "  holdfast status\n  holdfast status --json\n  holdfast status --exit-code || mail -s holdfast me@example.org </dev/null",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.status(c.Context(), exitCode, verbose, metrics)
@@ -48,6 +50,7 @@ func statusCommand(a *app) *cobra.Command {
 func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string) error {
 	s, standing, err := a.synced(ctx)
 	if err != nil {
+		a.warnDrillsHere(ctx)
 		return err
 	}
 	defer s.Close()
@@ -56,12 +59,18 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	if blind {
 		a.warn("cannot check for deletion requests: %v", err)
 	}
+	drills, unsure := a.drills(ctx, s)
+	if unsure != nil {
+		a.warn("%v", unsure)
+	}
 	st, err := s.Status(ctx, status.StatusSamples)
 	if err != nil {
+		a.warnDrills(drills)
 		return a.tellNewsDespite(ctx, s, err)
 	}
 	sources, seen := a.sources(ctx, s.Catalog)
-	a.printStatus(s, standing, st, cases, sources, verbose)
+	view := statusView{standing, st, cases, sources, drills}
+	a.printStatus(s, view, verbose)
 	missing := a.warnSources(sources, st.Asked)
 	a.printEvidence(status.Evidence(ctx, s.Replica))
 	failed := a.printBounds(ctx, s)
@@ -70,7 +79,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 		told = a.tellNewsOf(ctx, s, cases)
 	}
 	if metrics != "" {
-		if err := writeStatusMetrics(metrics, s.Name(), st, standing, told, sources); err != nil {
+		if err := writeStatusMetrics(metrics, s.Name(), view, told); err != nil {
 			a.warn("the metrics could not be written: %v", err)
 		}
 	}
@@ -81,7 +90,8 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up; holdfast check lists what is missing")
 	}
 	if exitCode {
-		return attention(unseen(blind || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil, !seen), st.Findings(standing).Verdict().Safe(), cases, s.Charter(), missing)
+		return cmp.Or(attention(unseen(blind || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil, !seen), st.Findings(standing).Verdict().Safe(), cases, s.Charter(), missing),
+			drillAttention(drills, unsure))
 	}
 	return nil
 }
@@ -120,11 +130,22 @@ func attention(unseen string, safe bool, cases []requests.Case, ch ledger.Charte
 	return nil
 }
 
-func (a *app) printStatus(s *vault.Session, standing poll.Standing, st status.Status, cases []requests.Case, sources []catalog.Source, verbose bool) {
+// statusView is all that a status has found.
+type statusView struct {
+	standing poll.Standing
+	status   status.Status
+	cases    []requests.Case
+	sources  []catalog.Source
+	drills   drillbook.Standing
+}
+
+func (a *app) printStatus(s *vault.Session, v statusView, verbose bool) {
+	standing, st, cases, sources := v.standing, v.status, v.cases, v.sources
 	open := openCases(cases)
 	if a.json {
 		fields := statusJSON(st, standing)
 		maps.Copy(fields, sharesJSON(s.Charter(), st))
+		maps.Copy(fields, drillsJSON(v.drills))
 		maps.Copy(fields, map[string]any{
 			"message_type": "vault_status", "name": s.Name(), "vault": s.Vault().String(),
 			"freshness": standing.Freshness.String(), "answers": standing.Answers, "members": standing.Members, "silent": standing.Silent, "unproved": standing.Unproved, "clock_offset_seconds": standing.Clock.Seconds(),
@@ -140,6 +161,7 @@ func (a *app) printStatus(s *vault.Session, standing poll.Standing, st status.St
 	for _, k := range open {
 		a.printf("%s\n", alarm(k, s.Charter()))
 	}
+	a.printDrillAlarms(v.drills)
 	a.printVoters(st.Voters)
 	a.printTable(st, verbose)
 	a.printSources(sources, st.Asked, verbose)
@@ -155,6 +177,7 @@ func (a *app) printStatus(s *vault.Session, standing poll.Standing, st status.St
 	a.printHeard(s.Charter(), cases)
 	a.printShares(s.Charter(), st)
 	a.printf("%s\n", deletion(s.Charter()))
+	a.printDrills(v.drills, verbose)
 	a.printHolders(st)
 	if last != first {
 		a.printf("%s\n", last)

@@ -5,16 +5,14 @@ import (
 	"strings"
 
 	"holdfast/internal/atomicfile"
-	"holdfast/vault/catalog"
 	"holdfast/vault/news"
-	"holdfast/vault/poll"
-	"holdfast/vault/status"
 )
 
 // writeStatusMetrics writes what a status has found for a textfile collector of Prometheus,
 // whole or not at all. Name is what this machine calls the vault. Told is nil if the news could not
 // be seen.
-func writeStatusMetrics(path, name string, st status.Status, standing poll.Standing, told []news.News, sources []catalog.Source) error {
+func writeStatusMetrics(path, name string, v statusView, told []news.News) error {
+	st, standing, sources := v.status, v.standing, v.sources
 	safe := 0
 	if st.Findings(standing).Verdict().Safe() {
 		safe = 1
@@ -35,5 +33,6 @@ func writeStatusMetrics(path, name string, st status.Status, standing poll.Stand
 		writeNewsMetrics(&out, "status:"+labelText(name), told)
 	}
 	writeSourceMetrics(&out, "status:"+labelText(name), sources, st.Asked)
+	writeDrillMetrics(&out, name, v.drills)
 	return atomicfile.WriteFile(path, []byte(out.String()), 0o644)
 }

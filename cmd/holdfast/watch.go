@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -35,7 +36,8 @@ func watchCommand(a *app) *cobra.Command {
 		Long: "Checks a vault for news at regular intervals, prints it, and forwards it. It runs on any\n" +
 			"machine, including a guardian's: it needs the vault's ID and the address of a node, but no read\n" +
 			"rights. A failed delivery is retried at the next check. It also reports when the vault has been\n" +
-			"unreachable for a day, and sends a reminder before a cooling-off or trash period ends.\n\n" +
+			"unreachable for a day, and sends a reminder before a cooling-off or trash period ends. It\n" +
+			"reports each drill, and repeats daily that one has failed or is overdue.\n\n" +
 			"The --exec command receives each event as a JSON line on standard input, and HOLDFAST_NEWS_KIND,\n" +
 			"HOLDFAST_NEWS_OPEN and HOLDFAST_NEWS_TEXT in its environment. A webhook receives the same JSON\n" +
 			"by POST.",
@@ -88,12 +90,15 @@ func (a *app) watcher(f watchFlags) (*watcher, error) {
 			return nil, err
 		}
 		defer v.Close()
-		return v.News(ctx)
+		all, err := v.News(ctx)
+		drills, unsure := v.Drills(ctx, h)
+		return append(all, drillNews(drills, v.Charter())...), cmp.Or(err, unsure)
 	}
 	look := visit
 	if name, err := h.Find(where.Vault.Hex()); err == nil { // a device knows the others' names
 		look = a.lookOn(func(ctx context.Context) ([]news.News, error) { return a.newsOf(ctx, h, name) }, visit)
 	}
+	look = withDrillsHere(look, h, where.Vault)
 	w := &watcher{app: a, tell: f.tell, vault: where.Vault, look: look, passed: news.Watched(h, where.Vault), now: time.Now}
 	w.where = " --vault " + where.Vault.String()
 	for _, addr := range where.Bootstrap[:min(len(where.Bootstrap), 2)] {
@@ -143,7 +148,12 @@ func (a *app) newsOf(ctx context.Context, h local.Home, name string) ([]news.New
 		return nil, err
 	}
 	defer s.Close()
-	return s.News.Look(ctx)
+	all, err := s.News.Look(ctx)
+	if len(s.Heard()) == 0 {
+		return all, err
+	}
+	drills, unsure := a.drills(ctx, s)
+	return append(all, drillNews(drills, s.Charter())...), cmp.Or(err, unsure)
 }
 
 func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error {
@@ -201,7 +211,7 @@ func (w *watcher) round(ctx context.Context) error {
 func (w *watcher) news(n news.News) map[string]any {
 	fields := newsJSON(n)
 	fields["vault"] = w.vault.String()
-	if n.Open && len(n.Charter.Guardians) > 0 {
+	if n.Open && n.Case != nil && len(n.Charter.Guardians) > 0 {
 		fields["message"] = newsText(n) + w.where
 	}
 	return fields

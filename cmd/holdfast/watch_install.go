@@ -1,21 +1,15 @@
 package main
 
 import (
-	"errors"
-	"fmt"
 	"os"
-	"os/exec"
 	"path/filepath"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
-	"holdfast/vault/local"
 )
 
 // watchUnits is how systemd's names of all watches begin: a guardian may watch several vaults.
@@ -82,21 +76,15 @@ func watchRemove(a *app) *cobra.Command {
 			if len(timers) > 1 {
 				return usagef("%d vaults are watched; name one with --vault", len(timers))
 			}
-			return a.removeWatch(c, strings.TrimSuffix(timers[0], ".timer"), user)
+			if err := removeTimer(c, strings.TrimSuffix(timers[0], ".timer"), user); err != nil {
+				return err
+			}
+			a.say("the watch is removed")
+			return nil
 		},
 	}
 	c.Flags().BoolVar(&user, "user", os.Geteuid() != 0, "remove this user's timer instead of the system-wide one")
 	return c
-}
-
-// removeWatch ends a watch. The units go also if systemd does not answer.
-func (a *app) removeWatch(c *cobra.Command, unit string, user bool) error {
-	err := errors.Join(systemctl(c, user, "disable", "--now", filepath.Base(unit)+".timer"), os.Remove(unit+".timer"), os.Remove(unit+".service"))
-	if err = errors.Join(err, systemctl(c, user, "daemon-reload")); err != nil {
-		return withHint(err, exitFailed, "without systemd, remove the line with crontab -e")
-	}
-	a.say("the watch is removed")
-	return nil
 }
 
 // vaultID is the vault that --vault names. One that this machine does not know is named by its ID.
@@ -110,76 +98,22 @@ func (a *app) vaultID() (ident.CID, error) {
 
 // installWatch writes the units and starts the timer.
 func (a *app) installWatch(c *cobra.Command, w *watcher, f watchFlags, user bool) error {
-	dir, err := unitDir(user)
-	if err != nil {
+	t := timer{
+		unit: watchUnit(w.vault), user: user, every: f.every, what: "watch",
+		service: "Forward the news of a holdfast vault", timer: "Check a holdfast vault for news regularly",
+		args: append([]string{"watch", "--once", "--vault", w.vault.String()}, watchArgs(f)...), env: deliveryEnv(f.tell.command),
+	}
+	if err := t.install(c); err != nil {
 		return err
 	}
-	program, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	h, err := home()
-	if err != nil {
-		return err
-	}
-	args := append([]string{program, "watch", "--once", "--vault", w.vault.String()}, watchArgs(f)...)
-	env := append(watchEnv(h), deliveryEnv(f.tell)...)
-	service := "[Unit]\nDescription=Forward the news of a holdfast vault\nWants=network-online.target\nAfter=network-online.target\n\n" +
-		"[Service]\nType=oneshot\nEnvironment=" + unitWords(env) + "\nExecStart=" + unitLine(args) + "\n"
-	timer := fmt.Sprintf("[Unit]\nDescription=Check a holdfast vault for news regularly\n\n[Timer]\nOnActiveSec=1s\nOnUnitInactiveSec=%ds\n\n[Install]\nWantedBy=timers.target\n", int(f.every.Seconds()))
-	if err := os.MkdirAll(dir, 0o755); err != nil {
-		return err
-	}
-	unit := watchUnit(w.vault)
-	for name, text := range map[string]string{".service": service, ".timer": timer} {
-		if err := atomicfile.WriteFile(filepath.Join(dir, unit+name), []byte(text), 0o600); err != nil {
-			return err
-		}
-	}
-	err = systemctl(c, user, "daemon-reload")
-	if err == nil {
-		err = systemctl(c, user, "enable", "--now", unit+".timer")
-	}
-	if err != nil {
-		return withHint(err, exitFailed, "the watch is not running; without systemd, add this line with crontab -e: "+
-			cronLine(f.every, slices.Concat([]string{"env"}, env, args)))
-	}
-	a.say("systemd checks the vault every %s; to read the log: journalctl %s-u %s", formatSpan(f.every), userFlag(user), unit)
+	a.say("systemd checks the vault every %s; to read the log: journalctl %s-u %s", formatSpan(f.every), userFlag(user), t.unit)
 	return nil
 }
 
-// cronLine has cron run a command, at least once an hour, and not at the full hour: backups begin
-// then, and are faster if they have the machine's index for themselves.
-func cronLine(every time.Duration, args []string) string {
-	when := "37"
-	if minutes := int(every.Minutes()); minutes < 60 {
-		when = fmt.Sprintf("%d-59/%d", minutes/2, minutes)
-	}
-	words := make([]string, len(args))
-	for i, arg := range args {
-		words[i] = quotedForShell(arg)
-	}
-	return when + " * * * * " + strings.ReplaceAll(strings.Join(words, " "), "%", `\%`) // cron ends a command at a bare %
-}
-
-func quotedForShell(arg string) string {
-	if !strings.ContainsFunc(arg, func(r rune) bool { return !strings.ContainsRune(plainInShell, r) }) {
-		return arg
-	}
-	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
-}
-
-const plainInShell = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_=./:@,+"
-
-// watchEnv names this machine's home and cache for a command that runs in another directory.
-func watchEnv(h local.Home) []string {
-	return []string{envHome + "=" + absolute(h.Dir), envCache + "=" + absolute(h.Cache)}
-}
-
 // deliveryEnv returns the variables of this shell on which a delivery may depend. A timer starts without them.
-func deliveryEnv(t tellers) (env []string) {
+func deliveryEnv(command string) (env []string) {
 	names := []string{"HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR"}
-	if t.command != "" {
+	if command != "" {
 		names = append(names, "PATH")
 	}
 	for _, name := range names {
@@ -214,64 +148,4 @@ func watchArgs(f watchFlags) (args []string) {
 		args = append(args, "--mail", who)
 	}
 	return args
-}
-
-// fromHere makes a shell command change to the current directory first, if it names a file relative to it.
-func fromHere(command string) string {
-	for word := range strings.FieldsSeq(command) {
-		word = strings.Trim(word, `"';`)
-		if info, err := os.Stat(word); err == nil && info.Mode().IsRegular() && !filepath.IsAbs(word) {
-			return "cd " + quotedForShell(absolute(".")) + "; " + command
-		}
-	}
-	return command
-}
-
-func absolute(path string) string {
-	if whole, err := filepath.Abs(path); err == nil && path != "" {
-		return whole
-	}
-	return path
-}
-
-// unitDir is where systemd looks for units: the machine's, or the user's.
-func unitDir(user bool) (string, error) {
-	if !user {
-		return "/etc/systemd/system", nil
-	}
-	dir, err := os.UserConfigDir()
-	return filepath.Join(dir, "systemd", "user"), err
-}
-
-func userFlag(user bool) string {
-	if user {
-		return "--user "
-	}
-	return ""
-}
-
-func systemctl(c *cobra.Command, user bool, args ...string) error {
-	if user {
-		args = append([]string{"--user"}, args...)
-	}
-	out, err := exec.CommandContext(c.Context(), "systemctl", args...).CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("systemctl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(string(out)))
-	}
-	return nil
-}
-
-// unitLine writes a command as systemd reads it: nothing in it is expanded.
-func unitLine(args []string) string { return strings.ReplaceAll(unitWords(args), "$", "$$") }
-
-func unitWords(texts []string) string {
-	words := make([]string, len(texts))
-	for i, text := range texts {
-		words[i] = unitWord(text)
-	}
-	return strings.Join(words, " ")
-}
-
-func unitWord(text string) string {
-	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%", "\n", `\n`, "\t", `\t`).Replace(text) + `"`
 }

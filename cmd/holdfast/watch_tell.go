@@ -124,17 +124,24 @@ func (t tellers) pass(ctx context.Context, news map[string]any) error {
 // run starts the command in a shell. What others have written is in its environment and its
 // standard input, never in the command.
 func (t tellers) run(ctx context.Context, news map[string]any, line []byte, text string) error {
-	shell, flag := "sh", "-c"
-	if runtime.GOOS == "windows" {
-		shell, flag = "cmd", "/C"
-	}
-	c := exec.CommandContext(ctx, shell, flag, t.command)
-	c.Stdin, c.Stdout, c.Stderr = bytes.NewReader(append(line, '\n')), os.Stderr, os.Stderr
+	c := shellCommand(ctx, t.command)
+	c.Stdin = bytes.NewReader(append(line, '\n'))
 	c.Env = append(os.Environ(), fmt.Sprintf("HOLDFAST_NEWS_KIND=%v", news["kind"]), fmt.Sprintf("HOLDFAST_NEWS_OPEN=%v", news["open"]), "HOLDFAST_NEWS_TEXT="+text)
 	if err := c.Run(); err != nil {
 		return fmt.Errorf("--exec: %w", err)
 	}
 	return nil
+}
+
+// shellCommand prepares a user's command. All of its output goes to standard error.
+func shellCommand(ctx context.Context, command string) *exec.Cmd {
+	shell, flag := "sh", "-c"
+	if runtime.GOOS == "windows" {
+		shell, flag = "cmd", "/C"
+	}
+	c := exec.CommandContext(ctx, shell, flag, command)
+	c.Stdout, c.Stderr = os.Stderr, os.Stderr
+	return c
 }
 
 func (t tellers) post(ctx context.Context, line []byte) error {

@@ -35,6 +35,13 @@ groups:
         annotations:
           summary: "the last backup of {{ $labels.source }} is {{ $value | humanizeDuration }} old"
           description: "This rule assumes daily backups: change 93600 (26 hours) to match your schedule. Run the backup by hand and check its output."
+      - alert: HoldfastDrillFailed
+        expr: max by (vault) (holdfast_drill_failed + holdfast_drill_overdue) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "a restore drill of {{ $labels.vault }} has failed or is overdue"
+          description: "holdfast status names the drill and its device. Run the same drill there and check its output."
       - alert: HoldfastSourceOverdue
         expr: time() - max by (device, host, paths) (holdfast_source_due_timestamp_seconds) > 0
         labels:

@@ -17,6 +17,8 @@ type Fetcher struct {
 	Listed  *Listing // read in place of the cached index
 	Accused *Accused // collects false claims, which are warnings otherwise
 
+	Subset *object.Subset // set only by a drill
+
 	hanging hanging
 	unread  unread
 }
@@ -47,7 +49,7 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 		Keys: fet.Profile.Keys, Identities: append(fet.Profile.Identities, fet.Profile.Index),
 		Places: x.Places, Locate: func(segment ident.CID) (object.Location, error) { return fet.locateIn(x, segment) },
 		Holder:   func(node ident.PublicKey) shardrpc.Holder { return watchedHolder{holder(node), node, &fet.hanging} },
-		Counters: counters, Line: fet.ObjectLine(),
+		Counters: counters, Line: fet.ObjectLine(), Subset: fet.Subset,
 		Fault: func(node ident.PublicKey, ref shardrpc.Ref, err error) {
 			fet.Options.Log.Debug("a holder failed", "node", node.String(), "shard", ref.String(), "error", err)
 			fet.unread.note(node, ref)

@@ -2,6 +2,7 @@ package content
 
 import (
 	"context"
+	"slices"
 	"sync"
 	"time"
 
@@ -49,6 +50,18 @@ func (u *unread) take() []ledger.ShardName {
 	all := u.shards
 	u.shards, u.of = nil, nil
 	return all
+}
+
+// Failing names the operators whose nodes failed to send a shard since the last TellUnread. It is
+// called when nothing is read any more.
+func (fet *Fetcher) Failing() (names []string) {
+	fet.unread.mu.Lock()
+	defer fet.unread.mu.Unlock()
+	for node := range fet.unread.of {
+		names = append(names, fet.hanging.name(node))
+	}
+	slices.Sort(names)
+	return slices.Compact(names)
 }
 
 // TellUnread tells all members what could not be read, if anything. It may fail: nothing

@@ -16,7 +16,12 @@ const lockEvery = 200 * time.Millisecond
 // Lock keeps a second writer on this machine away from a device's lane. While another one
 // has it, it waits as long as the options say. A writer that was killed holds no lock.
 func (h Home) Lock(ctx context.Context, name string, o Options) (unlock func(), err error) {
-	l := flock.New(filepath.Join(h.VaultDir(name), "lock"))
+	return LockFile(ctx, filepath.Join(h.VaultDir(name), "lock"), name, o)
+}
+
+// LockFile is Lock with any file. Name is the vault's, for errors.
+func LockFile(ctx context.Context, path, name string, o Options) (unlock func(), err error) {
+	l := flock.New(path)
 	ok, err := l.TryLock()
 	if err == nil && !ok && o.Wait > 0 {
 		if o.Waits != nil {

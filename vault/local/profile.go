@@ -22,6 +22,7 @@ type Profile struct {
 	Charter   ident.Signed // the first charter
 	Grant     ident.Signed // what the owner lets this device do
 	Bootstrap []string
+	Transient bool // it exists only in memory: Save writes nothing
 
 	Device     ident.PrivateKey
 	Index      seal.Identity   // opens the index parts of this device's lane
@@ -57,6 +58,9 @@ func (h Home) profilePath(name string) string { return filepath.Join(h.VaultDir(
 // Save writes the profile, readable by its owner alone, and returns when it will
 // survive a crash.
 func (h Home) Save(p Profile) error {
+	if p.Transient {
+		return nil
+	}
 	f := profileFile{
 		V: profileVersion, Vault: p.Vault, Charter: p.Charter, Grant: p.Grant,
 		Bootstrap: p.Bootstrap, Keys: p.Keys,

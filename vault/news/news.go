@@ -58,6 +58,8 @@ type News struct {
 	Until   time.Time      // when a request may be carried out, or a release is final; zero if it is neither
 	Open    bool           // it can still be stopped, or taken back
 
+	Text string // the whole message of news that a Chronicle does not list; empty otherwise
+
 	place int64 // in the owner's lane
 	later bool  // Until is a second deadline, which has its own reminder: one may have been sent for the first
 }

@@ -60,7 +60,7 @@ func (r *Reader) readPiece(ctx context.Context, t *target, p piece) error {
 	if node.IsZero() {
 		return r.rebuildPiece(ctx, t, p)
 	}
-	if !r.health.suspect(node) {
+	if !r.avoids(t, p.row) {
 		return r.hedgedPiece(ctx, t, p)
 	}
 	err := r.rebuildPiece(ctx, t, p)
@@ -191,7 +191,7 @@ func (r *Reader) others(t *target, but int) (first, spare []int) {
 		node := t.node(row)
 		switch {
 		case row == but || node.IsZero():
-		case r.health.suspect(node):
+		case r.avoids(t, row):
 			suspects = append(suspects, row)
 		default:
 			spare = append(spare, row)

@@ -31,6 +31,7 @@ type ReaderConfig struct {
 	Holder func(node ident.PublicKey) shardrpc.Holder
 
 	Counters *Counters // may be nil
+	Subset   *Subset   // nil prefers the data rows
 	// Line is this machine's way to the holders. Nil is one that is fast and never cut.
 	Line Line
 

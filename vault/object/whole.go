@@ -57,7 +57,7 @@ func (r *Reader) candidates(t *target) (first, spare []int, healthy bool) {
 		switch {
 		case node.IsZero():
 			healthy = false
-		case r.health.suspect(node):
+		case r.avoids(t, row):
 			healthy = false
 			suspects = append(suspects, row)
 		case isData:

@@ -59,6 +59,8 @@ type RestoreOptions struct {
 	// Include, unless empty, restores only what it matches, and Exclude leaves
 	// out what it matches. Paths begin with a slash at the target.
 	Include, Exclude *Matcher
+	// Only, unless nil, restores no other paths of the snapshot.
+	Only Only
 	// Leave are paths in the snapshot that are not restored, nor is what lies in them.
 	Leave     map[string]bool
 	Overwrite Overwrite

@@ -83,13 +83,13 @@ func (r *restoring) walkChild(ctx context.Context, d *place, n *Node, level int)
 // selects reports whether a path is to be restored.
 func (r *restoring) selects(rel string) bool {
 	o := &r.options
-	return (o.Include.Empty() || o.Include.Match(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel]
+	return (o.Include.Empty() || o.Include.Match(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel] && o.Only.Has(r.base+rel)
 }
 
 // descends reports whether something in a directory may have to be.
 func (r *restoring) descends(rel string) bool {
 	o := &r.options
-	return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Below(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel]
+	return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Below(rel)) && !o.Exclude.Excludes(rel) && !o.Leave[r.base+rel] && o.Only.Has(r.base+rel)
 }
 
 // leaf decides on something that is not a directory and hands it to the workers.

@@ -1,0 +1,173 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+	"holdfast/vault/drill"
+	"holdfast/vault/drillbook"
+	"holdfast/vault/local"
+	"holdfast/vault/lookup"
+)
+
+// envDrillDir names the folder with the restored files for the command of a drill.
+const envDrillDir = "HOLDFAST_DRILL_DIR"
+
+// drillFlags are the flags that drill and drill install share.
+type drillFlags struct {
+	filter           catalog.Filter
+	sample           int
+	all              bool
+	scratch, command string
+	every            time.Duration
+}
+
+func (f *drillFlags) add(a *app, c *cobra.Command) {
+	filterFlags(c, &f.filter)
+	fl := c.Flags()
+	fl.Var(&a.down, "limit-download", "download limit per second, such as 2MB or 10Mbit; the estimate assumes it too (default: no limit)")
+	fl.IntVar(&f.sample, "sample", 50, "number of random files to restore, at least one of each source")
+	fl.BoolVar(&f.all, "all", false, "restore all files instead of a sample")
+	fl.StringVar(&f.scratch, "scratch", "", "write the files into a new folder in this one, and remove it afterwards")
+	fl.StringVar(&f.command, "exec", "", "shell command that checks the files in $"+envDrillDir+"; needs --scratch; implies --all unless --sample is given")
+}
+
+func drillCommand(a *app) *cobra.Command {
+	var f drillFlags
+	var guardians bool
+	var shares, bootstrap []string
+	c := &cobra.Command{
+		Use: "drill", Short: "prove that the backups can be restored, and estimate how long that takes", GroupID: groupRecovery, Args: exactly(0),
+		Long: "Restores random files of the newest snapshot of every source, as a new machine would: with an\n" +
+			"empty cache, and each segment from a random k of its n operators. The files are verified and\n" +
+			"discarded. With --scratch they are written as by restore --all-hosts, and --exec can check them.\n\n" +
+			"A signed report goes into the ledger; it names no file or host. holdfast status and holdfast\n" +
+			"watch raise an alarm for a failed drill until this machine passes one that tests as much.\n\n" +
+			"--as-guardians takes the key from guardians' shares. It stays in memory, and is neither shown\n" +
+			"nor saved.",
+		Example: "  holdfast drill\n  holdfast drill --path /srv/db --scratch /var/tmp --exec 'check-db \"$" + envDrillDir + "\"/db1/srv/db'\n" +
+			"  holdfast drill --as-guardians --share anna.key --share ben.txt\n  holdfast drill install --every 7d",
+		RunE: func(c *cobra.Command, _ []string) error {
+			plan, err := drillPlan(c, &f, "schedule")
+			if err != nil {
+				return err
+			}
+			if guardians != (len(shares) > 0) || !guardians && len(bootstrap) > 0 {
+				return usagef("--as-guardians needs one --share for each guardian, and --share and --bootstrap need --as-guardians")
+			}
+			if guardians && plan.Every > 0 {
+				return usagef("--as-guardians cannot be scheduled: shares must not stay together on one machine")
+			}
+			d, err := a.drillOf(plan)
+			if guardians && (err == nil || errors.Is(err, local.ErrNoVault)) {
+				d.Guardians, err = a.drillShares(d.Profile, shares, bootstrap)
+			}
+			if err != nil {
+				return err
+			}
+			return a.drill(c.Context(), d)
+		},
+	}
+	f.add(a, c)
+	spanFlag(c, &f.every, "schedule", 0, "for a job that starts hourly: drill only once in this interval, such as 7d, and alarm if that stops")
+	c.Flags().BoolVar(&guardians, "as-guardians", false, "take the key from guardians' shares, without showing or saving it")
+	c.Flags().StringArrayVar(&shares, "share", nil, "a guardian's share or key file; repeat for each guardian; - for standard input")
+	c.Flags().StringSliceVar(&bootstrap, "bootstrap", nil, "with --as-guardians: address of a node (multiaddr), or a file with one address per line")
+	c.AddCommand(drillInstall(a), drillRemove(a), drillDismiss(a))
+	return c
+}
+
+// longestDrillInterval keeps a forgotten unit from scheduling a drill for never.
+const longestDrillInterval = 366 * 24 * time.Hour
+
+// drillPlan checks the flags. Interval is the name of the flag that sets f.every.
+func drillPlan(c *cobra.Command, f *drillFlags, interval string) (drill.Plan, error) {
+	sampled := c.Flags().Changed("sample")
+	switch {
+	case f.all && sampled:
+		return drill.Plan{}, usagef("--all and --sample exclude each other")
+	case f.sample < 1 || f.sample > drill.MaxSample:
+		return drill.Plan{}, usagef("--sample must be from 1 to %d; --all restores every file", drill.MaxSample)
+	case f.command != "" && f.scratch == "":
+		return drill.Plan{}, usagef("--exec needs --scratch DIR: a folder with room for the restored files")
+	case c.Flags().Changed(interval) && (f.every < time.Hour || f.every > longestDrillInterval):
+		return drill.Plan{}, usagef("--%s must be from 1h to 366d", interval)
+	}
+	p := drill.Plan{Filter: f.filter, Sample: f.sample, Scratch: f.scratch, Every: f.every}
+	if f.all || f.command != "" && !sampled {
+		p.Sample = 0
+	}
+	if f.command != "" {
+		p.Command = func(ctx context.Context, dir string) error { return checkRestored(ctx, f.command, dir) }
+	}
+	return p, nil
+}
+
+// checkRestored runs the command of a drill. It does not start in the restored folder: a relative
+// path would then name a program that any device could have put into a snapshot.
+func checkRestored(ctx context.Context, command, dir string) error {
+	c := shellCommand(ctx, command)
+	c.Env = append(os.Environ(), envDrillDir+"="+dir)
+	if err := c.Run(); err != nil {
+		return fmt.Errorf("--exec: %w", err)
+	}
+	return nil
+}
+
+// drillOf prepares a drill of the vault that --vault names. With local.ErrNoVault it lacks only the profile.
+func (a *app) drillOf(plan drill.Plan) (d drill.Drill, err error) {
+	d = drill.Drill{Plan: plan, Options: a.options().WithDefaults()}
+	if d.Home, err = home(); err != nil {
+		return d, err
+	}
+	name, err := d.Home.Find(a.vaultRef())
+	if err == nil {
+		d.Profile, err = d.Home.Load(name)
+	}
+	return d, err
+}
+
+// drillShares reads what the guardians bring. The profile may be zero.
+func (a *app) drillShares(p local.Profile, shares, bootstrap []string) (*devices.Recovery, error) {
+	r := devices.Recovery{Lookup: lookup.Lookup{Vault: p.Vault, Options: a.options()}}
+	var err error
+	if !p.Vault.Defined() && a.vaultRef() != "" {
+		if r.Vault, err = a.vaultID(); err != nil {
+			return nil, err
+		}
+	}
+	r.Bootstrap = p.Bootstrap
+	return &r, a.readShares(&r, shares, bootstrap)
+}
+
+func (a *app) drill(ctx context.Context, d drill.Drill) error {
+	d.Progress = func(p *drill.Progress) func() {
+		return a.watch(ctx, []stage{{"fetch", p.Passed, p.Total.Load}}, func() map[string]any {
+			return map[string]any{"files_restored": p.Files.Load()}
+		}).close
+	}
+	out, err := d.Run(ctx)
+	switch {
+	case errors.Is(err, drill.ErrNotDue):
+		if a.json {
+			a.emit(map[string]any{"message_type": "drill_not_due"})
+		}
+		a.say("%v", err)
+		return nil
+	case errors.Is(err, drillbook.ErrNoRoom):
+		return withHint(err, exitFailed, hintDrillRoom)
+	case out.Result == "":
+		return err
+	}
+	a.printDrill(d.Plan, out)
+	return drillError(out, err)
+}
+
+const hintDrillRoom = "repeat the failed drills, or end their alarms with holdfast drill dismiss"

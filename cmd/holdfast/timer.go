@@ -1,0 +1,196 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/vault/local"
+)
+
+// timer is a systemd timer that starts this program at an interval.
+type timer struct {
+	unit           string
+	user           bool
+	every          time.Duration
+	what           string // the job, for a hint
+	service, timer string // descriptions of the units
+	args, env      []string
+}
+
+// install writes the units and starts the timer. Without systemd the hint has a line for cron.
+func (t timer) install(c *cobra.Command) error {
+	program, err := os.Executable()
+	if err != nil {
+		return err
+	}
+	h, err := home()
+	if err != nil {
+		return err
+	}
+	t.args, t.env = append([]string{program}, t.args...), append(watchEnv(h), t.env...)
+	if err := t.write(); err != nil {
+		return err
+	}
+	err = systemctl(c, t.user, "daemon-reload")
+	if err == nil {
+		err = systemctl(c, t.user, "enable", "--now", t.unit+".timer")
+	}
+	if err != nil {
+		return withHint(err, exitFailed, t.cronHint())
+	}
+	return nil
+}
+
+func (t timer) write() error {
+	dir, err := unitDir(t.user)
+	if err == nil {
+		err = os.MkdirAll(dir, 0o755)
+	}
+	if err != nil {
+		return err
+	}
+	service := "[Unit]\nDescription=" + t.service + "\nWants=network-online.target\nAfter=network-online.target\n\n" +
+		"[Service]\nType=oneshot\nEnvironment=" + unitWords(t.env) + "\nExecStart=" + unitLine(t.args) + "\n"
+	timer := fmt.Sprintf("[Unit]\nDescription=%s\n\n[Timer]\nOnActiveSec=1s\nOnUnitInactiveSec=%ds\n\n[Install]\nWantedBy=timers.target\n", t.timer, int(t.every.Seconds()))
+	for name, text := range map[string]string{".service": service, ".timer": timer} {
+		if err := atomicfile.WriteFile(filepath.Join(dir, t.unit+name), []byte(text), 0o600); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// loginMask stands for a proxy's user and password in a hint, which may end in a log.
+const loginMask = "USER:PASSWORD"
+
+func (t timer) cronHint() string {
+	env, fill := slices.Clone(t.env), ""
+	for i, v := range env {
+		if env[i] = withoutLogin(v); env[i] != v {
+			fill = ", with the proxy's login in place of " + loginMask
+		}
+	}
+	return "the " + t.what + " is not running; without systemd, add this line with crontab -e" + fill + ": " +
+		cronLine(t.every, slices.Concat([]string{"env"}, env, t.args))
+}
+
+// withoutLogin masks the login in a proxy variable. The value need not be a valid URL.
+func withoutLogin(variable string) string {
+	name, value, _ := strings.Cut(variable, "=")
+	at := strings.LastIndexByte(value, '@')
+	if at < 0 || !strings.HasSuffix(strings.ToLower(name), "_proxy") {
+		return variable
+	}
+	scheme, _, found := strings.Cut(value[:at], "://")
+	if !found || strings.Contains(scheme, ":") {
+		return name + "=" + loginMask + value[at:]
+	}
+	return name + "=" + scheme + "://" + loginMask + value[at:]
+}
+
+// removeTimer ends a timer, given the path of its units without extension. The units go also if
+// systemd does not answer.
+func removeTimer(c *cobra.Command, unit string, user bool) error {
+	err := errors.Join(systemctl(c, user, "disable", "--now", filepath.Base(unit)+".timer"), os.Remove(unit+".timer"), os.Remove(unit+".service"))
+	if err = errors.Join(err, systemctl(c, user, "daemon-reload")); err != nil {
+		return withHint(err, exitFailed, "without systemd, remove the line with crontab -e")
+	}
+	return nil
+}
+
+// cronLine has cron run a command, at least once an hour, and not at the full hour: backups begin
+// then, and are faster if they have the machine's index for themselves.
+func cronLine(every time.Duration, args []string) string {
+	when := "37"
+	if minutes := int(every.Minutes()); minutes < 60 {
+		when = fmt.Sprintf("%d-59/%d", minutes/2, minutes)
+	}
+	words := make([]string, len(args))
+	for i, arg := range args {
+		words[i] = quotedForShell(arg)
+	}
+	return when + " * * * * " + strings.ReplaceAll(strings.Join(words, " "), "%", `\%`) // cron ends a command at a bare %
+}
+
+func quotedForShell(arg string) string {
+	if !strings.ContainsFunc(arg, func(r rune) bool { return !strings.ContainsRune(plainInShell, r) }) {
+		return arg
+	}
+	return "'" + strings.ReplaceAll(arg, "'", `'\''`) + "'"
+}
+
+const plainInShell = "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-_=./:@,+"
+
+// watchEnv names this machine's home and cache for a command that runs in another directory.
+func watchEnv(h local.Home) []string {
+	return []string{envHome + "=" + absolute(h.Dir), envCache + "=" + absolute(h.Cache)}
+}
+
+// fromHere makes a shell command change to the current directory first, if it names a file relative to it.
+func fromHere(command string) string {
+	for word := range strings.FieldsSeq(command) {
+		word = strings.Trim(word, `"';`)
+		if info, err := os.Stat(word); err == nil && info.Mode().IsRegular() && !filepath.IsAbs(word) {
+			return "cd " + quotedForShell(absolute(".")) + "; " + command
+		}
+	}
+	return command
+}
+
+func absolute(path string) string {
+	if whole, err := filepath.Abs(path); err == nil && path != "" {
+		return whole
+	}
+	return path
+}
+
+// unitDir is where systemd looks for units: the machine's, or the user's.
+func unitDir(user bool) (string, error) {
+	if !user {
+		return "/etc/systemd/system", nil
+	}
+	dir, err := os.UserConfigDir()
+	return filepath.Join(dir, "systemd", "user"), err
+}
+
+func userFlag(user bool) string {
+	if user {
+		return "--user "
+	}
+	return ""
+}
+
+func systemctl(c *cobra.Command, user bool, args ...string) error {
+	if user {
+		args = append([]string{"--user"}, args...)
+	}
+	out, err := exec.CommandContext(c.Context(), "systemctl", args...).CombinedOutput()
+	if err != nil {
+		return fmt.Errorf("systemctl %s: %w: %s", strings.Join(args, " "), err, strings.TrimSpace(string(out)))
+	}
+	return nil
+}
+
+// unitLine writes a command as systemd reads it: nothing in it is expanded.
+func unitLine(args []string) string { return strings.ReplaceAll(unitWords(args), "$", "$$") }
+
+func unitWords(texts []string) string {
+	words := make([]string, len(texts))
+	for i, text := range texts {
+		words[i] = unitWord(text)
+	}
+	return strings.Join(words, " ")
+}
+
+func unitWord(text string) string {
+	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`, "%", "%%", "\n", `\n`, "\t", `\t`).Replace(text) + `"`
+}

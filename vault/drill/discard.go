@@ -1,0 +1,52 @@
+package drill
+
+import (
+	"context"
+	"sync"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
+)
+
+// As in a restore: files that are read at once, and how far the walk runs ahead of them.
+const (
+	workers = 4
+	ahead   = 128
+)
+
+// discard reads files, which checks every chunk against its ID, and keeps nothing. Read, if set, is
+// called after each chunk. The error is that of listing the files.
+func (r *reading) discard(ctx context.Context, v *catalog.View, list files, count *snapshot.Counters, read func()) error {
+	jobs := make(chan file, ahead)
+	var group sync.WaitGroup
+	for range workers {
+		group.Go(func() {
+			for f := range jobs {
+				if err := discardFile(ctx, v, f, count, read); err != nil && ctx.Err() == nil {
+					r.fail(v.Snapshot, f.path, err)
+				}
+			}
+		})
+	}
+	defer group.Wait()
+	defer close(jobs)
+	return list(ctx, func(f file) error {
+		f.node.Expect(v)
+		jobs <- f
+		return ctx.Err()
+	})
+}
+
+func discardFile(ctx context.Context, src snapshot.Source, f file, count *snapshot.Counters, read func()) error {
+	err := snapshot.Chunks(ctx, src, &f.node, func(_ snapshot.Row, plain []byte) error {
+		count.Bytes.Add(int64(len(plain)))
+		if read != nil {
+			read()
+		}
+		return ctx.Err()
+	})
+	if err == nil {
+		count.Files.Add(1)
+	}
+	return err
+}

@@ -1,0 +1,90 @@
+package drill
+
+import (
+	"errors"
+	"fmt"
+	"sync/atomic"
+	"time"
+
+	"holdfast/ledger"
+	"holdfast/vault/catalog"
+	"holdfast/vault/drillbook"
+	"holdfast/vault/object"
+	"holdfast/vault/poll"
+	"holdfast/vault/snapshot"
+)
+
+// Outcome is what a drill found. Only Result, Took and Estimate go into the report.
+type Outcome struct {
+	Result     ledger.DrillResult
+	NotEntered error // why the report is not in the ledger; nil if it is
+	Standing   poll.Standing
+
+	Snapshots              []catalog.Snapshot
+	Files, Bytes           int64 // restored
+	TotalFiles, TotalBytes int64 // of the snapshots
+
+	Took     time.Duration
+	Estimate time.Duration // for restoring all of the snapshots on a new machine; 0 unless it passed
+
+	Failed   int64
+	Failures []Failure // the first snapshot.MaxFailures
+	Failing  []string  // operators that did not send a shard that they were asked for
+
+	failed []drillbook.FileID
+	worst  error
+}
+
+// Failure is a path that could not be restored; "/" is a whole snapshot, or the rest of it.
+type Failure struct {
+	Snapshot string // its ID
+	Device   string
+	Path     string
+	Err      error
+}
+
+// Progress counts while a drill reads.
+type Progress struct {
+	snapshot.Counters
+	Total atomic.Int64 // bytes that are to be read, as far as that is known
+}
+
+// fail notes a path that could not be read.
+func (o *Outcome) fail(snap catalog.Snapshot, path string, err error) {
+	o.Failed++
+	if len(o.Failures) < snapshot.MaxFailures {
+		o.Failures = append(o.Failures, Failure{snap.ID(), snap.Device, path, err})
+	}
+	if o.worst == nil || errors.Is(err, object.ErrLost) {
+		o.worst = err
+	}
+}
+
+// unread is the error of a drill that could not read something; nil if it could.
+func (o *Outcome) unread() error {
+	if o.Failed == 0 {
+		return nil
+	}
+	return failure{ledger.DrillData, fmt.Errorf("not all files can be restored: %w", o.worst)}
+}
+
+// failure is an error with the result that the report gives for it.
+type failure struct {
+	result ledger.DrillResult
+	error
+}
+
+func (f failure) Unwrap() error { return f.error }
+
+func resultOf(err error) ledger.DrillResult {
+	var f failure
+	switch {
+	case err == nil:
+		return ledger.DrillPassed
+	case errors.As(err, &f):
+		return f.result
+	case errors.Is(err, poll.ErrNetwork), errors.Is(err, poll.ErrNoQuorum):
+		return ledger.DrillNetwork
+	}
+	return ledger.DrillError
+}

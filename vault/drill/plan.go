@@ -1,0 +1,50 @@
+package drill
+
+import (
+	"context"
+	"encoding/binary"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/zeebo/blake3"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+)
+
+// MaxSample is the largest sample: it is held in memory.
+const MaxSample = 10_000
+
+// Plan says what a drill does.
+type Plan struct {
+	Filter  catalog.Filter // chooses among the newest snapshots of all sources
+	Sample  int            // files, at least one of each source; 0 for all
+	Scratch string         // the files are restored into a new folder in it; empty discards them
+
+	// Command, if set, checks the folder with the restored files. It needs Scratch.
+	Command func(ctx context.Context, dir string) error
+	// Guardians, if set, gives the key in place of this machine's profile.
+	Guardians *devices.Recovery
+	// Every, if above 0, schedules the drill: it runs only if it is due.
+	Every time.Duration
+}
+
+const scopeContext = "holdfast 2026-12 scope of a drill v1"
+
+// Kind is what a device's report says of the plan. The filter is hashed with the device's secret key,
+// so that members cannot guess hosts or paths.
+func (p Plan) Kind(device ident.PrivateKey) ledger.DrillKind {
+	k := ledger.DrillKind{Sample: int64(p.Sample), Scratch: p.Scratch != "", Command: p.Command != nil, Guardians: p.Guardians != nil}
+	if f := p.Filter; len(f.Devices)+len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 {
+		seed := device.Seed()
+		var sum [8]byte
+		blake3.DeriveKey(scopeContext, fmt.Appendf(seed[:], "%q%q%q%q", sorted(f.Devices), sorted(f.Hosts), sorted(f.Paths), sorted(f.Tags)), sum[:])
+		k.Scope = int64(binary.BigEndian.Uint64(sum[:])>>12) + 1 // exact as a number in JSON
+	}
+	return k
+}
+
+func sorted(values []string) []string { return slices.Sorted(slices.Values(values)) }

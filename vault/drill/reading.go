@@ -1,0 +1,135 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/drillbook"
+	"holdfast/vault/snapshot"
+)
+
+// reading is the part of a drill that restores files.
+type reading struct {
+	Drill
+	catalog *catalog.Catalog
+	target  string // empty discards the files
+	retries map[drillbook.FileID]bool
+	count   Progress
+
+	begun    time.Time
+	sampling time.Duration // spent on the content of samples
+	sampled  int64         // its bytes
+	sizes    []int64       // bytes of each source without holes; of samples only
+
+	mu  sync.Mutex // guards out while files are read
+	out *Outcome
+}
+
+// source is the newest snapshot of a source, with the options of a restore of all hosts.
+type source struct {
+	catalog.Snapshot
+	options snapshot.RestoreOptions
+}
+
+// all reads the sources. Files that cannot be read are in the outcome; the error is for what ends the drill.
+func (r *reading) all(ctx context.Context) error {
+	sources, err := r.sources(ctx)
+	if err != nil {
+		return err
+	}
+	if r.Progress != nil {
+		defer r.Progress(&r.count)()
+	}
+	for i, quota := range quotas(r.Sample, r.out.Snapshots) {
+		if err := r.one(ctx, sources[i], quota); err != nil {
+			return err
+		}
+	}
+	r.out.Files, r.out.Bytes = r.count.Files.Load()+r.count.Skipped.Load(), r.count.Bytes.Load()
+	if r.out.Failed == 0 && r.out.Bytes == 0 {
+		return fmt.Errorf("%w: the newest ones hold no data", catalog.ErrNoSnapshot)
+	}
+	if r.out.Failed == 0 {
+		r.out.Estimate = r.estimate(ctx, sources)
+	}
+	return context.Cause(ctx)
+}
+
+// sources chooses the snapshots that restore --all-hosts would.
+func (r *reading) sources(ctx context.Context) (all []source, err error) {
+	hosts, err := r.catalog.AllHosts(ctx, r.Filter)
+	if err != nil {
+		return nil, err
+	}
+	for _, snap := range hosts.Closed {
+		if r.catalog.History.Revoked[snap.Link.Entry.Lane] { // or a thief's last snapshot would fail every drill
+			r.catalog.Warn("not tested: the last snapshot of revoked device %s, %.8s, cannot be opened", snap.Device, snap.ID())
+			continue
+		}
+		r.out.fail(snap, "/", fmt.Errorf("the snapshot cannot be opened: %w", snap.Closed))
+	}
+	for _, snap := range hosts.Unfinished {
+		r.catalog.Warn("not tested: a backup of host %s was never finished; its partial snapshot is %.8s", snap.Info.Host, snap.ID())
+	}
+	for _, flag := range r.catalog.Unmatched(ctx, r.Filter) {
+		r.catalog.Warn("no snapshot matches %s", flag)
+	}
+	err = hosts.Restore(ctx, snapshot.RestoreOptions{Target: r.target}, r.catalog.Warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+		r.catalog.WarnEmptied(snap)
+		all, r.out.Snapshots = append(all, source{snap, o}), append(r.out.Snapshots, snap)
+		r.out.TotalFiles, r.out.TotalBytes = r.out.TotalFiles+snap.Info.Stats.Files, r.out.TotalBytes+snap.Info.Stats.Bytes
+		return nil
+	})
+	if r.Sample == 0 {
+		r.count.Total.Store(r.out.TotalBytes)
+	}
+	return all, err
+}
+
+// one reads a sample of a source, or with a quota of 0 all of it.
+func (r *reading) one(ctx context.Context, s source, quota int) error {
+	v, err := r.catalog.Read(ctx, s.Snapshot, nil)
+	if err == nil {
+		defer v.Close()
+		err = r.content(ctx, v, s, quota)
+	}
+	if ctx.Err() != nil || errors.As(err, new(failure)) {
+		return errors.Join(context.Cause(ctx), err)
+	}
+	if err != nil {
+		r.fail(s.Snapshot, "/", err)
+	}
+	return nil
+}
+
+func (r *reading) content(ctx context.Context, v *catalog.View, s source, quota int) error {
+	files, only := everyFile(v), snapshot.Only(nil)
+	if quota > 0 {
+		picked, err := pick(ctx, v, quota, r.retries)
+		if err != nil {
+			return err
+		}
+		files, only = picked.each, picked.paths()
+		r.sampled, r.sizes = r.sampled+picked.bytes(), append(r.sizes, picked.of)
+		r.count.Total.Store(r.sampled)
+		defer func(begun time.Time) { r.sampling += time.Since(begun) }(time.Now())
+	}
+	if r.target != "" {
+		return r.write(ctx, v, s.options, only)
+	}
+	return r.discard(ctx, v, files, &r.count.Counters, nil)
+}
+
+// fail notes a path that could not be read. It may be called by several goroutines at once.
+func (r *reading) fail(snap catalog.Snapshot, path string, err error) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.out.fail(snap, path, err)
+	if r.Sample > 0 {
+		r.out.failed = append(r.out.failed, fileID(snap, path))
+	}
+}

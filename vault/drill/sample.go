@@ -1,0 +1,116 @@
+package drill
+
+import (
+	"context"
+	"encoding/binary"
+	"math/rand/v2"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/catalog"
+	"holdfast/vault/drillbook"
+	"holdfast/vault/snapshot"
+)
+
+// quotas divides a sample evenly among sources, as far as they have files, so that a database dump
+// is tested beside a million photos. Each gets at least one. A sample of 0 gives zeros.
+func quotas(sample int, snaps []catalog.Snapshot) []int {
+	each := make([]int, len(snaps))
+	for given := sample > 0; given; {
+		given = false
+		for i, snap := range snaps {
+			if each[i] == 0 || sample > 0 && int64(each[i]) < snap.Info.Stats.Files {
+				each[i], sample, given = each[i]+1, sample-1, true
+			}
+		}
+	}
+	return each
+}
+
+// file is a regular file of a snapshot, with only what is needed to read it.
+type file struct {
+	path string
+	node snapshot.Node
+}
+
+func fileOf(path string, n *snapshot.Node) file {
+	return file{path, snapshot.Node{Type: n.Type, Size: n.Size, Content: slices.Clone(n.Content), List: slices.Clone(n.List), Extents: slices.Clone(n.Extents)}}
+}
+
+// fileID names a file across the snapshots of its device.
+func fileID(snap catalog.Snapshot, path string) drillbook.FileID {
+	sum := ident.SumRaw(append(snap.Link.Entry.Lane.Bytes(), path...)).Hash()
+	return drillbook.FileID(binary.BigEndian.Uint64(sum[:]) >> 1)
+}
+
+// files calls f for some files of a snapshot, until f fails.
+type files func(ctx context.Context, f func(file) error) error
+
+func everyFile(v *catalog.View) files {
+	return func(ctx context.Context, f func(file) error) error {
+		return snapshot.Walk(ctx, v, v.Snapshot.Info.Root, "/", func(path string, n *snapshot.Node) error {
+			if n.Type != snapshot.File {
+				return nil
+			}
+			return f(fileOf(path, n))
+		})
+	}
+}
+
+// sample is files of one snapshot, sorted by path.
+type sample struct {
+	files []file
+	of    int64 // bytes of all files of the snapshot, without holes
+}
+
+// pick reads every folder of a snapshot. It chooses quota of the files that hold data, each with the
+// same chance, and adds those that failed before.
+func pick(ctx context.Context, v *catalog.View, quota int, retries map[drillbook.FileID]bool) (s sample, err error) {
+	var again []file
+	seen := 0
+	err = everyFile(v)(ctx, func(f file) error {
+		size := f.node.DataSize()
+		s.of += size
+		switch {
+		case size == 0:
+			return nil
+		case len(retries) > 0 && retries[fileID(v.Snapshot, f.path)]:
+			again = append(again, f)
+			return nil
+		}
+		if seen++; seen <= quota {
+			s.files = append(s.files, f)
+		} else if i := rand.IntN(seen); i < quota {
+			s.files[i] = f
+		}
+		return nil
+	})
+	s.files = append(s.files, again...)
+	slices.SortFunc(s.files, func(a, b file) int { return strings.Compare(a.path, b.path) })
+	return s, err
+}
+
+func (s sample) each(_ context.Context, f func(file) error) error {
+	for _, one := range s.files {
+		if err := f(one); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (s sample) paths() snapshot.Only {
+	only := snapshot.Only{}
+	for _, f := range s.files {
+		only.Add(f.path)
+	}
+	return only
+}
+
+func (s sample) bytes() (sum int64) {
+	for _, f := range s.files {
+		sum += f.node.DataSize()
+	}
+	return sum
+}

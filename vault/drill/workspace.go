@@ -1,0 +1,113 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/vault/local"
+)
+
+// scratchPrefix begins the name of a drill's folder. No folder of another name is ever removed.
+const scratchPrefix = "holdfast-drill-"
+
+// workspace is what a drill writes: an empty cache, and a folder for the restored files. Both are
+// removed when it ends, or by the next drill if it is killed.
+type workspace struct {
+	dir    string // the cache
+	note   string // file with the path of the folder
+	unlock func()
+}
+
+func (d Drill) openWorkspace(ctx context.Context) (*workspace, error) {
+	name := "drill-" + cmp.Or(d.Profile.Name, "-")
+	base := filepath.Join(d.Home.Dir, "drills", name)
+	w := &workspace{dir: filepath.Join(d.Home.Cache, name), note: base + ".scratch"}
+	err := os.MkdirAll(filepath.Dir(base), 0o700)
+	if err == nil {
+		w.unlock, err = local.LockFile(ctx, base+".lock", d.Profile.Name, d.Options)
+	}
+	if err != nil {
+		return nil, err
+	}
+	d.warnOf(w.removeScratch())
+	if err := cmp.Or(os.RemoveAll(w.dir), os.MkdirAll(w.dir, 0o700)); err != nil {
+		w.unlock()
+		return nil, fmt.Errorf("make an empty cache: %w", err)
+	}
+	return w, nil
+}
+
+// makeScratch makes a new folder in parent that only this user can enter.
+func (w *workspace) makeScratch(parent string) (string, error) {
+	dir, err := filepath.Abs(filepath.Join(parent, scratchPrefix+strings.ToLower(rand.Text()[:12])))
+	if err == nil {
+		err = os.MkdirAll(parent, 0o700)
+	}
+	if err == nil {
+		err = atomicfile.WriteFile(w.note, []byte(dir), 0o600)
+	}
+	if err == nil {
+		err = os.Mkdir(dir, 0o700)
+	}
+	return dir, err
+}
+
+func (w *workspace) close() error {
+	defer w.unlock()
+	return errors.Join(w.removeScratch(), os.RemoveAll(w.dir))
+}
+
+func (w *workspace) removeScratch() error {
+	note, err := local.ReadLimited(w.note, 1<<16)
+	if err != nil {
+		return nil // no folder was made
+	}
+	if dir := string(note); strings.HasPrefix(filepath.Base(dir), scratchPrefix) {
+		if err := removeTree(dir); err != nil {
+			return fmt.Errorf("restored files are left in %s: %w", dir, err)
+		}
+	}
+	return os.Remove(w.note)
+}
+
+// removeTree is os.RemoveAll for a tree with folders that their owner cannot write or enter. It
+// follows no link out of the tree.
+func removeTree(dir string) error {
+	if os.RemoveAll(dir) == nil {
+		return nil
+	}
+	if info, err := os.Lstat(dir); err != nil || !info.IsDir() {
+		return os.RemoveAll(dir)
+	}
+	root, err := os.OpenRoot(dir)
+	if err != nil {
+		return err
+	}
+	defer root.Close()
+	openUp(root, ".")
+	return os.RemoveAll(dir)
+}
+
+// openUp gives the owner all rights on a folder and those in it. What fails shows when they are removed.
+func openUp(root *os.Root, dir string) {
+	root.Chmod(dir, 0o700)
+	f, err := root.Open(dir)
+	if err != nil {
+		return
+	}
+	entries, _ := f.ReadDir(-1)
+	f.Close()
+	for _, e := range entries {
+		if e.Type() == fs.ModeDir {
+			openUp(root, filepath.Join(dir, e.Name()))
+		}
+	}
+}

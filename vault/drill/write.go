@@ -1,0 +1,54 @@
+package drill
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"slices"
+	"syscall"
+
+	"holdfast/ledger"
+	"holdfast/vault/catalog"
+	"holdfast/vault/object"
+	"holdfast/vault/snapshot"
+)
+
+// write restores paths of a snapshot into the scratch folder. Owners and attributes that this user
+// cannot set do not fail the drill, nor do device files.
+func (r *reading) write(ctx context.Context, v *catalog.View, o snapshot.RestoreOptions, only snapshot.Only) error {
+	var unwritten error
+	o = v.Snapshot.Info.Limit(o)
+	o.Only, o.Counters, o.Sync, o.Check = only, &r.count.Counters, true, r.catalog.Profile.Keys.Check
+	o.Progress = func(e snapshot.Event) {
+		switch {
+		case e.Action != snapshot.Failed || ctx.Err() != nil:
+		case ofVault(e.Err):
+			r.fail(v.Snapshot, e.Path, e.Err)
+		case e.Type == snapshot.File || e.Type == snapshot.Dir:
+			unwritten = cmp.Or(unwritten, fmt.Errorf("write %q: %w", e.Path, e.Err))
+		default:
+			r.catalog.Warn("not restored: %s %q: %v", e.Type, e.Path, e.Err)
+		}
+	}
+	restorer := snapshot.Restorer{Source: v, Options: o}
+	_, err := restorer.Restore(ctx, v.Snapshot.Info.Root, "/")
+	if err != nil && ofVault(err) {
+		return err
+	}
+	if err = cmp.Or(err, unwritten); err != nil {
+		return failure{ledger.DrillScratch, fmt.Errorf("scratch folder: %w", err)}
+	}
+	return nil
+}
+
+// ofVault reports whether an error of a restore comes from what is stored, and not from the target.
+func ofVault(err error) bool {
+	is := func(target error) bool { return errors.Is(err, target) }
+	if slices.ContainsFunc([]error{object.ErrUnreadable, object.ErrUnknownChunk, snapshot.ErrTree, snapshot.ErrContent}, is) {
+		return true
+	}
+	ofTarget := errors.As(err, new(syscall.Errno)) || errors.As(err, new(*fs.PathError))
+	return !ofTarget && !slices.ContainsFunc([]error{snapshot.ErrFull, snapshot.ErrInTheWay, context.Canceled}, is)
+}
