@@ -53,7 +53,7 @@ func TestMeter(t *testing.T) {
 	if f = m.read(now.Add(silentAfter), done, 2*done); f.still != silentAfter {
 		t.Errorf("still for %s", f.still)
 	}
-	p := &progress{stages: []stage{{name: "read"}, {name: "place"}}}
+	p := &progress{app: &app{}, stages: []stage{{name: "read"}, {name: "place"}}}
 	waiting := figures{done: 1, total: 2, still: silentAfter}
 	if got := p.silence([]figures{{}, waiting}); got != "no node has answered for 10.0s; waiting" {
 		t.Errorf("%q", got)
@@ -100,7 +100,7 @@ func TestHangingNodesAreNamedOnce(t *testing.T) {
 // A row that is long on its way over a small line is no silent node, and a line that is cut
 // is said to be.
 func TestProgressOverALine(t *testing.T) {
-	p := &progress{stages: []stage{{name: "place"}}}
+	p := &progress{app: &app{}, stages: []stage{{name: "place"}}}
 	waiting := []figures{{done: 1, total: 2, still: time.Minute}}
 	l := &lineSeen{received: 1}
 	p.over(l)
