@@ -166,3 +166,34 @@ func (f *folder) names() ([]string, error) {
 	slices.Sort(names)
 	return slices.Compact(names), err
 }
+
+// steadyNames returns the names in a folder. btrfs leaves out a file that is replaced between the opening
+// of its folder and the end of the listing. So a folder that may have changed is listed a second time,
+// and the names of both listings count, as do those that arrive during the second.
+func (f *folder) steadyNames() ([]string, error) {
+	names, err := f.names()
+	if err != nil || f.unchanged() {
+		return names, err
+	}
+	arrived := func() []string { return nil }
+	if hidesReplaced(f.self) {
+		arrived = watchRenames(f)
+	}
+	more, err := f.again()
+	names = slices.Concat(names, more, arrived())
+	slices.Sort(names)
+	return slices.Compact(names), err
+}
+
+// unchanged reports whether the folder is known to be as it was opened. Its mtime alone does not
+// tell: rsync sets that back.
+func (f *folder) unchanged() bool {
+	info, err := f.self.Stat()
+	if err != nil {
+		return false
+	}
+	var n Node
+	fillSystem(&n, info)
+	since := Span{f.opened, f.opened}
+	return TimeOf(info.ModTime()).settled(since) && n.CTime.settled(since)
+}
