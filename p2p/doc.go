@@ -20,7 +20,7 @@
 // # Files
 //
 //   - Assembly: host, config, timing, work.
-//   - Connections: transport, channel, handshake, stream, handle.
+//   - Connections: transport, assemble, channel, handshake, stream, handle.
 //   - Limits: limits, gate, traffic, dialguard.
 //   - Finding nodes: hello, greet, join, directory, nodes, survey, search.
 //   - DHT: dht, guard, records, shelf, publish, provide, hint.

@@ -1,8 +1,10 @@
 package main
 
 import (
+	"errors"
 	"regexp"
 	"slices"
+	"strconv"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -28,5 +30,12 @@ var leadingZeros = regexp.MustCompile(`^([+-]?)0+([0-9])`)
 
 // Set reads what was typed.
 func (f decimal) Set(text string) error {
-	return f.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
+	err := f.Value.Set(leadingZeros.ReplaceAllString(text, "$1$2"))
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, strconv.ErrRange):
+		return errors.New("the number is too large")
+	}
+	return errors.New("give a whole number, such as 7")
 }
