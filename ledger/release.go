@@ -175,11 +175,16 @@ func parseReleaseCertificate(p []byte) (ReleaseCertificate, error) {
 func (c ReleaseCertificate) Released() Release { return c.release }
 
 // Time returns when the members consented: the middle one's clock.
-func (c ReleaseCertificate) Time() time.Time {
+func (c ReleaseCertificate) Time() time.Time { return medianClock(LabelConsent, c.Consents) }
+
+// Time is the median of the members' clocks; zero if none can be read.
+func (c UndoCertificate) Time() time.Time { return medianClock(LabelUndone, c.Undone) }
+
+func medianClock(label ident.Label, words []ident.Signed) time.Time {
 	var clocks []int64
-	for _, s := range c.Consents {
+	for _, s := range words {
 		var w Consent
-		if parse(LabelConsent, s.Object, MaxSmall, &w) == nil {
+		if parse(label, s.Object, MaxSmall, &w) == nil {
 			clocks = append(clocks, w.Clock)
 		}
 	}

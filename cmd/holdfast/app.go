@@ -32,6 +32,8 @@ type app struct {
 	reported bool // an exit code was chosen and said by the verb itself
 
 	cut atomic.Bool // results are missing on standard output: see written
+
+	reading chan keystrokes // a read of the terminal that has not returned yet; see readKeys
 }
 
 // defaultWait is long enough for a short command, and short enough for a script that wants

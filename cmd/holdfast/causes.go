@@ -108,6 +108,8 @@ func causes() []cause {
 		{ledger.ErrRetention, exitForbidden, "nothing can be deleted during the retention period; holdfast vault show prints its length"},
 		{ledger.ErrNotFree, exitForbidden, "other snapshots still need this data; holdfast snapshots lists them"},
 		{ledger.ErrClockDoubt, exitForbidden, "members with an unreliable clock refuse deletions; ask their operators to run holdfast node status"},
+		{requests.ErrNotInTrash, exitFailed, "holdfast trash list shows what can be brought back"},
+		{requests.ErrStillDeleted, exitNetwork, "run the same command again when more members answer"},
 		{ledger.ErrTooLate, exitForbidden, "the trash period has ended, and the data cannot be brought back"},
 
 		{local.ErrBusy, exitBusy, "wait until it has finished, or add --retry-lock 2h to wait up to two hours"},

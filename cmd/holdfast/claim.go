@@ -60,29 +60,32 @@ func (a *app) claimed(ctx context.Context, h local.Home, got devices.Claimed, ri
 	if err != nil {
 		return err
 	}
-	st := got.Standing
-	if a.json {
-		a.warnStanding(st)
-		a.emit(map[string]any{
-			"message_type": messageType, "name": got.Profile.Name, "vault": got.Profile.Vault.String(), "network": got.Charter.Network,
-			"freshness": st.Freshness.String(), "answers": st.Answers, "members": st.Members, "snapshots": snapshots, "rights": rights,
-			"clock_offset_seconds": st.Clock.Seconds(),
-		})
-		return nil
-	}
-	a.printf("vault %s %s\n", got.Profile.Name, got.Profile.Vault)
-	a.printf("%s\n", newestFound(st))
-	a.printf("%s\n", plural(snapshots, "snapshot"))
-	a.warnStanding(st)
-	if len(st.Silent) > 0 {
-		a.say("%s", hangs(st.Silent))
-	}
+	a.warnStanding(got.Standing)
+	a.printClaimed(got, snapshots, rights, messageType)
 	next := "holdfast snapshots, holdfast restore latest --target DIR"
 	if !rights.CanRead() {
 		next = "holdfast backup PATH"
 	}
 	a.say("this machine has rights %q; next: %s", rights, next)
 	return nil
+}
+
+func (a *app) printClaimed(got devices.Claimed, snapshots int, rights ledger.Rights, messageType string) {
+	st := got.Standing
+	if a.json {
+		a.emit(map[string]any{
+			"message_type": messageType, "name": got.Profile.Name, "vault": got.Profile.Vault.String(), "network": got.Charter.Network,
+			"freshness": st.Freshness.String(), "answers": st.Answers, "members": st.Members, "snapshots": snapshots, "rights": rights,
+			"clock_offset_seconds": st.Clock.Seconds(), "silent": append([]string{}, st.Silent...),
+		})
+		return
+	}
+	a.printf("vault %s %s\n", got.Profile.Name, got.Profile.Vault)
+	a.printf("%s\n", newestFound(st))
+	a.printf("%s\n", plural(snapshots, "snapshot"))
+	if len(st.Silent) > 0 {
+		a.say("%s", hangs(st.Silent))
+	}
 }
 
 func (a *app) countSnapshots(ctx context.Context, h local.Home, name string) (int, error) {

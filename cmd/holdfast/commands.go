@@ -11,7 +11,7 @@ func commands(a *app) []*cobra.Command {
 	merchant := append(jobs,
 		vaultCommand(a), snapshotsCommand(a), lsCommand(a), putCommand(a), whatifCommand(a), newsCommand(a), watchCommand(a),
 		receiptCommand(a), dumpCommand(a), getCommand(a), recoverCommand(a), guardianCommand(a), releaseCommand(a),
-		incidentCommand(a),
+		incidentCommand(a), trashCommand(a),
 	)
 	for _, c := range merchant {
 		c.PersistentFlags().StringVar(&a.vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")

@@ -67,7 +67,7 @@ func drillCommand(a *app) *cobra.Command {
 			}
 			d, err := a.drillOf(plan)
 			if guardians && (err == nil || errors.Is(err, local.ErrNoVault)) {
-				d.Guardians, err = a.drillShares(d.Profile, shares, bootstrap)
+				d.Guardians, err = a.drillShares(c.Context(), d.Profile, shares, bootstrap)
 			}
 			if err != nil {
 				return err
@@ -135,7 +135,7 @@ func (a *app) drillOf(plan drill.Plan) (d drill.Drill, err error) {
 }
 
 // drillShares reads what the guardians bring. The profile may be zero.
-func (a *app) drillShares(p local.Profile, shares, bootstrap []string) (*devices.Recovery, error) {
+func (a *app) drillShares(ctx context.Context, p local.Profile, shares, bootstrap []string) (*devices.Recovery, error) {
 	r := devices.Recovery{Lookup: lookup.Lookup{Vault: p.Vault, Options: a.options()}}
 	var err error
 	if !p.Vault.Defined() && a.vaultRef() != "" {
@@ -144,7 +144,7 @@ func (a *app) drillShares(p local.Profile, shares, bootstrap []string) (*devices
 		}
 	}
 	r.Bootstrap = p.Bootstrap
-	return &r, a.readShares(&r, shares, bootstrap)
+	return &r, a.readShares(ctx, &r, shares, bootstrap)
 }
 
 func (a *app) drill(ctx context.Context, d drill.Drill) error {

@@ -10,13 +10,10 @@ import (
 	"strings"
 
 	"holdfast/internal/atomicfile"
-	"holdfast/internal/ident"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
-	"holdfast/vault/local"
-	"holdfast/vault/lookup"
 )
 
 // guardiansOf reads the public files that --guardian names.
@@ -76,61 +73,25 @@ func guardedBy(c ledger.Charter) string {
 	return fmt.Sprintf("guardians: %d of %d recover the key, and approve (%s); %d may be lost", c.Threshold, n, strings.Join(names, ", "), n-int(c.Threshold))
 }
 
-// claimFrom reads what recover works with: words, or what guardians bring.
-func (a *app) claimFrom(ctx context.Context, phrase string, shares, args, bootstrap []string, name string) (devices.ClaimOptions, error) {
-	if len(shares) == 0 {
-		if phrase == "" {
-			return devices.ClaimOptions{}, usagef("--phrase-file is needed, or one --share for each guardian")
-		}
-		return a.claim(phrase, args, bootstrap, name, hostname(), string(ledger.Read))
-	}
-	if phrase != "" {
-		return devices.ClaimOptions{}, usagef("--phrase-file cannot be used with --share")
-	}
-	kit, err := a.recoverKit(ctx, shares, args, bootstrap)
-	if err != nil {
-		return devices.ClaimOptions{}, err
-	}
-	return a.claimWith(kit, ledger.Read, args, bootstrap, name, hostname())
-}
-
-func (a *app) recoverKit(ctx context.Context, shares, args, bootstrap []string) (local.Kit, error) {
-	r := devices.Recovery{Lookup: lookup.Lookup{Options: a.options()}}
-	var err error
-	if len(args) == 1 {
-		if r.Vault, err = ident.ParseCID(args[0]); err != nil {
-			return local.Kit{}, usagef("VAULT: %w", err)
-		}
-	}
-	if err := a.readShares(&r, shares, bootstrap); err != nil {
-		return local.Kit{}, err
-	}
-	return r.Kit(ctx)
-}
-
 // readShares adds what guardians bring to a recovery, and addresses.
-func (a *app) readShares(r *devices.Recovery, shares, bootstrap []string) error {
+func (a *app) readShares(ctx context.Context, r *devices.Recovery, shares, bootstrap []string) error {
 	given, err := a.addresses(bootstrap)
 	if err != nil {
 		return err
 	}
-	r.Bootstrap = append(given, r.Bootstrap...)
-	known := len(r.Bootstrap)
-	for _, path := range shares {
-		c, err := a.contribution(path)
-		if err != nil {
-			return orUsage(err)
-		}
-		r.Contributions = append(r.Contributions, c)
-		known += len(c.File.Bootstrap)
-		for _, p := range c.Places {
-			known += len(p.Bootstrap)
-		}
+	s, err := a.sharesFrom(ctx, shares)
+	if err != nil {
+		return err
 	}
-	if known == 0 {
-		return usagef("--bootstrap is needed: no share and no key file names an address")
+	r.Bootstrap, r.Contributions = append(given, r.Bootstrap...), s.shares
+	if len(r.Bootstrap)+s.addresses() == 0 {
+		return errNoAddress()
 	}
 	return nil
+}
+
+func errNoAddress() error {
+	return usagef("--bootstrap is needed: no share and no key file names an address")
 }
 
 // contribution reads what one guardian brings; - is standard input.

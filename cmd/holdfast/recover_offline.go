@@ -58,6 +58,8 @@ func (f *offlineFlags) check() error {
 		return usagef("--from is needed: a node's folder or volume; repeat it for each disk")
 	case len(f.bootstrap) > 0 || f.name != "":
 		return usagef("--bootstrap and --name cannot be used with --offline, which uses no network and makes no profile")
+	case f.pointer != "":
+		return usagef("--pointer cannot be used with --offline, which uses no network")
 	case f.phrase != "" && len(f.shares) > 0:
 		return usagef("--phrase-file cannot be used with --share")
 	case ref == catalog.Latest && sub != "/":

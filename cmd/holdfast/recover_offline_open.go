@@ -26,7 +26,7 @@ type deadDisks struct {
 const mapName = "bad-blocks.jsonl"
 
 func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *deadDisks, err error) {
-	cfg, err := a.offlineKey(args, f)
+	cfg, err := a.offlineKey(ctx, args, f)
 	if err != nil {
 		return nil, err
 	}
@@ -56,27 +56,14 @@ func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *
 }
 
 // offlineKey reads the words or the shares, and the vault's ID if one is given.
-func (a *app) offlineKey(args []string, f offlineFlags) (cfg offline.Config, err error) {
+func (a *app) offlineKey(ctx context.Context, args []string, f offlineFlags) (cfg offline.Config, err error) {
 	if len(args) == 1 {
 		if cfg.Vault, err = ident.ParseCID(args[0]); err != nil {
 			return cfg, usagef("VAULT: %w", err)
 		}
 	}
-	for _, path := range f.shares {
-		c, err := a.contribution(path)
-		if err != nil {
-			return cfg, orUsage(err)
-		}
-		cfg.Shares = append(cfg.Shares, c)
-	}
-	if len(f.shares) > 0 {
-		return cfg, nil
-	}
-	if f.phrase == "" {
-		return cfg, usagef("--phrase-file is needed, or one --share for each guardian")
-	}
-	kit, err := a.readKit(f.phrase)
-	cfg.Entropy, cfg.Vault = kit.Entropy, cmp.Or(cfg.Vault, kit.Vault)
+	s, err := a.readSecrets(ctx, f.phrase, f.shares)
+	cfg.Shares, cfg.Entropy, cfg.Vault = s.shares, s.kit.Entropy, cmp.Or(cfg.Vault, s.kit.Vault)
 	return cfg, err
 }
 

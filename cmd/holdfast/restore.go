@@ -27,12 +27,15 @@ type restoreFlags struct {
 	passes           []*snapshot.Matcher // of first
 	report           string
 	reportAll        bool // without --report, the target gets a report of every file
+	at               string
+	fromTrash        bool
+	keys             keyFlags // who takes snapshots out of the trash
 }
 
 func restoreCommand(a *app) *cobra.Command {
 	var f restoreFlags
 	c := &cobra.Command{
-		Use: "restore SNAP[:PATH] --target DIR", Short: "write a snapshot's files into a folder", GroupID: groupRecovery, Args: exactly(1),
+		Use: "restore SNAP[:PATH] --target DIR", Short: "write a snapshot's files into a folder", GroupID: groupRecovery, Args: between(0, 1),
 		Long: "Restores the files of SNAP under DIR, with their full paths; with SNAP:PATH, only the content of\n" +
 			"PATH. Nothing is ever written outside DIR. The same command continues an interrupted restore:\n" +
 			"files that are already restored are not fetched again.\n\n" +
@@ -48,8 +51,14 @@ func restoreCommand(a *app) *cobra.Command {
 			"excluded. Snapshots of earlier versions do not record exclusions: repeat the backup's --exclude\n" +
 			"for them. --dry-run lists what would be removed.",
 		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --verify\n" +
-			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial",
+			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial\n  holdfast restore --at '2026-12-10 18:00' --target /srv/restore",
 		RunE: func(c *cobra.Command, args []string) error {
+			if len(args) == 0 && f.at != "" {
+				args = []string{catalog.Latest}
+			}
+			if err := exactly(1)(c, args); err != nil {
+				return err
+			}
 			f.chosen = c.Flags().Changed("overwrite")
 			if err := f.read(args[0]); err != nil {
 				return err
@@ -69,6 +78,9 @@ func restoreCommand(a *app) *cobra.Command {
 	fl.BoolVar(&o.Delete, "delete", false, "remove what is in restored folders and not in the snapshot")
 	fl.BoolVar(&o.NumericIDs, "numeric-ids", false, "restore owners by their numbers, not by their names")
 	fl.BoolVar(&f.allHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")
+	fl.StringVar(&f.at, "at", "", "the newest snapshot up to this time: 2026-12-10, '2026-12-10 18:00', or 6h or 3d ago")
+	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and undo the deletion of those chosen")
+	f.keys.add(c)
 	fl.BoolVar(&o.Verify, "verify", false, "read every restored file again and compare")
 	return c
 }
@@ -109,6 +121,9 @@ func (f *restoreFlags) read(arg string) error {
 	if err != nil {
 		return usage(err)
 	}
+	if err := f.readRewind(arg); err != nil {
+		return err
+	}
 	return f.readFirst()
 }
 
@@ -135,6 +150,9 @@ func (a *app) restore(ctx context.Context, arg string, f restoreFlags) error {
 
 // restoreIn restores from the network of an open vault.
 func (a *app) restoreIn(ctx context.Context, s *vault.Session, st poll.Standing, arg string, f restoreFlags) error {
+	if err := a.rewind(ctx, s, arg, &f); err != nil {
+		return err
+	}
 	src := restoreSource{checkChunk: s.Content.CheckChunk, network: s, standing: st, opened: s.Catalog.WarnEmptied}
 	src.read = func(ctx context.Context, snap catalog.Snapshot, count *object.Counters) (snapshotData, error) {
 		return s.Catalog.Read(ctx, snap, count)

@@ -16,7 +16,7 @@ func vaultCommand(a *app) *cobra.Command {
 		Use: "vault", Short: "create, join, show and change vaults", GroupID: groupMerchant,
 		Example: "  holdfast vault create shop --bootstrap ADDR\n  holdfast vault join --request join.txt\n  holdfast vault show",
 	}
-	c.AddCommand(vaultCreate(a), vaultJoin(a), vaultShow(a), vaultList(a), vaultDevice(a), vaultChange(a), vaultPaper(a))
+	c.AddCommand(vaultCreate(a), vaultJoin(a), vaultShow(a), vaultList(a), vaultDevice(a), vaultChange(a), vaultPointer(a), vaultPaper(a))
 	return group(c)
 }
 

@@ -3,6 +3,7 @@ package typed
 import (
 	"errors"
 	"fmt"
+	"strings"
 	"time"
 )
 
@@ -17,7 +18,25 @@ var instants = []string{"2006-1-2 15:04", "2006-1-2 15:04:05", "2006-1-2T15:04",
 
 // ParseMoment reads an end in time: a day, which is over at its midnight, an instant, or a
 // duration from now on. The error is ErrMoment.
-func ParseMoment(s string, now time.Time) (time.Time, error) {
+func ParseMoment(s string, now time.Time) (time.Time, error) { return parseMoment(s, now, 1) }
+
+// ParsePast reads the end of a past period: the last moment of a day or of a second, or a duration before
+// now, with or without "ago". The error is ErrMoment.
+func ParsePast(s string, now time.Time) (time.Time, error) {
+	s = strings.TrimSuffix(Plain(s), " ago")
+	for _, form := range days {
+		if t, err := time.ParseInLocation(form, s, now.Location()); err == nil {
+			return t.AddDate(0, 0, 1).Add(-time.Nanosecond), nil
+		}
+	}
+	t, err := parseMoment(s, now, -1)
+	if err == nil && t.Nanosecond() == 0 {
+		t = t.Add(time.Second - time.Nanosecond) // times are printed without their fractions
+	}
+	return t, err
+}
+
+func parseMoment(s string, now time.Time, direction time.Duration) (time.Time, error) {
 	text := Plain(s)
 	for _, form := range days {
 		if t, err := time.ParseInLocation(form, text, now.Location()); err == nil {
@@ -39,5 +58,5 @@ func ParseMoment(s string, now time.Time) (time.Time, error) {
 	if err != nil {
 		return time.Time{}, fmt.Errorf("%w: %q (write 2026-12-10, 2026-12-10T18:00:00Z, 6h or 30d)", ErrMoment, s)
 	}
-	return now.Add(d), nil
+	return now.Add(direction * d), nil
 }

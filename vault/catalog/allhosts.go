@@ -31,8 +31,11 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 	if h.Unfinished, err = cat.OnlyPartial(ctx, f); err != nil {
 		return h, err
 	}
+	if len(h.newest) == 0 && !f.At.IsZero() {
+		return h, f.explainTime(fmt.Errorf("%w: %w", ErrNoSnapshot, errNothingMatches))
+	}
 	all := h.newest
-	if len(f.Devices)+len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 {
+	if len(f.Devices)+len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 || !f.At.IsZero() {
 		if all, _, err = cat.Newest(ctx, Filter{}); err != nil {
 			return h, err
 		}

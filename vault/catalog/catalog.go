@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sort"
 	"strings"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
@@ -48,6 +49,10 @@ type Filter struct {
 	// Holds is a path that is to be read. Latest passes over snapshots whose sources cannot
 	// hold it, if there are others.
 	Holds string
+	// At, unless zero, leaves out what was certified later, by the members' clocks.
+	At time.Time
+	// Also are deleted snapshots that count as if they were listed.
+	Also map[ident.CID]bool
 }
 
 // What can be wrong when a snapshot is named.
@@ -108,10 +113,10 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 	}
 	for _, lane := range lanes {
 		if len(cat.Profile.Identities) > 0 {
-			cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.Releases.IsForgotten(l.CID) }))
+			cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.hides(f, l.CID) }))
 		}
 		for _, l := range cat.History.Lanes[lane] {
-			if l.Entry.Kind != ledger.KindSnapshot || cat.Releases.IsForgotten(l.CID) {
+			if l.Entry.Kind != ledger.KindSnapshot || cat.hides(f, l.CID) {
 				continue
 			}
 			snap, err := cat.Open(ctx, l)
@@ -138,6 +143,10 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 			all[i] = Snapshot{Link: all[i].Link, Device: all[i].Device, Closed: err}
 			closed = append(closed, all[i])
 		}
+	}
+	if !f.At.IsZero() {
+		later := func(s Snapshot) bool { return s.Link.Time.After(f.At) }
+		all, closed = slices.DeleteFunc(all, later), slices.DeleteFunc(closed, later)
 	}
 	sort.SliceStable(all, func(i, j int) bool {
 		if !all[i].Link.Time.Equal(all[j].Link.Time) {
@@ -179,7 +188,8 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 		return Snapshot{}, err
 	}
 	if ref == Latest {
-		return cat.latest(holding(cat.withoutLinks(ctx, all, f.Holds), f.Holds), closed)
+		snap, err := cat.latest(holding(cat.withoutLinks(ctx, all, f.Holds), f.Holds), closed)
+		return snap, f.explainTime(err)
 	}
 	snap, err := Named(all, ref)
 	if errors.Is(err, ErrNoSnapshot) && len(ref) >= MinPrefix {
@@ -188,11 +198,19 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 	return snap, err
 }
 
+// explainTime adds the filter's time to ErrNoSnapshot.
+func (f Filter) explainTime(err error) error {
+	if f.At.IsZero() || !errors.Is(err, ErrNoSnapshot) {
+		return err
+	}
+	return fmt.Errorf("%w (up to %s)", err, f.At.Format(time.DateTime))
+}
+
 // missing says why there is no snapshot of a name.
 func (cat *Catalog) missing(ref string) error {
 	for entry, request := range cat.Releases.Forgotten {
 		if strings.HasPrefix(entry.Hex(), strings.ToLower(ref)) {
-			return fmt.Errorf("%w: %s was released by request %.8s", ErrNoSnapshot, ref, request.Hex())
+			return fmt.Errorf("%w: %s was released by request %.8s; holdfast trash list says whether it can be brought back", ErrNoSnapshot, ref, request.Hex())
 		}
 	}
 	return fmt.Errorf("%w: %s", ErrNoSnapshot, ref)

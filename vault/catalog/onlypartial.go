@@ -14,7 +14,7 @@ import (
 // finished: no complete snapshot of the same device and host was to hold all that it names. Newest
 // has none of them.
 func (cat *Catalog) OnlyPartial(ctx context.Context, f Filter) ([]Snapshot, error) {
-	all, _, err := cat.list(ctx, Filter{Devices: f.Devices, Objects: true})
+	all, _, err := cat.list(ctx, Filter{Devices: f.Devices, Objects: true, At: f.At})
 	return slices.DeleteFunc(onlyPartial(all), func(snap Snapshot) bool { return !f.matches(snap) }), err
 }
 

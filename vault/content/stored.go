@@ -32,7 +32,7 @@ func (c *Stored) Close() {
 func (fet *Fetcher) Open(ctx context.Context, l history.Link, count *object.Counters) (*Stored, error) {
 	e := l.Entry
 	again := fet.newRelisted(ctx, fet.History.Lanes[e.Lane][:min(e.Height, fet.History.Height(e.Lane))])
-	cfg := fet.ReaderConfig(count, fet.Holder)
+	cfg := fet.ReaderConfig(count, fet.holderAfterUndo())
 	cfg.Places, cfg.Locate, cfg.Rest = again.places, again.locate, again.rest
 	cfg.Unlisted = again.unlisted
 	r := object.NewReader(cfg)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -30,6 +31,7 @@ type ClaimOptions struct {
 	Options   local.Options
 	Enrol     bool          // record the device in the owner's lane (needs a quorum)
 	Life      time.Duration // of the grant; 0 for ever
+	Resume    bool          // use again what an earlier claim with the same Life has left under the name
 }
 
 // Claimed is what was found.
@@ -49,12 +51,18 @@ func Claim(ctx context.Context, h local.Home, c ClaimOptions) (Claimed, error) {
 	if !c.Vault.Defined() {
 		c.Vault = c.Kit.Vault
 	}
-	name, err := claimName(h, c)
+	name, err := claimName(c)
 	if err != nil {
 		return Claimed{}, err
 	}
-	key, index, err := local.NewDeviceKeys()
+	earlier, err := earlierClaim(h, c, name)
 	if err != nil {
+		return Claimed{}, err
+	}
+	key, index := earlier.Device, earlier.Index
+	if c.Resume = earlier.Vault.Defined(); c.Resume {
+		c.Vault, c.Bootstrap = earlier.Vault, slices.Concat(c.Bootstrap, earlier.Bootstrap)
+	} else if key, index, err = local.NewDeviceKeys(); err != nil {
 		return Claimed{}, err
 	}
 	bootstrap := append(c.Bootstrap, lookup.SoundAddresses(c.Kit.Bootstrap, c.Bootstrap, c.Options)...)
@@ -68,11 +76,12 @@ func Claim(ctx context.Context, h local.Home, c ClaimOptions) (Claimed, error) {
 	if err := errors.Join(err, host.Close()); err != nil {
 		return Claimed{}, fmt.Errorf("find vault: %w", err)
 	}
-	p := local.Profile{Name: name, Device: key, Index: index, Charter: signed, Bootstrap: bootstrap}
+	p := local.Profile{Name: name, Device: key, Index: index, Charter: signed, Keys: earlier.Keys, Identities: earlier.Identities}
+	p.AddBootstrap(bootstrap)
 	return claimProfile(ctx, h, c, p, nodes)
 }
 
-func claimName(h local.Home, c ClaimOptions) (string, error) {
+func claimName(c ClaimOptions) (string, error) {
 	name := c.Name
 	if name == "" {
 		name = c.Kit.Name
@@ -80,13 +89,7 @@ func claimName(h local.Home, c ClaimOptions) (string, error) {
 	if name == "" {
 		name = "recovered"
 	}
-	if err := local.CheckName(name); err != nil {
-		return "", err
-	}
-	if _, err := os.Stat(h.VaultDir(name)); err == nil {
-		return "", fmt.Errorf("%w: %s", local.ErrExists, name)
-	}
-	return name, nil
+	return name, local.CheckName(name)
 }
 
 // claimProfile makes the profile and looks at the vault through it.
@@ -100,6 +103,9 @@ func claimProfile(ctx context.Context, h local.Home, c ClaimOptions, p local.Pro
 	now := lookup.JudgedBy(c.Options.Now(), nodes, lookup.MemberOf(charter))
 	if p.Grant, err = local.SignGrant(c.Kit.Entropy, charter, p, c.Device, c.Rights, now, c.Life); err != nil {
 		return Claimed{}, err
+	}
+	if c.Resume { // its keys stay until enter has all
+		return enter(ctx, h, c, p)
 	}
 	if err := p.DeriveKeys(c.Kit.Entropy, []ledger.Charter{charter}, c.Rights); err != nil {
 		return Claimed{}, err

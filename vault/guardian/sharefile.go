@@ -44,7 +44,7 @@ func ParseShareFile(text []byte) (ShareFile, error) {
 	var f ShareFile
 	var place Place
 	found := false
-	plain := typed.Letter(text)
+	plain := typed.Scanned(typed.Letter(text))
 	for _, line := range typed.Fields(plain, append(PlaceKeys(), "share", "phrase")...) {
 		err := place.Read(line)
 		switch {

@@ -62,6 +62,11 @@ func ParseCode(text string) (Share, error) {
 	return Share{}, fmt.Errorf("%w: two shares in one text", ErrShare)
 }
 
+var shareStart = regexp.MustCompile(`(?i)share: |(^|\s)ae[a-z2-7]{3}[\s-]+[a-z0-9]{5}\b`)
+
+// LooksLikeShare reports whether a text that cannot be read was probably meant as a share.
+func LooksLikeShare(text string) bool { return shareStart.MatchString(text) }
+
 // codeLetters is how long a code is without dashes.
 const codeLetters = codeSize * 8 / 5
 

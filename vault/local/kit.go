@@ -71,7 +71,7 @@ func readKit(r io.Reader) (k Kit, err error) {
 	if err != nil {
 		return k, err
 	}
-	plain, found := typed.Letter(text), false
+	plain, found := typed.Scanned(typed.Letter(text)), false
 	if wordsAlone(plain) {
 		k.Entropy, err = seal.ParsePhrase(plain)
 		if err == nil {

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -166,11 +167,17 @@ func shownBy(answers []poll.Answer[[]ident.Signed]) (found []ident.Signed) {
 	return found
 }
 
+// unheardAfter is when bootstrap nodes without a connection are named.
+const unheardAfter = 2 * time.Second
+
 // JoinNetwork makes a host that only dials.
 func JoinNetwork(ctx context.Context, key ident.PrivateKey, network string, bootstrap []string, o local.Options) (*p2p.Host, error) {
 	host, err := p2p.New(ctx, p2p.Config{Key: key, Network: network, Bootstrap: bootstrap, Now: o.Now, Log: o.Log})
 	if err != nil {
 		return nil, err
+	}
+	if o.Unheard != nil {
+		host.TellUnheard(unheardAfter, o.Unheard)
 	}
 	if err := host.Start(ctx); err != nil {
 		return nil, errors.Join(fmt.Errorf("%w: %w", poll.ErrNetwork, err), host.Close())

@@ -9,6 +9,7 @@ import (
 	"slices"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/seal"
 )
 
@@ -123,6 +124,7 @@ func TestPartialChunkList(t *testing.T) {
 
 // What a power failure has left in a large file's part does not show in a gap.
 func TestPartialContinuesPart(t *testing.T) {
+	effort.Slow(t)
 	m, data := newMemStore(), noise(partSize)
 	m.size = maxChunk
 	n := m.file(t, "image", data)

@@ -71,11 +71,16 @@ func (v *Visit) Cases(ctx context.Context) ([]requests.Case, error) {
 }
 
 func (v *Visit) docket(ctx context.Context) ([]requests.Case, poll.Standing, error) {
+	shown := v.learnReleases(ctx)
+	cases, st, err := requests.Docket(ctx, v.council, v.releases)
+	return cases, poll.AlsoAsked(st, shown), err
+}
+
+func (v *Visit) learnReleases(ctx context.Context) []poll.Answer[releases.Shown] {
 	shown := releases.Ask(ctx, v.council, v.releases)()
 	// What does not verify is not taken in: it must not hide what other members show.
 	releases.Learn(ctx, v.council, v.releases, shown, v.charterNamed)
-	cases, st, err := requests.Docket(ctx, v.council, v.releases)
-	return cases, poll.AlsoAsked(st, shown), err
+	return shown
 }
 
 func (v *Visit) charterNamed(id ident.CID) (ledger.Charter, bool) { return v.chain.At(id) }

@@ -1,0 +1,256 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"fmt"
+	"math/rand/v2"
+	"net/http"
+	"net/http/httptest"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	"holdfast/testnet"
+	"holdfast/vault/snapshot"
+)
+
+// shop is a vault on four nodes, and machines that come to it.
+type shop struct {
+	testing.TB
+	net      *testnet.Network
+	dir, kit string
+	ahead    time.Duration // of the machine's clock
+}
+
+func newShop(t testing.TB) *shop {
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Capacity: 2 << 30})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() {
+		if err := n.Down(context.Background()); err != nil {
+			t.Error(err)
+		}
+	})
+	s := &shop{TB: t, net: n, dir: t.TempDir()}
+	s.kit = s.path("kit")
+	s.on("first")
+	s.run(0, "vault", "create", "shop", "--bootstrap", n.Bootstrap()[0], "--kit", s.kit, "--yes", "--retention", "0s", "--cooling-off", "0s", "--trash", "1h")
+	return s
+}
+
+// in returns the same shop for a subtest, on a machine of its own.
+func (s shop) in(t *testing.T) *shop {
+	s.TB = t
+	s.on(filepath.Base(t.Name()))
+	return &s
+}
+
+func (s *shop) path(name ...string) string { return filepath.Join(s.dir, filepath.Join(name...)) }
+
+func (s *shop) on(machine string) {
+	s.Setenv(envHome, s.path("machines", machine, "home"))
+	s.Setenv(envCache, s.path("machines", machine, "cache"))
+}
+
+func (s *shop) must(err error) {
+	s.Helper()
+	if err != nil {
+		s.Fatal(err)
+	}
+}
+
+// run expects an exit code, and returns standard output and error.
+func (s *shop) run(code int, args ...string) (out, errs string) {
+	s.Helper()
+	a, stdout, stderr := testApp()
+	a.now = func() time.Time { return time.Now().Add(s.ahead) }
+	if got := execute(s.Context(), args, a); got != code {
+		s.Fatalf("%q: exit code %d, not %d\n%s%s", args, got, code, stdout, stderr)
+	}
+	return stdout.String(), stderr.String()
+}
+
+func (s *shop) has(text string, parts ...string) {
+	s.Helper()
+	for _, part := range parts {
+		if !strings.Contains(text, part) {
+			s.Errorf("no %q in:\n%s", part, text)
+		}
+	}
+}
+
+// backup writes a file of a host, and backs up the host's folder.
+func (s *shop) backup(host, name string, data []byte) {
+	s.must(os.MkdirAll(s.path(host), 0o700))
+	s.must(os.WriteFile(s.path(host, name), data, 0o600))
+	s.run(0, "backup", "--host", host, s.path(host))
+}
+
+// restored returns a host's file from a restore of all hosts; nil if it is not there.
+func (s *shop) restored(target, host, name string) []byte {
+	p, _ := os.ReadFile(filepath.Join(target, host, snapshot.PathIn(s.path(host, name))))
+	return p
+}
+
+func (s *shop) read(path string) string {
+	s.Helper()
+	p, err := os.ReadFile(path)
+	s.must(err)
+	return string(p)
+}
+
+func (s *shop) shardFiles() []string {
+	all, err := filepath.Glob(filepath.Join(s.net.NodeDir("*"), "volume", "shards", "*", "*", "*", "*"))
+	s.must(err)
+	return all
+}
+
+func noiseOf(size int) []byte {
+	p := make([]byte, size)
+	rand.NewChaCha8([32]byte{}).Read(p)
+	return p
+}
+
+// The worst day of one vault, with the network alive. The last part destroys data.
+func TestWorstDay(t *testing.T) {
+	s, film := newShop(t), noiseOf(6<<20)
+	s.backup("web", "film", film[:5<<20])
+	before := s.shardFiles()
+	s.backup("web", "film", film)
+	filmEnd := slices.DeleteFunc(s.shardFiles(), func(path string) bool {
+		info, err := os.Stat(path)
+		return err != nil || info.Size() < 100<<10 || slices.Contains(before, path)
+	})
+	s.backup("db", "shop.sql", []byte("good"))
+	good := time.Now().Format(time.RFC3339Nano)
+	s.backup("db", "shop.sql", []byte("encrypted"))
+
+	t.Run("wrong clock", func(t *testing.T) { s.in(t).recoverWithWrongClock(film) })
+	t.Run("pointer", func(t *testing.T) { s.in(t).recoverByPointer() })
+	t.Run("trash", func(t *testing.T) { s.in(t).rewindIntoTrash(good) })
+	s.withSystem(t, film)
+	t.Run("loss", func(t *testing.T) { s.in(t).recoverDespiteLoss(film, filmEnd) })
+}
+
+func (s *shop) recoverWithWrongClock(film []byte) {
+	target := s.TempDir()
+	s.ahead = -20 * 365 * 24 * time.Hour
+	args := []string{"recover", "--phrase-file", s.kit, "--target", target, "--first", "*.sql"}
+	out, errs := s.run(0, args...)
+	s.has(errs, "clock is")
+	if first := strings.Index(out, `--first "*.sql" is ready: 1 file`); first < 0 || first > strings.Index(out, "host web") {
+		s.Errorf("the newer host's file did not come first:\n%s", out)
+	}
+	if !bytes.Equal(s.restored(target, "web", "film"), film) || string(s.restored(target, "db", "shop.sql")) != "encrypted" {
+		s.Error("not the newest files")
+	}
+	s.has(s.read(filepath.Join(target, reportName)), `shop.sql","size":9`, `"states":{"restored":2}`)
+	s.run(0, args...)
+	s.has(s.read(filepath.Join(target, reportName)), `"states":{"unchanged":2}`)
+	s.run(0, "restore", "--at", "0s", "--host", "db", "--dry-run", "--target", target) // by the members' clocks
+	s.on("first")
+	s.run(exitUsage.code, args...) // an enrolled device's profile is not taken over
+}
+
+func (s *shop) recoverByPointer() {
+	machine := filepath.Base(s.Name())
+	s.on("first")
+	text, _ := s.run(0, "vault", "pointer", "--phrase-file", s.kit)
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprintf(w, "<p>%s</p>", text) }))
+	defer server.Close()
+	s.on(machine)
+	_, words, _ := strings.Cut(s.read(s.kit), "phrase: ")
+	words, _, _ = strings.Cut(words, "\n")
+	s.must(os.WriteFile(s.path("words"), []byte(words), 0o600))
+	s.must(os.WriteFile(s.path("other"), []byte(strings.Repeat("abandon ", 23)+"art"), 0o600))
+	s.run(exitIntegrity.code, "recover", "--phrase-file", s.path("other"), "--pointer", server.URL)
+	s.run(0, "recover", "--phrase-file", s.path("words"), "--pointer", server.URL)
+}
+
+func (s *shop) rewindIntoTrash(good string) {
+	machine, target := filepath.Base(s.Name()), s.TempDir()
+	s.on("first")
+	list, _ := s.run(0, "snapshots", "--host", "db")
+	id := list[:8]
+	s.run(0, "forget", id, "--apply", "--phrase-file", s.kit)
+	s.on(machine)
+	s.run(0, "recover", "--phrase-file", s.kit)
+	list, _ = s.run(0, "trash", "list")
+	s.has(list, id, "  db  ", "; until 2")
+	rewind := []string{"restore", "--at", good, "--all-hosts", "--host", "db", "--target", target}
+	s.run(exitFailed.code, rewind...)
+	s.run(exitNoRight.code, "trash", "undo", "--all")
+	s.run(exitNoRight.code, append(rewind, "--from-trash")...)
+	s.run(0, append(rewind, "--from-trash", "--phrase-file", s.kit)...)
+	if got := s.restored(target, "db", "shop.sql"); string(got) != "good" {
+		s.Errorf("rewound to %q", got)
+	}
+	s.on("first")
+	s.run(0, "forget", id, "--apply", "--phrase-file", s.kit)
+	out, _ := s.run(0, "trash", "undo", "--all")
+	s.has(out, id+" is back")
+	if list, _ = s.run(0, "trash", "list"); list != "" {
+		s.Errorf("still in the trash: %s", list)
+	}
+}
+
+func (s *shop) recoverDespiteLoss(film []byte, shards []string) {
+	for _, path := range shards {
+		s.must(os.Remove(path))
+	}
+	target := s.TempDir()
+	s.run(exitLost.code, "recover", "--phrase-file", s.kit, "--target", target)
+	s.has(s.read(filepath.Join(target, reportName)), `"states":{"lost":1,"restored":1}`)
+	if s.restored(target, "web", "film") != nil {
+		s.Error("a damaged file was written unasked")
+	}
+	_, errs := s.run(exitLost.code, "restore", "latest", "--all-hosts", "--partial", "--target", target)
+	var from int
+	_, ranges, _ := strings.Cut(errs, "lacks bytes ")
+	fmt.Sscanf(ranges, "%d-", &from)
+	s.has(s.read(filepath.Join(target, missingName)), fmt.Sprintf(`"missing":[{"length":%d,"lost":true,"offset":%d}]`, len(film)-from, from))
+	if want := append(slices.Clip(film[:from]), make([]byte, len(film)-from)...); from == 0 || !bytes.Equal(s.restored(target, "web", "film"), want) {
+		s.Errorf("the damaged file does not hold the first %d bytes and zeros", from)
+	}
+	s.run(exitLost.code, "restore", "latest", "--all-hosts", "--overwrite", "never", "--target", target)
+}
+
+// BenchmarkRecover compares recover --target on an empty machine with restore on the machine that made
+// the backup: 1 GiB from four nodes, or 128 MiB with -short.
+func BenchmarkRecover(b *testing.B) {
+	s, size := newShop(b), 1<<30
+	if testing.Short() {
+		size = 128 << 20
+	}
+	s.must(os.Mkdir(s.path("data"), 0o700))
+	random, p := rand.NewChaCha8([32]byte{}), make([]byte, 16<<20)
+	for i := range size / len(p) {
+		random.Read(p)
+		s.must(os.WriteFile(s.path("data", fmt.Sprint(i)), p, 0o600))
+	}
+	s.run(0, "backup", s.path("data"))
+	s.must(os.RemoveAll(s.path("data")))
+	timed := func(machine string, args ...string) float64 {
+		s.on(machine)
+		start := time.Now()
+		s.run(0, append(args, "--target", s.path("out"))...)
+		took := time.Since(start).Seconds()
+		s.must(os.RemoveAll(s.path("out")))
+		return took
+	}
+	timed("first", "restore", "latest") // the nodes' files are in the page cache for both
+	var plain, recovery, runs float64
+	for b.Loop() {
+		runs++
+		plain += timed("first", "restore", "latest")
+		recovery += timed(fmt.Sprint("new", runs), "recover", "--phrase-file", s.kit)
+	}
+	b.ReportMetric(plain/runs, "restore-s")
+	b.ReportMetric(recovery/runs, "recover-s")
+	b.ReportMetric(recovery/plain, "recover/restore")
+}

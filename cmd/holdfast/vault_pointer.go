@@ -1,0 +1,85 @@
+package main
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/vault/guardian"
+	"holdfast/vault/lookup"
+	"holdfast/vault/pointer"
+)
+
+func vaultPointer(a *app) *cobra.Command {
+	var phrase, dns string
+	var addresses []string
+	c := &cobra.Command{
+		Use: "pointer --phrase-file FILE", Short: "print a signed list of live nodes, to publish in DNS or at a URL", Args: exactly(0),
+		Long: "Prints one line with the addresses of up to 8 members, signed with the owner's key. It holds no\n" +
+			"secret and does not name the vault. Publish it in a web page or as a TXT record, and write the URL\n" +
+			"or the name on the kit: holdfast recover --pointer finds the network by it when the kit's\n" +
+			"addresses are out of date. Publish a new one when members change.",
+		Example: "  holdfast vault pointer --phrase-file kit.txt > pointer.txt\n  holdfast vault pointer --phrase-file kit.txt --dns holdfast.example.com",
+		RunE: func(c *cobra.Command, _ []string) error {
+			name, err := pointer.ParsePlace(dns)
+			if dns != "" && (err != nil || !name.IsDNS()) {
+				return usagef("--dns: %.80q is not a DNS name, such as holdfast.example.com", dns)
+			}
+			p, err := a.signPointer(c.Context(), phrase, addresses)
+			if err != nil {
+				return err
+			}
+			switch {
+			case a.json:
+				a.emit(map[string]any{"message_type": "pointer", "pointer": p.String(), "txt": p.TXT(), "addresses": p.Addrs, "time": p.Made})
+			case dns != "":
+				a.printf("%s IN TXT %s\n", name, p.TXT())
+			default:
+				a.printf("%s\n", p)
+			}
+			for _, addr := range p.Addrs {
+				a.say("it names %s", addr)
+			}
+			return a.written(nil, "free disk space and run the same command again")
+		},
+	}
+	c.Flags().StringVar(&phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
+	c.Flags().StringVar(&dns, "dns", "", "print a zone file's TXT record for this name")
+	c.Flags().StringSliceVar(&addresses, "address", nil, "name this node (multiaddr, or a file of them) instead of the members; needs no network")
+	return c
+}
+
+// signPointer signs the given addresses, or those of the members that answer now.
+func (a *app) signPointer(ctx context.Context, phrase string, given []string) (pointer.Pointer, error) {
+	kit, err := a.readKit(phrase)
+	if err != nil {
+		return pointer.Pointer{}, err
+	}
+	if len(given) > 0 {
+		addrs, err := a.addresses(given)
+		if err != nil {
+			return pointer.Pointer{}, err
+		}
+		if len(addrs) > pointer.MaxAddrs {
+			a.warn("only the first %d addresses are used", pointer.MaxAddrs)
+		}
+		p, err := pointer.Sign(kit.Entropy.OwnerKey(), addrs, a.options().WithDefaults().Now())
+		if err != nil {
+			err = usagef("--address: %w", err)
+		}
+		return p, err
+	}
+	s, _, err := a.syncedToRead(ctx)
+	if err != nil {
+		return pointer.Pointer{}, err
+	}
+	defer s.Close()
+	if err := s.CheckWords(kit.Entropy); err != nil {
+		return pointer.Pointer{}, err
+	}
+	nodes, err := lookup.WhoMayKnow(ctx, s.Host, s.Vault())
+	if err != nil && len(nodes) == 0 {
+		return pointer.Pointer{}, withHint(err, exitNetwork, "try again, or name nodes with --address")
+	}
+	return pointer.Sign(kit.Entropy.OwnerKey(), guardian.OneOfEach(lookup.MemberAddrs(s.Charter(), nodes)), s.Options.Now())
+}

@@ -1,0 +1,19 @@
+package typed
+
+import (
+	"strings"
+	"testing"
+)
+
+// Only prefixes and line ends change, so no letter of a secret is lost.
+func FuzzScanned(f *testing.F) {
+	f.Add("phrase: one two vault: bafy network: mainbootstrap: /ip4/On any machine")
+	f.Fuzz(func(t *testing.T, text string) {
+		if symbology.MatchString(text) || strings.Contains(text, `\n`) {
+			return
+		}
+		if got := Scanned(text); strings.ReplaceAll(got, "\n", "") != strings.ReplaceAll(text, "\n", "") {
+			t.Errorf("%q became %q", text, got)
+		}
+	})
+}

@@ -1,0 +1,40 @@
+package catalog
+
+import (
+	"context"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/history"
+)
+
+// hides reports whether a snapshot is left out because it was deleted.
+func (cat *Catalog) hides(f Filter, entry ident.CID) bool {
+	return cat.Releases.IsForgotten(entry) && !f.Also[entry]
+}
+
+// Deleted describes snapshots that were deleted. Members keep their descriptions; their data
+// cannot be read.
+func (cat *Catalog) Deleted(ctx context.Context, entries []ident.CID) (map[ident.CID]Snapshot, error) {
+	out := map[ident.CID]Snapshot{}
+	for _, id := range entries {
+		out[id] = Snapshot{}
+	}
+	for _, lane := range cat.DeviceLanes() {
+		links := slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { _, ok := out[l.CID]; return !ok })
+		if len(cat.Profile.Identities) > 0 {
+			cat.FetchBodies(ctx, links)
+		}
+		for _, l := range links {
+			if err := cat.ProveTime(ctx, &l); err != nil && endsList(ctx, err) {
+				return nil, err
+			}
+			snap, err := cat.Open(ctx, l)
+			if err != nil {
+				return nil, err
+			}
+			out[l.CID] = snap
+		}
+	}
+	return out, nil
+}

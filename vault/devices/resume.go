@@ -1,0 +1,40 @@
+package devices
+
+import (
+	"errors"
+	"fmt"
+	"os"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/ledger"
+	"holdfast/vault/local"
+)
+
+// This file holds the rule of when a recovery may use a name that is taken.
+//
+// SPEC: Only what an earlier recovery of the same vault has left is used again: a profile whose grant
+// is for reading and expires, or a folder without a profile. An enrolled device is never touched.
+
+// earlierClaim returns the profile of an earlier recovery; the zero one if the name is free.
+func earlierClaim(h local.Home, c ClaimOptions, name string) (local.Profile, error) {
+	dir := h.VaultDir(name)
+	if _, err := os.Stat(dir); err != nil {
+		return local.Profile{}, nil
+	}
+	taken := fmt.Errorf("%w: %s", local.ErrExists, name)
+	if !c.Resume {
+		return local.Profile{}, taken
+	}
+	p, err := h.Load(name)
+	if errors.Is(err, local.ErrNoVault) && atomicfile.RemoveTemp(dir) == nil && os.Remove(dir) == nil {
+		return local.Profile{}, nil
+	}
+	if err != nil || c.Vault.Defined() && c.Vault != p.Vault {
+		return local.Profile{}, taken
+	}
+	g, err := ledger.VerifyGrant(p.Grant, c.Kit.Entropy.OwnerKey().Public(), p.Vault)
+	if err != nil || g.Rights != ledger.Read || g.Expires-g.Issued != c.Life.Milliseconds() {
+		return local.Profile{}, taken
+	}
+	return p, nil
+}
