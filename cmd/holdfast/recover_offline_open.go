@@ -20,6 +20,7 @@ type deadDisks struct {
 	set     *disks.Set
 	damage  *disks.Map
 	mapPath string
+	refused bool // a file that was to be copied
 }
 
 // mapName is the file in the cache that says which blocks could not be read.
@@ -107,6 +108,7 @@ func (d *deadDisks) copyFirst(ctx context.Context, cfg offline.Config, dir strin
 		return nil, withHint(err, explain(err).exit, "check that the folder of --copy-to is writable and has room; the same command continues")
 	}
 	d.printCopied(copied, dir)
+	d.refused = d.set.Denied()
 	err = d.find(ctx, []string{dir})
 	return d.set, err
 }
@@ -124,7 +126,7 @@ func (d *deadDisks) read(ctx context.Context, cfg offline.Config) (err error) {
 func (d *deadDisks) explainOpen(err error) error {
 	absent := errors.Is(err, offline.ErrNoVault) || errors.Is(err, offline.ErrNoCharter)
 	switch {
-	case absent && d.set != nil && d.set.Denied():
+	case absent && d.denied():
 		return withHint(err, exitFailed, hintDenied)
 	case errors.Is(err, offline.ErrNoVault):
 		return withHint(err, exitNoVault, "give the disks of this vault's operators, or the kit of a vault that is on these")
@@ -134,9 +136,12 @@ func (d *deadDisks) explainOpen(err error) error {
 	return err
 }
 
+// denied reports whether something may be missing only because this user cannot read it.
+func (d *deadDisks) denied() bool { return d.refused || d.set != nil && d.set.Denied() }
+
 func (d *deadDisks) close() {
 	if d.damage.Skipped() {
-		d.say("blocks that an earlier run could not read were skipped; to try them again, delete %s", fileName(d.mapPath))
+		d.warn("blocks that an earlier run could not read were skipped; to try them again, delete %s", fileName(d.mapPath))
 	}
 	d.Close()
 	d.damage.Close()

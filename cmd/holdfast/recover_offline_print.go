@@ -106,7 +106,7 @@ func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err
 			d.printf("in place of %.8s, the earlier snapshot %.8s of %s seems whole: --snapshot %.8s\n", snap.ID(), s.ID(), s.Link.Time.Format(time.DateTime), s.ID())
 		}
 	}
-	if d.set.Denied() {
+	if d.denied() {
 		return withHint(err, exitFailed, hintDenied)
 	}
 	return withHint(err, exitLost, fmt.Sprintf("run the same command with more disks%s; recover --offline --partial writes what is left of damaged files", bestOf(help)))

@@ -81,6 +81,7 @@ func (seg *segment) mend(group int64) [][]byte {
 	n := len(seg.rows)
 	s := stripe{read: make([][][]byte, n), proofs: make([]store.GroupProof, n), good: make([][]byte, n)}
 	if seg.coder == nil {
+		seg.searched = make([][]int64, n)
 		seg.coder, _ = erasure.NewCoder(seg.Code()) // the descriptor was checked
 	}
 	s.coder = seg.coder
@@ -90,7 +91,7 @@ func (seg *segment) mend(group int64) [][]byte {
 	}
 	voted := s.correct()
 	for row := 0; row < n && !s.enough(s.good); row++ {
-		if s.unflip(row, seg.shelf) {
+		if seg.unflip(&s, row, group) {
 			voted = s.correct()
 		}
 	}
@@ -109,39 +110,71 @@ func present(rows [][]byte) (numbers []int) {
 	return numbers
 }
 
-// correct lets the rows outvote each other's errors, and keeps the results that verify. It returns all
-// results; nil if there was no vote.
+// correct decodes from rows that are not verified, and takes the result for good if it is confirmed. It returns the
+// result; nil if there are not more than k rows.
 func (s *stripe) correct() [][]byte {
 	if s.enough(s.good) {
 		return nil
 	}
 	received := slices.Clone(s.good)
-	for row, copies := range s.read {
-		if received[row] == nil && len(copies) > 0 {
-			received[row] = majority(copies)
-		}
+	for _, row := range s.doubtful() {
+		received[row] = majority(s.read[row])
 	}
-	voted := vote(s.coder, received, present(s.good))
-	for row, p := range voted {
-		if s.good[row] == nil && s.proofs[row].Matches(p) {
-			s.good[row] = p
-		}
+	voted := vote(s.coder, received, s.doubtful(), s.confirms)
+	if s.confirms(voted) {
+		s.good = voted
 	}
 	return voted
 }
 
+// doubtful returns the rows that were read and are not verified, those that may be intact first.
+func (s *stripe) doubtful() []int {
+	var unproved, bad []int
+	for row, copies := range s.read {
+		switch {
+		case s.good[row] != nil || len(copies) == 0:
+		case s.proofs[row].Known() || blank(copies[0]):
+			bad = append(bad, row)
+		default:
+			unproved = append(unproved, row)
+		}
+	}
+	return append(unproved, bad...)
+}
+
+// confirms reports whether decoding has given every damaged row the hash that it should have, and there is
+// such a row. An error in a row that it was decoded from would have changed them.
+func (s *stripe) confirms(decoded [][]byte) (matched bool) {
+	for row, p := range decoded {
+		if s.good[row] == nil && s.proofs[row].Known() {
+			if matched = s.proofs[row].Matches(p); !matched {
+				return false
+			}
+		}
+	}
+	return matched
+}
+
+// maxSearches is in how many groups of a row a flipped bit is sought in vain. After that the row has
+// other damage, and the searches would take minutes.
+const maxSearches = 4
+
 // unflip reports whether it has corrected a row. Damage with one cause often has one offset, so the search
 // begins where the last one succeeded.
-func (s *stripe) unflip(row int, sh *Shelf) bool {
-	for _, p := range s.read[row] {
-		if s.good[row] != nil || blank(p) {
-			continue
-		}
-		if at, ok := s.proofs[row].Unflip(p, int(sh.flipped.Load())); ok {
-			sh.flipped.Store(int64(at))
+func (seg *segment) unflip(s *stripe, row int, group int64) bool {
+	if s.good[row] != nil || !s.proofs[row].Known() || len(seg.searched[row]) == maxSearches || slices.Contains(seg.searched[row], group) {
+		return false
+	}
+	copies := slices.DeleteFunc(slices.Clone(s.read[row]), blank)
+	for _, p := range copies {
+		if at, ok := s.proofs[row].Unflip(p, int(seg.shelf.flipped.Load())); ok {
+			seg.shelf.flipped.Store(int64(at))
 			s.good[row] = p
 			return true
 		}
+	}
+	if len(copies) > 0 {
+		seg.searched[row] = append(seg.searched[row], group)
 	}
 	return false
 }
@@ -150,20 +183,19 @@ func (s *stripe) unflip(row int, sh *Shelf) bool {
 // Shards are ciphertext, and their padding is shorter.
 func blank(p []byte) bool { return bytes.Contains(p, make([]byte, 512)) }
 
-// best completes the verified rows, with unverified ones if they are too few.
+// best returns all rows if k are verified or may be intact, and else the verified ones.
 func (s *stripe) best(voted [][]byte) [][]byte {
 	rows := slices.Clone(s.good)
-	for row, copies := range s.read {
-		switch {
-		case s.enough(rows) || rows[row] != nil || s.proofs[row].Known() || len(copies) == 0:
-		case voted != nil:
-			rows[row] = voted[row]
-		default:
-			rows[row] = majority(copies)
+	for _, row := range s.doubtful() {
+		if !s.enough(rows) && !s.proofs[row].Known() {
+			rows[row] = majority(s.read[row])
 		}
 	}
-	if s.enough(rows) {
-		return complete(s.coder, rows, present(rows)[:s.coder.Code().K])
+	switch {
+	case !s.enough(rows):
+		return rows
+	case voted != nil && !s.enough(s.good):
+		return voted
 	}
-	return rows
+	return complete(s.coder, rows, present(rows)[:s.coder.Code().K])
 }

@@ -45,8 +45,8 @@ func (f *shardFile) readWhole(dst []byte) bool {
 		return false
 	}
 	ok := f.with(func(file *Careful) bool {
-		file.ReadAt(dst, f.seg.start) // the hash decides
-		return ident.SumRaw(dst) == f.root()
+		// A bad block ends it: the rest of this file is read only if other shards cannot replace it.
+		return file.readRun(dst, f.seg.start) == len(dst) && ident.SumRaw(dst) == f.root()
 	})
 	f.wrong.Store(!ok)
 	return ok

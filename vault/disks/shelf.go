@@ -27,7 +27,8 @@ type Shelf struct {
 	segments map[ident.CID]*segment
 	nodes    []ident.PublicKey
 
-	flipped atomic.Int64 // offset in its group of the last bit that was corrected
+	surveyed atomic.Pointer[map[ident.CID][]Copy] // the folder that a survey is in
+	flipped  atomic.Int64                         // offset in its group of the last bit that was corrected
 }
 
 // maxSegments is how many segments' files are remembered.
@@ -46,9 +47,10 @@ type segment struct {
 	start int64          // of the payload in each file
 	rows  [][]*shardFile // by row
 
-	mu     sync.Mutex // held while groups are mended
-	coder  *erasure.Coder
-	mended map[int64][][]byte // by group: all rows, nil for those that are lost
+	mu       sync.Mutex // held while groups are mended
+	searched [][]int64  // by row: the groups in which no flipped bit was found
+	coder    *erasure.Coder
+	mended   map[int64][][]byte // by group: all rows, nil for those that are lost
 }
 
 func (sh *Shelf) segment(cid ident.CID) (*segment, error) {
@@ -75,7 +77,7 @@ func (sh *Shelf) find(cid ident.CID) (*segment, error) {
 	var copies []Copy
 	encoded := sh.described(cid)
 	if encoded == nil {
-		copies = sh.set.copies(sh.vault, cid, 0)
+		copies = sh.copies(cid, 0)
 		if encoded = sh.descriptorIn(cid, copies); encoded == nil {
 			return nil, ErrNoDescriptor
 		}
@@ -85,7 +87,7 @@ func (sh *Shelf) find(cid ident.CID) (*segment, error) {
 		return nil, err
 	}
 	if copies == nil {
-		copies = sh.set.copies(sh.vault, cid, int(d.N))
+		copies = sh.copies(cid, int(d.N))
 	}
 	seg := &segment{Descriptor: d, shelf: sh, start: disk.PayloadOffset(encoded), rows: make([][]*shardFile, d.N)}
 	for _, c := range copies {

@@ -2,6 +2,7 @@ package disks
 
 import (
 	"context"
+	"encoding/hex"
 	"iter"
 	"maps"
 	"os"
@@ -54,22 +55,17 @@ func (s *Set) vaultsOn(v *Volume) map[ident.CID]bool {
 	return all
 }
 
-// Survey yields each segment of a vault that has a file on any volume, in the order of their CIDs, with
-// the number of its files. It reads folders only, and holds the names of one of 256 at a time.
-func (s *Set) Survey(ctx context.Context, vault ident.CID) iter.Seq2[ident.CID, int] {
+// Survey yields each segment that has a file on any volume, in the order of their CIDs, with the number of
+// its files. It reads folders only, and holds the names of one of 256 at a time. Reading the segment that was
+// just yielded lists no folder again.
+func (sh *Shelf) Survey(ctx context.Context) iter.Seq2[ident.CID, int] {
 	return func(yield func(ident.CID, int) bool) {
-		loose := s.looseByFirstByte(vault)
-		for first := 0; first < len(loose) && ctx.Err() == nil; first++ {
-			files := map[ident.CID]int{}
-			for _, segment := range loose[first] {
-				files[segment]++
-			}
-			for _, v := range s.Volumes {
-				shards, trash := disk.Raw(v.Dir).Folders(vault, byte(first))
-				s.eachIn(vault, "", func(k store.Key, _, _ string) { files[k.Segment]++ }, shards, trash)
-			}
+		defer sh.surveyed.Store(nil)
+		for first := 0; first < 256 && ctx.Err() == nil; first++ {
+			files := sh.set.beginningWith(sh.vault, byte(first))
+			sh.surveyed.Store(&files)
 			for _, segment := range slices.SortedFunc(maps.Keys(files), ident.CID.Compare) {
-				if int(segment.Hash()[0]) == first && !yield(segment, files[segment]) {
+				if ctx.Err() != nil || !yield(segment, len(files[segment])) {
 					return
 				}
 			}
@@ -77,45 +73,60 @@ func (s *Set) Survey(ctx context.Context, vault ident.CID) iter.Seq2[ident.CID, 
 	}
 }
 
-func (s *Set) looseByFirstByte(vault ident.CID) (segments [256][]ident.CID) {
+// beginningWith returns the files of a vault's segments whose digests begin with a byte.
+func (s *Set) beginningWith(vault ident.CID, first byte) map[ident.CID][]Copy {
+	files := map[ident.CID][]Copy{}
 	for _, v := range s.Volumes {
+		add := limited(func(c Copy) { files[c.Key.Segment] = append(files[c.Key.Segment], c) })
+		shards, trash := disk.Raw(v.Dir).Folders(vault, first)
+		s.eachIn(vault, hex.EncodeToString([]byte{first}), add, shards, trash)
 		for k, copies := range v.loose {
-			if first := k.segment.Hash()[0]; k.vault == vault {
-				segments[first] = append(segments[first], slices.Repeat([]ident.CID{k.segment}, len(copies))...)
+			if k.vault == vault && k.segment.Hash()[0] == first {
+				for _, c := range copies {
+					add(c)
+				}
 			}
 		}
 	}
-	return segments
+	return files
+}
+
+// maxCopies is how many files of one shard count on one volume.
+const maxCopies = 4
+
+// limited passes on at most maxCopies files of each shard.
+func limited(add func(Copy)) func(Copy) {
+	count := map[store.Key]int{}
+	return func(c Copy) {
+		if count[c.Key]++; count[c.Key] <= maxCopies {
+			add(c)
+		}
+	}
 }
 
 // eachIn calls f for the shard files in some folders whose names begin with a prefix.
-func (s *Set) eachIn(vault ident.CID, prefix string, f func(k store.Key, dir, name string), dirs ...string) {
+func (s *Set) eachIn(vault ident.CID, prefix string, f func(Copy), dirs ...string) {
 	for _, dir := range dirs {
 		for e := range s.List(dir) {
 			if !strings.HasPrefix(e.Name(), prefix) {
 				continue
 			}
 			if k, ok := disk.ParseName(vault, e.Name()); ok {
-				f(k, dir, e.Name())
+				f(Copy{Key: k, Path: dir + string(filepath.Separator) + e.Name()})
 			}
 		}
 	}
 }
 
-// maxCopies is how many files of one shard count on one volume.
-const maxCopies = 4
-
-// copies returns the files of a segment, those in quarantine last. If the number of its shards is known,
+// copies returns the files of a segment. If the number of its shards is known,
 // those in service are looked up by name, which is faster and works in a folder that cannot be listed.
-func (s *Set) copies(vault, segment ident.CID, shards int) []Copy {
-	var all []Copy
+func (sh *Shelf) copies(segment ident.CID, shards int) (all []Copy) {
+	if files := sh.surveyed.Load(); files != nil && (*files)[segment] != nil {
+		return (*files)[segment]
+	}
+	s, vault := sh.set, sh.vault
 	for _, v := range s.Volumes {
-		count := map[int]int{}
-		add := func(c Copy) {
-			if count[c.Key.Index]++; count[c.Key.Index] <= maxCopies {
-				all = append(all, c)
-			}
-		}
+		add := limited(func(c Copy) { all = append(all, c) })
 		raw := disk.Raw(v.Dir)
 		for i := range shards {
 			k := store.Key{Vault: vault, Segment: segment, Index: i}
@@ -130,14 +141,10 @@ func (s *Set) copies(vault, segment ident.CID, shards int) []Copy {
 		if shards > 0 {
 			dirs = dirs[1:]
 		}
-		s.eachIn(vault, segment.Hex(), func(k store.Key, dir, name string) { add(Copy{Key: k, Path: filepath.Join(dir, name)}) }, dirs...)
+		s.eachIn(vault, segment.Hex(), add, dirs...)
 		for _, c := range v.loose[segmentKey{vault, segment}] {
 			add(c)
 		}
 	}
-	return slices.Concat(where(all, false), where(all, true))
-}
-
-func where(all []Copy, quarantined bool) []Copy {
-	return slices.DeleteFunc(slices.Clone(all), func(c Copy) bool { return c.Quarantined != quarantined })
+	return all
 }

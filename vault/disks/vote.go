@@ -11,25 +11,30 @@ import (
 // a code 4/8 has.
 const votingRounds = 256
 
-// vote corrects errors whose places are unknown. It decodes many choices of k received rows, all with the
-// sure ones, and takes for each column the result that agrees with most received rows. That is right
-// where few rows are damaged in the same column. It returns nil without more than k rows.
-func vote(coder *erasure.Coder, received [][]byte, sure []int) [][]byte {
+// vote corrects errors whose places are unknown. It decodes many choices of k received rows: the sure
+// ones, and some of the doubtful ones, at first in their order. A result that is confirmed ends it. Otherwise
+// each column is that of the result which agrees with most received rows, which is right where few rows are
+// damaged in the same column. It returns nil without more than k rows.
+func vote(coder *erasure.Coder, received [][]byte, doubtful []int, confirmed func([][]byte) bool) [][]byte {
 	k, there := coder.Code().K, present(received)
 	if len(there) <= k {
 		return nil
 	}
-	doubtful := slices.DeleteFunc(slices.Clone(there), func(row int) bool { return slices.Contains(sure, row) })
+	sure := slices.DeleteFunc(slices.Clone(there), func(row int) bool { return slices.Contains(doubtful, row) })
 	random, tried := rand.New(rand.NewPCG(0, 0)), map[string]bool{}
 	var best [][]byte
 	agreed := make([]int, len(received[there[0]]))
 	for range votingRounds {
-		random.Shuffle(len(doubtful), func(i, j int) { doubtful[i], doubtful[j] = doubtful[j], doubtful[i] })
 		chosen := slices.Concat(sure, doubtful[:k-len(sure)])
 		if key := choiceKey(chosen); !tried[key] {
 			tried[key] = true
-			best = keepBetter(best, complete(coder, received, chosen), received, agreed)
+			decoded := complete(coder, received, chosen)
+			if confirmed(decoded) {
+				return decoded
+			}
+			best = keepBetter(best, decoded, received, agreed)
 		}
+		random.Shuffle(len(doubtful), func(i, j int) { doubtful[i], doubtful[j] = doubtful[j], doubtful[i] })
 	}
 	return best
 }

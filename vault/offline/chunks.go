@@ -15,8 +15,9 @@ import (
 
 // commit is where a snapshot's index part is.
 type commit struct {
-	lane ident.PublicKey
-	meta ident.CID
+	lane  ident.PublicKey
+	meta  ident.CID
+	named bool // by an entry; the index part of another could be anybody's
 }
 
 // chunkIndex finds chunks. It reads the commits' index parts as they are needed, the newest first. After
@@ -60,7 +61,7 @@ func (c *chunkIndex) close() error {
 func (c *chunkIndex) expect(all []Snapshot) {
 	for _, s := range all {
 		if s.meta.Defined() {
-			c.waiting = append(c.waiting, commit{s.Link.Entry.Lane, s.meta})
+			c.waiting = append(c.waiting, commit{s.Link.Entry.Lane, s.meta, s.Proof != NoEntry})
 		}
 	}
 	c.scanned = false
@@ -118,17 +119,18 @@ func (c *chunkIndex) readPart(ctx context.Context, of commit) error {
 	if err != nil {
 		return err
 	}
-	if c.v.knows(of.lane) { // a stranger's list hides no segment
+	if of.named {
 		c.listed[tagOf(of.meta)] = true
 		for _, s := range part.Segments {
 			c.listed[tagOf(s.Segment)] = true
 		}
 	}
-	return c.add(of, part)
+	return c.add(of.meta, of, part)
 }
 
-func (c *chunkIndex) add(of commit, part seal.Index) error {
-	err := c.x.AddCommit(of.meta, of.lane, of.meta, part)
+// add takes in a list of chunks under a name; one that has the same name as an earlier one is ignored.
+func (c *chunkIndex) add(name ident.CID, of commit, part seal.Index) error {
+	err := c.x.AddCommit(name, of.lane, of.meta, part)
 	if err != nil && !errors.Is(err, index.ErrCommit) {
 		c.failure = fmt.Errorf("index the chunks: %w", err)
 	}
@@ -136,7 +138,7 @@ func (c *chunkIndex) add(of commit, part seal.Index) error {
 }
 
 func (c *chunkIndex) readDirectories(ctx context.Context) {
-	for segment := range c.v.cfg.Disks.Survey(ctx, c.v.ID) {
+	for segment := range c.v.shelf.Survey(ctx) {
 		if !c.listed[tagOf(segment)] {
 			c.note(segment, c.readDirectory(ctx, segment))
 		}
@@ -166,5 +168,5 @@ func (c *chunkIndex) readDirectory(ctx context.Context, segment ident.CID) error
 	for _, r := range rows {
 		part.Chunks = append(part.Chunks, seal.IndexChunk{Row: r})
 	}
-	return c.add(commit{c.v.owner, segment}, part)
+	return c.add(ident.SumDagCBOR(segment.Bytes()), commit{lane: c.v.owner, meta: segment}, part)
 }

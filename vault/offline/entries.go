@@ -26,6 +26,7 @@ type entry struct {
 
 	meta   ident.CID          // the metadata segment; zero if no volume has the body
 	info   *snapshot.Snapshot // nil if it cannot be opened
+	signed ident.CID          // of info
 	closed error              // why not
 }
 
@@ -184,6 +185,7 @@ func (v *Vault) adopt(e *entry, body []byte) {
 	if e.Kind == ledger.KindSnapshot {
 		v.entries[e.CID()] = e
 		v.bodies.add(e.CID(), v.open(e, body))
+		v.signed[e.signed] = true
 	}
 }
 
@@ -204,7 +206,7 @@ func (v *Vault) open(e *entry, body []byte) []ledger.Segment {
 		info, err = snapshot.VerifySnapshot(signed, e.Lane, v.ID)
 	}
 	if e.closed = err; err == nil {
-		e.info = &info
+		e.info, e.signed = &info, signed.CID()
 	}
 	return segments
 }

@@ -20,7 +20,7 @@ type orphan struct {
 // findOrphans surveys the shard files, and looks into the segments that no entry names.
 func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 	var metas []ident.CID
-	for segment, files := range v.cfg.Disks.Survey(ctx, v.ID) {
+	for segment, files := range v.shelf.Survey(ctx) {
 		v.Findings.Segments++
 		v.Findings.ShardFiles += files
 		if v.bodies.has(segment) {
@@ -34,13 +34,16 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 		}
 	}
 	v.Findings.Foreign += twice(metas, func(meta ident.CID) bool {
-		info, err := v.readOrphan(ctx, meta)
+		info, name, err := v.readOrphan(ctx, meta)
 		switch {
 		case isLost(err):
 			v.unexplained(meta)
 		case err != nil || !v.knows(info.Lane) && !v.proveDevice(ctx, info, meta):
 			return false
+		case v.signed[name]: // any holder can put a sealed snapshot into a segment of its own
+			v.chunks.waiting = append(v.chunks.waiting, commit{lane: info.Lane, meta: meta})
 		default:
+			v.signed[name] = true
 			found = append(found, orphan{meta, info})
 		}
 		return true
@@ -53,27 +56,27 @@ func (v *Vault) unexplained(segment ident.CID) {
 	v.short.unnamed = appendFew(v.short.unnamed, segment)
 }
 
-func (v *Vault) readOrphan(ctx context.Context, meta ident.CID) (snapshot.Snapshot, error) {
+// readOrphan returns the snapshot in a metadata segment, and its CID.
+func (v *Vault) readOrphan(ctx context.Context, meta ident.CID) (info snapshot.Snapshot, name ident.CID, err error) {
 	sealed, err := v.chunks.reader.Snapshot(ctx, meta)
 	if err != nil {
-		return snapshot.Snapshot{}, err
+		return info, name, err
 	}
 	signed, err := catalog.Unseal(sealed, v.ids)
 	if err != nil {
-		return snapshot.Snapshot{}, err
+		return info, name, err
 	}
-	claimed, err := snapshot.ParseSnapshot(signed.Object)
-	if err != nil {
-		return snapshot.Snapshot{}, err
+	if info, err = snapshot.ParseSnapshot(signed.Object); err == nil {
+		info, err = snapshot.VerifySnapshot(signed, info.Lane, v.ID)
 	}
-	return snapshot.VerifySnapshot(signed, claimed.Lane, v.ID)
+	return info, signed.CID(), err
 }
 
 // proveDevice reports whether a snapshot shows that its device belongs to the vault, whose enrolment is
 // lost. Anybody can encrypt to the vault and sign with a new key, but only its devices have the key under
 // which a root's ID is computed.
 func (v *Vault) proveDevice(ctx context.Context, info snapshot.Snapshot, meta ident.CID) bool {
-	if err := v.chunks.addCommit(commit{info.Lane, meta}); errors.Is(err, seal.ErrTooLarge) {
+	if err := v.chunks.addCommit(commit{lane: info.Lane, meta: meta}); errors.Is(err, seal.ErrTooLarge) {
 		return false
 	}
 	if _, err := v.chunks.reader.Tree(ctx, info.Root); err != nil {

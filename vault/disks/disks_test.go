@@ -1,0 +1,329 @@
+package disks
+
+import (
+	"bytes"
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"sync"
+	"syscall"
+	"testing"
+
+	"holdfast/erasure"
+	"holdfast/internal/effort"
+	"holdfast/internal/ident"
+	"holdfast/internal/seeded"
+	"holdfast/store"
+	"holdfast/store/disk"
+	"holdfast/store/storetest"
+	"holdfast/vault/object"
+
+	"lukechampine.com/blake3/bao"
+)
+
+// rack is one segment of code 4/8, each shard on a volume of its own.
+type rack struct {
+	t     testing.TB
+	dir   string
+	vault ident.CID
+	seg   storetest.Segment
+	files [][]byte // nil: the disk is absent
+	start int      // of the payloads
+	cfg   Config
+}
+
+func newRack(t testing.TB, row int) *rack {
+	r := &rack{t: t, dir: t.TempDir(), vault: storetest.Vault("shop"), seg: storetest.NewSegment(t, erasure.Code{K: 4, N: 8}, 4*row, 1)}
+	r.start = int(disk.PayloadOffset(r.seg.Descriptor))
+	for i, payload := range r.seg.Rows {
+		head := binary.LittleEndian.AppendUint32([]byte("hfshrd1\x00\x01\x00\x00\x00"), uint32(len(r.seg.Descriptor)))
+		head = append(binary.LittleEndian.AppendUint32(append(head, r.vault.Bytes()...), uint32(i)), r.seg.Descriptor...)
+		sum := ident.SumRaw(head).Hash()
+		outboard, _ := bao.EncodeBuf(payload, store.Group, true)
+		r.files = append(r.files, bytes.Join([][]byte{head, sum[:], payload, outboard}, nil))
+	}
+	return r
+}
+
+func (r *rack) path(i int) string {
+	return disk.Raw(filepath.Join(r.dir, fmt.Sprint("disk-", i))).Shard(r.seg.Key(r.vault, i))
+}
+
+func (r *rack) put(path string, p []byte) {
+	if err := errors.Join(os.MkdirAll(filepath.Dir(path), 0o700), os.WriteFile(path, p, 0o600)); err != nil {
+		r.t.Fatal(err)
+	}
+}
+
+func (r *rack) write() *rack {
+	for i, p := range r.files {
+		if p != nil {
+			r.put(r.path(i), p)
+		}
+	}
+	return r
+}
+
+func (r *rack) find(from string) *Set {
+	r.cfg.From, r.cfg.Warn = []string{from}, r.t.Logf
+	set, err := Find(r.t.Context(), r.cfg)
+	if err != nil {
+		r.t.Fatal(err)
+	}
+	return set
+}
+
+// read returns nil if the segment comes back as it was.
+func (r *rack) read(from string) error {
+	reader := object.NewReader(r.find(from).Shelf(r.vault, func(ident.CID) []byte { return nil }).Attach(object.ReaderConfig{}))
+	defer reader.Close()
+	got, err := reader.Whole(r.t.Context(), r.seg.CID)
+	if err == nil && !bytes.Equal(got, bytes.Join(r.seg.Rows[:4], nil)) {
+		r.t.Fatal("wrong bytes were returned")
+	}
+	return err
+}
+
+func TestDamage(t *testing.T) {
+	const large, small = 5*store.GroupSize + 100, 600
+	random := rand.New(rand.NewPCG(seeded.Seed(t), 0))
+	for name, c := range map[string]struct {
+		row, disks int // the last ones, so that data rows are rebuilt
+		harm       func(r *rack, i int, p []byte) []byte
+		lost       bool
+	}{
+		"exactly k": {large, 4, nil, false},
+		"k-1":       {large, 3, nil, true},
+		"a bit anywhere in every file": {large, 8, func(_ *rack, _ int, p []byte) []byte {
+			p[random.IntN(len(p))] ^= 4
+			return p
+		}, false},
+		"the same bit in every small file": {small, 8, func(r *rack, _ int, p []byte) []byte { p[r.start+300] ^= 1; return p }, false},
+		"a bit in each of k files":         {large, 4, func(r *rack, i int, p []byte) []byte { p[r.start+i*store.GroupSize/2+i] ^= 1; return p }, false},
+		"other bytes of the only group in every file": {small, 8, func(r *rack, i int, p []byte) []byte {
+			copy(p[r.start+40*i:], bytes.Repeat([]byte{byte(i)}, 70))
+			return p
+		}, false},
+		"the same bit in every descriptor": {small, 4, func(_ *rack, _ int, p []byte) []byte { p[100] ^= 1; return p }, false},
+		"all headers but one are wiped": {small, 4, func(r *rack, i int, p []byte) []byte {
+			if i != 6 {
+				clear(p[:r.start])
+			}
+			return p
+		}, false},
+		"no outboard":                  {large, 4, func(r *rack, _ int, p []byte) []byte { return p[:r.start+large] }, false},
+		"k+1 files, cut or with holes": {large, 5, cutOrHoled, false},
+		"one group is wiped in n-k+1 files": {large, 8, func(r *rack, i int, p []byte) []byte {
+			if i < 5 {
+				clear(p[r.start+store.GroupSize:][:store.GroupSize])
+			}
+			return p
+		}, true},
+		"a wrong byte that nothing can check": {large, 4, func(r *rack, _ int, p []byte) []byte { p[r.start] ^= 1; return p[:r.start+large] }, true},
+	} {
+		r := newRack(t, c.row)
+		clear(r.files[:8-c.disks])
+		for i, p := range r.files {
+			if p != nil && c.harm != nil {
+				r.files[i] = c.harm(r, i, p)
+			}
+		}
+		if err := r.write().read(r.dir); (err != nil) != c.lost || c.lost && !errors.Is(err, object.ErrLost) {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
+
+// cutOrHoled leaves k rows of each group, if the first groups of the truncated file count.
+func cutOrHoled(r *rack, i int, p []byte) []byte {
+	if i == 7 {
+		return p[:r.start+4*store.GroupSize]
+	}
+	clear(p[r.start+(i-3)*store.GroupSize:][:blockSize])
+	return p
+}
+
+func TestShardsInOtherPlaces(t *testing.T) {
+	r := newRack(t, 600)
+	volume := disk.Raw(filepath.Join(r.dir, "mnt", "srv", "node", "volume"))
+	_, trash := volume.Folders(r.vault, r.seg.CID.Hash()[0])
+	name := func(i int) string { return filepath.Base(r.path(i)) }
+	r.put(volume.Shard(r.seg.Key(r.vault, 0)), r.files[1]) // another shard under its name
+	r.put(filepath.Join(trash, name(0)+".17."+storetest.Release("old").Hex()), r.files[0])
+	r.put(filepath.Join(volume.Quarantine(), r.vault.Hex()+"."+name(2)+".20260101T000000.1"), r.files[2])
+	r.put(filepath.Join(r.dir, "mnt", orphanage, "#1234"), r.files[5])
+	if err := os.MkdirAll(volume.Shard(r.seg.Key(r.vault, 3)), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := r.read(r.dir); !errors.Is(err, object.ErrLost) {
+		t.Fatalf("with three shards: %v", err)
+	}
+	r.put(volume.Shard(r.seg.Key(r.vault, 7)), r.files[7])
+	if err := r.read(r.dir); err != nil {
+		t.Error(err)
+	}
+	set := r.find(r.dir)
+	if set.Holds(filepath.Join(string(volume), "new", "target")) == nil || set.Holds(filepath.Join(r.dir, "target")) != nil {
+		t.Error("wrong answer to whether a target is inside a volume")
+	}
+	for segment, files := range set.Shelf(r.vault, nil).Survey(t.Context()) {
+		if segment != r.seg.CID || files != 6 {
+			t.Errorf("the survey finds %d files of %v", files, segment)
+		}
+	}
+}
+
+// failing is disks on which each shard file has one bad block.
+type failing struct {
+	mu     sync.Mutex
+	errors int
+	read   map[string]int64 // bytes, by file
+	each   func()           // before a read; may be nil
+}
+
+type failingFile struct {
+	File
+	disks *failing
+	path  string
+	bad   int64
+}
+
+func (d *failing) open(path string) (File, error) {
+	f, err := OpenRegular(path)
+	if err != nil {
+		return nil, err
+	}
+	return failingFile{f, d, path, int64(path[len(path)-1]-'0')%4*store.GroupSize + blockSize}, nil
+}
+
+func (f failingFile) ReadAt(p []byte, off int64) (n int, err error) {
+	f.disks.mu.Lock()
+	defer f.disks.mu.Unlock()
+	if f.disks.each != nil {
+		f.disks.each()
+	}
+	if off < f.bad+blockSize && f.bad < off+int64(len(p)) {
+		f.disks.errors++
+		return 0, syscall.EIO
+	}
+	n, err = f.File.ReadAt(p, off)
+	f.disks.read[f.path] += int64(n)
+	return n, err
+}
+
+func TestBadBlocksAreTriedInOneRunOnly(t *testing.T) {
+	r, path := newRack(t, 4*store.GroupSize).write(), filepath.Join(t.TempDir(), "map")
+	for run := range 2 {
+		d, m := &failing{read: map[string]int64{}}, &Map{}
+		if err := m.Keep(path); err != nil {
+			t.Fatal(err)
+		}
+		r.cfg = Config{Open: d.open, Map: m}
+		if err := errors.Join(r.read(r.dir), m.Close()); err != nil {
+			t.Fatal(err)
+		}
+		// The first run meets a block in a long read, and then alone.
+		if want := []int{2 * 8, 0}[run]; d.errors > want || run == 0 && d.errors == 0 || m.Skipped() != (run == 1) {
+			t.Errorf("run %d: %d failed reads, at most %d expected; skipped %v", run, d.errors, want, m.Skipped())
+		}
+	}
+}
+
+func TestCopyReadsOnceAndGoesOn(t *testing.T) {
+	r, to := newRack(t, 4*store.GroupSize).write(), t.TempDir()
+	ctx, interrupt := context.WithCancel(t.Context())
+	d := &failing{read: map[string]int64{}}
+	d.each = func() {
+		if len(d.read) == 3 {
+			interrupt()
+		}
+	}
+	r.cfg.Open = d.open
+	if _, err := r.find(r.dir).CopyTo(ctx, to, []ident.CID{r.vault}); !errors.Is(err, context.Canceled) {
+		t.Fatal(err)
+	}
+	got, err := r.find(r.dir).CopyTo(t.Context(), to, []ident.CID{r.vault})
+	if err != nil || got.Skipped != 2 || got.Files != 6 {
+		t.Fatalf("%+v, %v", got, err)
+	}
+	for i, p := range r.files {
+		if n := d.read[r.path(i)]; n != int64(len(p)-blockSize) {
+			t.Errorf("shard %d: %d bytes were read of %d", i, n, len(p))
+		}
+	}
+	r.cfg.Open = nil
+	if err := r.read(to); err != nil {
+		t.Error(err)
+	}
+}
+
+// With 2k disks, each with one stretch of noise or zeros or a cut end, the segment comes back whenever k
+// rows of every group are untouched.
+func TestRandomDamage(t *testing.T) {
+	random := rand.New(rand.NewPCG(seeded.Seed(t), 1))
+	for round := range effort.Pick(5, 40) {
+		r, touched := newRack(t, 4*store.GroupSize), [5]int{}
+		for i, p := range r.files {
+			from := r.start + random.IntN(len(p)-r.start)
+			to := min(len(p), from+1+random.IntN(store.GroupSize))
+			switch random.IntN(4) {
+			case 0:
+				r.files[i], to = p[:from], len(p)
+			case 1:
+				clear(p[from:to])
+			default:
+				rand.NewChaCha8([32]byte{byte(i)}).Read(p[from:to])
+			}
+			for g := (from - r.start) / store.GroupSize; g <= (to-1-r.start)/store.GroupSize; g++ {
+				touched[g]++
+			}
+		}
+		if max(touched[0], touched[1], touched[2], touched[3]) > 4 {
+			continue
+		}
+		if err := r.write().read(r.dir); err != nil {
+			t.Errorf("round %d: %v", round, err)
+		}
+	}
+}
+
+func TestMended(t *testing.T) {
+	const want = "a charter, as its owner has signed it"
+	for _, copies := range [][]string{
+		{"a Charter, as its owner has signed it", "a charter, as its owner has ###ned it"},
+		{"# charter, as its owner has signed it", "a#charter, as its owner has signed it", "a #harter, as its owner has signed it", "short"},
+	} {
+		var all [][]byte
+		for _, c := range copies {
+			all = append(all, []byte(c))
+		}
+		found := false
+		for p := range Mended(all) {
+			found = found || string(p) == want
+		}
+		if !found {
+			t.Errorf("not mended: %q", copies)
+		}
+	}
+}
+
+// Whatever stands in one of k+1 files, the others give the segment.
+func FuzzShardFile(f *testing.F) {
+	r := newRack(f, 100)
+	clear(r.files[5:])
+	r.write()
+	f.Add(r.files[0], []byte(`{"path":"a","block":1}`))
+	f.Add(r.files[1][:70], []byte("{"))
+	f.Fuzz(func(t *testing.T, file, lines []byte) {
+		r.t, r.cfg.Map = t, &Map{old: map[fileID]bool{}}
+		r.cfg.Map.load(bytes.NewReader(lines))
+		r.put(r.path(0), file)
+		if err := r.read(r.dir); err != nil {
+			t.Fatal(err)
+		}
+	})
+}
