@@ -3,6 +3,7 @@
 package vault_test
 
 import (
+	"bufio"
 	"context"
 	"flag"
 	"io"
@@ -13,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"filippo.io/age"
 	"github.com/zeebo/blake3"
-	"golang.org/x/crypto/chacha20poly1305"
 
 	"holdfast/vault/disks"
 	"holdfast/vault/offline"
@@ -85,17 +86,18 @@ func eachShard(b *testing.B, nodes []string, use func([]byte)) {
 func offlineFloor(b *testing.B, nodes []string, target string) {
 	out, err := os.Create(filepath.Join(target, "out"))
 	mustDo(b, err)
-	aead, err := chacha20poly1305.New(make([]byte, chacha20poly1305.KeySize))
+	id, err := age.GenerateX25519Identity()
 	mustDo(b, err)
-	var sealed []byte
+	buffered := bufio.NewWriterSize(out, 1<<20)
+	sealed, err := age.Encrypt(buffered, id.Recipient())
+	mustDo(b, err)
 	eachShard(b, nodes, func(p []byte) {
 		blake3.Sum256(p)
-		sealed = aead.Seal(sealed[:0], make([]byte, aead.NonceSize()), p, nil)
-		blake3.Sum256(sealed)
-		_, err := out.Write(sealed)
+		blake3.Sum256(p)
+		_, err := sealed.Write(p)
 		mustDo(b, err)
 	})
-	mustDo(b, out.Sync(), out.Close())
+	mustDo(b, sealed.Close(), buffered.Flush(), out.Sync(), out.Close())
 }
 
 func recoverOffline(b *testing.B, m *merchant, from []string, target string) {

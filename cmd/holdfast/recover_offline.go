@@ -80,6 +80,7 @@ func (f *offlineFlags) checkRestore() error {
 	if f.list {
 		return nil
 	}
+	f.restore.reportAll = f.snapshot == "" // else the target holds the snapshot's own names
 	return f.restore.read(catalog.Latest)
 }
 

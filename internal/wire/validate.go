@@ -34,6 +34,13 @@ func ValidateDepth(p []byte, levels int) error {
 	return nil
 }
 
+// ItemLength returns the length of the valid item that p begins with, or with an error how far it has read.
+func ItemLength(p []byte) (int, error) {
+	s := scanner{p: p}
+	err := s.item(0)
+	return s.at, err
+}
+
 // item reads one item that has depth items around it.
 func (s *scanner) item(depth int) error {
 	if depth >= maxDepth {

@@ -58,10 +58,10 @@ func (c *copier) nameOf(v *Volume) string {
 
 func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []ident.CID) error {
 	copyOf := &Volume{Dir: to}
-	files := []string{disk.MarkerName}
+	files := [][2]string{{filepath.Join(v.Dir, disk.MarkerName), filepath.Join(to, disk.MarkerName)}, {v.Votes(), copyOf.Votes()}}
 	for _, id := range vaults {
 		if _, err := os.Stat(filepath.Join(v.Ledger(id), "charter")); err != nil {
-			files = append(files, "book.db") // has the charter
+			files = append(files, [2]string{v.Book(), copyOf.Book()})
 		}
 		for _, folder := range []string{"charter", "entry", "release", "request", "placement"} {
 			if err := c.folder(ctx, filepath.Join(v.Ledger(id), folder), filepath.Join(copyOf.Ledger(id), folder)); err != nil {
@@ -69,8 +69,8 @@ func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []iden
 			}
 		}
 	}
-	for _, name := range files {
-		if err := c.file(ctx, filepath.Join(v.Dir, name), filepath.Join(to, name)); err != nil {
+	for _, f := range files {
+		if err := c.file(ctx, f[0], f[1]); err != nil {
 			return err
 		}
 	}

@@ -241,6 +241,12 @@ func within(path, dir string) bool {
 // Ledger returns the folder of a vault's ledger files, which only members have.
 func (v *Volume) Ledger(vault ident.CID) string { return filepath.Join(v.Dir, ledgerName, vault.Hex()) }
 
+// Book returns the path of the database in which a holder has the first charters of its vaults.
+func (v *Volume) Book() string { return filepath.Join(v.Dir, "book.db") }
+
+// Votes returns the path of the database in which a member has its newest entries.
+func (v *Volume) Votes() string { return filepath.Join(v.Dir, ledgerName, "member.db") }
+
 // BytesRead counts what was read from the volumes so far.
 func (s *Set) BytesRead() int64 { return s.read.Load() }
 

@@ -3,10 +3,9 @@ package offline
 import (
 	"bytes"
 	"context"
-	"encoding/binary"
+	"iter"
 	"path/filepath"
 	"slices"
-	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -32,62 +31,60 @@ const (
 // carve searches the charter files and the databases of all volumes, as plain bytes.
 func carve(ctx context.Context, set *disks.Set, owner ident.PublicKey) carved {
 	c := carved{first: map[ident.CID]ident.Signed{}}
-	vaults, window := set.Vaults(), make([]byte, carveWindow)
+	vaults := set.Vaults()
 	for _, v := range set.Volumes {
 		limit := len(c.salts) + maxSalts
 		for _, path := range carvable(set, v, vaults) {
-			f, err := set.Open(path)
-			if err != nil {
-				continue
-			}
-			for at := int64(0); at < f.Size() && ctx.Err() == nil; at += carveWindow - maxCharterFile {
-				p := window[:min(carveWindow, f.Size()-at)]
-				f.ReadAt(p, at) // bad blocks are zeros
+			for p := range windows(ctx, set, path) {
 				c.findCharters(p, vaults)
 				c.findSalts(p, owner, limit)
 			}
-			f.Close()
 		}
 	}
 	return c
 }
 
-func carvable(set *disks.Set, v *disks.Volume, vaults []ident.CID) (paths []string) {
-	add := func(dir, suffix string) {
-		for e := range set.List(dir) {
-			if strings.HasSuffix(e.Name(), suffix) && e.Type().IsRegular() {
-				paths = append(paths, filepath.Join(dir, e.Name()))
+// windows yields a file in pieces that overlap by more than any structure that is sought. Bad blocks are zeros.
+func windows(ctx context.Context, set *disks.Set, path string) iter.Seq[[]byte] {
+	return func(yield func([]byte) bool) {
+		f, err := set.Open(path)
+		if err != nil {
+			return
+		}
+		defer f.Close()
+		window := make([]byte, min(carveWindow, f.Size()))
+		for at := int64(0); at < f.Size() && ctx.Err() == nil; at += carveWindow - maxCharterFile {
+			p := window[:min(carveWindow, f.Size()-at)]
+			if f.ReadAt(p, at); !yield(p) {
+				return
 			}
 		}
 	}
+}
+
+func carvable(set *disks.Set, v *disks.Volume, vaults []ident.CID) (paths []string) {
 	for _, id := range vaults {
-		add(filepath.Join(v.Ledger(id), "charter"), "")
+		dir := filepath.Join(v.Ledger(id), "charter")
+		for e := range set.List(dir) {
+			paths = append(paths, filepath.Join(dir, e.Name()))
+		}
 	}
-	add(v.Dir, "book.db")
-	add(filepath.Dir(v.Ledger(vaults[0])), "member.db")
-	return paths
+	return append(paths, v.Book(), v.Votes())
 }
 
 // findCharters looks for signed objects: the CBOR of {"o": bytes, "s": signature}.
 func (c *carved) findCharters(p []byte, vaults []ident.CID) {
-	const start, signature, longest = "\xa2\x61o", len("\x61s\x58\x43") + 67, len("\xa2\x61o") + 5
+	const start = "\xa2\x61o"
 	for trials := 0; trials < maxTrials; p = p[1:] {
 		at := bytes.Index(p, []byte(start))
-		if at < 0 || len(p)-at < longest {
+		if at < 0 {
 			return
 		}
 		p = p[at:]
-		var n int64
-		switch head := p[len(start):]; head[0] { // a charter is longer than 255 bytes
-		case 0x59:
-			n = 3 + int64(binary.BigEndian.Uint16(head[1:]))
-		case 0x5a:
-			n = 5 + int64(binary.BigEndian.Uint32(head[1:]))
-		}
-		n += int64(len(start) + signature)
-		if n > int64(min(len(p), maxCharterFile)) || !bytes.Contains(p[:min(n, 128)], []byte("\x64salt")) {
+		if !bytes.Contains(p[:min(len(p), 128)], []byte("\x64salt")) {
 			continue
 		}
+		n, _ := wire.ItemLength(p[:min(len(p), maxCharterFile)]) // Decode refuses the same
 		trials++
 		var s ident.Signed
 		if wire.Decode(bytes.Clone(p[:n]), &s) != nil || !slices.Contains(vaults, s.CID()) {

@@ -3,6 +3,7 @@ package offline
 import (
 	"context"
 	"errors"
+	"iter"
 	"maps"
 	"path/filepath"
 	"slices"
@@ -66,25 +67,39 @@ func (v *Vault) digests(folder, suffix string) []ident.CID {
 // wait until the owner's lane has said which devices there are.
 func (v *Vault) readEntries(ctx context.Context) {
 	v.countLedgers()
-	var waiting []ident.CID
-	for _, id := range v.digests("entry", ".cert") {
+	complete := map[ident.CID]bool{}
+	rest := slices.DeleteFunc(v.digests("entry", ".cert"), func(id ident.CID) bool {
 		if ctx.Err() != nil {
-			return
+			return true
 		}
 		e, body := v.readEntry(id)
-		switch {
-		case e == nil:
+		complete[id] = e != nil && e.certified && body != nil && v.take(e, body)
+		return complete[id]
+	})
+	v.readRecent(ctx, complete)
+	rest = slices.Compact(slices.SortedFunc(slices.Values(slices.AppendSeq(rest, maps.Keys(v.recent))), ident.CID.Compare))
+	rest = slices.DeleteFunc(rest, func(id ident.CID) bool {
+		e, body := v.readEntry(id)
+		if e == nil {
 			v.Findings.Damaged++
-		case e.Lane == v.owner:
-			v.applyOwner(e, body)
-		case e.certified:
-			v.device(e.Lane).known = true
-			v.adopt(e, body)
-		default:
-			waiting = append(waiting, id)
 		}
+		return e == nil || v.take(e, body)
+	})
+	v.Findings.Foreign += twice(rest, func(id ident.CID) bool { return ctx.Err() != nil || v.adoptUncertified(ctx, id) })
+}
+
+// take reports whether an entry is the owner's or certified, and then takes it in.
+func (v *Vault) take(e *entry, body []byte) bool {
+	switch {
+	case e.Lane == v.owner:
+		v.applyOwner(e, body)
+	case e.certified:
+		v.device(e.Lane).known = true
+		v.adopt(e, body)
+	default:
+		return false
 	}
-	v.Findings.Foreign += twice(waiting, func(id ident.CID) bool { return ctx.Err() != nil || v.adoptUncertified(ctx, id) })
+	return true
 }
 
 // twice offers again what was refused: a later snapshot may have proved the device. It counts what is refused twice.
@@ -98,7 +113,7 @@ func twice(ids []ident.CID, take func(ident.CID) bool) int {
 
 func (v *Vault) countLedgers() {
 	for _, volume := range v.cfg.Disks.Volumes {
-		for range v.cfg.Disks.List(filepath.Join(volume.Ledger(v.ID), "entry")) {
+		for range v.cfg.Disks.List(filepath.Join(volume.Ledger(v.ID), "charter")) {
 			v.Findings.Ledgers++
 			break
 		}
@@ -108,26 +123,36 @@ func (v *Vault) countLedgers() {
 // readEntry collects an entry, its body and its certificate, each from any file that has it intact. The
 // entry is nil if none has.
 func (v *Vault) readEntry(id ident.CID) (e *entry, body []byte) {
-	for _, name := range []string{id.Hex(), id.Hex() + ".cert"} {
-		for p := range readings(v.cfg.Disks, v.ID, ledger.MaxLink, "entry", name) {
-			l, err := ledger.ParseLink(p)
-			if err != nil {
+	for l := range v.links(id) {
+		if e == nil {
+			if e = v.verifyEntry(id, l.Entry); e == nil {
 				continue
 			}
-			if e == nil {
-				if e = v.verifyEntry(id, l.Entry); e == nil {
-					continue
-				}
-			}
-			if body == nil && ident.SumDagCBOR(l.Body) == e.Body {
-				body = l.Body
-			}
-			if v.certify(e, l.Cert); e.certified && body != nil {
-				return e, body
-			}
+		}
+		if body == nil && ident.SumDagCBOR(l.Body) == e.Body {
+			body = l.Body
+		}
+		if v.certify(e, l.Cert); e.certified && body != nil {
+			break
 		}
 	}
 	return e, body
+}
+
+// links yields what the volumes have under an entry's name, unverified.
+func (v *Vault) links(id ident.CID) iter.Seq[ledger.Link] {
+	return func(yield func(ledger.Link) bool) {
+		if l := v.recent[id]; l != nil && !yield(*l) {
+			return
+		}
+		for _, name := range []string{id.Hex(), id.Hex() + ".cert"} {
+			for p := range readings(v.cfg.Disks, v.ID, ledger.MaxLink, "entry", name) {
+				if l, err := ledger.ParseLink(p); err == nil && !yield(l) {
+					return
+				}
+			}
+		}
+	}
 }
 
 func (v *Vault) verifyEntry(id ident.CID, s ident.Signed) *entry {

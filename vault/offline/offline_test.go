@@ -221,6 +221,7 @@ func TestKeys(t *testing.T) {
 
 // withoutCertificates leaves the entries as they are before the votes.
 func (w *wreck) withoutCertificates() {
+	w.remove("ledger/*.db")
 	w.each("ledger/*/entry/*", func(path string) {
 		l, err := ledger.ParseLink(w.read(path))
 		w.must(err)
@@ -228,6 +229,19 @@ func (w *wreck) withoutCertificates() {
 		w.must(err)
 		w.put(path, p)
 	})
+}
+
+// intoDatabase leaves the entries as a member has them in its last minute.
+func (w *wreck) intoDatabase() {
+	var db []byte
+	w.each("ledger/*/entry/*", func(path string) {
+		l, err := ledger.ParseLink(w.read(path))
+		w.must(err)
+		p, err := ledger.Link{Entry: l.Entry, Cert: l.Cert}.Encode()
+		w.must(errors.Join(err, os.Remove(path)))
+		db = slices.Concat(db, []byte("key"), l.Body, p, p[:100])
+	})
+	w.each("ledger/member.db", func(path string) { w.put(path, db) })
 }
 
 func TestDamagedDisks(t *testing.T) {
@@ -242,6 +256,7 @@ func TestDamagedDisks(t *testing.T) {
 			w.flip("shards/*/*/*/*", anywhere)
 			w.flip("ledger/*/*/*", anywhere)
 		}},
+		{"entries only in a database that does not open", Certified, (*wreck).intoDatabase},
 		{"no ledger", NoEntry, func(w *wreck) { w.remove("ledger") }},
 		{"no database and no marker", Certified, func(w *wreck) { w.remove("*.db", "ledger/*.db", disk.MarkerName) }},
 		{"no header", Certified, func(w *wreck) {
@@ -287,6 +302,7 @@ func TestOneOldDisk(t *testing.T) {
 	w := newWreck(t)
 	last := w.named(w.open(1, 2), newest)
 	changed := w.named(w.open(1, 2), released)
+	w.remove("ledger/*.db")
 	for _, pattern := range []string{w.shardsOf(last.meta), w.shardsOf(changed.meta), "ledger/*/entry/" + last.ID() + "*"} {
 		w.each(pattern, func(path string) {
 			if strings.HasPrefix(path, w.volume(1)) {
@@ -362,6 +378,7 @@ func (w *wreck) source(v *Vault) *Source {
 func TestLostBody(t *testing.T) {
 	w := newWreck(t)
 	last := w.named(w.open(1, 2), newest)
+	w.remove("ledger/*.db")
 	w.flip("ledger/*/entry/"+last.ID(), func([]byte) int { return 1000 })
 	c, err := w.open(1, 2).Newest(t.Context())
 	if err != nil || len(c.Lost) > 0 || c.Snapshots()[1].Info.Time != last.Info.Time {
@@ -436,6 +453,7 @@ func TestOneDiskForges(t *testing.T) {
 	for _, name := range []string{"charter/1", "charter/2.link", "charter/6", "entry/" + last.ID(), "release/" + last.ID()} {
 		w.put(filepath.Join(mine, name), other)
 	}
+	w.remove("ledger/*.db")
 	for _, proof := range []Proof{Certified, NoEntry} {
 		v = w.open(1, 2)
 		if w.wantNewest(v, proof); len(v.Snapshots) != 6 || v.Findings.Foreign == 0 {
@@ -511,6 +529,9 @@ func FuzzCarve(f *testing.F) {
 	f.Add([]byte("\xa2\x61o\x5a\xff\xff\xff\xff"), charter[:200])
 	f.Fuzz(func(t *testing.T, before, after []byte) {
 		c, p := carved{first: map[ident.CID]ident.Signed{}}, slices.Concat(before[:min(len(before), maxTrials)], charter, after)
+		if !eachStructure(after, []string{""}, func(item []byte) bool { return wire.Validate(item) == nil }) {
+			t.Error("a structure is not valid")
+		}
 		c.findCharters(p, []ident.CID{vault.ID()})
 		c.findSalts(p, vault.Owner.Public(), len(p))
 		if len(c.first) != 1 || c.first[vault.ID()].CID() != vault.ID() || !slices.Contains(c.salts, vault.Charter.Salt) {

@@ -43,7 +43,8 @@ type Vault struct {
 	chunks   *chunkIndex
 	devices  map[ident.PublicKey]*device
 	entries  map[ident.CID]*entry
-	signed   map[ident.CID]bool // the snapshots that were found, by their own CIDs
+	signed   map[ident.CID]bool         // the snapshots that were found, by their own CIDs
+	recent   map[ident.CID]*ledger.Link // entries from databases
 	bodies   bodies
 	released map[segmentTag]bool
 	short    shortSegments
@@ -99,7 +100,7 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 	v := &Vault{
 		ID: u.vault, cfg: cfg, charters: u.charters, owner: u.entropy.OwnerKey().Public(), keys: u.entropy.Keys(u.salt[:]),
 		devices: map[ident.PublicKey]*device{}, entries: map[ident.CID]*entry{}, released: map[segmentTag]bool{},
-		signed: map[ident.CID]bool{},
+		signed: map[ident.CID]bool{}, recent: map[ident.CID]*ledger.Link{},
 	}
 	var err error
 	if v.ids, err = identities(u); err != nil {
