@@ -77,6 +77,7 @@ func drillCommand(a *app) *cobra.Command {
 	}
 	f.add(a, c)
 	spanFlag(c, &f.every, "schedule", 0, "for a job that starts hourly: drill only once in this interval, such as 7d, and alarm if that stops")
+	c.Flags().Lookup("schedule").DefValue = "" // or help shows 0s
 	c.Flags().BoolVar(&guardians, "as-guardians", false, "take the key from guardians' shares, without showing or saving it")
 	c.Flags().StringArrayVar(&shares, "share", nil, "a guardian's share or key file; repeat for each guardian; - for standard input")
 	c.Flags().StringSliceVar(&bootstrap, "bootstrap", nil, "with --as-guardians: address of a node (multiaddr), or a file with one address per line")
@@ -124,6 +125,9 @@ func checkRestored(ctx context.Context, command, dir string) error {
 // drillOf prepares a drill of the vault that --vault names. With local.ErrNoVault it lacks only the profile.
 func (a *app) drillOf(plan drill.Plan) (d drill.Drill, err error) {
 	d = drill.Drill{Plan: plan, Options: a.options().WithDefaults()}
+	d.Options.Waits = func() {
+		a.say("another drill of this vault is running; waiting for it, at most %s (--retry-lock)", a.wait)
+	}
 	if d.Home, err = home(); err != nil {
 		return d, err
 	}
@@ -161,13 +165,20 @@ func (a *app) drill(ctx context.Context, d drill.Drill) error {
 		}
 		a.say("%v", err)
 		return nil
-	case errors.Is(err, drillbook.ErrNoRoom):
-		return withHint(err, exitFailed, hintDrillRoom)
 	case out.Result == "":
-		return err
+		return drillRefused(err)
 	}
 	a.printDrill(d.Plan, out)
 	return drillError(out, err)
 }
 
-const hintDrillRoom = "repeat the failed drills, or end their alarms with holdfast drill dismiss"
+// drillRefused explains why a drill, or a change of its log, could not begin.
+func drillRefused(err error) error {
+	switch {
+	case errors.Is(err, drillbook.ErrNoRoom):
+		return withHint(err, exitFailed, "repeat the failed drills, or end their alarms with holdfast drill dismiss")
+	case errors.Is(err, local.ErrBusy):
+		return withHint(errors.New("another drill of this vault is running on this machine"), exitBusy, explain(err).hint)
+	}
+	return err
+}

@@ -62,9 +62,6 @@ func (a *app) installDrill(c *cobra.Command, d drill.Drill, f drillFlags, user b
 	entered, err := a.changeDrills(c.Context(), d, func(log *drillbook.Log, now time.Time) error {
 		return log.Schedule(d.Kind(d.Profile.Device), d.Every, now)
 	})
-	if errors.Is(err, drillbook.ErrNoRoom) {
-		return withHint(err, exitFailed, hintDrillRoom)
-	}
 	if err != nil {
 		return err
 	}
@@ -177,13 +174,13 @@ func (a *app) countDrills(ctx context.Context, d drill.Drill, messageType, noun,
 func (a *app) changeDrills(ctx context.Context, d drill.Drill, change func(*drillbook.Log, time.Time) error) (entered bool, err error) {
 	log, err := drillbook.Open(ctx, d.Home, d.Profile, d.Options)
 	if err != nil {
-		return false, err
+		return false, drillRefused(err)
 	}
 	defer log.Close()
 	err = d.Update(ctx, log, func(now time.Time) error { return change(log, now) })
 	if errors.Is(err, drill.ErrNotEntered) {
-		a.warn("only this machine knows of the change, until status, watch or drill can enter it: %v", err)
+		a.warn("the change is not in the ledger: %v", err)
 		return false, nil
 	}
-	return err == nil, err
+	return err == nil, drillRefused(err)
 }

@@ -47,6 +47,7 @@ func discardFile(ctx context.Context, src snapshot.Source, f file, count *snapsh
 	})
 	if err == nil {
 		count.Files.Add(1)
+		count.Spared.Add(f.node.Size - f.node.DataSize())
 	}
 	return err
 }

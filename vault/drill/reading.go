@@ -1,6 +1,7 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -98,7 +99,7 @@ func (r *reading) one(ctx context.Context, s source, quota int) error {
 		err = r.content(ctx, v, s, quota)
 	}
 	if ctx.Err() != nil || errors.As(err, new(failure)) {
-		return errors.Join(context.Cause(ctx), err)
+		return cmp.Or(context.Cause(ctx), err)
 	}
 	if err != nil {
 		r.fail(s.Snapshot, "/", err)
@@ -115,7 +116,7 @@ func (r *reading) content(ctx context.Context, v *catalog.View, s source, quota 
 		}
 		files, only = picked.each, picked.paths()
 		r.sampled, r.sizes = r.sampled+picked.bytes(), append(r.sizes, picked.of)
-		r.count.Total.Store(r.sampled)
+		r.count.Total.Add(picked.size())
 		defer func(begun time.Time) { r.sampling += time.Since(begun) }(time.Now())
 	}
 	if r.target != "" {

@@ -65,6 +65,8 @@ func (r *reading) connected(ctx context.Context, w *workspace) error {
 		return err
 	}
 	defer rep.Close()
+	ctx, stop := untilOutage(ctx, rep.Line.Away)
+	defer stop()
 	if r.out.Standing, err = rep.Sync(ctx); err != nil {
 		return err
 	}

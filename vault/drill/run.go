@@ -81,16 +81,15 @@ func (d Drill) enter(ctx context.Context, log *drillbook.Log, kind ledger.DrillK
 		d.warnOf(log.End(result, out.failed))
 	}
 	if out.Result == ledger.DrillNetwork {
-		out.NotEntered = poll.ErrNetwork
+		out.NotEntered = fmt.Errorf("%w (%v)", ErrNotEntered, poll.ErrNetwork)
 		end(d.Options.Now())
 		return
 	}
 	out.NotEntered = d.Update(ctx, log, func(now time.Time) error { end(now); return nil })
 }
 
-// ErrNotEntered says that a change was made on this machine only. A later status, watch or drill
-// enters it into the ledger.
-var ErrNotEntered = errors.New("too few members have the report")
+// ErrNotEntered says that a change was made on this machine, and too few members have it.
+var ErrNotEntered = errors.New("a later status, watch or drill enters it")
 
 // Update changes a log and enters it into the ledger. Change is called once, with the members' time
 // if they answer. The error is its own, or ErrNotEntered.
@@ -112,7 +111,7 @@ func (d Drill) Update(ctx context.Context, log *drillbook.Log, change func(now t
 		err = log.Sync(ctx, drillbook.MembersOf(rep))
 	}
 	if err != nil {
-		return fmt.Errorf("%w: %v", ErrNotEntered, err)
+		return fmt.Errorf("%w (%v)", ErrNotEntered, err)
 	}
 	return nil
 }

@@ -108,6 +108,14 @@ func (s sample) paths() snapshot.Only {
 	return only
 }
 
+// size counts holes, and bytes does not.
+func (s sample) size() (sum int64) {
+	for _, f := range s.files {
+		sum += f.node.Size
+	}
+	return sum
+}
+
 func (s sample) bytes() (sum int64) {
 	for _, f := range s.files {
 		sum += f.node.DataSize()

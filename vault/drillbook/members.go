@@ -2,7 +2,9 @@ package drillbook
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -91,8 +93,18 @@ func (m Members) tell(ctx context.Context, report ident.Signed) error {
 	answers := poll.Gather(ctx, ch.Members, wait, func(ctx context.Context, member ledger.Member) (struct{}, error) {
 		return struct{}{}, m.Book(member).KeepDrill(ctx, ch.ID(), report)
 	})
-	if kept := poll.Succeeded(answers); kept < need {
-		return poll.TooFew(answers, kept, need)
+	kept := poll.Succeeded(answers)
+	if kept >= need {
+		return nil
 	}
-	return nil
+	var earlier []string
+	for _, a := range answers {
+		if errors.Is(a.Err, ledgerrpc.ErrBadRequest) {
+			earlier = append(earlier, a.Member.Name)
+		}
+	}
+	if len(ch.Members)-len(earlier) < need {
+		return fmt.Errorf("the nodes of %s must be upgraded to keep drill reports", strings.Join(earlier, ", "))
+	}
+	return poll.TooFew(answers, kept, need)
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"os"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -132,6 +133,20 @@ func TestKilledDrill(t *testing.T) {
 	c.wantAlarms(elsewhere, 0)
 	c.must(Forward(t.Context(), c.home, c.profile, c.Members))
 	c.wantAlarms(elsewhere, 1)
+}
+
+// Members of an earlier release are named, and the drill still shows on its own machine.
+func TestEarlierMembers(t *testing.T) {
+	c := newCircle(t)
+	c.books[0].err, c.books[1].err = ledgerrpc.ErrBadRequest, ledgerrpc.ErrBadRequest
+	l, err := Open(t.Context(), c.home, c.profile, local.Options{})
+	c.must(err)
+	defer l.Close()
+	c.must(l.End(ledger.Drill{Result: ledger.DrillData}, nil))
+	if err := l.Sync(t.Context(), c.Members); err == nil || !strings.Contains(err.Error(), "must be upgraded") {
+		t.Errorf("two of four members keep the report: %v", err)
+	}
+	c.wantAlarms(c.home, 1)
 }
 
 // Silent members are a reason for doubt only in a vault that is known to have drills.
