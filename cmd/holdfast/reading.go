@@ -66,7 +66,7 @@ func (a *app) readAddresses(path string) ([]string, error) {
 		return nil, usagef("--bootstrap: %w", err)
 	}
 	var out []string
-	for n, addr := range listedAddresses(typed.Letter(p)) {
+	for n, addr := range listedAddresses(typed.Scanned(typed.Letter(p))) {
 		if p2p.CheckAddress(addr) != nil {
 			a.warn("--bootstrap: %s: line %d: %.120q is not a complete node address, such as %s", path, n, addr, addressForm)
 			continue

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"os"
+	"path/filepath"
 	"reflect"
 	"strings"
 	"testing"
@@ -36,6 +38,16 @@ func TestScannedKitAndShares(t *testing.T) {
 		var s secrets
 		if err := s.take(text); err != nil || s.kit.Entropy != kit.Entropy {
 			t.Errorf("%q: %v", text, err)
+		}
+	}
+	for _, text := range scans(guardian.Place{Vault: kit.Vault, Network: kit.Network, Bootstrap: kit.Bootstrap}.Text()) {
+		a, _, warnings := testApp()
+		card := filepath.Join(t.TempDir(), "card")
+		if err := os.WriteFile(card, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if got, err := a.readAddresses(card); err != nil || warnings.Len() > 0 || !reflect.DeepEqual(got, kit.Bootstrap) {
+			t.Errorf("%q: %q, %v %s", text, got, err, warnings)
 		}
 	}
 	share, err := guardian.ParseCode("aeaqe-a6x6i-ydrxi-obiq3-xtqdh-2xijf-yvjve-72m4h-ovly5-fbory-4b3z3-6uw7y-3j2bk-4idyd-ccdfc-4n2a6")

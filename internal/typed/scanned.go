@@ -8,15 +8,15 @@ import (
 var (
 	// symbology is what scanners write before a code's text: zbar's name, or an AIM identifier.
 	symbology = regexp.MustCompile(`(?m)^(QR-Code:|\]Q[0-9])`)
-	// joined is a kit or a share that has lost its line ends.
-	joined = regexp.MustCompile(`(?i)(phrase|share): .*vault: baf`)
+	// joined is a kit, a share or a card that has lost its line ends.
+	joined = regexp.MustCompile(`(?i)(phrase|share): .*vault: baf|vault: baf.*bootstrap: /`)
 	// lineStart is how the lines of such a text begin.
 	lineStart = regexp.MustCompile(`(?i)(phrase|share|vault|network|name|bootstrap): |On any machine`)
 	// spelledEnd is a line end as an application may spell it.
 	spelledEnd = strings.NewReplacer(`\r\n`, "\n", `\n`, "\n")
 )
 
-// Scanned returns the text of a kit or a share with the lines that it had before a QR scanner read it.
+// Scanned returns the text of a kit, a share or a card with the lines that it had before a QR scanner read it.
 // Scanners add a prefix, and replace line ends with spaces, tabs, "\n" or nothing. Other texts stay as they are.
 func Scanned(text string) string {
 	lines := strings.Split(symbology.ReplaceAllString(text, ""), "\n")

@@ -22,6 +22,7 @@ type gathering struct {
 	t     *target
 	pace  *pace
 	size  int64 // of each answer
+	aside int   // rows that the caller asks for itself, and adds to a shortage
 	fetch func(ctx context.Context, slot, row int) error
 
 	mu     sync.Mutex
@@ -72,7 +73,7 @@ func (g *gathering) ends(filled bool) bool {
 	g.open--
 	g.failed = g.failed || !filled
 	spare := g.t.n() - g.t.k()
-	return g.failed && (g.short.gone > spare || g.short.gone+g.open <= spare)
+	return g.failed && (g.open == 0 || g.short.gone > spare || g.short.gone+g.open+g.aside <= spare)
 }
 
 // fill tries rows until one is in the slot, and returns false if none is left.

@@ -167,7 +167,7 @@ func (r *Reader) rebuildPiece(ctx context.Context, t *target, p piece) error {
 	for i := range slots {
 		slots[i] = make([]byte, len(p.dst))
 	}
-	g := &gathering{r: r, t: t, pace: &r.rangePace, size: int64(len(p.dst)), spare: spare}
+	g := &gathering{r: r, t: t, pace: &r.rangePace, size: int64(len(p.dst)), spare: spare, aside: 1}
 	g.fetch = func(ctx context.Context, slot, row int) error {
 		return r.fetchColumns(ctx, t, row, p.off, slots[slot])
 	}

@@ -22,6 +22,11 @@ func (h tardy) Get(ctx context.Context, ref shardrpc.Ref, want ident.CID, size i
 	return h.Holder.Get(ctx, ref, want, size, dst)
 }
 
+func (h tardy) Range(ctx context.Context, ref shardrpc.Ref, want ident.CID, size, off, n int64, dst []byte) ([]byte, error) {
+	time.Sleep(10 * time.Millisecond)
+	return h.Holder.Range(ctx, ref, want, size, off, n, dst)
+}
+
 // A holder that is away cannot help where the others have lost their shards, whichever answers last.
 func TestLostAlthoughOneHolderIsAway(t *testing.T) {
 	bubble(t, func(t *testing.T) {
@@ -42,6 +47,11 @@ func TestLostAlthoughOneHolderIsAway(t *testing.T) {
 		})
 		_, err := r.Whole(t.Context(), commit.Segments[0].CID)
 		wantErr(t, err, ErrLost)
+		segment, err := r.locate(commit.Segments[0].CID)
+		if err != nil {
+			t.Fatal(err)
+		}
+		wantErr(t, r.readPiece(t.Context(), segment, piece{row: 1, dst: make([]byte, 1)}), ErrLost)
 	})
 }
 
