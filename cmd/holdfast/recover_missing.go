@@ -126,7 +126,7 @@ func (d *deadDisks) printLoss(snap catalog.Snapshot, l offline.Loss) {
 		pathField(fields, l.Path)
 		d.emit(fields)
 	case l.Type == snapshot.Dir:
-		d.printf("  %s: the folder cannot be listed\n", fileName(l.Path))
+		d.printf("  %s: cannot be listed; all of it is missing\n", fileName(l.Path))
 	default:
 		d.printf("  %s: lacks %s of %s\n", fileName(l.Path), formatSize(l.Missing), formatSize(l.Size))
 	}

@@ -56,12 +56,10 @@ func (f *offlineFlags) check() error {
 	switch {
 	case len(f.from) == 0:
 		return usagef("--from is needed: a node's folder or volume; repeat it for each disk")
-	case len(f.bootstrap) > 0 || f.name != "":
-		return usagef("--bootstrap and --name cannot be used with --offline, which uses no network and makes no profile")
+	case len(f.bootstrap) > 0 || f.name+f.pointer != "":
+		return usagef("--bootstrap, --pointer and --name cannot be used with --offline, which uses no network and makes no profile")
 	case f.pointer != "":
 		return usagef("--pointer cannot be used with --offline, which uses no network")
-	case f.phrase != "" && len(f.shares) > 0:
-		return usagef("--phrase-file cannot be used with --share")
 	case ref == catalog.Latest && sub != "/":
 		return usagef("--snapshot %s: give a snapshot's ID before the path; --list shows them", f.snapshot)
 	case ref == catalog.Latest:

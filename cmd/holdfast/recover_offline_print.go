@@ -98,12 +98,15 @@ func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err
 	help := d.Help()
 	d.printHelp(help)
 	for _, snap := range incomplete {
+		if !d.json {
+			d.printf("incomplete: snapshot %.8s of host %s, %s\n", snap.ID(), snap.Info.Host, sourceText(snap))
+		}
 		s, ok := d.Earlier(ctx, snap)
 		switch {
 		case ok && d.json:
 			d.emit(map[string]any{"message_type": "earlier", "snapshot_id": s.ID(), "instead_of": snap.ID(), "time": s.Link.Time})
 		case ok:
-			d.printf("in place of %.8s, the earlier snapshot %.8s of %s seems whole: --snapshot %.8s\n", snap.ID(), s.ID(), s.Link.Time.Format(time.DateTime), s.ID())
+			d.printf("  the earlier snapshot %.8s of %s seems whole: --snapshot %.8s\n", s.ID(), s.Link.Time.Format(time.DateTime), s.ID())
 		}
 	}
 	if d.denied() {
@@ -138,7 +141,7 @@ func (d *deadDisks) printHelp(h offline.Help) {
 		return
 	}
 	if h.Segments > 0 {
-		d.printf("too few shards: %s; the worst lacks %s\n", plural(h.Segments, "segment"), plural(h.Shards, "shard"))
+		d.printf("too few shards: %s; each needs at most %d more\n", plural(h.Segments, "segment"), h.Shards)
 	}
 	if len(h.Operators) > 0 {
 		d.printf("the disks of these operators would help:\n")

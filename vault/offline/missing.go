@@ -5,6 +5,7 @@ import (
 	"errors"
 	"path"
 	"slices"
+	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/seal"
@@ -44,6 +45,7 @@ type Inspection struct {
 type inspecting struct {
 	Inspection
 	src     *Source
+	sources []string // the paths that were backed up
 	tally   Tally
 	stocked map[ident.CID]bool
 }
@@ -52,11 +54,14 @@ type inspecting struct {
 func (v *Vault) Inspect(ctx context.Context, snap catalog.Snapshot, sub string, how Inspection) (Tally, error) {
 	in := inspecting{Inspection: how, src: v.Read(nil), stocked: map[ident.CID]bool{}}
 	defer in.src.Close()
+	for _, p := range catalog.Texts(snap.Info.Paths) {
+		in.sources = append(in.sources, snapshot.PathIn(p))
+	}
 	sub = path.Clean("/" + sub)
 	n, err := snapshot.Find(ctx, in.src, snap.Info.Root, sub)
 	switch {
 	case isLost(err):
-		err = in.lose(Loss{Path: sub, Type: snapshot.Dir})
+		err = in.loseFolder(sub)
 	case err == nil:
 		err = in.node(ctx, sub, n, 0)
 	}
@@ -82,7 +87,7 @@ func (in *inspecting) node(ctx context.Context, at string, n *snapshot.Node, dep
 		return snapshot.SkipDir
 	})
 	if isLost(err) {
-		return in.lose(Loss{Path: at, Type: snapshot.Dir})
+		return in.loseFolder(at)
 	}
 	return err
 }
@@ -146,6 +151,20 @@ func (in *inspecting) seemsThere(id seal.ChunkID) bool {
 		}
 	}
 	return false
+}
+
+// loseFolder names the paths that were backed up, if the folder only leads to them.
+func (in *inspecting) loseFolder(at string) error {
+	below := slices.DeleteFunc(slices.Clone(in.sources), func(p string) bool { return !strings.HasPrefix(p, strings.TrimSuffix(at, "/")+"/") })
+	if len(below) == 0 || slices.Contains(in.sources, at) {
+		below = []string{at}
+	}
+	for _, p := range below {
+		if err := in.lose(Loss{Path: p, Type: snapshot.Dir}); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
 func (in *inspecting) lose(l Loss) error {

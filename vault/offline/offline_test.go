@@ -299,6 +299,7 @@ func (w *wreck) losses(v *Vault, s Snapshot) (paths []string) {
 
 // Node 1 lacks the last backup, and one that changed a file.
 func TestOneOldDisk(t *testing.T) {
+	effort.Slow(t)
 	w := newWreck(t)
 	last := w.named(w.open(1, 2), newest)
 	changed := w.named(w.open(1, 2), released)
@@ -313,8 +314,8 @@ func TestOneOldDisk(t *testing.T) {
 	w.wantNewest(w.open(1, 2, 3), Certified)
 
 	v := w.open(1, 2)
-	if got := w.losses(v, changed); len(got) == 0 {
-		t.Fatal("nothing is missing")
+	if got := w.losses(v, changed); !slices.Equal(got, []string{"/srv/shop"}) {
+		t.Fatalf("missing: %q", got)
 	}
 	var names []string
 	for _, o := range v.Help().Operators {
@@ -341,6 +342,7 @@ func TestOneOldDisk(t *testing.T) {
 }
 
 func TestLostDataAndLostIndex(t *testing.T) {
+	effort.Slow(t)
 	w := newWreck(t)
 	v := w.open(1, 2)
 	n, err := snapshot.Find(t.Context(), w.source(v), w.named(v, newest).Info.Root, "/srv/shop/random.bin")
@@ -473,6 +475,7 @@ func (w *wreck) deviceKey() ident.PrivateKey {
 // A device's snapshot without a certificate is the newest, unless the device was revoked or a certified
 // entry has its place.
 func TestUncertifiedSnapshots(t *testing.T) {
+	effort.Slow(t)
 	w := newWreck(t)
 	v, key := w.open(1, 2), w.deviceKey()
 	last := w.named(v, newest)

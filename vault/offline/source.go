@@ -17,10 +17,14 @@ type Source struct {
 	v *Vault
 }
 
+// cachedSegments is one less than over a network, which leaves memory for mending: reading a disk again is cheap.
+const cachedSegments = 3
+
 // Read opens the vault's chunks. Count is for progress bars; it may be nil.
 func (v *Vault) Read(count *object.Counters) *Source {
 	cfg := v.readerConfig(count)
 	cfg.Places, cfg.Rest = v.chunks.places, v.chunks.more
+	cfg.CacheSegments = cachedSegments
 	return &Source{object.NewReader(cfg), v}
 }
 
