@@ -228,11 +228,13 @@ func (h Health) settles(st status.Status) bool {
 }
 
 // operatorsAfter is Operators after a later status. If that status counts on shards that the check found
-// bad, neither knows the whole loss: each operator that has lapsed since is taken off the check's margin.
+// bad, neither knows the whole loss: each operator that has lapsed since is taken off the check's margin. So
+// is each that the status does not count on, unless the check has read every byte.
 func (h Health) operatorsAfter(st status.Status) int {
 	lapsed, overlooked := map[ident.PublicKey]bool{}, false
 	for _, holder := range st.Holders {
-		if h.lapsed(holder) {
+		counted := holder.Err == nil && !holder.Scant && !holder.Doubted
+		if h.lapsed(holder) || !counted && !h.all && h.served[holder.Node] {
 			lapsed[holder.Operator] = true
 		}
 		faults := h.faults[holder.Node]
@@ -241,7 +243,7 @@ func (h Health) operatorsAfter(st status.Status) int {
 				faults--
 			}
 		}
-		overlooked = overlooked || faults > 0 && holder.Err == nil && !holder.Scant && !holder.Doubted
+		overlooked = overlooked || faults > 0 && counted
 	}
 	if !overlooked || h.Operators < 0 {
 		return h.Operators

@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/p2p/shardrpc"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
 )
@@ -27,5 +28,26 @@ func TestLossesAddUpAcrossACheck(t *testing.T) {
 			t.Errorf("%d operators may be lost, want %d; safe margin: %v", may, want, safe)
 		}
 		st.Holders[1].Err = errors.New("no answer")
+	}
+}
+
+// With the code 2/4, a check finds one shard corrupt, which its holder still lists. The status does not count
+// on another holder. Only a check that has read all of that holder's bytes may count on it.
+func TestPartialCheckCountsNoDoubtedHolder(t *testing.T) {
+	corrupt, other := ident.PublicKey{1}, ident.PublicKey{2}
+	for name, holder := range map[string]status.HolderStatus{"doubted": {Doubted: true}, "scant": {Scant: true}, "busy": {Err: shardrpc.ErrBusy}} {
+		holder.Node, holder.Operator = other, other
+		st := status.Status{Withstands: 1, Holders: []status.HolderStatus{{Node: corrupt, Operator: corrupt}, holder}}
+		st.Report.Segments = 1
+		for _, all := range []bool{false, true} {
+			h := Health{
+				Segments: 1, Shards: 4, Present: 3, Margin: 1, Operators: 1, all: all,
+				failed: map[custody.Shard]bool{{}: true}, faults: map[ident.PublicKey]int{corrupt: 1}, served: map[ident.PublicKey]bool{other: true},
+			}
+			safe := h.Findings(st, poll.Standing{Freshness: ledger.FreshProven}).Margin
+			if may := h.Less(st).Operators; safe != all || (may > 0) != all {
+				t.Errorf("%s, all read: %v: %d operators may be lost; safe margin: %v", name, all, may, safe)
+			}
+		}
 	}
 }

@@ -91,7 +91,7 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 		return err
 	}
 	findings := h.Findings(now, st)
-	a.printCheck(h.Less(now), now, s.Charter(), st, time.Since(start))
+	a.printCheck(h, now, s.Charter(), st, time.Since(start))
 	switch {
 	case len(h.IllCoded) > 0 || h.Missing > 0 || len(h.False) > 0:
 		return withHint(errBadData, exitIntegrity, "the damaged items are listed above; restore from another snapshot")
@@ -133,6 +133,7 @@ func closedEnd(closed []catalog.Snapshot, devices []history.Device) error {
 
 func (a *app) printCheck(h vault.Health, now status.Status, ch ledger.Charter, st poll.Standing, took time.Duration) {
 	findings := h.Findings(now, st)
+	h = h.Less(now)
 	if !a.json {
 		now.Withstands = h.Operators // the samples may have missed what the check has found
 		a.printSentence(headline(findings, now, ch, st))
