@@ -194,16 +194,18 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 	}
 	for _, r := range releases {
 		at, charter := c.certified(*k, r)
-		if !slices.Contains(k.Releases, r) && c.undoEnd[r].Quorum.IsZero() {
+		end := c.undoEnd[r]
+		until := c.deadline(end, slices.Contains(k.Releases, r))
+		if at.IsZero() && until.IsZero() {
 			continue // it is announced once its deadline is known
 		}
 		n := of(NewsRelease, "/released/"+r.Hex(), at, "")
 		n.Until = at.Add(c.trash(charter))
-		if end := c.undoEnd[r]; end.Quorum.After(n.Until) {
+		if until.After(n.Until) {
 			// A liar must not use up the second reminder with an early time.
 			window := lastLook(c.trash(charter))
-			n.later = end.Quorum.Sub(n.Until) > window && end.Vouched.Sub(end.Quorum) <= window
-			n.Until = end.Quorum
+			n.later = until.Sub(n.Until) > window && end.Vouched.Sub(until) <= window
+			n.Until = until
 		}
 		n.Open = c.Now.Before(n.Until)
 		out = append(out, n)
@@ -225,6 +227,16 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		}
 	}
 	return out
+}
+
+// deadline returns until when the members undo a release; zero if too few name a time. One liar can end a
+// quorum's time while another member is away. The time that f+1 members vouch for counts then, if the
+// silent ones could complete a quorum or no certificate gives a time.
+func (c Chronicle) deadline(end requests.UndoEnd, proved bool) time.Time {
+	if !c.Now.Before(end.Quorum) && (!proved || c.Now.Before(end.Possible)) {
+		return end.Vouched
+	}
+	return end.Quorum
 }
 
 // trash returns how long a release can be taken back. A longer time that a later charter has

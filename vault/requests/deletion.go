@@ -82,16 +82,17 @@ type UndoEnd struct {
 	Possible time.Time // so long a quorum does if the silent members do
 }
 
-// UndoneUntil returns, for each release, until when it can be taken back; false if no quorum
-// answers.
+// UndoneUntil returns, for each release, until when it can be taken back. Known is false if no quorum
+// answers; what fewer members say is returned all the same.
 func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out map[ident.CID]UndoEnd, known bool) {
-	out = map[ident.CID]UndoEnd{}
+	out, known = map[ident.CID]UndoEnd{}, true
 	for asked := range slices.Chunk(releases, ledger.MaxStates) {
 		ends := make([][]int64, len(asked))
 		said := c.ReleaseStates(ctx, asked)
-		if len(said) < c.Quorum() {
-			return nil, false
+		if len(said) <= c.InForce.Faults() {
+			return out, false
 		}
+		known = known && len(said) >= c.Quorum()
 		for _, st := range said {
 			for i := range st.States {
 				ends[i] = append(ends[i], st.States[i].Until)
@@ -103,7 +104,7 @@ func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out
 			out[id] = UndoEnd{namedBy(ends[i], c.Quorum()), namedBy(ends[i], c.InForce.Faults()+1), namedBy(ends[i], c.Quorum()-silent)}
 		}
 	}
-	return out, true
+	return out, known
 }
 
 // namedBy returns the latest time that so many of some sorted ends reach; zero if there is none.

@@ -55,11 +55,7 @@ func TestFloodOfReleasesBlocksNoUndo(t *testing.T) {
 	}
 	liar := b.Vault.Members[0].Node.Public()
 	b.Seats[liar] = inventsRelease{b.Seats[liar]}
-	chain, err := ledger.NewChain(b.Vault.Signed)
-	b.Must(err)
-	v := &Visit{council: b.Council, chain: chain, releases: releases.New(""), warn: func(string) {}, lanes: func(ledger.Member) laneReader {
-		return storeLanes{b.Stores[1]}
-	}}
+	v := visitOf(b)
 
 	expect := func(want ...news.NewsKind) {
 		t.Helper()
@@ -81,5 +77,76 @@ func TestFloodOfReleasesBlocksNoUndo(t *testing.T) {
 	n, err := v.Undo(t.Context(), k, b.Guardians[2])
 	if _, undone := b.Released(1); n != 1 || undone != 1 || err != nil {
 		t.Errorf("%d reported and %d undone: %v", n, undone, err)
+	}
+}
+
+// namesEnd is a member that names a false end of every trash period.
+type namesEnd struct {
+	poll.Seat
+	b      *requeststest.Chamber
+	member int
+	end    int64 // ms; 0 refuses
+}
+
+func (s namesEnd) Standing(_ context.Context, vault ident.CID, nonce [16]byte, asked []ident.CID) (ident.Signed, error) {
+	if s.end == 0 {
+		return ident.Signed{}, context.DeadlineExceeded
+	}
+	m := s.b.Vault.Members[s.member]
+	st := ledger.Standing{Vault: vault, Charter: vault, Nonce: nonce, Operator: m.Operator.Public(), Clock: ledger.Millis(s.b.Now)}
+	for _, id := range asked {
+		st.States = append(st.States, ledger.ReleaseStanding{Release: id, State: ledger.ReleaseCertified, Until: s.end})
+	}
+	return ledger.SignStanding(m.Vote, st)
+}
+
+// visitOf is a guardian's first visit.
+func visitOf(b *requeststest.Chamber) *Visit {
+	chain, err := ledger.NewChain(b.Vault.Signed)
+	b.Must(err)
+	return &Visit{council: b.Council, chain: chain, releases: releases.New(""), warn: func(string) {}, lanes: func(ledger.Member) laneReader {
+		return storeLanes{b.Stores[1]}
+	}}
+}
+
+// One member is away. Another one calls the trash period over, or names no end. The remaining two are enough
+// for the announcement and the reminder, whether the certificate was kept back or does not arrive.
+func TestLiarEndsNoTrashPeriod(t *testing.T) {
+	b := requeststest.NewChamberOf(t, 4, 0, func(c *ledger.Charter) {
+		c.Retention, c.Cooling, c.Trash = 0, 0, int64(6*requeststest.Day/time.Second)
+	})
+	old, segments := b.Snapshot("old", 1)
+	release := b.Vault.Release(b.Request(b.Vault.Owner, []ident.CID{old}).CID(), segments...)
+	var consents []ident.Signed
+	for _, s := range b.Stores {
+		consent, err := s.Consent(b.Vault.ID(), release)
+		b.Must(err)
+		consents = append(consents, consent)
+	}
+	cert, _, err := ledger.NewReleaseCertificate(release, consents, b.Vault.Charter)
+	b.Must(err)
+	b.Now = b.Now.Add(10 * requeststest.Day)
+	for _, s := range b.Stores {
+		b.Must(s.Release(b.Vault.ID(), cert))
+	}
+	b.Now = b.Now.Add(5 * requeststest.Day)
+	for _, flooded := range []bool{false, true} {
+		for _, end := range []int64{0, 1} {
+			for i, m := range b.Vault.Members {
+				var seat poll.Seat = requeststest.StoreSeat{Store: b.Stores[i]}
+				if flooded {
+					seat = floodedReleases{seat}
+				}
+				if i < 2 {
+					seat = namesEnd{seat, b, i, end * int64(i)}
+				}
+				b.Seats[m.Node.Public()] = seat
+			}
+			all, _ := visitOf(b).News(t.Context())
+			ahead := kindsOf(slices.DeleteFunc(all, func(n news.News) bool { return !n.Open || !n.Until.After(b.Now) }))
+			if !slices.Equal(ahead, []news.NewsKind{news.NewsLastLook, news.NewsRelease}) {
+				t.Errorf("flooded: %v, the liar's end: %d: open news: %v", flooded, end, ahead)
+			}
+		}
 	}
 }

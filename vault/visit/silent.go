@@ -9,6 +9,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
+	"holdfast/vault/requests"
 )
 
 // laneReader is a member that is asked for lanes. *ledgerrpc.Member is one.
@@ -19,11 +20,12 @@ type laneReader interface {
 
 // tookFromSilent is the same for somebody who keeps no lanes: only those of devices are fetched that
 // were silent for too long.
-func (v *Visit) tookFromSilent(ctx context.Context) map[ident.CID]bool {
-	if len(v.releases.Forgotten) == 0 {
+func (v *Visit) tookFromSilent(ctx context.Context, cases []requests.Case) map[ident.CID]bool {
+	from, out := v.releases.SilentFrom(v.charterNamed), map[ident.CID]bool{}
+	unproved := v.unprovedExpiries(cases, from)
+	if len(v.releases.Forgotten) == 0 && len(unproved) == 0 {
 		return nil
 	}
-	from, out := v.releases.SilentFrom(v.charterNamed), map[ident.CID]bool{}
 	var latest time.Time
 	for _, at := range from {
 		if at.After(latest) {
@@ -32,8 +34,36 @@ func (v *Visit) tookFromSilent(ctx context.Context) map[ident.CID]bool {
 	}
 	wait := poll.Wait{Enough: v.council.Quorum(), Grace: poll.AskGrace, Limit: poll.AskLimit} // there may be many devices
 	for lane, last := range v.lastEntries(ctx, wait) {
-		if last.Before(latest) {
-			v.releases.AddSilent(out, from, bestLane(v.askLane(ctx, lane, wait)), last)
+		if !last.Before(latest) {
+			continue
+		}
+		links := bestLane(v.askLane(ctx, lane, wait))
+		v.releases.AddSilent(out, from, links, last)
+		for _, l := range links {
+			for _, request := range unproved[l.CID] {
+				out[request] = out[request] || last.Before(from[request])
+			}
+		}
+	}
+	return out
+}
+
+// unprovedExpiries returns, by snapshot, the requests for routine expiry with a release whose certificate has
+// not arrived. It adds them to from, as if they were certified as late as they can have been.
+func (v *Visit) unprovedExpiries(cases []requests.Case, from map[ident.CID]time.Time) map[ident.CID][]ident.CID {
+	out := map[ident.CID][]ident.CID{}
+	for _, k := range cases {
+		ch, ok := v.charterNamed(k.Request.Charter)
+		if !ok || k.Request.Kind != ledger.RequestExpiry || len(k.Undoable()) == len(k.Releases) {
+			continue
+		}
+		id, at := k.Request.CID(), ledger.Time(k.Request.Clock).Add(ledger.RequestLife+ledger.ClockSkew)
+		if now := v.council.Now(); now.Before(at) {
+			at = now
+		}
+		from[id] = at.Add(-time.Duration(ch.Expiry.After) * time.Second)
+		for _, target := range k.Request.Targets {
+			out[target] = append(out[target], id)
 		}
 	}
 	return out

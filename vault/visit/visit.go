@@ -97,7 +97,7 @@ func (v *Visit) News(ctx context.Context) ([]news.News, error) {
 	st = poll.AlsoAsked(st, lanes)
 	return news.Chronicle{
 		Charters: v.chain.Since(v.chain.ID()), Device: func(history.Link) string { return "" }, Owner: bestLane(lanes), Cases: cases,
-		Released: v.releases.CertifiedAt, Unusual: v.tookFromSilent(ctx), Now: v.council.Now(),
+		Released: v.releases.CertifiedAt, Unusual: v.tookFromSilent(ctx, cases), Now: v.council.Now(),
 	}.WithUndoEnds(ctx, v.council).News(), cmp.Or(st.Enough(), v.releases.Explained(v.council.Now()))
 }
 

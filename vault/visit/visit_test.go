@@ -43,7 +43,8 @@ func (s storeLanes) Links(_ context.Context, vault ident.CID, lane ident.PublicK
 }
 
 // A guardian keeps no lanes, and is told of it all the same when routine expiry takes snapshots of a
-// device that makes none any more. What it takes of one that goes on is no news.
+// device that makes none any more. What it takes of one that goes on is no news. Both hold if the
+// certificate does not arrive.
 func TestGuardianHearsOfExpiryOfASilentDevice(t *testing.T) {
 	for _, silent := range []bool{true, false} {
 		b := requeststest.NewChamberOf(t, 4, 0, func(c *ledger.Charter) {
@@ -64,15 +65,15 @@ func TestGuardianHearsOfExpiryOfASilentDevice(t *testing.T) {
 		}
 		_, err = requests.CarryOut(t.Context(), b.Council, b.WantState(ledger.StatePassed))
 		b.Must(err)
-		chain, err := ledger.NewChain(b.Vault.Signed)
-		b.Must(err)
-		v := &Visit{council: b.Council, chain: chain, releases: releases.New(""), lanes: func(m ledger.Member) laneReader {
-			return storeLanes{b.Seats[m.Node].(requeststest.StoreSeat).Store}
-		}}
-		items, err := v.News(t.Context())
-		told := slices.ContainsFunc(items, func(n news.News) bool { return n.Kind == news.NewsRelease })
-		if err != nil || told != silent {
-			t.Errorf("silent: %v, told: %v, %v", silent, kindsOf(items), err)
+		for _, flooded := range []bool{false, true} {
+			items, err := visitOf(b).News(t.Context())
+			told := slices.ContainsFunc(items, func(n news.News) bool { return n.Kind == news.NewsRelease })
+			if (err != nil) != flooded || told != silent {
+				t.Errorf("silent: %v, flooded: %v, told: %v, %v", silent, flooded, kindsOf(items), err)
+			}
+			for node, seat := range b.Seats {
+				b.Seats[node] = floodedReleases{seat}
+			}
 		}
 	}
 }
