@@ -238,6 +238,23 @@ func Ask(ctx context.Context, c poll.Council, r *Set) func() []poll.Answer[Shown
 // Learn takes in what members have shown, as far as it is proved, and looks for the
 // requests that it is about. It reports whether anything is new.
 func Learn(ctx context.Context, c poll.Council, r *Set, shown []poll.Answer[Shown], charters CharterBy) (news bool, err error) {
+	news, err = r.take(shown, charters)
+	if weigh(ctx, c, r, shown) {
+		news = true
+	}
+	if weighWithheld(ctx, c, r, shown) {
+		news = true
+	}
+	if news || r.unexplained() {
+		findRequests(ctx, c, r)
+		r.Conclude()
+		news = true
+	}
+	return news, err
+}
+
+// take adds the certificates that verify, and notes how far each member's list was read.
+func (r *Set) take(shown []poll.Answer[Shown], charters CharterBy) (news bool, err error) {
 	for _, a := range shown {
 		seq := a.Value.seq
 		var wrong error // the first: a member may make up any number
@@ -253,17 +270,6 @@ func Learn(ctx context.Context, c poll.Council, r *Set, shown []poll.Answer[Show
 		r.seen[a.Member.Node] = max(seq, r.seen[a.Member.Node])
 		news = news || len(a.Value.list) > 0
 		err = errors.Join(err, wrong)
-	}
-	if weigh(ctx, c, r, shown) {
-		news = true
-	}
-	if weighWithheld(ctx, c, r, shown) {
-		news = true
-	}
-	if news || r.unexplained() {
-		findRequests(ctx, c, r)
-		r.Conclude()
-		news = true
 	}
 	return news, err
 }

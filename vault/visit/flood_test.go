@@ -150,3 +150,60 @@ func TestLiarEndsNoTrashPeriod(t *testing.T) {
 		}
 	}
 }
+
+// floodedTwice is a member with time for one certificate in each question, whose list of cases breaks off
+// after one. It still shows the case of a release that is named.
+type floodedTwice struct {
+	poll.Seat
+	spent bool
+}
+
+func (s *floodedTwice) Released(ctx context.Context, vault ident.CID, from int64, _ int) ([][]byte, error) {
+	if s.spent {
+		s.spent = false
+		return nil, context.DeadlineExceeded
+	}
+	page, err := s.Seat.Released(ctx, vault, from, 1)
+	s.spent = len(page) > 0
+	return page, err
+}
+
+func (s *floodedTwice) Cases(ctx context.Context, vault, after ident.CID) ([][]byte, error) {
+	page, err := s.Seat.Cases(ctx, vault, after)
+	switch {
+	case len(page) == 0:
+		return nil, context.DeadlineExceeded
+	case !after.Defined():
+		return page[len(page)-1:], err
+	}
+	return page, err
+}
+
+// Earlier releases hide a certificate, and later ones hide its case. A guardian still hears of it and undoes it.
+func TestFloodsBeforeAndAfterHideNoRelease(t *testing.T) {
+	b := requeststest.NewChamberOf(t, 4, 0, func(c *ledger.Charter) {
+		c.Retention, c.Cooling, c.Trash = 0, 0, int64(7*requeststest.Day/time.Second)
+	})
+	var last string
+	for _, tag := range []string{"one", "two", "three", "four"} {
+		entry, _ := b.Snapshot(tag, 1)
+		last = b.Request(b.Vault.Owner, []ident.CID{entry}).CID().Hex()
+		k, err := visitOf(b).Case(t.Context(), last)
+		b.Must(err)
+		_, err = requests.CarryOut(t.Context(), b.Council, k)
+		b.Must(err)
+	}
+	for node, seat := range b.Seats {
+		b.Seats[node] = &floodedTwice{Seat: seat}
+	}
+	all, err := visitOf(b).News(t.Context())
+	if err != nil || !slices.ContainsFunc(all, func(n news.News) bool { return n.Kind == news.NewsRelease && n.Open && n.Case.ID() == last }) {
+		t.Errorf("news: %v, %v", kindsOf(all), err)
+	}
+	v := visitOf(b)
+	k, err := v.Case(t.Context(), last)
+	b.Must(err)
+	if n, err := v.Undo(t.Context(), k, b.Vault.Owner); n != 1 || err != nil {
+		t.Errorf("%d undone: %v", n, err)
+	}
+}

@@ -63,21 +63,28 @@ func (v *Visit) Charter() ledger.Charter { return v.council.InForce }
 // Cases lists what was requested, the newest first, and hands each member what it has
 // not heard yet. It warns if the list may be incomplete.
 func (v *Visit) Cases(ctx context.Context) ([]requests.Case, error) {
-	cases, st, err := v.docket(ctx)
+	cases, st, err := v.docket(ctx, v.learnReleases(ctx))
 	if doubt := cmp.Or(st.Enough(), v.releases.Explained(v.council.Now())); err == nil && doubt != nil {
 		v.warn("there may be more requests: " + doubt.Error())
 	}
 	return cases, err
 }
 
-func (v *Visit) docket(ctx context.Context) ([]requests.Case, poll.Standing, error) {
-	shown := v.learnReleases(ctx)
+// wholeDocket also waits for a long list of certificates: a release may be missing from the members' cases.
+func (v *Visit) wholeDocket(ctx context.Context) ([]requests.Case, poll.Standing, error) {
+	return v.docket(ctx, v.learn(ctx, releases.AskAll(ctx, v.council, v.releases, v.charterNamed)))
+}
+
+func (v *Visit) docket(ctx context.Context, shown []poll.Answer[releases.Shown]) ([]requests.Case, poll.Standing, error) {
 	cases, st, err := requests.Docket(ctx, v.council, v.releases)
 	return cases, poll.AlsoAsked(st, shown), err
 }
 
 func (v *Visit) learnReleases(ctx context.Context) []poll.Answer[releases.Shown] {
-	shown := releases.Ask(ctx, v.council, v.releases)()
+	return v.learn(ctx, releases.Ask(ctx, v.council, v.releases)())
+}
+
+func (v *Visit) learn(ctx context.Context, shown []poll.Answer[releases.Shown]) []poll.Answer[releases.Shown] {
 	// What does not verify is not taken in: it must not hide what other members show.
 	releases.Learn(ctx, v.council, v.releases, shown, v.charterNamed)
 	return shown
@@ -89,7 +96,7 @@ func (v *Visit) charterNamed(id ident.CID) (ledger.Charter, bool) { return v.cha
 // it: devices have no names. If there may be more that too few members answered for, the news
 // come with an error.
 func (v *Visit) News(ctx context.Context) ([]news.News, error) {
-	cases, st, err := v.docket(ctx)
+	cases, st, err := v.wholeDocket(ctx)
 	if err != nil {
 		return nil, err
 	}
@@ -163,6 +170,12 @@ func (v *Visit) prove(encoded []byte, lane ident.PublicKey, height int64) (histo
 func (v *Visit) Case(ctx context.Context, ref string) (requests.Case, error) {
 	cases, err := v.Cases(ctx)
 	if err != nil {
+		return requests.Case{}, err
+	}
+	if k, err := requests.Find(cases, ref); !errors.Is(err, requests.ErrNoRequest) {
+		return k, err // a veto does not wait for certificates
+	}
+	if cases, _, err = v.wholeDocket(ctx); err != nil {
 		return requests.Case{}, err
 	}
 	return requests.Find(cases, ref)
