@@ -200,6 +200,10 @@ func TestFloodsBeforeAndAfterHideNoRelease(t *testing.T) {
 	if err != nil || !slices.ContainsFunc(all, func(n news.News) bool { return n.Kind == news.NewsRelease && n.Open && n.Case.ID() == last }) {
 		t.Errorf("news: %v, %v", kindsOf(all), err)
 	}
+	trash, err := visitOf(b).Trash(t.Context())
+	if err != nil || len(trash.Releases.Forgotten) != 4 {
+		t.Errorf("the trash knows %d of 4 snapshots: %v", len(trash.Releases.Forgotten), err)
+	}
 	v := visitOf(b)
 	k, err := v.Case(t.Context(), last)
 	b.Must(err)

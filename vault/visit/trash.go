@@ -9,7 +9,7 @@ import (
 
 // Trash returns the vault's trash. It warns as Cases does.
 func (v *Visit) Trash(ctx context.Context) (requests.Trash, error) {
-	_, err := v.Cases(ctx)
+	_, err := v.warned(v.wholeDocket(ctx))
 	return requests.Trash{Council: v.council, Releases: v.releases}, err
 }
 

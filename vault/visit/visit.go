@@ -63,7 +63,11 @@ func (v *Visit) Charter() ledger.Charter { return v.council.InForce }
 // Cases lists what was requested, the newest first, and hands each member what it has
 // not heard yet. It warns if the list may be incomplete.
 func (v *Visit) Cases(ctx context.Context) ([]requests.Case, error) {
-	cases, st, err := v.docket(ctx, v.learnReleases(ctx))
+	return v.warned(v.docket(ctx, v.learnReleases(ctx)))
+}
+
+// warned passes a list on, with a warning if it may be incomplete.
+func (v *Visit) warned(cases []requests.Case, st poll.Standing, err error) ([]requests.Case, error) {
 	if doubt := cmp.Or(st.Enough(), v.releases.Explained(v.council.Now())); err == nil && doubt != nil {
 		v.warn("there may be more requests: " + doubt.Error())
 	}
