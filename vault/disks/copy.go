@@ -1,8 +1,10 @@
 package disks
 
 import (
+	"bytes"
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"os"
@@ -20,11 +22,21 @@ type Copied struct {
 	Damaged      int64 // have zeros for bad blocks, or cannot be opened
 }
 
-// maxCopied is the size above which a file is no shard and no ledger file.
-const maxCopied = 2 << 30
+// MaxFile is how much of a file is copied or searched: no shard and no ledger file is larger.
+const MaxFile = 2 << 30
+
+const (
+	partSuffix  = ".part"  // of a copy that is not complete
+	holesSuffix = ".holes" // of an empty file beside a copy that has zeros for bad blocks
+
+	maxName = 255 - len(holesSuffix)
+)
+
+var errLinked = errors.New("it is a link, and links are not copied")
 
 type copier struct {
 	set *Set
+	top string // the folder of the volume that is being copied
 	buf []byte
 	Copied
 }
@@ -32,8 +44,8 @@ type copier struct {
 // CopyTo copies some vaults' files from each volume into a folder of its own below dir, for disks that may
 // not survive a second reading. Each file is read once, from start to end; the files of a folder are
 // read in the order of their inodes, which is about their order on the disk. Bad blocks become zeros. A copy gets
-// its name when it is complete, so the same call continues without reading a finished file again.
-// The node's keys are not copied.
+// its name when it is complete, so the same call continues without reading a finished file again,
+// but for bad blocks that the map does not have. The node's keys are not copied, nor is anything behind a link.
 func (s *Set) CopyTo(ctx context.Context, dir string, vaults []ident.CID) (Copied, error) {
 	c := copier{set: s, buf: make([]byte, 1<<20)}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -50,19 +62,23 @@ func (s *Set) CopyTo(ctx context.Context, dir string, vaults []ident.CID) (Copie
 	return c.Copied, nil
 }
 
-// nameOf tells apart disks that are mounted at one path in turn, and copies of one disk at two paths.
+// nameOf tells apart disks that are mounted at one path in turn, images of one disk of different ages,
+// and copies of one disk at two paths.
 func (c *copier) nameOf(v *Volume) string {
 	marker, _ := c.set.ReadFile(filepath.Join(v.Dir, disk.MarkerName), maxMarker) // the path alone must do then
+	for _, path := range []string{v.Book(), v.Votes()} {
+		if info, err := os.Stat(path); err == nil {
+			marker = fmt.Append(marker, info.Size(), info.ModTime().Unix())
+		}
+	}
 	return ident.SumRaw(append(marker, v.Dir...)).Hex()[:16]
 }
 
 func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []ident.CID) error {
 	copyOf := &Volume{Dir: to}
-	files := [][2]string{{filepath.Join(v.Dir, disk.MarkerName), filepath.Join(to, disk.MarkerName)}, {v.Votes(), copyOf.Votes()}}
+	c.top = v.Dir
+	files := [][2]string{{filepath.Join(v.Dir, disk.MarkerName), filepath.Join(to, disk.MarkerName)}, {v.Votes(), copyOf.Votes()}, {v.Book(), copyOf.Book()}}
 	for _, id := range vaults {
-		if _, err := os.Stat(filepath.Join(v.Ledger(id), "charter")); err != nil {
-			files = append(files, [2]string{v.Book(), copyOf.Book()})
-		}
 		for _, folder := range []string{"charter", "entry", "release", "request", "placement"} {
 			if err := c.folder(ctx, filepath.Join(v.Ledger(id), folder), filepath.Join(copyOf.Ledger(id), folder)); err != nil {
 				return err
@@ -92,7 +108,7 @@ func (c *copier) shards(ctx context.Context, v *Volume, to disk.Raw, vault ident
 	}
 	for k, copies := range v.loose {
 		for _, f := range copies {
-			path := to.Shard(f.Key)
+			path := filepath.Join(string(to), orphanage, ident.SumRaw([]byte(f.Path)).Hex()) // a shard may have several files
 			if f.Quarantined {
 				path = filepath.Join(to.Quarantine(), filepath.Base(f.Path))
 			}
@@ -125,10 +141,36 @@ func (c *copier) folder(ctx context.Context, from, to string) error {
 	return ctx.Err()
 }
 
+// linked reports whether a path in the volume leads through a link. A disk could name any file of this
+// machine with one, such as the recovery kit.
+func (c *copier) linked(path string) bool {
+	for ; len(path) > len(c.top); path = filepath.Dir(path) {
+		if isLink(path) {
+			c.set.trouble(path, errLinked)
+			return true
+		}
+	}
+	return false
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return err == nil
+}
+
 // file fails only for the copy, never for the disk that is read.
 func (c *copier) file(ctx context.Context, from, to string) error {
-	if _, err := os.Lstat(to); err == nil {
+	name := filepath.Base(to)
+	if len(name) > maxName || filepath.Ext(name) == partSuffix || filepath.Ext(name) == holesSuffix {
+		return nil // no node gives a file such a name
+	}
+	copied := exists(to)
+	if copied && !exists(to+holesSuffix) {
 		c.Skipped++
+		return nil
+	}
+	if c.linked(from) {
+		c.Damaged++
 		return nil
 	}
 	f, err := c.set.Open(from)
@@ -139,32 +181,71 @@ func (c *copier) file(ctx context.Context, from, to string) error {
 		return nil
 	}
 	defer f.Close()
+	if copied {
+		c.Skipped++
+		err = c.patch(ctx, f, to)
+	} else {
+		err = c.create(ctx, f, to)
+	}
+	if exists(to + holesSuffix) {
+		c.Damaged++
+	}
+	return err
+}
+
+func (c *copier) create(ctx context.Context, f *Careful, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
-	out, err := os.OpenFile(to+".part", os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	out, err := os.OpenFile(to+partSuffix, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(c.fill(ctx, out, f), out.Sync(), out.Close()); err != nil {
+	if err := cmp.Or(c.fill(ctx, out, f, to+holesSuffix), out.Sync(), out.Close()); err != nil {
 		return err
 	}
 	c.Files++
 	return os.Rename(out.Name(), to)
 }
 
-// fill goes on from where an interrupted copy ended.
-func (c *copier) fill(ctx context.Context, out *os.File, f *Careful) error {
+// fill goes on from where an interrupted copy ended. It creates the file holes before it writes one.
+func (c *copier) fill(ctx context.Context, out *os.File, f *Careful, holes string) error {
 	at, err := out.Seek(0, io.SeekEnd)
-	damaged := false
-	for size := min(f.Size(), maxCopied); at < size && err == nil; {
+	for size := min(f.Size(), MaxFile); at < size && err == nil; {
 		p := c.buf[:min(int64(len(c.buf)), size-at)]
-		_, unread := f.ReadAt(p, at)
+		if _, unread := f.ReadAt(p, at); unread != nil {
+			if err := os.WriteFile(holes, nil, 0o600); err != nil {
+				return err
+			}
+		}
 		_, err = out.Write(p)
-		at, c.Bytes, damaged, err = at+int64(len(p)), c.Bytes+int64(len(p)), damaged || unread != nil, cmp.Or(err, ctx.Err())
-	}
-	if damaged {
-		c.Damaged++
+		at, c.Bytes, err = at+int64(len(p)), c.Bytes+int64(len(p)), cmp.Or(err, ctx.Err())
 	}
 	return err
+}
+
+// patch reads again the blocks that are zeros in a copy: the fault may have been a cable's.
+func (c *copier) patch(ctx context.Context, f *Careful, to string) error {
+	out, err := os.OpenFile(to, os.O_RDWR, 0)
+	if err != nil {
+		return err
+	}
+	whole, zeros := true, make([]byte, blockSize)
+	for at, size := int64(0), min(f.Size(), MaxFile); at < size && err == nil; at += blockSize {
+		p := c.buf[:min(blockSize, size-at)]
+		n, _ := out.ReadAt(p, at) // a copy that cannot be read is written again
+		if err = ctx.Err(); err != nil || !bytes.Equal(p[:n], zeros[:n]) {
+			continue
+		}
+		if _, unread := f.ReadAt(p, at); unread != nil {
+			whole = false
+			continue
+		}
+		_, err = out.WriteAt(p, at)
+		c.Bytes += int64(len(p))
+	}
+	if err := cmp.Or(err, out.Sync(), out.Close()); err != nil || !whole {
+		return err
+	}
+	return os.Remove(to + holesSuffix)
 }

@@ -113,11 +113,11 @@ func (s *Set) search(ctx context.Context, dir string, depth int) (found bool) {
 		return false
 	}
 	if filepath.Base(dir) == orphanage {
-		return s.addHeap(ctx, dir)
+		return (depth == 0 || !isLink(dir)) && s.addHeap(ctx, dir)
 	}
 	if s.isVolume(dir) {
 		s.addVolume(dir)
-		s.addHeap(ctx, filepath.Join(dir, orphanage))
+		s.search(ctx, filepath.Join(dir, orphanage), 1) // also where dir cannot be listed
 		found = true
 	}
 	for e := range s.List(dir) {
@@ -127,6 +127,11 @@ func (s *Set) search(ctx context.Context, dir string, depth int) (found bool) {
 		}
 	}
 	return found
+}
+
+func isLink(path string) bool {
+	info, err := os.Lstat(path)
+	return err == nil && info.Mode()&fs.ModeSymlink != 0
 }
 
 // isPart reports whether a name in a volume is one of the folders that hold its files.

@@ -87,10 +87,9 @@ type reading struct {
 // readGroup returns a group, which may be damaged, and what the file proves about it.
 func (f *shardFile) readGroup(group int64) (r reading) {
 	f.with(func(file *Careful) bool {
-		f.once.Do(func() { f.proofs = store.ProveGroups(f.payload(file), f.seg.RowSize(), f.outboard(file), f.root()) })
-		r.proof = f.proofs[group]
-		if off := f.seg.start + group*store.GroupSize; off < file.Size() {
-			r.data = make([]byte, f.seg.groupLength(group))
+		if off := f.seg.start + group*store.GroupSize; off < file.Size() { // else the outboard is cut off too
+			f.once.Do(func() { f.proofs = store.ProveGroups(f.payload(file), f.seg.RowSize(), f.outboard(file), f.root()) })
+			r.proof, r.data = f.proofs[group], make([]byte, f.seg.groupLength(group))
 			file.ReadAt(r.data, off) // a part may still help
 		}
 		return true
