@@ -56,9 +56,9 @@ func doubt(s offline.Snapshot) string {
 	case s.Released:
 		return "was deleted"
 	case s.Revoked:
-		return "has no certificate, and its device was revoked"
+		return "has no certificate, and its device was revoked or has no enrolment on these disks"
 	case s.Abandoned:
-		return "is of a backup that failed"
+		return "seems to be of a backup that failed"
 	case s.Proof == offline.Signed:
 		return "is signed by its device, but has no certificate on these disks"
 	case s.Proof == offline.NoEntry:

@@ -52,9 +52,10 @@ func windows(ctx context.Context, set *disks.Set, path string) iter.Seq[[]byte] 
 			return
 		}
 		defer f.Close()
-		window := make([]byte, min(carveWindow, f.Size()))
-		for at := int64(0); at < f.Size() && ctx.Err() == nil; at += carveWindow - maxCharterFile {
-			p := window[:min(carveWindow, f.Size()-at)]
+		size := min(f.Size(), disks.MaxFile)
+		window := make([]byte, min(carveWindow, size))
+		for at := int64(0); at < size && ctx.Err() == nil; at += carveWindow - maxCharterFile {
+			p := window[:min(carveWindow, size-at)]
 			if f.ReadAt(p, at); !yield(p) {
 				return
 			}

@@ -12,8 +12,8 @@ type Choice struct {
 	catalog.AllHosts
 	// Deleted says that all snapshots were released, and the newest of these are chosen.
 	Deleted bool
-	// Passed are snapshots that would be the newest of their sources, but are released or of a revoked
-	// device, and can still be opened.
+	// Passed are snapshots that would be the newest of their sources, but are released, abandoned or of a
+	// revoked device, and can still be opened.
 	Passed []Snapshot
 	// Lost are snapshots that may be the newest of their sources, and of which only the entry's head is left.
 	Lost []Snapshot
@@ -27,7 +27,7 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 	c.AllHosts = catalog.HostsOf(v.where(func(s Snapshot) bool { return counts(s) && !s.bodiless() }))
 	src := v.Read(nil)
 	defer src.Close()
-	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return !s.Abandoned && s.Open }))
+	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return s.Open }))
 	for _, other := range others.Snapshots() {
 		if s := v.Describe(other); !counts(s) {
 			if _, err := src.Reader.Tree(ctx, s.Info.Root); err == nil {

@@ -37,6 +37,7 @@ type device struct {
 	issued  int64 // of the grant that names it
 	known   bool  // it belongs to the vault
 	revoked bool
+	unnamed bool // by any grant or certificate: it has only shown the key of the chunk IDs
 }
 
 func (v *Vault) device(lane ident.PublicKey) *device {

@@ -31,7 +31,7 @@ type Snapshot struct {
 	Proof            Proof
 	Released         bool // a quorum has deleted it; its shards may still be there
 	Abandoned        bool // its lane went on without it, so its backup had failed
-	Revoked          bool // its device was revoked, and nothing shows that it was made before that
+	Revoked          bool // its device may be a revoked one, and nothing shows that it was made before that
 
 	meta  ident.CID
 	after int64 // the height of its entry, or of the one that it follows
@@ -49,12 +49,15 @@ func (v *Vault) order(orphans []orphan, released map[ident.CID]bool) {
 	for _, o := range orphans {
 		loose[o.info.Lane] = append(loose[o.info.Lane], o)
 	}
+	// A revoked device keeps the key of the chunk IDs, so it can pass for any unnamed device.
+	anyRevoked := slices.ContainsFunc(slices.Collect(maps.Values(v.devices)), func(d *device) bool { return d.revoked })
 	for key, d := range v.devices {
+		revoked := d.revoked || d.unnamed && anyRevoked
 		lane := v.withOrphans(mainLine(entries[key]), loose[key])
 		for i := range lane {
 			s := &lane[i]
 			s.Device, s.Link.Entry.Height = d.name, int64(i+1)
-			s.Released, s.Revoked = released[s.Link.CID], d.revoked && s.Proof != Certified
+			s.Released, s.Revoked = released[s.Link.CID], revoked && s.Proof != Certified
 		}
 		v.Snapshots = append(v.Snapshots, lane...)
 	}

@@ -491,13 +491,7 @@ func TestUncertifiedSnapshots(t *testing.T) {
 		t.Errorf("the entry that lacks only its certificate is not chosen: %v", err)
 	}
 
-	body, err := ledger.RevokeBody{Device: key.Public()}.Encode()
-	w.must(err)
-	signed, err := ledger.SignEntry(w.cfg.Entropy.OwnerKey(), ledger.Entry{Vault: v.ID, Charter: next.Charter, Height: 99, Prev: v.ID, Kind: ledger.KindRevoke, Body: ident.SumDagCBOR(body), Clock: next.Clock})
-	w.must(err)
-	p, err := ledger.Link{Entry: signed, Body: body}.Encode()
-	w.must(err)
-	w.put(filepath.Join(w.volume(2), "ledger", v.ID.Hex(), "entry", signed.CID().Hex()), p)
+	w.revoke(v, key.Public())
 	if c := w.wantNewest(w.open(1, 2), Certified); len(c.Passed) != 1 || !c.Passed[0].Revoked {
 		t.Errorf("passed over: %+v", c.Passed)
 	}

@@ -75,7 +75,8 @@ func Open(ctx context.Context, cfg Config) (*Vault, error) {
 		if err != nil {
 			return nil, err
 		}
-		if !u.charters.chain.IsZero() || len(v.Snapshots) > 0 { // a salvaged salt is right if it opens something
+		// A salvaged salt is right if it opens something.
+		if !u.charters.chain.IsZero() || slices.ContainsFunc(v.Snapshots, func(s Snapshot) bool { return s.Open }) {
 			return v, nil
 		}
 		v.Close()

@@ -82,6 +82,7 @@ func (v *Vault) proveDevice(ctx context.Context, info snapshot.Snapshot, meta id
 	if _, err := v.chunks.reader.Tree(ctx, info.Root); err != nil {
 		return false
 	}
-	v.device(info.Lane).known = true
+	d := v.device(info.Lane)
+	d.known, d.unnamed = true, true
 	return true
 }

@@ -1,0 +1,80 @@
+package offline
+
+import (
+	"bytes"
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/seal"
+	"holdfast/vault/snapshot"
+)
+
+// The first disk has a wrong bit in the salt, and no first charter is intact.
+func TestWrongSaltIsPassedOver(t *testing.T) {
+	w := newWreck(t)
+	salt := w.open(1, 2).charters.chain.First().Salt
+	w.remove("*.db", "ledger/*.db", "ledger/*/charter/[2-5]*")
+	w.flip("ledger/*/charter/1", func(p []byte) int { return len(p) - 1 })
+	path := filepath.Join(w.volume(1), "ledger", w.cfg.Vault.Hex(), "charter", "1")
+	p := w.read(path)
+	p[bytes.Index(p, salt[:])] ^= 1
+	w.put(path, p)
+	w.wantNewest(w.open(1, 2), Signed)
+}
+
+func (w *wreck) revoke(v *Vault, device ident.PublicKey) {
+	body, err := ledger.RevokeBody{Device: device}.Encode()
+	w.must(err)
+	e := ledger.Entry{Vault: v.ID, Charter: v.charters.chain.Current().CID(), Height: 99, Prev: v.ID, Kind: ledger.KindRevoke, Body: ident.SumDagCBOR(body), Clock: w.named(v, newest).Link.Entry.Clock}
+	signed, err := ledger.SignEntry(w.cfg.Entropy.OwnerKey(), e)
+	w.must(err)
+	p, err := ledger.Link{Entry: signed, Body: body}.Encode()
+	w.must(err)
+	w.put(filepath.Join(w.volume(2), "ledger", v.ID.Hex(), "entry", signed.CID().Hex()), p)
+}
+
+// A revoked device still has the key of the chunk IDs, and can sign with a key that was never revoked.
+func TestRevokedDeviceWithNewKey(t *testing.T) {
+	w := newWreck(t)
+	v := w.open(1, 2)
+	last := w.named(v, ofSecond)
+	w.revoke(v, last.Link.Entry.Lane)
+	// The root is found through the index part of a true metadata segment.
+	meta, err := v.shelf.Locate(last.meta)
+	w.must(err)
+	thief := ledgertest.Key("thief")
+	last.Link.Entry.Charter = v.charters.chain.Current().CID()
+	w.enter(thief, last.Link.Entry, w.body(w.later(v, last, thief, last.Info.Root), meta.Descriptor))
+	if c := w.wantNewest(w.open(1, 2), Certified); len(c.Passed) != 1 || !c.Passed[0].Revoked {
+		t.Errorf("passed over: %+v", c.Passed)
+	}
+}
+
+// A snapshot without an entry seems to come before the lane's last entry, which is of another source. Its backup
+// has failed, or the ledger is old and a clock was wrong.
+func TestNewestOfAFailedBackupIsNamed(t *testing.T) {
+	w := newWreck(t)
+	v, key := w.open(1, 2), w.deviceKey()
+	last := w.named(v, newest)
+	other := last
+	other.Info.Host, last.Link.Entry.Charter = "other", v.charters.chain.Current().CID()
+	w.enter(key, last.Link.Entry, w.plant(w.later(v, other, key, last.Info.Root)))
+
+	info := last.Info
+	info.Parent = last.Link.CID
+	signed, err := snapshot.SignSnapshot(key, info)
+	w.must(err)
+	p, err := wire.Encode(signed)
+	w.must(err)
+	sealed, err := seal.SealBytes(p, v.ids[0].Recipient())
+	w.must(err)
+	w.plant(sealed)
+	c, err := w.open(1, 2).Newest(t.Context())
+	if err != nil || len(c.Passed) != 1 || !c.Passed[0].Abandoned {
+		t.Errorf("passed over: %+v, %v", c.Passed, err)
+	}
+}
