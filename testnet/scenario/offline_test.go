@@ -1,6 +1,8 @@
 package scenario
 
 import (
+	"bytes"
+	"encoding/json"
 	"io/fs"
 	"math/rand/v2"
 	"os"
@@ -72,6 +74,7 @@ func TestRecoveryFromDisks(t *testing.T) {
 	t.Run("a disk from before the last backup", r.withOldDisk)
 	t.Run("killed", r.killed)
 	t.Run("full target", r.fullTarget)
+	t.Run("a wiped block in one of k disks", r.partial)
 	t.Run("a bad bit in every shard file, and a clock in 1970", r.badBits)
 }
 
@@ -115,6 +118,58 @@ func (r ruins) fullTarget(t *testing.T) {
 	r.recover(t, Machine{}, c, 15, "")
 	must(t, grow())
 	r.recover(t, Machine{}, c, 0, r.Tree.Dir)
+}
+
+// wipeLargestShard overwrites a block in the middle of a volume's largest shard file.
+func wipeLargestShard(t *testing.T, volume string) {
+	paths, _ := filepath.Glob(filepath.Join(volume, "shards", "*", "*", "*", "*"))
+	var path string
+	var largest []byte
+	for _, other := range paths {
+		p, err := os.ReadFile(other)
+		if must(t, err); len(p) > len(largest) {
+			path, largest = other, p
+		}
+	}
+	clear(largest[len(largest)/2:][:4096])
+	must(t, os.WriteFile(path, largest, 0o600))
+}
+
+// With --partial a file has zeros exactly in the ranges that the report names, and another disk fills them.
+func (r ruins) partial(t *testing.T) {
+	damaged, target := filepath.Join(t.TempDir(), "damaged"), t.TempDir()
+	must(t, copyTree(r.volumes[0], damaged))
+	wipeLargestShard(t, damaged)
+	c := r.call(target, damaged, r.volumes[1])
+	c.Args = append(c.Args, "--partial")
+	r.recover(t, Machine{}, c, 22, "")
+
+	report, err := os.ReadFile(filepath.Join(target, ".holdfast-report.jsonl"))
+	must(t, err)
+	written := 0
+	for line := range bytes.Lines(report) {
+		var file struct {
+			Path, Target, State string
+			Written             bool
+			Missing             []struct{ Offset, Length int }
+		}
+		if must(t, json.Unmarshal(line, &file)); !file.Written || len(file.Missing) == 0 {
+			continue
+		}
+		want, err := os.ReadFile(file.Path)
+		must(t, err)
+		for _, gap := range file.Missing {
+			clear(want[gap.Offset:][:gap.Length])
+		}
+		got, err := os.ReadFile(filepath.Join(file.Target, file.Path))
+		if written++; err != nil || !bytes.Equal(got, want) || file.State != "lost" {
+			t.Errorf("the file differs from its line in the report: %v: %s", err, line)
+		}
+	}
+	if written == 0 {
+		t.Errorf("no file was written with holes:\n%s", report)
+	}
+	r.recover(t, Machine{}, r.call(target, damaged, r.volumes[1], r.volumes[2]), 0, r.Tree.Dir)
 }
 
 // The bit is in the middle of each file, so the same group of all rows has it.
