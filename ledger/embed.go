@@ -33,6 +33,12 @@ func embeddable(p Raw) Raw {
 	if wire.ValidateDepth(p, maxEmbedded) == nil {
 		return p
 	}
+	return PlainCertificate(p)
+}
+
+// PlainCertificate returns an entry's certificate without the parts that no signature covers and no
+// reader needs. One that does not parse is returned unchanged.
+func PlainCertificate(p Raw) Raw {
 	c, err := ParseCertificate(p)
 	if err != nil {
 		return p // its reader refuses it

@@ -80,6 +80,6 @@ func askOwner(ctx context.Context, m member, chain ledger.Chain) (links []ledger
 // bareLink parses a link and leaves its body out: bodies hold what is sealed.
 func bareLink(p []byte) (ledger.Link, error) {
 	l, err := ledger.ParseLink(p)
-	l.Body, l.Acks = nil, nil
+	l.Body, l.Acks, l.Cert = nil, nil, ledger.PlainCertificate(l.Cert)
 	return l, err
 }

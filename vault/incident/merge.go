@@ -7,13 +7,15 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/releases"
 )
 
 // This file holds which originals enter a record. One member's copy is enough, since signatures
 // prove it. But any key can sign a request or an opinion: one by a key that the owner has not
-// named enters only if more members show it than may lie.
+// named enters only if more members show it than may lie. Certificates lose their unknown keys,
+// with which one member could make the record too deep or too long.
 
 // merger collects the requests and opinions of all members.
 type merger struct {
@@ -43,7 +45,11 @@ type mergedOpinion struct {
 
 // merge puts together what members have shown. It also returns the record's releases, read.
 func merge(chain ledger.Chain, grants []ident.Signed, all []shown) (record, []release) {
-	r := record{V: version, Charter: chain.Charters()[0], Successions: chain.Successions()}
+	r := record{V: version, Charter: chain.Charters()[0]}
+	for _, l := range chain.Successions() {
+		l.Cert = ledger.PlainCertificate(l.Cert)
+		r.Successions = append(r.Successions, l)
+	}
 	m := merger{chain, map[ident.PublicKey]bool{}, map[ident.CID]*mergedCase{}}
 	for _, s := range grants {
 		if g, err := ledger.VerifyGrant(s, chain.First().Owner, chain.ID()); err == nil {
@@ -65,10 +71,19 @@ func merge(chain ledger.Chain, grants []ident.Signed, all []shown) (record, []re
 	ends := sortReleases(chain, set)
 	for _, one := range ends {
 		cert := set.Certs[one.CID()]
-		r.Releases = append(r.Releases, signedEnd{cert.Cert, cert.Undo})
+		r.Releases = append(r.Releases, signedEnd{plain[ledger.ReleaseCertificate](cert.Cert), plain[ledger.UndoCertificate](cert.Undo)})
 	}
 	r.Cases = m.credible(ends)
 	return r, ends
+}
+
+// plain returns a verified certificate of type T without unknown keys, and nil for nil.
+func plain[T any](cert []byte) ledger.Raw {
+	var known T
+	if wire.Decode(cert, &known) != nil {
+		return cert
+	}
+	return wire.MustEncode(known)
 }
 
 func sortReleases(chain ledger.Chain, set *releases.Set) (ends []release) {

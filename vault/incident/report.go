@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"time"
@@ -19,7 +20,7 @@ type Report struct {
 
 	// Sealed says that more members countersigned than may lie.
 	Sealed   bool      `json:"sealed"`
-	SealedAt time.Time `json:"sealed_at,omitzero"` // the latest of their clocks
+	SealedAt time.Time `json:"sealed_at,omitzero"` // see sealTime
 	// Enough says that so many members were heard that one honest member of every quorum is among them.
 	Enough bool `json:"enough_answers"`
 
@@ -52,15 +53,12 @@ func newReport(originals []byte) (*Report, error) {
 		V: version, MessageType: "incident", Vault: ch.ID().String(), Network: ch.Network, Charter: ch.Number, Fingerprint: f.id.Hex(),
 		Sealed: len(f.seals) > ch.Faults(), Faults: ch.Faults(), Requests: t.requests(), Events: t.timeline(), Originals: originals,
 	}
-	r.Parties = t.parties()
+	r.Parties, r.SealedAt = t.parties(), sealTime(f.seals, ch.Faults())
 	heard := 0
 	for _, m := range ch.Members {
 		one := Member{Name: m.Name, Operator: m.Operator.String(), Heard: !slices.Contains(f.unheard, m.Operator)}
 		if i := slices.IndexFunc(f.seals, func(h ledger.Heads) bool { return h.Operator == m.Operator }); i >= 0 {
 			one.SealedAt = ledger.Time(f.seals[i].Clock).UTC()
-		}
-		if one.SealedAt.After(r.SealedAt) {
-			r.SealedAt = one.SealedAt
 		}
 		if r.Members = append(r.Members, one); one.Heard {
 			heard++
@@ -69,6 +67,16 @@ func newReport(originals []byte) (*Report, error) {
 	r.Enough = heard >= ledger.Proven(len(ch.Members))
 	r.Gaps = append(r.answerGaps(len(f.seals), heard), t.gaps()...)
 	return r, nil
+}
+
+// sealTime returns the (f+1)th earliest clock of the seals: an honest member had signed by then,
+// and f false clocks cannot move it outside the others'. It is zero if there are too few.
+func sealTime(seals []ledger.Heads, faults int) time.Time {
+	if len(seals) <= faults {
+		return time.Time{}
+	}
+	sorted := slices.SortedFunc(slices.Values(seals), func(a, b ledger.Heads) int { return cmp.Compare(a.Clock, b.Clock) })
+	return ledger.Time(sorted[faults].Clock).UTC()
 }
 
 func (r *Report) answerGaps(seals, heard int) []string {
@@ -107,6 +115,11 @@ func (t *teller) gaps() (gaps []string) {
 	for _, r := range t.releases {
 		if _, ok := t.asked[r.Request]; !ok {
 			gaps = append(gaps, fmt.Sprintf("Request %s was carried out, but is not in this document.", short(r.Request)))
+		}
+	}
+	for _, k := range t.cases {
+		if len(t.ends[k.CID()]) > 0 && k.guarded() && k.guardians(ledger.Approve) < int(k.under.Threshold) {
+			gaps = append(gaps, fmt.Sprintf("Request %s was carried out, but this document lacks approvals that it needed.", short(k.CID())))
 		}
 	}
 	return slices.Compact(gaps)

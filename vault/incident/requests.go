@@ -2,6 +2,7 @@ package incident
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/ledger"
@@ -34,6 +35,9 @@ func (t *teller) requests() []Request {
 		outcome, result := t.outcome(k)
 		r := Request{ID: k.CID().Hex(), Kind: string(k.Kind), By: by, Reason: k.Reason, Outcome: outcome, Snapshots: t.targets(k)}
 		r.Text = fmt.Sprintf("%s asked %s. %s%s", capital(phrase), k.subject(), k.approvals(), result)
+		if by.Role == "unnamed" && len(t.ends[k.CID()]) == 0 {
+			r.Text += " Nothing in it shows that this key belongs to the vault; any key can sign a request."
+		}
 		if k.next.Number > 0 {
 			r.Changes = changedRules(k.under, k.next)
 		}
@@ -54,27 +58,38 @@ func (k request) subject() string {
 	return "to change the vault’s rules"
 }
 
-// voices counts the opinions of a stance: of the charter's guardians, and of all signers.
-func (k request) voices(stance ledger.Stance) (guardians, all int) {
+// guardians counts the charter's guardians who signed an opinion of a stance.
+func (k request) guardians(stance ledger.Stance) (n int) {
 	for _, o := range k.opinions {
-		if o.stance != stance {
-			continue
-		}
-		all++
-		if _, ok := k.under.Guardian(o.By); ok {
-			guardians++
+		if _, ok := k.under.Guardian(o.By); ok && o.stance == stance {
+			n++
 		}
 	}
-	return guardians, all
+	return n
 }
 
+// guarded reports whether a request needs approvals.
+func (k request) guarded() bool { return len(k.under.Guardians) > 0 && k.Kind != ledger.RequestExpiry }
+
+// approvals speaks of the document, since opinions may be missing from it.
 func (k request) approvals() string {
-	if len(k.under.Guardians) == 0 || k.Kind == ledger.RequestExpiry {
+	if !k.guarded() {
 		return ""
 	}
-	approved, _ := k.voices(ledger.Approve)
-	vetoed, _ := k.voices(ledger.Veto)
-	return fmt.Sprintf("Of %s, %d approved (%d needed) and %d vetoed. ", count(len(k.under.Guardians), "guardian"), approved, k.under.Threshold, vetoed)
+	return fmt.Sprintf("This document holds approvals by %d of %s (%d needed), and vetoes by %d. ",
+		k.guardians(ledger.Approve), count(len(k.under.Guardians), "guardian"), k.under.Threshold, k.guardians(ledger.Veto))
+}
+
+// hasSay reports whether the originals show that a signer had the right to an opinion. It follows
+// ledger.CheckVoice. A revoked device has none, since no attested time places its veto before that.
+func (t *teller) hasSay(o opinion, under ledger.Charter) bool {
+	if len(under.Guardians) > 0 || o.stance != ledger.Veto {
+		_, guardian := under.Guardian(o.By)
+		return guardian
+	}
+	full := slices.ContainsFunc(t.grants, func(g grant) bool { return g.Device == o.By && g.Rights == ledger.Full })
+	revoked := slices.ContainsFunc(t.owner, func(e entry) bool { return e.Kind == ledger.KindRevoke && t.revoking[e.Body] == o.By })
+	return o.By == under.Owner || full && !revoked
 }
 
 // outcome says what the originals show to have come of a request. Certificates go before opinions.
@@ -86,9 +101,8 @@ func (t *teller) outcome(k request) (word, sentence string) {
 		}
 	}
 	next, inForce := t.chain.At(k.Successor)
-	vetoes, all := k.voices(ledger.Veto)
 	switch {
-	case inForce:
+	case inForce && k.By == k.under.Owner && next.Prev == k.Charter:
 		return "in_force", fmt.Sprintf("The requested rules came into force as charter %d.", next.Number)
 	case undone > 0 && undone == len(ends):
 		return "undone", "The members carried it out, and later undid it."
@@ -96,7 +110,7 @@ func (t *teller) outcome(k request) (word, sentence string) {
 		return "partly_undone", fmt.Sprintf("The members carried it out in %d parts, and later undid %d of them.", len(ends), undone)
 	case len(ends) > 0:
 		return "released", "The members carried it out."
-	case vetoes > 0 || all > 0 && len(k.under.Guardians) == 0:
+	case slices.ContainsFunc(k.opinions, func(o opinion) bool { return o.stance == ledger.Veto && t.hasSay(o, k.under) }):
 		return "vetoed", "It was vetoed, and nothing in this document shows that it was carried out."
 	case k.Charter != t.chain.Current().CID():
 		return "void", "Nothing in this document shows that it was carried out, and it became void when the charter changed."

@@ -1,6 +1,7 @@
 package incident
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 	"strings"
@@ -118,8 +119,12 @@ func (t *teller) requestEvents(k request) []Event {
 			kind, did = "veto", "vetoed"
 		}
 		e := t.claimed(kind, o.id, o.Clock, signer{o.By, k.under}, did+" request "+short(k.CID()))
-		if e.By.Role != "guardian" && (o.stance == ledger.Approve || len(k.under.Guardians) > 0) {
+		switch {
+		case t.hasSay(o, k.under):
+		case o.stance == ledger.Approve || len(k.under.Guardians) > 0:
 			e.Details = []string{"This does not count: the signer was not a guardian."}
+		default:
+			e.Details = []string{"This document does not show that the signer had the right to veto at that time."}
 		}
 		events = append(events, e)
 	}
@@ -143,7 +148,7 @@ func (t *teller) partOf(id ident.CID, events []Event) []Event {
 	return events
 }
 
-// standing says what the members signed about a release at the export.
+// standing says what the members signed about a release, and when: that may be long before the seals.
 func (t *teller) standing(r release) []string {
 	all := t.said[r.CID()]
 	if len(all) == 0 {
@@ -156,8 +161,9 @@ func (t *teller) standing(r release) []string {
 		}
 	}
 	stands, undone := states[ledger.ReleaseCertified], states[ledger.ReleaseUndone]
-	out := []string{fmt.Sprintf("At the export, %s signed that this deletion stands, %d that it is undone, and %d that they hold no certificate of it.",
-		count(stands, "member"), undone, len(all)-stands-undone)}
+	middle := slices.SortedFunc(slices.Values(all), func(a, b said) int { return cmp.Compare(a.clock, b.clock) })[(len(all)-1)/2]
+	out := []string{fmt.Sprintf("At %s by the middle one of their clocks, %s signed that this deletion stands, %d that it is undone, and %d that they hold no certificate of it.",
+		stamp(ledger.Time(middle.clock)), count(stands, "member"), undone, len(all)-stands-undone)}
 	if over >= ledger.Proven(len(t.chain.Current().Members)) {
 		out = append(out, fmt.Sprintf("It can no longer be undone: %d of them signed that the time for that has passed.", over))
 	}

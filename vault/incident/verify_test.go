@@ -19,7 +19,7 @@ import (
 // ever, as must the JSON with this hash: never regenerate either.
 const (
 	fixtureVault = "bafyr4ibedbnxhsgc3ogie62lcbf6qzdi7gn2nfhplvarq5mdka7qlje4me"
-	fixtureJSON  = "3d3703c88179730c29327c0268f6fa86cdc815b102e689fb01988d75f3a40ddf"
+	fixtureJSON  = "6ef17af62f3e41b780ad33c77b6c83109e8bc62e8601492946abfbd3af37d2b4"
 )
 
 func fixture(t testing.TB) (page []byte, vault ident.CID, r *Report) {
