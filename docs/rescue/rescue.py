@@ -22,7 +22,8 @@ try:
     from extract import TYPES, Extraction
     from vault import Vault
 except ModuleNotFoundError as error:
-    sys.exit(f"rescue: Python lacks the module {error.name}; README.md lists the packages to install")
+    print(f"rescue: Python lacks the module {error.name}; README.md lists the packages to install", file=sys.stderr)
+    sys.exit(2)
 
 
 def parse_arguments():
@@ -172,6 +173,8 @@ def main():
                   *map(printable, snapshot["paths"]), *(f"({note})" for note in snapshot["notes"]), sep="  ")
     else:
         names = select(snapshots, arguments.snapshot)
+        if snapshots and not names:
+            report("every snapshot was forgotten; name one to read it")
         vault.read_index_parts()
         for name in names:
             with attempt(f"snapshot {name[:12]}", report):

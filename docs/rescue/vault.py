@@ -63,11 +63,16 @@ class Vault:
         signed = cbor2.loads(unseal(sealed, self.identities))
         _, snapshot = verify(signed, b"snapshot", "lane", self.id)
         notes += ["checkpoint"] if snapshot.get("partial") else []
-        self.snapshots[name[4:].hex()] = snapshot | {"notes": notes}
+        # Any key can sign a snapshot. A malformed one must fail here, not where all are listed.
+        seconds, nanoseconds = map(int, snapshot["time"])
+        listed = {"time": (seconds, nanoseconds), "host": snapshot["host"], "paths": list(snapshot["paths"])}
+        self.snapshots[name[4:].hex()] = snapshot | listed | {"notes": notes}
 
-    def parse_entry(self, data):
+    def parse_entry(self, file, data):
         link = decode(data)
         name, entry = verify(link["entry"], b"entry", "lane", self.id)
+        if name[4:].hex() != file:  # or one disk could hide the entry that the others have
+            raise Failure("it holds another entry")
         if blake3_each([link["body"]]) != [cid(entry["body"])[4:]]:
             raise Failure("the entry's body is damaged")
         return name, decode(link["body"]) if entry["kind"] == "snapshot" else None
@@ -91,7 +96,7 @@ class Vault:
             if "." in file:
                 continue
             with attempt(f"entry {file}", self.disks.gaps.append):
-                entry = self.disks.ledger_file(self.id, "entry", file, self.parse_entry)
+                entry = self.disks.ledger_file(self.id, "entry", file, lambda data: self.parse_entry(file, data))
                 if entry is None:
                     raise Failure("no copy is intact")
                 name, body = entry

@@ -64,6 +64,14 @@ func TestRescueReaderOpensVersionOne(t *testing.T) {
 			t.Errorf("%d bytes, %v", len(got), err)
 		}
 	})
+	t.Run("a false disk", func(t *testing.T) {
+		effort.Slow(t)
+		disk := filepath.Join(t.TempDir(), "false")
+		r.script(t, 0, "testdata/rescue_false_disk.py", net, kit, newest, disk)
+		out, said := r.run(t, 1, []string{disk, net}, "--phrase-file", kit, "snapshots")
+		wantText(t, out, newest)
+		wantText(t, said, "another entry", "INCOMPLETE")
+	})
 	t.Run("the other vault", func(t *testing.T) {
 		effort.Slow(t)
 		out, _ := r.run(t, 0, []string{net}, "--phrase-file", filepath.Join(dir, "lone.txt"), "ls", "all")
