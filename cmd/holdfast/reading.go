@@ -164,6 +164,9 @@ func (a *app) readKit(path string) (local.Kit, error) {
 	if path == "" {
 		return local.Kit{}, usagef("--phrase-file is needed: a file with the kit or the 24 words, or - for standard input")
 	}
+	if path == "-" && a.canAsk() {
+		return a.askKit()
+	}
 	if path == "-" {
 		return local.ReadKit(a.in)
 	}

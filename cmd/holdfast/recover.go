@@ -31,7 +31,7 @@ type recoverFlags struct {
 }
 
 func recoverCommand(a *app) *cobra.Command {
-	f := recoverFlags{restore: restoreFlags{allHosts: true, overwrite: "if-changed", reportAll: true}}
+	f := recoverFlags{restore: restoreFlags{allHosts: true, reportAll: true}}
 	c := &cobra.Command{
 		Use: "recover [VAULT] [--phrase-file FILE | --share FILE --share FILE]", Short: "recover a vault on a new machine, with the kit or with guardians", GroupID: groupRecovery, Args: between(0, 1),
 		Long: "Finds the vault, verifies its history from the first charter on, reports whether newer snapshots\n" +
@@ -40,7 +40,8 @@ func recoverCommand(a *app) *cobra.Command {
 			"holdfast guardian share show, or the guardian's key file. With neither, it asks on the terminal,\n" +
 			"where you can type, paste or scan them.\n\n" +
 			"With --target it also restores the newest snapshots of all hosts, and the same command continues\n" +
-			"after an interruption. Otherwise run holdfast snapshots and holdfast restore next.",
+			"after an interruption. It keeps files that were changed since, and exits with 3 unless --overwrite\n" +
+			"is given. Without --target, run holdfast snapshots and holdfast restore next.",
 		Example: "  holdfast recover --phrase-file kit.txt --target /srv/restore --first '*.sql'\n  holdfast recover --pointer holdfast.example.com\n  holdfast recover --phrase-file words.txt --bootstrap /ip4/192.0.2.1/tcp/4710/p2p/12D3Koo...\n" +
 			"  holdfast recover --share anna.txt --share ben.txt\n  holdfast recover VAULT --share anna.key --share ben.txt --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -57,9 +58,15 @@ func recoverCommand(a *app) *cobra.Command {
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	fl.StringVar(&f.pointer, "pointer", "", "DNS name or URL where the owner has published the output of holdfast vault pointer")
 	fl.StringVar(&f.restore.options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
+	fl.StringVar(&f.restore.overwrite, "overwrite", "if-newer", overwriteHelp)
 	f.restore.worstDayFlags(c)
 	a.lineFlags(c)
-	return a.withOffline(c, &f)
+	run := a.withOffline(c, &f).RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		f.restore.chosen = fl.Changed("overwrite")
+		return run(c, args)
+	}
+	return c
 }
 
 // read checks the flags, and completes f.restore.options.
@@ -67,7 +74,7 @@ func (f *recoverFlags) read() error {
 	if err := f.readPlace(); err != nil {
 		return err
 	}
-	if r := &f.restore; r.options.Target == "" && len(r.first) == 0 && !r.options.Partial && r.report == "" {
+	if r := &f.restore; r.options.Target == "" && len(r.first) == 0 && !r.options.Partial && r.report == "" && !r.chosen {
 		return nil
 	}
 	return f.restore.read(catalog.Latest)

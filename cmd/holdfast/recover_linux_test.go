@@ -19,6 +19,7 @@ import (
 func (s *shop) withSystem(t *testing.T, film []byte) {
 	for name, scenario := range map[string]func(*shop, *testing.T, []byte){
 		"terminal": (*shop).recoverOnTerminal, "full target": (*shop).recoverIntoFullDisk, "kill": (*shop).recoverKilled,
+		"typed phrase": (*shop).pointerOnTerminal,
 	} {
 		t.Run(name, func(t *testing.T) {
 			effort.Slow(t)
@@ -91,4 +92,25 @@ func (s *shop) recoverOnTerminal(t *testing.T, _ []byte) {
 	if got := <-code; got != 0 || strings.Contains(shown, words[0]+" "+words[1]) || strings.Contains(shown, words[22]+" "+words[23]) {
 		t.Errorf("exit code %d, and the screen shows %q", got, shown)
 	}
+}
+
+// Every command that takes --phrase-file - hides the words on a terminal.
+func (s *shop) pointerOnTerminal(t *testing.T, _ []byte) {
+	_, phrase, _ := strings.Cut(s.read(s.kit), "phrase: ")
+	words := strings.Join(strings.Fields(phrase)[:24], " ")
+	screen, program := newTerminal(t)
+	code := make(chan int, 1)
+	go func() {
+		code <- execute(t.Context(), []string{"vault", "pointer", "--phrase-file", "-", "--address", s.net.Bootstrap()[0]}, &app{in: program, out: io.Discard, err: program})
+	}()
+	r := bufio.NewReader(screen)
+	_, err := r.ReadString(':')
+	s.must(err)
+	fmt.Fprint(screen, words+"\r")
+	shown, err := r.ReadString('/') // of the address that the pointer names
+	s.must(err)
+	if got := <-code; got != 0 || strings.Contains(shown, words) {
+		t.Errorf("exit code %d, and the screen shows %q", got, shown)
+	}
+	program.Close()
 }

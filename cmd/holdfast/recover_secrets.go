@@ -79,6 +79,15 @@ func (a *app) askSecrets(ctx context.Context) (s secrets, err error) {
 	}
 }
 
+// askKit asks for the words on a terminal, without echo. Ctrl-C ends it.
+func (a *app) askKit() (kit local.Kit, err error) {
+	err = a.askHidden(context.Background(), "type, paste or scan the 24 words or the kit", func(text string) (err error) {
+		kit, err = local.ReadKit(strings.NewReader(text))
+		return err
+	})
+	return kit, err
+}
+
 // take adds what a person has entered: a kit, or a share that fits the others.
 func (s *secrets) take(text string) error {
 	kit, noKit := local.ReadKit(strings.NewReader(text))

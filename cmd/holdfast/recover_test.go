@@ -131,6 +131,8 @@ func TestWorstDay(t *testing.T) {
 	s.backup("db", "shop.sql", []byte("encrypted"))
 
 	t.Run("wrong clock", func(t *testing.T) { s.in(t).recoverWithWrongClock(film) })
+	t.Run("second run", func(t *testing.T) { s.in(t).recoverAgain() })
+	t.Run("report", func(t *testing.T) { s.in(t).reportInTarget() })
 	t.Run("pointer", func(t *testing.T) { s.in(t).recoverByPointer() })
 	t.Run("trash", func(t *testing.T) { s.in(t).rewindIntoTrash(good) })
 	s.withSystem(t, film)
@@ -155,6 +157,51 @@ func (s *shop) recoverWithWrongClock(film []byte) {
 	s.run(0, "restore", "--at", "0s", "--host", "db", "--dry-run", "--target", target) // by the members' clocks
 	s.on("first")
 	s.run(exitUsage.code, args...) // an enrolled device's profile is not taken over
+}
+
+// A program has changed a first file, and the same command runs again.
+func (s *shop) recoverAgain() {
+	target := s.TempDir()
+	args := []string{"recover", "--phrase-file", s.kit, "--target", target, "--first", "*.sql"}
+	s.run(0, args...)
+	file, later := filepath.Join(target, "db", snapshot.PathIn(s.path("db", "shop.sql"))), time.Now().Add(time.Hour)
+	s.must(os.WriteFile(file, []byte("new orders"), 0o600))
+	s.must(os.Chtimes(file, later, later))
+	s.run(exitUnread.code, args...)
+	s.has(s.read(filepath.Join(target, reportName)), `"states":{"kept":1,"unchanged":1}`)
+	s.run(0, append(args, "--overwrite", "if-newer")...)
+	s.has(s.read(file), "new orders")
+	s.run(0, append(args, "--overwrite", "if-changed")...)
+	s.has(s.read(file), "encrypted")
+}
+
+// A report in the target does not take the place of a restored file, and is not deleted with the surplus.
+func (s *shop) reportInTarget() {
+	s.on("first")
+	target := s.TempDir()
+	file, report := filepath.Join(target, "shop.sql"), filepath.Join(target, "report")
+	restore := func(code int, more ...string) {
+		s.Helper()
+		s.run(code, append([]string{"restore", "latest:" + snapshot.PathIn(s.path("db")), "--target", target}, more...)...)
+	}
+	restore(exitUnread.code, "--report", file, "--overwrite", "never")
+	restore(exitUsage.code, "--report", file)
+	s.has(s.read(file), "encrypted")
+	for range 2 {
+		restore(0, "--report", report, "--delete")
+		s.has(s.read(report), `"states":{"unchanged":1}`)
+	}
+	outside := s.TempDir()
+	victim := filepath.Join(outside, "victim")
+	s.must(os.WriteFile(victim, nil, 0o600))
+	if os.Symlink(victim, filepath.Join(target, "link")) != nil || os.Symlink(outside, filepath.Join(target, "logs")) != nil {
+		return // this system has no links
+	}
+	restore(exitUsage.code, "--report", filepath.Join(target, "link"))
+	restore(exitUsage.code, "--report", filepath.Join(target, "logs", "victim"))
+	if text := s.read(victim); text != "" {
+		s.Errorf("written through a link: %s", text)
+	}
 }
 
 func (s *shop) recoverByPointer() {

@@ -32,6 +32,8 @@ type restoreFlags struct {
 	keys             keyFlags // who takes snapshots out of the trash
 }
 
+const overwriteHelp = "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never"
+
 func restoreCommand(a *app) *cobra.Command {
 	var f restoreFlags
 	c := &cobra.Command{
@@ -74,7 +76,7 @@ func restoreCommand(a *app) *cobra.Command {
 	fl.StringArrayVar(&f.include, "include", nil, "restore only what matches this pattern, beginning at PATH")
 	fl.StringArrayVar(&f.exclude, "exclude", nil, "skip what matches this pattern, beginning at PATH")
 	fl.BoolVarP(&o.DryRun, "dry-run", "n", false, "show what would be done, without writing anything")
-	fl.StringVar(&f.overwrite, "overwrite", "if-changed", "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never")
+	fl.StringVar(&f.overwrite, "overwrite", "if-changed", overwriteHelp)
 	fl.BoolVar(&o.Delete, "delete", false, "remove what is in restored folders and not in the snapshot")
 	fl.BoolVar(&o.NumericIDs, "numeric-ids", false, "restore owners by their numbers, not by their names")
 	fl.BoolVar(&f.allHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")

@@ -1,11 +1,13 @@
 package main
 
 import (
-	"bufio"
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"os"
+	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -140,8 +142,7 @@ func (r *restoring) tellNewer(x restored) {
 // Scripts, and whoever has typed --overwrite, get what they have asked for.
 func (r *restoring) askNewer(ctx context.Context, look snapshot.Restorer, root seal.ChunkID, sub string) (snapshot.Overwrite, error) {
 	o := &look.Options
-	r.end.kept = o.Overwrite == snapshot.IfNewer
-	if r.flags.chosen || o.DryRun || r.json || !terminal(r.in) || !terminal(r.err) || emptyFolder(o.Target) {
+	if r.flags.chosen || o.Overwrite == snapshot.IfNewer || o.DryRun || r.json || !terminal(r.in) || !terminal(r.err) || emptyFolder(o.Target) {
 		return o.Overwrite, nil
 	}
 	wanted := o.Overwrite
@@ -153,12 +154,28 @@ func (r *restoring) askNewer(ctx context.Context, look snapshot.Restorer, root s
 	}
 	writef(r.err, "newer in %s than in the snapshot: %s, such as %s. Replace them? [y/N] ", fileName(o.Target), plural(int(sum.Newer), "file"), sum.NewerPath)
 	r.end.asked = true
-	line, _ := bufio.NewReader(r.in).ReadString('\n')
-	if word := strings.ToLower(strings.TrimSpace(line)); word == "y" || word == "yes" {
+	line, _ := r.readKeys(ctx, 0) // no answer is no
+	if word := strings.ToLower(strings.TrimSpace(string(line))); word == "y" || word == "yes" {
 		return wanted, nil
 	}
-	r.end.kept = true
-	return snapshot.IfNewer, nil
+	return snapshot.IfNewer, context.Cause(ctx)
+}
+
+// noteKept records the files that differ from the snapshot's and stay although the user has not
+// chosen that. Where sources overlap, the last one decides.
+func (r *restoring) noteKept(target string, e snapshot.Event) {
+	if r.flags.chosen || r.flags.options.Overwrite != snapshot.IfNewer || !e.Kept && len(r.end.differ) == 0 {
+		return
+	}
+	path := filepath.Join(target, e.Path)
+	if !e.Kept {
+		delete(r.end.differ, path)
+		return
+	}
+	if r.end.differ == nil {
+		r.end.differ = map[string]bool{}
+	}
+	r.end.differ[path] = true
 }
 
 // emptyFolder reports whether there is nothing that could be replaced.
@@ -181,6 +198,7 @@ type restoreEnd struct {
 	kept, asked       bool // newer files stay; somebody was asked about them
 	lacks             bool // the latest snapshot was made of a source that was empty then
 
+	differ   map[string]bool   // see noteKept
 	patterns snapshot.Patterns // of the first snapshot that was restored
 }
 
@@ -251,6 +269,10 @@ func (e *restoreEnd) err() error {
 		return withHint(errNotRestored, exitOutOfReach, "run the same command again when more nodes are up; it continues")
 	case e.failed > 0:
 		return withHint(errNotRestored, exitUnread, "see the reasons above; the same command continues")
+	case len(e.differ) > 0:
+		example := slices.Min(slices.Collect(maps.Keys(e.differ)))
+		return withHint(fmt.Errorf("changed since the snapshot, and kept: %s, such as %s; everything else was restored", plural(len(e.differ), "file"), fileName(example)),
+			exitUnread, "if the changes are wanted, nothing is left to do; --overwrite if-newer accepts them, and --overwrite if-changed replaces them")
 	case e.lacks:
 		return lacking()
 	case e.renamed > 0:

@@ -23,6 +23,7 @@ const (
 const (
 	stateRestored   = "restored"
 	stateUnchanged  = "unchanged"
+	stateKept       = "kept"
 	stateDeleted    = "deleted"
 	stateLost       = "lost"
 	stateOutOfReach = "out_of_reach"
@@ -33,9 +34,11 @@ const (
 // a report that was cut short can be recognised.
 type restoreReport struct {
 	app         *app
+	target      string
 	path        string
-	inTarget    bool // the name is ours, and what a snapshot may have put there is not followed
-	onlyMissing bool // the file is made when data is missing, and lists only that
+	final       string // the name that --report has in the target; the file gets it after the restore
+	inTarget    bool   // the name is ours, and what a snapshot may have put there is not followed
+	onlyMissing bool   // the file is made when data is missing, and lists only that
 
 	file   *os.File
 	out    *bufio.Writer
@@ -45,7 +48,7 @@ type restoreReport struct {
 
 // newReport chooses the report of a restore: the file of --report, or one in the target.
 func (a *app) newReport(f restoreFlags) *restoreReport {
-	r := &restoreReport{app: a, path: f.report, states: map[string]int64{}}
+	r := &restoreReport{app: a, target: f.options.Target, path: f.report, states: map[string]int64{}}
 	switch {
 	case f.options.DryRun:
 		r.path = ""
@@ -63,7 +66,10 @@ func (r *restoreReport) begin() error {
 		os.Remove(r.path) // if it stays, open fails
 		return nil
 	}
-	if r.path != "" && r.open() != nil {
+	if r.path == "" {
+		return nil
+	}
+	if r.err = r.stepAside(); r.err != nil || r.open() != nil {
 		return usagef("--report: %w", r.err)
 	}
 	return nil
@@ -123,6 +129,8 @@ func stateOf(e snapshot.Event) string {
 		return stateDeleted
 	case e.Action == snapshot.Done && e.Type != snapshot.Dir:
 		return stateRestored
+	case e.Kept:
+		return stateKept
 	case e.Action == snapshot.Unchanged:
 		return stateUnchanged
 	}
@@ -168,7 +176,10 @@ func (r *restoreReport) close(end error) (written bool) {
 	r.write(map[string]any{"message_type": "summary", "states": r.states, "exit_code": code})
 	r.err = cmp.Or(r.err, r.out.Flush())
 	r.file.Sync() // it may be a pipe
-	r.err = cmp.Or(r.err, r.file.Close())
+	r.err = cmp.Or(r.err, r.checkReplaced(), r.file.Close())
+	if r.err == nil && r.final != "" {
+		r.err = r.takeName()
+	}
 	return r.err == nil
 }
 
@@ -185,9 +196,9 @@ func (r *restoreReport) finish(end error) error {
 	case written:
 		r.app.say("the state of every file is in %s", fileName(r.path))
 	case r.err != nil && end == nil:
-		return withHint(fmt.Errorf("everything was restored, but the report is incomplete: %w", r.err), exitUnread, "run the same command again with --report FILE on another disk")
+		return withHint(fmt.Errorf("everything was restored, but the report failed: %w", r.err), exitUnread, "run the same command again with --report FILE in another place")
 	case r.err != nil:
-		r.app.warn("the report is incomplete: %v; --report FILE writes it elsewhere", r.err)
+		r.app.warn("the report failed: %v; --report FILE writes it elsewhere", r.err)
 	}
 	return end
 }

@@ -118,6 +118,7 @@ func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, 
 	next, event := o.Progress, r.event(o.DryRun)
 	o.Progress = func(e snapshot.Event) {
 		event(e)
+		r.noteKept(o.Target, e)
 		r.report.item(snap, o.Target, e)
 		if next != nil {
 			next(e)
@@ -161,6 +162,7 @@ func (r *restoring) write(ctx context.Context, snap catalog.Snapshot, sub string
 		r.answers[snap.ID()] = answer
 	}
 	o.Overwrite, o.Counters = r.answers[snap.ID()], &snapshot.Counters{}
+	r.end.kept = o.Overwrite == snapshot.IfNewer
 	defer r.showProgress(ctx, data, snap, sub, o)()
 	sum, err = (&snapshot.Restorer{Source: data, Options: o}).Restore(ctx, snap.Info.Root, sub)
 	return sum, count, err

@@ -47,6 +47,8 @@ type Event struct {
 	Action Action
 	Size   int64
 	Err    error
+	// Kept goes with Unchanged in a restore: what is there is not the snapshot's, and Overwrite spares it.
+	Kept bool
 }
 
 // ArchiveOptions say what to leave out and how to work. The zero value takes

@@ -170,6 +170,7 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	if found == nil && target != nil && (!r.Options.Include.Empty() || r.Options.First != nil) && run.count.untouched() {
 		os.Remove(r.Options.Target) // it was made for nothing; what is in it keeps it
 	}
+	run.endEarly()
 	run.src, run.copies.files = nil, nil // Early may keep the run
 	sum := run.summary()
 	sum.Link = string(n.Target)
@@ -195,6 +196,8 @@ type restoring struct {
 	back    *writeBack // nil if nobody waits for the disk
 	times   restoredTimes
 	owners  localOwners
+
+	early [][16]byte // what this pass has added to Early, under its lock
 
 	surplus []surplus // the walk's: what Delete removes in the end
 	spared  int64     // the walk's: failures that are ErrEmptySource
@@ -313,10 +316,13 @@ func (r *restoring) done(path string, n *Node) {
 }
 
 // same counts what was there already.
-func (r *restoring) same(path string, n *Node) {
+func (r *restoring) same(path string, n *Node) { r.skip(path, n, false) }
+
+// skip counts something that is not written. See Event.Kept.
+func (r *restoring) skip(path string, n *Node, kept bool) {
 	r.count.Skipped.Add(1)
 	r.count.SkippedBytes.Add(n.Size)
-	r.report.tell(Event{Path: path, Type: n.Type, Action: Unchanged, Size: n.Size})
+	r.report.tell(Event{Path: path, Type: n.Type, Action: Unchanged, Size: n.Size, Kept: kept})
 }
 
 func (r *restoring) releaseDisks() {

@@ -11,7 +11,7 @@ import (
 //
 // SPEC: An early pass restores what its pattern matches and reports nothing. The full restore
 // that follows reports these files as its own and does not touch them again: they may be in use
-// by then. It tries again whatever an early pass did not put in place.
+// by then, or removed by their program. It tries again whatever an early pass did not put in place.
 
 // Early records what early passes have put into one target. The passes and the full restores
 // run one after another.
@@ -77,8 +77,19 @@ func (r *restoring) inPlaceNow(j *restoreJob, written bool) {
 	if e := r.options.Early; r.options.First != nil {
 		e.mu.Lock()
 		defer e.mu.Unlock()
-		e.items[earlyKey(j.at())] = earlyItem{r.options.Turn, written}
+		key := earlyKey(j.at())
+		e.items[key], r.early = earlyItem{r.options.Turn, written}, append(r.early, key)
 	}
+}
+
+// endEarly takes back what an early pass has recorded if a flush has failed: the data may not be on the disk.
+func (r *restoring) endEarly() {
+	if r.times.failures.Load() > 0 {
+		for _, key := range r.early {
+			delete(r.options.Early.items, key)
+		}
+	}
+	r.early = nil
 }
 
 // cameEarly reports whether an early pass has restored the job, and then counts it.

@@ -57,3 +57,49 @@ func TestFirstFilesOfTwoSnapshots(t *testing.T) {
 		wantFile(t, filepath.Join(o.Target, "db"), "newer")
 	}
 }
+
+// A database removes its journal when it starts. Beside the newer data, the old journal would corrupt it.
+func TestRemovedFirstFileStaysAway(t *testing.T) {
+	m := newMemStore()
+	root := m.tree(t, m.file(t, "shop.db", []byte("orders")), m.file(t, "shop.db-wal", []byte("journal")))
+	o := RestoreOptions{Target: t.TempDir(), Early: NewEarly()}
+	earlyPass(t, m, root, o, "shop.db*")
+	must(t, os.Remove(filepath.Join(o.Target, "shop.db-wal")))
+	sum := restore(t, m, root, "", o)
+	if names := listDir(t, o.Target); !slices.Equal(names, []string{"shop.db"}) || sum.Files != 2 {
+		t.Errorf("the target has %q: %+v", names, sum)
+	}
+}
+
+// The system reports a lost write once, so the full restore would not hear of it.
+func TestFirstFilesAreWrittenAgainAfterFailedFlush(t *testing.T) {
+	m := newMemStore()
+	root := m.tree(t, m.file(t, "db", []byte("orders")))
+	o := RestoreOptions{Target: t.TempDir(), Early: NewEarly(), Sync: true}
+	broken, err := openFolder(o.Target)
+	must(t, err)
+	broken.release()
+	first, err := NewMatcher([]string{"db"}, nil)
+	must(t, err)
+	early, flushed := o.EarlyPass(first), false
+	early.Progress = func(e Event) {
+		if e.Action == Started {
+			run := o.Early.runs[0]
+			run.mu.Lock()
+			defer run.mu.Unlock()
+			flushed = run.top.disk.flushed
+			run.disks = append(run.disks, &disk{folder: broken.retain().retain()})
+		}
+	}
+	_, err = (&Restorer{Source: m.source(), Options: early}).Restore(t.Context(), root, "")
+	if !flushed {
+		t.Skip("files are flushed one by one on this disk")
+	}
+	if err == nil {
+		t.Fatal("the flush has not failed")
+	}
+	must(t, os.WriteFile(filepath.Join(o.Target, "db"), make([]byte, len("orders")), 0o644))
+	must(t, os.Chtimes(filepath.Join(o.Target, "db"), unfinished.Time(), unfinished.Time()))
+	restore(t, m, root, "", o)
+	wantFile(t, filepath.Join(o.Target, "db"), "orders")
+}

@@ -112,9 +112,9 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 		return
 	case verdict == wasEarly:
 		return
-	case verdict == toLeave || r.options.DryRun && verdict == toKeep:
+	case verdict == toLeave || verdict == toSpare || r.options.DryRun && verdict == toKeep:
 		r.renamed(j.path(), j.spot)
-		r.same(j.path(), n)
+		r.skip(j.path(), n, verdict == toSpare)
 		return
 	case r.options.DryRun:
 		r.renamed(j.path(), j.spot)
@@ -145,6 +145,7 @@ const (
 	toWrite  verdict = iota + 1 // nothing is there, or it is to be replaced
 	toKeep                      // it is there and seems the same
 	toLeave                     // something is there and must stay
+	toSpare                     // as toLeave, and it differs from the snapshot's
 	wasEarly                    // an early pass has restored it
 )
 
@@ -164,14 +165,16 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		j.placed = info
 	}
 	switch {
-	case info != nil && r.cameEarly(j):
+	case r.cameEarly(j):
 		return wasEarly, nil
 	case info == nil || n.Type == File && isIncomplete(info):
 		return toWrite, nil
 	case n.Type == File && j.placed != nil && r.yields(j.path(), info):
 		return toWrite, nil
-	case r.options.Overwrite == Never || r.namedBeside(j, info) || r.linksToSame(j, info):
+	case r.namedBeside(j, info) || r.linksToSame(j, info) || r.options.Overwrite == Never && d.looksSame(s.name, n, info):
 		return toLeave, nil
+	case r.options.Overwrite == Never:
+		return toSpare, nil
 	case info.IsDir():
 		if r.options.Overwrite == Always {
 			return toWrite, nil
@@ -188,7 +191,7 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		r.newer(j.path())
 	}
 	if r.options.Overwrite == IfNewer && !at.Before(n.MTime.Time()) {
-		return toLeave, nil
+		return toSpare, nil
 	}
 	return toWrite, nil
 }

@@ -1,0 +1,105 @@
+package main
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+)
+
+// This file holds how a --report inside the target is kept apart from restored files. Any name
+// there may be a snapshot's file or link, so the report has a temporary name until the restore ends.
+
+// stepAside chooses that name, and removes the report of an earlier run. It does nothing for a
+// report outside the target.
+func (r *restoreReport) stepAside() error {
+	path, err := filepath.Abs(r.path)
+	if err != nil {
+		return err
+	}
+	dir, name := filepath.Dir(path), filepath.Base(path)
+	if dir == "/dev" || dir == "/dev/fd" { // streams, although the target may be /
+		return nil
+	}
+	real, err := filepath.EvalSymlinks(dir)
+	if err != nil {
+		return err
+	}
+	if !liesIn(real, r.target) {
+		if liesIn(dir, r.target) {
+			return fmt.Errorf("%s leads through a link in the target; name a file outside the target", r.path)
+		}
+		return nil
+	}
+	if err := removeReport(filepath.Join(real, name)); err != nil {
+		return err
+	}
+	r.final, r.path, r.inTarget = filepath.Join(real, name), filepath.Join(real, ".holdfast-report-"+name), true
+	os.Remove(r.path) // if it stays, open fails
+	return nil
+}
+
+// liesIn reports whether an absolute path is a folder or passes through it.
+func liesIn(path, folder string) bool {
+	want, err := os.Stat(folder)
+	for last := ""; err == nil && path != last; last, path = path, filepath.Dir(path) {
+		if info, err := os.Stat(path); err == nil && os.SameFile(info, want) {
+			return true
+		}
+	}
+	return false
+}
+
+// removeReport removes a report or an empty file, and refuses anything else.
+func removeReport(path string) error {
+	info, err := os.Lstat(path)
+	switch {
+	case errors.Is(err, fs.ErrNotExist):
+		return nil
+	case err != nil:
+		return err
+	case !info.Mode().IsRegular() || info.Size() > 0 && !isReport(path):
+		return fmt.Errorf("%s is in the target and is not a report; name another file", path)
+	}
+	return os.Remove(path)
+}
+
+func isReport(path string) bool {
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	p := make([]byte, 16<<10)
+	n, _ := f.Read(p) // an unreadable file is no report
+	return bytes.HasPrefix(p, []byte("{")) && bytes.Contains(p[:n], []byte(`"message_type":"`))
+}
+
+// checkReplaced fails if a restored file has taken the place of the open report.
+func (r *restoreReport) checkReplaced() error {
+	if !r.inTarget {
+		return nil
+	}
+	ours, err := r.file.Stat()
+	if err != nil {
+		return err
+	}
+	if there, err := os.Lstat(r.path); err != nil || !os.SameFile(ours, there) {
+		return fmt.Errorf("%s was replaced during the restore", r.path)
+	}
+	return nil
+}
+
+// takeName gives the complete report its name, unless a restored file has it.
+func (r *restoreReport) takeName() error {
+	if _, err := os.Lstat(r.final); err == nil {
+		return fmt.Errorf("%s is a restored file, so the report stays in %s", r.final, r.path)
+	}
+	if err := os.Rename(r.path, r.final); err != nil {
+		return err
+	}
+	r.path = r.final
+	return nil
+}
