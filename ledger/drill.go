@@ -45,12 +45,11 @@ type DrillKind struct {
 	Guardians bool  `cbor:"guardians,omitempty"` // the key comes from guardians' shares
 }
 
-// Covers reports whether a drill of kind k tests all that one of the other kind does. A sample
-// of all sources does not cover a sample of some: it takes fewer files from them.
+// Covers reports whether a drill of kind k tests all that one of the other kind does. A drill
+// of all sources does not cover one of some: a tag or a path can choose an older snapshot.
 func (k DrillKind) Covers(other DrillKind) bool {
-	scope := k.Scope == other.Scope || k.Scope == 0 && k.Sample == 0
 	size := k.Sample == 0 || other.Sample != 0 && k.Sample >= other.Sample
-	return scope && size && (k.Scratch || !other.Scratch) && (k.Command || !other.Command) && (k.Guardians || !other.Guardians)
+	return k.Scope == other.Scope && size && (k.Scratch || !other.Scratch) && (k.Command || !other.Command) && (k.Guardians || !other.Guardians)
 }
 
 // Drill is the last drill of one kind.

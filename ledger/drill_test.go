@@ -58,7 +58,7 @@ func TestDrillCovers(t *testing.T) {
 	}{
 		{kind{}, kind{Sample: 50}, true},
 		{kind{Sample: 51}, kind{Sample: 50}, true},
-		{kind{}, kind{Scope: 7}, true},
+		{kind{}, kind{Scope: 7}, false},
 		{kind{Scratch: true}, kind{}, true},
 		{kind{Scratch: true, Command: true}, kind{Scratch: true}, true},
 		{kind{Guardians: true}, kind{}, true},

@@ -118,11 +118,8 @@ func (r *record) cover(passed ledger.Drill) {
 		if d.Every == 0 || !passed.Kind.Covers(d.Kind) {
 			continue
 		}
-		d.Result, d.Time, d.Took = passed.Result, passed.Time, passed.Took
+		d.Result, d.Time, d.Took, d.Estimate = passed.Result, passed.Time, passed.Took, passed.Estimate
 		d.Due = latestDue(*d, ledger.Time(d.Time))
-		if d.Kind.Scope == passed.Kind.Scope {
-			d.Estimate = passed.Estimate
-		}
 	}
 }
 

@@ -57,6 +57,17 @@ func TestOnlyACoveringDrillEndsAnAlarm(t *testing.T) {
 	r.wantAlarms(t, monday, whole)
 }
 
+// A drill with --tag reads the newest snapshot that has the tag. A drill of all sources may not.
+func TestAllSourcesDoNotStandForChosenOnes(t *testing.T) {
+	var r record
+	tagged := ledger.DrillKind{Scope: 1}
+	r.run(tagged, ledger.DrillData, monday)
+	r.run(whole, ledger.DrillPassed, monday)
+	r.wantAlarms(t, monday, tagged)
+	r.run(tagged, ledger.DrillPassed, monday)
+	r.wantAlarms(t, monday)
+}
+
 func TestNoRoomAmongFailures(t *testing.T) {
 	var r record
 	for scope := range int64(ledger.MaxDrills) {
