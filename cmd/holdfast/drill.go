@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -26,7 +27,7 @@ type drillFlags struct {
 	sample           int
 	all              bool
 	scratch, command string
-	every            time.Duration
+	every, limit     time.Duration
 }
 
 func (f *drillFlags) add(a *app, c *cobra.Command) {
@@ -37,6 +38,7 @@ func (f *drillFlags) add(a *app, c *cobra.Command) {
 	fl.BoolVar(&f.all, "all", false, "restore all files instead of a sample")
 	fl.StringVar(&f.scratch, "scratch", "", "write the files into a new folder in this one, and remove it afterwards")
 	fl.StringVar(&f.command, "exec", "", "shell command that checks the files in $"+envDrillDir+"; needs --scratch; implies --all unless --sample is given")
+	spanFlag(c, &f.limit, "exec-timeout", 6*time.Hour, "the drill fails if the command of --exec runs longer than this")
 }
 
 func drillCommand(a *app) *cobra.Command {
@@ -98,6 +100,8 @@ func drillPlan(c *cobra.Command, f *drillFlags, interval string) (drill.Plan, er
 		return drill.Plan{}, usagef("--sample must be from 1 to %d; --all restores every file", drill.MaxSample)
 	case f.command != "" && f.scratch == "":
 		return drill.Plan{}, usagef("--exec needs --scratch DIR: a folder with room for the restored files")
+	case f.limit <= 0 || f.command == "" && c.Flags().Changed("exec-timeout"):
+		return drill.Plan{}, usagef("--exec-timeout needs --exec, and a time above 0 such as 30m")
 	case c.Flags().Changed(interval) && (f.every < time.Hour || f.every > longestDrillInterval):
 		return drill.Plan{}, usagef("--%s must be from 1h to 366d", interval)
 	}
@@ -106,18 +110,23 @@ func drillPlan(c *cobra.Command, f *drillFlags, interval string) (drill.Plan, er
 		p.Sample = 0
 	}
 	if f.command != "" {
-		p.Command = func(ctx context.Context, dir string) error { return checkRestored(ctx, f.command, dir) }
+		p.Command = func(ctx context.Context, dir string) error { return checkRestored(ctx, f.command, dir, f.limit) }
 	}
 	return p, nil
 }
 
+// errExecTimeout says that the command of a drill was killed at its time limit.
+var errExecTimeout = errors.New("the command did not end")
+
 // checkRestored runs the command of a drill. It does not start in the restored folder: a relative
 // path would then name a program that any device could have put into a snapshot.
-func checkRestored(ctx context.Context, command, dir string) error {
+func checkRestored(ctx context.Context, command, dir string, limit time.Duration) error {
+	ctx, cancel := context.WithTimeoutCause(ctx, limit, fmt.Errorf("%w within %s", errExecTimeout, formatSpan(limit)))
+	defer cancel()
 	c := shellCommand(ctx, command)
 	c.Env = append(os.Environ(), envDrillDir+"="+dir)
 	if err := c.Run(); err != nil {
-		return fmt.Errorf("--exec: %w", err)
+		return fmt.Errorf("--exec: %w", cmp.Or(context.Cause(ctx), err))
 	}
 	return nil
 }

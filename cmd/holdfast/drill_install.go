@@ -101,6 +101,9 @@ func (a *app) drillArgs(d drill.Drill, f drillFlags) []string {
 	add("--tag", f.filter.Tags...)
 	add("--scratch", absolute(f.scratch))
 	add("--exec", fromHere(f.command))
+	if f.command != "" {
+		add("--exec-timeout", f.limit.String())
+	}
 	if a.down > 0 {
 		add("--limit-download", strconv.FormatInt(int64(a.down), 10)+"B")
 	}

@@ -82,6 +82,8 @@ func drillError(out drill.Outcome, err error) error {
 		return withHint(err, exitFull, "choose a --scratch folder with more room, and run the drill again")
 	case out.Result == ledger.DrillScratch:
 		return withHint(err, exitFailed, "choose a --scratch folder that this user can write, and run the drill again")
+	case errors.Is(err, errExecTimeout):
+		return withHint(err, exitFailed, "find out why the command hangs, or give it more time with --exec-timeout")
 	case out.Result == ledger.DrillCommand:
 		return withHint(err, exitFailed, "the files were restored, and the command rejected them; see its output above")
 	case out.Result == ledger.DrillData && explain(err).exit == exitFailed:
