@@ -42,6 +42,7 @@ type DrillKind struct {
 	Sample    int64 `cbor:"sample,omitempty"`    // files asked for; 0 for all
 	Scratch   bool  `cbor:"scratch,omitempty"`   // the files are written to a folder
 	Command   bool  `cbor:"command,omitempty"`   // a command checks that folder
+	Check     int64 `cbor:"check,omitempty"`     // keyed hash of that command
 	Guardians bool  `cbor:"guardians,omitempty"` // the key comes from guardians' shares
 }
 
@@ -125,7 +126,7 @@ func (r DrillReport) validate() error {
 	}
 	for i, d := range r.Drills {
 		times := validTime(d.Time) && validTime(d.Due) && validSeconds(d.Took) && validSeconds(d.Estimate) && validSeconds(d.Every)
-		if !times || (d.Every == 0) != (d.Due == 0) || d.Kind.Scope < 0 || d.Kind.Sample < 0 || d.Result == "" || len(d.Result) > maxState {
+		if !times || (d.Every == 0) != (d.Due == 0) || d.Kind.Scope < 0 || d.Kind.Sample < 0 || d.Kind.Check < 0 || d.Result == "" || len(d.Result) > maxState {
 			return invalid(LabelDrill, "drill %d", i+1)
 		}
 	}

@@ -15,7 +15,7 @@ import (
 func largestDrillReport(vault ident.CID) ledger.DrillReport {
 	const year, when = 365 * 24 * 3600, 1 << 41
 	d := ledger.Drill{
-		Kind:   ledger.DrillKind{Scope: math.MaxInt64, Sample: math.MaxInt64, Scratch: true, Command: true, Guardians: true},
+		Kind:   ledger.DrillKind{Scope: math.MaxInt64, Check: math.MaxInt64, Sample: math.MaxInt64, Scratch: true, Command: true, Guardians: true},
 		Result: "a_future_failure", Time: when, Took: year, Estimate: year, Every: year, Due: when,
 	}
 	return ledger.DrillReport{Vault: vault, Number: math.MaxInt64, Drills: slices.Repeat([]ledger.Drill{d}, ledger.MaxDrills)}

@@ -110,6 +110,7 @@ func drillPlan(c *cobra.Command, f *drillFlags, interval string) (drill.Plan, er
 		p.Sample = 0
 	}
 	if f.command != "" {
+		p.Check = withoutFolder(f.command) // the same by hand and from the timer
 		p.Command = func(ctx context.Context, dir string) error { return checkRestored(ctx, f.command, dir, f.limit) }
 	}
 	return p, nil

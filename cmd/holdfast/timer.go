@@ -6,6 +6,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -145,6 +146,11 @@ func fromHere(command string) string {
 	}
 	return command
 }
+
+var changeOfFolder = regexp.MustCompile(`^(cd ('[^']*'|\\'|[^\s;'])+; )+`)
+
+// withoutFolder returns a command without what fromHere puts before it.
+func withoutFolder(command string) string { return changeOfFolder.ReplaceAllString(command, "") }
 
 func absolute(path string) string {
 	if whole, err := filepath.Abs(path); err == nil && path != "" {

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -12,5 +15,17 @@ func TestCronHintHidesProxyLogins(t *testing.T) {
 		if strings.Contains(hint, "s3cret") || !strings.Contains(hint, "USER:PASSWORD@proxy:3128 PATH=/home/a@b/bin") || !strings.Contains(hint, "in place of") {
 			t.Errorf("%s: %s", value, hint)
 		}
+	}
+}
+
+func TestTimerRunsTheSameCommand(t *testing.T) {
+	dir := filepath.Join(t.TempDir(), "anna's shop; old")
+	if err := errors.Join(os.Mkdir(dir, 0o700), os.WriteFile(filepath.Join(dir, "check"), nil, 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	t.Chdir(dir)
+	const typed = "./check 'a; b'"
+	if timed := fromHere(typed); timed == typed || withoutFolder(timed) != typed {
+		t.Errorf("%q becomes %q, then %q", typed, timed, withoutFolder(timed))
 	}
 }

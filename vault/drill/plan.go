@@ -26,6 +26,8 @@ type Plan struct {
 
 	// Command, if set, checks the folder with the restored files. It needs Scratch.
 	Command func(ctx context.Context, dir string) error
+	// Check is the text of Command, and tells it from other commands.
+	Check string
 	// Guardians, if set, gives the key in place of this machine's profile.
 	Guardians *devices.Recovery
 	// Every, if above 0, schedules the drill: it runs only if it is due.
@@ -34,17 +36,25 @@ type Plan struct {
 
 const scopeContext = "holdfast 2026-12 scope of a drill v1"
 
-// Kind is what a device's report says of the plan. The filter is hashed with the device's secret key,
-// so that members cannot guess hosts or paths.
+// Kind is what a device's report says of the plan. Filter and command are hashed with the device's secret key,
+// so that members cannot guess them.
 func (p Plan) Kind(device ident.PrivateKey) ledger.DrillKind {
 	k := ledger.DrillKind{Sample: int64(p.Sample), Scratch: p.Scratch != "", Command: p.Command != nil, Guardians: p.Guardians != nil}
 	if f := p.Filter; len(f.Devices)+len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 {
-		seed := device.Seed()
-		var sum [8]byte
-		blake3.DeriveKey(scopeContext, fmt.Appendf(seed[:], "%q%q%q%q", sorted(f.Devices), sorted(f.Hosts), sorted(f.Paths), sorted(f.Tags)), sum[:])
-		k.Scope = int64(binary.BigEndian.Uint64(sum[:])>>12) + 1 // exact as a number in JSON
+		k.Scope = opaque(device, fmt.Sprintf("%q%q%q%q", sorted(f.Devices), sorted(f.Hosts), sorted(f.Paths), sorted(f.Tags)))
+	}
+	if k.Command {
+		k.Check = opaque(device, "command "+p.Check)
 	}
 	return k
+}
+
+// opaque returns a number above 0 for a text, small enough to be exact in JSON.
+func opaque(device ident.PrivateKey, text string) int64 {
+	seed := device.Seed()
+	var sum [8]byte
+	blake3.DeriveKey(scopeContext, append(seed[:], text...), sum[:])
+	return int64(binary.BigEndian.Uint64(sum[:])>>12) + 1
 }
 
 func sorted(values []string) []string { return slices.Sorted(slices.Values(values)) }

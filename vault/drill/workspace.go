@@ -79,8 +79,11 @@ func (w *workspace) removeScratch() error {
 }
 
 // removeTree is os.RemoveAll for a tree with folders that their owner cannot write or enter. It
-// follows no link out of the tree.
+// follows no link out of the tree, and removes nothing while something is mounted in it.
 func removeTree(dir string) error {
+	if mount := mountIn(dir); mount != "" {
+		return fmt.Errorf("%s is still mounted; unmount it and remove the folder", mount)
+	}
 	if os.RemoveAll(dir) == nil {
 		return nil
 	}

@@ -108,14 +108,15 @@ func ofAllFiles(d ledger.Drill) ledger.Drill {
 	return ledger.Drill{Kind: ledger.DrillKind{Scope: d.Kind.Scope}, Result: d.Result, Time: d.Time}
 }
 
-// cover lets a drill that passed stand for all that it covers.
+// cover lets a drill that passed stand for all that it covers. A command that was tried by hand may be
+// corrected, but only a schedule's own command stands for it.
 func (r *record) cover(passed ledger.Drill) {
 	r.Drills = slices.DeleteFunc(r.Drills, func(d ledger.Drill) bool {
 		return d.Kind != passed.Kind && d.Every == 0 && passed.Kind.Covers(d.Kind)
 	})
 	for i := range r.Drills {
 		d := &r.Drills[i]
-		if d.Every == 0 || !passed.Kind.Covers(d.Kind) {
+		if d.Every == 0 || !passed.Kind.Covers(d.Kind) || d.Kind.Command && d.Kind.Check != passed.Kind.Check {
 			continue
 		}
 		d.Result, d.Time, d.Took, d.Estimate = passed.Result, passed.Time, passed.Took, passed.Estimate

@@ -114,3 +114,18 @@ func TestWrongClockIsCorrected(t *testing.T) {
 	r.limitTimes(monday)
 	r.wantAlarms(t, monday.Add(week+Grace+time.Second), whole)
 }
+
+func TestOnlyItsOwnCommandStandsForASchedule(t *testing.T) {
+	with := func(check int64) ledger.DrillKind {
+		return ledger.DrillKind{Scratch: true, Command: true, Check: check}
+	}
+	scheduled, mistyped, other := with(1), with(2), with(3)
+	var r record
+	r.schedule(scheduled, week, monday)
+	r.run(scheduled, ledger.DrillCommand, monday)
+	r.run(mistyped, ledger.DrillCommand, monday)
+	r.run(other, ledger.DrillPassed, monday)
+	r.wantAlarms(t, monday, scheduled)
+	r.run(scheduled, ledger.DrillPassed, monday)
+	r.wantAlarms(t, monday)
+}

@@ -1,0 +1,31 @@
+package drill
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+func TestCleanUpSparesMountedFiles(t *testing.T) {
+	live, scratch := t.TempDir(), filepath.Join(t.TempDir(), "a scratch folder")
+	file, at := filepath.Join(live, "shop.db"), filepath.Join(scratch, "data")
+	if err := os.MkdirAll(at, 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.WriteFile(file, nil, 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if err := unix.Mount(live, at, "", unix.MS_BIND, ""); err != nil {
+		t.Skip("this user cannot mount:", err)
+	}
+	refused := removeTree(scratch)
+	_, err := os.Stat(file)
+	if unmounted := unix.Unmount(at, 0); refused == nil || err != nil || unmounted != nil {
+		t.Fatalf("clean-up: %v; the mounted file: %v; unmount: %v", refused, err, unmounted)
+	}
+	if err := removeTree(scratch); err != nil {
+		t.Error(err)
+	}
+}
