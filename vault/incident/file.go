@@ -7,16 +7,15 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
-	"html/template"
 	"io"
 	"slices"
 	"strings"
+	"text/template"
 	"unicode"
 	"unicode/utf16"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
-	"holdfast/internal/visible"
 	"holdfast/internal/wire"
 )
 
@@ -42,7 +41,10 @@ func (r *Report) JSON() ([]byte, error) {
 
 // Page returns the export as an HTML page without scripts that fetches nothing.
 func (r *Report) Page() ([]byte, error) {
-	t, err := template.New("").Funcs(template.FuncMap{"stamp": stamp, "quote": quote, "count": count, "armour": armour, "events": r.events}).Parse(pageTemplate)
+	// Not html/template, whose output may differ between Go releases. Every action ends in "text".
+	escaper := newEscaper()
+	text := func(v any) string { return escaper.Replace(fmt.Sprint(v)) }
+	t, err := template.New("").Funcs(template.FuncMap{"text": text, "stamp": stamp, "quote": quote, "armour": armour, "events": r.events}).Parse(pageTemplate)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +52,7 @@ func (r *Report) Page() ([]byte, error) {
 	if err := t.Execute(&b, r); err != nil {
 		return nil, fmt.Errorf("make page: %w", err)
 	}
-	page := strings.ReplaceAll(string(visible.Page(b.Bytes())), "\r\n", "\n") // as git may check the template out
+	page := strings.ReplaceAll(b.String(), "\r\n", "\n") // as git may check the template out
 	return finish(page, func(r rune) string { return fmt.Sprintf("&#%d;", r) })
 }
 
@@ -59,12 +61,12 @@ func (r *Report) events(routine bool) []Event {
 }
 
 // armour writes base64 in lines.
-func armour(p []byte) template.HTML {
+func armour(p []byte) string {
 	var b strings.Builder
 	for line := range slices.Chunk(p, 72) {
 		b.WriteString(base64.StdEncoding.EncodeToString(line) + "\n")
 	}
-	return template.HTML(b.String()) //nolint:gosec // base64 holds no markup
+	return b.String()
 }
 
 // finish makes a file of ASCII alone, which no shell or mail program spoils by recoding it.

@@ -26,6 +26,7 @@ type teller struct {
 	devices  map[ident.PublicKey]string
 	revoking map[ident.CID]ident.PublicKey // the body that would revoke a key -> the key
 	named    map[Party]bool                // so far
+	shared   map[string]bool               // see sharedStarts
 }
 
 // said is what one member signed about a release, and when.
@@ -38,6 +39,7 @@ func newTeller(f *facts) *teller {
 	t := &teller{
 		facts: f, asked: map[ident.CID]*request{}, ends: map[ident.CID][]release{}, said: map[ident.CID][]said{},
 		devices: map[ident.PublicKey]string{}, revoking: map[ident.CID]ident.PublicKey{}, named: map[Party]bool{},
+		shared: sharedStarts(f),
 	}
 	for _, g := range f.grants {
 		t.devices[g.Device] = g.Name

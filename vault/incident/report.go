@@ -114,12 +114,12 @@ func (t *teller) gaps() (gaps []string) {
 	}
 	for _, r := range t.releases {
 		if _, ok := t.asked[r.Request]; !ok {
-			gaps = append(gaps, fmt.Sprintf("Request %s was carried out, but is not in this document.", short(r.Request)))
+			gaps = append(gaps, fmt.Sprintf("Request %s was carried out, but is not in this document.", t.short(r.Request)))
 		}
 	}
 	for _, k := range t.cases {
-		if len(t.ends[k.CID()]) > 0 && k.guarded() && k.guardians(ledger.Approve) < int(k.under.Threshold) {
-			gaps = append(gaps, fmt.Sprintf("Request %s was carried out, but this document lacks approvals that it needed.", short(k.CID())))
+		if len(t.ends[k.CID()]) > 0 && k.unapproved() {
+			gaps = append(gaps, fmt.Sprintf("Request %s was carried out, but this document lacks approvals that it needed.", t.short(k.CID())))
 		}
 	}
 	return slices.Compact(gaps)

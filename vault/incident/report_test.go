@@ -27,6 +27,7 @@ func TestVetoNeedsASignerWithThatRight(t *testing.T) {
 		"stranger":       {key, record{}, "undecided"},
 		"append device":  {key, record{Grants: []ident.Signed{v.Grant(key, ledger.Append)}}, "undecided"},
 		"revoked device": {key, record{Grants: full, Owner: []ledger.Link{v.Link(v.OwnerLane().Revoke(key.Public()))}}, "undecided"},
+		"lowered device": {key, record{Grants: []ident.Signed{full[0], v.Grant(key, ledger.Append)}}, "undecided"},
 	} {
 		c.r.V, c.r.Charter = version, v.Signed
 		c.r.Cases = []signedCase{{Request: asked, Vetoes: []ident.Signed{v.Opinion(c.by, ledger.Veto, asked.CID())}}}
@@ -133,5 +134,36 @@ func TestLiarCannotPadCertificates(t *testing.T) {
 	got, _ := merge(must(ledger.ParseChain(r.Charter, links)), nil, []shown{liar, honest})
 	if p, err := wire.Encode(got); err != nil || !slices.Equal(p, must(wire.Encode(want))) {
 		t.Errorf("the liar has changed the record: %v", err)
+	}
+}
+
+func TestRequestsWithTheSameStartAreToldApart(t *testing.T) {
+	v := ledgertest.NewVault("twins", 4)
+	var twins [2]ident.Signed
+	for i, clock := range [2]int64{46295, 109349} { // found by search
+		draft := v.DraftRequest(ledger.RequestRelease, v.ID())
+		draft.Clock = clock
+		twins[i] = must(ledger.SignRequest(v.Owner, draft))
+	}
+	vetoed, other := twins[0].CID().Hex(), twins[1].CID().Hex()
+	if vetoed[:8] != other[:8] {
+		t.Fatalf("%s and %s begin differently", vetoed, other)
+	}
+	page := string(must(countersigned(v, record{Cases: []signedCase{
+		{Request: twins[0], Vetoes: []ident.Signed{v.Opinion(v.Owner, ledger.Veto, twins[0].CID())}}, {Request: twins[1]},
+	}}).Page()))
+	if !strings.Contains(page, "vetoed request "+vetoed) || strings.Count(page, vetoed[:8]) != strings.Count(page, vetoed)+strings.Count(page, other) {
+		t.Error("the page abbreviates an ID that fits two requests")
+	}
+}
+
+// A vetoed change can be requested again. The first request must not read as a veto that was overridden.
+func TestChangeInForceNamesNoRequest(t *testing.T) {
+	_, _, whole := fixture(t)
+	_, r := decode(t, whole.Originals)
+	r.Cases[3].Approvals = nil
+	const doubt = "may not rest on this one"
+	if got := must(newReport(unsealed(r))).Requests[3].Text; !strings.Contains(got, doubt) || strings.Contains(whole.Requests[3].Text, doubt) {
+		t.Error(got)
 	}
 }

@@ -39,7 +39,7 @@ func rules(c ledger.Charter) []string {
 
 func admitted(c ledger.Charter) string {
 	if c.Roster.Defined() {
-		return "those of list " + short(c.Roster)
+		return "those of list " + c.Roster.Hex()
 	}
 	if len(c.Admitted) == 0 {
 		return "none"

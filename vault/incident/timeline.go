@@ -77,6 +77,9 @@ func (t *teller) ownerEvents() []Event {
 	for _, g := range t.grants {
 		_, device := t.party(g.Device, owner.under)
 		right := map[ledger.Rights]string{ledger.Append: "add backups", ledger.Read: "read backups", ledger.Full: "add and read backups and to request deletions"}[g.Rights]
+		if g.Expires != 0 {
+			right += " until " + stamp(ledger.Time(g.Expires))
+		}
 		events = append(events, t.claimed("grant", g.id, g.Issued, owner, "gave "+device+" the right to "+right))
 	}
 	for _, e := range t.owner {
@@ -108,7 +111,7 @@ func (t *teller) revoked(e entry) string {
 }
 
 func (t *teller) requestEvents(k request) []Event {
-	asked := t.claimed("request", k.CID(), k.Clock, signer{k.By, k.under}, fmt.Sprintf("asked %s (request %s)", k.subject(), short(k.CID())))
+	asked := t.claimed("request", k.CID(), k.Clock, signer{k.By, k.under}, fmt.Sprintf("asked %s (request %s)", k.subject(), t.short(k.CID())))
 	if k.Reason != "" {
 		asked.Details = []string{"The reason given was " + quote(k.Reason) + "."}
 	}
@@ -118,7 +121,7 @@ func (t *teller) requestEvents(k request) []Event {
 		if o.stance == ledger.Veto {
 			kind, did = "veto", "vetoed"
 		}
-		e := t.claimed(kind, o.id, o.Clock, signer{o.By, k.under}, did+" request "+short(k.CID()))
+		e := t.claimed(kind, o.id, o.Clock, signer{o.By, k.under}, did+" request "+t.short(k.CID()))
 		switch {
 		case t.hasSay(o, k.under):
 		case o.stance == ledger.Approve || len(k.under.Guardians) > 0:
@@ -133,9 +136,9 @@ func (t *teller) requestEvents(k request) []Event {
 
 func (t *teller) releaseEvents(r release) []Event {
 	frees := fmt.Sprintf("This permits the erasure of %s of stored data; data that other backups share is kept.", count(len(r.Segments), "segment"))
-	events := []Event{r.event("release", r.CID(), "carried out the deletion under request "+short(r.Request), append([]string{frees}, t.standing(r)...)...)}
+	events := []Event{r.event("release", r.CID(), "carried out the deletion under request "+t.short(r.Request), append([]string{frees}, t.standing(r)...)...)}
 	if r.undo != nil {
-		events = append(events, r.undo.event("undone", r.CID(), "undid the deletion under request "+short(r.Request)))
+		events = append(events, r.undo.event("undone", r.CID(), "undid the deletion under request "+t.short(r.Request)))
 	}
 	return t.partOf(r.Request, events)
 }

@@ -4,18 +4,7 @@ import (
 	"fmt"
 	"strings"
 	"time"
-
-	"holdfast/internal/ident"
-	"holdfast/internal/visible"
 )
-
-// quote marks foreign text, which can then neither end its quotation nor hide anything.
-func quote(s string) string {
-	return `"` + visible.Text(strings.NewReplacer(`\`, `\\`, `"`, `\"`, "“", `\“`, "”", `\”`, "''", `\'\'`).Replace(s)) + `"`
-}
-
-// short is how commands abbreviate a request or a snapshot.
-func short(id ident.CID) string { return id.Hex()[:8] }
 
 func count(n int, noun string) string {
 	if n == 1 {
