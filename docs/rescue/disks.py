@@ -70,8 +70,11 @@ class Disks:
                 yield folder, sorted(names)
 
     def charters(self):
-        """Returns {(vault ID, owner): [charter...]} of all charters that their owner has signed."""
-        found, seen = collections.defaultdict(list), set()
+        """Returns {(vault ID, owner): [charter...]} of all charters that their owner has signed.
+
+        Any key can sign a charter that names a vault. The first charter, whose CID is the ID, decides.
+        """
+        found, seen, owners = collections.defaultdict(list), set(), {}
         for path in (path for (_, kind), files in self.ledger.items() if kind == "charter"
                      for name, paths in files.items() if name.isdigit() for path in paths):
             with attempt(path):
@@ -79,7 +82,14 @@ class Disks:
                 if data not in seen:
                     seen.add(data)
                     name, charter = verify(cbor2.loads(data), b"charter", "owner")
-                    found[cid(charter["vault"]) if "vault" in charter else name, charter["owner"]].append(charter)
+                    charter["number"] = int(charter["number"])  # a malformed one must fail here
+                    owners[name] = charter["owner"]
+                    vault = bytes(cid(charter["vault"])) if "vault" in charter else name
+                    found[vault, charter["owner"]].append(charter)
+        for vault, owner in list(found):
+            if owners.get(vault, owner) != owner:
+                warn("ignoring a charter that its vault's owner has not signed")
+                del found[vault, owner]
         return found
 
     def ledger_file(self, vault, kind, name, parse):

@@ -72,6 +72,13 @@ func TestRescueReaderOpensVersionOne(t *testing.T) {
 		wantText(t, out, newest)
 		wantText(t, said, "another entry", "INCOMPLETE")
 	})
+	t.Run("false charters", func(t *testing.T) {
+		effort.Slow(t)
+		disk, keys := filepath.Join(t.TempDir(), "false"), filepath.Join(dir, "guardians")
+		r.script(t, 0, "testdata/rescue_false_charter.py", net, keys+"/anna.key", disk)
+		out, _ := r.run(t, 0, []string{disk, net}, "--share", keys+"/anna.key", "--share", keys+"/cleo.key", "snapshots")
+		wantText(t, out, newest)
+	})
 	t.Run("the other vault", func(t *testing.T) {
 		effort.Slow(t)
 		out, _ := r.run(t, 0, []string{net}, "--phrase-file", filepath.Join(dir, "lone.txt"), "ls", "all")
