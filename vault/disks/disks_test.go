@@ -117,6 +117,20 @@ func TestDamage(t *testing.T) {
 		}, false},
 		"no outboard":                  {large, 4, func(r *rack, _ int, p []byte) []byte { return p[:r.start+large] }, false},
 		"k+1 files, cut or with holes": {large, 5, cutOrHoled, false},
+		"no outboard, a wiped block in every file": {large, 8, func(r *rack, i int, p []byte) []byte {
+			clear(p[r.start+i/3*store.GroupSize:][:blockSize])
+			return p[:r.start+large]
+		}, false},
+		"k+1 files without outboard, a bit in two of them": {large, 5, func(r *rack, i int, p []byte) []byte {
+			if i < 5 {
+				p[r.start+i*store.GroupSize] ^= 1
+			}
+			return p[:r.start+large]
+		}, false},
+		"no outboard, noise in n-k files of a group": {large, 8, func(r *rack, i int, p []byte) []byte {
+			rand.NewChaCha8([32]byte{byte(i)}).Read(p[r.start+min(2, max(0, i-3))*store.GroupSize:][:100])
+			return p[:r.start+large]
+		}, false},
 		"one group is wiped in n-k+1 files": {large, 8, func(r *rack, i int, p []byte) []byte {
 			if i < 5 {
 				clear(p[r.start+store.GroupSize:][:store.GroupSize])

@@ -20,13 +20,25 @@ func (seg *segment) group(row int, group int64) []byte {
 	defer seg.mu.Unlock()
 	rows, known := seg.mended[group]
 	if !known {
-		rows = seg.mend(group)
+		rows = seg.likeliest(group)
 		if seg.mended == nil || len(seg.mended)*len(rows)*store.GroupSize > maxMended {
 			seg.mended = map[int64][][]byte{}
 		}
 		seg.mended[group] = rows
 	}
 	return rows[row]
+}
+
+// likeliest returns one group of all rows, nil for those that are lost. The caller holds seg.mu.
+func (seg *segment) likeliest(group int64) [][]byte {
+	guesses := seg.mend(group)
+	if len(guesses) > 1 && seg.decided == nil {
+		seg.decided = seg.decide()
+	}
+	if decided := seg.decided[group]; decided != nil {
+		return decided[0]
+	}
+	return guesses[0]
 }
 
 func (seg *segment) readings(row int, group int64) (all []reading) {
@@ -62,6 +74,10 @@ func dataIn(all []reading) (data [][]byte) {
 			data = append(data, r.data)
 		}
 	}
+	// Of two files that differ the first counts, so it is not the one that was cut or wiped.
+	if i := slices.IndexFunc(data, func(p []byte) bool { return len(data) == 1 || !blank(p) }); i > 0 {
+		data[0], data[i] = data[i], data[0]
+	}
 	return data
 }
 
@@ -73,11 +89,11 @@ type stripe struct {
 	good   [][]byte // verified; nil for the others
 }
 
-// mend returns one group of all rows, nil for those that are lost. It goes from the cheapest way to
+// mend returns what one group of all rows may be: one guess or more. It goes from the cheapest way to
 // the dearest until k rows are verified: rows that are intact, the code's own correction of errors,
 // and a search for one flipped bit. Last, it trusts rows that have lost their outboard, as truncated
 // files have. Such bytes may be wrong; decryption and the chunk IDs then refuse them.
-func (seg *segment) mend(group int64) [][]byte {
+func (seg *segment) mend(group int64) [][][]byte {
 	n := len(seg.rows)
 	s := stripe{read: make([][][]byte, n), proofs: make([]store.GroupProof, n), good: make([][]byte, n)}
 	if seg.coder == nil {
@@ -95,7 +111,10 @@ func (seg *segment) mend(group int64) [][]byte {
 			voted = s.correct()
 		}
 	}
-	return s.best(voted)
+	if s.enough(s.good) {
+		return [][][]byte{s.best(voted)}
+	}
+	return s.guesses(voted)
 }
 
 func (s *stripe) enough(rows [][]byte) bool { return len(present(rows)) >= s.coder.Code().K }
@@ -116,15 +135,20 @@ func (s *stripe) correct() [][]byte {
 	if s.enough(s.good) {
 		return nil
 	}
-	received := slices.Clone(s.good)
-	for _, row := range s.doubtful() {
-		received[row] = majority(s.read[row])
-	}
-	voted := vote(s.coder, received, s.doubtful(), s.confirms)
+	voted := vote(s.coder, s.received(), s.doubtful(), s.confirms)
 	if s.confirms(voted) {
 		s.good = voted
 	}
 	return voted
+}
+
+// received returns the best reading of each row; nil for those that no file has.
+func (s *stripe) received() [][]byte {
+	rows := slices.Clone(s.good)
+	for _, row := range s.doubtful() {
+		rows[row] = majority(s.read[row])
+	}
+	return rows
 }
 
 // doubtful returns the rows that were read and are not verified, those that may be intact first.

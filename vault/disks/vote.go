@@ -1,14 +1,14 @@
 package disks
 
 import (
+	"iter"
 	"math/rand/v2"
 	"slices"
 
 	"holdfast/erasure"
 )
 
-// votingRounds is how many choices of k rows are decoded: enough to draw nearly each of the 70 that
-// a code 4/8 has.
+// votingRounds is how many choices of k rows are decoded at most. A code 4/8 has 70.
 const votingRounds = 256
 
 // vote corrects errors whose places are unknown. It decodes many choices of k received rows: the sure
@@ -21,22 +21,39 @@ func vote(coder *erasure.Coder, received [][]byte, doubtful []int, confirmed fun
 		return nil
 	}
 	sure := slices.DeleteFunc(slices.Clone(there), func(row int) bool { return slices.Contains(doubtful, row) })
-	random, tried := rand.New(rand.NewPCG(0, 0)), map[string]bool{}
 	var best [][]byte
 	agreed := make([]int, len(received[there[0]]))
-	for range votingRounds {
-		chosen := slices.Concat(sure, doubtful[:k-len(sure)])
-		if key := choiceKey(chosen); !tried[key] {
-			tried[key] = true
-			decoded := complete(coder, received, chosen)
-			if confirmed(decoded) {
-				return decoded
-			}
-			best = keepBetter(best, decoded, received, agreed)
+	for some := range choices(doubtful, k-len(sure)) {
+		decoded := complete(coder, received, slices.Concat(sure, some))
+		if confirmed(decoded) {
+			return decoded
 		}
-		random.Shuffle(len(doubtful), func(i, j int) { doubtful[i], doubtful[j] = doubtful[j], doubtful[i] })
+		best = keepBetter(best, decoded, received, agreed)
 	}
 	return best
+}
+
+// choices yields different choices of n rows, first the first n: all of them if there are at most votingRounds,
+// and else that many. Each is valid until the next.
+func choices(rows []int, n int) iter.Seq[[]int] {
+	return func(yield func([]int) bool) {
+		if n > len(rows) {
+			return
+		}
+		count := 1
+		for i := 0; i < min(n, len(rows)-n) && count < votingRounds; i++ {
+			count = count * (len(rows) - i) / (i + 1)
+		}
+		rows, random, tried := slices.Clone(rows), rand.New(rand.NewPCG(0, 0)), map[string]bool{}
+		for len(tried) < min(count, votingRounds) {
+			if key := choiceKey(rows[:n]); !tried[key] {
+				if tried[key] = true; !yield(rows[:n]) {
+					return
+				}
+			}
+			random.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
+		}
+	}
 }
 
 func choiceKey(rows []int) string {
@@ -60,13 +77,7 @@ func keepBetter(best, decoded, received [][]byte, agreed []int) [][]byte {
 		if agreed[column] == len(there) {
 			continue
 		}
-		count := 0
-		for _, row := range there {
-			if decoded[row][column] == received[row][column] {
-				count++
-			}
-		}
-		if count > agreed[column] {
+		if count := agreeing(decoded, received, there, column); count > agreed[column] {
 			agreed[column] = count
 			for row, p := range decoded {
 				best[row][column] = p[column]
@@ -74,6 +85,16 @@ func keepBetter(best, decoded, received [][]byte, agreed []int) [][]byte {
 		}
 	}
 	return best
+}
+
+// agreeing counts the rows, of some, in which a column was received as it was decoded.
+func agreeing(decoded, received [][]byte, rows []int, column int) (count int) {
+	for _, row := range rows {
+		if decoded[row][column] == received[row][column] {
+			count++
+		}
+	}
+	return count
 }
 
 // complete returns all rows as they follow from k chosen ones.

@@ -1,0 +1,134 @@
+package disks
+
+import (
+	"bytes"
+	"maps"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/store"
+)
+
+// This file decides groups that no outboard proves, as in truncated files: by the agreement of more than
+// k rows, or else by the hashes of whole rows.
+
+const (
+	maxGuessedRow = 32 << 20 // bytes of a row that is put together to be hashed
+	maxGuesses    = 32 << 20 // bytes of the guesses that a segment keeps
+	maxHashed     = 1 << 30  // bytes that are hashed for one row
+)
+
+// guesses returns what a stripe with fewer than k verified rows may be, the most likely first.
+// Voted is the result of correct.
+func (s *stripe) guesses(voted [][]byte) (all [][][]byte) {
+	k, sure, received := s.coder.Code().K, present(s.good), s.received()
+	doubtful, best := s.doubtful(), s.best(voted)
+	if voted == nil || slices.ContainsFunc(doubtful, func(row int) bool { return s.proofs[row].Known() }) {
+		return [][][]byte{best} // a proof would have confirmed k intact rows
+	}
+	clean := slices.DeleteFunc(doubtful, func(row int) bool { return blank(received[row]) })
+	for some := range choices(clean, k-len(sure)) {
+		decoded := complete(s.coder, received, slices.Concat(sure, some))
+		if slices.ContainsFunc(clean, func(row int) bool { return !slices.Contains(some, row) && bytes.Equal(decoded[row], received[row]) }) {
+			return [][][]byte{decoded}
+		}
+		if len(all)*len(decoded)*store.GroupSize < maxGuesses/2 {
+			all = append(all, decoded)
+		}
+	}
+	switch {
+	case outvotes(best, received, k):
+		return [][][]byte{best}
+	case len(all) == 1: // the zeros of the other rows have only misled the vote
+		return append(all, best)
+	}
+	return slices.Insert(all, 0, best)
+}
+
+// outvotes reports whether more than k received rows agree with the decoded ones in every column.
+func outvotes(decoded, received [][]byte, k int) bool {
+	there := present(received)
+	for column := range received[there[0]] {
+		if agreeing(decoded, received, there, column) <= k {
+			return false
+		}
+	}
+	return true
+}
+
+// decide returns the guesses that are left for each group that has several, after the hashes of whole rows
+// have excluded what they can. The caller holds seg.mu.
+func (seg *segment) decide() map[int64][][][]byte {
+	open, kept := map[int64][][][]byte{}, 0
+	if seg.RowSize() > maxGuessedRow {
+		return open
+	}
+	for group := range store.Groups(seg.RowSize()) {
+		if guesses := seg.mend(group); len(guesses) > 1 {
+			if kept += len(guesses) * len(seg.rows) * store.GroupSize; kept > maxGuesses {
+				return map[int64][][][]byte{}
+			}
+			open[group] = guesses
+		}
+	}
+	for row := range seg.rows {
+		seg.decideRow(row, open)
+	}
+	for group, guesses := range open {
+		open[group] = [][][]byte{guesses[0]}
+	}
+	return open
+}
+
+// decideRow seeks the guesses with which a row has its hash, and removes those that differ from them in it.
+func (seg *segment) decideRow(row int, open map[int64][][][]byte) {
+	values := map[int64][][]byte{}
+	for group, guesses := range open {
+		for _, g := range guesses {
+			if !slices.ContainsFunc(values[group], func(p []byte) bool { return bytes.Equal(p, g[row]) }) {
+				values[group] = append(values[group], g[row])
+			}
+		}
+	}
+	maps.DeleteFunc(values, func(_ int64, all [][]byte) bool { return len(all) == 1 })
+	if len(values) == 0 {
+		return
+	}
+	whole := seg.likelyRow(row, open)
+	trials := maxHashed / seg.RowSize()
+	if whole == nil || !combine(whole, slices.Sorted(maps.Keys(values)), values, seg.Shards[row], &trials) {
+		return
+	}
+	for group := range values {
+		right := whole[group*store.GroupSize:][:seg.groupLength(group)]
+		open[group] = slices.DeleteFunc(open[group], func(g [][]byte) bool { return !bytes.Equal(g[row], right) })
+	}
+}
+
+// likelyRow returns a row with the first guess for each group; nil if a group of it is lost.
+func (seg *segment) likelyRow(row int, open map[int64][][][]byte) []byte {
+	whole := make([]byte, 0, seg.RowSize())
+	for group := range store.Groups(seg.RowSize()) {
+		guesses := open[group]
+		if guesses == nil {
+			guesses = seg.mend(group)
+		}
+		if guesses[0][row] == nil {
+			return nil
+		}
+		whole = append(whole, guesses[0][row]...)
+	}
+	return whole
+}
+
+// combine puts each combination of some groups' values into a row, until it has a hash or no trials are left.
+func combine(row []byte, groups []int64, values map[int64][][]byte, hash ident.CID, trials *int64) bool {
+	if len(groups) == 0 {
+		*trials--
+		return ident.SumRaw(row) == hash
+	}
+	return slices.ContainsFunc(values[groups[0]], func(p []byte) bool {
+		copy(row[groups[0]*store.GroupSize:], p)
+		return *trials > 0 && combine(row, groups[1:], values, hash, trials)
+	})
+}
