@@ -108,7 +108,9 @@ func (c *copier) shards(ctx context.Context, v *Volume, to disk.Raw, vault ident
 	}
 	for k, copies := range v.loose {
 		for _, f := range copies {
-			path := filepath.Join(string(to), orphanage, ident.SumRaw([]byte(f.Path)).Hex()) // a shard may have several files
+			// A shard may have several files, and disks that are mounted in turn other shards at one path.
+			name := ident.SumRaw(fmt.Appendf(nil, "%s %s.%d", f.Path, k.segment.Hex(), f.Key.Index)).Hex()
+			path := filepath.Join(string(to), orphanage, name)
 			if f.Quarantined {
 				path = filepath.Join(to.Quarantine(), filepath.Base(f.Path))
 			}

@@ -94,6 +94,16 @@ func TestCopiesHaveWhatTheDisksHave(t *testing.T) {
 			t.Error(err)
 		}
 	})
+	t.Run("files without names at one path in turn", func(t *testing.T) {
+		r, to := newRack(t, 600), t.TempDir()
+		for _, p := range r.files[:4] {
+			r.put(filepath.Join(r.dir, orphanage, "#12"), p)
+			r.copy(r.dir, to)
+		}
+		if err := r.read(to); err != nil {
+			t.Error(err)
+		}
+	})
 	t.Run("a fault that passes", func(t *testing.T) {
 		r, to := newRack(t, 4*store.GroupSize), t.TempDir()
 		clear(r.files[4:])
