@@ -49,6 +49,12 @@ func (b *bodies) has(segment ident.CID) bool {
 	return ok
 }
 
+// certifies reports whether a certified entry has introduced a segment.
+func (v *Vault) certifies(segment ident.CID) bool {
+	i, ok := v.bodies.of[tagOf(segment)]
+	return ok && v.entries[v.bodies.entries[i]].certified
+}
+
 // introduced returns a segment as its entry has it, and that entry's holders; zero if there is none.
 func (v *Vault) introduced(segment ident.CID) (ledger.Segment, []ident.Signed) {
 	b := &v.bodies

@@ -78,3 +78,24 @@ func TestNewestOfAFailedBackupIsNamed(t *testing.T) {
 		t.Errorf("passed over: %+v, %v", c.Passed, err)
 	}
 }
+
+// No disk has the newest entry, and a revoked device names that snapshot's metadata segment in an entry of its own.
+func TestUncertifiedEntryHidesNoSnapshot(t *testing.T) {
+	w := newWreck(t)
+	v := w.open(1, 2)
+	last, stolen := w.named(v, newest), w.named(v, ofSecond)
+	w.revoke(v, stolen.Link.Entry.Lane)
+	hidden, err := v.shelf.Locate(last.meta)
+	w.must(err)
+	own, err := v.shelf.Locate(stolen.meta)
+	w.must(err)
+	thief := ledgertest.Key("thief")
+	stolen.Link.Entry.Charter = v.charters.chain.Current().CID()
+	w.enter(thief, stolen.Link.Entry, w.body(w.later(v, stolen, thief, stolen.Info.Root), hidden.Descriptor, own.Descriptor))
+	w.remove("ledger/*.db", "ledger/*/entry/"+last.ID()+"*")
+	c, err := w.open(1, 2).Newest(t.Context())
+	w.must(err)
+	if got := c.Snapshots()[1]; got.Info.Time != last.Info.Time {
+		t.Errorf("the older snapshot %.8s is chosen", got.ID())
+	}
+}

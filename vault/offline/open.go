@@ -64,7 +64,7 @@ type Findings struct {
 }
 
 // Open finds the vault and its snapshots. It reads the ledger files, the names of the shard files, and the
-// last bytes of segments that no entry names.
+// last bytes of segments that no certified entry names.
 func Open(ctx context.Context, cfg Config) (*Vault, error) {
 	all, err := unlock(ctx, cfg)
 	if err != nil {

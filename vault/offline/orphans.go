@@ -17,13 +17,14 @@ type orphan struct {
 	info snapshot.Snapshot
 }
 
-// findOrphans surveys the shard files, and looks into the segments that no entry names.
+// findOrphans surveys the shard files, and looks into the segments that no certified entry names:
+// without a certificate, any device could name another's metadata segment and so hide its snapshot.
 func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 	var metas []ident.CID
 	for segment, files := range v.shelf.Survey(ctx) {
 		v.Findings.Segments++
 		v.Findings.ShardFiles += files
-		if v.bodies.has(segment) {
+		if v.certifies(segment) {
 			continue
 		}
 		switch parts, err := v.chunks.reader.Parts(ctx, segment); {
@@ -51,7 +52,11 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 	return found
 }
 
+// unexplained notes a segment that cannot be read, unless an entry names it.
 func (v *Vault) unexplained(segment ident.CID) {
+	if v.bodies.has(segment) {
+		return
+	}
 	v.Findings.Unexplained++
 	v.short.unnamed = appendFew(v.short.unnamed, segment)
 }
