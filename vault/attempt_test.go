@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/testnet"
@@ -51,6 +52,7 @@ func TestSplitVotes(t *testing.T) {
 
 // TestSplitVotesAndNoDraft: the same, and nobody but the members has the entries.
 func TestSplitVotesAndNoDraft(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -72,6 +74,7 @@ func TestSplitVotesAndNoDraft(t *testing.T) {
 // TestHiddenCertificate: an entry was certified, and only a member that is away knows.
 // The run goes on without it, and brings it over when it is back.
 func TestHiddenCertificate(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -164,6 +167,7 @@ func TestOvertaken(t *testing.T) {
 // TestAcksAreLost: members do not know whether the head is decided, and will not give
 // their acks again: they have reported since. The head is decided once more.
 func TestAcksAreLost(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -190,6 +194,7 @@ func TestAcksAreLost(t *testing.T) {
 // TestLockedAtTheLastAttempt: the members have promised to sign nothing below the last
 // attempt that their clocks allow, and an honest run goes on a moment later.
 func TestLockedAtTheLastAttempt(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)

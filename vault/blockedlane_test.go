@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/ledgerrpc"
@@ -17,6 +18,7 @@ import (
 // A change is killed when three of four members have frozen. The next entry of the owner's lane
 // gets the fourth member's vote, and can never be finished. It must not block the successor.
 func TestLockOfARefusedEntryBlocksNoChange(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	o := newOwnerMachine(t, 4)
 	s, ctx, key := o.open(), t.Context(), o.kit.Entropy.OwnerKey()
 	must(t, s.Charters.BeginOwner(ctx, o.kit.Entropy))
@@ -97,6 +99,7 @@ func TestLiarKeepsNoRefusedDraftAlive(t *testing.T) {
 
 // Two members repeat their votes, one refuses for good, and one is gone.
 func TestOldVotesKeepNoRefusedDraftAlive(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	m := newInterrupted(t)
 	s := m.begin(t)
 	signed, body := m.prepareEntry(t, s, "one")
@@ -143,6 +146,7 @@ func (r reportsLate) Report(ctx context.Context, vault ident.CID, attempt ident.
 }
 
 func TestReportedEntryThatIsWithheldBlocksNoLane(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	m := newInterrupted(t)
 	s := m.begin(t)
 	one, body := m.prepareEntry(t, s, "one")

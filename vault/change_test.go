@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -61,6 +62,7 @@ func (m *merchant) charter() ledger.Charter {
 // TestChangeRenews: every member gets another vote key; what was stored before is read,
 // and more is stored, by a device that was away meanwhile.
 func TestChangeRenews(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -98,6 +100,7 @@ func TestChangeRenews(t *testing.T) {
 // TestChangeBringsBackAMember: a member whose volume was lost, and its ledgers with it,
 // keeps the vault again, and votes in it under another key.
 func TestChangeBringsBackAMember(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -120,6 +123,7 @@ func TestChangeBringsBackAMember(t *testing.T) {
 // TestChangeInterrupted: a run that is killed when the members have frozen holds other
 // machines up, and takes nothing from them; the same command, or another change, goes on.
 func TestChangeInterrupted(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -147,6 +151,7 @@ func TestChangeInterrupted(t *testing.T) {
 // TestChangeUntold: the only machine of a vault is killed when it has noted a new charter, and
 // before it has told a member. It tells them the next time, and reads and adds as before.
 func TestChangeUntold(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := createVault(t, newNetwork(t, 4, 4))
 	tree := makeTree(t, 35)
@@ -179,6 +184,7 @@ func operatorsOf(t testing.TB, n *testnet.Network) []ident.PublicKey {
 // not; when f others are away the vault goes on. A rotated recipient is read by who has
 // the words.
 func TestChangeReplacesAMember(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 5, 5)
 	all := operatorsOf(t, n)
@@ -221,6 +227,7 @@ func TestChangeReplacesAMember(t *testing.T) {
 // for the cooling-off; with them, a lowering waits for two of them, and the same call
 // completes it.
 func TestChangeThatLowers(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createOn(t, n, 0, operatorsOf(t, n)...)
@@ -261,6 +268,7 @@ func TestChangeThatLowers(t *testing.T) {
 // A change that has passed at some members only stops no backup: those would freeze for it,
 // and the others would not.
 func TestChangeFreezesNobodyTooEarly(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	var ahead atomic.Int64
 	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Clock: func(name string) func() time.Time {

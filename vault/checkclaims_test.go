@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"holdfast/internal/effort"
+	"holdfast/internal/race"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/status"
@@ -16,6 +17,7 @@ import (
 // decrypted. The check does not call the vault safe.
 func TestSegmentLostDuringCheck(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	const size = 400_000
 	n := newNetwork(t, 4, 4)
@@ -62,6 +64,7 @@ func TestSegmentLostDuringCheck(t *testing.T) {
 // The full reading does not overrule what they show later.
 func TestShardsLostAfterTheyWereRead(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -102,6 +105,7 @@ func TestShardsLostAfterTheyWereRead(t *testing.T) {
 // one segment. Fewer shards are missing than before, but not the same ones.
 func TestReturnedShardsOffsetNoLoss(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"holdfast/internal/effort"
+	"holdfast/internal/race"
 	"holdfast/vault/content"
 	"holdfast/vault/index"
 )
@@ -13,6 +14,7 @@ import (
 // The temporary index fails after the trees were walked. The check fails too: it has decrypted no chunk.
 func TestCheckFailsWithItsIndex(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, tree := newInterrupted(t), t.TempDir()
 	must(t, os.WriteFile(filepath.Join(tree, "f"), []byte("content"), 0o600))

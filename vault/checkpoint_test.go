@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -296,6 +297,7 @@ func treeSize(t *testing.T, tree string) (n int64) {
 // TestKeptAtTheEnd: a cancelled run keeps what is worth it in a last checkpoint, and
 // nothing if it is little.
 func TestKeptAtTheEnd(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -338,6 +340,7 @@ func (h *held) Read(p []byte) (int, error) {
 // TestInterruptedStream: a huge stream has no file in its checkpoints, and is
 // deduplicated against them all the same.
 func TestInterruptedStream(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -385,6 +388,7 @@ func (f failed) Read([]byte) (int, error) { return 0, f.err }
 
 // TestCheckpointsByTime: also a slow stream is kept, however little comes of it.
 func TestCheckpointsByTime(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -424,6 +428,7 @@ func (s *stepped) Read(p []byte) (int, error) {
 // TestCheckpointsThenTooFewNodes: the network goes away in the middle. The run fails,
 // and the next one goes on from the last checkpoint.
 func TestCheckpointsThenTooFewNodes(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -465,6 +470,7 @@ func TestCheckpointsThenTooFewNodes(t *testing.T) {
 // TestContinueTwice: two runs are interrupted, the second one early. The third knows
 // what either has read, and `latest` is the snapshot from before all of them.
 func TestContinueTwice(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -524,6 +530,7 @@ func TestContinueTwice(t *testing.T) {
 // from outside, over more entries than deltas may follow each other: sets are full, and
 // stay small, because the numbers of a run follow each other.
 func TestSegmentsOfCheckpointsAreIntroducedOnce(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

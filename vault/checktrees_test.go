@@ -8,6 +8,7 @@ import (
 	"github.com/zeebo/blake3"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
@@ -49,6 +50,7 @@ func (s *treeShelf) keep(t *testing.T, nodes ...snapshot.Node) seal.ChunkID {
 // A check costs what is different in the snapshots, and not their number times their files:
 // each tree object is read once.
 func TestEachTreeIsWalkedOnce(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	const snapshots, folders = 40, 30
 	shelf := &treeShelf{map[seal.ChunkID][]byte{}, map[seal.ChunkID]int{}}

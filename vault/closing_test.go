@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
@@ -48,6 +49,7 @@ func (s *Session) halfConsent(t *testing.T, release []byte) {
 // what it takes; then both clients died. Neither ever comes to its end, and backups go on: they
 // send again what is closed.
 func TestHalfConsentedRelease(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	s := m.begin(t)
@@ -78,6 +80,7 @@ func TestHalfConsentedRelease(t *testing.T) {
 // Two members have consented to a release, and then its request was vetoed: they refuse for ever
 // what builds on it. A stream is refused once, and the same command sends it all again.
 func TestConsentsOfAVetoedRequest(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	s := m.begin(t)
@@ -115,6 +118,7 @@ func TestConsentsOfAVetoedRequest(t *testing.T) {
 // What an undo has brought back is built on under the charter of that undo, and no other: it may
 // have been kept back until the shards were erased.
 func TestNothingIsBuiltOnAnOldUndo(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	m.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()} // a vault with a trash time

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault/local"
@@ -13,6 +14,7 @@ import (
 // A charter that is made in a large network names so many operators that a backup still looks
 // for all of them; and all who were named.
 func TestChartersStayShort(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	var nodes []p2p.Node
 	var operators []ident.PublicKey

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p"
 )
@@ -13,6 +14,7 @@ import (
 // Certificates hold names as they were typed. Screens show what cannot be seen in them, so
 // it keeps no operator out.
 func TestOperatorsWithOddNamesAreChosen(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	key := func() ident.PrivateKey {
 		k, err := ident.GenerateKey(rand.Reader)

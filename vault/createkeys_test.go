@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
 	"holdfast/vault/poll"
@@ -14,6 +15,7 @@ import (
 // A node that names another member's key for a new vault keeps nobody from making it: the vault
 // takes the key of the node's certificate. If that is another's as well, both are named.
 func TestNewVaultTakesNoKeyTwice(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	key := func(i byte) ident.PublicKey { return ident.NewPrivateKey([32]byte{i}).Public() }
 	for name, c := range map[string]struct {

@@ -7,11 +7,14 @@ import (
 	"testing"
 
 	"golang.org/x/sys/unix"
+
+	"holdfast/internal/race"
 )
 
 // The index turns out to be damaged, and the system does not let go of a file that is open, as
 // Windows does not and a mount point is not removed either: the backup is made all the same.
 func TestDamagedIndexThatStays(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/ledgerrpc"
@@ -96,6 +97,7 @@ func (o *ownerMachine) renew(s *Session) charters.Changed {
 }
 
 func TestChangeAfterAnUndecidedHead(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	for name, c := range map[string]struct {
 		head ledger.Kind
@@ -123,6 +125,7 @@ func (unfreezing) Freeze(context.Context, ident.CID, ident.Signed) (ident.Signed
 
 // Five of eight members have their votes and four suffice, but not for a certain result.
 func TestRescueDespiteARefusedFreeze(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	o := newOwnerMachine(t, 8)
 	o.loseVotes(3)

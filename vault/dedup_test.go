@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/seal"
 	"holdfast/vault/index"
 	"holdfast/vault/local"
@@ -173,6 +174,7 @@ func largeTree(t testing.TB, files int) string {
 // Files that have not changed are not read again, also those that are so large that
 // their rows are in chunk lists; and the segments of both are counted as used.
 func TestUnchangedIsNotRead(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	l := newLaneBed(t)
 	dir := largeTree(t, 400)
@@ -198,6 +200,7 @@ func TestUnchangedIsNotRead(t *testing.T) {
 // A file is read again if anything that its node refers to is not stored: one chunk,
 // or one of its chunk lists; or if it is stored in a segment that is to be sent again.
 func TestUnchangedButNotStored(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	dir := largeTree(t, 40)
 	for name, c := range map[string]struct {
@@ -237,6 +240,7 @@ func TestUnchangedButNotStored(t *testing.T) {
 
 // More chunks than are kept in sight are looked up one by one.
 func TestLookedUpIsBounded(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	l := newLaneBed(t)
 	ahead := &lookedUp{commit: l.commit, source: l.source}
@@ -282,6 +286,7 @@ func BenchmarkUnchangedTree(b *testing.B) {
 
 // Where a snapshot lacks extended attributes, its files do not pass for unchanged with all they have.
 func TestMissingAttributesAreReadAgain(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	l := newLaneBed(t)
 	for _, missing := range []int64{0, 1} {

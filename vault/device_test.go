@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
@@ -97,6 +98,7 @@ func (m *merchant) tryBackup(p []byte) error {
 // TestJoinByInvitation: a machine becomes a device without a secret leaving another
 // one, and has what its rights ask for, and no more.
 func TestJoinByInvitation(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -141,6 +143,7 @@ func TestJoinByInvitation(t *testing.T) {
 // TestJoinRefusals: an invitation is for one machine and one vault, and stands for
 // nothing that the ledger does not say.
 func TestJoinRefusals(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -190,6 +193,7 @@ func TestJoinRefusals(t *testing.T) {
 // TestRevoke: a revoked device is refused by members and by holders, is told so, and
 // cannot come back. What it has added stays.
 func TestRevoke(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -239,6 +243,7 @@ func TestRevoke(t *testing.T) {
 // TestAddAgain: to add a device again replaces what it may do, and it takes what is
 // sealed to it without a word being typed.
 func TestAddAgain(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -287,6 +292,7 @@ func TestAddAgain(t *testing.T) {
 // TestQuotaOfADevice: what a stolen device can add is bounded, by every node, and
 // shown; a node that is silent counts as empty.
 func TestQuotaOfADevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

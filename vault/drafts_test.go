@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/replica"
@@ -13,6 +14,7 @@ import (
 // The owner's entries and the device's snapshots each keep their draft. A lost one would let an
 // honest writer sign a second entry for its place.
 func TestEachLaneKeepsItsDraft(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	o := newOwnerMachine(t, 4)
 	ctx, key, revoke := t.Context(), o.kit.Entropy.OwnerKey(), ledger.Entry{Kind: ledger.KindRevoke}

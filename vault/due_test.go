@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -41,6 +42,7 @@ func newNetworkWithClock(t testing.TB, nodes int) (*testnet.Network, *clock) {
 // A policy that runs every night asks for what may go now. Guardians have one request before
 // them, and are left alone for a while after a veto.
 func TestPolicyAsksForWhatMayGo(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n, clock := newNetworkWithClock(t, 4)
 	guardians, public := people(t, "Anna", "Ben")

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
@@ -15,6 +16,7 @@ import (
 // A segment is judged by its own code, also after the vault's was changed: one that is whole makes
 // no backup thin, night after night, and one that lacks too much does.
 func TestDurabilityOfAnEarlierCode(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	for _, c := range []struct {
 		was, is erasure.Code

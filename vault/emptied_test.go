@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/devices"
@@ -16,6 +17,7 @@ import (
 // TestEmptiedSource: a given path that held files and holds none is listed in the snapshot
 // until it holds some again, or until somebody says that it is meant to be empty.
 func TestEmptiedSource(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
@@ -104,6 +105,7 @@ func TestMountUnderAnotherName(t *testing.T) {
 }
 
 func TestLongListLeavesOtherJobsTheirDisks(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	s := heldSession(t)
 	withDisk(s, "web")
 	list, folders := &commit{Session: s, common: snapshot.Snapshot{Host: "web"}}, filled{}

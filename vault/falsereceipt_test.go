@@ -11,6 +11,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p"
@@ -89,6 +90,7 @@ func putForsworn(t *testing.T, m interrupted, s *Session) *forsworn {
 // A holder whose receipt the members would refuse holds nothing, and the backup is made
 // without it.
 func TestFalseReceipts(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -127,6 +129,7 @@ func TestFalseReceipts(t *testing.T) {
 // A holder whose certificate ends while a backup runs is left out of the entry, which members
 // would refuse.
 func TestCertificateEndsDuringBackup(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	s := newInterrupted(t).begin(t)
 	c, _, err := s.newCommit(t.Context(), Backup{Name: "f", Stream: strings.NewReader("text"), Program: "test"})
@@ -158,6 +161,7 @@ func TestCertificateEndsDuringBackup(t *testing.T) {
 // Where one operator refuses, files are stored once and repair has to complete them. What is new
 // when there is room again is complete.
 func TestFullOperatorHasNothingStoredForEver(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -47,6 +48,7 @@ func TestFirstSyncAsksNewMembers(t *testing.T) {
 
 // A vault is not safe while members show less than this machine has seen.
 func TestOlderHeadIsNotSafe(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	m := createVault(t, newNetwork(t, 4, 4))
 	head := m.backup(makeTree(t, 63)).Final.Link
 	type lane struct {

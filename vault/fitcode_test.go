@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/holders"
@@ -18,6 +19,7 @@ import (
 // A code with which members accept no backup is refused before a vault is made, with codes that
 // would do, and without one that was named a right one is chosen.
 func TestCreateRefusesACode(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	up := replicatest.RoomyNodes(ledgertest.NewVault("code", 10).Charter)
 	for text, ok := range map[string]bool{"": true, "2/4": false, "3/6": true, "1/3": false, "2/8": true, "4/10": true, "6/12": true} {
@@ -34,6 +36,7 @@ func TestCreateRefusesACode(t *testing.T) {
 
 // A vault that has such a code is not safe, and a backup says so before it reads anything.
 func TestVaultWithACodeThatTakesNoBackup(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	v := ledgertest.NewVault("code", 10)
 	s := newSession(replicatest.New(t, v))

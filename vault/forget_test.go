@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -114,6 +115,7 @@ func ids(t testing.TB, s *vault.Session) (out []string) {
 // TestForget: a snapshot that was released is not in any list, what others share with
 // it stays whole, nothing is stored in what it leaves, and an undo brings it back.
 func TestForget(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
@@ -230,6 +232,7 @@ func eventually(t testing.TB, what string, holds func() bool) {
 // TestForgetEmptyMachine: who recovers does not see what was released either, although
 // nothing on the machine remembers it.
 func TestForgetEmptyMachine(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
@@ -253,6 +256,7 @@ func TestForgetEmptyMachine(t *testing.T) {
 
 // TestForgetByPolicy chooses by the policy, asks for nothing twice, and says so.
 func TestForgetByPolicy(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(c *vault.CreateOptions) { c.Cooling = time.Hour })
@@ -310,6 +314,7 @@ func TestForgetByPolicy(t *testing.T) {
 // A request was made for everything, and the policy is for some snapshots alone by now: it does not
 // let go of the others.
 func TestNarrowerPolicy(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := createWith(t, newNetwork(t, 4, 4), func(c *vault.CreateOptions) { c.Cooling = time.Hour })
 	tree := makeTree(t, 29)
@@ -347,6 +352,7 @@ func TestNarrowerPolicy(t *testing.T) {
 // TestRoutineExpiry: what the charter has agreed to goes at once, on the word of a
 // device, and the rest waits for the owner.
 func TestRoutineExpiry(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(c *vault.CreateOptions) { c.Expiry = ledger.Expiry{After: 1, Newer: 2} })
@@ -387,6 +393,7 @@ func TestRoutineExpiry(t *testing.T) {
 // TestGuardians: guardians on machines that know nothing but the vault's ID approve,
 // and one of them vetoes.
 func TestGuardians(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	var keys []guardian.Key
@@ -459,6 +466,7 @@ func TestGuardians(t *testing.T) {
 // TestReleasedMeanwhile: while a backup runs, the snapshot is released whose segments
 // it counts on. It sends again what they hold, in the same run, and is whole.
 func TestReleasedMeanwhile(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
@@ -507,6 +515,7 @@ func TestReleasedMeanwhile(t *testing.T) {
 // TestStreamReleasedMeanwhile: a stream cannot be read again. It makes no snapshot, says
 // why, and the next run sends everything.
 func TestStreamReleasedMeanwhile(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
@@ -552,6 +561,7 @@ func (f onRead) Read([]byte) (int, error) {
 // TestStreamBuildsOnNothingThatMayGo: a request has passed and nobody has carried it out
 // yet: a stream counts on nothing that it may take.
 func TestStreamBuildsOnNothingThatMayGo(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(*vault.CreateOptions) {})
@@ -590,6 +600,7 @@ func TestStreamBuildsOnNothingThatMayGo(t *testing.T) {
 // TestErased: when the trash time is over too, the bytes are gone from every node's
 // disk, and what stays is whole.
 func TestErased(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createWith(t, n, func(c *vault.CreateOptions) { c.Trash = time.Second })

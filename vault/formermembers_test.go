@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
@@ -28,6 +29,7 @@ func (formerMember) Successions(context.Context, ident.CID, int64) ([][]byte, er
 // machine that has nothing but the first charter, after a recovery or without its cache, nor to one
 // that was away for long.
 func TestFormerQuorumHidesNothing(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 5})
 	if err != nil {

@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -57,6 +58,7 @@ func createGuarded(t testing.TB, n *testnet.Network, public []guardian.Public, t
 // gets every byte back with two of three guardians: one gives a share on paper, the
 // other a key.
 func TestRecoverWithGuardians(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	keys, public := people(t, "Anna", "Ben", "Cleo")
@@ -114,6 +116,7 @@ func TestRecoverWithGuardians(t *testing.T) {
 
 // TestRecoveryRefuses names what is wrong with what guardians bring.
 func TestRecoveryRefuses(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	keys, public := people(t, "Anna", "Ben", "Cleo")
@@ -166,6 +169,7 @@ func TestRecoveryRefuses(t *testing.T) {
 
 // TestCreateRefusesGuardians before anybody is asked anything.
 func TestCreateRefusesGuardians(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	_, public := people(t, "Anna", "Ben", "Cleo")
 	for name, c := range map[string]struct {
@@ -195,6 +199,7 @@ func TestCreateRefusesGuardians(t *testing.T) {
 // the one who is none any more is told so. What the former ones could open together
 // they still can: the root secret is the same.
 func TestRecoverAfterGuardiansChanged(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
@@ -20,6 +21,7 @@ import (
 // machine's host and paths, and says that it holds that machine's object. Neither takes the
 // place of what the machine itself has stored.
 func TestLatestOfSeveralDevices(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	job := Backup{Host: "db-01", Name: "dump.sql"}
@@ -107,6 +109,7 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 // A thief claims to have stored an object again that the device had stored before the theft. Once the
 // device is revoked, the true one is found.
 func TestObjectOfARevokedDevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	stolen := m.joinAs(t, entropy, "stolen", ledger.Append).begin(t)

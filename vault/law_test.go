@@ -6,6 +6,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/placement"
 	"holdfast/vault/holders"
@@ -27,6 +28,7 @@ func zoned(zones ...int) (out []placement.Candidate) {
 
 // Who holds too much is said once, at its worst; what keeps to the law is not said.
 func TestBreachesOfACommit(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	code := erasure.Code{K: 2, N: 4}
 	nodes := zoned(3, 1)

@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/testnet"
@@ -21,6 +22,7 @@ func (hidesRequests) Cases(context.Context, ident.CID, ident.CID) ([][]byte, err
 
 // Enough members answer about heads, and too few about requests: a watch has not seen the vault.
 func TestLookNeedsAnswersAboutRequests(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s, err := Open(t.Context(), m.home, "shop", m.opts)
@@ -49,6 +51,7 @@ func (hidesReleases) Released(context.Context, ident.CID, int64, int) ([][]byte,
 
 // All members answer about heads, and too few about releases: the snapshots may have been deleted.
 func TestSyncNeedsAnswersAboutReleases(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s, err := Open(t.Context(), m.home, "shop", m.opts)

@@ -19,6 +19,7 @@ import (
 	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/leaktest"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -213,6 +214,7 @@ func TestFirstLight(t *testing.T) {
 // TestWordsAlone finds the vault by the owner's key, and tells wrong words from a
 // missing vault.
 func TestWordsAlone(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -245,6 +247,7 @@ func TestWordsAlone(t *testing.T) {
 
 // TestSecondBackup stores only what is new, and keeps the first snapshot whole.
 func TestSecondBackup(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -288,6 +291,7 @@ func takeBack(t *testing.T, tree string, changed time.Time) string {
 
 // TestStreamAndObject covers what comes from standard input.
 func TestStreamAndObject(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -409,6 +413,7 @@ func TestCheckAndStatus(t *testing.T) {
 
 // TestTooFewNodes refuses before anything is read, and says how many are missing.
 func TestTooFewNodes(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -439,6 +444,7 @@ func TestTooFewNodes(t *testing.T) {
 
 // TestThinVault: with fewer operators than shards nobody holds more than n-k.
 func TestThinVault(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 3, 3)
 	m := emptyMachine(t, n)

@@ -4,6 +4,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
@@ -14,6 +15,7 @@ import (
 // former charter that answers. It does not hide that there is a newer one: the member that
 // came with that is found by whoever has the kit alone.
 func TestOneFormerMemberHidesNoCharter(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 5, 5)
 	all := operatorsOf(t, n)

@@ -4,12 +4,14 @@ import (
 	"errors"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/vault/local"
 )
 
 // A profile that has lost one of the vault's keys stores nothing: every machine could compute the
 // names of its chunks.
 func TestNothingIsStoredWithoutKeys(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, _ := newOwned(t)
 	whole, err := m.home.Load("shop")

@@ -55,6 +55,7 @@ func TestOddFiles(t *testing.T) {
 // A reader whose run ends after it has read that it has a new key, and before the key is in its
 // profile, gets it the next time.
 func TestNewKeyIsNotLost(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	reader := m.joinAs(t, entropy, "reader", ledger.Read)

@@ -13,6 +13,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/armour"
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
@@ -237,6 +238,7 @@ func bytesOf(seed uint64, n int) []byte {
 // and directories. The other device sends them all the same, everybody reads the true
 // ones, and a check names the lane that lied.
 func TestForgedIndex(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	stolen := m.joinAs(t, entropy, "stolen", ledger.Append)

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/catalog"
@@ -16,6 +17,7 @@ import (
 // from a machine that knows the first of them nor from one that knows nothing yet; and it
 // does not count among those that prove a head.
 func TestInventedHeadsHideNothing(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	backup := func(seed uint64) string {

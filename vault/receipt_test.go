@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/witness"
 	"holdfast/vault"
@@ -17,6 +18,7 @@ import (
 // TestReceipt: what a device collects about a snapshot verifies without it, names all
 // that the snapshot needs, and is in the lane's checkpoint.
 func TestReceipt(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -94,6 +96,7 @@ func shown(t *testing.T, s *vault.Session, snap catalog.Snapshot, brief bool) le
 // TestReceiptOfAnAppendDevice: who cannot read can show what it has stored; a device
 // signs no checkpoint of a lane in which there is nothing.
 func TestReceiptOfAnAppendDevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

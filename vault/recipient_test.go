@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"holdfast/internal/effort"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"
@@ -51,6 +52,7 @@ func thiefsIdentity(*ledger.Charter) (seal.Identity, error) { return seal.NewIde
 // owner is warned when the words are used. After a rotation no device reuses what was sealed so.
 func TestForeignRecipient(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := createVault(t, newNetwork(t, 4, 4))
 	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})
@@ -100,6 +102,7 @@ func TestForeignRecipient(t *testing.T) {
 // numbers: earlier members allowed 2^62 of them.
 func TestHighIdentityNumber(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -125,6 +128,7 @@ func TestHighIdentityNumber(t *testing.T) {
 // could restore nothing that it stored with these.
 func TestForeignKeysBeforeJoining(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m, host := createVault(t, n), emptyMachine(t, n)
@@ -154,6 +158,7 @@ func TestForeignKeysBeforeJoining(t *testing.T) {
 // An interrupted rotation becomes final while a reader is being enrolled. The reader gets the new identity.
 func TestEnrolmentOvertakenByRotation(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
 )
@@ -13,6 +14,7 @@ import (
 // TestOtherPathsEachNight: what has not changed is not read again when a list names other files
 // than the night before, or a job is given one more folder.
 func TestOtherPathsEachNight(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := createVault(t, newNetwork(t, 4, 4))
 	dir := t.TempDir()

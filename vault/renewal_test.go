@@ -7,6 +7,7 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/node/policy"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
@@ -16,6 +17,7 @@ import (
 // no charter is used up; when its operator lets it take the vault, the same change brings it
 // back.
 func TestRenewalThatMisses(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/effort"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/policy"
@@ -90,6 +91,7 @@ func (m *merchant) wantWhole() {
 // segments take its rows.
 func TestRepairOntoSpareOperators(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newHastyNetwork(t, 8)
 	m := createCoded(t, n, erasure.Code{K: 3, N: 6})
@@ -105,6 +107,7 @@ func TestRepairOntoSpareOperators(t *testing.T) {
 // Every operator is needed, and one's volume is lost: when he has made a new one, his
 // rows come back to it.
 func TestRepairOntoTheHealedNode(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newHastyNetwork(t, 8)
 	m := createCoded(t, n, erasure.Code{K: 4, N: 8})
@@ -152,6 +155,7 @@ func TestRepairAfterHalfIsLost(t *testing.T) {
 // Restarts within the grace cost nothing: no shard is rebuilt, and none is moved.
 func TestRestartsCostNothing(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetworkOf(t, 6, func(name string, c *settings.Config) {
 		hasty(name, c)
@@ -177,6 +181,7 @@ func TestRestartsCostNothing(t *testing.T) {
 // one that left is recorded by a quorum and proved by its new holder.
 func TestDrainedNodeIsEmptied(t *testing.T) {
 	effort.Slow(t)
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetworkOf(t, 7, func(name string, c *settings.Config) {
 		hasty(name, c)

@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/local"
@@ -33,6 +34,7 @@ func (s staleMember) Links(ctx context.Context, vault ident.CID, lane ident.Publ
 // machine that has seen neither ends at the final one, whichever member it asks first, and
 // even if its cache takes no entries and no member shows the lost one again.
 func TestFirstSyncEndsAtTheFinalHead(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -92,6 +94,7 @@ func (s showsOnce) Links(ctx context.Context, vault ident.CID, lane ident.Public
 // The first entries of all lanes have the same height and no predecessor. A member that shows one in
 // place of another proves no fork, and does not stop a Sync.
 func TestEntryOfAnotherLaneIsNoFork(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
@@ -39,6 +40,7 @@ func (m *merchant) voters() replica.Voters {
 // loss is told; after the third no backup is possible, and all that is stored comes back.
 // With two guardians' approval the vault goes on, and nothing is sent again.
 func TestRescue(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 8, 8)
 	m := createOn(t, n, 0)

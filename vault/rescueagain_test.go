@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/charters"
@@ -46,6 +47,7 @@ func (m showsMore) Cases(ctx context.Context, vault, after ident.CID) ([][]byte,
 
 // One member shows a rescue that expired long ago as the newest open request. The others have forgotten it.
 func TestRescueDespiteAnOldRequest(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	o, s, liar := awaitRescue(t)
 	cases, err := s.Requests.Cases(t.Context())
@@ -77,6 +79,7 @@ func (m missesOnce) Propose(ctx context.Context, vault ident.CID, proposal, entr
 
 // A rescue that tries again offers the same entry: a second one would be evidence against the owner.
 func TestRescueResumesItsDraft(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	o, s, voter := awaitRescue(t)
 	o.meets(t, s, voter, func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {

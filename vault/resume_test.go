@@ -191,6 +191,7 @@ func (m interrupted) wantHead(t *testing.T, entry ident.CID) {
 
 // TestResumeDraft: the client died before any member saw the entry.
 func TestResumeDraft(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -201,6 +202,7 @@ func TestResumeDraft(t *testing.T) {
 
 // TestResumeVoted: it died when some members had voted.
 func TestResumeVoted(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -213,6 +215,7 @@ func TestResumeVoted(t *testing.T) {
 // TestResumeLocked: it died when some members had voted, and its draft is lost. The
 // members hand it out.
 func TestResumeLocked(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -333,6 +336,7 @@ func (m interrupted) height(t *testing.T, s *Session) int64 {
 // TestCrashBeforeCheckpointIsPrepared: data segments are placed, and the metadata
 // segment too, and no entry is signed. Nothing is to be seen, now and later.
 func TestCrashBeforeCheckpointIsPrepared(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -358,6 +362,7 @@ func TestCrashBeforeCheckpointIsPrepared(t *testing.T) {
 // TestCheckpointAfterOutage: members do not answer when a checkpoint is to be
 // certified. It waits for them, as long as there is something to read.
 func TestCheckpointAfterOutage(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -428,6 +433,7 @@ func TestCheckpointWhileLineIsCut(t *testing.T) {
 // TestLineIsCutAtTheBeginning: the line is cut when nodes have answered, and nothing is sent yet.
 // The run waits for the network.
 func TestLineIsCutAtTheBeginning(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -463,6 +469,7 @@ func TestLineIsCutAtTheBeginning(t *testing.T) {
 // up, and those that are vote. The entry must not be given up for another one: at its
 // height nothing else could find a quorum any more.
 func TestDraftIsKeptWhileMembersAreAway(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -496,6 +503,7 @@ func TestDraftIsKeptWhileMembersAreAway(t *testing.T) {
 // TestHopelessDraft: a draft that a quorum refuses for good is given up, and the run
 // goes on.
 func TestHopelessDraft(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)

@@ -3,6 +3,7 @@ package vault_test
 import (
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -49,6 +50,7 @@ func TestMarginOfReusedSegments(t *testing.T) {
 
 // A holder that has failed the members' audits may still list every shard. No margin rests on that.
 func TestFailedHoldersGiveNoMargin(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	m := createVault(t, newNetwork(t, 4, 4))
 	tree := makeTree(t, 9)
 	m.backup(tree)

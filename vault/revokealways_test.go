@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"
@@ -12,6 +13,7 @@ import (
 
 // TestRevokeFrozen: a change that was interrupted keeps no device in.
 func TestRevokeFrozen(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := createVault(t, newNetwork(t, 2, 2))
 	gone := m.joined("gone", devices.NewDevice{Rights: ledger.Read})

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
@@ -18,6 +19,7 @@ import (
 // cannot open, and the readers that are left get the identity for it without a word
 // being typed on their machines.
 func TestRevokeReader(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -67,6 +69,7 @@ func TestRevokeReader(t *testing.T) {
 // TestRevokeFormerReader: a device that could read was made one that may only add, and has
 // kept what it had.
 func TestRevokeFormerReader(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
@@ -96,6 +99,7 @@ func TestRevokeFormerReader(t *testing.T) {
 
 // Whoever rotates without revoking anybody leaves no reader behind.
 func TestRotateLeavesNoReaderBehind(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

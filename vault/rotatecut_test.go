@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/seal"
@@ -32,6 +33,7 @@ func (m *merchant) opensNewData(ch ledger.Charter) bool {
 // A rotation is interrupted as soon as its machine has the new identity. Revoking that machine
 // later still rotates.
 func TestRevokeAfterInterruptedRotation(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	m := createVault(t, newNetwork(t, 4, 4))
 	laptop := m.joined("laptop", devices.NewDevice{Rights: ledger.Full})
 	ctx, cancel := context.WithCancel(t.Context())
@@ -60,6 +62,7 @@ func TestRevokeAfterInterruptedRotation(t *testing.T) {
 // An enrolment with the new identity reaches one member, which then goes away. The device may have
 // fetched it there, so revoking the device rotates.
 func TestRevokeAfterUnfinishedRenewal(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)
 	laptop := m.joined("laptop", devices.NewDevice{Rights: ledger.Read})
@@ -93,6 +96,7 @@ func TestRevokeAfterUnfinishedRenewal(t *testing.T) {
 // An append device is being given the right to read when all members but one fail. The enrolment is
 // never certified, so revoking the device does not rotate: that member must not have its keys.
 func TestUnfinishedRaiseDisclosesNoKey(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
@@ -12,6 +13,7 @@ import (
 
 // Only what a machine calls itself may be another name of the same machine.
 func TestWhoseNameAHostIs(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	s := newSession(&replica.Replica{Options: local.Options{Now: time.Now}, Profile: local.Profile{Device: ident.NewPrivateKey([32]byte{1})}})
 	for _, host := range []string{"", "db"} {
@@ -24,6 +26,7 @@ func TestWhoseNameAHostIs(t *testing.T) {
 
 // A list of files is another source than the folder that it names, and than another list in it.
 func TestSourceOfList(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	id := func(given ...string) [16]byte {
 		c := &commit{Session: newSession(&replica.Replica{}), common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/srv")}}, given: given}

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/history"
@@ -21,6 +22,7 @@ import (
 // release, revokes nobody, enrols nobody, and its clock
 // decides nothing.
 func TestStolenAppendDevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	s := m.begin(t)

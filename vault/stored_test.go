@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/placement"
@@ -57,6 +58,7 @@ func enterVoid(t *testing.T, s *Session, data []byte) []index.Segment {
 // TestIndexWithoutEntry: the index has a commit that the ledger does not have. What the next
 // backup acknowledges is stored, and restores on another machine.
 func TestIndexWithoutEntry(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -98,6 +100,7 @@ func wantFile(t *testing.T, s *Session, id, path string, data []byte) {
 // TestCheckLooksInTheLedger: a snapshot was acknowledged that counts on chunks which only the
 // local index has seen. A check finds it out.
 func TestCheckLooksInTheLedger(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -125,6 +128,7 @@ func TestCheckLooksInTheLedger(t *testing.T) {
 // TestDamagedIndexRestores: records of the index are damaged, and the same command restores
 // all the same.
 func TestDamagedIndexRestores(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -156,6 +160,7 @@ func TestDamagedIndexRestores(t *testing.T) {
 // TestDamageWhileInUse: the index turns out to be damaged when a session is under way. The same
 // command restores, or backs up, all the same.
 func TestDamageWhileInUse(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -241,6 +246,7 @@ func TestDataWithoutItsListIsSentAgain(t *testing.T) {
 // TestKeptAfterFailedCheckpoint: a checkpoint cannot be certified while the run is being
 // cancelled, and the members are back a moment later. What is said to be kept restores.
 func TestKeptAfterFailedCheckpoint(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)
@@ -322,6 +328,7 @@ func TestKeptAfterFailedCheckpoint(t *testing.T) {
 // TestNothingRestsOnAFailedCheckpoint: a checkpoint that did not come as far as its entry
 // keeps every later one from being made.
 func TestNothingRestsOnAFailedCheckpoint(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m := newInterrupted(t)
 	s := m.begin(t)

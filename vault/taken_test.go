@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/node/identity"
@@ -54,6 +55,7 @@ func (m interrupted) certifiedKey(t *testing.T, s *Session, member ledger.Member
 
 // One member that gives a key which another has, or gives as well, stops no change.
 func TestKeysOfOthersStopNoChange(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, entropy := newOwned(t)
 	for name, key := range map[string]func(s *Session, honest ledger.Member) ident.PublicKey{
@@ -100,6 +102,7 @@ func (a amnesiac) Loss(context.Context, ident.CID, [16]byte) (ident.Signed, erro
 // A member that asks for another key in its loss than it has given before is left out of a
 // rescue: with it the members would refuse the request, each time anew.
 func TestLossWithAnotherKey(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	m, _ := newOwned(t)
 	s := m.begin(t)

@@ -3,6 +3,7 @@ package vault_test
 import (
 	"testing"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault/devices"
 )
@@ -10,6 +11,7 @@ import (
 // A machine that died between votes and certificate holds back what its entry refers to. It
 // is named, and the revocation of its device ends that.
 func TestDeadDevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createVault(t, n)

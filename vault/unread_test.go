@@ -7,12 +7,14 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/race"
 	"holdfast/node"
 	"holdfast/testnet"
 )
 
 // What a restore could not read the members hear of, so that they read for themselves.
 func TestMembersHearWhatCouldNotBeRead(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	n := newNetwork(t, 4, 4)
 	m := createCoded(t, n, erasure.Code{K: 2, N: 4})

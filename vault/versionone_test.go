@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -120,6 +121,7 @@ func (o old) kit(name string) local.Kit {
 // TestVersionOne opens what the first released format stored: every snapshot, what is in
 // the trash, and from an empty machine; and the vault goes on, through new charters too.
 func TestVersionOne(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	o := openOld(t)
 	s := o.session("machine-1", "shop")
@@ -172,6 +174,7 @@ func TestVersionOne(t *testing.T) {
 // TestVersionOneIsRecovered gets the files back from an empty machine, with the words and
 // with two guardians.
 func TestVersionOneIsRecovered(t *testing.T) {
+	race.Skip(t, race.Sequential)
 	t.Parallel()
 	o := openOld(t)
 	var given []guardian.Contribution
