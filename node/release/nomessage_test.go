@@ -52,7 +52,7 @@ func (s *servedStage) serve() {
 	s.T.Cleanup(host.Close)
 	ledgerrpc.Serve(host, ledgerrpc.Config{
 		Reader: s.Ledgers, Voter: s.Ledgers, Witness: s.Ledgers, Placer: s.Ledgers, Auditor: s.Ledgers, Counter: s.Ledgers, Successor: s.Ledgers,
-		Docket: s.Ledgers, Releaser: s.Ledgers, Undoer: s.Ledgers, Unread: &upkeep.Rereader{RereaderConfig: upkeep.RereaderConfig{Reads: upkeep.NewReadLog(time.Hour, s.Clock.Now), Volume: s.Volume}},
+		Docket: s.Ledgers, Releaser: s.Ledgers, Undoer: s.Ledgers, DrillBook: s.Ledgers, Unread: &upkeep.Rereader{RereaderConfig: upkeep.RereaderConfig{Reads: upkeep.NewReadLog(time.Hour, s.Clock.Now), Volume: s.Volume}},
 		Admit: func(ctx context.Context, r ledgerrpc.Request) error {
 			s.seen["ledger "+string(r.Verb)] = true
 			return s.Ledgers.Admit(ctx, r)
@@ -276,6 +276,7 @@ func (s *servedStage) ofReading(p persona) map[string]func(ctx context.Context) 
 		"successions": func(ctx context.Context) error { _, err := m.Successions(ctx, id, 2); return err },
 		"key":         func(ctx context.Context) error { _, err := m.Key(ctx, id, nodetest.Nonce); return err },
 		"confirmed":   func(ctx context.Context) error { _, err := m.Confirmations(ctx, id); return err },
+		"drills":      func(ctx context.Context) error { _, err := m.Drills(ctx, id); return err },
 		"cases":       func(ctx context.Context) error { _, err := m.Cases(ctx, id, ident.CID{}); return err },
 		"released":    func(ctx context.Context) error { _, err := m.Released(ctx, id, 1, 10); return err },
 		"standing":    func(ctx context.Context) error { _, err := m.Standing(ctx, id, nodetest.Nonce, segments); return err },
@@ -362,7 +363,10 @@ func (s *servedStage) ofReleasing(p persona) map[string]func(ctx context.Context
 	word := p.signs.Sign(ledger.LabelConfirm, id, nodetest.Encode(s.T, ledger.Confirmation{V: 1, Vault: id, Charter: id, By: p.signs.Public(), Clock: 1}))
 	undo, err := ledger.SignUndo(p.signs, ledger.Undo{Vault: id, Charter: id, Release: release.CID(), By: p.signs.Public(), Clock: 1})
 	must(s.T, err)
+	drill, err := ledger.SignDrillReport(p.signs, ledger.DrillReport{Vault: id, Number: 1})
+	must(s.T, err)
 	all := map[string]func(ctx context.Context) error{
+		"drill":             func(ctx context.Context) error { return m.KeepDrill(ctx, id, drill) },
 		"request a release": func(ctx context.Context) error { return m.Request(ctx, id, ask, ident.Signed{}) },
 		"request an expiry": func(ctx context.Context) error { return m.Request(ctx, id, expire, ident.Signed{}) },
 		"approve":           func(ctx context.Context) error { return m.Opine(ctx, id, ledger.Approve, opinion(ledger.Approve)) },
