@@ -2,24 +2,31 @@ package releases
 
 import (
 	"context"
+	"maps"
 
 	"holdfast/vault/poll"
 )
 
-// maxRounds bounds how often AskAll asks, each time for at most poll.AskLimit.
-const maxRounds = 60
-
 // AskAll is Ask for a reader that keeps no cache, and so would never get past the oldest certificates. It
-// takes those in and asks again while more than f members are cut off in the middle of their lists, so liars
-// alone cannot cause the wait. It returns the last answers, for Learn.
+// takes those in and asks again while more than f members are cut off in the middle of their lists and get
+// further in them, so liars alone cannot cause the wait. It returns the last answers, for Learn.
+//
+// After a long list the set no longer names the released segments, and must not be saved.
 func AskAll(ctx context.Context, c poll.Council, r *Set, charters CharterBy) []poll.Answer[Shown] {
+	return askAll(ctx, c, r, charters, mostReleased)
+}
+
+// askAll keeps at most so many bytes of certificates from one round to the next.
+func askAll(ctx context.Context, c poll.Council, r *Set, charters CharterBy, keep int) []poll.Answer[Shown] {
 	shown := Ask(ctx, c, r)()
 	if cutOff(shown) <= c.InForce.Faults() {
 		return shown
 	}
 	defer r.Conclude() // the last answers may be empty
-	for round := 1; round < maxRounds && cutOff(shown) > c.InForce.Faults() && r.size() < mostReleased; round++ {
-		r.take(shown, charters) // what does not verify is left out
+	for cutOff(shown) > c.InForce.Faults() && r.advance(shown, charters) > c.InForce.Faults() {
+		if r.size() > keep {
+			r.dropBulk()
+		}
 		shown = Ask(ctx, c, r)()
 	}
 	return shown
@@ -35,10 +42,29 @@ func cutOff(shown []poll.Answer[Shown]) (n int) {
 	return n
 }
 
-// size returns the bytes of all certificates, counted as Fetch does.
-func (r *Set) size() (n int) {
-	for _, c := range r.Certs {
-		n += max(len(c.Cert)+len(c.Undo), leastReleased)
+// advance takes answers in, and counts the members whose lists are now read further.
+func (r *Set) advance(shown []poll.Answer[Shown], charters CharterBy) (n int) {
+	before := maps.Clone(r.seen)
+	_, _ = r.take(shown, charters) // what does not verify is left out
+	for node, seq := range r.seen {
+		if seq > before[node] {
+			n++
+		}
 	}
 	return n
+}
+
+// size returns the bytes of all release certificates.
+func (r *Set) size() (n int) {
+	for _, c := range r.Certs {
+		n += len(c.Cert)
+	}
+	return n
+}
+
+// dropBulk keeps of each release only what it takes to announce and undo it.
+func (r *Set) dropBulk() {
+	for _, c := range r.Certs {
+		c.Cert, c.Content.Segments = nil, nil
+	}
 }

@@ -37,8 +37,9 @@ type Set struct {
 
 // Release is one certified release.
 type Release struct {
-	Cert, Undo []byte // the latter nil unless it was taken back
+	Cert, Undo []byte // the former nil after a long AskAll, the latter unless it was taken back
 	Content    ledger.Release
+	Segments   int       // how many it lists
 	Certified  time.Time // when it was certified
 	Under      ident.CID // the charter under which it was taken back
 	Worth      worth     // if one of the charters is not in force any more
@@ -102,7 +103,7 @@ func (r *Set) Add(cert, undo []byte, charters CharterBy) (news bool, err error) 
 		if err != nil {
 			return false, err
 		}
-		have = &Release{Cert: cert, Content: c.Released(), Certified: c.Time()}
+		have = &Release{Cert: cert, Content: c.Released(), Segments: len(c.Released().Segments), Certified: c.Time()}
 		r.Certs[said.CID()], news = have, true
 	}
 	if len(undo) == 0 || have.Undo != nil {
@@ -125,7 +126,7 @@ func (r *Set) Add(cert, undo []byte, charters CharterBy) (news bool, err error) 
 	if of, ok := charters(said.Charter); !ok || ch.Number < of.Number {
 		return news, fmt.Errorf("undo of release %s: %w: of an earlier charter", u.Release, ledger.ErrCharter)
 	}
-	have.Undo, have.Under = undo, u.Charter
+	have.Undo, have.Under = slices.Clone(undo), u.Charter // it may share its memory with the certificate
 	return true, nil
 }
 

@@ -90,7 +90,7 @@ func handReleases(ctx context.Context, c poll.Council, m ledger.Member, r *relea
 		return
 	}
 	for id, one := range r.Certs {
-		if one.Content.Request != k.Request.CID() || slices.Contains(held.Undone, id) {
+		if one.Content.Request != k.Request.CID() || one.Cert == nil || slices.Contains(held.Undone, id) {
 			continue
 		}
 		if !slices.Contains(held.Releases, id) && c.Member(m).Release(ctx, c.InForce.ID(), one.Cert) != nil {
@@ -124,7 +124,7 @@ func settle(r *releases.Set, k *Case) {
 		if c.Content.Request != k.Request.CID() || c.Harmless() {
 			continue
 		}
-		k.Segments += len(c.Content.Segments)
+		k.Segments += c.Segments
 		if c.TakenBack() {
 			k.State, k.Why = ledger.StateUndone, "its release was undone"
 			continue
