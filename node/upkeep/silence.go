@@ -59,12 +59,25 @@ func (s *survey) condition(in seen, holder custody.Holder, own repair.Condition,
 		}
 	}
 	for _, r := range reports {
-		if one, speaks := r.Sighting(holder.Node, s.Rules.After); speaks {
-			found = append(found, one)
+		one, speaks := r.Sighting(holder.Node, s.Rules.After)
+		if !speaks {
+			continue
 		}
+		if findsWrecked(r, holder.Node) && one.Silent < own.Silent {
+			one.Silent, one.Excused = own.Silent, own.Excused
+		}
+		found = append(found, one)
 	}
 	all := in.chain.Current().Silence(holder.Operator, found)
 	return repair.Condition{Silent: all.For, Excused: all.Excused, Unconfirmed: all.Unconfirmed, Leaving: own.Leaving, Unreached: own.Silent > 0}
+}
+
+// findsWrecked reports whether a member has found that a holder has failed or lacks most of its
+// shards. A holder chooses how each member finds its loss, so such a finding must support the
+// other kinds: else none of them would have enough members.
+func findsWrecked(r ledger.AuditReport, node ident.PublicKey) bool {
+	h, _ := r.Holder(node)
+	return h.Failed > 0 || h.Missing > h.Shards/2
 }
 
 // report is what this node's own audits say of one holder.
@@ -87,9 +100,8 @@ func (s *survey) failedToAll(in seen, reports []ledger.AuditReport) map[ident.Pu
 // heard.
 func (s *survey) showsTo(in seen, node ident.PublicKey, reports []ledger.AuditReport) (members int) {
 	for _, r := range reports {
-		h, _ := r.Holder(node)
 		own := slices.ContainsFunc(in.custody.Of(node), func(i int) bool { return in.custody.Holders()[i].Operator == r.Operator })
-		if one, speaks := r.Sighting(node, s.Rules.After); speaks && !own && one.Silent == 0 && h.Failed == 0 {
+		if one, speaks := r.Sighting(node, s.Rules.After); speaks && !own && one.Silent == 0 && !findsWrecked(r, node) {
 			members++
 		}
 	}
