@@ -58,12 +58,14 @@ func recoverCommand(a *app) *cobra.Command {
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	fl.StringVar(&f.pointer, "pointer", "", "DNS name or URL where the owner has published the output of holdfast vault pointer")
 	fl.StringVar(&f.restore.options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
-	fl.StringVar(&f.restore.overwrite, "overwrite", "if-newer", overwriteHelp)
+	fl.StringVar(&f.restore.overwrite, "overwrite", "if-newer", overwriteHelp+"; without it, files that differ are kept")
+	fl.Lookup("overwrite").DefValue = "" // or help shows it
 	f.restore.worstDayFlags(c)
 	a.lineFlags(c)
 	run := a.withOffline(c, &f).RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
 		f.restore.chosen = fl.Changed("overwrite")
+		f.restore.options.KeepOlder = !f.restore.chosen
 		return run(c, args)
 	}
 	return c

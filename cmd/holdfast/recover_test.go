@@ -166,9 +166,11 @@ func (s *shop) recoverAgain() {
 	s.run(0, args...)
 	file, later := filepath.Join(target, "db", snapshot.PathIn(s.path("db", "shop.sql"))), time.Now().Add(time.Hour)
 	s.must(os.WriteFile(file, []byte("new orders"), 0o600))
-	s.must(os.Chtimes(file, later, later))
-	s.run(exitUnread.code, args...)
-	s.has(s.read(filepath.Join(target, reportName)), `"states":{"kept":1,"unchanged":1}`)
+	for _, at := range []time.Time{time.Unix(1e9, 0), later} { // the new machine's clock may be behind
+		s.must(os.Chtimes(file, at, at))
+		s.run(exitUnread.code, args...)
+		s.has(s.read(filepath.Join(target, reportName)), `"states":{"kept":1,"unchanged":1}`)
+	}
 	s.run(0, append(args, "--overwrite", "if-newer")...)
 	s.has(s.read(file), "new orders")
 	s.run(0, append(args, "--overwrite", "if-changed")...)

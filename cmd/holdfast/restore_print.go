@@ -272,7 +272,7 @@ func (e *restoreEnd) err() error {
 	case len(e.differ) > 0:
 		example := slices.Min(slices.Collect(maps.Keys(e.differ)))
 		return withHint(fmt.Errorf("changed since the snapshot, and kept: %s, such as %s; everything else was restored", plural(len(e.differ), "file"), fileName(example)),
-			exitUnread, "if the changes are wanted, nothing is left to do; --overwrite if-newer accepts them, and --overwrite if-changed replaces them")
+			exitUnread, "if the changes are wanted, nothing is left to do; --overwrite if-newer accepts those with a later date, and --overwrite if-changed replaces them")
 	case e.lacks:
 		return lacking()
 	case e.renamed > 0:

@@ -36,8 +36,9 @@ type place struct {
 	opened bool // its mode was widened, to be able to write
 	was    fs.FileInfo
 
-	placing sync.Mutex   // held while a thing gets its name here
-	pending atomic.Int32 // the walk, workers and directories inside
+	reserved sync.Map     // see reserve
+	placing  sync.Mutex   // held while a thing gets its name here
+	pending  atomic.Int32 // the walk, workers and directories inside
 }
 
 func (d *place) child(n *Node) *place {
@@ -119,7 +120,7 @@ func (d *place) mkdir() error {
 	err := in.root.Mkdir(d.spot.name, 0o700)
 	if err != nil && d.spot.why == nil {
 		other := spot{name: otherName(string(d.node.Name)), why: ErrName}
-		if in.root.Mkdir(other.name, 0o700) == nil {
+		if d.parent.reserve(other.name, string(d.node.Name)) && in.root.Mkdir(other.name, 0o700) == nil {
 			d.spot, err = other, nil
 		}
 	}

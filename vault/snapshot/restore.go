@@ -64,6 +64,8 @@ type RestoreOptions struct {
 	// Leave are paths in the snapshot that are not restored, nor is what lies in them.
 	Leave     map[string]bool
 	Overwrite Overwrite
+	// KeepOlder makes IfNewer leave whatever differs: a change may be dated by a clock that is behind.
+	KeepOlder bool
 	// Paths are what was backed up. Folders above them are only on the way: those that
 	// are in the target already keep mode, owner and times.
 	Paths []string

@@ -58,11 +58,17 @@ func (r *restoring) settle(ctx context.Context, j *restoreJob, buf *[]byte) erro
 	return nil
 }
 
-// isSame reports whether what is there seems the same and, where content is compared, is. Two
+// isSame reports whether what is there still seems the same and, where content is compared, is. Two
 // snapshots may hold different versions with the same size and time.
 func (r *restoring) isSame(ctx context.Context, j *restoreJob, buf *[]byte) bool {
+	if !j.keep {
+		return false
+	}
+	if info, err := j.dir.folder.lstat(j.spot.name); err != nil || !j.dir.looksSame(j.spot.name, &j.node, info) {
+		return false // the job may have waited long
+	}
 	compare := r.options.Verify || j.placed != nil && r.options.Check != nil
-	return j.keep && (!compare || j.node.Type != File || r.verifyFound(ctx, j, buf) == nil)
+	return !compare || j.node.Type != File || r.verifyFound(ctx, j, buf) == nil
 }
 
 // keep sets the metadata of what is there.
@@ -132,6 +138,9 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 	info, err := d.folder.lstat(j.spot.name)
 	if err == nil && !j.spot.found && !d.appeared(j.spot.name) {
 		j.spot = spot{name: otherName(string(j.node.Name)), why: ErrClash}
+		if !d.reserve(j.spot.name, string(j.node.Name)) {
+			return ErrClash
+		}
 		info, err = d.folder.lstat(j.spot.name)
 	}
 	if err == nil && j.damaged && !isDamaged(info) {
@@ -151,7 +160,7 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 	err = d.folder.root.Rename(temp, j.spot.name)
 	if err != nil && info == nil && j.spot.why == nil {
 		other := spot{name: otherName(string(j.node.Name)), why: ErrName}
-		if d.folder.root.Rename(temp, other.name) == nil {
+		if d.reserve(other.name, string(j.node.Name)) && d.folder.root.Rename(temp, other.name) == nil {
 			j.spot = other
 			return nil
 		}
@@ -169,6 +178,8 @@ func (r *restoring) changedSince(j *restoreJob, info fs.FileInfo) bool {
 		return false
 	case r.options.Overwrite != IfNewer:
 		return r.options.Overwrite == Never
+	case r.options.KeepOlder:
+		return true
 	default:
 		at := j.dir.changedAt(j.spot.name, &j.node, info)
 		return at.After(j.node.MTime.Time()) && !j.dir.disk.sameTime(at, j.node.MTime)

@@ -24,6 +24,7 @@ type Early struct {
 type earlyItem struct {
 	turn    int
 	written bool // and not found there
+	renamed bool // the name is not its own
 }
 
 // NewEarly returns an empty record, for one target.
@@ -78,7 +79,7 @@ func (r *restoring) inPlaceNow(j *restoreJob, written bool) {
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		key := earlyKey(j.at())
-		e.items[key], r.early = earlyItem{r.options.Turn, written}, append(r.early, key)
+		e.items[key], r.early = earlyItem{r.options.Turn, written, j.spot.why != nil}, append(r.early, key)
 	}
 }
 
@@ -90,6 +91,15 @@ func (r *restoring) endEarly() {
 		}
 	}
 	r.early = nil
+}
+
+// takenEarly reports whether an early pass has given the job's place to another name: see reserve.
+func (r *restoring) takenEarly(j *restoreJob) bool {
+	if r.options.Early == nil {
+		return false
+	}
+	item, ok := r.options.Early.find(j.at(), r.options.Turn)
+	return ok && item.renamed != (j.spot.why != nil)
 }
 
 // cameEarly reports whether an early pass has restored the job, and then counts it.

@@ -18,8 +18,7 @@ func earlyPass(t *testing.T, m *memStore, root seal.ChunkID, o RestoreOptions, p
 	return sum
 }
 
-// The full restore counts the first files, links their other names, and leaves them as their
-// programs have changed them.
+// The full restore counts the first files, and leaves them as their programs have changed them.
 func TestFirstFilesAreNotTouchedAgain(t *testing.T) {
 	m := newMemStore()
 	db, alias := m.file(t, "shop.db", []byte("orders")), m.file(t, "alias", []byte("orders"))
@@ -36,8 +35,34 @@ func TestFirstFilesAreNotTouchedAgain(t *testing.T) {
 		t.Errorf("%+v", sum)
 	}
 	wantFile(t, filepath.Join(o.Target, "shop.db"), "new orders")
-	wantFile(t, filepath.Join(o.Target, "alias"), "new orders")
+	wantFile(t, filepath.Join(o.Target, "alias"), "orders")
 	wantFile(t, filepath.Join(o.Target, "photos", "a.jpg"), "a")
+}
+
+// Another name of a first file is linked to it only while that holds the snapshot's data.
+func TestOtherNameOfFirstFile(t *testing.T) {
+	m := newMemStore()
+	live, old := m.file(t, "live", []byte("monday")), m.file(t, "old", []byte("monday"))
+	live.Link, old.Link = [2]int64{1, 1}, [2]int64{1, 1}
+	root := m.tree(t, live, old)
+	for _, replaced := range []bool{false, true} {
+		o := RestoreOptions{Target: t.TempDir(), Early: NewEarly()}
+		at := func(name string) string { return filepath.Join(o.Target, name) }
+		earlyPass(t, m, root, o, "live")
+		if replaced {
+			putFile(t, at("saved"), "friday")
+			must(t, os.Rename(at("saved"), at("live")))
+		}
+		restore(t, m, root, "", o)
+		wantFile(t, at("old"), "monday")
+		a, err := os.Stat(at("live"))
+		must(t, err)
+		b, err := os.Stat(at("old"))
+		must(t, err)
+		if os.SameFile(a, b) == replaced {
+			t.Errorf("replaced is %v, and so is linked", replaced)
+		}
+	}
 }
 
 // Of two snapshots with the same file the later turn wins, whichever fails in the early pass.

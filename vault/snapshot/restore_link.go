@@ -20,6 +20,8 @@ type restoredLink struct {
 	body    [32]byte // names with other content are other files, whatever they say
 	first   string   // path in the target, when it is in its place
 	known   bool     // it is
+	mtime   Time     // of that name in the snapshot
+	stamp   Time     // and on the disk, when it got its place
 	waiting []restoreJob
 }
 
@@ -59,9 +61,13 @@ func (l *restoredLinks) done(j *restoreJob) []restoreJob {
 	if f == nil {
 		return nil
 	}
+	var stamp Time
+	if info, err := j.dir.folder.lstat(j.spot.name); err == nil {
+		stamp = TimeOf(info.ModTime())
+	}
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	f.first, f.known = j.at(), true
+	f.first, f.known, f.mtime, f.stamp = j.at(), true, j.node.MTime, stamp
 	waiting := f.waiting
 	f.waiting = nil
 	for i := range waiting {
@@ -99,7 +105,7 @@ func (l *restoredLinks) abandon() {
 }
 
 // linkUp makes another name of a file that is in its place. Where the file system
-// knows no such links, the name becomes a file of its own.
+// knows no such links, or a program has changed the file since, the name becomes a file of its own.
 func (r *restoring) linkUp(ctx context.Context, j *restoreJob, buf *[]byte) {
 	if ctx.Err() != nil {
 		return
@@ -143,7 +149,23 @@ func (r *restoring) makeLink(j *restoreJob) error {
 	if err := r.top.folder.root.Link(j.link.first[1:], at); err != nil {
 		return onTarget(err)
 	}
-	err := r.rename(j, temp)
-	j.dir.folder.root.Remove(temp) // it is there still if both were one file already
-	return err
+	defer j.dir.folder.root.Remove(temp) // it is there still if both were one file already
+	if !j.link.isAt(j, temp) {
+		return errReplaced
+	}
+	return r.rename(j, temp)
+}
+
+// isAt reports whether a name in the job's folder has the file as it was restored.
+func (f *restoredLink) isAt(j *restoreJob, name string) bool {
+	info, err := j.dir.folder.lstat(name)
+	if err != nil {
+		return false
+	}
+	n := j.node
+	n.MTime = f.mtime
+	if TimeOf(info.ModTime()) == f.stamp { // its own time may come later, or never
+		n.MTime = f.stamp
+	}
+	return j.dir.looksSame(name, &n, info)
 }

@@ -3,7 +3,9 @@ package snapshot
 import (
 	"bytes"
 	"errors"
+	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -45,4 +47,62 @@ func TestMadeDuringTheRestore(t *testing.T) {
 			}
 		}
 	}
+}
+
+// A file that seemed the same is changed while it waits for a worker. With the snapshot's time it
+// would pass for restored in every later run.
+func TestChangedAfterItSeemedTheSame(t *testing.T) {
+	m := newMemStore()
+	n := m.file(t, "db", []byte("monday"))
+	o := RestoreOptions{Target: t.TempDir()}
+	restore(t, m, m.tree(t, n), "", o)
+	in, err := openFolder(o.Target)
+	must(t, err)
+	defer in.release()
+	run := newRestoring(m.source(), o)
+	j := restoreJob{dir: &place{run: run, folder: in, disk: &disk{folder: in}}, node: n, spot: spot{name: "db", found: true}, keep: true}
+	if !run.isSame(t.Context(), &j, new([]byte)) {
+		t.Fatal("the restored file differs")
+	}
+	putFile(t, filepath.Join(o.Target, "db"), "friday")
+	if run.isSame(t.Context(), &j, new([]byte)) {
+		t.Error("the changed file is taken for the snapshot's")
+	}
+}
+
+// A backup may hold the name that an earlier restore gave to another of its files.
+func TestOtherNameIsInTheSnapshot(t *testing.T) {
+	for _, letter := range []string{"n", "|"} { // the other name comes after its file, or before
+		m := newMemStore()
+		long := strings.Repeat(letter, 300)
+		nodes := []Node{m.file(t, long, []byte("long")), m.file(t, otherName(long), []byte("short"))}
+		slices.SortFunc(nodes, func(a, b Node) int { return bytes.Compare(a.Name, b.Name) })
+		r := Restorer{Source: m.source(), Options: RestoreOptions{Target: t.TempDir(), Workers: 1}}
+		for run := range 2 {
+			sum, err := r.Restore(t.Context(), m.tree(t, nodes...), "")
+			must(t, err)
+			found := map[string]bool{}
+			for _, name := range listDir(t, r.Options.Target) {
+				p, err := os.ReadFile(filepath.Join(r.Options.Target, name))
+				must(t, err)
+				found[string(p)] = true
+			}
+			if !found["short"] || !found["long"] && sum.Failed != 1 {
+				t.Errorf("%s, run %d: the target has %v, and %d failed", letter, run, found, sum.Failed)
+			}
+		}
+	}
+}
+
+func TestOtherNameIsAFirstFile(t *testing.T) {
+	m := newMemStore()
+	long := strings.Repeat("n", 300)
+	root := m.tree(t, m.file(t, long, []byte("long")), m.file(t, otherName(long), []byte("short")))
+	o := RestoreOptions{Target: t.TempDir(), Early: NewEarly()}
+	earlyPass(t, m, root, o, "*~*")
+	sum, err := (&Restorer{Source: m.source(), Options: o}).Restore(t.Context(), root, "")
+	if err != nil || sum.Failed != 1 || sum.Failures[0].Path != "/"+long {
+		t.Errorf("%+v %v", sum, err)
+	}
+	wantFile(t, filepath.Join(o.Target, otherName(long)), "short")
 }

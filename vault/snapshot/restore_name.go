@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strings"
 	"unicode"
@@ -85,6 +86,9 @@ func (d *place) locate(name string) (spot, fs.FileInfo, error) {
 	if why := d.refuses(name); why != nil {
 		return d.elsewhere(name, why)
 	}
+	if !d.reserve(name, name) {
+		return d.elsewhere(name, ErrClash)
+	}
 	there, free := d.before.claim(name)
 	info, err := d.folder.lstat(name)
 	switch {
@@ -128,6 +132,9 @@ func (d *place) refuses(name string) error {
 // elsewhere is the place of a node that cannot have its own name.
 func (d *place) elsewhere(name string, why error) (spot, fs.FileInfo, error) {
 	s := spot{name: otherName(name), why: why}
+	if !d.reserve(s.name, name) {
+		return spot{}, nil, ErrClash
+	}
 	d.before.claim(s.name)
 	info, err := d.folder.lstat(s.name)
 	if err != nil && !os.IsNotExist(err) {
@@ -135,6 +142,22 @@ func (d *place) elsewhere(name string, why error) (spot, fs.FileInfo, error) {
 	}
 	s.found = err == nil
 	return s, info, nil
+}
+
+// otherLike matches what otherName returns, in any case.
+var otherLike = regexp.MustCompile(`~[0-9a-fA-F]{6}`)
+
+// reserve reports whether the node called own may have a name in the target. A snapshot may hold
+// the very name that another of its nodes is given: the first to ask gets it.
+func (d *place) reserve(name, own string) bool {
+	if !strings.Contains(name, "~") || !otherLike.MatchString(name) {
+		return true
+	}
+	if d.disk.folds() {
+		name = foldName(name)
+	}
+	first, _ := d.reserved.LoadOrStore(name, own)
+	return first == own
 }
 
 // appeared reports whether another program has made a thing of exactly that name since the

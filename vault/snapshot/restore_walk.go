@@ -165,6 +165,8 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		j.placed = info
 	}
 	switch {
+	case r.takenEarly(j):
+		return 0, ErrClash
 	case r.cameEarly(j):
 		return wasEarly, nil
 	case info == nil || n.Type == File && isIncomplete(info):
@@ -190,7 +192,7 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 	if at.After(n.MTime.Time()) && !d.disk.sameTime(at, n.MTime) && !again {
 		r.newer(j.path())
 	}
-	if r.options.Overwrite == IfNewer && !at.Before(n.MTime.Time()) {
+	if r.options.Overwrite == IfNewer && (r.options.KeepOlder || !at.Before(n.MTime.Time())) {
 		return toSpare, nil
 	}
 	return toWrite, nil
