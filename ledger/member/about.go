@@ -21,6 +21,7 @@ const (
 	aboutForgets   = "forgets"   // number of changes of what is released
 	aboutIdle      = "idle"      // how often in a row SweepVaults has found nothing in it
 	aboutSights    = "sights"    // ms, since when it is noted how long a later placement counts
+	aboutBytes     = "bytes "    // followed by a lane: what its entries have taken, see bytes.go
 	aboutMoves     = "moves"     // names the order of the moves; absent until who holds what is filled in
 )
 

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"log/slog"
+	"math"
 	"time"
 
 	"holdfast/internal/ident"
@@ -26,6 +27,9 @@ type Config struct {
 	// Doubt says why this member should not trust its clock; nil, or a function that
 	// returns nil, if it may. In doubt it consents to nothing and takes nothing back.
 	Doubt func() error
+
+	// Free returns the bytes that are left on the disk of Dir; nil stands for no limit.
+	Free func() int64
 }
 
 // Limits of a member.
@@ -60,6 +64,9 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
+	}
+	if c.Free == nil {
+		c.Free = func() int64 { return math.MaxInt64 }
 	}
 	if c.Doubt == nil {
 		c.Doubt = func() error { return nil }

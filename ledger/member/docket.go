@@ -62,6 +62,10 @@ func successorOf(r ledger.Request, successor ident.Signed) (ident.Signed, error)
 	if successor.CID() != r.Successor {
 		return ident.Signed{}, fmt.Errorf("request: %w: successor %s", ledger.ErrMismatch, successor.CID())
 	}
+	// That of a void request is not verified, and may come in a case that has no room for this member's view.
+	if len(successor.Object) > ledger.MaxCharter {
+		return ident.Signed{}, fmt.Errorf("request: %w: successor of %d bytes", ledger.ErrTooLarge, len(successor.Object))
+	}
 	return successor, nil
 }
 
@@ -256,6 +260,9 @@ func (s *Store) Cases(vault, after ident.CID) ([][]byte, error) {
 		total := 0
 		for _, l := range order[:min(len(order), MaxCases)] {
 			p, err := v.tell(x, l.id)
+			if l.rank == rankInert && errors.Is(err, ledger.ErrTooLarge) {
+				continue // an earlier version has taken it: see successorOf
+			}
 			if err != nil {
 				return err
 			}

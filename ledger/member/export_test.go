@@ -83,3 +83,12 @@ func PutReleases(t *testing.T, s *Store, vault, request ident.CID, releases ...i
 		t.Fatal(err)
 	}
 }
+
+// PutCase keeps the request of a case with its successor, unchecked.
+func PutCase(t testing.TB, s *Store, vault ident.CID, c ledger.Case, first int64) {
+	t.Helper()
+	rec := caseRecord{Request: c.Request, Successor: c.Successor, First: first}
+	if err := s.vaults[vault].write(func(x index) error { return x.putCase(rec) }); err != nil {
+		t.Fatal(err)
+	}
+}

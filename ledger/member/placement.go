@@ -79,6 +79,9 @@ func (v *vault) addPlacement(l ledger.Placement, r ledger.Receipt, c ledger.Node
 	if len(r.Shards) > MaxLater {
 		return fmt.Errorf("%w: %d shards", ledger.ErrTooLarge, len(r.Shards))
 	}
+	if size := len(l.Receipt.Object); size > ledger.MaxSmall+receiptPerShard*len(r.Shards) {
+		return fmt.Errorf("%w: %d bytes for %d shards", ledger.ErrTooLarge, size, len(r.Shards))
+	}
 	v.placing.Lock()
 	defer v.placing.Unlock()
 	id := l.Receipt.CID()

@@ -171,7 +171,7 @@ func (r *request) keep(x index, size int64) error {
 			return err
 		}
 	}
-	return x.putLink(r.entry, ledger.Link{Entry: r.signed}, r.eff, record{Count: r.count, Size: size, Seen: r.vault.store.firstSight()})
+	return x.putLink(r.entry, ledger.Link{Entry: r.signed, Body: r.body}, r.eff, record{Count: r.count, Size: size, Seen: r.vault.store.firstSight()})
 }
 
 // maxProposal bounds a proposal that is kept: with a second one it makes evidence.

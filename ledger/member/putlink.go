@@ -9,9 +9,12 @@ import (
 )
 
 // putLink writes down an entry that is in a file, certified or not: what follows
-// from its body, and that it is there. R says the rest: count, size, certified.
+// from its body, and that it is there. R says the rest: count, size, certified. L has the body.
 func (x index) putLink(e ledger.Entry, l ledger.Link, eff ledger.Effect, r record) error {
 	id := e.CID()
+	if err := x.charge(e, l); err != nil {
+		return err
+	}
 	l.Body = nil
 	p, err := l.Encode()
 	if err != nil {

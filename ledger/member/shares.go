@@ -32,6 +32,9 @@ func (r *request) checkLimits(x index) error {
 	if err := v.checkNewLane(x, r.entry.Lane); err != nil {
 		return err
 	}
+	if err := r.checkBytes(x); err != nil {
+		return err
+	}
 	if !r.restoresOrder(x) {
 		if err := v.checkEntries(x, r.entry); err != nil {
 			return err

@@ -102,7 +102,7 @@ func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.Volume
 	p.Book.Doubt = v.Doubt
 	p.Member, err = v.openMember(dir, member.Config{
 		Dir: filepath.Join(dir, settings.LedgerName), Operator: v.Keys.Cert.Operator, Node: v.Keys.Cert.Node, Vote: v.Keys.Vote, Now: v.Now, Log: v.Log,
-		Doubt: v.Doubt,
+		Doubt: v.Doubt, Free: func() int64 { return FreeOnDisk(dir) },
 	})
 	if err != nil {
 		return err
