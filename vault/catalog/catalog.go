@@ -53,6 +53,8 @@ type Filter struct {
 	At time.Time
 	// Also are deleted snapshots that count as if they were listed.
 	Also map[ident.CID]bool
+
+	prefix string // of the ID: no other snapshot is fetched or opened
 }
 
 // What can be wrong when a snapshot is named.
@@ -182,7 +184,9 @@ const MinPrefix = 4
 // complete one among those that match the filter, of one device.
 func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot, error) {
 	ref = typed.Ref(ref)
-	f.Objects = ref != Latest
+	if f.Objects = ref != Latest; f.Objects {
+		f.prefix = typed.Ref(ref) // however much a stolen device has added, it is not in the way
+	}
 	all, closed, err := cat.list(ctx, f)
 	if err != nil {
 		return Snapshot{}, err

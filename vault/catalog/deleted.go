@@ -3,14 +3,15 @@ package catalog
 import (
 	"context"
 	"slices"
+	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/vault/history"
 )
 
-// hides reports whether a snapshot is left out because it was deleted.
+// hides reports whether a snapshot is left out unopened: it was deleted, or another one is named.
 func (cat *Catalog) hides(f Filter, entry ident.CID) bool {
-	return cat.Releases.IsForgotten(entry) && !f.Also[entry]
+	return cat.Releases.IsForgotten(entry) && !f.Also[entry] || f.prefix != "" && !strings.HasPrefix(entry.Hex(), f.prefix)
 }
 
 // Deleted describes snapshots that were deleted. Members keep their descriptions; their data

@@ -3,7 +3,6 @@ package catalog
 import (
 	"cmp"
 	"fmt"
-	"maps"
 	"path"
 	"slices"
 	"strings"
@@ -31,7 +30,7 @@ func HostFolders(snaps, all []Snapshot) []string {
 		devices[name][snap.Link.Entry.Lane] = true
 		keys["-"+foldName(snap.Link.Entry.Lane.Short())] = true
 	}
-	taken := map[string]string{} // folders, and paths in them, folded: by whom, and as what
+	taken := map[string]takenFolder{} // by the folded name
 	out := make([]string, len(snaps))
 	for rank, i := range bySource(snaps) {
 		lane, host := snaps[i].Link.Entry.Lane, hostFolder(snaps[i].Info.Host)
@@ -70,21 +69,64 @@ func bySource(snaps []Snapshot) []int {
 	return order
 }
 
-// takeFolder reports whether a snapshot can be restored into a folder beside what is there.
-func takeFolder(taken map[string]string, name string, snap Snapshot) bool {
-	claims := map[string]string{foldName(name): snap.Link.Entry.Lane.String() + "\x00" + snap.Info.Host}
+// takenFolder is whose a folder is, and what is restored into it.
+type takenFolder struct {
+	owner hostOf
+	paths []spelling // sorted
+}
+
+// spelling is a path, and its folded form with a slash at the end.
+type spelling struct{ path, folded string }
+
+func byFolded(a, b spelling) int { return cmp.Compare(a.folded, b.folded) }
+
+// takeFolder reports whether a snapshot can be restored into a folder beside what is there. A path is
+// compared only with its neighbours in the order, which share most with it, and nothing is kept of the
+// folders above it: a stolen device can name one with millions of them.
+func takeFolder(taken map[string]takenFolder, name string, snap Snapshot) bool {
+	there, used := taken[foldName(name)]
+	if used && there.owner != ownerOf(snap) {
+		return false
+	}
+	var more []spelling
 	for _, p := range Texts(snap.Info.Paths) {
-		for at := p; at != "/" && at != "."; at = path.Dir(at) {
-			claims[foldName(name+"\x00"+at)] = at
+		p = path.Clean(p)
+		next := spelling{p, foldName(p) + "/"}
+		i, known := slices.BinarySearchFunc(there.paths, next, byFolded)
+		for _, other := range there.paths[max(i-1, 0):min(i+1, len(there.paths))] {
+			if partInCase(p, other.path) {
+				return false
+			}
+		}
+		if !known {
+			more = append(more, next)
 		}
 	}
-	for key, claim := range claims {
-		if first, ok := taken[key]; ok && first != claim {
-			return false
-		}
-	}
-	maps.Copy(taken, claims)
+	taken[foldName(name)] = takenFolder{ownerOf(snap), merged(there.paths, more)}
 	return true
+}
+
+// merged adds paths to sorted ones, without sorting these again: nightly lists make many.
+func merged(sorted, more []spelling) []spelling {
+	slices.SortStableFunc(more, byFolded)
+	out := make([]spelling, 0, len(sorted)+len(more))
+	for _, next := range more {
+		i, _ := slices.BinarySearchFunc(sorted, next, byFolded)
+		out, sorted = append(append(out, sorted[:i]...), next), sorted[i:]
+	}
+	return append(out, sorted...)
+}
+
+// partInCase reports whether the first elements in which two paths differ are one name to some disk.
+func partInCase(a, b string) bool {
+	for a != "" && b != "" {
+		var x, y string
+		x, a, _ = strings.Cut(a, "/")
+		if y, b, _ = strings.Cut(b, "/"); x != y {
+			return foldName(x) == foldName(y)
+		}
+	}
+	return false
 }
 
 // foldName is the same for names that some disk takes for one. Lower case is not enough: exFAT

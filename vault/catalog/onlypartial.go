@@ -2,7 +2,6 @@ package catalog
 
 import (
 	"context"
-	"path"
 	"slices"
 	"strings"
 
@@ -63,9 +62,13 @@ type hostOf struct {
 
 func ownerOf(snap Snapshot) hostOf { return hostOf{snap.Link.Entry.Lane, snap.Info.Host} }
 
-// finished is what complete snapshots of one machine were given: true for a path with all that is in
-// it, false for a folder of which a list named some files.
-type finished map[string]bool
+// finished is what complete snapshots of one machine were given.
+type finished struct {
+	given map[string]bool // true for a path with all that is in it, false for a folder of which a list named some files
+	whole []string        // the former: sorted, ending in a slash, none in another
+}
+
+func asFolder(p string) string { return strings.TrimSuffix(p, "/") + "/" }
 
 func finishedIn(all []Snapshot) map[hostOf]finished {
 	out := map[hostOf]finished{}
@@ -73,26 +76,39 @@ func finishedIn(all []Snapshot) map[hostOf]finished {
 		if !snap.Open || snap.Info.Partial {
 			continue
 		}
-		of := ownerOf(snap)
-		if out[of] == nil {
-			out[of] = finished{}
+		f := out[ownerOf(snap)]
+		if f.given == nil {
+			f.given = map[string]bool{}
 		}
 		for _, p := range snap.sources() {
-			out[of][p] = out[of][p] || !snap.Info.Within
+			if !f.given[p] && !snap.Info.Within {
+				f.whole = append(f.whole, asFolder(p))
+			}
+			f.given[p] = f.given[p] || !snap.Info.Within
 		}
+		out[ownerOf(snap)] = f
+	}
+	for of, f := range out {
+		slices.Sort(f.whole)
+		var top []string
+		for _, p := range f.whole {
+			if len(top) == 0 || !strings.HasPrefix(p, top[len(top)-1]) {
+				top = append(top, p)
+			}
+		}
+		out[of] = finished{f.given, top}
 	}
 	return out
 }
 
-// holdAll reports whether they were to hold all that a partial snapshot names.
+// holdAll reports whether they were to hold all that a partial snapshot names. It does not go through
+// the folders above a path: a stolen device can name one with millions of them.
 func (f finished) holdAll(partial Snapshot) bool {
 	return !slices.ContainsFunc(partial.sources(), func(p string) bool {
-		if _, listed := f[p]; listed && partial.Info.Within {
+		if _, listed := f.given[p]; listed && partial.Info.Within {
 			return false
 		}
-		for !f[p] && p != "/" {
-			p = path.Dir(p)
-		}
-		return !f[p]
+		i, found := slices.BinarySearch(f.whole, asFolder(p))
+		return !found && (i == 0 || !strings.HasPrefix(p, f.whole[i-1]))
 	})
 }

@@ -31,7 +31,7 @@ type sharedItem struct {
 
 // sharedIn returns the record for a folder of the snapshot; nil if no other snapshot writes there.
 func (r *restoring) sharedIn(path string) *Shared {
-	if slices.ContainsFunc(r.options.Beside, func(s Scope) bool { return s.leading[path] || s.inGiven(path) }) {
+	if slices.ContainsFunc(r.options.Beside, func(s Scope) bool { return s.leads(path) || s.inGiven(path) }) {
 		return r.options.Shared
 	}
 	return nil

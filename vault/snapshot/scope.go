@@ -2,8 +2,10 @@ package snapshot
 
 import (
 	"iter"
+	"maps"
 	"path"
 	"slices"
+	"strings"
 )
 
 // Scope tells which paths a backup set out to store. Only inside it does a path's absence from the
@@ -11,7 +13,7 @@ import (
 // snapshot.
 type Scope struct {
 	given    map[string]bool
-	leading  map[string]bool // folders above a given path
+	sorted   []string // the given paths
 	omitted  map[string]bool
 	exclude  *Matcher
 	markers  []tagRule
@@ -28,7 +30,7 @@ func newScope(paths []string, o *Omitted) Scope {
 	if len(paths) == 0 {
 		s.given[""] = true
 	}
-	s.leading = foldersAbove(s.given)
+	s.sorted = slices.Sorted(maps.Keys(s.given))
 	if o != nil {
 		var badPattern, badMarker error
 		s.omitted = pathSet(texts(o.Paths))
@@ -59,7 +61,7 @@ func (s Scope) Covers(at string) bool {
 // Omits reports whether a path lies in a given one, and all of it was deliberately left out.
 func (s Scope) Omits(at string) bool {
 	at = join(at)
-	return s.inGiven(at) && !s.leading[at] && !s.Covers(at)
+	return s.inGiven(at) && !s.leads(at) && !s.Covers(at)
 }
 
 func (s Scope) inGiven(at string) bool {
@@ -72,15 +74,15 @@ func (s Scope) inGiven(at string) bool {
 }
 
 // Names reports whether a path was given or leads to one that was: a backup follows links there.
-func (s Scope) Names(at string) bool { return s.given[at] || s.leading[at] }
+func (s Scope) Names(at string) bool { return s.given[at] || s.leads(at) }
 
 // onTheWay reports whether a folder is stored only because it leads to a given path.
-func (s Scope) onTheWay(at string) bool { return s.leading[at] && !s.given[at] && !s.Covers(at) }
+func (s Scope) onTheWay(at string) bool { return s.leads(at) && !s.given[at] && !s.Covers(at) }
 
 // listed reports whether the backup is known to have listed a folder. Without a record, a folder
 // between two given paths may have been a link or a mount that was only passed through.
 func (s Scope) listed(at string) bool {
-	return !s.unsure && s.Covers(at) && (s.recorded || s.given[at] || !s.leading[at])
+	return !s.unsure && s.Covers(at) && (s.recorded || s.given[at] || !s.leads(at))
 }
 
 // marks reports whether the backup would leave out the content of a folder for a marker in it.
@@ -108,16 +110,11 @@ func pathSet(paths []string) map[string]bool {
 	return set
 }
 
-func foldersAbove(paths map[string]bool) map[string]bool {
-	above := map[string]bool{}
-	for at := range paths {
-		for p := range upward(at) {
-			if p != at {
-				above[p] = true
-			}
-		}
-	}
-	return above
+// leads reports whether a folder lies above a given path. Such folders are not listed: a hostile
+// snapshot can name a path with millions of them.
+func (s Scope) leads(at string) bool {
+	i, _ := slices.BinarySearch(s.sorted, at+"/")
+	return i < len(s.sorted) && strings.HasPrefix(s.sorted[i], at+"/")
 }
 
 func texts(items [][]byte) []string {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
+	"strings"
 
 	"holdfast/seal"
 )
@@ -42,13 +43,13 @@ func Walk(ctx context.Context, src Source, root seal.ChunkID, path string, f fun
 
 // join makes a path canonical: a slash before each element, nothing for the root.
 func join(path string) string {
-	out := ""
+	var out strings.Builder
 	for _, e := range split(path) {
 		if e != "" && e != "." {
-			out += "/" + e
+			out.WriteString("/" + e)
 		}
 	}
-	return out
+	return out.String()
 }
 
 func walkTree(ctx context.Context, src Source, tree seal.ChunkID, path string, f func(string, *Node) error) error {
