@@ -118,6 +118,7 @@ func TestWrongWordsAreNamed(t *testing.T) {
 		"alone":            {strings.Join(with(long, typo), " "), fmt.Sprintf("word %d is not in the list: %q; %s would fit", long+1, typo, good[long])},
 		"below a title":    {"The shop\n" + strings.Join(with(6, "hovdfast"), " "), `word 7 is not in the list: "hovdfast"`},
 		"two":              {strings.Join(append(with(6, "hovdfast")[:10:10], append([]string{"xyz"}, good[11:]...)...), " "), `word 7 "hovdfast", 11 "xyz"`},
+		"only one":         {good[0], "1 word instead of 24"},
 		"one is missing":   {"My words:\n" + strings.Join(good[1:], " "), "23 words instead of 24"},
 		"in the wrong row": {strings.Join(slices.Concat([]string{good[1], good[0]}, good[2:]), " "), "words 1 and 2 may be swapped"},
 		"two phrases":      {Entropy{9}.Phrase() + "\n" + Entropy{8}.Phrase(), "2 ways"},

@@ -8,6 +8,9 @@ import (
 // fault says what is wrong with words that are no phrase.
 func (all words) fault() string {
 	some := all.likely()
+	if len(some) == 1 {
+		return fmt.Sprintf("1 word instead of %d", phraseWords)
+	}
 	if len(some) != phraseWords {
 		return fmt.Sprintf("%d words instead of %d", len(some), phraseWords)
 	}
