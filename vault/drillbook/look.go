@@ -40,8 +40,8 @@ func (s Standing) Alarms() []Entry {
 	return slices.DeleteFunc(slices.Clone(s.Entries), func(e Entry) bool { return !e.Alarm(s.Now) })
 }
 
-// Look joins the members' reports with this machine's logs. It also returns an error if there are
-// drills and too few members answered to rule out newer ones; a vault without drills has none.
+// Look joins the members' reports with this machine's logs. It also returns an error if too few
+// members answered to rule out other drills. A member of a version without drills counts as having none.
 func Look(ctx context.Context, h local.Home, m Members) (Standing, error) {
 	all, unsure := m.ask(ctx)
 	var entries []Entry
@@ -56,9 +56,6 @@ func Look(ctx context.Context, h local.Home, m Members) (Standing, error) {
 	}
 	for device, s := range all {
 		entries = append(entries, entriesOf(device, s.report.Drills, s.report.Drills)...)
-	}
-	if len(entries) == 0 {
-		unsure = nil
 	}
 	for i := range entries {
 		g, _, _ := m.Council.Grant(entries[i].By)

@@ -149,19 +149,17 @@ func TestEarlierMembers(t *testing.T) {
 	c.wantAlarms(c.home, 1)
 }
 
-// Silent members are a reason for doubt only in a vault that is known to have drills.
+// Silent members may know of a failed drill. Those of an earlier release know of none.
 func TestSilentMembers(t *testing.T) {
 	c := newCircle(t)
-	silence := func(err error) {
+	answer := func(err error) {
 		for i := range 3 {
 			c.books[i].err = err
 		}
 	}
-	silence(errors.New("no answer"))
+	answer(ledgerrpc.ErrBadRequest)
 	c.wantAlarms(c.home, 0)
-	silence(nil)
-	c.drill(usual, ledger.DrillPassed)
-	silence(errors.New("no answer"))
+	answer(errors.New("no answer"))
 	if _, err := Look(t.Context(), c.home, c.Members); !errors.Is(err, poll.ErrNetwork) {
 		t.Errorf("one of four members answers: %v", err)
 	}
