@@ -9,6 +9,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 
 	"holdfast/internal/atomicfile"
@@ -22,7 +23,7 @@ const scratchPrefix = "holdfast-drill-"
 // removed when it ends, or by the next drill if it is killed.
 type workspace struct {
 	dir    string // the cache
-	note   string // file with the path of the folder
+	note   string // file with the paths of the folders that are yet to be removed, separated by NUL
 	unlock func()
 }
 
@@ -52,7 +53,7 @@ func (w *workspace) makeScratch(parent string) (string, error) {
 		err = os.MkdirAll(parent, 0o700)
 	}
 	if err == nil {
-		err = atomicfile.WriteFile(w.note, []byte(dir), 0o600)
+		err = w.writeNote(append(w.noted(), dir))
 	}
 	if err == nil {
 		err = os.Mkdir(dir, 0o700)
@@ -65,15 +66,32 @@ func (w *workspace) close() error {
 	return errors.Join(w.removeScratch(), os.RemoveAll(w.dir))
 }
 
-func (w *workspace) removeScratch() error {
-	note, err := local.ReadLimited(w.note, 1<<16)
-	if err != nil {
-		return nil // no folder was made
+func (w *workspace) noted() []string {
+	note, _ := local.ReadLimited(w.note, 1<<20) // without one no folder was made
+	return slices.DeleteFunc(strings.Split(string(note), "\x00"), func(dir string) bool {
+		return !strings.HasPrefix(filepath.Base(dir), scratchPrefix)
+	})
+}
+
+func (w *workspace) writeNote(dirs []string) error {
+	return atomicfile.WriteFile(w.note, []byte(strings.Join(dirs, "\x00")), 0o600)
+}
+
+// removeScratch removes the noted folders. One that stays is tried again by every later drill.
+func (w *workspace) removeScratch() (failed error) {
+	dirs := w.noted()
+	if len(dirs) == 0 {
+		return nil
 	}
-	if dir := string(note); strings.HasPrefix(filepath.Base(dir), scratchPrefix) {
-		if err := removeTree(dir); err != nil {
-			return fmt.Errorf("restored files are left in %s: %w", dir, err)
+	dirs = slices.DeleteFunc(dirs, func(dir string) bool {
+		err := removeTree(dir)
+		if err != nil {
+			failed = errors.Join(failed, fmt.Errorf("restored files are left in %s: %w", dir, err))
 		}
+		return err == nil
+	})
+	if failed != nil {
+		return errors.Join(failed, w.writeNote(dirs))
 	}
 	return os.Remove(w.note)
 }
