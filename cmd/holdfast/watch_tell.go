@@ -15,8 +15,6 @@ import (
 	"net/mail"
 	"net/smtp"
 	"os"
-	"os/exec"
-	"runtime"
 	"strings"
 	"time"
 
@@ -131,17 +129,6 @@ func (t tellers) run(ctx context.Context, news map[string]any, line []byte, text
 		return fmt.Errorf("--exec: %w", err)
 	}
 	return nil
-}
-
-// shellCommand prepares a user's command. All of its output goes to standard error.
-func shellCommand(ctx context.Context, command string) *exec.Cmd {
-	shell, flag := "sh", "-c"
-	if runtime.GOOS == "windows" {
-		shell, flag = "cmd", "/C"
-	}
-	c := exec.CommandContext(ctx, shell, flag, command)
-	c.Stdout, c.Stderr = os.Stderr, os.Stderr
-	return c
 }
 
 func (t tellers) post(ctx context.Context, line []byte) error {

@@ -1,0 +1,20 @@
+package main
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"runtime"
+)
+
+// shellCommand prepares a user's command. All of its output goes to standard error.
+func shellCommand(ctx context.Context, command string) *exec.Cmd {
+	shell, flag := "sh", "-c"
+	if runtime.GOOS == "windows" {
+		shell, flag = "cmd", "/C"
+	}
+	c := exec.CommandContext(ctx, shell, flag, command)
+	c.Stdout, c.Stderr = os.Stderr, os.Stderr
+	cancelChildren(c)
+	return c
+}
