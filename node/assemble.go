@@ -163,6 +163,10 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 			return n.dialledOf(ctx, some), err
 		},
 		At: func(node ident.PublicKey) ledgerrpc.Auditor { return n.client.Member(node, ident.Signed{}) }, Now: n.now, Lost: &n.lostVotes,
+		Known: n.host.Known,
+		Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {
+			return n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters()))
+		},
 	}
 	n.drainer = drain.NewDrainer(drain.DrainerConfig{
 		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent,

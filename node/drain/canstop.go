@@ -37,7 +37,8 @@ type StopVault struct {
 
 // stopView is what is known of a vault when the question is asked.
 type stopView struct {
-	charter ledger.Charter
+	chain   ledger.Chain
+	charter ledger.Charter // the newest
 	me      ident.PublicKey
 	up      func(node ident.PublicKey) bool // it answers, serves, and has not said that it goes away
 	custody *custody.Map                    // nil for a vault of which this node is no member
@@ -48,9 +49,7 @@ type stopView struct {
 
 	here      held // what this node has
 	unaudited bool // the members' audits have not seen all of that yet, so holders may lack others too
-	absent    int  // other admitted operators of which no node is up
-
-	answering map[ident.PublicKey]bool // nodes that answer and have not said that they go away
+	absent    int  // other admitted operators of which no node is up, and none is known to be among holders
 }
 
 // share is how many shards of a segment of some code one holder has, at most.
@@ -115,23 +114,17 @@ func (v stopView) segments(out *StopVault) {
 	}
 }
 
-// down counts the other holders that are not up. An absent operator may be one of the silent
-// holders, but not one of those that answer and fail their audits.
-func (v stopView) down() int {
-	failing, silent := 0, 0
+// down counts the other holders that are not up.
+func (v stopView) down() (n int) {
 	for _, h := range v.holders {
-		switch {
-		case h == v.me || v.up(h):
-		case v.answering[h]:
-			failing++
-		default:
-			silent++
+		if h != v.me && !v.up(h) {
+			n++
 		}
 	}
 	if v.unaudited {
-		silent = max(silent, v.absent)
+		n += v.absent
 	}
-	return failing + silent
+	return n
 }
 
 // estimate takes each holder that is not up for one that has its whole share of every segment.

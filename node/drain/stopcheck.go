@@ -11,16 +11,16 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
-	"holdfast/node/book"
 	"holdfast/node/members"
 	"holdfast/node/volume"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 )
 
-// StopChecker answers whether this node can be stopped, from what it knows now: who answers
-// a hello, what the audits have found, and where the ledgers say that shards are.
+// StopChecker answers whether this node can be stopped, from what it knows now: who
+// serves, what the audits have found, and where the ledgers say that shards are.
 type StopChecker struct {
 	Volume   *volume.Volume
 	Node     ident.PublicKey
@@ -28,6 +28,8 @@ type StopChecker struct {
 	Charters *members.Charters
 	At       func(node ident.PublicKey) ledgerrpc.Auditor
 	Nodes    func(ctx context.Context, first ...ident.PublicKey) ([]p2p.Node, error) // these, and others
+	Known    members.KnownPeers
+	Holder   func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder // another node's shelf
 	Lost     *members.LostVotes
 	Now      func() time.Time
 }
@@ -47,15 +49,13 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 		return out, err
 	}
 	answering := s.answering(nodes)
-	views, others, err := s.known(ctx, answering)
+	here, err := s.count(ctx)
 	if err != nil {
 		return out, err
 	}
-	var here map[ident.CID]held
-	if len(others) > 0 {
-		if here, err = s.count(ctx); err != nil {
-			return out, err
-		}
+	views, others, err := s.known(ctx, here, answering)
+	if err != nil {
+		return out, err
 	}
 	for _, vault := range others {
 		v, err := s.ask(ctx, vault, here[vault], answering)
@@ -71,8 +71,10 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 		maps.Copy(answering, s.answering(more))
 		nodes = append(nodes, more...)
 	}
+	s.probe(ctx, views, answering)
+	nodes = slices.Concat(s.Known(), nodes)
 	for _, v := range views {
-		v.absent = s.absent(v.charter, nodes, answering)
+		v.absent = s.absent(v, nodes, answering)
 		one := v.judge()
 		out.Can = out.Can && one.Why == ""
 		out.Vaults = append(out.Vaults, one)
@@ -86,42 +88,74 @@ type held struct {
 	most   int // of one segment
 }
 
-// countPage is how many shard records are read at once.
-const countPage = 4096
-
-// count goes through the book, where the shards of a segment follow each other.
+// count goes through the shelf, where the shards of a segment follow each other. The book would not
+// do: one that was replaced is empty until it is reconciled.
 func (s *StopChecker) count(ctx context.Context) (map[ident.CID]held, error) {
 	all := map[ident.CID]held{}
 	err := s.Volume.Use(ctx, func(p *volume.Stores) error {
-		var last store.Key
-		for run := 0; ctx.Err() == nil; {
-			keys, next, err := p.Book.Page(last, countPage, func(r book.Record) bool { return !r.Trashed })
-			for _, k := range keys {
-				if k.Vault != last.Vault || k.Segment != last.Segment {
-					run = 0
-				}
-				last, run = k, run+1
-				all[k.Vault] = held{all[k.Vault].shards + 1, max(all[k.Vault].most, run)}
+		for vault := range p.Book.VaultUsage() {
+			all[vault] = held{} // its shards may be in the trash, or on a volume that is away
+		}
+		last, run := store.Key{}, 0
+		for info, err := range p.Shelf.List(ctx, ident.CID{}) {
+			if errors.Is(err, store.ErrPaused) {
+				break // a volume that is away serves nothing now
 			}
-			if err != nil || !next.Vault.Defined() {
+			if err != nil {
 				return err
 			}
+			k := info.Key
+			if k.Vault != last.Vault || k.Segment != last.Segment {
+				run = 0
+			}
+			last, run = k, run+1
+			all[k.Vault] = held{all[k.Vault].shards + 1, max(all[k.Vault].most, run)}
 		}
 		return ctx.Err()
 	})
 	return all, err
 }
 
-// absent counts the other operators that a charter admits and of which no node is up.
-func (s *StopChecker) absent(charter ledger.Charter, nodes []p2p.Node, answering map[ident.PublicKey]bool) int {
-	up := map[ident.PublicKey]bool{s.Operator: true}
-	for _, n := range nodes {
-		if answering[n.Certificate.Node] {
-			up[n.Certificate.Operator] = true
+// probe marks those nodes as not answering that lack a volume. They greet like any other, and audits
+// find them hours later. Each is asked for a shard that does not exist, which it can deny only after
+// it has looked on all its volumes.
+func (s *StopChecker) probe(ctx context.Context, views []stopView, answering map[ident.PublicKey]bool) {
+	whole := map[ident.PublicKey]bool{}
+	for _, v := range views {
+		var ask []ledger.Member
+		for node := range v.others() {
+			if answering[node] && !whole[node] {
+				ask, answering[node] = append(ask, ledger.Member{Node: node}), false
+			}
+		}
+		for _, a := range members.AskAll(ctx, ask, func(ctx context.Context, m ledger.Member) (looked bool, _ error) {
+			_, err := s.Holder(v.chain, m.Node).Has(ctx, []shardrpc.Ref{{Segment: v.charter.ID()}})
+			if errors.Is(err, shardrpc.ErrForbidden) {
+				return false, nil // it has its main volume; the next vault may tell more
+			}
+			return true, err
+		}) {
+			answering[a.Member.Node], whole[a.Member.Node] = true, a.Value
 		}
 	}
-	maps.DeleteFunc(up, func(operator ident.PublicKey, _ bool) bool { return !charter.Admits(operator) })
-	return charter.Operators() - len(up)
+}
+
+// absent counts the other admitted operators of which no node is up, except those that are known to
+// own one of the listed holders: that one is counted already.
+func (s *StopChecker) absent(v stopView, nodes []p2p.Node, answering map[ident.PublicKey]bool) int {
+	counted := map[ident.PublicKey]bool{s.Operator: true}
+	for _, n := range nodes {
+		if answering[n.Certificate.Node] || slices.Contains(v.holders, n.Certificate.Node) {
+			counted[n.Certificate.Operator] = true
+		}
+	}
+	for _, m := range v.charter.Members {
+		if slices.Contains(v.holders, m.Node) {
+			counted[m.Operator] = true
+		}
+	}
+	maps.DeleteFunc(counted, func(operator ident.PublicKey, _ bool) bool { return !v.charter.Admits(operator) })
+	return v.charter.Operators() - len(counted)
 }
 
 // unmet lists members and holders that were not among the nodes that answered: in a large
@@ -129,21 +163,28 @@ func (s *StopChecker) absent(charter ledger.Charter, nodes []p2p.Node, answering
 func unmet(views []stopView, answering map[ident.PublicKey]bool) []ident.PublicKey {
 	all := map[ident.PublicKey]bool{}
 	for _, v := range views {
-		for _, m := range v.charter.Members {
-			all[m.Node] = true
-		}
-		for _, node := range v.holders {
-			all[node] = true
-		}
-		if v.custody != nil {
-			for _, h := range v.custody.Holders() {
-				all[h.Node] = true
-			}
-		}
-		delete(all, v.me)
+		maps.Copy(all, v.others())
 	}
 	maps.DeleteFunc(all, func(node ident.PublicKey, _ bool) bool { _, met := answering[node]; return met })
 	return slices.Collect(maps.Keys(all))
+}
+
+// others returns the vault's members and known holders, without this node.
+func (v stopView) others() map[ident.PublicKey]bool {
+	all := map[ident.PublicKey]bool{}
+	for _, m := range v.charter.Members {
+		all[m.Node] = true
+	}
+	for _, node := range v.holders {
+		all[node] = true
+	}
+	if v.custody != nil {
+		for _, h := range v.custody.Holders() {
+			all[h.Node] = true
+		}
+	}
+	delete(all, v.me)
+	return all
 }
 
 // lostIn says which members of a vault have lost their votes, as far as this node knows.
@@ -161,19 +202,20 @@ func (s *StopChecker) answering(nodes []p2p.Node) map[ident.PublicKey]bool {
 }
 
 // known describes the vaults of which this node is a member, and names the others.
-func (s *StopChecker) known(ctx context.Context, answering map[ident.PublicKey]bool) (views []stopView, others []ident.CID, err error) {
+func (s *StopChecker) known(ctx context.Context, here map[ident.CID]held, answering map[ident.PublicKey]bool) (views []stopView, others []ident.CID, err error) {
 	err = s.Volume.Use(ctx, func(p *volume.Stores) error {
-		elsewhere := p.Book.VaultUsage()
+		elsewhere := maps.Clone(here)
 		for _, vault := range p.Member.All() {
-			charter, err := p.Member.Charter(vault)
+			chain, err := p.Member.Chain(vault)
 			if err != nil {
 				return err
 			}
+			charter := chain.Current()
 			if _, member := charter.MemberByNode(s.Node); !member {
 				continue // a former member audits no more, so it asks like any holder
 			}
 			delete(elsewhere, vault)
-			v := stopView{charter: charter, me: s.Node, lost: s.lostIn(vault), missing: map[custody.Shard]bool{}, up: serving(p.Board, vault, answering)}
+			v := stopView{chain: chain, charter: charter, me: s.Node, lost: s.lostIn(vault), missing: map[custody.Shard]bool{}, up: serving(p.Board, vault, answering)}
 			if v.custody, err = p.Member.Custody(vault); err != nil {
 				return err
 			}
@@ -206,12 +248,12 @@ func servesAs(s ledger.HolderState) bool { return s == ledger.HolderOK || s == l
 
 // ask describes a vault of which this node is no member, by its members' audit reports.
 func (s *StopChecker) ask(ctx context.Context, vault ident.CID, here held, answering map[ident.PublicKey]bool) (stopView, error) {
-	v := stopView{me: s.Node, here: here, answering: answering, lost: s.lostIn(vault)}
+	v := stopView{me: s.Node, here: here, lost: s.lostIn(vault)}
 	chain, err := s.Charters.Newest(ctx, vault)
 	if err != nil {
 		return v, err
 	}
-	if v.charter = chain.Current(); !v.charter.Admits(s.Operator) {
+	if v.chain, v.charter = chain, chain.Current(); !v.charter.Admits(s.Operator) {
 		return v, errRemoved
 	}
 	for _, c := range chain.Since(chain.ID()) {

@@ -3,6 +3,7 @@ package drain
 import (
 	"context"
 	"fmt"
+	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -47,7 +48,20 @@ func checkStop(t *testing.T, b *nodetest.Bench) (bool, StopVault) {
 // checkStopWith is checkStop where only some members answer a hello and some holders were audited.
 func checkStopWith(t *testing.T, b *nodetest.Bench, up []ledgertest.Member, audited []ledger.Member) (bool, StopVault) {
 	t.Helper()
-	s := StopChecker{
+	return verdictOf(t, checker(t, b, up, audited))
+}
+
+// emptyShelf is a holder with all its volumes and no shards.
+type emptyShelf struct{ shardrpc.Holder }
+
+func (emptyShelf) Has(_ context.Context, refs []shardrpc.Ref) ([]bool, error) {
+	return make([]bool, len(refs)), nil
+}
+
+func checker(t *testing.T, b *nodetest.Bench, up []ledgertest.Member, audited []ledger.Member) *StopChecker {
+	return &StopChecker{
+		Known:  func() []p2p.Node { return nil },
+		Holder: func(ledger.Chain, ident.PublicKey) shardrpc.Holder { return emptyShelf{} },
 		Volume: b.Volume, Node: b.Keys.Cert.Node, Operator: b.Keys.Cert.Operator, Lost: &members.LostVotes{}, Now: b.Clock.Now,
 		Charters: &members.Charters{Volume: b.Volume, Witnesses: &nodetest.FakeWitnesses{Vault: b.Vault}, Log: b.Log},
 		At:       func(node ident.PublicKey) ledgerrpc.Auditor { return reports{b, node, audited} },
@@ -58,6 +72,10 @@ func checkStopWith(t *testing.T, b *nodetest.Bench, up []ledgertest.Member, audi
 			return nodes, nil
 		},
 	}
+}
+
+func verdictOf(t *testing.T, s *StopChecker) (bool, StopVault) {
+	t.Helper()
 	got, err := s.Check(t.Context())
 	if err != nil || len(got.Vaults) != 1 {
 		t.Fatalf("%+v, %v", got, err)
@@ -197,5 +215,64 @@ func TestCanStopAddsLossesToUnauditedHolders(t *testing.T) {
 	}
 	if _, got := checkStopWith(t, s.Bench, slices.Delete(slices.Clone(s.Vault.Members), 1, 2), wiped); got.Worst != one.Worst {
 		t.Errorf("the same one is absent: %+v, before %+v", got, one)
+	}
+}
+
+// A node that comes back from a reboot without a volume greets like any other, and no audit has
+// asked it yet.
+func TestCanStopWhileAnotherLacksAVolume(t *testing.T) {
+	t.Parallel()
+	for _, lacks := range []string{"main", "two"} {
+		other := nodetest.NewBench(t, 4)
+		path, shelf := other.AddDisk("two"), shardrpc.Local(other.Session())
+		if lacks == "main" {
+			path = other.Dir()
+		}
+		s := nodetest.NewStocked(t)
+		c := checker(t, s.Bench, s.Vault.Members, nil)
+		c.Holder = func(_ ledger.Chain, node ident.PublicKey) shardrpc.Holder {
+			if node == s.Vault.Members[0].Node.Public() {
+				return shelf
+			}
+			return emptyShelf{}
+		}
+		if can, got := verdictOf(t, c); !can {
+			t.Errorf("all volumes are there: %+v", got)
+		}
+		must(t, os.Rename(path, path+".away"))
+		must(t, other.Volume.Watch(t.Context()))
+		if can, got := verdictOf(t, c); can || got.Short != 1 {
+			t.Errorf("without volume %s: %+v", lacks, got)
+		}
+	}
+}
+
+// A silent holder and an absent operator are one loss only if the holder is known to be that operator's.
+func TestCanStopAddsSilentHoldersToAbsentOperators(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t)
+	leave(t, s, true)
+	second := ledgertest.NewMember("second node")
+	silent := []ledger.Member{second.Listed()}
+	_, one := checkStopWith(t, s.Bench, s.Vault.Members, silent)
+	if _, got := checkStopWith(t, s.Bench, s.Vault.Members[1:], silent); got.Worst != one.Worst-1 {
+		t.Errorf("one more is absent: %+v, before %+v", got, one)
+	}
+	c := checker(t, s.Bench, s.Vault.Members[1:], silent)
+	c.Known = func() []p2p.Node {
+		return []p2p.Node{{Certificate: ledger.NodeCertificate{Node: second.Node.Public(), Operator: s.Vault.Members[0].Operator.Public()}}}
+	}
+	if _, got := verdictOf(t, c); got.Worst != one.Worst {
+		t.Errorf("it is the absent operator's: %+v, before %+v", got, one)
+	}
+}
+
+// A book that was replaced names no vault until it is reconciled.
+func TestCanStopWithAnEmptyBook(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	must(t, b.Stores().Book.Forget(b.MustPut(b.Session(), nodetest.Segment(t, 50_000, 1), 0)))
+	if can, got := checkStopWith(t, b, b.Vault.Members[:3], nil); can {
+		t.Errorf("a holder is down: %+v", got)
 	}
 }
