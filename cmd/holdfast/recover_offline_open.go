@@ -36,14 +36,14 @@ func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *
 	if err := d.find(ctx, f.from); err != nil {
 		return nil, err
 	}
-	for _, path := range []string{f.restore.options.Target, f.restore.report, f.copyTo} {
-		if v := d.set.Holds(path); path != "" && v != nil {
-			return nil, usagef("%s is inside the volume %s, and nothing is written to the disks that are read", path, v.Dir)
-		}
+	if err := d.checkApart(f.restore, f.copyTo); err != nil {
+		return nil, err
 	}
 	cfg.Disks, cfg.Scratch = d.set, d.keepMap()
 	if f.copyTo != "" {
-		cfg.Disks, err = d.copyFirst(ctx, cfg, f.copyTo)
+		if cfg.Disks, err = d.copyFirst(ctx, cfg, f.copyTo); err == nil {
+			err = d.checkApart(f.restore, "") // from the copies, which are read now
+		}
 	}
 	if err == nil {
 		err = d.read(ctx, cfg)
@@ -54,6 +54,37 @@ func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *
 	}
 	d.printFindings()
 	return d, nil
+}
+
+// checkApart refuses to write where the disks are.
+func (d *deadDisks) checkApart(f restoreFlags, copyTo string) error {
+	const rule = "nothing is written to the disks that are read"
+	target := f.options.Target
+	targets := []string{target}
+	if hosts, err := os.ReadDir(target); err == nil && f.reportAll {
+		for _, e := range hosts {
+			if e.Type()&fs.ModeSymlink != 0 { // a host's folder is a target of its own
+				targets = append(targets, filepath.Join(target, e.Name()))
+			}
+		}
+	}
+	for _, path := range append([]string{f.report, copyTo}, targets...) {
+		if v := d.set.Holds(path); path != "" && v != nil {
+			return usagef("%s is inside the volume %s, and %s", path, v.Dir, rule)
+		}
+	}
+	for _, path := range targets {
+		if v := d.set.Below(path); path != "" && v != nil {
+			return usagef("--target %s contains the volume %s, and %s; choose another folder, or name each disk with --from", path, v.Dir, rule)
+		}
+	}
+	if v := d.set.OriginalBelow(copyTo); copyTo != "" && v != nil {
+		return usagef("--copy-to %s contains the volume %s, and %s; choose another folder", copyTo, v.Dir, rule)
+	}
+	if target != "" && copyTo != "" && disks.Within(copyTo, target) {
+		return usagef("--target %s contains --copy-to %s, so restored files could replace the copies; choose another folder", target, copyTo)
+	}
+	return nil
 }
 
 // offlineKey reads the words or the shares, and the vault's ID if one is given.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/store/disk"
@@ -29,7 +30,8 @@ const (
 	partSuffix  = ".part"  // of a copy that is not complete
 	holesSuffix = ".holes" // of an empty file beside a copy that has zeros for bad blocks
 
-	maxName = 255 - len(holesSuffix)
+	maxName        = 255 - len(holesSuffix)
+	copyNameLength = 16
 )
 
 var errLinked = errors.New("it is a link, and links are not copied")
@@ -52,7 +54,7 @@ func (s *Set) CopyTo(ctx context.Context, dir string, vaults []ident.CID) (Copie
 		return c.Copied, fmt.Errorf("copy the disks: %w", err)
 	}
 	for _, v := range s.Volumes {
-		if within(v.Dir, dir) {
+		if v.isCopyIn(dir) {
 			continue
 		}
 		if err := c.volume(ctx, v, filepath.Join(dir, c.nameOf(v)), vaults); err != nil {
@@ -71,7 +73,17 @@ func (c *copier) nameOf(v *Volume) string {
 			marker = fmt.Append(marker, info.Size(), info.ModTime().Unix())
 		}
 	}
-	return ident.SumRaw(append(marker, v.Dir...)).Hex()[:16]
+	return ident.SumRaw(append(marker, v.Dir...)).Hex()[:copyNameLength]
+}
+
+// isCopyIn reports whether CopyTo has made the volume in a folder.
+func (v *Volume) isCopyIn(dir string) bool {
+	path := resolve(v.Dir, maxLinks)
+	if filepath.Base(path) == orphanage {
+		path = filepath.Dir(path)
+	}
+	name, parent := filepath.Base(path), filepath.Dir(path)
+	return len(name) == copyNameLength && strings.Trim(name, "0123456789abcdef") == "" && Within(parent, dir) && Within(dir, parent)
 }
 
 func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []ident.CID) error {

@@ -215,34 +215,6 @@ func (s *Set) sniff(ctx context.Context, v *Volume, dir string, depth int) {
 	}
 }
 
-// Holds returns the volume that a path is in, or would be in once it is made; nil for none.
-func (s *Set) Holds(path string) *Volume {
-	if i := slices.IndexFunc(s.Volumes, func(v *Volume) bool { return within(path, v.Dir) }); i >= 0 {
-		return s.Volumes[i]
-	}
-	return nil
-}
-
-// within reports whether a path, which need not exist, is a folder or leads into it.
-func within(path, dir string) bool {
-	folder, err := os.Stat(dir)
-	if err != nil {
-		return false
-	}
-	path, _ = filepath.Abs(path) // an empty result is in no folder
-	for ; ; path = filepath.Dir(path) {
-		if resolved, err := filepath.EvalSymlinks(path); err == nil {
-			path = resolved
-		}
-		if info, err := os.Stat(path); err == nil && os.SameFile(info, folder) {
-			return true
-		}
-		if path == filepath.Dir(path) {
-			return false
-		}
-	}
-}
-
 // Ledger returns the folder of a vault's ledger files, which only members have.
 func (v *Volume) Ledger(vault ident.CID) string { return filepath.Join(v.Dir, ledgerName, vault.Hex()) }
 
