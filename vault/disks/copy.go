@@ -23,9 +23,6 @@ type Copied struct {
 	Damaged      int64 // have zeros for bad blocks, or cannot be opened
 }
 
-// MaxFile is how much of a file is copied or searched: no shard and no ledger file is larger.
-const MaxFile = 2 << 30
-
 const (
 	partSuffix  = ".part"  // of a copy that is not complete
 	holesSuffix = ".holes" // of an empty file beside a copy that has zeros for bad blocks
@@ -37,9 +34,10 @@ const (
 var errLinked = errors.New("it is a link, and links are not copied")
 
 type copier struct {
-	set *Set
-	top string // the folder of the volume that is being copied
-	buf []byte
+	set   *Set
+	top   string // the folder of the volume that is being copied
+	buf   []byte
+	names map[uint64]int // by inode, of the volume's files that have several
 	Copied
 }
 
@@ -47,7 +45,8 @@ type copier struct {
 // not survive a second reading. Each file is read once, from start to end; the files of a folder are
 // read in the order of their inodes, which is about their order on the disk. Bad blocks become zeros. A copy gets
 // its name when it is complete, so the same call continues without reading a finished file again,
-// but for bad blocks that the map does not have. The node's keys are not copied, nor is anything behind a link.
+// but for bad blocks that the map does not have. The node's keys are not copied, nor is anything behind a link,
+// or what OpenWhole refuses. Zeros take no space in a copy.
 func (s *Set) CopyTo(ctx context.Context, dir string, vaults []ident.CID) (Copied, error) {
 	c := copier{set: s, buf: make([]byte, 1<<20)}
 	if err := os.MkdirAll(dir, 0o700); err != nil {
@@ -88,7 +87,7 @@ func (v *Volume) isCopyIn(dir string) bool {
 
 func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []ident.CID) error {
 	copyOf := &Volume{Dir: to}
-	c.top = v.Dir
+	c.top, c.names = v.Dir, map[uint64]int{}
 	files := [][2]string{{filepath.Join(v.Dir, disk.MarkerName), filepath.Join(to, disk.MarkerName)}, {v.Votes(), copyOf.Votes()}, {v.Book(), copyOf.Book()}}
 	for _, id := range vaults {
 		for _, folder := range []string{"charter", "entry", "release", "request", "placement"} {
@@ -138,15 +137,17 @@ func (c *copier) shards(ctx context.Context, v *Volume, to disk.Raw, vault ident
 }
 
 func (c *copier) folder(ctx context.Context, from, to string) error {
-	type named struct {
+	type listed struct {
 		name  string
 		inode uint64
 	}
-	var files []named
+	var files []listed
 	for e := range c.set.List(from) {
-		files = append(files, named{e.Name(), inodeOf(e)})
+		info, _ := e.Info() // without it the name gives the order
+		inode, _ := inodeOf(info)
+		files = append(files, listed{e.Name(), inode})
 	}
-	slices.SortFunc(files, func(a, b named) int { return cmp.Or(cmp.Compare(a.inode, b.inode), cmp.Compare(a.name, b.name)) })
+	slices.SortFunc(files, func(a, b listed) int { return cmp.Or(cmp.Compare(a.inode, b.inode), cmp.Compare(a.name, b.name)) })
 	for _, f := range files {
 		if err := c.file(ctx, filepath.Join(from, f.name), filepath.Join(to, f.name)); err != nil {
 			return err
@@ -167,6 +168,17 @@ func (c *copier) linked(path string) bool {
 	return false
 }
 
+// repeated reports whether a file has come up under too many names: each would be a copy of its own.
+func (c *copier) repeated(path string) bool {
+	info, _ := os.Lstat(path) // opening it reports the error
+	inode, shared := inodeOf(info)
+	if !shared {
+		return false
+	}
+	c.names[inode]++
+	return c.names[inode] > maxCopies
+}
+
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return err == nil
@@ -174,9 +186,17 @@ func exists(path string) bool {
 
 // file fails only for the copy, never for the disk that is read.
 func (c *copier) file(ctx context.Context, from, to string) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
 	name := filepath.Base(to)
 	if len(name) > maxName || filepath.Ext(name) == partSuffix || filepath.Ext(name) == holesSuffix {
 		return nil // no node gives a file such a name
+	}
+	if c.repeated(from) {
+		c.set.trouble(from, errManyNames)
+		c.Damaged++
+		return nil
 	}
 	copied := exists(to)
 	if copied && !exists(to+holesSuffix) {
@@ -187,7 +207,7 @@ func (c *copier) file(ctx context.Context, from, to string) error {
 		c.Damaged++
 		return nil
 	}
-	f, err := c.set.Open(from)
+	f, size, err := c.set.OpenWhole(from, MaxFile)
 	if err != nil {
 		if !os.IsNotExist(err) {
 			c.Damaged++
@@ -197,9 +217,9 @@ func (c *copier) file(ctx context.Context, from, to string) error {
 	defer f.Close()
 	if copied {
 		c.Skipped++
-		err = c.patch(ctx, f, to)
+		err = c.patch(ctx, f, size, to)
 	} else {
-		err = c.create(ctx, f, to)
+		err = c.create(ctx, f, size, to)
 	}
 	if exists(to + holesSuffix) {
 		c.Damaged++
@@ -207,15 +227,15 @@ func (c *copier) file(ctx context.Context, from, to string) error {
 	return err
 }
 
-func (c *copier) create(ctx context.Context, f *Careful, to string) error {
+func (c *copier) create(ctx context.Context, f *Careful, size int64, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
 	}
-	out, err := os.OpenFile(to+partSuffix, os.O_WRONLY|os.O_CREATE|os.O_APPEND, 0o600)
+	out, err := os.OpenFile(to+partSuffix, os.O_WRONLY|os.O_CREATE, 0o600)
 	if err != nil {
 		return err
 	}
-	if err := cmp.Or(c.fill(ctx, out, f, to+holesSuffix), out.Sync(), out.Close()); err != nil {
+	if err := cmp.Or(c.fill(ctx, out, f, size, to+holesSuffix), out.Sync(), out.Close()); err != nil {
 		return err
 	}
 	c.Files++
@@ -223,29 +243,48 @@ func (c *copier) create(ctx context.Context, f *Careful, to string) error {
 }
 
 // fill goes on from where an interrupted copy ended. It creates the file holes before it writes one.
-func (c *copier) fill(ctx context.Context, out *os.File, f *Careful, holes string) error {
+func (c *copier) fill(ctx context.Context, out *os.File, f *Careful, size int64, holes string) error {
 	at, err := out.Seek(0, io.SeekEnd)
-	for size := min(f.Size(), MaxFile); at < size && err == nil; {
+	for at < size && err == nil {
 		p := c.buf[:min(int64(len(c.buf)), size-at)]
 		if _, unread := f.ReadAt(p, at); unread != nil {
 			if err := os.WriteFile(holes, nil, 0o600); err != nil {
 				return err
 			}
 		}
-		_, err = out.Write(p)
+		err = extend(out, p, at)
 		at, c.Bytes, err = at+int64(len(p)), c.Bytes+int64(len(p)), cmp.Or(err, ctx.Err())
 	}
 	return err
 }
 
+// extend writes at the end of a file, and leaves holes for blocks of zeros.
+func extend(out *os.File, p []byte, end int64) error {
+	zeros, from := make([]byte, blockSize), 0
+	for at := 0; at < len(p); at += blockSize {
+		if !bytes.HasPrefix(p[at:], zeros) {
+			continue
+		}
+		if _, err := out.WriteAt(p[from:at], end+int64(from)); err != nil {
+			return err
+		}
+		from = at + blockSize
+	}
+	if from == len(p) {
+		return out.Truncate(end + int64(len(p)))
+	}
+	_, err := out.WriteAt(p[from:], end+int64(from))
+	return err
+}
+
 // patch reads again the blocks that are zeros in a copy: the fault may have been a cable's.
-func (c *copier) patch(ctx context.Context, f *Careful, to string) error {
+func (c *copier) patch(ctx context.Context, f *Careful, size int64, to string) error {
 	out, err := os.OpenFile(to, os.O_RDWR, 0)
 	if err != nil {
 		return err
 	}
 	whole, zeros := true, make([]byte, blockSize)
-	for at, size := int64(0), min(f.Size(), MaxFile); at < size && err == nil; at += blockSize {
+	for at := int64(0); at < size && err == nil; at += blockSize {
 		p := c.buf[:min(blockSize, size-at)]
 		n, _ := out.ReadAt(p, at) // a copy that cannot be read is written again
 		if err = ctx.Err(); err != nil || !bytes.Equal(p[:n], zeros[:n]) {
@@ -255,7 +294,9 @@ func (c *copier) patch(ctx context.Context, f *Careful, to string) error {
 			whole = false
 			continue
 		}
-		_, err = out.WriteAt(p, at)
+		if n < len(p) || !bytes.Equal(p, zeros[:n]) {
+			_, err = out.WriteAt(p, at)
+		}
 		c.Bytes += int64(len(p))
 	}
 	if err := cmp.Or(err, out.Sync(), out.Close()); err != nil || !whole {

@@ -17,6 +17,7 @@ import (
 	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/seeded"
+	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/store/storetest"
@@ -79,7 +80,7 @@ func (r *rack) find(from string) *Set {
 
 // read returns nil if the segment comes back as it was.
 func (r *rack) read(from string) error {
-	reader := object.NewReader(r.find(from).Shelf(r.vault, func(ident.CID) []byte { return nil }).Attach(object.ReaderConfig{}))
+	reader := object.NewReader(r.find(from).Shelf(r.t.Context(), r.vault, func(ident.CID) []byte { return nil }).Attach(object.ReaderConfig{}))
 	defer reader.Close()
 	got, err := reader.Whole(r.t.Context(), r.seg.CID)
 	if err == nil && !bytes.Equal(got, bytes.Join(r.seg.Rows[:4], nil)) {
@@ -184,7 +185,7 @@ func TestShardsInOtherPlaces(t *testing.T) {
 	if set.Holds(filepath.Join(string(volume), "new", "target")) == nil || set.Holds(filepath.Join(r.dir, "target")) != nil {
 		t.Error("wrong answer to whether a target is inside a volume")
 	}
-	for segment, files := range set.Shelf(r.vault, nil).Survey(t.Context()) {
+	for segment, files := range set.Shelf(t.Context(), r.vault, nil).Survey(t.Context()) {
 		if segment != r.seg.CID || files != 6 {
 			t.Errorf("the survey finds %d files of %v", files, segment)
 		}
@@ -340,4 +341,31 @@ func FuzzShardFile(f *testing.F) {
 			t.Fatal(err)
 		}
 	})
+}
+
+// Without outboards, the first damaged group starts a search through all groups of all rows.
+func TestSearchStopsWithTheRun(t *testing.T) {
+	const groups = 16
+	r := newRack(t, groups*store.GroupSize)
+	clear(r.files[5:])
+	for i, p := range r.files[:5] {
+		p[r.start+i] ^= 1
+		r.files[i] = p[:r.start+groups*store.GroupSize]
+	}
+	ctx, interrupt := context.WithCancel(t.Context())
+	defer interrupt()
+	opened := 0
+	r.write().cfg.Open = func(path string) (File, error) {
+		if opened++; opened == 12 {
+			interrupt()
+		}
+		return OpenRegular(path)
+	}
+	shelf := r.find(r.dir).Shelf(ctx, r.vault, func(ident.CID) []byte { return r.seg.Descriptor })
+	opened = 0
+	// The read's own context shows nothing, like one that has timed out before.
+	_, err := holder{shelf: shelf}.Range(shardrpc.AlsoDamaged(t.Context()), shardrpc.Ref{Segment: r.seg.CID}, ident.CID{}, 0, 0, 1, nil)
+	if !errors.Is(err, context.Canceled) || opened != 12 {
+		t.Errorf("%v after %d reads", err, opened)
+	}
 }

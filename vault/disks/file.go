@@ -2,7 +2,6 @@ package disks
 
 import (
 	"errors"
-	"fmt"
 	"io"
 	"io/fs"
 	"iter"
@@ -20,10 +19,7 @@ type File interface {
 	Stat() (fs.FileInfo, error)
 }
 
-var (
-	errNotRegular = errors.New("not a regular file")
-	errUnreadable = errors.New("the disk cannot read these bytes")
-)
+var errUnreadable = errors.New("the disk cannot read these bytes")
 
 // OpenRegular opens a file for reading. It opens no pipe or device, which could block or have effects.
 func OpenRegular(path string) (File, error) {
@@ -41,7 +37,7 @@ func openFolder(dir string) (*os.File, error) {
 	return os.Open(dir + string(filepath.Separator) + ".") // fails for anything but a folder
 }
 
-// trouble reports what cannot be read, once for each cause. What is absent is no trouble.
+// trouble reports what cannot be read, once for each cause, and each file that is unfit. What is absent is no trouble.
 func (s *Set) trouble(path string, err error) {
 	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) {
 		return
@@ -52,7 +48,9 @@ func (s *Set) trouble(path string, err error) {
 	if e := (*fs.PathError)(nil); errors.As(err, &e) {
 		err = e.Err
 	}
-	if _, told := s.warned.LoadOrStore(err.Error(), true); !told {
+	if errors.Is(err, errUnfit) {
+		s.name(path, "skipped %s: %v", path, err)
+	} else if _, told := s.warned.LoadOrStore(err.Error(), true); !told {
 		s.cfg.Warn("cannot read %s: %v; continuing without it, and without others that fail in the same way", path, err)
 	}
 }
@@ -165,15 +163,12 @@ func (c *Careful) locate(p []byte, off int64) (n int) {
 
 // ReadFile returns a file of at most limit bytes, with zeros for its bad blocks.
 func (s *Set) ReadFile(path string, limit int64) ([]byte, error) {
-	f, err := s.Open(path)
+	f, size, err := s.OpenWhole(path, limit)
 	if err != nil {
 		return nil, err
 	}
 	defer f.Close()
-	if f.Size() > limit {
-		return nil, fmt.Errorf("%s: larger than %d bytes", path, limit)
-	}
-	p := make([]byte, f.Size())
+	p := make([]byte, size)
 	f.ReadAt(p, 0) // the caller verifies the content
 	return p, nil
 }

@@ -27,7 +27,7 @@ func (s *stripe) guesses(voted [][]byte) (all [][][]byte) {
 		return [][][]byte{best} // a proof would have confirmed k intact rows
 	}
 	clean := slices.DeleteFunc(doubtful, func(row int) bool { return blank(received[row]) })
-	for some := range choices(clean, k-len(sure)) {
+	for some := range s.choices(clean, k-len(sure)) {
 		decoded := complete(s.coder, received, slices.Concat(sure, some))
 		if slices.ContainsFunc(clean, func(row int) bool { return !slices.Contains(some, row) && bytes.Equal(decoded[row], received[row]) }) {
 			return [][][]byte{decoded}
@@ -64,6 +64,9 @@ func (seg *segment) decide() map[int64][][][]byte {
 		return open
 	}
 	for group := range store.Groups(seg.RowSize()) {
+		if seg.stopped() {
+			return nil
+		}
 		if guesses := seg.mend(group); len(guesses) > 1 {
 			if kept += len(guesses) * len(seg.rows) * store.GroupSize; kept > maxGuesses {
 				return map[int64][][][]byte{}
@@ -95,8 +98,8 @@ func (seg *segment) decideRow(row int, open map[int64][][][]byte) {
 		return
 	}
 	whole := seg.likelyRow(row, open)
-	trials := maxHashed / seg.RowSize()
-	if whole == nil || !combine(whole, slices.Sorted(maps.Keys(values)), values, seg.Shards[row], &trials) {
+	t := trials{seg: seg, hash: seg.Shards[row], left: maxHashed / seg.RowSize()}
+	if whole == nil || !t.combine(whole, slices.Sorted(maps.Keys(values)), values) {
 		return
 	}
 	for group := range values {
@@ -113,7 +116,7 @@ func (seg *segment) likelyRow(row int, open map[int64][][][]byte) []byte {
 		if guesses == nil {
 			guesses = seg.mend(group)
 		}
-		if guesses[0][row] == nil {
+		if guesses[0][row] == nil || seg.stopped() {
 			return nil
 		}
 		whole = append(whole, guesses[0][row]...)
@@ -121,14 +124,21 @@ func (seg *segment) likelyRow(row int, open map[int64][][][]byte) []byte {
 	return whole
 }
 
-// combine puts each combination of some groups' values into a row, until it has a hash or no trials are left.
-func combine(row []byte, groups []int64, values map[int64][][]byte, hash ident.CID, trials *int64) bool {
+// trials is a search for the row that has a hash.
+type trials struct {
+	seg  *segment
+	hash ident.CID
+	left int64
+}
+
+// combine puts each combination of some groups' values into a row, until it has the hash or no trials are left.
+func (t *trials) combine(row []byte, groups []int64, values map[int64][][]byte) bool {
 	if len(groups) == 0 {
-		*trials--
-		return ident.SumRaw(row) == hash
+		t.left--
+		return ident.SumRaw(row) == t.hash
 	}
 	return slices.ContainsFunc(values[groups[0]], func(p []byte) bool {
 		copy(row[groups[0]*store.GroupSize:], p)
-		return *trials > 0 && combine(row, groups[1:], values, hash, trials)
+		return t.left > 0 && !t.seg.stopped() && t.combine(row, groups[1:], values)
 	})
 }

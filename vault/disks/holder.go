@@ -50,6 +50,9 @@ func (h holder) Range(ctx context.Context, ref shardrpc.Ref, _ ident.CID, _, off
 			return nil, err
 		}
 		group := seg.group(ref.Index, at/store.GroupSize)
+		if err := h.shelf.stopped(); err != nil {
+			return nil, err // the search has not ended, so its result says nothing
+		}
 		if group == nil {
 			return nil, shardrpc.ErrCorrupt
 		}

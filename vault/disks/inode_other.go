@@ -4,4 +4,4 @@ package disks
 
 import "io/fs"
 
-func inodeOf(fs.DirEntry) uint64 { return 0 }
+func inodeOf(fs.FileInfo) (inode uint64, shared bool) { return 0, false }

@@ -7,12 +7,12 @@ import (
 	"syscall"
 )
 
-// inodeOf returns 0 if the number is unknown.
-func inodeOf(e fs.DirEntry) uint64 {
-	if info, err := e.Info(); err == nil {
+// inodeOf returns a file's number, 0 if that is unknown, and whether it has several names. Info may be nil.
+func inodeOf(info fs.FileInfo) (inode uint64, shared bool) {
+	if info != nil {
 		if st, ok := info.Sys().(*syscall.Stat_t); ok {
-			return st.Ino
+			return st.Ino, st.Nlink > 1
 		}
 	}
-	return 0
+	return 0, false
 }

@@ -2,6 +2,7 @@ package disks
 
 import (
 	"bytes"
+	"iter"
 	"slices"
 
 	"holdfast/erasure"
@@ -18,6 +19,9 @@ func (seg *segment) group(row int, group int64) []byte {
 	}
 	seg.mu.Lock()
 	defer seg.mu.Unlock()
+	if seg.stopped() {
+		return nil
+	}
 	rows, known := seg.mended[group]
 	if !known {
 		rows = seg.likeliest(group)
@@ -28,6 +32,8 @@ func (seg *segment) group(row int, group int64) []byte {
 	}
 	return rows[row]
 }
+
+func (seg *segment) stopped() bool { return seg.shelf.stopped() != nil }
 
 // likeliest returns one group of all rows, nil for those that are lost. The caller holds seg.mu.
 func (seg *segment) likeliest(group int64) [][]byte {
@@ -83,10 +89,18 @@ func dataIn(all []reading) (data [][]byte) {
 
 // stripe is the same group of all rows.
 type stripe struct {
-	coder  *erasure.Coder
-	read   [][][]byte // by row, as its files have it
-	proofs []store.GroupProof
-	good   [][]byte // verified; nil for the others
+	coder   *erasure.Coder
+	read    [][][]byte // by row, as its files have it
+	proofs  []store.GroupProof
+	good    [][]byte // verified; nil for the others
+	stopped func() bool
+}
+
+// choices is that of the package, but ends early if the run does.
+func (s *stripe) choices(rows []int, n int) iter.Seq[[]int] {
+	return func(yield func([]int) bool) {
+		choices(rows, n)(func(some []int) bool { return yield(some) && !s.stopped() })
+	}
 }
 
 // mend returns what one group of all rows may be: one guess or more. It goes from the cheapest way to
@@ -100,13 +114,13 @@ func (seg *segment) mend(group int64) [][][]byte {
 		seg.searched = make([][]int64, n)
 		seg.coder, _ = erasure.NewCoder(seg.Code()) // the descriptor was checked
 	}
-	s.coder = seg.coder
-	for row := 0; row < n && !s.enough(s.good); row++ {
+	s.coder, s.stopped = seg.coder, seg.stopped
+	for row := 0; row < n && !s.enough(s.good) && !s.stopped(); row++ {
 		all := seg.readings(row, group)
 		s.read[row], s.proofs[row], s.good[row] = dataIn(all), proofIn(all), verified(all)
 	}
 	voted := s.correct()
-	for row := 0; row < n && !s.enough(s.good); row++ {
+	for row := 0; row < n && !s.enough(s.good) && !s.stopped(); row++ {
 		if seg.unflip(&s, row, group) {
 			voted = s.correct()
 		}
@@ -135,7 +149,7 @@ func (s *stripe) correct() [][]byte {
 	if s.enough(s.good) {
 		return nil
 	}
-	voted := vote(s.coder, s.received(), s.doubtful(), s.confirms)
+	voted := s.vote()
 	if s.confirms(voted) {
 		s.good = voted
 	}
@@ -191,6 +205,9 @@ func (seg *segment) unflip(s *stripe, row int, group int64) bool {
 	}
 	copies := slices.DeleteFunc(slices.Clone(s.read[row]), blank)
 	for _, p := range copies {
+		if seg.stopped() {
+			break
+		}
 		if at, ok := s.proofs[row].Unflip(p, int(seg.shelf.flipped.Load())); ok {
 			seg.shelf.flipped.Store(int64(at))
 			s.good[row] = p

@@ -49,6 +49,7 @@ type Set struct {
 	read   atomic.Int64
 	denied atomic.Bool
 	warned sync.Map // of volumes and causes
+	named  named
 }
 
 // Volume is one folder with shards, a ledger, or both.
@@ -71,7 +72,7 @@ func Find(ctx context.Context, cfg Config) (*Set, error) {
 	if cfg.Open == nil {
 		cfg.Open = OpenRegular
 	}
-	s := &Set{cfg: cfg}
+	s := &Set{cfg: cfg, named: named{paths: map[string]bool{}}}
 	for _, dir := range cfg.From {
 		if err := s.addFrom(ctx, dir); err != nil {
 			return nil, err

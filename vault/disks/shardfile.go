@@ -32,7 +32,11 @@ func (f *shardFile) with(use func(*Careful) bool) bool {
 		return false
 	}
 	defer file.Close()
-	ok := use(file)
+	hollow := file.hollow(f.seg.start + f.seg.RowSize())
+	if hollow {
+		set.trouble(f.Path, errSparse)
+	}
+	ok := !hollow && use(file)
 	if !ok {
 		set.cfg.Map.note(file.id, wrongBytes)
 	}

@@ -1,6 +1,7 @@
 package disks
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"os"
@@ -22,6 +23,9 @@ type Shelf struct {
 	set       *Set
 	vault     ident.CID
 	described func(segment ident.CID) []byte
+	// stopped is the error of the whole run's context. That of one read will not do: all reads of a segment wait
+	// for the same search, and a context that has timed out does not show an interruption.
+	stopped func() error
 
 	mu       sync.Mutex
 	segments map[ident.CID]*segment
@@ -35,9 +39,9 @@ type Shelf struct {
 const maxSegments = 64
 
 // Shelf returns the shards of a vault. Described returns a segment's descriptor from another source
-// than the shard files, or nil.
-func (s *Set) Shelf(vault ident.CID, described func(segment ident.CID) []byte) *Shelf {
-	return &Shelf{set: s, vault: vault, described: described}
+// than the shard files, or nil. Once ctx ends, nothing is mended any more, and searches under way stop.
+func (s *Set) Shelf(ctx context.Context, vault ident.CID, described func(segment ident.CID) []byte) *Shelf {
+	return &Shelf{set: s, vault: vault, described: described, stopped: ctx.Err}
 }
 
 // segment is what the volumes have of one segment.
@@ -63,6 +67,9 @@ func (sh *Shelf) segment(cid ident.CID) (*segment, error) {
 	}
 	seg, err := sh.find(cid)
 	if err != nil {
+		if stop := sh.stopped(); stop != nil {
+			return nil, stop
+		}
 		return nil, fmt.Errorf("segment %.8s: %w: %w", cid.Hex(), object.ErrLost, err)
 	}
 	sh.mu.Lock()
@@ -114,6 +121,9 @@ func (sh *Shelf) descriptorIn(cid ident.CID, copies []Copy) []byte {
 		damaged = append(damaged, p)
 	}
 	for p := range readings(damaged) {
+		if sh.stopped() != nil {
+			break
+		}
 		if ident.SumDagCBOR(p) == cid || len(p) <= blockSize && unflip(p, cid) {
 			return p
 		}

@@ -15,7 +15,8 @@ const votingRounds = 256
 // ones, and some of the doubtful ones, at first in their order. A result that is confirmed ends it. Otherwise
 // each column is that of the result which agrees with most received rows, which is right where few rows are
 // damaged in the same column. It returns nil without more than k rows.
-func vote(coder *erasure.Coder, received [][]byte, doubtful []int, confirmed func([][]byte) bool) [][]byte {
+func (s *stripe) vote() [][]byte {
+	coder, received, doubtful := s.coder, s.received(), s.doubtful()
 	k, there := coder.Code().K, present(received)
 	if len(there) <= k {
 		return nil
@@ -23,9 +24,9 @@ func vote(coder *erasure.Coder, received [][]byte, doubtful []int, confirmed fun
 	sure := slices.DeleteFunc(slices.Clone(there), func(row int) bool { return slices.Contains(doubtful, row) })
 	var best [][]byte
 	agreed := make([]int, len(received[there[0]]))
-	for some := range choices(doubtful, k-len(sure)) {
+	for some := range s.choices(doubtful, k-len(sure)) {
 		decoded := complete(coder, received, slices.Concat(sure, some))
-		if confirmed(decoded) {
+		if s.confirms(decoded) {
 			return decoded
 		}
 		best = keepBetter(best, decoded, received, agreed)

@@ -47,12 +47,14 @@ func carve(ctx context.Context, set *disks.Set, owner ident.PublicKey) carved {
 // windows yields a file in pieces that overlap by more than any structure that is sought. Bad blocks are zeros.
 func windows(ctx context.Context, set *disks.Set, path string) iter.Seq[[]byte] {
 	return func(yield func([]byte) bool) {
-		f, err := set.Open(path)
+		if ctx.Err() != nil {
+			return
+		}
+		f, size, err := set.OpenWhole(path, disks.MaxFile)
 		if err != nil {
 			return
 		}
 		defer f.Close()
-		size := min(f.Size(), disks.MaxFile)
 		window := make([]byte, min(carveWindow, size))
 		for at := int64(0); at < size && ctx.Err() == nil; at += carveWindow - maxCharterFile {
 			p := window[:min(carveWindow, size-at)]

@@ -64,7 +64,7 @@ type Findings struct {
 }
 
 // Open finds the vault and its snapshots. It reads the ledger files, the names of the shard files, and the
-// last bytes of segments that no certified entry names.
+// last bytes of segments that no certified entry names. The vault can be read until ctx ends.
 func Open(ctx context.Context, cfg Config) (*Vault, error) {
 	all, err := unlock(ctx, cfg)
 	if err != nil {
@@ -110,13 +110,13 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 	if n := len(u.charters.signed); n > 0 {
 		v.Findings.Members, v.Findings.BrokenChain = len(u.charters.signed[n-1].Members), n > u.charters.chain.Len()
 	}
-	v.shelf = cfg.Disks.Shelf(v.ID, v.descriptor)
+	v.shelf = cfg.Disks.Shelf(ctx, v.ID, v.descriptor)
 	at := index.Config{Dir: cfg.Scratch, Vault: v.ID}
 	rand.Read(at.Key[:])
 	v.chunks = newChunkIndex(ctx, v, index.Temporary(at))
 	v.readEntries(ctx)
 	orphans := v.findOrphans(ctx)
-	v.order(orphans, v.readReleases())
+	v.order(orphans, v.readReleases(ctx))
 	v.chunks.expect(v.Snapshots)
 	if err := ctx.Err(); err != nil {
 		return nil, errors.Join(fmt.Errorf("read the disks: %w", err), v.Close())

@@ -1,15 +1,20 @@
 package offline
 
 import (
+	"context"
+
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
 
 // readReleases returns the entries that a quorum has released and not brought back, and notes their segments.
-func (v *Vault) readReleases() map[ident.CID]bool {
+func (v *Vault) readReleases(ctx context.Context) map[ident.CID]bool {
 	targets := map[ident.CID]bool{}
 	for _, id := range v.digests("release", "") {
+		if ctx.Err() != nil {
+			break
+		}
 		r, ok := v.readRelease(id)
 		if !ok || v.isUndone(r) {
 			continue
