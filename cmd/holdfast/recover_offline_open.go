@@ -161,6 +161,8 @@ func (d *deadDisks) explainOpen(err error) error {
 		return withHint(err, exitFailed, hintDenied)
 	case errors.Is(err, offline.ErrNoVault):
 		return withHint(err, exitNoVault, "give the disks of this vault's operators, or the kit of a vault that is on these")
+	case errors.Is(err, offline.ErrRivalSecrets):
+		return withHint(err, exitFailed, "use the words or a share code, add a disk with an intact charter, or leave out the disks that you do not trust")
 	case errors.Is(err, offline.ErrNoCharter):
 		return withHint(err, exitLost, "check the words, and add the whole volume of any node that holds this vault: the charter is in its ledger folder and in book.db")
 	}

@@ -30,6 +30,9 @@ func (d *deadDisks) printFindings() {
 	case f.BrokenChain:
 		d.warn("a change of the charter cannot be verified from these disks, nor can the certificates after it")
 	}
+	if f.Unvouched {
+		d.warn("without the first charter, guardians' key files do not prove that this is your vault: a forged disk could have supplied all of it; check the files, or use the words or a share code")
+	}
 	if f.Damaged+f.Gaps > 0 {
 		d.warn("the ledger on these disks is incomplete; unreadable entries: %d, absent snapshots: %d", f.Damaged, f.Gaps)
 	}

@@ -75,13 +75,19 @@ func (k Key) open(sealed []byte) (Share, error) {
 
 // parseEnvelope reads what an envelope holds. The error is ErrEnvelope.
 func parseEnvelope(plain []byte) (Share, error) {
+	s, _, err := parseSalted(plain)
+	return s, err
+}
+
+// parseSalted is parseEnvelope that also returns the salt.
+func parseSalted(plain []byte) (Share, [32]byte, error) {
 	var e envelope
 	if err := wire.DecodeVersion(plain, envelopeVersion, &e); err != nil {
-		return Share{}, fmt.Errorf("%w: damaged", ErrEnvelope)
+		return Share{}, e.Salt, fmt.Errorf("%w: damaged", ErrEnvelope)
 	}
 	s := Share{Index: int(e.Index), Threshold: int(e.Threshold), Of: int(e.Of), vault: markOf(e.Salt, e.Owner), value: e.Share}
 	if err := s.check(); err != nil {
-		return Share{}, fmt.Errorf("%w: %w", ErrEnvelope, err)
+		return Share{}, e.Salt, fmt.Errorf("%w: %w", ErrEnvelope, err)
 	}
-	return s, nil
+	return s, e.Salt, nil
 }

@@ -3,14 +3,17 @@ package offline
 import (
 	"bytes"
 	"context"
+	"encoding/binary"
 	"iter"
 	"path/filepath"
 	"slices"
+	"strconv"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/disks"
+	"holdfast/vault/guardian"
 )
 
 // carved is what was found of charters in the bytes of files that cannot be read as what they are.
@@ -18,26 +21,44 @@ import (
 type carved struct {
 	first map[ident.CID]ident.Signed // verified first charters
 	salts [][32]byte                 // that stand before the owner's key; unverified
+
+	sealed [][]byte // that may be a charter's secret or envelope
+	seen   map[string]bool
 }
 
 const (
 	carveWindow = 8 << 20
 	// maxSalts is how many salts one volume may propose: each is tried on all shards.
 	maxSalts = 4
+	// maxSealed is how many sealed files one volume may propose.
+	maxSealed = 1024
 	// maxTrials bounds the signatures that one window can have checked.
 	maxTrials = 4096
 )
 
 // carve searches the charter files and the databases of all volumes, as plain bytes.
 func carve(ctx context.Context, set *disks.Set, owner ident.PublicKey) carved {
-	c := carved{first: map[ident.CID]ident.Signed{}}
+	c := carved{first: map[ident.CID]ident.Signed{}, seen: map[string]bool{}}
 	vaults := set.Vaults()
 	for _, v := range set.Volumes {
-		limit := len(c.salts) + maxSalts
+		limit, sealed := len(c.salts)+maxSalts, len(c.sealed)+maxSealed
 		for _, path := range carvable(set, v, vaults) {
 			for p := range windows(ctx, set, path) {
 				c.findCharters(p, vaults)
 				c.findSalts(p, owner, limit)
+				c.findSealed(p, sealed)
+			}
+		}
+	}
+	// Every copy of a secret may be damaged, in a file that cannot be mended as a whole.
+	limit := len(c.sealed) + maxSealed
+	for _, id := range vaults {
+		for number := range charterNumbers(set, id) {
+			for p := range readings(set, id, maxCharterFile, "charter", number) {
+				if ctx.Err() != nil {
+					return c
+				}
+				c.findSealed(p, limit)
 			}
 		}
 	}
@@ -73,6 +94,19 @@ func carvable(set *disks.Set, v *disks.Volume, vaults []ident.CID) (paths []stri
 		}
 	}
 	return append(paths, v.Book(), v.Votes())
+}
+
+// charterNumbers returns the names of a vault's charter files on any volume.
+func charterNumbers(set *disks.Set, vault ident.CID) map[string]bool {
+	names := map[string]bool{}
+	for _, v := range set.Volumes {
+		for e := range set.List(filepath.Join(v.Ledger(vault), "charter")) {
+			if n, err := strconv.Atoi(e.Name()); err == nil && n > 0 && n <= ledger.MaxCharters {
+				names[strconv.Itoa(n)] = true
+			}
+		}
+	}
+	return names
 }
 
 // findCharters looks for signed objects: the CBOR of {"o": bytes, "s": signature}.
@@ -114,5 +148,26 @@ func (c *carved) findSalts(p []byte, owner ident.PublicKey, limit int) {
 			}
 		}
 		p = p[at+1:]
+	}
+}
+
+// findSealed looks for age files that have the size of a secret or an envelope, by the CBOR head before them.
+func (c *carved) findSealed(p []byte, limit int) {
+	const head, magic = 3, "age-encryption.org/v1\n"
+	secret, envelope := guardian.SealedSizes()
+	for at := head; at < len(p) && len(c.sealed) < limit; at++ {
+		next := bytes.Index(p[at:], []byte(magic))
+		if next < 0 {
+			return
+		}
+		at += next
+		n := int(binary.BigEndian.Uint16(p[at-2:]))
+		if bytes.HasSuffix(p[:at-head], []byte("secret")) {
+			n = secret
+		}
+		if n >= secret && n <= min(envelope, len(p)-at) && !c.seen[string(p[at:at+n])] {
+			c.seen[string(p[at:at+n])] = true
+			c.sealed = append(c.sealed, bytes.Clone(p[at:at+n]))
+		}
 	}
 }

@@ -525,11 +525,12 @@ func FuzzCarve(f *testing.F) {
 	}
 	f.Add([]byte("\xa2\x61o\x5a\xff\xff\xff\xff"), charter[:200])
 	f.Fuzz(func(t *testing.T, before, after []byte) {
-		c, p := carved{first: map[ident.CID]ident.Signed{}}, slices.Concat(before[:min(len(before), maxTrials)], charter, after)
+		c, p := carved{first: map[ident.CID]ident.Signed{}, seen: map[string]bool{}}, slices.Concat(before[:min(len(before), maxTrials)], charter, after)
 		if !eachStructure(after, []string{""}, func(item []byte) bool { return wire.Validate(item) == nil }) {
 			t.Error("a structure is not valid")
 		}
 		c.findCharters(p, []ident.CID{vault.ID()})
+		c.findSealed(p, len(p))
 		c.findSalts(p, vault.Owner.Public(), len(p))
 		if len(c.first) != 1 || c.first[vault.ID()].CID() != vault.ID() || !slices.Contains(c.salts, vault.Charter.Salt) {
 			t.Errorf("%d charters, %d salts", len(c.first), len(c.salts))

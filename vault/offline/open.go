@@ -61,6 +61,7 @@ type Findings struct {
 	Unexplained int  // segments that no entry names and that have too few shards to be read
 	Foreign     int  // snapshots that no device of the vault has signed
 	BrokenChain bool // there is a later charter whose certificate cannot be verified
+	Unvouched   bool // neither a charter nor a share code shows that the root secret is this vault's
 }
 
 // Open finds the vault and its snapshots. It reads the ledger files, the names of the shard files, and the
@@ -76,10 +77,16 @@ func Open(ctx context.Context, cfg Config) (*Vault, error) {
 			return nil, err
 		}
 		// A salvaged salt is right if it opens something.
-		if !u.charters.chain.IsZero() || slices.ContainsFunc(v.Snapshots, func(s Snapshot) bool { return s.Open }) {
-			return v, nil
+		if u.charters.chain.IsZero() && !slices.ContainsFunc(v.Snapshots, func(s Snapshot) bool { return s.Open }) {
+			v.Close()
+			continue
 		}
-		v.Close()
+		if v.Findings.Unvouched = u.charters.chain.IsZero() && cfg.onlyKeyFiles(); v.Findings.Unvouched {
+			if err := v.unrivalled(ctx, all); err != nil {
+				return nil, errors.Join(err, v.Close())
+			}
+		}
+		return v, nil
 	}
 	return nil, ErrNoCharter
 }

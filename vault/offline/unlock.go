@@ -42,15 +42,20 @@ func unlock(ctx context.Context, cfg Config) ([]unlocked, error) {
 	}
 	opened, refusal := tryKey(cfg, vaults, known)
 	bare := slices.DeleteFunc(slices.Clone(vaults), func(id ident.CID) bool { return !known[id].chain.IsZero() })
-	var salts [][32]byte
-	if len(opened) == 0 && len(bare) > 0 {
+	var guessed []unlocked
+	if len(opened) == 0 && len(bare)+len(cfg.Shares) > 0 {
 		found := carve(ctx, cfg.Disks, cfg.Entropy.OwnerKey().Public())
 		for _, id := range bare {
 			known[id] = readCharters(cfg.Disks, id, found.first[id])
 		}
 		opened, refusal = tryKey(cfg, vaults, known)
 		bare = slices.DeleteFunc(bare, func(id ident.CID) bool { return !known[id].chain.IsZero() })
-		salts = found.salts
+		switch {
+		case len(cfg.Shares) == 0:
+			guessed = guesses(cfg.Entropy, bare, found.salts)
+		case len(opened) == 0:
+			opened, guessed = salvage(ctx, cfg, found.sealed, vaults, known)
+		}
 	}
 	switch {
 	case ctx.Err() != nil:
@@ -59,8 +64,8 @@ func unlock(ctx context.Context, cfg Config) ([]unlocked, error) {
 		return opened, nil
 	case len(opened) > 1:
 		return nil, manyVaults(opened)
-	case len(bare) > 0 && len(salts) > 0 && len(cfg.Shares) == 0:
-		return guesses(cfg.Entropy, bare, salts), nil
+	case len(guessed) > 0:
+		return guessed, nil
 	}
 	return nil, cmp.Or(refusal, ErrNoCharter)
 }
