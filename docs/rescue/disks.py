@@ -4,6 +4,8 @@ Files are only ever opened for reading.
 """
 
 import collections
+import contextlib
+import io
 import os
 import re
 import stat
@@ -12,6 +14,7 @@ import struct
 import cbor2
 
 from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, verify, warn
+from groups import GROUP, judge
 
 HEADER = struct.Struct("<8sII36sI")  # magic, version, length of the descriptor, vault, index
 
@@ -24,6 +27,12 @@ def read(path, offset=0, length=65 << 20):
     with open(path, "rb") as file:
         file.seek(offset)
         return file.read(min(length, status.st_size))
+
+
+def read_or_less(path, offset, length):
+    with contextlib.suppress(OSError):
+        return read(path, offset, length)
+    return b""
 
 
 def multiplication_tables():
@@ -50,6 +59,28 @@ def rebuild_row(wanted, rows):
     return total.to_bytes(len(payload), "little")
 
 
+def mend_group(files, descriptor, start, offset):
+    """Returns the group at offset of each data row, from the best k of the files [(index, path)...]."""
+    def first_k(groups):
+        rows = {}
+        for index, _, group in groups:
+            if len(rows) < k:
+                rows.setdefault(index, group)
+        return rows
+
+    def verdict(index, path, group):
+        return judge(group, offset, size, cid(descriptor["shards"][index])[4:],
+                     lambda number: read_or_less(path, start + size + 8 + 64 * number, 64))
+
+    k, size = descriptor["k"], -(-descriptor["size"] // descriptor["k"])
+    length = min(GROUP, size - offset)
+    groups = [(i, path, group) for i, path in files if len(group := read_or_less(path, start + offset, length)) == length]
+    rows = first_k(groups)
+    if len(rows) == k and any(group != (rows.get(i) or rebuild_row(i, rows)) for i, _, group in groups):
+        rows = first_k(sorted(groups, key=lambda g: verdict(*g)))  # only where they disagree: it is slow
+    return [rows.get(i) or rebuild_row(i, rows) for i in range(k)] if len(rows) == k else [b""] * k
+
+
 class Disks:
     """Everything below some folders. What cannot be surveyed is listed in gaps."""
 
@@ -57,8 +88,12 @@ class Disks:
         self.folders = folders
         self.gaps = []
         self.ledger = collections.defaultdict(dict)  # (vault's digest, kind): {name: [path...]}
-        self.shards = collections.defaultdict(list)  # segment CID: [(index, path, descriptor length)...]
+        self.shards = collections.defaultdict(list)  # segment CID: [(index, path)...]
+        self.descriptors = {}  # segment CID: encoded descriptor
+        self.databases = []
         for folder, names in self.walk(lambda error: None, skip=("shards", "trash")):
+            if "member.db" in names:
+                self.databases.append(f"{folder}/member.db")
             if match := re.search(r"/([0-9a-f]{64})/(charter|entry|request|release)$", folder):
                 for name in names:
                     self.ledger[match[1], match[2]].setdefault(name, []).append(f"{folder}/{name}")
@@ -102,10 +137,26 @@ class Disks:
     def ledger_names(self, vault, kind):
         return sorted(self.ledger[vault[4:].hex(), kind])
 
+    def in_databases(self, key):
+        """Yields the encoded maps in the bytes of members' databases that begin with "v": 1 and a key."""
+        pattern, step = re.compile(rb"[\xa2-\xb7]\x61v\x01" + cbor2.dumps(key)), 32 << 20
+        for path in self.databases:
+            for offset in range(0, 2 << 30, step):
+                data = b""
+                with attempt(f"{path}, which may hold the newest snapshots", self.gaps.append):
+                    data = read(path, offset)
+                stream = io.BytesIO(data)
+                for match in pattern.finditer(data, 0, step + 16):
+                    stream.seek(match.start())
+                    with contextlib.suppress(Exception):  # a free page holds pieces
+                        yield cbor2.dumps(cbor2.load(stream))
+                if len(data) <= step:
+                    break
+
     def survey(self, vault):
-        """Finds the vault's shards by their headers, whatever the files are called."""
+        """Finds the vault's shards by their headers, and by their names where those are damaged."""
         for folder, names in self.walk(lambda e: self.gaps.append(f"{e.filename}: {e.strerror}"), skip=("keys",)):
-            headers = {}
+            headers, intact = {}, set()
             for path in (f"{folder}/{name}" for name in names):
                 with attempt(path, self.gaps.append):
                     start = read(path, 0, HEADER.size)
@@ -114,29 +165,39 @@ class Disks:
             checksums = blake3_each([header[:-32] for header in headers.values()])
             digests = blake3_each([header[HEADER.size:-32] for header in headers.values()])
             for (path, header), checksum, digest in zip(headers.items(), checksums, digests):
-                _, version, length, _, index = HEADER.unpack_from(header)
+                _, version, _, _, index = HEADER.unpack_from(header)
+                self.descriptors[DAG_CBOR + digest] = header[HEADER.size:-32]
                 if checksum != header[-32:]:
                     warn(f"{path}: the header is damaged")
-                elif version != 1:
+                    continue
+                intact.add(path)
+                if version != 1:
                     self.gaps.append(f"{path}: version {version} is unknown to this reader")
                 else:
-                    self.shards[DAG_CBOR + digest].append((index, path, length))
+                    self.shards[DAG_CBOR + digest].append((index, path))
+            for path in sorted({f"{folder}/{name}" for name in names} - intact):
+                if match := re.search(vault[4:].hex() + r"/../([0-9a-f]{64})\.([0-9]+)(\.[^/]*)?$", path):
+                    self.shards[DAG_CBOR + bytes.fromhex(match[1])].append((int(match[2]), path))
 
     def segment(self, name):
-        """Returns a sealed segment from k shards that match their CIDs, data rows first."""
-        rows = {}
-        for index, path, length in sorted(self.shards.get(name, [])):
-            if index in rows:
-                continue
-            with attempt(path):
-                descriptor = decode(read(path, HEADER.size, length))
-                k, size = descriptor["k"], descriptor["size"]
-                if not (1 <= k <= 127 and 1 <= size <= 1 << 30):
-                    raise Failure("the descriptor is invalid")
-                payload = read(path, HEADER.size + length + 32, -(-size // k))
-                if blake3(payload) != cid(descriptor["shards"][index])[4:]:
-                    raise Failure("the shard is damaged")
-                rows[index] = payload
-                if len(rows) == k:
-                    return memoryview(b"".join(rows.get(i) or rebuild_row(i, rows) for i in range(k)))[:size]
-        raise Failure(f"too few intact shards ({len(rows)}); add disks of other operators")
+        """Returns a sealed segment from k shards that match their CIDs, data rows first, or else from good groups."""
+        if name not in self.descriptors:
+            raise Failure("no shard has an intact header; add disks of other operators")
+        descriptor, start = decode(self.descriptors[name]), HEADER.size + len(self.descriptors[name]) + 32
+        k, size, digests = descriptor["k"], descriptor["size"], [cid(link)[4:] for link in descriptor["shards"]]
+        if not (1 <= k <= 127 and 1 <= size <= 1 << 30):
+            raise Failure("the descriptor is invalid")
+        files, rows, length = sorted(f for f in self.shards.get(name, []) if f[0] < len(digests)), {}, -(-size // k)
+        for index, path in files:
+            if index not in rows and len(rows) < k:
+                with attempt(path):
+                    payload = read(path, start, length)
+                    if blake3(payload) != digests[index]:
+                        raise Failure("the shard is damaged")
+                    rows[index] = payload
+        if len(rows) == k:
+            return memoryview(b"".join(rows.get(i) or rebuild_row(i, rows) for i in range(k)))[:size]
+        mended = [b"".join(row) for row in zip(*(mend_group(files, descriptor, start, at) for at in range(0, length, GROUP)))]
+        if blake3_each(mended) != digests[:k]:
+            raise Failure(f"too few intact shards ({len(rows)}) and groups; add disks of other operators")
+        return memoryview(b"".join(mended))[:size]

@@ -1,10 +1,11 @@
 """Writes a snapshot into an empty folder (section 5).
 
 Everything but directories is first made in a staging folder, where files are filled segment by
-segment. Only a complete file gets its name. Names are created through descriptors of directories
+segment. Only a complete file that is flushed gets its name. Names are created through descriptors of directories
 that this run has made, so no symbolic link is ever followed.
 """
 
+import contextlib
 import hashlib
 import os
 import shutil
@@ -22,6 +23,22 @@ def staged_name(path, node):
     """Returns a name that hard links share, unless the file changed between reading them."""
     content = [node.get(key) for key in ("type", "size", "content", "list", "extents", "target", "dev")]
     return hashlib.sha256(repr((node.get("link", path), content)).encode()).hexdigest()
+
+
+def flush(path):
+    fd = os.open(path, os.O_RDONLY)
+    try:
+        os.fsync(fd)
+    finally:
+        os.close(fd)
+
+
+def make_folder(path):
+    """Makes a folder and those above it, so that they survive a power cut."""
+    if not os.path.isdir(path):
+        make_folder(os.path.dirname(path))
+        os.mkdir(path)
+        flush(os.path.dirname(path))
 
 
 def set_metadata(where, path, node, report):
@@ -72,6 +89,7 @@ class Extraction:
             self.arrange(self.vault.walk(root, only, self.report))
         finally:
             shutil.rmtree(self.staging)
+        flush(self.target)
         return self.count
 
     def noting_errors(self, name):
@@ -114,6 +132,8 @@ class Extraction:
                 fd, path, node = parents.pop()
                 if node:
                     set_metadata(fd, path, node, self.report)
+                    with attempt(b"/" + b"/".join(path), self.report):
+                        os.fsync(fd)
                 os.close(fd)
 
         parents = [(os.open(self.target, os.O_DIRECTORY), (), None)]
@@ -141,7 +161,11 @@ class Extraction:
         if os.access(path[-1], os.F_OK, dir_fd=parent, follow_symlinks=False):
             raise Failure("not restored: the name is taken; does this file system ignore case?")
         if os.lstat(staged).st_nlink == 1:
-            set_metadata(staged, path, node, self.report)
+            # It is opened first, because its mode may forbid that.
+            with open(staged, "rb") if node["type"] == "file" else contextlib.nullcontext() as file:
+                set_metadata(staged, path, node, self.report)
+                if file:
+                    os.fsync(file.fileno())
         if "link" in node:
             os.link(staged, path[-1], dst_dir_fd=parent, follow_symlinks=False)
         else:

@@ -19,7 +19,7 @@ try:
     import keys
     from basics import Failure, age_identity, attempt, printable, run, warn
     from disks import Disks
-    from extract import TYPES, Extraction
+    from extract import TYPES, Extraction, make_folder
     from vault import Vault
 except ModuleNotFoundError as error:
     print(f"rescue: Python lacks the module {error.name}; README.md lists the packages to install", file=sys.stderr)
@@ -143,7 +143,7 @@ def read_snapshot(arguments, vault, name, report):
         list_files(vault, snapshot, only, report)
         return
     target = os.path.join(arguments.target, name[:12]) if arguments.snapshot == "all" else arguments.target
-    os.makedirs(target, exist_ok=True)
+    make_folder(os.path.realpath(target))
     count = Extraction(vault, target, report).run(snapshot["root"], only)
     print(f"snapshot {name[:12]}: {count} files and folders written to {printable(target)}")
 

@@ -1,12 +1,13 @@
 """The snapshots, chunks and trees of one vault (sections 4 to 6)."""
 
+import contextlib
 import sqlite3
 import struct
 
 import cbor2
 import zstandard
 
-from basics import BATCH, DAG_CBOR, Failure, age_identity, attempt, blake3_each, cid, decode, unseal, verify
+from basics import BATCH, DAG_CBOR, Failure, age_identity, attempt, blake3, blake3_each, cid, decode, unseal, verify, warn
 from keys import derive
 
 DATA, TREE = 0, 1  # kinds of chunks
@@ -56,8 +57,9 @@ class Vault:
         self.indexed = set()  # segments whose chunks are in places, or that cannot be read
         self.trees_read = set()  # segments whose tree objects are in trees
         disks.survey(vault_id)
-        self.read_entries()
+        bodiless = self.read_entries()
         self.read_segments_without_entry()
+        self.account_for(bodiless)
 
     def add_snapshot(self, name, sealed, notes):
         signed = cbor2.loads(unseal(sealed, self.identities))
@@ -90,24 +92,65 @@ class Vault:
                 entries.update(self.disks.ledger_file(self.id, "request", request, targets) or [])
         return entries
 
+    def add_entry(self, name, body, forgotten):
+        self.add_snapshot(name, body["sealed"], ["forgotten"] if name in forgotten else [])
+        encoded = [segment["d"] for segment in body["segments"]]
+        *data, metadata = names = [DAG_CBOR + digest for digest in blake3_each(encoded)]
+        self.disks.descriptors.update(zip(names, encoded))
+        self.data.update(data)
+        self.metadata.add(metadata)
+
+    def recent_entries(self, known):
+        """Returns {CID: entry} of the snapshots that databases and certificate files have, besides those known."""
+        links = set(self.disks.in_databases("cert"))
+        links.update(self.disks.ledger_file(self.id, "entry", file, bytes) for file in self.disks.ledger_names(self.id, "entry")
+                     if file.endswith(".cert") and file[:-5] not in known)
+        signed, entries = set(), {}
+        for link in links:
+            with contextlib.suppress(Exception):  # not a link, or damaged
+                entry = decode(link)["entry"]
+                signed.add((entry["o"] + b"", entry["s"] + b""))
+        for (data, signature), digest in zip(signed, blake3_each([data for data, _ in signed])):
+            with contextlib.suppress(Exception):  # of another vault, or damaged
+                if digest.hex() not in known:
+                    name, entry = verify({"o": data, "s": signature}, b"entry", "lane", self.id)
+                    if entry["kind"] == "snapshot":
+                        entries[name] = {"lane": entry["lane"], "body": bytes(cid(entry["body"])[4:])}
+        return entries
+
     def read_entries(self):
-        forgotten = self.forgotten()
-        for file in self.disks.ledger_names(self.id, "entry"):
-            if "." in file:
-                continue
+        """Returns {CID: entry} of the snapshots whose bodies are nowhere."""
+        forgotten, known = self.forgotten(), set()
+        files = {file for file in self.disks.ledger_names(self.id, "entry") if "." not in file}
+        for file in sorted(files):
             with attempt(f"entry {file}", self.disks.gaps.append):
-                entry = self.disks.ledger_file(self.id, "entry", file, lambda data: self.parse_entry(file, data))
-                if entry is None:
-                    raise Failure("no copy is intact")
-                name, body = entry
-                if body:
-                    self.add_snapshot(name, body["sealed"], ["forgotten"] if name in forgotten else [])
-                    *data, metadata = (DAG_CBOR + d for d in blake3_each([s["d"] for s in body["segments"]]))
-                    self.data.update(data)
-                    self.metadata.add(metadata)
+                if entry := self.disks.ledger_file(self.id, "entry", file, lambda data: self.parse_entry(file, data)):
+                    known.add(file)
+                    if entry[1]:
+                        self.add_entry(*entry, forgotten)
+        recent = self.recent_entries(known)
+        for body in self.disks.in_databases("refs") if recent else []:
+            digest = blake3(body)
+            for name in [name for name, entry in recent.items() if entry["body"] == digest]:
+                del recent[name]
+                known.add(name[4:].hex())
+                with attempt(f"entry {name[4:].hex()}", self.disks.gaps.append):
+                    self.add_entry(name, decode(body), forgotten)
+        self.disks.gaps += [f"entry {file}: no copy is intact" for file in sorted(files - known)]
+        return {name: entry for name, entry in recent.items() if name not in forgotten}
+
+    def account_for(self, bodiless):
+        """Reports entries without a body: as gaps if their devices have too few snapshots that could be theirs."""
+        lanes = [entry["lane"] for entry in bodiless.values()]
+        found = [snapshot["lane"] for snapshot in self.snapshots.values() if "no entry" in snapshot["notes"]]
+        for name, entry in bodiless.items():
+            if lanes.count(entry["lane"]) > found.count(entry["lane"]):
+                self.disks.gaps.append(f"snapshot {name[4:10].hex()} was made, but may be missing here; add disks of other operators")
+            else:
+                warn(f"the entry of snapshot {name[4:10].hex()} is incomplete; it may be one of those marked: no entry")
 
     def read_segments_without_entry(self):
-        """Finds the snapshots whose entries are lost, or only in a database."""
+        """Finds the snapshots whose entries are lost."""
         for name in sorted(self.disks.shards.keys() - self.data - self.metadata):
             with attempt(f"segment {name[4:].hex()}, which may hold a snapshot", self.disks.gaps.append):
                 _, _, sealed = split(self.disks.segment(name))

@@ -176,7 +176,7 @@ func (c rescueCase) sharesAndTheOtherDisks(t *testing.T) {
 func (c rescueCase) damagedShardsAndNoEntries(t *testing.T) {
 	disks, target := c.copies(t, 1, 2, 3), t.TempDir()
 	for _, disk := range disks {
-		for _, path := range append(matching(t, disk+"/ledger/*/entry"), matching(t, disk+"/ledger/*/charter/2*")...) {
+		for _, path := range append(matching(t, disk+"/ledger/*/entry"), append(matching(t, disk+"/ledger/*/charter/2*"), disk+"/ledger/member.db")...) {
 			must(t, os.RemoveAll(path))
 		}
 	}

@@ -1,15 +1,18 @@
 package scenario
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/klauspost/compress/zstd"
 
 	"holdfast/internal/effort"
+	"holdfast/ledger"
 	"holdfast/testnet"
 )
 
@@ -29,6 +32,13 @@ func unpackVersionOne(t *testing.T) string {
 		t.Fatalf("tar: %v: %s", err, out)
 	}
 	return dir
+}
+
+func contentOf(t *testing.T, path string) []byte {
+	t.Helper()
+	p, err := os.ReadFile(path)
+	must(t, err)
+	return p
 }
 
 func TestRescueReaderOpensVersionOne(t *testing.T) {
@@ -78,6 +88,45 @@ func TestRescueReaderOpensVersionOne(t *testing.T) {
 		r.script(t, 0, "testdata/rescue_false_charter.py", net, keys+"/anna.key", disk)
 		out, _ := r.run(t, 0, []string{disk, net}, "--share", keys+"/anna.key", "--share", keys+"/cleo.key", "snapshots")
 		wantText(t, out, newest)
+	})
+	t.Run("entries only in the database", func(t *testing.T) {
+		disks := rescueCase{net: net}.copies(t, 1, 2)
+		for _, disk := range disks {
+			must(t, os.Remove(matching(t, disk+"/ledger/*/entry/"+newest+"*")[0]))
+		}
+		link, err := ledger.ParseLink(contentOf(t, matching(t, volumes(net, 1)[0]+"/ledger/*/entry/"+newest+"*")[0]))
+		must(t, err)
+		head, err := ledger.Link{Entry: link.Entry, Cert: link.Cert}.Encode()
+		must(t, errors.Join(err, os.Remove(disks[1]+"/ledger/member.db")))
+		must(t, os.WriteFile(disks[0]+"/ledger/member.db", slices.Concat(head[:99], link.Body, []byte("key"), head, link.Body[:99]), 0o600))
+		out, _ := r.run(t, 0, disks, "--phrase-file", kit, "snapshots")
+		wantText(t, out, newest)
+
+		effort.Slow(t)
+		must(t, os.WriteFile(disks[0]+"/ledger/member.db", head, 0o600))
+		_, said := r.run(t, 0, disks, "--phrase-file", kit, "snapshots")
+		wantText(t, said, newest+" is incomplete")
+		for _, disk := range disks {
+			must(t, os.RemoveAll(disk+"/shards"))
+		}
+		_, said = r.run(t, 1, disks, "--phrase-file", kit, "snapshots")
+		wantText(t, said, newest+" was made")
+	})
+	t.Run("a bad bit in every shard", func(t *testing.T) {
+		disks, target := rescueCase{net: net}.copies(t, 1, 2, 3), t.TempDir()
+		for i, disk := range disks {
+			for _, path := range matching(t, disk+"/shards/*/*/*/*") {
+				p, at := contentOf(t, path), []int{0, 20, 100}[i] // in the header
+				if len(p) > 20000 {
+					at = []int{1000, 20000, 100}[i] // in either group
+				}
+				p[at] ^= 1
+				must(t, os.WriteFile(path, p, 0o600))
+			}
+		}
+		_, said := r.run(t, 0, disks, "--phrase-file", kit, "extract", newest, target)
+		wantText(t, said, "the shard is damaged", "the header is damaged")
+		wantSource(t, target)
 	})
 	t.Run("the other vault", func(t *testing.T) {
 		effort.Slow(t)

@@ -5,6 +5,7 @@ import sqlite3
 import struct
 import tempfile
 import unittest
+import unittest.mock
 
 from basics import Failure
 from extract import Extraction
@@ -84,6 +85,16 @@ class Trees(unittest.TestCase):
     def test_hard_link_that_changed_during_the_backup(self):
         nodes = [node(b"a", size=5, content=rows(A), link=[1, 1]), node(b"b", size=5, content=rows(B), link=[1, 1])]
         self.assertEqual(self.extract(nodes), ({"a": CHUNKS[A], "b": CHUNKS[B]}, 0))
+
+    def test_files_and_folders_are_flushed(self):
+        flushed = []
+        with unittest.mock.patch("os.fsync", lambda fd: flushed.append(os.readlink(f"/proc/self/fd/{fd}"))):
+            self.extract([node(b"d", "dir", tree=A)], {A: {"nodes": [node(b"f", size=5, content=rows(A))]}})
+        self.assertRegex(" ".join(flushed), r"^\S+/incomplete-\S+ \S+/target/d \S+/target$")
+
+    def test_file_that_cannot_be_flushed_gets_no_name(self):
+        with unittest.mock.patch("os.fsync", side_effect=[OSError(5, "lost"), None]):
+            self.assertEqual(self.extract([node(b"f", size=5, content=rows(A))]), ({}, 1))
 
 
 unittest.main()
