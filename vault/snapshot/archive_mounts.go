@@ -33,6 +33,18 @@ func (m *mounts) enter(d *pendingDir) {
 	m.here = append(m.here, mount{d.path, d.source})
 }
 
+// beginsMount reports whether a disk, or a folder of the same disk, is mounted at a directory.
+func (v *visit) beginsMount(id identity) bool {
+	switch from := v.parent.dev; {
+	case !from.known:
+		return false
+	case from.dev != id.dev:
+		return !v.in.sameMount(v.name)
+	default:
+		return v.in.self != nil && v.in.mountedAt(v.name, false)
+	}
+}
+
 // miss notes a folder that holds no file or cannot be read, if another file system was mounted
 // there before.
 func (r *archiving) miss(path string, src *sources) {

@@ -182,3 +182,27 @@ func TestMountedDiskHoldsNoData(t *testing.T) {
 		})
 	}
 }
+
+// A folder of the same disk that is mounted below a path counts as a disk.
+func TestBindMountOfTheSameDisk(t *testing.T) {
+	dir := dirForMounts(t)
+	uploads := dir + "/shop/uploads"
+	putFile(t, dir+"/data/photo", "photo")
+	putFile(t, dir+"/shop/web/index", "index")
+	must(t, os.Mkdir(uploads, 0o755))
+	if err := unix.Mount(dir+"/data", uploads, "", unix.MS_BIND, ""); err != nil {
+		t.Skip("mount:", err)
+	}
+	defer unix.Unmount(uploads, unix.MNT_DETACH)
+	f, err := os.Open(uploads)
+	must(t, err)
+	defer f.Close()
+	if _, told := mountID(unix.AT_FDCWD, uploads); !told || isLayered(f) {
+		t.Skip("this mount cannot be told from a folder, or is a container's")
+	}
+	a := Archiver{Sink: newMemStore()}
+	_, _, _, err = a.Paths(t.Context(), []string{dir + "/shop"})
+	if here, _ := a.Mounted(); err != nil || !slices.Equal(here, []string{uploads}) {
+		t.Errorf("mounted: %q, %v", here, err)
+	}
+}

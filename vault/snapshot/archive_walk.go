@@ -317,8 +317,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 	if v.src != nil {
 		d.source = v.src
 	}
-	from := v.parent.dev
-	mount := err == nil && from.known && from.dev != id.dev && !v.in.sameMount(v.name) && !isLayered(f.self)
+	mount := err == nil && v.beginsMount(id) && !isLayered(f.self)
 	if mount && !v.named() {
 		d.mounted = true
 		r.mounts.enter(d)
