@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+
+	"holdfast/vault/snapshot"
 )
 
 // This file holds how a --report inside the target is kept apart from restored files. Any name
@@ -36,7 +38,7 @@ func (r *restoreReport) stepAside() error {
 	if err := removeReport(filepath.Join(real, name)); err != nil {
 		return err
 	}
-	r.final, r.path, r.inTarget = filepath.Join(real, name), filepath.Join(real, ".holdfast-report-"+name), true
+	r.final, r.path, r.inTarget = filepath.Join(real, name), filepath.Join(real, snapshot.ReportPrefix+name), true
 	os.Remove(r.path) // if it stays, open fails
 	return nil
 }

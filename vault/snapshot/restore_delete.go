@@ -9,6 +9,9 @@ import (
 	"strings"
 )
 
+// ReportPrefix begins the name of a report while it is written. Delete spares it in every folder.
+const ReportPrefix = tempPrefix + "report-"
+
 // surplus is what a folder of the target had and the snapshot has not.
 type surplus struct {
 	at, rel string // the folder: its path in the target, and in the snapshot below the target's
@@ -110,7 +113,7 @@ type extra struct {
 // remove reports whether the thing is gone, or would be.
 func (r *restoring) remove(ctx context.Context, x extra) bool {
 	path := r.base + x.rel
-	if !r.deletable(x.rel) || ctx.Err() != nil {
+	if !r.deletable(x.rel) || strings.HasPrefix(x.name, ReportPrefix) || ctx.Err() != nil {
 		return false
 	}
 	info, err := x.in.lstat(x.name)

@@ -151,3 +151,15 @@ func TestRestoreDeleteAround(t *testing.T) {
 		t.Errorf("in its place: %+v", sum)
 	}
 }
+
+func TestDeleteSparesAReport(t *testing.T) {
+	m := newMemStore()
+	o := RestoreOptions{Target: t.TempDir(), Delete: true}
+	report := filepath.Join(o.Target, "logs", ReportPrefix+"today")
+	putFile(t, report, "report")
+	putFile(t, filepath.Join(o.Target, "logs/old"), "old")
+	if sum := restore(t, m, m.tree(t, m.file(t, "a", []byte("a"))), "", o); sum.Deleted != 1 {
+		t.Errorf("%d deleted", sum.Deleted)
+	}
+	wantFile(t, report, "report")
+}
