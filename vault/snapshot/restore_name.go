@@ -148,7 +148,7 @@ func (d *place) elsewhere(name string, why error) (spot, fs.FileInfo, error) {
 var otherLike = regexp.MustCompile(`~[0-9a-fA-F]{6}`)
 
 // reserve reports whether the node called own may have a name in the target. A snapshot may hold
-// the very name that another of its nodes is given: the first to ask gets it.
+// the very name that another node is given, also of another snapshot: the first to ask gets it.
 func (d *place) reserve(name, own string) bool {
 	if !strings.Contains(name, "~") || !otherLike.MatchString(name) {
 		return true
@@ -156,7 +156,11 @@ func (d *place) reserve(name, own string) bool {
 	if d.disk.folds() {
 		name = foldName(name)
 	}
-	first, _ := d.reserved.LoadOrStore(name, own)
+	reserved := &d.reserved
+	if d.shared != nil {
+		reserved, name = &d.shared.reserved, d.at+"/"+name
+	}
+	first, _ := reserved.LoadOrStore(name, own)
 	return first == own
 }
 

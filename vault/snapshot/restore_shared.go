@@ -4,6 +4,7 @@ import (
 	"hash/maphash"
 	"io/fs"
 	"slices"
+	"sync"
 )
 
 // Shared records what restores of several snapshots put into one target, so that each can tell the
@@ -14,6 +15,8 @@ type Shared struct {
 	seed  maphash.Seed
 	times map[uint64]Time   // by sharedItem
 	names map[uint64]uint64 // by folded path: the spelling that has the place
+
+	reserved sync.Map // see reserve; workers use it too
 }
 
 // NewShared returns an empty record, for one target.

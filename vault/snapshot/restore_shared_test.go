@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"runtime"
+	"strings"
 	"testing"
 
 	"holdfast/seal"
@@ -101,5 +102,20 @@ func TestNewerSnapshotWithSameSizeAndTime(t *testing.T) {
 			t.Errorf("%v: %d files kept, want 1", when, sum.Skipped)
 		}
 		wantFile(t, filepath.Join(o.Target, "container"), "newer")
+	}
+}
+
+// One source holds the very name that a file of another is given.
+func TestOtherNameIsInAnotherSnapshot(t *testing.T) {
+	m := newMemStore()
+	long := strings.Repeat("n", 300)
+	a, b := m.tree(t, m.file(t, long, []byte("long"))), m.tree(t, m.file(t, otherName(long), []byte("short")))
+	for first, order := range map[string][2]seal.ChunkID{"long": {a, b}, "short": {b, a}} {
+		r := Restorer{Source: m.source(), Options: sharing(t.TempDir(), IfChanged)}
+		restore(t, m, order[0], "", r.Options)
+		if sum, err := r.Restore(t.Context(), order[1], ""); err != nil || sum.Failed+sum.Renamed != 1 {
+			t.Errorf("after %s: %+v %v", first, sum, err)
+		}
+		wantFile(t, filepath.Join(r.Options.Target, otherName(long)), first)
 	}
 }
