@@ -36,6 +36,9 @@ type place struct {
 	opened bool // its mode was widened, to be able to write
 	was    fs.FileInfo
 
+	guarded bool        // guard has looked at it
+	closed  fs.FileMode // the permissions that guard has taken
+
 	reserved sync.Map     // see reserve
 	placing  sync.Mutex   // held while a thing gets its name here
 	pending  atomic.Int32 // the walk, workers and directories inside
@@ -104,6 +107,7 @@ func (d *place) enter() error {
 	if dry || err != nil {
 		return onTarget(err)
 	}
+	p.guard()
 	return d.mkdir()
 }
 
@@ -208,6 +212,39 @@ func (d *place) restrict() {
 	d.run.applyMeta(handle{in: d.folder, name: ".", file: d.folder.self}, &n, func(string, error) {})
 }
 
+// guard is restrict for Never, which changes as little as it can: only the modes of the directories
+// below which something is about to be written. Only the walk calls it.
+func (d *place) guard() {
+	r := d.run
+	if r.options.Overwrite != Never || r.options.DryRun {
+		return
+	}
+	for ; d != nil && !d.guarded; d = d.parent {
+		d.guarded = true
+		if d.found && !d.way && d.node.Type == Dir {
+			r.miss(d.path(), "mode", d.narrow())
+		}
+	}
+}
+
+// narrow takes from the directory's mode what its node does not grant to group and others.
+func (d *place) narrow() error {
+	info, err := d.folder.self.Stat()
+	if err != nil {
+		return err
+	}
+	var now Node
+	fillSystem(&now, info)
+	granted := fs.FileMode(d.node.Mode & 0o077)
+	if _, gid := d.run.owners.of(&d.node); d.run.asRoot && gid != now.GID {
+		granted &= granted<<3 | 0o007 // this group's members were others
+	}
+	if d.closed = info.Mode() & 0o077 &^ granted; d.closed == 0 {
+		return nil
+	}
+	return d.folder.root.Chmod(".", info.Mode()&^d.closed)
+}
+
 // done lets go of the directory. The last one to do so finishes it.
 func (d *place) done() {
 	for d != nil && d.pending.Add(-1) == 0 {
@@ -257,14 +294,14 @@ func (d *place) giveBack(in *folder, name string) error {
 	if !d.opened {
 		return nil
 	}
-	return onTarget(in.root.Chmod(name, d.was.Mode()))
+	return onTarget(in.root.Chmod(name, d.was.Mode()&^d.closed))
 }
 
 // finishTop does the same for the target itself.
 func (d *place) finishTop() {
 	switch r := d.run; {
 	case r.options.DryRun || d.folder == nil:
-	case d.node.Type == Dir:
+	case d.node.Type == Dir && !(d.found && d.keepsMeta()):
 		r.setMeta(handle{in: d.folder, name: ".", file: d.folder.self}, &d.node, r.base)
 	case d.found:
 		d.giveBack(d.folder, ".")

@@ -102,7 +102,7 @@ type RestoreOptions struct {
 	// Verify reads every file again before it gets its name, large ones from the
 	// disk where the system allows that, and checks it with Check. A file that
 	// was left because it seemed the same is checked too, and replaced if it is
-	// not.
+	// not; Never reports it as kept.
 	Verify bool
 	Check  func(kind seal.Kind, id seal.ChunkID, plain []byte) error
 	// Sync makes the return of Restore mean that everything is on the disk, and a file
@@ -203,6 +203,7 @@ type restoring struct {
 
 	surplus []surplus // the walk's: what Delete removes in the end
 	spared  int64     // the walk's: failures that are ErrEmptySource
+	buf     []byte    // the walk's: for verifying
 
 	scope  Scope
 	unread map[string]bool // paths in the snapshot that the backup could not read

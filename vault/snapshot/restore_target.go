@@ -37,7 +37,7 @@ func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 	top.pending.Store(1)
 	r.top, top.shared = top, r.sharedIn(r.base)
 	top.way = n.Type != Dir || !r.options.Include.Empty() || r.scope.onTheWay(r.base)
-	if n.Type == Dir && len(n.Name) > 0 && (found == nil || !top.way && r.options.Overwrite != Never && r.inPlace()) {
+	if n.Type == Dir && len(n.Name) > 0 && (found == nil || !top.way && r.inPlace()) {
 		top.node = *n
 	}
 	if target == nil {
@@ -51,7 +51,7 @@ func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 	r.alone = !r.options.DryRun && lockAlone(target.self)
 	switch {
 	case found != nil:
-		if err = top.list(); err == nil && top.node.Type == Dir {
+		if err = top.list(); err == nil && top.node.Type == Dir && !top.keepsMeta() {
 			top.restrict()
 		}
 	case top.node.Type == Dir && top.early(target, "."):

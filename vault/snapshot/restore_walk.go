@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -105,8 +106,10 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 	if !d.make() {
 		return
 	}
-	verdict, err := r.judge(&j)
+	verdict, err := r.judge(ctx, &j)
 	switch {
+	case err != nil && ctx.Err() != nil:
+		return
 	case err != nil:
 		r.fail(j.path(), n.Type, err)
 		return
@@ -122,6 +125,7 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 		r.done(j.path(), n)
 		return
 	}
+	d.guard()
 	j.keep = verdict == toKeep
 	j.record()
 	d.pending.Add(1)
@@ -150,7 +154,7 @@ const (
 )
 
 // judge finds the place of a thing, and decides about what is there.
-func (r *restoring) judge(j *restoreJob) (verdict, error) {
+func (r *restoring) judge(ctx context.Context, j *restoreJob) (verdict, error) {
 	d, n := j.dir, &j.node
 	if d.folder == nil {
 		j.spot = spot{name: string(n.Name)}
@@ -173,10 +177,10 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		return toWrite, nil
 	case n.Type == File && j.placed != nil && r.yields(j.path(), info):
 		return toWrite, nil
-	case r.namedBeside(j, info) || r.linksToSame(j, info) || r.options.Overwrite == Never && d.looksSame(s.name, n, info):
+	case r.namedBeside(j, info) || r.linksToSame(j, info):
 		return toLeave, nil
 	case r.options.Overwrite == Never:
-		return toSpare, nil
+		return r.compare(ctx, j, info)
 	case info.IsDir():
 		if r.options.Overwrite == Always {
 			return toWrite, nil
@@ -196,6 +200,21 @@ func (r *restoring) judge(j *restoreJob) (verdict, error) {
 		return toSpare, nil
 	}
 	return toWrite, nil
+}
+
+// compare tells whether something that stays in any case is the snapshot's.
+func (r *restoring) compare(ctx context.Context, j *restoreJob, info fs.FileInfo) (verdict, error) {
+	if !j.dir.looksSame(j.spot.name, &j.node, info) {
+		return toSpare, nil
+	}
+	if !r.options.Verify || r.options.DryRun || j.node.Type != File {
+		return toLeave, nil
+	}
+	err := r.verifyFound(ctx, j, &r.buf)
+	if errors.Is(err, ErrVerify) {
+		return toSpare, nil
+	}
+	return toLeave, err
 }
 
 // yields reports whether what another snapshot has placed is a link, at a path where this one has
