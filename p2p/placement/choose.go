@@ -17,9 +17,9 @@ const None = -1
 // shard while there are n operators, and an even share, never more than n-k, while
 // there are fewer. Among operators, and among the nodes of one, turns are in
 // proportion to space and standing; as few zones as possible hold as many shards as any
-// other. A candidate that leaves makes room for one other and displaces none. While
-// operators are out of space, no zone gets more than n-k shards if with them none would:
-// such a shard waits for its operator.
+// other. A candidate that leaves makes room for one other and displaces none. No zone
+// gets more than n-k shards if all nodes together could avoid that: such a shard goes to
+// another node of its operator, or waits for one that has space.
 //
 // Where not every shard finds a holder, the placement is returned with None in
 // the gaps, together with ErrTooFew. An invalid code is an error that wraps
@@ -32,7 +32,10 @@ func Choose(seed [32]byte, segment int, code erasure.Code, nodes []Candidate) ([
 	limit := Share(code, Operators(nodes))
 	ranked := rank(l, nodes, func(int) bool { return true })
 	all := l.turns(ranked, nodes, limit)
-	taken := spread(all, nodes, code.N, zoneLimit(code, nodes, len(ranked)))
+	taken, fullest := spread(all, nodes, code.N)
+	if most := code.N - code.K; fullest > most && LawOf(code, nodes).Zones {
+		taken = withinLaw(all, ranked, nodes, code.N, most)
+	}
 	placed := assign(taken, code.N)
 	if len(taken) < code.N {
 		return placed, ErrTooFew{missing(code, Operators(nodes), len(ranked))}
@@ -119,22 +122,21 @@ func (l lots) turns(ranked []operator, nodes []Candidate, limit int) []turn {
 }
 
 // spread takes n turns, or all if there are fewer, in their order, but no more
-// from one zone than the evenest spread needs, and never more than most.
-func spread(all []turn, nodes []Candidate, n, most int) []turn {
+// from one zone than the evenest spread needs, which is limit.
+func spread(all []turn, nodes []Candidate, n int) (taken []turn, limit int) {
 	n = min(n, len(all))
 	inZone := make(map[string]int)
 	for _, t := range all {
 		inZone[nodes[t.node].Zone]++
 	}
-	limit := sort.Search(n, func(z int) bool {
+	limit = sort.Search(n, func(z int) bool {
 		sum := 0
 		for _, have := range inZone {
 			sum += min(have, z)
 		}
 		return sum >= n
 	})
-	limit = min(limit, most)
-	taken := make([]turn, 0, n)
+	taken = make([]turn, 0, n)
 	used := make(map[string]int)
 	for _, t := range all {
 		zone := nodes[t.node].Zone
@@ -143,5 +145,5 @@ func spread(all []turn, nodes []Candidate, n, most int) []turn {
 			taken = append(taken, t)
 		}
 	}
-	return taken
+	return taken, limit
 }

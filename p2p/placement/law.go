@@ -64,15 +64,6 @@ func zonesOf(nodes []Candidate) [][]string {
 	return out
 }
 
-// zoneLimit returns how many shards of a segment one zone gets while so many operators
-// have space. With all of them the evenest spread is the best there is.
-func zoneLimit(code erasure.Code, nodes []Candidate, usable int) int {
-	if usable == Operators(nodes) {
-		return code.N
-	}
-	return LawOf(code, nodes).InZone(code.N)
-}
-
 // InZone returns how many of n shards one zone may hold.
 func (l Law) InZone(n int) int {
 	if l.Zones {

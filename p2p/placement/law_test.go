@@ -126,3 +126,36 @@ func TestChooseKeepsTheLaw(t *testing.T) {
 		}
 	})
 }
+
+// An operator with nodes in two zones takes its shard where the law needs it, or not at all.
+func TestZoneLawWithOperatorsInTwoZones(t *testing.T) {
+	code := erasure.Code{K: 4, N: 8}
+	nodes := zoned(5, 3)
+	nodes = append(nodes, Candidate{Node: key('N', 0), Operator: nodes[0].Operator, Zone: "z1", Weight: Full})
+	for space, want := range map[int64]int{1 << 40: 4, 0: 3} {
+		nodes[8].Space = space
+		for segment := range 20 {
+			placed, _ := Choose(seeded(5), segment, code, nodes)
+			if got := newLoad(nodes, placed, None).zone; got["z0"] != 4 || got["z1"] != want {
+				t.Fatalf("with %d bytes on the second node, shards by zone: %v", space, got)
+			}
+		}
+	}
+}
+
+// The law holds however operators spread their nodes, and costs no shard while all have space.
+func TestChooseKeepsTheLawInAnyNetwork(t *testing.T) {
+	rapid.Check(t, func(t *rapid.T) {
+		nodes, code, roomy := network(t), lawful(t), rapid.Bool().Draw(t, "all have space")
+		for i := range nodes {
+			if roomy {
+				nodes[i].Space, nodes[i].Weight = 1<<40, Full
+			}
+		}
+		placed, err := Choose(seeded(rapid.Uint64().Draw(t, "seed")), 0, code, nodes)
+		law := LawOf(code, nodes)
+		if all := law.Breaches(nodes, placed); law.Zones && (len(all) > 0 || roomy && err != nil) {
+			t.Fatalf("code %v: %v, %v", code, all, err)
+		}
+	})
+}

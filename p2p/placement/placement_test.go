@@ -111,8 +111,9 @@ func TestNoOperatorCanDestroy(t *testing.T) {
 		} else if gaps > 0 && few.Missing < 1 {
 			t.Fatalf("%d gaps, %d operators missing", gaps, few.Missing)
 		}
-		if err != nil && usable(nodes) >= max(MinOperators(code), min(operators, code.N)) && (usable(nodes) == operators || !LawOf(code, nodes).Zones) {
-			t.Fatalf("every operator has space, and still: %v", err)
+		waits := LawOf(code, nodes).Zones && slices.ContainsFunc(nodes, func(c Candidate) bool { return !c.Takes() })
+		if err != nil && usable(nodes) >= max(MinOperators(code), min(operators, code.N)) && !waits {
+			t.Fatalf("enough operators have space, and still: %v", err)
 		}
 	})
 }
