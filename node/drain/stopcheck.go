@@ -71,7 +71,7 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 		maps.Copy(answering, s.answering(more))
 		nodes = append(nodes, more...)
 	}
-	s.probe(ctx, views, answering)
+	s.probe(ctx, views, nodes, answering)
 	nodes = slices.Concat(s.Known(), nodes)
 	for _, v := range views {
 		v.absent = s.absent(v, nodes, answering)
@@ -119,11 +119,17 @@ func (s *StopChecker) count(ctx context.Context) (map[ident.CID]held, error) {
 // probe marks those nodes as not answering that lack a volume. They greet like any other, and audits
 // find them hours later. Each is asked for a shard that does not exist, which it can deny only after
 // it has looked on all its volumes.
-func (s *StopChecker) probe(ctx context.Context, views []stopView, answering map[ident.PublicKey]bool) {
+func (s *StopChecker) probe(ctx context.Context, views []stopView, nodes []p2p.Node, answering map[ident.PublicKey]bool) {
 	whole := map[ident.PublicKey]bool{}
 	for _, v := range views {
+		others := v.others()
+		for _, n := range nodes {
+			if c := n.Certificate; v.unaudited && c.Node != s.Node && v.charter.Admits(c.Operator) {
+				others[c.Node] = true // it may be a holder that no audit lists yet
+			}
+		}
 		var ask []ledger.Member
-		for node := range v.others() {
+		for node := range others {
 			if answering[node] && !whole[node] {
 				ask, answering[node] = append(ask, ledger.Member{Node: node}), false
 			}

@@ -276,3 +276,33 @@ func TestCanStopWithAnEmptyBook(t *testing.T) {
 		t.Errorf("a holder is down: %+v", got)
 	}
 }
+
+// A holder that no audit lists yet may lack a volume too.
+func TestCanStopAsksUnlistedHolders(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t)
+	leave(t, s, true)
+	holder := ledgertest.NewMember("unlisted")
+	succeed(t, s, func(c *ledger.Charter) {
+		c.Admitted = append(slices.Clone(c.Admitted), holder.Operator.Public())
+		slices.SortFunc(c.Admitted, ident.PublicKey.Compare)
+	})
+	c := checker(t, s.Bench, append(slices.Clone(s.Vault.Members), holder), nil)
+	_, whole := verdictOf(t, c)
+	c.Holder = func(_ ledger.Chain, node ident.PublicKey) shardrpc.Holder {
+		if node == holder.Node.Public() {
+			return pausedShelf{}
+		}
+		return emptyShelf{}
+	}
+	if _, got := verdictOf(t, c); got.Worst != whole.Worst-1 {
+		t.Errorf("it lacks a volume: %+v, before %+v", got, whole)
+	}
+}
+
+// pausedShelf is a holder that lacks a volume.
+type pausedShelf struct{ shardrpc.Holder }
+
+func (pausedShelf) Has(context.Context, []shardrpc.Ref) ([]bool, error) {
+	return nil, shardrpc.ErrPaused
+}
