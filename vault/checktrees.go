@@ -21,7 +21,7 @@ import (
 // needs stands before it in its lane or comes with it, and the metadata segment that lists its
 // chunks has its new tree objects, too: so each is fetched once.
 func (s *Session) checkTrees(ctx context.Context, h *Health) error {
-	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true, Brief: true})
 	if err != nil {
 		return err
 	}

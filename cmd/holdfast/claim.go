@@ -94,6 +94,6 @@ func (a *app) countSnapshots(ctx context.Context, h local.Home, name string) (in
 		return 0, err
 	}
 	defer s.Close()
-	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{})
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Brief: true})
 	return len(all), err
 }

@@ -107,7 +107,7 @@ func (a *app) recoverOnline(ctx context.Context, args []string, f recoverFlags) 
 		return err
 	}
 	defer s.Close()
-	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{})
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Brief: true})
 	if err != nil {
 		return err
 	}

@@ -21,12 +21,13 @@ import (
 // Catalog lists, selects and opens a vault's snapshots, as of the last Sync.
 type Catalog struct {
 	*replica.Replica
-	content *content.Fetcher
+	content  *content.Fetcher
+	mostBulk int // bytes; see tooBulky
 }
 
 // New returns the Catalog of an open vault.
 func New(rep *replica.Replica, c *content.Fetcher) *Catalog {
-	return &Catalog{Replica: rep, content: c}
+	return &Catalog{Replica: rep, content: c, mostBulk: mostBulk}
 }
 
 // Snapshot is a certified snapshot as this machine can show it.
@@ -53,6 +54,8 @@ type Filter struct {
 	At time.Time
 	// Also are deleted snapshots that count as if they were listed.
 	Also map[ident.CID]bool
+	// Brief keeps only the Root of each Info, so that a list of any snapshots fits into memory.
+	Brief bool
 
 	prefix string // of the ID: no other snapshot is fetched or opened
 }
@@ -117,20 +120,25 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 		if len(cat.Profile.Identities) > 0 {
 			cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.hides(f, l.CID) }))
 		}
+		kept := 0
 		for _, l := range cat.History.Lanes[lane] {
 			if l.Entry.Kind != ledger.KindSnapshot || cat.hides(f, l.CID) {
 				continue
 			}
-			snap, err := cat.Open(ctx, l)
+			snap, err := cat.openAfter(ctx, l, kept)
 			if err != nil {
 				return nil, nil, err
 			}
 			if !snap.Open {
 				closed = append(closed, snap)
 			}
-			if f.matches(snap) {
-				all = append(all, snap)
+			if !f.matches(snap) {
+				continue
 			}
+			if f.Brief {
+				snap = snap.brief()
+			}
+			all, kept = append(all, snap), kept+snap.bulk()
 		}
 	}
 	if err := f.checkPaths(all); err != nil {

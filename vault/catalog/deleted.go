@@ -26,15 +26,16 @@ func (cat *Catalog) Deleted(ctx context.Context, entries []ident.CID) (map[ident
 		if len(cat.Profile.Identities) > 0 {
 			cat.FetchBodies(ctx, links)
 		}
+		kept := 0
 		for _, l := range links {
 			if err := cat.ProveTime(ctx, &l); err != nil && endsList(ctx, err) {
 				return nil, err
 			}
-			snap, err := cat.Open(ctx, l)
+			snap, err := cat.openAfter(ctx, l, kept)
 			if err != nil {
 				return nil, err
 			}
-			out[l.CID] = snap
+			out[l.CID], kept = snap, kept+snap.bulk()
 		}
 	}
 	return out, nil

@@ -85,6 +85,7 @@ func (cat *Catalog) sourcesIn(ctx context.Context, lane ident.PublicKey) ([]Sour
 	}
 	var out []Source
 	var links [][]history.Link
+	kept := 0
 	for _, key := range order {
 		src, ok, err := cat.sourceOf(ctx, lane, bySource[key])
 		if err != nil {
@@ -92,6 +93,9 @@ func (cat *Catalog) sourcesIn(ctx context.Context, lane ident.PublicKey) ([]Sour
 		}
 		if ok {
 			out, links = append(out, src), append(links, bySource[key])
+		}
+		if kept += bulkOf(src.Paths); cat.tooBulky(lane, kept) {
+			break
 		}
 	}
 	bySet := joinNames(out, links, renamed(out))

@@ -57,6 +57,11 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 	default:
 		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, errNothingMatches)
 	}
+	for _, snap := range slices.Backward(closed) {
+		if snap.Link.Entry.Lane == found.Link.Entry.Lane && errors.Is(snap.Closed, ErrBulk) {
+			return Snapshot{}, fmt.Errorf("the latest snapshot may be %.8s: %w", snap.ID(), ErrBulk)
+		}
+	}
 	cat.warnNewer(found, closed)
 	cat.WarnEmptied(found)
 	return found, nil

@@ -1,0 +1,60 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/history"
+	"holdfast/vault/snapshot"
+)
+
+// A stolen device can add more descriptions of snapshots than fit into memory. Once it is revoked, a list
+// keeps only so many bytes of them. The oldest come first: they are from before the theft.
+
+const (
+	mostBulk = 256 << 20
+	itemBulk = 64 // what a path or tag takes besides its bytes
+)
+
+// ErrBulk says why a snapshot is left unopened in a list.
+var ErrBulk = errors.New("its device is revoked and has too many large snapshots to open them all; name it by its ID")
+
+// tooBulky reports whether no more is to be opened of a lane of which so many bytes are kept.
+func (cat *Catalog) tooBulky(lane ident.PublicKey, kept int) bool {
+	return kept > cat.mostBulk && cat.History.Revoked[lane]
+}
+
+// openAfter is Open for a list that keeps so many bytes of the lane already.
+func (cat *Catalog) openAfter(ctx context.Context, l history.Link, kept int) (Snapshot, error) {
+	if lane := l.Entry.Lane; cat.tooBulky(lane, kept) {
+		return Snapshot{Link: l, Device: cat.History.Grants[lane].Name, Closed: ErrBulk}, nil
+	}
+	return cat.Open(ctx, l)
+}
+
+// bulk returns about how many bytes of memory a description takes.
+func (s Snapshot) bulk() int {
+	i := s.Info
+	n := len(i.Host) + len(i.User) + len(i.Program) + len(i.Objects)*itemBulk + bulkOf(i.Paths) + bulkOf(i.Emptied) + bulkOf(i.Tags)
+	for _, u := range i.Unread {
+		n += len(u.Path) + len(u.Error) + itemBulk
+	}
+	if o := i.Omitted; o != nil {
+		n += bulkOf(o.Paths) + bulkOf(o.Exclude) + bulkOf(o.IExclude) + bulkOf(o.Markers)
+	}
+	return n
+}
+
+func bulkOf[T string | []byte](items []T) (n int) {
+	for _, item := range items {
+		n += len(item) + itemBulk
+	}
+	return n
+}
+
+// brief keeps of a description only the root.
+func (s Snapshot) brief() Snapshot {
+	s.Info = snapshot.Snapshot{Root: s.Info.Root}
+	return s
+}
