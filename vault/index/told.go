@@ -8,8 +8,8 @@ import (
 	"holdfast/internal/ident"
 )
 
-// maxTold is how many receipts are remembered that one member counts and too few others do.
-const maxTold = 1 << 17
+// MaxTold is how many receipts are remembered that one member counts and too few others do.
+const MaxTold = 1 << 17
 
 const (
 	keyTold   = "told/"   // and a receipt -> the members that count it, or toldAll
@@ -18,11 +18,12 @@ const (
 )
 
 // Tell notes that a member counts receipts, and returns those that are counted by at least so
-// many members. Which moves are taken in with AddMoves is the caller's to decide by it.
+// many members. Which moves are taken in with AddMoves is the caller's to decide by it. A receipt
+// beyond MaxTold is not in the map, and has to be told again.
 func (x *Index) Tell(member ident.PublicKey, receipts []ident.CID, need int) (map[ident.CID]bool, error) {
 	counted := make(map[ident.CID]bool, len(receipts))
 	write := func(t tx) error {
-		room, freed := maxTold-toldBy(t, member), map[ident.PublicKey]int{}
+		room, freed := MaxTold-toldBy(t, member), map[ident.PublicKey]int{}
 		for _, r := range receipts {
 			key := keyTold + string(r.Bytes())
 			p, _ := get(t, tableState, key)
@@ -49,7 +50,7 @@ func (x *Index) Tell(member ident.PublicKey, receipts []ident.CID, need int) (ma
 				return err
 			}
 		}
-		return putToldBy(t, member, maxTold-room)
+		return putToldBy(t, member, MaxTold-room)
 	}
 	if err := again(func() error { return x.update(write) }); err != nil {
 		return nil, fmt.Errorf("save the sources of shard moves: %w", err)
@@ -59,7 +60,7 @@ func (x *Index) Tell(member ident.PublicKey, receipts []ident.CID, need int) (ma
 
 func toldBy(t tx, member ident.PublicKey) int {
 	if p, ok := get(t, tableState, keyToldBy+string(member[:])); ok && len(p) == 8 {
-		return int(min(binary.LittleEndian.Uint64(p), maxTold))
+		return int(min(binary.LittleEndian.Uint64(p), MaxTold))
 	}
 	return 0
 }

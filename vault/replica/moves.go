@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -19,9 +20,10 @@ const (
 
 // movesPage is what a member shows at once of where shards have moved.
 type movesPage struct {
-	list []ledger.Placement
-	next ledger.MovesCursor
-	from ledger.MovesCursor // where it was asked to begin
+	list  []ledger.Placement
+	next  ledger.MovesCursor
+	from  ledger.MovesCursor // where it was asked to begin
+	again bool               // it is asked for again next time, since an earlier page is
 }
 
 // askMoves begins to ask every member where shards have moved since it was asked last.
@@ -98,8 +100,11 @@ func (rep *Replica) takeMovesOf(ctx context.Context, a poll.Answer[movesPage], n
 			break
 		}
 		news = true
-		if err = rep.takePageOfMoves(a.Member, page, need); err == nil {
+		err = rep.takePageOfMoves(a.Member, page, need)
+		// Later pages still complete what other members have shown.
+		if again := page.again || errors.Is(err, errNoRoom); err == nil || errors.Is(err, errNoRoom) {
 			page, err = more(ctx, a.Member, page.next)
+			page.again = again
 		}
 	}
 	return news, err
@@ -109,11 +114,14 @@ func (rep *Replica) takeMovesOf(ctx context.Context, a poll.Answer[movesPage], n
 // in this Sync.
 var errMoves = errors.New("no later placement of a page verifies")
 
+// errNoRoom says that too many of a member's receipts wait for other members.
+var errNoRoom = errors.New("no room to remember a later placement")
+
 // takePageOfMoves verifies a page and writes it down with the place where it ends. What
 // does not verify, or too few members count, is left out: any holder may sign that it has a
 // shard, and members know whether its holder had lost it. What is
 // from the future by this machine's clock may be from now by everybody else's: then the
-// page is asked for again, next time.
+// page is asked for again, next time. So is one that the index has no room for.
 func (rep *Replica) takePageOfMoves(m ledger.Member, page movesPage, need int) error {
 	var good []shownMove
 	var bad, early error
@@ -132,11 +140,13 @@ func (rep *Replica) takePageOfMoves(m ledger.Member, page movesPage, need int) e
 		rep.Warn("%s sent a later placement that does not verify: %v", m.Name, bad)
 	}
 	moves, holders, err := rep.countMoves(m, good, need)
-	if err != nil {
+	if errors.Is(err, errNoRoom) {
+		early = cmp.Or(early, err)
+	} else if err != nil {
 		return err
 	}
 	at := index.Cursor(page.next)
-	if early != nil {
+	if early != nil || page.again {
 		at = index.Cursor(rep.movesKnown(m))
 	}
 	if err := rep.Index.AddMoves(m.Node, at, moves, holders); err != nil {
@@ -155,7 +165,7 @@ type shownMove struct {
 	cert    ledger.NodeCertificate
 }
 
-// countMoves returns what so many members count as this one does.
+// countMoves returns what so many members count as this one does, also with errNoRoom.
 func (rep *Replica) countMoves(m ledger.Member, shown []shownMove, need int) (moves []index.Move, holders []index.Holder, err error) {
 	names := make([]ident.CID, len(shown))
 	for i, l := range shown {
@@ -166,7 +176,11 @@ func (rep *Replica) countMoves(m ledger.Member, shown []shownMove, need int) (mo
 		return nil, nil, err
 	}
 	for _, l := range shown {
-		if !counted[l.name] {
+		counts, noted := counted[l.name]
+		if !noted {
+			err = errNoRoom
+		}
+		if !counts {
 			continue
 		}
 		c := l.cert
@@ -177,7 +191,7 @@ func (rep *Replica) countMoves(m ledger.Member, shown []shownMove, need int) (mo
 			})
 		}
 	}
-	return moves, holders, nil
+	return moves, holders, err
 }
 
 // learnHolders reads whose nodes those are that shards have moved to. Without it such a

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/vault/index"
 	"holdfast/vault/poll"
 )
 
@@ -137,5 +138,46 @@ func TestRenewedIndexKnowsOldMoves(t *testing.T) {
 	told, err := s.Index.Tell(m.Node, []ident.CID{shown[0].Receipt.CID()}, 2)
 	if err != nil || !told[shown[0].Receipt.CID()] {
 		t.Errorf("the index does not know the first move: %v", err)
+	}
+}
+
+// A machine that reads a long list of moves for the first time has no room for all that wait for a second
+// member. It asks for them again: else it would look for those shards at dead holders for ever.
+func TestMovesWithoutRoomAreAskedForAgain(t *testing.T) {
+	c := newCachedLane(t, 1)
+	s := c.open()
+	defer c.close(s)
+	onDisk := s.Index
+	s.Index = index.Mem(s.Device())
+	defer func() { s.Index = onDisk }()
+	first, second := s.charter.Members[0], s.charter.Members[1]
+	earlier := make([]ident.CID, index.MaxTold)
+	for i := range earlier {
+		earlier[i] = ident.NewCID(ident.DagCBOR, [32]byte{byte(i), byte(i >> 8), byte(i >> 16)})
+	}
+	if _, err := s.Index.Tell(first.Node, earlier, 2); err != nil {
+		t.Fatal(err)
+	}
+	late, later := laterPlacement(t, c.vault, ledgertest.Start()), laterPlacement(t, c.vault, ledgertest.Start().Add(time.Second))
+	read := func(m ledger.Member, shown ...ledger.Placement) {
+		ask := func(_ context.Context, _ ledger.Member, from ledger.MovesCursor) (movesPage, error) {
+			end := min(from.Next+1, int64(len(shown)))
+			return movesPage{list: shown[from.Next:end], next: ledger.MovesCursor{Next: end}, from: from}, nil
+		}
+		page, _ := ask(t.Context(), m, s.movesKnown(m))
+		if _, err := s.takeMovesOf(t.Context(), poll.Answer[movesPage]{Member: m, Value: page}, 2, ask); err != nil {
+			t.Fatal(err)
+		}
+	}
+	read(second, later)
+	read(first, late, later)
+	if known, _, _ := s.Index.Segment(ident.SumDagCBOR([]byte("s"))); len(known.Moves) != 1 {
+		t.Errorf("%d moves are known from the page behind the one without room", len(known.Moves))
+	}
+	read(second, later, late)
+	read(first, late, later)
+	told, err := s.Index.Tell(second.Node, []ident.CID{late.Receipt.CID()}, 2)
+	if err != nil || !told[late.Receipt.CID()] || s.movesKnown(first).Next != 2 {
+		t.Errorf("a move that two members show does not count: known up to %d, %v", s.movesKnown(first).Next, err)
 	}
 }
