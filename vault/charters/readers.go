@@ -16,6 +16,9 @@ import (
 func (chg *Changer) EnrolSealed(ctx context.Context, e seal.Entropy, signed ident.Signed, g ledger.Grant) (replica.Final, error) {
 	// The keys are sealed again if an interrupted rotation comes first.
 	final, err := chg.AppendMade(ctx, e.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, func() ([]byte, error) {
+		if chg.History.Revoked[g.Device] { // meanwhile, by another machine: a member could pass the keys on
+			return nil, ledger.ErrRevoked
+		}
 		sealed, err := local.SealKeys(e, chg.Chain().Since(chg.Vault()), g.Rights, g.Index)
 		if err != nil {
 			return nil, err

@@ -136,20 +136,28 @@ func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (
 	if err != nil {
 		return Claimed{}, err
 	}
-	// The charter in force may have another recipient than the first.
-	if err := s.Profile.DeriveKeys(c.Kit.Entropy, s.Chain().Since(s.Vault()), c.Rights); err != nil {
-		return Claimed{}, err
-	}
-	if err := h.Save(s.Profile); err != nil {
+	if err := keepKeys(s, c); err != nil {
 		return Claimed{}, err
 	}
 	if c.Enrol {
 		if _, err := Enrol(ctx, s, c.Kit.Entropy.OwnerKey(), s.Profile.Grant); err != nil {
 			return Claimed{}, err
 		}
+		// A rotation may have come first, and no one sends its key to a reader that was enrolled after it.
+		if err := keepKeys(s, c); err != nil {
+			return Claimed{}, err
+		}
 	}
 	news.Joined(s)
 	return Claimed{Profile: s.Profile, Charter: s.Charter(), Standing: st}, nil
+}
+
+// keepKeys saves the keys of all known charters: the one in force may have another recipient than the first.
+func keepKeys(rep *replica.Replica, c ClaimOptions) error {
+	if err := rep.Profile.DeriveKeys(c.Kit.Entropy, rep.Chain().Since(rep.Vault()), c.Rights); err != nil {
+		return err
+	}
+	return rep.Home.Save(rep.Profile)
 }
 
 // renewGrant makes this machine's grant anew, and returns true, if it is not of the time that the
