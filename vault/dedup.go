@@ -114,6 +114,11 @@ func (c *commit) findStored() {
 	lost := c.Holders.Weights.Lost()
 	reusable := c.reusableEntries()
 	for _, seg := range c.before.Segments {
+		if seg.Meta && len(lost) > 0 && c.isLost(seg, lost) { // no other machine could find its entry's chunks
+			reusable[seg.Entry] = false
+		}
+	}
+	for _, seg := range c.before.Segments {
 		switch {
 		case !reusable[seg.Entry]:
 		case c.Index.IsReleased(c.before.Metas[seg.Entry]): // the snapshot would have to refer to that too

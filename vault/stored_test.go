@@ -222,11 +222,13 @@ func TestLostIsSentAgain(t *testing.T) {
 		few.Nodes = append(few.Nodes, node(i))
 		enough.Nodes = append(enough.Nodes, node(i+1))
 	}
-	c := commitOn(t, few, enough)
+	entry := ident.SumDagCBOR([]byte("entry"))
+	unlisted := index.Segment{CID: ident.SumDagCBOR([]byte("unlisted")), Entry: entry, Nodes: enough.Nodes}
+	c := commitOn(t, few, enough, unlisted, index.Segment{CID: ident.SumDagCBOR([]byte("list")), Entry: entry, Nodes: few.Nodes, Meta: true})
 	for i := range 5 {
 		c.Holders.Weights.Nodes = append(c.Holders.Weights.Nodes, holders.NodeWeight{Node: node(i), Lost: true})
 	}
-	if c.findStored(); c.stored.use(few.CID) || !c.stored.use(enough.CID) {
+	if c.findStored(); c.stored.use(few.CID) || c.stored.use(unlisted.CID) || !c.stored.use(enough.CID) {
 		t.Errorf("believed to be stored: %v", c.stored.ids)
 	}
 }
