@@ -28,9 +28,12 @@ func (s *Store) Accept(charter ident.Signed) (ident.Signed, error) {
 	return v.acceptance()
 }
 
+// emptyVault is what the folders and buckets of a vault take.
+const emptyVault = 10 * blockSize
+
 // keep writes a new vault down. The files come first: a folder that the database
 // does not know is made again.
-func (s *Store) keep(v *vault) error {
+func (s *Store) keep(v *vault) (err error) {
 	// The file of a first key names no vault, so only one accepted first charter may name that key.
 	if s.keys.namesForeign(v.inForce()) {
 		return fmt.Errorf("%w: it names a vote key of another vault", ledger.ErrNotMember)
@@ -48,19 +51,28 @@ func (s *Store) keep(v *vault) error {
 	if len(s.vaults) >= s.cfg.MaxVaults {
 		return fmt.Errorf("%w: %d vaults", ErrFull, s.cfg.MaxVaults)
 	}
+	defer func() {
+		if err != nil {
+			v.dirs.account.close()
+		}
+	}()
+	// All of it is admitted at once, so that a refusal leaves no folders behind.
+	if _, err := v.dirs.account.take(payer{}, emptyVault+pageFill*int64(len(v.signed.Object))); err != nil {
+		return err
+	}
 	if err := v.dirs.make(); err != nil {
 		return err
 	}
-	if err := v.dirs.writeCharter(1, v.signed); err != nil {
+	if err := v.dirs.paidBy(payer{use: forUpkeep}).writeCharter(1, v.signed); err != nil {
 		return err
 	}
 	now := ledger.Millis(s.cfg.Now())
-	err := s.db.Update(func(tx *bolt.Tx) error {
+	err = s.db.Update(func(tx *bolt.Tx) error {
 		x, err := createIndex(tx, v.signed)
 		if err != nil {
 			return err
 		}
-		return x.putNumber(aboutAccepted, now)
+		return errors.Join(x.putNumber(aboutAccepted, now), v.dirs.account.save(x))
 	})
 	if err == nil {
 		err = s.present()
@@ -71,6 +83,7 @@ func (s *Store) keep(v *vault) error {
 	if err == nil {
 		s.keys.used(v.inForce())
 		s.vaults[v.id] = v
+		v.dirs.account.open(index{})
 	}
 	return err
 }

@@ -57,11 +57,11 @@ func (v *vault) heal(e ledger.Entry, l ledger.Link, eff ledger.Effect) error {
 		return nil
 	}
 	v.store.cfg.Log.Warn("repaired an entry file", "vault", v.id, "entry", e.CID())
-	size, err := v.dirs.writeEntry(e.CID(), l)
+	size, err := v.dirs.paidBy(payer{use: forUpkeep}).writeEntry(e.CID(), l)
 	if err != nil {
 		return fmt.Errorf("keep entry: %w", err)
 	}
-	return v.write(func(x index) error {
+	return v.upkeep(func(x index) error {
 		rec, _, err := x.entry(e.CID())
 		if err != nil {
 			return err

@@ -11,7 +11,7 @@ import (
 // sign may be padded, stays here for ever, and no holder charges it to a quota.
 //
 // SPEC: A device's entries, certified or not, may take its quota, but at least 256 MiB. Above 1 MiB
-// they may take eight times the free space of the member's disk
+// they may take eight times the space that is left for the ledger
 const (
 	// leastBytes is what a lane may take however full the disk is.
 	leastBytes = 1 << 20
@@ -38,7 +38,7 @@ func (x index) charge(e ledger.Entry, l ledger.Link) error {
 func (r *request) checkBytes(x index) error {
 	lane, cfg := r.entry.Lane, r.vault.store.cfg
 	signed, device, err := x.grant(lane)
-	if err != nil || !device || r.known {
+	if err != nil || !device || r.known || lane == r.vault.inForce().Owner {
 		return err
 	}
 	g, err := ledger.ReadGrant(signed)
@@ -48,8 +48,8 @@ func (r *request) checkBytes(x index) error {
 		return err
 	case g.Quota > 0 && total > max(g.Quota, cfg.MaxDrafts):
 		return fmt.Errorf("%w: the entries of device %s would take %d bytes; raise its quota, or revoke it", ledger.ErrTooLarge, lane, total)
-	case total > leastBytes && total/laneShare+bodyCopies*size > cfg.Free():
-		return fmt.Errorf("%w: its disk has too little space for more entries of device %s", ledger.ErrTooLarge, lane)
+	case total > leastBytes && total/laneShare+bodyCopies*size > r.vault.dirs.account.free():
+		return fmt.Errorf("%w: it has too little space left for more entries of device %s", ledger.ErrTooLarge, lane)
 	}
 	return nil
 }

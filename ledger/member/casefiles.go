@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -49,7 +48,7 @@ func (d dirs) writeRequest(request, successor ident.Signed) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.WriteOwned(d.requestPath(request.CID()), p, 0o600)
+	return d.write(d.requestPath(request.CID()), p)
 }
 
 func (d dirs) readRequest(id ident.CID) (caseFile, error) {
@@ -72,7 +71,7 @@ func (d dirs) writeOpinion(stance ledger.Stance, s ident.Signed) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.WriteOwned(d.opinionPath(s.CID(), stance), p, 0o600)
+	return d.write(d.opinionPath(s.CID(), stance), p)
 }
 
 func (d dirs) readOpinion(id ident.CID, stance ledger.Stance) (ident.Signed, error) {

@@ -112,7 +112,7 @@ func (v *vault) succeed(link ledger.Link) error {
 	}
 	encoded, err := link.Encode()
 	if err == nil {
-		err = v.dirs.writeSuccession(next, encoded)
+		err = v.dirs.paidBy(payer{use: forOwner}).writeSuccession(next, encoded)
 	}
 	if err == nil {
 		err = v.store.keys.mark(next.Current())
@@ -125,6 +125,7 @@ func (v *vault) succeed(link ledger.Link) error {
 		if after = nil; v.chain().Len() != chain.Len() {
 			return nil // another call was faster
 		}
+		x.paidBy(payer{use: forOwner})
 		if err := x.put(chartersBucket, number(int64(next.Len())), encoded); err != nil {
 			return err
 		}

@@ -30,6 +30,16 @@ type Config struct {
 
 	// Free returns the bytes that are left on the disk of Dir; nil stands for no limit.
 	Free func() int64
+	// Reserve is how many of them only ledgers get, each its share: see room.go.
+	Reserve int64
+	// Capacity returns the bytes that all ledgers may take; nil stands for no limit.
+	Capacity func() int64
+	// Allowed returns the bytes that a vault's ledger may take, and whether the operator has listed the
+	// vault; nil stands for no limit and no list.
+	Allowed func(vault ident.CID) (quota int64, listed bool)
+	// BySource groups vaults by the network that brought them; nil puts all into one group.
+	// None of these functions may call the store.
+	BySource func(vaults []ident.CID) (map[string][]ident.CID, error)
 }
 
 // Limits of a member.
@@ -67,6 +77,15 @@ func (c Config) withDefaults() (Config, error) {
 	}
 	if c.Free == nil {
 		c.Free = func() int64 { return math.MaxInt64 }
+	}
+	if c.Capacity == nil {
+		c.Capacity = func() int64 { return math.MaxInt64 }
+	}
+	if c.Allowed == nil {
+		c.Allowed = func(ident.CID) (int64, bool) { return math.MaxInt64, false }
+	}
+	if c.BySource == nil {
+		c.BySource = func(all []ident.CID) (map[string][]ident.CID, error) { return map[string][]ident.CID{"": all}, nil }
 	}
 	if c.Doubt == nil {
 		c.Doubt = func() error { return nil }

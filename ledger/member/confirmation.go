@@ -6,7 +6,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -149,7 +148,7 @@ func (d dirs) writeConfirmation(guardian ident.PublicKey, s ident.Signed) error 
 	if err != nil {
 		return err
 	}
-	return atomicfile.WriteOwned(d.confirmationPath(guardian), p, 0o600)
+	return d.write(d.confirmationPath(guardian), p)
 }
 
 // tidyConfirmations removes the files of guardians of whom nothing is kept any more.

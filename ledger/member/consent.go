@@ -75,7 +75,11 @@ func (s *Store) ConsentFor(vault ident.CID, asker ident.PublicKey, release []byt
 	if err != nil {
 		return ident.Signed{}, err
 	}
-	if err := v.change(c.judge, c.keep); err != nil {
+	err = v.change(c.judge, func(x index) error {
+		x.paidBy(payer{forRequests, asker})
+		return c.keep(x)
+	})
+	if err != nil {
 		return ident.Signed{}, fmt.Errorf("keep consent: %w", err)
 	}
 	return ledger.SignConsent(c.key, ledger.Consent{

@@ -21,5 +21,5 @@
 //   - Custody: custody, table, placement, offer, moves.
 //   - Queries: read, heads, held, placed, standing, auditreport.
 //   - Lost or damaged databases: memory, voteslost, rebuild, rebuildcases.
-//   - Limits: shares, bytes, keyshares, docketroom, idle.
+//   - Limits: shares, bytes, room, keyshares, docketroom, idle.
 package member

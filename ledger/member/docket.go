@@ -42,11 +42,16 @@ func (s *Store) Request(vault ident.CID, request, successor ident.Signed) error 
 	if err != nil || known {
 		return err
 	}
-	if err := v.dirs.writeRequest(request, successor); err != nil {
+	by := payer{forRequests, r.By}
+	if err := v.dirs.paidBy(by).writeRequest(request, successor); err != nil {
 		return fmt.Errorf("keep request: %w", err)
 	}
 	rec := caseRecord{Request: request, Successor: successor, First: ledger.Millis(now)}
-	if err := v.write(func(x index) error { return errors.Join(x.putCase(rec), x.forget(r.CID())) }); err != nil {
+	err = v.write(func(x index) error {
+		x.paidBy(by)
+		return errors.Join(x.putCase(rec), x.forget(r.CID()))
+	})
+	if err != nil {
 		return fmt.Errorf("keep request: %w", err)
 	}
 	return v.prune(now, r.CID())
@@ -132,6 +137,10 @@ func (s *Store) Opine(vault ident.CID, stance ledger.Stance, opinion ident.Signe
 	now := s.cfg.Now()
 	known := false
 	var key []byte
+	by := payer{use: forRequests}
+	if stance == ledger.Veto {
+		by.use = forObjecting
+	}
 	err = v.read(func(x index) error {
 		c, err := x.gather(about.Request)
 		if err != nil {
@@ -141,7 +150,7 @@ func (s *Store) Opine(vault ident.CID, stance ledger.Stance, opinion ident.Signe
 		if err != nil {
 			return err
 		}
-		key = opinionKey(about.Request, stance, o.By)
+		key, by.signer = opinionKey(about.Request, stance, o.By), o.By
 		known = x.get(opinionsBucket, key) != nil
 		if known {
 			return nil
@@ -154,10 +163,14 @@ func (s *Store) Opine(vault ident.CID, stance ledger.Stance, opinion ident.Signe
 	if err != nil || known {
 		return err
 	}
-	if err := v.dirs.writeOpinion(stance, opinion); err != nil {
+	if err := v.dirs.paidBy(by).writeOpinion(stance, opinion); err != nil {
 		return fmt.Errorf("keep opinion: %w", err)
 	}
-	if err := v.write(func(x index) error { return v.opine(x, about.Request, key, opinion, now) }); err != nil {
+	err = v.write(func(x index) error {
+		x.paidBy(by)
+		return v.opine(x, about.Request, key, opinion, now)
+	})
+	if err != nil {
 		return fmt.Errorf("keep opinion: %w", err)
 	}
 	return nil

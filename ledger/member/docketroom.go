@@ -101,7 +101,7 @@ func (v *vault) prune(now time.Time, come ident.CID) error {
 	if err != nil || len(gone) == 0 {
 		return err
 	}
-	err = v.write(func(x index) error {
+	err = v.upkeep(func(x index) error {
 		for _, c := range gone {
 			if err := x.dropCase(c); err != nil {
 				return err

@@ -17,11 +17,11 @@ import (
 
 // withFile writes the file of an entry that is voted for, and calls keep, which writes the
 // vote down. If that fails the file is removed, unless another vote needs it.
-func (v *vault) withFile(id ident.CID, l ledger.Link, keep func(size int64) error) error {
+func (v *vault) withFile(id ident.CID, p payer, l ledger.Link, keep func(size int64) error) error {
 	err := func() error {
 		v.drafting.RLock()
 		defer v.drafting.RUnlock()
-		size, err := v.dirs.writeEntry(id, l)
+		size, err := v.dirs.paidBy(p).writeEntry(id, l)
 		if err != nil {
 			return fmt.Errorf("keep entry: %w", err)
 		}

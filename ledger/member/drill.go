@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -128,5 +127,5 @@ func (d dirs) writeDrill(device ident.PublicKey, s ident.Signed) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.WriteOwned(d.drillPath(device), p, 0o600)
+	return d.write(d.drillPath(device), p)
 }

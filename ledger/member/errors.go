@@ -19,7 +19,7 @@ var (
 	// ErrForgotten says that the votes under this vote key were lost, and that it
 	// signs nothing more for this vault.
 	ErrForgotten = errors.New("the vote store was lost, so this vote key can no longer sign")
-	// ErrFull says that this member keeps no more vaults, or entries or devices of
+	// ErrFull says that this member keeps no more vaults, or entries, devices or bytes of
 	// this vault.
 	ErrFull = errors.New("limit of this member is reached")
 	// ErrNotYet says that a placement is of a segment that is not certified here. It may

@@ -28,7 +28,12 @@ import (
 //	<vault hex>/release/...            see casefiles.go
 //	<vault hex>/confirmation/...       see confirmation.go
 //	<vault hex>/drill/...              see drill.go
-type dirs struct{ root, charter, entry, placement, request, release, confirmation string }
+type dirs struct {
+	root, charter, entry, placement, request, release, confirmation string
+
+	account *account // that is charged for what is written, see room.go
+	payer   payer
+}
 
 const (
 	certSuffix = ".cert"
@@ -38,7 +43,7 @@ const (
 func vaultDir(dir string, id ident.CID) dirs {
 	root := filepath.Join(dir, id.Hex())
 	return dirs{root, filepath.Join(root, "charter"), filepath.Join(root, "entry"), filepath.Join(root, "placement"),
-		filepath.Join(root, "request"), filepath.Join(root, "release"), filepath.Join(root, "confirmation")}
+		filepath.Join(root, "request"), filepath.Join(root, "release"), filepath.Join(root, "confirmation"), nil, payer{}}
 }
 
 // vaultDirs lists the folders of vaults.
@@ -95,7 +100,7 @@ func (d dirs) writeCharter(number int64, s ident.Signed) error {
 	if err != nil {
 		return err
 	}
-	return atomicfile.WriteOwned(d.charterPath(number), p, 0o600)
+	return d.write(d.charterPath(number), p)
 }
 
 // writeSuccession keeps the newest charter of a chain, and the link that brought it.
@@ -104,7 +109,7 @@ func (d dirs) writeSuccession(chain ledger.Chain, link []byte) error {
 	if err := d.writeCharter(number, chain.Charters()[number-1]); err != nil {
 		return err
 	}
-	return atomicfile.WriteOwned(d.successionPath(number), link, 0o600)
+	return d.write(d.successionPath(number), link)
 }
 
 // readSuccession returns a chain with the charter after its newest; the error says why
@@ -152,7 +157,7 @@ func (d dirs) writeEntry(id ident.CID, l ledger.Link) (int64, error) {
 	if err != nil {
 		return 0, err
 	}
-	return int64(len(p)), atomicfile.WriteOwned(d.entryPath(id), p, 0o600)
+	return int64(len(p)), d.write(d.entryPath(id), p)
 }
 
 // readEntry returns an entry with its body. Whatever is not what the name says, by

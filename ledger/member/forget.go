@@ -140,7 +140,7 @@ func (v *vault) closeAsked(charter ident.CID, releases []ident.CID, now int64) e
 	if err != nil || !open {
 		return err
 	}
-	return v.write(func(x index) error {
+	return v.upkeep(func(x index) error {
 		if err := v.checkThawed(x, charter); err != nil {
 			return err
 		}

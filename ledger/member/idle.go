@@ -24,10 +24,17 @@ const idleSweeps = 30
 // SweepVaults looks for vaults with nothing in them, is to be called once a day, and
 // forgets those that were so in all of the last sweeps, with their vote keys. Those that
 // the caller needs stay, and those of which this node is to become a member. It returns how many it has forgotten.
+// It also measures every ledger.
 func (s *Store) SweepVaults(needed func(vault ident.CID) bool) (forgotten int, err error) {
 	for _, id := range s.All() {
 		v, err := s.vault(id)
-		if _, waits := s.keys.waiting(id); err != nil || waits || needed(id) {
+		if err != nil {
+			continue
+		}
+		if err := v.measure(); err != nil {
+			s.cfg.Log.Warn("cannot measure a ledger", "vault", id, "error", err)
+		}
+		if _, waits := s.keys.waiting(id); waits || needed(id) {
 			continue
 		}
 		idle, err := v.idle()
@@ -95,6 +102,7 @@ func (s *Store) forget(v *vault) error {
 		return err
 	}
 	delete(s.vaults, v.id)
+	v.dirs.account.close()
 	s.cfg.Log.Info("removed a vault that never stored anything", "vault", v.id)
 	return errors.Join(s.dropKeysOf(v.inForce()), os.RemoveAll(v.dirs.root), atomicfile.SyncDir(s.cfg.Dir))
 }

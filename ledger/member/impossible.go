@@ -28,7 +28,7 @@ func (s *Store) allowLanes() error {
 			continue
 		}
 		now := number(max(ledger.Millis(s.cfg.Now()), ledger.FreeAttempts))
-		err = v.write(func(x index) error {
+		err = v.upkeep(func(x index) error {
 			var failed error
 			for _, k := range floors {
 				failed = errors.Join(failed, x.put(floorsBucket, k, now))

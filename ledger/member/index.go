@@ -93,7 +93,10 @@ func (x index) bucket(name string) *bolt.Bucket { return x.b.Bucket([]byte(name)
 
 func (x index) get(bucket string, key []byte) []byte { return x.bucket(bucket).Get(key) }
 
-func (x index) put(bucket string, key, value []byte) error { return x.bucket(bucket).Put(key, value) }
+func (x index) put(bucket string, key, value []byte) error {
+	x.grow(bucket, key, value)
+	return x.bucket(bucket).Put(key, value)
+}
 
 // entry returns what is known of an entry; false if nothing is.
 func (x index) entry(id ident.CID) (record, bool, error) {

@@ -54,7 +54,7 @@ func (s *Store) letGoOld() error {
 			return err
 		})
 		if err == nil && len(old) > 0 {
-			err = v.write(func(x index) error { return x.letGo(charter) })
+			err = v.upkeep(func(x index) error { return x.letGo(charter) })
 		}
 		if err != nil {
 			return fmt.Errorf("remove old consents of vault %s: %w", v.id, err)

@@ -219,5 +219,5 @@ func (s *Store) SetPulled(vault ident.CID, operator ident.PublicKey, at ledger.M
 	if err != nil {
 		return err
 	}
-	return v.write(func(x index) error { return x.put(pulledBucket, operator.Bytes(), p) })
+	return v.upkeep(func(x index) error { return x.put(pulledBucket, operator.Bytes(), p) })
 }

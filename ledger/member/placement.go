@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"holdfast/erasure"
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
@@ -107,11 +106,13 @@ func (v *vault) addPlacement(l ledger.Placement, r ledger.Receipt, c ledger.Node
 	if err != nil {
 		return err
 	}
-	if err := atomicfile.WriteOwned(v.dirs.placementPath(id), p, 0o600); err != nil {
+	by := payer{forOther, c.Operator}
+	if err := v.dirs.paidBy(by).write(v.dirs.placementPath(id), p); err != nil {
 		return err
 	}
 	var gone []ident.CID
 	err = v.write(func(x index) error {
+		x.paidBy(by)
 		var err error
 		gone, err = x.place(id, r, c, at)
 		return err

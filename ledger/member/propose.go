@@ -79,7 +79,7 @@ func (r *request) vote() (lock, error) {
 		return r.lock, err
 	}
 	if !r.known && len(r.body) > maxHeld {
-		err = v.withFile(r.entry.CID(), ledger.Link{Entry: r.signed, Body: r.body}, func(size int64) error { return r.commit(seen, size) })
+		err = v.withFile(r.entry.CID(), v.payerOf(r.entry.Lane), ledger.Link{Entry: r.signed, Body: r.body}, func(size int64) error { return r.commit(seen, size) })
 	} else {
 		err = r.commit(seen, 0)
 	}
@@ -151,6 +151,7 @@ func (r *request) keep(x index, size int64) error {
 		return nil // another call was faster
 	}
 	p := r.proposal
+	x.paidBy(r.vault.payerOf(p.Lane))
 	r.lock = lock{p.Entry, ledger.Millis(r.vault.store.cfg.Now())}
 	if err := errors.Join(x.putLock(p.Place, r.lock), x.putFloors(p.Charter, p.Lane, r.state), x.putProposal(p.Place, r.asked)); err != nil {
 		return err

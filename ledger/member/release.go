@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
@@ -54,10 +53,14 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	if err != nil || known {
 		return err
 	}
-	if err := atomicfile.WriteOwned(v.dirs.releasePath(c.Released().CID()), certificate, 0o600); err != nil {
+	by := payer{use: forReleases}
+	if err := v.dirs.paidBy(by).write(v.dirs.releasePath(c.Released().CID()), certificate); err != nil {
 		return fmt.Errorf("keep release: %w", err)
 	}
-	return v.write(func(x index) error { return v.release(x, c, now) })
+	return v.write(func(x index) error {
+		x.paidBy(by)
+		return v.release(x, c, now)
+	})
 }
 
 // releasable returns the numbers of a certified release's segments. Under the charter

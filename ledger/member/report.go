@@ -28,7 +28,10 @@ func (s *Store) Report(vault ident.CID, attempt ident.Signed) (ident.Signed, err
 	err = v.change(func(x index) error {
 		next, r.Highest, err = v.report(x, a.Place)
 		return err
-	}, func(x index) error { return x.putFloors(a.Charter, a.Lane, next) })
+	}, func(x index) error {
+		x.paidBy(v.payerOf(a.Lane))
+		return x.putFloors(a.Charter, a.Lane, next)
+	})
 	if err != nil {
 		return ident.Signed{}, v.explain(a.Place, fmt.Errorf("report: %w", err))
 	}

@@ -130,7 +130,7 @@ func (v *vault) settle() error {
 		return err
 	}
 	filed := 0
-	err = v.write(func(x index) error {
+	err = v.upkeep(func(x index) error {
 		filed, err = x.settle(done)
 		return err
 	})

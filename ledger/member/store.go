@@ -30,6 +30,7 @@ type Store struct {
 	certs  certificates
 	grants grants
 	keys   *keyring
+	room   room
 
 	mu     sync.RWMutex // guards vaults, and is held while one is accepted
 	vaults map[ident.CID]*vault
@@ -187,6 +188,7 @@ func (s *Store) load() error {
 				return fmt.Errorf("read vault %s: %w", id, err)
 			}
 			s.vaults[id] = v
+			v.dirs.account.open(index{b: b})
 			return nil
 		})
 	})

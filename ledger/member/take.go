@@ -61,7 +61,7 @@ func (t *taking) run() error {
 		return err
 	}
 	if t.adopted != nil && t.renews() {
-		if t.adopted.size, err = v.dirs.writeEntry(t.certificate.Entry, t.adopted.link); err != nil {
+		if t.adopted.size, err = v.dirs.paidBy(v.payerOf(t.entry.Lane)).writeEntry(t.certificate.Entry, t.adopted.link); err != nil {
 			return fmt.Errorf("keep entry: %w", err)
 		}
 	}
@@ -242,6 +242,7 @@ func (t *taking) keep(x index) error {
 		return nil // another call was faster
 	}
 	t.unfiled = 0
+	x.paidBy(t.vault.payerOf(t.entry.Lane))
 	if err := t.vault.freezeFor(x, t.entry); err != nil {
 		return err
 	}

@@ -15,6 +15,9 @@ type touched struct {
 	segments []ident.CID
 	holders  bool
 	void     []ident.CID // entries whose files nothing needs any more
+
+	grown int64 // bytes that the change adds, see room.go
+	payer payer
 }
 
 func (x index) touchSegments(segments ...ident.CID) {

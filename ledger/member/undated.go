@@ -62,7 +62,7 @@ func (v *vault) dateEntries() error {
 		if now == undated {
 			return nil
 		}
-		if err := v.write(func(x index) error { return x.date(keys, now) }); err != nil {
+		if err := v.upkeep(func(x index) error { return x.date(keys, now) }); err != nil {
 			return err
 		}
 	}

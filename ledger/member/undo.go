@@ -5,7 +5,6 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
@@ -36,6 +35,7 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 		rec, err = v.undo(x, u, s.cfg.Now())
 		return err
 	}, func(x index) error {
+		x.paidBy(payer{use: forUpkeep}) // one for each release
 		if err := x.putRelease(u.Release, rec); err != nil || rec.Undone {
 			return err // a quorum has taken it back: there is nothing to carry on
 		}
@@ -136,10 +136,10 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 	if err != nil || rec.Undone {
 		return err
 	}
-	if err := atomicfile.WriteOwned(v.dirs.undoPath(u.Release), certificate, 0o600); err != nil {
+	if err := v.dirs.paidBy(payer{use: forObjecting}).write(v.dirs.undoPath(u.Release), certificate); err != nil {
 		return fmt.Errorf("keep undo: %w", err)
 	}
-	return v.write(func(x index) error { return x.undone(u.Release, ledger.Millis(s.cfg.Now())) })
+	return v.upkeep(func(x index) error { return x.undone(u.Release, ledger.Millis(s.cfg.Now())) })
 }
 
 // undone writes down that a release is taken back.

@@ -83,6 +83,7 @@ func (s *Store) SettleUndoing(vault, release ident.CID, nonce [16]byte, answers 
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
 	return v.change(func(x index) error { return v.checkThawed(x, ch.CID()) }, func(x index) error {
+		x.paidBy(payer{use: forUpkeep})
 		rec, _, err := x.releaseOf(release)
 		if err != nil || rec.Undo == 0 || rec.Undone {
 			return err
@@ -108,7 +109,7 @@ func (s *Store) ResumeCustody(vault, release ident.CID, nonce [16]byte, answers 
 	}
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
-	return v.write(func(x index) error {
+	return v.upkeep(func(x index) error {
 		rec, _, err := x.releaseOf(release)
 		if err != nil || rec.Undo == 0 || rec.Kept {
 			return err

@@ -53,6 +53,7 @@ func (s *Store) newVault(signed ident.Signed) (*vault, error) {
 		return nil, err
 	}
 	v := &vault{store: s, id: chain.ID(), signed: signed, dirs: vaultDir(s.cfg.Dir, chain.ID()), repeats: repeats{}}
+	v.dirs.account = &account{store: s, vault: v.id}
 	v.now.Store(s.founded(chain))
 	return v, nil
 }
@@ -107,7 +108,7 @@ func (v *vault) in(tx *bolt.Tx, t *touched, f func(index) error) error {
 }
 
 // write runs f in a transaction that is on the disk when write returns nil, unless f
-// returns an error. It may run more than once.
+// returns an error or there is no room for what it adds. It may run more than once.
 func (v *vault) write(f func(index) error) error { return v.change(nil, f) }
 
 // change is write with a check before, which refuses the change and writes nothing.
@@ -120,12 +121,25 @@ func (v *vault) change(check, apply func(index) error) error { return v.changeTh
 func (v *vault) changeThen(check, apply func(index) error, then func()) error {
 	var t touched
 	var this int64 // others of the same flush are still to do what belongs to them
+	refund := func() {}
 	c := change{
 		last: then != nil,
 		apply: func(tx *bolt.Tx) error {
 			v.begun++
 			this, t = v.begun, touched{}
-			return v.in(tx, &t, apply)
+			refund() // of a run that was undone
+			refund = func() {}
+			return v.in(tx, &t, func(x index) error {
+				if err := apply(x); err != nil {
+					return err
+				}
+				taken, err := v.dirs.account.take(t.payer, t.grown)
+				if err != nil {
+					return err
+				}
+				refund = taken
+				return v.dirs.account.save(x)
+			})
 		},
 		written: func() {
 			v.held.note(t)
@@ -140,6 +154,9 @@ func (v *vault) changeThen(check, apply func(index) error, then func()) error {
 		c.check = func(tx *bolt.Tx) error { return v.in(tx, nil, check) }
 	}
 	err := v.store.group.do(v.store, &c)
+	if err != nil {
+		refund()
+	}
 	if errors.Is(err, ErrGone) {
 		v.held.doubt() // it is written, if to a file that nobody finds
 	}

@@ -83,7 +83,7 @@ func (t *vaultPull) release(ctx context.Context, past *pastRequests, at pullCurs
 
 // comesAgain reports whether a release that failed with err is passed over for now, and shown again.
 func comesAgain(err error) bool {
-	return errors.Is(err, errNoRoom) || errors.Is(err, ledger.ErrUnknownRequest) || errors.Is(err, ledger.ErrCharter)
+	return errors.Is(err, errNoRoom) || errors.Is(err, ledger.ErrUnknownRequest) || errors.Is(err, ledger.ErrCharter) || errors.Is(err, member.ErrFull)
 }
 
 // pullPlace is how far a member's releases have been looked through.

@@ -212,16 +212,26 @@ func (o *Policy) Quota(vault ident.CID) (int64, error) {
 	return one.Quota, nil
 }
 
-// Listed reports whether the operator has named a vault that this node takes.
-func (o *Policy) Listed(vault ident.CID) bool {
+// Allowed returns a vault's quota, 0 for no limit, and whether it is listed. Unlike Quota it also
+// answers for a vault whose shards are refused: its ledger goes on.
+func (o *Policy) Allowed(vault ident.CID) (quota int64, listed bool) {
 	if o == nil {
-		return false
+		return 0, false
 	}
 	one, ok := o.allowed.Get()[vault]
 	if !ok {
 		one, ok = o.granted.Get()[vault]
 	}
-	return ok && !over(one.Until, o.now())
+	if !ok {
+		return o.config.VaultQuota, false
+	}
+	return one.Quota, !over(one.Until, o.now())
+}
+
+// Listed reports whether the operator has named a vault that this node takes.
+func (o *Policy) Listed(vault ident.CID) bool {
+	_, listed := o.Allowed(vault)
+	return listed
 }
 
 // Errors are the files that cannot be used as they are now.

@@ -3,10 +3,12 @@ package volume
 import (
 	"context"
 	"fmt"
+	"math"
 	"os"
 	"path/filepath"
 	"syscall"
 
+	"holdfast/internal/ident"
 	"holdfast/node/settings"
 	"holdfast/store"
 )
@@ -24,6 +26,23 @@ func roomForShards(dir string) int64 {
 		return 0
 	}
 	return FreeOnDisk(dir) - ReservedBytes
+}
+
+// leastLedger is what ledgers may take however small a quota or capacity is: those are chosen for shards.
+const leastLedger = 64 << 20
+
+// ledgersCapacity is what all ledgers may take.
+func (v *Volume) ledgersCapacity() int64 { return max(v.Volumes.Total(), leastLedger) }
+
+// ledgerQuota is what the ledger of a vault may take.
+func (v *Volume) ledgerQuota(vault ident.CID) (quota int64, listed bool) {
+	if v.Allowed != nil {
+		quota, listed = v.Allowed(vault)
+	}
+	if quota == 0 {
+		return math.MaxInt64, listed
+	}
+	return max(quota, leastLedger), listed
 }
 
 // lowOnDisk says that a file system has not even what is spared, nil if it has.

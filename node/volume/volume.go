@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/ident"
 	"holdfast/node/audit"
 	"holdfast/node/identity"
 	"holdfast/node/metrics"
@@ -45,9 +46,10 @@ type Config struct {
 	Dir     string // the node's folder
 	Keys    identity.Keyring
 	Volumes *settings.VolumeList
-	Probes  *Probes      // nil: disks are not probed
-	Audits  audit.Rules  // of the board
-	Doubt   func() error // of this machine's clock
+	Probes  *Probes                                          // nil: disks are not probed
+	Audits  audit.Rules                                      // of the board
+	Doubt   func() error                                     // of this machine's clock
+	Allowed func(vault ident.CID) (quota int64, listed bool) // see policy.Policy.Allowed; nil: no quota, and none listed
 	Meters  *metrics.Meters
 	Now     func() time.Time
 	Log     *slog.Logger

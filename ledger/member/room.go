@@ -1,0 +1,345 @@
+package member
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
+)
+
+// This file holds the rule of how much of the disk ledgers take. Every file of a vault (dirs.write) and
+// every change of its index (vault.changeThen) passes account.take. No signature earns an exemption,
+// because a stranger has all keys of a vault that he has invented.
+//
+// SPEC: A ledger grows freely up to seven eighths of the vault's quota, and all together up to seven eighths
+// of the node's capacity, while the disk keeps 64 MiB and an eighth of their size free. Beyond that each
+// gets a share of the rest
+
+// use is what bytes are stored for. Each has its own part of a vault's share, so that a stolen device
+// or a lying member cannot use up what revocations, vetoes and undos need.
+type use int
+
+const (
+	forOther     use = iota // devices' entries, placements, and whatever names no use
+	forRequests             // with their approvals and consents
+	forReleases             // their certificates, without which no undo is signed
+	forOwner                // the owner's lane, and charters
+	forObjecting            // vetoes and undo certificates
+	// forUpkeep is counted and never refused. It is for what adds a bounded amount to something that
+	// was admitted, and never for what a peer can repeat.
+	forUpkeep
+)
+
+// eighths returns the part of a share that a use gets.
+func (u use) eighths() int64 { return [forUpkeep]int64{3, 2, 1, 1, 1}[u] }
+
+func (u use) String() string {
+	return [...]string{"entries and placements", "requests", "releases", "the owner's entries", "vetoes and undos", "upkeep"}[u]
+}
+
+// payer is whom bytes are charged to. The signer is zero for what no single key brings about.
+type payer struct {
+	use    use
+	signer ident.PublicKey
+}
+
+const (
+	sparePart   = 8       // one part in so many of a quota or capacity is given out in shares
+	signerShare = 4       // bytes of one signer for each that is left of a part
+	blockSize   = 4 << 10 // files take whole blocks
+	keyOverhead = 16      // of the database
+	pageFill    = 2       // its pages may be half empty
+	sharesLast  = time.Minute
+)
+
+// room is the space of all ledgers. It does not use Store.mu: that is held while the database is waited for.
+type room struct {
+	mu       sync.Mutex // guards all accounts as well
+	accounts map[ident.CID]*account
+	total    int64
+	writing  int64 // bytes of files that the disk may not show yet
+
+	among   map[ident.CID]int64 // a vault gets one part in so many; nil if that is to be found anew
+	divided time.Time
+}
+
+// account is the space of one ledger.
+type account struct {
+	store *Store
+	vault ident.CID
+
+	size   int64            // as last measured, and what was added since
+	spent  [forUpkeep]int64 // of its share, since it last grew freely
+	signed map[payer]int64  // the same by signer; forgotten at a restart
+}
+
+// open counts a vault that is kept, with what the database says of its space.
+func (a *account) open(x index) {
+	r := &a.store.room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.accounts == nil {
+		r.accounts = map[ident.CID]*account{}
+	}
+	r.accounts[a.vault], r.among = a, nil
+	if x.b != nil {
+		a.add(x.number(aboutSize))
+		for u := range a.spent {
+			a.spent[u] = x.number(fmt.Sprint(aboutSpent, u))
+		}
+	}
+}
+
+// close gives the space of a vault back that is not kept.
+func (a *account) close() {
+	r := &a.store.room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	a.add(-a.size)
+	delete(r.accounts, a.vault)
+	r.among = nil
+}
+
+// save writes down what has changed, so that a restart gives no vault its share again.
+func (a *account) save(x index) (err error) {
+	a.store.room.mu.Lock()
+	numbers := map[string]int64{aboutSize: a.size}
+	for u, n := range a.spent {
+		numbers[fmt.Sprint(aboutSpent, u)] = n
+	}
+	a.store.room.mu.Unlock()
+	for name, n := range numbers {
+		if x.number(name) != n {
+			err = errors.Join(err, x.putNumber(name, n))
+		}
+	}
+	return err
+}
+
+// add changes the size. The caller holds room.mu, as for left and share.
+func (a *account) add(n int64) {
+	a.size += n
+	a.store.room.total += n
+}
+
+// left returns by how much the ledger may grow freely: on the disk, and within the operator's limits.
+func (a *account) left() (disk, allowed int64) {
+	cfg, r := a.store.cfg, &a.store.room
+	capacity := cfg.Capacity()
+	quota, _ := cfg.Allowed(a.vault)
+	disk = cfg.Free() - r.writing - max(cfg.Reserve, r.total/sparePart)
+	return disk, min(capacity-capacity/sparePart-r.total, quota-quota/sparePart-a.size)
+}
+
+// free returns the bytes that are left for this ledger, other than its share.
+func (a *account) free() int64 {
+	a.store.room.mu.Lock()
+	defer a.store.room.mu.Unlock()
+	_, allowed := a.left()
+	return min(a.store.cfg.Free(), allowed)
+}
+
+// share returns what the ledger may add once it cannot grow freely.
+//
+// SPEC: Listed vaults share half of it; networks get equal parts of the remainder
+func (a *account) share() int64 {
+	cfg, r := a.store.cfg, &a.store.room
+	if now := cfg.Now(); r.among == nil || now.Sub(r.divided).Abs() > sharesLast {
+		r.among, r.divided = divide(cfg, slices.Collect(maps.Keys(r.accounts))), now
+	}
+	quota, listed := cfg.Allowed(a.vault)
+	among, kept := r.among[a.vault]
+	if !kept && !listed {
+		return 0 // new vaults would make the others' shares smaller without end
+	}
+	if !kept {
+		among = 2 * int64(len(r.accounts)+1)
+	}
+	return min(min(max(cfg.Free(), cfg.Reserve), cfg.Capacity()/sparePart)/among, quota/sparePart)
+}
+
+// divide says of each vault how many parts like its own make the whole.
+func divide(cfg Config, vaults []ident.CID) map[ident.CID]int64 {
+	var listed, others []ident.CID
+	for _, id := range vaults {
+		if _, ok := cfg.Allowed(id); ok {
+			listed = append(listed, id)
+		} else {
+			others = append(others, id)
+		}
+	}
+	halves := min(len(listed), 1) + min(len(others), 1)
+	among := make(map[ident.CID]int64, len(vaults))
+	for _, id := range listed {
+		among[id] = int64(halves * len(listed))
+	}
+	networks, err := cfg.BySource(others)
+	if err != nil {
+		networks = map[string][]ident.CID{"": others}
+	}
+	for _, group := range networks {
+		for _, id := range group {
+			among[id] = int64(halves * len(networks) * len(group))
+		}
+	}
+	return among
+}
+
+// take admits bytes, or returns ErrFull. Refund is called, once, if they are not stored after all.
+func (a *account) take(p payer, size int64) (refund func(), err error) {
+	if size <= 0 {
+		return func() {}, nil
+	}
+	mu := &a.store.room.mu
+	mu.Lock()
+	defer mu.Unlock()
+	disk, allowed := a.left()
+	shared := size > min(disk, allowed) && p.use != forUpkeep
+	if shared {
+		left := a.share()/8*p.use.eighths() - a.spent[p.use] - size
+		if left < 0 || (a.signed[p]+size)/signerShare > left {
+			lacks := "its disk is nearly full"
+			if size > allowed {
+				lacks = "the vault's quota or the node's capacity is nearly used up"
+			}
+			return nil, fmt.Errorf("%w: no space for %s: %s", ErrFull, p.use, lacks)
+		}
+		if a.signed == nil {
+			a.signed = map[payer]int64{}
+		}
+		a.spent[p.use] += size
+		a.signed[p] += size
+	} else if size <= min(disk, allowed) {
+		a.spent, a.signed = [forUpkeep]int64{}, nil
+	}
+	a.add(size)
+	return func() {
+		mu.Lock()
+		defer mu.Unlock()
+		a.add(-min(size, a.size))
+		if shared && a.signed[p] >= size {
+			a.spent[p.use] -= size
+			a.signed[p] -= size
+		}
+	}, nil
+}
+
+// payerOf returns who pays for what is stored in a lane.
+func (v *vault) payerOf(lane ident.PublicKey) payer {
+	if lane == v.inForce().Owner {
+		return payer{use: forOwner}
+	}
+	return payer{forOther, lane}
+}
+
+// paidBy returns the folders with another payer for what is written to them.
+func (d dirs) paidBy(p payer) dirs {
+	d.payer = p
+	return d
+}
+
+// write keeps a file if there is room for it. The file survives a crash.
+func (d dirs) write(path string, p []byte) error {
+	if d.account == nil {
+		return atomicfile.WriteOwned(path, p, 0o600)
+	}
+	size := inBlocks(int64(len(p)))
+	if was, err := os.Stat(path); err == nil {
+		size = max(0, size-inBlocks(was.Size()))
+	}
+	r := &d.account.store.room
+	refund, err := d.account.take(d.payer, size)
+	if err != nil {
+		return err
+	}
+	r.begin(size)
+	defer r.begin(-size)
+	if err = atomicfile.WriteOwned(path, p, 0o600); err != nil {
+		refund()
+	}
+	return err
+}
+
+// begin notes bytes that are being written, or with a negative number that they are.
+func (r *room) begin(size int64) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.writing += size
+}
+
+func inBlocks(size int64) int64 { return (size + blockSize - 1) / blockSize * blockSize }
+
+// paidBy names the payer of the change that is being made.
+func (x index) paidBy(p payer) {
+	if x.touched != nil {
+		x.touched.payer = p
+	}
+}
+
+// grow counts what a value adds to the change that is being made. Values about the vault as a whole
+// are few and small, and some must be written however full the disk is.
+func (x index) grow(bucket string, key, value []byte) {
+	if x.touched == nil || bucket == aboutBucket {
+		return
+	}
+	was := x.get(bucket, key)
+	x.touched.grown += pageFill * int64(len(value)-len(was))
+	if was == nil {
+		x.touched.grown += pageFill * int64(len(key)+keyOverhead)
+	}
+	if was == nil && bucket == unsettledBucket {
+		x.touched.grown += blockSize // the file that settle writes
+	}
+}
+
+// upkeep is write for a change that is never refused for its size: see forUpkeep.
+func (v *vault) upkeep(f func(index) error) error {
+	return v.write(func(x index) error {
+		x.paidBy(payer{use: forUpkeep})
+		return f(x)
+	})
+}
+
+// measure finds the true size of the ledger: what is removed is not counted otherwise, nor is what
+// a rebuilt database or an earlier version has stored.
+func (v *vault) measure() error {
+	a, mu := v.dirs.account, &v.store.room.mu
+	mu.Lock()
+	before := a.size
+	mu.Unlock()
+	var size int64
+	err := filepath.WalkDir(v.dirs.root, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil {
+			var info fs.FileInfo
+			if info, err = d.Info(); err == nil {
+				size += inBlocks(info.Size())
+			}
+		}
+		if errors.Is(err, fs.ErrNotExist) {
+			return nil // it was removed meanwhile
+		}
+		return err
+	})
+	if err == nil {
+		err = v.read(func(x index) error {
+			stats := x.b.Stats()
+			size += int64(stats.BranchAlloc + stats.LeafAlloc)
+			return nil
+		})
+	}
+	if err != nil || size == before {
+		return err
+	}
+	mu.Lock()
+	a.add(max(size-before, -a.size))
+	mu.Unlock()
+	return v.upkeep(func(index) error { return nil }) // saves it
+}

@@ -1,0 +1,187 @@
+package member_test
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
+)
+
+// filesIn returns the bytes of the vaults' files in a member's folder.
+func filesIn(dir string) (size int64) {
+	filepath.WalkDir(dir, func(_ string, d fs.DirEntry, err error) error {
+		if err == nil && !d.IsDir() && d.Name() != "member.db" {
+			if info, err := d.Info(); err == nil {
+				size += info.Size()
+			}
+		}
+		return nil
+	})
+	return size
+}
+
+// limit opens member 0 again with other limits.
+func (c *court) limit(change func(*member.Config)) *member.Store {
+	mustNot(c.t, c.stores[0].Close())
+	cfg := c.config(0)
+	change(&cfg)
+	c.stores[0] = open(c.t, cfg)
+	return c.stores[0]
+}
+
+// untilFull stores things until that is refused, which must be before the hundredth.
+func untilFull(t *testing.T, store func(i int) error) {
+	t.Helper()
+	for i := range 100 {
+		if err := store(i); err != nil {
+			wantErr(t, err, member.ErrFull)
+			return
+		}
+	}
+	t.Fatal("nothing is refused")
+}
+
+// invent makes a vault of which member 0 is a member, and whose other keys a stranger has.
+func (c *court) invent(name string) *ledgertest.Vault {
+	return c.vault.Change(name, func(*ledger.Charter) {})
+}
+
+// A stranger certifies whatever he likes in vaults that he has invented.
+func TestInventedVaultsFillNoDisk(t *testing.T) {
+	t.Parallel()
+	const disk, reserve = 2 << 20, 1 << 20
+	for name, limit := range map[string]func(*member.Config){
+		"disk": func(c *member.Config) {
+			c.Reserve, c.Free = reserve, func() int64 { return disk - filesIn(c.Dir) }
+		},
+		"capacity": func(c *member.Config) { c.Capacity = func() int64 { return disk } },
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			c := newCourt(t)
+			s := c.limit(func(cfg *member.Config) {
+				limit(cfg)
+				cfg.BySource = func(all []ident.CID) (map[string][]ident.CID, error) {
+					groups := map[string][]ident.CID{}
+					for _, id := range all {
+						from := fmt.Sprint(id == c.id())
+						groups[from] = append(groups[from], id)
+					}
+					return groups, nil
+				}
+			})
+			var invented []*ledgertest.Vault
+			for i := range 3 {
+				invented = append(invented, c.invent(fmt.Sprint(i)))
+				must(s.Accept(invented[i].Signed))
+			}
+			for _, v := range invented {
+				lane := v.Lane(ledgertest.Key("stranger"))
+				untilFull(t, func(i int) error {
+					step := large(lane, fmt.Sprint(i))
+					defer lane.Advance(step)
+					return s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
+				})
+				owner := v.OwnerLane()
+				untilFull(t, func(i int) error {
+					step := owner.Enrol(v.Grant(ledgertest.Key(fmt.Sprint(i)), ledger.Append))
+					defer owner.Advance(step)
+					return s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
+				})
+			}
+			untilFull(t, func(i int) error {
+				_, err := s.Accept(c.invent(fmt.Sprint("more ", i)).Signed)
+				return err
+			})
+			if size := filesIn(c.dirs[0]); size > disk {
+				t.Fatalf("the ledgers take %d bytes", size)
+			}
+			c.opine(ledger.Veto, c.ask(ledger.RequestRelease, c.add("one", 1)), 0)
+			c.run(c.owner, c.owner.Revoke(c.lane.Key.Public()))
+		})
+	}
+}
+
+// A stolen device and a guardian use up all that they can of their vault's quota, also after a restart of the member.
+func TestFullLedgerBlocksNoDefence(t *testing.T) {
+	t.Parallel()
+	const quota = 4 << 20
+	c := newCourt(t, atOnce)
+	one, two := c.add("one", 1), c.add("two", 1)
+	c.add("three", 1)
+	released, open := c.ask(ledger.RequestRelease, one), c.ask(ledger.RequestRelease, two)
+	c.opine(ledger.Approve, released, 0, 1)
+	release := c.vault.Release(released, one.Segments()...)
+	cert := c.certify(release, 1, 2, 3)
+	stolen := c.vault.Lane(ledgertest.Key("stolen"))
+	c.run(c.owner, c.owner.Enrol(c.vault.Grant(stolen.Key, ledger.Full)))
+	var requests []ident.CID
+	for i := range 20 {
+		r := c.vault.DraftRequest(ledger.RequestRelease, two.Entry.CID())
+		r.Clock += int64(i)
+		signed := must(ledger.SignRequest(stolen.Key, r))
+		mustNot(t, c.stores[0].Request(c.id(), signed, ident.Signed{}))
+		requests = append(requests, signed.CID())
+	}
+	var s *member.Store
+	for round := range 2 {
+		s = c.limit(func(cfg *member.Config) { cfg.Allowed = func(ident.CID) (int64, bool) { return quota, false } })
+		adopt := func(step ledgertest.Step) error {
+			err := s.Adopt(c.id(), c.vault.LinkOf(step, 0, 1, 2, 3))
+			if err == nil {
+				stolen.Advance(step)
+			}
+			return err
+		}
+		height := stolen.Height
+		untilFull(t, func(i int) error { return adopt(large(stolen, fmt.Sprint(round, i))) })
+		if round > 0 && stolen.Height > height {
+			t.Error("a restart has made room")
+		}
+		untilFull(t, func(i int) error { return adopt(stolen.Snapshot(fmt.Sprint("small", round, i), 1)) })
+	}
+	untilFull(t, func(i int) error {
+		r := c.vault.DraftRequest(ledger.RequestRelease, one.Entry.CID())
+		r.Clock += int64(i)
+		return s.Request(c.id(), must(ledger.SignRequest(stolen.Key, r)), ident.Signed{})
+	})
+	untilFull(t, func(i int) error {
+		return s.Opine(c.id(), ledger.Veto, c.vault.Opinion(ledgertest.GuardianKey(2), ledger.Veto, requests[i]))
+	})
+	if size := filesIn(c.dirs[0]); size > quota {
+		t.Fatalf("the ledger takes %d bytes", size)
+	}
+	c.opine(ledger.Veto, open, 0)
+	id := ident.SumDagCBOR(release)
+	mustNot(t, s.Release(c.id(), cert))
+	must(s.Undo(c.id(), c.vault.Undo(c.vault.Owner, id)))
+	undo, _, err := ledger.NewUndoCertificate(id, c.vault.Undone(id, 3), c.vault.Charter)
+	mustNot(t, errors.Join(err, s.Undone(c.id(), undo)))
+	c.run(c.owner, c.owner.Revoke(stolen.Key.Public()))
+}
+
+// What the count of a ledger has missed, or has counted too often, is found by the daily sweep.
+func TestLedgersAreMeasured(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t)
+	for i := range 3 {
+		c.run(c.lane, large(c.lane, fmt.Sprint(i)))
+	}
+	mustNot(t, c.stores[0].Close())
+	must(member.Rebuild(c.config(0)))
+	quota := int64(1 << 20)
+	cfg := c.config(0)
+	cfg.Allowed = func(ident.CID) (int64, bool) { return quota, false }
+	s := open(t, cfg)
+	must(s.SweepVaults(func(ident.CID) bool { return true }))
+	link := c.vault.LinkOf(large(c.lane, "more"), 0, 1, 2, 3)
+	wantErr(t, s.Adopt(c.id(), link), member.ErrFull)
+	quota = 2 << 20
+	mustNot(t, s.Adopt(c.id(), link))
+}
