@@ -36,6 +36,24 @@ func embeddable(p Raw) Raw {
 	return PlainCertificate(p)
 }
 
+// PlainReleaseCertificate is PlainCertificate for the certificate of a release.
+func PlainReleaseCertificate(p Raw) Raw {
+	c, err := parseReleaseCertificate(p)
+	if err != nil {
+		return p
+	}
+	return wire.MustEncode(c)
+}
+
+// PlainUndoCertificate is PlainCertificate for the certificate of an undo.
+func PlainUndoCertificate(p Raw) Raw {
+	c, err := ReadUndoCertificate(p)
+	if err != nil {
+		return p
+	}
+	return wire.MustEncode(c)
+}
+
 // PlainCertificate returns an entry's certificate without the parts that no signature covers and no
 // reader needs. One that does not parse is returned unchanged.
 func PlainCertificate(p Raw) Raw {

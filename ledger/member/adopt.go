@@ -22,6 +22,7 @@ func (s *Store) Adopt(vault ident.CID, link ledger.Link) error {
 	if link.Cert.IsZero() || link.Body == nil {
 		return fmt.Errorf("adopt entry: %w: certificate and body are needed", ledger.ErrInvalid)
 	}
+	link.Cert = unpadded(link.Cert, ledger.PlainCertificate)
 	if err := v.succeed(link); err != nil {
 		return fmt.Errorf("adopt entry: %w", err)
 	}
@@ -37,7 +38,6 @@ func (s *Store) Adopt(vault ident.CID, link ledger.Link) error {
 	if err != nil {
 		return fmt.Errorf("adopt entry: %w", err)
 	}
-	link.Cert = unpadded(link.Cert)
 	defer v.lockOwnerFiles(e.Lane)()
 	t := &taking{vault: v, certificate: c, cert: link.Cert, adopted: &adopted{entry: e, link: link, eff: eff}}
 	if err = t.run(); err == nil && !t.renews() {

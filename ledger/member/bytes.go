@@ -54,15 +54,15 @@ func (r *request) checkBytes(x index) error {
 	return nil
 }
 
-// unpadded returns a verified certificate without its unknown keys, if those are large. It comes
+// unpadded returns a certificate without its unknown keys, if those are large. It comes
 // after the votes, so it cannot be refused.
 //
 // SPEC: A certificate loses its unknown keys above 4 KiB
-func unpadded(cert []byte) []byte {
+func unpadded(cert []byte, plainOf func(ledger.Raw) ledger.Raw) []byte {
 	if len(cert) <= ledger.MaxSmall {
 		return cert
 	}
-	if plain := ledger.PlainCertificate(cert); len(cert)-len(plain) > ledger.MaxSmall {
+	if plain := plainOf(cert); len(cert)-len(plain) > ledger.MaxSmall {
 		return plain
 	}
 	return cert

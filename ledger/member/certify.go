@@ -18,7 +18,7 @@ func (s *Store) Certify(vault ident.CID, cert []byte) (ident.Signed, error) {
 	if err != nil {
 		return ident.Signed{}, err
 	}
-	t := &taking{vault: v, certificate: c, cert: unpadded(cert)}
+	t := &taking{vault: v, certificate: c, cert: unpadded(cert, ledger.PlainCertificate)}
 	if err := t.run(); err != nil {
 		return ident.Signed{}, v.explain(c.Place(), err)
 	}

@@ -4,7 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"fmt"
-	"io/fs"
+	"os"
 	"path/filepath"
 	"slices"
 	"testing"
@@ -52,16 +52,7 @@ func TestOneDeviceFillsNoDisk(t *testing.T) {
 	const disk = 3 << 20
 	w := newNarrow(t, func(c *member.Config) {
 		entries := filepath.Join(c.Dir, ledgertest.NewVault("member", 4).ID().Hex(), "entry")
-		c.Free = func() int64 {
-			free := int64(disk)
-			mustNot(t, filepath.WalkDir(entries, func(_ string, d fs.DirEntry, err error) error {
-				if err == nil {
-					free -= must(d.Info()).Size()
-				}
-				return err
-			}))
-			return free
-		}
+		c.Free = func() int64 { return disk - filesIn(entries) }
 	})
 	honest, stolen := w.device("honest"), w.device("stolen")
 	for added := 0; ; added++ {
@@ -130,4 +121,52 @@ func TestLargestCaseHidesNoRequest(t *testing.T) {
 	wantErr(t, c.stores[0].AdoptCase(c.id(), shown), ledger.ErrTooLarge)
 	member.PutCase(t, c.stores[1], c.id(), shown, ledger.Millis(c.now())) // as earlier versions did
 	c.wantState(open, ledger.StateRequested)
+}
+
+// undoneRelease returns the certificates of a release and of its undo, which no member has yet.
+func (c *court) undoneRelease() (id ident.CID, cert, undo []byte) {
+	one := c.add("one", 1)
+	release := c.vault.Release(c.ask(ledger.RequestRelease, one), one.Segments()...)
+	id = ident.SumDagCBOR(release)
+	cert, _, err := ledger.NewReleaseCertificate(release, c.vault.Consents(release, 3), c.vault.Charter)
+	mustNot(c.t, err)
+	undo, _, err = ledger.NewUndoCertificate(id, c.vault.Undone(id, 3), c.vault.Charter)
+	mustNot(c.t, err)
+	return id, cert, undo
+}
+
+// wantReleased wants member 0 to list exactly these certificates.
+func (c *court) wantReleased(cert, undo []byte) {
+	c.t.Helper()
+	list, err := c.stores[0].Released(c.id(), 1, 10)
+	if err != nil || len(list) != 1 || !bytes.Equal(list[0].Cert, cert) || !bytes.Equal(list[0].Undo, undo) {
+		c.t.Fatalf("%d releases, or other certificates: %v", len(list), err)
+	}
+}
+
+func TestPaddingOfReleasesIsNotKept(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t)
+	_, cert, undo := c.undoneRelease()
+	mustNot(t, c.stores[0].Release(c.id(), padded(cert, 200<<10)))
+	mustNot(t, c.stores[0].Undone(c.id(), padded(undo, 200<<10)))
+	c.wantReleased(cert, undo)
+}
+
+func TestDamagedReleaseIsRepaired(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t)
+	id, cert, undo := c.undoneRelease()
+	path := filepath.Join(c.dirs[0], c.id().Hex(), "release", id.Hex())
+	for _, spoil := range []func(string){
+		func(string) {},
+		func(path string) { damage(t, path) },
+		func(path string) { mustNot(t, os.Remove(path)) },
+	} {
+		spoil(path)
+		spoil(path + ".undo")
+		mustNot(t, c.stores[0].Release(c.id(), cert))
+		mustNot(t, c.stores[0].Undone(c.id(), undo))
+		c.wantReleased(cert, undo)
+	}
 }

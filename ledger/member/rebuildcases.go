@@ -159,20 +159,25 @@ func (b *rebuilder) release(v *vault, id ident.CID) error {
 	})
 }
 
-func (b *rebuilder) undo(v *vault, id ident.CID) error {
-	r, err := v.dirs.readReleased(id, true)
+// readUndo reads and verifies the file of a release's undo certificate.
+func (v *vault) readUndo(release ident.CID) (u ledger.UndoCertificate, err error) {
+	p, err := readFile(v.dirs.undoPath(release), ledger.MaxUndoCertificate)
 	if err != nil {
-		return err
+		return u, err
 	}
-	about, err := ledger.ReadUndoCertificate(r.Undo)
-	if err != nil {
-		return err
+	about, err := ledger.ReadUndoCertificate(p)
+	if err != nil || about.Release != release {
+		return u, fmt.Errorf("undo of release %s: %w", release, ErrCorrupt)
 	}
 	ch, err := v.charterOf(about.Charter)
 	if err != nil {
-		return err
+		return u, err
 	}
-	u, err := ledger.VerifyUndoCertificate(r.Undo, ch)
+	return ledger.VerifyUndoCertificate(p, ch)
+}
+
+func (b *rebuilder) undo(v *vault, id ident.CID) error {
+	u, err := v.readUndo(id)
 	if err != nil {
 		return err
 	}

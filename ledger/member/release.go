@@ -13,8 +13,8 @@ import (
 // Release keeps a release certificate. From then on its segments are gone and its
 // request's targets released, whether or not this member has consented, until a quorum
 // takes it back. The entries that introduce the segments must be here; the request need
-// not be. It is on the disk when Release returns nil; what is known is kept as it is. A new one
-// is ledger.ErrClockDoubt while the clock is in doubt.
+// not be. It is on the disk when Release returns nil; what is known is kept as it is, unless its
+// file is damaged. A new one is ledger.ErrClockDoubt while the clock is in doubt.
 func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	v, err := s.vault(vault)
 	if err != nil {
@@ -32,6 +32,7 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	if err != nil {
 		return err
 	}
+	certificate = unpadded(certificate, ledger.PlainReleaseCertificate)
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
 	known := false
@@ -50,8 +51,12 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 		_, err = v.releasable(x, c.Released(), now)
 		return err
 	})
-	if err != nil || known {
+	if err != nil {
 		return err
+	}
+	if known {
+		_, damage := v.readRelease(c.Released().CID())
+		return v.healFile(v.dirs.releasePath(c.Released().CID()), certificate, damage)
 	}
 	by := payer{use: forReleases}
 	if err := v.dirs.paidBy(by).write(v.dirs.releasePath(c.Released().CID()), certificate); err != nil {
@@ -61,6 +66,19 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 		x.paidBy(by)
 		return v.release(x, c, now)
 	})
+}
+
+// healFile writes the file of a known release or undo again if reading it has failed. Skipping it in
+// Released would not do: a reader would take that list for complete.
+func (v *vault) healFile(path string, certificate []byte, damage error) error {
+	if damage == nil {
+		return nil
+	}
+	if err := v.dirs.paidBy(payer{use: forUpkeep}).write(path, certificate); err != nil {
+		return fmt.Errorf("repair certificate: %w", err)
+	}
+	v.store.cfg.Log.Warn("repaired the file of a release or undo", "vault", v.id, "reason", damage)
+	return nil
 }
 
 // releasable returns the numbers of a certified release's segments. Under the charter

@@ -113,6 +113,7 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 	}
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
+	certificate = unpadded(certificate, ledger.PlainUndoCertificate)
 	var rec releaseRecord
 	err = v.read(func(x index) error {
 		rec, _, err = x.releaseOf(u.Release)
@@ -133,8 +134,12 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 		}
 		return nil
 	})
-	if err != nil || rec.Undone {
+	switch {
+	case err != nil || rec.Undone && !v.chain().Undoes(u.Charter, rec.Charter):
 		return err
+	case rec.Undone:
+		_, damage := v.readUndo(u.Release)
+		return v.healFile(v.dirs.undoPath(u.Release), certificate, damage)
 	}
 	if err := v.dirs.paidBy(payer{use: forObjecting}).write(v.dirs.undoPath(u.Release), certificate); err != nil {
 		return fmt.Errorf("keep undo: %w", err)
