@@ -42,15 +42,23 @@ func translate(err error) error {
 		{member.ErrUnknownVault, ledgerrpc.ErrUnknownVault},
 		{member.ErrUnknownEntry, ledgerrpc.ErrUnknownEntry},
 		{member.ErrLocked, ledgerrpc.ErrLocked},
-		{member.ErrFull, ledgerrpc.ErrFull},
 		{member.ErrCorrupt, ledgerrpc.ErrCorrupt},
 	} {
 		if errors.Is(err, pair[0]) {
 			return fmt.Errorf("%w (%w)", pair[1], err)
 		}
 	}
+	if errors.Is(err, member.ErrFull) {
+		return fullError{err}
+	}
 	return err
 }
+
+// fullError is ledgerrpc.ErrFull in the words of its cause alone: a refusal's text is cut, and its advice
+// stands last.
+type fullError struct{ error }
+
+func (e fullError) Unwrap() []error { return []error{ledgerrpc.ErrFull, e.error} }
 
 // query returns what f reads or signs, provided that the volume is still there afterwards: a vote
 // whose lock was stored on a volume that has gone must not be given out.

@@ -2,6 +2,7 @@ package ledgerserver_test
 
 import (
 	"errors"
+	"strings"
 	"testing"
 	"time"
 
@@ -9,6 +10,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"
+	"holdfast/p2p/ledgerrpc"
 )
 
 // A request goes its way at a member, in a vault without guardians: the owner asks, the
@@ -72,5 +74,19 @@ func TestReleaseAtAMember(t *testing.T) {
 	a, err := ledger.VerifyStanding(standing, b.Vault.Charter, member, nodetest.Nonce, []ident.CID{name})
 	if err != nil || a.States[0].State != ledger.ReleaseUndone {
 		t.Errorf("%+v, %v", a, err)
+	}
+}
+
+func TestRefusalSaysWhatIsFull(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	_, err := b.Ledgers.Accept(t.Context(), b.Vault.Signed)
+	must(t, err)
+	for i := 0; err == nil && i <= ledger.MaxOpen; i++ {
+		request := b.Vault.Request(b.Vault.Owner, ledger.RequestRelease, ident.SumDagCBOR([]byte{byte(i)}))
+		err = b.Ledgers.Request(t.Context(), b.Vault.ID(), request, ident.Signed{})
+	}
+	if !errors.Is(err, ledgerrpc.ErrFull) || !strings.Contains(err.Error(), "open requests") || strings.Contains(err.Error(), "vaults") {
+		t.Fatal(err)
 	}
 }

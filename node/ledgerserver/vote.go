@@ -48,7 +48,7 @@ func (l *Server) wanted(ctx context.Context, p *volume.Stores, charter ident.Sig
 		from = l.Source(ledgerrpc.Asker(ctx))
 	}
 	if err := p.Book.RoomForLedger(from, p.Member.All(), p.MaxLedgers); err != nil {
-		return "", fmt.Errorf("%w: %w", ledgerrpc.ErrFull, err)
+		return "", fullError{fmt.Errorf("the member accepts no more vaults: %w", err)}
 	}
 	return from, nil
 }

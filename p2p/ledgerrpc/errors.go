@@ -16,7 +16,7 @@ var (
 	ErrUnknownVault = errors.New("the vault is not known here")
 	ErrUnknownEntry = errors.New("the member has not seen the entry that is certified")
 	ErrNotFound     = errors.New("the member does not have that")
-	ErrFull         = errors.New("the member accepts no more vaults")
+	ErrFull         = errors.New("the member has reached a limit")
 	ErrLocked       = errors.New("the member has voted for another entry at this place")
 	ErrPaused       = errors.New("the member's store is missing")
 	ErrForgotten    = errors.New("the member has lost its votes under this key and can no longer sign")
@@ -54,7 +54,7 @@ var refusals = rpc.NewRefusals(
 	rpc.Row{Number: 10, Err: ledger.ErrForbidden, Explain: true},
 	rpc.Row{Number: 11, Err: ErrUnknownVault},
 	rpc.Row{Number: 12, Err: ErrNotFound},
-	rpc.Row{Number: 13, Err: ErrFull},
+	rpc.Row{Number: 13, Err: ErrFull, Explain: true},
 	rpc.Row{Number: 14, Err: ErrPaused},
 	headRow(15, ErrUnknownEntry),
 	rpc.Row{Number: 16, Err: ErrForgotten},
