@@ -2,22 +2,41 @@ package charters
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/history"
 	"holdfast/vault/local"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+)
+
+var (
+	errLaneBehind = fmt.Errorf("%w: no member has shown the owner's lane up to the charter in force", poll.ErrNoQuorum)
+	errReplaced   = errors.New("the grant was replaced or revoked meanwhile")
 )
 
 // EnrolSealed records a grant in the owner's lane, with the device's keys.
 func (chg *Changer) EnrolSealed(ctx context.Context, e seal.Entropy, signed ident.Signed, g ledger.Grant) (replica.Final, error) {
-	// The keys are sealed again if an interrupted rotation comes first.
+	return chg.enrolWhile(ctx, e, signed, g, func() bool { return true })
+}
+
+// enrolWhile is EnrolSealed that ends with errReplaced once the grant is not wanted any more. Another entry
+// may come first, so everything is judged each time: a member can pass on keys that are only proposed.
+func (chg *Changer) enrolWhile(ctx context.Context, e seal.Entropy, signed ident.Signed, g ledger.Grant, wanted func() bool) (replica.Final, error) {
 	final, err := chg.AppendMade(ctx, e.OwnerKey(), ledger.Entry{Kind: ledger.KindEnrol}, func() ([]byte, error) {
-		if chg.History.Revoked[g.Device] { // meanwhile, by another machine: a member could pass the keys on
+		switch {
+		case !wanted():
+			return nil, errReplaced
+		case chg.History.Revoked[g.Device]:
 			return nil, ledger.ErrRevoked
+		case !chg.laneReachesCharter():
+			return nil, errLaneBehind
 		}
 		sealed, err := local.SealKeys(e, chg.Chain().Since(chg.Vault()), g.Rights, g.Index)
 		if err != nil {
@@ -29,19 +48,37 @@ func (chg *Changer) EnrolSealed(ctx context.Context, e seal.Entropy, signed iden
 	return final, err
 }
 
+// laneReachesCharter reports whether every revocation from before the charter in force is known here. A
+// liar that answers alone can show the charter without them.
+func (chg *Changer) laneReachesCharter() bool {
+	links := chg.Chain().Successions()
+	if len(links) == 0 {
+		return true
+	}
+	last := links[len(links)-1].Entry.CID()
+	return slices.ContainsFunc(chg.History.Lanes[chg.Charter().Owner], func(l history.Link) bool { return l.CID == last })
+}
+
 // RenewReaders enrols again, with the rights that it has, every device that reads and
-// has not been given the identity in force.
+// has not been given the identity in force. It leaves out one whose rights another machine changes meanwhile.
 func (chg *Changer) RenewReaders(ctx context.Context, e seal.Entropy) (renewed int, err error) {
 	given, err := chg.IdentitiesGiven(ctx)
 	if err != nil {
 		return 0, err
 	}
+	grants := maps.Clone(chg.History.SignedGrants)
 	for _, d := range chg.History.Devices() {
-		g := d.Grant
+		g, signed := d.Grant, grants[d.Grant.Device]
 		if d.Revoked || !g.Rights.CanRead() || g.ValidAt(chg.Options.Now()) != nil || given[g.Device] >= chg.Charter().Identity {
 			continue
 		}
-		if _, err := chg.EnrolSealed(ctx, e, chg.History.SignedGrants[g.Device], g); err != nil {
+		_, err := chg.enrolWhile(ctx, e, signed, g, func() bool {
+			return !chg.History.Revoked[g.Device] && chg.History.SignedGrants[g.Device].CID() == signed.CID()
+		})
+		if errors.Is(err, errReplaced) {
+			continue
+		}
+		if err != nil {
 			return renewed, fmt.Errorf("give device %s the vault's new identity: %w", g.Name, err)
 		}
 		renewed++
