@@ -192,6 +192,8 @@ type archiving struct {
 	count   *Counters
 	report  reporter
 
+	keepsInodes map[uint64]bool // the walk's: by device
+
 	files, dirs, others, bytes, added atomic.Int64 // for Stats
 	changed, vanished                 atomic.Int64
 	found                             atomic.Int64 // what was given, or in it, and stored
@@ -219,6 +221,7 @@ func newArchiving(sink Sink, o ArchiveOptions) *archiving {
 		r.options.Now = time.Now
 	}
 	r.links.files, r.links.most = map[[2]uint64]*archivedLink{}, maxLinked
+	r.keepsInodes = map[uint64]bool{}
 	r.root = newPendingDir(r, nil, Node{})
 	return r
 }

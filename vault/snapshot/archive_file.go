@@ -8,6 +8,7 @@ import (
 	"io"
 	"io/fs"
 	"os"
+	"path/filepath"
 )
 
 // pseudoSize is how much is read of a file that claims to be empty, as those of
@@ -41,6 +42,7 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 	if j.node.CTime == (Time{}) {
 		j.node.CTime = v.in.changeTime(v.name, info)
 	}
+	j.node.Inode = r.inode(&v, id)
 	if r.unchanged(ctx, &j) {
 		r.finish(ctx, j, Unchanged)
 		return
@@ -53,6 +55,21 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 	case <-ctx.Done():
 		j.in.release()
 	}
+}
+
+// inode returns Node.Inode for a file. Only the walk calls it.
+func (r *archiving) inode(v *visit, id identity) int64 {
+	keeps, asked := r.keepsInodes[id.dev]
+	if !asked {
+		var err error
+		if keeps, err = keepsInodes(filepath.Join(v.in.path, v.name)); err == nil {
+			r.keepsInodes[id.dev] = keeps
+		}
+	}
+	if !keeps {
+		return 0
+	}
+	return int64(id.ino)
 }
 
 // unchanged takes the content of a file over from before.
@@ -160,12 +177,16 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	if !modeOf(before).IsRegular() {
 		return &sourceError{errReplaced}
 	}
-	link, changed := j.node.Link, j.node.CTime
+	link, changed, numbered := j.node.Link, j.node.CTime, j.node.Inode != 0
 	if !os.SameFile(j.info, before) {
 		link = [2]int64{} // who shares it is not known
 	}
-	j.node, _, _ = r.owners.meta(string(j.node.Name), before) // it may have changed since it was found
+	var id identity
+	j.node, id, _ = r.owners.meta(string(j.node.Name), before) // it may have changed since it was found
 	j.node.Link = link
+	if numbered {
+		j.node.Inode = int64(id.ino)
+	}
 	if j.node.CTime == (Time{}) {
 		j.node.CTime = changed // an earlier one at most: then the next backup reads it again
 	}

@@ -64,6 +64,7 @@ type Node struct {
 	Mode  int64  `cbor:"mode"` // permission bits with setuid, setgid and sticky
 	MTime Time   `cbor:"mtime"`
 	CTime Time   `cbor:"ctime,omitzero"`
+	Inode int64  `cbor:"inode,omitempty"` // of a file, where that number lasts
 
 	UID   int64  `cbor:"uid,omitempty"`
 	GID   int64  `cbor:"gid,omitempty"`

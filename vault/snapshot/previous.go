@@ -46,7 +46,7 @@ func NewPrevious(src Source, root seal.ChunkID, read Span) *Previous {
 // counts as changed.
 func (p *Previous) Err() error { return p.err }
 
-// Unchanged is an ArchiveOptions.Unchanged: a file of the same path, size, mtime
+// Unchanged is an ArchiveOptions.Unchanged: a file of the same path, inode, size, mtime
 // and ctime has the same content, if it had these times for long enough when it was read.
 func (p *Previous) Unchanged(ctx context.Context, path string, n *Node) (*Node, bool) {
 	old := p.find(ctx, split(path))

@@ -37,6 +37,8 @@ func (n *Node) sameSince(old *Node, read Span) bool {
 	switch {
 	case old.Type != File || n.Type != File || old.Size != n.Size || old.MTime != n.MTime:
 		return false
+	case old.Inode != 0 && n.Inode != 0 && old.Inode != n.Inode: // renaming a folder changes no time in it
+		return false
 	case n.CTime == Time{}:
 	case old.CTime != Time{} && old.CTime != n.CTime:
 		return false

@@ -1,0 +1,57 @@
+package snapshot
+
+import (
+	"errors"
+	"os"
+	"testing"
+)
+
+// Renaming a folder changes no time stamp of its files, and files that were written in one tick of the
+// clock have the same ones.
+func TestSwappedFolders(t *testing.T) {
+	src, m := t.TempDir(), newMemStore()
+	if keeps, _ := keepsInodes(src); !keeps {
+		t.Skip("no lasting inode numbers here")
+	}
+	for try, alike := 0, false; !alike; try++ {
+		if try == 100 {
+			t.Skip("no two files get the same times here")
+		}
+		must(t, errors.Join(os.RemoveAll(src+"/a"), os.RemoveAll(src+"/b"), os.Mkdir(src+"/a", 0o700), os.Mkdir(src+"/b", 0o700)))
+		must(t, errors.Join(os.WriteFile(src+"/a/key", []byte("one"), 0o600), os.WriteFile(src+"/b/key", []byte("two"), 0o600)))
+		a, errA := os.Stat(src + "/a/key")
+		b, errB := os.Stat(src + "/b/key")
+		must(t, errors.Join(errA, errB))
+		var x, y Node
+		fillSystem(&x, a)
+		fillSystem(&y, b)
+		alike = x.CTime == y.CTime && a.ModTime().Equal(b.ModTime())
+	}
+	root, _ := archive(t, m, ArchiveOptions{}, src)
+	again := func() (skipped int64) {
+		o := ArchiveOptions{Unchanged: NewPrevious(m.source(), root, muchLater()).Unchanged, Counters: new(Counters)}
+		root, _ = archive(t, m, o, src)
+		return o.Counters.Skipped.Load()
+	}
+	if n := again(); n != 2 {
+		t.Errorf("%d files count as unchanged", n)
+	}
+	for _, want := range [][2]string{{"two", "one"}, {"one", "two"}} { // against nodes that were taken over, and read
+		must(t, errors.Join(os.Rename(src+"/a", src+"/c"), os.Rename(src+"/b", src+"/a"), os.Rename(src+"/c", src+"/b")))
+		again()
+		target := t.TempDir()
+		restore(t, m, root, src, RestoreOptions{Target: target})
+		wantFile(t, target+"/a/key", want[0])
+		wantFile(t, target+"/b/key", want[1])
+	}
+}
+
+// A snapshot without inode numbers still spares the reading.
+func TestInodeNotRecorded(t *testing.T) {
+	for _, inodes := range [][2]int64{{0, 7}, {7, 0}, {7, 7}} {
+		n, old := &Node{Type: File, Inode: inodes[0]}, &Node{Type: File, Inode: inodes[1]}
+		if !n.sameSince(old, muchLater()) {
+			t.Errorf("%v: read again", inodes)
+		}
+	}
+}

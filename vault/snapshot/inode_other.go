@@ -1,0 +1,5 @@
+//go:build !linux
+
+package snapshot
+
+func keepsInodes(string) (bool, error) { return false, nil }
