@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"sync/atomic"
 )
@@ -236,13 +237,32 @@ func (d *place) narrow() error {
 	var now Node
 	fillSystem(&now, info)
 	granted := fs.FileMode(d.node.Mode & 0o077)
-	if _, gid := d.run.owners.of(&d.node); d.run.asRoot && gid != now.GID {
-		granted &= granted<<3 | 0o007 // this group's members were others
+	now.Xattrs, _ = fileXattrs(d.folder.self) // it returns all that can be read
+	if _, gid := d.run.owners.of(&d.node); d.run.asRoot && gid != now.GID || now.groupClass() != d.node.groupClass() {
+		granted &= granted<<3 | 0o007 // those whom the group's bits admit were others
 	}
 	if d.closed = info.Mode() & 0o077 &^ granted; d.closed == 0 {
 		return nil
 	}
 	return d.folder.root.Chmod(".", info.Mode()&^d.closed)
+}
+
+// groupClass returns the entries of a node's ACL for which the group's bits of its mode are the mask:
+// those of named users and of groups. It is empty without an ACL.
+func (n *Node) groupClass() string {
+	const header, entry, tags = 4, 8, 0x02 | 0x04 | 0x08
+	var out []byte
+	for _, x := range n.Xattrs {
+		if string(x.Name) != "system.posix_acl_access" || len(x.Value) < header {
+			continue
+		}
+		for e := range slices.Chunk(x.Value[header:], entry) {
+			if e[0]&tags != 0 {
+				out = append(out, e...)
+			}
+		}
+	}
+	return string(out)
 }
 
 // done lets go of the directory. The last one to do so finishes it.

@@ -1,0 +1,39 @@
+package snapshot
+
+import (
+	"errors"
+	"os"
+	"testing"
+
+	"golang.org/x/sys/unix"
+)
+
+// With an ACL the group's bits of a mode are a mask: they do not say who may enter.
+func TestNeverHeedsACLs(t *testing.T) {
+	acl := []byte{2, 0, 0, 0} // user 33 may enter, the group may not
+	for _, e := range [][3]byte{{1, 7, 0}, {2, 5, 33}, {4, 0, 0}, {16, 5, 0}, {32, 0, 0}} {
+		acl = append(acl, e[0], 0, e[1], 0, e[2], 0, 0, 0)
+	}
+	for _, c := range []struct {
+		then, now bool // the folder has the ACL
+		want      os.FileMode
+	}{{true, false, 0o700}, {false, true, 0o700}, {true, true, 0o750}, {false, false, 0o750}} {
+		dir, m := t.TempDir()+"/staff", newMemStore()
+		create := func(withACL bool) {
+			must(t, errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700), os.Chmod(dir, 0o750)))
+			if withACL && unix.Setxattr(dir, "system.posix_acl_access", acl, 0) != nil {
+				t.Skip("no ACLs here")
+			}
+		}
+		create(c.then)
+		putFile(t, dir+"/pay", "private")
+		root, _ := archive(t, m, ArchiveOptions{}, dir)
+		create(c.now)
+		restore(t, m, root, dir, RestoreOptions{Target: dir, Paths: []string{dir}, Overwrite: Never})
+		info, err := os.Stat(dir)
+		must(t, err)
+		if info.Mode().Perm() != c.want {
+			t.Errorf("%+v: the folder has mode %o", c, info.Mode().Perm())
+		}
+	}
+}
