@@ -35,16 +35,17 @@ type commit struct {
 	writer   *object.Writer
 	end      func() // of the context that the writer works in
 	growth   growth
-	common   snapshot.Snapshot // what all snapshots of this run share
-	given    []string          // the paths to read
-	open     *round            // of the entry that is being filled
-	before   segments.Numbered // what the lane has introduced so far
-	own      int               // of it, the segments of this run's checkpoints
-	stored   ownSegments       // of it, those that chunks need not be sent again of
-	partly   ownSegments       // of it, those that chunks are sent again of, but not for ever
-	reused   []index.Segment   // earlier segments that the snapshot refers to
-	cut      *cutting          // a checkpoint that is not final; nil: all that were begun are
-	last     ident.CID         // the newest checkpoint of this run
+	common   snapshot.Snapshot   // what all snapshots of this run share
+	given    []string            // the paths to read
+	open     *round              // of the entry that is being filled
+	before   segments.Numbered   // what the lane has introduced so far
+	own      int                 // of it, the segments of this run's checkpoints
+	placed   [][]ident.PublicKey // who holds the shards of these
+	stored   ownSegments         // of it, those that chunks need not be sent again of
+	partly   ownSegments         // of it, those that chunks are sent again of, but not for ever
+	reused   []index.Segment     // earlier segments that the snapshot refers to
+	cut      *cutting            // a checkpoint that is not final; nil: all that were begun are
+	last     ident.CID           // the newest checkpoint of this run
 }
 
 // round is what one entry is made with: a nonce, and the nodes that were up when it
@@ -189,7 +190,7 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 	if err != nil {
 		return Result{}, err
 	}
-	r := Result{Final: final, Snapshot: p.snap, Durability: c.durabilityNow(ctx, c.open, p.done), Law: c.open.law(placedAt(p.done)), Segments: c.own + len(p.done.Segments), Silent: c.StandingOf(c.Heard()).Silent}
+	r := Result{Final: final, Snapshot: p.snap, Durability: c.durabilityNow(ctx, c.open, p.done), Law: c.open.law(append(placedAt(p.done), c.placed...)), Segments: c.own + len(p.done.Segments), Silent: c.StandingOf(c.Heard()).Silent}
 	return r, c.takeOwn(final.Link, p.body, p.done)
 }
 
@@ -358,6 +359,7 @@ func (c *commit) takeOwn(l history.Link, b ledger.SnapshotBody, done object.Comm
 	c.before.Metas[l.CID] = segs[len(segs)-1].CID
 	c.stored.add(true, segs...)
 	c.own += len(segs)
+	c.placed = append(c.placed, placedAt(done)...)
 	return nil
 }
 

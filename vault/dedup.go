@@ -110,7 +110,7 @@ func (c *commit) known(kind seal.Kind, id seal.ChunkID) bool {
 // cannot be rebuilt, because the members find too many of its holders lost: the files may still be here.
 // So is what may be sealed to a thief's key.
 func (c *commit) findStored() {
-	whole := c.open.placer.Takers(c.refusers().Refused)*c.Holders.Share() >= c.Charter().Coded().N
+	whole := c.open.placer.Takers(c.refusers().Refused)*c.Holders.Share() >= c.Charter().Coded().N && !c.open.placer.HasGaps()
 	lost := c.Holders.Weights.Lost()
 	reusable := c.reusableEntries()
 	for _, seg := range c.before.Segments {

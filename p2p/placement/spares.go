@@ -17,12 +17,17 @@ import (
 // the nodes that it cannot use. It is empty where no operator has room; then the
 // segment has one shard less until there is one.
 func Spares(seed [32]byte, segment int, code erasure.Code, nodes []Candidate, placed []int, shard int) []int {
+	zone, load := LawOf(code, nodes).InZone(code.N), newLoad(nodes, placed, shard)
+	all := SparesInAnyZone(seed, segment, code, nodes, placed, shard)
+	return slices.DeleteFunc(all, func(i int) bool { return load.zone[nodes[i].Zone] >= zone })
+}
+
+// SparesInAnyZone is Spares without the zone limit.
+func SparesInAnyZone(seed [32]byte, segment int, code erasure.Code, nodes []Candidate, placed []int, shard int) []int {
 	l := lots{seed, segment}
 	limit := Share(code, Operators(nodes))
 	load := newLoad(nodes, placed, shard)
-	zone := LawOf(code, nodes).InZone(code.N)
 	out := roomy(rank(l, nodes, func(i int) bool { return load.operator(nodes, i) < limit }))
-	out = slices.DeleteFunc(out, func(i int) bool { return load.zone[nodes[i].Zone] >= zone })
 	slices.SortStableFunc(out, func(a, b int) int { return load.compare(nodes, a, b) })
 	return out
 }

@@ -19,6 +19,7 @@ import (
 type Placer struct {
 	seed       [32]byte
 	code       erasure.Code
+	least      int // shards of a segment that a commit needs
 	Candidates []placement.Candidate
 	placed     map[int][]int // segment -> shard -> index of the candidate
 }
@@ -29,7 +30,7 @@ type Placer struct {
 // away what he holds, has said that he will be away, or has a certificate that has expired,
 // gets nothing more.
 func (s *Selector) NewPlacer(nonce [16]byte, nodes []p2p.Node) *Placer {
-	p := &Placer{code: s.Charter().Coded(), placed: map[int][]int{}}
+	p := &Placer{code: s.Charter().Coded(), least: s.MinShards(), placed: map[int][]int{}}
 	p.seed = blake3.Sum256(append(s.Vault().Bytes(), nonce[:]...))
 	for _, n := range nodes {
 		c := n.Certificate
@@ -84,9 +85,8 @@ func (p *Placer) Takers(refused func(node ident.PublicKey) bool) int {
 // Place implements object.Placer. Shards for which there is no operator stay with
 // nobody; whether the others are enough is not decided here.
 func (p *Placer) Place(segment int) ([]ident.PublicKey, error) {
-	chosen, err := placement.Choose(p.seed, segment, p.code, p.Candidates)
-	var few placement.ErrTooFew
-	if err != nil && !errors.As(err, &few) {
+	chosen, err := p.choose(segment)
+	if err != nil {
 		return nil, err
 	}
 	p.placed[segment] = chosen
@@ -97,6 +97,51 @@ func (p *Placer) Place(segment int) ([]ident.PublicKey, error) {
 		}
 	}
 	return nodes, nil
+}
+
+// HasGaps reports whether shards of a new segment stay with nobody.
+func (p *Placer) HasGaps() bool {
+	chosen, _ := p.choose(0)
+	return slices.Contains(chosen, placement.None)
+}
+
+// choose places a segment. One that has to exceed the zone limit does not survive that zone anyway,
+// so it gets all its shards.
+func (p *Placer) choose(segment int) ([]int, error) {
+	chosen, err := placement.Choose(p.seed, segment, p.code, p.Candidates)
+	var few placement.ErrTooFew
+	if !errors.As(err, &few) {
+		return chosen, err
+	}
+	if !p.mayExceedZone(chosen) {
+		return chosen, nil
+	}
+	for shard, i := range chosen {
+		if i == placement.None {
+			chosen[shard] = best(placement.SparesInAnyZone(p.seed, segment, p.code, p.Candidates, chosen, shard))
+		}
+	}
+	return chosen, nil
+}
+
+// mayExceedZone reports whether a segment gets shards beyond the zone limit. Breaches tells of them.
+//
+// SPEC: While every operator has space, a backup exceeds the limit too, with a warning, rather than fail.
+func (p *Placer) mayExceedZone(placed []int) bool {
+	shards := 0
+	for _, i := range placed {
+		if i != placement.None {
+			shards++
+		}
+	}
+	return shards < p.least && p.Takers(func(ident.PublicKey) bool { return false }) == placement.Operators(p.Candidates)
+}
+
+func best(spares []int) int {
+	if len(spares) == 0 {
+		return placement.None
+	}
+	return spares[0]
 }
 
 // Spare implements object.Placer.
@@ -111,10 +156,12 @@ func (p *Placer) Spare(segment, shard int, failed map[ident.PublicKey]bool) (ide
 			left[i].Space = 0
 		}
 	}
-	for _, i := range placement.Spares(p.seed, segment, p.code, left, placed, shard) {
-		placed[shard] = i
-		return p.Candidates[i].Node, true
+	placed[shard] = best(placement.Spares(p.seed, segment, p.code, left, placed, shard))
+	if placed[shard] == placement.None && p.mayExceedZone(placed) {
+		placed[shard] = best(placement.SparesInAnyZone(p.seed, segment, p.code, left, placed, shard))
 	}
-	placed[shard] = placement.None
-	return ident.PublicKey{}, false
+	if placed[shard] == placement.None {
+		return ident.PublicKey{}, false
+	}
+	return p.Candidates[placed[shard]].Node, true
 }
