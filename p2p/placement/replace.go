@@ -30,7 +30,9 @@ func Replace(seed [32]byte, code erasure.Code, nodes []Candidate, placed []int, 
 	r := newReplacing(seed, code, nodes, placed, rows)
 	out := make([]int, len(rows))
 	for i, row := range rows {
-		out[i] = r.best(r.draw.order(row))
+		free := r.draw.order(row)
+		r.makeRoom(free, out[:i])
+		out[i] = r.best(free)
 		r.load.take(nodes, out[i])
 	}
 	ownFirst(nodes, placed, rows, out)
@@ -71,6 +73,27 @@ func (r replacing) best(free []int) int {
 		best = r.load.best(r.nodes, free, r.limit, r.code.N)
 	}
 	return best
+}
+
+// makeRoom passes one of the rows that were just given out to its operator's node in another zone,
+// if that alone lets the next row find a holder within the zone limit.
+func (r replacing) makeRoom(free, given []int) {
+	fits := func() bool { return r.load.best(r.nodes, free, r.limit, r.zone) != None }
+	if r.zone == r.code.N || fits() {
+		return
+	}
+	for i, from := range given {
+		for _, to := range free {
+			if from == None || r.nodes[to].Operator != r.nodes[from].Operator || r.load.zone[r.nodes[to].Zone] >= r.zone {
+				continue
+			}
+			if r.load.pass(r.nodes, from, to); fits() {
+				given[i] = to
+				return
+			}
+			r.load.pass(r.nodes, to, from)
+		}
+	}
 }
 
 // ownFirst gives an operator who gets another's row, and whose own goes to somebody else
@@ -141,4 +164,12 @@ func (l load) take(nodes []Candidate, i int) {
 	l.node[i]++
 	l.op[nodes[i].Operator]++
 	l.zone[nodes[i].Zone]++
+}
+
+// pass counts a shard on another node of the same operator.
+func (l load) pass(nodes []Candidate, from, to int) {
+	l.node[from]--
+	l.node[to]++
+	l.zone[nodes[from].Zone]--
+	l.zone[nodes[to].Zone]++
 }

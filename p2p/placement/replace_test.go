@@ -221,3 +221,16 @@ func TestOperatorsOfReplaceCount(t *testing.T) {
 		t.Errorf("an operator of three gets two of three shards")
 	}
 }
+
+// An operator with nodes in two zones leaves a zone's last place to one that has no other.
+func TestReplaceLeavesNoRowWaitingInVain(t *testing.T) {
+	code, nodes := erasure.Code{K: 4, N: 8}, zoned(5, 3)
+	nodes = append(nodes, Candidate{Node: key('N', 0), Operator: nodes[0].Operator, Zone: "z1", Space: 1 << 40, Weight: Full})
+	placed := []int{8, 1, 2, 3, 4, 5, 6, 7}
+	for n := range 40 {
+		got := Replace(seeded(uint64(n)), code, nodes, placed, []int{0, 1})
+		if !slices.Equal(got, []int{8, 1}) {
+			t.Fatalf("the rows go to %v", got)
+		}
+	}
+}
