@@ -52,6 +52,10 @@ func (u *urgent) Pop() any {
 	return c
 }
 
+// mostRoomless is for how many segments without room a plan asks View.Waited. That remembers only so
+// many, and a steward never acts on a segment whose wait does not begin.
+const mostRoomless = 1 << 14
+
 // consider looks at one segment, counts it, and says whether there is something to do,
 // whoever does it. The concern is good until the next call.
 func (p *planner) consider(s custody.Segment, out *Outlook) (concern, bool) {
@@ -62,9 +66,16 @@ func (p *planner) consider(s custody.Segment, out *Outlook) (concern, bool) {
 	}
 	out.count(s, f)
 	c := concern{segment: s, finding: f, life: life(f.there(), s.Code.K)}
-	rebuild := len(f.lost) > 0 && !p.ill(s) && p.ripe(s, f) && f.there() >= s.Code.K
+	rebuild := len(f.lost) > 0 && !p.ill(s) && f.there() >= s.Code.K
+	room := rebuild && p.room(s, f.lost)
+	if rebuild && !room {
+		p.roomless++
+	}
+	if rebuild && (room || p.roomless <= mostRoomless) {
+		rebuild = p.ripe(s, f)
+	}
 	switch {
-	case rebuild && p.room(s, f.lost):
+	case rebuild && room:
 	case len(f.leaving) > 0 && p.room(s, f.leaving):
 		c.move = true
 	case rebuild || len(f.leaving) > 0:

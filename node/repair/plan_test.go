@@ -271,3 +271,22 @@ func TestBusySegmentsAreLeft(t *testing.T) {
 		t.Errorf("outlook %+v", out)
 	}
 }
+
+// A steward remembers the waits of only so many segments. Unplaced ones without room leave space
+// for those that can be repaired: else these would never be this steward's to do.
+func TestSegmentsWithoutRoomBlockNoTurn(t *testing.T) {
+	const memory = 1 << 16
+	w := newWorld(6)
+	w.candidates[5].Space = 0
+	for n := range memory {
+		w.add(n, code36, 0, 1, 2, 3, 4, custody.Nowhere)
+	}
+	v, asked := w.view(), 0
+	v.Waited = func(ident.CID, int) time.Duration {
+		asked++
+		return Forever
+	}
+	if _, out := Plan(v, 1); asked > memory/2 || out.NoRoom != memory {
+		t.Errorf("%d waits are remembered: %+v", asked, out)
+	}
+}

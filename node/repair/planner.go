@@ -24,6 +24,8 @@ type planner struct {
 	zone []int                // index in nodes -> number of its zone
 	most map[erasure.Code]int // shards that one zone may hold
 
+	roomless int // segments so far whose lost rows no operator has room for
+
 	// Used again for each segment.
 	others []int // indexes in nodes
 	load   []int
