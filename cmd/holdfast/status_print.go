@@ -162,6 +162,9 @@ func lacks(h status.HolderStatus) (parts []string) {
 	if h.Skipped > 0 {
 		parts = append(parts, fmt.Sprintf("it was too busy for %s; try again in a minute", plural(h.Skipped, "sample")))
 	}
+	if h.Partial && h.Doubted {
+		parts = append(parts, "one of its volumes is missing or paused")
+	}
 	if h.Known > h.Missing {
 		parts = append(parts, fmt.Sprintf("members have found %s missing", plural(int(h.Known), "shard")))
 	}

@@ -29,6 +29,7 @@ type roll struct {
 	lied    int             // and those that it has sent wrong
 	unshown int             // and those that it has not shown, of shards that its inventory lists
 	skipped int             // and those that it was too busy for
+	partial bool            // one of its volumes is away
 	err     error           // why nothing is known of it now; nil if it has answered
 
 	challenges []shardrpc.Challenge
@@ -125,6 +126,9 @@ func (c rollCall) takeInventory(ctx context.Context, m *custody.Map, r *roll, wa
 	if err != nil {
 		return err
 	}
+	// It lists the shards of a volume that is away, but cannot deny one that does not exist.
+	_, err = c.shelf(r.node).Has(short, []shardrpc.Ref{{Segment: c.vault}})
+	r.partial = errors.Is(err, shardrpc.ErrPaused)
 	long, cancel := context.WithTimeout(ctx, listLimit)
 	defer cancel()
 	for _, bucket := range want.Differ(inv.Buckets) {

@@ -34,6 +34,7 @@ type fakeShelf struct {
 	false    bool                  // it sends wrong bytes
 	extra    int                   // shards of a commit under way
 	busy     int                   // so many times, then it answers
+	partial  bool                  // one of its volumes is away
 	err      error
 	listings int
 }
@@ -98,7 +99,11 @@ func (f *fakeShelf) Inventory(_ context.Context, nonce shardrpc.Nonce) (ident.Si
 }
 
 func (f *fakeShelf) Has(_ context.Context, refs []shardrpc.Ref) ([]bool, error) {
-	f.listings++
+	if refs[0].Segment != f.bed.vault {
+		f.listings++
+	} else if f.partial {
+		return nil, shardrpc.ErrPaused
+	}
 	out := make([]bool, len(refs))
 	for i, ref := range refs {
 		out[i] = !f.gone[ref]

@@ -39,6 +39,9 @@ func (r roll) doubted(known int64) bool {
 	if r.err != nil {
 		return false
 	}
+	if r.partial && r.sampled() { // samples may miss what is on the volume that it lacks
+		return true
+	}
 	return r.unshown+r.skipped > 0 && r.sampled() || known > int64(len(distinct(r.missing)))
 }
 

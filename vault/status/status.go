@@ -91,6 +91,7 @@ type HolderStatus struct {
 	Lied     int             // and has sent wrong
 	Unshown  int             // groups that it has not sent, of shards that its signed list has
 	Skipped  int             // groups that it was too busy for
+	Partial  bool            // one of its volumes is away
 	Scant    bool            // it answers, and has shown so little, now or to members, that all of it counts as missing
 	Doubted  bool            // it has not shown some of what it lists, now or to members: the margin does without it
 	Err      error           // why it has not answered; nil if it has
@@ -234,7 +235,7 @@ func (insp *Inspector) weigh(st *Status, m *custody.Map, loss *custody.Loss) {
 func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, reports []ledger.AuditReport) HolderStatus {
 	h := HolderStatus{
 		Node: r.node, Operator: segments.OperatorOf(insp.Replica, r.node), Name: holders.NodeName(insp.Replica, r.node), Zone: m.Holders()[r.holder].Zone, Shards: r.shards,
-		Asked: r.asked, Proved: r.proved, Lied: r.lied, Unshown: r.unshown, Skipped: r.skipped, Err: r.err, holder: r.holder,
+		Asked: r.asked, Proved: r.proved, Lied: r.lied, Unshown: r.unshown, Skipped: r.skipped, Partial: r.partial, Err: r.err, holder: r.holder,
 		Scant: r.err == nil && (r.scant() || insp.hasFailed(reports, r.node)),
 	}
 	if judged, ok := holders.Audited(reports, r.node, insp.holders.MinAuditors()); ok {

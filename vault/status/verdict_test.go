@@ -178,3 +178,15 @@ func TestVerdicts(t *testing.T) {
 }
 
 func inspect(rep *replica.Replica) *Inspector { return New(rep, nil, holders.New(rep), nil) }
+
+// A holder that lacks a volume lists that volume's shards, and samples may miss them.
+func TestHolderThatLacksAVolume(t *testing.T) {
+	b := newRollBed(t, 52)
+	b.shelf(0).partial, b.shelf(1).partial = true, true
+	if st := b.status(16); st.Report.Worst.Margin() != 0 || st.Findings(proven).Verdict().Safe() {
+		t.Errorf("a margin rests on missing volumes: %+v", st.Report.Worst)
+	}
+	if st := b.status(52); st.Report.Worst.Margin() != 2 {
+		t.Errorf("all shards were proved: %+v", st.Report.Worst)
+	}
+}
