@@ -10,6 +10,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/seal"
+	"holdfast/store"
 	"holdfast/vault/snapshot"
 )
 
@@ -97,5 +98,19 @@ func TestUncertifiedEntryHidesNoSnapshot(t *testing.T) {
 	w.must(err)
 	if got := c.Snapshots()[1]; got.Info.Time != last.Info.Time {
 		t.Errorf("the older snapshot %.8s is chosen", got.ID())
+	}
+}
+
+// A snapshot has no entry, and the file of its metadata segment lacks the outboard and a part of the trailer.
+func TestGuessedTrailerHidesNoSnapshot(t *testing.T) {
+	w := newWreck(t)
+	body, err := ledger.ParseSnapshotBody(w.plant(bytes.Repeat([]byte{1}, 2*store.GroupSize)))
+	w.must(err)
+	w.each(w.shardsOf(ident.SumDagCBOR(body.Segments[0].Descriptor)), func(path string) {
+		p := w.read(path)
+		w.put(path, p[:len(p)-10])
+	})
+	if f := w.open(1, 2).Findings; f.Unexplained != 1 {
+		t.Errorf("no sign of the snapshot: %+v", f)
 	}
 }

@@ -30,14 +30,14 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 		switch parts, err := v.chunks.reader.Parts(ctx, segment); {
 		case err == nil && parts.C <= ledger.MaxSealed:
 			metas = append(metas, segment)
-		case err != nil && isLost(err):
+		case err != nil && (isLost(err) || !v.isData(ctx, segment)):
 			v.unexplained(segment)
 		}
 	}
 	v.Findings.Foreign += twice(metas, func(meta ident.CID) bool {
 		info, name, err := v.readOrphan(ctx, meta)
 		switch {
-		case isLost(err):
+		case isLost(err), err != nil && !v.seemsWhole(meta):
 			v.unexplained(meta)
 		case err != nil || !v.knows(info.Lane) && !v.proveDevice(ctx, info, meta):
 			return false
@@ -50,6 +50,25 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 		return true
 	})
 	return found
+}
+
+// isData reports whether a segment in which no trailer was found has none. Of damaged shards its last
+// bytes may be a wrong guess, unless they can be decrypted.
+func (v *Vault) isData(ctx context.Context, segment ident.CID) bool {
+	if v.seemsWhole(segment) {
+		return true
+	}
+	l, err := v.shelf.Locate(segment)
+	if err != nil || l.Descriptor.Size > maxIndexPart {
+		return false
+	}
+	_, err = v.chunks.reader.Directory(ctx, segment, int64(l.Descriptor.Size))
+	return err == nil
+}
+
+func (v *Vault) seemsWhole(segment ident.CID) bool {
+	stock, err := v.shelf.Stock(segment)
+	return err == nil && stock.Lacking() == 0
 }
 
 // unexplained notes a segment that cannot be read, unless an entry names it.
