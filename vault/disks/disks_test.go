@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/seeded"
 	"holdfast/p2p/shardrpc"
+	"holdfast/seal"
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/store/storetest"
@@ -150,6 +151,46 @@ func TestDamage(t *testing.T) {
 		if err := r.write().read(r.dir); (err != nil) != c.lost || c.lost && !errors.Is(err, object.ErrLost) {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+// Small files, and the ends of large segments, are read by ranges. The other k-1 rows are intact, but too few.
+func TestRangeOfADamagedRow(t *testing.T) {
+	const row = 9 * store.GroupSize // the segment is too large to be fetched whole
+	for name, harm := range map[string]func(p []byte, end int) []byte{
+		"a bit in the payload":  func(p []byte, end int) []byte { p[end-1] ^= 1; return p },
+		"a bit in the outboard": func(p []byte, end int) []byte { p[end+8] ^= 1; return p },
+		"no outboard":           func(p []byte, end int) []byte { return p[:end] },
+	} {
+		r := newRack(t, row)
+		clear(r.files[4:])
+		r.files[3] = harm(r.files[3], r.start+row)
+		shelf := r.write().find(r.dir).Shelf(t.Context(), r.vault, func(ident.CID) []byte { return nil })
+		reader := object.NewReader(shelf.Attach(object.ReaderConfig{}))
+		for range 5 { // also once the row is in bad repute
+			if _, err := reader.Parts(t.Context(), r.seg.CID); !errors.Is(err, seal.ErrMalformed) {
+				t.Errorf("%s: the last bytes, which are no trailer, were not read: %v", name, err)
+				break
+			}
+		}
+		reader.Close()
+	}
+}
+
+func TestManyFilesWithoutNames(t *testing.T) {
+	r := newRack(t, 600)
+	for i, p := range r.files[:4] {
+		r.put(filepath.Join(r.dir, fmt.Sprint("#", i)), p)
+	}
+	set := r.find(r.dir)
+	v := set.Volumes[0]
+	clear(v.loose)
+	for range 1 << 18 { // of another vault
+		v.addLoose(Copy{})
+	}
+	set.sniff(t.Context(), v, r.dir, 0)
+	if stock, err := set.Shelf(t.Context(), r.vault, func(ident.CID) []byte { return nil }).Stock(r.seg.CID); err != nil || stock.Lacking() > 0 {
+		t.Errorf("%+v, %v", stock, err)
 	}
 }
 

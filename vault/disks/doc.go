@@ -2,5 +2,5 @@
 // of any age, with any damage. It writes nothing to them and opens none of their databases. It knows no
 // key and no ledger rule; it offers rows to vault/object as holders do, and stands on store/disk and erasure.
 //
-// Files are found by name when they are needed, so memory does not grow with the number of shards.
+// Files are found by name when they are needed, so memory grows only with the shards that have lost theirs.
 package disks

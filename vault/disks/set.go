@@ -22,9 +22,6 @@ var ErrNoVolume = errors.New("no volume of a node was found")
 const (
 	// searchDepth is how many folders below a given one a volume may be.
 	searchDepth = 6
-	// maxLoose bounds the shard files that are remembered for one volume because their names
-	// do not say where they are.
-	maxLoose = 1 << 18
 
 	maxMarker = 4 << 10
 
@@ -58,7 +55,6 @@ type Volume struct {
 	Node ident.PublicKey // as its marker claims; zero if that is unreadable
 
 	loose map[segmentKey][]Copy // in quarantine, or known only by their headers
-	count int                   // of loose
 	info  fs.FileInfo
 }
 
@@ -175,10 +171,8 @@ func (s *Set) newVolume(dir string) *Volume {
 }
 
 func (v *Volume) addLoose(c Copy) {
-	if v.count++; v.count <= maxLoose {
-		k := segmentKey{c.Key.Vault, c.Key.Segment}
-		v.loose[k] = append(v.loose[k], c)
-	}
+	k := segmentKey{c.Key.Vault, c.Key.Segment}
+	v.loose[k] = append(v.loose[k], c)
 }
 
 // addHeap adds a folder of shard files that have lost their names, as a file system check leaves
@@ -194,10 +188,10 @@ func (s *Set) addHeap(ctx context.Context, dir string) bool {
 		return true
 	}
 	s.sniff(ctx, v, dir, 0)
-	if v.count > 0 {
+	if len(v.loose) > 0 {
 		s.Volumes = append(s.Volumes, v)
 	}
-	return v.count > 0
+	return len(v.loose) > 0
 }
 
 func (s *Set) sniff(ctx context.Context, v *Volume, dir string, depth int) {

@@ -71,7 +71,7 @@ func (r *Reader) readPiece(ctx context.Context, t *target, p piece) error {
 	if direct == nil {
 		return nil
 	}
-	return with(err, direct)
+	return r.salvageOwn(ctx, t, p, err, direct)
 }
 
 // hedgedPiece asks the row's holder, and begins to rebuild if no answer has come in
@@ -88,7 +88,7 @@ func (r *Reader) hedgedPiece(ctx context.Context, t *target, p piece) error {
 		if err == nil || ctx.Err() != nil {
 			return err
 		}
-		return with(r.rebuildPiece(ctx, t, p), err)
+		return r.salvageOwn(ctx, t, p, r.rebuildPiece(ctx, t, p), err)
 	case <-late:
 	}
 	rebuilding, stopRebuilding := context.WithCancel(ctx)
@@ -104,7 +104,7 @@ func (r *Reader) hedgedPiece(ctx context.Context, t *target, p piece) error {
 			return nil
 		}
 		if rebuildErr := <-rebuilt; rebuildErr != nil {
-			return with(rebuildErr, err)
+			return r.salvageOwn(ctx, t, p, rebuildErr, err)
 		}
 	case err := <-rebuilt:
 		if err != nil {
@@ -112,7 +112,7 @@ func (r *Reader) hedgedPiece(ctx context.Context, t *target, p piece) error {
 			if direct == nil {
 				return nil
 			}
-			return with(err, direct)
+			return r.salvageOwn(ctx, t, p, err, direct)
 		}
 		stopDirect()
 		r.health.failed(t.node(p.row))

@@ -54,6 +54,19 @@ func (r *Reader) salvagePiece(ctx context.Context, t *target, p piece, err error
 	return r.salvaged(t, err, s.Range(ctx, p.row, p.off, p.dst))
 }
 
+// salvageOwn ends a piece after rebuildPiece and the failure of the row's own holder. If only that
+// one has spoken of damage, its copy has not been tried yet, and the others have no more to give.
+func (r *Reader) salvageOwn(ctx context.Context, t *target, p piece, rebuilt, direct error) error {
+	err := with(rebuilt, direct)
+	s := r.damaged(t, err)
+	if s == nil || ctx.Err() != nil || r.damaged(t, rebuilt) != nil {
+		return err
+	}
+	clear(s.Holders[:p.row])
+	clear(s.Holders[p.row+1:])
+	return r.salvaged(t, err, s.Range(ctx, p.row, p.off, p.dst))
+}
+
 func (r *Reader) salvaged(t *target, before, now error) error {
 	switch {
 	case now == nil:

@@ -9,6 +9,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
+	"holdfast/seal"
 	"holdfast/store"
 )
 
@@ -75,5 +76,37 @@ func TestReadFromDamagedShards(t *testing.T) {
 	}
 	if _, err := load(b.reader(damage(map[int]int64{0: 1, 1: 1, 2: 1})), c); !errors.Is(err, ErrLost) {
 		t.Errorf("the same groups are bad in three of four: %v", err)
+	}
+}
+
+// The only copy that is left of a row gives its good groups, although no other holder speaks of damage.
+func TestRangeOfTheOnlyDamagedShard(t *testing.T) {
+	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
+	w := b.writer()
+	c := b.store(w, noise(1<<20, 1))
+	b.finish(w)
+	r := b.reader(func(cfg *ReaderConfig) {
+		holder, locate := cfg.Holder, cfg.Locate
+		cfg.Holder = func(node ident.PublicKey) shardrpc.Holder { return torn{holder(node), 1} }
+		cfg.Locate = func(segment ident.CID) (Location, error) {
+			l, err := locate(segment)
+			l.Nodes = []ident.PublicKey{l.Nodes[0], {}, {}, {}}
+			return l, err
+		}
+	})
+	chunk, err := r.resolve(seal.KindData, seal.ChunkID(c.Rows))
+	if err != nil {
+		t.Fatal(err)
+	}
+	at, err := r.locate(chunk.places[0].Segment)
+	if err != nil {
+		t.Fatal(err)
+	}
+	p := make([]byte, 3)
+	if err := r.readRange(t.Context(), at, 0, p); err != nil || string(p) != "age" {
+		t.Errorf("a good group: %q, %v", p, err)
+	}
+	if err := r.readRange(t.Context(), at, store.GroupSize, p); !errors.Is(err, ErrLost) {
+		t.Errorf("a bad group: %v", err)
 	}
 }
