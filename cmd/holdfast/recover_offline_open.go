@@ -21,6 +21,7 @@ type deadDisks struct {
 	damage  *disks.Map
 	mapPath string
 	refused bool // a file that was to be copied
+	reused  bool // a copy that an earlier run has made
 }
 
 // mapName is the file in the cache that says which blocks could not be read.
@@ -139,7 +140,7 @@ func (d *deadDisks) copyFirst(ctx context.Context, cfg offline.Config, dir strin
 		return nil, withHint(err, explain(err).exit, "check that the folder of --copy-to is writable and has room; the same command continues")
 	}
 	d.printCopied(copied, dir)
-	d.refused = d.set.Denied()
+	d.refused, d.reused = d.set.Denied(), copied.Skipped > 0
 	err = d.find(ctx, []string{dir})
 	return d.set, err
 }

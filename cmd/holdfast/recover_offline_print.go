@@ -112,6 +112,9 @@ func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err
 			d.printf("  the earlier snapshot %.8s of %s seems whole: --snapshot %.8s\n", s.ID(), s.Link.Time.Format(time.DateTime), s.ID())
 		}
 	}
+	if d.reused {
+		d.warn("files that an earlier run has copied were not read again; if a disk's image has become better since, mount it at another path")
+	}
 	if d.denied() {
 		return withHint(err, exitFailed, hintDenied)
 	}
