@@ -25,6 +25,7 @@ const (
 	limitKeys    = "vote keys not yet used by a charter"
 	limitEntries = "entries of the fullest vault"
 	limitLanes   = "devices that have ever added to one vault"
+	limitBytes   = "bytes of ledgers, within a vault's quota or the node's capacity"
 )
 
 // limitsOf says how much of each limit is used. Entries are counted by vaults.
@@ -35,12 +36,14 @@ func limitsOf(p *volume.Stores, vaults []VaultStatus) []LimitStatus {
 			entries, lanes = max(entries, v.Catalog.Entries), max(lanes, v.Catalog.Lanes)
 		}
 	}
+	bytes, mostBytes := p.Member.Fullest()
 	return []LimitStatus{
 		{limitLedgers, int64(len(p.Member.All())), int64(p.MaxLedgers)},
 		{limitVaults, int64(len(p.Book.VaultUsage())), int64(p.Book.MaxVaults)},
 		{limitKeys, int64(p.Member.PendingKeys()), member.MaxPendingKeys},
 		{limitEntries, entries, member.DefaultEntries},
 		{limitLanes, lanes, ledger.MaxLanes},
+		{limitBytes, bytes, mostBytes},
 	}
 }
 
@@ -64,6 +67,8 @@ func ofLimits(s Status) (list []Alert) {
 		switch l.What {
 		case limitEntries:
 			hint = "tell the vault's owner: holdfast vault device list shows whether one device adds too much and should be revoked"
+		case limitBytes:
+			hint = "raise the quota or the capacity: ledgers do not shrink, and beyond the limit this node soon stops voting"
 		case limitLanes:
 			hint = "tell its owner: new machines will need another vault (holdfast vault create); enrolled machines keep working"
 		}

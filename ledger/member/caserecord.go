@@ -18,6 +18,8 @@ type caseRecord struct {
 	First     int64        `cbor:"first"`              // ms, first sight
 	Approved  int64        `cbor:"approved,omitempty"` // ms, first sight of the last approval needed
 	Lapsed    bool         `cbor:"lapsed,omitempty"`   // void for good: see lapseRequests
+
+	Unkept []ident.PublicKey `cbor:"unkept,omitempty"` // whose vetoes could not be stored: see noteVeto
 }
 
 const caseVersion = 1

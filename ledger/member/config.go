@@ -30,7 +30,7 @@ type Config struct {
 
 	// Free returns the bytes that are left on the disk of Dir; nil stands for no limit.
 	Free func() int64
-	// Reserve is how many of them only ledgers get, each its share: see room.go.
+	// Reserve is how many of them only ledgers get: see room.go.
 	Reserve int64
 	// Capacity returns the bytes that all ledgers may take; nil stands for no limit.
 	Capacity func() int64

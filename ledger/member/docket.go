@@ -3,6 +3,7 @@ package member
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -163,17 +164,37 @@ func (s *Store) Opine(vault ident.CID, stance ledger.Stance, opinion ident.Signe
 	if err != nil || known {
 		return err
 	}
-	if err := v.dirs.paidBy(by).writeOpinion(stance, opinion); err != nil {
-		return fmt.Errorf("keep opinion: %w", err)
+	if err = v.dirs.paidBy(by).writeOpinion(stance, opinion); err == nil {
+		err = v.write(func(x index) error {
+			x.paidBy(by)
+			return v.opine(x, about.Request, key, opinion, now)
+		})
 	}
-	err = v.write(func(x index) error {
-		x.paidBy(by)
-		return v.opine(x, about.Request, key, opinion, now)
-	})
+	if err != nil && stance == ledger.Veto {
+		err = errors.Join(err, v.noteVeto(about.Request, by.signer))
+	}
 	if err != nil {
 		return fmt.Errorf("keep opinion: %w", err)
 	}
 	return nil
+}
+
+// finalVetoes is how many vetoes nothing can override.
+const finalVetoes = 2
+
+// noteVeto remembers the signer of a valid veto that could not be stored. A consent needs less space,
+// and would follow otherwise.
+//
+// SPEC: A member without space for a veto refuses it, but treats the request as vetoed
+func (v *vault) noteVeto(request ident.CID, by ident.PublicKey) error {
+	return v.upkeep(func(x index) error {
+		rec, err := x.caseOf(request)
+		if err != nil || len(rec.Unkept) >= finalVetoes || slices.Contains(rec.Unkept, by) {
+			return err
+		}
+		rec.Unkept = append(rec.Unkept, by)
+		return x.putCase(rec)
+	})
 }
 
 func (v *vault) checkOpinion(x index, c ledger.Case, stance ledger.Stance, o ledger.Opinion, now time.Time) error {

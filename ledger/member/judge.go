@@ -3,6 +3,7 @@ package member
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -31,6 +32,11 @@ func (v *vault) judge(x index, c ledger.Case, now time.Time) (ledger.CaseState, 
 		f.Next = next
 	}
 	state, why := c.Judge(f, now)
+	for _, by := range rec.Unkept {
+		if state.Open() && !slices.Contains(c.Vetoers(), by) {
+			state, why = ledger.StateVetoed, fmt.Sprintf("vetoed by %s; this member could not store the veto", by.Short())
+		}
+	}
 	return state, why, errors.Join(failed, known.err)
 }
 

@@ -153,6 +153,16 @@ func TestPaddingOfReleasesIsNotKept(t *testing.T) {
 	c.wantReleased(cert, undo)
 }
 
+// Any device or operator may ask for consents while a request has passed, and they stay for ever.
+func TestPaddedReleaseGetsNoConsent(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t, atOnce)
+	request := c.ask(ledger.RequestRelease, c.add("one", 1))
+	c.opine(ledger.Approve, request, 0, 1)
+	_, err := c.consent(0, padded(c.vault.Release(request), 200<<10))
+	wantErr(t, err, ledger.ErrTooLarge)
+}
+
 func TestDamagedReleaseIsRepaired(t *testing.T) {
 	t.Parallel()
 	c := newCourt(t)

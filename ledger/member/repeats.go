@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 )
 
 // Each consent is stored with its release, and every device and holder may ask for one. Releases that
@@ -45,10 +46,16 @@ func (r repeats) add(asker ident.PublicKey, now time.Time) error {
 }
 
 // isRepeat reports whether a new release, which judge has accepted, counts toward MaxRepeats.
+// Large padding is refused: a day's ration of it would use up a small quota, for good.
+//
+// SPEC: Unknown keys of a release may take 4 KiB
 func (c *consenting) isRepeat(x index) (bool, error) {
 	plain, err := c.release.Encode()
 	if err != nil {
 		return false, err
+	}
+	if padding := len(c.encoded) - len(plain); padding > ledger.MaxSmall {
+		return false, fmt.Errorf("%w: %d bytes of unknown keys", ledger.ErrTooLarge, padding)
 	}
 	closing, err := x.allNumbers(closingBucket)
 	return len(plain) != len(c.encoded) || len(c.numbers.Common(closing)) > 0, err

@@ -124,7 +124,7 @@ func (a *account) save(x index) (err error) {
 	return err
 }
 
-// add changes the size. The caller holds room.mu, as for left and share.
+// add changes the size. The caller holds room.mu, as for left, fitsReserve and share.
 func (a *account) add(n int64) {
 	a.size += n
 	a.store.room.total += n
@@ -139,12 +139,37 @@ func (a *account) left() (disk, allowed int64) {
 	return disk, min(capacity-capacity/sparePart-r.total, quota-quota/sparePart-a.size)
 }
 
+// fitsReserve reports whether bytes may come out of the half of the reserve that is not divided. Shards
+// fill a disk up to the reserve, and among many vaults no share would hold the release that frees it.
+//
+// SPEC: All but devices' entries and placements may use the disk down to 32 MiB first
+func (a *account) fitsReserve(u use, size, allowed int64) bool {
+	cfg := a.store.cfg
+	return u != forOther && size <= min(allowed, cfg.Free()-a.store.room.writing-cfg.Reserve/2)
+}
+
 // free returns the bytes that are left for this ledger, other than its share.
 func (a *account) free() int64 {
 	a.store.room.mu.Lock()
 	defer a.store.room.mu.Unlock()
 	_, allowed := a.left()
 	return min(a.store.cfg.Free(), allowed)
+}
+
+// Fullest returns the bytes of one ledger and how many it may take freely by its quota, or the same of all
+// ledgers and the capacity: whichever is nearest to its limit.
+func (s *Store) Fullest() (used, most int64) {
+	s.room.mu.Lock()
+	defer s.room.mu.Unlock()
+	capacity := s.cfg.Capacity()
+	used, most = s.room.total, capacity-capacity/sparePart
+	for id, a := range s.room.accounts {
+		quota, _ := s.cfg.Allowed(id)
+		if quota -= quota / sparePart; float64(a.size)*float64(most) > float64(used)*float64(quota) {
+			used, most = a.size, quota
+		}
+	}
+	return used, most
 }
 
 // share returns what the ledger may add once it cannot grow freely.
@@ -163,7 +188,7 @@ func (a *account) share() int64 {
 	if !kept {
 		among = 2 * int64(len(r.accounts)+1)
 	}
-	return min(min(max(cfg.Free(), cfg.Reserve), cfg.Capacity()/sparePart)/among, quota/sparePart)
+	return min(min(max(cfg.Free(), cfg.Reserve/2), cfg.Capacity()/sparePart)/among, quota/sparePart)
 }
 
 // divide says of each vault how many parts like its own make the whole.
@@ -202,7 +227,7 @@ func (a *account) take(p payer, size int64) (refund func(), err error) {
 	mu.Lock()
 	defer mu.Unlock()
 	disk, allowed := a.left()
-	shared := size > min(disk, allowed) && p.use != forUpkeep
+	shared := size > min(disk, allowed) && p.use != forUpkeep && !a.fitsReserve(p.use, size, allowed)
 	if shared {
 		left := a.share()/8*p.use.eighths() - a.spent[p.use] - size
 		if left < 0 || (a.signed[p]+size)/signerShare > left {

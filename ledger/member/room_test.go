@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -91,6 +92,8 @@ func TestInventedVaultsFillNoDisk(t *testing.T) {
 				owner := v.OwnerLane()
 				untilFull(t, func(i int) error {
 					step := owner.Enrol(v.Grant(ledgertest.Key(fmt.Sprint(i)), ledger.Append))
+					body := padded(step.Body, 64<<10)
+					step = owner.Sign(owner.Draft(ledger.KindEnrol, body), body)
 					defer owner.Advance(step)
 					return s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
 				})
@@ -182,6 +185,52 @@ func TestLedgersAreMeasured(t *testing.T) {
 	must(s.SweepVaults(func(ident.CID) bool { return true }))
 	link := c.vault.LinkOf(large(c.lane, "more"), 0, 1, 2, 3)
 	wantErr(t, s.Adopt(c.id(), link), member.ErrFull)
+	if used, most := s.Fullest(); most != quota/8*7 || used < most/10*9 {
+		t.Errorf("the operator is told of %d of %d bytes", used, most)
+	}
 	quota = 2 << 20
 	mustNot(t, s.Adopt(c.id(), link))
+}
+
+// A consent needs less space than a veto, and has another part: it must not follow a veto that was refused.
+func TestVetoWithoutSpaceStopsTheRequest(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t, atOnce)
+	one := c.add("one", 1)
+	var requests []ident.CID
+	for range 4 {
+		c.wait(time.Millisecond)
+		requests = append(requests, c.ask(ledger.RequestRelease, one))
+	}
+	last := requests[3]
+	c.opine(ledger.Approve, last, 0, 1)
+	full := func(cfg *member.Config) { cfg.Reserve, cfg.Free = 256<<10, func() int64 { return 0 } }
+	s := c.limit(full)
+	var err error
+	for _, r := range requests {
+		err = s.Opine(c.id(), ledger.Veto, c.vault.Opinion(ledgertest.GuardianKey(2), ledger.Veto, r))
+	}
+	wantErr(t, err, member.ErrFull)
+	c.limit(full)
+	_, err = c.consent(0, c.vault.Release(last, one.Segments()...))
+	wantErr(t, err, ledger.ErrVetoed)
+}
+
+// Shards leave only the reserve. Deleting is how space comes back, however many ledgers share it.
+func TestDiskFullOfShardsBlocksNoDeletion(t *testing.T) {
+	t.Parallel()
+	const reserve = 256 << 10
+	c := newCourt(t, atOnce)
+	one := c.add("one", 1)
+	for i := range 12 {
+		must(c.stores[0].Accept(c.invent(fmt.Sprint(i)).Signed))
+	}
+	c.limit(func(cfg *member.Config) {
+		disk := reserve + filesIn(cfg.Dir)
+		cfg.Reserve, cfg.Free = reserve, func() int64 { return disk - filesIn(cfg.Dir) }
+	})
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	c.release(request, one.Segments()...)
+	c.run(c.owner, c.owner.Revoke(c.lane.Key.Public()))
 }
