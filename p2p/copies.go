@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 )
 
@@ -60,6 +61,7 @@ func (m *memory) foreign(seq int64) (foreign, again bool) {
 		return false, false
 	}
 	again = m.other != 0 && m.other != seq
-	m.other, m.seq = seq, max(m.seq, seq)
+	// Two copies that went on from the same record with the same number would each take the other's for its own.
+	m.other, m.seq = seq, max(m.seq, seq+rand.Int64N(1<<10))
 	return true, again
 }

@@ -16,9 +16,10 @@ func TestCopy(t *testing.T) {
 	ahead.advance(10 * time.Minute)
 	earlier := start(t, same, cert, withBootstrap(others[0].Addrs()...), withClock(ahead.now))
 	meshed(t, append(others, earlier)...)
-	if d, err := earlier.company(); err != nil || earlier.putRecord(t.Context(), d) != nil {
-		t.Fatal(err)
-	}
+	until(t, "a record", func() bool { // the host's own publishing may overtake this one
+		d, err := earlier.company()
+		return err == nil && earlier.putRecord(t.Context(), d) == nil
+	})
 	if err := earlier.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -42,7 +43,21 @@ func TestCopy(t *testing.T) {
 	}
 	var first, second bool
 	until(t, "both notice", func() bool {
-		first, second = first || found(one, two), second || found(two, one)
+		first, second = found(one, two) || first, found(two, one) || second // as in a node, who has noticed goes on looking
 		return first && second
 	})
+}
+
+func TestCopiesDoNotCountInStep(t *testing.T) {
+	now, next := time.Now(), map[int64]bool{}
+	ahead := now.Add(time.Hour).UnixMilli()
+	for range 20 {
+		m := newMemory()
+		m.nextSeq(now)
+		m.foreign(ahead)
+		next[m.nextSeq(now)] = true
+	}
+	if len(next) < 2 || next[ahead] {
+		t.Errorf("after record %d all copies publish %v", ahead, next)
+	}
 }
