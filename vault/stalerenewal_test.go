@@ -7,9 +7,14 @@ import (
 	"path/filepath"
 	"testing"
 
+	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 )
 
 // Readers are given a new key by a machine that has not seen all of the owner's lane. A device that has
@@ -60,8 +65,72 @@ func TestStaleRenewalDisclosesNoKey(t *testing.T) {
 		t.Error("a device that may only add has the new key")
 	}
 
+	raised := s.History.Grants[p.Device.Public()]
+	raised.Rights = ledger.Read // as in a raise that the lowering has overtaken
+	_, err = s.Charters.EnrolSealed(ended, words, p.Grant, raised)
+	if _, draft := os.Stat(s.DraftPath(s.Charter().Owner)); err == nil || !errors.Is(draft, os.ErrNotExist) {
+		t.Errorf("keys were offered for a device that may only add: %v", err)
+	}
+
 	s.History.Revoked[p.Device.Public()] = true // as after a revocation that came first
 	if _, err := s.Charters.EnrolSealed(ended, words, p.Grant, s.History.Grants[p.Device.Public()]); !errors.Is(err, ledger.ErrRevoked) {
 		t.Errorf("keys were offered for a revoked device: %v", err)
+	}
+}
+
+// One member answers alone, without the enrolment that another machine has made. Owner commands
+// do not take that for the truth: a raise is no first enrolment, and nothing is called done already.
+func TestStaleRaiseDisclosesNoKey(t *testing.T) {
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createVault(t, n)
+	words := m.kit.Entropy
+	desk := m.joined("desk", devices.NewDevice{Rights: ledger.Append})
+	m.joined("host", devices.NewDevice{Rights: ledger.Append})
+	s := m.synced()
+	if _, err := s.Registry.RevokeDevice(t.Context(), words, "host"); err != nil {
+		t.Fatal(err)
+	}
+	members := s.Charter().Members
+	s.Close()
+	kill := func(members ...ledger.Member) {
+		for _, member := range members {
+			if _, err := n.Break(t.Context(), testnet.Kill, "operator="+member.Name); err != nil {
+				t.Fatal(err)
+			}
+		}
+	}
+	key, index, err := local.NewDeviceKeys()
+	if err != nil {
+		t.Fatal(err)
+	}
+	host := devices.NewDevice{Rights: ledger.Append, Request: ledger.JoinRequest{Device: key.Public(), Name: "host", Index: index.Recipient().String()}}
+	kill(members[0])
+	if _, _, err := desk.open().Registry.AddDevice(t.Context(), words, host); err != nil {
+		t.Fatal(err)
+	}
+	kill(members[1:]...)
+	if _, err := n.Heal(t.Context(), "operator="+members[0].Name); err != nil {
+		t.Fatal(err)
+	}
+
+	s = m.open()
+	if _, err := s.Registry.RevokeDevice(t.Context(), words, "host"); !errors.Is(err, poll.ErrNoQuorum) {
+		t.Errorf("revoke a device whose name was a revoked one's: %v", err)
+	}
+	if out, err := s.Charters.Change(t.Context(), words, charters.Change{}); out.Done || !errors.Is(err, poll.ErrNoQuorum) {
+		t.Errorf("one member's word says that there is nothing to change: %v", err)
+	}
+	host.Rights = ledger.Read
+	if _, _, err := s.Registry.AddDevice(t.Context(), words, host); !errors.Is(err, poll.ErrNoQuorum) {
+		t.Fatalf("with one member: %v", err)
+	}
+	var sent replica.Draft
+	data, err := os.ReadFile(s.DraftPath(s.Charter().Owner))
+	if err := errors.Join(err, wire.Decode(data, &sent)); err != nil {
+		t.Fatal(err)
+	}
+	if body, err := ledger.ParseEnrolBody(sent.Body); err != nil || len(body.Sealed) > 0 {
+		t.Errorf("the member has keys for a device whose revocation would not rotate: %v", err)
 	}
 }

@@ -93,6 +93,9 @@ func (chg *Changer) Change(ctx context.Context, e seal.Entropy, c Change) (Chang
 
 func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Changed, error) {
 	p, err := chg.Prepare(ctx, e, c)
+	if err == nil && p.Signed.IsZero() {
+		err = chg.CheckView()
+	}
 	if err != nil || p.Signed.IsZero() {
 		return Changed{Done: err == nil, Request: p.request, Lowers: p.lowers}, err
 	}

@@ -21,9 +21,13 @@ var (
 	errReplaced   = errors.New("the grant was replaced or revoked meanwhile")
 )
 
-// EnrolSealed records a grant in the owner's lane, with the device's keys.
+// EnrolSealed records a grant in the owner's lane, with the device's keys. It gives none for reading
+// to a device that the lane shows without that right: its revocation would not rotate the key.
 func (chg *Changer) EnrolSealed(ctx context.Context, e seal.Entropy, signed ident.Signed, g ledger.Grant) (replica.Final, error) {
-	return chg.enrolWhile(ctx, e, signed, g, func() bool { return true })
+	return chg.enrolWhile(ctx, e, signed, g, func() bool {
+		old, enrolled := chg.History.Grants[g.Device]
+		return !g.Rights.CanRead() || !enrolled || old.Rights.CanRead()
+	})
 }
 
 // enrolWhile is EnrolSealed that ends with errReplaced once the grant is not wanted any more. Another entry

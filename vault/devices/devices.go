@@ -64,7 +64,9 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 	}
 	// A member can pass on the keys of an entry that is never certified. The right to read is
 	// recorded first, so that a later revocation of this device rotates the key in any case.
-	if old, enrolled := reg.History.Grants[g.Device]; enrolled && !old.Rights.CanRead() && g.Rights.CanRead() {
+	// Too few members may be hiding that it is enrolled without that right.
+	old, enrolled := reg.History.Grants[g.Device]
+	if g.Rights.CanRead() && (enrolled && !old.Rights.CanRead() || reg.charters.CheckView() != nil) {
 		if _, err := Enrol(ctx, reg.Replica, e.OwnerKey(), signed); err != nil {
 			return Invite{}, replica.Final{}, fmt.Errorf("add device: %w", err)
 		}
@@ -113,6 +115,9 @@ func (reg *Registry) RevokeDevice(ctx context.Context, e seal.Entropy, ref strin
 	if err != nil {
 		return Revoked{}, err
 	}
+	if err := reg.charters.CheckView(); err != nil && d.Revoked { // a newer device may have its name
+		return Revoked{}, fmt.Errorf("revoke device %s: %w", d.Grant.Name, err)
+	}
 	r := Revoked{Device: d}
 	if !d.Revoked {
 		r.Final, err = reg.revoke(ctx, e, d.Grant.Device)
@@ -133,6 +138,9 @@ func (reg *Registry) RevokeDevice(ctx context.Context, e seal.Entropy, ref strin
 	}
 	r.Rotated, did = could, did || rotated
 	r.Closed, r.Unfinished, r.Why = reg.closeLane(ctx, e, d.Grant.Device)
+	if !reg.History.Revoked[d.Grant.Device] { // the revocation was certified, and never became final
+		return Revoked{}, fmt.Errorf("revoke device %s: it is not revoked, run the command again: %w", d.Grant.Name, replica.ErrOvertaken)
+	}
 	if !did && !r.Closed && len(r.Unfinished) == 0 {
 		return Revoked{}, fmt.Errorf("revoke device %s: %w before", d.Grant.Name, ledger.ErrRevoked)
 	}
