@@ -176,7 +176,7 @@ func (v *Volume) addLoose(c Copy) {
 }
 
 // addHeap adds a folder of shard files that have lost their names, as a file system check leaves
-// them, and reports whether it has any.
+// them, and the volumes in it. It reports whether it has any of these.
 func (s *Set) addHeap(ctx context.Context, dir string) bool {
 	f, err := openFolder(dir)
 	if err != nil { // no warning: lost+found is closed to all but root, and usually empty
@@ -187,19 +187,25 @@ func (s *Set) addHeap(ctx context.Context, dir string) bool {
 	if v == nil {
 		return true
 	}
+	before := len(s.Volumes)
 	s.sniff(ctx, v, dir, 0)
 	if len(v.loose) > 0 {
 		s.Volumes = append(s.Volumes, v)
 	}
-	return len(v.loose) > 0
+	return len(s.Volumes) > before
 }
 
 func (s *Set) sniff(ctx context.Context, v *Volume, dir string, depth int) {
+	volume := depth > 0 && s.isVolume(dir)
+	if volume {
+		s.addVolume(dir)
+	}
 	for e := range s.List(dir) {
 		path := filepath.Join(dir, e.Name())
 		switch {
 		case ctx.Err() != nil:
 			return
+		case volume && e.IsDir() && isPart(dir, e.Name()):
 		case e.IsDir() && depth < searchDepth:
 			s.sniff(ctx, v, path, depth+1)
 		case e.Type().IsRegular():
