@@ -70,6 +70,9 @@ func (d *deadDisks) missing(ctx context.Context, named string, readData bool) er
 	default:
 		d.say("no shard is missing; the files' data was not read, and --read-data verifies it")
 	}
+	if f := d.Findings; named == "" && f.Damaged+f.Unexplained > 0 {
+		d.warn("this holds only for the snapshots above; the disks show signs of others that cannot be read")
+	}
 	return nil
 }
 
@@ -83,13 +86,16 @@ func (d *deadDisks) toInspect(ctx context.Context, named string) (snaps []catalo
 	for _, s := range c.Lost {
 		d.warn("%v", errSnapshotLost(s))
 	}
+	for _, s := range c.AfterGap {
+		d.warn("%v", errGap(s))
+	}
 	for _, s := range c.Closed {
 		d.warn("%v", errSnapshotLost(d.Describe(s)))
 	}
 	for _, s := range c.Unfinished {
 		d.warn("not inspected: a backup of host %s, %s, was never finished; its partial snapshot is %.8s", s.Info.Host, sourceText(s), s.ID())
 	}
-	return c.Snapshots(), "/", len(c.Lost)+len(c.Closed) > 0, err
+	return c.Snapshots(), "/", len(c.Lost)+len(c.AfterGap)+len(c.Closed) > 0, err
 }
 
 func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub string, readData bool) (whole bool, err error) {

@@ -130,6 +130,10 @@ func (d *deadDisks) restoreNewest(ctx context.Context, r *restoring) error {
 		r.passOver(snap.Snapshot, errSnapshotLost(snap))
 		r.end.lost = true
 	}
+	for _, snap := range choice.AfterGap {
+		r.passOver(catalog.Snapshot{}, errGap(snap))
+		r.end.lost = true
+	}
 	if errors.Is(err, object.ErrLost) {
 		r.passOver(catalog.Snapshot{}, err)
 	}
@@ -141,6 +145,10 @@ func (d *deadDisks) restoreNewest(ctx context.Context, r *restoring) error {
 
 func errSnapshotLost(s offline.Snapshot) error {
 	return fmt.Errorf("snapshot %.8s of device %s: %w", s.ID(), s.Device, s.Closed)
+}
+
+func errGap(next offline.Snapshot) error {
+	return fmt.Errorf("these disks lack the snapshot that device %s made before %.8s, which may be the newest of another source", next.Device, next.ID())
 }
 
 // named finds the snapshot of SNAP[:PATH].

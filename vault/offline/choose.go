@@ -17,6 +17,8 @@ type Choice struct {
 	Passed []Snapshot
 	// Lost are snapshots that may be the newest of their sources, and of which only the entry's head is left.
 	Lost []Snapshot
+	// AfterGap are snapshots whose entries follow one that no disk has. That may be the newest of another source.
+	AfterGap []Snapshot
 }
 
 // Newest chooses the newest complete snapshot of every host and source.
@@ -38,6 +40,9 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 	for _, s := range v.Snapshots {
 		if counts(s) && s.bodiless() && !slices.ContainsFunc(v.Snapshots, func(later Snapshot) bool { return counts(later) && later.replaces(s) }) {
 			c.Lost = append(c.Lost, s)
+		}
+		if s.counts() && s.gap > 0 {
+			c.AfterGap = append(c.AfterGap, s)
 		}
 	}
 	return c, ctx.Err()

@@ -2,6 +2,7 @@ package offline
 
 import (
 	"bytes"
+	"os"
 	"path/filepath"
 	"testing"
 
@@ -113,4 +114,32 @@ func TestGuessedTrailerHidesNoSnapshot(t *testing.T) {
 	if f := w.open(1, 2).Findings; f.Unexplained != 1 {
 		t.Errorf("no sign of the snapshot: %+v", f)
 	}
+}
+
+// No disk has the entry of a snapshot before the lane's last, which may have been of another source.
+func TestGapInALane(t *testing.T) {
+	w := newWreck(t)
+	v := w.open(1, 2)
+	absent, deleted := w.named(v, previous), w.named(v, released)
+	wantGaps := func(want int) {
+		t.Helper()
+		if c, err := w.open(1, 2).Newest(t.Context()); err != nil || len(c.AfterGap) != want {
+			t.Errorf("%d gaps, want %d; %v", len(c.AfterGap), want, err)
+		}
+	}
+	w.remove("ledger/*.db", "ledger/*/entry/"+absent.ID()+"*", "ledger/*/entry/"+deleted.ID()+"*", w.shardsOf(deleted.meta))
+	wantGaps(0) // one is found in its metadata segment, the other was deleted
+	w.remove(w.shardsOf(absent.meta))
+	wantGaps(1)
+}
+
+// A file system check has moved the only volume with a ledger.
+func TestVolumeInLostAndFound(t *testing.T) {
+	w := newWreck(t)
+	moved := filepath.Join(w.dir, "moved")
+	w.must(os.Rename(w.volume(1), moved))
+	w.remove("*.db", "ledger")
+	w.must(os.MkdirAll(filepath.Join(w.volume(1), "lost+found"), 0o700))
+	w.must(os.Rename(moved, filepath.Join(w.volume(1), "lost+found", "#12")))
+	w.wantNewest(w.open(1, 2), Certified)
 }

@@ -35,6 +35,7 @@ type Snapshot struct {
 
 	meta  ident.CID
 	after int64 // the height of its entry, or of the one that it follows
+	gap   int64 // how many entries directly before its own are absent, if orphans cannot stand for them
 }
 
 // errEntryLost is why a snapshot is closed whose entry is known only by its signed part.
@@ -58,6 +59,9 @@ func (v *Vault) order(orphans []orphan, released map[ident.CID]bool) {
 			s := &lane[i]
 			s.Device, s.Link.Entry.Height = d.name, int64(i+1)
 			s.Released, s.Revoked = released[s.Link.CID], revoked && s.Proof != Certified
+			if s.gap == 1 && released[s.Link.Entry.Prev] {
+				s.gap = 0
+			}
 		}
 		v.Snapshots = append(v.Snapshots, lane...)
 	}
@@ -164,14 +168,30 @@ func (v *Vault) withOrphans(lane []Snapshot, orphans []orphan) []Snapshot {
 	for _, free := range room {
 		v.Findings.Gaps += int(max(0, min(free, ledger.MaxLanes<<16)))
 	}
-	lane = slices.DeleteFunc(lane, func(s Snapshot) bool {
+	filled := func(s Snapshot) bool {
 		i, _ := slices.BinarySearch(heights, s.Height)
-		return s.bodiless() && (s.Abandoned || room[heights[i-1]] <= 0)
-	})
+		return room[heights[i-1]] <= 0
+	}
+	markGaps(lane[:entries], filled)
+	lane = slices.DeleteFunc(lane, func(s Snapshot) bool { return s.bodiless() && (s.Abandoned || filled(s)) })
 	slices.SortStableFunc(lane, func(a, b Snapshot) int {
 		return cmp.Or(cmp.Compare(a.after, b.after), first(a.Height > 0, b.Height > 0), a.Link.Time.Compare(b.Link.Time))
 	})
 	return lane
+}
+
+// markGaps takes a lane's entries by height. Filled says whether orphans stand for all that is missing before one.
+func markGaps(lane []Snapshot, filled func(Snapshot) bool) {
+	below := int64(0)
+	for i, s := range lane {
+		if s.Abandoned {
+			continue
+		}
+		if !filled(s) {
+			lane[i].gap = s.Height - below - 1
+		}
+		below = s.Height
+	}
 }
 
 // follows returns the height of the last entry that was made before an orphan: by the device's clock, or
