@@ -92,11 +92,16 @@ class Disks:
         self.descriptors = {}  # segment CID: encoded descriptor
         self.databases = []
         for folder, names in self.walk(lambda error: None, skip=("shards", "trash")):
+            self.name_link(f"{folder}/volume")
             if "member.db" in names:
                 self.databases.append(f"{folder}/member.db")
             if match := re.search(r"/([0-9a-f]{64})/(charter|entry|request|release)$", folder):
                 for name in names:
                     self.ledger[match[1], match[2]].setdefault(name, []).append(f"{folder}/{name}")
+
+    def name_link(self, path):
+        if os.path.islink(path) and not any((os.path.realpath(path) + "/").startswith(top + "/") for top in self.folders):
+            warn(f"{path} is a link and is not followed; give it with --from")
 
     def walk(self, on_error, skip):
         for top in self.folders:
@@ -179,15 +184,31 @@ class Disks:
                 if match := re.search(vault[4:].hex() + r"/../([0-9a-f]{64})\.([0-9]+)(\.[^/]*)?$", path):
                     self.shards[DAG_CBOR + bytes.fromhex(match[1])].append((int(match[2]), path))
 
-    def segment(self, name):
-        """Returns a sealed segment from k shards that match their CIDs, data rows first, or else from good groups."""
+    def layout(self, name):
+        """Returns a segment's files [(index, path)...], its descriptor, and the offset of the payload in each file."""
         if name not in self.descriptors:
             raise Failure("no shard has an intact header; add disks of other operators")
         descriptor, start = decode(self.descriptors[name]), HEADER.size + len(self.descriptors[name]) + 32
-        k, size, digests = descriptor["k"], descriptor["size"], [cid(link)[4:] for link in descriptor["shards"]]
-        if not (1 <= k <= 127 and 1 <= size <= 1 << 30):
+        if not (1 <= descriptor["k"] <= 127 and 1 <= descriptor["size"] <= 1 << 30):
             raise Failure("the descriptor is invalid")
-        files, rows, length = sorted(f for f in self.shards.get(name, []) if f[0] < len(digests)), {}, -(-size // k)
+        return sorted(f for f in self.shards.get(name, []) if f[0] < len(descriptor["shards"])), descriptor, start
+
+    def tail(self, name, count):
+        """Returns the last bytes of a segment, unverified, without reading the rest; fewer if shards are lacking."""
+        files, descriptor, start = self.layout(name)
+        size, length, data = descriptor["size"], -(-descriptor["size"] // descriptor["k"]), b""
+        while (at := max(0, size - count) + len(data)) < size:
+            row, offset = divmod(at, length)
+            if not (group := mend_group(files, descriptor, start, offset - offset % GROUP)[row]):
+                break
+            data += group[offset % GROUP:][:size - at]
+        return data
+
+    def segment(self, name):
+        """Returns a sealed segment from k shards that match their CIDs, data rows first, or else from good groups."""
+        files, descriptor, start = self.layout(name)
+        k, size, digests = descriptor["k"], descriptor["size"], [cid(link)[4:] for link in descriptor["shards"]]
+        rows, length = {}, -(-size // k)
         for index, path in files:
             if index not in rows and len(rows) < k:
                 with attempt(path):

@@ -1,6 +1,8 @@
 """The snapshots, chunks and trees of one vault (sections 4 to 6)."""
 
+import collections
 import contextlib
+import hashlib
 import sqlite3
 import struct
 
@@ -11,7 +13,7 @@ from basics import BATCH, DAG_CBOR, Failure, age_identity, attempt, blake3, blak
 from keys import derive
 
 DATA, TREE = 0, 1  # kinds of chunks
-MAX_CHUNK = 4 << 20
+MAX_CHUNK, MAX_SEALED = 4 << 20, 16 << 20
 UNNAMED_IDENTITIES = 8  # tried above the highest that a charter on the disks names
 
 
@@ -54,12 +56,16 @@ class Vault:
             create table trees (chunk primary key, content);""")
         self.snapshots = {}  # ID: snapshot, with "notes" added
         self.metadata, self.data = set(), set()  # segments, as entries describe them
+        self.sealed = set()  # digests of the sealed snapshots in entries
+        self.lanes = collections.defaultdict(dict)  # device: {height: entry}
         self.indexed = set()  # segments whose chunks are in places, or that cannot be read
         self.trees_read = set()  # segments whose tree objects are in trees
         disks.survey(vault_id)
-        bodiless = self.read_entries()
+        forgotten = self.forgotten()
+        bodiless = self.read_entries(forgotten)
         self.read_segments_without_entry()
         self.account_for(bodiless)
+        self.find_absent_entries(forgotten)
 
     def add_snapshot(self, name, sealed, notes):
         signed = cbor2.loads(unseal(sealed, self.identities))
@@ -77,7 +83,13 @@ class Vault:
             raise Failure("it holds another entry")
         if blake3_each([link["body"]]) != [cid(entry["body"])[4:]]:
             raise Failure("the entry's body is damaged")
+        self.add_height(entry)
         return name, decode(link["body"]) if entry["kind"] == "snapshot" else None
+
+    def add_height(self, entry):
+        if entry["kind"] == "snapshot":
+            prev = bytes(cid(entry["prev"])) if "prev" in entry else None
+            self.lanes[entry["lane"]][int(entry["height"])] = {"prev": prev, "clock": int(entry["clock"])}
 
     def forgotten(self):
         """Returns the entries that a release names and no undo brings back."""
@@ -94,6 +106,7 @@ class Vault:
 
     def add_entry(self, name, body, forgotten):
         self.add_snapshot(name, body["sealed"], ["forgotten"] if name in forgotten else [])
+        self.sealed.add(hashlib.sha256(body["sealed"]).digest())
         encoded = [segment["d"] for segment in body["segments"]]
         *data, metadata = names = [DAG_CBOR + digest for digest in blake3_each(encoded)]
         self.disks.descriptors.update(zip(names, encoded))
@@ -114,13 +127,14 @@ class Vault:
             with contextlib.suppress(Exception):  # of another vault, or damaged
                 if digest.hex() not in known:
                     name, entry = verify({"o": data, "s": signature}, b"entry", "lane", self.id)
+                    self.add_height(entry)
                     if entry["kind"] == "snapshot":
                         entries[name] = {"lane": entry["lane"], "body": bytes(cid(entry["body"])[4:])}
         return entries
 
-    def read_entries(self):
+    def read_entries(self, forgotten):
         """Returns {CID: entry} of the snapshots whose bodies are nowhere."""
-        forgotten, known = self.forgotten(), set()
+        known = set()
         files = {file for file in self.disks.ledger_names(self.id, "entry") if "." not in file}
         for file in sorted(files):
             with attempt(f"entry {file}", self.disks.gaps.append):
@@ -149,14 +163,37 @@ class Vault:
             else:
                 warn(f"the entry of snapshot {name[4:10].hex()} is incomplete; it may be one of those marked: no entry")
 
+    def find_absent_entries(self, forgotten):
+        """Reports gaps in a device's heights, unless it has enough snapshots without an entry from before."""
+        for lane, entries in self.lanes.items():
+            heights, absent = sorted(entries), 0
+            times = [s["time"][0] for s in self.snapshots.values() if s["lane"] == lane and "no entry" in s["notes"]]
+            for below, height in zip([0] + heights, heights):
+                if height - below > 1 + (entries[height]["prev"] in forgotten):
+                    absent += height - below - 1
+                    if absent > sum(1000 * time <= entries[height]["clock"] for time in times):
+                        self.disks.gaps.append(f"a device's snapshot number {height - 1} or an earlier one is missing; add disks of other operators")
+
+    def is_hidden(self, name):
+        """Says whether a segment ends in a snapshot that no entry has: anyone can sign an entry that names it."""
+        trailer = self.disks.tail(name, 32)
+        if len(trailer) < 32 or trailer[:8] != b"hfmeta1\0":
+            return False
+        length = min(int.from_bytes(trailer[-8:], "little"), MAX_SEALED)
+        return hashlib.sha256(self.disks.tail(name, length + 32)[:-32]).digest() not in self.sealed
+
     def read_segments_without_entry(self):
         """Finds the snapshots whose entries are lost."""
-        for name in sorted(self.disks.shards.keys() - self.data - self.metadata):
+        named = self.data | self.metadata
+        for name in sorted(self.disks.shards):
             with attempt(f"segment {name[4:].hex()}, which may hold a snapshot", self.disks.gaps.append):
+                if name in named and not self.is_hidden(name):
+                    continue
                 _, _, sealed = split(self.disks.segment(name))
                 if sealed:
                     self.metadata.add(name)
-                    self.add_snapshot(name, sealed, ["no entry"])
+                    if hashlib.sha256(sealed).digest() not in self.sealed:
+                        self.add_snapshot(name, sealed, ["no entry"])
 
     def read_index_parts(self):
         for name in sorted(self.metadata & self.disks.shards.keys()):

@@ -12,6 +12,7 @@ import (
 	"github.com/klauspost/compress/zstd"
 
 	"holdfast/internal/effort"
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/testnet"
 )
@@ -39,6 +40,15 @@ func contentOf(t *testing.T, path string) []byte {
 	p, err := os.ReadFile(path)
 	must(t, err)
 	return p
+}
+
+func removeAll(t *testing.T, patterns ...string) {
+	t.Helper()
+	for _, pattern := range patterns {
+		for _, path := range matching(t, pattern) {
+			must(t, os.Remove(path))
+		}
+	}
 }
 
 func TestRescueReaderOpensVersionOne(t *testing.T) {
@@ -81,6 +91,40 @@ func TestRescueReaderOpensVersionOne(t *testing.T) {
 		out, said := r.run(t, 1, []string{disk, net}, "--phrase-file", kit, "snapshots")
 		wantText(t, out, newest)
 		wantText(t, said, "another entry", "INCOMPLETE")
+	})
+	t.Run("a false entry names the segments of a snapshot without one", func(t *testing.T) {
+		effort.Slow(t)
+		disks := rescueCase{net: net}.copies(t, 1, 2)
+		for _, disk := range disks {
+			removeAll(t, disk+"/ledger/member.db", disk+"/ledger/*/entry/"+newest+"*")
+		}
+		r.script(t, 0, "testdata/rescue_false_disk.py", net, kit, newest, disks[0], "claim")
+		if out, _ := r.run(t, 0, disks, "--phrase-file", kit, "snapshots"); strings.Count(out, "(no entry)") != 1 {
+			t.Errorf("want one snapshot without an entry:\n%s", out)
+		}
+	})
+	t.Run("a gap in a lane", func(t *testing.T) {
+		effort.Slow(t)
+		const absent = "724dc129"
+		disks := rescueCase{net: net}.copies(t, 1, 2)
+		link, err := ledger.ParseLink(contentOf(t, matching(t, disks[0]+"/ledger/*/entry/"+absent+"*")[0]))
+		must(t, err)
+		body, err := ledger.ParseSnapshotBody(link.Body)
+		must(t, err)
+		meta := ident.SumDagCBOR(body.Segments[len(body.Segments)-1].Descriptor)
+		for _, disk := range disks {
+			removeAll(t, disk+"/ledger/member.db", disk+"/ledger/*/entry/"+absent+"*", disk+"/shards/*/*/*/"+meta.Hex()+"*")
+		}
+		for _, command := range [][]string{{"missing"}, {"--offline", "--target", t.TempDir()}} {
+			args := slices.Concat([]string{"recover"}, command, []string{"--from", disks[0], "--from", disks[1], "--phrase-file", kit})
+			t.Run(command[0], func(t *testing.T) {
+				report, err := Machine{Program: program, Dir: t.TempDir()}.Do(t.Context(), Call{Args: args})
+				wantCode(t, report, err, 22)
+			})
+		}
+		must(t, os.Symlink(volumes(net, 3)[0], disks[0]+"/volume"))
+		_, said := r.run(t, 1, disks, "--phrase-file", kit, "snapshots")
+		wantText(t, said, "is missing; add disks", "volume is a link")
 	})
 	t.Run("false charters", func(t *testing.T) {
 		effort.Slow(t)
