@@ -162,7 +162,11 @@ func (s *Session) backupOnce(ctx context.Context, b Backup) (Result, error) {
 	if err != nil {
 		return Result{}, c.interrupt(ctx, work, err)
 	}
-	r, err := c.finish(work, snap)
+	last := work
+	if len(c.given) == 0 { // the signal that ends ctx may have cut a stream first, which looked like its end
+		last = ctx
+	}
+	r, err := c.finish(last, snap)
 	r.Unread, r.Notes = unread, c.archiver.Notes()
 	if err != nil {
 		return r, c.interrupt(ctx, work, err)
