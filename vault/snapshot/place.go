@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"bytes"
 	"fmt"
 	"io/fs"
 	"os"
@@ -238,8 +239,13 @@ func (d *place) narrow() error {
 	fillSystem(&now, info)
 	granted := fs.FileMode(d.node.Mode & 0o077)
 	now.Xattrs, _ = fileXattrs(d.folder.self) // it returns all that can be read
-	if _, gid := d.run.owners.of(&d.node); d.run.asRoot && gid != now.GID || now.groupClass() != d.node.groupClass() {
-		granted &= granted<<3 | 0o007 // those whom the group's bits admit were others
+	class := d.node.groupClass()
+	if _, gid := d.run.owners.of(&d.node); d.run.asRoot && gid != now.GID || !bytes.Equal(now.groupClass(), class) {
+		all := granted & (granted >> 3) // anybody may have changed class: only what everybody had is safe
+		for e := range slices.Chunk(class, aclEntry) {
+			all &= fs.FileMode(e[2])
+		}
+		granted = all<<3 | all
 	}
 	if d.closed = info.Mode() & 0o077 &^ granted; d.closed == 0 {
 		return nil
@@ -247,22 +253,25 @@ func (d *place) narrow() error {
 	return d.folder.root.Chmod(".", info.Mode()&^d.closed)
 }
 
+// aclEntry is the length of an entry of an ACL: two bytes of tag, two of permissions, and an ID.
+const aclEntry = 8
+
 // groupClass returns the entries of a node's ACL for which the group's bits of its mode are the mask:
 // those of named users and of groups. It is empty without an ACL.
-func (n *Node) groupClass() string {
-	const header, entry, tags = 4, 8, 0x02 | 0x04 | 0x08
+func (n *Node) groupClass() []byte {
+	const header, tags = 4, 0x02 | 0x04 | 0x08
 	var out []byte
 	for _, x := range n.Xattrs {
 		if string(x.Name) != "system.posix_acl_access" || len(x.Value) < header {
 			continue
 		}
-		for e := range slices.Chunk(x.Value[header:], entry) {
-			if e[0]&tags != 0 {
+		for e := range slices.Chunk(x.Value[header:], aclEntry) {
+			if len(e) == aclEntry && e[0]&tags != 0 {
 				out = append(out, e...)
 			}
 		}
 	}
-	return string(out)
+	return out
 }
 
 // done lets go of the directory. The last one to do so finishes it.

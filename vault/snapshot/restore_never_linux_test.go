@@ -37,3 +37,26 @@ func TestNeverHeedsACLs(t *testing.T) {
 		}
 	}
 }
+
+// An ACL can also keep one user out of a folder that is open to others. Without it he is one of them.
+func TestNeverHeedsDenials(t *testing.T) {
+	for perm, want := range map[byte]os.FileMode{0: 0o700, 7: 0o755} {
+		acl := []byte{2, 0, 0, 0}
+		for _, e := range [][3]byte{{1, 7, 0}, {2, perm, 33}, {4, 5, 0}, {16, 5, 0}, {32, 5, 0}} {
+			acl = append(acl, e[0], 0, e[1], 0, e[2], 0, 0, 0)
+		}
+		dir, m := t.TempDir()+"/staff", newMemStore()
+		putFile(t, dir+"/pay", "private")
+		if unix.Setxattr(dir, "system.posix_acl_access", acl, 0) != nil {
+			t.Skip("no ACLs here")
+		}
+		root, _ := archive(t, m, ArchiveOptions{}, dir)
+		must(t, errors.Join(os.RemoveAll(dir), os.Mkdir(dir, 0o700), os.Chmod(dir, 0o755)))
+		restore(t, m, root, dir, RestoreOptions{Target: dir, Paths: []string{dir}, Overwrite: Never})
+		info, err := os.Stat(dir)
+		must(t, err)
+		if info.Mode().Perm() != want {
+			t.Errorf("user 33 had %o: the folder has mode %o", perm, info.Mode().Perm())
+		}
+	}
+}
