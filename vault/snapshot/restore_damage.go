@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"strings"
 )
 
 // This file holds the rule of where a file with missing data goes, with RestoreOptions.Partial.
@@ -20,6 +21,7 @@ var damagedTime = Time{320_760_000, 0} // 1980-03-01
 var (
 	errNothingLeft = errors.New("none of its data is available")
 	errOccupied    = errors.New("another file has its name and was kept")
+	errHasMore     = errors.New("a damaged file of that name may have data that is missing now, and was kept")
 	errUnmarked    = errors.New("the target does not keep the date that marks a damaged file")
 )
 
@@ -122,11 +124,38 @@ func (r *restoring) placeDamaged(j *restoreJob, temp string) error {
 	return nil
 }
 
+// obstacle returns why a file with these gaps must not replace what was found at its name. An earlier
+// damaged file may hold the last copy of data that cannot be checked, as when a chunk list is lost.
+func (j *restoreJob) obstacle(ctx context.Context, gaps []Gap) error {
+	info, err := j.dir.folder.lstat(j.spot.name)
+	if !j.spot.found || err != nil {
+		return nil
+	}
+	if !isDamaged(info) {
+		return errOccupied
+	}
+	there := j.openFound()
+	if there == nil {
+		return errHasMore
+	}
+	defer there.Close()
+	buf := make([]byte, holeRead)
+	for _, g := range gaps {
+		if verifyZeros(ctx, there, g.Offset, min(g.Offset+g.Length, info.Size()), buf) != nil {
+			return errHasMore
+		}
+	}
+	return nil
+}
+
 // keepDamaged puts a damaged file in its place if it may, and returns the failure to list.
-func (r *restoring) keepDamaged(j *restoreJob, temp string, d *Damage) error {
-	d.Unwritten = errNothingLeft
-	if d.Missing() < sumLengths(j.node.pieces()) {
+func (r *restoring) keepDamaged(ctx context.Context, j *restoreJob, temp string, d *Damage) error {
+	if d.Missing() >= sumLengths(j.node.pieces()) {
+		d.Unwritten = errNothingLeft
+	} else if d.Unwritten = j.obstacle(ctx, d.Gaps); d.Unwritten == nil {
 		d.Unwritten = r.placeDamaged(j, temp)
+	} else if strings.HasPrefix(temp, partPrefix) {
+		return d // the part stays: it may hold chunks that are lost since
 	}
 	if d.Unwritten != nil {
 		j.dir.folder.root.Remove(temp)

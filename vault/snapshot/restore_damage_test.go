@@ -106,7 +106,8 @@ func TestPartialWritesNothingOverAFile(t *testing.T) {
 	wantFile(t, filepath.Join(o.Target, "db"), "yesterday's")
 }
 
-// A lost chunk list is one gap, and the lists after it are read.
+// A lost chunk list is one gap, and the lists after it are read. What an earlier run has saved of a
+// list that is lost since cannot be checked, and is the last copy.
 func TestPartialChunkList(t *testing.T) {
 	m, data := newMemStore(), noise(9000)
 	n := m.file(t, "db", data)
@@ -119,7 +120,14 @@ func TestPartialChunkList(t *testing.T) {
 	n.Content = nil
 	delete(m.trees, n.Lists()[1])
 	o := RestoreOptions{Target: t.TempDir()}
-	wantGaps(t, filepath.Join(o.Target, "db"), data, damageOf(t, m, m.tree(t, n), o), Gap{3000, 3000, false})
+	path, root := filepath.Join(o.Target, "db"), m.tree(t, n)
+	wantGaps(t, path, data, damageOf(t, m, root, o), Gap{3000, 3000, false})
+	saved := damageOf(t, m, root, o)
+	delete(m.trees, n.Lists()[2])
+	if d := damageOf(t, m, root, o); d.Unwritten == nil {
+		t.Errorf("replaced by one with more gaps: %v", d)
+	}
+	wantGaps(t, path, data, saved, Gap{3000, 3000, false})
 }
 
 // What a power failure has left in a large file's part does not show in a gap.
@@ -132,5 +140,10 @@ func TestPartialContinuesPart(t *testing.T) {
 	part, _ := partName(&n)
 	must(t, os.WriteFile(filepath.Join(o.Target, part), append(slices.Clip(data[:maxChunk]), "stray"...), 0o600))
 	failRows(m, n, map[int]error{0: errGone, 1: errGone})
+	putFile(t, filepath.Join(o.Target, "image"), "in the way") // the part stays: it has the last copy of a chunk
+	if d := damageOf(t, m, m.tree(t, n), o); d.Unwritten != errOccupied {
+		t.Errorf("in the way: %v", d)
+	}
+	must(t, os.Remove(filepath.Join(o.Target, "image")))
 	wantGaps(t, filepath.Join(o.Target, "image"), data, damageOf(t, m, m.tree(t, n), o), Gap{maxChunk, maxChunk, true})
 }

@@ -100,7 +100,7 @@ func (r *restoring) write(ctx context.Context, j *restoreJob, buf *[]byte) error
 		err = onTarget(makeSpecial(in, temp, &j.node))
 	}
 	if damage := (*Damage)(nil); errors.As(err, &damage) {
-		return r.keepDamaged(j, temp, damage)
+		return r.keepDamaged(ctx, j, temp, damage)
 	}
 	if err == nil && j.node.Type != File {
 		err = r.setMetaOf(j, temp)
