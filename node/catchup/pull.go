@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/member"
 	"holdfast/node/findings"
 	"holdfast/node/members"
 	"holdfast/node/volume"
@@ -306,7 +307,10 @@ func (t *vaultPull) lanes(ctx context.Context, charter ledger.Charter, m ledger.
 			break
 		}
 		if mine := own[h.Lane]; h.Height > mine.Height || h.Height == mine.Height && h.Entry != mine.Entry {
-			err = t.lane(ctx, m, h.Lane)
+			if err = t.lane(ctx, m, h.Lane); errors.Is(err, member.ErrFull) {
+				t.Log.Debug("no space for a lane", "vault", t.vault.String(), "reason", err)
+				err = nil // other devices have shares of their own
+			}
 		}
 	}
 	return err

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
 	"holdfast/node/members"
 	"holdfast/node/nodetest"
 	"holdfast/p2p/ledgerrpc"
@@ -160,6 +161,37 @@ func TestCatchUp(t *testing.T) {
 	c.wantEqual()
 	if c.asked != commits+2 {
 		t.Errorf("%d bodies were asked for after one more commit", c.asked)
+	}
+}
+
+// fullKeeper has no space for one lane.
+type fullKeeper struct {
+	keeper
+	lane ident.PublicKey
+}
+
+func (k fullKeeper) Adopt(ctx context.Context, vault ident.CID, link, body []byte) error {
+	if e, _, err := entryOf(link); err != nil || e.Lane == k.lane {
+		return member.ErrFull
+	}
+	return k.keeper.Adopt(ctx, vault, link, body)
+}
+
+// A device that has used up its share keeps no other device's entries from a member.
+func TestFullLaneHoldsUpNoOther(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	device, cred := c.There.Device("other", ledger.Append)
+	c.Adopt(c.There, c.Owner, c.Owner.Enrol(cred.Grant))
+	lanes := []*ledgertest.Lane{c.Lane, c.There.Vault.Lane(device)}
+	slices.SortFunc(lanes, func(a, b *ledgertest.Lane) int { return a.Key.Public().Compare(b.Key.Public()) })
+	for i, l := range lanes {
+		c.Adopt(c.There, l, l.Snapshot(fmt.Sprint(i), 1))
+	}
+	c.puller.Own = fullKeeper{c.puller.Own, lanes[0].Key.Public()}
+	must(t, c.puller.runOnce(t.Context()))
+	if !slices.ContainsFunc(c.heads(c.Away), func(h ledger.LaneHead) bool { return h.Lane == lanes[1].Key.Public() && h.Height == 1 }) {
+		t.Error("the second lane is missing")
 	}
 }
 
