@@ -23,6 +23,7 @@ const (
 	aboutSights    = "sights"    // ms, since when it is noted how long a later placement counts
 	aboutBytes     = "bytes "    // followed by a lane: what its entries have taken, see bytes.go
 	aboutSize      = "size"      // bytes of the ledger, see room.go
+	aboutCapped    = "capped"    // 1 if the node's capacity binds the ledger, see account.capacity
 	aboutSpent     = "spent "    // followed by a use: bytes of its part of the share
 	aboutMoves     = "moves"     // names the order of the moves; absent until who holds what is filled in
 )

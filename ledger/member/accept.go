@@ -56,6 +56,7 @@ func (s *Store) keep(v *vault) (err error) {
 			v.dirs.account.close()
 		}
 	}()
+	v.dirs.account.capped = true
 	// All of it is admitted at once, so that a refusal leaves no folders behind.
 	if _, err := v.dirs.account.take(payer{}, emptyVault+pageFill*int64(len(v.signed.Object))); err != nil {
 		return err
@@ -72,7 +73,7 @@ func (s *Store) keep(v *vault) (err error) {
 		if err != nil {
 			return err
 		}
-		return errors.Join(x.putNumber(aboutAccepted, now), v.dirs.account.save(x))
+		return errors.Join(x.putNumber(aboutAccepted, now), x.putNumber(aboutCapped, 1), v.dirs.account.save(x))
 	})
 	if err == nil {
 		err = s.present()

@@ -32,10 +32,10 @@ type Config struct {
 	Free func() int64
 	// Reserve is how many of them only ledgers get: see room.go.
 	Reserve int64
-	// Capacity returns the bytes that all ledgers may take; nil stands for no limit.
+	// Capacity returns the bytes of all ledgers beyond which unlisted ones stop growing; nil stands for no limit.
 	Capacity func() int64
-	// Allowed returns the bytes that a vault's ledger may take, and whether the operator has listed the
-	// vault; nil stands for no limit and no list.
+	// Allowed returns a vault's quota, which only Fullest heeds, and whether the operator has listed the
+	// vault; nil stands for no quota and no list.
 	Allowed func(vault ident.CID) (quota int64, listed bool)
 	// BySource groups vaults by the network that brought them; nil puts all into one group.
 	// None of these functions may call the store.

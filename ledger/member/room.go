@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io/fs"
 	"maps"
+	"math"
 	"os"
 	"path/filepath"
 	"slices"
@@ -19,9 +20,8 @@ import (
 // every change of its index (vault.changeThen) passes account.take. No signature earns an exemption,
 // because a stranger has all keys of a vault that he has invented.
 //
-// SPEC: A ledger grows freely up to seven eighths of the vault's quota, and all together up to seven eighths
-// of the node's capacity, while the disk keeps 64 MiB and an eighth of their size free. Beyond that each
-// gets a share of the rest
+// SPEC: Ledgers grow freely while the disk keeps 64 MiB and an eighth of their size free, and unlisted ones
+// until all take seven eighths of the node's capacity. Beyond that each gets a share of the rest
 
 // use is what bytes are stored for. Each has its own part of a vault's share, so that a stolen device
 // or a lying member cannot use up what revocations, vetoes and undos need.
@@ -52,7 +52,7 @@ type payer struct {
 }
 
 const (
-	sparePart   = 8       // one part in so many of a quota or capacity is given out in shares
+	sparePart   = 8       // one part in so many of the capacity is given out in shares
 	signerShare = 4       // bytes of one signer for each that is left of a part
 	blockSize   = 4 << 10 // files take whole blocks
 	keyOverhead = 16      // of the database
@@ -76,6 +76,7 @@ type account struct {
 	store *Store
 	vault ident.CID
 
+	capped bool             // it was accepted under the limit of the node's capacity
 	size   int64            // as last measured, and what was added since
 	spent  [forUpkeep]int64 // of its share, since it last grew freely
 	signed map[payer]int64  // the same by signer; forgotten at a restart
@@ -91,6 +92,7 @@ func (a *account) open(x index) {
 	}
 	r.accounts[a.vault], r.among = a, nil
 	if x.b != nil {
+		a.capped = x.number(aboutCapped) != 0
 		a.add(x.number(aboutSize))
 		for u := range a.spent {
 			a.spent[u] = x.number(fmt.Sprint(aboutSpent, u))
@@ -124,19 +126,29 @@ func (a *account) save(x index) (err error) {
 	return err
 }
 
-// add changes the size. The caller holds room.mu, as for left, fitsReserve and share.
+// add changes the size. The caller holds room.mu, as for capacity, left, fitsReserve and share.
 func (a *account) add(n int64) {
 	a.size += n
 	a.store.room.total += n
 }
 
-// left returns by how much the ledger may grow freely: on the disk, and within the operator's limits.
+// capacity returns the bytes of all ledgers that bound this one. The limit is against invented vaults:
+// ledgers never shrink, so it would stop an old vault's backups on a disk with room.
+//
+// SPEC: The capacity does not bind a ledger that is older than this limit, or was rebuilt
+func (a *account) capacity() int64 {
+	if _, listed := a.store.cfg.Allowed(a.vault); listed || !a.capped {
+		return math.MaxInt64
+	}
+	return a.store.cfg.Capacity()
+}
+
+// left returns by how much the ledger may grow freely: on the disk, and within the capacity.
 func (a *account) left() (disk, allowed int64) {
 	cfg, r := a.store.cfg, &a.store.room
-	capacity := cfg.Capacity()
-	quota, _ := cfg.Allowed(a.vault)
+	capacity := a.capacity()
 	disk = cfg.Free() - r.writing - max(cfg.Reserve, r.total/sparePart)
-	return disk, min(capacity-capacity/sparePart-r.total, quota-quota/sparePart-a.size)
+	return disk, capacity - capacity/sparePart - r.total
 }
 
 // fitsReserve reports whether bytes may come out of the half of the reserve that is not divided. Shards
@@ -156,8 +168,8 @@ func (a *account) free() int64 {
 	return min(a.store.cfg.Free(), allowed)
 }
 
-// Fullest returns the bytes of one ledger and how many it may take freely by its quota, or the same of all
-// ledgers and the capacity: whichever is nearest to its limit.
+// Fullest returns the bytes of one ledger and seven eighths of its quota, or the same of all ledgers and
+// the capacity: whichever is fuller. It is for warnings, and counts ledgers that neither binds.
 func (s *Store) Fullest() (used, most int64) {
 	s.room.mu.Lock()
 	defer s.room.mu.Unlock()
@@ -180,7 +192,7 @@ func (a *account) share() int64 {
 	if now := cfg.Now(); r.among == nil || now.Sub(r.divided).Abs() > sharesLast {
 		r.among, r.divided = divide(cfg, slices.Collect(maps.Keys(r.accounts))), now
 	}
-	quota, listed := cfg.Allowed(a.vault)
+	_, listed := cfg.Allowed(a.vault)
 	among, kept := r.among[a.vault]
 	if !kept && !listed {
 		return 0 // new vaults would make the others' shares smaller without end
@@ -188,7 +200,7 @@ func (a *account) share() int64 {
 	if !kept {
 		among = 2 * int64(len(r.accounts)+1)
 	}
-	return min(min(max(cfg.Free(), cfg.Reserve/2), cfg.Capacity()/sparePart)/among, quota/sparePart)
+	return min(max(cfg.Free(), cfg.Reserve/2), a.capacity()/sparePart) / among
 }
 
 // divide says of each vault how many parts like its own make the whole.
@@ -233,7 +245,7 @@ func (a *account) take(p payer, size int64) (refund func(), err error) {
 		if left < 0 || (a.signed[p]+size)/signerShare > left {
 			lacks := "its disk is nearly full"
 			if size > allowed {
-				lacks = "the vault's quota or the node's capacity is nearly used up"
+				lacks = "the node's capacity is nearly used up; its operator can list the vault"
 			}
 			return nil, fmt.Errorf("%w: no space for %s: %s", ErrFull, p.use, lacks)
 		}

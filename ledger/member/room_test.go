@@ -111,10 +111,10 @@ func TestInventedVaultsFillNoDisk(t *testing.T) {
 	}
 }
 
-// A stolen device and a guardian use up all that they can of their vault's quota, also after a restart of the member.
+// A stolen device and a guardian use up all that they can of the node's capacity, also after a restart of the member.
 func TestFullLedgerBlocksNoDefence(t *testing.T) {
 	t.Parallel()
-	const quota = 4 << 20
+	const capacity = 4 << 20
 	c := newCourt(t, atOnce)
 	one, two := c.add("one", 1), c.add("two", 1)
 	c.add("three", 1)
@@ -134,7 +134,7 @@ func TestFullLedgerBlocksNoDefence(t *testing.T) {
 	}
 	var s *member.Store
 	for round := range 2 {
-		s = c.limit(func(cfg *member.Config) { cfg.Allowed = func(ident.CID) (int64, bool) { return quota, false } })
+		s = c.limit(func(cfg *member.Config) { cfg.Capacity = func() int64 { return capacity } })
 		adopt := func(step ledgertest.Step) error {
 			err := s.Adopt(c.id(), c.vault.LinkOf(step, 0, 1, 2, 3))
 			if err == nil {
@@ -157,7 +157,7 @@ func TestFullLedgerBlocksNoDefence(t *testing.T) {
 	untilFull(t, func(i int) error {
 		return s.Opine(c.id(), ledger.Veto, c.vault.Opinion(ledgertest.GuardianKey(2), ledger.Veto, requests[i]))
 	})
-	if size := filesIn(c.dirs[0]); size > quota {
+	if size := filesIn(c.dirs[0]); size > capacity {
 		t.Fatalf("the ledger takes %d bytes", size)
 	}
 	c.opine(ledger.Veto, open, 0)
@@ -169,7 +169,8 @@ func TestFullLedgerBlocksNoDefence(t *testing.T) {
 	c.run(c.owner, c.owner.Revoke(stolen.Key.Public()))
 }
 
-// What the count of a ledger has missed, or has counted too often, is found by the daily sweep.
+// What the count of a ledger has missed, or has counted too often, is found by the daily sweep. A rebuilt
+// database is like that of an earlier version: its ledgers go on above quota and capacity.
 func TestLedgersAreMeasured(t *testing.T) {
 	t.Parallel()
 	c := newCourt(t)
@@ -178,18 +179,16 @@ func TestLedgersAreMeasured(t *testing.T) {
 	}
 	mustNot(t, c.stores[0].Close())
 	must(member.Rebuild(c.config(0)))
-	quota := int64(1 << 20)
+	const quota = 1 << 20
 	cfg := c.config(0)
+	cfg.Capacity = func() int64 { return quota }
 	cfg.Allowed = func(ident.CID) (int64, bool) { return quota, false }
 	s := open(t, cfg)
 	must(s.SweepVaults(func(ident.CID) bool { return true }))
-	link := c.vault.LinkOf(large(c.lane, "more"), 0, 1, 2, 3)
-	wantErr(t, s.Adopt(c.id(), link), member.ErrFull)
 	if used, most := s.Fullest(); most != quota/8*7 || used < most/10*9 {
 		t.Errorf("the operator is told of %d of %d bytes", used, most)
 	}
-	quota = 2 << 20
-	mustNot(t, s.Adopt(c.id(), link))
+	mustNot(t, s.Adopt(c.id(), c.vault.LinkOf(large(c.lane, "more"), 0, 1, 2, 3)))
 }
 
 // A consent needs less space than a veto, and has another part: it must not follow a veto that was refused.

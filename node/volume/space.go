@@ -34,7 +34,7 @@ const leastLedger = 64 << 20
 // ledgersCapacity is what all ledgers may take.
 func (v *Volume) ledgersCapacity() int64 { return max(v.Volumes.Total(), leastLedger) }
 
-// ledgerQuota is what the ledger of a vault may take.
+// ledgerQuota is the size of a vault's ledger that the operator is warned of.
 func (v *Volume) ledgerQuota(vault ident.CID) (quota int64, listed bool) {
 	if v.Allowed != nil {
 		quota, listed = v.Allowed(vault)
