@@ -202,13 +202,19 @@ func (b *Board) contact(node ident.PublicKey, c Contact) {
 	b.reach(node, ident.PublicKey{}).heard(c, b.rules.Now(), 3*b.rules.Every)
 }
 
-// suspects returns the nodes that did not answer, each with one of its vaults.
+// suspects returns the nodes that did not answer, each with one of its vaults, and those that are
+// paused or gone and hold nothing of a vault any more. No round asks these, and repair gives them
+// nothing until they serve.
 func (b *Board) suspects() (all []place) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	seen := map[ident.PublicKey]bool{}
-	for at := range b.holders {
-		if r := b.nodes[at.node]; r != nil && r.Last == Silent && !seen[at.node] {
+	for at, v := range b.holders {
+		r := b.nodes[at.node]
+		if r == nil || seen[at.node] {
+			continue
+		}
+		if r.Last == Silent || v.Shards == 0 && (r.Last == Paused || r.Up.seldom()) {
 			seen[at.node] = true
 			all = append(all, at)
 		}

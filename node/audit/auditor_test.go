@@ -472,3 +472,29 @@ func TestOwnLoss(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+// A holder whose shards were all rebuilt elsewhere is audited no more. It must not stay gone when it
+// is back: repair would never give it a shard again.
+func TestEmptiedHolderComesBack(t *testing.T) {
+	for down, days := range map[error]time.Duration{shardrpc.ErrPaused: 1, rpc.ErrTimeout: 4} {
+		w := newWorld(t, 4, 1, 4, 1<<16)
+		h, m := w.holders[2], w.members[0]
+		pass := func(d time.Duration) ledger.HolderState {
+			for range d / w.rules.Every {
+				w.round()
+				must(t, m.auditor.Probe(t.Context(), m.board))
+			}
+			return w.of(m, h).State
+		}
+		h.down = down
+		w.pass(days*day + w.rules.Every)
+		w.vault.Map = without(w.vault.Map, h.key.Public())
+		if got := pass(w.rules.Every); got != ledger.HolderGone {
+			t.Errorf("%v: %s", down, got)
+		}
+		h.down = nil
+		if got := pass(3 * day / 2); got != ledger.HolderOK {
+			t.Errorf("%v, and back: %s", down, got)
+		}
+	}
+}
