@@ -1,6 +1,8 @@
 package repair
 
 import (
+	"sync"
+
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
@@ -48,7 +50,8 @@ func newPlanner(v View) *planner {
 
 // seat finds the holders among the candidates. One that is silent, out of this steward's
 // reach, or leaves takes nothing. One that is no candidate, of an operator who has others, counts without
-// space; of any other operator it counts no more.
+// space; of any other operator it counts no more. If it holds nothing either, it has left, and no
+// shard waits for its zone.
 func (p *planner) seat() {
 	type name struct{ node, operator ident.PublicKey }
 	p.nodes = append(make([]placement.Candidate, 0, len(p.Candidates)+len(p.holders)), p.Candidates...)
@@ -58,6 +61,7 @@ func (p *planner) seat() {
 		operators[c.Operator] = true
 	}
 	p.at = make([]int, len(p.holders))
+	held := sync.OnceValue(p.Custody.Held)
 	for h, holder := range p.holders {
 		i, known := index[name{holder.Node, holder.Operator}]
 		switch {
@@ -66,6 +70,9 @@ func (p *planner) seat() {
 		case !known && operators[holder.Operator]:
 			i = len(p.nodes)
 			p.nodes = append(p.nodes, placement.Candidate{Node: holder.Node, Operator: holder.Operator, Zone: typed.Place(holder.Zone)})
+			if held()[h].Shards == 0 {
+				p.nodes[i].Node = ident.PublicKey{}
+			}
 		case !known:
 			i = placement.None
 		}

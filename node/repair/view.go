@@ -12,6 +12,7 @@ import (
 // Custody is who holds what of one vault: a *custody.Map.
 type Custody interface {
 	Holders() []custody.Holder
+	Held() []custody.Held
 	All() iter.Seq[custody.Segment]
 }
 

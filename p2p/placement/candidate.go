@@ -11,7 +11,7 @@ import (
 // node itself has no space: a vault of eight operators does not become one of
 // seven because one of them is full or down.
 type Candidate struct {
-	Node     ident.PublicKey
+	Node     ident.PublicKey // zero if it only stands for its operator, and is in no zone
 	Operator ident.PublicKey
 	Zone     string // "" is a zone like any other: nothing is known of it
 	Space    int64  // free bytes; 0 or less: takes nothing

@@ -42,11 +42,12 @@ func LawOf(code erasure.Code, nodes []Candidate) Law {
 }
 
 // zonesOf returns the zones of each operator, those of the operators with fewest zones
-// first.
+// first. A candidate without a node adds none: shards would wait for ever for a zone that does
+// not exist.
 func zonesOf(nodes []Candidate) [][]string {
 	by := map[ident.PublicKey][]string{}
 	for _, c := range nodes {
-		if !slices.Contains(by[c.Operator], c.Zone) {
+		if !c.Node.IsZero() && !slices.Contains(by[c.Operator], c.Zone) {
 			by[c.Operator] = append(by[c.Operator], c.Zone)
 		}
 	}
