@@ -71,7 +71,7 @@ func (r *restoring) single(ctx context.Context, snap catalog.Snapshot, sub strin
 // hosts restores the newest snapshot of every host and source.
 func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	for _, snap := range hosts.Closed {
-		r.passOver(snap, fmt.Errorf("the last snapshot of device %s, %.8s, cannot be opened on this machine: %v", snap.Device, snap.ID(), snap.Closed))
+		r.passOver(snap, fmt.Errorf("the last snapshot of a source of device %s, %.8s, cannot be opened on this machine: %v", snap.Device, snap.ID(), snap.Closed))
 	}
 	for _, snap := range hosts.Unfinished {
 		r.passOver(snap, fmt.Errorf("a backup of host %s, %s, was never finished; its partial snapshot is %.8s", snap.Info.Host, sourceText(snap), snap.ID()))

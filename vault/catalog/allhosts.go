@@ -14,7 +14,7 @@ import (
 
 // AllHosts is a restore of the newest snapshot of every host and source, each host into its own folder.
 type AllHosts struct {
-	Closed     []Snapshot // the last snapshots of devices, which this machine cannot open
+	Closed     []Snapshot // the last snapshots of sources, which this machine cannot open
 	Unfinished []Snapshot // partial snapshots of sources that have no complete one
 
 	newest  []Snapshot // oldest first

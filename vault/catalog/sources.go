@@ -179,8 +179,8 @@ func (s Snapshot) Lacks(at string) bool {
 
 // Newest returns the newest complete snapshot of each source: of one device, one host and the
 // same paths. Of a device's it is the highest in its lane. They come oldest first. Closed are
-// the last ones of devices, unless f looks inside, that this machine cannot open: what is newest
-// of such a device is older than it should be, or missing.
+// the last ones of sources, unless f looks inside, that this machine cannot open: what is newest
+// of such a source is older than it should be, or missing.
 func (cat *Catalog) Newest(ctx context.Context, f Filter) (open, closed []Snapshot, err error) {
 	all, err := cat.Snapshots(ctx, f)
 	if err != nil {
@@ -220,16 +220,22 @@ func newestOfEach(all []Snapshot) map[sourceKey]Snapshot {
 	return newest
 }
 
-// closedLast returns the highest complete snapshot of each lane, where that is closed.
+// closedLast returns the highest complete snapshot of each source, where that is closed. Its entry
+// names the source.
 func closedLast(all []Snapshot) []Snapshot {
-	last := map[ident.PublicKey]Snapshot{}
+	type source struct {
+		lane ident.PublicKey
+		id   [16]byte
+	}
+	of := func(snap Snapshot) source { return source{snap.Link.Entry.Lane, snap.Link.Entry.Source} }
+	last := map[source]Snapshot{}
 	for _, snap := range all {
-		if e := snap.Link.Entry; !snap.Info.Partial && e.Height > last[e.Lane].Link.Entry.Height {
-			last[e.Lane] = snap
+		if !snap.Info.Partial && snap.Link.Entry.Height > last[of(snap)].Link.Entry.Height {
+			last[of(snap)] = snap
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(snap Snapshot) bool {
-		return snap.Open || last[snap.Link.Entry.Lane].Link.CID != snap.Link.CID
+		return snap.Open || last[of(snap)].Link.CID != snap.Link.CID
 	})
 }
 

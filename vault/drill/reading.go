@@ -68,7 +68,7 @@ func (r *reading) sources(ctx context.Context) (all []source, err error) {
 	}
 	for _, snap := range hosts.Closed {
 		if r.catalog.History.Revoked[snap.Link.Entry.Lane] { // or a thief's last snapshot would fail every drill
-			r.catalog.Warn("not tested: the last snapshot of revoked device %s, %.8s, cannot be opened", snap.Device, snap.ID())
+			r.catalog.Warn("not tested: the last snapshot of a source of revoked device %s, %.8s, cannot be opened", snap.Device, snap.ID())
 			continue
 		}
 		r.out.fail(snap, "/", fmt.Errorf("the snapshot cannot be opened: %w", snap.Closed))
