@@ -158,8 +158,11 @@ func (n *newVault) make(ctx context.Context) error {
 	if err := n.reserve(signed, nodes); err != nil {
 		return err
 	}
-	if err = errors.Join(n.home.Save(n.profile), news.Created(n.home, n.Name)); err == nil {
+	if err = news.Created(n.home, n.Name); err == nil {
 		err = n.publish(ctx, signed)
+	}
+	if err == nil { // last: nodes serve a grant that is not enrolled, and nobody could revoke it
+		err = n.home.Save(n.profile)
 	}
 	if err != nil {
 		return errors.Join(err, os.RemoveAll(n.home.VaultDir(n.Name)))

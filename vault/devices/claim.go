@@ -121,6 +121,7 @@ func claimProfile(ctx context.Context, h local.Home, c ClaimOptions, p local.Pro
 }
 
 func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (Claimed, error) {
+	p.Transient = c.Enrol // nodes serve a grant that is not enrolled, and nobody could revoke it
 	if err := h.Save(p); err != nil {
 		return Claimed{}, err
 	}
@@ -143,6 +144,7 @@ func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (
 		if _, err := Enrol(ctx, s, c.Kit.Entropy.OwnerKey(), s.Profile.Grant); err != nil {
 			return Claimed{}, err
 		}
+		s.Profile.Transient = false
 		// A rotation may have come first, and no one sends its key to a reader that was enrolled after it.
 		if err := keepKeys(s, c); err != nil {
 			return Claimed{}, err

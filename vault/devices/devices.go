@@ -120,11 +120,11 @@ func (reg *Registry) RevokeDevice(ctx context.Context, e seal.Entropy, ref strin
 	}
 	r := Revoked{Device: d}
 	if !d.Revoked {
-		r.Final, err = reg.revoke(ctx, e, d.Grant.Device)
+		r.Final, err = reg.revoke(ctx, e, ref, d.Grant.Device)
 		// A change that was interrupted, whoever made it, must not keep a device in.
 		if errors.Is(err, ledger.ErrFrozen) {
 			if _, err = reg.charters.Change(ctx, e, charters.Change{Thaw: true}); err == nil {
-				r.Final, err = reg.revoke(ctx, e, d.Grant.Device)
+				r.Final, err = reg.revoke(ctx, e, ref, d.Grant.Device)
 			}
 		}
 		if err != nil {
@@ -147,13 +147,16 @@ func (reg *Registry) RevokeDevice(ctx context.Context, e seal.Entropy, ref strin
 	return r, nil
 }
 
-// revoke records a revocation in the owner's lane.
-func (reg *Registry) revoke(ctx context.Context, e seal.Entropy, device ident.PublicKey) (replica.Final, error) {
-	body, err := ledger.RevokeBody{Device: device}.Encode()
-	if err != nil {
-		return replica.Final{}, err
-	}
-	final, err := reg.Append(ctx, e.OwnerKey(), ledger.Entry{Kind: ledger.KindRevoke}, body)
+// revoke records a revocation in the owner's lane. An entry that comes first may show that ref names
+// another device too.
+func (reg *Registry) revoke(ctx context.Context, e seal.Entropy, ref string, device ident.PublicKey) (replica.Final, error) {
+	final, err := reg.AppendMade(ctx, e.OwnerKey(), ledger.Entry{Kind: ledger.KindRevoke}, func() ([]byte, error) {
+		d, err := reg.History.FindDevice(ref)
+		if errors.Is(err, history.ErrManyDevices) || err == nil && d.Grant.Device != device {
+			return nil, fmt.Errorf("%w: %s", history.ErrManyDevices, ref)
+		}
+		return ledger.RevokeBody{Device: device}.Encode()
+	})
 	reg.Flush()
 	return final, err
 }

@@ -1,0 +1,81 @@
+package vault_test
+
+import (
+	"bytes"
+	"errors"
+	"runtime/debug"
+	"sync"
+	"testing"
+	"time"
+
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/devices"
+	"holdfast/vault/history"
+	"holdfast/vault/local"
+)
+
+// beforeEntry returns options with which f is called once, just before the first entry is signed.
+func beforeEntry(o local.Options, f func()) local.Options {
+	var once sync.Once
+	now := o.WithDefaults().Now
+	o.Now = func() time.Time {
+		if bytes.Contains(debug.Stack(), []byte("replica.(*Replica).Sign(")) {
+			once.Do(f)
+		}
+		return now()
+	}
+	return o
+}
+
+// Nodes serve a grant whether or not it is enrolled, but only an enrolled device can be named and
+// revoked. So a machine that is killed before its enrolment must have no keys on its disk.
+func TestNoKeysBeforeEnrolment(t *testing.T) {
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	var kit local.Kit
+	for _, command := range []string{"create", "join"} {
+		m := emptyMachine(t, n)
+		var early error
+		o := beforeEntry(m.options(), func() { _, early = m.home.Load("shop") })
+		var err error
+		if command == "create" {
+			_, _, err = vault.Create(t.Context(), m.home, vault.CreateOptions{
+				Name: "shop", Bootstrap: n.Bootstrap(), Device: command, Rights: ledger.Full, Options: o,
+				Retention: time.Hour * 24 * 30, Cooling: time.Hour * 24 * 7, Trash: time.Hour * 24 * 7,
+				KeepKit: func(k local.Kit) error { kit = k; return nil },
+			})
+		} else {
+			_, err = devices.Claim(t.Context(), m.home, devices.ClaimOptions{Kit: kit, Name: "shop", Rights: ledger.Full, Device: command, Enrol: true, Options: o})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if !errors.Is(early, local.ErrNoVault) {
+			t.Errorf("%s: the profile before the enrolment: %v", command, early)
+		}
+		if p, err := m.home.Load("shop"); err != nil || len(p.Identities) != 1 {
+			t.Errorf("%s: the profile after it: %v", command, err)
+		}
+	}
+}
+
+// A second device of one name is enrolled, and the revoking machine has not seen that.
+func TestRevokeNameOnAnOldView(t *testing.T) {
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createVault(t, n)
+	m.joined("host", devices.NewDevice{Rights: ledger.Append})
+	desk := m.joined("desk", devices.NewDevice{Rights: ledger.Append})
+	s, err := vault.Open(t.Context(), desk.home, "shop", beforeEntry(desk.options(), func() {
+		m.joined("host", devices.NewDevice{Rights: ledger.Append})
+	}))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer s.Close()
+	_, err = s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "host")
+	if !errors.Is(err, history.ErrManyDevices) || len(s.History.Revoked) > 0 {
+		t.Errorf("%d devices are revoked: %v", len(s.History.Revoked), err)
+	}
+}
