@@ -195,6 +195,22 @@ func TestFullLaneHoldsUpNoOther(t *testing.T) {
 	}
 }
 
+// What finds no space comes again from every member in every run. It must not use up the run, whose
+// later steps bring releases and vetoes.
+func TestFullLaneUsesUpNoRun(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	c.Adopt(c.There, c.Lane, c.Lane.Snapshot("one", 1))
+	c.puller.Own = fullKeeper{c.puller.Own, c.Lane.Key.Public()}
+	must(t, c.puller.runOnce(t.Context()))
+	charter := c.There.Vault.Charter
+	run := &vaultPull{Puller: c.puller, vault: charter.ID(), left: 1, silent: map[ident.PublicKey]bool{}, took: map[ident.PublicKey]time.Duration{}}
+	run.fromAll(t.Context(), charter, func(ctx context.Context, m ledger.Member) error { return run.lanes(ctx, charter, m) })
+	if len(run.heads) == 0 || run.left != 1 {
+		t.Errorf("after %d members, %d entries are left", len(run.heads), run.left)
+	}
+}
+
 // Shards of entries that were pulled are certified in the book.
 func TestCatchUpMarksShards(t *testing.T) {
 	t.Parallel()
