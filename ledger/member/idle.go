@@ -31,9 +31,7 @@ func (s *Store) SweepVaults(needed func(vault ident.CID) bool) (forgotten int, e
 		if err != nil {
 			continue
 		}
-		if err := v.measure(); err != nil {
-			s.cfg.Log.Warn("cannot measure a ledger", "vault", id, "error", err)
-		}
+		v.correctSize()
 		if _, waits := s.keys.waiting(id); waits || needed(id) {
 			continue
 		}

@@ -69,6 +69,8 @@ type room struct {
 
 	among   map[ident.CID]int64 // a vault gets one part in so many; nil if that is to be found anew
 	divided time.Time
+
+	measured sync.Once
 }
 
 // account is the space of one ledger.
@@ -231,13 +233,23 @@ func divide(cfg Config, vaults []ident.CID) map[ident.CID]int64 {
 }
 
 // take admits bytes, or returns ErrFull. Refund is called, once, if they are not stored after all.
+// A negative size is counted too: else a peer could raise the count by long and short values in turn.
 func (a *account) take(p payer, size int64) (refund func(), err error) {
-	if size <= 0 {
+	if size == 0 {
 		return func() {}, nil
 	}
 	mu := &a.store.room.mu
 	mu.Lock()
 	defer mu.Unlock()
+	if size < 0 {
+		freed := min(-size, a.size)
+		a.add(-freed)
+		return func() {
+			mu.Lock()
+			defer mu.Unlock()
+			a.add(freed)
+		}, nil
+	}
 	disk, allowed := a.left()
 	shared := size > min(disk, allowed) && p.use != forUpkeep && !a.fitsReserve(p.use, size, allowed)
 	if shared {
@@ -275,6 +287,18 @@ func (v *vault) payerOf(lane ident.PublicKey) payer {
 		return payer{use: forOwner}
 	}
 	return payer{forOther, lane}
+}
+
+// payerOfCertificate is payerOf for the certificate of an entry. A successor may start after one that this
+// member has voted for, and nothing else is signed, no release either, until a quorum holds it.
+//
+// SPEC: While frozen, a member charges certificates of entries that it voted for to the owner's part
+func (v *vault) payerOfCertificate(x index, lane ident.PublicKey, voted bool) payer {
+	p := v.payerOf(lane)
+	if voted && x.frozen(v.inForce().CID()) {
+		p.use = forOwner
+	}
+	return p
 }
 
 // paidBy returns the folders with another payer for what is written to them.
@@ -343,6 +367,24 @@ func (v *vault) upkeep(f func(index) error) error {
 		x.paidBy(payer{use: forUpkeep})
 		return f(x)
 	})
+}
+
+// MeasureOnce measures every ledger at its first call. A node that is restarted daily never comes to SweepVaults.
+func (s *Store) MeasureOnce() {
+	s.room.measured.Do(func() {
+		for _, id := range s.All() {
+			if v, err := s.vault(id); err == nil {
+				v.correctSize()
+			}
+		}
+	})
+}
+
+// correctSize is measure, whose failure stops nothing.
+func (v *vault) correctSize() {
+	if err := v.measure(); err != nil {
+		v.store.cfg.Log.Warn("cannot measure a ledger", "vault", v.id, "error", err)
+	}
 }
 
 // measure finds the true size of the ledger: what is removed is not counted otherwise, nor is what

@@ -233,3 +233,59 @@ func TestDiskFullOfShardsBlocksNoDeletion(t *testing.T) {
 	c.release(request, one.Segments()...)
 	c.run(c.owner, c.owner.Revoke(c.lane.Key.Public()))
 }
+
+// A device has votes for an entry, and no space is left for its certificate. If one member has that, the
+// successor starts after it, and the vault stays frozen until a quorum has it too.
+func TestUsedUpShareKeepsNoVaultFrozen(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t)
+	step := c.snapshot(c.lane, "last", 1)
+	link := ledger.Link{V: 1, Entry: step.Signed, Body: step.Body, Cert: c.votes(step, 0, 1, 2)}
+	must(c.stores[1].Certify(c.id(), link.Cert))
+	s := c.limit(func(cfg *member.Config) { cfg.Reserve, cfg.Free = 1<<20, func() int64 { return 1 << 20 } })
+	for i := range 4 { // each signer takes four fifths of what is left
+		other := c.vault.Lane(ledgertest.Key(fmt.Sprint("other ", i)))
+		untilFull(t, func(j int) error {
+			step := other.Snapshot(fmt.Sprint(i, " ", j), 1)
+			defer other.Advance(step)
+			return s.Adopt(c.id(), c.vault.LinkOf(step, 0, 1, 2, 3))
+		})
+	}
+	wantErr(t, s.Adopt(c.id(), link), member.ErrFull)
+	c.freeze(0, c.renewal(0, 1, 2, 3))
+	mustNot(t, s.Adopt(c.id(), link))
+	wantErr(t, s.Adopt(c.id(), c.vault.LinkOf(c.vault.Lane(ledgertest.Key("new")).Snapshot("no vote", 1), 0, 1, 2, 3)), member.ErrFull)
+}
+
+// An undo is never refused for its size, and each takes the place of the one before.
+func TestRepeatedUndosAddNothing(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t, atOnce)
+	id, cert, _ := c.undoneRelease()
+	s := c.limit(func(cfg *member.Config) { cfg.Capacity = func() int64 { return 1 << 30 } })
+	mustNot(t, s.Release(c.id(), cert))
+	var sizes []int64
+	for _, clock := range []int64{1 << 40, 1, 1 << 40} { // they differ in length
+		u := ledger.Undo{Vault: c.id(), Charter: c.id(), Release: id, Clock: clock}
+		must(s.Undo(c.id(), must(ledger.SignUndo(c.vault.Owner, u))))
+		used, _ := s.Fullest()
+		sizes = append(sizes, used)
+	}
+	if sizes[2] != sizes[0] {
+		t.Errorf("the count has grown: %d", sizes)
+	}
+}
+
+// A node that is restarted every day never sweeps.
+func TestLedgersAreMeasuredAfterAStart(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t)
+	c.run(c.lane, large(c.lane, "one"))
+	mustNot(t, c.stores[0].Close())
+	must(member.Rebuild(c.config(0)))
+	s := open(t, c.config(0))
+	s.MeasureOnce()
+	if used, _ := s.Fullest(); used < filesIn(c.dirs[0])/2 {
+		t.Errorf("%d bytes are counted", used)
+	}
+}

@@ -27,7 +27,8 @@ type taking struct {
 	undo     undo
 	against  []byte // certificate of another entry at the same place
 	lost     bool   // it holds a vote of this member that its store does not know
-	unfiled  int    // certified entries more that are not among the files
+	payer    payer
+	unfiled  int // certified entries more that are not among the files
 }
 
 // adopted is what comes with a certificate that is not acknowledged.
@@ -61,7 +62,7 @@ func (t *taking) run() error {
 		return err
 	}
 	if t.adopted != nil && t.renews() {
-		if t.adopted.size, err = v.dirs.paidBy(v.payerOf(t.entry.Lane)).writeEntry(t.certificate.Entry, t.adopted.link); err != nil {
+		if t.adopted.size, err = v.dirs.paidBy(t.payer).writeEntry(t.certificate.Entry, t.adopted.link); err != nil {
 			return fmt.Errorf("keep entry: %w", err)
 		}
 	}
@@ -105,7 +106,7 @@ func (t *taking) judge(x index) error {
 	if t.was, err = v.laneState(x, at.Charter, at.Lane); err != nil {
 		return err
 	}
-	t.now = t.was
+	t.now, t.payer = t.was, v.payerOfCertificate(x, at.Lane, t.known)
 	t.lost = v.lost(c, t.was)
 	if t.lost && t.adopted == nil {
 		return fmt.Errorf("vault %s: %w", v.id, ErrForgotten)
@@ -242,7 +243,7 @@ func (t *taking) keep(x index) error {
 		return nil // another call was faster
 	}
 	t.unfiled = 0
-	x.paidBy(t.vault.payerOf(t.entry.Lane))
+	x.paidBy(t.payer)
 	if err := t.vault.freezeFor(x, t.entry); err != nil {
 		return err
 	}
