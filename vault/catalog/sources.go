@@ -189,10 +189,21 @@ func (cat *Catalog) Newest(ctx context.Context, f Filter) (open, closed []Snapsh
 	return newestInOrder(all), closedLast(all), nil
 }
 
+// newestInOrder sorts by time, but one device's snapshots by its lane: clocks may have been wrong.
 func newestInOrder(all []Snapshot) []Snapshot {
-	return slices.SortedFunc(maps.Values(newestOfEach(all)), func(a, b Snapshot) int {
+	newest := slices.SortedFunc(maps.Values(newestOfEach(all)), func(a, b Snapshot) int { return cmp.Compare(a.Link.Entry.Height, b.Link.Entry.Height) })
+	lanes := map[ident.PublicKey][]Snapshot{}
+	for _, snap := range newest {
+		lanes[snap.Link.Entry.Lane] = append(lanes[snap.Link.Entry.Lane], snap)
+	}
+	slices.SortFunc(newest, func(a, b Snapshot) int {
 		return cmp.Or(a.Link.Time.Compare(b.Link.Time), a.Link.CID.Compare(b.Link.CID))
 	})
+	for i, snap := range newest {
+		lane := snap.Link.Entry.Lane
+		newest[i], lanes[lane] = lanes[lane][0], lanes[lane][1:]
+	}
+	return newest
 }
 
 // sourceKey is what the snapshots of one source have in common.
