@@ -76,9 +76,9 @@ func (d *Damage) add(g Gap, err error) {
 
 // fillPartial is fill that goes on where the source fails. The error is a *Damage if there are gaps.
 func (r *restoring) fillPartial(ctx context.Context, f *os.File, j *restoreJob, with filling) error {
-	s := &salvage{options: &r.options, dirty: with.found}
+	s := &salvage{options: &r.options}
 	if with.found {
-		s.copies = append(s.copies, f)
+		s.part, s.copies = f, append(s.copies, f)
 	}
 	if there := j.openFound(); there != nil {
 		defer there.Close()

@@ -147,3 +147,18 @@ func TestPartialContinuesPart(t *testing.T) {
 	must(t, os.Remove(filepath.Join(o.Target, "image")))
 	wantGaps(t, filepath.Join(o.Target, "image"), data, damageOf(t, m, m.tree(t, n), o), Gap{maxChunk, maxChunk, true})
 }
+
+// What a part holds of a chunk list that is missing now cannot be checked, and may be the last copy.
+func TestPartialKeepsPartWithoutItsList(t *testing.T) {
+	m, data := newMemStore(), noise(3000)
+	n := m.file(t, "image", data)
+	n.List, n.Content = append(make([]byte, 32), 0xb8, 0x0b, 0, 0, 0, 0, 0, 0), nil
+	n.Extents, n.Size = []int64{0, 3000}, partSize
+	o := RestoreOptions{Target: t.TempDir(), Partial: true, Check: testCheck}
+	part, _ := partName(&n)
+	must(t, os.WriteFile(filepath.Join(o.Target, part), data, 0o600))
+	if sum, err := (&Restorer{Source: m.source(), Options: o}).Restore(t.Context(), m.tree(t, n), ""); err != nil || sum.Failed != 1 {
+		t.Fatalf("%+v: %v", sum, err)
+	}
+	wantFile(t, filepath.Join(o.Target, part), string(data))
+}

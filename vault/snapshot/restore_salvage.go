@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 
 	"holdfast/seal"
@@ -16,7 +17,7 @@ import (
 type salvage struct {
 	options *RestoreOptions
 	copies  []io.ReaderAt
-	dirty   bool // the output may hold old data, so gaps are overwritten with zeros
+	part    *os.File // the output if it may hold old data: gaps are overwritten with zeros
 	damage  Damage
 
 	src   *continued
@@ -25,7 +26,7 @@ type salvage struct {
 	buf   []byte
 }
 
-// place is placeContent that fails only for put and the context.
+// place is placeContent that fails only for put, the context and skipList.
 func (s *salvage) place(ctx context.Context, src *continued, n *Node, put func(off int64, p []byte) error) error {
 	s.src, s.put, s.pairs = src, put, slices.Clone(n.pieces())
 	if len(n.Content) > 0 {
@@ -39,7 +40,7 @@ func (s *salvage) place(ctx context.Context, src *continued, n *Node, put func(o
 			return context.Cause(ctx)
 		case err != nil:
 			src.data = nil // the part is read in order
-			err = s.skip(ctx, s.next(covers), err)
+			err = s.skipList(ctx, s.next(covers), err)
 		default:
 			err = s.rows(ctx, rows)
 		}
@@ -130,12 +131,30 @@ func (s *salvage) read(from io.ReaderAt, at []int64) []byte {
 	return s.buf[:n]
 }
 
+// skipList leaves gaps for a chunk list, unless the part has data there. That cannot be checked, and
+// may be the last copy.
+func (s *salvage) skipList(ctx context.Context, at []int64, why error) error {
+	if s.part != nil {
+		info, err := s.part.Stat()
+		if err != nil {
+			return onTarget(err)
+		}
+		buf := make([]byte, holeRead)
+		for piece := range slices.Chunk(at, 2) {
+			if verifyZeros(ctx, s.part, piece[0], min(piece[0]+piece[1], info.Size()), buf) != nil {
+				return fmt.Errorf("%w; %s has data that cannot be checked without it, and was kept; move it away to get the rest", why, info.Name())
+			}
+		}
+	}
+	return s.skip(ctx, at, why)
+}
+
 // skip leaves gaps.
 func (s *salvage) skip(ctx context.Context, at []int64, why error) error {
 	lost := s.options.Lost != nil && s.options.Lost(why)
 	for piece := range slices.Chunk(at, 2) {
 		s.damage.add(Gap{piece[0], piece[1], lost}, why)
-		if !s.dirty {
+		if s.part == nil {
 			continue
 		}
 		if err := writeZeros(ctx, io.NewOffsetWriter(putter(s.put), piece[0]), piece[1]); err != nil {
