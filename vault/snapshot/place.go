@@ -240,7 +240,7 @@ func (d *place) narrow() error {
 	granted := fs.FileMode(d.node.Mode & 0o077)
 	now.Xattrs, _ = fileXattrs(d.folder.self) // it returns all that can be read
 	class := d.node.groupClass()
-	if _, gid := d.run.owners.of(&d.node); d.run.asRoot && gid != now.GID || !bytes.Equal(now.groupClass(), class) {
+	if _, gid := d.run.owners.of(&d.node); gid != now.GID && d.run.setsGroup(gid) || !bytes.Equal(now.groupClass(), class) {
 		all := granted & (granted >> 3) // anybody may have changed class: only what everybody had is safe
 		for e := range slices.Chunk(class, aclEntry) {
 			all &= fs.FileMode(e[2])

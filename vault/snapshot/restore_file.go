@@ -1,11 +1,13 @@
 package snapshot
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 	"syscall"
 )
@@ -64,11 +66,43 @@ func (r *restoring) isSame(ctx context.Context, j *restoreJob, buf *[]byte) bool
 	if !j.keep {
 		return false
 	}
-	if info, err := j.dir.folder.lstat(j.spot.name); err != nil || !j.dir.looksSame(j.spot.name, &j.node, info) {
+	info, err := j.dir.folder.lstat(j.spot.name)
+	if err != nil || !j.dir.looksSame(j.spot.name, &j.node, info) {
 		return false // the job may have waited long
 	}
 	compare := r.options.Verify || j.placed != nil && r.options.Check != nil
-	return !compare || j.node.Type != File || r.verifyFound(ctx, j, buf) == nil
+	if compare && j.node.Type == File && r.verifyFound(ctx, j, buf) != nil {
+		return false
+	}
+	j.split = r.changesOtherNames(j, info)
+	return !j.split
+}
+
+// changesOtherNames reports whether keep would change the owner, mode or attributes of a thing with
+// further hard links. These may lie outside the target, or be other files in the snapshot.
+func (r *restoring) changesOtherNames(j *restoreJob, info fs.FileInfo) bool {
+	var now Node
+	if fillSystem(&now, info).links < 2 {
+		return false
+	}
+	uid, gid := r.owners.of(&j.node)
+	if r.asRoot && uid != now.UID || gid != now.GID && r.setsGroup(gid) {
+		return true
+	}
+	if j.node.Type == Symlink {
+		return false
+	}
+	now.Xattrs, _ = j.dir.folder.xattrs(j.spot.name) // it returns all that can be read
+	return modeBits(info.Mode()) != j.node.Mode || !slices.EqualFunc(now.ownXattrs(), j.node.ownXattrs(), func(a, b Xattr) bool {
+		return bytes.Equal(a.Name, b.Name) && bytes.Equal(a.Value, b.Value)
+	})
+}
+
+// ownXattrs returns a node's attributes without the labels that each system sets for itself.
+func (n *Node) ownXattrs() []Xattr {
+	return slices.DeleteFunc(slices.Clone(n.Xattrs), func(x Xattr) bool {
+		return bytes.HasPrefix(x.Name, []byte("security.")) && string(x.Name) != "security.capability"
+	})
 }
 
 // keep sets the metadata of what is there.
@@ -172,7 +206,7 @@ func (r *restoring) rename(j *restoreJob, temp string) error {
 // judged, which has to stay.
 func (r *restoring) changedSince(j *restoreJob, info fs.FileInfo) bool {
 	switch {
-	case isIncomplete(info):
+	case isIncomplete(info) || j.split && j.dir.looksSame(j.spot.name, &j.node, info):
 		return false
 	case j.placed != nil && j.placed.Size() == info.Size() && j.placed.ModTime().Equal(info.ModTime()):
 		return false

@@ -120,6 +120,8 @@ func (r *restoring) linkUp(ctx context.Context, j *restoreJob, buf *[]byte) {
 		if err == nil {
 			return
 		}
+	} else if err != nil && j.split { // now it may be replaced
+		err = r.makeLink(j)
 	}
 	if err == nil {
 		r.count.Spared.Add(j.node.Size)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"maps"
+	"os"
 	"os/user"
 	"slices"
 	"strconv"
@@ -40,6 +41,12 @@ func (r *restoring) bringsUsers(ctx context.Context, root seal.ChunkID, subpath 
 		brings = err == nil && (r.options.Overwrite == IfChanged || r.options.Overwrite == Always)
 	}
 	return brings && r.selects(strings.TrimPrefix(userList, r.base)) // last: a pattern that selects counts as used
+}
+
+// setsGroup reports whether this user may give things that group.
+func (r *restoring) setsGroup(gid int64) bool {
+	groups, _ := os.Getgroups() // without them the user's own remains
+	return r.asRoot || slices.Contains(append(groups, os.Getegid()), int(gid))
 }
 
 // of returns the owner that a node has here.

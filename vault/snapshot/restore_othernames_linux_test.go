@@ -1,0 +1,54 @@
+package snapshot
+
+import (
+	"errors"
+	"os"
+	"testing"
+)
+
+// The target was seeded with cp -al, and the live file made private after the backup.
+func TestHardLinksOutsideKeepTheirMode(t *testing.T) {
+	for _, o := range []RestoreOptions{{}, {Overwrite: IfNewer}, {Overwrite: IfNewer, KeepOlder: true}} {
+		live, m := t.TempDir(), newMemStore()
+		o.Target = t.TempDir()
+		for _, name := range []string{"/key", "/same"} {
+			putFile(t, live+name, "secret")
+			must(t, os.Chmod(live+name, 0o644))
+		}
+		must(t, os.Link(live+"/key", live+"/key2"))
+		root, _ := archive(t, m, ArchiveOptions{}, live)
+		for _, name := range []string{"/key", "/key2", "/same"} {
+			must(t, os.Link(live+name, o.Target+name))
+		}
+		must(t, os.Chmod(live+"/key", 0o600))
+		restore(t, m, root, live, o)
+		stat := func(path string) os.FileInfo {
+			info, err := os.Stat(path)
+			must(t, err)
+			return info
+		}
+		if outside, inside := stat(live+"/key").Mode(), stat(o.Target+"/key").Mode(); outside != 0o600 || inside != 0o644 {
+			t.Errorf("%v: mode %o outside the target, %o in it", o.Overwrite, outside, inside)
+		}
+		if !os.SameFile(stat(o.Target+"/key"), stat(o.Target+"/key2")) || !os.SameFile(stat(live+"/same"), stat(o.Target+"/same")) {
+			t.Errorf("%v: a link was broken needlessly", o.Overwrite)
+		}
+		wantFile(t, o.Target+"/key", "secret")
+	}
+}
+
+// A user restores a folder of one of her groups into one that has another.
+func TestNeverHeedsTheGroupsOfAUser(t *testing.T) {
+	needRoot(t) // to give the folder another group
+	dir := t.TempDir()
+	must(t, errors.Join(os.Chown(dir, -1, 4243), os.Chmod(dir, 0o755)))
+	f, err := openFolder(dir)
+	must(t, err)
+	defer f.release()
+	d := &place{run: newRestoring(nil, RestoreOptions{}), folder: f, node: Node{Type: Dir, Mode: 0o750, GID: int64(os.Getegid())}}
+	d.run.asRoot = false
+	must(t, d.narrow())
+	if info, err := os.Stat(dir); err != nil || info.Mode().Perm() != 0o700 {
+		t.Errorf("%v, %v", info.Mode(), err)
+	}
+}
