@@ -50,7 +50,7 @@ type View struct {
 	Stewards []Steward       // the vault's members
 	Turn     time.Duration   // how long a steward waits for each that comes before it
 
-	// Waited says how long a segment has had no more shards than these, as far as it is
+	// Waited says how long a segment with so many live shards has made no progress, as far as it is
 	// remembered. Nil: for ever.
 	Waited func(segment ident.CID, live int) time.Duration
 

@@ -15,7 +15,7 @@ type waits struct {
 }
 
 type waiting struct {
-	live  int
+	live  int // the most that it has had during the wait
 	since time.Time
 	round int // in which it was last asked for
 }
@@ -36,16 +36,17 @@ func (w *waits) end() {
 	}
 }
 
-// waited says how long a segment has had no more shards than these.
+// waited says how long a segment has made no progress. Regaining a shard that it had during the
+// wait is none: a holder that comes and goes could otherwise restart the wait for ever.
 func (w *waits) waited(segment ident.CID, live int, now time.Time) time.Duration {
 	e, known := w.since[segment]
 	switch {
 	case !known && len(w.since) >= maxWaits:
 		return 0
 	case !known || live > e.live:
-		e.since = now
+		e.live, e.since = live, now
 	}
-	e.live, e.round = live, w.round
+	e.round = w.round
 	w.since[segment] = e
 	return max(now.Sub(e.since), 0)
 }
