@@ -40,6 +40,9 @@ func AskSegments(ctx context.Context, who Witnesses, log *slog.Logger, charter l
 		if err != nil {
 			log.Warn("a member's answer does not verify", "member", m.Name, "error", err)
 		}
+		if a.Charter != charter.CID() {
+			a.Clock = 0 // others may certify what it does not know: no shard leaves on its word
+		}
 		return a, err
 	})
 	if len(answers) == 0 {

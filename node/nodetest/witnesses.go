@@ -1,6 +1,7 @@
 package nodetest
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"time"
@@ -81,10 +82,11 @@ type Opinions map[ident.PublicKey]Opinion
 
 // Opinion is one member's answer about every segment.
 type Opinion struct {
-	state ledger.State
-	Clock time.Time
-	Vote  ident.PrivateKey // signs the answer
-	Nonce *[16]byte        // instead of the one asked with
+	state   ledger.State
+	Clock   time.Time
+	Vote    ident.PrivateKey // signs the answer
+	Nonce   *[16]byte        // instead of the one asked with
+	Charter ident.CID        // instead of the first one
 }
 
 // FakeWitnesses answers for the members of a vault.
@@ -112,7 +114,7 @@ func (w FakeWitness) Segments(_ context.Context, vault ident.CID, nonce [16]byte
 	if o.Nonce != nil {
 		nonce = *o.Nonce
 	}
-	a := ledger.Segments{Vault: vault, Charter: vault, Nonce: nonce, Operator: m.Operator, Clock: ledger.Millis(o.Clock)}
+	a := ledger.Segments{Vault: vault, Charter: cmp.Or(o.Charter, vault), Nonce: nonce, Operator: m.Operator, Clock: ledger.Millis(o.Clock)}
 	for _, s := range segments {
 		a.States = append(a.States, ledger.SegmentState{Segment: s, State: o.state})
 	}

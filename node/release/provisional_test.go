@@ -48,6 +48,10 @@ func TestLettingGo(t *testing.T) {
 			o.Clock = o.Clock.Add(-2 * time.Hour)
 			says[node] = o
 		}},
+		"one has another charter": {says: []ledger.State{unknown, unknown, unknown}, edit: func(b *nodetest.Bench, says nodetest.Opinions, node ident.PublicKey, o nodetest.Opinion) {
+			o.Charter = ident.SumDagCBOR([]byte("next"))
+			says[node] = o
+		}},
 		"one signs with another key": {says: []ledger.State{unknown, unknown, unknown}, edit: func(b *nodetest.Bench, says nodetest.Opinions, node ident.PublicKey, o nodetest.Opinion) {
 			o.Vote = ledgertest.Key("x")
 			says[node] = o
