@@ -28,6 +28,11 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 	if h.newest, h.Closed, err = cat.Newest(ctx, f); err != nil {
 		return h, err
 	}
+	if f.looksInside() {
+		if h.Closed, err = cat.closedOf(ctx, h.newest, f); err != nil {
+			return h, err
+		}
+	}
 	if h.Unfinished, err = cat.OnlyPartial(ctx, f); err != nil {
 		return h, err
 	}
@@ -42,6 +47,17 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 	}
 	h.folders = HostFolders(h.newest, all)
 	return h, nil
+}
+
+// closedOf returns the last snapshots of the chosen sources, where they are closed. No filter for hosts,
+// paths or tags matches a closed snapshot, but its entry names its source.
+func (cat *Catalog) closedOf(ctx context.Context, chosen []Snapshot, f Filter) ([]Snapshot, error) {
+	sources := map[[16]byte]bool{}
+	for _, snap := range chosen {
+		sources[snap.Link.Entry.Source] = true
+	}
+	_, closed, err := cat.Newest(ctx, Filter{Devices: f.Devices, At: f.At})
+	return slices.DeleteFunc(closed, func(snap Snapshot) bool { return !sources[snap.Link.Entry.Source] }), err
 }
 
 // HostsOf is AllHosts for snapshots that were found without a ledger. They come oldest first.
