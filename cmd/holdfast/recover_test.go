@@ -137,6 +137,7 @@ func TestWorstDay(t *testing.T) {
 	t.Run("trash", func(t *testing.T) { s.in(t).rewindIntoTrash(good) })
 	s.withSystem(t, film)
 	t.Run("loss", func(t *testing.T) { s.in(t).recoverDespiteLoss(film, filmEnd) })
+	t.Run("one member", func(t *testing.T) { s.in(t).undoWithOneMember() })
 }
 
 func (s *shop) recoverWithWrongClock(film []byte) {
@@ -245,6 +246,20 @@ func (s *shop) rewindIntoTrash(good string) {
 	s.has(out, id+" is back")
 	if list, _ = s.run(0, "trash", "list"); list != "" {
 		s.Errorf("still in the trash: %s", list)
+	}
+}
+
+// The only member that answers may have missed a deletion, or hide it.
+func (s *shop) undoWithOneMember() {
+	s.on("first")
+	s.run(0, "guardian", "init", "--key", s.path("anna.key"), "--name", "Anna")
+	for _, name := range s.net.Names()[1:] {
+		_, err := s.net.Break(s.Context(), testnet.Kill, name)
+		s.must(err)
+	}
+	for _, who := range [][]string{nil, {"--key", s.path("anna.key")}} {
+		_, errs := s.run(exitNetwork.code, append([]string{"trash", "undo", "--all"}, who...)...)
+		s.has(errs, "there may be more in the trash")
 	}
 }
 

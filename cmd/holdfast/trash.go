@@ -1,8 +1,10 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -40,12 +42,20 @@ type openTrash struct {
 	takeBack func(context.Context, []ident.CID) ([]ident.CID, error)
 }
 
+// incomplete returns an error if too few members answered to rule out further deletions.
+func (t openTrash) incomplete() error {
+	if t.Doubt == nil {
+		return nil
+	}
+	return withHint(fmt.Errorf("there may be more in the trash: %w", t.Doubt), exitNetwork, "run the same command again when more members answer")
+}
+
 // inTrash opens the trash for do: through this machine's device, or as a visitor.
 func (a *app) inTrash(ctx context.Context, f trashFlags, do func(openTrash) error) error {
 	if f.place.key != "" || len(f.place.bootstrap) > 0 {
 		return a.visitTrash(ctx, f, do)
 	}
-	s, _, err := a.synced(ctx)
+	s, st, err := a.synced(ctx)
 	if err != nil {
 		return err
 	}
@@ -54,7 +64,9 @@ func (a *app) inTrash(ctx context.Context, f trashFlags, do func(openTrash) erro
 	if err != nil {
 		return err
 	}
-	return do(openTrash{s.Requests.Trash(), s, func(ctx context.Context, entries []ident.CID) ([]ident.CID, error) {
+	t := s.Requests.Trash()
+	t.Doubt = st.Enough()
+	return do(openTrash{t, s, func(ctx context.Context, entries []ident.CID) ([]ident.CID, error) {
 		return s.Requests.TakeBack(ctx, entries, key)
 	}})
 }
@@ -106,8 +118,14 @@ func (a *app) listTrash(ctx context.Context, t openTrash) error {
 	for _, x := range all {
 		a.printTrashed(x, known[x.Entry])
 	}
+	doubt := t.incomplete()
+	if doubt != nil {
+		a.warn("%v", doubt)
+	}
 	if len(all) == 0 {
-		a.say("the trash is empty")
+		if doubt == nil {
+			a.say("the trash is empty")
+		}
 		return nil
 	}
 	a.say("%s in the trash; next: holdfast trash undo SNAP, or --all", plural(len(all), "snapshot"))
@@ -176,8 +194,9 @@ func trashUndo(a *app) *cobra.Command {
 // undoTrash takes back what refs name; everything if there are none.
 func (a *app) undoTrash(ctx context.Context, t openTrash, refs []string) error {
 	var entries []ident.CID
+	var doubt error
 	if len(refs) == 0 {
-		entries = entriesOf(t.List(ctx))
+		entries, doubt = entriesOf(t.List(ctx)), t.incomplete()
 	}
 	for _, ref := range refs {
 		found, err := t.Find(ref)
@@ -187,12 +206,14 @@ func (a *app) undoTrash(ctx context.Context, t openTrash, refs []string) error {
 		entries = append(entries, found...)
 	}
 	if len(entries) == 0 {
-		a.say("the trash is empty")
-		return nil
+		if doubt == nil {
+			a.say("the trash is empty")
+		}
+		return doubt
 	}
 	back, err := t.takeBack(ctx, entries)
 	a.printTakenBack(back)
-	return whoMayUndo(err)
+	return cmp.Or(whoMayUndo(err), doubt)
 }
 
 // whoMayUndo gives a refusal the hint that fits an undo.

@@ -9,8 +9,9 @@ import (
 
 // Trash returns the vault's trash. It warns as Cases does.
 func (v *Visit) Trash(ctx context.Context) (requests.Trash, error) {
-	_, err := v.warned(v.wholeDocket(ctx))
-	return requests.Trash{Council: v.council, Releases: v.releases}, err
+	cases, st, err := v.wholeDocket(ctx)
+	_, err = v.warned(cases, st, err)
+	return requests.Trash{Council: v.council, Releases: v.releases, Doubt: st.Enough()}, err
 }
 
 // TakeBack is requests.Trash.TakeBack with a guardian's key, after a call of Trash.
