@@ -56,7 +56,7 @@ var printers = map[string]string{
 	"put.go":                 "content of objects, not to a terminal",
 	"receipt.go":             "a file, not to a terminal",
 	"node_run.go":            "the log, which visible.NewLog makes",
-	"watch_tell.go":          "output of the command that the user gave",
+	"shell.go":               "output of the command that the user gave",
 	"vault_quiz.go":          "prompts with nothing but a number",
 	"testnet_bench_print.go": "measurements of this machine",
 }
