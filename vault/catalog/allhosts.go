@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"holdfast/internal/ident"
 	"holdfast/vault/snapshot"
 )
 
@@ -29,7 +30,7 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 		return h, err
 	}
 	if f.looksInside() {
-		if h.Closed, err = cat.closedOf(ctx, h.newest, f); err != nil {
+		if h.Closed, err = cat.closedOf(ctx, slices.Concat(h.newest, h.Closed), f); err != nil {
 			return h, err
 		}
 	}
@@ -50,14 +51,18 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 }
 
 // closedOf returns the last snapshots of the chosen sources, where they are closed. No filter for hosts,
-// paths or tags matches a closed snapshot, but its entry names its source.
+// paths or tags matches a closed snapshot, but its entry names its source. If only hosts are named, any
+// source of their devices may be meant.
 func (cat *Catalog) closedOf(ctx context.Context, chosen []Snapshot, f Filter) ([]Snapshot, error) {
-	sources := map[[16]byte]bool{}
+	sources, lanes := map[[16]byte]bool{}, map[ident.PublicKey]bool{}
 	for _, snap := range chosen {
 		sources[snap.Link.Entry.Source] = true
+		lanes[snap.Link.Entry.Lane] = len(f.Paths)+len(f.Tags) == 0
 	}
 	_, closed, err := cat.Newest(ctx, Filter{Devices: f.Devices, At: f.At})
-	return slices.DeleteFunc(closed, func(snap Snapshot) bool { return !sources[snap.Link.Entry.Source] }), err
+	return slices.DeleteFunc(closed, func(snap Snapshot) bool {
+		return !sources[snap.Link.Entry.Source] && !lanes[snap.Link.Entry.Lane]
+	}), err
 }
 
 // HostsOf is AllHosts for snapshots that were found without a ledger. They come oldest first.
