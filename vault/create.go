@@ -84,7 +84,7 @@ func Create(ctx context.Context, h local.Home, c CreateOptions) (local.Profile, 
 	if err := local.CheckName(c.Name); err != nil {
 		return local.Profile{}, Plan{}, err
 	}
-	if _, err := os.Stat(h.VaultDir(c.Name)); err == nil {
+	if h.Taken(c.Name) {
 		return local.Profile{}, Plan{}, fmt.Errorf("%w: %s", local.ErrExists, c.Name)
 	}
 	if err := errors.Join(c.checkGuardians(), c.checkTimes()); err != nil {
@@ -155,9 +155,14 @@ func (n *newVault) make(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	if err := n.reserve(signed, nodes); err != nil {
+	if err := n.keepKit(signed, nodes); err != nil {
 		return err
 	}
+	release, err := n.home.Hold(ctx, n.Name)
+	if err != nil {
+		return err
+	}
+	defer release()
 	if err = news.Created(n.home, n.Name); err == nil {
 		err = n.publish(ctx, signed)
 	}
@@ -316,9 +321,9 @@ func (n *newVault) writeCharter() (ident.Signed, error) {
 
 func seconds(d time.Duration) int64 { return int64(d / time.Second) }
 
-// reserve completes the profile, keeps the kit and then takes the vault's name: whatever happens
-// after, the words that open the vault exist.
-func (n *newVault) reserve(signed ident.Signed, nodes []p2p.Node) error {
+// keepKit completes the profile and keeps the kit: whatever happens after, the words that open the
+// vault exist.
+func (n *newVault) keepKit(signed ident.Signed, nodes []p2p.Node) error {
 	p := &n.profile
 	p.Vault, p.Charter = n.charter.ID(), signed
 	p.AddBootstrap(lookup.MemberAddrs(n.charter, nodes))
@@ -333,7 +338,7 @@ func (n *newVault) reserve(signed ident.Signed, nodes []p2p.Node) error {
 	if err := n.KeepKit(kit); err != nil {
 		return fmt.Errorf("keep recovery kit: %w", err)
 	}
-	return n.home.Reserve(n.Name)
+	return nil
 }
 
 // publish has every member accept the charter, then enrols the device.

@@ -3,6 +3,8 @@ package vault_test
 import (
 	"bytes"
 	"errors"
+	"os"
+	"path/filepath"
 	"runtime/debug"
 	"sync"
 	"testing"
@@ -77,5 +79,48 @@ func TestRevokeNameOnAnOldView(t *testing.T) {
 	_, err = s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "host")
 	if !errors.Is(err, history.ErrManyDevices) || len(s.History.Revoked) > 0 {
 		t.Errorf("%d devices are revoked: %v", len(s.History.Revoked), err)
+	}
+}
+
+// The folder is put back as it was when the enrolment was about to be voted on, as after kill -9.
+func TestKilledCreateOrJoinIsRepeated(t *testing.T) {
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := emptyMachine(t, n)
+	dir, left := m.home.VaultDir("shop"), t.TempDir()
+	var kit local.Kit
+	create := func(o local.Options) error {
+		_, _, err := vault.Create(t.Context(), m.home, vault.CreateOptions{
+			Name: "shop", Bootstrap: n.Bootstrap(), Device: "host", Rights: ledger.Full, Options: o,
+			Retention: time.Hour * 24 * 30, Cooling: time.Hour * 24 * 7, Trash: time.Hour * 24 * 7,
+			KeepKit: func(k local.Kit) error { kit = k; return nil },
+		})
+		return err
+	}
+	join := func(o local.Options) error {
+		_, err := devices.Claim(t.Context(), m.home, devices.ClaimOptions{Kit: kit, Name: "shop", Rights: ledger.Full, Device: "host", Enrol: true, Options: o})
+		return err
+	}
+	var copied, beside error
+	err := create(beforeEntry(m.options(), func() {
+		copied = os.CopyFS(left, os.DirFS(dir))
+		beside = join(m.options())
+	}))
+	if err = errors.Join(err, copied, os.WriteFile(filepath.Join(left, "owner-draft"), nil, 0o600)); err != nil {
+		t.Fatal(err)
+	}
+	if !errors.Is(beside, local.ErrExists) {
+		t.Errorf("a join beside a running create: %v", beside)
+	}
+	for _, again := range []func(local.Options) error{join, create} {
+		if err := again(m.options()); !errors.Is(err, local.ErrExists) {
+			t.Errorf("over a profile: %v", err)
+		}
+		if err := errors.Join(os.RemoveAll(dir), os.CopyFS(dir, os.DirFS(left))); err != nil {
+			t.Fatal(err)
+		}
+		if err := again(m.options()); err != nil {
+			t.Fatal(err)
+		}
 	}
 }

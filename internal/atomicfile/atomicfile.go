@@ -147,7 +147,7 @@ func RemoveTemp(dir string) error {
 	}
 	var failed error
 	for _, e := range entries {
-		if !isTemp(e) {
+		if !IsTemp(e) {
 			continue
 		}
 		if err := os.Remove(filepath.Join(dir, e.Name())); err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -157,7 +157,8 @@ func RemoveTemp(dir string) error {
 	return failed
 }
 
-func isTemp(e fs.DirEntry) bool {
+// IsTemp reports whether a file is one that RemoveTemp removes.
+func IsTemp(e fs.DirEntry) bool {
 	return e.Type().IsRegular() && strings.HasPrefix(e.Name(), tempPrefix) && strings.HasSuffix(e.Name(), tempSuffix)
 }
 

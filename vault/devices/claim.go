@@ -110,9 +110,11 @@ func claimProfile(ctx context.Context, h local.Home, c ClaimOptions, p local.Pro
 	if err := p.DeriveKeys(c.Kit.Entropy, []ledger.Charter{charter}, c.Rights); err != nil {
 		return Claimed{}, err
 	}
-	if err := h.Reserve(p.Name); err != nil {
+	release, err := h.Hold(ctx, p.Name)
+	if err != nil {
 		return Claimed{}, err
 	}
+	defer release()
 	out, err := enter(ctx, h, c, p)
 	if err != nil {
 		return out, errors.Join(err, os.RemoveAll(h.VaultDir(p.Name)))

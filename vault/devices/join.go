@@ -60,9 +60,11 @@ func Join(ctx context.Context, h local.Home, j JoinOptions) (Claimed, error) {
 var ErrMismatch = errors.New("the file is about another vault")
 
 func joinProfile(ctx context.Context, h local.Home, p local.Profile, o local.Options) (out Claimed, err error) {
-	if err := h.Reserve(p.Name); err != nil {
+	release, err := h.Hold(ctx, p.Name)
+	if err != nil {
 		return Claimed{}, err
 	}
+	defer release()
 	saved := false // from then on the profile has the only copy of the keys that is sure to stay
 	defer func() {
 		if err != nil && !saved {

@@ -1,11 +1,8 @@
 package devices
 
 import (
-	"errors"
 	"fmt"
-	"os"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )
@@ -17,8 +14,7 @@ import (
 
 // earlierClaim returns the profile of an earlier recovery; the zero one if the name is free.
 func earlierClaim(h local.Home, c ClaimOptions, name string) (local.Profile, error) {
-	dir := h.VaultDir(name)
-	if _, err := os.Stat(dir); err != nil {
+	if !h.Taken(name) {
 		return local.Profile{}, nil
 	}
 	taken := fmt.Errorf("%w: %s", local.ErrExists, name)
@@ -26,9 +22,6 @@ func earlierClaim(h local.Home, c ClaimOptions, name string) (local.Profile, err
 		return local.Profile{}, taken
 	}
 	p, err := h.Load(name)
-	if errors.Is(err, local.ErrNoVault) && atomicfile.RemoveTemp(dir) == nil && os.Remove(dir) == nil {
-		return local.Profile{}, nil
-	}
 	if err != nil || c.Vault.Defined() && c.Vault != p.Vault {
 		return local.Profile{}, taken
 	}

@@ -34,7 +34,7 @@ func (h Home) FreeName(name string) (string, error) {
 	if err := CheckName(name); err != nil {
 		return "", err
 	}
-	if _, err := os.Stat(h.VaultDir(name)); err == nil {
+	if h.Taken(name) {
 		return "", fmt.Errorf("%w: %s", ErrExists, name)
 	}
 	return name, nil
