@@ -52,7 +52,9 @@ func (b *Board) judge(at place) Holder {
 	}
 	answers := state == ledger.HolderOK || state == ledger.HolderDraining
 	// A new outage does not bring back a holder that has proved nothing for the grace.
-	outage := state == ledger.HolderSuspect || state == ledger.HolderPaused
+	// An announced one excuses only the time that it has taken from the allowance.
+	outage := state == ledger.HolderSuspect || state == ledger.HolderPaused ||
+		state == ledger.HolderAway && v.Mute.For-r.Absent >= b.rules.RepairAfter.Milliseconds()
 	mute := v.Mute.Since > 0 && (answers || outage && v.Mute.state(b.rules.RepairAfter) == ledger.HolderGone)
 	if mute {
 		state, since = v.Mute.state(b.rules.RepairAfter), v.Mute.Since

@@ -251,3 +251,31 @@ func TestPromisesOfALiar(t *testing.T) {
 	promise()
 	want(0)
 }
+
+// A holder that is gone does not come back by announcing a minute's absence between two rounds: its
+// shards would be waited for again each time.
+func TestShortAbsenceBringsNoHolderBack(t *testing.T) {
+	for name, fail := range map[string]func(w *world, h *holder){
+		"it proves nothing": func(w *world, h *holder) {
+			h.down = shardrpc.ErrForbidden
+			w.pass(30 * time.Hour)
+		},
+		"it serves seldom": func(w *world, h *holder) {
+			for range 5 {
+				h.down = rpc.ErrTimeout
+				w.pass(22 * time.Hour)
+				h.down = nil
+				w.round()
+			}
+		},
+	} {
+		w := newWorld(t, 4, 1, 10, 1<<16)
+		w.rounds(2)
+		h, m := w.holders[3], w.members[0]
+		fail(w, h)
+		m.board.Announced(h.key.Public(), ledger.HolderAway, w.now.Add(time.Minute))
+		if got := w.of(m, h); got.State != ledger.HolderGone {
+			t.Errorf("%s: %+v", name, got)
+		}
+	}
+}

@@ -93,10 +93,10 @@ func (r *reach) state(now time.Time, repairAfter time.Duration) (ledger.HolderSt
 	switch {
 	case r.Last != Served && r.Down >= repairAfter.Milliseconds():
 		return ledger.HolderGone, r.Since
-	case r.away(now):
-		return ledger.HolderAway, r.Since
 	case r.Up.seldom():
 		return ledger.HolderGone, r.Since
+	case r.away(now):
+		return ledger.HolderAway, r.Since
 	case r.Last == Paused:
 		return ledger.HolderPaused, r.Since
 	case r.Last == Silent:
