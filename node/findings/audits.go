@@ -69,6 +69,17 @@ func (a Audits) Condition(node ident.PublicKey, grace time.Duration) repair.Cond
 	return repair.Condition{Silent: down + h.Excused, Excused: h.Excused}
 }
 
+// Removed is Condition for a holder that the charter no longer admits. While it answers audits it is
+// not waited for, whatever it announces: its shards would else never be moved.
+func (a Audits) Removed(node ident.PublicKey, grace time.Duration) repair.Condition {
+	c := a.Condition(node, grace)
+	if h := a.Holders[node]; h.State == ledger.HolderAway && h.Down+h.Excused == 0 {
+		c = repair.Condition{}
+	}
+	c.Leaving = true
+	return c
+}
+
 // NewcomerWeight is the weight of a node of which nothing is known: that of one that is being
 // vetted.
 const NewcomerWeight = 50

@@ -64,10 +64,14 @@ func (t *Takeover) judge(p *volume.Stores, vault ident.CID) *vaultJudge {
 		Custody: m, Grace: t.grace * leftPart / leftWhole, Candidates: candidates, Since: j.since,
 		Condition: func(h int) repair.Condition {
 			c := audited.Condition(holders[h].Node, t.grace)
+			removed := known == nil && !charter.Admits(holders[h].Operator)
+			if removed {
+				c = audited.Removed(holders[h].Node, t.grace)
+			}
 			if c.Silent > 0 {
 				c = agreed.Silent[holders[h].Node]
 			}
-			c.Leaving = c.Leaving || known == nil && !charter.Admits(holders[h].Operator)
+			c.Leaving = c.Leaving || removed
 			return c
 		},
 		// A receipt is about few segments, and millions of shards may be missing.

@@ -2,6 +2,7 @@ package upkeep
 
 import (
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -36,7 +37,6 @@ func (s *survey) confirm(ctx context.Context, v *repair.View, in seen) error {
 	}
 	withheld, served := s.withheldByAll(ctx, in)
 	failed := s.failedToAll(in, reports)
-	v.Missing = in.missing(withheld, failed)
 	found := findings.Agreed{
 		Silent: map[ident.PublicKey]repair.Condition{}, Failed: failed, Withheld: s.stillWithheld(in, withheld, served),
 		Leaving: s.stillLeaving(in, v), Candidates: v.Candidates,
@@ -46,6 +46,7 @@ func (s *survey) confirm(ctx context.Context, v *repair.View, in seen) error {
 			found.Silent[holders[h].Node] = v.Condition(h)
 		}
 	}
+	v.Missing = in.missing(slices.Collect(maps.Keys(found.Withheld)), failed)
 	s.Takeover.Agree(in.chain.ID(), found)
 	return nil
 }
@@ -69,6 +70,9 @@ func (s *survey) condition(in seen, holder custody.Holder, own repair.Condition,
 		found = append(found, one)
 	}
 	all := in.chain.Current().Silence(holder.Operator, found)
+	if own.Leaving && own.Silent == 0 && all.For == all.Excused {
+		return own // it answers here, and others have only its announcement
+	}
 	return repair.Condition{Silent: all.For, Excused: all.Excused, Unconfirmed: all.Unconfirmed, Leaving: own.Leaving, Unreached: own.Silent > 0}
 }
 

@@ -1,6 +1,7 @@
 package upkeep
 
 import (
+	"slices"
 	"testing"
 	"time"
 
@@ -95,5 +96,34 @@ func TestFailedHoldersAreJudgedByMembersTogether(t *testing.T) {
 		if got := v.Missing(hidden.Segment); len(got) != c.lost || len(v.Missing(shown.Segment)) != 0 {
 			t.Errorf("%s: lost %v", name, got)
 		}
+	}
+}
+
+// A removed holder that answers audits cannot keep its shards in place by announcing absences.
+func TestRemovedHolderIsNotExcused(t *testing.T) {
+	t.Parallel()
+	b, w, who := newStewardAmong(t, 5)
+	b.Commit(1)
+	s := &survey{Steward: w}
+	must(t, s.look(t.Context(), b.Vault.Charter))
+	in, err := s.read(t.Context(), b.Vault.ID())
+	must(t, err)
+	node := b.Vault.Members[3].Node.Public()
+	next := b.Vault.Next(func(c *ledger.Charter) {
+		c.Members = slices.DeleteFunc(slices.Clone(c.Members), func(m ledger.Member) bool { return m.Node == node })
+	})
+	in.chain, err = in.chain.Append(b.Vault.Succeed(b.Vault.OwnerLane(), next, false))
+	must(t, err)
+	away := audit.Holder{Node: node, State: ledger.HolderAway}
+	in.audited.Holders[node] = away
+	in.audited.Holders[b.Vault.Members[2].Node.Public()] = audit.Holder{State: ledger.HolderSuspect} // so that others are asked
+	who.finds = map[ident.PublicKey][]ledger.HolderReport{}
+	for _, m := range b.Vault.Members {
+		who.finds[m.Node.Public()] = []ledger.HolderReport{away.Report()}
+	}
+	v := s.view(in)
+	must(t, s.confirm(t.Context(), &v, in))
+	if _, out := repair.Plan(v, 0); out.Leaving != 1 {
+		t.Errorf("its shard is not to be moved: %+v", out)
 	}
 }

@@ -72,6 +72,7 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 	v := s.view(in)
 	if _, out := repair.Plan(v, 0); out.Damaged+out.Leaving == 0 {
 		s.Takeover.Agree(vault, findings.Agreed{})
+		s.remember(vault, &v).end() // nothing waits any more
 		s.note(vault, out, 0)
 		return nil, nil
 	}
@@ -128,11 +129,12 @@ func (s *survey) view(in seen) repair.View {
 	return repair.View{
 		Custody: in.custody, Grace: s.Rules.After, Turn: s.Rules.turn, Me: s.Keys.Cert.Operator,
 		Condition: func(h int) repair.Condition {
-			c := in.audited.Condition(holders[h].Node, s.Rules.After)
 			// A holder whom the charter does not admit any more serves what it has, until
 			// that is elsewhere.
-			c.Leaving = c.Leaving || !charter.Admits(holders[h].Operator)
-			return c
+			if !charter.Admits(holders[h].Operator) {
+				return in.audited.Removed(holders[h].Node, s.Rules.After)
+			}
+			return in.audited.Condition(holders[h].Node, s.Rules.After)
 		},
 		Missing:  in.missing(in.unread, in.failures()),
 		Withheld: func(segment ident.CID) []int { return s.withheld(in, segment, shut) },

@@ -261,3 +261,31 @@ func TestAHolderThatIsShut(t *testing.T) {
 		t.Errorf("%d remembered", len(u.rows))
 	}
 }
+
+// Each survey asks about only some withheld shards. The others stay lost, or the wait of a later
+// steward would begin anew every time, and an idle first one would block their repair.
+func TestManyWithheldShardsBlockNoTurn(t *testing.T) {
+	t.Parallel()
+	b, w, who := newSteward(t)
+	segments, holder := b.Commit(3*ledgerrpc.MaxUnread), b.Vault.Members[2].Node.Public()
+	m, err := b.Stores().Member.Custody(b.Vault.ID())
+	must(t, err)
+	for range leastTries {
+		b.Clock.Advance(w.Rules.After / 2)
+		for _, s := range segments {
+			w.Reads.tried(findings.ShardAt{Vault: b.Vault.ID(), Node: holder, Ref: shardrpc.Ref(nodetest.ShardOf(t, m, s, holder))}, false)
+		}
+	}
+	who.reads = map[ident.PublicKey]ledgerrpc.Readable{
+		b.Vault.Members[1].Node.Public(): ledgerrpc.Withheld, b.Vault.Members[3].Node.Public(): ledgerrpc.Withheld,
+	}
+	var jobs []repair.Job
+	for range 120 {
+		b.Clock.Advance(time.Minute)
+		jobs, err = w.plan(t.Context())
+		if must(t, err); len(jobs) == len(segments) {
+			return
+		}
+	}
+	t.Errorf("%d of %d shards are to be rebuilt after two hours", len(jobs), len(segments))
+}
