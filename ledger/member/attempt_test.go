@@ -428,3 +428,28 @@ func TestReportRefusals(t *testing.T) {
 		t.Error("a stranger has a floor")
 	}
 }
+
+// A proposal that was given up arrives late, at the head's height, with the segments of the next entry.
+func TestLateProposalHidesNoSegment(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 4)
+	lane := w.device("laptop")
+	head, late := lane.Snapshot("head", 1), lane.Snapshot("shared", 1)
+	w.certify(w.voted(head, 1, 2, 3), 3)
+	reports := w.reports(lane, late, 1, 0, 1, 2)
+	acks := w.certify(w.again(lane, head, 2, w.reports(lane, head, 2, 0, 1, 2), 0, 1, 2), 0, 1, 2)
+	before := *lane
+	lane.Advance(head)
+	k := lane.Commit("next", 1)
+	k.Body.Segments = must(ledger.ParseSnapshotBody(late.Body)).Segments
+	k.Promise(lane)
+	next := lane.Finish(k)
+	next.Proposal = lane.Above(next, acks...)
+	cert := w.voted(next, 1, 2, 3)
+	late.Proposal = before.Again(late, 1, reports...)
+	must(w.propose(3, late))
+	w.certify(cert, 3)
+	if in := must(w.stores[3].Introduced(w.id(), namesOf(late)[0])); in.State != ledger.SegmentCertified || in.Entry != next.Entry.CID() {
+		t.Errorf("state %d by entry %s", in.State, in.Entry)
+	}
+}

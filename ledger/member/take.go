@@ -218,8 +218,9 @@ func (t *taking) effects(x index) error {
 		t.eff, t.whole = t.adopted.eff, true
 		return nil
 	}
+	// A vote for another entry, also at the height below, may have taken over its segments.
 	contested := slices.ContainsFunc(t.was.Locks, func(l ledger.Lock) bool {
-		return l.Height == t.now.Height && l.Entry != t.now.Entry
+		return l.Entry != t.now.Entry && l.Entry != t.was.Entry
 	})
 	if t.entry.Kind == ledger.KindSnapshot && !t.replaces() && !contested {
 		return nil
