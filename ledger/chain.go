@@ -262,6 +262,17 @@ func (c Chain) Start(charter ident.CID, lane ident.PublicKey) LaneStart {
 // VerifyPlacement is Placement.Verify under the charter that the receipt names, and in
 // that charter's time.
 func (c Chain) VerifyPlacement(l Placement) (Receipt, NodeCertificate, error) {
+	r, cert, err := c.VerifyCounted(l)
+	if err == nil {
+		err = c.CheckLate(r)
+	}
+	return r, cert, err
+}
+
+// VerifyCounted is VerifyPlacement without CheckLate, for a placement that members count. A charter
+// stays in force after its successor's votes, for as long as the change is interrupted, and repairs
+// go on under it. Liars can also choose the time of a rescue.
+func (c Chain) VerifyCounted(l Placement) (Receipt, NodeCertificate, error) {
 	var r Receipt
 	if err := parse(LabelReceipt, l.Receipt.Object, MaxReceipt, &r); err != nil {
 		return Receipt{}, NodeCertificate{}, err
@@ -270,20 +281,16 @@ func (c Chain) VerifyPlacement(l Placement) (Receipt, NodeCertificate, error) {
 	if !ok {
 		return Receipt{}, NodeCertificate{}, fmt.Errorf("%w: %s", ErrCharter, r.Charter)
 	}
-	r, cert, err := l.Verify(ch)
-	if err == nil {
-		err = c.checkLate(r)
-	}
-	return r, cert, err
+	return l.Verify(ch)
 }
 
-// checkLate decides whether a later receipt is of its charter's time. Who is admitted no
+// CheckLate decides whether a later receipt is of its charter's time. Who is admitted no
 // more could go on to sign that he holds shards, in the name of the charter that admitted
 // him.
 //
-// SPEC: A receipt under a superseded charter is accepted from another member only if its
-// time is at most an hour after the successor's entry.
-func (c Chain) checkLate(r Receipt) error {
+// SPEC: A receipt under a superseded charter, with a time over an hour after the successor's
+// entry, starts to count only if f+1 members of the charter in force count it.
+func (c Chain) CheckLate(r Receipt) error {
 	i := c.find(r.Charter)
 	if i+1 < len(c.steps) && Time(r.Time).After(c.steps[i+1].since.Add(LateReceipt)) {
 		return fmt.Errorf("%w: it was issued after its charter was replaced", ErrReceipt)

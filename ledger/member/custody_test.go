@@ -412,6 +412,43 @@ func TestReceiptsAfterTheirCharter(t *testing.T) {
 	c.agrees()
 }
 
+// Repairs go on while a change of charter is interrupted after its votes. Members count them, so
+// they are never repeated: readers and other members must still learn of them afterwards.
+func TestRepairDuringAnInterruptedChange(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t)
+	one := c.lane.Finish(spare(c.lane, "one", 1))
+	c.run(c.lane, one)
+	all := []int{0, 1, 2, 3}
+	link := c.certified(c.candidate(c.renewal(all...), false, all...), all...)
+	c.wait(3 * day)
+	repaired := shard(one, 0, 0)
+	l := ledger.Placement{V: 1, Receipt: c.moved(3, c.now().Sub(ledgertest.Start()), repaired), Cert: c.vault.Members[3].Certificate}
+	for _, s := range c.stores[:3] {
+		mustNot(t, s.AddPlacement(c.id(), l.Receipt, l.Cert, everyRow))
+	}
+	for _, i := range all {
+		c.adopt(i, link)
+	}
+	shows := func(i, want int) {
+		t.Helper()
+		if moves, _, err := c.stores[i].Moves(c.id(), ledger.MovesCursor{}); err != nil || len(moves) != want {
+			t.Errorf("member %d shows %d moves, want %d: %v", i, len(moves), want, err)
+		}
+		if list, err := c.stores[i].Placements(c.id(), repaired.Segment); err != nil || len(list) != want {
+			t.Errorf("member %d shows %d placements, want %d: %v", i, len(list), want, err)
+		}
+	}
+	shows(0, 1)
+
+	from := func(operator ident.PublicKey) error { return c.stores[3].AdoptPlacement(c.id(), l, operator, everyRow) }
+	wantErr(t, from(c.vault.Members[0].Operator.Public()), member.ErrKept)
+	wantErr(t, from(ledgertest.Key("no member").Public()), ledger.ErrReceipt)
+	shows(3, 0)
+	mustNot(t, from(c.vault.Members[1].Operator.Public()))
+	shows(3, 1)
+}
+
 // A member whose clock is behind takes nothing for worthless that only seems to be from
 // the future: who pulls it asks for it again.
 func TestMovesWhileTheClockIsInDoubt(t *testing.T) {

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"slices"
@@ -48,6 +49,12 @@ func (v *vault) weigh(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, 
 	}
 	now := ledger.Millis(v.store.cfg.Now())
 	found, kept := v.mayTake(r, c, t.left)
+	if late := v.chain().CheckLate(r); late != nil {
+		if _, member := v.inForce().Member(t.from); !member {
+			return sight{}, late
+		}
+		kept = cmp.Or(kept, fmt.Errorf("%w: %w", late, ErrKept)) // no finding of its own makes up for it
+	}
 	if kept == nil {
 		return sight{since: now, found: found}, nil
 	}

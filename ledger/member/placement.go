@@ -52,7 +52,7 @@ func (s *Store) AdoptPlacement(vault ident.CID, l ledger.Placement, from ident.P
 	if err != nil {
 		return err
 	}
-	r, c, err := v.chain().VerifyPlacement(l)
+	r, c, err := v.chain().VerifyCounted(l)
 	if err == nil {
 		err = v.checkAdopted(r)
 	}
@@ -286,7 +286,7 @@ func (d dirs) readPlacement(id ident.CID, chain ledger.Chain) (ledger.Placement,
 	if err != nil {
 		return fail(err)
 	}
-	r, c, err := chain.VerifyPlacement(l)
+	r, c, err := chain.VerifyCounted(l)
 	if err == nil && l.Receipt.CID() != id {
 		err = errors.New("it is another placement")
 	}

@@ -52,7 +52,7 @@ func VerifyPlacement(p *volume.Stores, vault ident.CID, pl ledgerrpc.Placement) 
 	if err != nil {
 		return r, nil, err
 	}
-	if r, _, err = chain.VerifyPlacement(ledger.Placement{V: 1, Receipt: pl.Receipt, Cert: pl.Certificate}); err != nil {
+	if r, _, err = chain.VerifyCounted(ledger.Placement{V: 1, Receipt: pl.Receipt, Cert: pl.Certificate}); err != nil {
 		return r, nil, err
 	}
 	for _, s := range r.Shards {

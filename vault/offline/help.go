@@ -136,7 +136,7 @@ func (a *advice) addRepairs() {
 	for _, id := range a.v.digests("placement", "") {
 		for p := range readings(a.v.cfg.Disks, a.v.ID, ledger.MaxReceipt+2*ledger.MaxSmall, "placement", id.Hex()) {
 			l, _ := ledger.ParsePlacement(p) // what is not one does not verify
-			r, c, err := a.v.charters.chain.VerifyPlacement(l)
+			r, c, err := a.v.charters.chain.VerifyCounted(l)
 			if err != nil {
 				continue
 			}

@@ -123,15 +123,17 @@ var errNoRoom = errors.New("no room to remember a later placement")
 // from the future by this machine's clock may be from now by everybody else's: then the
 // page is asked for again, next time. So is one that the index has no room for.
 func (rep *Replica) takePageOfMoves(m ledger.Member, page movesPage, need int) error {
-	var good []shownMove
+	var good, late []shownMove
 	var bad, early error
 	for _, l := range page.list {
-		r, c, err := rep.chain.VerifyPlacement(l)
+		r, c, err := rep.chain.VerifyCounted(l)
 		switch {
 		case err != nil:
 			bad = err
 		case r.CheckTime(rep.Options.Now()) != nil:
 			early = r.CheckTime(rep.Options.Now())
+		case rep.chain.CheckLate(r) != nil:
+			late = append(late, shownMove{l.Receipt.CID(), r, c})
 		default:
 			good = append(good, shownMove{l.Receipt.CID(), r, c})
 		}
@@ -140,6 +142,10 @@ func (rep *Replica) takePageOfMoves(m ledger.Member, page movesPage, need int) e
 		rep.Warn("%s sent a later placement that does not verify: %v", m.Name, bad)
 	}
 	moves, holders, err := rep.countMoves(m, good, need)
+	if len(late) > 0 && (err == nil || errors.Is(err, errNoRoom)) {
+		more, theirs, failed := rep.countMoves(m, late, rep.charter.Faults()+1) // however few answer
+		moves, holders, err = append(moves, more...), append(holders, theirs...), cmp.Or(failed, err)
+	}
 	if errors.Is(err, errNoRoom) {
 		early = cmp.Or(early, err)
 	} else if err != nil {
@@ -152,7 +158,7 @@ func (rep *Replica) takePageOfMoves(m ledger.Member, page movesPage, need int) e
 	if err := rep.Index.AddMoves(m.Node, at, moves, holders); err != nil {
 		return err
 	}
-	if bad != nil && len(good) == 0 {
+	if bad != nil && len(good)+len(late) == 0 {
 		return errMoves
 	}
 	return early

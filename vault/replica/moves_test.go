@@ -181,3 +181,30 @@ func TestMovesWithoutRoomAreAskedForAgain(t *testing.T) {
 		t.Errorf("a move that two members show does not count: known up to %d, %v", s.movesKnown(first).Next, err)
 	}
 }
+
+// A repair made while a change of charter was interrupted is dated after the successor's entry. It
+// counts once f+1 members show it, however few answer.
+func TestMovesDuringAnInterruptedChange(t *testing.T) {
+	c := newCachedLane(t, 1)
+	s := c.open()
+	defer c.close(s)
+	later := ledgertest.Start().AddDate(0, 0, 3)
+	s.Options.Now = func() time.Time { return later }
+	page := movesPage{list: []ledger.Placement{laterPlacement(t, c.vault, later)}}
+	owner := c.vault.OwnerLane()
+	var err error
+	if s.chain, err = s.chain.Append(c.vault.Succeed(owner, c.vault.Next(func(*ledger.Charter) {}), false, owner)); err != nil {
+		t.Fatal(err)
+	}
+	s.charter.Members = ledgertest.NewVault("f is 1", 4).Charter.Members
+	for want, m := range s.charter.Members[:2] {
+		err := s.takePageOfMoves(m, page, 1)
+		moves := 0
+		for range s.Index.Moves() {
+			moves++
+		}
+		if err != nil || moves != want {
+			t.Errorf("shown by %d members: %d moves, want %d: %v", want+1, moves, want, err)
+		}
+	}
+}
