@@ -148,7 +148,7 @@ type hostTarget struct {
 
 func (f *hostTarget) options(o snapshot.RestoreOptions, beside []snapshot.Scope) snapshot.RestoreOptions {
 	o.Target, o.Shared, o.Beside, o.Leave = f.path, f.shared, beside, maps.Clone(f.failed)
-	o.Early = f.early
+	o.Early, o.NoLink = f.early, true
 	progress, never := o.Progress, o.Overwrite == snapshot.Never
 	o.Progress = func(e snapshot.Event) {
 		if never && e.Action == snapshot.Failed {

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"syscall"
@@ -29,6 +30,8 @@ var (
 	// ErrInTheWay says that something of another kind has the name that is to be
 	// restored, and that it was left alone.
 	ErrInTheWay = errors.New("something else is in the way")
+	// ErrTargetLink is the ErrInTheWay of RestoreOptions.NoLink.
+	ErrTargetLink = fmt.Errorf("%w: a link, which may lead out of the target", ErrInTheWay)
 	// ErrClash says that the target takes two names of the snapshot for one.
 	ErrClash = errors.New("the target file system treats its name as that of another file")
 	// ErrName says that the target cannot hold a name.

@@ -56,6 +56,8 @@ type RestoreOptions struct {
 	// Target is the folder to restore into; it is made if it is not there.
 	// Nothing is written outside of it, whatever the snapshot or the target say.
 	Target string
+	// NoLink refuses a Target that is a link, with ErrTargetLink: the user did not name it.
+	NoLink bool
 	// Include, unless empty, restores only what it matches, and Exclude leaves
 	// out what it matches. Paths begin with a slash at the target.
 	Include, Exclude *Matcher

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -27,7 +28,21 @@ func (r *Restorer) openTarget() (*folder, error) {
 	if r.Options.DryRun && os.IsNotExist(err) {
 		return nil, nil
 	}
+	if err == nil && r.Options.NoLink && !f.isAtPath() {
+		f.release()
+		return nil, fmt.Errorf("%q: %w", f.path, ErrTargetLink)
+	}
 	return f, err
+}
+
+// isAtPath reports whether the open folder is what has its name, and not what that leads to.
+func (f *folder) isAtPath() bool {
+	opened, err := f.self.Stat()
+	if err != nil {
+		return false
+	}
+	named, err := os.Lstat(f.path)
+	return err == nil && named.IsDir() && os.SameFile(opened, named)
 }
 
 // begin makes the target the first place. It gets the metadata of the folder that is
