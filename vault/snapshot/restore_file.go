@@ -74,15 +74,16 @@ func (r *restoring) isSame(ctx context.Context, j *restoreJob, buf *[]byte) bool
 	if compare && j.node.Type == File && r.verifyFound(ctx, j, buf) != nil {
 		return false
 	}
-	j.split = r.changesOtherNames(j, info)
+	j.split = r.unsafeToKeep(j, info)
 	return !j.split
 }
 
-// changesOtherNames reports whether keep would change the owner, mode or attributes of a thing with
-// further hard links. These may lie outside the target, or be other files in the snapshot.
-func (r *restoring) changesOtherNames(j *restoreJob, info fs.FileInfo) bool {
+// unsafeToKeep reports whether a thing lacks its owner, mode or attributes, and must not be given them.
+// Further hard links may lie outside the target, or be other files in the snapshot. And anybody may
+// have written a file that is to run with special rights.
+func (r *restoring) unsafeToKeep(j *restoreJob, info fs.FileInfo) bool {
 	var now Node
-	if fillSystem(&now, info).links < 2 {
+	if fillSystem(&now, info).links < 2 && !r.grantsRights(&j.node) {
 		return false
 	}
 	uid, gid := r.owners.of(&j.node)
@@ -98,10 +99,22 @@ func (r *restoring) changesOtherNames(j *restoreJob, info fs.FileInfo) bool {
 	})
 }
 
+const capabilityXattr = "security.capability"
+
+// grantsRights reports whether this user may restore a node with a setuid or setgid bit, or with capabilities.
+func (r *restoring) grantsRights(n *Node) bool {
+	capable := r.asRoot && slices.ContainsFunc(n.Xattrs, func(x Xattr) bool { return string(x.Name) == capabilityXattr })
+	if n.Type != File || n.Mode&0o6000 == 0 && !capable {
+		return false
+	}
+	uid, _ := r.owners.of(n)
+	return r.asRoot || uid == int64(os.Geteuid())
+}
+
 // ownXattrs returns a node's attributes without the labels that each system sets for itself.
 func (n *Node) ownXattrs() []Xattr {
 	return slices.DeleteFunc(slices.Clone(n.Xattrs), func(x Xattr) bool {
-		return bytes.HasPrefix(x.Name, []byte("security.")) && string(x.Name) != "security.capability"
+		return bytes.HasPrefix(x.Name, []byte("security.")) && string(x.Name) != capabilityXattr
 	})
 }
 
@@ -112,7 +125,9 @@ func (r *restoring) keep(j *restoreJob) error {
 		return onTarget(err)
 	}
 	defer h.close()
-	r.setMeta(h, &j.node, j.path())
+	if !r.grantsRights(&j.node) { // isSame has found its metadata right; another file may have the name by now
+		r.setMeta(h, &j.node, j.path())
+	}
 	r.inPlaceNow(j, false)
 	return nil
 }

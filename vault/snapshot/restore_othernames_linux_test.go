@@ -52,3 +52,27 @@ func TestNeverHeedsTheGroupsOfAUser(t *testing.T) {
 		t.Errorf("%v, %v", info.Mode(), err)
 	}
 }
+
+// Size and time do not show who wrote a file, so they earn it no setuid or setgid bit.
+func TestFoundFileGainsNoRights(t *testing.T) {
+	for _, mode := range []int64{0o4755, 0o2755} {
+		for _, o := range []RestoreOptions{{}, {Overwrite: IfNewer, KeepOlder: true}} {
+			m := newMemStore()
+			n := m.file(t, "tool", []byte("ours"))
+			n.Mode, n.UID, n.GID = mode, int64(os.Geteuid()), int64(os.Getegid())
+			root := m.tree(t, n)
+			o.Target = t.TempDir()
+			path := o.Target + "/tool"
+			putFile(t, path, "else")
+			must(t, os.Chtimes(path, n.MTime.Time(), n.MTime.Time()))
+			restore(t, m, root, "/", o)
+			wantFile(t, path, "ours")
+			if sum := restore(t, m, root, "/", o); sum.Skipped != 1 {
+				t.Errorf("mode %o: written again", mode)
+			}
+			if info, err := os.Stat(path); err != nil || modeBits(info.Mode()) != mode {
+				t.Errorf("mode %o: %v, %v", mode, info.Mode(), err)
+			}
+		}
+	}
+}

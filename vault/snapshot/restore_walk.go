@@ -25,7 +25,7 @@ type restoreJob struct {
 	placed fs.FileInfo // what another snapshot has put there; nil if none has
 
 	damaged bool // it has gaps, and replaces only another such file
-	split   bool // what is there seems the same, and is replaced for the sake of its other hard links
+	split   bool // what is there seems the same, and is replaced: see unsafeToKeep
 }
 
 func (j *restoreJob) path() string { return j.dir.run.base + j.rel }
