@@ -65,7 +65,7 @@ func (a *app) inTrash(ctx context.Context, f trashFlags, do func(openTrash) erro
 		return err
 	}
 	t := s.Requests.Trash()
-	t.Doubt = st.Enough()
+	t.Doubt = cmp.Or(st.Enough(), t.Doubt)
 	return do(openTrash{t, s, func(ctx context.Context, entries []ident.CID) ([]ident.CID, error) {
 		return s.Requests.TakeBack(ctx, entries, key)
 	}})

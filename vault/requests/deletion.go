@@ -79,7 +79,7 @@ func deletionsOf(ctx context.Context, members poll.Council, r *releases.Set) []D
 type UndoEnd struct {
 	Quorum   time.Time // so long a quorum does; a liar in it can name an earlier time
 	Vouched  time.Time // so long f+1 do, of whom one is honest
-	Possible time.Time // so long a quorum does if the silent members do
+	Possible time.Time // so long a quorum may: see undoEnd
 }
 
 // UndoneUntil returns, for each release, until when it can be taken back. Known is false if no quorum
@@ -87,24 +87,38 @@ type UndoEnd struct {
 func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out map[ident.CID]UndoEnd, known bool) {
 	out, known = map[ident.CID]UndoEnd{}, true
 	for asked := range slices.Chunk(releases, ledger.MaxStates) {
-		ends := make([][]int64, len(asked))
 		said := c.ReleaseStates(ctx, asked)
 		if len(said) <= c.InForce.Faults() {
 			return out, false
 		}
 		known = known && len(said) >= c.Quorum()
-		for _, st := range said {
-			for i := range st.States {
-				ends[i] = append(ends[i], st.States[i].Until)
-			}
-		}
 		for i, id := range asked {
-			slices.Sort(ends[i])
-			silent := len(c.InForce.Members) - len(said)
-			out[id] = UndoEnd{namedBy(ends[i], c.Quorum()), namedBy(ends[i], c.InForce.Faults()+1), namedBy(ends[i], c.Quorum()-silent)}
+			out[id] = undoEnd(c, said, i)
 		}
 	}
 	return out, known
+}
+
+// undoEnd concludes from the i-th release of each answer. Besides those who name a time, a quorum may have
+// the silent members, those that agreed to an interrupted undo, and those that have yet to get the certificate.
+func undoEnd(c poll.Council, said []ledger.Standing, i int) UndoEnd {
+	var ends []int64
+	for _, st := range said {
+		ends = append(ends, st.States[i].Until)
+	}
+	slices.Sort(ends)
+	vouched := ends[len(ends)-1-c.InForce.Faults()]
+	possible := slices.Repeat([]int64{ledger.Never}, len(c.InForce.Members))
+	for j, st := range said {
+		switch one := st.States[i]; {
+		case one.State == ledger.ReleaseCertified:
+			possible[j] = one.Until
+		case one.State != ledger.ReleaseUndone:
+			possible[j] = vouched
+		}
+	}
+	slices.Sort(possible)
+	return UndoEnd{namedBy(ends, c.Quorum()), namedBy(ends, c.InForce.Faults()+1), namedBy(possible, c.Quorum())}
 }
 
 // namedBy returns the latest time that so many of some sorted ends reach; zero if there is none.

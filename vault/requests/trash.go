@@ -27,11 +27,13 @@ var (
 type Trash struct {
 	Council  poll.Council
 	Releases *releases.Set // up to date
-	Doubt    error         // why Releases may lack some; set by the caller that has asked for them
+	Doubt    error         // why some deletions may be unknown; who has asked for Releases adds to it
 }
 
 // Trash returns the vault's trash, as of the last Sync.
-func (desk *Desk) Trash() Trash { return Trash{Council: desk.Council(), Releases: desk.Releases} }
+func (desk *Desk) Trash() Trash {
+	return Trash{desk.Council(), desk.Releases, desk.Releases.Explained(desk.Council().Now())}
+}
 
 // Trashed is a deleted snapshot that can still be brought back, or of which that is unknown.
 type Trashed struct {

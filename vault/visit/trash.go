@@ -1,6 +1,7 @@
 package visit
 
 import (
+	"cmp"
 	"context"
 
 	"holdfast/internal/ident"
@@ -11,7 +12,8 @@ import (
 func (v *Visit) Trash(ctx context.Context) (requests.Trash, error) {
 	cases, st, err := v.wholeDocket(ctx)
 	_, err = v.warned(cases, st, err)
-	return requests.Trash{Council: v.council, Releases: v.releases, Doubt: st.Enough()}, err
+	doubt := cmp.Or(st.Enough(), v.releases.Explained(v.council.Now()))
+	return requests.Trash{Council: v.council, Releases: v.releases, Doubt: doubt}, err
 }
 
 // TakeBack is requests.Trash.TakeBack with a guardian's key, after a call of Trash.
