@@ -274,10 +274,15 @@ func ask[T any](ctx context.Context, f func(ctx context.Context) (T, error)) (T,
 	ctx, cancel := context.WithTimeout(ctx, members.AskLimit)
 	defer cancel()
 	a, err := f(ctx)
+	return a, orSilent(err)
+}
+
+// orSilent marks a failure that is no refusal as members.ErrSilent.
+func orSilent(err error) error {
 	if err != nil && !refused(err) {
-		err = errors.Join(members.ErrSilent, err)
+		return errors.Join(members.ErrSilent, err)
 	}
-	return a, err
+	return err
 }
 
 // refused reports whether a member has answered, if only with a refusal.
@@ -383,9 +388,10 @@ func entryOf(link []byte) (e ledger.Entry, final bool, err error) {
 
 // link takes one link with its body.
 func (t *vaultPull) link(ctx context.Context, m ledger.Member, encoded []byte, name ident.CID) error {
-	body, err := ask(ctx, func(ctx context.Context) ([]byte, error) { return t.At(m.Node).Body(ctx, t.vault, name) })
+	// A large body on a slow line needs more than members.AskLimit: it may take the member's whole time.
+	body, err := t.At(m.Node).Body(ctx, t.vault, name)
 	if err != nil {
-		return err
+		return orSilent(err)
 	}
 	t.left--
 	return t.Own.Adopt(ctx, t.vault, encoded, body)

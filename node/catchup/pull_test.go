@@ -164,6 +164,25 @@ func TestCatchUp(t *testing.T) {
 	}
 }
 
+// narrowPeer is behind a line on which a body takes two minutes.
+type narrowPeer struct{ Peer }
+
+func (p narrowPeer) Body(ctx context.Context, vault, body ident.CID) ([]byte, error) {
+	if end, _ := ctx.Deadline(); time.Until(end) < 2*time.Minute {
+		return nil, context.DeadlineExceeded
+	}
+	return p.Peer.Body(ctx, vault, body)
+}
+
+func TestCatchUpOnASlowLine(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	c.Adopt(c.There, c.Lane, c.Lane.Snapshot("large", 1))
+	c.peer = narrowPeer{c.peer}
+	must(t, c.puller.runOnce(t.Context()))
+	c.wantEqual()
+}
+
 // fullKeeper has no space for one lane.
 type fullKeeper struct {
 	keeper
