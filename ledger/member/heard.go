@@ -15,14 +15,15 @@ import (
 const maxHeard = 1 << 17
 
 // hear notes that a member of a charter counts a receipt, and reports whether so many do that
-// one of them is honest.
-func (x index) hear(receipt ident.CID, from ident.PublicKey, ch ledger.Charter) (enough bool, err error) {
+// one of them is honest. They must agree on the holder's operator, which the receipt does not name:
+// any operator can certify that node.
+func (x index) hear(receipt ident.CID, operator, from ident.PublicKey, ch ledger.Charter) (enough bool, err error) {
 	if _, member := ch.Member(from); !member {
 		return false, fmt.Errorf("%w: %s", ledger.ErrNotMember, from)
 	}
 	key := append(receipt.Bytes(), from.Bytes()...)
 	if n := x.heardOf(from); x.get(heardBucket, key) == nil && n < maxHeard {
-		if err := x.put(heardBucket, key, []byte{1}); err != nil {
+		if err := x.put(heardBucket, key, operator.Bytes()); err != nil {
 			return false, err
 		}
 		if err := x.put(heardBucket, from.Bytes(), number(n+1)); err != nil {
@@ -31,11 +32,36 @@ func (x index) hear(receipt ident.CID, from ident.PublicKey, ch ledger.Charter) 
 	}
 	tellers := 0
 	for _, m := range ch.Members {
-		if m.Operator == from || x.get(heardBucket, append(receipt.Bytes(), m.Operator.Bytes()...)) != nil {
+		told := x.get(heardBucket, append(receipt.Bytes(), m.Operator.Bytes()...))
+		if m.Operator == from || bytes.Equal(told, operator.Bytes()) || len(told) == 1 { // earlier versions noted no operator
 			tellers++
 		}
 	}
 	return tellers > ch.Faults(), nil
+}
+
+// witnessed reports whether the members of a charter can have counted a receipt in its time. Once
+// removed they may all lie, and could claim so many shards of later segments that none is repaired.
+//
+// SPEC: Their word counts only for receipts and segments up to that charter.
+func (x index) witnessed(r ledger.Receipt, chain ledger.Chain, ch ledger.Charter) (bool, error) {
+	if ch.CID() == chain.Current().CID() {
+		return true, nil
+	}
+	if under, _ := chain.At(r.Charter); under.Number > ch.Number {
+		return false, nil
+	}
+	for _, s := range r.Shards {
+		in, known, err := x.introduction(s.Segment)
+		if err != nil || !known {
+			return false, err
+		}
+		rec, known, err := x.certified(in.entry)
+		if err != nil || !known || chain.Under(rec.Lane, rec.Height).Number > ch.Number {
+			return false, err
+		}
+	}
+	return true, nil
 }
 
 // lastWith returns the newest charter that names an operator as a member; the one in force if none

@@ -37,7 +37,7 @@ const (
 	receiptsBucket   = "receipts"   // receipt CID -> number of shards it is its operator's newest for, sequence, holder
 	movesBucket      = "moves"      // sequence -> receipt CID
 	pulledBucket     = "pulled"     // operator -> cursor of his moves
-	heardBucket      = "heard"      // receipt CID, operator that counts it and this store does not -> 1; operator -> how many
+	heardBucket      = "heard"      // receipt CID, operator that counts it and this store does not -> holder's operator; operator -> how many
 	tablesBucket     = "tables"     // entry CID -> who holds the segments that it brings, see table.go
 	holdersBucket    = "holders"    // number -> holder; node and operator -> number; operator -> number of nodes
 	contestedBucket  = "contested"  // segment CID that more than one entry has brought

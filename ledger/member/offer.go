@@ -62,8 +62,12 @@ func (v *vault) weigh(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, 
 		return sight{}, kept
 	}
 	enough := false
-	err := v.write(func(x index) (err error) {
-		enough, err = x.hear(id, t.from, v.lastWith(t.from))
+	err := v.write(func(x index) error {
+		ch := v.lastWith(t.from)
+		witnessed, err := x.witnessed(r, v.chain(), ch)
+		if err == nil && witnessed {
+			enough, err = x.hear(id, c.Operator, t.from, ch)
+		}
 		return err
 	})
 	if err == nil && !enough {

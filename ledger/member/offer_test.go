@@ -105,3 +105,60 @@ func TestFormerMembersTellWhatHasMoved(t *testing.T) {
 		t.Errorf("the shard is with %v", now)
 	}
 }
+
+// Former members may all lie. They move no shard of a later snapshot, even with a backdated receipt,
+// and none by a receipt under a later charter.
+func TestFormerMembersMoveNothingOfToday(t *testing.T) {
+	t.Parallel()
+	g := newGuarded(t) // f = 1
+	lane := g.device("laptop")
+	old := withThree(lane, 1)
+	g.run(lane, old)
+	store, former, first := g.stores[2], g.vault.Members, g.vault.Charter
+	next := g.vault.Next(func(c *ledger.Charter) { c.Members = c.Members[2:] })
+	mustNot(t, store.Adopt(g.id(), g.vault.Succeed(g.owner, next, true, lane)))
+	later := lane.Finish(lane.Commit("later", 1))
+	mustNot(t, store.Adopt(g.id(), g.vault.Link(later)))
+
+	claim := func(holder ledgertest.Member, charter ident.CID, s ledgertest.Step, row int) {
+		t.Helper()
+		before, when := places(store, g.id(), namesOf(s)[0]), ledger.Millis(ledgertest.Start())
+		receipt := must(ledger.SignReceipt(holder.Vote, ledger.Receipt{
+			Vault: g.id(), Charter: charter, Device: ledgertest.Key("laptop").Public(), Node: holder.Node.Public(),
+			Shards: []ledger.ReceiptShard{shard(s, 0, row)}, Time: when, Until: when + 8*24*3600*1000,
+		}))
+		for _, m := range former[:2] {
+			wantErr(t, store.AdoptPlacement(g.id(), ledger.Placement{V: 1, Receipt: receipt, Cert: holder.Certificate}, m.Operator.Public(), nil), member.ErrKept)
+		}
+		if after := places(store, g.id(), namesOf(s)[0]); !equalKeys(before, after) {
+			t.Errorf("with %v, not %v", after, before)
+		}
+	}
+	claim(former[0], first.CID(), later, 2)
+	claim(former[3], g.vault.Charter.CID(), old, 0)
+}
+
+// A liar that repeats an honest member's receipt, with a certificate of its own for that node, is no
+// second witness: the shard would count toward the liar's share, for good.
+func TestWitnessesAgreeOnTheOperator(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 5) // f = 1
+	lane := w.device("laptop")
+	s := withThree(lane, 1)
+	w.run(lane, s)
+	store, holder, liar := w.stores[0], w.vault.Members[4], w.vault.Members[1]
+	c := must(ledger.VerifyNodeCertificate(holder.Certificate))
+	holder.Node = ledgertest.Key("second node")
+	c.Node = holder.Node.Public()
+	receipt := w.receiptOf(holder, 0, shard(s, 0, 0))
+	told := func(by, certifier ledgertest.Member) error {
+		l := ledger.Placement{V: 1, Receipt: receipt, Cert: must(ledger.SignNodeCertificate(certifier.Operator, c))}
+		return store.AdoptPlacement(w.id(), l, by.Operator.Public(), nil)
+	}
+	wantErr(t, told(w.vault.Members[2], holder), member.ErrKept)
+	wantErr(t, told(liar, liar), member.ErrKept)
+	mustNot(t, told(w.vault.Members[3], holder))
+	if now := places(store, w.id(), namesOf(s)[0]); now[0] != c.Node {
+		t.Errorf("the shard is with %v", now)
+	}
+}
