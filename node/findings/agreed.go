@@ -22,7 +22,7 @@ type Agreed struct {
 	Silent   map[ident.PublicKey]repair.Condition // nodes that this one misses
 	Failed   map[ident.PublicKey]bool             // nodes that have failed as a whole
 	Withheld map[ShardAt]time.Time                // since when enough could not read them
-	Leaving  map[ident.PublicKey]time.Time        // nodes that are to leave what they hold, since this one knows
+	Leaving  map[ident.PublicKey]time.Time        // nodes that are gone or to leave what they hold, since this one knows
 
 	Candidates []placement.Candidate // who could be given shards, with every operator of the charter
 }

@@ -69,14 +69,14 @@ func (a Audits) Condition(node ident.PublicKey, grace time.Duration) repair.Cond
 	return repair.Condition{Silent: down + h.Excused, Excused: h.Excused}
 }
 
-// Removed is Condition for a holder that the charter no longer admits. While it answers audits it is
-// not waited for, whatever it announces: its shards would else never be moved.
+// Removed is Condition for a holder that the charter no longer admits. While it answers audits its
+// shards can be copied, whatever it announces.
 func (a Audits) Removed(node ident.PublicKey, grace time.Duration) repair.Condition {
 	c := a.Condition(node, grace)
 	if h := a.Holders[node]; h.State == ledger.HolderAway && h.Down+h.Excused == 0 {
 		c = repair.Condition{}
 	}
-	c.Leaving = true
+	c.Leaving, c.Removed = true, true
 	return c
 }
 

@@ -71,7 +71,7 @@ func (t *Takeover) judge(p *volume.Stores, vault ident.CID) *vaultJudge {
 			if c.Silent > 0 {
 				c = agreed.Silent[holders[h].Node]
 			}
-			c.Leaving = c.Leaving || removed
+			c.Leaving, c.Removed = c.Leaving || removed, removed
 			return c
 		},
 		// A receipt is about few segments, and millions of shards may be missing.

@@ -106,8 +106,12 @@ func (p *planner) well(s custody.Segment) bool {
 }
 
 // isLost reports whether a holder has been silent for so long that its rows are lost. Where
-// a segment is in danger no announced absence prolongs the grace, and it is short.
+// a segment is in danger no announced absence prolongs the grace, and it is short. A removed holder has
+// none: it could stay suspect for ever, and its rows have to leave in any case.
 func (c Condition) isLost(grace time.Duration, danger bool) bool {
+	if c.Removed {
+		return true
+	}
 	if c.Unconfirmed {
 		return danger && (c.Silent == Forever || c.Silent/split >= grace)
 	}

@@ -69,6 +69,7 @@ type Condition struct {
 	Silent  time.Duration // how long it has not answered; 0 if it answers, Forever if it does not come back
 	Excused time.Duration // how much of that it had announced: nobody waits less for it where a segment is in danger
 	Leaving bool          // its shards are to be moved elsewhere
+	Removed bool          // the charter admits it no more: it is not waited for
 
 	Unconfirmed bool // fewer members than it takes say that it is silent, because others do not answer
 	Unreached   bool // Me does not reach it now; others do, if it is not silent

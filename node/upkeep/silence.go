@@ -73,7 +73,9 @@ func (s *survey) condition(in seen, holder custody.Holder, own repair.Condition,
 	if own.Leaving && own.Silent == 0 && all.For == all.Excused {
 		return own // it answers here, and others have only its announcement
 	}
-	return repair.Condition{Silent: all.For, Excused: all.Excused, Unconfirmed: all.Unconfirmed, Leaving: own.Leaving, Unreached: own.Silent > 0}
+	return repair.Condition{
+		Silent: all.For, Excused: all.Excused, Unconfirmed: all.Unconfirmed, Leaving: own.Leaving, Removed: own.Removed, Unreached: own.Silent > 0,
+	}
 }
 
 // findsWrecked reports whether a member has found that a holder has failed or lacks most of its
@@ -130,11 +132,12 @@ func (s *survey) reports(ctx context.Context, charter ledger.Charter) (all []led
 	return all, nil
 }
 
-// stillLeaving lists the nodes that are to leave what they hold, since when this one knows.
+// stillLeaving lists the nodes that are to leave what they hold, since when this one knows. Those that
+// are gone are among them: one that answers now and then decides itself how long it has been silent.
 func (s *survey) stillLeaving(in seen, v *repair.View) map[ident.PublicKey]time.Time {
 	before, all := s.Takeover.AgreedOn(in.chain.ID()).Leaving, map[ident.PublicKey]time.Time{}
 	for h, holder := range in.custody.Holders() {
-		if v.Condition(h).Leaving {
+		if c := v.Condition(h); c.Leaving || c.Silent > 0 && !c.Unconfirmed && c.Overdue(v.Grace, false) >= 0 {
 			all[holder.Node] = s.first(before[holder.Node])
 		}
 	}

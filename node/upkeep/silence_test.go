@@ -127,3 +127,34 @@ func TestRemovedHolderIsNotExcused(t *testing.T) {
 		t.Errorf("its shard is not to be moved: %+v", out)
 	}
 }
+
+// A removed holder can stay suspect for ever without becoming gone: it answers the audit of one vault
+// and misses that of the next, or it serves just one member. Its shards leave all the same.
+func TestRemovedHolderIsNotWaitedFor(t *testing.T) {
+	t.Parallel()
+	b, w, who := newStewardAmong(t, 5)
+	b.Commit(1)
+	s := &survey{Steward: w}
+	must(t, s.look(t.Context(), b.Vault.Charter))
+	in, err := s.read(t.Context(), b.Vault.ID())
+	must(t, err)
+	node := b.Vault.Members[3].Node.Public()
+	next := b.Vault.Next(func(c *ledger.Charter) {
+		c.Members = slices.DeleteFunc(slices.Clone(c.Members), func(m ledger.Member) bool { return m.Node == node })
+	})
+	in.chain, err = in.chain.Append(b.Vault.Succeed(b.Vault.OwnerLane(), next, false))
+	must(t, err)
+	suspect := audit.Holder{Node: node, State: ledger.HolderSuspect, Down: time.Minute}
+	in.audited.Holders[node] = suspect
+	who.finds = map[ident.PublicKey][]ledger.HolderReport{}
+	for _, other := range s.others(in.chain.Current()) { // too few confirm it at first
+		who.finds[other.Node] = []ledger.HolderReport{suspect.Report()}
+		v := s.view(in)
+		must(t, s.confirm(t.Context(), &v, in))
+		for segment := range in.custody.All() {
+			if rows := repair.NewJudge(v).Left(segment, ident.PublicKey{}); len(rows) != 1 {
+				t.Errorf("with %d reports, rows %v may get a new holder", len(who.finds), rows)
+			}
+		}
+	}
+}

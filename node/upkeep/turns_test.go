@@ -125,3 +125,28 @@ func TestTurnsInDangerAreShort(t *testing.T) {
 		t.Errorf("after 8 hours %d operators may take a shard of a segment in danger over", may)
 	}
 }
+
+// A holder that is gone but answers once a day is never silent for much longer than the grace. Turns
+// pass all the same: the first operator may refuse its shards.
+func TestHolderThatServesSeldomStopsNoTurns(t *testing.T) {
+	t.Parallel()
+	b, w, who := newStewardAmong(t, 15)
+	x, id := &turns{Bench: b}, b.Commit(1)[0]
+	m, err := b.Stores().Member.Custody(b.Vault.ID())
+	must(t, err)
+	s, _ := m.Find(id)
+	node := m.Holders()[s.Held[3]].Node
+	(&routes{Bench: b, bad: node}).audit(t, 30)
+	who.finds = map[ident.PublicKey][]ledger.HolderReport{}
+	for _, member := range b.Vault.Members[1:] {
+		who.finds[member.Node.Public()] = []ledger.HolderReport{{Node: node, State: ledger.HolderGone, Down: 24 * 3600_000}}
+	}
+	for passed := range 3 {
+		_, err := w.plan(t.Context())
+		must(t, err)
+		if may := x.may(s, time.Time{}); len(may) != passed+1 {
+			t.Errorf("after %d graces %d operators may take its shard", passed, len(may))
+		}
+		b.Clock.Advance(24 * time.Hour)
+	}
+}
