@@ -181,6 +181,7 @@ func TestWithheldShardsAreLostIfOthersSaySo(t *testing.T) {
 		"one cannot read it, one can": {[]ledgerrpc.Readable{ledgerrpc.Withheld, ledgerrpc.Reads}, true},
 		"they cannot read it":         {[]ledgerrpc.Readable{ledgerrpc.Withheld, ledgerrpc.Withheld}, true},
 	} {
+		s.Takeover.Agree(b.Vault.ID(), findings.Agreed{}) // an agreement lasts until others read the shard
 		who.reads = map[ident.PublicKey]ledgerrpc.Readable{}
 		for i, word := range c.says {
 			who.reads[b.Vault.Members[1+2*i].Node.Public()] = word
