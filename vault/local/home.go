@@ -57,7 +57,7 @@ func (h Home) Names() ([]string, error) {
 	}
 	var names []string
 	for _, e := range entries {
-		if e.IsDir() && validName.MatchString(e.Name()) {
+		if e.IsDir() && validName.MatchString(e.Name()) && h.Taken(e.Name()) {
 			names = append(names, e.Name())
 		}
 	}

@@ -21,6 +21,9 @@ func leftover(e os.DirEntry) bool {
 
 // unfinished returns the files in a vault's folder, and whether a killed create or join can have left them all.
 func (h Home) unfinished(name string) ([]os.DirEntry, bool) {
+	if info, err := os.Lstat(h.VaultDir(name)); err != nil || !info.IsDir() { // a link may lead to an unmounted disk
+		return nil, false
+	}
 	files, err := os.ReadDir(h.VaultDir(name))
 	return files, err == nil && !slices.ContainsFunc(files, func(e os.DirEntry) bool { return !leftover(e) })
 }
