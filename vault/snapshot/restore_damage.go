@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
 	"strings"
 )
 
@@ -110,7 +111,8 @@ func (j *restoreJob) openFound() *os.File {
 func (r *restoring) placeDamaged(j *restoreJob, temp string) error {
 	marked := *j
 	marked.damaged, marked.node.MTime = true, damagedTime
-	marked.node.Mode &^= 0o6000 // a program with gaps must not run with its owner's rights
+	marked.node.Mode &^= 0o6000 // a program with gaps must not run with its owner's rights, or with capabilities
+	marked.node.Xattrs = slices.DeleteFunc(slices.Clone(j.node.Xattrs), func(x Xattr) bool { return string(x.Name) == capabilityXattr })
 	if err := r.setMetaOf(&marked, temp); err != nil {
 		return err
 	}

@@ -24,7 +24,7 @@ func needRoot(t *testing.T) {
 func TestRestoreOwners(t *testing.T) {
 	needRoot(t)
 	m := newMemStore()
-	n := m.file(t, "tool", []byte("#!"))
+	n := m.file(t, "tool", noise(6000))
 	n.Mode, n.UID, n.GID = 0o6755, 1234, 2345
 	capability := "\x01\x00\x00\x02\x00\x04\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00"
 	dir := t.TempDir()
@@ -50,6 +50,14 @@ func TestRestoreOwners(t *testing.T) {
 	got = find(t, again, root, target+"/dir")
 	if got.Mode != 0o3555 || got.UID != 7 || got.GID != 8 || got.MTime != (Time{9, 10}) {
 		t.Errorf("%+v", got)
+	}
+
+	// A program with gaps gets neither.
+	failRows(m, n, map[int]error{0: errGone})
+	damageOf(t, m, m.tree(t, n), RestoreOptions{Target: target})
+	root, _ = archive(t, again, ArchiveOptions{}, target)
+	if got = find(t, again, root, target+"/tool"); got.Mode != 0o755 || len(got.Xattrs) > 0 {
+		t.Errorf("damaged: %+v", got)
 	}
 }
 
