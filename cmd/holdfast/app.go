@@ -29,6 +29,7 @@ type app struct {
 
 	silent   bool // -qq for a job: no results either
 	offline  bool // data comes from disks, so no node is to blame for a pause
+	listRead bool // a list has used up standard input
 	reported bool // an exit code was chosen and said by the verb itself
 
 	cut atomic.Bool // results are missing on standard output: see written

@@ -2,6 +2,7 @@ package main
 
 import (
 	"bytes"
+	"errors"
 	"os"
 	"slices"
 	"strings"
@@ -60,6 +61,10 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 
 func (a *app) readList(name string) ([]byte, error) {
 	if name == "-" {
+		if a.listRead {
+			return nil, errors.New("standard input can hold only one list; put the other in a file")
+		}
+		a.listRead = true
 		return typed.Read(a.in, maxPathList)
 	}
 	return typed.ReadFile(name, maxPathList)
