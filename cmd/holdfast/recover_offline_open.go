@@ -22,6 +22,8 @@ type deadDisks struct {
 	mapPath string
 	refused bool // a file that was to be copied
 	reused  bool // a copy that an earlier run has made
+
+	leading map[string]string // names in the target -> the volume that each leads to
 }
 
 // mapName is the file in the cache that says which blocks could not be read.
@@ -33,7 +35,7 @@ func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *
 		return nil, err
 	}
 	a.offline = true
-	d := &deadDisks{app: a, damage: &disks.Map{}}
+	d := &deadDisks{app: a, damage: &disks.Map{}, leading: map[string]string{}}
 	if err := d.find(ctx, f.from); err != nil {
 		return nil, err
 	}
@@ -49,43 +51,15 @@ func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *
 	if err == nil {
 		err = d.read(ctx, cfg)
 	}
+	if err == nil {
+		err = d.checkNames(ctx, f)
+	}
 	if err != nil {
 		d.damage.Close()
 		return nil, d.explainOpen(err)
 	}
 	d.printFindings()
 	return d, nil
-}
-
-// checkApart refuses to write where the disks are.
-func (d *deadDisks) checkApart(f restoreFlags, copyTo string) error {
-	const rule = "nothing is written to the disks that are read"
-	target := f.options.Target
-	targets := []string{target}
-	if hosts, err := os.ReadDir(target); err == nil && f.reportAll {
-		for _, e := range hosts {
-			if e.Type()&fs.ModeSymlink != 0 { // a host's folder is a target of its own
-				targets = append(targets, filepath.Join(target, e.Name()))
-			}
-		}
-	}
-	for _, path := range append([]string{f.report, copyTo}, targets...) {
-		if v := d.set.Holds(path); path != "" && v != nil {
-			return usagef("%s is inside the volume %s, and %s", path, v.Dir, rule)
-		}
-	}
-	for _, path := range targets {
-		if v := d.set.Below(path); path != "" && v != nil {
-			return usagef("--target %s contains the volume %s, and %s; choose another folder, or name each disk with --from", path, v.Dir, rule)
-		}
-	}
-	if v := d.set.OriginalBelow(copyTo); copyTo != "" && v != nil {
-		return usagef("--copy-to %s contains the volume %s, and %s; choose another folder", copyTo, v.Dir, rule)
-	}
-	if target != "" && copyTo != "" && disks.Within(copyTo, target) {
-		return usagef("--target %s contains --copy-to %s, so restored files could replace the copies; choose another folder", target, copyTo)
-	}
-	return nil
 }
 
 // offlineKey reads the words or the shares, and the vault's ID if one is given.

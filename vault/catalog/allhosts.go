@@ -76,6 +76,9 @@ func HostsOf(all []Snapshot) AllHosts {
 // Snapshots returns what is restored, oldest first.
 func (h AllHosts) Snapshots() []Snapshot { return h.newest }
 
+// Folders returns the name of the folder of each of Snapshots.
+func (h AllHosts) Folders() []string { return h.folders }
+
 // WithEarlyPasses returns h for several calls of Restore: early passes, and then the full one.
 func (h AllHosts) WithEarlyPasses() AllHosts {
 	h.targets = map[string]*hostTarget{}
@@ -112,7 +115,7 @@ func (h AllHosts) Restore(ctx context.Context, o snapshot.RestoreOptions, warn f
 		if err == nil {
 			continue
 		}
-		if never || ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) {
+		if never && !errors.Is(err, snapshot.ErrTargetLink) || ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) {
 			return err
 		}
 		warn("not restored in %s: %v; continuing with the others", folder, err)

@@ -41,13 +41,15 @@ func TestHostFolderIsNoLink(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	for _, dry := range []bool{true, false} {
+	for _, o := range []snapshot.RestoreOptions{{DryRun: true}, {}, {Overwrite: snapshot.Never}} {
+		dry := o.DryRun
 		outside, target := t.TempDir(), filepath.Join(t.TempDir(), "link")
 		live := filepath.Join(outside, "file")
 		if err := errors.Join(os.WriteFile(live, []byte("live"), 0o600), os.Symlink(t.TempDir(), target), os.Symlink(outside, filepath.Join(target, "db"))); err != nil {
 			t.Fatal(err)
 		}
-		err := threeSources().Restore(t.Context(), snapshot.RestoreOptions{Target: target, DryRun: dry}, t.Logf, func(_ Snapshot, o snapshot.RestoreOptions) error {
+		o.Target = target
+		err := threeSources().Restore(t.Context(), o, t.Logf, func(_ Snapshot, o snapshot.RestoreOptions) error {
 			_, err := (&snapshot.Restorer{Source: store, Options: o}).Restore(t.Context(), root, "/")
 			return err
 		})
