@@ -163,9 +163,11 @@ func (a *app) drillShares(ctx context.Context, p local.Profile, shares, bootstra
 
 func (a *app) drill(ctx context.Context, d drill.Drill) error {
 	d.Progress = func(p *drill.Progress) func() {
-		return a.watch(ctx, []stage{{"fetch", p.Passed, p.Total.Load}}, func() map[string]any {
+		bars := a.watch(ctx, []stage{{"fetch", p.Passed, p.Total.Load}}, func() map[string]any {
 			return map[string]any{"files_restored": p.Files.Load()}
-		}).close
+		})
+		bars.over(p.Line)
+		return bars.close
 	}
 	out, err := d.Run(ctx)
 	switch {

@@ -86,6 +86,12 @@ func (s *shop) run(t *testing.T, p Plan, want ledger.DrillResult) (Outcome, erro
 	t.Helper()
 	d := s.Drill
 	d.Plan = p
+	d.Progress = func(count *Progress) func() {
+		if count.Line.Received() == 0 { // on a slow line only this shows that nodes answer
+			t.Error("the progress knows of no traffic")
+		}
+		return func() {}
+	}
 	out, err := d.Run(t.Context())
 	if out.Result != want || out.NotEntered != nil || (err == nil) != (want == ledger.DrillPassed) {
 		t.Fatalf("%q, want %q: %v; %v", out.Result, want, err, out.NotEntered)

@@ -8,9 +8,11 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
+	"holdfast/vault/content"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
 
@@ -47,7 +49,17 @@ type Failure struct {
 type Progress struct {
 	snapshot.Counters
 	Total atomic.Int64 // bytes that are to be read, as far as that is known
+	Line  Line
 }
+
+// Line is the drill's way to the nodes.
+type Line struct {
+	*replica.Line
+	fetcher *content.Fetcher
+}
+
+// Hanging names the operators whose nodes were asked for bytes and send nothing.
+func (l Line) Hanging() []string { return l.fetcher.Hanging() }
 
 // fail notes a path that could not be read.
 func (o *Outcome) fail(snap catalog.Snapshot, path string, err error) {

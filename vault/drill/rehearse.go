@@ -77,7 +77,7 @@ func (r *reading) connected(ctx context.Context, w *workspace) error {
 	fetcher.Subset = new(object.Subset)
 	rand.Read(fetcher.Subset[:]) // never fails: crypto/rand ends the program instead
 	defer fetcher.TellUnread()
-	r.catalog = catalog.New(rep, fetcher)
+	r.catalog, r.count.Line = catalog.New(rep, fetcher), Line{rep.Line, fetcher}
 	err = r.all(ctx)
 	r.out.Failing = fetcher.Failing()
 	return err
