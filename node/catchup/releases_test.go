@@ -201,6 +201,33 @@ func TestOldReleasesBeforeTheirEntries(t *testing.T) {
 	}
 }
 
+// onlyLanes shows no requests and no releases.
+type onlyLanes struct{ Peer }
+
+func (onlyLanes) Cases(context.Context, ident.CID, ident.CID) ([][]byte, error)     { return nil, nil }
+func (onlyLanes) Released(context.Context, ident.CID, int64, int) ([][]byte, error) { return nil, nil }
+
+// A refused release whose request is forgotten before the next try is fetched with it again.
+func TestRetryWithoutItsRequest(t *testing.T) {
+	t.Parallel()
+	p := &past{couple: newCouple(t)}
+	p.court = p.There.Quorum()
+	release, vault := p.released("old"), p.There.Vault.ID()
+	page, err := p.peer.Released(t.Context(), vault, 1, 1)
+	must(t, err)
+	shown, err := ledger.ParseReleased(page[0])
+	must(t, err)
+	p.renew()
+	p.peer = onlyLanes{p.peer}
+	must(t, p.puller.runOnce(t.Context()))
+	must(t, p.puller.refused.add(vault, release.CID(), shown.Cert, maxToRetry))
+	pull, at := &vaultPull{Puller: p.puller, vault: vault}, pullCursor{vault: vault}
+	pull.pass(at, shown.Seq, true)
+	if pull.retryReleases(t.Context()); pull.next(at) != 1 {
+		t.Errorf("the list goes on at %d, behind the release", pull.next(at))
+	}
+}
+
 // uninformed has not heard that anything was taken back.
 type uninformed struct{ Peer }
 
