@@ -47,6 +47,7 @@ const (
 	maxNamed     = ledgerrpc.MaxUnread
 	readAgain    = 8 // tries within the time after which a shard is withheld
 	forgetFactor = 2 // times that, after which one that was read, or not tried, is forgotten
+	yieldFactor  = 4 // times that, after which one that is still withheld makes room for others
 )
 
 // ReadLog remembers which shards could not be read. It is kept in memory alone: what is lost
@@ -68,23 +69,40 @@ func NewReadLog(after time.Duration, now func() time.Time) *ReadLog {
 }
 
 // name takes in that somebody could not read a shard, if there is room: each who names
-// some has a small share of it, so that none keeps the others from being heard.
+// some has a small share of it in each vault, so that none keeps the others from being heard.
+// Withheld shards may never be repaired: they use up no share, and room only for a time.
 func (u *ReadLog) name(by ident.PublicKey, at findings.ShardAt) {
 	from := u.NetworkOf(at.Vault)
 	u.mu.Lock()
 	defer u.mu.Unlock()
-	if u.rows[at] != nil || !u.room(from, maxReadings/2) {
-		return // the other half is for what this node finds itself
+	if u.rows[at] != nil {
+		return
 	}
 	own := 0
-	for _, r := range u.rows {
-		if r.by == by {
+	for other, r := range u.rows {
+		if r.by == by && other.Vault == at.Vault && r.failing() < u.after {
 			own++
 		}
 	}
-	if own < maxNamed {
+	if own < maxNamed && u.makeRoom(from) {
 		u.rows[at] = &reading{by: by, from: from, named: u.now()}
 	}
+}
+
+// makeRoom is room for a shard that somebody names. If there is none, one of the network's shards is
+// forgotten that has long been withheld. The caller holds the lock.
+func (u *ReadLog) makeRoom(from string) bool {
+	const most = maxReadings / 2 // the other half is for what this node finds itself
+	if u.room(from, most) {
+		return true
+	}
+	for at, r := range u.rows {
+		if r.from == from && r.failing() >= yieldFactor*u.after {
+			delete(u.rows, at)
+			return true
+		}
+	}
+	return false
 }
 
 // room reports whether one more may be remembered of a network's vaults. The caller holds the lock.

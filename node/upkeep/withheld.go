@@ -1,7 +1,9 @@
 package upkeep
 
 import (
+	"cmp"
 	"context"
+	"encoding/binary"
 	"math/rand/v2"
 	"slices"
 	"time"
@@ -67,12 +69,42 @@ func (s *survey) withheld(in seen, segment ident.CID, shut map[ident.PublicKey]b
 	return rows
 }
 
+// steadyFactor is for how many times repair_after the same shards are asked about first.
+const steadyFactor = 8
+
+// toAsk chooses the unread shards that one survey asks about. Members take in few at a time, each
+// when it has room, and would never try the same ones of a long list. So the first half stays the same
+// until it is agreed on, or the order changes. The second half is drawn at random.
+func (s *survey) toAsk(in seen) []findings.ShardAt {
+	agreed := s.Takeover.AgreedOn(in.chain.ID()).Withheld
+	period := ledger.Millis(s.Now()) / max(steadyFactor*s.Rules.After.Milliseconds(), 1)
+	order := rand.NewPCG(uint64(period), 0).Uint64()
+	rank := func(at findings.ShardAt) uint64 {
+		digest := at.Ref.Segment.Hash()
+		return binary.BigEndian.Uint64(digest[:]) ^ order
+	}
+	var some, rest []findings.ShardAt
+	for _, at := range in.unread {
+		if _, known := agreed[at]; known {
+			rest = append(rest, at)
+		} else {
+			some = append(some, at)
+		}
+	}
+	slices.SortFunc(some, func(a, b findings.ShardAt) int {
+		return cmp.Or(cmp.Compare(rank(a), rank(b)), a.Ref.Index-b.Ref.Index)
+	})
+	steady := min(len(some), ledgerrpc.MaxUnread/2)
+	some = append(some, rest...)
+	rest = some[steady:]
+	rand.Shuffle(len(rest), func(i, j int) { rest[i], rest[j] = rest[j], rest[i] })
+	return some[:min(len(some), ledgerrpc.MaxUnread)]
+}
+
 // withheldByAll returns those of the shards that this node could not read which others could
 // not read either, and those that more than f others read. Asking makes them try.
 func (s *survey) withheldByAll(ctx context.Context, in seen) (agreed, served []findings.ShardAt) {
-	some := slices.Clone(in.unread)
-	rand.Shuffle(len(some), func(i, j int) { some[i], some[j] = some[j], some[i] })
-	some = some[:min(len(some), ledgerrpc.MaxUnread)]
+	some := s.toAsk(in)
 	if len(some) == 0 {
 		return nil, nil
 	}
