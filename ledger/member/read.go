@@ -154,6 +154,21 @@ func (s *Store) Body(vault, body ident.CID) ([]byte, error) {
 	return l.Body, nil
 }
 
+// IsOwnersBody reports whether a body is that of a certified entry in the owner's lane. It is false
+// when that cannot be found out.
+func (s *Store) IsOwnersBody(vault, body ident.CID) bool {
+	v, err := s.vault(vault)
+	if err != nil {
+		return false
+	}
+	var rec record
+	err = v.read(func(x index) (err error) {
+		rec, err = x.chained(x.get(bodiesBucket, body.Bytes()))
+		return err
+	})
+	return err == nil && rec.Lane == v.inForce().Owner
+}
+
 // readEntry returns an entry with its body, from the database or from its file.
 // Whatever is not what the name says, by digest and signature, is ErrCorrupt.
 func (v *vault) readEntry(id ident.CID) (ledger.Link, ledger.Entry, error) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"log/slog"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -72,10 +73,23 @@ func (l *Server) known(ctx context.Context, p *volume.Stores, r ledgerrpc.Reques
 	if _, ok := charter.MemberByNode(r.Peer); ok {
 		return nil
 	}
-	if o := l.Operator(ctx, r.Peer); !o.IsZero() && charter.Admits(o) {
+	if o := l.Operator(ctx, r.Peer); !o.IsZero() && (charter.Admits(o) || followsOwner(p, r, o)) {
 		return nil
 	}
 	return fmt.Errorf("%w: neither a device nor a node of this vault", ledger.ErrForbidden)
+}
+
+// followsOwner reports whether a removed operator asks for the owner's lane. Its nodes still serve
+// what they have, and would otherwise serve it to devices that are revoked later.
+//
+// SPEC: Operators that only an earlier charter admits get the certified bodies of the owner's lane
+func followsOwner(p *volume.Stores, r ledgerrpc.Request, operator ident.PublicKey) bool {
+	if r.Verb != ledgerrpc.Body {
+		return false
+	}
+	chain, err := p.Member.Chain(r.Vault)
+	admits := func(ch ledger.Charter) bool { return ch.Admits(operator) }
+	return err == nil && slices.ContainsFunc(chain.Since(chain.ID()), admits) && p.Member.IsOwnersBody(r.Vault, r.Name)
 }
 
 func (l *Server) device(p *volume.Stores, charter ledger.Charter, r ledgerrpc.Request) error {
@@ -87,7 +101,7 @@ func (l *Server) device(p *volume.Stores, charter ledger.Charter, r ledgerrpc.Re
 		return fmt.Errorf("%w: the grant is another device's", ledger.ErrForbidden)
 	case l.Peers.Expired(members.NewestGrant(p, r.Vault, grant), charter, l.Now()):
 		return fmt.Errorf("%w: the grant has expired", ledger.ErrForbidden)
-	case p.Member.Revoked(r.Vault, r.Peer):
+	case p.Member.Revoked(r.Vault, r.Peer) || p.Book.Revoked(r.Vault, r.Peer):
 		return ledger.ErrRevoked
 	}
 	return nil

@@ -179,6 +179,7 @@ type Request struct {
 	Verb  Verb
 	Vault ident.CID    // zero for Vaults, Accept, and Key of a vault that is to be created
 	Grant ident.Signed // shown by the peer, not verified; zero if it shows none
+	Name  ident.CID    // of the entry or body that is asked for
 }
 
 const (

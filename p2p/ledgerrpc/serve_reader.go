@@ -53,7 +53,7 @@ func (s *server) byName(ctx context.Context, x *rpc.Exchange, request []byte) er
 	if err := decode(request, &m); err != nil {
 		return err
 	}
-	if _, err := s.take(ctx, x, Request{Verb: m.Op, Vault: m.Vault, Grant: m.Grant}, nil); err != nil {
+	if _, err := s.take(ctx, x, Request{Verb: m.Op, Vault: m.Vault, Grant: m.Grant, Name: m.Name}, nil); err != nil {
 		return err
 	}
 	read, b := s.Reader.Body, bodyAnswer
