@@ -21,6 +21,17 @@ type Usage struct{ Bytes, Shards int64 }
 
 func (u Usage) plus(o Usage) Usage { return Usage{u.Bytes + o.Bytes, u.Shards + o.Shards} }
 
+// A shard takes a block of the disk, however few bytes of it a quota counts.
+//
+// SPEC: A quota allows 4,096 shards, and one more for each 4 KiB of it
+const (
+	freeShards = 4096
+	shardBlock = 4 << 10
+)
+
+// tooMany reports whether a quota has no room for another shard; 0 is no quota.
+func (u Usage) tooMany(quota int64) bool { return quota > 0 && u.Shards >= freeShards+quota/shardBlock }
+
 // accounts says what is there, and what is on its way in. Whoever uses it holds the
 // book's lock.
 type accounts struct {
@@ -60,6 +71,12 @@ func (a accounts) reserve(of Account, size, deviceQuota, vaultQuota int64) error
 	}
 	if have := a.vaults[of.Vault].Bytes + a.arrive[of.Vault]; vaultQuota > 0 && size > vaultQuota-have {
 		return fmt.Errorf("%w: %d of %d bytes are used by the vault", shardrpc.ErrQuota, have, vaultQuota)
+	}
+	if u := a.devices[of]; size > 0 && u.tooMany(deviceQuota) {
+		return fmt.Errorf("%w: the device has %d shards, too many for %d bytes", shardrpc.ErrQuota, u.Shards, deviceQuota)
+	}
+	if u := a.vaults[of.Vault]; size > 0 && u.tooMany(vaultQuota) {
+		return fmt.Errorf("%w: the vault has %d shards, too many for %d bytes", shardrpc.ErrQuota, u.Shards, vaultQuota)
 	}
 	a.coming[of] += size
 	a.arrive[of.Vault] += size

@@ -590,3 +590,22 @@ func BenchmarkBook(b *testing.B) {
 		}
 	}
 }
+
+// A shard of one byte takes a file, so tiny shards must not fill a disk within a quota of bytes.
+func TestQuotaCountsTinyShards(t *testing.T) {
+	t.Parallel()
+	const quota, most = 1 << 20, 4096 + 256
+	a := newAccounts()
+	of := Account{storetest.Vault("v"), deviceA}
+	a.credit(of, Usage{Bytes: most - 1, Shards: most - 1})
+	must(t, a.reserve(of, 1, quota, quota))
+	a.credit(of, Usage{Bytes: 1, Shards: 1})
+	if err := a.reserve(of, 1, quota, 0); !errors.Is(err, shardrpc.ErrQuota) {
+		t.Error("the device's quota:", err)
+	}
+	if err := a.reserve(Account{of.Vault, deviceB}, 1, 0, quota); !errors.Is(err, shardrpc.ErrQuota) {
+		t.Error("the vault's quota:", err)
+	}
+	must(t, a.reserve(of, 0, quota, 0)) // a shard that is put again
+	must(t, a.reserve(of, 1, 0, 0))
+}
