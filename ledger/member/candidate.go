@@ -47,7 +47,7 @@ func (v *view) Passed(successor ledger.Charter) error {
 		if v.failed(err) {
 			return err
 		}
-		if c.Successor.IsZero() || c.Successor.CID() != successor.CID() {
+		if c.Asked().Successor != successor.CID() {
 			continue
 		}
 		if err = v.vault.passed(v.index, c, v.vault.store.cfg.Now()); err == nil {
