@@ -25,7 +25,7 @@ func (s *Store) Freeze(vault ident.CID, successor ident.Signed) (ident.Signed, e
 	}
 	f := ledger.Freeze{Vault: v.id, Charter: next.Prev, Operator: s.cfg.Operator, Clock: ledger.Millis(s.cfg.Now())}
 	err = v.change(func(x index) error {
-		return errors.Join(s.checkOwnKey(next), ledger.CheckFreeze(v.viewOf(x), next, ledger.Time(f.Clock)))
+		return errors.Join(s.keepOwnKey(next), ledger.CheckFreeze(v.viewOf(x), next, ledger.Time(f.Clock)))
 	}, func(x index) error {
 		if err := x.putFrozen(next.Prev, f.Clock); err != nil {
 			return err

@@ -248,10 +248,15 @@ func (r *keyring) remove(public ident.PublicKey) error {
 // Key returns this node's word for a vote key of its own for a vault, signed with its
 // certificate's vote key. The key is on the disk. The same nonce and network get the same key
 // while it waits; a key that no charter names in time is destroyed. From is the network
-// that a stranger asks from, and "" for a vault that the caller knows.
+// that a stranger asks from, and "" for a vault that the caller knows. See checkOtherNonce
+// for who gets ledger.ErrBehind.
 func (s *Store) Key(vault ident.CID, nonce [16]byte, from string) (ident.Signed, error) {
 	if v, err := s.vault(vault); err == nil && nonce == ledger.KeyNonce(v.inForce().CID()) {
 		from = "" // there is one for each charter
+	} else if err == nil && from != "" {
+		if err := v.checkOtherNonce(); err != nil {
+			return ident.Signed{}, err
+		}
 	}
 	now := s.cfg.Now()
 	if s.cfg.Doubt() == nil {
@@ -268,15 +273,19 @@ func (s *Store) Key(vault ident.CID, nonce [16]byte, from string) (ident.Signed,
 	})
 }
 
-// checkOwnKey refuses a successor in which this node would vote with a key that it does
-// not have: who has the owner's key could vote in the name of all members.
+// keepOwnKey refuses a successor in which this node would vote with a key that it does
+// not have: who has the owner's key could vote in the name of all members. A key that it
+// has can no longer be evicted: the successor may come into force at any time.
 //
 // SPEC: A member neither freezes nor votes for a successor that names a key for it which it
 // does not hold.
-func (s *Store) checkOwnKey(next ledger.Charter) error {
+func (s *Store) keepOwnKey(next ledger.Charter) error {
 	m, ok := next.Member(s.cfg.Operator)
 	if !ok || m.Node != s.cfg.Node {
 		return nil
+	}
+	if err := s.keys.exempt(next, m.Vote); err != nil {
+		return err
 	}
 	if _, ok := s.keyOf(next); !ok {
 		return fmt.Errorf("%w: charter %d names vote key %s for this node, which does not have it", ledger.ErrForbidden, next.Number, m.Vote.Short())

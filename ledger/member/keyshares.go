@@ -89,6 +89,34 @@ func (r *keyring) renew(k, asked voteKey) error {
 	return nil
 }
 
+// exempt takes a key out of the limit if it was made for the succession that names it.
+func (r *keyring) exempt(next ledger.Charter, public ident.PublicKey) error {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	k, ok := r.all[public]
+	if !ok || !k.serves(next) || k.nonce != ledger.KeyNonce(next.Prev) {
+		return nil
+	}
+	return r.renew(k, voteKey{made: k.made})
+}
+
+// checkOtherNonce decides whether a stranger gets a key for a nonce that is not that of the charter in
+// force. Whoever has the owner's key knows the nonces of his future charters. He could have such a key
+// evicted, and name it in a successor while this node is not asked. A former member counts too, since
+// it can return without waiting. One that has lost its votes has none to lose, and may be far behind.
+//
+// SPEC: A present or former member refuses other nonces for that vault (21), unless it has lost its votes.
+func (v *vault) checkOtherNonce() error {
+	named := slices.ContainsFunc(v.chartersSince(v.id), func(ch ledger.Charter) bool {
+		m, ok := ch.Member(v.store.cfg.Operator)
+		return ok && m.Node == v.store.cfg.Node
+	})
+	if _, lost := v.store.VotesLost(v.id); !named || lost {
+		return nil
+	}
+	return fmt.Errorf("vault %s: %w: this node gives vote keys only for the successor of charter %d", v.id, ledger.ErrBehind, v.inForce().Number)
+}
+
 // PendingKeys returns how many keys wait that strangers have asked for.
 func (s *Store) PendingKeys() (n int) {
 	s.keys.mu.Lock()

@@ -148,18 +148,22 @@ func TestStrangersEvictNoKeyOfASuccessor(t *testing.T) {
 			unchanged := func(*ledger.Charter) {}
 			nonce := ledger.KeyNonce(v.Charter.CID())
 			if role == "member" {
-				must(s.Accept(v.Signed))
 				nonce = ledger.KeyNonce(v.Next(unchanged).CID())
 			}
 			must(s.Key(v.ID(), nonce, "stranger"))
 			m := node.Listed()
 			if role == "member" {
+				must(s.Accept(v.Signed))
 				succeedBy(t, s, v, owner, unchanged)
 			}
 			cert := must(ledger.VerifyNodeCertificate(node.Certificate))
 			m.Vote = must(ledger.VerifyMemberKey(must(s.Key(v.ID(), nonce, "owner")), cert, v.ID(), nonce)).Vote
+			flooded := v.ID()
+			if role == "member" {
+				flooded = ident.CID{}
+			}
 			for i := range byte(3) {
-				must(s.Key(v.ID(), [16]byte{1, i}, "stranger's second network"))
+				must(s.Key(flooded, [16]byte{1, i}, "stranger's second network"))
 			}
 			must(s.Accept(v.Signed))
 			change := with(m)

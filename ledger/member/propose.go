@@ -135,7 +135,7 @@ func (r *request) judge(x index) error {
 		return err
 	}
 	if next := r.eff.Succession; !next.IsZero() && !p.Bound().Defined() {
-		if err := v.store.checkOwnKey(next.Charter); err != nil {
+		if err := v.store.keepOwnKey(next.Charter); err != nil {
 			return err
 		}
 	}
