@@ -396,7 +396,6 @@ func TestReceiptsAfterTheirCharter(t *testing.T) {
 	c.wait(day)
 	c.succeed(c.renewal(0, 1, 2, 3), false, 0, 1, 2, 3)
 	certified := c.now()
-	c.wait(7 * day)
 	take := func(after time.Duration, index int) error {
 		m, when := c.vault.Members[3], ledger.Millis(certified.Add(after))
 		receipt := must(ledger.SignReceipt(m.Vote, ledger.Receipt{
@@ -406,6 +405,7 @@ func TestReceiptsAfterTheirCharter(t *testing.T) {
 		return c.stores[0].AdoptPlacement(c.id(), ledger.Placement{V: 1, Receipt: receipt, Cert: m.Certificate}, ident.PublicKey{}, everyRow)
 	}
 	mustNot(t, take(-time.Hour, 0))
+	c.wait(7 * day)
 	mustNot(t, take(time.Hour, 0))
 	wantErr(t, take(time.Hour+time.Second, 0), ledger.ErrReceipt)
 	wantErr(t, take(7*day, 0), ledger.ErrReceipt)

@@ -21,6 +21,9 @@ import (
 // A node may sign again for a shard that it holds, so that members who count different receipts
 // of it come to share one. It may not once the shard is lost or is to leave: the newest receipt
 // wins, so it would outdate every repair. Signing again is no finding.
+//
+// A receipt that moves a shard must be recent, also if another member tells it. A node erases a copy
+// that members place elsewhere, so an old receipt that nobody counted proves nothing.
 
 // Left lists the shards of a segment that an operator may take over, as this node has found:
 // nobody holds them, or those who do have lost them, or are to leave; and it is his turn. The
@@ -48,8 +51,12 @@ func (v *vault) weigh(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, 
 		return sight{}, fmt.Errorf("%w: %w", ledger.ErrClockDoubt, doubt)
 	}
 	now := ledger.Millis(v.store.cfg.Now())
-	found, kept := v.mayTake(r, c, t.left)
-	if late := v.chain().CheckLate(r); late != nil {
+	found, moves, kept := v.mayTake(r, c, t.left)
+	if moves && r.Time < now-ledger.OldestLater.Milliseconds() {
+		kept = fmt.Errorf("%w: it is too old to move a shard: %w", ledger.ErrReceipt, ErrKept)
+	}
+	late := v.chain().CheckLate(r)
+	if late != nil {
 		if _, member := v.inForce().Member(t.from); !member {
 			return sight{}, late
 		}
@@ -73,16 +80,16 @@ func (v *vault) weigh(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, 
 	if err == nil && !enough {
 		err = kept
 	}
-	return sight{since: now}, err
+	return sight{since: now, found: found && late == nil}, err
 }
 
 // mayTake returns nil if a receipt takes no shard from a holder that keeps it, and gives its
 // operator no more than an even share. Found is false if it repeats a placement that this member
-// has only heard of.
-func (v *vault) mayTake(r ledger.Receipt, c ledger.NodeCertificate, left Left) (found bool, err error) {
+// has only heard of. Moves is true if it may give its node a shard that the node does not hold.
+func (v *vault) mayTake(r ledger.Receipt, c ledger.NodeCertificate, left Left) (found, moves bool, err error) {
 	n, err := v.readNamed(r)
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	if left == nil {
 		left = func(custody.Segment, ident.PublicKey, time.Time) []int { return nil }
@@ -90,7 +97,7 @@ func (v *vault) mayTake(r ledger.Receipt, c ledger.NodeCertificate, left Left) (
 	holder, free := n.m.Holder(custody.Holder{Node: c.Node, Operator: c.Operator, Zone: c.Zone}), map[ident.CID][]int{}
 	fresh, found, err := n.withoutRepeats(r.Shards, holder, left)
 	if err != nil {
-		return false, err
+		return false, false, err
 	}
 	operators := v.inForce().Operators()
 	for _, sh := range fresh {
@@ -99,11 +106,11 @@ func (v *vault) mayTake(r ledger.Receipt, c ledger.NodeCertificate, left Left) (
 			free[s.CID] = left(s, c.Operator, ledger.Time(n.certified[s.CID]))
 		}
 		if !n.m.MayTake(s.Held, int(sh.Index), c.Operator, s.Code.Share(operators), free[s.CID]) {
-			return false, fmt.Errorf("%w: shard %d of segment %s: %w", ledger.ErrReceipt, sh.Index, sh.Segment, ErrKept)
+			return false, false, fmt.Errorf("%w: shard %d of segment %s: %w", ledger.ErrReceipt, sh.Index, sh.Segment, ErrKept)
 		}
 		s.Held[sh.Index] = holder
 	}
-	return found, nil
+	return found, len(fresh) > 0, nil
 }
 
 // namedSegments is what a member knows of the segments that a receipt names.

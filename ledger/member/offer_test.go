@@ -162,3 +162,33 @@ func TestWitnessesAgreeOnTheOperator(t *testing.T) {
 		t.Errorf("the shard is with %v", now)
 	}
 }
+
+// A lying member puts a row on an honest node, keeps the receipt until that node has erased the
+// surplus copy, and tells it once the real holder drains. The row must stay with that holder.
+func TestWithheldReceiptEmptiesNoHolder(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 5) // f = 1
+	lane := w.device("laptop")
+	s := withThree(lane, 1)
+	w.run(lane, s)
+	const month = 30 * 24 * time.Hour
+	store, liar, other := w.stores[1], w.vault.Members[3], w.vault.Members[4]
+	told := func(by ledgertest.Member) error {
+		l := ledger.Placement{V: 1, Receipt: w.moved(4, -month, shard(s, 0, 0)), Cert: other.Certificate}
+		return store.AdoptPlacement(w.id(), l, by.Operator.Public(), everyRow)
+	}
+	before := w.placedAt(1, s, 0)
+	for range 2 {
+		wantErr(t, told(liar), member.ErrKept)
+	}
+	if after := w.placedAt(1, s, 0); after != before {
+		t.Fatalf("on one member's word: %+v, want %+v", after, before)
+	}
+	mustNot(t, told(w.vault.Members[2]))
+	if got := w.placedAt(1, s, 0); got.Node != other.Node.Public() || !got.Found {
+		t.Errorf("on the word of f+1: %+v", got)
+	}
+	// A repeat moves nothing, so its age does not matter.
+	again := ledger.Placement{V: 1, Receipt: w.moved(4, -month/2, shard(s, 0, 0)), Cert: other.Certificate}
+	mustNot(t, store.AdoptPlacement(w.id(), again, liar.Operator.Public(), nil))
+}

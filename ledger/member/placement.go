@@ -43,10 +43,10 @@ func (s *Store) AddPlacement(vault ident.CID, receipt, cert ident.Signed, left L
 
 // AdoptPlacement is AddPlacement for one that another member keeps, an operator of the
 // charter or of one before: how a member that was away comes to know who holds what. It may be of a charter
-// before the one in force, and its promise may be over: a holder keeps certified shards for
-// longer than that. What this node has not found itself counts when so many members have
-// told it that one of them is honest; until then it is ErrKept, and remembered. While this
-// member doubts its clock every one is ledger.ErrClockDoubt.
+// before the one in force, and its promise may be over: a holder keeps the shards that members place
+// with it. One that this node has not found itself, or that is old and moves a shard,
+// counts when so many members have told it that one of them is honest; until then it is ErrKept,
+// and remembered. While this member doubts its clock every one is ledger.ErrClockDoubt.
 func (s *Store) AdoptPlacement(vault ident.CID, l ledger.Placement, from ident.PublicKey, left Left) error {
 	v, err := s.vault(vault)
 	if err != nil {

@@ -75,8 +75,9 @@ type away struct {
 	draining bool
 }
 
-func newAway(t *testing.T) *away {
-	b := nodetest.NewBench(t, 4)
+func newAway(t *testing.T) *away { return newAwayOn(t, nodetest.NewBench(t, 4)) }
+
+func newAwayOn(t *testing.T, b *nodetest.Bench) *away {
 	a := &away{Bench: b, segment: nodetest.Segment(t, 200_000, 1), other: b.Vault.Members[2].Node.Public()}
 	a.key = b.MustPut(b.Session(), a.segment, 1)
 	must(t, b.Stores().Book.MarkCertified(b.Vault.ID(), []ident.CID{a.segment.CID}))
@@ -268,6 +269,20 @@ func TestMovedShardsComeBackFromTheTrash(t *testing.T) {
 				t.Errorf("there: %v, in the book: %+v", a.Has(a.key), r)
 			}
 		})
+	}
+}
+
+// Members may still count a receipt signed just before the shard went to the trash.
+func TestMovedShardOutlivesItsReceipt(t *testing.T) {
+	t.Parallel()
+	v := ledgertest.NewVault("bench", 4).Change("short trash", func(c *ledger.Charter) { c.Trash = 60 })
+	a := newAwayOn(t, nodetest.NewBenchOf(t, t.TempDir(), v, 0))
+	must(t, a.runOnce(t.Context()))
+	for _, want := range []int{1, 0} {
+		a.Clock.Advance(ledger.OldestLater)
+		if a.empty(t.Context()); a.binned() != want {
+			t.Errorf("%d in the trash, want %d", a.binned(), want)
+		}
 	}
 }
 

@@ -68,7 +68,8 @@ func (m *MovedSweeper) emptyOne(ctx context.Context, vault ident.CID, bin []stor
 	if err != nil {
 		return lookVaultMax, err
 	}
-	trash = ledger.Strictest(chain.Since(chain.ID())...).Trash
+	// However short the trash time, a receipt signed just before must be too old to count.
+	trash = max(ledger.Strictest(chain.Since(chain.ID())...).Trash, min(m.After, 2*ledger.OldestLater))
 	for some := range slices.Chunk(bin, ledger.MaxNames) {
 		err = errors.Join(err, m.emptySome(ctx, chain, some, trash))
 	}
