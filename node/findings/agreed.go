@@ -23,9 +23,13 @@ type Agreed struct {
 	Failed   map[ident.PublicKey]bool             // nodes that have failed as a whole
 	Withheld map[ShardAt]time.Time                // since when enough could not read them
 	Leaving  map[ident.PublicKey]time.Time        // nodes that are gone or to leave what they hold, since this one knows
+	Emptied  map[HolderTo]time.Time               // since when a member places most of a missed node's shards elsewhere
 
 	Candidates []placement.Candidate // who could be given shards, with every operator of the charter
 }
+
+// HolderTo is a holder's node as one member, named by its operator, sees it.
+type HolderTo struct{ Node, Member ident.PublicKey }
 
 // Takeover decides which shards may get a new holder. The steward records what members agree on;
 // the ledgers consult it before they count a placement. It is safe for concurrent use.

@@ -28,18 +28,20 @@ func (s *survey) confirm(ctx context.Context, v *repair.View, in seen) error {
 		misses = misses || own[h].Silent > 0
 	}
 	var reports []ledger.AuditReport
+	var emptied map[findings.HolderTo]time.Time
 	if misses {
 		var err error
 		if reports, err = s.reports(ctx, in.chain.Current()); err != nil {
 			return err
 		}
+		emptied = s.countMovedAsMissing(in, reports)
 		v.Condition = func(h int) repair.Condition { return s.condition(in, holders[h], own[h], reports) }
 	}
 	withheld, served := s.withheldByAll(ctx, in)
 	failed := s.failedToAll(in, reports)
 	found := findings.Agreed{
 		Silent: map[ident.PublicKey]repair.Condition{}, Failed: failed, Withheld: s.stillWithheld(in, withheld, served),
-		Leaving: s.stillLeaving(in, v), Candidates: v.Candidates,
+		Leaving: s.stillLeaving(in, v), Emptied: emptied, Candidates: v.Candidates,
 	}
 	for h := range holders {
 		if own[h].Silent > 0 {
@@ -84,6 +86,32 @@ func (s *survey) condition(in seen, holder custody.Holder, own repair.Condition,
 func findsWrecked(r ledger.AuditReport, node ident.PublicKey) bool {
 	h, _ := r.Holder(node)
 	return h.Failed > 0 || h.Missing > h.Shards/2
+}
+
+// countMovedAsMissing rewrites the reports of members that have rebuilt most shards of a holder which
+// this node misses. Their finding would else end with a repair that no other member has counted. A count
+// that only lags behind a backup does not last for the grace. It returns since when each has lasted.
+func (s *survey) countMovedAsMissing(in seen, reports []ledger.AuditReport) map[findings.HolderTo]time.Time {
+	before, all := s.Takeover.AgreedOn(in.chain.ID()).Emptied, map[findings.HolderTo]time.Time{}
+	for _, r := range reports {
+		for i := range r.Holders {
+			h := &r.Holders[i]
+			own := in.audited.Holders[h.Node]
+			missing := own.Shards - (h.Shards - h.Missing)
+			if own.Down == 0 && own.FailedSince.IsZero() || h.Shards >= own.Shards || missing <= own.Shards/2 {
+				continue
+			}
+			at := findings.HolderTo{Node: h.Node, Member: r.Operator}
+			if all[at] = s.first(before[at]); s.Now().Sub(all[at]) < s.Rules.After {
+				continue
+			}
+			if h.Shards == 0 {
+				h.Asked = r.Clock // it has nothing left to ask for, so its report is not stale
+			}
+			h.Shards, h.Missing = own.Shards, missing
+		}
+	}
+	return all
 }
 
 // report is what this node's own audits say of one holder.

@@ -68,3 +68,45 @@ func TestDifferentFindingsAddUp(t *testing.T) {
 		}
 	}
 }
+
+// A holder admits its loss to one member, which rebuilds the shards and from then on misses nothing.
+// The others refused that repair, and still need its word. One whose count merely lags gives none.
+func TestFindingOutlastsALoneRepair(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct {
+		left  int64         // of 10, in that member's ledger
+		asked time.Duration // how long ago
+		lost  bool
+	}{
+		"a tenth is left":                {1, 0, true},
+		"none is left, so none is asked": {0, 72 * time.Hour, true},
+		"half is left":                   {5, 0, false},
+		"that member audits no more":     {1, 72 * time.Hour, false},
+	} {
+		b, w, who := newSteward(t)
+		s := &survey{Steward: w}
+		must(t, s.look(t.Context(), b.Vault.Charter))
+		in, err := s.read(t.Context(), b.Vault.ID())
+		must(t, err)
+		node, operator := ledgertest.Key("no member's node").Public(), ledgertest.Key("no member").Public()
+		next := b.Vault.Next(func(c *ledger.Charter) { c.Admitted = []ident.PublicKey{operator} })
+		in.chain, err = in.chain.Append(b.Vault.Succeed(b.Vault.OwnerLane(), next, false))
+		must(t, err)
+		in.custody = custody.New()
+		number := in.custody.Holder(custody.Holder{Node: node, Operator: operator})
+		gone := audit.Holder{Node: node, State: ledger.HolderGone, Down: 30 * time.Hour, Shards: 10}
+		in.audited.Holders[node] = gone
+		for _, want := range []bool{false, c.lost} {
+			repaired := audit.Holder{Node: node, State: ledger.HolderOK, Shards: c.left, Asked: b.Clock.Now().Add(-c.asked)}
+			who.finds = map[ident.PublicKey][]ledger.HolderReport{ // the fourth member is down
+				b.Vault.Members[1].Node.Public(): {gone.Report()}, b.Vault.Members[2].Node.Public(): {repaired.Report()},
+			}
+			v := s.view(in)
+			must(t, s.confirm(t.Context(), &v, in))
+			if got := v.Condition(number); (got.Silent > 0 && !got.Unconfirmed) != want {
+				t.Errorf("%s: %+v, want lost %v", name, got, want)
+			}
+			b.Clock.Advance(w.Rules.After)
+		}
+	}
+}
