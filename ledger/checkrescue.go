@@ -55,10 +55,11 @@ func checkRescue(v View, p Proposal, s Succession, now time.Time) error {
 // checkStandstill holds that nothing was certified since the losses: every certificate
 // needs one of those members, and a vote of it shows that its votes were not lost. A vote
 // dated in the future shows only a wrong clock, and would block every rescue until then.
+// Most votes of the certificate have to be as late: a liar dates his own as he likes.
 func checkStandstill(certs []Certificate, losses []Loss, now time.Time) error {
 	for _, c := range certs {
 		for _, l := range losses {
-			if at, ok := c.votedAt(l.Operator); ok && at > l.Clock && at <= Millis(now.Add(ClockSkew)) {
+			if at, ok := c.votedAt(l.Operator); ok && at > l.Clock && at <= Millis(now.Add(ClockSkew)) && c.mostlyAfter(l.Clock) {
 				return fmt.Errorf("%w: operator %s voted after losing its votes", ErrQuorumLives, l.Operator)
 			}
 		}
@@ -75,4 +76,16 @@ func (c Certificate) votedAt(operator ident.PublicKey) (int64, bool) {
 		}
 	}
 	return 0, false
+}
+
+// mostlyAfter reports whether more than half of the votes of such a certificate are dated after a time.
+func (c Certificate) mostlyAfter(clock int64) bool {
+	later := 0
+	for _, s := range c.Votes {
+		var v Vote
+		if parse(LabelVote, s.Object, MaxSmall, &v) == nil && v.Clock > clock {
+			later++
+		}
+	}
+	return 2*later > len(c.Votes)
 }

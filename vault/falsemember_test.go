@@ -91,13 +91,19 @@ func (m interrupted) meets(t *testing.T, s *Session, member ledger.Member, other
 // meetsAll is meets for several members.
 func (m interrupted) meetsAll(t *testing.T, s *Session, members []ledger.Member, other func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf) {
 	t.Helper()
+	m.meetsWith(t, s, members, func(i int, truth *ledgerrpc.Member) everythingOf { return other(i, truth, m.voteKey(t, members[i])) })
+}
+
+// meetsWith is meetsAll for members that need no vote key.
+func (m interrupted) meetsWith(t *testing.T, s *Session, members []ledger.Member, other func(i int, truth *ledgerrpc.Member) everythingOf) {
+	t.Helper()
 	over := rpc.Over[p2p.Stream](s.Host)
 	client := ledgerrpc.NewClient(over, ledgerrpc.Limits{})
 	t.Cleanup(client.Close)
 	inside, replaced := pipenet.New(), map[ident.PublicKey]bool{}
 	for i, member := range members {
 		truth := client.Member(member.Node, s.Profile.Grant)
-		l := other(i, truth, m.voteKey(t, member))
+		l := other(i, truth)
 		replaced[member.Node] = true
 		at := inside.Host(member.Node)
 		t.Cleanup(at.Close)

@@ -5,10 +5,13 @@ import (
 	"errors"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/race"
+	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/node/identity"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/charters"
 	"holdfast/vault/status"
@@ -90,4 +93,42 @@ func TestRescueResumesItsDraft(t *testing.T) {
 	if found := status.Evidence(t.Context(), s.Replica); len(found) > 0 {
 		t.Errorf("%d pieces of evidence", len(found))
 	}
+}
+
+// misdatesLoss is a member that claims to have lost its votes, at a time that the others refuse.
+type misdatesLoss struct {
+	*ledgerrpc.Member
+	key ident.PrivateKey // of its certificate
+}
+
+func (m misdatesLoss) Loss(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
+	signed, err := m.Member.Loss(ctx, vault, nonce)
+	var l ledger.Loss
+	if err = errors.Join(err, wire.Decode(signed.Object, &l)); err != nil {
+		return signed, err
+	}
+	l.Clock += time.Hour.Milliseconds()
+	return ledger.SignLoss(m.key, l)
+}
+
+// Three of eight members have lost their votes, and a liar joins them. The other four suffice.
+func TestRescueDespiteAMisdatedLoss(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	o := newOwnerMachine(t, 8)
+	o.loseVotes(4)
+	s := o.open()
+	_, err := s.Sync(t.Context())
+	o.check(err)
+	liar, _ := s.Charter().Member(s.Voters().Lost[0].Operator)
+	var key ident.PrivateKey
+	for _, name := range o.net.Names() {
+		keys, err := identity.ReadKeys(o.net.NodeDir(name))
+		o.check(err)
+		if keys.Cert.Node == liar.Node {
+			key = keys.Vote
+		}
+	}
+	o.meetsWith(t, s, []ledger.Member{liar}, func(_ int, truth *ledgerrpc.Member) everythingOf { return misdatesLoss{truth, key} })
+	o.renew(s)
 }

@@ -124,3 +124,14 @@ func TestKeyOutlastsAFreeze(t *testing.T) {
 		t.Errorf("%d keys at the frozen member and %d at the other, want 2 and 1", frozen, thawed)
 	}
 }
+
+// A liar dates its vote into the waiting time of a rescue for which it claims a loss.
+func TestRescueAfterAVoteDatedIntoItsWait(t *testing.T) {
+	g := newGuarded(t)
+	step := g.device("device").Snapshot("last", 1)
+	votes := []ident.Signed{must(g.propose(0, step)), must(g.propose(1, step)), g.vault.Members[2].VoteFor(step, ledgertest.Start().Add(day))}
+	g.certify(must(ledger.NewCertificate(votes, g.vault.Charter)), 0, 1)
+	s := strand(g)
+	g.after = g.vault.Charter.RescueWait()
+	g.rescued(g.rescueStep(s.request, s.next, []string{"Ann", "Bob"}, 0, 1), 0, 1)
+}

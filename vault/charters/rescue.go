@@ -1,10 +1,12 @@
 package charters
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -147,16 +149,29 @@ func (chg *Changer) losses(ctx context.Context, next ledger.Charter) ([]ledger.L
 	wait := poll.Wait{Enough: len(members), Limit: 2 * poll.WriteLimit}
 	answers := poll.Gather(ctx, members, wait, chg.LossOf)
 	need := ledger.Unhidden(len(chg.Charter().Members))
-	var out []ledger.LossProof
-	for _, a := range answers {
-		if a.Err == nil && len(out) < need {
-			out = append(out, a.Value)
+	if have := poll.Succeeded(answers); have < need {
+		return nil, poll.TooFew(answers, have, need)
+	}
+	return chg.timeliest(answers, need), nil
+}
+
+// timeliest returns so many losses as are needed, in the members' order: those dated closest to now.
+// Members refuse a rescue with a misdated loss, so a liar's must not displace an honest one.
+func (chg *Changer) timeliest(answers []poll.Answer[ledger.LossProof], need int) (out []ledger.LossProof) {
+	var given []int
+	now, off := chg.Options.Now(), make([]time.Duration, len(answers))
+	for i, a := range answers {
+		if l, err := ledger.VerifyLoss(a.Value, chg.Charter()); a.Err == nil && err == nil {
+			given, off[i] = append(given, i), now.Sub(ledger.Time(l.Clock)).Abs()
 		}
 	}
-	if len(out) < need {
-		return nil, poll.TooFew(answers, len(out), need)
+	slices.SortStableFunc(given, func(i, j int) int { return cmp.Compare(off[i], off[j]) })
+	given = given[:min(need, len(given))]
+	slices.Sort(given)
+	for _, i := range given {
+		out = append(out, answers[i].Value)
 	}
-	return out, nil
+	return out
 }
 
 // ErrOtherKey says that members would refuse a rescue with a member's loss.
