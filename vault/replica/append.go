@@ -84,14 +84,20 @@ func (rep *Replica) Offer(ctx context.Context, key ident.PrivateKey, signed iden
 	return rep.offer(ctx, key, signed, body, false)
 }
 
-// offer is Offer. An optional entry is given up whatever the members' reasons are.
-func (rep *Replica) offer(ctx context.Context, key ident.PrivateKey, signed ident.Signed, body []byte, optional bool) (Final, error) {
+// offer is Offer. Resumed says that the entry is of an interrupted run.
+func (rep *Replica) offer(ctx context.Context, key ident.PrivateKey, signed ident.Signed, body []byte, resumed bool) (Final, error) {
 	e, err := ledger.VerifyEntry(signed)
 	if err != nil {
 		return Final{}, fmt.Errorf("offer entry: %w", err)
 	}
 	o := rep.newOffering(key, e, signed, body)
-	o.optional = optional
+	// What keeps members from an old entry of the owner, like a freeze or a limit, may end only with his next one.
+	o.optional = resumed && e.Lane == rep.charter.Owner
+	if resumed && e.Kind == ledger.KindSnapshot && !rep.held(ctx, e, body) {
+		if err := o.abandon(ctx, errUnheld); err != nil {
+			return Final{}, fmt.Errorf("append entry %d: %w", e.Height, err)
+		}
+	}
 	d, err := o.run(ctx)
 	if err != nil {
 		return Final{}, fmt.Errorf("append entry %d: %w", e.Height, err)
@@ -225,9 +231,8 @@ func (rep *Replica) pending(signed ident.Signed, lane ident.PublicKey) (ledger.E
 // resumeEntry offers a pending entry again.
 func (rep *Replica) resumeEntry(ctx context.Context, key ident.PrivateKey, e ledger.Entry, l ledger.Link) error {
 	defer rep.Flush()
-	// What keeps members from an old entry of the owner, like a freeze or a limit, may end only with his next one.
 	owners := e.Lane == rep.charter.Owner
-	_, err := rep.offer(ctx, key, l.Entry, l.Body, owners)
+	_, err := rep.offer(ctx, key, l.Entry, l.Body, true)
 	switch {
 	case errors.Is(err, ErrGivenUp) && owners:
 		rep.Warn("an interrupted change could not be finished, and is dropped: %v", err)

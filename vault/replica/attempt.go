@@ -111,6 +111,12 @@ func (o *offering) retry(ctx context.Context, err error) error {
 	if r.Floor < ledger.FreeAttempts {
 		o.floor = max(o.floor, r.Floor)
 	}
+	return o.reopen(ctx, err, giveUp)
+}
+
+// reopen goes on to a later attempt because of err. With giveUp the entry ends there, if the reports
+// allow that.
+func (o *offering) reopen(ctx context.Context, err error, giveUp bool) error {
 	free, failed := o.next(ctx)
 	switch {
 	case poll.Hopeless(failed, o.rep.charter):

@@ -7,5 +7,6 @@
 //	sync.go, pull.go, page.go, verify.go, replaced.go  reading the lanes
 //	bodies.go, moves.go, released.go, enrolment.go     what a Sync fetches besides entries
 //	append.go, attempt.go, decide*.go, locked.go       votes, certificates and interrupted entries
+//	unheld.go                                          interrupted snapshots whose shards are gone
 //	charters.go, succeed.go, voters.go                 charters and who can vote
 package replica
