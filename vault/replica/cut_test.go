@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"os"
+	"strings"
 	"testing"
 
 	"holdfast/ledger"
@@ -34,5 +35,26 @@ func TestInterruptedCutLosesNoRevocation(t *testing.T) {
 	defer c.close(s)
 	if height := s.History.Height(lane); height != 1 {
 		t.Errorf("height %d, revoked %v: the revocation is not fetched again", height, s.History.Revoked[stolen.Public()])
+	}
+}
+
+// With the words, f new members and f liars can enact a charter that leaves final entries out.
+// The device must not be told that they never were final.
+func TestVoidFinalEntriesAreNamed(t *testing.T) {
+	for snapshots, want := range map[int]string{1: "never became final", 3: "although some were final"} {
+		c := newCachedLane(t, snapshots)
+		s := c.open()
+		var said []string
+		s.Options.Warn = func(text string) { said = append(said, text) }
+		owner := c.vault.OwnerLane()
+		owner.Advance(owner.Enrol(c.profile.Grant))
+		chain, err := s.chain.Append(c.vault.Succeed(owner, c.vault.Next(nil), false))
+		if err == nil {
+			err = s.setChain(t.Context(), chain)
+		}
+		if all := strings.Join(said, "\n"); err != nil || !strings.Contains(all, want) || s.History.Height(c.lane.Key.Public()) != 0 {
+			t.Errorf("%d snapshots: %v, said %q", snapshots, err, all)
+		}
+		c.close(s)
 	}
 }
