@@ -20,7 +20,8 @@ import (
 //
 // A node may sign again for a shard that it holds, so that members who count different receipts
 // of it come to share one. It may not once the shard is lost or is to leave: the newest receipt
-// wins, so it would outdate every repair. Signing again is no finding.
+// wins, so it would outdate every repair. Signing again is no finding. A member that got the
+// segment late may not have heard yet that the shard has moved, so it leaves repeats to the others.
 //
 // A receipt that moves a shard must be recent, also if another member tells it. A node erases a copy
 // that members place elsewhere, so an old receipt that nobody counted proves nothing.
@@ -99,6 +100,9 @@ func (v *vault) mayTake(r ledger.Receipt, c ledger.NodeCertificate, left Left) (
 	if err != nil {
 		return false, false, err
 	}
+	if n.repeatsUnheard(r.Shards, holder) {
+		return false, false, fmt.Errorf("%w: it repeats a shard that may have moved before this member knew it: %w", ledger.ErrReceipt, ErrKept)
+	}
 	operators := v.inForce().Operators()
 	for _, sh := range fresh {
 		s := n.segments[sh.Segment]
@@ -119,10 +123,11 @@ type namedSegments struct {
 	segments  map[ident.CID]custody.Segment
 	certified map[ident.CID]int64    // ms, of segments with shards that have no holder
 	heard     map[custody.Shard]bool // placed by a receipt that counts on the word of others
+	unheard   map[ident.CID]bool     // see custodian.mayMissMoves
 }
 
 func (v *vault) readNamed(r ledger.Receipt) (namedSegments, error) {
-	n := namedSegments{custody.New(), map[ident.CID]custody.Segment{}, map[ident.CID]int64{}, map[custody.Shard]bool{}}
+	n := namedSegments{custody.New(), map[ident.CID]custody.Segment{}, map[ident.CID]int64{}, map[custody.Shard]bool{}, map[ident.CID]bool{}}
 	return n, v.read(func(x index) error {
 		if err := x.holders(n.m); err != nil {
 			return err
@@ -147,13 +152,26 @@ func (v *vault) readNamed(r ledger.Receipt) (namedSegments, error) {
 				}
 				n.heard[custody.Shard{Segment: s.CID, Index: row}] = !e.found
 			}
-			if known && slices.Contains(s.Held, custody.Nowhere) {
+			if !known {
+				continue
+			}
+			if n.unheard[sh.Segment], err = at.mayMissMoves(r.Time); err != nil {
+				return err
+			}
+			if slices.Contains(s.Held, custody.Nowhere) {
 				if n.certified[sh.Segment], err = at.certifiedSince(); err != nil {
 					return err
 				}
 			}
 		}
 		return nil
+	})
+}
+
+// repeatsUnheard reports whether a holder signs again for a shard whose moves this member may have missed.
+func (n namedSegments) repeatsUnheard(shards []ledger.ReceiptShard, holder int) bool {
+	return slices.ContainsFunc(shards, func(sh ledger.ReceiptShard) bool {
+		return n.unheard[sh.Segment] && n.segments[sh.Segment].Held[sh.Index] == holder
 	})
 }
 

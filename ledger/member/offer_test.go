@@ -192,3 +192,40 @@ func TestWithheldReceiptEmptiesNoHolder(t *testing.T) {
 	again := ledger.Placement{V: 1, Receipt: w.moved(4, -month/2, shard(s, 0, 0)), Cert: other.Certificate}
 	mustNot(t, store.AdoptPlacement(w.id(), again, liar.Operator.Public(), nil))
 }
+
+// A shard moves, and a lying member has its former holder sign for it once more. A member that learns
+// of the segment later, and not yet of the move, must not become the second witness of that receipt.
+func TestNewcomerUndoesNoMove(t *testing.T) {
+	t.Parallel()
+	for name, signed := range map[string]time.Duration{"kept back": day + time.Minute, "fresh": 30 * day} {
+		t.Run(name, func(t *testing.T) {
+			c := newCourt(t) // f = 1
+			s := withThree(c.lane, 1)
+			c.run(c.lane, s, 0, 1, 2)
+			former, liar, next := c.vault.Members[0], c.vault.Members[2], c.vault.Members[3]
+			c.wait(day)
+			move := c.moved(3, day, shard(s, 0, 0))
+			for _, store := range c.stores[:3] {
+				mustNot(t, store.AddPlacement(c.id(), move, next.Certificate, everyRow))
+			}
+			c.wait(29 * day)
+			newcomer := c.stores[3]
+			mustNot(t, newcomer.Adopt(c.id(), c.vault.Link(s)))
+
+			again := ledger.Placement{V: 1, Receipt: c.moved(0, signed, shard(s, 0, 0)), Cert: former.Certificate}
+			_ = newcomer.AdoptPlacement(c.id(), again, liar.Operator.Public(), nil)
+			wantErr(t, c.stores[1].AdoptPlacement(c.id(), again, liar.Operator.Public(), nil), member.ErrKept)
+			for _, l := range must(newcomer.Placements(c.id(), namesOf(s)[0])) {
+				_ = c.stores[1].AdoptPlacement(c.id(), l, next.Operator.Public(), nil)
+			}
+			mustNot(t, tell(newcomer, c.vault, move, next.Certificate))
+			for _, i := range []int{1, 3} {
+				if got := c.placedAt(i, s, 0); got.Node != next.Node.Public() {
+					t.Errorf("member %d places the shard with %v", i, got.Node)
+				}
+			}
+			c.wait(day)
+			mustNot(t, newcomer.AddPlacement(c.id(), c.moved(3, 31*day, shard(s, 0, 0)), next.Certificate, nil))
+		})
+	}
+}
