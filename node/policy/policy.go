@@ -268,5 +268,16 @@ func (o *Policy) CheckCommits() error {
 	return nil
 }
 
+// CheckPlacements reports whether this node signs receipts for later placements. One signed during a
+// drain could outdate the move of its shards, after the node is gone.
+//
+// SPEC: A draining node signs no receipt with the zero nonce
+func (o *Policy) CheckPlacements() error {
+	if o != nil && !o.Intent().Draining.IsZero() {
+		return fmt.Errorf("%w: the node is draining", shardrpc.ErrFull)
+	}
+	return nil
+}
+
 // over reports whether a time has come; the zero time never comes.
 func over(t, now time.Time) bool { return !t.IsZero() && !now.Before(t) }

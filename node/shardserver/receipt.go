@@ -20,10 +20,12 @@ func (s *session) Receipt(ctx context.Context, nonce shardrpc.Nonce, refs []shar
 	if err := s.writer(nonce); err != nil {
 		return ident.Signed{}, err
 	}
-	if nonce != (shardrpc.Nonce{}) {
-		if err := s.Policy.CheckCommits(); err != nil {
-			return ident.Signed{}, err
-		}
+	check := s.Policy.CheckCommits
+	if nonce == (shardrpc.Nonce{}) {
+		check = s.Policy.CheckPlacements
+	}
+	if err := check(); err != nil {
+		return ident.Signed{}, err
 	}
 	refs = sortRefs(refs)
 	now := s.Now()

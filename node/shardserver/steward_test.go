@@ -8,6 +8,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"
+	"holdfast/node/policy"
 	"holdfast/node/settings"
 	"holdfast/node/shardserver"
 	"holdfast/p2p/rpc"
@@ -154,4 +155,25 @@ func TestReplacedMembersAreNoStewards(t *testing.T) {
 	if err := nodetest.Put(t.Context(), s, later, g, 1); !errors.Is(err, shardrpc.ErrForbidden) {
 		t.Error("no member of the charter in force:", err)
 	}
+}
+
+// A receipt signed after a shard has moved is newer than that move. A lying member could keep it,
+// and undo the move once the node is wiped, with the help of one member that was away.
+func TestDrainingNodeClaimsNothingAnew(t *testing.T) {
+	t.Parallel()
+	b, dir := nodetest.NewBench(t, 4), t.TempDir()
+	b.Shelf.Policy = nodetest.PolicyIn(t, dir, settings.Config{}, b.Clock.Now)
+	s, g := b.StewardSession(certified, certified), nodetest.Segment(t, 40_000, 1)
+	must(t, nodetest.Put(t.Context(), s, later, g, 1))
+	sign := func() error {
+		must(t, b.Shelf.Policy.Reload(t.Context()))
+		_, err := s.Receipt(t.Context(), later, []shardrpc.Ref{nodetest.Ref(g, 1)})
+		return err
+	}
+	must(t, policy.Drain(dir, b.Clock.Now()))
+	if err := sign(); !errors.Is(err, shardrpc.ErrFull) {
+		t.Errorf("while it drains: %v", err)
+	}
+	must(t, policy.CancelDrain(dir))
+	must(t, sign())
 }
