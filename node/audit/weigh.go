@@ -2,6 +2,7 @@ package audit
 
 import (
 	"errors"
+	"slices"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -16,7 +17,7 @@ import (
 // weigh takes in what came of the random groups of a visit: how many were proved, were
 // lacking, and were not shown. Those of a holder that does not answer are none.
 func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
-	if err := b.hideMissing(w.at); err != nil {
+	if err := errors.Join(b.recheck(w), b.hideMissing(w.at)); err != nil {
 		return err
 	}
 	now := ledger.Millis(b.rules.Now())
@@ -51,6 +52,45 @@ func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
 		return b.show(w.at, w.proved)
 	}
 	return nil
+}
+
+// recheck forgets all that a failed holder has shown once too much of it fails in new draws. It could
+// else prove every shard, stay failed by withholding its inventory, and drop them unnoticed.
+//
+// SPEC: Those proofs are void once over a quarter of the proved shards fail new challenges.
+func (b *Board) recheck(w *visit) error {
+	if w.contact != Served {
+		return nil
+	}
+	missed := slices.Concat(w.drawn.lacks, w.drawn.untold)
+	for _, p := range w.declined[:w.drawn.refused] {
+		missed = append(missed, p.Shard)
+	}
+	change := lackStep*b.shownAmong(w.at, missed) - b.shownAmong(w.at, w.proved[:w.drawn.proved])
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	v := b.record(w.at)
+	if v.Whole.relapse = max(v.Whole.relapse+change, 0); v.Whole.relapse < lacksMost {
+		return nil
+	}
+	err := b.update(func(tx *bbolt.Tx) error { return drop(tx.Bucket(bucketShown), w.at.key()) })
+	if err == nil {
+		v.Whole.relapse, v.Whole.Shown = 0, 0
+	}
+	return err
+}
+
+// shownAmong counts those of the shards that a failed holder has shown.
+func (b *Board) shownAmong(at place, shards []custody.Shard) (n int64) {
+	_ = b.db.View(func(tx *bbolt.Tx) error {
+		for _, s := range shards {
+			if tx.Bucket(bucketShown).Get(append(at.key(), shardKey(s)...)) != nil {
+				n++
+			}
+		}
+		return nil
+	})
+	return n
 }
 
 // relieve forgets what is held against holders as a whole with which the ledger places no

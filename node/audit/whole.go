@@ -33,6 +33,8 @@ type whole struct {
 	Failed int64 `cbor:"failed,omitempty"` // since when it has failed
 	Clean  int64 `cbor:"clean,omitempty"`  // groups proved since, less lackStep for each that was not shown; from 0 on after one that was lacking
 	Shown  int64 `cbor:"shown,omitempty"`  // shards of which one was, each counted once
+
+	relapse int64 // like Lacks, of the shards that were shown, whatever the reason given; not stored
 }
 
 // drawn is what came of the groups that were drawn for a holder that answers.
