@@ -112,6 +112,7 @@ type ownLedgers interface {
 type Member interface {
 	Heads(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error)
 	Unread(ctx context.Context, vault ident.CID, shards []ledger.ShardName) ([]ledgerrpc.Readable, error)
+	Placed(ctx context.Context, vault ident.CID, nonce [16]byte, shards []ledger.ShardName) (ident.Signed, error)
 	ledgerrpc.Auditor
 }
 

@@ -33,6 +33,7 @@ type around struct {
 	mute   map[ident.PublicKey]bool                  // nodes of members that have lost their ledgers
 	finds  map[ident.PublicKey][]ledger.HolderReport // by member's node: what its audits say
 	reads  map[ident.PublicKey]ledgerrpc.Readable    // and what it has found of shards that others could not read
+	places map[ident.PublicKey]ledger.PlacedShard    // and where it places them
 }
 
 func (a *around) Nodes(context.Context, map[ident.PublicKey][]ident.PublicKey) ([]p2p.Node, error) {
@@ -79,6 +80,21 @@ func (s speaks) Unread(_ context.Context, _ ident.CID, shards []ledger.ShardName
 		return nil, members.ErrSilent
 	}
 	return slices.Repeat([]ledgerrpc.Readable{found}, len(shards)), nil
+}
+
+func (s speaks) Placed(_ context.Context, vault ident.CID, nonce [16]byte, shards []ledger.ShardName) (ident.Signed, error) {
+	at, answers := s.who.places[s.node]
+	for _, m := range s.Vault.Members {
+		if m.Node.Public() == s.node && answers {
+			p := ledger.Placed{Vault: vault, Charter: s.Vault.Charter.CID(), Nonce: nonce, Operator: m.Operator.Public(), Clock: ledger.Millis(s.Clock.Now())}
+			for _, shard := range shards {
+				at.Segment, at.Index = shard.Segment, shard.Index
+				p.Shards = append(p.Shards, at)
+			}
+			return ledger.SignPlaced(m.Vote, p)
+		}
+	}
+	return ident.Signed{}, members.ErrSilent
 }
 
 // newSteward makes the steward of a bench's node, among the nodes of the vault's members.

@@ -14,6 +14,7 @@ import (
 	"holdfast/node/audit"
 	"holdfast/node/findings"
 	"holdfast/node/members"
+	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
 )
@@ -108,13 +109,7 @@ func (s *survey) withheldByAll(ctx context.Context, in seen) (agreed, served []f
 	if len(some) == 0 {
 		return nil, nil
 	}
-	charter, names := in.chain.Current(), make([]ledger.ShardName, len(some))
-	for i, at := range some {
-		names[i] = ledger.ShardName{Segment: at.Ref.Segment, Index: int64(at.Ref.Index)}
-	}
-	answers := members.AskAll(ctx, s.others(charter), func(ctx context.Context, m ledger.Member) ([]ledgerrpc.Readable, error) {
-		return s.Member(m.Node).Unread(ctx, charter.ID(), names)
-	})
+	charter, answers := in.chain.Current(), s.askUnread(ctx, in, some)
 	operators := map[ident.PublicKey]ident.PublicKey{}
 	for _, h := range in.custody.Holders() {
 		operators[h.Node] = h.Operator
@@ -137,6 +132,68 @@ func (s *survey) withheldByAll(ctx context.Context, in seen) (agreed, served []f
 		}
 	}
 	return agreed, served
+}
+
+// placedAt returns the time of the newest receipt that this node counts for each shard, in ms; 0 for
+// a shard that has never moved.
+func (s *survey) placedAt(ctx context.Context, in seen, shards []findings.ShardAt) (times []int64, err error) {
+	times = make([]int64, len(shards))
+	return times, s.Volume.Use(ctx, func(p *volume.Stores) error {
+		for i, at := range shards {
+			later, err := p.Member.Placements(at.Vault, at.Ref.Segment)
+			if err != nil {
+				return err
+			}
+			names := func(r ledger.ReceiptShard) bool { return r.Segment == at.Ref.Segment && int(r.Index) == at.Ref.Index }
+			for _, l := range later {
+				if r, _, err := in.chain.VerifyCounted(l); err == nil && slices.ContainsFunc(r.Shards, names) {
+					times[i] = max(times[i], r.Time)
+				}
+			}
+		}
+		return nil
+	})
+}
+
+// placesOf returns where a member places shards; nil if it does not say.
+func (s *survey) placesOf(ctx context.Context, charter ledger.Charter, m ledger.Member, names []ledger.ShardName) []ledger.PlacedShard {
+	nonce, err := members.NewNonce()
+	if err != nil {
+		return nil
+	}
+	signed, err := s.Member(m.Node).Placed(ctx, charter.ID(), nonce, names)
+	if err != nil {
+		return nil
+	}
+	placed, err := ledger.VerifyPlaced(signed, charter, m, nonce, names)
+	if err != nil {
+		return nil
+	}
+	return placed.Shards
+}
+
+// askUnread returns what the other members have found of shards. One that has rebuilt a shard reads it
+// from its new holder, which says nothing about the old one: its finding must not end with its repair.
+//
+// SPEC: A member that has since placed the shard with another node confirms that it is unreadable.
+func (s *survey) askUnread(ctx context.Context, in seen, shards []findings.ShardAt) []members.Answer[[]ledgerrpc.Readable] {
+	charter, names := in.chain.Current(), make([]ledger.ShardName, len(shards))
+	for i, at := range shards {
+		names[i] = ledger.ShardName{Segment: at.Ref.Segment, Index: int64(at.Ref.Index)}
+	}
+	since, unknown := s.placedAt(ctx, in, shards)
+	return members.AskAll(ctx, s.others(charter), func(ctx context.Context, m ledger.Member) ([]ledgerrpc.Readable, error) {
+		found, err := s.Member(m.Node).Unread(ctx, charter.ID(), names)
+		if err != nil || unknown != nil {
+			return found, err
+		}
+		for i, at := range s.placesOf(ctx, charter, m, names) {
+			if at.Node != shards[i].Node && at.Time > since[i] {
+				found[i] = ledgerrpc.Withheld
+			}
+		}
+		return found, nil
+	})
 }
 
 // stillWithheld adds what was agreed on before to what is agreed on now: each survey asks about

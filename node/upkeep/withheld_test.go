@@ -9,8 +9,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/custody"
 	"holdfast/node/findings"
 	"holdfast/node/members"
+	"holdfast/node/nodetest"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
 )
@@ -81,14 +83,14 @@ func (l logged) Unread(_ context.Context, vault ident.CID, shards []ledger.Shard
 // ones, however many a holder does not answer for.
 func TestMembersTryTheSameUnreadShards(t *testing.T) {
 	t.Parallel()
-	b, w, _ := newSteward(t)
+	b, w, who := newSteward(t)
 	s := &survey{Steward: w}
 	must(t, s.look(t.Context(), b.Vault.Charter))
 	in, err := s.read(t.Context(), b.Vault.ID())
 	must(t, err)
 	in.unread = unreadShards(b.Vault.ID(), 3000)
 	logs := map[ident.PublicKey]*ReadLog{}
-	w.Member = func(node ident.PublicKey) Member { return logged{log: logs[node]} }
+	w.Member = func(node ident.PublicKey) Member { return logged{speaks{b, node, who}, logs[node]} }
 	var agreed map[findings.ShardAt]time.Time
 	for round := range 16 {
 		if round < 2 { // one misses the first survey, and the third is down
@@ -104,5 +106,47 @@ func TestMembersTryTheSameUnreadShards(t *testing.T) {
 	}
 	if len(agreed) < maxNamed {
 		t.Errorf("members agree on %d shards after eight days", len(agreed))
+	}
+}
+
+// Two of seven members have rebuilt a withheld shard before the others agreed, and now read it from its
+// new holder. They are too few for their placement to count, and the others still need their word.
+func TestWithheldShardOutlastsAnEarlyRepair(t *testing.T) {
+	t.Parallel()
+	b, w, who := newStewardAmong(t, 7)
+	segment := b.Commit(1)[0]
+	now := ledger.Millis(b.Clock.Now())
+	node := func(i int) ident.PublicKey { return b.Vault.Members[i].Node.Public() }
+	s := &survey{Steward: w}
+	must(t, s.look(t.Context(), b.Vault.Charter))
+	in, err := s.read(t.Context(), b.Vault.ID())
+	must(t, err)
+	holder, other := node(1), node(6)
+	at := findings.ShardAt{Vault: b.Vault.ID(), Node: holder, Ref: shardrpc.Ref(nodetest.ShardOf(t, in.custody, segment, holder))}
+	in.unread = []findings.ShardAt{at}
+	payload, _, err := payloadOf(b.Stores(), at.Vault, custody.Shard(at.Ref))
+	must(t, err)
+	receipt, err := ledger.SignReceipt(b.Vault.Members[1].Vote, ledger.Receipt{
+		Vault: at.Vault, Charter: at.Vault, Device: holder, Node: holder, Time: now, Until: now + (8 * 24 * time.Hour).Milliseconds(),
+		Shards: []ledger.ReceiptShard{{Segment: segment, Index: int64(at.Ref.Index), Shard: payload}},
+	})
+	must(t, err)
+	must(t, b.Stores().Member.AddPlacement(at.Vault, receipt, b.Vault.Members[1].Certificate, nil))
+	who.reads = map[ident.PublicKey]ledgerrpc.Readable{
+		node(2): ledgerrpc.Withheld, node(3): ledgerrpc.Withheld, node(4): ledgerrpc.Reads, node(5): ledgerrpc.Reads, node(6): ledgerrpc.Reads, // the last one lies
+	}
+	for name, c := range map[string]struct {
+		placed ledger.PlacedShard
+		lost   bool
+	}{
+		"they have rebuilt it":         {ledger.PlacedShard{Node: other, Time: now + 1}, true},
+		"they read it from its holder": {ledger.PlacedShard{Node: holder, Time: now + 1}, false},
+		"they know an earlier holder":  {ledger.PlacedShard{Node: other, Time: now - 1}, false},
+		"they know no holder":          {ledger.PlacedShard{}, false},
+	} {
+		who.places = map[ident.PublicKey]ledger.PlacedShard{node(4): c.placed, node(5): c.placed}
+		if agreed, served := s.withheldByAll(t.Context(), in); (len(agreed) == 1) != c.lost || (len(served) == 1) == c.lost {
+			t.Errorf("%s: lost %v, served %v", name, agreed, served)
+		}
 	}
 }
