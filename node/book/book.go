@@ -62,6 +62,7 @@ var (
 	bucketMoved    = []byte("moved")      // shard that another node holds now, in the trash -> its CID and size
 	bucketOwners   = []byte("owners")     // vault -> OwnerLane, where this node is no member
 	bucketSources  = []byte("sources")    // vault -> the network from which a stranger brought it
+	bucketUsers    = []byte("users")      // vault that came without a grant -> the network of its first device, or noUser
 )
 
 // Bounds of what a node keeps in its book.
@@ -97,7 +98,7 @@ func (b *Book) load() error {
 	return b.db.Update(func(tx *bbolt.Tx) error {
 		for _, name := range [][]byte{
 			bucketShards, bucketCharters, bucketAccounts, bucketChains, bucketReleases, bucketCursors, bucketTombs, bucketErased, bucketOwners, bucketIllCoded, bucketSources,
-			bucketMoved,
+			bucketMoved, bucketUsers,
 		} {
 			if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 				return err

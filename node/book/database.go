@@ -140,6 +140,15 @@ func (b *Book) Page(after store.Key, limit int, pick func(Record) bool) (keys []
 // its members can be asked later. From is the network that brings the vault, "" for one
 // that the operator has listed.
 func (b *Book) KeepCharter(vault ident.CID, charter ident.Signed, from string) error {
+	return b.keepCharter(vault, charter, from, noteSource)
+}
+
+// KeepShownCharter is KeepCharter for a peer whose right to the vault is not known yet.
+func (b *Book) KeepShownCharter(vault ident.CID, charter ident.Signed, from string) error {
+	return b.keepCharter(vault, charter, from, noteBringer)
+}
+
+func (b *Book) keepCharter(vault ident.CID, charter ident.Signed, from string, note func(*bbolt.Tx, ident.CID, string) error) error {
 	if b.hasCharter(vault) {
 		return nil
 	}
@@ -156,7 +165,7 @@ func (b *Book) KeepCharter(vault ident.CID, charter ident.Signed, from string) e
 				return fmt.Errorf("%w: %w", store.ErrFull, err)
 			}
 		}
-		return errors.Join(charters.Put(vault.Bytes(), p), noteSource(tx, vault, from))
+		return errors.Join(note(tx, vault, from), charters.Put(vault.Bytes(), p))
 	})
 	if err != nil {
 		return fmt.Errorf("keep charter: %w", err)

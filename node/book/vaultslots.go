@@ -1,6 +1,7 @@
 package book
 
 import (
+	"errors"
 	"fmt"
 
 	"go.etcd.io/bbolt"
@@ -57,9 +58,44 @@ func noteSource(tx *bbolt.Tx, vault ident.CID, from string) error {
 	return sources.Put(vault.Bytes(), []byte(from))
 }
 
-// SetSource remembers from which network a vault came whose ledger is kept.
+// noUser stands for the network of a vault's first device until one has come.
+const noUser = "none"
+
+// noteBringer is noteSource for a peer that has shown no grant. Charters are public, so he may have
+// nothing to do with the vault: he pays for its place, and only SetUser says whose it is.
+func noteBringer(tx *bbolt.Tx, vault ident.CID, from string) error {
+	key := vault.Bytes()
+	if from == "" || tx.Bucket(bucketSources).Get(key) != nil || tx.Bucket(bucketCharters).Get(key) != nil {
+		return nil
+	}
+	return errors.Join(noteSource(tx, vault, from), tx.Bucket(bucketUsers).Put(key, []byte(noUser)))
+}
+
+// SetSource remembers from which network a vault came whose ledger is kept, unless it was here before.
 func (b *Book) SetSource(vault ident.CID, from string) error {
-	return b.db.Update(func(tx *bbolt.Tx) error { return noteSource(tx, vault, from) })
+	return b.db.Update(func(tx *bbolt.Tx) error { return noteBringer(tx, vault, from) })
+}
+
+// SetUser remembers the network of the first device of a vault that came without a grant. From is
+// called only for that one.
+//
+// SPEC: A vault that came without a grant belongs to the subnet of the first device that shows one
+func (b *Book) SetUser(vault ident.CID, from func() string) error {
+	first := false
+	isFirst := func(tx *bbolt.Tx) error {
+		first = string(tx.Bucket(bucketUsers).Get(vault.Bytes())) == noUser
+		return nil
+	}
+	if err := b.db.View(isFirst); err != nil || !first {
+		return err
+	}
+	network := from()
+	return b.db.Update(func(tx *bbolt.Tx) error {
+		if err := isFirst(tx); err != nil || !first {
+			return err
+		}
+		return tx.Bucket(bucketUsers).Put(vault.Bytes(), []byte(network))
+	})
 }
 
 // RoomForLedger judges whether a network may bring the ledger of one vault more.
@@ -97,20 +133,24 @@ func (b *Book) DropSources(hasLedger func(vault ident.CID) bool) error {
 		})
 		for _, k := range gone {
 			if err == nil {
-				err = sources.Delete(k)
+				err = errors.Join(sources.Delete(k), tx.Bucket(bucketUsers).Delete(k))
 			}
 		}
 		return err
 	})
 }
 
-// BySource groups vaults by the network that brought them. A vault without one is its own group.
+// BySource groups vaults by the network of their first device, or else the one that brought them. A
+// vault without one is its own group.
 func (b *Book) BySource(vaults []ident.CID) (map[string][]ident.CID, error) {
 	groups := map[string][]ident.CID{}
 	err := b.db.View(func(tx *bbolt.Tx) error {
 		sources := tx.Bucket(bucketSources)
 		for _, v := range vaults {
 			from := string(sources.Get(v.Bytes()))
+			if user := string(tx.Bucket(bucketUsers).Get(v.Bytes())); user != "" && user != noUser {
+				from = user
+			}
 			if from == "" {
 				from = v.String()
 			}

@@ -104,5 +104,6 @@ func (l *Server) device(p *volume.Stores, charter ledger.Charter, r ledgerrpc.Re
 	case p.Member.Revoked(r.Vault, r.Peer) || p.Book.Revoked(r.Vault, r.Peer):
 		return ledger.ErrRevoked
 	}
+	_ = p.Book.SetUser(r.Vault, func() string { return l.Source(r.Peer) }) // the next request tries again
 	return nil
 }

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"holdfast/internal/ident"
@@ -16,10 +18,13 @@ import (
 // SPEC: vaults that one network has brought are gone through one after another, and networks
 // side by side. A network that takes long is not waited for, and gets no second run beside
 // the first. A vault that no stranger has brought is a network of its own.
+//
+// SPEC: 32 subnets are worked on at once, each for half an hour if others wait
 
 const (
 	networksAtOnce  = 32
 	networkPatience = 30 * time.Second // after which the others' next run may begin
+	networkTurn     = 30 * time.Minute // after which its work is ended if others wait for a slot
 )
 
 // Scheduler is one kind of work on the vaults of this node. Who runs it waits for its end.
@@ -28,10 +33,11 @@ type Scheduler struct {
 	log    *slog.Logger
 	After  func(time.Duration) <-chan time.Time // the timer; time.After by default
 
-	slots chan struct{}
-	all   sync.WaitGroup
-	mu    sync.Mutex
-	busy  map[string]bool
+	slots   chan struct{}
+	waiting atomic.Int64 // networks, for a slot
+	all     sync.WaitGroup
+	mu      sync.Mutex
+	busy    map[string]bool
 }
 
 // NewScheduler returns one that groups vaults by the sources in the volume's book.
@@ -40,8 +46,8 @@ func NewScheduler(v *volume.Volume, log *slog.Logger) *Scheduler {
 }
 
 // Each has f work on the vaults of each network, and returns when all are done, or only slow
-// ones are left, with the errors of those that are done. These go on until f returns, or ctx
-// ends.
+// ones are left, with the errors of those that are done. These go on until f returns, ctx
+// ends, or their turn does.
 func (n *Scheduler) Each(ctx context.Context, vaults []ident.CID, f func(ctx context.Context, vaults []ident.CID) error) error {
 	groups, err := n.Group(ctx, vaults)
 	if err != nil {
@@ -74,12 +80,40 @@ func (n *Scheduler) Each(ctx context.Context, vaults []ident.CID, f func(ctx con
 }
 
 func (n *Scheduler) work(ctx context.Context, vaults []ident.CID, f func(ctx context.Context, vaults []ident.CID) error) error {
+	if err := n.takeSlot(ctx); err != nil {
+		return err
+	}
+	defer func() { <-n.slots }()
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	n.all.Go(func() { n.endTurn(ctx, cancel) })
+	return f(ctx, vaults)
+}
+
+func (n *Scheduler) takeSlot(ctx context.Context) error {
+	n.waiting.Add(1)
+	defer n.waiting.Add(-1)
 	select {
 	case n.slots <- struct{}{}:
-		defer func() { <-n.slots }()
-		return f(ctx, vaults)
+		return nil
 	case <-ctx.Done():
 		return ctx.Err()
+	}
+}
+
+// endTurn ends work that has had its turn while others wait. Invented vaults can keep it going for years.
+func (n *Scheduler) endTurn(ctx context.Context, end context.CancelFunc) {
+	turns := time.NewTicker(networkTurn)
+	defer turns.Stop()
+	for {
+		select {
+		case <-turns.C:
+			if n.waiting.Load() > 0 && len(n.slots) == networksAtOnce {
+				end()
+			}
+		case <-ctx.Done():
+			return
+		}
 	}
 }
 
@@ -107,13 +141,28 @@ func (n *Scheduler) end(from string) {
 	delete(n.busy, from)
 }
 
-// Group sorts vaults by the networks that have brought them.
+// Group sorts vaults by the networks that have brought them. A listed vault is one of its own, whoever
+// brought it.
 func (n *Scheduler) Group(ctx context.Context, vaults []ident.CID) (groups map[string][]ident.CID, err error) {
+	var listed []ident.CID
+	others := slices.DeleteFunc(slices.Clone(vaults), func(v ident.CID) bool {
+		is := n.volume.Listed(v)
+		if is {
+			listed = append(listed, v)
+		}
+		return is
+	})
 	err = n.volume.Use(ctx, func(p *volume.Stores) (err error) {
-		groups, err = p.Book.BySource(vaults)
+		groups, err = p.Book.BySource(others)
 		return err
 	})
-	return groups, err
+	if err != nil {
+		return nil, err
+	}
+	for _, v := range listed {
+		groups[v.String()] = []ident.CID{v}
+	}
+	return groups, nil
 }
 
 // NetworkOf returns which network has brought a vault. While the volume is away each is one of its own.

@@ -5,7 +5,9 @@ import (
 	"errors"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"holdfast/internal/ident"
@@ -81,4 +83,53 @@ func TestSlowVaultsDelayNoOthers(t *testing.T) {
 		t.Error(err)
 	}
 	want(2, 2, 4, 4, 4)
+}
+
+// More slow networks than are worked on at once keep no other vault waiting for good.
+func TestSlowNetworksTakeTurns(t *testing.T) {
+	t.Parallel()
+	var slow []ident.CID
+	for i := range 40 {
+		slow = append(slow, ident.SumDagCBOR([]byte{byte(i)})) // without a source each is a network
+	}
+	synctest.Test(t, func(t *testing.T) {
+		b := nodetest.NewBench(t, 4)
+		n := members.NewScheduler(b.Volume, b.Log)
+		ctx, cancel := context.WithTimeout(t.Context(), 2*time.Hour)
+		defer cancel()
+		var visited, cut atomic.Int64
+		must(t, n.Within(func(ctx context.Context) error {
+			must(t, n.Each(ctx, slow, func(turn context.Context, _ []ident.CID) error {
+				if <-turn.Done(); ctx.Err() == nil {
+					cut.Add(1)
+				}
+				return nil
+			}))
+			return n.Each(ctx, []ident.CID{b.Vault.ID()}, func(ctx context.Context, _ []ident.CID) error {
+				if ctx.Err() == nil {
+					visited.Add(1)
+				}
+				return nil
+			})
+		})(ctx))
+		if visited.Load() != 1 {
+			t.Error("the vault got no turn in two hours")
+		}
+		if cut.Load() == int64(len(slow)) {
+			t.Error("work was ended although no network waited")
+		}
+	})
+}
+
+// Listing a vault takes it out of the network that has brought it.
+func TestListedVaultWaitsForNoNetwork(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	listed, other := b.Vault.ID(), nodetest.VaultA
+	b.Volume.Allowed = func(v ident.CID) (int64, bool) { return 0, v == listed }
+	must(t, errors.Join(b.Stores().Book.SetSource(listed, "192.0.2.0/24"), b.Stores().Book.SetSource(other, "192.0.2.0/24")))
+	groups, err := members.NewScheduler(b.Volume, b.Log).Group(t.Context(), []ident.CID{listed, other})
+	if err != nil || len(groups) != 2 {
+		t.Error(groups, err)
+	}
 }

@@ -92,7 +92,11 @@ func (v *session) begin(ctx context.Context, c shardrpc.Credential) error {
 			// drain ends. If it cannot be written now, the next session tries again.
 			_ = p.Book.KeepCharter(vault, v.signed, "")
 		}
-		return v.allowed(p)
+		if err := v.allowed(p); err != nil || v.steward() {
+			return err
+		}
+		_ = p.Book.SetUser(vault, func() string { return s.Source(peer) }) // the next session tries again
+		return nil
 	})
 }
 

@@ -64,7 +64,7 @@ func (l *CharterLearner) charter(ctx context.Context, s *session) bool {
 			if _, err := s.Policy.Quota(s.vault); err != nil {
 				return err
 			}
-			return p.Book.KeepCharter(s.vault, s.signed, s.from())
+			return p.Book.KeepShownCharter(s.vault, s.signed, s.from())
 		})
 		if err == nil {
 			_, err = l.Charters.Newest(ctx, s.vault)

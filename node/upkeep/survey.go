@@ -47,6 +47,9 @@ type seen struct {
 // vaults adds what is to be done for some vaults to the steward's jobs.
 func (s *survey) vaults(ctx context.Context, vaults []ident.CID) (err error) {
 	for _, v := range vaults {
+		if ctx.Err() != nil {
+			return errors.Join(err, ctx.Err())
+		}
 		jobs, failed := s.vault(ctx, v)
 		s.mu.Lock()
 		s.jobs = append(s.jobs, jobs...)

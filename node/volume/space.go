@@ -34,6 +34,12 @@ const leastLedger = 64 << 20
 // ledgersCapacity is what all ledgers may take.
 func (v *Volume) ledgersCapacity() int64 { return max(v.Volumes.Total(), leastLedger) }
 
+// Listed reports whether the operator has listed a vault.
+func (v *Volume) Listed(vault ident.CID) bool {
+	_, listed := v.ledgerQuota(vault)
+	return listed
+}
+
 // ledgerQuota is the size of a vault's ledger that the operator is warned of.
 func (v *Volume) ledgerQuota(vault ident.CID) (quota int64, listed bool) {
 	if v.Allowed != nil {
