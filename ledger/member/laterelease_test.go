@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
 )
 
 // Law: those who were a quorum once release nothing that came after them, and nothing that was to be
@@ -197,4 +198,57 @@ func TestUndoCertificateCoversAWithheldRelease(t *testing.T) {
 			t.Errorf("undo at member %d: %v", i, err)
 		}
 	}
+}
+
+// A later snapshot uses the undone release's segment again, so that release is no longer free.
+func TestRebuildKeepsTheUndoOfAReusedRelease(t *testing.T) {
+	c := newCourt(t, atOnce)
+	one := c.add("one", 2)
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	first, second := c.release(request, one.Segments()[0]), c.release(request, one.Segments()[1])
+	undo, _, err := ledger.NewUndoCertificate(first, c.vault.Undone(first, 3), c.vault.Charter)
+	mustNot(t, err)
+	for _, s := range c.stores {
+		mustNot(t, s.Undone(c.id(), undo))
+	}
+	c.add("uses it again", 1, 0)
+	c.renew()
+	mustNot(t, c.stores[0].Close())
+	found := must(member.Rebuild(c.config(0)))
+	c.stores[0] = open(t, c.config(0))
+	if held := must(c.stores[0].Undoing(c.id())); len(held) != 1 || held[0].Release != second {
+		t.Errorf("held back: %v; skipped: %v", held, found.Skipped)
+	}
+}
+
+// Only its own undo lets a release in that is not free, and a former quorum gains nothing by it.
+func TestKeepUndoneRefuses(t *testing.T) {
+	c := newCourt(t, atOnce)
+	old := c.add("old", 1)
+	former := *c.vault
+	c.renew()
+	late := c.add("late", 1, 0)
+	s := c.stores[0]
+	for _, one := range []struct {
+		target ledgertest.Step
+		own    bool
+		want   error
+	}{{old, false, ledger.ErrMismatch}, {late, true, ledger.ErrNotFree}, {old, true, nil}} {
+		request := must(ledger.SignRequest(c.lane.Key, former.DraftRequest(ledger.RequestRelease, one.target.Entry.CID())))
+		mustNot(t, s.Request(c.id(), request, ident.Signed{}))
+		id := ident.SumDagCBOR(former.Release(request.CID()))
+		if one.own {
+			id = ident.SumDagCBOR(former.Release(request.CID(), old.Segments()...))
+		}
+		undo, _, err := ledger.NewUndoCertificate(id, former.Undone(id, 3), former.Charter)
+		mustNot(t, err)
+		if err := s.KeepUndone(c.id(), c.forge(&former, request.CID(), old.Segments()...), undo); !errors.Is(err, one.want) {
+			t.Errorf("%v; want %v", err, one.want)
+		}
+	}
+	if _, kept := must(s.Custody(c.id())).Find(old.Segments()[0]); !kept {
+		t.Error("the segment has left custody")
+	}
+	c.add("uses it again", 1, 0)
 }

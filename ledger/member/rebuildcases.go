@@ -45,9 +45,10 @@ func (b *rebuilder) releases(v *vault) error {
 	})
 	slices.SortStableFunc(ids, func(a, b ident.CID) int { return times[a].Compare(times[b]) })
 	for _, id := range ids {
-		failed := b.release(v, id)
-		if _, absent := os.Stat(v.dirs.undoPath(id)); failed == nil && !errors.Is(absent, fs.ErrNotExist) {
-			failed = b.undo(v, id)
+		_, damage := v.readUndo(id)
+		failed := b.release(v, id, damage == nil)
+		if _, absent := os.Stat(v.dirs.undoPath(id)); !errors.Is(absent, fs.ErrNotExist) {
+			failed = errors.Join(failed, damage)
 		}
 		if failed != nil {
 			b.skip(fmt.Errorf("release %s: %w", id.Hex(), failed))
@@ -129,24 +130,20 @@ func (v *vault) readRelease(id ident.CID) (c ledger.ReleaseCertificate, err erro
 	if err != nil {
 		return c, err
 	}
-	about, err := ledger.ReadReleaseCertificate(r.Cert)
-	if err != nil {
-		return c, err
-	}
-	ch, err := v.charterOf(about.Charter)
-	if err != nil {
-		return c, err
-	}
-	return ledger.VerifyReleaseCertificate(r.Cert, ch)
+	return v.verifyRelease(r.Cert)
 }
 
-func (b *rebuilder) release(v *vault, id ident.CID) error {
+func (b *rebuilder) release(v *vault, id ident.CID, undone bool) error {
 	c, err := v.readRelease(id)
 	if err != nil {
 		return err
 	}
 	return v.rewrite(func(x index) error {
-		if err := v.release(x, c, b.store.cfg.Now()); err != nil {
+		keep := v.release
+		if undone {
+			keep = v.releaseUndone
+		}
+		if err := keep(x, c, b.store.cfg.Now()); err != nil {
 			return err
 		}
 		rec, _, err := x.releaseOf(id)
@@ -174,21 +171,4 @@ func (v *vault) readUndo(release ident.CID) (u ledger.UndoCertificate, err error
 		return u, err
 	}
 	return ledger.VerifyUndoCertificate(p, ch)
-}
-
-func (b *rebuilder) undo(v *vault, id ident.CID) error {
-	u, err := v.readUndo(id)
-	if err != nil {
-		return err
-	}
-	return v.rewrite(func(x index) error {
-		rec, _, err := x.releaseOf(u.Release)
-		if err == nil && !rec.certified() {
-			err = ledger.ErrUnknownRequest
-		}
-		if err != nil {
-			return err
-		}
-		return x.undone(u.Release, ledger.Millis(b.store.cfg.Now()))
-	})
 }

@@ -20,15 +20,7 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	if err != nil {
 		return err
 	}
-	about, err := ledger.ReadReleaseCertificate(certificate)
-	if err != nil {
-		return err
-	}
-	ch, err := v.charterOf(about.Charter)
-	if err != nil {
-		return err
-	}
-	c, err := ledger.VerifyReleaseCertificate(certificate, ch)
+	c, err := v.verifyRelease(certificate)
 	if err != nil {
 		return err
 	}
@@ -68,6 +60,19 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	})
 }
 
+// verifyRelease verifies a release certificate under the charter that it names.
+func (v *vault) verifyRelease(certificate []byte) (c ledger.ReleaseCertificate, err error) {
+	about, err := ledger.ReadReleaseCertificate(certificate)
+	if err != nil {
+		return c, err
+	}
+	ch, err := v.charterOf(about.Charter)
+	if err != nil {
+		return c, err
+	}
+	return ledger.VerifyReleaseCertificate(certificate, ch)
+}
+
 // healFile writes the file of a known release or undo again if reading it has failed. Skipping it in
 // Released would not do: a reader would take that list for complete.
 func (v *vault) healFile(path string, certificate []byte, damage error) error {
@@ -87,6 +92,19 @@ func (v *vault) healFile(path string, certificate []byte, damage error) error {
 // member has neither voted for an entry that refers to a segment nor holds one, and if it
 // takes only what was theirs to release (see checkPast).
 func (v *vault) releasable(x index, r ledger.Release, now time.Time) (ledger.Numbers, error) {
+	numbers, err := v.dueNumbers(x, r, now)
+	if err != nil || r.Charter == v.inForce().CID() {
+		return numbers, err
+	}
+	asked, err := x.targetsOf(r.Request)
+	if err != nil {
+		return nil, err
+	}
+	return v.checkFree(x, asked, r, ledger.Never)
+}
+
+// dueNumbers is releasable without the check that the segments are free.
+func (v *vault) dueNumbers(x index, r ledger.Release, now time.Time) (ledger.Numbers, error) {
 	numbers, unknown, err := x.numbersOf(r.Segments)
 	if err == nil && len(unknown) > 0 {
 		err = notFree(unknown)
@@ -101,16 +119,21 @@ func (v *vault) releasable(x index, r ledger.Release, now time.Time) (ledger.Num
 	if err := v.checkPast(x, c.Asked(), r, now); err != nil {
 		return nil, err
 	}
-	return v.checkFree(x, c.Asked(), r, ledger.Never)
+	return numbers, nil
 }
 
 // release writes a certified release down.
 func (v *vault) release(x index, c ledger.ReleaseCertificate, now time.Time) error {
-	r := c.Released()
-	numbers, err := v.releasable(x, r, now)
+	numbers, err := v.releasable(x, c.Released(), now)
 	if err != nil {
 		return err
 	}
+	return v.keepRelease(x, c, numbers, now)
+}
+
+// keepRelease is release for one that has been judged.
+func (v *vault) keepRelease(x index, c ledger.ReleaseCertificate, numbers ledger.Numbers, now time.Time) error {
+	r := c.Released()
 	rec, known, err := x.releaseOf(r.CID())
 	if err != nil {
 		return err

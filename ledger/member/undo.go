@@ -99,15 +99,7 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 	if err != nil {
 		return err
 	}
-	about, err := ledger.ReadUndoCertificate(certificate)
-	if err != nil {
-		return err
-	}
-	ch, err := v.charterOf(about.Charter)
-	if err != nil {
-		return err
-	}
-	u, err := ledger.VerifyUndoCertificate(certificate, ch)
+	u, err := v.verifyUndo(certificate)
 	if err != nil {
 		return err
 	}
@@ -145,6 +137,19 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 		return fmt.Errorf("keep undo: %w", err)
 	}
 	return v.upkeep(func(x index) error { return x.undone(u.Release, ledger.Millis(s.cfg.Now())) })
+}
+
+// verifyUndo verifies an undo certificate under the charter that it names.
+func (v *vault) verifyUndo(certificate []byte) (u ledger.UndoCertificate, err error) {
+	about, err := ledger.ReadUndoCertificate(certificate)
+	if err != nil {
+		return u, err
+	}
+	ch, err := v.charterOf(about.Charter)
+	if err != nil {
+		return u, err
+	}
+	return ledger.VerifyUndoCertificate(certificate, ch)
 }
 
 // undone writes down that a release is taken back.

@@ -62,7 +62,6 @@ type Puller struct {
 	waits   map[pullCursor]int       // runs in which a member's moves could not be taken in yet
 	late    retryQueue               // undos
 	refused retryQueue               // releases
-	undone  retryQueue               // undos of releases that this member has refused
 }
 
 // PullerConfig holds the dependencies of a Puller.
@@ -214,7 +213,6 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, silent map[iden
 	defer cancel()
 	t.undos(ctx, charter)
 	t.retryReleases(ctx)
-	t.retryUndone(ctx)
 	t.followUndos(ctx, charter)
 	t.dropKeys(ctx, charter)
 	return t.left <= 0, ctx.Err()
@@ -335,7 +333,7 @@ func (t *vaultPull) dropKeys(ctx context.Context, charter ledger.Charter) {
 
 // forget drops what is remembered of vaults that are not kept any more.
 func (u *Puller) forget(vaults []ident.CID) {
-	for _, l := range []*retryQueue{&u.late, &u.refused, &u.undone} {
+	for _, l := range []*retryQueue{&u.late, &u.refused} {
 		l.keep(vaults)
 	}
 	u.mu.Lock()

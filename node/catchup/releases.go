@@ -64,9 +64,10 @@ func (t *vaultPull) release(ctx context.Context, past *pastRequests, at pullCurs
 	switch refused := errors.Is(err, ledger.ErrNotFree); {
 	case refused && len(r.Undo) > 0:
 		// It was taken back, and what it had released is in use again.
-		if err = t.rememberUndo(ctx, about, r.Undo); err != nil && !comesAgain(err) {
+		if err = t.keepUndone(ctx, r); err != nil {
 			t.Log.Debug("cannot save the undo of a refused release", "vault", t.vault.String(), "release", about.CID().String(), "reason", err)
-			err = nil
+			t.pass(at, r.Seq, false) // its entries may be missing here yet
+			return nil
 		}
 	case refused:
 		err = t.refused.add(t.vault, about.CID(), r.Cert, maxToRetry)
@@ -164,21 +165,13 @@ func (t *vaultPull) takeUndo(ctx context.Context, cert []byte) error {
 	return t.late.add(t.vault, u.Release, cert, maxToRetry)
 }
 
-// rememberUndo keeps the undo of a release that is refused here. It is verified first: what a member
-// makes up must not take the room of what is true.
-func (t *vaultPull) rememberUndo(ctx context.Context, release ledger.Release, cert []byte) error {
-	var chain ledger.Chain
-	err := t.Volume.Use(ctx, func(p *volume.Stores) (err error) {
-		chain, err = p.Member.Chain(t.vault)
-		return err
-	})
-	if err == nil {
-		err = members.VerifyUndo(chain, release, cert)
-	}
+// keepUndone takes a release that is not free here together with its undo.
+func (t *vaultPull) keepUndone(ctx context.Context, r ledger.Released) error {
+	err := t.Volume.Use(ctx, func(p *volume.Stores) error { return p.Member.KeepUndone(t.vault, r.Cert, r.Undo) })
 	if err != nil {
 		return err
 	}
-	return t.undone.add(t.vault, release.CID(), cert, maxUndone)
+	return t.takeUndo(ctx, r.Undo)
 }
 
 // retryReleases tries releases again that this member's arithmetic has refused: they may have come
@@ -195,13 +188,6 @@ func (t *vaultPull) retryReleases(ctx context.Context) {
 		}
 		return err
 	})
-}
-
-// retryUndone takes undos whose releases were refused here. Such a release is taken as soon as nothing
-// else needs its segments, if somebody shows it who has not heard of its undo; and it would have
-// holders erase what was brought back.
-func (t *vaultPull) retryUndone(ctx context.Context) {
-	t.undone.retry(t.vault, func(r retried) error { return t.takeUndo(ctx, r.cert) })
 }
 
 // pastRequests finds requests of one member by their names. The member shows them by pages, the

@@ -132,8 +132,6 @@ func TestUndoOfARefusedReleaseIsRemembered(t *testing.T) {
 	p.renew()
 	must(t, p.puller.runOnce(t.Context()))
 	must(t, p.Away.Ledgers.Release(t.Context(), v.ID(), alone.Cert))
-	p.wantStanding(undone, rCertified)
-	must(t, p.puller.runOnce(t.Context()))
 	p.wantStanding(undone, rUndone)
 }
 
@@ -279,8 +277,8 @@ func (p inventor) Released(_ context.Context, _ ident.CID, from int64, _ int) ([
 	return [][]byte{shown}, err
 }
 
-// What a member makes up about a release that is refused here takes no memory, and no room of what is
-// true.
+// What a member makes up about a release that is refused here is not kept, and does not keep out
+// what is true.
 func TestMadeUpUndosAreNotKept(t *testing.T) {
 	t.Parallel()
 	p := &past{couple: newCouple(t)}
@@ -295,14 +293,12 @@ func TestMadeUpUndosAreNotKept(t *testing.T) {
 	honest := p.peer
 	for _, one := range []struct {
 		peer Peer
-		kept int
-	}{{inventor{honest, alone.Cert}, 0}, {honest, 1}} {
+		want ledger.ReleaseState
+	}{{inventor{honest, alone.Cert}, rUnknown}, {honest, rUndone}} {
 		p.peer = one.peer
 		clear(p.puller.cursors)
 		must(t, p.puller.runOnce(t.Context()))
-		if kept := p.puller.undone.vaults[undone.Vault]; len(kept) != one.kept {
-			t.Errorf("%T: %d undos are kept, not %d", one.peer, len(kept), one.kept)
-		}
+		p.wantStanding(undone, one.want)
 	}
 }
 
@@ -345,4 +341,31 @@ func TestUndoOfAnUnknownCharterComesAgain(t *testing.T) {
 	if pull.again(at); pull.next(at) != shown.Seq {
 		t.Errorf("the next release asked for is %d, not %d", pull.next(at), shown.Seq)
 	}
+}
+
+// One of a request's two releases is undone, which holds the other back. A later backup uses the first
+// one's segment again. A member that is new must not take the second release alone.
+func TestUndoOfARefusedReleaseCoversTheOthers(t *testing.T) {
+	t.Parallel()
+	p := &past{couple: newCouple(t)}
+	p.court = p.There.Quorum()
+	v := p.There.Vault
+	one, reused := p.snapshot("one")
+	two, own := p.snapshot("two")
+	request := v.Request(v.Owner, ledger.RequestRelease, slices.SortedFunc(slices.Values([]ident.CID{one.Entry.CID(), two.Entry.CID()}), ident.CID.Compare)...)
+	must(t, p.There.Ledgers.Request(t.Context(), v.ID(), request, ident.Signed{}))
+	second := p.court.ReleaseOf(request.CID(), own)
+	p.take()
+	first := p.court.ReleaseOf(request.CID(), reused)
+	p.take()
+	p.court.Undo(first)
+	p.take()
+	p.snapshot("uses it again", 0)
+	p.renew()
+	p.peer = busyAtFirst{p.peer, new(bool)} // the releases come before their entries
+	for range 2 {
+		must(t, p.puller.runOnce(t.Context()))
+	}
+	p.wantStanding(first, rUndone)
+	p.wantStanding(second, rUndone)
 }

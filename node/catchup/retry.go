@@ -28,7 +28,6 @@ type retried struct {
 // What bounds them.
 const (
 	maxToRetry      = 64       // of one vault
-	maxUndone       = 4096     // undos of releases that are refused: trying one costs little
 	maxToRetryBytes = 16 << 20 // of all vaults together: anybody can bring one, with members who show what they like
 )
 
