@@ -70,7 +70,17 @@ func checkSuccession(v View, p Proposal, succession Succession, now time.Time) e
 			return err
 		}
 	}
-	// SPEC: A member votes only if it holds every start certified
+	return checkStarts(s, p, succession)
+}
+
+// checkStarts holds that a successor starts after entries that its voters have. Those of a bound
+// entry had them, and keep them. This member may have one replaced by now, and could never vote.
+//
+// SPEC: A member votes only if it holds every start certified
+func checkStarts(s SuccessionView, p Proposal, succession Succession) error {
+	if p.Bound().Defined() {
+		return nil
+	}
 	for _, l := range succession.Frozen {
 		if !s.Holds(l) {
 			return fmt.Errorf("%w: lane %s is frozen at height %d", ErrBehind, l.Lane, l.Height)

@@ -37,11 +37,8 @@ func checkRescue(v View, p Proposal, s Succession, now time.Time) error {
 			return err
 		}
 	}
-	// SPEC: A member votes only if it holds every start certified
-	for _, l := range s.Frozen {
-		if !r.Holds(l) {
-			return fmt.Errorf("%w: lane %s is frozen at height %d", ErrBehind, l.Lane, l.Height)
-		}
+	if err := checkStarts(r, p, s); err != nil {
+		return err
 	}
 	// SPEC: the starts leave out no certified entry that it holds
 	for _, l := range r.CertifiedHeads() {

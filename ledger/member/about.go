@@ -18,6 +18,7 @@ const (
 	aboutLoss      = "loss"      // ms, when this store last found that it had lost what it knew
 	aboutFrozen    = "frozen"    // charter that makes room for its successor
 	aboutFrozenAt  = "frozen at" // ms, since when
+	aboutReplaced  = "replaced " // followed by an entry: its certificate, see replaced.go
 	aboutForgets   = "forgets"   // number of changes of what is released
 	aboutIdle      = "idle"      // how often in a row SweepVaults has found nothing in it
 	aboutSights    = "sights"    // ms, since when it is noted how long a later placement counts

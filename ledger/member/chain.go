@@ -121,15 +121,16 @@ func (v *vault) succeed(link ledger.Link) error {
 		return fmt.Errorf("keep charter: %w", err)
 	}
 	var after *constitution
+	var unfiled int
 	err = v.changeThen(nil, func(x index) error {
-		if after = nil; v.chain().Len() != chain.Len() {
+		if after, unfiled = nil, 0; v.chain().Len() != chain.Len() {
 			return nil // another call was faster
 		}
 		x.paidBy(payer{use: forOwner})
 		if err := x.put(chartersBucket, number(int64(next.Len())), encoded); err != nil {
 			return err
 		}
-		err := errors.Join(x.prolong(chain.Current().CID(), ledger.Millis(v.store.cfg.Now())), v.takeBackVoid(x, next), x.dropConfirmations(chain.Current(), next.Current()), x.letGo(next.Current().CID()))
+		err := errors.Join(x.prolong(chain.Current().CID(), ledger.Millis(v.store.cfg.Now())), v.takeBackVoid(x, next, &unfiled), x.dropConfirmations(chain.Current(), next.Current()), x.letGo(next.Current().CID()))
 		if err != nil {
 			return err
 		}
@@ -143,6 +144,7 @@ func (v *vault) succeed(link ledger.Link) error {
 		}
 	})
 	if err == nil {
+		v.count(unfiled)
 		v.store.cfg.Log.Info("new charter in force", "vault", v.id, "number", next.Len(), "charter", next.Current().CID())
 	}
 	return err
@@ -150,19 +152,25 @@ func (v *vault) succeed(link ledger.Link) error {
 
 // takeBackVoid takes the entries of all lanes back that stand where a chain of charters
 // does not allow them, and forgets what was promised under the charter before the
-// newest: nothing is signed under that any more.
-func (v *vault) takeBackVoid(x index, next ledger.Chain) error {
+// newest: nothing is signed under that any more. Starts that it restores are added to unfiled.
+func (v *vault) takeBackVoid(x index, next ledger.Chain, unfiled *int) error {
 	old := v.inForce().CID()
 	lanes, err := x.lanes(old)
 	if err != nil {
 		return err
 	}
 	for _, lane := range lanes {
-		if err := v.takeBackAbove(x, next.Start(next.Current().CID(), lane)); err != nil {
+		start := next.Start(next.Current().CID(), lane)
+		if err := v.takeBackAbove(x, start); err != nil {
 			return fmt.Errorf("remove void entries of lane %s: %w", lane, err)
 		}
+		more, err := v.restoreStart(x, start)
+		if err != nil {
+			return fmt.Errorf("restore the start of lane %s: %w", lane, err)
+		}
+		*unfiled += more
 	}
-	return x.dropCharter(old)
+	return errors.Join(dropPrefix(x.bucket(aboutBucket), []byte(aboutReplaced)), x.dropCharter(old))
 }
 
 // takeBackAbove takes the entries of a lane back that are above a start, or at its height

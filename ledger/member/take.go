@@ -252,6 +252,9 @@ func (t *taking) keep(x index) error {
 		if x.get(unsettledBucket, t.was.Entry.Bytes()) != nil {
 			t.unfiled--
 		}
+		if err := t.vault.keepReplaced(x, t.undo.entry); err != nil {
+			return err
+		}
 		if err := x.rollBack(t.undo); err != nil {
 			return err
 		}

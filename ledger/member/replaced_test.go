@@ -1,0 +1,81 @@
+package member_test
+
+import (
+	"testing"
+
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+)
+
+// rivals has two entries certified at one height of a lane, and makes the first the head of some members.
+// It returns the first, and the link of the one that replaces it.
+func (w *world) rivals(lane *ledgertest.Lane, members ...int) (ledgertest.Step, ledger.Link) {
+	first, other := lane.Snapshot("first", 2), lane.Snapshot("other", 1)
+	cert := w.voted(first, 0, 1, 2)
+	later := w.again(lane, other, 1, w.reports(lane, other, 1, 0, 1, 2, 3), 0, 1, 2, 3)
+	for _, i := range members {
+		w.adopt(i, ledger.Link{V: 1, Entry: first.Signed, Body: first.Body, Cert: cert})
+	}
+	return first, ledger.Link{V: 1, Entry: other.Signed, Body: other.Body, Cert: later}
+}
+
+// A withheld certificate replaces a start between the votes for a successor and its coming into force.
+// Members that lacked the start would sign no heads, and nothing could be restored.
+func TestReplacedStartComesBack(t *testing.T) {
+	for _, settled := range []bool{false, true} {
+		w := newWorld(t, 4)
+		lane := w.device("thief")
+		start, rival := w.rivals(lane, 0, 1, 2, 3)
+		next := w.renewal(0, 1, 2, 3)
+		final := w.certified(w.candidate(next, false, 0, 1, 2, 3), 0, 1, 2, 3)
+		for i := range w.stores {
+			if settled {
+				mustNot(t, w.stores[i].Settle())
+			}
+			w.adopt(i, rival)
+		}
+		w.reopen(0)
+		for i := range w.stores {
+			w.adopt(i, final)
+			mustNot(t, w.stores[i].Settle())
+		}
+		w.reopen(1)
+		w.vault.Charter = must(ledger.VerifyNextCharter(next, w.vault.Charter))
+		for i, s := range w.stores {
+			if h := w.heads(i).Lane(lane.Key.Public()); h.Entry != start.Entry.CID() {
+				t.Errorf("member %d: head %+v", i, h)
+			}
+			if got := w.states(i, namesOf(start)...); got[0] != ledger.SegmentCertified {
+				t.Errorf("member %d: segments of the start are %v", i, got)
+			}
+			_, err := s.Body(w.id(), start.Entry.Body)
+			mustNot(t, err)
+		}
+		lane.Advance(start)
+		w.run(lane, lane.Snapshot("next", 1))
+		w.agrees()
+	}
+}
+
+// The same before the acks: the owner's lane is bound to the successor, and has no other way on.
+func TestReplacedStartBlocksNoSuccessor(t *testing.T) {
+	w := newWorld(t, 4)
+	lane := w.device("thief")
+	start, rival := w.rivals(lane, 0, 1, 2)
+	next := w.renewal(0, 1, 2, 3)
+	entry := w.candidate(next, false, 0, 1, 2)
+	link := ledger.Link{V: 1, Entry: entry.Signed, Body: entry.Body, Cert: w.voted(entry, 0, 1, 2)}
+	w.reports(w.owner, entry, 1, 0, 1, 2, 3)
+	for i := range w.stores {
+		w.adopt(i, link)
+		w.adopt(i, rival)
+	}
+
+	link.Cert = w.again(w.owner, entry, 2, w.reports(w.owner, entry, 2, 1, 2, 3), 1, 2, 3)
+	link.Acks = w.certify(link.Cert, 1, 2, 3)
+	w.adopt(1, link)
+	w.vault.Charter = must(ledger.VerifyNextCharter(next, w.vault.Charter))
+	if h := w.heads(1).Lane(lane.Key.Public()); h.Entry != start.Entry.CID() {
+		t.Errorf("head %+v", h)
+	}
+}
