@@ -69,6 +69,9 @@ func CheckProposal(v View, p Proposal, e Entry, body []byte, now time.Time) (Eff
 	if err == nil {
 		err = checkEffect(v, p, e, eff, b, now)
 	}
+	if err == nil && !p.Bound().Defined() {
+		err = checkPadding(e.Kind, body)
+	}
 	if err != nil {
 		return Effect{}, fmt.Errorf("check entry %s: %w", e.CID(), err)
 	}

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/wire"
 )
 
 // SuccessionView is a View that knows the vault's chain of charters. What is no
@@ -87,6 +88,28 @@ func checkStarts(s SuccessionView, p Proposal, succession Succession) error {
 		}
 	}
 	return nil
+}
+
+// checkPadding refuses a successor's body with large unknown keys. Readers must fetch it whole before
+// they can go on, and wait only seconds for that: on most lines they would never learn of the charter.
+//
+// SPEC: Members vote for no unbound entry of kind charter or rescue whose body has over 4 KiB of unknown keys.
+func checkPadding(kind Kind, body []byte) error {
+	if !kind.Succeeds() {
+		return nil
+	}
+	var known any = &CharterBody{}
+	if kind == KindRescue {
+		known = &RescueBody{}
+	}
+	if err := parse(labelBody, body, MaxBody, known); err != nil {
+		return err
+	}
+	plain, err := wire.Encode(known)
+	if err == nil && len(body)-len(plain) > MaxSmall {
+		err = fmt.Errorf("%w: %d bytes of unknown keys", ErrTooLarge, len(body)-len(plain))
+	}
+	return err
 }
 
 // checkWaiting holds that what has to wait says so, and that what says so has waited.
