@@ -17,8 +17,9 @@ const (
 	aboutForgotten = "forgotten" // vote key whose locks were lost
 	aboutLoss      = "loss"      // ms, when this store last found that it had lost what it knew
 	aboutFrozen    = "frozen"    // charter that makes room for its successor
-	aboutFrozenAt  = "frozen at" // ms, since when
 	aboutReplaced  = "replaced " // followed by an entry: its certificate, see replaced.go
+	aboutFrozenAt  = "frozen at" // ms, since when; undated if the clock was in doubt
+	aboutUndated   = "undated"   // 1 while undo deadlines wait for a trusted clock, see thaw.go
 	aboutForgets   = "forgets"   // number of changes of what is released
 	aboutIdle      = "idle"      // how often in a row SweepVaults has found nothing in it
 	aboutSights    = "sights"    // ms, since when it is noted how long a later placement counts

@@ -130,7 +130,7 @@ func (v *vault) succeed(link ledger.Link) error {
 		if err := x.put(chartersBucket, number(int64(next.Len())), encoded); err != nil {
 			return err
 		}
-		err := errors.Join(x.prolong(chain.Current().CID(), ledger.Millis(v.store.cfg.Now())), v.takeBackVoid(x, next, &unfiled), x.dropConfirmations(chain.Current(), next.Current()), x.letGo(next.Current().CID()))
+		err := errors.Join(x.prolong(chain.Current().CID(), v.store.firstSight()), v.takeBackVoid(x, next, &unfiled), x.dropConfirmations(chain.Current(), next.Current()), x.letGo(next.Current().CID()))
 		if err != nil {
 			return err
 		}

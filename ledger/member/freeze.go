@@ -27,7 +27,7 @@ func (s *Store) Freeze(vault ident.CID, successor ident.Signed) (ident.Signed, e
 	err = v.change(func(x index) error {
 		return errors.Join(s.keepOwnKey(next), ledger.CheckFreeze(v.viewOf(x), next, ledger.Time(f.Clock)))
 	}, func(x index) error {
-		if err := x.putFrozen(next.Prev, f.Clock); err != nil {
+		if err := x.putFrozen(next.Prev, s.firstSight()); err != nil {
 			return err
 		}
 		var err error
@@ -92,7 +92,7 @@ func (v *vault) freezeFor(x index, e ledger.Entry) error {
 	if !e.Kind.Succeeds() || e.Charter != v.inForce().CID() {
 		return nil
 	}
-	return x.putFrozen(e.Charter, ledger.Millis(v.store.cfg.Now()))
+	return x.putFrozen(e.Charter, v.store.firstSight())
 }
 
 // checkThawed checks that a charter is in force and not frozen: that this member still

@@ -1,8 +1,9 @@
 package member
 
 import (
+	"errors"
+
 	"holdfast/internal/ident"
-	"holdfast/ledger"
 )
 
 // A release can be taken back while its trash time runs, and nothing can be while the
@@ -22,29 +23,67 @@ func (x index) putFrozen(charter ident.CID, now int64) error {
 }
 
 // prolong gives the releases that could be taken back when a charter was frozen the
-// time that they have lost by that.
+// time that they have lost by that. If either end of the freeze is undated, so are their deadlines.
+//
+// SPEC: If its clock was in doubt at either end of the freeze, the trash time of releases that it has
+// not recorded as permanent starts again once the clock is trusted.
 func (x index) prolong(charter ident.CID, now int64) error {
 	since := x.number(aboutFrozenAt)
+	if since == undated {
+		since, now = 0, undated
+	}
 	if !x.frozen(charter) || now <= since {
 		return nil
 	}
-	open := map[ident.CID]releaseRecord{}
+	if now == undated {
+		if err := x.putNumber(aboutUndated, 1); err != nil {
+			return err
+		}
+	}
+	open := func(r releaseRecord) bool { return !r.Undone && !r.Closed && r.Until > since }
+	return x.moveDeadlines(open, func(r releaseRecord) (int64, error) { return min(r.Until+now-since, undated), nil })
+}
+
+// dateReleases starts the trash time of the releases that prolong has left undated, unless the clock
+// is still in doubt.
+func (v *vault) dateReleases() error {
+	waiting := false
+	err := v.read(func(x index) error {
+		waiting = x.number(aboutUndated) > 0
+		return nil
+	})
+	now := v.store.firstSight()
+	if err != nil || !waiting || now == undated {
+		return err
+	}
+	return v.upkeep(func(x index) error {
+		err := x.moveDeadlines(func(r releaseRecord) bool { return r.Until == undated }, func(r releaseRecord) (int64, error) {
+			trash, err := v.trashOf(x, r.Request)
+			return now + trash.Milliseconds(), err
+		})
+		return errors.Join(err, x.putNumber(aboutUndated, 0))
+	})
+}
+
+// moveDeadlines gives the certified releases that match another time until which they can be undone.
+func (x index) moveDeadlines(match func(releaseRecord) bool, until func(releaseRecord) (int64, error)) error {
+	moved := map[ident.CID]releaseRecord{}
 	err := x.bucket(releasedBucket).ForEach(func(_, p []byte) error {
 		id, err := ident.CIDFromBytes(p)
 		if err != nil {
 			return err
 		}
 		r, _, err := x.releaseOf(id)
-		if err == nil && !r.Undone && !r.Closed && r.Until > since {
-			open[id] = r
+		if err == nil && match(r) {
+			r.Until, err = until(r)
+			moved[id] = r
 		}
 		return err
 	})
 	if err != nil {
 		return err
 	}
-	for id, r := range open {
-		r.Until = min(r.Until+now-since, ledger.Never)
+	for id, r := range moved {
 		if err := x.putRelease(id, r); err != nil {
 			return err
 		}

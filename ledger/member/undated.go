@@ -20,7 +20,7 @@ const undated = ledger.Never
 // dateStep is how many entries are dated in one transaction.
 const dateStep = 4096
 
-// firstSight returns record.Seen for an entry that arrives now.
+// firstSight returns the time in ms, or undated while the clock is in doubt.
 func (s *Store) firstSight() int64 {
 	now := ledger.Millis(s.cfg.Now())
 	if s.cfg.Doubt() != nil {
@@ -30,13 +30,13 @@ func (s *Store) firstSight() int64 {
 }
 
 // DateEntries starts the retention of the entries that arrived while the clock was in doubt, unless
-// it still is, and corrects a vault's beginning that was dated by a clock ahead. Open calls it,
-// and the node has to call it regularly.
+// it still is, does the same for undo deadlines, and corrects a vault's beginning that was dated by a
+// clock ahead. Open calls it, and the node has to call it regularly.
 func (s *Store) DateEntries() (err error) {
 	for _, id := range s.All() {
 		v, failed := s.vault(id)
 		if failed == nil {
-			failed = errors.Join(v.correctBeginnings(), v.dateEntries())
+			failed = errors.Join(v.correctBeginnings(), v.dateEntries(), v.dateReleases())
 		}
 		if failed != nil && !errors.Is(failed, ErrUnknownVault) {
 			err = errors.Join(err, fmt.Errorf("date the entries of vault %s: %w", id, failed))

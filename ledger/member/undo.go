@@ -119,6 +119,9 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 			return fmt.Errorf("%w: release %s", ErrVoidUndo, u.Release)
 		case u.Charter != v.inForce().CID():
 			// Holders may have erased its shards, because this member has told them so.
+			if err := s.checkClock(); err != nil && rec.Closed && !elsewhere {
+				return err
+			}
 			if rec.Closed && !elsewhere && ledger.Millis(s.cfg.Now()) >= rec.Until {
 				return fmt.Errorf("%w: release %s", ledger.ErrTooLate, u.Release)
 			}
@@ -136,7 +139,7 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 	if err := v.dirs.paidBy(payer{use: forObjecting}).write(v.dirs.undoPath(u.Release), certificate); err != nil {
 		return fmt.Errorf("keep undo: %w", err)
 	}
-	return v.upkeep(func(x index) error { return x.undone(u.Release, ledger.Millis(s.cfg.Now())) })
+	return v.upkeep(func(x index) error { return x.undone(u.Release, s.firstSight()) })
 }
 
 // verifyUndo verifies an undo certificate under the charter that it names.
@@ -152,7 +155,7 @@ func (v *vault) verifyUndo(certificate []byte) (u ledger.UndoCertificate, err er
 	return ledger.VerifyUndoCertificate(certificate, ch)
 }
 
-// undone writes down that a release is taken back.
+// undone writes down that a release is taken back. Now may be undated.
 func (x index) undone(release ident.CID, now int64) error {
 	rec, _, err := x.releaseOf(release)
 	if err != nil {

@@ -174,7 +174,8 @@ func (x index) extendUndo(release ident.CID, rec *releaseRecord, now int64) erro
 }
 
 // holdBackOthers is extendUndo for the releases of a request that came before its undo certificate.
-// Those whose trash time is over here stay: this member may have told holders so.
+// Those whose trash time is over here stay: this member may have told holders so. If now is undated,
+// only the closed ones stay.
 func (x index) holdBackOthers(request ident.CID, now int64) error {
 	stand, _, err := x.releasesOf(request)
 	if err != nil {
@@ -182,7 +183,7 @@ func (x index) holdBackOthers(request ident.CID, now int64) error {
 	}
 	for _, id := range stand {
 		rec, _, err := x.releaseOf(id)
-		if err == nil && rec.Undo == 0 && !rec.Refuted && now < rec.Until {
+		if err == nil && rec.Undo == 0 && !rec.Refuted && (now < rec.Until || now == undated && !rec.Closed) {
 			err = errors.Join(x.holdBack(id, &rec, now), x.putRelease(id, rec))
 		}
 		if err != nil {
