@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -31,15 +32,15 @@ import (
 // A damaged page is found when bbolt comes to it. The store is of no use then, and is opened
 // anew: after a stop that was not clean every page is looked at.
 //
-// What cannot be seen here, an older image of the whole folder or a copy that another
-// machine uses too, shows when a certificate comes with a vote that is not known: see
-// forgotten.go.
+// What cannot be seen here, an older image of the whole folder, a copy that another
+// machine uses too or one made between the last Outdate and a crash, shows when a certificate
+// comes with a vote that is not known: see forgotten.go.
 
 // Keys of the database's own bucket.
 const (
 	storeNode   = "node"   // whose it is
 	storeVote   = "vote"   // the node's vote key when it was opened last
-	storeOpened = "opened" // how often it was opened or closed
+	storeOpened = "opened" // how often it was opened, closed or outdated
 )
 
 // openedName is the file beside the database that counts with it. The database counts
@@ -127,6 +128,18 @@ func (s *Store) begin() error {
 		return errors.Join(b.Put([]byte(storeNode), s.cfg.Node.Bytes()), b.Put([]byte(storeVote), s.cfg.Vote.Public().Bytes()), b.Delete([]byte(storeClean)))
 	})
 	if err != nil {
+		return err
+	}
+	return s.count()
+}
+
+// Outdate makes all earlier copies of the database older than the files, also if the store is never
+// closed. The node has to call it regularly. In the first minute Open's count is enough.
+func (s *Store) Outdate() error {
+	if s.cfg.Now().Sub(s.since).Abs() < time.Minute {
+		return nil
+	}
+	if err := s.present(); err != nil {
 		return err
 	}
 	return s.count()

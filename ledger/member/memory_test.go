@@ -78,6 +78,22 @@ func TestMemoryOfVotes(t *testing.T) {
 	}
 }
 
+// A copy of a running member's database is put back after a crash.
+func TestCopyOfARunningDatabase(t *testing.T) {
+	t.Parallel()
+	w := newCourt(t)
+	older := must(os.ReadFile(filepath.Join(w.dirs[0], database)))
+	must(w.propose(0, w.snapshot(w.lane, "one", 1)))
+	w.wait(day)
+	mustNot(t, errors.Join(w.stores[0].Outdate(), w.stores[0].Settle()))
+	crashed, restored := t.TempDir(), t.TempDir()
+	mustNot(t, errors.Join(os.CopyFS(crashed, os.DirFS(w.dirs[0])), os.CopyFS(restored, os.DirFS(w.dirs[0]))))
+	open(t, config(crashed, w.vault, 0))
+	mustNot(t, os.WriteFile(filepath.Join(restored, database), older, 0o600))
+	_, err := member.Open(config(restored, w.vault, 0))
+	wantErr(t, err, member.ErrNoIndex)
+}
+
 // blank is a database that was made by a process that was killed at once.
 func blank(t *testing.T) []byte {
 	t.Helper()

@@ -21,9 +21,10 @@ import (
 // Store is a member's memory. It is safe for concurrent use. Only one process has
 // it open.
 type Store struct {
-	cfg  Config
-	db   *mapped.DB
-	file os.FileInfo // of the database when it was opened
+	cfg   Config
+	db    *mapped.DB
+	file  os.FileInfo // of the database when it was opened
+	since time.Time   // when that was
 
 	behind sync.WaitGroup // files that are being written
 	group  group
@@ -100,7 +101,7 @@ func openDatabase(cfg Config, path string) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open database: %w", err)
 	}
-	s := &Store{cfg: cfg, db: db, vaults: make(map[ident.CID]*vault)}
+	s := &Store{cfg: cfg, db: db, since: cfg.Now(), vaults: make(map[ident.CID]*vault)}
 	s.file, err = os.Stat(path)
 	if err == nil {
 		s.keys, err = openKeys(cfg.Dir, cfg.Log)
