@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"math/bits"
 	"strings"
 	"time"
 	"unicode/utf8"
@@ -22,7 +23,7 @@ func line(name string, f figures, width int) string {
 		return longest(width, label+formatSize(f.done)+"  "+formatSize(f.rate)+"/s", name+" "+formatSize(f.done))
 	}
 	percent, sizes, rate, left := f.percent(), "  "+formatSize(f.done)+" / "+formatSize(f.total), "  "+formatSize(f.rate)+"/s", f.left()
-	fill := int(min(f.done, f.total) * barWidth / f.total)
+	fill := f.part(barWidth)
 	bar := "[" + strings.Repeat("#", fill) + strings.Repeat("-", barWidth-fill) + "] "
 	return longest(width,
 		label+bar+percent+sizes+rate+left,
@@ -49,7 +50,14 @@ type figures struct {
 	still       time.Duration // since done has grown
 }
 
-func (f figures) percent() string { return fmt.Sprintf("%3d%%", min(100, f.done*100/f.total)) }
+func (f figures) percent() string { return fmt.Sprintf("%3d%%", f.part(100)) }
+
+// part is how much of a whole is done. Sizes are what a snapshot's writer says, so products may overflow.
+func (f figures) part(whole uint64) int {
+	high, low := bits.Mul64(uint64(min(max(f.done, 0), f.total)), whole)
+	part, _ := bits.Div64(high, low, uint64(f.total))
+	return int(part)
+}
 
 func (f figures) left() string {
 	if f.rate <= 0 || f.done >= f.total {

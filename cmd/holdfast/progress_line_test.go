@@ -28,6 +28,9 @@ func TestProgressLineFits(t *testing.T) {
 	if got := line("fetch", known, 100); got != "fetch   [############------------]  50%  512 MiB / 1.00 GiB  12.0 MiB/s  42.7s left" {
 		t.Errorf("%q", got)
 	}
+	if got := line("fetch", figures{done: 1 << 59, total: 1 << 60}, 80); !strings.Contains(got, " 50%") {
+		t.Errorf("sizes that a device made up: %q", got)
+	}
 	if got := line("fetch", figures{done: 5 << 20, total: 1 << 20}, 80); !strings.Contains(got, "100%") {
 		t.Errorf("more than was expected: %q", got)
 	}
