@@ -76,6 +76,7 @@ func (a *assembly) host() (host.Host, error) {
 	if err != nil {
 		return nil, err
 	}
+	sw.SetStreamHandler(newGate(inboundStreams, inboundStreams).before(sw.StreamHandler()))
 	h.Start()
 	a.opened = []io.Closer{h} // it closes all its parts
 	return h, a.declareReachable(h)

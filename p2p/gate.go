@@ -1,42 +1,115 @@
 package p2p
 
 import (
+	"context"
+	"slices"
 	"sync"
 
+	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 )
 
 // gate counts what is going on, in all and for each peer, and turns away what is
 // too much. It never makes anybody wait: a waiting stream holds memory too.
+//
+// Keys cost nothing, so the places are shared by where peers connect from.
+//
+// SPEC: When all streams are taken, the subnet with the most loses its newest to one that has at least two fewer.
 type gate struct {
 	inAll, perPeer int
 
 	mu    sync.Mutex
 	total int
 	by    map[peer.ID]int
+	from  map[string][]*ticket // by source, the oldest first
+}
+
+// ticket is one place in a gate.
+type ticket struct {
+	peer   peer.ID
+	source string
+	evict  context.CancelFunc
 }
 
 func newGate(inAll, perPeer int) *gate {
-	return &gate{inAll: inAll, perPeer: perPeer, by: make(map[peer.ID]int)}
+	return &gate{inAll: inAll, perPeer: perPeer, by: make(map[peer.ID]int), from: make(map[string][]*ticket)}
 }
 
-// enter reports whether p may have one more; whoever entered calls leave once.
-func (g *gate) enter(p peer.ID) bool {
+// admit finds a place for a stream, or resets it as busy. If the place is lost later, the stream
+// is reset the same way and stop is called. Leave may be called more than once.
+func (g *gate) admit(s network.Stream, stop func()) (leave func(), ok bool) {
+	busy := func() {
+		s.ResetWithError(network.StreamResourceLimitExceeded)
+		stop()
+	}
+	// A reset waits for a peer that reads nothing, so the stream that takes this place must not make it.
+	place, lose := context.WithCancel(context.Background())
+	t := &ticket{s.Conn().RemotePeer(), sourceOfConn(s.Conn()), lose}
+	evicted, ok := g.enter(t)
+	if !ok {
+		busy()
+		return nil, false
+	}
+	if evicted != nil {
+		evicted.evict()
+	}
+	keep := context.AfterFunc(place, busy)
+	return func() { keep(); g.leave(t) }, true
+}
+
+// before puts the gate before a handler that ends with its stream.
+func (g *gate) before(serve network.StreamHandler) network.StreamHandler {
+	return func(s network.Stream) {
+		if leave, ok := g.admit(s, func() {}); ok {
+			defer leave()
+			serve(s)
+		}
+	}
+}
+
+// enter reports whether t gets a place, and whose that was if none was free.
+func (g *gate) enter(t *ticket) (evicted *ticket, ok bool) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.total >= g.inAll || g.by[p] >= g.perPeer {
-		return false
+	if g.by[t.peer] >= g.perPeer {
+		return nil, false
+	}
+	if g.total >= g.inAll {
+		var most []*ticket
+		for _, some := range g.from {
+			if len(some) > len(most) {
+				most = some
+			}
+		}
+		if len(most) < len(g.from[t.source])+2 {
+			return nil, false
+		}
+		evicted = most[len(most)-1]
+		g.remove(evicted)
 	}
 	g.total++
-	g.by[p]++
-	return true
+	g.by[t.peer]++
+	g.from[t.source] = append(g.from[t.source], t)
+	return evicted, true
 }
 
-func (g *gate) leave(p peer.ID) {
+func (g *gate) leave(t *ticket) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
+	g.remove(t)
+}
+
+// remove frees the place of t, if it still has one. The lock is held.
+func (g *gate) remove(t *ticket) {
+	i := slices.Index(g.from[t.source], t)
+	if i < 0 {
+		return
+	}
+	if g.from[t.source] = slices.Delete(g.from[t.source], i, i+1); len(g.from[t.source]) == 0 {
+		delete(g.from, t.source)
+	}
 	g.total--
-	if g.by[p]--; g.by[p] == 0 {
-		delete(g.by, p)
+	if g.by[t.peer]--; g.by[t.peer] == 0 {
+		delete(g.by, t.peer)
 	}
 }

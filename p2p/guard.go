@@ -55,19 +55,13 @@ func (g *guard) meet(ctx context.Context, p peer.ID) error {
 // SetStreamHandler puts limits before the DHT's own handler, which sets its own
 // deadlines: on how many streams there are, and on what they make it take memory for.
 func (g *guard) SetStreamHandler(id protocol.ID, serve network.StreamHandler) {
-	limit := newGate(streamsInAll, streamsPerPeer)
-	g.Host.SetStreamHandler(id, func(s network.Stream) {
+	g.Host.SetStreamHandler(id, newGate(streamsInAll, streamsPerPeer).before(func(s network.Stream) {
 		p := s.Conn().RemotePeer()
-		if !limit.enter(p) {
-			s.ResetWithError(network.StreamResourceLimitExceeded)
-			return
-		}
-		defer limit.leave(p)
 		serve(&announced{Stream: s, limit: func() uint64 {
 			if g.h.admitted(p) {
 				return maxBrought
 			}
 			return maxQuestion
 		}})
-	})
+	}))
 }

@@ -3,7 +3,6 @@ package p2p
 import (
 	"context"
 	"errors"
-	"sync"
 	"time"
 
 	"github.com/libp2p/go-libp2p/core/network"
@@ -16,9 +15,9 @@ import (
 // one for all, streams are turned away at once; their openers get ErrBusy. A second
 // call for the same protocol replaces the handler.
 //
-// The context that f gets ends with the host. The stream comes with a deadline of a
-// minute in both directions, which f renews as it makes progress; it is closed when
-// f returns, or reset if the host is going away.
+// The context that f gets ends with the host, or when the stream loses its place to another
+// subnet. The stream comes with a deadline of a minute in both directions, which f renews as it
+// makes progress; it is closed when f returns, or reset if the host is going away.
 func (h *Host) Handle(protocol string, f func(ctx context.Context, s Stream)) {
 	serve := h.limited(newGate(streamsInAll, streamsPerPeer), h.timing.handler, f)
 	h.mu.Lock()
@@ -33,17 +32,17 @@ func (h *Host) Handle(protocol string, f func(ctx context.Context, s Stream)) {
 // before the end of the stream is sent, so that whoever has seen that may ask again.
 func (h *Host) limited(g *gate, deadline time.Duration, f func(context.Context, Stream)) network.StreamHandler {
 	return func(s network.Stream) {
-		p := s.Conn().RemotePeer()
-		key, err := keyOf(p)
+		key, err := keyOf(s.Conn().RemotePeer())
 		if err != nil {
 			s.ResetWithError(network.StreamGated)
 			return
 		}
-		if !g.enter(p) {
-			s.ResetWithError(network.StreamResourceLimitExceeded)
+		ctx, cancel := context.WithCancel(h.alive)
+		defer cancel()
+		leave, ok := g.admit(s, cancel)
+		if !ok {
 			return
 		}
-		leave := sync.OnceFunc(func() { g.leave(p) })
 		defer leave()
 		if !h.work.begin() {
 			s.ResetWithError(network.StreamShutdown)
@@ -54,16 +53,14 @@ func (h *Host) limited(g *gate, deadline time.Duration, f func(context.Context, 
 			s.Reset()
 			return
 		}
-		h.serve(&stream{Stream: s, remote: key}, func(ctx context.Context, st Stream) {
+		serve(ctx, &stream{Stream: s, remote: key}, func(ctx context.Context, st Stream) {
 			f(ctx, st)
 			leave()
 		})
 	}
 }
 
-func (h *Host) serve(s *stream, f func(context.Context, Stream)) {
-	ctx, cancel := context.WithCancel(h.alive)
-	defer cancel()
+func serve(ctx context.Context, s *stream, f func(context.Context, Stream)) {
 	f(ctx, s)
 	if ctx.Err() != nil {
 		s.Reset() // what was cut short must not look complete

@@ -15,14 +15,16 @@ import (
 // What a host holds at most. The gate's numbers are ours and are reached first;
 // libp2p's resource manager stands behind them.
 const (
-	streamsPerPeer = 64  // of one protocol, opened by one peer
-	streamsInAll   = 512 // of one protocol, opened by all peers
+	streamsPerPeer = 64   // of one protocol, opened by one peer
+	streamsInAll   = 512  // of one protocol, opened by all peers
+	inboundStreams = 1536 // of all protocols, and of none yet; their first windows fit into memoryBudget
 	hellosPerPeer  = 4
 	hellosInAll    = 128
 	connsLow       = 400 // the connection manager closes idle ones down to this
 	connsHigh      = 600
 	connsMax       = 1024
-	connsPerIP     = 64  // several nodes behind one address; loopback is exempt
+	connsPerIP     = 64 // several nodes behind one address; loopback is exempt
+	connsPerSubnet = connsMax / 2
 	protectedPeers = 256 // storage nodes whose connections are never closed for room
 	memoryBudget   = 1 << 30
 	fdBudget       = 4096
@@ -40,6 +42,9 @@ func newResourceManager() (network.ResourceManager, error) {
 		Memory: memoryBudget, FD: fdBudget,
 	}
 	l.SystemLimitIncrease = rcmgr.BaseLimitIncrease{}
+	// Connections in their handshake and streams without a protocol get no smaller limit of their
+	// own: one address could fill that.
+	l.TransientBaseLimit, l.TransientLimitIncrease = l.SystemBaseLimit, rcmgr.BaseLimitIncrease{}
 	bulk := rcmgr.BaseLimit{Streams: 1 << 13, StreamsInbound: 1 << 12, StreamsOutbound: 1 << 12, Memory: memoryBudget}
 	l.ProtocolBaseLimit, l.ProtocolLimitIncrease = bulk, rcmgr.BaseLimitIncrease{}
 	one := rcmgr.BaseLimit{Streams: 512, StreamsInbound: 256, StreamsOutbound: 256, Memory: memoryBudget / 4}
@@ -48,8 +53,8 @@ func newResourceManager() (network.ResourceManager, error) {
 	l.PeerBaseLimit.Memory = memoryBudget / 2
 	return rcmgr.NewResourceManager(rcmgr.NewFixedLimiter(l.Scale(memoryBudget, fdBudget)),
 		rcmgr.WithLimitPerSubnet(
-			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: 32, ConnCount: connsPerIP}},
-			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: 56, ConnCount: connsPerIP}}),
+			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: 32, ConnCount: connsPerIP}, {PrefixLength: 24, ConnCount: connsPerSubnet}},
+			[]rcmgr.ConnLimitPerSubnet{{PrefixLength: 56, ConnCount: connsPerIP}, {PrefixLength: 48, ConnCount: connsPerSubnet}}),
 		rcmgr.WithConnRateLimiters(connRate()),
 		rcmgr.WithMetricsDisabled())
 }

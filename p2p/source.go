@@ -3,6 +3,7 @@ package p2p
 import (
 	"net/netip"
 
+	"github.com/libp2p/go-libp2p/core/network"
 	manet "github.com/multiformats/go-multiaddr/net"
 
 	"holdfast/internal/ident"
@@ -29,6 +30,19 @@ func (h *Host) Source(peer ident.PublicKey) string {
 }
 
 const unknownSource = "unknown"
+
+func sourceOfConn(c network.ConnMultiaddrs) string {
+	from, _ := endpoint(c.RemoteMultiaddr())
+	return sourceOf(from.Addr())
+}
+
+// Source names the network that the stream comes from, as Host.Source does, but is "" for loopback.
+func (s *stream) Source() string {
+	if scopeOfAddr(s.Conn().RemoteMultiaddr()) == loopback {
+		return ""
+	}
+	return sourceOfConn(s.Conn())
+}
 
 func sourceOf(a netip.Addr) string {
 	a = a.Unmap().WithZone("")

@@ -44,7 +44,7 @@ func newTransport(s settings, t timing, guard *dialGuard, own *ownAddrs, moved *
 	mux.InitialStreamWindowSize, mux.MaxStreamWindowSize = yamuxWindow, yamuxMaxWindow
 	mux.MaxMessageSize = muxFrame - muxHeader
 	mux.ConnectionWriteTimeout = muxPatience
-	muxers := []tptu.StreamMuxer{{ID: yamux.ID, Muxer: &mux}}
+	muxers := []tptu.StreamMuxer{{ID: yamux.ID, Muxer: newSharedMuxer(&mux)}}
 	below, err := newHandshake(libp2ptls.ID, key, muxers)
 	if err != nil {
 		return nil, fmt.Errorf("start network: %w", err)

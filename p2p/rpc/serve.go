@@ -15,6 +15,7 @@ import (
 type Exchange struct {
 	link
 	gate     *Gate
+	source   string
 	reserved int64
 	expected []uint64 // lengths of the parts behind this request
 	pending  int64    // raw bytes of this request that were not read yet
@@ -35,7 +36,7 @@ const Unknown = "unknown"
 func (g *Gate) Serve(ctx context.Context, s Stream, refusals Refusals, answer func(ctx context.Context, x *Exchange, request []byte) error) {
 	stop := context.AfterFunc(ctx, s.Reset)
 	defer stop()
-	x := &Exchange{link: newLink(s, g.limits), gate: g}
+	x := &Exchange{link: newLink(s, g.limits), gate: g, source: sourceOf(s)}
 	for x.next(ctx, refusals, answer) {
 	}
 }
@@ -92,11 +93,11 @@ func (x *Exchange) answered(number uint64) {
 
 // answer runs the protocol's function within the gate's limits.
 func (x *Exchange) answer(ctx context.Context, request []byte, answer func(context.Context, *Exchange, []byte) error) error {
-	if !x.gate.take(x.Peer(), 1, 0) {
+	if !x.gate.take(x.Peer(), x.source, 1, 0) {
 		return ErrBusy
 	}
 	defer func() {
-		x.gate.give(x.Peer(), 1, x.reserved)
+		x.gate.give(x.Peer(), x.source, 1, x.reserved)
 		x.reserved = 0
 	}()
 	return answer(ctx, x, request)
@@ -124,7 +125,7 @@ func (x *Exchange) Hold(n int64) error { return x.reserve(n) }
 
 // reserve asks the gate for room.
 func (x *Exchange) reserve(n int64) error {
-	if !x.gate.take(x.Peer(), 0, n) {
+	if !x.gate.take(x.Peer(), x.source, 0, n) {
 		return ErrBusy
 	}
 	x.reserved += n

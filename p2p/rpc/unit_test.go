@@ -115,6 +115,20 @@ func TestFault(t *testing.T) {
 	}
 }
 
+func TestOneSubnetLeavesRoom(t *testing.T) {
+	for _, each := range []load{{requests: 1}, {bytes: 1 << 20}} {
+		g, taken := NewGate(Limits{}), 0
+		for i := range 1024 {
+			if g.take(ident.PublicKey{byte(i)}, "strangers", each.requests, each.bytes) {
+				taken++
+			}
+		}
+		if taken < 192 || !g.take(ident.PublicKey{0, 1}, "device", 16, 32<<20) {
+			t.Errorf("one subnet took %v %d times, and another is refused", each, taken)
+		}
+	}
+}
+
 // TestGate: whatever is taken and given back, no limit is ever passed, and in the
 // end nothing is counted.
 func TestGate(t *testing.T) {
@@ -129,7 +143,7 @@ func TestGate(t *testing.T) {
 		for range rapid.IntRange(1, 60).Draw(t, "steps") {
 			if len(held) > 0 && rapid.Bool().Draw(t, "give") {
 				i := rapid.IntRange(0, len(held)-1).Draw(t, "which")
-				g.give(held[i].peer, held[i].requests, held[i].bytes)
+				g.give(held[i].peer, "", held[i].requests, held[i].bytes)
 				held = append(held[:i], held[i+1:]...)
 				continue
 			}
@@ -145,7 +159,7 @@ func TestGate(t *testing.T) {
 				}
 			}
 			fits := peer.requests <= 3 && all.requests <= 5 && peer.bytes <= 30 && all.bytes <= 50
-			if got := g.take(w.peer, w.requests, w.bytes); got != fits {
+			if got := g.take(w.peer, "", w.requests, w.bytes); got != fits {
 				t.Fatalf("take %v of %v is %v", w, held, got)
 			}
 			if fits {
@@ -153,9 +167,9 @@ func TestGate(t *testing.T) {
 			}
 		}
 		for _, h := range held {
-			g.give(h.peer, h.requests, h.bytes)
+			g.give(h.peer, "", h.requests, h.bytes)
 		}
-		if g.all != (load{}) || len(g.peers) != 0 {
+		if g.all != (load{}) || len(g.peers)+len(g.from) != 0 {
 			t.Fatalf("%v, %d peers are left", g.all, len(g.peers))
 		}
 	})
