@@ -181,7 +181,10 @@ func (b *Board) begin(at place, operator ident.PublicKey, k *stock) *visit {
 	b.reach(at.node, operator)
 	v := b.record(at)
 	v.Shards = k.shards
-	return &visit{at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), hurry: v.Hurry, inventoried: v.Inventory, owed: v.unanswered.picks}
+	return &visit{
+		at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), owed: v.unanswered.picks,
+		hurry: v.Hurry, inventoried: v.Inventory, bucket: v.bucket,
+	}
 }
 
 // closer says that so many challenges were asked besides the usual ones.

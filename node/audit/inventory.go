@@ -23,16 +23,25 @@ func (w *visit) inventory(ctx context.Context, peer Peer, b *Board, now int64) {
 		return
 	}
 	var lacking []custody.Shard
+	differ := map[int][]int{} // the node's holders, by bucket
 	for _, h := range w.vault.Map.Of(w.at.node) {
 		expected := w.vault.Map.Expected(h)
 		for _, bucket := range expected.Differ(said.Buckets) {
+			differ[bucket] = append(differ[bucket], h)
+		}
+	}
+	for i := range custody.Buckets {
+		bucket := (w.bucket + i) % custody.Buckets
+		for _, h := range differ[bucket] {
 			rows := w.vault.Map.Bucket(h, bucket)
 			if len(rows) == 0 {
 				continue // it has more than it must, or another of its operators has given it something
 			}
 			unlisted, ok := w.unlisted(ctx, peer, said, bucket, rows)
 			if !ok {
-				return // nothing was compared; the next round goes on
+				// SPEC: A listing that breaks off counts as far as it got, and the next round continues there.
+				w.lacking, w.bucket = lacking, bucket
+				return
 			}
 			for _, s := range unlisted {
 				if !b.knows(w.at, s) {

@@ -27,6 +27,7 @@ type record struct {
 	Showing   showing `cbor:"showing"`   // what part of the groups that were drawn it has shown lately
 
 	unanswered unanswered // not stored
+	bucket     int        // at which a listing last broke off; not stored
 }
 
 func newRecord() record { return record{Score: million} }

@@ -24,6 +24,7 @@ type visit struct {
 	closer      int64  // the same, while something speaks against the holder as a whole
 	hurry       bool   // an inventory is due at once
 	inventoried int64  // when there was one last, ms
+	bucket      int    // with which a listing begins: in this round, and then in the next
 	owed        []pick // challenges that it has missed: before the round, and then with it
 
 	contact  Contact

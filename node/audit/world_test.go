@@ -72,6 +72,7 @@ type holder struct {
 	pages  int                    // of inventory
 	first  int                    // of the groups, were the first of their shard
 
+	budget  int                    // pages of one inventory after which it is busy; 0 for no limit
 	endless bool                   // what it lists never ends
 	fails   bool                   // it fails for a reason of its own, whatever group it is asked for
 	away    map[custody.Shard]bool // these are on a volume that is away
@@ -235,6 +236,9 @@ func (h line) Inventory(_ context.Context, nonce shardrpc.Nonce) (ident.Signed, 
 	if err := h.begin(); err != nil {
 		return ident.Signed{}, err
 	}
+	if h.budget > 0 {
+		h.pages = 0
+	}
 	var d custody.Digests
 	var buckets [custody.Buckets][]byte
 	for _, s := range h.list() {
@@ -252,7 +256,9 @@ func (h line) Inventory(_ context.Context, nonce shardrpc.Nonce) (ident.Signed, 
 func (h line) InventoryBucket(_ context.Context, bucket byte, after shardrpc.Ref) ([]shardrpc.Ref, bool, error) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	h.pages++
+	if h.pages++; h.budget > 0 && h.pages > h.budget {
+		return nil, false, shardrpc.ErrBusy
+	}
 	if h.endless {
 		row := [ident.HashSize]byte{0: bucket, 30: byte(h.pages >> 8), 31: byte(h.pages)}
 		return []shardrpc.Ref{{Segment: ident.NewCID(ident.DagCBOR, row)}}, true, h.begin()
