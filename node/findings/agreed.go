@@ -23,13 +23,19 @@ type Agreed struct {
 	Failed   map[ident.PublicKey]bool             // nodes that have failed as a whole
 	Withheld map[ShardAt]time.Time                // since when enough could not read them
 	Leaving  map[ident.PublicKey]time.Time        // nodes that are gone or to leave what they hold, since this one knows
-	Emptied  map[HolderTo]time.Time               // since when a member places most of a missed node's shards elsewhere
+	Emptied  map[HolderTo]Lasting                 // for how long a member places most of a missed node's shards elsewhere
 
 	Candidates []placement.Candidate // who could be given shards, with every operator of the charter
 }
 
 // HolderTo is a holder's node as one member, named by its operator, sees it.
 type HolderTo struct{ Node, Member ident.PublicKey }
+
+// Lasting is for how long a member has reported something.
+type Lasting struct {
+	Since time.Time     // moved forward by long gaps between its reports
+	For   time.Duration // at its last report
+}
 
 // Takeover decides which shards may get a new holder. The steward records what members agree on;
 // the ledgers consult it before they count a placement. It is safe for concurrent use.

@@ -28,7 +28,7 @@ func (s *survey) confirm(ctx context.Context, v *repair.View, in seen) error {
 		misses = misses || own[h].Silent > 0
 	}
 	var reports []ledger.AuditReport
-	var emptied map[findings.HolderTo]time.Time
+	var emptied map[findings.HolderTo]findings.Lasting
 	if misses {
 		var err error
 		if reports, err = s.reports(ctx, in.chain.Current()); err != nil {
@@ -90,19 +90,21 @@ func findsWrecked(r ledger.AuditReport, node ident.PublicKey) bool {
 
 // countMovedAsMissing rewrites the reports of members that have rebuilt most shards of a holder which
 // this node misses. Their finding would else end with a repair that no other member has counted. A count
-// that only lags behind a backup does not last for the grace. It returns since when each has lasted.
-func (s *survey) countMovedAsMissing(in seen, reports []ledger.AuditReport) map[findings.HolderTo]time.Time {
-	before, all := s.Takeover.AgreedOn(in.chain.ID()).Emptied, map[findings.HolderTo]time.Time{}
+// that only lags behind a backup does not last for the grace. It returns how long each has lasted.
+func (s *survey) countMovedAsMissing(in seen, reports []ledger.AuditReport) map[findings.HolderTo]findings.Lasting {
+	before := s.Takeover.AgreedOn(in.chain.ID()).Emptied
+	all := s.unreported(in, before, reports)
 	for _, r := range reports {
 		for i := range r.Holders {
 			h := &r.Holders[i]
 			own := in.audited.Holders[h.Node]
 			missing := own.Shards - (h.Shards - h.Missing)
-			if own.Down == 0 && own.FailedSince.IsZero() || h.Shards >= own.Shards || missing <= own.Shards/2 {
+			if !isMissed(own) || h.Shards >= own.Shards || missing <= own.Shards/2 {
 				continue
 			}
 			at := findings.HolderTo{Node: h.Node, Member: r.Operator}
-			if all[at] = s.first(before[at]); s.Now().Sub(all[at]) < s.Rules.After {
+			since := s.first(before[at].Since)
+			if all[at] = (findings.Lasting{Since: since, For: s.Now().Sub(since)}); all[at].For < s.Rules.After {
 				continue
 			}
 			if h.Shards == 0 {
@@ -110,6 +112,28 @@ func (s *survey) countMovedAsMissing(in seen, reports []ledger.AuditReport) map[
 			}
 			h.Shards, h.Missing = own.Shards, missing
 		}
+	}
+	return all
+}
+
+// isMissed reports whether a holder is down or has failed.
+func isMissed(h audit.Holder) bool { return h.Down != 0 || !h.FailedSince.IsZero() }
+
+// gapPart is what part of the grace a gap between a member's reports counts for at most.
+const gapPart = 10
+
+// unreported returns the waits of members that have sent no report this time. These go on, but a long
+// gap does not fill them: a member that returns may only lag.
+func (s *survey) unreported(in seen, before map[findings.HolderTo]findings.Lasting, reports []ledger.AuditReport) map[findings.HolderTo]findings.Lasting {
+	all := map[findings.HolderTo]findings.Lasting{}
+	for at, l := range before {
+		if !isMissed(in.audited.Holders[at.Node]) || slices.ContainsFunc(reports, func(r ledger.AuditReport) bool { return r.Operator == at.Member }) {
+			continue
+		}
+		if earliest := s.Now().Add(-l.For - s.Rules.After/gapPart); l.Since.Before(earliest) {
+			l.Since = earliest
+		}
+		all[at] = l
 	}
 	return all
 }

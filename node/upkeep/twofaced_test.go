@@ -9,6 +9,7 @@ import (
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/audit"
+	"holdfast/node/findings"
 	"holdfast/node/repair"
 )
 
@@ -107,6 +108,44 @@ func TestFindingOutlastsALoneRepair(t *testing.T) {
 				t.Errorf("%s: %+v, want lost %v", name, got, want)
 			}
 			b.Clock.Advance(w.Rules.After)
+		}
+	}
+}
+
+// A missed report does not restart the wait for a member's count, and a long silence does not replace it:
+// a member that returns may only lag.
+func TestMissedReportsRestartNoWait(t *testing.T) {
+	t.Parallel()
+	const none = -1
+	type step struct {
+		hours time.Duration // since the step before
+		left  int64         // of 10 shards, in that member's report
+	}
+	for name, c := range map[string]struct {
+		steps []step
+		lost  bool
+	}{
+		"one report is missed":    {[]step{{0, 1}, {22, 1}, {1, none}, {1, 1}}, true},
+		"it is off for a night":   {[]step{{0, 1}, {12, 1}, {12, none}, {0, 1}, {12, 1}}, true},
+		"it is off for two days":  {[]step{{0, 1}, {24, none}, {24, none}, {0, 1}}, false},
+		"it caught up in between": {[]step{{0, 1}, {22, 10}, {1, none}, {1, 1}}, false},
+	} {
+		b, w, _ := newSteward(t)
+		s := &survey{Steward: w}
+		in, err := s.read(t.Context(), b.Vault.ID())
+		must(t, err)
+		node := ledgertest.Key("no member's node").Public()
+		in.audited.Holders[node] = audit.Holder{Node: node, State: ledger.HolderGone, Down: 30 * time.Hour, Shards: 10}
+		var reports []ledger.AuditReport
+		for _, step := range c.steps {
+			b.Clock.Advance(step.hours * time.Hour)
+			if reports = nil; step.left != none {
+				reports = append(reports, s.report(audit.Holder{Node: node, State: ledger.HolderOK, Shards: step.left}))
+			}
+			s.Takeover.Agree(in.chain.ID(), findings.Agreed{Emptied: s.countMovedAsMissing(in, reports)})
+		}
+		if got := findsWrecked(reports[0], node); got != c.lost {
+			t.Errorf("%s: its count confirms the loss: %v", name, got)
 		}
 	}
 }
