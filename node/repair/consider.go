@@ -15,6 +15,7 @@ type concern struct {
 	finding finding
 	life    time.Duration
 	move    bool
+	spare   []int // unproved rows, without which it cannot be rebuilt
 }
 
 // kept returns a concern that stays as it is when the planner looks at other segments.
@@ -82,8 +83,33 @@ func (p *planner) consider(s custody.Segment, out *Outlook) (concern, bool) {
 		out.NoRoom++
 		return c, false
 	default:
+		return p.rescue(c)
+	}
+	return c, true
+}
+
+// mostRescues is how many segments a plan tries to rescue, for the reason given at mostRoomless.
+const mostRescues = 1 << 14
+
+// rescue says whether a segment with fewer than k rows may be rebuilt with unproved ones. It comes
+// last: most such tries may fail, and must not hold up repairs that succeed.
+//
+// SPEC: Where fewer than k other shards are left, its unproved ones are tried as sources, after all other repairs.
+func (p *planner) rescue(c concern) (concern, bool) {
+	s, f := c.segment, c.finding
+	if p.Unproved == nil || f.there() >= s.Code.K || p.rescues == mostRescues || p.ill(s) || p.Busy != nil && p.Busy(s.CID) {
 		return c, false
 	}
+	for _, row := range p.Unproved(s.CID) {
+		if slices.Contains(f.lost, row) && p.condition[s.Held[row]].Silent == 0 {
+			c.spare = append(c.spare, row)
+		}
+	}
+	if f.there()+len(c.spare) < s.Code.K || !p.room(s, f.lost) {
+		return c, false
+	}
+	p.rescues++
+	c.life = Forever
 	return c, true
 }
 
@@ -150,6 +176,9 @@ func (p *planner) task(c concern) Task {
 		}
 	}
 	t.From, t.Sure = p.sources(c, t.To)
+	for _, row := range c.spare {
+		t.Spare = append(t.Spare, Place{row, p.holders[c.segment.Held[row]].Node})
+	}
 	t.Back, t.Unread = p.back(c.segment, t.To)
 	return t
 }

@@ -125,15 +125,39 @@ func (c *Crew) count(read, written int64) {
 	}
 }
 
+// spareLimit is how long a failed holder has to prove a row.
+const spareLimit = 10 * time.Second
+
+// withSpare adds to a job's sources the spare rows of which their holders prove a group, as in an
+// audit. If too few do, no row has been fetched in vain.
+func (c *Crew) withSpare(ctx context.Context, j Job, d erasure.Descriptor) (Job, error) {
+	var failed error
+	for _, at := range j.Spare {
+		within, cancel := context.WithTimeout(ctx, spareLimit)
+		err := c.prove(within, j, d, at)
+		cancel()
+		if failed = errors.Join(failed, err); err == nil {
+			j.From = append(slices.Clip(j.From), at)
+		}
+	}
+	if k := d.Code().K; failed != nil && len(j.From) < k {
+		return j, fmt.Errorf("%w: %d of %d: %w", ErrSources, len(j.From), k, failed)
+	}
+	return j, nil
+}
+
 // rebuild makes the wanted rows of any k.
 func (c *Crew) rebuild(ctx context.Context, j Job, d erasure.Descriptor, rows [][]byte, want []int) error {
+	j, err := c.withSpare(ctx, j, d)
+	if err != nil {
+		return err
+	}
 	if err := c.gather(ctx, j, d, rows); err != nil {
 		return err
 	}
+	want = slices.DeleteFunc(slices.Clone(want), func(row int) bool { return len(rows[row]) > 0 }) // spare rows that were read
 	for _, row := range want {
-		if len(rows[row]) == 0 {
-			rows[row] = c.rows.get(d.RowSize())
-		}
+		rows[row] = c.rows.get(d.RowSize())
 	}
 	coder, err := c.coder(d.Code())
 	if err != nil {

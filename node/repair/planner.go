@@ -27,6 +27,7 @@ type planner struct {
 	most map[erasure.Code]int // shards that one zone may hold
 
 	roomless int // segments so far whose lost rows no operator has room for
+	rescues  int // segments so far that need unproved rows
 
 	// Used again for each segment.
 	others []int // indexes in nodes

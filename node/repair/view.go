@@ -28,6 +28,10 @@ type View struct {
 	// of any segment.
 	Missing func(segment ident.CID) []int
 
+	// Unproved lists those of the missing shards that count as lost only because their holder has
+	// failed as a whole: it may still have them. Nil: none of any segment.
+	Unproved func(segment ident.CID) []int
+
 	// Withheld lists the shards of a segment that Me has tried to copy for long, and could
 	// not. Those of holders that leave are rebuilt instead; one that goes back to its holder has to
 	// be read whole. Nil: none of any segment.
@@ -88,8 +92,9 @@ type Steward struct {
 type Task struct {
 	Segment custody.Segment
 	To      []Place // rows to be rebuilt, or moved, and who gets them; at least one
-	From    []Place // rows that are there, those to be asked first before the others; at least k, or the same rows as To in a move
+	From    []Place // rows that are there, those to be asked first before the others; at least k with Spare, or the same rows as To in a move
 	Sure    int     // so many of From, the first ones, are of holders that answer
+	Spare   []Place // unproved rows of failed holders, where fewer than k others are there
 	Back    []int   // rows of To that go back to the node that has lost them
 	Unread  []int   // rows of Back that could not be read from it
 	Life    time.Duration

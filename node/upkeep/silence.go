@@ -49,6 +49,7 @@ func (s *survey) confirm(ctx context.Context, v *repair.View, in seen) error {
 		}
 	}
 	v.Missing = in.missing(slices.Collect(maps.Keys(found.Withheld)), failed)
+	v.Unproved = in.unproved(failed)
 	s.Takeover.Agree(in.chain.ID(), found)
 	return nil
 }

@@ -96,6 +96,9 @@ func TestFailedHoldersAreJudgedByMembersTogether(t *testing.T) {
 		if got := v.Missing(hidden.Segment); len(got) != c.lost || len(v.Missing(shown.Segment)) != 0 {
 			t.Errorf("%s: lost %v", name, got)
 		}
+		if got := v.Unproved(hidden.Segment); len(got) != c.lost || len(v.Unproved(shown.Segment)) != 0 {
+			t.Errorf("%s: spare sources %v", name, got)
+		}
 	}
 }
 

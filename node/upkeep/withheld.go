@@ -45,6 +45,14 @@ func (in seen) missing(withheld []findings.ShardAt, failed map[ident.PublicKey]b
 	}
 }
 
+// unproved makes a view's list of the shards that these failed holders may still have.
+func (in seen) unproved(failed map[ident.PublicKey]bool) func(segment ident.CID) []int {
+	return func(segment ident.CID) []int {
+		lost := in.audited.Lost(in.custody, segment)
+		return slices.DeleteFunc(in.audited.Unproved(in.custody, segment, failed), func(row int) bool { return slices.Contains(lost, row) })
+	}
+}
+
 // failures are the holders that have failed in this node's own view.
 func (in seen) failures() map[ident.PublicKey]bool {
 	all := map[ident.PublicKey]bool{}
