@@ -20,8 +20,9 @@ import (
 //
 // A node may sign again for a shard that it holds, so that members who count different receipts
 // of it come to share one. It may not once the shard is lost or is to leave: the newest receipt
-// wins, so it would outdate every repair. Signing again is no finding. A member that got the
-// segment late may not have heard yet that the shard has moved, so it leaves repeats to the others.
+// wins, so it would outdate every repair. Signing again is no finding. Members differ in no receipt
+// of an entry's body, or from before they knew the segment, so these need no repeat. One could only
+// undo a move that this member has missed.
 //
 // A receipt that moves a shard must be recent, also if another member tells it. A node erases a copy
 // that members place elsewhere, so an old receipt that nobody counted proves nothing.
@@ -36,8 +37,8 @@ type Left func(s custody.Segment, by ident.PublicKey, certified time.Time) []int
 // ErrKept says that a placement is about a shard that its holder keeps.
 var ErrKept = errors.New("its current holder still has it")
 
-// errRepeated says that the node of a placement holds all of its shards already, and has
-// lost some or is to give them up.
+// errRepeated says that the node of a placement holds all of its shards already, and may
+// not sign again for some.
 var errRepeated = fmt.Errorf("%w: %w", ledger.ErrReceipt, ErrKept)
 
 // offer is how a placement has come here.
@@ -100,9 +101,6 @@ func (v *vault) mayTake(r ledger.Receipt, c ledger.NodeCertificate, left Left) (
 	if err != nil {
 		return false, false, err
 	}
-	if n.repeatsUnheard(r.Shards, holder) {
-		return false, false, fmt.Errorf("%w: it repeats a shard that may have moved before this member knew it: %w", ledger.ErrReceipt, ErrKept)
-	}
 	operators := v.inForce().Operators()
 	for _, sh := range fresh {
 		s := n.segments[sh.Segment]
@@ -123,11 +121,11 @@ type namedSegments struct {
 	segments  map[ident.CID]custody.Segment
 	certified map[ident.CID]int64    // ms, of segments with shards that have no holder
 	heard     map[custody.Shard]bool // placed by a receipt that counts on the word of others
-	unheard   map[ident.CID]bool     // see custodian.mayMissMoves
+	seen      map[custody.Shard]bool // placed by a later receipt from this member's time
 }
 
 func (v *vault) readNamed(r ledger.Receipt) (namedSegments, error) {
-	n := namedSegments{custody.New(), map[ident.CID]custody.Segment{}, map[ident.CID]int64{}, map[custody.Shard]bool{}, map[ident.CID]bool{}}
+	n := namedSegments{custody.New(), map[ident.CID]custody.Segment{}, map[ident.CID]int64{}, map[custody.Shard]bool{}, map[custody.Shard]bool{}}
 	return n, v.read(func(x index) error {
 		if err := x.holders(n.m); err != nil {
 			return err
@@ -150,15 +148,10 @@ func (v *vault) readNamed(r ledger.Receipt) (namedSegments, error) {
 				if err != nil {
 					return err
 				}
-				n.heard[custody.Shard{Segment: s.CID, Index: row}] = !e.found
+				shard := custody.Shard{Segment: s.CID, Index: row}
+				n.heard[shard], n.seen[shard] = !e.found, claim.Time+ledger.OldestLater.Milliseconds() >= at.rec.Seen
 			}
-			if !known {
-				continue
-			}
-			if n.unheard[sh.Segment], err = at.mayMissMoves(r.Time); err != nil {
-				return err
-			}
-			if slices.Contains(s.Held, custody.Nowhere) {
+			if known && slices.Contains(s.Held, custody.Nowhere) {
 				if n.certified[sh.Segment], err = at.certifiedSince(); err != nil {
 					return err
 				}
@@ -168,32 +161,30 @@ func (v *vault) readNamed(r ledger.Receipt) (namedSegments, error) {
 	})
 }
 
-// repeatsUnheard reports whether a holder signs again for a shard whose moves this member may have missed.
-func (n namedSegments) repeatsUnheard(shards []ledger.ReceiptShard, holder int) bool {
-	return slices.ContainsFunc(shards, func(sh ledger.ReceiptShard) bool {
-		return n.unheard[sh.Segment] && n.segments[sh.Segment].Held[sh.Index] == holder
-	})
-}
-
 // withoutRepeats returns the shards that a holder does not have yet, and whether it has the others
-// by this member's own finding. If one of those is lost or is to leave, the error is errRepeated,
+// by this member's own finding. If one of those may not be repeated, the error is errRepeated,
 // or ErrKept where new shards come with it: the steward then offers smaller receipts.
+//
+// SPEC: A shard that is already with the node is there by a later placement, dated at most an hour before
+// the member first saw the segment, and is not lost or to be moved
 func (n namedSegments) withoutRepeats(shards []ledger.ReceiptShard, holder int, left Left) (fresh []ledger.ReceiptShard, found bool, err error) {
-	found, lost := true, false
+	found, barred := true, false
 	for _, sh := range shards {
 		s, row := n.segments[sh.Segment], int(sh.Index)
 		if holder == custody.Nowhere || row >= len(s.Held) || s.Held[row] != holder {
 			fresh = append(fresh, sh)
 			continue
 		}
-		found = found && !n.heard[custody.Shard{Segment: s.CID, Index: row}]
-		lost = lost || slices.Contains(left(s, ident.PublicKey{}, ledger.Time(n.certified[s.CID])), row)
+		shard := custody.Shard{Segment: s.CID, Index: row}
+		found = found && !n.heard[shard]
+		barred = barred || !n.seen[shard]
+		barred = barred || slices.Contains(left(s, ident.PublicKey{}, ledger.Time(n.certified[s.CID])), row)
 	}
 	switch {
-	case !lost:
+	case !barred:
 		return fresh, found, nil
 	case len(fresh) == 0:
 		return nil, false, errRepeated
 	}
-	return nil, false, fmt.Errorf("%w: it repeats a shard that its node has lost or is to give up: %w", ledger.ErrReceipt, ErrKept)
+	return nil, false, fmt.Errorf("%w: it repeats a shard that its node has lost, is to give up or needs no receipt for: %w", ledger.ErrReceipt, ErrKept)
 }

@@ -188,9 +188,20 @@ func TestWithheldReceiptEmptiesNoHolder(t *testing.T) {
 	if got := w.placedAt(1, s, 0); got.Node != other.Node.Public() || !got.Found {
 		t.Errorf("on the word of f+1: %+v", got)
 	}
-	// A repeat moves nothing, so its age does not matter.
-	again := ledger.Placement{V: 1, Receipt: w.moved(4, -month/2, shard(s, 0, 0)), Cert: other.Certificate}
-	mustNot(t, store.AdoptPlacement(w.id(), again, liar.Operator.Public(), nil))
+}
+
+// A liar gives each member another receipt of one repair, just before it is too old. Members must
+// still come to share one, so the age of a repeat does not matter.
+func TestOldRepeatUnitesMembers(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t)
+	s := withThree(c.lane, 1)
+	c.run(c.lane, s)
+	store, holder := c.stores[0], c.vault.Members[3]
+	mustNot(t, store.AddPlacement(c.id(), c.moved(3, -ledger.OldestLater, shard(s, 0, 0)), holder.Certificate, everyRow))
+	c.wait(day)
+	again := ledger.Placement{V: 1, Receipt: c.moved(3, 0, shard(s, 0, 0)), Cert: holder.Certificate}
+	mustNot(t, store.AdoptPlacement(c.id(), again, c.vault.Members[1].Operator.Public(), nil))
 }
 
 // A shard moves, and a lying member has its former holder sign for it once more. A member that learns
@@ -226,6 +237,48 @@ func TestNewcomerUndoesNoMove(t *testing.T) {
 			}
 			c.wait(day)
 			mustNot(t, newcomer.AddPlacement(c.id(), c.moved(3, 31*day, shard(s, 0, 0)), next.Certificate, nil))
+		})
+	}
+}
+
+// The same receipt is told to a member that was away for the move, or that joined days ago and has
+// heard only of older ones. No two members need it to agree, so that member must not count it.
+func TestAbsentMemberUndoesNoMove(t *testing.T) {
+	t.Parallel()
+	for name, joined := range map[string]bool{"away": false, "slow newcomer": true} {
+		t.Run(name, func(t *testing.T) {
+			c := newCourt(t) // f = 1
+			s := withThree(c.lane, 1)
+			c.run(c.lane, s, 0, 1, 2)
+			former, liar, next, absent := c.vault.Members[0], c.vault.Members[2], c.vault.Members[3], c.stores[3]
+			if joined {
+				c.wait(day)
+			}
+			mustNot(t, absent.Adopt(c.id(), c.vault.Link(s)))
+			if joined {
+				mustNot(t, tell(absent, c.vault, c.moved(0, time.Minute, shard(s, 0, 0)), former.Certificate))
+			} else {
+				c.wait(day)
+			}
+			move := c.moved(3, day, shard(s, 0, 0))
+			for _, store := range c.stores[:3] {
+				mustNot(t, store.AddPlacement(c.id(), move, next.Certificate, everyRow))
+			}
+			c.wait(2 * day)
+			again := ledger.Placement{V: 1, Receipt: c.moved(0, 3*day, shard(s, 0, 0)), Cert: former.Certificate}
+			_ = absent.AddPlacement(c.id(), again.Receipt, again.Cert, nil)
+			c.wait(30 * day)
+			_ = absent.AdoptPlacement(c.id(), again, liar.Operator.Public(), nil)
+			for _, l := range must(absent.Placements(c.id(), namesOf(s)[0])) {
+				_ = c.stores[1].AdoptPlacement(c.id(), l, next.Operator.Public(), nil)
+			}
+			_ = c.stores[1].AdoptPlacement(c.id(), again, liar.Operator.Public(), nil)
+			mustNot(t, tell(absent, c.vault, move, next.Certificate))
+			for _, i := range []int{1, 3} {
+				if got := c.placedAt(i, s, 0); got.Node != next.Node.Public() {
+					t.Errorf("member %d places the shard with %v", i, got.Node)
+				}
+			}
 		})
 	}
 }

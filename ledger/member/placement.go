@@ -20,7 +20,7 @@ import (
 // kept for no shard any more is forgotten. Which of several operators has the shard is what
 // custody.Map.Settle makes of all. It is on the disk when AddPlacement returns nil. While
 // this member doubts its clock it cannot say since when, and takes none. A receipt for shards that
-// were rebuilt on the node that lost them changes nothing, and is no error.
+// were rebuilt on the node that lost them, or that the body puts there, changes nothing, and is no error.
 func (s *Store) AddPlacement(vault ident.CID, receipt, cert ident.Signed, left Left) error {
 	v, err := s.vault(vault)
 	if err != nil {

@@ -2,7 +2,6 @@ package member
 
 import (
 	"fmt"
-	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -55,16 +54,6 @@ func (c *custodian) certifiedSince() (int64, error) {
 	if c.since > 0 {
 		return c.since, nil
 	}
-	at, err := c.certifiedAt()
-	if err != nil {
-		return 0, err
-	}
-	c.since = max(at, c.rec.Seen)
-	return c.since, nil
-}
-
-// certifiedAt returns the median of the votes' clocks of the entry that was opened last, in ms.
-func (c *custodian) certifiedAt() (int64, error) {
 	l, err := c.rec.link()
 	if err != nil {
 		return 0, err
@@ -73,21 +62,6 @@ func (c *custodian) certifiedAt() (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read certificate of entry %s: %w", c.entry, err)
 	}
-	return ledger.Millis(at), nil
-}
-
-// hearMoves is how long a member that got an entry late has to hear where its shards have moved.
-const hearMoves = 24 * time.Hour
-
-// mayMissMoves reports whether, at a time in ms, this member may not have heard yet of the moves of
-// the entry that was opened last.
-//
-// SPEC: A member that first saw the segment over an hour after its entry's time refuses any repeat
-// unless it is dated at least a day after that sight.
-func (c *custodian) mayMissMoves(when int64) (bool, error) {
-	if when-hearMoves.Milliseconds() >= c.rec.Seen {
-		return false, nil
-	}
-	at, err := c.certifiedAt()
-	return c.rec.Seen-at > ledger.OldestLater.Milliseconds(), err
+	c.since = max(ledger.Millis(at), c.rec.Seen)
+	return c.since, nil
 }

@@ -78,7 +78,7 @@ func TestFormerMembersAreAsked(t *testing.T) {
 			must(t, p.There.Ledgers.Request(t.Context(), v.ID(), request, ident.Signed{}))
 			r := p.court.ReleaseOf(request.CID(), segment)
 			p.take()
-			must(t, p.There.Ledgers.AddPlacement(t.Context(), v.ID(), p.move(kept, 3)))
+			must(t, p.There.Ledgers.AddPlacement(t.Context(), v.ID(), p.repeat(kept, 3)))
 			placed := p.moved(p.There, kept)
 			p.leaveOut(c.gone)
 			p.Away.Clock.Advance(c.after)

@@ -40,6 +40,15 @@ func (p movingPeer) Moves(ctx context.Context, vault ident.CID, from ledger.Move
 // move is a later receipt of a member for its own shard of every segment of a snapshot.
 func (c *couple) move(s ledgertest.Step, m int) ledgerrpc.Placement { return c.MoveOf(s, m, m) }
 
+// repeat is a move that each of the pair counts on its own: both count an earlier one.
+func (c *couple) repeat(s ledgertest.Step, m int) ledgerrpc.Placement {
+	c.T.Helper()
+	c.tell(c.There, c.move(s, m), 3)
+	c.tell(c.Away, c.move(s, m), 3)
+	c.There.Clock.Advance(time.Second)
+	return c.move(s, m)
+}
+
 // tell has the first members tell one of the pair that they count a placement. It takes f+1, three.
 func (c *couple) tell(b *nodetest.Bench, pl ledgerrpc.Placement, tellers int) {
 	c.T.Helper()
@@ -109,13 +118,15 @@ func TestCatchUpWithMovesOfLiars(t *testing.T) {
 	c := newCouple(t)
 	step := c.Lane.Snapshot("one", 1)
 	c.Adopt(c.There, c.Lane, step)
-	early, forged, good := c.move(c.Lane.Snapshot("nobody has it", 1), 1), c.move(step, 2), c.move(step, 3)
+	must(t, c.puller.runOnce(t.Context()))
+	early, forged, good := c.move(c.Lane.Snapshot("nobody has it", 1), 1), c.move(step, 2), c.repeat(step, 3)
+	before := c.moved(c.Away, step)
 	forged.Certificate = good.Certificate
 	shown := 0
 	c.peer = movingPeer{Peer: c.There.Ledgers, shown: &shown, first: []ledgerrpc.Placement{forged, early, good}}
 	for run := 1; run < movesPatience; run++ {
 		must(t, c.puller.runOnce(t.Context()))
-		if got := c.moved(c.Away, step); len(got) != 0 || shown != run+1 {
+		if got := c.moved(c.Away, step); !slices.Equal(got, before) || shown != run+1 {
 			t.Fatalf("run %d: %v, %d shown", run, got, shown)
 		}
 	}
@@ -149,7 +160,8 @@ func TestDisputedShardsAreRead(t *testing.T) {
 	c.Adopt(c.There, c.Lane, step)
 	vault, segment := c.There.Vault.ID(), step.Segments()[0]
 
-	c.tell(c.There, c.move(step, 1), 3)
+	must(t, c.puller.runOnce(t.Context()))
+	c.tell(c.There, c.repeat(step, 1), 3)
 	must(t, c.puller.runOnce(t.Context()))
 	if len(c.unread.shards) != 0 {
 		t.Errorf("%v are read, although both members agree", c.unread.shards)

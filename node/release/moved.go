@@ -14,6 +14,7 @@ import (
 	"holdfast/node/members"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
+	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -63,6 +64,7 @@ type MovedSweeperConfig struct {
 // Placer is a member, who says who holds what.
 type Placer interface {
 	Placed(ctx context.Context, vault ident.CID, nonce [16]byte, shards []ledger.ShardName) (ident.Signed, error)
+	Placements(ctx context.Context, vault ident.CID, segments []ident.CID) ([]ledgerrpc.Placement, error)
 }
 
 // Prover is a holder, who shows that it has what it is asked for.

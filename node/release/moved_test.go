@@ -13,6 +13,7 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/members"
 	"holdfast/node/nodetest"
+	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -32,6 +33,7 @@ type scribe struct {
 	vote   ident.PrivateKey
 	edit   func(*ledger.Placed)
 	charge ident.CID
+	counts []ledgerrpc.Placement
 }
 
 type oneScribe struct {
@@ -57,6 +59,10 @@ func (s oneScribe) Placed(_ context.Context, vault ident.CID, nonce [16]byte, sh
 		say.edit(&p)
 	}
 	return ledger.SignPlaced(say.vote, p)
+}
+
+func (s oneScribe) Placements(context.Context, ident.CID, []ident.CID) ([]ledgerrpc.Placement, error) {
+	return s.says[s.node].counts, nil
 }
 
 // away is a shard on this node's shelf, and another node, which holds it by the word of

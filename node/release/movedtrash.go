@@ -22,7 +22,8 @@ func movedAway() ident.CID { return ident.NewCID(ident.DagCBOR, [ident.HashSize]
 
 // empty goes through what is in the trash because it has moved: it comes back if members do
 // not say so any more, or if its new holder has lost it; it is erased when the trash time of
-// the strictest charter has passed, all is as it was, and the new holder has proved it again.
+// the strictest charter has passed, all is as it was, no receipt of this node can count for it any
+// more, and the new holder has proved it again.
 func (m *MovedSweeper) empty(ctx context.Context) {
 	now := m.Now()
 	if now.Before(m.review) {
@@ -91,8 +92,14 @@ func (m *MovedSweeper) emptySome(ctx context.Context, chain ledger.Chain, bin []
 			to[k] = node
 		}
 	}
-	for _, d := range bin {
+	agree := map[store.Key]int{}
+	for i, d := range bin {
 		node, still := to[d.Key]
+		for _, a := range answers {
+			if a.Shards[i].Node == node {
+				agree[d.Key]++
+			}
+		}
 		switch {
 		case !still:
 			err = errors.Join(err, m.recall(ctx, d, "members no longer confirm that another node holds it"))
@@ -101,7 +108,8 @@ func (m *MovedSweeper) emptySome(ctx context.Context, chain ledger.Chain, bin []
 		}
 	}
 	for node, list := range due {
-		err = errors.Join(err, m.eraseProved(ctx, m.Prover(chain, node), list))
+		list, failed := m.outdated(ctx, chain, node, list, agree)
+		err = errors.Join(err, failed, m.eraseProved(ctx, m.Prover(chain, node), list))
 	}
 	return err
 }

@@ -131,7 +131,11 @@ func TestWithheldShardOutlastsAnEarlyRepair(t *testing.T) {
 		Shards: []ledger.ReceiptShard{{Segment: segment, Index: int64(at.Ref.Index), Shard: payload}},
 	})
 	must(t, err)
-	must(t, b.Stores().Member.AddPlacement(at.Vault, receipt, b.Vault.Members[1].Certificate, nil))
+	told := ledger.Placement{V: 1, Receipt: receipt, Cert: b.Vault.Members[1].Certificate}
+	for _, m := range b.Vault.Members[1:4] { // f+1
+		err = b.Stores().Member.AdoptPlacement(at.Vault, told, m.Operator.Public(), nil)
+	}
+	must(t, err)
 	who.reads = map[ident.PublicKey]ledgerrpc.Readable{
 		node(2): ledgerrpc.Withheld, node(3): ledgerrpc.Withheld, node(4): ledgerrpc.Reads, node(5): ledgerrpc.Reads, node(6): ledgerrpc.Reads, // the last one lies
 	}
