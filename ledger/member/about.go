@@ -15,7 +15,7 @@ const (
 	aboutAccepted  = "accepted"  // ms, the time in the acceptance
 	aboutEntries   = "entries"   // number of certified entries
 	aboutForgotten = "forgotten" // vote key whose locks were lost
-	aboutLoss      = "loss"      // ms, when this store last found that it had lost what it knew
+	aboutLoss      = "loss"      // ms, when this store last found that it had lost what it knew; may be undated
 	aboutFrozen    = "frozen"    // charter that makes room for its successor
 	aboutReplaced  = "replaced " // followed by an entry: its certificate, see replaced.go
 	aboutFrozenAt  = "frozen at" // ms, since when; undated if the clock was in doubt
@@ -67,7 +67,7 @@ func (x index) forgottenKey() ident.PublicKey {
 	return key
 }
 
-// putForgotten notes that the votes under a key were lost, and when that was found.
+// putForgotten notes that the votes under a key were lost, and when that was found. Now may be undated.
 func (x index) putForgotten(vote ident.PublicKey, now int64) error {
 	return errors.Join(x.putNumber(aboutLoss, now), x.put(aboutBucket, []byte(aboutForgotten), vote.Bytes()))
 }

@@ -70,6 +70,10 @@ func (s *Store) keep(v *vault) (err error) {
 	now := ledger.Millis(s.cfg.Now())
 	err = s.db.Update(func(tx *bolt.Tx) error {
 		x, err := createIndex(tx, v.signed)
+		// This node may have lost the vault's ledger, and a clock in doubt cannot say when.
+		if err == nil && waits && s.firstSight() == undated {
+			err = x.putNumber(aboutLoss, undated)
+		}
 		if err != nil {
 			return err
 		}

@@ -43,7 +43,7 @@ func (v *vault) forget(c ledger.Certificate) error {
 		key = lost
 		v.store.cfg.Log.Error("a vote of this member is missing from its store; it has stopped signing", "vault", v.id, "place", at.String(), "entry", c.Entry)
 		return nil
-	}, func(x index) error { return x.putForgotten(key, ledger.Millis(v.store.cfg.Now())) })
+	}, func(x index) error { return x.putForgotten(key, v.store.firstSight()) })
 }
 
 // hasForgotten reports whether the votes under a key were lost.

@@ -21,9 +21,9 @@ func (v *vault) isNewTo(x index, c ledger.ReleaseCertificate) (bool, error) {
 	return !ok || m.Operator != v.store.cfg.Operator || ledger.Millis(c.Time()) < since, nil
 }
 
-// correctBeginnings resets the times that isNewTo compares with, where a clock that was ahead has put
-// them in the future: this member would undo no release until then. It does nothing while the clock is
-// in doubt.
+// correctBeginnings resets the times that isNewTo compares with, where they are undated or a clock that
+// was ahead has put them in the future: this member would undo no release until then. It does nothing
+// while the clock is in doubt.
 func (v *vault) correctBeginnings() error {
 	now := v.store.firstSight()
 	if now == undated {

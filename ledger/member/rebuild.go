@@ -117,7 +117,7 @@ func (b *rebuilder) fill(v *vault) error {
 		if err != nil {
 			return err
 		}
-		now := ledger.Millis(b.store.cfg.Now())
+		now := b.store.firstSight()
 		m, ok := v.inForce().Member(b.store.cfg.Operator)
 		if !ok {
 			return x.putNumber(aboutLoss, now)

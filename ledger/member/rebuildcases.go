@@ -152,7 +152,11 @@ func (b *rebuilder) release(v *vault, id ident.CID, undone bool) error {
 		}
 		b.found.Releases++
 		rec.Closed = true
-		return x.putRelease(id, rec)
+		if b.store.firstSight() != undated {
+			return x.putRelease(id, rec)
+		}
+		rec.Until = undated // see dateReleases
+		return errors.Join(x.putRelease(id, rec), x.putNumber(aboutUndated, 1), x.forget(rec.Request))
 	})
 }
 

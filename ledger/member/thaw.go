@@ -44,8 +44,8 @@ func (x index) prolong(charter ident.CID, now int64) error {
 	return x.moveDeadlines(open, func(r releaseRecord) (int64, error) { return min(r.Until+now-since, undated), nil })
 }
 
-// dateReleases starts the trash time of the releases that prolong has left undated, unless the clock
-// is still in doubt.
+// dateReleases starts the trash time of the releases that prolong or Rebuild has left undated, unless
+// the clock is still in doubt.
 func (v *vault) dateReleases() error {
 	waiting := false
 	err := v.read(func(x index) error {

@@ -7,6 +7,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
 )
 
 // offBy runs f while all clocks are off by d, and in doubt unless d is 0.
@@ -96,6 +98,69 @@ func TestUndoCertificateInDoubtCoversTheOthers(t *testing.T) {
 	for i, want := range []ledger.ReleaseState{ledger.ReleaseUndone, ledger.ReleaseCertified} {
 		if got := c.standing(i, releases[1]).State; got != want {
 			t.Errorf("member %d reports state %v, want %v", i, got, want)
+		}
+	}
+}
+
+// A member loses its ledger or its database and starts again with its clock a year behind. It then
+// hears of a release whose shards are erased, and must not take that for a new one.
+func TestLossInDoubtReopensNoRelease(t *testing.T) {
+	for _, event := range []string{"wipe", "rebuild"} {
+		t.Run(event, func(t *testing.T) {
+			c := newCourt(t, atOnce)
+			one := c.add("one", 1)
+			request := c.ask(ledger.RequestRelease, one)
+			c.opine(ledger.Approve, request, 0, 1)
+			release := c.release(request, one.Segments()...)
+			c.wait(7 * day)
+			c.standing(3, release)
+			c.succeed(c.vault.Next(nil), false, 0, 1, 2, 3)
+
+			mustNot(t, c.stores[3].Close())
+			c.offBy(-365*day, func() {
+				if event == "rebuild" {
+					must(member.Rebuild(c.config(3)))
+					c.stores[3] = open(t, c.config(3))
+					return
+				}
+				m := &c.vault.Members[3]
+				c.dirs[3], m.Vote = t.TempDir(), ledgertest.Key("vote key after the loss")
+				m.Certificate = must(ledger.SignNodeCertificate(m.Operator, m.Describe()))
+				c.stores[3] = open(t, c.config(3))
+				must(c.stores[3].Key(c.id(), [16]byte{9}, ""))
+				must(c.stores[3].Accept(c.vault.Signed))
+			})
+			s := c.stores[3]
+			c.succeed(c.renewal(3), false, 0, 1, 2)
+			follow(t, c.id(), c.stores[0], s, c.owner.Key.Public(), c.lane.Key.Public())
+			_, err := s.Undo(c.id(), c.vault.Undo(c.vault.Owner, release))
+			wantErr(t, err, ledger.ErrTooLate)
+
+			mustNot(t, s.DateEntries())
+			two := c.add("two", 1)
+			request = c.ask(ledger.RequestRelease, two)
+			c.opine(ledger.Approve, request, 0, 1)
+			_, err = s.Undo(c.id(), c.vault.Undo(c.vault.Owner, c.release(request, two.Segments()...)))
+			mustNot(t, err)
+		})
+	}
+}
+
+// The trash time that a rebuilt member reports is neither cut short nor prolonged by a clock in doubt.
+func TestRebuildInDoubtMovesNoDeadline(t *testing.T) {
+	for _, off := range []time.Duration{-365 * day, 365 * day} {
+		c := newCourt(t, atOnce)
+		one := c.add("one", 1)
+		request := c.ask(ledger.RequestRelease, one)
+		c.opine(ledger.Approve, request, 0, 1)
+		release := c.release(request, one.Segments()...)
+		mustNot(t, c.stores[3].Close())
+		c.offBy(off, func() { must(member.Rebuild(c.config(3))) })
+		c.stores[3] = open(t, c.config(3))
+		c.succeed(c.renewal(3), false, 0, 1, 2)
+		follow(t, c.id(), c.stores[0], c.stores[3], c.owner.Key.Public())
+		if got, want := c.standing(3, release).Until, ledger.Millis(c.now().Add(7*day)); got != want {
+			t.Errorf("clock off by %v: the trash time ends at %v, want %v", off, ledger.Time(got), ledger.Time(want))
 		}
 	}
 }
