@@ -25,17 +25,19 @@ func checkRescue(v View, p Proposal, s Succession, now time.Time) error {
 	if !ok {
 		return fmt.Errorf("%w: no requests are known", ErrKind)
 	}
-	// One to which the reports bind the lane has been judged by so many that one is honest.
-	if !p.Bound().Defined() {
-		if err := CheckVoteKeys(r.Chain().Current(), s.Charter, now); err != nil {
-			return err
-		}
-		if err := r.PassedHere(s.Rescued.Request); err != nil {
-			return err
-		}
-		if err := checkStandstill(r.NewestVotes(), s.Rescued.Losses, now); err != nil {
-			return err
-		}
+	// One to which the reports bind the lane has been judged by so many that one is honest. They
+	// are frozen since, so an entry that it leaves out and that turns up later is not final.
+	if p.Bound().Defined() {
+		return nil
+	}
+	if err := CheckVoteKeys(r.Chain().Current(), s.Charter, now); err != nil {
+		return err
+	}
+	if err := r.PassedHere(s.Rescued.Request); err != nil {
+		return err
+	}
+	if err := checkStandstill(r.NewestVotes(), s.Rescued.Losses, now); err != nil {
+		return err
 	}
 	if err := checkStarts(r, p, s); err != nil {
 		return err

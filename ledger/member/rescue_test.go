@@ -213,3 +213,44 @@ func (g *guarded) opineAt(name string, request ident.CID, members ...int) {
 		}
 	}
 }
+
+// A withheld certificate arrives when a rescue is certified and lacks its acks. The owner's lane is bound
+// to the rescue, and has no other way on.
+func TestWithheldCertificateBlocksNoBoundRescue(t *testing.T) {
+	g := newGuarded(t)
+	lane := g.device("device")
+	snapshot := lane.Snapshot("withheld", 1)
+	withheld := ledger.Link{V: 1, Entry: snapshot.Signed, Body: snapshot.Body, Cert: g.votes(snapshot, 0, 2, 3)}
+	g.loseVotesLater(2)
+	g.loseVotesLater(3)
+	next := g.renewal(0, 1, 2, 3)
+	request := g.vault.AskRescue(next, g.lossesOf(2, 3))
+	g.asked(request, next, 0, 1)
+	g.opineAt("Ann", request.CID(), 0, 1)
+	g.opineAt("Bob", request.CID(), 0, 1)
+	g.after = g.vault.Charter.RescueWait()
+	s := g.rescueStep(request, next, []string{"Ann", "Bob"}, 0, 1)
+	electorate := g.vault.Charter.Electorate(s.Entry)
+	link := ledger.Link{V: 1, Entry: s.Signed, Body: s.Body}
+	link.Cert = must(ledger.NewCertificate([]ident.Signed{must(g.propose(0, s)), must(g.propose(1, s))}, electorate))
+	g.reports(g.owner, s, 1, 0, 1)
+	for i := range 2 {
+		g.adopt(i, link)
+		g.adopt(i, withheld)
+	}
+
+	proposal := g.owner.Again(s, 2, g.reports(g.owner, s, 2, 0, 1)...)
+	var votes []ident.Signed
+	for i := range 2 {
+		vote, err := g.stores[i].Propose(g.id(), proposal, s.Signed, s.Body)
+		mustNot(t, err)
+		votes = append(votes, vote)
+	}
+	link.Cert = must(ledger.NewCertificate(votes, electorate))
+	link.Acks = g.certify(link.Cert, 0, 1)
+	g.adopt(0, link)
+	g.vault.Charter = must(ledger.VerifyNextCharter(next, g.vault.Charter))
+	if h := g.heads(0).Lane(lane.Key.Public()); h.Height != 0 {
+		t.Errorf("head %+v", h)
+	}
+}
