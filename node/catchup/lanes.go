@@ -70,11 +70,10 @@ func (t *vaultPull) lane(ctx context.Context, m ledger.Member, lane ident.Public
 	}
 	from, have := max(own[lane].Height, 1), own[lane].Entry
 	for t.left > 0 {
-		links, err := ask(ctx, func(ctx context.Context) ([][]byte, error) {
-			return t.At(m.Node).Links(ctx, t.vault, lane, from, min(pullPage, t.left+1))
-		})
+		// A page may take the member's whole time, like a body.
+		links, err := t.At(m.Node).Links(ctx, t.vault, lane, from, min(pullPage, t.left+1))
 		if err != nil || len(links) == 0 {
-			return err
+			return orSilent(err)
 		}
 		for _, l := range links {
 			if t.left <= 0 {

@@ -142,11 +142,10 @@ func (r *Revocations) from(ctx context.Context, chain ledger.Chain, m ledger.Mem
 func (r *Revocations) readOn(ctx context.Context, chain ledger.Chain, m ledger.Member, o book.OwnerLane, until int64) (book.OwnerLane, error) {
 	owner := chain.Current().Owner
 	for o.Height < until {
-		links, err := ask(ctx, func(ctx context.Context) ([][]byte, error) {
-			return r.At(m.Node).Links(ctx, chain.ID(), owner, o.Height+1, pullPage)
-		})
+		// A page on a slow line needs more than members.AskLimit: it may take the member's whole time.
+		links, err := r.At(m.Node).Links(ctx, chain.ID(), owner, o.Height+1, pullPage)
 		if err != nil || len(links) == 0 {
-			return o, err
+			return o, orSilent(err)
 		}
 		for _, encoded := range links {
 			next, err := r.read(ctx, chain, m, o, encoded)

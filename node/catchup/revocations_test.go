@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -143,5 +144,31 @@ func TestOldGrantAtAHolder(t *testing.T) {
 	o.run()
 	if err := nodetest.Put(t.Context(), s, nodetest.Nonce, nodetest.Segment(t, 100_000, 3), 0); !errors.Is(err, shardrpc.ErrForbidden) {
 		t.Errorf("with the old grant: %v", err)
+	}
+}
+
+// slowPeer is behind a line on which a page of links takes two minutes.
+type slowPeer struct{ Peer }
+
+func (p slowPeer) Links(ctx context.Context, vault ident.CID, lane ident.PublicKey, from int64, limit int) ([][]byte, error) {
+	if end, ok := ctx.Deadline(); ok && time.Until(end) < 2*time.Minute {
+		return nil, context.DeadlineExceeded
+	}
+	return p.Peer.Links(ctx, vault, lane, from, limit)
+}
+
+func TestRevocationArrivesOnASlowLine(t *testing.T) {
+	t.Parallel()
+	o := newOutsider(t)
+	device, cred := o.Away.Device("device", ledger.Full)
+	o.Adopt(o.There, o.Owner, o.Owner.Enrol(cred.Grant))
+	o.Adopt(o.There, o.Owner, o.Owner.Revoke(device.Public()))
+	s, err := o.Away.Open(device.Public(), cred)
+	must(t, err)
+	o.Away.MustPut(s, nodetest.Segment(t, 1000, 1), 0)
+	o.peer = slowPeer{o.peer}
+	o.run()
+	if _, err := o.Away.Open(device.Public(), cred); !errors.Is(err, shardrpc.ErrRevoked) {
+		t.Errorf("a revoked device is let in: %v", err)
 	}
 }

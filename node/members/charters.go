@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/volume"
+	"holdfast/p2p/ledgerrpc"
 )
 
 // Charters finds the newest charter of a vault, as a holder must before bytes leave:
@@ -24,24 +25,51 @@ type Charters struct {
 // is asked and answers: see showncharter.go.
 func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, error) {
 	chain, err := c.Remembered(ctx, vault)
-	for err == nil {
-		known := chain.Len()
+	if err != nil {
+		return chain, err
+	}
+	for known := 0; known < chain.Len(); {
+		known = chain.Len()
 		chain = c.extend(ctx, chain, c.own(ctx, vault, known+1))
-		answers := AskAll(ctx, c.Shown.tellers(chain.Current()), func(ctx context.Context, m ledger.Member) ([][]byte, error) {
-			return c.Witnesses.At(m.Node).Successions(ctx, vault, int64(known)+1)
-		})
-		for _, a := range answers {
-			// Two members may know equally far; what one has sent already is left out.
-			if add := chain.Len() - known; len(a.Value) > add {
-				chain = c.extend(ctx, chain, a.Value[add:])
+	}
+	kept := chain
+	f := ledgerrpc.Follower{
+		Nodes: func(ch ledger.Charter) (nodes []ident.PublicKey) {
+			for _, m := range c.Shown.tellers(ch) {
+				nodes = append(nodes, m.Node)
+			}
+			return nodes
+		},
+		At:    func(node ident.PublicKey) ledgerrpc.Teller { return c.Witnesses.At(node) },
+		Limit: AskLimit,
+		Keep: func(longer ledger.Chain) error {
+			err := c.remember(context.WithoutCancel(ctx), longer, kept.Len())
+			if err == nil {
+				kept = longer
+			}
+			return err
+		},
+	}
+	if _, err := f.Follow(ctx, chain); err != nil { // a full disk must not keep releases from freeing it
+		c.Log.Warn("charter from a member not saved", "vault", vault.String(), "error", err)
+	}
+	return kept, ctx.Err()
+}
+
+// remember notes the charters of a chain after those that are known.
+func (c *Charters) remember(ctx context.Context, chain ledger.Chain, known int) error {
+	return c.Volume.Use(ctx, func(p *volume.Stores) error {
+		for i, l := range chain.Successions()[known-1:] {
+			encoded, err := l.Encode()
+			if err == nil {
+				err = p.Book.AddLink(chain.ID(), known+1+i, encoded)
+			}
+			if err != nil {
+				return err
 			}
 		}
-		if chain.Len() == known {
-			return chain, nil
-		}
-		err = ctx.Err()
-	}
-	return chain, err
+		return nil
+	})
 }
 
 // own returns the charters from a number on that this node's ledger has; none if it is no member.
@@ -89,7 +117,7 @@ func StoredChain(p *volume.Stores, vault ident.CID) (chain ledger.Chain, broken,
 	return chain, nil, err
 }
 
-// extend appends what a member sent, as far as it verifies, and remembers it.
+// extend appends what this node's ledger has, as far as it verifies, and remembers it.
 func (c *Charters) extend(ctx context.Context, chain ledger.Chain, links [][]byte) ledger.Chain {
 	for _, l := range links {
 		next, err := AppendLink(chain, l)

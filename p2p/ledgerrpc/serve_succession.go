@@ -5,6 +5,7 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/p2p/rpc"
 )
 
@@ -28,6 +29,7 @@ type successionsRequest struct {
 	Op    Verb      `cbor:"op"`
 	Vault ident.CID `cbor:"vault"`
 	From  int64     `cbor:"from"`
+	Short bool      `cbor:"short,omitempty"` // the first alone, without its body
 }
 
 func (s *server) key(ctx context.Context, x *rpc.Exchange, request []byte) error {
@@ -81,8 +83,21 @@ func (s *server) successions(ctx context.Context, x *rpc.Exchange, request []byt
 	}
 	return s.load(ctx, x, successionsAnswer, func() ([][]byte, error) {
 		links, err := s.Successor.Successions(ctx, m.Vault, m.From)
+		if err == nil && m.Short && len(links) > 0 {
+			return withoutBody(links[0])
+		}
 		return page(links), err
 	})
+}
+
+func withoutBody(link []byte) ([][]byte, error) {
+	l, err := ledger.ParseLink(link)
+	if err != nil {
+		return nil, err
+	}
+	l.Body = nil
+	p, err := l.Encode()
+	return [][]byte{p}, err
 }
 
 func parseSuccessions(p []byte) (successionsRequest, error) {

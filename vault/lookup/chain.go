@@ -1,9 +1,11 @@
 package lookup
 
 import (
-	"context"
+	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 )
 
@@ -23,28 +25,19 @@ func Extend(chain ledger.Chain, links [][]byte) (ledger.Chain, error) {
 	return chain, nil
 }
 
-// ChainAfter asks one node for the charters after a chain's newest, all of them. What
-// does not verify ends the list: the chain is what the node has proved.
-func ChainAfter(ctx context.Context, m *ledgerrpc.Member, chain ledger.Chain) (ledger.Chain, error) {
-	for {
-		links, err := m.Successions(ctx, chain.ID(), int64(chain.Len()+1))
-		if err != nil || len(links) == 0 {
-			return chain, err
-		}
-		if chain, err = Extend(chain, links); err != nil {
-			return chain, err
-		}
+// Follower asks some nodes for charters.
+func Follower(client *ledgerrpc.Client, nodes []ident.PublicKey, limit time.Duration) ledgerrpc.Follower {
+	return ledgerrpc.Follower{
+		Nodes: func(ledger.Charter) []ident.PublicKey { return nodes },
+		At:    func(node ident.PublicKey) ledgerrpc.Teller { return client.Member(node, ident.Signed{}) },
+		Limit: limit,
 	}
 }
 
-// Longest returns the longest of some chains. Two that differ at one number cannot
-// both be verified while no more than f members lie.
-func Longest(chains ...ledger.Chain) ledger.Chain {
-	var best ledger.Chain
-	for _, c := range chains {
-		if c.Len() > best.Len() {
-			best = c
-		}
+// Keys returns the keys of nodes.
+func Keys(nodes []p2p.Node) (keys []ident.PublicKey) {
+	for _, n := range nodes {
+		keys = append(keys, n.Certificate.Node)
 	}
-	return best
+	return keys
 }

@@ -100,13 +100,7 @@ func (f Finder) Chain(ctx context.Context, vault ident.CID, nodes []p2p.Node) (l
 	if err != nil {
 		return ledger.Chain{}, err
 	}
-	for _, longer := range AskNodes(ctx, nodes, 0, func(ctx context.Context, node ident.PublicKey) (ledger.Chain, error) {
-		proved, _ := ChainAfter(ctx, f.Client.Member(node, ident.Signed{}), chain) // a node that breaks off has proved what came before
-		return proved, nil
-	}) {
-		chain = Longest(chain, longer.Value)
-	}
-	return chain, nil
+	return Follower(f.Client, Keys(nodes), poll.AskLimit).Follow(ctx, chain)
 }
 
 // AskNodes asks all nodes at once. Beside is as in poll.Wait.

@@ -71,14 +71,13 @@ func moved(err error) bool {
 	return false
 }
 
-// after asks one node for the charters after the newest that is known here, all of
-// them.
-func (rep *Replica) after(ctx context.Context, node ident.PublicKey) ledger.Chain {
-	chain, err := lookup.ChainAfter(ctx, rep.LedgerClient.Member(node, rep.Profile.Grant), rep.chain)
-	if err != nil {
-		rep.Options.Log.Debug("no more charters", "node", node.String(), "error", err)
-	}
-	return chain
+// followNodes goes over to the newest charter that some nodes prove, step by step: a run that is
+// interrupted keeps what it has verified.
+func (rep *Replica) followNodes(ctx context.Context, nodes []ident.PublicKey, limit time.Duration) error {
+	f := lookup.Follower(rep.LedgerClient, nodes, limit)
+	f.Keep = func(chain ledger.Chain) error { return rep.setChain(ctx, chain) }
+	_, err := f.Follow(ctx, rep.chain)
+	return err
 }
 
 // Others than the members are asked for charters so often, and waited for so long: it has just answered a
@@ -101,26 +100,18 @@ func (rep *Replica) asksOthers() bool {
 
 // followAnybody asks whoever may know the vault for charters: the members that this machine
 // knows may have been replaced, and those of them that answer may not know it, or not say so.
-func (rep *Replica) followAnybody(ctx context.Context) ledger.Chain {
+func (rep *Replica) followAnybody(ctx context.Context) error {
 	if now := rep.Options.Now(); rep.hunted.IsZero() || now.Sub(rep.hunted).Abs() >= huntEvery {
 		rep.hunted = now
 	} else {
-		return rep.chain
+		return nil
 	}
 	nodes, err := lookup.WhoMayKnow(ctx, rep.Host, rep.vault)
 	if err != nil && len(nodes) == 0 {
 		rep.hunted = time.Time{}
-		return rep.chain
+		return nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, huntLimit)
-	defer cancel()
-	found := rep.chain
-	for _, a := range lookup.AskNodes(ctx, nodes, 0, func(ctx context.Context, node ident.PublicKey) (ledger.Chain, error) {
-		return rep.after(ctx, node), nil
-	}) {
-		found = lookup.Longest(found, a.Value)
-	}
-	return found
+	return rep.followNodes(ctx, lookup.Keys(nodes), huntLimit)
 }
 
 // setChain goes over to a longer chain: what stands in the history above the starts of

@@ -13,7 +13,6 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/history"
-	"holdfast/vault/lookup"
 	"holdfast/vault/poll"
 	"holdfast/vault/releases"
 )
@@ -23,42 +22,57 @@ import (
 func (rep *Replica) AskHeads(ctx context.Context) ([]poll.Answer[ledger.Heads], poll.Standing, error) {
 	told := false
 	for {
-		answers, newest, err := rep.askHeadsOnce(ctx)
+		known := rep.chain.Len()
+		answers, err := rep.askHeadsOnce(ctx)
 		if err != nil {
 			return nil, poll.Standing{}, err
 		}
 		st := rep.StandingOf(answers)
-		if newest.Len() <= rep.chain.Len() && (st.Freshness != ledger.FreshProven || rep.asksOthers()) {
-			newest = rep.followAnybody(ctx)
+		err = rep.followMoved(ctx, answers, st)
+		if err == nil && rep.chain.Len() == known && (st.Freshness != ledger.FreshProven || rep.asksOthers()) {
+			err = rep.followAnybody(ctx)
 		}
-		if newest.Len() <= rep.chain.Len() && !told && rep.isAhead(answers, st) {
+		switch {
+		case err != nil:
+			return nil, poll.Standing{}, err
+		case rep.chain.Len() > known: // its members are asked
+		case !told && rep.isAhead(answers, st):
 			told = true
 			rep.tellAgain(ctx)
-			continue
-		}
-		if newest.Len() <= rep.chain.Len() {
-			if st.Answers == 0 {
-				err = fmt.Errorf("ask members for their heads: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
-			}
-			return answers, st, err
-		}
-		if err := rep.setChain(ctx, newest); err != nil {
-			return nil, poll.Standing{}, err
+		case st.Answers == 0:
+			return answers, st, fmt.Errorf("ask members for their heads: %w: %w", poll.ErrNetwork, poll.NoneAnswers(answers))
+		default:
+			return answers, st, nil
 		}
 	}
 }
 
-// askHeadsOnce asks the members of the charter that this machine knows, and returns the
-// longest chain of charters that they have shown.
-func (rep *Replica) askHeadsOnce(ctx context.Context) ([]poll.Answer[ledger.Heads], ledger.Chain, error) {
+// followMoved asks the members for charters that may have gone over to another one.
+func (rep *Replica) followMoved(ctx context.Context, answers []poll.Answer[ledger.Heads], st poll.Standing) error {
+	var nodes []ident.PublicKey
+	for _, a := range answers {
+		if moved(a.Err) {
+			nodes = append(nodes, a.Member.Node)
+		}
+	}
+	if st.Freshness == ledger.FreshProven {
+		// If there is a successor, most members lack it: who withholds it must not keep Sync from completing it.
+		ctx, cancel := context.WithTimeout(ctx, poll.WriteLimit)
+		defer cancel()
+		return rep.followNodes(ctx, nodes, poll.BesideOthers)
+	}
+	return rep.followNodes(ctx, nodes, poll.AskLimit)
+}
+
+// askHeadsOnce asks the members of the charter that this machine knows.
+func (rep *Replica) askHeadsOnce(ctx context.Context) ([]poll.Answer[ledger.Heads], error) {
 	var nonce [16]byte
 	if _, err := rand.Read(nonce[:]); err != nil {
-		return nil, ledger.Chain{}, err
+		return nil, err
 	}
 	var mu sync.Mutex
 	var ahead []time.Duration // the members' clocks
 	at := rep.clock.look()
-	newest := rep.chain
 	answers := poll.Gather(ctx, rep.charter.Members, rep.Council().Patience(), func(ctx context.Context, m ledger.Member) (ledger.Heads, error) {
 		h, err := rep.headsOf(ctx, m, nonce)
 		if err == nil {
@@ -69,16 +83,10 @@ func (rep *Replica) askHeadsOnce(ctx context.Context) ([]poll.Answer[ledger.Head
 		if err == nil && h.Charter != rep.charter.CID() {
 			err = fmt.Errorf("heads of %s: %w", m.Name, ledger.ErrCharter)
 		}
-		if err != nil && moved(err) {
-			chain := rep.after(ctx, m.Node)
-			mu.Lock()
-			defer mu.Unlock()
-			newest = lookup.Longest(newest, chain)
-		}
 		return h, err
 	})
 	rep.clock.hear(at, ahead, rep.charter.Faults())
-	return answers, newest, nil
+	return answers, nil
 }
 
 func (rep *Replica) headsOf(ctx context.Context, m ledger.Member, nonce [16]byte) (ledger.Heads, error) {

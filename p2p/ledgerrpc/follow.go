@@ -1,0 +1,193 @@
+package ledgerrpc
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p/rpc"
+)
+
+// Successions may be large and many, and the line slow. So all nodes are asked only for the proof that
+// there is a next charter, which is small. Those that have it then send charters in turns, one node at a time.
+//
+// SPEC: They ask all nodes with `short`, and fetch the bodies from one node at a time, among those that prove a successor.
+
+const (
+	firstTurn   = time.Minute      // a node's; each turn that is too short for one charter makes it four times as long
+	longestTurn = 16 * time.Minute // 4 MiB at the slowest pace that rpc allows
+	fruitless   = 30 * time.Minute // no turn begins so long after the last new charter
+)
+
+// Teller is a node that is asked for charters. *Member is one, and any other is taken to be close by.
+type Teller interface {
+	Successions(ctx context.Context, vault ident.CID, from int64) ([][]byte, error)
+}
+
+// Follower finds the newest charter.
+type Follower struct {
+	Nodes func(newest ledger.Charter) []ident.PublicKey // who is asked for its successor
+	At    func(node ident.PublicKey) Teller
+	Limit time.Duration            // for the proof
+	Keep  func(ledger.Chain) error // is given each longer chain, also when the context has ended; it may be nil
+}
+
+// turns is how a node has done so far.
+type turns struct {
+	spent time.Duration
+	cut   int // turns that were too short for one charter
+	out   bool
+}
+
+func (t turns) next() time.Duration { return firstTurn << (2 * t.cut) }
+
+// Follow returns the longest chain that the nodes prove. Its errors are those of Keep.
+func (f Follower) Follow(ctx context.Context, chain ledger.Chain) (ledger.Chain, error) {
+	past := map[ident.PublicKey]turns{}
+	for grew := time.Now(); ctx.Err() == nil && time.Since(grew) < fruitless; {
+		begun := time.Now()
+		o, ok := f.best(ctx, chain, past)
+		if !ok {
+			break
+		}
+		t, late := past[o.node], false
+		if m, far := f.At(o.node).(*Member); far && o.chain.Len() == chain.Len() {
+			turn, cancel := context.WithTimeout(ctx, t.next())
+			o.chain = m.chainAfter(turn, chain)
+			late = turn.Err() != nil
+			cancel()
+		}
+		t.spent += time.Since(begun)
+		if o.chain.Len() == chain.Len() {
+			t.cut++
+			t.out = !late || t.next() > longestTurn
+			past[o.node] = t
+			continue
+		}
+		past[o.node] = t
+		chain, grew = o.chain, time.Now()
+		if f.Keep != nil {
+			if err := f.Keep(chain); err != nil {
+				return chain, err
+			}
+		}
+	}
+	return chain, nil
+}
+
+// offer is a node's answer to the question for the next charter.
+type offer struct {
+	node   ident.PublicKey
+	proved bool
+	chain  ledger.Chain // longer if it has sent bodies unasked
+	rank   time.Duration
+}
+
+// best asks all nodes at once, and returns the one whose turn it is: who has taken the least time, members
+// before others. A member that has taken none need not wait for the other answers.
+func (f Follower) best(ctx context.Context, chain ledger.Chain, past map[ident.PublicKey]turns) (best offer, ok bool) {
+	ctx, cancel := context.WithTimeout(ctx, f.Limit)
+	defer cancel()
+	nodes := slices.DeleteFunc(slices.Clone(f.Nodes(chain.Current())), func(n ident.PublicKey) bool { return past[n].out })
+	offers := make(chan offer)
+	for _, node := range nodes {
+		go func() { offers <- f.ask(ctx, node, chain) }()
+	}
+	for range nodes {
+		o := <-offers
+		if !o.proved {
+			continue
+		}
+		o.rank = past[o.node].spent
+		if _, member := chain.Current().MemberByNode(o.node); !member {
+			o.rank += firstTurn
+		}
+		if !ok || o.rank < best.rank {
+			best, ok = o, true
+		}
+		if o.rank == 0 {
+			cancel()
+		}
+	}
+	return best, ok
+}
+
+func (f Follower) ask(ctx context.Context, node ident.PublicKey, chain ledger.Chain) offer {
+	o, from := offer{node: node, chain: chain}, int64(chain.Len()+1)
+	take := func(l ledger.Link) error {
+		if l.Body != nil {
+			next, err := o.chain.Append(l)
+			if err == nil {
+				o.chain, o.proved = next, true
+			}
+			return err
+		}
+		e, _, err := l.Verify(chain.Current())
+		if err == nil && (o.proved || !e.Kind.Succeeds() || len(l.Acks) == 0) {
+			err = rpc.ErrProtocol
+		}
+		o.proved = o.proved || err == nil
+		return err
+	}
+	// Whoever breaks off has proved what came before.
+	teller := f.At(node)
+	if m, far := teller.(*Member); far {
+		_ = m.eachSuccession(ctx, successionsRequest{Op: Successions, Vault: chain.ID(), From: from, Short: true}, take)
+		return o
+	}
+	links, _ := teller.Successions(ctx, chain.ID(), from)
+	for _, p := range links {
+		if l, err := ledger.ParseLink(p); err != nil || take(l) != nil {
+			break
+		}
+	}
+	return o
+}
+
+// chainAfter returns a chain with the charters after it, as far as they arrive and verify.
+func (m *Member) chainAfter(ctx context.Context, chain ledger.Chain) ledger.Chain {
+	for {
+		known := chain.Len()
+		err := m.eachSuccession(ctx, successionsRequest{Op: Successions, Vault: chain.ID(), From: int64(known + 1)}, func(l ledger.Link) error {
+			next, err := chain.Append(l)
+			if err == nil {
+				chain = next
+			}
+			return err
+		})
+		if err != nil || chain.Len() == known {
+			return chain
+		}
+	}
+}
+
+// eachSuccession hands on the links of one page as they arrive.
+func (m *Member) eachSuccession(ctx context.Context, r successionsRequest, take func(ledger.Link) error) error {
+	return m.pool.Do(ctx, func(c *rpc.Call) error {
+		var a answer
+		if err := c.Ask(refusals, r, &a); err != nil {
+			return err
+		}
+		if err := successionsAnswer.Check(a.Parts); err != nil {
+			return err
+		}
+		for i := range a.Parts {
+			got, err := c.Parts(a.Parts[i:i+1], successionsAnswer)
+			if err != nil {
+				return err
+			}
+			l, err := ledger.ParseLink(got[0])
+			if err == nil {
+				err = take(l)
+			}
+			if err != nil {
+				return fmt.Errorf("take charter %d: %w", r.From+int64(i), err)
+			}
+		}
+		c.Settle()
+		return nil
+	})
+}
