@@ -2,6 +2,7 @@ package schedule
 
 import (
 	"errors"
+	"slices"
 
 	"holdfast/ledger"
 )
@@ -14,6 +15,8 @@ type mind struct {
 	lanes   [lanes]memory
 	closing segments // of releases that it consented to, or whose certificate it holds
 	gone    segments // of releases whose certificate it holds
+
+	replaced []subject // heads that lost their place while it was frozen
 }
 
 // The lanes of a world. The first is the owner's.
@@ -50,7 +53,7 @@ func (m *mind) vote(f *facts, s subject, bound int, final bool) error {
 		return errClosing
 	}
 	for _, start := range e.starts {
-		if !m.holds(start) {
+		if !m.holds(start) && bound != s.entry {
 			return ledger.ErrBehind
 		}
 	}
@@ -86,5 +89,17 @@ func (m *mind) take(f *facts, s subject, ack bool) error {
 	case ack && m.frozen && s.lane != ownerLane && f.weak != unfrozen:
 		return errFrozen
 	}
-	return m.lanes[s.lane].take(f, s, ack)
+	head := m.lanes[s.lane].head()
+	err := m.lanes[s.lane].take(f, s, ack)
+	if m.frozen && s.lane != ownerLane && head.entry != 0 && !m.holds(head) && f.weak != unkept {
+		m.replaced = append(slices.Clip(m.replaced), head)
+	}
+	return err
+}
+
+// recalls says whether an entry is certified here, or can be put back.
+//
+// SPEC: A frozen member keeps the certificates of replaced heads, and restores one that the successor starts after.
+func (m *mind) recalls(s subject) bool {
+	return m.holds(s) || slices.ContainsFunc(m.replaced, func(r subject) bool { return r.entry == s.entry })
 }

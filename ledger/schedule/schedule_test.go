@@ -51,6 +51,47 @@ func forgeVault(v vault, random *rand.Rand) *world {
 			g.campaign(w)
 		}
 	}
+	w.strand()
+	return w
+}
+
+// forgeStart plays one schedule in which certificates of a device's lane are withheld, and arrive
+// at any step of a succession.
+func forgeStart(v vault, random *rand.Rand) *world {
+	w := newWorld(v, random)
+	g := forger{forks: 2}
+	for attempt := range 2 + random.Int64N(2) {
+		p := place{lane: deviceLane, height: 1, attempt: attempt}
+		g.invent(w, p)
+		s, _ := g.pick(w, p)
+		for _, m := range w.honest {
+			if attempt > 0 {
+				w.question(m, p)
+			}
+		}
+		for _, m := range w.honest {
+			w.ask(m, s)
+		}
+	}
+	round := func(step func(member int)) {
+		for _, m := range w.honest {
+			if len(w.certs) > 0 && random.IntN(2) == 0 {
+				w.show(m, w.certs[random.IntN(len(w.certs))], false)
+			}
+			step(m)
+		}
+	}
+	round(w.freeze)
+	w.charter(0)
+	if s, ok := g.pick(w, place{lane: ownerLane, height: 1}); ok {
+		round(func(m int) { w.ask(m, s) })
+		if w.certified(s) {
+			round(func(m int) { w.show(m, s, true) })
+			round(func(int) {})
+			round(w.inherit)
+		}
+	}
+	w.strand()
 	return w
 }
 
@@ -92,6 +133,9 @@ func TestForgedLane(t *testing.T) { hold(t, forgeLane) }
 // and releases take nothing from what is final.
 func TestForgedVault(t *testing.T) { hold(t, forgeVault) }
 
+// No withheld certificate takes from all members an entry that a charter in force starts after.
+func TestForgedStart(t *testing.T) { hold(t, forgeStart) }
+
 // A release and a final entry that refers to its segments are never both certified.
 func TestForgedRelease(t *testing.T) { hold(t, forgeRelease) }
 
@@ -126,6 +170,7 @@ func TestWeakRulesAreFound(t *testing.T) {
 		"consents to what is locked": {vault{4, 1, 3, forgetful}, forgeRelease},
 		"past the next charter":      {vault{4, 1, 3, overrun}, forgeVault},
 		"frozen and going on":        {vault{4, 1, 3, unfrozen}, forgeVault},
+		"a replaced start is lost":   {vault{4, 1, 3, unkept}, forgeStart},
 		"released and open again":    {vault{4, 1, 3, reopened}, forgeVault},
 		"words that hold nothing":    {vault{4, 1, 3, wordless}, forgeUndo},
 		"counted on and taken back":  {vault{4, 1, 3, uncounted}, forgeUndo},

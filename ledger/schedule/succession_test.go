@@ -1,6 +1,8 @@
 package schedule
 
 import (
+	"slices"
+
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 )
@@ -152,11 +154,17 @@ func (w *world) inherit(member int) {
 	e := w.entries[s.entry]
 	var heights [lanes]int64
 	for _, start := range append([]subject{s}, e.starts...) {
-		if !m.holds(start) {
+		if !m.recalls(start) {
 			return
 		}
 		heights[start.lane] = start.height
 	}
+	for _, start := range e.starts {
+		if l := &m.lanes[start.lane]; !m.holds(start) {
+			l.chain = append(l.chain[:start.height-1:start.height-1], start)
+		}
+	}
+	m.replaced = nil
 	// SPEC: A consent without a certificate ends with its charter.
 	m.charter, m.frozen, m.closing = e.next, false, m.gone
 	if w.weak == reopened {
@@ -164,5 +172,16 @@ func (w *world) inherit(member int) {
 	}
 	for lane := range lanes {
 		m.lanes[lane].restart(heights[lane])
+	}
+}
+
+// strand notes when no honest member has a start of a charter in force: none could ever sign under it.
+func (w *world) strand() {
+	for _, s := range w.force {
+		for _, start := range w.entries[s.entry].starts {
+			if !slices.ContainsFunc(w.minds, func(m *mind) bool { return m.recalls(start) }) {
+				w.breach("no member has entry %d, after which the successor of charter %d starts", start.entry, s.charter)
+			}
+		}
 	}
 }

@@ -53,6 +53,7 @@ const (
 	hasty              // a word is dropped, and a shard erased, when one member too few is past the time
 	reopened           // what was released is open again under the next charter
 	timeless           // members go to any attempt that a writer names
+	unkept             // a frozen member forgets a head that is replaced
 )
 
 func newWorld(v vault, random *rand.Rand) *world {
