@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/fxamacker/cbor/v2"
+
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
@@ -21,9 +23,13 @@ func TestOwnerDraftsAreEvicted(t *testing.T) {
 	w := newNarrow(t, func(c *member.Config) { c.MaxDrafts = limit })
 	next := w.vault.Next(nil)
 	freezes := []ident.Signed{w.freeze(0, next), w.freeze(1, next), w.freeze(2, next)}
+	var fields map[string]cbor.RawMessage
+	mustNot(t, cbor.Unmarshal(next.Object, &fields))
+	fields["pad"] = must(cbor.Marshal(make([]byte, limit/2)))
+	large := w.vault.Owner.Sign(ledger.LabelCharter, w.id(), must(wire.Encode(fields)))
 	var withheld ledger.Link
 	for attempt := int64(1); attempt <= 4; attempt++ {
-		body := must(wire.Encode(map[string]any{"v": 1, "charter": next, "freezes": freezes, "pad": make([]byte, limit/2+attempt)}))
+		body := must(wire.Encode(map[string]any{"v": 1, "charter": large, "freezes": freezes, "pad": attempt}))
 		s := w.owner.Sign(w.owner.Draft(ledger.KindCharter, body), body)
 		cert := w.again(w.owner, s, attempt, w.reports(w.owner, s, attempt, 0, 1, 2), 0, 1, 2)
 		if attempt == 1 {
