@@ -3,6 +3,7 @@ package ledgerrpc
 import (
 	"context"
 	"fmt"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -21,6 +22,9 @@ const (
 	longestTurn = 16 * time.Minute // 4 MiB at the slowest pace that rpc allows
 	fruitless   = 30 * time.Minute // no turn begins so long after the last new charter
 )
+
+// offerGrace is how long the others may still answer after a member whose turn it could be.
+const offerGrace = 500 * time.Millisecond
 
 // Teller is a node that is asked for charters. *Member is one, and any other is taken to be close by.
 type Teller interface {
@@ -87,7 +91,8 @@ type offer struct {
 }
 
 // best asks all nodes at once, and returns the one whose turn it is: who has taken the least time, members
-// before others. A member that has taken none need not wait for the other answers.
+// before others. Among equals it draws lots: a caller may have time for one turn only, and a liar
+// that always answers first would get it every time.
 func (f Follower) best(ctx context.Context, chain ledger.Chain, past map[ident.PublicKey]turns) (best offer, ok bool) {
 	ctx, cancel := context.WithTimeout(ctx, f.Limit)
 	defer cancel()
@@ -96,6 +101,7 @@ func (f Follower) best(ctx context.Context, chain ledger.Chain, past map[ident.P
 	for _, node := range nodes {
 		go func() { offers <- f.ask(ctx, node, chain) }()
 	}
+	equals := 0
 	for range nodes {
 		o := <-offers
 		if !o.proved {
@@ -106,10 +112,16 @@ func (f Follower) best(ctx context.Context, chain ledger.Chain, past map[ident.P
 			o.rank += firstTurn
 		}
 		if !ok || o.rank < best.rank {
-			best, ok = o, true
+			best, ok, equals = o, true, 0
 		}
-		if o.rank == 0 {
-			cancel()
+		if o.rank != best.rank {
+			continue
+		}
+		if equals++; rand.IntN(equals) == 0 {
+			best = o
+		}
+		if o.rank == 0 && equals == 1 {
+			defer time.AfterFunc(offerGrace, cancel).Stop()
 		}
 	}
 	return best, ok

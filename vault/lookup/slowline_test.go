@@ -167,3 +167,23 @@ func TestInterruptedPageIsKept(t *testing.T) {
 		}
 	})
 }
+
+// A holder looks for charters only while a peer waits. Who always answers first does not get each of these looks.
+func TestQuickLiarUsesUpNoShortLooks(t *testing.T) {
+	v, m := largeSuccessions(t)
+	synctest.Test(t, func(t *testing.T) {
+		liar := m
+		liar.after, m.after = 0, 200*time.Millisecond
+		f, nodes := finderOn(t, slowLine{rate: 1 << 20, dripper: v.Charter.Members[0].Node}, v, liar, m, m, m)
+		chain, err := ledger.NewChain(m.first)
+		for try := 0; try < 20 && err == nil && chain.Len() == 1; try++ {
+			ctx, cancel := context.WithTimeout(t.Context(), 5*time.Second)
+			chain, err = Follower(f.Client, Keys(nodes), poll.AskLimit).Follow(ctx, chain)
+			cancel()
+		}
+		if err != nil || chain.Len() == 1 {
+			t.Errorf("%d charters, %v", chain.Len(), err)
+		}
+		time.Sleep(time.Second) // the tellers' last answers
+	})
+}
