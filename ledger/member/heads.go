@@ -106,6 +106,10 @@ func (s *Store) Segments(vault ident.CID, nonce [16]byte, segments []ident.CID) 
 		}
 		return nil
 	})
+	unknown := slices.ContainsFunc(a.States, func(st ledger.SegmentState) bool { return st.State == ledger.SegmentUnknown })
+	if err == nil && unknown && a.Clock != 0 && v.disown(a.Clock) != nil {
+		a.Clock = 0 // holders still learn what is certified
+	}
 	if err == nil {
 		err = s.present()
 	}

@@ -125,7 +125,7 @@ func (r *request) judge(x index) error {
 		return err
 	}
 	view := &view{index: x, vault: v, charter: v.inForce(), lane: p.Lane, height: p.Height, state: was, certs: &v.store.certs, receipts: &r.receipts}
-	r.eff, err = ledger.CheckProposal(view, p, r.entry, r.body, v.store.cfg.Now())
+	r.eff, err = ledger.CheckProposal(view, p, r.entry, r.body, v.votingTime(x, r.entry))
 	before, _ := view.Numbered(p.Lane, r.entry.Prev)
 	r.count = before + int64(len(r.eff.Segments))
 	if view.err != nil {
