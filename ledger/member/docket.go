@@ -332,7 +332,7 @@ func (v *vault) tell(x index, request ident.CID) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	if c.State, c.Why, err = v.judge(x, c, v.store.cfg.Now()); err != nil {
+	if c.State, c.Why, err = v.shownState(x, c); err != nil {
 		return nil, err
 	}
 	if len(c.Releases) > 0 && c.State != ledger.StateUndone {
@@ -345,4 +345,16 @@ func (v *vault) tell(x index, request ident.CID) ([]byte, error) {
 		}
 	}
 	return c.Encode()
+}
+
+// shownState is judge for readers. They warn nobody of a request that has ended, but one that ended by a
+// wrong clock can pass as soon as the clock is corrected.
+//
+// SPEC: It reports no request as ended because time has passed.
+func (v *vault) shownState(x index, c ledger.Case) (ledger.CaseState, string, error) {
+	state, why, err := v.judge(x, c, v.store.cfg.Now())
+	if err != nil || state.Open() || v.store.cfg.Doubt() == nil {
+		return state, why, err
+	}
+	return v.judge(x, c, ledger.Time(c.First))
 }

@@ -79,6 +79,9 @@ func (v *vault) rankUnreleased(x index, id ident.CID, lapsed bool) (int, error) 
 		return 0, err
 	}
 	r, now := c.Asked(), v.store.cfg.Now()
+	if v.store.cfg.Doubt() != nil {
+		now = ledger.Time(c.First) // see shownState
+	}
 	known := &view{index: x, charter: v.inForce()}
 	void := lapsed || r.Charter != known.charter.CID() || ledger.CheckAsker(known, r, now) != nil
 	switch {
