@@ -299,7 +299,11 @@ func (b *rebuilder) placements(v *vault) error {
 				return nil
 			}
 			b.found.Placements++
-			_, err := x.place(id, r, c, sight{since: ledger.Millis(b.store.cfg.Now())})
+			at := sight{since: b.store.firstSight()}
+			if at.since == undated {
+				at.since = 0 // see sightOf
+			}
+			_, err := x.place(id, r, c, at)
 			return err
 		})
 		if err != nil {

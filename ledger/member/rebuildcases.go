@@ -143,7 +143,11 @@ func (b *rebuilder) release(v *vault, id ident.CID, undone bool) error {
 		if undone {
 			keep = v.releaseUndone
 		}
-		if err := keep(x, c, b.store.cfg.Now()); err != nil {
+		now := b.store.cfg.Now()
+		if now.Before(c.Time()) && b.store.cfg.Doubt() != nil {
+			now = c.Time() // or its targets would seem to be within their retention
+		}
+		if err := keep(x, c, now); err != nil {
 			return err
 		}
 		rec, _, err := x.releaseOf(id)
