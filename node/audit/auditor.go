@@ -183,7 +183,7 @@ func (b *Board) begin(at place, operator ident.PublicKey, k *stock) *visit {
 	v.Shards = k.shards
 	return &visit{
 		at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), owed: v.unanswered.picks,
-		hurry: v.Hurry, inventoried: v.Inventory, bucket: v.bucket,
+		hurry: v.Hurry, inventoried: v.Inventory, bucket: v.bucket, presumed: v.Shards - v.Missing,
 	}
 }
 

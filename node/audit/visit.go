@@ -27,6 +27,9 @@ type visit struct {
 	bucket      int    // with which a listing begins: in this round, and then in the next
 	owed        []pick // challenges that it has missed: before the round, and then with it
 
+	presumed int64                  // its shards that were not known to be missing before the round
+	known    map[custody.Shard]bool // of those that were drawn, which were
+
 	contact  Contact
 	asked    bool   // a request went out
 	withheld bool   // one did not, because of this node's own limits
@@ -60,6 +63,7 @@ func (w *visit) run(ctx context.Context, b *Board) {
 	}
 	if w.at.node != w.auditor.Me {
 		picks := w.challenges()
+		w.known = b.knownAmong(w.at, picks)
 		w.challenge(ctx, peer, picks)
 		w.news = len(w.denied) > 0
 		w.drawn = w.draws()
@@ -261,7 +265,7 @@ func (w *visit) enter(b *Board) error {
 		doubt(fromSilence, w.silent)
 		doubt(fromExcuse, w.excused)
 	}
-	proved, lacks, untold := w.drawn.counts(b, w.at)
+	proved, lacks, untold := w.counts()
 	lies, err := b.lost(w.at, w.lied)
 	b.tell(w, lies)
 	if w.contact != Served {

@@ -50,19 +50,36 @@ func (w *visit) draws() drawn {
 	return drawn{w.passed, slices.Concat(w.denied, w.lied), slices.Concat(w.silent, w.excused), int64(len(w.declined))}
 }
 
+// knownAmong returns the shards of some challenges that are known to be missing. It is called before
+// they are sent: a holder could otherwise admit each loss as it is drawn, and none would be news.
+func (b *Board) knownAmong(at place, picks []pick) map[custody.Shard]bool {
+	known := map[custody.Shard]bool{}
+	for _, p := range picks {
+		known[p.Shard] = b.knows(at, p.Shard)
+	}
+	return known
+}
+
 // counts says how many groups were proved, how many are lacking and how many were not
-// shown, those of shards left out that are known to be missing: these are repaired already,
+// shown, those of shards left out that were known to be missing: these are repaired already,
 // and say nothing about the others.
-func (d drawn) counts(b *Board, at place) (proved, lacks, untold int64) {
+//
+// SPEC: A round does not count if its inventory newly admits at least half the loss that its draws suggest.
+func (w *visit) counts() (proved, lacks, untold int64) {
 	news := func(shards []custody.Shard) (n int64) {
 		for _, s := range shards {
-			if !b.knows(at, s) {
+			if !w.known[s] {
 				n++
 			}
 		}
 		return n
 	}
-	return d.proved, news(d.lacks), news(d.untold) + d.refused
+	proved, lacks, untold = w.drawn.proved, news(w.drawn.lacks), news(w.drawn.untold)+w.drawn.refused
+	missed, admitted := lacks+untold, int64(len(w.lacking)-len(w.back))
+	if missed > 0 && admitted > 0 && 2*admitted*(proved+missed) >= missed*w.presumed {
+		return 0, 0, 0
+	}
+	return proved, lacks, untold
 }
 
 // heard takes in what came of a round's draws.

@@ -78,6 +78,7 @@ type holder struct {
 	away    map[custody.Shard]bool // these are on a volume that is away
 	busy    bool                   // it refuses audits, and answers otherwise
 	stingy  bool                   // of each request it proves one group, and cannot tell of the others
+	lazy    bool                   // it stops listing a dropped shard once it is asked for it
 	unasked bool                   // those who ask are kept from it by limits of their own
 }
 
@@ -225,6 +226,9 @@ func (h line) Audit(_ context.Context, challenges []shardrpc.Challenge) ([]shard
 			out[i] = shardrpc.Lied
 		case !has:
 			out[i] = shardrpc.Missing
+			if h.lazy {
+				delete(h.claims, s)
+			}
 		}
 	}
 	return out, nil
