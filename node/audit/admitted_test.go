@@ -2,7 +2,9 @@ package audit
 
 import (
 	"testing"
+	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 )
@@ -55,5 +57,26 @@ func TestAdmittedLossFailsNoHolder(t *testing.T) {
 		if got := w.of(m, h); got.State != ledger.HolderOK || got.Missing != int64(lost) {
 			t.Errorf("%d are lost: %+v", lost, got)
 		}
+	}
+}
+
+// A failed holder gets no shards, and may be the only place for those that it has lost. It must be able
+// to prove what it has left, however little that is.
+func TestFailedHolderProvesASmallRest(t *testing.T) {
+	const segments = 300
+	w := newWorld(t, 2, 1, segments, 8<<20)
+	w.round()
+	h, m := w.holders[1], w.members[0]
+	all := h.any(segments)
+	h.drop(all...)
+	w.place(ident.SumDagCBOR([]byte("a small backup")), 1<<10)
+	w.rounds(2)
+	if got := w.of(m, h); got.State != ledger.HolderFailed {
+		t.Fatalf("%+v", got)
+	}
+	clear(h.claims)
+	w.pass(12 * time.Hour)
+	if got := w.of(m, h); got.State != ledger.HolderOK || got.Missing != segments {
+		t.Errorf("%+v", got)
 	}
 }

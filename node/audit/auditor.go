@@ -102,6 +102,9 @@ func (a *Auditor) plan(b *Board, v Vault, nodes map[ident.PublicKey]*stock) ([]*
 		}
 		w.auditor, w.vault, w.stock, w.random = a, v, k, randomOf(seed(v.Head, nonce, node))
 		if node != a.Me {
+			if w.presumed < k.shards && w.doubted {
+				k.leaveOutLost(b, w.at, v.Map)
+			}
 			k.draw(draw(share(a.Samples, v.Members, b.rules.Every), w.random)+int(max(w.alert, w.closer)), w.random)
 		}
 		visits = append(visits, w)
@@ -183,7 +186,7 @@ func (b *Board) begin(at place, operator ident.PublicKey, k *stock) *visit {
 	v.Shards = k.shards
 	return &visit{
 		at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), owed: v.unanswered.picks,
-		hurry: v.Hurry, inventoried: v.Inventory, bucket: v.bucket, presumed: v.Shards - v.Missing,
+		hurry: v.Hurry, inventoried: v.Inventory, bucket: v.bucket, presumed: v.Shards - v.Missing, doubted: v.Whole.Failed > 0 || v.Whole.closerLook() > 0,
 	}
 }
 

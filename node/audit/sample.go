@@ -20,6 +20,7 @@ type stock struct {
 	shards, bytes, groups int64
 	places                []int64 // drawn: numbers of groups, ascending
 	picks                 []pick
+	lost                  map[custody.Shard]bool // that are not drawn, and not among groups
 }
 
 // stocks counts what each node should have: one pass over the map.
@@ -43,6 +44,21 @@ func stocks(m *custody.Map) map[ident.PublicKey]*stock {
 		}
 	}
 	return nodes
+}
+
+// leaveOutLost keeps the shards that a holder is known to lack out of the draws, unless no other is
+// left. A small rest would hardly ever be drawn, so a failed holder could not prove it.
+func (k *stock) leaveOutLost(b *Board, at place, m *custody.Map) {
+	lost, groups := map[custody.Shard]bool{}, k.groups
+	for e := range b.each(bucketMissing, at.key()) {
+		if a, ok := parseAbsence(e.value); ok && !a.promised() && !a.mute && Holds(m, at.node, e.shard) {
+			found, _ := m.Find(e.shard.Segment)
+			lost[e.shard], groups = true, groups-store.Groups(found.RowSize)
+		}
+	}
+	if groups > 0 {
+		k.lost, k.groups = lost, groups
+	}
 }
 
 // draw draws n groups, uniformly over all groups and not over shards: what matters is
@@ -75,7 +91,7 @@ func find(m *custody.Map, nodes map[ident.PublicKey]*stock) {
 	for s := range m.All() {
 		groups := store.Groups(s.RowSize)
 		for index, h := range s.Held {
-			if h == custody.Nowhere {
+			if h == custody.Nowhere || all[h].lost[custody.Shard{Segment: s.CID, Index: index}] {
 				continue
 			}
 			k, before := all[h], *at[h]

@@ -27,6 +27,7 @@ type visit struct {
 	bucket      int    // with which a listing begins: in this round, and then in the next
 	owed        []pick // challenges that it has missed: before the round, and then with it
 
+	doubted  bool                   // it has failed, or something speaks against it as a whole
 	presumed int64                  // its shards that were not known to be missing before the round
 	known    map[custody.Shard]bool // of those that were drawn, which were
 
