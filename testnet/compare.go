@@ -63,7 +63,7 @@ func (c *Compared) path(want, got, rel string) error {
 	case a.Mode().IsRegular():
 		c.Files++
 		c.Bytes += a.Size()
-		return sameBytes(want, got, rel)
+		return sameBytes(want, got, rel, a.Size())
 	}
 	return nil
 }
@@ -79,7 +79,7 @@ func sameTarget(want, got, rel string) error {
 	return nil
 }
 
-func sameBytes(want, got, rel string) error {
+func sameBytes(want, got, rel string, length int64) error {
 	a, err := os.Open(want)
 	if err != nil {
 		return err
@@ -90,7 +90,7 @@ func sameBytes(want, got, rel string) error {
 		return err
 	}
 	defer b.Close()
-	const size = 256 << 10
+	size := min(length+1, 256<<10)
 	p, q := make([]byte, size), make([]byte, size)
 	for {
 		n, errA := io.ReadFull(a, p)
