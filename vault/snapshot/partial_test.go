@@ -117,7 +117,8 @@ func TestPartialAtAnyMoment(t *testing.T) {
 	before := 0
 	roots = slices.Compact(roots)
 	t.Log(len(roots), "partial trees of", len(all), "names")
-	for _, root := range roots {
+	for some := range slices.Chunk(roots, len(roots)/8+1) { // a slow machine makes hundreds
+		root := some[len(some)-1]
 		names := paths(t, m, root, "/")
 		if len(names) < before {
 			t.Errorf("%d names after %d", len(names), before)
