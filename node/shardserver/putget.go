@@ -32,11 +32,6 @@ func (s *session) Put(ctx context.Context, nonce shardrpc.Nonce, index int, desc
 		return err
 	}
 	size := d.RowSize()
-	row, done, err := s.receiving(ctx, s.putClass(nonce), row)
-	if err != nil {
-		return err
-	}
-	defer done()
 	return s.use(ctx, func(p *volume.Stores) error {
 		if err := s.writer(nonce); err != nil { // its rights may have been reduced since
 			return err
@@ -52,6 +47,12 @@ func (s *session) Put(ctx context.Context, nonce shardrpc.Nonce, index int, desc
 			return err
 		}
 		defer release()
+		// Only now: a vault that is refused takes no transfer while its members are asked.
+		row, done, err := s.receiving(ctx, s.putClass(nonce), row)
+		if err != nil {
+			return err
+		}
+		defer done()
 		if err := p.Book.KeepCharter(s.vault, s.signed, s.from()); err != nil {
 			return err
 		}

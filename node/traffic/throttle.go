@@ -46,8 +46,9 @@ type Direction struct {
 	limiter *rate.Limiter
 
 	mu     sync.Mutex
-	rate   settings.Rate // that the limiter has
-	moving int           // transfers under way
+	rate   settings.Rate    // that the limiter has
+	moving int64            // transfers under way
+	from   map[string]int64 // the same by subnet
 }
 
 const (
@@ -65,6 +66,7 @@ func NewThrottle(limits []settings.Limit, now func() time.Time) *Throttle {
 		d := &Direction{
 			limit:   func() settings.Rate { return tightest(limits, now, pick) },
 			moved:   map[Class]*atomic.Int64{},
+			from:    map[string]int64{},
 			limiter: rate.NewLimiter(rate.Inf, throttlePiece),
 		}
 		for _, c := range classes() {
@@ -101,19 +103,30 @@ func tightest(limits []settings.Limit, now func() time.Time, pick func(l setting
 	return least
 }
 
-// Begin enters a transfer. The caller calls done when it is over.
-func (d *Direction) Begin() (done func(), err error) {
+// Begin enters a transfer with a subnet. The caller calls done when it is over.
+//
+// One subnet can keep the usual number of transfers open, so there are half as many again that it
+// cannot take. With these a stride takes half of its deadline.
+func (d *Direction) Begin(subnet string) (done func(), err error) {
 	limit := d.limit()
+	most := max(1, int64(limit/(stride/strideTime)))
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	if most := max(1, limit/(stride/strideTime)); limit > 0 && int64(d.moving) >= int64(most) {
+	if spare := most / 2; d.from[subnet] < spare {
+		most += spare
+	}
+	if limit > 0 && d.moving >= most {
 		return nil, fmt.Errorf("%w: %d transfers are under way at %d bytes a second", rpc.ErrBusy, d.moving, limit)
 	}
 	d.moving++
+	d.from[subnet]++
 	return sync.OnceFunc(func() {
 		d.mu.Lock()
 		defer d.mu.Unlock()
 		d.moving--
+		if d.from[subnet]--; d.from[subnet] == 0 {
+			delete(d.from, subnet)
+		}
 	}), nil
 }
 

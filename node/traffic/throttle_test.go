@@ -62,8 +62,8 @@ func TestThrottledTransfersMeetTheirDeadlines(t *testing.T) {
 		for _, limit := range []settings.Rate{settings.LeastRate, 1 << 20} {
 			th := NewThrottle([]settings.Limit{{Down: limit}}, time.Now)
 			var all sync.WaitGroup
-			for {
-				done, err := th.Down.Begin()
+			for subnet := ""; ; subnet += "." {
+				done, err := th.Down.Begin(subnet)
 				if errors.Is(err, rpc.ErrBusy) {
 					break
 				}
@@ -83,7 +83,7 @@ func TestThrottledTransfersMeetTheirDeadlines(t *testing.T) {
 				})
 			}
 			all.Wait()
-			done, err := th.Down.Begin()
+			done, err := th.Down.Begin("")
 			must(t, err)
 			done()
 		}
@@ -145,7 +145,7 @@ func TestLargeLimitsLetMoreIn(t *testing.T) {
 	for _, limit := range []settings.Rate{1 << 30, math.MaxInt64} {
 		th := NewThrottle([]settings.Limit{{Up: limit}}, time.Now)
 		for i := range 1000 {
-			if _, err := th.Up.Begin(); err != nil {
+			if _, err := th.Up.Begin(""); err != nil {
 				t.Fatalf("transfer %d at %d bytes a second: %v", i, limit, err)
 			}
 		}
