@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"slices"
 	"sync"
 	"time"
 
@@ -39,6 +40,10 @@ const (
 	strikes      = 3                      // wrong answers for one group, one after another
 )
 
+// challengeLimit is how long a holder is asked for groups in one round. Together with an inventory
+// it fits into the half hour after which a busy node ends the round.
+const challengeLimit = 15 * time.Minute
+
 // Round asks every holder of every vault once. What cannot be reached or does not
 // answer is entered, and is no error; what this node's own disk says is one.
 func (a *Auditor) Round(ctx context.Context, b *Board) error {
@@ -62,9 +67,11 @@ func (a *Auditor) vault(ctx context.Context, b *Board, v Vault) error {
 	}
 	find(v.Map, nodes)
 	answered := a.ask(ctx, b, visits)
-	if ctx.Err() != nil {
+	if ctx.Err() != nil && answered == 0 {
 		return ctx.Err()
 	}
+	// A busy node may end every round early: what is complete counts all the same.
+	visits = slices.DeleteFunc(visits, func(w *visit) bool { return !w.complete })
 	others := 0
 	for _, w := range visits {
 		if w.at.node != a.Me {
@@ -77,7 +84,7 @@ func (a *Auditor) vault(ctx context.Context, b *Board, v Vault) error {
 		a.Log.Warn("no holder answers: this node may be cut off", "vault", v.ID.String(), "holders", others)
 		return nil
 	}
-	errs := []error{b.forgetMoved(v)} // first: holders are weighed by the shards that they hold now
+	errs := []error{ctx.Err(), b.forgetMoved(v)} // first: holders are weighed by the shards that they hold now
 	for _, w := range visits {
 		errs = append(errs, w.enter(b))
 	}
@@ -121,11 +128,12 @@ func (a *Auditor) ask(ctx context.Context, b *Board, visits []*visit) (answered 
 		all.Go(func() {
 			defer func() { <-free }()
 			w.run(ctx, b)
+			w.complete = ctx.Err() == nil
 		})
 	}
 	all.Wait()
 	for _, w := range visits {
-		if w.at.node != a.Me && w.contact != Silent {
+		if w.at.node != a.Me && w.complete && w.contact != Silent {
 			answered++
 		}
 	}

@@ -31,6 +31,7 @@ type visit struct {
 	presumed int64                  // its shards that were not known to be missing before the round
 	known    map[custody.Shard]bool // of those that were drawn, which were
 
+	complete bool // the round was not ended before it
 	contact  Contact
 	asked    bool   // a request went out
 	withheld bool   // one did not, because of this node's own limits
@@ -63,6 +64,8 @@ func (w *visit) run(ctx context.Context, b *Board) {
 		return
 	}
 	if w.at.node != w.auditor.Me {
+		ctx, cancel := context.WithTimeout(ctx, challengeLimit)
+		defer cancel()
 		picks := w.challenges()
 		w.known = b.knownAmong(w.at, picks)
 		w.challenge(ctx, peer, picks)

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -38,6 +39,7 @@ type Scheduler struct {
 	all     sync.WaitGroup
 	mu      sync.Mutex
 	busy    map[string]bool
+	cut     sync.Map // networks whose last turn was ended
 }
 
 // NewScheduler returns one that groups vaults by the sources in the volume's book.
@@ -60,7 +62,7 @@ func (n *Scheduler) Each(ctx context.Context, vaults []ident.CID, f func(ctx con
 		}
 		running++
 		n.all.Go(func() {
-			err := n.work(ctx, some, f)
+			err := n.work(ctx, from, some, f)
 			n.end(from)
 			done <- err
 		})
@@ -79,7 +81,7 @@ func (n *Scheduler) Each(ctx context.Context, vaults []ident.CID, f func(ctx con
 	return errors.Join(errs...)
 }
 
-func (n *Scheduler) work(ctx context.Context, vaults []ident.CID, f func(ctx context.Context, vaults []ident.CID) error) error {
+func (n *Scheduler) work(ctx context.Context, from string, vaults []ident.CID, f func(ctx context.Context, vaults []ident.CID) error) error {
 	if err := n.takeSlot(ctx); err != nil {
 		return err
 	}
@@ -87,7 +89,14 @@ func (n *Scheduler) work(ctx context.Context, vaults []ident.CID, f func(ctx con
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	n.all.Go(func() { n.endTurn(ctx, cancel) })
-	return f(ctx, vaults)
+	if _, was := n.cut.LoadAndDelete(from); was { // in the same order it would never get further
+		rand.Shuffle(len(vaults), func(i, j int) { vaults[i], vaults[j] = vaults[j], vaults[i] })
+	}
+	err := f(ctx, vaults)
+	if ctx.Err() != nil {
+		n.cut.Store(from, true)
+	}
+	return err
 }
 
 func (n *Scheduler) takeSlot(ctx context.Context) error {

@@ -133,3 +133,37 @@ func TestListedVaultWaitsForNoNetwork(t *testing.T) {
 		t.Error(groups, err)
 	}
 }
+
+// A network whose vaults take more than a turn does not begin with the same ones each time.
+func TestTurnsReachEveryVault(t *testing.T) {
+	t.Parallel()
+	var vaults []ident.CID
+	for i := range 70 {
+		vaults = append(vaults, ident.SumDagCBOR([]byte{byte(i)}))
+	}
+	synctest.Test(t, func(t *testing.T) {
+		b := nodetest.NewBench(t, 4)
+		last := b.Vault.ID()
+		must(t, errors.Join(b.Stores().Book.SetSource(vaults[0], "192.0.2.0/24"), b.Stores().Book.SetSource(last, "192.0.2.0/24")))
+		n := members.NewScheduler(b.Volume, b.Log)
+		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Hour)
+		defer cancel()
+		var visited atomic.Bool
+		must(t, n.Within(func(ctx context.Context) error {
+			for ; ctx.Err() == nil; time.Sleep(10 * time.Minute) { // as the loops of a node do
+				_ = n.Each(ctx, append(vaults, last), func(turn context.Context, some []ident.CID) error { // it fails with ctx
+					if some[0] == last {
+						visited.Store(true)
+						cancel()
+					}
+					<-turn.Done()
+					return nil
+				})
+			}
+			return nil
+		})(ctx))
+		if !visited.Load() {
+			t.Error("the network's last vault was never reached")
+		}
+	})
+}
