@@ -93,14 +93,9 @@ func (n *Node) assemble() {
 	n.moved = release.NewMovedSweeper(release.MovedSweeperConfig{
 		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert.Node, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget,
 		Operator: n.keys.Cert.Operator, Drains: func() bool { return !n.policy.Intent().Draining.IsZero() },
-		Members: func(node ident.PublicKey) release.Placer {
-			if node == n.keys.Cert.Node {
-				return l
-			}
-			return n.client.Member(node, ident.Signed{})
-		},
-		Prover: n.proverAt,
-		After:  n.config.MovedAfter.Or(release.DefaultMovedAfter), Dropped: func() { n.steward.CountDropped() }, Now: n.now, Log: n.log,
+		Members: n.placerAt(l),
+		Prover:  n.proverAt,
+		After:   n.config.MovedAfter.Or(release.DefaultMovedAfter), Dropped: func() { n.steward.CountDropped() }, Now: n.now, Log: n.log,
 	})
 	n.steward = upkeep.NewSteward(upkeep.StewardConfig{
 		Keys: n.keys, Volume: n.volume, Shelf: own, Ledgers: l, Client: n.client, Holders: n.holders, Reads: n.rereads.Reads, Throttle: n.throttle, Directory: directory{n},
@@ -154,6 +149,16 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 	}
 }
 
+// placerAt finds a member by its node; l answers for this one.
+func (n *Node) placerAt(l *ledgerserver.Server) func(node ident.PublicKey) release.Placer {
+	return func(node ident.PublicKey) release.Placer {
+		if node == n.keys.Cert.Node {
+			return l
+		}
+		return n.client.Member(node, ident.Signed{})
+	}
+}
+
 // assembleDrain makes what tells whether this node can be stopped, and follows how it is emptied.
 func (n *Node) assembleDrain(l *ledgerserver.Server) {
 	n.stop = &drain.StopChecker{
@@ -171,6 +176,8 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 	n.drainer = drain.NewDrainer(drain.DrainerConfig{
 		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent,
 		RefuseCommits: n.policy.RefuseCommits, Witnesses: n.charters.Witnesses, Now: n.now, Log: n.log,
+		Members: n.placerAt(l), Known: n.host.Known,
+		Holder: func(chain ledger.Chain, node ident.PublicKey) drain.Holder { return n.stop.Holder(chain, node) },
 		At: func(node ident.PublicKey) ledgerrpc.Counter {
 			if node == n.keys.Cert.Node {
 				return l

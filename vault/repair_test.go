@@ -202,7 +202,7 @@ func TestDrainedNodeIsEmptied(t *testing.T) {
 	}
 	until(t, "the node is empty", func() bool {
 		s, err := node.Ask(t.Context(), n.NodeDir(name))
-		return err == nil && s.Shards == 0
+		return err == nil && s.Shards == 0 && s.Drain != nil && s.Drain.Done
 	})
 	m.wantWhole()
 	m.restore("latest", tree)

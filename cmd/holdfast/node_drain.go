@@ -19,9 +19,9 @@ func nodeDrain(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "drain --dir DIR", Short: "move all of a node's shards to other nodes", Args: exactly(0),
 		Long: "The node accepts no new shards and keeps serving while other nodes copy its shards. The drain is\n" +
-			"complete when a quorum of each vault's members has signed that nothing is left. A receipt is\n" +
-			"then written to the node's folder. The drain continues if this command is interrupted; --cancel\n" +
-			"stops it at any time.\n\n" +
+			"complete when a quorum of each vault's members has signed that nothing is left, and the new\n" +
+			"holders confirm their shards. A receipt is then written to the node's folder. The drain continues\n" +
+			"if this command is interrupted; --cancel stops it at any time.\n\n" +
 			"A drain does not move the node's votes. The last line of the output says whether the node can be\n" +
 			"stopped and wiped, or must first be replaced as a member.",
 		Example: "  holdfast node drain --dir /srv/holdfast\n  holdfast node drain --dir /srv/holdfast --cancel\n  holdfast node drain --verify drain-20261128T075600Z.json",
@@ -85,6 +85,8 @@ func (a *app) followDrain(ctx context.Context, dir string, noWait bool) error {
 			return err
 		case err == nil && s.Drain != nil && (s.Drain.Done || noWait):
 			return a.printDrained(dir, *s.Drain)
+		case err == nil && s.Drain != nil && s.Drain.Receipt != "":
+			return a.endUnconfirmed(*s.Drain)
 		case err == nil && s.State == node.StatePaused:
 			last = a.sayOnce(last, "the volume is unavailable, and the drain continues when it is back: "+s.Reason)
 		case err == nil && s.Drain != nil:
@@ -136,19 +138,40 @@ func (a *app) sayOnce(last, text string) string {
 	return text
 }
 
+// endUnconfirmed ends a drain that has its receipt, although not every shard is known to have another holder.
+func (a *app) endUnconfirmed(d drain.Status) error {
+	if a.json {
+		if err := a.emitStruct("node_drain", d); err != nil {
+			return err
+		}
+	} else {
+		a.printf("the members count no shard here; receipt %s\n", d.Receipt)
+		a.printVoting(d)
+	}
+	return withHint(errors.New("not safe to wipe"), exitCannotStop, d.Waits)
+}
+
+func (a *app) printVoting(d drain.Status) {
+	if d.Voting > 0 {
+		a.printf("the node still votes in %s: keep it running until each owner has replaced it with holdfast vault change\n", plural(int(d.Voting), "vault"))
+	}
+}
+
 func (a *app) printDrained(dir string, d drain.Status) error {
 	if a.json {
 		return a.emitStruct("node_drain", d)
 	}
 	if !d.Done {
 		a.printf("the node is draining: %d shards are left here, %s\n", d.Shards, formatSize(d.Bytes))
+		if d.Waits != "" {
+			a.say("%s", d.Waits)
+		}
 		a.say("follow it with holdfast node status; --cancel stops it")
 		return nil
 	}
 	a.printf("drained: no needed shard is left here; receipt %s\n", d.Receipt)
-	if d.Voting > 0 {
-		a.printf("the node still votes in %s: keep it running until each owner has replaced it with holdfast vault change\n", plural(int(d.Voting), "vault"))
-	} else {
+	a.printVoting(d)
+	if d.Voting == 0 {
 		a.printf("safe to stop and to wipe\n")
 	}
 	return nil
@@ -164,8 +187,11 @@ func (a *app) verifyDrain(path string) error {
 		for _, v := range r.Vaults {
 			vaults = append(vaults, v.Vault)
 		}
-		a.emit(map[string]any{"message_type": "node_drain_receipt", "node": r.Node, "operator": r.Operator, "since": r.Since, "time": r.Time, "vaults": vaults})
+		a.emit(map[string]any{"message_type": "node_drain_receipt", "node": r.Node, "operator": r.Operator, "since": r.Since, "time": r.Time, "vaults": vaults, "unconfirmed": r.Unconfirmed})
 		return nil
+	}
+	if r.Unconfirmed > 0 {
+		a.say("the node noted that no other holder confirmed %d of its shards", r.Unconfirmed)
 	}
 	if len(r.Vaults) == 0 {
 		a.printf("node %s says that it held nothing of any vault on %s\n", r.Node, r.Time.Format(time.RFC3339))

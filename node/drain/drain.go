@@ -17,6 +17,7 @@ import (
 	"holdfast/node/identity"
 	"holdfast/node/members"
 	"holdfast/node/policy"
+	"holdfast/node/release"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
 )
@@ -28,7 +29,8 @@ type Drainer struct {
 	DrainerConfig
 	loop *bg.Loop
 
-	again time.Time // not asked before; of the loop alone
+	again   time.Time // not asked before; of the loop alone
+	doubted time.Time // when this drain first found unconfirmed shards; likewise
 
 	mu       sync.Mutex
 	progress *Status // nil while the node does not drain
@@ -41,6 +43,9 @@ type DrainerConfig struct {
 	Volume        *volume.Volume
 	Charters      *members.Charters
 	At            func(node ident.PublicKey) ledgerrpc.Counter
+	Members       func(node ident.PublicKey) release.Placer
+	Holder        func(chain ledger.Chain, node ident.PublicKey) Holder
+	Known         members.KnownPeers
 	Intent        func() policy.Intent
 	RefuseCommits func(receipts bool) // whether commits get receipts no more
 	Witnesses     members.Witnesses
@@ -66,6 +71,10 @@ type Status struct {
 	Waits   string        `json:"waits,omitempty"` // nothing is left, but something may still come
 	Done    bool          `json:"done"`
 	Receipt string        `json:"receipt,omitempty"` // file
+
+	// Unconfirmed counts the shards here that members count no more, but that no other holder
+	// confirms. Done waits for them without limit, Receipt for an hour.
+	Unconfirmed int64 `json:"unconfirmed,omitempty"`
 }
 
 // VaultStatus is one vault of which something is, or was, here.
@@ -116,6 +125,9 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 	case before != nil && before.Done && before.Since.Equal(since), d.Volume.Paused() != nil, before != nil && d.Now().Before(d.again):
 		return nil
 	}
+	if before == nil || !before.Since.Equal(since) {
+		d.doubted = time.Time{}
+	}
 	began := d.Now()
 	s, err := d.count(ctx, since, before)
 	d.again = d.Now().Add(drainShare * d.Now().Sub(began))
@@ -147,15 +159,17 @@ func (d *Drainer) end(ctx context.Context, before *Status) (*Status, error) {
 		}
 		s, err = d.count(ctx, s.Since, s)
 	}
-	if err == nil && s.empty() {
-		s.Done = true
+	if err == nil && s.empty() && d.confirm(ctx, s) {
+		s.Done = s.Unconfirmed == 0
 		s.Receipt, err = d.finish(s)
 	}
-	if err != nil || !s.Done {
+	if err != nil || s.Receipt == "" {
 		d.RefuseCommits(false)
 		return s, err
 	}
-	d.Log.Info("drain complete: no needed shards are left on this node", "receipt", s.Receipt)
+	if s.Done {
+		d.Log.Info("drain complete: no needed shards are left on this node", "receipt", s.Receipt)
+	}
 	return s, nil
 }
 
@@ -308,7 +322,7 @@ func (d *Drainer) finish(s *Status) (string, error) {
 	}
 	r := Receipt{
 		V: 1, Node: d.Keys.Cert.Node.String(), Operator: d.Keys.Cert.Operator.String(), Network: d.Keys.Cert.Network, Certificate: cert,
-		Since: s.Since, Time: d.Now().UTC(),
+		Since: s.Since, Time: d.Now().UTC(), Unconfirmed: s.Unconfirmed,
 	}
 	for _, v := range s.Vaults {
 		one, err := drained(v)

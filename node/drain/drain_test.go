@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -14,6 +15,7 @@ import (
 	"holdfast/node/members"
 	"holdfast/node/nodetest"
 	"holdfast/node/policy"
+	"holdfast/node/release"
 	"holdfast/node/settings"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
@@ -40,20 +42,24 @@ type draining struct {
 	orders *policy.Policy
 	folder string // of the operator's files
 	who    *nodetest.FakeWitnesses
-	left   int64 // shards that are placed here, as members say
+	left   int64             // shards that are placed here, as members say
+	named  []ident.PublicKey // the holder that each member names; the other members are silent
 	*Drainer
 }
 
 func newDraining(t *testing.T) *draining { return drainingOn(t, nodetest.NewBench(t, 4)) }
 
 func drainingOn(t *testing.T, b *nodetest.Bench) *draining {
-	d := &draining{Bench: b, folder: t.TempDir()}
+	d := &draining{Bench: b, folder: t.TempDir(), named: slices.Repeat([]ident.PublicKey{keeps}, len(b.Vault.Members))}
 	d.orders = nodetest.PolicyIn(t, d.folder, settings.Config{}, d.Clock.Now)
 	d.Shelf.Policy = d.orders
 	d.who = &nodetest.FakeWitnesses{Vault: d.Vault}
 	d.Drainer = &Drainer{DrainerConfig: DrainerConfig{
 		Dir: d.Home, Keys: d.Keys, Volume: d.Bench.Volume, Charters: &members.Charters{Volume: d.Bench.Volume, Witnesses: d.who, Log: d.Log}, Intent: d.orders.Intent,
 		RefuseCommits: d.orders.RefuseCommits, Witnesses: d.who, Now: d.Clock.Now, Log: d.Log,
+		Members: func(node ident.PublicKey) release.Placer { return names{d: d, node: node} },
+		Holder:  func(_ ledger.Chain, node ident.PublicKey) Holder { return namedHolder(node) },
+		Known:   knownPeers,
 		At: func(node ident.PublicKey) ledgerrpc.Counter {
 			for i, m := range d.Vault.Members {
 				if m.Node.Public() == node {

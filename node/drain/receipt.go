@@ -39,6 +39,7 @@ type Receipt struct {
 	Since       time.Time    `json:"since"`       // by the node's own clock
 	Time        time.Time    `json:"time"`        // likewise, as it is written; verified, by the members' clocks
 	Vaults      []VaultProof `json:"vaults"`
+	Unconfirmed int64        `json:"unconfirmed,omitempty"` // as in Status; the node's own word, unsigned
 }
 
 // VaultProof is the proof for one vault. Bytes are DAG-CBOR, as base64.

@@ -156,7 +156,7 @@ func (m *MovedSweeper) follow(ctx context.Context, vault ident.CID, keys []store
 	if err != nil || len(elsewhere) == 0 {
 		return err
 	}
-	answers, err := m.ask(ctx, chain.Current(), elsewhere)
+	answers, err := AskPlaced(ctx, m.Members, chain.Current(), elsewhere)
 	if err != nil {
 		return err
 	}
@@ -173,7 +173,7 @@ func (m *MovedSweeper) suspect(ctx context.Context, chain ledger.Chain, keys []s
 	for _, i := range rand.Perm(len(charter.Members)) {
 		one := charter
 		one.Members = charter.Members[i : i+1]
-		answers, err := m.ask(ctx, one, keys)
+		answers, err := AskPlaced(ctx, m.Members, one, keys)
 		if err != nil {
 			return nil, err
 		}
@@ -209,9 +209,9 @@ func (m *MovedSweeper) moved(charter ledger.Charter, answers []ledger.Placed, ke
 	return moved
 }
 
-// ask asks the members of a charter who holds shards, with a nonce, and returns what
+// AskPlaced asks the members of a charter who holds shards, with a nonce, and returns what
 // those say who answer.
-func (m *MovedSweeper) ask(ctx context.Context, charter ledger.Charter, keys []store.Key) (all []ledger.Placed, err error) {
+func AskPlaced(ctx context.Context, at func(node ident.PublicKey) Placer, charter ledger.Charter, keys []store.Key) (all []ledger.Placed, err error) {
 	nonce, err := members.NewNonce()
 	if err != nil {
 		return nil, err
@@ -221,7 +221,7 @@ func (m *MovedSweeper) ask(ctx context.Context, charter ledger.Charter, keys []s
 		names[i] = ledger.ShardName{Segment: k.Segment, Index: int64(k.Index)}
 	}
 	answers := members.AskAll(ctx, charter.Members, func(ctx context.Context, member ledger.Member) (ledger.Placed, error) {
-		signed, err := m.Members(member.Node).Placed(ctx, charter.ID(), nonce, names)
+		signed, err := at(member.Node).Placed(ctx, charter.ID(), nonce, names)
 		if err != nil {
 			return ledger.Placed{}, err
 		}

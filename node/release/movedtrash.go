@@ -20,6 +20,9 @@ import (
 // is no release's name.
 func movedAway() ident.CID { return ident.NewCID(ident.DagCBOR, [ident.HashSize]byte{}) }
 
+// IsMoved reports whether a shard is in the trash because another node holds it, not by a release.
+func IsMoved(d store.Discarded) bool { return d.Release == movedAway() }
+
 // empty goes through what is in the trash because it has moved: it comes back if members do
 // not say so any more, or if its new holder has lost it; it is erased when the trash time of
 // the strictest charter has passed, all is as it was, no receipt of this node can count for it any
@@ -54,7 +57,7 @@ func (m *MovedSweeper) bins(ctx context.Context) (map[ident.CID][]store.Discarde
 			if err != nil {
 				return err
 			}
-			if d.Release == movedAway() {
+			if IsMoved(d) {
 				bins[d.Vault] = append(bins[d.Vault], d)
 			}
 		}
@@ -82,7 +85,7 @@ func (m *MovedSweeper) emptySome(ctx context.Context, chain ledger.Chain, bin []
 	for i, d := range bin {
 		keys[i] = d.Key
 	}
-	answers, err := m.ask(ctx, charter, keys)
+	answers, err := AskPlaced(ctx, m.Members, charter, keys)
 	if err != nil || len(answers) < charter.Quorum() {
 		return errors.Join(members.ErrSilent, err)
 	}

@@ -1,0 +1,147 @@
+package drain
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/members"
+	"holdfast/node/release"
+	"holdfast/node/volume"
+	"holdfast/p2p"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+)
+
+// This file holds the rule by which a draining node checks the members' word. Liars, and members that
+// have missed moves, can place a shard with a node that no longer has it.
+//
+// SPEC: A drain is done only if, for every shard on the node's shelf or in its trash as moved, q members name
+// one other node, which does not drain and answers `has` with 1; or q answer and none names a holder.
+
+// Holder is another node's shelf.
+type Holder interface {
+	Has(ctx context.Context, refs []shardrpc.Ref) ([]bool, error)
+}
+
+// confirmTime is how long the receipt waits for holders that do not confirm their shards.
+const confirmTime = time.Hour
+
+// confirm counts the shards here that no other holder confirms, and reports whether the receipt is due.
+func (d *Drainer) confirm(ctx context.Context, s *Status) (due bool) {
+	began := d.Now()
+	here, err := d.onDisk(ctx)
+	if err != nil {
+		d.again = d.Now().Add(settleEvery)
+		s.Waits = fmt.Sprintf("cannot list the shards that are left: %v", err)
+		return false
+	}
+	for vault, keys := range here {
+		s.Unconfirmed += int64(len(keys))
+		if i := slices.IndexFunc(s.Vaults, func(v VaultStatus) bool { return v.id == vault }); i >= 0 {
+			s.Unconfirmed -= d.confirmed(ctx, s.Vaults[i].chain, keys)
+		}
+	}
+	if s.Unconfirmed == 0 {
+		return true
+	}
+	if d.doubted.IsZero() || d.doubted.After(began) {
+		d.doubted = began
+	}
+	waited := d.Now().Sub(d.doubted)
+	d.again = d.Now().Add(max(drainShare*d.Now().Sub(began), min(waited, settleEvery)))
+	s.Waits = fmt.Sprintf("no other holder confirms %d of the shards here; ", s.Unconfirmed)
+	if waited < confirmTime {
+		s.Waits += "the receipt waits up to an hour for that"
+		return false
+	}
+	s.Waits += "keep the node running until they are rebuilt, or stop it and keep its disks until the vaults' owners have run holdfast check"
+	return ctx.Err() == nil
+}
+
+// onDisk lists, by vault and in order, the shards on the shelf and the moved ones in the trash. The
+// book would not do: one that was replaced knows no trash.
+func (d *Drainer) onDisk(ctx context.Context) (map[ident.CID][]store.Key, error) {
+	here := map[ident.CID][]store.Key{}
+	err := d.Volume.Use(ctx, func(p *volume.Stores) error {
+		trash := func() error {
+			for t, err := range p.Shelf.Discards(ctx, ident.CID{}) {
+				if err != nil {
+					return err
+				}
+				if release.IsMoved(t) {
+					here[t.Vault] = append(here[t.Vault], t.Key)
+				}
+			}
+			return nil
+		}
+		// The trash is listed before and after the shelf, since shards go both ways meanwhile.
+		if err := trash(); err != nil {
+			return err
+		}
+		for info, err := range p.Shelf.List(ctx, ident.CID{}) {
+			if err != nil {
+				return err
+			}
+			here[info.Key.Vault] = append(here[info.Key.Vault], info.Key)
+		}
+		return trash()
+	})
+	for vault, keys := range here {
+		slices.SortFunc(keys, store.Key.Compare)
+		here[vault] = slices.Compact(keys)
+	}
+	return here, err
+}
+
+// confirmed counts the shards of a vault that another holder has, or that need none. A member or
+// holder that fails to answer is not asked again, so it costs one time-out.
+func (d *Drainer) confirmed(ctx context.Context, chain ledger.Chain, keys []store.Key) (n int64) {
+	charter := chain.Current()
+	asked, skipped := charter, d.leaving()
+	for some := range slices.Chunk(keys, ledger.MaxNames) {
+		answers, err := release.AskPlaced(ctx, d.Members, asked, some)
+		answers = slices.DeleteFunc(answers, func(a ledger.Placed) bool { return a.Charter != charter.CID() })
+		if err != nil || len(answers) < charter.Quorum() {
+			return n
+		}
+		asked.Members = slices.DeleteFunc(slices.Clone(asked.Members), func(m ledger.Member) bool {
+			return !slices.ContainsFunc(answers, func(a ledger.Placed) bool { return a.Operator == m.Operator })
+		})
+		refs := map[ident.PublicKey][]shardrpc.Ref{}
+		for i, k := range some {
+			if node, ok := ledger.Moved(charter, answers, i); ok && !skipped[node] {
+				refs[node] = append(refs[node], shardrpc.Ref{Segment: k.Segment, Index: k.Index})
+			}
+			// A quorum is not enough here: members that missed its only placement name no holder either.
+			if !slices.ContainsFunc(answers, func(a ledger.Placed) bool { return !a.Shards[i].Node.IsZero() }) {
+				n++ // released, or never placed
+			}
+		}
+		var holders []ledger.Member
+		for node := range refs {
+			holders, skipped[node] = append(holders, ledger.Member{Node: node}), true
+		}
+		for _, a := range members.AskAll(ctx, holders, func(ctx context.Context, h ledger.Member) ([]bool, error) {
+			return d.Holder(chain, h.Node).Has(ctx, refs[h.Node])
+		}) {
+			skipped[a.Member.Node] = false
+			n += int64(len(slices.DeleteFunc(a.Value, func(has bool) bool { return !has })))
+		}
+	}
+	return n
+}
+
+// leaving returns this node and the others that drain. Two of them must not each rely on the other's copy.
+func (d *Drainer) leaving() map[ident.PublicKey]bool {
+	leaving := map[ident.PublicKey]bool{d.Keys.Cert.Node: true}
+	for _, n := range d.Known() {
+		if n.State == p2p.Draining {
+			leaving[n.Certificate.Node] = true
+		}
+	}
+	return leaving
+}
