@@ -80,7 +80,7 @@ func (c Chain) Append(l Link) (Chain, error) {
 	if s.Waited {
 		next.base, next.marked = len(c.steps), len(c.steps)
 	}
-	if s.Passed && len(now.charter.Guardians) > 0 || !next.waited && len(admitsStrangers(c.Base(), now.charter, s.Charter)) > 0 {
+	if s.Passed && len(now.charter.Guardians) > 0 || !next.waited && len(admitsStrangers(c.Base(), now.charter, s.Charter, c.Base().Away())) > 0 {
 		next.base = len(c.steps)
 	}
 	return Chain{append(slices.Clip(c.steps), next)}, nil

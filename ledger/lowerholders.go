@@ -10,11 +10,10 @@ import (
 // owner's key alone must not be able to hand a vault to operators of his choice.
 
 // admitsStrangers counts the operators who may hold shards and might not under the base.
-// A code leaves room for f liars and for as many strangers: n-k is at least f + max(f, 1).
 //
 // SPEC: admits an operator, as member or holder, and then has more than max(f, 1) that the
 // newer base does not admit
-func admitsStrangers(base, prev, next Charter) []string {
+func admitsStrangers(base, prev, next Charter, most int) []string {
 	strangers, added := 0, false
 	for _, o := range next.holders() {
 		if !base.Admits(o) {
@@ -22,10 +21,47 @@ func admitsStrangers(base, prev, next Charter) []string {
 			added = added || !prev.Admits(o)
 		}
 	}
-	if !added || strangers <= base.Away() {
+	if !added || strangers <= most {
 		return nil
 	}
-	return []string{fmt.Sprintf("%d more operators may hold shards (the limit is %d)", strangers, base.Away())}
+	return []string{fmt.Sprintf("%d more operators may hold shards (the limit is %d)", strangers, most)}
+}
+
+// roomForStrangers returns how many strangers may hold shards beside f liars. Not every code has room
+// for f of each: the vault may have grown since. One is always allowed, to replace a member, and holds
+// n-k shards at most.
+//
+// SPEC: The limit is lower, but at least 1, if they and f others could hold more than n-k shards under
+// a code that the vault has had.
+func (c Chain) roomForStrangers(next Charter) int {
+	base := c.Base()
+	most, seen := base.Away(), map[Code]bool{}
+	for _, ch := range append(c.Since(c.ID()), next) {
+		if code := ch.Coded(); !seen[ch.Code] {
+			seen[ch.Code] = true
+			each := max(c.Share(code), code.Share(next.Operators()), 1)
+			most = min(most, (code.N-code.K)/each-base.Faults())
+		}
+	}
+	return max(most, 1)
+}
+
+// dropsHolders counts the operators of the base who may hold shards no longer. Their shards move to
+// the others, so whoever removes many chooses who has all data.
+//
+// SPEC: removes an operator, and then lacks more than max(f, 1) that the newer base admits
+func dropsHolders(base, prev, next Charter) []string {
+	gone, removed := 0, false
+	for _, o := range base.holders() {
+		if !next.Admits(o) {
+			gone++
+			removed = removed || prev.Admits(o)
+		}
+	}
+	if !removed || gone <= base.Away() {
+		return nil
+	}
+	return []string{fmt.Sprintf("%d operators may no longer hold shards (the limit is %d)", gone, base.Away())}
 }
 
 // holders returns the operators whose nodes may hold shards, each once.

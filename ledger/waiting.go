@@ -37,6 +37,7 @@ const (
 	RuleRetention              // nothing can be deleted for years
 	RuleAppoints               // the first guardians
 	RulePace                   // too many charters
+	RuleDropped                // too many operators may hold shards no longer
 )
 
 // Waiting judges a successor of the charter in force, at a time of the reader's clock.
@@ -54,7 +55,10 @@ func (c Chain) Waiting(next Charter, now time.Time) Waiting {
 		add(&w.Lowers, RuleProtection, lowersMembers(c.Base(), next)...)
 	}
 	add(&w.Lowers, RuleFaults, lowersFaults(c.Base(), prev, next)...)
-	add(&w.Lowers, RuleStrangers, admitsStrangers(c.Base(), prev, next)...)
+	add(&w.Lowers, RuleStrangers, admitsStrangers(c.Base(), prev, next, c.roomForStrangers(next))...)
+	if len(w.Lowers) == 0 { // removed members are named once
+		add(&w.Lowers, RuleDropped, dropsHolders(c.Base(), prev, next)...)
+	}
 	add(&w.Lowers, RuleThin, c.thins(next)...)
 	add(&w.Lowers, RuleRoster, changesRoster(prev, next)...)
 	add(&w.Lowers, RuleThreshold, raisesThreshold(prev, next)...)

@@ -74,22 +74,23 @@ func TestWaiting(t *testing.T) {
 		before, next  func(*ledger.Charter)
 		lowers, cools []ledger.Rule
 	}{
-		"nothing":                       {4, nil, nil, nil, nil},
-		"one operator admitted to 4":    {4, nil, admit(0, 1), nil, nil},
-		"2 operators admitted to 4":     {4, nil, admit(0, 2), []ledger.Rule{ledger.RuleStrangers}, nil},
-		"one operator admitted to 2":    {2, nil, admit(0, 1), nil, nil},
-		"2 operators admitted to 8":     {8, nil, admit(0, 2), nil, nil},
-		"3 operators admitted to 8":     {8, nil, admit(0, 3), []ledger.Rule{ledger.RuleStrangers}, nil},
-		"admitted ones go, enough stay": {4, admit(0, 3), func(c *ledger.Charter) { c.Admitted = nil }, nil, nil},
-		"one of 5 goes":                 {5, nil, func(c *ledger.Charter) { remove(c, 1) }, []ledger.Rule{ledger.RuleThin}, nil},
-		"one of 4 goes, another comes":  {4, nil, func(c *ledger.Charter) { remove(c, 1); admit(0, 1)(c) }, []ledger.Rule{ledger.RuleFaults}, nil},
-		"more shards than operators":    {4, nil, func(c *ledger.Charter) { c.Code = ledger.Code{K: 4, N: 8} }, []ledger.Rule{ledger.RuleThin}, nil},
-		"a roster":                      {4, nil, func(c *ledger.Charter) { c.Roster = ident.SumDagCBOR([]byte("roster")) }, []ledger.Rule{ledger.RuleRoster}, nil},
-		"more approvals":                {4, guardians, func(c *ledger.Charter) { c.Threshold = 3 }, []ledger.Rule{ledger.RuleThreshold}, nil},
-		"a year of retention":           {4, nil, func(c *ledger.Charter) { c.Retention = 366 * 24 * 3600 }, nil, nil},
-		"more than a year":              {4, nil, func(c *ledger.Charter) { c.Retention = 367 * 24 * 3600 }, nil, []ledger.Rule{ledger.RuleRetention}},
-		"less retention":                {4, nil, func(c *ledger.Charter) { c.Retention-- }, []ledger.Rule{ledger.RuleProtection}, nil},
-		"first guardians":               {4, nil, guardians, nil, []ledger.Rule{ledger.RuleAppoints}},
+		"nothing":                        {4, nil, nil, nil, nil},
+		"one operator admitted to 4":     {4, nil, admit(0, 1), nil, nil},
+		"2 operators admitted to 4":      {4, nil, admit(0, 2), []ledger.Rule{ledger.RuleStrangers}, nil},
+		"one operator admitted to 2":     {2, nil, admit(0, 1), nil, nil},
+		"2 operators admitted to 8":      {8, nil, admit(0, 2), nil, nil},
+		"3 operators admitted to 8":      {8, nil, admit(0, 3), []ledger.Rule{ledger.RuleStrangers}, nil},
+		"one admitted goes, enough stay": {4, admit(0, 1), func(c *ledger.Charter) { c.Admitted = nil }, nil, nil},
+		"3 admitted ones go":             {4, admit(0, 3), func(c *ledger.Charter) { c.Admitted = nil }, []ledger.Rule{ledger.RuleDropped}, nil},
+		"one of 5 goes":                  {5, nil, func(c *ledger.Charter) { remove(c, 1) }, []ledger.Rule{ledger.RuleThin}, nil},
+		"one of 4 goes, another comes":   {4, nil, func(c *ledger.Charter) { remove(c, 1); admit(0, 1)(c) }, []ledger.Rule{ledger.RuleFaults}, nil},
+		"more shards than operators":     {4, nil, func(c *ledger.Charter) { c.Code = ledger.Code{K: 4, N: 8} }, []ledger.Rule{ledger.RuleThin}, nil},
+		"a roster":                       {4, nil, func(c *ledger.Charter) { c.Roster = ident.SumDagCBOR([]byte("roster")) }, []ledger.Rule{ledger.RuleRoster}, nil},
+		"more approvals":                 {4, guardians, func(c *ledger.Charter) { c.Threshold = 3 }, []ledger.Rule{ledger.RuleThreshold}, nil},
+		"a year of retention":            {4, nil, func(c *ledger.Charter) { c.Retention = 366 * 24 * 3600 }, nil, nil},
+		"more than a year":               {4, nil, func(c *ledger.Charter) { c.Retention = 367 * 24 * 3600 }, nil, []ledger.Rule{ledger.RuleRetention}},
+		"less retention":                 {4, nil, func(c *ledger.Charter) { c.Retention-- }, []ledger.Rule{ledger.RuleProtection}, nil},
+		"first guardians":                {4, nil, guardians, nil, []ledger.Rule{ledger.RuleAppoints}},
 	} {
 		r := newReign(row.members, row.before)
 		w := r.after(row.next)
@@ -162,5 +163,55 @@ func TestCharterPace(t *testing.T) {
 	}
 	if century := int(100*366*24*time.Hour/ledger.HurriedSpan+1) * ledger.MostHurried; century > ledger.MaxCharters-ledger.ReservedCharters {
 		t.Errorf("%d charters in a century", century)
+	}
+}
+
+// Shards leave an operator that is no longer admitted. Whoever could remove most of them at once
+// would choose where all data goes: to a few that are dishonest, out of forty.
+func TestWordsChooseNoHolders(t *testing.T) {
+	r := newReign(8, func(c *ledger.Charter) {
+		ledgertest.Guardians(3, 2)(c)
+		admit(0, 32)(c)
+	})
+	drop := func(n int) func(*ledger.Charter) {
+		return func(c *ledger.Charter) { c.Admitted = c.Admitted[n:] }
+	}
+	if w := r.after(drop(27)); len(w.Lowers) == 0 {
+		t.Error("27 of 40 operators are removed at once")
+	}
+	if w := r.after(drop(2)); w.Waits() {
+		t.Errorf("removing f operators waits: %q", w.Why())
+	}
+	r.succeed(t, false, false, drop(2))
+	if w := r.after(drop(1)); len(w.Lowers) == 0 {
+		t.Error("operators are removed a few at a time")
+	}
+	r.succeed(t, false, true, drop(10))
+	if w := r.after(drop(2)); w.Waits() {
+		t.Errorf("the first after guardians agreed wait: %q", w.Why())
+	}
+}
+
+// Data stays under its code, which may have no room for f strangers beside f liars.
+func TestStrangersAndNarrowCodes(t *testing.T) {
+	for _, row := range []struct {
+		old     ledger.Code
+		members int
+		most    int
+	}{
+		{ledger.Code{K: 1, N: 2}, 7, 1},
+		{ledger.Code{K: 2, N: 4}, 10, 1},
+		{ledger.Code{K: 5, N: 10}, 10, 2},
+		{ledger.Code{K: 4, N: 10}, 10, 3},
+		{ledger.Code{K: 6, N: 12}, 13, 2},
+	} {
+		r := newReign(row.members, func(c *ledger.Charter) { c.Code = row.old })
+		r.succeed(t, false, false, func(c *ledger.Charter) { c.Code = ledger.Code{K: 1, N: row.members} })
+		if w := r.after(admit(0, row.most)); w.Waits() {
+			t.Errorf("%v: %d strangers wait: %q", row.old, row.most, w.Why())
+		}
+		if w := r.after(admit(0, row.most+1)); len(w.Lowers) == 0 {
+			t.Errorf("%v: %d strangers are admitted at once", row.old, row.most+1)
+		}
 	}
 }
