@@ -330,3 +330,54 @@ func (m *merchant) approve(request ident.CID, key guardian.Key) {
 		m.t.Fatal(err)
 	}
 }
+
+// A rescue is interrupted when the wiped members have only the first charter again. Its other members
+// are gone, so they cannot catch up by themselves.
+func TestRescueAfterAnInterruptedAdmission(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, ctx := newNetwork(t, 6, 6), t.Context()
+	all := operatorsOf(t, n)
+	m := createOn(t, n, 0, all[:4]...)
+	check := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	keys, appoint := appointing(t, m)
+	first := m.changed(appoint)
+	out, err := m.change(charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[2]: all[4], all[3]: all[5]}})
+	if !errors.Is(err, charters.ErrWaits) {
+		t.Fatal(err)
+	}
+	m.approve(out.Request, keys[0])
+	m.approve(out.Request, keys[1])
+	now := m.changed(charters.Change{Request: out.Request})
+	var wiped []ledger.Member
+	for _, was := range first.Members {
+		name := "operator=" + was.Name
+		if _, stays := now.Member(was.Operator); !stays {
+			check(n.Break(ctx, testnet.Kill, name))
+			continue
+		}
+		check(n.Break(ctx, testnet.Wipe, name))
+		check(n.Heal(ctx, name))
+		wiped = append(wiped, was)
+	}
+	s := m.open()
+	check(s.Sync(ctx))
+	for _, w := range wiped {
+		check(s.Member(w).Key(ctx, s.Vault(), ledger.KeyNonce(now.CID())))
+		check(s.Member(w).Accept(ctx, s.Profile.Charter))
+	}
+	s.Close()
+	if out, err = m.change(charters.Change{Renew: true}); !errors.Is(err, charters.ErrWaits) {
+		t.Fatal(err)
+	}
+	m.approve(out.Request, keys[0])
+	m.approve(out.Request, keys[1])
+	if next := m.changed(charters.Change{Renew: true}); next.Prev != now.CID() {
+		t.Errorf("charter %d", next.Number)
+	}
+}

@@ -178,7 +178,8 @@ func (chg *Changer) timeliest(answers []poll.Answer[ledger.LossProof], need int)
 var ErrOtherKey = errors.New("its vote key differs from the one in the new charter")
 
 // LossOf asks a member, as the successor names it, for its word, and verifies it. One that does
-// not know the vault any more is given it.
+// not know the vault any more is given it. Any other gets the owner's lane: it may be left with an old
+// charter whose other members are gone, and its word under that one would not count.
 func (chg *Changer) LossOf(ctx context.Context, m ledger.Member) (ledger.LossProof, error) {
 	n, err := chg.Host.Node(ctx, m.Node)
 	if err != nil {
@@ -188,6 +189,8 @@ func (chg *Changer) LossOf(ctx context.Context, m ledger.Member) (ledger.LossPro
 		if err := chg.admit(ctx, m); err != nil {
 			return ledger.LossProof{}, err
 		}
+	} else if err := chg.handLane(ctx, m, chg.Charter().Owner); err != nil {
+		chg.Options.Log.Debug("a member did not accept the owner's lane", "member", m.Name, "error", err)
 	}
 	signed, err := chg.Member(m).Loss(ctx, chg.Vault(), ledger.KeyNonce(chg.Charter().CID()))
 	p := ledger.LossProof{Loss: signed, Cert: n.Signed}
