@@ -49,5 +49,5 @@ func (v *vault) forget(c ledger.Certificate) error {
 // hasForgotten reports whether the votes under a key were lost.
 func (v *vault) hasForgotten(key ident.PublicKey) bool {
 	lost := v.forgotten.Load()
-	return lost != nil && *lost == key
+	return lost != nil && *lost == key || v.store.lost.covers(key, v.chain().First())
 }

@@ -41,6 +41,7 @@ const (
 	storeNode   = "node"   // whose it is
 	storeVote   = "vote"   // the node's vote key when it was opened last
 	storeOpened = "opened" // how often it was opened, closed or outdated
+	storeLost   = "lost"   // see lostDatabase
 )
 
 // openedName is the file beside the database that counts with it. The database counts
@@ -77,6 +78,7 @@ func (s *Store) remember() (clean bool, err error) {
 			clean = b.Get([]byte(storeClean)) != nil
 			node = append(node, b.Get([]byte(storeNode))...)
 			opened = counted64(b.Get([]byte(storeOpened)))
+			s.lost = parseLost(b.Get([]byte(storeLost)))
 		}
 		return nil
 	})
@@ -85,6 +87,9 @@ func (s *Store) remember() (clean bool, err error) {
 	}
 	switch before := s.openedBefore(); {
 	case !known:
+		if before > 0 {
+			s.noteLoss()
+		}
 		if err = noVaults(s.cfg.Dir, "nothing was ever written to the database"); err == nil {
 			err = s.keys.destroyAll() // a key is made after the database, so these have outlived their votes
 		}
@@ -124,6 +129,11 @@ func (s *Store) begin() error {
 		b, err := tx.CreateBucketIfNotExists([]byte(storeBucket))
 		if err != nil {
 			return err
+		}
+		if !s.lost.vote.IsZero() {
+			if err := b.Put([]byte(storeLost), s.lost.encode()); err != nil {
+				return err
+			}
 		}
 		return errors.Join(b.Put([]byte(storeNode), s.cfg.Node.Bytes()), b.Put([]byte(storeVote), s.cfg.Vote.Public().Bytes()), b.Delete([]byte(storeClean)))
 	})

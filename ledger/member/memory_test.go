@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -213,4 +214,42 @@ func TestKeysDoNotOutliveTheirCharter(t *testing.T) {
 	}
 	_, err := w.propose(0, lane.Snapshot("another one at its place", 1))
 	wantErr(t, err, ledger.ErrNotMember)
+}
+
+// The vote key of the node's certificate is not destroyed with the ledgers, and a first charter may name it.
+func TestCertifiedKeyDoesNotOutliveItsVotes(t *testing.T) {
+	t.Parallel()
+	for name, lose := range map[string]func(cfg member.Config, vault string){
+		"database and first charter": func(cfg member.Config, vault string) {
+			mustNot(t, os.Truncate(filepath.Join(vault, "charter", "1"), 10))
+			must(member.Rebuild(cfg))
+		},
+		"database and folder": func(cfg member.Config, vault string) {
+			mustNot(t, errors.Join(os.Remove(filepath.Join(cfg.Dir, database)), os.RemoveAll(vault)))
+			mustNot(t, must(member.Open(cfg)).Close())
+		},
+	} {
+		w := newWorld(t, 4)
+		w.device("laptop")
+		mustNot(t, w.stores[0].Close())
+		cfg := config(w.dirs[0], w.vault, 0)
+		later := cfg.Now().Add(time.Hour)
+		cfg.Now = func() time.Time { return later }
+		lose(cfg, filepath.Join(w.dirs[0], w.id().Hex()))
+		s := open(t, cfg)
+		w.stores[0] = s
+
+		if _, err := s.Accept(w.vault.Signed); !errors.Is(err, member.ErrForgotten) {
+			t.Errorf("%s: accept: %v", name, err)
+		}
+		nonce := ledger.KeyNonce(w.id())
+		must(s.Key(w.id(), nonce, ""))
+		must(s.Accept(w.vault.Signed))
+		if _, err := s.Heads(w.id(), nonce); !errors.Is(err, member.ErrForgotten) {
+			t.Errorf("%s: heads: %v", name, err)
+		}
+		if _, err := s.Loss(w.id(), nonce); err != nil {
+			t.Errorf("%s: loss: %v", name, err)
+		}
+	}
 }

@@ -44,6 +44,7 @@ func Rebuild(cfg Config) (Rebuilt, error) {
 	if err != nil {
 		return Rebuilt{}, fmt.Errorf("rebuild member: %w", err)
 	}
+	s.noteLoss()
 	b := rebuilder{store: s}
 	err = errors.Join(b.all(), s.begin(), s.db.Close())
 	if err == nil {

@@ -25,6 +25,7 @@ type Store struct {
 	db    *mapped.DB
 	file  os.FileInfo // of the database when it was opened
 	since time.Time   // when that was
+	lost  lostDatabase
 
 	behind sync.WaitGroup // files that are being written
 	group  group
