@@ -109,14 +109,26 @@ func (a *Auditor) plan(b *Board, v Vault, nodes map[ident.PublicKey]*stock) ([]*
 		}
 		w.auditor, w.vault, w.stock, w.random = a, v, k, randomOf(seed(v.Head, nonce, node))
 		if node != a.Me {
-			if w.presumed < k.shards && w.doubted {
-				k.leaveOutLost(b, w.at, v.Map)
-			}
-			k.draw(draw(share(a.Samples, v.Members, b.rules.Every), w.random)+int(max(w.alert, w.closer)), w.random)
+			w.choose(b, share(a.Samples, v.Members, b.rules.Every))
 		}
 		visits = append(visits, w)
 	}
 	return visits, nil
+}
+
+// choose draws the challenges of a visit. usual is the average number by group, in millionths.
+//
+// SPEC: Where a holder's shards differ in size, a quarter as many again are drawn by shard
+func (w *visit) choose(b *Board, usual int64) {
+	k, byShard := w.stock, int(w.closerByShard)
+	if k.uneven() {
+		byShard += draw(usual/shardPart, w.random)
+	}
+	if w.presumed < k.shards && w.doubted {
+		k.leaveOutLost(b, w.at, w.vault.Map)
+	}
+	k.draw(draw(usual, w.random)+int(max(w.alert, w.closer)), w.random)
+	k.drawShards(byShard, w.random)
 }
 
 // ask visits holders, several at once, and returns how many others have answered.
@@ -193,8 +205,9 @@ func (b *Board) begin(at place, operator ident.PublicKey, k *stock) *visit {
 	v := b.record(at)
 	v.Shards = k.shards
 	return &visit{
-		at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), owed: v.unanswered.picks,
-		hurry: v.Hurry, inventoried: v.Inventory, bucket: v.bucket, presumed: v.Shards - v.Missing, doubted: v.Whole.Failed > 0 || v.Whole.closerLook() > 0,
+		at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), closerByShard: v.ByShard.closerLook(), owed: v.unanswered.picks,
+		hurry: v.Hurry, inventoried: v.Inventory, bucket: v.bucket, presumed: v.Shards - v.Missing,
+		doubted: v.Whole.Failed > 0 || v.Whole.closerLook()+v.ByShard.closerLook() > 0,
 	}
 }
 

@@ -9,22 +9,23 @@ import (
 // record is what audits have found of one holder of one vault. Times are in
 // milliseconds, 0 for never.
 type record struct {
-	Issued    int64   `cbor:"issued"`    // groups that were asked for
-	Passed    int64   `cbor:"passed"`    // groups that were proved
-	Failed    int64   `cbor:"failed"`    // shards that were found missing, each once
-	Timeouts  int64   `cbor:"timeouts"`  // rounds without an answer
-	Score     int64   `cbor:"score"`     // audits passed, in millionths, lately
-	Lies      int64   `cbor:"lies"`      // shards for which it has sent wrong bytes
-	Lied      int64   `cbor:"lied"`      // when it last did
-	Round     int64   `cbor:"round"`     // last round of challenges that was answered
-	Inventory int64   `cbor:"inventory"` // last inventory that was compared
-	Alert     int64   `cbor:"alert"`     // challenges that are due besides the usual ones
-	Shards    int64   `cbor:"shards"`    // that the ledger places with it
-	Missing   int64   `cbor:"missing"`   // of these
-	Hurry     bool    `cbor:"hurry"`     // the next inventory is due at once
-	Mute      mute    `cbor:"mute"`      // how long it has answered, and proved nothing, or too little
-	Whole     whole   `cbor:"whole"`     // whether it has failed as a whole
-	Showing   showing `cbor:"showing"`   // what part of the groups that were drawn it has shown lately
+	Issued    int64   `cbor:"issued"`           // groups that were asked for
+	Passed    int64   `cbor:"passed"`           // groups that were proved
+	Failed    int64   `cbor:"failed"`           // shards that were found missing, each once
+	Timeouts  int64   `cbor:"timeouts"`         // rounds without an answer
+	Score     int64   `cbor:"score"`            // audits passed, in millionths, lately
+	Lies      int64   `cbor:"lies"`             // shards for which it has sent wrong bytes
+	Lied      int64   `cbor:"lied"`             // when it last did
+	Round     int64   `cbor:"round"`            // last round of challenges that was answered
+	Inventory int64   `cbor:"inventory"`        // last inventory that was compared
+	Alert     int64   `cbor:"alert"`            // challenges that are due besides the usual ones
+	Shards    int64   `cbor:"shards"`           // that the ledger places with it
+	Missing   int64   `cbor:"missing"`          // of these
+	Hurry     bool    `cbor:"hurry"`            // the next inventory is due at once
+	Mute      mute    `cbor:"mute"`             // how long it has answered, and proved nothing, or too little
+	Whole     whole   `cbor:"whole"`            // whether it has failed as a whole
+	ByShard   whole   `cbor:"byshard,omitzero"` // the sums of the draws by shard; it never has Failed
+	Showing   showing `cbor:"showing"`          // what part of the groups that were drawn it has shown lately
 
 	unanswered unanswered // not stored
 	bucket     int        // at which a listing last broke off; not stored

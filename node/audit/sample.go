@@ -1,6 +1,7 @@
 package audit
 
 import (
+	"cmp"
 	"math/rand/v2"
 	"slices"
 
@@ -12,7 +13,8 @@ import (
 // pick is one group of one shard, drawn for a holder.
 type pick struct {
 	custody.Shard
-	group int64
+	group   int64
+	byShard bool // drawn with the same chance for every shard, and not for every group
 }
 
 // stock is what the ledger places with one node.
@@ -20,8 +22,14 @@ type stock struct {
 	shards, bytes, groups int64
 	places                []int64 // drawn: numbers of groups, ascending
 	picks                 []pick
+	largest               int64                  // groups of its largest shard
+	lots                  []lot                  // drawn by shard, ascending
+	spread                []pick                 // what the lots are
 	lost                  map[custody.Shard]bool // that are not drawn, and not among groups
 }
+
+// lot is a draw by shard: the number of the shard, and a random number that chooses its group.
+type lot struct{ shard, group int64 }
 
 // stocks counts what each node should have: one pass over the map.
 func stocks(m *custody.Map) map[ident.PublicKey]*stock {
@@ -40,6 +48,7 @@ func stocks(m *custody.Map) map[ident.PublicKey]*stock {
 			if h != custody.Nowhere {
 				k := all[h]
 				k.shards, k.bytes, k.groups = k.shards+1, k.bytes+s.RowSize, k.groups+groups
+				k.largest = max(k.largest, groups)
 			}
 		}
 	}
@@ -61,8 +70,21 @@ func (k *stock) leaveOutLost(b *Board, at place, m *custody.Map) {
 	}
 }
 
-// draw draws n groups, uniformly over all groups and not over shards: what matters is
-// how many bytes are there.
+// uneven reports whether the shards differ in size. If not, a draw by group is a draw by shard too.
+// It must be called before leaveOutLost.
+func (k *stock) uneven() bool { return k.groups != k.shards*k.largest }
+
+// drawShards draws a group of each of n shards, uniformly over shards. Small shards may be most of
+// them, and a snapshot needs them as much as large ones, but draws by group hardly ever find them.
+func (k *stock) drawShards(n int, random *rand.Rand) {
+	for range n {
+		k.lots = append(k.lots, lot{random.Int64N(k.shards - int64(len(k.lost))), random.Int64()})
+	}
+	slices.SortFunc(k.lots, func(a, b lot) int { return cmp.Compare(a.shard, b.shard) })
+	k.lots = slices.CompactFunc(k.lots, func(a, b lot) bool { return a.shard == b.shard })
+}
+
+// draw draws n groups, uniformly over all groups.
 func (k *stock) draw(n int, random *rand.Rand) {
 	for range n {
 		if k.groups > 0 {
@@ -77,14 +99,15 @@ func (k *stock) draw(n int, random *rand.Rand) {
 func find(m *custody.Map, nodes map[ident.PublicKey]*stock) {
 	holders := m.Holders()
 	all := make([]*stock, len(holders))
-	passed := map[*stock]*int64{}
+	type count struct{ groups, shards int64 }
+	passed := map[*stock]*count{}
 	for i, h := range holders {
 		k := nodes[h.Node]
 		if all[i] = k; passed[k] == nil {
-			passed[k] = new(int64)
+			passed[k] = new(count)
 		}
 	}
-	at := make([]*int64, len(holders))
+	at := make([]*count, len(holders))
 	for i, k := range all {
 		at[i] = passed[k]
 	}
@@ -94,11 +117,14 @@ func find(m *custody.Map, nodes map[ident.PublicKey]*stock) {
 			if h == custody.Nowhere || all[h].lost[custody.Shard{Segment: s.CID, Index: index}] {
 				continue
 			}
-			k, before := all[h], *at[h]
-			*at[h] += groups
+			k, before, shard := all[h], at[h].groups, custody.Shard{Segment: s.CID, Index: index}
+			if next := len(k.spread); next < len(k.lots) && k.lots[next].shard == at[h].shards {
+				k.spread = append(k.spread, pick{shard, k.lots[next].group % max(groups, 1), true})
+			}
+			*at[h] = count{before + groups, at[h].shards + 1}
 			for len(k.picks) < len(k.places) && k.places[len(k.picks)] < before+groups {
 				group := k.places[len(k.picks)] - before
-				k.picks = append(k.picks, pick{custody.Shard{Segment: s.CID, Index: index}, group})
+				k.picks = append(k.picks, pick{Shard: shard, group: group})
 			}
 		}
 	}

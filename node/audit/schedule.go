@@ -36,6 +36,9 @@ const SamplesForOnePercent = 459
 // of all members together stays below what a holder answers in a minute.
 const alertShare = 64
 
+// shardPart is how many draws by group there are for each draw by shard.
+const shardPart = 4
+
 // share returns how many groups one member asks of one holder in one round, on the
 // average, in millionths: its part of the day's samples, spread over the day's rounds.
 func share(samples, members int, every time.Duration) int64 {

@@ -22,7 +22,7 @@ type unanswered struct {
 // challenges returns the groups to ask for: first those that the holder has missed.
 func (w *visit) challenges() []pick {
 	old := slices.DeleteFunc(slices.Clone(w.owed), func(p pick) bool { return !Holds(w.vault.Map, w.at.node, p.Shard) })
-	fresh := slices.DeleteFunc(slices.Clone(w.stock.picks), func(p pick) bool { return slices.Contains(old, p) })
+	fresh := slices.DeleteFunc(slices.Concat(w.stock.picks, w.stock.spread), func(p pick) bool { return slices.Contains(old, p) })
 	return append(old, fresh...)
 }
 

@@ -27,6 +27,9 @@ type visit struct {
 	bucket      int    // with which a listing begins: in this round, and then in the next
 	owed        []pick // challenges that it has missed: before the round, and then with it
 
+	closerByShard    int64 // like closer, of the draws by shard
+	byGroup, byShard drawn // the two kinds of draws in drawn
+
 	doubted  bool                   // it has failed, or something speaks against it as a whole
 	presumed int64                  // its shards that were not known to be missing before the round
 	known    map[custody.Shard]bool // of those that were drawn, which were
@@ -70,7 +73,7 @@ func (w *visit) run(ctx context.Context, b *Board) {
 		w.known = b.knownAmong(w.at, picks)
 		w.challenge(ctx, peer, picks)
 		w.news = len(w.denied) > 0
-		w.drawn = w.draws()
+		w.drawn, w.byGroup, w.byShard = w.draws(), w.drawsOf(false), w.drawsOf(true)
 		if w.spoke = w.saying(); !w.asked {
 			w.contact = w.auditor.sign(ctx, w.at)
 		}
@@ -240,9 +243,9 @@ func (w *visit) groupsOf(b *Board, shards []custody.Shard) (picks []pick) {
 			continue
 		}
 		if group, known := b.failedGroup(w.at, s); known {
-			picks = append(picks, pick{s, group})
+			picks = append(picks, pick{Shard: s, group: group})
 		} else if _, size, err := w.vault.Shard(s); err == nil {
-			picks = append(picks, pick{s, w.random.Int64N(store.Groups(size))})
+			picks = append(picks, pick{Shard: s, group: w.random.Int64N(store.Groups(size))})
 		}
 	}
 	return picks
@@ -269,11 +272,8 @@ func (w *visit) enter(b *Board) error {
 		doubt(fromSilence, w.silent)
 		doubt(fromExcuse, w.excused)
 	}
-	proved, lacks, untold := w.counts()
+	proved, lacks, untold := w.counts(w.byGroup)
 	lies, err := b.lost(w.at, w.lied)
 	b.tell(w, lies)
-	if w.contact != Served {
-		proved, lacks, untold = 0, 0, 0
-	}
 	return errors.Join(append(errs, err, b.noteGroups(w.at, w.failed), b.weigh(w, proved, lacks, untold))...)
 }

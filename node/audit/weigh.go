@@ -24,22 +24,23 @@ func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
 	b.mu.Lock()
 	v := b.record(w.at)
 	v.Whole.heard(proved, lacks, untold, now)
+	failsByShard := v.heardByShard(w, now, b.rules)
 	v.Showing.heard(proved, proved+lacks+untold, now)
 	r := b.reach(w.at.node, ident.PublicKey{})
-	scant, silent := v.Whole.Scant, w.contact != Served && !r.away(b.rules.Now())
+	scant, silent := max(v.Whole.Scant, v.ByShard.Scant), w.contact != Served && !r.away(b.rules.Now())
 	if v.Whole.Failed > 0 {
 		scant = 0 // that it shows too little is known: it is gone only if it shows nothing
 	}
 	v.Mute.heard(v.unanswered.heard(w.spoke, w.owed, r.served), silent, scant, now, 3*b.rules.Every)
 	turned := true
 	switch {
-	case w.spoke == something && v.Missing >= v.Shards && (v.Whole != whole{} || v.Mute != mute{}):
+	case w.spoke == something && v.Missing >= v.Shards && v.blamed():
 		// Nothing is left that it could prove, and all of it is repaired: it may get it again.
-		v.Whole, v.Mute = whole{}, mute{}
-	case v.Whole.Failed == 0 && v.Whole.fails(lacks, now, v.Mute, b.rules):
+		v.Whole, v.ByShard, v.Mute = whole{}, whole{}, mute{}
+	case v.Whole.Failed == 0 && (failsByShard || v.Whole.fails(lacks, now, v.Mute, b.rules)):
 		v.Whole.Failed, v.Whole.Clean, v.Whole.Shown, v.Mute, v.Hurry = now, 0, 0, mute{}, true
 	case v.Whole.Failed > 0 && v.Whole.recovered(v.Inventory, v.Shards, v.Missing):
-		v.Whole, v.Mute = whole{}, mute{}
+		v.Whole, v.ByShard, v.Mute = whole{}, whole{}, mute{}
 	default:
 		turned = false
 	}
@@ -53,6 +54,21 @@ func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
 	}
 	return nil
 }
+
+// heardByShard takes in a visit's draws by shard, and reports whether the holder fails by them.
+// Proofs of large shards do not clear a holder that lacks small ones.
+func (v *record) heardByShard(w *visit, now int64, rules Rules) (fails bool) {
+	proved, lacks, untold := w.counts(w.byShard)
+	v.ByShard.heard(proved, lacks, untold, now)
+	v.ByShard.Clean = 0 // only draws by group count towards recovery
+	if lacks > 0 || untold > 0 && v.ByShard.Scant == scantMost {
+		v.Whole.Clean = 0
+	}
+	return v.ByShard.fails(lacks, now, mute{}, rules)
+}
+
+// blamed reports whether anything is held against the holder as a whole.
+func (v *record) blamed() bool { return v.Whole != whole{} || v.ByShard != whole{} || v.Mute != mute{} }
 
 // recheck forgets all that a failed holder has shown once too much of it fails in new draws. It could
 // else prove every shard, stay failed by withholding its inventory, and drop them unnoticed.
@@ -100,8 +116,8 @@ func (b *Board) relieve(vault ident.CID, nodes map[ident.PublicKey]*stock) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	for at, v := range b.holders {
-		if k := nodes[at.node]; at.vault == vault && (k == nil || k.shards == 0) && (v.Whole != whole{} || v.Mute != mute{}) {
-			v.Whole, v.Mute, v.Shards = whole{Shown: v.Whole.Shown}, mute{}, 0 // hideMoved counts Shown down
+		if k := nodes[at.node]; at.vault == vault && (k == nil || k.shards == 0) && v.blamed() {
+			v.Whole, v.ByShard, v.Mute, v.Shards = whole{Shown: v.Whole.Shown}, whole{}, mute{}, 0 // hideMoved counts Shown down
 			b.changed[at] = true
 		}
 	}

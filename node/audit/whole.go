@@ -50,6 +50,23 @@ func (w *visit) draws() drawn {
 	return drawn{w.passed, slices.Concat(w.denied, w.lied), slices.Concat(w.silent, w.excused), int64(len(w.declined))}
 }
 
+// drawsOf is draws for one kind of draw. Each kind has its own sums: proofs of small shards must not
+// cover for large ones, or the other way round.
+func (w *visit) drawsOf(byShard bool) (d drawn) {
+	of := func(picks []pick) []pick {
+		return slices.DeleteFunc(slices.Clone(picks), func(p pick) bool { return p.byShard != byShard })
+	}
+	d.proved, d.refused = int64(len(of(w.proofs))), int64(len(of(w.declined)))
+	for _, p := range of(w.failed) {
+		if slices.Contains(w.denied, p.Shard) || slices.Contains(w.lied, p.Shard) {
+			d.lacks = append(d.lacks, p.Shard)
+		} else {
+			d.untold = append(d.untold, p.Shard)
+		}
+	}
+	return d
+}
+
 // knownAmong returns the shards of some challenges that are known to be missing. It is called before
 // they are sent: a holder could otherwise admit each loss as it is drawn, and none would be news.
 func (b *Board) knownAmong(at place, picks []pick) map[custody.Shard]bool {
@@ -65,7 +82,10 @@ func (b *Board) knownAmong(at place, picks []pick) map[custody.Shard]bool {
 // and say nothing about the others.
 //
 // SPEC: A round does not count if its inventory newly admits at least half the loss that its draws suggest.
-func (w *visit) counts() (proved, lacks, untold int64) {
+func (w *visit) counts(d drawn) (proved, lacks, untold int64) {
+	if w.contact != Served {
+		return 0, 0, 0
+	}
 	news := func(shards []custody.Shard) (n int64) {
 		for _, s := range shards {
 			if !w.known[s] {
@@ -74,7 +94,7 @@ func (w *visit) counts() (proved, lacks, untold int64) {
 		}
 		return n
 	}
-	proved, lacks, untold = w.drawn.proved, news(w.drawn.lacks), news(w.drawn.untold)+w.drawn.refused
+	proved, lacks, untold = d.proved, news(d.lacks), news(d.untold)+d.refused
 	missed, admitted := lacks+untold, int64(len(w.lacking)-len(w.back))
 	if missed > 0 && admitted > 0 && 2*admitted*(proved+missed) >= missed*w.presumed {
 		return 0, 0, 0
