@@ -80,6 +80,16 @@ func (h *Host) Node(ctx context.Context, key ident.PublicKey) (Node, error) {
 	return h.record(ctx, key)
 }
 
+// Greet returns what a node has said of itself within the last seconds. Its state in Known and
+// Node may be of any age.
+func (h *Host) Greet(ctx context.Context, key ident.PublicKey) (Node, error) {
+	p, err := peerOf(key)
+	if err != nil {
+		return Node{}, err
+	}
+	return h.greet(ctx, p, h.timing.recent)
+}
+
 // Union returns the nodes of two lists, each once, sorted by node key.
 func Union(a, b []Node) []Node {
 	all := slices.Concat(a, b)

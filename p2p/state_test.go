@@ -94,6 +94,9 @@ func TestStateIsTold(t *testing.T) {
 		r, err := nodeValidator{testNetwork, time.Now}.parse(nodeKey(a.ID()), value)
 		return err == nil && r.State == string(Draining)
 	})
+	if n, err := b.Greet(t.Context(), a.ID()); err != nil || n.State != Draining {
+		t.Errorf("a greeting gives state %q: %v", n.State, err)
+	}
 	if client := build(t, asClient()); client.Tell(t.Context()) != ErrNotNode {
 		t.Error("a client has a state to tell")
 	}
@@ -106,6 +109,9 @@ func TestStateIsTold(t *testing.T) {
 	})
 	if known := b.Known(); len(known) != 1 || known[0].State != Draining {
 		t.Errorf("what it said before it went is forgotten: %+v", known)
+	}
+	if _, err := b.Greet(t.Context(), a.ID()); err == nil {
+		t.Error("a node that is gone answers a greeting")
 	}
 }
 

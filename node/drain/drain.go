@@ -19,6 +19,7 @@ import (
 	"holdfast/node/policy"
 	"holdfast/node/release"
 	"holdfast/node/volume"
+	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 )
 
@@ -45,7 +46,7 @@ type DrainerConfig struct {
 	At            func(node ident.PublicKey) ledgerrpc.Counter
 	Members       func(node ident.PublicKey) release.Placer
 	Holder        func(chain ledger.Chain, node ident.PublicKey) Holder
-	Known         members.KnownPeers
+	Greet         func(ctx context.Context, node ident.PublicKey) (p2p.Node, error)
 	Intent        func() policy.Intent
 	RefuseCommits func(receipts bool) // whether commits get receipts no more
 	Witnesses     members.Witnesses

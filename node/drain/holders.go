@@ -20,7 +20,7 @@ import (
 // have missed moves, can place a shard with a node that no longer has it.
 //
 // SPEC: A drain is done only if, for every shard on the node's shelf or in its trash as moved, q members name
-// one other node, which does not drain and answers `has` with 1; or q answer and none names a holder.
+// one other node, which answers `has` with 1 and announces no drain or absence; or q answer and none names a holder.
 
 // Holder is another node's shelf.
 type Holder interface {
@@ -29,6 +29,10 @@ type Holder interface {
 
 // confirmTime is how long the receipt waits for holders that do not confirm their shards.
 const confirmTime = time.Hour
+
+// confirmAtOnce is how many shards one question is about. A holder opens the file of each, and a
+// spinning disk must manage that within members.AskLimit.
+const confirmAtOnce = 512
 
 // confirm counts the shards here that no other holder confirms, and reports whether the receipt is due.
 func (d *Drainer) confirm(ctx context.Context, s *Status) (due bool) {
@@ -101,8 +105,8 @@ func (d *Drainer) onDisk(ctx context.Context) (map[ident.CID][]store.Key, error)
 // holder that fails to answer is not asked again, so it costs one time-out.
 func (d *Drainer) confirmed(ctx context.Context, chain ledger.Chain, keys []store.Key) (n int64) {
 	charter := chain.Current()
-	asked, skipped := charter, d.leaving()
-	for some := range slices.Chunk(keys, ledger.MaxNames) {
+	asked, skipped := charter, map[ident.PublicKey]bool{d.Keys.Cert.Node: true}
+	for some := range slices.Chunk(keys, confirmAtOnce) {
 		answers, err := release.AskPlaced(ctx, d.Members, asked, some)
 		answers = slices.DeleteFunc(answers, func(a ledger.Placed) bool { return a.Charter != charter.CID() })
 		if err != nil || len(answers) < charter.Quorum() {
@@ -126,7 +130,7 @@ func (d *Drainer) confirmed(ctx context.Context, chain ledger.Chain, keys []stor
 			holders, skipped[node] = append(holders, ledger.Member{Node: node}), true
 		}
 		for _, a := range members.AskAll(ctx, holders, func(ctx context.Context, h ledger.Member) ([]bool, error) {
-			return d.Holder(chain, h.Node).Has(ctx, refs[h.Node])
+			return d.keeps(ctx, chain, h.Node, refs[h.Node])
 		}) {
 			skipped[a.Member.Node] = false
 			n += int64(len(slices.DeleteFunc(a.Value, func(has bool) bool { return !has })))
@@ -135,13 +139,19 @@ func (d *Drainer) confirmed(ctx context.Context, chain ledger.Chain, keys []stor
 	return n
 }
 
-// leaving returns this node and the others that drain. Two of them must not each rely on the other's copy.
-func (d *Drainer) leaving() map[ident.PublicKey]bool {
-	leaving := map[ident.PublicKey]bool{d.Keys.Cert.Node: true}
-	for _, n := range d.Known() {
-		if n.State == p2p.Draining {
-			leaving[n.Certificate.Node] = true
-		}
+// keeps asks a holder for shards, and then whether it stays: two nodes that drain must not each rely
+// on the other's copy. An announced absence hides a drain.
+func (d *Drainer) keeps(ctx context.Context, chain ledger.Chain, node ident.PublicKey, refs []shardrpc.Ref) ([]bool, error) {
+	has, err := d.Holder(chain, node).Has(ctx, refs)
+	if err != nil {
+		return nil, err
 	}
-	return leaving
+	holder, err := d.Greet(ctx, node)
+	if err != nil {
+		return nil, err
+	}
+	if holder.State != p2p.Serving {
+		return nil, fmt.Errorf("node %s drains or is away", node.Short())
+	}
+	return has, nil
 }

@@ -45,6 +45,8 @@ var (
 	wiped   = ledgertest.Key("wiped").Public()
 	silent  = ledgertest.Key("silent").Public()
 	leaves  = ledgertest.Key("leaves").Public()
+	pauses  = ledgertest.Key("pauses").Public()
+	unheard = ledgertest.Key("unheard").Public()
 	nowhere = ident.PublicKey{}
 )
 
@@ -57,8 +59,16 @@ func (h namedHolder) Has(_ context.Context, refs []shardrpc.Ref) ([]bool, error)
 	return slices.Repeat([]bool{ident.PublicKey(h) != wiped}, len(refs)), nil
 }
 
-func knownPeers() []p2p.Node {
-	return []p2p.Node{{Certificate: ledger.NodeCertificate{Node: leaves}, State: p2p.Draining}}
+func greet(_ context.Context, node ident.PublicKey) (p2p.Node, error) {
+	switch node {
+	case leaves:
+		return p2p.Node{State: p2p.Draining}, nil
+	case pauses:
+		return p2p.Node{State: p2p.Away}, nil
+	case unheard:
+		return p2p.Node{}, nodetest.ErrNoAnswer
+	}
+	return p2p.Node{State: p2p.Serving}, nil
 }
 
 // withOldShard returns a draining node with one shard, of which a quorum says that it does not count.
@@ -85,6 +95,8 @@ func TestDrainAsksTheNamedHolder(t *testing.T) {
 		{"the holder was wiped", []ident.PublicKey{wiped, wiped, wiped, wiped}, false},
 		{"the holder is silent", []ident.PublicKey{silent, silent, silent, silent}, false},
 		{"the holder drains too", []ident.PublicKey{leaves, leaves, leaves, leaves}, false},
+		{"the holder announces an absence, which hides a drain", []ident.PublicKey{pauses, pauses, pauses, pauses}, false},
+		{"the holder's state is not known", []ident.PublicKey{unheard, unheard, unheard, unheard}, false},
 		{"placed here again", []ident.PublicKey{self, self, self, self}, false},
 		{"a liar and two that missed the move", []ident.PublicKey{wiped, wiped, wiped, self}, false},
 		{"a liar and two that missed the only placement", []ident.PublicKey{nowhere, nowhere, nowhere, self}, false},
