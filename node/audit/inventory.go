@@ -40,7 +40,7 @@ func (w *visit) inventory(ctx context.Context, peer Peer, b *Board, now int64) {
 			unlisted, ok := w.unlisted(ctx, peer, said, bucket, rows)
 			if !ok {
 				// SPEC: A listing that breaks off counts as far as it got, and the next round continues there.
-				w.lacking, w.bucket = lacking, bucket
+				w.lacking, w.bucket, w.listed = lacking, bucket, i
 				return
 			}
 			for _, s := range unlisted {

@@ -4,6 +4,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
 )
 
@@ -33,5 +34,26 @@ func TestLostDiskIsFoundByInventory(t *testing.T) {
 				t.Errorf("the inventory counts as compared: %v", whole)
 			}
 		})
+	}
+}
+
+// A failed holder gets no shards, and may be the only place for those that it has lost. Until then its
+// buckets differ, so it must recover also if it never lists them all in one round.
+func TestLargeHolderRecoversFromALostDisk(t *testing.T) {
+	const segments, lost = 600, 450
+	w := newWorld(t, 2, 1, segments, 1<<20)
+	w.round()
+	h, m := w.holders[1], w.members[0]
+	h.budget, m.auditor.Samples = 20, 1200
+	shards := h.any(segments)
+	w.random.Shuffle(segments, func(i, j int) { shards[i], shards[j] = shards[j], shards[i] })
+	h.lose(shards[:lost]...)
+	w.rounds(2)
+	if got := w.of(m, h); got.State != ledger.HolderFailed {
+		t.Fatalf("%+v", got)
+	}
+	w.pass(48 * time.Hour)
+	if got := w.of(m, h); got.State != ledger.HolderOK || got.Missing != lost {
+		t.Errorf("%+v", got)
 	}
 }

@@ -269,7 +269,7 @@ func (b *Board) tell(w *visit, lies int64) {
 	case len(w.silent)+len(w.excused) == 0 && !w.withheld && !w.refused && v.Whole.Failed == 0:
 		v.Round = ledger.Millis(now)
 	}
-	v.bucket = w.bucket
+	v.bucket, v.listed = w.bucket, min(v.listed+w.listed, custody.Buckets)
 	if w.compared > 0 {
 		v.Inventory, v.Hurry = w.compared, false
 	}

@@ -29,6 +29,7 @@ type record struct {
 
 	unanswered unanswered // not stored
 	bucket     int        // at which a listing last broke off; not stored
+	listed     int        // buckets compared in listings that broke off, since it failed; not stored
 }
 
 func newRecord() record { return record{Score: million} }

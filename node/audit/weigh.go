@@ -38,8 +38,8 @@ func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
 		// Nothing is left that it could prove, and all of it is repaired: it may get it again.
 		v.Whole, v.ByShard, v.Mute = whole{}, whole{}, mute{}
 	case v.Whole.Failed == 0 && (failsByShard || v.Whole.fails(lacks, now, v.Mute, b.rules)):
-		v.Whole.Failed, v.Whole.Clean, v.Whole.Shown, v.Mute, v.Hurry = now, 0, 0, mute{}, true
-	case v.Whole.Failed > 0 && v.Whole.recovered(v.Inventory, v.Shards, v.Missing):
+		v.Whole.Failed, v.Whole.Clean, v.Whole.Shown, v.Mute, v.Hurry, v.listed = now, 0, 0, mute{}, true, 0
+	case v.Whole.Failed > 0 && v.Whole.recovered(v.lastListed(now), v.Shards, v.Missing):
 		v.Whole, v.ByShard, v.Mute = whole{}, whole{}, mute{}
 	default:
 		turned = false
@@ -65,6 +65,15 @@ func (v *record) heardByShard(w *visit, now int64, rules Rules) (fails bool) {
 		v.Whole.Clean = 0
 	}
 	return v.ByShard.fails(lacks, now, mute{}, rules)
+}
+
+// lastListed is when a failed holder last listed all its shards. A large one that has lost a disk needs
+// several rounds for that, and its buckets differ until it is given shards again.
+func (v *record) lastListed(now int64) int64 {
+	if v.listed == custody.Buckets {
+		return now
+	}
+	return v.Inventory
 }
 
 // blamed reports whether anything is held against the holder as a whole.
