@@ -15,6 +15,12 @@ type pick struct {
 	custody.Shard
 	group   int64
 	byShard bool // drawn with the same chance for every shard, and not for every group
+	refused bool // in an earlier round, by a holder that served
+}
+
+// same reports whether two picks are of one group and one kind of draw.
+func (p pick) same(q pick) bool {
+	return p.Shard == q.Shard && p.group == q.group && p.byShard == q.byShard
 }
 
 // stock is what the ledger places with one node.
@@ -119,7 +125,7 @@ func find(m *custody.Map, nodes map[ident.PublicKey]*stock) {
 			}
 			k, before, shard := all[h], at[h].groups, custody.Shard{Segment: s.CID, Index: index}
 			if next := len(k.spread); next < len(k.lots) && k.lots[next].shard == at[h].shards {
-				k.spread = append(k.spread, pick{shard, k.lots[next].group % max(groups, 1), true})
+				k.spread = append(k.spread, pick{Shard: shard, group: k.lots[next].group % max(groups, 1), byShard: true})
 			}
 			*at[h] = count{before + groups, at[h].shards + 1}
 			for len(k.picks) < len(k.places) && k.places[len(k.picks)] < before+groups {

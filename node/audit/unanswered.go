@@ -22,7 +22,14 @@ type unanswered struct {
 // challenges returns the groups to ask for: first those that the holder has missed.
 func (w *visit) challenges() []pick {
 	old := slices.DeleteFunc(slices.Clone(w.owed), func(p pick) bool { return !Holds(w.vault.Map, w.at.node, p.Shard) })
-	fresh := slices.DeleteFunc(slices.Concat(w.stock.picks, w.stock.spread), func(p pick) bool { return slices.Contains(old, p) })
+	var fresh []pick
+	for _, p := range slices.Concat(w.stock.picks, w.stock.spread) {
+		if i := slices.IndexFunc(old, p.same); i >= 0 {
+			old[i] = p // drawn anew, so its proof counts
+		} else {
+			fresh = append(fresh, p)
+		}
+	}
 	return append(old, fresh...)
 }
 

@@ -84,6 +84,9 @@ func (w *visit) run(ctx context.Context, b *Board) {
 		}
 		w.retest(ctx, peer, b)
 		w.owed = w.missed(w.declined)
+		for i := range w.owed {
+			w.owed[i].refused = true
+		}
 	}
 	w.contact = Served
 	if now := ledger.Millis(b.rules.Now()); w.hurry || w.news || due(w.inventoried, now, w.auditor.Inventory, w.at.node) {

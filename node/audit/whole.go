@@ -56,7 +56,9 @@ func (w *visit) drawsOf(byShard bool) (d drawn) {
 	of := func(picks []pick) []pick {
 		return slices.DeleteFunc(slices.Clone(picks), func(p pick) bool { return p.byShard != byShard })
 	}
-	d.proved, d.refused = int64(len(of(w.proofs))), int64(len(of(w.declined)))
+	// SPEC: The proof of a challenge that was refused before does not count, since the holder may have chosen it.
+	proofs := slices.DeleteFunc(of(w.proofs), func(p pick) bool { return p.refused })
+	d.proved, d.refused = int64(len(proofs)), int64(len(of(w.declined)))
 	for _, p := range of(w.failed) {
 		if slices.Contains(w.denied, p.Shard) || slices.Contains(w.lied, p.Shard) {
 			d.lacks = append(d.lacks, p.Shard)
