@@ -50,8 +50,8 @@ func (a *ProofLimiter) Take(of ProofAsker, groups, pages float64, now time.Time)
 	if u.groups+groups > GroupsPerMinute || u.pages+pages > PagesPerMinute {
 		return fmt.Errorf("%w: %d groups and %d pages of inventory a minute", shardrpc.ErrBusy, GroupsPerMinute, PagesPerMinute)
 	}
-	if _, known := a.used[of]; !known && !a.room(now) {
-		return fmt.Errorf("%w: too many peers are requesting proofs", shardrpc.ErrBusy)
+	if _, known := a.used[of]; !known {
+		a.makeRoom()
 	}
 	u.groups, u.pages = u.groups+groups, u.pages+pages
 	a.used[of] = u
@@ -75,18 +75,16 @@ func (u proofAllowance) after(now time.Time) proofAllowance {
 	return proofAllowance{max(u.groups-minutes*GroupsPerMinute, 0), max(u.pages-minutes*PagesPerMinute, 0), now}
 }
 
-// room makes room for one more asker: who has his whole allowance back is not counted.
-func (a *ProofLimiter) room(now time.Time) bool {
+// makeRoom forgets any one asker if there are too many. Keys and vaults cost nothing, so refusing new
+// askers would stop no flood, and would let a stranger make this node refuse its vaults' audits.
+func (a *ProofLimiter) makeRoom() {
 	if a.used == nil {
 		a.used = map[ProofAsker]proofAllowance{}
 	}
-	if len(a.used) < maxAskers {
-		return true
-	}
-	for of, u := range a.used {
-		if left := u.after(now); left.groups == 0 && left.pages == 0 {
-			delete(a.used, of)
+	for of := range a.used {
+		if len(a.used) < maxAskers {
+			return
 		}
+		delete(a.used, of)
 	}
-	return len(a.used) < maxAskers
 }

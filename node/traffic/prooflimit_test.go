@@ -10,7 +10,7 @@ import (
 	"holdfast/p2p/shardrpc"
 )
 
-// However many ask, what is counted stays bounded, and who has been quiet is forgotten.
+// However many ask, what is counted stays bounded, and nobody is refused because of the others.
 func TestManyAskers(t *testing.T) {
 	t.Parallel()
 	var a ProofLimiter
@@ -21,6 +21,7 @@ func TestManyAskers(t *testing.T) {
 	for i := range maxAskers {
 		must(t, a.Take(asker(i), 1, 0, now))
 	}
+	must(t, a.Take(asker(maxAskers), GroupsPerMinute, 0, now))
 	if err := a.Take(asker(maxAskers), 1, 0, now); !errors.Is(err, shardrpc.ErrBusy) {
 		t.Error(err)
 	}
