@@ -183,7 +183,8 @@ func (u *ReadLog) of(vault ident.CID) (all []findings.ShardAt) {
 
 // due forgets what is settled, and lists what is to be tried again: first those that have
 // failed for longest, until that is long enough. A holder that sends many shards slowly would
-// else keep all of them from being tried often enough.
+// else keep all of them from being tried often enough. Networks take turns: a run tries only the
+// first few, and invented vaults could always have those.
 func (u *ReadLog) due() (all []findings.ShardAt) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
@@ -218,6 +219,12 @@ func (u *ReadLog) due() (all []findings.ShardAt) {
 		y, other := rank(b)
 		return cmp.Or(cmp.Compare(x, y), since.Compare(other))
 	})
+	turn, had := map[findings.ShardAt]int{}, map[string]int{}
+	for _, at := range all {
+		turn[at] = had[u.rows[at].from]
+		had[u.rows[at].from]++
+	}
+	slices.SortStableFunc(all, func(a, b findings.ShardAt) int { return cmp.Compare(turn[a], turn[b]) })
 	return all
 }
 

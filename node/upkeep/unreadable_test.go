@@ -3,6 +3,7 @@ package upkeep
 import (
 	"context"
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
@@ -90,6 +91,22 @@ func TestStrangersLeaveRoomForUnreadShards(t *testing.T) {
 	}
 	if u.tried(found, false); u.rows[found] == nil {
 		t.Error("what this node finds is not remembered")
+	}
+}
+
+// Shards of invented vaults that are older and keep failing do not take all tries of a run.
+func TestStrangersTakeNotAllRereads(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1<<30, 0)
+	u := NewReadLog(time.Hour, func() time.Time { return now })
+	strange, honest := ident.SumRaw([]byte("strange")), findings.ShardAt{Vault: ident.SumRaw([]byte("honest"))}
+	for i := range 4 * rereadRows {
+		u.tried(findings.ShardAt{Vault: strange, Node: ident.PublicKey{byte(i)}}, false)
+	}
+	now = now.Add(time.Hour / readAgain)
+	u.name(ident.PublicKey{7}, honest)
+	if i := slices.Index(u.due(), honest); i != 1 {
+		t.Errorf("the honest vault's shard is number %d, and a run tries %d", i, rereadRows)
 	}
 }
 
