@@ -27,6 +27,7 @@ type Book struct {
 	MaxVaults int // vaults
 
 	Doubt func() error // of this machine's clock; see leaving
+	Room  Room
 
 	flushing sync.Mutex // one transaction at a time
 

@@ -71,7 +71,10 @@ func (b *Book) updateRelease(vault, release ident.CID, f func(k Release, known b
 		if err != nil {
 			return err
 		}
-		return releases.Put(key, p)
+		if v != nil { // the undo of a release that is followed is never refused
+			return releases.Put(key, p)
+		}
+		return b.putWithinRoom(tx, bucketReleases, vault, key, p)
 	})
 	if err != nil {
 		return fmt.Errorf("write release %v: %w", release, err)
@@ -181,7 +184,7 @@ func (b *Book) Links(vault ident.CID) (list [][]byte, err error) {
 // AddLink remembers durably which link brought a vault's charter of a number.
 func (b *Book) AddLink(vault ident.CID, number int, link []byte) error {
 	return b.db.Update(func(tx *bbolt.Tx) error {
-		return tx.Bucket(bucketChains).Put(pairKey(vault, binary.BigEndian.AppendUint32(nil, uint32(number))), link)
+		return b.putWithinRoom(tx, bucketChains, vault, pairKey(vault, binary.BigEndian.AppendUint32(nil, uint32(number))), link)
 	})
 }
 

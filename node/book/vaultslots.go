@@ -160,3 +160,19 @@ func (b *Book) BySource(vaults []ident.CID) (map[string][]ident.CID, error) {
 	})
 	return groups, err
 }
+
+// PaidBy returns those of some vaults that belong to a group of BySource, or that its network has brought:
+// handing a vault on to another network frees nothing.
+func (b *Book) PaidBy(from string, vaults []ident.CID) (paid []ident.CID, err error) {
+	err = b.db.View(func(tx *bbolt.Tx) error {
+		sources, users := tx.Bucket(bucketSources), tx.Bucket(bucketUsers)
+		for _, v := range vaults {
+			source := sources.Get(v.Bytes())
+			if string(source) == from || string(users.Get(v.Bytes())) == from || source == nil && v.String() == from {
+				paid = append(paid, v)
+			}
+		}
+		return nil
+	})
+	return paid, err
+}

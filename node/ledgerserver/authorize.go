@@ -34,6 +34,8 @@ type Server struct {
 	Now       func() time.Time
 	Meters    *metrics.Meters
 	Log       *slog.Logger
+
+	MaxCharterBytes int // of one network's unlisted vaults; 0 for the default
 }
 
 var (

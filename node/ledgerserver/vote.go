@@ -50,7 +50,10 @@ func (l *Server) wanted(ctx context.Context, p *volume.Stores, charter ident.Sig
 	if err := p.Book.RoomForLedger(from, p.Member.All(), p.MaxLedgers); err != nil {
 		return "", fullError{fmt.Errorf("the member accepts no more vaults: %w", err)}
 	}
-	return from, nil
+	if from == "" {
+		return "", nil
+	}
+	return from, l.roomForCharter(p, from, len(charter.Object))
 }
 
 // Propose implements ledgerrpc.Voter.
@@ -91,6 +94,9 @@ func (l *Server) Adopt(ctx context.Context, vault ident.CID, link, body []byte) 
 	}
 	parsed.Body = body
 	return l.use(ctx, func(p *volume.Stores) error {
+		if err := l.roomForSuccession(p, vault, parsed); err != nil {
+			return err
+		}
 		before, _ := p.Member.Charter(vault)
 		if err := p.Member.Adopt(vault, parsed); err != nil {
 			return err

@@ -100,6 +100,7 @@ func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.Volume
 		return err
 	}
 	p.Book.Doubt = v.Doubt
+	p.Book.Room = book.Room{Listed: v.Listed, Free: func() int64 { return FreeOnDisk(dir) - ReservedBytes*3/4 }, Capacity: v.ledgersCapacity}
 	p.Member, err = v.openMember(dir, member.Config{
 		Dir: filepath.Join(dir, settings.LedgerName), Operator: v.Keys.Cert.Operator, Node: v.Keys.Cert.Node, Vote: v.Keys.Vote, Now: v.Now, Log: v.Log,
 		Doubt: v.Doubt, Free: func() int64 { return FreeOnDisk(dir) }, Reserve: ReservedBytes,

@@ -159,18 +159,19 @@ func (f Follower) ask(ctx context.Context, node ident.PublicKey, chain ledger.Ch
 	return o
 }
 
-// chainAfter returns a chain with the charters after it, as far as they arrive and verify.
+// chainAfter returns a chain with the charters after it, as far as they arrive and verify. It stops after
+// about one largest body, so that Keep can refuse a chain before it fills the memory.
 func (m *Member) chainAfter(ctx context.Context, chain ledger.Chain) ledger.Chain {
-	for {
+	for size := 0; ; {
 		known := chain.Len()
 		err := m.eachSuccession(ctx, successionsRequest{Op: Successions, Vault: chain.ID(), From: int64(known + 1)}, func(l ledger.Link) error {
 			next, err := chain.Append(l)
 			if err == nil {
-				chain = next
+				chain, size = next, size+len(l.Body)+len(l.Cert)
 			}
 			return err
 		})
-		if err != nil || chain.Len() == known {
+		if err != nil || chain.Len() == known || size >= ledger.MaxBody {
 			return chain
 		}
 	}
