@@ -2,7 +2,9 @@ package ledger
 
 import (
 	"fmt"
+	"slices"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 )
 
@@ -46,20 +48,27 @@ func (c Chain) roomForStrangers(next Charter) int {
 	return max(most, 1)
 }
 
-// dropsHolders counts the operators of the base who may hold shards no longer. Their shards move to
-// the others, so whoever removes many chooses who has all data.
+// dropsHolders counts the operators of the base who have been removed since. Their shards move to
+// the others and do not return with them, so whoever removes many, even in turn, chooses who has all data.
 //
-// SPEC: removes an operator, and then lacks more than max(f, 1) that the newer base admits
-func dropsHolders(base, prev, next Charter) []string {
-	gone, removed := 0, false
+// SPEC: removes an operator, and more than max(f, 1) that the newer base admits have then been
+// removed, even if admitted again
+func (c Chain) dropsHolders(next Charter) []string {
+	base, prev := c.Base(), c.Current()
+	gone, back, removed := 0, 0, false
 	for _, o := range base.holders() {
 		if !next.Admits(o) {
 			gone++
 			removed = removed || prev.Admits(o)
+		} else if slices.ContainsFunc(c.steps[c.last().base:], func(s step) bool { return !s.charter.Admits(o) }) {
+			back++
 		}
 	}
-	if !removed || gone <= base.Away() {
+	switch {
+	case !removed || gone+back <= base.Away():
 		return nil
+	case back > 0:
+		return []string{fmt.Sprintf("%d operators are removed, counting %d admitted again (the limit is %d)", gone+back, back, base.Away())}
 	}
 	return []string{fmt.Sprintf("%d operators may no longer hold shards (the limit is %d)", gone, base.Away())}
 }
@@ -85,13 +94,22 @@ func (c Charter) holders() []ident.PublicKey {
 func (c Chain) thins(next Charter) []string {
 	prev := c.Current()
 	was, will := prev.Operators(), next.Operators()
+	// A commit may give an operator MostShards, and repair gives it an even share. Neither may rise.
+	more := func(before, after erasure.Code) (int, bool) {
+		if most := MostShards(after, will); most > MostShards(before, was) {
+			return most, true
+		}
+		share := after.Share(will)
+		return share, share > before.Share(was) && share > c.Share(before)
+	}
 	for _, s := range c.steps {
-		if code := s.charter.Coded(); MostShards(code, will) > MostShards(code, was) {
-			return []string{fmt.Sprintf("%d operators are left for segments of %d shards: one of them may hold %d", will, code.N, MostShards(code, will))}
+		code := s.charter.Coded()
+		if n, ok := more(code, code); ok {
+			return []string{fmt.Sprintf("%d operators are left for segments of %d shards: one of them may hold %d", will, code.N, n)}
 		}
 	}
-	if code := next.Coded(); MostShards(code, will) > MostShards(prev.Coded(), was) {
-		return []string{fmt.Sprintf("new segments have %d shards for %d operators: one of them may hold %d", code.N, will, MostShards(code, will))}
+	if n, ok := more(prev.Coded(), next.Coded()); ok {
+		return []string{fmt.Sprintf("new segments have %d shards for %d operators: one of them may hold %d", next.Code.N, will, n)}
 	}
 	return nil
 }

@@ -57,7 +57,7 @@ func (c Chain) Waiting(next Charter, now time.Time) Waiting {
 	add(&w.Lowers, RuleFaults, lowersFaults(c.Base(), prev, next)...)
 	add(&w.Lowers, RuleStrangers, admitsStrangers(c.Base(), prev, next, c.roomForStrangers(next))...)
 	if len(w.Lowers) == 0 { // removed members are named once
-		add(&w.Lowers, RuleDropped, dropsHolders(c.Base(), prev, next)...)
+		add(&w.Lowers, RuleDropped, c.dropsHolders(next)...)
 	}
 	add(&w.Lowers, RuleThin, c.thins(next)...)
 	add(&w.Lowers, RuleRoster, changesRoster(prev, next)...)

@@ -215,3 +215,56 @@ func TestStrangersAndNarrowCodes(t *testing.T) {
 		}
 	}
 }
+
+// Shards do not return to an operator that is admitted again. Removing the honest ones in turn
+// would therefore gather the shards at those who stay.
+func TestWordsRemoveNoHoldersInTurn(t *testing.T) {
+	r := newReign(8, func(c *ledger.Charter) {
+		ledgertest.Guardians(3, 2)(c)
+		admit(0, 32)(c)
+	})
+	without := func(from int) func(*ledger.Charter) {
+		return func(c *ledger.Charter) {
+			c.Admitted = nil
+			admit(0, 32)(c)
+			c.Admitted = slices.Delete(c.Admitted, from, from+2)
+		}
+	}
+	r.succeed(t, false, false, without(0))
+	if w := r.after(without(2)); len(w.Lowers) == 0 {
+		t.Error("two return and two others are removed at once")
+	}
+	r.succeed(t, false, false, func(c *ledger.Charter) { c.Admitted = nil; admit(0, 32)(c) })
+	if w := r.after(without(2)); len(w.Lowers) == 0 {
+		t.Error("two have returned, and two others are removed at once")
+	}
+	if w := r.after(without(0)); w.Waits() {
+		t.Errorf("removing the same two again waits: %q", w.Why())
+	}
+	r.succeed(t, false, true, func(*ledger.Charter) {})
+	if w := r.after(without(2)); w.Waits() {
+		t.Errorf("the first after guardians agreed wait: %q", w.Why())
+	}
+}
+
+// With more shards than operators, the even share decides how many operators can destroy a segment.
+func TestWordsRaiseNoShare(t *testing.T) {
+	code := func(k, n int) func(*ledger.Charter) {
+		return func(c *ledger.Charter) { c.Code = ledger.Code{K: k, N: n} }
+	}
+	drop := func(c *ledger.Charter) { remove(c, 1) }
+	for name, row := range map[string]struct {
+		members      int
+		before, next func(*ledger.Charter)
+		waits        bool
+	}{
+		"3 of 10 shards instead of 2": {5, code(5, 10), drop, true},
+		"2 of 8 shards as before":     {5, code(4, 8), drop, false},
+		"a code with a larger share":  {4, code(1, 6), code(5, 10), true},
+		"a code with the same share":  {4, code(1, 5), code(4, 8), false},
+	} {
+		if w := newReign(row.members, row.before).after(row.next); len(w.Lowers) > 0 != row.waits {
+			t.Errorf("%s: waits for %q", name, w.Why())
+		}
+	}
+}
