@@ -100,21 +100,18 @@ func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out
 }
 
 // undoEnd concludes from the i-th release of each answer. Besides those who name a time, a quorum may have
-// the silent members, those that agreed to an interrupted undo, and those that have yet to get the certificate.
+// the silent members, those that agreed to an interrupted undo, and those that have yet to get the certificate:
+// their trash period has not begun, whatever the others say.
 func undoEnd(c poll.Council, said []ledger.Standing, i int) UndoEnd {
 	var ends []int64
 	for _, st := range said {
 		ends = append(ends, st.States[i].Until)
 	}
 	slices.Sort(ends)
-	vouched := ends[len(ends)-1-c.InForce.Faults()]
 	possible := slices.Repeat([]int64{ledger.Never}, len(c.InForce.Members))
 	for j, st := range said {
-		switch one := st.States[i]; {
-		case one.State == ledger.ReleaseCertified:
+		if one := st.States[i]; one.State == ledger.ReleaseCertified {
 			possible[j] = one.Until
-		case one.State != ledger.ReleaseUndone:
-			possible[j] = vouched
 		}
 	}
 	slices.Sort(possible)

@@ -76,9 +76,8 @@ func TestInterruptedUndoStaysInTheTrash(t *testing.T) {
 	}
 }
 
-// One member has not got the certificate yet, and another says that the trash period is over.
-func TestLiarAndLateMemberEmptyNoTrash(t *testing.T) {
-	b, _, release := passedRequest(t)
+// certify has all members but the first consent to a release, and gives so many of them the certificate.
+func certify(b *requeststest.Chamber, release []byte, holding int) {
 	var consents []ident.Signed
 	for _, s := range b.Stores[1:] {
 		consent, err := s.Consent(b.Vault.ID(), release)
@@ -87,9 +86,15 @@ func TestLiarAndLateMemberEmptyNoTrash(t *testing.T) {
 	}
 	cert, _, err := ledger.NewReleaseCertificate(release, consents, b.Vault.Charter)
 	b.Must(err)
-	for _, s := range b.Stores[1:] {
+	for _, s := range b.Stores[1 : 1+holding] {
 		b.Must(s.Release(b.Vault.ID(), cert))
 	}
+}
+
+// One member has not got the certificate yet, and another says that the trash period is over.
+func TestLiarAndLateMemberEmptyNoTrash(t *testing.T) {
+	b, _, release := passedRequest(t)
+	certify(b, release, 3)
 	liar := b.Vault.Members[1].Node.Public()
 	b.Seats[liar] = namesEnd{b.Seats[liar], b, 1, 1}
 	v := visitOf(b)
@@ -113,5 +118,23 @@ func TestTrashWithoutTheRequestIsInDoubt(t *testing.T) {
 	}
 	if trash, err := visitOf(b).Trash(t.Context()); err != nil || trash.Doubt == nil {
 		t.Errorf("%d snapshots in the trash, and no doubt: %v", len(trash.List(t.Context())), err)
+	}
+}
+
+// The trash period begins when a member gets the certificate, so it is not over while most lack it.
+func TestCertificateOfFewMembersIsInTheTrash(t *testing.T) {
+	for _, holding := range []int{1, 2} {
+		b, entry, release := passedRequest(t)
+		certify(b, release, holding)
+		liar := b.Vault.Members[1].Node.Public()
+		b.Seats[liar] = namesEnd{b.Seats[liar], b, 1, 1}
+		v := visitOf(b)
+		v.learnReleases(t.Context())
+		if all := (requests.Trash{Council: b.Council, Releases: v.releases}).List(t.Context()); len(all) != 1 {
+			t.Errorf("%d members have the certificate: %d snapshots in the trash", holding, len(all))
+		}
+		if back, err := v.TakeBack(t.Context(), []ident.CID{entry}, b.Guardians[2]); err != nil || len(back) != 1 {
+			t.Errorf("%d members have the certificate: %d are back: %v", holding, len(back), err)
+		}
 	}
 }
