@@ -18,12 +18,36 @@ import (
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
+	"holdfast/vault/replica"
 )
 
-// formerMember answers as if the first charter was in force.
+// formerMember answers as if the second charter was in force.
 type formerMember struct{ falseMember }
 
-func (formerMember) Successions(context.Context, ident.CID, int64) ([][]byte, error) { return nil, nil }
+func (f formerMember) Successions(ctx context.Context, vault ident.CID, from int64) ([][]byte, error) {
+	if from > 2 {
+		return nil, nil
+	}
+	links, err := f.falseMember.Successions(ctx, vault, from)
+	return links[:min(len(links), 1)], err
+}
+
+// withoutBodies is a node that proves the next charter, and from which the charter itself never arrives.
+type withoutBodies struct{ falseMember }
+
+func (w withoutBodies) Successions(ctx context.Context, vault ident.CID, from int64) ([][]byte, error) {
+	links, err := w.falseMember.Successions(ctx, vault, from)
+	if err != nil || len(links) == 0 {
+		return nil, err
+	}
+	l, err := ledger.ParseLink(links[0])
+	if err != nil {
+		return nil, err
+	}
+	l.Body = nil
+	p, err := l.Encode()
+	return [][]byte{p}, err
+}
 
 // Law: those who were a quorum once do not pass an old state of the vault off as the newest, to a
 // machine that has nothing but the first charter, after a recovery or without its cache, nor to one
@@ -58,12 +82,18 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 	for _, x := range create("other").Members {
 		all = append(all, x.Operator)
 	}
-	first := create("shop", all[:4]...)
+	create("shop", all[:4]...)
+	s := m.begin(t)
+	if out, err := s.Charters.Change(t.Context(), entropy, charters.Change{Renew: true}); err != nil || !out.Done {
+		t.Fatalf("%+v, %v", out, err)
+	}
+	former := s.Charter()
+	s.Close()
 	keys := map[ident.PublicKey]ident.PrivateKey{}
-	for _, x := range first.Members {
+	for _, x := range former.Members {
 		keys[x.Node] = m.voteKey(t, x)
 	}
-	s := m.begin(t)
+	s = m.begin(t)
 	old := s.History.Heads()
 	s.Close()
 	before := filepath.Join(dir, "before")
@@ -76,11 +106,14 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	s.Close()
-	for _, away := range []bool{false, true} {
+	for _, c := range []struct{ away, broken bool }{{}, {broken: true}, {away: true}} {
 		if err := os.RemoveAll(m.home.Cache); err != nil {
 			t.Fatal(err)
 		}
-		if away {
+		if err := os.RemoveAll(filepath.Join(m.home.VaultDir("shop"), replica.RememberedName)); err != nil {
+			t.Fatal(err)
+		}
+		if c.away {
 			m.home.Cache = before
 		}
 		s, err := Open(t.Context(), m.home, "shop", m.opts)
@@ -88,18 +121,18 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 			t.Fatal(err)
 		}
 		defer s.Close()
-		if away {
+		if c.away {
 			s.Contacts.At = 1 // it has looked around long ago
 		}
 		over, inside := rpc.Over[p2p.Stream](s.Host), pipenet.New()
 		client := ledgerrpc.NewClient(over, ledgerrpc.Limits{})
 		defer client.Close()
 		b := between{over, map[ident.PublicKey]bool{}, inside.Host(s.Device())}
-		for _, x := range first.Members {
+		for _, x := range former.Members {
 			b.false[x.Node] = true
 			truth := client.Member(x.Node, s.Profile.Grant)
 			l := formerMember{falseMember{Member: truth, key: keys[x.Node], heads: func(h *ledger.Heads) {
-				h.Charter, h.Lanes = first.CID(), nil
+				h.Charter, h.Lanes = former.CID(), nil
 				for lane, l := range old {
 					h.Lanes = append(h.Lanes, ledger.LaneHead{Lane: lane, Height: l.Entry.Height, Entry: l.CID})
 				}
@@ -122,11 +155,37 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 				Admit: func(context.Context, ledgerrpc.Request) error { return nil },
 			})
 		}
+		for _, x := range out.Charter.Members {
+			if c.broken && !b.false[x.Node] {
+				b.false[x.Node] = true
+				at, l := inside.Host(x.Node), withoutBodies{falseMember{Member: client.Member(x.Node, s.Profile.Grant)}}
+				defer at.Close()
+				ledgerrpc.Serve(at, ledgerrpc.Config{Reader: l, Successor: l, Admit: func(context.Context, ledgerrpc.Request) error { return nil }})
+			}
+		}
 		s.LedgerClient.Close()
 		s.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
 		st, err := s.Sync(t.Context())
-		if err != nil || s.Charter().CID() != out.Charter.CID() {
-			t.Errorf("away: %v: charter %d counts, %+v, %v", away, s.Charter().Number, st, err)
+		if err != nil || (s.Charter().CID() != out.Charter.CID()) != c.broken || c.broken && st.Enough() == nil {
+			t.Errorf("%+v: charter %d counts, %+v, %v", c, s.Charter().Number, st, err)
+		}
+		if c.broken { // the next command knows it too, and asks again
+			s.Flush()
+			next, err := Open(t.Context(), m.home, "shop", m.opts)
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer next.Close()
+			next.LedgerClient.Close()
+			next.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
+			for _, x := range out.Charter.Members {
+				if _, was := former.MemberByNode(x.Node); !was {
+					delete(b.false, x.Node)
+				}
+			}
+			if _, err := next.Sync(t.Context()); err != nil || next.Charter().CID() != out.Charter.CID() {
+				t.Errorf("the next command stays with charter %d: %v", next.Charter().Number, err)
+			}
 		}
 	}
 }

@@ -37,6 +37,9 @@ type Follower struct {
 	At    func(node ident.PublicKey) Teller
 	Limit time.Duration            // for the proof
 	Keep  func(ledger.Chain) error // is given each longer chain, also when the context has ended; it may be nil
+
+	// Missed is given the entry of a successor that was proved and has not arrived; it may be nil.
+	Missed func(ledger.Entry)
 }
 
 // turns is how a node has done so far.
@@ -51,12 +54,14 @@ func (t turns) next() time.Duration { return firstTurn << (2 * t.cut) }
 // Follow returns the longest chain that the nodes prove. Its errors are those of Keep.
 func (f Follower) Follow(ctx context.Context, chain ledger.Chain) (ledger.Chain, error) {
 	past := map[ident.PublicKey]turns{}
+	var next ledger.Entry
 	for grew := time.Now(); ctx.Err() == nil && time.Since(grew) < fruitless; {
 		begun := time.Now()
 		o, ok := f.best(ctx, chain, past)
 		if !ok {
 			break
 		}
+		next = o.next
 		t, late := past[o.node], false
 		if m, far := f.At(o.node).(*Member); far && o.chain.Len() == chain.Len() {
 			turn, cancel := context.WithTimeout(ctx, t.next())
@@ -79,6 +84,9 @@ func (f Follower) Follow(ctx context.Context, chain ledger.Chain) (ledger.Chain,
 			}
 		}
 	}
+	if f.Missed != nil && next.Charter == chain.Current().CID() {
+		f.Missed(next)
+	}
 	return chain, nil
 }
 
@@ -86,6 +94,7 @@ func (f Follower) Follow(ctx context.Context, chain ledger.Chain) (ledger.Chain,
 type offer struct {
 	node   ident.PublicKey
 	proved bool
+	next   ledger.Entry // if it has sent only the proof
 	chain  ledger.Chain // longer if it has sent bodies unasked
 	rank   time.Duration
 }
@@ -141,7 +150,9 @@ func (f Follower) ask(ctx context.Context, node ident.PublicKey, chain ledger.Ch
 		if err == nil && (o.proved || !e.Kind.Succeeds() || len(l.Acks) == 0) {
 			err = rpc.ErrProtocol
 		}
-		o.proved = o.proved || err == nil
+		if err == nil {
+			o.proved, o.next = true, e
+		}
 		return err
 	}
 	// Whoever breaks off has proved what came before.

@@ -76,8 +76,18 @@ func moved(err error) bool {
 func (rep *Replica) followNodes(ctx context.Context, nodes []ident.PublicKey, limit time.Duration) error {
 	f := lookup.Follower(rep.LedgerClient, nodes, limit)
 	f.Keep = func(chain ledger.Chain) error { return rep.setChain(ctx, chain) }
+	f.Missed = rep.miss
 	_, err := f.Follow(ctx, rep.chain)
 	return err
+}
+
+// miss notes that the known charter has a successor which has not arrived. Its entry is final, so members
+// that do not show it show less than this machine has seen, also to later commands.
+func (rep *Replica) miss(e ledger.Entry) {
+	rep.missed = e
+	if err := rememberFinal(rep.Home, rep.Profile.Name, e); err != nil {
+		rep.Warn("the newest entries could not be saved on this machine: %v", err)
+	}
 }
 
 // Others than the members are asked for charters so often, and waited for so long: it has just answered a
@@ -88,13 +98,13 @@ const (
 )
 
 // asksOthers reports whether others than the members are asked for newer charters though enough of
-// these answer: where this machine has but the first charter, as after a recovery or without its cache,
-// and where a machine that backs up has not looked around for a week.
+// these answer: where this machine has no entries yet, as after a recovery or without its cache, where it
+// has seen more of the owner's lane than it has, and where a machine that backs up has not looked around for a week.
 //
 // SPEC: who knows a charter asks others than its members, too, for what came after it: they may be
 // few, and hide it together
 func (rep *Replica) asksOthers() bool {
-	begins := rep.chain.Len() == 1 && len(rep.History.Lanes) == 0
+	begins := len(rep.History.Lanes) == 0 || rep.rememberedHeads().height(rep.charter.Owner) > rep.History.Height(rep.charter.Owner)
 	return begins || rep.Contacts.At > 0 && !rep.Contacts.Recent(rep.Options.Now())
 }
 

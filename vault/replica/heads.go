@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
+	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/poll"
@@ -62,6 +63,28 @@ func (r remembered) above(heights map[ident.PublicKey]int64, lanes []string) (ou
 		}
 	}
 	return out
+}
+
+// height returns the remembered height of a lane.
+func (r remembered) height(lane ident.PublicKey) int64 {
+	for _, l := range r.Lanes {
+		if l.Lane == lane {
+			return l.Height
+		}
+	}
+	return 0
+}
+
+// rememberFinal remembers a final entry that is not in the history yet.
+func rememberFinal(h local.Home, name string, e ledger.Entry) error {
+	path := filepath.Join(h.VaultDir(name), RememberedName)
+	r, err := readRemembered(path)
+	if err != nil || r.height(e.Lane) >= e.Height {
+		return err
+	}
+	r.Lanes = slices.DeleteFunc(r.Lanes, func(l rememberedLane) bool { return l.Lane == e.Lane })
+	r.Lanes = append(r.Lanes, rememberedLane{e.Lane, e.Height, e.CID()})
+	return writeRemembered(path, r)
 }
 
 // rememberHeads compares heads with what this machine saw before, and keeps the higher

@@ -38,6 +38,7 @@ type Replica struct {
 	vault   ident.CID
 	chain   ledger.Chain
 	charter ledger.Charter // in force, as far as this machine knows
+	missed  ledger.Entry   // of a successor that was proved and did not arrive
 	heard   []poll.Answer[ledger.Heads]
 	clock   *clock
 	joined  bool      // the host has started

@@ -158,7 +158,11 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 	rep.Spread(ctx, answers)
 	rep.Flush()
 	older, err := rememberHeads(rep.Home, rep.Profile.Name, rep.History.Heads(), func(l history.Link) bool { return rep.mayReplace(ctx, l) })
-	if st.Older = before.above(rep.History.Heights(), older); len(st.Older) > 0 {
+	st.Older = before.above(rep.History.Heights(), older)
+	if owner := rep.charter.Owner.String(); rep.missed.Charter == rep.charter.CID() && !slices.Contains(st.Older, owner) {
+		st.Older = append(st.Older, owner)
+	}
+	if len(st.Older) > 0 {
 		st.Freshness = ledger.FreshUnknown
 	}
 	if err != nil && !errors.Is(err, poll.ErrFork) { // a full disk keeps nobody from his data
