@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"fmt"
-	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -95,12 +94,9 @@ func (c Case) Certified() bool { return len(c.Releases)+len(c.Undone) > 0 }
 func (c Case) Old(now time.Time) bool { return now.After(Time(c.First).Add(RequestKept)) }
 
 // VetoIsFinal reports whether the request has a veto that nothing can override: any but a single guardian's
-// veto of a charter, or devices' vetoes of a rescue.
+// veto of a charter.
 func (c Case) VetoIsFinal(inForce Charter) bool {
 	vetoers := c.Vetoers()
-	if c.request.Rescues() && len(inForce.Guardians) == 0 {
-		return slices.Contains(vetoers, inForce.Owner)
-	}
 	if c.request.Kind == RequestCharter && len(vetoers) == 1 {
 		_, guardian := inForce.Guardian(vetoers[0])
 		return !guardian

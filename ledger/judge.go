@@ -172,19 +172,17 @@ func (c Case) ApprovedBy(ch Charter) bool { return c.approving(ch) >= int(ch.Thr
 
 // Overridden reports whether the only veto is that of a guardian who would be removed, and
 // all others approve, who are as many as any request needs. Of the facts it takes the two
-// charters. A rescue overrides whoever could be removed or revoked if there were a quorum.
+// charters.
 //
 // SPEC: a single veto by a guardian whom the successor removes is overridden if all others,
 // at least m, approve and 90 days have passed since m did.
 func (c Case) Overridden(f Facts) bool {
 	vetoers, approvers := c.Vetoers(), c.Approvers()
-	if len(vetoers) == 0 || c.VetoIsFinal(f.Charter) || f.Next.CID() != c.request.Successor {
+	if c.request.Kind != RequestCharter || len(vetoers) != 1 || f.Next.CID() != c.request.Successor {
 		return false
 	}
-	if len(f.Charter.Guardians) == 0 {
-		return true // devices have vetoed a rescue
-	}
-	if _, stays := f.Next.Guardian(vetoers[0]); stays && !c.request.Rescues() {
+	_, stays := f.Next.Guardian(vetoers[0])
+	if _, was := f.Charter.Guardian(vetoers[0]); !was || stays {
 		return false
 	}
 	others := 0

@@ -93,9 +93,6 @@ func (a *app) printOpinion(k requests.Case, stance ledger.Stance, kept int) {
 	}
 	past := map[ledger.Stance]string{ledger.Approve: "approved", ledger.Veto: "vetoed"}[stance]
 	a.printf("%s request %s (%s): %d of %d members have it\n", past, k.ID()[:8], subject(k), kept, k.Members)
-	if stance == ledger.Veto && k.Request.Rescues() {
-		a.printf("a veto by a device, or by one guardian when all the others approve, only extends the wait for a rescue to 90 days\n")
-	}
 }
 
 func releaseUndo(a *app) *cobra.Command {

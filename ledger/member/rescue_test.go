@@ -175,8 +175,7 @@ func TestRescueRefusals(t *testing.T) {
 	g.after = g.vault.Charter.RescueWait()
 	g.wantNoVote(g.rescueStep(request, next, []string{"Ann", "Bob"}, 0, 1), ledger.ErrQuorumLives, 0, 1)
 
-	// Two guardians end it.
-	g.opine("Bob", ledger.Veto, request.CID())
+	// Any guardian ends it.
 	g.opine("Eve", ledger.Veto, request.CID())
 	g.wantNoVote(g.rescueStep(request, next, []string{"Ann", "Bob"}, 0, 1), ledger.ErrVetoed, 0, 1)
 }
@@ -253,47 +252,5 @@ func TestWithheldCertificateBlocksNoBoundRescue(t *testing.T) {
 	g.vault.Charter = must(ledger.VerifyNextCharter(next, g.vault.Charter))
 	if h := g.heads(0).Lane(lane.Key.Public()); h.Height != 0 {
 		t.Errorf("head %+v", h)
-	}
-}
-
-// Revoking a stolen device or removing a guardian takes the quorum that is lost, so their veto only delays a rescue.
-func TestStolenKeyBlocksNoRescue(t *testing.T) {
-	t.Parallel()
-	for thief, approvers := range map[string][]string{"device": nil, "Eve": {"Ann", "Bob"}} {
-		g := newGuarded(t)
-		final := ledgertest.Key("Ann")
-		if approvers == nil {
-			g = &guarded{world: newWorld(t, 4)}
-			for i := range g.stores {
-				g.reopenLater(i)
-			}
-			g.run(g.owner, g.owner.Enrol(g.vault.Grant(ledgertest.Key(thief), ledger.Full)))
-			final = g.vault.Owner
-		}
-		g.loseVotesLater(2)
-		g.loseVotesLater(3)
-		next := g.renewal(0, 1, 2, 3)
-		request := g.vault.AskRescue(next, g.lossesOf(2, 3))
-		g.asked(request, next, 0, 1, 2, 3)
-		g.opine(thief, ledger.Veto, request.CID())
-		for _, name := range approvers {
-			g.shown(request.CID(), ledger.StateVetoed)
-			g.opine(name, ledger.Approve, request.CID())
-		}
-		s := g.rescueStep(request, next, approvers, 0, 1)
-		g.after = ledger.RequestLife - time.Second
-		g.wantNoVote(s, ledger.ErrNotPassed, 0, 1)
-		g.after = ledger.RequestLife + time.Hour
-		g.shown(request.CID(), ledger.StatePassed)
-
-		// The owner's veto, or a second guardian's, ends it.
-		mustNot(t, g.stores[2].Opine(g.id(), ledger.Veto, g.vault.Opinion(final, ledger.Veto, request.CID())))
-		for i, want := range map[int]bool{0: false, 2: true} {
-			c := must(ledger.ParseCase(must(g.stores[i].Cases(g.id(), ident.CID{}))[0]))
-			if c.VetoIsFinal(g.vault.Charter) != want || (c.State == ledger.StateVetoed) != want {
-				t.Errorf("%s: member %d shows %s", thief, i, c.State)
-			}
-		}
-		g.rescued(s, 0, 1)
 	}
 }

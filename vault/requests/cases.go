@@ -30,7 +30,7 @@ type Case struct {
 	State ledger.CaseState
 	Why   string
 
-	// Overridden says that an honest member has a veto, and that none counts: it waits longer.
+	// Overridden says that an honest member has its only veto, which does not count: it waits longer.
 	Overridden bool
 
 	Releases []ident.CID // that a quorum has certified, and not taken back; verified
@@ -339,14 +339,13 @@ func (k Case) Soonest(ch ledger.Charter) (time.Time, bool) {
 // wait returns how many members must have waited, and for how long. A rescue takes fewer and longer,
 // and an overridden veto longer.
 func (k Case) wait(ch ledger.Charter) (members int, cooling time.Duration) {
-	members, cooling = k.Quorum, ch.Terms().Cooling
 	if k.Request.Rescues() {
-		members, cooling = ledger.RescueQuorum(k.Members), ch.RescueWait()
+		return ledger.RescueQuorum(k.Members), ch.RescueWait()
 	}
 	if k.Overridden {
-		cooling = max(cooling, ledger.RequestLife)
+		return k.Quorum, max(ch.Terms().Cooling, ledger.RequestLife)
 	}
-	return members, cooling
+	return k.Quorum, ch.Terms().Cooling
 }
 
 // cooled returns when so many members will have waited.
