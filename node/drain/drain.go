@@ -61,6 +61,9 @@ const (
 	drainShare = 3
 )
 
+// doneEvery is how often a drain that is done asks the members again.
+const doneEvery = 10 * time.Second
+
 // Status is how far a node is that gives away what it holds.
 type Status struct {
 	Since   time.Time     `json:"since"`
@@ -123,7 +126,7 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 		d.RefuseCommits(false)
 		d.set(nil)
 		return nil
-	case before != nil && before.Done && before.Since.Equal(since), d.Volume.Paused() != nil, before != nil && d.Now().Before(d.again):
+	case d.Volume.Paused() != nil, before != nil && before.Since.Equal(since) && d.Now().Before(d.again):
 		return nil
 	}
 	if before == nil || !before.Since.Equal(since) {
@@ -134,6 +137,17 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 	d.again = d.Now().Add(drainShare * d.Now().Sub(began))
 	if err != nil {
 		return err
+	}
+	// A drain stays done until members count shards here again, as after an undo. Their silence
+	// changes nothing: they do not answer an operator that was removed since.
+	if before != nil && before.Done && before.Since.Equal(since) && s.Shards == 0 {
+		done := *before
+		if !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return v.chain.IsZero() }) {
+			done.Voting = s.Voting
+		}
+		d.again = d.again.Add(doneEvery)
+		d.set(&done)
+		return nil
 	}
 	if s.empty() && d.settle(ctx, s) {
 		if s, err = d.end(ctx, s); err != nil {

@@ -13,6 +13,7 @@ import (
 	"holdfast/node/nodetest"
 	"holdfast/node/release"
 	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 )
@@ -150,4 +151,31 @@ func TestSilentHolderOnlyDelaysTheReceipt(t *testing.T) {
 	if r, err := VerifyReceipt(got.Receipt); err != nil || r.Unconfirmed != 0 || !got.Done || got.Waits != "" {
 		t.Errorf("after the repair: done %v, %d unconfirmed: %v", got.Done, r.Unconfirmed, err)
 	}
+}
+
+// A node may run for days after its drain. An undo, or a backup that is resumed, places shards with it again.
+func TestDrainIsNotDoneOnceShardsCountAgain(t *testing.T) {
+	t.Parallel()
+	d, _ := withOldShard(t)
+	if got := d.look(t); !got.Done {
+		t.Fatal("not done:", got.Waits)
+	}
+	d.left = 1
+	if got := d.look(t); got.Done || got.Receipt != "" || got.Shards != 1 {
+		t.Errorf("the members count a shard here: done %v, %d shards, receipt %q", got.Done, got.Shards, got.Receipt)
+	}
+	d.left = 0
+	if got := d.look(t); !got.Done {
+		t.Fatal("not done after the shard has moved:", got.Waits)
+	}
+	d.At = func(ident.PublicKey) ledgerrpc.Counter { return silentCounter{} }
+	if got := d.look(t); !got.Done || got.Receipt == "" {
+		t.Errorf("the members are silent: done %v, receipt %q", got.Done, got.Receipt)
+	}
+}
+
+type silentCounter struct{}
+
+func (silentCounter) Held(context.Context, ident.CID, [16]byte, ident.PublicKey) (ident.Signed, error) {
+	return ident.Signed{}, nodetest.ErrNoAnswer
 }
