@@ -165,7 +165,10 @@ func (b *Book) keepCharter(vault ident.CID, charter ident.Signed, from string, n
 				return fmt.Errorf("%w: %w", store.ErrFull, err)
 			}
 		}
-		return errors.Join(note(tx, vault, from), charters.Put(vault.Bytes(), p))
+		if from == "" {
+			return charters.Put(vault.Bytes(), p)
+		}
+		return errors.Join(note(tx, vault, from), b.putWithinRoom(tx, bucketCharters, vault, vault.Bytes(), p))
 	})
 	if err != nil {
 		return fmt.Errorf("keep charter: %w", err)

@@ -143,7 +143,12 @@ func (b *Book) KeepOwnerLane(vault ident.CID, o OwnerLane) error {
 	o.V = 1
 	p, err := wire.Encode(o)
 	if err == nil {
-		err = b.db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketOwners).Put(vault.Bytes(), p) })
+		err = b.db.Update(func(tx *bbolt.Tx) error {
+			if len(p) <= smallLane {
+				return tx.Bucket(bucketOwners).Put(vault.Bytes(), p)
+			}
+			return b.putWithinRoom(tx, bucketOwners, vault, vault.Bytes(), p)
+		})
 	}
 	if err != nil {
 		return fmt.Errorf("keep owner's lane: %w", err)

@@ -13,13 +13,17 @@ import (
 // This file holds the rule of how much a holder keeps of what a vault's members certify. No quota counts
 // it, and a stranger has all keys of a vault that he has invented.
 //
-// SPEC: Of an unlisted vault a holder keeps 64 MiB of successions. Above 1 MiB of these, or of releases, the disk
-// must keep 48 MiB free, and the shard records must fit into the node's capacity
+// SPEC: Of an unlisted vault a holder keeps 64 MiB of successions. Above 1 MiB per subnet of these, of first
+// charters, of releases or of device lists, the disk must keep 48 MiB free,
+// and the shard records must fit into the node's capacity
 
 const (
-	leastKept = 1 << 20  // so that a full disk keeps no release from freeing it
-	maxChain  = 64 << 20 // a chain is read into memory whole
+	leastKept = 1 << 20 // so that a full disk keeps no release from freeing it
+	smallLane = 4 << 10 // always kept: a stolen device may be in its owner's network
 )
+
+// MaxChain is the bytes of an unlisted vault's successions. A chain is read into memory whole.
+const MaxChain = 64 << 20
 
 // Room bounds what is kept of unlisted vaults. The zero value bounds nothing.
 type Room struct {
@@ -28,28 +32,48 @@ type Room struct {
 	Capacity func() int64 // of the book as a whole
 }
 
-// putWithinRoom stores a vault's succession or release if there is room. What does not grow needs none.
+// putWithinRoom stores a record of a vault if there is room. What does not grow needs none.
 func (b *Book) putWithinRoom(tx *bbolt.Tx, name []byte, vault ident.CID, key, value []byte) error {
 	bucket, r := tx.Bucket(name), b.Room
 	size := int64(len(value) - len(bucket.Get(key)))
 	if r.Listed == nil || size <= 0 || r.Listed(vault) {
 		return bucket.Put(key, value)
 	}
-	var most int64
-	switch {
-	case size > min(r.Free(), r.Capacity()-tx.Size()):
-		most = leastKept
-	case bytes.Equal(name, bucketChains):
-		most = maxChain
-	default:
-		return bucket.Put(key, value)
+	if bytes.Equal(name, bucketChains) && size+bytesOf(bucket, vault.Bytes(), MaxChain) > MaxChain {
+		return noRoom("the vault's", MaxChain)
 	}
-	c, prefix := bucket.Cursor(), vault.Bytes()
-	for k, v := c.Seek(prefix); bytes.HasPrefix(k, prefix) && size <= most; k, v = c.Next() {
-		size += int64(len(k) + len(v))
-	}
-	if size > most {
-		return fmt.Errorf("%w: the vault's records would take over %d MiB; the operator can list it: holdfast node allow", store.ErrFull, most>>20)
+	if size > min(r.Free(), r.Capacity()-tx.Size()) && size+b.bytesOfNetwork(tx, bucket, vault) > leastKept {
+		return noRoom("its network's", leastKept)
 	}
 	return bucket.Put(key, value)
+}
+
+func noRoom(whose string, most int64) error {
+	return fmt.Errorf("%w: %s records would take over %d MiB; the operator can list it: holdfast node allow", store.ErrFull, whose, most>>20)
+}
+
+// bytesOfNetwork counts, up to leastKept, what a bucket has of a vault and the other unlisted ones that its
+// network pays for: see PaidBy.
+func (b *Book) bytesOfNetwork(tx *bbolt.Tx, bucket *bbolt.Bucket, vault ident.CID) int64 {
+	from, users, own := groupOf(tx, vault), tx.Bucket(bucketUsers), vault.Bytes()
+	size := bytesOf(bucket, own, leastKept)
+	c := tx.Bucket(bucketSources).Cursor()
+	for key, source := c.First(); key != nil && size <= leastKept; key, source = c.Next() {
+		if string(source) != from && string(users.Get(key)) != from || bytes.Equal(key, own) {
+			continue
+		}
+		if other, err := ident.CIDFromBytes(key); err == nil && !b.Room.Listed(other) {
+			size += bytesOf(bucket, key, leastKept)
+		}
+	}
+	return size
+}
+
+// bytesOf counts a vault's records in a bucket, until they are more than most.
+func bytesOf(bucket *bbolt.Bucket, vault []byte, most int64) (size int64) {
+	c := bucket.Cursor()
+	for k, v := c.Seek(vault); bytes.HasPrefix(k, vault) && size <= most; k, v = c.Next() {
+		size += int64(len(k) + len(v))
+	}
+	return size
 }

@@ -145,20 +145,24 @@ func (b *Book) DropSources(hasLedger func(vault ident.CID) bool) error {
 func (b *Book) BySource(vaults []ident.CID) (map[string][]ident.CID, error) {
 	groups := map[string][]ident.CID{}
 	err := b.db.View(func(tx *bbolt.Tx) error {
-		sources := tx.Bucket(bucketSources)
 		for _, v := range vaults {
-			from := string(sources.Get(v.Bytes()))
-			if user := string(tx.Bucket(bucketUsers).Get(v.Bytes())); user != "" && user != noUser {
-				from = user
-			}
-			if from == "" {
-				from = v.String()
-			}
+			from := groupOf(tx, v)
 			groups[from] = append(groups[from], v)
 		}
 		return nil
 	})
 	return groups, err
+}
+
+func groupOf(tx *bbolt.Tx, v ident.CID) string {
+	from := string(tx.Bucket(bucketSources).Get(v.Bytes()))
+	if user := string(tx.Bucket(bucketUsers).Get(v.Bytes())); user != "" && user != noUser {
+		from = user
+	}
+	if from == "" {
+		from = v.String()
+	}
+	return from
 }
 
 // PaidBy returns those of some vaults that belong to a group of BySource, or that its network has brought:

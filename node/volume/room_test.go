@@ -2,9 +2,11 @@ package volume_test
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/node/book"
 	"holdfast/node/nodetest"
 	"holdfast/store"
 )
@@ -12,7 +14,7 @@ import (
 // What invented members certify fills neither a holder's disk nor its memory.
 func TestInventedVaultFillsNoBook(t *testing.T) {
 	t.Parallel()
-	book := nodetest.NewBench(t, 4).Stores().Book
+	b := nodetest.NewBench(t, 4).Stores().Book
 	vault, other := ident.SumDagCBOR([]byte("invented")), ident.SumDagCBOR([]byte("other"))
 	release := func(i byte) ident.CID { return ident.SumDagCBOR([]byte{i}) }
 	full := func(what string, err error) {
@@ -22,23 +24,60 @@ func TestInventedVaultFillsNoBook(t *testing.T) {
 		}
 	}
 	large := make([]byte, 600<<10)
-	must(t, book.AddLink(vault, 2, large))
-	must(t, book.AddLink(vault, 3, large))
-	must(t, book.KeepRelease(vault, release(1), large))
-	must(t, book.KeepRelease(vault, release(2), large))
-	book.Room.Capacity = func() int64 { return 1 << 40 }
-	full("a long chain", book.AddLink(vault, 4, make([]byte, 63<<20)))
+	must(t, b.AddLink(vault, 2, large))
+	must(t, b.AddLink(vault, 3, large))
+	must(t, b.KeepRelease(vault, release(1), large))
+	must(t, b.KeepRelease(vault, release(2), large))
+	b.Room.Capacity = func() int64 { return 1 << 40 }
+	full("a long chain", b.AddLink(vault, 4, make([]byte, 63<<20)))
 
-	book.Room.Free = func() int64 { return 0 }
-	full("a succession on a full disk", book.AddLink(vault, 4, []byte{1}))
-	full("a release on a full disk", book.KeepRelease(vault, release(3), large))
-	full("the undo of an unknown release", book.UndoRelease(vault, release(4)))
-	must(t, book.UndoRelease(vault, release(1)))
-	must(t, book.AddLink(other, 2, large))
-	must(t, book.KeepRelease(other, release(1), large))
+	b.Room.Free = func() int64 { return 0 }
+	full("a succession on a full disk", b.AddLink(vault, 4, []byte{1}))
+	full("a release on a full disk", b.KeepRelease(vault, release(3), large))
+	full("the undo of an unknown release", b.UndoRelease(vault, release(4)))
+	must(t, b.UndoRelease(vault, release(1)))
+	must(t, b.AddLink(other, 2, large))
+	must(t, b.KeepRelease(other, release(1), large))
 
-	book.Room.Free, book.Room.Capacity = func() int64 { return 1 << 40 }, func() int64 { return 1 << 20 }
-	full("a release beyond the capacity", book.KeepRelease(vault, release(3), large))
-	book.Room.Listed = func(ident.CID) bool { return true }
-	must(t, book.KeepRelease(vault, release(3), large))
+	b.Room.Free, b.Room.Capacity = func() int64 { return 1 << 40 }, func() int64 { return 1 << 20 }
+	full("a release beyond the capacity", b.KeepRelease(vault, release(3), large))
+	b.Room.Listed = func(ident.CID) bool { return true }
+	must(t, b.KeepRelease(vault, release(3), large))
+}
+
+// Vaults cost nothing, so a full disk has no room for each of one network's, whatever record they bring.
+func TestInventedVaultsFillNoReserve(t *testing.T) {
+	t.Parallel()
+	bench := nodetest.NewBench(t, 4)
+	b := bench.Stores().Book
+	const strangers, others = "198.51.100.0/24", "203.0.113.0/24"
+	id := func(i byte) ident.CID { return ident.SumDagCBOR([]byte{i}) }
+	large := make([]byte, 600<<10)
+	device := []ident.PublicKey{bench.Me.Node.Public()}
+	writes := map[string]func(vault ident.CID, from string) error{
+		"first charter": func(v ident.CID, from string) error { return b.KeepShownCharter(v, ident.Signed{Object: large}, from) },
+		"succession":    func(v ident.CID, _ string) error { return b.AddLink(v, 2, large) },
+		"release":       func(v ident.CID, _ string) error { return b.KeepRelease(v, v, large) },
+		"owner's lane": func(v ident.CID, _ string) error {
+			return b.KeepOwnerLane(v, book.OwnerLane{Revoked: slices.Repeat(device, 1<<14)})
+		},
+	}
+	for i, from := range []string{strangers, strangers, others} {
+		must(t, b.SetSource(id(byte(i)), from))
+	}
+	b.Room.Free = func() int64 { return 0 }
+	for what, write := range writes {
+		must(t, write(id(0), strangers))
+		if err := write(id(1), strangers); !errors.Is(err, store.ErrFull) {
+			t.Errorf("%s of the network's second vault: %v", what, err)
+		}
+		must(t, write(id(2), others))
+	}
+
+	// A stolen device may be in its owner's network, and is revoked all the same.
+	b.Room.Free = func() int64 { return 1 << 40 }
+	must(t, writes["owner's lane"](id(1), strangers))
+	must(t, b.SetSource(id(3), strangers))
+	b.Room.Free = func() int64 { return 0 }
+	must(t, b.KeepOwnerLane(id(3), book.OwnerLane{Revoked: device}))
 }
