@@ -188,6 +188,18 @@ func (b *Book) AddLink(vault ident.CID, number int, link []byte) error {
 	})
 }
 
+// ProvedCharters returns the number that SetProvedCharters has stored, 1 at least. It is kept as the cursor
+// of no operator.
+func (b *Book) ProvedCharters(vault ident.CID) int { return int(b.Cursor(vault, ident.PublicKey{})) }
+
+// SetProvedCharters remembers durably how many charters a vault has, where their links found no room.
+func (b *Book) SetProvedCharters(vault ident.CID, n int) error {
+	if n <= b.ProvedCharters(vault) {
+		return nil
+	}
+	return b.SetCursor(vault, ident.PublicKey{}, int64(n))
+}
+
 // KeysOf returns the shards of a release that are in the book, on the shelf or in the
 // trash.
 func (b *Book) KeysOf(release ledger.Release) (keys []store.Key, err error) {

@@ -2,6 +2,7 @@ package drain
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 	"maps"
@@ -269,7 +270,7 @@ func (d *Drainer) vaults(ctx context.Context, before *Status) ([]VaultStatus, er
 func (d *Drainer) ask(ctx context.Context, v *VaultStatus) (err error) {
 	if v.chain, err = d.Charters.Newest(ctx, v.id); err != nil {
 		v.chain, _ = d.Charters.Remembered(ctx, v.id)
-		if v.chain.IsZero() {
+		if v.chain.IsZero() || errors.Is(err, members.ErrOldCharter) {
 			return err
 		}
 	}

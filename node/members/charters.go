@@ -2,11 +2,13 @@ package members
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"log/slog"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/book"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
 )
@@ -28,11 +30,21 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 	if err != nil {
 		return chain, err
 	}
-	for known := 0; known < chain.Len(); {
-		known = chain.Len()
-		chain = c.extend(ctx, chain, c.own(ctx, vault, known+1))
+	saved, refused := chain.Len(), error(nil)
+	keep := func(longer ledger.Chain) error {
+		if refused = c.remember(context.WithoutCancel(ctx), longer, saved); refused == nil {
+			saved = longer.Len()
+		} else if sizeOf(longer) > book.MaxChain {
+			return refused
+		}
+		return nil // a full disk must not keep releases from freeing it
 	}
-	kept := chain
+	for known := 0; known < chain.Len() && err == nil; {
+		known = chain.Len()
+		if chain = c.extend(chain, c.own(ctx, vault, known+1)); chain.Len() > known {
+			err = keep(chain)
+		}
+	}
 	f := ledgerrpc.Follower{
 		Nodes: func(ch ledger.Charter) (nodes []ident.PublicKey) {
 			for _, m := range c.Shown.tellers(ch) {
@@ -42,21 +54,42 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 		},
 		At:    func(node ident.PublicKey) ledgerrpc.Teller { return c.Witnesses.At(node) },
 		Limit: AskLimit,
-		Keep: func(longer ledger.Chain) error {
-			err := c.remember(context.WithoutCancel(ctx), longer, kept.Len())
-			if err == nil {
-				kept = longer
-			}
-			return err
-		},
+		Keep:  keep,
 	}
-	if _, err := f.Follow(ctx, chain); err != nil { // a full disk must not keep releases from freeing it
-		c.Log.Warn("charter from a member not saved", "vault", vault.String(), "error", err)
+	if err == nil {
+		chain, err = f.Follow(ctx, chain)
 	}
-	return kept, ctx.Err()
+	if refused != nil {
+		c.Log.Warn("charter from a member not saved", "vault", vault.String(), "error", refused)
+	}
+	if err != nil {
+		return chain, fmt.Errorf("%w: %w", ErrOldCharter, err)
+	}
+	if ctx.Err() != nil {
+		return chain, ctx.Err()
+	}
+	return chain, c.Volume.Use(ctx, func(p *volume.Stores) error {
+		if n := p.Book.ProvedCharters(vault); n > chain.Len() {
+			return fmt.Errorf("%w: no member sends charter %d again", ErrOldCharter, n)
+		}
+		return nil
+	})
 }
 
-// remember notes the charters of a chain after those that are known.
+// ErrOldCharter says that a newer charter is in force than the one at hand, whose members have no say.
+var ErrOldCharter = errors.New("the vault's newest charter is not saved here")
+
+func sizeOf(chain ledger.Chain) (size int) {
+	for _, l := range chain.Successions() {
+		size += len(l.Entry.Object) + len(l.Cert) + len(l.Body)
+		for _, ack := range l.Acks {
+			size += len(ack.Object)
+		}
+	}
+	return size
+}
+
+// remember notes the charters of a chain after those that are known, or else how many there are.
 func (c *Charters) remember(ctx context.Context, chain ledger.Chain, known int) error {
 	return c.Volume.Use(ctx, func(p *volume.Stores) error {
 		for i, l := range chain.Successions()[known-1:] {
@@ -65,7 +98,7 @@ func (c *Charters) remember(ctx context.Context, chain ledger.Chain, known int) 
 				err = p.Book.AddLink(chain.ID(), known+1+i, encoded)
 			}
 			if err != nil {
-				return err
+				return errors.Join(err, p.Book.SetProvedCharters(chain.ID(), chain.Len()))
 			}
 		}
 		return nil
@@ -117,13 +150,10 @@ func StoredChain(p *volume.Stores, vault ident.CID) (chain ledger.Chain, broken,
 	return chain, nil, err
 }
 
-// extend appends what this node's ledger has, as far as it verifies, and remembers it.
-func (c *Charters) extend(ctx context.Context, chain ledger.Chain, links [][]byte) ledger.Chain {
+// extend appends what this node's ledger has, as far as it verifies.
+func (c *Charters) extend(chain ledger.Chain, links [][]byte) ledger.Chain {
 	for _, l := range links {
 		next, err := AppendLink(chain, l)
-		if err == nil {
-			err = c.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.AddLink(chain.ID(), next.Len(), l) })
-		}
 		if err != nil {
 			c.Log.Warn("charter from a member rejected", "vault", chain.ID().String(), "error", err)
 			return chain

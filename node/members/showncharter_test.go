@@ -53,3 +53,36 @@ func TestFormerMembersHideNoCharterFromHolders(t *testing.T) {
 		}
 	}
 }
+
+// Law: a holder without room for a charter never goes back to the members of the one before.
+func TestFullHolderObeysNoFormerMembers(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	v, book := b.Vault, b.Stores().Book
+	must(t, book.KeepCharter(v.ID(), v.Signed, "198.51.100.0/24"))
+	encoded, err := v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) { c.Trash++ }), false).Encode()
+	must(t, err)
+	must(t, book.AddLink(v.ID(), 2, make([]byte, 1<<20))) // damaged, and asked for again
+	must(t, book.AddLink(v.ID(), 3, make([]byte, 1<<20)))
+	must(t, book.AddLink(v.ID(), 2, []byte{0}))
+	book.Room.Free = func() int64 { return 0 }
+	links := [][]byte{encoded}
+	who := &nodetest.CharterWitnesses{Node: v.Charter.Members[0].Node, Links: func(int64) [][]byte { return links }}
+	newest := func() (ledger.Chain, error) {
+		return (&members.Charters{Volume: b.Volume, Witnesses: who, Log: b.Log}).Newest(t.Context(), v.ID())
+	}
+	if chain, err := newest(); err != nil || chain.Len() != 2 {
+		t.Errorf("while a member tells: %d charters, %v", chain.Len(), err)
+	}
+	links = nil
+	if chain, err := newest(); err == nil {
+		t.Errorf("while the former members hide it: %d charters pass for all", chain.Len())
+	}
+	links, book.Room.Free = [][]byte{encoded}, func() int64 { return 1 << 40 }
+	_, err = newest()
+	must(t, err)
+	links = nil
+	if chain, err := newest(); err != nil || chain.Len() != 2 {
+		t.Errorf("once there was room: %d charters, %v", chain.Len(), err)
+	}
+}
