@@ -44,6 +44,7 @@ type Snapshot struct {
 	Partial bool // a checkpoint of a backup
 	Empty   bool // its source, or a part of it, held files before, and held none then
 	Rest    bool // of an empty one: other parts of its source held files
+	Blank   bool // it holds no data, expectedly or not
 
 	Lacks     []string // paths in the snapshot that were emptied or could not be read
 	LacksMore bool     // Lacks does not name them all
@@ -105,6 +106,9 @@ func (p Policy) Apply(group []Snapshot) []Decision {
 		default:
 			counted[0].because("the last one that is left")
 		}
+	}
+	if i := slices.IndexFunc(full, func(d *Decision) bool { return !d.Blank }); i >= 0 && !full[i].Stays() {
+		full[i].because("the newest that is not empty")
 	}
 	keepLacking(out)
 	return out

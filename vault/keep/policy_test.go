@@ -105,6 +105,15 @@ func TestPolicy(t *testing.T) {
 	}
 }
 
+// Empty snapshots without a mark, as of --allow-empty, leave the last one with data.
+func TestLastWithDataStays(t *testing.T) {
+	all := snapshots("2026-03-01 00:00", "2026-03-02 00:00", "2026-03-03 00:00", "2026-03-04 00:00")
+	all[2].Blank, all[3].Blank = true, true
+	if got := staying(keep.Policy{Last: 1}.Apply(all)); !slices.Equal(got, []string{all[1].ID, all[3].ID}) {
+		t.Errorf("%v stay", got)
+	}
+}
+
 func TestEmptyPolicy(t *testing.T) {
 	for _, p := range []keep.Policy{{Last: 1}, {Hourly: 1}, {Daily: 1}, {Weekly: 1}, {Monthly: keep.All}, {Yearly: 1}, {Within: 1}, {Tags: [][]string{{"a"}}}} {
 		if p.Empty() {
