@@ -244,8 +244,7 @@ func (c *commit) archive(ctx context.Context) (snapshot.Snapshot, []snapshot.Unr
 	if len(c.job.Objects) > 0 {
 		return c.objects(ctx, snap)
 	}
-	held := c.heldBefore()
-	c.archiver.Options.WasMounted = func(path string) bool { return held[c.pathID(path)] }
+	c.archiver.Options.WasMounted = c.wasMounted()
 	c.archiver.Options.NewRules = !c.knowsRules() && len(c.heldRows(c.source())) > 0
 	c.archiver.Options.MountPoints = c.mountPoints()
 	var err error

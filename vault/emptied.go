@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io/fs"
 	"maps"
 	"os"
 	"path/filepath"
@@ -34,6 +35,10 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	bare, blank, listed := setOf(withoutFiles), setOf(withoutBytes), setOf(c.job.Archive.Listed)
 	last := lastHeld{commit: c}
 	defer last.close()
+	anyJob := c.heldRows(c.source())
+	heldSince := func(path string) bool { // this job's rows may be older than the last snapshot
+		return isVacant(path) && (anyJob[c.pathID(path)] || !listed[path] && last.held(ctx, path, false))
+	}
 	var out [][]byte
 	for _, p := range c.common.Paths {
 		path := string(p)
@@ -44,7 +49,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 			}
 		case c.job.AllowEmpty:
 			meant.add(c.pathID(path))
-		case before[c.pathID(path)] && (sure || bare[path] || stats.Bytes == 0), !sure && !listed[path] && last.held(ctx, path, bare[path]):
+		case before[c.pathID(path)] && (sure || bare[path] || stats.Bytes == 0), !sure && !listed[path] && last.held(ctx, path, bare[path]), sure && heldSince(path):
 			now.add(c.pathID(path))
 			out = append(out, p)
 		}
@@ -80,6 +85,31 @@ func setOf(paths []string) map[string]bool {
 func isFolder(path string) bool {
 	info, err := os.Stat(path)
 	return err == nil && info.IsDir()
+}
+
+// isVacant reports whether a path is an empty file, or looks like a mount point without its disk. No
+// exclusion explains that nothing of it is stored.
+func isVacant(path string) bool {
+	blank := func(info fs.FileInfo, err error) bool {
+		return err == nil && info.Mode().IsRegular() && info.Size() == 0
+	}
+	if !isFolder(path) {
+		return blank(os.Stat(path))
+	}
+	items, err := os.ReadDir(path)
+	return err == nil && !slices.ContainsFunc(items, func(item fs.DirEntry) bool {
+		return item.Name() != "lost+found" && !(item.Type().IsRegular() && blank(item.Info()))
+	})
+}
+
+// wasMounted returns ArchiveOptions.WasMounted. It also knows the disks that another job of this source
+// has found since this one last ran.
+func (c *commit) wasMounted() func(path string) bool {
+	held, anyJob := c.heldBefore(), c.heldRows(c.source())
+	return func(path string) bool {
+		id := c.pathID(path)
+		return held[id] || anyJob[id] && !c.job.Archive.OneFileSystem && isVacant(path)
+	}
 }
 
 // lastHeld looks into the last complete snapshot of the source, which it opens when it is

@@ -64,6 +64,18 @@ func TestEmptiedSource(t *testing.T) {
 			t.Errorf("%s: %q is marked as emptied, not %q", night.name, got, night.emptied)
 		}
 	}
+	// A job that has last found the disk empty misses what another one has stored since.
+	other := snapshot.ArchiveOptions{ExcludeCaches: true}
+	for _, rules := range []snapshot.ArchiveOptions{other, {}} {
+		if rules.ExcludeCaches {
+			write(filepath.Join(disk, "1"), "photo")
+		}
+		r, err := m.run(t.Context(), vault.Backup{Paths: []string{disk, home}, Archive: rules}, nil)
+		if err != nil || (len(r.Snapshot.Emptied) == 0) != rules.ExcludeCaches {
+			t.Errorf("two jobs: %q is marked as emptied, %v", r.Snapshot.Emptied, err)
+		}
+		os.Remove(filepath.Join(disk, "1"))
+	}
 	// A device that may only add cannot read its last snapshot. Its cache may be gone every night.
 	host := m.joined("host", devices.NewDevice{Rights: ledger.Append})
 	for _, want := range []int{0, 1} {

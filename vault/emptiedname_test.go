@@ -79,6 +79,27 @@ func TestHeldByOtherRules(t *testing.T) {
 	}
 }
 
+// A job misses a disk that only another job of the same folder has seen, unless it leaves disks out.
+func TestDiskOfAnotherJobIsMissed(t *testing.T) {
+	s, disk := heldSession(t), t.TempDir()
+	job := func(rules snapshot.ArchiveOptions) *commit {
+		return &commit{Session: s, job: Backup{Archive: rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/")}}}
+	}
+	weekly, one, nightly := job(snapshot.ArchiveOptions{}), job(snapshot.ArchiveOptions{OneFileSystem: true}), job(snapshot.ArchiveOptions{ExcludeCaches: true})
+	weekly.keepHeld(filled{}, nil)
+	one.keepHeld(filled{}, nil)
+	nightly.keepHeld(filled{nightly.pathID(disk): true}, nil)
+	if missed, left := weekly.wasMounted()(disk), one.wasMounted()(disk); !missed || left {
+		t.Errorf("the disk is missed: %v; with --one-file-system: %v", missed, left)
+	}
+	if err := os.WriteFile(disk+"/excluded", []byte("data"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if weekly.wasMounted()(disk) {
+		t.Error("a disk is missed of which this job selects nothing")
+	}
+}
+
 func heldSession(t *testing.T) *Session {
 	s := newSession(&replica.Replica{Home: local.Home{Dir: t.TempDir()}, Profile: local.Profile{Name: "shop"}})
 	if err := os.MkdirAll(s.Home.VaultDir("shop"), 0o700); err != nil {
