@@ -152,7 +152,11 @@ func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (
 			return Claimed{}, err
 		}
 	}
-	news.Joined(s)
+	if c.Resume {
+		news.Resumed(s)
+	} else {
+		news.Joined(s)
+	}
 	return Claimed{Profile: s.Profile, Charter: s.Charter(), Standing: st}, nil
 }
 

@@ -75,6 +75,13 @@ func Joined(rep *replica.Replica) {
 	}
 }
 
+// Resumed is Joined for a recovery that is run again: what has happened since the first run stays news.
+func Resumed(rep *replica.Replica) {
+	if _, err := os.Stat(string(seenAt(rep.Home, rep.Name()))); err != nil {
+		Joined(rep)
+	}
+}
+
 // Watched is what a watch over a vault has passed on. No profile is needed for it.
 func Watched(h local.Home, vault ident.CID) SeenFile {
 	return SeenFile(filepath.Join(h.Dir, "watch", vault.Hex()))
