@@ -1,13 +1,18 @@
 package lookup
 
 import (
+	"fmt"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/vault/poll"
 )
+
+// ErrOutdated says that the newest charter at hand has a successor.
+var ErrOutdated = fmt.Errorf("%w: the vault has a newer charter, which could not be fetched", poll.ErrNetwork)
 
 // Extend appends encoded links to a chain.
 func Extend(chain ledger.Chain, links [][]byte) (ledger.Chain, error) {

@@ -89,18 +89,27 @@ func (f Finder) Charters(ctx context.Context, vault ident.CID, nodes []p2p.Node)
 // its name; each other counts as far as votes and acks of a quorum of the one before
 // prove it, so that whoever has the owner's key alone shows no charter of his own.
 func (f Finder) Chain(ctx context.Context, vault ident.CID, nodes []p2p.Node) (ledger.Chain, error) {
+	chain, _, err := f.Newest(ctx, vault, nodes)
+	return chain, err
+}
+
+// Newest is Chain, and also reports whether a further charter was proved and has not arrived.
+func (f Finder) Newest(ctx context.Context, vault ident.CID, nodes []p2p.Node) (_ ledger.Chain, outdated bool, _ error) {
 	found := f.ask(ctx, nodes, firstOf(vault), func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
 		return m.Charters(ctx, vault)
 	})
 	first, err := f.first(ctx, vault, found)
 	if err != nil {
-		return ledger.Chain{}, err
+		return ledger.Chain{}, false, err
 	}
 	chain, err := ledger.NewChain(first)
 	if err != nil {
-		return ledger.Chain{}, err
+		return ledger.Chain{}, false, err
 	}
-	return Follower(f.Client, Keys(nodes), poll.AskLimit).Follow(ctx, chain)
+	follower := Follower(f.Client, Keys(nodes), poll.AskLimit)
+	follower.Missed = func(ledger.Entry) { outdated = true }
+	chain, err = follower.Follow(ctx, chain)
+	return chain, outdated, err
 }
 
 // AskNodes asks all nodes at once. Beside is as in poll.Wait.

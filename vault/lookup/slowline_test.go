@@ -127,6 +127,25 @@ func TestLargeSuccessionsOnASlowLine(t *testing.T) {
 	}
 }
 
+// A charter that is proved and does not arrive is reported.
+func TestMissingCharterIsReported(t *testing.T) {
+	v := ledgertest.NewVault("missing", 4)
+	m, id := teller{first: v.Signed, stale: true}, v.ID()
+	link := v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) { c.Trash++ }), false)
+	for _, body := range [][]byte{link.Body, nil} {
+		link.Body = body
+		p, err := link.Encode()
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.links = [][]byte{p}
+		f, nodes := finderOn(t, slowLine{rate: 1 << 30}, v, m)
+		if _, outdated, err := f.Newest(t.Context(), id, nodes); err != nil || outdated != (body == nil) {
+			t.Errorf("with a body of %d bytes: outdated: %v, %v", len(body), outdated, err)
+		}
+	}
+}
+
 // One that answers first and then drips has one turn, and none without the proof of a successor.
 func TestDrippingLiarHoldsNobodyLong(t *testing.T) {
 	v, m := largeSuccessions(t)

@@ -1,7 +1,6 @@
 package visit
 
 import (
-	"cmp"
 	"context"
 
 	"holdfast/internal/ident"
@@ -12,8 +11,7 @@ import (
 func (v *Visit) Trash(ctx context.Context) (requests.Trash, error) {
 	cases, st, err := v.wholeDocket(ctx)
 	_, err = v.warned(cases, st, err)
-	doubt := cmp.Or(st.Enough(), v.releases.Explained(v.council.Now()))
-	return requests.Trash{Council: v.council, Releases: v.releases, Doubt: doubt}, err
+	return requests.Trash{Council: v.council, Releases: v.releases, Doubt: v.doubt(st)}, err
 }
 
 // TakeBack is requests.Trash.TakeBack with a guardian's key, after a call of Trash.

@@ -29,6 +29,7 @@ type Visit struct {
 	place    guardian.Place
 	lanes    func(ledger.Member) laneReader
 	warn     func(string)
+	outdated bool // the chain lacks a charter
 }
 
 // Open joins the network and finds the vault's members. The caller closes it.
@@ -37,7 +38,7 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 	if err != nil {
 		return nil, err
 	}
-	chain, err := f.Chain(ctx, l.Vault, nodes)
+	chain, outdated, err := f.Newest(ctx, l.Vault, nodes)
 	if err != nil {
 		return nil, errors.Join(fmt.Errorf("find vault: %w", err), f.Close())
 	}
@@ -48,7 +49,7 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 		InForce: chain.Current(), Now: now,
 		Grants: func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return g, false, false },
 		Member: func(m ledger.Member) poll.Seat { return f.Client.Member(m.Node, ident.Signed{}) },
-	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: guardian.OneOfEach(lookup.MemberAddrs(chain.Current(), nodes))}, lanes, l.Options.WithDefaults().Warn}, nil
+	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: guardian.OneOfEach(lookup.MemberAddrs(chain.Current(), nodes))}, lanes, l.Options.WithDefaults().Warn, outdated}, nil
 }
 
 // Place says where the vault is found: what a guardian keeps beside the key.
@@ -68,10 +69,18 @@ func (v *Visit) Cases(ctx context.Context) ([]requests.Case, error) {
 
 // warned passes a list on, with a warning if it may be incomplete.
 func (v *Visit) warned(cases []requests.Case, st poll.Standing, err error) ([]requests.Case, error) {
-	if doubt := cmp.Or(st.Enough(), v.releases.Explained(v.council.Now())); err == nil && doubt != nil {
+	if doubt := v.doubt(st); err == nil && doubt != nil {
 		v.warn("there may be more requests: " + doubt.Error())
 	}
 	return cases, err
+}
+
+// doubt says why there may be more than members have shown.
+func (v *Visit) doubt(st poll.Standing) error {
+	if v.outdated {
+		return lookup.ErrOutdated
+	}
+	return cmp.Or(st.Enough(), v.releases.Explained(v.council.Now()))
 }
 
 // wholeDocket also waits for a long list of certificates: a release may be missing from the members' cases.
@@ -105,11 +114,14 @@ func (v *Visit) News(ctx context.Context) ([]news.News, error) {
 		return nil, err
 	}
 	lanes := v.askLane(ctx, v.council.InForce.Owner, poll.Wait{Enough: len(v.council.InForce.Members), Limit: poll.AskLimit})
-	st = poll.AlsoAsked(st, lanes)
+	st, owner := poll.AlsoAsked(st, lanes), bestLane(lanes)
+	if n := len(owner); n > 0 && owner[n-1].Entry.Kind.Succeeds() && owner[n-1].Entry.Charter == v.council.InForce.CID() {
+		v.outdated = true
+	}
 	return news.Chronicle{
-		Charters: v.chain.Since(v.chain.ID()), Device: func(history.Link) string { return "" }, Owner: bestLane(lanes), Cases: cases,
+		Charters: v.chain.Since(v.chain.ID()), Device: func(history.Link) string { return "" }, Owner: owner, Cases: cases,
 		Released: v.releases.CertifiedAt, Unusual: v.tookFromSilent(ctx, cases), Now: v.council.Now(),
-	}.WithUndoEnds(ctx, v.council).News(), cmp.Or(st.Enough(), v.releases.Explained(v.council.Now()))
+	}.WithUndoEnds(ctx, v.council).News(), v.doubt(st)
 }
 
 // provedLane is a lane as far as one member has proved it.

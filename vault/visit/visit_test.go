@@ -112,6 +112,25 @@ func TestLostEntryHidesNoEnrolment(t *testing.T) {
 	}
 }
 
+// The members prove a change of the charter, and the charter itself has not arrived: it is news that is missing.
+func TestMissingCharterIsNoCompleteLook(t *testing.T) {
+	b := requeststest.NewChamber(t, 4, 0)
+	owner := b.Vault.OwnerLane()
+	step := owner.Succession(ledger.CharterBody{V: 1, Charter: b.Vault.Next(func(c *ledger.Charter) { c.Trash++ }), Freezes: b.Vault.Freezes(owner)})
+	link, err := b.Vault.Link(step).Encode()
+	b.Must(err)
+	v := visitOf(b)
+	v.lanes = func(ledger.Member) laneReader { return shownLane{links: [][]byte{link}} }
+	if all, err := v.News(t.Context()); !errors.Is(err, poll.ErrNetwork) {
+		t.Errorf("shown in the owner's lane: %v, %v", kindsOf(all), err)
+	}
+	v = visitOf(b)
+	v.outdated = true
+	if trash, err := v.Trash(t.Context()); err != nil || trash.Doubt == nil {
+		t.Errorf("proved by another node: no doubt about the trash, %v", err)
+	}
+}
+
 // falseReleases is a member that shows a release of no charter of the vault.
 type falseReleases struct {
 	requeststest.StoreSeat
