@@ -120,6 +120,9 @@ func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
 	if err := s.WarnLost(); err != nil {
 		return st, err
 	}
+	if err := s.CheckCharter(); err != nil {
+		return st, err
+	}
 	s.Holders.LearnWeights(ctx)
 	return st, s.Resume(ctx)
 }

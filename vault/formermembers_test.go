@@ -2,6 +2,7 @@ package vault
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,6 +19,7 @@ import (
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
 
@@ -30,6 +32,10 @@ func (f formerMember) Successions(ctx context.Context, vault ident.CID, from int
 	}
 	links, err := f.falseMember.Successions(ctx, vault, from)
 	return links[:min(len(links), 1)], err
+}
+
+func (formerMember) Certify(context.Context, ident.CID, []byte) (ident.Signed, error) {
+	return ident.Signed{}, ledgerrpc.ErrNotFound
 }
 
 // withoutBodies is a node that proves the next charter, and from which the charter itself never arrives.
@@ -105,8 +111,13 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 	if err != nil || !out.Done {
 		t.Fatalf("%+v, %v", out, err)
 	}
+	changed := s.History.Heads()
 	s.Close()
-	for _, c := range []struct{ away, broken bool }{{}, {broken: true}, {away: true}} {
+	for _, c := range []struct{ away, broken, begun bool }{{}, {broken: true}, {broken: true, begun: true}, {away: true}} {
+		old := old
+		if c.begun { // they show the change as one that was never completed
+			old = changed
+		}
 		if err := os.RemoveAll(m.home.Cache); err != nil {
 			t.Fatal(err)
 		}
@@ -138,6 +149,12 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 				}
 				slices.SortFunc(h.Lanes, func(a, b ledger.LaneHead) int { return a.Lane.Compare(b.Lane) })
 			}, links: func(links [][]byte) [][]byte {
+				for i, p := range links {
+					if link, err := ledger.ParseLink(p); err == nil {
+						link.Acks = nil
+						links[i], _ = link.Encode()
+					}
+				}
 				return slices.DeleteFunc(links, func(p []byte) bool {
 					link, err := ledger.ParseLink(p)
 					if err != nil {
@@ -170,6 +187,9 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 			t.Errorf("%+v: charter %d counts, %+v, %v", c, s.Charter().Number, st, err)
 		}
 		if c.broken { // the next command knows it too, and asks again
+			if _, err := s.Sign(s.Profile.Device, ledger.Entry{Kind: ledger.KindSnapshot}, nil); !errors.Is(err, poll.ErrNetwork) || s.Charters.CheckView() == nil {
+				t.Errorf("%+v: it acts under the former charter: %v", c, err)
+			}
 			s.Flush()
 			next, err := Open(t.Context(), m.home, "shop", m.opts)
 			if err != nil {
@@ -184,7 +204,7 @@ func TestFormerQuorumHidesNothing(t *testing.T) {
 				}
 			}
 			if _, err := next.Sync(t.Context()); err != nil || next.Charter().CID() != out.Charter.CID() {
-				t.Errorf("the next command stays with charter %d: %v", next.Charter().Number, err)
+				t.Errorf("%+v: the next command stays with charter %d: %v", c, next.Charter().Number, err)
 			}
 		}
 	}

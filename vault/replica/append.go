@@ -71,6 +71,10 @@ func (rep *Replica) appendMade(ctx context.Context, key ident.PrivateKey, e ledg
 
 // Sign puts an entry on top of its lane.
 func (rep *Replica) Sign(key ident.PrivateKey, e ledger.Entry, body []byte) (ident.Signed, error) {
+	// A successor is exempt: a liar that shows the proof of one and withholds the rest must block no rescue.
+	if err := rep.CheckCharter(); err != nil && !e.Kind.Succeeds() {
+		return ident.Signed{}, err
+	}
 	head, _ := rep.History.Head(key.Public())
 	e.Vault, e.Charter = rep.vault, rep.charter.CID()
 	e.Height, e.Prev = head.Entry.Height+1, head.CID

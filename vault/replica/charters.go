@@ -90,6 +90,14 @@ func (rep *Replica) miss(e ledger.Entry) {
 	}
 }
 
+// CheckCharter fails if the known charter is proved to have a successor: what is added under it is void.
+func (rep *Replica) CheckCharter() error {
+	if rep.missed.Charter == rep.charter.CID() {
+		return lookup.ErrOutdated
+	}
+	return nil
+}
+
 // Others than the members are asked for charters so often, and waited for so long: it has just answered a
 // hello.
 const (
@@ -99,13 +107,15 @@ const (
 
 // asksOthers reports whether others than the members are asked for newer charters though enough of
 // these answer: where this machine has no entries yet, as after a recovery or without its cache, where it
-// has seen more of the owner's lane than it has, and where a machine that backs up has not looked around for a week.
+// has seen more of the owner's lane than it has, where that lane ends in a change that seems unfinished, and
+// where a machine that backs up has not looked around for a week.
 //
 // SPEC: who knows a charter asks others than its members, too, for what came after it: they may be
 // few, and hide it together
 func (rep *Replica) asksOthers() bool {
 	begins := len(rep.History.Lanes) == 0 || rep.rememberedHeads().height(rep.charter.Owner) > rep.History.Height(rep.charter.Owner)
-	return begins || rep.Contacts.At > 0 && !rep.Contacts.Recent(rep.Options.Now())
+	_, changing := rep.CertifiedSuccessor()
+	return begins || changing || rep.Contacts.At > 0 && !rep.Contacts.Recent(rep.Options.Now())
 }
 
 // followAnybody asks whoever may know the vault for charters: the members that this machine

@@ -159,7 +159,7 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 	rep.Flush()
 	older, err := rememberHeads(rep.Home, rep.Profile.Name, rep.History.Heads(), func(l history.Link) bool { return rep.mayReplace(ctx, l) })
 	st.Older = before.above(rep.History.Heights(), older)
-	if owner := rep.charter.Owner.String(); rep.missed.Charter == rep.charter.CID() && !slices.Contains(st.Older, owner) {
+	if owner := rep.charter.Owner.String(); rep.CheckCharter() != nil && !slices.Contains(st.Older, owner) {
 		st.Older = append(st.Older, owner)
 	}
 	if len(st.Older) > 0 {
