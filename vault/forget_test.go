@@ -381,6 +381,10 @@ func TestRoutineExpiry(t *testing.T) {
 	if got := ids(t, s); len(got) != 2 {
 		t.Errorf("%d snapshots are left", len(got))
 	}
+	s.Close()
+	m.changed(charters.Change{Rotate: true})
+	m.backup(tree) // under another key, so it does not count
+	s = m.synced()
 	choice, err = s.Forget.Choose(t.Context(), forget.Forget{Refs: made[2:3]})
 	if err != nil {
 		t.Fatal(err)

@@ -125,7 +125,7 @@ func (v *vault) targets(x index, r ledger.Request) ([]ledger.Target, error) {
 		out[i] = ledger.Target{Certified: true, Since: at}
 	}
 	if r.Kind == ledger.RequestExpiry {
-		return out, x.countNewer(r, entries, out)
+		return out, x.countNewer(v.chain(), r, entries, out)
 	}
 	return out, nil
 }
@@ -143,8 +143,11 @@ func (v *vault) mayBeReplaced(x index, rec record) (bool, error) {
 }
 
 // countNewer counts for each target the newer complete snapshots of its lane and
-// source that stay. It goes down each lane once.
-func (x index) countNewer(r ledger.Request, entries []ledger.Entry, out []ledger.Target) error {
+// source that stay. It goes down each lane once. Those of a later identity do not count: the owner's
+// key alone can name one that the owner cannot read.
+//
+// SPEC: Only snapshots under the target's identity count.
+func (x index) countNewer(chain ledger.Chain, r ledger.Request, entries []ledger.Entry, out []ledger.Target) error {
 	lowest := map[ident.PublicKey]int64{}
 	at := map[ident.CID]int{}
 	for i, e := range entries {
@@ -163,6 +166,9 @@ func (x index) countNewer(r ledger.Request, entries []ledger.Entry, out []ledger
 		}
 		counts := map[[16]byte]int64{}
 		for ; height >= low; height-- {
+			if chain.Under(lane, height).Identity != chain.Under(lane, height+1).Identity {
+				clear(counts)
+			}
 			id, rec, err := x.atHeight(lane, height)
 			if err != nil {
 				return err

@@ -59,7 +59,11 @@ func (pl *Planner) postpone(ctx context.Context, cases []requests.Case, early bo
 		e := pl.requests.TermsOf(l).Expiry
 		switch {
 		case e != (ledger.Expiry{}) && !early:
-			c.Later[l.CID] = Wait{l.Time.Add(time.Duration(e.After) * time.Second), fmt.Sprintf("routine expiry applies once there are %d newer snapshots", e.Newer)}
+			why := fmt.Sprintf("routine expiry applies once there are %d newer snapshots", e.Newer)
+			if pl.requests.IdentityOf(l) != pl.Charter().Identity {
+				why += " from before the key was rotated; otherwise use --phrase-file"
+			}
+			c.Later[l.CID] = Wait{l.Time.Add(time.Duration(e.After) * time.Second), why}
 		case waits:
 			c.Later[l.CID] = wait
 		}

@@ -151,11 +151,21 @@ func (desk *Desk) TermsOf(links ...history.Link) ledger.Terms {
 	return ledger.Strictest(charters...)
 }
 
+// IdentityOf returns the number of the identity under which an entry was made.
+func (desk *Desk) IdentityOf(l history.Link) int64 {
+	return desk.Chain().Under(l.Entry.Lane, l.Entry.Height).Identity
+}
+
 // newerComplete reports whether there are so many complete snapshots behind the first
-// of a lane's links, of the same source, that stay.
+// of a lane's links, of the same source and identity, that stay. The last ones of a former identity
+// stay even if they are to leave, since they never expire.
 func (desk *Desk) newerComplete(ctx context.Context, links []history.Link, leaving map[ident.CID]bool, want int64) (bool, error) {
+	identity := desk.IdentityOf(links[0])
+	if identity != desk.Charter().Identity {
+		leaving = nil
+	}
 	for _, l := range links[1:] {
-		if want <= 0 {
+		if want <= 0 || desk.IdentityOf(l) != identity {
 			break
 		}
 		if l.Entry.Kind != ledger.KindSnapshot || l.Entry.Source != links[0].Entry.Source || leaving[l.CID] || desk.Releases.IsForgotten(l.CID) {
