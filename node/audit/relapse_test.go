@@ -36,3 +36,20 @@ func TestOldProofsHideNoSecondLoss(t *testing.T) {
 		})
 	}
 }
+
+// Nor may new proofs of its large shards cover for the small ones that it drops.
+func TestOldProofsHideNoLossOfSmallShards(t *testing.T) {
+	w, h, small, large := unevenWorld(t)
+	m := w.members[0]
+	at := place{w.vault.ID, h.key.Public()}
+	m.board.holders[at].Whole.Failed = ledger.Millis(w.now)
+	must(t, m.board.show(at, h.any(len(small)+len(large))))
+	h.endless = true
+	h.lose(small[len(small)-1], small[len(small)-9], small[len(small)-17]) // so that its inventory has to be listed
+	gone := small[:len(small)*3/5]
+	h.drop(gone...)
+	w.rounds(8)
+	if got := w.of(m, h); got.FailedSince.IsZero() || got.Missing < int64(len(gone)) {
+		t.Errorf("%d are gone: %+v", len(gone), got)
+	}
+}

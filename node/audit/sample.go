@@ -23,6 +23,14 @@ func (p pick) same(q pick) bool {
 	return p.Shard == q.Shard && p.group == q.group && p.byShard == q.byShard
 }
 
+// shardsOf returns the shard of each pick.
+func shardsOf(picks []pick) (shards []custody.Shard) {
+	for _, p := range picks {
+		shards = append(shards, p.Shard)
+	}
+	return shards
+}
+
 // stock is what the ledger places with one node.
 type stock struct {
 	shards, bytes, groups int64

@@ -40,6 +40,15 @@ func (w *visit) missed(picks []pick) []pick {
 	return picks[:min(len(picks), shardrpc.MaxChallenges)]
 }
 
+// refusedAgain returns the owed challenges that a holder has refused while it answered others. It
+// could else have requests halved and refuse just what it has dropped, which would never be missing.
+func (w *visit) refusedAgain() []pick {
+	if w.spoke != something {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(w.owed), func(p pick) bool { return !slices.ContainsFunc(w.declined, p.same) })
+}
+
 // heard takes in what a holder has missed in a round, and returns what its answers count as.
 func (u *unanswered) heard(s said, missed []pick, served int64) said {
 	if s == unasked && len(missed) > 0 && len(u.picks) > 0 && served != u.served {

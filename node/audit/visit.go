@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"slices"
 
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
@@ -29,7 +30,7 @@ type visit struct {
 	owed        []pick // challenges that it has missed: before the round, and then with it
 
 	closerByShard    int64 // like closer, of the draws by shard
-	byGroup, byShard drawn // the two kinds of draws in drawn
+	byGroup, byShard drawn // what came of the two kinds of draws
 
 	doubted  bool                   // it has failed, or something speaks against it as a whole
 	presumed int64                  // its shards that were not known to be missing before the round
@@ -41,7 +42,7 @@ type visit struct {
 	withheld bool   // one did not, because of this node's own limits
 	refused  bool   // one was refused
 	declined []pick // groups in those that were
-	drawn    drawn  // what came of random groups
+	evaded   []pick // of these, it had missed before
 	failures int    // requests without an answer
 	news     bool   // a shard that was drawn is not there, by the holder's own word
 	spoke    said   // of what was drawn
@@ -74,7 +75,7 @@ func (w *visit) run(ctx context.Context, b *Board) {
 		w.known = b.knownAmong(w.at, picks)
 		w.challenge(ctx, peer, picks)
 		w.news = len(w.denied) > 0
-		w.drawn, w.byGroup, w.byShard = w.draws(), w.drawsOf(false), w.drawsOf(true)
+		w.byGroup, w.byShard = w.drawsOf(false), w.drawsOf(true)
 		if w.spoke = w.saying(); !w.asked {
 			w.contact = w.auditor.sign(ctx, w.at)
 		}
@@ -83,6 +84,7 @@ func (w *visit) run(ctx context.Context, b *Board) {
 			return // one that hangs holds up the others no longer than it must
 		}
 		w.retest(ctx, peer, b)
+		w.evaded = w.refusedAgain()
 		w.owed = w.missed(w.declined)
 		for i := range w.owed {
 			w.owed[i].refused = true
@@ -273,11 +275,11 @@ func (w *visit) enter(b *Board) error {
 	doubt(fromChallenge, w.denied)
 	doubt(fromInventory, w.lacking)
 	if w.contact == Served {
-		doubt(fromSilence, w.silent)
+		doubt(fromSilence, slices.Concat(w.silent, shardsOf(w.evaded)))
 		doubt(fromExcuse, w.excused)
 	}
 	proved, lacks, untold := w.counts(w.byGroup)
 	lies, err := b.lost(w.at, w.lied)
 	b.tell(w, lies)
-	return errors.Join(append(errs, err, b.noteGroups(w.at, w.failed), b.weigh(w, proved, lacks, untold))...)
+	return errors.Join(append(errs, err, b.noteGroups(w.at, slices.Concat(w.failed, w.evaded)), b.weigh(w, proved, lacks, untold))...)
 }

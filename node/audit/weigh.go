@@ -87,20 +87,20 @@ func (b *Board) recheck(w *visit) error {
 	if w.contact != Served {
 		return nil
 	}
-	missed := slices.Concat(w.drawn.lacks, w.drawn.untold)
-	for _, p := range w.declined[:w.drawn.refused] {
-		missed = append(missed, p.Shard)
+	change := func(d drawn) int64 {
+		return lackStep*b.shownAmong(w.at, slices.Concat(d.lacks, d.untold, d.refused)) - b.shownAmong(w.at, d.proved)
 	}
-	change := lackStep*b.shownAmong(w.at, missed) - b.shownAmong(w.at, w.proved[:w.drawn.proved])
+	byGroup, byShard := change(w.byGroup), change(w.byShard)
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	v := b.record(w.at)
-	if v.Whole.relapse = max(v.Whole.relapse+change, 0); v.Whole.relapse < lacksMost {
+	v.Whole.relapse, v.ByShard.relapse = max(v.Whole.relapse+byGroup, 0), max(v.ByShard.relapse+byShard, 0)
+	if max(v.Whole.relapse, v.ByShard.relapse) < lacksMost {
 		return nil
 	}
 	err := b.update(func(tx *bbolt.Tx) error { return drop(tx.Bucket(bucketShown), w.at.key()) })
 	if err == nil {
-		v.Whole.relapse, v.Whole.Shown = 0, 0
+		v.Whole.relapse, v.ByShard.relapse, v.Whole.Shown = 0, 0, 0
 	}
 	return err
 }

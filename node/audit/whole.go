@@ -39,26 +39,21 @@ type whole struct {
 
 // drawn is what came of the groups that were drawn for a holder that answers.
 type drawn struct {
-	proved  int64
+	proved  []custody.Shard
 	lacks   []custody.Shard // it does not have them, or sends other bytes
 	untold  []custody.Shard // it does not answer for them, or cannot tell now
-	refused int64           // whole requests were, with so many groups
+	refused []custody.Shard // whole requests were
 }
 
-// draws sorts what has come of the round so far: nothing but random groups.
-func (w *visit) draws() drawn {
-	return drawn{w.passed, slices.Concat(w.denied, w.lied), slices.Concat(w.silent, w.excused), int64(len(w.declined))}
-}
-
-// drawsOf is draws for one kind of draw. Each kind has its own sums: proofs of small shards must not
-// cover for large ones, or the other way round.
+// drawsOf sorts what has come of one kind of draw, before anything else is asked. Each kind has its own
+// sums: proofs of small shards must not cover for large ones, or the other way round.
 func (w *visit) drawsOf(byShard bool) (d drawn) {
 	of := func(picks []pick) []pick {
 		return slices.DeleteFunc(slices.Clone(picks), func(p pick) bool { return p.byShard != byShard })
 	}
 	// SPEC: The proof of a challenge that was refused before does not count, since the holder may have chosen it.
 	proofs := slices.DeleteFunc(of(w.proofs), func(p pick) bool { return p.refused })
-	d.proved, d.refused = int64(len(proofs)), int64(len(of(w.declined)))
+	d.proved, d.refused = shardsOf(proofs), shardsOf(of(w.declined))
 	for _, p := range of(w.failed) {
 		if slices.Contains(w.denied, p.Shard) || slices.Contains(w.lied, p.Shard) {
 			d.lacks = append(d.lacks, p.Shard)
@@ -96,7 +91,7 @@ func (w *visit) counts(d drawn) (proved, lacks, untold int64) {
 		}
 		return n
 	}
-	proved, lacks, untold = d.proved, news(d.lacks), news(d.untold)+d.refused
+	proved, lacks, untold = int64(len(d.proved)), news(d.lacks), news(d.untold)+int64(len(d.refused))
 	missed, admitted := lacks+untold, int64(len(w.lacking)-len(w.back))
 	if missed > 0 && admitted > 0 && 2*admitted*(proved+missed) >= missed*w.presumed {
 		return 0, 0, 0
