@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"errors"
 
 	"github.com/spf13/cobra"
@@ -52,7 +53,7 @@ func (a *app) printCanStop(report drain.StopReport) error {
 		}
 	}
 	if !report.Can {
-		return withHint(errCannotStop, exitCannotStop, "wait until the other nodes are back or the missing shards are rebuilt, then run holdfast node can-stop again")
+		return withHint(errCannotStop, exitCannotStop, cmp.Or(report.Why, "wait until the other nodes are back or the missing shards are rebuilt, then run holdfast node can-stop again"))
 	}
 	switch n := len(report.Vaults); {
 	case a.json:

@@ -18,6 +18,7 @@ import (
 type StopReport struct {
 	Can    bool        `json:"can_stop"`
 	Vaults []StopVault `json:"vaults"`
+	Why    string      `json:"why,omitempty"` // not, where no vault can be judged
 }
 
 // StopVault is what stopping the node would leave of one vault. For a vault of which the

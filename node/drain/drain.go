@@ -190,7 +190,8 @@ func (d *Drainer) end(ctx context.Context, before *Status) (*Status, error) {
 }
 
 // completeBook enters what is on the volumes into the book, which says which vaults to ask: one that
-// was replaced is empty. It fails while a volume is away, since that may hold another vault's shards.
+// was replaced is empty. It fails while a volume is away or has no complete index, since that may hold
+// another vault's shards.
 func completeBook(ctx context.Context, p *volume.Stores) error {
 	if err := allPresent(ctx, p); err != nil {
 		return err
@@ -205,6 +206,16 @@ func allPresent(ctx context.Context, p *volume.Stores) error {
 	for _, s := range p.Shelf.States(ctx) {
 		if s.Away != nil {
 			return fmt.Errorf("volume %s is missing or paused; bring it back, or remove it with node volume remove", s.Name)
+		}
+	}
+	return allIndexed(ctx, p)
+}
+
+// allIndexed fails while the shelf's lists may silently lack shards.
+func allIndexed(ctx context.Context, p *volume.Stores) error {
+	for _, s := range p.Shelf.States(ctx) {
+		if s.Stale {
+			return fmt.Errorf("the index of volume %s is being rebuilt; if that fails, the log names the files that cannot be read: remove them and restart the node", s.Name)
 		}
 	}
 	return nil

@@ -19,6 +19,7 @@ import (
 	"holdfast/node/settings"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/store"
 )
 
 // says is a member who says how many shards a node holds.
@@ -265,5 +266,31 @@ func TestDrainWaitsForAMissingVolume(t *testing.T) {
 	must(t, d.Bench.Volume.Watch(t.Context()))
 	if got := d.look(t); got.Done || got.Shards != 1 {
 		t.Errorf("when it is back: %+v", got)
+	}
+}
+
+// withoutIndex puts a shard on a second volume, and loses that volume's index.
+func withoutIndex(t *testing.T, b *nodetest.Bench) store.Key {
+	path := b.AddDisk("two")
+	key := b.MustPut(b.Session(), nodetest.Segment(t, 50_000, 1), 0)
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumePause, Name: "two"}))
+	must(t, os.Remove(filepath.Join(path, "index.db")))
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeResume, Name: "two"}))
+	return key
+}
+
+// A bad disk may lose both index and book. Nothing lists its shards until the index is rebuilt.
+func TestDrainWaitsForALostIndex(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	must(t, d.Stores().Book.Forget(withoutIndex(t, d.Bench)))
+	d.left = 1
+	d.drain(d.Clock.Now())
+	if got := d.look(t); got.Done || got.Receipt != "" || !strings.Contains(got.Waits, "volume two") {
+		t.Fatalf("without the index: done %v, %d shards, receipt %q: %s", got.Done, got.Shards, got.Receipt, got.Waits)
+	}
+	must(t, d.Bench.Volume.Reconcile(t.Context()))
+	if got := d.look(t); got.Done || got.Shards != 1 {
+		t.Errorf("when it is rebuilt: done %v, %d shards", got.Done, got.Shards)
 	}
 }

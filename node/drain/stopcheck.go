@@ -44,6 +44,10 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 	if s.Volume.Paused() != nil {
 		return out, nil
 	}
+	if err := s.Volume.Use(ctx, func(p *volume.Stores) error { return allIndexed(ctx, p) }); err != nil {
+		out.Can, out.Why = false, err.Error()
+		return out, nil
+	}
 	nodes, err := s.Nodes(ctx)
 	if err != nil && len(nodes) == 0 {
 		return out, err

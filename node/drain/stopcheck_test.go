@@ -277,6 +277,20 @@ func TestCanStopWithAnEmptyBook(t *testing.T) {
 	}
 }
 
+// Until a lost index and book are rebuilt, the node cannot tell what it serves.
+func TestCanStopWithALostIndex(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	must(t, b.Stores().Book.Forget(withoutIndex(t, b)))
+	if got, err := checker(t, b, b.Vault.Members[:3], nil).Check(t.Context()); err != nil || got.Can {
+		t.Errorf("a holder is down: %+v, %v", got, err)
+	}
+	must(t, b.Volume.Reconcile(t.Context()))
+	if can, got := checkStopWith(t, b, b.Vault.Members, nil); !can {
+		t.Errorf("the index is rebuilt, and all are up: %+v", got)
+	}
+}
+
 // A holder that no audit lists yet may lack a volume too.
 func TestCanStopAsksUnlistedHolders(t *testing.T) {
 	t.Parallel()

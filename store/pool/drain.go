@@ -60,7 +60,7 @@ func (p *Pool) Empty(ctx context.Context, name string) (bool, error) {
 		return false, err
 	}
 	err = at.ask(func(s Shelf) error {
-		if x, ok := s.(interface{ Stale() bool }); ok && x.Stale() {
+		if isStale(s) {
 			return errNotEmpty
 		}
 		for _, err := range s.List(ctx, ident.CID{}) {
@@ -75,6 +75,11 @@ func (p *Pool) Empty(ctx context.Context, name string) (bool, error) {
 		return false, nil
 	}
 	return err == nil, err
+}
+
+func isStale(s Shelf) bool {
+	x, ok := s.(interface{ Stale() bool })
+	return ok && x.Stale()
 }
 
 var errNotEmpty = errors.New("the volume is not empty")

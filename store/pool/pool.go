@@ -189,6 +189,7 @@ type State struct {
 	Away     error // why it is away, nil while it is there
 	Usage    store.Usage
 	Free     int64 // what can still be put; 0 while it is draining
+	Stale    bool  // its lists may lack shards, because its index is being rebuilt
 }
 
 // States returns how all volumes are, in the order in which they were added.
@@ -197,6 +198,7 @@ func (p *Pool) States(ctx context.Context) []State {
 	for _, at := range p.places() {
 		s := State{Name: at.Name, Draining: at.draining}
 		s.Away = at.ask(func(shelf Shelf) (err error) {
+			s.Stale = isStale(shelf)
 			s.Usage, err = shelf.Usage(ctx)
 			return err
 		})
