@@ -143,6 +143,7 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 	// changes nothing: they do not answer an operator that was removed since.
 	if before != nil && before.Done && before.Since.Equal(since) && s.Shards == 0 {
 		done := *before
+		done.Voting = max(done.Voting, s.Voting)
 		if !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return v.chain.IsZero() }) {
 			done.Voting = s.Voting
 		}

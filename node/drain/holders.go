@@ -50,6 +50,7 @@ func (d *Drainer) confirm(ctx context.Context, s *Status) (due bool) {
 		}
 	}
 	if s.Unconfirmed == 0 {
+		d.doubted = time.Time{} // a drain that resumes waits its hour again
 		return true
 	}
 	if d.doubted.IsZero() || d.doubted.After(began) {
