@@ -107,8 +107,10 @@ func (p Policy) Apply(group []Snapshot) []Decision {
 			counted[0].because("the last one that is left")
 		}
 	}
-	if i := slices.IndexFunc(full, func(d *Decision) bool { return !d.Blank }); i >= 0 && !full[i].Stays() {
-		full[i].because("the newest that is not empty")
+	for _, counted := range [][]*Decision{full, filled} {
+		if i := slices.IndexFunc(counted, func(d *Decision) bool { return !d.Blank }); i >= 0 && !counted[i].Stays() {
+			counted[i].because("the newest that is not empty")
+		}
 	}
 	keepLacking(out)
 	return out

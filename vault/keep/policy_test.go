@@ -112,6 +112,10 @@ func TestLastWithDataStays(t *testing.T) {
 	if got := staying(keep.Policy{Last: 1}.Apply(all)); !slices.Equal(got, []string{all[1].ID, all[3].ID}) {
 		t.Errorf("%v stay", got)
 	}
+	all[1].Empty, all[1].Rest = true, true // one disk was missing, and the others were stored
+	if got := staying(keep.Policy{Last: 1}.Apply(all)); !slices.Equal(got, []string{all[0].ID, all[1].ID, all[3].ID}) {
+		t.Errorf("with a part emptied, %v stay", got)
+	}
 }
 
 func TestEmptyPolicy(t *testing.T) {
