@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"os"
 	"runtime/debug"
 	"sync/atomic"
@@ -31,6 +32,8 @@ type app struct {
 	offline  bool // data comes from disks, so no node is to blame for a pause
 	listRead bool // a list has used up standard input
 	reported bool // an exit code was chosen and said by the verb itself
+
+	lists []fs.FileInfo // where lists were read from: see readList
 
 	cut atomic.Bool // results are missing on standard output: see written
 

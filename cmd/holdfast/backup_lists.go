@@ -3,6 +3,8 @@ package main
 import (
 	"bytes"
 	"errors"
+	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -59,15 +61,35 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 	return paths, slices.DeleteFunc(listed, func(path string) bool { return slices.Contains(given, path) }), nil
 }
 
+// readList refuses a list that an earlier one has used up, as happens to a pipe under any of its names.
 func (a *app) readList(name string) ([]byte, error) {
-	if name == "-" {
-		if a.listRead {
-			return nil, errors.New("standard input can hold only one list; put the other in a file")
-		}
-		a.listRead = true
-		return typed.Read(a.in, maxPathList)
+	p, from, err := a.readListFile(name)
+	switch {
+	case err != nil || from == nil:
+	case len(p) > 0:
+		a.lists = append(a.lists, from)
+	case slices.ContainsFunc(a.lists, func(earlier fs.FileInfo) bool { return os.SameFile(earlier, from) }):
+		err = fmt.Errorf("%s: standard input or a pipe can hold only one list; put the other in a file", name)
 	}
-	return typed.ReadFile(name, maxPathList)
+	return p, err
+}
+
+// readListFile also returns which file it has read; nil if that is unknown.
+func (a *app) readListFile(name string) (p []byte, from fs.FileInfo, err error) {
+	if name != "-" {
+		from, _ = os.Stat(name)
+		p, err = typed.ReadFile(name, maxPathList)
+		return p, from, err
+	}
+	if a.listRead {
+		return nil, nil, errors.New("standard input can hold only one list; put the other in a file")
+	}
+	a.listRead = true
+	if f, ok := a.in.(*os.File); ok {
+		from, _ = f.Stat()
+	}
+	p, err = typed.Read(a.in, maxPathList)
+	return p, from, err
 }
 
 // listedPaths reads a path a line, or paths that end with a zero byte each, as find -print0
