@@ -41,6 +41,10 @@ type restoring struct {
 	first    earlyTotal
 	answers  map[string]snapshot.Overwrite // by snapshot: what askNewer has returned
 	progress acrossHosts
+
+	// unmatched tell what the snapshots lack of which --include has selected nothing. They come after
+	// tellUnmatched, since a pattern that meets an unread path counts as matched.
+	unmatched []func()
 }
 
 // restoreFrom runs do, which calls hosts or single, and ends with the report and the exit code.
@@ -52,6 +56,9 @@ func (a *app) restoreFrom(src restoreSource, f restoreFlags, do func(*restoring)
 	err := do(r)
 	if err == nil {
 		err = r.tellUnmatched()
+	}
+	for _, tell := range r.unmatched {
+		tell()
 	}
 	return r.report.finish(r.end.after(err))
 }
@@ -136,6 +143,7 @@ func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, 
 		return notInside(err, snap)
 	}
 	if len(o.Include.Unmatched()) > 0 && sum.Files+sum.Dirs+sum.Others+sum.Skipped+sum.Failed == 0 {
+		r.unmatched = append(r.unmatched, func() { r.tellUnread(snap, sub, o) })
 		return nil // tellUnmatched has the word
 	}
 	r.tellUnread(snap, sub, o)

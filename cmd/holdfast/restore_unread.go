@@ -20,6 +20,8 @@ func (a *app) tellUnread(snap catalog.Snapshot, sub string, o snapshot.RestoreOp
 		a.warn("snapshot %.8s lacks %s that the backup could not read, such as %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), plural(int(count), "item"), first.Path, first.Error)
 	} else if _, more := snap.Info.Missing(); more {
 		a.warn("snapshot %.8s may lack files here: the backup could not read more items than it names; earlier ones may have them: holdfast snapshots", snap.ID())
+	} else if first, found := snap.Info.UnreadAround(sub, o); found {
+		a.warn("snapshot %.8s may lack files that match --include: the backup could not read %s: %s; earlier ones may have them: holdfast snapshots", snap.ID(), first.Path, first.Error)
 	}
 }
 

@@ -46,6 +46,18 @@ func (s Snapshot) UnreadIn(sub string, o RestoreOptions) (count int64, first Unr
 	return count, first
 }
 
+// UnreadAround returns the first item below sub that the backup could not read and that, if it was a
+// folder, may have held what the patterns of o select: one such as *.pdf matches anywhere.
+func (s Snapshot) UnreadAround(sub string, o RestoreOptions) (first Unread, found bool) {
+	for _, u := range s.Unread {
+		rel, in := strings.CutPrefix(string(u.Path), strings.TrimSuffix(sub, "/"))
+		if in && strings.HasPrefix(rel, "/") && !u.Attributes && o.Include.Below(rel) && !o.Exclude.Excludes(rel) {
+			return u, true
+		}
+	}
+	return Unread{}, false
+}
+
 // EmptiedIn reports whether a restore of sub with the patterns of o touches a source that was empty
 // during the backup and held files before.
 func (s Snapshot) EmptiedIn(sub string, o RestoreOptions) bool {
