@@ -30,7 +30,7 @@ func (r *restoring) prune(d *place) {
 	}
 	s := surplus{at: d.at, rel: d.rel, was: d.was, disk: d.disk}
 	for i, name := range d.before.names {
-		if !d.before.claimed[i] && !strings.HasPrefix(name, tempPrefix) && r.deletable(d.rel+"/"+name) {
+		if d.before.unclaimed(i) && !strings.HasPrefix(name, tempPrefix) && r.deletable(d.rel+"/"+name) {
 			s.names = append(s.names, name)
 		}
 	}

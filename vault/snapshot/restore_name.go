@@ -32,7 +32,8 @@ type spot struct {
 type listing struct {
 	names   []string // sorted
 	claimed []bool
-	folded  map[string]int // by foldName; made when it is needed
+	folded  map[string]int  // by foldName; made when it is needed
+	aliases map[string]bool // by foldName: names that the disk has found and does not list so
 }
 
 // list reads a directory that was there before.
@@ -46,9 +47,10 @@ func (d *place) list() error {
 	return nil
 }
 
+// has reports whether there is an entry of that name, in any spelling.
 func (l *listing) has(name string) bool {
-	_, exact := slices.BinarySearch(l.names, name)
-	return exact
+	_, ok := l.findFolded(name)
+	return ok
 }
 
 // claim takes the entry of exactly that name, if there is one.
@@ -59,6 +61,27 @@ func (l *listing) claim(name string) (there, free bool) {
 
 // claimFolded takes the entry that a disk finds under another spelling of its name.
 func (l *listing) claimFolded(name string) bool {
+	i, ok := l.findFolded(name)
+	if !ok || !l.take(i) {
+		return false
+	}
+	l.alias(name)
+	return true
+}
+
+// alias notes that a node's place is listed under another spelling. Only the disk knows under
+// which, so none of them is surplus.
+func (l *listing) alias(name string) {
+	if l.aliases == nil {
+		l.aliases = map[string]bool{}
+	}
+	l.aliases[foldName(name)] = true
+}
+
+// unclaimed reports whether an entry is the place of no node.
+func (l *listing) unclaimed(i int) bool { return !l.claimed[i] && !l.aliases[foldName(l.names[i])] }
+
+func (l *listing) findFolded(name string) (int, bool) {
 	if l.folded == nil {
 		l.folded = make(map[string]int, len(l.names))
 		for i, n := range l.names {
@@ -66,7 +89,7 @@ func (l *listing) claimFolded(name string) bool {
 		}
 	}
 	i, ok := l.folded[foldName(name)]
-	return ok && l.take(i)
+	return i, ok
 }
 
 func (l *listing) take(i int) bool {
@@ -135,12 +158,14 @@ func (d *place) elsewhere(name string, why error) (spot, fs.FileInfo, error) {
 	if !d.reserve(s.name, name) {
 		return spot{}, nil, ErrClash
 	}
-	d.before.claim(s.name)
+	there, _ := d.before.claim(s.name)
 	info, err := d.folder.lstat(s.name)
 	if err != nil && !os.IsNotExist(err) {
 		return spot{}, nil, onTarget(err)
 	}
-	s.found = err == nil
+	if s.found = err == nil; s.found && !there {
+		d.before.alias(s.name)
+	}
 	return s, info, nil
 }
 
