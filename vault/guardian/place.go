@@ -14,6 +14,9 @@ const MaxAddrs = 64
 // idPrefix begins every vault's ID, and no word or share.
 const idPrefix = "baf"
 
+// idLength is how much of a line an error repeats: a secret may follow the ID.
+const idLength = 59
+
 // Place says which vault is meant, and where the network is found: what stands beside a
 // secret that people keep.
 type Place struct {
@@ -38,7 +41,7 @@ func (p *Place) Read(f typed.Field) (err error) {
 			return fmt.Errorf("line %d: the text after \"vault\" is not a vault's ID, which begins with %s: compare it with the paper: %w", f.Line, idPrefix, err)
 		}
 		if err != nil {
-			return fmt.Errorf("line %d: %q is not a vault's ID: compare it with the paper: %w", f.Line, value, err)
+			return fmt.Errorf("line %d: %.*q is not a vault's ID: compare it with the paper: %w", f.Line, idLength, value, err)
 		}
 		if p.Vault.Defined() && p.Vault != vault {
 			return fmt.Errorf("line %d: it names a second vault, %s", f.Line, vault)
