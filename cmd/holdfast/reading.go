@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"iter"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 	"time"
@@ -28,6 +29,9 @@ import (
 const maxList = 1 << 20
 
 const addressForm = "/ip4/192.0.2.1/tcp/4710/p2p/12D3Koo..."
+
+// addressLike is what a warning may repeat of a file. Any other text may be the words, a share or a key.
+var addressLike = regexp.MustCompile(`/(ip[46]|dns[46]?|tcp|p2p)/|^[\w-]+\.[\w.-]+:\d+$`)
 
 // addresses reads --bootstrap: multiaddrs, or files with one a line.
 func (a *app) addresses(given []string) ([]string, error) {
@@ -66,12 +70,17 @@ func (a *app) readAddresses(path string) ([]string, error) {
 		return nil, usagef("--bootstrap: %w", err)
 	}
 	var out []string
+	named := 0 // the last line whose text was withheld
 	for n, addr := range listedAddresses(typed.Scanned(typed.Letter(p))) {
-		if p2p.CheckAddress(addr) != nil {
+		switch {
+		case p2p.CheckAddress(addr) == nil:
+			out = append(out, addr)
+		case addressLike.MatchString(addr):
 			a.warn("--bootstrap: %s: line %d: %.120q is not a complete node address, such as %s", path, n, addr, addressForm)
-			continue
+		case n != named:
+			named = n
+			a.warn("--bootstrap: %s: line %d has text that is not a complete node address, such as %s", path, n, addressForm)
 		}
-		out = append(out, addr)
 	}
 	if len(out) == 0 {
 		return nil, usagef("--bootstrap: %s contains no node address, such as %s", path, addressForm)
@@ -118,7 +127,11 @@ func readOperators(path string) ([]ident.PublicKey, error) {
 		for i, word := range words(line) {
 			key, err := ident.ParsePublicKey(word)
 			if err != nil && (i == 0 || strings.HasPrefix(word, "z6Mk")) {
-				return nil, usagef("--operators: %s: line %d: %.80q is not an operator's public key, such as z6Mk... (holdfast vault show and node status print them)", path, n, word)
+				shown := 80
+				if !strings.HasPrefix(word, "z6Mk") {
+					shown = 16 // it may be a share
+				}
+				return nil, usagef("--operators: %s: line %d: %.*q is not an operator's public key, such as z6Mk... (holdfast vault show and node status print them)", path, n, shown, word)
 			}
 			if err == nil && !slices.Contains(out, key) {
 				out = append(out, key)

@@ -2,12 +2,18 @@ package main
 
 import (
 	"bytes"
+	"crypto/sha256"
+	"fmt"
 	"os"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
+
+	"holdfast/seal"
+	"holdfast/vault/guardian"
 )
 
 const (
@@ -89,6 +95,37 @@ func TestQuotasAndEnds(t *testing.T) {
 	for _, text := range []string{"2026-11-30", "0", "6m", "soon"} {
 		if got, err := parseUntil(text, now); err == nil || explain(err).exit != exitUsage {
 			t.Errorf("%q: %v, %v", text, got, err)
+		}
+	}
+}
+
+// One file often serves as --phrase-file and --bootstrap, and warnings end up in logs and mail.
+func TestListsRepeatNoSecret(t *testing.T) {
+	phrase := seal.Entropy(sha256.Sum256([]byte("lists"))).Phrase()
+	keyPath := filepath.Join(t.TempDir(), "ben.key")
+	if _, err := guardian.Init(keyPath, "ben"); err != nil {
+		t.Fatal(err)
+	}
+	key, err := os.ReadFile(keyPath)
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, secret, _ := strings.Cut(strings.TrimSpace(string(key)), "secret: ")
+	share := guardian.Share{Index: 1, Threshold: 2, Of: 3}.Code()
+	lastWord := strconv.Quote(strings.Fields(phrase)[23])
+	for name, c := range map[string]struct{ text, hidden string }{
+		"words":                 {phrase, lastWord},
+		"words and an address":  {phrase + "\n" + oneNode, lastWord},
+		"a kit with no address": {"phrase: " + phrase, lastWord},
+		"a new guardian's key":  {string(key), secret[20:40]},
+		"a share":               {share, share[24:48]},
+	} {
+		var said bytes.Buffer
+		a, path := &app{out: &said, err: &said}, saved(t, c.text)
+		_, addrErr := a.addresses([]string{path})
+		_, keyErr := readOperators(path)
+		if text := fmt.Sprint(said.String(), addrErr, keyErr); strings.Contains(text, c.hidden) || !strings.Contains(said.String(), "line 1") {
+			t.Errorf("%s: %s", name, text)
 		}
 	}
 }
