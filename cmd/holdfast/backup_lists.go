@@ -6,10 +6,13 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"regexp"
 	"slices"
 	"strings"
 
 	"holdfast/internal/typed"
+	"holdfast/seal"
+	"holdfast/vault/guardian"
 	"holdfast/vault/snapshot"
 )
 
@@ -62,9 +65,12 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 }
 
 // readList refuses a list that an earlier one has used up, as happens to a pipe under any of its names.
+// It also refuses a file with a key: lines that match nothing are printed.
 func (a *app) readList(name string) ([]byte, error) {
 	p, from, err := a.readListFile(name)
 	switch {
+	case holdsSecret(p):
+		return nil, fmt.Errorf("%s holds recovery words, a share or a key, and is not a list; to leave a file out of the backup, use --exclude", name)
 	case err != nil || from == nil:
 	case len(p) > 0:
 		a.lists = append(a.lists, from)
@@ -72,6 +78,26 @@ func (a *app) readList(name string) ([]byte, error) {
 		err = fmt.Errorf("%s: standard input or a pipe can hold only one list; put the other in a file", name)
 	}
 	return p, err
+}
+
+var (
+	// secretLine is the line of a kit or a key file that has the secret, even a damaged one.
+	secretLine = regexp.MustCompile(`(?mi)^\s*(phrase:(\s+[a-z]+){12}|(secret:|holdfast-key: \w+)\s+[a-z0-9+/]{40})`)
+	// pathLine is a line with a path or a pattern, whose parts may be in the word list.
+	pathLine = regexp.MustCompile(`(?m)^.*[/\\*].*$`)
+)
+
+// holdsSecret reports whether a file begins with a kit, the 24 words, a share or a key.
+func holdsSecret(p []byte) bool {
+	const head = 16 << 10
+	text := typed.Scanned(typed.Letter(p[:min(len(p), head)]))
+	if _, err := guardian.ParseCode(text); err == nil || secretLine.MatchString(text) {
+		return true
+	}
+	e, err := seal.ParsePhrase(pathLine.ReplaceAllString(text, ""))
+	// The checksum has 8 bits, and may fit names that repeat a few words, such as image1.raw.
+	const leastDistinct = 18
+	return err == nil && len(slices.Compact(slices.Sorted(strings.FieldsSeq(e.Phrase())))) >= leastDistinct
 }
 
 // readListFile also returns which file it has read; nil if that is unknown.

@@ -12,8 +12,10 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/node/identity"
 	"holdfast/seal"
 	"holdfast/vault/guardian"
+	"holdfast/vault/local"
 )
 
 const (
@@ -126,6 +128,45 @@ func TestListsRepeatNoSecret(t *testing.T) {
 		_, keyErr := readOperators(path)
 		if text := fmt.Sprint(said.String(), addrErr, keyErr); strings.Contains(text, c.hidden) || !strings.Contains(said.String(), "line 1") {
 			t.Errorf("%s: %s", name, text)
+		}
+	}
+}
+
+// --exclude-file kit.txt reads like "exclude this file", and patterns that match nothing are printed.
+func TestSecretsAreNoListsOfPaths(t *testing.T) {
+	kit, dir := local.Kit{Entropy: sha256.Sum256([]byte("lists"))}, t.TempDir()
+	guardianKey, operatorKey := filepath.Join(dir, "ben.key"), filepath.Join(dir, "operator.key")
+	if _, err := guardian.Init(guardianKey, "ben"); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := identity.GenerateKeyFile(operatorKey, identity.OperatorKey, "ben"); err != nil {
+		t.Fatal(err)
+	}
+	phrase := kit.Entropy.Phrase()
+	for name, path := range map[string]string{
+		"a kit":             saved(t, kit.Text()),
+		"a damaged kit":     saved(t, strings.Replace(kit.Text(), phrase, phrase+"x", 1)),
+		"the words":         saved(t, phrase),
+		"a word a line":     saved(t, strings.ReplaceAll(phrase, " ", "\r\n")),
+		"a share":           saved(t, guardian.ShareFile{Share: guardian.Share{Index: 1, Threshold: 2, Of: 3}}.Text()),
+		"a guardian's key":  guardianKey,
+		"an operator's key": operatorKey,
+	} {
+		_, _, excludeErr := new(app).excludes(backupFlags{excludeFiles: []string{path}})
+		_, _, pathsErr := new(app).pathsFrom(nil, []string{path})
+		for _, err := range []error{excludeErr, pathsErr} {
+			if err == nil || explain(err).exit != exitUsage || !strings.Contains(err.Error(), "is not a list") {
+				t.Errorf("%s: %v", name, err)
+			}
+		}
+	}
+	for _, list := range []string{
+		"holdfast recovery kit\nsecret\nphrase: one\n*.key\n",
+		"/" + strings.ReplaceAll(phrase, " ", "\n/"),
+		strings.Repeat("abandon\n", 23) + "art\n", // its checksum fits
+	} {
+		if _, err := new(app).readList(saved(t, list)); err != nil {
+			t.Errorf("%q: %v", list, err)
 		}
 	}
 }
