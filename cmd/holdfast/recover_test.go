@@ -133,6 +133,7 @@ func TestWorstDay(t *testing.T) {
 	t.Run("wrong clock", func(t *testing.T) { s.in(t).recoverWithWrongClock(film) })
 	t.Run("second run", func(t *testing.T) { s.in(t).recoverAgain() })
 	t.Run("report", func(t *testing.T) { s.in(t).reportInTarget() })
+	t.Run("own keys", func(t *testing.T) { s.in(t).restoreAroundKeys() })
 	t.Run("pointer", func(t *testing.T) { s.in(t).recoverByPointer() })
 	t.Run("trash", func(t *testing.T) { s.in(t).rewindIntoTrash(good) })
 	s.withSystem(t, film)
@@ -176,6 +177,15 @@ func (s *shop) recoverAgain() {
 	s.has(s.read(file), "new orders")
 	s.run(0, append(args, "--overwrite", "if-changed")...)
 	s.has(s.read(file), "encrypted")
+}
+
+// A restore with --delete into a folder that holds the device's keys leaves the device able to work.
+func (s *shop) restoreAroundKeys() {
+	s.on("first")
+	for range 2 {
+		_, errs := s.run(0, "restore", "latest:"+snapshot.PathIn(s.path("db")), "--target", os.Getenv(envHome), "--delete")
+		s.has(errs, "holds this machine's holdfast keys")
+	}
 }
 
 // A report in the target does not take the place of a restored file, and is not deleted with the surplus.

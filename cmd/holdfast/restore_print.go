@@ -64,6 +64,9 @@ func (a *app) printFailures(sum snapshot.Summary) {
 	if sum.Undeleted > 0 {
 		a.warn("not deleted, because not everything was restored: %s that the snapshot does not have", plural(int(sum.Undeleted), "item"))
 	}
+	for _, path := range sum.Own {
+		a.warn("%s: left as it is, because it holds this machine's holdfast keys", path)
+	}
 	for _, f := range sum.Renames {
 		a.warn("%s: restored as %s: %v", f.Path, f.Name, f.Err)
 	}

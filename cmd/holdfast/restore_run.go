@@ -49,6 +49,9 @@ type restoring struct {
 
 // restoreFrom runs do, which calls hosts or single, and ends with the report and the exit code.
 func (a *app) restoreFrom(src restoreSource, f restoreFlags, do func(*restoring) error) error {
+	if h, err := home(); err == nil { // recovery from disks needs none
+		f.options.Own = h.KeyDirs()
+	}
 	r := &restoring{app: a, restoreSource: src, flags: f, report: a.newReport(f), answers: map[string]snapshot.Overwrite{}}
 	if err := r.report.begin(); err != nil {
 		return err

@@ -65,6 +65,21 @@ func (h Home) Names() ([]string, error) {
 	return names, nil
 }
 
+// KeyDirs lists the folders that hold this machine's keys. One whose profile is missing or damaged
+// holds none: an interrupted restore may have left it so.
+func (h Home) KeyDirs() (dirs []string) {
+	if pending, _ := os.ReadDir(h.pendingDir()); len(pending) > 0 {
+		dirs = append(dirs, h.pendingDir())
+	}
+	names, _ := h.Names() // a folder that cannot be listed hides them from every other command too
+	for _, name := range names {
+		if _, err := h.Load(name); !errors.Is(err, ErrNoVault) && !errors.Is(err, ErrProfile) {
+			dirs = append(dirs, h.VaultDir(name))
+		}
+	}
+	return dirs
+}
+
 // Find turns what a person gave for a vault into its name on this machine: the
 // name, the beginning of the ID, or nothing where there is only one vault.
 func (h Home) Find(ref string) (string, error) {

@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"io/fs"
 	"os"
@@ -33,7 +34,7 @@ type place struct {
 	shared *Shared         // nil if no other snapshot writes here
 	spot   spot
 	made   bool
-	bad    bool // it could not be made; that is listed
+	bad    bool // it could not be made, or must stay as it is; that is listed
 	found  bool // it was there before
 	opened bool // its mode was widened, to be able to write
 	was    fs.FileInfo
@@ -72,13 +73,13 @@ func (d *place) make() bool {
 	case d.parent.folder != nil:
 		err = d.enter()
 	}
-	if err != nil {
-		d.bad = true
+	if errors.Is(err, errOwn) {
+		d.run.keepOwn(d.path())
+	} else if err != nil {
 		d.run.fail(d.path(), Dir, fmt.Errorf("make directory: %w", err))
-		return false
 	}
-	d.made = true
-	return true
+	d.made, d.bad = err == nil, err != nil
+	return d.made
 }
 
 // enter opens the directory in its parent, and makes it unless it is there.
@@ -93,6 +94,8 @@ func (d *place) enter() error {
 	d.spot = s
 	switch {
 	case info == nil:
+	case info.IsDir() && d.run.isOwn(info):
+		return errOwn
 	case info.IsDir():
 		return d.merge(info)
 	case p.placed(s.name, info) && (d.run.options.Overwrite != Never || d.run.yields(d.path(), info)):

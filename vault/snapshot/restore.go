@@ -6,6 +6,7 @@ import (
 	"encoding/hex"
 	"errors"
 	"fmt"
+	"io/fs"
 	"os"
 	"slices"
 	"strings"
@@ -87,6 +88,9 @@ type RestoreOptions struct {
 	// unless it is outside the backup's Scope, Exclude matches it, or Unread names it. It comes
 	// last, and only if nothing has failed. See prune.
 	Delete bool
+	// Own are the folders that hold this machine's keys. Those that exist below Target are neither
+	// written to nor deleted.
+	Own []string
 	// Unread are the paths that the backup could not read.
 	Unread []string
 	// Partial reads on where the source fails, and writes what there is of the file: see Damage.
@@ -208,6 +212,7 @@ type restoring struct {
 	buf     []byte    // the walk's: for verifying
 
 	scope  Scope
+	own    []fs.FileInfo   // of options.Own
 	unread map[string]bool // paths in the snapshot that the backup could not read
 	typed  *Matcher        // Exclude before anchorExcludes
 	tops   []string        // full paths that the target stands for: base, and its own
@@ -232,7 +237,7 @@ func newRestoring(src Source, o RestoreOptions) *restoring {
 		links:  restoredLinks{files: map[[2]int64]*restoredLink{}},
 		unset:  map[string]int{},
 	}
-	r.owners.numeric = o.NumericIDs
+	r.owners.numeric, r.own = o.NumericIDs, existing(o.Own)
 	r.scope, r.unread = newScope(o.Paths, o.Omitted), pathSet(o.Unread)
 	if r.count == nil {
 		r.count = new(Counters)

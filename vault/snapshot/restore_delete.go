@@ -146,6 +146,10 @@ func (r *restoring) empty(ctx context.Context, x extra, info fs.FileInfo) (bool,
 	if id := fillSystem(new(Node), info); id.known && id.dev != x.disk.id.dev || x.in.mountedAt(x.name, false) {
 		return false, nil
 	}
+	if r.isOwn(info) {
+		r.keepOwn(r.base + x.rel)
+		return false, nil
+	}
 	f, err := x.in.sub(x.name, info)
 	if err != nil {
 		return false, err

@@ -39,6 +39,8 @@ type Summary struct {
 	Deleted   int64 // by Delete
 	Undeleted int64 // what Delete has left, for something that was to be restored is missing
 
+	Own []string // paths in the snapshot where one of RestoreOptions.Own was left as it is
+
 	Link string // where subpath leads to, if it is a link itself: nothing else was restored
 
 	Patterns Patterns
