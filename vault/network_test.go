@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/leaktest"
 	"holdfast/internal/race"
 	"holdfast/ledger"
+	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -49,7 +50,13 @@ type merchant struct {
 
 func newNetwork(t testing.TB, nodes, operators int) *testnet.Network {
 	t.Helper()
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes, Operators: operators})
+	return startNetwork(t, testnet.Config{Nodes: nodes, Operators: operators})
+}
+
+func startNetwork(t testing.TB, c testnet.Config) *testnet.Network {
+	t.Helper()
+	c.Dir = t.TempDir()
+	n, err := testnet.InProcess(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -382,7 +389,8 @@ func TestBrokenStream(t *testing.T) {
 // TestCheckAndStatus count what is there, and what is not.
 func TestCheckAndStatus(t *testing.T) {
 	t.Parallel()
-	n := newNetwork(t, 4, 4)
+	// At its usual rate, repair can rebuild a corrupt shard before the check has read it.
+	n := startNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *settings.Config) { c.RepairRate = 1 }})
 	m := createVault(t, n)
 	m.backup(makeTree(t, 4))
 	s := m.open()
@@ -407,7 +415,7 @@ func TestCheckAndStatus(t *testing.T) {
 		t.Fatal(err)
 	}
 	if h.Margin != 0 || h.Operators != 0 || h.Worst != 2 || len(h.Bad) != 2*h.Segments {
-		t.Errorf("two of four are bad: margin %d, operators %d, worst %d, %d bad of %d segments", h.Margin, h.Operators, h.Worst, len(h.Bad), h.Segments)
+		t.Errorf("two of four are bad: margin %d, operators %d, worst %d, %d bad of %d segments: %v", h.Margin, h.Operators, h.Worst, len(h.Bad), h.Segments, h.Bad)
 	}
 }
 
