@@ -109,6 +109,7 @@ type VaultStatus struct {
 	Member bool   `json:"member"`
 	Bytes  int64  `json:"bytes"`
 	Shards int64  `json:"shards"`
+	Quota  int64  `json:"quota,omitempty"` // the limit that is in force; 0 for none
 
 	Custody *CustodyStatus        `json:"custody,omitempty"` // of a member: see there
 	Catalog *CatalogStatus        `json:"catalog,omitempty"` // likewise
@@ -219,7 +220,7 @@ func (n *Node) readVolumes(ctx context.Context, s *Status) error {
 		s.Erased = p.Book.Erased(n.now())
 		t := p.Board.Totals()
 		s.Audits = AuditStatus{t.Holders, t.Suspect, t.Gone, t.Missing, t.Issued, t.Passed, t.Failed, t.Timeouts}
-		s.Vaults = n.safety.vaults(p)
+		s.Vaults = n.safety.vaults(p, n.policy)
 		s.Limits = limitsOf(p, s.Vaults)
 		addVoters(&n.lostVotes, p, s.Vaults)
 		s.IllCoded = upkeep.IllCoded(p)

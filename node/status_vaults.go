@@ -10,6 +10,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
+	"holdfast/node/policy"
 	"holdfast/node/volume"
 )
 
@@ -37,20 +38,22 @@ func newSafety(now func() time.Time) *safety {
 }
 
 // vaults lists the vaults of which something is here, sorted by ID.
-func (s *safety) vaults(p *volume.Stores) []VaultStatus {
+func (s *safety) vaults(p *volume.Stores, rules *policy.Policy) []VaultStatus {
 	usage := p.Book.VaultUsage()
 	all := []VaultStatus{}
 	for _, v := range p.Member.All() {
 		u := usage[v]
 		delete(usage, v)
 		one := VaultStatus{Vault: v.String(), Member: true, Bytes: u.Bytes, Shards: u.Shards, Holders: holdersOf(p.Board, v)}
+		one.Quota, _ = rules.Allowed(v)
 		if c, ok := s.of(p, v); ok {
 			one.Custody, one.Catalog = &c.custody, &c.catalog
 		}
 		all = append(all, one)
 	}
 	for v, u := range usage {
-		all = append(all, VaultStatus{Vault: v.String(), Bytes: u.Bytes, Shards: u.Shards})
+		quota, _ := rules.Allowed(v)
+		all = append(all, VaultStatus{Vault: v.String(), Bytes: u.Bytes, Shards: u.Shards, Quota: quota})
 	}
 	slices.SortFunc(all, func(a, b VaultStatus) int { return cmp.Compare(a.Vault, b.Vault) })
 	return all

@@ -52,9 +52,10 @@ func TestRenewalThatMisses(t *testing.T) {
 	if err := policy.Allow(dir, policy.Allowance{Vault: m.charter().ID()}); err != nil {
 		t.Fatal(err)
 	}
-	for tries := 0; errors.Is(err, charters.ErrNoneRenewed) && tries < 100; tries++ {
-		out, err = renew() // until the node has read its operator's list
-	}
+	until(t, "the node has read its operator's list", func() bool {
+		out, err = renew()
+		return !errors.Is(err, charters.ErrNoneRenewed)
+	})
 	if err != nil || out.Charter.Number != 2 {
 		t.Fatalf("charter %d: %v", out.Charter.Number, err)
 	}

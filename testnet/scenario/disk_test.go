@@ -1,6 +1,7 @@
 package scenario
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
 	"strings"
@@ -198,12 +199,16 @@ func TestQuotaCausesNoWaste(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t, Config{Network: testnet.Config{Nodes: 4, Node: soakPace}, Seed: newSeed(t)})
 	w.complete(t)
-	allow := func(quota string) {
+	held := func() node.VaultStatus {
 		s, err := node.Ask(t.Context(), w.Net.NodeDir("node-3"))
 		must(t, err)
-		w.operate(t, "node-3", "allow", s.Vaults[0].Vault, "--quota", quota)
+		return s.Vaults[0]
 	}
-	allow("8MiB")
+	allow := func(quota int64) {
+		w.operate(t, "node-3", "allow", held().Vault, "--quota", fmt.Sprintf("%dMiB", quota>>20))
+		wait(t, "the quota is in force", func() bool { return held().Quota == quota })
+	}
+	allow(8 << 20)
 	must(t, os.WriteFile(filepath.Join(w.Tree.Dir, "large"), noise(20<<20, 1), 0o600))
 	var stored []int64
 	for range 4 {
@@ -219,7 +224,7 @@ func TestQuotaCausesNoWaste(t *testing.T) {
 	if stored[3]-stored[0] > 1<<20 {
 		t.Errorf("bytes on another node after each run: %v", stored)
 	}
-	allow("1GiB")
+	allow(1 << 30)
 	_, err := w.Whole(t.Context())
 	must(t, err)
 }
