@@ -181,6 +181,18 @@ func (b *Board) Found(vault ident.CID, node ident.PublicKey, shards ...custody.S
 	return err
 }
 
+// relisted ends the doubts about shards that an inventory lists again. A list is no proof: what was
+// found missing stays on record, and with it that the holder has had its receipt.
+func (b *Board) relisted(at place, shards []custody.Shard) error {
+	_, err := b.rows(at, shards, func(tx *bbolt.Tx, key []byte) (int64, error) {
+		if tx.Bucket(bucketMissing).Get(key) != nil {
+			return 0, tx.Bucket(bucketDoubts).Delete(key)
+		}
+		return forgetRow(tx, key)
+	})
+	return err
+}
+
 // forgetRow returns 1 if the shard was missing.
 func forgetRow(tx *bbolt.Tx, key []byte) (found int64, err error) {
 	if a, known := parseAbsence(tx.Bucket(bucketMissing).Get(key)); known && !a.promised() {

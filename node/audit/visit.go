@@ -265,7 +265,7 @@ func (w *visit) enter(b *Board) error {
 	if w.contact == Served {
 		b.closer(w.at, w.alert)
 	}
-	errs := []error{b.Found(w.at.vault, w.at.node, append(b.cleared(w.at, w.proofs), w.back...)...)}
+	errs := []error{b.Found(w.at.vault, w.at.node, b.cleared(w.at, w.proofs)...), b.relisted(w.at, w.back)}
 	doubt := func(from source, shards []custody.Shard) {
 		if len(shards) > 0 {
 			_, err := b.doubted(w.at, from, shards)
