@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math/rand/v2"
 	"slices"
+	"time"
 
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
@@ -148,9 +149,16 @@ func (w *visit) request(ctx context.Context, peer Peer, picks []pick) {
 }
 
 func (w *visit) audit(ctx context.Context, peer Peer, challenges []shardrpc.Challenge) ([]shardrpc.Outcome, error) {
+	// A bandwidth limit holds back a request that has no time left. The holder has used that time up,
+	// and could else keep a shard in doubt from being asked for again.
+	end, limited := ctx.Deadline()
+	late := limited && time.Until(end) < w.auditor.Patience
 	ctx, cancel := context.WithTimeout(ctx, w.auditor.Patience)
 	defer cancel()
 	outcomes, err := peer.Audit(ctx, challenges)
+	if late && errors.Is(err, ErrNotAsked) {
+		return nil, context.DeadlineExceeded
+	}
 	if !errors.Is(err, ErrNotAsked) {
 		w.issued += int64(len(challenges))
 	}
