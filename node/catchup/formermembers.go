@@ -14,7 +14,8 @@ import (
 // SPEC: a successor that leaves out more than f members may leave out all who have heard of a release,
 // or know where a shard has moved. For 30 days the members ask those too.
 
-const formerFor = 30 * 24 * time.Hour
+// FormerFor is how long former members are asked.
+const FormerFor = 30 * 24 * time.Hour
 
 // former takes in what was released, and where shards have moved, from former members.
 func (t *vaultPull) former(ctx context.Context) {
@@ -22,7 +23,7 @@ func (t *vaultPull) former(ctx context.Context) {
 	err := t.Volume.Use(ctx, func(p *volume.Stores) error {
 		chain, err := p.Member.Chain(t.vault)
 		if err == nil {
-			now, former.Members = chain.Current(), chain.Former(t.Now().Add(-formerFor))
+			now, former.Members = chain.Current(), chain.Former(t.Now().Add(-FormerFor))
 		}
 		return err
 	})

@@ -64,7 +64,7 @@ func TestFormerMembersAreAsked(t *testing.T) {
 		want  ledger.ReleaseState
 	}{
 		"soon": {3, time.Hour, rCertified},
-		"late": {3, formerFor + time.Hour, rUnknown},
+		"late": {3, FormerFor + time.Hour, rUnknown},
 		"few":  {2, time.Hour, rUnknown}, // others know it, and are away here
 	} {
 		t.Run(name, func(t *testing.T) {

@@ -34,6 +34,8 @@ type Drainer struct {
 	again   time.Time // not asked before; of the loop alone
 	doubted time.Time // when this drain first found unconfirmed shards; likewise
 
+	replaced map[ident.CID]time.Time // when this drain first found the node among a vault's former members; likewise
+
 	mu       sync.Mutex
 	progress *Status // nil while the node does not drain
 }
@@ -80,6 +82,8 @@ type Status struct {
 	// Unconfirmed counts the shards here that members count no more, but that no other holder
 	// confirms. Done waits for them without limit, Receipt for an hour.
 	Unconfirmed int64 `json:"unconfirmed,omitempty"`
+
+	handsOver bool // see handover.go
 }
 
 // VaultStatus is one vault of which something is, or was, here.
@@ -105,8 +109,16 @@ func NewDrainer(config DrainerConfig) *Drainer {
 // Run follows the drain until ctx ends.
 func (d *Drainer) Run(ctx context.Context) error { return d.loop.Run(ctx) }
 
-// Status is nil while the node does not drain.
+// Status is nil while the node does not drain, and until the loop has looked at this drain.
 func (d *Drainer) Status() *Status {
+	s := d.get()
+	if s == nil || !s.Since.Equal(d.Intent().Draining) {
+		return nil
+	}
+	return s.shown()
+}
+
+func (d *Drainer) get() *Status {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	return d.progress
@@ -121,7 +133,7 @@ func (d *Drainer) set(s *Status) {
 // runOnce looks once how much is left, and writes the receipt when it is nothing.
 func (d *Drainer) runOnce(ctx context.Context) error {
 	since := d.Intent().Draining
-	before := d.Status()
+	before := d.get()
 	switch {
 	case since.IsZero():
 		d.RefuseCommits(false)
@@ -131,7 +143,7 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 		return nil
 	}
 	if before == nil || !before.Since.Equal(since) {
-		d.doubted = time.Time{}
+		d.doubted, d.replaced = time.Time{}, map[ident.CID]time.Time{}
 	}
 	began := d.Now()
 	s, err := d.count(ctx, since, before)
@@ -143,7 +155,7 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 	// changes nothing: they do not answer an operator that was removed since.
 	if before != nil && before.Done && before.Since.Equal(since) && s.Shards == 0 {
 		done := *before
-		done.Voting = max(done.Voting, s.Voting)
+		done.Voting, done.handsOver = max(done.Voting, s.Voting), s.handsOver
 		if !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return v.chain.IsZero() }) {
 			done.Voting = s.Voting
 		}
@@ -241,7 +253,7 @@ func (d *Drainer) count(ctx context.Context, since time.Time, before *Status) (*
 		}
 		s.Vaults = append(s.Vaults, v)
 	}
-	s.Of = s.Shards
+	s.Of, s.handsOver = s.Shards, d.handsOver(s.Vaults)
 	if before != nil {
 		s.Of = max(s.Of, before.Of)
 	}
