@@ -138,6 +138,8 @@ func (a *app) sayOnce(last, text string) string {
 	return text
 }
 
+var errUnsafeToWipe = errors.New("not safe to wipe")
+
 // endUnconfirmed ends a drain that has its receipt, although not every shard is known to have another holder.
 func (a *app) endUnconfirmed(d drain.Status) error {
 	if a.json {
@@ -148,7 +150,7 @@ func (a *app) endUnconfirmed(d drain.Status) error {
 		a.printf("the members count no shard here; receipt %s\n", d.Receipt)
 		a.printVoting(d)
 	}
-	return withHint(errors.New("not safe to wipe"), exitCannotStop, d.Waits)
+	return withHint(errUnsafeToWipe, exitCannotStop, d.Waits)
 }
 
 func (a *app) printVoting(d drain.Status) {
@@ -182,24 +184,31 @@ func (a *app) verifyDrain(path string) error {
 	if err != nil {
 		return err
 	}
+	a.printDrainReceipt(r)
+	if r.Unconfirmed > 0 {
+		return withHint(errUnsafeToWipe, exitCannotStop, "keep the node running until its drain is complete, or keep its disks until the vaults' owners have run holdfast check")
+	}
+	return nil
+}
+
+func (a *app) printDrainReceipt(r drain.Receipt) {
 	if a.json {
 		vaults := []string{}
 		for _, v := range r.Vaults {
 			vaults = append(vaults, v.Vault)
 		}
 		a.emit(map[string]any{"message_type": "node_drain_receipt", "node": r.Node, "operator": r.Operator, "since": r.Since, "time": r.Time, "vaults": vaults, "unconfirmed": r.Unconfirmed})
-		return nil
+		return
 	}
 	if r.Unconfirmed > 0 {
 		a.say("the node noted that no other holder confirmed %d of its shards", r.Unconfirmed)
 	}
 	if len(r.Vaults) == 0 {
 		a.printf("node %s says that it held nothing of any vault on %s\n", r.Node, r.Time.Format(time.RFC3339))
-		return nil
+		return
 	}
 	a.printf("node %s held nothing on %s, confirmed by a quorum of the members of each of %s\n", r.Node, r.Time.Format(time.RFC3339), plural(len(r.Vaults), "vault"))
 	for _, v := range r.Vaults {
 		a.printf("vault %s\n", v.Vault)
 	}
-	return nil
 }

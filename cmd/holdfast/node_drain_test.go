@@ -1,9 +1,16 @@
 package main
 
 import (
+	"encoding/json"
+	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 	"holdfast/node/drain"
 )
 
@@ -16,6 +23,32 @@ func TestUnconfirmedDrainIsNoSuccess(t *testing.T) {
 		got := explain((&app{out: &out, err: &out, json: asJSON}).endUnconfirmed(d))
 		if got.exit != exitCannotStop || got.hint != d.Waits || !strings.Contains(out.String(), d.Receipt) || strings.Contains(out.String(), "safe") {
 			t.Errorf("%+v after %q", got, out.String())
+		}
+	}
+}
+
+// So must one that checks the receipt first.
+func TestUnconfirmedReceiptIsNoSuccess(t *testing.T) {
+	t.Parallel()
+	m := ledgertest.NewMember("drained")
+	cert, err := ledger.VerifyNodeCertificate(m.Certificate)
+	signed, err2 := wire.Encode(m.Certificate)
+	if err := errors.Join(err, err2); err != nil {
+		t.Fatal(err)
+	}
+	r := drain.Receipt{V: 1, Node: cert.Node.String(), Operator: cert.Operator.String(), Network: cert.Network, Certificate: signed}
+	path := filepath.Join(t.TempDir(), "drain.json")
+	for _, r.Unconfirmed = range []int64{0, 2} {
+		text, err := json.Marshal(r)
+		if err := errors.Join(err, os.WriteFile(path, text, 0o600)); err != nil {
+			t.Fatal(err)
+		}
+		for _, asJSON := range []bool{false, true} {
+			var out strings.Builder
+			err := (&app{out: &out, err: &out, json: asJSON}).verifyDrain(path)
+			if (err == nil) != (r.Unconfirmed == 0) || err != nil && explain(err).exit != exitCannotStop || !strings.Contains(out.String(), r.Node) {
+				t.Errorf("%d unconfirmed: %v after %q", r.Unconfirmed, err, out.String())
+			}
 		}
 	}
 }
