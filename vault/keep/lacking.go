@@ -19,6 +19,9 @@ type Content interface {
 //
 // Where a snapshot lacks more paths than it names, any older one that lacks fewer may hold a last
 // copy: these stay, back to one that names all it lacks.
+//
+// The last checkpoint of an unfinished backup stays if it has a wanted path. It may have only a part
+// of it, so the search continues.
 func keepLacking(newestFirst []Decision) {
 	var wanted []string
 	var unnamed *Decision // the snapshot whose unnamed paths are still wanted
@@ -26,6 +29,9 @@ func keepLacking(newestFirst []Decision) {
 	for i := range newestFirst {
 		d := &newestFirst[i]
 		if d.Partial {
+			if i > 0 && (d.Began.IsZero() || !d.Began.Equal(newestFirst[i-1].Began)) {
+				d.supplyPart(wanted, unnamed != nil)
+			}
 			continue
 		}
 		if unnamed != nil && (!d.LacksMore || d.Unread < unnamed.Unread) {
@@ -70,6 +76,14 @@ func (d *Decision) supply(wanted []string) (rest []string, supplied bool) {
 	}
 	slices.Sort(rest)
 	return slices.Compact(rest), len(has) > 0
+}
+
+// supplyPart keeps a checkpoint if it has any of the wanted paths, or may have unnamed ones.
+func (d *Decision) supplyPart(wanted []string, unnamed bool) {
+	if unnamed {
+		wanted = []string{"/"}
+	}
+	d.supply(wanted)
 }
 
 // inAny reports whether a path or a folder above it is in the set.

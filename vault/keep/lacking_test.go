@@ -5,12 +5,13 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/vault/keep"
 )
 
 // content is a snapshot as words: /p is lacking, -/p did not exist, x/p was excluded, and each + is
-// a lacking path that is not named.
+// a lacking path that is not named. With ? it is a checkpoint, and with = of the same run as the one before.
 type content []string
 
 func (c content) Covers(p string) bool { return !slices.Contains(c, "x"+p) }
@@ -30,12 +31,23 @@ func TestLastCopyStays(t *testing.T) {
 		"+ /a, + /a, + + /a":      "12",
 		", + /a, /b":              "012",
 		", + /b, + + /b, + /a /b": "0123",
+		"?, /a, /a":               "02",
+		"?, ? =, /a":              "12",
+		"?, = /a":                 "1",
+		", ?, /a":                 "012",
+		"?,, /a":                  "12",
+		"? -/a, ? /a, /a":         "2",
+		"? -/a, + /a":             "01",
 	} {
 		var group []keep.Snapshot
+		var began time.Time
 		for i, night := range strings.Split(nights, ",") {
 			words := strings.Fields(night)
 			lacks := slices.DeleteFunc(slices.Clone(words), func(w string) bool { return w[0] != '/' })
-			group = append(group, keep.Snapshot{ID: fmt.Sprint(i), Number: int64(i + 1), Lacks: lacks, LacksMore: slices.Contains(words, "+"), Unread: int64(strings.Count(night, "+")), Content: content(words)})
+			if !slices.Contains(words, "=") {
+				began = began.Add(time.Hour)
+			}
+			group = append(group, keep.Snapshot{ID: fmt.Sprint(i), Number: int64(i + 1), Began: began, Partial: slices.Contains(words, "?"), Lacks: lacks, LacksMore: slices.Contains(words, "+"), Unread: int64(strings.Count(night, "+")), Content: content(words)})
 		}
 		if got := strings.Join(staying(keep.Policy{Last: 1}.Apply(group)), ""); got != want {
 			t.Errorf("%q: %s stay, want %s", nights, got, want)

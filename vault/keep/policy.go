@@ -36,6 +36,7 @@ type Snapshot struct {
 	ID      string
 	Number  int64     // the newer of two of one device has the higher one; 0: by their times
 	Time    time.Time // that the members' clocks gave it
+	Began   time.Time // the same for a backup and its checkpoints; zero if unknown
 	Device  string    // one name for each
 	Host    string
 	Paths   []string
@@ -72,7 +73,7 @@ func (d Decision) Stays() bool { return len(d.Reasons) > 0 }
 // either. Those that are newer than every full one are counted among themselves. Where only a
 // part of the source was empty, the rest is a backup like any other: such snapshots are counted
 // together with the full ones, beside these. The last copy of a path that the newest snapshot
-// lacks always stays.
+// lacks always stays, even in a checkpoint.
 func (p Policy) Apply(group []Snapshot) []Decision {
 	out := make([]Decision, len(group))
 	for i, s := range newestFirst(group) {
