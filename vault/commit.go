@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"holdfast/internal/ident"
@@ -46,6 +47,7 @@ type commit struct {
 	reused   []index.Segment     // earlier segments that the snapshot refers to
 	cut      *cutting            // a checkpoint that is not final; nil: all that were begun are
 	last     ident.CID           // the newest checkpoint of this run
+	noting   sync.Mutex          // held while either goroutine notes what holds files
 }
 
 // round is what one entry is made with: a nonce, and the nodes that were up when it

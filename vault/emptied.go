@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/atomicfile"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
@@ -29,6 +30,8 @@ const mostEmptied = 1000
 // put one where a disk is to be mounted. Of a list only folders count: that one of its files is gone
 // is listed as unread.
 func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
+	c.noting.Lock()
+	defer c.noting.Unlock()
 	before, now, meant := c.heldBefore(), filled{}, filled{}
 	sure := c.knowsRules() // before tells all; else it may be of other rules
 	withoutFiles, withoutBytes := c.archiver.Bare()
@@ -267,9 +270,44 @@ func (c *commit) keepHeld(now, meant filled) {
 		}
 		next[c.idUnder(anyName, catalog.Texts(c.common.Paths)...)] = whatever
 	}
-	source := c.source()
-	next[source], next[c.jobID()] = now, now
-	file := c.heldPaths()[0]
+	next[c.source()], next[c.jobID()] = now, now
+	c.replaceRows(next, meant)
+}
+
+// keepHeldSoFar adds what holds files in a checkpoint. A disk may not be mounted again after the restart
+// that has interrupted its first backup. It does not make the rules known: it has not seen everything.
+func (c *commit) keepHeldSoFar(stats snapshot.Stats) {
+	if len(c.given) == 0 || stats.Bytes == 0 {
+		return
+	}
+	c.noting.Lock()
+	defer c.noting.Unlock()
+	_, withoutBytes := c.archiver.Bare()
+	blank, listed := setOf(withoutBytes), setOf(c.job.Archive.Listed)
+	mounted := c.archiver.MountedSoFar()
+	paths := slices.DeleteFunc(catalog.Texts(c.common.Paths), func(path string) bool { return blank[path] || listed[path] && !isFolder(path) })
+	before, found := c.heldBefore(), filled{}
+	for _, path := range slices.Concat(paths, mounted) {
+		if id := c.pathID(path); !before[id] {
+			found.add(id)
+		}
+	}
+	if len(found) == 0 {
+		return
+	}
+	c.keepMountPoints(mounted)
+	maps.Copy(before, found)
+	anyJob := c.heldRows(c.source())
+	maps.Copy(anyJob, before)
+	next := map[[16]byte]filled{c.source(): anyJob}
+	if c.knowsRules() {
+		next[c.jobID()] = before
+	}
+	c.replaceRows(next, nil)
+}
+
+func (c *commit) replaceRows(next map[[16]byte]filled, meant filled) {
+	source, file := c.source(), c.heldPaths()[0]
 	old, _ := local.ReadLimited(file, mostHeld*heldRow)
 	var p []byte
 	for row := range slices.Chunk(old[:len(old)-len(old)%heldRow], heldRow) {
@@ -282,7 +320,14 @@ func (c *commit) keepHeld(now, meant filled) {
 			p = append(append(p, key[:]...), id[:]...)
 		}
 	}
-	local.WriteCache(file, p[max(0, len(p)-mostHeld*heldRow):])
+	c.note(file, p[max(0, len(p)-mostHeld*heldRow):])
+}
+
+// note writes a file so that it survives a power cut, after which a disk is most likely not mounted.
+func (c *commit) note(file string, p []byte) {
+	if err := atomicfile.WriteFile(file, p, 0o600); err != nil {
+		c.Warn("cannot save which paths hold files, so the next backup may not notice an unmounted disk: %v", err)
+	}
 }
 
 // The rows hold no names, so a second file lists the mount points that backups have passed, newest
@@ -312,5 +357,5 @@ func (c *commit) keepMountPoints(now []string) {
 			seen[path], p = true, append(append(p, path...), 0)
 		}
 	}
-	local.WriteCache(c.mountsPath(), p)
+	c.note(c.mountsPath(), p)
 }

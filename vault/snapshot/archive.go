@@ -154,8 +154,8 @@ func (a *Archiver) Paths(ctx context.Context, paths []string) (seal.ChunkID, Sta
 }
 
 // Bare returns those of the given paths in which the last call of Paths has stored no file, and
-// those in which it has stored none but empty ones, the bare ones among them. It is for after that
-// call.
+// those in which it has stored none but empty ones, the bare ones among them. It may be called
+// while that works.
 func (a *Archiver) Bare() (bare, blank []string) {
 	run := a.run.Load()
 	if run == nil {

@@ -6,11 +6,13 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 )
 
 // mounts are the file systems that a walk comes to below the given paths. Only the walk
-// uses them.
+// changes them.
 type mounts struct {
+	mu     sync.Mutex // for here
 	here   []mount
 	gone   []string
 	unseen map[string]bool // earlier mount points that the walk has not listed
@@ -30,6 +32,8 @@ func (m *mounts) enter(d *pendingDir) {
 	if d.source == nil || d.source == d.parent.source { // no given path leads through it
 		d.source = &sources{path: d.path, up: d.source}
 	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
 	m.here = append(m.here, mount{d.path, d.source})
 }
 
@@ -90,12 +94,23 @@ func (a *Archiver) Mounted() (here, gone []string) {
 	if run == nil {
 		return nil, nil
 	}
+	return a.MountedSoFar(), run.mounts.gone
+}
+
+// MountedSoFar returns the first result of Mounted. It may be called while Paths works.
+func (a *Archiver) MountedSoFar() (here []string) {
+	run := a.run.Load()
+	if run == nil {
+		return nil
+	}
+	run.mounts.mu.Lock()
+	defer run.mounts.mu.Unlock()
 	for _, s := range run.mounts.here {
 		if s.stored.sized.Load() > 0 {
 			here = append(here, s.path)
 		}
 	}
-	return here, run.mounts.gone
+	return here
 }
 
 // ofSystem reports whether a path of a snapshot is where the system itself mounts and empties

@@ -1,0 +1,50 @@
+package vault_test
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"holdfast/vault"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
+	"holdfast/vault/snapshot"
+)
+
+// The first backup of a disk is interrupted, and the disk is not mounted when it is run again. It is
+// missed, and a policy keeps the checkpoint, which has the only copy.
+func TestDiskOfACheckpointIsMissed(t *testing.T) {
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 4, 4))
+	disk, etc := filepath.Join(t.TempDir(), "disk"), t.TempDir()
+	photo, last := filepath.Join(disk, "photo"), filepath.Join(etc, "z")
+	err := errors.Join(os.Mkdir(disk, 0o755), os.WriteFile(photo, noise(5, 100_000), 0o644), os.WriteFile(last, []byte("text"), 0o644))
+	if err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var c checkpoints
+	stop := snapshot.ArchiveOptions{Workers: 1, Progress: func(e snapshot.Event) {
+		if e.Action == snapshot.Started && e.Path == snapshot.PathIn(last) {
+			cancel()
+		}
+	}}
+	_, err = m.run(ctx, vault.Backup{Paths: []string{disk, etc}, KeepBytes: 1, Archive: stop}, &c)
+	if !errors.Is(err, context.Canceled) || len(c.made) != 1 {
+		t.Fatalf("%d checkpoints, %v", len(c.made), err)
+	}
+	if err := os.Remove(photo); err != nil {
+		t.Fatal(err)
+	}
+	r, err := m.run(t.Context(), vault.Backup{Paths: []string{disk, etc}}, nil)
+	if err != nil || r.Outcome() != vault.OutcomeEmptied {
+		t.Errorf("the outcome is %q, %v", r.Outcome(), err)
+	}
+	choice, err := m.synced().Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+	if err != nil || len(choice.Leave) > 0 {
+		t.Errorf("%d snapshots go, %v", len(choice.Leave), err)
+	}
+}
