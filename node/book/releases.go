@@ -192,7 +192,7 @@ func (b *Book) AddLink(vault ident.CID, number int, link []byte) error {
 // of no operator.
 func (b *Book) ProvedCharters(vault ident.CID) int { return int(b.Cursor(vault, ident.PublicKey{})) }
 
-// SetProvedCharters remembers durably how many charters a vault has, where their links found no room.
+// SetProvedCharters remembers durably how many charters a vault has, where their links found no room or have not arrived.
 func (b *Book) SetProvedCharters(vault ident.CID, n int) error {
 	if n <= b.ProvedCharters(vault) {
 		return nil

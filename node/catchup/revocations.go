@@ -98,7 +98,7 @@ func (r *Revocations) followAll(ctx context.Context, vaults []ident.CID) error {
 // follow reads on in one vault, from every member that answers.
 func (r *Revocations) follow(ctx context.Context, vault ident.CID) error {
 	chain, err := r.Charters.Newest(ctx, vault)
-	if err != nil {
+	if err != nil && !errors.Is(err, members.ErrOldCharter) { // a withheld successor hides no earlier revocation
 		return err
 	}
 	ctx, cancel := limitOf(ctx, chain.Current(), r.limit)

@@ -32,6 +32,10 @@ func TestStrangerDecidesNoVaultsNetwork(t *testing.T) {
 		}
 		return nil
 	}
+	repair := func(b *nodetest.Bench, _ shardrpc.Credential, _ ident.PublicKey) error {
+		s := b.StewardSession(ledger.SegmentCertified, ledger.SegmentCertified)
+		return nodetest.Put(t.Context(), s, shardrpc.Nonce{}, nodetest.Segment(t, 1000, 1), 0)
+	}
 	adopt := func(b *nodetest.Bench, c shardrpc.Credential, peer ident.PublicKey) error {
 		return b.Ledgers.Admit(t.Context(), ledgerrpc.Request{Peer: peer, Verb: ledgerrpc.Adopt, Vault: b.Vault.ID(), Grant: c.Grant})
 	}
@@ -40,7 +44,7 @@ func TestStrangerDecidesNoVaultsNetwork(t *testing.T) {
 		return err
 	}
 	for name, c := range map[string]struct{ plant, use step }{
-		"ledger": {accept, adopt}, "ledger at a holder": {accept, open}, "charter": {show, open},
+		"ledger": {accept, adopt}, "ledger at a holder": {accept, open}, "charter": {show, open}, "repair": {repair, open},
 	} {
 		b := nodetest.NewBench(t, 4)
 		b.Sources = map[ident.PublicKey]string{device: owners, later: "203.0.113.0/24"}

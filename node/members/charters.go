@@ -24,7 +24,7 @@ type Charters struct {
 }
 
 // Newest returns the charters of a vault, as far as this node's own ledger or anybody knows who
-// is asked and answers: see showncharter.go.
+// is asked and answers: see showncharter.go. With ErrOldCharter it returns those that it has.
 func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, error) {
 	chain, err := c.Remembered(ctx, vault)
 	if err != nil {
@@ -45,6 +45,7 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 			err = keep(chain)
 		}
 	}
+	missed := false
 	f := ledgerrpc.Follower{
 		Nodes: func(ch ledger.Charter) (nodes []ident.PublicKey) {
 			for _, m := range c.Shown.tellers(ch) {
@@ -52,12 +53,16 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 			}
 			return nodes
 		},
-		At:    func(node ident.PublicKey) ledgerrpc.Teller { return c.Witnesses.At(node) },
-		Limit: AskLimit,
-		Keep:  keep,
+		At:     func(node ident.PublicKey) ledgerrpc.Teller { return c.Witnesses.At(node) },
+		Limit:  AskLimit,
+		Keep:   keep,
+		Missed: func(ledger.Entry) { missed = true },
 	}
 	if err == nil {
 		chain, err = f.Follow(ctx, chain)
+	}
+	if missed {
+		err = c.noteMissed(context.WithoutCancel(ctx), chain)
 	}
 	if refused != nil {
 		c.Log.Warn("charter from a member not saved", "vault", vault.String(), "error", refused)
@@ -74,6 +79,15 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 		}
 		return nil
 	})
+}
+
+// noteMissed remembers that a chain has a successor, and returns an error that says so.
+//
+// SPEC: A holder removes nothing until it has arrived.
+func (c *Charters) noteMissed(ctx context.Context, chain ledger.Chain) error {
+	next := chain.Len() + 1
+	err := c.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.SetProvedCharters(chain.ID(), next) })
+	return errors.Join(fmt.Errorf("charter %d is proved and has not arrived", next), err)
 }
 
 // ErrOldCharter says that a newer charter is in force than the one at hand, whose members have no say.

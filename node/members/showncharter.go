@@ -15,7 +15,7 @@ import (
 // everything.
 
 // maxShown bounds the vaults of which it is remembered who was shown. One that is forgotten is
-// shown again with the next session.
+// shown again with the next session. It is above book.MaxVaults.
 const maxShown = 10_000
 
 // ShownCharters remembers the members of the newest charter that peers have shown of each vault.
@@ -31,8 +31,9 @@ type shownCharter struct {
 	nodes  []ident.PublicKey
 }
 
-// Note remembers a charter, if none as new is known of its vault.
-func (s *ShownCharters) Note(ch ledger.Charter) {
+// Note remembers a charter, if none as new is known of its vault. Anyone can show invented
+// vaults, so those that are held here do not make room for them.
+func (s *ShownCharters) Note(ch ledger.Charter, held func(vault ident.CID) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if ch.Number <= max(s.newest[ch.ID()].number, 1) {
@@ -45,7 +46,9 @@ func (s *ShownCharters) Note(ch ledger.Charter) {
 		if len(s.newest) < maxShown {
 			break
 		}
-		delete(s.newest, v)
+		if !held(v) {
+			delete(s.newest, v)
+		}
 	}
 	one := shownCharter{number: ch.Number}
 	for _, m := range ch.Members {

@@ -1,9 +1,11 @@
 package members_test
 
 import (
+	"errors"
 	"slices"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/members"
@@ -84,5 +86,65 @@ func TestFullHolderObeysNoFormerMembers(t *testing.T) {
 	links = nil
 	if chain, err := newest(); err != nil || chain.Len() != 2 {
 		t.Errorf("once there was room: %d charters, %v", chain.Len(), err)
+	}
+}
+
+// Law: once a successor is proved, the members before it have no say, even if its body never comes.
+func TestProvedSuccessorEndsFormerMembersSay(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	v := b.Vault
+	must(t, b.Stores().Book.KeepCharter(v.ID(), v.Signed, ""))
+	link := v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) { c.Trash++ }), false)
+	whole, err := link.Encode()
+	must(t, err)
+	link.Body = nil
+	proof, err := link.Encode()
+	must(t, err)
+	newest := func(links ...[]byte) (ledger.Chain, error) {
+		who := &nodetest.CharterWitnesses{Node: v.Charter.Members[0].Node, Links: func(int64) [][]byte { return links }}
+		return (&members.Charters{Volume: b.Volume, Witnesses: who, Log: b.Log}).Newest(t.Context(), v.ID())
+	}
+	if _, err := newest(proof); !errors.Is(err, members.ErrOldCharter) {
+		t.Errorf("with the proof alone: %v", err)
+	}
+	if _, err := newest(); !errors.Is(err, members.ErrOldCharter) {
+		t.Errorf("while the former members hide it: %v", err)
+	}
+	if chain, err := newest(whole); err != nil || chain.Len() != 2 {
+		t.Errorf("once it has come: %d charters, %v", chain.Len(), err)
+	}
+}
+
+// Law: however many vaults strangers show, a holder still asks the members that a device has shown.
+func TestInventedVaultsHideNoShownCharter(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	v, late := b.Vault, ledgertest.NewMember("late")
+	key, shown := b.Device("device", ledger.Full)
+	v.Others = []ledgertest.Member{late}
+	next := v.Next(func(c *ledger.Charter) {
+		c.Members = append(c.Members, late.Listed())
+		slices.SortFunc(c.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
+	})
+	encoded, err := v.Succeed(v.OwnerLane(), next, false).Encode()
+	must(t, err)
+	who := &nodetest.CharterWitnesses{Node: late.Node.Public(), Links: func(int64) [][]byte { return [][]byte{encoded} }}
+	charters := &members.Charters{Volume: b.Volume, Witnesses: who, Log: b.Log}
+	b.Shelf.Learner = &shardserver.CharterLearner{Charters: charters, Now: b.Clock.Now}
+	flood := func(round byte) {
+		for i := range 25_000 {
+			invented := ledger.Charter{Number: 2, Vault: ident.SumDagCBOR([]byte{round, byte(i), byte(i >> 8)})}
+			charters.Shown.Note(invented, b.Stores().Book.HasShards)
+		}
+	}
+	shown.Successors = append(shown.Successors, next)
+	s, err := b.Open(key.Public(), shown)
+	must(t, err)
+	flood(1)
+	b.MustPut(s, nodetest.Segment(t, 1000, 1), 0)
+	flood(2)
+	if chain, err := charters.Newest(t.Context(), v.ID()); err != nil || chain.Len() != 2 {
+		t.Errorf("%d charters are known, %v", chain.Len(), err)
 	}
 }

@@ -153,12 +153,16 @@ func (r *Follower) dueVaults(ctx context.Context) (due []ident.CID, err error) {
 // again.
 func (r *Follower) look(ctx context.Context, vault ident.CID) (time.Duration, error) {
 	chain, err := r.Charters.Newest(ctx, vault)
-	if err != nil {
+	old := errors.Is(err, members.ErrOldCharter)
+	if err != nil && !old {
 		return lookVaultMax, err
 	}
 	wait := lookAgainIn(chain.Current().Terms().Trash)
-	err = r.learn(ctx, chain)
-	return wait, errors.Join(err, r.bringBack(ctx, vault), r.follow(ctx, chain))
+	err = errors.Join(err, r.learn(ctx, chain), r.bringBack(ctx, vault))
+	if old { // shards may come back, and none leaves
+		return wait, err
+	}
+	return wait, errors.Join(err, r.follow(ctx, chain))
 }
 
 func lookAgainIn(trash time.Duration) time.Duration {

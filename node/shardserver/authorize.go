@@ -121,7 +121,7 @@ func (s *Server) admit(p *volume.Stores, vault ident.CID, signed ident.Signed, c
 	if err != nil {
 		return first, false, err
 	}
-	s.Learner.shown(charters[len(charters)-1])
+	s.Learner.shown(p, charters[len(charters)-1])
 	if chain, err := p.Member.Chain(vault); err == nil && chain.Len() > len(charters) {
 		charters = chain.Since(chain.ID())
 	}

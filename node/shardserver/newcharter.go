@@ -34,9 +34,9 @@ const (
 )
 
 // shown notes a charter that a peer has shown, and the owner has signed.
-func (l *CharterLearner) shown(ch ledger.Charter) {
+func (l *CharterLearner) shown(p *volume.Stores, ch ledger.Charter) {
 	if l != nil {
-		l.Charters.Shown.Note(ch)
+		l.Charters.Shown.Note(ch, p.Book.HasShards)
 	}
 }
 

@@ -53,7 +53,7 @@ func (s *session) Put(ctx context.Context, nonce shardrpc.Nonce, index int, desc
 			return err
 		}
 		defer done()
-		if err := p.Book.KeepCharter(s.vault, s.signed, s.from()); err != nil {
+		if err := s.keepCharter(p); err != nil {
 			return err
 		}
 		if err := p.Book.Arriving(key); err != nil {
@@ -63,11 +63,21 @@ func (s *session) Put(ctx context.Context, nonce shardrpc.Nonce, index int, desc
 			return err
 		}
 		s.Meters.Stored.Add(float64(size))
-		if err := p.Book.Arrived(key, s.device(), nonce, size, func() error { return recalled(ctx, p, key) }); err != nil || !s.steward() {
+		err = p.Book.Arrived(key, s.device(), nonce, size, func() error { return recalled(ctx, p, key) })
+		s.Learner.shown(p, s.charter) // it may have been forgotten while the vault had no shard here
+		if err != nil || !s.steward() {
 			return err
 		}
 		return p.Book.MarkCertified(s.vault, []ident.CID{key.Segment})
 	})
+}
+
+// keepCharter takes the vault's place here. A steward shows no grant, so its network does not become the vault's.
+func (s *session) keepCharter(p *volume.Stores) error {
+	if s.steward() {
+		return p.Book.KeepShownCharter(s.vault, s.signed, s.from())
+	}
+	return p.Book.KeepCharter(s.vault, s.signed, s.from())
 }
 
 // from names the network that brings this vault, "" for one that the operator has listed, or
