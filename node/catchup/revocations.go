@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
+	"sync"
 	"time"
 
 	"holdfast/internal/bg"
@@ -37,6 +39,10 @@ type RevocationsConfig struct {
 const (
 	revokedEvery   = 10 * time.Minute
 	revokedEntries = 4096 // of one vault in one run
+
+	glance        = time.Minute
+	glancesAtOnce = 8
+	slowVaults    = time.Hour // what has come by then stays
 )
 
 // NewRevocations returns a Revocations that is idle until Run is called.
@@ -82,17 +88,56 @@ func hasLiveLedger(p *volume.Stores, vault ident.CID) bool {
 	return err == nil && chain.Len() > len(successors) && p.Member.Seated(vault)
 }
 
-// followAll reads on in some vaults, one after another.
+// followAll reads on in the vaults of one network. A stolen device may be in its owner's, and invent
+// vaults there that take weeks each.
+//
+// SPEC: To learn of revocations, a holder gives each vault of a subnet a minute, eight at once, and
+// then the slower ones an hour together
 func (r *Revocations) followAll(ctx context.Context, vaults []ident.CID) error {
-	for _, v := range vaults {
-		if err := r.follow(ctx, v); err != nil {
-			r.Log.Debug("not all revocations are known", "vault", v.String(), "reason", err)
-		}
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
+	if len(vaults) > 1 {
+		vaults = r.glanceAll(ctx, vaults)
 	}
-	return nil
+	rand.Shuffle(len(vaults), func(i, j int) { vaults[i], vaults[j] = vaults[j], vaults[i] })
+	rest, cancel := context.WithTimeout(ctx, slowVaults)
+	defer cancel()
+	for _, v := range vaults {
+		if rest.Err() != nil {
+			break
+		}
+		r.logGap(v, r.follow(rest, v))
+	}
+	return ctx.Err()
+}
+
+// glanceAll gives each vault a short time, and returns those that needed more.
+func (r *Revocations) glanceAll(ctx context.Context, vaults []ident.CID) (slow []ident.CID) {
+	var all sync.WaitGroup
+	var mu sync.Mutex
+	slots := make(chan struct{}, glancesAtOnce)
+	for _, v := range vaults {
+		if slots <- struct{}{}; ctx.Err() != nil {
+			break
+		}
+		all.Go(func() {
+			defer func() { <-slots }()
+			short, cancel := context.WithTimeout(ctx, glance)
+			defer cancel()
+			r.logGap(v, r.follow(short, v))
+			if short.Err() != nil {
+				mu.Lock()
+				defer mu.Unlock()
+				slow = append(slow, v)
+			}
+		})
+	}
+	all.Wait()
+	return slow
+}
+
+func (r *Revocations) logGap(vault ident.CID, err error) {
+	if err != nil {
+		r.Log.Debug("not all revocations are known", "vault", vault.String(), "reason", err)
+	}
 }
 
 // follow reads on in one vault, from every member that answers.
@@ -104,8 +149,9 @@ func (r *Revocations) follow(ctx context.Context, vault ident.CID) error {
 	ctx, cancel := limitOf(ctx, chain.Current(), r.limit)
 	defer cancel()
 	var failed error
-	for _, m := range chain.Current().Members {
-		failed = errors.Join(failed, r.from(ctx, chain, m))
+	all := chain.Current().Members
+	for _, i := range rand.Perm(len(all)) { // there may be time for one only, and a liar must not always get it
+		failed = errors.Join(failed, r.from(ctx, chain, all[i]))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
