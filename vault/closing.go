@@ -65,10 +65,14 @@ func (s *Session) noteClosing(ctx context.Context, err error) {
 	if failed != nil {
 		s.Options.Log.Debug("cannot list other segments that are being released", "error", failed)
 	}
-	named = requests.ClosedWith(ctx, s.Council(), cases, named)
-	s.Avoid(named)
+	s.avoidFromNow(requests.ClosedWith(ctx, s.Council(), cases, named))
+}
+
+// avoidFromNow has nothing built on some segments, by this run or a later one.
+func (s *Session) avoidFromNow(segments []ident.CID) {
+	s.Avoid(segments)
 	known := s.knownClosing()
-	for _, id := range named {
+	for _, id := range segments {
 		known = append(known, id.Bytes()...)
 	}
 	local.WriteCache(s.closingPath(), known[max(0, len(known)-mostClosing*ident.CIDSize):])

@@ -1,0 +1,90 @@
+package vault_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p/shardrpc"
+	"holdfast/vault"
+	"holdfast/vault/charters"
+	"holdfast/vault/segments"
+)
+
+// New members vote before they have heard of earlier releases: for some seconds, or, as here, while they
+// doubt their clocks. A device that has not heard of one either must not build on its segments.
+func TestReleaseThatNewMembersLack(t *testing.T) {
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	all := operatorsOf(t, n)
+	m := createWith(t, n, func(c *vault.CreateOptions) { c.Operators = all[:2] })
+	first, second, kept := t.TempDir(), t.TempDir(), t.TempDir()
+	var gone []string
+	for _, dir := range []string{first, second} {
+		writeRandom(t, filepath.Join(dir, "file"), 1<<10)
+		gone = append(gone, m.backup(dir).ID())
+	}
+	writeRandom(t, filepath.Join(kept, "file"), 1<<10)
+	m.backup(kept)
+	stale := t.TempDir()
+	if err := os.CopyFS(stale, os.DirFS(m.home.Cache)); err != nil {
+		t.Fatal(err)
+	}
+	s := m.synced()
+	m.forget(s, m.owner(), gone...)
+	lane, err := segments.OfLane(t.Context(), s.Replica, s.Device(), 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, seg := range lane.Segments {
+		for i, node := range seg.Nodes {
+			eventually(t, "the shard is in the trash", func() bool {
+				has, err := s.Holder(node).Has(t.Context(), []shardrpc.Ref{{Segment: seg.CID, Index: i}})
+				return err == nil && !has[0]
+			})
+		}
+	}
+	former := s.Charter()
+	s.Close()
+
+	for _, name := range n.Names() {
+		if isMember(former, n.OperatorOf(name)) {
+			continue
+		}
+		later := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
+		if err := errors.Join(os.WriteFile(filepath.Join(n.NodeDir(name), "clock"), []byte(later), 0o600), n.Restart(t.Context(), name)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	keys, appoint := appointing(t, m)
+	m.changed(appoint)
+	out, err := m.change(charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[2], all[1]: all[3]}})
+	if !errors.Is(err, charters.ErrWaits) {
+		t.Fatal(err)
+	}
+	m.approve(out.Request, keys[0])
+	m.approve(out.Request, keys[1])
+	m.changed(charters.Change{Request: out.Request})
+
+	m.home.Cache = stale
+	for _, dir := range []string{first, second} {
+		m.backup(dir, kept)
+		m.restore("latest", dir)
+	}
+	if r := m.backup(kept); r.Segments > 2 {
+		t.Errorf("%d segments for what is still stored", r.Segments)
+	}
+}
+
+func isMember(ch ledger.Charter, operator string) bool {
+	for _, m := range ch.Members {
+		if m.Name == operator {
+			return true
+		}
+	}
+	return false
+}
