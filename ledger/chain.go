@@ -21,6 +21,7 @@ type step struct {
 	starts    []LaneStart // sorted by lane
 	base      int         // the step whose operators Waiting counts from
 	marked    int         // the step whose members CheckSuccession counts from
+	era       Era         // see beginsEra
 	waited    bool        // a request for it had passed
 	since     time.Time   // of the link's certificate
 	link      Link        // with body and acks
@@ -74,7 +75,7 @@ func (c Chain) Append(l Link) (Chain, error) {
 	}
 	next := step{
 		signed: s.Signed, charter: s.Charter, operators: s.Charter.Operators(), starts: s.Starts,
-		base: now.base, marked: now.marked, since: cert.Time(), link: l,
+		base: now.base, marked: now.marked, era: now.era, since: cert.Time(), link: l,
 	}
 	next.waited = s.Waited || s.Passed || s.Rescued.Request.Defined()
 	if s.Waited {
@@ -83,7 +84,11 @@ func (c Chain) Append(l Link) (Chain, error) {
 	if s.Passed && len(now.charter.Guardians) > 0 || !next.waited && len(admitsStrangers(c.Base(), now.charter, s.Charter, c.Base().Away())) > 0 {
 		next.base = len(c.steps)
 	}
-	return Chain{append(slices.Clip(c.steps), next)}, nil
+	steps := append(slices.Clip(c.steps), next)
+	if beginsEra(steps[next.base].charter, now.charter, s.Charter) {
+		steps[len(c.steps)].era++
+	}
+	return Chain{steps}, nil
 }
 
 // CheckSuccession checks what every reader of certified history holds: that a verified
@@ -152,11 +157,15 @@ func (c Chain) At(charter ident.CID) (Charter, bool) {
 
 // Under returns the charter under which an entry at a height of a lane stands.
 func (c Chain) Under(lane ident.PublicKey, height int64) Charter {
+	return c.under(lane, height).charter
+}
+
+func (c Chain) under(lane ident.PublicKey, height int64) *step {
 	i := len(c.steps) - 1
 	for i > 0 && startOf(c.steps[i].starts, lane).Height >= height {
 		i--
 	}
-	return c.steps[i].charter
+	return &c.steps[i]
 }
 
 // Since returns the charters from one on, to the newest; none if it is not there.

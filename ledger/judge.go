@@ -47,7 +47,7 @@ type Target struct {
 	// Since is when its retention began: the entry's time, or this member's own first
 	// sight of it if that is later.
 	Since time.Time
-	// Newer is how many newer complete snapshots of the same lane, source and identity there are
+	// Newer is how many newer complete snapshots of the same lane, source and era there are
 	// that are neither targets of this request nor released.
 	Newer int64
 }

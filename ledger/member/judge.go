@@ -143,10 +143,9 @@ func (v *vault) mayBeReplaced(x index, rec record) (bool, error) {
 }
 
 // countNewer counts for each target the newer complete snapshots of its lane and
-// source that stay. It goes down each lane once. Those of a later identity do not count: the owner's
-// key alone can name one that the owner cannot read.
+// source that stay. It goes down each lane once. Those of a later era do not count.
 //
-// SPEC: Only snapshots under the target's identity count.
+// SPEC: Only snapshots of the target's era count.
 func (x index) countNewer(chain ledger.Chain, r ledger.Request, entries []ledger.Entry, out []ledger.Target) error {
 	lowest := map[ident.PublicKey]int64{}
 	at := map[ident.CID]int{}
@@ -166,7 +165,7 @@ func (x index) countNewer(chain ledger.Chain, r ledger.Request, entries []ledger
 		}
 		counts := map[[16]byte]int64{}
 		for ; height >= low; height-- {
-			if chain.Under(lane, height).Identity != chain.Under(lane, height+1).Identity {
+			if chain.EraOf(lane, height) != chain.EraOf(lane, height+1) {
 				clear(counts)
 			}
 			id, rec, err := x.atHeight(lane, height)

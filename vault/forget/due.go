@@ -60,8 +60,8 @@ func (pl *Planner) postpone(ctx context.Context, cases []requests.Case, early bo
 		switch {
 		case e != (ledger.Expiry{}) && !early:
 			why := fmt.Sprintf("routine expiry applies once there are %d newer snapshots", e.Newer)
-			if pl.requests.IdentityOf(l) != pl.Charter().Identity {
-				why += " from before the key was rotated; otherwise use --phrase-file"
+			if pl.requests.EraOf(l) != pl.Chain().Era() {
+				why += " from before " + pl.eraEnded(l) + "; otherwise use --phrase-file"
 			}
 			c.Later[l.CID] = Wait{l.Time.Add(time.Duration(e.After) * time.Second), why}
 		case waits:
@@ -69,6 +69,14 @@ func (pl *Planner) postpone(ctx context.Context, cases []requests.Case, early bo
 		}
 	}
 	return nil
+}
+
+// eraEnded says what has happened since an entry of a former era.
+func (pl *Planner) eraEnded(l history.Link) string {
+	if pl.Chain().Under(l.Entry.Lane, l.Entry.Height).Identity != pl.Charter().Identity {
+		return "the key was rotated"
+	}
+	return "the members changed"
 }
 
 // retained notes a snapshot whose retention is not over.

@@ -151,21 +151,21 @@ func (desk *Desk) TermsOf(links ...history.Link) ledger.Terms {
 	return ledger.Strictest(charters...)
 }
 
-// IdentityOf returns the number of the identity under which an entry was made.
-func (desk *Desk) IdentityOf(l history.Link) int64 {
-	return desk.Chain().Under(l.Entry.Lane, l.Entry.Height).Identity
+// EraOf returns the era in which an entry was made.
+func (desk *Desk) EraOf(l history.Link) ledger.Era {
+	return desk.Chain().EraOf(l.Entry.Lane, l.Entry.Height)
 }
 
 // newerComplete reports whether there are so many complete snapshots behind the first
-// of a lane's links, of the same source and identity, that stay. The last ones of a former identity
+// of a lane's links, of the same source and era, that stay. The last ones of a former era
 // stay even if they are to leave, since they never expire.
 func (desk *Desk) newerComplete(ctx context.Context, links []history.Link, leaving map[ident.CID]bool, want int64) (bool, error) {
-	identity := desk.IdentityOf(links[0])
-	if identity != desk.Charter().Identity {
+	era := desk.EraOf(links[0])
+	if era != desk.Chain().Era() {
 		leaving = nil
 	}
 	for _, l := range links[1:] {
-		if want <= 0 || desk.IdentityOf(l) != identity {
+		if want <= 0 || desk.EraOf(l) != era {
 			break
 		}
 		if l.Entry.Kind != ledger.KindSnapshot || l.Entry.Source != links[0].Entry.Source || leaving[l.CID] || desk.Releases.IsForgotten(l.CID) {
