@@ -185,16 +185,11 @@ func (s *Store) expireKeys(now time.Time) error {
 	return nil
 }
 
-// awaitsSuccessor reports whether k is the key for the successor of a frozen charter. That
-// successor may be certified already, and then comes into force however late.
+// awaitsSuccessor reports whether k is the key for the successor of a charter in force. That
+// successor may be certified already, without this member, and then comes into force however late.
 func (s *Store) awaitsSuccessor(k voteKey) bool {
 	v, err := s.vault(k.vault)
-	if err != nil {
-		return false
-	}
-	charter, frozen := v.inForce().CID(), false
-	err = v.read(func(x index) error { frozen = x.frozen(charter); return nil })
-	return k.nonce == ledger.KeyNonce(charter) && (frozen || err != nil)
+	return err == nil && k.nonce == ledger.KeyNonce(v.inForce().CID())
 }
 
 // overdue returns the pending keys whose time is over.

@@ -119,9 +119,26 @@ func TestKeyOutlastsAFreeze(t *testing.T) {
 	}
 	g.freeze(0, g.vault.Next(nil))
 	g.after = member.PendingKeyOfVault + day
-	g.renewal(0, 1) // asking for another key expires the old ones
-	if frozen, thawed := g.keys(0), g.keys(1); frozen != 2 || thawed != 1 {
-		t.Errorf("%d keys at the frozen member and %d at the other, want 2 and 1", frozen, thawed)
+	g.renewal(0, 1) // asking for another key expires old ones
+	if frozen, thawed := g.keys(0), g.keys(1); frozen != 2 || thawed != 2 {
+		t.Errorf("%d keys at the frozen member and %d at the other, want 2 each", frozen, thawed)
+	}
+}
+
+// The words can have a successor certified without a member, and withhold it for as long as they like.
+func TestWithheldSuccessorCostsNoVoteKey(t *testing.T) {
+	g := newGuarded(t)
+	word := must(g.stores[3].Key(g.id(), ledger.KeyNonce(g.vault.Charter.CID()), "thief"))
+	absent := g.vault.Members[3].Certificate
+	key := must(ledger.VerifyMemberKey(word, must(ledger.VerifyNodeCertificate(absent)), g.id(), ledger.KeyNonce(g.vault.Charter.CID())))
+	withheld := g.succeed(g.vault.Next(func(c *ledger.Charter) {
+		c.Members[3].Vote, c.Keys = key.Vote, []ledger.KeyProof{{Word: word, Cert: absent}}
+	}), false, 0, 1, 2)
+	g.after = member.PendingKeyOfVault + day
+	mustNot(t, g.stores[3].SweepKeys())
+	g.adopt(3, withheld)
+	if m, lost := g.stores[3].VotesLost(g.id()); m.Vote != key.Vote || lost {
+		t.Errorf("the absent member is listed with key %s, lost: %v", m.Vote.Short(), lost)
 	}
 }
 
