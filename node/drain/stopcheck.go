@@ -266,11 +266,7 @@ func (s *StopChecker) ask(ctx context.Context, vault ident.CID, here held, answe
 	if v.chain, v.charter = chain, chain.Current(); !v.charter.Admits(s.Operator) {
 		return v, errRemoved
 	}
-	for _, c := range chain.Since(chain.ID()) {
-		if !slices.ContainsFunc(v.shares, func(s share) bool { return s.code == c.Coded() }) {
-			v.shares = append(v.shares, share{c.Coded(), chain.Share(c.Coded())})
-		}
-	}
+	v.shares = sharesOf(chain)
 	nonce, err := members.NewNonce()
 	if err != nil {
 		return v, err
@@ -296,6 +292,22 @@ func (s *StopChecker) ask(ctx context.Context, vault ident.CID, here held, answe
 		return answering[node] && (members == 0 || servesAs(h.State) && h.Missing == 0)
 	}
 	return v, nil
+}
+
+// sharesOf returns the largest share of each code that a vault has had. With fewer operators than n, a
+// backup divides a segment among the members and only those other operators that are up.
+func sharesOf(chain ledger.Chain) (shares []share) {
+	for _, c := range chain.Since(chain.ID()) {
+		code := c.Coded()
+		i := slices.IndexFunc(shares, func(s share) bool { return s.code == code })
+		if i < 0 {
+			i, shares = len(shares), append(shares, share{code, chain.Share(code)})
+		}
+		if c.Operators() < code.N {
+			shares[i].most = max(shares[i].most, code.Share(len(c.Members)))
+		}
+	}
+	return shares
 }
 
 // reportedHolders are the nodes with which some member's ledger places shards.

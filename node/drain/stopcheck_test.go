@@ -203,6 +203,33 @@ func TestCanStopWithOlderSegments(t *testing.T) {
 	}
 }
 
+// With fewer operators than n, a backup shares out the shards of admitted operators that are down.
+func TestCanStopWithUnevenShares(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t)
+	device := ledgertest.Key("full")
+	session, err := s.Open(device.Public(), shardrpc.Credential{Charter: s.Vault.Signed, Grant: s.Vault.Grant(device, ledger.Full)})
+	must(t, err)
+	up, code := slices.Clone(s.Vault.Members[:3]), erasure.Code{K: 8, N: 16}
+	for i := range 4 {
+		m := ledgertest.NewMember(fmt.Sprint("joiner-", i))
+		up = append(up, m)
+		succeed(t, s, func(c *ledger.Charter) {
+			c.Admitted = append(slices.Clone(c.Admitted), m.Operator.Public())
+			slices.SortFunc(c.Admitted, ident.PublicKey.Compare)
+		})
+	}
+	succeed(t, s, func(c *ledger.Charter) { c.Code = ledger.Code(code) }) // an even share is two
+	g := storetest.NewSegment(t, code, 40_000, 3)
+	for i := range 4 {
+		s.MustPut(session, g, i)
+	}
+	leave(t, s, true)
+	if can, got := checkStopWith(t, s.Bench, up, nil); !can || got.Worst != 12 {
+		t.Errorf("four shards of a segment are here: %+v", got)
+	}
+}
+
 // A holder that answers without its shards and an absent operator that the audits do not list are two losses.
 func TestCanStopAddsLossesToUnauditedHolders(t *testing.T) {
 	t.Parallel()
