@@ -175,7 +175,7 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 	}
 	n.drainer = drain.NewDrainer(drain.DrainerConfig{
 		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent,
-		RefuseCommits: n.policy.RefuseCommits, Witnesses: n.charters.Witnesses, Now: n.now, Log: n.log,
+		RefuseCommits: n.policy.RefuseCommits, Witnesses: n.charters.Witnesses, Doubt: n.clock.Doubt, Now: n.now, Log: n.log,
 		Members: n.placerAt(l), Greet: n.host.Greet,
 		Holder: func(chain ledger.Chain, node ident.PublicKey) drain.Holder { return n.stop.Holder(chain, node) },
 		At: func(node ident.PublicKey) ledgerrpc.Counter {

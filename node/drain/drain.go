@@ -29,10 +29,12 @@ import (
 // signed words of a quorum of each vault's members that nothing is left here.
 type Drainer struct {
 	DrainerConfig
-	loop *bg.Loop
+	loop    *bg.Loop
+	started time.Time
 
 	again   time.Time // not asked before; of the loop alone
 	doubted time.Time // when this drain first found unconfirmed shards; likewise
+	marked  bool      // the receipt on disk, if any, says that the drain has resumed; likewise
 
 	replaced map[ident.CID]time.Time // when this drain first found the node among a vault's former members; likewise
 
@@ -53,6 +55,7 @@ type DrainerConfig struct {
 	Intent        func() policy.Intent
 	RefuseCommits func(receipts bool) // whether commits get receipts no more
 	Witnesses     members.Witnesses
+	Doubt         func() error // of this machine's clock
 	Now           func() time.Time
 	Log           *slog.Logger
 }
@@ -101,7 +104,7 @@ type VaultStatus struct {
 
 // NewDrainer returns a Drainer that is idle until Run is called.
 func NewDrainer(config DrainerConfig) *Drainer {
-	d := &Drainer{DrainerConfig: config}
+	d := &Drainer{DrainerConfig: config, started: config.Now()}
 	d.loop = bg.NewLoop("follow the drain", drainEvery, d.runOnce, bg.Log(d.Log))
 	return d
 }
@@ -143,7 +146,7 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 		return nil
 	}
 	if before == nil || !before.Since.Equal(since) {
-		d.doubted, d.replaced = time.Time{}, map[ident.CID]time.Time{}
+		d.doubted, d.marked, d.replaced = time.Time{}, false, map[ident.CID]time.Time{}
 	}
 	began := d.Now()
 	s, err := d.count(ctx, since, before)
@@ -169,7 +172,11 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 		}
 	}
 	d.set(s)
-	return nil
+	if s.Shards > 0 && !d.marked {
+		err = markResumed(d.receiptPath(since), s.Shards)
+		d.marked = err == nil
+	}
+	return err
 }
 
 // end asks once more, now that nothing new can come, and writes the receipt.
@@ -371,6 +378,11 @@ func (d *Drainer) finish(s *Status) (string, error) {
 		}
 		r.Vaults = append(r.Vaults, one)
 	}
-	path := filepath.Join(d.Dir, receiptsName, fmt.Sprintf("drain-%s.json", s.Since.UTC().Format("20060102T150405Z")))
+	path := d.receiptPath(s.Since)
+	d.marked = false
 	return path, r.write(path)
+}
+
+func (d *Drainer) receiptPath(since time.Time) string {
+	return filepath.Join(d.Dir, receiptsName, fmt.Sprintf("drain-%s.json", since.UTC().Format("20060102T150405Z")))
 }

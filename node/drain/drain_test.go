@@ -45,6 +45,7 @@ type draining struct {
 	who    *nodetest.FakeWitnesses
 	left   int64             // shards that are placed here, as members say
 	named  []ident.PublicKey // the holder that each member names; the other members are silent
+	doubt  error             // of the node's clock
 	*Drainer
 }
 
@@ -61,6 +62,7 @@ func drainingOn(t *testing.T, b *nodetest.Bench) *draining {
 		Members: func(node ident.PublicKey) release.Placer { return names{d: d, node: node} },
 		Holder:  func(_ ledger.Chain, node ident.PublicKey) Holder { return namedHolder(node) },
 		Greet:   greet,
+		Doubt:   func() error { return d.doubt },
 		At: func(node ident.PublicKey) ledgerrpc.Counter {
 			for i, m := range d.Vault.Members {
 				if m.Node.Public() == node {
@@ -186,6 +188,26 @@ func TestDrainForgetsWhatWasGivenUp(t *testing.T) {
 	d.Clock.Advance(settleTime)
 	if got := d.look(t); !got.Done {
 		t.Errorf("an hour later: %+v", got)
+	}
+}
+
+// A clock that jumps ahead makes the shards of an open commit look old.
+func TestDrainInDoubtWaitsForCommits(t *testing.T) {
+	t.Parallel()
+	d, _ := withOldShard(t)
+	d.doubt, d.named = ledger.ErrClockDoubt, []ident.PublicKey{nowhere, nowhere, nowhere}
+	d.who.Says = d.Say(locked, locked, locked, locked)
+	if got := d.look(t); got.Done || !strings.Contains(got.Waits, ledger.ErrClockDoubt.Error()) {
+		t.Fatalf("done %v: %s", got.Done, got.Waits)
+	}
+	d.doubt, d.Drainer = nil, NewDrainer(d.DrainerConfig)
+	if got := d.look(t); got.Done {
+		t.Fatal("done at once after a restart")
+	}
+	d.doubt = ledger.ErrClockDoubt
+	d.who.Says, d.named = d.Say(certified, certified, certified), []ident.PublicKey{keeps, keeps, keeps}
+	if got := d.look(t); !got.Done {
+		t.Error("it is certified, and the shard has moved:", got.Waits)
 	}
 }
 

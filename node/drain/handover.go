@@ -21,11 +21,15 @@ const handoverTime = time.Hour
 // counts from first sight, since a charter can come into force long after its date.
 func (d *Drainer) handsOver(vaults []VaultStatus) bool {
 	now := d.Now()
+	asked := now.Add(-catchup.FormerFor)
+	if d.Doubt() != nil {
+		asked = time.Time{} // any charter may be recent
+	}
 	for _, v := range vaults {
 		if v.chain.IsZero() {
 			continue
 		}
-		former := v.chain.Former(now.Add(-catchup.FormerFor))
+		former := v.chain.Former(asked)
 		since, known := d.replaced[v.id]
 		switch {
 		case !slices.ContainsFunc(former, func(m ledger.Member) bool { return m.Node == d.Keys.Cert.Node }):

@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/catchup"
 	"holdfast/node/nodetest"
 	"holdfast/p2p/ledgerrpc"
 )
@@ -37,7 +38,8 @@ func TestDrainWaitsForNewMembers(t *testing.T) {
 	for name, c := range map[string]struct {
 		stay  int
 		waits bool
-	}{"it goes alone": {3, false}, "another goes too": {2, true}} {
+		jumps bool
+	}{"it goes alone": {3, false, false}, "another goes too": {2, true, false}, "and its clock jumps": {2, true, true}} {
 		t.Run(name, func(t *testing.T) {
 			v := guardedVault(t)
 			d := drainingOn(t, nodetest.NewBenchOf(t, t.TempDir(), v, 3))
@@ -54,6 +56,10 @@ func TestDrainWaitsForNewMembers(t *testing.T) {
 			must(t, err)
 			must(t, d.Ledgers.Adopt(t.Context(), v.ID(), encoded, body))
 			d.At = func(ident.PublicKey) ledgerrpc.Counter { return silentCounter{} } // to a removed operator
+			if c.jumps {
+				d.Clock.Advance(2 * catchup.FormerFor)
+				d.doubt = ledger.ErrClockDoubt
+			}
 			for range 2 {
 				got := d.look(t)
 				if got.Done == c.waits || (got.Receipt == "") != c.waits || strings.Contains(got.Waits, "new members") != c.waits {

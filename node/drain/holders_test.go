@@ -174,6 +174,25 @@ func TestDrainIsNotDoneOnceShardsCountAgain(t *testing.T) {
 	}
 }
 
+// The receipt on disk must not call a node empty that is needed again, also after a restart.
+func TestResumedDrainMarksItsReceipt(t *testing.T) {
+	t.Parallel()
+	d, _ := withOldShard(t)
+	path := d.look(t).Receipt
+	for _, restart := range []bool{false, true} {
+		if restart {
+			d.Drainer = &Drainer{DrainerConfig: d.DrainerConfig}
+		}
+		for _, left := range []int64{2, 0} {
+			d.left = left
+			d.look(t)
+			if r, err := VerifyReceipt(path); err != nil || r.Unconfirmed != left {
+				t.Errorf("restart %v, %d shards count: the receipt has %d unconfirmed: %v", restart, left, r.Unconfirmed, err)
+			}
+		}
+	}
+}
+
 type silentCounter struct{}
 
 func (silentCounter) Held(context.Context, ident.CID, [16]byte, ident.PublicKey) (ident.Signed, error) {

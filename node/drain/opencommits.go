@@ -3,6 +3,7 @@ package drain
 import (
 	"context"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -50,6 +51,20 @@ func (d *Drainer) settled(ctx context.Context, vaults []VaultStatus) error {
 	}
 	// What has arrived is held for as long from then on.
 	lately := d.Now().Add(book.Hold - settleTime).UnixMilli()
+	doubt := d.Doubt()
+	// Any shard may be recent if the clock is in doubt, or was set before the node started.
+	if doubt != nil || d.Now().Sub(d.started) < settleTime {
+		lately = math.MinInt64
+	}
+	err := d.knownAfter(ctx, charters, lately)
+	if err != nil && doubt != nil {
+		return fmt.Errorf("%w; %w", err, doubt)
+	}
+	return err
+}
+
+// knownAfter calls checkKnown for the shards that are held beyond a time in ms.
+func (d *Drainer) knownAfter(ctx context.Context, charters map[ident.CID]ledger.Charter, lately int64) error {
 	return d.Volume.Use(ctx, func(p *volume.Stores) error {
 		var after store.Key
 		for {

@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"errors"
 	"fmt"
+	"io/fs"
 	"path/filepath"
 	"slices"
 	"time"
@@ -84,6 +85,20 @@ func (r Receipt) write(path string) error {
 		return fmt.Errorf("write receipt of the drain: %w", err)
 	}
 	return nil
+}
+
+// markResumed notes in a drain's receipt, if it has one, that shards count here again. The file is
+// kept: one liar can resume a drain, and members sign nothing new for a removed operator.
+func markResumed(path string, shards int64) error {
+	r, err := VerifyReceipt(path)
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, ErrReceipt) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	r.Unconfirmed = max(r.Unconfirmed, shards)
+	return r.write(path)
 }
 
 // VerifyReceipt reads a receipt and verifies all of it.
