@@ -2,43 +2,101 @@ package vault
 
 import (
 	"context"
+	"path/filepath"
+	"slices"
 	"sync"
+	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/index"
+	"holdfast/vault/local"
 	"holdfast/vault/poll"
 	"holdfast/vault/segments"
 )
 
 // Members that are new, or have lost their stores, vote before they have heard of the releases of earlier
 // charters. They would certify a snapshot whose segments are in the trash, or erased. Holders follow
-// such a release no further until these members confirm it, so it is enough to ask them once.
+// such a release no further until these members confirm it, so one confirmation lasts for the charter.
+// Only confirmations are relied on: silence, or a cache that is lost, has the holders asked again.
 //
-// SPEC: Before its first entry under a new charter, a writer asks the holders of its segments by `has`
+// SPEC: A writer relies on a segment of an earlier charter only once its holders have confirmed k shards by `has`
 
-// leaveDropped has nothing built on segments that holders have dropped under an earlier charter.
+// leaveDropped has nothing built on segments that holders may have dropped under an earlier charter.
 func (c *commit) leaveDropped(ctx context.Context) {
-	if head, ok := c.History.Head(c.Device()); !ok || head.Entry.Charter == c.Charter().CID() {
+	confirmed := c.readConfirmed()
+	asked := c.segmentsToConfirm(confirmed)
+	if len(asked) == 0 {
 		return
 	}
-	var asked []index.Segment
-	for _, seg := range c.before.Segments {
-		if !c.Index.IsReleased(seg.CID) {
-			asked = append(asked, seg)
-		}
-	}
-	confirmed, deniers := c.askHolders(ctx, asked)
-	var dropped []ident.CID
-	for _, seg := range asked {
-		// Liars alone must not have everything sent again when the others are slow.
+	said := c.askHolders(ctx, asked)
+	var held []int64
+	var dropped, unsure []ident.CID
+	for i, seg := range asked {
 		liars := min(c.Charter().Faults(), countNodes(seg)/2)
-		if len(deniers[seg.CID]) > liars && confirmed[seg.CID] < segments.DataRows(c.Replica, seg) {
+		switch {
+		case said[i].shards >= segments.DataRows(c.Replica, seg) && said[i].confirmers > liars:
+			held = append(held, seg.Number)
+		case said[i].deniers > liars:
 			dropped = append(dropped, seg.CID)
+		default:
+			unsure = append(unsure, seg.CID)
 		}
 	}
+	c.Avoid(unsure)
 	if len(dropped) > 0 {
 		c.avoidFromNow(dropped)
+	}
+	c.writeConfirmed(confirmed.Union(ledger.NewSpans(held...)))
+}
+
+// segmentsToConfirm returns the lane's segments of earlier charters that are neither confirmed nor avoided.
+func (c *commit) segmentsToConfirm(confirmed ledger.Spans) (out []index.Segment) {
+	inForce, current := c.Charter().CID(), map[ident.CID]bool{}
+	for _, l := range c.History.Lanes[c.Device()] {
+		if l.Entry.Charter == inForce {
+			current[l.CID] = true
+		}
+	}
+	for _, seg := range c.before.Segments {
+		if !current[seg.Entry] && !confirmed.Contains(seg.Number) && !c.Index.IsReleased(seg.CID) {
+			out = append(out, seg)
+		}
+	}
+	return out
+}
+
+// confirmedFile is the file in the cache with the segments of this lane that holders have confirmed.
+type confirmedFile struct {
+	Charter ident.CID `cbor:"charter"` // in force then
+	Numbers []int64   `cbor:"numbers"` // as spans
+}
+
+const (
+	confirmedName    = "confirmed"
+	confirmedContext = "holdfast 2026-12 confirmed segments of a lane in the cache v1"
+	confirmedLimit   = 2 << 20
+)
+
+func (s *Session) confirmedPath() string { return filepath.Join(s.History.Dir, confirmedName) }
+
+// readConfirmed returns the numbers of the segments that were confirmed under the charter in force.
+func (s *Session) readConfirmed() ledger.Spans {
+	var f confirmedFile
+	p, ok := local.ReadTagged(s.confirmedPath(), s.CacheKey(confirmedContext), confirmedLimit)
+	if !ok || wire.Decode(p, &f) != nil || f.Charter != s.Charter().CID() {
+		return nil
+	}
+	numbers, _ := ledger.ParseSpans(f.Numbers) // none if they are not valid
+	return numbers
+}
+
+func (s *Session) writeConfirmed(numbers ledger.Spans) {
+	numbers = numbers[max(0, len(numbers)-ledger.MaxSpans):]
+	if p, err := wire.Encode(confirmedFile{s.Charter().CID(), numbers.Pairs()}); err == nil {
+		local.WriteTagged(s.confirmedPath(), s.CacheKey(confirmedContext), p)
 	}
 }
 
@@ -52,9 +110,15 @@ func countNodes(seg index.Segment) int {
 	return len(nodes)
 }
 
-// askHolders returns, by segment, how many shards holders confirm, and the nodes that say they lack one.
-func (s *Session) askHolders(ctx context.Context, asked []index.Segment) (confirmed map[ident.CID]int, deniers map[ident.CID]map[ident.PublicKey]bool) {
-	confirmed, deniers = map[ident.CID]int{}, map[ident.CID]map[ident.PublicKey]bool{}
+// holdersSay is what the holders of one segment answer.
+type holdersSay struct {
+	shards     int // that they confirm
+	confirmers int // nodes that confirm one
+	deniers    int // nodes that lack one
+}
+
+// askHolders returns an answer for each segment.
+func (s *Session) askHolders(ctx context.Context, asked []index.Segment) []holdersSay {
 	placed := map[ident.PublicKey][]shardrpc.Ref{}
 	for _, seg := range asked {
 		for i, node := range seg.Nodes {
@@ -63,8 +127,10 @@ func (s *Session) askHolders(ctx context.Context, asked []index.Segment) (confir
 			}
 		}
 	}
-	ctx, cancel := context.WithTimeout(ctx, poll.WriteLimit)
+	// A long list on a slow line must not have everything sent again.
+	ctx, cancel := context.WithTimeout(ctx, poll.WriteLimit+poll.AskLimit*time.Duration(len(asked)/shardrpc.MaxHas))
 	defer cancel()
+	said := make([]holdersSay, len(asked))
 	var mu sync.Mutex
 	var group sync.WaitGroup
 	for node, refs := range placed {
@@ -76,18 +142,34 @@ func (s *Session) askHolders(ctx context.Context, asked []index.Segment) (confir
 			}
 			mu.Lock()
 			defer mu.Unlock()
-			for i, ref := range refs {
-				switch {
-				case has[i]:
-					confirmed[ref.Segment]++
-				case deniers[ref.Segment] == nil:
-					deniers[ref.Segment] = map[ident.PublicKey]bool{node: true}
-				default:
-					deniers[ref.Segment][node] = true
-				}
+			for i, seg := range asked {
+				n := count(seg.Nodes, node)
+				said[i].add(has[:n])
+				has = has[n:]
 			}
 		})
 	}
 	group.Wait()
-	return confirmed, deniers
+	return said
+}
+
+// add takes in what one node says of its shards of the segment.
+func (h *holdersSay) add(has []bool) {
+	if n := count(has, true); n > 0 {
+		h.shards += n
+		h.confirmers++
+	}
+	if slices.Contains(has, false) {
+		h.deniers++
+	}
+}
+
+// count returns how often a value is in a list.
+func count[T comparable](list []T, value T) (n int) {
+	for _, v := range list {
+		if v == value {
+			n++
+		}
+	}
+	return n
 }

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
+	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/segments"
@@ -19,24 +20,25 @@ import (
 // doubt their clocks. A device that has not heard of one either must not build on its segments.
 func TestReleaseThatNewMembersLack(t *testing.T) {
 	t.Parallel()
+	const size = 8 << 10
 	n := newNetwork(t, 4, 4)
 	all := operatorsOf(t, n)
 	m := createWith(t, n, func(c *vault.CreateOptions) { c.Operators = all[:2] })
-	first, second, kept := t.TempDir(), t.TempDir(), t.TempDir()
+	first, second, third, kept := t.TempDir(), t.TempDir(), t.TempDir(), t.TempDir()
 	var gone []string
-	for _, dir := range []string{first, second} {
-		writeRandom(t, filepath.Join(dir, "file"), 1<<10)
+	for _, dir := range []string{first, second, third} {
+		writeRandom(t, filepath.Join(dir, "file"), size)
 		gone = append(gone, m.backup(dir).ID())
 	}
-	writeRandom(t, filepath.Join(kept, "file"), 1<<10)
+	writeRandom(t, filepath.Join(kept, "file"), size)
 	m.backup(kept)
-	stale := t.TempDir()
-	if err := os.CopyFS(stale, os.DirFS(m.home.Cache)); err != nil {
+	stale, staleToo := t.TempDir(), t.TempDir()
+	if err := errors.Join(os.CopyFS(stale, os.DirFS(m.home.Cache)), os.CopyFS(staleToo, os.DirFS(m.home.Cache))); err != nil {
 		t.Fatal(err)
 	}
 	s := m.synced()
 	m.forget(s, m.owner(), gone...)
-	lane, err := segments.OfLane(t.Context(), s.Replica, s.Device(), 2)
+	lane, err := segments.OfLane(t.Context(), s.Replica, s.Device(), 3)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -70,14 +72,30 @@ func TestReleaseThatNewMembersLack(t *testing.T) {
 	m.approve(out.Request, keys[1])
 	m.changed(charters.Change{Request: out.Request})
 
+	// The holders are away during the first backup.
 	m.home.Cache = stale
-	for _, dir := range []string{first, second} {
-		m.backup(dir, kept)
-		m.restore("latest", dir)
+	for _, holder := range former.Members {
+		if _, err := n.Break(t.Context(), testnet.Kill, "operator="+holder.Name); err != nil {
+			t.Fatal(err)
+		}
 	}
-	if r := m.backup(kept); r.Segments > 2 {
-		t.Errorf("%d segments for what is still stored", r.Segments)
+	m.backup(first)
+	for _, holder := range former.Members {
+		if _, err := n.Heal(t.Context(), "operator="+holder.Name); err != nil {
+			t.Fatal(err)
+		}
 	}
+	m.restore("latest", first)
+	m.backup(second)
+	m.restore("latest", second)
+	if r := m.backup(kept); r.Snapshot.Stats.Added >= size {
+		t.Errorf("%d bytes added for what is still stored", r.Snapshot.Stats.Added)
+	}
+
+	// The cache has not kept what the holders said.
+	m.home.Cache = staleToo
+	m.backup(third)
+	m.restore("latest", third)
 }
 
 func isMember(ch ledger.Charter, operator string) bool {
