@@ -24,6 +24,7 @@ type archivedLink struct {
 	key     [2]uint64
 	size    int64 // as it was when it came up
 	mtime   Time
+	ctime   Time
 	content linkedContent // only if known
 	known   bool
 	names   uint64 // that came up
@@ -48,7 +49,7 @@ func (l *archivedLinks) claim(ctx context.Context, j *fileJob, id identity, r *a
 		if len(l.files) >= l.most {
 			maps.DeleteFunc(l.files, func(_ [2]uint64, f *archivedLink) bool { return f.known })
 		}
-		f = &archivedLink{key: key, size: j.node.Size, mtime: j.node.MTime, names: 1}
+		f = &archivedLink{key: key, size: j.node.Size, mtime: j.node.MTime, ctime: j.node.CTime, names: 1}
 		l.files[key] = f
 		j.link = f
 		l.mu.Unlock()
@@ -58,6 +59,10 @@ func (l *archivedLinks) claim(ctx context.Context, j *fileJob, id identity, r *a
 		j.node.Link = [2]int64{} // it changed since: another content, so a file of its own
 		l.mu.Unlock()
 		return true
+	}
+	if f.ctime != j.node.CTime { // it has got or lost a name, or is another file: some shares repeat inode numbers
+		l.mu.Unlock()
+		return true // a restore joins only names with the same content
 	}
 	if f.names++; f.names >= id.links {
 		delete(l.files, key) // no other name will come
