@@ -174,7 +174,7 @@ func meet(a, b string) bool { return within(a, b) || within(b, a) }
 // what is at a path of it.
 func (s Snapshot) Lacks(at string) bool {
 	at = path.Clean("/" + at)
-	return slices.ContainsFunc(s.Info.Emptied, func(p []byte) bool { return meet(snapshot.PathIn(string(p)), at) })
+	return s.Info.EmptiedMore() || slices.ContainsFunc(s.Info.Emptied, func(p []byte) bool { return meet(snapshot.PathIn(string(p)), at) })
 }
 
 // Newest returns the newest complete snapshot of each source: of one device, one host and the

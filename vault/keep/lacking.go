@@ -18,7 +18,7 @@ type Content interface {
 // has it. If that lacks a part of the path in turn, the search continues for the part.
 //
 // Where a snapshot lacks more paths than it names, any older one that lacks fewer may hold a last
-// copy: these stay, back to one that names all it lacks.
+// copy: these stay, back to one that names all it lacks. Without a count, any may lack fewer.
 //
 // The last checkpoint of an unfinished backup stays if it has a wanted path. It may have only a part
 // of it, so the search continues.
@@ -34,7 +34,7 @@ func keepLacking(newestFirst []Decision) {
 			}
 			continue
 		}
-		if unnamed != nil && (!d.LacksMore || d.Unread < unnamed.Unread) {
+		if unnamed != nil && (!d.LacksMore || unnamed.Uncounted || d.Unread < unnamed.Unread) {
 			wanted, unnamed = append([]string{"/"}, wanted...), nil
 		}
 		needed := first

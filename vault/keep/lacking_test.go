@@ -11,7 +11,8 @@ import (
 )
 
 // content is a snapshot as words: /p is lacking, -/p did not exist, x/p was excluded, and each + is
-// a lacking path that is not named. With ? it is a checkpoint, and with = of the same run as the one before.
+// a lacking path that is not named; * are unnamed ones without a count. With ? it is a checkpoint,
+// and with = of the same run as the one before.
 type content []string
 
 func (c content) Covers(p string) bool { return !slices.Contains(c, "x"+p) }
@@ -31,6 +32,8 @@ func TestLastCopyStays(t *testing.T) {
 		"+ /a, + /a, + + /a":      "12",
 		", + /a, /b":              "012",
 		", + /b, + + /b, + /a /b": "0123",
+		",, * /a, * /a":           "123",
+		", * /a, * /a,":           "3",
 		"?, /a, /a":               "02",
 		"?, ? =, /a":              "12",
 		"?, = /a":                 "1",
@@ -47,7 +50,7 @@ func TestLastCopyStays(t *testing.T) {
 			if !slices.Contains(words, "=") {
 				began = began.Add(time.Hour)
 			}
-			group = append(group, keep.Snapshot{ID: fmt.Sprint(i), Number: int64(i + 1), Began: began, Partial: slices.Contains(words, "?"), Lacks: lacks, LacksMore: slices.Contains(words, "+"), Unread: int64(strings.Count(night, "+")), Content: content(words)})
+			group = append(group, keep.Snapshot{ID: fmt.Sprint(i), Number: int64(i + 1), Began: began, Partial: slices.Contains(words, "?"), Lacks: lacks, LacksMore: strings.ContainsAny(night, "+*"), Uncounted: slices.Contains(words, "*"), Unread: int64(strings.Count(night, "+")), Content: content(words)})
 		}
 		if got := strings.Join(staying(keep.Policy{Last: 1}.Apply(group)), ""); got != want {
 			t.Errorf("%q: %s stay, want %s", nights, got, want)

@@ -50,6 +50,7 @@ type Snapshot struct {
 	Lacks     []string // paths in the snapshot that were emptied or could not be read
 	LacksMore bool     // Lacks does not name them all
 	Unread    int64    // how many paths could not be read, named or not
+	Uncounted bool     // with LacksMore: it lacks more than Unread tells
 	Content   Content  // may be nil if no snapshot of the group lacks anything
 }
 

@@ -59,9 +59,9 @@ func (s Snapshot) UnreadAround(sub string, o RestoreOptions) (first Unread, foun
 }
 
 // EmptiedIn reports whether a restore of sub with the patterns of o touches a source that was empty
-// during the backup and held files before.
+// during the backup and held files before, or may do so.
 func (s Snapshot) EmptiedIn(sub string, o RestoreOptions) bool {
-	return slices.ContainsFunc(s.Emptied, func(p []byte) bool {
+	return s.EmptiedMore() || slices.ContainsFunc(s.Emptied, func(p []byte) bool {
 		at := PathIn(string(p))
 		rel, in := strings.CutPrefix(at, strings.TrimSuffix(sub, "/"))
 		if !in || !strings.HasPrefix(rel, "/") {

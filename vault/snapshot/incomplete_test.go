@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"slices"
 	"strings"
 	"testing"
 )
@@ -81,6 +82,16 @@ func TestChosenPathIsLacking(t *testing.T) {
 		}
 		if got := snap.EmptiedIn(c.sub, o); got != c.want || err != nil {
 			t.Errorf("%+v: %v %v", c, got, err)
+		}
+	}
+}
+
+// Where the list of emptied paths is full, any other path may have been emptied too.
+func TestMoreEmptiedThanNamed(t *testing.T) {
+	for count, want := range map[int]bool{MaxEmptied - 1: false, MaxEmptied: true} {
+		s := Snapshot{Emptied: slices.Repeat([][]byte{[]byte("/home/anna")}, count)}
+		if _, more := s.Missing(); more != want || s.EmptiedIn("/home/zoe", RestoreOptions{}) != want {
+			t.Errorf("%d paths: more is %t, or a restore differs", count, more)
 		}
 	}
 }

@@ -20,7 +20,9 @@ const (
 	MaxSnapshot = 8 << 20
 	// MaxUnread is how many of the sources that could not be read are named.
 	MaxUnread = 1000
-	maxPaths  = 1 << 16
+	// MaxEmptied is how many of those that were emptied are named. They are not counted.
+	MaxEmptied = 1000
+	maxPaths   = 1 << 16
 	// MaxObjects is how many objects one snapshot holds, and MaxNames how many bytes their
 	// names have together.
 	MaxObjects = 1 << 15
@@ -99,19 +101,22 @@ func (s Snapshot) Span() Span {
 }
 
 // Missing returns the paths in the snapshot that were emptied or could not be read, and reports
-// whether there are more than it names.
+// whether there may be more than it names.
 func (s Snapshot) Missing() (paths []string, more bool) {
 	for _, u := range s.Unread {
 		if !u.Attributes {
 			paths = append(paths, PathIn(string(u.Path)))
 		}
 	}
-	more = s.Stats.Unread-s.Stats.Attributes > int64(len(paths))
+	more = s.Stats.Unread-s.Stats.Attributes > int64(len(paths)) || s.EmptiedMore()
 	for _, p := range s.Emptied {
 		paths = append(paths, PathIn(string(p)))
 	}
 	return paths, more
 }
+
+// EmptiedMore reports whether any path may have been emptied, since Emptied is full.
+func (s Snapshot) EmptiedMore() bool { return len(s.Emptied) >= MaxEmptied }
 
 // Started returns the start on the device's clock.
 func (s Snapshot) Started() time.Time { return s.Time.Time() }
