@@ -21,9 +21,6 @@ import (
 // ErrEmptyStream says that a stream had no bytes, and that no snapshot was made of it.
 var ErrEmptyStream = errors.New("the stream was empty; no snapshot was made")
 
-// mostEmptied is how many paths a snapshot names as emptied.
-const mostEmptied = 1000
-
 // emptied returns what held files in the last snapshot of this source and holds none now:
 // snapshot.Snapshot.Emptied. These are given paths, and folders below them at which another
 // file system was mounted. Empty files count as none: a dump that has failed leaves one, and people
@@ -33,6 +30,8 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	c.noting.Lock()
 	defer c.noting.Unlock()
 	before, now, meant := c.heldBefore(), filled{}, filled{}
+	begun := c.heldRows(c.begunID())
+	maps.Copy(before, begun)
 	sure := c.knowsRules() // before tells all; else it may be of other rules
 	withoutFiles, withoutBytes := c.archiver.Bare()
 	bare, blank, listed := setOf(withoutFiles), setOf(withoutBytes), setOf(c.job.Archive.Listed)
@@ -52,7 +51,8 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 			}
 		case c.job.AllowEmpty:
 			meant.add(c.pathID(path))
-		case before[c.pathID(path)] && (sure || bare[path] || stats.Bytes == 0), !sure && !listed[path] && last.held(ctx, path, bare[path]), sure && heldSince(path):
+		case before[c.pathID(path)] && (sure || begun[c.pathID(path)] || bare[path] || stats.Bytes == 0 || isVacant(path)),
+			!sure && !listed[path] && last.held(ctx, path, bare[path]), sure && heldSince(path):
 			now.add(c.pathID(path))
 			out = append(out, p)
 		}
@@ -74,7 +74,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 		maps.Copy(now, before) // what lies behind the rest was not seen: a disk that fails today may be gone tomorrow
 	}
 	c.keepHeld(now, meant)
-	return out[:min(len(out), mostEmptied)]
+	return out[:min(len(out), snapshot.MaxEmptied)]
 }
 
 func setOf(paths []string) map[string]bool {
@@ -109,6 +109,7 @@ func isVacant(path string) bool {
 // has found since this one last ran.
 func (c *commit) wasMounted() func(path string) bool {
 	held, anyJob := c.heldBefore(), c.heldRows(c.source())
+	maps.Copy(held, c.heldRows(c.begunID()))
 	return func(path string) bool {
 		id := c.pathID(path)
 		return held[id] || anyJob[id] && !c.job.Archive.OneFileSystem && isVacant(path)
@@ -217,6 +218,14 @@ func (c *commit) jobID() [16]byte {
 	return id
 }
 
+// begunID names the rows that the checkpoints of this job leave until its first backup is complete. No
+// other job replaces them.
+func (c *commit) begunID() [16]byte {
+	id := c.jobID()
+	id[15] ^= 1
+	return id
+}
+
 // knowsRules reports whether this source was backed up by the same rules before.
 func (c *commit) knowsRules() bool { return len(c.heldRows(c.jobID())) > 0 }
 
@@ -260,7 +269,7 @@ func (c *commit) heldRows(source [16]byte) filled {
 // there is no room for all, sources go that come up least.
 func (c *commit) keepHeld(now, meant filled) {
 	now.add(wasRead)
-	next := map[[16]byte]filled{}
+	next := map[[16]byte]filled{c.begunID(): {}}
 	if !c.common.Within { // a list holds other files each night
 		whatever := filled{}
 		for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
@@ -276,8 +285,8 @@ func (c *commit) keepHeld(now, meant filled) {
 
 // keepHeldSoFar adds what holds files in a checkpoint. A disk may not be mounted again after the restart
 // that has interrupted its first backup. It does not make the rules known: it has not seen everything.
-func (c *commit) keepHeldSoFar(stats snapshot.Stats) {
-	if len(c.given) == 0 || stats.Bytes == 0 {
+func (c *commit) keepHeldSoFar() {
+	if !c.archiver.HasData() {
 		return
 	}
 	c.noting.Lock()
@@ -286,9 +295,13 @@ func (c *commit) keepHeldSoFar(stats snapshot.Stats) {
 	blank, listed := setOf(withoutBytes), setOf(c.job.Archive.Listed)
 	mounted := c.archiver.MountedSoFar()
 	paths := slices.DeleteFunc(catalog.Texts(c.common.Paths), func(path string) bool { return blank[path] || listed[path] && !isFolder(path) })
-	before, found := c.heldBefore(), filled{}
+	job := c.jobID()
+	if !c.knowsRules() {
+		job = c.begunID()
+	}
+	own, found := c.heldRows(job), filled{}
 	for _, path := range slices.Concat(paths, mounted) {
-		if id := c.pathID(path); !before[id] {
+		if id := c.pathID(path); !own[id] {
 			found.add(id)
 		}
 	}
@@ -296,14 +309,11 @@ func (c *commit) keepHeldSoFar(stats snapshot.Stats) {
 		return
 	}
 	c.keepMountPoints(mounted)
-	maps.Copy(before, found)
+	maps.Copy(own, found)
 	anyJob := c.heldRows(c.source())
-	maps.Copy(anyJob, before)
-	next := map[[16]byte]filled{c.source(): anyJob}
-	if c.knowsRules() {
-		next[c.jobID()] = before
-	}
-	c.replaceRows(next, nil)
+	maps.Copy(anyJob, c.heldBefore())
+	maps.Copy(anyJob, own)
+	c.replaceRows(map[[16]byte]filled{c.source(): anyJob, job: own}, nil)
 }
 
 func (c *commit) replaceRows(next map[[16]byte]filled, meant filled) {

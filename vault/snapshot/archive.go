@@ -165,6 +165,13 @@ func (a *Archiver) Bare() (bare, blank []string) {
 	return bare, run.given.without(func(s *sources) int64 { return s.sized.Load() })
 }
 
+// HasData reports whether the last call of Paths has stored a file that is not empty. It may be called
+// while that works.
+func (a *Archiver) HasData() bool {
+	run := a.run.Load()
+	return run != nil && run.given.sized.Load() > 0
+}
+
 // Read returns from when to when the last call of Paths has read files, as the clock has
 // shown it; the zero Span if it has read none. It may be called while that works.
 func (a *Archiver) Read() Span {

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"cmp"
 	"context"
 	"sync"
 
@@ -75,8 +76,14 @@ func (d *pendingDir) reserveDir(s *slot) *slot {
 	return s
 }
 
-// fill makes a node known.
-func (d *pendingDir) fill(ctx context.Context, s *slot, n Node) { d.settle(ctx, s, n, true) }
+// fill makes a node known. A file counts for its source at once: a checkpoint has it even while an
+// earlier one is still read.
+func (d *pendingDir) fill(ctx context.Context, s *slot, n Node) {
+	if n.Type == File {
+		cmp.Or(s.given, d.source).holds(n.Size)
+	}
+	d.settle(ctx, s, n, true)
+}
 
 // drop says that there is no node.
 func (d *pendingDir) drop(ctx context.Context, s *slot) { d.settle(ctx, s, Node{}, false) }
@@ -167,12 +174,5 @@ func (d *pendingDir) write(ctx context.Context, s *slot) error {
 		}
 	}
 	d.run.stored(s)
-	if n.Type == File {
-		source := d.source
-		if s.given != nil {
-			source = s.given
-		}
-		source.holds(n.Size)
-	}
 	return nil
 }

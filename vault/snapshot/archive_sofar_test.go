@@ -1,0 +1,46 @@
+package snapshot
+
+import (
+	"context"
+	"io"
+	"path/filepath"
+	"strings"
+	"testing"
+)
+
+// slowFirst stores a file that says "first" only when it is told to.
+type slowFirst struct {
+	Sink
+	proceed chan struct{}
+}
+
+func (s slowFirst) File(ctx context.Context, r io.Reader) (Content, error) {
+	p, err := io.ReadAll(r)
+	if err != nil {
+		return Content{}, err
+	}
+	if string(p) == "first" {
+		<-s.proceed
+	}
+	return s.Sink.File(ctx, strings.NewReader(string(p)))
+}
+
+// A checkpoint has the files that are finished behind one that is still read. Their source holds data.
+func TestFilesBehindASlowOneCount(t *testing.T) {
+	dir, m := t.TempDir(), newMemStore()
+	for name, text := range map[string]string{"a": "first", "b": "second", "c": "third"} {
+		putFile(t, filepath.Join(dir, name), text)
+	}
+	sink := slowFirst{m, make(chan struct{})}
+	a := &Archiver{Sink: sink}
+	var blank []string
+	a.Options = ArchiveOptions{Workers: 2, Progress: func(e Event) {
+		if e.Action == Done && strings.HasSuffix(e.Path, "/c") {
+			_, blank = a.Bare()
+			close(sink.proceed)
+		}
+	}}
+	if _, _, _, err := a.Paths(t.Context(), []string{dir}); err != nil || len(blank) > 0 {
+		t.Errorf("%q held no data, %v", blank, err)
+	}
+}
