@@ -116,6 +116,7 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 	n.segments = &members.SegmentChecker{Witnesses: who, Log: n.log}
 	n.charters = &members.Charters{Volume: n.volume, Witnesses: who, Log: n.log}
 	n.provisional = &release.ProvisionalSweeper{Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.clock.Doubt, Now: n.now, Meters: n.meters, Log: n.log}
+	n.provisional.Networks = members.NewScheduler(n.volume, n.log)
 	n.released = release.NewFollower(release.FollowerConfig{
 		Volume: n.volume, Charters: n.charters, Witnesses: who, Doubt: n.clock.Doubt, Budget: n.config.DeletionBudget, Now: n.now, Meters: n.meters, Log: n.log,
 	})

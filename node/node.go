@@ -193,7 +193,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("find peers", n.neighbours.Run)
 	g.Go("ask others to dial this node", n.wayIn.Loop.Run)
 	g.Go("announce", n.announce.Run)
-	g.Go("provisional", n.sweeps.Run)
+	g.Go("provisional", n.provisional.Networks.Within(n.sweeps.Run))
 	g.Go("reconcile", n.reconciles.Run)
 	g.Go("drain volumes", n.drains.Run)
 	g.Go("follow releases", n.released.Run)

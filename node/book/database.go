@@ -102,19 +102,28 @@ func writeAccounts(bucket *bbolt.Bucket, changed accounts) error {
 // Page returns up to limit shards in the order of their keys, behind after, for
 // which pick says yes. The last page comes with the zero key; the first is behind it.
 func (b *Book) Page(after store.Key, limit int, pick func(Record) bool) (keys []store.Key, next store.Key, err error) {
+	return b.page(nil, after, limit, pick)
+}
+
+// PageOf is Page for the shards of one vault.
+func (b *Book) PageOf(vault ident.CID, after store.Key, limit int, pick func(Record) bool) (keys []store.Key, next store.Key, err error) {
+	return b.page(vault.Bytes(), after, limit, pick)
+}
+
+func (b *Book) page(prefix []byte, after store.Key, limit int, pick func(Record) bool) (keys []store.Key, next store.Key, err error) {
 	if err := b.Flush(); err != nil {
 		return nil, next, err
 	}
 	err = b.db.View(func(tx *bbolt.Tx) error {
 		c := tx.Bucket(bucketShards).Cursor()
-		k, v := c.First()
+		k, v := c.Seek(prefix)
 		if after.Vault.Defined() {
 			from := EncodeShardKey(after)
 			if k, v = c.Seek(from); bytes.Equal(k, from) {
 				k, v = c.Next()
 			}
 		}
-		for ; k != nil; k, v = c.Next() {
+		for ; k != nil && bytes.HasPrefix(k, prefix); k, v = c.Next() {
 			if len(keys) == limit {
 				next = keys[limit-1]
 				return nil

@@ -49,11 +49,9 @@ func TestInventedVaultsHideNoRevocation(t *testing.T) {
 		device, cred := o.Away.Device("device", ledger.Full)
 		o.Adopt(o.There, o.Owner, o.Owner.Enrol(cred.Grant))
 		o.Adopt(o.There, o.Owner, o.Owner.Revoke(device.Public()))
-		begun := time.Now()
-		must(t, o.revocations.networks.Within(o.revocations.runOnce)(t.Context()))
-		if took := time.Since(begun); took > 2*time.Hour {
-			t.Errorf("the next run can begin only after %v", took)
-		}
+		ctx, cancel := context.WithTimeout(t.Context(), 10*time.Minute)
+		defer cancel()
+		must(t, o.revocations.networks.Within(o.revocations.runOnce)(ctx))
 		if _, err := o.Away.Open(device.Public(), cred); !errors.Is(err, shardrpc.ErrRevoked) {
 			t.Errorf("a revoked device is let in: %v", err)
 		}

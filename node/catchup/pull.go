@@ -153,18 +153,14 @@ func (u *Puller) runOnce(ctx context.Context) error {
 	return nil
 }
 
-// pull catches up in some vaults, one after another.
-func (u *Puller) pull(ctx context.Context, vaults []ident.CID) error {
-	more, silent := false, map[ident.PublicKey]bool{}
-	for _, v := range vaults {
-		left, err := u.pullVault(ctx, v, silent)
-		if ctx.Err() != nil {
-			return ctx.Err()
-		}
-		if err != nil {
-			u.Log.Debug("not caught up", "vault", v.String(), "reason", err)
-		}
-		more = more || left
+// pull catches up in one vault, and hurries the next run if something is left.
+func (u *Puller) pull(ctx context.Context, vault ident.CID) error {
+	more, err := u.pullVault(ctx, vault, map[ident.PublicKey]bool{})
+	if ctx.Err() != nil {
+		return ctx.Err()
+	}
+	if err != nil {
+		u.Log.Debug("not caught up", "vault", vault.String(), "reason", err)
 	}
 	if more {
 		u.Hurry()

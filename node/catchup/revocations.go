@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
-	"sync"
 	"time"
 
 	"holdfast/internal/bg"
@@ -39,10 +38,6 @@ type RevocationsConfig struct {
 const (
 	revokedEvery   = 10 * time.Minute
 	revokedEntries = 4096 // of one vault in one run
-
-	glance        = time.Minute
-	glancesAtOnce = 8
-	slowVaults    = time.Hour // what has come by then stays
 )
 
 // NewRevocations returns a Revocations that is idle until Run is called.
@@ -73,7 +68,7 @@ func (r *Revocations) runOnce(ctx context.Context) error {
 	if err != nil {
 		return nil // a paused volume: it is read on when it is back
 	}
-	return volume.IgnorePaused(r.networks.Each(ctx, vaults, r.followAll))
+	return volume.IgnorePaused(r.networks.Each(ctx, vaults, r.visit))
 }
 
 // hasLiveLedger reports whether this node is a member under the newest charter that it knows.
@@ -88,56 +83,11 @@ func hasLiveLedger(p *volume.Stores, vault ident.CID) bool {
 	return err == nil && chain.Len() > len(successors) && p.Member.Seated(vault)
 }
 
-// followAll reads on in the vaults of one network. A stolen device may be in its owner's, and invent
-// vaults there that take weeks each.
-//
-// SPEC: To learn of revocations, a holder gives each vault of a subnet a minute, eight at once, and
-// then the slower ones an hour together
-func (r *Revocations) followAll(ctx context.Context, vaults []ident.CID) error {
-	if len(vaults) > 1 {
-		vaults = r.glanceAll(ctx, vaults)
-	}
-	rand.Shuffle(len(vaults), func(i, j int) { vaults[i], vaults[j] = vaults[j], vaults[i] })
-	rest, cancel := context.WithTimeout(ctx, slowVaults)
-	defer cancel()
-	for _, v := range vaults {
-		if rest.Err() != nil {
-			break
-		}
-		r.logGap(v, r.follow(rest, v))
-	}
-	return ctx.Err()
-}
-
-// glanceAll gives each vault a short time, and returns those that needed more.
-func (r *Revocations) glanceAll(ctx context.Context, vaults []ident.CID) (slow []ident.CID) {
-	var all sync.WaitGroup
-	var mu sync.Mutex
-	slots := make(chan struct{}, glancesAtOnce)
-	for _, v := range vaults {
-		if slots <- struct{}{}; ctx.Err() != nil {
-			break
-		}
-		all.Go(func() {
-			defer func() { <-slots }()
-			short, cancel := context.WithTimeout(ctx, glance)
-			defer cancel()
-			r.logGap(v, r.follow(short, v))
-			if short.Err() != nil {
-				mu.Lock()
-				defer mu.Unlock()
-				slow = append(slow, v)
-			}
-		})
-	}
-	all.Wait()
-	return slow
-}
-
-func (r *Revocations) logGap(vault ident.CID, err error) {
-	if err != nil {
+func (r *Revocations) visit(ctx context.Context, vault ident.CID) error {
+	if err := r.follow(ctx, vault); err != nil {
 		r.Log.Debug("not all revocations are known", "vault", vault.String(), "reason", err)
 	}
+	return ctx.Err()
 }
 
 // follow reads on in one vault, from every member that answers.

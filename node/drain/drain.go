@@ -248,10 +248,8 @@ func (d *Drainer) count(ctx context.Context, since time.Time, before *Status) (*
 	if err != nil {
 		return nil, err
 	}
+	d.askAll(ctx, vaults)
 	for _, v := range vaults {
-		if err := d.ask(ctx, &v); err != nil {
-			v.Waits = err.Error()
-		}
 		s.Shards, s.Bytes = s.Shards+v.Shards, s.Bytes+v.Bytes
 		if !v.chain.IsZero() { // a vault whose charter is not known here
 			if _, votes := v.chain.Current().MemberByNode(d.Keys.Cert.Node); votes {

@@ -3,5 +3,5 @@ package members
 func (n *Scheduler) Working() int {
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	return len(n.busy)
+	return len(n.jobs)
 }

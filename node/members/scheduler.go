@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"log/slog"
-	"math/rand/v2"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -14,18 +13,18 @@ import (
 	"holdfast/node/volume"
 )
 
-// This file holds the rule that slow nodes of one vault hold up no other vault's work.
-//
-// SPEC: vaults that one network has brought are gone through one after another, and networks
-// side by side. A network that takes long is not waited for, and gets no second run beside
-// the first. A vault that no stranger has brought is a network of its own.
+// This file holds the rule that slow nodes of one vault hold up no other network's work. Networks
+// are worked on side by side, and a vault that no stranger has brought is a network of its own.
+// How the vaults of one network take turns is in turns.go.
 //
 // SPEC: 32 subnets are worked on at once, each for half an hour if others wait
 
 const (
-	networksAtOnce  = 32
-	networkPatience = 30 * time.Second // after which the others' next run may begin
-	networkTurn     = 30 * time.Minute // after which its work is ended if others wait for a slot
+	networksAtOnce = 32
+	patience       = 30 * time.Second // after which the next run may begin
+	networkTurn    = 30 * time.Minute // after which its work is ended if others wait for a slot
+
+	maxPast = 20_000 // vaults of which the last turn is remembered: more than a node keeps
 )
 
 // Scheduler is one kind of work on the vaults of this node. Who runs it waits for its end.
@@ -34,96 +33,164 @@ type Scheduler struct {
 	log    *slog.Logger
 	After  func(time.Duration) <-chan time.Time // the timer; time.After by default
 
+	// Stagger is how long a vault is worked on before another of its network begins beside it.
+	Stagger time.Duration
+
 	slots   chan struct{}
 	waiting atomic.Int64 // networks, for a slot
 	all     sync.WaitGroup
-	mu      sync.Mutex
-	busy    map[string]bool
-	cut     sync.Map // networks whose last turn was ended
+
+	mu       sync.Mutex
+	networks map[string]*network // that have jobs
+	jobs     map[ident.CID]*job  // that wait or run
+	past     map[ident.CID]turn
 }
 
 // NewScheduler returns one that groups vaults by the sources in the volume's book.
 func NewScheduler(v *volume.Volume, log *slog.Logger) *Scheduler {
-	return &Scheduler{volume: v, log: log, After: time.After, slots: make(chan struct{}, networksAtOnce), busy: map[string]bool{}}
+	return &Scheduler{
+		volume: v, log: log, After: time.After, slots: make(chan struct{}, networksAtOnce),
+		networks: map[string]*network{}, jobs: map[ident.CID]*job{}, past: map[ident.CID]turn{},
+	}
 }
 
-// Each has f work on the vaults of each network, and returns when all are done, or only slow
-// ones are left, with the errors of those that are done. These go on until f returns, ctx
-// ends, or their turn does.
-func (n *Scheduler) Each(ctx context.Context, vaults []ident.CID, f func(ctx context.Context, vaults []ident.CID) error) error {
+// Each has f work on each vault that is not being worked on, several at once. It returns when all
+// are done, or only slow ones are left, with the errors of those that are done. These go on until f
+// returns, ctx ends, or their turn does; f may then be called again. Calls that overlap share one ctx.
+func (n *Scheduler) Each(ctx context.Context, vaults []ident.CID, f func(ctx context.Context, vault ident.CID) error) error {
 	groups, err := n.Group(ctx, vaults)
 	if err != nil {
 		return err
 	}
-	done, running := make(chan error, len(groups)), 0
-	for from, some := range groups {
-		if !n.begin(from) {
-			continue
-		}
-		running++
-		n.all.Go(func() {
-			err := n.work(ctx, from, some, f)
-			n.end(from)
-			done <- err
-		})
-	}
-	late := n.After(networkPatience)
+	done := make(chan error, len(vaults))
+	left := n.add(ctx, groups, f, done)
+	late := n.After(patience)
 	var errs []error
-	for ; running > 0; running-- {
+	for ; left > 0; left-- {
 		select {
 		case err := <-done:
 			errs = append(errs, err)
 		case <-late:
-			n.log.Debug("the nodes of some vaults are slow; other vaults are processed without waiting for them", "networks", running)
+			n.log.Debug("the nodes of some vaults are slow; other vaults are processed without waiting for them", "vaults", left)
 			return errors.Join(errs...)
 		}
 	}
 	return errors.Join(errs...)
 }
 
-func (n *Scheduler) work(ctx context.Context, from string, vaults []ident.CID, f func(ctx context.Context, vaults []ident.CID) error) error {
-	if err := n.takeSlot(ctx); err != nil {
-		return err
+// add gives each vault that has none a job, and returns how many these are.
+func (n *Scheduler) add(ctx context.Context, groups map[string][]ident.CID, f func(context.Context, ident.CID) error, done chan<- error) (added int) {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	if len(n.past) > maxPast {
+		clear(n.past)
 	}
-	defer func() { <-n.slots }()
-	ctx, cancel := context.WithCancel(ctx)
-	defer cancel()
-	n.all.Go(func() { n.endTurn(ctx, cancel) })
-	if _, was := n.cut.LoadAndDelete(from); was { // in the same order it would never get further
-		rand.Shuffle(len(vaults), func(i, j int) { vaults[i], vaults[j] = vaults[j], vaults[i] })
+	for from, vaults := range groups {
+		for _, v := range vaults {
+			if j := n.jobs[v]; j != nil {
+				j.work = f // the older one may carry what is stale by its turn
+				continue
+			}
+			w := n.networks[from]
+			if w == nil {
+				w = &network{name: from, changed: make(chan struct{}, 1)}
+				n.networks[from] = w
+				n.all.Go(func() { n.serve(ctx, w) })
+			}
+			n.jobs[v] = &job{vault: v, work: f, done: done, last: n.past[v]}
+			w.queue = append(w.queue, n.jobs[v])
+			w.wake()
+			added++
+		}
 	}
-	err := f(ctx, vaults)
-	if ctx.Err() != nil {
-		n.cut.Store(from, true)
-	}
-	return err
+	return added
 }
 
-func (n *Scheduler) takeSlot(ctx context.Context) error {
+// serve works on a network's vaults until none is left, or its turn ends.
+func (n *Scheduler) serve(ctx context.Context, w *network) {
+	ctx, end := context.WithCancel(ctx)
+	defer end()
+	if n.takeSlot(ctx) {
+		defer func() { <-n.slots }()
+	}
+	turns := time.NewTicker(networkTurn)
+	defer turns.Stop()
+	looks := time.NewTicker(glance)
+	defer looks.Stop()
+	for n.step(ctx, w) {
+		select {
+		case <-w.changed:
+		case <-looks.C:
+		case <-turns.C: // invented vaults can keep a network going for years
+			if n.waiting.Load() > 0 && len(n.slots) == networksAtOnce {
+				end()
+			}
+		}
+	}
+}
+
+// takeSlot reports false if ctx has ended first.
+func (n *Scheduler) takeSlot(ctx context.Context) bool {
 	n.waiting.Add(1)
 	defer n.waiting.Add(-1)
 	select {
 	case n.slots <- struct{}{}:
-		return nil
+		return true
 	case <-ctx.Done():
-		return ctx.Err()
+		return false
 	}
 }
 
-// endTurn ends work that has had its turn while others wait. Invented vaults can keep it going for years.
-func (n *Scheduler) endTurn(ctx context.Context, end context.CancelFunc) {
-	turns := time.NewTicker(networkTurn)
-	defer turns.Stop()
-	for {
-		select {
-		case <-turns.C:
-			if n.waiting.Load() > 0 && len(n.slots) == networksAtOnce {
-				end()
-			}
-		case <-ctx.Done():
+// step ends and begins what is due in a network, and reports whether it still has jobs.
+func (n *Scheduler) step(ctx context.Context, w *network) bool {
+	n.mu.Lock()
+	defer n.mu.Unlock()
+	w.endTurns()
+	for ctx.Err() == nil {
+		j := w.next(n.Stagger)
+		if j == nil {
+			break
+		}
+		n.begin(ctx, w, j)
+	}
+	if len(w.running) > 0 {
+		return true
+	}
+	for _, j := range w.queue { // ctx has ended
+		n.finish(j, ctx.Err())
+	}
+	delete(n.networks, w.name)
+	return false
+}
+
+// begin starts a job. The caller holds the lock.
+func (n *Scheduler) begin(ctx context.Context, w *network, j *job) {
+	work := j.work
+	ctx, j.end = context.WithCancel(ctx)
+	j.began, j.long, j.cut = time.Now(), j.last.slow(), false
+	w.running = append(w.running, j)
+	n.all.Go(func() {
+		defer w.wake()
+		defer time.AfterFunc(n.Stagger, w.wake).Stop()
+		defer time.AfterFunc(glance, w.wake).Stop()
+		err := work(ctx, j.vault)
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		j.end()
+		j.last = turn{j.began, time.Since(j.began)}
+		n.past[j.vault] = j.last
+		w.running = slices.DeleteFunc(w.running, func(other *job) bool { return other == j })
+		if j.cut && !j.long { // it has had no long turn yet
+			w.queue = append(w.queue, j)
 			return
 		}
-	}
+		n.finish(j, err)
+	})
+}
+
+func (n *Scheduler) finish(j *job, err error) {
+	delete(n.jobs, j.vault)
+	j.done <- err
 }
 
 // Within runs what calls each, and then waits for all that it has begun.
@@ -132,22 +199,6 @@ func (n *Scheduler) Within(run func(ctx context.Context) error) func(ctx context
 		defer n.all.Wait()
 		return run(ctx)
 	}
-}
-
-func (n *Scheduler) begin(from string) bool {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.busy[from] {
-		return false
-	}
-	n.busy[from] = true
-	return true
-}
-
-func (n *Scheduler) end(from string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	delete(n.busy, from)
 }
 
 // Group sorts vaults by the networks that have brought them. A listed vault is one of its own, whoever

@@ -3,7 +3,6 @@ package members_test
 import (
 	"context"
 	"errors"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"testing"
@@ -16,7 +15,7 @@ import (
 	"holdfast/node/nodetest"
 )
 
-// Vaults whose nodes answer slowly delay those that the same network has brought, and no
+// Vaults whose nodes answer slowly delay no
 // others: these are gone through again while the slow ones are still under way, of which no
 // second run begins. What is begun is waited for.
 func TestSlowVaultsDelayNoOthers(t *testing.T) {
@@ -33,16 +32,13 @@ func TestSlowVaultsDelayNoOthers(t *testing.T) {
 	n := members.NewScheduler(b.Volume, b.Log)
 	var mu sync.Mutex
 	seen := map[ident.CID]int{}
-	visit := func(ctx context.Context, some []ident.CID) error {
-		if slices.Contains(some, slow) {
+	visit := func(ctx context.Context, v ident.CID) error {
+		if v == slow {
 			<-answer
 		}
 		mu.Lock()
 		defer mu.Unlock()
-		for _, v := range some {
-			seen[v]++
-		}
-		if slices.Contains(some, vaults[4]) {
+		if seen[v]++; v == vaults[4] {
 			return broken
 		}
 		return nil
@@ -73,16 +69,16 @@ func TestSlowVaultsDelayNoOthers(t *testing.T) {
 				t.Error(err)
 			}
 		}
-		want(0, 0, 3, 3, 3)
+		want(0, 3, 3, 3, 3)
 		close(answer)
 		return nil
 	})(t.Context()))
-	want(1, 1, 3, 3, 3)
+	want(1, 3, 3, 3, 3)
 	n.After = time.After
 	if err := n.Each(t.Context(), vaults, visit); !errors.Is(err, broken) {
 		t.Error(err)
 	}
-	want(2, 2, 4, 4, 4)
+	want(2, 4, 4, 4, 4)
 }
 
 // More slow networks than are worked on at once keep no other vault waiting for good.
@@ -99,13 +95,13 @@ func TestSlowNetworksTakeTurns(t *testing.T) {
 		defer cancel()
 		var visited, cut atomic.Int64
 		must(t, n.Within(func(ctx context.Context) error {
-			must(t, n.Each(ctx, slow, func(turn context.Context, _ []ident.CID) error {
+			must(t, n.Each(ctx, slow, func(turn context.Context, _ ident.CID) error {
 				if <-turn.Done(); ctx.Err() == nil {
 					cut.Add(1)
 				}
 				return nil
 			}))
-			return n.Each(ctx, []ident.CID{b.Vault.ID()}, func(ctx context.Context, _ []ident.CID) error {
+			return n.Each(ctx, []ident.CID{b.Vault.ID()}, func(ctx context.Context, _ ident.CID) error {
 				if ctx.Err() == nil {
 					visited.Add(1)
 				}
@@ -138,21 +134,23 @@ func TestListedVaultWaitsForNoNetwork(t *testing.T) {
 func TestTurnsReachEveryVault(t *testing.T) {
 	t.Parallel()
 	var vaults []ident.CID
-	for i := range 70 {
+	for i := range 90 {
 		vaults = append(vaults, ident.SumDagCBOR([]byte{byte(i)}))
 	}
 	synctest.Test(t, func(t *testing.T) {
 		b := nodetest.NewBench(t, 4)
 		last := b.Vault.ID()
-		must(t, errors.Join(b.Stores().Book.SetSource(vaults[0], "192.0.2.0/24"), b.Stores().Book.SetSource(last, "192.0.2.0/24")))
+		for _, v := range append(vaults[:20:20], last) {
+			must(t, b.Stores().Book.SetSource(v, "192.0.2.0/24"))
+		}
 		n := members.NewScheduler(b.Volume, b.Log)
 		ctx, cancel := context.WithTimeout(t.Context(), 100*time.Hour)
 		defer cancel()
 		var visited atomic.Bool
 		must(t, n.Within(func(ctx context.Context) error {
 			for ; ctx.Err() == nil; time.Sleep(10 * time.Minute) { // as the loops of a node do
-				_ = n.Each(ctx, append(vaults, last), func(turn context.Context, some []ident.CID) error { // it fails with ctx
-					if some[0] == last {
+				_ = n.Each(ctx, append(vaults, last), func(turn context.Context, v ident.CID) error { // it fails with ctx
+					if v == last {
 						visited.Store(true)
 						cancel()
 					}

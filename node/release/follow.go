@@ -55,7 +55,6 @@ type FollowerConfig struct {
 // no less often than that.
 const (
 	lookPart     = 8
-	lookAtOnce   = 8 // vaults
 	lookVaultMin = time.Second
 	lookVaultMax = time.Hour
 	followEvery  = time.Second // how often the loop asks which vault is due
@@ -88,22 +87,10 @@ func (r *Follower) runOnce(ctx context.Context) error {
 	if err != nil || len(vaults) == 0 {
 		return nil // a paused volume: nothing leaves it
 	}
-	return volume.IgnorePaused(r.networks.Each(ctx, vaults, r.visitAll))
-}
-
-// visitAll looks at some vaults, a few at once.
-func (r *Follower) visitAll(ctx context.Context, vaults []ident.CID) error {
-	var all sync.WaitGroup
-	slots := make(chan struct{}, lookAtOnce)
-	for _, v := range vaults {
-		slots <- struct{}{}
-		all.Go(func() {
-			defer func() { <-slots }()
-			r.visit(ctx, v)
-		})
-	}
-	all.Wait()
-	return ctx.Err()
+	return volume.IgnorePaused(r.networks.Each(ctx, vaults, func(ctx context.Context, vault ident.CID) error {
+		r.visit(ctx, vault)
+		return ctx.Err()
+	}))
 }
 
 // visit looks at a vault and notes when it is due again.

@@ -5,17 +5,16 @@ import (
 	"errors"
 	"log/slog"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/node/book"
 	"holdfast/node/members"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
-	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 )
@@ -38,10 +37,12 @@ type MovedSweeper struct {
 	MovedSweeperConfig
 	loop *bg.Loop
 
-	next   store.Key // behind which the next page begins; of the loop alone
-	review time.Time // when the trash is looked at next; likewise
-	gone   int       // shards that have left in this run; likewise
-	again  int       // runs in which the page before was looked at again; likewise
+	networks *members.Scheduler
+	erasing  sync.Mutex // one shard at a time: vaults share a budget
+
+	mu     sync.Mutex
+	review time.Time // when the trash is looked at next
+	vaults map[ident.CID]*movedVault
 }
 
 // MovedSweeperConfig holds the dependencies of a MovedSweeper.
@@ -75,8 +76,8 @@ type Prover interface {
 // DefaultMovedAfter is the grace.
 const DefaultMovedAfter = 24 * time.Hour
 
-// One run looks at so many shards, of one vault. With the longest time between two runs a
-// node with a million shards has looked at all of them in two days.
+// One run looks at so many shards of each vault. With the longest time between two runs a
+// vault's million shards are looked at in two days.
 const (
 	movedPage = 4096
 	movedPart = 100 // runs within one grace
@@ -90,60 +91,28 @@ const (
 
 // NewMovedSweeper returns a MovedSweeper that is idle until Run is called.
 func NewMovedSweeper(config MovedSweeperConfig) *MovedSweeper {
-	m := &MovedSweeper{MovedSweeperConfig: config}
+	m := &MovedSweeper{MovedSweeperConfig: config, vaults: map[ident.CID]*movedVault{}}
+	m.networks = members.NewScheduler(m.Volume, m.Log)
 	every := min(max(m.After/movedPart, movedMin), movedMax)
 	m.loop = bg.NewLoop("remove moved shards", every, m.runOnce, bg.Jitter(every/4), bg.Log(m.Log))
 	return m
 }
 
 // Run removes shards that have moved until ctx ends.
-func (m *MovedSweeper) Run(ctx context.Context) error { return m.loop.Run(ctx) }
+func (m *MovedSweeper) Run(ctx context.Context) error { return m.networks.Within(m.loop.Run)(ctx) }
 
-// runOnce looks at the next page of shards.
+// runOnce looks at the next page of each vault.
 func (m *MovedSweeper) runOnce(ctx context.Context) error {
 	// SPEC: a holder in doubt of its clock drops nothing.
 	if m.Doubt() != nil {
 		return nil
 	}
 	m.empty(ctx)
-	from := m.next
-	keys, err := m.page(ctx)
-	if err != nil || len(keys) == 0 {
-		return nil // a paused volume, or nothing that is old enough
-	}
-	m.gone = 0
-	err = m.follow(ctx, keys[0].Vault, keys)
-	// A new holder proves only so much in a minute. One that is always busy holds up no others.
-	if errors.Is(err, rpc.ErrBusy) && m.gone > 0 && m.again < movedAgain {
-		m.next, m.again = from, m.again+1
-	} else {
-		m.again = 0
-	}
+	held, err := heldVaults(ctx, m.Volume)
 	if err != nil {
-		m.Log.Debug("moved shards are kept for now", "vault", keys[0].Vault.String(), "reason", err)
+		return nil // a paused volume
 	}
-	return ctx.Err()
-}
-
-// page returns the next shards of one vault that have been here for longer than the
-// grace, and remembers where to go on.
-func (m *MovedSweeper) page(ctx context.Context) (keys []store.Key, err error) {
-	err = m.Volume.Use(ctx, func(p *volume.Stores) error {
-		old := m.Now().Add(book.Hold - m.After).UnixMilli()
-		found, next, err := p.Book.Page(m.next, movedPage, func(r book.Record) bool { return !r.Trashed && r.Until <= old })
-		if m.next = next; err != nil || len(found) == 0 {
-			return err
-		}
-		for _, k := range found {
-			if k.Vault != found[0].Vault {
-				m.next = keys[len(keys)-1]
-				break
-			}
-			keys = append(keys, k)
-		}
-		return nil
-	})
-	return keys, err
+	return volume.IgnorePaused(m.networks.Each(ctx, m.due(held), m.visit))
 }
 
 // follow lets go of those of a vault's shards that have moved.

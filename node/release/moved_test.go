@@ -336,26 +336,28 @@ func TestMovedShardMayComeBack(t *testing.T) {
 	}
 }
 
-// The pages go through all vaults and all shards, and begin again.
+// Each vault has pages of its own, which begin again after a rest.
 func TestPagesOfMovedShards(t *testing.T) {
 	t.Parallel()
 	a := newAway(t)
 	other := store.Key{Vault: ident.SumDagCBOR([]byte("another vault")), Segment: a.segment.CID, Index: 1}
 	must(t, a.Stores().Book.Found(other, 10))
 	a.Clock.Advance(25 * time.Hour)
-	seen := map[store.Key]int{}
-	for range 4 {
-		keys, err := a.page(t.Context())
-		must(t, err)
-		for _, k := range keys {
-			seen[k]++
-			if k.Vault != keys[0].Vault {
-				t.Error("a page of two vaults")
-			}
+	for _, want := range []store.Key{a.key, other} {
+		keys, next, err := a.page(t.Context(), want.Vault, store.Key{})
+		if err != nil || len(keys) != 1 || keys[0] != want || next.Vault.Defined() {
+			t.Errorf("page %v, next %v, %v", keys, next, err)
 		}
 	}
-	if len(seen) != 2 || seen[a.key] != 2 || seen[other] != 2 {
-		t.Errorf("seen %v", seen)
+	visits := 0
+	for range 4 {
+		for _, vault := range a.due([]ident.CID{a.key.Vault, other.Vault}) {
+			must(t, a.visit(t.Context(), vault))
+			visits++
+		}
+	}
+	if visits != 4 {
+		t.Errorf("%d visits: each of two vaults is due in every other run", visits)
 	}
 }
 
@@ -390,10 +392,10 @@ func TestBusyHoldersHoldUpNoOthers(t *testing.T) {
 	stays := func(again int) bool { // on the page of which the new holder is asked
 		t.Helper()
 		for before := asked; ; {
-			from := a.next
-			a.again = again
+			v := a.of(a.key.Vault)
+			v.again = again
 			if must(t, a.runOnce(t.Context())); asked > before {
-				return a.next == from
+				return v.again > again
 			}
 		}
 	}

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"math/rand/v2"
-	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
@@ -127,8 +126,7 @@ func (m *MovedSweeper) drop(ctx context.Context, node ident.PublicKey, held []bo
 			}
 			if gone {
 				m.Dropped()
-				m.gone++
-				m.review = time.Time{}
+				m.noteGone(h.Key.Vault)
 				m.Log.Info("moved a shard to the trash: another node holds it now", "shard", h.Key.String(), "vault", h.Key.Vault.String(), "holder", node.String())
 			}
 		}

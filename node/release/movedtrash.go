@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -29,28 +30,51 @@ func IsMoved(d store.Discarded) bool { return d.Release == movedAway() }
 // more, and the new holder has proved it again.
 func (m *MovedSweeper) empty(ctx context.Context) {
 	now := m.Now()
-	if now.Before(m.review) {
+	m.mu.Lock()
+	early := now.Before(m.review)
+	if !early {
+		m.review = now.Add(lookVaultMax)
+	}
+	m.mu.Unlock()
+	if early {
 		return
 	}
-	m.review = now.Add(lookVaultMax)
-	bins, err := m.bins(ctx)
-	for vault, bin := range bins {
-		trash, failed := m.emptyOne(ctx, vault, bin)
-		if next := now.Add(lookAgainIn(trash)); next.Before(m.review) {
-			m.review = next
-		}
-		err = errors.Join(err, failed)
+	bins, err := m.bins(ctx, ident.CID{})
+	m.mu.Lock()
+	for vault := range bins {
+		m.of(vault).trashDue = true
 	}
+	m.mu.Unlock()
+	m.logStay(errors.Join(err, m.networks.Each(ctx, slices.Collect(maps.Keys(bins)), m.visit)))
+}
+
+// emptyVault lists a vault's trash anew, since its turn may come late, and does what is due.
+func (m *MovedSweeper) emptyVault(ctx context.Context, vault ident.CID) {
+	now := m.Now()
+	bins, err := m.bins(ctx, vault)
+	if m.logStay(err); len(bins[vault]) == 0 {
+		return
+	}
+	trash, err := m.emptyOne(ctx, vault, bins[vault])
+	m.logStay(err)
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	if next := now.Add(lookAgainIn(trash)); next.Before(m.review) {
+		m.review = next
+	}
+}
+
+func (m *MovedSweeper) logStay(err error) {
 	if err != nil {
 		m.Log.Debug("moved shards stay in the trash for now", "reason", err)
 	}
 }
 
-// bins lists what is in the trash because it has moved, by vault.
-func (m *MovedSweeper) bins(ctx context.Context) (map[ident.CID][]store.Discarded, error) {
+// bins lists what is in the trash because it has moved, by vault; the zero CID means all.
+func (m *MovedSweeper) bins(ctx context.Context, vault ident.CID) (map[ident.CID][]store.Discarded, error) {
 	bins := map[ident.CID][]store.Discarded{}
 	err := m.Volume.Use(ctx, func(p *volume.Stores) error {
-		for d, err := range p.Shelf.Discards(ctx, ident.CID{}) {
+		for d, err := range p.Shelf.Discards(ctx, vault) {
 			if errors.Is(err, store.ErrPaused) {
 				break // a volume is away: what is in its trash stays there
 			}
@@ -175,6 +199,8 @@ var errBudget = errors.New("today's deletion budget is used up")
 
 // erase counts the bytes as erased before it erases them.
 func (m *MovedSweeper) erase(ctx context.Context, d store.Discarded) error {
+	m.erasing.Lock()
+	defer m.erasing.Unlock()
 	return m.Volume.Use(ctx, func(p *volume.Stores) error {
 		u, err := p.Shelf.Usage(ctx)
 		if err != nil {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
 	"slices"
 	"time"
 
@@ -31,6 +32,7 @@ type ProvisionalSweeper struct {
 	Now       func() time.Time
 	Meters    *metrics.Meters
 	Log       *slog.Logger
+	Networks  *members.Scheduler // its own
 }
 
 // askAtOnce is how many shards are judged at once.
@@ -42,36 +44,42 @@ func (r *ProvisionalSweeper) Sweep(ctx context.Context) error {
 	if r.Doubt() != nil {
 		return nil // which shards are due is not known
 	}
-	var after store.Key
-	silent := map[ident.CID]bool{}
-	for {
-		keys, next, err := r.page(ctx, after)
-		for len(keys) > 0 && err == nil {
-			vault := keys[0].Vault
-			n := slices.IndexFunc(keys, func(k store.Key) bool { return k.Vault != vault })
-			if n < 0 {
-				n = len(keys)
-			}
-			if !silent[vault] {
-				failed := r.sweepVault(ctx, vault, keys[:n])
-				silent[vault] = failed != nil
-				if failed != nil {
-					r.Log.Debug("provisional shards are kept for now", "vault", vault.String(), "reason", failed)
-				}
-			}
-			keys, err = keys[n:], ctx.Err()
-		}
-		if err != nil || !next.Vault.Defined() {
+	vaults, err := heldVaults(ctx, r.Volume)
+	if err != nil {
+		return err
+	}
+	return r.Networks.Each(ctx, vaults, r.sweepPages)
+}
+
+// heldVaults lists the vaults that have shards in the book.
+func heldVaults(ctx context.Context, v *volume.Volume) (vaults []ident.CID, err error) {
+	err = v.Use(ctx, func(p *volume.Stores) error {
+		vaults = slices.Collect(maps.Keys(p.Book.VaultUsage()))
+		return nil
+	})
+	return vaults, err
+}
+
+func (r *ProvisionalSweeper) sweepPages(ctx context.Context, vault ident.CID) error {
+	for after := (store.Key{}); ; {
+		keys, next, err := r.page(ctx, vault, after)
+		if err != nil || len(keys) == 0 {
 			return err
 		}
-		after = next
+		if err := r.sweepVault(ctx, vault, keys); err != nil {
+			r.Log.Debug("provisional shards are kept for now", "vault", vault.String(), "reason", err)
+			return ctx.Err()
+		}
+		if after = next; !next.Vault.Defined() {
+			return nil
+		}
 	}
 }
 
-func (r *ProvisionalSweeper) page(ctx context.Context, after store.Key) (keys []store.Key, next store.Key, err error) {
+func (r *ProvisionalSweeper) page(ctx context.Context, vault ident.CID, after store.Key) (keys []store.Key, next store.Key, err error) {
 	err = r.Volume.Use(ctx, func(p *volume.Stores) (err error) {
 		now := r.Now()
-		keys, next, err = p.Book.Page(after, askAtOnce, func(rec book.Record) bool { return rec.Due(now) })
+		keys, next, err = p.Book.PageOf(vault, after, askAtOnce, func(rec book.Record) bool { return rec.Due(now) })
 		return err
 	})
 	return keys, next, err

@@ -20,7 +20,7 @@ import (
 
 func newSweeper(b *nodetest.Bench, w members.Witnesses) *ProvisionalSweeper {
 	newest := &members.Charters{Volume: b.Volume, Witnesses: w, Log: b.Log}
-	return &ProvisionalSweeper{Volume: b.Volume, Charters: newest, Witnesses: w, Doubt: func() error { return nil }, Now: b.Clock.Now, Meters: b.Meters, Log: b.Log}
+	return &ProvisionalSweeper{Volume: b.Volume, Charters: newest, Witnesses: w, Doubt: func() error { return nil }, Now: b.Clock.Now, Meters: b.Meters, Log: b.Log, Networks: members.NewScheduler(b.Volume, b.Log)}
 }
 
 // One row for each way in which members can answer. There are 4: f = 1, q = 3, and

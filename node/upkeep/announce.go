@@ -80,28 +80,18 @@ func (a *Announcer) runOnce(ctx context.Context) error {
 	for i, c := range charters {
 		ids[i], byID[c.CID()] = c.CID(), c
 	}
-	return volume.IgnorePaused(a.networks.Each(ctx, ids, func(ctx context.Context, vaults []ident.CID) error {
-		return a.announceAll(ctx, vaults, byID)
-	}))
-}
-
-func (a *Announcer) announceAll(ctx context.Context, vaults []ident.CID, charters map[ident.CID]ident.Signed) (failed error) {
-	for _, v := range vaults {
-		if ctx.Err() != nil {
-			return ctx.Err()
+	return volume.IgnorePaused(a.networks.Each(ctx, ids, func(ctx context.Context, vault ident.CID) error {
+		if !a.due(vault) {
+			return nil
 		}
-		c := charters[v]
-		if !a.due(c.CID()) {
-			continue
-		}
-		err := a.announce(ctx, c)
+		err := a.announce(ctx, byID[vault])
 		if err == nil {
-			a.done(c.CID())
-		} else if !errors.Is(err, p2p.ErrUnreachable) {
-			failed = errors.Join(failed, err)
+			a.done(vault)
+		} else if errors.Is(err, p2p.ErrUnreachable) {
+			return nil
 		}
-	}
-	return failed
+		return err
+	}))
 }
 
 func (a *Announcer) due(vault ident.CID) bool {

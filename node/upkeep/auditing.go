@@ -7,6 +7,7 @@ import (
 	"iter"
 	"log/slog"
 	"sync"
+	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/bg"
@@ -49,6 +50,9 @@ type AuditorConfig struct {
 	Log      *slog.Logger
 }
 
+// auditStagger keeps vaults that share their holders from asking them all at once.
+const auditStagger = 10 * time.Second
+
 // NewAuditor returns an Auditor that is idle until Run is called.
 func NewAuditor(config AuditorConfig, c settings.Config) *Auditor {
 	a := &Auditor{AuditorConfig: config}
@@ -61,6 +65,7 @@ func NewAuditor(config AuditorConfig, c settings.Config) *Auditor {
 		Me: a.Node, Samples: samples, Inventory: c.InventoryEvery.Or(audit.DefaultInventory), Patience: audit.Patience(every), Peers: a, Rand: rand.Reader, Log: a.Log,
 	}}
 	a.networks = members.NewScheduler(a.Volume, a.Log)
+	a.networks.Stagger = auditStagger
 	a.rounds = bg.NewLoop("audit holders", every, a.round, bg.First(every/8), bg.Jitter(every/8), bg.Log(a.Log))
 	a.probes = bg.NewLoop("probe suspect holders", every, a.probe, bg.Jitter(every/8), bg.Log(a.Log))
 	return a
@@ -84,10 +89,10 @@ func (a *Auditor) round(ctx context.Context) error {
 		return p.Board.Keep(a.audited(p, vaults))
 	})
 	if err == nil {
-		err = a.networks.Each(ctx, vaults, func(ctx context.Context, vaults []ident.CID) error {
+		err = a.networks.Each(ctx, vaults, func(ctx context.Context, vault ident.CID) error {
 			return a.while(ctx, func(ctx context.Context, p *volume.Stores) error {
 				auditor := audit.Auditor{Config: a.auditor.Config}
-				auditor.Vaults = a.some(vaults)
+				auditor.Vaults = a.some([]ident.CID{vault})
 				return auditor.Round(ctx, p.Board)
 			})
 		})

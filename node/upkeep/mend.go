@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"log/slog"
+	"maps"
+	"slices"
 	"sync"
 	"time"
 
@@ -13,6 +15,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
+	"holdfast/node/members"
 	"holdfast/node/volume"
 	"holdfast/p2p/salvage"
 	"holdfast/p2p/shardrpc"
@@ -31,10 +34,11 @@ const (
 	maxMends  = 1 << 12 // shards that wait; of a disk that dies the network makes the others again
 )
 
-// Mender mends shards one after another.
+// Mender mends the shards of each vault one after another.
 type Mender struct {
 	MenderConfig
-	loop *bg.Loop
+	loop     *bg.Loop
+	networks *members.Scheduler
 
 	mu    sync.Mutex
 	waits map[store.Key]mending
@@ -59,12 +63,13 @@ type mending struct {
 func NewMender(config MenderConfig) *Mender {
 	m := &Mender{MenderConfig: config}
 	m.waits = map[store.Key]mending{}
+	m.networks = members.NewScheduler(m.Volume, m.Log)
 	m.loop = bg.NewLoop("repair damaged shards", mendEvery, m.runOnce, bg.Log(m.Log))
 	return m
 }
 
 // Run mends damaged shards until ctx ends.
-func (m *Mender) Run(ctx context.Context) error { return m.loop.Run(ctx) }
+func (m *Mender) Run(ctx context.Context) error { return m.networks.Within(m.loop.Run)(ctx) }
 
 // Add takes a shard whose copy was found to be damaged. Nil mends nothing.
 func (m *Mender) Add(key store.Key) {
@@ -80,15 +85,24 @@ func (m *Mender) Add(key store.Key) {
 }
 
 func (m *Mender) runOnce(ctx context.Context) error {
+	return volume.IgnorePaused(m.networks.Each(ctx, slices.Collect(maps.Keys(m.due())), m.mendVault))
+}
+
+// due returns the shards whose next try is due, by vault.
+func (m *Mender) due() map[ident.CID][]store.Key {
 	m.mu.Lock()
-	var keys []store.Key
+	defer m.mu.Unlock()
+	keys := map[ident.CID][]store.Key{}
 	for key, w := range m.waits {
 		if time.Since(w.last) >= mendEvery { // another one that was found has begun this run
-			keys = append(keys, key)
+			keys[key.Vault] = append(keys[key.Vault], key)
 		}
 	}
-	m.mu.Unlock()
-	for _, key := range keys {
+	return keys
+}
+
+func (m *Mender) mendVault(ctx context.Context, vault ident.CID) error {
+	for _, key := range m.due()[vault] {
 		err := m.mend(ctx, key)
 		if ctx.Err() != nil {
 			return ctx.Err()

@@ -88,16 +88,11 @@ func (o *Reputation) runOnce(ctx context.Context) error {
 		return !slices.ContainsFunc(vaults, func(v ident.CID) bool { return v.String() == s.Vault })
 	})
 	o.mu.Unlock()
-	return volume.IgnorePaused(o.networks.Each(ctx, vaults, func(ctx context.Context, vaults []ident.CID) error {
-		for _, vault := range vaults {
-			if s, ok := o.ask(ctx, vault); ok {
-				o.learn(s)
-			}
-			if ctx.Err() != nil {
-				return ctx.Err()
-			}
+	return volume.IgnorePaused(o.networks.Each(ctx, vaults, func(ctx context.Context, vault ident.CID) error {
+		if s, ok := o.ask(ctx, vault); ok {
+			o.learn(s)
 		}
-		return nil
+		return ctx.Err()
 	}))
 }
 

@@ -198,7 +198,7 @@ func (w *Steward) plan(ctx context.Context) (jobs []repair.Job, err error) {
 		return nil, err
 	}
 	s := &survey{Steward: w}
-	err = w.networks.Each(ctx, vaults, s.vaults)
+	err = w.networks.Each(ctx, vaults, s.add)
 	w.forget(vaults)
 	w.mu.Lock()
 	defer w.mu.Unlock()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -44,21 +43,16 @@ type seen struct {
 	unread  []findings.ShardAt // that this node could not read for long
 }
 
-// vaults adds what is to be done for some vaults to the steward's jobs.
-func (s *survey) vaults(ctx context.Context, vaults []ident.CID) (err error) {
-	for _, v := range vaults {
-		if ctx.Err() != nil {
-			return errors.Join(err, ctx.Err())
-		}
-		jobs, failed := s.vault(ctx, v)
-		s.mu.Lock()
-		s.jobs = append(s.jobs, jobs...)
-		s.mu.Unlock()
-		if failed != nil {
-			err = errors.Join(err, fmt.Errorf("vault %v: %w", v, failed))
-		}
+// add adds what is to be done for a vault to the steward's jobs.
+func (s *survey) add(ctx context.Context, vault ident.CID) error {
+	jobs, err := s.vault(ctx, vault)
+	if err != nil {
+		return fmt.Errorf("vault %v: %w", vault, err)
 	}
-	return err
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.jobs = append(s.jobs, jobs...)
+	return nil
 }
 
 // vault lists what is to be done for one vault.
@@ -150,18 +144,22 @@ func (s *survey) view(in seen) repair.View {
 // future. Strangers' vaults have no say in that: what is off in the eyes of one is off for all.
 func (s *survey) look(ctx context.Context, charter ledger.Charter) error {
 	s.looking.Lock()
-	defer s.looking.Unlock()
-	operators := s.unasked(charter)
-	if len(operators) == 0 || s.failed != nil {
-		return s.failed
+	operators, failed := s.unasked(charter), s.failed
+	s.looking.Unlock() // no vault waits for the search for another's operators
+	if len(operators) == 0 || failed != nil {
+		return failed
 	}
-	ctx, cancel := context.WithTimeout(ctx, members.AskLimit)
+	limited, cancel := context.WithTimeout(ctx, members.AskLimit)
 	defer cancel()
-	others, err := s.Directory.Nodes(ctx, operators)
-	if err != nil && len(others) == 0 {
+	others, err := s.Directory.Nodes(limited, operators)
+	if err != nil && len(others) == 0 || ctx.Err() != nil {
 		// Of a stranger's vault it may be that nobody is there: others' are looked at all the same.
-		maps.DeleteFunc(s.asked, func(o ident.PublicKey, _ bool) bool { _, now := operators[o]; return now })
 		return errors.Join(members.ErrSilent, err)
+	}
+	s.looking.Lock()
+	defer s.looking.Unlock()
+	for o := range operators {
+		s.asked[o] = true
 	}
 	if count, skew := s.Directory.Clocks(); clock.Unusable(skew) {
 		s.failed = fmt.Errorf("%w: it differs by %v from the median of %d other nodes", ledger.ErrClockDoubt, -skew.Round(time.Second), count)
@@ -182,7 +180,7 @@ func (s *survey) up() []p2p.Node {
 const admittedAsked = 64
 
 // unasked returns the operators of a vault that this survey has not looked for, with the nodes
-// that are known to be theirs, and notes that it does.
+// that are known to be theirs.
 func (s *survey) unasked(charter ledger.Charter) map[ident.PublicKey][]ident.PublicKey {
 	if s.asked == nil {
 		s.asked = map[ident.PublicKey]bool{}
@@ -197,9 +195,6 @@ func (s *survey) unasked(charter ledger.Charter) map[ident.PublicKey][]ident.Pub
 		if o := charter.Admitted[i]; left < admittedAsked && !s.asked[o] && out[o] == nil {
 			out[o] = nil
 		}
-	}
-	for o := range out {
-		s.asked[o] = true
 	}
 	return out
 }

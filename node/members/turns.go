@@ -1,0 +1,130 @@
+package members
+
+import (
+	"context"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+)
+
+// This file holds the rule by which the vaults of one network take turns. A stolen device may be in
+// its owner's network, and invent thousands of vaults there whose members take weeks to answer.
+//
+// SPEC: Of one subnet eight vaults are worked on at once. If others wait, four of them may take over a
+// minute: half an hour, or twice their last turn, up to four hours. The vault that has waited longest and the
+// quickest go next in turn
+
+const (
+	vaultsAtOnce = 8
+	longAtOnce   = 4
+	glance       = time.Minute
+	longTurn     = 30 * time.Minute
+	longestTurn  = 4 * time.Hour
+)
+
+// turn is one time that a vault was worked on.
+type turn struct {
+	began time.Time
+	took  time.Duration
+}
+
+func (t turn) slow() bool { return t.took >= glance }
+
+// job is the work on one vault. The scheduler's lock guards it.
+type job struct {
+	vault ident.CID
+	work  func(ctx context.Context, vault ident.CID) error
+	done  chan<- error
+	last  turn // zero before its first
+
+	began time.Time
+	end   context.CancelFunc
+	long  bool // it may take more than a glance
+	cut   bool // its turn was ended
+}
+
+// network is the jobs of one subnet. The scheduler's lock guards it.
+type network struct {
+	name           string
+	changed        chan struct{}
+	queue, running []*job
+	quickest       [2]bool // goes next, among short and among long turns
+}
+
+func (w *network) wake() {
+	select {
+	case w.changed <- struct{}{}:
+	default:
+	}
+}
+
+func (w *network) hasLongTurn() bool {
+	long := 0
+	for _, j := range w.running {
+		if j.long {
+			long++
+		}
+	}
+	return long < longAtOnce
+}
+
+// endTurns ends the jobs that have had their time, if others wait for their kind of turn.
+func (w *network) endTurns() {
+	waits := func(slow bool) bool {
+		return slices.ContainsFunc(w.queue, func(j *job) bool { return j.last.slow() == slow })
+	}
+	for _, j := range w.running {
+		took := time.Since(j.began)
+		switch {
+		case j.cut || took < glance:
+		case j.long:
+			j.cut = took >= min(max(2*j.last.took, longTurn), longestTurn) && !w.hasLongTurn() && waits(true)
+		case w.hasLongTurn() && !waits(true):
+			j.long = true
+		default:
+			j.cut = waits(false) || waits(true) && len(w.running) == vaultsAtOnce && w.hasLongTurn()
+		}
+		if j.cut {
+			j.end()
+		}
+	}
+}
+
+// next takes the job from the queue that may begin now, if there is one.
+func (w *network) next(stagger time.Duration) *job {
+	if n := len(w.running); n == vaultsAtOnce || n > 0 && time.Since(w.running[n-1].began) < stagger {
+		return nil
+	}
+	if w.hasLongTurn() {
+		if j := w.take(true, &w.quickest[1]); j != nil {
+			return j
+		}
+	}
+	return w.take(false, &w.quickest[0])
+}
+
+// take takes one of the slow jobs from the queue, or one of the others.
+func (w *network) take(slow bool, quickest *bool) (best *job) {
+	for _, j := range w.queue {
+		if j.last.slow() == slow && (best == nil || j.last.before(best.last, *quickest)) {
+			best = j
+		}
+	}
+	if best != nil {
+		*quickest = !*quickest
+		w.queue = slices.DeleteFunc(w.queue, func(j *job) bool { return j == best })
+	}
+	return best
+}
+
+// before orders vaults by their last turns. One that has had none is not known to be quick.
+func (t turn) before(other turn, quickest bool) bool {
+	switch {
+	case quickest && t.began.IsZero() != other.began.IsZero():
+		return other.began.IsZero()
+	case quickest && t.took != other.took:
+		return t.took < other.took
+	}
+	return t.began.Before(other.began)
+}
