@@ -56,6 +56,7 @@ var (
 	bucketAccounts = []byte("accounts")
 	bucketChains   = []byte("chains")     // vault, number -> the link that brought a charter
 	bucketReleases = []byte("releases")   // vault, release -> kept
+	bucketShown    = []byte("shown")      // vault -> members of the charters that peers have shown
 	bucketCursors  = []byte("cursors")    // vault, operator -> the next of its releases
 	bucketTombs    = []byte("tombstones") // shard -> tombstone
 	bucketErased   = []byte("erased")     // hour since 1970 -> bytes erased in it
@@ -99,7 +100,7 @@ func (b *Book) load() error {
 	return b.db.Update(func(tx *bbolt.Tx) error {
 		for _, name := range [][]byte{
 			bucketShards, bucketCharters, bucketAccounts, bucketChains, bucketReleases, bucketCursors, bucketTombs, bucketErased, bucketOwners, bucketIllCoded, bucketSources,
-			bucketMoved, bucketUsers,
+			bucketMoved, bucketUsers, bucketShown,
 		} {
 			if _, err := tx.CreateBucketIfNotExists(name); err != nil {
 				return err

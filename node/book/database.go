@@ -213,7 +213,7 @@ func (b *Book) DropCharters() error {
 		})
 		for _, k := range unused {
 			if err == nil {
-				err = errors.Join(charters.Delete(k), dropPrefix(tx.Bucket(bucketChains), k), dropPrefix(tx.Bucket(bucketCursors), k), tx.Bucket(bucketOwners).Delete(k))
+				err = errors.Join(charters.Delete(k), dropPrefix(tx.Bucket(bucketChains), k), dropPrefix(tx.Bucket(bucketCursors), k), tx.Bucket(bucketOwners).Delete(k), tx.Bucket(bucketShown).Delete(k))
 			}
 		}
 		return err

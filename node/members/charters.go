@@ -30,6 +30,14 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 	if err != nil {
 		return chain, err
 	}
+	var shown []book.ShownMember
+	err = c.Volume.Use(ctx, func(p *volume.Stores) (err error) {
+		shown, err = p.Book.Shown(vault)
+		return err
+	})
+	if err != nil {
+		return chain, err
+	}
 	saved, refused := chain.Len(), error(nil)
 	keep := func(longer ledger.Chain) error {
 		if refused = c.remember(context.WithoutCancel(ctx), longer, saved); refused == nil {
@@ -47,12 +55,7 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 	}
 	missed := false
 	f := ledgerrpc.Follower{
-		Nodes: func(ch ledger.Charter) (nodes []ident.PublicKey) {
-			for _, m := range c.Shown.tellers(ch) {
-				nodes = append(nodes, m.Node)
-			}
-			return nodes
-		},
+		Nodes:  func(ch ledger.Charter) []ident.PublicKey { return c.Shown.tellers(ch, shown) },
 		At:     func(node ident.PublicKey) ledgerrpc.Teller { return c.Witnesses.At(node) },
 		Limit:  AskLimit,
 		Keep:   keep,

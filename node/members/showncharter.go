@@ -1,16 +1,18 @@
 package members
 
 import (
+	"slices"
 	"sync"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/book"
 )
 
 // This file holds the rule of who tells a holder of newer charters.
 //
 // SPEC: a holder asks for successions the members of the newest charter that it knows, those of
-// the newest that it was shown, and its own ledger. A vault begins with few members: if these
+// all later ones that it was shown, and its own ledger. A vault begins with few members: if these
 // alone were asked, they could keep a holder under the charter of then, and have it let go of
 // everything.
 
@@ -18,29 +20,25 @@ import (
 // shown again with the next session. It is above book.MaxVaults.
 const maxShown = 10_000
 
-// ShownCharters remembers the members of the newest charter that peers have shown of each vault.
-// The owner has signed it; whether it is in force is what they are asked. It is safe for concurrent
-// use, and ready as it is.
+// ShownCharters remembers the members of the successors that peers have shown of each vault, also
+// where the book cannot. The owner has signed them; which is in force is what they are asked. It is
+// safe for concurrent use, and ready as it is.
 type ShownCharters struct {
 	mu     sync.Mutex
-	newest map[ident.CID]shownCharter
+	newest map[ident.CID][]book.ShownMember
 }
 
-type shownCharter struct {
-	number int64
-	nodes  []ident.PublicKey
-}
-
-// Note remembers a charter, if none as new is known of its vault. Anyone can show invented
+// Note remembers a charter's members. Anyone can show invented
 // vaults, so those that are held here do not make room for them.
 func (s *ShownCharters) Note(ch ledger.Charter, held func(vault ident.CID) bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if ch.Number <= max(s.newest[ch.ID()].number, 1) {
+	list, changed := book.WithShown(s.newest[ch.ID()], ch)
+	if ch.Number < 2 || !changed {
 		return
 	}
 	if s.newest == nil {
-		s.newest = map[ident.CID]shownCharter{}
+		s.newest = map[ident.CID][]book.ShownMember{}
 	}
 	for v := range s.newest {
 		if len(s.newest) < maxShown {
@@ -50,25 +48,21 @@ func (s *ShownCharters) Note(ch ledger.Charter, held func(vault ident.CID) bool)
 			delete(s.newest, v)
 		}
 	}
-	one := shownCharter{number: ch.Number}
-	for _, m := range ch.Members {
-		one.nodes = append(one.nodes, m.Node)
-	}
-	s.newest[ch.ID()] = one
+	s.newest[ch.ID()] = list
 }
 
-// tellers returns who is asked for the successors of a charter: its members, and those of the
-// newest that was shown.
-func (s *ShownCharters) tellers(ch ledger.Charter) []ledger.Member {
+// tellers returns who is asked for the successors of a charter: its members, and those of later ones
+// that were shown, or are saved as such.
+func (s *ShownCharters) tellers(ch ledger.Charter, saved []book.ShownMember) (nodes []ident.PublicKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	all := ch.Members[:len(ch.Members):len(ch.Members)]
-	if shown := s.newest[ch.ID()]; shown.number > ch.Number {
-		for _, node := range shown.nodes {
-			if _, known := ch.MemberByNode(node); !known {
-				all = append(all, ledger.Member{Node: node})
-			}
+	for _, m := range ch.Members {
+		nodes = append(nodes, m.Node)
+	}
+	for _, shown := range slices.Concat(s.newest[ch.ID()], saved) {
+		if int64(shown.Number) > ch.Number && !slices.Contains(nodes, shown.Node) {
+			nodes = append(nodes, shown.Node)
 		}
 	}
-	return all
+	return nodes
 }

@@ -148,3 +148,45 @@ func TestInventedVaultsHideNoShownCharter(t *testing.T) {
 		t.Errorf("%d charters are known, %v", chain.Len(), err)
 	}
 }
+
+// Law: a holder asks the members that it was shown also after a restart, and whichever successor the owner
+// has abandoned before.
+func TestShownMembersAreNotForgotten(t *testing.T) {
+	t.Parallel()
+	for name, c := range map[string]struct{ restart, abandoned, readOnly bool }{
+		"restart": {restart: true}, "abandoned": {abandoned: true}, "both, and no put": {true, true, true},
+	} {
+		b := nodetest.NewBench(t, 4)
+		v, late, never := b.Vault, ledgertest.NewMember("late"), ledgertest.NewMember("never")
+		key, shown := b.Device("device", ledger.Full)
+		v.Others = []ledgertest.Member{late, never}
+		with := func(m ledgertest.Member) ident.Signed {
+			return v.Next(func(c *ledger.Charter) {
+				c.Members = append(slices.Clone(c.Members), m.Listed())
+				slices.SortFunc(c.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
+			})
+		}
+		abandoned, next := with(never), with(late)
+		encoded, err := v.Succeed(v.OwnerLane(), next, false).Encode()
+		must(t, err)
+		who := &nodetest.CharterWitnesses{Node: late.Node.Public(), Links: func(int64) [][]byte { return [][]byte{encoded} }}
+		charters := &members.Charters{Volume: b.Volume, Witnesses: who, Log: b.Log}
+		b.Shelf.Learner = &shardserver.CharterLearner{Charters: charters, Now: b.Clock.Now}
+		show := func(successor ident.Signed, put bool, seed uint64) {
+			shown.Successors = []ident.Signed{successor}
+			s, err := b.Open(key.Public(), shown)
+			if must(t, err); put {
+				b.MustPut(s, nodetest.Segment(t, 1000, seed), 0)
+			}
+		}
+		if c.abandoned {
+			show(abandoned, true, 1)
+		}
+		if show(next, !c.readOnly, 2); c.restart {
+			charters = &members.Charters{Volume: b.Volume, Witnesses: who, Log: b.Log}
+		}
+		if chain, err := charters.Newest(t.Context(), v.ID()); err != nil || chain.Len() != 2 {
+			t.Errorf("%s: %d charters are known, %v", name, chain.Len(), err)
+		}
+	}
+}

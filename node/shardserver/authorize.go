@@ -91,6 +91,7 @@ func (v *session) begin(ctx context.Context, c shardrpc.Credential) error {
 			// A book that was replaced has lost the charter, without which no shard leaves and no
 			// drain ends. If it cannot be written now, the next session tries again.
 			_ = p.Book.KeepCharter(vault, v.signed, "")
+			_ = p.Book.KeepShown(v.charter)
 		}
 		if err := v.allowed(p); err != nil || v.steward() {
 			return err

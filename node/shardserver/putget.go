@@ -56,6 +56,9 @@ func (s *session) Put(ctx context.Context, nonce shardrpc.Nonce, index int, desc
 		if err := s.keepCharter(p); err != nil {
 			return err
 		}
+		if err := p.Book.KeepShown(s.charter); err != nil { // else a restart leaves the shard to former members
+			return err
+		}
 		if err := p.Book.Arriving(key); err != nil {
 			return err
 		}
