@@ -125,7 +125,7 @@ func (v *vault) targets(x index, r ledger.Request) ([]ledger.Target, error) {
 		out[i] = ledger.Target{Certified: true, Since: at}
 	}
 	if r.Kind == ledger.RequestExpiry {
-		return out, x.countNewer(v.chain(), r, entries, out)
+		return out, v.countNewer(x, r, entries, out)
 	}
 	return out, nil
 }
@@ -134,8 +134,11 @@ func (v *vault) targets(x index, r ledger.Request) ([]ledger.Target, error) {
 // promised more since than to acknowledge it: a later attempt may bring another one. Where a quorum
 // has not, none can.
 func (v *vault) mayBeReplaced(x index, rec record) (bool, error) {
+	if !rec.Unsure {
+		return false, nil
+	}
 	height, _, err := x.head(rec.Lane)
-	if err != nil || !rec.Unsure || rec.Height != height {
+	if err != nil || rec.Height != height {
 		return false, err
 	}
 	s, err := v.laneState(x, v.inForce().CID(), rec.Lane)
@@ -143,10 +146,12 @@ func (v *vault) mayBeReplaced(x index, rec record) (bool, error) {
 }
 
 // countNewer counts for each target the newer complete snapshots of its lane and
-// source that stay. It goes down each lane once. Those of a later era do not count.
+// source that stay. It goes down each lane once. Those of a later era do not count, nor does a head
+// that may be replaced.
 //
 // SPEC: Only snapshots of the target's era count.
-func (x index) countNewer(chain ledger.Chain, r ledger.Request, entries []ledger.Entry, out []ledger.Target) error {
+func (v *vault) countNewer(x index, r ledger.Request, entries []ledger.Entry, out []ledger.Target) error {
+	chain := v.chain()
 	lowest := map[ident.PublicKey]int64{}
 	at := map[ident.CID]int{}
 	for i, e := range entries {
@@ -172,9 +177,13 @@ func (x index) countNewer(chain ledger.Chain, r ledger.Request, entries []ledger
 			if err != nil {
 				return err
 			}
+			open, err := v.mayBeReplaced(x, rec)
+			if err != nil {
+				return err
+			}
 			if i, ok := at[id]; ok {
 				out[i].Newer = counts[entries[i].Source]
-			} else if source, ok := rec.complete(); ok && !x.released(id, undecided) {
+			} else if source, ok := rec.complete(); ok && !open && !x.released(id, undecided) {
 				counts[source]++
 			}
 		}

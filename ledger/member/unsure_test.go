@@ -2,6 +2,7 @@ package member_test
 
 import (
 	"testing"
+	"time"
 
 	"holdfast/ledger"
 )
@@ -35,5 +36,20 @@ func TestReleaseOfTheNewestSnapshot(t *testing.T) {
 	c.renew()
 	request = c.ask(ledger.RequestRelease, last)
 	c.opine(ledger.Approve, request, 0, 1)
+	c.wantState(request, ledger.StatePassed)
+}
+
+// A snapshot that may still be replaced lets no older one expire.
+func TestReplaceableHeadIsNoNewerSnapshot(t *testing.T) {
+	c := newCourt(t, atOnce, func(ch *ledger.Charter) { ch.Expiry = ledger.Expiry{After: 24 * 3600, Newer: 1} })
+	old := c.add("old", 1)
+	c.wait(day + time.Minute)
+	last := c.snapshot(c.lane, "last", 1)
+	c.world.certify(c.again(c.lane, last, 1, c.reports(c.lane, last, 1, 0, 1, 2, 3), 0, 1, 2, 3), 0, 1, 2, 3)
+	request := c.ask(ledger.RequestExpiry, old)
+	c.wantState(request, ledger.StatePassed)
+	reports := c.reports(c.lane, last, 2, 0, 1, 2, 3)
+	c.wantState(request, ledger.StateRetained)
+	c.world.certify(c.again(c.lane, last, 2, reports, 0, 1, 2, 3), 0, 1, 2, 3)
 	c.wantState(request, ledger.StatePassed)
 }
