@@ -3,7 +3,6 @@ package charters
 import (
 	"bytes"
 	"context"
-	"crypto/rand"
 	"errors"
 	"fmt"
 	mathrand "math/rand/v2"
@@ -251,15 +250,21 @@ func (chg *Changer) askForChange(ctx context.Context, owner ident.PrivateKey, su
 func (chg *Changer) askFor(ctx context.Context, owner ident.PrivateKey, successor ident.Signed, r ledger.Request) (ident.CID, error) {
 	r.Vault, r.Charter, r.Kind, r.Successor = chg.Vault(), chg.Charter().CID(), ledger.RequestCharter, successor.CID()
 	r.Clock = ledger.Millis(chg.Options.Now())
-	if _, err := rand.Read(r.Nonce[:]); err != nil {
-		return ident.CID{}, err
-	}
+	r.Nonce = chg.nonceFor(r.Successor)
 	signed, err := ledger.SignRequest(owner, r)
 	if err != nil {
 		return ident.CID{}, err
 	}
 	_, err = chg.Council().Tell(ctx, func(ctx context.Context, m poll.Seat) error { return m.Request(ctx, chg.Vault(), signed, successor) })
 	return signed.CID(), err
+}
+
+// nonceFor returns the nonce of this device's request for a successor. The owner's key cannot
+// compute it, so it tells the device's own requests from a thief's.
+func (chg *Changer) nonceFor(successor ident.CID) [16]byte {
+	seed := chg.Profile.Device.Seed()
+	h := ident.SumRaw(slices.Concat([]byte("holdfast request nonce "), seed[:], successor.Bytes())).Hash()
+	return [16]byte(h[:16])
 }
 
 // asked finds an open request of the owner for a successor: that with a name, or one
@@ -283,6 +288,11 @@ func (chg *Changer) asked(ctx context.Context, request ident.CID, want ledger.Ch
 			return Planned{}, err
 		}
 		if request.Defined() && r.CID() != request || request.IsZero() && (!same || !k.State.Open()) {
+			continue
+		}
+		// Only their author knows whether new shares open the root secret.
+		if request.IsZero() && !ledger.SameShares(next, want) && r.Nonce != chg.nonceFor(r.Successor) {
+			chg.Warn("request %.8s asks for the same change, but with guardians' shares that are not known to come from this machine. If you made it, complete it by its ID; if not, someone else has your recovery words: have it vetoed", r.CID().Hex())
 			continue
 		}
 		// Members refuse what an older holdfast has asked for: it is asked for anew.
