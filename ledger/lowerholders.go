@@ -2,7 +2,6 @@ package ledger
 
 import (
 	"fmt"
-	"slices"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
@@ -60,7 +59,7 @@ func (c Chain) dropsHolders(next Charter) []string {
 		if !next.Admits(o) {
 			gone++
 			removed = removed || prev.Admits(o)
-		} else if slices.ContainsFunc(c.steps[c.last().base:], func(s step) bool { return !s.charter.Admits(o) }) {
+		} else if c.wasRemoved(o) {
 			back++
 		}
 	}

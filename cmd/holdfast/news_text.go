@@ -160,7 +160,11 @@ func wanted(k requests.Case, ch ledger.Charter) []string {
 	if !ok {
 		return nil
 	}
-	return changes(ch, next)
+	all := changes(ch, next)
+	if len(k.Unapproved) > 0 {
+		all = append(all, "approval also accepts earlier changes that no guardian approved, and allows as many again: "+strings.Join(k.Unapproved, ", "))
+	}
+	return all
 }
 
 func newsJSON(n news.News) map[string]any {

@@ -2,10 +2,13 @@ package main
 
 import (
 	"slices"
+	"strings"
 	"testing"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
+	"holdfast/vault/requests"
 )
 
 // Whoever approves a charter reads what it changes: nothing that guardians are asked about is
@@ -35,5 +38,14 @@ func TestChanges(t *testing.T) {
 		if got := changes(before, after); !slices.Contains(got, want) {
 			t.Errorf("%q, not %q", got, want)
 		}
+	}
+}
+
+func TestWantedNamesEarlierChanges(t *testing.T) {
+	v := ledgertest.NewVault("wanted", 4)
+	k := requests.Case{Request: ledger.Request{Kind: ledger.RequestCharter}, Unapproved: []string{"new member bolt"}}
+	k.Papers.Successor = v.Next(nil)
+	if all := wanted(k, v.Charter); len(all) != 2 || !strings.HasSuffix(all[1], ": new member bolt") {
+		t.Errorf("%q", all)
 	}
 }

@@ -16,6 +16,7 @@ import (
 // one goroutine at a time.
 type Council struct {
 	InForce ledger.Charter // in force
+	Chain   ledger.Chain   // up to InForce
 	Grants  func(device ident.PublicKey) (g ledger.Grant, enrolled, revoked bool)
 	Member  func(ledger.Member) Seat
 	Now     func() time.Time // f members alone cannot set it

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"holdfast/internal/ident"
@@ -32,6 +33,9 @@ type Case struct {
 
 	// Overridden says that an honest member has its only veto, which does not count: it waits longer.
 	Overridden bool
+
+	// Unapproved lists the earlier changes that an approval of this request for a charter accepts too.
+	Unapproved []string
 
 	Releases []ident.CID // that a quorum has certified, and not taken back; verified
 	Segments int         // in all that were certified
@@ -107,7 +111,11 @@ func merge(c poll.Council, answers []poll.Answer[[]ledger.Case]) []Case {
 		}
 	}
 	var out []Case
+	unapproved := sync.OnceValue(c.Chain.Unapproved)
 	for _, k := range all {
+		if r := k.Request; r.Kind == ledger.RequestCharter && r.Charter == c.InForce.CID() && len(c.InForce.Guardians) > 0 {
+			k.Unapproved = unapproved()
+		}
 		if isRelevant(c, *k) {
 			conclude(c, k)
 			k.Papers.answered = answered

@@ -1,0 +1,41 @@
+package ledger
+
+import (
+	"fmt"
+	"slices"
+
+	"holdfast/internal/ident"
+)
+
+// Unapproved lists how members and holders have changed since the newer base, by the owner's key
+// alone. Any charter that guardians approve becomes the newer base and allows as much again, so they
+// must be told.
+func (c Chain) Unapproved() (all []string) {
+	if c.IsZero() {
+		return nil
+	}
+	base, now := c.Base(), c.Current()
+	for _, m := range now.Members {
+		if was, ok := base.Member(m.Operator); !ok || was.Node != m.Node {
+			all = append(all, "new member "+m.Name)
+		}
+	}
+	for _, m := range base.Members {
+		if _, ok := now.Member(m.Operator); !ok {
+			all = append(all, "removed member "+m.Name)
+		}
+	}
+	if n := len(slices.DeleteFunc(now.holders(), base.Admits)); n > 0 {
+		all = append(all, fmt.Sprintf("%d added to the operators that hold shards", n))
+	}
+	stayed := func(o ident.PublicKey) bool { return !c.wasRemoved(o) }
+	if n := len(slices.DeleteFunc(base.holders(), stayed)); n > 0 {
+		all = append(all, fmt.Sprintf("%d removed from the operators that hold shards", n))
+	}
+	return all
+}
+
+// wasRemoved reports whether a charter since the newer base does not admit an operator.
+func (c Chain) wasRemoved(operator ident.PublicKey) bool {
+	return slices.ContainsFunc(c.steps[c.last().base:], func(s step) bool { return !s.charter.Admits(operator) })
+}

@@ -1,0 +1,84 @@
+package vault_test
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/seal"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
+	"holdfast/vault/guardian"
+	"holdfast/vault/lookup"
+	"holdfast/vault/requests"
+	"holdfast/vault/visit"
+)
+
+// Only its author knows what a sharing opens. A thief of the words can ask for the change that the
+// owner is about to make, with shares that open nothing: the owner must not send guardians to that request.
+func TestChangeAdoptsNoForeignShares(t *testing.T) {
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 2, 2))
+	_, appoint := appointing(t, m)
+	m.changed(appoint)
+	thief := m.joined("thief", devices.NewDevice{Rights: ledger.Full})
+	thief.kit = m.kit
+	_, public := people(t, "Cleo", "Dan")
+	replace := func() func(*ledger.Charter) error { return charters.AppointGuardians(m.kit.Entropy, public, 2) }
+	shorten := func() func(*ledger.Charter) error {
+		return func(c *ledger.Charter) error { c.Retention = 60; return nil }
+	}
+	other, err := guardian.Split(seal.Entropy{1}, m.charter().Salt, public, 2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	ask := func(who *merchant, alter func(*ledger.Charter) error) charters.Changed {
+		out, err := who.change(charters.Change{Alter: alter})
+		if !errors.Is(err, charters.ErrWaits) {
+			t.Fatal(err)
+		}
+		return out
+	}
+	for what, alter := range map[string]func() func(*ledger.Charter) error{"other guardians": replace, "less retention": shorten} {
+		planted := ask(thief, func(c *ledger.Charter) error {
+			err := alter()(c)
+			c.Secret = other.Secret
+			return err
+		})
+		own := ask(m, alter())
+		if own.Request == planted.Request {
+			t.Errorf("%s: the owner is given the thief's request", what)
+		}
+		if ask(m, alter()).Request != own.Request {
+			t.Errorf("%s: the same command makes another request", what)
+		}
+	}
+}
+
+// Approving any charter lets the words admit f more operators. Guardians must see those admitted so far.
+func TestGuardiansSeeEarlierStrangers(t *testing.T) {
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 2, 2))
+	_, appoint := appointing(t, m)
+	m.changed(appoint)
+	m.changed(charters.Change{Admit: []ident.PublicKey{ident.NewPrivateKey([32]byte{1}).Public()}})
+	if _, err := m.change(charters.Change{Alter: func(c *ledger.Charter) error { c.Retention--; return nil }}); !errors.Is(err, charters.ErrWaits) {
+		t.Fatal(err)
+	}
+	s := m.open()
+	defer s.Close()
+	v, err := visit.Open(t.Context(), lookup.Lookup{Vault: s.Vault(), Network: s.Charter().Network, Bootstrap: s.Profile.Bootstrap, Options: m.options()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Close()
+	for who, list := range map[string]func(context.Context) ([]requests.Case, error){"device": s.Requests.Cases, "guardian": v.Cases} {
+		cases, err := list(t.Context())
+		if err != nil || !slices.ContainsFunc(cases, func(k requests.Case) bool { return k.State.Open() && len(k.Unapproved) == 1 }) {
+			t.Errorf("a %s is not told of the stranger: %v", who, err)
+		}
+	}
+}
