@@ -59,6 +59,7 @@ func (p *Pool) Empty(ctx context.Context, name string) (bool, error) {
 	if err != nil || p.awaited(at.volume) {
 		return false, err
 	}
+	recalled := at.recalled.Load()
 	err = at.ask(func(s Shelf) error {
 		if isStale(s) {
 			return errNotEmpty
@@ -74,7 +75,8 @@ func (p *Pool) Empty(ctx context.Context, name string) (bool, error) {
 	if errors.Is(err, errNotEmpty) {
 		return false, nil
 	}
-	return err == nil, err
+	// A shard that was recalled meanwhile may be in neither list.
+	return err == nil && at.recalls.Load() == recalled, err
 }
 
 func isStale(s Shelf) bool {
@@ -132,7 +134,7 @@ func (m *removal) discarded(ctx context.Context, d store.Discarded) error {
 	if _, _, err := others.discarded(ctx, d.Key); err == nil || others.have(ctx, d.Key) {
 		return ignoreAbsent(m.from.ask(func(s Shelf) error { return s.Erase(ctx, d.Key) }))
 	}
-	err := m.from.ask(func(s Shelf) error { return s.Recall(ctx, d.Key) })
+	err := m.from.recall(ctx, d.Key)
 	if err == nil {
 		err = m.carry(ctx, d.Key, func(s Shelf) error { return s.Discard(ctx, d.Key, d.Reason) })
 	}

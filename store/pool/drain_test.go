@@ -479,3 +479,27 @@ func TestDrainKilledAnywhere(t *testing.T) {
 		}
 	}
 }
+
+// between is a shelf on which something happens before its trash is listed.
+type between struct {
+	*mem.Shelf
+	happen func()
+}
+
+func (b *between) Discards(ctx context.Context, vault ident.CID) iter.Seq2[store.Discarded, error] {
+	b.happen()
+	return b.Shelf.Discards(ctx, vault)
+}
+
+// A shard that leaves the trash after the shelf was listed is in neither list.
+func TestEmptyMissesNoRecall(t *testing.T) {
+	a, s := &between{Shelf: mem.New(1 << 20)}, segment(t, 1000, 1)
+	p, key := pooled(t, a), s.Key(vault, 0)
+	must(t, s.Put(t.Context(), p, vault, 0))
+	must(t, p.Discard(t.Context(), key, reason))
+	must(t, p.SetDraining(name(0), true))
+	a.happen = func() { must(t, p.Recall(t.Context(), key)) }
+	if empty, err := p.Empty(t.Context(), name(0)); empty || err != nil {
+		t.Error("empty with a recalled shard", err)
+	}
+}

@@ -48,12 +48,14 @@ var (
 	_ store.Trash = (*Pool)(nil)
 )
 
-// volume is one of the pool's. The pool's lock is held for all but coming.
+// volume is one of the pool's. The pool's lock is held for all but the counters.
 type volume struct {
 	Volume
 	shelf  Shelf        // nil while it is away
 	why    error        // why it is away; wraps store.ErrPaused
 	coming atomic.Int64 // bytes of puts under way
+
+	recalls, recalled atomic.Int64 // how many moves from its trash to its shelf have begun, and ended
 }
 
 // New makes a pool without volumes.

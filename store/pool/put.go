@@ -213,7 +213,10 @@ func (p *Pool) settle(ctx context.Context, key store.Key, at place) error {
 	if all.have(ctx, key) {
 		return nil
 	}
-	err := all.all(func(s Shelf) error { return s.Recall(ctx, key) })
+	from, _, err := all.discarded(ctx, key)
+	if err == nil {
+		err = from.recall(ctx, key)
+	}
 	if errors.Is(err, store.ErrNotFound) {
 		return nil // removed since
 	}
