@@ -169,7 +169,8 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 			return n.dialledOf(ctx, some), err
 		},
 		At: func(node ident.PublicKey) ledgerrpc.Auditor { return n.client.Member(node, ident.Signed{}) }, Now: n.now, Lost: &n.lostVotes,
-		Known: n.host.Known,
+		Known:   n.host.Known,
+		Counter: func(node ident.PublicKey) ledgerrpc.Counter { return n.client.Member(node, ident.Signed{}) },
 		Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {
 			return n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters()))
 		},

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync/atomic"
 	"time"
 
 	"holdfast/internal/ident"
@@ -27,6 +28,7 @@ type StopChecker struct {
 	Operator ident.PublicKey // whose node this is
 	Charters *members.Charters
 	At       func(node ident.PublicKey) ledgerrpc.Auditor
+	Counter  func(node ident.PublicKey) ledgerrpc.Counter
 	Nodes    func(ctx context.Context, first ...ident.PublicKey) ([]p2p.Node, error) // these, and others
 	Known    members.KnownPeers
 	Holder   func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder // another node's shelf
@@ -61,11 +63,37 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 	if err != nil {
 		return out, err
 	}
+	out.Vaults, nodes = s.judgeAll(ctx, views, others, here, nodes, answering)
+	// A member that may have missed entries must also pass as a holder that knows no segments.
+	var behind []ident.CID
+	for _, v := range views {
+		if id := v.charter.ID(); here[id].shards > 0 && out.of(id.String()).Why == "" && !s.current(ctx, v, answering) {
+			behind = append(behind, id)
+		}
+	}
+	estimates, _ := s.judgeAll(ctx, nil, behind, here, nodes, answering)
+	for _, e := range estimates {
+		if e.Why != "" {
+			e.Member, e.Unknown = true, "too few members confirm that this node's ledger is current, so this is an estimate"
+			*out.of(e.Vault) = e
+		}
+	}
+	out.Can = !slices.ContainsFunc(out.Vaults, func(v StopVault) bool { return v.Why != "" })
+	return out, nil
+}
+
+// of returns the verdict on a vault that the report has.
+func (r StopReport) of(vault string) *StopVault {
+	return &r.Vaults[slices.IndexFunc(r.Vaults, func(v StopVault) bool { return v.Vault == vault })]
+}
+
+// judgeAll judges views, and other vaults by their members' reports. It also returns all nodes met so far.
+func (s *StopChecker) judgeAll(ctx context.Context, views []stopView, others []ident.CID, here map[ident.CID]held, nodes []p2p.Node, answering map[ident.PublicKey]bool) ([]StopVault, []p2p.Node) {
+	out := []StopVault{}
 	for _, vault := range others {
 		v, err := s.ask(ctx, vault, here[vault], answering)
 		if err != nil {
-			out.Can = false
-			out.Vaults = append(out.Vaults, StopVault{Vault: vault.String(), Why: "its members do not answer: " + err.Error()})
+			out = append(out, StopVault{Vault: vault.String(), Why: "its members do not answer: " + err.Error()})
 			continue
 		}
 		views = append(views, v)
@@ -76,14 +104,42 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 		nodes = append(nodes, more...)
 	}
 	s.probe(ctx, views, nodes, answering)
-	nodes = slices.Concat(s.Known(), nodes)
+	known := slices.Concat(s.Known(), nodes)
 	for _, v := range views {
-		v.absent = s.absent(v, nodes, answering)
-		one := v.judge()
-		out.Can = out.Can && one.Why == ""
-		out.Vaults = append(out.Vaults, one)
+		v.absent = s.absent(v, known, answering)
+		out = append(out, v.judge())
 	}
-	return out, nil
+	return out, nodes
+}
+
+// current reports whether a quorum, this member included, places as much here as its own ledger, under
+// the same charter. One of them is honest and knows any final entry that this one has missed.
+func (s *StopChecker) current(ctx context.Context, v stopView, answering map[ident.PublicKey]bool) bool {
+	nonce, err := members.NewNonce()
+	if err != nil {
+		return false
+	}
+	own, all := custody.Held{}, v.custody.Held()
+	for _, number := range v.custody.Of(s.Node) {
+		own.Shards, own.Bytes = own.Shards+all[number].Shards, own.Bytes+all[number].Bytes
+	}
+	ctx, enough := context.WithCancel(ctx)
+	defer enough()
+	var lacking atomic.Int64
+	lacking.Store(int64(v.charter.Quorum() - 1))
+	others := slices.DeleteFunc(slices.Clone(v.charter.Members), func(m ledger.Member) bool { return m.Node == s.Node || !answering[m.Node] })
+	members.AskAll(ctx, others, func(ctx context.Context, m ledger.Member) (h ledger.Held, err error) {
+		signed, err := s.Counter(m.Node).Held(ctx, v.charter.ID(), nonce, s.Node)
+		if err == nil {
+			h, err = ledger.VerifyHeld(signed, v.charter, m, s.Node)
+		}
+		agrees := err == nil && h.Nonce == nonce && h.Charter == v.charter.CID() && own == custody.Held{Shards: h.Shards, Bytes: h.Bytes}
+		if agrees && lacking.Add(-1) == 0 {
+			enough()
+		}
+		return h, err
+	})
+	return lacking.Load() <= 0
 }
 
 // held is what this node has of a vault, outside the trash.
@@ -285,13 +341,26 @@ func (s *StopChecker) ask(ctx context.Context, vault ident.CID, here held, answe
 		return v, members.ErrSilent
 	}
 	v.holders = reportedHolders(reports)
-	mine, reporters := ledger.Judged(reports, s.Node)
-	v.unaudited = reporters <= v.charter.Faults() || mine.Shards != here.shards
+	// Liars decide the median of few reports, so good news must also come from more than f, or from all.
+	complete := func(h ledger.HolderReport) bool { return h.Shards == here.shards }
+	whole := func(h ledger.HolderReport) bool { return servesAs(h.State) && h.Missing == 0 }
+	mine, _ := ledger.Judged(reports, s.Node)
+	v.unaudited = !complete(mine) || saying(reports, s.Node, complete) <= v.charter.Faults()
 	v.up = func(node ident.PublicKey) bool {
 		h, members := ledger.Judged(reports, node)
-		return answering[node] && (members == 0 || servesAs(h.State) && h.Missing == 0)
+		return answering[node] && (members == 0 || whole(h) && saying(reports, node, whole) >= min(members, v.charter.Faults()+1))
 	}
 	return v, nil
+}
+
+// saying counts the reports that say so about a holder.
+func saying(reports []ledger.AuditReport, node ident.PublicKey, so func(ledger.HolderReport) bool) (n int) {
+	for _, r := range reports {
+		if h, listed := r.Holder(node); listed && so(h) {
+			n++
+		}
+	}
+	return n
 }
 
 // sharesOf returns the largest share of each code that a vault has had. With fewer operators than n, a

@@ -30,7 +30,7 @@ type reports struct {
 
 func (r reports) Audits(_ context.Context, vault ident.CID, nonce [16]byte, _ ident.PublicKey) (ident.Signed, error) {
 	v := r.b.Vault
-	m := v.Members[slices.IndexFunc(v.Members, func(m ledgertest.Member) bool { return m.Node.Public() == r.node })]
+	m := memberAt(r.b, r.node)
 	report := ledger.AuditReport{Vault: vault, Charter: v.Charter.CID(), Nonce: nonce, Operator: m.Operator.Public(), Clock: ledger.Millis(r.b.Clock.Now())}
 	for _, h := range r.holders {
 		report.Holders = append(report.Holders, ledger.HolderReport{Node: h.Node, State: ledger.HolderGone, Since: 1, Shards: 1})
@@ -65,6 +65,7 @@ func checker(t *testing.T, b *nodetest.Bench, up []ledgertest.Member, audited []
 		Volume: b.Volume, Node: b.Keys.Cert.Node, Operator: b.Keys.Cert.Operator, Lost: &members.LostVotes{}, Now: b.Clock.Now,
 		Charters: &members.Charters{Volume: b.Volume, Witnesses: &nodetest.FakeWitnesses{Vault: b.Vault}, Log: b.Log},
 		At:       func(node ident.PublicKey) ledgerrpc.Auditor { return reports{b, node, audited} },
+		Counter:  func(ident.PublicKey) ledgerrpc.Counter { return counts{} },
 		Nodes: func(context.Context, ...ident.PublicKey) (nodes []p2p.Node, _ error) {
 			for _, m := range up {
 				nodes = append(nodes, p2p.Node{Certificate: nodetest.Verified(t, m.Certificate)})
@@ -346,4 +347,110 @@ type pausedShelf struct{ shardrpc.Holder }
 
 func (pausedShelf) Has(context.Context, []shardrpc.Ref) ([]bool, error) {
 	return nil, shardrpc.ErrPaused
+}
+
+// counts is a member whose ledger places so much with every node. The zero value does not answer.
+type counts struct {
+	b    *nodetest.Bench
+	node ident.PublicKey
+	held custody.Held
+}
+
+func (c counts) Held(_ context.Context, vault ident.CID, nonce [16]byte, node ident.PublicKey) (ident.Signed, error) {
+	if c.b == nil {
+		return ident.Signed{}, nodetest.ErrNoAnswer
+	}
+	m := memberAt(c.b, c.node)
+	return ledger.SignHeld(m.Vote, ledger.Held{
+		Vault: vault, Charter: c.b.Vault.Charter.CID(), Nonce: nonce, Operator: m.Operator.Public(), Clock: ledger.Millis(c.b.Clock.Now()),
+		Node: node, Shards: c.held.Shards, Bytes: c.held.Bytes,
+	})
+}
+
+func memberAt(b *nodetest.Bench, node ident.PublicKey) ledgertest.Member {
+	return b.Vault.Members[slices.IndexFunc(b.Vault.Members, func(m ledgertest.Member) bool { return m.Node.Public() == node })]
+}
+
+// A member that has missed an entry does not know who else holds the shards that it got for it.
+func TestCanStopAsAMemberThatIsBehind(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t)
+	m, err := s.Stores().Member.Custody(s.Vault.ID())
+	must(t, err)
+	own := m.Held()[m.Of(s.Keys.Cert.Node)[0]]
+	down := []ledger.Member{ledgertest.NewMember("holder of the missed backup").Listed()}
+	for _, c := range []struct {
+		name    string
+		ahead   int // members that count both shards here
+		holders []ledger.Member
+		can     bool
+	}{
+		{"behind, and a holder is down", 2, down, false},
+		{"behind, and all are up", 3, nil, true},
+		{"one member lies", 1, down, true},
+	} {
+		check := checker(t, s.Bench, s.Vault.Members, c.holders)
+		check.Counter = func(node ident.PublicKey) ledgerrpc.Counter {
+			if slices.ContainsFunc(s.Vault.Members[:c.ahead], func(m ledgertest.Member) bool { return m.Node.Public() == node }) {
+				return counts{s.Bench, node, custody.Held{Shards: 2 * own.Shards, Bytes: 2 * own.Bytes}}
+			}
+			return counts{s.Bench, node, own}
+		}
+		if can, got := verdictOf(t, check); can != c.can || !got.Member {
+			t.Errorf("%s: %+v", c.name, got)
+		}
+	}
+}
+
+// audited is a member that reports these holders, or is silent if there are none.
+type audited struct {
+	b       *nodetest.Bench
+	node    ident.PublicKey
+	holders []ledger.HolderReport
+}
+
+func (a audited) Audits(_ context.Context, vault ident.CID, nonce [16]byte, _ ident.PublicKey) (ident.Signed, error) {
+	if a.holders == nil {
+		return ident.Signed{}, nodetest.ErrNoAnswer
+	}
+	m := memberAt(a.b, a.node)
+	return ledger.SignAuditReport(m.Vote, ledger.AuditReport{
+		Vault: vault, Charter: a.b.Vault.Charter.CID(), Nonce: nonce, Operator: m.Operator.Public(), Clock: ledger.Millis(a.b.Clock.Now()), Holders: a.holders,
+	})
+}
+
+// Where few members answer, liars decide the median of their reports.
+func TestCanStopWithFewReports(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 7) // two may lie, and three reports are enough
+	b.MustPut(b.Session(), nodetest.Segment(t, 50_000, 1), 0)
+	me := ledger.HolderReport{Node: b.Keys.Cert.Node, State: ledger.HolderOK, Since: 1, Shards: 1}
+	whole := ledger.HolderReport{Node: b.Vault.Members[5].Node.Public(), State: ledger.HolderOK, Since: 1, Shards: 1}
+	wiped, before := whole, me
+	wiped.Missing, before.Shards = 1, 0
+	left := func(up []ledgertest.Member, said ...[]ledger.HolderReport) int {
+		c := checker(t, b, up, nil)
+		c.At = func(node ident.PublicKey) ledgerrpc.Auditor {
+			for i, holders := range said {
+				if b.Vault.Members[i].Node.Public() == node {
+					return audited{b, node, holders}
+				}
+			}
+			return audited{}
+		}
+		_, got := verdictOf(t, c)
+		return got.Worst
+	}
+	all := b.Vault.Members
+	good, lost, old := []ledger.HolderReport{me, whole}, []ledger.HolderReport{me, wiped}, []ledger.HolderReport{before, whole}
+	healthy := left(all, good, good, good)
+	if got := left(all, good, good, lost); got >= healthy {
+		t.Errorf("two liars hide a loss: %d of %d left", got, healthy)
+	}
+	if got := left(all[:6], good, good, old); got >= healthy {
+		t.Errorf("two liars hide that a backup is not audited yet: %d of %d left", got, healthy)
+	}
+	if got := left(all, good, good, good, lost, lost); got != healthy {
+		t.Errorf("two liars invent a loss: %d of %d left", got, healthy)
+	}
 }
