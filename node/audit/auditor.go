@@ -35,6 +35,7 @@ type Auditor struct{ Config }
 const (
 	askAtOnce    = 8                      // holders
 	retestLimit  = shardrpc.MaxChallenges // shards in doubt, asked for again together
+	furtherLimit = 4 * retestLimit        // further groups that had failed, of shards that were proved again
 	silentLimit  = 4                      // shards for which a holder did not answer, asked for one by one
 	failureLimit = 16                     // requests without an answer, after which no halves are asked for
 	strikes      = 3                      // wrong answers for one group, one after another

@@ -49,7 +49,7 @@ var (
 	bucketDoubts  = []byte("doubts")  // vault, node, shard -> doubt
 	bucketMissing = []byte("missing") // vault, node, shard -> absence
 	bucketShown   = []byte("shown")   // vault, node, shard -> 1; proved by a holder since it has failed as a whole
-	bucketGroups  = []byte("groups")  // vault, node, shard -> the group that failed; see groups.go
+	bucketGroups  = []byte("groups")  // vault, node, shard -> the groups that failed; see groups.go
 )
 
 // OpenBoard opens the board at path. A damaged one, and no other, is put aside for an empty one.

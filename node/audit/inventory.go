@@ -136,11 +136,16 @@ func beyond(s custody.Shard, page []shardrpc.Ref) bool {
 func (w *visit) confirm(ctx context.Context, peer Peer, b *Board, lacking []custody.Shard) {
 	w.lacking = lacking
 	if w.at.node != w.auditor.Me {
+		silent, excused := w.silent, w.excused
 		w.challenge(ctx, peer, w.groupsOf(b, lacking[:min(len(lacking), 2*shardrpc.MaxChallenges)]))
+		// The holder has chosen these shards, so excuses count as refusals, and the next inventory decides.
+		// It could else raise doubts faster than they are retested, and hide a real one among them.
+		w.refused = w.refused || len(w.silent) > len(silent) || len(w.excused) > len(excused)
+		w.silent, w.excused = silent, excused
 	}
-	// What it has proved in spite of its inventory it has.
+	// What it has proved in spite of its inventory it has, unless it denies that too.
 	for _, s := range w.proved {
-		if i := slices.Index(w.lacking, s); i >= 0 {
+		if i := slices.Index(w.lacking, s); i >= 0 && !slices.Contains(w.denied, s) {
 			w.lacking = slices.Delete(w.lacking, i, i+1)
 		}
 	}

@@ -36,7 +36,10 @@ func (w *visit) challenges() []pick {
 // missed returns those of some challenges for which the holder has given no result.
 func (w *visit) missed(picks []pick) []pick {
 	told := slices.Concat(w.denied, w.lied)
-	picks = slices.DeleteFunc(picks, func(p pick) bool { return slices.Contains(w.proofs, p) || slices.Contains(told, p.Shard) })
+	picks = slices.DeleteFunc(picks, func(p pick) bool {
+		// A word about another group of the shard is none: the proof of that group would end the finding.
+		return slices.Contains(w.proofs, p) || slices.Contains(w.failed, p) && slices.Contains(told, p.Shard)
+	})
 	return picks[:min(len(picks), shardrpc.MaxChallenges)]
 }
 

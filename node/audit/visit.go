@@ -40,7 +40,7 @@ type visit struct {
 	complete bool // the round was not ended before it
 	contact  Contact
 	asked    bool   // a request went out
-	withheld bool   // one did not, because of this node's own limits
+	withheld bool   // one did not, because of this node's own limits or faults
 	refused  bool   // one was refused
 	declined []pick // groups in those that were
 	evaded   []pick // of these, it had missed before
@@ -120,6 +120,7 @@ func (w *visit) request(ctx context.Context, peer Peer, picks []pick) {
 		asked = append(asked, p)
 	}
 	if len(challenges) == 0 {
+		w.withheld = true
 		return
 	}
 	outcomes, err := w.audit(ctx, peer, challenges)
@@ -240,24 +241,26 @@ func (w *visit) sort(o shardrpc.Outcome, p pick) {
 
 // retest asks again for what is in doubt or missing: together what the holder has spoken
 // about, and alone, a few in a round, what it did not answer for, so that such a shard
-// spoils no other.
+// spoils no other. Once a shard's oldest failed group is proved, its others are asked for.
 func (w *visit) retest(ctx context.Context, peer Peer, b *Board) {
 	talked, silent := b.open(w.at, w.random)
 	w.challenge(ctx, peer, w.groupsOf(b, talked))
 	for _, p := range w.groupsOf(b, silent) {
 		w.request(ctx, peer, []pick{p})
 	}
+	open := b.stillOpen(w.at, w.proofs)
+	w.challenge(ctx, peer, open[:min(len(open), furtherLimit)])
 }
 
-// groupsOf picks one group of each shard: the one that failed, or else a random one. Shards that
+// groupsOf picks one group of each shard: the oldest that failed, or else a random one. Shards that
 // the ledger does not place with the holder any more are left out.
 func (w *visit) groupsOf(b *Board, shards []custody.Shard) (picks []pick) {
 	for _, s := range shards {
 		if !Holds(w.vault.Map, w.at.node, s) {
 			continue
 		}
-		if group, known := b.failedGroup(w.at, s); known {
-			picks = append(picks, pick{Shard: s, group: group})
+		if groups := b.failedGroups(w.at, s); len(groups) > 0 {
+			picks = append(picks, pick{Shard: s, group: groups[0]})
 		} else if _, size, err := w.vault.Shard(s); err == nil {
 			picks = append(picks, pick{Shard: s, group: w.random.Int64N(store.Groups(size))})
 		}
@@ -273,7 +276,7 @@ func (w *visit) enter(b *Board) error {
 	if w.contact == Served {
 		b.closer(w.at, w.alert)
 	}
-	errs := []error{b.Found(w.at.vault, w.at.node, b.cleared(w.at, w.proofs)...), b.relisted(w.at, w.back)}
+	errs := []error{b.noteProofs(w.at, w.proofs), b.relisted(w.at, w.back)}
 	doubt := func(from source, shards []custody.Shard) {
 		if len(shards) > 0 {
 			_, err := b.doubted(w.at, from, shards)
