@@ -158,7 +158,7 @@ func (d *Disk) load(ctx context.Context) error {
 	if err := errors.Join(d.sweep(ctx), d.sortTrash(ctx)); err != nil {
 		return err
 	}
-	stale := before.stale || !before.clean && !d.canLink()
+	stale := before.stale || d.stale.Load() || !before.clean && !d.canLink()
 	if stale && !before.stale {
 		if err := d.index.setFlag(metaStale, true); err != nil {
 			return err

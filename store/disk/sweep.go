@@ -42,7 +42,7 @@ func (d *Disk) sweep(ctx context.Context) error {
 func (d *Disk) sortTrash(ctx context.Context) error {
 	var bytes int64
 	err := d.walkTrash(ctx, ident.CID{}, func(found store.Discarded) error {
-		if d.exists(found.Key) {
+		if _, err := os.Lstat(d.at.shard(found.Key)); err == nil {
 			return d.settle(found.Key, d.at.discarded(found.Key, found.Reason))
 		}
 		bytes += found.Bytes
@@ -76,6 +76,9 @@ func (d *Disk) settle(key store.Key, hint string) error {
 	case err != nil:
 		// Nothing can be said about it now. The hint stays for the next time.
 		d.report(Unreadable, key, err)
+		if d.known(key) == nil {
+			d.stale.Store(true)
+		}
 		return nil
 	}
 	defer s.Close()

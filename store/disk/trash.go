@@ -134,34 +134,39 @@ func (d *Disk) recall(key store.Key) error {
 	if err != nil {
 		return err
 	}
-	if d.exists(key) {
-		return d.emptyBin(key)
+	// The copy in the trash gives way only to one that was seen: trouble is no second copy.
+	switch there, err := d.headerAt(d.at.shard(key), key); {
+	case err == nil:
+		return errors.Join(d.note(there), d.emptyBin(key))
+	case !errors.Is(err, fs.ErrNotExist):
+		return err
 	}
+	// Read before it is moved: on the shelf no list would show what the index cannot be told of.
 	from := d.at.discarded(key, found.Reason)
+	h, damage := d.headerAt(from, key)
+	if damage != nil && !errors.Is(damage, store.ErrCorrupt) {
+		return damage
+	}
 	hint, err := d.move(from, d.at.shard(key))
 	if err != nil {
 		return err
 	}
 	d.space.trash(-found.Bytes)
-	if err := d.recount(key, hint); err != nil {
-		return err
+	if damage == nil {
+		d.count(h, hint)
+	} else {
+		d.uncount(key, hint) // left for its first reader, who puts it into quarantine
 	}
 	return d.folders.sync(filepath.Dir(from))
 }
 
-// recount notes a shard that is in its place again. One that is corrupt is left for
-// its first reader, who puts it into quarantine. The caller holds the key's lock.
-func (d *Disk) recount(key store.Key, hint string) error {
-	s, err := d.openShard(key)
-	switch {
-	case errors.Is(err, store.ErrCorrupt):
-		d.uncount(key, hint)
-		return s.Close()
-	case err != nil:
-		return err // the hint stays, and says so when the volume is opened
+// headerAt reads and checks the header of a shard's file.
+func (d *Disk) headerAt(path string, key store.Key) (header, error) {
+	s, err := d.openFile(path, key)
+	if s == nil {
+		return header{}, err
 	}
-	d.count(s.head, hint)
-	return s.Close()
+	return s.head, errors.Join(err, s.Close())
 }
 
 // move gives a file another place in such a way that no crash leaves it without one:

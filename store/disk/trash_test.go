@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"syscall"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/store"
@@ -250,4 +251,72 @@ func FuzzParseDiscarded(f *testing.F) {
 			t.Errorf("%q is read as %v, %+v", name, key, reason)
 		}
 	})
+}
+
+// replace puts something else at a path, until undo is called.
+func replace(t *testing.T, path string, put func(path string) error) (undo func()) {
+	t.Helper()
+	away := filepath.Join(t.TempDir(), "away")
+	if err := errors.Join(os.Rename(path, away), put(path)); err != nil {
+		t.Fatal(err)
+	}
+	return func() {
+		t.Helper()
+		if err := errors.Join(os.Remove(path), os.Rename(away, path)); err != nil {
+			t.Fatal(err)
+		}
+	}
+}
+
+// A folder can be opened and moved like a file, but not read.
+func unreadableFile(path string) error { return os.Mkdir(path, 0o700) }
+
+// A file in a folder's place makes every look into it fail.
+func unreadableFolder(path string) error { return os.WriteFile(path, nil, 0o600) }
+
+// A recall that cannot read leaves the shard in the trash, where it is listed and tried again.
+func TestRecallThatCannotRead(t *testing.T) {
+	for _, what := range []string{"shard", "shelf"} {
+		t.Run(what, func(t *testing.T) {
+			d := mustOpen(t, newVolume(t, 1<<30))
+			s := segment(t, 2000, 1)
+			key := mustPut(t, d, s, 1)
+			if err := d.Discard(t.Context(), key, why); err != nil {
+				t.Fatal(err)
+			}
+			path, put := d.at.discarded(key, why), unreadableFile
+			if what == "shelf" {
+				path, put = d.at.folder(key), unreadableFolder
+			}
+			undo := replace(t, path, put)
+			if err := d.Recall(t.Context(), key); err == nil || !d.isDiscarded(key) {
+				t.Fatalf("recall: %v; still in the trash: %v", err, d.isDiscarded(key))
+			}
+			undo()
+			if err := d.Recall(t.Context(), key); err != nil {
+				t.Fatal(err)
+			}
+			mustRead(t, d, s, key)
+			wantBooks(t, d)
+		})
+	}
+}
+
+// An index that lacks a shard because its file could not be read after a crash says so.
+func TestUnreadableAfterACrash(t *testing.T) {
+	config := newVolume(t, 1<<30)
+	config.FlushEvery = time.Hour
+	d := mustOpen(t, config)
+	key := mustPut(t, d, segment(t, 2000, 1), 1)
+	crash(t, d)
+	undo := replace(t, d.at.shard(key), unreadableFile)
+	d = mustOpen(t, config)
+	undo()
+	if !d.Stale() {
+		t.Errorf("not stale, with %+v", mustUsage(t, d))
+	}
+	if err := d.Rebuild(t.Context()); err != nil || d.Stale() {
+		t.Fatal("stale after a rebuild:", err)
+	}
+	wantBooks(t, d)
 }
