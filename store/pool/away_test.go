@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"io/fs"
+	"os"
 	"testing"
 
 	"holdfast/internal/ident"
 	"holdfast/store"
+	"holdfast/store/disk"
 	"holdfast/store/mem"
 	"holdfast/store/storetest"
 )
@@ -175,5 +177,41 @@ func TestTwoCopiesGoTogether(t *testing.T) {
 	must(t, p.Erase(t.Context(), s.Key(vault, 1)))
 	if u, _ := p.Usage(t.Context()); u.Used != 0 {
 		t.Errorf("usage %+v", u)
+	}
+}
+
+// rot flips a bit in the payload of the only shard on a volume's shelf.
+func rot(t *testing.T, c disk.Config, s storetest.Segment) {
+	t.Helper()
+	path := disk.Raw(c.Dir).Shard(s.Key(vault, 0))
+	p, err := os.ReadFile(path)
+	must(t, err)
+	p[disk.PayloadOffset(s.Descriptor)] ^= 1
+	must(t, os.WriteFile(path, p, 0o600))
+}
+
+// A good copy does not give way to one whose header alone is intact.
+func TestSecondCopyOutlivesARottenOne(t *testing.T) {
+	s := segment(t, 10_000, 1)
+	key := s.Key(vault, 0)
+	for what, do := range map[string]func(p *Pool) error{
+		"tidy":   func(p *Pool) error { _, err := p.Tidy(t.Context()); return err },
+		"recall": func(p *Pool) error { return p.Recall(t.Context(), key) },
+		"drain":  func(p *Pool) error { mustDrain(t, p, name(1)); return nil },
+		"discard": func(p *Pool) error {
+			return errors.Join(p.Discard(t.Context(), key, reason), p.Recall(t.Context(), key))
+		},
+	} {
+		t.Run(what, func(t *testing.T) {
+			c := newVolume(t, t.TempDir(), 0, 1<<20)
+			a, b := mustOpen(t, c), mem.New(1<<20)
+			must(t, errors.Join(s.Put(t.Context(), a, vault, 0), s.Put(t.Context(), b, vault, 0)))
+			if rot(t, c, s); what != "discard" {
+				must(t, b.Discard(t.Context(), key, reason))
+			}
+			p := pooled(t, a, b)
+			must(t, do(p))
+			wantRead(t, p, s, 0)
+		})
 	}
 }

@@ -131,7 +131,15 @@ func (m *removal) shelved(ctx context.Context, info store.Info) error {
 func (m *removal) discarded(ctx context.Context, d store.Discarded) error {
 	defer m.pool.locks.lock(d.Key)()
 	others := m.pool.places().but(m.from)
-	if _, _, err := others.discarded(ctx, d.Key); err == nil || others.have(ctx, d.Key) {
+	other, absent := others.shelved(ctx, d.Key)
+	if absent == nil && other.verify(ctx, d.Key) != nil {
+		// The shard is in service, and this may be its only good copy: it goes from shelf to shelf.
+		if err := m.from.recall(ctx, d.Key); err != nil {
+			return ignoreAbsent(err)
+		}
+		return m.carry(ctx, d.Key, nil)
+	}
+	if _, _, err := others.discarded(ctx, d.Key); err == nil || absent == nil {
 		return ignoreAbsent(m.from.ask(func(s Shelf) error { return s.Erase(ctx, d.Key) }))
 	}
 	err := m.from.recall(ctx, d.Key)

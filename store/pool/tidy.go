@@ -86,10 +86,18 @@ func (p *Pool) tidyTrash(ctx context.Context, all places) (taken int, err error)
 
 func (p *Pool) leaveTrash(ctx context.Context, all places, at place, key store.Key) (taken int, err error) {
 	defer p.locks.lock(key)()
-	if !all.but(at).have(ctx, key) {
+	other, err := all.but(at).shelved(ctx, key)
+	if err != nil {
 		return 0, nil
 	}
-	err = at.ask(func(s Shelf) error { return s.Erase(ctx, key) })
+	switch err = other.verify(ctx, key); {
+	case err == nil:
+		err = at.ask(func(s Shelf) error { return s.Erase(ctx, key) })
+	case errors.Is(err, store.ErrCorrupt):
+		err = at.recall(ctx, key) // in place of the one that went into quarantine
+	default:
+		return 0, ctx.Err() // both stay
+	}
 	if err == nil {
 		return 1, nil
 	}

@@ -21,6 +21,9 @@ func (p *Pool) Discard(ctx context.Context, key store.Key, why store.Reason) err
 		return all[0].ask(func(s Shelf) error { return s.Discard(ctx, key, why) })
 	}
 	at, err := all.shelved(ctx, key)
+	if err == nil && all.but(at).have(ctx, key) && at.verify(ctx, key) != nil {
+		at, err = all.but(at).shelved(ctx, key)
+	}
 	if err != nil {
 		return fmt.Errorf("discard shard: %w", err)
 	}
@@ -114,7 +117,7 @@ func (p *Pool) Recall(ctx context.Context, key store.Key) error {
 	if err != nil {
 		return fmt.Errorf("recall shard: %w", err)
 	}
-	if all.but(at).have(ctx, key) {
+	if other, err := all.but(at).shelved(ctx, key); err == nil && other.verify(ctx, key) == nil {
 		return at.ask(func(s Shelf) error { return s.Erase(ctx, key) })
 	}
 	return at.recall(ctx, key)
