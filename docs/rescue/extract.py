@@ -21,7 +21,8 @@ TYPES = {"file": stat.S_IFREG, "dir": stat.S_IFDIR, "symlink": stat.S_IFLNK, "fi
 
 def staged_name(path, node):
     """Returns a name that hard links share, unless the file changed between reading them."""
-    content = [node.get(key) for key in ("type", "size", "content", "list", "extents", "target", "dev")]
+    content = [node.get(key) for key in ("type", "size", "content", "list", "extents", "target", "dev",
+                                         "mode", "uid", "gid", "xattrs")]
     return hashlib.sha256(repr((node.get("link", path), content)).encode()).hexdigest()
 
 

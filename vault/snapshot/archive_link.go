@@ -62,7 +62,7 @@ func (l *archivedLinks) claim(ctx context.Context, j *fileJob, id identity, r *a
 	}
 	if f.ctime != j.node.CTime { // it has got or lost a name, or is another file: some shares repeat inode numbers
 		l.mu.Unlock()
-		return true // a restore joins only names with the same content
+		return true // a restore joins only names with the same content and permissions
 	}
 	if f.names++; f.names >= id.links {
 		delete(l.files, key) // no other name will come

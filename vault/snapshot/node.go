@@ -91,8 +91,15 @@ func (n *Node) Hole() bool {
 	return n.Type == File && n.Size > 0 && len(n.Content) == 0 && len(n.List) == 0
 }
 
-// body is a digest of what makes two names of one file equal: everything but
-// names, owners and times.
+// linkKey is equal for names that may be restored as one file. Link alone does not tell: shares repeat
+// inode numbers, and disks reuse them during a backup.
+func (n *Node) linkKey() [32]byte {
+	body := n.body()
+	m := Node{Link: n.Link, Content: body[:], Mode: n.Mode, UID: n.UID, GID: n.GID, Xattrs: n.ownXattrs()}
+	return blake3.Sum256(wire.MustEncode(m))
+}
+
+// body is a digest of a node's type and content.
 func (n *Node) body() [32]byte {
 	m := Node{Type: n.Type, Size: n.Size, Content: n.Content, List: n.List,
 		Extents: n.Extents, Target: n.Target, Dev: n.Dev}

@@ -234,7 +234,7 @@ func newRestoring(src Source, o RestoreOptions) *restoring {
 		asRoot: os.Geteuid() == 0,
 		temp:   tempPrefix + hex.EncodeToString(random[:]) + "-",
 		jobs:   make(chan restoreJob, aheadJobs),
-		links:  restoredLinks{files: map[[2]int64]*restoredLink{}},
+		links:  restoredLinks{files: map[[32]byte]*restoredLink{}},
 		unset:  map[string]int{},
 	}
 	r.owners.numeric, r.own = o.NumericIDs, existing(o.Own)

@@ -133,7 +133,7 @@ func (r *restoring) followEarly() {
 		r.sum.Newer, r.sum.NewerPath = last.sum.Newer, last.sum.NewerPath
 		r.owners.users, r.owners.groups, r.owners.missing = last.owners.users, last.owners.groups, last.owners.missing
 		r.links.files = last.links.files
-		maps.DeleteFunc(r.links.files, func(_ [2]int64, l *restoredLink) bool {
+		maps.DeleteFunc(r.links.files, func(_ [32]byte, l *restoredLink) bool {
 			item, ok := e.find(l.first, r.options.Turn)
 			return !l.known || !ok || item.turn != r.options.Turn
 		})

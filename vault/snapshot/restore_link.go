@@ -3,6 +3,7 @@ package snapshot
 import (
 	"context"
 	"errors"
+	"io/fs"
 	"os"
 	"strings"
 	"sync"
@@ -12,16 +13,15 @@ import (
 // that comes up is restored; the others wait for it and are then linked to it.
 type restoredLinks struct {
 	mu    sync.Mutex
-	files map[[2]int64]*restoredLink
+	files map[[32]byte]*restoredLink // by linkKey
 }
 
 type restoredLink struct {
-	key     [2]int64
-	body    [32]byte // names with other content are other files, whatever they say
-	first   string   // path in the target, when it is in its place
-	known   bool     // it is
-	mtime   Time     // of that name in the snapshot
-	stamp   Time     // and on the disk, when it got its place
+	key     [32]byte
+	first   string // path in the target, when it is in its place
+	known   bool   // it is
+	mtime   Time   // of that name in the snapshot
+	stamp   Time   // and on the disk, when it got its place
 	waiting []restoreJob
 }
 
@@ -31,15 +31,14 @@ func (l *restoredLinks) claim(j *restoreJob) bool {
 	if !j.node.Linked() {
 		return true
 	}
-	body := j.node.body()
+	key := j.node.linkKey()
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	f := l.files[j.node.Link]
+	f := l.files[key]
 	switch {
 	case f == nil:
-		j.link = &restoredLink{key: j.node.Link, body: body}
-		l.files[j.node.Link] = j.link
-	case f.body != body:
+		j.link = &restoredLink{key: key}
+		l.files[key] = j.link
 	case f.known:
 		j.link = f
 	default:
@@ -135,14 +134,25 @@ func (r *restoring) linkUp(ctx context.Context, j *restoreJob, buf *[]byte) {
 	r.inPlaceNow(j, true)
 }
 
-// linked reports whether both names are one file already.
+// linked reports whether both names are one file already, which is as it was restored.
 func (r *restoring) linked(j *restoreJob) bool {
 	if !j.spot.found {
 		return false
 	}
 	a, errA := r.top.folder.lstat(j.link.first[1:])
 	b, errB := j.dir.folder.lstat(j.spot.name)
-	return errA == nil && errB == nil && os.SameFile(a, b)
+	return errA == nil && errB == nil && oneFile(a, b) && j.link.isAt(j, j.spot.name)
+}
+
+// oneFile reports whether two names are hard links to one file. Some shares repeat inode numbers, so
+// the rest has to agree too.
+func oneFile(a, b fs.FileInfo) bool {
+	var x, y Node
+	if id := fillSystem(&x, a); id != fillSystem(&y, b) || id.known && id.links < 2 {
+		return false
+	}
+	return os.SameFile(a, b) && a.Mode() == b.Mode() && a.Size() == b.Size() && a.ModTime().Equal(b.ModTime()) &&
+		x.CTime == y.CTime && x.UID == y.UID && x.GID == y.GID
 }
 
 func (r *restoring) makeLink(j *restoreJob) error {

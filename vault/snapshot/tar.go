@@ -20,7 +20,7 @@ func Tar(ctx context.Context, src Source, root seal.ChunkID, from string, w io.W
 	if err != nil {
 		return err
 	}
-	t := &tarWriter{ctx: ctx, src: src, w: tar.NewWriter(w), links: map[[2]int64]tarLink{}}
+	t := &tarWriter{ctx: ctx, src: src, w: tar.NewWriter(w), links: map[[32]byte]string{}}
 	if n.Type == Dir {
 		err = walkTree(ctx, src, n.Tree, "", func(p string, n *Node) error { return t.add(p[1:], n) })
 	} else {
@@ -39,13 +39,7 @@ type tarWriter struct {
 	ctx   context.Context
 	src   Source
 	w     *tar.Writer
-	links map[[2]int64]tarLink
-}
-
-// tarLink is the first name of a file with several.
-type tarLink struct {
-	name string
-	body [32]byte
+	links map[[32]byte]string // by linkKey: the first name of a file with several
 }
 
 func (t *tarWriter) add(name string, n *Node) error {
@@ -73,11 +67,11 @@ func (t *tarWriter) linked(name string, n *Node) (string, bool) {
 	if !n.Linked() {
 		return "", false
 	}
-	body := n.body()
-	if first, ok := t.links[n.Link]; ok {
-		return first.name, first.body == body
+	key := n.linkKey()
+	if first, ok := t.links[key]; ok {
+		return first, true
 	}
-	t.links[n.Link] = tarLink{name, body}
+	t.links[key] = name
 	return "", false
 }
 
