@@ -73,7 +73,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	if !c.job.AllowEmpty && (len(out) > 0 || stats.Unread > stats.Attributes) {
 		maps.Copy(now, before) // what lies behind the rest was not seen: a disk that fails today may be gone tomorrow
 	}
-	c.keepHeld(now, meant)
+	c.keepHeld(now, meant, c.archiver.Omitted())
 	return out[:min(len(out), snapshot.MaxEmptied)]
 }
 
@@ -240,7 +240,7 @@ func (c *commit) heldBefore() filled {
 	if len(out) > 0 || c.common.Within {
 		return out
 	}
-	before := c.heldRows(c.idUnder(anyName, catalog.Texts(c.common.Paths)...))
+	before := c.heldRows(c.anyNameID())
 	for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
 		if before[c.idUnder(anyName, path)] {
 			out.add(c.pathID(path))
@@ -267,20 +267,30 @@ func (c *commit) heldRows(source [16]byte) filled {
 
 // keepHeld replaces them, and takes from the other jobs of this source what is meant to be empty. If
 // there is no room for all, sources go that come up least.
-func (c *commit) keepHeld(now, meant filled) {
+func (c *commit) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
 	now.add(wasRead)
 	next := map[[16]byte]filled{c.begunID(): {}}
-	if !c.common.Within { // a list holds other files each night
-		whatever := filled{}
-		for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
-			if now[c.pathID(path)] {
-				whatever.add(c.idUnder(anyName, path))
-			}
-		}
-		next[c.idUnder(anyName, catalog.Texts(c.common.Paths)...)] = whatever
-	}
+	scope := snapshot.Snapshot{Paths: c.common.Paths, Omitted: omitted}.Scope()
+	c.addAnyName(next, now, func(path string) bool { return meant[c.pathID(path)] || !scope.Omits(snapshot.PathIn(path)) })
 	next[c.source()], next[c.jobID()] = now, now
 	c.replaceRows(next, meant)
+}
+
+func (c *commit) anyNameID() [16]byte { return c.idUnder(anyName, catalog.Texts(c.common.Paths)...) }
+
+// addAnyName adds the rows of anyName to next: those of now, and earlier ones of paths that this run
+// has not seen.
+func (c *commit) addAnyName(next map[[16]byte]filled, now filled, seen func(path string) bool) {
+	if c.common.Within { // a list holds other files each night
+		return
+	}
+	before, rows := c.heldRows(c.anyNameID()), filled{}
+	for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
+		if id := c.idUnder(anyName, path); now[c.pathID(path)] || before[id] && !seen(path) {
+			rows.add(id)
+		}
+	}
+	next[c.anyNameID()] = rows
 }
 
 // keepHeldSoFar adds what holds files in a checkpoint. A disk may not be mounted again after the restart
@@ -313,7 +323,9 @@ func (c *commit) keepHeldSoFar() {
 	anyJob := c.heldRows(c.source())
 	maps.Copy(anyJob, c.heldBefore())
 	maps.Copy(anyJob, own)
-	c.replaceRows(map[[16]byte]filled{c.source(): anyJob, job: own}, nil)
+	next := map[[16]byte]filled{c.source(): anyJob, job: own}
+	c.addAnyName(next, own, func(string) bool { return false })
+	c.replaceRows(next, nil)
 }
 
 func (c *commit) replaceRows(next map[[16]byte]filled, meant filled) {

@@ -48,3 +48,36 @@ func TestDiskOfACheckpointIsMissed(t *testing.T) {
 		t.Errorf("%d snapshots go, %v", len(choice.Leave), err)
 	}
 }
+
+// The same where the machine has another name at each start, as a container has.
+func TestDiskOfACheckpointUnderAnotherName(t *testing.T) {
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 4, 4))
+	disk, etc := t.TempDir(), t.TempDir()
+	photo, last := filepath.Join(disk, "photo"), filepath.Join(etc, "z")
+	if err := errors.Join(os.WriteFile(photo, noise(5, 100_000), 0o644), os.WriteFile(last, []byte("text"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	var c checkpoints
+	stop := snapshot.ArchiveOptions{Workers: 1, Progress: func(e snapshot.Event) {
+		if e.Action == snapshot.Started && e.Path == snapshot.PathIn(last) {
+			cancel()
+		}
+	}}
+	paths := []string{disk, etc}
+	_, err := m.run(ctx, vault.Backup{Host: "first", Paths: paths, KeepBytes: 1, Archive: stop}, &c)
+	if !errors.Is(err, context.Canceled) || len(c.made) != 1 {
+		t.Fatalf("%d checkpoints, %v", len(c.made), err)
+	}
+	if err := os.Remove(photo); err != nil {
+		t.Fatal(err)
+	}
+	for _, b := range []vault.Backup{{Host: "second"}, {Host: "third", AllowEmpty: true}, {Host: "fourth"}} {
+		b.Paths = paths
+		if r, err := m.run(t.Context(), b, nil); err != nil || (r.Outcome() == vault.OutcomeEmptied) != (b.Host == "second") {
+			t.Errorf("%s: the outcome is %q, %v", b.Host, r.Outcome(), err)
+		}
+	}
+}

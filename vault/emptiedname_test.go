@@ -38,7 +38,7 @@ func TestHeldUnderAnotherName(t *testing.T) {
 		if night.held {
 			now.add(c.pathID(night.path))
 		}
-		c.keepHeld(now, nil)
+		c.keepHeld(now, nil, nil)
 	}
 }
 
@@ -75,7 +75,7 @@ func TestHeldByOtherRules(t *testing.T) {
 		if run.allows {
 			meant.add(disk)
 		}
-		c.keepHeld(now, meant)
+		c.keepHeld(now, meant, nil)
 	}
 }
 
@@ -86,9 +86,9 @@ func TestDiskOfAnotherJobIsMissed(t *testing.T) {
 		return &commit{Session: s, job: Backup{Archive: rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/")}}}
 	}
 	weekly, one, nightly := job(snapshot.ArchiveOptions{}), job(snapshot.ArchiveOptions{OneFileSystem: true}), job(snapshot.ArchiveOptions{ExcludeCaches: true})
-	weekly.keepHeld(filled{}, nil)
-	one.keepHeld(filled{}, nil)
-	nightly.keepHeld(filled{nightly.pathID(disk): true}, nil)
+	weekly.keepHeld(filled{}, nil, nil)
+	one.keepHeld(filled{}, nil, nil)
+	nightly.keepHeld(filled{nightly.pathID(disk): true}, nil, nil)
 	if missed, left := weekly.wasMounted()(disk), one.wasMounted()(disk); !missed || left {
 		t.Errorf("the disk is missed: %v; with --one-file-system: %v", missed, left)
 	}
@@ -114,7 +114,7 @@ func withDisk(s *Session, host string) bool {
 	disk := c.pathID("/srv/disk")
 	known := c.heldBefore()[disk]
 	c.keepMountPoints([]string{"/srv/disk"})
-	c.keepHeld(filled{disk: true}, nil)
+	c.keepHeld(filled{disk: true}, nil, nil)
 	return known
 }
 
@@ -135,11 +135,26 @@ func TestLongListLeavesOtherJobsTheirDisks(t *testing.T) {
 		list.common.Paths = append(list.common.Paths, []byte(path))
 		folders.add(list.pathID(path))
 	}
-	list.keepHeld(folders, nil)
+	list.keepHeld(folders, nil, nil)
 	if !withDisk(s, "web") {
 		t.Error("the list has displaced the disk of another job")
 	}
 	if !list.heldBefore()[list.pathID("/photos/0")] {
 		t.Error("the list does not know its own folders")
+	}
+}
+
+// A job that excludes the disk does not hide it from the next one under another host name.
+func TestMountUnderAnotherNameAfterAnotherJob(t *testing.T) {
+	s := heldSession(t)
+	withDisk(s, "pod-1")
+	other := &commit{Session: s, common: snapshot.Snapshot{Host: "pod-2", Paths: [][]byte{[]byte("/srv")}}}
+	other.keepHeld(filled{}, nil, &snapshot.Omitted{Exclude: [][]byte{[]byte("/srv/disk")}})
+	if !withDisk(s, "pod-3") {
+		t.Error("the disk is forgotten")
+	}
+	other.keepHeld(filled{}, nil, nil)
+	if withDisk(s, "pod-4") {
+		t.Error("a job that covers the disk cannot drop it")
 	}
 }
