@@ -32,12 +32,16 @@ func (c *commit) leaveDropped(ctx context.Context) {
 		return
 	}
 	said := c.askHolders(ctx, asked)
+	unheard := c.entriesBeforeNewMembers()
 	var held []int64
 	var dropped, unsure []ident.CID
 	for i, seg := range asked {
-		liars := min(c.Charter().Faults(), countNodes(seg)/2)
+		liars, spare := min(c.Charter().Faults(), countNodes(seg)/2), 0
+		if unheard[seg.Entry] { // liars and a holder that has missed the release must not add up to k
+			spare = min(c.Charter().Faults(), c.countOperators(seg)/2)
+		}
 		switch {
-		case said[i].shards >= segments.DataRows(c.Replica, seg) && said[i].confirmers > liars:
+		case said[i].confirms(segments.DataRows(c.Replica, seg), spare) && said[i].confirmers > liars:
 			held = append(held, seg.Number)
 		case said[i].deniers > liars:
 			dropped = append(dropped, seg.CID)
@@ -66,6 +70,21 @@ func (c *commit) segmentsToConfirm(confirmed ledger.Spans) (out []index.Segment)
 		}
 	}
 	return out
+}
+
+// entriesBeforeNewMembers returns the lane's entries whose charter lacks a member of the one in force.
+func (s *Session) entriesBeforeNewMembers() map[ident.CID]bool {
+	lacks, entries := map[ident.CID]bool{}, map[ident.CID]bool{}
+	for _, ch := range s.Chain().Since(s.Vault()) {
+		lacks[ch.CID()] = slices.ContainsFunc(s.Charter().Members, func(m ledger.Member) bool {
+			_, was := ch.MemberByNode(m.Node)
+			return !was
+		})
+	}
+	for _, l := range s.History.Lanes[s.Device()] {
+		entries[l.CID] = lacks[l.Entry.Charter]
+	}
+	return entries
 }
 
 // confirmedFile is the file in the cache with the segments of this lane that holders have confirmed.
@@ -110,11 +129,22 @@ func countNodes(seg index.Segment) int {
 	return len(nodes)
 }
 
+// countOperators returns how many operators hold shards of a segment.
+func (s *Session) countOperators(seg index.Segment) int {
+	operators := map[ident.PublicKey]bool{}
+	for _, node := range seg.Nodes {
+		if !node.IsZero() {
+			operators[segments.OperatorOf(s.Replica, node)] = true
+		}
+	}
+	return len(operators)
+}
+
 // holdersSay is what the holders of one segment answer.
 type holdersSay struct {
-	shards     int // that they confirm
-	confirmers int // nodes that confirm one
-	deniers    int // nodes that lack one
+	confirmed  map[ident.PublicKey]int // shards, by operator
+	confirmers int                     // nodes that confirm one
+	deniers    int                     // nodes that lack one
 }
 
 // askHolders returns an answer for each segment.
@@ -134,7 +164,7 @@ func (s *Session) askHolders(ctx context.Context, asked []index.Segment) []holde
 	var mu sync.Mutex
 	var group sync.WaitGroup
 	for node, refs := range placed {
-		holder := s.Holder(node)
+		holder, operator := s.Holder(node), segments.OperatorOf(s.Replica, node)
 		group.Go(func() {
 			has, err := holder.Has(ctx, refs)
 			if err != nil || len(has) != len(refs) {
@@ -144,7 +174,7 @@ func (s *Session) askHolders(ctx context.Context, asked []index.Segment) []holde
 			defer mu.Unlock()
 			for i, seg := range asked {
 				n := count(seg.Nodes, node)
-				said[i].add(has[:n])
+				said[i].add(operator, has[:n])
 				has = has[n:]
 			}
 		})
@@ -154,15 +184,21 @@ func (s *Session) askHolders(ctx context.Context, asked []index.Segment) []holde
 }
 
 // add takes in what one node says of its shards of the segment.
-func (h *holdersSay) add(has []bool) {
+func (h *holdersSay) add(operator ident.PublicKey, has []bool) {
 	if n := count(has, true); n > 0 {
-		h.shards += n
+		if h.confirmed == nil {
+			h.confirmed = map[ident.PublicKey]int{}
+		}
+		h.confirmed[operator] += n
 		h.confirmers++
 	}
 	if slices.Contains(has, false) {
 		h.deniers++
 	}
 }
+
+// confirms reports whether k shards are confirmed without the word of any so many operators.
+func (h holdersSay) confirms(k, spare int) bool { return ledger.Left(h.confirmed, spare) >= k }
 
 // count returns how often a value is in a list.
 func count[T comparable](list []T, value T) (n int) {
