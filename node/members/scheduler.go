@@ -97,7 +97,7 @@ func (n *Scheduler) add(ctx context.Context, groups map[string][]ident.CID, f fu
 				n.networks[from] = w
 				n.all.Go(func() { n.serve(ctx, w) })
 			}
-			n.jobs[v] = &job{vault: v, work: f, done: done, last: n.past[v]}
+			n.jobs[v] = &job{vault: v, work: f, done: done, last: n.past[v], since: time.Now()}
 			w.queue = append(w.queue, n.jobs[v])
 			w.wake()
 			added++
@@ -167,7 +167,7 @@ func (n *Scheduler) step(ctx context.Context, w *network) bool {
 func (n *Scheduler) begin(ctx context.Context, w *network, j *job) {
 	work := j.work
 	ctx, j.end = context.WithCancel(ctx)
-	j.began, j.long, j.cut = time.Now(), j.last.slow(), false
+	j.began, j.cut = time.Now(), false
 	w.running = append(w.running, j)
 	n.all.Go(func() {
 		defer w.wake()
@@ -177,11 +177,14 @@ func (n *Scheduler) begin(ctx context.Context, w *network, j *job) {
 		n.mu.Lock()
 		defer n.mu.Unlock()
 		j.end()
-		j.last = turn{j.began, time.Since(j.began)}
+		again := j.cut && !j.long     // it has had no long turn yet
+		if !again || !j.last.slow() { // else it keeps its place for one
+			j.last = turn{j.began, time.Since(j.began)}
+		}
 		n.past[j.vault] = j.last
 		w.running = slices.DeleteFunc(w.running, func(other *job) bool { return other == j })
-		if j.cut && !j.long { // it has had no long turn yet
-			w.queue = append(w.queue, j)
+		if again {
+			j.since, w.queue = time.Now(), append(w.queue, j)
 			return
 		}
 		n.finish(j, err)

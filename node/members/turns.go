@@ -13,7 +13,7 @@ import (
 //
 // SPEC: Of one subnet eight vaults are worked on at once. If others wait, four of them may take over a
 // minute: half an hour, or twice their last turn, up to four hours. The vault that has waited longest and the
-// quickest go next in turn
+// quickest go next in turn. A slow vault gets a minute after each half hour of waiting
 
 const (
 	vaultsAtOnce = 8
@@ -36,12 +36,22 @@ type job struct {
 	vault ident.CID
 	work  func(ctx context.Context, vault ident.CID) error
 	done  chan<- error
-	last  turn // zero before its first
+	last  turn      // zero before its first
+	since time.Time // when it joined the queue
 
 	began time.Time
 	end   context.CancelFunc
 	long  bool // it may take more than a glance
 	cut   bool // its turn was ended
+}
+
+// place is where a job stands among those that wait for a long turn, or a short one, if it does. A
+// vault that was slow may be quick again, and the long turns of the others can take months.
+func (j *job) place(long bool) (at turn, waits bool) {
+	if long || !j.last.slow() {
+		return j.last, j.last.slow() == long
+	}
+	return turn{j.since, j.last.took}, time.Since(j.since) >= longTurn
 }
 
 // network is the jobs of one subnet. The scheduler's lock guards it.
@@ -71,8 +81,11 @@ func (w *network) hasLongTurn() bool {
 
 // endTurns ends the jobs that have had their time, if others wait for their kind of turn.
 func (w *network) endTurns() {
-	waits := func(slow bool) bool {
-		return slices.ContainsFunc(w.queue, func(j *job) bool { return j.last.slow() == slow })
+	waits := func(long bool) bool {
+		return slices.ContainsFunc(w.queue, func(j *job) bool {
+			_, waits := j.place(long)
+			return waits
+		})
 	}
 	for _, j := range w.running {
 		took := time.Since(j.began)
@@ -104,15 +117,16 @@ func (w *network) next(stagger time.Duration) *job {
 	return w.take(false, &w.quickest[0])
 }
 
-// take takes one of the slow jobs from the queue, or one of the others.
-func (w *network) take(slow bool, quickest *bool) (best *job) {
+// take takes a job from the queue for a long turn, or a short one.
+func (w *network) take(long bool, quickest *bool) (best *job) {
+	var first turn
 	for _, j := range w.queue {
-		if j.last.slow() == slow && (best == nil || j.last.before(best.last, *quickest)) {
-			best = j
+		if at, waits := j.place(long); waits && (best == nil || at.before(first, *quickest)) {
+			best, first = j, at
 		}
 	}
 	if best != nil {
-		*quickest = !*quickest
+		best.long, *quickest = long, !*quickest
 		w.queue = slices.DeleteFunc(w.queue, func(j *job) bool { return j == best })
 	}
 	return best

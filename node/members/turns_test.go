@@ -3,6 +3,7 @@ package members_test
 import (
 	"context"
 	"sync"
+	"sync/atomic"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -70,4 +71,41 @@ func TestInventedVaultsTakeTurns(t *testing.T) {
 			})(ctx))
 		})
 	}
+}
+
+// Law: a vault that was slow once, as a lying member or an outage can make it, does not wait for
+// the long turns of all invented vaults.
+func TestOnceSlowVaultIsLookedAtAgain(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		b := nodetest.NewBench(t, 4)
+		var vaults []ident.CID
+		for i := range 80 {
+			vaults = append(vaults, ident.SumDagCBOR([]byte{byte(i)}))
+			must(t, b.Stores().Book.SetSource(vaults[i], "192.0.2.0/24"))
+		}
+		honest, began := vaults[len(vaults)-1], time.Now()
+		var tries atomic.Int64
+		var done atomic.Bool
+		work := func(ctx context.Context, v ident.CID) error {
+			if v == honest && tries.Add(1) > 1 {
+				done.Store(true)
+				return nil
+			}
+			<-ctx.Done()
+			return nil
+		}
+		n := members.NewScheduler(b.Volume, b.Log)
+		ctx, cancel := context.WithCancel(t.Context())
+		must(t, n.Within(func(ctx context.Context) error {
+			defer cancel()
+			for ; time.Since(began) < 90*time.Minute; time.Sleep(10 * time.Minute) {
+				must(t, n.Each(ctx, vaults, work))
+			}
+			return nil
+		})(ctx))
+		if !done.Load() {
+			t.Errorf("the vault has had %d turns", tries.Load())
+		}
+	})
 }
