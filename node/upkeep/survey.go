@@ -24,13 +24,14 @@ import (
 	"holdfast/p2p/placement"
 )
 
-// survey is one look of a steward at its vaults. Each operator's nodes are asked for once, and
-// only if something is to be repaired.
+// survey is one look of a steward at its vaults. It searches for operators only if something is to
+// be repaired. Only vaults with the same operators share a search: among the slow ones of an invented
+// vault, it can miss any other.
 type survey struct {
 	*Steward
 	looking sync.Mutex
-	asked   map[ident.PublicKey]bool // operators
-	there   []p2p.Node               // that were found, this one too
+	asked   map[ident.CID]bool // searches, by the hash of their operators
+	there   []p2p.Node         // that were found, this one too
 	failed  error
 }
 
@@ -143,10 +144,12 @@ func (s *survey) view(in seen) repair.View {
 // its node would sign receipts that others do not take, and take theirs for receipts from the
 // future. Strangers' vaults have no say in that: what is off in the eyes of one is off for all.
 func (s *survey) look(ctx context.Context, charter ledger.Charter) error {
+	operators := operatorsOf(charter)
+	search := ident.SumRaw(fmt.Append(nil, operators)) // maps are printed in order
 	s.looking.Lock()
-	operators, failed := s.unasked(charter), s.failed
+	asked, failed := s.asked[search], s.failed
 	s.looking.Unlock() // no vault waits for the search for another's operators
-	if len(operators) == 0 || failed != nil {
+	if asked || failed != nil {
 		return failed
 	}
 	limited, cancel := context.WithTimeout(ctx, members.AskLimit)
@@ -158,9 +161,10 @@ func (s *survey) look(ctx context.Context, charter ledger.Charter) error {
 	}
 	s.looking.Lock()
 	defer s.looking.Unlock()
-	for o := range operators {
-		s.asked[o] = true
+	if s.asked == nil {
+		s.asked = map[ident.CID]bool{}
 	}
+	s.asked[search] = true
 	if count, skew := s.Directory.Clocks(); clock.Unusable(skew) {
 		s.failed = fmt.Errorf("%w: it differs by %v from the median of %d other nodes", ledger.ErrClockDoubt, -skew.Round(time.Second), count)
 	}
@@ -179,20 +183,14 @@ func (s *survey) up() []p2p.Node {
 // others, where there are more, in each survey.
 const admittedAsked = 64
 
-// unasked returns the operators of a vault that this survey has not looked for, with the nodes
-// that are known to be theirs.
-func (s *survey) unasked(charter ledger.Charter) map[ident.PublicKey][]ident.PublicKey {
-	if s.asked == nil {
-		s.asked = map[ident.PublicKey]bool{}
-	}
+// operatorsOf returns the operators of a vault to look for, with the nodes that are known to be theirs.
+func operatorsOf(charter ledger.Charter) map[ident.PublicKey][]ident.PublicKey {
 	out := map[ident.PublicKey][]ident.PublicKey{}
 	for _, m := range charter.Members {
-		if !s.asked[m.Operator] {
-			out[m.Operator] = []ident.PublicKey{m.Node}
-		}
+		out[m.Operator] = []ident.PublicKey{m.Node}
 	}
 	for left, i := range rand.Perm(len(charter.Admitted)) {
-		if o := charter.Admitted[i]; left < admittedAsked && !s.asked[o] && out[o] == nil {
+		if o := charter.Admitted[i]; left < admittedAsked && out[o] == nil {
 			out[o] = nil
 		}
 	}

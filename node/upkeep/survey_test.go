@@ -190,6 +190,23 @@ func TestSilentVaultsStopNoSteward(t *testing.T) {
 	}
 }
 
+// An invented vault can name another's operators among so many slow ones that the search misses them.
+func TestInventedVaultHidesNoOperator(t *testing.T) {
+	t.Parallel()
+	b, w, who := newSteward(t)
+	s, invented, all := &survey{Steward: w}, b.Vault.Charter, who.others
+	invented.Admitted = append(slices.Clone(invented.Admitted), ledgertest.Key("slow").Public())
+	who.others = nil
+	must(t, s.look(t.Context(), invented))
+	who.others = all
+	for range 2 {
+		must(t, s.look(t.Context(), b.Vault.Charter))
+	}
+	if found := s.others(b.Vault.Charter); len(found) != 3 || who.asked != 2 {
+		t.Errorf("%d other members are found in %d searches", len(found), who.asked)
+	}
+}
+
 // What audits find is planned: of a node that has lost its shards and has a volume again,
 // all of them come back to it, by the stewards whose turn it is.
 func TestASurveyPlansWhatAuditsFind(t *testing.T) {
