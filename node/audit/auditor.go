@@ -36,7 +36,7 @@ const (
 	askAtOnce    = 8                      // holders
 	retestLimit  = shardrpc.MaxChallenges // shards in doubt, asked for again together
 	furtherLimit = 4 * retestLimit        // further groups that had failed, of shards that were proved again
-	silentLimit  = 4                      // shards for which a holder did not answer, asked for one by one
+	silentLimit  = 4                      // shards that are asked for one by one and not proved
 	failureLimit = 16                     // requests without an answer, after which no halves are asked for
 	strikes      = 3                      // wrong answers for one group, one after another
 )

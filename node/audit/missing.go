@@ -4,6 +4,7 @@ import (
 	"errors"
 	"iter"
 	"math/rand/v2"
+	"slices"
 	"time"
 
 	"go.etcd.io/bbolt"
@@ -231,27 +232,31 @@ func (b *Board) Missing(vault ident.CID) iter.Seq[Shard] {
 
 // open returns some of what is to be asked for again: shards of which the holder has said
 // something, those that are missing included, since it may have them again; and shards
-// for which it did not answer.
+// for which it did not answer. Shards that count as held only by a receipt come first, and have their own limit.
 func (b *Board) open(at place, random *rand.Rand) (talked, silent []custody.Shard) {
 	for e := range b.around(bucketDoubts, at, random) {
 		var d doubt
 		if wire.Decode(e.value, &d) != nil {
 			continue
 		}
-		if d.Sources&^fromInventory == fromSilence && len(silent) < silentLimit {
+		if d.Sources&^fromInventory == fromSilence && len(silent) < retestLimit {
 			silent = append(silent, e.shard)
 		}
 		if d.Sources&(fromChallenge|fromExcuse) != 0 && len(talked) < retestLimit {
 			talked = append(talked, e.shard)
 		}
 	}
+	var promised []custody.Shard
 	for e := range b.around(bucketMissing, at, random) {
-		if len(talked) == retestLimit {
-			break
+		switch a, _ := parseAbsence(e.value); {
+		case a.promised() && len(promised) < retestLimit:
+			promised = append(promised, e.shard)
+		case !a.promised() && len(talked) < retestLimit:
+			talked = append(talked, e.shard)
 		}
-		talked = append(talked, e.shard)
 	}
-	return talked, silent
+	talked = slices.DeleteFunc(talked, func(s custody.Shard) bool { return slices.Contains(promised, s) })
+	return append(promised, talked...), silent
 }
 
 // doubtedBy goes through the shards of a holder whose only doubt has one source.

@@ -240,12 +240,16 @@ func (w *visit) sort(o shardrpc.Outcome, p pick) {
 }
 
 // retest asks again for what is in doubt or missing: together what the holder has spoken
-// about, and alone, a few in a round, what it did not answer for, so that such a shard
+// about, and alone, until a few have failed, what it did not answer for, so that such a shard
 // spoils no other. Once a shard's oldest failed group is proved, its others are asked for.
 func (w *visit) retest(ctx context.Context, peer Peer, b *Board) {
 	talked, silent := b.open(w.at, w.random)
 	w.challenge(ctx, peer, w.groupsOf(b, talked))
-	for _, p := range w.groupsOf(b, silent) {
+	before := w.passed
+	for asked, p := range w.groupsOf(b, silent) {
+		if int64(asked)-(w.passed-before) == silentLimit {
+			break
+		}
 		w.request(ctx, peer, []pick{p})
 	}
 	open := b.stillOpen(w.at, w.proofs)
@@ -288,6 +292,9 @@ func (w *visit) enter(b *Board) error {
 	if w.contact == Served {
 		doubt(fromSilence, slices.Concat(w.silent, shardsOf(w.evaded)))
 		doubt(fromExcuse, w.excused)
+	}
+	if w.contact == Served && w.issued > 0 {
+		errs = append(errs, b.pressDoubts(w.at))
 	}
 	proved, lacks, untold := w.counts(w.byGroup)
 	lies, err := b.lost(w.at, w.lied)

@@ -28,6 +28,9 @@ func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
 	v.Showing.heard(proved, proved+lacks+untold, now)
 	r := b.reach(w.at.node, ident.PublicKey{})
 	scant, silent := max(v.Whole.Scant, v.ByShard.Scant), w.contact != Served && !r.away(b.rules.Now())
+	if w.admits(w.byGroup) || w.admits(w.byShard) {
+		scant = max(scant, 1) // a round that does not count against a holder does not end its wait either
+	}
 	if v.Whole.Failed > 0 {
 		scant = 0 // that it shows too little is known: it is gone only if it shows nothing
 	}
@@ -50,7 +53,7 @@ func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
 		return b.update(func(tx *bbolt.Tx) error { return drop(tx.Bucket(bucketShown), w.at.key()) })
 	}
 	if failed && len(w.proved) > 0 {
-		return b.show(w.at, w.proved)
+		return errors.Join(b.show(w.at, w.proved), b.hideMissing(w.at)) // a missing shard may have a good group
 	}
 	return nil
 }

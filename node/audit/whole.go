@@ -77,12 +77,15 @@ func (b *Board) knownAmong(at place, picks []pick) map[custody.Shard]bool {
 // counts says how many groups were proved, how many are lacking and how many were not
 // shown, those of shards left out that were known to be missing: these are repaired already,
 // and say nothing about the others.
-//
-// SPEC: A round does not count if its inventory newly admits at least half the loss that its draws suggest.
 func (w *visit) counts(d drawn) (proved, lacks, untold int64) {
-	if w.contact != Served {
+	if w.contact != Served || w.admits(d) {
 		return 0, 0, 0
 	}
+	return w.tally(d)
+}
+
+// tally is counts, for any round.
+func (w *visit) tally(d drawn) (proved, lacks, untold int64) {
 	news := func(shards []custody.Shard) (n int64) {
 		for _, s := range shards {
 			if !w.known[s] {
@@ -91,12 +94,16 @@ func (w *visit) counts(d drawn) (proved, lacks, untold int64) {
 		}
 		return n
 	}
-	proved, lacks, untold = int64(len(d.proved)), news(d.lacks), news(d.untold)+int64(len(d.refused))
+	return int64(len(d.proved)), news(d.lacks), news(d.untold) + int64(len(d.refused))
+}
+
+// admits reports whether the round's inventory explains the draws that were not proved.
+//
+// SPEC: A round does not count if its inventory newly admits at least half the loss that its draws suggest.
+func (w *visit) admits(d drawn) bool {
+	proved, lacks, untold := w.tally(d)
 	missed, admitted := lacks+untold, int64(len(w.lacking)-len(w.back))
-	if missed > 0 && admitted > 0 && 2*admitted*(proved+missed) >= missed*w.presumed {
-		return 0, 0, 0
-	}
-	return proved, lacks, untold
+	return missed > 0 && admitted > 0 && 2*admitted*(proved+missed) >= missed*w.presumed
 }
 
 // heard takes in what came of a round's draws.
