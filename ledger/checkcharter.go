@@ -22,8 +22,9 @@ type SuccessionView interface {
 	// Holds reports whether an entry is certified here at its height.
 	Holds(LaneStart) bool
 	// Passed returns nil if a successor that has to wait may be voted for: a request
-	// for it has passed here. Otherwise it says why not.
-	Passed(successor Charter) error
+	// for it has passed here. Otherwise it says why not. One for a rescue counts
+	// only with orRescue.
+	Passed(successor Charter, orRescue bool) error
 }
 
 // checkFrost holds that a frozen charter makes room for its successor and for nothing
@@ -127,7 +128,10 @@ func checkWaiting(s SuccessionView, succession Succession, now time.Time) error 
 	if !said {
 		return nil
 	}
-	return s.Passed(succession.Charter)
+	// It would move the base, which guardians who approve a rescue do not agree to.
+	//
+	// SPEC: A request for a rescue lets no entry of kind charter pass.
+	return s.Passed(succession.Charter, false)
 }
 
 // CheckFreeze decides whether a member freezes the charter in force for a successor:
@@ -140,7 +144,7 @@ func CheckFreeze(s SuccessionView, next Charter, now time.Time) error {
 	w := chain.Waiting(next, now)
 	err := errors.Join(chain.checkRoom(), w.Check(), CheckSettings(chain.Current(), next), CheckVoteKeys(chain.Current(), next, now))
 	if err == nil && w.Waits() {
-		err = s.Passed(next)
+		err = s.Passed(next, true)
 	}
 	return err
 }

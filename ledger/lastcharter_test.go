@@ -12,8 +12,8 @@ type chainView struct {
 	chain Chain
 }
 
-func (v chainView) Chain() Chain       { return v.chain }
-func (chainView) Passed(Charter) error { return nil }
+func (v chainView) Chain() Chain             { return v.chain }
+func (chainView) Passed(Charter, bool) error { return nil }
 
 func TestLastCharterIsNotFrozen(t *testing.T) {
 	ch := Charter{Members: make([]Member, 4)}

@@ -32,7 +32,7 @@ func (v *view) Holds(start ledger.LaneStart) bool {
 
 // Passed implements ledger.SuccessionView: a request for exactly this charter has passed
 // here, by this member's own clock. Of several the best counts.
-func (v *view) Passed(successor ledger.Charter) error {
+func (v *view) Passed(successor ledger.Charter, orRescue bool) error {
 	// A clock in doubt treats everything as locked.
 	if err := v.vault.store.cfg.Doubt(); err != nil {
 		return fmt.Errorf("%w: %w", ledger.ErrClockDoubt, err)
@@ -47,7 +47,7 @@ func (v *view) Passed(successor ledger.Charter) error {
 		if v.failed(err) {
 			return err
 		}
-		if c.Asked().Successor != successor.CID() {
+		if r := c.Asked(); r.Successor != successor.CID() || r.Rescues() && !orRescue {
 			continue
 		}
 		if err = v.vault.passed(v.index, c, v.vault.store.cfg.Now()); err == nil {

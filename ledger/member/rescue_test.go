@@ -254,3 +254,20 @@ func TestWithheldCertificateBlocksNoBoundRescue(t *testing.T) {
 		t.Errorf("head %+v", h)
 	}
 }
+
+// Guardians who approve a rescue leave the base where it is. Members that only claim a loss could
+// vote for its successor as an ordinary change, and the words could then replace f more members.
+func TestRescueApprovesNoOrdinaryChange(t *testing.T) {
+	g := newGuarded(t)
+	next := g.renewal(0, 1, 2, 3)
+	request := g.vault.AskRescue(next, g.vault.Losses(ledgertest.Start(), next, 2, 3))
+	g.asked(request, next, 0, 1, 2, 3)
+	g.opine("Ann", ledger.Approve, request.CID())
+	g.opine("Bob", ledger.Approve, request.CID())
+	g.after = g.vault.Charter.RescueWait()
+	b := ledger.CharterBody{Charter: next, Passed: true}
+	for i := range 3 {
+		b.Freezes = append(b.Freezes, g.freeze(i, next))
+	}
+	g.wantNoVote(g.owner.Succession(b), ledger.ErrLowers, 0, 1)
+}

@@ -287,7 +287,7 @@ func (chg *Changer) asked(ctx context.Context, request ident.CID, want ledger.Ch
 		if err != nil {
 			return Planned{}, err
 		}
-		if request.Defined() && r.CID() != request || request.IsZero() && (!same || !k.State.Open()) {
+		if request.Defined() && r.CID() != request || request.IsZero() && (!same || !k.State.Open() || r.Rescues()) {
 			continue
 		}
 		// Only their author knows whether new shares open the root secret.

@@ -113,7 +113,7 @@ func merge(c poll.Council, answers []poll.Answer[[]ledger.Case]) []Case {
 	var out []Case
 	unapproved := sync.OnceValue(c.Chain.Unapproved)
 	for _, k := range all {
-		if r := k.Request; r.Kind == ledger.RequestCharter && r.Charter == c.InForce.CID() && len(c.InForce.Guardians) > 0 {
+		if r := k.Request; r.Kind == ledger.RequestCharter && !r.Rescues() && r.Charter == c.InForce.CID() && len(c.InForce.Guardians) > 0 {
 			k.Unapproved = unapproved()
 		}
 		if isRelevant(c, *k) {
