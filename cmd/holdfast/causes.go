@@ -97,7 +97,7 @@ func causes() []cause {
 		{local.ErrName, exitUsage, "choose another name"},
 		{vault.ErrDeclined, exitFailed, "no vault was created; to choose the operators, use --operators FILE"},
 		{requests.ErrNoRequest, exitFailed, "list the requests with holdfast release list --all"},
-		{requests.ErrManyRequests, exitUsage, "give more digits of the request's ID"},
+		{requests.ErrManyRequests, exitUsage, "give more digits of the request's ID; holdfast guardian requests --json lists whole IDs"},
 		{requests.ErrNothingReleased, exitFailed, "to stop a request that has not been carried out: holdfast release veto REQUEST"},
 		{requests.ErrCarriedOut, exitFailed, "until the trash period ends, run holdfast release undo REQUEST, or holdfast guardian undo REQUEST"},
 		{requests.ErrNoSay, exitNoRight, "use a guardian's key (--key FILE); in a vault without guardians, the owner and devices with full rights can veto"},

@@ -88,7 +88,7 @@ func guardianOpine(a *app, stance ledger.Stance) *cobra.Command {
 			return a.speakAsGuardian(c.Context(), args[0], file, f, func(v *visit.Visit, k requests.Case, key ident.PrivateKey) error {
 				kept, err := v.Opine(c.Context(), k, stance, key)
 				if err == nil {
-					a.printOpinion(k, stance, kept)
+					a.printOpinion(k, v.Charter(), stance, kept)
 				}
 				return err
 			})

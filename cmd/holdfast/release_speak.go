@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -60,7 +61,7 @@ func releaseOpine(a *app, stance ledger.Stance) *cobra.Command {
 			return a.speak(c.Context(), args[0], f, func(s *vault.Session, k requests.Case, key ident.PrivateKey) error {
 				kept, err := s.Requests.Opine(c.Context(), k, stance, key)
 				if err == nil {
-					a.printOpinion(k, stance, kept)
+					a.printOpinion(k, s.Charter(), stance, kept)
 				}
 				return err
 			})
@@ -86,13 +87,16 @@ func longOf(stance ledger.Stance) string {
 		"every device with full rights can veto."
 }
 
-func (a *app) printOpinion(k requests.Case, stance ledger.Stance, kept int) {
+func (a *app) printOpinion(k requests.Case, ch ledger.Charter, stance ledger.Stance, kept int) {
 	if a.json {
 		a.emit(map[string]any{"message_type": "opinion", "request": k.ID(), "stance": stance, "members": kept})
 		return
 	}
 	past := map[ledger.Stance]string{ledger.Approve: "approved", ledger.Veto: "vetoed"}[stance]
 	a.printf("%s request %s (%s): %d of %d members have it\n", past, k.ID()[:8], subject(k), kept, k.Members)
+	if all := wanted(k, ch); len(all) > 0 && stance == ledger.Approve {
+		a.say("you approved: %s; if you did not mean to, veto the request", strings.Join(all, ", "))
+	}
 }
 
 func releaseUndo(a *app) *cobra.Command {

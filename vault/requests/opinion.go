@@ -44,7 +44,16 @@ func Find(cases []Case, ref string) (Case, error) {
 	case 1:
 		return found[0], nil
 	}
-	return Case{}, fmt.Errorf("%w: %s", ErrManyRequests, ref)
+	// Whoever asks can give two requests the same short ID. A long message is cut, so ended ones come last.
+	var live, ended []string
+	for _, k := range found {
+		if k.State.Open() || k.State == ledger.StateCertified {
+			live = append(live, k.ID())
+		} else {
+			ended = append(ended, k.ID())
+		}
+	}
+	return Case{}, fmt.Errorf("%w: %s: %s", ErrManyRequests, ref, strings.Join(append(live, ended...), ", "))
 }
 
 // ID is the name by which people call the request.
