@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"testing"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
@@ -80,5 +82,34 @@ func TestGuardiansSeeEarlierStrangers(t *testing.T) {
 		if err != nil || !slices.ContainsFunc(cases, func(k requests.Case) bool { return k.State.Open() && len(k.Unapproved) == 1 }) {
 			t.Errorf("a %s is not told of the stranger: %v", who, err)
 		}
+	}
+}
+
+// A thief who appoints the same guardians first, with shares that open nothing, leaves the owner
+// nothing to change. The owner must not take that for success.
+func TestForeignSharesInForceAreNamed(t *testing.T) {
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 2, 2))
+	thief := m.joined("thief", devices.NewDevice{Rights: ledger.Full})
+	thief.kit = m.kit
+	_, public := people(t, "Cleo", "Dan")
+	thief.changed(charters.Change{Alter: charters.AppointGuardians(seal.Entropy{1}, public, 2)})
+	for who, want := range map[*merchant]bool{m: true, thief: false} {
+		var said []string
+		options := who.options()
+		options.Warn = func(text string) { said = append(said, text) }
+		s, err := vault.Open(t.Context(), who.home, "shop", options)
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = s.Charters.Change(t.Context(), m.kit.Entropy, charters.Change{Alter: charters.AppointGuardians(m.kit.Entropy, public, 2)})
+		s.Close()
+		if warned := strings.Contains(strings.Join(said, "\n"), "new shares"); err != nil || warned != want {
+			t.Errorf("warned %v, want %v: %v", warned, want, err)
+		}
+	}
+	out, err := m.change(charters.Change{Alter: charters.AppointGuardians(m.kit.Entropy, public, 2), Renew: true})
+	if !errors.Is(err, charters.ErrWaits) || !out.Request.Defined() {
+		t.Errorf("no new shares are requested: %v", err)
 	}
 }

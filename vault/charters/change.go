@@ -164,8 +164,14 @@ func (chg *Changer) Prepare(ctx context.Context, e seal.Entropy, c Change) (Plan
 		return Planned{}, err
 	}
 	same, err := alike(next, chg.Charter())
-	if err != nil || same && !c.Renew && !c.Thaw && c.Request.IsZero() {
+	if err != nil {
 		return Planned{}, err
+	}
+	if same && !c.Renew && !c.Thaw && c.Request.IsZero() {
+		if !ledger.SameShares(next, chg.Charter()) && !chg.madeShares(ctx) {
+			chg.Warn("these guardians are already appointed, but their shares are not known to come from this machine, and a confirmation does not prove that they recover the vault. If you did not appoint them elsewhere, someone else has your recovery words. To make new shares, add --renew")
+		}
+		return Planned{}, nil
 	}
 	if err := ledger.CheckSettings(chg.Charter(), next); err != nil {
 		return Planned{}, err

@@ -18,6 +18,7 @@ import (
 	"holdfast/vault/holders"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
+	"holdfast/vault/requests"
 )
 
 // successor makes the charter that a change asks for, without new vote keys. What is so
@@ -265,6 +266,20 @@ func (chg *Changer) nonceFor(successor ident.CID) [16]byte {
 	seed := chg.Profile.Device.Seed()
 	h := ident.SumRaw(slices.Concat([]byte("holdfast request nonce "), seed[:], successor.Bytes())).Hash()
 	return [16]byte(h[:16])
+}
+
+// madeShares reports whether the guardians' shares in force are known to be the owner's: the first
+// charter has them, or a successor that this device has asked for. Only their author knows whether
+// they open the root secret.
+func (chg *Changer) madeShares(ctx context.Context) bool {
+	all := chg.Chain().Since(chg.Vault())
+	first := slices.IndexFunc(all, func(c ledger.Charter) bool { return ledger.SameShares(c, chg.Charter()) })
+	if first == 0 {
+		return true
+	}
+	cases, err := chg.requests.Cases(ctx)
+	nonce := chg.nonceFor(all[first].CID())
+	return err == nil && slices.ContainsFunc(cases, func(k requests.Case) bool { return k.Request.Nonce == nonce })
 }
 
 // asked finds an open request of the owner for a successor: that with a name, or one

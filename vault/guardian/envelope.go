@@ -38,9 +38,8 @@ func (s Share) sealTo(p Public, salt [32]byte, owner ident.PublicKey) ([]byte, e
 }
 
 // Open takes a guardian's share out of the charter's envelope for him. What comes
-// out has been checked against the charter: a share that Open returns is one with
-// which enough others open the secret. The error is ErrNoSecret, ErrWrongKey, or
-// ErrEnvelope.
+// out has been checked against the charter. Whether enough shares open the secret, only
+// Combine can tell. The error is ErrNoSecret, ErrWrongKey, or ErrEnvelope.
 func (k Key) Open(c ledger.Charter) (Share, error) {
 	if len(c.Secret) == 0 {
 		return Share{}, ErrNoSecret
