@@ -254,6 +254,9 @@ func (r *restoring) writeFile(ctx context.Context, j *restoreJob, temp *string, 
 		err = r.verify(ctx, f, &j.node, buf)
 	}
 	if err == nil {
+		err = r.takePart(j.dir.folder, f, temp)
+	}
+	if err == nil {
 		n := j.node
 		if r.waits(j) {
 			n.MTime = unfinished

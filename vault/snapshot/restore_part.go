@@ -3,6 +3,7 @@ package snapshot
 import (
 	"context"
 	"encoding/hex"
+	"errors"
 	"io"
 	"io/fs"
 	"os"
@@ -108,12 +109,36 @@ func openPart(in *folder, name string) (f *os.File, found bool) {
 	switch {
 	case err != nil || !info.Mode().IsRegular() || fillSystem(new(Node), info).links > 1:
 		in.root.Remove(name)
-	case lockAlone(f):
+	case lockAlone(f) && hasName(in, name, f): // its last writer may have finished it meanwhile
 		return f, found
 	}
 	f.Close()
 	return nil, false
 }
+
+// hasName reports whether an open file is still the one of that name.
+func hasName(in *folder, name string, f *os.File) bool {
+	opened, errOpened := f.Stat()
+	named, err := in.lstat(name)
+	return errOpened == nil && err == nil && os.SameFile(opened, named)
+}
+
+// takePart gives a complete part a temporary name of this run while it is still locked. Once it is
+// closed, another restore may put a new part in its place, which must not get the file's name.
+func (r *restoring) takePart(in *folder, f *os.File, temp *string) error {
+	if !strings.HasPrefix(*temp, partPrefix) {
+		return nil
+	}
+	if !hasName(in, *temp, f) {
+		return errPartGone
+	}
+	if own := r.tempName(); in.root.Rename(*temp, own) == nil { // some shares rename no open file
+		*temp = own
+	}
+	return nil
+}
+
+var errPartGone = errors.New("another program removed it while it was written")
 
 // dropOthers removes the parts of a file that have another content.
 func (l *listing) dropOthers(in *folder, name, family string) {
