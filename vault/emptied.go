@@ -37,7 +37,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	bare, blank, listed := setOf(withoutFiles), setOf(withoutBytes), setOf(c.job.Archive.Listed)
 	last := lastHeld{commit: c}
 	defer last.close()
-	anyJob := c.heldRows(c.source())
+	anyJob, gained := c.heldRows(c.source()), c.gainedSince()
 	heldSince := func(path string) bool { // this job's rows may be older than the last snapshot
 		return isVacant(path) && (anyJob[c.pathID(path)] || !listed[path] && last.held(ctx, path, false))
 	}
@@ -52,7 +52,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 		case c.job.AllowEmpty:
 			meant.add(c.pathID(path))
 		case before[c.pathID(path)] && (sure || begun[c.pathID(path)] || bare[path] || stats.Bytes == 0 || isVacant(path)),
-			!sure && !listed[path] && last.held(ctx, path, bare[path]), sure && heldSince(path):
+			!sure && !listed[path] && last.held(ctx, path, bare[path]), sure && heldSince(path), gained(path) && isVacant(path):
 			now.add(c.pathID(path))
 			out = append(out, p)
 		}
@@ -105,14 +105,26 @@ func isVacant(path string) bool {
 	})
 }
 
-// wasMounted returns ArchiveOptions.WasMounted. It also knows the disks that another job of this source
-// has found since this one last ran.
+func isMissing(path string) bool {
+	_, err := os.Lstat(path)
+	return errors.Is(err, fs.ErrNotExist)
+}
+
+// gainedSince tells which paths have begun to hold files since this source last found them empty: the
+// machine may have had another name meanwhile. A given name stands for another machine.
+func (c *commit) gainedSince() func(path string) bool {
+	rows := c.heldRows(c.anyNameID())
+	return func(path string) bool { return c.common.OwnName && !c.common.Within && rows[c.gainedID(path)] }
+}
+
+// wasMounted returns ArchiveOptions.WasMounted. It also knows the disks that another job of this source,
+// or one under another host name, has found since this one last ran.
 func (c *commit) wasMounted() func(path string) bool {
-	held, anyJob := c.heldBefore(), c.heldRows(c.source())
+	held, anyJob, gained := c.heldBefore(), c.heldRows(c.source()), c.gainedSince()
 	maps.Copy(held, c.heldRows(c.begunID()))
 	return func(path string) bool {
 		id := c.pathID(path)
-		return held[id] || anyJob[id] && !c.job.Archive.OneFileSystem && isVacant(path)
+		return held[id] || (anyJob[id] || gained(path)) && !c.job.Archive.OneFileSystem && (isVacant(path) || isMissing(path))
 	}
 }
 
@@ -242,7 +254,7 @@ func (c *commit) heldBefore() filled {
 	}
 	before := c.heldRows(c.anyNameID())
 	for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
-		if before[c.idUnder(anyName, path)] {
+		if before[c.idUnder(anyName, path)] || before[c.gainedID(path)] {
 			out.add(c.pathID(path))
 		}
 	}
@@ -278,15 +290,29 @@ func (c *commit) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
 
 func (c *commit) anyNameID() [16]byte { return c.idUnder(anyName, catalog.Texts(c.common.Paths)...) }
 
+// gainedID takes the place of a path's ID under anyName from when a source first finds files in it, until
+// one finds none. So of machines that share a profile, one that lacks the path has to allow that only once.
+func (c *commit) gainedID(path string) [16]byte {
+	id := c.idUnder(anyName, path)
+	id[15] ^= 1
+	return id
+}
+
 // addAnyName adds the rows of anyName to next: those of now, and earlier ones of paths that this run
-// has not seen.
+// has not seen. Seen is nil for a checkpoint, which takes nothing away.
 func (c *commit) addAnyName(next map[[16]byte]filled, now filled, seen func(path string) bool) {
 	if c.common.Within { // a list holds other files each night
 		return
 	}
 	before, rows := c.heldRows(c.anyNameID()), filled{}
+	known := c.heldRows(c.source())
+	maps.Copy(known, c.heldRows(c.jobID()))
 	for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
-		if id := c.idUnder(anyName, path); now[c.pathID(path)] || before[id] && !seen(path) {
+		own, id, gained := c.pathID(path), c.idUnder(anyName, path), c.gainedID(path)
+		switch {
+		case now[own] && !known[own], before[gained] && (now[own] || seen == nil):
+			rows.add(gained)
+		case now[own], (before[id] || before[gained]) && (seen == nil || !seen(path)):
 			rows.add(id)
 		}
 	}
@@ -324,7 +350,7 @@ func (c *commit) keepHeldSoFar() {
 	maps.Copy(anyJob, c.heldBefore())
 	maps.Copy(anyJob, own)
 	next := map[[16]byte]filled{c.source(): anyJob, job: own}
-	c.addAnyName(next, own, func(string) bool { return false })
+	c.addAnyName(next, own, nil)
 	c.replaceRows(next, nil)
 }
 

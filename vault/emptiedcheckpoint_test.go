@@ -81,3 +81,26 @@ func TestDiskOfACheckpointUnderAnotherName(t *testing.T) {
 		}
 	}
 }
+
+// A given path has held files only under another name than the machine had before, and has again.
+func TestPathUnderAnEarlierName(t *testing.T) {
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 4, 4))
+	disk := t.TempDir()
+	photo := filepath.Join(disk, "photo")
+	run := func(host string, want bool) {
+		t.Helper()
+		if r, err := m.run(t.Context(), vault.Backup{Host: host, Paths: []string{disk}}, nil); err != nil || (r.Outcome() == vault.OutcomeEmptied) != want {
+			t.Errorf("host %q: the outcome is %q, %v", host, r.Outcome(), err)
+		}
+	}
+	run("", false)
+	if err := os.WriteFile(photo, []byte("text"), 0o644); err != nil {
+		t.Fatal(err)
+	}
+	run("b", false)
+	if err := os.Remove(photo); err != nil {
+		t.Fatal(err)
+	}
+	run("", true)
+}

@@ -2,6 +2,7 @@ package vault
 
 import (
 	"os"
+	"path/filepath"
 	"strconv"
 	"testing"
 
@@ -92,6 +93,11 @@ func TestDiskOfAnotherJobIsMissed(t *testing.T) {
 	if missed, left := weekly.wasMounted()(disk), one.wasMounted()(disk); !missed || left {
 		t.Errorf("the disk is missed: %v; with --one-file-system: %v", missed, left)
 	}
+	gone := filepath.Join(disk, "gone")
+	nightly.keepHeld(filled{nightly.pathID(disk): true, nightly.pathID(gone): true}, nil, nil)
+	if !weekly.wasMounted()(gone) {
+		t.Error("a disk whose mount point has gone with it is not missed")
+	}
 	if err := os.WriteFile(disk+"/excluded", []byte("data"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -156,5 +162,33 @@ func TestMountUnderAnotherNameAfterAnotherJob(t *testing.T) {
 	other.keepHeld(filled{}, nil, nil)
 	if withDisk(s, "pod-4") {
 		t.Error("a job that covers the disk cannot drop it")
+	}
+}
+
+// A machine returns to an earlier name, under which it did not have the disk yet. Machines that share a
+// profile look the same, and have to allow that only once.
+func TestDiskUnderAnEarlierName(t *testing.T) {
+	s, disk := heldSession(t), t.TempDir()
+	for i, run := range []struct {
+		host                    string
+		mounted, allows, missed bool
+	}{
+		{host: "a"}, {host: "b", mounted: true}, {host: "b", mounted: true},
+		{host: "a", missed: true}, {host: "a", allows: true, missed: true},
+		{host: "b", mounted: true}, {host: "a"},
+	} {
+		c := &commit{Session: s, common: snapshot.Snapshot{Host: run.host, OwnName: true, Paths: [][]byte{[]byte(filepath.Dir(disk))}}}
+		missed := !run.mounted && c.wasMounted()(disk)
+		if missed != run.missed {
+			t.Errorf("run %d: the disk is missed: %v", i, missed)
+		}
+		now, meant := filled{}, filled{}
+		if run.allows {
+			meant.add(c.pathID(disk))
+		} else if run.mounted || missed {
+			now.add(c.pathID(disk))
+			c.keepMountPoints([]string{disk})
+		}
+		c.keepHeld(now, meant, nil)
 	}
 }
