@@ -80,6 +80,8 @@ func (n *Node) assemble() {
 		Source:   n.host.Source,
 		Peers:    n.host.Known,
 		Learner:  &shardserver.CharterLearner{Charters: n.charters, Now: n.now},
+
+		CheckDevices: n.revoked.Check,
 	}
 	n.holders = shardrpc.NewClient(net, shardrpc.Limits{})
 	n.mender = upkeep.NewMender(upkeep.MenderConfig{Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Log: n.log, Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {

@@ -59,7 +59,7 @@ func TestHolderFollowsAReplacedHead(t *testing.T) {
 	r := NewRevocations(RevocationsConfig{Volume: b.Volume, At: func(ident.PublicKey) Peer { return p }, Log: b.Log})
 	read := func() {
 		for range 2 {
-			if err := r.from(t.Context(), chain, v.Charter.Members[0]); err != nil {
+			if err := r.from(t.Context(), chain, v.Charter.Members[0], r.limit); err != nil {
 				t.Log(err)
 			}
 		}

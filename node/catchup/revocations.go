@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"math/rand/v2"
+	"sync"
 	"time"
 
 	"holdfast/internal/bg"
@@ -25,6 +26,10 @@ type Revocations struct {
 	loop     *bg.Loop
 	networks *members.Scheduler
 	limit    time.Duration // pullLimit, but for tests
+	keeping  sync.Mutex    // a check may run beside a visit
+
+	mu sync.Mutex
+	overdue
 }
 
 // RevocationsConfig holds the dependencies of a Revocations.
@@ -68,6 +73,7 @@ func (r *Revocations) runOnce(ctx context.Context) error {
 	if err != nil {
 		return nil // a paused volume: it is read on when it is back
 	}
+	r.noteDue(vaults)
 	return volume.IgnorePaused(r.networks.Each(ctx, vaults, r.visit))
 }
 
@@ -84,10 +90,17 @@ func hasLiveLedger(p *volume.Stores, vault ident.CID) bool {
 }
 
 func (r *Revocations) visit(ctx context.Context, vault ident.CID) error {
-	if err := r.follow(ctx, vault); err != nil {
-		r.Log.Debug("not all revocations are known", "vault", vault.String(), "reason", err)
+	r.logGap(vault, r.follow(ctx, vault))
+	if ctx.Err() == nil {
+		r.noteRead(vault)
 	}
 	return ctx.Err()
+}
+
+func (r *Revocations) logGap(vault ident.CID, err error) {
+	if err != nil {
+		r.Log.Debug("not all revocations are known", "vault", vault.String(), "reason", err)
+	}
 }
 
 // follow reads on in one vault, from every member that answers.
@@ -96,12 +109,17 @@ func (r *Revocations) follow(ctx context.Context, vault ident.CID) error {
 	if err != nil && !errors.Is(err, members.ErrOldCharter) { // a withheld successor hides no earlier revocation
 		return err
 	}
-	ctx, cancel := limitOf(ctx, chain.Current(), r.limit)
+	return r.fromAll(ctx, chain, r.limit)
+}
+
+// fromAll reads on with one member after another, each of which has so much time.
+func (r *Revocations) fromAll(ctx context.Context, chain ledger.Chain, each time.Duration) error {
+	ctx, cancel := limitOf(ctx, chain.Current(), each)
 	defer cancel()
 	var failed error
 	all := chain.Current().Members
 	for _, i := range rand.Perm(len(all)) { // there may be time for one only, and a liar must not always get it
-		failed = errors.Join(failed, r.from(ctx, chain, all[i]))
+		failed = errors.Join(failed, r.from(ctx, chain, all[i], each))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -112,7 +130,7 @@ func (r *Revocations) follow(ctx context.Context, vault ident.CID) error {
 // from reads on with one member, beginning with the known head: it may have been replaced.
 // If an earlier version has kept that head, it reads all over again. Only what is newer than
 // what is known takes its place.
-func (r *Revocations) from(ctx context.Context, chain ledger.Chain, m ledger.Member) error {
+func (r *Revocations) from(ctx context.Context, chain ledger.Chain, m ledger.Member, limit time.Duration) error {
 	known, err := r.known(ctx, chain.ID())
 	if err != nil {
 		return err
@@ -121,7 +139,7 @@ func (r *Revocations) from(ctx context.Context, chain ledger.Chain, m ledger.Mem
 	if !known.Whole {
 		begin = book.OwnerLane{Whole: true}
 	}
-	limited, cancel := context.WithTimeout(ctx, r.limit) // so that one that answers slowly leaves the others their time
+	limited, cancel := context.WithTimeout(ctx, limit) // so that one that answers slowly leaves the others their time
 	defer cancel()
 	until := known.Height + revokedEntries
 	next, err := r.readOn(limited, chain, m, begin, until)
@@ -193,6 +211,12 @@ func (r *Revocations) known(ctx context.Context, vault ident.CID) (o book.OwnerL
 	return o, err
 }
 
+// keep saves a lane, unless a newer one has been saved while it was read.
 func (r *Revocations) keep(ctx context.Context, vault ident.CID, o book.OwnerLane) error {
+	r.keeping.Lock()
+	defer r.keeping.Unlock()
+	if known, err := r.known(ctx, vault); err != nil || !o.Replaces(known) {
+		return err
+	}
 	return r.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.KeepOwnerLane(vault, o) })
 }

@@ -44,6 +44,9 @@ type Server struct {
 	Peers    members.KnownPeers
 	asked    traffic.ProofLimiter
 	Learner  *CharterLearner // of charters that a peer cannot show; nil: of none
+
+	// CheckDevices, if not nil, brings what is known of a vault's devices up to date before one is served.
+	CheckDevices func(ctx context.Context, vault ident.CID)
 }
 
 var _ shardrpc.Backend = (*Server)(nil)
@@ -249,6 +252,9 @@ func (s *session) repairs(ctx context.Context, p *volume.Stores, segments ...ide
 
 // use is Volume.Use for as long as the peer is allowed.
 func (s *session) use(ctx context.Context, f func(p *volume.Stores) error) error {
+	if !s.steward() && s.CheckDevices != nil {
+		s.CheckDevices(ctx, s.vault)
+	}
 	return s.Volume.Use(ctx, func(p *volume.Stores) error {
 		if err := s.allowed(p); err != nil {
 			return err

@@ -1,0 +1,74 @@
+package catchup
+
+import (
+	"context"
+	"errors"
+	"strconv"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/nodetest"
+	"holdfast/p2p/shardrpc"
+)
+
+// A revoked device is refused in time although its vault waits behind invented ones.
+func TestOverdueVaultIsReadOnRequest(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		const network = "192.0.2.0/24"
+		o := newOutsider(t)
+		o.Away.Shelf.CheckDevices = o.revocations.Check
+		v, book, g := o.Away.Vault, o.Away.Stores().Book, nodetest.Segment(t, 1000, 1)
+		for i := range 40 {
+			invented, err := ledger.SignCharter(v.Owner, v.Draft("invented"+strconv.Itoa(i)))
+			must(t, err)
+			must(t, errors.Join(book.KeepCharter(invented.CID(), invented, network), book.Found(g.Key(invented.CID(), 0), 1000)))
+		}
+		at := o.revocations.At
+		o.revocations.At = func(node ident.PublicKey) Peer { return stallingPeer{at(node), v.ID()} }
+		ctx, cancel := context.WithCancel(t.Context())
+		defer cancel()
+		must(t, o.revocations.networks.Within(func(ctx context.Context) error {
+			defer cancel()
+			must(t, o.revocations.runOnce(ctx)) // the invented vaults are first in the queue
+			must(t, book.KeepCharter(v.ID(), v.Signed, network))
+			device, cred := o.Away.Device("device", ledger.Full)
+			o.Adopt(o.There, o.Owner, o.Owner.Enrol(cred.Grant))
+			s, err := o.Away.Open(device.Public(), cred)
+			must(t, err)
+			o.Away.MustPut(s, g, 0)
+			o.Adopt(o.There, o.Owner, o.Owner.Revoke(device.Public()))
+			must(t, o.revocations.runOnce(ctx))
+			<-time.After(overdueAfter)
+			if book.Revoked(v.ID(), device.Public()) {
+				t.Error("the vault has had its turn, so nothing is shown")
+			}
+			o.Away.WantRefused(s, g, shardrpc.ErrRevoked)
+			return nil
+		})(ctx))
+	})
+}
+
+// What a member has taken long to send does not replace what a check has learnt meanwhile.
+func TestSlowAnswerUndoesNoRevocation(t *testing.T) {
+	t.Parallel()
+	o := newOutsider(t)
+	id, book := o.Away.Vault.ID(), o.Away.Stores().Book
+	device, cred := o.Away.Device("device", ledger.Full)
+	o.Adopt(o.There, o.Owner, o.Owner.Enrol(cred.Grant))
+	s, err := o.Away.Open(device.Public(), cred)
+	must(t, err)
+	o.Away.MustPut(s, nodetest.Segment(t, 1000, 1), 0)
+	o.run()
+	old, err := book.OwnerLane(id)
+	must(t, err)
+	o.Adopt(o.There, o.Owner, o.Owner.Revoke(device.Public()))
+	o.run()
+	must(t, o.revocations.keep(t.Context(), id, old))
+	if !book.Revoked(id, device.Public()) {
+		t.Error("the revocation is forgotten")
+	}
+}
