@@ -138,8 +138,44 @@ func (b *Book) OwnerLane(vault ident.CID) (o OwnerLane, err error) {
 }
 
 // KeepOwnerLane remembers, durably, how far a vault's owner's lane was read. From then
-// on the devices in it are revoked, and no others, and its grants count.
+// on the devices in it are revoked, and no others, and its grants count. If it fails, its
+// newest ones count all the same, until a lane is saved that is as new.
+//
+// SPEC: Of a device list that it cannot save, it keeps the newest 64 revocations and grants in memory
 func (b *Book) KeepOwnerLane(vault ident.CID, o OwnerLane) error {
+	saved, err := o, b.saveOwnerLane(vault, o)
+	if err != nil {
+		var unread error
+		if saved, unread = b.OwnerLane(vault); unread != nil {
+			return errors.Join(err, unread)
+		}
+	}
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	unsaved, has := b.unsaved[vault]
+	if err != nil && (!has || o.Replaces(unsaved)) {
+		unsaved, has = o.newest(), true
+	}
+	b.unlearn(func(of ident.CID) bool { return of == vault })
+	b.learn(vault, saved)
+	if has && unsaved.Replaces(saved) {
+		b.learn(vault, unsaved)
+		b.unsaved[vault] = unsaved
+	}
+	return err
+}
+
+// maxUnsaved is small because each invented vault may have so many.
+const maxUnsaved = 64
+
+// newest returns the lane with only its last revocations and grants.
+func (o OwnerLane) newest() OwnerLane {
+	o.Revoked = slices.Clone(o.Revoked[max(len(o.Revoked)-maxUnsaved, 0):])
+	o.Grants = slices.Clone(o.Grants[max(len(o.Grants)-maxUnsaved, 0):])
+	return o
+}
+
+func (b *Book) saveOwnerLane(vault ident.CID, o OwnerLane) error {
 	o.V = 1
 	p, err := wire.Encode(o)
 	if err == nil {
@@ -153,10 +189,6 @@ func (b *Book) KeepOwnerLane(vault ident.CID, o OwnerLane) error {
 	if err != nil {
 		return fmt.Errorf("keep owner's lane: %w", err)
 	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.unlearn(func(of ident.CID) bool { return of == vault })
-	b.learn(vault, o)
 	return nil
 }
 
@@ -164,6 +196,7 @@ func (b *Book) KeepOwnerLane(vault ident.CID, o OwnerLane) error {
 func (b *Book) unlearn(of func(vault ident.CID) bool) {
 	maps.DeleteFunc(b.gone, func(a Account, _ bool) bool { return of(a.Vault) })
 	maps.DeleteFunc(b.grants, func(a Account, _ DeviceGrant) bool { return of(a.Vault) })
+	maps.DeleteFunc(b.unsaved, func(vault ident.CID, _ OwnerLane) bool { return of(vault) })
 }
 
 // learn takes in what an owner's lane says of devices. The caller holds the lock.
@@ -178,7 +211,7 @@ func (b *Book) learn(vault ident.CID, o OwnerLane) {
 
 // loadOwners reads what is known of the devices of vaults.
 func (b *Book) loadOwners(tx *bbolt.Tx) error {
-	b.gone, b.grants = map[Account]bool{}, map[Account]DeviceGrant{}
+	b.gone, b.grants, b.unsaved = map[Account]bool{}, map[Account]DeviceGrant{}, map[ident.CID]OwnerLane{}
 	return tx.Bucket(bucketOwners).ForEach(func(k, v []byte) error {
 		vault, err := ident.CIDFromBytes(bytes.Clone(k))
 		var o OwnerLane
