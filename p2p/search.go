@@ -32,6 +32,7 @@ type search struct {
 type wanted struct {
 	operator  ident.PublicKey
 	known     []ident.PublicKey // his nodes, by what the caller knows
+	familiar  bool              // the caller or this host knew a node of his before the search
 	recent    bool              // they were all a while ago
 	queue     []peer.ID         // that may be his, and are not greeted yet
 	greeted   int
@@ -52,7 +53,7 @@ type announcement struct {
 }
 
 // search returns the nodes that answered. Unheard says that too few operators did, and that
-// there is one of whom no node is known and none is announced.
+// there is one of whom no node is known and none has answered: anybody can fill his key with silent ones.
 func (h *Host) search(ctx context.Context, q Search) (found []Node, unheard bool) {
 	ctx, cancel := context.WithTimeout(ctx, h.timing.survey)
 	defer cancel()
@@ -69,7 +70,7 @@ func (h *Host) search(ctx context.Context, q Search) (found []Node, unheard bool
 	}
 	s.run(ctx)
 	for _, w := range s.wanted {
-		unheard = unheard || w.met+w.greeted == 0
+		unheard = unheard || w.met == 0 && !w.familiar
 	}
 	_, met := s.progress()
 	return Union(among(s.found, q.Operators), nil), unheard && met < q.Enough
@@ -92,6 +93,7 @@ func (s *search) gather() {
 		}
 	}
 	for _, w := range s.wanted {
+		w.familiar = len(w.queue) > 0
 		rand.Shuffle(len(w.queue), func(i, j int) { w.queue[i], w.queue[j] = w.queue[j], w.queue[i] })
 	}
 }

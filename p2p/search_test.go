@@ -161,3 +161,24 @@ func TestShelfIsWhereTheNodeIs(t *testing.T) {
 		t.Error("the shelf measures distances from another place than the DHT")
 	}
 }
+
+// Nodes that are announced under an operator's key, and say nothing, do not end the search for him.
+func TestSilentAnnouncersHideNoOperator(t *testing.T) {
+	shop := newKey(t)
+	nodes := cluster(t, 2)
+	meshed(t, nodes...)
+	key := operatorKey(testNetwork, shop.Public())
+	if err := nodes[1].announce(t.Context(), nodes[1].table(), key); err != nil {
+		t.Fatal(err)
+	}
+	announcedTo(t, nodes[0], key, 1)
+	nodes[1].Close()
+	boot := withBootstrap(nodes[0].Addrs()...)
+	his := start(t, ofOperator(t, shop), boot, withTiming(func(t *timing) { t.quiet = time.Hour })) // as if crowded out there
+	meshed(t, nodes[0], his)
+	c := start(t, asClient(), boot)
+	found, err := c.NodesOf(t.Context(), Search{Operators: map[ident.PublicKey][]ident.PublicKey{shop.Public(): nil}})
+	if err != nil || len(found) != 1 || found[0].Certificate.Node != his.ID() {
+		t.Errorf("%d nodes found: %v", len(found), err)
+	}
+}
