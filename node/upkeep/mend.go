@@ -9,6 +9,8 @@ import (
 	"sync"
 	"time"
 
+	"golang.org/x/sync/semaphore"
+
 	"holdfast/erasure"
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
@@ -32,6 +34,10 @@ const (
 	mendEvery = 10 * time.Minute // between two tries of a shard
 	mendTries = 18
 	maxMends  = 1 << 12 // shards that wait; of a disk that dies the network makes the others again
+
+	// Hundreds of vaults may be worked on at once. A row counts as half of this at most, so that
+	// no slow one holds up all others.
+	mendMemory = 256 << 20
 )
 
 // Mender mends the shards of each vault one after another.
@@ -39,6 +45,7 @@ type Mender struct {
 	MenderConfig
 	loop     *bg.Loop
 	networks *members.Scheduler
+	memory   *semaphore.Weighted // of rows
 
 	mu    sync.Mutex
 	waits map[store.Key]mending
@@ -62,7 +69,7 @@ type mending struct {
 // NewMender returns a Mender that is idle until Run is called.
 func NewMender(config MenderConfig) *Mender {
 	m := &Mender{MenderConfig: config}
-	m.waits = map[store.Key]mending{}
+	m.waits, m.memory = map[store.Key]mending{}, semaphore.NewWeighted(mendMemory)
 	m.networks = members.NewScheduler(m.Volume, m.Log)
 	m.loop = bg.NewLoop("repair damaged shards", mendEvery, m.runOnce, bg.Log(m.Log))
 	return m
@@ -145,6 +152,11 @@ func (m *Mender) mend(ctx context.Context, key store.Key) error {
 	if err != nil {
 		return err
 	}
+	weight := min(seg.Descriptor.RowSize(), mendMemory/2)
+	if err := m.memory.Acquire(ctx, weight); err != nil {
+		return err
+	}
+	defer m.memory.Release(weight)
 	row := make([]byte, seg.Descriptor.RowSize())
 	if err := seg.Row(ctx, key.Index, row); err != nil {
 		return err
