@@ -23,7 +23,7 @@ func (w *visit) inventory(ctx context.Context, peer Peer, b *Board, now int64) {
 		return
 	}
 	var lacking []custody.Shard
-	differ := map[int][]int{} // the node's holders, by bucket
+	differ := map[int][]int{} // the node's holders, by bucket, until that is listed
 	for _, h := range w.vault.Map.Of(w.at.node) {
 		expected := w.vault.Map.Expected(h)
 		for _, bucket := range expected.Differ(said.Buckets) {
@@ -41,6 +41,7 @@ func (w *visit) inventory(ctx context.Context, peer Peer, b *Board, now int64) {
 			if !ok {
 				// SPEC: A listing that breaks off counts as far as it got, and the next round continues there.
 				w.lacking, w.bucket, w.listed = lacking, bucket, i
+				w.listedAgain(b, differ)
 				return
 			}
 			for _, s := range unlisted {
@@ -49,10 +50,11 @@ func (w *visit) inventory(ctx context.Context, peer Peer, b *Board, now int64) {
 				}
 			}
 		}
+		delete(differ, bucket)
 	}
 	w.compared = now
 	w.confirm(ctx, peer, b, lacking)
-	w.listedAgain(b)
+	w.listedAgain(b, nil)
 }
 
 // said fetches the inventory and verifies it.
@@ -152,14 +154,14 @@ func (w *visit) confirm(ctx context.Context, peer Peer, b *Board, lacking []cust
 }
 
 // listedAgain finds what is in doubt only because of an earlier inventory, and is listed
-// now. What is missing has to be proved.
-func (w *visit) listedAgain(b *Board) {
+// now, in any bucket but those that the listing did not reach. What is missing has to be proved.
+func (w *visit) listedAgain(b *Board, unreached map[int][]int) {
 	lacks := make(map[custody.Shard]bool, len(w.lacking))
 	for _, s := range w.lacking {
 		lacks[s] = true
 	}
 	for s := range b.doubtedBy(w.at, fromInventory) {
-		if !lacks[s] {
+		if !lacks[s] && unreached[int(s.Segment.Hash()[0])] == nil {
 			w.back = append(w.back, s)
 		}
 	}
