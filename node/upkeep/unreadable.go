@@ -29,7 +29,7 @@ type reading struct {
 	named       time.Time
 	first, last time.Time // failures since it was last read
 	tries       int       // of these
-	good        time.Time // when it was last read; zero for not since it was named
+	good        time.Time // when it was last read; zero for not since it was named, or last failed
 }
 
 // failing is for how long the shard could not be read.
@@ -143,7 +143,7 @@ func (u *ReadLog) tried(at findings.ShardAt, good bool) {
 	case r.tries == 0 || now.Sub(r.last) > u.after && r.failing() < u.after || now.Before(r.last):
 		r.first, r.tries = now, 0 // nobody has looked for long, or the clock was set
 	}
-	r.tries, r.last = r.tries+1, now
+	r.tries, r.last, r.good = r.tries+1, now, time.Time{}
 }
 
 // withheld reports whether a shard could not be read for so long.
@@ -163,7 +163,7 @@ func (u *ReadLog) found(at findings.ShardAt) ledgerrpc.Readable {
 		return ledgerrpc.NotRead
 	case r.tries >= leastTries && r.failing() >= u.after:
 		return ledgerrpc.Withheld
-	case !r.good.IsZero() && r.tries == 0:
+	case !r.good.IsZero():
 		return ledgerrpc.Reads
 	}
 	return ledgerrpc.NotRead

@@ -45,6 +45,22 @@ func TestWhenAShardIsWithheld(t *testing.T) {
 	}
 }
 
+// A shard that was read once and fails later is tried again: else nothing would confirm or end that finding.
+func TestFailureAfterAReadIsRetried(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(0, 0)
+	u := NewReadLog(24*time.Hour, func() time.Time { return now })
+	at := findings.ShardAt{Node: ident.PublicKey{1}}
+	u.name(ident.PublicKey{7}, at)
+	for _, good := range []bool{true, false, true} {
+		u.tried(at, good)
+		now = now.Add(u.after / readAgain)
+		if due := slices.Contains(u.due(), at); due == good {
+			t.Errorf("read %v, due %v", good, due)
+		}
+	}
+}
+
 // Who names shards without end has a share of what is read again, and no more.
 func TestNamingShardsWithoutEnd(t *testing.T) {
 	t.Parallel()
