@@ -15,7 +15,7 @@ import (
 // SPEC: If the member then adopts a later charter's entry that needs those segments, no
 // quorum holds the release, and it reports state 0.
 
-// refute finds the releases that an entry proves wrong which was certified without this member.
+// refute finds the releases that an entry proves wrong which was first certified without this member.
 func (v *vault) refute(x index, e ledger.Entry) error {
 	if e.Kind != ledger.KindSnapshot || e.Charter == v.id {
 		return nil // no charter is earlier than the first

@@ -94,3 +94,31 @@ func TestRefutedReleaseKeepsNothing(t *testing.T) {
 		t.Errorf("%d segments are free, and not the one of the refuted release", len(free))
 	}
 }
+
+// The writer dies after its certificate, and the member that has the release votes at the next attempt,
+// since the entry is bound. It adopts nothing, and must not count for the release either.
+func TestBoundSnapshotRefutesARelease(t *testing.T) {
+	c := newCourt(t, atOnce)
+	one := c.add("one", 2)
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	release := c.vault.Release(request, one.Segments()[0])
+	mustNot(t, c.stores[3].Release(c.id(), c.certify(release, 0, 1, 2)))
+	c.renew()
+	wants := c.snapshot(c.lane, "needs it", 1, 0)
+	var first, reports, second []ident.Signed
+	for m := range 3 {
+		first = append(first, must(c.propose(m, wants)))
+	}
+	must(c.stores[0].Certify(c.id(), must(ledger.NewCertificate(first, c.vault.Charter))))
+	for _, s := range c.stores[:3] {
+		reports = append(reports, must(s.Report(c.id(), c.lane.Ask(wants, 1))))
+	}
+	for _, s := range c.stores[1:] {
+		second = append(second, must(s.Propose(c.id(), c.lane.Again(wants, 1, reports...), wants.Signed, wants.Body)))
+	}
+	must(c.stores[3].Certify(c.id(), must(ledger.NewCertificate(second, c.vault.Charter))))
+	if st := c.standing(3, ident.SumDagCBOR(release)); st.State != ledger.ReleaseUnknown {
+		t.Errorf("%+v", st)
+	}
+}

@@ -266,7 +266,7 @@ func (t *taking) keep(x index) error {
 		if err := x.putCertified(t.entry, t.eff); err != nil {
 			return err
 		}
-		if t.adopted != nil {
+		if t.adopted != nil || t.now.Attempt > 0 { // a bound entry gets the vote whatever is released
 			if err := t.vault.refute(x, t.entry); err != nil {
 				return err
 			}
