@@ -21,6 +21,7 @@ type confirmation struct {
 	certified int // say that it is certified and not taken back
 	past      int // of these, whose clocks are past the time in which they would take it back
 	undone    int // say that it was taken back
+	unknown   int // say that they do not know it
 	elsewhere int // name another charter, and do not count
 }
 
@@ -34,6 +35,12 @@ func (c confirmation) mayErase() bool { return c.past >= ledger.Proven(c.members
 // isUndone reports whether a quorum takes it back, which is as good as the certificate of that. A
 // holder that follows as many releases as it may hears of no certificate until one of them is done.
 func (c confirmation) isUndone() bool { return c.members > 0 && c.undone >= ledger.Quorum(c.members) }
+
+// isDisowned reports whether a quorum does without it. Members that have voted for a snapshot which
+// needs its segments never take a release of an earlier charter, so no undo will come.
+func (c confirmation) isDisowned() bool {
+	return c.members > 0 && c.unknown+c.undone >= ledger.Quorum(c.members)
+}
 
 // count takes one member's verified answer in.
 func (c *confirmation) count(newest ledger.Charter, a ledger.Standing) {
@@ -49,6 +56,8 @@ func (c *confirmation) count(newest ledger.Charter, a ledger.Standing) {
 		}
 	case ledger.ReleaseUndone:
 		c.undone++
+	case ledger.ReleaseUnknown:
+		c.unknown++
 	}
 }
 

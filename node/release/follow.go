@@ -192,6 +192,9 @@ func (r *Follower) followOne(ctx context.Context, chain ledger.Chain, id ident.C
 		r.Hurry(chain.ID()) // the next look brings back what is in the trash
 		return r.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.UndoRelease(chain.ID(), id) })
 	}
+	if c.isDisowned() { // it is still followed: new members may only not have heard of it yet
+		return r.Volume.Use(ctx, func(p *volume.Stores) error { return r.mover(p).recall(ctx, chain.ID(), []ident.CID{id}) })
+	}
 	if !c.mayTrash() {
 		return fmt.Errorf("release %v: %d of %d members confirm it, %d have undone it, %d have another charter in force",
 			id, c.certified, c.members, c.undone, c.elsewhere)

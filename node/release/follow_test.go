@@ -512,3 +512,30 @@ func TestHurryWhileAVaultIsLookedAt(t *testing.T) {
 		t.Errorf("due after that: %v, %v", due, err)
 	}
 }
+
+// Shards may go to the trash on answers from before a succession, after the holder has confirmed them
+// to a writer. If the members then certify its snapshot, they never take the release, nor undo it.
+func TestDisownedReleaseGivesShardsBack(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	_, k := certifiedShard(b, 1)
+	c := b.Quorum()
+	release(c, k.Segment)
+	f := follower(c)
+	for _, step := range []struct {
+		says []ledger.ReleaseState
+		want string
+	}{
+		{[]ledger.ReleaseState{rCertified, rCertified, rCertified}, "trash"},
+		{[]ledger.ReleaseState{rUnknown, rUnknown, rCertified, rCertified}, "trash"},
+		{[]ledger.ReleaseState{rUnknown, rUnknown, rUnknown, rCertified}, "shelf"},
+		{[]ledger.ReleaseState{rCertified, rCertified, rCertified}, "trash"}, // they had only not heard of it yet
+		{[]ledger.ReleaseState{rUnknown, rUnknown, rUndone}, "shelf"},
+	} {
+		c.Say(step.says...)
+		look(c, f)
+		if got := where(b, k); got != step.want {
+			t.Fatalf("members say %v: the shard is in the %s", step.says, got)
+		}
+	}
+}

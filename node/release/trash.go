@@ -78,7 +78,7 @@ func (m mover) recall(ctx context.Context, vault ident.CID, releases []ident.CID
 		}
 	}
 	if back > 0 {
-		m.log.Info("restored shards from the trash: their release was undone", "vault", vault.String(), "shards", back)
+		m.log.Info("restored shards from the trash: their release was undone, or the members do not know it", "vault", vault.String(), "shards", back)
 	}
 	return trouble
 }
