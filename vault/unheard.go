@@ -32,12 +32,12 @@ func (c *commit) leaveDropped(ctx context.Context) {
 		return
 	}
 	said := c.askHolders(ctx, asked)
-	unheard := c.entriesBeforeNewMembers()
+	rescued := c.rescuedEntries()
 	var held []int64
 	var dropped, unsure []ident.CID
 	for i, seg := range asked {
 		liars, spare := min(c.Charter().Faults(), countNodes(seg)/2), 0
-		if unheard[seg.Entry] { // liars and a holder that has missed the release must not add up to k
+		if !rescued[seg.Entry] { // liars and a holder that has missed the release must not add up to k
 			spare = min(c.Charter().Faults(), c.countOperators(seg)/2)
 		}
 		switch {
@@ -72,8 +72,13 @@ func (c *commit) segmentsToConfirm(confirmed ledger.Spans) (out []index.Segment)
 	return out
 }
 
-// entriesBeforeNewMembers returns the lane's entries whose charter lacks a member of the one in force.
-func (s *Session) entriesBeforeNewMembers() map[ident.CID]bool {
+// rescuedEntries returns, if the charter in force came by a rescue, the lane's entries whose charter has all
+// its members. So many disks may be lost then that no confirmation is to spare, and everything would be sent
+// again. Any other successor may have renewed or left out the very members that knew of a release.
+func (s *Session) rescuedEntries() map[ident.CID]bool {
+	if !cameByRescue(s.Chain()) {
+		return nil
+	}
 	lacks, entries := map[ident.CID]bool{}, map[ident.CID]bool{}
 	for _, ch := range s.Chain().Since(s.Vault()) {
 		lacks[ch.CID()] = slices.ContainsFunc(s.Charter().Members, func(m ledger.Member) bool {
@@ -82,9 +87,18 @@ func (s *Session) entriesBeforeNewMembers() map[ident.CID]bool {
 		})
 	}
 	for _, l := range s.History.Lanes[s.Device()] {
-		entries[l.CID] = lacks[l.Entry.Charter]
+		entries[l.CID] = !lacks[l.Entry.Charter]
 	}
 	return entries
+}
+
+func cameByRescue(chain ledger.Chain) bool {
+	links := chain.Successions()
+	if len(links) == 0 {
+		return false
+	}
+	e, err := ledger.ReadEntry(links[len(links)-1].Entry)
+	return err == nil && e.Kind == ledger.KindRescue
 }
 
 // confirmedFile is the file in the cache with the segments of this lane that holders have confirmed.

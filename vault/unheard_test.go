@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/settings"
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
 	"holdfast/vault"
@@ -57,8 +58,7 @@ func TestReleaseThatNewMembersLack(t *testing.T) {
 		if isMember(former, n.OperatorOf(name)) {
 			continue
 		}
-		later := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
-		if err := errors.Join(os.WriteFile(filepath.Join(n.NodeDir(name), "clock"), []byte(later), 0o600), n.Restart(t.Context(), name)); err != nil {
+		if err := errors.Join(doubtClock(n, name), n.Restart(t.Context(), name)); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -80,8 +80,15 @@ func TestReleaseThatNewMembersLack(t *testing.T) {
 		}
 	}
 	m.backup(first)
-	for _, holder := range former.Members {
-		if _, err := n.Heal(t.Context(), "operator="+holder.Name); err != nil {
+	for _, name := range n.Names() {
+		if !isMember(former, n.OperatorOf(name)) {
+			continue
+		}
+		// In doubt they leave the trash alone, as if it were erased.
+		if err := doubtClock(n, name); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.Heal(t.Context(), name); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -98,6 +105,12 @@ func TestReleaseThatNewMembersLack(t *testing.T) {
 	m.restore("latest", third)
 }
 
+// doubtClock has a node doubt its clock from its next start.
+func doubtClock(n *testnet.Network, name string) error {
+	later := time.Now().Add(time.Hour).UTC().Format(time.RFC3339)
+	return os.WriteFile(filepath.Join(n.NodeDir(name), "clock"), []byte(later), 0o600)
+}
+
 func isMember(ch ledger.Charter, operator string) bool {
 	for _, m := range ch.Members {
 		if m.Name == operator {
@@ -105,4 +118,24 @@ func isMember(ch ledger.Charter, operator string) bool {
 		}
 	}
 	return false
+}
+
+// A renewed member has forgotten the releases that it knew. With one that has missed a release and a liar
+// it makes a quorum, and those two hold k shards on their word: that is too little to build on.
+func TestRenewedMembersAreNotReliedOn(t *testing.T) {
+	t.Parallel()
+	const size = 8 << 10
+	n := startNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *settings.Config) { c.RepairRate = 1 }})
+	m := createOn(t, n, 0)
+	dir := t.TempDir()
+	writeRandom(t, filepath.Join(dir, "file"), size)
+	m.backup(dir)
+	loseVotes(t, n, "node-1")
+	m.changed(charters.Change{Renew: true})
+	if _, err := n.Break(t.Context(), testnet.Kill, "node-2"); err != nil {
+		t.Fatal(err)
+	}
+	if r := m.backup(dir); r.Snapshot.Stats.Added < size {
+		t.Errorf("%d bytes added: the file rests on the word of two holders", r.Snapshot.Stats.Added)
+	}
 }
