@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
@@ -205,11 +206,19 @@ func (c *commit) comparePrevious(ctx context.Context) (done func(), err error) {
 
 // earlier returns the snapshots of the same source to compare with, newest first.
 func (c *commit) earlier(ctx context.Context) ([]catalog.Snapshot, error) {
-	source := c.source()
+	return c.earlierUnder(ctx, false)
+}
+
+// earlierUnder is earlier that may also take those of the same paths under other names that the
+// machine has given itself.
+func (c *commit) earlierUnder(ctx context.Context, otherNames bool) ([]catalog.Snapshot, error) {
+	source, paths, unrelated := c.source(), catalog.Texts(c.common.Paths), map[[16]byte]bool{}
 	links := c.History.Lanes[c.Device()]
 	var out []catalog.Snapshot
 	for i := len(links) - 1; i >= 0; i-- {
-		if links[i].Entry.Source != source || c.Releases.IsForgotten(links[i].CID) {
+		e := links[i].Entry
+		other := e.Source != source
+		if other && (!otherNames || e.Kind != ledger.KindSnapshot || unrelated[e.Source]) || c.Releases.IsForgotten(links[i].CID) {
 			continue
 		}
 		snap, err := c.Catalog.Open(ctx, links[i])
@@ -218,6 +227,10 @@ func (c *commit) earlier(ctx context.Context) ([]catalog.Snapshot, error) {
 		}
 		if !snap.Open {
 			continue // all the more is read again
+		}
+		if other && (!snap.Info.OwnName || e.Source != c.idUnder(snap.Info.Host, paths...)) {
+			unrelated[e.Source] = true
+			continue
 		}
 		if !snap.Info.Partial {
 			return append(out, snap), nil

@@ -37,7 +37,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	bare, blank, listed := setOf(withoutFiles), setOf(withoutBytes), setOf(c.job.Archive.Listed)
 	last := lastHeld{commit: c}
 	defer last.close()
-	anyJob, gained := c.heldRows(c.source()), c.gainedSince()
+	anyJob, gained := c.heldByOtherJobs(), c.gainedSince()
 	heldSince := func(path string) bool { // this job's rows may be older than the last snapshot
 		return isVacant(path) && (anyJob[c.pathID(path)] || !listed[path] && last.held(ctx, path, false))
 	}
@@ -52,7 +52,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 		case c.job.AllowEmpty:
 			meant.add(c.pathID(path))
 		case before[c.pathID(path)] && (sure || begun[c.pathID(path)] || bare[path] || stats.Bytes == 0 || isVacant(path)),
-			!sure && !listed[path] && last.held(ctx, path, bare[path]), sure && heldSince(path), gained(path) && isVacant(path):
+			!sure && !listed[path] && last.held(ctx, path, bare[path]), heldSince(path), gained(path) && isVacant(path):
 			now.add(c.pathID(path))
 			out = append(out, p)
 		}
@@ -117,10 +117,20 @@ func (c *commit) gainedSince() func(path string) bool {
 	return func(path string) bool { return c.common.OwnName && !c.common.Within && rows[c.gainedID(path)] }
 }
 
+// heldByOtherJobs returns the rows of the job of this source that ran last. For new rules it returns
+// those of all its jobs: the last one may leave out a disk that this one stored before it was changed.
+func (c *commit) heldByOtherJobs() filled {
+	source := c.source()
+	if c.knowsRules() {
+		return c.heldRows(source)
+	}
+	return c.rowsBeginning(source[:8])
+}
+
 // wasMounted returns ArchiveOptions.WasMounted. It also knows the disks that another job of this source,
 // or one under another host name, has found since this one last ran.
 func (c *commit) wasMounted() func(path string) bool {
-	held, anyJob, gained := c.heldBefore(), c.heldRows(c.source()), c.gainedSince()
+	held, anyJob, gained := c.heldBefore(), c.heldByOtherJobs(), c.gainedSince()
 	maps.Copy(held, c.heldRows(c.begunID()))
 	return func(path string) bool {
 		id := c.pathID(path)
@@ -128,12 +138,13 @@ func (c *commit) wasMounted() func(path string) bool {
 	}
 }
 
-// lastHeld looks into the last complete snapshot of the source, which it opens when it is
-// asked.
+// lastHeld looks into the last complete snapshot of the source and the checkpoints since, which it
+// opens when it is asked. Without a complete one it looks under the machine's other names: a container
+// may have a new name each night, and no notes.
 type lastHeld struct {
 	*commit
 	looked bool
-	info   snapshot.Snapshot // without a root: there is none, or it cannot be read
+	snaps  []catalog.Snapshot // empty if there is none, or they cannot be read
 	source *object.Reader
 }
 
@@ -143,8 +154,11 @@ func (l *lastHeld) open(ctx context.Context) {
 		return
 	}
 	earlier, err := l.earlier(ctx)
-	if err == nil && len(earlier) > 0 && !earlier[len(earlier)-1].Info.Partial {
-		l.info, l.source = earlier[len(earlier)-1].Info, l.Content.Reader(nil)
+	if n := len(earlier); err == nil && (n == 0 || earlier[n-1].Info.Partial) && l.common.OwnName && !l.common.Within {
+		earlier, err = l.earlierUnder(ctx, true)
+	}
+	if err == nil && len(earlier) > 0 {
+		l.snaps, l.source = earlier, l.Content.Reader(nil)
 	}
 }
 
@@ -160,14 +174,15 @@ func (l *lastHeld) held(ctx context.Context, path string, emptyOnes bool) bool {
 	if !l.looked {
 		l.open(ctx)
 	}
-	if l.source == nil {
-		return false
-	}
-	if slices.ContainsFunc(l.info.Emptied, func(p []byte) bool { return string(p) == path }) {
+	return slices.ContainsFunc(l.snaps, func(snap catalog.Snapshot) bool { return l.heldIn(ctx, snap.Info, path, emptyOnes) })
+}
+
+func (l *lastHeld) heldIn(ctx context.Context, info snapshot.Snapshot, path string, emptyOnes bool) bool {
+	if slices.ContainsFunc(info.Emptied, func(p []byte) bool { return string(p) == path }) {
 		return true
 	}
 	found := false
-	err := snapshot.Walk(ctx, l.source, l.info.Root, snapshot.PathIn(path), func(_ string, n *snapshot.Node) error {
+	err := snapshot.Walk(ctx, l.source, info.Root, snapshot.PathIn(path), func(_ string, n *snapshot.Node) error {
 		if n.Type == snapshot.File && (emptyOnes || n.Size > 0) {
 			found = true
 			return errFound
@@ -261,12 +276,14 @@ func (c *commit) heldBefore() filled {
 	return out
 }
 
-func (c *commit) heldRows(source [16]byte) filled {
+func (c *commit) heldRows(source [16]byte) filled { return c.rowsBeginning(source[:]) }
+
+func (c *commit) rowsBeginning(prefix []byte) filled {
 	out := filled{}
 	for _, file := range c.heldPaths() {
 		p, _ := local.ReadLimited(file, mostHeld*heldRow)
 		for row := range slices.Chunk(p[:len(p)-len(p)%heldRow], heldRow) {
-			if bytes.Equal(row[:16], source[:]) {
+			if bytes.HasPrefix(row, prefix) {
 				out.add([16]byte(row[16:]))
 			}
 		}

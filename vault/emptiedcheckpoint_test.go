@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"holdfast/vault"
@@ -103,4 +104,24 @@ func TestPathUnderAnEarlierName(t *testing.T) {
 		t.Fatal(err)
 	}
 	run("", true)
+}
+
+// Each night's container has a new name, and gets its profile from the image.
+func TestPathInANewContainer(t *testing.T) {
+	t.Parallel()
+	s, disk := createVault(t, newNetwork(t, 4, 4)).synced(), t.TempDir()
+	photo := filepath.Join(disk, "photo")
+	_, err := s.Begin(t.Context())
+	if err := errors.Join(err, os.WriteFile(photo, []byte("text"), 0o644)); err != nil {
+		t.Fatal(err)
+	}
+	for _, name := range []string{"full", "missed", "missed again", "allowed", "quiet"} {
+		r := s.BackupAs(t, name, vault.Backup{Paths: []string{disk}, AllowEmpty: name == "allowed"})
+		if (r.Outcome() == vault.OutcomeEmptied) != strings.HasPrefix(name, "missed") {
+			t.Errorf("%s: the outcome is %q", name, r.Outcome())
+		}
+		if err := os.RemoveAll(photo); err != nil {
+			t.Fatal(err)
+		}
+	}
 }

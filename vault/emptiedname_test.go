@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"maps"
 	"os"
 	"path/filepath"
 	"strconv"
@@ -190,5 +191,24 @@ func TestDiskUnderAnEarlierName(t *testing.T) {
 			c.keepMountPoints([]string{disk})
 		}
 		c.keepHeld(now, meant, nil)
+	}
+}
+
+// A job is given one more exclusion while its disk is not mounted, after a job that leaves the disk out.
+func TestDiskIsMissedByAChangedJob(t *testing.T) {
+	s, disk := heldSession(t), t.TempDir()
+	job := func(rules snapshot.ArchiveOptions) *commit {
+		return &commit{Session: s, job: Backup{Archive: rules}, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte("/")}}}
+	}
+	weekly, nightly, changed := job(snapshot.ArchiveOptions{}), job(snapshot.ArchiveOptions{OneFileSystem: true}), job(snapshot.ArchiveOptions{ExcludeCaches: true})
+	held := filled{weekly.pathID(disk): true}
+	weekly.keepHeld(maps.Clone(held), nil, nil)
+	nightly.keepHeld(filled{}, nil, nil)
+	if !changed.wasMounted()(disk) {
+		t.Error("the disk is not missed")
+	}
+	weekly.keepHeld(filled{}, held, nil)
+	if changed.wasMounted()(disk) {
+		t.Error("the disk is missed after --allow-empty")
 	}
 }

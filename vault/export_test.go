@@ -124,3 +124,17 @@ func (s *Session) OfferKeysToOne(t *testing.T, e seal.Entropy, device ident.Publ
 	must(t, err)
 	return sealed
 }
+
+// BackupAs is a backup in a new container: the machine has that name, and no notes of earlier runs.
+func (s *Session) BackupAs(t *testing.T, name string, b Backup) Result {
+	c, work, err := s.newCommit(t.Context(), b)
+	must(t, err)
+	defer c.close()
+	c.common.Host = name
+	must(t, os.RemoveAll(c.heldPaths()[0]))
+	snap, _, err := c.read(t.Context(), work)
+	must(t, err)
+	r, err := c.finish(work, snap)
+	must(t, err)
+	return r
+}
