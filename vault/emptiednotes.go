@@ -1,0 +1,244 @@
+package vault
+
+import (
+	"bytes"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/vault/catalog"
+	"holdfast/vault/local"
+	"holdfast/vault/snapshot"
+)
+
+// This file holds the notes in which a machine remembers which of its paths hold files.
+
+// filled are the paths that held files when a source was last backed up from here, by pathID. A
+// device that cannot read its own snapshots has nothing else to tell it.
+type filled map[[16]byte]bool
+
+func (h filled) add(id [16]byte) { h[id] = true }
+
+func (c *commit) pathID(path string) [16]byte { return c.idUnder(c.common.Host, path) }
+
+func (c *commit) idUnder(host string, paths ...string) [16]byte {
+	return snapshot.SourceID(c.Profile.Keys, host, paths)
+}
+
+// The file has a row for each path of each source: source and path. It stands beside the profile:
+// without it no disk is missed. Long lists have a second file, since their rows would displace all
+// others.
+const (
+	heldName      = "held"
+	heldListsName = "held-lists"
+	heldRow       = 32
+	mostHeld      = 1 << 15
+	longList      = 100 // paths
+)
+
+// anyName stands for the machine whatever it is called: under it is what the last backup of the
+// same paths has found in these.
+const anyName = ""
+
+// wasRead is in the place of a path, for a source that may hold nothing.
+var wasRead [16]byte
+
+// heldPaths returns the file for this job's rows, and then the other one.
+func (c *commit) heldPaths() []string {
+	dir := c.Home.VaultDir(c.Profile.Name)
+	paths := []string{filepath.Join(dir, heldName), filepath.Join(dir, heldListsName)}
+	if len(c.common.Paths) > longList { // from a file, or from a pattern of the shell
+		slices.Reverse(paths)
+	}
+	return paths
+}
+
+// jobID names this source as it is backed up by these rules. All jobs of one source begin with the same
+// half of its name.
+func (c *commit) jobID() [16]byte {
+	id, rules := c.source(), c.idUnder("", c.job.Archive.Rules()...)
+	copy(id[8:], rules[8:])
+	return id
+}
+
+// begunID names the rows that the checkpoints of this job leave until its first backup is complete. No
+// other job replaces them.
+func (c *commit) begunID() [16]byte {
+	id := c.jobID()
+	id[15] ^= 1
+	return id
+}
+
+// knowsRules reports whether this source was backed up by the same rules before.
+func (c *commit) knowsRules() bool { return len(c.heldRows(c.jobID())) > 0 }
+
+// heldBefore returns the rows of this source: those of the last backup by the same rules, since one
+// that leaves a disk out knows nothing of it; or else of any. Where a machine has another name than
+// before, as a container has each time, the paths count that were given, and the disks below them.
+func (c *commit) heldBefore() filled {
+	out := c.heldRows(c.jobID())
+	if len(out) == 0 {
+		out = c.heldRows(c.source())
+	}
+	if len(out) > 0 || c.common.Within {
+		return out
+	}
+	before := c.heldRows(c.anyNameID())
+	for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
+		if before[c.idUnder(anyName, path)] || before[c.gainedID(path)] {
+			out.add(c.pathID(path))
+		}
+	}
+	return out
+}
+
+func (c *commit) heldRows(source [16]byte) filled { return c.rowsBeginning(source[:]) }
+
+func (c *commit) rowsBeginning(prefix []byte) filled {
+	out := filled{}
+	for _, file := range c.heldPaths() {
+		p, _ := local.ReadLimited(file, mostHeld*heldRow)
+		for row := range slices.Chunk(p[:len(p)-len(p)%heldRow], heldRow) {
+			if bytes.HasPrefix(row, prefix) {
+				out.add([16]byte(row[16:]))
+			}
+		}
+		if len(out) > 0 {
+			break
+		}
+	}
+	return out
+}
+
+// keepHeld replaces them, and takes from the other jobs of this source what is meant to be empty. If
+// there is no room for all, sources go that come up least.
+func (c *commit) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
+	now.add(wasRead)
+	next := map[[16]byte]filled{c.begunID(): {}}
+	scope := snapshot.Snapshot{Paths: c.common.Paths, Omitted: omitted}.Scope()
+	c.addAnyName(next, now, func(path string) bool { return meant[c.pathID(path)] || !scope.Omits(snapshot.PathIn(path)) })
+	next[c.source()], next[c.jobID()] = now, now
+	c.replaceRows(next, meant)
+}
+
+func (c *commit) anyNameID() [16]byte { return c.idUnder(anyName, catalog.Texts(c.common.Paths)...) }
+
+// gainedID takes the place of a path's ID under anyName from when a source first finds files in it, until
+// one finds none. So of machines that share a profile, one that lacks the path has to allow that only once.
+func (c *commit) gainedID(path string) [16]byte {
+	id := c.idUnder(anyName, path)
+	id[15] ^= 1
+	return id
+}
+
+// addAnyName adds the rows of anyName to next: those of now, and earlier ones of paths that this run
+// has not seen. Seen is nil for a checkpoint, which takes nothing away.
+func (c *commit) addAnyName(next map[[16]byte]filled, now filled, seen func(path string) bool) {
+	if c.common.Within { // a list holds other files each night
+		return
+	}
+	before, rows := c.heldRows(c.anyNameID()), filled{}
+	known := c.heldRows(c.source())
+	maps.Copy(known, c.heldRows(c.jobID()))
+	for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
+		own, id, gained := c.pathID(path), c.idUnder(anyName, path), c.gainedID(path)
+		switch {
+		case now[own] && !known[own], before[gained] && (now[own] || seen == nil):
+			rows.add(gained)
+		case now[own], (before[id] || before[gained]) && (seen == nil || !seen(path)):
+			rows.add(id)
+		}
+	}
+	next[c.anyNameID()] = rows
+}
+
+// keepHeldSoFar adds what holds files in a checkpoint. A disk may not be mounted again after the restart
+// that has interrupted its first backup. It does not make the rules known: it has not seen everything.
+func (c *commit) keepHeldSoFar() {
+	if !c.archiver.HasData() {
+		return
+	}
+	c.noting.Lock()
+	defer c.noting.Unlock()
+	_, withoutBytes := c.archiver.Bare()
+	blank, listed := setOf(withoutBytes), setOf(c.job.Archive.Listed)
+	mounted := c.archiver.MountedSoFar()
+	paths := slices.DeleteFunc(catalog.Texts(c.common.Paths), func(path string) bool { return blank[path] || listed[path] && !isFolder(path) })
+	job := c.jobID()
+	if !c.knowsRules() {
+		job = c.begunID()
+	}
+	own, found := c.heldRows(job), filled{}
+	for _, path := range slices.Concat(paths, mounted) {
+		if id := c.pathID(path); !own[id] {
+			found.add(id)
+		}
+	}
+	if len(found) == 0 {
+		return
+	}
+	c.keepMountPoints(mounted)
+	maps.Copy(own, found)
+	anyJob := c.heldRows(c.source())
+	maps.Copy(anyJob, c.heldBefore())
+	maps.Copy(anyJob, own)
+	next := map[[16]byte]filled{c.source(): anyJob, job: own}
+	c.addAnyName(next, own, nil)
+	c.replaceRows(next, nil)
+}
+
+func (c *commit) replaceRows(next map[[16]byte]filled, meant filled) {
+	source, file := c.source(), c.heldPaths()[0]
+	old, _ := local.ReadLimited(file, mostHeld*heldRow)
+	var p []byte
+	for row := range slices.Chunk(old[:len(old)-len(old)%heldRow], heldRow) {
+		if next[[16]byte(row)] == nil && !(bytes.Equal(row[:8], source[:8]) && meant[[16]byte(row[16:])]) {
+			p = append(p, row...)
+		}
+	}
+	for key, rows := range next {
+		for id := range rows {
+			p = append(append(p, key[:]...), id[:]...)
+		}
+	}
+	c.note(file, p[max(0, len(p)-mostHeld*heldRow):])
+}
+
+// note writes a file so that it survives a power cut, after which a disk is most likely not mounted.
+func (c *commit) note(file string, p []byte) {
+	if err := atomicfile.WriteFile(file, p, 0o600); err != nil {
+		c.Warn("cannot save which paths hold files, so the next backup may not notice an unmounted disk: %v", err)
+	}
+}
+
+// The rows hold no names, so a second file lists the mount points that backups have passed, newest
+// first, each ended by a zero byte. With it a disk is missed even if its mount point has gone too.
+const (
+	mountsName    = "mounts"
+	maxMountsFile = 1 << 20
+)
+
+func (c *commit) mountsPath() string {
+	return filepath.Join(c.Home.VaultDir(c.Profile.Name), mountsName)
+}
+
+func (c *commit) mountPoints() []string {
+	p, _ := local.ReadLimited(c.mountsPath(), maxMountsFile)
+	return strings.FieldsFunc(string(p), func(r rune) bool { return r == 0 })
+}
+
+func (c *commit) keepMountPoints(now []string) {
+	if len(now) == 0 {
+		return
+	}
+	var p []byte
+	seen := map[string]bool{}
+	for _, path := range slices.Concat(now, c.mountPoints()) {
+		if !seen[path] && len(p)+len(path) < maxMountsFile {
+			seen[path], p = true, append(append(p, path...), 0)
+		}
+	}
+	c.note(c.mountsPath(), p)
+}
