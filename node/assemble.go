@@ -126,7 +126,7 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 		Volume: n.volume, Own: l, Takeover: n.takeover, Unread: n.rereads, Lost: &n.lostVotes, Node: n.keys.Cert.Node, Now: n.now, Log: n.log,
 		At: func(node ident.PublicKey) catchup.Peer { return n.client.Member(node, ident.Signed{}) },
 	})
-	n.revoked = catchup.NewRevocations(catchup.RevocationsConfig{Volume: n.volume, Charters: n.charters, At: n.puller.At, Log: n.log})
+	n.revoked = catchup.NewRevocations(catchup.RevocationsConfig{Volume: n.volume, Charters: n.charters, Node: n.keys.Cert.Node, At: n.puller.At, Log: n.log})
 	n.sweeps = bg.NewLoop("remove provisional shards", time.Hour, n.provisional.Sweep, bg.Jitter(10*time.Minute), bg.Log(n.log))
 	n.reconciles = bg.NewLoop("reconcile shard records with the disk", 24*time.Hour, n.volume.Reconcile, bg.AtOnce(), bg.Log(n.log))
 	n.standing = upkeep.NewReputation(upkeep.ReputationConfig{

@@ -82,12 +82,6 @@ func (v *vault) releasedAfter(x index, charter ident.CID) (map[ident.CID]bool, e
 	})
 }
 
-// Seated reports whether the charter in force names this node, and the node holds all entries before it.
-func (s *Store) Seated(vault ident.CID) bool {
-	v, err := s.vault(vault)
-	return err == nil && v.checkSeated() == nil
-}
-
 // checkSeated refuses releases until the charter in force names this node, and the node
 // holds all entries before it. Any peer can hand a future member an old charter and part
 // of its entries; a release of that charter would escape every check of this file.

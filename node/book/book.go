@@ -38,7 +38,7 @@ type Book struct {
 	pending map[store.Key]change    // not in a transaction yet
 	writing map[store.Key]change    // in the transaction that is being written
 	unsaved map[ident.CID]OwnerLane // the newest part of lanes that could not be saved
-	gone    map[Account]bool        // devices that were revoked, of vaults without a ledger here
+	gone    map[Account]bool        // devices that were revoked, of vaults with shards here
 	grants  map[Account]DeviceGrant // the newest of each device, of the same
 	accounts
 

@@ -16,7 +16,7 @@ import (
 	"holdfast/ledger/member"
 )
 
-// OwnerLane is how far a holder that is no member has read an owner's lane, and what it has
+// OwnerLane is how far a holder has read an owner's lane, and what it has
 // found there: who was revoked, and the newest grant of each device.
 type OwnerLane struct {
 	V       int64             `cbor:"v"`
@@ -223,7 +223,7 @@ func (b *Book) loadOwners(tx *bbolt.Tx) error {
 	})
 }
 
-// DeviceGrant is what a holder that is no member remembers of a grant.
+// DeviceGrant is what a holder remembers of a grant.
 type DeviceGrant struct {
 	Device  ident.PublicKey `cbor:"device"`
 	Rights  ledger.Rights   `cbor:"rights"`

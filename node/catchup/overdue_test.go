@@ -72,3 +72,21 @@ func TestSlowAnswerUndoesNoRevocation(t *testing.T) {
 		t.Error("the revocation is forgotten")
 	}
 }
+
+// A member that was away during a revocation does not serve the device until it has caught up, which
+// invented vaults can delay for days.
+func TestMemberThatMissedARevocation(t *testing.T) {
+	t.Parallel()
+	o := newOutsider(t)
+	_, err := o.Away.Ledgers.Accept(t.Context(), o.Away.Vault.Signed)
+	must(t, err)
+	g := nodetest.Segment(t, 1000, 1)
+	device, cred := o.Away.Device("device", ledger.Full)
+	o.Adopt(o.There, o.Owner, o.Owner.Enrol(cred.Grant))
+	s, err := o.Away.Open(device.Public(), cred)
+	must(t, err)
+	o.Away.MustPut(s, g, 0)
+	o.Adopt(o.There, o.Owner, o.Owner.Revoke(device.Public()))
+	o.run()
+	o.Away.WantRefused(s, g, shardrpc.ErrRevoked)
+}

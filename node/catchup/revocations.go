@@ -17,9 +17,9 @@ import (
 	"holdfast/node/volume"
 )
 
-// Revocations is how a holder that is no member of a vault learns which devices were
+// Revocations is how a holder of a vault learns which devices were
 // revoked, and what the others may do: it reads the owner's lane, as its members have
-// certified it. A member needs none of this. It believes nobody, and one honest member that
+// certified it. It believes nobody, and one honest member that
 // answers is enough; until it has asked, it serves a device by the grant that it shows.
 type Revocations struct {
 	RevocationsConfig
@@ -36,6 +36,7 @@ type Revocations struct {
 type RevocationsConfig struct {
 	Volume   *volume.Volume
 	Charters *members.Charters
+	Node     ident.PublicKey // this one
 	At       func(node ident.PublicKey) Peer
 	Log      *slog.Logger
 }
@@ -59,14 +60,13 @@ func (r *Revocations) Run(ctx context.Context) error { return r.networks.Within(
 // Hurry begins the next run now.
 func (r *Revocations) Hurry() { r.loop.Trigger() }
 
-// runOnce reads on in every vault that has shards here, unless this node's ledger follows it.
+// runOnce reads on in every vault that has shards here. A ledger here is no substitute: any peer can
+// plant an old one, and a member's may wait behind invented vaults for its turn to catch up.
 func (r *Revocations) runOnce(ctx context.Context) error {
 	var vaults []ident.CID
 	err := r.Volume.Use(ctx, func(p *volume.Stores) error {
 		for v := range p.Book.VaultUsage() {
-			if !hasLiveLedger(p, v) {
-				vaults = append(vaults, v)
-			}
+			vaults = append(vaults, v)
 		}
 		return nil
 	})
@@ -75,18 +75,6 @@ func (r *Revocations) runOnce(ctx context.Context) error {
 	}
 	r.noteDue(vaults)
 	return volume.IgnorePaused(r.networks.Each(ctx, vaults, r.visit))
-}
-
-// hasLiveLedger reports whether this node is a member under the newest charter that it knows.
-// Having a ledger is not enough: any peer can have a holder accept the first charter, whose
-// members may be gone.
-func hasLiveLedger(p *volume.Stores, vault ident.CID) bool {
-	chain, err := p.Member.Chain(vault)
-	if err != nil {
-		return false
-	}
-	successors, err := p.Book.Links(vault)
-	return err == nil && chain.Len() > len(successors) && p.Member.Seated(vault)
 }
 
 func (r *Revocations) visit(ctx context.Context, vault ident.CID) error {
@@ -119,6 +107,9 @@ func (r *Revocations) fromAll(ctx context.Context, chain ledger.Chain, each time
 	var failed error
 	all := chain.Current().Members
 	for _, i := range rand.Perm(len(all)) { // there may be time for one only, and a liar must not always get it
+		if all[i].Node == r.Node {
+			continue
+		}
 		failed = errors.Join(failed, r.from(ctx, chain, all[i], each))
 		if ctx.Err() != nil {
 			return ctx.Err()
