@@ -194,3 +194,23 @@ func TestKeyOfANewMemberOutlastsItsWord(t *testing.T) {
 		t.Errorf("%d keys", n)
 	}
 }
+
+// Invented vaults give their places at a holder back within an hour, and others take them.
+func TestVaultsThatLeftPileUpNoKeys(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 4)
+	s, held := w.stores[0], ident.SumDagCBOR([]byte("held"))
+	must(s.Key(w.id(), [16]byte{1}, ""))
+	must(s.Key(held, [16]byte{1}, ""))
+	must(s.Key(ident.SumDagCBOR([]byte("within the limit")), [16]byte{1}, "a network"))
+	others := w.keys(0)
+	for i := range byte(5) {
+		must(s.Key(ident.SumDagCBOR([]byte{i}), [16]byte{1}, ""))
+	}
+	for _, keep := range []int{5, 2, 0} {
+		must(0, s.TrimKeys(keep, func(vault ident.CID) bool { return vault == held }))
+		if n := w.keys(0) - others; n != keep {
+			t.Errorf("%d keys of vaults that have left, want %d", n, keep)
+		}
+	}
+}

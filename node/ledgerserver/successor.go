@@ -19,8 +19,8 @@ var _ ledgerrpc.Successor = (*Server)(nil)
 // the operator lets it take that vault
 func (l *Server) Key(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 	return query(ctx, l, func(p *volume.Stores) (ident.Signed, error) {
-		if expects(p, vault, nonce) {
-			return p.Member.Key(vault, nonce, "")
+		if chain, ok := expects(p, vault, nonce); ok {
+			return p.Member.HolderKey(chain)
 		}
 		if _, err := p.Member.Charter(vault); err != nil {
 			if _, err := l.Policy.Quota(vault); err != nil {
@@ -33,12 +33,12 @@ func (l *Server) Key(ctx context.Context, vault ident.CID, nonce [16]byte) (iden
 
 // expects reports whether a key is asked for that is to stand in the successor of the newest
 // charter that this node knows as a holder. As a member it knows more by its ledger.
-func expects(p *volume.Stores, vault ident.CID, nonce [16]byte) bool {
+func expects(p *volume.Stores, vault ident.CID, nonce [16]byte) (ledger.Chain, bool) {
 	if !vault.Defined() {
-		return false
+		return ledger.Chain{}, false
 	}
 	chain, _, err := members.StoredChain(p, vault)
-	return err == nil && nonce == ledger.KeyNonce(chain.Current().CID())
+	return chain, err == nil && nonce == ledger.KeyNonce(chain.Current().CID())
 }
 
 // Freeze implements ledgerrpc.Successor.

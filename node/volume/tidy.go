@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger/member"
 )
 
 // FreeVaultSlots frees the places of vaults into which nothing ever came.
@@ -26,8 +27,13 @@ func (v *Volume) Tidy(ctx context.Context) error {
 			_, err := p.Member.Charter(vault)
 			return err == nil
 		}
+		usage := p.Book.VaultUsage()
+		needed := func(vault ident.CID) bool { return usage[vault].Shards > 0 || v.Listed(vault) }
 		defer p.Member.MeasureOnce()
-		return errors.Join(p.Member.Outdate(), p.Member.SweepKeys(), p.Member.DateEntries(), p.Book.DropCharters(), p.Book.DropSources(hasLedger))
+		return errors.Join(
+			p.Member.Outdate(), p.Member.SweepKeys(), p.Member.TrimKeys(member.MaxPendingKeys, needed), p.Member.DateEntries(),
+			p.Book.DropCharters(), p.Book.DropSources(hasLedger),
+		)
 	})
 }
 
