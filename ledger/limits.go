@@ -39,6 +39,7 @@ const (
 	MaxOpinions = 255  // of each stance about one request
 	MaxReason   = 256
 	MaxOpen     = 128 // requests of a vault that are neither settled nor certified
+	MaxVoid     = 256 // requests under earlier charters that a member remembers, unless they have a release
 
 	MaxMembers   = 255
 	MaxCharters  = 1024 // of a vault, one after another

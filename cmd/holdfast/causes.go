@@ -98,6 +98,7 @@ func causes() []cause {
 		{vault.ErrDeclined, exitFailed, "no vault was created; to choose the operators, use --operators FILE"},
 		{requests.ErrNoRequest, exitFailed, "list the requests with holdfast release list --all"},
 		{requests.ErrManyRequests, exitUsage, "give more digits of the request's ID; holdfast guardian requests --json lists whole IDs"},
+		{requests.ErrShortID, exitUsage, "ask the person who made the request to check it with holdfast release show REQUEST, and to send you its whole ID"},
 		{requests.ErrNothingReleased, exitFailed, "to stop a request that has not been carried out: holdfast release veto REQUEST"},
 		{requests.ErrCarriedOut, exitFailed, "until the trash period ends, run holdfast release undo REQUEST, or holdfast guardian undo REQUEST"},
 		{requests.ErrNoSay, exitNoRight, "use a guardian's key (--key FILE); in a vault without guardians, the owner and devices with full rights can veto"},

@@ -15,8 +15,6 @@ const (
 	// maxCases is how many requests of a vault are remembered that came to nothing, or may
 	// yet: for as long as they could come again.
 	maxCases = 1024
-	// maxVoid is how many are remembered that are void: those cannot come to life again.
-	maxVoid = 256
 	// caseUnit is the size that counts as one request. Clients have to fetch them all.
 	caseUnit = 64 << 10
 
@@ -155,7 +153,7 @@ func (v *vault) settled(x index, now time.Time, but ident.CID) (gone []ledger.Ca
 		return 1
 	}
 	slices.SortFunc(void, func(a, b ledger.Case) int { return cmp.Or(byDevice(a)-byDevice(b), cmp.Compare(b.First, a.First)) })
-	return append(gone, void[min(len(void), maxVoid):]...), nil
+	return append(gone, void[min(len(void), ledger.MaxVoid):]...), nil
 }
 
 func (x index) dropCase(c ledger.Case) error {

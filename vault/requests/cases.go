@@ -44,6 +44,9 @@ type Case struct {
 
 	proved   *releases.Set    // all verified releases of the vault; nil unless the case is from Docket
 	unproved []ledger.Request // all requests with a release whose certificate has not arrived; from Docket too
+
+	crowded  bool // void requests may be missing from the list that it came with
+	doubtful bool // it was found in such a list by a short ID
 }
 
 // Voice is one approval or veto.
@@ -77,7 +80,7 @@ const MaxCasePages = 24
 
 // Collect asks all members for their cases and puts them together, the newest first.
 func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error) {
-	answers := poll.Ask(ctx, c, func(ctx context.Context, m poll.Seat) ([]ledger.Case, error) {
+	answers := poll.Ask(ctx, c, func(ctx context.Context, m poll.Seat) (listing, error) {
 		return casesOf(ctx, c, m)
 	})
 	failed := awaitSlow(ctx, c, answers)
@@ -98,7 +101,7 @@ func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error)
 }
 
 // merge puts the members' cases together. It is pure.
-func merge(c poll.Council, answers []poll.Answer[[]ledger.Case]) []Case {
+func merge(c poll.Council, answers []poll.Answer[listing]) []Case {
 	all := map[ident.CID]*Case{}
 	answered := map[ident.PublicKey]bool{}
 	for _, a := range answers {
@@ -106,19 +109,19 @@ func merge(c poll.Council, answers []poll.Answer[[]ledger.Case]) []Case {
 			continue
 		}
 		answered[a.Member.Node] = true
-		for i := range a.Value {
-			addShown(c, all, a.Member, &a.Value[i])
+		for i := range a.Value.cases {
+			addShown(c, all, a.Member, &a.Value.cases[i])
 		}
 	}
 	var out []Case
-	unapproved := sync.OnceValue(c.Chain.Unapproved)
+	unapproved, crowded := sync.OnceValue(c.Chain.Unapproved), mayLackVoid(c, answers)
 	for _, k := range all {
 		if r := k.Request; r.Kind == ledger.RequestCharter && !r.Rescues() && r.Charter == c.InForce.CID() && len(c.InForce.Guardians) > 0 {
 			k.Unapproved = unapproved()
 		}
 		if isRelevant(c, *k) {
 			conclude(c, k)
-			k.Papers.answered = answered
+			k.Papers.answered, k.crowded = answered, crowded
 			out = append(out, *k)
 		}
 	}

@@ -18,6 +18,8 @@ import (
 var (
 	ErrNoRequest    = errors.New("no such request")
 	ErrManyRequests = errors.New("several request IDs have that prefix")
+	// ErrShortID says that a prefix may have meant a request that members no longer show.
+	ErrShortID = errors.New("this vault has too many past requests to approve one by a short ID")
 	// ErrNothingReleased says that there is nothing to take back.
 	ErrNothingReleased = errors.New("nothing was released")
 	// ErrCarriedOut says that a veto came after the release.
@@ -25,6 +27,9 @@ var (
 	// ErrNoSay says that a key is none that is asked about a request.
 	ErrNoSay = errors.New("this key may not approve or veto the request")
 )
+
+// safePrefix is how many digits of a given ID nobody can give to another request.
+const safePrefix = 32
 
 // Find finds one case by the beginning of its request's name.
 func Find(cases []Case, ref string) (Case, error) {
@@ -42,6 +47,8 @@ func Find(cases []Case, ref string) (Case, error) {
 	case 0:
 		return Case{}, fmt.Errorf("%w: %s", ErrNoRequest, ref)
 	case 1:
+		// The owner's key can void a request, crowd it out, and make another with the same short ID.
+		found[0].doubtful = found[0].crowded && len(ref) < safePrefix
 		return found[0], nil
 	}
 	// Whoever asks can give two requests the same short ID. A long message is cut, so ended ones come last.
@@ -73,6 +80,9 @@ func (k Case) Successor(now ledger.Charter) (ledger.Charter, bool) {
 func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, key ident.PrivateKey) (int, error) {
 	if err := ledger.CheckVoice(c, stance, key.Public(), c.Now()); err != nil {
 		return 0, fmt.Errorf("%s request %.8s: %w: %w", stance, k.ID(), ErrNoSay, err)
+	}
+	if stance == ledger.Approve && k.doubtful {
+		return 0, fmt.Errorf("%s request %.8s: %w", stance, k.ID(), ErrShortID)
 	}
 	signed, err := ledger.SignOpinion(key, stance, ledger.Opinion{
 		Vault: k.Request.Vault, Charter: k.Request.Charter, Request: k.Request.CID(), Clock: ledger.Millis(c.Now()),

@@ -20,12 +20,18 @@ const (
 	probeLimit = poll.AskLimit / 2 // for a refusal, which shows that a member is there
 )
 
+// listing is one member's cases.
+type listing struct {
+	cases []ledger.Case
+	whole bool // it was read to the end, and the member has not had to drop a void request
+}
+
 var errMoved = errors.New("its requests changed while they were listed")
 
 // awaitSlow asks the members again that are there but were cut off, and replaces their answers. Liars alone
 // cannot cause the wait. If even that time is too short for all vetoed requests, it does without the rest.
 // It returns how many of those members have failed again.
-func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledger.Case]) (failed int) {
+func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[listing]) (failed int) {
 	missing := c.Quorum() - poll.Succeeded(answers)
 	if missing <= 0 || ctx.Err() != nil {
 		return 0
@@ -36,14 +42,14 @@ func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledg
 	}
 	// The last f may be liars that never finish.
 	wait := poll.Wait{Enough: min(missing, len(slow)-c.InForce.Faults()), Grace: poll.AskLimit, Limit: slowLimit}
-	again := poll.Gather(ctx, slow, wait, func(ctx context.Context, m ledger.Member) ([]ledger.Case, error) {
+	again := poll.Gather(ctx, slow, wait, func(ctx context.Context, m ledger.Member) (listing, error) {
 		return casesOf(ctx, c, c.Member(m))
 	})
 	for _, a := range again {
-		if n := len(a.Value); n > 0 && !errors.Is(a.Err, poll.ErrFork) && !isListedOpen(c, a.Value[n-1]) {
+		if n := len(a.Value.cases); n > 0 && !errors.Is(a.Err, poll.ErrFork) && !isListedOpen(c, a.Value.cases[n-1]) {
 			a.Err = nil
 		}
-		answers[slices.IndexFunc(answers, func(b poll.Answer[[]ledger.Case]) bool { return b.Member.Node == a.Member.Node })] = a
+		answers[slices.IndexFunc(answers, func(b poll.Answer[listing]) bool { return b.Member.Node == a.Member.Node })] = a
 		if a.Err != nil {
 			failed++
 		}
@@ -53,12 +59,12 @@ func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledg
 
 // cutOff returns the members that failed although they are there. One of which nothing arrived may have a
 // long first page, so it is asked for a page that it has to refuse.
-func cutOff(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledger.Case]) (slow []ledger.Member) {
+func cutOff(ctx context.Context, c poll.Council, answers []poll.Answer[listing]) (slow []ledger.Member) {
 	var silent []ledger.Member
 	for _, a := range answers {
 		switch {
 		case a.Err == nil || errors.Is(a.Err, poll.ErrFork):
-		case len(a.Value) > 0:
+		case len(a.Value.cases) > 0:
 			slow = append(slow, a.Member)
 		default:
 			silent = append(silent, a.Member)
@@ -79,10 +85,11 @@ func cutOff(ctx context.Context, c poll.Council, answers []poll.Answer[[]ledger.
 // casesOf fetches the cases of one member, page by page. Those that are released, void or old come
 // last, and there are more of them every year: where the line or the time does not do for all, a
 // member has answered when it has come to these.
-func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (out []ledger.Case, err error) {
+func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (listing, error) {
+	var out []ledger.Case
 	pages, ended := 0, true
 	var moved error
-	err = c.EachPage(ctx, m, func(page []ledger.Case) bool {
+	err := c.EachPage(ctx, m, func(page []ledger.Case) bool {
 		if len(page) > 0 && !isListedOpen(c, page[0]) {
 			moved = checkUnmoved(ctx, c, m, out)
 		}
@@ -96,10 +103,33 @@ func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (out []ledger.Cas
 	if err == nil && ended {
 		moved = checkUnmoved(ctx, c, m, out)
 	}
+	l := listing{cases: out, whole: err == nil && ended && countVoid(c, out) < ledger.MaxVoid}
 	if n := len(out); n > 0 && !errors.Is(err, poll.ErrFork) && isPast(out[n-1], c.Now()) {
 		err = nil
 	}
-	return out, errors.Join(err, moved)
+	return l, errors.Join(err, moved)
+}
+
+// countVoid counts the cases that a member forgets early when it has many.
+func countVoid(c poll.Council, cases []ledger.Case) (n int) {
+	for _, k := range cases {
+		if k.Asked().Charter != c.InForce.CID() && !k.Certified() {
+			n++
+		}
+	}
+	return n
+}
+
+// mayLackVoid reports whether a void request may be missing because of the number of others.
+// Liars alone cannot cause that while a quorum of honest members answers.
+func mayLackVoid(c poll.Council, answers []poll.Answer[listing]) bool {
+	whole := 0
+	for _, a := range answers {
+		if a.Err == nil && a.Value.whole {
+			whole++
+		}
+	}
+	return whole < min(c.Quorum(), poll.Succeeded(answers))
 }
 
 // checkUnmoved is called when nothing open follows the cases so far. If the last of them was open, it must
