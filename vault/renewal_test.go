@@ -6,8 +6,10 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"holdfast/internal/race"
+	"holdfast/ledger"
 	"holdfast/node/policy"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
@@ -61,5 +63,41 @@ func TestRenewalThatMisses(t *testing.T) {
 	}
 	if r := m.backup(makeTree(t, 40)); !r.Complete() {
 		t.Errorf("%d of %d members", r.Final.Acks, r.Final.Members)
+	}
+}
+
+// A thief of the words can plant a request for the same change that keeps the old vote keys.
+func TestRenewalAdoptsNoRequestWithOldKeys(t *testing.T) {
+	t.Parallel()
+	m := createOn(t, newNetwork(t, 2, 2), time.Hour)
+	prolong := func(c *ledger.Charter) error { c.Retention = 400 * 24 * 3600; return nil }
+	s := m.open()
+	next, owner := s.Charter(), m.kit.Entropy.OwnerKey()
+	next.Number, next.Vault, next.Prev = 2, s.Vault(), s.Vault()
+	err := prolong(&next)
+	successor, failed := ledger.SignCharter(owner, next)
+	planted, refused := ledger.SignRequest(owner, ledger.Request{
+		Vault: s.Vault(), Charter: s.Vault(), Kind: ledger.RequestCharter, Successor: successor.CID(), Clock: ledger.Millis(s.Options.Now()),
+	})
+	for _, member := range next.Members {
+		err = errors.Join(err, s.Member(member).Request(t.Context(), s.Vault(), planted, successor))
+	}
+	s.Close()
+	if err := errors.Join(err, failed, refused); err != nil {
+		t.Fatal(err)
+	}
+	ask := func() string {
+		out, err := m.change(charters.Change{Renew: true, Alter: prolong})
+		if !errors.Is(err, charters.ErrWaits) {
+			t.Fatal(err)
+		}
+		return out.Request.Hex()
+	}
+	own := ask()
+	if own == planted.CID().Hex() {
+		t.Error("the owner is given the thief's request")
+	}
+	if ask() != own {
+		t.Error("the same command makes another request")
 	}
 }

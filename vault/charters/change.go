@@ -181,7 +181,7 @@ func (chg *Changer) Prepare(ctx context.Context, e seal.Entropy, c Change) (Plan
 		return p, fmt.Errorf("%w: %s", ErrUnguarded, strings.Join(p.lowers, "; "))
 	}
 	if p.waits || c.Request.Defined() {
-		found, err := chg.asked(ctx, c.Request, next)
+		found, err := chg.asked(ctx, c, next)
 		if err != nil {
 			return p, err
 		}

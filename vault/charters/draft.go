@@ -284,7 +284,8 @@ func (chg *Changer) madeShares(ctx context.Context) bool {
 
 // asked finds an open request of the owner for a successor: that with a name, or one
 // whose successor says what the wanted one says. None is the zero value.
-func (chg *Changer) asked(ctx context.Context, request ident.CID, want ledger.Charter) (Planned, error) {
+func (chg *Changer) asked(ctx context.Context, c Change, want ledger.Charter) (Planned, error) {
+	request := c.Request
 	cases, err := chg.requests.Cases(ctx)
 	if err != nil {
 		return Planned{}, err
@@ -310,6 +311,10 @@ func (chg *Changer) asked(ctx context.Context, request ident.CID, want ledger.Ch
 			chg.Warn("request %.8s asks for the same change, but with guardians' shares that are not known to come from this machine. If you made it, complete it by its ID; if not, someone else has your recovery words: have it vetoed", r.CID().Hex())
 			continue
 		}
+		if c.Renew && request.IsZero() && r.Nonce != chg.nonceFor(r.Successor) && slices.ContainsFunc(next.Members, chg.keepsKey) {
+			chg.Warn("request %.8s asks for the same change, but keeps old vote keys and was not made on this machine; it is not used", r.CID().Hex())
+			continue
+		}
 		// Members refuse what an older holdfast has asked for: it is asked for anew.
 		if err := ledger.CheckVoteKeys(chg.Charter(), next, chg.Options.Now()); err != nil {
 			if request.Defined() {
@@ -319,6 +324,7 @@ func (chg *Changer) asked(ctx context.Context, request ident.CID, want ledger.Ch
 		}
 		p := chg.plan(next)
 		p.Signed, p.request = k.Papers.Successor, r.CID()
+		p.renewal = chg.renewalIn(next)
 		return p, p.waiting.Check()
 	}
 	if request.Defined() {

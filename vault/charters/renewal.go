@@ -45,6 +45,22 @@ func renewalOf[K any](lost []replica.LostMember, answers []poll.Answer[K]) (r re
 	return r
 }
 
+// keepsKey reports whether a member of a successor has the vote key that is in force.
+func (chg *Changer) keepsKey(m ledger.Member) bool {
+	was, ok := chg.Charter().Member(m.Operator)
+	return ok && was.Vote == m.Vote
+}
+
+// renewalIn is renewalOf for a successor that was asked for earlier.
+func (chg *Changer) renewalIn(next ledger.Charter) (r renewal) {
+	for _, l := range chg.Voters().Lost {
+		if m, ok := next.Member(l.Operator); ok && chg.keepsKey(m) {
+			r.left = append(r.left, fmt.Sprintf("%s %s: the request keeps its old key", l.Name, l.Why))
+		}
+	}
+	return r
+}
+
 // before judges whether a change for the sake of new keys is worth a charter.
 func (r renewal) before() error {
 	if r.back == 0 && len(r.left) > 0 {
