@@ -177,22 +177,35 @@ func (c ReleaseCertificate) Released() Release { return c.release }
 // Time returns when the members consented: the middle one's clock.
 func (c ReleaseCertificate) Time() time.Time { return medianClock(LabelConsent, c.Consents) }
 
+// Latest returns the latest of the consents' clocks. One honest member keeps it from being too early.
+func (c ReleaseCertificate) Latest() time.Time {
+	clocks := sortedClocks(LabelConsent, c.Consents)
+	if len(clocks) == 0 {
+		return time.Time{}
+	}
+	return Time(clocks[len(clocks)-1])
+}
+
 // Time is the median of the members' clocks; zero if none can be read.
 func (c UndoCertificate) Time() time.Time { return medianClock(LabelUndone, c.Undone) }
 
 func medianClock(label ident.Label, words []ident.Signed) time.Time {
-	var clocks []int64
+	clocks := sortedClocks(label, words)
+	if len(clocks) == 0 {
+		return time.Time{}
+	}
+	return Time(clocks[len(clocks)/2])
+}
+
+func sortedClocks(label ident.Label, words []ident.Signed) (clocks []int64) {
 	for _, s := range words {
 		var w Consent
 		if parse(label, s.Object, MaxSmall, &w) == nil {
 			clocks = append(clocks, w.Clock)
 		}
 	}
-	if len(clocks) == 0 {
-		return time.Time{}
-	}
 	slices.Sort(clocks)
-	return Time(clocks[len(clocks)/2])
+	return clocks
 }
 
 // checkWords holds that words of distinct members are enough for a quorum.

@@ -15,6 +15,7 @@ import (
 type Commit struct {
 	Body     ledger.SnapshotBody // without holders, receipts and refs
 	Source   [16]byte
+	Clock    int64 // ms, of its entry; Start if that is later
 	Holders  []Member
 	Receipts []ledger.Receipt // of the holders, not signed
 	Refs     ledger.RefSet

@@ -78,7 +78,7 @@ func (l *Lane) Snapshot(tag string, segments int) Step {
 func (l *Lane) Finish(c *Commit) Step {
 	body := c.Encode()
 	e := l.Draft(ledger.KindSnapshot, body)
-	e.Source = c.Source
+	e.Source, e.Clock = c.Source, max(e.Clock, c.Clock)
 	s := l.Sign(e, body)
 	s.segments = int64(len(c.Body.Segments))
 	s.set, _ = c.Refs.Resolve(l.Key.Public(), s.Entry.CID(), l.Set)

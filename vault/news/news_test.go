@@ -191,7 +191,7 @@ func TestExpiryOfASilentDeviceIsNews(t *testing.T) {
 		s.Options.Now = func() time.Time { return start.Add(after) }
 		s.History.Lanes[device] = []history.Link{
 			{CID: old, Entry: ledger.Entry{Lane: device, Kind: ledger.KindSnapshot}, Time: start.Add(-requeststest.Day)},
-			{CID: last, Entry: ledger.Entry{Lane: device, Kind: ledger.KindSnapshot}, Time: start},
+			{CID: last, Entry: ledger.Entry{Lane: device, Kind: ledger.KindSnapshot, Clock: ledger.Millis(start)}, Time: start},
 		}
 		s.Releases.Certs[release] = &releases.Release{Content: ledger.Release{Vault: v.ID(), Charter: v.ID(), Request: request.CID()}, Certified: start.Add(after)}
 		s.Releases.Requests[request.CID()] = asked

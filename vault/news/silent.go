@@ -2,7 +2,7 @@ package news
 
 import (
 	"holdfast/internal/ident"
-	"holdfast/ledger"
+	"holdfast/vault/releases"
 )
 
 // tookFromSilent returns the requests that have taken snapshots of silent devices.
@@ -10,14 +10,10 @@ func (feed *Feed) tookFromSilent() map[ident.CID]bool {
 	if len(feed.Releases.Forgotten) == 0 {
 		return nil // a vault may have a million entries to go through
 	}
-	from, out := feed.Releases.SilentFrom(feed.CharterNamed), map[ident.CID]bool{}
+	from, out := feed.Releases.SilentFrom(feed.CharterNamed, feed.Council().Now()), map[ident.CID]bool{}
 	for _, lane := range feed.DeviceLanes() {
 		head, _ := feed.History.Head(lane)
-		last := head.Time
-		if last.IsZero() {
-			last = ledger.Time(head.Entry.Clock)
-		}
-		feed.Releases.AddSilent(out, from, feed.History.Lanes[lane], last)
+		feed.Releases.AddSilent(out, from, feed.History.Lanes[lane], releases.MadeAt(head))
 	}
 	return out
 }

@@ -45,6 +45,7 @@ type Release struct {
 	Worth      worth     // if one of the charters is not in force any more
 
 	targets []ident.CID // of its request, once that is here
+	latest  time.Time   // that it can have been certified, if one of its members is honest
 	beyond  bool        // one of them came after its charter
 	late    bool        // its certificate is old, but it is still in the trash: see markLate
 }
@@ -103,7 +104,7 @@ func (r *Set) Add(cert, undo []byte, charters CharterBy) (news bool, err error) 
 		if err != nil {
 			return false, err
 		}
-		have = &Release{Cert: cert, Content: c.Released(), Segments: len(c.Released().Segments), Certified: c.Time()}
+		have = &Release{Cert: cert, Content: c.Released(), Segments: len(c.Released().Segments), Certified: c.Time(), latest: c.Latest()}
 		r.Certs[said.CID()], news = have, true
 	}
 	if len(undo) == 0 || have.Undo != nil {
@@ -145,6 +146,9 @@ func (r *Set) Conclude() {
 			continue // it is asked for anew
 		}
 		c.targets = request.Targets
+		if end := ledger.Time(request.Clock).Add(ledger.RequestLife + ledger.ClockSkew); c.latest.After(end) {
+			c.latest = end
+		}
 		for _, entry := range request.Targets {
 			r.Forgotten[entry] = request.CID()
 		}

@@ -9,6 +9,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
+	"holdfast/vault/releases"
 	"holdfast/vault/requests"
 )
 
@@ -21,7 +22,7 @@ type laneReader interface {
 // tookFromSilent is the same for somebody who keeps no lanes: only those of devices are fetched that
 // were silent for too long.
 func (v *Visit) tookFromSilent(ctx context.Context, cases []requests.Case) map[ident.CID]bool {
-	from, out := v.releases.SilentFrom(v.charterNamed), map[ident.CID]bool{}
+	from, out := v.releases.SilentFrom(v.charterNamed, v.council.Now()), map[ident.CID]bool{}
 	unproved := v.unprovedExpiries(cases, from)
 	if len(v.releases.Forgotten) == 0 && len(unproved) == 0 {
 		return nil
@@ -102,8 +103,8 @@ func (v *Visit) lastEntries(ctx context.Context, wait poll.Wait) map[ident.Publi
 		return last, nil
 	}) {
 		for _, l := range a.Value {
-			if l.Time.After(out[l.Entry.Lane]) {
-				out[l.Entry.Lane] = l.Time
+			if at := releases.MadeAt(l); at.After(out[l.Entry.Lane]) {
+				out[l.Entry.Lane] = at
 			}
 		}
 	}

@@ -126,7 +126,7 @@ func (b *Chamber) Run(l *ledgertest.Lane, s ledgertest.Step) ident.CID {
 // some numbers of the lane, and returns their names.
 func (b *Chamber) Draft(tag string, segments int, refers ...int64) (ledgertest.Step, []ident.CID) {
 	c := b.Lane.Commit(tag, segments)
-	c.Source = [16]byte{1}
+	c.Source, c.Clock = [16]byte{1}, ledger.Millis(b.Now)
 	for i := range c.Receipts {
 		c.Receipts[i].Time, c.Receipts[i].Until = ledger.Millis(b.Now), ledger.Millis(b.Now.Add(8*Day))
 	}
