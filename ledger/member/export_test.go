@@ -2,6 +2,7 @@ package member
 
 import (
 	"errors"
+	"slices"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -89,6 +90,19 @@ func PutCase(t testing.TB, s *Store, vault ident.CID, c ledger.Case, first int64
 	t.Helper()
 	rec := caseRecord{Request: c.Request, Successor: c.Successor, First: first}
 	if err := s.vaults[vault].write(func(x index) error { return x.putCase(rec) }); err != nil {
+		t.Fatal(err)
+	}
+}
+
+// DamageDescriptor flips a bit in the middle of a segment's descriptor.
+func DamageDescriptor(t testing.TB, s *Store, vault, segment ident.CID) {
+	t.Helper()
+	err := s.vaults[vault].write(func(x index) error {
+		row := slices.Clone(x.get(segmentsBucket, segment.Bytes()))
+		row[(introductionHead+len(row))/2] ^= 1
+		return x.put(segmentsBucket, segment.Bytes(), row)
+	})
+	if err != nil {
 		t.Fatal(err)
 	}
 }

@@ -283,8 +283,8 @@ type Introduction struct {
 	State      ledger.State
 	Lane       ident.PublicKey
 	Entry      ident.CID
-	Number     int64 // in its lane
-	Descriptor []byte
+	Number     int64  // in its lane
+	Descriptor []byte // nil if the copy here is damaged
 }
 
 // Introduced returns what is known of a segment; the zero value if nothing is. It
@@ -301,7 +301,10 @@ func (s *Store) Introduced(vault, segment ident.CID) (Introduction, error) {
 			return err
 		}
 		in, _, err := x.introduction(segment)
-		out = Introduction{state, lane, in.entry, in.number, slices.Clone(in.descriptor)}
+		out = Introduction{State: state, Lane: lane, Entry: in.entry, Number: in.number}
+		if ident.SumDagCBOR(in.descriptor) == segment { // holders and writers are judged by it
+			out.Descriptor = slices.Clone(in.descriptor)
+		}
 		return err
 	})
 	return out, err

@@ -310,6 +310,21 @@ func TestFailingMemoryBlamesNoWriter(t *testing.T) {
 	}
 }
 
+// Nor does one that flips in its descriptor.
+func TestDamagedDescriptorBlamesNobody(t *testing.T) {
+	s := newSite(t, 8)
+	g := s.segment(1, 5)
+	j, damaged := s.job(g, map[int]int{5: 7}), g
+	hash := g.Parsed.Shards[5].Hash()
+	damaged.Descriptor = slices.Clone(g.Descriptor)
+	damaged.Descriptor[bytes.Index(g.Descriptor, hash[:])] ^= 1
+	s.descriptors[g.Name()] = damaged
+	s.crew().Work(t.Context(), []Job{j}, never())
+	if r := s.result(); !errors.Is(r.Err, errDescriptor) {
+		t.Error(r.Err)
+	}
+}
+
 // A move copies one row, and asks nobody else.
 func TestMoveCopies(t *testing.T) {
 	s := newSite(t, 8)

@@ -10,6 +10,7 @@ import (
 	"sync"
 
 	"holdfast/erasure"
+	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 )
@@ -24,6 +25,9 @@ func (c *Crew) deliver(ctx context.Context, j Job) ([]Place, error) {
 	descriptor, err := j.Descriptor(ctx, j.Segment.CID)
 	if err != nil {
 		return nil, err
+	}
+	if ident.SumDagCBOR(descriptor) != j.Segment.CID {
+		return nil, errDescriptor
 	}
 	d, err := erasure.ParseDescriptor(descriptor)
 	if err != nil {

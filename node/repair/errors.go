@@ -24,6 +24,9 @@ var (
 
 	// ErrReceipt says that a new holder's receipt is not what was asked for.
 	ErrReceipt = errors.New("the new holder's receipt cannot be used")
+
+	// errDescriptor is this node's fault: the next steward repairs the segment.
+	errDescriptor = errors.New("this member's copy of the segment's descriptor is damaged")
 )
 
 // TargetError is what went wrong at a new holder: another may be chosen.
