@@ -263,6 +263,9 @@ func (a *Auditor) Observe(ctx context.Context, nodes []p2p.Node) {
 		own, until := a.Policy.Announced()
 		p.Board.Announced(a.Node, holderState(own), until) // it moves away what it holds itself, too
 		for _, n := range nodes {
+			if n.State == p2p.Draining && n.Seen.IsZero() {
+				continue // anybody can replay an old record, and a node that drains says so in its hello
+			}
 			p.Board.Announced(n.Certificate.Node, holderState(n.State), n.Until)
 			if !n.Seen.IsZero() && p.Board.Seen(n.Certificate.Node, n.Seen) {
 				soon = true

@@ -2,14 +2,17 @@ package upkeep
 
 import (
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/audit"
 	"holdfast/node/identity"
 	"holdfast/node/nodetest"
 	"holdfast/node/settings"
+	"holdfast/p2p"
 )
 
 // The certificate that this node checks its own inventory by is the one that it shows,
@@ -68,5 +71,31 @@ func TestVaultsToAudit(t *testing.T) {
 	b.Wipe()
 	if vaults, errs := list(); len(errs) != 1 || len(vaults) != 0 {
 		t.Errorf("without a volume: %+v, %v", vaults, errs)
+	}
+}
+
+// A record may be from a drain that was called off long ago.
+func TestOldRecordDrainsNoHolder(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	vault, node := b.Vault.ID(), b.Vault.Members[1].Node.Public()
+	board := b.Stores().Board
+	board.Transfer(node, true) // these two make it a holder that the board knows
+	must(t, board.Lost(vault, node, custody.Shard{Segment: ident.SumDagCBOR([]byte("any"))}))
+	a := &Auditor{AuditorConfig: AuditorConfig{Volume: b.Volume, Policy: nodetest.Policy(t, settings.Config{}, b.Clock.Now)}}
+	state := func(n p2p.Node) ledger.HolderState {
+		n.Certificate.Node = node
+		a.Observe(t.Context(), []p2p.Node{n})
+		h, _ := board.Holder(vault, node)
+		return h.State
+	}
+	if got := state(p2p.Node{State: p2p.Draining}); got != ledger.HolderOK {
+		t.Errorf("%s by its record", got)
+	}
+	if got := state(p2p.Node{State: p2p.Draining, Seen: b.Clock.Now()}); got != ledger.HolderDraining {
+		t.Errorf("%s by its own word", got)
+	}
+	if got := state(p2p.Node{State: p2p.Away, Until: b.Clock.Now().Add(time.Hour)}); got != ledger.HolderAway {
+		t.Errorf("%s by the record of an absence", got)
 	}
 }
