@@ -32,13 +32,15 @@ func (c *commit) leaveDropped(ctx context.Context) {
 		return
 	}
 	said := c.askHolders(ctx, asked)
-	rescued := c.rescuedEntries()
+	rescued, lost := c.rescuedEntries()
 	var held []int64
 	var dropped, unsure []ident.CID
 	for i, seg := range asked {
+		shards := c.shardsByOperator(seg)
 		liars, spare := min(c.Charter().Faults(), countNodes(seg)/2), 0
-		if !rescued[seg.Entry] { // liars and a holder that has missed the release must not add up to k
-			spare = min(c.Charter().Faults(), c.countOperators(seg)/2)
+		// Liars and a holder that has missed the release must not add up to k.
+		if !rescued[seg.Entry] || !said[i].confirmsAllBut(shards, lost) {
+			spare = min(c.Charter().Faults(), len(shards)/2)
 		}
 		switch {
 		case said[i].confirms(segments.DataRows(c.Replica, seg), spare) && said[i].confirmers > liars:
@@ -73,11 +75,11 @@ func (c *commit) segmentsToConfirm(confirmed ledger.Spans) (out []index.Segment)
 }
 
 // rescuedEntries returns, if the charter in force came by a rescue, the lane's entries whose charter has all
-// its members. So many disks may be lost then that no confirmation is to spare, and everything would be sent
-// again. Any other successor may have renewed or left out the very members that knew of a release.
-func (s *Session) rescuedEntries() map[ident.CID]bool {
-	if !cameByRescue(s.Chain()) {
-		return nil
+// its members, and the operators that lost their votes. So many disks may be lost with them that no
+// confirmation is to spare, and everything would be sent again. Any other shard that is missing may be released.
+func (s *Session) rescuedEntries() (entries map[ident.CID]bool, lost []ident.PublicKey) {
+	if lost = lostInRescue(s.Chain()); len(lost) == 0 {
+		return nil, nil
 	}
 	lacks, entries := map[ident.CID]bool{}, map[ident.CID]bool{}
 	for _, ch := range s.Chain().Since(s.Vault()) {
@@ -89,16 +91,20 @@ func (s *Session) rescuedEntries() map[ident.CID]bool {
 	for _, l := range s.History.Lanes[s.Device()] {
 		entries[l.CID] = !lacks[l.Entry.Charter]
 	}
-	return entries
+	return entries, lost
 }
 
-func cameByRescue(chain ledger.Chain) bool {
+// lostInRescue returns the operators that had lost their votes, if the charter in force came by a rescue.
+func lostInRescue(chain ledger.Chain) []ident.PublicKey {
 	links := chain.Successions()
 	if len(links) == 0 {
-		return false
+		return nil
 	}
 	e, err := ledger.ReadEntry(links[len(links)-1].Entry)
-	return err == nil && e.Kind == ledger.KindRescue
+	if err != nil || e.Kind != ledger.KindRescue {
+		return nil
+	}
+	return e.Lost
 }
 
 // confirmedFile is the file in the cache with the segments of this lane that holders have confirmed.
@@ -143,15 +149,15 @@ func countNodes(seg index.Segment) int {
 	return len(nodes)
 }
 
-// countOperators returns how many operators hold shards of a segment.
-func (s *Session) countOperators(seg index.Segment) int {
-	operators := map[ident.PublicKey]bool{}
+// shardsByOperator returns how many shards of a segment were placed with each operator.
+func (s *Session) shardsByOperator(seg index.Segment) map[ident.PublicKey]int {
+	shards := map[ident.PublicKey]int{}
 	for _, node := range seg.Nodes {
 		if !node.IsZero() {
-			operators[segments.OperatorOf(s.Replica, node)] = true
+			shards[segments.OperatorOf(s.Replica, node)]++
 		}
 	}
-	return len(operators)
+	return shards
 }
 
 // holdersSay is what the holders of one segment answer.
@@ -213,6 +219,16 @@ func (h *holdersSay) add(operator ident.PublicKey, has []bool) {
 
 // confirms reports whether k shards are confirmed without the word of any so many operators.
 func (h holdersSay) confirms(k, spare int) bool { return ledger.Left(h.confirmed, spare) >= k }
+
+// confirmsAllBut reports whether every operator confirms all its shards, except the excused ones.
+func (h holdersSay) confirmsAllBut(shards map[ident.PublicKey]int, excused []ident.PublicKey) bool {
+	for operator, n := range shards {
+		if h.confirmed[operator] < n && !slices.Contains(excused, operator) {
+			return false
+		}
+	}
+	return true
+}
 
 // count returns how often a value is in a list.
 func count[T comparable](list []T, value T) (n int) {

@@ -139,3 +139,27 @@ func TestRenewedMembersAreNotReliedOn(t *testing.T) {
 		t.Errorf("%d bytes added: the file rests on the word of two holders", r.Snapshot.Stats.Added)
 	}
 }
+
+// A rescue may have lost all honest members that knew of a release. It excuses the shards that were lost
+// with them, and no other: a liar and a holder that has missed the release would be k.
+func TestRescueExcusesOnlyTheLost(t *testing.T) {
+	t.Parallel()
+	const size = 8 << 10
+	n := startNetwork(t, testnet.Config{Nodes: 5, Node: func(_ string, c *settings.Config) { c.RepairRate = 1 }})
+	m := createOn(t, n, 0)
+	dir := t.TempDir()
+	writeRandom(t, filepath.Join(dir, "file"), size)
+	m.backup(dir)
+	loseVotes(t, n, "node-1", "node-2")
+	renew := charters.Change{Renew: true}
+	if _, err := m.change(renew); !errors.Is(err, charters.ErrWaits) {
+		t.Fatal(err)
+	}
+	m.changed(renew)
+	if _, err := n.Break(t.Context(), testnet.Kill, "node-3"); err != nil {
+		t.Fatal(err)
+	}
+	if r := m.backup(dir); r.Snapshot.Stats.Added < size {
+		t.Errorf("%d bytes added: the file rests on the word of two holders", r.Snapshot.Stats.Added)
+	}
+}
