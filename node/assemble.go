@@ -61,7 +61,9 @@ func (n *Node) assemble() {
 	net := rpc.Over[p2p.Stream](n.host)
 	n.client = ledgerrpc.NewClient(net, ledgerrpc.Limits{})
 	n.announce = upkeep.NewAnnouncer(n.host, n.keys.Node, n.volume, n.now, n.log)
-	n.takeover = findings.NewTakeover(upkeep.RepairRulesOf(n.config).After, n.now)
+	n.takeover = findings.NewTakeover(upkeep.RepairRulesOf(n.config).After, n.now, func(p *volume.Stores, vault ident.CID) (findings.Contact, bool) {
+		return n.puller.Informed(p, vault)
+	})
 	l := &ledgerserver.Server{
 		Volume: n.volume, OnAccept: n.announce.Hurry, OnRelease: func(vault ident.CID) { n.released.Hurry(vault) },
 		Operator: n.operatorOf, Source: n.host.Source, Peers: n.host.Known, Policy: n.policy, Takeover: n.takeover,

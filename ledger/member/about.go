@@ -24,6 +24,8 @@ const (
 	aboutForgets   = "forgets"   // number of changes of what is released
 	aboutIdle      = "idle"      // how often in a row SweepVaults has found nothing in it
 	aboutSights    = "sights"    // ms, since when it is noted how long a later placement counts
+	aboutContact   = "contact"   // ms, when it last caught up with moves, see contact.go
+	aboutInTouch   = "in touch"  // ms, since when it has done so without a long break
 	aboutBytes     = "bytes "    // followed by a lane: what its entries have taken, see bytes.go
 	aboutSize      = "size"      // bytes of the ledger, see room.go
 	aboutCapped    = "capped"    // 1 if the node's capacity binds the ledger, see account.capacity

@@ -24,28 +24,34 @@ const (
 // moves takes what a member knows of where shards have moved since it was last asked. How
 // far that was is kept with what was taken, so that both are lost together.
 func (t *vaultPull) moves(ctx context.Context, charter ledger.Charter, m ledger.Member) error {
+	_, err := t.pullMoves(ctx, charter, m)
+	return err
+}
+
+// pullMoves is moves, and reports whether the member has no more to tell.
+func (t *vaultPull) pullMoves(ctx context.Context, charter ledger.Charter, m ledger.Member) (all bool, err error) {
 	teller := tellerOf(charter, m)
 	from, err := t.pulled(ctx, teller)
 	for range movesPages {
 		if err != nil {
-			return err
+			return false, err
 		}
 		page, err := ask(ctx, func(ctx context.Context) (p movesPage, err error) {
 			p.list, p.next, err = t.At(m.Node).Moves(ctx, t.vault, from)
 			return p, err
 		})
 		if err != nil || len(page.list) == 0 {
-			return err
+			return err == nil, err
 		}
 		if err := t.takeMoves(ctx, m, page.list); err != nil {
-			return err
+			return false, err
 		}
 		if err := t.setPulled(ctx, teller, page.next); err != nil {
-			return err
+			return false, err
 		}
 		from = page.next
 	}
-	return nil
+	return false, nil
 }
 
 func (t *vaultPull) pulled(ctx context.Context, teller ident.PublicKey) (at ledger.MovesCursor, err error) {

@@ -62,6 +62,8 @@ type Puller struct {
 	waits   map[pullCursor]int       // runs in which a member's moves could not be taken in yet
 	late    retryQueue               // undos
 	refused retryQueue               // releases
+
+	contacts map[ident.CID]contact // by vault
 }
 
 // PullerConfig holds the dependencies of a Puller.
@@ -97,7 +99,7 @@ const (
 
 // NewPuller returns a Puller that is idle until Run is called.
 func NewPuller(config PullerConfig) *Puller {
-	u := &Puller{PullerConfig: config}
+	u := &Puller{PullerConfig: config, contacts: map[ident.CID]contact{}}
 	u.cursors, u.waits = map[pullCursor]pullPlace{}, map[pullCursor]int{}
 	u.networks, u.limit = members.NewScheduler(u.Volume, u.Log), pullLimit
 	u.loop = bg.NewLoop("catch up", pullLook, u.tick, bg.AtOnce(), bg.Log(u.Log))
@@ -201,8 +203,11 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, silent map[iden
 		}
 		charter = next
 	}
-	for _, step := range []func(context.Context, ledger.Charter, ledger.Member) error{t.lanes, t.releases, t.cases, t.confirmations, t.moves, t.drills} {
+	for _, step := range []func(context.Context, ledger.Charter, ledger.Member) error{t.lanes, t.releases, t.cases, t.confirmations, t.drills} {
 		t.fromAll(ctx, charter, func(ctx context.Context, m ledger.Member) error { return step(ctx, charter, m) })
+	}
+	if err := t.allMoves(ctx, charter); err != nil {
+		u.Log.Debug("contact with the members not recorded", "vault", vault.String(), "reason", err)
 	}
 	t.former(whole) // each has a time of its own
 	ctx, cancel = context.WithTimeout(whole, u.limit)
@@ -335,5 +340,6 @@ func (u *Puller) forget(vaults []ident.CID) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	maps.DeleteFunc(u.cursors, func(c pullCursor, _ pullPlace) bool { return !slices.Contains(vaults, c.vault) })
+	maps.DeleteFunc(u.contacts, func(v ident.CID, _ contact) bool { return !slices.Contains(vaults, v) })
 	maps.DeleteFunc(u.waits, func(c pullCursor, _ int) bool { return !slices.Contains(vaults, c.vault) })
 }

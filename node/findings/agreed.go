@@ -40,6 +40,8 @@ type Lasting struct {
 // Takeover decides which shards may get a new holder. The steward records what members agree on;
 // the ledgers consult it before they count a placement. It is safe for concurrent use.
 type Takeover struct {
+	Informed Informed
+
 	grace time.Duration
 	now   func() time.Time
 
@@ -48,9 +50,12 @@ type Takeover struct {
 }
 
 // NewTakeover returns one that waits for a silent holder for the given grace period.
-func NewTakeover(grace time.Duration, now func() time.Time) *Takeover {
-	return &Takeover{grace: grace, now: now, agreed: map[ident.CID]Agreed{}}
+func NewTakeover(grace time.Duration, now func() time.Time, informed Informed) *Takeover {
+	return &Takeover{Informed: informed, grace: grace, now: now, agreed: map[ident.CID]Agreed{}}
 }
+
+// Grace returns how long a silent holder is waited for.
+func (t *Takeover) Grace() time.Duration { return t.grace }
 
 // Agree replaces what members agree on about the holders of a vault.
 func (t *Takeover) Agree(vault ident.CID, found Agreed) {

@@ -29,7 +29,12 @@ func (t *Takeover) Allowed(p *volume.Stores, vault ident.CID) member.Left {
 	var j *vaultJudge
 	return func(s custody.Segment, by ident.PublicKey, certified time.Time) []int {
 		if j == nil {
+			contact, informed := t.Informed(p, vault)
+			if !informed {
+				return uninformed(s, by)
+			}
 			j = t.judge(p, vault)
+			j.contact = contact
 		}
 		j.certified = certified
 		return j.Left(s, by)
@@ -44,6 +49,7 @@ type vaultJudge struct {
 	vault     ident.CID
 	holders   []custody.Holder
 	agreed    Agreed
+	contact   Contact
 	certified time.Time // the segment that is asked about
 }
 
@@ -61,7 +67,7 @@ func (t *Takeover) judge(p *volume.Stores, vault ident.CID) *vaultJudge {
 		candidates = everybody(charter, holders)
 	}
 	j.Judge = repair.NewJudge(repair.View{
-		Custody: m, Grace: t.grace * leftPart / leftWhole, Candidates: candidates, Since: j.since,
+		Custody: m, Grace: t.grace * leftPart / leftWhole, Candidates: candidates, Since: j.turnsFor,
 		Condition: func(h int) repair.Condition {
 			c := audited.Condition(holders[h].Node, t.grace)
 			removed := known == nil && !charter.Admits(holders[h].Operator)
@@ -91,6 +97,11 @@ func (t *Takeover) judge(p *volume.Stores, vault ident.CID) *vaultJudge {
 		},
 	})
 	return j
+}
+
+// turnsFor says for how long operators have had their turns at a row.
+func (j *vaultJudge) turnsFor(s custody.Segment, row int, danger bool) time.Duration {
+	return min(j.since(s, row, danger), j.contact.turnsFor(j.takeover.now(), danger))
 }
 
 // since says for how long a row has been lost, or its holder to leave, as this node has found

@@ -74,7 +74,7 @@ func NewBenchOf(t testing.TB, dir string, v *ledgertest.Vault, member int) *Benc
 	b.Home, b.Log, b.Registry = dir, slog.New(slog.DiscardHandler), prometheus.NewRegistry()
 	b.Keys = identity.Keyring{Node: b.Me.Node, Vote: b.Me.Vote, Cert: Verified(t, b.Me.Certificate), Signed: b.Me.Certificate}
 	b.Meters, b.Throttle = metrics.New(b.Registry, "test"), traffic.NewThrottle(nil, b.Clock.Now)
-	b.Takeover = findings.NewTakeover(audit.DefaultRepair, b.Clock.Now)
+	b.Takeover = findings.NewTakeover(audit.DefaultRepair, b.Clock.Now, alwaysInformed)
 	if _, err := os.Lstat(b.Dir()); err != nil {
 		b.format()
 	}
@@ -104,6 +104,11 @@ func NewBenchOf(t testing.TB, dir string, v *ledgertest.Vault, member int) *Benc
 		Operator: nobody, Source: b.from,
 	}
 	return b
+}
+
+// alwaysInformed is a member that has never been away.
+func alwaysInformed(*volume.Stores, ident.CID) (findings.Contact, bool) {
+	return findings.Contact{}, true
 }
 
 // from is the network of all peers, unless a test gives them others.

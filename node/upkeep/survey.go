@@ -74,6 +74,10 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 		s.note(vault, out, 0)
 		return nil, nil
 	}
+	informed, err := s.informed(ctx, vault)
+	if err != nil {
+		return nil, err
+	}
 	if err := s.look(ctx, charter); err != nil {
 		return nil, err
 	}
@@ -89,6 +93,9 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 	tasks, out := repair.Plan(v, s.most())
 	memory.end()
 	s.note(vault, out, len(tasks))
+	if !informed {
+		return nil, nil // others may have done them
+	}
 	site, err := s.openVault(ctx, in.chain, s.up(), alive)
 	if err != nil {
 		return nil, err
@@ -97,6 +104,15 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 		jobs = append(jobs, repair.Job{Vault: site, Task: t})
 	}
 	return jobs, nil
+}
+
+// informed reports whether this member has caught up with moves, and has it do so if not.
+func (s *survey) informed(ctx context.Context, vault ident.CID) (informed bool, err error) {
+	err = s.Volume.Use(ctx, func(p *volume.Stores) error {
+		_, informed = s.Takeover.Informed(p, vault)
+		return nil
+	})
+	return informed, err
 }
 
 // read reads what this node knows of a vault.
