@@ -5,6 +5,7 @@ import (
 	"errors"
 	"maps"
 	"slices"
+	"sync"
 	"sync/atomic"
 	"time"
 
@@ -65,13 +66,10 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 	}
 	out.Vaults, nodes = s.judgeAll(ctx, views, others, here, nodes, answering)
 	// A member that may have missed entries must also pass as a holder that knows no segments.
-	var behind []ident.CID
-	for _, v := range views {
-		if id := v.charter.ID(); here[id].shards > 0 && out.of(id.String()).Why == "" && !s.current(ctx, v, answering) {
-			behind = append(behind, id)
-		}
-	}
-	estimates, _ := s.judgeAll(ctx, nil, behind, here, nodes, answering)
+	passed := slices.DeleteFunc(views, func(v stopView) bool {
+		return here[v.charter.ID()].shards == 0 || out.of(v.charter.ID().String()).Why != ""
+	})
+	estimates, _ := s.judgeAll(ctx, nil, s.behind(ctx, passed, answering), here, nodes, answering)
 	for _, e := range estimates {
 		if e.Why != "" {
 			e.Member, e.Unknown = true, "too few members confirm that this node's ledger is current, so this is an estimate"
@@ -110,6 +108,29 @@ func (s *StopChecker) judgeAll(ctx context.Context, views []stopView, others []i
 		out = append(out, v.judge())
 	}
 	return out, nodes
+}
+
+// currentAtOnce is how many vaults' members are asked at once: the whole answer is due within a minute.
+const currentAtOnce = 16
+
+// behind returns the vaults whose ledgers here are not confirmed as current.
+func (s *StopChecker) behind(ctx context.Context, views []stopView, answering map[ident.PublicKey]bool) (vaults []ident.CID) {
+	var all sync.WaitGroup
+	current, slots := make([]bool, len(views)), make(chan struct{}, currentAtOnce)
+	for i, v := range views {
+		slots <- struct{}{}
+		all.Go(func() {
+			defer func() { <-slots }()
+			current[i] = s.current(ctx, v, answering)
+		})
+	}
+	all.Wait()
+	for i, v := range views {
+		if !current[i] {
+			vaults = append(vaults, v.charter.ID())
+		}
+	}
+	return vaults
 }
 
 // current reports whether a quorum, this member included, places as much here as its own ledger, under

@@ -7,6 +7,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
+	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
@@ -453,4 +455,30 @@ func TestCanStopWithFewReports(t *testing.T) {
 	if got := left(all, good, good, good, lost, lost); got != healthy {
 		t.Errorf("two liars invent a loss: %d of %d left", got, healthy)
 	}
+}
+
+// distant is a member that takes a tenth of a second to refuse.
+type distant struct{}
+
+func (distant) Held(context.Context, ident.CID, [16]byte, ident.PublicKey) (ident.Signed, error) {
+	<-time.After(100 * time.Millisecond)
+	return ident.Signed{}, nodetest.ErrNoAnswer
+}
+
+// The command waits a minute for its answer, also on a member of many vaults.
+func TestCanStopAsksAboutManyVaultsInTime(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t)
+	check, up := checker(t, s.Bench, s.Vault.Members, nil), map[ident.PublicKey]bool{s.Vault.Members[0].Node.Public(): true}
+	check.Counter = func(ident.PublicKey) ledgerrpc.Counter { return distant{} }
+	views, _, err := check.known(t.Context(), nil, up)
+	must(t, err)
+	synctest.Test(t, func(t *testing.T) {
+		const vaults = 4000
+		began := time.Now()
+		behind := check.behind(t.Context(), slices.Repeat(views, vaults), up)
+		if took := time.Since(began); len(behind) != vaults || took > 30*time.Second {
+			t.Errorf("%d vaults are behind, after %v", len(behind), took)
+		}
+	})
 }
