@@ -2,11 +2,14 @@ package catchup
 
 import (
 	"context"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sync/singleflight"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/members"
 )
 
 // This file holds the rule that no device is served on old knowledge because its vault waits for its
@@ -47,7 +50,7 @@ func (r *Revocations) check(ctx context.Context, vault ident.CID) {
 	defer cancel()
 	chain, err := r.Charters.Newest(short, vault)
 	if !chain.IsZero() { // a silent member hides no revocation
-		err = r.fromAll(ctx, chain, checkEach)
+		err = r.fromQuorum(ctx, chain)
 	}
 	r.logGap(vault, err)
 	r.mu.Lock()
@@ -55,6 +58,28 @@ func (r *Revocations) check(ctx context.Context, vault ident.CID) {
 	if _, waits := r.since[vault]; waits {
 		r.since[vault] = time.Now()
 	}
+}
+
+// fromQuorum reads on with all members at once, until a quorum has nothing more, this node included.
+// One of them is honest and knows every final entry, so no device waits for a member that is down.
+func (r *Revocations) fromQuorum(ctx context.Context, chain ledger.Chain) error {
+	ctx, enough := context.WithCancel(ctx)
+	defer enough()
+	var lacking atomic.Int64
+	lacking.Store(int64(chain.Current().Quorum()))
+	members.AskAll(ctx, chain.Current().Members, func(ctx context.Context, m ledger.Member) (_ struct{}, err error) {
+		if m.Node != r.Node {
+			err = r.from(ctx, chain, m, checkEach)
+		}
+		if err == nil && lacking.Add(-1) == 0 {
+			enough()
+		}
+		return struct{}{}, err
+	})
+	if lacking.Load() > 0 {
+		return members.ErrSilent
+	}
+	return nil
 }
 
 func (r *Revocations) isOverdue(vault ident.CID) bool {

@@ -90,3 +90,28 @@ func TestMemberThatMissedARevocation(t *testing.T) {
 	o.run()
 	o.Away.WantRefused(s, g, shardrpc.ErrRevoked)
 }
+
+// Members that are down make the loop late, and must not keep devices waiting as well.
+func TestCheckWaitsForNoMemberThatIsDown(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		o := newOutsider(t)
+		v := o.Away.Vault
+		device, cred := o.Away.Device("device", ledger.Full)
+		o.Adopt(o.There, o.Owner, o.Owner.Enrol(cred.Grant))
+		o.Adopt(o.There, o.Owner, o.Owner.Revoke(device.Public()))
+		must(t, o.Away.Stores().Book.KeepCharter(v.ID(), v.Signed, ""))
+		o.revocations.Node = o.Away.Me.Node.Public()
+		o.revocations.At = func(node ident.PublicKey) Peer {
+			if node == v.Members[0].Node.Public() || node == v.Members[1].Node.Public() {
+				return stallingPeer{}
+			}
+			return o.There.Ledgers
+		}
+		began := time.Now()
+		o.revocations.check(t.Context(), v.ID())
+		if took, known := time.Since(began), o.Away.Stores().Book.Revoked(v.ID(), device.Public()); took > 0 || !known {
+			t.Errorf("after %v the revocation is known: %v", took, known)
+		}
+	})
+}

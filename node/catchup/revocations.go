@@ -97,12 +97,7 @@ func (r *Revocations) follow(ctx context.Context, vault ident.CID) error {
 	if err != nil && !errors.Is(err, members.ErrOldCharter) { // a withheld successor hides no earlier revocation
 		return err
 	}
-	return r.fromAll(ctx, chain, r.limit)
-}
-
-// fromAll reads on with one member after another, each of which has so much time.
-func (r *Revocations) fromAll(ctx context.Context, chain ledger.Chain, each time.Duration) error {
-	ctx, cancel := limitOf(ctx, chain.Current(), each)
+	ctx, cancel := limitOf(ctx, chain.Current(), r.limit)
 	defer cancel()
 	var failed error
 	all := chain.Current().Members
@@ -110,7 +105,7 @@ func (r *Revocations) fromAll(ctx context.Context, chain ledger.Chain, each time
 		if all[i].Node == r.Node {
 			continue
 		}
-		failed = errors.Join(failed, r.from(ctx, chain, all[i], each))
+		failed = errors.Join(failed, r.from(ctx, chain, all[i], r.limit))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
