@@ -308,11 +308,11 @@ func (chg *Changer) asked(ctx context.Context, c Change, want ledger.Charter) (P
 		}
 		// Only their author knows whether new shares open the root secret.
 		if request.IsZero() && !ledger.SameShares(next, want) && r.Nonce != chg.nonceFor(r.Successor) {
-			chg.Warn("request %.8s asks for the same change, but with guardians' shares that are not known to come from this machine. If you made it, complete it by its ID; if not, someone else has your recovery words: have it vetoed", r.CID().Hex())
+			chg.Warn("request %.8s asks for the same change, but with guardians' shares that are not known to come from this machine. It is not used. If you made it elsewhere or with an earlier version, keep its approvals and its wait with holdfast vault change %.8s --phrase-file FILE; if not, someone else has your recovery words: have it vetoed", r.CID().Hex(), r.CID().Hex())
 			continue
 		}
 		if c.Renew && request.IsZero() && r.Nonce != chg.nonceFor(r.Successor) && slices.ContainsFunc(next.Members, chg.keepsKey) {
-			chg.Warn("request %.8s asks for the same change, but keeps old vote keys and was not made on this machine; it is not used", r.CID().Hex())
+			chg.Warn("request %.8s asks for the same change, but keeps old vote keys and is not known to come from this machine; it is not used. If you made it, you can complete it with holdfast vault change %.8s --phrase-file FILE", r.CID().Hex(), r.CID().Hex())
 			continue
 		}
 		// Members refuse what an older holdfast has asked for: it is asked for anew.
