@@ -88,6 +88,9 @@ func longOf(stance ledger.Stance) string {
 }
 
 func (a *app) printOpinion(k requests.Case, ch ledger.Charter, stance ledger.Stance, kept int) {
+	if stance == ledger.Approve && k.MayBeSubstitute() {
+		a.warn("not all past requests could be read, so the short ID may have meant an earlier one. You approved %s: compare that with the person who asked you, and veto it if it differs", k.ID())
+	}
 	if a.json {
 		a.emit(map[string]any{"message_type": "opinion", "request": k.ID(), "stance": stance, "members": kept})
 		return

@@ -45,8 +45,8 @@ type Case struct {
 	proved   *releases.Set    // all verified releases of the vault; nil unless the case is from Docket
 	unproved []ledger.Request // all requests with a release whose certificate has not arrived; from Docket too
 
-	crowded  bool // void requests may be missing from the list that it came with
-	doubtful bool // it was found in such a list by a short ID
+	gap   gap  // in the list that it came with
+	short bool // it was found by a short ID
 }
 
 // Voice is one approval or veto.
@@ -114,14 +114,14 @@ func merge(c poll.Council, answers []poll.Answer[listing]) []Case {
 		}
 	}
 	var out []Case
-	unapproved, crowded := sync.OnceValue(c.Chain.Unapproved), mayLackVoid(c, answers)
+	unapproved, missing := sync.OnceValue(c.Chain.Unapproved), gapIn(c, answers)
 	for _, k := range all {
 		if r := k.Request; r.Kind == ledger.RequestCharter && !r.Rescues() && r.Charter == c.InForce.CID() && len(c.InForce.Guardians) > 0 {
 			k.Unapproved = unapproved()
 		}
 		if isRelevant(c, *k) {
 			conclude(c, k)
-			k.Papers.answered, k.crowded = answered, crowded
+			k.Papers.answered, k.gap = answered, missing
 			out = append(out, *k)
 		}
 	}

@@ -47,8 +47,7 @@ func Find(cases []Case, ref string) (Case, error) {
 	case 0:
 		return Case{}, fmt.Errorf("%w: %s", ErrNoRequest, ref)
 	case 1:
-		// The owner's key can void a request, crowd it out, and make another with the same short ID.
-		found[0].doubtful = found[0].crowded && len(ref) < safePrefix
+		found[0].short = len(ref) < safePrefix
 		return found[0], nil
 	}
 	// Whoever asks can give two requests the same short ID. A long message is cut, so ended ones come last.
@@ -66,6 +65,10 @@ func Find(cases []Case, ref string) (Case, error) {
 // ID is the name by which people call the request.
 func (k Case) ID() string { return k.Request.CID().Hex() }
 
+// MayBeSubstitute reports whether the short ID by which the case was found may have meant another. The
+// owner's key can void a request, crowd it out, and make another with the same short ID.
+func (k Case) MayBeSubstitute() bool { return k.short && k.gap != noGap }
+
 // Successor returns the charter that a request is for, if it may follow the one in force.
 func (k Case) Successor(now ledger.Charter) (ledger.Charter, bool) {
 	if k.Request.Kind != ledger.RequestCharter {
@@ -81,7 +84,7 @@ func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, ke
 	if err := ledger.CheckVoice(c, stance, key.Public(), c.Now()); err != nil {
 		return 0, fmt.Errorf("%s request %.8s: %w: %w", stance, k.ID(), ErrNoSay, err)
 	}
-	if stance == ledger.Approve && k.doubtful {
+	if stance == ledger.Approve && k.short && k.gap == gapFlood {
 		return 0, fmt.Errorf("%s request %.8s: %w", stance, k.ID(), ErrShortID)
 	}
 	signed, err := ledger.SignOpinion(key, stance, ledger.Opinion{

@@ -22,8 +22,9 @@ const (
 
 // listing is one member's cases.
 type listing struct {
-	cases []ledger.Case
-	whole bool // it was read to the end, and the member has not had to drop a void request
+	cases   []ledger.Case
+	cut     bool // it was not read to the end, as in any vault with enough releases for its line
+	flooded bool // void requests are so many that the member drops some, or that they use up the pages
 }
 
 var errMoved = errors.New("its requests changed while they were listed")
@@ -87,7 +88,7 @@ func cutOff(ctx context.Context, c poll.Council, answers []poll.Answer[listing])
 // member has answered when it has come to these.
 func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (listing, error) {
 	var out []ledger.Case
-	pages, ended := 0, true
+	pages, voidPages, ended := 0, 0, true
 	var moved error
 	err := c.EachPage(ctx, m, func(page []ledger.Case) bool {
 		if len(page) > 0 && !isListedOpen(c, page[0]) {
@@ -96,6 +97,9 @@ func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (listing, error) 
 		if moved == nil {
 			out = append(out, page...)
 		}
+		if countVoid(c, page) == len(page) {
+			voidPages++
+		}
 		pages++
 		ended = moved == nil && pages < MaxCasePages
 		return ended
@@ -103,7 +107,7 @@ func casesOf(ctx context.Context, c poll.Council, m poll.Seat) (listing, error) 
 	if err == nil && ended {
 		moved = checkUnmoved(ctx, c, m, out)
 	}
-	l := listing{cases: out, whole: err == nil && ended && countVoid(c, out) < ledger.MaxVoid}
+	l := listing{cases: out, cut: err != nil || !ended, flooded: countVoid(c, out) >= ledger.MaxVoid || !ended && voidPages >= MaxCasePages/2}
 	if n := len(out); n > 0 && !errors.Is(err, poll.ErrFork) && isPast(out[n-1], c.Now()) {
 		err = nil
 	}
@@ -120,16 +124,33 @@ func countVoid(c poll.Council, cases []ledger.Case) (n int) {
 	return n
 }
 
-// mayLackVoid reports whether a void request may be missing because of the number of others.
-// Liars alone cannot cause that while a quorum of honest members answers.
-func mayLackVoid(c poll.Council, answers []poll.Answer[listing]) bool {
-	whole := 0
+// gap is why a void request may be missing from the members' lists.
+type gap int
+
+const (
+	noGap    gap = iota
+	gapCut       // ordinary use leads to it
+	gapFlood     // it does not
+)
+
+// gapIn judges the lists. Liars alone cause no gap while a quorum of honest members answers.
+func gapIn(c poll.Council, answers []poll.Answer[listing]) gap {
+	unflooded, whole := 0, 0
 	for _, a := range answers {
-		if a.Err == nil && a.Value.whole {
-			whole++
+		if a.Err == nil && !a.Value.flooded {
+			unflooded++
+			if !a.Value.cut {
+				whole++
+			}
 		}
 	}
-	return whole < min(c.Quorum(), poll.Succeeded(answers))
+	switch need := min(c.Quorum(), poll.Succeeded(answers)); {
+	case unflooded < need:
+		return gapFlood
+	case whole < need:
+		return gapCut
+	}
+	return noGap
 }
 
 // checkUnmoved is called when nothing open follows the cases so far. If the last of them was open, it must

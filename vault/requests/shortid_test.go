@@ -29,12 +29,13 @@ func (s behindVoid) Cases(ctx context.Context, vault, after ident.CID) ([][]byte
 }
 
 // The words can void the owner's request, have it pruned or pushed off the list, and make another with the
-// same short ID. Guardians who approve by that ID would approve the thief's.
+// same short ID. Guardians who approve by that ID would approve the thief's. A list that is cut short by
+// releases is ordinary, and only worth a warning.
 func TestShortIDApprovesNoSubstitute(t *testing.T) {
 	b := requeststest.NewChamber(t, 4, 2)
 	target, _ := b.Snapshot("one", 1)
 	id := b.Request(b.Vault.Owner, []ident.CID{target}).CID().Hex()
-	var void [][]byte
+	var void, released [][]byte
 	at := map[ident.CID]int{}
 	for i := range ledger.MaxVoid {
 		r := b.Vault.DraftRequest(ledger.RequestRelease, target)
@@ -44,19 +45,27 @@ func TestShortIDApprovesNoSubstitute(t *testing.T) {
 		p, err := ledger.Case{Request: signed, First: r.Clock, State: ledger.StateVoid}.Encode()
 		b.Must(err)
 		void, at[signed.CID()] = append(void, p), i+1
+		p, err = ledger.Case{Request: signed, First: r.Clock, State: ledger.StateCertified, Releases: []ident.CID{target}}.Encode()
+		b.Must(err)
+		released = append(released, p)
 	}
 	for name, row := range map[string]struct {
 		members, void, perPage int
+		released               bool
 		want                   error
+		warned                 bool
 	}{
-		"a few void ones":      {4, 3, 1, nil},
-		"one liar":             {1, requests.MaxCasePages, 1, nil},
-		"the list is cut":      {3, requests.MaxCasePages, 1, requests.ErrShortID},
-		"members have dropped": {3, ledger.MaxVoid, ledger.MaxVoid, requests.ErrShortID},
+		"a few void ones":      {4, 3, 1, false, nil, false},
+		"one liar":             {1, requests.MaxCasePages, 1, false, nil, false},
+		"the list is cut":      {3, requests.MaxCasePages, 1, false, requests.ErrShortID, true},
+		"years of expiry":      {4, requests.MaxCasePages, 1, true, nil, true},
+		"members have dropped": {3, ledger.MaxVoid, ledger.MaxVoid, false, requests.ErrShortID, true},
 	} {
 		for i, m := range b.Vault.Members {
 			seat := behindVoid{requeststest.StoreSeat{Store: b.Stores[i]}, nil, at, row.perPage}
-			if i < row.members {
+			if row.released {
+				seat.void = released[:row.void]
+			} else if i < row.members {
 				seat.void = void[:row.void]
 			}
 			b.Seats[m.Node.Public()] = seat
@@ -66,6 +75,9 @@ func TestShortIDApprovesNoSubstitute(t *testing.T) {
 		opine := func(ref string, stance ledger.Stance) error {
 			k, err := requests.Find(cases, ref)
 			b.Must(err)
+			if got := k.MayBeSubstitute(); got != (row.warned && ref != id) {
+				t.Errorf("%s: warning for %s: %v", name, ref, got)
+			}
 			_, err = requests.Opine(t.Context(), b.Council, k, stance, b.Guardians[0])
 			return err
 		}
