@@ -105,6 +105,7 @@ func (n *Node) assemble() {
 		Keys: n.keys, Volume: n.volume, Shelf: own, Ledgers: l, Client: n.client, Holders: n.holders, Reads: n.rereads.Reads, Throttle: n.throttle, Directory: directory{n},
 		Member: func(node ident.PublicKey) upkeep.Member { return n.client.Member(node, ident.Signed{}) },
 		Rules:  upkeep.RepairRulesOf(n.config), Takeover: n.takeover, Now: n.now, Log: n.log,
+		Reached: func(ctx context.Context, charter ledger.Charter, others int) { n.puller.Reached(ctx, charter, others) },
 	})
 	shardrpc.Serve(net, own, shardrpc.Limits{Refused: n.meters.Refused(metrics.ProtocolShard), Answered: n.meters.Answered(metrics.ProtocolShard)})
 	ledgerrpc.Serve(net, ledgerrpc.Config{

@@ -1,7 +1,9 @@
 package catchup
 
 import (
+	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"testing"
 	"time"
@@ -165,5 +167,82 @@ func TestTurnsOutlastANight(t *testing.T) {
 	}
 	if c, informed := v.puller.Informed(v.Away.Stores(), v.Away.Vault.ID()); !informed || c.Unbroken.Sub(c.Steady) != 24*time.Hour {
 		t.Errorf("informed: %v, %+v", informed, c)
+	}
+}
+
+// hangingPeer answers nothing until the vault's turn is ended, from the owner's lane on or after it.
+type hangingPeer struct {
+	deafPeer
+	end   context.CancelFunc
+	owner bool
+}
+
+func (p hangingPeer) Links(context.Context, ident.CID, ident.PublicKey, int64, int) ([][]byte, error) {
+	if p.owner {
+		p.end()
+	}
+	return nil, nil
+}
+
+func (p hangingPeer) Heads(context.Context, ident.CID, [16]byte) (ident.Signed, error) {
+	p.end()
+	return ident.Signed{}, context.Canceled
+}
+
+// cutPull is a run whose time ends before it comes to the moves.
+func (v *vacancy) cutPull(owner bool) {
+	ctx, end := context.WithCancel(v.T.Context())
+	defer end()
+	at := v.puller.At
+	v.puller.At = func(ident.PublicKey) Peer { return hangingPeer{end: end, owner: owner} }
+	if _, err := v.puller.pullVault(ctx, v.Away.Vault.ID(), map[ident.PublicKey]bool{}); !errors.Is(err, context.Canceled) {
+		v.T.Fatal(err)
+	}
+	v.puller.At = at
+}
+
+func TestRunWithoutTimeProvesNothing(t *testing.T) {
+	t.Parallel()
+	v := newVacancy(t)
+	v.cutPull(false)
+	v.wantTakers("having caught up before", 1)
+	v.restart()
+	v.cutPull(true)
+	v.wantTakers("after a restart", 0)
+}
+
+// A member that hangs, with invented vaults that end the turn, can keep every run from the moves.
+func TestRepairGoesOnWithoutMoves(t *testing.T) {
+	t.Parallel()
+	for name, outage := range map[string]func(*vacancy){
+		"restart": func(v *vacancy) { v.restart() },
+		"suspend": func(v *vacancy) { v.wait(3 * time.Hour) },
+		"cut off": func(v *vacancy) { v.up = 0; v.pull() },
+	} {
+		t.Run(name, func(t *testing.T) {
+			v := newVacancy(t)
+			outage(v)
+			for hour, want := range []int{0, 0, 0, 1, 1} {
+				v.cutPull(false)
+				v.puller.hurried = false
+				v.puller.Reached(t.Context(), v.Away.Vault.Charter, 5)
+				v.wantTakers(fmt.Sprint("in hour ", hour), want)
+				if v.puller.hurried != (want == 0) {
+					t.Errorf("in hour %d hurried is %v", hour, v.puller.hurried)
+				}
+				v.wait(time.Hour)
+			}
+		})
+	}
+}
+
+func TestVaultWithoutMembersHurriesNoRun(t *testing.T) {
+	t.Parallel()
+	v := newVacancy(t)
+	v.restart()
+	v.puller.Reached(t.Context(), v.Away.Vault.Charter, 0)
+	v.wantTakers("alone", 0)
+	if v.puller.hurried {
+		t.Error("all vaults are pulled for one in which nobody answers")
 	}
 }

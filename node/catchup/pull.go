@@ -206,9 +206,7 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, silent map[iden
 	for _, step := range []func(context.Context, ledger.Charter, ledger.Member) error{t.lanes, t.releases, t.cases, t.confirmations, t.drills} {
 		t.fromAll(ctx, charter, func(ctx context.Context, m ledger.Member) error { return step(ctx, charter, m) })
 	}
-	if err := t.allMoves(ctx, charter); err != nil {
-		u.Log.Debug("contact with the members not recorded", "vault", vault.String(), "reason", err)
-	}
+	t.allMoves(ctx, charter)
 	t.former(whole) // each has a time of its own
 	ctx, cancel = context.WithTimeout(whole, u.limit)
 	defer cancel()

@@ -62,6 +62,7 @@ type StewardConfig struct {
 	Directory Directory                         // who is there
 	Rules     RepairRules
 	Takeover  *findings.Takeover
+	Reached   func(ctx context.Context, charter ledger.Charter, others int) // told how many members answer
 	Now       func() time.Time
 	Log       *slog.Logger
 }

@@ -86,6 +86,7 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 	if err != nil {
 		return nil, err
 	}
+	s.Reached(ctx, charter, alive-1)
 	if err := s.confirm(ctx, &v, in); err != nil {
 		return nil, err
 	}
@@ -106,7 +107,7 @@ func (s *survey) vault(ctx context.Context, vault ident.CID) (jobs []repair.Job,
 	return jobs, nil
 }
 
-// informed reports whether this member has caught up with moves, and has it do so if not.
+// informed reports whether this member has caught up with moves.
 func (s *survey) informed(ctx context.Context, vault ident.CID) (informed bool, err error) {
 	err = s.Volume.Use(ctx, func(p *volume.Stores) error {
 		_, informed = s.Takeover.Informed(p, vault)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -17,6 +18,7 @@ import (
 	"holdfast/node/members"
 	"holdfast/node/nodetest"
 	"holdfast/node/repair"
+	"holdfast/node/volume"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/placement"
@@ -34,6 +36,8 @@ type around struct {
 	finds  map[ident.PublicKey][]ledger.HolderReport // by member's node: what its audits say
 	reads  map[ident.PublicKey]ledgerrpc.Readable    // and what it has found of shards that others could not read
 	places map[ident.PublicKey]ledger.PlacedShard    // and where it places them
+
+	reached atomic.Int64 // members, as the steward has last reported
 }
 
 func (a *around) Nodes(context.Context, map[ident.PublicKey][]ident.PublicKey) ([]p2p.Node, error) {
@@ -118,6 +122,7 @@ func newStewardAmong(t *testing.T, members int) (*nodetest.Bench, *Steward, *aro
 		Takeover: b.Takeover, Throttle: b.Throttle, Reads: NewReadLog(24*time.Hour, b.Clock.Now),
 		Member: func(node ident.PublicKey) Member { return speaks{b, node, who} },
 		Rules:  RepairRules{After: 24 * time.Hour, turn: 10 * time.Minute}, Now: b.Clock.Now, Log: b.Log,
+		Reached: func(_ context.Context, _ ledger.Charter, others int) { who.reached.Store(int64(others)) },
 	})
 	return b, w, who
 }
@@ -133,6 +138,20 @@ func TestASurveyOfWhatIsWhole(t *testing.T) {
 	}
 	if s := w.Status(); s.Queue != 0 || s.Oldest != 0 {
 		t.Errorf("status %+v", s)
+	}
+}
+
+// A steward that may not repair yet still reports whom it reaches, which ends its wait.
+func TestUninformedStewardReportsContact(t *testing.T) {
+	t.Parallel()
+	b, w, who := newSteward(t)
+	lost, segments := b.Vault.Members[0].Node.Public(), b.Commit(1)
+	m, err := b.Stores().Member.Custody(b.Vault.ID())
+	must(t, err)
+	must(t, b.Stores().Board.Lost(b.Vault.ID(), lost, nodetest.ShardOf(t, m, segments[0], lost)))
+	b.Takeover.Informed = func(*volume.Stores, ident.CID) (findings.Contact, bool) { return findings.Contact{}, false }
+	if jobs, err := w.plan(t.Context()); err != nil || len(jobs) != 0 || who.reached.Load() != 3 {
+		t.Errorf("%d jobs, %v; reached %d", len(jobs), err, who.reached.Load())
 	}
 }
 
