@@ -389,7 +389,20 @@ func TestBrokenStream(t *testing.T) {
 // TestCheckAndStatus count what is there, and what is not.
 func TestCheckAndStatus(t *testing.T) {
 	t.Parallel()
-	// At its usual rate, repair can rebuild a corrupt shard before the check has read it.
+	h := checkAfterDamage(t)
+	// In one of some hundred runs the node mends a corrupt shard before the check has read it.
+	for try := 0; try < 2 && len(h.Bad) < 2*h.Segments; try++ {
+		t.Logf("%d bad shards in %d segments; again", len(h.Bad), h.Segments)
+		h = checkAfterDamage(t)
+	}
+	if h.Margin != 0 || h.Operators != 0 || h.Worst != 2 || len(h.Bad) != 2*h.Segments {
+		t.Errorf("two of four are bad: margin %d, operators %d, worst %d, %d bad of %d segments: %v", h.Margin, h.Operators, h.Worst, len(h.Bad), h.Segments, h.Bad)
+	}
+}
+
+// checkAfterDamage checks a healthy vault, and again after one of its four nodes was corrupted and one wiped.
+func checkAfterDamage(t *testing.T) vault.Health {
+	// Stewards are held back. No setting does that to a node that mends its own shards.
 	n := startNetwork(t, testnet.Config{Nodes: 4, Node: func(_ string, c *settings.Config) { c.RepairRate = 1 }})
 	m := createVault(t, n)
 	m.backup(makeTree(t, 4))
@@ -414,9 +427,7 @@ func TestCheckAndStatus(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if h.Margin != 0 || h.Operators != 0 || h.Worst != 2 || len(h.Bad) != 2*h.Segments {
-		t.Errorf("two of four are bad: margin %d, operators %d, worst %d, %d bad of %d segments: %v", h.Margin, h.Operators, h.Worst, len(h.Bad), h.Segments, h.Bad)
-	}
+	return h
 }
 
 // TestTooFewNodes refuses before anything is read, and says how many are missing.
