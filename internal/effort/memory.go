@@ -3,10 +3,18 @@ package effort
 import (
 	"flag"
 	"os"
+	"strings"
 )
 
-// Disk is the system's temporary folder, whatever InMemory does.
-var Disk = os.TempDir()
+// Disk is the system's temporary folder, whatever InMemory does, and never one below /dev.
+var Disk = diskDir()
+
+func diskDir() string {
+	if dir := os.TempDir(); !strings.HasPrefix(dir, "/dev/") {
+		return dir
+	}
+	return "/tmp"
+}
 
 // InMemory moves temporary folders to a file system in memory, if there is a large one. TestMain calls it
 // in packages that start many nodes, whose flushes take a third of the time. Benchmarks, and runs
