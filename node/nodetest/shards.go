@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"io"
 	"testing"
 
 	"holdfast/erasure"
@@ -27,7 +28,7 @@ func (b *Bench) WantRefused(s *Session, g storetest.Segment, want error) {
 	_, info := s.Info(ctx)
 	for what, err := range map[string]error{
 		"put": Put(ctx, s, Nonce, g, 1), "put again": Put(ctx, s, Nonce, g, 0), "get": get, "has": has, "receipt": receipt, "info": info,
-		"slice": s.Slice(ctx, Ref(g, 0), nil, 0, 1),
+		"slice": s.Slice(ctx, Ref(g, 0), io.Discard, 0, 1),
 	} {
 		if !errors.Is(err, want) {
 			b.T.Errorf("%s: %v; want %v", what, err, want)
