@@ -23,7 +23,7 @@ const proofGroups = 2
 // proofsAtOnce is how many shards one question is about.
 const proofsAtOnce = shardrpc.MaxChallenges / proofGroups
 
-// Expired has a new holder prove shards, and puts those into the trash that it has proved.
+// letGo has a new holder prove shards, and puts those into the trash that it has proved.
 func (m *MovedSweeper) letGo(ctx context.Context, chain ledger.Chain, node ident.PublicKey, keys []store.Key) error {
 	at := m.Prover(chain, node)
 	for len(keys) > 0 && ctx.Err() == nil {

@@ -125,12 +125,15 @@ func segmentsOf(keys []store.Key) (segments []ident.CID) {
 	return slices.Compact(segments)
 }
 
-// Expired removes one shard, if enough members whose clocks are past its time know
+// unknownNeeded is how many of n members must know nothing of a shard. One of two is not enough, though f is 0.
+func unknownNeeded(n int) int { return max(ledger.Proven(n), min(2, n)) }
+
+// letGo removes one shard, if enough members whose clocks are past its time know
 // nothing of it. Clocks are theirs, so that this node's own, if it is wrong, breaks
 // no promise. A member in doubt of its clock says that it is 0.
 func (r *ProvisionalSweeper) letGo(ctx context.Context, p *volume.Stores, charter ledger.Charter, k store.Key, v members.Verdict) error {
 	rec, known, err := p.Book.Get(k)
-	if err != nil || !known || v.UnknownAfter(rec.Until) < ledger.Proven(len(charter.Members)) {
+	if err != nil || !known || v.UnknownAfter(rec.Until) < unknownNeeded(len(charter.Members)) {
 		return err
 	}
 	gone, err := p.Book.RemoveProvisional(k, func() error {

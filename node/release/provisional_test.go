@@ -263,3 +263,17 @@ func TestStewardsPutsAreKept(t *testing.T) {
 		t.Error("it is gone")
 	}
 }
+
+// Of two members, one that lies while the other is down would have all other holders remove certified shards.
+func TestOneOfTwoMembersRemovesNothing(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 2)
+	k := b.MustPut(b.Session(), nodetest.Segment(t, 10_000, 1), 0)
+	b.Clock.Advance(book.Hold + time.Hour)
+	for _, says := range [][]ledger.State{{unknown}, {unknown, unknown}} {
+		must(t, newSweeper(b, &nodetest.FakeWitnesses{Vault: b.Vault, Says: b.Say(says...)}).Sweep(t.Context()))
+		if b.Has(k) != (len(says) == 1) {
+			t.Errorf("%d of 2 members know nothing: on the shelf %v", len(says), b.Has(k))
+		}
+	}
+}
