@@ -1,9 +1,11 @@
 package vault_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
@@ -36,9 +38,32 @@ func (m *merchant) voters() replica.Voters {
 	return s.Voters()
 }
 
+// askAgain makes a newer copy of a request, as anybody with the words can.
+func (m *merchant) askAgain(request ident.CID) ident.CID {
+	m.t.Helper()
+	s := m.open()
+	defer s.Close()
+	k, err := s.Requests.Case(m.t.Context(), request.Hex())
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	k.Request.Reason = "again"
+	signed, err := ledger.SignRequest(m.kit.Entropy.OwnerKey(), k.Request)
+	if err == nil {
+		_, err = s.Council().Tell(m.t.Context(), func(ctx context.Context, seat poll.Seat) error {
+			return seat.Request(ctx, s.Vault(), signed, k.Papers.Successor)
+		})
+	}
+	if err != nil {
+		m.t.Fatal(err)
+	}
+	return signed.CID()
+}
+
 // TestRescue: three of eight members lose their disks, one after the other. The first
 // loss is told; after the third no backup is possible, and all that is stored comes back.
-// With two guardians' approval the vault goes on, and nothing is sent again.
+// With two guardians' approval the vault goes on, and nothing is sent again. A newer request
+// for a rescue does not hold that up.
 func TestRescue(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
@@ -69,9 +94,13 @@ func TestRescue(t *testing.T) {
 		t.Fatalf("%+v, %v", out, err)
 	}
 	m.approve(out.Request, keys[0])
+	planted := m.askAgain(out.Request)
 	again, err := m.change(renew)
 	if !errors.Is(err, charters.ErrWaits) || again.Request != out.Request {
 		t.Fatalf("%+v, %v", again, err)
+	}
+	if named, err := m.change(charters.Change{Request: planted}); !errors.Is(err, charters.ErrWaits) || named.Request != planted {
+		t.Fatalf("by its ID: %+v, %v", named, err)
 	}
 	m.approve(out.Request, keys[2])
 	if next := m.changed(renew); next.Number != 3 {

@@ -40,7 +40,7 @@ func (chg *Changer) rescue(ctx context.Context, e seal.Entropy, c Change) (Chang
 	if err != nil {
 		return out, err
 	}
-	k, err := chg.askedRescue(ctx)
+	k, err := chg.askedRescue(ctx, c.Request, out.Rescue.Needed)
 	if err != nil {
 		return out, err
 	}
@@ -102,15 +102,29 @@ func (chg *Changer) canRescue(ctx context.Context, c Change) (Changed, error) {
 }
 
 // askedRescue finds the owner's open request for a rescue of the charter in force; the
-// zero value if there is none.
-func (chg *Changer) askedRescue(ctx context.Context) (requests.Case, error) {
+// zero value if there is none. Whoever has the words can add more. So it prefers the named one, then one
+// that has passed at enough members, then this machine's, and only then the newest.
+func (chg *Changer) askedRescue(ctx context.Context, named ident.CID, needed int) (requests.Case, error) {
 	cases, err := chg.requests.Cases(ctx)
-	for _, k := range cases {
-		if r := k.Request; r.Rescues() && r.By == chg.Charter().Owner && r.Charter == chg.Charter().CID() && k.State.Open() {
+	cases = slices.DeleteFunc(cases, func(k requests.Case) bool {
+		r := k.Request
+		return !r.Rescues() || r.By != chg.Charter().Owner || r.Charter != chg.Charter().CID() || !k.State.Open()
+	})
+	if len(cases) == 0 {
+		return requests.Case{}, err
+	}
+	if i := slices.IndexFunc(cases, func(k requests.Case) bool { return k.Request.CID() == named }); i >= 0 {
+		return cases[i], nil
+	}
+	if i := slices.IndexFunc(cases, func(k requests.Case) bool { return k.Says(ledger.StatePassed) >= needed }); i >= 0 {
+		return cases[i], nil
+	}
+	for _, k := range slices.Backward(cases) { // a later request can copy the nonce
+		if k.Request.Nonce == chg.nonceFor(k.Request.Successor) {
 			return k, nil
 		}
 	}
-	return requests.Case{}, err
+	return cases[0], nil
 }
 
 // askRescue has the members that have lost their votes keep the vault again and say that
