@@ -42,14 +42,6 @@ func (r *keyring) marked(public ident.PublicKey) bool {
 	return !errors.Is(err, fs.ErrNotExist)
 }
 
-// unmark removes the mark of a key that is destroyed.
-func (r *keyring) unmark(public ident.PublicKey) error {
-	if err := os.Remove(r.path(public) + markSuffix); !errors.Is(err, fs.ErrNotExist) {
-		return err
-	}
-	return nil
-}
-
 // markKeys adds the marks that earlier versions did not write. A full disk does not keep the store closed.
 func (s *Store) markKeys() {
 	for _, v := range s.vaults {

@@ -94,6 +94,9 @@ func openKeys(dir string, log *slog.Logger) (*keyring, error) {
 			log.Error("a vote key is lost: its file is damaged", "file", path, "error", err)
 			continue
 		}
+		if err == nil {
+			k, err = r.withTerms(k)
+		}
 		if err != nil {
 			return nil, fmt.Errorf("read vote key %.8s: %w", e.Name(), err)
 		}
@@ -182,7 +185,8 @@ func (k voteKey) expired(now time.Time) bool {
 	return now.Sub(k.made) > limit
 }
 
-func (r *keyring) write(k voteKey) error {
+// create writes the file of a new key: see keyterms.go.
+func (r *keyring) create(k voteKey) error {
 	p, err := wire.Encode(keyFile{keyFileVersion, k.vault, k.nonce, ledger.Millis(k.made), k.key.Seed(), k.from})
 	if err != nil {
 		return err
@@ -242,7 +246,7 @@ func (r *keyring) remove(public ident.PublicKey) error {
 		return fmt.Errorf("destroy vote key: %w", err)
 	}
 	delete(r.all, public)
-	return r.unmark(public)
+	return removeBeside(r.path(public))
 }
 
 // Key returns this node's word for a vote key of its own for a vault, signed with its

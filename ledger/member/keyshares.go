@@ -40,7 +40,7 @@ func (r *keyring) ask(k voteKey) (ident.PrivateKey, error) {
 	}
 	var err error
 	if k.key, err = ident.GenerateKey(rand.Reader); err == nil {
-		err = r.write(k)
+		err = r.create(k)
 	}
 	if err != nil {
 		return ident.PrivateKey{}, fmt.Errorf("make vote key: %w", err)
@@ -82,11 +82,7 @@ func (r *keyring) renew(k, asked voteKey) error {
 	if exempt {
 		k.from = ""
 	}
-	if err := r.write(k); err != nil {
-		return fmt.Errorf("keep vote key: %w", err)
-	}
-	r.all[k.key.Public()] = k
-	return nil
+	return r.update(k)
 }
 
 // exempt takes a key out of the limit if it was made for the succession that names it.
@@ -164,10 +160,9 @@ func (r *keyring) belong(vault ident.CID) error {
 	}
 	for _, k := range newest {
 		k.from = ""
-		if err := r.write(k); err != nil {
-			return fmt.Errorf("keep vote key: %w", err)
+		if err := r.update(k); err != nil {
+			return err
 		}
-		r.all[k.key.Public()] = k
 	}
 	return nil
 }
