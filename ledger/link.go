@@ -31,10 +31,15 @@ func ParseLink(p []byte) (Link, error) {
 	return l, nil
 }
 
-// Encode returns l's bytes, which are what stands in a member's file.
+// Encode returns l's bytes, which are what stands in a member's file. It refuses a link that is too
+// long for ParseLink: the body travels apart, so nothing else bounds the sum.
 func (l Link) Encode() ([]byte, error) {
 	l.V = version
-	return wire.Encode(l)
+	p, err := wire.Encode(l)
+	if err == nil && len(p) > MaxLink {
+		return nil, fmt.Errorf("encode link: %w: %d bytes of at most %d", ErrTooLarge, len(p), MaxLink)
+	}
+	return p, err
 }
 
 // Verify checks everything that is in l: the entry's signature and that it is of
