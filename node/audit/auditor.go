@@ -164,7 +164,7 @@ func (a *Auditor) Probe(ctx context.Context, b *Board) error {
 		all.Go(func() {
 			defer func() { <-free }()
 			if c := a.sign(ctx, at); c != Silent {
-				b.contact(at.node, c)
+				b.contactIn(at, c)
 			}
 		})
 	}
@@ -223,23 +223,16 @@ func (b *Board) closer(at place, alert int64) {
 	v.Alert = max(v.Alert-alert, 0)
 }
 
-// contact enters how a node took a question.
-func (b *Board) contact(node ident.PublicKey, c Contact) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	b.reach(node, ident.PublicKey{}).heard(c, b.rules.Now(), 3*b.rules.Every)
-}
-
 // suspects returns the nodes that did not answer, each with one of its vaults, and those that are
 // paused or gone and hold nothing of a vault any more. No round asks these, and repair gives them
-// nothing until they serve.
+// nothing until they serve, so each such vault asks for itself.
 func (b *Board) suspects() (all []place) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	seen := map[ident.PublicKey]bool{}
 	for at, v := range b.holders {
 		r := b.nodes[at.node]
-		if r == nil || seen[at.node] {
+		if r == nil || seen[at.node] && v.Shards > 0 {
 			continue
 		}
 		if r.Last == Silent || v.Shards == 0 && (r.Last == Paused || r.Up.seldom()) {

@@ -39,7 +39,7 @@ func (b *Board) judge(at place) Holder {
 	now, v := b.rules.Now(), *b.holders[at]
 	r := newReach(ident.PublicKey{}, now)
 	if known := b.nodes[at.node]; known != nil {
-		r = *known
+		r = known.confirmedBy(v.Reach)
 	}
 	h := Holder{
 		Node: at.node, Operator: r.Operator, Asked: moment(r.Asked), Proof: moment(v.proof()),

@@ -76,7 +76,7 @@ func TestOutagesHideNoLoss(t *testing.T) {
 				w.round()
 				gone("round", round)
 				d.down = nil
-				m.board.contact(h.key.Public(), Served) // a probe, or the audit of another vault
+				m.board.contactIn(place{w.vault.ID, h.key.Public()}, Served) // a probe, or the audit of another vault
 				gone("probe", round)
 			}
 		})

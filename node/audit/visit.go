@@ -275,7 +275,7 @@ func (w *visit) groupsOf(b *Board, shards []custody.Shard) (picks []pick) {
 // enter brings the round's findings to the board.
 func (w *visit) enter(b *Board) error {
 	if w.at.node != w.auditor.Me {
-		b.contact(w.at.node, w.contact)
+		b.contactIn(w.at, w.contact)
 	}
 	if w.contact == Served {
 		b.closer(w.at, w.alert)
