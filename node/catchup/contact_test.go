@@ -246,3 +246,25 @@ func TestVaultWithoutMembersHurriesNoRun(t *testing.T) {
 		t.Error("all vaults are pulled for one in which nobody answers")
 	}
 }
+
+// wordyPeer answers, but its requests are too large to arrive in time.
+type wordyPeer struct{ Peer }
+
+func (wordyPeer) Cases(context.Context, ident.CID, ident.CID) ([][]byte, error) {
+	return nil, context.DeadlineExceeded
+}
+
+// A stolen device can make large requests, which all members then show in every run.
+func TestLargeRequestsStopNoRepair(t *testing.T) {
+	t.Parallel()
+	v := newVacancy(t)
+	v.peer = wordyPeer{v.peer}
+	v.restart()
+	for range 4 {
+		v.pull()
+		v.puller.Reached(t.Context(), v.Away.Vault.Charter, 4)
+		v.wait(time.Hour)
+	}
+	v.pull()
+	v.wantTakers("after a tenth of the grace", 1)
+}
