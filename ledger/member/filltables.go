@@ -181,8 +181,10 @@ func (x index) completeTable(id ident.CID, eff ledger.Effect) error {
 		}
 		if in.entry == id {
 			x.touchSegments(s.CID)
-		} else if err := x.put(contestedBucket, s.CID.Bytes(), []byte{}); err != nil {
-			return err
+		} else if x.get(contestedBucket, s.CID.Bytes()) == nil {
+			if err := x.put(contestedBucket, s.CID.Bytes(), []byte{}); err != nil {
+				return err
+			}
 		}
 	}
 	return x.putTable(id, eff)

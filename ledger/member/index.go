@@ -40,7 +40,7 @@ const (
 	heardBucket      = "heard"      // receipt CID, operator that counts it and this store does not -> holder's operator; operator -> how many
 	tablesBucket     = "tables"     // entry CID -> who holds the segments that it brings, see table.go
 	holdersBucket    = "holders"    // number -> holder; node and operator -> number; operator -> number of nodes
-	contestedBucket  = "contested"  // segment CID that more than one entry has brought
+	contestedBucket  = "contested"  // segment CID that more than one entry has brought -> entry CID and number of each other one
 	heldBucket       = "held"       // entry CID -> body, while it is in no file
 	unsettledBucket  = "unsettled"  // entry CID, certified and not among the files yet
 	undatedBucket    = "undated"    // entry CID that arrived while the clock was in doubt, see undated.go

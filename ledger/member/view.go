@@ -2,6 +2,7 @@ package member
 
 import (
 	"errors"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -80,16 +81,11 @@ func (v *view) Numbered(lane ident.PublicKey, upto ident.CID) (int64, bool) {
 
 // Introduced implements ledger.View.
 func (v *view) Introduced(segment ident.CID) bool {
-	in, ok, err := v.introduction(segment)
-	if err != nil || !ok {
-		return v.failed(err)
-	}
-	r, ok, err := v.entry(in.entry)
-	if err != nil || !ok {
-		return v.failed(err)
-	}
-	state, lane, err := v.index.state(segment)
-	return v.failed(err) || state == ledger.SegmentCertified && !v.replaced(r) || state == ledger.SegmentLocked && lane != v.lane
+	all, err := v.introductions(segment)
+	return v.failed(err) || slices.ContainsFunc(all, func(in introduction) bool {
+		state, r, err := v.stateOf(in.entry)
+		return v.failed(err) || state == ledger.SegmentCertified && !v.replaced(r) || state == ledger.SegmentLocked && r.Lane != v.lane
+	})
 }
 
 // replaced reports whether an entry would be void if the proposed one is certified.
