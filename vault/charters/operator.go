@@ -1,6 +1,7 @@
 package charters
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,7 +23,8 @@ var (
 const minOperatorPrefix = 6
 
 // FindOperator finds an operator by his public key, or, among the members and those
-// whose nodes are up, by his name or the beginning of his key.
+// whose nodes are up, by his name or the beginning of his key. The owner's key alone can rename
+// members, so a name that a member was given later hides no other operator who has or had it.
 func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicKey, error) {
 	if key, err := ident.ParsePublicKey(ref); err == nil {
 		return key, nil
@@ -34,10 +36,22 @@ func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicK
 			found = append(found, key)
 		}
 	}
+	first := map[ident.PublicKey]string{}
+	for _, c := range chg.Chain().Since(chg.Vault()) {
+		for _, m := range c.Members {
+			if _, stays := chg.Charter().Member(m.Operator); stays {
+				first[m.Operator] = cmp.Or(first[m.Operator], m.Name)
+			}
+		}
+	}
+	for operator, name := range first {
+		take(name, operator)
+	}
+	unknown := len(found) == 0
 	for _, m := range chg.Charter().Members {
 		take(m.Name, m.Operator)
 	}
-	if len(found) == 0 {
+	if unknown {
 		nodes, err := chg.Host.Nodes(ctx)
 		if err != nil && len(nodes) == 0 {
 			return ident.PublicKey{}, fmt.Errorf("%w: %w", poll.ErrNetwork, err)
