@@ -101,3 +101,23 @@ func TestRenewalAdoptsNoRequestWithOldKeys(t *testing.T) {
 		t.Error("the same command makes another request")
 	}
 }
+
+// A member gives a new key, and loses it before the change is completed.
+func TestRenewalNamesAKeyLostDuringTheWait(t *testing.T) {
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createOn(t, n, 0)
+	renew := charters.Change{Renew: true, RequestOnly: true, Alter: func(c *ledger.Charter) error { c.Retention = 400 * 24 * 3600; return nil }}
+	if out, err := m.change(renew); err != nil || !out.Request.Defined() {
+		t.Fatalf("%+v, %v", out, err)
+	}
+	loseVotes(t, n, "node-2")
+	renew.RequestOnly = false
+	if out, err := m.change(renew); !out.Done || !errors.Is(err, charters.ErrNotRenewed) || !strings.Contains(err.Error(), "op-2") {
+		t.Fatalf("done %v: %v", out.Done, err)
+	}
+	m.changed(renew)
+	if v := m.voters(); len(v.Lost) != 0 {
+		t.Errorf("after the second renewal: %+v", v)
+	}
+}

@@ -116,7 +116,10 @@ func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Chang
 	if err := chg.settleIn(ctx, e); err != nil || !c.Renew {
 		return out, err
 	}
-	return out, p.renewal.after()
+	if err := p.renewal.after(); err != nil {
+		return out, err
+	}
+	return out, chg.checkBack(ctx)
 }
 
 // Planned is a successor on its way.

@@ -1,6 +1,7 @@
 package charters
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -73,6 +74,31 @@ func (r renewal) before() error {
 func (r renewal) after() error {
 	if len(r.left) > 0 {
 		return fmt.Errorf("%w: %s", ErrNotRenewed, strings.Join(r.left, "; "))
+	}
+	return nil
+}
+
+// checkBack names the members that cannot vote under a new charter, by their answers to the last Sync.
+// One may have lost its new key during the wait, and a rescue need not give each one a key.
+func (chg *Changer) checkBack(ctx context.Context) error {
+	var lost []ledger.Member
+	for _, l := range chg.Voters().Lost {
+		if m, ok := chg.Charter().Member(l.Operator); ok {
+			lost = append(lost, m)
+		}
+	}
+	if len(lost) == 0 {
+		return nil
+	}
+	// One that has only missed the charter answers in the same way.
+	poll.Gather(ctx, lost, poll.Wait{Enough: len(lost), Limit: poll.AskLimit}, func(ctx context.Context, m ledger.Member) (struct{}, error) {
+		return struct{}{}, chg.handLane(ctx, m, chg.Charter().Owner)
+	})
+	if _, err := chg.Sync(ctx); err != nil {
+		return err
+	}
+	if v := chg.Voters(); len(v.Lost) > 0 {
+		return fmt.Errorf("%w: %s", ErrNotRenewed, v.Names())
 	}
 	return nil
 }

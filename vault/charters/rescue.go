@@ -68,7 +68,10 @@ func (chg *Changer) rescue(ctx context.Context, e seal.Entropy, c Change) (Chang
 		out.Rescue.Certain = false
 		chg.Warn("too few members took part in the rescue to prove that no backup was left out: compare holdfast snapshots")
 	}
-	return out, chg.settleIn(ctx, e)
+	if err := chg.settleIn(ctx, e); err != nil {
+		return out, err
+	}
+	return out, chg.checkBack(ctx)
 }
 
 // rescuedForCertain reports whether the rescue that brought the charter in force has enough

@@ -2,6 +2,7 @@ package devices
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 
@@ -30,7 +31,7 @@ func (reg *Registry) closeLane(ctx context.Context, e seal.Entropy, device ident
 	if err == nil {
 		_, err = reg.charters.Change(ctx, e, charters.Change{Renew: true})
 	}
-	if err != nil {
+	if err != nil && !errors.Is(err, charters.ErrNotRenewed) { // with that the charter is in force
 		return false, left, err
 	}
 	return true, nil, nil
