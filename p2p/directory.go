@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"cmp"
 	"slices"
 	"sync"
 	"time"
@@ -22,7 +23,7 @@ type Node struct {
 	Skew        time.Duration // its clock less ours, when it last answered
 }
 
-// maxNodes bounds the directory: beyond it one of the operator with the most nodes goes.
+// maxNodes bounds the directory: see evict.
 const maxNodes = 4096
 
 // directory remembers nodes, by node key. It believes what it is given: callers
@@ -36,6 +37,7 @@ type entry struct {
 	Node
 	learned []string  // addresses from a configuration: kept whatever the node says
 	conn    string    // connection on which hellos were exchanged
+	source  string    // subnet of that connection; "" if there has been none
 	failed  time.Time // when it last did not answer; zero if it has since
 	sought  time.Time // when its record was last looked up because it could not be reached
 	refusal string    // why it lets this host not in, as it said last; "" if it does
@@ -56,31 +58,36 @@ func (d *directory) at(key ident.PublicKey) *entry {
 	return e
 }
 
-// evict forgets a node that nobody configured: of the operator with the most of them, the
-// one not seen for longest. However many nodes an operator certifies, they take the places
-// of each other.
+// recordPlaces is how many nodes that have never said hello count toward no crowd: one whose record
+// was just read is about to be dialled.
+const recordPlaces = maxNodes / 16
+
+// evict forgets a node that nobody configured: of the operator or subnet with the most of them, the
+// one not seen for longest. Operators can be invented, and one operator can have many subnets.
+//
+// SPEC: Above 4,096 known nodes, the operator or subnet with the most loses one.
 func (d *directory) evict() {
-	count := make(map[ident.PublicKey]int)
+	ofOperator, ofSource := map[ident.PublicKey]int{}, map[string]int{"": -recordPlaces}
 	for _, e := range d.nodes {
 		if len(e.learned) == 0 {
-			count[e.Certificate.Operator]++
+			ofOperator[e.Certificate.Operator]++
+			ofSource[e.source]++
 		}
 	}
-	var oldest ident.PublicKey
-	var from *entry
+	var goes ident.PublicKey
+	var mostCrowd, mostOwn int
+	var oldest time.Time
 	for key, e := range d.nodes {
 		if len(e.learned) > 0 {
 			continue
 		}
-		more := 0
-		if from != nil {
-			more = count[e.Certificate.Operator] - count[from.Certificate.Operator]
-		}
-		if from == nil || more > 0 || more == 0 && e.Seen.Before(from.Seen) {
-			oldest, from = key, e
+		own := ofOperator[e.Certificate.Operator]
+		crowd := max(own, ofSource[e.source])
+		if cmp.Or(crowd-mostCrowd, own-mostOwn, oldest.Compare(e.Seen)) > 0 {
+			goes, mostCrowd, mostOwn, oldest = key, crowd, own, e.Seen
 		}
 	}
-	delete(d.nodes, oldest)
+	delete(d.nodes, goes)
 }
 
 // put records what a node said on a connection, or what its record says (conn "").
@@ -107,6 +114,15 @@ func (d *directory) put(n Node, conn string, now time.Time) (known Node, first b
 		e.conn, e.failed, e.refusal = conn, time.Time{}, ""
 	}
 	return e.Node, first
+}
+
+// seenAt notes the subnet in which a node has said hello.
+func (d *directory) seenAt(key ident.PublicKey, source string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if e := d.nodes[key]; e != nil {
+		e.source = source
+	}
 }
 
 // learn adds addresses of a node that may not have been seen yet.
