@@ -4,6 +4,7 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -103,4 +104,27 @@ func follow(t *testing.T, vault ident.CID, from, to *member.Store, lanes ...iden
 	for _, r := range must(from.Released(vault, 1, 100)) {
 		mustNot(t, to.Release(vault, r.Cert))
 	}
+}
+
+// Any device or node of the vault can ask a member about its loss, also just before a release reaches it.
+func TestAskingForALossBlocksNoUndo(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t, atOnce)
+	one := c.add("one", 1)
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	mustNot(t, c.stores[3].Close())
+	must(member.Rebuild(c.config(3)))
+	c.stores[3] = open(t, c.config(3))
+
+	c.wait(day)
+	release := c.vault.Release(request, one.Segments()...)
+	cert := c.certify(release, 0, 1, 2)
+	c.wait(time.Second)
+	must(c.stores[3].Loss(c.id(), ledger.KeyNonce(c.vault.Charter.CID())))
+	c.tell(cert)
+	c.succeed(c.renewal(3), false, 0, 1, 2)
+	follow(t, c.id(), c.stores[0], c.stores[3], c.owner.Key.Public())
+	_, err := c.stores[3].Undo(c.id(), c.vault.Undo(c.vault.Owner, ident.SumDagCBOR(release)))
+	mustNot(t, err)
 }

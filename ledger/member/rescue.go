@@ -33,7 +33,14 @@ func (s *Store) Loss(vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 	if err != nil {
 		return ident.Signed{}, err
 	}
-	if err := v.write(func(x index) error { return x.putForgotten(m.Vote, ledger.Millis(s.cfg.Now())) }); err != nil {
+	err = v.write(func(x index) error {
+		// Any device can ask, and a later date would keep this member from undoing releases since the loss.
+		if x.forgottenKey() == m.Vote && x.number(aboutLoss) != 0 {
+			return nil
+		}
+		return x.putForgotten(m.Vote, ledger.Millis(s.cfg.Now()))
+	})
+	if err != nil {
 		return ident.Signed{}, fmt.Errorf("retire vote key: %w", err)
 	}
 	v.forgotten.Store(&m.Vote)
