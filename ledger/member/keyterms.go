@@ -16,7 +16,7 @@ import (
 
 const termsSuffix = ".terms"
 
-// termsFile overrides the same fields of a keyFile.
+// termsFile updates the same fields of a keyFile.
 type termsFile struct {
 	V    uint64 `cbor:"v"`
 	Made int64  `cbor:"made"`
@@ -45,7 +45,11 @@ func (r *keyring) withTerms(k voteKey) (voteKey, error) {
 	}
 	var f termsFile
 	if err == nil && wire.DecodeVersion(p, keyFileVersion, &f) == nil {
-		k.made, k.from = ledger.Time(f.Made), f.From
+		// Terms only improve, and an earlier version may have written better ones into the key's file.
+		k.made = ledger.Time(max(f.Made, ledger.Millis(k.made)))
+		if f.From == "" {
+			k.from = ""
+		}
 	}
 	return k, nil
 }

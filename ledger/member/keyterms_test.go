@@ -79,3 +79,28 @@ func TestChangedTermsOfAKeyOutlastARestart(t *testing.T) {
 		t.Errorf("%d keys with their first terms, want 1", n)
 	}
 }
+
+// An earlier version ignores the terms, and writes newer ones into the key's file.
+func TestStaleTermsTakeNothingFromAKey(t *testing.T) {
+	t.Parallel()
+	v, now := ledgertest.NewVault("keys", 1), ledgertest.Start()
+	cfg := config(t.TempDir(), v, 0)
+	cfg.Now = func() time.Time { return now }
+	s := open(t, cfg)
+	keys := filepath.Join(cfg.Dir, "keys", strings.Repeat("?", 64))
+	must(s.Key(v.ID(), [16]byte{1}, "owner"))
+	now = now.Add(2 * member.PendingKey)
+	must(s.Key(v.ID(), [16]byte{1}, "owner"))
+	stale := must(os.ReadFile(must(filepath.Glob(keys + ".terms"))[0]))
+	now = now.Add(2 * member.PendingKeyOfVault)
+	must(s.Key(v.ID(), [16]byte{1}, "")) // the first key has expired
+	must(0, s.Close())
+	must(0, os.WriteFile(must(filepath.Glob(keys))[0]+".terms", stale, 0o600))
+
+	s = open(t, cfg)
+	limited := s.PendingKeys()
+	must(0, s.SweepKeys())
+	if n := len(must(filepath.Glob(keys))); n != 1 || limited != 0 {
+		t.Errorf("%d keys, %d within the limit; want one outside it", n, limited)
+	}
+}
