@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
 
@@ -14,10 +15,15 @@ import (
 // order of their numbers, whatever else of the owner's lane is here: the chain says what
 // is valid, and the lanes follow it.
 
-// chain returns the charters that are kept, from the first on.
+const linkVersion = 1
+
+// chain returns the charters that are kept, from the first on. Only Append judges them, as it did when
+// they came: earlier versions stored links that are too long for ParseLink, and one of a stranger's vault
+// would keep the store closed for all others.
 func (x index) chain(chain ledger.Chain) (ledger.Chain, error) {
 	err := x.bucket(chartersBucket).ForEach(func(_, p []byte) error {
-		l, err := ledger.ParseLink(p)
+		var l ledger.Link
+		err := wire.DecodeVersion(p, linkVersion, &l)
 		if err == nil {
 			chain, err = chain.Append(l)
 		}

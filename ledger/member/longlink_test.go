@@ -2,10 +2,16 @@ package member_test
 
 import (
 	"encoding/binary"
+	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 
+	bolt "go.etcd.io/bbolt"
+
 	"holdfast/internal/effort"
+	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )
@@ -50,4 +56,15 @@ func TestSuccessionThatCannotBeReadAgainIsRefused(t *testing.T) {
 	err := w.stores[0].Adopt(v.ID(), link)
 	w.reopen(0)
 	wantErr(t, err, ledger.ErrTooLarge)
+
+	// Earlier versions have stored such a link, and the upgrade is the first start after that.
+	mustNot(t, w.stores[0].Close())
+	db := must(bolt.Open(filepath.Join(dir, database), 0o600, &bolt.Options{NoSync: true}))
+	stored := must(wire.Encode(link))
+	mustNot(t, errors.Join(db.Update(func(tx *bolt.Tx) error {
+		return tx.Bucket(v.ID().Bytes()).Bucket([]byte("charters")).Put(binary.BigEndian.AppendUint64(nil, 2), stored)
+	}), db.Close(), os.WriteFile(filepath.Join(dir, v.ID().Hex(), "charter", "2.link"), stored, 0o600)))
+	if got := must(open(t, config(dir, v, 0)).Chain(v.ID())).Len(); got != 2 {
+		t.Errorf("%d charters, want 2", got)
+	}
 }
