@@ -10,11 +10,8 @@ import (
 
 // checkSnapshot holds the rules of a commit.
 func checkSnapshot(v View, p Proposal, e Entry, eff Effect, b SnapshotBody, now time.Time) error {
-	for _, s := range eff.Segments {
-		// SPEC: A segment may be introduced once in a vault.
-		if v.Introduced(s.CID) {
-			return fmt.Errorf("segment %s: %w", s.CID, ErrIntroduced)
-		}
+	if err := checkNew(v, p, e, eff.Segments); err != nil {
+		return err
 	}
 	ch := v.Charter()
 	verify := VerifyNodeCertificate
@@ -46,6 +43,22 @@ func checkSnapshot(v View, p Proposal, e Entry, eff Effect, b SnapshotBody, now 
 		return err
 	}
 	return checkClosing(v, p, e, set)
+}
+
+// checkNew holds that no other entry has brought the segments. An entry that was certified before is
+// exempt, since its lane cannot give it up: its voters refuse every rival for as long as it may come again.
+//
+// SPEC: A segment may be introduced once in a vault.
+func checkNew(v View, p Proposal, e Entry, segments []Segment) error {
+	if p.bound == e.CID() {
+		return nil
+	}
+	for _, s := range segments {
+		if v.Introduced(s.CID) {
+			return fmt.Errorf("segment %s: %w", s.CID, ErrIntroduced)
+		}
+	}
+	return nil
 }
 
 // checkClosing holds that nothing the entry refers to is being released. An entry that

@@ -89,3 +89,36 @@ func TestVoidHeadTakesNoSegment(t *testing.T) {
 		})
 	}
 }
+
+// A stolen device locks the segment of another device's commit at member 0. A liar (3) helps to certify the
+// commit, has the writer open one more attempt while member 0 is away, and falls silent. The lane is now
+// bound to that entry, and goes on only with the vote of member 0.
+func TestForeignLockBlocksNoBoundEntry(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t, atOnce)
+	thief, mine := c.device("thief"), c.lane.Snapshot("mine", 1)
+	stolen := copied(thief, mine)
+	must(c.propose(0, stolen))
+	_, err := c.propose(0, mine)
+	wantErr(t, err, ledger.ErrIntroduced)
+
+	cert := c.again(c.lane, mine, 1, c.reports(c.lane, mine, 1, 1, 2, 3), 1, 2, 3)
+	c.world.certify(cert, 1, 2)
+	reports := c.reports(c.lane, mine, 2, 1, 2, 3)
+	mustNot(t, c.stores[0].Adopt(c.id(), ledger.Link{V: 1, Entry: mine.Signed, Body: mine.Body, Cert: cert}))
+	_, err = c.stores[1].Certify(c.id(), cert)
+	wantErr(t, err, ledger.ErrAttempt)
+
+	acks := c.world.certify(c.again(c.lane, mine, 2, reports, 0, 1, 2), 0, 1, 2)
+	c.lane.Advance(mine)
+	next := c.lane.Snapshot("next", 1)
+	next.Proposal = c.lane.Above(next, acks...)
+	c.run(c.lane, next, 0, 1, 2)
+
+	// A later attempt alone exempts nothing.
+	proposal := thief.Again(stolen, 1, c.reports(thief, stolen, 1, 0, 1, 3)...)
+	for i := range 3 {
+		_, err := c.stores[i].Propose(c.id(), proposal, stolen.Signed, stolen.Body)
+		wantErr(t, err, ledger.ErrIntroduced)
+	}
+}
