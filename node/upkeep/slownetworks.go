@@ -16,16 +16,27 @@ import (
 //
 // SPEC: a repair has five minutes. If it takes half a minute, what its network has brought is
 // repaired beside the others for as long as a silent holder is waited for, with as much time
-// as it takes; those first that have held others up the longest time ago.
+// as it takes; those first that have held others up the longest time ago. Coming first for half an
+// hour holds them up too: repairs that are just not slow could fill every shift.
 
-const jobLimit = 5 * time.Minute
+const (
+	jobLimit = 5 * time.Minute
+	slowTurn = 30 * time.Minute
+)
+
+// slowNetwork is a network whose repairs have been slow.
+type slowNetwork struct {
+	until  time.Time // it counts as slow
+	heldUp time.Time // when it last held others up
+	first  time.Time // when it first began a shift after that; zero if it has not
+}
 
 // slowWork is what a steward does beside its other work. The steward's lock guards slow and jobs.
 type slowWork struct {
 	crew *repair.Crew
 	loop *bg.Loop
-	slow map[string]time.Time // networks, until then
-	jobs []repair.Job         // of the newest plan
+	slow map[string]slowNetwork
+	jobs []repair.Job // of the newest plan
 }
 
 // RunSlow repairs the vaults of slow networks until ctx ends. It runs beside Run.
@@ -40,7 +51,7 @@ func (w *Steward) isSlow(ctx context.Context, vault ident.CID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for from := range groups {
-		w.slowWork.slow[from] = w.Now().Add(w.Rules.After)
+		w.slowWork.slow[from] = slowNetwork{until: w.Now().Add(w.Rules.After), heldUp: w.Now()}
 	}
 }
 
@@ -51,17 +62,22 @@ func (w *Steward) apart(ctx context.Context, jobs []repair.Job) (others []repair
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := w.Now()
-	maps.DeleteFunc(w.slowWork.slow, func(_ string, until time.Time) bool { return !now.Before(until) })
-	until := func(j repair.Job) time.Time { return w.slowWork.slow[from[j.Charter().ID()]] }
+	maps.DeleteFunc(w.slowWork.slow, func(_ string, n slowNetwork) bool { return !now.Before(n.until) })
+	for name, n := range w.slowWork.slow {
+		if !n.first.IsZero() && now.Sub(n.first) >= slowTurn {
+			w.slowWork.slow[name] = slowNetwork{until: n.until, heldUp: now}
+		}
+	}
+	network := func(j repair.Job) slowNetwork { return w.slowWork.slow[from[j.Charter().ID()]] }
 	w.slowWork.jobs = nil
 	for _, j := range jobs {
-		if !until(j).IsZero() {
+		if !network(j).until.IsZero() {
 			w.slowWork.jobs = append(w.slowWork.jobs, j)
 		} else {
 			others = append(others, j)
 		}
 	}
-	slices.SortStableFunc(w.slowWork.jobs, func(a, b repair.Job) int { return until(a).Compare(until(b)) })
+	slices.SortStableFunc(w.slowWork.jobs, func(a, b repair.Job) int { return network(a).heldUp.Compare(network(b).heldUp) })
 	if len(w.slowWork.jobs) > 0 {
 		w.slowWork.loop.Trigger()
 	}
@@ -131,7 +147,21 @@ func (w *Steward) workSlow(ctx context.Context) error {
 		return w.segmentBackedOff(segmentOf{vault, j.Segment.CID}) || slices.ContainsFunc(j.To, failed)
 	})
 	if len(jobs) > 0 {
+		w.comesFirst(ctx, jobs[0].Charter().ID())
 		w.work(ctx, w.slowWork.crew, jobs)
 	}
 	return nil
+}
+
+// comesFirst notes that a shift of the slow crew begins with a vault.
+func (w *Steward) comesFirst(ctx context.Context, vault ident.CID) {
+	groups, _ := w.networks.Group(ctx, []ident.CID{vault}) // none while the volume is paused
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for from := range groups {
+		if n, slow := w.slowWork.slow[from]; slow && n.first.IsZero() {
+			n.first = w.Now()
+			w.slowWork.slow[from] = n
+		}
+	}
 }

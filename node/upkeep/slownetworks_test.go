@@ -130,3 +130,36 @@ func TestNetworksHaveTheirTurns(t *testing.T) {
 		t.Errorf("%s becomes %s", names, order)
 	}
 }
+
+// A stranger's repairs that each end just before they count as slow must not fill every shift for a
+// day: a vault on a slow line would get one shift, and then wait behind the stranger again.
+func TestQuickRepairsDoNotKeepTheSlowCrew(t *testing.T) {
+	t.Parallel()
+	b, w, _ := newSteward(t)
+	var jobs []repair.Job
+	for _, from := range []string{"192.0.2.0/24", "198.51.100.0/24"} {
+		v := ledgertest.NewVault(from, 1)
+		must(t, b.Stores().Book.SetSource(v.ID(), from))
+		jobs = append(jobs, repair.Job{Vault: tried{charter: v.Charter, segments: make(chan ident.CID, 100)}})
+		w.report(repair.Result{Job: jobs[len(jobs)-1], Slow: true})
+		b.Clock.Advance(time.Second)
+	}
+	order := ""
+	for range 6 {
+		b.Clock.Advance(20 * time.Minute)
+		w.apart(t.Context(), jobs)
+		w.slowWork.jobs = w.slowWork.jobs[:1] // the first network has enough to fill a shift
+		first := w.slowWork.jobs[0]
+		must(t, w.workSlow(t.Context()))
+		if first.Charter().ID() == jobs[0].Charter().ID() {
+			order += "S"
+			continue
+		}
+		order += "v"
+		b.Clock.Advance(time.Minute)
+		w.report(repair.Result{Job: first, Slow: true})
+	}
+	if order != "SSvSSv" {
+		t.Errorf("in two hours the stranger and the vault have the shifts %s", order)
+	}
+}

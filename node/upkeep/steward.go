@@ -154,7 +154,7 @@ func NewSteward(config StewardConfig) *Steward {
 		Self: w.Keys.Cert.Node, Rate: w.Rules.rate, Limit: jobLimit, Log: w.Log, Began: w.began, Report: w.report, Moved: w.counters.carried,
 	})
 	w.networks = members.NewScheduler(w.Volume, w.Log)
-	w.slowWork = slowWork{crew: w.crew.Beside(), loop: bg.NewLoop("repair where nodes are slow", 0, w.workSlow, bg.Log(w.Log)), slow: map[string]time.Time{}}
+	w.slowWork = slowWork{crew: w.crew.Beside(), loop: bg.NewLoop("repair where nodes are slow", 0, w.workSlow, bg.Log(w.Log)), slow: map[string]slowNetwork{}}
 	every := min(max(w.Rules.After/stewardPart, stewardMin), stewardMax)
 	w.loop = bg.NewLoop("repair", every, w.runOnce, bg.Jitter(every/4), bg.Log(w.Log))
 	return w
