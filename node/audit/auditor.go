@@ -52,6 +52,9 @@ func (a *Auditor) Round(ctx context.Context, b *Board) error {
 	for v, err := range a.Vaults(ctx) {
 		if err == nil {
 			err = a.vault(ctx, b, v)
+			limited, cancel := context.WithTimeout(ctx, challengeLimit)
+			a.probe(limited, b, b.emptied(v.ID))
+			cancel()
 		}
 		errs = append(errs, err)
 	}
@@ -155,9 +158,15 @@ func (a *Auditor) ask(ctx context.Context, b *Board, visits []*visit) (answered 
 
 // Probe asks the suspects of all vaults whether they serve again, and nothing else.
 func (a *Auditor) Probe(ctx context.Context, b *Board) error {
+	a.probe(ctx, b, b.suspects())
+	return errors.Join(ctx.Err(), b.Flush())
+}
+
+// probe asks some holders for a sign of life, and enters those that give one.
+func (a *Auditor) probe(ctx context.Context, b *Board, places []place) {
 	var all sync.WaitGroup
 	free := make(chan struct{}, askAtOnce)
-	for _, at := range b.suspects() {
+	for _, at := range places {
 		if free <- struct{}{}; ctx.Err() != nil {
 			break
 		}
@@ -169,7 +178,6 @@ func (a *Auditor) Probe(ctx context.Context, b *Board) error {
 		})
 	}
 	all.Wait()
-	return errors.Join(ctx.Err(), b.Flush())
 }
 
 // sign asks a holder for a sign of life.
@@ -223,9 +231,22 @@ func (b *Board) closer(at place, alert int64) {
 	v.Alert = max(v.Alert-alert, 0)
 }
 
+// emptied returns the nodes that do not serve and hold nothing of a vault any more. Repair gives them
+// nothing until they serve, so the vault's round asks them: invented vaults can keep Probe busy for weeks.
+func (b *Board) emptied(vault ident.CID) (all []place) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	for at, v := range b.holders {
+		if r := b.nodes[at.node]; at.vault == vault && v.Shards == 0 && r != nil && (r.Last != Served || r.Up.seldom()) {
+			all = append(all, at)
+		}
+	}
+	return all
+}
+
 // suspects returns the nodes that did not answer, each with one of its vaults, and those that are
-// paused or gone and hold nothing of a vault any more. No round asks these, and repair gives them
-// nothing until they serve, so each such vault asks for itself.
+// paused or gone and hold nothing of a vault any more. Repair gives these nothing until they serve,
+// so each such vault asks for itself.
 func (b *Board) suspects() (all []place) {
 	b.mu.Lock()
 	defer b.mu.Unlock()

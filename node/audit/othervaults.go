@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 )
 
 // This file holds the rule that silence in one vault counts in no other. A question goes with its vault's
@@ -16,7 +17,11 @@ func (b *Board) contactIn(at place, c Contact) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	r, v := b.reach(at.node, ident.PublicKey{}), b.record(at)
-	if v.Reach == nil { // a board of an earlier version has it for all vaults together
+	switch {
+	case v.Reach != nil:
+	case v.Issued+v.Timeouts+v.Round == 0: // this is the vault's first question
+		v.Reach = &reach{Since: ledger.Millis(b.rules.Now())}
+	default: // a board of an earlier version has it for all vaults together
 		v.Reach = &reach{Asked: r.Asked, Last: r.Last, Since: r.Since, Down: r.Down, Excused: r.Excused, Up: slices.Clone(r.Up)}
 	}
 	v.Reach.Away, v.Reach.Absent = r.Away, r.Absent

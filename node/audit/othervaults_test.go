@@ -82,3 +82,37 @@ func TestInventedVaultsKeepNoHolderAway(t *testing.T) {
 		t.Errorf("%+v", got)
 	}
 }
+
+func TestNewVaultInheritsNoSilence(t *testing.T) {
+	w := newWorld(t, 3, 1, 2, 1<<10)
+	h, m := w.holders[2], w.members[0]
+	w.inventVaults(m, h)
+	w.pass(latestParts * uptimePart)
+	w.vault.ID = ident.SumDagCBOR([]byte("a new vault"))
+	w.round()
+	if got := w.of(m, h); got.State != ledger.HolderOK || got.Down != 0 {
+		t.Errorf("it has passed its first audit: %+v", got)
+	}
+}
+
+// Probes ask the silent nodes of all vaults in one line, which invented vaults can make weeks long.
+func TestEmptiedHolderWaitsForNoProbe(t *testing.T) {
+	w := newWorld(t, 3, 1, 2, 1<<10)
+	h, m := w.holders[2], w.members[0]
+	h.down = rpc.ErrTimeout
+	w.pass(2 * w.rules.RepairAfter)
+	emptied := custody.New()
+	for _, holder := range w.vault.Map.Holders() {
+		emptied.Holder(holder)
+	}
+	w.vault.Map = emptied
+	w.round()
+	if got := w.of(m, h); got.State != ledger.HolderGone {
+		t.Errorf("it is still down: %+v", got)
+	}
+	h.down = nil
+	w.round()
+	if got := w.of(m, h); got.State != ledger.HolderOK {
+		t.Errorf("it is back: %+v", got)
+	}
+}
