@@ -83,8 +83,7 @@ func (t *vaultPull) allMoves(ctx context.Context, charter ledger.Charter) {
 		}
 	}
 	switch {
-	case others == 0 && silent+1 != len(charter.Members): // the run has not come so far, which says nothing
-	case alone(charter, others) && len(t.heads) > 0: // members have answered, and then a page was too large for the line
+	case others == 0 && silent+1 != len(charter.Members): // the run has not come so far, or a page was too large: that says nothing
 	case alone(charter, others):
 		t.mu.Lock()
 		defer t.mu.Unlock()

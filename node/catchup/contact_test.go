@@ -268,3 +268,16 @@ func TestLargeRequestsStopNoRepair(t *testing.T) {
 	v.pull()
 	v.wantTakers("after a tenth of the grace", 1)
 }
+
+func TestLargeRequestsHideNoMove(t *testing.T) {
+	t.Parallel()
+	v := newVacancy(t)
+	honest := v.MoveOf(v.step, 5+6-v.takers()[0], vacantRow)
+	v.tell(v.There, honest, 3)
+	v.peer = wordyPeer{v.peer}
+	v.restart()
+	v.pull()
+	if got := v.moved(v.Away, v.step); !slices.Equal(got, []ident.CID{honest.Receipt.CID()}) {
+		t.Errorf("%v count, want the move that it has missed", got)
+	}
+}

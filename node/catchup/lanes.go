@@ -22,6 +22,7 @@ func (t *vaultPull) lanes(ctx context.Context, charter ledger.Charter, m ledger.
 	if err != nil {
 		return err
 	}
+	t.spoke = append(t.spoke, m.Node)
 	heads, err := ledger.VerifyHeads(signed, charter, m, t.nonce)
 	if err != nil {
 		return err

@@ -237,6 +237,7 @@ type vaultPull struct {
 	vault  ident.CID
 	nonce  [16]byte                 // of the heads that are asked for
 	heads  []ident.Signed           // what members answered
+	spoke  []ident.PublicKey        // nodes that answered with heads
 	left   int                      // entries that may still be taken
 	silent map[ident.PublicKey]bool // nodes that did not answer in this run
 
@@ -258,7 +259,8 @@ func (t *vaultPull) fromAll(ctx context.Context, charter ledger.Charter, step fu
 		cancel()
 		t.took[m.Node] += time.Since(began)
 		if err != nil {
-			t.silent[m.Node] = !late && errors.Is(err, members.ErrSilent)
+			// One page may be too large for the line. That must not hide the moves of a member that answers.
+			t.silent[m.Node] = !late && errors.Is(err, members.ErrSilent) && !slices.Contains(t.spoke, m.Node)
 			t.Log.Debug("not caught up with a member", "member", m.Name, "vault", t.vault.String(), "reason", err)
 		}
 	}
