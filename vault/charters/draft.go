@@ -111,23 +111,10 @@ type OwnKey struct {
 // it. One that was a member before and does not answer keeps its key; of a new one a key
 // is needed.
 func (chg *Changer) askKeys(ctx context.Context, next *ledger.Charter) (renewal, error) {
-	wait := poll.Wait{Enough: len(next.Members), Limit: poll.AskLimit}
-	answers := poll.Gather(ctx, next.Members, wait, func(ctx context.Context, m ledger.Member) (OwnKey, error) {
-		n, err := chg.Host.Node(ctx, m.Node)
-		if err != nil {
-			return OwnKey{}, err
-		}
-		signed, err := chg.Member(m).Key(ctx, chg.Vault(), ledger.KeyNonce(next.Prev))
-		if err != nil {
-			return OwnKey{}, err
-		}
-		p := ledger.KeyProof{Word: signed, Cert: n.Signed}
-		k, err := ledger.VerifyFreshKeyProof(p, chg.Charter(), chg.Options.Now())
-		if err == nil && (k.Operator != m.Operator || k.Node != m.Node) {
-			err = poll.ErrFork
-		}
-		return OwnKey{k.Vote, p}, err
-	})
+	if err := chg.prepareNewMembers(ctx, *next); err != nil {
+		return renewal{}, err
+	}
+	answers := poll.Gather(ctx, next.Members, poll.Wait{Enough: len(next.Members), Limit: poll.AskLimit}, chg.askKey)
 	lost := chg.Voters().Lost
 	RefuseTaken(next.Members, answers, mathrand.Perm(len(next.Members)), func(m ledger.Member) bool {
 		_, was := chg.Charter().MemberByNode(m.Node)
@@ -146,6 +133,26 @@ func (chg *Changer) askKeys(ctx context.Context, next *ledger.Charter) (renewal,
 		}
 	}
 	return renewalOf(lost, answers), nil
+}
+
+// askKey asks a node for its vote key for the successor of the charter in force.
+func (chg *Changer) askKey(ctx context.Context, m ledger.Member) (OwnKey, error) {
+	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	defer cancel()
+	n, err := chg.Host.Node(ctx, m.Node)
+	if err != nil {
+		return OwnKey{}, err
+	}
+	signed, err := chg.Member(m).Key(ctx, chg.Vault(), ledger.KeyNonce(chg.Charter().CID()))
+	if err != nil {
+		return OwnKey{}, err
+	}
+	p := ledger.KeyProof{Word: signed, Cert: n.Signed}
+	k, err := ledger.VerifyFreshKeyProof(p, chg.Charter(), chg.Options.Now())
+	if err == nil && (k.Operator != m.Operator || k.Node != m.Node) {
+		err = poll.ErrFork
+	}
+	return OwnKey{k.Vote, p}, err
 }
 
 // alike reports whether two charters of one vault say the same but for their place in

@@ -191,7 +191,7 @@ func (chg *Changer) timeliest(answers []poll.Answer[ledger.LossProof], need int)
 	return out
 }
 
-// ErrOtherKey says that members would refuse a rescue with a member's loss.
+// ErrOtherKey says that a member offers another vote key than the successor names.
 var ErrOtherKey = errors.New("its vote key differs from the one in the new charter")
 
 // LossOf asks a member, as the successor names it, for its word, and verifies it. One that does

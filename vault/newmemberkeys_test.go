@@ -1,0 +1,99 @@
+package vault_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/race"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/testnet"
+	"holdfast/vault/charters"
+	"holdfast/vault/requests"
+)
+
+// A stolen device in the owner's subnet can have every vote key evicted that counts toward that
+// subnet. A vault whose new members start without their keys can be beyond rescue.
+func TestKeysOfNewMembersOutlastTheWait(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, ctx := newNetwork(t, 5, 5), t.Context()
+	check := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	all := operatorsOf(t, n)
+	m := createOn(t, n, 0, all[:4]...)
+	guardians, appoint := appointing(t, m)
+	m.changed(appoint)
+	out, err := m.change(charters.Change{
+		Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[4]}, RequestOnly: true,
+		Alter: func(c *ledger.Charter) error { c.Retention = 60; return nil },
+	})
+	check(nil, err)
+	for _, name := range n.Names() {
+		if keys := keysWithinTheLimit(t, n.NodeDir(name)); len(keys) > 0 {
+			t.Errorf("%s: can be evicted: %v", name, keys)
+		}
+	}
+	m.approve(out.Request, guardians[0])
+	m.approve(out.Request, guardians[1])
+
+	// The new member loses its key all the same, and anybody asks it for another.
+	s := m.synced()
+	cases, err := s.Requests.Cases(ctx)
+	check(nil, err)
+	i := slices.IndexFunc(cases, func(k requests.Case) bool { return k.Request.CID() == out.Request })
+	next, err := ledger.VerifyNextCharter(cases[i].Papers.Successor, s.Charter())
+	check(nil, err)
+	late, _ := next.Member(all[4])
+	check(n.Break(ctx, testnet.Wipe, "operator="+late.Name))
+	check(n.Heal(ctx, "operator="+late.Name))
+	check(nil, s.Close())
+	s = m.synced()
+	check(s.Host.Node(ctx, late.Node))
+	check(s.Member(late).Key(ctx, s.Vault(), [16]byte{1}))
+	check(nil, s.Close())
+	if out, err := m.change(charters.Change{Request: out.Request}); !errors.Is(err, charters.ErrOtherKey) || out.Charter.Number != 2 {
+		t.Errorf("charter %d: %v", out.Charter.Number, err)
+	}
+}
+
+// keysWithinTheLimit returns the files of a node's keys for existing vaults that count toward a subnet.
+func keysWithinTheLimit(t *testing.T, node string) (paths []string) {
+	t.Helper()
+	type key struct {
+		Vault ident.CID `cbor:"vault,omitzero"`
+		From  string    `cbor:"from,omitempty"`
+	}
+	read := func(path string) (k key, exists bool) {
+		p, err := os.ReadFile(path)
+		if errors.Is(err, os.ErrNotExist) {
+			return k, false
+		}
+		if err := errors.Join(err, wire.Decode(p, &k)); err != nil {
+			t.Fatal(err)
+		}
+		return k, true
+	}
+	files, _ := filepath.Glob(filepath.Join(node, "volume", "ledger", "keys", "*"))
+	for _, path := range files {
+		if filepath.Ext(path) != "" {
+			continue
+		}
+		k, _ := read(path)
+		if terms, exists := read(path + ".terms"); exists {
+			k.From = terms.From
+		}
+		if k.Vault.Defined() && k.From != "" {
+			paths = append(paths, path)
+		}
+	}
+	return paths
+}
