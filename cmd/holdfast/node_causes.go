@@ -7,6 +7,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/ledger/member"
 	"holdfast/node/identity"
 	"holdfast/p2p"
 	"holdfast/store"
@@ -53,6 +54,8 @@ func nodeCauses() []cause {
 		{fs.ErrPermission, exitFailed, "run the command as the user that the node runs as, or as root; the files in the node's folder belong to that user (ls -l)"},
 		{identity.ErrDamagedKey, exitConfig, hintRestoreFile},
 		{identity.ErrDamagedCertificate, exitFailed, hintRestoreFile},
+		{member.ErrUnreadable, exitFailed, "if this began with an upgrade, run the earlier version. Otherwise move member.db away: " +
+			"the node rebuilds it, and votes again once each vault's owner has run holdfast vault change --renew"},
 		{p2p.ErrConfig, exitConfig, "correct the addresses or the name of the network in node.toml"},
 		{p2p.ErrUnreachable, exitNetwork, "check bootstrap in node.toml, and that those nodes are up"},
 	}

@@ -35,6 +35,9 @@ var (
 	// votes: it is missing, empty, damaged, another node's, or older than the files. See
 	// Rebuild.
 	ErrNoIndex = errors.New("the record of votes is lost")
+	// ErrUnreadable says that a record in the database cannot be decoded. It is not ErrNoIndex: this
+	// program may be at fault, and then an upgrade would cost every member its votes.
+	ErrUnreadable = errors.New("a record cannot be read")
 )
 
 // StateError is a refusal because of where a lane stands. Err is ledger.ErrBehind,

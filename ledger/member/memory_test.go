@@ -95,6 +95,28 @@ func TestCopyOfARunningDatabase(t *testing.T) {
 	wantErr(t, err, member.ErrNoIndex)
 }
 
+// A record that cannot be decoded costs no votes until the operator moves the database away.
+func TestUnreadableRecord(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 1)
+	mustNot(t, w.stores[0].Close())
+	path, id, cfg := filepath.Join(w.dirs[0], database), w.vault.ID().Bytes(), config(w.dirs[0], w.vault, 0)
+	db := must(bolt.Open(path, 0o600, nil))
+	mustNot(t, errors.Join(db.Update(func(tx *bolt.Tx) error {
+		return tx.Bucket(id).Bucket([]byte("releases")).Put(id, []byte{0xff})
+	}), db.Close()))
+	if _, err := member.Open(cfg); !errors.Is(err, member.ErrUnreadable) || errors.Is(err, member.ErrNoIndex) {
+		t.Fatalf("opened with %v", err)
+	}
+	mustNot(t, os.Remove(path))
+	_, err := member.Open(cfg)
+	wantErr(t, err, member.ErrNoIndex)
+	must(member.Rebuild(cfg))
+	if w.stores[0] = open(t, cfg); len(w.stores[0].All()) != 1 {
+		t.Error("the vault is not rebuilt")
+	}
+}
+
 // blank is a database that was made by a process that was killed at once.
 func blank(t *testing.T) []byte {
 	t.Helper()

@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/mapped"
+	"holdfast/internal/wire"
 )
 
 // Store is a member's memory. It is safe for concurrent use. Only one process has
@@ -129,13 +130,27 @@ func (s *Store) start(clean bool) error {
 		}
 		return errors.Join(b.Put([]byte(storeVersion), []byte{databaseVersion}), complete(tx))
 	})
-	if err == nil {
-		err = s.load()
+	if err != nil {
+		return s.unreadable(err)
 	}
-	if err == nil {
-		s.markKeys()
-		err = errors.Join(s.allowLanes(), s.letGoOld())
+	if err := s.load(); err != nil {
+		return err
 	}
+	return s.unreadable(s.resume(clean))
+}
+
+// unreadable makes ErrUnreadable of an error from a record that cannot be decoded.
+func (s *Store) unreadable(err error) error {
+	if errors.Is(err, wire.ErrMalformed) {
+		return fmt.Errorf("%s: %w: %w", filepath.Join(s.cfg.Dir, databaseName), ErrUnreadable, err)
+	}
+	return err
+}
+
+// resume completes in the loaded vaults what an earlier version or an unclean stop has left undone.
+func (s *Store) resume(clean bool) error {
+	s.markKeys()
+	err := errors.Join(s.allowLanes(), s.letGoOld())
 	if err == nil {
 		err = s.fill()
 	}
