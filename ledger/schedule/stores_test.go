@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/seeded"
@@ -25,13 +26,15 @@ type shop struct {
 	dirs   []string
 	limits func(*member.Config) // nil for those of every member
 	full   int                  // proposals that a limit has refused
+	passed time.Duration        // on all clocks, since ledgertest.Start
 }
 
 const liar = 3 // the member that has no store
 
 func newShop(t *testing.T, limits func(*member.Config)) *shop {
 	t.Helper()
-	s := &shop{t: t, vault: ledgertest.NewVault("schedule", 4), limits: limits}
+	vault := ledgertest.NewVault("schedule", 4).Change("schedule", func(c *ledger.Charter) { c.Retention, c.Cooling = 0, 0 })
+	s := &shop{t: t, vault: vault, limits: limits}
 	s.owner = s.vault.OwnerLane()
 	for i := range liar {
 		s.dirs = append(s.dirs, t.TempDir())
@@ -49,10 +52,12 @@ func newShop(t *testing.T, limits func(*member.Config)) *shop {
 	return s
 }
 
+func (s *shop) now() time.Time { return ledgertest.Start().Add(s.passed) }
+
 func (s *shop) open(i int) {
 	s.t.Helper()
 	m := s.vault.Members[i]
-	cfg := member.Config{Dir: s.dirs[i], Operator: m.Operator.Public(), Node: m.Node.Public(), Vote: m.Vote, Now: ledgertest.Start}
+	cfg := member.Config{Dir: s.dirs[i], Operator: m.Operator.Public(), Node: m.Node.Public(), Vote: m.Vote, Now: s.now}
 	if s.limits != nil {
 		s.limits(&cfg)
 	}
@@ -251,7 +256,7 @@ func (c clerk) take(f *facts, s subject, ack bool) error {
 func (c clerk) expected(err error) error {
 	for _, refusal := range []error{
 		nil, ledger.ErrStale, ledger.ErrBehind, ledger.ErrFork, ledger.ErrAttempt, ledger.ErrLocked, ledger.ErrUndecided,
-		ledger.ErrMismatch, ledger.ErrIntroduced, member.ErrUnknownEntry,
+		ledger.ErrMismatch, ledger.ErrIntroduced, ledger.ErrRefs, ledger.ErrClosing, member.ErrUnknownEntry,
 	} {
 		if c.limits != nil && errors.Is(err, member.ErrFull) {
 			c.full++
@@ -307,9 +312,8 @@ func TestForgedStoresNearLimits(t *testing.T) {
 	}
 }
 
-// forge plays one schedule in the lane of a device.
-func (s *shop) forge(lane *ledgertest.Lane, random *rand.Rand) *world {
-	s.t.Helper()
+// world returns a world of one lane, whose honest members are the stores.
+func (s *shop) world(lane *ledgertest.Lane, random *rand.Rand) (*world, *papers) {
 	w := newWorld(sound(4, 1), random)
 	p := &papers{
 		shop: s, lane: lane, steps: map[int]ledgertest.Step{}, lanes: map[int]*ledgertest.Lane{},
@@ -318,6 +322,13 @@ func (s *shop) forge(lane *ledgertest.Lane, random *rand.Rand) *world {
 	for m := range w.voters {
 		w.voters[m] = clerk{p, w.facts, m}
 	}
+	return w, p
+}
+
+// forge plays one schedule in the lane of a device.
+func (s *shop) forge(lane *ledgertest.Lane, random *rand.Rand) *world {
+	s.t.Helper()
+	w, _ := s.world(lane, random)
 	g := forger{lanes: 1, heights: 1 + random.Int64N(2), tries: 2 + random.Int64N(2), forks: 2}
 	for range 3 + random.IntN(6) {
 		g.campaign(w)
