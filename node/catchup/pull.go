@@ -1,6 +1,7 @@
 package catchup
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"log/slog"
@@ -208,13 +209,20 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, silent map[iden
 	}
 	t.allMoves(ctx, charter)
 	t.former(whole) // each has a time of its own
-	ctx, cancel = context.WithTimeout(whole, u.limit)
-	defer cancel()
-	t.undos(ctx, charter)
-	t.retryReleases(ctx)
-	t.followUndos(ctx, charter)
-	t.dropKeys(ctx, charter)
-	return t.left <= 0, ctx.Err()
+	// Open undos may use up their time in every run, so each of these has its own.
+	var late error
+	for _, step := range []func(context.Context){
+		func(ctx context.Context) { t.undos(ctx, charter) },
+		t.retryReleases,
+		func(ctx context.Context) { t.followUndos(ctx, charter) },
+		func(ctx context.Context) { t.dropKeys(ctx, charter) },
+	} {
+		ctx, cancel := context.WithTimeout(whole, u.limit)
+		step(ctx)
+		late = cmp.Or(late, ctx.Err())
+		cancel()
+	}
+	return t.left <= 0, late
 }
 
 func (u *Puller) charter(ctx context.Context, vault ident.CID) (c ledger.Charter, err error) {

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/members"
 	"holdfast/node/volume"
 )
 
@@ -106,9 +107,10 @@ func (t *vaultPull) followUndos(ctx context.Context, charter ledger.Charter) {
 }
 
 func (t *vaultPull) followUndo(ctx context.Context, charter ledger.Charter, r retried) error {
-	nonce, standings, err := t.standings(ctx, charter, r.release)
+	nonce, err := members.NewNonce()
 	if err != nil {
 		return err
 	}
+	standings := t.standings(ctx, charter, r.release, nonce, charter.Quorum())
 	return t.Volume.Use(ctx, func(p *volume.Stores) error { return p.Member.FollowUndo(t.vault, r.cert, nonce, standings) })
 }

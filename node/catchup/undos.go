@@ -3,6 +3,8 @@ package catchup
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
+	"sync/atomic"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -26,7 +28,12 @@ func (t *vaultPull) undos(ctx context.Context, charter ledger.Charter) {
 		open, err = p.Member.Undoing(t.vault)
 		return err
 	})
+	// Any number may stay open for good, and the time may run out: none must always come last.
+	rand.Shuffle(len(open), func(i, j int) { open[i], open[j] = open[j], open[i] })
 	for _, u := range open {
+		if ctx.Err() != nil {
+			break
+		}
 		if failed := t.undo(ctx, charter, u); failed != nil {
 			t.Log.Debug("an undo is still pending", "vault", t.vault.String(), "release", u.Release.String(), "reason", failed)
 		}
@@ -46,32 +53,48 @@ func (t *vaultPull) undo(ctx context.Context, charter ledger.Charter, u member.U
 	if !errors.Is(err, ledger.ErrNoQuorum) {
 		return err
 	}
-	nonce, standings, err := t.standings(ctx, charter, u.Release)
+	nonce, err := members.NewNonce()
 	if err != nil {
 		return err
 	}
+	var own []ident.Signed
+	_ = t.Volume.Use(ctx, func(p *volume.Stores) error { // without its own, the others may be enough
+		signed, err := p.Member.Standing(t.vault, nonce, []ident.CID{u.Release})
+		if err == nil {
+			own = append(own, signed)
+		}
+		return err
+	})
+	standings := t.standings(ctx, charter, u.Release, nonce, charter.Quorum()-len(own))
 	return t.Volume.Use(ctx, func(p *volume.Stores) error {
 		if err := p.Member.SettleUndoing(t.vault, u.Release, nonce, standings); !errors.Is(err, ledger.ErrNoQuorum) {
 			return err
 		}
-		if own, err := p.Member.Standing(t.vault, nonce, []ident.CID{u.Release}); err == nil {
-			standings = append(standings, own)
-		}
-		return p.Member.ResumeCustody(t.vault, u.Release, nonce, standings)
+		return p.Member.ResumeCustody(t.vault, u.Release, nonce, append(standings, own...))
 	})
 }
 
-// standings asks the other members about one release.
-func (t *vaultPull) standings(ctx context.Context, charter ledger.Charter, release ident.CID) (nonce [16]byte, out []ident.Signed, err error) {
-	if nonce, err = members.NewNonce(); err != nil {
-		return nonce, nil, err
-	}
+// standings asks the other members about one release, until enough of them report it undone. A liar can
+// bring a release for each segment, and must not be waited for with each.
+func (t *vaultPull) standings(ctx context.Context, charter ledger.Charter, release ident.CID, nonce [16]byte, enough int) (out []ident.Signed) {
+	ctx, done := context.WithCancel(ctx)
+	defer done()
+	var undone atomic.Int64
+	asked := []ident.CID{release}
 	for _, a := range members.AskAll(ctx, t.others(charter), func(ctx context.Context, m ledger.Member) (ident.Signed, error) {
-		return t.At(m.Node).Standing(ctx, t.vault, nonce, []ident.CID{release})
+		signed, err := t.At(m.Node).Standing(ctx, t.vault, nonce, asked)
+		if err != nil {
+			return signed, err
+		}
+		st, err := ledger.VerifyStanding(signed, charter, m, nonce, asked)
+		if err == nil && st.Charter == charter.CID() && st.States[0].State == ledger.ReleaseUndone && undone.Add(1) >= int64(enough) {
+			done()
+		}
+		return signed, err
 	}) {
 		out = append(out, a.Value)
 	}
-	return nonce, out, nil
+	return out
 }
 
 // words asks all members for their words, this one among them.

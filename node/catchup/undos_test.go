@@ -2,12 +2,15 @@ package catchup
 
 import (
 	"context"
+	"slices"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
 )
 
 // speaker is a member of whom only the words about one undo are heard.
@@ -146,4 +149,85 @@ func (u *Puller) undoAll(t *testing.T, vault ident.CID) {
 	charter, err := u.charter(t.Context(), vault)
 	must(t, err)
 	(&vaultPull{Puller: u, vault: vault}).undos(t.Context(), charter)
+}
+
+// witness is a member that serves, and reports every release as undone, unless it hangs over that.
+type witness struct {
+	Peer
+	speaker speaker
+	hangs   bool
+	stuck   []member.Undoing // about these it gives no answer that counts
+}
+
+func (w witness) Standing(ctx context.Context, vault ident.CID, nonce [16]byte, releases []ident.CID) (ident.Signed, error) {
+	if w.hangs {
+		<-ctx.Done()
+	}
+	if err := ctx.Err(); err != nil {
+		return ident.Signed{}, err
+	}
+	if slices.ContainsFunc(w.stuck, func(u member.Undoing) bool { return u.Release == releases[0] }) {
+		return ident.Signed{}, ledger.ErrClockDoubt
+	}
+	return w.speaker.Standing(ctx, vault, nonce, releases)
+}
+
+// A liar has each segment released by a certificate of its own, shows these after the request is undone,
+// and hangs over every question about them. The segments are audited and repaired again all the same.
+func TestManyHeldBackReleasesStayInCustody(t *testing.T) {
+	t.Parallel()
+	for name, row := range map[string]struct{ stuck, runs int }{
+		"in one run":                   {0, 1},
+		"behind others that are stuck": {16, 20},
+	} {
+		t.Run(name, func(t *testing.T) {
+			synctest.Test(t, func(t *testing.T) {
+				c := newCouple(t)
+				v, b := c.Away.Vault, c.Away
+				segments := c.holdBack(20)
+				open, err := b.Stores().Member.Undoing(v.ID())
+				must(t, err)
+				c.puller.At = func(node ident.PublicKey) Peer {
+					i := slices.IndexFunc(v.Members, func(m ledgertest.Member) bool { return m.Node.Public() == node })
+					return witness{c.peer, speaker{member: v.Members[i], vault: v, undone: true}, i == 0, open[:row.stuck]}
+				}
+				kept := 0
+				for run := 0; run < row.runs && kept < len(segments)-row.stuck; run++ {
+					_, _ = c.puller.pullVault(t.Context(), v.ID(), map[ident.PublicKey]bool{}) // its time may run out
+					m, err := b.Stores().Member.Custody(v.ID())
+					must(t, err)
+					kept = len(slices.DeleteFunc(slices.Clone(segments), func(s ident.CID) bool { _, ok := m.Find(s); return !ok }))
+				}
+				if want := len(segments) - row.stuck; kept != want {
+					t.Errorf("%d segments are in custody, want %d", kept, want)
+				}
+			})
+		})
+	}
+}
+
+// holdBack has a snapshot released and brought back. Then a withheld release arrives for each segment.
+func (c *couple) holdBack(segments int) []ident.CID {
+	t, v, b := c.T, c.Away.Vault, c.Away
+	step := c.Lane.Snapshot("one", segments)
+	_, err := c.puller.pullVault(t.Context(), v.ID(), map[ident.PublicKey]bool{}) // the device
+	must(t, err)
+	c.Adopt(b, c.Lane, step)
+	request := v.Request(v.Owner, ledger.RequestRelease, step.Entry.CID())
+	must(t, b.Ledgers.Request(t.Context(), v.ID(), request, ident.Signed{}))
+	release := func(segments ...ident.CID) ident.CID {
+		r := v.Release(request.CID(), segments...)
+		cert, made, err := ledger.NewReleaseCertificate(r, v.Consents(r, v.Charter.Quorum()), v.Charter)
+		must(t, err)
+		must(t, b.Ledgers.Release(t.Context(), v.ID(), cert))
+		return made.Released().CID()
+	}
+	id := release(step.Segments()...)
+	undo, _, err := ledger.NewUndoCertificate(id, v.Undone(id, v.Charter.Quorum()), v.Charter)
+	must(t, err)
+	must(t, b.Ledgers.Undone(t.Context(), v.ID(), undo))
+	for _, s := range step.Segments() {
+		release(s)
+	}
+	return step.Segments()
 }
