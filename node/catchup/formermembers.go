@@ -31,6 +31,9 @@ func (t *vaultPull) former(ctx context.Context) {
 		return // a paused volume
 	}
 	for _, step := range []func(context.Context, ledger.Charter, ledger.Member) error{t.releases, t.moves} {
+		for _, m := range former.Members {
+			delete(t.silent, m.Node) // a page of releases may be too large for the line
+		}
 		t.fromAll(ctx, former, func(ctx context.Context, m ledger.Member) error { return step(ctx, now, m) })
 	}
 }

@@ -130,3 +130,25 @@ func TestATarryingFormerMember(t *testing.T) {
 	}
 	t.Error("who comes behind him is never asked")
 }
+
+// slowReleases is a member whose pages of releases are too large for the line.
+type slowReleases struct{ Peer }
+
+func (slowReleases) Released(context.Context, ident.CID, int64, int) ([][]byte, error) {
+	return nil, context.DeadlineExceeded
+}
+
+func TestLargeReleasesHideNoMoveOfAFormerMember(t *testing.T) {
+	t.Parallel()
+	p := &past{couple: newCoupleOf(t, guardedVault(t))}
+	kept, _ := p.snapshot("kept")
+	must(t, p.puller.runOnce(t.Context()))
+	must(t, p.There.Ledgers.AddPlacement(t.Context(), p.There.Vault.ID(), p.repeat(kept, 3)))
+	placed := p.moved(p.There, kept)
+	p.leaveOut(3)
+	p.peer = slowReleases{p.peer}
+	must(t, p.puller.runOnce(t.Context()))
+	if got := p.moved(p.Away, kept); len(placed) != 1 || !slices.Equal(got, placed) {
+		t.Errorf("later placements %v, not %v", got, placed)
+	}
+}
