@@ -13,6 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault/charters"
+	"holdfast/vault/poll"
 	"holdfast/vault/requests"
 )
 
@@ -96,4 +97,42 @@ func keysWithinTheLimit(t *testing.T, node string) (paths []string) {
 		}
 	}
 	return paths
+}
+
+// Six members go on without two of them. Three do not, and are beyond rescue.
+func TestFewerMembersKeepAQuorum(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 6, 6)
+	all := operatorsOf(t, n)
+	m := createOn(t, n, 0)
+	guardians, appoint := appointing(t, m)
+	m.changed(appoint)
+	ask := func(remove []ident.PublicKey) charters.Change {
+		t.Helper()
+		out, err := m.change(charters.Change{Remove: remove, RequestOnly: true})
+		if err != nil {
+			t.Fatal(err)
+		}
+		m.approve(out.Request, guardians[0])
+		m.approve(out.Request, guardians[1])
+		return charters.Change{Request: out.Request}
+	}
+	shrink, other := ask(all[3:]), ask(all[:3])
+	for _, o := range all[:2] {
+		lost, _ := m.charter().Member(o)
+		if _, err := n.Break(t.Context(), testnet.Wipe, "operator="+lost.Name); err != nil {
+			t.Fatal(err)
+		}
+		if _, err := n.Heal(t.Context(), "operator="+lost.Name); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if out, err := m.change(shrink); !errors.Is(err, poll.ErrNoQuorum) || out.Charter.Number != 2 {
+		t.Fatalf("charter %d: %v", out.Charter.Number, err)
+	}
+	m.changed(other)
+	if v := m.voters(); v.Members != 3 || v.Able != 3 {
+		t.Errorf("%+v", v)
+	}
 }

@@ -112,6 +112,9 @@ func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Chang
 	if err := chg.checkNewMembers(ctx, p.next); err != nil {
 		return out, err
 	}
+	if err := chg.checkFewerMembers(ctx, p.next); err != nil {
+		return out, err
+	}
 	if err := chg.enact(ctx, e.OwnerKey(), p); err != nil {
 		return out, p.explain(err)
 	}
