@@ -124,7 +124,7 @@ func TestDrainReceipt(t *testing.T) {
 	word := func(i int, shards int64) ident.Signed {
 		m := v.Members[i]
 		s, err := ledger.SignHeld(m.Vote, ledger.Held{
-			Vault: v.ID(), Charter: v.Charter.CID(), Operator: m.Operator.Public(), Node: node, Clock: 1, Shards: shards, Bytes: shards,
+			Vault: v.ID(), Charter: v.Charter.CID(), Operator: m.Operator.Public(), Node: node, Clock: int64(i), Shards: shards, Bytes: shards,
 		})
 		must(t, err)
 		return s
@@ -141,9 +141,11 @@ func TestDrainReceipt(t *testing.T) {
 		must(t, err)
 		return path
 	}
-	r, err := VerifyReceipt(receipt(word(1, 0), word(2, 0), word(3, 0)))
-	if err != nil || len(r.Vaults) != 1 || r.Node != node.String() || !r.Time.Equal(ledger.Time(1)) {
-		t.Errorf("%+v, %v", r, err)
+	for _, repeated := range [][]ident.Signed{nil, {word(3, 0), word(3, 0)}} {
+		r, err := VerifyReceipt(receipt(append(repeated, word(1, 0), word(2, 0), word(3, 0))...))
+		if err != nil || len(r.Vaults) != 1 || r.Node != node.String() || !r.Time.Equal(ledger.Time(2)) {
+			t.Errorf("%d words repeated: %+v, %v", len(repeated), r, err)
+		}
 	}
 	for _, field := range []string{`"operator": "`, `"network": "`, `"node": "`} {
 		path := receipt(word(1, 0), word(2, 0), word(3, 0))

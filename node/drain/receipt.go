@@ -178,7 +178,9 @@ func (v VaultProof) verify(node ledger.NodeCertificate) (at time.Time, err error
 		if err != nil {
 			return at, err
 		}
-		words, clocks = append(words, h), append(clocks, h.Clock)
+		if !slices.ContainsFunc(words, func(w ledger.Held) bool { return w.Operator == h.Operator }) { // or one member could set the time
+			words, clocks = append(words, h), append(clocks, h.Clock)
+		}
 	}
 	if !ledger.Emptied(chain.Current(), words) {
 		return at, fmt.Errorf("%w: too few members confirm that nothing is left", ledger.ErrNoQuorum)
