@@ -129,4 +129,8 @@ func (a *app) printUndone(k requests.Case, releases int) {
 		return
 	}
 	a.printf("undid %s of request %s; its snapshots are back\n", plural(releases, "release"), k.ID()[:8])
+	a.say(hintAfterUndo)
 }
+
+// hintAfterUndo follows an undo, which asks the members and no holder.
+const hintAfterUndo = "shards in the trash are not audited or repaired; run holdfast check in an hour, when all holders have taken them back"

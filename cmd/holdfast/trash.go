@@ -213,6 +213,9 @@ func (a *app) undoTrash(ctx context.Context, t openTrash, refs []string) error {
 	}
 	back, err := t.takeBack(ctx, entries)
 	a.printTakenBack(back)
+	if len(back) > 0 && !a.json {
+		a.say(hintAfterUndo)
+	}
 	return cmp.Or(whoMayUndo(err), doubt)
 }
 
