@@ -3,6 +3,7 @@ package member
 import (
 	"errors"
 	"fmt"
+	"os"
 	"time"
 
 	"holdfast/internal/ident"
@@ -136,10 +137,21 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 		_, damage := v.readUndo(u.Release)
 		return v.healFile(v.dirs.undoPath(u.Release), certificate, damage)
 	}
-	if err := v.dirs.paidBy(payer{use: forObjecting}).write(v.dirs.undoPath(u.Release), certificate); err != nil {
+	if err := v.dirs.writeUndo(u.Release, certificate); err != nil {
 		return fmt.Errorf("keep undo: %w", err)
 	}
 	return v.upkeep(func(x index) error { return x.undone(u.Release, s.firstSight()) })
+}
+
+// writeUndo keeps an undo certificate. The owner's key can enrol devices whose vetoes use up its part of a share.
+//
+// SPEC: An undo certificate that takes no more blocks than its release's is never refused
+func (d dirs) writeUndo(release ident.CID, certificate []byte) error {
+	by := payer{use: forObjecting}
+	if info, err := os.Stat(d.releasePath(release)); err == nil && int64(len(certificate)) <= inBlocks(info.Size()) {
+		by.use = forUpkeep
+	}
+	return d.paidBy(by).write(d.undoPath(release), certificate)
 }
 
 // verifyUndo verifies an undo certificate under the charter that it names.

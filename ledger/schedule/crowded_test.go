@@ -13,7 +13,8 @@ import (
 )
 
 // Who has the owner's words can enrol any number of devices, and use up the space for vetoes and undos
-// with theirs. A member still gives its word for an undo, and that alone keeps holders from erasing.
+// with theirs. A member still gives its word for an undo, which keeps holders from erasing,
+// and keeps the certificate.
 func TestVetoesCrowdOutNoWordOfUndo(t *testing.T) {
 	t.Parallel()
 	s := newShop(t, func(c *member.Config) { c.Capacity = func() int64 { return 2 << 20 } })
@@ -69,5 +70,9 @@ func TestVetoesCrowdOutNoWordOfUndo(t *testing.T) {
 	signed := must(s.stores[0].Standing(v.ID(), nonce, []ident.CID{id}))
 	if got := must(ledger.VerifyStanding(signed, v.Charter, v.Charter.Members[0], nonce, []ident.CID{id})).States[0].State; got != ledger.ReleaseUndone {
 		t.Errorf("after the trash time the release has state %d", got)
+	}
+	undone, _, err := ledger.NewUndoCertificate(id, v.Undone(id, 3), v.Charter)
+	if err = errors.Join(err, s.stores[0].Undone(v.ID(), undone)); err != nil {
+		t.Errorf("the certificate of the undo: %v", err)
 	}
 }
