@@ -22,6 +22,8 @@ type Voter struct {
 	silent  bool
 	Nonce   *[16]byte // instead of the one asked with
 	Takes   ident.CID // a release that it takes back, whatever it says of others
+
+	Certifies ident.CID // a release that it confirms, likewise, unless it takes it back
 }
 
 // Quorum is a vault's members, who have certified releases.
@@ -117,6 +119,9 @@ func (w quorumWitness) Standing(_ context.Context, vault ident.CID, nonce [16]by
 	}
 	for _, r := range releases {
 		st := ledger.ReleaseStanding{Release: r, State: w.state}
+		if r == w.Certifies {
+			st.State = ledger.ReleaseCertified
+		}
 		if r == w.Takes {
 			st.State = ledger.ReleaseUndone
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"log/slog"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -171,6 +172,8 @@ func (r *Follower) follow(ctx context.Context, chain ledger.Chain) error {
 	if err := r.Doubt(); err != nil {
 		return err
 	}
+	// Any number may stay open for good, and the turn may end: none must always come last.
+	rand.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
 	for _, id := range ids {
 		err = errors.Join(err, r.followOne(ctx, chain, id))
 		if ctx.Err() != nil {
