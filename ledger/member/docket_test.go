@@ -300,6 +300,20 @@ func TestRebuildOfEarlierReleases(t *testing.T) {
 	}
 }
 
+// Policies respect a veto also after a renewal has made its request void.
+func TestRebuildKeepsVetoesOfVoidRequests(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t, atOnce)
+	c.opine(ledger.Veto, c.ask(ledger.RequestRelease, c.add("one", 1)), 0)
+	c.renew()
+	mustNot(t, c.stores[3].Close())
+	must(member.Rebuild(c.config(3)))
+	c.stores[3] = open(t, c.config(3))
+	if k := must(ledger.ParseCase(must(c.stores[3].Cases(c.id(), ident.CID{}))[0])); len(k.Vetoes) != 1 {
+		t.Errorf("%d vetoes, want 1", len(k.Vetoes))
+	}
+}
+
 // A database is rebuilt while the clock is set back. A reader that asks from its old number still
 // hears of the releases that arrive once the clock is right.
 func TestRebuildUnderAnEarlierClock(t *testing.T) {

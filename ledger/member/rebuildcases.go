@@ -116,7 +116,13 @@ func (b *rebuilder) opinion(stance ledger.Stance) func(*vault, ident.CID) error 
 			if err != nil {
 				return err
 			}
-			if err := v.checkOpinion(x, c, stance, o, b.store.cfg.Now()); err != nil {
+			// A veto was judged when it came. Policies still respect it once its request is void or its signer revoked.
+			if stance == ledger.Veto {
+				err = roomForOpinion(c, stance)
+			} else {
+				err = v.checkOpinion(x, c, stance, o, b.store.cfg.Now())
+			}
+			if err != nil {
 				return err
 			}
 			return v.opine(x, about.Request, opinionKey(about.Request, stance, o.By), s, b.store.cfg.Now())
