@@ -39,6 +39,7 @@ func addSnapshot(t *testing.T, cat *Catalog, device ident.PrivateKey, path strin
 	l := history.Link{CID: ident.SumDagCBOR(body), Time: ledgertest.Start().Add(time.Duration(height) * time.Hour), Entry: ledger.Entry{
 		Kind: ledger.KindSnapshot, Lane: device.Public(), Height: height, Body: ident.SumDagCBOR(body), Source: [16]byte{byte(height)},
 	}}
+	cat.History.Enrol(ledger.Grant{Device: device.Public()}, ident.Signed{})
 	cat.History.Add(l)
 	cat.History.CacheBody(l, body)
 	return l

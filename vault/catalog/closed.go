@@ -23,6 +23,8 @@ var (
 	ErrIllSealed = errors.New("its device encrypted it in a way that the vault's key cannot decrypt")
 	// ErrOlderKeys says that another machine may open it.
 	ErrOlderKeys = errors.New("the vault's key was changed before it was made, and this machine does not have the new one")
+	// ErrNotEnrolled says that nothing but the members' votes vouches for it.
+	ErrNotEnrolled = errors.New("its device is not enrolled in the vault")
 )
 
 // Open opens a snapshot if this machine can, and says in Closed why not. It fails where
@@ -56,8 +58,11 @@ func endsList(ctx context.Context, err error) bool {
 }
 
 // openSnapshot opens and verifies the sealed snapshot of an entry: it must be signed
-// by the lane that the entry belongs to.
+// by the lane that the entry belongs to, and that lane's device must be enrolled.
 func (cat *Catalog) openSnapshot(ctx context.Context, l history.Link) (snapshot.Snapshot, error) {
+	if _, enrolled := cat.History.Grants[l.Entry.Lane]; !enrolled {
+		return snapshot.Snapshot{}, ErrNotEnrolled
+	}
 	b, err := segments.SnapshotBody(ctx, cat.Replica, l)
 	if err != nil {
 		return snapshot.Snapshot{}, err

@@ -59,6 +59,7 @@ func TestMachineWithAnotherName(t *testing.T) {
 	} {
 		s := New(replicatest.New(t, v), nil)
 		s.Profile.Device, s.Profile.Identities = device, []seal.Identity{id}
+		s.History.Enrol(ledger.Grant{Device: device.Public()}, ident.Signed{})
 		bodies := map[string][]byte{}
 		bodyOf := func(host, path string) []byte {
 			if p := bodies[host+path]; p != nil {

@@ -40,9 +40,6 @@ func (rep *Replica) takePage(ctx context.Context, lane ident.PublicKey, page [][
 // verifyPage verifies the last link with its votes, and the others by its hashes. It adds
 // nothing to the history.
 func (rep *Replica) verifyPage(lane ident.PublicKey, page [][]byte) ([]history.Link, error) {
-	if _, ok := rep.History.Grants[lane]; !ok {
-		return nil, fmt.Errorf("%w: lane %s was never enrolled", poll.ErrFork, lane.Short())
-	}
 	last := len(page) - 1
 	top, err := rep.verifyLink(page[last])
 	if err != nil {

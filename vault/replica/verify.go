@@ -28,8 +28,9 @@ func (rep *Replica) readHistory() {
 }
 
 // takeIn verifies a link as it came from a member (or, with nil, from the cache) and
-// adds it to the history: the lane's signature, its place behind the head, the
-// device's enrolment, and the votes of a quorum.
+// adds it to the history: the lane's signature, its place behind the head, and the votes of a
+// quorum. The device need not be enrolled: honest members keep its lane when its enrolment is replaced,
+// and charters start after it. The catalog opens none of its snapshots.
 func (rep *Replica) takeIn(ctx context.Context, encoded []byte, from *ledger.Member) error {
 	l, err := rep.verifyLink(encoded)
 	if err != nil {
@@ -42,8 +43,6 @@ func (rep *Replica) takeIn(ctx context.Context, encoded []byte, from *ledger.Mem
 		if err := rep.applyOwner(ctx, l, from); err != nil {
 			return err
 		}
-	} else if _, ok := rep.History.Grants[l.Entry.Lane]; !ok {
-		return fmt.Errorf("%w: lane %s was never enrolled", poll.ErrFork, l.Entry.Lane.Short())
 	}
 	rep.History.Add(l)
 	if from != nil {
