@@ -2,6 +2,7 @@ package catchup
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"holdfast/internal/ident"
@@ -17,13 +18,18 @@ import (
 // FormerFor is how long former members are asked.
 const FormerFor = 30 * 24 * time.Hour
 
-// former takes in what was released, and where shards have moved, from former members.
+// former takes in what was released, and where shards have moved, from former members. They are asked
+// even if the lanes have had no time, so their moves wait for the entries that the charter starts after.
 func (t *vaultPull) former(ctx context.Context) {
 	var now, former ledger.Charter
 	err := t.Volume.Use(ctx, func(p *volume.Stores) error {
 		chain, err := p.Member.Chain(t.vault)
 		if err == nil {
 			now, former.Members = chain.Current(), chain.Former(t.Now().Add(-FormerFor))
+		}
+		if len(former.Members) > 0 {
+			_, why := p.Member.Heads(t.vault, t.nonce)
+			t.lags = errors.Is(why, ledger.ErrBehind)
 		}
 		return err
 	})

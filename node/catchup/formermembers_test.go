@@ -2,6 +2,7 @@ package catchup
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
 	"holdfast/node/nodetest"
 )
 
@@ -147,6 +149,35 @@ func TestLargeReleasesHideNoMoveOfAFormerMember(t *testing.T) {
 	placed := p.moved(p.There, kept)
 	p.leaveOut(3)
 	p.peer = slowReleases{p.peer}
+	must(t, p.puller.runOnce(t.Context()))
+	if got := p.moved(p.Away, kept); len(placed) != 1 || !slices.Equal(got, placed) {
+		t.Errorf("later placements %v, not %v", got, placed)
+	}
+}
+
+// A new member may need many runs for the lanes, and former members are asked in each of them.
+func TestMovesOfAFormerMemberWaitForTheLanes(t *testing.T) {
+	t.Parallel()
+	p := &past{couple: newCoupleOf(t, guardedVault(t))}
+	must(t, p.puller.runOnce(t.Context()))
+	v := p.There.Vault
+	kept, _ := p.snapshot("kept")
+	link, err := v.Link(kept).Encode()
+	must(t, err)
+	move := p.move(kept, 3)
+	p.tell(p.There, move, 3)
+	placed, before := p.moved(p.There, kept), v.Members
+	p.leaveOut(3)
+	for range movesPatience {
+		must(t, p.puller.runOnce(t.Context()))
+	}
+	must(t, p.Away.Ledgers.Adopt(t.Context(), v.ID(), link, kept.Body))
+	for _, m := range before[1:3] { // the other two that were left out: it takes three
+		err := p.Away.Stores().Member.AdoptPlacement(v.ID(), ledger.Placement{V: 1, Receipt: move.Receipt, Cert: move.Certificate}, m.Operator.Public(), nil)
+		if !errors.Is(err, member.ErrKept) {
+			t.Fatalf("%v; want %v", err, member.ErrKept)
+		}
+	}
 	must(t, p.puller.runOnce(t.Context()))
 	if got := p.moved(p.Away, kept); len(placed) != 1 || !slices.Equal(got, placed) {
 		t.Errorf("later placements %v, not %v", got, placed)

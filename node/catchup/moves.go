@@ -92,7 +92,7 @@ func (t *vaultPull) takeMoves(ctx context.Context, m ledger.Member, list []ledge
 			}
 		}
 		early := errors.Is(err, ledger.ErrCharter) || errors.Is(err, member.ErrNotYet)
-		if early && t.wait(at) || !early && !worthless(err) {
+		if early && (t.lags || t.wait(at)) || !early && !worthless(err) {
 			return err
 		}
 		t.Log.Debug("updated placement rejected", "vault", t.vault.String(), "receipt", pl.Receipt.CID().String(), "reason", err)

@@ -248,6 +248,7 @@ type vaultPull struct {
 	spoke  []ident.PublicKey        // nodes that answered with heads
 	left   int                      // entries that may still be taken
 	silent map[ident.PublicKey]bool // nodes that did not answer in this run
+	lags   bool                     // former members are asked, and entries of their time are missing here
 
 	took map[ident.PublicKey]time.Duration // how long nodes have been listened to
 }
