@@ -29,30 +29,37 @@ func pairKey(a ident.CID, rest []byte) []byte { return append(a.Bytes(), rest...
 // KeepRelease remembers a release durably. One that is known, or undone, stays as it
 // is.
 func (b *Book) KeepRelease(vault, release ident.CID, cert []byte) error {
-	return b.updateRelease(vault, release, func(k Release, known bool) (Release, bool) {
+	return b.updateRelease(vault, release, func(k Release, known bool) Release {
 		if known {
-			return k, true
+			return k
 		}
-		return Release{Cert: cert, Since: b.now().UnixMilli()}, true
+		return Release{Cert: cert, Since: b.now().UnixMilli()}
 	})
 }
 
 // UndoRelease remembers durably that a release was taken back.
 func (b *Book) UndoRelease(vault, release ident.CID) error {
-	return b.updateRelease(vault, release, func(k Release, known bool) (Release, bool) {
+	return b.updateRelease(vault, release, func(k Release, known bool) Release {
 		if !known {
 			k.Since = b.now().UnixMilli()
 		}
-		return Release{Undone: true, Since: k.Since}, true
+		return Release{Undone: true, Since: k.Since}
 	})
 }
 
-// DropRelease forgets a release that has nothing here any more.
-func (b *Book) DropRelease(vault, release ident.CID) error {
-	return b.updateRelease(vault, release, func(k Release, _ bool) (Release, bool) { return k, false })
+// DropReleases forgets releases that have nothing in the trash.
+func (b *Book) DropReleases(vault ident.CID, releases ...ident.CID) error {
+	return b.db.Update(func(tx *bbolt.Tx) error {
+		for _, id := range releases {
+			if err := tx.Bucket(bucketReleases).Delete(pairKey(vault, id.Bytes())); err != nil {
+				return fmt.Errorf("forget release %v: %w", id, err)
+			}
+		}
+		return nil
+	})
 }
 
-func (b *Book) updateRelease(vault, release ident.CID, f func(k Release, known bool) (Release, bool)) error {
+func (b *Book) updateRelease(vault, release ident.CID, f func(k Release, known bool) Release) error {
 	key := pairKey(vault, release.Bytes())
 	err := b.db.Update(func(tx *bbolt.Tx) error {
 		releases := tx.Bucket(bucketReleases)
@@ -63,11 +70,7 @@ func (b *Book) updateRelease(vault, release ident.CID, f func(k Release, known b
 				return err
 			}
 		}
-		k, keep := f(old, v != nil)
-		if !keep {
-			return releases.Delete(key)
-		}
-		p, err := wire.Encode(k)
+		p, err := wire.Encode(f(old, v != nil))
 		if err != nil {
 			return err
 		}

@@ -21,7 +21,7 @@ type confirmation struct {
 	certified int // say that it is certified and not taken back
 	past      int // of these, whose clocks are past the time in which they would take it back
 	undone    int // say that it was taken back
-	unknown   int // say that they do not know it
+	unknown   int // say that they have no certificate of it
 	elsewhere int // name another charter, and do not count
 }
 
@@ -42,13 +42,13 @@ func (c confirmation) isDisowned() bool {
 	return c.members > 0 && c.unknown+c.undone >= ledger.Quorum(c.members)
 }
 
-// count takes one member's verified answer in.
-func (c *confirmation) count(newest ledger.Charter, a ledger.Standing) {
+// count takes in what one member's verified answer says of release i.
+func (c *confirmation) count(newest ledger.Charter, a ledger.Standing, i int) {
 	if a.Charter != newest.CID() {
 		c.elsewhere++
 		return
 	}
-	switch st := a.States[0]; st.State {
+	switch st := a.States[i]; st.State {
 	case ledger.ReleaseCertified:
 		c.certified++
 		if a.Clock >= st.Until {
@@ -56,19 +56,18 @@ func (c *confirmation) count(newest ledger.Charter, a ledger.Standing) {
 		}
 	case ledger.ReleaseUndone:
 		c.undone++
-	case ledger.ReleaseUnknown:
+	case ledger.ReleaseUnknown, ledger.ReleaseConsented:
 		c.unknown++
 	}
 }
 
-// confirm asks all members of the newest charter about a release.
-func (r *Follower) confirm(ctx context.Context, chain ledger.Chain, release ident.CID) (confirmation, error) {
+// confirm asks all members of the newest charter about releases, in one question.
+func (r *Follower) confirm(ctx context.Context, chain ledger.Chain, asked []ident.CID) ([]confirmation, error) {
 	charter := chain.Current()
 	nonce, err := members.NewNonce()
 	if err != nil {
-		return confirmation{}, err
+		return nil, err
 	}
-	asked := []ident.CID{release}
 	answers := members.AskAll(ctx, charter.Members, func(ctx context.Context, m ledger.Member) (ledger.Standing, error) {
 		signed, err := r.Witnesses.At(m.Node).Standing(ctx, charter.ID(), nonce, asked)
 		if err != nil {
@@ -80,9 +79,12 @@ func (r *Follower) confirm(ctx context.Context, chain ledger.Chain, release iden
 		}
 		return a, err
 	})
-	c := confirmation{members: len(charter.Members)}
-	for _, a := range answers {
-		c.count(charter, a.Value)
+	all := make([]confirmation, len(asked))
+	for i := range all {
+		all[i].members = len(charter.Members)
+		for _, a := range answers {
+			all[i].count(charter, a.Value, i)
+		}
 	}
-	return c, nil
+	return all, nil
 }

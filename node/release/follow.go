@@ -32,6 +32,7 @@ type Follower struct {
 	loop *bg.Loop
 
 	networks *members.Scheduler
+	most     int // releases of one vault that are followed at once
 
 	erasing sync.Mutex // one vault's shards at a time: they share a budget
 
@@ -63,7 +64,7 @@ const (
 
 // NewFollower returns a Follower that is idle until Run is called.
 func NewFollower(config FollowerConfig) *Follower {
-	r := &Follower{FollowerConfig: config}
+	r := &Follower{FollowerConfig: config, most: book.MaxReleases}
 	r.due, r.hurried = map[ident.CID]time.Time{}, map[ident.CID]bool{}
 	r.networks = members.NewScheduler(r.Volume, r.Log)
 	r.loop = bg.NewLoop("follow releases", followEvery, r.runOnce, bg.Log(r.Log))
@@ -174,8 +175,8 @@ func (r *Follower) follow(ctx context.Context, chain ledger.Chain) error {
 	}
 	// Any number may stay open for good, and the turn may end: none must always come last.
 	rand.Shuffle(len(ids), func(i, j int) { ids[i], ids[j] = ids[j], ids[i] })
-	for _, id := range ids {
-		err = errors.Join(err, r.followOne(ctx, chain, id))
+	for some := range slices.Chunk(ids, askAtOnce) {
+		err = errors.Join(err, r.followSome(ctx, chain, some))
 		if ctx.Err() != nil {
 			return ctx.Err()
 		}
@@ -183,21 +184,36 @@ func (r *Follower) follow(ctx context.Context, chain ledger.Chain) error {
 	return err
 }
 
-// followOne asks the members about a release, and at once does what the answer allows:
-// what is on the shelf goes to the trash, and what has been there long enough is
-// erased.
-func (r *Follower) followOne(ctx context.Context, chain ledger.Chain, id ident.CID) error {
-	c, err := r.confirm(ctx, chain, id)
+// followSome asks the members about releases, so that one who hangs is waited for once, and does
+// what the answers allow.
+func (r *Follower) followSome(ctx context.Context, chain ledger.Chain, ids []ident.CID) error {
+	said, err := r.confirm(ctx, chain, ids)
 	if err != nil {
 		return err
 	}
-	if c.isUndone() {
-		r.Hurry(chain.ID()) // the next look brings back what is in the trash
-		return r.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.UndoRelease(chain.ID(), id) })
+	var disowned []ident.CID
+	for i, id := range ids {
+		switch c := said[i]; {
+		case ctx.Err() != nil:
+			return ctx.Err()
+		case c.isUndone():
+			r.Hurry(chain.ID()) // the next look brings back what is in the trash
+			err = errors.Join(err, r.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.UndoRelease(chain.ID(), id) }))
+		case c.isDisowned():
+			disowned = append(disowned, id)
+		default:
+			err = errors.Join(err, r.followOne(ctx, chain, id, c))
+		}
 	}
-	if c.isDisowned() { // it is still followed: new members may only not have heard of it yet
-		return r.Volume.Use(ctx, func(p *volume.Stores) error { return r.mover(p).recall(ctx, chain.ID(), []ident.CID{id}) })
+	if len(disowned) == 0 {
+		return err
 	}
+	return errors.Join(err, r.Volume.Use(ctx, func(p *volume.Stores) error { return r.mover(p).disown(ctx, chain.ID(), disowned) }))
+}
+
+// followOne does what the members' answers allow with a release: what is on the shelf goes to
+// the trash, and what has been there long enough is erased.
+func (r *Follower) followOne(ctx context.Context, chain ledger.Chain, id ident.CID, c confirmation) error {
 	if !c.mayTrash() {
 		return fmt.Errorf("release %v: %d of %d members confirm it, %d have undone it, %d have another charter in force",
 			id, c.certified, c.members, c.undone, c.elsewhere)
@@ -219,7 +235,7 @@ func (r *Follower) followOne(ctx context.Context, chain ledger.Chain, id ident.C
 			err = r.erase(ctx, m, release, trashTime(chain, release))
 		}
 		if left, anyErr := m.any(ctx, release); err == nil && anyErr == nil && !left {
-			err = p.Book.DropRelease(chain.ID(), id)
+			err = p.Book.DropReleases(chain.ID(), id)
 		}
 		return err
 	})

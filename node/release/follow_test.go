@@ -467,7 +467,7 @@ func TestConfirmations(t *testing.T) {
 				if !s.past {
 					a.States[0].Until = 11
 				}
-				c.count(newest, a)
+				c.count(newest, a, 0)
 				if s.here && s.state == rCertified {
 					confirm++
 					if s.past {
@@ -520,7 +520,6 @@ func TestDisownedReleaseGivesShardsBack(t *testing.T) {
 	b := nodetest.NewBench(t, 4)
 	_, k := certifiedShard(b, 1)
 	c := b.Quorum()
-	release(c, k.Segment)
 	f := follower(c)
 	for _, step := range []struct {
 		says []ledger.ReleaseState
@@ -532,6 +531,9 @@ func TestDisownedReleaseGivesShardsBack(t *testing.T) {
 		{[]ledger.ReleaseState{rCertified, rCertified, rCertified}, "trash"}, // they had only not heard of it yet
 		{[]ledger.ReleaseState{rUnknown, rUnknown, rUndone}, "shelf"},
 	} {
+		if step.says[0] == rCertified {
+			release(c, k.Segment) // a member that gets it shows it under a new number
+		}
 		c.Say(step.says...)
 		look(c, f)
 		if got := where(b, k); got != step.want {

@@ -7,7 +7,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/node/book"
 	"holdfast/node/members"
 	"holdfast/node/volume"
 )
@@ -46,7 +45,7 @@ func (r *Follower) learnFrom(ctx context.Context, chain ledger.Chain, m ledger.M
 		if err != nil || len(page) == 0 {
 			return err
 		}
-		if err := r.Volume.Use(ctx, func(p *volume.Stores) error { return takeReleases(p, chain, m.Operator, page) }); err != nil {
+		if err := r.Volume.Use(ctx, func(p *volume.Stores) error { return r.takeReleases(p, chain, m.Operator, page) }); err != nil {
 			return err
 		}
 	}
@@ -54,19 +53,19 @@ func (r *Follower) learnFrom(ctx context.Context, chain ledger.Chain, m ledger.M
 }
 
 // takeReleases takes a page of a member's releases in, and remembers how far it came.
-func takeReleases(p *volume.Stores, chain ledger.Chain, operator ident.PublicKey, page [][]byte) error {
+func (r *Follower) takeReleases(p *volume.Stores, chain ledger.Chain, operator ident.PublicKey, page [][]byte) error {
 	var next int64
 	var failed error
 	for _, encoded := range page {
-		r, err := ledger.ParseReleased(encoded)
+		shown, err := ledger.ParseReleased(encoded)
 		if err == nil {
-			err = takeRelease(p, chain, r)
+			err = r.takeRelease(p, chain, shown)
 		}
 		if err != nil {
 			failed = fmt.Errorf("release: %w", err)
 			break
 		}
-		next = r.Seq + 1
+		next = shown.Seq + 1
 	}
 	if next > 0 {
 		failed = errors.Join(failed, p.Book.SetCursor(chain.ID(), operator, next))
@@ -76,8 +75,8 @@ func takeReleases(p *volume.Stores, chain ledger.Chain, operator ident.PublicKey
 
 var errManyReleases = errors.New("too many releases are already being tracked")
 
-func takeRelease(p *volume.Stores, chain ledger.Chain, r ledger.Released) error {
-	release, err := ledger.ReadReleaseCertificate(r.Cert)
+func (r *Follower) takeRelease(p *volume.Stores, chain ledger.Chain, shown ledger.Released) error {
+	release, err := ledger.ReadReleaseCertificate(shown.Cert)
 	if err != nil {
 		return err
 	}
@@ -88,8 +87,8 @@ func takeRelease(p *volume.Stores, chain ledger.Chain, r ledger.Released) error 
 	if err != nil || known && k.Undone {
 		return err
 	}
-	if len(r.Undo) > 0 {
-		return takeUndo(p, chain, release, r.Undo)
+	if len(shown.Undo) > 0 {
+		return takeUndo(p, chain, release, shown.Undo)
 	}
 	if known {
 		return nil
@@ -98,12 +97,12 @@ func takeRelease(p *volume.Stores, chain ledger.Chain, r ledger.Released) error 
 	if err != nil || len(keys) == 0 {
 		return err
 	}
-	return takeCertificate(p, chain, release, r.Cert)
+	return r.takeCertificate(p, chain, release, shown.Cert)
 }
 
 // takeCertificate remembers a release. Its certificate proves as well that an entry
 // has introduced its segments.
-func takeCertificate(p *volume.Stores, chain ledger.Chain, release ledger.Release, cert []byte) error {
+func (r *Follower) takeCertificate(p *volume.Stores, chain ledger.Chain, release ledger.Release, cert []byte) error {
 	charter, ok := chain.At(release.Charter)
 	if !ok {
 		return fmt.Errorf("%w: %v", ledger.ErrCharter, release.Charter)
@@ -112,7 +111,7 @@ func takeCertificate(p *volume.Stores, chain ledger.Chain, release ledger.Releas
 		return err
 	}
 	followed, err := p.Book.Releases(chain.ID(), false)
-	if err == nil && len(followed) >= book.MaxReleases {
+	if err == nil && len(followed) >= r.most {
 		err = errManyReleases
 	}
 	if err == nil {

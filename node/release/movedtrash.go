@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"maps"
+	"math/rand/v2"
 	"slices"
 	"time"
 
@@ -98,7 +99,10 @@ func (m *MovedSweeper) emptyOne(ctx context.Context, vault ident.CID, bin []stor
 	}
 	// However short the trash time, a receipt signed just before must be too old to count.
 	trash = max(ledger.Strictest(chain.Since(chain.ID())...).Trash, min(m.After, 2*ledger.OldestLater))
-	for some := range slices.Chunk(bin, ledger.MaxNames) {
+	// The turn may end: no part must always come last.
+	parts := slices.Collect(slices.Chunk(bin, ledger.MaxNames))
+	rand.Shuffle(len(parts), func(i, j int) { parts[i], parts[j] = parts[j], parts[i] })
+	for _, some := range parts {
 		err = errors.Join(err, m.emptySome(ctx, chain, some, trash))
 	}
 	return trash, err

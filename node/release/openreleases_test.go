@@ -29,7 +29,7 @@ func (staller) Standing(ctx context.Context, _ ident.CID, _ [16]byte, _ []ident.
 	return ident.Signed{}, ctx.Err()
 }
 
-// A liar shows a holder certificates that it withholds from the members, so that they stay open for good,
+// A liar keeps releases open that too few members have,
 // and hangs over each until the vault's turn ends. A release behind them is taken back all the same.
 func TestOpenReleasesHideNoUndo(t *testing.T) {
 	t.Parallel()
@@ -43,7 +43,7 @@ func TestOpenReleasesHideNoUndo(t *testing.T) {
 			ids = append(ids, c.ReleaseOf(ident.SumDagCBOR([]byte(strconv.Itoa(i))), g.CID).CID())
 		}
 		f := follower(c)
-		c.Say(rConsented, rConsented, rConsented, rConsented)
+		c.Say(rCertified, rConsented, rConsented, rCertified)
 		look(c, f)
 		last := slices.MaxFunc(ids, ident.CID.Compare)
 		for _, v := range c.Voters {

@@ -35,7 +35,7 @@ type ProvisionalSweeper struct {
 	Networks  *members.Scheduler // its own
 }
 
-// askAtOnce is how many shards are judged at once.
+// askAtOnce is how many shards or releases are judged at once.
 const askAtOnce = 256
 
 // Sweep looks at every shard whose time has passed. About a vault whose members do

@@ -83,6 +83,24 @@ func (m mover) recall(ctx context.Context, vault ident.CID, releases []ident.CID
 	return trouble
 }
 
+// disown brings back what releases have put into the trash, and forgets those with nothing left there:
+// a liar can withhold from the members more certificates than a holder follows. Any n-q+f+1 members that
+// confirm one later include an honest one that got it since, and so shows it under a new number.
+//
+// SPEC: The holder then forgets a release without an undo until a member shows it again.
+func (m mover) disown(ctx context.Context, vault ident.CID, releases []ident.CID) error {
+	trouble := m.recall(ctx, vault, releases)
+	trashed := map[ident.CID]bool{}
+	for d, err := range m.trash.Discards(ctx, vault) {
+		if err != nil {
+			return errors.Join(trouble, err)
+		}
+		trashed[d.Release] = true
+	}
+	empty := slices.DeleteFunc(slices.Clone(releases), func(id ident.CID) bool { return trashed[id] })
+	return errors.Join(trouble, m.book.DropReleases(vault, empty...))
+}
+
 // eraseAtOnce is how many shards get their tombstones in one go.
 const eraseAtOnce = 256
 
