@@ -110,12 +110,12 @@ func TestInventedOperatorsGetNoShare(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the bringer is known", func() bool { return h.operatorOf(bringer) == bringing.Public() })
+	until(t, "the bringer is known", func() bool { return h.payerOf(bringer) == payer{bringing.Public(), "127.0.0.0/24"} })
 	for name, c := range map[string]struct{ by, want ident.PrivateKey }{"listed": {listed, listed}, "invented": {newKey(t), bringing}} {
 		node := newKey(t)
 		m := pb.NewMessage(pb.Message_PUT_VALUE, []byte(nodeKey(node.Public())), 0)
 		m.Record = record.MakePutRecord(nodeKey(node.Public()), recordBy(t, node, certifyBy(t, c.by, node.Public(), nil), 1))
-		if got, valid := h.countsTo(m, bringer); !valid || got != c.want.Public() {
+		if got, valid := h.countsTo(m, bringer); !valid || got != (payer{c.want.Public(), "127.0.0.0/24"}) {
 			t.Errorf("%s operator: the record counts to %v, valid %v", name, got, valid)
 		}
 	}

@@ -125,7 +125,7 @@ func (h *Host) protect(p peer.ID) {
 	h.host.ConnManager().TagPeer(p, nodeTag, 100)
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	operator, same := h.operatorOf(p), 0
+	operator, same := h.payerOf(p).operator, 0
 	for _, other := range h.protected {
 		if other == operator {
 			same++

@@ -209,11 +209,11 @@ func TestRecordsCountToOperators(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	s, owner := nodes[0].shelf, nodes[0].operatorOf(bringer)
+	s, owner := nodes[0].shelf, nodes[0].payerOf(bringer)
 	until(t, "hint and node record count to who brought them", func() bool {
 		s.mu.Lock()
 		defer s.mu.Unlock()
-		return !owner.IsZero() && s.shares[owner] != nil && len(s.shares[owner].costs) >= 2
+		return !owner.operator.IsZero() && s.shares[owner] != nil && len(s.shares[owner].costs) >= 2
 	})
 	if nodes[0].Stored() <= 0 {
 		t.Error("the store is said to be empty")

@@ -57,8 +57,8 @@ func TestGate(t *testing.T) {
 func TestShelf(t *testing.T) {
 	ctx := t.Context()
 	rapid.Check(t, func(t *rapid.T) {
-		owners := map[ds.Key]ident.PublicKey{}
-		s := newShelf(8, 160, [32]byte{}, func(k ds.Key) ident.PublicKey { return owners[k] })
+		owners := map[ds.Key]payer{}
+		s := newShelf(8, 160, [32]byte{}, func(k ds.Key) payer { return owners[k] })
 		for range rapid.IntRange(1, 80).Draw(t, "steps") {
 			key := ds.NewKey(fmt.Sprint(rapid.IntRange(0, 20).Draw(t, "key")))
 			if rapid.IntRange(0, 4).Draw(t, "delete") == 0 {
@@ -67,8 +67,8 @@ func TestShelf(t *testing.T) {
 				}
 				continue
 			}
-			owners[key] = ident.PublicKey{byte(rapid.IntRange(1, 3).Draw(t, "owner"))}
-			before := map[ident.PublicKey]int{}
+			owners[key] = payer{ident.PublicKey{byte(rapid.IntRange(1, 3).Draw(t, "owner"))}, "one subnet"}
+			before := map[payer]int{}
 			for owner, one := range s.shares {
 				before[owner] = one.used - one.costs[key]
 			}
@@ -93,7 +93,7 @@ func TestShelf(t *testing.T) {
 			}
 		}
 	})
-	s := newShelf(1, 100, [32]byte{}, func(ds.Key) ident.PublicKey { return ident.PublicKey{} })
+	s := newShelf(1, 100, [32]byte{}, func(ds.Key) payer { return payer{} })
 	b, err := s.Batch(ctx)
 	if err != nil {
 		t.Fatal(err)
@@ -133,13 +133,13 @@ func checkShelf(t interface{ Fatalf(string, ...any) }, s *shelf) {
 // their shares, and no more.
 func TestFloodOfRecords(t *testing.T) {
 	ctx := t.Context()
-	owner := func(k ds.Key) ident.PublicKey { return ident.PublicKey{k.List()[0][0]} }
+	owner := func(k ds.Key) payer { return payer{operator: ident.PublicKey{k.List()[0][0]}} }
 	s := newShelf(1000, 1000*100, [32]byte{}, owner)
 	put := func(who byte, from, to int) (kept int) {
 		for i := from; i < to; i++ {
 			s.Put(ctx, ds.NewKey(fmt.Sprintf("%c/%d", who, i)), []byte("value"))
 		}
-		if one := s.shares[ident.PublicKey{who}]; one != nil {
+		if one := s.shares[payer{operator: ident.PublicKey{who}}]; one != nil {
 			return len(one.costs)
 		}
 		return 0
@@ -169,10 +169,38 @@ func TestFloodOfRecords(t *testing.T) {
 	checkShelf(t, s)
 }
 
+// Neither invented operators nor one operator's many subnets take the places of others.
+func TestCrowdsPushOutNoRecords(t *testing.T) {
+	for name, flood := range map[string]func(byte) payer{
+		"operators": func(i byte) payer { return payer{ident.PublicKey{2, i}, "strangers"} },
+		"subnets":   func(i byte) payer { return payer{ident.PublicKey{2}, fmt.Sprint(i)} },
+	} {
+		honest := payer{ident.PublicKey{1}, "home"}
+		by := honest
+		s := newShelf(50, 50*100, [32]byte{}, func(ds.Key) payer { return by })
+		for i := range byte(200) {
+			if by = flood(i); i%20 == 0 {
+				by = honest
+			}
+			s.Put(t.Context(), ds.NewKey(fmt.Sprint(i)), nil)
+		}
+		if kept := len(s.shares[honest].costs); kept != 10 {
+			t.Errorf("many %s have left %d of 10 records", name, kept)
+		}
+		checkShelf(t, s)
+		for key := range s.of {
+			s.Delete(t.Context(), key)
+		}
+		if len(s.totals) != 0 {
+			t.Errorf("left behind: %v", s.totals)
+		}
+	}
+}
+
 // Strangers can have an operator publish large hints, by vaults with large charters: they
 // take the place of none of its other records.
 func TestLargeRecordsGoFirst(t *testing.T) {
-	s := newShelf(1000, 1000*100, [32]byte{}, func(ds.Key) ident.PublicKey { return ident.PublicKey{1} })
+	s := newShelf(1000, 1000*100, [32]byte{}, func(ds.Key) payer { return payer{} })
 	put := func(kind string, count, size int) {
 		for i := range count {
 			s.Put(t.Context(), ds.NewKey(fmt.Sprint(kind, i)), make([]byte, size))

@@ -230,7 +230,7 @@ func TestFullShelvesShareTheRecords(t *testing.T) {
 	var all []neighbour
 	for i := range nodes {
 		place := placeOf(peer.ID(fmt.Sprint("node ", i)))
-		all = append(all, neighbour{place, newShelf(room, room*1000, place, func(ds.Key) ident.PublicKey { return ident.PublicKey{1} })})
+		all = append(all, neighbour{place, newShelf(room, room*1000, place, func(ds.Key) payer { return payer{} })})
 	}
 	copies := make(map[ds.Key]int)
 	for i := range records {

@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"cmp"
 	"encoding/base32"
 	"strings"
 	"sync"
@@ -8,63 +9,64 @@ import (
 	ds "github.com/ipfs/go-datastore"
 	pb "github.com/libp2p/go-libp2p-kad-dht/pb"
 	"github.com/libp2p/go-libp2p/core/peer"
-
-	"holdfast/internal/ident"
 )
 
 // providerSpace is where the DHT keeps who provides what.
 const providerSpace = "/providers"
 
 // bringers remembers, between a message with a value and the store that takes it, to which
-// operator's share the value counts.
+// share the value counts.
 type bringers struct {
 	mu sync.Mutex
-	of map[string]ident.PublicKey
+	of map[string]payer
 }
 
-func (b *bringers) note(key string, operator ident.PublicKey) {
+func (b *bringers) note(key string, p payer) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if b.of == nil {
-		b.of = make(map[string]ident.PublicKey)
+		b.of = make(map[string]payer)
 	}
 	forgetOne(b.of, key)
-	b.of[key] = operator
+	b.of[key] = p
 }
 
-func (b *bringers) take(key string) ident.PublicKey {
+func (b *bringers) take(key string) payer {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	operator := b.of[key]
+	p := b.of[key]
 	delete(b.of, key)
-	return operator
+	return p
 }
 
-// countsTo returns the operator to whose share a value counts, and false if the value is
+// countsTo returns to whose share a value counts, and false if the value is
 // not valid. A node's record counts to who certified the node, if this node admits it; a hint to
 // the operator of the member that signed it, where this node knows that member. Operators, members
 // and whole charters can be made up, so all else counts to the operator whose node brings it.
-func (h *Host) countsTo(m *pb.Message, bringer peer.ID) (ident.PublicKey, bool) {
+// The subnet is the signer's, if it has said hello: nobody moves a record into his own crowd by sending it again.
+func (h *Host) countsTo(m *pb.Message, bringer peer.ID) (payer, bool) {
 	key, value := string(m.GetKey()), m.GetRecord().GetValue()
+	brings := h.payerOf(bringer)
 	if strings.HasPrefix(key, "/"+nodeSpace+"/") {
 		r, err := nodeValidator{h.Network(), h.Now}.parse(key, value)
 		if err == nil && h.Admit(r.Certificate()) != nil {
-			return h.operatorOf(bringer), true
+			return brings, true
 		}
-		return r.Certificate().Operator, err == nil
+		e, _ := h.nodes.get(r.Certificate().Node)
+		return payer{r.Certificate().Operator, cmp.Or(e.source, brings.source)}, err == nil
 	}
 	hint, err := hintValidator{}.parse(key, value)
 	if e, ok := h.nodes.get(hint.Node); ok && !e.Signed.IsZero() {
-		return e.Certificate.Operator, err == nil
+		return payer{e.Certificate.Operator, cmp.Or(e.source, brings.source)}, err == nil
 	}
-	return h.operatorOf(bringer), err == nil
+	return brings, err == nil
 }
 
-// ownerOf returns the operator to whose share a record counts that the store is about to
-// take. The zero key stands for this node itself.
-func (h *Host) ownerOf(key ds.Key) ident.PublicKey {
+// ownerOf returns to whose share a record counts that the store is about to
+// take. The zero value stands for this node itself.
+func (h *Host) ownerOf(key ds.Key) payer {
 	if key.IsDescendantOf(ds.NewKey(providerSpace)) {
-		return h.operatorOf(peer.ID(dhtKey(key)))
+		return h.payerOf(peer.ID(dhtKey(key)))
 	}
 	return h.bringers.take(string(dhtKey(key)))
 }
@@ -79,13 +81,13 @@ func dhtKey(key ds.Key) []byte {
 	return raw
 }
 
-func (h *Host) operatorOf(p peer.ID) ident.PublicKey {
+func (h *Host) payerOf(p peer.ID) payer {
 	key, err := keyOf(p)
 	if err != nil {
-		return ident.PublicKey{}
+		return payer{}
 	}
 	e, _ := h.nodes.get(key)
-	return e.Certificate.Operator
+	return payer{e.Certificate.Operator, e.source}
 }
 
 // Stored returns how full the part of memory is in which this node keeps records of

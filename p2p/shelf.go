@@ -2,9 +2,11 @@ package p2p
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
+	"slices"
 	"sync"
 
 	ds "github.com/ipfs/go-datastore"
@@ -22,7 +24,7 @@ const (
 
 var errShelfFull = errors.New("no room for more records of this operator")
 
-// shelf is the DHT's store: a map with a limit that operators share.
+// shelf is the DHT's store: a map with a limit that operators and subnets share.
 //
 // While there is room, every operator may use it. When there is none, the one with
 // the most goes without: of the new record, if it is its own, and some others, taken at
@@ -32,19 +34,57 @@ var errShelfFull = errors.New("no room for more records of this operator")
 type shelf struct {
 	limit, least int
 	place        [sha256.Size]byte
-	owner        func(key ds.Key) ident.PublicKey // the operator to whom a record counts
+	owner        func(key ds.Key) payer // to whom a record counts
 
 	mu     sync.Mutex
 	used   int
 	m      *ds.MapDatastore
-	of     map[ds.Key]ident.PublicKey
-	shares map[ident.PublicKey]*share
+	of     map[ds.Key]payer
+	shares map[payer]*share
+	totals map[payer]*int // of whole operators and whole subnets
 }
 
-// share is what one operator takes, with the cost of each record.
+// payer is an operator in a subnet. Operators can be invented, and one operator can have many subnets.
+type payer struct {
+	operator ident.PublicKey
+	source   string // "" for none, as of this node's own records
+}
+
+// wholes returns the keys of the operator's total and of the subnet's.
+func (p payer) wholes() (operator, source payer) {
+	if p.source == "" {
+		return p, p
+	}
+	return payer{operator: p.operator}, payer{source: p.source}
+}
+
+// share is what one payer takes, with the cost of each record.
 type share struct {
-	used  int
-	costs map[ds.Key]int
+	used                 int
+	costs                map[ds.Key]int
+	ofOperator, ofSource *int
+}
+
+// compare orders shares by what their operator or subnet takes, and those of one subnet by their operators.
+func (a *share) compare(b *share) int {
+	return cmp.Or(max(*a.ofOperator, *a.ofSource)-max(*b.ofOperator, *b.ofSource), *a.ofOperator-*b.ofOperator, a.used-b.used)
+}
+
+// count adds to what a payer takes. The lock is held.
+func (s *shelf) count(p payer, cost int) {
+	operator, source := p.wholes()
+	one := s.shares[p]
+	for _, whole := range slices.Compact([]payer{operator, source}) {
+		if s.totals[whole] == nil {
+			s.totals[whole] = new(int)
+		}
+		if *s.totals[whole] += cost; *s.totals[whole] == 0 {
+			delete(s.totals, whole)
+		}
+	}
+	one.ofOperator, one.ofSource = s.totals[operator], s.totals[source]
+	one.used += cost
+	s.used += cost
 }
 
 // sampled is how many records are compared before one of them goes.
@@ -52,10 +92,10 @@ const sampled = 16
 
 var _ ds.Batching = (*shelf)(nil)
 
-func newShelf(limit, limitBytes int, place [sha256.Size]byte, owner func(ds.Key) ident.PublicKey) *shelf {
+func newShelf(limit, limitBytes int, place [sha256.Size]byte, owner func(ds.Key) payer) *shelf {
 	return &shelf{
 		limit: limitBytes, least: limitBytes / limit, place: place, owner: owner,
-		m: ds.NewMapDatastore(), of: make(map[ds.Key]ident.PublicKey), shares: make(map[ident.PublicKey]*share),
+		m: ds.NewMapDatastore(), of: make(map[ds.Key]payer), shares: make(map[payer]*share), totals: make(map[payer]*int),
 	}
 }
 
@@ -78,8 +118,7 @@ func (s *shelf) Put(ctx context.Context, key ds.Key, value []byte) error {
 	}
 	s.of[key] = owner
 	s.shares[owner].costs[key] = cost
-	s.shares[owner].used += cost
-	s.used += cost
+	s.count(owner, cost)
 	for s.used > s.limit {
 		if err := s.drop(ctx, s.spare(s.largest(owner), key)); err != nil {
 			return err
@@ -92,10 +131,10 @@ func (s *shelf) Put(ctx context.Context, key ds.Key, value []byte) error {
 }
 
 // largest returns the share that takes most; the one of owner, among equals.
-func (s *shelf) largest(owner ident.PublicKey) *share {
+func (s *shelf) largest(owner payer) *share {
 	most := s.shares[owner]
 	for _, one := range s.shares {
-		if most == nil || one.used > most.used {
+		if most == nil || one.compare(most) > 0 {
 			most = one
 		}
 	}
@@ -136,8 +175,7 @@ func (s *shelf) drop(ctx context.Context, key ds.Key) error {
 		return nil
 	}
 	one := s.shares[owner]
-	s.used -= one.costs[key]
-	one.used -= one.costs[key]
+	s.count(owner, -one.costs[key])
 	delete(one.costs, key)
 	delete(s.of, key)
 	if len(one.costs) == 0 {
