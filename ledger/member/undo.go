@@ -13,6 +13,9 @@ import (
 // ErrVoidUndo is the ledger.ErrTooLate of an undo certificate that can never count.
 var ErrVoidUndo = fmt.Errorf("%w: it is of a later charter than the undo", ledger.ErrTooLate)
 
+// plainUndo is more than an undo takes that has no unknown keys.
+const plainUndo = 512
+
 // Undo judges an undo and returns this member's word that the release is taken back.
 // The release's certificate must be here, and its trash time not have passed on this
 // member's clock since. From then on this member tells holders that it is undone. The
@@ -37,6 +40,9 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 		return err
 	}, func(x index) error {
 		x.paidBy(payer{use: forUpkeep}) // one for each release
+		if len(undo.Object) > plainUndo {
+			x.paidBy(payer{forObjecting, u.By})
+		}
 		if err := x.putRelease(u.Release, rec); err != nil || rec.Undone {
 			return err // a quorum has taken it back: there is nothing to carry on
 		}
@@ -137,21 +143,29 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 		_, damage := v.readUndo(u.Release)
 		return v.healFile(v.dirs.undoPath(u.Release), certificate, damage)
 	}
-	if err := v.dirs.writeUndo(u.Release, certificate); err != nil {
+	if err := v.writeUndo(u.Release, certificate); err != nil {
 		return fmt.Errorf("keep undo: %w", err)
 	}
 	return v.upkeep(func(x index) error { return x.undone(u.Release, s.firstSight()) })
 }
 
 // writeUndo keeps an undo certificate. The owner's key can enrol devices whose vetoes use up its part of a share.
+// Only a listed vault needs no room: a stranger could store releases while there is some, and undo them all later.
 //
-// SPEC: An undo certificate that takes no more blocks than its release's is never refused
-func (d dirs) writeUndo(release ident.CID, certificate []byte) error {
-	by := payer{use: forObjecting}
-	if info, err := os.Stat(d.releasePath(release)); err == nil && int64(len(certificate)) <= inBlocks(info.Size()) {
-		by.use = forUpkeep
+// SPEC: An undo certificate may also use the part for releases. In a listed vault, one that takes no more
+// blocks than its release's is never refused
+func (v *vault) writeUndo(release ident.CID, certificate []byte) (err error) {
+	uses := []use{forObjecting, forReleases}
+	_, listed := v.store.cfg.Allowed(v.id)
+	if info, err := os.Stat(v.dirs.releasePath(release)); listed && err == nil && int64(len(certificate)) <= inBlocks(info.Size()) {
+		uses = []use{forUpkeep}
 	}
-	return d.paidBy(by).write(d.undoPath(release), certificate)
+	for _, u := range uses {
+		if err = v.dirs.paidBy(payer{use: u}).write(v.dirs.undoPath(release), certificate); !errors.Is(err, ErrFull) {
+			break
+		}
+	}
+	return err
 }
 
 // verifyUndo verifies an undo certificate under the charter that it names.
