@@ -58,7 +58,11 @@ func (s *Store) keep(v *vault) (err error) {
 	}()
 	v.dirs.account.capped = true
 	// All of it is admitted at once, so that a refusal leaves no folders behind.
-	if _, err := v.dirs.account.take(payer{}, emptyVault+pageFill*int64(len(v.signed.Object))); err != nil {
+	size := emptyVault + pageFill*int64(len(v.signed.Object))
+	if waits {
+		size += keysOfAccepted * 2 * blockSize // each with its terms
+	}
+	if _, err := v.dirs.account.take(payer{}, size); err != nil {
 		return err
 	}
 	if err := v.dirs.make(); err != nil {

@@ -147,8 +147,11 @@ func (r *keyring) makeRoom(from string) error {
 	return r.remove(newest.key.Public())
 }
 
+// keysOfAccepted is how many keys leave the limit when a vault is accepted. The limit on vaults bounds them.
+const keysOfAccepted = 4
+
 // belong notes that the ledger of a vault is here now: no stranger's key takes the place of the
-// newest that each network has asked for it. The others still count toward the limit.
+// newest that each of the last few networks has asked for it. The others still count toward the limit.
 func (r *keyring) belong(vault ident.CID) error {
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -158,7 +161,8 @@ func (r *keyring) belong(vault ident.CID) error {
 			newest[k.from] = k
 		}
 	}
-	for _, k := range newest {
+	keys := slices.SortedFunc(maps.Values(newest), func(a, b voteKey) int { return b.made.Compare(a.made) })
+	for _, k := range keys[:min(len(keys), keysOfAccepted)] {
 		k.from = ""
 		if err := r.update(k); err != nil {
 			return err

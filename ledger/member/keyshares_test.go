@@ -214,3 +214,17 @@ func TestVaultsThatLeftPileUpNoKeys(t *testing.T) {
 		}
 	}
 }
+
+// A stranger with many networks could empty the limit with each vault that he invents.
+func TestAcceptedVaultExemptsFewKeys(t *testing.T) {
+	t.Parallel()
+	v := ledgertest.NewVault("invented", 1)
+	s := open(t, config(t.TempDir(), v, 0))
+	for i := range 10 {
+		must(s.Key(v.ID(), [16]byte{1}, fmt.Sprint("network ", i)))
+	}
+	must(s.Accept(v.Signed))
+	if n := s.PendingKeys(); n != 6 {
+		t.Errorf("%d of 10 keys count toward the limit", n)
+	}
+}
