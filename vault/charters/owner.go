@@ -3,9 +3,7 @@ package charters
 import (
 	"context"
 	"errors"
-	"fmt"
 
-	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/poll"
 )
@@ -40,9 +38,4 @@ func (chg *Changer) BeginOwner(ctx context.Context, e seal.Entropy) error {
 
 // CheckView fails if so few members answered the last Sync that a final entry may be hidden, or if a newer
 // charter is missing. A command that writes nothing needs it: no quorum refuses what it concludes from an old view.
-func (chg *Changer) CheckView() error {
-	if st := chg.StandingOf(chg.Heard()); st.Freshness != ledger.FreshProven {
-		return fmt.Errorf("%w: %d of %d cannot rule out newer changes", poll.ErrNoQuorum, st.Answers, st.Members)
-	}
-	return chg.CheckCharter()
-}
+func (chg *Changer) CheckView() error { return chg.CheckProven(chg.StandingOf(chg.Heard())) }

@@ -1,6 +1,7 @@
 package devices
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -85,7 +86,7 @@ func joinProfile(ctx context.Context, h local.Home, p local.Profile, o local.Opt
 		return Claimed{}, err
 	}
 	if s.Profile.Keys == p.Keys { // Sync has found no enrolment with keys
-		return Claimed{}, ErrNotEnrolled
+		return Claimed{}, cmp.Or(s.CheckProven(st), ErrNotEnrolled)
 	}
 	if err := h.Save(s.Profile); err != nil {
 		return Claimed{}, err

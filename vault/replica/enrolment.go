@@ -11,12 +11,13 @@ import (
 	"holdfast/seal"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
+	"holdfast/vault/poll"
 )
 
 // takeEnrolment brings this machine's profile up to what the owner's lane says of it:
 // a newer grant, and the keys that are sealed to it. So a reader gets the vault's next
 // identity when the owner has changed it, without a word being typed.
-func (rep *Replica) takeEnrolment(ctx context.Context) error {
+func (rep *Replica) takeEnrolment(ctx context.Context, st poll.Standing) error {
 	signed, enrolled := rep.History.SignedGrants[rep.Device()]
 	if !enrolled {
 		return nil
@@ -32,7 +33,7 @@ func (rep *Replica) takeEnrolment(ctx context.Context) error {
 	if sealed := rep.History.Sealed; sealed != nil {
 		keys, ids, err := local.OpenKeys(sealed, p.Index)
 		if err == nil && p.Keys == (seal.Keys{}) {
-			if err := rep.checkFirstKeys(ctx, keys); err != nil {
+			if err := rep.checkFirstKeys(ctx, st, keys); err != nil {
 				return err
 			}
 		}
@@ -105,11 +106,15 @@ func (rep *Replica) sealedEnrolments(ctx context.Context) iter.Seq2[ledger.Enrol
 }
 
 // checkFirstKeys decides whether a device that has no keys yet may take these. A thief of the words
-// can enrol it too, with keys that the words do not give.
+// can enrol it too, with keys that the words do not give. The owner's enrolment is final before there
+// is an invitation, so only a view that is not proven can lack it.
 //
 // SPEC: a device without keys takes them only if an enrolment with keys has the grant of its
 // invitation, and all its enrolments have the same keys.
-func (rep *Replica) checkFirstKeys(ctx context.Context, keys seal.Keys) error {
+func (rep *Replica) checkFirstKeys(ctx context.Context, st poll.Standing, keys seal.Keys) error {
+	if err := rep.CheckProven(st); err != nil {
+		return err
+	}
 	invited := false
 	for b, err := range rep.sealedEnrolments(ctx) {
 		if err != nil {
@@ -128,6 +133,14 @@ func (rep *Replica) checkFirstKeys(ctx context.Context, keys seal.Keys) error {
 		return errors.New("the members that answer do not show the enrolment that the invitation is for")
 	}
 	return nil
+}
+
+// CheckProven fails if so few members answered that a final entry may be hidden, or if a newer charter is missing.
+func (rep *Replica) CheckProven(st poll.Standing) error {
+	if st.Freshness != ledger.FreshProven {
+		return fmt.Errorf("%w: %d of %d cannot rule out newer changes", poll.ErrNoQuorum, st.Answers, st.Members)
+	}
+	return rep.CheckCharter()
 }
 
 // covers reports whether a device has what was sealed to it. A reader that has more has

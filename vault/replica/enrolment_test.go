@@ -9,6 +9,7 @@ import (
 	"holdfast/seal"
 	"holdfast/vault/history"
 	"holdfast/vault/local"
+	"holdfast/vault/poll"
 )
 
 // A thief of the words enrols a device again, with other keys than the vault has: it goes on with
@@ -46,7 +47,7 @@ func TestForeignKeys(t *testing.T) {
 		if s.History.Sealed, err = seal.SealBytes(plain, index.Recipient()); err != nil {
 			t.Fatal(err)
 		}
-		if err := s.takeEnrolment(t.Context()); err != nil || s.Profile.Keys != own || len(s.Profile.Identities) != c.have || warned != c.warned {
+		if err := s.takeEnrolment(t.Context(), poll.Standing{}); err != nil || s.Profile.Keys != own || len(s.Profile.Identities) != c.have || warned != c.warned {
 			t.Errorf("%d warnings, %d identities, its own keys %v: %v", warned, len(s.Profile.Identities), s.Profile.Keys == own, err)
 		}
 	}

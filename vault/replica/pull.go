@@ -113,7 +113,7 @@ func (rep *Replica) settleHead(ctx context.Context, lane ident.PublicKey, list [
 			return rep.pullLane(ctx, lane, list, unproved)
 		}
 		left = slices.Delete(left, i, i+1)
-		if err := rep.replaceHead(ctx, m, lane); err != nil {
+		if err := rep.replaceHead(ctx, m, lane, ident.CID{}); err != nil {
 			if ctx.Err() != nil || errors.Is(err, errTwoCertificates) {
 				return err
 			}
@@ -134,7 +134,7 @@ func (rep *Replica) pullFrom(ctx context.Context, m ledger.Member, lane ident.Pu
 		return fmt.Errorf("fetch entries from %s: %w: none above %d", m.Name, poll.ErrFork, from-1)
 	}
 	if l, err := rep.verifyLink(links[0]); err == nil && rep.History.CheckNext(l.Entry) != nil {
-		if err := rep.replaceHead(ctx, m, lane); err != nil {
+		if err := rep.replaceHead(ctx, m, lane, l.Entry.Prev); err != nil {
 			return fmt.Errorf("fetch entries from %s: %w", m.Name, err)
 		}
 	}

@@ -25,7 +25,7 @@ func (rep *Replica) follow(ctx context.Context, answers []poll.Answer[ledger.Hea
 			if rep.agrees(l) {
 				continue
 			}
-			if err := rep.replaceHead(ctx, a.Member, l.Lane); err != nil && (ctx.Err() != nil || errors.Is(err, errTwoCertificates)) {
+			if err := rep.replaceHead(ctx, a.Member, l.Lane, ident.CID{}); err != nil && (ctx.Err() != nil || errors.Is(err, errTwoCertificates)) {
 				return err
 			}
 		}
@@ -45,8 +45,9 @@ func (rep *Replica) agrees(l ledger.LaneHead) bool {
 var errTwoCertificates = fmt.Errorf("%w: two conflicting certificates for one ledger position", poll.ErrFork)
 
 // replaceHead asks a member for the entry at the height of a lane's head, and goes over
-// to it if its certificate is of a later attempt.
-func (rep *Replica) replaceHead(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
+// to it if its certificate is of a later attempt, or if it is final: an entry that a certified one
+// follows. A member may hold only an early certificate of that one.
+func (rep *Replica) replaceHead(ctx context.Context, m ledger.Member, lane ident.PublicKey, final ident.CID) error {
 	head, ok := rep.History.Head(lane)
 	if !ok {
 		return nil
@@ -62,12 +63,12 @@ func (rep *Replica) replaceHead(ctx context.Context, m ledger.Member, lane ident
 	mine, err := rep.encodedLink(ctx, head)
 	switch was, is := attemptOf(mine), attemptOf(links[0]); {
 	case err != nil:
-		if !rep.isGivenUp(ctx, head) {
+		if other.CID != final && !rep.isGivenUp(ctx, head) {
 			return err
 		}
 	case is == was:
 		return fmt.Errorf("lane %s at height %d: %w", lane.Short(), head.Entry.Height, errTwoCertificates)
-	case is < was:
+	case is < was && other.CID != final:
 		return nil
 	}
 	rep.Warn("entry %.8s was certified but never became final; entry %.8s has taken its place", head.CID.Hex(), other.CID.Hex())

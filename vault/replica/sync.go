@@ -149,7 +149,7 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 	if done {
 		return rep.Sync(ctx)
 	}
-	if err := rep.takeEnrolment(ctx); err != nil {
+	if err := rep.takeEnrolment(ctx, st); err != nil {
 		rep.Warn("the owner's changes for this device were not applied: %v", err)
 	}
 	rep.takeReleased(ctx, shown)
