@@ -1,6 +1,7 @@
 package member
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -160,6 +161,16 @@ func (a *account) left() (disk, allowed int64) {
 func (a *account) fitsReserve(u use, size, allowed int64) bool {
 	cfg := a.store.cfg
 	return u != forOther && size <= min(allowed, cfg.Free()-a.store.room.writing-cfg.Reserve/2)
+}
+
+// scarce reports whether an unlisted ledger has to pay from its share even for what was admitted earlier.
+// A stranger could have any amount admitted while there is room, and claim the rest once shards fill the disk.
+func (a *account) scarce() bool {
+	cfg, r := a.store.cfg, &a.store.room
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	_, listed := cfg.Allowed(a.vault)
+	return !listed && cfg.Free()-r.writing < cfg.Reserve/2
 }
 
 // free returns the bytes that are left for this ledger, other than its share.
@@ -346,9 +357,9 @@ func (x index) paidBy(p payer) {
 }
 
 // grow counts what a value adds to the change that is being made. Values about the vault as a whole
-// are few and small, and some must be written however full the disk is.
+// are few and small, and some must be written however full the disk is. Replaced certificates are not.
 func (x index) grow(bucket string, key, value []byte) {
-	if x.touched == nil || bucket == aboutBucket {
+	if x.touched == nil || bucket == aboutBucket && !bytes.HasPrefix(key, []byte(aboutReplaced)) {
 		return
 	}
 	was := x.get(bucket, key)

@@ -119,14 +119,22 @@ func (v *vault) settle() error {
 		return err
 	}
 	done := make([]settled, 0, len(todo))
+	var full error
 	for _, id := range todo {
 		d, err := v.writeFiles(id)
+		if errors.Is(err, ErrFull) {
+			full = err // it stays in the database, and keeps no store from opening
+			continue
+		}
 		if err != nil {
 			return fmt.Errorf("write entry %s: %w", id, err)
 		}
 		done = append(done, d)
 	}
-	if err := atomicfile.SyncDir(v.dirs.entry); err != nil {
+	if full != nil {
+		v.store.cfg.Log.Warn("cannot write entries to their files yet", "vault", v.id, "error", full)
+	}
+	if err := atomicfile.SyncDir(v.dirs.entry); err != nil || len(done) == 0 {
 		return err
 	}
 	filed := 0
@@ -168,8 +176,31 @@ func (v *vault) writeFiles(id ident.CID) (settled, error) {
 	}
 	l.Cert = short.Cert
 	p, err := l.Encode()
+	if err != nil {
+		return d, err
+	}
 	d.size = int64(len(p))
-	return d, errors.Join(err, flushCopy(v.dirs.entryPath(id), p))
+	return d, v.flushHeld(id, p)
+}
+
+// flushHeld writes the file of an entry whose body is in the database. Its certificate has paid for one
+// block, and the database gives nothing back to the disk.
+//
+// SPEC: the file of an entry above 4 KiB waits until the part for entries has room
+func (v *vault) flushHeld(id ident.CID, p []byte) (err error) {
+	a, more := v.dirs.account, inBlocks(int64(len(p)))-blockSize
+	v.store.room.begin(more)
+	defer v.store.room.begin(-more)
+	refund := func() {}
+	if a.scarce() {
+		if refund, err = a.take(payer{}, more); err != nil {
+			return err
+		}
+	}
+	if err = flushCopy(v.dirs.entryPath(id), p); err != nil {
+		refund()
+	}
+	return err
 }
 
 // settle notes what is among the files now, and returns how many entries that were

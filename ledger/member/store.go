@@ -154,13 +154,18 @@ func (s *Store) resume(clean bool) error {
 	if err == nil {
 		err = s.fill()
 	}
-	if err != nil || clean {
+	for _, v := range s.vaults {
+		if err == nil && !clean {
+			err = v.repair()
+		}
+	}
+	if err != nil {
 		return err
 	}
 	for _, v := range s.vaults {
-		if err := v.repair(); err != nil {
-			return err
-		}
+		v.mu.Lock()
+		v.settleLater() // files that have found no room
+		v.mu.Unlock()
 	}
 	return nil
 }

@@ -33,13 +33,12 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	defer v.releasing.Unlock()
 	var rec releaseRecord
 	var key ident.PrivateKey
-	err = v.change(func(x index) error {
+	err = v.changeForUndo(func(x index) error {
 		var err error
 		key = v.voteKey()
 		rec, err = v.undo(x, u, s.cfg.Now())
 		return err
 	}, func(x index) error {
-		x.paidBy(payer{use: forUpkeep}) // one for each release
 		if len(undo.Object) > plainUndo {
 			x.paidBy(payer{forObjecting, u.By})
 		}
@@ -146,7 +145,27 @@ func (s *Store) takeUndo(vault ident.CID, certificate []byte, elsewhere bool) er
 	if err := v.writeUndo(u.Release, certificate); err != nil {
 		return fmt.Errorf("keep undo: %w", err)
 	}
-	return v.upkeep(func(x index) error { return x.undone(u.Release, s.firstSight()) })
+	return v.changeForUndo(nil, func(x index) error { return x.undone(u.Release, s.firstSight()) })
+}
+
+// changeForUndo is change for what an undo adds to the index: a little for each release.
+//
+// SPEC: Below 32 MiB, an unlisted vault's other records of an undo need one of these two parts
+func (v *vault) changeForUndo(check, apply func(index) error) (err error) {
+	uses := []use{forUpkeep}
+	if v.dirs.account.scarce() {
+		uses = []use{forObjecting, forReleases}
+	}
+	for _, u := range uses {
+		err = v.change(check, func(x index) error {
+			x.paidBy(payer{use: u})
+			return apply(x)
+		})
+		if !errors.Is(err, ErrFull) {
+			break
+		}
+	}
+	return err
 }
 
 // writeUndo keeps an undo certificate. The owner's key can enrol devices whose vetoes use up its part of a share.
