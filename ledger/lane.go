@@ -164,6 +164,25 @@ func (s LaneState) Certify(b Ballot) (LaneState, error) {
 // such a head.
 func (s LaneState) Adopt(b Ballot) (LaneState, error) { return s.take(b) }
 
+// ProvesPrev reports whether a certificate of e proves the entry below final. That of a rescue
+// is not a quorum's.
+func (e Entry) ProvesPrev() bool { return e.Kind != KindRescue }
+
+// AdoptFinal is Adopt for an entry that a certified one follows. It replaces a head of a higher
+// attempt too: its own latest certificate may be lost with the members that had it.
+func (s LaneState) AdoptFinal(b Ballot) (LaneState, error) {
+	if b.Height != s.Height || b.Entry == s.Entry || b.Attempt >= s.Attempt {
+		return s.take(b)
+	}
+	outranked := s
+	outranked.Attempt = b.Attempt - 1
+	next, err := outranked.take(b)
+	if err != nil {
+		return s, err
+	}
+	return next, nil
+}
+
 // take keeps the certificate of a ballot. Of one entry it keeps that with the highest
 // attempt.
 func (s LaneState) take(b Ballot) (LaneState, error) {

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"errors"
 	"fmt"
 
 	"holdfast/internal/ident"
@@ -46,7 +47,21 @@ func (s *Store) Adopt(vault ident.CID, link ledger.Link) error {
 	if err == nil {
 		err = v.getReady()
 	}
+	if errors.Is(err, ledger.ErrFork) && e.Height == t.was.Height+1 && e.ProvesPrev() {
+		v.noteFollowed(e)
+	}
 	return v.explain(c.Place(), err)
+}
+
+// noteFollowed remembers that a certified entry follows another one than the head, which is void
+// then. After a restart, catching up shows that entry again.
+//
+// SPEC: An entry that a certified one follows wins whatever its attempt.
+func (v *vault) noteFollowed(e ledger.Entry) { v.followed.Store(e.Lane, e.Prev) }
+
+func (v *vault) isFollowed(lane ident.PublicKey, entry ident.CID) bool {
+	followed, ok := v.followed.Load(lane)
+	return ok && followed == entry
 }
 
 // heal writes the file of a certified entry again, if it is damaged.

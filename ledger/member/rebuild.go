@@ -180,7 +180,7 @@ type file struct {
 }
 
 // entries takes in every lane, as far as its chain holds. Of several certificates at a
-// height that with the highest attempt counts.
+// height that with the highest attempt counts, unless a certified entry follows another.
 func (b *rebuilder) entries(v *vault) error {
 	files, err := b.certified(v)
 	if err != nil {
@@ -189,7 +189,16 @@ func (b *rebuilder) entries(v *vault) error {
 	slices.SortFunc(files, func(a, b file) int {
 		return cmp.Or(a.entry.Lane.Compare(b.entry.Lane), cmp.Compare(a.entry.Height, b.entry.Height), cmp.Compare(a.attempt, b.attempt))
 	})
+	followed := map[ledger.LaneStart]ident.CID{} // by lane and height
 	for _, f := range files {
+		if f.entry.ProvesPrev() {
+			followed[ledger.LaneStart{Lane: f.entry.Lane, Height: f.entry.Height - 1}] = f.entry.Prev
+		}
+	}
+	for _, f := range files {
+		if final, ok := followed[ledger.LaneStart{Lane: f.entry.Lane, Height: f.entry.Height}]; ok && final != f.entry.CID() {
+			continue
+		}
 		if err := b.entry(v, f); err != nil {
 			return err
 		}

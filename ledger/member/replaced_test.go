@@ -1,10 +1,13 @@
 package member_test
 
 import (
+	"errors"
+	"slices"
 	"testing"
 
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/ledger/member"
 )
 
 // rivals has two entries certified at one height of a lane, and makes the first the head of some members.
@@ -77,5 +80,32 @@ func TestReplacedStartBlocksNoSuccessor(t *testing.T) {
 	w.vault.Charter = must(ledger.VerifyNextCharter(next, w.vault.Charter))
 	if h := w.heads(1).Lane(lane.Key.Public()); h.Entry != start.Entry.CID() {
 		t.Errorf("head %+v", h)
+	}
+}
+
+// A certified entry shows which one below it is final. That replaces a head of a higher attempt, is
+// not replaced again, and stays in a rebuild.
+func TestFollowedEntryOutranksItsRival(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 4)
+	lane := w.device("device")
+	rival, final := w.vault.LinkOf(lane.Snapshot("rival", 1), 1, 1, 2, 3), lane.Snapshot("final", 2)
+	lane.Advance(final)
+	later := lane.Snapshot("later", 1)
+	below, above := w.vault.LinkOf(final, 0, 1, 2, 3), w.vault.LinkOf(later, 0, 1, 2, 3)
+	for i, step := range []struct {
+		link ledger.Link
+		want error
+	}{{rival, nil}, {below, ledger.ErrStale}, {above, ledger.ErrFork}, {below, nil}, {rival, ledger.ErrStale}, {above, nil}} {
+		if err := w.stores[0].Adopt(w.vault.ID(), step.link); !errors.Is(err, step.want) {
+			t.Fatalf("step %d: %v, want %v", i, err, step.want)
+		}
+	}
+	mustNot(t, w.stores[0].Close())
+	must(member.Rebuild(config(w.dirs[0], w.vault, 0)))
+	w.stores[0] = open(t, config(w.dirs[0], w.vault, 0))
+	heads := must(w.stores[0].LaneHeads(w.vault.ID()))
+	if !slices.ContainsFunc(heads, func(h ledger.LaneHead) bool { return h.Entry == later.Entry.CID() }) {
+		t.Errorf("heads after a rebuild: %+v", heads)
 	}
 }

@@ -131,10 +131,15 @@ func (t *taking) judge(x index) error {
 	if at.Height == t.was.Height && at.Attempt == t.was.Attempt && c.Entry != t.was.Entry {
 		return t.fork(x, t.was.Entry)
 	}
-	if t.adopted != nil {
-		t.now, err = t.was.Adopt(b)
-	} else {
+	switch {
+	case at.Height == t.was.Height && c.Entry != t.was.Entry && v.isFollowed(at.Lane, t.was.Entry):
+		err = fmt.Errorf("%w: entry %s is final at height %d", ledger.ErrStale, t.was.Entry, at.Height)
+	case t.adopted == nil:
 		t.now, err = t.was.Certify(b)
+	case v.isFollowed(at.Lane, c.Entry):
+		t.now, err = t.was.AdoptFinal(b)
+	default:
+		t.now, err = t.was.Adopt(b)
 	}
 	if err != nil || !t.renews() {
 		return err

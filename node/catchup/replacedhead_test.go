@@ -146,3 +146,19 @@ func TestPlantedLedgerHidesNoRevocation(t *testing.T) {
 		t.Errorf("a revoked device is let in: %v", err)
 	}
 }
+
+// A new member was given a void head whose attempt is higher than that of any certificate which
+// the others have kept of the final entry. It catches up all the same.
+func TestCatchUpPastARivalOfAHigherAttempt(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	must(t, c.puller.runOnce(t.Context()))
+	v := c.Away.Vault
+	must(t, c.Away.Stores().Member.Adopt(v.ID(), v.LinkOf(c.Lane.Snapshot("rival", 1), 1, 0, 1, 2, 3, 4)))
+	c.Adopt(c.There, c.Lane, c.Lane.Snapshot("final", 1))
+	c.Adopt(c.There, c.Lane, c.Lane.Snapshot("later", 1))
+	for range 2 {
+		must(t, c.puller.runOnce(t.Context()))
+	}
+	c.wantEqual()
+}

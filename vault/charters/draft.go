@@ -242,10 +242,13 @@ func (chg *Changer) handLane(ctx context.Context, m ledger.Member, lane ident.Pu
 		return nil
 	}
 	err := chg.HandOver(ctx, m, head)
-	if !errors.Is(err, ledger.ErrBehind) && !errors.Is(err, ledger.ErrCharter) {
-		return err
+	if errors.Is(err, ledger.ErrBehind) || errors.Is(err, ledger.ErrCharter) {
+		err = chg.CatchUp(ctx, m, lane, poll.HeadOf(err))
 	}
-	return chg.CatchUp(ctx, m, lane, poll.HeadOf(err))
+	if height := poll.HeadOf(err); errors.Is(err, ledger.ErrFork) && height > 0 { // its head is void
+		err = chg.CatchUp(ctx, m, lane, height-1)
+	}
+	return err
 }
 
 // askForChange signs a request for a successor and hands it to all members. It counts
