@@ -38,7 +38,7 @@ func (r releaseRecord) late(now int64) bool { return r.Closed || now >= r.Until 
 
 // forget notes for a request's targets from when on it is certain that they are
 // released: when the first of its releases that stand cannot be undone any more. With
-// none that stands, or while the request is not here, they are not.
+// none that stands unrefuted, or while the request is not here, they are not.
 func (x index) forget(request ident.CID) error {
 	asked, err := x.targetsOf(request)
 	if errors.Is(err, ledger.ErrUnknownRequest) {
@@ -51,15 +51,17 @@ func (x index) forget(request ident.CID) error {
 	if err != nil {
 		return err
 	}
-	from := int64(undecided)
+	from, forgotten := int64(undecided), false
 	for _, id := range stand {
 		r, _, err := x.releaseOf(id)
 		if err != nil {
 			return err
 		}
-		from = min(from, r.goodFrom())
+		if !r.Refuted {
+			from, forgotten = min(from, r.goodFrom()), true
+		}
 	}
-	return x.putForgottenTargets(asked, len(stand) > 0, from)
+	return x.putForgottenTargets(asked, forgotten, from)
 }
 
 // targetsOf returns a request that is here, without what was said about it.

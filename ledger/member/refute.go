@@ -39,7 +39,7 @@ func (v *vault) refute(x index, e ledger.Entry) error {
 	wrong, err := v.refuted(x, e, needs)
 	for id, rec := range wrong {
 		rec.Refuted = true
-		err = errors.Join(err, x.putRelease(id, rec), x.touchRelease(id))
+		err = errors.Join(err, x.putRelease(id, rec), x.touchRelease(id), x.forget(rec.Request))
 	}
 	return errors.Join(err, x.recount())
 }

@@ -122,3 +122,24 @@ func TestBoundSnapshotRefutesARelease(t *testing.T) {
 		t.Errorf("%+v", st)
 	}
 }
+
+// Clients list the snapshot of a refuted release, so no other request may take what it needs.
+func TestRefutedReleaseForgetsNoSnapshot(t *testing.T) {
+	c := newCourt(t, atOnce)
+	one, two := c.add("one", 2), c.add("two", 1, 1)
+	shared := one.Segments()[1]
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	mustNot(t, c.stores[3].Release(c.id(), c.certify(c.vault.Release(request, one.Segments()[0]), 0, 1, 2)))
+	c.renew()
+	wants := c.snapshot(c.lane, "needs it", 1, 0)
+	c.run(c.lane, wants, 0, 1, 2)
+	mustNot(t, c.stores[3].Adopt(c.id(), c.vault.Link(wants)))
+	c.wait(8 * day)
+	request = c.ask(ledger.RequestRelease, two)
+	c.opine(ledger.Approve, request, 0, 1)
+	for i := range c.stores {
+		_, err := c.consent(i, c.vault.Release(request, shared))
+		wantSegments(t, err, ledger.ErrNotFree, shared)
+	}
+}
