@@ -27,8 +27,10 @@ type Move struct {
 
 // newer orders moves of one shard, as the ledger does: by time, then by the receipts'
 // names.
-func (m Move) newer(than Move) bool {
-	return cmp.Or(cmp.Compare(m.Time, than.Time), m.Receipt.Compare(than.Receipt)) > 0
+func (m Move) newer(than Move) bool { return m.compare(than) > 0 }
+
+func (m Move) compare(with Move) int {
+	return cmp.Or(cmp.Compare(m.Time, with.Time), m.Receipt.Compare(with.Receipt))
 }
 
 // Holder is whose node it is, by a certificate that was verified.
@@ -155,15 +157,18 @@ func (x *Index) Moves() iter.Seq2[Move, error] {
 // Cursor returns how far a member's moves are known; zero if nothing is.
 func (x *Index) Cursor(member ident.PublicKey) (Cursor, error) {
 	var c Cursor
-	err := x.view(func(t tx) {
-		if p, ok := get(t, tableState, keyCursor+string(member[:])); ok && len(p) == cursorSize {
-			c = Cursor{Store: [8]byte(p), Next: int64(binary.LittleEndian.Uint64(p[8:]))}
-		}
-	})
+	err := x.view(func(t tx) { c = getCursor(t, keyCursor+string(member[:])) })
 	if err != nil {
 		return Cursor{}, fmt.Errorf("read the progress of shard moves: %w", err)
 	}
 	return c, nil
+}
+
+func getCursor(t tx, key string) Cursor {
+	if p, ok := get(t, tableState, key); ok && len(p) == cursorSize {
+		return Cursor{Store: [8]byte(p), Next: int64(binary.LittleEndian.Uint64(p[8:]))}
+	}
+	return Cursor{}
 }
 
 func (c Cursor) encode() []byte {

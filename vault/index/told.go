@@ -59,14 +59,22 @@ func (x *Index) Tell(member ident.PublicKey, receipts []ident.CID, need int) (ma
 }
 
 func toldBy(t tx, member ident.PublicKey) int {
-	if p, ok := get(t, tableState, keyToldBy+string(member[:])); ok && len(p) == 8 {
-		return int(min(binary.LittleEndian.Uint64(p), MaxTold))
+	return min(getCount(t, keyToldBy+string(member[:])), MaxTold)
+}
+
+func putToldBy(t tx, member ident.PublicKey, n int) error {
+	return putCount(t, keyToldBy+string(member[:]), n)
+}
+
+func getCount(t tx, key string) int {
+	if p, ok := get(t, tableState, key); ok && len(p) == 8 {
+		return int(min(binary.LittleEndian.Uint64(p), 1<<30))
 	}
 	return 0
 }
 
-func putToldBy(t tx, member ident.PublicKey, n int) error {
-	return put(t, tableState, keyToldBy+string(member[:]), binary.LittleEndian.AppendUint64(nil, uint64(max(n, 0))))
+func putCount(t tx, key string, n int) error {
+	return put(t, tableState, key, binary.LittleEndian.AppendUint64(nil, uint64(max(n, 0))))
 }
 
 // tellers reads the members that count a receipt.

@@ -58,7 +58,7 @@ func (rep *Replica) ReplaceIndex(ctx context.Context) {
 		rep.Index = index.Mem(rep.Device())
 	}
 	rep.updateAvoided()
-	rep.takeMoves(ctx, rep.askMoves(ctx)())
+	rep.takeMoves(ctx, rep.askMoves(ctx)(), rep.movesOf)
 }
 
 // openIndex opens the cache on disk. While another command has it, or where it cannot be

@@ -65,7 +65,7 @@ func (rep *Replica) movesOf(ctx context.Context, m ledger.Member, from ledger.Mo
 // takeMoves takes in what the members have shown, and what they have behind it. A member
 // that cannot be asked costs nothing but what it alone knows: the place that an entry
 // names is tried then.
-func (rep *Replica) takeMoves(ctx context.Context, shown []poll.Answer[movesPage]) {
+func (rep *Replica) takeMoves(ctx context.Context, shown []poll.Answer[movesPage], more askForMoves) {
 	answered := 0
 	for _, a := range shown {
 		if a.Err == nil {
@@ -76,9 +76,18 @@ func (rep *Replica) takeMoves(ctx context.Context, shown []poll.Answer[movesPage
 	need := min(rep.charter.Faults()+1, max(answered, 1))
 	news := false
 	for _, a := range shown {
-		some, err := rep.takeMovesOf(ctx, a, need, rep.movesOf)
+		some, err := rep.takeMovesOf(ctx, a, need, more)
 		if news = news || some; err != nil {
 			rep.Options.Log.Debug("cannot fetch shard moves from a member", "member", a.Member.Name, "error", err)
+		}
+	}
+	for _, a := range shown {
+		if a.Err != nil {
+			continue
+		}
+		some, err := rep.takeRepeats(ctx, a.Member, need, len(a.Value.list) > 0, more)
+		if news = news || some; err != nil {
+			rep.Options.Log.Debug("cannot compare a member's shard moves with those of others", "member", a.Member.Name, "error", err)
 		}
 	}
 	if news {
@@ -88,7 +97,7 @@ func (rep *Replica) takeMoves(ctx context.Context, shown []poll.Answer[movesPage
 
 // takeMovesOf takes in what one member has shown, and by more what it has behind that. One that
 // answers at the last moment, without end, keeps nobody from his data.
-func (rep *Replica) takeMovesOf(ctx context.Context, a poll.Answer[movesPage], need int, more func(context.Context, ledger.Member, ledger.MovesCursor) (movesPage, error)) (news bool, err error) {
+func (rep *Replica) takeMovesOf(ctx context.Context, a poll.Answer[movesPage], need int, more askForMoves) (news bool, err error) {
 	ctx, cancel := context.WithTimeout(ctx, movesLimit)
 	defer cancel()
 	page, err := a.Value, a.Err
@@ -123,21 +132,8 @@ var errNoRoom = errors.New("no room to remember a later placement")
 // from the future by this machine's clock may be from now by everybody else's: then the
 // page is asked for again, next time. So is one that the index has no room for.
 func (rep *Replica) takePageOfMoves(m ledger.Member, page movesPage, need int) error {
-	var good, late []shownMove
-	var bad, early error
-	for _, l := range page.list {
-		r, c, err := rep.chain.VerifyCounted(l)
-		switch {
-		case err != nil:
-			bad = err
-		case r.CheckTime(rep.Options.Now()) != nil:
-			early = r.CheckTime(rep.Options.Now())
-		case rep.chain.CheckLate(r) != nil:
-			late = append(late, shownMove{l.Receipt.CID(), r, c})
-		default:
-			good = append(good, shownMove{l.Receipt.CID(), r, c})
-		}
-	}
+	sorted := rep.sortMoves(page.list)
+	good, late, bad, early := sorted.good, sorted.late, sorted.bad, sorted.early
 	if bad != nil {
 		rep.Warn("%s sent a later placement that does not verify: %v", m.Name, bad)
 	}
@@ -158,7 +154,7 @@ func (rep *Replica) takePageOfMoves(m ledger.Member, page movesPage, need int) e
 	if err := rep.Index.AddMoves(m.Node, at, moves, holders); err != nil {
 		return err
 	}
-	if bad != nil && len(good)+len(late) == 0 {
+	if sorted.worthless() {
 		return errMoves
 	}
 	return early
@@ -171,13 +167,57 @@ type shownMove struct {
 	cert    ledger.NodeCertificate
 }
 
-// countMoves returns what so many members count as this one does, also with errNoRoom.
-func (rep *Replica) countMoves(m ledger.Member, shown []shownMove, need int) (moves []index.Move, holders []index.Holder, err error) {
+func namesOf(shown []shownMove) []ident.CID {
 	names := make([]ident.CID, len(shown))
 	for i, l := range shown {
 		names[i] = l.name
 	}
-	counted, err := rep.Index.Tell(m.Node, names, need)
+	return names
+}
+
+func (l shownMove) holder() index.Holder {
+	c := l.cert
+	return index.Holder{Node: c.Node, Operator: c.Operator, Zone: c.Zone, Name: c.Name, Serial: c.Serial}
+}
+
+func (l shownMove) moves() []index.Move {
+	moves := make([]index.Move, len(l.receipt.Shards))
+	for i, sh := range l.receipt.Shards {
+		moves[i] = index.Move{
+			Segment: sh.Segment, Shard: int(sh.Index), Node: l.cert.Node, Operator: l.cert.Operator, Time: l.receipt.Time, Receipt: l.name,
+		}
+	}
+	return moves
+}
+
+// sortedMoves is a page of later placements after verification.
+type sortedMoves struct {
+	good, late []shownMove // late: dated after the successor of their charter
+	bad, early error       // why one does not verify, or not yet
+}
+
+func (s sortedMoves) worthless() bool { return s.bad != nil && len(s.good)+len(s.late) == 0 }
+
+func (rep *Replica) sortMoves(list []ledger.Placement) (s sortedMoves) {
+	for _, l := range list {
+		r, c, err := rep.chain.VerifyCounted(l)
+		switch {
+		case err != nil:
+			s.bad = err
+		case r.CheckTime(rep.Options.Now()) != nil:
+			s.early = r.CheckTime(rep.Options.Now())
+		case rep.chain.CheckLate(r) != nil:
+			s.late = append(s.late, shownMove{l.Receipt.CID(), r, c})
+		default:
+			s.good = append(s.good, shownMove{l.Receipt.CID(), r, c})
+		}
+	}
+	return s
+}
+
+// countMoves returns what so many members count as this one does, also with errNoRoom.
+func (rep *Replica) countMoves(m ledger.Member, shown []shownMove, need int) (moves []index.Move, holders []index.Holder, err error) {
+	counted, err := rep.Index.Tell(m.Node, namesOf(shown), need)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -186,15 +226,8 @@ func (rep *Replica) countMoves(m ledger.Member, shown []shownMove, need int) (mo
 		if !noted {
 			err = errNoRoom
 		}
-		if !counts {
-			continue
-		}
-		c := l.cert
-		holders = append(holders, index.Holder{Node: c.Node, Operator: c.Operator, Zone: c.Zone, Name: c.Name, Serial: c.Serial})
-		for _, sh := range l.receipt.Shards {
-			moves = append(moves, index.Move{
-				Segment: sh.Segment, Shard: int(sh.Index), Node: c.Node, Operator: c.Operator, Time: l.receipt.Time, Receipt: l.name,
-			})
+		if counts {
+			moves, holders = append(moves, l.moves()...), append(holders, l.holder())
 		}
 	}
 	return moves, holders, err

@@ -154,7 +154,7 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 	}
 	rep.takeReleased(ctx, shown)
 	st = poll.AlsoAsked(st, shown)
-	rep.takeMoves(ctx, moves)
+	rep.takeMoves(ctx, moves, rep.movesOf)
 	rep.Spread(ctx, answers)
 	rep.Flush()
 	older, err := rememberHeads(rep.Home, rep.Profile.Name, rep.History.Heads(), func(l history.Link) bool { return rep.mayReplace(ctx, l) })
