@@ -136,3 +136,19 @@ func TestFewerMembersKeepAQuorum(t *testing.T) {
 		t.Errorf("%+v", v)
 	}
 }
+
+// A former member is not told of later charters, and gives no key for their successors.
+func TestFormerMemberThatIsBehindReturns(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 5, 5)
+	all := operatorsOf(t, n)
+	m := createOn(t, n, 0, all[:4]...)
+	m.changed(charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0]: all[4]}})
+	m.changed(charters.Change{Renew: true})
+	m.changed(charters.Change{Renew: true})
+	next := m.changed(charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[4]: all[0]}})
+	if _, ok := next.Member(all[0]); !ok {
+		t.Errorf("members %v", next.Members)
+	}
+}

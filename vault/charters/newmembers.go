@@ -40,7 +40,14 @@ func (chg *Changer) eachNewMember(ctx context.Context, next ledger.Charter, f fu
 // prepareNewMembers gives the new members the ledger, so that their next keys cannot be evicted.
 func (chg *Changer) prepareNewMembers(ctx context.Context, next ledger.Charter) error {
 	return chg.eachNewMember(ctx, next, func(ctx context.Context, m ledger.Member) error {
-		if _, err := chg.askKey(ctx, m); err != nil { // without one it does not accept the vault
+		_, err := chg.askKey(ctx, m) // without one it does not accept the vault
+		// A former member gives one only after it has learnt of the charter in force.
+		if errors.Is(err, ledger.ErrBehind) {
+			if err = chg.handLane(ctx, m, chg.Charter().Owner); err == nil {
+				_, err = chg.askKey(ctx, m)
+			}
+		}
+		if err != nil {
 			return fmt.Errorf("ask %s for a vote key: %w", m.Name, err)
 		}
 		if err := chg.admit(ctx, m); err != nil {
