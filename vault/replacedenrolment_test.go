@@ -33,7 +33,7 @@ func ownersEntry(t *testing.T, s *Session, owner ident.PrivateKey, kind ledger.K
 }
 
 // With the words, a thief shows members an enrolment that is not final, adds a snapshot as that device,
-// and replaces the enrolment by a revocation. Honest members then hold a lane that can never be enrolled.
+// and replaces the enrolment. Honest members then hold a lane that is neither enrolled nor revoked.
 func TestReplacedEnrolmentBlocksNothing(t *testing.T) {
 	t.Parallel()
 	var kit local.Kit
@@ -75,7 +75,7 @@ func TestReplacedEnrolmentBlocksNothing(t *testing.T) {
 	must(t, thief.home.Reserve(profile.Name))
 	must(t, thief.home.Save(profile))
 	stray := backup(thief.begin(t))
-	revoke, err := ledger.RevokeBody{Device: grant.Device}.Encode()
+	revoke, err := ledger.RevokeBody{Device: ledgertest.Key("another").Public()}.Encode()
 	must(t, err)
 	p.Reports = reports[:s.Charter().Quorum()]
 	revocation := ownersEntry(t, s, owner, ledger.KindRevoke, revoke, p)
@@ -96,11 +96,28 @@ func TestReplacedEnrolmentBlocksNothing(t *testing.T) {
 		t.Errorf("the latest snapshot is %.8s, want %.8s: %v", snap.ID(), honest, err)
 	}
 	// Members that collude can certify such a lane without the words.
-	if snap, _ := s.Catalog.Resolve(t.Context(), stray, catalog.Filter{}); !errors.Is(snap.Closed, catalog.ErrNotEnrolled) {
+	snap, _ := s.Catalog.Resolve(t.Context(), stray, catalog.Filter{})
+	if !errors.Is(snap.Closed, catalog.ErrNotEnrolled) {
 		t.Errorf("the thief's snapshot: open %v, %v", snap.Open, snap.Closed)
 	}
 	if _, err := s.Charters.Change(t.Context(), kit.Entropy, charters.Change{Rotate: true}); err != nil {
 		t.Errorf("rotate: %v", err)
+	}
+	// Checks fail until the owner revokes the device, by the name that they show.
+	amiss := func() int {
+		h, err := s.Check(t.Context(), CheckOptions{Trees: true})
+		must(t, err)
+		return h.amiss
+	}
+	before := amiss()
+	if _, err := s.Registry.RevokeDevice(t.Context(), kit.Entropy, snap.Device); err != nil {
+		t.Errorf("revoke %q: %v", snap.Device, err)
+	}
+	if after := amiss(); before != 1 || after != 0 {
+		t.Errorf("%d snapshots fail a check before the revocation, %d after it", before, after)
+	}
+	if _, err := s.History.FindDevice(owner.Public().String()); err == nil {
+		t.Error("the owner's lane passes for a device")
 	}
 	backup(s)
 }

@@ -18,7 +18,6 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
-	"holdfast/vault/history"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
 )
@@ -100,7 +99,7 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	case findings.Missing > 0:
 		return withHint(errBadShards, exitBelow, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
-	return cmp.Or(closedEnd(h.Closed, s.History.Devices()), incomplete(st))
+	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(st))
 }
 
 // incomplete returns an error if the vault may hold snapshots that a check has not seen.
@@ -113,11 +112,7 @@ func incomplete(st poll.Standing) error {
 
 // closedEnd chooses the exit code where nothing is wrong but that snapshots are closed. What
 // a revoked device has left so is no news.
-func closedEnd(closed []catalog.Snapshot, devices []history.Device) error {
-	revoked := map[ident.PublicKey]bool{}
-	for _, d := range devices {
-		revoked[d.Grant.Device] = d.Revoked
-	}
+func closedEnd(closed []catalog.Snapshot, revoked map[ident.PublicKey]bool) error {
 	var end error
 	for _, snap := range closed {
 		switch {

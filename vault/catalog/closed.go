@@ -30,7 +30,7 @@ var (
 // Open opens a snapshot if this machine can, and says in Closed why not. It fails where
 // the others would fail as well.
 func (cat *Catalog) Open(ctx context.Context, l history.Link) (Snapshot, error) {
-	snap := Snapshot{Link: l, Device: cat.History.Grants[l.Entry.Lane].Name}
+	snap := Snapshot{Link: l, Device: cat.History.DeviceName(l.Entry.Lane)}
 	if len(cat.Profile.Identities) == 0 {
 		snap.Closed = replica.ErrNoRight
 		return snap, nil

@@ -24,10 +24,10 @@ var (
 	ErrManyDevices = errors.New("several devices have that name")
 )
 
-// FindDevice finds an enrolled device by its key, the beginning of its key, or its
+// FindDevice finds a device, enrolled or not, by its key, the beginning of its key, or its
 // name. Of several with one name those that were revoked do not count.
 func (h *History) FindDevice(ref string) (Device, error) {
-	all := h.Devices()
+	all := append(h.Devices(), h.unenrolled()...)
 	var found []Device
 	for _, d := range all {
 		key := d.Grant.Device.String()
@@ -89,6 +89,19 @@ func (h *History) Devices() []Device {
 		out = append(out, d)
 	}
 	sort.Slice(out, func(i, j int) bool { return out[i].Grant.Name < out[j].Grant.Name })
+	return out
+}
+
+// unenrolled lists the devices that have snapshots although their enrolment was replaced. They have no
+// rights. Checks fail until the owner revokes them.
+func (h *History) unenrolled() (out []Device) {
+	for lane := range h.Lanes {
+		head, ok := h.Head(lane)
+		if _, enrolled := h.Grants[lane]; ok && !enrolled && head.Entry.Kind == ledger.KindSnapshot {
+			g := ledger.Grant{Device: lane, Name: h.DeviceName(lane)}
+			out = append(out, Device{Grant: g, Revoked: h.Revoked[lane], Entries: h.Height(lane), Last: head.Time})
+		}
+	}
 	return out
 }
 
