@@ -258,6 +258,12 @@ func (c Chain) Stands(e Entry, name ident.CID) error {
 	return nil
 }
 
+// ProvesPrev reports whether a certificate of e proves the entry below final. That of a rescue
+// is not a quorum's, and does so only once the rescue has brought its charter into force.
+func (c Chain) ProvesPrev(e Entry) bool {
+	return e.Kind != KindRescue || slices.ContainsFunc(c.steps, func(s step) bool { return startOf(s.starts, e.Lane).Entry == e.CID() })
+}
+
 // Start returns after which entry a charter goes on in a lane: height 0 for the first
 // charter, and for a lane that begins under it.
 func (c Chain) Start(charter ident.CID, lane ident.PublicKey) LaneStart {

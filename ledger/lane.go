@@ -164,10 +164,6 @@ func (s LaneState) Certify(b Ballot) (LaneState, error) {
 // such a head.
 func (s LaneState) Adopt(b Ballot) (LaneState, error) { return s.take(b) }
 
-// ProvesPrev reports whether a certificate of e proves the entry below final. That of a rescue
-// is not a quorum's.
-func (e Entry) ProvesPrev() bool { return e.Kind != KindRescue }
-
 // AdoptFinal is Adopt for an entry that a certified one follows. It replaces a head of a higher
 // attempt too: its own latest certificate may be lost with the members that had it.
 func (s LaneState) AdoptFinal(b Ballot) (LaneState, error) {

@@ -47,7 +47,7 @@ func (s *Store) Adopt(vault ident.CID, link ledger.Link) error {
 	if err == nil {
 		err = v.getReady()
 	}
-	if errors.Is(err, ledger.ErrFork) && e.Height == t.was.Height+1 && e.ProvesPrev() {
+	if errors.Is(err, ledger.ErrFork) && e.Height == t.was.Height+1 && v.chain().ProvesPrev(e) {
 		v.noteFollowed(e)
 	}
 	return v.explain(c.Place(), err)

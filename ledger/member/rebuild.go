@@ -191,7 +191,7 @@ func (b *rebuilder) entries(v *vault) error {
 	})
 	followed := map[ledger.LaneStart]ident.CID{} // by lane and height
 	for _, f := range files {
-		if f.entry.ProvesPrev() {
+		if v.chain().ProvesPrev(f.entry) {
 			followed[ledger.LaneStart{Lane: f.entry.Lane, Height: f.entry.Height - 1}] = f.entry.Prev
 		}
 	}

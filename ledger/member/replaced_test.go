@@ -109,3 +109,45 @@ func TestFollowedEntryOutranksItsRival(t *testing.T) {
 		t.Errorf("heads after a rebuild: %+v", heads)
 	}
 }
+
+// A rescue follows an entry whose rival of a higher attempt only a liar knows. The liar gives that rival to
+// the members that have lost their votes. They take the lane all the same, also in a rebuild, and vote again.
+func TestRescueOutranksTheRivalBelow(t *testing.T) {
+	t.Parallel()
+	g := newGuarded(t)
+	other, kept := g.owner.Revoke(ledgertest.Key("one").Public()), g.owner.Revoke(ledgertest.Key("another").Public())
+	rival, below := g.vault.LinkOf(other, 1, 1, 2, 3), g.vault.LinkOf(kept, 0, 0, 1, 2)
+	g.loseVotesLater(2)
+	g.loseVotesLater(3)
+	for i := range 2 { // the liar, 1, plays a member that never heard of the rival
+		must(g.propose(i, kept))
+		g.adopt(i, below)
+	}
+	g.owner.Advance(kept)
+	next := g.renewal(0, 1, 2, 3)
+	request := g.vault.AskRescue(next, g.lossesOf(2, 3))
+	g.asked(request, next, 0, 1)
+	g.opineAt("Ann", request.CID(), 0, 1)
+	g.opineAt("Bob", request.CID(), 0, 1)
+	g.after = g.vault.Charter.RescueWait()
+	s := g.rescueStep(request, next, []string{"Ann", "Bob"}, 0, 1)
+	link := g.rescued(s, 0, 1)
+	g.adopt(2, rival)
+	g.adopt(3, rival)
+	for i, store := range g.stores {
+		if err := store.Adopt(g.id(), link); err != nil && !errors.Is(err, ledger.ErrFork) {
+			t.Fatal(err)
+		}
+		g.adopt(i, below)
+		g.adopt(i, link)
+	}
+	g.owner.Advance(s)
+	g.vault.Charter = must(ledger.VerifyNextCharter(next, g.vault.Charter))
+	g.device("enrolled afterwards")
+
+	g.loseVotesLater(3)
+	heads := must(g.stores[3].LaneHeads(g.id()))
+	if !slices.ContainsFunc(heads, func(h ledger.LaneHead) bool { return h.Height > s.Entry.Height }) {
+		t.Errorf("heads after a rebuild: %+v", heads)
+	}
+}
