@@ -142,3 +142,22 @@ func TestRescueDespiteARefusedFreeze(t *testing.T) {
 		t.Error("a rescue with four freezes is called certain")
 	}
 }
+
+// A freeze that names an unknown entry makes the owner sync. Among the two members of the rescue's
+// electorate, one liar would count as proof.
+func TestFreezeOfARescueSyncsWithAllMembers(t *testing.T) {
+	t.Parallel()
+	o := newOwnerMachine(t, 4)
+	s := o.open()
+	defer s.Close()
+	o.check(s.Charters.BeginOwner(t.Context(), o.kit.Entropy))
+	p, err := s.Charters.Prepare(t.Context(), o.kit.Entropy, charters.Change{Renew: true})
+	o.check(err)
+	whole := s.Charter()
+	s.VoteAs(whole.Electorate(ledger.Entry{Kind: ledger.KindRescue, Lost: []ident.PublicKey{whole.Members[0].Operator, whole.Members[1].Operator}}))
+	s.History.Cut(whole.Owner, 0)
+	freezes, err := s.Charters.Freeze(t.Context(), p.Signed)
+	if err != nil || len(freezes) != 2 || len(s.Heard()) != 4 {
+		t.Errorf("%d freezes, %d members were asked for their heads: %v", len(freezes), len(s.Heard()), err)
+	}
+}

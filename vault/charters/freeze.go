@@ -27,7 +27,7 @@ func (chg *Changer) Freeze(ctx context.Context, successor ident.Signed) ([]ident
 			return nil, err
 		}
 		if chg.lacks(answers) {
-			if _, err := chg.Sync(ctx); err != nil {
+			if err := chg.syncWithAll(ctx); err != nil {
 				return nil, err
 			}
 		}
@@ -51,6 +51,18 @@ func (chg *Changer) Freeze(ctx context.Context, successor ident.Signed) ([]ident
 		}
 	}
 	return nil, fmt.Errorf("%w: members do not agree on the owner's lane", poll.ErrNoQuorum)
+}
+
+// syncWithAll is Sync under the whole charter, also during a rescue: by the thresholds of its smaller
+// electorate, liars alone could settle what this machine keeps of releases and moves.
+func (chg *Changer) syncWithAll(ctx context.Context) error {
+	electorate := chg.Charter()
+	chg.VoteAs(chg.Chain().Current())
+	_, err := chg.Sync(ctx)
+	if chg.Charter().CID() == electorate.CID() {
+		chg.VoteAs(electorate)
+	}
+	return err
 }
 
 // askFreezes asks all members, and returns when they have answered: freezes of a quorum
