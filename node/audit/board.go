@@ -22,6 +22,7 @@ import (
 type Board struct {
 	db    *mapped.DB
 	rules Rules
+	Room  Room // set before it is used
 
 	mu      sync.Mutex
 	nodes   map[ident.PublicKey]*reach
@@ -50,6 +51,8 @@ var (
 	bucketMissing = []byte("missing") // vault, node, shard -> absence
 	bucketShown   = []byte("shown")   // vault, node, shard -> 1; proved by a holder since it has failed as a whole
 	bucketGroups  = []byte("groups")  // vault, node, shard -> the groups that failed; see groups.go
+
+	findingBuckets = [][]byte{bucketDoubts, bucketMissing}
 )
 
 // OpenBoard opens the board at path. A damaged one, and no other, is put aside for an empty one.
@@ -146,7 +149,7 @@ func (b *Board) Flush() error {
 		return nil
 	}
 	err := b.db.Update(func(tx *bbolt.Tx) error {
-		for at := range b.changed {
+		for _, at := range b.withinRoom(tx) {
 			if err := b.write(tx, at); err != nil {
 				return err
 			}

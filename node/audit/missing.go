@@ -71,7 +71,7 @@ func (d doubt) settles(from source, now int64, rules Rules) bool {
 // returns how many of them are missing from now on.
 func (b *Board) doubted(at place, from source, shards []custody.Shard) (missing int64, err error) {
 	now := ledger.Millis(b.rules.Now())
-	missing, err = b.rows(at, shards, func(tx *bbolt.Tx, key []byte) (int64, error) { return b.doubtOne(tx, key, from, now) })
+	missing, err = b.addRows(at, shards, findingBuckets, func(tx *bbolt.Tx, key []byte) (int64, error) { return b.doubtOne(tx, key, from, now) })
 	failed := missing
 	if from&untold != 0 {
 		failed = 0 // a volume that is not there is an accident, and no failed audit
@@ -152,7 +152,7 @@ func (b *Board) Lost(vault ident.CID, node ident.PublicKey, shards ...custody.Sh
 // lost returns how many of the shards were not known to be missing.
 func (b *Board) lost(at place, shards []custody.Shard) (added int64, err error) {
 	now := ledger.Millis(b.rules.Now())
-	added, err = b.rows(at, shards, func(tx *bbolt.Tx, key []byte) (int64, error) {
+	added, err = b.addRows(at, shards, findingBuckets, func(tx *bbolt.Tx, key []byte) (int64, error) {
 		before, known := parseAbsence(tx.Bucket(bucketMissing).Get(key))
 		if known && !before.promised() {
 			return 0, speak(tx.Bucket(bucketMissing), key, before, true)

@@ -137,7 +137,7 @@ func (b *Board) relieve(vault ident.CID, nodes map[ident.PublicKey]*stock) {
 
 // show remembers shards of which a holder that has failed has proved something since.
 func (b *Board) show(at place, shards []custody.Shard) error {
-	added, err := b.rows(at, shards, func(tx *bbolt.Tx, key []byte) (int64, error) {
+	added, err := b.addRows(at, shards, [][]byte{bucketShown}, func(tx *bbolt.Tx, key []byte) (int64, error) {
 		if tx.Bucket(bucketShown).Get(key) != nil {
 			return 0, nil
 		}

@@ -12,7 +12,7 @@ import (
 // AddIllCoded remembers durably that a segment is ill-coded, and whose lane brought it.
 func (b *Book) AddIllCoded(vault, segment ident.CID, lane ident.PublicKey) error {
 	err := b.db.Update(func(tx *bbolt.Tx) error {
-		return tx.Bucket(bucketIllCoded).Put(pairKey(vault, segment.Bytes()), lane.Bytes())
+		return b.putWithinRoom(tx, bucketIllCoded, vault, pairKey(vault, segment.Bytes()), lane.Bytes())
 	})
 	if err != nil {
 		return fmt.Errorf("remember segment %v: %w", segment, err)

@@ -13,7 +13,9 @@ import (
 // keepMoved writes down what a new holder has to prove of a shard that goes to the trash.
 func (b *Book) keepMoved(h HeldShard) error {
 	value := binary.BigEndian.AppendUint64(h.Shard.Bytes(), uint64(h.Size))
-	err := b.db.Update(func(tx *bbolt.Tx) error { return tx.Bucket(bucketMoved).Put(EncodeShardKey(h.Key), value) })
+	err := b.db.Update(func(tx *bbolt.Tx) error {
+		return b.putWithinRoom(tx, bucketMoved, h.Key.Vault, EncodeShardKey(h.Key), value)
+	})
 	if err != nil {
 		return fmt.Errorf("note moved shard %v: %w", h.Key, err)
 	}

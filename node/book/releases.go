@@ -167,8 +167,12 @@ func (b *Book) Cursor(vault ident.CID, operator ident.PublicKey) (n int64) {
 
 // SetCursor durably stores the number that Cursor returns.
 func (b *Book) SetCursor(vault ident.CID, operator ident.PublicKey, n int64) error {
+	key, value := pairKey(vault, operator.Bytes()), binary.BigEndian.AppendUint64(nil, uint64(n))
 	return b.db.Update(func(tx *bbolt.Tx) error {
-		return tx.Bucket(bucketCursors).Put(pairKey(vault, operator.Bytes()), binary.BigEndian.AppendUint64(nil, uint64(n)))
+		if operator.IsZero() { // one per vault, and never refused: see SetProvedCharters
+			return tx.Bucket(bucketCursors).Put(key, value)
+		}
+		return b.putWithinRoom(tx, bucketCursors, vault, key, value)
 	})
 }
 

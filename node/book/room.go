@@ -14,7 +14,7 @@ import (
 // it, and a stranger has all keys of a vault that he has invented.
 //
 // SPEC: Of an unlisted vault a holder keeps 64 MiB of successions. Above 1 MiB per subnet of these, of first
-// charters, of releases or of device lists, the disk must keep 48 MiB free,
+// charters, of releases, of device lists or of any other kind but shards and tombstones, the disk must keep 48 MiB free,
 // and the shard records must fit into the node's capacity
 
 const (

@@ -127,6 +127,9 @@ func (s *session) reserve(p *volume.Stores, key store.Key, size int64) (release 
 		return p.Book.Reserve(of, 0, s.grant().Quota, 0)
 	}
 	most, err := s.Policy.Quota(s.vault)
+	if err == nil && !known {
+		err = p.RoomForRecord(s.vault)
+	}
 	if err != nil {
 		return nil, err
 	}

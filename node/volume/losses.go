@@ -98,5 +98,9 @@ func (s *lossQueue) enter(p *Stores, vault ident.CID, shards []custody.Shard) er
 			own = append(own, shard)
 		}
 	}
-	return p.Board.Lost(vault, s.node, own...)
+	if err = p.Board.Lost(vault, s.node, own...); errors.Is(err, store.ErrFull) {
+		s.volume.Log.Warn("cannot record lost shards yet", "vault", vault.String(), "error", err)
+		return nil // its own inventory finds them again, and other vaults are still to be compared
+	}
+	return err
 }

@@ -6,8 +6,10 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger/custody"
 	"holdfast/node/book"
 	"holdfast/node/nodetest"
+	"holdfast/node/volume"
 	"holdfast/store"
 )
 
@@ -80,4 +82,47 @@ func TestInventedVaultsFillNoReserve(t *testing.T) {
 	must(t, b.SetSource(id(3), strangers))
 	b.Room.Free = func() int64 { return 0 }
 	must(t, b.KeepOwnerLane(id(3), book.OwnerLane{Revoked: device}))
+}
+
+// The record of a shard is on the main volume, wherever the shard goes.
+func TestShardsOnAnotherDiskFillNoReserve(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	b.AddDisk("second")
+	s, room := b.Session(), &b.Stores().Book.Room
+	old := nodetest.Segment(t, 1000, 0)
+	b.MustPut(s, old, 0)
+	for i, c := range []struct {
+		free          int64
+		listed, taken bool
+	}{{50 << 20, false, true}, {40 << 20, false, false}, {10 << 20, true, true}, {6 << 20, true, false}} {
+		room.Free = func() int64 { return c.free - volume.ReservedBytes*3/4 }
+		room.Listed = func(ident.CID) bool { return c.listed }
+		err := nodetest.Put(t.Context(), s, [16]byte{1}, nodetest.Segment(t, 1000, uint64(i+1)), 0)
+		if c.taken && err != nil || !c.taken && !errors.Is(err, store.ErrFull) {
+			t.Errorf("%+v: %v", c, err)
+		}
+		b.MustPut(s, old, 0)
+	}
+}
+
+// What a stranger has stored while there was room earns him no more records once there is none.
+func TestLaterRecordsFillNoReserve(t *testing.T) {
+	t.Parallel()
+	bench := nodetest.NewBench(t, 4)
+	p, node := bench.Stores(), bench.Me.Node.Public()
+	b, vault := p.Book, ident.SumDagCBOR([]byte("invented"))
+	shards := make([]custody.Shard, 4097)
+	for i := range shards {
+		shards[i] = custody.Shard{Segment: vault, Index: i}
+	}
+	must(t, b.SetCursor(vault, node, 2))
+	b.Room.Free = func() int64 { return -1 }
+	if err := p.Board.Lost(vault, node, shards...); !errors.Is(err, store.ErrFull) {
+		t.Errorf("findings: %v", err)
+	}
+	must(t, b.SetCursor(vault, node, 3))
+	must(t, b.SetProvedCharters(vault, 2))
+	b.Room.Listed = func(ident.CID) bool { return true }
+	must(t, p.Board.Lost(vault, node, shards...))
 }

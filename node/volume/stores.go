@@ -100,7 +100,7 @@ func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.Volume
 		return err
 	}
 	p.Book.Doubt = v.Doubt
-	p.Book.Room = book.Room{Listed: v.Listed, Free: func() int64 { return FreeOnDisk(dir) - ReservedBytes*3/4 }, Capacity: v.ledgersCapacity}
+	p.Book.Room = book.Room{Listed: v.Listed, Free: func() int64 { return FreeOnDisk(dir) - leftByUnlisted }, Capacity: v.ledgersCapacity}
 	p.Member, err = v.openMember(dir, member.Config{
 		Dir: filepath.Join(dir, settings.LedgerName), Operator: v.Keys.Cert.Operator, Node: v.Keys.Cert.Node, Vote: v.Keys.Vote, Now: v.Now, Log: v.Log,
 		Doubt: v.Doubt, Free: func() int64 { return FreeOnDisk(dir) }, Reserve: ReservedBytes,
@@ -110,8 +110,11 @@ func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.Volume
 		return err
 	}
 	p.MaxLedgers = member.DefaultVaults
-	p.Board, err = audit.OpenBoard(filepath.Join(dir, boardName), v.Audits)
-	return err
+	if p.Board, err = audit.OpenBoard(filepath.Join(dir, boardName), v.Audits); err != nil {
+		return err
+	}
+	p.Board.Room = audit.Room{Scarce: p.scarce, Sharing: p.sharing}
+	return nil
 }
 
 // reported takes what the shelf of a volume has found out.
