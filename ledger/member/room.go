@@ -70,6 +70,7 @@ type room struct {
 
 	among   map[ident.CID]int64 // a vault gets one part in so many; nil if that is to be found anew
 	divided time.Time
+	listed  bool // one of these vaults is
 
 	measured sync.Once
 }
@@ -197,13 +198,21 @@ func (s *Store) Fullest() (used, most int64) {
 	return used, most
 }
 
-// share returns what the ledger may add once it cannot grow freely.
+// share returns what the ledger may add once it cannot grow freely, if size is added next. Vaults can
+// change networks, so the shares that they spend one after another may add up to more than the whole.
 //
 // SPEC: Listed vaults share half of it; networks get equal parts of the remainder
-func (a *account) share() int64 {
+//
+// SPEC: Beside a listed vault and below 16 MiB, no other gets more than an equal part of 8 MiB
+func (a *account) share(size int64) int64 {
 	cfg, r := a.store.cfg, &a.store.room
 	if now := cfg.Now(); r.among == nil || now.Sub(r.divided).Abs() > sharesLast {
-		r.among, r.divided = divide(cfg, slices.Collect(maps.Keys(r.accounts))), now
+		vaults := slices.Collect(maps.Keys(r.accounts))
+		r.among, r.divided = divide(cfg, vaults), now
+		r.listed = slices.ContainsFunc(vaults, func(id ident.CID) bool {
+			_, listed := cfg.Allowed(id)
+			return listed
+		})
 	}
 	_, listed := cfg.Allowed(a.vault)
 	among, kept := r.among[a.vault]
@@ -213,7 +222,12 @@ func (a *account) share() int64 {
 	if !kept {
 		among = 2 * int64(len(r.accounts)+1)
 	}
-	return min(max(cfg.Free(), cfg.Reserve/2), a.capacity()/sparePart) / among
+	free := cfg.Free()
+	share := min(max(free, cfg.Reserve/2), a.capacity()/sparePart) / among
+	if r.listed && !listed && free-r.writing-size < cfg.Reserve/4 {
+		return min(share, cfg.Reserve/8/int64(len(r.accounts)))
+	}
+	return share
 }
 
 // divide says of each vault how many parts like its own make the whole.
@@ -264,7 +278,7 @@ func (a *account) take(p payer, size int64) (refund func(), err error) {
 	disk, allowed := a.left()
 	shared := size > min(disk, allowed) && p.use != forUpkeep && !a.fitsReserve(p.use, size, allowed)
 	if shared {
-		left := a.share()/8*p.use.eighths() - a.spent[p.use] - size
+		left := a.share(size)/8*p.use.eighths() - a.spent[p.use] - size
 		if left < 0 || (a.signed[p]+size)/signerShare > left {
 			lacks := "its disk is nearly full"
 			if size > allowed {
