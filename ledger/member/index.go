@@ -36,7 +36,7 @@ const (
 	placementsBucket = "placements" // segment CID, shard, operator -> time, receipt CID
 	receiptsBucket   = "receipts"   // receipt CID -> number of shards it is its operator's newest for, sequence, holder
 	movesBucket      = "moves"      // sequence -> receipt CID
-	pulledBucket     = "pulled"     // operator -> cursor of his moves
+	pulledBucket     = "pulled"     // operator -> cursor of his moves; operator, "s" -> cursor of those that are settled
 	heardBucket      = "heard"      // receipt CID, operator that counts it and this store does not -> holder's operator; operator -> how many
 	tablesBucket     = "tables"     // entry CID -> who holds the segments that it brings, see table.go
 	holdersBucket    = "holders"    // number -> holder; node and operator -> number; operator -> number of nodes

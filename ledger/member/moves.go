@@ -193,13 +193,24 @@ func (x index) holderBy(receipt ident.CID) (int, error) {
 
 // Pulled returns from where on the moves of another member are to be asked for.
 func (s *Store) Pulled(vault ident.CID, operator ident.PublicKey) (ledger.MovesCursor, error) {
+	return s.cursor(vault, operator.Bytes())
+}
+
+// Settled returns from where on another member may have moves that were pulled, and may yet come to count.
+func (s *Store) Settled(vault ident.CID, operator ident.PublicKey) (ledger.MovesCursor, error) {
+	return s.cursor(vault, settledKey(operator))
+}
+
+func settledKey(operator ident.PublicKey) []byte { return append(operator.Bytes(), 's') }
+
+func (s *Store) cursor(vault ident.CID, key []byte) (ledger.MovesCursor, error) {
 	var at ledger.MovesCursor
 	v, err := s.vault(vault)
 	if err != nil {
 		return at, err
 	}
 	err = v.read(func(x index) error {
-		p := x.get(pulledBucket, operator.Bytes())
+		p := x.get(pulledBucket, key)
 		if p == nil {
 			return nil
 		}
@@ -208,9 +219,18 @@ func (s *Store) Pulled(vault ident.CID, operator ident.PublicKey) (ledger.MovesC
 	return at, err
 }
 
-// SetPulled remembers that all before a cursor was taken, or will never be. What is lost
+// SetPulled remembers that all before a cursor was taken in. What is lost
 // of it is asked for again.
 func (s *Store) SetPulled(vault ident.CID, operator ident.PublicKey, at ledger.MovesCursor) error {
+	return s.setCursor(vault, operator.Bytes(), at)
+}
+
+// SetSettled remembers that all before a cursor counts, or is given up.
+func (s *Store) SetSettled(vault ident.CID, operator ident.PublicKey, at ledger.MovesCursor) error {
+	return s.setCursor(vault, settledKey(operator), at)
+}
+
+func (s *Store) setCursor(vault ident.CID, key []byte, at ledger.MovesCursor) error {
 	v, err := s.vault(vault)
 	if err != nil {
 		return err
@@ -219,5 +239,5 @@ func (s *Store) SetPulled(vault ident.CID, operator ident.PublicKey, at ledger.M
 	if err != nil {
 		return err
 	}
-	return v.upkeep(func(x index) error { return x.put(pulledBucket, operator.Bytes(), p) })
+	return v.upkeep(func(x index) error { return x.put(pulledBucket, key, p) })
 }

@@ -16,7 +16,7 @@ import (
 //
 // A member counts a later placement only if it has found itself that the shard was
 // lost, or its holder is to leave, and that it is the new holder's turn to take it over, or if
-// f+1 members count it.
+// f+1 members count it or vouch for it.
 //
 // A node may sign again for a shard that it holds, so that members who count different receipts
 // of it come to share one. It may not once the shard is lost or is to leave: the newest receipt
@@ -45,6 +45,9 @@ var errRepeated = fmt.Errorf("%w: %w", ledger.ErrReceipt, ErrKept)
 type offer struct {
 	left Left
 	from ident.PublicKey // operator of the member that counts it; zero for one that is new
+
+	asked   bool // members were asked to vouch for it, and only their answers count
+	answers []Shown
 }
 
 // weigh decides whether a placement counts from now on. The caller holds v.placing.
@@ -70,8 +73,20 @@ func (v *vault) weigh(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, 
 	if !errors.Is(kept, ErrKept) || t.from.IsZero() {
 		return sight{}, kept
 	}
-	enough := false
-	err := v.write(func(x index) error {
+	witnesses := v.told
+	if t.asked {
+		witnesses = v.vouched
+	}
+	enough, err := witnesses(id, r, c, t)
+	if err == nil && !enough {
+		err = kept
+	}
+	return sight{since: now, found: found && late == nil}, err
+}
+
+// told notes that a member counts a receipt, and reports whether enough do.
+func (v *vault) told(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, t offer) (enough bool, err error) {
+	err = v.write(func(x index) error {
 		ch := v.lastWith(t.from)
 		witnessed, err := x.witnessed(r, v.chain(), ch)
 		if err == nil && witnessed {
@@ -79,10 +94,7 @@ func (v *vault) weigh(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, 
 		}
 		return err
 	})
-	if err == nil && !enough {
-		err = kept
-	}
-	return sight{since: now, found: found && late == nil}, err
+	return enough, err
 }
 
 // mayTake returns nil if a receipt takes no shard from a holder that keeps it, and gives its
@@ -161,6 +173,15 @@ func (v *vault) readNamed(r ledger.Receipt) (namedSegments, error) {
 	})
 }
 
+func holds(s custody.Segment, row, holder int) bool {
+	return holder != custody.Nowhere && row < len(s.Held) && s.Held[row] == holder
+}
+
+// lost reports whether the holder of a shard has lost it, or is to leave.
+func (n namedSegments) lost(s custody.Segment, row int, left Left) bool {
+	return slices.Contains(left(s, ident.PublicKey{}, ledger.Time(n.certified[s.CID])), row)
+}
+
 // withoutRepeats returns the shards that a holder does not have yet, and whether it has the others
 // by this member's own finding. If one of those may not be repeated, the error is errRepeated,
 // or ErrKept where new shards come with it: the steward then offers smaller receipts.
@@ -171,14 +192,14 @@ func (n namedSegments) withoutRepeats(shards []ledger.ReceiptShard, holder int, 
 	found, barred := true, false
 	for _, sh := range shards {
 		s, row := n.segments[sh.Segment], int(sh.Index)
-		if holder == custody.Nowhere || row >= len(s.Held) || s.Held[row] != holder {
+		if !holds(s, row, holder) {
 			fresh = append(fresh, sh)
 			continue
 		}
 		shard := custody.Shard{Segment: s.CID, Index: row}
 		found = found && !n.heard[shard]
 		barred = barred || !n.seen[shard]
-		barred = barred || slices.Contains(left(s, ident.PublicKey{}, ledger.Time(n.certified[s.CID])), row)
+		barred = barred || n.lost(s, row, left)
 	}
 	switch {
 	case !barred:

@@ -48,6 +48,10 @@ func (s *Store) AddPlacement(vault ident.CID, receipt, cert ident.Signed, left L
 // counts when so many members have told it that one of them is honest; until then it is ErrKept,
 // and remembered. While this member doubts its clock every one is ledger.ErrClockDoubt.
 func (s *Store) AdoptPlacement(vault ident.CID, l ledger.Placement, from ident.PublicKey, left Left) error {
+	return s.adoptPlacement(vault, l, offer{left: left, from: from})
+}
+
+func (s *Store) adoptPlacement(vault ident.CID, l ledger.Placement, t offer) error {
 	v, err := s.vault(vault)
 	if err != nil {
 		return err
@@ -57,7 +61,7 @@ func (s *Store) AdoptPlacement(vault ident.CID, l ledger.Placement, from ident.P
 		err = v.checkAdopted(r)
 	}
 	if err == nil {
-		err = v.addPlacement(l, r, c, offer{left: left, from: from})
+		err = v.addPlacement(l, r, c, t)
 	}
 	if err != nil {
 		return fmt.Errorf("adopt placement: %w", err)
@@ -225,34 +229,47 @@ func (s *Store) Placements(vault, segment ident.CID) ([]ledger.Placement, error)
 	if err != nil {
 		return nil, err
 	}
+	out, whole, err := v.placements(segment)
+	if err == nil && !whole { // a repeat must not hide its move
+		v.placing.Lock()
+		defer v.placing.Unlock()
+		out, _, err = v.placements(segment)
+	}
+	return out, err
+}
+
+// placements reads the later placements of segments. They are not whole if one was replaced meanwhile.
+func (v *vault) placements(segments ...ident.CID) (out []ledger.Placement, whole bool, err error) {
 	var receipts []ident.CID
 	err = v.read(func(x index) error {
-		prefix := segment.Bytes()
 		c := x.bucket(placementsBucket).Cursor()
-		for k, p := c.Seek(prefix); k != nil && bytes.HasPrefix(k, prefix); k, p = c.Next() {
-			at, err := parsePlacing(p)
-			if err != nil {
-				return err
+		for _, segment := range segments {
+			prefix := segment.Bytes()
+			for k, p := c.Seek(prefix); k != nil && bytes.HasPrefix(k, prefix); k, p = c.Next() {
+				at, err := parsePlacing(p)
+				if err != nil {
+					return err
+				}
+				receipts = append(receipts, at.Receipt)
 			}
-			receipts = append(receipts, at.Receipt)
 		}
 		return nil
 	})
 	if err != nil {
-		return nil, err
+		return nil, false, err
 	}
 	slices.SortFunc(receipts, ident.CID.Compare)
-	var out []ledger.Placement
-	for _, id := range slices.Compact(receipts) {
+	receipts = slices.Compact(receipts)
+	for _, id := range receipts {
 		l, counts, err := v.keptPlacement(id)
 		if err != nil {
-			return nil, err
+			return nil, false, err
 		}
 		if counts {
 			out = append(out, l)
 		}
 	}
-	return out, nil
+	return out, len(out) == len(receipts), nil
 }
 
 // keptPlacement reads a later placement that counted a moment ago; false if a newer one

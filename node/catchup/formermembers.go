@@ -36,6 +36,7 @@ func (t *vaultPull) former(ctx context.Context) {
 	if err != nil {
 		return // a paused volume
 	}
+	t.formers = former.Members
 	for _, step := range []func(context.Context, ledger.Charter, ledger.Member) error{t.releases, t.moves} {
 		for _, m := range former.Members {
 			delete(t.silent, m.Node) // a page of releases may be too large for the line

@@ -36,16 +36,15 @@ func (t *vaultPull) pullMoves(ctx context.Context, charter ledger.Charter, m led
 		if err != nil {
 			return false, err
 		}
-		page, err := ask(ctx, func(ctx context.Context) (p movesPage, err error) {
-			p.list, p.next, err = t.At(m.Node).Moves(ctx, t.vault, from)
-			return p, err
-		})
+		page, err := t.movesPage(ctx, m, from)
 		if err != nil || len(page.list) == 0 {
 			return err == nil, err
 		}
-		if err := t.takeMoves(ctx, m, page.list); err != nil {
+		kept, err := t.takeMoves(ctx, m, page.list)
+		if err != nil {
 			return false, err
 		}
+		t.told[toldAt{teller, from}] = toldPage{page.next, kept}
 		if err := t.setPulled(ctx, teller, page.next); err != nil {
 			return false, err
 		}
@@ -71,14 +70,30 @@ type movesPage struct {
 	next ledger.MovesCursor
 }
 
-// takeMoves takes a page in. What is not valid is passed over. What may become so, because
+func (t *vaultPull) movesPage(ctx context.Context, m ledger.Member, from ledger.MovesCursor) (movesPage, error) {
+	return ask(ctx, func(ctx context.Context) (p movesPage, err error) {
+		p.list, p.next, err = t.At(m.Node).Moves(ctx, t.vault, from)
+		return p, err
+	})
+}
+
+func placementOf(pl ledgerrpc.Placement) ledger.Placement {
+	return ledger.Placement{V: 1, Receipt: pl.Receipt, Cert: pl.Certificate}
+}
+
+// early reports whether a placement's segment or charter is not here yet.
+func early(err error) bool {
+	return errors.Is(err, ledger.ErrCharter) || errors.Is(err, member.ErrNotYet)
+}
+
+// takeMoves takes a page in, and returns the receipts that lack witnesses. What is not valid is passed over. What may become so, because
 // its segment or charter is not here yet, ends the run, and is asked for again in the next
 // ones: but not for ever, because the member may have what nobody else has.
-func (t *vaultPull) takeMoves(ctx context.Context, m ledger.Member, list []ledgerrpc.Placement) error {
+func (t *vaultPull) takeMoves(ctx context.Context, m ledger.Member, list []ledgerrpc.Placement) (kept []ident.CID, err error) {
 	at := pullCursor{t.vault, m.Operator}
 	for _, pl := range list {
 		err := t.Volume.Use(ctx, func(p *volume.Stores) error {
-			if err := p.Member.AdoptPlacement(t.vault, ledger.Placement{V: 1, Receipt: pl.Receipt, Cert: pl.Certificate}, at.operator, t.Takeover.Allowed(p, t.vault)); err != nil {
+			if err := p.Member.AdoptPlacement(t.vault, placementOf(pl), at.operator, t.Takeover.Allowed(p, t.vault)); err != nil {
 				return err
 			}
 			return findings.RecordReceipt(p, t.vault, pl)
@@ -87,20 +102,21 @@ func (t *vaultPull) takeMoves(ctx context.Context, m ledger.Member, list []ledge
 			continue
 		}
 		if errors.Is(err, member.ErrKept) {
+			kept = append(kept, pl.Receipt.CID())
 			if err := t.readDisputed(ctx, m, pl); err != nil {
-				return err
+				return nil, err
 			}
 		}
-		early := errors.Is(err, ledger.ErrCharter) || errors.Is(err, member.ErrNotYet)
+		early := early(err)
 		if early && (t.lags || t.wait(at)) || !early && !worthless(err) {
-			return err
+			return nil, err
 		}
 		t.Log.Debug("updated placement rejected", "vault", t.vault.String(), "receipt", pl.Receipt.CID().String(), "reason", err)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	delete(t.waits, at)
-	return nil
+	return kept, nil
 }
 
 // readDisputed has this node read the shards that another member counts with a new holder, from

@@ -29,6 +29,7 @@ type Peer interface {
 	Released(ctx context.Context, vault ident.CID, from int64, limit int) ([][]byte, error)
 	Cases(ctx context.Context, vault, after ident.CID) ([][]byte, error)
 	Moves(ctx context.Context, vault ident.CID, from ledger.MovesCursor) ([]ledgerrpc.Placement, ledger.MovesCursor, error)
+	Placements(ctx context.Context, vault ident.CID, segments []ident.CID) ([]ledgerrpc.Placement, error)
 	Drills(ctx context.Context, vault ident.CID) ([]ident.Signed, error)
 	confirmer
 	undoer
@@ -61,6 +62,7 @@ type Puller struct {
 	due     time.Time                // when the next one begins without hurry
 	cursors map[pullCursor]pullPlace // in members' releases
 	waits   map[pullCursor]int       // runs in which a member's moves could not be taken in yet
+	reviews map[pullCursor]review    // of members' moves that do not count
 	late    retryQueue               // undos
 	refused retryQueue               // releases
 
@@ -100,7 +102,7 @@ const (
 
 // NewPuller returns a Puller that is idle until Run is called.
 func NewPuller(config PullerConfig) *Puller {
-	u := &Puller{PullerConfig: config, contacts: map[ident.CID]contact{}}
+	u := &Puller{PullerConfig: config, contacts: map[ident.CID]contact{}, reviews: map[pullCursor]review{}}
 	u.cursors, u.waits = map[pullCursor]pullPlace{}, map[pullCursor]int{}
 	u.networks, u.limit = members.NewScheduler(u.Volume, u.Log), pullLimit
 	u.loop = bg.NewLoop("catch up", pullLook, u.tick, bg.AtOnce(), bg.Log(u.Log))
@@ -191,6 +193,7 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, silent map[iden
 		return false, err
 	}
 	t := &vaultPull{Puller: u, vault: vault, nonce: nonce, left: pullEntries, silent: silent, took: map[ident.PublicKey]time.Duration{}}
+	t.told = map[toldAt]toldPage{}
 	whole := ctx
 	ctx, cancel := limitOf(ctx, charter, u.limit)
 	defer cancel()
@@ -216,6 +219,7 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, silent map[iden
 		t.retryReleases,
 		func(ctx context.Context) { t.followUndos(ctx, charter) },
 		func(ctx context.Context) { t.dropKeys(ctx, charter) },
+		func(ctx context.Context) { t.leftovers(ctx, charter) },
 	} {
 		ctx, cancel := context.WithTimeout(whole, u.limit)
 		step(ctx)
@@ -251,6 +255,9 @@ type vaultPull struct {
 	lags   bool                     // former members are asked, and entries of their time are missing here
 
 	took map[ident.PublicKey]time.Duration // how long nodes have been listened to
+
+	formers []ledger.Member // who are still asked
+	told    map[toldAt]toldPage
 }
 
 // fromAll does a step with each other member that answers. Each has its own time, so that one
@@ -350,5 +357,6 @@ func (u *Puller) forget(vaults []ident.CID) {
 	defer u.mu.Unlock()
 	maps.DeleteFunc(u.cursors, func(c pullCursor, _ pullPlace) bool { return !slices.Contains(vaults, c.vault) })
 	maps.DeleteFunc(u.contacts, func(v ident.CID, _ contact) bool { return !slices.Contains(vaults, v) })
+	maps.DeleteFunc(u.reviews, func(c pullCursor, _ review) bool { return !slices.Contains(vaults, c.vault) })
 	maps.DeleteFunc(u.waits, func(c pullCursor, _ int) bool { return !slices.Contains(vaults, c.vault) })
 }

@@ -138,6 +138,10 @@ func (deafPeer) Moves(context.Context, ident.CID, ledger.MovesCursor) ([]ledgerr
 	return nil, ledger.MovesCursor{}, nodetest.ErrNoAnswer
 }
 
+func (deafPeer) Placements(context.Context, ident.CID, []ident.CID) ([]ledgerrpc.Placement, error) {
+	return nil, nodetest.ErrNoAnswer
+}
+
 // A member that was away comes to the same lanes, and takes nothing twice.
 func TestCatchUp(t *testing.T) {
 	t.Parallel()
