@@ -3,6 +3,7 @@ package ledger
 import (
 	"bytes"
 	"fmt"
+	"slices"
 
 	"holdfast/internal/ident"
 )
@@ -37,11 +38,38 @@ func lowersMembers(base, next Charter) []string {
 	return why
 }
 
+// cyclesMembers keeps a quorum of members that have never left. One that was out cannot undo what was
+// released meanwhile, and its time to undo earlier releases has run on.
+//
+// SPEC: removes or adds a member, and more than f have then been removed or added since the newer
+// base; one that returns counts as both
+func (c Chain) cyclesMembers(next Charter) []string {
+	base, prev := c.Base(), c.Current()
+	stayed := Charter{Members: slices.Clone(base.Members)}
+	for _, s := range c.steps[c.last().base:] {
+		stayed.Members = slices.DeleteFunc(stayed.Members, func(m Member) bool { return !s.charter.seats(m) })
+	}
+	most, leaving := base.Faults(), absent(stayed, next)
+	if n := absent(base, stayed) + leaving; leaving > 0 && n > most {
+		return []string{fmt.Sprintf("%d members are removed, counting those that returned (the limit is %d)", n, most)}
+	}
+	if n := absent(next, stayed); n > absent(prev, stayed) && n > most {
+		return []string{fmt.Sprintf("%d members are added, counting those that return (the limit is %d)", n, most)}
+	}
+	return nil
+}
+
+// seats reports whether a charter has a member's operator with the same node.
+func (c Charter) seats(m Member) bool {
+	o, ok := c.Member(m.Operator)
+	return ok && o.Node == m.Node
+}
+
 // absent counts a's members that b does not have.
 func absent(a, b Charter) int {
 	n := 0
 	for _, m := range a.Members {
-		if o, ok := b.Member(m.Operator); !ok || o.Node != m.Node {
+		if !b.seats(m) {
 			n++
 		}
 	}

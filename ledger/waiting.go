@@ -54,6 +54,9 @@ func (c Chain) Waiting(next Charter, now time.Time) Waiting {
 	if len(w.Lowers) == 0 && absent(prev, next)+absent(next, prev) > 0 {
 		add(&w.Lowers, RuleProtection, lowersMembers(c.Base(), next)...)
 	}
+	if len(w.Lowers) == 0 {
+		add(&w.Lowers, RuleProtection, c.cyclesMembers(next)...)
+	}
 	add(&w.Lowers, RuleFaults, lowersFaults(c.Base(), prev, next)...)
 	add(&w.Lowers, RuleStrangers, admitsStrangers(c.Base(), prev, next, c.roomForStrangers(next))...)
 	if len(w.Lowers) == 0 { // removed members are named once

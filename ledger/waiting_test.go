@@ -247,6 +247,42 @@ func TestWordsRemoveNoHoldersInTurn(t *testing.T) {
 	}
 }
 
+// Whatever the words alone do to the members, those that have never left stay a quorum.
+func TestWordsReplaceNoMembersInTurn(t *testing.T) {
+	r := newReign(4, ledgertest.Guardians(3, 2))
+	first := r.vault.Members
+	r.vault.Others = append(slices.Clone(first), ledgertest.NewMember("newcomer"))
+	seat := func(members ...int) func(*ledger.Charter) {
+		return func(c *ledger.Charter) {
+			c.Members, c.Admitted = nil, nil
+			for i, m := range r.vault.Others {
+				if slices.Contains(members, i) {
+					c.Members = append(c.Members, m.Listed())
+				} else if i < len(first) {
+					c.Admitted = append(c.Admitted, m.Operator.Public())
+				}
+			}
+			slices.SortFunc(c.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
+		}
+	}
+	expect := func(waits bool, members ...int) {
+		t.Helper()
+		if w := r.after(seat(members...)); len(w.Lowers) > 0 != waits {
+			t.Errorf("members %v after charter %d wait for %q", members, r.chain.Len(), w.Why())
+		}
+	}
+	r.succeed(t, false, false, seat(1, 2, 3, 4))
+	expect(true, 0, 2, 3, 4)
+	expect(true, 0, 1, 2, 3, 4)
+	expect(false, 0, 1, 2, 3)
+	r.succeed(t, false, false, seat(0, 1, 2, 3))
+	expect(true, 0, 2, 3, 4)
+	expect(true, 0, 1, 2, 3, 4)
+	expect(false, 1, 2, 3, 4)
+	r.succeed(t, false, true, seat(0, 1, 2, 3))
+	expect(false, 0, 2, 3, 4)
+}
+
 // With more shards than operators, the even share decides how many operators can destroy a segment.
 func TestWordsRaiseNoShare(t *testing.T) {
 	code := func(k, n int) func(*ledger.Charter) {

@@ -128,3 +128,39 @@ func TestAskingForALossBlocksNoUndo(t *testing.T) {
 	_, err := c.stores[3].Undo(c.id(), c.vault.Undo(c.vault.Owner, ident.SumDagCBOR(release)))
 	mustNot(t, err)
 }
+
+// The trash time of a removed member runs on. If it could return beside its replacement, neither could
+// undo: the others would be no quorum, and one of them enough for holders to erase.
+func TestWordsOutlastNoTrash(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t, atOnce)
+	one := c.add("one", 1)
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	release := c.release(request, one.Segments()...)
+
+	away := c.vault.Charter.Members[0]
+	byOperator := func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) }
+	c.adopt(0, c.succeed(c.vault.Next(func(ch *ledger.Charter) {
+		ch.Members[0], ch.Admitted = ledgertest.NewMember("newcomer").Listed(), []ident.PublicKey{away.Operator}
+		slices.SortFunc(ch.Members, byOperator)
+	}), false, 1, 2, 3))
+	c.freeze(1, c.vault.Next(nil)) // leaves no quorum for an undo
+	c.wait(7 * day)
+
+	away.Vote = c.fresh(0).Vote
+	back := c.vault.Next(func(ch *ledger.Charter) {
+		ch.Members, ch.Admitted = append(ch.Members, away), nil
+		slices.SortFunc(ch.Members, byOperator)
+	})
+	for _, s := range c.stores[1:] {
+		_, err := s.Freeze(c.id(), back)
+		if errors.Is(err, ledger.ErrLowers) {
+			return
+		}
+		mustNot(t, err)
+	}
+	c.adopt(0, c.succeed(back, false, 1, 2, 3))
+	_, err := c.stores[0].Undo(c.id(), c.vault.Undo(ledgertest.GuardianKey(2), release))
+	t.Errorf("an undo needs %d members, and 3 have stayed; the one that returns says: %v", c.vault.Charter.Quorum(), err)
+}
