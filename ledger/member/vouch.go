@@ -87,6 +87,13 @@ func (s Shown) between(sh ledger.ReceiptShard, older, newer claim) bool {
 	})
 }
 
+// after reports whether another holder has a newer receipt for a shard.
+func (s Shown) after(sh ledger.ReceiptShard, c claim) bool {
+	return slices.ContainsFunc(s.claims[sh], func(x claim) bool {
+		return (x.node != c.node || x.operator != c.operator) && x.Newer(c.Placing)
+	})
+}
+
 // hearing is what is known of the shards of one receipt.
 type hearing struct {
 	receipt claim
@@ -115,6 +122,10 @@ func (h hearing) vouches(s Shown, sh ledger.ReceiptShard) bool {
 	}
 	if h.late || s.between(sh, theirs, h.receipt) || h.own.between(sh, theirs, h.receipt) {
 		return false
+	}
+	// SPEC: Another node's receipt after a placement that is newer than the member's will do only if the asker counts such a one too.
+	if s.after(sh, h.receipt) && !h.own.after(sh, h.receipt) {
+		return false // it may have replaced one that lay between, which others still count
 	}
 	against := map[ident.PublicKey]bool{}
 	for _, other := range h.answers {

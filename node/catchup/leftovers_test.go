@@ -3,6 +3,7 @@ package catchup
 import (
 	"context"
 	"errors"
+	"maps"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -339,6 +340,38 @@ func TestVouchingMovesNothingElse(t *testing.T) {
 			}
 		})
 	}
+}
+
+// All honest members have counted a repair. At one, a repeat replaces its receipt, which lay before the former holder's last.
+func TestRepeatOfARepairLetsNoNewcomerUndoIt(t *testing.T) {
+	t.Parallel()
+	p := newParted(t)
+	p.count(p.sign(3, p.shards...), p.honest...)
+	p.count(p.sign(0, p.shards...), p.honest...)
+	p.lie(&liar{counts: []ledgerrpc.Placement{p.sign(3, p.shards...)}})
+	repeat := p.sign(0, p.shards...)
+	must(t, p.honest[0].Stores().Member.AddPlacement(p.vault.ID(), repeat.Receipt, repeat.Certificate, nil))
+	peers := maps.Clone(p.peers)
+	for _, b := range p.honest { // the liar's moves are reviewed first
+		p.peers[b.Me.Node.Public()] = untelling{peers[b.Me.Node.Public()]}
+	}
+	p.run()
+	p.peers = peers
+	p.run()
+	p.want(0)
+}
+
+// The only receipt that is told of a move also names a shard that has moved on since.
+func TestShardsThatMovedOnHideNoMove(t *testing.T) {
+	t.Parallel()
+	p := newParted(t)
+	p.split()
+	p.count(p.sign(0, p.shards[1]), p.honest[0], p.honest[1], p.fresh)
+	second := p.honest[1].Me.Node.Public()
+	p.peers[second] = untelling{p.peers[second]}
+	p.run()
+	p.shards = p.shards[:1]
+	p.want(3)
 }
 
 // One honest member and the asker have missed a move. Two liars can neither undo it, nor veto by showing it.
