@@ -30,7 +30,11 @@ type Config struct {
 
 	// Free returns the bytes that are left on the disk of Dir; nil stands for no limit.
 	Free func() int64
-	// Reserve is how many of them only ledgers get: see room.go.
+	// ByInodes returns the bytes that the disk's free inodes stand for; nil stands for no limit.
+	ByInodes func() int64
+	// Barred reports whether the disk has no room for a vault's vote keys, which no share counts; nil: never.
+	Barred func(vault ident.CID) bool
+	// Reserve is how many bytes only ledgers get: see room.go.
 	Reserve int64
 	// Capacity returns the bytes of all ledgers beyond which unlisted ones stop growing; nil stands for no limit.
 	Capacity func() int64

@@ -268,13 +268,21 @@ func (s *Store) Key(vault ident.CID, nonce [16]byte, from string) (ident.Signed,
 			return ident.Signed{}, err
 		}
 	}
-	key, err := s.keys.ask(voteKey{vault: vault, nonce: nonce, made: now, from: from})
+	key, err := s.askKey(voteKey{vault: vault, nonce: nonce, made: now, from: from})
 	if err != nil {
 		return ident.Signed{}, err
 	}
 	return ledger.SignMemberKey(s.cfg.Vote, ledger.MemberKey{
 		Vault: vault, Nonce: nonce, Operator: s.cfg.Operator, Node: s.cfg.Node, Vote: key.Public(), Clock: ledger.Millis(now),
 	})
+}
+
+// askKey is keyring.ask if the disk has room for the vault's keys.
+func (s *Store) askKey(k voteKey) (ident.PrivateKey, error) {
+	if s.cfg.Barred != nil && s.cfg.Barred(k.vault) {
+		return ident.PrivateKey{}, fmt.Errorf("%w: no space for vote keys: its disk is nearly full; its operator can list the vault", ErrFull)
+	}
+	return s.keys.ask(k)
 }
 
 // keepOwnKey refuses a successor in which this node would vote with a key that it does

@@ -29,7 +29,7 @@ func (s *Store) Loss(vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 	if nonce != ledger.KeyNonce(v.inForce().CID()) {
 		key.from = lossesSource
 	}
-	next, err := s.keys.ask(key)
+	next, err := s.askKey(key)
 	if err != nil {
 		return ident.Signed{}, err
 	}

@@ -147,11 +147,22 @@ func (a *account) capacity() int64 {
 	return a.store.cfg.Capacity()
 }
 
+// onDisk returns what the disk has left for this ledger. Small files use up its inodes long before its blocks.
+//
+// SPEC: For unlisted vaults, each free inode counts as at most 4 KiB of free disk
+func (a *account) onDisk() int64 {
+	cfg := a.store.cfg
+	if _, listed := cfg.Allowed(a.vault); listed || cfg.ByInodes == nil {
+		return cfg.Free()
+	}
+	return min(cfg.Free(), cfg.ByInodes())
+}
+
 // left returns by how much the ledger may grow freely: on the disk, and within the capacity.
 func (a *account) left() (disk, allowed int64) {
 	cfg, r := a.store.cfg, &a.store.room
 	capacity := a.capacity()
-	disk = cfg.Free() - r.writing - max(cfg.Reserve, r.total/sparePart)
+	disk = a.onDisk() - r.writing - max(cfg.Reserve, r.total/sparePart)
 	return disk, capacity - capacity/sparePart - r.total
 }
 
@@ -161,7 +172,7 @@ func (a *account) left() (disk, allowed int64) {
 // SPEC: All but devices' entries and placements may use the disk down to 32 MiB first
 func (a *account) fitsReserve(u use, size, allowed int64) bool {
 	cfg := a.store.cfg
-	return u != forOther && size <= min(allowed, cfg.Free()-a.store.room.writing-cfg.Reserve/2)
+	return u != forOther && size <= min(allowed, a.onDisk()-a.store.room.writing-cfg.Reserve/2)
 }
 
 // scarce reports whether an unlisted ledger has to pay from its share even for what was admitted earlier.
@@ -171,7 +182,7 @@ func (a *account) scarce() bool {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	_, listed := cfg.Allowed(a.vault)
-	return !listed && cfg.Free()-r.writing < cfg.Reserve/2
+	return !listed && a.onDisk()-r.writing < cfg.Reserve/2
 }
 
 // free returns the bytes that are left for this ledger, other than its share.
@@ -222,7 +233,7 @@ func (a *account) share(size int64) int64 {
 	if !kept {
 		among = 2 * int64(len(r.accounts)+1)
 	}
-	free := cfg.Free()
+	free := a.onDisk()
 	share := min(max(free, cfg.Reserve/2), a.capacity()/sparePart) / among
 	if r.listed && !listed && free-r.writing-size < cfg.Reserve/4 {
 		return min(share, cfg.Reserve/8/int64(len(r.accounts)))

@@ -26,6 +26,7 @@ const leastRows = 4096
 type Room struct {
 	Scarce  func(vault ident.CID) bool                 // no room is left for it; the zero vault is unlisted
 	Sharing func(vault ident.CID) ([]ident.CID, error) // the unlisted vaults of its network, with itself
+	Barred  func(vault ident.CID) bool                 // it is scarce, and gets no rows at all; may be nil
 }
 
 func (r Room) scarce(vault ident.CID) bool { return r.Scarce != nil && r.Scarce(vault) }
@@ -61,6 +62,9 @@ func (b *Board) addRows(at place, shards []custody.Shard, buckets [][]byte, f fu
 func (b *Board) rowsLeft(vault ident.CID, buckets [][]byte) (int, error) {
 	if !b.Room.scarce(vault) {
 		return boardPage, nil
+	}
+	if b.Room.Barred != nil && b.Room.Barred(vault) {
+		return 0, nil
 	}
 	vaults, err := b.Room.Sharing(vault)
 	left := leastRows

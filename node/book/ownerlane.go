@@ -180,7 +180,7 @@ func (b *Book) saveOwnerLane(vault ident.CID, o OwnerLane) error {
 	p, err := wire.Encode(o)
 	if err == nil {
 		err = b.db.Update(func(tx *bbolt.Tx) error {
-			if len(p) <= smallLane {
+			if len(p) <= smallLane && !b.Room.barred(vault) {
 				return tx.Bucket(bucketOwners).Put(vault.Bytes(), p)
 			}
 			return b.putWithinRoom(tx, bucketOwners, vault, vault.Bytes(), p)

@@ -19,7 +19,7 @@ import (
 
 const (
 	leastKept = 1 << 20 // so that a full disk keeps no release from freeing it
-	smallLane = 4 << 10 // always kept: a stolen device may be in its owner's network
+	smallLane = 4 << 10 // kept beyond the network's part: a stolen device may be in its owner's network
 )
 
 // MaxChain is the bytes of an unlisted vault's successions. A chain is read into memory whole.
@@ -30,6 +30,8 @@ type Room struct {
 	Listed   func(vault ident.CID) bool
 	Free     func() int64 // bytes of the disk that the book may take
 	Capacity func() int64 // of the book as a whole
+
+	Barred func(vault ident.CID) bool // it gets only essential records; may be nil
 }
 
 // putWithinRoom stores a record of a vault if there is room. What does not grow needs none.
@@ -39,6 +41,9 @@ func (b *Book) putWithinRoom(tx *bbolt.Tx, name []byte, vault ident.CID, key, va
 	if r.Listed == nil || size <= 0 || r.Listed(vault) {
 		return bucket.Put(key, value)
 	}
+	if r.barred(vault) && !essential(name) {
+		return fmt.Errorf("%w: the rest of the disk is for listed vaults; the operator can list this one: holdfast node allow", store.ErrFull)
+	}
 	if bytes.Equal(name, bucketChains) && size+bytesOf(bucket, vault.Bytes(), MaxChain) > MaxChain {
 		return noRoom("the vault's", MaxChain)
 	}
@@ -46,6 +51,13 @@ func (b *Book) putWithinRoom(tx *bbolt.Tx, name []byte, vault ident.CID, key, va
 		return noRoom("its network's", leastKept)
 	}
 	return bucket.Put(key, value)
+}
+
+func (r Room) barred(vault ident.CID) bool { return r.Barred != nil && r.Barred(vault) }
+
+// essential reports whether revocations need the records of a bucket, or shards need them to leave.
+func essential(name []byte) bool {
+	return bytes.Equal(name, bucketOwners) || bytes.Equal(name, bucketReleases) || bytes.Equal(name, bucketCursors) || bytes.Equal(name, bucketMoved)
 }
 
 func noRoom(whose string, most int64) error {

@@ -234,6 +234,21 @@ func (o *Policy) Listed(vault ident.CID) bool {
 	return listed
 }
 
+// ListsAny reports whether any vault is listed.
+func (o *Policy) ListsAny() bool {
+	if o == nil {
+		return false
+	}
+	for _, list := range []allowances{o.allowed.Get(), o.granted.Get()} {
+		for vault := range list {
+			if o.Listed(vault) {
+				return true
+			}
+		}
+	}
+	return false
+}
+
 // Errors are the files that cannot be used as they are now.
 func (o *Policy) Errors() []error {
 	o.mu.Lock()

@@ -34,3 +34,6 @@ const ScrubPage = scrubPage
 
 var FreeSpace = freeSpace
 var ScrubRate = scrubRate
+
+// SetListsAny says whether the operator has listed any vault.
+func (p *Stores) SetListsAny(lists bool) { p.listsAny = func() bool { return lists } }

@@ -2,6 +2,7 @@ package volume
 
 import (
 	"fmt"
+	"math"
 	"slices"
 
 	"holdfast/internal/ident"
@@ -12,11 +13,30 @@ import (
 const (
 	leftByUnlisted = ReservedBytes * 3 / 4
 	leftByListed   = ReservedBytes / 8
+	listedFloor    = ReservedBytes / 4
 )
 
 // scarce reports whether a vault is unlisted, and the disk has no more room for records of such vaults.
 func (p *Stores) scarce(vault ident.CID) bool {
-	return p.Book.Room.Free() < 0 && !p.Book.Room.Listed(vault)
+	return p.leftForUnlisted() < leftByUnlisted && !p.Book.Room.Listed(vault)
+}
+
+// leftForUnlisted returns what the main volume's disk has free, by its blocks or by its inodes.
+func (p *Stores) leftForUnlisted() int64 { return min(p.Book.Room.Free()+leftByUnlisted, p.byInodes()) }
+
+// bytesByInodes returns what the free inodes of a disk hold in files of one block.
+func bytesByInodes(dir string) int64 {
+	const block = 4 << 10
+	return min(InodesOnDisk(dir), math.MaxInt64/block) * block
+}
+
+// barred reports whether a vault gets nothing beside its ledger's share. Vote keys, book and board each
+// grant strangers something on a full disk, and together that is more than the reserve.
+//
+// SPEC: Below 16 MiB, a node that lists a vault gives the others no vote keys, no new findings, and as a
+// holder only device lists and the records with which shards leave
+func (p *Stores) barred(vault ident.CID) bool {
+	return p.leftForUnlisted() < listedFloor && !p.Book.Room.Listed(vault) && p.listsAny != nil && p.listsAny()
 }
 
 // sharing returns a vault and the other unlisted ones that its network pays for.

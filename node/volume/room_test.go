@@ -126,3 +126,33 @@ func TestLaterRecordsFillNoReserve(t *testing.T) {
 	b.Room.Listed = func(ident.CID) bool { return true }
 	must(t, p.Board.Lost(vault, node, shards...))
 }
+
+// What keys, book and board each grant a stranger on a full disk must not add up to all of it.
+func TestAllowancesEndAtOneFloor(t *testing.T) {
+	t.Parallel()
+	bench := nodetest.NewBench(t, 4)
+	p, node := bench.Stores(), bench.Me.Node.Public()
+	b := p.Book
+	for i, c := range []struct {
+		free                   int64
+		lists, listed, refused bool
+	}{{17 << 20, true, false, false}, {15 << 20, true, false, true}, {15 << 20, false, false, false}, {15 << 20, true, true, false}} {
+		b.Room.Free = func() int64 { return c.free - volume.ReservedBytes*3/4 }
+		b.Room.Listed = func(ident.CID) bool { return c.listed }
+		p.SetListsAny(c.lists)
+		vault := ident.SumDagCBOR([]byte{byte(i)})
+		_, key := p.Member.Key(vault, [16]byte{1}, "stranger")
+		for what, err := range map[string]error{
+			"vote key":   key,
+			"succession": b.AddLink(vault, 2, []byte{1}),
+			"finding":    p.Board.Lost(vault, node, custody.Shard{Segment: vault}),
+		} {
+			if c.refused != (err != nil) {
+				t.Errorf("%+v: %s: %v", c, what, err)
+			}
+		}
+		must(t, b.KeepOwnerLane(vault, book.OwnerLane{Height: 1, Revoked: []ident.PublicKey{node}}))
+		must(t, b.KeepRelease(vault, vault, []byte{1}))
+		must(t, b.SetCursor(vault, node, 2))
+	}
+}

@@ -43,16 +43,17 @@ type Volume struct {
 
 // Config is what a Volume needs. The callbacks may be nil, and may be called during Open.
 type Config struct {
-	Dir     string // the node's folder
-	Keys    identity.Keyring
-	Volumes *settings.VolumeList
-	Probes  *Probes                                          // nil: disks are not probed
-	Audits  audit.Rules                                      // of the board
-	Doubt   func() error                                     // of this machine's clock
-	Allowed func(vault ident.CID) (quota int64, listed bool) // see policy.Policy.Allowed; nil: no quota, and none listed
-	Meters  *metrics.Meters
-	Now     func() time.Time
-	Log     *slog.Logger
+	Dir      string // the node's folder
+	Keys     identity.Keyring
+	Volumes  *settings.VolumeList
+	Probes   *Probes                                          // nil: disks are not probed
+	Audits   audit.Rules                                      // of the board
+	Doubt    func() error                                     // of this machine's clock
+	Allowed  func(vault ident.CID) (quota int64, listed bool) // see policy.Policy.Allowed; nil: no quota, and none listed
+	ListsAny func() bool                                      // whether the operator has listed any vault; nil: none
+	Meters   *metrics.Meters
+	Now      func() time.Time
+	Log      *slog.Logger
 
 	OnResume       func()              // the main volume is available again
 	OnDisksChanged func()              // another volume has appeared or was removed
