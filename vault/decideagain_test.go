@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync/atomic"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -14,6 +16,7 @@ import (
 	"holdfast/testnet"
 	"holdfast/vault/charters"
 	"holdfast/vault/local"
+	"holdfast/vault/poll"
 )
 
 // ownerMachine is a vault without guardians or cooling-off, and its owner's kit.
@@ -159,5 +162,44 @@ func TestFreezeOfARescueSyncsWithAllMembers(t *testing.T) {
 	freezes, err := s.Charters.Freeze(t.Context(), p.Signed)
 	if err != nil || len(freezes) != 2 || len(s.Heard()) != 4 {
 		t.Errorf("%d freezes, %d members were asked for their heads: %v", len(freezes), len(s.Heard()), err)
+	}
+}
+
+// lateAcker is a member whose acks are lost until the next Sync.
+type lateAcker struct {
+	*ledgerrpc.Member
+	failed, back atomic.Bool
+}
+
+func (m *lateAcker) Certify(ctx context.Context, vault ident.CID, cert []byte) (ident.Signed, error) {
+	if m.back.Load() {
+		return m.Member.Certify(ctx, vault, cert)
+	}
+	m.failed.Store(true)
+	return ident.Signed{}, errors.New("disk is busy")
+}
+
+func (m *lateAcker) Released(ctx context.Context, vault ident.CID, from int64, limit int) ([][]byte, error) {
+	m.back.Store(m.failed.Load())
+	return m.Member.Released(ctx, vault, from, limit)
+}
+
+// The Sync between two tries brings the rescue into force. What follows needs all members again.
+func TestRescueThatASyncCompletes(t *testing.T) {
+	t.Parallel()
+	o := newOwnerMachine(t, 4)
+	o.loseVotes(2)
+	s := o.open()
+	_, err := s.Sync(t.Context())
+	o.check(err)
+	kept := slices.IndexFunc(s.Heard(), func(a poll.Answer[ledger.Heads]) bool { return a.Err == nil })
+	late := &lateAcker{}
+	o.meets(t, s, s.Heard()[kept].Member, func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
+		late.Member = truth
+		return late
+	})
+	out := o.renew(s)
+	if ch := out.Charter; !late.back.Load() || len(ch.Members) != 4 || ch.Quorum() != 3 {
+		t.Errorf("synced between tries: %v; goes on with %d members and a quorum of %d", late.back.Load(), len(ch.Members), ch.Quorum())
 	}
 }

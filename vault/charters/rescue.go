@@ -238,26 +238,23 @@ func (chg *Changer) enactRescue(ctx context.Context, owner ident.PrivateKey, k r
 		}
 	}
 	slices.SortFunc(b.Approvals, func(a, b ident.Signed) int { return a.CID().Compare(b.CID()) })
-	defer func() {
-		if chg.Charter().CID() == whole.CID() {
-			chg.VoteAs(whole)
-		}
-	}()
-	var failed error
 	for range maxRounds {
-		if failed = chg.tryRescue(ctx, owner, e, b); chg.Charter().CID() != whole.CID() {
+		err = chg.tryRescue(ctx, owner, e, b)
+		chg.VoteAs(chg.Chain().Current())
+		if err != nil && ctx.Err() == nil && chg.Charter().CID() == whole.CID() {
+			if _, failed := chg.Sync(ctx); failed != nil {
+				return errors.Join(err, failed)
+			}
+		}
+		if chg.Charter().CID() != whole.CID() { // Sync too may have brought a successor into force
 			chg.Flush()
 			return nil
 		}
-		chg.VoteAs(whole)
-		if ctx.Err() != nil || failed == nil {
+		if ctx.Err() != nil || err == nil {
 			break
 		}
-		if _, err := chg.Sync(ctx); err != nil {
-			return errors.Join(failed, err)
-		}
 	}
-	return failed
+	return err
 }
 
 // tryRescue appends the entry of a rescue. A head of the owner's lane that may be final is
@@ -276,7 +273,7 @@ func (chg *Changer) tryRescue(ctx context.Context, owner ident.PrivateKey, e led
 		}
 	}
 	var err error
-	if b.Freezes, err = chg.freezeMost(ctx, electorate, b.Charter); err != nil {
+	if b.Freezes, err = chg.freezeMost(ctx, electorate, b.Charter); err != nil || chg.Charter().CID() != whole.CID() {
 		return err
 	}
 	body, err := b.Encode()
