@@ -24,6 +24,7 @@ type step struct {
 	era       Era         // see beginsEra
 	waited    bool        // a request for it had passed
 	since     time.Time   // of the link's certificate
+	earliest  time.Time   // see Earliest
 	link      Link        // with body and acks
 }
 
@@ -78,6 +79,10 @@ func (c Chain) Append(l Link) (Chain, error) {
 		base: now.base, marked: now.marked, era: now.era, since: cert.Time(), link: l,
 	}
 	next.waited = s.Waited || s.Passed || s.Rescued.Request.Defined()
+	next.earliest = now.earliest
+	if e.Kind != KindRescue && absent(now.charter, c.Base()) == 0 {
+		next.earliest = next.since
+	}
 	if s.Waited {
 		next.base, next.marked = len(c.steps), len(c.steps)
 	}
@@ -153,6 +158,19 @@ func (c Chain) At(charter ident.CID) (Charter, bool) {
 		return Charter{}, false
 	}
 	return c.steps[i].charter, true
+}
+
+// Earliest returns a time before which a charter was not in force; zero if none is known. Liars can choose
+// the time of a rescue, and of any certificate once the owner's key has added members of its own.
+//
+// SPEC: the time of the last entry of kind charter up to the release's charter whose predecessor had
+// only members of its newer base
+func (c Chain) Earliest(charter ident.CID) time.Time {
+	i := c.find(charter)
+	if i < 0 {
+		return time.Time{}
+	}
+	return c.steps[i].earliest
 }
 
 // Under returns the charter under which an entry at a height of a lane stands.

@@ -18,7 +18,11 @@ func (v *vault) isNewTo(x index, c ledger.ReleaseCertificate) (bool, error) {
 	}
 	m, ok := ch.MemberByNode(v.store.cfg.Node)
 	since := max(x.number(aboutAccepted), x.number(aboutLoss))
-	return !ok || m.Operator != v.store.cfg.Operator || ledger.Millis(c.Time()) < since, nil
+	at := c.Time()
+	if earliest := v.chain().Earliest(ch.CID()); earliest.After(at) {
+		at = earliest
+	}
+	return !ok || m.Operator != v.store.cfg.Operator || ledger.Millis(at) < since, nil
 }
 
 // correctBeginnings resets the times that isNewTo compares with, where they are undated or a clock that

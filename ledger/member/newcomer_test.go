@@ -164,3 +164,52 @@ func TestWordsOutlastNoTrash(t *testing.T) {
 	_, err := c.stores[0].Undo(c.id(), c.vault.Undo(ledgertest.GuardianKey(2), release))
 	t.Errorf("an undo needs %d members, and 3 have stayed; the one that returns says: %v", c.vault.Charter.Quorum(), err)
 }
+
+// A member that the words have brought in and one liar are two of three consents. If their clocks made the
+// release older than the honest members' stores, these would refuse every undo, and let holders erase.
+func TestWordsDateNoReleaseBack(t *testing.T) {
+	t.Parallel()
+	for _, renewals := range []int{0, 1} {
+		c := newCourt(t, atOnce)
+		one := c.add("one", 1)
+		c.wait(day)
+		first, stranger := slices.Clone(c.vault.Members), ledgertest.NewMember("newcomer")
+		c.vault.Others = []ledgertest.Member{stranger}
+		c.adopt(1, c.succeed(c.vault.Next(func(ch *ledger.Charter) {
+			ch.Members[0], ch.Admitted = stranger.Listed(), []ident.PublicKey{first[0].Operator.Public()}
+			slices.SortFunc(ch.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
+		}), false, 1, 2, 3))
+		for range renewals {
+			c.succeed(c.vault.Next(nil), false, 1, 2, 3)
+		}
+		c.stores = c.stores[2:] // the honest ones
+
+		request := c.ask(ledger.RequestRelease, one)
+		c.opine(ledger.Approve, request, 0, 1)
+		release := c.vault.Release(request, one.Segments()...)
+		id := ident.SumDagCBOR(release)
+		consents := []ident.Signed{must(c.consent(0, release))}
+		for _, m := range []ledgertest.Member{stranger, first[1]} {
+			consents = append(consents, must(ledger.SignConsent(m.Vote, ledger.Consent{
+				Vault: c.id(), Charter: c.vault.Charter.CID(), Release: id, Operator: m.Operator.Public(), Clock: 1,
+			})))
+		}
+		cert, _, err := ledger.NewReleaseCertificate(release, consents, c.vault.Charter)
+		mustNot(t, err)
+		c.tell(cert)
+
+		for _, s := range c.stores {
+			if _, err := s.Undo(c.id(), c.vault.Undo(ledgertest.GuardianKey(2), id)); err != nil {
+				t.Errorf("an undo at once: %v", err)
+			}
+		}
+		c.wait(7 * day)
+		for i, s := range c.stores {
+			signed := must(s.Standing(c.id(), [16]byte{}, []ident.CID{id}))
+			a := must(ledger.VerifyStanding(signed, c.vault.Charter, first[2+i].Listed(), [16]byte{}, []ident.CID{id}))
+			if st := a.States[0]; st.State != ledger.ReleaseUndone {
+				t.Errorf("with the two liars, holders erase on state %d, %d ms past its time", st.State, a.Clock-st.Until)
+			}
+		}
+	}
+}
