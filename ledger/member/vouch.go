@@ -12,6 +12,10 @@ import (
 // This file holds the rule by which a member learns of a move of which no f+1 members count the same
 // receipt. A liar can fetch repeats from the new holder, and give each member another one.
 //
+// The asker tells what it counts, and with the liars that is enough for all. So a receipt that may be newer than
+// any that an honest member counts needs a quorum that has seen no later move: of every quorum that has
+// counted a repair, that includes an honest member.
+//
 // Nothing of it is remembered: what a member vouches for today may undo a move tomorrow.
 
 // Shown is what a member counts for some shards: for each the newest receipt of each operator.
@@ -80,13 +84,6 @@ func (s Shown) of(sh ledger.ReceiptShard, like claim) (claim, bool) {
 	return claim{}, false
 }
 
-// between reports whether another holder has a receipt for a shard between two of one holder.
-func (s Shown) between(sh ledger.ReceiptShard, older, newer claim) bool {
-	return slices.ContainsFunc(s.claims[sh], func(x claim) bool {
-		return (x.node != newer.node || x.operator != newer.operator) && x.Newer(older.Placing) && newer.Newer(x.Placing)
-	})
-}
-
 // after reports whether another holder has a newer receipt for a shard.
 func (s Shown) after(sh ledger.ReceiptShard, c claim) bool {
 	return slices.ContainsFunc(s.claims[sh], func(x claim) bool {
@@ -105,8 +102,7 @@ type hearing struct {
 
 // vouches reports whether the receipt would change nothing in what a member counts for a shard.
 //
-// SPEC: A member vouches if, for every shard, its newest receipt of that operator is of the same node, and no other
-// node's receipt lies after that and before the placement, in its answer, in f+1 answers, or with the asker.
+// SPEC: A member vouches if, for every shard, its newest receipt of that operator is of the same node.
 func (h hearing) vouches(s Shown, sh ledger.ReceiptShard) bool {
 	theirs, ok := s.of(sh, h.receipt)
 	if !ok {
@@ -120,20 +116,25 @@ func (h hearing) vouches(s Shown, sh ledger.ReceiptShard) bool {
 	if !newer {
 		return true
 	}
-	if h.late || s.between(sh, theirs, h.receipt) || h.own.between(sh, theirs, h.receipt) {
+	// SPEC: Where the placement is newer than that, no other node's receipt may follow the member's, in its answer, in f+1 answers, or with the asker
+	//
+	// One that follows the placement too may have replaced an earlier one, which others still count.
+	if h.late || s.after(sh, theirs) || h.own.after(sh, theirs) {
 		return false
-	}
-	// SPEC: Another node's receipt after a placement that is newer than the member's will do only if the asker counts such a one too.
-	if s.after(sh, h.receipt) && !h.own.after(sh, h.receipt) {
-		return false // it may have replaced one that lay between, which others still count
 	}
 	against := map[ident.PublicKey]bool{}
 	for _, other := range h.answers {
-		if other.between(sh, theirs, h.receipt) {
+		if other.after(sh, theirs) {
 			against[other.Operator] = true
 		}
 	}
 	return len(against) <= h.faults
+}
+
+// renews reports whether the receipt is newer than its operator's that a member counts for a shard.
+func (h hearing) renews(s Shown, sh ledger.ReceiptShard) bool {
+	theirs, _ := s.of(sh, h.receipt)
+	return h.receipt.Newer(theirs.Placing)
 }
 
 // AdoptVouched is AdoptPlacement for one that stays ErrKept. It counts if so many members vouch for it,
@@ -161,11 +162,19 @@ func (v *vault) vouched(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate
 	if h.own, err = v.shown(r.Shards); err != nil {
 		return false, err
 	}
-	vouchers := map[ident.PublicKey]bool{}
+	vouchers, asNew := map[ident.PublicKey]bool{}, map[ident.PublicKey]bool{}
 	for _, s := range h.answers {
-		if !slices.ContainsFunc(r.Shards, func(sh ledger.ReceiptShard) bool { return !h.vouches(s, sh) }) {
-			vouchers[s.Operator] = true
+		if slices.ContainsFunc(r.Shards, func(sh ledger.ReceiptShard) bool { return !h.vouches(s, sh) }) {
+			continue
 		}
+		vouchers[s.Operator] = true
+		if !slices.ContainsFunc(r.Shards, func(sh ledger.ReceiptShard) bool { return h.renews(s, sh) }) {
+			asNew[s.Operator] = true
+		}
+	}
+	// SPEC: unless f+1 vouch with receipts that are at least as new, the vouchers and the asker must be a quorum.
+	if len(asNew) <= h.faults && len(vouchers)+1 < ch.Quorum() {
+		return false, nil
 	}
 	return len(vouchers) > h.faults, nil
 }

@@ -122,7 +122,12 @@ func (p *parted) split() {
 // want checks with which member the new one places row 0.
 func (p *parted) want(holder int) {
 	p.t.Helper()
-	m, err := p.fresh.Stores().Member.Custody(p.vault.ID())
+	p.wantAt(p.fresh, holder)
+}
+
+func (p *parted) wantAt(b *nodetest.Bench, holder int) {
+	p.t.Helper()
+	m, err := b.Stores().Member.Custody(p.vault.ID())
 	must(p.t, err)
 	for i, sh := range p.shards {
 		if s, _ := m.Find(sh.Segment); m.Holders()[s.Held[0]].Node != p.vault.Members[holder].Node.Public() {
@@ -361,20 +366,50 @@ func TestRepeatOfARepairLetsNoNewcomerUndoIt(t *testing.T) {
 	p.want(0)
 }
 
-// The only receipt that is told of a move also names a shard that has moved on since.
+// A quorum has counted a repair, while member 0 was away. At the asker, a repeat replaces its receipt. The former holder's
+// last would change nothing there, but the asker would tell it to the member that has only the repair's.
+func TestRepeatOfARepairLetsNoAskerUndoIt(t *testing.T) {
+	t.Parallel()
+	p := newParted(t)
+	asker, other := p.fresh.Stores().Member, p.honest[1].Stores().Member
+	repeat := func() {
+		pl := p.sign(0, p.shards...)
+		must(t, asker.AddPlacement(p.vault.ID(), pl.Receipt, pl.Certificate, nil))
+	}
+	p.count(p.sign(3, p.shards...), p.honest[0], p.honest[1], p.fresh)
+	p.count(p.sign(0, p.shards...), p.honest[1], p.fresh)
+	last := p.sign(3, p.shards...)
+	p.lie(&liar{counts: []ledgerrpc.Placement{last}})
+	repeat()
+	p.run()
+	repeat() // so that it is told after the former holder's
+	tell := func(from int, list ...ledger.Placement) {
+		for _, l := range list {
+			if err := other.AdoptPlacement(p.vault.ID(), l, p.vault.Members[from].Operator.Public(), nil); !errors.Is(err, member.ErrKept) {
+				must(t, err)
+			}
+		}
+	}
+	told, _, err := asker.Moves(p.vault.ID(), ledger.MovesCursor{})
+	must(t, err)
+	tell(2, placementOf(last))
+	tell(3, told...)
+	p.wantAt(p.honest[1], 0)
+}
+
+// The receipts of a move also name a shard that has moved on since.
 func TestShardsThatMovedOnHideNoMove(t *testing.T) {
 	t.Parallel()
 	p := newParted(t)
 	p.split()
 	p.count(p.sign(0, p.shards[1]), p.honest[0], p.honest[1], p.fresh)
-	second := p.honest[1].Me.Node.Public()
-	p.peers[second] = untelling{p.peers[second]}
 	p.run()
 	p.shards = p.shards[:1]
 	p.want(3)
 }
 
-// One honest member and the asker have missed a move. Two liars can neither undo it, nor veto by showing it.
+// One honest member and the asker have missed a move. Two liars can neither undo it, even if one who knows it is
+// silent, nor veto by showing it.
 func TestMoveThatEnoughShowIsNotUndone(t *testing.T) {
 	t.Parallel()
 	c := newCouple(t)
@@ -391,17 +426,22 @@ func TestMoveThatEnoughShowIsNotUndone(t *testing.T) {
 	must(t, err)
 	r, _, err := chain.VerifyCounted(signed[2])
 	must(t, err)
-	var answers []member.Shown
-	for m, n := range []int{1, 1, 1, 2, 2, 2} {
-		answers = append(answers, member.NewShown(v.Members[m].Operator.Public(), r.Shards))
-		for _, l := range signed[:n] {
-			must(t, answers[m].Add(chain, l))
+	adopt := func(known ...int) error { // how many of the receipts each member shows
+		var answers []member.Shown
+		for m, n := range known {
+			answers = append(answers, member.NewShown(v.Members[m].Operator.Public(), r.Shards))
+			for _, l := range signed[:n] {
+				must(t, answers[m].Add(chain, l))
+			}
+		}
+		return store.AdoptVouched(v.ID(), signed[2], answers[0].Operator, answers, nil)
+	}
+	for _, known := range [][]int{{1, 1, 1, 2, 2, 2}, {1, 1, 1, 2, 2}} {
+		if err := adopt(known...); !errors.Is(err, member.ErrKept) {
+			t.Fatalf("%v: %v; want %v", known, err, member.ErrKept)
 		}
 	}
-	if err := store.AdoptVouched(v.ID(), signed[2], answers[0].Operator, answers, nil); !errors.Is(err, member.ErrKept) {
-		t.Fatalf("%v; want %v", err, member.ErrKept)
-	}
-	must(t, store.AdoptVouched(v.ID(), signed[2], answers[0].Operator, answers[:5], nil))
+	must(t, adopt(1, 1, 1, 1, 2, 2))
 }
 
 type untelling struct{ Peer }
