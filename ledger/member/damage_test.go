@@ -49,6 +49,11 @@ func TestVotesUnderADamagedCharter(t *testing.T) {
 // that they are lost, the file is gone.
 func TestDamagedVoteKey(t *testing.T) {
 	t.Parallel()
+	t.Run("cut", func(t *testing.T) { damageVoteKey(t, 10) })
+	t.Run("too long", func(t *testing.T) { damageVoteKey(t, 4096) })
+}
+
+func damageVoteKey(t *testing.T, size int64) {
 	w := newWorld(t, 4)
 	lane := w.device("laptop")
 	w.succeed(w.renewal(0, 1, 2, 3), false, 0, 1, 2, 3)
@@ -57,7 +62,7 @@ func TestDamagedVoteKey(t *testing.T) {
 	if len(files) != 1 {
 		t.Fatalf("%d keys", len(files))
 	}
-	mustNot(t, os.Truncate(files[0], 10))
+	mustNot(t, os.Truncate(files[0], size))
 	w.stores[0] = open(t, config(w.dirs[0], w.vault, 0))
 	if _, lost := w.stores[0].VotesLost(w.id()); !lost {
 		t.Error("it does not say that its votes are lost")

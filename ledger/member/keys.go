@@ -90,7 +90,7 @@ func openKeys(dir string, log *slog.Logger) (*keyring, error) {
 		if err == nil && path != r.path(k.key.Public()) {
 			err = fmt.Errorf("%w: another key", ErrCorrupt)
 		}
-		if errors.Is(err, ErrCorrupt) {
+		if errors.Is(err, ErrCorrupt) || errors.Is(err, ledger.ErrTooLarge) {
 			log.Error("a vote key is lost: its file is damaged", "file", path, "error", err)
 			continue
 		}
@@ -234,6 +234,9 @@ func (r *keyring) destroyIf(match func(voteKey) bool) error {
 // it begins with a zero, as no key's file does.
 func finishRemoval(path string) (gone bool, err error) {
 	p, err := readFile(path, maxKeyFile)
+	if errors.Is(err, ledger.ErrTooLarge) {
+		return false, nil // it is damaged, which openKeys reports
+	}
 	if err != nil || len(p) > 0 && p[0] != 0 {
 		return false, err
 	}
