@@ -212,7 +212,7 @@ func (b *Board) begin(at place, operator ident.PublicKey, k *stock) *visit {
 	}
 	b.reach(at.node, operator)
 	v := b.record(at)
-	v.Shards = k.shards
+	v.Shards, v.unrecorded = k.shards, v.unrecorded && k.shards > 0
 	return &visit{
 		at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), closerByShard: v.ByShard.closerLook(), owed: v.unanswered.picks,
 		hurry: v.Hurry, inventoried: v.Inventory, bucket: v.bucket, presumed: v.Shards - v.Missing,

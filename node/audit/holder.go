@@ -30,6 +30,7 @@ type Holder struct {
 	FailedSince time.Time
 
 	Shards, Missing int64 // that the ledger places with it; of these
+	Unrecorded      bool  // it may lack more: there was no room for all findings
 
 	Passed, Failed, Timeouts int64 // groups proved, shards found missing, rounds without an answer
 }
@@ -40,6 +41,9 @@ func (h Holder) Report() ledger.HolderReport {
 		Node: h.Node, State: h.State, Since: millis(h.Since), Proof: millis(h.Proof), Weight: int64(h.Weight),
 		Shards: h.Shards, Missing: min(h.Missing, h.Shards), Why: cut(h.Why), Down: h.Down.Milliseconds(), Excused: h.Excused.Milliseconds(),
 		Failed: millis(h.FailedSince), Asked: max(millis(h.Asked), 1),
+	}
+	if h.Unrecorded {
+		r.Missing = min(max(r.Missing, 1), h.Shards)
 	}
 	switch h.State { // one that has just fallen silent says so too
 	case ledger.HolderPaused, ledger.HolderSuspect, ledger.HolderGone:

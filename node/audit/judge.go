@@ -45,6 +45,7 @@ func (b *Board) judge(at place) Holder {
 		Node: at.node, Operator: r.Operator, Asked: moment(r.Asked), Proof: moment(v.proof()),
 		Down: time.Duration(max(r.Down, v.Mute.For)) * time.Millisecond, Excused: time.Duration(r.Excused) * time.Millisecond,
 		Shards: v.Shards, Missing: v.missing(), FailedSince: moment(v.Whole.Failed), Passed: v.Passed, Failed: v.Failed, Timeouts: v.Timeouts,
+		Unrecorded: v.unrecorded,
 	}
 	state, since := r.state(now, b.rules.RepairAfter)
 	if state == ledger.HolderGone { // also if it has just answered
@@ -95,6 +96,9 @@ func because(h Holder, mute bool, why string) string {
 }
 
 func lacking(h Holder) string {
+	if h.Unrecorded {
+		return "shards may be missing that the auditor's disk is too full to record"
+	}
 	if h.Missing == 0 {
 		return ""
 	}

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/store"
 )
 
 // This file holds the rule of when a shard is missing.
@@ -145,7 +146,14 @@ func (b *Board) count(at place, missing, failed int64) {
 // Lost enters shards that a holder does not have, for sure: its own shelf has said so,
 // or it has sent other bytes for them again and again.
 func (b *Board) Lost(vault ident.CID, node ident.PublicKey, shards ...custody.Shard) error {
-	_, err := b.lost(place{vault, node}, shards)
+	at := place{vault, node}
+	_, err := b.lost(at, shards)
+	if errors.Is(err, store.ErrFull) {
+		b.mu.Lock()
+		defer b.mu.Unlock()
+		v := b.record(at)
+		v.unrecorded, v.Hurry = true, true
+	}
 	return err
 }
 
@@ -272,8 +280,10 @@ func (b *Board) doubtedBy(at place, from source) iter.Seq[custody.Shard] {
 }
 
 // tell enters what a visit says about the holder as a whole, and how many shards it has
-// lied about that were not known to be missing.
-func (b *Board) tell(w *visit, lies int64) {
+// lied about that were not known to be missing. Unrecorded says that findings were left out for lack of room.
+//
+// SPEC: A holder whose findings do not fit is not reported as whole
+func (b *Board) tell(w *visit, lies int64, unrecorded bool) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	now := b.rules.Now()
@@ -287,8 +297,10 @@ func (b *Board) tell(w *visit, lies int64) {
 		v.Round = ledger.Millis(now)
 	}
 	v.bucket, v.listed = w.bucket, min(v.listed+w.listed, custody.Buckets)
-	if w.compared > 0 {
-		v.Inventory, v.Hurry = w.compared, false
+	if unrecorded {
+		v.unrecorded, v.Hurry = true, true
+	} else if w.compared > 0 {
+		v.Inventory, v.Hurry, v.unrecorded = w.compared, false, false
 	}
 	// What it has just said of one shard is reason to look at all of them, and to ask
 	// once more about what its inventory lacks.

@@ -66,3 +66,28 @@ func TestNewHoldersFillNoDisk(t *testing.T) {
 		}
 	}
 }
+
+// A member that cannot write down a loss must not report that the holder has proved everything since.
+func TestUnrecordedLossIsNoProof(t *testing.T) {
+	w := newWorld(t, 2, 1, 50, 1<<10)
+	h, m := w.holders[1], w.members[0]
+	w.round()
+	before := w.of(m, h).Proof
+	always := func(ident.CID) bool { return true }
+	m.board.Room = Room{Scarce: always, Barred: always}
+	h.lose(h.any(5)...)
+	for range 2 * day / w.rules.Every {
+		w.now = w.now.Add(w.rules.Every)
+		if err := m.auditor.Round(t.Context(), m.board); err != nil && !errors.Is(err, store.ErrFull) {
+			t.Fatal(err)
+		}
+	}
+	if got := w.of(m, h); got.Proof.After(before.Add(day)) || got.Report().Missing == 0 {
+		t.Errorf("proved until %v, with %d missing; the loss was at %v", got.Proof, got.Report().Missing, before)
+	}
+	m.board.Room = Room{}
+	w.rounds(2)
+	if got := w.of(m, h); got.Missing != 5 || got.Proof.Before(before.Add(2*day)) {
+		t.Errorf("with room: %+v", got)
+	}
+}

@@ -298,6 +298,7 @@ func (w *visit) enter(b *Board) error {
 	}
 	proved, lacks, untold := w.counts(w.byGroup)
 	lies, err := b.lost(w.at, w.lied)
-	b.tell(w, lies)
-	return errors.Join(append(errs, err, b.noteGroups(w.at, slices.Concat(w.failed, w.evaded)), b.weigh(w, proved, lacks, untold))...)
+	errs = append(errs, err)
+	b.tell(w, lies, errors.Is(errors.Join(errs...), store.ErrFull))
+	return errors.Join(append(errs, b.noteGroups(w.at, slices.Concat(w.failed, w.evaded)), b.weigh(w, proved, lacks, untold))...)
 }

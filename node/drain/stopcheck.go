@@ -321,14 +321,11 @@ func (s *StopChecker) known(ctx context.Context, here map[ident.CID]held, answer
 
 // serving reports whether a node answers and audits have nothing against it.
 func serving(board *audit.Board, vault ident.CID, answering map[ident.PublicKey]bool) func(ident.PublicKey) bool {
-	found := map[ident.PublicKey]ledger.HolderState{}
+	faulted := map[ident.PublicKey]bool{}
 	for _, h := range board.Holders(vault) {
-		found[h.Node] = h.State
+		faulted[h.Node] = !servesAs(h.State) || h.Unrecorded
 	}
-	return func(node ident.PublicKey) bool {
-		state, audited := found[node]
-		return answering[node] && (!audited || servesAs(state))
-	}
+	return func(node ident.PublicKey) bool { return answering[node] && !faulted[node] }
 }
 
 func servesAs(s ledger.HolderState) bool { return s == ledger.HolderOK || s == ledger.HolderDraining }

@@ -482,3 +482,26 @@ func TestCanStopAsksAboutManyVaultsInTime(t *testing.T) {
 		}
 	})
 }
+
+// Losses for which the board has no room must not pass for none.
+func TestCanStopWithUnrecordedLosses(t *testing.T) {
+	t.Parallel()
+	s := nodetest.NewStocked(t)
+	vault, board := s.Vault.ID(), s.Stores().Board
+	m, err := s.Stores().Member.Custody(vault)
+	must(t, err)
+	if can, got := checkStopWith(t, s.Bench, s.Vault.Members, nil); !can {
+		t.Fatalf("before the losses: %+v", got)
+	}
+	board.Room.Scarce = func(ident.CID) bool { return true }
+	board.Room.Barred = board.Room.Scarce
+	for _, member := range s.Vault.Members[1:] {
+		node := member.Node.Public()
+		if board.Lost(vault, node, nodetest.ShardOf(t, m, s.Certified.CID, node)) == nil {
+			t.Fatal("the loss is recorded")
+		}
+	}
+	if can, got := checkStopWith(t, s.Bench, s.Vault.Members, nil); can {
+		t.Errorf("%+v", got)
+	}
+}

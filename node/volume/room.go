@@ -16,6 +16,12 @@ const (
 	listedFloor    = ReservedBytes / 4
 )
 
+// inodeBytes is what a free inode counts as for unlisted vaults.
+const inodeBytes = 4 << 10
+
+// InodesForUnlisted is how many free inodes the main volume's disk needs for unlisted ledgers to grow freely.
+const InodesForUnlisted = ReservedBytes / inodeBytes
+
 // scarce reports whether a vault is unlisted, and the disk has no more room for records of such vaults.
 func (p *Stores) scarce(vault ident.CID) bool {
 	return p.leftForUnlisted() < leftByUnlisted && !p.Book.Room.Listed(vault)
@@ -26,8 +32,7 @@ func (p *Stores) leftForUnlisted() int64 { return min(p.Book.Room.Free()+leftByU
 
 // bytesByInodes returns what the free inodes of a disk hold in files of one block.
 func bytesByInodes(dir string) int64 {
-	const block = 4 << 10
-	return min(InodesOnDisk(dir), math.MaxInt64/block) * block
+	return min(InodesOnDisk(dir), math.MaxInt64/inodeBytes) * inodeBytes
 }
 
 // barred reports whether a vault gets nothing beside its ledger's share. Vote keys, book and board each
