@@ -16,6 +16,7 @@ const (
 	aboutEntries   = "entries"   // number of certified entries
 	aboutForgotten = "forgotten" // vote key whose locks were lost
 	aboutLoss      = "loss"      // ms, when this store last found that it had lost what it knew; may be undated
+	aboutSeated    = "seated"    // number of the first charter since then that named a usable key of this store
 	aboutFrozen    = "frozen"    // charter that makes room for its successor
 	aboutReplaced  = "replaced " // followed by an entry: its certificate, see replaced.go
 	aboutFrozenAt  = "frozen at" // ms, since when; undated if the clock was in doubt
@@ -72,5 +73,5 @@ func (x index) forgottenKey() ident.PublicKey {
 
 // putForgotten notes that the votes under a key were lost, and when that was found. Now may be undated.
 func (x index) putForgotten(vote ident.PublicKey, now int64) error {
-	return errors.Join(x.putNumber(aboutLoss, now), x.put(aboutBucket, []byte(aboutForgotten), vote.Bytes()))
+	return errors.Join(x.putNumber(aboutLoss, now), x.putNumber(aboutSeated, 0), x.put(aboutBucket, []byte(aboutForgotten), vote.Bytes()))
 }

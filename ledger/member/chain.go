@@ -140,6 +140,9 @@ func (v *vault) succeed(link ledger.Link) error {
 		if err != nil {
 			return err
 		}
+		if err := v.noteSeat(x, next.Current()); err != nil {
+			return err
+		}
 		after, err = v.under(x, next)
 		return err
 	}, func() {

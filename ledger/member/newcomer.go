@@ -17,12 +17,31 @@ func (v *vault) isNewTo(x index, c ledger.ReleaseCertificate) (bool, error) {
 		return false, err
 	}
 	m, ok := ch.MemberByNode(v.store.cfg.Node)
+	if !ok || m.Operator != v.store.cfg.Operator {
+		return true, nil
+	}
+	if seated := x.number(aboutSeated); seated > 0 && ch.Number >= seated {
+		return false, nil
+	}
 	since := max(x.number(aboutAccepted), x.number(aboutLoss))
 	at := c.Time()
 	if earliest := v.chain().Earliest(ch.CID()); earliest.After(at) {
 		at = earliest
 	}
-	return !ok || m.Operator != v.store.cfg.Operator || ledger.Millis(at) < since, nil
+	return ledger.Millis(at) < since, nil
+}
+
+// noteSeat records the first successor under which this store can sign. No lost store has said anything
+// about releases from then on, so that isNewTo needs none of the clocks that liars can choose. The key
+// of the node's certificate proves nothing: it outlives a store.
+//
+// SPEC: No clock counts from the first successor on that names an unlost member key of this store.
+func (v *vault) noteSeat(x index, next ledger.Charter) error {
+	key, ok := v.store.keyOf(next)
+	if !ok || key.Public() == v.store.cfg.Vote.Public() || v.hasForgotten(key.Public()) || x.number(aboutSeated) > 0 {
+		return nil
+	}
+	return x.putNumber(aboutSeated, next.Number)
 }
 
 // correctBeginnings resets the times that isNewTo compares with, where they are undated or a clock that

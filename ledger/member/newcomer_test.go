@@ -213,3 +213,78 @@ func TestWordsDateNoReleaseBack(t *testing.T) {
 		}
 	}
 }
+
+// The same against a member that has lost its votes after the stranger came in. No charter since has a
+// time that the liars could not choose.
+func TestWordsDateNoReleaseBeforeALoss(t *testing.T) {
+	t.Parallel()
+	for _, withheld := range []bool{false, true} {
+		c := newCourt(t, atOnce)
+		one := c.add("one", 1)
+		first, stranger := slices.Clone(c.vault.Members), ledgertest.NewMember("newcomer")
+		c.vault.Others = []ledgertest.Member{stranger}
+		c.adopt(1, c.succeed(c.vault.Next(func(ch *ledger.Charter) {
+			ch.Members[0], ch.Admitted = stranger.Listed(), []ident.PublicKey{first[0].Operator.Public()}
+			slices.SortFunc(ch.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
+		}), false, 1, 2, 3))
+
+		c.wait(day)
+		mustNot(t, c.stores[3].Close())
+		must(member.Rebuild(c.config(3)))
+		c.stores[3] = open(t, c.config(3))
+		c.wait(day)
+		renew := func() {
+			c.vault.Members = first
+			fresh := c.fresh(3)
+			next := c.vault.Next(func(ch *ledger.Charter) {
+				ch.Members[slices.IndexFunc(ch.Members, func(m ledger.Member) bool { return m.Operator == fresh.Operator })] = fresh
+			})
+			c.vault.Members = []ledgertest.Member{stranger, first[1], first[2]}
+			slices.SortFunc(c.vault.Members, func(a, b ledgertest.Member) int { return a.Operator.Public().Compare(b.Operator.Public()) })
+			step := c.owner.Succession(ledger.CharterBody{Charter: next, Freezes: c.vault.Freezes(c.lane, c.owner)})
+			link := c.vault.Final(step)
+			c.owner.Advance(step)
+			c.vault.Charter = must(ledger.VerifyNextCharter(next, c.vault.Charter))
+			for _, s := range c.stores[2:] {
+				mustNot(t, s.Adopt(c.id(), link))
+			}
+		}
+		renew()
+		all := c.stores
+		c.stores = all[2:] // the honest ones
+
+		request := c.ask(ledger.RequestRelease, one)
+		c.opine(ledger.Approve, request, 0, 1)
+		release := c.vault.Release(request, one.Segments()...)
+		id := ident.SumDagCBOR(release)
+		consents := []ident.Signed{must(c.consent(0, release))}
+		for _, m := range []ledgertest.Member{stranger, first[1]} {
+			consents = append(consents, must(ledger.SignConsent(m.Vote, ledger.Consent{
+				Vault: c.id(), Charter: c.vault.Charter.CID(), Release: id, Operator: m.Operator.Public(), Clock: 1,
+			})))
+		}
+		cert, _, err := ledger.NewReleaseCertificate(release, consents, c.vault.Charter)
+		mustNot(t, err)
+		if withheld {
+			c.stores = all
+			renew()
+			c.stores = all[2:]
+		}
+		c.tell(cert)
+
+		for _, s := range c.stores {
+			if _, err := s.Undo(c.id(), c.vault.Undo(ledgertest.GuardianKey(2), id)); err != nil {
+				t.Errorf("an undo at once: %v", err)
+			}
+		}
+		c.wait(7 * day)
+		for i, s := range c.stores {
+			m, _ := c.vault.Charter.Member(first[2+i].Operator.Public())
+			signed := must(s.Standing(c.id(), [16]byte{}, []ident.CID{id}))
+			a := must(ledger.VerifyStanding(signed, c.vault.Charter, m, [16]byte{}, []ident.CID{id}))
+			if st := a.States[0]; st.State != ledger.ReleaseUndone {
+				t.Errorf("with the two liars, holders erase on state %d, %d ms past its time", st.State, a.Clock-st.Until)
+			}
+		}
+	}
+}
