@@ -199,6 +199,10 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		if at.IsZero() && until.IsZero() {
 			continue // it is announced once its deadline is known
 		}
+		// The owner's key can bring in members who, with f liars, date a certificate ahead.
+		if latest := end.Possible.Add(-c.trash(charter)); !end.Possible.IsZero() && at.After(latest.Add(ledger.ClockSkew)) {
+			at = latest
+		}
 		n := of(NewsRelease, "/released/"+r.Hex(), at, "")
 		n.Until = at.Add(c.trash(charter))
 		if until.After(n.Until) {

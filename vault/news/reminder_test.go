@@ -129,3 +129,22 @@ func TestRescueIsRemindedOfDespiteAnEarlyDate(t *testing.T) {
 		}
 	}
 }
+
+// Members that the words have brought in choose the time of a release, together with f liars. A date far
+// ahead must not promise time that no quorum has, or put the reminder off until the shards are erased.
+func TestPostdatedReleaseIsRemindedOf(t *testing.T) {
+	const day = requeststest.Day
+	b := requeststest.NewChamberOf(t, 4, 0, func(c *ledger.Charter) { c.Retention, c.Cooling, c.Trash = 0, 0, int64(30*day/time.Second) })
+	target, _ := b.Snapshot("old", 1)
+	b.Request(b.Vault.Owner, []ident.CID{target})
+	_, err := requests.CarryOut(t.Context(), b.Council, b.Only())
+	b.Must(err)
+	c := Chronicle{
+		Charters: []ledger.Charter{b.Vault.Charter}, Cases: []requests.Case{b.Only()}, Now: b.Now.Add(29 * day),
+		Released: func(ident.CID) (time.Time, ident.CID) { return b.Now.Add(365 * day), b.Vault.Charter.CID() },
+	}
+	file := SeenFile(filepath.Join(t.TempDir(), "seen"))
+	if got := reminded(t, file, c.WithUndoEnds(t.Context(), b.Council)); len(got) != 1 || !got[0].Equal(b.Now.Add(30*day)) {
+		t.Errorf("reminders on the last day: %v", got)
+	}
+}
