@@ -262,11 +262,10 @@ func TestDiskTakesNoWrites(t *testing.T) {
 	b.MustPut(s, nodetest.Segment(t, 100_000, 2), 0)
 }
 
-// An empty ext4 of 10 GiB that was made for large files has 10,229 free inodes.
 func TestDoctorWarnsOfFewInodes(t *testing.T) {
 	t.Parallel()
 	for free, want := range map[int64]int{10_229: 1, 16_384: 0, 1<<63 - 1: 0} {
-		if got := judgeInodes(free); len(got) != want {
+		if got := judgeInodes(free, 16_384); len(got) != want {
 			t.Errorf("%d inodes: %v", free, got)
 		}
 	}

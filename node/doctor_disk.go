@@ -40,7 +40,7 @@ func examineDisks(ctx context.Context, dir string, c settings.Config, room func(
 		}
 		if v.Name == settings.MainVolume {
 			found = append(found, examineDisk(ctx, filepath.Join(dir, settings.VolumeName), more, "holdfast node resume --new-volume")...)
-			found = append(found, judgeInodes(volume.InodesOnDisk(filepath.Join(dir, settings.VolumeName)))...)
+			found = append(found, judgeInodes(volume.InodesForUnlisted(filepath.Join(dir, settings.VolumeName)))...)
 			continue
 		}
 		for _, f := range examineDisk(ctx, v.Path, more, "holdfast node volume remove "+v.Name+" --lost") {
@@ -72,12 +72,12 @@ func examineDisk(ctx context.Context, folder string, room int64, ifLost string) 
 }
 
 // judgeInodes warns of a main volume that turns unlisted vaults away although it has bytes to spare.
-func judgeInodes(free int64) []Finding {
-	if free < volume.ReservedInodes || free >= volume.InodesForUnlisted {
+func judgeInodes(free, needed int64) []Finding {
+	if free < volume.ReservedInodes || free >= needed {
 		return nil
 	}
 	return []Finding{dubious(checkDisk, "list the vaults with holdfast node allow, or use a file system with more inodes",
-		"the file system has %d inodes free, and unlisted vaults need %d", free, volume.InodesForUnlisted)}
+		"the file system has %d inodes free, and unlisted vaults need %d", free, needed)}
 }
 
 func judgeRoom(free, room int64) Finding {

@@ -148,8 +148,6 @@ func (a *account) capacity() int64 {
 }
 
 // onDisk returns what the disk has left for this ledger. Small files use up its inodes long before its blocks.
-//
-// SPEC: For unlisted vaults, each free inode counts as at most 4 KiB of free disk
 func (a *account) onDisk() int64 {
 	cfg := a.store.cfg
 	if _, listed := cfg.Allowed(a.vault); listed || cfg.ByInodes == nil {
@@ -162,7 +160,7 @@ func (a *account) onDisk() int64 {
 func (a *account) left() (disk, allowed int64) {
 	cfg, r := a.store.cfg, &a.store.room
 	capacity := a.capacity()
-	disk = a.onDisk() - r.writing - max(cfg.Reserve, r.total/sparePart)
+	disk = min(a.onDisk()-cfg.Reserve, cfg.Free()-r.total/sparePart) - r.writing
 	return disk, capacity - capacity/sparePart - r.total
 }
 

@@ -39,6 +39,20 @@ func TestDiskWithoutInodesOffersNothing(t *testing.T) {
 	}
 }
 
+// A file system for large files has fewer inodes in all than the reserve has blocks.
+func TestDiskWithFewInodesServesUnlistedVaults(t *testing.T) {
+	dir, _ := smallDisk(t)
+	if got := bytesByInodes(dir); got < 2*ReservedBytes {
+		t.Errorf("an empty disk counts as %d bytes", got)
+	}
+	for i := range InodesOnDisk(dir) - 10 {
+		must(t, os.WriteFile(filepath.Join(dir, fmt.Sprint(i)), nil, 0o600))
+	}
+	if got := bytesByInodes(dir); got >= leftByUnlisted {
+		t.Errorf("the last 10 inodes of 200 count as %d bytes", got)
+	}
+}
+
 // A disk with room for a test write, but not for a database to grow, gives up its reserve.
 func TestNearlyFullDiskGivesUpItsReserve(t *testing.T) {
 	dir, probes := smallDisk(t)

@@ -16,11 +16,15 @@ const (
 	listedFloor    = ReservedBytes / 4
 )
 
-// inodeBytes is what a free inode counts as for unlisted vaults.
-const inodeBytes = 4 << 10
-
-// InodesForUnlisted is how many free inodes the main volume's disk needs for unlisted ledgers to grow freely.
-const InodesForUnlisted = ReservedBytes / inodeBytes
+// InodesForUnlisted returns how many inodes of a disk are free, and how many must be for unlisted
+// ledgers to grow freely. A file system for large files may have fewer in all than the reserve has blocks.
+//
+// SPEC: For unlisted vaults, 16,384 free inodes count as 64 MiB of free disk, or an eighth of all inodes if that is fewer
+func InodesForUnlisted(dir string) (free, needed int64) {
+	const block = 4 << 10
+	free, total := inodes(dir)
+	return free, max(1, min(ReservedBytes/block, total/8))
+}
 
 // scarce reports whether a vault is unlisted, and the disk has no more room for records of such vaults.
 func (p *Stores) scarce(vault ident.CID) bool {
@@ -30,9 +34,11 @@ func (p *Stores) scarce(vault ident.CID) bool {
 // leftForUnlisted returns what the main volume's disk has free, by its blocks or by its inodes.
 func (p *Stores) leftForUnlisted() int64 { return min(p.Book.Room.Free()+leftByUnlisted, p.byInodes()) }
 
-// bytesByInodes returns what the free inodes of a disk hold in files of one block.
+// bytesByInodes returns what the free inodes of a disk count as.
 func bytesByInodes(dir string) int64 {
-	return min(InodesOnDisk(dir), math.MaxInt64/inodeBytes) * inodeBytes
+	free, needed := InodesForUnlisted(dir)
+	each := ReservedBytes / needed
+	return min(free, math.MaxInt64/each) * each
 }
 
 // barred reports whether a vault gets nothing beside its ledger's share. Vote keys, book and board each

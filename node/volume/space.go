@@ -101,3 +101,10 @@ func (v *Volume) Free() (free int64) {
 	}
 	return free
 }
+
+// InodesOnDisk returns how many files the file system of path can still take; a very large
+// number if it has no such limit, or does not say.
+func InodesOnDisk(path string) int64 {
+	free, _ := inodes(path)
+	return free
+}

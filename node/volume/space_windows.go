@@ -20,5 +20,5 @@ func FreeOnDisk(path string) int64 {
 	return int64(free)
 }
 
-// InodesOnDisk returns a very large number: there is no limit.
-func InodesOnDisk(string) int64 { return math.MaxInt64 }
+// inodes returns very large numbers: there is no limit.
+func inodes(string) (free, total int64) { return math.MaxInt64, math.MaxInt64 }
