@@ -1,19 +1,14 @@
 package member
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
-	"io/fs"
 	"maps"
 	"math"
-	"os"
-	"path/filepath"
 	"slices"
 	"sync"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 )
 
@@ -313,146 +308,4 @@ func (a *account) take(p payer, size int64) (refund func(), err error) {
 			a.signed[p] -= size
 		}
 	}, nil
-}
-
-// payerOf returns who pays for what is stored in a lane.
-func (v *vault) payerOf(lane ident.PublicKey) payer {
-	if lane == v.inForce().Owner {
-		return payer{use: forOwner}
-	}
-	return payer{forOther, lane}
-}
-
-// payerOfCertificate is payerOf for the certificate of an entry. A successor may start after one that this
-// member has voted for, and nothing else is signed, no release either, until a quorum holds it.
-//
-// SPEC: While frozen, a member charges certificates of entries that it voted for to the owner's part
-func (v *vault) payerOfCertificate(x index, lane ident.PublicKey, voted bool) payer {
-	p := v.payerOf(lane)
-	if voted && x.frozen(v.inForce().CID()) {
-		p.use = forOwner
-	}
-	return p
-}
-
-// paidBy returns the folders with another payer for what is written to them.
-func (d dirs) paidBy(p payer) dirs {
-	d.payer = p
-	return d
-}
-
-// write keeps a file if there is room for it. The file survives a crash.
-func (d dirs) write(path string, p []byte) error {
-	if d.account == nil {
-		return atomicfile.WriteOwned(path, p, 0o600)
-	}
-	size := inBlocks(int64(len(p)))
-	if was, err := os.Stat(path); err == nil {
-		size = max(0, size-inBlocks(was.Size()))
-	}
-	r := &d.account.store.room
-	refund, err := d.account.take(d.payer, size)
-	if err != nil {
-		return err
-	}
-	r.begin(size)
-	defer r.begin(-size)
-	if err = atomicfile.WriteOwned(path, p, 0o600); err != nil {
-		refund()
-	}
-	return err
-}
-
-// begin notes bytes that are being written, or with a negative number that they are.
-func (r *room) begin(size int64) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	r.writing += size
-}
-
-func inBlocks(size int64) int64 { return (size + blockSize - 1) / blockSize * blockSize }
-
-// paidBy names the payer of the change that is being made.
-func (x index) paidBy(p payer) {
-	if x.touched != nil {
-		x.touched.payer = p
-	}
-}
-
-// grow counts what a value adds to the change that is being made. Values about the vault as a whole
-// are few and small, and some must be written however full the disk is. Replaced certificates are not.
-func (x index) grow(bucket string, key, value []byte) {
-	if x.touched == nil || bucket == aboutBucket && !bytes.HasPrefix(key, []byte(aboutReplaced)) {
-		return
-	}
-	was := x.get(bucket, key)
-	x.touched.grown += pageFill * int64(len(value)-len(was))
-	if was == nil {
-		x.touched.grown += pageFill * int64(len(key)+keyOverhead)
-	}
-	if was == nil && bucket == unsettledBucket {
-		x.touched.grown += blockSize // the file that settle writes
-	}
-}
-
-// upkeep is write for a change that is never refused for its size: see forUpkeep.
-func (v *vault) upkeep(f func(index) error) error {
-	return v.write(func(x index) error {
-		x.paidBy(payer{use: forUpkeep})
-		return f(x)
-	})
-}
-
-// MeasureOnce measures every ledger at its first call. A node that is restarted daily never comes to SweepVaults.
-func (s *Store) MeasureOnce() {
-	s.room.measured.Do(func() {
-		for _, id := range s.All() {
-			if v, err := s.vault(id); err == nil {
-				v.correctSize()
-			}
-		}
-	})
-}
-
-// correctSize is measure, whose failure stops nothing.
-func (v *vault) correctSize() {
-	if err := v.measure(); err != nil {
-		v.store.cfg.Log.Warn("cannot measure a ledger", "vault", v.id, "error", err)
-	}
-}
-
-// measure finds the true size of the ledger: what is removed is not counted otherwise, nor is what
-// a rebuilt database or an earlier version has stored.
-func (v *vault) measure() error {
-	a, mu := v.dirs.account, &v.store.room.mu
-	mu.Lock()
-	before := a.size
-	mu.Unlock()
-	var size int64
-	err := filepath.WalkDir(v.dirs.root, func(_ string, d fs.DirEntry, err error) error {
-		if err == nil {
-			var info fs.FileInfo
-			if info, err = d.Info(); err == nil {
-				size += inBlocks(info.Size())
-			}
-		}
-		if errors.Is(err, fs.ErrNotExist) {
-			return nil // it was removed meanwhile
-		}
-		return err
-	})
-	if err == nil {
-		err = v.read(func(x index) error {
-			stats := x.b.Stats()
-			size += int64(stats.BranchAlloc + stats.LeafAlloc)
-			return nil
-		})
-	}
-	if err != nil || size == before {
-		return err
-	}
-	mu.Lock()
-	a.add(max(size-before, -a.size))
-	mu.Unlock()
-	return v.upkeep(func(index) error { return nil }) // saves it
 }
