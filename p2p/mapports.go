@@ -46,11 +46,12 @@ const (
 
 // mapPorts has the router pass the ports on at which this host listens, until the host closes.
 func (h *Host) mapPorts() {
+	ports := h.routedPorts() // Close ends the listeners before they are unmapped
 	var router gateway.Gateway
 	for {
 		wait := routerRenew
 		ctx, cancel := context.WithTimeout(h.alive, routerLimit)
-		if err := h.askRouter(ctx, &router); err != nil && h.alive.Err() == nil {
+		if err := h.askRouter(ctx, &router, ports); err != nil && h.alive.Err() == nil {
 			router, wait = nil, routerRetry // it may have another address now
 			h.lead(nil)
 			h.routed.say(false, err.Error())
@@ -66,7 +67,7 @@ func (h *Host) mapPorts() {
 	}
 	ctx, cancel := context.WithTimeout(context.Background(), h.timing.hello)
 	defer cancel()
-	for _, port := range h.routedPorts() {
+	for _, port := range ports {
 		if err := router.Unmap(ctx, port); err != nil {
 			h.Log.Debug("port forwarded by the router", "port", port, "error", err)
 		}
@@ -74,7 +75,7 @@ func (h *Host) mapPorts() {
 }
 
 // askRouter finds the router if there is none yet, and asks it for all ports.
-func (h *Host) askRouter(ctx context.Context, router *gateway.Gateway) (err error) {
+func (h *Host) askRouter(ctx context.Context, router *gateway.Gateway, ports []uint16) (err error) {
 	if *router == nil {
 		if *router, err = gateway.Find(ctx, h.Config.Router); err != nil {
 			*router = nil
@@ -83,7 +84,7 @@ func (h *Host) askRouter(ctx context.Context, router *gateway.Gateway) (err erro
 	}
 	var mapped []ma.Multiaddr
 	var errs []error
-	for _, port := range h.routedPorts() {
+	for _, port := range ports {
 		at, err := (*router).Map(ctx, port, routerLease)
 		if err != nil {
 			errs = append(errs, fmt.Errorf("port %d: %w", port, err))
