@@ -35,6 +35,18 @@ func (c Chain) Unapproved() (all []string) {
 	return all
 }
 
+// SeatedStrangers reports whether the owner's key alone has made an operator a member since the newer base,
+// even if he is none any more. With f liars he makes f+1 witnesses, whose placements stay in the ledger.
+func (c Chain) SeatedStrangers() bool {
+	base := c.Base()
+	return slices.ContainsFunc(c.steps[c.last().base:], func(s step) bool {
+		return slices.ContainsFunc(s.charter.Members, func(m Member) bool {
+			_, known := base.Member(m.Operator)
+			return !known
+		})
+	})
+}
+
 // wasRemoved reports whether a charter since the newer base does not admit an operator.
 func (c Chain) wasRemoved(operator ident.PublicKey) bool {
 	return slices.ContainsFunc(c.steps[c.last().base:], func(s step) bool { return !s.charter.Admits(operator) })

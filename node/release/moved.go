@@ -129,7 +129,7 @@ func (m *MovedSweeper) follow(ctx context.Context, vault ident.CID, keys []store
 	if err != nil {
 		return err
 	}
-	for node, keys := range m.moved(chain.Current(), answers, elsewhere) {
+	for node, keys := range m.moved(chain, answers, elsewhere) {
 		err = errors.Join(err, m.letGo(ctx, chain, node, keys))
 	}
 	return err
@@ -159,8 +159,15 @@ func (m *MovedSweeper) suspect(ctx context.Context, chain ledger.Chain, keys []s
 }
 
 // moved returns the shards of which this node may let go, by who holds them now.
-func (m *MovedSweeper) moved(charter ledger.Charter, answers []ledger.Placed, keys []store.Key) map[ident.PublicKey][]store.Key {
+func (m *MovedSweeper) moved(chain ledger.Chain, answers []ledger.Placed, keys []store.Key) map[ident.PublicKey][]store.Key {
+	charter := chain.Current()
 	leaves := m.Drains() || !charter.Admits(m.Operator)
+	// Not even an honest member's finding will do: it may be about a holder that liars have told it of.
+	//
+	// SPEC: Findings do not count once a charter since the newer base has had a member whose operator is no member of that base.
+	if !leaves && chain.SeatedStrangers() {
+		return nil
+	}
 	moved := map[ident.PublicKey][]store.Key{}
 	for i, k := range keys {
 		var since []ledger.Placed
