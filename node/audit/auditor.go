@@ -102,16 +102,17 @@ func (a *Auditor) plan(b *Board, v Vault, nodes map[ident.PublicKey]*stock) ([]*
 		return nil, fmt.Errorf("choose audit samples: %w", err)
 	}
 	var visits []*visit
-	operators := map[ident.PublicKey]ident.PublicKey{}
+	operators := map[ident.PublicKey][]ident.PublicKey{} // by node
 	for _, h := range v.Map.Holders() {
-		operators[h.Node] = h.Operator
+		operators[h.Node] = append(operators[h.Node], h.Operator)
 	}
 	for node, k := range nodes {
-		w := b.begin(place{v.ID, node}, operators[node], k)
+		of := operators[node]
+		w := b.begin(place{v.ID, node}, of[len(of)-1], k)
 		if k.shards == 0 {
 			continue
 		}
-		w.auditor, w.vault, w.stock, w.random = a, v, k, randomOf(seed(v.Head, nonce, node))
+		w.auditor, w.vault, w.operators, w.stock, w.random = a, v, of, k, randomOf(seed(v.Head, nonce, node))
 		if node != a.Me {
 			w.choose(b, share(a.Samples, v.Members, b.rules.Every))
 		}
@@ -137,17 +138,7 @@ func (w *visit) choose(b *Board, usual int64) {
 
 // ask visits holders, several at once, and returns how many others have answered.
 func (a *Auditor) ask(ctx context.Context, b *Board, visits []*visit) (answered int) {
-	var all sync.WaitGroup
-	free := make(chan struct{}, askAtOnce)
-	for _, w := range visits {
-		free <- struct{}{}
-		all.Go(func() {
-			defer func() { <-free }()
-			w.run(ctx, b)
-			w.complete = ctx.Err() == nil
-		})
-	}
-	all.Wait()
+	visitAll(ctx, b, visits)
 	for _, w := range visits {
 		if w.at.node != a.Me && w.complete && w.contact != Silent {
 			answered++
@@ -215,7 +206,7 @@ func (b *Board) begin(at place, operator ident.PublicKey, k *stock) *visit {
 	v.Shards, v.unrecorded = k.shards, v.unrecorded && k.shards > 0
 	return &visit{
 		at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), closerByShard: v.ByShard.closerLook(), owed: v.unanswered.picks,
-		hurry: v.Hurry, inventoried: v.Inventory, bucket: v.bucket, presumed: v.Shards - v.Missing,
+		hurry: v.Hurry, inventoried: v.Inventory, visited: v.visited, bucket: v.bucket, presumed: v.Shards - v.Missing,
 		doubted: v.Whole.Failed > 0 || v.Whole.closerLook()+v.ByShard.closerLook() > 0,
 	}
 }

@@ -30,7 +30,7 @@ type Holder struct {
 	FailedSince time.Time
 
 	Shards, Missing int64 // that the ledger places with it; of these
-	Unrecorded      bool  // it may lack more: there was no room for all findings
+	Unrecorded      bool  // it may lack more: not all findings could be written
 
 	Passed, Failed, Timeouts int64 // groups proved, shards found missing, rounds without an answer
 }

@@ -13,7 +13,6 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
-	"holdfast/store"
 )
 
 // This file holds the rule of when a shard is missing.
@@ -148,7 +147,7 @@ func (b *Board) count(at place, missing, failed int64) {
 func (b *Board) Lost(vault ident.CID, node ident.PublicKey, shards ...custody.Shard) error {
 	at := place{vault, node}
 	_, err := b.lost(at, shards)
-	if errors.Is(err, store.ErrFull) {
+	if err != nil {
 		b.mu.Lock()
 		defer b.mu.Unlock()
 		v := b.record(at)
@@ -280,7 +279,7 @@ func (b *Board) doubtedBy(at place, from source) iter.Seq[custody.Shard] {
 }
 
 // tell enters what a visit says about the holder as a whole, and how many shards it has
-// lied about that were not known to be missing. Unrecorded says that findings were left out for lack of room.
+// lied about that were not known to be missing. Unrecorded says that findings could not be written.
 //
 // SPEC: A holder whose findings do not fit is not reported as whole
 func (b *Board) tell(w *visit, lies int64, unrecorded bool) {
@@ -288,7 +287,7 @@ func (b *Board) tell(w *visit, lies int64, unrecorded bool) {
 	defer b.mu.Unlock()
 	now := b.rules.Now()
 	v := b.record(w.at)
-	v.Issued += w.issued
+	v.Issued, v.visited = v.Issued+w.issued, ledger.Millis(now)
 	v.passed(w.passed)
 	switch {
 	case w.contact != Served:

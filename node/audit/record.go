@@ -29,6 +29,7 @@ type record struct {
 	Reach     *reach  `cbor:"reach,omitempty"`  // how it has taken this vault's questions
 
 	unanswered unanswered // not stored
+	visited    int64      // when a visit was last entered, whatever came of it; not stored
 	unrecorded bool       // findings were left out since the last inventory; not stored
 	bucket     int        // at which a listing last broke off; not stored
 	listed     int        // buckets compared in listings that broke off, since it failed; not stored

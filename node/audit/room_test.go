@@ -91,3 +91,25 @@ func TestUnrecordedLossIsNoProof(t *testing.T) {
 		t.Errorf("with room: %+v", got)
 	}
 }
+
+// The same on a disk that other programs have filled, whether or not the vault is listed.
+func TestLossOnAFullDiskIsNoProof(t *testing.T) {
+	const segments = 2000
+	w := newWorld(t, 2, 1, segments, 1<<10)
+	h, m := w.holders[1], w.members[0]
+	w.round()
+	before := w.of(m, h).Proof
+	m.board.db.MaxSize = 1 // the file cannot grow
+	h.lose(h.any(segments)...)
+	if m.board.Lost(w.vault.ID, m.auditor.Me, w.holders[0].any(segments)...) == nil || w.of(m, w.holders[0]).Report().Missing == 0 {
+		t.Errorf("its own loss: %+v", w.of(m, w.holders[0]))
+	}
+	w.now = w.now.Add(day)
+	if err := m.auditor.Round(t.Context(), m.board); err == nil || m.board.Broken() != nil {
+		t.Fatalf("the round: %v; the board: %v", err, m.board.Broken())
+	}
+	if got := w.of(m, h); got.Proof.After(before) || !got.Unrecorded {
+		t.Errorf("reported as whole: %+v", got)
+	}
+	m.board.db.MaxSize = 0
+}

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/shardrpc"
@@ -21,6 +22,9 @@ type visit struct {
 	at      place
 	stock   *stock
 	random  *rand.Rand
+
+	operators []ident.PublicKey // that have certified the node
+	visited   int64             // see record
 
 	alert       int64  // challenges besides the usual ones
 	closer      int64  // the same, while something speaks against the holder as a whole
@@ -299,6 +303,6 @@ func (w *visit) enter(b *Board) error {
 	proved, lacks, untold := w.counts(w.byGroup)
 	lies, err := b.lost(w.at, w.lied)
 	errs = append(errs, err)
-	b.tell(w, lies, errors.Is(errors.Join(errs...), store.ErrFull))
+	b.tell(w, lies, errors.Join(errs...) != nil)
 	return errors.Join(append(errs, b.noteGroups(w.at, slices.Concat(w.failed, w.evaded)), b.weigh(w, proved, lacks, untold))...)
 }
