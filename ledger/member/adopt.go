@@ -16,6 +16,11 @@ import (
 // The certificate may be below what this member has promised; it votes for nothing on
 // top of such a head.
 func (s *Store) Adopt(vault ident.CID, link ledger.Link) error {
+	return s.AdoptFrom(vault, ident.PublicKey{}, link)
+}
+
+// AdoptFrom is Adopt for a link that a peer has sent unasked: see checkReplacer.
+func (s *Store) AdoptFrom(vault ident.CID, peer ident.PublicKey, link ledger.Link) error {
 	v, err := s.vault(vault)
 	if err != nil {
 		return err
@@ -40,7 +45,7 @@ func (s *Store) Adopt(vault ident.CID, link ledger.Link) error {
 		return fmt.Errorf("adopt entry: %w", err)
 	}
 	defer v.lockOwnerFiles(e.Lane)()
-	t := &taking{vault: v, certificate: c, cert: link.Cert, adopted: &adopted{entry: e, link: link, eff: eff}}
+	t := &taking{vault: v, certificate: c, cert: link.Cert, adopted: &adopted{entry: e, link: link, eff: eff, from: peer}}
 	if err = t.run(); err == nil && !t.renews() {
 		err = v.heal(e, link, eff)
 	}

@@ -17,6 +17,19 @@ import (
 
 func replacedKey(entry ident.CID) []byte { return slices.Concat([]byte(aboutReplaced), entry.Bytes()) }
 
+// checkReplacer keeps a device from replacing its own head while the charter is frozen. It can collect
+// any number of rival certificates beforehand. With one between each freeze and the votes, no successor
+// would pass, and without one the device cannot be revoked. What another member holds is still fetched.
+//
+// SPEC: While frozen, a member does not let a device replace its own head by adopt (58).
+func (t *taking) checkReplacer(x index) error {
+	lane, ch := t.entry.Lane, t.vault.inForce()
+	if t.adopted == nil || t.adopted.from != lane || lane == ch.Owner || !t.replaces() {
+		return nil
+	}
+	return t.vault.checkThawed(x, ch.CID())
+}
+
 // keepReplaced keeps the certificate of a head that is about to be replaced, if the charter is frozen.
 // The entry and its body stay anyway: see rollBack.
 func (v *vault) keepReplaced(x index, head ledger.Entry) error {

@@ -36,7 +36,8 @@ type adopted struct {
 	entry ledger.Entry
 	link  ledger.Link
 	eff   ledger.Effect
-	size  int64 // of its file, once that is written
+	size  int64           // of its file, once that is written
+	from  ident.PublicKey // who has sent it; zero if this member has fetched it
 }
 
 // run takes the certificate: when it returns nil the certificate, the entry and its
@@ -142,6 +143,9 @@ func (t *taking) judge(x index) error {
 		t.now, err = t.was.Adopt(b)
 	}
 	if err != nil || !t.renews() {
+		return err
+	}
+	if err := t.checkReplacer(x); err != nil {
 		return err
 	}
 	return t.effects(x)

@@ -98,7 +98,7 @@ func (l *Server) Adopt(ctx context.Context, vault ident.CID, link, body []byte) 
 			return err
 		}
 		before, _ := p.Member.Charter(vault)
-		if err := p.Member.Adopt(vault, parsed); err != nil {
+		if err := p.Member.AdoptFrom(vault, ledgerrpc.Asker(ctx), parsed); err != nil {
 			return err
 		}
 		if now, err := p.Member.Charter(vault); err == nil && now.CID() != before.CID() {
