@@ -23,6 +23,7 @@ import (
 type parted struct {
 	t       *testing.T
 	vault   *ledgertest.Vault
+	lane    *ledgertest.Lane
 	honest  []*nodetest.Bench
 	fresh   *nodetest.Bench
 	puller  *Puller
@@ -55,6 +56,8 @@ func newParted(t *testing.T) *parted {
 		must(t, b.Stores().Member.Adopt(v.ID(), v.Link(step)))
 		p.peers[b.Me.Node.Public()] = partedPeer{b.Ledgers, p, b == p.honest[1]}
 	}
+	lane.Advance(step)
+	p.lane = lane
 	effect, err := ledger.ReadEffect(v.Charter, step.Entry, step.Body)
 	must(t, err)
 	for _, s := range effect.Segments {
@@ -448,4 +451,28 @@ type untelling struct{ Peer }
 
 func (untelling) Moves(_ context.Context, _ ident.CID, from ledger.MovesCursor) ([]ledgerrpc.Placement, ledger.MovesCursor, error) {
 	return nil, from, nil
+}
+
+// A move that is passed over because its snapshot is slow to come counts once that is here.
+func TestLateSnapshotHidesNoMove(t *testing.T) {
+	t.Parallel()
+	p := newParted(t)
+	k := p.lane.Commit("two", 1)
+	k.Holders, k.Body.Segments[0].Placement[3] = k.Holders[:3], ledger.Nowhere
+	k.Promise(p.lane)
+	step := p.lane.Finish(k)
+	for _, b := range p.honest {
+		must(t, b.Stores().Member.Adopt(p.vault.ID(), p.vault.Link(step)))
+	}
+	effect, err := ledger.ReadEffect(p.vault.Charter, step.Entry, step.Body)
+	must(t, err)
+	p.shards = []ledger.ReceiptShard{{Segment: effect.Segments[0].CID, Shard: effect.Segments[0].Descriptor.Shards[0]}}
+	p.count(p.sign(3, p.shards...), p.honest...)
+	for range movesPatience {
+		p.run()
+	}
+	must(t, p.fresh.Stores().Member.Adopt(p.vault.ID(), p.vault.Link(step)))
+	p.wait(time.Hour)
+	p.run()
+	p.want(3)
 }

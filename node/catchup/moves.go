@@ -86,7 +86,7 @@ func early(err error) bool {
 	return errors.Is(err, ledger.ErrCharter) || errors.Is(err, member.ErrNotYet)
 }
 
-// takeMoves takes a page in, and returns the receipts that lack witnesses. What is not valid is passed over. What may become so, because
+// takeMoves takes a page in, and returns the receipts that may count later. What is not valid is passed over. What may become so, because
 // its segment or charter is not here yet, ends the run, and is asked for again in the next
 // ones: but not for ever, because the member may have what nobody else has.
 func (t *vaultPull) takeMoves(ctx context.Context, m ledger.Member, list []ledgerrpc.Placement) (kept []ident.CID, err error) {
@@ -110,6 +110,9 @@ func (t *vaultPull) takeMoves(ctx context.Context, m ledger.Member, list []ledge
 		early := early(err)
 		if early && (t.lags || t.wait(at)) || !early && !worthless(err) {
 			return nil, err
+		}
+		if early {
+			kept = append(kept, pl.Receipt.CID())
 		}
 		t.Log.Debug("updated placement rejected", "vault", t.vault.String(), "receipt", pl.Receipt.CID().String(), "reason", err)
 	}
