@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger/custody"
 	"holdfast/node/repair"
 	"holdfast/p2p/placement"
 )
@@ -19,14 +20,21 @@ import (
 // Agreed is what enough members have found of a vault's holders together, when this node last
 // asked them. It asks about what it misses itself, and about nothing else.
 type Agreed struct {
-	Silent   map[ident.PublicKey]repair.Condition // nodes that this one misses
-	Failed   map[ident.PublicKey]bool             // nodes that have failed as a whole
-	Withheld map[ShardAt]time.Time                // since when enough could not read them
-	Leaving  map[ident.PublicKey]time.Time        // nodes that are gone or to leave what they hold, since this one knows
-	Emptied  map[HolderTo]Lasting                 // for how long a member places most of a missed node's shards elsewhere
+	Silent   map[HolderName]repair.Condition // holders that this one misses
+	Failed   map[ident.PublicKey]bool        // nodes that have failed as a whole
+	Withheld map[ShardAt]time.Time           // since when enough could not read them
+	Leaving  map[HolderName]time.Time        // holders that are gone or to leave what they hold, since this one knows
+	Emptied  map[HolderTo]Lasting            // for how long a member places most of a missed node's shards elsewhere
 
 	Candidates []placement.Candidate // who could be given shards, with every operator of the charter
 }
+
+// HolderName is a node under one operator. Anybody can certify another's node, so the removal of an
+// operator says nothing about the node's other shards.
+type HolderName struct{ Node, Operator ident.PublicKey }
+
+// NameOf returns the name of a holder.
+func NameOf(h custody.Holder) HolderName { return HolderName{h.Node, h.Operator} }
 
 // HolderTo is a holder's node as one member, named by its operator, sees it.
 type HolderTo struct{ Node, Member ident.PublicKey }

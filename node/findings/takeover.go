@@ -75,7 +75,7 @@ func (t *Takeover) judge(p *volume.Stores, vault ident.CID) *vaultJudge {
 				c = audited.Removed(holders[h].Node, t.grace)
 			}
 			if c.Silent > 0 {
-				c = agreed.Silent[holders[h].Node]
+				c = agreed.Silent[NameOf(holders[h])]
 			}
 			c.Leaving, c.Removed = c.Leaving || removed, removed
 			return c
@@ -114,10 +114,10 @@ func (j *vaultJudge) since(s custody.Segment, row int, danger bool) time.Duratio
 	if h >= len(j.holders) {
 		return 0
 	}
-	node, shard := j.holders[h].Node, custody.Shard{Segment: s.CID, Index: row}
+	name, node, shard := NameOf(j.holders[h]), j.holders[h].Node, custody.Shard{Segment: s.CID, Index: row}
 	return max(
-		j.agreed.Silent[node].Overdue(j.takeover.grace, danger), // stewards wait for as long
-		elapsed(j.agreed.Leaving[node], now),
+		j.agreed.Silent[name].Overdue(j.takeover.grace, danger), // stewards wait for as long
+		elapsed(j.agreed.Leaving[name], now),
 		elapsed(j.agreed.Withheld[ShardAt{j.vault, node, shardrpc.Ref(shard)}], now),
 		elapsed(j.parts.Board.MissingSince(j.vault, node, shard), now),
 	)

@@ -40,12 +40,12 @@ func (s *survey) confirm(ctx context.Context, v *repair.View, in seen) error {
 	withheld, served := s.withheldByAll(ctx, in)
 	failed := s.failedToAll(in, reports)
 	found := findings.Agreed{
-		Silent: map[ident.PublicKey]repair.Condition{}, Failed: failed, Withheld: s.stillWithheld(in, withheld, served),
+		Silent: map[findings.HolderName]repair.Condition{}, Failed: failed, Withheld: s.stillWithheld(in, withheld, served),
 		Leaving: s.stillLeaving(in, v), Emptied: emptied, Candidates: v.Candidates,
 	}
 	for h := range holders {
 		if own[h].Silent > 0 {
-			found.Silent[holders[h].Node] = v.Condition(h)
+			found.Silent[findings.NameOf(holders[h])] = v.Condition(h)
 		}
 	}
 	v.Missing = in.missing(slices.Collect(maps.Keys(found.Withheld)), failed)
@@ -185,13 +185,14 @@ func (s *survey) reports(ctx context.Context, charter ledger.Charter) (all []led
 	return all, nil
 }
 
-// stillLeaving lists the nodes that are to leave what they hold, since when this one knows. Those that
+// stillLeaving lists the holders that are to leave what they hold, since when this one knows. Those that
 // are gone are among them: one that answers now and then decides itself how long it has been silent.
-func (s *survey) stillLeaving(in seen, v *repair.View) map[ident.PublicKey]time.Time {
-	before, all := s.Takeover.AgreedOn(in.chain.ID()).Leaving, map[ident.PublicKey]time.Time{}
+func (s *survey) stillLeaving(in seen, v *repair.View) map[findings.HolderName]time.Time {
+	before, all := s.Takeover.AgreedOn(in.chain.ID()).Leaving, map[findings.HolderName]time.Time{}
 	for h, holder := range in.custody.Holders() {
 		if c := v.Condition(h); c.Leaving || c.Silent > 0 && !c.Unconfirmed && c.Overdue(v.Grace, false) >= 0 {
-			all[holder.Node] = s.first(before[holder.Node])
+			name := findings.NameOf(holder)
+			all[name] = s.first(before[name])
 		}
 	}
 	return all

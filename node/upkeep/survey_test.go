@@ -106,6 +106,11 @@ func newSteward(t *testing.T) (*nodetest.Bench, *Steward, *around) { return newS
 
 func newStewardAmong(t *testing.T, members int) (*nodetest.Bench, *Steward, *around) {
 	b := nodetest.NewBench(t, members)
+	w, who := stewardOf(t, b)
+	return b, w, who
+}
+
+func stewardOf(t *testing.T, b *nodetest.Bench) (*Steward, *around) {
 	_, err := b.Ledgers.Accept(t.Context(), b.Vault.Signed)
 	must(t, err)
 	who := &around{}
@@ -124,7 +129,7 @@ func newStewardAmong(t *testing.T, members int) (*nodetest.Bench, *Steward, *aro
 		Rules:  RepairRules{After: 24 * time.Hour, turn: 10 * time.Minute}, Now: b.Clock.Now, Log: b.Log,
 		Reached: func(_ context.Context, _ ledger.Charter, others int) { who.reached.Store(int64(others)) },
 	})
-	return b, w, who
+	return w, who
 }
 
 // While nothing is damaged nobody is asked who is there, and nothing is to be done.

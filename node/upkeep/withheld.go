@@ -118,10 +118,6 @@ func (s *survey) withheldByAll(ctx context.Context, in seen) (agreed, served []f
 		return nil, nil
 	}
 	charter, answers := in.chain.Current(), s.askUnread(ctx, in, some)
-	operators := map[ident.PublicKey]ident.PublicKey{}
-	for _, h := range in.custody.Holders() {
-		operators[h.Node] = h.Operator
-	}
 	for i, at := range some {
 		seen, reads := []ledger.Sighting{{Operator: s.Keys.Cert.Operator, Silent: s.Rules.After}}, 0
 		for _, a := range answers {
@@ -132,7 +128,7 @@ func (s *survey) withheldByAll(ctx context.Context, in seen) (agreed, served []f
 				seen = append(seen, ledger.Sighting{Operator: a.Member.Operator, Silent: s.Rules.After})
 			}
 		}
-		if found := charter.Silence(operators[at.Node], seen); found.For > 0 && !found.Unconfirmed {
+		if found := charter.Silence(in.operatorOf(at), seen); found.For > 0 && !found.Unconfirmed {
 			agreed = append(agreed, at)
 			s.Log.Warn("rebuilding a shard: its holder answers but serves it to no member", "vault", at.Vault.String(), "node", at.Node.String(), "shard", at.Ref.String())
 		} else if reads > charter.Faults() {
@@ -140,6 +136,16 @@ func (s *survey) withheldByAll(ctx context.Context, in seen) (agreed, served []f
 		}
 	}
 	return agreed, served
+}
+
+// operatorOf returns under which operator a shard is held; zero if nobody holds it. Others may have
+// certified its node too.
+func (in seen) operatorOf(at findings.ShardAt) ident.PublicKey {
+	s, _ := in.custody.Find(at.Ref.Segment)
+	if at.Ref.Index >= len(s.Held) || s.Held[at.Ref.Index] == custody.Nowhere {
+		return ident.PublicKey{}
+	}
+	return in.custody.Holders()[s.Held[at.Ref.Index]].Operator
 }
 
 // placedAt returns the time of the newest receipt that this node counts for each shard, in ms; 0 for
