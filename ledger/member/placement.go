@@ -221,25 +221,39 @@ func (x index) place(id ident.CID, r ledger.Receipt, c ledger.NodeCertificate, a
 	return gone, x.enter(id, counts, c, at)
 }
 
-// Placements returns the later placements of a segment: for each shard the newest of each
+// Placements returns the later placements of segments: for each shard the newest of each
 // operator who has given one, without repetition, sorted by the receipts' names. The
-// caller puts them together with what the entry's body says.
-func (s *Store) Placements(vault, segment ident.CID) ([]ledger.Placement, error) {
+// caller puts them together with what the entry's body says. If those of several segments are more
+// than an answer can carry, it is ledger.ErrTooLarge, and the rest is not read.
+func (s *Store) Placements(vault ident.CID, segments ...ident.CID) (out []ledger.Placement, err error) {
 	v, err := s.vault(vault)
 	if err != nil {
 		return nil, err
 	}
-	out, whole, err := v.placements(segment)
+	size := 0
+	add := func(l ledger.Placement) error {
+		out, size = append(out, l), size+len(l.Receipt.Object)+len(l.Cert.Object)
+		if len(segments) > 1 && size > ledger.MaxBody {
+			return fmt.Errorf("%w: the placements of %d segments", ledger.ErrTooLarge, len(segments))
+		}
+		return nil
+	}
+	whole, err := v.placements(segments, add)
 	if err == nil && !whole { // a repeat must not hide its move
 		v.placing.Lock()
 		defer v.placing.Unlock()
-		out, _, err = v.placements(segment)
+		out, size = nil, 0
+		_, err = v.placements(segments, add)
 	}
-	return out, err
+	if err != nil {
+		return nil, err
+	}
+	return out, nil
 }
 
-// placements reads the later placements of segments. They are not whole if one was replaced meanwhile.
-func (v *vault) placements(segments ...ident.CID) (out []ledger.Placement, whole bool, err error) {
+// placements reads the later placements of segments, each once: a receipt may name thousands of them.
+// They are not whole if one was replaced meanwhile.
+func (v *vault) placements(segments []ident.CID, each func(ledger.Placement) error) (whole bool, err error) {
 	var receipts []ident.CID
 	err = v.read(func(x index) error {
 		c := x.bucket(placementsBucket).Cursor()
@@ -256,20 +270,21 @@ func (v *vault) placements(segments ...ident.CID) (out []ledger.Placement, whole
 		return nil
 	})
 	if err != nil {
-		return nil, false, err
+		return false, err
 	}
 	slices.SortFunc(receipts, ident.CID.Compare)
-	receipts = slices.Compact(receipts)
-	for _, id := range receipts {
+	whole = true
+	for _, id := range slices.Compact(receipts) {
 		l, counts, err := v.keptPlacement(id)
-		if err != nil {
-			return nil, false, err
-		}
 		if counts {
-			out = append(out, l)
+			err = each(l)
 		}
+		if err != nil {
+			return false, err
+		}
+		whole = whole && counts
 	}
-	return out, len(out) == len(receipts), nil
+	return whole, nil
 }
 
 // keptPlacement reads a later placement that counted a moment ago; false if a newer one

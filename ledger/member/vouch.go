@@ -207,16 +207,13 @@ func (v *vault) mayVouch(r ledger.Receipt, c ledger.NodeCertificate, ch ledger.C
 // shown returns what this member counts. The caller holds v.placing.
 func (v *vault) shown(shards []ledger.ReceiptShard) (Shown, error) {
 	s := NewShown(ident.PublicKey{}, shards)
-	list, _, err := v.placements(s.Segments()...)
-	if err != nil {
-		return s, err
-	}
-	for _, l := range list {
+	_, err := v.placements(s.Segments(), func(l ledger.Placement) error {
 		if err := s.Add(v.chain(), l); err != nil {
-			return s, fmt.Errorf("placement %s: %w", l.Receipt.CID(), err)
+			return fmt.Errorf("placement %s: %w", l.Receipt.CID(), err)
 		}
-	}
-	return s, nil
+		return nil
+	})
+	return s, err
 }
 
 // Counts reports whether all of some later receipts count here.

@@ -21,20 +21,11 @@ func (l *Server) AddPlacement(ctx context.Context, vault ident.CID, pl ledgerrpc
 // Placements implements ledgerrpc.Placer.
 func (l *Server) Placements(ctx context.Context, vault ident.CID, segments []ident.CID) (out []ledgerrpc.Placement, err error) {
 	err = l.use(ctx, func(p *volume.Stores) error {
-		seen := map[ident.CID]bool{}
-		for _, s := range segments {
-			placed, err := p.Member.Placements(vault, s)
-			if err != nil {
-				return err
-			}
-			for _, pl := range placed {
-				if id := pl.Receipt.CID(); !seen[id] {
-					seen[id] = true
-					out = append(out, ledgerrpc.Placement{Receipt: pl.Receipt, Certificate: pl.Cert})
-				}
-			}
+		list, err := p.Member.Placements(vault, segments...)
+		for _, pl := range list {
+			out = append(out, ledgerrpc.Placement{Receipt: pl.Receipt, Certificate: pl.Cert})
 		}
-		return nil
+		return err
 	})
 	return out, err
 }

@@ -1,6 +1,7 @@
 package ledgerrpc
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -33,14 +34,10 @@ type Config struct {
 	Limits Limits
 }
 
-// loads is how many answers are read from the store at once: before one is there
-// its length, and so the memory that it takes, is not known.
-const loads = 4
-
 // Serve answers the streams that peers open. It returns at once; the registrar ends
 // the serving.
 func Serve(r rpc.Registrar, c Config) {
-	s := &server{Config: c, gate: rpc.NewGate(c.Limits), loading: make(chan struct{}, loads)}
+	s := &server{Config: c, gate: rpc.NewGate(c.Limits), loader: newLoader()}
 	r.Handle(Protocol, func(ctx context.Context, st rpc.Stream) {
 		s.gate.Serve(ctx, st, refusals, s.answer)
 	})
@@ -48,8 +45,8 @@ func Serve(r rpc.Registrar, c Config) {
 
 type server struct {
 	Config
-	gate    *rpc.Gate
-	loading chan struct{}
+	gate   *rpc.Gate
+	loader *loader
 }
 
 // answer serves one request.
@@ -140,7 +137,7 @@ func (s *server) load(ctx context.Context, x *rpc.Exchange, b rpc.Bounds, f func
 
 // loadAs is load for an answer whose frame says more: frame makes it once f has returned.
 func (s *server) loadAs(ctx context.Context, x *rpc.Exchange, b rpc.Bounds, f func() ([][]byte, error), frame func(lengths []uint64) any) error {
-	parts, err := s.loadAlone(ctx, f)
+	parts, err := s.loader.run(ctx, cmp.Or(x.Source(), x.Peer().String()), f)
 	if err != nil {
 		return err
 	}
@@ -156,16 +153,6 @@ func (s *server) loadAs(ctx context.Context, x *rpc.Exchange, b rpc.Bounds, f fu
 		return err
 	}
 	return x.Answer(frame(lengths), parts...)
-}
-
-func (s *server) loadAlone(ctx context.Context, f func() ([][]byte, error)) ([][]byte, error) {
-	select {
-	case s.loading <- struct{}{}:
-		defer func() { <-s.loading }()
-		return f()
-	case <-ctx.Done():
-		return nil, ctx.Err()
-	}
 }
 
 // signed answers with one signed object.

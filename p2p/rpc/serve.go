@@ -119,6 +119,9 @@ func (x *Exchange) linger(ctx context.Context) {
 // Peer returns who asks.
 func (x *Exchange) Peer() ident.PublicKey { return x.stream.Remote() }
 
+// Source names the subnet that the peer asks from, or is "" where subnets are not counted.
+func (x *Exchange) Source() string { return x.source }
+
 // Hold counts n bytes of memory that the answer takes until it has been sent, or
 // returns ErrBusy.
 func (x *Exchange) Hold(n int64) error { return x.reserve(n) }
