@@ -61,7 +61,7 @@ func drainingOn(t *testing.T, b *nodetest.Bench) *draining {
 		RefuseCommits: d.orders.RefuseCommits, Witnesses: d.who, Now: d.Clock.Now, Log: d.Log,
 		Members: func(node ident.PublicKey) release.Placer { return names{d: d, node: node} },
 		Holder:  func(_ ledger.Chain, node ident.PublicKey) Holder { return namedHolder(node) },
-		Greet:   greet,
+		Greet:   d.greet,
 		Doubt:   func() error { return d.doubt },
 		At: func(node ident.PublicKey) ledgerrpc.Counter {
 			for i, m := range d.Vault.Members {

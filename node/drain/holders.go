@@ -1,8 +1,10 @@
 package drain
 
 import (
+	"cmp"
 	"context"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -20,7 +22,7 @@ import (
 // have missed moves, can place a shard with a node that no longer has it.
 //
 // SPEC: A drain is done only if, for every shard on the node's shelf or in its trash as moved, q members name
-// one other node, which answers `has` with 1 and announces no drain or absence; or q answer and none names a holder.
+// one other node of an admitted operator, which answers `has` with 1 and announces no drain or absence; or q answer and none names a holder.
 
 // Holder is another node's shelf.
 type Holder interface {
@@ -102,57 +104,93 @@ func (d *Drainer) onDisk(ctx context.Context) (map[ident.CID][]store.Key, error)
 	return here, err
 }
 
-// confirmed counts the shards of a vault that another holder has, or that need none. A member or
-// holder that fails to answer is not asked again, so it costs one time-out.
+// confirmed counts the shards of a vault that another holder has, or that need none.
 func (d *Drainer) confirmed(ctx context.Context, chain ledger.Chain, keys []store.Key) (n int64) {
-	charter := chain.Current()
-	asked, skipped := charter, map[ident.PublicKey]bool{d.Keys.Cert.Node: true}
+	q := &inquiry{Drainer: d, chain: chain, asked: chain.Current(), skipped: map[ident.PublicKey]bool{d.Keys.Cert.Node: true}}
 	for some := range slices.Chunk(keys, confirmAtOnce) {
-		answers, err := release.AskPlaced(ctx, d.Members, asked, some)
-		answers = slices.DeleteFunc(answers, func(a ledger.Placed) bool { return a.Charter != charter.CID() })
-		if err != nil || len(answers) < charter.Quorum() {
+		kept, unplaced, err := q.locate(ctx, some)
+		n += unplaced
+		if err == nil && chain.SeatedStrangers() {
+			err = q.dropThin(ctx, kept)
+		}
+		if err != nil {
 			return n
 		}
-		asked.Members = slices.DeleteFunc(slices.Clone(asked.Members), func(m ledger.Member) bool {
-			return !slices.ContainsFunc(answers, func(a ledger.Placed) bool { return a.Operator == m.Operator })
-		})
-		refs := map[ident.PublicKey][]shardrpc.Ref{}
-		for i, k := range some {
-			if node, ok := ledger.Moved(charter, answers, i); ok && !skipped[node] {
-				refs[node] = append(refs[node], shardrpc.Ref{Segment: k.Segment, Index: k.Index})
-			}
-			// A quorum is not enough here: members that missed its only placement name no holder either.
-			if !slices.ContainsFunc(answers, func(a ledger.Placed) bool { return !a.Shards[i].Node.IsZero() }) {
-				n++ // released, or never placed
-			}
-		}
-		var holders []ledger.Member
-		for node := range refs {
-			holders, skipped[node] = append(holders, ledger.Member{Node: node}), true
-		}
-		for _, a := range members.AskAll(ctx, holders, func(ctx context.Context, h ledger.Member) ([]bool, error) {
-			return d.keeps(ctx, chain, h.Node, refs[h.Node])
-		}) {
-			skipped[a.Member.Node] = false
-			n += int64(len(slices.DeleteFunc(a.Value, func(has bool) bool { return !has })))
-		}
+		n += int64(len(kept))
 	}
 	return n
 }
 
+// inquiry asks where one vault's shards are. A member or holder that fails to answer is not asked
+// again, so it costs one time-out.
+type inquiry struct {
+	*Drainer
+	chain   ledger.Chain
+	asked   ledger.Charter // with the members that have answered so far
+	skipped map[ident.PublicKey]bool
+}
+
+// keepers names the operator that has confirmed each shard.
+type keepers map[store.Key]ident.PublicKey
+
+// locate returns who keeps shards, at most confirmAtOnce, and how many of them need no holder.
+func (q *inquiry) locate(ctx context.Context, keys []store.Key) (kept keepers, unplaced int64, err error) {
+	charter := q.chain.Current()
+	answers, err := release.AskPlaced(ctx, q.Members, q.asked, keys)
+	answers = slices.DeleteFunc(answers, func(a ledger.Placed) bool { return a.Charter != charter.CID() })
+	if err != nil || len(answers) < charter.Quorum() {
+		return nil, 0, cmp.Or(err, members.ErrSilent)
+	}
+	q.asked.Members = slices.DeleteFunc(slices.Clone(q.asked.Members), func(m ledger.Member) bool {
+		return !slices.ContainsFunc(answers, func(a ledger.Placed) bool { return a.Operator == m.Operator })
+	})
+	named := map[ident.PublicKey][]store.Key{}
+	for i, k := range keys {
+		if node, ok := ledger.Moved(charter, answers, i); ok && !q.skipped[node] {
+			named[node] = append(named[node], k)
+		}
+		// A quorum is not enough here: members that missed its only placement name no holder either.
+		if !slices.ContainsFunc(answers, func(a ledger.Placed) bool { return !a.Shards[i].Node.IsZero() }) {
+			unplaced++ // released, or never placed
+		}
+	}
+	var holders []ledger.Member
+	for node := range named {
+		holders, q.skipped[node] = append(holders, ledger.Member{Node: node}), true
+	}
+	kept = keepers{}
+	for _, a := range members.AskAll(ctx, holders, func(ctx context.Context, h ledger.Member) (keepers, error) {
+		return q.keeps(ctx, h.Node, named[h.Node])
+	}) {
+		q.skipped[a.Member.Node] = false
+		maps.Copy(kept, a.Value)
+	}
+	return kept, unplaced, nil
+}
+
 // keeps asks a holder for shards, and then whether it stays: two nodes that drain must not each rely
 // on the other's copy. An announced absence hides a drain.
-func (d *Drainer) keeps(ctx context.Context, chain ledger.Chain, node ident.PublicKey, refs []shardrpc.Ref) ([]bool, error) {
-	has, err := d.Holder(chain, node).Has(ctx, refs)
+func (q *inquiry) keeps(ctx context.Context, node ident.PublicKey, keys []store.Key) (keepers, error) {
+	refs := make([]shardrpc.Ref, len(keys))
+	for i, k := range keys {
+		refs[i] = shardrpc.Ref{Segment: k.Segment, Index: k.Index}
+	}
+	has, err := q.Holder(q.chain, node).Has(ctx, refs)
 	if err != nil {
 		return nil, err
 	}
-	holder, err := d.Greet(ctx, node)
+	holder, err := q.Greet(ctx, node)
 	if err != nil {
 		return nil, err
 	}
-	if holder.State != p2p.Serving {
-		return nil, fmt.Errorf("node %s drains or is away", node.Short())
+	if holder.State != p2p.Serving || !q.chain.Current().Admits(holder.Certificate.Operator) {
+		return nil, fmt.Errorf("node %s drains, is away or is not admitted", node.Short())
 	}
-	return has, nil
+	kept := keepers{}
+	for i, k := range keys {
+		if i < len(has) && has[i] {
+			kept[k] = holder.Certificate.Operator
+		}
+	}
+	return kept, nil
 }

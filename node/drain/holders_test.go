@@ -48,6 +48,7 @@ var (
 	leaves  = ledgertest.Key("leaves").Public()
 	pauses  = ledgertest.Key("pauses").Public()
 	unheard = ledgertest.Key("unheard").Public()
+	removed = ledgertest.Key("removed").Public()
 	nowhere = ident.PublicKey{}
 )
 
@@ -60,16 +61,19 @@ func (h namedHolder) Has(_ context.Context, refs []shardrpc.Ref) ([]bool, error)
 	return slices.Repeat([]bool{ident.PublicKey(h) != wiped}, len(refs)), nil
 }
 
-func greet(_ context.Context, node ident.PublicKey) (p2p.Node, error) {
+func (d *draining) greet(_ context.Context, node ident.PublicKey) (p2p.Node, error) {
+	n := p2p.Node{State: p2p.Serving, Certificate: ledger.NodeCertificate{Operator: d.Vault.Members[1].Operator.Public()}}
 	switch node {
 	case leaves:
-		return p2p.Node{State: p2p.Draining}, nil
+		n.State = p2p.Draining
 	case pauses:
-		return p2p.Node{State: p2p.Away}, nil
+		n.State = p2p.Away
+	case removed:
+		n.Certificate.Operator = removed
 	case unheard:
 		return p2p.Node{}, nodetest.ErrNoAnswer
 	}
-	return p2p.Node{State: p2p.Serving}, nil
+	return n, nil
 }
 
 // withOldShard returns a draining node with one shard, of which a quorum says that it does not count.
@@ -98,6 +102,7 @@ func TestDrainAsksTheNamedHolder(t *testing.T) {
 		{"the holder drains too", []ident.PublicKey{leaves, leaves, leaves, leaves}, false},
 		{"the holder announces an absence, which hides a drain", []ident.PublicKey{pauses, pauses, pauses, pauses}, false},
 		{"the holder's state is not known", []ident.PublicKey{unheard, unheard, unheard, unheard}, false},
+		{"the holder is no longer admitted", []ident.PublicKey{removed, removed, removed, removed}, false},
 		{"placed here again", []ident.PublicKey{self, self, self, self}, false},
 		{"a liar and two that missed the move", []ident.PublicKey{wiped, wiped, wiped, self}, false},
 		{"a liar and two that missed the only placement", []ident.PublicKey{nowhere, nowhere, nowhere, self}, false},

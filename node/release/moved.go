@@ -163,9 +163,10 @@ func (m *MovedSweeper) moved(chain ledger.Chain, answers []ledger.Placed, keys [
 	charter := chain.Current()
 	leaves := m.Drains() || !charter.Admits(m.Operator)
 	// Not even an honest member's finding will do: it may be about a holder that liars have told it of.
+	// Nor will a drain: they could take the shards of one draining node after another.
 	//
-	// SPEC: Findings do not count once a charter since the newer base has had a member whose operator is no member of that base.
-	if !leaves && chain.SeatedStrangers() {
+	// SPEC: No charter since the newer base has had a member whose operator is no member of that base.
+	if chain.SeatedStrangers() {
 		return nil
 	}
 	moved := map[ident.PublicKey][]store.Key{}

@@ -28,6 +28,11 @@ func (l ledgerOf) Placed(_ context.Context, vault ident.CID, nonce [16]byte, sha
 // whatever the two tell. The stranger takes one shard after the other: a backdated receipt frees its share.
 func TestWordsAndALiarEraseNoShards(t *testing.T) {
 	t.Parallel()
+	t.Run("holders stay", func(t *testing.T) { strangerTakesShards(t, false) })
+	t.Run("holders drain", func(t *testing.T) { strangerTakesShards(t, true) })
+}
+
+func strangerTakesShards(t *testing.T, draining bool) {
 	v := ledgertest.NewVault("bench", 4) // 2 of 4
 	liar, stranger := v.Members[3], ledgertest.NewMember("stranger")
 	owner, lane := v.OwnerLane(), v.Lane(ledgertest.Key("laptop"))
@@ -78,7 +83,7 @@ func TestWordsAndALiarEraseNoShards(t *testing.T) {
 			}
 			must(t, a.Stores().Member.AdoptPlacement(v.ID(), told, stranger.Operator.Public(), nil))
 		}
-		victim.other = stranger.Node.Public()
+		victim.other, victim.draining = stranger.Node.Public(), draining
 		for _, m := range []ledgertest.Member{liar, stranger} {
 			victim.scribes.says[m.Node.Public()] = scribe{at: victim.other, since: ledgertest.Start(), vote: m.Vote, charge: v.Charter.CID()}
 		}
