@@ -1,6 +1,7 @@
 package ledger
 
 import (
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -25,4 +26,12 @@ func (c Chain) Former(after time.Time) (out []Member) {
 		}
 	}
 	return out
+}
+
+// HasFormerHolders reports whether an operator that was admitted once is so no more. Placements may still name him.
+func (c Chain) HasFormerHolders() bool {
+	now := c.Current()
+	return slices.ContainsFunc(c.steps, func(s step) bool {
+		return slices.ContainsFunc(s.charter.holders(), func(o ident.PublicKey) bool { return !now.Admits(o) })
+	})
 }

@@ -161,7 +161,6 @@ func (m *MovedSweeper) suspect(ctx context.Context, chain ledger.Chain, keys []s
 // moved returns the shards of which this node may let go, by who holds them now.
 func (m *MovedSweeper) moved(chain ledger.Chain, answers []ledger.Placed, keys []store.Key) map[ident.PublicKey][]store.Key {
 	charter := chain.Current()
-	leaves := m.Drains() || !charter.Admits(m.Operator)
 	// Not even an honest member's finding will do: it may be about a holder that liars have told it of.
 	// Nor will a drain: they could take the shards of one draining node after another.
 	//
@@ -169,6 +168,10 @@ func (m *MovedSweeper) moved(chain ledger.Chain, answers []ledger.Placed, keys [
 	if chain.SeatedStrangers() {
 		return nil
 	}
+	// Removed members can tell a placement with one of their own, for which no honest member has a finding.
+	//
+	// SPEC: A drain counts only if every operator that was ever admitted still is.
+	leaves := m.Drains() && !chain.HasFormerHolders() || !charter.Admits(m.Operator)
 	moved := map[ident.PublicKey][]store.Key{}
 	for i, k := range keys {
 		var since []ledger.Placed

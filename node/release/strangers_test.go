@@ -12,6 +12,7 @@ import (
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 	"holdfast/node/nodetest"
+	"holdfast/store"
 )
 
 // ledgerOf is an honest member, which answers from its ledger.
@@ -101,6 +102,25 @@ func strangerTakesShards(t *testing.T, draining bool) {
 		}
 		if !victim.Has(victim.key) {
 			t.Errorf("shard %d has left its holder; %d in the trash", row, victim.binned())
+		}
+	}
+}
+
+// Members may count a placement with a removed operator on the word of removed members alone.
+func TestDrainLeavesNoShardToTheRemoved(t *testing.T) {
+	t.Parallel()
+	v := ledgertest.NewVault("bench", 5)
+	a := newAwayOn(t, nodetest.NewBenchOf(t, t.TempDir(), v, 0))
+	_, err := a.Stores().Member.Accept(v.Signed)
+	must(t, err)
+	a.other, a.draining = v.Members[4].Node.Public(), true
+	next := v.Next(func(c *ledger.Charter) { c.Members = c.Members[:4] })
+	must(t, a.Stores().Member.Adopt(v.ID(), v.Succeed(v.OwnerLane(), next, false)))
+	for _, found := range []bool{false, true} {
+		a.edit(4, func(s *scribe) { s.at, s.charge, s.heard = a.other, v.Charter.CID(), !found })
+		must(t, a.follow(t.Context(), v.ID(), []store.Key{a.key}))
+		if a.Has(a.key) == found {
+			t.Errorf("findings %v: the shard is there: %v", found, a.Has(a.key))
 		}
 	}
 }
