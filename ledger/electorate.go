@@ -14,6 +14,10 @@ import (
 // SPEC: t = max(n-q+1, ⌈(q+f)/2⌉)
 func RescueQuorum(n int) int { return max(Unhidden(n), (Quorum(n)+Faults(n)+1)/2) }
 
+// RescueProven is Proven for a rescue: so many of the members that it leaves their votes
+// include an honest one of each of its quorums.
+func RescueProven(n int) int { return n - Unhidden(n) - RescueQuorum(n) + 1 + Faults(n) }
+
 // Electorate returns c as it counts for an entry: c itself, or for a rescue c without the
 // members that have lost their votes, and with the smaller quorum of the others. That
 // they are lost is proved by the entry's body, to those who vote.

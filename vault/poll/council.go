@@ -4,6 +4,7 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -69,12 +70,24 @@ func Ask[T any](ctx context.Context, c Council, question func(context.Context, S
 // SPEC: Approvals and vetoes count for the CLI when n-q+f+1 members have persisted
 // them. So each quorum holds an honest member that has them.
 func (c Council) Tell(ctx context.Context, give func(context.Context, Seat) error) (int, error) {
+	return c.TellVoters(ctx, nil, give)
+}
+
+// TellVoters is Tell for what has to stop a rescue, in which the lost operators do not vote.
+//
+// SPEC: A veto of a rescue also needs q-t+f of the members that the request does not name as lost.
+func (c Council) TellVoters(ctx context.Context, lost []ident.PublicKey, give func(context.Context, Seat) error) (int, error) {
 	answers := Ask(ctx, c, func(ctx context.Context, m Seat) (struct{}, error) {
 		return struct{}{}, give(ctx, m)
 	})
-	kept, need := Succeeded(answers), ledger.Proven(len(c.InForce.Members))
-	if kept < need {
+	n := len(c.InForce.Members)
+	kept := Succeeded(answers)
+	if need := ledger.Proven(n); kept < need {
 		return kept, TooFew(answers, kept, need)
+	}
+	voters := slices.DeleteFunc(answers, func(a Answer[struct{}]) bool { return slices.Contains(lost, a.Member.Operator) })
+	if have, need := Succeeded(voters), ledger.RescueProven(n); len(lost) > 0 && have < need {
+		return kept, fmt.Errorf("among the members that vote on the rescue: %w", TooFew(voters, have, need))
 	}
 	return kept, nil
 }

@@ -93,7 +93,11 @@ func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, ke
 	if err != nil {
 		return 0, err
 	}
-	kept, err := c.Tell(ctx, func(ctx context.Context, m poll.Seat) error {
+	var lost []ident.PublicKey // none unless the request is for a rescue of this charter
+	if losses, err := ledger.VerifyLosses(k.Request.Losses, c.InForce); err == nil && stance == ledger.Veto {
+		lost = ledger.LostOperators(losses)
+	}
+	kept, err := c.TellVoters(ctx, lost, func(ctx context.Context, m poll.Seat) error {
 		return m.Opine(ctx, c.InForce.ID(), stance, signed)
 	})
 	if err == nil && stance == ledger.Veto && k.State != ledger.StateUndone && len(k.Undoable()) > 0 {
