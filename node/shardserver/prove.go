@@ -3,6 +3,7 @@ package shardserver
 import (
 	"bytes"
 	"context"
+	"errors"
 	"io"
 
 	"holdfast/internal/ident"
@@ -47,13 +48,30 @@ func (s *session) prove(ctx context.Context, may func(*volume.Stores, store.Key)
 		if err := may(p, s.key(ref)); err != nil {
 			return err
 		}
+		released := inTrashByRelease(p, s.key(ref)) // first, since it may come back meanwhile
 		shard, err := p.Shelf.Open(ctx, s.key(ref))
+		if released && errors.Is(err, store.ErrNotFound) {
+			return shardrpc.ErrPaused
+		}
 		if err != nil {
 			return err
 		}
 		defer shard.Close()
 		return slice(shard, slow)
 	})
+}
+
+// inTrashByRelease reports whether an undo would bring a shard back. Members hear of one first, and
+// would give the shard to another holder on this node's word that it is missing.
+//
+// SPEC: A released shard in the trash gives 17, also in a member's range of one group
+func inTrashByRelease(p *volume.Stores, key store.Key) bool {
+	r, known, err := p.Book.Get(key)
+	if err != nil || !known || !r.Trashed {
+		return false
+	}
+	_, moved := p.Book.Moved(key)
+	return !moved
 }
 
 // asker is the peer of a session, in its vault.
