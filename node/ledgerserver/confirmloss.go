@@ -34,11 +34,11 @@ const (
 	lossPart = 4
 )
 
-// LossChecker asks holders whether they have lost shards, for one placement at a time: what
-// others can make this node ask is bounded.
+// LossChecker asks holders whether they have lost shards, for one placement of a vault at a time: what
+// others can make this node ask is bounded, and a silent holder keeps only its own vault waiting.
 type LossChecker struct {
 	Holder func(chain ledger.Chain, node ident.PublicKey) Prover
-	one    sync.Mutex
+	busy   sync.Map             // the vaults whose holders are being asked
 	asked  traffic.ProofLimiter // by vault and holder
 }
 
@@ -56,10 +56,13 @@ type claimedShard struct {
 // confirm asks the holders of what a placement names, and enters what they say is lost. It
 // reports whether there is any such shard.
 func (l *Server) confirm(ctx context.Context, vault ident.CID, pl ledgerrpc.Placement) (lost bool) {
-	if l.Losses == nil || !l.Losses.one.TryLock() {
+	if l.Losses == nil {
 		return false
 	}
-	defer l.Losses.one.Unlock()
+	if _, busy := l.Losses.busy.LoadOrStore(vault, true); busy {
+		return false
+	}
+	defer l.Losses.busy.Delete(vault)
 	var chain ledger.Chain
 	claimed := map[ident.PublicKey][]shardrpc.Challenge{}
 	err := l.Volume.Use(ctx, func(p *volume.Stores) (err error) {

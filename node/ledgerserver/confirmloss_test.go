@@ -1,6 +1,7 @@
 package ledgerserver_test
 
 import (
+	"context"
 	"errors"
 	"testing"
 	"time"
@@ -8,6 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/ledger/ledgertest"
 	"holdfast/node/ledgerserver"
 	"holdfast/node/nodetest"
 	"holdfast/node/traffic"
@@ -105,4 +107,53 @@ func TestReceiptForALostShardIsNotStored(t *testing.T) {
 	if stored, err := at.Stores().Member.Placements(vault, segment); err != nil || len(stored) != 0 {
 		t.Errorf("%d placements, %v", len(stored), err)
 	}
+}
+
+// silentHolder says that it is asked, and never answers.
+type silentHolder chan struct{}
+
+func (h silentHolder) Audit(ctx context.Context, _ []shardrpc.Challenge) ([]shardrpc.Outcome, error) {
+	close(h)
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+// While the holder of an invented vault keeps a member waiting, another vault's repair is counted.
+func TestSilentHolderStallsOnlyItsVault(t *testing.T) {
+	t.Parallel()
+	claim := func(pair *nodetest.MemberPair) func(context.Context) error {
+		k := pair.Lane.Commit("one", 1)
+		last := len(k.Holders) - 1
+		k.Holders, k.Body.Segments[0].Placement[last] = k.Holders[:last], ledger.Nowhere
+		k.Promise(pair.Lane)
+		step := pair.Lane.Finish(k)
+		pair.Adopt(pair.There, pair.Lane, step)
+		move := pair.MoveOf(step, last, 0)
+		return func(ctx context.Context) error {
+			return pair.There.Ledgers.AddPlacement(ctx, pair.There.Vault.ID(), move)
+		}
+	}
+	honest, invented := nodetest.NewMemberPair(t), nodetest.NewMemberPairOf(t, ledgertest.NewVault("invented", 7))
+	waiting := make(silentHolder)
+	var asked []shardrpc.Challenge
+	losses := &ledgerserver.LossChecker{Holder: func(chain ledger.Chain, _ ident.PublicKey) ledgerserver.Prover {
+		if chain.ID() == invented.There.Vault.ID() {
+			return waiting
+		}
+		return nodetest.Prover{Outcomes: nodetest.Answers(shardrpc.Missing), Asked: &asked}
+	}}
+	honest.There.Ledgers.Losses, invented.There.Ledgers.Losses = losses, losses
+	repair, stall := claim(honest), claim(invented)
+	ctx, stop := context.WithCancel(t.Context())
+	stalled := make(chan error)
+	go func() { stalled <- stall(ctx) }()
+	<-waiting
+	if err := repair(t.Context()); err != nil {
+		t.Errorf("the repair of the other vault: %v", err)
+	}
+	if err := stall(t.Context()); !errors.Is(err, ledger.ErrReceipt) { // without a second question
+		t.Errorf("another claim in the invented vault: %v", err)
+	}
+	stop()
+	<-stalled
 }
