@@ -55,7 +55,7 @@ func TestReceipt(t *testing.T) {
 		t.Errorf("brief: whole %v, %d segments of %d", brief.Whole, brief.Segments, whole.Segments)
 	}
 
-	w, err := s.Receipts.Witness()
+	w, err := s.Receipts.Witness(t.Context())
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -114,7 +114,7 @@ func TestReceiptOfAnAppendDevice(t *testing.T) {
 	if out := shown(t, s, snap, false); !out.Whole || out.Losses != 2 {
 		t.Errorf("whole %v, %d losses", out.Whole, out.Losses)
 	}
-	if _, err := s.Receipts.Witness(); err != nil {
+	if _, err := s.Receipts.Witness(t.Context()); err != nil {
 		t.Error(err)
 	}
 	other, err := m.sync()
@@ -122,7 +122,7 @@ func TestReceiptOfAnAppendDevice(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer other.Close()
-	if _, err := other.Receipts.Witness(); !errors.Is(err, catalog.ErrNoSnapshot) {
+	if _, err := other.Receipts.Witness(t.Context()); !errors.Is(err, catalog.ErrNoSnapshot) {
 		t.Errorf("a checkpoint of nothing: %v", err)
 	}
 }

@@ -68,7 +68,7 @@ func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 		return err
 	}
 	if f.checkpoint != "" {
-		if err := a.writeCheckpoint(s, snap, f); err != nil {
+		if err := a.writeCheckpoint(ctx, s, snap, f); err != nil {
 			return err
 		}
 	}
@@ -90,11 +90,11 @@ func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 
 // writeCheckpoint writes the proof that the snapshot is in its lane's checkpoint, or
 // what a witness is sent.
-func (a *app) writeCheckpoint(s *vault.Session, snap catalog.Snapshot, f receiptFlags) error {
+func (a *app) writeCheckpoint(ctx context.Context, s *vault.Session, snap catalog.Snapshot, f receiptFlags) error {
 	if snap.Link.Entry.Lane != s.Device() {
 		return withHint(replica.ErrNoRight, exitNoRight, "only the device that made the snapshot can sign its checkpoint: "+snap.Device)
 	}
-	w, err := s.Receipts.Witness()
+	w, err := s.Receipts.Witness(ctx)
 	if err != nil {
 		return err
 	}

@@ -156,7 +156,7 @@ type Witnessed struct {
 
 // Witness signs the head of this device's own lane as a C2SP checkpoint. Nobody else
 // can. The head must be final: what could still be replaced is never signed.
-func (iss *Issuer) Witness() (Witnessed, error) {
+func (iss *Issuer) Witness(ctx context.Context) (Witnessed, error) {
 	if err := iss.CheckGrant(); err != nil {
 		return Witnessed{}, err
 	}
@@ -174,6 +174,9 @@ func (iss *Issuer) Witness() (Witnessed, error) {
 	}
 	if have < iss.Charter().Quorum() {
 		return Witnessed{}, fmt.Errorf("sign checkpoint: %w: %d members have the newest entry", poll.ErrNoQuorum, have)
+	}
+	if err := iss.CheckFinal(ctx, last); err != nil {
+		return Witnessed{}, fmt.Errorf("sign checkpoint: the newest entry is not proved final; the next backup settles it: %w", err)
 	}
 	entries := make([]ident.CID, len(links))
 	for i, l := range links {

@@ -303,6 +303,22 @@ func (o *offering) prove(ctx context.Context, why error) ([]ident.Signed, error)
 	return d.acks, nil
 }
 
+// CheckFinal returns nil if a certified entry can never be replaced: a later charter goes on from it,
+// or a quorum acknowledges its certificate now. That members hold it is not enough, since they also
+// adopt one that a later attempt has overtaken.
+func (rep *Replica) CheckFinal(ctx context.Context, l history.Link) error {
+	if l.Entry.Charter != rep.charter.CID() {
+		return nil
+	}
+	link, err := rep.WholeLink(ctx, l)
+	if err != nil {
+		return err
+	}
+	o := &offering{rep: rep, entry: l.Entry, link: ledger.Link{V: 1, Entry: link.Entry, Body: link.Body}}
+	_, err = o.again(ctx, link.Cert)
+	return err
+}
+
 // WholeLink returns an entry of the history with its certificate and its body.
 func (rep *Replica) WholeLink(ctx context.Context, l history.Link) (ledger.Link, error) {
 	p, err := rep.encodedLink(ctx, l)
