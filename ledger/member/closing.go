@@ -19,30 +19,30 @@ func (v *view) Closing(s ledger.Set) (named []ident.CID, closing bool) {
 	if len(numbers) == 0 {
 		return nil, false
 	}
-	named, err := v.closingNames(numbers)
-	v.failed(err)
-	return named, true
+	named, closing, err := v.closingNames(numbers)
+	return named, v.failed(err) || closing
 }
 
 // closingNames finds some of the segments that are closing, in the releases that close
-// them.
-func (x index) closingNames(closing ledger.Numbers) ([]ident.CID, error) {
-	var out []ident.CID
-	err := x.bucket(listsBucket).ForEach(func(k, p []byte) error {
+// them. A mere consent closes its segments and not their numbers: those of a replaced head go to
+// the lane's next entries, which have no others to take.
+func (x index) closingNames(numbers ledger.Numbers) (out []ident.CID, closing bool, err error) {
+	err = x.bucket(releasesBucket).ForEach(func(k, _ []byte) error {
 		id, err := ident.CIDFromBytes(k)
 		if err != nil || len(out) > 0 {
 			return err
 		}
 		rec, _, err := x.releaseOf(id)
-		if err != nil || rec.void() || len(rec.numbers().Common(closing)) == 0 {
+		if err != nil || rec.void() || len(rec.numbers().Common(numbers)) == 0 {
 			return err
 		}
-		r, err := ledger.ParseRelease(p)
+		r, err := ledger.ParseRelease(x.get(listsBucket, k))
 		if err != nil {
 			return err
 		}
-		out, err = x.named(r.Segments, closing)
+		out, err = x.named(r.Segments, numbers)
+		closing = closing || rec.certified() || len(out) > 0
 		return err
 	})
-	return out, err
+	return out, closing, err
 }
