@@ -167,10 +167,16 @@ type shownMove struct {
 	cert    ledger.NodeCertificate
 }
 
+// claim names what members must agree on: the receipt and the holder's operator. The receipt does not
+// name the operator, and anybody can certify its node.
+func (l shownMove) claim() ident.CID {
+	return ident.SumDagCBOR(append(l.name.Bytes(), l.cert.Operator.Bytes()...))
+}
+
 func namesOf(shown []shownMove) []ident.CID {
 	names := make([]ident.CID, len(shown))
 	for i, l := range shown {
-		names[i] = l.name
+		names[i] = l.claim()
 	}
 	return names
 }
@@ -222,7 +228,7 @@ func (rep *Replica) countMoves(m ledger.Member, shown []shownMove, need int) (mo
 		return nil, nil, err
 	}
 	for _, l := range shown {
-		counts, noted := counted[l.name]
+		counts, noted := counted[l.claim()]
 		if !noted {
 			err = errNoRoom
 		}
@@ -241,6 +247,6 @@ func (rep *Replica) learnHolders() {
 		rep.Options.Log.Debug("cannot determine the operators of the nodes that shards moved to", "error", err)
 	}
 	for _, h := range moved {
-		rep.History.Holders.Know(h)
+		rep.History.Holders.Hear(h)
 	}
 }

@@ -135,8 +135,9 @@ func TestRenewedIndexKnowsOldMoves(t *testing.T) {
 	if _, err := s.takeMovesOf(t.Context(), poll.Answer[movesPage]{Member: m, Value: page, Err: nil}, 1, ask); err != nil {
 		t.Fatal(err)
 	}
-	told, err := s.Index.Tell(m.Node, []ident.CID{shown[0].Receipt.CID()}, 2)
-	if err != nil || !told[shown[0].Receipt.CID()] {
+	names := namesOf(s.sortMoves(shown[:1]).good)
+	told, err := s.Index.Tell(m.Node, names, 2)
+	if err != nil || !told[names[0]] {
 		t.Errorf("the index does not know the first move: %v", err)
 	}
 }
@@ -176,8 +177,9 @@ func TestMovesWithoutRoomAreAskedForAgain(t *testing.T) {
 	}
 	read(second, later, late)
 	read(first, late, later)
-	told, err := s.Index.Tell(second.Node, []ident.CID{late.Receipt.CID()}, 2)
-	if err != nil || !told[late.Receipt.CID()] || s.movesKnown(first).Next != 2 {
+	names := namesOf(s.sortMoves([]ledger.Placement{late}).good)
+	told, err := s.Index.Tell(second.Node, names, 2)
+	if err != nil || !told[names[0]] || s.movesKnown(first).Next != 2 {
 		t.Errorf("a move that two members show does not count: known up to %d, %v", s.movesKnown(first).Next, err)
 	}
 }
@@ -206,5 +208,42 @@ func TestMovesDuringAnInterruptedChange(t *testing.T) {
 		if err != nil || moves != want {
 			t.Errorf("shown by %d members: %d moves, want %d: %v", want+1, moves, want, err)
 		}
+	}
+}
+
+// A receipt does not name its operator, so a member can show an honest node's receipt with a
+// certificate of its own. The honest members' word does not count for that.
+func TestMembersMustAgreeOnTheOperator(t *testing.T) {
+	c := newCachedLane(t, 1)
+	s := c.open()
+	defer c.close(s)
+	holder := c.vault.Members[0]
+	holder.Node = ledgertest.Key("second node")
+	described := holder.Describe()
+	receipt := ledger.Receipt{
+		Vault: c.vault.ID(), Charter: c.vault.Charter.CID(), Device: described.Node, Node: described.Node,
+		Time: ledger.Millis(ledgertest.Start()), Until: ledger.Millis(ledgertest.Start().AddDate(1, 0, 0)),
+		Shards: []ledger.ReceiptShard{{Segment: ident.SumDagCBOR([]byte("s")), Index: 1, Shard: ident.SumRaw([]byte("shard"))}},
+	}
+	signed, err := ledger.SignReceipt(holder.Vote, receipt)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for i, operator := range []ident.PrivateKey{holder.Operator, c.vault.Members[1].Operator, holder.Operator} {
+		cert, err := ledger.SignNodeCertificate(operator, described)
+		if err != nil {
+			t.Fatal(err)
+		}
+		teller := ledger.Member{Node: ident.PublicKey{byte(i + 1)}}
+		if err := s.takePageOfMoves(teller, movesPage{list: []ledger.Placement{{V: 1, Receipt: signed, Cert: cert}}}, 2); err != nil {
+			t.Fatal(err)
+		}
+	}
+	var operators []ident.PublicKey
+	for move := range s.Index.Moves() {
+		operators = append(operators, move.Operator)
+	}
+	if !slices.Equal(operators, []ident.PublicKey{described.Operator}) {
+		t.Errorf("the shard is with %v, not with %v alone", operators, described.Operator)
 	}
 }

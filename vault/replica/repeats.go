@@ -77,7 +77,7 @@ func (rep *Replica) countByShard(m ledger.Member, shown []shownMove, need int) e
 	var moves []index.Move
 	certified := map[[2]ident.PublicKey]index.Holder{}
 	for _, l := range shown {
-		if !counted[l.name] {
+		if !counted[l.claim()] {
 			moves, certified[[2]ident.PublicKey{l.cert.Node, l.cert.Operator}] = append(moves, l.moves()...), l.holder()
 		}
 	}
