@@ -109,14 +109,14 @@ func (d *Drainer) confirmed(ctx context.Context, chain ledger.Chain, keys []stor
 	q := &inquiry{Drainer: d, chain: chain, asked: chain.Current(), skipped: map[ident.PublicKey]bool{d.Keys.Cert.Node: true}}
 	for some := range slices.Chunk(keys, confirmAtOnce) {
 		kept, unplaced, err := q.locate(ctx, some)
-		n += unplaced
-		if err == nil && chain.SeatedStrangers() {
-			err = q.dropThin(ctx, kept)
+		spare := slices.AppendSeq(unplaced, maps.Keys(kept))
+		if err == nil && (chain.SeatedStrangers() || chain.HasFormerHolders()) {
+			spare, err = q.dropThin(ctx, spare)
 		}
 		if err != nil {
 			return n
 		}
-		n += int64(len(kept))
+		n += int64(len(spare))
 	}
 	return n
 }
@@ -133,13 +133,13 @@ type inquiry struct {
 // keepers names the operator that has confirmed each shard.
 type keepers map[store.Key]ident.PublicKey
 
-// locate returns who keeps shards, at most confirmAtOnce, and how many of them need no holder.
-func (q *inquiry) locate(ctx context.Context, keys []store.Key) (kept keepers, unplaced int64, err error) {
+// locate returns who keeps shards, at most confirmAtOnce, and those for which no member names a holder.
+func (q *inquiry) locate(ctx context.Context, keys []store.Key) (kept keepers, unplaced []store.Key, err error) {
 	charter := q.chain.Current()
 	answers, err := release.AskPlaced(ctx, q.Members, q.asked, keys)
 	answers = slices.DeleteFunc(answers, func(a ledger.Placed) bool { return a.Charter != charter.CID() })
 	if err != nil || len(answers) < charter.Quorum() {
-		return nil, 0, cmp.Or(err, members.ErrSilent)
+		return nil, nil, cmp.Or(err, members.ErrSilent)
 	}
 	q.asked.Members = slices.DeleteFunc(slices.Clone(q.asked.Members), func(m ledger.Member) bool {
 		return !slices.ContainsFunc(answers, func(a ledger.Placed) bool { return a.Operator == m.Operator })
@@ -151,7 +151,7 @@ func (q *inquiry) locate(ctx context.Context, keys []store.Key) (kept keepers, u
 		}
 		// A quorum is not enough here: members that missed its only placement name no holder either.
 		if !slices.ContainsFunc(answers, func(a ledger.Placed) bool { return !a.Shards[i].Node.IsZero() }) {
-			unplaced++ // released, or never placed
+			unplaced = append(unplaced, k) // released, never placed, or above an operator's share
 		}
 	}
 	var holders []ledger.Member

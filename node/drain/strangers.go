@@ -2,28 +2,29 @@ package drain
 
 import (
 	"context"
-	"maps"
 	"slices"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/node/release"
 	"holdfast/node/volume"
 	"holdfast/store"
 )
 
-// This file holds the rule for a vault in which the owner's key alone has seated a member. With f liars
-// he makes f+1 witnesses. They can take the shard of each node that drains, and give up an earlier one
-// to stay within their shares. So only the whole segment shows whether this node's copy is needed.
+// This file holds the rule for a vault in which more than f witnesses may lie: members that the owner's key
+// alone has seated, or removed ones, whose word and placements outlast a new base. They can take the shard of
+// each node that drains, or leave it without a holder, and give up an earlier one to stay within their shares.
+// So only the whole segment shows whether this node's copy is needed.
 //
 // SPEC: Either all are, with no operator above its share, or k remain with operators of the newer base
-// without any f of them.
+// without any f of them, or no member names a holder for any.
 
-// dropThin takes out of kept the shards whose segments may depend on strangers and liars.
-func (q *inquiry) dropThin(ctx context.Context, kept keepers) error {
-	codes, err := q.codesOf(ctx, kept)
+// dropThin returns spare without the shards whose segments may depend on strangers and liars.
+func (q *inquiry) dropThin(ctx context.Context, spare []store.Key) ([]store.Key, error) {
+	codes, relieved, err := q.codesOf(ctx, spare)
 	if err != nil {
-		return err
+		return nil, err
 	}
 	var rows []store.Key
 	for segment, code := range codes {
@@ -31,11 +32,14 @@ func (q *inquiry) dropThin(ctx context.Context, kept keepers) error {
 			rows = append(rows, store.Key{Vault: q.chain.ID(), Segment: segment, Index: i})
 		}
 	}
-	shards := map[ident.CID]map[ident.PublicKey]int{}
+	shards, unplaced := map[ident.CID]map[ident.PublicKey]int{}, map[ident.CID]int{}
 	for some := range slices.Chunk(rows, confirmAtOnce) {
-		found, _, err := q.locate(ctx, some)
+		found, nowhere, err := q.locate(ctx, some)
 		if err != nil {
-			return err
+			return nil, err
+		}
+		for _, k := range nowhere {
+			unplaced[k.Segment]++
 		}
 		for k, operator := range found {
 			if shards[k.Segment] == nil {
@@ -44,21 +48,27 @@ func (q *inquiry) dropThin(ctx context.Context, kept keepers) error {
 			shards[k.Segment][operator]++
 		}
 	}
-	maps.DeleteFunc(kept, func(k store.Key, _ ident.PublicKey) bool {
+	return slices.DeleteFunc(spare, func(k store.Key) bool {
 		code, known := codes[k.Segment]
-		return !known || !outlastsStrangers(q.chain, code, shards[k.Segment])
-	})
-	return nil
+		if !known {
+			return !relieved[k]
+		}
+		return unplaced[k.Segment] < code.N && !outlastsStrangers(q.chain, code, shards[k.Segment])
+	}), nil
 }
 
-// codesOf reads the codes of the shards on the shelf. Moved ones in the trash come back to it by themselves.
-func (q *inquiry) codesOf(ctx context.Context, kept keepers) (map[ident.CID]erasure.Code, error) {
-	codes := map[ident.CID]erasure.Code{}
-	return codes, q.Volume.Use(ctx, func(p *volume.Stores) error {
-		for k := range kept {
+// codesOf reads the codes of the shards on the shelf. The trash shows none. Moved shards come back from it by
+// themselves while strangers are seated; otherwise they are relieved: they left on findings and a proof.
+func (q *inquiry) codesOf(ctx context.Context, keys []store.Key) (codes map[ident.CID]erasure.Code, relieved map[store.Key]bool, err error) {
+	codes, relieved = map[ident.CID]erasure.Code{}, map[store.Key]bool{}
+	seated := q.chain.SeatedStrangers()
+	return codes, relieved, q.Volume.Use(ctx, func(p *volume.Stores) error {
+		for _, k := range keys {
 			info, err := p.Shelf.Stat(ctx, k)
 			if err != nil {
-				continue // stays unconfirmed
+				t, err := p.Shelf.Discarded(ctx, k)
+				relieved[k] = err == nil && release.IsMoved(t) && !seated
+				continue
 			}
 			if d, err := erasure.ParseDescriptor(info.Descriptor); err == nil {
 				codes[k.Segment] = d.Code()

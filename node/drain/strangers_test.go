@@ -12,6 +12,7 @@ import (
 	"holdfast/node/nodetest"
 	"holdfast/node/release"
 	"holdfast/p2p"
+	"holdfast/store"
 )
 
 // namesRows is a member that names a holder for each row of a segment.
@@ -30,13 +31,22 @@ func (n namesRows) Placed(_ context.Context, vault ident.CID, nonce [16]byte, sh
 	return ledger.SignPlaced(n.me.Vote, p)
 }
 
-// A stranger and a liar are f+1 witnesses. They take the shard of each node that drains, and make room
-// for it by letting the previous one fall back to its wiped holder.
-func TestWordsAndALiarEndNoDrain(t *testing.T) {
-	t.Parallel()
-	d, _ := withOldShard(t) // shard 0 of a 2-of-4 code
-	v := d.Vault
-	b, c, liar, stranger := v.Members[1], v.Members[2], v.Members[3], ledgertest.NewMember("stranger")
+// invaded is a node that drains shard 0 of a 2-of-4 code, in a vault where the owner's key has seated a stranger.
+type invaded struct {
+	*draining
+	key                  store.Key
+	owner                *ledgertest.Lane
+	b, c, liar, stranger ident.PublicKey // nodes
+}
+
+// borrowed is a stranger's node that greets with the liar's certificate.
+var borrowed = ledgertest.Key("borrowed").Public()
+
+func newInvaded(t *testing.T) invaded {
+	d, key := withOldShard(t)
+	v, stranger := d.Vault, ledgertest.NewMember("stranger")
+	b, liar := v.Members[1], v.Members[3]
+	in := invaded{d, key, v.OwnerLane(), b.Node.Public(), v.Members[2].Node.Public(), liar.Node.Public(), stranger.Node.Public()}
 	_, err := d.Stores().Member.Accept(v.Signed)
 	must(t, err)
 	v.Others = []ledgertest.Member{stranger}
@@ -44,13 +54,11 @@ func TestWordsAndALiarEndNoDrain(t *testing.T) {
 		c.Members = append(c.Members, stranger.Listed())
 		slices.SortFunc(c.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
 	})
-	must(t, d.Stores().Member.Adopt(v.ID(), v.Succeed(v.OwnerLane(), next, false)))
+	must(t, d.Stores().Member.Adopt(v.ID(), v.Succeed(in.owner, next, false)))
 
-	at := func(m ledgertest.Member) ident.PublicKey { return m.Node.Public() }
-	borrowed := ledgertest.Key("borrowed").Public()
 	operators := map[ident.PublicKey]ident.PublicKey{keeps: d.Me.Operator.Public(), wiped: b.Operator.Public(), borrowed: liar.Operator.Public()}
 	for _, m := range v.Members {
-		operators[at(m)] = m.Operator.Public()
+		operators[m.Node.Public()] = m.Operator.Public()
 	}
 	d.Greet = func(_ context.Context, node ident.PublicKey) (p2p.Node, error) {
 		if node == silent {
@@ -58,27 +66,64 @@ func TestWordsAndALiarEndNoDrain(t *testing.T) {
 		}
 		return p2p.Node{State: p2p.Serving, Certificate: ledger.NodeCertificate{Operator: operators[node]}}, nil
 	}
-	for _, c := range []struct {
-		name string
-		rows []ident.PublicKey
-		done bool
-	}{
-		{"the stranger takes its share", []ident.PublicKey{at(stranger), at(b), at(c), at(liar)}, true},
-		{"a holder is down, and the stranger has nothing", []ident.PublicKey{keeps, silent, at(c), at(liar)}, true},
-		{"the previous shard fell back to a wiped node", []ident.PublicKey{at(stranger), wiped, at(c), at(liar)}, false},
-		{"the liar takes it", []ident.PublicKey{at(liar), wiped, at(c), at(stranger)}, false},
-		{"an earlier stranger has the previous shard", []ident.PublicKey{at(stranger), removed, at(c), at(liar)}, false},
-		{"the liar has certified that stranger's node", []ident.PublicKey{at(stranger), borrowed, at(c), at(liar)}, false},
-	} {
-		d.Members = func(node ident.PublicKey) release.Placer {
-			i := slices.IndexFunc(v.Members, func(m ledgertest.Member) bool { return at(m) == node })
-			return namesRows{vault: v, me: v.Members[i], rows: c.rows}
-		}
-		d.drain(time.Time{})
-		d.look(t)
-		d.drain(d.Clock.Now())
-		if got := d.look(t); got.Done != c.done || (got.Unconfirmed == 0) != c.done {
-			t.Errorf("%s: done %v, %d unconfirmed: %s", c.name, got.Done, got.Unconfirmed, got.Waits)
-		}
+	return in
+}
+
+// expect begins a drain while all members name the same holders, and checks whether it is done.
+func (in invaded) expect(t *testing.T, done bool, name string, rows ...ident.PublicKey) {
+	t.Helper()
+	v := in.Vault
+	in.Members = func(node ident.PublicKey) release.Placer {
+		i := slices.IndexFunc(v.Members, func(m ledgertest.Member) bool { return m.Node.Public() == node })
+		return namesRows{vault: v, me: v.Members[i], rows: rows}
 	}
+	in.drain(time.Time{})
+	in.look(t)
+	in.drain(in.Clock.Now())
+	if got := in.look(t); got.Done != done || (got.Unconfirmed == 0) != done {
+		t.Errorf("%s: done %v, %d unconfirmed: %s", name, got.Done, got.Unconfirmed, got.Waits)
+	}
+}
+
+// A stranger and a liar are f+1 witnesses. They take the shard of each node that drains, and make room
+// for it by letting the previous one fall back to its wiped holder.
+func TestWordsAndALiarEndNoDrain(t *testing.T) {
+	t.Parallel()
+	in := newInvaded(t)
+	in.expect(t, true, "the stranger takes its share", in.stranger, in.b, in.c, in.liar)
+	in.expect(t, true, "a holder is down, and the stranger has nothing", keeps, silent, in.c, in.liar)
+	in.expect(t, false, "the previous shard fell back to a wiped node", in.stranger, wiped, in.c, in.liar)
+	in.expect(t, false, "the liar takes it", in.liar, wiped, in.c, in.stranger)
+	in.expect(t, false, "an earlier stranger has the previous shard", in.stranger, removed, in.c, in.liar)
+	in.expect(t, false, "the liar has certified that stranger's node", in.stranger, borrowed, in.c, in.liar)
+}
+
+// The two can also tell a receipt of the operator's other node. That uses up its share, and a shard that
+// the commit left unplaced then has no holder.
+func TestDisplacedShardEndsNoDrain(t *testing.T) {
+	t.Parallel()
+	in := newInvaded(t)
+	in.expect(t, false, "one honest shard would be left", nowhere, in.stranger, keeps, in.liar)
+	in.expect(t, true, "enough are left without it", nowhere, in.b, in.c, in.liar)
+	in.expect(t, true, "released", nowhere, nowhere, nowhere, nowhere)
+}
+
+// A charter that waited makes a new base. The stranger's placements outlast it, and so does its word as a witness.
+func TestRemovedStrangerEndsNoDrain(t *testing.T) {
+	t.Parallel()
+	in := newInvaded(t)
+	v := in.Vault
+	next := v.Next(func(c *ledger.Charter) {
+		c.Members = slices.DeleteFunc(c.Members, func(m ledger.Member) bool { return m.Node == in.stranger })
+		ledgertest.Guardians(3, 2)(c)
+	})
+	must(t, in.Stores().Member.Adopt(v.ID(), v.Succeed(in.owner, next, true)))
+	in.expect(t, false, "the liar has certified the stranger's node", borrowed, wiped, in.c, in.liar)
+	in.expect(t, false, "the shard is displaced", nowhere, removed, keeps, in.liar)
+	in.expect(t, true, "an honest move while a holder is down", keeps, silent, in.c, in.liar)
+
+	moved := store.Reason{Release: ident.NewCID(ident.DagCBOR, [ident.HashSize]byte{}), Time: ledger.Millis(in.Clock.Now())}
+	must(t, in.Stores().Shelf.Discard(t.Context(), in.key, moved))
+	in.expect(t, true, "the copy waits in the trash", keeps, in.b, in.c, in.liar)
+	in.expect(t, false, "its new holder was wiped", wiped, in.b, in.c, in.liar)
 }
