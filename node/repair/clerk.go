@@ -44,6 +44,8 @@ type batch struct {
 	node  ident.PublicKey
 	rows  []filed
 	timer *time.Timer
+
+	waited *time.Duration // for the holder's receipts, those of its parts included
 }
 
 // filed is one row of a job.
@@ -80,7 +82,7 @@ func (k *clerk) file(ctx context.Context, v Vault, node ident.PublicKey, row fil
 	defer k.mu.Unlock()
 	b := k.open[name]
 	if b == nil {
-		b = &batch{vault: v, node: node}
+		b = &batch{vault: v, node: node, waited: new(time.Duration)}
 		k.open[name] = b
 		b.timer = time.AfterFunc(batchWait, func() { k.overdue(ctx, name, b) })
 	}
@@ -126,8 +128,8 @@ func (k *clerk) settle(ctx context.Context, b *batch) {
 	done, err := k.record(ctx, b)
 	short := func(row filed) bool { return done.enough(row.of.result.Move) != nil }
 	if n := len(b.rows); err == nil && n > 1 && errors.Is(done.why, ledger.ErrReceipt) && slices.ContainsFunc(b.rows, short) {
-		k.settle(ctx, &batch{vault: b.vault, node: b.node, rows: b.rows[:n/2]})
-		k.settle(ctx, &batch{vault: b.vault, node: b.node, rows: b.rows[n/2:]})
+		k.settle(ctx, &batch{vault: b.vault, node: b.node, rows: b.rows[:n/2], waited: b.waited})
+		k.settle(ctx, &batch{vault: b.vault, node: b.node, rows: b.rows[n/2:], waited: b.waited})
 		return
 	}
 	for _, row := range b.rows {
@@ -135,10 +137,19 @@ func (k *clerk) settle(ctx context.Context, b *batch) {
 		if err == nil {
 			why = done.enough(row.of.result.Move)
 		}
-		if row.of.settle(row.ref.Index, slowed(ctx, why)) {
+		if row.of.settle(row.ref.Index, k.blame(b, slowed(ctx, why))) {
 			k.Report(row.of.result)
 		}
 	}
+}
+
+// blame holds a failure against a new holder that was slow with its receipts. No crew waits for these
+// without limit, so one that used the time up would else be chosen again for ever.
+func (k *clerk) blame(b *batch, err error) error {
+	if err == nil || !k.isSlow(*b.waited) {
+		return err
+	}
+	return errors.Join(err, &TargetError{b.node, ErrSlow})
 }
 
 // settle counts one row of a file, and reports whether it was the last.
@@ -181,7 +192,9 @@ func (r recorded) enough(move bool) error {
 
 // record asks a new holder for its receipt and gives it to the members.
 func (k *clerk) record(ctx context.Context, b *batch) (recorded, error) {
+	began := time.Now()
 	p, err := k.receipt(ctx, b)
+	*b.waited += time.Since(began)
 	if err != nil {
 		return recorded{}, &TargetError{b.node, err}
 	}

@@ -174,9 +174,11 @@ func (c *Crew) do(ctx context.Context, j Job, clerk *clerk) {
 	defer stop()
 	began := time.Now()
 	delivered, err := c.deliver(limited, j)
-	slow := c.Limit > 0 && time.Since(began) >= c.Limit/slowPart
-	clerk.take(ctx, Result{Job: j, Slow: slow, Err: slowed(limited, err)}, delivered)
+	clerk.take(ctx, Result{Job: j, Slow: c.isSlow(time.Since(began)), Err: slowed(limited, err)}, delivered)
 }
+
+// isSlow reports whether something has taken so long that it holds others up.
+func (c *Crew) isSlow(took time.Duration) bool { return c.Limit > 0 && took >= c.Limit/slowPart }
 
 // limited returns a context that ends when others cannot wait any longer. It has no deadline:
 // a holder that is given up then has not failed. Who is patient goes on.

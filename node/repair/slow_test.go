@@ -7,7 +7,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/shardrpc"
 )
 
 // lazy is a site whose members never answer.
@@ -48,4 +50,63 @@ func TestNobodyWaitsForSlowNodes(t *testing.T) {
 			t.Error("beside the others:", r.Err)
 		}
 	})
+}
+
+// dripping is a site whose holders take so long for a receipt. One that announces a long answer can
+// send it for hours within the protocol's limits.
+type dripping struct {
+	*site
+	takes time.Duration
+}
+
+func (d dripping) Holder(node ident.PublicKey) shardrpc.Holder {
+	return slowSigner{d.site.Holder(node), d.takes}
+}
+
+// AddPlacement takes a second.
+func (d dripping) AddPlacement(ctx context.Context, p ledger.Placement) (have, could int, err error) {
+	if err := pass(ctx, time.Second); err != nil {
+		return 0, 4, err
+	}
+	return d.site.AddPlacement(ctx, p)
+}
+
+type slowSigner struct {
+	shardrpc.Holder
+	takes time.Duration
+}
+
+func (s slowSigner) Receipt(ctx context.Context, nonce shardrpc.Nonce, refs []shardrpc.Ref) (ident.Signed, error) {
+	if err := pass(ctx, s.takes); err != nil {
+		return ident.Signed{}, err
+	}
+	return s.Holder.Receipt(ctx, nonce, refs)
+}
+
+func pass(ctx context.Context, d time.Duration) error {
+	select {
+	case <-time.After(d):
+		return nil
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+}
+
+// No crew waits for receipts without limit. A new holder that uses that time up, or leaves members too
+// little of it, has failed: it would else be chosen again for ever, and the shard would stay lost.
+func TestSlowReceiptsBlockNoRepair(t *testing.T) {
+	for _, takes := range []time.Duration{time.Hour, time.Minute - time.Millisecond} {
+		synctest.Test(t, func(t *testing.T) {
+			s := newSite(t, 8)
+			c := s.crew()
+			c.Limit = time.Minute
+			j := s.job(s.segment(1, 2), map[int]int{2: 7})
+			j.Vault = dripping{s, takes}
+			c.Beside().Work(t.Context(), []Job{j}, never())
+			var at *TargetError
+			if r := s.result(); !r.Slow || !errors.As(r.Err, &at) || at.Node != j.To[0].Node {
+				t.Errorf("a receipt that takes %v is not held against its signer: %v", takes, r.Err)
+			}
+		})
+	}
 }
