@@ -22,7 +22,7 @@ type change struct {
 	check   func(*bolt.Tx) error // refuses without having written anything; nil if nothing is to be checked
 	apply   func(*bolt.Tx) error // writes; an error undoes this change and no other
 	written func()               // called when it is on the disk, before the next transaction; may be nil
-	last    bool                 // others are judged by what written does: they wait for the next transaction
+	last    bool                 // others wait for the next transaction: they are judged by what written does, or apply has found it large
 
 	err  error
 	done bool

@@ -65,10 +65,25 @@ func (x index) introduction(segment ident.CID) (introduction, bool, error) {
 	return best, true, nil
 }
 
+// manySegments is how many an entry may bring and still share its transaction with later changes.
+const manySegments = 1024
+
 // introduce writes down the segments of an entry, which get the numbers from first
 // on. A segment that a certified entry introduces stays that entry's while it is certified.
+//
+// They are written in the order of their keys. The database splits no page before the transaction ends, so
+// in any other order the time grows with the square of their number, and all vaults wait meanwhile.
 func (x index) introduce(entry ident.CID, segments []ledger.Segment, first int64) error {
-	for i, s := range segments {
+	if x.touched != nil && len(segments) > manySegments {
+		x.touched.large = true
+	}
+	order := make([]int, len(segments))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortFunc(order, func(a, b int) int { return segments[a].CID.Compare(segments[b].CID) })
+	for _, i := range order {
+		s := segments[i]
 		if err := x.introduceOne(s.CID, introduction{entry, first + int64(i), s.Encoded}); err != nil {
 			return err
 		}

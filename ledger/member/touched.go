@@ -18,6 +18,7 @@ type touched struct {
 
 	grown int64 // bytes that the change adds, see room.go
 	payer payer
+	large bool // its transaction takes no further change: see introduce
 }
 
 func (x index) touchSegments(segments ...ident.CID) {

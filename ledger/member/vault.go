@@ -124,7 +124,8 @@ func (v *vault) changeThen(check, apply func(index) error, then func()) error {
 	var t touched
 	var this int64 // others of the same flush are still to do what belongs to them
 	refund := func() {}
-	c := change{
+	var c change
+	c = change{
 		last: then != nil,
 		apply: func(tx *bolt.Tx) error {
 			v.begun++
@@ -139,7 +140,7 @@ func (v *vault) changeThen(check, apply func(index) error, then func()) error {
 				if err != nil {
 					return err
 				}
-				refund = taken
+				refund, c.last = taken, c.last || t.large
 				return v.dirs.account.save(x)
 			})
 		},
