@@ -43,7 +43,7 @@ func foreign() []any {
 }
 
 // own are structures with text that only this machine writes.
-var own = map[string]bool{"p2p.Config": true, "p2p.Host": true, "rpc.Exchange": true, "rpc.Gate": true}
+var own = map[string]bool{"p2p.Config": true, "p2p.Host": true, "rpc.Exchange": true, "rpc.Gate": true, "rpc.Turns": true}
 
 // Every string that comes from others leaves harmless: by itself, within its structure,
 // in an error, in JSON, and in the log.

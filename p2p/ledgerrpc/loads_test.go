@@ -5,6 +5,7 @@ import (
 	"sync"
 	"testing"
 	"testing/synctest"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/p2p/ledgerrpc"
@@ -72,6 +73,54 @@ func TestSlowQuestionsOfOneSubnetBlockNoOther(t *testing.T) {
 			t.Errorf("the owner cannot read the charters: %v", err)
 		}
 		close(slow.done)
+		askers.Wait()
+	})
+}
+
+// slowVoter writes one thing after another, as a database does, and needs a second for each.
+type slowVoter struct {
+	*fake
+	database chan struct{}
+}
+
+func (v slowVoter) Certify(context.Context, ident.CID, []byte) (ident.Signed, error) {
+	v.database <- struct{}{}
+	defer func() { <-v.database }()
+	<-time.After(time.Second)
+	return object("ack"), nil
+}
+
+// A revocation has to be written too. It does not wait behind all that one subnet has sent.
+func TestSlowWritesOfOneSubnetBlockNoOther(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		f, net, owner := newFake(), pipenet.New(), key(2).Public()
+		host := subnets{net.Host(key(1).Public()), func(peer ident.PublicKey) string {
+			if peer == owner {
+				return "home"
+			}
+			return "elsewhere"
+		}}
+		defer host.Close()
+		ledgerrpc.Serve(host, ledgerrpc.Config{Voter: slowVoter{f, make(chan struct{}, 1)}, Admit: f.Admit})
+		certify := func(peer ident.PublicKey) error {
+			client := ledgerrpc.NewClient(net.Host(peer), ledgerrpc.Limits{Answer: time.Hour})
+			defer client.Close()
+			_, err := client.Member(key(1).Public(), ident.Signed{}).Certify(t.Context(), vault, []byte{0xa0})
+			return err
+		}
+		var askers sync.WaitGroup
+		for i := range 100 {
+			askers.Go(func() {
+				if err := certify(key(byte(10 + i)).Public()); err != nil {
+					t.Errorf("a request that had to wait: %v", err)
+				}
+			})
+		}
+		synctest.Wait()
+		began := time.Now()
+		if err := certify(owner); err != nil || time.Since(began) > 10*time.Second {
+			t.Errorf("the owner has waited for %v: %v", time.Since(began), err)
+		}
 		askers.Wait()
 	})
 }

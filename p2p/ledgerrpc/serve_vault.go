@@ -2,6 +2,7 @@ package ledgerrpc
 
 import (
 	"context"
+	"fmt"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -25,7 +26,7 @@ func (s *server) ofVault(ctx context.Context, x *rpc.Exchange, request []byte) e
 			if err != nil {
 				return nil, err
 			}
-			return encodeSigned(list...)
+			return encodeCharters(list)
 		})
 	case Propose:
 		return s.propose(ctx, x, m.Vault, parts)
@@ -54,6 +55,18 @@ func (s *server) ofVault(ctx context.Context, x *rpc.Exchange, request []byte) e
 	default:
 		return s.placements(ctx, x, m.Vault, parts[0])
 	}
+}
+
+// encodeCharters makes no copy of a chain that is too long for an answer.
+func encodeCharters(list []ident.Signed) ([][]byte, error) {
+	size := 0
+	for _, c := range list {
+		size += len(c.Object)
+	}
+	if size > maxAnswer {
+		return nil, fmt.Errorf("%w: charters of %d bytes", ledger.ErrTooLarge, size)
+	}
+	return encodeSigned(list...)
 }
 
 // mostParts says how long each part of a request may be.

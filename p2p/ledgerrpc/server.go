@@ -1,7 +1,6 @@
 package ledgerrpc
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 
@@ -37,7 +36,7 @@ type Config struct {
 // Serve answers the streams that peers open. It returns at once; the registrar ends
 // the serving.
 func Serve(r rpc.Registrar, c Config) {
-	s := &server{Config: c, gate: rpc.NewGate(c.Limits), loader: newLoader()}
+	s := &server{Config: c, gate: rpc.NewGate(c.Limits), work: rpc.NewTurns(workOfOne), loader: newLoader()}
 	r.Handle(Protocol, func(ctx context.Context, st rpc.Stream) {
 		s.gate.Serve(ctx, st, refusals, s.answer)
 	})
@@ -46,6 +45,7 @@ func Serve(r rpc.Registrar, c Config) {
 type server struct {
 	Config
 	gate   *rpc.Gate
+	work   *rpc.Turns
 	loader *loader
 }
 
@@ -113,7 +113,7 @@ func (s *server) answer(ctx context.Context, x *rpc.Exchange, request []byte) er
 	return fmt.Errorf("%w: no such verb", ErrBadRequest)
 }
 
-// take judges a request and reads its parts, each of at most so many bytes.
+// take judges a request, reads its parts, each of at most so many bytes, and waits for its turn.
 func (s *server) take(ctx context.Context, x *rpc.Exchange, r Request, lengths []uint64, most ...uint64) ([][]byte, error) {
 	b, err := bounds(lengths, most...)
 	if err != nil {
@@ -126,7 +126,11 @@ func (s *server) take(ctx context.Context, x *rpc.Exchange, r Request, lengths [
 	if err := s.Admit(ctx, r); err != nil {
 		return nil, err
 	}
-	return x.Parts()
+	parts, err := x.Parts()
+	if err != nil {
+		return nil, err
+	}
+	return parts, x.Work(ctx, s.work)
 }
 
 // load runs f, which reads an answer of unknown length, and sends what it returns.
@@ -137,7 +141,7 @@ func (s *server) load(ctx context.Context, x *rpc.Exchange, b rpc.Bounds, f func
 
 // loadAs is load for an answer whose frame says more: frame makes it once f has returned.
 func (s *server) loadAs(ctx context.Context, x *rpc.Exchange, b rpc.Bounds, f func() ([][]byte, error), frame func(lengths []uint64) any) error {
-	parts, err := s.loader.run(ctx, cmp.Or(x.Source(), x.Peer().String()), f)
+	parts, err := s.loader.run(ctx, x, f)
 	if err != nil {
 		return err
 	}

@@ -15,6 +15,7 @@ var errLength = errors.New("answer is not as long as its frame says")
 // or as many as there are if n is negative. A short beginning does not leave at
 // once, so that an error of f that comes early is still sent as a refusal.
 func (x *Exchange) Stream(frame any, n int64, f func(w io.Writer) error) error {
+	x.endWork()
 	p, err := wire.Encode(frame)
 	if err != nil {
 		return err

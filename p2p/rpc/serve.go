@@ -22,6 +22,7 @@ type Exchange struct {
 	failed   bool     // the stream is beyond answering
 	verb     string   // of this request; Unknown until the protocol has understood it
 	arrived  time.Time
+	working  func() // gives back the turn of this request; nil if it has none
 }
 
 // Unknown is the verb of a request that the protocol does not have.
@@ -97,6 +98,7 @@ func (x *Exchange) answer(ctx context.Context, request []byte, answer func(conte
 		return ErrBusy
 	}
 	defer func() {
+		x.endWork()
 		x.gate.give(x.Peer(), x.source, 1, x.reserved)
 		x.reserved = 0
 	}()
@@ -118,9 +120,6 @@ func (x *Exchange) linger(ctx context.Context) {
 
 // Peer returns who asks.
 func (x *Exchange) Peer() ident.PublicKey { return x.stream.Remote() }
-
-// Source names the subnet that the peer asks from, or is "" where subnets are not counted.
-func (x *Exchange) Source() string { return x.source }
 
 // Hold counts n bytes of memory that the answer takes until it has been sent, or
 // returns ErrBusy.
@@ -190,6 +189,7 @@ func (r *rowReader) Read(p []byte) (int, error) {
 
 // Answer sends the answer's frame and the parts behind it.
 func (x *Exchange) Answer(frame any, parts ...[]byte) error {
+	x.endWork()
 	p, err := wire.Encode(frame)
 	if err != nil {
 		return err
