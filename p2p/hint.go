@@ -15,8 +15,8 @@ import (
 	"holdfast/ledger"
 )
 
-// PutHint publishes a member's hint about a vault, now and, until
-// Close, again before others forget it. It returns how many other nodes hold
+// PutHint publishes a member's hint about a vault, now and, for
+// a week, again before others forget it. It returns how many other nodes hold
 // exactly this hint, each of them asked; 0 without an error means that all of them
 // refused it, or know a newer one. An error wraps ErrUnreachable while there is no
 // other node; the hint then follows when there is one.

@@ -38,6 +38,7 @@ func (h *Host) Start(ctx context.Context) error {
 	}
 	if h.isNode() {
 		h.work.run(h.publishLoop)
+		h.work.run(h.publishVaultsLoop)
 		if h.Config.Router != "" {
 			h.work.run(h.mapPorts)
 		}

@@ -27,8 +27,8 @@ func foreign(key ident.CID) (cid.Cid, error) {
 	return cid.Cast(key.Bytes())
 }
 
-// ProvideVault announces that this node is a member of a vault, now and, until
-// Close, again before others forget it. It returns ErrUnreachable while
+// ProvideVault announces that this node is a member of a vault, now and, for
+// a week, again before others forget it. It returns ErrUnreachable while
 // there is no other node; the announcement then follows when there is one.
 func (h *Host) ProvideVault(ctx context.Context, vault ident.CID) error {
 	return h.provide(ctx, vault)

@@ -14,9 +14,9 @@ import (
 )
 
 // publisher remembers what a node has to tell the DHT again and again.
-type publisher struct{ kick chan struct{} }
+type publisher struct{ kick, vaults chan struct{} }
 
-func newPublisher() publisher { return publisher{make(chan struct{}, 1)} }
+func newPublisher() publisher { return publisher{make(chan struct{}, 1), make(chan struct{}, 1)} }
 
 // trigger makes the loop publish soon: somebody new may not know us.
 func (p publisher) trigger() {
@@ -86,7 +86,29 @@ func (h *Host) publish(ctx context.Context, news bool) {
 	if news && !small {
 		return
 	}
-	provided, hints := h.memory.all()
+	select {
+	case h.publisher.vaults <- struct{}{}:
+	default:
+	}
+}
+
+// publishVaultsLoop publishes the vaults whenever publish asks for it. Strangers can bring so many that a
+// round takes longer than the node's own record lasts, so that does not wait for them.
+func (h *Host) publishVaultsLoop() {
+	for {
+		select {
+		case <-h.publisher.vaults:
+			if d, err := h.company(); err == nil {
+				h.publishVaults(h.alive, d)
+			}
+		case <-h.alive.Done():
+			return
+		}
+	}
+}
+
+func (h *Host) publishVaults(ctx context.Context, d *dht.IpfsDHT) {
+	provided, hints := h.memory.all(time.Now())
 	for _, key := range provided {
 		h.report("announce vault", h.announce(ctx, d, key))
 	}

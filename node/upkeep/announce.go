@@ -75,11 +75,11 @@ func (a *Announcer) runOnce(ctx context.Context) error {
 	if err != nil {
 		return nil // a paused volume: its vaults are known when it is back
 	}
-	a.forgetOthers(charters)
 	ids, byID := make([]ident.CID, len(charters)), map[ident.CID]ident.Signed{}
 	for i, c := range charters {
 		ids[i], byID[c.CID()] = c.CID(), c
 	}
+	a.forgetOthers(byID)
 	return volume.IgnorePaused(a.networks.Each(ctx, ids, func(ctx context.Context, vault ident.CID) error {
 		if !a.due(vault) {
 			return nil
@@ -108,11 +108,12 @@ func (a *Announcer) due(vault ident.CID) bool {
 }
 
 // forgetOthers drops the vaults of which this node is a member no more.
-func (a *Announcer) forgetOthers(charters []ident.Signed) {
+func (a *Announcer) forgetOthers(charters map[ident.CID]ident.Signed) {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	maps.DeleteFunc(a.since, func(vault ident.CID, _ time.Time) bool {
-		return !slices.ContainsFunc(charters, func(c ident.Signed) bool { return c.CID() == vault })
+		_, member := charters[vault]
+		return !member
 	})
 }
 
