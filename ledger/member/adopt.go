@@ -45,6 +45,7 @@ func (s *Store) AdoptFrom(vault ident.CID, peer ident.PublicKey, link ledger.Lin
 		return fmt.Errorf("adopt entry: %w", err)
 	}
 	defer v.lockOwnerFiles(e.Lane)()
+	defer v.lockEntry(c.Entry)()
 	t := &taking{vault: v, certificate: c, cert: link.Cert, adopted: &adopted{entry: e, link: link, eff: eff, from: peer}}
 	if err = t.run(); err == nil && !t.renews() {
 		err = v.heal(e, link, eff)

@@ -16,22 +16,14 @@ import (
 // that was under way, which counts for nothing.
 
 // withFile writes the file of an entry that is voted for, and calls keep, which writes the
-// vote down. If that fails the file is removed, unless another vote needs it.
+// vote down. If that fails the file is removed, unless the entry is known. The caller holds lockEntry.
 func (v *vault) withFile(id ident.CID, p payer, l ledger.Link, keep func(size int64) error) error {
-	err := func() error {
-		v.drafting.RLock()
-		defer v.drafting.RUnlock()
-		size, err := v.dirs.paidBy(p).writeEntry(id, l)
-		if err != nil {
-			return fmt.Errorf("keep entry: %w", err)
-		}
-		return keep(size)
-	}()
-	if err == nil {
+	size, err := v.dirs.paidBy(p).writeEntry(id, l)
+	if err != nil {
+		err = fmt.Errorf("keep entry: %w", err)
+	} else if err = keep(size); err == nil {
 		return nil
 	}
-	v.drafting.Lock()
-	defer v.drafting.Unlock()
 	known := true
 	if readErr := v.read(func(x index) error { known = x.get(entriesBucket, id.Bytes()) != nil; return nil }); readErr == nil && !known {
 		v.removeFiles([]ident.CID{id})
@@ -65,4 +57,17 @@ func (v *vault) lockOwnerFiles(lane ident.PublicKey) (unlock func()) {
 	}
 	v.ownerFiles.Lock()
 	return v.ownerFiles.Unlock
+}
+
+// lockEntry serializes the calls that may write the file of one entry, from judging to recording it.
+// A vote would else remove an adopted file, or replace it by one without the certificate.
+func (v *vault) lockEntry(id ident.CID) (unlock func()) {
+	done := make(chan struct{})
+	for {
+		other, busy := v.writing.LoadOrStore(id, done)
+		if !busy {
+			return func() { v.writing.Delete(id); close(done) }
+		}
+		<-other.(chan struct{})
+	}
 }

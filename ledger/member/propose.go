@@ -37,6 +37,9 @@ func (s *Store) Propose(vault ident.CID, proposal, entry ident.Signed, body []by
 		return ident.Signed{}, err
 	}
 	defer v.lockOwnerFiles(p.Lane)()
+	if len(body) > maxHeld {
+		defer v.lockEntry(e.CID())()
+	}
 	r := &request{vault: v, proposal: p, asked: proposal, entry: e, signed: entry, body: body}
 	l, err := r.vote()
 	if errors.Is(err, ErrLocked) {

@@ -27,8 +27,8 @@ type vault struct {
 
 	drilling sync.Mutex // held while a drill report is kept
 
-	drafting   sync.RWMutex // shared by votes whose entries are being written to files
-	ownerFiles sync.Mutex   // see lockOwnerFiles
+	writing    sync.Map   // entry -> channel: see lockEntry
+	ownerFiles sync.Mutex // see lockOwnerFiles
 
 	releasing sync.Mutex // held while requests, opinions, releases and confirmations are kept
 	repeats   repeats    // guarded by releasing
