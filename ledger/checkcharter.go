@@ -21,6 +21,9 @@ type SuccessionView interface {
 	Succeeds(entry ident.CID) bool
 	// Holds reports whether an entry is certified here at its height.
 	Holds(LaneStart) bool
+	// Keeps reports whether an entry is here as a rival of its lane's head, with a certificate of
+	// at least the start's attempt.
+	Keeps(LaneStart) bool
 	// Passed returns nil if a successor that has to wait may be voted for: a request
 	// for it has passed here. Otherwise it says why not. One for a rescue counts
 	// only with orRescue.
@@ -72,19 +75,21 @@ func checkSuccession(v View, p Proposal, succession Succession, now time.Time) e
 			return err
 		}
 	}
-	return checkStarts(s, p, succession)
+	// One of a quorum's freezes names each final entry or a later one, and whatever is certified at that
+	// attempt or above is the same entry. So a kept start omits none. A rescue has too few freezes for that.
+	return checkStarts(func(l LaneStart) bool { return s.Holds(l) || s.Keeps(l) }, p, succession)
 }
 
 // checkStarts holds that a successor starts after entries that its voters have. Those of a bound
 // entry had them, and keep them. This member may have one replaced by now, and could never vote.
 //
 // SPEC: A member votes only if it holds every start certified
-func checkStarts(s SuccessionView, p Proposal, succession Succession) error {
+func checkStarts(has func(LaneStart) bool, p Proposal, succession Succession) error {
 	if p.Bound().Defined() {
 		return nil
 	}
 	for _, l := range succession.Frozen {
-		if !s.Holds(l) {
+		if !has(l) {
 			return fmt.Errorf("%w: lane %s is frozen at height %d", ErrBehind, l.Lane, l.Height)
 		}
 	}

@@ -23,6 +23,7 @@ func (c *chained) Chain() ledger.Chain               { return c.chain }
 func (c *chained) Frozen() bool                      { return c.frozen }
 func (c *chained) Succeeds(entry ident.CID) bool     { return entry == c.ended }
 func (c *chained) Holds(l ledger.LaneStart) bool     { return l.Entry != c.lacks }
+func (c *chained) Keeps(ledger.LaneStart) bool       { return false }
 func (c *chained) Passed(ledger.Charter, bool) error { return c.waiting }
 
 var errWaiting = errors.New("it cools")

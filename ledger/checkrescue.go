@@ -39,7 +39,7 @@ func checkRescue(v View, p Proposal, s Succession, now time.Time) error {
 	if err := checkStandstill(r.NewestVotes(), s.Rescued.Losses, now); err != nil {
 		return err
 	}
-	if err := checkStarts(r, p, s); err != nil {
+	if err := checkStarts(r.Holds, p, s); err != nil {
 		return err
 	}
 	// SPEC: the starts leave out no certified entry that it holds

@@ -12,10 +12,10 @@ import (
 	"holdfast/vault/local"
 )
 
-// certifiedLater returns the link of an entry that members certify at attempt 1. No member gets it.
-func certifiedLater(t *testing.T, s *Session, members []ledger.Member, signed ident.Signed, body []byte) []byte {
+// certifiedLater returns the link of an entry that members certify at a later attempt. No member gets it.
+func certifiedLater(t *testing.T, s *Session, members []ledger.Member, attempt int64, signed ident.Signed, body []byte) []byte {
 	t.Helper()
-	at := ledger.Place{Vault: s.Vault(), Charter: s.Charter().CID(), Lane: s.Device(), Height: 1, Attempt: 1}
+	at := ledger.Place{Vault: s.Vault(), Charter: s.Charter().CID(), Lane: s.Device(), Height: 1, Attempt: attempt}
 	question, err := ledger.SignAttempt(s.Profile.Device, ledger.Attempt{Place: at})
 	must(t, err)
 	var reports, votes []ident.Signed
@@ -51,7 +51,7 @@ func TestRivalOfAHigherAttemptHidesNothing(t *testing.T) {
 	cert, err := ledger.NewCertificate(voteOfSome(t, s, 3, first, body), s.Charter())
 	must(t, err)
 	lost, lostBody := m.secondEntry(t, s, "lost")
-	link := certifiedLater(t, s, members[1:], lost, lostBody)
+	link := certifiedLater(t, s, members[1:], 1, lost, lostBody)
 	must(t, s.DropDraft(lane))
 	_, err = s.Member(members[0]).Certify(t.Context(), s.Vault(), cert)
 	must(t, err)

@@ -50,6 +50,11 @@ func (s *Store) AdoptFrom(vault ident.CID, peer ident.PublicKey, link ledger.Lin
 	if err = t.run(); err == nil && !t.renews() {
 		err = v.heal(e, link, eff)
 	}
+	if errors.Is(err, ledger.ErrStale) || errors.Is(err, ledger.ErrFrozen) {
+		if failed := t.keepRefused(); failed != nil {
+			err = fmt.Errorf("%w, and it cannot be kept: %w", err, failed)
+		}
+	}
 	if err == nil {
 		err = v.getReady()
 	}

@@ -85,7 +85,7 @@ func (x index) chained(id []byte) (record, error) {
 }
 
 // Entry returns an entry without its body: certified, or one that this member has
-// voted for.
+// voted for. A rival that it keeps has its certificate too.
 func (s *Store) Entry(vault, entry ident.CID) (ledger.Link, error) {
 	v, err := s.vault(vault)
 	if err != nil {
@@ -99,6 +99,9 @@ func (s *Store) Entry(vault, entry ident.CID) (ledger.Link, error) {
 		}
 		if err == nil {
 			l, err = rec.link()
+		}
+		if err == nil && !rec.Certified {
+			l.Cert = bytes.Clone(x.get(aboutBucket, replacedKey(entry)))
 		}
 		return err
 	})

@@ -4,6 +4,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -14,13 +16,21 @@ import (
 type frozen struct {
 	signed ident.Signed
 	freeze ledger.Freeze
+	shown  map[ledger.LaneStart]ledger.Link // claims that the member has proved
 }
 
 // Freeze has members freeze the charter in force for a successor, and returns the
-// freezes of a quorum, sorted by operator, that agree with what is here. All members
-// that answer hold every start of them then. A claim of a member that nobody can prove
+// freezes of a quorum, sorted by operator. All members that answer hold or keep
+// every start of them then. A claim of a member that nobody can prove
 // makes its freeze count for nothing.
 func (chg *Changer) Freeze(ctx context.Context, successor ident.Signed) ([]ident.Signed, error) {
+	return chg.freeze(ctx, successor, chg.prove)
+}
+
+// sifter turns the freezes that cannot be used into errors.
+type sifter func(context.Context, []poll.Answer[frozen]) []poll.Answer[frozen]
+
+func (chg *Changer) freeze(ctx context.Context, successor ident.Signed, sift sifter) ([]ident.Signed, error) {
 	for range maxRounds {
 		answers, err := chg.askFreezes(ctx, successor)
 		if err != nil {
@@ -31,11 +41,12 @@ func (chg *Changer) Freeze(ctx context.Context, successor ident.Signed) ([]ident
 				return nil, err
 			}
 		}
-		chosen, starts := chg.choose(answers)
+		usable := sift(ctx, answers)
+		chosen, starts := chg.choose(usable)
 		if len(chosen) < chg.Charter().Quorum() {
 			return nil, fmt.Errorf("%w: %d of the %d needed freezes can be proved", poll.ErrNoQuorum, len(chosen), chg.Charter().Quorum())
 		}
-		if err := chg.level(ctx, answers, starts); err != nil {
+		if err := chg.level(ctx, answers, starts, shownIn(usable)); err != nil {
 			return nil, err
 		}
 		// The charter stands on the head of the owner's lane: if that has gone on, the
@@ -79,7 +90,7 @@ func (chg *Changer) askFreezes(ctx context.Context, successor ident.Signed) ([]p
 		if err == nil && f.Operator != m.Operator {
 			err = fmt.Errorf("freeze of %s: %w", m.Name, poll.ErrFork)
 		}
-		return frozen{signed, f}, err
+		return frozen{signed: signed, freeze: f}, err
 	})
 	if have := poll.Succeeded(answers); have < quorum {
 		return nil, poll.TooFew(answers, have, quorum)
@@ -112,13 +123,62 @@ func (chg *Changer) agreesWith(f ledger.Freeze) bool {
 	return true
 }
 
+// agreeing is the sifter of a rescue. Its freezes are too few to show that an entry of the history
+// is not final, so all must agree with it.
+func (chg *Changer) agreeing(_ context.Context, answers []poll.Answer[frozen]) []poll.Answer[frozen] {
+	out := slices.Clone(answers)
+	for i, a := range out {
+		if a.Err == nil && !chg.agreesWith(a.Value.freeze) {
+			out[i].Err = poll.ErrFork
+		}
+	}
+	return out
+}
+
+// prove is the sifter of an ordinary change. Whoever hoards certificates can keep the history and the
+// members' heads of a device's lane apart, so each member may prove its own claims.
+func (chg *Changer) prove(ctx context.Context, answers []poll.Answer[frozen]) []poll.Answer[frozen] {
+	ch := chg.Charter()
+	wait := poll.Wait{Enough: ch.Quorum(), Grace: poll.AskGrace, Limit: 2 * poll.WriteLimit}
+	return poll.Gather(ctx, ch.Members, wait, func(ctx context.Context, m ledger.Member) (frozen, error) {
+		i := slices.IndexFunc(answers, func(a poll.Answer[frozen]) bool { return a.Err == nil && a.Member.Operator == m.Operator })
+		if i < 0 {
+			return frozen{}, poll.ErrNoQuorum
+		}
+		f := answers[i].Value
+		f.shown = map[ledger.LaneStart]ledger.Link{}
+		for _, l := range f.freeze.Lanes {
+			var err error
+			switch {
+			case l.Lane == ch.Owner && !chg.has(l):
+				err = poll.ErrFork
+			case l.Lane != ch.Owner && !chg.HasCertificate(l):
+				f.shown[l], err = chg.FetchStart(ctx, m, l)
+			}
+			if err != nil {
+				return frozen{}, err
+			}
+		}
+		return f, nil
+	})
+}
+
+// shownIn returns the links by which members have proved their claims.
+func shownIn(answers []poll.Answer[frozen]) map[ledger.LaneStart]ledger.Link {
+	shown := map[ledger.LaneStart]ledger.Link{}
+	for _, a := range answers {
+		maps.Copy(shown, a.Value.shown)
+	}
+	return shown
+}
+
 // choose takes the freezes of a quorum whose claims are proved, in the members' order,
 // and returns where the successor starts.
 func (chg *Changer) choose(answers []poll.Answer[frozen]) ([]ident.Signed, map[ident.PublicKey]ledger.LaneStart) {
 	var signed []ident.Signed
 	var freezes []ledger.Freeze
 	for _, a := range answers {
-		if a.Err == nil && len(signed) < chg.Charter().Quorum() && chg.agreesWith(a.Value.freeze) {
+		if a.Err == nil && len(signed) < chg.Charter().Quorum() {
 			signed, freezes = append(signed, a.Value.signed), append(freezes, a.Value.freeze)
 		}
 	}
@@ -130,7 +190,7 @@ func (chg *Changer) choose(answers []poll.Answer[frozen]) ([]ident.Signed, map[i
 }
 
 // level brings the members that have frozen up to the starts. A quorum has to hold them.
-func (chg *Changer) level(ctx context.Context, answers []poll.Answer[frozen], starts map[ident.PublicKey]ledger.LaneStart) error {
+func (chg *Changer) level(ctx context.Context, answers []poll.Answer[frozen], starts map[ident.PublicKey]ledger.LaneStart, shown map[ledger.LaneStart]ledger.Link) error {
 	freezes := map[ident.PublicKey]ledger.Freeze{}
 	var members []ledger.Member
 	for _, a := range answers {
@@ -141,7 +201,7 @@ func (chg *Changer) level(ctx context.Context, answers []poll.Answer[frozen], st
 	}
 	wait := poll.Wait{Enough: len(members), Limit: 2 * poll.WriteLimit}
 	levelled := poll.Gather(ctx, members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
-		return struct{}{}, chg.levelOne(ctx, m, freezes[m.Operator], starts)
+		return struct{}{}, chg.levelOne(ctx, m, freezes[m.Operator], starts, shown)
 	})
 	if have := poll.Succeeded(levelled); have < chg.Charter().Quorum() {
 		return poll.TooFew(levelled, have, chg.Charter().Quorum())
@@ -149,7 +209,7 @@ func (chg *Changer) level(ctx context.Context, answers []poll.Answer[frozen], st
 	return nil
 }
 
-func (chg *Changer) levelOne(ctx context.Context, m ledger.Member, f ledger.Freeze, starts map[ident.PublicKey]ledger.LaneStart) error {
+func (chg *Changer) levelOne(ctx context.Context, m ledger.Member, f ledger.Freeze, starts map[ident.PublicKey]ledger.LaneStart, shown map[ledger.LaneStart]ledger.Link) error {
 	at := map[ident.PublicKey]ledger.LaneStart{}
 	for _, l := range f.Lanes {
 		at[l.Lane] = l
@@ -157,18 +217,34 @@ func (chg *Changer) levelOne(ctx context.Context, m ledger.Member, f ledger.Free
 	var failed error
 	for lane, start := range starts {
 		has := at[lane]
-		if has.Height >= start.Height {
+		if has.Height > start.Height || has.Entry == start.Entry && has.Attempt >= start.Attempt {
 			continue
 		}
-		for _, l := range chg.History.Above(lane, has.Height) {
-			if l.Entry.Height > start.Height {
-				break
-			}
-			if err := chg.HandOver(ctx, m, l); err != nil {
-				failed = errors.Join(failed, err)
-				break
-			}
+		// At the height of its head, it is for the member's vote to say whether it has enough.
+		if err := chg.handStart(ctx, m, has.Height, start, shown[start]); has.Height < start.Height {
+			failed = errors.Join(failed, err)
 		}
 	}
 	return failed
+}
+
+// handStart gives a member the entries of a lane above a height, up to a start, and that in any case.
+// Link is the start's, or zero if the history has it.
+func (chg *Changer) handStart(ctx context.Context, m ledger.Member, above int64, start ledger.LaneStart, link ledger.Link) error {
+	links := chg.History.Lanes[start.Lane][:start.Height]
+	for _, l := range links[min(above, start.Height-1) : start.Height-1] {
+		if err := chg.HandOver(ctx, m, l); err != nil {
+			return err
+		}
+	}
+	var err error
+	if link.Cert.IsZero() {
+		err = chg.HandOver(ctx, m, links[start.Height-1])
+	} else {
+		err = chg.Adopt(ctx, m, link)
+	}
+	if errors.Is(err, ledger.ErrStale) || errors.Is(err, ledger.ErrFrozen) {
+		return nil // it has got a rival since its freeze, and keeps the start beside that
+	}
+	return err
 }

@@ -1,0 +1,152 @@
+package vault
+
+import (
+	"context"
+	"fmt"
+	"sync/atomic"
+	"testing"
+
+	"holdfast/internal/effort"
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/ledger"
+	"holdfast/p2p/ledgerrpc"
+	"holdfast/vault/charters"
+	"holdfast/vault/local"
+)
+
+// rival is a certified entry at height 1 that no member has been given.
+type rival struct {
+	start      ledger.LaneStart
+	link, body []byte
+}
+
+// hoard is rivals by ascending attempt.
+type hoard []rival
+
+func (h hoard) at(i int64) rival { return h[min(i, int64(len(h)-1))] }
+
+// outbid is a true member that gets the next rival after each freeze.
+type outbid struct {
+	*ledgerrpc.Member
+	hoard hoard
+	given *atomic.Int64
+}
+
+func (o outbid) Freeze(ctx context.Context, vault ident.CID, successor ident.Signed) (ident.Signed, error) {
+	signed, err := o.Member.Freeze(ctx, vault, successor)
+	r := o.hoard.at(o.given.Add(1))
+	_ = o.Adopt(ctx, vault, r.link, r.body) // it may have a later one from another member
+	return signed, err
+}
+
+// showsRivals is a liar that has the next rival each time it is asked for its heads.
+type showsRivals struct {
+	falseMember
+	hoard hoard
+	shown *atomic.Int64
+}
+
+func (s showsRivals) Heads(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
+	r := s.hoard.at(s.shown.Add(1)).start
+	s.heads = func(h *ledger.Heads) {
+		for i := range h.Lanes {
+			if h.Lanes[i].Lane == r.Lane {
+				h.Lanes[i].Entry = r.Entry
+			}
+		}
+	}
+	return s.falseMember.Heads(ctx, vault, nonce)
+}
+
+func (s showsRivals) Links(ctx context.Context, vault ident.CID, lane ident.PublicKey, from int64, limit int) ([][]byte, error) {
+	if r := s.hoard.at(s.shown.Load()); lane == r.start.Lane && from == 1 {
+		return [][]byte{r.link}, nil
+	}
+	return s.Member.Links(ctx, vault, lane, from, limit)
+}
+
+// namesRival is a liar whose freeze names a start of its choice, and that votes for nothing.
+type namesRival struct {
+	outbid
+	key   ident.PrivateKey
+	rival rival
+}
+
+func (n namesRival) Freeze(ctx context.Context, vault ident.CID, successor ident.Signed) (ident.Signed, error) {
+	signed, err := n.outbid.Freeze(ctx, vault, successor)
+	var f ledger.Freeze
+	if err != nil || wire.Decode(signed.Object, &f) != nil {
+		return signed, err
+	}
+	for i := range f.Lanes {
+		if f.Lanes[i].Lane == n.rival.start.Lane {
+			f.Lanes[i] = n.rival.start
+		}
+	}
+	return ledger.SignFreeze(n.key, f)
+}
+
+func (n namesRival) Entry(context.Context, ident.CID, ident.CID) ([]byte, error) {
+	return n.rival.link, nil
+}
+
+func (n namesRival) Propose(context.Context, ident.CID, ident.Signed, ident.Signed, []byte) (ident.Signed, error) {
+	return ident.Signed{}, ledger.ErrBehind
+}
+
+// A stolen device has collected certificates of rival entries, and is revoked. A lying member hands them
+// out during a change of charter, to members or to the owner. The vault would stay frozen.
+func TestHoardOfRivalsBlocksNoChange(t *testing.T) {
+	t.Parallel()
+	for _, way := range []string{"adopt", "heads", "freeze", "false attempt"} {
+		t.Run(way, func(t *testing.T) {
+			if way != "freeze" {
+				effort.Slow(t)
+			}
+			var kit local.Kit
+			m := newMachine(t, func(k local.Kit) error { kit = k; return nil })
+			thief := m.joinAs(t, kit.Entropy, "stolen", ledger.Append).begin(t)
+			members := thief.Charter().Members
+			var h hoard
+			for attempt := int64(1); attempt <= 7; attempt++ {
+				signed, body := m.secondEntry(t, thief, fmt.Sprint(way, attempt))
+				start := ledger.LaneStart{Lane: thief.Device(), Height: 1, Entry: signed.CID(), Attempt: attempt}
+				h = append(h, rival{start, certifiedLater(t, thief, members[:3], attempt, signed, body), body})
+			}
+			for _, member := range members {
+				must(t, thief.Member(member).Adopt(t.Context(), thief.Vault(), h[0].link, h[0].body))
+			}
+			thief.Close()
+			s := m.begin(t)
+			_, err := s.Registry.RevokeDevice(t.Context(), kit.Entropy, "stolen")
+			must(t, err)
+			s.Close()
+
+			s, err = Open(t.Context(), m.home, "shop", m.opts)
+			must(t, err)
+			m.meetsAll(t, s, members, func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+				o := outbid{truth, h, new(atomic.Int64)}
+				switch {
+				case way == "heads" && i == 0:
+					return showsRivals{falseMember{Member: truth, key: key}, h, new(atomic.Int64)}
+				case way == "heads":
+					return truth
+				case way == "freeze" && i == 0: // the last member has never seen it, and the others get a later one
+					return namesRival{o, key, h[1]}
+				case way == "freeze":
+					o.given.Store(1)
+				case way == "false attempt" && i == 0:
+					r := h[0]
+					r.start.Attempt = 99
+					return namesRival{o, key, r}
+				}
+				return o
+			})
+			_, err = s.Charters.Change(t.Context(), kit.Entropy, charters.Change{Thaw: true})
+			s.Close()
+			must(t, err)
+			m.begin(t).store(t, Backup{Name: "after"}, 1)
+		})
+	}
+}
