@@ -19,6 +19,7 @@ const (
 	aboutSeated    = "seated"    // number of the first charter since then that named a usable key of this store
 	aboutFrozen    = "frozen"    // charter that makes room for its successor
 	aboutReplaced  = "replaced " // followed by an entry: its certificate, see replaced.go
+	aboutDisplaced = "displaced" // followed by an entry and a release: numbers, see displaced.go
 	aboutFrozenAt  = "frozen at" // ms, since when; undated if the clock was in doubt
 	aboutUndated   = "undated"   // 1 while undo deadlines wait for a trusted clock, see thaw.go
 	aboutDisowned  = "disowned"  // ms, no earlier than when it last let holders drop a segment, see clockdoubt.go

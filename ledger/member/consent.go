@@ -140,6 +140,9 @@ func (c *consenting) judge(x index) error {
 	if c.numbers, err = v.checkFree(x, about.Asked(), r, ledger.Millis(now)); err != nil {
 		return err
 	}
+	if err := x.checkNoRival(r.Segments, r.Charter); err != nil {
+		return err
+	}
 	if !known {
 		c.rec = releaseRecord{Request: r.Request, Charter: r.Charter, Lanes: lanesOf(c.numbers)}
 	}

@@ -37,7 +37,7 @@ func (x index) putLink(e ledger.Entry, l ledger.Link, eff ledger.Effect, r recor
 // putCertified makes an entry, which putLink has written, the head of its lane. Of a
 // snapshot no effect is needed.
 func (x index) putCertified(e ledger.Entry, eff ledger.Effect) error {
-	if err := errors.Join(x.putHead(e.Lane, e.Height, e.CID()), x.touchTable(e.CID()), x.indexBody(e)); err != nil {
+	if err := errors.Join(x.putHead(e.Lane, e.Height, e.CID()), x.touchTable(e.CID()), x.indexBody(e), x.reinstate(e)); err != nil {
 		return err
 	}
 	if err := x.dropPromises(e.Charter, e.Lane, e.Height); err != nil {

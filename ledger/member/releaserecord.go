@@ -176,6 +176,13 @@ func (x index) spans(bucket string, lane ident.PublicKey) (ledger.Spans, error) 
 	return parseNumbers(x.get(bucket, lane.Bytes()))
 }
 
+func encodeNumbers(spans ledger.Spans) (p []byte) {
+	for _, s := range spans {
+		p = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(p, uint64(s.First)), uint64(s.Count))
+	}
+	return p
+}
+
 func parseNumbers(p []byte) (ledger.Spans, error) {
 	if len(p)%16 != 0 {
 		return nil, fmt.Errorf("read numbers: %w", ErrCorrupt)
@@ -194,11 +201,7 @@ func (x index) addNumbers(bucket string, n ledger.Numbers) error {
 		if err != nil {
 			return err
 		}
-		var p []byte
-		for _, s := range have.Union(more) {
-			p = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(p, uint64(s.First)), uint64(s.Count))
-		}
-		if err := x.put(bucket, lane.Bytes(), p); err != nil {
+		if err := x.put(bucket, lane.Bytes(), encodeNumbers(have.Union(more))); err != nil {
 			return err
 		}
 	}

@@ -84,7 +84,11 @@ func (v *view) Introduced(segment ident.CID) bool {
 	all, err := v.introductions(segment)
 	return v.failed(err) || slices.ContainsFunc(all, func(in introduction) bool {
 		state, r, err := v.stateOf(in.entry)
-		return v.failed(err) || state == ledger.SegmentCertified && !v.replaced(r) || state == ledger.SegmentLocked && r.Lane != v.lane
+		if v.failed(err) || state == ledger.SegmentCertified && !v.replaced(r) || state == ledger.SegmentLocked && r.Lane != v.lane {
+			return true
+		}
+		released, err := v.inRelease(in, r)
+		return v.failed(err) || released
 	})
 }
 
