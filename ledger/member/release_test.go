@@ -289,11 +289,11 @@ func TestRefusals(t *testing.T) {
 	c.doubt = nil
 	release := c.release(request, one.Segments()[0])
 	c.doubt = errors.New("it has jumped")
-	_, err = s.Undo(id, c.vault.Undo(c.vault.Owner, release))
-	wantErr(t, err, ledger.ErrClockDoubt)
 	if got := c.standing(0, release).Until; got != ledger.Never {
 		t.Errorf("a clock in doubt tells of a time: %d", got)
 	}
+	_, err = s.Undo(id, c.vault.Undo(c.vault.Owner, release))
+	wantErr(t, err, ledger.ErrClockDoubt)
 }
 
 func mustNot(t testing.TB, err error) {

@@ -19,7 +19,8 @@ const plainUndo = 512
 // Undo judges an undo and returns this member's word that the release is taken back.
 // The release's certificate must be here, and its trash time not have passed on this
 // member's clock since. From then on this member tells holders that it is undone. The
-// same release gets the same word.
+// same release gets the same word. While the clock is in doubt it is ledger.ErrClockDoubt, and
+// the undo is kept if it may be in time.
 func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	v, err := s.voting(vault)
 	if err != nil {
@@ -33,10 +34,11 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	defer v.releasing.Unlock()
 	var rec releaseRecord
 	var key ident.PrivateKey
+	var doubt error
 	err = v.changeForUndo(func(x index) error {
 		var err error
-		key = v.voteKey()
-		rec, err = v.undo(x, u, s.cfg.Now())
+		key, doubt = v.voteKey(), s.checkClock()
+		rec, err = v.undo(x, u, s.cfg.Now(), doubt)
 		return err
 	}, func(x index) error {
 		if len(undo.Object) > plainUndo {
@@ -50,13 +52,17 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	if err != nil {
 		return ident.Signed{}, err
 	}
+	if rec.UndoUnder.IsZero() {
+		return ident.Signed{}, fmt.Errorf("%w; this member keeps the undo until its clock is trusted", doubt)
+	}
 	return ledger.SignUndone(key, ledger.Undone{
 		Vault: v.id, Charter: rec.UndoUnder, Release: u.Release, Operator: s.cfg.Operator, Clock: rec.Undo,
 	})
 }
 
-// undo decides, and returns the record with this member's word in it.
-func (v *vault) undo(x index, u ledger.Undo, now time.Time) (releaseRecord, error) {
+// undo decides, and returns the record with this member's word in it. In doubt of the clock the release is
+// only held back: others can cause that doubt, and end it when the trash time is over.
+func (v *vault) undo(x index, u ledger.Undo, now time.Time, doubt error) (releaseRecord, error) {
 	ch := v.inForce()
 	if u.Charter != ch.CID() {
 		return releaseRecord{}, fmt.Errorf("%w: undo under %s", ledger.ErrCharter, u.Charter)
@@ -77,14 +83,19 @@ func (v *vault) undo(x index, u ledger.Undo, now time.Time) (releaseRecord, erro
 	case rec.Undo > 0 && rec.UndoUnder == ch.CID():
 		return rec, nil
 	}
-	if err := v.store.cfg.Doubt(); err != nil {
-		return rec, fmt.Errorf("%w: %w", ledger.ErrClockDoubt, err)
+	if doubt != nil && (rec.Closed || rec.state() == ledger.ReleaseUndone) {
+		return rec, doubt
 	}
-	if rec.Closed || rec.Undo == 0 && rec.late(ledger.Millis(now)) {
+	if rec.Closed || doubt == nil && rec.Undo == 0 && rec.late(ledger.Millis(now)) {
 		return rec, fmt.Errorf("%w: release %s", ledger.ErrTooLate, u.Release)
 	}
 	if err := v.checkWhole(x, rec); err != nil {
 		return rec, fmt.Errorf("release %s: the deleted snapshots are no longer complete: %w", u.Release, err)
+	}
+	// SPEC: In doubt it keeps an undo of a release that it has not recorded as permanent, reports state 3, and signs later.
+	if doubt != nil {
+		rec.Undo, rec.UndoUnder = undated, ident.CID{}
+		return rec, nil
 	}
 	rec.Undo, rec.UndoUnder = ledger.Millis(now), ch.CID()
 	return rec, nil

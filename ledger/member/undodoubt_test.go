@@ -164,3 +164,38 @@ func TestRebuildInDoubtMovesNoDeadline(t *testing.T) {
 		}
 	}
 }
+
+// On a small network a liar and a stranger can make all others doubt their clocks, for as long as the trash
+// time runs. Holders must not erase afterwards what a guardian has asked back in time.
+func TestDoubtOutlastsNoUndo(t *testing.T) {
+	c := newCourt(t, atOnce)
+	one := c.add("one", 1)
+	request := c.ask(ledger.RequestRelease, one)
+	c.opine(ledger.Approve, request, 0, 1)
+	release := c.release(request, one.Segments()...)
+	undo := c.vault.Undo(ledgertest.GuardianKey(2), release)
+	honest, unasked := c.stores[:3], c.stores[3]
+
+	c.doubt = errors.New("it differs from the median of other nodes")
+	for _, s := range honest {
+		_, err := s.Undo(c.id(), undo)
+		wantErr(t, err, ledger.ErrClockDoubt)
+	}
+	c.wait(7 * day)
+	c.doubt = nil
+	for i, s := range honest {
+		if got := c.standing(i, release); got.State != ledger.ReleaseUndone {
+			t.Fatalf("member %d lets holders erase: %+v", i, got)
+		}
+		must(s.Undo(c.id(), must(s.Undoing(c.id()))[0].Undo))
+	}
+
+	c.standing(3, release)
+	c.offBy(-7*day, func() {
+		_, err := unasked.Undo(c.id(), undo)
+		wantErr(t, err, ledger.ErrClockDoubt)
+	})
+	if got := c.standing(3, release).State; got != ledger.ReleaseCertified {
+		t.Errorf("a permanent release is reopened: state %v", got)
+	}
+}
