@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 	"holdfast/vault/poll"
 	"holdfast/vault/releases"
 	"holdfast/vault/requests"
@@ -101,4 +102,50 @@ func TestVetoThatOnlyALiarHas(t *testing.T) {
 			}
 		})
 	}
+}
+
+// The thief has seated a stranger, who with a liar makes f+1 that have his veto. Newer requests, vetoed in the
+// same way, use up the time for handing it to the honest members. They would consent, so it is open.
+func TestVetoThatOnlyAStrangerAndALiarHave(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		b := requeststest.NewChamber(t, 4, 0)
+		target, segments := b.Snapshot("a", 1)
+		first, stranger := slices.Clone(b.Vault.Members), ledgertest.NewMember("newcomer")
+		chain, err := ledger.NewChain(b.Vault.Signed)
+		b.Must(err)
+		b.Vault.Others = []ledgertest.Member{stranger}
+		link := b.Vault.Succeed(b.Owner, b.Vault.Next(func(ch *ledger.Charter) {
+			ch.Members[0], ch.Admitted = stranger.Listed(), []ident.PublicKey{first[0].Operator.Public()}
+			slices.SortFunc(ch.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
+		}), false, b.Lane)
+		b.Council.Chain, err = chain.Append(link)
+		b.Must(err)
+		b.Council.InForce, b.Stores = b.Vault.Charter, b.Stores[2:]
+		for _, s := range b.Stores {
+			b.Must(s.Adopt(b.Vault.ID(), link))
+		}
+
+		request := b.Request(b.Vault.Owner, []ident.CID{target})
+		page := [][]byte{vetoedCase(b, request, b.Now)}
+		for range poll.AskLimit / time.Second {
+			b.Now = b.Now.Add(time.Minute)
+			page = append(page, vetoedCase(b, b.Request(b.Vault.Owner, []ident.CID{target}), b.Now))
+		}
+		liar := showing{b.Seats[first[1].Node.Public()], page}
+		b.Seats[first[1].Node.Public()], b.Seats[stranger.Node.Public()] = liar, liar
+		for _, m := range first[2:] {
+			b.Seats[m.Node.Public()] = distant{b.Seats[m.Node.Public()], 1500 * time.Millisecond}
+		}
+		b.Now = b.Now.Add(30 * requeststest.Day)
+		cases, _, err := requests.Docket(t.Context(), b.Council, releases.New(t.TempDir()))
+		b.Must(err)
+		_, err = b.Stores[0].Consent(b.Vault.ID(), b.Vault.Release(request.CID(), segments...))
+		b.Must(err)
+		if k := cases[len(cases)-1]; k.Request.CID() != request.CID() || !k.NeedsAttention() {
+			t.Errorf("an honest member consents to a request that is shown as %s (%s)", k.State, k.Why)
+		}
+		if k := cases[0]; k.State != ledger.StateVetoed {
+			t.Errorf("a veto that has reached all members is shown as %s (%s)", k.State, k.Why)
+		}
+	})
 }

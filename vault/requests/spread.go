@@ -83,10 +83,16 @@ func handOver(ctx context.Context, c poll.Council, m ledger.Member, k Case) (vet
 // told: the others would carry it out. It never counts as passed, so this client does not.
 //
 // SPEC: While any member judges a request open, a client takes it as vetoed only if f+1 members have
-// the veto or take it from the client.
+// the veto or take it from the client. It needs 2f+1 once the owner's key alone has seated a member.
 func doubtVeto(c poll.Council, k *Case, told int) {
-	have := k.Says(ledger.StateVetoed) + told
-	if k.State != ledger.StateVetoed || have > ledger.Faults(k.Members) || !k.openSomewhere() {
+	if k.State != ledger.StateVetoed || !k.openSomewhere() {
+		return
+	}
+	have, liars := k.Says(ledger.StateVetoed)+told, ledger.Faults(k.Members)
+	if !c.Chain.IsZero() && c.Chain.SeatedStrangers() {
+		liars *= 2
+	}
+	if have > liars {
 		return
 	}
 	without := *k
