@@ -22,6 +22,8 @@ var (
 	// ErrFull says that this member keeps no more vaults, or entries, devices or bytes of
 	// this vault.
 	ErrFull = errors.New("limit of this member is reached")
+	// ErrSignerFull is ErrFull for one signer, who has used up its part. Others still have room.
+	ErrSignerFull = fmt.Errorf("%w", ErrFull)
 	// ErrNotYet says that a placement is of a segment that is not certified here. It may
 	// become so.
 	ErrNotYet = errors.New("segment is not certified here")

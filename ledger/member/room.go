@@ -288,7 +288,11 @@ func (a *account) take(p payer, size int64) (refund func(), err error) {
 			if size > allowed {
 				lacks = "the node's capacity is nearly used up; its operator can list the vault"
 			}
-			return nil, fmt.Errorf("%w: no space for %s: %s", ErrFull, p.use, lacks)
+			full := ErrFull
+			if left >= 0 && size/signerShare <= left {
+				full = ErrSignerFull
+			}
+			return nil, fmt.Errorf("%w: no space for %s: %s", full, p.use, lacks)
 		}
 		if a.signed == nil {
 			a.signed = map[payer]int64{}

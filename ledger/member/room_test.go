@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 )
@@ -288,4 +289,30 @@ func TestLedgersAreMeasuredAfterAStart(t *testing.T) {
 	if used, _ := s.Fullest(); used < filesIn(c.dirs[0])/2 {
 		t.Errorf("%d bytes are counted", used)
 	}
+}
+
+// A steward must be able to tell a holder that has used up its part from a ledger without room.
+func TestRepeatedReceiptsFillOnlyTheirSignersPart(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t, 5)
+	lane := w.device("laptop")
+	step := withThree(lane, 2)
+	w.run(lane, step)
+	mustNot(t, w.stores[0].Close())
+	cfg := config(w.dirs[0], w.vault, 0)
+	cfg.Reserve, cfg.Free = 1<<18, func() int64 { return 1 << 18 }
+	w.stores[0] = open(t, cfg)
+	unheld := func(s custody.Segment, _ ident.PublicKey, _ time.Time) []int {
+		if s.Held[3] == custody.Nowhere {
+			return []int{3}
+		}
+		return nil
+	}
+	add := func(m, segment, i int) error {
+		receipt := w.moved(m, time.Duration(i)*time.Millisecond, shard(step, segment, 3))
+		return w.stores[0].AddPlacement(w.id(), receipt, w.vault.Members[m].Certificate, unheld)
+	}
+	untilFull(t, func(i int) error { return add(3, 0, i) })
+	wantErr(t, add(3, 1, 0), member.ErrSignerFull)
+	mustNot(t, add(4, 1, 0))
 }

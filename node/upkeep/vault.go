@@ -134,11 +134,11 @@ func (v *repairVault) AddPlacement(ctx context.Context, p ledger.Placement) (hav
 }
 
 // faultyReceipt reports whether the ledger refused a receipt for what its signer wrote in it: the
-// time, the charter or the shards' CIDs.
+// time, the charter or the shards' CIDs; or because that signer has used up its part of the ledger.
 func faultyReceipt(err error) bool {
 	if errors.Is(err, member.ErrKept) || errors.Is(err, member.ErrNotYet) {
 		return false
 	}
-	return slices.ContainsFunc([]error{ledger.ErrReceipt, ledger.ErrCharter, ledger.ErrHolder, ledger.ErrExpired, ledger.ErrTooLarge},
+	return slices.ContainsFunc([]error{ledger.ErrReceipt, ledger.ErrCharter, ledger.ErrHolder, ledger.ErrExpired, ledger.ErrTooLarge, member.ErrSignerFull},
 		func(fault error) bool { return errors.Is(err, fault) })
 }
