@@ -16,7 +16,8 @@ import (
 // The operator gets nothing in the first half of a pause. In the second half its other nodes are
 // tried, since there may be no other place. Slow failures double the pause, so that several
 // operators cannot each outlast the pause of the others. One during a pause doubles the next, so that
-// an operator cannot keep the crew busy for as long as it is passed over.
+// an operator cannot keep the crew busy for as long as it is passed over. So does a long shift of the
+// slow crew, whoever has caused it: that job may succeed, or be of an invented vault.
 
 // longestPausePart is what part of the grace a pause lasts at most.
 const longestPausePart = 4
@@ -30,7 +31,7 @@ type operatorIn struct {
 type operatorPause struct {
 	since  time.Time
 	length time.Duration
-	slow   bool // another job has failed slowly meanwhile
+	slow   bool // another job has failed slowly since, or has kept the crew busy
 }
 
 // pauseOperator begins a pause for the operator of a node, unless one is running. The caller holds
@@ -44,7 +45,7 @@ func (w *Steward) pauseOperator(vault ident.CID, r repair.Result, node ident.Pub
 	if err != nil {
 		return
 	}
-	at, now := operatorIn{vault, c.Operator}, w.Now()
+	at, now := operatorIn{vault, c.Operator}, w.pauseTime(vault)
 	last := w.operatorPause[at]
 	if last.within(now, last.length) {
 		last.slow = last.slow || r.Slow
@@ -57,12 +58,38 @@ func (w *Steward) pauseOperator(vault ident.CID, r repair.Result, node ident.Pub
 	w.operatorPause[at] = operatorPause{since: now, length: length}
 }
 
+// pauseTime returns the time by which the pauses of a vault are measured. It stands still in a shift
+// that could outlast the longest pause. The caller holds the lock.
+//
+// SPEC: A wait for the slow queue counts for at most half an hour of that.
+func (w *Steward) pauseTime(vault ident.CID) time.Time {
+	now := w.Now()
+	if stop := w.slowWork.began.Add(slowTurn); w.slowWork.waiting[vault] && now.After(stop) {
+		return stop
+	}
+	return now
+}
+
+// endShift adjusts the pauses of the vaults that have waited for the slow crew, if that took long.
+func (w *Steward) endShift() {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	took := w.Now().Sub(w.slowWork.began)
+	for at, p := range w.operatorPause {
+		if took >= longShift && w.slowWork.waiting[at.vault] {
+			p.since, p.slow = p.since.Add(max(took-slowTurn, 0)), true
+			w.operatorPause[at] = p
+		}
+	}
+	w.slowWork.waiting = nil
+}
+
 // operatorPaused reports whether all nodes of an operator are passed over.
 func (w *Steward) operatorPaused(at operatorIn) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	p := w.operatorPause[at]
-	return p.within(w.Now(), p.length/2)
+	return p.within(w.pauseTime(at.vault), p.length/2)
 }
 
 func (p operatorPause) within(now time.Time, d time.Duration) bool {

@@ -17,6 +17,7 @@ import (
 	"holdfast/node/nodetest"
 	"holdfast/node/repair"
 	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/placement"
 	"holdfast/p2p/shardrpc"
 )
@@ -67,6 +68,20 @@ func (x *turns) jobFor(t *testing.T, segment ident.CID) repair.Job {
 	return jobs[i]
 }
 
+// receiptFor returns what the new holder of a job would sign.
+func (x *turns) receiptFor(t *testing.T, j repair.Job) ledger.Receipt {
+	t.Helper()
+	descriptor, err := j.Descriptor(t.Context(), j.Segment.CID)
+	must(t, err)
+	d, err := erasure.ParseDescriptor(descriptor)
+	must(t, err)
+	return ledger.Receipt{
+		Vault: x.Vault.ID(), Charter: x.Vault.ID(), Device: x.Keys.Cert.Node, Node: j.To[0].Node,
+		Time: ledger.Millis(x.Clock.Now()), Until: ledger.Millis(x.Clock.Now().Add(9 * 24 * time.Hour)),
+		Shards: []ledger.ReceiptShard{{Segment: j.Segment.CID, Index: 3, Shard: d.Shards[3]}},
+	}
+}
+
 // memberAt returns the member whose node this is.
 func (x *turns) memberAt(node ident.PublicKey) ledgertest.Member {
 	return x.Vault.Members[slices.IndexFunc(x.Vault.Members, func(m ledgertest.Member) bool { return m.Node.Public() == node })]
@@ -95,15 +110,7 @@ func TestFaultyReceiptsBlockNoRepair(t *testing.T) {
 		x.Clock.Advance(3 * time.Hour)
 		j := x.jobFor(t, x.lost[i])
 		liar := x.memberAt(j.To[0].Node)
-		descriptor, err := j.Descriptor(t.Context(), j.Segment.CID)
-		must(t, err)
-		d, err := erasure.ParseDescriptor(descriptor)
-		must(t, err)
-		r := ledger.Receipt{
-			Vault: x.Vault.ID(), Charter: x.Vault.ID(), Device: x.Keys.Cert.Node, Node: liar.Node.Public(),
-			Time: ledger.Millis(x.Clock.Now()), Until: ledger.Millis(x.Clock.Now().Add(9 * 24 * time.Hour)),
-			Shards: []ledger.ReceiptShard{{Segment: j.Segment.CID, Index: 3, Shard: d.Shards[3]}},
-		}
+		r := x.receiptFor(t, j)
 		spoil(&r)
 		signed, err := ledger.SignReceipt(liar.Vote, r)
 		must(t, err)
@@ -199,5 +206,64 @@ func TestSlowFailuresDuringAPauseCount(t *testing.T) {
 			t.Fatalf("the operator is not passed over for %v", pause/2)
 		}
 		x.Clock.Advance(pause/2 + time.Second)
+	}
+}
+
+// staged is a vault whose repair runs a function and fails.
+type staged struct {
+	repair.Vault
+	run func()
+}
+
+func (v staged) Descriptor(context.Context, ident.CID) ([]byte, error) {
+	v.run()
+	return nil, repair.ErrSources
+}
+
+// A new holder fails at once, and another job keeps the crew busy until its pause is over. That job may
+// succeed, or be of an invented vault. The shard would go to the same holder in every shift.
+func TestBusyCrewOutlastsNoPause(t *testing.T) {
+	t.Parallel()
+	x := newTurns(t)
+	x.steward.slowWork.crew.Report = func(repair.Result) {} // the other job is blamed on nobody
+	next := x.jobFor(t, x.lost[0])
+	liar := next.To[0].Node
+	for range 6 {
+		j, other := next, x.jobFor(t, x.lost[1])
+		if j.To[0].Node != liar {
+			return
+		}
+		other.To, other.Vault = nil, staged{other.Vault, func() {
+			x.steward.report(repair.Result{Job: j, Err: &repair.TargetError{Node: liar, Err: shardrpc.ErrFull}})
+			x.Clock.Advance(30 * time.Hour) // a large shard
+			next = x.jobFor(t, x.lost[0])   // the next shift has a plan from this one's time
+		}}
+		x.steward.slowWork.jobs = []repair.Job{other}
+		must(t, x.steward.workSlow(t.Context()))
+	}
+	t.Error("the failed holder is chosen in every shift")
+}
+
+// refusing is a ledger that takes no placement.
+type refusing struct{ why error }
+
+func (l refusing) AddPlacement(context.Context, ident.CID, ledgerrpc.Placement) error { return l.why }
+
+// On a nearly full disk a holder can use up its operator's part of the ledger by repeating receipts. Others
+// still have room. A ledger that has room for nobody is no holder's fault.
+func TestUsedUpSignerBlocksNoRepair(t *testing.T) {
+	t.Parallel()
+	x := newTurns(t)
+	for i, full := range []error{member.ErrFull, member.ErrSignerFull} {
+		j := x.jobFor(t, x.lost[i])
+		holder := x.memberAt(j.To[0].Node)
+		signed, err := ledger.SignReceipt(holder.Vote, x.receiptFor(t, j))
+		must(t, err)
+		x.steward.Ledgers = refusing{full}
+		j.Vault = oneHolder{j.Vault, signer{receipt: signed}, holder.Certificate}
+		x.steward.crew.Work(t.Context(), []repair.Job{j}, nil)
+		if passed := x.steward.targetBackedOff(target{x.Vault.ID(), j.To[0].Node}); passed != (i == 1) {
+			t.Errorf("refusal %d: the holder is passed over: %v", i, passed)
+		}
 	}
 }

@@ -22,6 +22,8 @@ import (
 const (
 	jobLimit = 5 * time.Minute
 	slowTurn = 30 * time.Minute
+
+	longShift = 2 * shift // only a slow job makes one last so long
 )
 
 // slowNetwork is a network whose repairs have been slow.
@@ -31,12 +33,15 @@ type slowNetwork struct {
 	first  time.Time // when it first began a shift after that; zero if it has not
 }
 
-// slowWork is what a steward does beside its other work. The steward's lock guards slow and jobs.
+// slowWork is what a steward does beside its other work. The steward's lock guards all but crew and loop.
 type slowWork struct {
 	crew *repair.Crew
 	loop *bg.Loop
 	slow map[string]slowNetwork
 	jobs []repair.Job // of the newest plan
+
+	began   time.Time          // the shift that is running
+	waiting map[ident.CID]bool // the vaults that had jobs then and are still slow; nil between shifts
 }
 
 // RunSlow repairs the vaults of slow networks until ctx ends. It runs beside Run.
@@ -75,6 +80,7 @@ func (w *Steward) apart(ctx context.Context, jobs []repair.Job) (others []repair
 			w.slowWork.jobs = append(w.slowWork.jobs, j)
 		} else {
 			others = append(others, j)
+			delete(w.slowWork.waiting, j.Charter().ID())
 		}
 	}
 	slices.SortStableFunc(w.slowWork.jobs, func(a, b repair.Job) int { return network(a).heldUp.Compare(network(b).heldUp) })
@@ -140,7 +146,12 @@ func (w *Steward) workSlow(ctx context.Context) error {
 	w.mu.Lock()
 	jobs := w.slowWork.jobs
 	w.slowWork.jobs = nil
+	w.slowWork.began, w.slowWork.waiting = w.Now(), map[ident.CID]bool{}
+	for _, j := range jobs {
+		w.slowWork.waiting[j.Charter().ID()] = true
+	}
 	w.mu.Unlock()
+	defer w.endShift()
 	jobs = slices.DeleteFunc(jobs, func(j repair.Job) bool {
 		vault := j.Charter().ID()
 		failed := func(to repair.Place) bool { return w.targetBackedOff(target{vault, to.Node}) }

@@ -266,7 +266,9 @@ func (w *Steward) forget(vaults []ident.CID) {
 	now := w.Now()
 	maps.DeleteFunc(w.waits, func(v ident.CID, _ *waits) bool { return !slices.Contains(vaults, v) })
 	maps.DeleteFunc(w.queues, func(v ident.CID, _ *queue) bool { return !slices.Contains(vaults, v) })
-	maps.DeleteFunc(w.operatorPause, func(_ operatorIn, p operatorPause) bool { return now.Sub(p.since) > p.length+w.Rules.After })
+	maps.DeleteFunc(w.operatorPause, func(at operatorIn, p operatorPause) bool {
+		return w.pauseTime(at.vault).Sub(p.since) > p.length+w.Rules.After
+	})
 	w.Takeover.KeepOnly(vaults)
 	for at, until := range w.segmentBackoff {
 		if !now.Before(until) {
