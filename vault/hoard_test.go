@@ -150,3 +150,47 @@ func TestHoardOfRivalsBlocksNoChange(t *testing.T) {
 		})
 	}
 }
+
+// A stolen device plants the ledger at a node that is no member yet, with a rival that nobody else has.
+// Members do not fetch from that node, and the lane of a revoked device never goes on.
+func TestPlantedRivalKeepsNoNewMemberOut(t *testing.T) {
+	t.Parallel()
+	ctx := t.Context()
+	m := newMachineWith(t, 5, func(local.Kit) error { return nil })
+	all := m.begin(t).Charter().Members
+	newcomer := all[4]
+	var kit local.Kit
+	o := CreateOptions{Name: "shop", Bootstrap: m.net.Bootstrap(), Rights: ledger.Full, Device: "x", Options: m.opts}
+	o.KeepKit = func(k local.Kit) error { kit = k; return nil }
+	for _, member := range all[:4] {
+		o.Operators = append(o.Operators, member.Operator)
+	}
+	m.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()}
+	_, _, err := Create(ctx, m.home, o)
+	must(t, err)
+
+	thief := m.joinAs(t, kit.Entropy, "stolen", ledger.Append).begin(t)
+	members := thief.Charter().Members
+	var h hoard
+	for attempt := int64(1); attempt <= 2; attempt++ {
+		signed, body := m.secondEntry(t, thief, fmt.Sprint(attempt))
+		h = append(h, rival{link: certifiedLater(t, thief, members[:3], attempt, signed, body), body: body})
+	}
+	for _, member := range members {
+		must(t, thief.Member(member).Adopt(ctx, thief.Vault(), h[0].link, h[0].body))
+	}
+	_, err = thief.Member(newcomer).Key(ctx, thief.Vault(), [16]byte{1})
+	must(t, err)
+	_, err = thief.Member(newcomer).Accept(ctx, thief.Profile.Charter)
+	must(t, err)
+	must(t, thief.Member(newcomer).Adopt(ctx, thief.Vault(), h[1].link, h[1].body))
+	thief.Close()
+
+	s := m.begin(t)
+	_, err = s.Registry.RevokeDevice(ctx, kit.Entropy, "stolen")
+	must(t, err)
+	_, err = s.Charters.Change(ctx, kit.Entropy, charters.Change{Replace: map[ident.PublicKey]ident.PublicKey{all[0].Operator: newcomer.Operator}})
+	must(t, err)
+	_, err = s.Member(newcomer).Heads(ctx, s.Vault(), [16]byte{})
+	must(t, err)
+}

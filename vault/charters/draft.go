@@ -227,11 +227,17 @@ func (chg *Changer) admit(ctx context.Context, m ledger.Member) error {
 		}
 	}
 	for _, lane := range lanes {
-		if err := chg.handLane(ctx, m, lane); err != nil {
+		if err := chg.handLane(ctx, m, lane); err != nil && !chg.hasRival(lane, err) {
 			return err
 		}
 	}
 	return nil
+}
+
+// hasRival reports whether a node refused only the head of a device's lane. A stolen device can give it a
+// rival that no member has. The successor decides between them, and the node signs once it holds the start.
+func (chg *Changer) hasRival(lane ident.PublicKey, err error) bool {
+	return lane != chg.Charter().Owner && errors.Is(err, ledger.ErrStale) && poll.HeadOf(err) >= chg.History.Height(lane)
 }
 
 // handLane hands a member what it lacks of a lane: it is asked where it stands by being
