@@ -47,6 +47,21 @@ func (c Chain) SeatedStrangers() bool {
 	})
 }
 
+// Liars returns how many members in force may lie if the owner's key is stolen. The word of one more is
+// needed for whatever keeps people from looking. A quorum may have a single honest member then.
+//
+// SPEC: l is f plus the number of members whose operators are no members of the newer base.
+func (c Chain) Liars() int {
+	base, now := c.Base(), c.Current()
+	liars := now.Faults()
+	for _, m := range now.Members {
+		if _, known := base.Member(m.Operator); !known {
+			liars++
+		}
+	}
+	return liars
+}
+
 // wasRemoved reports whether a charter since the newer base does not admit an operator.
 func (c Chain) wasRemoved(operator ident.PublicKey) bool {
 	return slices.ContainsFunc(c.steps[c.last().base:], func(s step) bool { return !s.charter.Admits(operator) })

@@ -14,9 +14,9 @@ func JudgedBy(own time.Time, nodes []p2p.Node, counts func(ledger.NodeCertificat
 	return own.Add(ledger.AgreedOffset(skews(nodes, counts)))
 }
 
-// VouchedBy is JudgedBy the members of a charter, of which those that may lie cannot set the time alone.
-func VouchedBy(own time.Time, nodes []p2p.Node, c ledger.Charter) time.Time {
-	return own.Add(ledger.VouchedOffset(skews(nodes, MemberOf(c)), c.Faults()))
+// VouchedBy is JudgedBy the members in force, of which those that may lie cannot set the time alone.
+func VouchedBy(own time.Time, nodes []p2p.Node, c ledger.Chain) time.Time {
+	return own.Add(ledger.VouchedOffset(skews(nodes, MemberOf(c.Current())), c.Liars()))
 }
 
 func skews(nodes []p2p.Node, counts func(ledger.NodeCertificate) bool) []time.Duration {

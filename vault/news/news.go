@@ -196,7 +196,7 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		at, charter := c.certified(*k, r)
 		end := c.undoEnd[r]
 		until := c.deadline(end, slices.Contains(k.Releases, r))
-		if at.IsZero() && until.IsZero() {
+		if at.IsZero() && until.IsZero() && end.Next.IsZero() {
 			continue // it is announced once its deadline is known
 		}
 		// The owner's key can bring in members who, with f liars, date a certificate ahead.
@@ -211,6 +211,9 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 			n.later = until.Sub(n.Until) > window && end.Vouched.Sub(until) <= window
 			n.Until = until
 		}
+		if !end.Next.IsZero() && (end.Next.Before(n.Until) || !c.Now.Before(n.Until)) {
+			n.Time, n.Until = end.Next.Add(-c.trash(charter)), end.Next
+		}
 		n.Open = c.Now.Before(n.Until)
 		out = append(out, n)
 	}
@@ -222,7 +225,7 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		if n.Open && !n.Until.IsZero() && c.Now.After(n.Until.Add(-lastLook(whole))) {
 			n.ID, n.Kind = n.ID+"/last", NewsLastLook
 			switch {
-			case k.Request.Rescues(): // so few members carry it out that a liar's date may count, and use up a single reminder
+			case k.Request.Rescues() || k.Strangers > 0: // so few honest members carry it out that a liar's date may count, and use up a single reminder
 				n.ID += "/" + c.Now.UTC().Format(time.DateOnly)
 			case n.later:
 				n.ID += "/later"

@@ -20,7 +20,7 @@ type Council struct {
 	Chain   ledger.Chain   // up to InForce
 	Grants  func(device ident.PublicKey) (g ledger.Grant, enrolled, revoked bool)
 	Member  func(ledger.Member) Seat
-	Now     func() time.Time // f members alone cannot set it
+	Now     func() time.Time // Liars alone cannot set it
 	Reads   bool             // see Options.Reads
 }
 
@@ -43,6 +43,17 @@ func (c Council) Grant(device ident.PublicKey) (g ledger.Grant, enrolled, revoke
 
 // Quorum is the number of members that a decision needs.
 func (c Council) Quorum() int { return c.InForce.Quorum() }
+
+// Liars is how many members may lie: see ledger.Chain.Liars.
+func (c Council) Liars() int {
+	if c.Chain.IsZero() {
+		return c.InForce.Faults()
+	}
+	return c.Chain.Liars()
+}
+
+// Strangers is how many more than f that is. So many more answers rule out what f liars could hide.
+func (c Council) Strangers() int { return c.Liars() - c.InForce.Faults() }
 
 // Patience is how long members are waited for at the beginning of a command. Whether a vault
 // takes backups, and what a rescue may leave out, is judged by who answers: so those that are slow

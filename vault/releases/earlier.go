@@ -106,7 +106,7 @@ func weigh(ctx context.Context, c poll.Council, r *Set, shown []poll.Answer[Show
 		said := c.ReleaseStates(ctx, some)
 		for i, id := range some {
 			was := r.Certs[id].Worth
-			r.Certs[id].Worth = was.judge(said, i, n)
+			r.Certs[id].Worth = was.judge(said, i, n, c.Strangers())
 			news = news || was != r.Certs[id].Worth
 		}
 	}
@@ -154,7 +154,7 @@ func (w worth) heard(holding, undone, members int) worth {
 }
 
 // judge draws the conclusions from what members say of a release, which is the i-th in each answer.
-func (w worth) judge(said []ledger.Standing, i, members int) worth {
+func (w worth) judge(said []ledger.Standing, i, members, strangers int) worth {
 	without, holding, undone, over := 0, 0, 0, 0
 	for _, st := range said {
 		switch one := st.States[i]; one.State {
@@ -173,7 +173,7 @@ func (w worth) judge(said []ledger.Standing, i, members int) worth {
 	w = w.heard(holding, undone, members)
 	w.Refused = !w.stands && without > members-ledger.Proven(members)
 	// A member that is silent here may confirm it to holders.
-	w.contested = w.Refused && without+undone < ledger.Quorum(members)
+	w.contested = w.Refused && without+undone < ledger.Quorum(members)+strangers
 	w.erased = !w.undone && over >= ledger.Quorum(members)
 	return w
 }

@@ -18,8 +18,8 @@ func TestWorthChangesWithTheMembers(t *testing.T) {
 		return all
 	}
 	unknown, certified, undone := ledger.ReleaseUnknown, ledger.ReleaseCertified, ledger.ReleaseUndone
-	hidden := Release{Undo: []byte{1}, Worth: worth{}.judge(said(certified, certified, certified, undone), 0, members)}
-	listed := Release{Worth: worth{}.judge(said(unknown, unknown, certified, certified), 0, members)}
+	hidden := Release{Undo: []byte{1}, Worth: worth{}.judge(said(certified, certified, certified, undone), 0, members, 0)}
+	listed := Release{Worth: worth{}.judge(said(unknown, unknown, certified, certified), 0, members, 0)}
 	if !hidden.Forgets() || listed.Forgets() {
 		t.Fatalf("%+v, %+v", hidden.Worth, listed.Worth)
 	}
@@ -39,7 +39,7 @@ func TestUndoOutlivesLiars(t *testing.T) {
 		}
 		said := append(slices.Repeat([]ledger.Standing{st(ledger.ReleaseUndone)}, honest),
 			slices.Repeat([]ledger.Standing{st(ledger.ReleaseCertified)}, members-honest)...)
-		if one := (Release{Undo: []byte{1}, Worth: worth{}.judge(said, 0, members)}); one.Forgets() {
+		if one := (Release{Undo: []byte{1}, Worth: worth{}.judge(said, 0, members, 0)}); one.Forgets() {
 			t.Errorf("%d members: it is hidden", members)
 		}
 	}
@@ -51,7 +51,20 @@ func TestSilenceMakesNoReleaseHarmless(t *testing.T) {
 	for _, state := range []ledger.ReleaseState{ledger.ReleaseUnknown, ledger.ReleaseUnknown, ledger.ReleaseCertified} {
 		said = append(said, ledger.Standing{States: []ledger.ReleaseStanding{{State: state}}})
 	}
-	if one := (Release{Worth: worth{}.judge(said, 0, 4)}); one.Harmless() {
+	if one := (Release{Worth: worth{}.judge(said, 0, 4, 0)}); one.Harmless() {
 		t.Errorf("%+v", one.Worth)
+	}
+}
+
+// A stranger and a liar deny a release to devices, and confirm it to holders with the one honest member that has it.
+func TestReleaseThatAStrangerDeniesIsAnnounced(t *testing.T) {
+	for last, harmless := range map[ledger.ReleaseState]bool{ledger.ReleaseCertified: false, ledger.ReleaseUnknown: true} {
+		var said []ledger.Standing
+		for _, state := range []ledger.ReleaseState{ledger.ReleaseUnknown, ledger.ReleaseUnknown, ledger.ReleaseUnknown, last} {
+			said = append(said, ledger.Standing{States: []ledger.ReleaseStanding{{State: state}}})
+		}
+		if one := (Release{Worth: worth{}.judge(said, 0, 4, 1)}); one.Harmless() != harmless {
+			t.Errorf("the fourth member reports state %d: harmless is %v", last, !harmless)
+		}
 	}
 }

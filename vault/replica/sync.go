@@ -85,7 +85,7 @@ func (rep *Replica) askHeadsOnce(ctx context.Context) ([]poll.Answer[ledger.Head
 		}
 		return h, err
 	})
-	rep.clock.hear(at, ahead, rep.charter.Faults())
+	rep.clock.hear(at, ahead, rep.Council().Liars())
 	return answers, nil
 }
 

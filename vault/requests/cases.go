@@ -25,6 +25,7 @@ type Case struct {
 	Views     []CaseView // of the members that answered and know it
 	Members   int        // that there are
 	Quorum    int
+	Strangers int // members that may lie besides f: see poll.Council.Strangers
 
 	// State is how far the request has come: no further than a quorum of the members
 	// goes along. Why says what is missing, in the words of one of them.
@@ -86,7 +87,7 @@ func Collect(ctx context.Context, c poll.Council) ([]Case, poll.Standing, error)
 	failed := awaitSlow(ctx, c, answers)
 	st := c.Standing(poll.Succeeded(answers))
 	// The owner's key chooses which members have a request, and can spoil the lists of just those.
-	if failed > c.InForce.Faults() && st.Freshness != ledger.FreshProven {
+	if failed > c.InForce.Faults() && st.Freshness != ledger.FreshProven || mayHideWithStrangers(ctx, c, answers) {
 		st.Freshness = ledger.FreshUnknown
 	}
 	for _, a := range answers {
@@ -136,7 +137,7 @@ func addShown(c poll.Council, all map[ident.CID]*Case, m ledger.Member, shown *l
 	r := shown.Asked()
 	k := all[r.CID()]
 	if k == nil {
-		k = &Case{Request: r, Members: len(c.InForce.Members), Quorum: c.Quorum(), Papers: papers{
+		k = &Case{Request: r, Members: len(c.InForce.Members), Quorum: c.Quorum(), Strangers: c.Strangers(), Papers: papers{
 			Request: shown.Request, Opinions: map[ledger.Stance]map[ident.PublicKey]ident.Signed{ledger.Approve: {}, ledger.Veto: {}},
 			held: map[ident.PublicKey]*ledger.Case{},
 		}}
@@ -208,6 +209,9 @@ func isRelevant(c poll.Council, k Case) bool {
 	return ledger.CheckAsker(c, k.Request, c.Now()) == nil || len(k.Views) > ledger.Faults(k.Members)
 }
 
+// liars is how many members may lie.
+func (k Case) liars() int { return ledger.Faults(k.Members) + k.Strangers }
+
 // progress orders the states of a request that is not at its end.
 var progress = []ledger.CaseState{ledger.StateRequested, ledger.StateCooling, ledger.StateRetained, ledger.StatePassed, ledger.StateCertified}
 
@@ -224,7 +228,7 @@ func conclude(c poll.Council, k *Case) {
 		k.State, k.Why = ledger.StateVetoed, "vetoed by a device"
 		return
 	}
-	k.Overridden = len(k.Vetoes) > 0 && k.Vetoes[0].Kept > ledger.Faults(k.Members) && overridden(c, k)
+	k.Overridden = len(k.Vetoes) > 0 && k.Vetoes[0].Kept > k.liars() && overridden(c, k)
 	concludeUnvetoed(c, k)
 }
 
@@ -258,10 +262,10 @@ func concludeUnvetoed(c poll.Council, k *Case) {
 }
 
 // mayStillPass reports whether members that judge a request open could be part of a quorum. Liars
-// may call it ended and consent all the same, so only n-q+f+1 members overrule them.
+// may call it ended and consent all the same, so only n-q+l+1 members overrule them.
 func mayStillPass(c poll.Council, k *Case) bool {
 	ended := k.Says(ledger.StateUndone, ledger.StateVoid, ledger.StateExpired)
-	return k.openSomewhere() && ended < ledger.Proven(k.Members) && k.Request.Charter == c.InForce.CID()
+	return k.openSomewhere() && ended < ledger.Proven(k.Members)+k.Strangers && k.Request.Charter == c.InForce.CID()
 }
 
 // openSomewhere reports whether any member judges the request open.
@@ -344,7 +348,7 @@ func (k Case) CoolsUntil(ch ledger.Charter) (time.Time, bool) {
 // Soonest is CoolsUntil if those members that can lie do not wait, whatever they say.
 func (k Case) Soonest(ch ledger.Charter) (time.Time, bool) {
 	members, cooling := k.wait(ch)
-	return k.cooled(max(1, members-ledger.Faults(k.Members)), cooling, len(ch.Guardians) > 0)
+	return k.cooled(max(1, members-k.liars()), cooling, len(ch.Guardians) > 0)
 }
 
 // wait returns how many members must have waited, and for how long. A rescue takes fewer and longer,

@@ -9,7 +9,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/ledger/ledgertest"
 	"holdfast/vault/poll"
 	"holdfast/vault/releases"
 	"holdfast/vault/requests"
@@ -110,20 +109,7 @@ func TestVetoThatOnlyAStrangerAndALiarHave(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		b := requeststest.NewChamber(t, 4, 0)
 		target, segments := b.Snapshot("a", 1)
-		first, stranger := slices.Clone(b.Vault.Members), ledgertest.NewMember("newcomer")
-		chain, err := ledger.NewChain(b.Vault.Signed)
-		b.Must(err)
-		b.Vault.Others = []ledgertest.Member{stranger}
-		link := b.Vault.Succeed(b.Owner, b.Vault.Next(func(ch *ledger.Charter) {
-			ch.Members[0], ch.Admitted = stranger.Listed(), []ident.PublicKey{first[0].Operator.Public()}
-			slices.SortFunc(ch.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
-		}), false, b.Lane)
-		b.Council.Chain, err = chain.Append(link)
-		b.Must(err)
-		b.Council.InForce, b.Stores = b.Vault.Charter, b.Stores[2:]
-		for _, s := range b.Stores {
-			b.Must(s.Adopt(b.Vault.ID(), link))
-		}
+		liars, honest := b.SeatStranger()
 
 		request := b.Request(b.Vault.Owner, []ident.CID{target})
 		page := [][]byte{vetoedCase(b, request, b.Now)}
@@ -131,9 +117,9 @@ func TestVetoThatOnlyAStrangerAndALiarHave(t *testing.T) {
 			b.Now = b.Now.Add(time.Minute)
 			page = append(page, vetoedCase(b, b.Request(b.Vault.Owner, []ident.CID{target}), b.Now))
 		}
-		liar := showing{b.Seats[first[1].Node.Public()], page}
-		b.Seats[first[1].Node.Public()], b.Seats[stranger.Node.Public()] = liar, liar
-		for _, m := range first[2:] {
+		liar := showing{b.Seats[liars[1].Node.Public()], page}
+		b.Seats[liars[0].Node.Public()], b.Seats[liars[1].Node.Public()] = liar, liar
+		for _, m := range honest {
 			b.Seats[m.Node.Public()] = distant{b.Seats[m.Node.Public()], 1500 * time.Millisecond}
 		}
 		b.Now = b.Now.Add(30 * requeststest.Day)

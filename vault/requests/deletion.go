@@ -56,7 +56,7 @@ func deletionsOf(ctx context.Context, members poll.Council, r *releases.Set) []D
 			if at := until[id].Quorum; i == 0 || at.Before(d.Until) {
 				d.Until = at
 			}
-			possible = possible && now.Before(until[id].Possible)
+			possible = possible && (now.Before(until[id].Possible) || now.Before(until[id].Next))
 		}
 		if possible && !now.Before(d.Until) {
 			d.Until, d.Unknown = time.Time{}, true
@@ -80,6 +80,7 @@ type UndoEnd struct {
 	Quorum   time.Time // so long a quorum does; a liar in it can name an earlier time
 	Vouched  time.Time // so long f+1 do, of whom one is honest
 	Possible time.Time // so long a quorum may: see undoEnd
+	Next     time.Time // zero unless strangers are members: see nextEnd
 }
 
 // UndoneUntil returns, for each release, until when it can be taken back. Known is false if no quorum
@@ -115,7 +116,32 @@ func undoEnd(c poll.Council, said []ledger.Standing, i int) UndoEnd {
 		}
 	}
 	slices.Sort(possible)
-	return UndoEnd{namedBy(ends, c.Quorum()), namedBy(ends, c.InForce.Faults()+1), namedBy(possible, c.Quorum())}
+	return UndoEnd{namedBy(ends, c.Quorum()), namedBy(ends, c.InForce.Faults()+1), namedBy(possible, c.Quorum()), nextEnd(c, said, i)}
+}
+
+// nextEnd returns the earliest time still to come that a member names, unless an honest member is past its own.
+// With strangers and liars, one honest member's time decides when holders erase, and it may be any of them.
+//
+// SPEC: If l > f, a release's deadline is at most the next `until` that a member names, unless more than l are past theirs.
+func nextEnd(c poll.Council, said []ledger.Standing, i int) time.Time {
+	if c.Strangers() == 0 {
+		return time.Time{}
+	}
+	now, past := ledger.Millis(c.Now()), 0
+	var ahead []int64
+	for _, st := range said {
+		switch one := st.States[i]; {
+		case one.State != ledger.ReleaseCertified:
+		case one.Until <= now:
+			past++
+		case one.Until < ledger.Never:
+			ahead = append(ahead, one.Until)
+		}
+	}
+	if past > c.Liars() || len(ahead) == 0 {
+		return time.Time{}
+	}
+	return ledger.Time(slices.Min(ahead))
 }
 
 // namedBy returns the latest time that so many of some sorted ends reach; zero if there is none.

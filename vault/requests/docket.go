@@ -74,7 +74,7 @@ func unheard(c poll.Council, r *releases.Set, heard []Case) (out []Case) {
 		}
 		known[id] = true
 		if request, err := ledger.VerifyRequest(r.Requests[id], one.Content.Vault); err == nil {
-			out = append(out, Case{Request: request, Members: len(c.InForce.Members), Quorum: c.Quorum()})
+			out = append(out, Case{Request: request, Members: len(c.InForce.Members), Quorum: c.Quorum(), Strangers: c.Strangers()})
 		}
 	}
 	slices.SortFunc(out, func(a, b Case) int {

@@ -58,6 +58,12 @@ func awaitSlow(ctx context.Context, c poll.Council, answers []poll.Answer[listin
 	return failed
 }
 
+// mayHideWithStrangers reports whether a member that is there but was cut off may be the only honest one
+// of a quorum. It is not waited for, since a single liar could cause that wait.
+func mayHideWithStrangers(ctx context.Context, c poll.Council, answers []poll.Answer[listing]) bool {
+	return c.Strangers() > 0 && poll.Succeeded(answers) < ledger.Unhidden(len(answers))+c.Liars() && len(cutOff(ctx, c, answers)) > 0
+}
+
 // cutOff returns the members that failed although they are there. One of which nothing arrived may have a
 // long first page, so it is asked for a page that it has to refuse.
 func cutOff(ctx context.Context, c poll.Council, answers []poll.Answer[listing]) (slow []ledger.Member) {

@@ -82,17 +82,14 @@ func handOver(ctx context.Context, c poll.Council, m ledger.Member, k Case) (vet
 // doubtVeto opens a case again if only liars may have its veto, although so many more members were just
 // told: the others would carry it out. It never counts as passed, so this client does not.
 //
-// SPEC: While any member judges a request open, a client takes it as vetoed only if f+1 members have
-// the veto or take it from the client. It needs 2f+1 once the owner's key alone has seated a member.
+// SPEC: While any member judges a request open, a client takes it as vetoed only if l+1 members have
+// the veto or take it from the client.
 func doubtVeto(c poll.Council, k *Case, told int) {
 	if k.State != ledger.StateVetoed || !k.openSomewhere() {
 		return
 	}
-	have, liars := k.Says(ledger.StateVetoed)+told, ledger.Faults(k.Members)
-	if !c.Chain.IsZero() && c.Chain.SeatedStrangers() {
-		liars *= 2
-	}
-	if have > liars {
+	have := k.Says(ledger.StateVetoed) + told
+	if have > k.liars() {
 		return
 	}
 	without := *k

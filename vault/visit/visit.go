@@ -44,7 +44,7 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 	}
 	lanes := func(m ledger.Member) laneReader { return f.Client.Member(m.Node, ident.Signed{}) }
 	own := l.Options.WithDefaults().Now
-	now := func() time.Time { return lookup.VouchedBy(own(), nodes, chain.Current()) }
+	now := func() time.Time { return lookup.VouchedBy(own(), nodes, chain) }
 	return &Visit{f, poll.Council{
 		InForce: chain.Current(), Chain: chain, Now: now,
 		Grants: func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return g, false, false },
