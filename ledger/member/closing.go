@@ -8,18 +8,24 @@ import (
 // Closing implements ledger.View. It costs by the number of spans; segments are named
 // only when there are any to name.
 func (v *view) Closing(s ledger.Set) (named []ident.CID, closing bool) {
-	numbers := ledger.Numbers{}
-	for _, l := range s.Lanes {
-		spans, err := v.spans(closingBucket, l.Lane)
+	contested, err := v.headNumbers(v.lane, v.height)
+	if v.failed(err) {
+		return nil, true
+	}
+	needs, numbers := ledger.Numbers{}, ledger.Numbers{}
+	needs.AddSet(s)
+	needs.Add(v.lane, contested)
+	for lane, needed := range needs {
+		spans, err := v.spans(closingBucket, lane)
 		if v.failed(err) {
 			return nil, true
 		}
-		numbers.Add(l.Lane, spans.Common(l.Numbers))
+		numbers.Add(lane, spans.Common(needed))
 	}
 	if len(numbers) == 0 {
 		return nil, false
 	}
-	named, closing, err := v.closingNames(numbers)
+	named, closing, err = v.closingNames(numbers)
 	return named, v.failed(err) || closing
 }
 

@@ -10,14 +10,32 @@ import (
 )
 
 // Releases name segments, and holders erase by name; members reckon in numbers. The two part ways when a
-// head is replaced: its numbers go to other segments, and its segments may get other numbers. Two honest
-// members can be sure of a head that is not final, so with a liar its release can be certified.
+// head is replaced: its numbers go to other segments, and its segments may get other numbers. A member
+// cannot tell that a head is final, so it may have consented. Earlier versions certified such releases too.
 //
 // SPEC: A consent or certificate does not cover other segments that take the numbers of a replaced head,
 // and its own segments cannot be introduced again (35).
 
 func displacedPrefix(entry ident.CID) []byte {
 	return slices.Concat([]byte(aboutDisplaced), entry.Bytes())
+}
+
+// headNumbers returns the numbers that the head of a lane introduces, if it is at a height. A vote for
+// a rival there and a consent to release one of them exclude each other. Otherwise a member that has
+// the rival could never take the release, and with a liar no quorum would be left to undo it.
+//
+// SPEC: A vote for a rival of the head counts as a reference to all segments that the head introduces.
+func (x index) headNumbers(lane ident.PublicKey, height int64) (ledger.Spans, error) {
+	top, _, err := x.head(lane)
+	if err != nil || top != height || height == 0 {
+		return nil, err
+	}
+	_, head, err := x.atHeight(lane, height)
+	var before record
+	if err == nil && height > 1 {
+		_, before, err = x.atHeight(lane, height-1)
+	}
+	return counted(head.Count).Minus(counted(before.Count)), err
 }
 
 // displace takes the numbers of a head that is rolled back out of all releases, until it comes back.

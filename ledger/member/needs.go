@@ -3,6 +3,7 @@ package member
 import (
 	"bytes"
 	"encoding/binary"
+	"errors"
 	"fmt"
 
 	"holdfast/internal/ident"
@@ -178,7 +179,9 @@ func (v *vault) lockedNeeds(x index) (ledger.Numbers, error) {
 		if set, ok := known.refs(l.entry, at.Lane); ok {
 			out.AddSet(set)
 		}
-		return known.err
+		contested, err := x.headNumbers(at.Lane, at.Height)
+		out.Add(at.Lane, contested)
+		return errors.Join(err, known.err)
 	})
 	return out, err
 }

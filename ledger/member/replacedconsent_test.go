@@ -9,8 +9,8 @@ import (
 	"holdfast/ledger/ledgertest"
 )
 
-// Two members consent to release a head that a shorter entry then replaces. The numbers of its
-// segments go to the lane's next entry, which must get their votes.
+// A member consents to release a head that a shorter entry then replaces. The numbers of its
+// segments go to the lane's next entry, which must get its vote.
 func TestConsentForAReplacedHeadClosesNoLane(t *testing.T) {
 	t.Parallel()
 	c := newCourt(t, atOnce)
@@ -21,9 +21,7 @@ func TestConsentForAReplacedHeadClosesNoLane(t *testing.T) {
 	request := c.ask(ledger.RequestRelease, long)
 	c.opine(ledger.Approve, request, 0, 1)
 	release := c.vault.Release(request, namesOf(long)[1:]...)
-	for _, i := range []int{0, 1} {
-		must(c.consent(i, release))
-	}
+	must(c.consent(0, release))
 	all := []int{0, 1, 2, 3}
 	acks := c.world.certify(c.again(c.lane, short, 3, c.reports(c.lane, short, 3, 0, 2, 3), all...), all...)
 	c.lane.Advance(short)
@@ -54,7 +52,7 @@ func TestConsentOutlastsAReplacement(t *testing.T) {
 	wantSegments(t, err, ledger.ErrClosing, namesOf(long)[2])
 }
 
-// contest leaves long as the head of members 0 and 1, who are sure of it and will consent to its release.
+// contest leaves long as the head of members 0 and 1, and has its release pass there.
 // It returns the request, and a later certificate of short that a liar withholds.
 func (c *court) contest(long, short ledgertest.Step) (request ident.CID, withheld []byte) {
 	c.t.Helper()
@@ -67,11 +65,10 @@ func (c *court) contest(long, short ledgertest.Step) (request ident.CID, withhel
 	return request, withheld
 }
 
-// releaseWithLiar has members 0 and 1 consent to a release, and keep the certificate that a liar completes.
+// releaseWithLiar has members 0 and 1 keep a release, as earlier versions certified it with a liar.
 func (c *court) releaseWithLiar(release []byte) {
 	c.t.Helper()
-	consents := []ident.Signed{must(c.consent(0, release)), must(c.consent(1, release)), c.vault.Members[2].ConsentTo(release)}
-	cert, _, err := ledger.NewReleaseCertificate(release, consents, c.vault.Charter)
+	cert, _, err := ledger.NewReleaseCertificate(release, c.vault.Consents(release, 3), c.vault.Charter)
 	if err = errors.Join(err, c.stores[0].Release(c.id(), cert), c.stores[1].Release(c.id(), cert)); err != nil {
 		c.t.Fatal(err)
 	}
@@ -119,7 +116,7 @@ func TestReleasedSegmentGetsNoOtherNumber(t *testing.T) {
 		c := newCourt(t, atOnce)
 		long := c.snapshot(c.lane, "long", 3)
 		request, _ := c.contest(long, c.bringing(long, 2))
-		_, err := c.consent(0, c.vault.Release(request, namesOf(long)[1:]...))
+		_, err := c.consent(0, c.vault.Release(request, namesOf(long)[2]))
 		wantSegments(t, err, ledger.ErrNotFree, namesOf(long)[2])
 	})
 	t.Run("by a later rival", func(t *testing.T) {
@@ -146,5 +143,33 @@ func TestReleasedSegmentGetsNoOtherNumber(t *testing.T) {
 			_, err := c.propose(i, next)
 			wantErr(t, err, ledger.ErrIntroduced)
 		}
+	})
+}
+
+// A member that holds a head's rival can never take a release of that head's segments. With a liar, no
+// quorum would be left to undo it, and the other snapshots of its request would stay deleted.
+func TestReleasedHeadHasNoRival(t *testing.T) {
+	t.Parallel()
+	t.Run("vote first", func(t *testing.T) {
+		c := newCourt(t, atOnce)
+		old := c.add("old", 1)
+		long, short := c.snapshot(c.lane, "long", 3), c.snapshot(c.lane, "short", 1)
+		c.contest(long, short)
+		request := c.ask(ledger.RequestRelease, old, long)
+		c.opine(ledger.Approve, request, 0, 1)
+		_, err := c.consent(1, c.vault.Release(request, namesOf(old)[0], namesOf(long)[2]))
+		wantSegments(t, err, ledger.ErrNotFree, namesOf(long)[2])
+		must(c.consent(1, c.vault.Release(request, c.free(1, request)...)))
+	})
+	t.Run("consent first", func(t *testing.T) {
+		c := newCourt(t, atOnce)
+		long, short := c.snapshot(c.lane, "long", 3), c.snapshot(c.lane, "short", 1)
+		c.world.certify(c.voted(long, 0, 1, 2), 0)
+		request := c.ask(ledger.RequestRelease, long)
+		c.opine(ledger.Approve, request, 0, 1)
+		must(c.consent(0, c.vault.Release(request, namesOf(long)[2])))
+		short.Proposal = c.lane.Again(short, 1, c.reports(c.lane, short, 1, 1, 2, 3)...)
+		_, err := c.propose(0, short)
+		wantSegments(t, err, ledger.ErrClosing, namesOf(long)[2])
 	})
 }
