@@ -18,8 +18,8 @@ func (s *Store) Accept(charter ident.Signed) (ident.Signed, error) {
 	if err != nil {
 		return ident.Signed{}, fmt.Errorf("accept vault: %w", err)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
+	s.accepting.Lock()
+	defer s.accepting.Unlock()
 	if known, ok := s.vaults[v.id]; ok {
 		v = known
 	} else if err := s.keep(v); err != nil {
@@ -91,8 +91,10 @@ func (s *Store) keep(v *vault) (err error) {
 	}
 	if err == nil {
 		s.keys.used(v.inForce())
-		s.vaults[v.id] = v
 		v.dirs.account.open(index{})
+		s.mu.Lock()
+		s.vaults[v.id] = v
+		s.mu.Unlock()
 	}
 	return err
 }

@@ -63,6 +63,7 @@ func (s *Store) ConsentFor(vault ident.CID, asker ident.PublicKey, release []byt
 	defer v.releasing.Unlock()
 	c := &consenting{vault: v, release: r, encoded: release}
 	// The first judgement is remembered as far as it is work, and holds no change up.
+	seen := v.seen()
 	err = v.read(func(x index) error {
 		if err := c.judge(x); err != nil || c.given || c.rec.certified() {
 			return err
@@ -75,7 +76,7 @@ func (s *Store) ConsentFor(vault ident.CID, asker ident.PublicKey, release []byt
 	if err != nil {
 		return ident.Signed{}, err
 	}
-	err = v.change(c.judge, func(x index) error {
+	err = v.changeJudged(seen, c.judge, func(x index) error {
 		x.paidBy(payer{forRequests, asker})
 		return c.keep(x)
 	})
@@ -99,7 +100,7 @@ type consenting struct {
 	given   bool // it was consented to before
 }
 
-// judge decides by what this member knows, and writes nothing. It runs in the
+// judge decides by what this member knows, and writes nothing. It holds in the
 // transaction of keep: the vote for an entry and the consent to a release of what it
 // refers to exclude each other.
 func (c *consenting) judge(x index) error {

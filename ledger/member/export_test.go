@@ -106,3 +106,24 @@ func DamageDescriptor(t testing.TB, s *Store, vault, segment ident.CID) {
 		t.Fatal(err)
 	}
 }
+
+// HoldChanges keeps all changes waiting until free is called, which lets so many queue up first.
+// A scan within their transaction gives up at once.
+func HoldChanges(s *Store) (queued func(n int), free func()) {
+	s.group.turn.Lock()
+	s.scanLimit = 0
+	return s.group.waitFor, s.group.turn.Unlock
+}
+
+// BeginScan stands for a reader that goes through a vault's snapshots until end is called.
+func BeginScan(s *Store, vault ident.CID) (end func()) {
+	v := s.vaults[vault]
+	v.needing.Lock()
+	v.needs.Store(nil)
+	return v.needing.Unlock
+}
+
+// Touch changes nothing in a vault, but counts as a change.
+func Touch(s *Store, vault ident.CID) error {
+	return s.vaults[vault].write(func(index) error { return nil })
+}

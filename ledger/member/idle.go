@@ -79,6 +79,8 @@ func (x index) unused() bool {
 // forget gives the place of an unused vault back. The database comes first: files that it
 // does not know count for nothing.
 func (s *Store) forget(v *vault) error {
+	s.accepting.Lock()
+	defer s.accepting.Unlock()
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	errUsed := errors.New("the vault is in use")

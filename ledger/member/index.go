@@ -3,6 +3,7 @@ package member
 import (
 	"encoding/binary"
 	"fmt"
+	"time"
 
 	bolt "go.etcd.io/bbolt"
 
@@ -16,7 +17,8 @@ import (
 // vault's files.
 type index struct {
 	b       *bolt.Bucket
-	touched *touched // nil where nothing is written
+	touched *touched  // nil where nothing is written
+	until   time.Time // when a scan gives up, zero for never: see changeJudged
 }
 
 // The buckets of a vault.

@@ -28,10 +28,13 @@ func (v *vault) needed(x index, request ledger.Request, now int64) (ledger.Numbe
 	if err != nil {
 		return nil, err
 	}
-	v.needing.Lock()
-	defer v.needing.Unlock()
-	if v.needs.numbers != nil && v.needs.stamp == stamp {
-		return v.needs.numbers, nil
+	// The transaction that all vaults share waits for no reader's scan.
+	if !x.b.Writable() {
+		v.needing.Lock()
+		defer v.needing.Unlock()
+	}
+	if last := v.needs.Load(); last != nil && last.stamp == stamp {
+		return last.numbers, nil
 	}
 	targets := make(map[ident.CID]bool, len(request.Targets))
 	for _, t := range request.Targets {
@@ -48,7 +51,7 @@ func (v *vault) needed(x index, request ledger.Request, now int64) (ledger.Numbe
 	}
 	// What a transaction sees that is still being written may come to nothing.
 	if !x.b.Writable() {
-		v.needs = needs{stamp, n}
+		v.needs.Store(&needs{stamp, n})
 	}
 	return n, nil
 }
@@ -89,6 +92,9 @@ func (v *vault) addNeeds(x index, without func(entry ident.CID) bool) (ledger.Nu
 	recent := map[ident.CID]ledger.Set{}
 	var order []ident.CID
 	err := x.bucket(chainBucket).ForEach(func(k, p []byte) error {
+		if err := x.inTime(); err != nil {
+			return err
+		}
 		of, err := ident.PublicKeyFromBytes(k[:ident.PublicKeySize])
 		if err != nil {
 			return err
@@ -176,6 +182,9 @@ func (v *vault) lockedNeeds(x index) (ledger.Numbers, error) {
 		if err != nil || !open {
 			return err
 		}
+		if err := x.inTime(); err != nil {
+			return err
+		}
 		if set, ok := known.refs(l.entry, at.Lane); ok {
 			out.AddSet(set)
 		}
@@ -248,13 +257,7 @@ func (x index) goneBesides(request ledger.Request, past bool) (ledger.Numbers, e
 	if len(others) == 0 {
 		return x.allNumbers(goneBucket)
 	}
-	gone := ledger.Numbers{}
-	return gone, x.eachRelease(func(r releaseRecord) error {
-		if r.takes() && !others[r.Request] {
-			gone.AddAll(r.numbers())
-		}
-		return nil
-	})
+	return x.numbersOfReleases(func(r releaseRecord) bool { return r.takes() && !others[r.Request] })
 }
 
 // counted returns the first so many numbers.

@@ -28,7 +28,12 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
 	known := false
-	now := s.cfg.Now()
+	now, seen := s.cfg.Now(), v.seen()
+	var numbers ledger.Numbers
+	judge := func(x index) (err error) {
+		numbers, err = v.releasable(x, c.Released(), now)
+		return err
+	}
 	err = v.read(func(x index) error {
 		rec, _, err := x.releaseOf(c.Released().CID())
 		if known = rec.Undone || rec.certified() && !rec.Refuted; err != nil || known {
@@ -40,8 +45,7 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 		if err := v.checkSeated(); err != nil {
 			return err
 		}
-		_, err = v.releasable(x, c.Released(), now)
-		return err
+		return judge(x)
 	})
 	if err != nil {
 		return err
@@ -54,9 +58,9 @@ func (s *Store) Release(vault ident.CID, certificate []byte) error {
 	if err := v.dirs.paidBy(by).write(v.dirs.releasePath(c.Released().CID()), certificate); err != nil {
 		return fmt.Errorf("keep release: %w", err)
 	}
-	return v.write(func(x index) error {
+	return v.changeJudged(seen, judge, func(x index) error {
 		x.paidBy(by)
-		return v.release(x, c, now)
+		return v.keepRelease(x, c, numbers, now)
 	})
 }
 

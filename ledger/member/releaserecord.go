@@ -226,17 +226,11 @@ func (x index) allNumbers(bucket string) (ledger.Numbers, error) {
 // recount makes both buckets again from all releases: after one was undone, what it
 // had closed may still be closed by another.
 func (x index) recount() error {
-	closing, gone := ledger.Numbers{}, ledger.Numbers{}
-	err := x.eachRelease(func(r releaseRecord) error {
-		if r.void() {
-			return nil
-		}
-		closing.AddAll(r.numbers())
-		if r.takes() {
-			gone.AddAll(r.numbers())
-		}
-		return nil
-	})
+	closing, err := x.numbersOfReleases(func(r releaseRecord) bool { return !r.void() })
+	if err != nil {
+		return err
+	}
+	gone, err := x.numbersOfReleases(func(r releaseRecord) bool { return !r.void() && r.takes() })
 	if err != nil {
 		return err
 	}
@@ -246,6 +240,25 @@ func (x index) recount() error {
 		}
 	}
 	return nil
+}
+
+// numbersOfReleases returns the numbers of the releases that count. They are joined once: release by
+// release, the time would grow with the square of their number.
+func (x index) numbersOfReleases(counts func(releaseRecord) bool) (ledger.Numbers, error) {
+	runs := map[ident.PublicKey][]ledger.Span{}
+	err := x.eachRelease(func(r releaseRecord) error {
+		if counts(r) {
+			for lane, spans := range r.numbers() {
+				runs[lane] = append(runs[lane], spans...)
+			}
+		}
+		return x.inTime()
+	})
+	n := ledger.Numbers{}
+	for lane, all := range runs {
+		n.Add(lane, ledger.Spans(nil).Union(all))
+	}
+	return n, err
 }
 
 // eachRelease calls f with the record of every release that is known here, until it

@@ -35,8 +35,11 @@ type Store struct {
 	keys   *keyring
 	room   room
 
-	mu     sync.RWMutex // guards vaults, and is held while one is accepted
-	vaults map[ident.CID]*vault
+	scanLimit time.Duration // the constant, but for tests
+
+	accepting sync.Mutex   // held while a vault is accepted or forgotten
+	mu        sync.RWMutex // guards vaults, which change only under accepting; every request needs it
+	vaults    map[ident.CID]*vault
 }
 
 const (
@@ -103,7 +106,7 @@ func openDatabase(cfg Config, path string) (*Store, error) {
 	if err != nil {
 		return nil, fmt.Errorf("open database: %w", err)
 	}
-	s := &Store{cfg: cfg, db: db, since: cfg.Now(), vaults: make(map[ident.CID]*vault)}
+	s := &Store{cfg: cfg, db: db, since: cfg.Now(), scanLimit: scanLimit, vaults: make(map[ident.CID]*vault)}
 	s.file, err = os.Stat(path)
 	if err == nil {
 		s.keys, err = openKeys(cfg.Dir, cfg.Log)

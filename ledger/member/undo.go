@@ -32,13 +32,22 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	}
 	v.releasing.Lock()
 	defer v.releasing.Unlock()
+	// This reads every snapshot of the request, so it stays out of the transaction that all vaults share.
+	// No release comes between: v.releasing is held.
+	err = v.read(func(x index) error {
+		_, err := v.undo(x, u, s.cfg.Now(), s.checkClock(), v.checkWhole)
+		return err
+	})
+	if err != nil {
+		return ident.Signed{}, err
+	}
 	var rec releaseRecord
 	var key ident.PrivateKey
 	var doubt error
 	err = v.changeForUndo(func(x index) error {
 		var err error
 		key, doubt = v.voteKey(), s.checkClock()
-		rec, err = v.undo(x, u, s.cfg.Now(), doubt)
+		rec, err = v.undo(x, u, s.cfg.Now(), doubt, func(index, releaseRecord) error { return nil })
 		return err
 	}, func(x index) error {
 		if len(undo.Object) > plainUndo {
@@ -62,7 +71,7 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 
 // undo decides, and returns the record with this member's word in it. In doubt of the clock the release is
 // only held back: others can cause that doubt, and end it when the trash time is over.
-func (v *vault) undo(x index, u ledger.Undo, now time.Time, doubt error) (releaseRecord, error) {
+func (v *vault) undo(x index, u ledger.Undo, now time.Time, doubt error, whole func(index, releaseRecord) error) (releaseRecord, error) {
 	ch := v.inForce()
 	if u.Charter != ch.CID() {
 		return releaseRecord{}, fmt.Errorf("%w: undo under %s", ledger.ErrCharter, u.Charter)
@@ -89,7 +98,7 @@ func (v *vault) undo(x index, u ledger.Undo, now time.Time, doubt error) (releas
 	if rec.Closed || doubt == nil && rec.Undo == 0 && rec.late(ledger.Millis(now)) {
 		return rec, fmt.Errorf("%w: release %s", ledger.ErrTooLate, u.Release)
 	}
-	if err := v.checkWhole(x, rec); err != nil {
+	if err := whole(x, rec); err != nil {
 		return rec, fmt.Errorf("release %s: the deleted snapshots are no longer complete: %w", u.Release, err)
 	}
 	// SPEC: In doubt it keeps an undo of a release that it has not recorded as permanent, reports state 3, and signs later.

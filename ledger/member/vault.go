@@ -32,8 +32,8 @@ type vault struct {
 
 	releasing sync.Mutex // held while requests, opinions, releases and confirmations are kept
 	repeats   repeats    // guarded by releasing
-	needing   sync.Mutex // guards needs
-	needs     needs
+	needing   sync.Mutex // held by a reader that works out needs
+	needs     atomic.Pointer[needs]
 	held      holdings // who holds what
 
 	followed sync.Map // lane -> entry: see noteFollowed
@@ -106,7 +106,7 @@ func (v *vault) in(tx *bolt.Tx, t *touched, f func(index) error) error {
 	if b == nil {
 		return fmt.Errorf("vault %s: %w", v.id, ErrUnknownVault)
 	}
-	return f(index{b, t})
+	return f(index{b: b, touched: t})
 }
 
 // write runs f in a transaction that is on the disk when write returns nil, unless f
