@@ -30,11 +30,13 @@ type Book struct {
 	Room  Room
 
 	flushing sync.Mutex // one transaction at a time
+	flushed  uint64     // the last flush that has succeeded; guarded by flushing
 
 	// Letting a shard go excludes entering it and promising to keep it.
 	letting sync.RWMutex
 
 	mu      sync.Mutex
+	flushes uint64                  // that have begun
 	pending map[store.Key]change    // not in a transaction yet
 	writing map[store.Key]change    // in the transaction that is being written
 	unsaved map[ident.CID]OwnerLane // the newest part of lanes that could not be saved

@@ -25,11 +25,18 @@ func (b *Book) FlushIfFull() error {
 }
 
 // Flush writes what is behind, in one transaction. What cannot be written stays
-// behind.
+// behind. Callers that wait share the next transaction, so none waits for more than two.
 func (b *Book) Flush() error {
+	b.mu.Lock()
+	before := b.flushes
+	b.mu.Unlock()
 	b.flushing.Lock()
 	defer b.flushing.Unlock()
+	if b.flushed > before {
+		return nil
+	}
 	b.mu.Lock()
+	b.flushes++
 	batch := b.pending
 	b.pending, b.writing = map[store.Key]change{}, batch
 	b.mu.Unlock()
@@ -41,6 +48,7 @@ func (b *Book) Flush() error {
 	defer b.mu.Unlock()
 	b.writing = nil
 	if err == nil {
+		b.flushed = b.flushes
 		return nil
 	}
 	maps.Copy(batch, b.pending) // what came meanwhile is newer

@@ -85,15 +85,14 @@ func (i *inventories) forget(empty func(vault ident.CID) bool) {
 	maps.DeleteFunc(i.vaults, func(v ident.CID, _ *[custody.Buckets]inventoryBucket) bool { return empty(v) })
 }
 
-// tally counts and digests one bucket of a vault.
-func (b *Book) tally(vault ident.CID, bucket int) (inventoryBucket, error) {
-	t := b.inventories.get(vault, bucket)
+// tally counts and digests one bucket of a vault. T is what was remembered of it before the last flush.
+func (b *Book) tally(vault ident.CID, bucket int, t inventoryBucket) (inventoryBucket, error) {
 	if t.known {
 		return t, nil
 	}
 	t = inventoryBucket{known: true, changes: t.changes}
 	var rows []byte
-	err := b.Walk(vault, bucket, shardrpc.Ref{}, func(row []byte, r Record) bool {
+	err := b.walk(vault, bucket, shardrpc.Ref{}, func(row []byte, r Record) bool {
 		t.shards, t.bytes = t.shards+1, t.bytes+r.Size
 		rows = append(rows, row...)
 		return true
@@ -109,8 +108,19 @@ func (b *Book) tally(vault ident.CID, bucket int) (inventoryBucket, error) {
 // Inventory is all that the book says is on the shelf of a vault.
 func (b *Book) Inventory(vault ident.CID) (custody.Digests, error) {
 	var d custody.Digests
+	var before [custody.Buckets]inventoryBucket
+	known := true
+	for i := range before {
+		before[i] = b.inventories.get(vault, i)
+		known = known && before[i].known
+	}
+	if !known {
+		if err := b.Flush(); err != nil {
+			return d, err
+		}
+	}
 	for i := range d.Buckets {
-		t, err := b.tally(vault, i)
+		t, err := b.tally(vault, i, before[i])
 		if err != nil {
 			return d, err
 		}
@@ -126,6 +136,11 @@ func (b *Book) Walk(vault ident.CID, bucket int, after shardrpc.Ref, f func(row 
 	if err := b.Flush(); err != nil {
 		return err
 	}
+	return b.walk(vault, bucket, after, f)
+}
+
+// walk is Walk for what is on the disk.
+func (b *Book) walk(vault ident.CID, bucket int, after shardrpc.Ref, f func(row []byte, r Record) bool) error {
 	first := ident.NewCID(ident.DagCBOR, [ident.HashSize]byte{byte(bucket)}).Bytes()
 	head := len(first) - ident.HashSize // of a CID, before its digest
 	prefix := append(vault.Bytes(), first[:head+1]...)

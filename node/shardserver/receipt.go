@@ -14,6 +14,10 @@ import (
 	"holdfast/store"
 )
 
+// promisedAtOnce is how many shards of a receipt are promised and looked for in one step. Meanwhile no shard
+// of any vault can leave, and all puts wait behind one that is to.
+const promisedAtOnce = 1024
+
 // Receipt implements shardrpc.Session. The promise is on disk, and the shards are
 // looked for once more, before it is signed.
 func (s *session) Receipt(ctx context.Context, nonce shardrpc.Nonce, refs []shardrpc.Ref) (signed ident.Signed, err error) {
@@ -44,10 +48,16 @@ func (s *session) Receipt(ctx context.Context, nonce shardrpc.Nonce, refs []shar
 		if err != nil {
 			return err
 		}
-		return p.Book.Promise(keys, now.Add(book.ReceiptHold), func() error {
-			r.Shards, err = s.name(ctx, p, refs)
-			return err
-		})
+		r.Shards = make([]ledger.ReceiptShard, 0, len(refs))
+		for at := 0; at < len(refs) && err == nil; at += promisedAtOnce {
+			end := min(at+promisedAtOnce, len(refs))
+			err = p.Book.Promise(keys[at:end], now.Add(book.ReceiptHold), func() error {
+				named, err := s.name(ctx, p, refs[at:end])
+				r.Shards = append(r.Shards, named...)
+				return err
+			})
+		}
+		return err
 	})
 	if err != nil {
 		return ident.Signed{}, err
