@@ -16,6 +16,7 @@ import (
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
 )
@@ -78,6 +79,13 @@ func (l *Server) confirm(ctx context.Context, vault ident.CID, pl ledgerrpc.Plac
 	if err != nil {
 		return false
 	}
+	err = rpc.Aside(ctx, func() { lost = l.askHolders(ctx, chain, claimed) })
+	return lost && err == nil
+}
+
+// askHolders is the part of confirm that waits.
+func (l *Server) askHolders(ctx context.Context, chain ledger.Chain, claimed map[ident.PublicKey][]shardrpc.Challenge) (lost bool) {
+	vault := chain.ID()
 	ctx, cancel := context.WithTimeout(ctx, lossLimit)
 	defer cancel()
 	for node, challenges := range claimed {

@@ -46,8 +46,12 @@ func (c *SegmentChecker) CheckCertified(ctx context.Context, p *volume.Stores, c
 		return err == nil && in.State == ledger.SegmentCertified || c.remembers(charter.ID(), s)
 	})
 	for some := range slices.Chunk(unsure, ledger.MaxStates) {
-		if err := c.ask(ctx, charter, some); err != nil {
+		var refused error
+		if err := rpc.Aside(ctx, func() { refused = c.ask(ctx, charter, some) }); err != nil {
 			return err
+		}
+		if refused != nil {
+			return refused
 		}
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"holdfast/node/policy"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"
+	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 )
 
@@ -55,8 +56,14 @@ var _ shardrpc.Backend = (*Server)(nil)
 func (s *Server) Open(ctx context.Context, peer ident.PublicKey, vault ident.CID, c shardrpc.Credential) (shardrpc.Session, error) {
 	v := &session{Server: s, vault: vault, peer: peer, signed: c.Charter, counts: new(atomic.Pointer[ledger.Grant])}
 	err := v.begin(ctx, c)
-	if c.Newest.Defined() && v.charter.CID() != c.Newest && s.Learner.charter(ctx, v) {
-		err = v.begin(ctx, c)
+	if c.Newest.Defined() && v.charter.CID() != c.Newest {
+		looked := false
+		if err := rpc.Aside(ctx, func() { looked = s.Learner.charter(ctx, v) }); err != nil {
+			return nil, err
+		}
+		if looked {
+			err = v.begin(ctx, c)
+		}
 	}
 	if err != nil {
 		return nil, err
@@ -170,7 +177,11 @@ func (s *Server) granted(ctx context.Context, charter ledger.Charter, peer ident
 		if _, ok := charter.MemberByNode(peer); ok {
 			return ledger.Grant{}, nil
 		}
-		if o := s.Operator(ctx, peer); !o.IsZero() && charter.Admits(o) {
+		var o ident.PublicKey
+		if err := rpc.Aside(ctx, func() { o = s.Operator(ctx, peer) }); err != nil {
+			return ledger.Grant{}, err
+		}
+		if !o.IsZero() && charter.Admits(o) {
 			return ledger.Grant{}, nil
 		}
 		return ledger.Grant{}, fmt.Errorf("%w: no grant", shardrpc.ErrForbidden)
@@ -253,7 +264,9 @@ func (s *session) repairs(ctx context.Context, p *volume.Stores, segments ...ide
 // use is Volume.Use for as long as the peer is allowed.
 func (s *session) use(ctx context.Context, f func(p *volume.Stores) error) error {
 	if !s.steward() && s.CheckDevices != nil {
-		s.CheckDevices(ctx, s.vault)
+		if err := rpc.Aside(ctx, func() { s.CheckDevices(ctx, s.vault) }); err != nil {
+			return err
+		}
 	}
 	return s.Volume.Use(ctx, func(p *volume.Stores) error {
 		if err := s.allowed(p); err != nil {

@@ -23,6 +23,7 @@ type Exchange struct {
 	verb     string   // of this request; Unknown until the protocol has understood it
 	arrived  time.Time
 	working  func() // gives back the turn of this request; nil if it has none
+	turns    *Turns // which that turn is of
 }
 
 // Unknown is the verb of a request that the protocol does not have.
@@ -38,6 +39,7 @@ func (g *Gate) Serve(ctx context.Context, s Stream, refusals Refusals, answer fu
 	stop := context.AfterFunc(ctx, s.Reset)
 	defer stop()
 	x := &Exchange{link: newLink(s, g.limits), gate: g, source: sourceOf(s)}
+	ctx = context.WithValue(ctx, exchangeKey{}, x)
 	for x.next(ctx, refusals, answer) {
 	}
 }

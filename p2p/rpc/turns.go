@@ -58,8 +58,25 @@ func (t *Turns) count(source string, n int) *queue {
 // Work waits for a turn, which the request keeps until its answer begins: a slow line holds none.
 func (x *Exchange) Work(ctx context.Context, t *Turns) (err error) {
 	x.endWork()
+	x.turns = t
 	x.working, err = t.Take(ctx, x)
 	return err
+}
+
+type exchangeKey struct{}
+
+// Aside runs f, which waits for other nodes, without the turn of the request that ctx belongs to, if it has
+// one: a silent node must not stop the whole subnet, nor two nodes wait for each other's turns. Only the
+// goroutine that serves the request may call it. The error is that of ctx, if it ends before the next turn.
+func Aside(ctx context.Context, f func()) error {
+	x, _ := ctx.Value(exchangeKey{}).(*Exchange)
+	if x == nil || x.working == nil {
+		f()
+		return nil
+	}
+	x.endWork()
+	f()
+	return x.Work(ctx, x.turns)
 }
 
 // endWork gives the request's turn back, if it has one.

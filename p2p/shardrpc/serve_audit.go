@@ -101,6 +101,9 @@ func (v *visit) inventory(ctx context.Context, x *rpc.Exchange, request []byte) 
 	if err := decode(request, &m); err != nil {
 		return err
 	}
+	if err := x.Work(ctx, v.lists); err != nil {
+		return err
+	}
 	inventory, err := v.session.Inventory(ctx, m.Nonce)
 	if err != nil {
 		return err
@@ -118,6 +121,9 @@ func (v *visit) bucket(ctx context.Context, x *rpc.Exchange, request []byte) err
 		return err
 	}
 	if err := x.Hold(int64(bucketBounds.Total)); err != nil {
+		return err
+	}
+	if err := x.Work(ctx, v.lists); err != nil {
 		return err
 	}
 	shards, more, err := v.session.InventoryBucket(ctx, byte(m.Bucket), after)

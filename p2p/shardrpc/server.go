@@ -10,12 +10,18 @@ import (
 	"holdfast/p2p/rpc"
 )
 
+// A short request can have a node verify a chain of charters, or look for thousands of shards. Such requests take
+// turns. Sessions have their own, so that a restore waits for no receipt. Rows are paid for byte by byte, and take none.
+//
+// SPEC: A holder opens eight sessions of one subnet at once
+const workOfOne = 8
+
 // Serve answers the streams that peers open. It returns at once; the registrar ends
 // the serving.
 func Serve(r rpc.Registrar, b Backend, l Limits) {
-	gate := rpc.NewGate(l)
+	gate, opens, lists := rpc.NewGate(l), rpc.NewTurns(workOfOne), rpc.NewTurns(workOfOne)
 	r.Handle(Protocol, func(ctx context.Context, s rpc.Stream) {
-		v := &visit{backend: b}
+		v := &visit{backend: b, opens: opens, lists: lists}
 		gate.Serve(ctx, s, refusals, v.answer)
 	})
 }
@@ -24,6 +30,8 @@ func Serve(r rpc.Registrar, b Backend, l Limits) {
 type visit struct {
 	backend Backend
 	session Session
+
+	opens, lists *rpc.Turns // of the whole server
 }
 
 // answer serves one request.
@@ -77,6 +85,9 @@ func (v *visit) auth(ctx context.Context, x *rpc.Exchange, request []byte) error
 	}
 	parts, err := x.Parts()
 	if err != nil {
+		return err
+	}
+	if err := x.Work(ctx, v.opens); err != nil {
 		return err
 	}
 	credential, err := m.credential(parts)
@@ -158,6 +169,9 @@ func (v *visit) has(ctx context.Context, x *rpc.Exchange, request []byte) error 
 	if err != nil {
 		return err
 	}
+	if err := x.Work(ctx, v.lists); err != nil {
+		return err
+	}
 	has, err := v.session.Has(ctx, refs)
 	if err != nil {
 		return err
@@ -181,6 +195,9 @@ func (v *visit) receipt(ctx context.Context, x *rpc.Exchange, request []byte) er
 	}
 	refs, err := readRefs(x, refsBounds, m.Parts)
 	if err != nil {
+		return err
+	}
+	if err := x.Work(ctx, v.lists); err != nil {
 		return err
 	}
 	receipt, err := v.session.Receipt(ctx, m.Nonce, refs)
