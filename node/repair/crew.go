@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"math/rand/v2"
+	"slices"
 	"sync"
 	"time"
 
@@ -74,6 +76,9 @@ const atOnce = 16
 // slowPart is what part of the limit makes a job a slow one.
 const slowPart = 10
 
+// patientFactor is how many times the limit a patient crew waits for the rows of a job.
+const patientFactor = 36
+
 // Crew rebuilds and moves shards. It is safe for concurrent use.
 type Crew struct {
 	Config
@@ -82,7 +87,7 @@ type Crew struct {
 	slots  chan struct{}
 	rows   buffers
 
-	patient bool // it gives up no rows that take longer than Limit
+	patient bool // it waits much longer for rows than Limit
 
 	mu     sync.Mutex
 	coders map[erasure.Code]*erasure.Coder
@@ -99,8 +104,8 @@ func NewCrew(c Config) *Crew {
 	}
 }
 
-// Beside returns a crew for jobs that others cannot wait for: it has as much time as they
-// take, and memory of its own. Both together keep to the rate.
+// Beside returns a crew for jobs that others cannot wait for: it has much more
+// time, and memory of its own. Both together keep to the rate.
 func (c *Crew) Beside() *Crew {
 	other := NewCrew(c.Config)
 	other.budget, other.patient = c.budget, true
@@ -114,6 +119,7 @@ func (c *Crew) Work(ctx context.Context, jobs []Job, soon <-chan struct{}) {
 	clerk := newClerk(c)
 	var all sync.WaitGroup
 	for _, j := range jobs {
+		j.Task = j.within(c.Memory)
 		release, err := c.begin(ctx, j, soon)
 		if err != nil {
 			break
@@ -167,6 +173,19 @@ func (t Task) footprint() int64 {
 	return int64(rows) * t.Segment.RowSize
 }
 
+// within returns a task with as many of its rows as fit into memory, one at least. The others are left
+// to later plans. They are drawn, so that no row that always fails keeps the others back.
+//
+// SPEC: rebuilds it within 80 MiB of memory
+func (t Task) within(memory int64) Task {
+	for len(t.To) > 1 && t.footprint() > memory {
+		left := t.To[rand.IntN(len(t.To))].Row
+		t.To = slices.DeleteFunc(slices.Clone(t.To), func(p Place) bool { return p.Row == left })
+		t.Unread = slices.DeleteFunc(slices.Clone(t.Unread), func(row int) bool { return row == left })
+	}
+	return t
+}
+
 // do works on one job until its rows are with their new holders; the clerk sees to
 // their receipts, and reports.
 func (c *Crew) do(ctx context.Context, j Job, clerk *clerk) {
@@ -181,13 +200,21 @@ func (c *Crew) do(ctx context.Context, j Job, clerk *clerk) {
 func (c *Crew) isSlow(took time.Duration) bool { return c.Limit > 0 && took >= c.Limit/slowPart }
 
 // limited returns a context that ends when others cannot wait any longer. It has no deadline:
-// a holder that is given up then has not failed. Who is patient goes on.
+// a holder that is given up then has not failed. Who is patient goes on for much longer, and then
+// holds it against the new holder that it waits for: no other crew would try that one.
 func (c *Crew) limited(ctx context.Context, patient bool) (limited context.Context, stop func()) {
 	limited, cancel := context.WithCancelCause(ctx)
-	if c.Limit <= 0 || patient {
+	if c.Limit <= 0 {
 		return limited, func() { cancel(nil) }
 	}
-	timer := time.AfterFunc(c.Limit, func() { cancel(fmt.Errorf("%w: %v", ErrSlow, c.Limit)) })
+	limit, cause := c.Limit, fmt.Errorf("%w: %v", ErrSlow, c.Limit)
+	if patient {
+		limit, cause = patientFactor*c.Limit, nil
+		if c.Rate > 0 {
+			limit += time.Duration(2*c.Memory/c.Rate) * time.Second // waits for its own budget
+		}
+	}
+	timer := time.AfterFunc(limit, func() { cancel(cause) })
 	return limited, func() {
 		timer.Stop()
 		cancel(nil)

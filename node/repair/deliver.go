@@ -45,15 +45,17 @@ func (c *Crew) deliver(ctx context.Context, j Job) ([]Place, error) {
 }
 
 // there tells the rows that their new holders have and prove from those that are to be
-// brought.
+// brought. A holder that takes long over it is sent the row, so that it uses up no other row's time.
 func (c *Crew) there(ctx context.Context, j Job, d erasure.Descriptor) (arrived, todo []Place) {
 	for _, to := range j.To {
-		has, err := j.Holder(to.Node).Has(ctx, []shardrpc.Ref{{Segment: j.Segment.CID, Index: to.Row}})
-		if err == nil && len(has) == 1 && has[0] && c.proveKept(ctx, j, d, to) == nil {
+		limited, stop := c.limited(ctx, false)
+		has, err := j.Holder(to.Node).Has(limited, []shardrpc.Ref{{Segment: j.Segment.CID, Index: to.Row}})
+		if err == nil && len(has) == 1 && has[0] && c.proveKept(limited, j, d, to) == nil {
 			arrived = append(arrived, to)
 		} else {
 			todo = append(todo, to)
 		}
+		stop()
 	}
 	return arrived, todo
 }

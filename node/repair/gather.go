@@ -16,6 +16,10 @@ import (
 // hedgeAfter is how long nothing may come before one more holder is asked.
 const hedgeAfter = 3 * time.Second
 
+// extraSources is how many more than 2k rows are asked for at once, if they fit into memory. That is all
+// of a usual code; an invented vault may have hundreds of slow sources.
+const extraSources = 4
+
 // fetched is a row that was asked for.
 type fetched struct {
 	row  int
@@ -32,6 +36,7 @@ func (c *Crew) gather(ctx context.Context, j Job, d erasure.Descriptor, rows [][
 	k, left := d.Code().K, c.order(j)
 	came := make(chan fetched)
 	asked, have := 0, 0
+	most := k + int(max(min(c.Memory/d.RowSize(), int64(k+extraSources)), 1))
 	var waiting atomic.Int32 // for this crew's own budget: no holder is slow by that
 	var failed error
 	ask := func() {
@@ -75,7 +80,7 @@ func (c *Crew) gather(ctx context.Context, j Job, d erasure.Descriptor, rows [][
 			}
 			slow.Reset(hedgeAfter)
 		case <-slow.C:
-			if waiting.Load() == 0 {
+			if waiting.Load() == 0 && asked+have < most {
 				ask()
 			}
 			slow.Reset(hedgeAfter)

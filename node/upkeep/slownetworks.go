@@ -15,8 +15,8 @@ import (
 // This file holds the rule that slow nodes of one vault hold up no other network's repairs.
 //
 // SPEC: a repair has five minutes. If it takes half a minute, what its network has brought is
-// repaired beside the others for as long as a silent holder is waited for, with as much time
-// as it takes; those first that have held others up the longest time ago. Coming first for half an
+// repaired beside the others for as long as a silent holder is waited for, with three
+// hours each; those first that have held others up the longest time ago. Coming first for half an
 // hour holds them up too: repairs that are just not slow could fill every shift.
 
 const (

@@ -1,12 +1,14 @@
 package upkeep
 
 import (
+	"bytes"
 	"context"
 	"slices"
 	"strings"
 	"testing"
 	"time"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
@@ -161,5 +163,44 @@ func TestQuickRepairsDoNotKeepTheSlowCrew(t *testing.T) {
 	}
 	if order != "SSvSSv" {
 		t.Errorf("in two hours the stranger and the vault have the shifts %s", order)
+	}
+}
+
+// Anybody can have a member keep a vault with a segment of 1 GiB under a code of 1/255, and leave most
+// of its shards unplaced. Rebuilding even one takes more memory than a small node has.
+func TestHugeSegmentsFillNoMemory(t *testing.T) {
+	t.Parallel()
+	b, w, _ := newSteward(t)
+	device := ledgertest.Key("device")
+	owner, lane := b.Vault.OwnerLane(), b.Vault.Lane(device)
+	c := lane.Commit("huge", 0)
+	d := erasure.Descriptor{V: 1, K: 1, N: erasure.MaxShards, Size: erasure.MaxSegment}
+	rows := bytes.Repeat([]byte{ledger.Nowhere}, erasure.MaxShards)
+	for i := range c.Holders {
+		rows[i] = byte(i)
+	}
+	d.Shards = slices.Repeat([]ident.CID{ident.SumRaw(nil)}, erasure.MaxShards)
+	c.Body.Segments = []ledger.NewSegment{{Descriptor: d.Encode(), Placement: rows}}
+	c.Refs = lane.Set.With(device.Public(), ident.CID{}, ledger.Spans{{Count: 1}}).Full()
+	c.Promise(lane)
+	for _, step := range []ledgertest.Step{owner.Enrol(b.Vault.Grant(device, ledger.Full)), lane.Finish(c)} {
+		link, err := b.Vault.Link(step).Encode()
+		must(t, err)
+		must(t, b.Ledgers.Adopt(t.Context(), b.Vault.ID(), link, step.Body))
+	}
+	w.Rules.turn = 0
+	_, err := w.plan(t.Context())
+	must(t, err)
+	b.Clock.Advance(3 * time.Hour)
+	jobs, err := w.plan(t.Context())
+	must(t, err)
+	if len(jobs) != 1 {
+		t.Fatalf("%d jobs", len(jobs))
+	}
+	for _, listed := range []bool{false, true} {
+		b.Volume.Allowed = func(ident.CID) (int64, bool) { return 0, listed }
+		if _, err := jobs[0].Descriptor(t.Context(), jobs[0].Segment.CID); (err == nil) != listed {
+			t.Errorf("%d rows of 1 GiB, listed %v: %v", len(jobs[0].To), listed, err)
+		}
 	}
 }

@@ -228,7 +228,7 @@ func (w *Steward) report(r repair.Result) {
 		log.Debug("repaired", "rows", r.Rows, "moved", r.Move)
 	case errors.Is(r.Err, repair.ErrIllCoded):
 		w.recordIllCoded(context.Background(), at)
-	case errors.Is(r.Err, context.Canceled):
+	case errors.Is(r.Err, context.Canceled) && !r.Slow:
 	case errors.Is(r.Err, repair.ErrSlow):
 		log.Info("the nodes of a vault are slow: it is repaired separately")
 	default:

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"sync/atomic"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/member"
@@ -58,7 +59,24 @@ func (v *repairVault) Descriptor(ctx context.Context, segment ident.CID) (descri
 		}
 		return err
 	})
+	if err == nil && !v.Volume.Listed(v.chain.ID()) {
+		err = checkSize(descriptor)
+	}
 	return descriptor, err
+}
+
+// mostUnlisted is how much memory the repair of one row may take in a vault that anybody may have invented.
+const mostUnlisted = 2 * repair.DefaultMemory
+
+// checkSize refuses a segment of an unlisted vault that is far larger than any that a backup writes.
+//
+// SPEC: If one shard needs over 160 MiB, only members that list the vault repair it.
+func checkSize(descriptor []byte) error {
+	d, err := erasure.ParseDescriptor(descriptor)
+	if err == nil && int64(d.K+1)*d.RowSize() > mostUnlisted {
+		return fmt.Errorf("a segment of %d bytes takes too much memory; list the vault in node.toml to repair it", d.Size)
+	}
+	return err
 }
 
 // Holder implements repair.Vault. Callers share the session on this node's own shelf.
