@@ -13,6 +13,9 @@ func checkSnapshot(v View, p Proposal, e Entry, eff Effect, b SnapshotBody, now 
 	if err := checkNew(v, p, e, eff.Segments); err != nil {
 		return err
 	}
+	if err := checkCodes(v, p, e, eff.Segments); err != nil {
+		return err
+	}
 	ch := v.Charter()
 	verify := VerifyNodeCertificate
 	if m, ok := v.(CertificateView); ok {
@@ -56,6 +59,28 @@ func checkNew(v View, p Proposal, e Entry, segments []Segment) error {
 	for _, s := range segments {
 		if v.Introduced(s.CID) {
 			return fmt.Errorf("segment %s: %w", s.CID, ErrIntroduced)
+		}
+	}
+	return nil
+}
+
+// checkCodes keeps a device from choosing its own code. Stewards build the shards that a commit leaves
+// out, and charge them to the vault: under a code of 1/255, a hundred times the device's quota.
+//
+// SPEC: Each segment has the code of a charter of the vault (33).
+func checkCodes(v View, p Proposal, e Entry, segments []Segment) error {
+	if p.bound == e.CID() {
+		return nil
+	}
+	codes := map[Code]bool{v.Charter().Code: true}
+	if s, ok := v.(SuccessionView); ok { // a backup may have begun under an earlier charter
+		for _, step := range s.Chain().steps {
+			codes[step.charter.Code] = true
+		}
+	}
+	for _, s := range segments {
+		if code := s.Descriptor.Code(); !codes[Code(code)] {
+			return fmt.Errorf("segment %s: %w: the vault does not use the code %v", s.CID, ErrPlacement, code)
 		}
 	}
 	return nil
