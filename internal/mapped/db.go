@@ -17,6 +17,7 @@ import (
 type DB struct {
 	*bbolt.DB
 	file    *os.File
+	ahead   bool       // see OpenAhead
 	writing sync.Mutex // who waits for bbolt's own lock waits for ever once the database has failed
 	flushes atomic.Pointer[flush]
 
@@ -61,6 +62,9 @@ func (db *DB) Update(f func(tx *bbolt.Tx) error) error {
 		}
 	}()
 	err := db.guard(db.DB.Update, func(tx *bbolt.Tx) error {
+		if db.ahead {
+			db.AllocSize = growth(tx.Size())
+		}
 		err := f(tx)
 		if err == nil {
 			this = &flush{tx.ID(), make(chan struct{})}

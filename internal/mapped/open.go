@@ -74,7 +74,7 @@ func look(path string, options bbolt.Options, all bool) (err error) {
 	if err := readStart(path); err != nil {
 		return err // bbolt would panic, and its mapping stay
 	}
-	options.ReadOnly = true
+	options.ReadOnly, options.InitialMmapSize = true, 0
 	db, err := bbolt.Open(path, 0o600, &options)
 	if err != nil {
 		return err

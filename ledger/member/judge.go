@@ -61,22 +61,28 @@ func (v *vault) passed(x index, c ledger.Case, now time.Time) error {
 
 // terms returns the strictest terms since the first of a request's targets.
 func (v *vault) terms(x index, r ledger.Request) (ledger.Terms, error) {
-	charters := []ledger.Charter{v.inForce()}
-	seen := map[ident.CID]bool{}
+	first := v.inForce()
 	for _, target := range r.Targets {
 		rec, ok, err := x.certified(target)
-		if err != nil {
+		if err = errors.Join(err, x.inTime()); err != nil {
 			return ledger.Terms{}, err
 		}
 		if !ok {
 			continue
 		}
-		if e, err := rec.parsed(); err == nil && !seen[e.Charter] {
-			seen[e.Charter] = true
-			charters = append(charters, v.chartersSince(e.Charter)...)
+		e, err := rec.parsed()
+		if err != nil {
+			continue
+		}
+		under, known := v.chain().At(e.Charter)
+		if !known {
+			under = v.chain().First()
+		}
+		if under.Number < first.Number {
+			first = under
 		}
 	}
-	return ledger.Strictest(charters...), nil
+	return ledger.Strictest(v.chartersSince(first.CID())...), nil
 }
 
 // parsed returns the entry of a record. It was verified when it came.
@@ -174,7 +180,7 @@ func (v *vault) countNewer(x index, r ledger.Request, entries []ledger.Entry, ou
 				clear(counts)
 			}
 			id, rec, err := x.atHeight(lane, height)
-			if err != nil {
+			if err = errors.Join(err, x.inTime()); err != nil {
 				return err
 			}
 			open, err := v.mayBeReplaced(x, rec)

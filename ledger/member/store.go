@@ -102,7 +102,7 @@ func prepare(dir string) error {
 }
 
 func openDatabase(cfg Config, path string) (*Store, error) {
-	db, err := mapped.Open(path, bolt.Options{Timeout: openTimeout, FreelistType: bolt.FreelistMapType})
+	db, err := mapped.OpenAhead(path, bolt.Options{Timeout: openTimeout, FreelistType: bolt.FreelistMapType})
 	if err != nil {
 		return nil, fmt.Errorf("open database: %w", err)
 	}
