@@ -153,7 +153,7 @@ func (c *Crew) begin(ctx context.Context, j Job, soon <-chan struct{}) (release 
 		return nil, ctx.Err()
 	}
 	size := min(j.footprint(), c.Memory)
-	if err := c.memory.Acquire(ctx, size); err != nil {
+	if err := c.acquire(ctx, size, soon); err != nil {
 		<-c.slots
 		return nil, err
 	}
@@ -161,6 +161,22 @@ func (c *Crew) begin(ctx context.Context, j Job, soon <-chan struct{}) (release 
 		c.memory.Release(size)
 		<-c.slots
 	}, nil
+}
+
+// acquire waits for memory, until soon is over.
+func (c *Crew) acquire(ctx context.Context, size int64, soon <-chan struct{}) error {
+	ctx, cancel := context.WithCancel(ctx)
+	var watch sync.WaitGroup
+	defer watch.Wait()
+	defer cancel()
+	watch.Go(func() {
+		select {
+		case <-soon:
+			cancel()
+		case <-ctx.Done():
+		}
+	})
+	return c.memory.Acquire(ctx, size)
 }
 
 // footprint is how many bytes of rows a task holds at once: k to rebuild from, and those

@@ -110,3 +110,19 @@ func TestSlowReceiptsBlockNoRepair(t *testing.T) {
 		})
 	}
 }
+
+// A job that still waits for memory when the shift ends is left to the next plan.
+func TestNoJobBeginsAfterItsShift(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, 8)
+		config := s.crew().Config
+		config.Memory = 1
+		s.net.Nodes[7].Delay(time.Minute)
+		soon, cancel := context.WithTimeout(t.Context(), 30*time.Second)
+		defer cancel()
+		jobs := []Job{s.job(s.segment(1, 2), map[int]int{2: 7}), s.job(s.segment(2, 2), map[int]int{2: 6})}
+		if NewCrew(config).Work(t.Context(), jobs, soon.Done()); len(s.results) != 1 {
+			t.Errorf("%d jobs were begun", len(s.results))
+		}
+	})
+}

@@ -31,7 +31,8 @@ type operatorIn struct {
 type operatorPause struct {
 	since  time.Time
 	length time.Duration
-	slow   bool // another job has failed slowly since, or has kept the crew busy
+	slow   bool      // another job has failed slowly since, or has kept the crew busy
+	held   time.Time // it is passed over until then at least, since its vault waits for its turn
 }
 
 // pauseOperator begins a pause for the operator of a node, unless one is running. The caller holds
@@ -70,26 +71,30 @@ func (w *Steward) pauseTime(vault ident.CID) time.Time {
 	return now
 }
 
-// endShift adjusts the pauses of the vaults that have waited for the slow crew, if that took long.
-func (w *Steward) endShift() {
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	took := w.Now().Sub(w.slowWork.began)
+// prolongPauses adjusts the pauses of the vaults that have waited long for the slow crew, or are going
+// to: the operator that has failed would else be the first again in their next shift. The caller holds the lock.
+func (w *Steward) prolongPauses(from map[ident.CID]string) {
+	now := w.Now()
+	took := now.Sub(w.slowWork.began)
 	for at, p := range w.operatorPause {
-		if took >= longShift && w.slowWork.waiting[at.vault] {
-			p.since, p.slow = p.since.Add(max(took-slowTurn, 0)), true
-			w.operatorPause[at] = p
+		if took < longShift || !w.slowWork.waiting[at.vault] {
+			continue
 		}
+		stood := max(took-slowTurn, 0)
+		p.since, p.held, p.slow = p.since.Add(stood), p.held.Add(stood), true
+		if turn := w.slowWork.slow[from[at.vault]].turn; turn.After(now) && p.within(now, p.length) {
+			p.held = turn.Add(p.length / 2)
+		}
+		w.operatorPause[at] = p
 	}
-	w.slowWork.waiting = nil
 }
 
 // operatorPaused reports whether all nodes of an operator are passed over.
 func (w *Steward) operatorPaused(at operatorIn) bool {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	p := w.operatorPause[at]
-	return p.within(w.pauseTime(at.vault), p.length/2)
+	p, now := w.operatorPause[at], w.pauseTime(at.vault)
+	return p.within(now, p.length/2) || p.within(now, p.held.Sub(p.since))
 }
 
 func (p operatorPause) within(now time.Time, d time.Duration) bool {

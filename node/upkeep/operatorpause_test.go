@@ -244,6 +244,34 @@ func TestBusyCrewOutlastsNoPause(t *testing.T) {
 	t.Error("the failed holder is chosen in every shift")
 }
 
+// A new holder fails after hours, so that its vault lets another network have as long. The shard
+// would go to the same holder at the vault's next turn.
+func TestWaitForATurnOutlastsNoPause(t *testing.T) {
+	t.Parallel()
+	x := newTurns(t)
+	w, j := x.steward, x.jobFor(t, x.lost[0])
+	liar, stranger := j.To[0].Node, ledgertest.NewVault("stranger", 1)
+	must(t, x.Stores().Book.SetSource(stranger.ID(), "198.51.100.0/24"))
+	jobs := []repair.Job{{Vault: staged{j.Vault, func() {
+		x.Clock.Advance(3 * time.Hour)
+		w.report(repair.Result{Job: j, Slow: true, Err: &repair.TargetError{Node: liar, Err: shardrpc.ErrFull}})
+	}}}, {Vault: tried{charter: stranger.Charter}}}
+	w.report(repair.Result{Job: jobs[0], Slow: true})
+	w.report(repair.Result{Job: jobs[1], Slow: true})
+	clear(w.segmentBackoff)
+	w.segmentBackoff[segmentOf{vault: stranger.ID()}] = x.Clock.Now().Add(time.Minute)
+	w.apart(t.Context(), jobs)
+	must(t, w.workSlow(t.Context()))
+	x.Clock.Advance(3 * time.Hour)
+	at := operatorIn{x.Vault.ID(), x.memberAt(liar).Operator.Public()}
+	if !w.operatorPaused(at) {
+		t.Error("the failed holder comes first again")
+	}
+	if x.Clock.Advance(time.Hour); w.operatorPaused(at) {
+		t.Error("it is never tried again")
+	}
+}
+
 // refusing is a ledger that takes no placement.
 type refusing struct{ why error }
 

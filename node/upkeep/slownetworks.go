@@ -16,8 +16,8 @@ import (
 //
 // SPEC: a repair has five minutes. If it takes half a minute, what its network has brought is
 // repaired beside the others for as long as a silent holder is waited for, with three
-// hours each; those first that have held others up the longest time ago. Coming first for half an
-// hour holds them up too: repairs that are just not slow could fill every shift.
+// hours each. A network that has used that crew for some time lets each of the others have as long,
+// also if its repairs were just not slow: those could fill every shift.
 
 const (
 	jobLimit = 5 * time.Minute
@@ -28,9 +28,8 @@ const (
 
 // slowNetwork is a network whose repairs have been slow.
 type slowNetwork struct {
-	until  time.Time // it counts as slow
-	heldUp time.Time // when it last held others up
-	first  time.Time // when it first began a shift after that; zero if it has not
+	until time.Time // it counts as slow
+	turn  time.Time // before then it gets a shift only if no other's is earlier
 }
 
 // slowWork is what a steward does beside its other work. The steward's lock guards all but crew and loop.
@@ -38,10 +37,12 @@ type slowWork struct {
 	crew *repair.Crew
 	loop *bg.Loop
 	slow map[string]slowNetwork
-	jobs []repair.Job // of the newest plan
+	jobs []repair.Job         // of the newest plan
+	from map[ident.CID]string // the networks that have brought their vaults
 
-	began   time.Time          // the shift that is running
-	waiting map[ident.CID]bool // the vaults that had jobs then and are still slow; nil between shifts
+	began   time.Time               // the shift that is running
+	waiting map[ident.CID]bool      // the vaults that had jobs then and are still slow; nil between shifts
+	ended   map[ident.CID]time.Time // when the last job of a vault has ended in it
 }
 
 // RunSlow repairs the vaults of slow networks until ctx ends. It runs beside Run.
@@ -56,8 +57,15 @@ func (w *Steward) isSlow(ctx context.Context, vault ident.CID) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for from := range groups {
-		w.slowWork.slow[from] = slowNetwork{until: w.Now().Add(w.Rules.After), heldUp: w.Now()}
+		w.slowWork.slow[from] = slowNetwork{until: w.Now().Add(w.Rules.After), turn: later(w.slowWork.slow[from].turn, w.Now())}
 	}
+}
+
+func later(a, b time.Time) time.Time {
+	if a.After(b) {
+		return a
+	}
+	return b
 }
 
 // apart hands the jobs of slow networks over to the crew for them, and returns the others, of
@@ -69,12 +77,12 @@ func (w *Steward) apart(ctx context.Context, jobs []repair.Job) (others []repair
 	now := w.Now()
 	maps.DeleteFunc(w.slowWork.slow, func(_ string, n slowNetwork) bool { return !now.Before(n.until) })
 	for name, n := range w.slowWork.slow {
-		if !n.first.IsZero() && now.Sub(n.first) >= slowTurn {
-			w.slowWork.slow[name] = slowNetwork{until: n.until, heldUp: now}
+		if last := now.Add(w.Rules.After); n.turn.After(last) { // among very many networks, or by a wrong clock
+			w.slowWork.slow[name] = slowNetwork{until: n.until, turn: last}
 		}
 	}
 	network := func(j repair.Job) slowNetwork { return w.slowWork.slow[from[j.Charter().ID()]] }
-	w.slowWork.jobs = nil
+	w.slowWork.jobs, w.slowWork.from = nil, from
 	for _, j := range jobs {
 		if !network(j).until.IsZero() {
 			w.slowWork.jobs = append(w.slowWork.jobs, j)
@@ -83,7 +91,6 @@ func (w *Steward) apart(ctx context.Context, jobs []repair.Job) (others []repair
 			delete(w.slowWork.waiting, j.Charter().ID())
 		}
 	}
-	slices.SortStableFunc(w.slowWork.jobs, func(a, b repair.Job) int { return network(a).heldUp.Compare(network(b).heldUp) })
 	if len(w.slowWork.jobs) > 0 {
 		w.slowWork.loop.Trigger()
 	}
@@ -144,35 +151,62 @@ func inTurn(jobs []repair.Job, from map[ident.CID]string) (out []repair.Job) {
 // a job for a new holder that has failed since the plan was made.
 func (w *Steward) workSlow(ctx context.Context) error {
 	w.mu.Lock()
-	jobs := w.slowWork.jobs
+	jobs, from := w.slowWork.jobs, w.slowWork.from
 	w.slowWork.jobs = nil
 	w.slowWork.began, w.slowWork.waiting = w.Now(), map[ident.CID]bool{}
+	w.slowWork.ended = map[ident.CID]time.Time{}
+	networks := map[string]bool{}
 	for _, j := range jobs {
-		w.slowWork.waiting[j.Charter().ID()] = true
+		w.slowWork.waiting[j.Charter().ID()], networks[from[j.Charter().ID()]] = true, true
 	}
+	jobs = w.due(jobs, from)
 	w.mu.Unlock()
-	defer w.endShift()
+	defer w.endShift(from, len(networks))
 	jobs = slices.DeleteFunc(jobs, func(j repair.Job) bool {
 		vault := j.Charter().ID()
 		failed := func(to repair.Place) bool { return w.targetBackedOff(target{vault, to.Node}) }
 		return w.segmentBackedOff(segmentOf{vault, j.Segment.CID}) || slices.ContainsFunc(j.To, failed)
 	})
 	if len(jobs) > 0 {
-		w.comesFirst(ctx, jobs[0].Charter().ID())
 		w.work(ctx, w.slowWork.crew, jobs)
 	}
 	return nil
 }
 
-// comesFirst notes that a shift of the slow crew begins with a vault.
-func (w *Steward) comesFirst(ctx context.Context, vault ident.CID) {
-	groups, _ := w.networks.Group(ctx, []ident.CID{vault}) // none while the volume is paused
+// due returns the jobs of the network whose turn is first, and then of those whose turns have come. Any
+// other could begin a job of hours just because the first has few. The caller holds the lock.
+func (w *Steward) due(jobs []repair.Job, from map[ident.CID]string) []repair.Job {
+	if len(jobs) == 0 {
+		return nil
+	}
+	turn := func(j repair.Job) time.Time { return w.slowWork.slow[from[j.Charter().ID()]].turn }
+	slices.SortStableFunc(jobs, func(a, b repair.Job) int { return turn(a).Compare(turn(b)) })
+	last := later(turn(jobs[0]), w.Now())
+	return slices.DeleteFunc(jobs, func(j repair.Job) bool { return turn(j).After(last) })
+}
+
+// reportSlow is report for the slow crew.
+func (w *Steward) reportSlow(r repair.Result) {
+	w.report(r)
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for from := range groups {
-		if n, slow := w.slowWork.slow[from]; slow && n.first.IsZero() {
-			n.first = w.Now()
-			w.slowWork.slow[from] = n
+	w.slowWork.ended[r.Charter().ID()] = w.Now()
+}
+
+// endShift puts off the turns of those that have used a shift, for which so many networks had jobs. Turns
+// are times, not sums: ever new networks, which have used nothing, would come before all others.
+//
+// SPEC: There a subnet that has used some time lets each of the others have as long, up to the grace in all.
+func (w *Steward) endShift(from map[ident.CID]string, networks int) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s := &w.slowWork
+	for vault, at := range s.ended {
+		if n, slow := s.slow[from[vault]]; slow {
+			n.turn = later(n.turn, s.began.Add(time.Duration(networks)*at.Sub(s.began)))
+			s.slow[from[vault]] = n
 		}
 	}
+	w.prolongPauses(from)
+	s.waiting = nil
 }

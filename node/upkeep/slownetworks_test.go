@@ -3,6 +3,7 @@ package upkeep
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"slices"
 	"strings"
 	"testing"
@@ -77,7 +78,7 @@ func TestSlowRepairsHoldUpNoOthers(t *testing.T) {
 	w.report(repair.Result{Job: jobs[2], Slow: true})
 	b.Clock.Advance(time.Second)
 	w.report(repair.Result{Job: jobs[0], Slow: true}) // once more
-	if got := first(jobs); len(got) != 1 || w.slowWork.jobs[0].Segment.CID != jobs[2].Segment.CID {
+	if got := first(jobs); len(got) != 1 || w.due(w.slowWork.jobs, w.slowWork.from)[0].Segment.CID != jobs[2].Segment.CID {
 		t.Error("whoever holds others up again and again comes first")
 	}
 	b.Clock.Advance(w.Rules.After + time.Second)
@@ -133,36 +134,71 @@ func TestNetworksHaveTheirTurns(t *testing.T) {
 	}
 }
 
+// timed is a vault whose repairs take some time of a bench's clock.
+type timed struct {
+	repair.Vault
+	charter ledger.Charter
+	run     func()
+}
+
+func (v timed) Charter() ledger.Charter { return v.charter }
+
+func (v timed) Descriptor(context.Context, ident.CID) ([]byte, error) {
+	v.run()
+	return nil, members.ErrSilent
+}
+
+// slowShares returns how long the slow crew works for each of some networks in a span, if all have jobs
+// that take so long, and each shift has room for one.
+func slowShares(t *testing.T, span time.Duration, takes ...time.Duration) []time.Duration {
+	b, w, _ := newSteward(t)
+	used, begun := make([]time.Duration, len(takes)), false
+	var jobs []repair.Job
+	var plan func()
+	for i, d := range takes {
+		from := fmt.Sprintf("192.0.%d.0/24", i)
+		v := ledgertest.NewVault(from, 1)
+		must(t, b.Stores().Book.SetSource(v.ID(), from))
+		jobs = append(jobs, repair.Job{Vault: timed{charter: v.Charter, run: func() {
+			begun, used[i] = true, used[i]+d
+			b.Clock.Advance(d)
+			plan() // the next shift has a plan from this one's time
+		}}})
+		w.report(repair.Result{Job: jobs[i], Slow: true})
+		b.Clock.Advance(time.Second)
+	}
+	plan = func() { w.apart(t.Context(), jobs) }
+	plan()
+	for end := b.Clock.Now().Add(span); b.Clock.Now().Before(end); {
+		begun = false
+		clear(w.segmentBackoff)
+		first := w.due(slices.Clone(w.slowWork.jobs), w.slowWork.from)[0].Charter().ID()
+		for _, j := range jobs {
+			if j.Charter().ID() != first {
+				w.segmentBackoff[segmentOf{j.Charter().ID(), j.Segment.CID}] = end
+			}
+		}
+		if must(t, w.workSlow(t.Context())); !begun {
+			t.Fatal("the crew is idle")
+		}
+	}
+	return used
+}
+
 // A stranger's repairs that each end just before they count as slow must not fill every shift for a
 // day: a vault on a slow line would get one shift, and then wait behind the stranger again.
 func TestQuickRepairsDoNotKeepTheSlowCrew(t *testing.T) {
 	t.Parallel()
-	b, w, _ := newSteward(t)
-	var jobs []repair.Job
-	for _, from := range []string{"192.0.2.0/24", "198.51.100.0/24"} {
-		v := ledgertest.NewVault(from, 1)
-		must(t, b.Stores().Book.SetSource(v.ID(), from))
-		jobs = append(jobs, repair.Job{Vault: tried{charter: v.Charter, segments: make(chan ident.CID, 100)}})
-		w.report(repair.Result{Job: jobs[len(jobs)-1], Slow: true})
-		b.Clock.Advance(time.Second)
+	if used := slowShares(t, time.Hour, 20*time.Second, time.Minute); used[1] < 25*time.Minute {
+		t.Errorf("the stranger and the vault have %v", used)
 	}
-	order := ""
-	for range 6 {
-		b.Clock.Advance(20 * time.Minute)
-		w.apart(t.Context(), jobs)
-		w.slowWork.jobs = w.slowWork.jobs[:1] // the first network has enough to fill a shift
-		first := w.slowWork.jobs[0]
-		must(t, w.workSlow(t.Context()))
-		if first.Charter().ID() == jobs[0].Charter().ID() {
-			order += "S"
-			continue
-		}
-		order += "v"
-		b.Clock.Advance(time.Minute)
-		w.report(repair.Result{Job: first, Slow: true})
-	}
-	if order != "SSvSSv" {
-		t.Errorf("in two hours the stranger and the vault have the shifts %s", order)
+}
+
+// Strangers whose new holders take as long as they may leave a vault more than one shift between theirs.
+func TestSlowCrewIsSharedByTime(t *testing.T) {
+	t.Parallel()
+	if used := slowShares(t, 18*time.Hour, 3*time.Hour, 3*time.Hour, 5*time.Minute); used[2] < 5*time.Hour {
+		t.Errorf("two strangers and the vault have %v", used)
 	}
 }
 

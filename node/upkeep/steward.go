@@ -155,6 +155,7 @@ func NewSteward(config StewardConfig) *Steward {
 	})
 	w.networks = members.NewScheduler(w.Volume, w.Log)
 	w.slowWork = slowWork{crew: w.crew.Beside(), loop: bg.NewLoop("repair where nodes are slow", 0, w.workSlow, bg.Log(w.Log)), slow: map[string]slowNetwork{}}
+	w.slowWork.crew.Report = w.reportSlow
 	every := min(max(w.Rules.After/stewardPart, stewardMin), stewardMax)
 	w.loop = bg.NewLoop("repair", every, w.runOnce, bg.Jitter(every/4), bg.Log(w.Log))
 	return w
