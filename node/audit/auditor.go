@@ -74,6 +74,9 @@ func (a *Auditor) vault(ctx context.Context, b *Board, v Vault) error {
 	if ctx.Err() != nil && answered == 0 {
 		return ctx.Err()
 	}
+	if ctx.Err() == nil && answered > 0 {
+		b.leftOut(visits)
+	}
 	// A busy node may end every round early: what is complete counts all the same.
 	visits = slices.DeleteFunc(visits, func(w *visit) bool { return !w.complete })
 	others := 0

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 )
 
 // This file holds the order in which a round visits holders. One operator may have a thousand nodes that
@@ -72,5 +73,20 @@ func visitAll(ctx context.Context, b *Board, visits []*visit) {
 			w.complete = ctx.Err() == nil
 			ends <- ended{q, time.Since(from)}
 		}()
+	}
+}
+
+// leftOut enters the holders that a whole round had no time for, because their operator's other nodes took it.
+// They would else count as serving for as long as that operator likes.
+//
+// SPEC: Until then they count as holders that answer and prove nothing.
+func (b *Board) leftOut(visits []*visit) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	now := ledger.Millis(b.rules.Now())
+	for _, w := range visits {
+		if !w.complete && w.at.node != w.auditor.Me {
+			b.record(w.at).Mute.heard(nothing, false, 0, now, 3*b.rules.Every)
+		}
 	}
 }

@@ -3,6 +3,7 @@ package audit
 import (
 	"context"
 	"fmt"
+	"maps"
 	"sync"
 	"testing"
 	"testing/synctest"
@@ -78,6 +79,44 @@ func TestManySlowNodesDelayNoOtherAudit(t *testing.T) {
 			if visits == 0 {
 				t.Fatalf("slow node %v was never asked", node)
 			}
+		}
+	})
+}
+
+// An operator has so many slow nodes that not all are asked within the grace.
+func TestUnauditedNodesDoNotCount(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 4, 1, 20, 1<<20)
+		m, liar := w.members[0], key("operator", 4).Public()
+		slow := &crowd{Peers: m.auditor.Peers, visits: map[ident.PublicKey]int{}}
+		for i := range 1024 {
+			node := ident.PublicKey(ident.SumRaw(fmt.Append(nil, "slow ", i)).Hash())
+			held := []int{w.vault.Map.Holder(custody.Holder{Node: node, Operator: liar}), custody.Nowhere}
+			w.vault.Map.Add(custody.Segment{CID: ident.SumDagCBOR(node[:]), Code: erasure.Code{K: 1, N: 2}, RowSize: 1 << 20, Held: held})
+			slow.visits[node] = 0
+		}
+		w.vault.Members, m.auditor.Peers, m.board.rules.Now = 4, slow, time.Now
+		m.board.rules.RepairAfter = 8 * time.Hour
+		var before map[ident.PublicKey]int
+		for began := time.Now(); time.Since(began) <= 12*time.Hour; time.Sleep(w.rules.Every - time.Since(began)%w.rules.Every) {
+			before = maps.Clone(slow.visits)
+			must(t, m.auditor.Round(t.Context(), m.board))
+		}
+		unasked := 0
+		for _, h := range m.board.Holders(w.vault.ID) {
+			switch visits, crowded := slow.visits[h.Node]; {
+			case !crowded || visits > before[h.Node]:
+				if h.State != ledger.HolderOK {
+					t.Fatalf("a holder that has just proved its shards is %s", h.State)
+				}
+			case visits == 0:
+				if unasked++; h.State != ledger.HolderGone {
+					t.Fatalf("a holder that has proved nothing for the grace is %s", h.State)
+				}
+			}
+		}
+		if unasked == 0 {
+			t.Error("all were asked")
 		}
 	})
 }
