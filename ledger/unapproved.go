@@ -62,6 +62,9 @@ func (c Chain) Liars() int {
 	return liars
 }
 
+// Strangers returns how many more than f that is.
+func (c Chain) Strangers() int { return c.Liars() - c.Current().Faults() }
+
 // wasRemoved reports whether a charter since the newer base does not admit an operator.
 func (c Chain) wasRemoved(operator ident.PublicKey) bool {
 	return slices.ContainsFunc(c.steps[c.last().base:], func(s step) bool { return !s.charter.Admits(operator) })

@@ -134,7 +134,8 @@ func (s *StopChecker) behind(ctx context.Context, views []stopView, answering ma
 }
 
 // current reports whether a quorum, this member included, places as much here as its own ledger, under
-// the same charter. One of them is honest and knows any final entry that this one has missed.
+// the same charter. One of them is honest and knows any final entry that this one has missed. Each
+// stranger takes one member more.
 func (s *StopChecker) current(ctx context.Context, v stopView, answering map[ident.PublicKey]bool) bool {
 	nonce, err := members.NewNonce()
 	if err != nil {
@@ -147,7 +148,7 @@ func (s *StopChecker) current(ctx context.Context, v stopView, answering map[ide
 	ctx, enough := context.WithCancel(ctx)
 	defer enough()
 	var lacking atomic.Int64
-	lacking.Store(int64(v.charter.Quorum() - 1))
+	lacking.Store(int64(min(v.charter.Quorum()+v.chain.Strangers(), len(v.charter.Members)) - 1))
 	others := slices.DeleteFunc(slices.Clone(v.charter.Members), func(m ledger.Member) bool { return m.Node == s.Node || !answering[m.Node] })
 	members.AskAll(ctx, others, func(ctx context.Context, m ledger.Member) (h ledger.Held, err error) {
 		signed, err := s.Counter(m.Node).Held(ctx, v.charter.ID(), nonce, s.Node)
@@ -359,14 +360,14 @@ func (s *StopChecker) ask(ctx context.Context, vault ident.CID, here held, answe
 		return v, members.ErrSilent
 	}
 	v.holders = reportedHolders(reports)
-	// Liars decide the median of few reports, so good news must also come from more than f, or from all.
+	// Liars decide the median of few reports, so good news must also come from more than may lie, or from all.
 	complete := func(h ledger.HolderReport) bool { return h.Shards == here.shards }
 	whole := func(h ledger.HolderReport) bool { return servesAs(h.State) && h.Missing == 0 }
 	mine, _ := ledger.Judged(reports, s.Node)
-	v.unaudited = !complete(mine) || saying(reports, s.Node, complete) <= v.charter.Faults()
+	v.unaudited = !complete(mine) || saying(reports, s.Node, complete) <= chain.Liars()
 	v.up = func(node ident.PublicKey) bool {
 		h, members := ledger.Judged(reports, node)
-		return answering[node] && (members == 0 || whole(h) && saying(reports, node, whole) >= min(members, v.charter.Faults()+1))
+		return answering[node] && (members == 0 || whole(h) && saying(reports, node, whole) >= min(members, chain.Liars()+1))
 	}
 	return v, nil
 }

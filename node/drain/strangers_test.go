@@ -12,6 +12,7 @@ import (
 	"holdfast/node/nodetest"
 	"holdfast/node/release"
 	"holdfast/p2p"
+	"holdfast/p2p/ledgerrpc"
 	"holdfast/store"
 )
 
@@ -126,4 +127,23 @@ func TestRemovedStrangerEndsNoDrain(t *testing.T) {
 	must(t, in.Stores().Shelf.Discard(t.Context(), in.key, moved))
 	in.expect(t, true, "the copy waits in the trash", keeps, in.b, in.c, in.liar)
 	in.expect(t, false, "its new holder was wiped", wiped, in.b, in.c, in.liar)
+}
+
+// A stranger and a liar decide the median of three reports.
+func TestWordsAndALiarHideNoLossFromCanStop(t *testing.T) {
+	t.Parallel()
+	in := newInvaded(t)
+	whole := ledger.HolderReport{Node: in.b, State: ledger.HolderOK, Since: 1, Shards: 1}
+	lost := whole
+	lost.Missing = 1
+	for third, want := range map[ledger.HolderReport]bool{whole: true, lost: false} {
+		said := map[ident.PublicKey][]ledger.HolderReport{in.stranger: {whole}, in.liar: {whole}, in.c: {third}}
+		c := checker(t, in.Bench, nil, nil)
+		c.At = func(node ident.PublicKey) ledgerrpc.Auditor { return audited{in.Bench, node, said[node]} }
+		v, err := c.ask(t.Context(), in.Vault.ID(), held{}, map[ident.PublicKey]bool{in.b: true})
+		must(t, err)
+		if v.up(in.b) != want {
+			t.Errorf("the honest member misses %d shards: the holder counts: %v", third.Missing, !want)
+		}
+	}
 }

@@ -20,7 +20,7 @@ import (
 // This file holds the rule by which provisional shards leave a node.
 //
 // SPEC: provisional: never in a certified entry, the receipt's hold-until has passed,
-// and n-q+f+1 members answer, with a nonce, that none has certified it or holds a
+// and n-q+l+1 members answer, with a nonce, that none has certified it or holds a
 // lock on it.
 
 // ProvisionalSweeper lets go of provisional shards that nobody needs.
@@ -96,11 +96,11 @@ func (r *ProvisionalSweeper) sweepVault(ctx context.Context, vault ident.CID, ke
 	if err != nil {
 		return err
 	}
-	return r.Volume.Use(ctx, func(p *volume.Stores) error { return r.follow(ctx, p, chain.Current(), keys, verdicts) })
+	return r.Volume.Use(ctx, func(p *volume.Stores) error { return r.follow(ctx, p, chain, keys, verdicts) })
 }
 
 // follow does what the members' verdicts allow.
-func (r *ProvisionalSweeper) follow(ctx context.Context, p *volume.Stores, charter ledger.Charter, keys []store.Key, verdicts map[ident.CID]members.Verdict) error {
+func (r *ProvisionalSweeper) follow(ctx context.Context, p *volume.Stores, chain ledger.Chain, keys []store.Key, verdicts map[ident.CID]members.Verdict) error {
 	var certified []ident.CID
 	for _, k := range keys {
 		v := verdicts[k.Segment]
@@ -108,13 +108,13 @@ func (r *ProvisionalSweeper) follow(ctx context.Context, p *volume.Stores, chart
 		case v.Certified > 0:
 			certified = append(certified, k.Segment)
 		case !v.Locked:
-			err := r.letGo(ctx, p, charter, k, v)
+			err := r.letGo(ctx, p, chain, k, v)
 			if err != nil && !errors.Is(err, store.ErrPaused) { // of its volume, perhaps alone
 				return err
 			}
 		}
 	}
-	return p.Book.MarkCertified(charter.ID(), certified)
+	return p.Book.MarkCertified(chain.ID(), certified)
 }
 
 func segmentsOf(keys []store.Key) (segments []ident.CID) {
@@ -126,14 +126,15 @@ func segmentsOf(keys []store.Key) (segments []ident.CID) {
 }
 
 // unknownNeeded is how many of n members must know nothing of a shard. One of two is not enough, though f is 0.
-func unknownNeeded(n int) int { return max(ledger.Proven(n), min(2, n)) }
+// Strangers and liars must not make up the number with honest members that missed the entry.
+func unknownNeeded(n, strangers int) int { return min(n, max(ledger.Proven(n)+strangers, 2)) }
 
 // letGo removes one shard, if enough members whose clocks are past its time know
 // nothing of it. Clocks are theirs, so that this node's own, if it is wrong, breaks
 // no promise. A member in doubt of its clock says that it is 0.
-func (r *ProvisionalSweeper) letGo(ctx context.Context, p *volume.Stores, charter ledger.Charter, k store.Key, v members.Verdict) error {
+func (r *ProvisionalSweeper) letGo(ctx context.Context, p *volume.Stores, chain ledger.Chain, k store.Key, v members.Verdict) error {
 	rec, known, err := p.Book.Get(k)
-	if err != nil || !known || v.UnknownAfter(rec.Until) < unknownNeeded(len(charter.Members)) {
+	if err != nil || !known || v.UnknownAfter(rec.Until) < unknownNeeded(len(chain.Current().Members), chain.Strangers()) {
 		return err
 	}
 	gone, err := p.Book.RemoveProvisional(k, func() error {

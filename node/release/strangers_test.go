@@ -11,6 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
+	"holdfast/node/book"
 	"holdfast/node/nodetest"
 	"holdfast/store"
 )
@@ -121,6 +122,33 @@ func TestDrainLeavesNoShardToTheRemoved(t *testing.T) {
 		must(t, a.follow(t.Context(), v.ID(), []store.Key{a.key}))
 		if a.Has(a.key) == found {
 			t.Errorf("findings %v: the shard is there: %v", found, a.Has(a.key))
+		}
+	}
+}
+
+// A stranger, a liar and a member that has missed an entry must not have its shards removed as provisional.
+func TestWordsAndALiarCallNoShardProvisional(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	k := b.MustPut(b.Session(), nodetest.Segment(t, 10_000, 1), 0)
+	v, stranger := b.Vault, ledgertest.NewMember("stranger")
+	_, err := b.Stores().Member.Accept(v.Signed)
+	must(t, err)
+	v.Others = []ledgertest.Member{stranger}
+	must(t, b.Stores().Member.Adopt(v.ID(), v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) {
+		c.Members[3], c.Admitted = stranger.Listed(), []ident.PublicKey{c.Members[3].Operator}
+		slices.SortFunc(c.Members, func(a, b ledger.Member) int { return a.Operator.Compare(b.Operator) })
+	}), false)))
+	b.Clock.Advance(book.Hold + time.Hour)
+	for _, answers := range []int{3, 4} {
+		says := b.Say(slices.Repeat([]ledger.State{unknown}, answers)...)
+		for node, o := range says {
+			o.Charter = v.Charter.CID()
+			says[node] = o
+		}
+		must(t, newSweeper(b, &nodetest.FakeWitnesses{Vault: v, Says: says}).Sweep(t.Context()))
+		if b.Has(k) != (answers < 4) {
+			t.Errorf("%d members know nothing of it: kept %v", answers, b.Has(k))
 		}
 	}
 }

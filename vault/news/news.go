@@ -179,7 +179,8 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 	}
 	asked := of(NewsRequest, "", ledger.Time(k.Request.Clock), "")
 	asked.Open = k.State.Open()
-	if until, ok := k.Soonest(ch); ok && asked.Open && len(releases) == 0 {
+	// Strangers and liars can name a release that does not exist.
+	if until, ok := k.Soonest(ch); ok && asked.Open && (len(releases) == 0 || k.Strangers > 0) {
 		asked.Until, asked.later = until, k.Overridden
 	}
 	out := []News{asked}

@@ -55,6 +55,18 @@ func (c Council) Liars() int {
 // Strangers is how many more than f that is. So many more answers rule out what f liars could hide.
 func (c Council) Strangers() int { return c.Liars() - c.InForce.Faults() }
 
+// Alarming is how many members' word is reason to look or warn: f+1, or all the honest ones of a quorum
+// if those may be fewer. Liars can then raise a false alarm.
+//
+// SPEC: h is f+1, or q-l if that is less, and at least 1.
+func (c Council) Alarming() int { return max(1, min(c.InForce.Faults()+1, c.Quorum()-c.Liars())) }
+
+// Proven is how many members it takes for every quorum to have an honest one of them.
+func (c Council) Proven() int {
+	n := len(c.InForce.Members)
+	return min(n, ledger.Proven(n)+c.Strangers())
+}
+
 // Patience is how long members are waited for at the beginning of a command. Whether a vault
 // takes backups, and what a rescue may leave out, is judged by who answers: so those that are slow
 // beside the others are given up only when a quorum has answered. Who only reads needs half of

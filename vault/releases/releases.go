@@ -27,6 +27,7 @@ type Set struct {
 
 	path     string
 	seen     map[ident.PublicKey]int64 // member's node -> the number of the last it has shown
+	unread   bool                      // the last answers may hide a release: see mayHide
 	Certs    map[ident.CID]*Release    // by the releases' names
 	Requests map[ident.CID]ident.Signed
 
@@ -244,6 +245,7 @@ func Ask(ctx context.Context, c poll.Council, r *Set) func() []poll.Answer[Shown
 // requests that it is about. It reports whether anything is new.
 func Learn(ctx context.Context, c poll.Council, r *Set, shown []poll.Answer[Shown], charters CharterBy) (news bool, err error) {
 	news, err = r.take(shown, charters)
+	r.unread = mayHide(c, shown)
 	if weigh(ctx, c, r, shown) {
 		news = true
 	}

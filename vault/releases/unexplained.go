@@ -56,7 +56,7 @@ func (r *Set) markLate(ctx context.Context, c poll.Council) {
 					inTrash++
 				}
 			}
-			r.Certs[id].late = inTrash > c.InForce.Faults()
+			r.Certs[id].late = inTrash >= c.Alarming()
 		}
 	}
 }
@@ -86,12 +86,15 @@ func (r *Set) lookUp(ctx context.Context, m poll.Seat, wanted map[ident.CID]bool
 }
 
 // Explained returns an error if a release that may still be undone cannot be announced, because no member
-// has shown its request.
+// has shown its request, or its certificate may not have arrived.
 func (r *Set) Explained(now time.Time) error {
 	for _, c := range r.withoutRequest() {
 		if !c.TakenBack() && (c.late || now.Sub(c.Certified) <= ledger.MostTrash) {
 			return fmt.Errorf("%w: request %.8s has deleted snapshots, but no member has shown it; try again", poll.ErrNoQuorum, c.Content.Request.Hex())
 		}
+	}
+	if r.unread {
+		return fmt.Errorf("%w: a member's list of deletions did not arrive in full; try again", poll.ErrNoQuorum)
 	}
 	return nil
 }

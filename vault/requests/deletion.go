@@ -89,7 +89,7 @@ func UndoneUntil(ctx context.Context, c poll.Council, releases []ident.CID) (out
 	out, known = map[ident.CID]UndoEnd{}, true
 	for asked := range slices.Chunk(releases, ledger.MaxStates) {
 		said := c.ReleaseStates(ctx, asked)
-		if len(said) <= c.InForce.Faults() {
+		if len(said) < c.Alarming() {
 			return out, false
 		}
 		known = known && len(said) >= c.Quorum()

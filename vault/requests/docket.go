@@ -51,6 +51,9 @@ func Docket(ctx context.Context, c poll.Council, r *releases.Set) ([]Case, poll.
 	cases = append(cases, unheard(c, r, cases)...)
 	for i := range cases {
 		settle(r, &cases[i])
+		if mayHideRelease(c, cases[i]) {
+			st.Freshness = ledger.FreshUnknown
+		}
 	}
 	noteUnproved(cases)
 	told := spread(ctx, c, r, cases)
@@ -149,7 +152,11 @@ func (desk *Desk) CarryOut(ctx context.Context, k Case) (Carried, error) {
 // Opine approves or vetoes a request. The zero key stands for this device, which has a
 // say only where there are no guardians. It returns how many members keep the opinion.
 func (desk *Desk) Opine(ctx context.Context, k Case, stance ledger.Stance, key ident.PrivateKey) (int, error) {
-	return Opine(ctx, desk.Council(), k, stance, desk.keyOr(key))
+	kept, err := Opine(ctx, desk.Council(), k, stance, desk.keyOr(key))
+	if warning := VetoWarning(desk.Council(), stance, kept); err == nil && warning != "" {
+		desk.Warn("%s", warning)
+	}
+	return kept, err
 }
 
 // Undo takes a case's certified releases back, and returns how many.

@@ -109,6 +109,16 @@ func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, ke
 	return kept, nil
 }
 
+// VetoWarning returns what to say of a delivered veto that a quorum of strangers, liars and members without it
+// could ignore; else "". It is no error, or one member that is down would fail every veto after a replacement.
+func VetoWarning(c poll.Council, stance ledger.Stance, kept int) string {
+	if stance != ledger.Veto || kept >= c.Proven() {
+		return ""
+	}
+	return fmt.Sprintf("only %d of %d members have the veto, and a member has joined without guardians' approval: repeat the veto until %d have it",
+		kept, len(c.InForce.Members), c.Proven())
+}
+
 // Undo takes a case's certified releases back, and returns how many: a quorum has to
 // say so, and each member says it only in time. It tries every release, whatever becomes of the
 // others. A nil error means that the request's snapshots are back.
@@ -120,6 +130,9 @@ func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (in
 	if len(standing) == 0 {
 		return 0, fmt.Errorf("request %.8s: %w: it is %s", k.ID(), ErrNothingReleased, k.State)
 	}
+	// Proved ones come first: strangers and liars can invent others, and be slow about each.
+	named := k.namedOnly()
+	slices.SortStableFunc(standing, func(a, b ident.CID) int { return min(named[a], 1) - min(named[b], 1) })
 	done := 0
 	var failed error
 	for _, release := range standing {

@@ -83,13 +83,13 @@ func handOver(ctx context.Context, c poll.Council, m ledger.Member, k Case) (vet
 // told: the others would carry it out. It never counts as passed, so this client does not.
 //
 // SPEC: While any member judges a request open, a client takes it as vetoed only if l+1 members have
-// the veto or take it from the client.
+// the veto or take it from the client, and n-q+l+1 if l > f.
 func doubtVeto(c poll.Council, k *Case, told int) {
 	if k.State != ledger.StateVetoed || !k.openSomewhere() {
 		return
 	}
 	have := k.Says(ledger.StateVetoed) + told
-	if have > k.liars() {
+	if have > k.liars() && (c.Strangers() == 0 || have >= c.Proven()) {
 		return
 	}
 	without := *k

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/poll"
 )
 
 // Certificates are fetched oldest first, and a visit keeps none. One member or device can have so many
@@ -15,20 +16,38 @@ import (
 // Undoable returns the releases that an undo has to cover: Releases, and those that more than f members
 // name although their certificates have not arrived. They are sorted.
 func (k Case) Undoable() []ident.CID {
-	named := map[ident.CID]int{}
-	for _, shown := range k.Papers.held {
-		for _, id := range slices.Compact(slices.SortedFunc(slices.Values(shown.Releases), ident.CID.Compare)) {
-			named[id]++
-		}
-	}
 	out := slices.Clone(k.Releases)
-	for id, members := range named {
-		if members > ledger.Faults(k.Members) && k.proved != nil && k.proved.Certs[id] == nil {
+	for id, members := range k.namedOnly() {
+		if members > ledger.Faults(k.Members) {
 			out = append(out, id)
 		}
 	}
 	slices.SortFunc(out, ident.CID.Compare)
 	return out
+}
+
+// namedOnly counts the members that name each release whose certificate has not arrived.
+func (k Case) namedOnly() map[ident.CID]int {
+	named := map[ident.CID]int{}
+	for _, shown := range k.Papers.held {
+		for _, id := range slices.Compact(slices.SortedFunc(slices.Values(shown.Releases), ident.CID.Compare)) {
+			if k.proved != nil && k.proved.Certs[id] == nil {
+				named[id]++
+			}
+		}
+	}
+	return named
+}
+
+// mayHideRelease reports whether too few members name a release for Undoable, although they may be all the honest
+// ones of a quorum. Announcing it would let a stranger alone invent so many that looks and undos take hours.
+func mayHideRelease(c poll.Council, k Case) bool {
+	for _, members := range k.namedOnly() {
+		if members >= c.Alarming() && members <= ledger.Faults(k.Members) {
+			return true
+		}
+	}
+	return false
 }
 
 // noteUnproved tells each case which requests have releases without certificates.

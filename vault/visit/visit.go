@@ -200,7 +200,11 @@ func (v *Visit) Case(ctx context.Context, ref string) (requests.Case, error) {
 // Opine approves or vetoes a request with a guardian's key. It returns how many
 // members keep the opinion.
 func (v *Visit) Opine(ctx context.Context, k requests.Case, stance ledger.Stance, key ident.PrivateKey) (int, error) {
-	return requests.Opine(ctx, v.council, k, stance, key)
+	kept, err := requests.Opine(ctx, v.council, k, stance, key)
+	if warning := requests.VetoWarning(v.council, stance, kept); err == nil && warning != "" {
+		v.warn(warning)
+	}
+	return kept, err
 }
 
 // Undo takes a case's certified releases back with a guardian's key, and returns how
