@@ -17,6 +17,8 @@ type RescueView interface {
 	NewestVotes() []Certificate
 	// CertifiedHeads returns the highest entry of each lane here.
 	CertifiedHeads() []LaneStart
+	// Outranks reports whether a certificate of the start's attempt wins against its lane's head here.
+	Outranks(LaneStart) bool
 }
 
 // checkRescue decides whether a member that has kept its votes takes part in a rescue.
@@ -39,7 +41,9 @@ func checkRescue(v View, p Proposal, s Succession, now time.Time) error {
 	if err := checkStandstill(r.NewestVotes(), s.Rescued.Losses, now); err != nil {
 		return err
 	}
-	if err := checkStarts(r.Holds, p, s); err != nil {
+	// The freezes are too few to show that a head is not final: only a later certificate does.
+	has := func(l LaneStart) bool { return r.Holds(l) || r.Keeps(l) && r.Outranks(l) }
+	if err := checkStarts(has, p, s); err != nil {
 		return err
 	}
 	// SPEC: the starts leave out no certified entry that it holds

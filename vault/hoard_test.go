@@ -2,7 +2,9 @@ package vault
 
 import (
 	"context"
+	"errors"
 	"fmt"
+	"slices"
 	"sync/atomic"
 	"testing"
 
@@ -95,11 +97,34 @@ func (n namesRival) Propose(context.Context, ident.CID, ident.Signed, ident.Sign
 	return ident.Signed{}, ledger.ErrBehind
 }
 
+// evicted is a member that has dropped the bodies of the rivals that it never got certified.
+type evicted struct {
+	everythingOf
+	hoard hoard
+}
+
+func (e evicted) Body(ctx context.Context, vault, body ident.CID) ([]byte, error) {
+	if slices.ContainsFunc(e.hoard[1:], func(r rival) bool { return ident.SumDagCBOR(r.body) == body }) {
+		return nil, ledger.ErrBody
+	}
+	return e.everythingOf.Body(ctx, vault, body)
+}
+
+// showsAndNames is a liar that shows one rival to Sync, and names it in its freeze.
+type showsAndNames struct {
+	showsRivals
+	names namesRival
+}
+
+func (s showsAndNames) Freeze(ctx context.Context, vault ident.CID, successor ident.Signed) (ident.Signed, error) {
+	return s.names.Freeze(ctx, vault, successor)
+}
+
 // A stolen device has collected certificates of rival entries, and is revoked. A lying member hands them
 // out during a change of charter, to members or to the owner. The vault would stay frozen.
 func TestHoardOfRivalsBlocksNoChange(t *testing.T) {
 	t.Parallel()
-	for _, way := range []string{"adopt", "heads", "freeze", "false attempt"} {
+	for _, way := range []string{"adopt", "heads", "freeze", "false attempt", "no body"} {
 		t.Run(way, func(t *testing.T) {
 			if way != "freeze" {
 				effort.Slow(t)
@@ -128,6 +153,11 @@ func TestHoardOfRivalsBlocksNoChange(t *testing.T) {
 			m.meetsAll(t, s, members, func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
 				o := outbid{truth, h, new(atomic.Int64)}
 				switch {
+				case way == "no body" && i == 0:
+					o.hoard = h[:1]
+					return evicted{showsAndNames{showsRivals{falseMember{Member: truth, key: key}, h[1:2], new(atomic.Int64)}, namesRival{o, key, h[1]}}, h}
+				case way == "no body":
+					return evicted{truth, h}
 				case way == "heads" && i == 0:
 					return showsRivals{falseMember{Member: truth, key: key}, h, new(atomic.Int64)}
 				case way == "heads":
@@ -193,4 +223,74 @@ func TestPlantedRivalKeepsNoNewMemberOut(t *testing.T) {
 	must(t, err)
 	_, err = s.Member(newcomer).Heads(ctx, s.Vault(), [16]byte{})
 	must(t, err)
+}
+
+// losesHeads is a liar that claims to have lost its votes until the owner has begun the rescue.
+type losesHeads struct {
+	showsRivals
+	asked *atomic.Bool
+}
+
+func (l losesHeads) Heads(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
+	if !l.asked.Swap(true) {
+		return ident.Signed{}, ledgerrpc.ErrForgotten
+	}
+	return l.showsRivals.Heads(ctx, vault, nonce)
+}
+
+// The same in a rescue, where the liar has no vote. The vault would never take a backup again.
+func TestHoardOfRivalsBlocksNoRescue(t *testing.T) {
+	t.Parallel()
+	for _, way := range []string{"adopt", "two entries in turn", "heads"} {
+		t.Run(way, func(t *testing.T) {
+			if way != "two entries in turn" {
+				effort.Slow(t)
+			}
+			o := newOwnerMachine(t, 4)
+			thief := o.joinAs(t, o.kit.Entropy, "stolen", ledger.Append).begin(t)
+			members := thief.Charter().Members
+			var h hoard
+			var entries []ledger.Link
+			for i := range 14 {
+				if way == "two entries in turn" && i >= 2 {
+					entries = append(entries, entries[i-2])
+				} else {
+					signed, body := o.secondEntry(t, thief, fmt.Sprint(way, i))
+					entries = append(entries, ledger.Link{Entry: signed, Body: body})
+				}
+				e := entries[i]
+				start := ledger.LaneStart{Lane: thief.Device(), Height: 1, Entry: e.Entry.CID(), Attempt: int64(i + 1)}
+				h = append(h, rival{start, certifiedLater(t, thief, members[:3], start.Attempt, e.Entry, e.Body), e.Body})
+			}
+			for _, member := range members {
+				must(t, thief.Member(member).Adopt(t.Context(), thief.Vault(), h[0].link, h[0].body))
+			}
+			thief.Close()
+			var keys []ident.PrivateKey
+			for _, member := range members {
+				keys = append(keys, o.voteKey(t, member))
+			}
+			o.loseVotes(2)
+			s := o.open()
+			if _, err := s.Charters.Change(t.Context(), o.kit.Entropy, charters.Change{Renew: true}); !errors.Is(err, charters.ErrWaits) {
+				t.Fatal(err)
+			}
+			lost := s.Voters().Lost
+			o.meetsWith(t, s, members, func(i int, truth *ledgerrpc.Member) everythingOf {
+				switch operator := members[i].Operator; {
+				case way == "heads" && operator == lost[0].Operator:
+					return evicted{losesHeads{showsRivals{falseMember{Member: truth, key: keys[i]}, h, new(atomic.Int64)}, new(atomic.Bool)}, h}
+				case way == "heads" || operator == lost[0].Operator || operator == lost[1].Operator:
+					return evicted{truth, h}
+				}
+				return outbid{truth, h, new(atomic.Int64)}
+			})
+			out, err := s.Charters.Change(t.Context(), o.kit.Entropy, charters.Change{Renew: true})
+			s.Close()
+			if !out.Done || err != nil && !errors.Is(err, charters.ErrNotRenewed) { // the liar signs with its old key
+				t.Fatalf("done: %v, %v", out.Done, err)
+			}
+			o.begin(t).store(t, Backup{Name: "after"}, 1)
+		})
+	}
 }

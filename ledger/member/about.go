@@ -18,6 +18,7 @@ const (
 	aboutLoss      = "loss"      // ms, when this store last found that it had lost what it knew; may be undated
 	aboutSeated    = "seated"    // number of the first charter since then that named a usable key of this store
 	aboutFrozen    = "frozen"    // charter that makes room for its successor
+	aboutPinned    = "pinned"    // charter that is frozen for a rescue, see pinned.go
 	aboutReplaced  = "replaced " // followed by an entry: its certificate, see replaced.go
 	aboutDisplaced = "displaced" // followed by an entry and a release: numbers, see displaced.go
 	aboutFrozenAt  = "frozen at" // ms, since when; undated if the clock was in doubt

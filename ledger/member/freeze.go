@@ -24,14 +24,21 @@ func (s *Store) Freeze(vault ident.CID, successor ident.Signed) (ident.Signed, e
 		return ident.Signed{}, fmt.Errorf("freeze vault %s: %w", v.id, err)
 	}
 	f := ledger.Freeze{Vault: v.id, Charter: next.Prev, Operator: s.cfg.Operator, Clock: ledger.Millis(s.cfg.Now())}
+	rescue := false
 	err = v.change(func(x index) error {
+		rescue = !v.pinned(x) && v.viewOf(x).isRescue(next)
 		return errors.Join(s.keepOwnKey(next), ledger.CheckFreeze(v.viewOf(x), next, ledger.Time(f.Clock)))
 	}, func(x index) error {
 		if err := x.putFrozen(next.Prev, s.firstSight()); err != nil {
 			return err
 		}
+		if rescue {
+			if err := x.putPinned(next.Prev); err != nil {
+				return err
+			}
+		}
 		var err error
-		f.Lanes, err = x.certifiedHeads()
+		f.Lanes, err = v.highest(x)
 		return err
 	})
 	if err != nil {
@@ -46,7 +53,7 @@ func (x index) frozen(charter ident.CID) bool {
 	return string(x.get(aboutBucket, []byte(aboutFrozen))) == string(charter.Bytes())
 }
 
-// certifiedHeads returns the highest certificate of every lane, as a freeze names it.
+// certifiedHeads returns the head of every lane, with the attempt of its certificate.
 func (x index) certifiedHeads() ([]ledger.LaneStart, error) {
 	var heads []ledger.LaneStart
 	err := x.bucket(headsBucket).ForEach(func(k, _ []byte) error {

@@ -1,8 +1,10 @@
 package member_test
 
 import (
+	"slices"
 	"testing"
 
+	"holdfast/internal/wire"
 	"holdfast/ledger"
 )
 
@@ -57,6 +59,49 @@ func TestStartFromItsOwnDeviceCounts(t *testing.T) {
 	w.adopt(1, w.certified(entry, 0, 1, 2))
 	w.vault.Charter = must(ledger.VerifyNextCharter(next, w.vault.Charter))
 	if h := w.heads(1).Lane(lane.Key.Public()); h.Entry != start.Entry.CID() {
+		t.Errorf("head %+v", h)
+	}
+}
+
+// Two rivals are certified. One voter holds the later one, and the other gets it only after its freeze.
+func TestRescueGoesBackOnNoHead(t *testing.T) {
+	t.Parallel()
+	g := newGuarded(t)
+	lane := g.device("device")
+	first, later := g.rivals(lane, 0, 1)
+	earlier := must(g.stores[0].Entry(g.id(), first.Entry.CID()))
+	earlier.Body = first.Body
+	g.adopt(0, later)
+	g.loseVotesLater(2)
+	g.loseVotesLater(3)
+	next := g.renewal(0, 1, 2, 3)
+	request := g.vault.AskRescue(next, g.lossesOf(2, 3))
+	g.asked(request, next, 0, 1)
+	g.opineAt("Ann", request.CID(), 0, 1)
+	g.opineAt("Bob", request.CID(), 0, 1)
+	g.after = g.vault.Charter.RescueWait()
+	both := []string{"Ann", "Bob"}
+	b := ledger.RescueBody{}
+	mustNot(t, wire.Decode(g.rescueStep(request, next, both, 0, 1).Body, &b))
+	wantErr(t, g.stores[0].Adopt(g.id(), earlier), ledger.ErrStale)
+
+	// Freezes that name only the earlier one, which both voters have.
+	for i, signed := range b.Freezes {
+		f := must(ledger.VerifyFreeze(signed, g.vault.Charter))
+		f.Lanes = must(ledger.VerifyFreeze(g.freeze(1, next), g.vault.Charter)).Lanes
+		b.Freezes[i] = must(ledger.SignFreeze(g.vault.Members[i].Vote, f))
+	}
+	g.wantNoVote(g.owner.Rescue(b), ledger.ErrBehind, 0)
+
+	g.reopenLater(1)
+	wantErr(t, g.stores[1].Adopt(g.id(), later), ledger.ErrFrozen)
+	named := must(ledger.VerifyFreeze(g.freeze(1, next), g.vault.Charter)).Lanes
+	if !slices.Contains(named, ledger.LaneStart{Lane: lane.Key.Public(), Height: 1, Entry: later.Entry.CID(), Attempt: 1}) {
+		t.Errorf("the next freeze names %+v", named)
+	}
+	g.adopt(1, g.rescued(g.rescueStep(request, next, both, 0, 1), 0, 1))
+	g.vault.Charter = must(ledger.VerifyNextCharter(next, g.vault.Charter))
+	if h := g.heads(1).Lane(lane.Key.Public()); h.Entry != later.Entry.CID() {
 		t.Errorf("head %+v", h)
 	}
 }

@@ -100,8 +100,8 @@ func (s *Store) Entry(vault, entry ident.CID) (ledger.Link, error) {
 		if err == nil {
 			l, err = rec.link()
 		}
-		if err == nil && !rec.Certified {
-			l.Cert = bytes.Clone(x.get(aboutBucket, replacedKey(entry)))
+		if err == nil {
+			l.Cert = x.latestCertificate(entry, rec, l.Cert)
 		}
 		return err
 	})

@@ -62,8 +62,8 @@ func (x index) keptAttempt(entry ident.CID) int64 {
 	return attempt
 }
 
-// keepRefused keeps an adopted rival that does not become the head, if the charter is frozen. It changes
-// nothing that this member reports, or names in a freeze.
+// keepRefused keeps an adopted certificate that does not become the head's, if the charter is frozen. It changes
+// nothing that this member reports.
 func (t *taking) keepRefused() error {
 	v, e, id := t.vault, t.adopted.entry, t.certificate.Entry
 	var wanted, known bool
@@ -71,7 +71,8 @@ func (t *taking) keepRefused() error {
 		ch := v.inForce()
 		was, err := v.laneState(x, ch.CID(), e.Lane)
 		wanted = e.Charter == ch.CID() && x.frozen(e.Charter) && e.Lane != ch.Owner &&
-			e.Height == was.Height && e.Prev == was.Prev && id != was.Entry && x.keptAttempt(id) < t.certificate.Attempt
+			e.Height == was.Height && e.Prev == was.Prev && (id != was.Entry || t.certificate.Attempt > was.Attempt) &&
+			x.keptAttempt(id) < t.certificate.Attempt
 		known = x.get(entriesBucket, id.Bytes()) != nil
 		return err
 	}

@@ -77,8 +77,12 @@ func (v *view) CertifiedHeads() []ledger.LaneStart {
 
 // NewestVotes implements ledger.RescueView.
 func (v *view) NewestVotes() (certs []ledger.Certificate) {
-	for _, head := range v.CertifiedHeads() {
-		rec, err := v.chained(head.Entry.Bytes())
+	highest, err := v.vault.highest(v.index)
+	if v.failed(err) {
+		return nil
+	}
+	for _, head := range highest {
+		rec, _, err := v.index.entry(head.Entry)
 		if v.failed(err) {
 			return nil
 		}
@@ -86,7 +90,7 @@ func (v *view) NewestVotes() (certs []ledger.Certificate) {
 		if v.failed(err) {
 			return nil
 		}
-		c, err := ledger.ParseCertificate(l.Cert)
+		c, err := ledger.ParseCertificate(v.latestCertificate(head.Entry, rec, l.Cert))
 		if v.failed(err) {
 			return nil
 		}

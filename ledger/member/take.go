@@ -142,6 +142,9 @@ func (t *taking) judge(x index) error {
 	default:
 		t.now, err = t.was.Adopt(b)
 	}
+	if err == nil {
+		err = t.checkPinned(x)
+	}
 	if err != nil || !t.renews() {
 		return err
 	}

@@ -88,8 +88,9 @@ func (t *vaultPull) lane(ctx context.Context, m ledger.Member, lane ident.Public
 			if err == nil && (e.CID() != have || final && e.Charter == charter.CID()) {
 				err = t.link(ctx, m, l, e.Body)
 			}
-			// The next entry may show that the head here is void, though its attempt is higher.
-			if err != nil && (!errors.Is(err, ledger.ErrStale) || e.Height != own[lane].Height) {
+			// The next entry may show that the head here is void, though its attempt is higher or it is pinned.
+			refused := errors.Is(err, ledger.ErrStale) || errors.Is(err, ledger.ErrFrozen)
+			if err != nil && (!refused || e.Height != own[lane].Height) {
 				return err
 			}
 			from = e.Height + 1

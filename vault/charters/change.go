@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 	"holdfast/vault/requests"
 )
@@ -260,6 +261,26 @@ func (chg *Changer) enact(ctx context.Context, owner ident.PrivateKey, p Planned
 	return failed
 }
 
+// supplyStarts hands the lanes to members that still lack a start. One that members merely kept
+// comes into the history only with the first Sync under the new charter.
+func (chg *Changer) supplyStarts(ctx context.Context) error {
+	var behind []ledger.Member
+	for _, a := range chg.Heard() {
+		if errors.Is(a.Err, ledger.ErrBehind) {
+			behind = append(behind, a.Member)
+		}
+	}
+	if len(behind) == 0 {
+		return nil
+	}
+	// Whoever fails here catches up by itself.
+	poll.Gather(ctx, behind, poll.Wait{Enough: len(behind), Limit: poll.AskLimit}, func(ctx context.Context, m ledger.Member) (struct{}, error) {
+		return struct{}{}, chg.admit(ctx, m)
+	})
+	_, err := chg.Sync(ctx)
+	return err
+}
+
 // settleIn does what a charter in force needs on this machine, at its new members, and
 // at the devices that read: they are given its identity.
 func (chg *Changer) settleIn(ctx context.Context, e seal.Entropy) error {
@@ -267,6 +288,9 @@ func (chg *Changer) settleIn(ctx context.Context, e seal.Entropy) error {
 		return err
 	}
 	if _, err := chg.Sync(ctx); err != nil {
+		return err
+	}
+	if err := chg.supplyStarts(ctx); err != nil {
 		return err
 	}
 	if _, err := chg.RenewReaders(ctx, e); err != nil {

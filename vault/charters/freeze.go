@@ -24,13 +24,6 @@ type frozen struct {
 // every start of them then. A claim of a member that nobody can prove
 // makes its freeze count for nothing.
 func (chg *Changer) Freeze(ctx context.Context, successor ident.Signed) ([]ident.Signed, error) {
-	return chg.freeze(ctx, successor, chg.prove)
-}
-
-// sifter turns the freezes that cannot be used into errors.
-type sifter func(context.Context, []poll.Answer[frozen]) []poll.Answer[frozen]
-
-func (chg *Changer) freeze(ctx context.Context, successor ident.Signed, sift sifter) ([]ident.Signed, error) {
 	for range maxRounds {
 		answers, err := chg.askFreezes(ctx, successor)
 		if err != nil {
@@ -41,7 +34,7 @@ func (chg *Changer) freeze(ctx context.Context, successor ident.Signed, sift sif
 				return nil, err
 			}
 		}
-		usable := sift(ctx, answers)
+		usable := chg.prove(ctx, answers)
 		chosen, starts := chg.choose(usable)
 		if len(chosen) < chg.Charter().Quorum() {
 			return nil, fmt.Errorf("%w: %d of the %d needed freezes can be proved", poll.ErrNoQuorum, len(chosen), chg.Charter().Quorum())
@@ -123,20 +116,45 @@ func (chg *Changer) agreesWith(f ledger.Freeze) bool {
 	return true
 }
 
-// agreeing is the sifter of a rescue. Its freezes are too few to show that an entry of the history
-// is not final, so all must agree with it.
-func (chg *Changer) agreeing(_ context.Context, answers []poll.Answer[frozen]) []poll.Answer[frozen] {
-	out := slices.Clone(answers)
-	for i, a := range out {
-		if a.Err == nil && !chg.agreesWith(a.Value.freeze) {
-			out[i].Err = poll.ErrFork
-		}
+// freezeForRescue is Freeze for a rescue. Its freezes are too few to name every final entry, so the voters
+// are given the history's heads first. It cannot insist on those: a liar may have shown one without its body.
+func (chg *Changer) freezeForRescue(ctx context.Context, successor ident.Signed) ([]ident.Signed, error) {
+	answers, err := chg.askFreezes(ctx, successor)
+	if err != nil {
+		return nil, err
 	}
-	return out
+	if err := chg.level(ctx, answers, chg.DeviceHeads(), nil); err != nil {
+		chg.Options.Log.Debug("not all voters accepted the newest entries", "error", err)
+	}
+	return chg.Freeze(ctx, successor)
 }
 
-// prove is the sifter of an ordinary change. Whoever hoards certificates can keep the history and the
-// members' heads of a device's lane apart, so each member may prove its own claims.
+// isCommon reports whether so many freezes name an entry, or a higher one, that an honest member has it.
+func (chg *Changer) isCommon(l ledger.LaneStart, answers []poll.Answer[frozen]) bool {
+	covers := func(o ledger.LaneStart) bool { return o.Lane == l.Lane && (o.Entry == l.Entry || o.Height > l.Height) }
+	named := 0
+	for _, a := range answers {
+		if a.Err == nil && slices.ContainsFunc(a.Value.freeze.Lanes, covers) {
+			named++
+		}
+	}
+	return named > chg.Chain().Current().Faults()
+}
+
+// canHand reports whether an entry that a freeze names can be given to others without that member.
+func (chg *Changer) canHand(l ledger.LaneStart, answers []poll.Answer[frozen]) bool {
+	if !chg.HasCertificate(l) {
+		return false
+	}
+	if chg.isCommon(l, answers) {
+		return true
+	}
+	_, cached := chg.History.CachedBody(chg.History.Lanes[l.Lane][l.Height-1])
+	return cached
+}
+
+// prove turns the freezes that cannot be used into errors. Whoever hoards certificates can keep the history
+// and the members' heads of a device's lane apart, so each member may prove its own claims.
 func (chg *Changer) prove(ctx context.Context, answers []poll.Answer[frozen]) []poll.Answer[frozen] {
 	ch := chg.Charter()
 	wait := poll.Wait{Enough: ch.Quorum(), Grace: poll.AskGrace, Limit: 2 * poll.WriteLimit}
@@ -152,7 +170,7 @@ func (chg *Changer) prove(ctx context.Context, answers []poll.Answer[frozen]) []
 			switch {
 			case l.Lane == ch.Owner && !chg.has(l):
 				err = poll.ErrFork
-			case l.Lane != ch.Owner && !chg.HasCertificate(l):
+			case l.Lane != ch.Owner && !chg.canHand(l, answers):
 				f.shown[l], err = chg.FetchStart(ctx, m, l)
 			}
 			if err != nil {
@@ -221,7 +239,11 @@ func (chg *Changer) levelOne(ctx context.Context, m ledger.Member, f ledger.Free
 			continue
 		}
 		// At the height of its head, it is for the member's vote to say whether it has enough.
-		if err := chg.handStart(ctx, m, has.Height, start, shown[start]); has.Height < start.Height {
+		err := chg.handStart(ctx, m, has.Height, start, shown[start])
+		if errors.Is(err, ledger.ErrFork) && has.Height > 0 { // it has seen now that its head is void
+			err = chg.handStart(ctx, m, has.Height-1, start, shown[start])
+		}
+		if has.Height < start.Height {
 			failed = errors.Join(failed, err)
 		}
 	}

@@ -300,7 +300,7 @@ func (chg *Changer) freezeMost(ctx context.Context, electorate ledger.Charter, s
 	}
 	for ; ; able-- {
 		chg.VoteAs(electorate.Needing(able))
-		freezes, err := chg.freeze(ctx, successor, chg.agreeing)
+		freezes, err := chg.freezeForRescue(ctx, successor)
 		if !errors.Is(err, poll.ErrNoQuorum) || able <= electorate.Quorum() || ctx.Err() != nil || chg.Charter().CID() != electorate.CID() {
 			return freezes, err
 		}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 )
@@ -20,6 +21,18 @@ func (rep *Replica) HasCertificate(l ledger.LaneStart) bool {
 	p := rep.History.CachedLink(l.Lane, l.Height)
 	got, err := rep.verifyLink(p)
 	return err == nil && got.CID == l.Entry && attemptOf(p) >= l.Attempt
+}
+
+// DeviceHeads returns the history's head of each device's lane, with the attempt of its cached certificate.
+func (rep *Replica) DeviceHeads() map[ident.PublicKey]ledger.LaneStart {
+	heads := map[ident.PublicKey]ledger.LaneStart{}
+	for lane := range rep.History.Lanes {
+		if head, ok := rep.History.Head(lane); ok && lane != rep.charter.Owner {
+			height := head.Entry.Height
+			heads[lane] = ledger.LaneStart{Lane: lane, Height: height, Entry: head.CID, Attempt: attemptOf(rep.History.CachedLink(lane, height))}
+		}
+	}
+	return heads
 }
 
 // FetchStart has a member prove an entry of its freeze: a head of the history, or a rival of one.
