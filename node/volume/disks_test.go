@@ -3,6 +3,7 @@ package volume_test
 import (
 	"errors"
 	"os"
+	"path/filepath"
 	"testing"
 
 	"holdfast/ledger/ledgertest"
@@ -119,6 +120,26 @@ func TestDiskOutlivesVoteKey(t *testing.T) {
 		_, err := p.Shelf.Stat(t.Context(), onTwo.Key(b.Vault.ID(), 0))
 		return err
 	}))
+}
+
+// A disk whose index is lost lists nothing until that is rebuilt. It must not be called drained.
+func TestDiskWithoutIndexIsNotDrained(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	path := b.AddDisk("two")
+	b.Spread(b.Session(), "two")
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumePause, Name: "two"}))
+	must(t, os.Remove(filepath.Join(path, "index.db")))
+	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeDrain, Name: "two"}))
+	must(t, b.Volume.Drain(t.Context()))
+	if v := b.State("two"); v.State != volume.StateDraining {
+		t.Errorf("with a shard on it: %+v", v)
+	}
+	must(t, b.Volume.Reconcile(t.Context()))
+	must(t, b.Volume.Drain(t.Context()))
+	if v := b.State("two"); v.State != volume.StateDrained {
+		t.Errorf("without: %+v", v)
+	}
 }
 
 // A disk is emptied into the others, and only then removed; so after a restart in

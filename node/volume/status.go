@@ -56,7 +56,7 @@ func statusOf(v settings.VolumeConfig, s pool.State) Status {
 		out.State, out.Reason = StatePaused, "requested by its operator"
 	case s.Away != nil:
 		out.State, out.Reason, out.Err = StatePaused, ReasonOf(s.Away), s.Away
-	case v.State == settings.VolumeDraining && s.Usage.Shards == 0 && s.Usage.Trashed == 0:
+	case v.State == settings.VolumeDraining && s.Usage.Shards == 0 && s.Usage.Trashed == 0 && !s.Stale:
 		out.State = StateDrained
 	case v.State == settings.VolumeDraining:
 		out.State = StateDraining
