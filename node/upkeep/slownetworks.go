@@ -40,6 +40,8 @@ type slowWork struct {
 	jobs []repair.Job         // of the newest plan
 	from map[ident.CID]string // the networks that have brought their vaults
 
+	last map[ident.CID][]repair.Job // the first few of each vault's newest survey
+
 	began   time.Time               // the shift that is running
 	waiting map[ident.CID]bool      // the vaults that had jobs then and are still slow; nil between shifts
 	ended   map[ident.CID]time.Time // when the last job of a vault has ended in it
@@ -68,10 +70,32 @@ func later(a, b time.Time) time.Time {
 	return b
 }
 
+// keepLast remembers some jobs of a vault's survey until its next one ends. A lying member can make that
+// outlast a plan, and a vault without jobs would lose its turn. The caller holds the lock.
+//
+// SPEC: A vault keeps its turn while its members are slow to answer.
+func (s *slowWork) keepLast(vault ident.CID, jobs []repair.Job) {
+	if delete(s.last, vault); len(jobs) > 0 {
+		s.last[vault] = slices.Clone(jobs[:min(len(jobs), leastTasks)])
+	}
+}
+
+// overdueJobs returns the last jobs of the vaults whose surveys have not ended in time for a plan.
+func (w *Steward) overdueJobs(plan []repair.Job) []repair.Job {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	overdue := maps.Clone(w.slowWork.last)
+	for _, j := range plan {
+		delete(overdue, j.Charter().ID())
+	}
+	return slices.Concat(slices.Collect(maps.Values(overdue))...)
+}
+
 // apart hands the jobs of slow networks over to the crew for them, and returns the others, of
 // which the networks have their turns.
 func (w *Steward) apart(ctx context.Context, jobs []repair.Job) (others []repair.Job) {
-	from := w.networksOf(ctx, jobs)
+	all := slices.Concat(jobs, w.overdueJobs(jobs))
+	from := w.networksOf(ctx, all)
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	now := w.Now()
@@ -83,10 +107,10 @@ func (w *Steward) apart(ctx context.Context, jobs []repair.Job) (others []repair
 	}
 	network := func(j repair.Job) slowNetwork { return w.slowWork.slow[from[j.Charter().ID()]] }
 	w.slowWork.jobs, w.slowWork.from = nil, from
-	for _, j := range jobs {
+	for i, j := range all {
 		if !network(j).until.IsZero() {
 			w.slowWork.jobs = append(w.slowWork.jobs, j)
-		} else {
+		} else if i < len(jobs) {
 			others = append(others, j)
 			delete(w.slowWork.waiting, j.Charter().ID())
 		}

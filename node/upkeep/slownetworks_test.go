@@ -202,6 +202,65 @@ func TestSlowCrewIsSharedByTime(t *testing.T) {
 	}
 }
 
+// stalling is a member that answers only when it is let go.
+type stalling struct {
+	Member
+	until <-chan struct{}
+}
+
+func (m stalling) Heads(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
+	<-m.until
+	return m.Member.Heads(ctx, vault, nonce)
+}
+
+// A lying member can make a survey outlast a plan. If it did so whenever a shift begins, the vault
+// would have no jobs then, and the liar's invented vault would get every shift.
+func TestStalledSurveyLosesNoTurn(t *testing.T) {
+	t.Parallel()
+	x := newTurns(t)
+	w, own, invented := x.steward, x.jobFor(t, x.lost[0]), ledgertest.NewVault("invented", 1)
+	must(t, x.Stores().Book.SetSource(invented.ID(), "198.51.100.0/24"))
+	other := repair.Job{Vault: timed{charter: invented.Charter, run: func() { x.Clock.Advance(3 * time.Hour) }}}
+	w.report(repair.Result{Job: other, Slow: true})
+	x.Clock.Advance(time.Second)
+	w.report(repair.Result{Job: own, Slow: true, Err: repair.ErrSlow})
+	hasTurn := func(ctx context.Context) bool {
+		jobs, err := w.plan(ctx)
+		must(t, err)
+		clear(w.segmentBackoff)
+		w.apart(ctx, append(jobs, other))
+		return w.due(slices.Clone(w.slowWork.jobs), w.slowWork.from)[0].Charter().ID() == x.Vault.ID()
+	}
+	if hasTurn(t.Context()) {
+		t.Fatal("the vault comes before one that has waited longer")
+	}
+	w.slowWork.jobs = []repair.Job{other}
+	must(t, w.workSlow(t.Context()))
+
+	honest, answers, late := w.Member, make(chan struct{}), make(chan time.Time)
+	close(late)
+	w.Member = func(node ident.PublicKey) Member { return stalling{honest(node), answers} }
+	w.networks.After = func(time.Duration) <-chan time.Time { return late }
+	must(t, w.networks.Within(func(ctx context.Context) error {
+		defer close(answers)
+		for range 2 {
+			if !hasTurn(ctx) {
+				t.Error("the invented vault gets the next shift too")
+			}
+		}
+		return nil
+	})(t.Context()))
+
+	w.networks.After, w.jobs = time.After, nil
+	for _, id := range x.lost {
+		s, _ := x.m.Find(id)
+		must(t, x.Stores().Board.Found(x.Vault.ID(), x.m.Holders()[s.Held[3]].Node, custody.Shard{Segment: id, Index: 3}))
+	}
+	if hasTurn(t.Context()) {
+		t.Error("a vault that is whole again keeps its old jobs")
+	}
+}
+
 // Anybody can have a member keep a vault with a segment of 1 GiB under a code of 1/255, and leave most
 // of its shards unplaced. Rebuilding even one takes more memory than a small node has.
 func TestHugeSegmentsFillNoMemory(t *testing.T) {

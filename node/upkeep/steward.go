@@ -155,7 +155,7 @@ func NewSteward(config StewardConfig) *Steward {
 	})
 	w.networks = members.NewScheduler(w.Volume, w.Log)
 	w.slowWork = slowWork{crew: w.crew.Beside(), loop: bg.NewLoop("repair where nodes are slow", 0, w.workSlow, bg.Log(w.Log)), slow: map[string]slowNetwork{}}
-	w.slowWork.crew.Report = w.reportSlow
+	w.slowWork.crew.Report, w.slowWork.last = w.reportSlow, map[ident.CID][]repair.Job{}
 	every := min(max(w.Rules.After/stewardPart, stewardMin), stewardMax)
 	w.loop = bg.NewLoop("repair", every, w.runOnce, bg.Jitter(every/4), bg.Log(w.Log))
 	return w
@@ -267,6 +267,7 @@ func (w *Steward) forget(vaults []ident.CID) {
 	now := w.Now()
 	maps.DeleteFunc(w.waits, func(v ident.CID, _ *waits) bool { return !slices.Contains(vaults, v) })
 	maps.DeleteFunc(w.queues, func(v ident.CID, _ *queue) bool { return !slices.Contains(vaults, v) })
+	maps.DeleteFunc(w.slowWork.last, func(v ident.CID, _ []repair.Job) bool { return !slices.Contains(vaults, v) })
 	maps.DeleteFunc(w.operatorPause, func(at operatorIn, p operatorPause) bool {
 		return w.pauseTime(at.vault).Sub(p.since) > p.length+w.Rules.After
 	})

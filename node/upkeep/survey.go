@@ -47,11 +47,14 @@ type seen struct {
 // add adds what is to be done for a vault to the steward's jobs.
 func (s *survey) add(ctx context.Context, vault ident.CID) error {
 	jobs, err := s.vault(ctx, vault)
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if ctx.Err() == nil { // one that was cut short runs again
+		s.slowWork.keepLast(vault, jobs)
+	}
 	if err != nil {
 		return fmt.Errorf("vault %v: %w", vault, err)
 	}
-	s.mu.Lock()
-	defer s.mu.Unlock()
 	s.jobs = append(s.jobs, jobs...)
 	return nil
 }
