@@ -93,17 +93,17 @@ func (d *directory) evict() {
 // put records what a node said on a connection, or what its record says (conn "").
 // It returns what is known then, and whether the node has not spoken on this
 // connection before. Of two certificates the one with the higher serial counts,
-// while it is valid.
+// while it is valid and its vote key is not retired.
 func (d *directory) put(n Node, conn string, now time.Time) (known Node, first bool) {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	e := d.at(n.Certificate.Node)
 	old := e.Node
-	if conn == "" && !old.Seen.IsZero() && old.Certificate.Serial >= n.Certificate.Serial {
+	if conn == "" && !old.Seen.IsZero() && (old.Certificate.Serial >= n.Certificate.Serial || retires(old.Certificate, n.Certificate)) {
 		return old, false // a node's own word is worth more than its record
 	}
 	e.Node = n
-	if old.Certificate.Serial > n.Certificate.Serial && old.Certificate.ValidAt(now) == nil {
+	if old.Certificate.Serial > n.Certificate.Serial && old.Certificate.ValidAt(now) == nil && !retires(n.Certificate, old.Certificate) {
 		e.Certificate, e.Signed = old.Certificate, old.Signed
 	}
 	if len(n.Addrs) == 0 {
@@ -114,6 +114,12 @@ func (d *directory) put(n Node, conn string, now time.Time) (known Node, first b
 		e.conn, e.failed, e.refusal = conn, time.Time{}, ""
 	}
 	return e.Node, first
+}
+
+// retires reports whether a was issued after b, for another vote key. A node that is restored from an
+// old copy of its folder repeats its serials, and its new volume signs nothing with the lost key.
+func retires(a, b ledger.NodeCertificate) bool {
+	return a.Operator == b.Operator && a.Vote != b.Vote && a.Issued > b.Issued
 }
 
 // seenAt notes the subnet in which a node has said hello.
@@ -135,6 +141,13 @@ func (d *directory) learn(key ident.PublicKey, addrs []string) {
 			e.learned = append(slices.Clip(e.learned), a)
 		}
 	}
+}
+
+// recall notes addresses that a node claimed in an earlier run. Its next word replaces them.
+func (d *directory) recall(key ident.PublicKey, addrs []string) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.at(key).Addrs = addrs[:min(len(addrs), maxAddrs)]
 }
 
 // addrs returns where to try a node: what it says itself, and what was configured.

@@ -37,3 +37,35 @@ func TestInventedOperatorsPushOutNoNodes(t *testing.T) {
 		}
 	}
 }
+
+// A node that is restored from an old copy of its folder gets a new vote key under a serial that it has
+// had before. Its receipts and inventories verify only under that certificate.
+func TestNewVoteKeyUnderALowerSerial(t *testing.T) {
+	t.Parallel()
+	now := time.Unix(1e9, 0)
+	node := func(serial int64, vote, operator byte, age time.Duration) Node {
+		return Node{Seen: now, Certificate: ledger.NodeCertificate{
+			Node: ident.PublicKey{7}, Operator: ident.PublicKey{operator}, Vote: ident.PublicKey{vote},
+			Serial: serial, Issued: now.Add(-age).UnixMilli(), Expires: now.Add(time.Hour).UnixMilli(),
+		}}
+	}
+	lost, d := node(3, 1, 1, 24*time.Hour), newDirectory()
+	d.put(lost, "c1", now)
+	for _, step := range []struct {
+		what   string
+		shown  Node
+		conn   string
+		serial int64
+	}{
+		{"an older vote key", node(1, 3, 1, 48*time.Hour), "c2", 3},
+		{"another operator", node(1, 3, 2, time.Hour), "c2", 3},
+		{"the same vote key", node(1, 1, 1, time.Hour), "c2", 3},
+		{"a new vote key", node(2, 2, 1, time.Hour), "c2", 2},
+		{"the old record", lost, "", 2},
+		{"a higher serial from a slow clock", node(4, 4, 1, 72*time.Hour), "c3", 4},
+	} {
+		if n, _ := d.put(step.shown, step.conn, now); n.Certificate.Serial != step.serial {
+			t.Errorf("after %s: certificate %d counts, want %d", step.what, n.Certificate.Serial, step.serial)
+		}
+	}
+}

@@ -62,15 +62,32 @@ func (h *Host) reachedAt(p peer.ID, e entry) ma.Multiaddr {
 	return nil
 }
 
-// recall learns what Reached has returned in an earlier run. What is malformed is passed over.
+// recall learns what Reached has returned in an earlier run. What is malformed is passed over. A name
+// can lead anywhere, so it stays a claim unless its node was reached inside.
 func (h *Host) recall(addrs []string) {
+	names, inside := map[ident.PublicKey][]string{}, map[ident.PublicKey]bool{}
 	for _, a := range addrs {
 		known, err := parseFull([]string{a})
 		if err != nil || known[0].ID == h.host.ID() {
 			continue
 		}
-		if key, err := keyOf(known[0].ID); err == nil {
-			h.nodes.learn(key, formatAddrs(known[0].Addrs))
+		key, err := keyOf(known[0].ID)
+		if err != nil {
+			continue
+		}
+		where := formatAddrs(known[0].Addrs)
+		if at, isIP := endpoint(known[0].Addrs[0]); isIP {
+			inside[key] = inside[key] || scopeOf(at.Addr()) < public
+			h.nodes.learn(key, where)
+		} else {
+			names[key] = append(names[key], where...)
+		}
+	}
+	for key, all := range names {
+		if inside[key] {
+			h.nodes.learn(key, all)
+		} else {
+			h.nodes.recall(key, all)
 		}
 	}
 }
