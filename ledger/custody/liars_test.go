@@ -15,6 +15,8 @@ import (
 
 var liarsSeed = flag.Uint64("liars.seed", 0, "play this seed alone")
 
+var liarsCount = flag.Uint64("liars.count", 400, "how many schedules TestLiarsGainNothing plays")
+
 // rules are those by which members count later receipts. A test that leaves one out has to
 // find what it is for.
 type rules struct {
@@ -185,7 +187,7 @@ func play(seed uint64, r rules) string {
 // Whoever signs for the shards of others, at whatever time, gets none that its holder has.
 func TestLiarsGainNothing(t *testing.T) {
 	race.Skip(t, "many rounds by one goroutine")
-	from, to := uint64(1), uint64(400)
+	from, to := uint64(1), *liarsCount
 	if *liarsSeed > 0 {
 		from, to = *liarsSeed, *liarsSeed
 	}

@@ -292,7 +292,7 @@ func TestForgedStoresNearLimits(t *testing.T) {
 	t.Parallel()
 	s := seeded.Seed(t)
 	const devices = 8
-	full, count := 0, uint64(min(*schedules/10000, 20))
+	full, count := 0, uint64(*schedules/10000)
 	for vault := uint64(0); vault < count || full == 0 && vault < 20; vault++ {
 		shop := newShop(t, func(c *member.Config) { c.MaxEntries, c.MaxDrafts = devices+4, 1 })
 		var lanes []*ledgertest.Lane

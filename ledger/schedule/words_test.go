@@ -153,7 +153,7 @@ func steal(seed uint64, count int, weak ledger.Rule) string {
 // each rule by which successors wait is needed for that.
 func TestWordsAlone(t *testing.T) {
 	s := seeded.Seed(t)
-	if got := steal(s, min(*schedules/1000, 1000), -1); got != "" {
+	if got := steal(s, *schedules/1000, -1); got != "" {
 		t.Error("the words alone get", got)
 	}
 	for what, weak := range map[string]ledger.Rule{
