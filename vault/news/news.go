@@ -127,7 +127,7 @@ func (c Chronicle) routine(k requests.Case) bool {
 func (c Chronicle) WithUndoEnds(ctx context.Context, members poll.Council) Chronicle {
 	var asked []ident.CID
 	for _, k := range c.Cases {
-		for _, r := range k.Undoable() {
+		for _, r := range k.Announced() {
 			if _, charter := c.certified(k, r); !c.routine(k) && c.quorumStays(charter) {
 				asked = append(asked, r)
 			}
@@ -170,7 +170,7 @@ func order(open bool) int {
 }
 
 func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
-	id, terms, releases := k.ID(), ch.Terms(), k.Undoable()
+	id, terms, releases := k.ID(), ch.Terms(), k.Announced()
 	base := News{Charter: ch, Case: k}
 	of := func(kind NewsKind, suffix string, at time.Time, who string) News {
 		n := base

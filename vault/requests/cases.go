@@ -46,6 +46,8 @@ type Case struct {
 	proved   *releases.Set    // all verified releases of the vault; nil unless the case is from Docket
 	unproved []ledger.Request // all requests with a release whose certificate has not arrived; from Docket too
 
+	surplus map[ident.CID]bool // releases that are not announced: see limitDoubtful
+
 	gap   gap  // in the list that it came with
 	short bool // it was found by a short ID
 }

@@ -55,6 +55,9 @@ func Docket(ctx context.Context, c poll.Council, r *releases.Set) ([]Case, poll.
 			st.Freshness = ledger.FreshUnknown
 		}
 	}
+	if limitDoubtful(c, cases) {
+		st.Freshness = ledger.FreshUnknown
+	}
 	noteUnproved(cases)
 	told := spread(ctx, c, r, cases)
 	for i := range cases {

@@ -123,16 +123,19 @@ func VetoWarning(c poll.Council, stance ledger.Stance, kept int) string {
 // say so, and each member says it only in time. It tries every release, whatever becomes of the
 // others. A nil error means that the request's snapshots are back.
 func Undo(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (int, error) {
+	defer undoAhead(ctx, c, key, k)()
+	return undoCase(ctx, c, k, key)
+}
+
+// undoCase is Undo at the pace of the slowest member.
+func undoCase(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey) (int, error) {
 	if err := ledger.CheckUndoer(c, key.Public(), c.Now()); err != nil {
 		return 0, fmt.Errorf("undo a release: %w: %w", ErrNoSay, err)
 	}
-	standing := k.Undoable()
+	standing := undoOrder(k)
 	if len(standing) == 0 {
 		return 0, fmt.Errorf("request %.8s: %w: it is %s", k.ID(), ErrNothingReleased, k.State)
 	}
-	// Proved ones come first: strangers and liars can invent others, and be slow about each.
-	named := k.namedOnly()
-	slices.SortStableFunc(standing, func(a, b ident.CID) int { return min(named[a], 1) - min(named[b], 1) })
 	done := 0
 	var failed error
 	for _, release := range standing {
@@ -171,9 +174,7 @@ func (k Case) alsoDeletedBy() (others []string) {
 }
 
 func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.PrivateKey) error {
-	signed, err := ledger.SignUndo(key, ledger.Undo{
-		Vault: c.InForce.ID(), Charter: c.InForce.CID(), Release: release, Clock: ledger.Millis(c.Now()),
-	})
+	signed, err := signUndo(c.InForce, release, key, c.Now())
 	if err != nil {
 		return err
 	}

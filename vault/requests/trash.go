@@ -88,11 +88,14 @@ func (t Trash) undo(ctx context.Context, entries []ident.CID, key ident.PrivateK
 	if err != nil {
 		return err
 	}
-	for _, request := range t.Releases.Forgetting(entries) {
+	deleting := t.Releases.Forgetting(entries)
+	others := func(k Case) bool { return !slices.Contains(deleting, k.Request.CID()) }
+	defer undoAhead(ctx, t.Council, key, slices.DeleteFunc(slices.Clone(cases), others)...)()
+	for _, request := range deleting {
 		k, failed := Find(cases, request.Hex())
 		if failed == nil {
 			k.proved = nil // the other requests are undone here as well
-			_, failed = Undo(ctx, t.Council, k, key)
+			_, failed = undoCase(ctx, t.Council, k, key)
 		}
 		if errors.Is(failed, ErrNoSay) {
 			return failed

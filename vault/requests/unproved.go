@@ -50,6 +50,50 @@ func mayHideRelease(c poll.Council, k Case) bool {
 	return false
 }
 
+// maxDoubtful is how many releases one member's word gets announced in a look if all who name them may lie,
+// besides one for each request that it shows.
+const maxDoubtful = 64
+
+// Announced returns the part of Undoable that is news, sorted.
+func (k Case) Announced() []ident.CID {
+	return slices.DeleteFunc(k.Undoable(), func(id ident.CID) bool { return k.surplus[id] })
+}
+
+// limitDoubtful keeps strangers and liars from naming more releases than a watcher can ask about and pass on.
+// They cannot use up an honest member's share. It reports whether it has left one out.
+//
+// SPEC: Of such releases that at most l members name, a client announces 64 for each member
+func limitDoubtful(c poll.Council, cases []Case) (cut bool) {
+	left := map[ident.PublicKey]int{}
+	for _, m := range c.InForce.Members {
+		left[m.Node] = maxDoubtful
+	}
+	for i := range cases {
+		k := &cases[i]
+		k.surplus = map[ident.CID]bool{}
+		for id, members := range k.namedOnly() {
+			if members > ledger.Faults(k.Members) && members <= k.liars() {
+				k.surplus[id] = true
+			}
+		}
+		for _, m := range c.InForce.Members {
+			shown := k.Papers.held[m.Node]
+			if shown == nil {
+				continue
+			}
+			left[m.Node]++ // no request hides another
+			for _, id := range shown.Releases {
+				if k.surplus[id] && left[m.Node] > 0 {
+					delete(k.surplus, id)
+					left[m.Node]--
+				}
+			}
+		}
+		cut = cut || len(k.surplus) > 0
+	}
+	return cut
+}
+
 // noteUnproved tells each case which requests have releases without certificates.
 func noteUnproved(cases []Case) {
 	var unproved []ledger.Request

@@ -52,11 +52,13 @@ type invaded struct {
 	segments      []ident.CID
 }
 
-func newInvaded(t *testing.T, cooling time.Duration) invaded {
+func newInvaded(t *testing.T, cooling time.Duration) invaded { return invadedWith(t, cooling, 1) }
+
+func invadedWith(t *testing.T, cooling time.Duration, segments int) invaded {
 	in := invaded{Chamber: requeststest.NewChamberOf(t, 4, 0, func(c *ledger.Charter) {
 		c.Retention, c.Cooling, c.Trash = 0, int64(cooling/time.Second), int64(7*requeststest.Day/time.Second)
 	})}
-	in.target, in.segments = in.Snapshot("one", 1)
+	in.target, in.segments = in.Snapshot("one", segments)
 	in.liars, in.honest = in.SeatStranger()
 	in.seat(pretender{}, in.liars...)
 	in.seat(pretender{down: poll.ErrNetwork}, in.honest[1])
