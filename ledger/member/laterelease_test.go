@@ -34,6 +34,32 @@ func TestFormerMembersReleaseNothingOfToday(t *testing.T) {
 	}
 }
 
+// The same holds for a snapshot whose name they know before the members have it.
+func TestFormerMembersReleaseNothingAhead(t *testing.T) {
+	c := newCourt(t, atOnce)
+	old := c.add("old", 1)
+	former := *c.vault
+	c.renew()
+	late := c.snapshot(c.lane, "late", 1)
+	request := must(ledger.SignRequest(c.lane.Key, former.DraftRequest(ledger.RequestRelease, old.Entry.CID(), late.Entry.CID())))
+	cert, release := c.forge(&former, request.CID()), ident.SumDagCBOR(former.Release(request.CID()))
+	for _, s := range c.stores {
+		mustNot(t, errors.Join(s.Request(c.id(), request, ident.Signed{}), s.Release(c.id(), cert)))
+	}
+	c.run(c.lane, late)
+	c.wait(100 * day)
+	other := c.ask(ledger.RequestRelease, old)
+	for i, s := range c.stores {
+		wantErr(t, s.Release(c.id(), cert), ledger.ErrNotFree)
+		if got := c.standing(i, release).State; got != ledger.ReleaseUnknown {
+			t.Errorf("member %d tells holders state %d", i, got)
+		}
+		if free := c.free(i, other); len(free) != 1 || free[0] != old.Segments()[0] {
+			t.Errorf("member %d finds %v free", i, free)
+		}
+	}
+}
+
 // Law: they take no release back, either, that came after them: one alone could keep everything that
 // is deleted for ever, where a vault began with him.
 func TestFormerMembersUndoNothingOfToday(t *testing.T) {

@@ -17,12 +17,18 @@ import (
 // retention under the strictest terms up to that charter (54)
 
 // checkPast holds that for a release with its request. A member that has not got a snapshot yet takes
-// the release later.
+// the release later. One that holds every start passes over targets that it lacks: a head may have been
+// replaced after the consents, and without this member no quorum might be left to undo the release.
+// If such a target arrives after all, see refuteBeyond.
 func (v *vault) checkPast(x index, asked ledger.Request, r ledger.Release, now time.Time) error {
 	if asked.Charter != r.Charter || asked.Kind == ledger.RequestCharter {
 		return notFree(r.Segments)
 	}
-	for _, target := range asked.Targets {
+	targets, err := v.withoutVoid(x, asked.Targets)
+	if err != nil {
+		return err
+	}
+	for _, target := range targets {
 		due, ok, err := v.dueUnder(x, target, asked.Kind, r.Charter)
 		if err != nil {
 			return err
@@ -32,6 +38,30 @@ func (v *vault) checkPast(x index, asked ledger.Request, r ledger.Release, now t
 		}
 	}
 	return nil
+}
+
+// withoutVoid returns the targets that are certified here. It returns them all if there is no such one, or if
+// entries of earlier charters may still arrive.
+//
+// SPEC: A member that holds every start passes over targets that it lacks, unless it lacks all.
+func (v *vault) withoutVoid(x index, targets []ident.CID) ([]ident.CID, error) {
+	if ready, err := x.ready(v.chain()); err != nil || !ready {
+		return targets, err
+	}
+	var held []ident.CID
+	for _, target := range targets {
+		_, ok, err := x.certified(target)
+		if err != nil {
+			return nil, err
+		}
+		if ok {
+			held = append(held, target)
+		}
+	}
+	if len(held) == 0 {
+		return targets, nil
+	}
+	return held, nil
 }
 
 // dueUnder returns from when on members of a charter let a snapshot go; false for never.

@@ -12,7 +12,7 @@ import (
 // never take it. Who has it must not count for it any longer, since a later charter may have fewer
 // members, and holders would find enough of them.
 //
-// SPEC: If the member then adopts a later charter's entry that needs those segments, no
+// SPEC: If the member then adopts a later charter's entry that needs those segments, or is a target, no
 // quorum holds the release, and it reports state 0.
 
 // refute finds the releases that an entry proves wrong which was first certified without this member.
@@ -37,6 +37,40 @@ func (v *vault) refute(x index, e ledger.Entry) error {
 		return nil
 	}
 	wrong, err := v.refuted(x, e, needs)
+	return errors.Join(err, x.putRefuted(wrong))
+}
+
+// refuteBeyond finds the releases of earlier charters that have an entry as a target: they were taken
+// before it was here.
+func (v *vault) refuteBeyond(x index, e ledger.Entry) error {
+	var requests []ident.CID
+	x.releasedBy(e.CID(), func(by ident.CID, _ int64) bool {
+		requests = append(requests, by)
+		return false
+	})
+	if len(requests) == 0 {
+		return nil
+	}
+	earlier, wrong := v.chartersBefore(e.Charter), map[ident.CID]releaseRecord{}
+	for _, request := range requests {
+		stand, _, err := x.releasesOf(request)
+		if err != nil {
+			return err
+		}
+		for _, id := range stand {
+			r, _, err := x.releaseOf(id)
+			if err != nil {
+				return err
+			}
+			if earlier[r.Charter] {
+				wrong[id] = r
+			}
+		}
+	}
+	return x.putRefuted(wrong)
+}
+
+func (x index) putRefuted(wrong map[ident.CID]releaseRecord) (err error) {
 	for id, rec := range wrong {
 		rec.Refuted = true
 		err = errors.Join(err, x.putRelease(id, rec), x.touchRelease(id), x.forget(rec.Request))
@@ -44,15 +78,19 @@ func (v *vault) refute(x index, e ledger.Entry) error {
 	return errors.Join(err, x.recount())
 }
 
-func (v *vault) refuted(x index, e ledger.Entry, needs ledger.Set) (map[ident.CID]releaseRecord, error) {
+func (v *vault) chartersBefore(charter ident.CID) map[ident.CID]bool {
 	earlier := map[ident.CID]bool{}
 	for _, ch := range v.chartersSince(v.id) {
-		if ch.CID() == e.Charter {
+		if ch.CID() == charter {
 			break
 		}
 		earlier[ch.CID()] = true
 	}
-	wrong := map[ident.CID]releaseRecord{}
+	return earlier
+}
+
+func (v *vault) refuted(x index, e ledger.Entry, needs ledger.Set) (map[ident.CID]releaseRecord, error) {
+	earlier, wrong := v.chartersBefore(e.Charter), map[ident.CID]releaseRecord{}
 	return wrong, x.bucket(releasesBucket).ForEach(func(k, _ []byte) error {
 		id, err := ident.CIDFromBytes(k)
 		if err != nil {

@@ -25,7 +25,7 @@ type releaseRecord struct {
 	Undo      int64         `cbor:"undo,omitempty"`      // ms, the clock in this member's word
 	UndoUnder ident.CID     `cbor:"undounder,omitzero"`  // the charter of that word
 	Undone    bool          `cbor:"undone,omitempty"`    // the certificate of a quorum is here
-	Refuted   bool          `cbor:"refuted,omitempty"`   // a later charter's entry needs what it takes
+	Refuted   bool          `cbor:"refuted,omitempty"`   // a later charter's entry needs what it takes, or is a target
 	Kept      bool          `cbor:"kept,omitempty"`      // a quorum reports it as undone, so holders keep its shards
 }
 

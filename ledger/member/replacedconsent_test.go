@@ -173,3 +173,23 @@ func TestReleasedHeadHasNoRival(t *testing.T) {
 		wantSegments(t, err, ledger.ErrClosing, namesOf(long)[2])
 	})
 }
+
+// A request names a head that is replaced after the release. Member 2 hears of that release only under
+// the next charter, and without the liar the undo needs it.
+func TestVoidTargetBlocksNoUndo(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t, atOnce)
+	old := c.add("old", 1)
+	long, short := c.snapshot(c.lane, "long", 3), c.snapshot(c.lane, "short", 1)
+	_, withheld := c.contest(long, short)
+	request := c.ask(ledger.RequestRelease, old, long)
+	release := c.vault.Release(request, namesOf(old)...)
+	c.releaseWithLiar(release)
+	cert := must(c.stores[0].Released(c.id(), 1, 1))[0].Cert
+	c.replaceBy(short, withheld)
+	c.renew()
+	mustNot(t, c.stores[2].Release(c.id(), cert))
+	for _, s := range c.stores[:3] {
+		must(s.Undo(c.id(), c.vault.Undo(c.vault.Owner, ident.SumDagCBOR(release))))
+	}
+}

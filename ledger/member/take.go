@@ -278,6 +278,9 @@ func (t *taking) keep(x index) error {
 		if err := x.putCertified(t.entry, t.eff); err != nil {
 			return err
 		}
+		if err := t.vault.refuteBeyond(x, t.entry); err != nil {
+			return err
+		}
 		if t.adopted != nil || t.now.Attempt > 0 { // a bound entry gets the vote whatever is released
 			if err := t.vault.refute(x, t.entry); err != nil {
 				return err

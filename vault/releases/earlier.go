@@ -43,7 +43,7 @@ func (c *Release) Forgets() bool {
 func (c *Release) Harmless() bool { return c.Worth.Refused && !c.Worth.contested }
 
 // RefuseBeyond leaves releases out that forget a snapshot of a later charter than their own, whatever
-// members say of them, and also if few answer: no member takes such a one.
+// members say of them, and also if few answer: no member that has that snapshot counts for such a one.
 //
 // SPEC: those who were a quorum once release nothing that came after them
 func (r *Set) RefuseBeyond(chain ledger.Chain, lanes map[ident.PublicKey][]history.Link) {
