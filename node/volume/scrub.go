@@ -211,7 +211,11 @@ func (s *Scrubber) write(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		return atomicfile.WriteOwned(filepath.Join(p.dir, scrubName), append(text, '\n'), 0o600)
+		// A full or read-only disk is still read. The cursor in memory will do until a restart.
+		if err := atomicfile.WriteOwned(filepath.Join(p.dir, scrubName), append(text, '\n'), 0o600); err != nil {
+			s.Log.Debug("cannot save the scrub's progress", "error", err)
+		}
+		return nil
 	})
 }
 

@@ -106,6 +106,22 @@ func TestScrubGoesOn(t *testing.T) {
 	}
 }
 
+func TestScrubGoesOnWithoutSaving(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	s := b.Session()
+	for seed := range uint64(volume.ScrubPage + 1) {
+		b.MustPut(s, nodetest.Segment(t, 1000, seed), 0)
+	}
+	sc := newScrubber(b)
+	must(t, sc.Recall(t.Context()))
+	must(t, os.Mkdir(filepath.Join(b.Dir(), volume.ScrubName), 0o700))
+	must(t, sc.RunOnce(t.Context()))
+	if got := sc.Status(t.Context()); got.Running || got.Shards != volume.ScrubPage+1 {
+		t.Errorf("%+v", got)
+	}
+}
+
 func TestScrubRate(t *testing.T) {
 	t.Parallel()
 	const month = 30 * 24 * time.Hour
