@@ -22,8 +22,7 @@ type Claim struct {
 // that the commit gave him. Which claims may be there at all is MayTake's rule.
 //
 // SPEC: Each shard goes to its newest placement. While an operator has more than s shards of
-// the segment, its newest placement is discarded, and that shard falls back to the previous
-// one or to the body.
+// the segment, its newest placement is discarded.
 //
 // What an operator held once, and others hold now, so never counts against him, and a claim
 // that is signed anew changes nothing for others. All who know the same claims come to the
@@ -32,40 +31,58 @@ func (m *Map) Settle(held []int, claims []Claim, most int) []int {
 	slices.SortFunc(claims, func(a, b Claim) int {
 		return cmp.Or(cmp.Compare(a.Time, b.Time), a.Receipt.Compare(b.Receipt), cmp.Compare(a.Index, b.Index))
 	})
-	s := settling{m, slices.Clone(held), held, claims, m.last(claims), slices.Repeat([]int{len(claims)}, len(held))}
-	for i := range held {
-		held[i] = Nowhere
-	}
-	for i := range held {
-		for row := i; row >= 0; {
-			s.pass(row)
-			row = s.above(held[row], most)
+	s := settling{m, slices.Clone(held), held, claims, slices.Repeat([]int{-1}, len(held))}
+	for i, c := range claims {
+		if s.exists(c) {
+			held[c.Index], s.by[c.Index] = c.Holder, i
 		}
+	}
+	for _, holder := range held {
+		for row := s.above(holder, most); row >= 0; row = s.above(holder, most) {
+			held[row] = Nowhere
+		}
+	}
+	if slices.Contains(held, Nowhere) {
+		s.fallBack(most)
 	}
 	return s.by
 }
 
-// settling is the work of one Settle. It is a stable matching: a shard asks its claims, the
-// newest first, and an operator keeps the oldest of those that ask him.
+// settling is the work of one Settle.
 type settling struct {
 	*Map
 	body   []int // who held the shards after the commit
 	held   []int
 	claims []Claim
-	last   map[claimed]int
-	by     []int // the claim that a shard is at; as many as there are: it has asked none
+	by     []int // the claim that a shard is at, or -1
 }
 
-// pass gives a shard to its next older claim, or to its holder after the commit.
-func (s *settling) pass(row int) {
-	for s.by[row]--; s.by[row] >= 0; s.by[row]-- {
-		c := s.claims[s.by[row]]
-		if c.Index == row && c.Holder != Nowhere && s.last[s.claimed(c)] == s.by[row] {
-			s.held[row] = c.Holder
+func (s *settling) exists(c Claim) bool { return c.Index >= 0 && c.Index < len(s.held) }
+
+// fallBack finds holders for the shards whose newest claim does not count. They displace nothing: an
+// operator can have its own claim discarded, and an earlier holder may have taken over another shard since.
+// That one would fall back in turn, until all are with those who lost them.
+//
+// SPEC: Such shards then fall back to earlier placements, newest first, and last to the body, but only
+// where that discards no other; otherwise they have no holder.
+func (s *settling) fallBack(most int) {
+	try := func(row, holder, claim int) {
+		if s.held[row] != Nowhere {
 			return
 		}
+		if s.held[row], s.by[row] = holder, claim; s.above(holder, most) >= 0 {
+			s.held[row], s.by[row] = Nowhere, -1
+		}
 	}
-	s.held[row] = s.body[row]
+	last := s.last(s.claims)
+	for i, c := range slices.Backward(s.claims) {
+		if s.exists(c) && c.Holder != Nowhere && last[s.claimed(c)] == i {
+			try(c.Index, c.Holder, i)
+		}
+	}
+	for row, holder := range s.body {
+		try(row, holder, -1)
+	}
 }
 
 // above returns the shard that a holder's operator has by his newest claim, if he has more

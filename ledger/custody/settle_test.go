@@ -47,6 +47,9 @@ func TestSettle(t *testing.T) {
 		"of one operator the last": {[]int{0, 1, none}, 1, []custody.Claim{
 			{Index: 2, Holder: 3, Time: 1}, {Index: 0, Holder: 3, Time: 2}, {Index: 2, Holder: 3, Time: 3},
 		}, []int{3, 1, none}},
+		"falling back displaces nothing": {[]int{0, 1, 2, 3}, 1, []custody.Claim{
+			{Index: 1, Holder: 4, Time: 1}, {Index: 2, Holder: 0, Time: 2}, {Index: 3, Holder: 2, Time: 3}, {Index: 0, Holder: 4, Time: 4},
+		}, []int{none, 4, 0, 2}},
 		"what the commit says stays so": {[]int{0, 0, 0, 1}, 1, []custody.Claim{{Index: 3, Holder: 2, Time: 1}}, []int{0, 0, 0, 2}},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -56,7 +59,7 @@ func TestSettle(t *testing.T) {
 				t.Errorf("%v, not %v", held, c.want)
 			}
 			for i, at := range by {
-				if at < 0 && held[i] != c.held[i] || at >= 0 && (c.claims[at].Index != i || c.claims[at].Holder != held[i]) {
+				if at < 0 && held[i] != c.held[i] && held[i] != none || at >= 0 && (c.claims[at].Index != i || c.claims[at].Holder != held[i]) {
 					t.Errorf("shard %d counts by claim %d", i, at)
 				}
 			}

@@ -1,6 +1,7 @@
 package member
 
 import (
+	"encoding/binary"
 	"errors"
 	"slices"
 	"testing"
@@ -126,4 +127,19 @@ func BeginScan(s *Store, vault ident.CID) (end func()) {
 // Touch changes nothing in a vault, but counts as a change.
 func Touch(s *Store, vault ident.CID) error {
 	return s.vaults[vault].write(func(index) error { return nil })
+}
+
+// UseUpNodes writes down that MaxNodes nodes of an operator have held shards.
+func UseUpNodes(t *testing.T, s *Store, vault ident.CID, operator ident.PublicKey) {
+	t.Helper()
+	v, err := s.vault(vault)
+	if err != nil {
+		t.Fatal(err)
+	}
+	err = v.write(func(x index) error {
+		return x.put(holdersBucket, operator.Bytes(), binary.BigEndian.AppendUint16(nil, MaxNodes))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
 }
