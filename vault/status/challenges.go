@@ -3,7 +3,9 @@ package status
 import (
 	"context"
 	"fmt"
+	"maps"
 	"math/rand/v2"
+	"slices"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
@@ -12,18 +14,13 @@ import (
 	"holdfast/store"
 )
 
-// drawnAtOnce is how many shards are drawn from one bucket of a holder's inventory, if the
-// others have as many.
-const drawnAtOnce = 4
-
 // drawChallenges draws what each holder is asked to show: groups of random shards. What the
 // shards must be is in their segments' descriptors.
-func (c rollCall) drawChallenges(ctx context.Context, m *custody.Map, rolls []roll, expected []custody.Digests) error {
-	drawn := make([][]custody.Shard, len(rolls))
+func (c rollCall) drawChallenges(ctx context.Context, m *custody.Map, rolls []roll) error {
+	drawn := draw(m, rolls, c.samples)
 	var segments []ident.CID
-	for i, r := range rolls {
-		drawn[i] = draw(m, r.holder, &expected[r.holder], c.samples)
-		for _, shard := range drawn[i] {
+	for _, r := range rolls {
+		for _, shard := range drawn[r.holder] {
 			segments = append(segments, shard.Segment)
 		}
 	}
@@ -31,8 +28,8 @@ func (c rollCall) drawChallenges(ctx context.Context, m *custody.Map, rolls []ro
 	if err != nil {
 		return fmt.Errorf("choose audit samples: %w", err)
 	}
-	for i := range rolls {
-		for _, shard := range drawn[i] {
+	for i, r := range rolls {
+		for _, shard := range drawn[r.holder] {
 			if d, ok := descriptors[shard.Segment]; ok && shard.Index < len(d.Shards) {
 				rolls[i].challenges = append(rolls[i].challenges, newChallenge(d, shard))
 			}
@@ -50,30 +47,40 @@ func newChallenge(d erasure.Descriptor, shard custody.Shard) shardrpc.Challenge 
 	}
 }
 
-// draw returns random shards of a holder, none twice, out of random parts of its
-// inventory: so many, or all that it has.
-func draw(m *custody.Map, holder int, has *custody.Digests, want int) []custody.Shard {
-	var filled []int
-	for b, digest := range has.Buckets {
-		if digest != [ident.HashSize]byte{} {
-			filled = append(filled, b)
-		}
+// draw returns random shards of each holder, by its number, none twice: so many, or all that it has.
+// Each is drawn by itself. Samples that come in clusters would miss a loss that does too.
+func draw(m *custody.Map, rolls []roll, want int) [][]custody.Shard {
+	drawn := make([][]custody.Shard, len(m.Holders()))
+	places, passed := make([][]int64, len(drawn)), make([]int64, len(drawn))
+	for _, r := range rolls {
+		places[r.holder] = drawPlaces(r.shards, int64(want))
 	}
-	rand.Shuffle(len(filled), func(i, j int) { filled[i], filled[j] = filled[j], filled[i] })
-	var out, left []custody.Shard
-	for _, b := range filled {
-		rows := m.Bucket(holder, b)
-		rand.Shuffle(len(rows), func(i, j int) { rows[i], rows[j] = rows[j], rows[i] })
-		for i, row := range rows {
-			if i < drawnAtOnce {
-				out = append(out, row.Shard())
-			} else if len(left) < want {
-				left = append(left, row.Shard())
+	for s := range m.All() {
+		for index, h := range s.Held {
+			if h == custody.Nowhere {
+				continue
 			}
-		}
-		if len(out) >= want {
-			return out[:want]
+			if len(places[h]) > 0 && places[h][0] == passed[h] {
+				drawn[h], places[h] = append(drawn[h], custody.Shard{Segment: s.CID, Index: index}), places[h][1:]
+			}
+			passed[h]++
 		}
 	}
-	return append(out, left[:min(len(left), want-len(out))]...)
+	for _, shards := range drawn { // a busy holder is judged by the first ones
+		rand.Shuffle(len(shards), func(i, j int) { shards[i], shards[j] = shards[j], shards[i] })
+	}
+	return drawn
+}
+
+// drawPlaces returns different random numbers below n, ascending: so many, or all. It is Floyd's algorithm.
+func drawPlaces(n, want int64) []int64 {
+	taken := map[int64]bool{}
+	for last := max(n-want, 0); last < n; last++ {
+		place := rand.Int64N(last + 1)
+		if taken[place] {
+			place = last
+		}
+		taken[place] = true
+	}
+	return slices.Sorted(maps.Keys(taken))
 }

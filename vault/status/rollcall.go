@@ -98,7 +98,7 @@ func (c rollCall) call(ctx context.Context, m *custody.Map) ([]roll, error) {
 			rolls = append(rolls, roll{holder: i, node: h.Node, shards: expected[i].Shards})
 		}
 	}
-	if err := c.drawChallenges(ctx, m, rolls, expected); err != nil {
+	if err := c.drawChallenges(ctx, m, rolls); err != nil {
 		return nil, err
 	}
 	turns := make(chan struct{}, rollAtOnce)

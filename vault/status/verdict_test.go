@@ -190,3 +190,25 @@ func TestHolderThatLacksAVolume(t *testing.T) {
 		t.Errorf("all shards were proved: %+v", st.Report.Worst)
 	}
 }
+
+// A holder chooses what it drops: here a hundredth of its shards, all from a few buckets of its inventory.
+// An audit overlooks that once in 700 runs, and in five of 50 less than once in 50 million.
+func TestAuditFindsALossOfWholeBuckets(t *testing.T) {
+	const segments, runs = 1024, 50
+	b := newRollBed(t, segments)
+	liar := b.shelf(0)
+	for bucket := 0; 100*len(liar.lost) < segments; bucket++ {
+		for _, ref := range refsOf(b.m.Bucket(0, bucket)) {
+			liar.lost[ref] = true
+		}
+	}
+	safe := 0
+	for range runs {
+		if b.status(AuditSamples).Findings(proven).Verdict() == VerdictSafe {
+			safe++
+		}
+	}
+	if safe >= 5 {
+		t.Errorf("%d of %d shards are gone, and %d of %d audits say that nothing is wrong", len(liar.lost), segments, safe, runs)
+	}
+}
