@@ -12,6 +12,10 @@ type Route struct {
 	Pass func(News) error
 }
 
+// maxNotes is how often one delivery rewrites a route's file. A liar with the owner's key can make that file
+// large, and show thousands of new requests in every look.
+const maxNotes = 64
+
 // Deliver passes to each route what it has not taken yet. News counts as delivered on a route only
 // after Pass succeeded, so a crash or a failure repeats it and never drops it. It returns the
 // routes' errors and, apart from them, an error of noting what was delivered, which stops nothing.
@@ -22,12 +26,18 @@ func (f SeenFile) Deliver(all []News, routes []Route) (failed, unkept error) {
 		file, noWay := f.way(route.Name)
 		list, noList := file.Unseen(all)
 		unkept = cmp.Or(unkept, noWay, noList)
-		for _, n := range list {
-			if err := route.Pass(n); err != nil {
-				failed, left[n.ID] = errors.Join(failed, err), true
-				continue
+		for some := range slices.Chunk(list, len(list)/maxNotes+1) {
+			var passed []News
+			for _, n := range some {
+				if err := route.Pass(n); err != nil {
+					failed, left[n.ID] = errors.Join(failed, err), true
+					continue
+				}
+				passed = append(passed, n)
 			}
-			unkept = cmp.Or(unkept, file.Add([]News{n}))
+			if len(passed) > 0 {
+				unkept = cmp.Or(unkept, file.Add(passed))
+			}
 		}
 	}
 	// A route that is added later begins with what has taken every route.
