@@ -2,6 +2,7 @@ package release
 
 import (
 	"context"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -87,4 +88,18 @@ func (r *Follower) confirm(ctx context.Context, chain ledger.Chain, asked []iden
 		}
 	}
 	return all, nil
+}
+
+// disputedStay is time for a holder, or a member that was away, to read a flood of releases up to an undo.
+const disputedStay = 30 * 24 * time.Hour
+
+// longer returns how much longer than the trash time shards stay. Strangers and liars can sign an undo
+// certificate and then confirm the release, together with a member that has missed the undo.
+//
+// SPEC: If l > f, it waits 30 days longer while any member reports state 3.
+func (c confirmation) longer(chain ledger.Chain) time.Duration {
+	if c.undone > 0 && chain.Strangers() > 0 {
+		return disputedStay
+	}
+	return 0
 }

@@ -39,6 +39,7 @@ type Follower struct {
 	mu      sync.Mutex
 	due     map[ident.CID]time.Time // when a vault is looked at next
 	hurried map[ident.CID]bool      // something has happened since it was begun to look at
+	ahead   map[teller]int64        // where learnUndos goes on
 }
 
 // FollowerConfig holds the dependencies of a Follower.
@@ -66,6 +67,7 @@ const (
 func NewFollower(config FollowerConfig) *Follower {
 	r := &Follower{FollowerConfig: config, most: book.MaxReleases}
 	r.due, r.hurried = map[ident.CID]time.Time{}, map[ident.CID]bool{}
+	r.ahead = map[teller]int64{}
 	r.networks = members.NewScheduler(r.Volume, r.Log)
 	r.loop = bg.NewLoop("follow releases", followEvery, r.runOnce, bg.Log(r.Log))
 	return r
@@ -128,6 +130,7 @@ func (r *Follower) dueVaults(ctx context.Context) (due []ident.CID, err error) {
 	defer r.mu.Unlock()
 	maps.DeleteFunc(r.hurried, func(v ident.CID, _ bool) bool { return usage[v].Shards == 0 })
 	maps.DeleteFunc(r.due, func(v ident.CID, _ time.Time) bool { return usage[v].Shards == 0 })
+	maps.DeleteFunc(r.ahead, func(at teller, _ int64) bool { return usage[at.vault].Shards == 0 })
 	now := r.Now()
 	for v := range usage {
 		if !r.due[v].After(now) {
@@ -232,7 +235,7 @@ func (r *Follower) followOne(ctx context.Context, chain ledger.Chain, id ident.C
 			return err
 		}
 		if c.mayErase() {
-			err = r.erase(ctx, m, release, trashTime(chain, release))
+			err = r.erase(ctx, m, release, trashTime(chain, release)+c.longer(chain))
 		}
 		if left, anyErr := m.any(ctx, release); err == nil && anyErr == nil && !left {
 			err = p.Book.DropReleases(chain.ID(), id)

@@ -45,8 +45,51 @@ func (r *Follower) learnFrom(ctx context.Context, chain ledger.Chain, m ledger.M
 		if err != nil || len(page) == 0 {
 			return err
 		}
-		if err := r.Volume.Use(ctx, func(p *volume.Stores) error { return r.takeReleases(p, chain, m.Operator, page) }); err != nil {
+		err = r.Volume.Use(ctx, func(p *volume.Stores) error { return r.takeReleases(p, chain, m.Operator, page) })
+		if errors.Is(err, errManyReleases) {
+			return errors.Join(err, r.learnUndos(ctx, chain, m, from))
+		}
+		if err != nil {
 			return err
+		}
+	}
+	return nil
+}
+
+// teller is one member of a vault.
+type teller struct {
+	vault    ident.CID
+	operator ident.PublicKey
+}
+
+// learnUndos reads on behind a release that has to wait, and takes in only undos. Strangers and liars can
+// deny an undo that they have signed, and then nothing but its certificate ends a followed release.
+//
+// SPEC: others wait, but undos do not
+func (r *Follower) learnUndos(ctx context.Context, chain ledger.Chain, m ledger.Member, from int64) error {
+	at := teller{chain.ID(), m.Operator}
+	r.mu.Lock()
+	from = max(from, r.ahead[at])
+	r.mu.Unlock()
+	defer func() {
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		r.ahead[at] = from
+	}()
+	for range members.ReleasedPages {
+		page, err := r.Witnesses.At(m.Node).Released(ctx, chain.ID(), from, members.ReleasedPage)
+		if err != nil || len(page) == 0 {
+			return err
+		}
+		for _, encoded := range page {
+			shown, err := ledger.ParseReleased(encoded)
+			if err == nil && len(shown.Undo) > 0 {
+				err = r.Volume.Use(ctx, func(p *volume.Stores) error { return r.takeRelease(p, chain, shown) })
+			}
+			if err != nil {
+				return fmt.Errorf("undo: %w", err)
+			}
+			from = shown.Seq + 1
 		}
 	}
 	return nil

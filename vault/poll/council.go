@@ -22,6 +22,7 @@ type Council struct {
 	Member  func(ledger.Member) Seat
 	Now     func() time.Time // Liars alone cannot set it
 	Reads   bool             // see Options.Reads
+	Warn    func(string)     // may be nil
 }
 
 var _ ledger.GrantView = Council{}

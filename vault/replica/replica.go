@@ -63,7 +63,7 @@ func (rep *Replica) Heard() []poll.Answer[ledger.Heads] { return rep.heard }
 
 // Council returns the members of the charter in force, asked as this device.
 func (rep *Replica) Council() poll.Council {
-	return poll.Council{InForce: rep.charter, Chain: rep.Chain(), Grants: rep.History.GrantOf, Now: rep.vouchedNow, Member: func(m ledger.Member) poll.Seat { return rep.Member(m) }, Reads: rep.Options.Reads}
+	return poll.Council{InForce: rep.charter, Chain: rep.Chain(), Grants: rep.History.GrantOf, Now: rep.vouchedNow, Member: func(m ledger.Member) poll.Seat { return rep.Member(m) }, Reads: rep.Options.Reads, Warn: rep.Options.Warn}
 }
 
 // CharterNamed returns one of the charters that have been in force.

@@ -136,14 +136,19 @@ func undoCase(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey)
 	if len(standing) == 0 {
 		return 0, fmt.Errorf("request %.8s: %w: it is %s", k.ID(), ErrNothingReleased, k.State)
 	}
-	done := 0
+	done, least := 0, len(c.InForce.Members)
 	var failed error
 	for _, release := range standing {
-		if err := undoOne(ctx, c, release, key); err != nil {
+		if kept, err := undoOne(ctx, c, release, key); err != nil {
 			failed = errors.Join(failed, fmt.Errorf("undo release %.8s: %w", release.Hex(), err))
 		} else {
-			done++
+			done, least = done+1, min(least, kept)
 		}
+	}
+	// As with a veto, strangers, liars and members without it could confirm the release to holders.
+	if least < c.Proven() && c.Warn != nil {
+		c.Warn(fmt.Sprintf("only %d of %d members have the undo of request %.8s, and a member has joined without guardians' approval: "+
+			"its snapshots can still be erased until %d have it; bring the others back, then run check", least, len(c.InForce.Members), k.ID(), c.Proven()))
 	}
 	switch others := k.alsoDeletedBy(); {
 	case failed != nil && done > 0:
@@ -173,10 +178,11 @@ func (k Case) alsoDeletedBy() (others []string) {
 	return others
 }
 
-func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.PrivateKey) error {
+// undoOne has one undo certified, and returns how many members keep the certificate.
+func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.PrivateKey) (int, error) {
 	signed, err := signUndo(c.InForce, release, key, c.Now())
 	if err != nil {
-		return err
+		return 0, err
 	}
 	answers := poll.Gather(ctx, c.InForce.Members, poll.Wait{Enough: len(c.InForce.Members), Limit: poll.AskLimit},
 		func(ctx context.Context, m ledger.Member) (ident.Signed, error) {
@@ -197,12 +203,11 @@ func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.P
 		}
 	}
 	if len(words) < c.Quorum() {
-		return poll.TooFew(answers, len(words), c.Quorum())
+		return 0, poll.TooFew(answers, len(words), c.Quorum())
 	}
 	cert, _, err := ledger.NewUndoCertificate(release, words, c.InForce)
 	if err != nil {
-		return err
+		return 0, err
 	}
-	_, err = c.Tell(ctx, func(ctx context.Context, m poll.Seat) error { return m.Undone(ctx, c.InForce.ID(), cert) })
-	return err
+	return c.Tell(ctx, func(ctx context.Context, m poll.Seat) error { return m.Undone(ctx, c.InForce.ID(), cert) })
 }

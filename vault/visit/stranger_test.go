@@ -213,3 +213,49 @@ type deaf struct{ poll.Seat }
 func (deaf) Opine(context.Context, ident.CID, ledger.Stance, ident.Signed) error {
 	return poll.ErrNetwork
 }
+
+// denier is a member that signs an undo and says that it keeps the certificate.
+type denier struct {
+	pretender
+	in invaded
+	m  ledgertest.Member
+}
+
+func (s denier) Undo(_ context.Context, vault ident.CID, undo ident.Signed) (ident.Signed, error) {
+	u, err := ledger.VerifyUndo(undo, vault)
+	s.in.Must(err)
+	return ledger.SignUndone(s.m.Vote, ledger.Undone{Vault: vault, Charter: u.Charter, Release: u.Release, Operator: s.m.Operator.Public(), Clock: u.Clock})
+}
+
+func (denier) Undone(context.Context, ident.CID, []byte) error { return nil }
+
+// away is a member that no undo reaches.
+type away struct{ poll.Seat }
+
+func (away) Undo(context.Context, ident.CID, ident.Signed) (ident.Signed, error) {
+	return ident.Signed{}, poll.ErrNetwork
+}
+
+func (away) Undone(context.Context, ident.CID, []byte) error { return poll.ErrNetwork }
+
+// A member that has missed an undo can confirm the release to holders, together with a stranger and a liar.
+func TestUndoBesideAStrangerAndALiar(t *testing.T) {
+	for missing := range 2 {
+		in := newInvaded(t, 0)
+		in.release()
+		asked := in.catchUp()
+		for _, m := range in.liars {
+			in.seat(denier{in: in, m: m}, m)
+		}
+		for _, m := range in.honest[:missing] {
+			in.seat(away{in.Seats[m.Node.Public()]}, m)
+		}
+		v, warnings := in.visit(), 0
+		v.council.Warn = func(string) { warnings++ }
+		k, err := v.Case(t.Context(), asked[0].CID().Hex())
+		in.Must(err)
+		if n, err := v.Undo(t.Context(), k, in.Vault.Owner); n != 1 || err != nil || warnings != missing {
+			t.Errorf("%d members are away: %d undone with %d warnings, %v", missing, n, warnings, err)
+		}
+	}
+}

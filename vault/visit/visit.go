@@ -46,7 +46,7 @@ func Open(ctx context.Context, l lookup.Lookup) (*Visit, error) {
 	own := l.Options.WithDefaults().Now
 	now := func() time.Time { return lookup.VouchedBy(own(), nodes, chain) }
 	return &Visit{f, poll.Council{
-		InForce: chain.Current(), Chain: chain, Now: now,
+		InForce: chain.Current(), Chain: chain, Now: now, Warn: l.Options.WithDefaults().Warn,
 		Grants: func(ident.PublicKey) (g ledger.Grant, enrolled, revoked bool) { return g, false, false },
 		Member: func(m ledger.Member) poll.Seat { return f.Client.Member(m.Node, ident.Signed{}) },
 	}, chain, releases.New(""), guardian.Place{Vault: l.Vault, Network: chain.Current().Network, Bootstrap: guardian.OneOfEach(lookup.MemberAddrs(chain.Current(), nodes))}, lanes, l.Options.WithDefaults().Warn, outdated}, nil
