@@ -94,8 +94,8 @@ func (m interrupted) meetsAll(t *testing.T, s *Session, members []ledger.Member,
 	m.meetsWith(t, s, members, func(i int, truth *ledgerrpc.Member) everythingOf { return other(i, truth, m.voteKey(t, members[i])) })
 }
 
-// meetsWith is meetsAll for members that need no vote key.
-func (m interrupted) meetsWith(t *testing.T, s *Session, members []ledger.Member, other func(i int, truth *ledgerrpc.Member) everythingOf) {
+// meetsWith is meetsAll for members that need no vote key. It returns the session's way to the nodes.
+func (m interrupted) meetsWith(t *testing.T, s *Session, members []ledger.Member, other func(i int, truth *ledgerrpc.Member) everythingOf) rpc.Opener {
 	t.Helper()
 	over := rpc.Over[p2p.Stream](s.Host)
 	client := ledgerrpc.NewClient(over, ledgerrpc.Limits{})
@@ -116,6 +116,7 @@ func (m interrupted) meetsWith(t *testing.T, s *Session, members []ledger.Member
 	b := between{over, replaced, inside.Host(s.Device())}
 	s.LedgerClient.Close()
 	s.LedgerClient = ledgerrpc.NewClient(b, ledgerrpc.Limits{})
+	return b
 }
 
 // voteKey reads a member's key from its node's disk.

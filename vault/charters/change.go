@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -19,11 +20,13 @@ import (
 type Changer struct {
 	*replica.Replica
 	requests *requests.Desk
+
+	TransferLimit time.Duration // for entries to travel in the first round of a change
 }
 
 // New returns the Changer of an open vault.
 func New(rep *replica.Replica, r *requests.Desk) *Changer {
-	return &Changer{Replica: rep, requests: r}
+	return &Changer{Replica: rep, requests: r, TransferLimit: 2 * poll.WriteLimit}
 }
 
 // Change is what to change in a vault's charter. Every change gives the members new
@@ -227,8 +230,13 @@ func (chg *Changer) plan(next ledger.Charter) Planned {
 // meanwhile it begins again.
 func (chg *Changer) enact(ctx context.Context, owner ident.PrivateKey, p Planned) error {
 	var failed error
-	for range maxRounds {
-		freezes, err := chg.Freeze(ctx, p.Signed)
+	for round := range maxRounds {
+		begun, limit := time.Now(), chg.transferLimit(round)
+		freezes, err := chg.freeze(ctx, p.Signed, limit)
+		if errors.Is(err, poll.ErrNoQuorum) && ctx.Err() == nil && time.Since(begun) >= limit {
+			failed = err // the line may only be slow
+			continue
+		}
 		if err != nil {
 			return errors.Join(failed, err)
 		}

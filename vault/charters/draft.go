@@ -185,9 +185,14 @@ func substance(c ledger.Charter) ([]byte, error) {
 // whose volume was lost, and its ledgers with it, is brought in again. Whoever is a member
 // already, and does not answer or fails, holds nobody up.
 func (chg *Changer) admitMembers(ctx context.Context, next ledger.Charter) error {
-	wait := poll.Wait{Enough: len(next.Members), Limit: 2 * poll.WriteLimit}
+	wait := poll.Wait{Enough: len(next.Members), Limit: chg.newcomerLimit()}
 	var failed error
 	for _, a := range poll.Gather(ctx, next.Members, wait, func(ctx context.Context, m ledger.Member) (was bool, err error) {
+		if _, member := chg.Charter().MemberByNode(m.Node); member { // the change goes on without it
+			var cancel context.CancelFunc
+			ctx, cancel = context.WithTimeout(ctx, chg.TransferLimit)
+			defer cancel()
+		}
 		if _, was = chg.Chain().First().MemberByNode(m.Node); was && !chg.forgotten(ctx, m) {
 			return was, nil
 		}

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -24,6 +25,11 @@ type frozen struct {
 // every start of them then. A claim of a member that nobody can prove
 // makes its freeze count for nothing.
 func (chg *Changer) Freeze(ctx context.Context, successor ident.Signed) ([]ident.Signed, error) {
+	return chg.freeze(ctx, successor, chg.TransferLimit)
+}
+
+// freeze is Freeze with a limit for fetching the starts, and for handing them on.
+func (chg *Changer) freeze(ctx context.Context, successor ident.Signed, limit time.Duration) ([]ident.Signed, error) {
 	for range maxRounds {
 		answers, err := chg.askFreezes(ctx, successor)
 		if err != nil {
@@ -34,12 +40,12 @@ func (chg *Changer) Freeze(ctx context.Context, successor ident.Signed) ([]ident
 				return nil, err
 			}
 		}
-		usable := chg.prove(ctx, answers)
+		usable := chg.prove(ctx, answers, limit)
 		chosen, starts := chg.choose(usable)
 		if len(chosen) < chg.Charter().Quorum() {
 			return nil, fmt.Errorf("%w: %d of the %d needed freezes can be proved", poll.ErrNoQuorum, len(chosen), chg.Charter().Quorum())
 		}
-		if err := chg.level(ctx, answers, starts, shownIn(usable)); err != nil {
+		if err := chg.level(ctx, answers, starts, shownIn(usable), limit); err != nil {
 			return nil, err
 		}
 		// The charter stands on the head of the owner's lane: if that has gone on, the
@@ -118,15 +124,15 @@ func (chg *Changer) agreesWith(f ledger.Freeze) bool {
 
 // freezeForRescue is Freeze for a rescue. Its freezes are too few to name every final entry, so the voters
 // are given the history's heads first. It cannot insist on those: a liar may have shown one without its body.
-func (chg *Changer) freezeForRescue(ctx context.Context, successor ident.Signed) ([]ident.Signed, error) {
+func (chg *Changer) freezeForRescue(ctx context.Context, successor ident.Signed, limit time.Duration) ([]ident.Signed, error) {
 	answers, err := chg.askFreezes(ctx, successor)
 	if err != nil {
 		return nil, err
 	}
-	if err := chg.level(ctx, answers, chg.DeviceHeads(), nil); err != nil {
+	if err := chg.level(ctx, answers, chg.DeviceHeads(), nil, limit); err != nil {
 		chg.Options.Log.Debug("not all voters accepted the newest entries", "error", err)
 	}
-	return chg.Freeze(ctx, successor)
+	return chg.freeze(ctx, successor, limit)
 }
 
 // isCommon reports whether so many freezes name an entry, or a higher one, that an honest member has it.
@@ -155,9 +161,9 @@ func (chg *Changer) canHand(l ledger.LaneStart, answers []poll.Answer[frozen]) b
 
 // prove turns the freezes that cannot be used into errors. Whoever hoards certificates can keep the history
 // and the members' heads of a device's lane apart, so each member may prove its own claims.
-func (chg *Changer) prove(ctx context.Context, answers []poll.Answer[frozen]) []poll.Answer[frozen] {
+func (chg *Changer) prove(ctx context.Context, answers []poll.Answer[frozen], limit time.Duration) []poll.Answer[frozen] {
 	ch := chg.Charter()
-	wait := poll.Wait{Enough: ch.Quorum(), Grace: poll.AskGrace, Limit: 2 * poll.WriteLimit}
+	wait := poll.Wait{Enough: ch.Quorum(), Grace: poll.AskGrace, Limit: limit}
 	return poll.Gather(ctx, ch.Members, wait, func(ctx context.Context, m ledger.Member) (frozen, error) {
 		i := slices.IndexFunc(answers, func(a poll.Answer[frozen]) bool { return a.Err == nil && a.Member.Operator == m.Operator })
 		if i < 0 {
@@ -208,7 +214,7 @@ func (chg *Changer) choose(answers []poll.Answer[frozen]) ([]ident.Signed, map[i
 }
 
 // level brings the members that have frozen up to the starts. A quorum has to hold them.
-func (chg *Changer) level(ctx context.Context, answers []poll.Answer[frozen], starts map[ident.PublicKey]ledger.LaneStart, shown map[ledger.LaneStart]ledger.Link) error {
+func (chg *Changer) level(ctx context.Context, answers []poll.Answer[frozen], starts map[ident.PublicKey]ledger.LaneStart, shown map[ledger.LaneStart]ledger.Link, limit time.Duration) error {
 	freezes := map[ident.PublicKey]ledger.Freeze{}
 	var members []ledger.Member
 	for _, a := range answers {
@@ -217,7 +223,7 @@ func (chg *Changer) level(ctx context.Context, answers []poll.Answer[frozen], st
 			members = append(members, a.Member)
 		}
 	}
-	wait := poll.Wait{Enough: len(members), Limit: 2 * poll.WriteLimit}
+	wait := poll.Wait{Enough: len(members), Limit: limit}
 	levelled := poll.Gather(ctx, members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
 		return struct{}{}, chg.levelOne(ctx, m, freezes[m.Operator], starts, shown)
 	})

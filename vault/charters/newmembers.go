@@ -28,7 +28,7 @@ func (chg *Changer) newMembers(next ledger.Charter) []ledger.Member {
 // eachNewMember runs f for all new members at once, and joins the errors.
 func (chg *Changer) eachNewMember(ctx context.Context, next ledger.Charter, f func(context.Context, ledger.Member) error) (failed error) {
 	members := chg.newMembers(next)
-	wait := poll.Wait{Enough: len(members), Limit: 2 * poll.WriteLimit}
+	wait := poll.Wait{Enough: len(members), Limit: chg.newcomerLimit()}
 	for _, a := range poll.Gather(ctx, members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
 		return struct{}{}, f(ctx, m)
 	}) {

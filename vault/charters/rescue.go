@@ -238,8 +238,8 @@ func (chg *Changer) enactRescue(ctx context.Context, owner ident.PrivateKey, k r
 		}
 	}
 	slices.SortFunc(b.Approvals, func(a, b ident.Signed) int { return a.CID().Compare(b.CID()) })
-	for range maxRounds {
-		err = chg.tryRescue(ctx, owner, e, b)
+	for round := range maxRounds {
+		err = chg.tryRescue(ctx, owner, e, b, chg.transferLimit(round))
 		chg.VoteAs(chg.Chain().Current())
 		if err != nil && ctx.Err() == nil && chg.Charter().CID() == whole.CID() {
 			if _, failed := chg.Sync(ctx); failed != nil {
@@ -259,7 +259,7 @@ func (chg *Changer) enactRescue(ctx context.Context, owner ident.PrivateKey, k r
 
 // tryRescue appends the entry of a rescue. A head of the owner's lane that may be final is
 // reaffirmed instead: a successor then comes into force, and any other entry is proved for the next try.
-func (chg *Changer) tryRescue(ctx context.Context, owner ident.PrivateKey, e ledger.Entry, b ledger.RescueBody) error {
+func (chg *Changer) tryRescue(ctx context.Context, owner ident.PrivateKey, e ledger.Entry, b ledger.RescueBody, limit time.Duration) error {
 	whole := chg.Charter()
 	if _, ok := chg.CertifiedSuccessor(); ok {
 		return chg.DecideAgain(ctx, owner, b.Request.CID(), e.Lost)
@@ -273,7 +273,7 @@ func (chg *Changer) tryRescue(ctx context.Context, owner ident.PrivateKey, e led
 		}
 	}
 	var err error
-	if b.Freezes, err = chg.freezeMost(ctx, electorate, b.Charter); err != nil || chg.Charter().CID() != whole.CID() {
+	if b.Freezes, err = chg.freezeMost(ctx, electorate, b.Charter, limit); err != nil || chg.Charter().CID() != whole.CID() {
 		return err
 	}
 	body, err := b.Encode()
@@ -291,7 +291,7 @@ func (chg *Changer) tryRescue(ctx context.Context, owner ident.PrivateKey, e led
 // freezeMost returns the freezes of as many members of an electorate as give one: the more there
 // are, the surer it is that nothing is left out. A member that answers but does not freeze cannot
 // block the rescue.
-func (chg *Changer) freezeMost(ctx context.Context, electorate ledger.Charter, successor ident.Signed) ([]ident.Signed, error) {
+func (chg *Changer) freezeMost(ctx context.Context, electorate ledger.Charter, successor ident.Signed, limit time.Duration) ([]ident.Signed, error) {
 	able := 0
 	for _, a := range chg.Heard() {
 		if _, ok := electorate.Member(a.Member.Operator); ok && a.Err == nil {
@@ -300,7 +300,7 @@ func (chg *Changer) freezeMost(ctx context.Context, electorate ledger.Charter, s
 	}
 	for ; ; able-- {
 		chg.VoteAs(electorate.Needing(able))
-		freezes, err := chg.freezeForRescue(ctx, successor)
+		freezes, err := chg.freezeForRescue(ctx, successor, limit)
 		if !errors.Is(err, poll.ErrNoQuorum) || able <= electorate.Quorum() || ctx.Err() != nil || chg.Charter().CID() != electorate.CID() {
 			return freezes, err
 		}
