@@ -20,6 +20,7 @@ type caseRecord struct {
 	Lapsed    bool         `cbor:"lapsed,omitempty"`   // void for good: see lapseRequests
 
 	Unkept []ident.PublicKey `cbor:"unkept,omitempty"` // whose vetoes could not be stored: see noteVeto
+	Spared []ident.CID       `cbor:"spared,omitempty"` // targets of later charters: see refuteBeyond
 }
 
 const caseVersion = 1

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"encoding/binary"
 	"errors"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -61,6 +62,11 @@ func (x index) forget(request ident.CID) error {
 			from, forgotten = min(from, r.goodFrom()), true
 		}
 	}
+	rec, err := x.caseOf(request)
+	if err != nil {
+		return err
+	}
+	asked.Targets = slices.DeleteFunc(asked.Targets, func(t ident.CID) bool { return slices.Contains(rec.Spared, t) })
 	return x.putForgottenTargets(asked, forgotten, from)
 }
 

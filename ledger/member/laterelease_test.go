@@ -3,6 +3,7 @@ package member_test
 import (
 	"bytes"
 	"errors"
+	"slices"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -56,6 +57,41 @@ func TestFormerMembersReleaseNothingAhead(t *testing.T) {
 		}
 		if free := c.free(i, other); len(free) != 1 || free[0] != old.Segments()[0] {
 			t.Errorf("member %d finds %v free", i, free)
+		}
+	}
+}
+
+// A stolen device withholds that snapshot until holders have erased the release's shards. Writers
+// must still not build on them.
+func TestLateTargetReopensNoErasedRelease(t *testing.T) {
+	c := newCourt(t, atOnce)
+	old := c.add("old", 1)
+	former := *c.vault
+	c.renew()
+	late := c.snapshot(c.lane, "late", 1)
+	for i := range c.stores {
+		must(c.propose(i, late))
+	}
+	request := must(ledger.SignRequest(c.lane.Key, former.DraftRequest(ledger.RequestRelease, old.Entry.CID(), late.Entry.CID())))
+	cert := c.forge(&former, request.CID(), old.Segments()...)
+	release := ident.SumDagCBOR(former.Release(request.CID(), old.Segments()...))
+	for _, s := range c.stores {
+		mustNot(t, errors.Join(s.Request(c.id(), request, ident.Signed{}), s.Release(c.id(), cert)))
+	}
+	c.wait(100 * day)
+	for i := range c.stores {
+		if got := c.standing(i, release); got.State != ledger.ReleaseCertified || got.Until > ledger.Millis(c.now()) {
+			t.Fatalf("member %d tells holders %+v", i, got)
+		}
+	}
+	c.run(c.lane, late)
+	other, again := c.ask(ledger.RequestRelease, old), c.snapshot(c.lane, "again", 1, 0)
+	for i := range c.stores {
+		if _, err := c.propose(i, again); !errors.Is(err, ledger.ErrClosing) {
+			t.Errorf("member %d, asked to vote for an erased segment: %v", i, err)
+		}
+		if slices.Contains(c.free(i, other), late.Segments()[0]) {
+			t.Errorf("member %d finds the later snapshot's segment free", i)
 		}
 	}
 }

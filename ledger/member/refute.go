@@ -41,7 +41,10 @@ func (v *vault) refute(x index, e ledger.Entry) error {
 }
 
 // refuteBeyond finds the releases of earlier charters that have an entry as a target: they were taken
-// before it was here.
+// before it was here. A closed one stands without that target. Its shards may be erased, and a stolen
+// device could withhold the entry until then.
+//
+// SPEC: If it has recorded the release as permanent, it only passes over that target.
 func (v *vault) refuteBeyond(x index, e ledger.Entry) error {
 	var requests []ident.CID
 	x.releasedBy(e.CID(), func(by ident.CID, _ int64) bool {
@@ -57,17 +60,38 @@ func (v *vault) refuteBeyond(x index, e ledger.Entry) error {
 		if err != nil {
 			return err
 		}
+		spare := false
 		for _, id := range stand {
 			r, _, err := x.releaseOf(id)
 			if err != nil {
 				return err
 			}
-			if earlier[r.Charter] {
+			if earlier[r.Charter] && !r.Closed {
 				wrong[id] = r
+			}
+			spare = spare || earlier[r.Charter] && r.Closed
+		}
+		if spare {
+			if err := x.spare(request, e.CID()); err != nil {
+				return err
 			}
 		}
 	}
 	return x.putRefuted(wrong)
+}
+
+// spare keeps a request's releases from ever forgetting one of its targets.
+func (x index) spare(request, target ident.CID) error {
+	rec, err := x.caseOf(request)
+	if err != nil {
+		return err
+	}
+	asked, err := x.targetsOf(request)
+	if err != nil {
+		return err
+	}
+	rec.Spared, asked.Targets = append(rec.Spared, target), []ident.CID{target}
+	return errors.Join(x.putCase(rec), x.putForgottenTargets(asked, false, 0))
 }
 
 func (x index) putRefuted(wrong map[ident.CID]releaseRecord) (err error) {

@@ -42,8 +42,13 @@ func (c *Release) Forgets() bool {
 // it even with the help of liars. Any other release is announced, also while its snapshots stay listed.
 func (c *Release) Harmless() bool { return c.Worth.Refused && !c.Worth.contested }
 
+// Unsafe reports whether holders may have erased the segments of a release that does not count here.
+func (c *Release) Unsafe(inForce ident.CID) bool {
+	return c.Undo != nil && c.Under != inForce || c.Worth.Refused || c.Worth.Withheld || c.beyond
+}
+
 // RefuseBeyond leaves releases out that forget a snapshot of a later charter than their own, whatever
-// members say of them, and also if few answer: no member that has that snapshot counts for such a one.
+// members say of them, and also if few answer: members release no such snapshot.
 //
 // SPEC: those who were a quorum once release nothing that came after them
 func (r *Set) RefuseBeyond(chain ledger.Chain, lanes map[ident.PublicKey][]history.Link) {

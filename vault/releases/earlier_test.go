@@ -153,6 +153,9 @@ func TestFormerQuorumHidesNoLaterSnapshot(t *testing.T) {
 		if _, hidden := r.Forgotten[target]; hidden != (target == old) || hidden != (len(r.Segments) > 0) {
 			t.Errorf("late: %v, hidden: %v, %d segments gone", target == late, hidden, len(r.Segments))
 		}
+		if got := r.Certs[ident.SumDagCBOR(release)].Unsafe(chain.Current().CID()); got != (target == late) {
+			t.Errorf("late: %v, unsafe to build on: %v", target == late, got)
+		}
 	}
 }
 

@@ -43,7 +43,7 @@ func (rep *Replica) updateAvoided() {
 	}
 	maps.Copy(all, rep.Releases.Segments)
 	for _, c := range rep.Releases.Certs {
-		if c.Undo != nil && c.Under != rep.charter.CID() || c.Worth.Refused || c.Worth.Withheld {
+		if c.Unsafe(rep.charter.CID()) {
 			for _, id := range c.Content.Segments {
 				all[id] = true
 			}
