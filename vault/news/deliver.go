@@ -3,6 +3,7 @@ package news
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 )
 
@@ -26,6 +27,13 @@ func (f SeenFile) Deliver(all []News, routes []Route) (failed, unkept error) {
 		file, noWay := f.way(route.Name)
 		list, noList := file.Unseen(all)
 		unkept = cmp.Or(unkept, noWay, noList)
+		list, later := inTurns(list)
+		for _, n := range later {
+			left[n.ID] = true
+		}
+		if len(later) > 0 {
+			failed = errors.Join(failed, fmt.Errorf("%d events that few members show wait for the next check", len(later)))
+		}
 		for some := range slices.Chunk(list, len(list)/maxNotes+1) {
 			var passed []News
 			for _, n := range some {

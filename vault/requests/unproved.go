@@ -1,6 +1,7 @@
 package requests
 
 import (
+	"maps"
 	"slices"
 
 	"holdfast/internal/ident"
@@ -48,6 +49,15 @@ func mayHideRelease(c poll.Council, k Case) bool {
 		}
 	}
 	return false
+}
+
+// OnlyShownBy returns the nodes of the members that show the request, if all of them may lie and no certificate
+// proves it. With the owner's key they can invent any number of those.
+func (k Case) OnlyShownBy() []ident.PublicKey {
+	if len(k.Papers.held) > k.liars() || len(k.Releases) > 0 {
+		return nil
+	}
+	return slices.Collect(maps.Keys(k.Papers.held))
 }
 
 // maxDoubtful is how many releases one member's word gets announced in a look if all who name them may lie,

@@ -85,7 +85,10 @@ func (in invaded) open() ([]news.NewsKind, error) {
 
 // release has the target released by the honest member and the liars, who date it back.
 func (in invaded) release() {
-	release := in.Vault.Release(in.Request(in.Vault.Owner, []ident.CID{in.target}, 0).CID(), in.segments...)
+	in.certify(in.Vault.Release(in.Request(in.Vault.Owner, []ident.CID{in.target}, 0).CID(), in.segments...))
+}
+
+func (in invaded) certify(release []byte) {
 	consent, err := in.Stores[0].Consent(in.Vault.ID(), release)
 	in.Must(err)
 	consents := []ident.Signed{consent}
