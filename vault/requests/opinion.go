@@ -146,9 +146,10 @@ func undoCase(ctx context.Context, c poll.Council, k Case, key ident.PrivateKey)
 		}
 	}
 	// As with a veto, strangers, liars and members without it could confirm the release to holders.
-	if least < c.Proven() && c.Warn != nil {
+	need := min(len(c.InForce.Members), c.Quorum()+c.Strangers())
+	if c.Strangers() > 0 && least < need && c.Warn != nil {
 		c.Warn(fmt.Sprintf("only %d of %d members have the undo of request %.8s, and a member has joined without guardians' approval: "+
-			"its snapshots can still be erased until %d have it; bring the others back, then run check", least, len(c.InForce.Members), k.ID(), c.Proven()))
+			"its snapshots can still be erased until %d have it; bring the others back, then run check", least, len(c.InForce.Members), k.ID(), need))
 	}
 	switch others := k.alsoDeletedBy(); {
 	case failed != nil && done > 0:

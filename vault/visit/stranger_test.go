@@ -262,3 +262,38 @@ func TestUndoBesideAStrangerAndALiar(t *testing.T) {
 		}
 	}
 }
+
+// Of five members, a stranger, a liar and one that missed the undo are enough for holders.
+func TestUndoThatOneOfFiveMisses(t *testing.T) {
+	in := invaded{Chamber: requeststest.NewQuickChamber(t, 5)}
+	in.target, in.segments = in.Snapshot("one", 1)
+	in.liars, in.honest = in.SeatStranger()
+	asked := in.Request(in.Vault.Owner, []ident.CID{in.target})
+	release := in.Vault.Release(asked.CID(), in.segments...)
+	consent, err := ledger.SignConsent(in.liars[0].Vote, ledger.Consent{
+		Vault: in.Vault.ID(), Charter: in.Vault.Charter.CID(), Release: ident.SumDagCBOR(release), Operator: in.liars[0].Operator.Public(), Clock: ledger.Millis(in.Now),
+	})
+	in.Must(err)
+	consents := []ident.Signed{consent}
+	for _, s := range in.Stores {
+		consent, err := s.Consent(in.Vault.ID(), release)
+		in.Must(err)
+		consents = append(consents, consent)
+	}
+	cert, _, err := ledger.NewReleaseCertificate(release, consents, in.Vault.Charter)
+	in.Must(err)
+	for _, s := range in.Stores {
+		in.Must(s.Release(in.Vault.ID(), cert))
+	}
+	for _, m := range in.liars {
+		in.seat(denier{in: in, m: m}, m)
+	}
+	in.seat(away{in.Seats[in.honest[0].Node.Public()]}, in.honest[0])
+	v, warnings := in.visit(), 0
+	v.council.Warn = func(string) { warnings++ }
+	k, err := v.Case(t.Context(), asked.CID().Hex())
+	in.Must(err)
+	if n, err := v.Undo(t.Context(), k, in.Vault.Owner); n != 1 || err != nil || warnings != 1 {
+		t.Errorf("%d undone with %d warnings, %v", n, warnings, err)
+	}
+}
