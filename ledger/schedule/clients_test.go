@@ -108,6 +108,7 @@ type deletion struct {
 	segments    []ident.CID
 	cert, undo  []byte
 	withheld    bool // from all honest members until the next charter
+	missed      bool // by one of them
 }
 
 func (d *deletion) String() string {
@@ -212,7 +213,9 @@ func (h *siege) succeed() bool {
 	link := k.link()
 	link.Acks = k.proof
 	for _, d := range h.deletions {
-		d.withheld = d.withheld || !h.isKnown(d)
+		if d.charter == h.vault.Charter.CID() {
+			d.withheld, d.missed = h.knownBy(d) == 0, h.knownBy(d) < liar
+		}
 	}
 	h.owner.Advance(k.step)
 	h.vault.GoOver(next)
@@ -265,16 +268,16 @@ func (h *siege) claim() ident.Signed {
 	return must(ledger.SignFreeze(by.Vote, f))
 }
 
-// isKnown reports whether an honest member has the certificate of a release.
-func (h *siege) isKnown(d *deletion) bool {
+// knownBy counts the honest members that have the certificate of a release.
+func (h *siege) knownBy(d *deletion) (n int) {
 	for _, store := range h.stores {
 		for _, r := range must(store.Released(h.id, 1, len(h.deletions))) {
 			if must(ledger.ReadReleaseCertificate(r.Cert)).CID() == d.id {
-				return true
+				n++
 			}
 		}
 	}
-	return false
+	return n
 }
 
 // catchUp has a member take what another one has: charters, lanes, requests, releases and undos.

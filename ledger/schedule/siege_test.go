@@ -153,13 +153,22 @@ func (h *siege) recover() {
 		h.level()
 		h.judgeReleases()
 		// The threat model lets a member refuse a release that was withheld until the next charter.
-		if h.isKnown(d) && !d.withheld && !h.isUndone(d) {
-			h.require(h.undo(d), "%v cannot be undone", d)
+		if h.knownBy(d) > 0 && !d.withheld && !h.isUndone(d) {
+			h.require(h.undo(d) || d.missed && h.undoAfterRenewal(d), "%v cannot be undone", d)
 		}
 	}
 	h.level()
 	h.judgeReleases()
 	h.judgeCustody()
+}
+
+// undoAfterRenewal is the way out if a member that missed a release has since voted for an entry that
+// needs its segments. It refuses the release until that vote ends. Holders must keep the shards meanwhile.
+func (h *siege) undoAfterRenewal(d *deletion) bool {
+	h.require(h.saying(d, ledger.ReleaseCertified) == 0, "a member still confirms %v after the undo", d)
+	h.require(h.succeed(), "the owner cannot renew the charter")
+	h.level()
+	return h.undo(d)
 }
 
 // saying counts the members that report a state of a release.

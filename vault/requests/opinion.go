@@ -179,6 +179,9 @@ func (k Case) alsoDeletedBy() (others []string) {
 	return others
 }
 
+// A member that missed a release before a charter refuses it while it has an open vote that needs its segments.
+const lacksRelease = "; a member lacks the release: repeat the undo in ten minutes, and if that fails too, after holdfast vault change --renew"
+
 // undoOne has one undo certified, and returns how many members keep the certificate.
 func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.PrivateKey) (int, error) {
 	signed, err := signUndo(c.InForce, release, key, c.Now())
@@ -198,13 +201,16 @@ func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.P
 			return word, err
 		})
 	var words []ident.Signed
+	advice := ""
 	for _, a := range answers {
 		if a.Err == nil {
 			words = append(words, a.Value)
+		} else if errors.Is(a.Err, ledger.ErrUnknownRequest) {
+			advice = lacksRelease
 		}
 	}
 	if len(words) < c.Quorum() {
-		return 0, poll.TooFew(answers, len(words), c.Quorum())
+		return 0, fmt.Errorf("%w%s", poll.TooFew(answers, len(words), c.Quorum()), advice)
 	}
 	cert, _, err := ledger.NewUndoCertificate(release, words, c.InForce)
 	if err != nil {

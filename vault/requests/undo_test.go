@@ -95,3 +95,24 @@ func TestUndoNamesAnotherDeletionWithoutCertificates(t *testing.T) {
 		t.Errorf("%d undone: %v", n, err)
 	}
 }
+
+// lacksReleases is a member that has no release's certificate.
+type lacksReleases struct{ poll.Seat }
+
+func (lacksReleases) Undo(context.Context, ident.CID, ident.Signed) (ident.Signed, error) {
+	return ident.Signed{}, ledger.ErrUnknownRequest
+}
+
+func TestFailedUndoNamesTheWayOut(t *testing.T) {
+	b := requeststest.NewQuickChamber(t, 3)
+	entry, _ := b.Snapshot("one", 2)
+	request := b.Request(b.Vault.Owner, []ident.CID{entry})
+	_, err := requests.CarryOut(t.Context(), b.Council, caseOf(b, request))
+	b.Must(err)
+	for _, m := range b.Council.InForce.Members[:2] {
+		b.Seats[m.Node] = lacksReleases{b.Seats[m.Node]}
+	}
+	if _, err := requests.Undo(t.Context(), b.Council, caseOf(b, request), b.Vault.Owner); err == nil || !strings.Contains(err.Error(), "vault change --renew") {
+		t.Errorf("undo: %v", err)
+	}
+}
