@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/ledger"
@@ -40,6 +41,11 @@ func newMachine(t *testing.T, keepKit func(local.Kit) error) interrupted {
 
 func newMachineWith(t *testing.T, nodes int, keepKit func(local.Kit) error) interrupted {
 	t.Helper()
+	return newMachineCoded(t, nodes, erasure.Code{}, keepKit)
+}
+
+func newMachineCoded(t *testing.T, nodes int, code erasure.Code, keepKit func(local.Kit) error) interrupted {
+	t.Helper()
 	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: nodes})
 	if err != nil {
 		t.Fatal(err)
@@ -57,7 +63,7 @@ func newMachineWith(t *testing.T, nodes int, keepKit func(local.Kit) error) inte
 	}
 	_, _, err = Create(t.Context(), m.home, CreateOptions{
 		Name: "shop", Bootstrap: n.Bootstrap(), Rights: ledger.Full, Device: "x", Options: m.opts,
-		KeepKit: keepKit,
+		Code: code, KeepKit: keepKit,
 	})
 	if err != nil {
 		t.Fatal(err)

@@ -1,6 +1,7 @@
 package content
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -37,14 +38,51 @@ func (fet *Fetcher) locateIn(x *index.Index, segment ident.CID) (object.Location
 	if !ok {
 		return object.Location{}, fmt.Errorf("locate segment %.8s: %w", segment.Hex(), object.ErrUnknownChunk)
 	}
-	if len(seg.Moves) == 0 {
-		return Location(seg)
-	}
 	l, err := Location(seg)
-	if err == nil {
+	if err != nil {
+		return l, err
+	}
+	if len(seg.Moves) > 0 {
 		l.Nodes = segments.PlacedNow(fet.Replica, l.Nodes, seg.Moves, int(l.Descriptor.K))
 	}
-	return l, err
+	faults := fet.Charter().Faults()
+	l.Others = func() [][]ident.PublicKey {
+		unconfirmed, err := fet.Index.Unconfirmed(segment)
+		if err != nil {
+			fet.Options.Log.Debug("cannot look up other nodes for a segment", "error", err)
+		}
+		return everNamed(seg, unconfirmed, faults)
+	}
+	return l, nil
+}
+
+// everNamed returns, by shard, the nodes that may have it. A liar can give each member a receipt of another
+// node, so that the move counts for all of them and for no client, which then discards other placements than
+// they do. Shards verify themselves, so one member's word is enough to ask.
+//
+// SPEC: Of placements that too few members count, it takes each operator's newest f+1 for a shard.
+func everNamed(seg index.Segment, unconfirmed []index.Move, faults int) [][]ident.PublicKey {
+	nodes := make([][]ident.PublicKey, len(seg.Nodes))
+	add := func(shard int, node ident.PublicKey) {
+		if shard < len(nodes) && !node.IsZero() && !slices.Contains(nodes[shard], node) {
+			nodes[shard] = append(nodes[shard], node)
+		}
+	}
+	for shard, node := range seg.Nodes {
+		add(shard, node)
+	}
+	for _, m := range seg.Moves {
+		add(m.Shard, m.Node)
+	}
+	slices.SortFunc(unconfirmed, func(a, b index.Move) int { return cmp.Compare(b.Time, a.Time) })
+	taken := map[index.Move]int{}
+	for _, m := range unconfirmed {
+		if of := (index.Move{Shard: m.Shard, Operator: m.Operator}); taken[of] <= faults {
+			taken[of]++
+			add(m.Shard, m.Node)
+		}
+	}
+	return nodes
 }
 
 // Location returns where a segment was placed, without later moves.

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"slices"
+	"strings"
 
 	"holdfast/internal/ident"
 )
@@ -83,6 +84,26 @@ func (x *Index) Shown(member ident.PublicKey, at Cursor) error {
 		return fmt.Errorf("save the progress of shard moves: %w", err)
 	}
 	return nil
+}
+
+// Unconfirmed returns the moves of a segment that members have shown by receipts that too few others count.
+func (x *Index) Unconfirmed(segment ident.CID) (moves []Move, err error) {
+	prefix := keyShown + string(segment.Bytes())
+	err = x.view(func(t tx) {
+		scan(t, tableState, prefix, func(key string, p []byte) bool {
+			rest, ok := strings.CutPrefix(key, prefix)
+			if ok && len(rest) == 1+len(ident.PublicKey{}) {
+				for _, s := range decodeShown(Move{Segment: segment, Shard: int(rest[0]), Operator: ident.PublicKey([]byte(rest[1:]))}, p) {
+					moves = append(moves, s.Move)
+				}
+			}
+			return ok
+		})
+	})
+	if err != nil {
+		return nil, fmt.Errorf("look up unconfirmed moves of segment %v: %w", segment, err)
+	}
+	return moves, nil
 }
 
 func encodeShown(all []shownMove) []byte {

@@ -15,6 +15,10 @@ import (
 type Location struct {
 	Descriptor erasure.Descriptor
 	Nodes      []ident.PublicKey // shard i is at Nodes[i]; the zero key is nobody
+
+	// Others returns, by shard, more nodes that may have it. They are asked only if the holders give too
+	// few shards. May be nil.
+	Others func() [][]ident.PublicKey
 }
 
 // target is a segment that is to be read: a checked Location with its name.

@@ -53,9 +53,15 @@ type piece struct {
 	dst []byte
 }
 
-// readPiece gets the range from the row's holder; when he fails, is late or is in
-// bad repute, the same columns of k other rows give it as well.
 func (r *Reader) readPiece(ctx context.Context, t *target, p piece) error {
+	data := make([][]byte, t.k())
+	data[p.row] = p.dst
+	return r.orSearch(ctx, t, p.off, data, func() error { return r.pieceFromHolders(ctx, t, p) })
+}
+
+// pieceFromHolders gets the range from the row's holder; when he fails, is late or is in
+// bad repute, the same columns of k other rows give it as well.
+func (r *Reader) pieceFromHolders(ctx context.Context, t *target, p piece) error {
 	node := t.node(p.row)
 	if node.IsZero() {
 		return r.rebuildPiece(ctx, t, p)

@@ -101,6 +101,7 @@ type Reader struct {
 	openings  openings
 	targets   targetCache
 	plan      plan
+	searches  searches
 
 	done  <-chan struct{}
 	stop  context.CancelCauseFunc

@@ -11,11 +11,19 @@ import (
 	"holdfast/internal/ident"
 )
 
-// fetchWhole fills buf, which has the length of the k data rows, with the sealed
-// segment: k data rows at once, straight to their places, and parity rows in place
+// fetchWhole fills buf, which has the length of the k data rows, with the sealed segment.
+func (r *Reader) fetchWhole(ctx context.Context, t *target, buf []byte) error {
+	data := make([][]byte, t.k())
+	for row := range data {
+		data[row] = slotOf(buf, row, t.row)
+	}
+	return r.orSearch(ctx, t, 0, data, func() error { return r.wholeFromHolders(ctx, t, buf) })
+}
+
+// wholeFromHolders fetches k data rows at once, straight to their places, and parity rows in place
 // of those that are missing, wrong or late. A healthy segment is decoded only for
 // exercise. If that finds it ill-coded, its data rows are still what they are.
-func (r *Reader) fetchWhole(ctx context.Context, t *target, buf []byte) error {
+func (r *Reader) wholeFromHolders(ctx context.Context, t *target, buf []byte) error {
 	first, spare, healthy := r.candidates(t)
 	rows, others, exercised := r.exercise(t, first, spare, healthy)
 	err := r.fetchRows(ctx, t, buf, rows, others)
