@@ -51,7 +51,7 @@ type Entry struct {
 	Kind    Kind            `cbor:"kind"`            //
 	Source  [16]byte        `cbor:"source,omitzero"` // of a snapshot: what it is a snapshot of
 	Body    ident.CID       `cbor:"body"`
-	Clock   int64           `cbor:"clock"` // ms, the device's; decides nothing
+	Clock   int64           `cbor:"clock"` // ms, the device's; no vote depends on it
 
 	// Lost are, for a rescue, the operators whose members have lost their votes, sorted.
 	Lost []ident.PublicKey `cbor:"lost,omitempty"`

@@ -66,7 +66,7 @@ func (c *court) wait(d time.Duration) { c.passed.Add(int64(d)) }
 // lane from before, with receipts of now.
 func (c *court) snapshot(l *ledgertest.Lane, tag string, brings int, needs ...int64) ledgertest.Step {
 	k := l.Commit(tag, brings)
-	k.Source = [16]byte{1}
+	k.Source, k.Clock = [16]byte{1}, ledger.Millis(c.now())
 	for i := range k.Receipts {
 		k.Receipts[i].Time = ledger.Millis(c.now())
 		k.Receipts[i].Until = ledger.Millis(c.now().Add(8 * day))

@@ -136,6 +136,78 @@ func TestFormerMembersDateNothingAnew(t *testing.T) {
 	}
 }
 
+// Nor can they date it back at members that come later, who would take their release within its retention.
+func TestFormerMembersDateNothingBackAtNewOnes(t *testing.T) {
+	c := newCourt(t)
+	retention := c.vault.Charter.Terms().Retention
+	c.wait(2 * retention)
+	old := c.add("old", 1)
+	former := *c.vault
+	c.renew()
+	c.wait(day)
+	c.replaceDisks(0, 1)
+	for _, s := range c.stores[:2] {
+		follow(t, c.id(), c.stores[3], s, c.owner.Key.Public())
+		mustNot(t, s.Adopt(c.id(), former.LinkOf(old, 0, 0, 1, 2))) // its votes have the vault's first day
+		follow(t, c.id(), c.stores[3], s, c.lane.Key.Public())
+	}
+	request := must(ledger.SignRequest(c.lane.Key, former.DraftRequest(ledger.RequestRelease, old.Entry.CID())))
+	cert := c.forge(&former, request.CID(), old.Segments()...)
+	release := ident.SumDagCBOR(former.Release(request.CID(), old.Segments()...))
+	for i, s := range c.stores {
+		mustNot(t, s.Request(c.id(), request, ident.Signed{}))
+		if err := s.Release(c.id(), cert); !errors.Is(err, ledger.ErrNotFree) {
+			t.Errorf("member %d: %v; it tells holders state %d", i, err, c.standing(i, release).State)
+		}
+	}
+	c.wait(retention - day)
+	for _, s := range c.stores {
+		mustNot(t, s.Release(c.id(), cert))
+	}
+}
+
+// A device's clock that is far ahead keeps no release from a member that comes later.
+func TestPostdatedEntryBlocksNoPastRelease(t *testing.T) {
+	c := newCourt(t, atOnce)
+	k := c.lane.Commit("ahead", 1)
+	k.Clock = ledger.Millis(c.now().Add(1000 * day))
+	ahead := c.lane.Finish(k)
+	c.run(c.lane, ahead)
+	request := c.ask(ledger.RequestRelease, ahead)
+	c.opine(ledger.Approve, request, 0, 1)
+	c.release(request, ahead.Segments()...)
+	c.replaceDisks(0)
+	follow(t, c.id(), c.stores[3], c.stores[0], c.owner.Key.Public(), c.lane.Key.Public())
+}
+
+// replaceDisks gives members empty stores, and the others a charter that names their new keys.
+func (c *court) replaceDisks(members ...int) {
+	c.t.Helper()
+	c.vault.Others = nil
+	for _, i := range members {
+		m := c.vault.Members[i]
+		m.Vote = ledgertest.Key(m.Name + " after the loss")
+		c.vault.Others = append(c.vault.Others, m)
+		cfg := c.config(i)
+		cfg.Dir, cfg.Vote = c.t.TempDir(), m.Vote
+		c.stores[i] = open(c.t, cfg)
+		must(c.stores[i].Key(c.id(), [16]byte{9}, ""))
+	}
+	next := c.vault.Next(func(ch *ledger.Charter) {
+		for j, i := range members {
+			ch.Members[i] = c.vault.Others[j].Listed()
+		}
+	})
+	link := c.vault.Succeed(c.owner, next, false, c.lane)
+	for i, s := range c.stores {
+		if slices.Contains(members, i) {
+			must(s.Accept(c.vault.Signed))
+		} else {
+			mustNot(c.t, s.Adopt(c.id(), link))
+		}
+	}
+}
+
 // forge makes the certificate of a release with the vote keys of an earlier charter.
 func (c *court) forge(former *ledgertest.Vault, request ident.CID, segments ...ident.CID) []byte {
 	c.t.Helper()

@@ -92,7 +92,20 @@ func (v *vault) dueUnder(x index, entry ident.CID, kind ledger.RequestKind, char
 		wait = max(wait, time.Duration(terms.Expiry.After)*time.Second)
 		ok = terms.Expiry != ledger.Expiry{}
 	}
-	return at.Add(wait), ok, nil
+	return retainedFrom(at, e, rec).Add(wait), ok, nil
+}
+
+// retainedFrom returns when an entry's retention began. A former quorum can certify the entry again with any
+// time, and hand that to a new member first. It cannot change the device's clock. That one may be wrong
+// too, so it never counts for later than this member's first sight.
+//
+// SPEC: Retention then counts from the entry's time, or from its clock if that is later and not after the
+// member's first sight.
+func retainedFrom(certified time.Time, e ledger.Entry, rec record) time.Time {
+	if own := ledger.Time(e.Clock); own.After(certified) && !own.After(ledger.Time(rec.Seen).Add(ledger.ClockSkew)) {
+		return own
+	}
+	return certified
 }
 
 // releasedAfter returns the requests that have releases under successors of a charter.
