@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 )
 
 // Route is one way in which a watch passes news on, such as a webhook.
@@ -16,6 +17,12 @@ type Route struct {
 // maxNotes is how often one delivery rewrites a route's file. A liar with the owner's key can make that file
 // large, and show thousands of new requests in every look.
 const maxNotes = 64
+
+// routeTime is for how long one delivery gives news to a route. The owner's key can make any number of them,
+// and the watcher does not look meanwhile.
+//
+// SPEC: Beyond 64 of a member, or after ten minutes on one route, they wait for the next check.
+const routeTime = 10 * time.Minute
 
 // Deliver passes to each route what it has not taken yet. News counts as delivered on a route only
 // after Pass succeeded, so a crash or a failure repeats it and never drops it. It returns the
@@ -34,9 +41,14 @@ func (f SeenFile) Deliver(all []News, routes []Route) (failed, unkept error) {
 		if len(later) > 0 {
 			failed = errors.Join(failed, fmt.Errorf("%d events that few members show wait for the next check", len(later)))
 		}
+		began, late := time.Now(), 0
 		for some := range slices.Chunk(list, len(list)/maxNotes+1) {
 			var passed []News
 			for _, n := range some {
+				if time.Since(began) > routeTime {
+					late, left[n.ID] = late+1, true
+					continue
+				}
 				if err := route.Pass(n); err != nil {
 					failed, left[n.ID] = errors.Join(failed, err), true
 					continue
@@ -46,6 +58,9 @@ func (f SeenFile) Deliver(all []News, routes []Route) (failed, unkept error) {
 			if len(passed) > 0 {
 				unkept = cmp.Or(unkept, file.Add(passed))
 			}
+		}
+		if late > 0 {
+			failed = errors.Join(failed, fmt.Errorf("forwarding is slow: %d events wait for the next check", late))
 		}
 	}
 	// A route that is added later begins with what has taken every route.

@@ -60,6 +60,8 @@ type News struct {
 
 	Text string // the whole message of news that a Chronicle does not list; empty otherwise
 
+	namers []ident.PublicKey // the members that name a release which may be invented
+
 	place int64 // in the owner's lane
 	later bool  // Until is a second deadline, which has its own reminder: one may have been sent for the first
 }
@@ -193,6 +195,7 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 	if k.State == ledger.StateUndone {
 		out = append(out, of(NewsUndone, "/undone", time.Time{}, ""))
 	}
+	namers := k.OnlyNamedBy()
 	for _, r := range releases {
 		at, charter := c.certified(*k, r)
 		end := c.undoEnd[r]
@@ -205,6 +208,7 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 			at = latest
 		}
 		n := of(NewsRelease, "/released/"+r.Hex(), at, "")
+		n.namers = namers[r]
 		n.Until = at.Add(c.trash(charter))
 		if until.After(n.Until) {
 			// A liar must not use up the second reminder with an early time.

@@ -12,23 +12,30 @@ import (
 // memberShare is how many news one member's word sends over a route in one delivery.
 const memberShare = 64
 
-// source is what news take turns by. The zero value stands for all that are proved and over.
+// source is what news take turns by.
 type source struct {
-	member  ident.PublicKey // that shows a request which may be invented
+	member  ident.PublicKey // that shows a request or release which may be invented
 	subject string          // of other open news
+	over    NewsKind        // of the rest
+}
+
+// onlyFrom returns the members on whose word alone something is news, if all of them may lie.
+func (n News) onlyFrom() []ident.PublicKey {
+	if len(n.namers) > 0 || n.Case == nil {
+		return n.namers
+	}
+	return n.Case.OnlyShownBy()
 }
 
 func (n News) sources() (all []source) {
-	if n.Case != nil {
-		for _, member := range n.Case.OnlyShownBy() {
-			all = append(all, source{member: member})
-		}
+	for _, member := range n.onlyFrom() {
+		all = append(all, source{member: member})
 	}
 	switch {
 	case len(all) > 0:
 		return all
 	case !n.Open:
-		return []source{{}}
+		return []source{{over: n.Kind}}
 	case n.Case != nil:
 		return []source{{subject: n.Case.ID()}}
 	}
@@ -39,18 +46,20 @@ func (n News) sources() (all []source) {
 // The owner's key chooses the dates of requests, and can have new requests or releases in every look. So each
 // source gets a turn before any gets another, in an order that cannot be foreseen.
 //
-// SPEC: A watcher passes news on in turns by request, or by member if at most l members show the request.
+// SPEC: A watcher passes news on in turns by request, or by member if at most l members show the request or uncertified release.
 func inTurns(list []News) (now, later []News) {
 	type queued struct {
 		News
 		turn, lot int
 	}
 	var due []queued
-	turns, lots := map[source]int{{}: 1}, map[source]int{{}: math.MaxInt} // what is over lets a reminder go first
+	turns, lots := map[source]int{}, map[source]int{}
 	for _, n := range mixed(list) {
 		q, shared := queued{News: n, turn: math.MaxInt}, false
 		for _, s := range n.sources() {
-			if _, drawn := lots[s]; !drawn {
+			if _, drawn := lots[s]; !drawn && s.over != "" {
+				turns[s], lots[s] = 1, math.MaxInt // what is over lets a reminder go first
+			} else if !drawn {
 				lots[s] = rand.Int()
 			}
 			if turns[s] < q.turn {
@@ -64,23 +73,27 @@ func inTurns(list []News) (now, later []News) {
 			due = append(due, q)
 		}
 	}
-	slices.SortFunc(due, func(a, b queued) int { return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(a.lot, b.lot)) })
+	slices.SortStableFunc(due, func(a, b queued) int { return cmp.Or(cmp.Compare(a.turn, b.turn), cmp.Compare(a.lot, b.lot)) })
 	for _, q := range due {
 		now = append(now, q.News)
 	}
 	return now, later
 }
 
-// mixed shuffles the open news of requests that few members show: an honest one takes later decoys too.
+// mixed shuffles the open news that few members show: an honest one takes later decoys too.
+// Other reminders go before later releases of their request.
 func mixed(list []News) []News {
-	var few, rest []News
+	var few, reminders, rest []News
 	for _, n := range list {
-		if n.Open && n.Case != nil && len(n.Case.OnlyShownBy()) > 0 {
+		switch {
+		case n.Open && len(n.onlyFrom()) > 0:
 			few = append(few, n)
-		} else {
+		case n.Kind == NewsLastLook:
+			reminders = append(reminders, n)
+		default:
 			rest = append(rest, n)
 		}
 	}
 	rand.Shuffle(len(few), func(i, j int) { few[i], few[j] = few[j], few[i] })
-	return append(few, rest...)
+	return slices.Concat(few, reminders, rest)
 }

@@ -60,6 +60,21 @@ func (k Case) OnlyShownBy() []ident.PublicKey {
 	return slices.Collect(maps.Keys(k.Papers.held))
 }
 
+// OnlyNamedBy returns, for each release without a certificate, the nodes of the members that name it, if all of
+// them may lie. They can invent any number of those, also for a true request.
+func (k Case) OnlyNamedBy() map[ident.CID][]ident.PublicKey {
+	namers := map[ident.CID][]ident.PublicKey{}
+	named := k.namedOnly()
+	for node, shown := range k.Papers.held {
+		for _, id := range shown.Releases {
+			if n := named[id]; n > 0 && n <= k.liars() && !slices.Contains(namers[id], node) {
+				namers[id] = append(namers[id], node)
+			}
+		}
+	}
+	return namers
+}
+
 // maxDoubtful is how many releases one member's word gets announced in a look if all who name them may lie,
 // besides one for each request that it shows.
 const maxDoubtful = 64

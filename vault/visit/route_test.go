@@ -5,11 +5,13 @@ import (
 	"errors"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 	"holdfast/vault/news"
 	"holdfast/vault/requests/requeststest"
 )
@@ -89,5 +91,66 @@ func TestNewsBeyondAShareFollow(t *testing.T) {
 	}
 	if failed, _ := file.Deliver(all, routes); failed != nil || sent != 70 {
 		t.Errorf("%d sent: %v", sent, failed)
+	}
+}
+
+// postdater is a pretender that gives every release a deadline.
+type postdater struct {
+	pretender
+	in    invaded
+	m     ledgertest.Member
+	until time.Time
+}
+
+func (postdater) Release(context.Context, ident.CID, []byte) error { return nil }
+
+func (s postdater) Standing(_ context.Context, vault ident.CID, nonce [16]byte, releases []ident.CID) (ident.Signed, error) {
+	a := ledger.Standing{Vault: vault, Charter: s.in.Vault.Charter.CID(), Nonce: nonce, Operator: s.m.Operator.Public(), Clock: ledger.Millis(s.in.Now)}
+	for _, id := range releases {
+		a.States = append(a.States, ledger.ReleaseStanding{Release: id, State: ledger.ReleaseCertified, Until: ledger.Millis(s.until)})
+	}
+	return ledger.SignStanding(s.m.Vote, a)
+}
+
+// A stranger and a liar name other releases of the true request in every look.
+func TestFreshReleasesUseUpNoRoute(t *testing.T) {
+	t.Parallel()
+	in := newInvaded(t, 3*requeststest.Day)
+	asked := in.Request(in.Vault.Owner, []ident.CID{in.target}, 0)
+	release, first := in.Vault.Release(asked.CID(), in.segments...), ledger.Millis(in.Now)
+	id, released := asked.CID().Hex(), asked.CID().Hex()+"/released/"+ident.SumDagCBOR(release).Hex()
+	file := news.SeenFile(filepath.Join(t.TempDir(), "seen"))
+	for i, look := range []struct {
+		after time.Duration
+		want  string
+	}{{0, id}, {60 * time.Hour, id + "/last"}, {13 * time.Hour, released}, {6 * requeststest.Day, released + "/last"}} {
+		if in.Now = in.Now.Add(look.after); look.want == released {
+			in.certify(release)
+		}
+		shown := ledger.Case{Request: asked, First: first, State: ledger.StateCooling}
+		for j := range 20 {
+			shown.Releases = append(shown.Releases, ident.SumDagCBOR([]byte{byte(i), byte(j)}))
+		}
+		slices.SortFunc(shown.Releases, ident.CID.Compare)
+		p, err := shown.Encode()
+		in.Must(err)
+		for j, until := range []time.Time{in.Now, in.Now.Add(8 * requeststest.Day)} { // two deadlines date them ahead
+			in.seat(postdater{pretender{cases: [][]byte{p}}, in, in.liars[j], until}, in.liars[j])
+		}
+		all, _ := in.visit().News(t.Context())
+		if len(all) <= 20 {
+			t.Fatalf("only %d news", len(all))
+		}
+		tried, sent := 0, false
+		_, unkept := file.Deliver(all, []news.Route{{Pass: func(n news.News) error {
+			if tried++; tried > 5 {
+				return errors.New("too many messages")
+			}
+			sent = sent || strings.HasPrefix(n.ID, look.want) && (look.want != id || n.Kind == news.NewsRequest)
+			return nil
+		}}})
+		if in.Must(unkept); !sent {
+			t.Errorf("%s was not sent", look.want)
+		}
 	}
 }
