@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
 
@@ -34,6 +35,7 @@ func UnfinishedEntries(ctx context.Context, rep *replica.Replica) []Unfinished {
 		if a.Err != nil {
 			continue
 		}
+		limited, cancel := context.WithTimeout(ctx, poll.AskLimit) // a liar can name thousands
 		for _, h := range a.Value.Lanes {
 			lock := rep.History.OpenLock(a.Value, h.Lane)
 			if lock == (ledger.Lock{}) || h.Lane == rep.Device() {
@@ -47,9 +49,10 @@ func UnfinishedEntries(ctx context.Context, rep *replica.Replica) []Unfinished {
 			}
 			out[i].Members++
 			if out[i].Since.IsZero() {
-				out[i].Since = madeAt(ctx, rep, a.Member, lock.Entry)
+				out[i].Since = madeAt(limited, rep, a.Member, lock.Entry)
 			}
 		}
+		cancel()
 	}
 	slices.SortFunc(out, func(a, b Unfinished) int { return cmp.Or(a.Since.Compare(b.Since), a.Entry.Compare(b.Entry)) })
 	return out

@@ -261,14 +261,18 @@ func (rep *Replica) ResumeLocked(ctx context.Context, key ident.PrivateKey) erro
 		if lock == (ledger.Lock{}) {
 			continue
 		}
-		link, err := rep.lockedEntry(ctx, a.Member, lock.Entry)
+		link, e, err := rep.entryFrom(ctx, a.Member, lock.Entry)
+		if err == nil {
+			if _, ok := rep.pending(link.Entry, key.Public()); !ok { // a liar can name any old entry, and drip its body
+				continue
+			}
+			link.Body, err = rep.bodyFirstOf(ctx, e.Body, a.Member)
+		}
 		if err != nil {
 			rep.Warn("%s holds an entry of an interrupted run and did not send it: %v", a.Member.Name, err)
 			continue
 		}
-		if e, ok := rep.pending(link.Entry, key.Public()); ok {
-			return rep.resumeEntry(ctx, key, e, link)
-		}
+		return rep.resumeEntry(ctx, key, e, link)
 	}
 	return nil
 }

@@ -254,14 +254,15 @@ func (o *offering) become(ctx context.Context, entry ident.CID, reports []ledger
 		if !ok || !known || c.Entry != entry {
 			continue
 		}
-		link, err := o.rep.lockedEntry(ctx, m, entry)
+		link, e, err := o.rep.entryFrom(ctx, m, entry)
+		if err == nil && (e.Lane != o.entry.Lane || e.Height != o.entry.Height) {
+			err = poll.ErrFork
+		}
+		if err == nil {
+			link.Body, err = o.rep.bodyFirstOf(ctx, e.Body, m)
+		}
 		if err != nil {
 			failed, o.withholding = errors.Join(failed, err), append(o.withholding, m.Operator)
-			continue
-		}
-		e, err := ledger.VerifyEntry(link.Entry)
-		if err != nil || e.Lane != o.entry.Lane || e.Height != o.entry.Height {
-			failed, o.withholding = errors.Join(failed, poll.ErrFork, err), append(o.withholding, m.Operator)
 			continue
 		}
 		link.Cert = nil

@@ -1,14 +1,20 @@
 package replica
 
 import (
+	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"os"
+	"slices"
+	"time"
 
 	"golang.org/x/sync/errgroup"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/history"
+	"holdfast/vault/poll"
 )
 
 // bodiesAtOnce is how many bodies are on their way from the members.
@@ -37,22 +43,121 @@ func (rep *Replica) FetchBodies(ctx context.Context, links []history.Link) {
 	if _, kept := rep.History.CachedBody(missing[0]); !kept {
 		return
 	}
-	members := rep.readiest()
-	members = members[:max(1, len(members)/2)]
 	var g errgroup.Group
 	g.SetLimit(bodiesAtOnce)
 	for i, l := range missing[1:] {
 		if ctx.Err() != nil {
 			break
 		}
-		m := rep.Member(members[i%len(members)])
 		g.Go(func() error {
-			p, err := m.Body(ctx, rep.vault, l.Entry.Body)
-			if err == nil && ident.SumDagCBOR(p) == l.Entry.Body {
-				rep.History.CacheBody(l, p)
-			}
+			members := rep.readiest()
+			first := i % max(1, len(members)/2)
+			members[0], members[first] = members[first], members[0]
+			rep.fetchBody(ctx, l, members)
 			return nil
 		})
 	}
 	_ = g.Wait() // none of them fails
+}
+
+// Body returns an entry's body, from the cache or from a member, checked by its CID.
+func (rep *Replica) Body(ctx context.Context, l history.Link) ([]byte, error) {
+	if p, ok := rep.History.CachedBody(l); ok {
+		return p, nil
+	}
+	p, errs := rep.fetchBody(ctx, l, rep.readiest())
+	if errs == nil {
+		return p, nil
+	}
+	failed, revoked := errors.Join(errs...), 0
+	if ctx.Err() != nil {
+		return nil, failed
+	}
+	for _, err := range errs {
+		if errors.Is(err, ledger.ErrRevoked) {
+			revoked++
+		}
+	}
+	if err := rep.revokedBy(revoked); err != nil {
+		return nil, err
+	}
+	return nil, fmt.Errorf("fetch body of entry %.8s: %w: %w", l.CID.Hex(), poll.ErrNetwork, failed)
+}
+
+// fetchBody caches and returns a body, or else each member's error.
+func (rep *Replica) fetchBody(ctx context.Context, l history.Link, members []ledger.Member) ([]byte, []error) {
+	body, errs := rep.firstBody(ctx, l.Entry.Body, members)
+	if errs == nil {
+		rep.History.CacheBody(l, body)
+	}
+	return body, errs
+}
+
+// firstBody returns a body, or else each member's error. It asks one after another. Nobody knows a body's
+// size beforehand, so a liar could drip for hours: after poll.WriteLimit the next member is asked beside
+// it, until an honest one must be among them. None is cut off, since the line may be what is slow.
+func (rep *Replica) firstBody(ctx context.Context, id ident.CID, members []ledger.Member) ([]byte, []error) {
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	type answer struct {
+		i    int
+		body []byte
+		err  error
+	}
+	var first *answer
+	errs, answers := make([]error, len(members)), make(chan answer)
+	for next, running := 0, 0; ; {
+		var late <-chan time.Time
+		if next < len(members) && ctx.Err() == nil && running <= rep.chain.Liars() {
+			go func(i int) {
+				p, err := rep.bodyFrom(ctx, id, members[i])
+				answers <- answer{i, p, err}
+			}(next)
+			next, running, late = next+1, running+1, time.After(poll.WriteLimit)
+		}
+		if running == 0 {
+			break
+		}
+		select {
+		case <-late:
+		case a := <-answers:
+			running--
+			if errs[a.i] = a.err; a.err == nil {
+				first = &a
+				stop()
+			}
+		}
+	}
+	if first != nil {
+		return first.body, nil
+	}
+	for i := range errs {
+		errs[i] = cmp.Or(errs[i], ctx.Err()) // it was not asked
+	}
+	return nil, errs
+}
+
+// bodyFirstOf is firstBody that prefers one member, and returns that one's error.
+func (rep *Replica) bodyFirstOf(ctx context.Context, id ident.CID, m ledger.Member) ([]byte, error) {
+	members := rep.startingWith(m)
+	body, errs := rep.firstBody(ctx, id, members)
+	if errs != nil {
+		return nil, errs[slices.IndexFunc(members, func(o ledger.Member) bool { return o.Node == m.Node })]
+	}
+	return body, nil
+}
+
+// bodyFrom asks one member for a body, and notes how long that took.
+func (rep *Replica) bodyFrom(ctx context.Context, id ident.CID, m ledger.Member) ([]byte, error) {
+	begun := time.Now()
+	p, err := rep.Member(m).Body(ctx, rep.vault, id)
+	if err == nil && ident.SumDagCBOR(p) != id {
+		err = fmt.Errorf("%s: %w", m.Name, poll.ErrFork)
+	}
+	if ctx.Err() != nil { // it was only slower than another
+		rep.paces.note(m.Node, time.Since(begun), nil)
+	} else {
+		rep.paces.note(m.Node, time.Since(begun), err)
+	}
+	return p, err
 }

@@ -9,24 +9,33 @@ import (
 	"holdfast/vault/poll"
 )
 
-// lockedEntry fetches an entry that a member has locked, with its body: what this
-// device signed in a run that was interrupted.
+// lockedEntry fetches an entry with its body from one member. The caller limits the time.
 func (rep *Replica) lockedEntry(ctx context.Context, m ledger.Member, entry ident.CID) (ledger.Link, error) {
+	link, e, err := rep.entryFrom(ctx, m, entry)
+	if err == nil {
+		link.Body, err = rep.Member(m).Body(ctx, rep.vault, e.Body)
+	}
+	return link, err
+}
+
+// entryFrom fetches an entry that a member has locked, without its body.
+func (rep *Replica) entryFrom(ctx context.Context, m ledger.Member, entry ident.CID) (ledger.Link, ledger.Entry, error) {
+	ctx, cancel := context.WithTimeout(ctx, linksLimit)
+	defer cancel()
 	p, err := rep.Member(m).Entry(ctx, rep.vault, entry)
 	if err != nil {
-		return ledger.Link{}, err
+		return ledger.Link{}, ledger.Entry{}, err
 	}
 	link, err := ledger.ParseLink(p)
 	if err != nil {
-		return link, err
+		return link, ledger.Entry{}, err
 	}
 	e, err := ledger.VerifyEntry(link.Entry)
 	if err != nil {
-		return link, err
+		return link, e, err
 	}
 	if e.CID() != entry || e.Vault != rep.vault {
-		return link, fmt.Errorf("locked entry: %w", poll.ErrFork)
+		return link, e, fmt.Errorf("locked entry: %w", poll.ErrFork)
 	}
-	link.Body, err = rep.Member(m).Body(ctx, rep.vault, e.Body)
-	return link, err
+	return link, e, nil
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -46,6 +47,7 @@ func New(h local.Home, p local.Profile, chain ledger.Chain, o local.Options) *Re
 	rep := &Replica{
 		Home: h, Profile: p, Options: o.WithDefaults(), chain: chain, charter: chain.Current(), vault: chain.ID(),
 		begun: map[ident.PublicKey]begunHeight{}, proofs: map[ident.CID][]ident.Signed{},
+		overdue: map[ident.PublicKey]time.Duration{},
 	}
 	rep.clock = newClock(rep.Options.Now)
 	rep.Options.Now = rep.clock.now

@@ -61,3 +61,14 @@ func (rep *Replica) readiest() []ledger.Member {
 	slices.SortStableFunc(members, func(a, b ledger.Member) int { return cmp.Compare(took[a.Node], took[b.Node]) })
 	return members
 }
+
+// startingWith returns the members with one of them first, unless that one was slower by seconds.
+func (rep *Replica) startingWith(first ledger.Member) []ledger.Member {
+	took := rep.paces.all()
+	members := slices.DeleteFunc(rep.readiest(), func(m ledger.Member) bool { return m.Node == first.Node })
+	members = slices.Insert(members, 0, first)
+	slices.SortStableFunc(members, func(a, b ledger.Member) int {
+		return cmp.Compare(took[a.Node].Truncate(time.Second), took[b.Node].Truncate(time.Second))
+	})
+	return members
+}

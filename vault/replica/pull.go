@@ -88,6 +88,10 @@ func (rep *Replica) pullLane(ctx context.Context, lane ident.PublicKey, list []c
 			unproved[c.member.Node] = err
 		}
 		turns = append(turns, c)
+		took = rep.linkPaces.all() // a very slow one gets no turn while others have the links
+		slices.SortStableFunc(turns[1:], func(a, b claim) int {
+			return cmp.Compare(took[a.member.Node].Truncate(poll.AskLimit), took[b.member.Node].Truncate(poll.AskLimit))
+		})
 	}
 	if err := rep.revokedBy(revoked); err != nil {
 		return err
@@ -125,7 +129,7 @@ func (rep *Replica) settleHead(ctx context.Context, lane ident.PublicKey, list [
 // pullFrom fetches one page of links from a member.
 func (rep *Replica) pullFrom(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
 	from, begun := rep.History.Height(lane)+1, time.Now()
-	links, err := rep.Member(m).Links(ctx, rep.vault, lane, from, ledgerrpc.MaxLinks)
+	links, err := rep.linksFrom(ctx, m, lane, from, ledgerrpc.MaxLinks)
 	rep.linkPaces.note(m.Node, time.Since(begun), err)
 	if err != nil {
 		return fmt.Errorf("fetch entries from %s: %w", m.Name, err)
@@ -141,5 +145,6 @@ func (rep *Replica) pullFrom(ctx context.Context, m ledger.Member, lane ident.Pu
 	if err := rep.takePage(ctx, lane, links, &m); err != nil {
 		return fmt.Errorf("verify entry from %s: %w", m.Name, err)
 	}
+	rep.credit(m, len(links))
 	return nil
 }

@@ -52,7 +52,7 @@ func (rep *Replica) replaceHead(ctx context.Context, m ledger.Member, lane ident
 	if !ok {
 		return nil
 	}
-	links, err := rep.Member(m).Links(ctx, rep.vault, lane, head.Entry.Height, 1)
+	links, err := rep.linksFrom(ctx, m, lane, head.Entry.Height, 1)
 	if err != nil || len(links) != 1 {
 		return err
 	}

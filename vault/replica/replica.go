@@ -46,6 +46,8 @@ type Replica struct {
 
 	paces, linkPaces paces // of bodies, and of links
 
+	overdue map[ident.PublicKey]time.Duration // what members' links have taken in this Sync, beyond their worth
+
 	begun  map[ident.PublicKey]begunHeight // lanes in which an entry was given up
 	proofs map[ident.CID][]ident.Signed    // acks that prove a lane's head final, where its attempt is above 0
 

@@ -136,6 +136,7 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 		released, moved = releases.Ask(ctx, rep.Council(), rep.Releases), rep.askMoves(ctx)
 		shown, moves = released(), moved()
 	}
+	clear(rep.overdue)
 	if err := rep.follow(ctx, answers); err != nil {
 		return st, err
 	}
@@ -175,17 +176,19 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 
 // Spread hands what a quorum may not have to members that lack it, so that what this
 // reader acts on is final. Those that lack least come first: one that says that it has
-// nothing is not handed everything in place of them.
+// nothing is not handed everything in place of them. Each has poll.WriteLimit for all lanes
+// together, the owner's first, and gets the rest from the other members.
 func (rep *Replica) Spread(ctx context.Context, answers []poll.Answer[ledger.Heads]) {
-	for lane, height := range rep.History.Heights() {
-		lacking := rep.charter.Quorum()
+	spent := map[ident.PublicKey]time.Duration{}
+	for _, lane := range append([]ident.PublicKey{rep.charter.Owner}, rep.DeviceLanes()...) {
+		height, lacking := rep.History.Height(lane), rep.charter.Quorum()
 		var behind []poll.Answer[ledger.Heads]
 		for _, a := range answers {
 			switch {
 			case a.Err != nil:
 			case rep.agrees(a.Value.Lane(lane)) && laneHeight(a.Value, lane) >= height:
 				lacking--
-			default:
+			case spent[a.Member.Node] < poll.WriteLimit:
 				behind = append(behind, a)
 			}
 		}
@@ -196,7 +199,12 @@ func (rep *Replica) Spread(ctx context.Context, answers []poll.Answer[ledger.Hea
 			if lacking <= 0 {
 				break
 			}
-			if err := rep.CatchUp(ctx, a.Member, lane, rep.below(a.Value.Lane(lane))); err != nil {
+			begun := time.Now()
+			limited, cancel := context.WithTimeout(ctx, poll.WriteLimit-spent[a.Member.Node])
+			err := rep.CatchUp(limited, a.Member, lane, rep.below(a.Value.Lane(lane)))
+			cancel()
+			spent[a.Member.Node] += time.Since(begun)
+			if err != nil {
 				rep.Warn("%s could not be brought up to date: %v", a.Member.Name, err)
 				continue
 			}
@@ -252,8 +260,12 @@ func (rep *Replica) encodedLink(ctx context.Context, l history.Link) ([]byte, er
 		return p, nil
 	}
 	var failed error
-	for _, m := range rep.charter.Members {
-		links, err := rep.Member(m).Links(ctx, rep.vault, l.Entry.Lane, l.Entry.Height, 1)
+	for _, m := range rep.readiest() {
+		begun := time.Now()
+		limited, cancel := context.WithTimeout(ctx, linksLimit)
+		links, err := rep.Member(m).Links(limited, rep.vault, l.Entry.Lane, l.Entry.Height, 1)
+		cancel()
+		rep.paces.note(m.Node, time.Since(begun), err)
 		if err == nil && len(links) == 1 && is(links[0]) {
 			return links[0], nil
 		}
@@ -266,36 +278,4 @@ func (rep *Replica) encodedLink(ctx context.Context, l history.Link) ([]byte, er
 		failed = errors.Join(failed, err)
 	}
 	return nil, fmt.Errorf("fetch entry %.8s: %w: %w", l.CID.Hex(), poll.ErrNetwork, failed)
-}
-
-// Body returns an entry's body, from the cache or from a member, checked by its CID.
-func (rep *Replica) Body(ctx context.Context, l history.Link) ([]byte, error) {
-	if p, ok := rep.History.CachedBody(l); ok {
-		return p, nil
-	}
-	var failed error
-	revoked := 0
-	for _, m := range rep.readiest() {
-		begun := time.Now()
-		p, err := rep.Member(m).Body(ctx, rep.vault, l.Entry.Body)
-		if err == nil && ident.SumDagCBOR(p) != l.Entry.Body {
-			err = fmt.Errorf("%s: %w", m.Name, poll.ErrFork)
-		}
-		rep.paces.note(m.Node, time.Since(begun), err)
-		if err == nil {
-			rep.History.CacheBody(l, p)
-			return p, nil
-		}
-		if ctx.Err() != nil {
-			return nil, err
-		}
-		if errors.Is(err, ledger.ErrRevoked) {
-			revoked++
-		}
-		failed = errors.Join(failed, err)
-	}
-	if err := rep.revokedBy(revoked); err != nil {
-		return nil, err
-	}
-	return nil, fmt.Errorf("fetch body of entry %.8s: %w: %w", l.CID.Hex(), poll.ErrNetwork, failed)
 }

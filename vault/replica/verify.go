@@ -73,15 +73,11 @@ func (rep *Replica) applyOwner(ctx context.Context, l history.Link, from *ledger
 		if from == nil {
 			return fmt.Errorf("%w: the body is not in the cache", poll.ErrNetwork)
 		}
-		p, err := rep.Member(*from).Body(ctx, rep.vault, l.Entry.Body)
-		if err != nil {
+		var err error
+		if body, err = rep.bodyFirstOf(ctx, l.Entry.Body, *from); err != nil {
 			return err
 		}
-		if ident.SumDagCBOR(p) != l.Entry.Body {
-			return fmt.Errorf("%w: a body that the entry does not name", poll.ErrFork)
-		}
-		body = p
-		rep.History.CacheBody(l, p)
+		rep.History.CacheBody(l, body)
 	}
 	return rep.applyBody(l, body)
 }
