@@ -12,7 +12,7 @@ import (
 // This file counts moves shard by shard. Tell needs members to show one and the same receipt, and a
 // liar can give each of them another that says the same.
 
-// MaxShown is for how many shards one member's receipt is remembered.
+// MaxShown is for how many shards one member's receipt is remembered, whatever the others show.
 const MaxShown = 1 << 18
 
 const (
@@ -43,25 +43,27 @@ func (x *Index) Waiting(member ident.PublicKey) (waiting bool, at Cursor, err er
 // Show notes moves that one of the members counts, and how far it has shown them. It returns the moves that
 // follow: where need members put a shard on one node, the oldest of their newest receipts. So if one
 // of them is honest, no move is newer than what an honest member counts. The caller adds them by AddMoves.
-func (x *Index) Show(member ident.PublicKey, members []ident.PublicKey, moves []Move, need int) (agreed []Move, err error) {
+// If full is true, some found no room and have to be shown again.
+func (x *Index) Show(member ident.PublicKey, members []ident.PublicKey, moves []Move, need int) (agreed []Move, full bool, err error) {
 	write := func(t tx) error {
-		agreed = nil
+		agreed, full = nil, false
 		counter := keyShownBy + string(member[:])
-		rows := getCount(t, counter)
+		rows, most := getCount(t, counter), mostShown(t, member, members, need)
 		for _, m := range moves {
 			key := keyShown + string(m.Segment.Bytes()) + string([]byte{byte(m.Shard)}) + string(m.Operator[:])
 			p, _ := get(t, tableState, key)
 			all := decodeShown(m, p)
 			switch i := slices.IndexFunc(all, func(s shownMove) bool { return s.by == member }); {
+			case i < 0 && len(p) == 0 && rows >= most: // one without room still completes what others have shown
+				full = true
+				continue
 			case i < 0:
 				all, rows = append(all, shownMove{member, m}), rows+1
 			case m.newer(all[i].Move):
 				all[i].Move = m
 			}
-			if len(p) > 0 || rows <= MaxShown { // one without room still completes what others have shown
-				if err := put(t, tableState, key, encodeShown(all)); err != nil {
-					return err
-				}
+			if err := put(t, tableState, key, encodeShown(all)); err != nil {
+				return err
 			}
 			all = slices.DeleteFunc(all, func(s shownMove) bool { return s.Node != m.Node || !slices.Contains(members, s.by) })
 			if len(all) >= need {
@@ -72,9 +74,27 @@ func (x *Index) Show(member ident.PublicKey, members []ident.PublicKey, moves []
 		return putCount(t, counter, rows)
 	}
 	if err := again(func() error { return x.update(write) }); err != nil {
-		return nil, fmt.Errorf("save the sources of shard moves: %w", err)
+		return nil, false, fmt.Errorf("save the sources of shard moves: %w", err)
 	}
-	return agreed, nil
+	return agreed, full, nil
+}
+
+// mostShown returns how many rows a member may have. In a large vault a liar can make honest members
+// need any number, so the limit grows with what need-1 others have: liars alone cannot raise it.
+//
+// SPEC: A client compares differing receipts for 262,144 shards of each member, plus twice as many as f others each have
+func mostShown(t tx, member ident.PublicKey, members []ident.PublicKey, need int) int {
+	var rows []int
+	for _, other := range members {
+		if other != member {
+			rows = append(rows, min(getCount(t, keyShownBy+string(other[:])), 1<<28)) // no overflow in 32 bits
+		}
+	}
+	if need < 2 || len(rows) < need-1 {
+		return MaxShown
+	}
+	slices.Sort(rows)
+	return MaxShown + 2*rows[len(rows)-(need-1)]
 }
 
 // Shown notes how far a member's moves have been counted by shard.

@@ -41,16 +41,18 @@ func (rep *Replica) takeRepeats(ctx context.Context, m ledger.Member, need int, 
 			return news, errMoves
 		}
 		news = news || len(page.list) > 0
-		if err := rep.countByShard(m, sorted.good, need); err != nil {
+		full, err := rep.countByShard(m, sorted.good, need)
+		if err != nil {
 			return news, err
 		}
-		if err := rep.countByShard(m, sorted.late, rep.charter.Faults()+1); err != nil {
+		fullOfLate, err := rep.countByShard(m, sorted.late, rep.charter.Faults()+1)
+		if err != nil {
 			return news, err
 		}
 		if len(page.list) == 0 && !again {
 			return news, rep.Index.Shown(m.Node, known) // what lies behind that is read twice, at worst
 		}
-		if again = again || sorted.early != nil; !again {
+		if again = again || full || fullOfLate || sorted.early != nil; !again {
 			err = rep.Index.Shown(m.Node, index.Cursor(page.next))
 		}
 		if err != nil || len(page.list) == 0 {
@@ -62,13 +64,14 @@ func (rep *Replica) takeRepeats(ctx context.Context, m ledger.Member, need int, 
 }
 
 // countByShard takes in the moves on which enough members agree, of receipts that do not count as a whole.
-func (rep *Replica) countByShard(m ledger.Member, shown []shownMove, need int) error {
+// It reports whether some found no room.
+func (rep *Replica) countByShard(m ledger.Member, shown []shownMove, need int) (full bool, err error) {
 	if len(shown) == 0 {
-		return nil
+		return false, nil
 	}
 	counted, err := rep.Index.Tell(m.Node, namesOf(shown), need)
 	if err != nil {
-		return err
+		return false, err
 	}
 	var members []ident.PublicKey
 	for _, other := range rep.charter.Members {
@@ -81,9 +84,9 @@ func (rep *Replica) countByShard(m ledger.Member, shown []shownMove, need int) e
 			moves, certified[[2]ident.PublicKey{l.cert.Node, l.cert.Operator}] = append(moves, l.moves()...), l.holder()
 		}
 	}
-	agreed, err := rep.Index.Show(m.Node, members, moves, need)
+	agreed, full, err := rep.Index.Show(m.Node, members, moves, need)
 	if err != nil || len(agreed) == 0 {
-		return err
+		return full, err
 	}
 	var holders []index.Holder
 	for _, move := range agreed {
@@ -93,5 +96,5 @@ func (rep *Replica) countByShard(m ledger.Member, shown []shownMove, need int) e
 			delete(certified, key)
 		}
 	}
-	return rep.Index.AddMoves(m.Node, index.Cursor(rep.movesKnown(m)), agreed, holders)
+	return full, rep.Index.AddMoves(m.Node, index.Cursor(rep.movesKnown(m)), agreed, holders)
 }

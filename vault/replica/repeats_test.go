@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
@@ -128,4 +129,26 @@ func TestMovesThatAgreeAreReadOnce(t *testing.T) {
 	if m.want("all show one receipt", [3]int64{1, 0, 10}); m.asked != 4 {
 		t.Errorf("%d more questions, want one for the end of each list", m.asked)
 	}
+}
+
+// A liar has given an honest member so many receipts of its own that a client has no room for more.
+func TestManyRepeatsHideNoMove(t *testing.T) {
+	effort.Slow(t)
+	t.Parallel()
+	m := newMovers(t)
+	x := m.rep.Index
+	m.rep.Index = index.Mem(ident.PublicKey{})
+	defer func() { m.rep.Index = x }()
+	moves := make([]index.Move, index.MaxShown)
+	name := ident.SumDagCBOR(nil)
+	for i := range moves {
+		moves[i] = index.Move{Segment: name, Operator: ident.PublicKey{byte(i >> 16), byte(i >> 8), byte(i)}, Receipt: name}
+	}
+	if _, _, err := m.rep.Index.Show(m.rep.charter.Members[0].Node, nil, moves, 2); err != nil {
+		t.Fatal(err)
+	}
+	m.show(0, 0, 10, 1)
+	m.show(1, 0, 9, 1)
+	m.want("no room for the first member")
+	m.want("it is read again", [3]int64{1, 0, 9})
 }
