@@ -174,3 +174,50 @@ func TestReportedEntryThatIsWithheldBlocksNoLane(t *testing.T) {
 		t.Error("the liar was never asked for its entry")
 	}
 }
+
+// namesLock is a member that says it has voted for an entry, and hands that out.
+type namesLock struct {
+	falseMember
+	link ledger.Link
+}
+
+func (n namesLock) Entry(context.Context, ident.CID, ident.CID) ([]byte, error) {
+	return ledger.Link{V: 1, Entry: n.link.Entry}.Encode()
+}
+
+func (n namesLock) Body(ctx context.Context, vault, body ident.CID) ([]byte, error) {
+	if body == ident.SumDagCBOR(n.link.Body) {
+		return n.link.Body, nil
+	}
+	return n.Member.Body(ctx, vault, body)
+}
+
+// A thief of the words signs an entry far above the head, and a liar names it. Honest members neither vote
+// nor report there, so it could be neither finished nor given up.
+func TestLockAboveAGapBlocksNoChange(t *testing.T) {
+	t.Parallel()
+	o := newOwnerMachine(t, 4)
+	s, key := o.open(), o.kit.Entropy.OwnerKey()
+	defer s.Close()
+	body, err := ledger.RevokeBody{Device: s.Device()}.Encode()
+	must(t, err)
+	signed, err := ledger.SignEntry(key, ledger.Entry{
+		Vault: s.Vault(), Charter: s.Charter().CID(), Kind: ledger.KindRevoke,
+		Height: 1000, Prev: ident.SumDagCBOR(nil), Body: ident.SumDagCBOR(body), Clock: ledger.Millis(s.Options.Now()),
+	})
+	must(t, err)
+	o.meets(t, s, s.Charter().Members[0], func(truth *ledgerrpc.Member, vote ident.PrivateKey) everythingOf {
+		lie := func(h *ledger.Heads) {
+			for i := range h.Lanes {
+				if h.Lanes[i].Lane == key.Public() {
+					h.Lanes[i].Lock = ledger.Lock{Height: h.Lanes[i].Height + 1, Entry: signed.CID()}
+				}
+			}
+		}
+		return namesLock{falseMember{Member: truth, key: vote, heads: lie}, ledger.Link{Entry: signed, Body: body}}
+	})
+	// The liar goes on signing with its old key, which is reported once the charter is in force.
+	if out, err := s.Charters.Change(t.Context(), o.kit.Entropy, charters.Change{Renew: true}); !out.Done {
+		t.Fatal(err)
+	}
+}

@@ -263,10 +263,11 @@ func (rep *Replica) ResumeLocked(ctx context.Context, key ident.PrivateKey) erro
 		}
 		link, e, err := rep.entryFrom(ctx, a.Member, lock.Entry)
 		if err == nil {
-			if _, ok := rep.pending(link.Entry, key.Public()); !ok { // a liar can name any old entry, and drip its body
+			// A liar can name any entry that the key has signed. One above a gap could be neither finished nor given up.
+			if _, ok := rep.pending(link.Entry, key.Public()); !ok || e.Height != rep.History.Height(e.Lane)+1 {
 				continue
 			}
-			link.Body, err = rep.bodyFirstOf(ctx, e.Body, a.Member)
+			link.Body, err = rep.lockedBody(ctx, e, a.Member)
 		}
 		if err != nil {
 			rep.Warn("%s holds an entry of an interrupted run and did not send it: %v", a.Member.Name, err)

@@ -189,6 +189,22 @@ func TestSlowMemberHoldsNoCommandUp(t *testing.T) {
 				t.Fatalf("no body: %v", err)
 			}
 		},
+		"it drips the body of an entry that it alone has locked": func(t *testing.T, s *slowVault) {
+			s.pull(t, s.answers(truthful))
+			s.restTakes = drip
+			key := ledgertest.Key("device 0")
+			signed, err := s.Sign(key, ledger.Entry{Kind: ledger.KindSnapshot}, []byte("lost"))
+			if err != nil {
+				t.Fatal(err)
+			}
+			if s.entries[signed.CID()], err = (ledger.Link{V: 1, Entry: signed}).Encode(); err != nil {
+				t.Fatal(err)
+			}
+			s.heard = s.answers(func(l *ledger.LaneHead) { l.Lock = ledger.Lock{Height: l.Height + 1, Entry: signed.CID()} })
+			if err := s.ResumeLocked(t.Context(), key); err != nil {
+				t.Fatal(err)
+			}
+		},
 		"it drips the snapshots' bodies": func(t *testing.T, s *slowVault) {
 			s.pull(t, s.answers(truthful))
 			s.restTakes = drip
