@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -85,19 +86,38 @@ func (rep *Replica) ProveTime(ctx context.Context, l *history.Link) error {
 	if !l.Time.IsZero() {
 		return nil
 	}
+	if here := rep.inHistory(*l); here != nil && !here.Time.IsZero() {
+		l.Time = here.Time
+		return nil
+	}
 	p, err := rep.encodedLink(ctx, *l)
 	if err != nil {
 		return fmt.Errorf("time of entry %.8s: %w", l.CID.Hex(), err)
 	}
-	proved, err := rep.verifyLink(p)
+	proved, err := rep.readLink(p)
+	if err == nil && rep.isDoubtful(proved.Entry, proved.Time) {
+		proved.Time, err = rep.compareTimes(ctx, proved, proved.Time)
+	}
 	if err != nil {
 		return err
 	}
 	l.Time = proved.Time
+	rep.noteTime(*l, l.Time)
+	return nil
+}
+
+// inHistory returns the history's own copy of a link, or nil.
+func (rep *Replica) inHistory(l history.Link) *history.Link {
 	links := rep.History.Lanes[l.Entry.Lane]
-	if at := l.Entry.Height - 1; at < int64(len(links)) && links[at].CID == l.CID {
-		links[at].Time = l.Time
-		rep.History.Unwritten++
+	if at := l.Entry.Height - 1; at >= 0 && at < int64(len(links)) && links[at].CID == l.CID {
+		return &links[at]
 	}
 	return nil
+}
+
+func (rep *Replica) noteTime(l history.Link, at time.Time) {
+	if here := rep.inHistory(l); here != nil {
+		here.Time = at
+		rep.History.Unwritten++
+	}
 }

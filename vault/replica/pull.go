@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"time"
 
@@ -63,11 +64,29 @@ func (rep *Replica) Pull(ctx context.Context, answers []poll.Answer[ledger.Heads
 	return rep.StandingOf(answers), err
 }
 
-// pullLane fetches the links of a lane that are not here yet from those who say that they
+// pullLane is takeTurns, once more if false entries were in the way. The head gets its time.
+func (rep *Replica) pullLane(ctx context.Context, lane ident.PublicKey, list []claim, unproved map[ident.PublicKey]error) error {
+	before := maps.Clone(unproved)
+	if err := rep.takeTurns(ctx, lane, list, unproved); err != nil {
+		return err
+	}
+	mended, err := rep.mendPast(ctx, lane, list, unproved)
+	if mended && err == nil {
+		clear(unproved)
+		maps.Copy(unproved, before)
+		err = rep.takeTurns(ctx, lane, list, unproved)
+	}
+	if head, ok := rep.History.Head(lane); ok && err == nil {
+		_ = rep.ProveTime(ctx, &head) // whoever depends on it asks again
+	}
+	return err
+}
+
+// takeTurns fetches the links of a lane that are not here yet from those who say that they
 // have them, and notes who did not show them. They take turns, a page each, those last that were
 // slow before: one that hands them out slowly, or one by one, delays the others by no more than its
 // turns, and not for each lane.
-func (rep *Replica) pullLane(ctx context.Context, lane ident.PublicKey, list []claim, unproved map[ident.PublicKey]error) error {
+func (rep *Replica) takeTurns(ctx context.Context, lane ident.PublicKey, list []claim, unproved map[ident.PublicKey]error) error {
 	revoked, took, turns := 0, rep.linkPaces.all(), slices.Clone(list)
 	slices.SortStableFunc(turns, func(a, b claim) int {
 		return cmp.Compare(took[a.member.Node].Truncate(noticedPace), took[b.member.Node].Truncate(noticedPace))
@@ -114,7 +133,7 @@ func (rep *Replica) settleHead(ctx context.Context, lane ident.PublicKey, list [
 		}
 		m := left[i].member
 		if left[i].height > height { // the head was cut for an entry whose member then failed
-			return rep.pullLane(ctx, lane, list, unproved)
+			return rep.takeTurns(ctx, lane, list, unproved)
 		}
 		left = slices.Delete(left, i, i+1)
 		if err := rep.replaceHead(ctx, m, lane, ident.CID{}); err != nil {

@@ -3,6 +3,7 @@ package replica
 import (
 	"context"
 	"fmt"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -51,7 +52,17 @@ func (rep *Replica) takeIn(ctx context.Context, encoded []byte, from *ledger.Mem
 	return nil
 }
 
+// verifyLink is readLink, but leaves a doubtful time to ProveTime.
 func (rep *Replica) verifyLink(encoded []byte) (history.Link, error) {
+	l, err := rep.readLink(encoded)
+	if rep.isDoubtful(l.Entry, l.Time) {
+		l.Time = time.Time{}
+	}
+	return l, err
+}
+
+// readLink verifies a link, and returns it with the time of its certificate.
+func (rep *Replica) readLink(encoded []byte) (history.Link, error) {
 	link, err := ledger.ParseLink(encoded)
 	if err != nil {
 		return history.Link{}, err
