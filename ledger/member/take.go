@@ -214,7 +214,9 @@ func (t *taking) find() error {
 
 // stands refuses what is void under the charters in force now: one may have come since the
 // certificate was verified.
-func (t *taking) stands() error { return t.vault.chain().Stands(t.entry, t.certificate.Entry) }
+func (t *taking) stands() error {
+	return cmp.Or(t.vault.chain().Stands(t.entry, t.certificate.Entry), t.vault.checkFinal(t.entry, t.certificate.Entry))
+}
 
 // effects finds out what changes with the new head, and what the old one has changed.
 // Of a snapshot that nothing was in the way of, all of that is in the index already.

@@ -37,6 +37,7 @@ type vault struct {
 	held      holdings // who holds what
 
 	followed sync.Map // lane -> entry: see noteFollowed
+	past     sync.Map // lane -> entries: see FollowPast
 
 	begun   int64        // number of changes that were tried; belongs to whoever has the group's turn
 	written atomic.Int64 // which of them was the last that is on the disk, with all that belongs to it

@@ -34,7 +34,7 @@ func (t *vaultPull) lanes(ctx context.Context, charter ledger.Charter, m ledger.
 			break
 		}
 		if mine := own[h.Lane]; h.Height > mine.Height || h.Height == mine.Height && h.Entry != mine.Entry {
-			if err = t.lane(ctx, m, h.Lane); errors.Is(err, member.ErrFull) {
+			if err = t.mendedLane(ctx, m, h.Lane); errors.Is(err, member.ErrFull) {
 				t.Log.Debug("no space for a lane", "vault", t.vault.String(), "reason", err)
 				t.left++  // it comes again in every run, and must not keep the later steps from theirs
 				err = nil // other devices have shares of their own

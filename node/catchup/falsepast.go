@@ -1,0 +1,78 @@
+package catchup
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/volume"
+)
+
+// pastPage is how many links are asked for at once: an honest member's answer has room for them.
+const pastPage = 128
+
+// mendedLane is lane. If false entries keep the lane below its start here, it drops them and goes on.
+func (t *vaultPull) mendedLane(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
+	refusal := t.lane(ctx, m, lane)
+	if !errors.Is(refusal, ledger.ErrFork) && !errors.Is(refusal, ledger.ErrStale) {
+		return refusal
+	}
+	own, err := t.ownHeads(ctx)
+	if err != nil {
+		return err
+	}
+	var start ledger.LaneStart
+	err = t.Volume.Use(ctx, func(p *volume.Stores) error {
+		chain, err := p.Member.Chain(t.vault)
+		if err == nil {
+			start = chain.Start(chain.Current().CID(), lane)
+		}
+		return err
+	})
+	if err != nil || own[lane].Height >= start.Height {
+		return errors.Join(refusal, err)
+	}
+	final, err := t.finalBelow(ctx, m, start, own[lane].Height+pullEntries)
+	if err != nil {
+		return err
+	}
+	var done func()
+	err = t.Volume.Use(ctx, func(p *volume.Stores) (err error) {
+		done, err = p.Member.FollowPast(t.vault, lane, final)
+		return err
+	})
+	if err != nil {
+		return err
+	}
+	defer done()
+	return t.lane(ctx, m, lane)
+}
+
+// finalBelow follows the hashes down from a start, and returns the names of at most the first so many entries.
+func (t *vaultPull) finalBelow(ctx context.Context, m ledger.Member, start ledger.LaneStart, most int64) (final []ident.CID, err error) {
+	for height, want := start.Height, start.Entry; height > 0; {
+		count := min(height, pastPage)
+		page, err := t.At(m.Node).Links(ctx, t.vault, start.Lane, height-count+1, int(count))
+		if err != nil {
+			return nil, orSilent(err)
+		}
+		if int64(len(page)) != count {
+			return nil, fmt.Errorf("%w: %d links of %d", ledger.ErrMismatch, len(page), count)
+		}
+		for _, l := range slices.Backward(page) {
+			e, _, err := entryOf(l)
+			if err != nil || e.CID() != want {
+				return nil, errors.Join(err, fmt.Errorf("%w: entry %s was not sent", ledger.ErrMismatch, want))
+			}
+			if height <= most {
+				final = append(final, want)
+			}
+			height, want = height-1, e.Prev
+		}
+	}
+	slices.Reverse(final)
+	return final, nil
+}
