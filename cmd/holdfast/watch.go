@@ -214,6 +214,9 @@ func (w *watcher) news(n news.News) map[string]any {
 	if n.Open && n.Case != nil && len(n.Charter.Guardians) > 0 {
 		fields["message"] = newsText(n) + w.where
 	}
+	if n.Kind == news.NewsBacklog {
+		fields["message"] = newsText(n) + "; list the requests: holdfast guardian requests" + w.where
+	}
 	return fields
 }
 

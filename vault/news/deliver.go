@@ -33,7 +33,8 @@ func (f SeenFile) Deliver(all []News, routes []Route) (failed, unkept error) {
 	for _, route := range routes {
 		file, noWay := f.way(route.Name)
 		list, noList := file.Unseen(all)
-		unkept = cmp.Or(unkept, noWay, noList)
+		unkept = cmp.Or(unkept, noWay, noList, file.backlog().tell(route, list))
+		waiting := len(list)
 		list, later := inTurns(list)
 		for _, n := range later {
 			left[n.ID] = true
@@ -55,10 +56,11 @@ func (f SeenFile) Deliver(all []News, routes []Route) (failed, unkept error) {
 				}
 				passed = append(passed, n)
 			}
-			if len(passed) > 0 {
+			if waiting -= len(passed); len(passed) > 0 {
 				unkept = cmp.Or(unkept, file.Add(passed))
 			}
 		}
+		unkept = cmp.Or(unkept, file.backlog().note(waiting > 0))
 		if late > 0 {
 			failed = errors.Join(failed, fmt.Errorf("forwarding is slow: %d events wait for the next check", late))
 		}

@@ -26,6 +26,7 @@ type seenNews struct {
 	Looked int64    `cbor:"looked,omitempty"` // ms; when a watch has last seen the vault
 	Blind  int64    `cbor:"blind,omitempty"`  // ms; when it has last told that it could not
 	Joined int64    `cbor:"joined,omitempty"` // ms; when this machine joined, if it did not make the vault
+	Behind bool     `cbor:"behind,omitempty"` // only in a backlog: the last delivery left news over
 }
 
 const (
@@ -147,7 +148,7 @@ func (f SeenFile) ToldBlind(now time.Time) error {
 func (f SeenFile) change(do func(*seenNews)) error {
 	seen := f.read()
 	was := *seen
-	if do(seen); was.Looked == seen.Looked && was.Blind == seen.Blind {
+	if do(seen); was.Looked == seen.Looked && was.Blind == seen.Blind && was.Behind == seen.Behind {
 		return nil
 	}
 	return f.write(seen)

@@ -39,7 +39,7 @@ func (n News) sources() (all []source) {
 	case n.Case != nil:
 		return []source{{subject: n.Case.ID()}}
 	}
-	return []source{{subject: n.ID}}
+	return []source{{subject: string(n.Kind)}} // drill alarms, of which devices can report thousands in every look
 }
 
 // inTurns orders news for a route that may take only a few, and splits off those that wait for the next delivery.
@@ -80,13 +80,13 @@ func inTurns(list []News) (now, later []News) {
 	return now, later
 }
 
-// mixed shuffles the open news that few members show: an honest one takes later decoys too.
+// mixed shuffles the open news that few members show: an honest one takes later decoys too. So it does with drill alarms.
 // Other reminders go before later releases of their request.
 func mixed(list []News) []News {
 	var few, reminders, rest []News
 	for _, n := range list {
 		switch {
-		case n.Open && len(n.onlyFrom()) > 0:
+		case n.Open && (n.Case == nil || len(n.onlyFrom()) > 0):
 			few = append(few, n)
 		case n.Kind == NewsLastLook:
 			reminders = append(reminders, n)

@@ -85,7 +85,12 @@ func TestNewsBeyondAShareFollow(t *testing.T) {
 	in.seat(freshRequests(in.Chamber, in.target, 70), in.liars[0])
 	all, _ := in.visit().News(t.Context())
 	file, sent := news.SeenFile(filepath.Join(t.TempDir(), "seen")), 0
-	routes := []news.Route{{Pass: func(news.News) error { sent++; return nil }}}
+	routes := []news.Route{{Pass: func(n news.News) error {
+		if n.Kind != news.NewsBacklog {
+			sent++
+		}
+		return nil
+	}}}
 	if failed, _ := file.Deliver(all, routes); failed == nil {
 		t.Error("an incomplete delivery succeeds")
 	}
