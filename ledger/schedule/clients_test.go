@@ -146,11 +146,13 @@ func (h *siege) release() {
 	segments = slices.Compact(segments)
 	release := h.vault.Release(request.CID(), segments...)
 	d := &deletion{id: ident.SumDagCBOR(release), charter: h.vault.Charter.CID(), targets: targets, segments: segments}
+	given := false
 	consents := h.gather(h.random.Perm(liar), fmt.Sprintf("consents to %v", d), func(m int) (ident.Signed, error) {
 		consent, err := h.stores[m].Consent(h.id, release)
-		h.consented = h.consented || err == nil
+		given = given || err == nil
 		return consent, err
 	}, func() ident.Signed { return h.vault.Members[liar].ConsentTo(release) })
+	h.consented, h.unfinished = h.consented || given, h.unfinished || given && consents == nil
 	if consents == nil || slices.ContainsFunc(h.deletions, func(o *deletion) bool { return o.id == d.id }) {
 		return
 	}

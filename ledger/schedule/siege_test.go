@@ -32,6 +32,7 @@ type siege struct {
 	change        *pen // of the owner, while a succession is under way
 	revoked       bool // the thief
 	consented     bool // a member, to any release
+	unfinished    bool // such a release has no certificate
 	bids          []*bid
 	hoard         []*token
 	deletions     []*deletion
@@ -154,7 +155,7 @@ func (h *siege) recover() {
 		h.judgeReleases()
 		// The threat model lets a member refuse a release that was withheld until the next charter.
 		if h.knownBy(d) > 0 && !d.withheld && !h.isUndone(d) {
-			h.require(h.undo(d) || d.missed && h.undoAfterRenewal(d), "%v cannot be undone", d)
+			h.require(h.undo(d) || (d.missed || h.unfinished) && h.undoAfterRenewal(d), "%v cannot be undone", d)
 		}
 	}
 	h.level()
@@ -162,10 +163,11 @@ func (h *siege) recover() {
 	h.judgeCustody()
 }
 
-// undoAfterRenewal is the way out if a member that missed a release has since voted for an entry that
-// needs its segments. It refuses the release until that vote ends. Holders must keep the shards meanwhile.
+// undoAfterRenewal is the way out if a member's word is in the way that ends only with its charter: a consent
+// to another release, or a vote for an entry that needs the segments of one that it has missed. Holders,
+// who act on the word of two members and the liar, must keep the shards meanwhile.
 func (h *siege) undoAfterRenewal(d *deletion) bool {
-	h.require(h.saying(d, ledger.ReleaseCertified) == 0, "a member still confirms %v after the undo", d)
+	h.require(h.saying(d, ledger.ReleaseCertified) < 2, "members still confirm %v after the undo", d)
 	h.require(h.succeed(), "the owner cannot renew the charter")
 	h.level()
 	return h.undo(d)

@@ -179,8 +179,9 @@ func (k Case) alsoDeletedBy() (others []string) {
 	return others
 }
 
-// A member that missed a release before a charter refuses it while it has an open vote that needs its segments.
-const lacksRelease = "; a member lacks the release: repeat the undo in ten minutes, and if that fails too, after holdfast vault change --renew"
+// A member's consent to another release, or its vote for a snapshot, can keep it from signing an undo.
+// Without a certificate, both end with the charter.
+const renewFirst = "others have signed: repeat the undo in ten minutes; if that fails too, run holdfast vault change --renew and repeat it"
 
 // undoOne has one undo certified, and returns how many members keep the certificate.
 func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.PrivateKey) (int, error) {
@@ -201,16 +202,19 @@ func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.P
 			return word, err
 		})
 	var words []ident.Signed
-	advice := ""
+	refused := false
 	for _, a := range answers {
 		if a.Err == nil {
 			words = append(words, a.Value)
-		} else if errors.Is(a.Err, ledger.ErrUnknownRequest) {
-			advice = lacksRelease
 		}
+		refused = refused || errors.Is(a.Err, ledger.ErrUnknownRequest) || errors.Is(a.Err, ledger.ErrTooLate)
 	}
 	if len(words) < c.Quorum() {
-		return 0, fmt.Errorf("%w%s", poll.TooFew(answers, len(words), c.Quorum()), advice)
+		err := poll.TooFew(answers, len(words), c.Quorum())
+		if refused && len(words) > c.InForce.Faults() {
+			err = fmt.Errorf("%w; %s", err, renewFirst)
+		}
+		return 0, err
 	}
 	cert, _, err := ledger.NewUndoCertificate(release, words, c.InForce)
 	if err != nil {

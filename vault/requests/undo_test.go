@@ -96,23 +96,33 @@ func TestUndoNamesAnotherDeletionWithoutCertificates(t *testing.T) {
 	}
 }
 
-// lacksReleases is a member that has no release's certificate.
-type lacksReleases struct{ poll.Seat }
+// signsNoUndo is a member that refuses every undo.
+type signsNoUndo struct {
+	poll.Seat
+	why error
+}
 
-func (lacksReleases) Undo(context.Context, ident.CID, ident.Signed) (ident.Signed, error) {
-	return ident.Signed{}, ledger.ErrUnknownRequest
+func (s signsNoUndo) Undo(context.Context, ident.CID, ident.Signed) (ident.Signed, error) {
+	return ident.Signed{}, s.why
 }
 
 func TestFailedUndoNamesTheWayOut(t *testing.T) {
-	b := requeststest.NewQuickChamber(t, 3)
+	b := requeststest.NewQuickChamber(t, 4)
 	entry, _ := b.Snapshot("one", 2)
 	request := b.Request(b.Vault.Owner, []ident.CID{entry})
 	_, err := requests.CarryOut(t.Context(), b.Council, caseOf(b, request))
 	b.Must(err)
-	for _, m := range b.Council.InForce.Members[:2] {
-		b.Seats[m.Node] = lacksReleases{b.Seats[m.Node]}
-	}
-	if _, err := requests.Undo(t.Context(), b.Council, caseOf(b, request), b.Vault.Owner); err == nil || !strings.Contains(err.Error(), "vault change --renew") {
-		t.Errorf("undo: %v", err)
+	k := caseOf(b, request)
+	for _, c := range []struct {
+		refusers int
+		why      error
+		renew    bool
+	}{{2, ledger.ErrUnknownRequest, true}, {2, ledger.ErrTooLate, true}, {2, ledger.ErrClockDoubt, false}, {3, ledger.ErrTooLate, false}} {
+		for _, m := range b.Council.InForce.Members[:c.refusers] {
+			b.Seats[m.Node] = signsNoUndo{b.Seats[m.Node], c.why}
+		}
+		if _, err := requests.Undo(t.Context(), b.Council, k, b.Vault.Owner); err == nil || strings.Contains(err.Error(), "--renew") != c.renew {
+			t.Errorf("%d refuse with %q: %v", c.refusers, c.why, err)
+		}
 	}
 }
