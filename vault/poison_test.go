@@ -20,6 +20,7 @@ import (
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
 	"holdfast/vault/history"
+	"holdfast/vault/index"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
@@ -59,10 +60,10 @@ func (m interrupted) joinAs(t *testing.T, e seal.Entropy, name string, r ledger.
 // forger is a stolen device's part of a commit: its metadata segment lists, under the
 // names of chunks that others will store, places that hold something else.
 type forger struct {
-	t    *testing.T
-	s    *Session
-	c    *commit
-	want []seal.Row // what others will store, of either kind
+	t     *testing.T
+	s     *Session
+	c     *commit
+	claim func(seal.Index) seal.Index // makes the forged index of the true one
 }
 
 func (f *forger) Stats() object.Stats { return f.c.writer.Stats() }
@@ -74,7 +75,7 @@ func (f *forger) Finish(ctx context.Context, sealed []byte) (object.Commit, erro
 	if err != nil {
 		return done, err
 	}
-	done.Index = f.forge(done.Index)
+	done.Index = f.claim(done.Index)
 	meta := f.meta(done.Index, sealed)
 	id, descriptor, rows := f.rows(meta)
 	last := &done.Segments[len(done.Segments)-1]
@@ -93,13 +94,14 @@ func (f *forger) Finish(ctx context.Context, sealed []byte) (object.Commit, erro
 }
 
 // forge gives the rows of the data segments the names that others will use.
-func (f *forger) forge(x seal.Index) seal.Index {
+func forge(t *testing.T, x seal.Index, want []seal.Row) seal.Index {
+	t.Helper()
 	x.Segments = x.Segments[:len(x.Segments)-1] // without the tree part
 	x.Chunks = slices.DeleteFunc(slices.Clone(x.Chunks), func(c seal.IndexChunk) bool { return int(c.Segment) >= len(x.Segments) })
-	if len(x.Chunks) < len(f.want) {
-		f.t.Fatalf("%d chunks to claim %d with", len(x.Chunks), len(f.want))
+	if len(x.Chunks) < len(want) {
+		t.Fatalf("%d chunks to claim %d with", len(x.Chunks), len(want))
 	}
-	for i, w := range f.want {
+	for i, w := range want {
 		x.Chunks[i].ID, x.Chunks[i].Kind = w.ID, w.Kind
 	}
 	return x
@@ -198,7 +200,12 @@ func namesOf(t *testing.T, s *Session, name string, data []byte) []seal.Row {
 // commitForged makes an entry of a forged commit.
 func commitForged(t *testing.T, s *Session, want []seal.Row) history.Link {
 	t.Helper()
-	garbage := bytesOf(99, 12<<20)
+	return commitClaims(t, s, bytesOf(99, 12<<20), func(x seal.Index) seal.Index { return forge(t, x, want) })
+}
+
+// commitClaims commits garbage with a forged index.
+func commitClaims(t *testing.T, s *Session, garbage []byte, claim func(seal.Index) seal.Index) history.Link {
+	t.Helper()
 	c, work, err := s.newCommit(t.Context(), Backup{Name: "garbage", Stream: bytes.NewReader(garbage), Program: "test"})
 	if err != nil {
 		t.Fatal(err)
@@ -212,7 +219,7 @@ func commitForged(t *testing.T, s *Session, want []seal.Row) history.Link {
 	if err != nil {
 		t.Fatal(err)
 	}
-	p, err := c.prepare(work, c.open, &forger{t: t, s: s, c: c, want: want}, snap, introduced+1)
+	p, err := c.prepare(work, c.open, &forger{t: t, s: s, c: c, claim: claim}, snap, introduced+1)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -280,6 +287,47 @@ func TestForgedIndex(t *testing.T) {
 	}
 	if slices.ContainsFunc(warned, func(text string) bool { return strings.Contains(text, r.Final.Link.Entry.Lane.Short()) }) {
 		t.Errorf("the true lane is accused: %q", warned)
+	}
+}
+
+// A stolen device claims the chunks of its own earlier snapshot so often that the index of a reader,
+// who has checked the vault, drops the true places.
+func TestFalseClaimsHideNoEarlierSnapshot(t *testing.T) {
+	t.Parallel()
+	m, entropy := newOwned(t)
+	stolen := m.joinAs(t, entropy, "stolen", ledger.Append).begin(t)
+	data := bytesOf(7, 64<<10)
+	names := namesOf(t, stolen, "database", data)
+	good, err := stolen.Backup(t.Context(), Backup{Name: "database", Stream: bytes.NewReader(data), Program: "test"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	commitClaims(t, stolen, bytesOf(99, 64<<10), func(x seal.Index) seal.Index {
+		x.Segments, x.Chunks = x.Segments[:1], nil
+		for i, name := range slices.Repeat(names, index.MaxPlaces) {
+			row := seal.Row{ID: name.ID, Kind: name.Kind, Offset: uint32(i), Stored: 1, Plain: 1}
+			x.Chunks = append(x.Chunks, seal.IndexChunk{Row: row})
+		}
+		return x
+	})
+	stolen.Close()
+
+	s := m.begin(t)
+	if _, err := s.Check(t.Context(), CheckOptions{Trees: true, ReadData: 1e-9}); err != nil {
+		t.Fatal(err)
+	}
+	snap, err := s.Catalog.Resolve(t.Context(), good.ID(), catalog.Filter{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := s.Catalog.Read(t.Context(), snap, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Close()
+	var back bytes.Buffer
+	if err := snapshot.Dump(t.Context(), v, snap.Info.Root, "/database", &back); err != nil || !bytes.Equal(back.Bytes(), data) {
+		t.Errorf("%d bytes came back: %.300v", back.Len(), err)
 	}
 }
 

@@ -3,6 +3,7 @@ package content
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 	"sync/atomic"
 
@@ -45,7 +46,8 @@ type relisted struct {
 	once sync.Once
 	x    *index.Index // nil if there is none
 
-	missing atomic.Pointer[error] // why x lacks parts
+	missing atomic.Pointer[error] // why x lacks parts; nil until x is set
+	crowded atomic.Bool           // the index in the cache may have dropped a place that was looked up
 }
 
 func (fet *Fetcher) newRelisted(ctx context.Context, links []history.Link) *relisted {
@@ -67,9 +69,13 @@ func (r *relisted) index() *index.Index {
 	return r.x
 }
 
-// places is for object.ReaderConfig.
+// places is for object.ReaderConfig. Whoever steals a device can push the true places of its earlier
+// snapshots out of the cache by false claims. X is safe from that: it has no entry after the snapshot.
 func (r *relisted) places(kind seal.Kind, id seal.ChunkID) ([]index.Place, error) {
 	places, err := r.want.find(func() ([]index.Place, error) { return r.s.Index.Places(kind, id) })
+	if len(places) >= index.MaxPlaces && err == nil {
+		return r.withDropped(kind, id, places)
+	}
 	if len(places) > 0 && err == nil {
 		return places, nil
 	}
@@ -77,6 +83,19 @@ func (r *relisted) places(kind seal.Kind, id seal.ChunkID) ([]index.Place, error
 		return x.Places(kind, id)
 	}
 	return places, err
+}
+
+// withDropped puts the places of x first, once rest has made it: an honest lane may have as many.
+func (r *relisted) withDropped(kind seal.Kind, id seal.ChunkID, cached []index.Place) ([]index.Place, error) {
+	r.crowded.Store(true)
+	if r.missing.Load() == nil || r.x == nil {
+		return cached, nil
+	}
+	places, err := r.x.Places(kind, id)
+	if err != nil {
+		return nil, err
+	}
+	return append(places, slices.DeleteFunc(cached, func(p index.Place) bool { return slices.Contains(places, p) })...), nil
 }
 
 // unlisted is for object.ReaderConfig. Parts that the snapshot names come first: others that are
@@ -91,8 +110,16 @@ func (r *relisted) unlisted() error {
 	return nil
 }
 
-// rest takes in one more part of the index; false if there is none.
-func (r *relisted) rest() bool { return r.want.more() }
+// rest takes in one more part of the index; false if there is none. The reader looks once more after that.
+func (r *relisted) rest() bool {
+	if r.want.more() {
+		return true
+	}
+	if r.crowded.Load() {
+		r.index()
+	}
+	return false
+}
 
 // locate is for object.ReaderConfig.
 func (r *relisted) locate(segment ident.CID) (object.Location, error) {

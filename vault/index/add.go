@@ -8,8 +8,8 @@ import (
 	"holdfast/seal"
 )
 
-// maxSpots is how many places of one chunk are kept for each lane: the newest.
-const maxSpots = 64
+// MaxPlaces is how many places of one chunk are kept for each lane: the newest.
+const MaxPlaces = 64
 
 // AddCommit takes in the index part of an entry's commit; meta is the commit's
 // metadata segment, which the index part's zero segment row stands for. It does
@@ -151,7 +151,7 @@ func addSpot(t tx, key string, s spot) error {
 			return nil
 		}
 	}
-	if len(list) >= maxSpots {
+	if len(list) >= MaxPlaces {
 		list = dropOldest(t, list, s.claim)
 	}
 	return put(t, tableChunks, key, encodeSpots(append(list, s)))
@@ -170,7 +170,7 @@ func dropOldest(t tx, list []spot, number uint64) []spot {
 			oldest = i
 		}
 	}
-	if count < maxSpots {
+	if count < MaxPlaces {
 		return list
 	}
 	return append(list[:oldest], list[oldest+1:]...)

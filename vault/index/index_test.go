@@ -122,7 +122,7 @@ func TestContradictingPartIsRefused(t *testing.T) {
 // nor before another lane's only one.
 func TestOrderOfPlaces(t *testing.T) {
 	each(t, func(t *testing.T, x *Index) {
-		for i := range 3 * maxSpots {
+		for i := range 3 * MaxPlaces {
 			e := fmt.Sprint("false ", i)
 			must(t, x.AddCommit(cid(e), lane(9), cid("meta"+e), part(e, 0, 1)))
 		}
@@ -131,13 +131,13 @@ func TestOrderOfPlaces(t *testing.T) {
 		must(t, x.AddCommit(cid("last"), lane(9), cid("m3"), part("last", 0, 1)))
 		got, err := x.Places(seal.KindData, chunk(0))
 		must(t, err)
-		if len(got) != maxSpots+2 {
+		if len(got) != MaxPlaces+2 {
 			t.Fatalf("%d places", len(got))
 		}
 		if got[0].Segment != cid("own") || got[1].Segment != cid("last") || got[2].Segment != cid("true") {
 			t.Errorf("order: %v %v %v", got[0].Lane, got[1].Lane, got[2].Lane)
 		}
-		if got[3].Segment != cid(fmt.Sprint("false ", 3*maxSpots-1)) {
+		if got[3].Segment != cid(fmt.Sprint("false ", 3*MaxPlaces-1)) {
 			t.Error("the newest claims were not kept")
 		}
 	})

@@ -153,7 +153,7 @@ func (f *finder) find(kind seal.Kind, id seal.ChunkID) []candidate {
 		}
 		row := seal.Row{ID: id, Offset: s.offset, Stored: s.stored, Plain: s.plain, Kind: kind, Coding: s.coding}
 		place := Place{Segment: c.segment, Lane: c.lane, Header: c.header, Sealed: c.sealed, Row: row}
-		if newer := rank(found, c.lane); newer < maxSpots {
+		if newer := rank(found, c.lane); newer < MaxPlaces {
 			found = append(found, candidate{place, newer})
 		}
 	}

@@ -134,7 +134,7 @@ func TestManyClaimsInRuns(t *testing.T) {
 	for _, i := range []int{0, 7} {
 		got, err := x.Places(seal.KindData, hashed(i))
 		must(t, err)
-		if want := maxSpots + i/7; len(got) != want {
+		if want := MaxPlaces + i/7; len(got) != want {
 			t.Errorf("chunk %d: %d places, not %d", i, len(got), want)
 		}
 		if i == 7 && got[1].Segment != cid("true") {

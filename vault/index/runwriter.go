@@ -95,7 +95,7 @@ func (w *runWriter) writeAll(src rows) error {
 func (w *runWriter) endGroup() error {
 	group := w.group
 	w.group = w.group[:0]
-	if len(group) > maxSpots*rowSize {
+	if len(group) > MaxPlaces*rowSize {
 		err := w.x.view(func(t tx) { group = thin(t, group) })
 		if err != nil {
 			return err
@@ -154,14 +154,14 @@ func (w *runWriter) finish(t tx) error {
 	return put(t, w.run.table(), keyFilter, w.head.filter)
 }
 
-// thin leaves the newest maxSpots rows of each lane.
+// thin leaves the newest MaxPlaces rows of each lane.
 func thin(t tx, group []byte) []byte {
-	kept := make([][]byte, 0, maxSpots)
+	kept := make([][]byte, 0, MaxPlaces)
 	count := map[[32]byte]int{}
 	for end := len(group); end > 0; end -= rowSize {
 		row := group[end-rowSize : end]
 		lane := laneOf(t, decodeSpots(row[keySize:])[0].claim)
-		if count[lane]++; count[lane] <= maxSpots {
+		if count[lane]++; count[lane] <= MaxPlaces {
 			kept = append(kept, row)
 		}
 	}
