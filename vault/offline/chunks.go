@@ -18,6 +18,7 @@ type commit struct {
 	lane  ident.PublicKey
 	meta  ident.CID
 	named bool // by an entry; the index part of another could be anybody's
+	dated bool // by a certificate; another's writer chose its place in the order
 }
 
 // chunkIndex finds chunks. It reads the commits' index parts as they are needed, the newest first. After
@@ -61,7 +62,7 @@ func (c *chunkIndex) close() error {
 func (c *chunkIndex) expect(all []Snapshot) {
 	for _, s := range all {
 		if s.meta.Defined() {
-			c.waiting = append(c.waiting, commit{s.Link.Entry.Lane, s.meta, s.Proof != NoEntry})
+			c.waiting = append(c.waiting, commit{s.Link.Entry.Lane, s.meta, s.Proof != NoEntry, s.Proof == Certified})
 		}
 	}
 	c.scanned = false
@@ -129,7 +130,12 @@ func (c *chunkIndex) readPart(ctx context.Context, of commit) error {
 }
 
 // add takes in a list of chunks under a name; one that has the same name as an earlier one is ignored.
+// The index keeps only the places of a lane that came last. Lists without a date get a lane each, or a
+// stolen device could date one back and push out the true places of its earlier snapshots.
 func (c *chunkIndex) add(name ident.CID, of commit, part seal.Index) error {
+	if !of.dated {
+		of.lane = name.Hash()
+	}
 	err := c.x.AddCommit(name, of.lane, of.meta, part)
 	if err != nil && !errors.Is(err, index.ErrCommit) {
 		c.failure = fmt.Errorf("index the chunks: %w", err)
@@ -168,5 +174,5 @@ func (c *chunkIndex) readDirectory(ctx context.Context, segment ident.CID) error
 	for _, r := range rows {
 		part.Chunks = append(part.Chunks, seal.IndexChunk{Row: r})
 	}
-	return c.add(ident.SumDagCBOR(segment.Bytes()), commit{lane: c.v.owner, meta: segment}, part)
+	return c.add(ident.SumDagCBOR(segment.Bytes()), commit{meta: segment}, part)
 }
