@@ -66,7 +66,7 @@ func (rep *Replica) mendPast(ctx context.Context, lane ident.PublicKey, list []c
 // the entry below them.
 func (rep *Replica) pageBelow(ctx context.Context, m ledger.Member, lane ident.PublicKey, height int64, want ident.CID, here []history.Link) (down [][]byte, prev ident.CID, err error) {
 	count := min(height, pastPage)
-	page, err := rep.Member(m).Links(ctx, rep.vault, lane, height-count+1, int(count))
+	page, err := rep.linksFrom(ctx, m, lane, height-count+1, int(count))
 	if err != nil || int64(len(page)) != count {
 		return nil, prev, errors.Join(err, errUnproved)
 	}
@@ -80,6 +80,7 @@ func (rep *Replica) pageBelow(ctx context.Context, m ledger.Member, lane ident.P
 			break
 		}
 	}
+	rep.credit(m, len(down))
 	return down, want, nil
 }
 

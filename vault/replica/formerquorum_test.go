@@ -58,6 +58,16 @@ func newRenewed(t *testing.T, snapshots int) renewed {
 
 // pull has a new machine fetch the lane. The first member shows false links.
 func (r renewed) pull(t *testing.T, shown []ledger.Link) (*Replica, poll.Standing) {
+	s, answers := r.connect(t, shown)
+	st, err := s.Pull(t.Context(), answers)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return s, st
+}
+
+// connect returns a new machine, and the members' heads.
+func (r renewed) connect(t *testing.T, shown []ledger.Link) (*Replica, []poll.Answer[ledger.Heads]) {
 	s := r.open()
 	t.Cleanup(func() { r.close(s) })
 	chain, err := s.chain.Append(r.change)
@@ -77,11 +87,7 @@ func (r renewed) pull(t *testing.T, shown []ledger.Link) (*Replica, poll.Standin
 	}
 	s.LedgerClient.Close()
 	s.LedgerClient = ledgerrpc.NewClient(inside.Host(s.Device()), ledgerrpc.Limits{})
-	st, err := s.Pull(t.Context(), answers)
-	if err != nil {
-		t.Fatal(err)
-	}
-	return s, st
+	return s, answers
 }
 
 // With a stolen device, a former quorum can certify other entries below a start. A liar hands them to a
@@ -102,6 +108,28 @@ func TestFalsePastHidesNoSnapshot(t *testing.T) {
 		if head, _ := s.History.Head(r.lane.Key.Public()); head.CID != r.lane.Head || st.Answers < 3 {
 			t.Errorf("%+v: height %d, and %v are not counted", c, head.Entry.Height, st.Unproved)
 		}
+	}
+}
+
+// A machine last saw a lane below its start. A liar shows it a rival of that entry, at the same attempt.
+func TestFalseRivalStopsNoMachine(t *testing.T) {
+	r := newRenewed(t, 3)
+	thief := r.former.Lane(r.lane.Key)
+	rival := thief.Snapshot("false", 1)
+	s, answers := r.connect(t, []ledger.Link{r.former.Link(rival)})
+	seen, err := r.links[0].Encode()
+	if err == nil {
+		err = s.takeIn(t.Context(), seen, &s.charter.Members[1])
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	answers[0].Value.Lanes = []ledger.LaneHead{{Lane: r.lane.Key.Public(), Height: 1, Entry: rival.Entry.CID()}}
+	if err = s.follow(t.Context(), answers); err == nil { // as in Sync
+		_, err = s.Pull(t.Context(), answers)
+	}
+	if head, _ := s.History.Head(r.lane.Key.Public()); err != nil || head.CID != r.lane.Head {
+		t.Errorf("height %d: %v", head.Entry.Height, err)
 	}
 }
 

@@ -66,6 +66,9 @@ func (rep *Replica) replaceHead(ctx context.Context, m ledger.Member, lane ident
 		if other.CID != final && !rep.isGivenUp(ctx, head) {
 			return err
 		}
+	case is == was && head.Entry.Height < rep.chain.Start(rep.charter.CID(), lane).Height:
+		// A former quorum can sign this at any time. It must not end a Sync: see mendPast.
+		return fmt.Errorf("lane %s at height %d: %w", lane.Short(), head.Entry.Height, poll.ErrFork)
 	case is == was:
 		return fmt.Errorf("lane %s at height %d: %w", lane.Short(), head.Entry.Height, errTwoCertificates)
 	case is < was && other.CID != final:
