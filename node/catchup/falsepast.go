@@ -16,6 +16,7 @@ const pastPage = 128
 
 // mendedLane is lane. If false entries keep the lane below its start here, it drops them and goes on.
 func (t *vaultPull) mendedLane(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {
+	left := t.left
 	refusal := t.lane(ctx, m, lane)
 	if !errors.Is(refusal, ledger.ErrFork) && !errors.Is(refusal, ledger.ErrStale) {
 		return refusal
@@ -48,6 +49,7 @@ func (t *vaultPull) mendedLane(ctx context.Context, m ledger.Member, lane ident.
 		return err
 	}
 	defer done()
+	t.left = left // or one member could fill every run with entries that are taken back
 	return t.lane(ctx, m, lane)
 }
 
