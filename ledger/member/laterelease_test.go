@@ -5,9 +5,11 @@ import (
 	"errors"
 	"slices"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 )
@@ -164,6 +166,36 @@ func TestFormerMembersDateNothingBackAtNewOnes(t *testing.T) {
 	for _, s := range c.stores {
 		mustNot(t, s.Release(c.id(), cert))
 	}
+}
+
+// A former quorum dates an entry far ahead at a new member. Operators still get their turns at a shard
+// that the backup has left without a holder.
+func TestFormerMembersStopNoTurns(t *testing.T) {
+	c := newCourt(t)
+	old := c.lane.Finish(spare(c.lane, "old", 1))
+	c.run(c.lane, old)
+	var votes []ident.Signed
+	for _, m := range c.vault.Members {
+		votes = append(votes, m.VoteFor(old, c.now().Add(10000*day)))
+	}
+	ahead := c.vault.Link(old)
+	ahead.Cert = must(ledger.NewCertificate(votes, c.vault.Charter))
+	c.replaceDisks(0)
+	follow(t, c.id(), c.stores[3], c.stores[0], c.owner.Key.Public())
+	mustNot(t, c.stores[0].Adopt(c.id(), ahead))
+	c.wait(2 * day)
+	secondTurn := func(_ custody.Segment, _ ident.PublicKey, certified time.Time) []int {
+		if c.now().Sub(certified) < day {
+			return nil
+		}
+		return []int{3}
+	}
+	m, now := c.vault.Members[3], ledger.Millis(c.now())
+	receipt := must(ledger.SignReceipt(m.Vote, ledger.Receipt{
+		Vault: c.id(), Charter: c.vault.Charter.CID(), Device: c.lane.Key.Public(), Node: m.Node.Public(),
+		Shards: []ledger.ReceiptShard{shard(old, 0, 3)}, Time: now, Until: now + 8*day.Milliseconds(),
+	}))
+	mustNot(t, c.stores[0].AdoptPlacement(c.id(), ledger.Placement{V: 1, Receipt: receipt, Cert: m.Certificate}, ident.PublicKey{}, secondTurn))
 }
 
 // A device's clock that is far ahead keeps no release from a member that comes later.

@@ -164,7 +164,7 @@ func (v *vault) readNamed(r ledger.Receipt) (namedSegments, error) {
 				n.heard[shard], n.seen[shard] = !e.found, claim.Time+ledger.OldestLater.Milliseconds() >= at.rec.Seen
 			}
 			if known && slices.Contains(s.Held, custody.Nowhere) {
-				if n.certified[sh.Segment], err = at.certifiedSince(); err != nil {
+				if n.certified[sh.Segment], err = at.certifiedSince(ledger.Millis(v.store.cfg.Now())); err != nil {
 					return err
 				}
 			}

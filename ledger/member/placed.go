@@ -60,7 +60,7 @@ func (c *custodian) placed(sh ledger.ShardName, now int64) (ledger.PlacedShard, 
 		at, err = c.sightOf(receipt, now)
 	} else {
 		at.found = true
-		at.since, err = c.certifiedSince()
+		at.since, err = c.certifiedSince(now)
 	}
 	out.Node, out.Time, out.Found = c.m.Holders()[s.Held[sh.Index]].Node, at.since, at.found
 	return out, err

@@ -49,8 +49,9 @@ func (x index) sightOf(receipt ident.CID, now int64) (sight, error) {
 }
 
 // certifiedSince returns since when the entry that was opened last has been certified: the
-// median of its votes' clocks, or this member's first sight of it if that is later.
-func (c *custodian) certifiedSince() (int64, error) {
+// median of its votes' clocks, or this member's first sight of it if that is later. A former quorum
+// can choose the median, so one that is still to come does not count: no turn would ever begin.
+func (c *custodian) certifiedSince(now int64) (int64, error) {
 	if c.since > 0 {
 		return c.since, nil
 	}
@@ -62,6 +63,9 @@ func (c *custodian) certifiedSince() (int64, error) {
 	if err != nil {
 		return 0, fmt.Errorf("read certificate of entry %s: %w", c.entry, err)
 	}
-	c.since = max(ledger.Millis(at), c.rec.Seen)
+	c.since = c.rec.Seen
+	if c.since == 0 || !at.After(ledger.Time(now).Add(ledger.ClockSkew)) { // earlier versions noted no sight
+		c.since = max(ledger.Millis(at), c.since)
+	}
 	return c.since, nil
 }
