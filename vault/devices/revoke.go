@@ -29,9 +29,9 @@ func (reg *Registry) closeLane(ctx context.Context, e seal.Entropy, device ident
 		err = fmt.Errorf("%d requests are open, and the next charter would cancel them", len(open))
 	}
 	if err == nil {
-		_, err = reg.charters.Change(ctx, e, charters.Change{Renew: true})
+		_, err = reg.charters.Change(ctx, e, charters.Change{Thaw: true}) // a renewal could be refused by one member that claims a loss
 	}
-	if err != nil && !errors.Is(err, charters.ErrNotRenewed) { // with that the charter is in force
+	if err != nil && !errors.Is(err, charters.ErrNotRenewed) { // with that a rescue is in force
 		return false, left, err
 	}
 	return true, nil, nil
