@@ -199,6 +199,11 @@ func (rep *Replica) Resume(ctx context.Context) error {
 // ResumeLane finishes the draft of a key's lane or, if there is none, an entry of that lane on
 // which a member holds a lock.
 func (rep *Replica) ResumeLane(ctx context.Context, key ident.PrivateKey) error {
+	if key.Public() == rep.charter.Owner {
+		if err := rep.settleOwnerHead(ctx, key); err != nil {
+			return err
+		}
+	}
 	if found, err := rep.ResumeDraft(ctx, key); found || err != nil {
 		return err
 	}

@@ -293,12 +293,13 @@ func (o *offering) prove(ctx context.Context, why error) ([]ident.Signed, error)
 	if _, err := p.next(ctx); err != nil {
 		return nil, fmt.Errorf("prove entry %.8s: %w", below.CID.Hex(), err)
 	}
-	if p.entry.CID() != below.CID {
-		return nil, fmt.Errorf("prove entry %.8s: %w: entry %.8s has taken its place", below.CID.Hex(), poll.ErrFork, p.entry.CID().Hex())
-	}
+	// A rival is made final too: a liar that shows it only in reports would else stop every run here.
 	d, err := p.run(ctx)
 	if err != nil {
 		return nil, fmt.Errorf("prove entry %.8s: %w", below.CID.Hex(), err)
+	}
+	if p.entry.CID() != below.CID {
+		return nil, fmt.Errorf("prove entry %.8s: %w: entry %.8s has taken its place", below.CID.Hex(), poll.ErrFork, p.entry.CID().Hex())
 	}
 	s.proofs[below.CID] = d.acks
 	return d.acks, nil

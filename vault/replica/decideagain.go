@@ -25,6 +25,23 @@ func (rep *Replica) FinishSuccessor(ctx context.Context, owner ident.PrivateKey)
 	return err
 }
 
+// settleOwnerHead makes the head of the owner's lane final before anything is built on it. Until then a liar
+// with a hoard of rival certificates can replace it under each new entry. If that fails, the entry may still pass.
+//
+// SPEC: Before it appends to the owner's lane, a writer asks for q acks of its head,
+// and without them decides it at a later attempt.
+func (rep *Replica) settleOwnerHead(ctx context.Context, owner ident.PrivateKey) error {
+	head, ok := rep.History.Head(owner.Public())
+	if !ok || !rep.Voters().Accept() || rep.CheckFinal(ctx, head) == nil {
+		return nil
+	}
+	if err := rep.DecideAgain(ctx, owner, ident.CID{}, nil); err != nil {
+		rep.Options.Log.Debug("the head of the owner's lane was not confirmed", "error", err)
+	}
+	_, err := rep.Sync(ctx)
+	return err
+}
+
 // DecideAgain makes the head of the owner's lane final at a later attempt, and brings it into
 // force if it is a successor. With the request of a rescue that has passed, the members reaffirm
 // it without the lost ones.
