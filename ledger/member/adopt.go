@@ -40,7 +40,7 @@ func (s *Store) AdoptFrom(vault ident.CID, peer ident.PublicKey, link ledger.Lin
 	if err != nil {
 		return fmt.Errorf("adopt entry: %w", err)
 	}
-	eff, err := ledger.ReadEffect(ch, e, link.Body)
+	eff, err := v.adoptedEffect(ch, e, link.Body)
 	if err != nil {
 		return fmt.Errorf("adopt entry: %w", err)
 	}

@@ -221,10 +221,7 @@ func (x index) erase(e ledger.Entry) error {
 			return err
 		}
 	}
-	if bytes.Equal(x.get(bodiesBucket, e.Body.Bytes()), id) {
-		return x.bucket(bodiesBucket).Delete(e.Body.Bytes())
-	}
-	return nil
+	return x.unindexBody(e)
 }
 
 // dropCharter forgets what was promised under a charter, and the entries that were voted

@@ -55,3 +55,25 @@ func (v *vault) checkFinal(e ledger.Entry, name ident.CID) error {
 	}
 	return nil
 }
+
+// adoptedEffect is ReadEffect for an entry that may be false. A member that knows only an earlier charter
+// takes such entries under any key, and taking them back restores neither grants nor numbers of holders.
+//
+// SPEC: `adopt` refuses `enrol` and `revoke` outside the owner's lane, and ignores holders that no admitted
+// operator has certified.
+func (v *vault) adoptedEffect(ch ledger.Charter, e ledger.Entry, body []byte) (ledger.Effect, error) {
+	if e.Lane != ch.Owner && e.Kind != ledger.KindSnapshot {
+		return ledger.Effect{}, fmt.Errorf("%w: %s in a device's lane", ledger.ErrKind, e.Kind)
+	}
+	eff, err := ledger.ReadEffect(ch, e, body)
+	if err != nil || e.Kind != ledger.KindSnapshot {
+		return eff, err
+	}
+	b, err := ledger.ParseSnapshotBody(body)
+	for i, signed := range b.Holders {
+		if c, err := v.store.certs.verify(signed); err != nil || !ch.Admits(c.Operator) {
+			eff.Holders[i] = ledger.NodeCertificate{}
+		}
+	}
+	return eff, err
+}

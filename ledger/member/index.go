@@ -24,7 +24,7 @@ type index struct {
 // The buckets of a vault.
 const (
 	entriesBucket    = "entries"    // entry CID -> record
-	bodiesBucket     = "bodies"     // body CID -> entry CID
+	bodiesBucket     = "bodies"     // body CID -> entry CID; body CID, CID of another entry that has it
 	chainBucket      = "chain"      // lane, height -> entry CID, certified
 	headsBucket      = "heads"      // lane -> height, entry CID
 	locksBucket      = "locks"      // charter, lane, height, attempt -> entry CID, clock

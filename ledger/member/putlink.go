@@ -1,7 +1,9 @@
 package member
 
 import (
+	"bytes"
 	"errors"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -72,11 +74,42 @@ func (x index) enrol(device ident.PublicKey, grant ident.Signed) error {
 
 // indexBody records under which entry a body is found. Several entries can have the same body.
 // A certified one keeps the record, because a draft takes its record with it when it is dropped.
+// The others are noted beside it, because the certified one may be false.
 func (x index) indexBody(e ledger.Entry) error {
 	if other, err := ident.CIDFromBytes(x.get(bodiesBucket, e.Body.Bytes())); err == nil {
 		if _, certified, err := x.certified(other); err != nil || certified {
-			return err
+			if err != nil || other == e.CID() {
+				return err
+			}
+			return x.put(bodiesBucket, sameBodyKey(e), []byte{})
 		}
 	}
 	return x.put(bodiesBucket, e.Body.Bytes(), e.CID().Bytes())
+}
+
+func sameBodyKey(e ledger.Entry) []byte { return slices.Concat(e.Body.Bytes(), e.CID().Bytes()) }
+
+// unindexBody forgets that an entry has a body. Another certified entry that has it takes its record.
+func (x index) unindexBody(e ledger.Entry) error {
+	b, body := x.bucket(bodiesBucket), e.Body.Bytes()
+	if err := b.Delete(sameBodyKey(e)); err != nil || !bytes.Equal(b.Get(body), e.CID().Bytes()) {
+		return err
+	}
+	if err := b.Delete(body); err != nil {
+		return err
+	}
+	c := b.Cursor()
+	for k, _ := c.Seek(body); bytes.HasPrefix(k, body); k, _ = c.Next() {
+		other, err := ident.CIDFromBytes(bytes.Clone(k[len(body):]))
+		if err != nil {
+			return err
+		}
+		switch _, certified, err := x.certified(other); {
+		case err != nil:
+			return err
+		case certified:
+			return b.Put(body, other.Bytes())
+		}
+	}
+	return nil
 }

@@ -247,7 +247,7 @@ func (b *rebuilder) entry(v *vault, f file) error {
 	var eff ledger.Effect
 	ch, err := v.charterOf(f.entry.Charter)
 	if err == nil {
-		eff, err = ledger.ReadEffect(ch, f.entry, l.Body)
+		eff, err = v.adoptedEffect(ch, f.entry, l.Body)
 	}
 	if err != nil {
 		b.skip(err)
