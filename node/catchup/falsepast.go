@@ -11,7 +11,7 @@ import (
 	"holdfast/node/volume"
 )
 
-// pastPage is how many links are asked for at once: an honest member's answer has room for them.
+// pastPage is how many links are looked at together.
 const pastPage = 128
 
 // mendedLane is lane. If false entries keep the lane below its start here, it drops them and goes on.
@@ -57,12 +57,16 @@ func (t *vaultPull) mendedLane(ctx context.Context, m ledger.Member, lane ident.
 func (t *vaultPull) finalBelow(ctx context.Context, m ledger.Member, start ledger.LaneStart, most int64) (final []ident.CID, err error) {
 	for height, want := start.Height, start.Entry; height > 0; {
 		count := min(height, pastPage)
-		page, err := t.At(m.Node).Links(ctx, t.vault, start.Lane, height-count+1, int(count))
-		if err != nil {
-			return nil, orSilent(err)
-		}
-		if int64(len(page)) != count {
-			return nil, fmt.Errorf("%w: %d links of %d", ledger.ErrMismatch, len(page), count)
+		var page [][]byte
+		for left := count; left > 0; left = count - int64(len(page)) { // large certificates need several answers
+			more, err := t.At(m.Node).Links(ctx, t.vault, start.Lane, height-left+1, int(left))
+			if err != nil {
+				return nil, orSilent(err)
+			}
+			if len(more) == 0 || int64(len(more)) > left {
+				return nil, fmt.Errorf("%w: %d links of %d", ledger.ErrMismatch, len(more), left)
+			}
+			page = append(page, more...)
 		}
 		for _, l := range slices.Backward(page) {
 			e, _, err := entryOf(l)

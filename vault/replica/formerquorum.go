@@ -16,8 +16,20 @@ import (
 // A former quorum that kept its keys can certify the entries of its time again, with other times, and with a
 // stolen device other entries too. It may be a single liar of today, and the first that a new machine asks.
 
-// pastPage is how many links are asked for at once: an honest member's answer has room for them.
+// pastPage is how many links are looked at together.
 const pastPage = 128
+
+// wholePage fetches so many links, or all that a member has. Large certificates need several answers.
+func wholePage(from, count int64, fetch func(from int64, limit int) ([][]byte, error)) (page [][]byte, err error) {
+	for got := int64(0); got < count; got = int64(len(page)) {
+		more, err := fetch(from+got, int(count-got))
+		if err != nil || len(more) == 0 {
+			return page, err
+		}
+		page = append(page, more...)
+	}
+	return page, nil
+}
 
 // mendPast replaces entries that keep a lane from reaching its start, and reports whether it has.
 //
@@ -66,7 +78,9 @@ func (rep *Replica) mendPast(ctx context.Context, lane ident.PublicKey, list []c
 // the entry below them.
 func (rep *Replica) pageBelow(ctx context.Context, m ledger.Member, lane ident.PublicKey, height int64, want ident.CID, here []history.Link) (down [][]byte, prev ident.CID, err error) {
 	count := min(height, pastPage)
-	page, err := rep.linksFrom(ctx, m, lane, height-count+1, int(count))
+	page, err := wholePage(height-count+1, count, func(from int64, limit int) ([][]byte, error) {
+		return rep.linksFrom(ctx, m, lane, from, limit)
+	})
 	if err != nil || int64(len(page)) != count {
 		return nil, prev, errors.Join(err, errUnproved)
 	}
@@ -101,8 +115,11 @@ func (rep *Replica) isDoubtful(e ledger.Entry, certified time.Time) bool {
 // its certificate, and take the time closest to that clock.
 func (rep *Replica) compareTimes(ctx context.Context, l history.Link, known time.Time) (time.Time, error) {
 	from := (l.Entry.Height-1)/pastPage*pastPage + 1
+	count := min(pastPage, max(l.Entry.Height, rep.History.Height(l.Entry.Lane))-from+1)
 	answers := poll.Gather(ctx, rep.charter.Members, rep.Council().Patience(), func(ctx context.Context, m ledger.Member) ([][]byte, error) {
-		return rep.Member(m).Links(ctx, rep.vault, l.Entry.Lane, from, pastPage)
+		return wholePage(from, count, func(from int64, limit int) ([][]byte, error) {
+			return rep.Member(m).Links(ctx, rep.vault, l.Entry.Lane, from, limit)
+		})
 	})
 	if err := ctx.Err(); err != nil {
 		return time.Time{}, fmt.Errorf("time of entry %.8s: %w", l.CID.Hex(), err)

@@ -23,6 +23,7 @@ type oneLane struct {
 }
 
 func (l oneLane) Links(_ context.Context, _ ident.CID, _ ident.PublicKey, from int64, limit int) (page [][]byte, err error) {
+	limit = min(limit, pastPage-1) // as with large certificates
 	for _, link := range l.links[min(int(from)-1, len(l.links)):min(int(from)-1+limit, len(l.links))] {
 		link.Body = nil
 		p, err := link.Encode()

@@ -85,7 +85,8 @@ func (v *Visit) lastEntries(ctx context.Context, wait poll.Wait) map[ident.Publi
 			return nil, err
 		}
 		for _, head := range heads.Lanes {
-			if head.Lane == ch.Owner || head.Height == 0 {
+			// Below a start, a former quorum can certify a stolen device's entry at any time.
+			if head.Lane == ch.Owner || head.Height < max(1, v.chain.Start(ch.CID(), head.Lane).Height) {
 				continue
 			}
 			page, err := v.lanes(m).Links(ctx, ch.ID(), head.Lane, head.Height, 1)
