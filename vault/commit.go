@@ -88,6 +88,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 	if err := c.loadOwn(ctx); err != nil {
 		return nil, nil, err
 	}
+	c.FindForeign()
 	c.leaveDropped(ctx)
 	c.findStored()
 	recipient, err := seal.ParseRecipient(s.Charter().Recipient)

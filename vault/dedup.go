@@ -3,6 +3,7 @@ package vault
 import (
 	"context"
 	"errors"
+	"slices"
 	"sync"
 
 	"holdfast/internal/ident"
@@ -186,6 +187,8 @@ func (c *commit) comparePrevious(ctx context.Context) (done func(), err error) {
 	if err != nil {
 		return nothing, err
 	}
+	// Another machine's snapshot may give a file any content under its true size and times.
+	earlier = slices.DeleteFunc(earlier, func(snap catalog.Snapshot) bool { return c.IsForeign(snap.Link.CID) })
 	if len(earlier) > 0 && earlier[0].Info.Partial {
 		c.job.Continues(earlier[0])
 	}

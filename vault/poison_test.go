@@ -5,9 +5,11 @@ import (
 	"context"
 	"errors"
 	"math/rand/v2"
+	"os"
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"testing"
 
 	"holdfast/erasure"
@@ -23,6 +25,7 @@ import (
 	"holdfast/vault/index"
 	"holdfast/vault/local"
 	"holdfast/vault/object"
+	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
 )
 
@@ -317,6 +320,89 @@ func TestFalseClaimsHideNoEarlierSnapshot(t *testing.T) {
 		t.Fatal(err)
 	}
 	snap, err := s.Catalog.Resolve(t.Context(), good.ID(), catalog.Filter{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := s.Catalog.Read(t.Context(), snap, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer v.Close()
+	var back bytes.Buffer
+	if err := snapshot.Dump(t.Context(), v, snap.Info.Root, "/database", &back); err != nil || !bytes.Equal(back.Bytes(), data) {
+		t.Errorf("%d bytes came back: %.300v", back.Len(), err)
+	}
+}
+
+// A thief copies a device's keys, and claims its chunks at false places: in a new segment, or in one of
+// the device's own. The machine goes on making backups, which another one must be able to restore.
+func TestCopiedKeysPoisonNoLaterBackup(t *testing.T) {
+	t.Parallel()
+	m, entropy := newOwned(t)
+	till := m.joinAs(t, entropy, "till", ledger.Append)
+	var warned atomic.Int32
+	till.opts.Warn = func(text string) {
+		if strings.Contains(text, "revoke") {
+			warned.Add(1)
+		}
+	}
+	data := bytesOf(7, 64<<10)
+	backUp := func() Result {
+		s := till.begin(t)
+		defer s.Close()
+		r, err := s.Backup(t.Context(), Backup{Name: "database", Stream: bytes.NewReader(data), Program: "test"})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+	s := till.begin(t)
+	names := slices.DeleteFunc(namesOf(t, s, "database", data), func(r seal.Row) bool { return r.Kind != seal.KindData })
+	s.Close()
+	backUp()
+
+	copied := m
+	copied.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()}
+	if err := os.CopyFS(copied.home.Dir, os.DirFS(till.home.Dir)); err != nil {
+		t.Fatal(err)
+	}
+	var last Result
+	for round, inOwn := range []bool{false, true} {
+		thief := copied.begin(t)
+		commitClaims(t, thief, bytesOf(uint64(round), 1<<10), func(x seal.Index) seal.Index {
+			x.Segments, x.Chunks = x.Segments[:1], nil
+			for i, name := range names {
+				x.Chunks = append(x.Chunks, seal.IndexChunk{Row: seal.Row{ID: name.ID, Kind: name.Kind, Offset: uint32(i), Stored: 1, Plain: 1}})
+			}
+			if inOwn {
+				n, err := segments.OfLane(t.Context(), thief.Replica, thief.Device(), last.Final.Link.Entry.Height)
+				if err != nil {
+					t.Fatal(err)
+				}
+				x.Segments[0].Segment = n.Metas[last.Final.Link.CID]
+			}
+			return x
+		})
+		thief.Close()
+		if last = backUp(); last.Snapshot.Stats.Added >= int64(len(data)) {
+			t.Errorf("round %d: what the machine has stored itself was sent again", round)
+		}
+		if err := os.RemoveAll(m.home.Cache); err != nil {
+			t.Fatal(err)
+		}
+		checkDump(t, m, last, data)
+	}
+	if backUp(); warned.Load() != 2 {
+		t.Errorf("%d warnings for two entries of the thief", warned.Load())
+	}
+}
+
+// checkDump reads a stream back.
+func checkDump(t *testing.T, m interrupted, r Result, data []byte) {
+	t.Helper()
+	s := m.begin(t)
+	defer s.Close()
+	snap, err := s.Catalog.Resolve(t.Context(), r.ID(), catalog.Filter{})
 	if err != nil {
 		t.Fatal(err)
 	}

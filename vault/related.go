@@ -27,7 +27,7 @@ func (c *commit) related(ctx context.Context) []catalog.Snapshot {
 	var out []catalog.Snapshot
 	for i := len(links) - 1; i >= 0 && len(seen) <= maxRelated && len(out) < maxCompared; i-- {
 		l := links[i]
-		if l.Entry.Kind != ledger.KindSnapshot || seen[l.Entry.Source] || c.Releases.IsForgotten(l.CID) {
+		if l.Entry.Kind != ledger.KindSnapshot || seen[l.Entry.Source] || c.Releases.IsForgotten(l.CID) || c.IsForeign(l.CID) {
 			continue
 		}
 		seen[l.Entry.Source] = true

@@ -39,6 +39,7 @@ type Index struct {
 	db       database
 	lane     ident.PublicKey
 	released atomic.Pointer[map[ident.CID]bool] // see SetReleased
+	foreign  atomic.Pointer[map[ident.CID]bool] // see SetForeign
 	adding   sync.Mutex                         // held by who writes chunks
 	heads    sync.Map                           // of runs, by their numbers: *runHead
 }

@@ -34,8 +34,8 @@ func (x *Index) Places(kind seal.Kind, id seal.ChunkID) ([]Place, error) {
 }
 
 // Own returns a place that is a reason not to send a chunk again: one in a
-// complete commit of the lane. What other lanes claim is none, and what is released is
-// none. A failing index knows nothing, and the chunk is sent.
+// complete commit of the lane. What other lanes claim is none, and what is released or foreign
+// is none. A failing index knows nothing, and the chunk is sent.
 //
 // SPEC: a writer deduplicates only against chunks that its own lane introduced.
 func (x *Index) Own(kind seal.Kind, id seal.ChunkID, lane ident.PublicKey) (Place, bool) {
@@ -65,7 +65,7 @@ func (x *Index) OwnAll(kind seal.Kind, ids []seal.ChunkID, lane ident.PublicKey)
 // own chooses the first place that is a reason not to send a chunk again.
 func (x *Index) own(found []candidate, lane ident.PublicKey) (Place, bool) {
 	for _, f := range found {
-		if x.IsReleased(f.Segment) {
+		if !x.reusable(f) {
 			continue
 		}
 		if f.Lane == lane && !lane.IsZero() {
@@ -75,12 +75,12 @@ func (x *Index) own(found []candidate, lane ident.PublicKey) (Place, bool) {
 	return Place{}, false
 }
 
-// Copies returns how often a lane has stored a chunk, without what is released.
+// Copies returns how often a lane has stored a chunk, without what is released or foreign.
 func (x *Index) Copies(kind seal.Kind, id seal.ChunkID, lane ident.PublicKey) int {
 	found, err := x.find(kind, id)
 	n := 0
 	for _, f := range found {
-		if err == nil && f.Lane == lane && !x.IsReleased(f.Segment) {
+		if err == nil && f.Lane == lane && x.reusable(f) {
 			n++
 		}
 	}
@@ -114,7 +114,8 @@ func (x *Index) DoneAll(entries []ident.CID) ([]bool, error) {
 
 type candidate struct {
 	Place
-	rank int // among the same lane's: 0 is the newest
+	entry ident.CID // that claims it
+	rank  int       // among the same lane's: 0 is the newest
 }
 
 // find returns the places of a chunk in complete commits, newest first.
@@ -154,7 +155,7 @@ func (f *finder) find(kind seal.Kind, id seal.ChunkID) []candidate {
 		row := seal.Row{ID: id, Offset: s.offset, Stored: s.stored, Plain: s.plain, Kind: kind, Coding: s.coding}
 		place := Place{Segment: c.segment, Lane: c.lane, Header: c.header, Sealed: c.sealed, Row: row}
 		if newer := rank(found, c.lane); newer < MaxPlaces {
-			found = append(found, candidate{place, newer})
+			found = append(found, candidate{place, c.entry, newer})
 		}
 	}
 	return found

@@ -13,3 +13,13 @@ func (x *Index) IsReleased(segment ident.CID) bool {
 	set := x.released.Load()
 	return set != nil && (*set)[segment]
 }
+
+// SetForeign names the entries whose claims are no reason not to send a chunk again, whichever
+// segments they point to. The set is kept like that of SetReleased.
+func (x *Index) SetForeign(entries map[ident.CID]bool) { x.foreign.Store(&entries) }
+
+// reusable reports whether something new may be built on a place.
+func (x *Index) reusable(c candidate) bool {
+	foreign := x.foreign.Load()
+	return !x.IsReleased(c.Segment) && (foreign == nil || !(*foreign)[c.entry])
+}

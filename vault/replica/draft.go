@@ -49,6 +49,7 @@ func (rep *Replica) KeepDraft(d Draft) error {
 	if err != nil {
 		return err
 	}
+	rep.noteSigned(e)
 	return atomicfile.WriteFile(rep.DraftPath(e.Lane), data, 0o600)
 }
 

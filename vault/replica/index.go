@@ -50,6 +50,7 @@ func (rep *Replica) updateAvoided() {
 		}
 	}
 	rep.Index.SetReleased(all)
+	rep.Index.SetForeign(rep.foreign)
 }
 
 // ReplaceIndex begins a damaged index anew, with where shards are now.
