@@ -305,14 +305,7 @@ func TestFalseClaimsHideNoEarlierSnapshot(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	commitClaims(t, stolen, bytesOf(99, 64<<10), func(x seal.Index) seal.Index {
-		x.Segments, x.Chunks = x.Segments[:1], nil
-		for i, name := range slices.Repeat(names, index.MaxPlaces) {
-			row := seal.Row{ID: name.ID, Kind: name.Kind, Offset: uint32(i), Stored: 1, Plain: 1}
-			x.Chunks = append(x.Chunks, seal.IndexChunk{Row: row})
-		}
-		return x
-	})
+	commitClaims(t, stolen, bytesOf(99, 64<<10), crowding(names))
 	stolen.Close()
 
 	s := m.begin(t)
@@ -394,6 +387,57 @@ func TestCopiedKeysPoisonNoLaterBackup(t *testing.T) {
 	}
 	if backUp(); warned.Load() != 2 {
 		t.Errorf("%d warnings for two entries of the thief", warned.Load())
+	}
+}
+
+// The thief's claims are sealed so that only readers take them in, and push out the true places that a
+// later backup of the machine reuses.
+func TestFalseClaimsHideNoLaterSnapshot(t *testing.T) {
+	t.Parallel()
+	m, entropy := newOwned(t)
+	till := m.joinAs(t, entropy, "till", ledger.Append)
+	data := bytesOf(7, 64<<10)
+	s := till.begin(t)
+	names := namesOf(t, s, "database", data)
+	if _, err := s.Backup(t.Context(), Backup{Name: "database", Stream: bytes.NewReader(data), Program: "test"}); err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
+
+	copied := m
+	copied.home = local.Home{Dir: t.TempDir(), Cache: t.TempDir()}
+	if err := os.CopyFS(copied.home.Dir, os.DirFS(till.home.Dir)); err != nil {
+		t.Fatal(err)
+	}
+	thief := copied.begin(t)
+	var err error
+	if thief.Profile.Index, err = (seal.Entropy{1}).Identity(make([]byte, 32), 1); err != nil {
+		t.Fatal(err)
+	}
+	commitClaims(t, thief, bytesOf(99, 64<<10), crowding(names))
+	thief.Close()
+
+	later, err := till.begin(t).Backup(t.Context(), Backup{Name: "database", Stream: bytes.NewReader(data), Program: "test"})
+	if err != nil {
+		t.Fatal(err)
+	}
+	s = m.begin(t)
+	if err := s.checkLoaded(t.Context(), later.Final.Link.Entry.Lane); err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
+	checkDump(t, m, later, data)
+}
+
+// crowding claims each chunk at as many false places as an index keeps.
+func crowding(names []seal.Row) func(seal.Index) seal.Index {
+	return func(x seal.Index) seal.Index {
+		x.Segments, x.Chunks = x.Segments[:1], nil
+		for i, name := range slices.Repeat(names, index.MaxPlaces) {
+			row := seal.Row{ID: name.ID, Kind: name.Kind, Offset: uint32(i), Stored: 1, Plain: 1}
+			x.Chunks = append(x.Chunks, seal.IndexChunk{Row: row})
+		}
+		return x
 	}
 }
 

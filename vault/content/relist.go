@@ -12,6 +12,7 @@ import (
 	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
+	"holdfast/vault/segments"
 )
 
 // Listing is what a check reads by: an index that was made for it, and the segments that the
@@ -30,11 +31,37 @@ func (fet *Fetcher) relist(ctx context.Context, links []history.Link) (x *index.
 	r := object.NewReader(cfg)
 	defer r.Close()
 	fet.FetchBodies(ctx, links)
-	p := Parts{Fetcher: fet, To: x, Reader: r, Entries: SnapshotsOf(links)}
+	p := Parts{Fetcher: fet, To: x, Reader: r, Entries: fet.namedLast(ctx, SnapshotsOf(links))}
 	if missing, err = p.takeAll(ctx); err != nil {
 		return nil, nil, errors.Join(err, x.Close())
 	}
 	return x, missing, nil
+}
+
+// namedLast moves the entries to the end whose index parts the last one names: an index keeps the places
+// that came last, and a thief's entries may lie between. If that cannot be found out, the order stays.
+func (fet *Fetcher) namedLast(ctx context.Context, all []partOf) []partOf {
+	if len(all) == 0 {
+		return nil
+	}
+	set, err := segments.ReferenceSet(ctx, fet.Replica, all[len(all)-1].Link, 0)
+	if err != nil {
+		return all
+	}
+	var others, named []partOf
+	count := int64(0)
+	for _, p := range all {
+		b, err := segments.SnapshotBody(ctx, fet.Replica, p.Link)
+		if err != nil {
+			return all
+		}
+		if count += int64(len(b.Segments)); set.Contains(p.Entry.Lane, count-1) {
+			named = append(named, p)
+		} else {
+			others = append(others, p)
+		}
+	}
+	return append(others, named...)
 }
 
 // relisted stands behind the index in the cache while one snapshot is read: what that one
@@ -69,8 +96,8 @@ func (r *relisted) index() *index.Index {
 	return r.x
 }
 
-// places is for object.ReaderConfig. Whoever steals a device can push the true places of its earlier
-// snapshots out of the cache by false claims. X is safe from that: it has no entry after the snapshot.
+// places is for object.ReaderConfig. Whoever steals a device can push the true places of its
+// snapshots out of the cache by false claims. X is safe from that: it ends with what the snapshot names.
 func (r *relisted) places(kind seal.Kind, id seal.ChunkID) ([]index.Place, error) {
 	places, err := r.want.find(func() ([]index.Place, error) { return r.s.Index.Places(kind, id) })
 	if len(places) >= index.MaxPlaces && err == nil {

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"sync/atomic"
 
 	"holdfast/internal/ident"
 	"holdfast/seal"
@@ -33,8 +34,11 @@ type chunkIndex struct {
 	addCommit      func(commit) error
 	addDirectories func()
 
+	crowded atomic.Bool // a chunk that was looked up has as many places as a lane may have
+
 	mu      sync.Mutex
 	waiting []commit // oldest first
+	again   []commit // the dated ones, oldest first: read once more if false claims may have pushed theirs out
 	scanned bool     // or not yet allowed
 	listed  map[segmentTag]bool
 	failure error // of x
@@ -64,6 +68,9 @@ func (c *chunkIndex) expect(all []Snapshot) {
 		if s.meta.Defined() {
 			c.waiting = append(c.waiting, commit{s.Link.Entry.Lane, s.meta, s.Proof != NoEntry, s.Proof == Certified})
 		}
+		if s.meta.Defined() && s.Proof == Certified {
+			c.again = append(c.again, commit{meta: s.meta, named: true})
+		}
 	}
 	c.scanned = false
 }
@@ -74,6 +81,9 @@ func (c *chunkIndex) places(kind seal.Kind, id seal.ChunkID) ([]index.Place, err
 	for more := true; more && len(places) == 0 && err == nil; {
 		more = c.more()
 		places, err = c.x.Places(kind, id)
+	}
+	if len(places) >= index.MaxPlaces {
+		c.crowded.Store(true)
 	}
 	if len(places) == 0 && err == nil {
 		c.mu.Lock()
@@ -95,6 +105,10 @@ func (c *chunkIndex) more() bool {
 	case !c.scanned:
 		c.scanned = true
 		c.addDirectories()
+	case len(c.again) > 0 && c.crowded.Load():
+		next := c.again[len(c.again)-1]
+		c.again = c.again[:len(c.again)-1]
+		c.note(next.meta, c.addCommit(next))
 	default:
 		return false
 	}
@@ -129,11 +143,13 @@ func (c *chunkIndex) readPart(ctx context.Context, of commit) error {
 	return c.add(of.meta, of, part)
 }
 
-// add takes in a list of chunks under a name; one that has the same name as an earlier one is ignored.
+// add takes in a list of chunks under a name; one that has the same name as an earlier one is ignored,
+// unless only one of them is dated.
 // The index keeps only the places of a lane that came last. Lists without a date get a lane each, or a
 // stolen device could date one back and push out the true places of its earlier snapshots.
 func (c *chunkIndex) add(name ident.CID, of commit, part seal.Index) error {
 	if !of.dated {
+		name = ident.SumDagCBOR(append([]byte("undated"), name.Bytes()...))
 		of.lane = name.Hash()
 	}
 	err := c.x.AddCommit(name, of.lane, of.meta, part)

@@ -14,6 +14,24 @@ func TestBackdatedClaimsHideNoPlace(t *testing.T) {
 	t.Parallel()
 	forged := Snapshot{Proof: NoEntry, meta: ident.SumDagCBOR([]byte("forged"))}
 	good := Snapshot{Proof: Certified, meta: ident.SumDagCBOR([]byte("good"))}
+	if places := placesAfterAll(t, forged, good); !slices.ContainsFunc(places, func(p index.Place) bool { return p.Segment == good.meta }) {
+		t.Errorf("the true place is not among %d", len(places))
+	}
+}
+
+// A thief's certified claims are read after those of a later, true backup of the same lane.
+func TestEarlierClaimsHideNoPlace(t *testing.T) {
+	t.Parallel()
+	forged := Snapshot{Proof: Certified, meta: ident.SumDagCBOR([]byte("forged"))}
+	good := Snapshot{Proof: Certified, meta: ident.SumDagCBOR([]byte("good"))}
+	if places := placesAfterAll(t, forged, good); !slices.ContainsFunc(places, func(p index.Place) bool { return p.Segment == good.meta }) {
+		t.Errorf("the true place is not among %d", len(places))
+	}
+}
+
+// placesAfterAll looks for a chunk as a reader does for whom every place fails.
+func placesAfterAll(t *testing.T, forged, good Snapshot) (places []index.Place) {
+	t.Helper()
 	claims := map[ident.CID]int{forged.meta: index.MaxPlaces, good.meta: 1}
 	c := &chunkIndex{x: index.Mem(ident.PublicKey{}), addDirectories: func() {}}
 	c.addCommit = func(of commit) error {
@@ -24,10 +42,12 @@ func TestBackdatedClaimsHideNoPlace(t *testing.T) {
 		return c.add(of.meta, of, part)
 	}
 	c.expect([]Snapshot{forged, good})
-	for c.more() {
+	for more := true; more; {
+		more = c.more()
+		var err error
+		if places, err = c.places(seal.KindData, seal.ChunkID{}); err != nil {
+			t.Fatal(err)
+		}
 	}
-	places, err := c.places(seal.KindData, seal.ChunkID{})
-	if err != nil || !slices.ContainsFunc(places, func(p index.Place) bool { return p.Segment == good.meta }) {
-		t.Errorf("the true place is not among %d: %v", len(places), err)
-	}
+	return places
 }
