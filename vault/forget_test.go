@@ -394,6 +394,41 @@ func TestRoutineExpiry(t *testing.T) {
 	}
 }
 
+// A thief adds snapshots under the stolen device's own host and paths, and the device is revoked. The
+// nightly policy must not then let routine expiry take the true ones.
+func TestThiefDisplacesNoSnapshotOfARevokedDevice(t *testing.T) {
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createWith(t, n, func(c *vault.CreateOptions) { c.Expiry = ledger.Expiry{After: 1, Newer: 1} })
+	till := m.joined("till", devices.NewDevice{Rights: ledger.Append})
+	tree := t.TempDir()
+	writeRandom(t, filepath.Join(tree, "sales"), 1000)
+	good := till.backup(tree)
+	old := time.Now().Add(time.Second) // the members' clocks are this one's
+	writeRandom(t, filepath.Join(tree, "sales"), 1001)
+	junk := till.backup(tree)
+	s := m.open()
+	if _, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "till"); err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
+	eventually(t, "the true snapshot is old enough", func() bool { return time.Now().After(old) })
+
+	s = m.synced()
+	choice, err := s.Forget.Choose(t.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Requests.Request(t.Context(), choice.Unasked(), "", ident.PrivateKey{}); err != nil {
+		t.Fatal(err)
+	}
+	m.carryOut(s)
+	m.forget(s, m.owner(), junk.ID())
+	if got := ids(t, s); len(got) != 1 || got[0] != good.ID() {
+		t.Errorf("left: %.8s, want only %.8s", got, good.ID())
+	}
+}
+
 // TestGuardians: guardians on machines that know nothing but the vault's ID approve,
 // and one of them vetoes.
 func TestGuardians(t *testing.T) {

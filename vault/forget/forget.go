@@ -208,7 +208,7 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 		lacks, more := snap.Info.Missing()
 		list = append(list, keep.Snapshot{
 			ID: snap.ID(), Number: snap.Link.Entry.Height, Time: snap.Link.Time, Began: snap.Info.Started(), Device: devices[snap.Link.Entry.Lane], Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
-			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0, Blank: snap.Info.Stats.Bytes == 0,
+			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0, Blank: snap.Info.Stats.Bytes == 0, Revoked: pl.History.Revoked[snap.Link.Entry.Lane],
 			Lacks: lacks, LacksMore: more, Uncounted: snap.Info.EmptiedMore(), Unread: snap.Info.Stats.Unread - snap.Info.Stats.Attributes, Content: pl.contentOf(ctx, snap, &reading),
 		})
 	}

@@ -46,6 +46,7 @@ type Snapshot struct {
 	Empty   bool // its source, or a part of it, held files before, and held none then
 	Rest    bool // of an empty one: other parts of its source held files
 	Blank   bool // it holds no data, expectedly or not
+	Revoked bool // its device is revoked
 
 	Lacks     []string // paths in the snapshot that were emptied or could not be read
 	LacksMore bool     // Lacks does not name them all
@@ -115,7 +116,18 @@ func (p Policy) Apply(group []Snapshot) []Decision {
 		}
 	}
 	keepLacking(out)
+	keepRevoked(out)
 	return out
+}
+
+// keepRevoked keeps all that a revoked device has made. Nobody knows since when a thief has had its
+// key, so the snapshots that the rules keep may all be false.
+func keepRevoked(all []Decision) {
+	for i := range all {
+		if d := &all[i]; d.Revoked && !d.Stays() {
+			d.because("its device is revoked")
+		}
+	}
 }
 
 func (d *Decision) because(reason string) {
