@@ -2,6 +2,7 @@ package vault
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"strings"
 	"sync/atomic"
@@ -142,5 +143,48 @@ func TestReportedRivalBlocksNoBackup(t *testing.T) {
 	}
 	if run() != nil {
 		must(t, run())
+	}
+}
+
+// outbidAtReport is a true member that gets the next rival just before each report.
+type outbidAtReport struct{ outbid }
+
+func (o outbidAtReport) Report(ctx context.Context, vault ident.CID, attempt ident.Signed) (ident.Signed, error) {
+	r := o.hoard.at(o.given.Add(1))
+	_ = o.Adopt(ctx, vault, r.link, r.body) // the height may be decided
+	return o.Member.Report(ctx, vault, attempt)
+}
+
+// The same in a rescue, whose voters must reaffirm the rival that their reports show.
+func TestRivalsInTheOwnersLaneBlockNoRescue(t *testing.T) {
+	t.Parallel()
+	for _, way := range []string{"report", "proposal", "freeze"} {
+		t.Run(way, func(t *testing.T) {
+			effort.Slow(t)
+			o := newOwnerMachine(t, 4)
+			s := o.begin(t)
+			h, _ := o.ownerRivals(s, 14)
+			members := s.Charter().Members
+			s.Close()
+			o.loseVotes(2)
+			s = o.open()
+			if _, err := s.Charters.Change(t.Context(), o.kit.Entropy, charters.Change{Renew: true}); !errors.Is(err, charters.ErrWaits) {
+				t.Fatal(err)
+			}
+			o.meetsWith(t, s, members, func(_ int, truth *ledgerrpc.Member) everythingOf {
+				given := outbid{truth, h, new(atomic.Int64)}
+				switch way {
+				case "report":
+					return outbidAtReport{given}
+				case "proposal":
+					return outbidEarly{given}
+				}
+				return given
+			})
+			_, err := s.Charters.Change(t.Context(), o.kit.Entropy, charters.Change{Renew: true})
+			s.Close()
+			must(t, err)
+			o.begin(t).store(t, Backup{Name: "after"}, 1)
+		})
 	}
 }

@@ -242,6 +242,7 @@ func (chg *Changer) enactRescue(ctx context.Context, owner ident.PrivateKey, k r
 		err = chg.tryRescue(ctx, owner, e, b, chg.transferLimit(round))
 		chg.VoteAs(chg.Chain().Current())
 		if err != nil && ctx.Err() == nil && chg.Charter().CID() == whole.CID() {
+			err = errors.Join(err, chg.reaffirmHead(ctx, owner, b.Request.CID(), e.Lost))
 			if _, failed := chg.Sync(ctx); failed != nil {
 				return errors.Join(err, failed)
 			}
@@ -257,8 +258,20 @@ func (chg *Changer) enactRescue(ctx context.Context, owner ident.PrivateKey, k r
 	return err
 }
 
-// tryRescue appends the entry of a rescue. A head of the owner's lane that may be final is
-// reaffirmed instead: a successor then comes into force, and any other entry is proved for the next try.
+// reaffirmHead makes the head of the owner's lane final after a failed try. The rescue may need the proof,
+// and until then a liar with a hoard of rival certificates can replace the head during each try.
+func (chg *Changer) reaffirmHead(ctx context.Context, owner ident.PrivateKey, request ident.CID, lost []ident.PublicKey) error {
+	if _, ok := chg.CertifiedSuccessor(); ok { // tryRescue has done that
+		return nil
+	}
+	if head, _ := chg.History.Head(owner.Public()); head.Entry.Charter != chg.Charter().CID() { // the charter starts after it
+		return nil
+	}
+	return chg.DecideAgain(ctx, owner, request, lost)
+}
+
+// tryRescue appends the entry of a rescue. A certified successor may be final: it is reaffirmed instead,
+// and comes into force.
 func (chg *Changer) tryRescue(ctx context.Context, owner ident.PrivateKey, e ledger.Entry, b ledger.RescueBody, limit time.Duration) error {
 	whole := chg.Charter()
 	if _, ok := chg.CertifiedSuccessor(); ok {
@@ -281,10 +294,7 @@ func (chg *Changer) tryRescue(ctx context.Context, owner ident.PrivateKey, e led
 		return err
 	}
 	chg.VoteAs(electorate)
-	if _, err = chg.Append(ctx, owner, e, body); errors.Is(err, ledger.ErrUndecided) {
-		chg.VoteAs(whole)
-		err = errors.Join(err, chg.DecideAgain(ctx, owner, b.Request.CID(), e.Lost))
-	}
+	_, err = chg.Append(ctx, owner, e, body)
 	return err
 }
 

@@ -18,6 +18,8 @@ type RefusedError struct {
 	Undecided int   // members that do not know whether the entry below is decided
 	Early     int   // members whose clock has not opened the attempt
 	Floor     int64 // lowest attempt at which enough of them would sign, as they say
+
+	Floors map[ident.PublicKey]int64 // by operator, of those that name one
 }
 
 func (r RefusedError) Unwrap() error { return r.error }
@@ -36,7 +38,11 @@ func TooFew[T any](answers []Answer[T], have, need int) error {
 	}
 	r := RefusedError{error: fmt.Errorf("%w: %d of the %d needed agreed: %w", ErrNoQuorum, have, need, said), firmly: firmRefusals(answers)}
 	var floors []int64
+	r.Floors = map[ident.PublicKey]int64{}
 	for _, a := range answers {
+		if floor := floorOf(a.Err); floor > 0 {
+			r.Floors[a.Member.Operator] = floor
+		}
 		if a.Err == nil || IsBound(a.Err) {
 			floors = append(floors, floorOf(a.Err))
 		}

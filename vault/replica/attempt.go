@@ -44,7 +44,10 @@ type offering struct {
 	acks    []ident.Signed // that prove the entry below final; none unless they are asked for
 	floor   int64          // below which too few members sign anything, as they say
 
+	claimed map[ident.PublicKey]int64 // by operator, the first floor that it has named above the attempt
+
 	renewed     bool              // this offering has opened its attempt
+	bound       bool              // the reports bind the lane to the entry
 	optional    bool              // the entry is given up if it fails and the reports allow that
 	withholding []ident.PublicKey // operators that have reported an entry and not handed it out
 
@@ -77,7 +80,7 @@ func (o *offering) place() ledger.Place {
 // the two round trips of an append, until a quorum of the members that are up agrees.
 func (o *offering) run(ctx context.Context) (*decision, error) {
 	var err error
-	for range maxAttempts {
+	for try := 0; try < o.tries(); try++ {
 		var d *decision
 		if d, err = o.rep.decide(ctx, o); err == nil {
 			return d, nil
@@ -86,7 +89,35 @@ func (o *offering) run(ctx context.Context) (*decision, error) {
 			return nil, failed
 		}
 	}
-	return nil, fmt.Errorf("%w after %d attempts: %w", poll.ErrNoQuorum, maxAttempts, err)
+	return nil, fmt.Errorf("%w after %d attempts: %w", poll.ErrNoQuorum, o.tries(), err)
+}
+
+// tries returns how many attempts this offering makes: false floors use up none of maxAttempts.
+func (o *offering) tries() int { return maxAttempts + len(o.claimed) }
+
+// passClaimed notes the floors of a refusal, and raises the offering's to the lowest that a member has named
+// above the attempt. It reports whether there is one. A liar can pose as part of a quorum at low attempts
+// for ever, and so keep the writer below an honest member's floor. Each member has one claim, so that
+// floor is reached, and before any higher one of a liar.
+//
+// SPEC: If an attempt that it has opened fails, it also passes the lowest floor above it, counting only each member's first.
+func (o *offering) passClaimed(r poll.RefusedError) bool {
+	if o.claimed == nil {
+		o.claimed = map[ident.PublicKey]int64{}
+	}
+	for operator, floor := range r.Floors {
+		if o.claimed[operator] == 0 && floor > o.attempt && o.plausible(floor) {
+			o.claimed[operator] = floor
+		}
+	}
+	var lowest int64
+	for _, floor := range o.claimed {
+		if floor > o.attempt && (lowest == 0 || floor < lowest) {
+			lowest = floor
+		}
+	}
+	o.floor = max(o.floor, lowest)
+	return lowest > 0
 }
 
 // retry prepares the next proposal after one has failed, or returns why there is none. A liar
@@ -110,6 +141,10 @@ func (o *offering) retry(ctx context.Context, err error) error {
 	// Too few may have answered to outnumber a liar, so his floor must not make the writer wait for clocks.
 	if r.Floor < ledger.FreeAttempts {
 		o.floor = max(o.floor, r.Floor)
+	}
+	// Giving up takes only reports, and a liar's floor must not stand in the way of those.
+	if o.renewed && (!giveUp || o.bound) {
+		o.passClaimed(r)
 	}
 	return o.reopen(ctx, err, giveUp)
 }
@@ -143,6 +178,7 @@ func (o *offering) next(ctx context.Context) (free bool, err error) {
 		}
 		o.renewed = true
 		entry, bound := ledger.Bound(reports)
+		o.bound = bound
 		if !bound || entry == o.entry.CID() {
 			return !bound, nil
 		}
@@ -154,7 +190,7 @@ func (o *offering) next(ctx context.Context) (free bool, err error) {
 
 // open collects a quorum's reports, at the lowest attempt that their floors allow.
 func (o *offering) open(ctx context.Context) (reports []ledger.Report, err error) {
-	for range maxAttempts {
+	for try := 0; try < o.tries(); try++ {
 		var answers []poll.Answer[report]
 		if answers, err = o.collect(ctx); err == nil {
 			o.reports = nil
@@ -171,6 +207,9 @@ func (o *offering) open(ctx context.Context) (reports []ledger.Report, err error
 			return nil, err
 		case r.Floor > o.attempt:
 			o.floor = r.Floor
+			o.passClaimed(r)
+			o.attempt = o.later()
+		case o.passClaimed(r):
 			o.attempt = o.later()
 		case r.Early == 0:
 			return nil, err
@@ -184,10 +223,15 @@ func (o *offering) open(ctx context.Context) (reports []ledger.Report, err error
 // later returns the next attempt: above what members say that they have promised. That is
 // not proved, and one that is ahead of all clocks would keep the writer waiting.
 func (o *offering) later() int64 {
-	if o.floor > ledger.Millis(o.rep.Options.Now().Add(ledger.ClockSkew)) {
+	if !o.plausible(o.floor) {
 		return o.attempt + 1
 	}
 	return max(o.attempt, o.floor) + 1
+}
+
+// plausible reports whether a member's clock can have opened an attempt.
+func (o *offering) plausible(attempt int64) bool {
+	return attempt <= ledger.Millis(o.rep.Options.Now().Add(ledger.ClockSkew))
 }
 
 // wait returns false if the context ends first.
@@ -266,7 +310,7 @@ func (o *offering) become(ctx context.Context, entry ident.CID, reports []ledger
 			continue
 		}
 		link.Cert = nil
-		o.entry, o.link = e, link
+		o.entry, o.link, o.basis = e, link, c
 		return nil
 	}
 	return fmt.Errorf("fetch entry %.8s: %w: %w", entry.Hex(), poll.ErrNetwork, failed)
