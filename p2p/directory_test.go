@@ -69,3 +69,21 @@ func TestNewVoteKeyUnderALowerSerial(t *testing.T) {
 		}
 	}
 }
+
+// Operators that were invented in one subnet fill the directory. A sample still has the other nodes,
+// by which a node judges its clock.
+func TestInventedOperatorsFillNoSample(t *testing.T) {
+	t.Parallel()
+	nodes := cluster(t, 3)
+	meshed(t, nodes...)
+	h := nodes[0]
+	for range 500 {
+		key := newKey(t).Public()
+		h.nodes.put(Node{Certificate: ledger.NodeCertificate{Node: key, Operator: key}, Seen: time.Now()}, "c", time.Now())
+		h.nodes.seenAt(key, "203.0.113.0/24")
+	}
+	sample, err := h.Some(t.Context(), 4)
+	if err != nil || len(sample) != 2 {
+		t.Errorf("the sample has %d of the 2 other nodes: %v", len(sample), err)
+	}
+}

@@ -24,10 +24,11 @@ const maxVisits = 2048
 func (h *Host) Nodes(ctx context.Context) ([]Node, error) { return h.Some(ctx, maxVisits) }
 
 // Some is Nodes for a network that may be large. It greets the nodes that come first, and at
-// most so many others, chosen at random.
+// most so many others, chosen at random from each subnet in turn.
 func (h *Host) Some(ctx context.Context, most int, first ...ident.PublicKey) ([]Node, error) {
 	seeds := h.everybody()
 	rand.Shuffle(len(seeds), func(i, j int) { seeds[i], seeds[j] = seeds[j], seeds[i] })
+	seeds = InTurns(seeds, func(p peer.ID) string { return h.dials.known(p).source })
 	var begin []peer.ID
 	for _, key := range first {
 		if p, err := peerOf(key); err == nil {
@@ -48,12 +49,32 @@ func (h *Host) Some(ctx context.Context, most int, first ...ident.PublicKey) ([]
 	return nodes, nil
 }
 
+// InTurns returns a list with the first item of each subnet first, then the second of each, and so on.
+// One machine can invent enough operators to fill any sample that is drawn by node.
+//
+// SPEC: Nodes that are asked for their clocks or a dial-back are drawn from each subnet in turn.
+func InTurns[T any](list []T, subnet func(T) string) []T {
+	var turns [][]T
+	taken := map[string]int{}
+	for _, item := range list {
+		from := subnet(item)
+		turn := taken[from]
+		taken[from]++
+		if turn == len(turns) {
+			turns = append(turns, nil)
+		}
+		turns[turn] = append(turns[turn], item)
+	}
+	return slices.Concat(turns...)
+}
+
 // Known returns what this host remembers of the storage nodes that it has met, or whose
 // records it has read, those that are down included, in the order of their keys. It asks
 // nobody.
 func (h *Host) Known() (out []Node) {
 	for _, key := range h.nodes.keys() {
 		if e, ok := h.nodes.get(key); ok && !e.Signed.IsZero() {
+			e.Source = e.source
 			out = append(out, e.Node)
 		}
 	}

@@ -1,6 +1,7 @@
 package peers
 
 import (
+	"cmp"
 	"context"
 	"slices"
 	"sync"
@@ -17,9 +18,10 @@ type Neighbours struct {
 	Source func(node ident.PublicKey) string // the network that a node is connected from; nil: all are in one
 	wake   chan struct{}                     // somebody wants to know
 
-	mu    sync.Mutex
-	count int
-	skew  time.Duration // the others' median less ours
+	mu       sync.Mutex
+	count    int
+	networks int           // that these are in
+	skew     time.Duration // the others' median less ours
 }
 
 // NewNeighbours returns one that samples the network by calling nodes.
@@ -99,43 +101,41 @@ func (n *Neighbours) look(ctx context.Context, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	nodes, err := n.nodes(ctx)
-	skew := n.agreedSkew(nodes)
+	skew, networks := n.agreedSkew(nodes)
 	n.mu.Lock()
 	defer n.mu.Unlock()
-	if err != nil && len(nodes) <= n.count {
+	// Networks count first: one alone could answer with many nodes once, and let all later looks run out of time.
+	if err != nil && cmp.Or(networks-n.networks, len(nodes)-n.count) <= 0 {
 		return false // not all were asked
 	}
 	more := len(nodes) > n.count
-	n.count, n.skew = len(nodes), skew
+	n.count, n.networks, n.skew = len(nodes), networks, skew
 	return more
 }
 
-// agreedSkew is how far the others' clocks are ahead.
+// agreedSkew is how far the others' clocks are ahead, and how many networks they are in.
 //
 // SPEC: a clock is off if most operators say so, and most networks: whoever makes up operators on one
 // machine would else stop audits, repair and deletions at every node
-func (n *Neighbours) agreedSkew(nodes []p2p.Node) time.Duration {
+func (n *Neighbours) agreedSkew(nodes []p2p.Node) (skew time.Duration, networks int) {
 	operators := medianSkew(nodes)
-	if n.Source == nil {
-		return operators
+	if n.Source == nil || len(nodes) == 0 {
+		return operators, 0
 	}
-	networks := medianBy(nodes, func(one p2p.Node) string { return n.Source(one.Certificate.Node) })
-	switch {
-	case operators > 0 != (networks > 0):
-		return 0
-	case networks.Abs() < operators.Abs():
-		return networks
-	}
-	return operators
+	of := mediansBy(nodes, func(one p2p.Node) string { return n.Source(one.Certificate.Node) })
+	slices.Sort(of)
+	// More than half of the networks are at least so far ahead, or behind.
+	ahead, behind := max(of[(len(of)-1)/2], 0), min(of[len(of)/2], 0)
+	return max(behind, min(operators, ahead)), len(of)
 }
 
 // medianSkew is the median of what operators say. Each has one say, however many nodes there are of
 // his.
 func medianSkew(nodes []p2p.Node) time.Duration {
-	return medianBy(nodes, func(n p2p.Node) ident.PublicKey { return n.Certificate.Operator })
+	return median(mediansBy(nodes, func(n p2p.Node) ident.PublicKey { return n.Certificate.Operator }))
 }
 
-func medianBy[K comparable](nodes []p2p.Node, who func(p2p.Node) K) time.Duration {
+func mediansBy[K comparable](nodes []p2p.Node, who func(p2p.Node) K) []time.Duration {
 	skews := map[K][]time.Duration{}
 	for _, n := range nodes {
 		k := who(n)
@@ -145,7 +145,7 @@ func medianBy[K comparable](nodes []p2p.Node, who func(p2p.Node) K) time.Duratio
 	for _, one := range skews {
 		of = append(of, median(one))
 	}
-	return median(of)
+	return of
 }
 
 // median is the lower one of two; 0 of none. It sorts the list.

@@ -185,3 +185,25 @@ func TestOneNetworkDoesNotDecideWhatTimeItIs(t *testing.T) {
 		}
 	}
 }
+
+// One subnet decides nothing by a tie, or by answering first and letting all later looks run out of time.
+func TestOneNetworkKeepsNoClockInDoubt(t *testing.T) {
+	t.Parallel()
+	const made = 40
+	nodes := make([]p2p.Node, made+1)
+	for i := range nodes {
+		key := ident.PublicKey{byte(i)}
+		nodes[i].Certificate.Node, nodes[i].Certificate.Operator, nodes[i].Skew = key, key, -time.Hour
+	}
+	nodes[made].Skew = 0
+	var found []p2p.Node
+	n := NewNeighbours(func(context.Context) ([]p2p.Node, error) { return found, context.DeadlineExceeded })
+	n.Source = func(node ident.PublicKey) string { return map[bool]string{true: "one", false: "other"}[node[0] < made] }
+	for i, answered := range [][]p2p.Node{nodes[:made], nodes[made/2:], nodes[:made]} {
+		found = answered
+		n.look(t.Context(), time.Minute)
+		if _, skew := n.Seen(); i > 0 && skew != 0 {
+			t.Errorf("after look %d the clock seems %v off", i+1, skew)
+		}
+	}
+}

@@ -148,15 +148,18 @@ func (w *Watch) askAll(ctx context.Context, r *Report, ports []uint16) {
 	}
 }
 
-// choose draws whom to ask: one node of each operator, those of others before this node's
-// own. It returns how many other operators there are.
+// choose draws whom to ask: one node of each operator, from each subnet in turn, those of others
+// before this node's own. It returns how many other operators there are.
 //
 // Who greets more often than others is asked no sooner: a few that lie would else shut every node.
 func choose(nodes []p2p.Node, own ident.PublicKey, now time.Time) (whom []ident.PublicKey, others int) {
 	nodes = slices.DeleteFunc(slices.Clone(nodes), func(n p2p.Node) bool { return n.Seen.IsZero() })
 	rand.Shuffle(len(nodes), func(i, j int) { nodes[i], nodes[j] = nodes[j], nodes[i] })
 	met := func(n p2p.Node) bool { return now.Sub(n.Seen) < lately }
-	nodes = slices.Concat(slices.DeleteFunc(slices.Clone(nodes), func(n p2p.Node) bool { return !met(n) }), slices.DeleteFunc(slices.Clone(nodes), met))
+	without := func(drop func(p2p.Node) bool) []p2p.Node {
+		return p2p.InTurns(slices.DeleteFunc(slices.Clone(nodes), drop), func(n p2p.Node) string { return n.Source })
+	}
+	nodes = slices.Concat(without(func(n p2p.Node) bool { return !met(n) }), without(met))
 	asked := map[ident.PublicKey]bool{}
 	var last []ident.PublicKey
 	for _, n := range nodes {

@@ -171,3 +171,30 @@ func TestThoseWhoGreetMostShutNoNode(t *testing.T) {
 		t.Error("who was not met lately is asked before others")
 	}
 }
+
+// invented is a subnet full of operators who all say that they do not get through, beside honest ones.
+type invented struct{ others }
+
+const inventedFrom = 4 // the first node that lies
+
+func (o *invented) DialBack(_ context.Context, node ident.PublicKey, ports []uint16) (p2p.DialBack, error) {
+	lies := node[0] >= inventedFrom
+	return p2p.DialBack{Observed: "203.0.113.5", Ports: []p2p.PortReported{{Port: ports[0]}}, Reached: !lies, Missed: lies}, nil
+}
+
+func TestInventedOperatorsShutNoNode(t *testing.T) {
+	o := &invented{others{addr: "/ip4/203.0.113.5/tcp/4710"}}
+	for i := range byte(250) {
+		n := node(i+1, i+1)
+		if n.Source = "192.0.2.0/24"; i+1 >= inventedFrom {
+			n.Source = "198.51.100.0/24"
+		}
+		o.nodes = append(o.nodes, n)
+	}
+	w := New(Config{Network: o, Every: DefaultEvery, Now: time.Now, Log: slog.New(slog.DiscardHandler)})
+	for i := range 20 {
+		if w.Ask(t.Context()); w.Shut() {
+			t.Fatalf("the node takes no shards after %d questions", i+1)
+		}
+	}
+}
