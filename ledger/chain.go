@@ -121,6 +121,12 @@ func (c Chain) checkRoom() error {
 
 func (c Chain) last() step { return c.steps[len(c.steps)-1] }
 
+// WithoutLast returns the chain before its newest charter, and the entry that brought that one.
+// There must be a successor.
+func (c Chain) WithoutLast() (Chain, ident.CID) {
+	return Chain{c.steps[:len(c.steps)-1]}, c.last().link.Entry.CID()
+}
+
 // IsZero reports whether there is no chain.
 func (c Chain) IsZero() bool { return len(c.steps) == 0 }
 

@@ -55,7 +55,7 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 	}
 	missed := false
 	f := ledgerrpc.Follower{
-		Nodes:  func(ch ledger.Charter) []ident.PublicKey { return c.Shown.tellers(ch, shown) },
+		Nodes:  func(ch ledger.Charter) []ident.PublicKey { return c.Shown.tellers(ch, ch.Number+1, shown) },
 		At:     func(node ident.PublicKey) ledgerrpc.Teller { return c.Witnesses.At(node) },
 		Limit:  AskLimit,
 		Keep:   keep,
@@ -66,6 +66,9 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 	}
 	if missed {
 		err = c.noteMissed(context.WithoutCancel(ctx), chain)
+	}
+	if err == nil {
+		err = c.checkRival(ctx, f, chain, shown)
 	}
 	if refused != nil {
 		c.Log.Warn("charter from a member not saved", "vault", vault.String(), "error", refused)
@@ -91,6 +94,21 @@ func (c *Charters) noteMissed(ctx context.Context, chain ledger.Chain) error {
 	next := chain.Len() + 1
 	err := c.Volume.Use(ctx, func(p *volume.Stores) error { return p.Book.SetProvedCharters(chain.ID(), next) })
 	return errors.Join(fmt.Errorf("charter %d is proved and has not arrived", next), err)
+}
+
+// checkRival treats a newest charter that has a rival like one whose successor has not arrived. To go over
+// to the rival would let a former quorum with the owner's key take holders away from the true chain.
+//
+// SPEC: A holder that finds one removes nothing until a further charter follows its own.
+func (c *Charters) checkRival(ctx context.Context, f ledgerrpc.Follower, chain ledger.Chain, shown []book.ShownMember) error {
+	ch := chain.Current()
+	f.Nodes = func(ledger.Charter) []ident.PublicKey { return c.Shown.tellers(ch, ch.Number, shown) }
+	if !f.HasRival(ctx, chain) {
+		return nil
+	}
+	c.Log.Warn("former members have certified two successors of one charter; no shard of this vault is removed", "vault", chain.ID().String(), "number", ch.Number)
+	err := c.Volume.Use(context.WithoutCancel(ctx), func(p *volume.Stores) error { return p.Book.SetProvedCharters(chain.ID(), chain.Len()+1) })
+	return errors.Join(fmt.Errorf("charter %d has a rival", ch.Number), err)
 }
 
 // ErrOldCharter says that a newer charter is in force than the one at hand, whose members have no say.

@@ -51,16 +51,16 @@ func (s *ShownCharters) Note(ch ledger.Charter, held func(vault ident.CID) bool)
 	s.newest[ch.ID()] = list
 }
 
-// tellers returns who is asked for the successors of a charter: its members, and those of later ones
-// that were shown, or are saved as such.
-func (s *ShownCharters) tellers(ch ledger.Charter, saved []book.ShownMember) (nodes []ident.PublicKey) {
+// tellers returns who is asked for charters from a number on: the members of the newest known one,
+// and those of such charters that were shown, or are saved as such.
+func (s *ShownCharters) tellers(ch ledger.Charter, from int64, saved []book.ShownMember) (nodes []ident.PublicKey) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, m := range ch.Members {
 		nodes = append(nodes, m.Node)
 	}
 	for _, shown := range slices.Concat(s.newest[ch.ID()], saved) {
-		if int64(shown.Number) > ch.Number && !slices.Contains(nodes, shown.Node) {
+		if int64(shown.Number) >= from && !slices.Contains(nodes, shown.Node) {
 			nodes = append(nodes, shown.Node)
 		}
 	}

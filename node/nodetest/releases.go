@@ -136,7 +136,7 @@ func (w quorumWitness) Standing(_ context.Context, vault ident.CID, nonce [16]by
 // ReleaseOf certifies the release of segments for a request. All members confirm it from then on.
 func (c *Quorum) ReleaseOf(request ident.CID, segments ...ident.CID) ledger.Release {
 	c.B.T.Helper()
-	r := ledger.Release{Vault: c.B.Vault.ID(), Charter: c.B.Vault.ID(), Request: request, Segments: segments}
+	r := ledger.Release{Vault: c.B.Vault.ID(), Charter: c.B.Vault.Charter.CID(), Request: request, Segments: segments}
 	p, err := r.Encode()
 	must(c.B.T, err)
 	r, err = ledger.ParseRelease(p)

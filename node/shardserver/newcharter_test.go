@@ -41,7 +41,7 @@ func TestCharterThatIsNamed(t *testing.T) {
 		}
 		b.Clock.Advance(shardserver.LearnAgain)
 	}
-	if who.Asked != 2 { // for what follows, and for what follows that
+	if who.Asked != 3 { // for what follows, for what follows that, and for a rival
 		t.Errorf("members were asked %d times", who.Asked)
 	}
 	unsigned := shown

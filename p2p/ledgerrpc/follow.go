@@ -40,6 +40,8 @@ type Follower struct {
 
 	// Missed is given the entry of a successor that was proved and has not arrived; it may be nil.
 	Missed func(ledger.Entry)
+
+	except []ident.CID // entries that are not followed: see rival.go
 }
 
 // turns is how a node has done so far.
@@ -65,7 +67,7 @@ func (f Follower) Follow(ctx context.Context, chain ledger.Chain) (ledger.Chain,
 		t, late := past[o.node], false
 		if m, far := f.At(o.node).(*Member); far && o.chain.Len() == chain.Len() {
 			turn, cancel := context.WithTimeout(ctx, t.next())
-			o.chain = m.chainAfter(turn, chain)
+			o.chain = m.chainAfter(turn, chain, f.except)
 			late = turn.Err() != nil
 			cancel()
 		}
@@ -139,6 +141,9 @@ func (f Follower) best(ctx context.Context, chain ledger.Chain, past map[ident.P
 func (f Follower) ask(ctx context.Context, node ident.PublicKey, chain ledger.Chain) offer {
 	o, from := offer{node: node, chain: chain}, int64(chain.Len()+1)
 	take := func(l ledger.Link) error {
+		if slices.Contains(f.except, l.Entry.CID()) {
+			return errKnown
+		}
 		if l.Body != nil {
 			next, err := o.chain.Append(l)
 			if err == nil {
@@ -172,10 +177,13 @@ func (f Follower) ask(ctx context.Context, node ident.PublicKey, chain ledger.Ch
 
 // chainAfter returns a chain with the charters after it, as far as they arrive and verify. It stops after
 // about one largest body, so that Keep can refuse a chain before it fills the memory.
-func (m *Member) chainAfter(ctx context.Context, chain ledger.Chain) ledger.Chain {
+func (m *Member) chainAfter(ctx context.Context, chain ledger.Chain, except []ident.CID) ledger.Chain {
 	for size := 0; ; {
 		known := chain.Len()
 		err := m.eachSuccession(ctx, successionsRequest{Op: Successions, Vault: chain.ID(), From: int64(known + 1)}, func(l ledger.Link) error {
+			if slices.Contains(except, l.Entry.CID()) {
+				return errKnown
+			}
 			next, err := chain.Append(l)
 			if err == nil {
 				chain, size = next, size+len(l.Body)+len(l.Cert)

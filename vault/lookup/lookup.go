@@ -93,7 +93,8 @@ func (f Finder) Chain(ctx context.Context, vault ident.CID, nodes []p2p.Node) (l
 	return chain, err
 }
 
-// Newest is Chain, and also reports whether a further charter was proved and has not arrived.
+// Newest is Chain, and also reports whether a further charter was proved and has not arrived, or
+// the newest has a rival.
 func (f Finder) Newest(ctx context.Context, vault ident.CID, nodes []p2p.Node) (_ ledger.Chain, outdated bool, _ error) {
 	found := f.ask(ctx, nodes, firstOf(vault), func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
 		return m.Charters(ctx, vault)
@@ -108,8 +109,11 @@ func (f Finder) Newest(ctx context.Context, vault ident.CID, nodes []p2p.Node) (
 	}
 	follower := Follower(f.Client, Keys(nodes), poll.AskLimit)
 	follower.Missed = func(ledger.Entry) { outdated = true }
-	chain, err = follower.Follow(ctx, chain)
-	return chain, outdated, err
+	if chain, err = follower.Follow(ctx, chain); err != nil || outdated {
+		return chain, outdated, err
+	}
+	chain, disputed := follower.Longest(ctx, chain)
+	return chain, outdated || disputed, nil
 }
 
 // AskNodes asks all nodes at once. Beside is as in poll.Wait.

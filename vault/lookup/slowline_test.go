@@ -38,7 +38,7 @@ func (t teller) Successions(_ context.Context, _ ident.CID, from int64) ([][]byt
 	if t.stale {
 		return t.links, nil
 	}
-	return t.links[from-2:], nil
+	return t.links[min(int(from)-2, len(t.links)):], nil
 }
 
 // slowLine carries so many bytes in a second for all streams together, and fewer for those of one node.

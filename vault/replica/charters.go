@@ -131,7 +131,29 @@ func (rep *Replica) followAnybody(ctx context.Context) error {
 		rep.hunted = time.Time{}
 		return nil
 	}
-	return rep.followNodes(ctx, lookup.Keys(nodes), huntLimit)
+	if err := rep.followNodes(ctx, lookup.Keys(nodes), huntLimit); err != nil || len(rep.History.Lanes) > 0 {
+		return err
+	}
+	return rep.followLongest(ctx, lookup.Keys(nodes))
+}
+
+// followLongest leaves a chain that ends in an abandoned successor. It is only for a machine without
+// entries: any other keeps to the chain that it has verified.
+func (rep *Replica) followLongest(ctx context.Context, nodes []ident.PublicKey) error {
+	if rep.CheckCharter() != nil {
+		return nil // what has a successor was not abandoned
+	}
+	f := lookup.Follower(rep.LedgerClient, nodes, huntLimit)
+	f.Missed = rep.miss
+	chain, disputed := f.Longest(ctx, rep.chain)
+	if disputed {
+		rep.Warn("former members have certified two charters with the number %d, and this machine may show an old state. On a machine that was in use before, run holdfast vault change --renew; then set this one up again", chain.Len())
+	}
+	if chain.Current().CID() == rep.chain.Current().CID() {
+		return nil
+	}
+	rep.chain, _ = rep.chain.WithoutLast() // so that its file is replaced
+	return rep.setChain(ctx, chain)
 }
 
 // setChain goes over to a longer chain: what stands in the history above the starts of

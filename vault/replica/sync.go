@@ -22,20 +22,20 @@ import (
 func (rep *Replica) AskHeads(ctx context.Context) ([]poll.Answer[ledger.Heads], poll.Standing, error) {
 	told := false
 	for {
-		known := rep.chain.Len()
+		known := rep.chain.Current().CID()
 		answers, err := rep.askHeadsOnce(ctx)
 		if err != nil {
 			return nil, poll.Standing{}, err
 		}
 		st := rep.StandingOf(answers)
 		err = rep.followMoved(ctx, answers, st)
-		if err == nil && rep.chain.Len() == known && (st.Freshness != ledger.FreshProven || rep.asksOthers()) {
+		if err == nil && rep.chain.Current().CID() == known && (st.Freshness != ledger.FreshProven || rep.asksOthers()) {
 			err = rep.followAnybody(ctx)
 		}
 		switch {
 		case err != nil:
 			return nil, poll.Standing{}, err
-		case rep.chain.Len() > known: // its members are asked
+		case rep.chain.Current().CID() != known: // its members are asked
 		case !told && rep.isAhead(answers, st):
 			told = true
 			rep.tellAgain(ctx)
