@@ -194,6 +194,11 @@ func (v *vault) takeBackAbove(x index, start ledger.LaneStart) error {
 		if err != nil {
 			return err
 		}
+		rec, err := x.chained(head.Bytes())
+		if err != nil {
+			return err
+		}
+		x.voidFile(head, rec) // or false entries would fill the disk, and Rebuild could prefer them
 		if err := errors.Join(x.rollBack(u), x.erase(u.entry), x.lower(start.Lane, height-1)); err != nil {
 			return err
 		}
@@ -212,8 +217,7 @@ func (x index) lower(lane ident.PublicKey, height int64) error {
 	return x.putHead(lane, height, id)
 }
 
-// erase forgets an entry that can never be certified any more. Its file stays where it
-// is, and counts for nothing.
+// erase forgets an entry that can never be certified any more. For its file, see voidFile.
 func (x index) erase(e ledger.Entry) error {
 	id := e.CID().Bytes()
 	for _, name := range []string{entriesBucket, heldBucket, refsBucket, unsettledBucket, tablesBucket} {

@@ -29,11 +29,10 @@ func (s *Store) FollowPast(vault ident.CID, lane ident.PublicKey, final []ident.
 			return err
 		}
 		for ; height > 0; height-- {
-			id, rec, err := x.atHeight(lane, height)
+			id, err := x.at(lane, height)
 			if err != nil || id == final[height-1] {
 				return err
 			}
-			x.voidFile(id, rec) // or they would fill the disk, and Rebuild could prefer them
 			if err := v.takeBackAbove(x, ledger.LaneStart{Lane: lane, Height: height, Entry: final[height-1]}); err != nil {
 				return err
 			}

@@ -2,6 +2,7 @@ package catchup
 
 import (
 	"fmt"
+	"path/filepath"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -114,5 +115,39 @@ func TestFalsePastUsesUpNoHolders(t *testing.T) {
 	}
 	if got, want := holders(c.Away, step.Segments()[0]), holders(c.There, step.Segments()[0]); fmt.Sprint(got) != fmt.Sprint(want) {
 		t.Errorf("holders %v; want %v", got, want)
+	}
+}
+
+// A former quorum certifies an entry that the owner has abandoned, for a member that knows no successor.
+func TestAbandonedEntryHidesNoCharter(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	must(t, c.puller.runOnce(t.Context()))
+	c.peer = c.There.Ledgers
+	v, former := c.Away.Vault, *c.Owner
+	c.offer(&former, former.Enrol(v.Grant(ledgertest.Key("abandoned"), ledger.Read)))
+	c.Adopt(c.There, c.Owner, c.Owner.Revoke(ledgertest.Key("stolen").Public()))
+	c.succeed()
+	if _, err := c.Away.Ledgers.Heads(t.Context(), v.ID(), [16]byte{}); err != nil {
+		t.Error(err)
+	}
+}
+
+// False entries that a successor makes void give their space back.
+func TestFalsePastLeavesNoFiles(t *testing.T) {
+	t.Parallel()
+	c := newCouple(t)
+	invented := c.Away.Vault.Lane(ledgertest.Key("invented"))
+	step := invented.Snapshot("false", 1)
+	files := func() []string {
+		names, err := filepath.Glob(filepath.Join(c.Away.Dir(), "*", "*", "entry", step.Entry.CID().Hex()+"*"))
+		must(t, err)
+		return names
+	}
+	if c.Adopt(c.Away, invented, step); len(files()) == 0 {
+		t.Fatal("the entry has no file")
+	}
+	if c.succeed(); len(files()) > 0 {
+		t.Errorf("%v are left", files())
 	}
 }

@@ -9,10 +9,32 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/volume"
+	"holdfast/p2p/ledgerrpc"
 )
 
 // pastPage is how many links are looked at together.
 const pastPage = 128
+
+// ownerLane is lane for the owner's. A false entry there hides the successors above it, and with them
+// the start that would prove it false, so these are asked for by themselves.
+//
+// SPEC: A member whose owner's lane conflicts asks for `successions`.
+func (t *vaultPull) ownerLane(ctx context.Context, charter ledger.Charter, m ledger.Member) error {
+	refusal := t.lane(ctx, m, charter.Owner)
+	teller, tells := t.At(m.Node).(ledgerrpc.Teller)
+	if !tells || !errors.Is(refusal, ledger.ErrFork) && !errors.Is(refusal, ledger.ErrStale) {
+		return refusal
+	}
+	links, err := teller.Successions(ctx, t.vault, charter.Number+1)
+	if err != nil || len(links) == 0 {
+		return errors.Join(refusal, err)
+	}
+	l, err := ledger.ParseLink(links[0])
+	if err != nil {
+		return err
+	}
+	return t.Own.Adopt(ctx, t.vault, links[0], l.Body) // the charter is taken even where its entry is refused
+}
 
 // mendedLane is lane. If false entries keep the lane below its start here, it drops them and goes on.
 func (t *vaultPull) mendedLane(ctx context.Context, m ledger.Member, lane ident.PublicKey) error {

@@ -199,7 +199,7 @@ func (u *Puller) pullVault(ctx context.Context, vault ident.CID, silent map[iden
 	defer cancel()
 	// The owner's lane first: charters come with it, and with them other members.
 	for {
-		t.fromAll(ctx, charter, func(ctx context.Context, m ledger.Member) error { return t.lane(ctx, m, charter.Owner) })
+		t.fromAll(ctx, charter, func(ctx context.Context, m ledger.Member) error { return t.ownerLane(ctx, charter, m) })
 		next, err := u.charter(ctx, vault)
 		if err != nil || next.CID() == charter.CID() || t.left <= 0 {
 			charter = next

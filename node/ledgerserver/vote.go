@@ -98,11 +98,12 @@ func (l *Server) Adopt(ctx context.Context, vault ident.CID, link, body []byte) 
 			return err
 		}
 		before, _ := p.Member.Charter(vault)
-		if err := p.Member.AdoptFrom(vault, ledgerrpc.Asker(ctx), parsed); err != nil {
-			return err
-		}
+		refusal := p.Member.AdoptFrom(vault, ledgerrpc.Asker(ctx), parsed)
 		if now, err := p.Member.Charter(vault); err == nil && now.CID() != before.CID() {
-			l.OnBehind() // those whom it has left out are asked soon
+			l.OnBehind() // those whom it has left out are asked soon, and false entries are found
+		}
+		if refusal != nil {
+			return refusal
 		}
 		l.mark(p, vault, parsed.Entry.CID())
 		return nil

@@ -196,7 +196,7 @@ func (chg *Changer) admitMembers(ctx context.Context, next ledger.Charter) error
 		if _, was = chg.Chain().First().MemberByNode(m.Node); was && !chg.forgotten(ctx, m) {
 			return was, nil
 		}
-		return was, chg.admit(ctx, m)
+		return was, chg.unlessMendable(next, chg.admit(ctx, m))
 	}) {
 		_, member := chg.Charter().MemberByNode(a.Member.Node)
 		switch {
@@ -231,12 +231,23 @@ func (chg *Changer) admit(ctx context.Context, m ledger.Member) error {
 			lanes = append(lanes, lane)
 		}
 	}
+	var falsePast error
 	for _, lane := range lanes {
-		if err := chg.handLane(ctx, m, lane); err != nil && !chg.hasRival(lane, err) {
+		err := chg.handLane(ctx, m, lane)
+		if lane == chg.Charter().Owner && conflicts(err) {
+			if err = chg.handSuccessions(ctx, m); err == nil {
+				err = chg.handLane(ctx, m, lane)
+			}
+		}
+		switch {
+		case err == nil || chg.hasRival(lane, err):
+		case conflicts(err) && poll.HeadOf(err) < chg.Chain().Start(chg.Charter().CID(), lane).Height:
+			falsePast = fmt.Errorf("%w: %w", errFalsePast, err)
+		default:
 			return err
 		}
 	}
-	return nil
+	return falsePast
 }
 
 // hasRival reports whether a node refused only the head of a device's lane. A stolen device can give it a

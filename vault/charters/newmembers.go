@@ -50,7 +50,7 @@ func (chg *Changer) prepareNewMembers(ctx context.Context, next ledger.Charter) 
 		if err != nil {
 			return fmt.Errorf("ask %s for a vote key: %w", m.Name, err)
 		}
-		if err := chg.admit(ctx, m); err != nil {
+		if err := chg.unlessMendable(next, chg.admit(ctx, m)); err != nil {
 			return fmt.Errorf("%s: %w", m.Name, err)
 		}
 		return nil
