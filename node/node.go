@@ -152,7 +152,6 @@ func (n *Node) open(ctx context.Context) (err error) {
 		n.auditing.Observe(ctx, n.host.Known()) // also who announced an absence and was gone before this look
 		return nodes, err
 	})
-	n.neighbours.Source = func(node ident.PublicKey) string { return n.host.Source(node) }
 	if n.clock, err = clock.NewWatch(n.dir, n.now, n.neighbours.Seen); err != nil {
 		return err
 	}

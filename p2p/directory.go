@@ -21,7 +21,7 @@ type Node struct {
 	Until       time.Time     // end of an announced absence, at most MaxAway ahead; else zero
 	Seen        time.Time     // when it last answered; zero for what the DHT's record says
 	Skew        time.Duration // its clock less ours, when it last answered
-	Source      string        // the subnet of its last hello; set only by Known
+	Source      string        // the subnet of its last hello
 }
 
 // maxNodes bounds the directory: see evict.

@@ -87,3 +87,26 @@ func TestInventedOperatorsFillNoSample(t *testing.T) {
 		t.Errorf("the sample has %d of the 2 other nodes: %v", len(sample), err)
 	}
 }
+
+// Who hangs up after its hello stays in its subnet: it would else have the say of two.
+func TestHangingUpMakesNoSubnet(t *testing.T) {
+	t.Parallel()
+	h, other := build(t), start(t)
+	p := other.host.ID()
+	h.nodes.learn(other.ID(), other.claims())
+	if err := h.dial(t.Context(), p); err != nil {
+		t.Fatal(err)
+	}
+	n, conn, err := h.sayHello(t.Context(), p, other.ID())
+	if err != nil {
+		t.Fatal(err)
+	}
+	other.Close()
+	until(t, "the end of the connection", func() bool { return h.Source(other.ID()) == unknownSource })
+	sampled := h.admit(p, n, conn)
+	for _, n := range append(h.Known(), sampled) {
+		if n.Source != "127.0.0.0/24" {
+			t.Errorf("it counts toward %q", n.Source)
+		}
+	}
+}

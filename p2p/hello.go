@@ -70,7 +70,7 @@ func (h *Host) sayHello(ctx context.Context, p peer.ID, key ident.PublicKey) (No
 		return Node{}, "", err
 	}
 	s.Close()
-	n, err := h.readAnswer(key, answer)
+	n, err := h.readAnswer(key, sourceOfConn(s.Conn()), answer)
 	return n, s.Conn().ID(), err
 }
 
@@ -121,8 +121,8 @@ func (h *Host) request(to peer.ID) helloRequest {
 	return r
 }
 
-// readAnswer judges an answer that came over the channel of key.
-func (h *Host) readAnswer(key ident.PublicKey, a helloAnswer) (Node, error) {
+// readAnswer judges an answer that came over the channel of key, from a subnet.
+func (h *Host) readAnswer(key ident.PublicKey, source string, a helloAnswer) (Node, error) {
 	cert, err := h.judge(a.Cert, key)
 	if err != nil {
 		return Node{}, err
@@ -133,11 +133,11 @@ func (h *Host) readAnswer(key ident.PublicKey, a helloAnswer) (Node, error) {
 	if a.Refused != "" {
 		return Node{}, fmt.Errorf("%w: %.200q", ErrRefused, a.Refused)
 	}
-	if h.isNode() && h.own.see(cert.Operator, a.Observed) {
+	if h.isNode() && h.own.see(cert.Operator, source, a.Observed) {
 		h.publisher.trigger()
 	}
 	h.meetBeside(a.Beside)
-	n := Node{Certificate: cert, Signed: a.Cert, Space: max(a.Space, 0)}
+	n := Node{Certificate: cert, Signed: a.Cert, Space: max(a.Space, 0), Source: source}
 	n.State, n.Until = readState(a.State, a.Until, h.Now())
 	return h.seen(key, n, a.Addrs, a.Clock), nil
 }
@@ -197,7 +197,7 @@ func (h *Host) receive(s *stream, r helloRequest) error {
 	if err != nil {
 		return err
 	}
-	n := Node{Certificate: cert, Signed: r.Cert, Space: max(r.Space, 0)}
+	n := Node{Certificate: cert, Signed: r.Cert, Space: max(r.Space, 0), Source: sourceOfConn(s.Conn())}
 	n.State, n.Until = readState(r.State, r.Until, h.Now())
 	h.admit(s.Conn().RemotePeer(), h.seen(s.remote, n, r.Addrs, r.Clock), s.Conn().ID())
 	return nil

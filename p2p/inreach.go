@@ -2,7 +2,6 @@ package p2p
 
 import (
 	"context"
-	"math/rand/v2"
 	"sync"
 	"time"
 
@@ -49,8 +48,7 @@ func (h *Host) Silent() time.Duration { return h.traffic.silent() }
 func (h *Host) anyAnswers(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, h.timing.reach+h.timing.hello)
 	defer cancel()
-	whom := h.everybody()
-	rand.Shuffle(len(whom), func(i, j int) { whom[i], whom[j] = whom[j], whom[i] })
+	whom := h.drawn()
 	whom = whom[:min(len(whom), askedForLife)]
 	before := h.Received()
 	if h.traffic.silent() > h.timing.stale {

@@ -26,9 +26,7 @@ func (h *Host) Nodes(ctx context.Context) ([]Node, error) { return h.Some(ctx, m
 // Some is Nodes for a network that may be large. It greets the nodes that come first, and at
 // most so many others, chosen at random from each subnet in turn.
 func (h *Host) Some(ctx context.Context, most int, first ...ident.PublicKey) ([]Node, error) {
-	seeds := h.everybody()
-	rand.Shuffle(len(seeds), func(i, j int) { seeds[i], seeds[j] = seeds[j], seeds[i] })
-	seeds = InTurns(seeds, func(p peer.ID) string { return h.dials.known(p).source })
+	seeds := h.drawn()
 	var begin []peer.ID
 	for _, key := range first {
 		if p, err := peerOf(key); err == nil {
@@ -47,6 +45,13 @@ func (h *Host) Some(ctx context.Context, most int, first ...ident.PublicKey) ([]
 		return nodes, fmt.Errorf("find nodes: %w", err)
 	}
 	return nodes, nil
+}
+
+// drawn returns everybody, at random from each subnet in turn.
+func (h *Host) drawn() []peer.ID {
+	all := h.everybody()
+	rand.Shuffle(len(all), func(i, j int) { all[i], all[j] = all[j], all[i] })
+	return InTurns(all, func(p peer.ID) string { return h.dials.known(p).source })
 }
 
 // InTurns returns a list with the first item of each subnet first, then the second of each, and so on.

@@ -35,12 +35,16 @@ type ownAddrs struct {
 
 // observation is the address at which another node sees this host.
 type observation struct {
-	ip netip.Addr
-	at time.Time
+	ip     netip.Addr
+	at     time.Time
+	source string // the subnet of that node
 }
 
 // observedFor is how long what one operator has seen counts beside what others see later.
 const observedFor = 15 * time.Minute
+
+// maxTied bounds the observed addresses of one family that are told.
+const maxTied = 3
 
 func newOwnAddrs(announce []ma.Multiaddr, dials *dialGuard) *ownAddrs {
 	return &ownAddrs{
@@ -74,13 +78,12 @@ func (o *ownAddrs) outside(listening []ma.Multiaddr) (out []ma.Multiaddr) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	out = slices.Clone(o.mapped)
-	for _, ipv4 := range []bool{true, false} {
-		ip := o.agreed(ipv4)
-		if !ip.IsValid() || slices.Contains(o.interfaces(), ip) || slices.ContainsFunc(out, func(a ma.Multiaddr) bool { return isAt(a, ip) }) {
+	for _, ip := range slices.Concat(o.agreed(true), o.agreed(false)) {
+		if slices.Contains(o.interfaces(), ip) || slices.ContainsFunc(out, func(a ma.Multiaddr) bool { return isAt(a, ip) }) {
 			continue
 		}
 		for _, l := range listening {
-			if at, isIP := endpoint(l); isIP && at.Addr().Is4() == ipv4 {
+			if at, isIP := endpoint(l); isIP && at.Addr().Is4() == ip.Is4() {
 				if a, err := multiaddrOf(netip.AddrPortFrom(ip, at.Port())); err == nil && !ma.Contains(out, a) {
 					out = append(out, a)
 				}
@@ -90,33 +93,55 @@ func (o *ownAddrs) outside(listening []ma.Multiaddr) (out []ma.Multiaddr) {
 	return out
 }
 
-// agreed returns the address at which most operators see this host; none if only one of several
-// says so. The lock is held.
-func (o *ownAddrs) agreed(ipv4 bool) (best netip.Addr) {
+// agreed returns the addresses at which most subnets see this host; none that only one of several
+// operators names. A subnet says what most of its operators say, since these can be invented. In a tie
+// all are told, so that the true one is among them. The lock is held.
+func (o *ownAddrs) agreed(ipv4 bool) (best []netip.Addr) {
 	var newest time.Time
 	for _, seen := range o.observed {
 		if at := seen[ipv4].at; at.After(newest) {
 			newest = at
 		}
 	}
-	votes, all := make(map[netip.Addr]int), 0
+	within, operators, all := map[string]map[netip.Addr]int{}, map[netip.Addr]int{}, 0
 	for _, seen := range o.observed {
 		if s := seen[ipv4]; s.ip.IsValid() && newest.Sub(s.at) < observedFor {
-			votes[s.ip]++
+			if within[s.source] == nil {
+				within[s.source] = map[netip.Addr]int{}
+			}
+			within[s.source][s.ip]++
+			operators[s.ip]++
 			all++
 		}
 	}
-	for ip, n := range votes {
-		if n >= min(all, 2) && (n > votes[best] || n == votes[best] && ip.Less(best)) {
-			best = ip
+	subnets := map[netip.Addr]int{}
+	for _, votes := range within {
+		if ip := leading(votes)[0]; operators[ip] >= min(all, 2) {
+			subnets[ip]++
 		}
 	}
-	return best
+	best = leading(subnets)
+	return best[:min(len(best), maxTied)]
 }
 
-// see notes where a node of an operator sees this host, and reports whether that operator said
-// something else before.
-func (o *ownAddrs) see(operator ident.PublicKey, observed string) (isNew bool) {
+// leading returns the addresses with the most votes, sorted.
+func leading(votes map[netip.Addr]int) (out []netip.Addr) {
+	most := 0
+	for ip, n := range votes {
+		if n > most {
+			most, out = n, nil
+		}
+		if n == most {
+			out = append(out, ip)
+		}
+	}
+	slices.SortFunc(out, netip.Addr.Compare)
+	return out
+}
+
+// see notes where a node of an operator in a subnet sees this host, and reports whether that operator
+// said something else before.
+func (o *ownAddrs) see(operator ident.PublicKey, source, observed string) (isNew bool) {
 	a, err := ma.NewMultiaddr(observed)
 	if err != nil {
 		return false
@@ -133,7 +158,7 @@ func (o *ownAddrs) see(operator ident.PublicKey, observed string) (isNew bool) {
 	}
 	ip := at.Addr().WithZone("")
 	isNew = o.observed[operator][ip.Is4()].ip != ip
-	o.observed[operator][ip.Is4()] = observation{ip, o.now()}
+	o.observed[operator][ip.Is4()] = observation{ip, o.now(), source}
 	return isNew
 }
 

@@ -76,7 +76,7 @@ func TestOutsideAddressOfSeveralOperators(t *testing.T) {
 	listening := []ma.Multiaddr{at(t, "192.168.1.2", 4710)}
 	see := func(o *ownAddrs, ips ...string) {
 		for _, ip := range ips {
-			o.see(newKey(t).Public(), at(t, ip, 50000).String())
+			o.see(newKey(t).Public(), "", at(t, ip, 50000).String())
 		}
 	}
 	for name, c := range map[string]struct {
@@ -111,6 +111,25 @@ func TestOutsideAddressOfSeveralOperators(t *testing.T) {
 	o.lead([]ma.Multiaddr{at(t, "203.0.113.77", 40001)})
 	if got := formatAddrs(o.forAll(listening)); len(got) != 1 || got[0] != "/ip4/203.0.113.77/tcp/40001" {
 		t.Errorf("with a router that passes another port on: %v", got)
+	}
+}
+
+// Operators that are invented in one subnet take no node's outside address away, not even in a tie.
+func TestOneSubnetDecidesNoOutsideAddress(t *testing.T) {
+	listening := []ma.Multiaddr{at(t, "192.168.1.2", 4710)}
+	for want, honest := range map[int][]string{1: {"one", "other"}, 2: {"one", "one"}} {
+		now := time.Now()
+		o := ownAt(&now, "192.168.1.2")
+		o.meet(t, "198.51.100.1")
+		for _, source := range honest {
+			o.see(newKey(t).Public(), source, at(t, "203.0.113.5", 50000).String())
+		}
+		for i := range 50 {
+			o.see(newKey(t).Public(), "invented", at(t, fmt.Sprint("198.51.100.", 1+i%10), 50000).String())
+		}
+		if got := formatAddrs(o.forAll(listening)); len(got) != want || !slices.Contains(got, "/ip4/203.0.113.5/tcp/4710") {
+			t.Errorf("with honest operators in %v: %v", honest, got)
+		}
 	}
 }
 

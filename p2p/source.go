@@ -2,8 +2,10 @@ package p2p
 
 import (
 	"net/netip"
+	"strings"
 
 	"github.com/libp2p/go-libp2p/core/network"
+	ma "github.com/multiformats/go-multiaddr"
 	manet "github.com/multiformats/go-multiaddr/net"
 
 	"holdfast/internal/ident"
@@ -30,6 +32,17 @@ func (h *Host) Source(peer ident.PublicKey) string {
 }
 
 const unknownSource = "unknown"
+
+// SourceAt names the network of an address, as Host.Source does. All names are in one.
+func SourceAt(addr string) string {
+	bare, _, _ := strings.Cut(addr, "/p2p/")
+	a, err := ma.NewMultiaddr(bare)
+	if err != nil {
+		return unknownSource
+	}
+	at, _ := endpoint(a)
+	return sourceOf(at.Addr())
+}
 
 func sourceOfConn(c network.ConnMultiaddrs) string {
 	from, _ := endpoint(c.RemoteMultiaddr())

@@ -11,6 +11,7 @@ import (
 
 	"holdfast/internal/atomicfile"
 	"holdfast/node/settings"
+	"holdfast/p2p"
 )
 
 const (
@@ -46,7 +47,7 @@ func ReadContacts(dir string) (*Contacts, error) {
 }
 
 // Note writes down what is new, at once while there is room: the node may be killed any moment.
-// Of a large network others are reached each time.
+// Of a large network others are reached each time. Subnets share the places.
 func (c *Contacts) Note(reached []string, now time.Time) error {
 	if len(c.All) == contactsMost && now.Sub(c.written).Abs() < contactsFull {
 		return nil
@@ -56,7 +57,9 @@ func (c *Contacts) Note(reached []string, now time.Time) error {
 		return nil
 	}
 	all := append(fresh, c.All...)
-	all = all[:min(len(all), contactsMost)]
+	if len(all) > contactsMost {
+		all = p2p.InTurns(all, p2p.SourceAt)[:contactsMost]
+	}
 	if err := atomicfile.WriteOwned(c.path, []byte(strings.Join(all, "\n")+"\n"), 0o600); err != nil {
 		return fmt.Errorf("remember nodes: %w", err)
 	}

@@ -54,3 +54,28 @@ func TestContacts(t *testing.T) {
 		t.Errorf("of a file that is too long %d are read: %v", len(c.All), err)
 	}
 }
+
+// Operators that are invented in one subnet, with names or without, leave room for the others.
+func TestOneSubnetPushesOutNoContacts(t *testing.T) {
+	t.Parallel()
+	honest := []string{"/ip4/192.0.2.1/tcp/4710/p2p/a", "/ip4/192.0.2.2/tcp/4710/p2p/b", "/ip6/2001:db8::1/tcp/4710/p2p/c"}
+	c, err := ReadContacts(t.TempDir())
+	if err != nil {
+		t.Fatal(err)
+	}
+	reached, now := honest, time.Now()
+	for round := range 3 {
+		if err := c.Note(reached, now.Add(time.Duration(round)*contactsFull)); err != nil {
+			t.Fatal(err)
+		}
+		reached = nil
+		for i := range contactsMost {
+			reached = append(reached, fmt.Sprintf("/dns4/n%d.example/tcp/%d/p2p/x", i, round+1), fmt.Sprintf("/ip4/203.0.113.%d/tcp/%d/p2p/x", i, round+1))
+		}
+	}
+	for _, a := range honest {
+		if !slices.Contains(c.All, a) {
+			t.Errorf("%s is forgotten", a)
+		}
+	}
+}

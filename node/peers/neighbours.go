@@ -14,9 +14,8 @@ import (
 // Neighbours is what the node last saw of the others: how many are up, and how far
 // their clocks are from its own.
 type Neighbours struct {
-	nodes  func(ctx context.Context) ([]p2p.Node, error)
-	Source func(node ident.PublicKey) string // the network that a node is connected from; nil: all are in one
-	wake   chan struct{}                     // somebody wants to know
+	nodes func(ctx context.Context) ([]p2p.Node, error)
+	wake  chan struct{} // somebody wants to know
 
 	mu       sync.Mutex
 	count    int
@@ -101,7 +100,7 @@ func (n *Neighbours) look(ctx context.Context, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	nodes, err := n.nodes(ctx)
-	skew, networks := n.agreedSkew(nodes)
+	skew, networks := agreedSkew(nodes)
 	n.mu.Lock()
 	defer n.mu.Unlock()
 	// Networks count first: one alone could answer with many nodes once, and let all later looks run out of time.
@@ -117,12 +116,12 @@ func (n *Neighbours) look(ctx context.Context, limit time.Duration) bool {
 //
 // SPEC: a clock is off if most operators say so, and most networks: whoever makes up operators on one
 // machine would else stop audits, repair and deletions at every node
-func (n *Neighbours) agreedSkew(nodes []p2p.Node) (skew time.Duration, networks int) {
+func agreedSkew(nodes []p2p.Node) (skew time.Duration, networks int) {
 	operators := medianSkew(nodes)
-	if n.Source == nil || len(nodes) == 0 {
+	if len(nodes) == 0 {
 		return operators, 0
 	}
-	of := mediansBy(nodes, func(one p2p.Node) string { return n.Source(one.Certificate.Node) })
+	of := mediansBy(nodes, func(one p2p.Node) string { return one.Source })
 	slices.Sort(of)
 	// More than half of the networks are at least so far ahead, or behind.
 	ahead, behind := max(of[(len(of)-1)/2], 0), min(of[len(of)/2], 0)

@@ -170,15 +170,12 @@ func TestOneNetworkDoesNotDecideWhatTimeItIs(t *testing.T) {
 			if n.Certificate.Node, n.Certificate.Operator = (ident.PublicKey{i}), (ident.PublicKey{i}); i >= honest {
 				n.Skew = c.false
 			}
+			if c.apart && i < honest {
+				n.Source = n.Certificate.Node.String()
+			}
 			nodes = append(nodes, n)
 		}
 		n := NewNeighbours(func(context.Context) ([]p2p.Node, error) { return nodes, nil })
-		n.Source = func(node ident.PublicKey) string {
-			if c.apart && node[0] < honest {
-				return node.String()
-			}
-			return "one"
-		}
 		n.look(t.Context(), time.Minute)
 		if _, skew := n.Seen(); skew != c.want {
 			t.Errorf("%s: %v", name, skew)
@@ -195,10 +192,9 @@ func TestOneNetworkKeepsNoClockInDoubt(t *testing.T) {
 		key := ident.PublicKey{byte(i)}
 		nodes[i].Certificate.Node, nodes[i].Certificate.Operator, nodes[i].Skew = key, key, -time.Hour
 	}
-	nodes[made].Skew = 0
+	nodes[made].Skew, nodes[made].Source = 0, "other"
 	var found []p2p.Node
 	n := NewNeighbours(func(context.Context) ([]p2p.Node, error) { return found, context.DeadlineExceeded })
-	n.Source = func(node ident.PublicKey) string { return map[bool]string{true: "one", false: "other"}[node[0] < made] }
 	for i, answered := range [][]p2p.Node{nodes[:made], nodes[made/2:], nodes[:made]} {
 		found = answered
 		n.look(t.Context(), time.Minute)
