@@ -77,3 +77,30 @@ func TestAbandonedSuccessorErasesNothing(t *testing.T) {
 		}
 	}
 }
+
+// A former quorum certifies a change of charter in a lane of its own. That proves no rival.
+func TestInventedRivalBlocksNoRelease(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	g, k := certifiedShard(b, 1)
+	invented := b.Vault.Final(b.Vault.Lane(ledgertest.Key("invented")).Succession(ledger.CharterBody{Charter: b.Vault.Next(nil)}))
+	invented.Body = nil
+	forged, err := invented.Encode()
+	must(t, err)
+	honest, err := b.Vault.Succeed(b.Vault.OwnerLane(), b.Vault.Next(nil), false).Encode()
+	must(t, err)
+	who := twoChains{Quorum: b.Quorum(), today: b.Vault.Charter.Members[1].Node, forged: [][]byte{honest}, honest: [][]byte{forged}}
+	release(who.Quorum, g.CID)
+	for _, voter := range who.Voters {
+		voter.Charter = b.Vault.Charter.CID()
+	}
+	f := follower(who.Quorum)
+	for range 3 {
+		f.Charters.Witnesses = who
+		look(who.Quorum, f)
+		b.Clock.Advance(2 * b.Vault.Charter.Terms().Trash)
+	}
+	if where(b, k) == "shelf" {
+		t.Error("the released shard stays")
+	}
+}

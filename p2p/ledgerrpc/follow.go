@@ -152,7 +152,8 @@ func (f Follower) ask(ctx context.Context, node ident.PublicKey, chain ledger.Ch
 			return err
 		}
 		e, _, err := l.Verify(chain.Current())
-		if err == nil && (o.proved || !e.Kind.Succeeds() || len(l.Acks) == 0) {
+		// A former quorum can certify anything in a lane of its own.
+		if err == nil && (o.proved || !e.Kind.Succeeds() || len(l.Acks) == 0 || e.Lane != chain.Current().Owner) {
 			err = rpc.ErrProtocol
 		}
 		if err == nil {

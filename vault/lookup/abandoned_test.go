@@ -35,3 +35,30 @@ func TestAbandonedSuccessorMisleadsNoVisitor(t *testing.T) {
 		})
 	}
 }
+
+// It also certifies a further change in a lane of its own, so that the abandoned successor seems to have one.
+func TestInventedSuccessorMisleadsNoVisitor(t *testing.T) {
+	v := ledgertest.NewVault("abandoned", 4)
+	encode := func(links ...ledger.Link) (all [][]byte) {
+		for _, l := range links {
+			p, err := l.Encode()
+			if err != nil {
+				t.Fatal(err)
+			}
+			all = append(all, p)
+		}
+		return all
+	}
+	former, owner := *v, v.OwnerLane()
+	abandoned := former.Succeed(former.OwnerLane(), former.Next(func(c *ledger.Charter) { c.Created-- }), false)
+	invented := former.Final(former.Lane(ledgertest.Key("invented")).Succession(ledger.CharterBody{Charter: former.Next(nil)}))
+	liar := teller{first: v.Signed, links: encode(abandoned, invented)}
+	honest := teller{first: v.Signed, after: time.Second, links: encode(v.Succeed(owner, v.Next(nil), false), v.Succeed(owner, v.Next(nil), false))}
+	synctest.Test(t, func(t *testing.T) {
+		f, nodes := finderOn(t, slowLine{rate: 1 << 20}, v, liar, honest)
+		chain, doubtful, err := f.Newest(t.Context(), v.ID(), nodes)
+		if err != nil || doubtful || chain.Current().CID() != v.Charter.CID() {
+			t.Errorf("charter %d, in doubt: %v, %v", chain.Len(), doubtful, err)
+		}
+	})
+}
