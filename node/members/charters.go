@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
+	"sync"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -61,14 +62,22 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 		Keep:   keep,
 		Missed: func(ledger.Entry) { missed = true },
 	}
+	hasRival := func(chain ledger.Chain) bool { return c.hasRival(ctx, f, chain, shown) }
+	known, rival := chain, false
 	if err == nil {
+		var beside sync.WaitGroup // or a silent member would be waited for twice
+		beside.Go(func() { rival = hasRival(known) })
 		chain, err = f.Follow(ctx, chain)
+		beside.Wait()
 	}
 	if missed {
 		err = c.noteMissed(context.WithoutCancel(ctx), chain)
 	}
-	if err == nil {
-		err = c.checkRival(ctx, f, chain, shown)
+	if err == nil && chain.Len() > known.Len() {
+		rival = hasRival(chain)
+	}
+	if err == nil && rival {
+		err = c.noteRival(ctx, chain)
 	}
 	if refused != nil {
 		c.Log.Warn("charter from a member not saved", "vault", vault.String(), "error", refused)
@@ -96,16 +105,19 @@ func (c *Charters) noteMissed(ctx context.Context, chain ledger.Chain) error {
 	return errors.Join(fmt.Errorf("charter %d is proved and has not arrived", next), err)
 }
 
-// checkRival treats a newest charter that has a rival like one whose successor has not arrived. To go over
+// hasRival asks the members of the newest charter, and of those that were shown in its place.
+func (c *Charters) hasRival(ctx context.Context, f ledgerrpc.Follower, chain ledger.Chain, shown []book.ShownMember) bool {
+	ch := chain.Current()
+	f.Nodes = func(ledger.Charter) []ident.PublicKey { return c.Shown.tellers(ch, ch.Number, shown) }
+	return f.HasRival(ctx, chain)
+}
+
+// noteRival treats a newest charter that has a rival like one whose successor has not arrived. To go over
 // to the rival would let a former quorum with the owner's key take holders away from the true chain.
 //
 // SPEC: A holder that finds one removes nothing until a further charter follows its own.
-func (c *Charters) checkRival(ctx context.Context, f ledgerrpc.Follower, chain ledger.Chain, shown []book.ShownMember) error {
+func (c *Charters) noteRival(ctx context.Context, chain ledger.Chain) error {
 	ch := chain.Current()
-	f.Nodes = func(ledger.Charter) []ident.PublicKey { return c.Shown.tellers(ch, ch.Number, shown) }
-	if !f.HasRival(ctx, chain) {
-		return nil
-	}
 	c.Log.Warn("former members have certified two successors of one charter; no shard of this vault is removed", "vault", chain.ID().String(), "number", ch.Number)
 	err := c.Volume.Use(context.WithoutCancel(ctx), func(p *volume.Stores) error { return p.Book.SetProvedCharters(chain.ID(), chain.Len()+1) })
 	return errors.Join(fmt.Errorf("charter %d has a rival", ch.Number), err)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"sync"
 	"time"
 
 	"holdfast/internal/ident"
@@ -18,6 +19,8 @@ type CharterWitnesses struct {
 	Node  ident.PublicKey
 	Links func(from int64) [][]byte
 	Asked int
+
+	mu sync.Mutex
 }
 
 // At implements members.Witnesses.
@@ -33,7 +36,9 @@ func (c charterWitness) Successions(_ context.Context, _ ident.CID, from int64) 
 	if c.node != c.CharterWitnesses.Node {
 		return nil, ErrNoAnswer
 	}
-	c.Asked++ // by one member alone
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	c.Asked++
 	return c.Links(from), nil
 }
 
