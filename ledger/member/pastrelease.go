@@ -125,12 +125,11 @@ func (v *vault) releasedAfter(x index, charter ident.CID) (map[ident.CID]bool, e
 	})
 }
 
-// checkSeated refuses releases until the charter in force names this node, and the node
-// holds all entries before it. Any peer can hand a future member an old charter and part
+// checkSeated refuses releases until the charter in force names this node and its vote key, and the node
+// holds all entries before it. Any peer can hand a future or wiped member an old charter and part
 // of its entries; a release of that charter would escape every check of this file.
 func (v *vault) checkSeated() error {
-	c := v.constitution()
-	if _, named := c.chain.Current().MemberByNode(v.store.cfg.Node); !named || !c.ready {
+	if c := v.constitution(); c.key.IsZero() || !c.ready {
 		return fmt.Errorf("vault %s: %w: this node accepts releases once it is a member and has caught up", v.id, ledger.ErrBehind)
 	}
 	return nil

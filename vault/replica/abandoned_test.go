@@ -2,6 +2,8 @@ package replica
 
 import (
 	"context"
+	"errors"
+	"os"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -49,5 +51,37 @@ func TestAbandonedSuccessorMisleadsNoNewMachine(t *testing.T) {
 	saved, err := readChain(s.History.Dir, r.vault.Signed)
 	if want := r.vault.Charter.CID(); err != nil || s.charter.CID() != want || saved.Current().CID() != want {
 		t.Errorf("it keeps to the abandoned successor: %v", err)
+	}
+}
+
+// A former quorum with the owner's key shows a later rival to a machine that has lost its entries.
+func TestLostCacheLeavesNoVerifiedChain(t *testing.T) {
+	r := newRenewed(t, 1)
+	rival := r.former.Succeed(r.former.OwnerLane(), r.former.Next(func(c *ledger.Charter) { c.Created++ }), false)
+	s := r.open()
+	defer r.close(s)
+	seen, err := ledger.VerifyEntry(r.change.Entry)
+	if err == nil {
+		err = errors.Join(os.MkdirAll(s.Home.VaultDir(s.Name()), 0o700), rememberFinal(s.Home, s.Name(), seen))
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	inside := pipenet.New()
+	var nodes []ident.PublicKey
+	for i, link := range []ledger.Link{r.change, rival} {
+		at := inside.Host(s.charter.Members[i].Node)
+		defer at.Close()
+		ledgerrpc.Serve(at, ledgerrpc.Config{
+			Reader: oneLane{links: []ledger.Link{link}}, Successor: oneSuccessor{link: link},
+			Admit: func(context.Context, ledgerrpc.Request) error { return nil },
+		})
+		nodes = append(nodes, at.Key())
+	}
+	s.LedgerClient.Close()
+	s.LedgerClient = ledgerrpc.NewClient(inside.Host(s.Device()), ledgerrpc.Limits{})
+	err = errors.Join(s.followNodes(t.Context(), nodes[:1], huntLimit), s.followLongest(t.Context(), nodes))
+	if err != nil || s.charter.CID() != r.vault.Charter.CID() {
+		t.Errorf("it has left the true chain: %v", err)
 	}
 }

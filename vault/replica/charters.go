@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/poll"
@@ -144,16 +145,38 @@ func (rep *Replica) followLongest(ctx context.Context, nodes []ident.PublicKey) 
 		return nil // what has a successor was not abandoned
 	}
 	f := lookup.Follower(rep.LedgerClient, nodes, huntLimit)
-	f.Missed = rep.miss
+	var missed ledger.Entry
+	f.Missed = func(e ledger.Entry) { missed = e }
 	chain, disputed := f.Longest(ctx, rep.chain)
+	stays := chain.Current().CID() == rep.chain.Current().CID()
+	if !stays && rep.sawInForce(ctx) {
+		chain, stays, disputed, missed = rep.chain, true, true, ledger.Entry{}
+	}
+	if missed.Charter.Defined() {
+		rep.miss(missed)
+	}
 	if disputed {
 		rep.Warn("former members have certified two charters with the number %d, and this machine may show an old state. On a machine that was in use before, run holdfast vault change --renew; then set this one up again", chain.Len())
 	}
-	if chain.Current().CID() == rep.chain.Current().CID() {
+	if stays {
 		return nil
 	}
 	rep.chain, _ = rep.chain.WithoutLast() // so that its file is replaced
 	return rep.setChain(ctx, chain)
+}
+
+// sawInForce reports whether this machine followed the newest charter before it lost its cache.
+//
+// SPEC: It keeps a charter under which its remembered head of the owner's lane stands.
+func (rep *Replica) sawInForce(ctx context.Context) bool {
+	start := rep.chain.Start(rep.charter.CID(), rep.charter.Owner)
+	for _, seen := range rep.rememberedHeads().Lanes {
+		if seen.Lane == start.Lane && seen.Height >= start.Height {
+			_, err := rep.encodedLink(ctx, history.Link{CID: seen.Entry, Entry: ledger.Entry{Lane: seen.Lane, Height: seen.Height}})
+			return err == nil
+		}
+	}
+	return false
 }
 
 // setChain goes over to a longer chain: what stands in the history above the starts of
