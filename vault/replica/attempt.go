@@ -44,7 +44,7 @@ type offering struct {
 	acks    []ident.Signed // that prove the entry below final; none unless they are asked for
 	floor   int64          // below which too few members sign anything, as they say
 
-	claimed map[ident.PublicKey]int64 // by operator, the first floor that it has named above the attempt
+	claimed map[ident.PublicKey]int64 // by operator, the floor that it has named: see passClaimed
 
 	renewed     bool              // this offering has opened its attempt
 	bound       bool              // the reports bind the lane to the entry
@@ -97,17 +97,22 @@ func (o *offering) tries() int { return maxAttempts + len(o.claimed) }
 
 // passClaimed notes the floors of a refusal, and raises the offering's to the lowest that a member has named
 // above the attempt. It reports whether there is one. A liar can pose as part of a quorum at low attempts
-// for ever, and so keep the writer below an honest member's floor. Each member has one claim, so that
-// floor is reached, and before any higher one of a liar.
+// for ever, and so keep the writer below an honest member's floor. Each member is believed once, so that
+// floor is reached, and before any higher one of a liar. It can rise again, since a liar can replay the
+// attempts of earlier runs. The present time is above all of those.
 //
-// SPEC: If an attempt that it has opened fails, it also passes the lowest floor above it, counting only each member's first.
+// SPEC: If an attempt that it has opened fails, it also passes the lowest floor above it. A member's second floor counts as the present time.
 func (o *offering) passClaimed(r poll.RefusedError) bool {
 	if o.claimed == nil {
 		o.claimed = map[ident.PublicKey]int64{}
 	}
 	for operator, floor := range r.Floors {
-		if o.claimed[operator] == 0 && floor > o.attempt && o.plausible(floor) {
+		switch before := o.claimed[operator]; {
+		case floor <= o.attempt || !o.plausible(floor):
+		case before == 0:
 			o.claimed[operator] = floor
+		case before <= o.attempt:
+			o.claimed[operator] = ledger.Millis(o.rep.reachedNow())
 		}
 	}
 	var lowest int64
@@ -229,9 +234,10 @@ func (o *offering) later() int64 {
 	return max(o.attempt, o.floor) + 1
 }
 
-// plausible reports whether a member's clock can have opened an attempt.
+// plausible reports whether an honest member's clock has opened an attempt. One that all refuse as early
+// must not be signed: a liar would keep it, and raise a member's floor with it during a later run.
 func (o *offering) plausible(attempt int64) bool {
-	return attempt <= ledger.Millis(o.rep.Options.Now().Add(ledger.ClockSkew))
+	return attempt <= ledger.Millis(o.rep.reachedNow())
 }
 
 // wait returns false if the context ends first.

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"slices"
 	"sync/atomic"
 	"time"
 
@@ -16,9 +17,10 @@ import (
 // clock is this machine's, set right by what the members say. It is safe for concurrent use.
 // Nil knows no members.
 type clock struct {
-	own    func() time.Time
-	passed func(since time.Time) time.Duration // since a look at own, also if that was set meanwhile
-	heard  atomic.Pointer[heard]               // nil: own is about right
+	own     func() time.Time
+	passed  func(since time.Time) time.Duration // since a look at own, also if that was set meanwhile
+	heard   atomic.Pointer[heard]               // nil: own is about right
+	reached atomic.Pointer[heard]               // a time that an honest member's clock has reached; nil: none is known
 }
 
 // heard is what members have said: how far own was behind theirs, see ledger.AgreedOffset.
@@ -53,6 +55,17 @@ func (rep *Replica) vouchedNow() time.Time {
 	return rep.Options.Now()
 }
 
+// reachedNow returns the latest time that more members' clocks have reached than may lie. If too few have
+// answered, it is vouchedNow.
+func (rep *Replica) reachedNow() time.Time {
+	if c := rep.clock; c != nil {
+		if h := c.reached.Load(); h != nil {
+			return h.at.Add(h.behind + c.passed(h.at))
+		}
+	}
+	return rep.vouchedNow()
+}
+
 func (c *clock) offset() time.Duration {
 	if c == nil || c.heard.Load() == nil {
 		return 0
@@ -82,6 +95,9 @@ func (c *clock) ahead(at time.Time, told int64) time.Duration {
 func (c *clock) hear(at time.Time, ahead []time.Duration, faults int) {
 	if c == nil || len(ahead) == 0 {
 		return
+	}
+	if len(ahead) > faults {
+		c.reached.Store(&heard{at: at, behind: slices.Sorted(slices.Values(ahead))[len(ahead)-1-faults]})
 	}
 	if behind := ledger.AgreedOffset(ahead); behind != 0 {
 		c.heard.Store(&heard{at, behind, ledger.VouchedOffset(ahead, faults)})
