@@ -166,12 +166,13 @@ func (rep *Replica) followLongest(ctx context.Context, nodes []ident.PublicKey) 
 }
 
 // sawInForce reports whether this machine followed the newest charter before it lost its cache.
+// The mere proof of that charter does not count: a former quorum can show one to any new machine.
 //
 // SPEC: It keeps a charter under which its remembered head of the owner's lane stands.
 func (rep *Replica) sawInForce(ctx context.Context) bool {
 	start := rep.chain.Start(rep.charter.CID(), rep.charter.Owner)
 	for _, seen := range rep.rememberedHeads().Lanes {
-		if seen.Lane == start.Lane && seen.Height >= start.Height {
+		if seen.Lane == start.Lane && (seen.Height > start.Height || seen.Height == start.Height && !seen.Missed) {
 			_, err := rep.encodedLink(ctx, history.Link{CID: seen.Entry, Entry: ledger.Entry{Lane: seen.Lane, Height: seen.Height}})
 			return err == nil
 		}

@@ -27,6 +27,7 @@ type rememberedLane struct {
 	Lane   ident.PublicKey `cbor:"lane"`
 	Height int64           `cbor:"height"`
 	Entry  ident.CID       `cbor:"entry"`
+	Missed bool            `cbor:"missed,omitempty"` // only its proof was seen
 }
 
 func readRemembered(path string) (remembered, error) {
@@ -83,7 +84,7 @@ func rememberFinal(h local.Home, name string, e ledger.Entry) error {
 		return err
 	}
 	r.Lanes = slices.DeleteFunc(r.Lanes, func(l rememberedLane) bool { return l.Lane == e.Lane })
-	r.Lanes = append(r.Lanes, rememberedLane{e.Lane, e.Height, e.CID()})
+	r.Lanes = append(r.Lanes, rememberedLane{Lane: e.Lane, Height: e.Height, Entry: e.CID(), Missed: true})
 	return writeRemembered(path, r)
 }
 
@@ -112,11 +113,14 @@ func rememberHeads(h local.Home, name string, heads map[ident.PublicKey]history.
 		case head.CID != r.Entry:
 			return nil, fmt.Errorf("lane %s at height %d: %w", r.Lane.Short(), r.Height, poll.ErrFork)
 		}
+		if r.Missed && head.CID == r.Entry {
+			r.Missed, changed = false, true
+		}
 		next.Lanes = append(next.Lanes, r)
 	}
 	for lane, head := range heads {
 		if !seen[lane] {
-			next.Lanes = append(next.Lanes, rememberedLane{lane, head.Entry.Height, head.CID})
+			next.Lanes = append(next.Lanes, rememberedLane{Lane: lane, Height: head.Entry.Height, Entry: head.CID})
 			changed = true
 		}
 	}
