@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"holdfast/internal/effort"
+	"holdfast/node"
 	"holdfast/testnet"
 )
 
@@ -100,8 +101,8 @@ func TestDamagedDatabases(t *testing.T) {
 	must(t, w.Tree.Change())
 	w.certified(t) // by three members: the fourth does not know for what it has voted
 	w.recovered(t)
-	for _, name := range w.Net.Names()[:3] {
-		w.wantAlerts(t, name)
+	for _, name := range w.Net.Names()[:3] { // they warn of the fourth once they have asked it
+		w.wantAlertsBesides(t, name, func(a node.Alert) bool { return a.Category == "votes" && a.Severity == node.Warning })
 	}
 	w.wantAlerts(t, "node-4", "votes")
 	for _, name := range w.Net.Names() {

@@ -93,6 +93,12 @@ func wantClock(t *testing.T, r Report, ahead time.Duration) {
 // wantAlerts waits until a node has alerts of these categories, and of no other.
 func (w *World) wantAlerts(t *testing.T, name string, want ...string) {
 	t.Helper()
+	w.wantAlertsBesides(t, name, func(node.Alert) bool { return false }, want...)
+}
+
+// wantAlertsBesides is wantAlerts without some that may or may not have come yet.
+func (w *World) wantAlertsBesides(t *testing.T, name string, optional func(node.Alert) bool, want ...string) {
+	t.Helper()
 	var got []node.Alert
 	defer func() {
 		if t.Failed() {
@@ -104,7 +110,9 @@ func (w *World) wantAlerts(t *testing.T, name string, want ...string) {
 		got = s.Alerts
 		var categories []string
 		for _, a := range got {
-			categories = append(categories, a.Category)
+			if !optional(a) {
+				categories = append(categories, a.Category)
+			}
 		}
 		return err == nil && slices.Equal(categories, want)
 	})
