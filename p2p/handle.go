@@ -49,6 +49,7 @@ func (h *Host) limited(g *gate, deadline time.Duration, f func(context.Context, 
 			return
 		}
 		defer h.work.end()
+		defer h.served.begin(key, sourceOfConn(s.Conn()))()
 		if s.SetDeadline(time.Now().Add(deadline)) != nil {
 			s.Reset()
 			return

@@ -31,6 +31,7 @@ type Host struct {
 	shelf     *shelf
 	bringers  bringers
 	lookedUp  lookUps
+	served    served
 	hellos    singleflight.Group
 	life      singleflight.Group // of the question whether any node answers
 	news      *signal            // the routing table has grown
