@@ -22,6 +22,9 @@ type Link struct {
 	// Time is the median of the members' clocks. It is zero until the entry's own
 	// certificate has been verified: see replica.Replica.ProveTime.
 	Time time.Time
+	// Late says that it came with a certificate above attempt 0, so a rival may have an earlier one.
+	// It is not cached.
+	Late bool
 }
 
 // History is this machine's verified view of the lanes: links in order, from height

@@ -28,7 +28,16 @@ type rememberedLane struct {
 	Height int64           `cbor:"height"`
 	Entry  ident.CID       `cbor:"entry"`
 	Missed bool            `cbor:"missed,omitempty"` // only its proof was seen
+	Late   bool            `cbor:"late,omitempty"`   // see history.Link
 }
+
+func rememberedAs(lane ident.PublicKey, head history.Link) rememberedLane {
+	return rememberedLane{Lane: lane, Height: head.Entry.Height, Entry: head.CID, Late: head.Late}
+}
+
+// mayYield reports whether any certified entry may take r's place without a fork. A late one may have lost to
+// an entry that is shown with its certificate of attempt 0, and a rescue can leave out one that was only proved.
+func (r rememberedLane) mayYield() bool { return r.Late || r.Missed }
 
 func readRemembered(path string) (remembered, error) {
 	r := remembered{V: 1}
@@ -107,20 +116,19 @@ func rememberHeads(h local.Home, name string, heads map[ident.PublicKey]history.
 		case !ok || head.Entry.Height < r.Height:
 			older = append(older, r.Lane.String())
 		case head.Entry.Height > r.Height:
-			r.Height, r.Entry, changed = head.Entry.Height, head.CID, true
-		case head.CID != r.Entry && mayReplace(head):
-			r.Entry, changed = head.CID, true
+			r, changed = rememberedAs(r.Lane, head), true
+		case head.CID != r.Entry && (r.mayYield() || mayReplace(head)):
+			r, changed = rememberedAs(r.Lane, head), true
 		case head.CID != r.Entry:
 			return nil, fmt.Errorf("lane %s at height %d: %w", r.Lane.Short(), r.Height, poll.ErrFork)
-		}
-		if r.Missed && head.CID == r.Entry {
+		case r.Missed:
 			r.Missed, changed = false, true
 		}
 		next.Lanes = append(next.Lanes, r)
 	}
 	for lane, head := range heads {
 		if !seen[lane] {
-			next.Lanes = append(next.Lanes, rememberedLane{Lane: lane, Height: head.Entry.Height, Entry: head.CID})
+			next.Lanes = append(next.Lanes, rememberedAs(lane, head))
 			changed = true
 		}
 	}

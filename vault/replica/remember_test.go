@@ -61,3 +61,25 @@ func TestConcurrentEntryIsNoRollback(t *testing.T) {
 		}
 	}
 }
+
+// What follows or replaces a late head is judged by its own attempt.
+func TestOnlyALateHeadYields(t *testing.T) {
+	lane := ledgertest.Key("laptop").Public()
+	for _, height := range []int64{1, 2} {
+		h := local.Home{Dir: t.TempDir()}
+		if err := os.MkdirAll(h.VaultDir("shop"), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		show := func(height int64, name string, late bool) error {
+			head := history.Link{CID: ident.SumDagCBOR([]byte(name)), Entry: ledger.Entry{Height: height}, Late: late}
+			_, err := rememberHeads(h, "shop", map[ident.PublicKey]history.Link{lane: head}, func(history.Link) bool { return false })
+			return err
+		}
+		if err := errors.Join(show(1, "late", true), show(height, "first", false)); err != nil {
+			t.Fatal(err)
+		}
+		if err := show(height, "fork", false); !errors.Is(err, poll.ErrFork) {
+			t.Errorf("two entries at attempt 0 of height %d: %v", height, err)
+		}
+	}
+}

@@ -64,6 +64,7 @@ type seat struct {
 	// Guarded by the stage.
 	skew, delay time.Duration
 	meddle      func(ctx context.Context, q question) (any, error) // nil for none
+	successor   []byte                                             // the link that it shows for the second charter
 }
 
 // question is what a member is asked.
@@ -141,22 +142,31 @@ func (s *stage) tell(format string, args ...any) {
 	})
 }
 
-// run is one command that appends: a backup, or an enrolment.
-func (s *stage) run(ctx context.Context) (err error) {
-	s.runs++
-	defer func() { s.tell("== run %d: %v", s.runs, err) }()
+// replica begins a command.
+func (s *stage) replica() *Replica {
 	v := s.vault
 	p := local.Profile{Name: "shop", Vault: v.ID(), Charter: v.Signed, Grant: v.Grant(s.device, ledger.Append), Device: s.device}
 	rep := New(s.home, p, must(ledger.NewChain(v.Signed)), local.Options{})
 	rep.Host, rep.joined, rep.Index = s.host, true, index.Mem(s.device.Public())
 	rep.LedgerClient, rep.ShardClient = ledgerrpc.NewClient(s.wire, ledgerrpc.Limits{}), shardrpc.NewClient(s.wire, shardrpc.Limits{})
-	defer func() {
-		rep.Flush()
-		rep.LedgerClient.Close()
-		rep.ShardClient.Close()
-		rep.Index.Close()
-	}()
 	rep.readHistory()
+	return rep
+}
+
+func (*stage) close(rep *Replica) {
+	rep.Flush()
+	rep.LedgerClient.Close()
+	rep.ShardClient.Close()
+	rep.Index.Close()
+}
+
+// run is one command that appends: a backup, or an enrolment.
+func (s *stage) run(ctx context.Context) (err error) {
+	s.runs++
+	defer func() { s.tell("== run %d: %v", s.runs, err) }()
+	v := s.vault
+	rep := s.replica()
+	defer s.close(rep)
 	if _, err := rep.Sync(ctx); err != nil {
 		return err
 	}
@@ -288,7 +298,14 @@ func (c *seat) Adopt(ctx context.Context, vault ident.CID, short, body []byte) e
 
 func (*seat) Released(context.Context, ident.CID, int64, int) ([][]byte, error) { return nil, nil }
 
-func (*seat) Successions(context.Context, ident.CID, int64) ([][]byte, error) { return nil, nil }
+func (c *seat) Successions(_ context.Context, _ ident.CID, from int64) (links [][]byte, _ error) {
+	c.stage.locked(func() {
+		if from == 2 && c.successor != nil {
+			links = [][]byte{c.successor}
+		}
+	})
+	return links, nil
+}
 
 func (c *seat) Moves(_ context.Context, vault ident.CID, from ledger.MovesCursor) ([]ledgerrpc.Placement, ledger.MovesCursor, error) {
 	_, next, err := c.store.Moves(vault, from)

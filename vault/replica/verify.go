@@ -74,7 +74,7 @@ func (rep *Replica) readLink(encoded []byte) (history.Link, error) {
 	if err != nil {
 		return history.Link{}, err
 	}
-	return history.Link{CID: e.CID(), Entry: e, Time: cert.Time()}, nil
+	return history.Link{CID: e.CID(), Entry: e, Time: cert.Time(), Late: cert.Attempt > 0}, nil
 }
 
 // applyOwner reads an entry of the owner's lane: who is enrolled, who no more.
