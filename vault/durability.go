@@ -9,7 +9,9 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"
 	"holdfast/vault/segments"
@@ -52,19 +54,36 @@ func (c *commit) durability(r *round, done object.Commit, absent map[ident.Publi
 			continue
 		}
 		counted[seg.CID] = true
-		have := placed(seg.Nodes)
-		d.Missing += len(seg.Nodes) - have
-		for _, node := range seg.Nodes {
-			if absent[node] {
-				have--
-			}
-		}
-		if have < code.N || len(seg.Nodes) != code.N {
+		d.Missing += len(seg.Nodes) - placed(seg.Nodes)
+		left := holdersWithout(seg, func(shard int) bool { return absent[seg.Nodes[shard]] })
+		if len(left) < code.N || len(seg.Nodes) != code.N {
 			own := erasure.Code{K: segments.DataRows(c.Replica, seg), N: len(seg.Nodes)}
-			d.weigh(have, own, c.Holders.MinShardsOf(own))
+			d.weigh(len(left), own, c.safeShards(own, left))
 		}
 	}
 	return d
+}
+
+// holdersWithout returns the holder of each placed shard that is not left out.
+func holdersWithout(seg index.Segment, out func(shard int) bool) []ident.PublicKey {
+	left := make([]ident.PublicKey, 0, len(seg.Nodes))
+	for shard, node := range seg.Nodes {
+		if !node.IsZero() && !out(shard) {
+			left = append(left, node)
+		}
+	}
+	return left
+}
+
+// safeShards returns how many shards a segment needs for a safe margin, given the holders of those that
+// count. An operator may have more than today's share: data is not rebalanced when others join.
+func (s *Session) safeShards(code erasure.Code, holders []ident.PublicKey) int {
+	held := map[ident.PublicKey]int{}
+	for _, node := range holders {
+		held[segments.OperatorOf(s.Replica, node)]++
+	}
+	largest := len(holders) - ledger.Left(held, s.Charter().Away())
+	return max(s.Holders.MinShardsOf(code), min(code.N, code.K+largest))
 }
 
 // weigh takes in a segment, which may be of an earlier code: whole it is no less safe than before.
