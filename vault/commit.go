@@ -44,6 +44,7 @@ type commit struct {
 	placed   [][]ident.PublicKey // who holds the shards of these
 	stored   ownSegments         // of it, those that chunks need not be sent again of
 	partly   ownSegments         // of it, those that chunks are sent again of, but not for ever
+	doubted  unconfirmed         // of its shards, those that their holders may have lost
 	reused   []index.Segment     // earlier segments that the snapshot refers to
 	cut      *cutting            // a checkpoint that is not final; nil: all that were begun are
 	last     ident.CID           // the newest checkpoint of this run
@@ -90,6 +91,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 	}
 	c.FindForeign()
 	c.leaveDropped(ctx)
+	c.doubted = c.askLacking(ctx)
 	c.findStored()
 	recipient, err := seal.ParseRecipient(s.Charter().Recipient)
 	if err != nil {

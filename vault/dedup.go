@@ -109,14 +109,14 @@ func (c *commit) known(kind seal.Kind, id seal.ChunkID) bool {
 // with fewer than n shards, if there are operators enough for all n now: so the same command
 // completes what it could not complete before. A node that has refused does not count: sending
 // everything again would not help, and repair completes it when there is room. Left out is what
-// cannot be rebuilt, because the members find too many of its holders lost: the files may still be here.
+// cannot be rebuilt, because too many of its holders are lost or deny their shards: the files may still be here.
 // So is what may be sealed to a thief's key.
 func (c *commit) findStored() {
 	whole := c.open.placer.Takers(c.refusers().Refused)*c.Holders.Share() >= c.Charter().Coded().N && !c.open.placer.HasGaps()
 	lost := c.Holders.Weights.Lost()
 	reusable := c.reusableEntries()
 	for _, seg := range c.before.Segments {
-		if seg.Meta && len(lost) > 0 && c.isLost(seg, lost) { // no other machine could find its entry's chunks
+		if seg.Meta && c.isLost(seg, lost) { // no other machine could find its entry's chunks
 			reusable[seg.Entry] = false
 		}
 	}
@@ -124,7 +124,7 @@ func (c *commit) findStored() {
 		switch {
 		case !reusable[seg.Entry]:
 		case c.Index.IsReleased(c.before.Metas[seg.Entry]): // the snapshot would have to refer to that too
-		case len(lost) > 0 && c.isLost(seg, lost):
+		case c.isLost(seg, lost):
 		case whole && placed(seg.Nodes) < len(seg.Nodes):
 			c.partly.add(false, seg)
 		default:
@@ -145,18 +145,18 @@ func (s *Session) reusableEntries() map[ident.CID]bool {
 	return entries
 }
 
-// isLost reports whether fewer than k shards of a segment are with holders that are not lost.
-func (s *Session) isLost(seg index.Segment, lost map[ident.PublicKey]bool) bool {
+// isLost reports whether fewer than k shards of a segment are with holders that are not lost and do not deny them.
+func (c *commit) isLost(seg index.Segment, lost map[ident.PublicKey]bool) bool {
 	left, gone := 0, 0
-	for _, node := range seg.Nodes {
+	for shard, node := range seg.Nodes {
 		switch {
-		case lost[node]:
+		case lost[node] || c.doubted.denied(seg, shard):
 			gone++
 		case !node.IsZero():
 			left++
 		}
 	}
-	return gone > 0 && left < segments.DataRows(s.Replica, seg)
+	return gone > 0 && left < segments.DataRows(c.Replica, seg)
 }
 
 // placed counts the shards that somebody holds.

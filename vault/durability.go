@@ -31,7 +31,7 @@ type Durability struct {
 }
 
 // durability speaks of every segment that the snapshot needs, also of those that
-// earlier commits placed. Of these, shards with absent holders do not count.
+// earlier commits placed. Of these, shards that are unconfirmed or with absent holders do not count.
 func (c *commit) durability(r *round, done object.Commit, absent map[ident.PublicKey]bool) Durability {
 	code := c.Charter().Coded()
 	d := Durability{K: code.K, N: code.N, Target: code.N, Safe: c.Holders.MinShards(), MinShards: code.N, Missing: done.Incomplete}
@@ -55,7 +55,7 @@ func (c *commit) durability(r *round, done object.Commit, absent map[ident.Publi
 		}
 		counted[seg.CID] = true
 		d.Missing += len(seg.Nodes) - placed(seg.Nodes)
-		left := holdersWithout(seg, func(shard int) bool { return absent[seg.Nodes[shard]] })
+		left := holdersWithout(seg, func(shard int) bool { return absent[seg.Nodes[shard]] || c.doubted.has(seg, shard) })
 		if len(left) < code.N || len(seg.Nodes) != code.N {
 			own := erasure.Code{K: segments.DataRows(c.Replica, seg), N: len(seg.Nodes)}
 			d.weigh(len(left), own, c.safeShards(own, left))

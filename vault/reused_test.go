@@ -2,10 +2,16 @@ package vault_test
 
 import (
 	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
 	"holdfast/internal/race"
 	"holdfast/ledger"
+	"holdfast/node/settings"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -116,4 +122,62 @@ func TestMarginAfterOperatorsHaveJoined(t *testing.T) {
 		t.Fatal(err)
 	}
 	agree(vault.OutcomeThin)
+}
+
+// Three of four holders lose their shards and go on serving. They admit the loss, so no audit fails, and
+// nothing can be repaired. The files are still here, and the next backup must not build on what is gone.
+func TestBackupAfterAdmittedLosses(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	n := newNetworkOf(t, 4, func(_ string, c *settings.Config) {
+		c.AuditEvery, c.InventoryEvery = settings.Duration(time.Second), settings.Duration(time.Second)
+	})
+	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 11)
+	m.backup(tree)
+	for _, name := range n.Names()[:3] {
+		err := filepath.WalkDir(filepath.Join(n.NodeDir(name), "volume", "shards"), func(path string, d fs.DirEntry, err error) error {
+			if err != nil || d.IsDir() {
+				return err
+			}
+			return os.Remove(path)
+		})
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	st := m.statusUntil(func(st status.Status) bool { return st.Members == 4 && 4*st.Repairing == 3*st.Report.Shards })
+	if slices.ContainsFunc(st.Holders, func(h status.HolderStatus) bool { return h.State != ledger.HolderOK }) {
+		t.Fatalf("a holder was given up: %+v", st.Holders)
+	}
+	s := m.open()
+	cache := s.Home.CacheDir(s.Vault())
+	s.Close()
+	if err := os.Remove(filepath.Join(cache, "weights")); err != nil { // as after an hour
+		t.Fatal(err)
+	}
+	if r := m.backup(tree); r.Outcome().Alarms() {
+		t.Errorf("%s, %+v", r.Outcome(), r.Durability)
+	}
+	m.restore("latest", tree)
+}
+
+// Holders that lack some shard are asked only where the margin depends on them, and then count by their answers.
+func TestMarginWithLackingHolders(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	m, tree := createCoded(t, newNetwork(t, 4, 4), mustCode(t, "2/4")), makeTree(t, 12)
+	m.backup(tree)
+	for lacking, want := range []int{4, 3, 4, 4} {
+		s := m.open()
+		if _, err := s.Begin(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		s.Holders.Weights.Nodes = nil
+		for _, member := range s.Charter().Members[:lacking] {
+			s.Holders.Weights.Nodes = append(s.Holders.Weights.Nodes, holders.NodeWeight{Node: member.Node, Weight: ledger.FullWeight, Lacks: true})
+		}
+		r, err := s.Backup(t.Context(), vault.Backup{Paths: []string{tree}, Program: "test"})
+		if err != nil || r.Outcome() != vault.OutcomeDone || r.Durability.MinShards != want || r.Segments > 1 {
+			t.Errorf("%d lack other shards: %s, %d new segments, %+v, %v", lacking, r.Outcome(), r.Segments, r.Durability, err)
+		}
+		s.Close()
+	}
 }

@@ -29,6 +29,7 @@ type NodeWeight struct {
 	Weight int64           `cbor:"weight"`           // 0 to ledger.FullWeight
 	Lost   bool            `cbor:"lost,omitempty"`   // what it held is repaired
 	Failed bool            `cbor:"failed,omitempty"` // it is lost for failed audits, so its own list proves nothing
+	Lacks  bool            `cbor:"lacks,omitempty"`  // some of its shards are missing
 }
 
 const (
@@ -62,6 +63,17 @@ func (w Weights) Lost() map[ident.PublicKey]bool {
 		}
 	}
 	return lost
+}
+
+// Lacking returns the nodes of which the members miss some shards.
+func (w Weights) Lacking() map[ident.PublicKey]bool {
+	lacking := map[ident.PublicKey]bool{}
+	for _, n := range w.Nodes {
+		if n.Lacks {
+			lacking[n.Node] = true
+		}
+	}
+	return lacking
 }
 
 // Failed reports whether the members have given up a node because it failed their audits.
@@ -111,7 +123,7 @@ func weigh(reports []ledger.AuditReport, least int, now time.Time) Weights {
 			seen[h.Node] = true
 			if judged, ok := Audited(reports, h.Node, least); ok {
 				failed := judged.State == ledger.HolderFailed
-				w.Nodes = append(w.Nodes, NodeWeight{h.Node, judged.Weight, failed || judged.State == ledger.HolderGone, failed})
+				w.Nodes = append(w.Nodes, NodeWeight{h.Node, judged.Weight, failed || judged.State == ledger.HolderGone, failed, judged.Missing > 0})
 			}
 		}
 	}

@@ -1,0 +1,92 @@
+package vault
+
+import (
+	"context"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/p2p/shardrpc"
+	"holdfast/vault/index"
+	"holdfast/vault/segments"
+)
+
+// This file holds the rule for holders that serve and have lost shards, as with a dead volume. They admit
+// it, so they fail no audit, and the ledger names them until a repair succeeds, which may be never.
+//
+// SPEC: Where members have found that a holder lacks shards, a backup counts only those that it confirms.
+
+const (
+	lackingAtOnce = 512         // shards in one question: a holder opens the file of each
+	lackingLimit  = time.Minute // for all questions
+)
+
+// unconfirmed are the shards of earlier commits that such holders have not confirmed; true for those that they deny.
+type unconfirmed map[shardrpc.Ref]bool
+
+func (u unconfirmed) has(seg index.Segment, shard int) bool {
+	_, ok := u[shardrpc.Ref{Segment: seg.CID, Index: shard}]
+	return ok
+}
+
+func (u unconfirmed) denied(seg index.Segment, shard int) bool {
+	return u[shardrpc.Ref{Segment: seg.CID, Index: shard}]
+}
+
+// askLacking asks those holders, but only about segments that are not safe without them: one holder must
+// not slow every backup.
+func (c *commit) askLacking(ctx context.Context) unconfirmed {
+	lacking, lost := c.Holders.Weights.Lacking(), c.Holders.Weights.Lost()
+	if len(lacking) == 0 {
+		return nil
+	}
+	found := func(node ident.PublicKey) bool { _, ok := c.open.nodes[node]; return ok }
+	all, ask := unconfirmed{}, map[ident.PublicKey][]shardrpc.Ref{}
+	for _, seg := range c.before.Segments {
+		if c.Releases.Segments[seg.CID] || !slices.ContainsFunc(seg.Nodes, func(node ident.PublicKey) bool { return lacking[node] }) {
+			continue
+		}
+		sure := holdersWithout(seg, func(shard int) bool { node := seg.Nodes[shard]; return lacking[node] || lost[node] || !found(node) })
+		thin := len(sure) < c.safeShards(erasure.Code{K: segments.DataRows(c.Replica, seg), N: len(seg.Nodes)}, sure)
+		for shard, node := range seg.Nodes {
+			if !lacking[node] {
+				continue
+			}
+			ref := shardrpc.Ref{Segment: seg.CID, Index: shard}
+			if all[ref] = false; thin && found(node) {
+				ask[node] = append(ask[node], ref)
+			}
+		}
+	}
+	c.confirmShards(ctx, ask, all)
+	return all
+}
+
+// confirmShards enters what holders say of shards. Answers count as far as they have come.
+func (c *commit) confirmShards(ctx context.Context, ask map[ident.PublicKey][]shardrpc.Ref, into unconfirmed) {
+	ctx, cancel := context.WithTimeout(ctx, lackingLimit)
+	defer cancel()
+	var mu sync.Mutex
+	var group sync.WaitGroup
+	for node, refs := range ask {
+		holder := c.Holder(node)
+		group.Go(func() {
+			for some := range slices.Chunk(refs, lackingAtOnce) {
+				has, err := holder.Has(ctx, some)
+				if err != nil || len(has) != len(some) {
+					return
+				}
+				mu.Lock()
+				for i, ref := range some {
+					if into[ref] = true; has[i] {
+						delete(into, ref)
+					}
+				}
+				mu.Unlock()
+			}
+		})
+	}
+	group.Wait()
+}
