@@ -19,6 +19,9 @@ var (
 	// ErrForgotten says that the votes under this vote key were lost, and that it
 	// signs nothing more for this vault.
 	ErrForgotten = errors.New("the vote store was lost, so this vote key can no longer sign")
+	// ErrNoSeat is ledger.ErrBehind that only another charter can end: this node has no vote key
+	// of the one in force.
+	ErrNoSeat = fmt.Errorf("%w", ledger.ErrBehind)
 	// ErrFull says that this member keeps no more vaults, or entries, devices or bytes of
 	// this vault.
 	ErrFull = errors.New("limit of this member is reached")

@@ -129,8 +129,11 @@ func (v *vault) releasedAfter(x index, charter ident.CID) (map[ident.CID]bool, e
 // holds all entries before it. Any peer can hand a future or wiped member an old charter and part
 // of its entries; a release of that charter would escape every check of this file.
 func (v *vault) checkSeated() error {
-	if c := v.constitution(); c.key.IsZero() || !c.ready {
-		return fmt.Errorf("vault %s: %w: this node accepts releases once it is a member and has caught up", v.id, ledger.ErrBehind)
+	c, why := v.constitution(), ledger.ErrBehind
+	if c.key.IsZero() {
+		why = ErrNoSeat
+	} else if c.ready {
+		return nil
 	}
-	return nil
+	return fmt.Errorf("vault %s: %w: this node accepts releases once it is a member and has caught up", v.id, why)
 }

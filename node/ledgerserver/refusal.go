@@ -15,7 +15,7 @@ import (
 // use is Volume.Use in the words of the ledger protocol.
 func (l *Server) use(ctx context.Context, f func(p *volume.Stores) error) error {
 	err := l.Volume.Use(ctx, f)
-	if errors.Is(err, ledger.ErrBehind) {
+	if errors.Is(err, ledger.ErrBehind) && !errors.Is(err, member.ErrNoSeat) {
 		l.OnBehind()
 	}
 	return refusal(err)
