@@ -33,6 +33,7 @@ func (h *Host) newDHT(name string) (*dht.IpfsDHT, error) {
 		dht.ProviderManagerOpts(records.ProvideValidity(h.timing.recordAge)),
 		dht.AddressFilter(plainAddrs),
 		dht.OnRequestHook(h.onRequest),
+		checkAnswers(),
 	)
 	if err != nil {
 		return nil, fmt.Errorf("start DHT: %w", err)
