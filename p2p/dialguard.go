@@ -1,6 +1,7 @@
 package p2p
 
 import (
+	"crypto/sha256"
 	"net/netip"
 	"slices"
 	"sync"
@@ -47,6 +48,7 @@ type dialGuard struct {
 	farthest scope            // of nodes
 	inside   map[peer.ID]bool // that are said to be behind the same router as this host
 	tried    map[any]strikes  // by peer.ID and claimed
+	allowed  map[allowance]allowed
 }
 
 // claimed is a netip.AddrPort, or a netip.Prefix, that peers of an operator claim.
@@ -76,6 +78,7 @@ func newDialGuard(nodes *directory, t timing) *dialGuard {
 	return &dialGuard{
 		nodes: nodes, wait: t, now: time.Now, proofs: newProofs(),
 		ports: make(map[uint16]bool), seen: make(map[peer.ID]sighting), inside: make(map[peer.ID]bool), tried: make(map[any]strikes),
+		allowed: make(map[allowance]allowed),
 	}
 }
 
@@ -103,10 +106,41 @@ func (g *dialGuard) InterceptAddrDial(p peer.ID, a ma.Multiaddr) bool {
 	switch {
 	case !g.plausible(p, to):
 		return false
-	case g.seen[p].at == to.Addr():
+	case g.seen[p].at == to.Addr(), g.now().Before(g.allowed[allowance{p, to}].until):
 		return true
 	}
 	return g.afford(p, known.Certificate.Operator, to)
+}
+
+// allowance is a dial that a walk has paid for.
+type allowance struct {
+	peer peer.ID
+	at   netip.AddrPort
+}
+
+type allowed struct {
+	by    ident.PublicKey
+	as    peer.ID
+	until time.Time
+}
+
+// allow counts an attempt to the subnet that has named a peer, as if that were an operator, and reports
+// whether it may be made. Strangers can use up the attempts for unknown certificates, and withhold the
+// record that would give the peer its own. A name is judged when it is dialled.
+func (g *dialGuard) allow(source string, p peer.ID, a ma.Multiaddr) bool {
+	to, isIP := endpoint(a)
+	if !isIP {
+		return true
+	}
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	pays := allowed{by: sha256.Sum256([]byte(source)), as: peer.ID(source) + p, until: g.now().Add(g.wait.walk)}
+	if !g.plausible(p, to) || !g.afford(pays.as, pays.by, to) {
+		return false
+	}
+	forgetOne(g.allowed, allowance{p, to})
+	g.allowed[allowance{p, to}] = pays
+	return true
 }
 
 // plausible reports whether p may claim an address. The lock is held.
@@ -283,7 +317,10 @@ func (g *dialGuard) reached(p peer.ID, at netip.AddrPort) {
 	operator := g.known(p).Certificate.Operator
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	for _, by := range []ident.PublicKey{operator, {}} { // before it was known, too
+	paid := g.allowed[allowance{p, at}]
+	delete(g.allowed, allowance{p, at})
+	delete(g.tried, paid.as)
+	for _, by := range []ident.PublicKey{operator, paid.by, {}} { // before it was known, too
 		delete(g.tried, claimed{by, at})
 		delete(g.tried, claimed{by, hostOf(at.Addr())})
 	}

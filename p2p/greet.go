@@ -147,7 +147,7 @@ func (h *Host) unprotect(p peer.ID) {
 
 // connect makes sure that there is a connection to a node, asking the DHT for its
 // addresses if those at hand lead nowhere; not again, if that was tried just now, and not to
-// where it was not.
+// where it was not. The last resort is a walk: the record may be withheld, or an old one.
 func (h *Host) connect(ctx context.Context, p peer.ID) error {
 	key, err := keyOf(p)
 	if err != nil {
@@ -163,10 +163,15 @@ func (h *Host) connect(ctx context.Context, p peer.ID) error {
 	}
 	tried := h.addrsOf(p, key)
 	found, lookup := h.record(ctx, key)
-	if lookup != nil || !slices.ContainsFunc(parseAddrs(p, found.Addrs), func(a ma.Multiaddr) bool { return !ma.Contains(tried, a) }) {
-		return err
+	if lookup == nil && slices.ContainsFunc(parseAddrs(p, found.Addrs), func(a ma.Multiaddr) bool { return !ma.Contains(tried, a) }) {
+		if err = h.dial(ctx, p); err == nil {
+			return nil
+		}
 	}
-	return h.dial(ctx, p)
+	if h.walk(ctx); h.admitted(p) {
+		return nil
+	}
+	return err
 }
 
 // addrsOf returns where a node is tried.

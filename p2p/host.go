@@ -32,6 +32,7 @@ type Host struct {
 	bringers  bringers
 	lookedUp  lookUps
 	served    served
+	walks     walks
 	hellos    singleflight.Group
 	life      singleflight.Group // of the question whether any node answers
 	news      *signal            // the routing table has grown
@@ -99,6 +100,7 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 		gate := newGate(hellosInAll, hellosPerPeer)
 		transport.SetStreamHandler(helloProtocol, h.limited(gate, t.hello, h.serveHello))
 		h.handlers[dialBackProtocol] = h.limited(newGate(dialBacksInAll, dialBacksPerPeer), t.hello+t.reach, h.serveDialBack)
+		h.handlers[peersProtocol] = h.limited(newGate(hellosInAll, hellosPerPeer), t.hello, h.servePeers)
 	}
 	if s.Network != "" {
 		if err := h.adopt(s.Network); err != nil {

@@ -29,6 +29,7 @@ func quick() timing {
 	t.table = 500 * time.Millisecond
 	t.lookup = patience
 	t.survey = patience
+	t.walk = patience
 	t.retryMin = 20 * time.Millisecond
 	t.retryMax = 200 * time.Millisecond
 	t.quiet = 20 * time.Millisecond

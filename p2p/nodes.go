@@ -16,14 +16,16 @@ import (
 const maxVisits = 2048
 
 // Nodes returns the other storage nodes of the network that are up, sorted by node
-// key: those that are known, those of the DHT, and whoever they lead to. Each has
+// key: those that are known, those of the DHT, and whoever they or a walk lead to. Each has
 // answered a hello within the last seconds. It returns when all have answered; a
 // node that is down delays it by a few seconds the first time, and by half a second
 // while that is fresh in memory. With none, a node gets an empty list, a client
 // ErrUnreachable. If the context ends first, what was found comes with its error.
-func (h *Host) Nodes(ctx context.Context) ([]Node, error) { return h.Some(ctx, maxVisits) }
+func (h *Host) Nodes(ctx context.Context) ([]Node, error) {
+	return h.besideWalk(ctx, func() ([]Node, error) { return h.Some(ctx, maxVisits) })
+}
 
-// Some is Nodes for a network that may be large. It greets the nodes that come first, and at
+// Some is Nodes for a network that may be large, without the walk. It greets the nodes that come first, and at
 // most so many others, chosen at random from each subnet in turn.
 func (h *Host) Some(ctx context.Context, most int, first ...ident.PublicKey) ([]Node, error) {
 	seeds := h.drawn()
@@ -103,7 +105,14 @@ func (h *Host) Node(ctx context.Context, key ident.PublicKey) (Node, error) {
 			return n, err
 		}
 	}
-	return h.record(ctx, key)
+	n, err := h.record(ctx, key)
+	if err != nil && !errors.Is(err, ErrAdmission) {
+		h.walk(ctx)
+		if e, ok := h.greeted(p, key); ok {
+			return e.Node, nil
+		}
+	}
+	return n, err
 }
 
 // Greet returns what a node has said of itself within the last seconds. Its state in Known and

@@ -98,8 +98,8 @@ type Search struct {
 }
 
 // NodesOf returns the live nodes of some operators, as Nodes does those of the network. It
-// greets no others, unless too few operators answer and one of them has no node that is known
-// or found under his key: those of earlier versions announce themselves to everybody only, and strangers
+// greets no others, unless too few operators answer. Then it walks, and looks for all nodes if one of them has
+// no node that is known or found under his key: those of earlier versions announce themselves to everybody only, and strangers
 // can crowd out the others.
 func (h *Host) NodesOf(ctx context.Context, q Search) ([]Node, error) {
 	if len(q.Operators) == 0 {
@@ -108,10 +108,15 @@ func (h *Host) NodesOf(ctx context.Context, q Search) ([]Node, error) {
 	if q.Enough <= 0 || q.Enough > len(q.Operators) {
 		q.Enough = len(q.Operators)
 	}
-	nodes, unheard := h.search(ctx, q)
+	nodes, few, unheard := h.search(ctx, q)
 	_, alone := h.company()
-	if unheard && alone == nil && ctx.Err() == nil {
-		all, _ := h.Nodes(ctx)
+	if few && alone == nil && ctx.Err() == nil {
+		var all []Node
+		if unheard {
+			all, _ = h.Nodes(ctx)
+		} else {
+			all = h.walk(ctx)
+		}
 		nodes = Union(nodes, among(all, q.Operators))
 	}
 	err := ctx.Err()

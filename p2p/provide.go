@@ -65,6 +65,22 @@ func (h *Host) FindVault(ctx context.Context, vault ident.CID) ([]Node, error) {
 	return h.find(ctx, vault)
 }
 
+// MayKnow returns the nodes that announce themselves as members of a vault, if there is one
+// to look for, Some others, and those that a walk meets. It does not wait for the DHT to fail: strangers
+// can answer with an old charter, or with one of an owner's vaults.
+func (h *Host) MayKnow(ctx context.Context, vault ident.CID, others int) ([]Node, error) {
+	members := make(chan []Node, 1)
+	go func() {
+		var found []Node
+		if vault.Defined() {
+			found, _ = h.FindVault(ctx, vault)
+		}
+		members <- found
+	}()
+	nodes, err := h.besideWalk(ctx, func() ([]Node, error) { return h.Some(ctx, others) })
+	return Union(nodes, <-members), err
+}
+
 // FindOwner returns, as FindVault does, nodes that announce themselves as members
 // of a vault of an owner.
 func (h *Host) FindOwner(ctx context.Context, owner [ident.HashSize]byte) ([]Node, error) {

@@ -37,7 +37,11 @@ func (r *rogue) certify(t testing.TB, edit func(*ledger.NodeCertificate)) ident.
 
 func newRogue(t testing.TB) *rogue {
 	t.Helper()
-	key := newKey(t)
+	return rogueAt(t, newKey(t), "/ip4/127.0.0.1/tcp/0")
+}
+
+func rogueAt(t testing.TB, key ident.PrivateKey, listen string) *rogue {
+	t.Helper()
 	id, err := identity(key)
 	if err != nil {
 		t.Fatal(err)
@@ -52,7 +56,7 @@ func newRogue(t testing.TB) *rogue {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { h.Close() })
-	if err := h.Network().Listen(ma.StringCast("/ip4/127.0.0.1/tcp/0")); err != nil {
+	if err := h.Network().Listen(ma.StringCast(listen)); err != nil {
 		t.Fatal(err)
 	}
 	return &rogue{h, key, newKey(t)}

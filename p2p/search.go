@@ -52,9 +52,9 @@ type announcement struct {
 	info   peer.AddrInfo
 }
 
-// search returns the nodes that answered. Unheard says that too few operators did, and that
+// search returns the nodes that answered. Few says that too few operators did; unheard, that
 // there is one of whom no node is known and none has answered: anybody can fill his key with silent ones.
-func (h *Host) search(ctx context.Context, q Search) (found []Node, unheard bool) {
+func (h *Host) search(ctx context.Context, q Search) (found []Node, few, unheard bool) {
 	ctx, cancel := context.WithTimeout(ctx, h.timing.survey)
 	defer cancel()
 	s := search{
@@ -73,7 +73,7 @@ func (h *Host) search(ctx context.Context, q Search) (found []Node, unheard bool
 		unheard = unheard || w.met == 0 && !w.familiar
 	}
 	_, met := s.progress()
-	return Union(among(s.found, q.Operators), nil), unheard && met < q.Enough
+	return Union(among(s.found, q.Operators), nil), met < q.Enough, unheard
 }
 
 // gather notes who is looked for, and which nodes are known.

@@ -12,6 +12,7 @@ type timing struct {
 	prove     time.Duration // a connection that shows that a node can be dialled
 	fresh     time.Duration // how long an answer to a hello may be shown as now
 	survey    time.Duration // finding all nodes
+	walk      time.Duration // a walk: it outlasts a survey beside it, whose dials may be in its way
 	grace     time.Duration // for the slower nodes of operators, at least, once enough have answered
 	table     time.Duration // for the routing table to get its first node
 	lookup    time.Duration // one look-up in the DHT
@@ -35,6 +36,7 @@ func defaultTiming() timing {
 		prove:     10 * time.Second,
 		fresh:     10 * time.Second,
 		survey:    6 * time.Second,
+		walk:      12 * time.Second,
 		grace:     250 * time.Millisecond,
 		table:     3 * time.Second,
 		lookup:    6 * time.Second,

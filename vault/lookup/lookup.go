@@ -61,16 +61,7 @@ const strangers = 256
 // WhoMayKnow returns the nodes that announce themselves as members of a vault, if there is one
 // to look for, and some others.
 func WhoMayKnow(ctx context.Context, host *p2p.Host, vault ident.CID) ([]p2p.Node, error) {
-	members := make(chan []p2p.Node, 1)
-	go func() {
-		var found []p2p.Node
-		if vault.Defined() {
-			found, _ = host.FindVault(ctx, vault)
-		}
-		members <- found
-	}()
-	nodes, err := host.Some(ctx, strangers)
-	return p2p.Union(nodes, <-members), err
+	return host.MayKnow(ctx, vault, strangers)
 }
 
 // Close leaves the network.
