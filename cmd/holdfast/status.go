@@ -32,7 +32,8 @@ func statusCommand(a *app) *cobra.Command {
 			"The first line says whether the vault is safe, and what to do next. The vault is safe if every\n" +
 			"byte can be read, the margin is at least what members require of new data, the newest snapshot\n" +
 			"is known, and the next backup is possible. A holder that fails a sample does not count towards\n" +
-			"the margin.\n\n" +
+			"the margin. Data from before more operators joined is safe with its smaller margin only while\n" +
+			"no shard is missing; the first line says so.\n\n" +
 			"With --exit-code the command exits with 8 if the vault is not safe, a request to delete or to\n" +
 			"lower protection is waiting, a source is overdue by its usual backup interval, a drill has\n" +
 			"failed or is overdue, or one of these cannot be checked.",

@@ -11,6 +11,17 @@ import (
 	"holdfast/vault/status"
 )
 
+// Three operators hold what was stored before the vault grew to eight members.
+func TestSmallerMarginOfOlderData(t *testing.T) {
+	ch := ledger.Charter{Members: make([]ledger.Member, 8)}
+	for withstands, want := range map[int]string{1: "any 1 more operator may be lost, not 2 as for new data", 2: "any 2 more operators may be lost; "} {
+		f := status.Findings{Segments: 1, Shards: 8, Margin: status.SafeMargin(ch, withstands), Freshness: ledger.FreshProven, Accepts: true}
+		if got := headline(f, status.Status{Withstands: withstands}, ch, poll.Standing{}); !strings.Contains(got, want) {
+			t.Errorf("%d may be lost: %s", withstands, got)
+		}
+	}
+}
+
 // A vault that takes no backup is not called safe, however whole its shards are.
 func TestNoBackupIsNotSafe(t *testing.T) {
 	whole := status.Status{Report: custody.Report{Segments: 1, Shards: 8, Live: 8}}

@@ -13,7 +13,7 @@ import (
 func headline(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
 	switch f.Verdict() {
 	case status.VerdictSafe:
-		return fmt.Sprintf("safe: every byte is there; %s; %s", mayGo(st.Withstands), provedSince(st))
+		return fmt.Sprintf("safe: every byte is there; %s%s; %s", mayGo(st.Withstands), olderMargin(f, ch), provedSince(st))
 	case status.VerdictReduced:
 		return fmt.Sprintf("safe: every byte can be read; %s; %d of %s are missing; next: %s", mayGo(st.Withstands), f.Missing, plural(int(f.Shards), "shard"), nextForShards(st, ch, standing))
 	case status.VerdictEmpty, status.VerdictDeleted:
@@ -37,6 +37,14 @@ func headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 		read += ", but no backup is possible"
 	}
 	return fmt.Sprintf("not safe: %d of %s are not proved; %s; next: %s", f.Missing, plural(int(f.Shards), "shard"), read, nextForShards(st, ch, standing))
+}
+
+// olderMargin tells of whole data that has less than today's margin. No repair changes that, so it is no alarm.
+func olderMargin(f status.Findings, ch ledger.Charter) string {
+	if f.Margin {
+		return ""
+	}
+	return fmt.Sprintf(", not %d as for new data: older data is not spread when operators join, but a backup into a new vault is", ch.Away())
 }
 
 // provedSince says how old the proof is that a verdict rests on.
