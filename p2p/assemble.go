@@ -31,6 +31,7 @@ type parts struct {
 	muxers   []tptu.StreamMuxer
 	gater    connmgr.ConnectionGater // nil lets everyone pass
 	addrs    basichost.AddrsFactory  // nil announces the listening addresses
+	known    func(peer.ID) bool      // whose addresses are never forgotten for room; nil keeps all that are heard
 	dial     time.Duration
 	metrics  prometheus.Registerer // nil for none
 }
@@ -115,8 +116,12 @@ func (a *assembly) swarm(bus event.Bus) (*swarm.Swarm, error) {
 		rcmgr.MustRegisterWith(a.metrics)
 		opts = append(opts, swarm.WithMetricsTracer(swarm.NewMetricsTracer(swarm.WithRegisterer(a.metrics))))
 	}
-	sw, err := swarm.NewSwarm(id, peers, bus, opts...)
-	if err != nil {
+	var sw *swarm.Swarm
+	var book certifiedStore = peers
+	if a.known != nil {
+		book = newAddrBook(peers, func(p peer.ID) bool { return a.known(p) || sw.Connectedness(p) == network.Connected })
+	}
+	if sw, err = swarm.NewSwarm(id, book, bus, opts...); err != nil {
 		return nil, err
 	}
 	a.opened = append(a.opened, sw)

@@ -33,6 +33,7 @@ func (h *Host) newDHT(name string) (*dht.IpfsDHT, error) {
 		dht.ProviderManagerOpts(records.ProvideValidity(h.timing.recordAge)),
 		dht.AddressFilter(plainAddrs),
 		dht.OnRequestHook(h.onRequest),
+		dht.LookupCheckConcurrency(greetAtOnce), // whoever connects can make this host wait for an answer
 		checkAnswers(),
 	)
 	if err != nil {

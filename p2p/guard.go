@@ -35,7 +35,11 @@ func (g *guard) NewStream(ctx context.Context, p peer.ID, protocols ...protocol.
 	if err := g.meet(ctx, p); err != nil {
 		return nil, err
 	}
-	return g.Host.NewStream(network.WithNoDial(ctx, "hellos were exchanged"), p, protocols...)
+	s, err := g.Host.NewStream(network.WithNoDial(ctx, "hellos were exchanged"), p, protocols...)
+	if err != nil {
+		return nil, err
+	}
+	return newTrimmed(s, peersInAnswer, func() int { return maxAnswered }), nil
 }
 
 // meet exchanges hellos with p. A node that has just failed is not tried again: a
@@ -57,11 +61,11 @@ func (g *guard) meet(ctx context.Context, p peer.ID) error {
 func (g *guard) SetStreamHandler(id protocol.ID, serve network.StreamHandler) {
 	g.Host.SetStreamHandler(id, newGate(streamsInAll, streamsPerPeer).before(func(s network.Stream) {
 		p := s.Conn().RemotePeer()
-		serve(&announced{Stream: s, limit: func() uint64 {
+		serve(newTrimmed(s, peersInRequest, func() int {
 			if g.h.admitted(p) {
 				return maxBrought
 			}
 			return maxQuestion
-		}})
+		}))
 	}))
 }

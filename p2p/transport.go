@@ -6,6 +6,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/host"
 	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/p2p/muxer/yamux"
 	tptu "github.com/libp2p/go-libp2p/p2p/net/upgrader"
 	libp2ptls "github.com/libp2p/go-libp2p/p2p/security/tls"
@@ -52,6 +53,10 @@ func newTransport(s settings, t timing, guard *dialGuard, own *ownAddrs, moved *
 	h, err := assemble(parts{
 		key: key, security: &tlsChannel{below, moved}, muxers: muxers,
 		gater: guard, addrs: own.forAll, dial: t.dial, metrics: s.Registerer,
+		known: func(p peer.ID) bool {
+			e := guard.known(p)
+			return !e.Signed.IsZero() || len(e.addrs()) > 0
+		},
 	})
 	if err != nil {
 		return nil, fmt.Errorf("start network: %w", err)
