@@ -14,9 +14,9 @@ func nodeCanStop(a *app) *cobra.Command {
 	var dir string
 	c := &cobra.Command{
 		Use: "can-stop --dir DIR", Short: "check whether a node can be stopped now", Args: exactly(0),
-		Long: "Exits with 0 if the node can be stopped now: each segment would keep enough shards on reachable\n" +
-			"nodes to survive the loss of another operator, and each vault would keep enough members for\n" +
-			"backups. Exits with 7 otherwise: wait, or bring the other nodes back first.",
+		Long: "Exits with 0 if the node can be stopped now: each segment would keep at least one spare shard on\n" +
+			"reachable nodes, and each vault would keep enough members for backups. Vaults with seven or more\n" +
+			"members need more spares. Exits with 7 otherwise: wait, or bring the other nodes back first.",
 		Example: "  holdfast node can-stop --dir /srv/holdfast && systemctl restart holdfast-node",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if err := needDir(dir); err != nil {
