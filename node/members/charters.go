@@ -88,8 +88,13 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 	if ctx.Err() != nil {
 		return chain, ctx.Err()
 	}
-	return chain, c.Volume.Use(ctx, func(p *volume.Stores) error {
-		if n := p.Book.ProvedCharters(vault); n > chain.Len() {
+	return chain, c.checkProved(ctx, chain)
+}
+
+// checkProved returns ErrOldCharter if a charter was ever proved that the chain lacks.
+func (c *Charters) checkProved(ctx context.Context, chain ledger.Chain) error {
+	return c.Volume.Use(ctx, func(p *volume.Stores) error {
+		if n := p.Book.ProvedCharters(chain.ID()); n > chain.Len() {
 			return fmt.Errorf("%w: no member sends charter %d again", ErrOldCharter, n)
 		}
 		return nil

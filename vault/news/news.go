@@ -222,8 +222,13 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		n.Open = c.Now.Before(n.Until)
 		out = append(out, n)
 	}
-	for _, n := range out {
-		whole := terms.Cooling
+	return append(out, c.reminders(k, terms.Cooling, out)...)
+}
+
+// reminders returns the last looks that are due for the news of a case.
+func (c Chronicle) reminders(k *requests.Case, cooling time.Duration, told []News) (out []News) {
+	for _, n := range told {
+		whole := cooling
 		if n.Kind == NewsRelease {
 			whole = n.Until.Sub(n.Time)
 		}
