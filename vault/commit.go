@@ -36,19 +36,20 @@ type commit struct {
 	writer   *object.Writer
 	end      func() // of the context that the writer works in
 	growth   growth
-	common   snapshot.Snapshot   // what all snapshots of this run share
-	given    []string            // the paths to read
-	open     *round              // of the entry that is being filled
-	before   segments.Numbered   // what the lane has introduced so far
-	own      int                 // of it, the segments of this run's checkpoints
-	placed   [][]ident.PublicKey // who holds the shards of these
-	stored   ownSegments         // of it, those that chunks need not be sent again of
-	partly   ownSegments         // of it, those that chunks are sent again of, but not for ever
-	doubted  unconfirmed         // of its shards, those that their holders may have lost
-	reused   []index.Segment     // earlier segments that the snapshot refers to
-	cut      *cutting            // a checkpoint that is not final; nil: all that were begun are
-	last     ident.CID           // the newest checkpoint of this run
-	noting   sync.Mutex          // held while either goroutine notes what holds files
+	common   snapshot.Snapshot        // what all snapshots of this run share
+	given    []string                 // the paths to read
+	open     *round                   // of the entry that is being filled
+	before   segments.Numbered        // what the lane has introduced so far
+	own      int                      // of it, the segments of this run's checkpoints
+	placed   [][]ident.PublicKey      // who holds the shards of these
+	stored   ownSegments              // of it, those that chunks need not be sent again of
+	partly   ownSegments              // of it, those that chunks are sent again of, but not for ever
+	doubted  unconfirmed              // of its shards, those that their holders may have lost
+	unheard  map[ident.PublicKey]bool // of its holders, those that greet and did not answer for their shards
+	reused   []index.Segment          // earlier segments that the snapshot refers to
+	cut      *cutting                 // a checkpoint that is not final; nil: all that were begun are
+	last     ident.CID                // the newest checkpoint of this run
+	noting   sync.Mutex               // held while either goroutine notes what holds files
 }
 
 // round is what one entry is made with: a nonce, and the nodes that were up when it

@@ -2,9 +2,7 @@ package vault
 
 import (
 	"context"
-	"slices"
-	"sync"
-	"time"
+	"maps"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
@@ -93,23 +91,18 @@ func (d *Durability) weigh(have int, code erasure.Code, safe int) {
 	}
 }
 
-const (
-	heldSamples = 16          // shards that a doubtful holder is asked about
-	heldGlance  = time.Second // for its answer, where the margin is safe without it
-)
-
 // durabilityNow is durability after asking the holders of reused segments that this round has not
-// found, or that members have given up. One that does not confirm its shards is absent. So is one
-// that has failed audits, whatever it would say.
+// found, that did not answer at the start, or that members have given up. One that does not confirm its
+// shards is absent. So is one that has failed audits, whatever it would say.
 func (c *commit) durabilityNow(ctx context.Context, r *round, done object.Commit) Durability {
 	lost := c.Holders.Weights.Lost()
-	absent, samples := map[ident.PublicKey]bool{}, map[ident.PublicKey][]shardrpc.Ref{}
-	for _, seg := range c.reused {
-		for shard, node := range seg.Nodes {
-			if _, found := r.nodes[node]; !node.IsZero() && (!found || lost[node]) && len(samples[node]) < heldSamples {
-				absent[node], samples[node] = true, append(samples[node], shardrpc.Ref{Segment: seg.CID, Index: shard})
-			}
-		}
+	drawn := c.drawSamples(c.reused, func(node ident.PublicKey) bool {
+		_, found := r.nodes[node]
+		return !found || c.unheard[node] || lost[node]
+	})
+	absent := map[ident.PublicKey]bool{}
+	for node := range drawn {
+		absent[node] = true
 	}
 	worst := c.durability(r, done, absent)
 	if len(absent) == 0 {
@@ -119,22 +112,9 @@ func (c *commit) durabilityNow(ctx context.Context, r *round, done object.Commit
 	if worst.MinShards < worst.Safe {
 		limit = poll.AskLimit
 	}
-	ctx, cancel := context.WithTimeout(ctx, limit)
-	defer cancel()
-	var mu sync.Mutex
-	var group sync.WaitGroup
-	for node, refs := range samples {
-		if c.Holders.Weights.Failed(node) {
-			continue
-		}
-		holder := c.Holder(node)
-		group.Go(func() {
-			has, err := holder.Has(ctx, refs)
-			mu.Lock()
-			defer mu.Unlock()
-			absent[node] = err != nil || len(has) != len(refs) || slices.Contains(has, false)
-		})
+	maps.DeleteFunc(drawn, func(node ident.PublicKey, _ []shardrpc.Ref) bool { return c.Holders.Weights.Failed(node) })
+	for node, all := range c.askSamples(ctx, drawn, limit) {
+		absent[node] = !all
 	}
-	group.Wait()
 	return c.durability(r, done, absent)
 }

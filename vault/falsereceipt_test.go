@@ -5,6 +5,7 @@ import (
 	"io"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync"
 	"testing"
@@ -18,6 +19,8 @@ import (
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/holders"
+	"holdfast/vault/local"
 )
 
 // forsworn is a holder that keeps nothing, and signs receipts as it likes.
@@ -51,6 +54,14 @@ func (f *forsworn) Put(_ context.Context, _ shardrpc.Nonce, _ int, descriptor []
 	}
 	_, err = io.Copy(io.Discard, row)
 	return err
+}
+
+func (f *forsworn) Has(_ context.Context, refs []shardrpc.Ref) ([]bool, error) {
+	return slices.Repeat([]bool{true}, len(refs)), nil
+}
+
+func (f *forsworn) Prove(context.Context, shardrpc.Ref, int64, io.Writer) error {
+	return shardrpc.ErrPaused
 }
 
 func (f *forsworn) Receipt(_ context.Context, nonce shardrpc.Nonce, refs []shardrpc.Ref) (ident.Signed, error) {
@@ -193,5 +204,30 @@ func TestFullOperatorHasNothingStoredForEver(t *testing.T) {
 	write("b")
 	if r := backup(); first.Durability.Missing == 0 || r.Durability.Missing != 0 {
 		t.Errorf("%d shards were missing, and with room again %d are", first.Durability.Missing, r.Durability.Missing)
+	}
+}
+
+// A holder that answers and proves nothing is gone, not failed, and may list every shard. One that has
+// come back with its shards counts at once.
+func TestGoneHoldersMustProveTheirShards(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := newMachineCoded(t, 4, erasure.Code{K: 2, N: 4}, func(local.Kit) error { return nil })
+	s := m.begin(t)
+	liar, members := putForsworn(t, m, s).node.Node, s.Charter().Members
+	for _, c := range []struct {
+		name    string
+		weights []holders.NodeWeight
+		want    Outcome
+	}{
+		{"nothing is known", nil, OutcomeDone},
+		{"an honest holder is back", []holders.NodeWeight{{Node: members[0].Node, Lost: true, Failed: true}, {Node: members[2].Node, Lost: true}}, OutcomeDone},
+		{"the liar is gone", []holders.NodeWeight{{Node: members[0].Node, Lost: true, Failed: true}, {Node: liar, Lost: true}}, OutcomeThin},
+	} {
+		s.Holders.Weights.Nodes = c.weights
+		r, err := s.Backup(t.Context(), Backup{Name: "f", Stream: strings.NewReader("text"), Program: "test"})
+		if err != nil || r.Outcome() != c.want {
+			t.Errorf("%s: %s, want %s: %+v, %v", c.name, r.Outcome(), c.want, r.Durability, err)
+		}
 	}
 }

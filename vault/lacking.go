@@ -16,7 +16,7 @@ import (
 // This file holds the rule for holders that serve and have lost shards, as with a dead volume. They admit
 // it, so they fail no audit, and the ledger names them until a repair succeeds, which may be never.
 //
-// SPEC: Where members have found that a holder lacks shards, a backup counts only those that it confirms.
+// SPEC: Where a holder lacks one of them, or members have found that it lacks shards, the backup counts only those that it confirms.
 
 const (
 	lackingAtOnce = 512         // shards in one question: a holder opens the file of each
@@ -35,27 +35,52 @@ func (u unconfirmed) denied(seg index.Segment, shard int) bool {
 	return u[shardrpc.Ref{Segment: seg.CID, Index: shard}]
 }
 
+// isFound reports whether a node was up when the open round began.
+func (c *commit) isFound(node ident.PublicKey) bool {
+	_, ok := c.open.nodes[node]
+	return ok
+}
+
+// findLacking returns the holders that lack shards, by the members' word or their own, and notes those
+// that greet and do not answer for their shards.
+func (c *commit) findLacking(ctx context.Context) map[ident.PublicKey]bool {
+	lacking, lost := c.Holders.Weights.Lacking(), c.Holders.Weights.Lost()
+	drawn := c.drawSamples(c.before.Segments, func(node ident.PublicKey) bool { return c.isFound(node) && !lost[node] })
+	answers := c.askSamples(ctx, drawn, heldGlance)
+	c.unheard = map[ident.PublicKey]bool{}
+	for node := range drawn {
+		if all, answered := answers[node]; !answered {
+			c.unheard[node] = true
+		} else if !all {
+			lacking[node] = true
+		}
+	}
+	return lacking
+}
+
 // askLacking asks those holders, but only about segments that are not safe without them: one holder must
 // not slow every backup.
 func (c *commit) askLacking(ctx context.Context) unconfirmed {
-	lacking, lost := c.Holders.Weights.Lacking(), c.Holders.Weights.Lost()
+	lacking, lost := c.findLacking(ctx), c.Holders.Weights.Lost()
 	if len(lacking) == 0 {
 		return nil
 	}
-	found := func(node ident.PublicKey) bool { _, ok := c.open.nodes[node]; return ok }
+	unsure := func(node ident.PublicKey) bool {
+		return lacking[node] || lost[node] || c.unheard[node] || !c.isFound(node)
+	}
 	all, ask := unconfirmed{}, map[ident.PublicKey][]shardrpc.Ref{}
 	for _, seg := range c.before.Segments {
 		if c.Releases.Segments[seg.CID] || !slices.ContainsFunc(seg.Nodes, func(node ident.PublicKey) bool { return lacking[node] }) {
 			continue
 		}
-		sure := holdersWithout(seg, func(shard int) bool { node := seg.Nodes[shard]; return lacking[node] || lost[node] || !found(node) })
+		sure := holdersWithout(seg, func(shard int) bool { return unsure(seg.Nodes[shard]) })
 		thin := len(sure) < c.safeShards(erasure.Code{K: segments.DataRows(c.Replica, seg), N: len(seg.Nodes)}, sure)
 		for shard, node := range seg.Nodes {
 			if !lacking[node] {
 				continue
 			}
 			ref := shardrpc.Ref{Segment: seg.CID, Index: shard}
-			if all[ref] = false; thin && found(node) {
+			if all[ref] = false; thin && c.isFound(node) {
 				ask[node] = append(ask[node], ref)
 			}
 		}

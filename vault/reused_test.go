@@ -124,16 +124,10 @@ func TestMarginAfterOperatorsHaveJoined(t *testing.T) {
 	agree(vault.OutcomeThin)
 }
 
-// Three of four holders lose their shards and go on serving. They admit the loss, so no audit fails, and
-// nothing can be repaired. The files are still here, and the next backup must not build on what is gone.
-func TestBackupAfterAdmittedLosses(t *testing.T) {
-	race.Skip(t, race.Sequential)
-	n := newNetworkOf(t, 4, func(_ string, c *settings.Config) {
-		c.AuditEvery, c.InventoryEvery = settings.Duration(time.Second), settings.Duration(time.Second)
-	})
-	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 11)
-	m.backup(tree)
-	for _, name := range n.Names()[:3] {
+// removeShards removes the shard files under running nodes.
+func removeShards(t *testing.T, n *testnet.Network, names []string) {
+	t.Helper()
+	for _, name := range names {
 		err := filepath.WalkDir(filepath.Join(n.NodeDir(name), "volume", "shards"), func(path string, d fs.DirEntry, err error) error {
 			if err != nil || d.IsDir() {
 				return err
@@ -144,6 +138,18 @@ func TestBackupAfterAdmittedLosses(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
+}
+
+// Three of four holders lose their shards and go on serving. They admit the loss, so no audit fails, and
+// nothing can be repaired. The files are still here, and the next backup must not build on what is gone.
+func TestBackupAfterAdmittedLosses(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	n := newNetworkOf(t, 4, func(_ string, c *settings.Config) {
+		c.AuditEvery, c.InventoryEvery = settings.Duration(time.Second), settings.Duration(time.Second)
+	})
+	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 11)
+	m.backup(tree)
+	removeShards(t, n, n.Names()[:3])
 	st := m.statusUntil(func(st status.Status) bool { return st.Members == 4 && 4*st.Repairing == 3*st.Report.Shards })
 	if slices.ContainsFunc(st.Holders, func(h status.HolderStatus) bool { return h.State != ledger.HolderOK }) {
 		t.Fatalf("a holder was given up: %+v", st.Holders)
@@ -180,4 +186,42 @@ func TestMarginWithLackingHolders(t *testing.T) {
 		}
 		s.Close()
 	}
+}
+
+// A node whose disk is gone still greets. Members wait a grace for it, and report nothing missing meanwhile.
+func TestMarginWithPausedHolders(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	n := newNetwork(t, 7, 7)
+	m, tree := createCoded(t, n, mustCode(t, "2/5")), makeTree(t, 13)
+	m.backup(tree)
+	s := m.open()
+	if _, err := s.Sync(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	first, err := segments.OfLane(t.Context(), s.Replica, s.Device(), 1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, node := range first.Segments[0].Nodes[:2] {
+		if _, err := n.Break(t.Context(), testnet.Wipe, "operator="+holders.NodeName(s.Replica, node)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	s.Close()
+	if r := m.backup(tree); r.Outcome() != vault.OutcomeThin || r.Durability.MinShards != 3 {
+		t.Errorf("2 of 5 holders have no disk, and 2 operators must be able to fail: %s, %+v", r.Outcome(), r.Durability)
+	}
+}
+
+// Members take hours to find a loss. A backup in between must not build on it.
+func TestBackupBeforeMembersFindALoss(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	n := newNetwork(t, 4, 4)
+	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 14)
+	m.backup(tree)
+	removeShards(t, n, n.Names()[:3])
+	if r := m.backup(tree); r.Outcome().Alarms() {
+		t.Errorf("%s, %+v", r.Outcome(), r.Durability)
+	}
+	m.restore("latest", tree)
 }

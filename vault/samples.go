@@ -1,0 +1,95 @@
+package vault
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
+	"holdfast/vault/index"
+	"holdfast/vault/segments"
+)
+
+// This file holds how a backup samples the holders of earlier data. A node without its disk still greets,
+// and members take hours to find a loss.
+//
+// SPEC: A backup first asks each holder of earlier data about 16 random shards.
+
+const (
+	heldSamples = 16          // shards that a holder is asked about
+	heldGlance  = time.Second // for its answer, unless the margin depends on it
+)
+
+// samples are some shards of each of some holders.
+type samples map[ident.PublicKey][]shardrpc.Ref
+
+// drawSamples draws shards of the wanted holders, of segments that are not released.
+func (c *commit) drawSamples(segs []index.Segment, wanted func(node ident.PublicKey) bool) samples {
+	drawn := samples{}
+	for _, i := range rand.Perm(len(segs)) {
+		for shard, node := range segs[i].Nodes {
+			if !node.IsZero() && len(drawn[node]) < heldSamples && wanted(node) && !c.Releases.Segments[segs[i].CID] {
+				drawn[node] = append(drawn[node], shardrpc.Ref{Segment: segs[i].CID, Index: shard})
+			}
+		}
+	}
+	return drawn
+}
+
+// askSamples asks holders at once whether they have all their samples. Those that give no answer are left out.
+// One that members have given up has to prove them: it may list what it cannot show.
+func (c *commit) askSamples(ctx context.Context, drawn samples, limit time.Duration) map[ident.PublicKey]bool {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	lost, answers := c.Holders.Weights.Lost(), map[ident.PublicKey]bool{}
+	var mu sync.Mutex
+	var group sync.WaitGroup
+	for node, refs := range drawn {
+		holder := c.Holder(node)
+		var challenges []shardrpc.Challenge
+		if lost[node] {
+			if challenges = c.challengesOf(ctx, refs); challenges == nil {
+				continue
+			}
+		}
+		group.Go(func() {
+			// While any of its volumes is away, a holder cannot deny a shard that does not exist.
+			has, err := holder.Has(ctx, append(refs, shardrpc.Ref{Segment: c.Vault()}))
+			if err != nil || len(has) != len(refs)+1 {
+				return
+			}
+			all := !slices.Contains(has[:len(refs)], false) && provesAll(ctx, holder, challenges)
+			mu.Lock()
+			defer mu.Unlock()
+			answers[node] = all
+		})
+	}
+	group.Wait()
+	return answers
+}
+
+// challengesOf chooses a random group of each shard; nil if a descriptor cannot be read.
+func (c *commit) challengesOf(ctx context.Context, refs []shardrpc.Ref) (all []shardrpc.Challenge) {
+	for _, ref := range refs {
+		found, err := segments.Descriptors(ctx, c.Replica, []ident.CID{ref.Segment})
+		d := found[ref.Segment]
+		if err != nil || ref.Index >= len(d.Shards) {
+			return nil
+		}
+		all = append(all, shardrpc.Challenge{Ref: ref, Group: rand.Int64N(store.Groups(d.RowSize())), Shard: d.Shards[ref.Index], Size: d.RowSize()})
+	}
+	return all
+}
+
+// provesAll reports whether a holder passes all the challenges, if there are any.
+func provesAll(ctx context.Context, holder shardrpc.Holder, challenges []shardrpc.Challenge) bool {
+	if len(challenges) == 0 {
+		return true
+	}
+	outcomes, err := holder.Audit(ctx, challenges)
+	return err == nil && !slices.ContainsFunc(outcomes, func(o shardrpc.Outcome) bool { return o != shardrpc.Proved })
+}
