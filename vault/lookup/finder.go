@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
+	"sync"
 	"time"
 
 	"holdfast/internal/ident"
@@ -92,28 +94,28 @@ func (f Finder) first(ctx context.Context, vault ident.CID, found []ident.Signed
 
 // byOwner asks which vaults the words own. Several are a question to the person.
 func (f Finder) byOwner(ctx context.Context, nodes []p2p.Node) (ident.Signed, error) {
-	id := f.Owner.ID()
-	if more, err := f.Host.FindOwner(ctx, id); err == nil {
+	if more, err := f.Host.FindOwner(ctx, f.Owner.ID()); err == nil {
 		nodes = append(nodes, more...)
 	}
+	return f.onlyVault(ctx, nodes)
+}
+
+// onlyVault returns the one vault of the owner that the nodes show. Slow nodes are waited for:
+// any stranger can show one vault at once, and that says nothing of a second.
+func (f Finder) onlyVault(ctx context.Context, nodes []p2p.Node) (ident.Signed, error) {
 	owned := func(c ledger.Charter) bool { return c.Owner == f.Owner }
-	found := f.ask(ctx, nodes, owned, func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
-		return m.Vaults(ctx, id)
+	found := f.askBeside(ctx, nodes, 0, owned, func(ctx context.Context, m *ledgerrpc.Member) ([]ident.Signed, error) {
+		return m.Vaults(ctx, f.Owner.ID())
 	})
-	var own []ident.Signed
 	names := ""
 	for _, signed := range found {
-		if slices.ContainsFunc(own, func(s ident.Signed) bool { return s.CID() == signed.CID() }) {
-			continue
-		}
-		own = append(own, signed)
 		names += " " + signed.CID().String()
 	}
-	switch len(own) {
+	switch len(found) {
 	case 0:
 		return ident.Signed{}, fmt.Errorf("%w: %w: the words may be wrong, or this is the wrong network", local.ErrNoVault, errNothingHere)
 	case 1:
-		return own[0], nil
+		return found[0], nil
 	}
 	return ident.Signed{}, fmt.Errorf("%w:%s", ErrManyVaults, names)
 }
@@ -126,45 +128,58 @@ func firstOf(vault ident.CID) func(ledger.Charter) bool {
 // ask asks all nodes at once for first charters, and returns those that verify and are right,
 // none of them twice. Nodes that hang hold up the others only where these know nothing; what
 // is not right is nothing.
-func (f Finder) ask(ctx context.Context, nodes []p2p.Node, right func(ledger.Charter) bool, question func(context.Context, *ledgerrpc.Member) ([]ident.Signed, error)) []ident.Signed {
-	for _, beside := range []int{(len(nodes) + 1) / 2, 0} {
-		answers := AskNodes(ctx, nodes, beside, func(ctx context.Context, node ident.PublicKey) ([]ident.Signed, error) {
-			shown, err := question(ctx, f.Client.Member(node, ident.Signed{}))
-			if refusal := (*rpc.Refusal)(nil); errors.As(err, &refusal) {
-				return nil, nil // it knows no such vault
-			}
-			return shown, err
-		})
-		found := slices.DeleteFunc(shownBy(answers), func(s ident.Signed) bool {
-			c, err := ledger.VerifyFirstCharter(s)
-			return err != nil || !right(c)
-		})
-		if len(found) > 0 || poll.Succeeded(answers) == len(answers) || ctx.Err() != nil {
-			return found
-		}
-	}
-	return nil
+func (f Finder) ask(ctx context.Context, nodes []p2p.Node, right func(ledger.Charter) bool, q question) []ident.Signed {
+	return f.askBeside(ctx, nodes, (len(nodes)+1)/2, right, q)
 }
 
-// shownBy returns the charters of several answers.
-func shownBy(answers []poll.Answer[[]ident.Signed]) (found []ident.Signed) {
-	type shown struct {
-		charter   ident.CID
-		signature ident.Signature
-	}
-	seen := map[shown]bool{}
-	for _, a := range answers {
-		if a.Err != nil {
-			continue
-		}
-		for _, s := range a.Value {
-			if is := (shown{s.CID(), s.Signature}); !seen[is] {
-				seen[is] = true
-				found = append(found, s)
+// question asks one node for charters.
+type question func(context.Context, *ledgerrpc.Member) ([]ident.Signed, error)
+
+// askBeside is ask with the first round's poll.Wait.Beside. The second round has none.
+func (f Finder) askBeside(ctx context.Context, nodes []p2p.Node, beside int, right func(ledger.Charter) bool, q question) []ident.Signed {
+	s := sieve{right: right}
+	for _, beside := range []int{beside, 0} {
+		answers := AskNodes(ctx, nodes, beside, func(ctx context.Context, node ident.PublicKey) (none struct{}, _ error) {
+			shown, err := q(ctx, f.Client.Member(node, ident.Signed{}))
+			if refusal := (*rpc.Refusal)(nil); errors.As(err, &refusal) {
+				return none, nil // it knows no such vault
 			}
+			if err == nil {
+				s.add(shown)
+			}
+			return none, err
+		})
+		if len(s.kept) > 0 || poll.Succeeded(answers) == len(answers) || ctx.Err() != nil {
+			break
 		}
 	}
-	return found
+	return slices.SortedFunc(maps.Values(s.kept), func(a, b ident.Signed) int { return a.CID().Compare(b.CID()) })
+}
+
+// sieve keeps one copy of each first charter that verifies and is right. Answers pass it as they
+// arrive: each of hundreds of strangers may send 16 MiB.
+type sieve struct {
+	right func(ledger.Charter) bool
+
+	mu   sync.Mutex
+	kept map[ident.CID]ident.Signed
+}
+
+func (s *sieve) add(shown []ident.Signed) {
+	for _, signed := range shown {
+		if c, err := ledger.VerifyFirstCharter(signed); err == nil && s.right(c) {
+			s.keep(signed)
+		}
+	}
+}
+
+func (s *sieve) keep(signed ident.Signed) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if s.kept == nil {
+		s.kept = make(map[ident.CID]ident.Signed)
+	}
+	s.kept[signed.CID()] = signed
 }
 
 // unheardAfter is when bootstrap nodes without a connection are named.
