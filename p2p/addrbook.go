@@ -7,12 +7,19 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/peerstore"
+	"github.com/libp2p/go-libp2p/core/protocol"
 	ma "github.com/multiformats/go-multiaddr"
 )
 
 // maxBooked is of how many peers addresses are kept, 64 of each at most. It is more than can be known
 // and connected together.
 const maxBooked = 2 * maxNodes
+
+// What is kept of the protocols that a peer says it speaks. Any other costs a round trip to agree on.
+const (
+	maxProtocols     = 32
+	maxProtocolBytes = 4 << 10 // libp2p sends no more about itself
+)
 
 // certifiedStore is what libp2p's host needs of a store of peers.
 type certifiedStore interface {
@@ -58,6 +65,24 @@ func (b *addrBook) AddAddrs(p peer.ID, addrs []ma.Multiaddr, ttl time.Duration) 
 	}
 	b.certifiedStore.AddAddrs(p, addrs, ttl)
 }
+
+// SetProtocols implements peerstore.ProtoBook. Whoever connects may name 70 KiB of them, which
+// outlast the connection by a minute.
+func (b *addrBook) SetProtocols(p peer.ID, ids ...protocol.ID) error {
+	ids = ids[:min(len(ids), maxProtocols)]
+	size := 0
+	for i, id := range ids {
+		if size += len(id); size > maxProtocolBytes {
+			ids = ids[:i]
+			break
+		}
+	}
+	return b.certifiedStore.SetProtocols(p, ids...)
+}
+
+// Put implements peerstore.PeerMetadata, and keeps nothing: that is the versions which a peer
+// claims, of 8 KiB each, and nothing reads them.
+func (b *addrBook) Put(peer.ID, string, any) error { return nil }
 
 // makeRoom forgets a peer if the book is full. The lock is held.
 func (b *addrBook) makeRoom() {

@@ -59,9 +59,10 @@ func (g *guard) meet(ctx context.Context, p peer.ID) error {
 // SetStreamHandler puts limits before the DHT's own handler, which sets its own
 // deadlines: on how many streams there are, and on what they make it take memory for.
 func (g *guard) SetStreamHandler(id protocol.ID, serve network.StreamHandler) {
+	large := newGate(largeAnswers, largeAnswersPerPeer)
 	g.Host.SetStreamHandler(id, newGate(streamsInAll, streamsPerPeer).before(func(s network.Stream) {
 		p := s.Conn().RemotePeer()
-		serve(newTrimmed(s, peersInRequest, func() int {
+		serve(newTrimmed(answering{s, large}, peersInRequest, func() int {
 			if g.h.admitted(p) {
 				return maxBrought
 			}

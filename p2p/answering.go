@@ -1,0 +1,39 @@
+package p2p
+
+import (
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/network"
+)
+
+// How many large answers of the DHT may wait for their readers.
+const (
+	largeAnswer         = 64 << 10
+	largeAnswers        = 32
+	largeAnswersPerPeer = 4
+)
+
+// answering is a stream on which the DHT answers. It holds an answer, of up to 4 MiB, until the peer
+// has read it, so a large one needs a place in a gate.
+type answering struct {
+	network.Stream
+	large *gate
+}
+
+// Write implements io.Writer. The DHT hands it all but the first 4 KiB of an answer at once. It only
+// fails, and leaves the reset to the DHT: a reset can wait for the peer, with the answer still held.
+func (a answering) Write(p []byte) (int, error) {
+	if len(p) <= largeAnswer {
+		return a.Stream.Write(p)
+	}
+	t := &ticket{a.Conn().RemotePeer(), sourceOfConn(a.Conn()), func() { a.SetWriteDeadline(time.Now()) }}
+	evicted, ok := a.large.enter(t)
+	if !ok {
+		return 0, ErrBusy
+	}
+	defer a.large.leave(t)
+	if evicted != nil {
+		evicted.evict()
+	}
+	return a.Stream.Write(p)
+}

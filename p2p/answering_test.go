@@ -1,0 +1,131 @@
+package p2p
+
+import (
+	"bufio"
+	"bytes"
+	"fmt"
+	"os"
+	"sync"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	pb "github.com/libp2p/go-libp2p-kad-dht/pb"
+	"github.com/libp2p/go-libp2p/core/event"
+	"github.com/libp2p/go-libp2p/core/network"
+
+	"holdfast/internal/wire"
+)
+
+// A ping comes back as it is, which makes it the simplest large answer.
+func TestUnreadDHTAnswersAreFew(t *testing.T) {
+	h, r := start(t, withTiming(func(t *timing) { t.quiet = time.Hour })), newRogue(t)
+	r.answer(t, func(*helloAnswer) {})
+	greetRogue(t, h, r)
+	ping := append(tagged(0x12, make([]byte, maxVaultHint)), 0x08, byte(pb.Message_PING))
+	var waiting []*bufio.Reader
+	for range 3 * largeAnswersPerPeer {
+		s, err := r.NewStream(t.Context(), h.host.ID(), protocolID(testNetwork, "kad/1.0.0"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		s.SetDeadline(time.Now().Add(patience))
+		if err := wire.WriteFrame(s, ping); err != nil {
+			t.Fatal(err)
+		}
+		in := bufio.NewReaderSize(s, 8<<10)
+		if _, err := in.Peek(8 << 10); err == nil {
+			waiting = append(waiting, in)
+		}
+	}
+	if len(waiting) != largeAnswersPerPeer {
+		t.Errorf("%d answers wait for a peer that reads none", len(waiting))
+	}
+	for _, in := range waiting {
+		if m, err := wire.ReadFrame(in, maxAnswered); err != nil || len(m) != len(ping) {
+			t.Errorf("%d bytes of an answer that has waited: %v", len(m), err)
+		}
+	}
+}
+
+// unread is a stream whose peer reads nothing.
+type unread struct {
+	idleStream
+	late chan struct{}
+}
+
+func (u unread) Write([]byte) (int, error) {
+	<-u.late
+	return 0, os.ErrDeadlineExceeded
+}
+
+func (u unread) SetWriteDeadline(time.Time) error {
+	u.late <- struct{}{}
+	return nil
+}
+
+func TestUnreadDHTAnswersLeaveRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		large, answer := newGate(largeAnswers, largeAnswersPerPeer), make([]byte, largeAnswer+1)
+		var writers sync.WaitGroup
+		var streams []unread
+		ended := make(chan string, 2*largeAnswers)
+		write := func(ip string) {
+			u := unread{idleStream{conn: idleConn{peer: newPeer(t), from: at(t, ip, 1)}}, make(chan struct{})}
+			streams = append(streams, u)
+			writers.Go(func() {
+				_, err := answering{u, large}.Write(answer)
+				ended <- fmt.Sprint(ip, ": ", err)
+			})
+			synctest.Wait()
+		}
+		for range largeAnswers + 1 {
+			write("203.0.113.1")
+		}
+		write("198.51.100.1")
+		var got []string
+		for len(ended) > 0 {
+			got = append(got, <-ended)
+		}
+		if want := fmt.Sprintf("[203.0.113.1: %v 203.0.113.1: %v]", ErrBusy, os.ErrDeadlineExceeded); fmt.Sprint(got) != want {
+			t.Errorf("ended: %v, want %s", got, want)
+		}
+		for _, u := range streams {
+			close(u.late)
+		}
+		writers.Wait()
+		if large.total != 0 {
+			t.Errorf("%d places are still taken", large.total)
+		}
+	})
+}
+
+// Keys cost nothing, and what each says of itself outlasts its connection.
+func TestLittleIsKeptOfWhatPeersSayOfThemselves(t *testing.T) {
+	const protocolTag, agentTag = 3<<3 | withLength, 6<<3 | withLength
+	h, r := start(t), newRogue(t)
+	r.SetStreamHandler("/ipfs/id/1.0.0", func(s network.Stream) {
+		defer s.Close()
+		wire.WriteFrame(s, append(tagged(protocolTag, []byte("/first")), tagged(agentTag, make([]byte, 8000))...))
+		for i := range 8 {
+			wire.WriteFrame(s, tagged(protocolTag, bytes.Repeat([]byte{'a' + byte(i)}, 8000)))
+		}
+	})
+	done, err := h.host.EventBus().Subscribe(new(event.EvtPeerIdentificationCompleted))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer done.Close()
+	r.connect(t, h)
+	select {
+	case <-done.Out():
+	case <-time.After(patience):
+		t.Fatal("the peer is not identified")
+	}
+	if kept, err := h.host.Peerstore().GetProtocols(r.ID()); err != nil || len(kept) != 1 {
+		t.Errorf("%d protocols are kept: %v", len(kept), err)
+	}
+	if _, err := h.host.Peerstore().Get(r.ID(), "AgentVersion"); err == nil {
+		t.Error("its version is kept")
+	}
+}
