@@ -1,6 +1,7 @@
 package member
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -227,8 +228,11 @@ func (v *vault) opine(x index, request ident.CID, key []byte, opinion ident.Sign
 		return err
 	}
 	c, err := x.gather(request)
-	if err != nil || c.Approved != 0 || len(v.inForce().Guardians) == 0 || !c.ApprovedBy(v.inForce()) {
+	if err != nil || len(v.inForce().Guardians) == 0 || !c.ApprovedBy(v.inForce()) {
 		return err
+	}
+	if c.Approved != 0 && !approvesOverVeto(c, key) {
+		return nil
 	}
 	rec, err := x.caseOf(request)
 	if err != nil {
@@ -236,6 +240,17 @@ func (v *vault) opine(x index, request ident.CID, key []byte, opinion ident.Sign
 	}
 	rec.Approved = ledger.Millis(now)
 	return x.putCase(rec)
+}
+
+// approvesOverVeto reports whether the opinion under a key approves a charter that another guardian has
+// vetoed. Such a request is shown as ended until the veto is overridden, so that time must not count as its wait.
+//
+// SPEC: Each approval that arrives after another guardian's veto restarts these 90 days.
+func approvesOverVeto(c ledger.Case, key []byte) bool {
+	vetoers := c.Vetoers()
+	return c.Asked().Kind == ledger.RequestCharter && len(vetoers) == 1 && slices.ContainsFunc(c.Approvers(), func(by ident.PublicKey) bool {
+		return by != vetoers[0] && bytes.Equal(key, opinionKey(c.Asked().CID(), ledger.Approve, by))
+	})
 }
 
 // AdoptCase takes in what another member says of a request: how a member that was away

@@ -23,6 +23,12 @@ var guardians = []string{"Ann", "Bob", "Eve"}
 
 func newGuarded(t *testing.T) *guarded {
 	t.Helper()
+	return guardedBy(t, guardians...)
+}
+
+// guardedBy is newGuarded with other guardians.
+func guardedBy(t *testing.T, guardians ...string) *guarded {
+	t.Helper()
 	v := ledgertest.NewVault("guarded", 4)
 	c := v.Draft("guarded")
 	for _, name := range guardians {
@@ -179,6 +185,32 @@ func TestAllOthersRemoveAGuardian(t *testing.T) {
 	if _, ok := must(g.stores[0].Charter(g.id())).Guardian(ledgertest.Key("Bob").Public()); ok {
 		t.Error("the guardian is still there")
 	}
+}
+
+// All guardians but Bob want other members and no Bob. They hold one approval back, so that the request
+// looks ended by his veto. The 90 days begin only when it is shown as open again, and Bob cannot restart them.
+func TestOverrideWaitsInTheOpen(t *testing.T) {
+	g := guardedBy(t, "Ann", "Bob", "Eve", "Joe")
+	next := g.vault.Next(func(c *ledger.Charter) {
+		for i := range c.Members {
+			c.Members[i] = g.fresh(i)
+		}
+		c.Guardians = slices.DeleteFunc(slices.Clone(c.Guardians), func(h ledger.Guardian) bool { return h.Name == "Bob" })
+	})
+	request := g.ask(next)
+	g.opine("Ann", ledger.Approve, request)
+	g.opine("Eve", ledger.Approve, request)
+	g.opine("Bob", ledger.Veto, request)
+	g.after = 90 * day
+	g.shown(request, ledger.StateVetoed)
+	g.opine("Joe", ledger.Approve, request)
+	g.shown(request, ledger.StateCooling)
+	g.refused(next, ledger.ErrNotPassed)
+	g.after += 90*day - time.Second
+	g.opine("Bob", ledger.Approve, request)
+	g.refused(next, ledger.ErrNotPassed)
+	g.after += time.Second
+	g.succeed(next, true, 0, 1, 2, 3)
 }
 
 // One guardian and whoever has the owner's key put nobody in the place of the others, who
