@@ -106,6 +106,9 @@ func (rep *Replica) offer(ctx context.Context, key ident.PrivateKey, signed iden
 	if err != nil {
 		return Final{}, fmt.Errorf("append entry %d: %w", e.Height, err)
 	}
+	if resumed || d.entry.CID() != e.CID() {
+		rep.warnOfEnrolment(d.entry, d.link.Body)
+	}
 	f, err := rep.made(d)
 	if err == nil && d.entry.Kind.Succeeds() {
 		err = rep.succeed(ctx, d.final())
@@ -115,6 +118,21 @@ func (rep *Replica) offer(ctx context.Context, key ident.PrivateKey, signed iden
 		return Final{}, fmt.Errorf("append entry %d: %w: %.8s", e.Height, ErrOvertaken, d.entry.CID().Hex())
 	}
 	return f, err
+}
+
+// warnOfEnrolment names a device whose rights change by an entry that this run has only finished. The
+// owner saw its command fail, and may not want it any more.
+func (rep *Replica) warnOfEnrolment(e ledger.Entry, body []byte) {
+	if e.Kind != ledger.KindEnrol {
+		return
+	}
+	b, err := ledger.ParseEnrolBody(body)
+	if err != nil {
+		return
+	}
+	if g, err := ledger.ReadGrant(b.Grant); err == nil && g.Rights != rep.History.Grants[g.Device].Rights {
+		rep.Warn("an interrupted enrolment is now complete: device %s has %s rights. If you no longer want that: holdfast vault device revoke %s --phrase-file FILE", g.Name, g.Rights, g.Device)
+	}
 }
 
 // made takes a final entry into the history. Its draft is removed, with what else is

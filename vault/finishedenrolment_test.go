@@ -1,0 +1,74 @@
+package vault_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"holdfast/internal/race"
+	"holdfast/ledger"
+	"holdfast/testnet"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
+	"holdfast/vault/local"
+	"holdfast/vault/poll"
+)
+
+// The enrolment of a reader fails, and the owner no longer wants it. A later change finishes it all the
+// same, also on another machine, and gives that reader the new key. The owner is told how to end that.
+func TestFinishedEnrolmentIsNamed(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	for _, machine := range []string{"same", "other"} {
+		t.Run(machine, func(t *testing.T) {
+			n := newNetwork(t, 4, 4)
+			m := createVault(t, n)
+			words, later := m.kit.Entropy, m
+			if machine == "other" {
+				later = m.joined("desk", devices.NewDevice{Rights: ledger.Full})
+			}
+			key, index, err := local.NewDeviceKeys()
+			if err != nil {
+				t.Fatal(err)
+			}
+			unwanted := devices.NewDevice{Rights: ledger.Read, Request: ledger.JoinRequest{Device: key.Public(), Name: "laptop", Index: index.Recipient().String()}}
+			s := m.synced()
+			away := s.Charter().Members[2:]
+			for _, member := range away {
+				if _, err := n.Break(t.Context(), testnet.Kill, "operator="+member.Name); err != nil {
+					t.Fatal(err)
+				}
+			}
+			if _, _, err := s.Registry.AddDevice(t.Context(), words, unwanted); !errors.Is(err, poll.ErrNoQuorum) {
+				t.Fatalf("with two members: %v", err)
+			}
+			s.Close()
+			for _, member := range away {
+				if _, err := n.Heal(t.Context(), "operator="+member.Name); err != nil {
+					t.Fatal(err)
+				}
+			}
+
+			s = later.synced()
+			if _, enrolled := s.History.Grants[key.Public()]; enrolled {
+				t.Fatal("the failed command has enrolled the device")
+			}
+			var warnings []string
+			s.Options.Warn = func(text string) { warnings = append(warnings, text) }
+			if _, err := s.Charters.Change(t.Context(), words, charters.Change{Rotate: true}); err != nil {
+				t.Fatal(err)
+			}
+			given, err := s.Charters.IdentitiesGiven(t.Context())
+			if err != nil || given[key.Public()] != s.Charter().Identity {
+				t.Fatalf("the enrolment was not finished: %v, %v", given, err)
+			}
+			if !slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "device revoke "+key.Public().String()) }) {
+				t.Errorf("the device was given the new key, and the warnings are %q", warnings)
+			}
+			if r, err := s.Registry.RevokeDevice(t.Context(), words, key.Public().String()); err != nil || !r.Rotated {
+				t.Errorf("rotated %v: %v", r.Rotated, err)
+			}
+		})
+	}
+}
