@@ -20,7 +20,7 @@ import (
 
 const (
 	lackingAtOnce = 512         // shards in one question: a holder opens the file of each
-	lackingLimit  = time.Minute // for all questions
+	lackingLimit  = time.Minute // for all questions, and for samples that a margin depends on
 )
 
 // unconfirmed are the shards of earlier commits that such holders have not confirmed; true for those that they deny.
@@ -45,43 +45,68 @@ func (c *commit) isFound(node ident.PublicKey) bool {
 // that greet and do not answer for their shards.
 func (c *commit) findLacking(ctx context.Context) map[ident.PublicKey]bool {
 	lacking, lost := c.Holders.Weights.Lacking(), c.Holders.Weights.Lost()
-	drawn := c.drawSamples(c.before.Segments, func(node ident.PublicKey) bool { return c.isFound(node) && !lost[node] })
-	answers := c.askSamples(ctx, drawn, heldGlance)
 	c.unheard = map[ident.PublicKey]bool{}
-	for node := range drawn {
-		if all, answered := answers[node]; !answered {
-			c.unheard[node] = true
-		} else if !all {
-			lacking[node] = true
+	ask := func(wanted func(node ident.PublicKey) bool, limit time.Duration) {
+		drawn := c.drawSamples(c.before.Segments, wanted)
+		answers := c.askSamples(ctx, drawn, limit)
+		for node := range drawn {
+			all, answered := answers[node]
+			if answered && !all {
+				lacking[node] = true
+			}
+			c.unheard[node] = !answered
 		}
 	}
+	ask(func(node ident.PublicKey) bool { return c.isFound(node) && !lost[node] }, heldGlance)
+	// A slow line or disk misses the glance every time, and a loss that is admitted later is not made good.
+	needed := map[ident.PublicKey]bool{}
+	for _, seg := range c.thinWith(c.unheard, lacking) {
+		for _, node := range seg.Nodes {
+			needed[node] = c.unheard[node]
+		}
+	}
+	ask(func(node ident.PublicKey) bool { return needed[node] }, lackingLimit)
 	return lacking
 }
 
-// askLacking asks those holders, but only about segments that are not safe without them: one holder must
+// thinWith returns the segments that one of these holders has a shard of, and that are not safe without
+// the holders that are lacking, lost, unheard or away. Released ones are left out.
+func (c *commit) thinWith(holders, lacking map[ident.PublicKey]bool) (thin []index.Segment) {
+	lost := c.Holders.Weights.Lost()
+	for _, seg := range c.before.Segments {
+		if c.Releases.Segments[seg.CID] || !slices.ContainsFunc(seg.Nodes, func(node ident.PublicKey) bool { return holders[node] }) {
+			continue
+		}
+		sure := holdersWithout(seg, func(shard int) bool {
+			node := seg.Nodes[shard]
+			return lacking[node] || lost[node] || c.unheard[node] || !c.isFound(node)
+		})
+		if len(sure) < c.safeShards(erasure.Code{K: segments.DataRows(c.Replica, seg), N: len(seg.Nodes)}, sure) {
+			thin = append(thin, seg)
+		}
+	}
+	return thin
+}
+
+// askLacking asks the lacking holders, but only about segments that are not safe without them: one holder must
 // not slow every backup.
 func (c *commit) askLacking(ctx context.Context) unconfirmed {
-	lacking, lost := c.findLacking(ctx), c.Holders.Weights.Lost()
+	lacking := c.findLacking(ctx)
 	if len(lacking) == 0 {
 		return nil
 	}
-	unsure := func(node ident.PublicKey) bool {
-		return lacking[node] || lost[node] || c.unheard[node] || !c.isFound(node)
-	}
 	all, ask := unconfirmed{}, map[ident.PublicKey][]shardrpc.Ref{}
 	for _, seg := range c.before.Segments {
-		if c.Releases.Segments[seg.CID] || !slices.ContainsFunc(seg.Nodes, func(node ident.PublicKey) bool { return lacking[node] }) {
-			continue
-		}
-		sure := holdersWithout(seg, func(shard int) bool { return unsure(seg.Nodes[shard]) })
-		thin := len(sure) < c.safeShards(erasure.Code{K: segments.DataRows(c.Replica, seg), N: len(seg.Nodes)}, sure)
 		for shard, node := range seg.Nodes {
-			if !lacking[node] {
-				continue
+			if lacking[node] && !c.Releases.Segments[seg.CID] {
+				all[shardrpc.Ref{Segment: seg.CID, Index: shard}] = false
 			}
-			ref := shardrpc.Ref{Segment: seg.CID, Index: shard}
-			if all[ref] = false; thin && c.isFound(node) {
-				ask[node] = append(ask[node], ref)
+		}
+	}
+	for _, seg := range c.thinWith(lacking, lacking) {
+		for shard, node := range seg.Nodes {
+			if lacking[node] && c.isFound(node) {
+				ask[node] = append(ask[node], shardrpc.Ref{Segment: seg.CID, Index: shard})
 			}
 		}
 	}
