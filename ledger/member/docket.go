@@ -1,7 +1,6 @@
 package member
 
 import (
-	"bytes"
 	"errors"
 	"fmt"
 	"slices"
@@ -224,6 +223,7 @@ func (v *vault) opine(x index, request ident.CID, key []byte, opinion ident.Sign
 	if err != nil {
 		return err
 	}
+	ended := v.isEndedChange(x, request)
 	if err := x.put(opinionsBucket, key, p); err != nil {
 		return err
 	}
@@ -231,26 +231,28 @@ func (v *vault) opine(x index, request ident.CID, key []byte, opinion ident.Sign
 	if err != nil || len(v.inForce().Guardians) == 0 || !c.ApprovedBy(v.inForce()) {
 		return err
 	}
-	if c.Approved != 0 && !approvesOverVeto(c, key) {
+	if c.Approved != 0 && !ended {
 		return nil
 	}
 	rec, err := x.caseOf(request)
 	if err != nil {
 		return err
 	}
-	rec.Approved = ledger.Millis(now)
+	rec.Approved = max(rec.Approved, ledger.Millis(now))
 	return x.putCase(rec)
 }
 
-// approvesOverVeto reports whether the opinion under a key approves a charter that another guardian has
-// vetoed. Such a request is shown as ended until the veto is overridden, so that time must not count as its wait.
+// isEndedChange reports whether a request for a charter is shown as ended. An opinion can open it again by
+// completing an override, so the time before must not count as its wait. An error must not cost a veto.
 //
-// SPEC: Each approval that arrives after another guardian's veto restarts these 90 days.
-func approvesOverVeto(c ledger.Case, key []byte) bool {
-	vetoers := c.Vetoers()
-	return c.Asked().Kind == ledger.RequestCharter && len(vetoers) == 1 && slices.ContainsFunc(c.Approvers(), func(by ident.PublicKey) bool {
-		return by != vetoers[0] && bytes.Equal(key, opinionKey(c.Asked().CID(), ledger.Approve, by))
-	})
+// SPEC: An opinion that arrives while the request is vetoed or expired restarts these 90 days.
+func (v *vault) isEndedChange(x index, request ident.CID) bool {
+	c, err := x.gather(request)
+	if err != nil || c.Asked().Kind != ledger.RequestCharter {
+		return false
+	}
+	state, _, err := v.shownState(x, c)
+	return err != nil || !state.Open()
 }
 
 // AdoptCase takes in what another member says of a request: how a member that was away

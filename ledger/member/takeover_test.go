@@ -213,6 +213,29 @@ func TestOverrideWaitsInTheOpen(t *testing.T) {
 	g.succeed(next, true, 0, 1, 2, 3)
 }
 
+// Bob's removal was approved and never completed. His late veto, which is overridden, doubles the life of
+// the request, but must not make it pass.
+func TestVetoRevivesNoRequest(t *testing.T) {
+	g := newGuarded(t)
+	next := g.vault.Next(func(c *ledger.Charter) {
+		for i := range c.Members {
+			c.Members[i] = g.fresh(i)
+		}
+		c.Guardians = slices.DeleteFunc(slices.Clone(c.Guardians), func(h ledger.Guardian) bool { return h.Name == "Bob" })
+	})
+	request := g.ask(next)
+	g.opine("Ann", ledger.Approve, request)
+	g.opine("Eve", ledger.Approve, request)
+	g.after = 90*day + time.Second
+	g.shown(request, ledger.StateExpired)
+	g.opine("Bob", ledger.Veto, request)
+	g.refused(next, ledger.ErrNotPassed)
+	g.after = 180 * day
+	g.refused(next, ledger.ErrNotPassed)
+	g.after += time.Second
+	g.shown(request, ledger.StateExpired)
+}
+
 // One guardian and whoever has the owner's key put nobody in the place of the others, who
 // veto that, however long they wait.
 func TestOneGuardianRemovesNoOthers(t *testing.T) {
