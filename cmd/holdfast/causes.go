@@ -132,6 +132,7 @@ func causes() []cause {
 		{charters.ErrNoOperator, exitUsage, "name the operator by its public key: holdfast vault show, holdfast node status"},
 		{ledger.ErrLowers, exitForbidden, "request the change first: holdfast vault change"},
 		{history.ErrNoDevice, exitUsage, "holdfast vault device list shows them"},
+		{charters.ErrOtherChange, exitUsage, "complete the request without other flags, then make the other change"},
 		{history.ErrManyDevices, exitUsage, "name it by its key: holdfast vault device list --json"},
 		{catalog.ErrIntegrity, exitIntegrity, "run holdfast check --read-data"},
 		{poll.ErrFork, exitIntegrity, "two conflicting histories are signed by the same member; keep this message and check that member: holdfast status"},

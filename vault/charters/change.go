@@ -64,6 +64,8 @@ var (
 	// ErrUnguarded says that a change lowers protection and can never pass, because the
 	// vault has no guardians.
 	ErrUnguarded = errors.New("protection cannot be lowered without guardians")
+	// ErrOtherChange says that a change names a request, and asks for something else too.
+	ErrOtherChange = errors.New("the request is for a different change")
 	// ErrNoMember says that somebody is named as a member who is none.
 	ErrNoMember = errors.New("not a member of the vault")
 )
@@ -84,6 +86,9 @@ func (chg *Changer) Change(ctx context.Context, e seal.Entropy, c Change) (Chang
 	} else if err != nil {
 		return Changed{}, err
 	}
+	if err := chg.checkNamed(ctx, e, c); err != nil {
+		return Changed{}, fmt.Errorf("change charter: %w", err)
+	}
 	out, err := change(ctx, e, c)
 	if errors.Is(err, errOtherSuccessor) {
 		return chg.Change(ctx, e, c)
@@ -93,6 +98,32 @@ func (chg *Changer) Change(ctx context.Context, e seal.Entropy, c Change) (Chang
 		return out, fmt.Errorf("change charter: %w", err)
 	}
 	return out, nil
+}
+
+// checkNamed refuses a change whose wishes the request that it names would silently replace.
+func (chg *Changer) checkNamed(ctx context.Context, e seal.Entropy, c Change) error {
+	if c.Request.IsZero() {
+		return nil
+	}
+	want, err := chg.successor(ctx, e, c)
+	if err != nil {
+		return err
+	}
+	if same, err := alike(want, chg.Charter()); err != nil || same {
+		return err
+	}
+	k, err := chg.requests.Case(ctx, c.Request.Hex())
+	next, ok := k.Successor(chg.Charter())
+	if err != nil || !ok {
+		return err
+	}
+	if !c.Coded {
+		want.Code = next.Code // see fitCode
+	}
+	if same, err := alike(want, next); err != nil || same {
+		return err
+	}
+	return fmt.Errorf("request %.8s: %w", k.ID(), ErrOtherChange)
 }
 
 func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Changed, error) {

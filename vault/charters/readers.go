@@ -76,6 +76,10 @@ func (chg *Changer) RenewReaders(ctx context.Context, e seal.Entropy) (renewed i
 		if d.Revoked || !g.Rights.CanRead() || g.ValidAt(chg.Options.Now()) != nil || given[g.Device] >= chg.Charter().Identity {
 			continue
 		}
+		if err := local.CheckIndex(g.Index); err != nil {
+			chg.Warn("device %s cannot be given the vault's new key (%v); next: holdfast vault device revoke %s --phrase-file FILE", g.Name, err, g.Device)
+			continue
+		}
 		_, err := chg.enrolWhile(ctx, e, signed, g, func() bool {
 			return !chg.History.Revoked[g.Device] && chg.History.SignedGrants[g.Device].CID() == signed.CID()
 		})

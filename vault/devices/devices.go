@@ -59,6 +59,9 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 		g.Expires = ledger.Millis(now.Add(n.Life))
 	}
 	signed, err := ledger.SignGrant(e.OwnerKey(), g)
+	if err == nil {
+		err = local.CheckIndex(g.Index)
+	}
 	if err != nil {
 		return Invite{}, replica.Final{}, fmt.Errorf("add device: %w", err)
 	}
@@ -120,6 +123,9 @@ func (reg *Registry) RevokeDevice(ctx context.Context, e seal.Entropy, ref strin
 	}
 	r := Revoked{Device: d}
 	if !d.Revoked {
+		if err := reg.checkNoNamesake(ctx, ref, d); err != nil {
+			return Revoked{}, fmt.Errorf("revoke device %s: %w", d.Grant.Name, err)
+		}
 		r.Final, err = reg.revoke(ctx, e, ref, d.Grant.Device)
 		// A change that was interrupted, whoever made it, must not keep a device in.
 		if errors.Is(err, ledger.ErrFrozen) {

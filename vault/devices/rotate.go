@@ -2,10 +2,13 @@ package devices
 
 import (
 	"context"
+	"fmt"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/charters"
+	"holdfast/vault/history"
 )
 
 // rotateAfter has new data go to a recipient that a revoked device cannot open, if it was
@@ -29,4 +32,23 @@ func (reg *Registry) rotateAfter(ctx context.Context, e seal.Entropy, device ide
 	}
 	renewed, err := reg.charters.RenewReaders(ctx, e)
 	return could, did || renewed > 0, err
+}
+
+// checkNoNamesake refuses the name of a device while a revoked one of that name still has the identity in
+// force. The owner may be repeating that revocation, and would lose the replacement instead.
+func (reg *Registry) checkNoNamesake(ctx context.Context, ref string, d history.Device) error {
+	former := slices.DeleteFunc(reg.History.Devices(), func(o history.Device) bool { return !o.Revoked || o.Grant.Name != ref })
+	if len(former) == 0 || ref != d.Grant.Name || ref == d.Grant.Device.String() {
+		return nil
+	}
+	given, err := reg.charters.IdentitiesGiven(ctx)
+	if err != nil {
+		return err
+	}
+	for _, o := range former {
+		if newest, could := given[o.Grant.Device]; could && newest == reg.Charter().Identity {
+			return fmt.Errorf("%w: %s is in use; %s is revoked, but can open new data until you revoke it again", history.ErrManyDevices, d.Grant.Device, o.Grant.Device)
+		}
+	}
+	return nil
 }

@@ -64,6 +64,15 @@ func SealKeys(e seal.Entropy, charters []ledger.Charter, r ledger.Rights, index 
 	return seal.SealBytes(plain, to)
 }
 
+// CheckIndex returns an error if nothing can be sealed to a device's index recipient.
+func CheckIndex(index string) error {
+	to, err := seal.ParseRecipient(index)
+	if err == nil {
+		_, err = seal.SealBytes(nil, to)
+	}
+	return err
+}
+
 // OpenKeys opens the sealed part of this device's enrolment.
 func OpenKeys(sealed []byte, index seal.Identity) (seal.Keys, []seal.Identity, error) {
 	plain, err := seal.OpenBytes(sealed, ledger.MaxDeviceKeys, index)

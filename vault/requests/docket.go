@@ -159,6 +159,9 @@ func (desk *Desk) Opine(ctx context.Context, k Case, stance ledger.Stance, key i
 	if warning := VetoWarning(desk.Council(), stance, kept); err == nil && warning != "" {
 		desk.Warn("%s", warning)
 	}
+	if warning := OverrideWarning(desk.Council(), k, stance, desk.keyOr(key).Public()); err == nil && warning != "" {
+		desk.Warn("%s", warning)
+	}
 	return kept, err
 }
 

@@ -119,6 +119,16 @@ func VetoWarning(c poll.Council, stance ledger.Stance, kept int) string {
 		kept, len(c.InForce.Members), c.Proven())
 }
 
+// OverrideWarning returns what to say of a guardian's veto that the others can override; else "". It counts on
+// no other veto, which only a liar may have.
+func OverrideWarning(c poll.Council, k Case, stance ledger.Stance, by ident.PublicKey) string {
+	next, ok := k.Successor(c.InForce)
+	if _, stays := next.Guardian(by); !ok || stays || stance != ledger.Veto || len(c.InForce.Guardians) <= int(c.InForce.Threshold) {
+		return ""
+	}
+	return fmt.Sprintf("request %.8s removes you, so your veto alone does not end it: it can pass 90 days after all other guardians have approved. A second guardian's veto ends it", k.ID())
+}
+
 // Undo takes a case's certified releases back, and returns how many: a quorum has to
 // say so, and each member says it only in time. It tries every release, whatever becomes of the
 // others. A nil error means that the request's snapshots are back.

@@ -204,6 +204,9 @@ func (v *Visit) Opine(ctx context.Context, k requests.Case, stance ledger.Stance
 	if warning := requests.VetoWarning(v.council, stance, kept); err == nil && warning != "" {
 		v.warn(warning)
 	}
+	if warning := requests.OverrideWarning(v.council, k, stance, key.Public()); err == nil && warning != "" {
+		v.warn(warning)
+	}
 	return kept, err
 }
 

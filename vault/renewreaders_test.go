@@ -1,0 +1,83 @@
+package vault_test
+
+import (
+	"errors"
+	"slices"
+	"strings"
+	"testing"
+
+	"holdfast/internal/race"
+	"holdfast/ledger"
+	"holdfast/seal"
+	"holdfast/vault/charters"
+	"holdfast/vault/devices"
+	"holdfast/vault/history"
+)
+
+// A reader is revoked, and the key not changed yet. A machine that only appends takes its name. The
+// repeated command must not revoke that one and report success.
+func TestRepeatedRevokeSparesANamesake(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 4, 4))
+	stolen := m.joined("laptop", devices.NewDevice{Rights: ledger.Read}).synced().Device()
+	s := m.synced()
+	body, err := ledger.RevokeBody{Device: stolen}.Encode()
+	if err == nil {
+		_, err = s.Append(t.Context(), m.kit.Entropy.OwnerKey(), ledger.Entry{Kind: ledger.KindRevoke}, body)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	s.Flush()
+	s.Close()
+	m.joined("laptop", devices.NewDevice{Rights: ledger.Append})
+
+	s = m.synced()
+	_, err = s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "laptop")
+	if !errors.Is(err, history.ErrManyDevices) || !strings.Contains(err.Error(), stolen.String()) || len(s.History.Revoked) != 1 {
+		t.Fatalf("%d devices are revoked: %v", len(s.History.Revoked), err)
+	}
+	if r, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, stolen.String()); err != nil || !r.Rotated {
+		t.Fatalf("rotated %v: %v", r.Rotated, err)
+	}
+	if r, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "laptop"); err != nil || r.Device.Grant.Device == stolen {
+		t.Errorf("by name, after the rotation: %v", err)
+	}
+}
+
+// A device asks for the right to read with a recipient that nothing can be sealed to. It does not get
+// the right, and one that an earlier version gave it to keeps no other reader from a new key.
+func TestUnusableRecipientStopsNoRenewal(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 4, 4))
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append}).synced().Device()
+	reader := m.joined("reader", devices.NewDevice{Rights: ledger.Read})
+	s := m.synced()
+	raise := devices.NewDevice{Rights: ledger.Read, Request: ledger.JoinRequest{Device: host, Name: "host", Index: "age1pq1q"}}
+	if _, _, err := s.Registry.AddDevice(t.Context(), m.kit.Entropy, raise); !errors.Is(err, seal.ErrRecipient) || s.History.Grants[host].Rights != ledger.Append {
+		t.Errorf("it has %s rights: %v", s.History.Grants[host].Rights, err)
+	}
+
+	g := s.History.Grants[host]
+	g.Rights, g.Index, g.Issued = ledger.Read, raise.Request.Index, g.Issued+1
+	signed, err := ledger.SignGrant(m.kit.Entropy.OwnerKey(), g)
+	if err == nil {
+		_, err = devices.Enrol(t.Context(), s.Replica, m.kit.Entropy.OwnerKey(), signed)
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	var warnings []string
+	s.Options.Warn = func(text string) { warnings = append(warnings, text) }
+	if _, err := s.Charters.Change(t.Context(), m.kit.Entropy, charters.Change{Rotate: true}); err != nil {
+		t.Fatal(err)
+	}
+	if reader.synced(); !reader.opensNewData(s.Charter()) {
+		t.Error("the other reader has not got the new key")
+	}
+	if !slices.ContainsFunc(warnings, func(w string) bool { return strings.Contains(w, "device revoke "+host.String()) }) {
+		t.Errorf("the warnings are %q", warnings)
+	}
+}
