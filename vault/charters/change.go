@@ -64,7 +64,7 @@ var (
 	// ErrUnguarded says that a change lowers protection and can never pass, because the
 	// vault has no guardians.
 	ErrUnguarded = errors.New("protection cannot be lowered without guardians")
-	// ErrOtherChange says that a change names a request, and asks for something else too.
+	// ErrOtherChange says that a change names a request, and asks for a new key that the request lacks.
 	ErrOtherChange = errors.New("the request is for a different change")
 	// ErrNoMember says that somebody is named as a member who is none.
 	ErrNoMember = errors.New("not a member of the vault")
@@ -100,30 +100,35 @@ func (chg *Changer) Change(ctx context.Context, e seal.Entropy, c Change) (Chang
 	return out, nil
 }
 
-// checkNamed refuses a change whose wishes the request that it names would silently replace.
+// checkNamed speaks up if the request that a change names replaces its other wishes. These may be a part of
+// the request, so it only warns; but an owner who asks for a new key must not believe that there is one.
 func (chg *Changer) checkNamed(ctx context.Context, e seal.Entropy, c Change) error {
 	if c.Request.IsZero() {
 		return nil
 	}
-	want, err := chg.successor(ctx, e, c)
-	if err != nil {
-		return err
+	want, unclear := chg.successor(ctx, e, c)
+	differs := func(other ledger.Charter) bool {
+		same, err := alike(want, other)
+		return unclear != nil || err != nil || !same
 	}
-	if same, err := alike(want, chg.Charter()); err != nil || same {
-		return err
+	if !differs(chg.Charter()) {
+		return nil
 	}
 	k, err := chg.requests.Case(ctx, c.Request.Hex())
 	next, ok := k.Successor(chg.Charter())
 	if err != nil || !ok {
 		return err
 	}
+	if c.Rotate && next.Identity == chg.Charter().Identity {
+		return fmt.Errorf("request %.8s: %w", k.ID(), ErrOtherChange)
+	}
 	if !c.Coded {
 		want.Code = next.Code // see fitCode
 	}
-	if same, err := alike(want, next); err != nil || same {
-		return err
+	if differs(next) {
+		chg.Warn("request %.8s stays as it was made; the other flags are ignored", k.ID())
 	}
-	return fmt.Errorf("request %.8s: %w", k.ID(), ErrOtherChange)
+	return nil
 }
 
 func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Changed, error) {
