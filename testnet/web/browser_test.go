@@ -1,6 +1,7 @@
 package web
 
 import (
+	"fmt"
 	"strings"
 	"testing"
 
@@ -20,11 +21,9 @@ func TestPageInBrowser(t *testing.T) {
 	b.Do("open", chromedp.Navigate(s.URL()))
 	b.Until("all nodes are seen", `document.querySelectorAll(".tile .mark.good").length === 4`)
 	b.Inspect()
-	text := pagetest.Eval[string](b, "document.body.innerText")
+	// On a busy machine nodes miss a look, and the page says so until the next.
 	for _, want := range []string{"Network test-local", "All 4 nodes serve", "op-4", "node-4", "No vault yet", n.BootstrapFile()} {
-		if !strings.Contains(text, want) {
-			t.Errorf("%q is not in the page: %s", want, text)
-		}
+		b.Until("the page says "+want, fmt.Sprintf("document.body.innerText.includes(%q)", want))
 	}
 
 	b.Click("#break-node-2 summary")
