@@ -63,6 +63,33 @@ func TestFormerMembersReleaseNothingAhead(t *testing.T) {
 	}
 }
 
+// The members lack that snapshot because a rival has replaced it, and the next charter brings it back.
+func TestFormerMembersReleaseNoRestoredStart(t *testing.T) {
+	c := newCourt(t, atOnce)
+	old := c.add("old", 1)
+	former := *c.vault
+	c.renew()
+	start, rival := c.rivals(c.lane, 0, 1, 2, 3)
+	next := c.renewal(0, 1, 2, 3)
+	final := c.certified(c.candidate(next, false, 0, 1, 2, 3), 0, 1, 2, 3)
+	request := must(ledger.SignRequest(c.lane.Key, former.DraftRequest(ledger.RequestRelease, old.Entry.CID(), start.Entry.CID())))
+	cert := c.forge(&former, request.CID())
+	for i, s := range c.stores {
+		c.adopt(i, rival)
+		mustNot(t, errors.Join(s.Request(c.id(), request, ident.Signed{}), s.Release(c.id(), cert)))
+		c.adopt(i, final)
+	}
+	c.vault.Charter = must(ledger.VerifyNextCharter(next, c.vault.Charter))
+	c.wait(100 * day)
+	other := c.ask(ledger.RequestRelease, old)
+	c.opine(ledger.Approve, other, 0, 1)
+	for i := range c.stores {
+		if _, err := c.consent(i, c.vault.Release(other, start.Segments()[0])); !errors.Is(err, ledger.ErrNotFree) {
+			t.Errorf("member %d, asked to release a segment of the later snapshot: %v", i, err)
+		}
+	}
+}
+
 // A stolen device withholds that snapshot until holders have erased the release's shards. Writers
 // must still not build on them.
 func TestLateTargetReopensNoErasedRelease(t *testing.T) {

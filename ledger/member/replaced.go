@@ -164,6 +164,6 @@ func (v *vault) restoreStart(x index, start ledger.LaneStart) (unfiled int, err 
 		v.store.cfg.Log.Warn("cannot restore the entry after which the new charter starts", "vault", v.id, "entry", start.Entry, "error", err)
 		return 0, nil
 	}
-	err = errors.Join(t.keepLink(x), x.putCertified(t.entry, t.eff), v.refute(x, t.entry))
+	err = errors.Join(t.keepLink(x), x.putCertified(t.entry, t.eff), v.refuteBeyond(x, t.entry), v.refute(x, t.entry))
 	return t.unfiled, err
 }
