@@ -136,6 +136,7 @@ func (s *Session) checkSegments(ctx context.Context, r *object.Reader, segs []in
 		if err != nil {
 			return err
 		}
+		l.Others = s.Content.Others(seg.CID)
 		placed[i] = object.Placed{Segment: seg.CID, Location: l}
 	}
 	results, err := r.CheckSegments(ctx, placed, o.ReadData, func(n int) {
@@ -183,10 +184,14 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 	if c.IllCoded {
 		h.IllCoded = append(h.IllCoded, seg.CID.String())
 	}
+	may := mayLose(held, k)
+	if c.Searched { // readable, but no margin rests on nodes that a liar may have named
+		good, may = k, 0
+	}
 	if margin := good - k; h.Worst < 0 || margin < h.Margin {
 		h.Worst, h.K, h.N, h.Margin = good, k, int(l.Descriptor.N), margin
 	}
-	if may := mayLose(held, k); h.Segments == 1 || may < h.Operators {
+	if h.Segments == 1 || may < h.Operators {
 		h.Operators = may
 	}
 	if good < k && len(h.Lost) < maxListed {

@@ -25,6 +25,7 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
+	"holdfast/vault/status"
 )
 
 // showsMoves is a member that counts these later placements.
@@ -76,6 +77,28 @@ func TestHiddenMovesStopNoRestore(t *testing.T) {
 				t.Errorf("%d of %d bytes came back: %v", back.Len(), len(w.data), err)
 			}
 		})
+	}
+}
+
+// A full check reads what a restore reads, and counts no margin on it. What is gone stays lost.
+func TestHiddenMovesAreNoLossForACheck(t *testing.T) {
+	t.Parallel()
+	for lost, left := range [][]int{{1, 2}, {1}} {
+		w := newMovedVault(t)
+		w.move(0, 4, true, 0)
+		w.move(1, 0, false, 1)
+		w.move(2, 1, false, 2)
+		s := w.reopen(left)
+		standing, err := s.Sync(t.Context())
+		w.check(err)
+		h, err := s.Check(t.Context(), CheckOptions{ReadData: 1, Trees: true})
+		w.check(err)
+		var st status.Status // which asks only the holders
+		st.Report.Segments, st.Report.LostCount = h.Segments, 1
+		f := h.Findings(st, standing)
+		if f.Lost != lost || f.Verdict().Safe() || h.Operators != -lost {
+			t.Errorf("rows %v are left: %s, %d lost, %d operators may fail", left, f.Verdict(), f.Lost, h.Operators)
+		}
 	}
 }
 

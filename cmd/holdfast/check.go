@@ -94,6 +94,8 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	switch {
 	case len(h.IllCoded) > 0 || h.Missing > 0 || len(h.False) > 0:
 		return withHint(errBadData, exitIntegrity, "the damaged items are listed above; restore from another snapshot")
+	case findings.Lost > 0 && o.ReadData < 1:
+		return withHint(errReach, exitOutOfReach, "try again when more nodes are up; restore and holdfast check --read-data also look at other nodes")
 	case findings.Lost > 0, len(h.Broken) > 0:
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up")
 	case findings.Missing > 0:

@@ -21,6 +21,17 @@ func (fet *Fetcher) locate(segment ident.CID) (object.Location, error) {
 	return fet.locateIn(fet.Index, segment)
 }
 
+// Others is object.Location's field for a segment that the index in the cache knows.
+func (fet *Fetcher) Others(segment ident.CID) func() [][]ident.PublicKey {
+	return func() [][]ident.PublicKey {
+		l, err := fet.locate(segment)
+		if err != nil {
+			return nil
+		}
+		return l.Others()
+	}
+}
+
 // locateIn is locate with an index that need not know what was moved. That the one in the cache is
 // damaged does not matter to it.
 func (fet *Fetcher) locateIn(x *index.Index, segment ident.CID) (object.Location, error) {

@@ -29,6 +29,7 @@ type ShardCheck struct {
 type SegmentCheck struct {
 	Shards   []ShardCheck
 	IllCoded bool // rows that are right by their CIDs do not belong together
+	Searched bool // too few shards are good, and a search has read all its data
 }
 
 // Good returns how many shards are all right, as far as was asked.
@@ -111,6 +112,9 @@ func (r *Reader) readAll(ctx context.Context, targets []*target, checks []Segmen
 	for i, t := range targets {
 		g.Go(func() error {
 			err := r.compareRows(ctx, t, &checks[i], fraction)
+			if fraction == 1 && checks[i].Good() < t.k() {
+				checks[i].Searched = r.searchWhole(ctx, t)
+			}
 			mu.Lock()
 			defer mu.Unlock()
 			count++

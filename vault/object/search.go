@@ -112,6 +112,18 @@ func (r *Reader) search(ctx context.Context, t *target, off int64, data [][]byte
 	return err == nil
 }
 
+// searchWhole reports whether a search reads all data rows. Less would prove nothing: a liar may keep a part.
+func (r *Reader) searchWhole(ctx context.Context, t *target) bool {
+	if len(t.sources()) == 0 {
+		return false
+	}
+	data := make([][]byte, t.k())
+	for row := range data {
+		data[row] = make([]byte, t.row)
+	}
+	return r.search(ctx, t, 0, data)
+}
+
 func (r *Reader) searchColumns(ctx context.Context, t *target, from []source, off int64, data [][]byte) error {
 	coder, err := r.coders.get(t.Descriptor.Code())
 	if err != nil {
