@@ -2,6 +2,7 @@ package vault
 
 import (
 	"context"
+	"math/rand/v2"
 	"slices"
 	"sync"
 	"time"
@@ -95,7 +96,7 @@ func (c *commit) askLacking(ctx context.Context) unconfirmed {
 	if len(lacking) == 0 {
 		return nil
 	}
-	all, ask := unconfirmed{}, map[ident.PublicKey][]shardrpc.Ref{}
+	all := unconfirmed{}
 	for _, seg := range c.before.Segments {
 		for shard, node := range seg.Nodes {
 			if lacking[node] && !c.Releases.Segments[seg.CID] {
@@ -103,15 +104,23 @@ func (c *commit) askLacking(ctx context.Context) unconfirmed {
 			}
 		}
 	}
-	for _, seg := range c.thinWith(lacking, lacking) {
-		for shard, node := range seg.Nodes {
-			if lacking[node] && c.isFound(node) {
-				ask[node] = append(ask[node], shardrpc.Ref{Segment: seg.CID, Index: shard})
+	ask := shuffledShards(c.thinWith(lacking, lacking), func(node ident.PublicKey) bool { return lacking[node] && c.isFound(node) })
+	c.confirmShards(ctx, ask, all)
+	return all
+}
+
+// shuffledShards lists the shards of the wanted holders. The time may not suffice for all, so each backup has
+// another order. It is the same for all holders: a loss shows only if several deny one segment.
+func shuffledShards(segs []index.Segment, wanted func(node ident.PublicKey) bool) map[ident.PublicKey][]shardrpc.Ref {
+	shards := map[ident.PublicKey][]shardrpc.Ref{}
+	for _, i := range rand.Perm(len(segs)) {
+		for shard, node := range segs[i].Nodes {
+			if wanted(node) {
+				shards[node] = append(shards[node], shardrpc.Ref{Segment: segs[i].CID, Index: shard})
 			}
 		}
 	}
-	c.confirmShards(ctx, ask, all)
-	return all
+	return shards
 }
 
 // confirmShards enters what holders say of shards. Answers count as far as they have come.
