@@ -14,22 +14,30 @@ import (
 	"holdfast/vault/history"
 )
 
-// A reader is revoked, and the key not changed yet. A machine that only appends takes its name. The
-// repeated command must not revoke that one and report success.
+// A reader is revoked, and the key not changed yet, or not given to the other readers. A machine that only
+// appends takes its name. The repeated command must not revoke that one and report success.
 func TestRepeatedRevokeSparesANamesake(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
+	t.Run("before the rotation", func(t *testing.T) { repeatRevoke(t, false) })
+	t.Run("before the renewal", func(t *testing.T) { repeatRevoke(t, true) })
+}
+
+func repeatRevoke(t *testing.T, rotated bool) {
 	m := createVault(t, newNetwork(t, 4, 4))
 	stolen := m.joined("laptop", devices.NewDevice{Rights: ledger.Read}).synced().Device()
+	reader := m.joined("reader", devices.NewDevice{Rights: ledger.Read})
 	s := m.synced()
 	body, err := ledger.RevokeBody{Device: stolen}.Encode()
 	if err == nil {
 		_, err = s.Append(t.Context(), m.kit.Entropy.OwnerKey(), ledger.Entry{Kind: ledger.KindRevoke}, body)
 	}
+	if s.Flush(); err == nil && rotated {
+		err = s.KeepUntold(t, m.kit.Entropy, charters.Change{Rotate: true})
+	}
 	if err != nil {
 		t.Fatal(err)
 	}
-	s.Flush()
 	s.Close()
 	m.joined("laptop", devices.NewDevice{Rights: ledger.Append})
 
@@ -40,6 +48,9 @@ func TestRepeatedRevokeSparesANamesake(t *testing.T) {
 	}
 	if r, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, stolen.String()); err != nil || !r.Rotated {
 		t.Fatalf("rotated %v: %v", r.Rotated, err)
+	}
+	if reader.synced(); !reader.opensNewData(s.Charter()) {
+		t.Error("the other reader has not got the new key")
 	}
 	if r, err := s.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "laptop"); err != nil || r.Device.Grant.Device == stolen {
 		t.Errorf("by name, after the rotation: %v", err)

@@ -9,6 +9,7 @@ import (
 	"holdfast/seal"
 	"holdfast/vault/charters"
 	"holdfast/vault/history"
+	"holdfast/vault/local"
 )
 
 // rotateAfter has new data go to a recipient that a revoked device cannot open, if it was
@@ -34,8 +35,8 @@ func (reg *Registry) rotateAfter(ctx context.Context, e seal.Entropy, device ide
 	return could, did || renewed > 0, err
 }
 
-// checkNoNamesake refuses the name of a device while a revoked one of that name still has the identity in
-// force. The owner may be repeating that revocation, and would lose the replacement instead.
+// checkNoNamesake refuses the name of a device while the revocation of another of that name is unfinished: it
+// has the identity in force, or a reader lacks that. The owner may be repeating it, and would lose the replacement instead.
 func (reg *Registry) checkNoNamesake(ctx context.Context, ref string, d history.Device) error {
 	former := slices.DeleteFunc(reg.History.Devices(), func(o history.Device) bool { return !o.Revoked || o.Grant.Name != ref })
 	if len(former) == 0 || ref != d.Grant.Name || ref == d.Grant.Device.String() {
@@ -46,9 +47,22 @@ func (reg *Registry) checkNoNamesake(ctx context.Context, ref string, d history.
 		return err
 	}
 	for _, o := range former {
-		if newest, could := given[o.Grant.Device]; could && newest == reg.Charter().Identity {
+		newest, could := given[o.Grant.Device]
+		if could && newest == reg.Charter().Identity {
 			return fmt.Errorf("%w: %s is in use; %s is revoked, but can open new data until you revoke it again", history.ErrManyDevices, d.Grant.Device, o.Grant.Device)
+		}
+		if could && reg.readerWaits(given) {
+			return fmt.Errorf("%w: %s is in use; %s is revoked, but other devices lack the new key until you revoke it again", history.ErrManyDevices, d.Grant.Device, o.Grant.Device)
 		}
 	}
 	return nil
+}
+
+// readerWaits reports whether RenewReaders would give a device the identity in force.
+func (reg *Registry) readerWaits(given map[ident.PublicKey]int64) bool {
+	return slices.ContainsFunc(reg.History.Devices(), func(d history.Device) bool {
+		g := d.Grant
+		return !d.Revoked && g.Rights.CanRead() && given[g.Device] < reg.Charter().Identity &&
+			g.ValidAt(reg.Options.Now()) == nil && local.CheckIndex(g.Index) == nil
+	})
 }
