@@ -135,6 +135,7 @@ func causes() []cause {
 		{charters.ErrOtherChange, exitUsage, "complete the request without other flags, then make the other change"},
 		{history.ErrManyDevices, exitUsage, "name it by its key: holdfast vault device list --json"},
 		{catalog.ErrIntegrity, exitIntegrity, "run holdfast check --read-data"},
+		{replica.ErrOtherHead, exitIntegrity, "keep this message and tell the operators; to accept the members' history instead, rename the file heads beside the vault's profile, and keep it as evidence"},
 		{poll.ErrFork, exitIntegrity, "two conflicting histories are signed by the same member; keep this message and check that member: holdfast status"},
 		{local.ErrProfile, exitConfig, "run holdfast recover or holdfast vault join again, with --phrase-file KIT and another --name"},
 

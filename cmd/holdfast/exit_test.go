@@ -12,6 +12,8 @@ import (
 
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 )
 
 // TestExitTable holds the table of the program against the one in the documents.
@@ -95,5 +97,15 @@ func TestErrorIsTwoLines(t *testing.T) {
 	lines := strings.Split(strings.TrimSuffix(errs.String(), "\n"), "\n")
 	if len(lines) != 2 || !strings.HasPrefix(lines[0], "error: ") || !strings.HasPrefix(lines[1], "hint: ") || out.Len() != 0 {
 		t.Errorf("%q on standard error, %q on standard output", errs.String(), out.String())
+	}
+}
+
+// The file is what shows a rollback, so no fork that a member alone can cause advises removing it.
+func TestOnlyItsOwnForkNamesTheHeadsFile(t *testing.T) {
+	for err, want := range map[error]bool{replica.ErrOtherHead: true, poll.ErrFork: false} {
+		e := explain(fmt.Errorf("sync: %w", err))
+		if e.exit != exitIntegrity || strings.Contains(e.hint, "file "+replica.RememberedName) != want {
+			t.Errorf("%v: %+v", err, e)
+		}
 	}
 }

@@ -57,6 +57,9 @@ func readRemembered(path string) (remembered, error) {
 // RememberedName is the file in the profile that a rollback is noticed by.
 const RememberedName = "heads"
 
+// ErrOtherHead is the poll.ErrFork that rests on that file alone.
+var ErrOtherHead = fmt.Errorf("%w: this machine has seen another entry there", poll.ErrFork)
+
 // rememberedHeads returns the heads that this machine has seen so far; none if the file is unusable,
 // which rememberHeads reports.
 func (rep *Replica) rememberedHeads() remembered {
@@ -99,7 +102,7 @@ func rememberFinal(h local.Home, name string, e ledger.Entry) error {
 
 // rememberHeads compares heads with what this machine saw before, and keeps the higher
 // ones. It returns the lanes that have gone back. Another entry in the place of one is
-// ErrFork, unless it may stand there. A damaged file is begun anew, with ErrProfile.
+// ErrOtherHead, unless it may stand there. A damaged file is begun anew, with ErrProfile.
 func rememberHeads(h local.Home, name string, heads map[ident.PublicKey]history.Link, mayReplace func(history.Link) bool) (older []string, err error) {
 	path := filepath.Join(h.VaultDir(name), RememberedName)
 	old, damaged := readRemembered(path)
@@ -120,7 +123,7 @@ func rememberHeads(h local.Home, name string, heads map[ident.PublicKey]history.
 		case head.CID != r.Entry && (r.mayYield() || mayReplace(head)):
 			r, changed = rememberedAs(r.Lane, head), true
 		case head.CID != r.Entry:
-			return nil, fmt.Errorf("lane %s at height %d: %w", r.Lane.Short(), r.Height, poll.ErrFork)
+			return nil, fmt.Errorf("lane %s at height %d: %w", r.Lane.Short(), r.Height, ErrOtherHead)
 		case r.Missed:
 			r.Missed, changed = false, true
 		}

@@ -39,7 +39,7 @@ func TestHeadsAreRemembered(t *testing.T) {
 		{"an older one", at(2, "b"), never, gone, nil},
 		{"none", nil, never, gone, nil},
 		{"the newest again", at(3, "c"), never, nil, nil},
-		{"another in its place", at(3, "x"), never, nil, poll.ErrFork},
+		{"another in its place", at(3, "x"), never, nil, ErrOtherHead},
 		{"an older one, after all that", at(2, "b"), never, gone, nil},
 		{"another in the place of a void one", at(3, "d"), void, nil, nil},
 		{"the void one", at(3, "c"), void, nil, poll.ErrFork},
