@@ -381,3 +381,33 @@ func TestRescueAfterAnInterruptedAdmission(t *testing.T) {
 		t.Errorf("charter %d", next.Number)
 	}
 }
+
+// Anybody can read the successor of a request. Once that has passed, a peer without a grant shows it to
+// the members, who would take no backup until the owner comes with the words.
+func TestPassedRequestLetsNoStrangerFreeze(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createOn(t, n, 0, operatorsOf(t, n)...)
+	_, appoint := appointing(t, m)
+	appoint.RequestOnly = true
+	out, err := m.change(appoint)
+	if err != nil {
+		t.Fatal(err)
+	}
+	s := m.synced()
+	k, err := s.Requests.Case(t.Context(), out.Request.Hex())
+	if err != nil || k.State != ledger.StatePassed {
+		t.Fatalf("%s, %v", k.State, err)
+	}
+	for _, member := range s.Charter().Members {
+		if _, err := s.LedgerClient.Member(member.Node, ident.Signed{}).Freeze(t.Context(), s.Vault(), k.Papers.Successor); !errors.Is(err, ledger.ErrForbidden) {
+			t.Errorf("%s, asked to freeze: %v", member.Name, err)
+		}
+	}
+	s.Close()
+	if err := m.tryBackup([]byte("meanwhile")); err != nil {
+		t.Errorf("the vault is stopped: %v", err)
+	}
+	m.changed(charters.Change{Request: out.Request})
+}

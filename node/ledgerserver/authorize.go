@@ -58,6 +58,8 @@ func (l *Server) Admit(ctx context.Context, r ledgerrpc.Request) error {
 		case ledgerrpc.Entry, ledgerrpc.Body, ledgerrpc.Propose, ledgerrpc.Adopt, ledgerrpc.Place, ledgerrpc.Placements,
 			ledgerrpc.Free, ledgerrpc.Consent, ledgerrpc.Moves, ledgerrpc.Placed, ledgerrpc.Audits, ledgerrpc.Holding, ledgerrpc.Loss, ledgerrpc.NotReadable:
 			return l.known(ctx, p, r)
+		case ledgerrpc.Freeze:
+			return l.granted(p, r)
 		}
 		return nil
 	})
@@ -79,6 +81,18 @@ func (l *Server) known(ctx context.Context, p *volume.Stores, r ledgerrpc.Reques
 		return nil
 	}
 	return fmt.Errorf("%w: neither a device nor a node of this vault", ledger.ErrForbidden)
+}
+
+// granted lets in only devices. The owner's signature on a successor does not ask for a freeze: that
+// of a request is public, and the owner may complete it much later, or never.
+//
+// SPEC: freeze is only for a peer with such a grant.
+func (l *Server) granted(p *volume.Stores, r ledgerrpc.Request) error {
+	charter, err := p.Member.Charter(r.Vault)
+	if err != nil {
+		return err
+	}
+	return l.device(p, charter, r)
 }
 
 // followsOwner reports whether a removed operator asks for the owner's lane. Its nodes still serve

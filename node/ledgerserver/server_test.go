@@ -56,6 +56,13 @@ func TestAdmission(t *testing.T) {
 				t.Errorf("%s, %s: %v; want %v", name, verb, err, c.want)
 			}
 		}
+		want := c.want
+		if c.grant.IsZero() { // also of members and holders
+			want = ledger.ErrForbidden
+		}
+		if err := b.Ledgers.Admit(t.Context(), ledgerrpc.Request{Peer: c.peer, Verb: ledgerrpc.Freeze, Vault: c.vault, Grant: c.grant}); !errors.Is(err, want) {
+			t.Errorf("%s, freeze: %v; want %v", name, err, want)
+		}
 		for _, verb := range []ledgerrpc.Verb{ledgerrpc.Charters, ledgerrpc.Vaults, ledgerrpc.Heads, ledgerrpc.Links, ledgerrpc.Accept, ledgerrpc.Certify, ledgerrpc.Segments,
 			ledgerrpc.Ask, ledgerrpc.Opine, ledgerrpc.Cases, ledgerrpc.Release, ledgerrpc.Released, ledgerrpc.Undo, ledgerrpc.Undone, ledgerrpc.Standing} {
 			if err := b.Ledgers.Admit(t.Context(), ledgerrpc.Request{Peer: c.peer, Verb: verb, Vault: c.vault}); err != nil {
