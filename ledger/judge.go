@@ -93,7 +93,12 @@ func (c Case) progress(f Facts, override bool, now time.Time) (CaseState, string
 			// at least m, approve and 90 days have passed since m did.
 			wait = max(wait, RequestLife)
 		}
-		if until := Time(c.cooledFrom(f.Charter)).Add(wait); now.Before(until) {
+		until := Time(c.cooledFrom(f.Charter)).Add(wait)
+		// SPEC: Such a request expires after 180 days, and at once if its wait would end later.
+		if override && until.After(c.expires(override)) {
+			return StateExpired, "the veto cannot be overridden in time"
+		}
+		if now.Before(until) {
 			return StateCooling, "cooling off until " + until.UTC().Format(time.RFC3339)
 		}
 	}

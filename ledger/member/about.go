@@ -22,7 +22,7 @@ const (
 	aboutReplaced  = "replaced " // followed by an entry: its certificate, see replaced.go
 	aboutDisplaced = "displaced" // followed by an entry and a release: numbers, see displaced.go
 	aboutFrozenAt  = "frozen at" // ms, since when; undated if the clock was in doubt
-	aboutUndated   = "undated"   // 1 while undo deadlines wait for a trusted clock, see thaw.go
+	aboutUndated   = "undated"   // 1 while undo deadlines or requests wait for a trusted clock, see thaw.go
 	aboutDisowned  = "disowned"  // ms, no earlier than when it last let holders drop a segment, see clockdoubt.go
 	aboutForgets   = "forgets"   // number of changes of what is released
 	aboutIdle      = "idle"      // how often in a row SweepVaults has found nothing in it

@@ -167,7 +167,7 @@ func (s *Store) Opine(vault ident.CID, stance ledger.Stance, opinion ident.Signe
 	if err = v.dirs.paidBy(by).writeOpinion(stance, opinion); err == nil {
 		err = v.write(func(x index) error {
 			x.paidBy(by)
-			return v.opine(x, about.Request, key, opinion, now)
+			return v.opine(x, about.Request, key, opinion)
 		})
 	}
 	if err != nil && stance == ledger.Veto {
@@ -218,7 +218,7 @@ func roomForOpinion(c ledger.Case, stance ledger.Stance) error {
 }
 
 // opine writes an opinion down, and when there were first enough of them.
-func (v *vault) opine(x index, request ident.CID, key []byte, opinion ident.Signed, now time.Time) error {
+func (v *vault) opine(x index, request ident.CID, key []byte, opinion ident.Signed) error {
 	p, err := wire.Encode(opinion)
 	if err != nil {
 		return err
@@ -238,18 +238,24 @@ func (v *vault) opine(x index, request ident.CID, key []byte, opinion ident.Sign
 	if err != nil {
 		return err
 	}
-	rec.Approved = max(rec.Approved, ledger.Millis(now))
-	return x.putCase(rec)
+	if rec.Approved = max(rec.Approved, v.store.firstSight()); rec.Approved == undated {
+		err = x.putNumber(aboutUndated, 1) // see dateCases
+	}
+	return errors.Join(err, x.putCase(rec))
 }
 
-// isEndedChange reports whether a request for a charter is shown as ended. An opinion can open it again by
+// isEndedChange reports whether a request for a charter may have ended. An opinion can open it again by
 // completing an override, so the time before must not count as its wait. An error must not cost a veto.
 //
 // SPEC: An opinion that arrives while the request is vetoed or expired restarts these 90 days.
+// So does a veto while the clock is in doubt, from when it is trusted.
 func (v *vault) isEndedChange(x index, request ident.CID) bool {
 	c, err := x.gather(request)
 	if err != nil || c.Asked().Kind != ledger.RequestCharter {
 		return false
+	}
+	if v.store.cfg.Doubt() != nil {
+		return true
 	}
 	state, _, err := v.shownState(x, c)
 	return err != nil || !state.Open()
@@ -352,6 +358,7 @@ func (v *vault) tell(x index, request ident.CID) ([]byte, error) {
 	if c.State, c.Why, err = v.shownState(x, c); err != nil {
 		return nil, err
 	}
+	c.Approved = orNow(c.Approved, v.store.cfg.Now())
 	if len(c.Releases) > 0 && c.State != ledger.StateUndone {
 		if c.State != ledger.StatePassed {
 			c.Why = fmt.Sprintf("nothing more is released: %s: %s", c.State, c.Why)

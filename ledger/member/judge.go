@@ -31,6 +31,7 @@ func (v *vault) judge(x index, c ledger.Case, now time.Time) (ledger.CaseState, 
 		failed = errors.Join(failed, err)
 		f.Next = next
 	}
+	c.Approved = orNow(c.Approved, now)
 	state, why := c.Judge(f, now)
 	for _, by := range rec.Unkept {
 		if state.Open() && !slices.Contains(c.Vetoers(), by) {
@@ -122,10 +123,7 @@ func (v *vault) targets(x index, r ledger.Request) ([]ledger.Target, error) {
 		if entries[i], err = ledger.ReadEntry(l.Entry); err != nil {
 			return nil, err
 		}
-		if rec.Seen == undated {
-			rec.Seen = ledger.Millis(v.store.cfg.Now())
-		}
-		if seen := ledger.Time(rec.Seen); seen.After(at) {
+		if seen := ledger.Time(orNow(rec.Seen, v.store.cfg.Now())); seen.After(at) {
 			at = seen
 		}
 		out[i] = ledger.Target{Certified: true, Since: at}

@@ -125,7 +125,7 @@ func (b *rebuilder) opinion(stance ledger.Stance) func(*vault, ident.CID) error 
 			if err != nil {
 				return err
 			}
-			return v.opine(x, about.Request, opinionKey(about.Request, stance, o.By), s, b.store.cfg.Now())
+			return v.opine(x, about.Request, opinionKey(about.Request, stance, o.By), s)
 		})
 	}
 }
@@ -165,7 +165,7 @@ func (b *rebuilder) release(v *vault, id ident.CID, undone bool) error {
 		if b.store.firstSight() != undated {
 			return x.putRelease(id, rec)
 		}
-		rec.Until = undated // see dateReleases
+		rec.Until = undated // see dateWaits
 		return errors.Join(x.putRelease(id, rec), x.putNumber(aboutUndated, 1), x.forget(rec.Request))
 	})
 }

@@ -17,6 +17,7 @@ import (
 type guarded struct {
 	*world
 	after time.Duration
+	doubt error
 }
 
 var guardians = []string{"Ann", "Bob", "Eve"}
@@ -45,6 +46,7 @@ func guardedBy(t *testing.T, guardians ...string) *guarded {
 		dir := t.TempDir()
 		cfg := config(dir, v, i)
 		cfg.Now = func() time.Time { return ledgertest.Start().Add(g.after) }
+		cfg.Doubt = func() error { return g.doubt }
 		s := open(t, cfg)
 		must(s.Accept(v.Signed))
 		watch(t, s)
@@ -213,27 +215,63 @@ func TestOverrideWaitsInTheOpen(t *testing.T) {
 	g.succeed(next, true, 0, 1, 2, 3)
 }
 
-// Bob's removal was approved and never completed. His late veto, which is overridden, doubles the life of
-// the request, but must not make it pass.
-func TestVetoRevivesNoRequest(t *testing.T) {
-	g := newGuarded(t)
-	next := g.vault.Next(func(c *ledger.Charter) {
+// removalOfBob asks for a successor without Bob, which the other two approve.
+func (g *guarded) removalOfBob() (next ident.Signed, request ident.CID) {
+	g.t.Helper()
+	next = g.vault.Next(func(c *ledger.Charter) {
 		for i := range c.Members {
 			c.Members[i] = g.fresh(i)
 		}
 		c.Guardians = slices.DeleteFunc(slices.Clone(c.Guardians), func(h ledger.Guardian) bool { return h.Name == "Bob" })
 	})
-	request := g.ask(next)
+	request = g.ask(next)
 	g.opine("Ann", ledger.Approve, request)
 	g.opine("Eve", ledger.Approve, request)
+	return next, request
+}
+
+// Bob's removal was approved and never completed. His late veto, which is overridden, doubles the life of
+// the request, but must not make it pass or look open: the owner would wait for it instead of asking again.
+func TestVetoRevivesNoRequest(t *testing.T) {
+	g := newGuarded(t)
+	next, request := g.removalOfBob()
 	g.after = 90*day + time.Second
 	g.shown(request, ledger.StateExpired)
 	g.opine("Bob", ledger.Veto, request)
-	g.refused(next, ledger.ErrNotPassed)
-	g.after = 180 * day
-	g.refused(next, ledger.ErrNotPassed)
-	g.after += time.Second
-	g.shown(request, ledger.StateExpired)
+	for _, g.after = range []time.Duration{g.after, 180 * day, 180*day + time.Second} {
+		g.refused(next, ledger.ErrSettled)
+		g.shown(request, ledger.StateExpired)
+	}
+}
+
+// A member in doubt cannot tell whether Bob's veto is late. The 90 days begin once its clock is trusted.
+func TestVetoInDoubtRevivesNoRequest(t *testing.T) {
+	for name, c := range map[string]struct {
+		wrong, right time.Duration
+		want         ledger.CaseState
+	}{
+		"late":                {100 * day, 100 * day, ledger.StateExpired},
+		"late, clock behind":  {0, 100 * day, ledger.StateExpired},
+		"timely, clock ahead": {1000 * day, day, ledger.StateCooling},
+	} {
+		t.Run(name, func(t *testing.T) {
+			g := newGuarded(t)
+			next, request := g.removalOfBob()
+			g.after, g.doubt = c.wrong, errors.New("it has jumped")
+			g.opine("Bob", ledger.Veto, request)
+			g.shown(request, ledger.StateCooling)
+			g.after, g.doubt = c.right, nil
+			g.shown(request, c.want)
+			for _, s := range g.stores {
+				mustNot(t, s.DateEntries())
+			}
+			g.after += 90*day - time.Second
+			g.shown(request, c.want)
+			if g.after += time.Second; c.want.Open() {
+				g.succeed(next, true, 0, 1, 2, 3)
+			}
+		})
+	}
 }
 
 // One guardian and whoever has the owner's key put nobody in the place of the others, who

@@ -44,9 +44,9 @@ func (x index) prolong(charter ident.CID, now int64) error {
 	return x.moveDeadlines(open, func(r releaseRecord) (int64, error) { return min(r.Until+now-since, undated), nil })
 }
 
-// dateReleases starts the trash time of the releases that prolong or Rebuild has left undated, unless
-// the clock is still in doubt.
-func (v *vault) dateReleases() error {
+// dateWaits starts the trash time of the releases that prolong or Rebuild has left undated, and the
+// waits of requests, unless the clock is still in doubt.
+func (v *vault) dateWaits() error {
 	waiting := false
 	err := v.read(func(x index) error {
 		waiting = x.number(aboutUndated) > 0
@@ -61,7 +61,7 @@ func (v *vault) dateReleases() error {
 			trash, err := v.trashOf(x, r.Request)
 			return now + trash.Milliseconds(), err
 		})
-		return errors.Join(err, x.putNumber(aboutUndated, 0))
+		return errors.Join(err, x.dateCases(now), x.putNumber(aboutUndated, 0))
 	})
 }
 

@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"errors"
 	"fmt"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -29,14 +30,22 @@ func (s *Store) firstSight() int64 {
 	return now
 }
 
+// orNow returns a time in ms, or now in place of an undated one.
+func orNow(at int64, now time.Time) int64 {
+	if at == undated {
+		return ledger.Millis(now)
+	}
+	return at
+}
+
 // DateEntries starts the retention of the entries that arrived while the clock was in doubt, unless
-// it still is, does the same for undo deadlines, and corrects a vault's beginning that was dated by a
+// it still is, does the same for undo deadlines and overrides, and corrects a vault's beginning that was dated by a
 // clock ahead. Open calls it, and the node has to call it regularly.
 func (s *Store) DateEntries() (err error) {
 	for _, id := range s.All() {
 		v, failed := s.vault(id)
 		if failed == nil {
-			failed = errors.Join(v.correctBeginnings(), v.dateEntries(), v.dateReleases())
+			failed = errors.Join(v.correctBeginnings(), v.dateEntries(), v.dateWaits())
 		}
 		if failed != nil && !errors.Is(failed, ErrUnknownVault) {
 			err = errors.Join(err, fmt.Errorf("date the entries of vault %s: %w", id, failed))
@@ -81,6 +90,25 @@ func (x index) date(keys [][]byte, now int64) error {
 			err = x.putEntry(id, rec)
 		}
 		if err := errors.Join(err, x.bucket(undatedBucket).Delete(k)); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// dateCases starts the waits that opine has left undated.
+func (x index) dateCases(now int64) error {
+	requests, err := x.requests()
+	if err != nil {
+		return err
+	}
+	for _, id := range requests {
+		rec, err := x.caseOf(id)
+		if err == nil && rec.Approved == undated {
+			rec.Approved = now
+			err = x.putCase(rec)
+		}
+		if err != nil {
 			return err
 		}
 	}
