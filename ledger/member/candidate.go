@@ -33,6 +33,11 @@ func (v *view) Holds(start ledger.LaneStart) bool {
 // Passed implements ledger.SuccessionView: a request for exactly this charter has passed
 // here, by this member's own clock. Of several the best counts.
 func (v *view) Passed(successor ledger.Charter, orRescue bool) error {
+	return v.passedAs(successor, func(r ledger.Request) bool { return orRescue || !r.Rescues() })
+}
+
+// passedAs is Passed among the requests that count.
+func (v *view) passedAs(successor ledger.Charter, counts func(ledger.Request) bool) error {
 	// A clock in doubt treats everything as locked.
 	if err := v.vault.store.cfg.Doubt(); err != nil {
 		return fmt.Errorf("%w: %w", ledger.ErrClockDoubt, err)
@@ -47,7 +52,7 @@ func (v *view) Passed(successor ledger.Charter, orRescue bool) error {
 		if v.failed(err) {
 			return err
 		}
-		if r := c.Asked(); r.Successor != successor.CID() || r.Rescues() && !orRescue {
+		if r := c.Asked(); r.Successor != successor.CID() || !counts(r) {
 			continue
 		}
 		if err = v.vault.passed(v.index, c, v.vault.store.cfg.Now()); err == nil {

@@ -4,8 +4,10 @@ import (
 	"slices"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/ledger/ledgertest"
 )
 
 // Members keep the certificate of an entry that lost its place to a final one. A liar's freeze names that
@@ -104,4 +106,21 @@ func TestRescueGoesBackOnNoHead(t *testing.T) {
 	if h := g.heads(1).Lane(lane.Key.Public()); h.Entry != later.Entry.CID() {
 		t.Errorf("head %+v", h)
 	}
+}
+
+// An ordinary request for the successor of a rescue has passed too. The heads are pinned all the same.
+func TestOrdinaryRequestUnpinsNoRescue(t *testing.T) {
+	t.Parallel()
+	g := newGuarded(t)
+	_, later := g.rivals(g.device("device"), 0, 1)
+	next := g.renewal(0, 1, 2, 3)
+	rescue := g.vault.AskRescue(next, g.vault.Losses(ledgertest.Start(), next, 2, 3))
+	g.asked(rescue, next, 0, 1, 2, 3)
+	for _, request := range []ident.CID{rescue.CID(), g.ask(next)} {
+		g.opine("Ann", ledger.Approve, request)
+		g.opine("Bob", ledger.Approve, request)
+	}
+	g.after = g.vault.Charter.RescueWait()
+	g.freeze(0, next)
+	wantErr(t, g.stores[0].Adopt(g.id(), later), ledger.ErrFrozen)
 }
