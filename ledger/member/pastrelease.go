@@ -127,10 +127,11 @@ func (v *vault) releasedAfter(x index, charter ident.CID) (map[ident.CID]bool, e
 
 // checkSeated refuses releases until the charter in force names this node and its vote key, and the node
 // holds all entries before it. Any peer can hand a future or wiped member an old charter and part
-// of its entries; a release of that charter would escape every check of this file.
+// of its entries; a release of that charter would escape every check of this file. The key of the node's
+// certificate outlives a database, and then proves no seat.
 func (v *vault) checkSeated() error {
 	c, why := v.constitution(), ledger.ErrBehind
-	if c.key.IsZero() {
+	if c.key.IsZero() || v.store.lost.covers(c.key.Public(), c.chain.First()) {
 		why = ErrNoSeat
 	} else if c.ready {
 		return nil
