@@ -178,3 +178,32 @@ func TestEnrolmentOvertakenByRotation(t *testing.T) {
 		t.Errorf("the reader lacks identity %d", s.Charter().Identity)
 	}
 }
+
+// A thief's request raises the identity's number and names his key, or the old one. An owner who
+// completes it with --rotate would trust that key.
+func TestRotationCompletesNoForeignRequest(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createOn(t, n, 0, operatorsOf(t, n)...)
+	_, appoint := appointing(t, m)
+	own := func(back int64) func(*ledger.Charter) (seal.Identity, error) {
+		return func(c *ledger.Charter) (seal.Identity, error) {
+			return m.kit.Entropy.Identity(c.Salt[:], uint64(c.Identity-back))
+		}
+	}
+	for i, c := range []struct {
+		seal charters.Change
+		want error
+	}{{sealTo(1, thiefsIdentity), charters.ErrOtherChange}, {sealTo(1, own(1)), charters.ErrOtherChange}, {sealTo(1, own(0)), nil}} {
+		out, err := m.change(charters.Change{RequestOnly: true, Alter: func(next *ledger.Charter) error {
+			return errors.Join(appoint.Alter(next), c.seal.Alter(next))
+		}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if _, err := m.change(charters.Change{Request: out.Request, Rotate: true}); !errors.Is(err, c.want) {
+			t.Fatalf("request %d: %v; want %v", i, err, c.want)
+		}
+	}
+}

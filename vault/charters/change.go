@@ -119,7 +119,7 @@ func (chg *Changer) checkNamed(ctx context.Context, e seal.Entropy, c Change) er
 	if err != nil || !ok {
 		return err
 	}
-	if c.Rotate && next.Identity == chg.Charter().Identity {
+	if c.Rotate && !chg.isRotation(e, next) {
 		return fmt.Errorf("request %.8s: %w", k.ID(), ErrOtherChange)
 	}
 	if !c.Coded {

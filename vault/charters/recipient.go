@@ -55,3 +55,9 @@ func (chg *Changer) rotate(e seal.Entropy, c *ledger.Charter) error {
 	c.Identity, c.Recipient = number, id.Recipient().String()
 	return nil
 }
+
+// isRotation reports whether a successor names the key that rotate would choose.
+func (chg *Changer) isRotation(e seal.Entropy, next ledger.Charter) bool {
+	own := chg.Charter()
+	return chg.rotate(e, &own) == nil && next.Identity == own.Identity && next.Recipient == own.Recipient
+}
