@@ -57,6 +57,10 @@ func (l Placement) Verify(ch Charter) (Receipt, NodeCertificate, error) {
 // asks a holder for one hands it on at once. Its promise then holds for nearly LeastHold.
 const OldestLater = time.Hour
 
+// MaxRepeated is how many shards a later receipt may name that are already with its node. A receipt is
+// kept whole while it is the newest for one shard, so each moved shard could else keep a large one.
+const MaxRepeated = 64
+
 // CheckLater decides whether a verified later receipt is worth keeping now. That it
 // names shards that exist is the caller's question.
 func (r Receipt) CheckLater(ch Charter, now time.Time) error {

@@ -201,6 +201,8 @@ func (n namedSegments) withoutRepeats(shards []ledger.ReceiptShard, holder int, 
 		barred = barred || !n.seen[shard]
 		barred = barred || n.lost(s, row, left)
 	}
+	// SPEC: The receipt names at most 64 such shards
+	barred = barred || len(shards)-len(fresh) > ledger.MaxRepeated
 	switch {
 	case !barred:
 		return fresh, found, nil

@@ -17,7 +17,7 @@ import (
 // How many shards one receipt names at most, and how long the first of them waits for
 // others.
 const (
-	batchShards = 64
+	batchShards = ledger.MaxRepeated // another steward may have placed all of them
 	batchWait   = 2 * time.Second
 )
 
