@@ -2,6 +2,7 @@ package member
 
 import (
 	"bytes"
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -27,15 +28,28 @@ func (s *Store) Charter(vault ident.CID) (ledger.Charter, error) {
 	return v.inForce(), nil
 }
 
-// Vaults returns the first charters of the vaults whose owner has an ID, sorted by
-// their CIDs, MaxOwned at most.
+// Vaults returns the first charters of the vaults whose owner has an ID, MaxOwned at most. A thief of
+// the words can add any number, with IDs and dates of his choice.
+//
+// SPEC: the 16 that the member accepted first
 func (s *Store) Vaults(owner [ident.HashSize]byte) []ident.Signed {
-	var out []ident.Signed
+	var owned []*vault
+	accepted := map[*vault]int64{}
 	for _, id := range s.All() {
 		v, err := s.vault(id)
-		if err == nil && v.inForce().Owner.ID() == owner && len(out) < MaxOwned {
-			out = append(out, v.signed)
+		if err != nil || v.inForce().Owner.ID() != owner {
+			continue
 		}
+		owned = append(owned, v)
+		_ = v.read(func(x index) error { // one that cannot be read is named all the same
+			accepted[v] = x.number(aboutAccepted)
+			return nil
+		})
+	}
+	slices.SortStableFunc(owned, func(a, b *vault) int { return cmp.Compare(accepted[a], accepted[b]) })
+	var out []ident.Signed
+	for _, v := range owned[:min(len(owned), MaxOwned)] {
+		out = append(out, v.signed)
 	}
 	return out
 }
