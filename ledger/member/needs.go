@@ -232,18 +232,21 @@ func (v *vault) free(x index, request ledger.Request, now int64) (ledger.Numbers
 	if err != nil {
 		return nil, err
 	}
-	gone, err := x.goneBesides(request, now == ledger.Never)
-	if err != nil {
-		return nil, err
+	// Members consent to overlapping releases until one is certified. Refusing the second would
+	// bring its targets back, and keep its undo from this member.
+	//
+	// SPEC: Snapshots released under later charters still count as live, and releases may overlap.
+	var gone ledger.Numbers
+	if now != ledger.Never {
+		gone, err = x.goneBesides(request)
 	}
-	return ledger.Free(introduced.Minus(locked), certified, gone), nil
+	return ledger.Free(introduced.Minus(locked), certified, gone), err
 }
 
 // goneBesides returns what certified releases have taken, without those of other requests
 // for the same snapshots: such a release may be half taken back, and what it has taken then
-// goes only if it is released once more. For a release of a past charter those of its own request are
-// left out too: they may overlap, and a refused one would keep its undo from this member.
-func (x index) goneBesides(request ledger.Request, past bool) (ledger.Numbers, error) {
+// goes only if it is released once more.
+func (x index) goneBesides(request ledger.Request) (ledger.Numbers, error) {
 	others := map[ident.CID]bool{}
 	for _, t := range request.Targets {
 		x.releasedBy(t, func(by ident.CID, _ int64) bool {
@@ -251,9 +254,7 @@ func (x index) goneBesides(request ledger.Request, past bool) (ledger.Numbers, e
 			return false
 		})
 	}
-	if !past {
-		delete(others, request.CID())
-	}
+	delete(others, request.CID())
 	if len(others) == 0 {
 		return x.allNumbers(goneBucket)
 	}

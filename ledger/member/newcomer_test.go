@@ -93,6 +93,15 @@ func TestClockAheadBlocksNoUndo(t *testing.T) {
 // follow has one store take in what another one has: lanes, requests and releases.
 func follow(t *testing.T, vault ident.CID, from, to *member.Store, lanes ...ident.PublicKey) {
 	t.Helper()
+	followLedger(t, vault, from, to, lanes...)
+	for _, r := range must(from.Released(vault, 1, 100)) {
+		mustNot(t, to.Release(vault, r.Cert))
+	}
+}
+
+// followLedger is follow without the releases.
+func followLedger(t *testing.T, vault ident.CID, from, to *member.Store, lanes ...ident.PublicKey) {
+	t.Helper()
 	for _, lane := range lanes {
 		for _, p := range must(from.Links(vault, lane, 1, 100)) {
 			mustNot(t, to.Adopt(vault, must(from.Link(vault, must(ledger.ParseLink(p)).Entry.CID()))))
@@ -100,9 +109,6 @@ func follow(t *testing.T, vault ident.CID, from, to *member.Store, lanes ...iden
 	}
 	for _, p := range must(from.Cases(vault, ident.CID{})) {
 		mustNot(t, to.AdoptCase(vault, must(ledger.VerifyCase(p, vault))))
-	}
-	for _, r := range must(from.Released(vault, 1, 100)) {
-		mustNot(t, to.Release(vault, r.Cert))
 	}
 }
 
