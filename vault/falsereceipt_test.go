@@ -64,6 +64,10 @@ func (f *forsworn) Prove(context.Context, shardrpc.Ref, int64, io.Writer) error 
 	return shardrpc.ErrPaused
 }
 
+func (f *forsworn) Slice(context.Context, shardrpc.Ref, io.Writer, int64, int64) error {
+	return shardrpc.ErrPaused
+}
+
 func (f *forsworn) Receipt(_ context.Context, nonce shardrpc.Nonce, refs []shardrpc.Ref) (ident.Signed, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
+	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/segments"
 )
@@ -41,7 +42,7 @@ func (c *commit) drawSamples(segs []index.Segment, wanted func(node ident.Public
 }
 
 // askSamples asks holders at once whether they have all their samples. Those that give no answer are left out.
-// One that members have given up has to prove them: it may list what it cannot show.
+// One that members have given up has to let them be read: it may list what it cannot show, or withhold it.
 func (c *commit) askSamples(ctx context.Context, drawn samples, limit time.Duration) map[ident.PublicKey]bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
@@ -62,7 +63,7 @@ func (c *commit) askSamples(ctx context.Context, drawn samples, limit time.Durat
 			if err != nil || len(has) != len(refs)+1 {
 				return
 			}
-			all := !slices.Contains(has[:len(refs)], false) && provesAll(ctx, holder, challenges)
+			all := !slices.Contains(has[:len(refs)], false) && holders.ReadGroups(ctx, holder, challenges) == nil
 			mu.Lock()
 			defer mu.Unlock()
 			answers[node] = all
@@ -83,13 +84,4 @@ func (c *commit) challengesOf(ctx context.Context, refs []shardrpc.Ref) (all []s
 		all = append(all, shardrpc.Challenge{Ref: ref, Group: rand.Int64N(store.Groups(d.RowSize())), Shard: d.Shards[ref.Index], Size: d.RowSize()})
 	}
 	return all
-}
-
-// provesAll reports whether a holder passes all the challenges, if there are any.
-func provesAll(ctx context.Context, holder shardrpc.Holder, challenges []shardrpc.Challenge) bool {
-	if len(challenges) == 0 {
-		return true
-	}
-	outcomes, err := holder.Audit(ctx, challenges)
-	return err == nil && !slices.ContainsFunc(outcomes, func(o shardrpc.Outcome) bool { return o != shardrpc.Proved })
 }

@@ -3,9 +3,13 @@ package holders
 import (
 	"context"
 	"crypto/rand"
+	"fmt"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/p2p/shardrpc"
+	"holdfast/store"
 	"holdfast/vault/poll"
 )
 
@@ -37,9 +41,30 @@ func (s *Selector) AskAudits(ctx context.Context) []ledger.AuditReport {
 // say more of it, or less, than an honest one: 2f+1.
 func (s *Selector) MinAuditors() int { return 2*s.Charter().Faults() + 1 }
 
-// Audited puts together what members' audits have found about a holder; false if fewer
-// than least speak of it.
-func Audited(reports []ledger.AuditReport, node ident.PublicKey, least int) (ledger.HolderReport, bool) {
+// Audited puts together what members' audits have found about a holder. If fewer than least speak of it,
+// ok is false, and only faults are said: state and missing shards, as if the others had found none.
+//
+// SPEC: With fewer, it believes only the faults that f+1 report.
+func Audited(reports []ledger.AuditReport, node ident.PublicKey, least int) (h ledger.HolderReport, ok bool) {
 	h, members := ledger.Judged(reports, node)
-	return h, members >= least
+	if members >= least {
+		return h, true
+	}
+	well := ledger.HolderReport{Node: node, State: ledger.HolderOK, Weight: ledger.FullWeight}
+	others := slices.Repeat([]ledger.AuditReport{{Holders: []ledger.HolderReport{well}}}, least-members)
+	h, _ = ledger.Judged(append(others, reports...), node)
+	well.State, well.Missing = h.State, h.Missing
+	return well, false
+}
+
+// ReadGroups reads the groups of some challenges as a restore would, and stops at the first that fails.
+// A holder may answer the verb audit and refuse that.
+func ReadGroups(ctx context.Context, holder shardrpc.Holder, challenges []shardrpc.Challenge) error {
+	for _, c := range challenges {
+		off := c.Group * store.GroupSize
+		if _, err := holder.Range(ctx, c.Ref, c.Shard, c.Size, off, min(store.GroupSize, c.Size-off), nil); err != nil {
+			return fmt.Errorf("read a sample: %w", err)
+		}
+	}
+	return nil
 }

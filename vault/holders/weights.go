@@ -96,10 +96,13 @@ func (s *Selector) LearnWeights(ctx context.Context) {
 		}
 	}
 	reports := s.AskAudits(ctx)
+	heard := weigh(reports, s.MinAuditors(), now)
 	if len(reports) < s.Charter().Quorum() {
-		return // so few could be liars, most of them
+		// So few take nothing back, and are asked again. A liar that keeps silent must not hide their findings.
+		s.Weights.Nodes = slices.Concat(s.Weights.Nodes, heard.Nodes)
+		return
 	}
-	s.Weights = weigh(reports, s.MinAuditors(), now)
+	s.Weights = heard
 	if p, err := wire.Encode(s.Weights); err == nil && os.MkdirAll(filepath.Dir(path), 0o700) == nil {
 		local.WriteTagged(path, key, p)
 	}
@@ -111,7 +114,7 @@ func readWeights(path string, key [32]byte) (w Weights, ok bool) {
 }
 
 // weigh takes the median of what the members say of each node that so many at least speak
-// of.
+// of. Of other nodes it takes only the faults.
 func weigh(reports []ledger.AuditReport, least int, now time.Time) Weights {
 	w := Weights{V: weightsVersion, At: ledger.Millis(now), Nodes: []NodeWeight{}}
 	seen := map[ident.PublicKey]bool{}
@@ -121,9 +124,11 @@ func weigh(reports []ledger.AuditReport, least int, now time.Time) Weights {
 				continue
 			}
 			seen[h.Node] = true
-			if judged, ok := Audited(reports, h.Node, least); ok {
-				failed := judged.State == ledger.HolderFailed
-				w.Nodes = append(w.Nodes, NodeWeight{h.Node, judged.Weight, failed || judged.State == ledger.HolderGone, failed, judged.Missing > 0})
+			judged, ok := Audited(reports, h.Node, least)
+			failed := judged.State == ledger.HolderFailed
+			n := NodeWeight{h.Node, judged.Weight, failed || judged.State == ledger.HolderGone, failed, judged.Missing > 0}
+			if ok || n.Lost || n.Lacks {
+				w.Nodes = append(w.Nodes, n)
 			}
 		}
 	}

@@ -190,6 +190,9 @@ func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples i
 	reports := <-audits
 	st.up = <-up
 	st.Room = insp.holders.Room(st.up, nil)
+	if err == nil {
+		err = insp.readSamples(ctx, rolls, reports)
+	}
 	if err != nil {
 		return st, nil, err
 	}
@@ -238,12 +241,12 @@ func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, 
 		Asked: r.asked, Proved: r.proved, Lied: r.lied, Unshown: r.unshown, Skipped: r.skipped, Partial: r.partial, Err: r.err, holder: r.holder,
 		Scant: r.err == nil && (r.scant() || insp.hasFailed(reports, r.node)),
 	}
-	if judged, ok := holders.Audited(reports, r.node, insp.holders.MinAuditors()); ok {
+	judged, ok := holders.Audited(reports, r.node, insp.holders.MinAuditors())
+	if h.Known = judged.Missing; ok {
 		h.State, h.Why = judged.State, judged.Why
 		if judged.Proof > 0 {
 			h.Proof = ledger.Time(judged.Proof)
 		}
-		h.Known = judged.Missing
 	}
 	missing := distinct(r.missing)
 	h.Lacks = missing

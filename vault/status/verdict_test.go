@@ -50,7 +50,7 @@ func TestOneFailedSample(t *testing.T) {
 }
 
 // What members have found missing is off the margin, also if the holder shows this machine
-// every sample. Fewer members than are believed change nothing.
+// every sample. Members that may all lie change nothing.
 func TestMembersHaveFoundMore(t *testing.T) {
 	b := newRollBed(t, 52)
 	var reports []ledger.AuditReport
@@ -59,12 +59,23 @@ func TestMembersHaveFoundMore(t *testing.T) {
 			{Node: b.m.Holders()[0].Node, State: ledger.HolderOK, Shards: 52, Missing: 5},
 		}})
 	}
-	if st := b.status(16, reports[:2]...); st.Findings(proven).Verdict() != VerdictSafe {
-		t.Errorf("two of four members alone: %+v", st.Report)
+	if st := b.status(16, reports[:1]...); st.Findings(proven).Verdict() != VerdictSafe {
+		t.Errorf("one of four members alone: %+v", st.Report)
 	}
 	st := b.status(16, reports...)
 	if v := st.Findings(proven).Verdict(); v != VerdictReduced || st.Report.Worst.Margin() != 1 || st.Withstands != 1 || st.Repairing != 5 {
 		t.Errorf("%s, margin %d, %d operators, %d to repair", v, st.Report.Worst.Margin(), st.Withstands, st.Repairing)
+	}
+}
+
+// One member is away, and two have found a loss at the fourth. It hides nothing by leaving itself out of its report.
+func TestLiarHidesNoFindingBySilence(t *testing.T) {
+	b := newRollBed(t, 1000)
+	b.shelf(0).lost[b.ref(7, 0)], b.shelf(1).err = true, errors.New("unplugged")
+	found := ledger.AuditReport{Holders: []ledger.HolderReport{{Node: b.m.Holders()[0].Node, State: ledger.HolderOK, Shards: 1000, Missing: 1}}}
+	st := b.status(StatusSamples, found, found, ledger.AuditReport{})
+	if v := st.Findings(proven).Verdict(); v.Safe() || st.Withstands != 0 {
+		t.Errorf("a segment has k shards left; verdict %s, and %d operators may fail", v, st.Withstands)
 	}
 }
 
