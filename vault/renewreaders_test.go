@@ -57,6 +57,28 @@ func repeatRevoke(t *testing.T, rotated bool) {
 	}
 }
 
+// Two revoked devices have one name, and the second still has the key in force. The owner who repeats
+// the command is asked for the key, and not told that the device is gone.
+func TestRepeatedRevokeOfTwoNamesakes(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := createVault(t, newNetwork(t, 4, 4))
+	for range 2 {
+		device := m.joined("laptop", devices.NewDevice{Rights: ledger.Read}).synced().Device()
+		s := m.synced()
+		body, err := ledger.RevokeBody{Device: device}.Encode()
+		if err == nil {
+			_, err = s.Append(t.Context(), m.owner(), ledger.Entry{Kind: ledger.KindRevoke}, body)
+		}
+		if err := errors.Join(err, s.Close()); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if _, err := m.open().Registry.RevokeDevice(t.Context(), m.kit.Entropy, "laptop"); !errors.Is(err, history.ErrManyDevices) {
+		t.Errorf("the repeated command ends with %v", err)
+	}
+}
+
 // A device asks for the right to read with a recipient that nothing can be sealed to. It does not get
 // the right, and one that an earlier version gave it to keeps no other reader from a new key.
 func TestUnusableRecipientStopsNoRenewal(t *testing.T) {

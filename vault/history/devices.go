@@ -25,7 +25,7 @@ var (
 )
 
 // FindDevice finds a device, enrolled or not, by its key, the beginning of its key, or its
-// name. Of several with one name those that were revoked do not count.
+// name. Of several with one name those that were revoked count only if all were.
 func (h *History) FindDevice(ref string) (Device, error) {
 	all := append(h.Devices(), h.unenrolled()...)
 	var found []Device
@@ -38,8 +38,8 @@ func (h *History) FindDevice(ref string) (Device, error) {
 			found = append(found, d)
 		}
 	}
-	if len(found) > 1 {
-		found = slices.DeleteFunc(found, func(d Device) bool { return d.Revoked })
+	if live := slices.DeleteFunc(slices.Clone(found), func(d Device) bool { return d.Revoked }); len(live) > 0 {
+		found = live
 	}
 	switch len(found) {
 	case 0:
