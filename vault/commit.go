@@ -79,6 +79,9 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 	if err != nil {
 		return nil, nil, err
 	}
+	if err := s.CheckRecipient(); err != nil {
+		return nil, nil, err
+	}
 	c = &commit{Session: s, job: b.withDefaults()}
 	c.growth.limit, c.growth.due = c.job.CheckpointBytes, make(chan struct{}, 1)
 	if c.open, err = s.newRound(nodes); err != nil {
