@@ -2,6 +2,7 @@ package vault
 
 import (
 	"errors"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -9,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/ledger"
+	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
@@ -147,18 +149,7 @@ func TestNothingIsBuiltOnAnOldUndo(t *testing.T) {
 	if err != nil || len(asked) != 1 {
 		t.Fatalf("%+v, %v", asked, err)
 	}
-	for _, do := range []func(requests.Case) error{
-		func(k requests.Case) error { _, err := s.Requests.CarryOut(t.Context(), k); return err },
-		func(k requests.Case) error { _, err := s.Requests.Undo(t.Context(), k, entropy.OwnerKey()); return err },
-	} {
-		k, err := s.Requests.Case(t.Context(), asked[0].Request.Hex())
-		if err == nil {
-			err = do(k)
-		}
-		if err != nil {
-			t.Fatal(err)
-		}
-	}
+	releaseAndUndo(t, s, asked[0].Request, entropy)
 	backup(false)
 	if done, err := s.Charters.Change(t.Context(), entropy, charters.Change{Renew: true}); err != nil || !done.Done {
 		t.Fatalf("%+v, %v", done, err)
@@ -167,4 +158,53 @@ func TestNothingIsBuiltOnAnOldUndo(t *testing.T) {
 	s = m.begin(t)
 	backup(true)
 	backup(false)
+}
+
+// releaseAndUndo carries out a request and takes it back, each time until all holders have followed.
+func releaseAndUndo(t *testing.T, s *Session, request ident.CID, entropy seal.Entropy) {
+	t.Helper()
+	k, err := s.Requests.Case(t.Context(), request.Hex())
+	if err == nil {
+		_, err = s.Requests.CarryOut(t.Context(), k)
+	}
+	if err != nil || len(s.Releases.Segments) == 0 {
+		t.Fatalf("%d segments are released: %v", len(s.Releases.Segments), err)
+	}
+	var refs []shardrpc.Ref
+	for segment := range s.Releases.Segments {
+		for row := range s.Charter().Members {
+			refs = append(refs, shardrpc.Ref{Segment: segment, Index: row})
+		}
+	}
+	awaitShards(t, s, refs, 0)
+	if k, err = s.Requests.Case(t.Context(), request.Hex()); err == nil {
+		_, err = s.Requests.Undo(t.Context(), k, entropy.OwnerKey())
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	awaitShards(t, s, refs, len(refs))
+}
+
+// awaitShards waits until the members' nodes together have so many of the shards.
+func awaitShards(t *testing.T, s *Session, refs []shardrpc.Ref, want int) {
+	t.Helper()
+	tick := time.NewTicker(20 * time.Millisecond)
+	defer tick.Stop()
+	for limit := time.Now().Add(time.Minute); ; <-tick.C {
+		held := 0
+		for _, m := range s.Charter().Members {
+			has, err := s.Holder(m.Node).Has(t.Context(), refs)
+			if err != nil {
+				t.Fatal(err)
+			}
+			held += len(slices.DeleteFunc(has, func(there bool) bool { return !there }))
+		}
+		if held == want {
+			return
+		}
+		if time.Now().After(limit) {
+			t.Fatalf("holders have %d shards, want %d", held, want)
+		}
+	}
 }
