@@ -79,7 +79,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 	if err != nil {
 		return nil, nil, err
 	}
-	if err := s.CheckRecipient(); err != nil {
+	if err := s.CheckRecipient(ctx); err != nil {
 		return nil, nil, err
 	}
 	c = &commit{Session: s, job: b.withDefaults()}

@@ -5,12 +5,14 @@ import (
 	"context"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/catalog"
+	"holdfast/vault/poll"
 )
 
 // A member that names entries which do not exist, and shows none, hides no snapshot, neither
@@ -137,5 +139,40 @@ func TestTarryingMember(t *testing.T) {
 	s.Spread(t.Context(), answers)
 	if given.Load() != 0 {
 		t.Errorf("it was given %d entries that others have", given.Load())
+	}
+}
+
+// lateHeads is an honest member whose heads come after the others have been waited for.
+type lateHeads struct{ *ledgerrpc.Member }
+
+func (l lateHeads) Heads(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
+	select {
+	case <-ctx.Done():
+	case <-time.After(poll.BesideOthers + time.Second):
+	}
+	return l.Member.Heads(ctx, vault, nonce)
+}
+
+// A liar that invents entries of the owner answers quickly, so that a slow member is given up.
+func TestLiarAndSlowMemberStopNoBackup(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := newInterrupted(t)
+	s := m.begin(t)
+	m.meetsAll(t, s, s.Charter().Members[:2], func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+		if i == 1 {
+			return lateHeads{truth}
+		}
+		return falseMember{Member: truth, key: key, heads: func(h *ledger.Heads) {
+			for i := range h.Lanes {
+				h.Lanes[i].Height += 1000
+			}
+		}}
+	})
+	if _, err := s.Sync(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := s.Backup(t.Context(), Backup{Name: "a", Stream: bytes.NewReader(bytesOf(1, 3000)), Program: "test"}); err != nil {
+		t.Fatal(err)
 	}
 }

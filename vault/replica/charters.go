@@ -99,27 +99,6 @@ func (rep *Replica) CheckCharter() error {
 	return nil
 }
 
-// CheckRecipient fails if the last Sync cannot rule out a newer charter. That may have shut a stolen
-// reader out, and a holder can keep shards for the thief although their entry is never certified.
-//
-// SPEC: A writer starts no backup until n-q+f+1 members have shown that they know no successor of its charter.
-func (rep *Replica) CheckRecipient() error {
-	if _, changing := rep.CertifiedSuccessor(); changing {
-		return fmt.Errorf("%w: %w", poll.ErrNoQuorum, ledger.ErrFrozen)
-	}
-	owner, have := rep.charter.Owner, 0
-	for _, a := range rep.heard {
-		// One that lags, or fails to send a device's entries, counts: it can still vote.
-		if _, known := rep.chain.At(a.Value.Charter); known && laneHeight(a.Value, owner) <= rep.History.Height(owner) {
-			have++
-		}
-	}
-	if need := ledger.Proven(len(rep.charter.Members)); have < need {
-		return poll.TooFew(rep.heard, have, need)
-	}
-	return nil
-}
-
 // Others than the members are asked for charters so often, and waited for so long: it has just answered a
 // hello.
 const (
