@@ -4,6 +4,8 @@ import (
 	"encoding/binary"
 	"fmt"
 
+	"go.etcd.io/bbolt"
+
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -35,7 +37,7 @@ func (u Usage) tooMany(quota int64) bool { return quota > 0 && u.Shards >= freeS
 // accounts says what is there, and what is on its way in. Whoever uses it holds the
 // book's lock.
 type accounts struct {
-	devices map[Account]Usage
+	devices map[Account]Usage // in a book, only those opened since the last flush began: see openAccount
 	vaults  map[ident.CID]Usage
 	coming  map[Account]int64 // bytes of puts that have begun
 	arrive  map[ident.CID]int64
@@ -45,13 +47,43 @@ func newAccounts() accounts {
 	return accounts{map[Account]Usage{}, map[ident.CID]Usage{}, map[Account]int64{}, map[ident.CID]int64{}}
 }
 
+// openAccount brings a device's account into memory until the next flush. They are not all kept
+// there, because the owner of an invented vault can have a device for each shard. The caller holds the lock.
+func (b *Book) openAccount(of Account) error {
+	u, err := b.usage(of)
+	if err == nil {
+		b.devices[of] = u
+	}
+	return err
+}
+
+// usage returns a device's account, for a caller that holds the lock.
+func (b *Book) usage(of Account) (u Usage, err error) {
+	for _, m := range []map[Account]Usage{b.devices, b.writingAccounts} {
+		if u, ok := m[of]; ok {
+			return u, nil
+		}
+	}
+	k, _ := encodeAccount(of, u)
+	err = b.db.View(func(tx *bbolt.Tx) (err error) {
+		if v := tx.Bucket(bucketAccounts).Get(k); v != nil {
+			_, u, err = decodeAccount(k, v)
+		}
+		return err
+	})
+	if err != nil {
+		return Usage{}, fmt.Errorf("read shard records: %w", err)
+	}
+	return u, nil
+}
+
 // add books a shard, or with -1 takes it out.
 func (a accounts) add(key store.Key, r Record, sign int64) {
 	a.credit(Account{key.Vault, r.Device}, Usage{sign * r.Size, sign})
 }
 
 func (a accounts) credit(of Account, u Usage) {
-	addTo(a.devices, of, u)
+	a.devices[of] = a.devices[of].plus(u) // an empty one stays, since the disk may still say more
 	addTo(a.vaults, of.Vault, u)
 }
 

@@ -36,13 +36,12 @@ type Book struct {
 	letting sync.RWMutex
 
 	mu      sync.Mutex
-	flushes uint64                  // that have begun
-	pending map[store.Key]change    // not in a transaction yet
-	writing map[store.Key]change    // in the transaction that is being written
-	unsaved map[ident.CID]OwnerLane // the newest part of lanes that could not be saved
-	gone    map[Account]bool        // devices that were revoked, of vaults with shards here
-	grants  map[Account]DeviceGrant // the newest of each device, of the same
+	flushes uint64               // that have begun
+	pending map[store.Key]change // not in a transaction yet
+	writing map[store.Key]change // in the transaction that is being written
+	lists   deviceLists
 	accounts
+	writingAccounts map[Account]Usage // of devices, as the transaction that is being written leaves them
 
 	inventories inventories
 }
@@ -87,6 +86,7 @@ func tryBook(path string, hold time.Duration, now func() time.Time) (*Book, erro
 		return nil, fmt.Errorf("open shard records: %w", err)
 	}
 	b := &Book{db: db, hold: hold, now: now, Doubt: func() error { return nil }, MaxVaults: MaxVaults, pending: map[store.Key]change{}, accounts: newAccounts()}
+	b.lists.unsaved = map[ident.CID]OwnerLane{}
 	err = b.load()
 	if err == nil {
 		// Opening it has gone through all of it.
@@ -98,7 +98,7 @@ func tryBook(path string, hold time.Duration, now func() time.Time) (*Book, erro
 	return b, nil
 }
 
-// load reads the accounts. It does not go through the shards.
+// load sums the vaults' accounts. It does not go through the shards.
 func (b *Book) load() error {
 	return b.db.Update(func(tx *bbolt.Tx) error {
 		for _, name := range [][]byte{
@@ -109,13 +109,13 @@ func (b *Book) load() error {
 				return err
 			}
 		}
-		if err := b.loadOwners(tx); err != nil {
+		if err := checkOwners(tx); err != nil {
 			return err
 		}
 		return tx.Bucket(bucketAccounts).ForEach(func(k, v []byte) error {
 			a, u, err := decodeAccount(k, v)
 			if err == nil {
-				b.credit(a, u)
+				addTo(b.vaults, a.Vault, u)
 			}
 			return err
 		})
@@ -129,7 +129,8 @@ func (b *Book) Close() error { return errors.Join(b.Flush(), b.db.Close()) }
 func (b *Book) Used(vault ident.CID, device ident.PublicKey) Usage {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	return b.devices[Account{vault, device}]
+	u, _ := b.usage(Account{vault, device}) // it is only shown
+	return u
 }
 
 // VaultUsage returns what each vault has on this volume.
@@ -151,6 +152,9 @@ func (b *Book) HasShards(vault ident.CID) bool {
 func (b *Book) Reserve(of Account, size, deviceQuota, vaultQuota int64) (release func(), err error) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
+	if err := b.openAccount(of); err != nil {
+		return nil, err
+	}
 	if err := b.accounts.reserve(of, size, deviceQuota, vaultQuota); err != nil {
 		return nil, err
 	}
@@ -208,6 +212,9 @@ func (b *Book) changeLocked(key store.Key, f func(r Record, known bool) (Record,
 	r, keep := f(old, known)
 	if !known && !keep || known && keep && r == old {
 		return nil
+	}
+	if err := errors.Join(b.openAccount(Account{key.Vault, old.Device}), b.openAccount(Account{key.Vault, r.Device})); err != nil {
+		return err
 	}
 	if known {
 		b.add(key, old, -1)

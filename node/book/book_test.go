@@ -95,8 +95,12 @@ func (m *bookModel) check(t *rapid.T, b *Book, keys []store.Key) {
 	if got := b.VaultUsage(); !maps.Equal(got, vaults) {
 		t.Fatalf("vaults %v; want %v", got, vaults)
 	}
-	if !maps.Equal(b.devices, devices) {
-		t.Fatalf("devices %v; want %v", b.devices, devices)
+	for _, k := range keys {
+		for _, device := range []ident.PublicKey{deviceA, deviceB, {}} {
+			if got, want := b.Used(k.Vault, device), devices[Account{k.Vault, device}]; got != want {
+				t.Fatalf("device %v has used %v; want %v", device, got, want)
+			}
+		}
 	}
 }
 

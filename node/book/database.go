@@ -39,6 +39,8 @@ func (b *Book) Flush() error {
 	b.flushes++
 	batch := b.pending
 	b.pending, b.writing = map[store.Key]change{}, batch
+	opened := b.devices
+	b.devices, b.writingAccounts = map[Account]Usage{}, opened
 	b.mu.Unlock()
 	var err error
 	if len(batch) > 0 {
@@ -46,13 +48,14 @@ func (b *Book) Flush() error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	b.writing = nil
+	b.writing, b.writingAccounts = nil, nil
 	if err == nil {
 		b.flushed = b.flushes
 		return nil
 	}
 	maps.Copy(batch, b.pending) // what came meanwhile is newer
-	b.pending = batch
+	maps.Copy(opened, b.devices)
+	b.pending, b.devices = batch, opened
 	return fmt.Errorf("write shard records: %w", err)
 }
 
@@ -85,6 +88,9 @@ func writeChanges(tx *bbolt.Tx, batch map[store.Key]change) error {
 
 func writeAccounts(bucket *bbolt.Bucket, changed accounts) error {
 	for of, u := range changed.devices {
+		if u == (Usage{}) {
+			continue
+		}
 		k, _ := encodeAccount(of, u)
 		if old := bucket.Get(k); old != nil {
 			_, before, err := decodeAccount(k, old)
@@ -227,7 +233,9 @@ func (b *Book) DropCharters() error {
 		return err
 	})
 	if err == nil {
-		b.unlearn(func(vault ident.CID) bool { return dropped[vault] })
+		for vault := range dropped {
+			b.lists.forget(vault)
+		}
 	}
 	return err
 }

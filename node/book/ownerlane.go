@@ -1,11 +1,9 @@
 package book
 
 import (
-	"bytes"
 	"cmp"
 	"errors"
 	"fmt"
-	"maps"
 	"slices"
 
 	"go.etcd.io/bbolt"
@@ -111,21 +109,6 @@ func (o OwnerLane) grantsBut(devices ...ident.PublicKey) []DeviceGrant {
 	return slices.DeleteFunc(slices.Clone(o.Grants), func(g DeviceGrant) bool { return out[g.Device] })
 }
 
-// Revoked reports whether a device was revoked, as far as the book knows.
-func (b *Book) Revoked(vault ident.CID, device ident.PublicKey) bool {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	return b.gone[Account{vault, device}]
-}
-
-// Grant returns the newest grant of a device, as far as the book knows.
-func (b *Book) Grant(vault ident.CID, device ident.PublicKey) (DeviceGrant, bool) {
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	g, ok := b.grants[Account{vault, device}]
-	return g, ok
-}
-
 // OwnerLane returns how far a vault's owner's lane was read; nothing at first.
 func (b *Book) OwnerLane(vault ident.CID) (o OwnerLane, err error) {
 	err = b.db.View(func(tx *bbolt.Tx) error {
@@ -152,15 +135,13 @@ func (b *Book) KeepOwnerLane(vault ident.CID, o OwnerLane) error {
 	}
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	unsaved, has := b.unsaved[vault]
+	unsaved, has := b.lists.unsaved[vault]
 	if err != nil && (!has || o.Replaces(unsaved)) {
 		unsaved, has = o.newest(), true
 	}
-	b.unlearn(func(of ident.CID) bool { return of == vault })
-	b.learn(vault, saved)
+	b.lists.forget(vault)
 	if has && unsaved.Replaces(saved) {
-		b.learn(vault, unsaved)
-		b.unsaved[vault] = unsaved
+		b.lists.unsaved[vault] = unsaved
 	}
 	return err
 }
@@ -192,33 +173,13 @@ func (b *Book) saveOwnerLane(vault ident.CID, o OwnerLane) error {
 	return nil
 }
 
-// unlearn forgets the devices of vaults. The caller holds the lock.
-func (b *Book) unlearn(of func(vault ident.CID) bool) {
-	maps.DeleteFunc(b.gone, func(a Account, _ bool) bool { return of(a.Vault) })
-	maps.DeleteFunc(b.grants, func(a Account, _ DeviceGrant) bool { return of(a.Vault) })
-	maps.DeleteFunc(b.unsaved, func(vault ident.CID, _ OwnerLane) bool { return of(vault) })
-}
-
-// learn takes in what an owner's lane says of devices. The caller holds the lock.
-func (b *Book) learn(vault ident.CID, o OwnerLane) {
-	for _, device := range o.Revoked {
-		b.gone[Account{vault, device}] = true
-	}
-	for _, g := range o.Grants {
-		b.grants[Account{vault, g.Device}] = g
-	}
-}
-
-// loadOwners reads what is known of the devices of vaults.
-func (b *Book) loadOwners(tx *bbolt.Tx) error {
-	b.gone, b.grants, b.unsaved = map[Account]bool{}, map[Account]DeviceGrant{}, map[ident.CID]OwnerLane{}
+// checkOwners reports whether what is known of the devices of vaults can be read.
+func checkOwners(tx *bbolt.Tx) error {
 	return tx.Bucket(bucketOwners).ForEach(func(k, v []byte) error {
-		vault, err := ident.CIDFromBytes(bytes.Clone(k))
-		var o OwnerLane
-		if err := errors.Join(err, wire.Decode(v, &o)); err != nil {
+		_, err := ident.CIDFromBytes(k)
+		if errors.Join(err, wire.Decode(v, new(OwnerLane))) != nil {
 			return ErrDamaged
 		}
-		b.learn(vault, o)
 		return nil
 	})
 }
