@@ -49,7 +49,7 @@ type offering struct {
 	renewed     bool              // this offering has opened its attempt
 	bound       bool              // the reports bind the lane to the entry
 	optional    bool              // the entry is given up if it fails and the reports allow that
-	withholding []ident.PublicKey // operators that have reported an entry and not handed it out
+	withholding []ident.PublicKey // operators whose reports cannot be used: see become
 
 	rescue ident.CID          // the request under which the entry is reaffirmed; zero for none
 	basis  ledger.Certificate // with rescue: an earlier certificate of the entry
@@ -260,6 +260,12 @@ type report struct {
 
 var errWithheld = errors.New("it reports an entry that it does not hand out")
 
+// errOtherElectorate is of a reported entry that the voters of a rescue cannot decide. If they accept its
+// certificate, it is their head and the next try builds on it. If not, the reporter has lied.
+//
+// SPEC: If a report binds the rescue to an entry of another electorate, the owner hands that to the voters by adopt, and replaces the report.
+var errOtherElectorate = errors.New("it reports an entry that these members cannot decide")
+
 // collect asks all members for their reports at the place, until a quorum has answered.
 func (o *offering) collect(ctx context.Context) ([]poll.Answer[report], error) {
 	s, at := o.rep, o.place()
@@ -295,7 +301,8 @@ func (o *offering) collect(ctx context.Context) ([]poll.Answer[report], error) {
 }
 
 // become fetches the entry to which reports bind the lane from a member that has its
-// certificate, and makes it what is offered. It notes those that do not hand it out.
+// certificate, and makes it what is offered. It notes those that do not hand it out, or whose
+// entry these members cannot decide.
 func (o *offering) become(ctx context.Context, entry ident.CID, reports []ledger.Report) error {
 	var failed error
 	for _, r := range reports {
@@ -310,6 +317,10 @@ func (o *offering) become(ctx context.Context, entry ident.CID, reports []ledger
 		}
 		if err == nil {
 			link.Body, err = o.rep.bodyFirstOf(ctx, e.Body, m)
+		}
+		if err == nil && !slices.Equal(e.Lost, o.entry.Lost) {
+			link.Cert, err = r.Highest, errOtherElectorate
+			o.rep.tell(ctx, o.rep.charter.Members, link)
 		}
 		if err != nil {
 			failed, o.withholding = errors.Join(failed, err), append(o.withholding, m.Operator)
