@@ -13,9 +13,13 @@ import (
 // This file holds the rule of how much memory charters take. A member keeps all of them there, and reads
 // them again at each start, so that a restart would not help.
 //
-// SPEC: A member keeps 256 MiB of charters and successions for the unlisted vaults of one subnet
+// SPEC: A member keeps 256 MiB of charters and successions for the unlisted vaults of one subnet. Above 4 MiB,
+// a subnet may have only as much as all together leave of 512 MiB
 
-const charterBytes = 256 << 20
+const (
+	charterBytes = 256 << 20
+	leastPart    = 64
+)
 
 // roomForSuccession refuses a link that would bring a charter into force for which there is no room.
 func (l *Server) roomForSuccession(p *volume.Stores, vault ident.CID, link ledger.Link) error {
@@ -33,13 +37,22 @@ func (l *Server) roomForSuccession(p *volume.Stores, vault ident.CID, link ledge
 	return err
 }
 
-// roomForCharter decides whether a network's vaults may have so many more bytes of charters.
+// roomForCharter decides whether a network's vaults may have so many more bytes of charters. The least share
+// does not depend on others, who could else keep every vault from its next charter.
 func (l *Server) roomForCharter(p *volume.Stores, from string, size int) error {
-	vaults, err := p.Book.PaidBy(from, slices.DeleteFunc(p.Member.All(), l.Policy.Listed))
+	unlisted := slices.DeleteFunc(p.Member.All(), l.Policy.Listed)
+	vaults, err := p.Book.PaidBy(from, slices.Clone(unlisted))
 	if err != nil {
 		return err
 	}
-	most := cmp.Or(l.MaxCharterBytes, charterBytes)
+	most, own := cmp.Or(l.MaxCharterBytes, charterBytes), size+sizeOfChains(p, vaults)
+	if own <= most/leastPart || own <= 2*most-size-sizeOfChains(p, unlisted) {
+		return nil
+	}
+	return fullError{fmt.Errorf("the vaults of this network have %d MiB of charters here; the operator can list yours: holdfast node allow", own>>20)}
+}
+
+func sizeOfChains(p *volume.Stores, vaults []ident.CID) (size int) {
 	for _, v := range vaults {
 		chain, err := p.Member.Chain(v)
 		if err != nil {
@@ -49,11 +62,8 @@ func (l *Server) roomForCharter(p *volume.Stores, from string, size int) error {
 		for _, link := range chain.Successions() {
 			size += sizeOf(link)
 		}
-		if size > most {
-			return fullError{fmt.Errorf("the vaults of this network have %d MiB of charters here; the operator can list yours: holdfast node allow", most>>20)}
-		}
 	}
-	return nil
+	return size
 }
 
 func sizeOf(link ledger.Link) int {

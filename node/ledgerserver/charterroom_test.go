@@ -2,6 +2,8 @@ package ledgerserver_test
 
 import (
 	"errors"
+	"fmt"
+	"slices"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -40,5 +42,33 @@ func TestOneNetworkFillsNoMemoryWithCharters(t *testing.T) {
 	b.Ledgers.Source = func(ident.PublicKey) string { return "198.51.100.0/24" }
 	if _, err := b.Ledgers.Accept(t.Context(), second); errors.Is(err, ledgerrpc.ErrFull) {
 		t.Errorf("a vault of another network: %v", err)
+	}
+}
+
+// Each network gets less than the one before, and the last still gets its least share.
+func TestNetworksShareTheMemoryForCharters(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	made := 0
+	invent := func() ident.Signed {
+		made++
+		return b.Edited(func(c *ledger.Charter) { c.Trash += int64(made) })
+	}
+	b.Ledgers.MaxCharterBytes = 64 * len(invent().Object)
+	var got []int
+	for network := range 10 {
+		b.Ledgers.Source = func(ident.PublicKey) string { return fmt.Sprintf("198.51.%d.0/24", network) }
+		got = append(got, 0)
+		for {
+			_, err := b.Ledgers.Accept(t.Context(), invent())
+			if errors.Is(err, ledgerrpc.ErrFull) {
+				break
+			}
+			must(t, err)
+			got[network]++
+		}
+	}
+	if want := []int{64, 32, 16, 8, 4, 2, 1, 1, 1, 1}; !slices.Equal(got, want) {
+		t.Errorf("networks got %v vaults, want %v", got, want)
 	}
 }
