@@ -95,6 +95,7 @@ func (d *Durability) weigh(have int, code erasure.Code, safe int) {
 // found, that did not answer at the start, or that members have given up. One that does not confirm its
 // shards is absent. So is one that has failed audits, whatever it would say.
 func (c *commit) durabilityNow(ctx context.Context, r *round, done object.Commit) Durability {
+	done = c.withoutUnread(ctx, r, done)
 	lost := c.Holders.Weights.Lost()
 	drawn := c.drawSamples(c.reused, func(node ident.PublicKey) bool {
 		_, found := r.nodes[node]

@@ -3,6 +3,7 @@ package vault
 import (
 	"bytes"
 	"context"
+	"fmt"
 	"io"
 	"os"
 	"path/filepath"
@@ -98,6 +99,26 @@ func TestHostagesCountTowardNoMargin(t *testing.T) {
 			}
 			if got := backup(s); got != c.outcome {
 				t.Errorf("the backup is %s, want %s", got, c.outcome)
+			}
+		})
+	}
+}
+
+// A backup that reuses nothing has only receipts for its margin, and a holder that refuses reads signs those too.
+func TestReceiptsOfHostagesMakeNoMargin(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	for hostages, want := range []Outcome{OutcomeDone, OutcomeDone, OutcomeThin} {
+		t.Run(fmt.Sprint(hostages, " withhold"), func(t *testing.T) {
+			m := newMachineCoded(t, 4, erasure.Code{K: 2, N: 4}, func(local.Kit) error { return nil })
+			first := m.begin(t)
+			members := first.Charter().Members
+			first.Close()
+			s := m.withHostages(t, members[:2], hostages, 4)
+			r, err := s.Backup(t.Context(), Backup{Name: "f", Stream: strings.NewReader("text"), Program: "test"})
+			must(t, err)
+			if got := r.Outcome(); got != want || r.Durability.MinShards > 4-hostages {
+				t.Errorf("the backup is %s with %d shards, want %s", got, r.Durability.MinShards, want)
 			}
 		})
 	}

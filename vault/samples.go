@@ -7,6 +7,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -81,7 +82,11 @@ func (c *commit) challengesOf(ctx context.Context, refs []shardrpc.Ref) (all []s
 		if err != nil || ref.Index >= len(d.Shards) {
 			return nil
 		}
-		all = append(all, shardrpc.Challenge{Ref: ref, Group: rand.Int64N(store.Groups(d.RowSize())), Shard: d.Shards[ref.Index], Size: d.RowSize()})
+		all = append(all, randomGroup(ref, d))
 	}
 	return all
+}
+
+func randomGroup(ref shardrpc.Ref, d erasure.Descriptor) shardrpc.Challenge {
+	return shardrpc.Challenge{Ref: ref, Group: rand.Int64N(store.Groups(d.RowSize())), Shard: d.Shards[ref.Index], Size: d.RowSize()}
 }

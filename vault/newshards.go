@@ -1,0 +1,85 @@
+package vault
+
+import (
+	"context"
+	"math/rand/v2"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/p2p/shardrpc"
+	"holdfast/vault/holders"
+	"holdfast/vault/object"
+	"holdfast/vault/poll"
+)
+
+// This file holds the rule for new shards with holders that members have given up. One that refuses all reads
+// signs receipts like one that has come back.
+//
+// SPEC: New shards with a holder that is gone or has failed count only if samples of them can be read.
+
+// withoutUnread returns a commit without the shards that do not count by that rule.
+func (c *commit) withoutUnread(ctx context.Context, r *round, done object.Commit) object.Commit {
+	lost, limit := c.Holders.Weights.Lost(), heldGlance
+	if len(lost) == 0 {
+		return done
+	}
+	if worst := c.durability(r, withoutHolders(done, lost), nil); worst.MinShards < worst.Safe {
+		limit = poll.AskLimit
+	}
+	return withoutHolders(done, c.unreadHolders(ctx, drawChallenges(done, lost), limit))
+}
+
+// drawChallenges draws heldSamples groups for each of the wanted holders, at most one of a shard.
+func drawChallenges(done object.Commit, wanted map[ident.PublicKey]bool) map[ident.PublicKey][]shardrpc.Challenge {
+	drawn := map[ident.PublicKey][]shardrpc.Challenge{}
+	for _, i := range rand.Perm(len(done.Segments)) {
+		seg := done.Segments[i]
+		d, err := erasure.ParseDescriptor(seg.Descriptor)
+		if err != nil {
+			continue // members certify no such segment
+		}
+		for shard, node := range seg.Nodes {
+			if wanted[node] && len(drawn[node]) < heldSamples {
+				drawn[node] = append(drawn[node], randomGroup(shardrpc.Ref{Segment: seg.CID, Index: shard}, d))
+			}
+		}
+	}
+	return drawn
+}
+
+// unreadHolders reads from holders at once, and returns those that have not given all their groups in time.
+func (c *commit) unreadHolders(ctx context.Context, drawn map[ident.PublicKey][]shardrpc.Challenge, limit time.Duration) map[ident.PublicKey]bool {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	unread := map[ident.PublicKey]bool{}
+	var mu sync.Mutex
+	var group sync.WaitGroup
+	for node, challenges := range drawn {
+		holder := c.Holder(node)
+		group.Go(func() {
+			err := holders.ReadGroups(ctx, holder, challenges)
+			mu.Lock()
+			defer mu.Unlock()
+			unread[node] = err != nil
+		})
+	}
+	group.Wait()
+	return unread
+}
+
+// withoutHolders returns a copy of a commit in which the shards of some holders are with nobody.
+func withoutHolders(done object.Commit, out map[ident.PublicKey]bool) object.Commit {
+	done.Segments = slices.Clone(done.Segments)
+	for i, seg := range done.Segments {
+		done.Segments[i].Nodes = make([]ident.PublicKey, len(seg.Nodes))
+		for shard, node := range seg.Nodes {
+			if !out[node] {
+				done.Segments[i].Nodes[shard] = node
+			}
+		}
+	}
+	return done
+}
