@@ -150,7 +150,10 @@ func TestBackupAfterAdmittedLosses(t *testing.T) {
 	m, tree := createCoded(t, n, mustCode(t, "2/4")), makeTree(t, 11)
 	m.backup(tree)
 	removeShards(t, n, n.Names()[:3])
-	st := m.statusUntil(func(st status.Status) bool { return st.Members == 4 && 4*st.Repairing == 3*st.Report.Shards })
+	st := m.statusUntil(func(st status.Status) bool {
+		judged := !slices.ContainsFunc(st.Holders, func(h status.HolderStatus) bool { return h.State == "" })
+		return judged && st.Members == 4 && 4*st.Repairing == 3*st.Report.Shards
+	})
 	if slices.ContainsFunc(st.Holders, func(h status.HolderStatus) bool { return h.State != ledger.HolderOK }) {
 		t.Fatalf("a holder was given up: %+v", st.Holders)
 	}
