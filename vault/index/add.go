@@ -29,6 +29,7 @@ func (x *Index) AddCommit(entry ident.CID, lane ident.PublicKey, meta ident.CID,
 // which is its metadata segment, and its index part; in one transaction if it is
 // small.
 func (x *Index) AddOwn(entry ident.CID, lane ident.PublicKey, segments []Segment, part seal.Index) error {
+	x.made.Store(entry, true)
 	meta := segments[len(segments)-1].CID
 	err := again(func() error { return x.addCommit(entry, lane, meta, part, segments...) })
 	if err != nil {

@@ -39,7 +39,8 @@ type Index struct {
 	db       database
 	lane     ident.PublicKey
 	released atomic.Pointer[map[ident.CID]bool] // see SetReleased
-	foreign  atomic.Pointer[map[ident.CID]bool] // see SetForeign
+	signed   atomic.Pointer[map[ident.CID]bool] // see SetSigned
+	made     sync.Map                           // entries of AddOwn
 	adding   sync.Mutex                         // held by who writes chunks
 	heads    sync.Map                           // of runs, by their numbers: *runHead
 }

@@ -342,3 +342,18 @@ func TestAddOwn(t *testing.T) {
 		}
 	})
 }
+
+// A claim is reused only if its entry is named as signed, or was made since: a checkpoint's chunks are not sent twice.
+func TestOwnOnlyOfSignedEntries(t *testing.T) {
+	each(t, func(t *testing.T, x *Index) {
+		must(t, x.AddCommit(cid("void"), lane(1), cid("m1"), part("void", 0, 4)))
+		must(t, x.AddCommit(cid("signed"), lane(1), cid("m2"), part("signed", 4, 8)))
+		x.SetSigned(map[ident.CID]bool{cid("signed"): true})
+		must(t, x.AddOwn(cid("made"), lane(1), []Segment{{CID: cid("m3")}}, part("made", 8, 12)))
+		for i, want := range map[int]bool{0: false, 4: true, 8: true} {
+			if _, ok := x.Own(seal.KindData, chunk(i), lane(1)); ok != want {
+				t.Errorf("chunk %d: %v", i, ok)
+			}
+		}
+	})
+}

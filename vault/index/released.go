@@ -14,12 +14,18 @@ func (x *Index) IsReleased(segment ident.CID) bool {
 	return set != nil && (*set)[segment]
 }
 
-// SetForeign names the entries whose claims are no reason not to send a chunk again, whichever
-// segments they point to. The set is kept like that of SetReleased.
-func (x *Index) SetForeign(entries map[ident.CID]bool) { x.foreign.Store(&entries) }
+// SetSigned names the only entries whose claims are a reason not to send a chunk again, besides those
+// of AddOwn. Nil names all. The set is kept like that of SetReleased.
+func (x *Index) SetSigned(entries map[ident.CID]bool) { x.signed.Store(&entries) }
 
 // reusable reports whether something new may be built on a place.
 func (x *Index) reusable(c candidate) bool {
-	foreign := x.foreign.Load()
-	return !x.IsReleased(c.Segment) && (foreign == nil || !(*foreign)[c.entry])
+	if x.IsReleased(c.Segment) {
+		return false
+	}
+	if signed := x.signed.Load(); signed == nil || *signed == nil || (*signed)[c.entry] {
+		return true
+	}
+	_, made := x.made.Load(c.entry)
+	return made
 }

@@ -50,7 +50,7 @@ func (rep *Replica) updateAvoided() {
 		}
 	}
 	rep.Index.SetReleased(all)
-	rep.Index.SetForeign(rep.foreign)
+	rep.Index.SetSigned(rep.signed)
 }
 
 // ReplaceIndex begins a damaged index anew, with where shards are now.

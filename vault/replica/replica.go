@@ -52,7 +52,7 @@ type Replica struct {
 	proofs map[ident.CID][]ident.Signed    // acks that prove a lane's head final, where its attempt is above 0
 
 	leaving map[ident.CID]bool // segments that members called closing
-	foreign map[ident.CID]bool // see FindForeign
+	signed  map[ident.CID]bool // see FindForeign; nil before
 
 	unlock func()
 	later  later

@@ -46,44 +46,45 @@ func (rep *Replica) noteSigned(e ledger.Entry) {
 	}
 }
 
-// FindForeign has nothing built on the entries of this device's lane that another machine has signed.
+// FindForeign has nothing built on entries but those of this device's lane that this machine has signed. The
+// index may still hold the claims of one that has left the lane, if the cache lost it before it was replaced.
 // Without the file, as before the first backup of this version, the lane so far counts as this machine's.
 func (rep *Replica) FindForeign() {
 	text, err := local.ReadLimited(rep.signedPath(), maxSignedFile)
 	if err != nil {
-		rep.beginSigned(err)
-		return
+		text = rep.beginSigned(err)
 	}
-	signed := map[string]bool{}
+	lines := map[string]bool{}
 	for line := range strings.SplitSeq(string(text), "\n") {
-		signed[line] = true
+		lines[line] = true
 	}
-	rep.foreign = map[ident.CID]bool{}
+	rep.signed = map[ident.CID]bool{}
 	for _, l := range rep.History.Lanes[rep.Device()] {
-		if !signed[signedLine(l.CID)] {
-			rep.foreign[l.CID] = true
-		}
+		rep.signed[l.CID] = lines[signedLine(l.CID)]
 	}
-	rep.Index.SetForeign(rep.foreign)
-	if head, _ := rep.History.Head(rep.Device()); rep.foreign[head.CID] {
+	rep.Index.SetSigned(rep.signed)
+	if head, ok := rep.History.Head(rep.Device()); ok && rep.IsForeign(head.CID) {
 		rep.Warn("snapshot %.8s has this device's key, but this machine has no record of making it, and does not reuse its data; "+
 			"if the key may be stolen, revoke the device", head.CID.Hex())
 	}
 }
 
-// beginSigned writes the file anew, which could not be read for that reason.
-func (rep *Replica) beginSigned(why error) {
+// beginSigned writes the file anew, which could not be read for that reason, and returns its text.
+func (rep *Replica) beginSigned(why error) (text []byte) {
 	if !errors.Is(why, os.ErrNotExist) {
 		rep.Warn("cannot tell which snapshots this machine has made; all of this device's count: %v", why)
 	}
-	var text []byte
 	for _, l := range rep.History.Lanes[rep.Device()] {
 		text = append(text, "\n"+signedLine(l.CID)...)
 	}
 	if err := atomicfile.WriteFile(rep.signedPath(), text, 0o600); err != nil {
 		rep.Warn("cannot save which snapshots this machine has made: %v", err)
 	}
+	return text
 }
 
-// IsForeign reports whether FindForeign has found an entry.
-func (rep *Replica) IsForeign(entry ident.CID) bool { return rep.foreign[entry] }
+// IsForeign reports whether FindForeign has found an entry that this machine has not signed.
+func (rep *Replica) IsForeign(entry ident.CID) bool {
+	signed, found := rep.signed[entry]
+	return found && !signed
+}
