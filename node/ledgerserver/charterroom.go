@@ -13,12 +13,14 @@ import (
 // This file holds the rule of how much memory charters take. A member keeps all of them there, and reads
 // them again at each start, so that a restart would not help.
 //
-// SPEC: A member keeps 256 MiB of charters and successions for the unlisted vaults of one subnet. Above 4 MiB,
-// a subnet may have only as much as all together leave of 512 MiB
+// SPEC: A member keeps 256 MiB of charters and successions for the unlisted vaults of one subnet.
+//
+// SPEC: Above 4 MiB, a subnet may have only as much as all together leave of 512 MiB
 
 const (
 	charterBytes = 256 << 20
 	leastPart    = 64
+	sparePart    = 1024
 )
 
 // roomForSuccession refuses a link that would bring a charter into force for which there is no room.
@@ -30,9 +32,25 @@ func (l *Server) roomForSuccession(p *volume.Stores, vault ident.CID, link ledge
 	if e, bad := ledger.VerifyEntry(link.Entry); err != nil || bad != nil || e.Charter != charter.CID() {
 		return nil // it brings nothing new
 	}
+	return l.roomInVault(p, vault, sizeOf(link))
+}
+
+// roomForFreeze refuses to freeze for a successor that would then be refused: a frozen vault takes no backups.
+// The succession is larger than the charter, by an amount that is not known yet.
+//
+// SPEC: It freezes only with room for the successor and 256 KiB.
+func (l *Server) roomForFreeze(p *volume.Stores, vault ident.CID, successor ident.Signed) error {
+	if l.Policy.Listed(vault) {
+		return nil
+	}
+	return l.roomInVault(p, vault, len(successor.Object)+cmp.Or(l.MaxCharterBytes, charterBytes)/sparePart)
+}
+
+// roomInVault is roomForCharter for the network that a vault counts toward.
+func (l *Server) roomInVault(p *volume.Stores, vault ident.CID, size int) error {
 	groups, err := p.Book.BySource([]ident.CID{vault})
 	for from := range groups {
-		err = l.roomForCharter(p, from, sizeOf(link))
+		err = l.roomForCharter(p, from, size)
 	}
 	return err
 }

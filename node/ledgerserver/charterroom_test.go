@@ -36,6 +36,9 @@ func TestOneNetworkFillsNoMemoryWithCharters(t *testing.T) {
 	if err := next(); !errors.Is(err, ledgerrpc.ErrFull) {
 		t.Errorf("one more succession: %v", err)
 	}
+	if _, err := b.Ledgers.Freeze(t.Context(), v.ID(), v.Next(nil)); !errors.Is(err, ledgerrpc.ErrFull) {
+		t.Errorf("a freeze that would stop backups in vain: %v", err)
+	}
 	if _, err := b.Ledgers.Accept(t.Context(), second); !errors.Is(err, ledgerrpc.ErrFull) {
 		t.Errorf("one more vault: %v", err)
 	}

@@ -43,7 +43,12 @@ func expects(p *volume.Stores, vault ident.CID, nonce [16]byte) (ledger.Chain, b
 
 // Freeze implements ledgerrpc.Successor.
 func (l *Server) Freeze(ctx context.Context, vault ident.CID, successor ident.Signed) (ident.Signed, error) {
-	return query(ctx, l, func(p *volume.Stores) (ident.Signed, error) { return p.Member.Freeze(vault, successor) })
+	return query(ctx, l, func(p *volume.Stores) (ident.Signed, error) {
+		if err := l.roomForFreeze(p, vault, successor); err != nil {
+			return ident.Signed{}, err
+		}
+		return p.Member.Freeze(vault, successor)
+	})
 }
 
 // Loss implements ledgerrpc.Successor.
