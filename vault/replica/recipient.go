@@ -13,7 +13,7 @@ import (
 
 // CheckRecipient fails if the members cannot rule out a newer charter. That may have shut a stolen
 // reader out, and a holder can keep shards for the thief although their entry is never certified.
-// It goes by the last Sync.
+// It goes by the last Sync, if there was one.
 //
 // SPEC: A writer starts no backup until n-q+f+1 members have shown that they know no successor of its charter.
 func (rep *Replica) CheckRecipient(ctx context.Context) error {
@@ -22,8 +22,8 @@ func (rep *Replica) CheckRecipient(ctx context.Context) error {
 	}
 	answers, need := rep.heard, ledger.Proven(len(rep.charter.Members))
 	unproved := func(a poll.Answer[ledger.Heads]) bool { return errors.Is(a.Err, errUnproved) }
-	if rep.withoutSuccessor(answers) < need && slices.ContainsFunc(answers, unproved) {
-		// Sync gives up slow members once a quorum has answered, and a liar was part of that.
+	// Sync gives up slow members once a quorum has answered, and a liar may have been part of that.
+	if len(answers) == 0 || rep.withoutSuccessor(answers) < need && slices.ContainsFunc(answers, unproved) {
 		var nonce [16]byte
 		if _, err := rand.Read(nonce[:]); err != nil {
 			return err
