@@ -45,6 +45,9 @@ func (s *stream) Reset()                  { s.Stream.Reset() }
 
 func (s *stream) Read(p []byte) (int, error) {
 	n, err := s.Stream.Read(p)
+	if err == io.EOF {
+		return n, err
+	}
 	return n, s.failure("read", err)
 }
 
@@ -55,10 +58,11 @@ func (s *stream) Write(p []byte) (int, error) {
 
 func (s *stream) CloseWrite() error { return s.failure("close", s.Stream.CloseWrite()) }
 
-// failure says in our terms what went wrong. io.EOF stays bare.
+// failure says in our terms what went wrong. The muxer fails a write with io.EOF if that is
+// what ended the connection.
 func (s *stream) failure(verb string, err error) error {
-	if err == nil || err == io.EOF {
-		return err
+	if err == nil {
+		return nil
 	}
 	return fmt.Errorf("%s stream with %s: %w", verb, s.remote.Short(), s.reason(err))
 }

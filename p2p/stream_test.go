@@ -8,6 +8,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/libp2p/go-libp2p/core/network"
 )
 
 // echo makes h send back whatever comes.
@@ -183,5 +185,30 @@ func TestHandleBeforeTheNetworkIsKnown(t *testing.T) {
 	s.CloseWrite()
 	if got, err := io.ReadAll(s); err != nil || string(got) != "back" {
 		t.Errorf("%q, %v", got, err)
+	}
+}
+
+// cutStream is a stream whose connection has ended before the muxer has told the stream.
+type cutStream struct{ network.Stream }
+
+func (cutStream) Read([]byte) (int, error)  { return 0, io.EOF }
+func (cutStream) Write([]byte) (int, error) { return 0, io.EOF }
+func (cutStream) CloseWrite() error         { return io.EOF }
+func (cutStream) Conn() network.Conn        { return closedConn{} }
+
+type closedConn struct{ network.Conn }
+
+func (closedConn) IsClosed() bool { return true }
+
+func TestWriteAsTheConnectionEnds(t *testing.T) {
+	s := &stream{Stream: cutStream{}}
+	if _, err := s.Write([]byte{1}); !errors.Is(err, ErrUnreachable) {
+		t.Errorf("write: %v", err)
+	}
+	if err := s.CloseWrite(); !errors.Is(err, ErrUnreachable) {
+		t.Errorf("close: %v", err)
+	}
+	if _, err := s.Read(make([]byte, 1)); err != io.EOF {
+		t.Errorf("read: %v, want the bare end", err)
 	}
 }
