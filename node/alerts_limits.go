@@ -68,7 +68,7 @@ func ofLimits(s Status) (list []Alert) {
 		case limitEntries:
 			hint = "tell the vault's owner: holdfast vault device list shows whether one device adds too much and should be revoked"
 		case limitBytes:
-			hint = "raise the quota or the capacity: ledgers do not shrink. Beyond the capacity this node soon stops voting, except in vaults listed with holdfast node allow"
+			hint = "raise the quota or the capacity: ledgers do not shrink. Beyond the capacity this node soon stops voting, except in vaults listed with holdfast node allow. Twice the node's memory counts as a capacity too"
 		case limitLanes:
 			hint = "tell its owner: new machines will need another vault (holdfast vault create); enrolled machines keep working"
 		}

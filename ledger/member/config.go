@@ -38,6 +38,8 @@ type Config struct {
 	Reserve int64
 	// Capacity returns the bytes of all ledgers beyond which unlisted ones stop growing; nil stands for no limit.
 	Capacity func() int64
+	// Memory is the bytes of memory that the node has, which bound unlisted ledgers too; 0 stands for no limit.
+	Memory int64
 	// Allowed returns a vault's quota, which only Fullest heeds, and whether the operator has listed the
 	// vault; nil stands for no quota and no list.
 	Allowed func(vault ident.CID) (quota int64, listed bool)

@@ -54,6 +54,8 @@ const (
 	keyOverhead = 16      // of the database
 	pageFill    = 2       // its pages may be half empty
 	sharesLast  = time.Minute
+
+	ledgerPerMemory = 2 // bytes of ledgers for each byte of the node's memory
 )
 
 // room is the space of all ledgers. It does not use Store.mu: that is held while the database is waited for.
@@ -136,10 +138,24 @@ func (a *account) add(n int64) {
 //
 // SPEC: The capacity does not bind a ledger that is older than this limit, or was rebuilt
 func (a *account) capacity() int64 {
-	if _, listed := a.store.cfg.Allowed(a.vault); listed || !a.capped {
+	cfg := a.store.cfg
+	if _, listed := cfg.Allowed(a.vault); listed {
 		return math.MaxInt64
 	}
-	return a.store.cfg.Capacity()
+	if !a.capped {
+		return cfg.byMemory()
+	}
+	return min(cfg.Capacity(), cfg.byMemory())
+}
+
+// byMemory returns the bytes of ledgers whose segments fit into memory: see Store.Custody.
+//
+// SPEC: The node's memory binds every unlisted ledger as a capacity of twice its size would
+func (c Config) byMemory() int64 {
+	if c.Memory <= 0 {
+		return math.MaxInt64
+	}
+	return ledgerPerMemory * c.Memory
 }
 
 // onDisk returns what the disk has left for this ledger. Small files use up its inodes long before its blocks.
@@ -191,7 +207,7 @@ func (a *account) free() int64 {
 func (s *Store) Fullest() (used, most int64) {
 	s.room.mu.Lock()
 	defer s.room.mu.Unlock()
-	capacity := s.cfg.Capacity()
+	capacity := min(s.cfg.Capacity(), s.cfg.byMemory())
 	used, most = s.room.total, capacity-capacity/sparePart
 	for id, a := range s.room.accounts {
 		quota, _ := s.cfg.Allowed(id)

@@ -108,7 +108,7 @@ func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.Volume
 	p.Member, err = v.openMember(dir, member.Config{
 		Dir: filepath.Join(dir, settings.LedgerName), Operator: v.Keys.Cert.Operator, Node: v.Keys.Cert.Node, Vote: v.Keys.Vote, Now: v.Now, Log: v.Log,
 		Doubt: v.Doubt, Free: func() int64 { return FreeOnDisk(dir) }, Reserve: ReservedBytes,
-		Capacity: v.ledgersCapacity, Allowed: v.ledgerQuota, BySource: p.Book.BySource, ByInodes: p.byInodes, Barred: p.barred,
+		Capacity: v.ledgersCapacity, Memory: machineMemory(), Allowed: v.ledgerQuota, BySource: p.Book.BySource, ByInodes: p.byInodes, Barred: p.barred,
 	})
 	if err != nil {
 		return err
