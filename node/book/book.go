@@ -243,8 +243,8 @@ func (b *Book) Arriving(key store.Key) error {
 }
 
 // Arrived enters a shard that is durable on the shelf. Another device's claim to a
-// shard that is in the book changes nothing, unless nobody knows whose it was, or it
-// was in the trash: then it has come anew. One that went into the trash while it was
+// shard that is in the book changes nothing, unless it is provisional and nobody knows whose it was,
+// or it was in the trash: then it has come anew. One that went into the trash while it was
 // put is called back by recall, which may be nil.
 func (b *Book) Arrived(key store.Key, device ident.PublicKey, nonce [16]byte, size int64, recall func() error) error {
 	b.letting.RLock()
@@ -257,7 +257,7 @@ func (b *Book) Arrived(key store.Key, device ident.PublicKey, nonce [16]byte, si
 		}
 	}
 	return b.change(key, func(r Record, known bool) (Record, bool) {
-		if known && !r.Trashed && r.Device != device && !r.Device.IsZero() {
+		if known && !r.Trashed && r.Device != device && (r.Certified || !r.Device.IsZero()) {
 			return r, true
 		}
 		return Record{

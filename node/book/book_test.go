@@ -161,7 +161,7 @@ func TestBookAgainstModel(t *testing.T) {
 				k, size := key.Draw(t, "key"), int64(rapid.IntRange(1, 100).Draw(t, "size"))
 				device := rapid.SampledFrom([]ident.PublicKey{deviceA, deviceB}).Draw(t, "device")
 				r, known := m.now[k]
-				if !known || r.Device == device || r.Device.IsZero() || r.Trashed {
+				if !known || r.Device == device || r.Device.IsZero() && !r.Certified || r.Trashed {
 					m.now[k] = Record{device, nonce, size, max(r.Until, b.holdUntil()), r.Certified && !r.Trashed, false}
 				}
 				if err := b.Arrived(k, device, nonce, size, nil); err != nil {

@@ -85,7 +85,7 @@ func segmentsIn(refs []shardrpc.Ref) []ident.CID {
 
 // claim checks that the shards were put by this device in this commit. One that is
 // on the shelf and not in the book, because a crash came between, becomes the
-// device's. A later placement, which has no nonce, may name any shard of the vault.
+// device's, but a steward's stays the vault's. A later placement, which has no nonce, may name any shard of the vault.
 func (s *session) claim(ctx context.Context, p *volume.Stores, nonce shardrpc.Nonce, refs []shardrpc.Ref) ([]store.Key, error) {
 	keys := make([]store.Key, 0, len(refs))
 	for _, ref := range refs {

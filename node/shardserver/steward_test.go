@@ -121,6 +121,26 @@ func TestStewardsCompleteADevicesCommit(t *testing.T) {
 	}
 }
 
+// A shard that passed for one of a commit would no longer be proved to its former holder, who would
+// then keep the old copy for good.
+func TestDevicesTakeOverNoStewardsShard(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	g := nodetest.Segment(t, 40_000, 1)
+	steward, device := b.StewardSession(certified, certified), b.Session()
+	for row := range 2 {
+		must(t, nodetest.Put(t.Context(), steward, later, g, row))
+	}
+	b.MustPut(device, g, 0)
+	_, err := nodetest.Receipt(t, b, device, nodetest.Nonce, nodetest.Ref(g, 0), nodetest.Ref(g, 1))
+	must(t, err)
+	for row, how := range []string{"put", "receipt"} {
+		if r, _ := b.Record(g.Key(b.Vault.ID(), row)); !r.Device.IsZero() || r.Nonce != later {
+			t.Errorf("after a device's %s: %+v", how, r)
+		}
+	}
+}
+
 // Members make no commits; who is a member no more is no steward; a node of an operator
 // whom the charter admits, and who is no member, never was one.
 func TestWhoIsNoSteward(t *testing.T) {
