@@ -175,6 +175,7 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 		},
 		At: func(node ident.PublicKey) ledgerrpc.Auditor { return n.client.Member(node, ident.Signed{}) }, Now: n.now, Lost: &n.lostVotes,
 		Known:   n.host.Known,
+		Agreed:  n.takeover.AgreedOn,
 		Counter: func(node ident.PublicKey) ledgerrpc.Counter { return n.client.Member(node, ident.Signed{}) },
 		Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {
 			return n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters()))

@@ -44,12 +44,13 @@ type stopView struct {
 	up      func(node ident.PublicKey) bool // it answers, serves, and has not said that it goes away
 	custody *custody.Map                    // nil for a vault of which this node is no member
 	lost    func(ledger.Member) bool        // it has lost its votes, up or not
-	missing map[custody.Shard]bool          // shards that audits miss
+	missing map[custody.Shard]bool          // shards that audits miss, or that members cannot read
 	holders []ident.PublicKey               // where custody is not known: who holds shards, as members say
 	shares  []share                         // where custody is not known: of each code that the vault has had
 
 	here      held // what this node has
 	unaudited bool // the members' audits have not seen all of that yet, so holders may lack others too
+	outdated  bool // this member's own audits are too old to show losses
 	absent    int  // other admitted operators of which no node is up, and none is known to be among holders
 }
 

@@ -13,6 +13,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"
+	"holdfast/node/findings"
 	"holdfast/node/members"
 	"holdfast/node/volume"
 	"holdfast/p2p"
@@ -34,6 +35,7 @@ type StopChecker struct {
 	Known    members.KnownPeers
 	Holder   func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder // another node's shelf
 	Lost     *members.LostVotes
+	Agreed   func(vault ident.CID) findings.Agreed
 	Now      func() time.Time
 }
 
@@ -65,7 +67,7 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 		return out, err
 	}
 	out.Vaults, nodes = s.judgeAll(ctx, views, others, here, nodes, answering)
-	// A member that may have missed entries must also pass as a holder that knows no segments.
+	// A member that may have missed entries or losses must also pass as a holder that knows no segments.
 	passed := slices.DeleteFunc(views, func(v stopView) bool {
 		return here[v.charter.ID()].shards == 0 || out.of(v.charter.ID().String()).Why != ""
 	})
@@ -73,6 +75,9 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 	for _, e := range estimates {
 		if e.Why != "" {
 			e.Member, e.Unknown = true, "too few members confirm that this node's ledger is current, so this is an estimate"
+			if slices.ContainsFunc(passed, func(v stopView) bool { return v.outdated && v.charter.ID().String() == e.Vault }) {
+				e.Unknown = "this node has no recent audits of its own, so this is an estimate"
+			}
 			*out.of(e.Vault) = e
 		}
 	}
@@ -113,7 +118,7 @@ func (s *StopChecker) judgeAll(ctx context.Context, views []stopView, others []i
 // currentAtOnce is how many vaults' members are asked at once: the whole answer is due within a minute.
 const currentAtOnce = 16
 
-// behind returns the vaults whose ledgers here are not confirmed as current.
+// behind returns the vaults whose audits here are outdated, or whose ledgers are not confirmed as current.
 func (s *StopChecker) behind(ctx context.Context, views []stopView, answering map[ident.PublicKey]bool) (vaults []ident.CID) {
 	var all sync.WaitGroup
 	current, slots := make([]bool, len(views)), make(chan struct{}, currentAtOnce)
@@ -121,7 +126,7 @@ func (s *StopChecker) behind(ctx context.Context, views []stopView, answering ma
 		slots <- struct{}{}
 		all.Go(func() {
 			defer func() { <-slots }()
-			current[i] = s.current(ctx, v, answering)
+			current[i] = !v.outdated && s.current(ctx, v, answering)
 		})
 	}
 	all.Wait()
@@ -312,12 +317,24 @@ func (s *StopChecker) known(ctx context.Context, here map[ident.CID]held, answer
 					v.missing[shard.Shard] = true
 				}
 			}
+			for at := range s.Agreed(vault).Withheld {
+				if shard := custody.Shard(at.Ref); audit.Holds(v.custody, at.Node, shard) {
+					v.missing[shard] = true
+				}
+			}
+			v.outdated = !slices.ContainsFunc(p.Board.Holders(vault), s.auditedLately)
 			views = append(views, v)
 		}
 		others = slices.SortedFunc(maps.Keys(elsewhere), ident.CID.Compare)
 		return nil
 	})
 	return views, others, err
+}
+
+// auditedLately reports whether this node has compared another holder's shards with the ledger in the
+// last two days. A board that has no such holder is new or old, and its lack of findings says nothing.
+func (s *StopChecker) auditedLately(h audit.Holder) bool {
+	return h.Node != s.Node && s.Now().Sub(h.Proof) < 2*audit.DefaultInventory
 }
 
 // serving reports whether a node answers and audits have nothing against it.

@@ -15,6 +15,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
+	"holdfast/node/findings"
 	"holdfast/node/members"
 	"holdfast/node/nodetest"
 	"holdfast/p2p"
@@ -63,6 +64,7 @@ func (emptyShelf) Has(_ context.Context, refs []shardrpc.Ref) ([]bool, error) {
 func checker(t *testing.T, b *nodetest.Bench, up []ledgertest.Member, audited []ledger.Member) *StopChecker {
 	return &StopChecker{
 		Known:  func() []p2p.Node { return nil },
+		Agreed: func(ident.CID) findings.Agreed { return findings.Agreed{} },
 		Holder: func(ledger.Chain, ident.PublicKey) shardrpc.Holder { return emptyShelf{} },
 		Volume: b.Volume, Node: b.Keys.Cert.Node, Operator: b.Keys.Cert.Operator, Lost: &members.LostVotes{}, Now: b.Clock.Now,
 		Charters: &members.Charters{Volume: b.Volume, Witnesses: &nodetest.FakeWitnesses{Vault: b.Vault}, Log: b.Log},
@@ -379,6 +381,7 @@ func TestCanStopAsAMemberThatIsBehind(t *testing.T) {
 	s := nodetest.NewStocked(t)
 	m, err := s.Stores().Member.Custody(s.Vault.ID())
 	must(t, err)
+	auditAll(t, s)
 	own := m.Held()[m.Of(s.Keys.Cert.Node)[0]]
 	down := []ledger.Member{ledgertest.NewMember("holder of the missed backup").Listed()}
 	for _, c := range []struct {
