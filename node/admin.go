@@ -11,12 +11,14 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
 	"holdfast/internal/webpage"
 	"holdfast/node/settings"
 )
@@ -53,7 +55,7 @@ func listenAdmin(dir, addr string) (*admin, error) {
 func (a *admin) serve(ctx context.Context, h http.Handler) error {
 	server := &http.Server{
 		Handler: h, ReadHeaderTimeout: 5 * time.Second, ReadTimeout: 10 * time.Second,
-		WriteTimeout: 30 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 16 << 10,
+		WriteTimeout: 30 * time.Second, IdleTimeout: time.Minute, MaxHeaderBytes: 1 << 20, // can-stop may name every vault
 	}
 	stop := context.AfterFunc(ctx, func() { server.Close() })
 	defer stop()
@@ -151,7 +153,16 @@ func (n *Node) serveLive(w http.ResponseWriter, _ *http.Request) {
 
 // serveCanStop answers 412 if the node should not be stopped now.
 func (n *Node) serveCanStop(w http.ResponseWriter, r *http.Request) {
-	report, err := n.stop.Check(r.Context())
+	var without []ident.CID
+	for text := range strings.FieldsSeq(r.URL.Query().Get("without")) {
+		vault, err := ident.ParseCID(text)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		without = append(without, vault)
+	}
+	report, err := n.stop.Check(r.Context(), without...)
 	if err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)
 		return

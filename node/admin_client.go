@@ -13,6 +13,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/node/drain"
 	"holdfast/node/settings"
 )
@@ -103,10 +104,18 @@ func Ready(ctx context.Context, dir string) error {
 	return err
 }
 
-// CanStop asks the node that runs in dir whether it can be stopped now.
-func CanStop(ctx context.Context, dir string) (drain.StopReport, error) {
+// CanStop asks the node that runs in dir whether it can be stopped now, whatever that does to the vaults in without.
+func CanStop(ctx context.Context, dir string, without ...ident.CID) (drain.StopReport, error) {
 	var report drain.StopReport
-	p, err := adminGetWithin(ctx, dir, "/can-stop", doctorTimeout)
+	path := "/can-stop"
+	if len(without) > 0 {
+		names := make([]string, len(without))
+		for i, vault := range without {
+			names[i] = vault.String()
+		}
+		path += "?without=" + strings.Join(names, "+")
+	}
+	p, err := adminGetWithin(ctx, dir, path, doctorTimeout)
 	if err != nil {
 		return report, err
 	}

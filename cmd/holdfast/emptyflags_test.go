@@ -61,7 +61,7 @@ func TestEmptyPathsAreRefused(t *testing.T) {
 // names, describes or finds something, and means the default.
 func TestWhichFlagsMayBeEmpty(t *testing.T) {
 	harmless := strings.Fields("admin announce bootstrap capacity dir invite key kit listen log-level mail-from metrics-textfile name network node-data operator output " +
-		"overwrite phrase-file phrase-out reason repair-rate request router share size smtp smtp-password-file smtp-user target zone")
+		"overwrite phrase-file phrase-out reason repair-rate request router share size smtp smtp-password-file smtp-user target without zone")
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {

@@ -12,6 +12,7 @@ import (
 
 func nodeCanStop(a *app) *cobra.Command {
 	var dir string
+	var names []string
 	c := &cobra.Command{
 		Use: "can-stop --dir DIR", Short: "check whether a node can be stopped now", Args: exactly(0),
 		Long: "Exits with 0 if the node can be stopped now: each segment would keep at least one spare shard on\n" +
@@ -22,7 +23,11 @@ func nodeCanStop(a *app) *cobra.Command {
 			if err := needDir(dir); err != nil {
 				return err
 			}
-			report, err := node.CanStop(c.Context(), dir)
+			without, err := parseWithout(names)
+			if err != nil {
+				return err
+			}
+			report, err := node.CanStop(c.Context(), dir, without...)
 			if err != nil {
 				return err
 			}
@@ -30,6 +35,7 @@ func nodeCanStop(a *app) *cobra.Command {
 		},
 	}
 	dirFlag(c, &dir)
+	withoutFlag(c, &names)
 	return c
 }
 
@@ -53,14 +59,14 @@ func (a *app) printCanStop(report drain.StopReport) error {
 		}
 	}
 	if !report.Can {
-		return withHint(errCannotStop, exitCannotStop, cmp.Or(report.Why, "wait until the other nodes are back or the missing shards are rebuilt, then run holdfast node can-stop again"))
+		return withHint(errCannotStop, exitCannotStop, cmp.Or(report.Why, "wait until the other nodes are back or the missing shards are rebuilt, then run holdfast node can-stop again; --without VAULT leaves out one that is abandoned"))
 	}
 	switch n := len(report.Vaults); {
 	case a.json:
-	case n == 0:
+	case n == 0 && len(report.Without) == 0:
 		a.printf("the node can be stopped: it holds nothing and votes for nothing\n")
 	default:
-		a.printf("the node can be stopped: %s can do without it for a while\n", plural(n, "vault"))
+		a.printf("the node can be stopped: %s can do without it for a while%s\n", plural(n, "vault"), a.printWithout(report.Without))
 	}
 	return nil
 }

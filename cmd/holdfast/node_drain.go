@@ -4,10 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"holdfast/internal/ident"
 	"holdfast/node"
 	"holdfast/node/drain"
 	"holdfast/node/policy"
@@ -16,6 +18,7 @@ import (
 func nodeDrain(a *app) *cobra.Command {
 	var dir, verify string
 	var cancel, noWait bool
+	var names []string
 	c := &cobra.Command{
 		Use: "drain --dir DIR", Short: "move all of a node's shards to other nodes", Args: exactly(0),
 		Long: "The node accepts no new shards and keeps serving while other nodes copy its shards. The drain is\n" +
@@ -26,6 +29,13 @@ func nodeDrain(a *app) *cobra.Command {
 			"stopped and wiped, or must first be replaced as a member.",
 		Example: "  holdfast node drain --dir /srv/holdfast\n  holdfast node drain --dir /srv/holdfast --cancel\n  holdfast node drain --verify drain-20261128T075600Z.json",
 		RunE: func(c *cobra.Command, _ []string) error {
+			without, err := parseWithout(names)
+			if err != nil {
+				return err
+			}
+			if len(without) > 0 && (cancel || verify != "") {
+				return usagef("--without goes with neither --cancel nor --verify")
+			}
 			if verify != "" {
 				return a.verifyDrain(verify)
 			}
@@ -35,13 +45,14 @@ func nodeDrain(a *app) *cobra.Command {
 			if cancel {
 				return a.cancelDrain(c.Context(), dir)
 			}
-			if err := policy.Drain(dir, time.Now()); err != nil {
+			if err := policy.Drain(dir, time.Now(), without...); err != nil {
 				return err
 			}
-			return a.followDrain(c.Context(), dir, noWait)
+			return a.followDrain(c.Context(), dir, without, noWait)
 		},
 	}
 	dirFlag(c, &dir)
+	withoutFlag(c, &names)
 	c.Flags().BoolVar(&cancel, "cancel", false, "cancel the drain, and accept new shards again")
 	c.Flags().BoolVar(&noWait, "no-wait", false, "return as soon as the drain has started")
 	c.Flags().StringVar(&verify, "verify", "", "verify this drain receipt, offline")
@@ -72,12 +83,15 @@ const drainEvery = 500 * time.Millisecond
 const drainStuck = time.Minute
 
 // followDrain prints progress until nothing is left.
-func (a *app) followDrain(ctx context.Context, dir string, noWait bool) error {
+func (a *app) followDrain(ctx context.Context, dir string, without []ident.CID, noWait bool) error {
 	tick := time.NewTicker(drainEvery)
 	defer tick.Stop()
 	last, stuck := "", time.After(drainStuck)
 	for {
 		s, err := node.Ask(ctx, dir)
+		if s.Drain != nil && slices.ContainsFunc(without, func(v ident.CID) bool { return !slices.Contains(s.Drain.Without, v.String()) }) {
+			s.Drain = nil // the node has not read the new order yet
+		}
 		switch {
 		case errors.Is(err, node.ErrNotRunning):
 			return withHint(err, exitFailed, "the drain starts when the node runs: holdfast node run; to cancel it, use --cancel")
@@ -92,7 +106,7 @@ func (a *app) followDrain(ctx context.Context, dir string, noWait bool) error {
 		case err == nil && s.Drain != nil:
 			text := a.printDraining(last, *s.Drain)
 			switch {
-			case s.Drain.Shards == 0:
+			case s.Drain.Shards == 0 && !slices.ContainsFunc(s.Drain.Vaults, func(v drain.VaultStatus) bool { return v.Waits != "" }):
 				stuck = nil // what is waited for is in the text
 			case text != last:
 				stuck = time.After(drainStuck)
@@ -104,6 +118,7 @@ func (a *app) followDrain(ctx context.Context, dir string, noWait bool) error {
 			return withHint(ctx.Err(), exitInterrupted, "the drain continues; run the same command to follow it, or add --cancel to stop it")
 		case <-stuck:
 			a.say("no shard has moved for a minute; if no other operator can take the shards, a new one must join, or the vault's owner must replace this one: holdfast vault change")
+			a.say("holdfast node status --json shows what each vault waits for; --without VAULT leaves out one that is abandoned")
 		case <-tick.C:
 		}
 	}
@@ -147,7 +162,7 @@ func (a *app) endUnconfirmed(d drain.Status) error {
 			return err
 		}
 	} else {
-		a.printf("the members count no shard here; receipt %s\n", d.Receipt)
+		a.printf("the members count no shard here%s; receipt %s\n", a.printWithout(d.Without), d.Receipt)
 		a.printVoting(d)
 	}
 	return withHint(errUnsafeToWipe, exitCannotStop, d.Waits)
@@ -171,10 +186,11 @@ func (a *app) printDrained(dir string, d drain.Status) error {
 		a.say("follow it with holdfast node status; --cancel stops it")
 		return nil
 	}
-	a.printf("drained: no needed shard is left here; receipt %s\n", d.Receipt)
+	apart := a.printWithout(d.Without)
+	a.printf("drained: no needed shard is left here%s; receipt %s\n", apart, d.Receipt)
 	a.printVoting(d)
 	if d.Voting == 0 {
-		a.printf("safe to stop and to wipe\n")
+		a.printf("safe to stop and to wipe%s\n", apart)
 	}
 	return nil
 }
@@ -197,17 +213,21 @@ func (a *app) printDrainReceipt(r drain.Receipt) {
 		for _, v := range r.Vaults {
 			vaults = append(vaults, v.Vault)
 		}
-		a.emit(map[string]any{"message_type": "node_drain_receipt", "node": r.Node, "operator": r.Operator, "since": r.Since, "time": r.Time, "vaults": vaults, "unconfirmed": r.Unconfirmed})
+		a.emit(map[string]any{
+			"message_type": "node_drain_receipt", "node": r.Node, "operator": r.Operator, "since": r.Since, "time": r.Time,
+			"vaults": vaults, "unconfirmed": r.Unconfirmed, "without": append([]string{}, r.Without...),
+		})
 		return
 	}
 	if r.Unconfirmed > 0 {
 		a.say("the node noted that no other holder confirmed %d of its shards", r.Unconfirmed)
 	}
+	apart := a.printWithout(r.Without)
 	if len(r.Vaults) == 0 {
-		a.printf("node %s says that it held nothing of any vault on %s\n", r.Node, r.Time.Format(time.RFC3339))
+		a.printf("node %s says that it held nothing of any vault on %s%s\n", r.Node, r.Time.Format(time.RFC3339), apart)
 		return
 	}
-	a.printf("node %s held nothing on %s, confirmed by a quorum of the members of each of %s\n", r.Node, r.Time.Format(time.RFC3339), plural(len(r.Vaults), "vault"))
+	a.printf("node %s held nothing on %s, confirmed by a quorum of the members of each of %s%s\n", r.Node, r.Time.Format(time.RFC3339), plural(len(r.Vaults), "vault"), apart)
 	for _, v := range r.Vaults {
 		a.printf("vault %s\n", v.Vault)
 	}

@@ -19,6 +19,8 @@ type StopReport struct {
 	Can    bool        `json:"can_stop"`
 	Vaults []StopVault `json:"vaults"`
 	Why    string      `json:"why,omitempty"` // not, where no vault can be judged
+
+	Without []string `json:"without,omitempty"` // vaults here that the operator has left out
 }
 
 // StopVault is what stopping the node would leave of one vault. For a vault of which the

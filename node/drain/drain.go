@@ -32,7 +32,9 @@ type Drainer struct {
 	loop    *bg.Loop
 	started time.Time
 
-	again   time.Time // not asked before; of the loop alone
+	intent policy.Intent // that this look follows; of the loop alone
+
+	again   time.Time // not asked before; likewise
 	doubted time.Time // when this drain first found unconfirmed shards; likewise
 	marked  bool      // the receipt on disk, if any, says that the drain has resumed; likewise
 
@@ -81,6 +83,7 @@ type Status struct {
 	Waits   string        `json:"waits,omitempty"` // nothing is left, but something may still come
 	Done    bool          `json:"done"`
 	Receipt string        `json:"receipt,omitempty"` // file
+	Without []string      `json:"without,omitempty"` // vaults that the operator has left out: nothing else here speaks of them
 
 	// Unconfirmed counts the shards here that members count no more, but that no other holder
 	// confirms. Done waits for them without limit, Receipt for an hour.
@@ -115,10 +118,15 @@ func (d *Drainer) Run(ctx context.Context) error { return d.loop.Run(ctx) }
 // Status is nil while the node does not drain, and until the loop has looked at this drain.
 func (d *Drainer) Status() *Status {
 	s := d.get()
-	if s == nil || !s.Since.Equal(d.Intent().Draining) {
+	if !s.follows(d.Intent()) {
 		return nil
 	}
 	return s.shown()
+}
+
+// follows reports whether s, which may be nil, was found under the operator's word as it stands.
+func (s *Status) follows(i policy.Intent) bool {
+	return s != nil && s.Since.Equal(i.Draining) && slices.Equal(s.Without, i.Without)
 }
 
 func (d *Drainer) get() *Status {
@@ -135,14 +143,14 @@ func (d *Drainer) set(s *Status) {
 
 // runOnce looks once how much is left, and writes the receipt when it is nothing.
 func (d *Drainer) runOnce(ctx context.Context) error {
-	since := d.Intent().Draining
-	before := d.get()
+	d.intent = d.Intent()
+	since, before := d.intent.Draining, d.get()
 	switch {
 	case since.IsZero():
 		d.RefuseCommits(false)
 		d.set(nil)
 		return nil
-	case d.Volume.Paused() != nil, before != nil && before.Since.Equal(since) && d.Now().Before(d.again):
+	case d.Volume.Paused() != nil, before.follows(d.intent) && d.Now().Before(d.again):
 		return nil
 	}
 	if before == nil || !before.Since.Equal(since) {
@@ -158,7 +166,7 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 	// changes nothing: they do not answer an operator that was removed since.
 	if before != nil && before.Done && before.Since.Equal(since) && s.Shards == 0 {
 		done := *before
-		done.Voting, done.handsOver = max(done.Voting, s.Voting), s.handsOver
+		done.Voting, done.handsOver, done.Without = max(done.Voting, s.Voting), s.handsOver, s.Without
 		if !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return v.chain.IsZero() }) {
 			done.Voting = s.Voting
 		}
@@ -243,7 +251,7 @@ func allIndexed(ctx context.Context, p *volume.Stores) error {
 
 // count asks how much is left of each vault.
 func (d *Drainer) count(ctx context.Context, since time.Time, before *Status) (*Status, error) {
-	s := &Status{Since: since}
+	s := &Status{Since: since, Without: d.intent.Without}
 	vaults, err := d.vaults(ctx, before)
 	if err != nil {
 		return nil, err
@@ -270,7 +278,7 @@ func (s *Status) empty() bool {
 	return !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return !v.Empty })
 }
 
-// vaults are those of which something is here, and those that were emptied meanwhile.
+// vaults are those of which something is here, and those that were emptied meanwhile, unless they are left out.
 func (d *Drainer) vaults(ctx context.Context, before *Status) ([]VaultStatus, error) {
 	all := map[ident.CID]bool{}
 	if before != nil {
@@ -287,6 +295,7 @@ func (d *Drainer) vaults(ctx context.Context, before *Status) ([]VaultStatus, er
 		}
 		return nil
 	})
+	maps.DeleteFunc(all, func(vault ident.CID, _ bool) bool { return d.intent.LeavesOut(vault) })
 	var out []VaultStatus
 	for _, vault := range slices.SortedFunc(maps.Keys(all), ident.CID.Compare) {
 		out = append(out, VaultStatus{Vault: vault.String(), id: vault})
@@ -367,7 +376,7 @@ func (d *Drainer) finish(s *Status) (string, error) {
 	}
 	r := Receipt{
 		V: 1, Node: d.Keys.Cert.Node.String(), Operator: d.Keys.Cert.Operator.String(), Network: d.Keys.Cert.Network, Certificate: cert,
-		Since: s.Since, Time: d.Now().UTC(), Unconfirmed: s.Unconfirmed,
+		Since: s.Since, Time: d.Now().UTC(), Unconfirmed: s.Unconfirmed, Without: s.Without,
 	}
 	for _, v := range s.Vaults {
 		one, err := drained(v)

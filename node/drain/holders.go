@@ -46,6 +46,9 @@ func (d *Drainer) confirm(ctx context.Context, s *Status) (due bool) {
 		return false
 	}
 	for vault, keys := range here {
+		if d.intent.LeavesOut(vault) {
+			continue
+		}
 		s.Unconfirmed += int64(len(keys))
 		if i := slices.IndexFunc(s.Vaults, func(v VaultStatus) bool { return v.id == vault }); i >= 0 {
 			s.Unconfirmed -= d.confirmed(ctx, s.Vaults[i].chain, keys)

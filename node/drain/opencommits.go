@@ -74,6 +74,9 @@ func (d *Drainer) knownAfter(ctx context.Context, charters map[ident.CID]ledger.
 				return err
 			}
 			for vault, segments := range byVault(keys) {
+				if d.intent.LeavesOut(vault) {
+					continue
+				}
 				if err := d.checkKnown(ctx, charters[vault], segments); err != nil {
 					return fmt.Errorf("a backup that names this node may be under way: %w", err)
 				}

@@ -41,6 +41,7 @@ type Receipt struct {
 	Time        time.Time    `json:"time"`        // likewise, as it is written; verified, by the members' clocks
 	Vaults      []VaultProof `json:"vaults"`
 	Unconfirmed int64        `json:"unconfirmed,omitempty"` // as in Status; the node's own word, unsigned
+	Without     []string     `json:"without,omitempty"`     // likewise
 }
 
 // VaultProof is the proof for one vault. Bytes are DAG-CBOR, as base64.
@@ -125,6 +126,11 @@ func parseDrain(text []byte) (Receipt, error) {
 	cert, err := r.certified()
 	if err != nil {
 		return r, err
+	}
+	for _, vault := range r.Without {
+		if _, err := ident.ParseCID(vault); err != nil {
+			return r, fmt.Errorf("vault %.80q: %w", vault, err)
+		}
 	}
 	for i, v := range r.Vaults {
 		at, err := v.verify(cert)

@@ -42,9 +42,9 @@ type StopChecker struct {
 // errRemoved says why a removed operator's node never learns that its shards have moved.
 var errRemoved = errors.New("this node's operator was removed; ask the vault's owner whether the shards here are still needed")
 
-// Check asks about every vault of which something is here. A node whose volume is not
+// Check asks about every vault of which something is here, except those in without. A node whose volume is not
 // there serves nothing: nothing depends on it now.
-func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
+func (s *StopChecker) Check(ctx context.Context, without ...ident.CID) (StopReport, error) {
 	out := StopReport{Can: true, Vaults: []StopVault{}}
 	if s.Volume.Paused() != nil {
 		return out, nil
@@ -66,6 +66,8 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 	if err != nil {
 		return out, err
 	}
+	views = slices.DeleteFunc(views, func(v stopView) bool { return out.leavesOut(v.charter.ID(), without) })
+	others = slices.DeleteFunc(others, func(vault ident.CID) bool { return out.leavesOut(vault, without) })
 	out.Vaults, nodes = s.judgeAll(ctx, views, others, here, nodes, answering)
 	// A member that may have missed entries or losses must also pass as a holder that knows no segments.
 	passed := slices.DeleteFunc(views, func(v stopView) bool {
@@ -83,6 +85,15 @@ func (s *StopChecker) Check(ctx context.Context) (StopReport, error) {
 	}
 	out.Can = !slices.ContainsFunc(out.Vaults, func(v StopVault) bool { return v.Why != "" })
 	return out, nil
+}
+
+// leavesOut reports whether a vault is in without, and then names it in the report.
+func (r *StopReport) leavesOut(vault ident.CID, without []ident.CID) bool {
+	left := slices.Contains(without, vault)
+	if left {
+		r.Without = append(r.Without, vault.String())
+	}
+	return left
 }
 
 // of returns the verdict on a vault that the report has.

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
@@ -26,13 +28,20 @@ var (
 
 const (
 	intentName  = "run/state"
-	intentLimit = 4 << 10
+	intentLimit = 1 << 20 // holds every vault that a node can have
 )
 
 // Intent is the operator's word. The zero value is a node that serves.
 type Intent struct {
 	Draining time.Time `json:"draining,omitzero"` // since when
+	Without  []string  `json:"without,omitempty"` // vaults that the drain leaves out, sorted
 	Away     Absence   `json:"away,omitzero"`
+}
+
+// LeavesOut reports whether the operator gives up what the node holds of a vault.
+func (i Intent) LeavesOut(vault ident.CID) bool {
+	_, found := slices.BinarySearch(i.Without, vault.String())
+	return found
 }
 
 // Absence is a time in which the node may be down.
@@ -88,17 +97,23 @@ func Resume(dir string) error {
 }
 
 // Drain has the node in dir give away all that it holds, and take nothing new.
-func Drain(dir string, now time.Time) error {
+// The drain waits no more for the vaults in without, until it is cancelled.
+func Drain(dir string, now time.Time, without ...ident.CID) error {
 	return changeIntent(dir, func(i *Intent) {
 		if i.Draining.IsZero() {
 			i.Draining = now.UTC()
 		}
+		for _, vault := range without {
+			i.Without = append(i.Without, vault.String())
+		}
+		slices.Sort(i.Without)
+		i.Without = slices.Compact(i.Without)
 	})
 }
 
 // CancelDrain takes Drain back: the node serves again, with what it still has.
 func CancelDrain(dir string) error {
-	return changeIntent(dir, func(i *Intent) { i.Draining = time.Time{} })
+	return changeIntent(dir, func(i *Intent) { i.Draining, i.Without = time.Time{}, nil })
 }
 
 func changeIntent(dir string, change func(i *Intent)) error {
@@ -112,6 +127,9 @@ func changeIntent(dir string, change func(i *Intent)) error {
 	}
 	change(&i)
 	text, err := json.Marshal(i)
+	if len(text) >= intentLimit {
+		err = errors.New("too many vaults are left out")
+	}
 	if err == nil {
 		err = atomicfile.WriteOwned(path, append(text, '\n'), 0o600)
 	}
