@@ -23,6 +23,7 @@ type step struct {
 	marked    int         // the step whose members CheckSuccession counts from
 	era       Era         // see beginsEra
 	waited    bool        // a request for it had passed
+	mayFork   bool        // see MayFork
 	since     time.Time   // of the link's certificate
 	earliest  time.Time   // see Earliest
 	link      Link        // with body and acks
@@ -79,6 +80,7 @@ func (c Chain) Append(l Link) (Chain, error) {
 		base: now.base, marked: now.marked, era: now.era, since: cert.Time(), link: l,
 	}
 	next.waited = s.Waited || s.Passed || s.Rescued.Request.Defined()
+	next.mayFork = e.Kind != KindRescue && quorumsMayPart(c.Base(), now.charter)
 	next.earliest = now.earliest
 	if e.Kind != KindRescue && absent(now.charter, c.Base()) == 0 {
 		next.earliest = next.since
@@ -123,9 +125,18 @@ func (c Chain) last() step { return c.steps[len(c.steps)-1] }
 
 // WithoutLast returns the chain before its newest charter, and the entry that brought that one.
 // There must be a successor.
-func (c Chain) WithoutLast() (Chain, ident.CID) {
-	return Chain{c.steps[:len(c.steps)-1]}, c.last().link.Entry.CID()
+func (c Chain) WithoutLast() (Chain, ident.CID) { return c.Before(c.Len()) }
+
+// Before returns the chain before the charter with a number, from 2 to Len, and the entry that brought that one.
+func (c Chain) Before(number int) (Chain, ident.CID) {
+	return Chain{c.steps[:number-1]}, c.steps[number-1].link.Entry.CID()
 }
+
+// MayFork reports whether the owner's key and f liars can have put another charter in force in the place of
+// the one with a number. A rescue is exempt: it may have a rival without any stolen key.
+//
+// SPEC: is no rescue and follows a charter with at least 2q-n-f members that the newer base of that time lacks
+func (c Chain) MayFork(number int) bool { return c.steps[number-1].mayFork }
 
 // IsZero reports whether there is no chain.
 func (c Chain) IsZero() bool { return len(c.steps) == 0 }

@@ -22,6 +22,11 @@ func beginsEra(base, prev, next Charter) bool {
 	if next.Identity != prev.Identity {
 		return true
 	}
-	shared := 2*next.Quorum() - len(next.Members)
-	return absent(prev, next)+absent(next, prev) > 0 && absent(next, base)+next.Faults() >= shared
+	return absent(prev, next)+absent(next, prev) > 0 && quorumsMayPart(base, next)
+}
+
+// quorumsMayPart reports whether two quorums of a charter may share only strangers and liars.
+func quorumsMayPart(base, ch Charter) bool {
+	shared := 2*ch.Quorum() - len(ch.Members)
+	return absent(ch, base)+ch.Faults() >= shared
 }

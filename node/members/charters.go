@@ -62,22 +62,22 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 		Keep:   keep,
 		Missed: func(ledger.Entry) { missed = true },
 	}
-	hasRival := func(chain ledger.Chain) bool { return c.hasRival(ctx, f, chain, shown) }
-	known, rival := chain, false
+	findRival := func(chain ledger.Chain) ledgerrpc.Rival { return c.findRival(ctx, f, chain, shown) }
+	known, rival := chain, ledgerrpc.NoRival
 	if err == nil {
 		var beside sync.WaitGroup // or a silent member would be waited for twice
-		beside.Go(func() { rival = hasRival(known) })
+		beside.Go(func() { rival = findRival(known) })
 		chain, err = f.Follow(ctx, chain)
 		beside.Wait()
 	}
 	if missed {
 		err = c.noteMissed(context.WithoutCancel(ctx), chain)
 	}
-	if err == nil && chain.Len() > known.Len() {
-		rival = hasRival(chain)
+	if err == nil && chain.Len() > known.Len() && rival != ledgerrpc.Forked {
+		rival = findRival(chain)
 	}
-	if err == nil && rival {
-		err = c.noteRival(ctx, chain)
+	if err == nil && rival != ledgerrpc.NoRival || rival == ledgerrpc.Forked {
+		err = c.noteRival(ctx, chain, rival)
 	}
 	if refused != nil {
 		c.Log.Warn("charter from a member not saved", "vault", vault.String(), "error", refused)
@@ -94,7 +94,9 @@ func (c *Charters) Newest(ctx context.Context, vault ident.CID) (ledger.Chain, e
 // checkProved returns ErrOldCharter if a charter was ever proved that the chain lacks.
 func (c *Charters) checkProved(ctx context.Context, chain ledger.Chain) error {
 	return c.Volume.Use(ctx, func(p *volume.Stores) error {
-		if n := p.Book.ProvedCharters(chain.ID()); n > chain.Len() {
+		if n := p.Book.ProvedCharters(chain.ID()); n == forked {
+			return fmt.Errorf("%w: it has two chains of charters", ErrOldCharter)
+		} else if n > chain.Len() {
 			return fmt.Errorf("%w: no member sends charter %d again", ErrOldCharter, n)
 		}
 		return nil
@@ -110,22 +112,31 @@ func (c *Charters) noteMissed(ctx context.Context, chain ledger.Chain) error {
 	return errors.Join(fmt.Errorf("charter %d is proved and has not arrived", next), err)
 }
 
-// hasRival asks the members of the newest charter, and of those that were shown in its place.
-func (c *Charters) hasRival(ctx context.Context, f ledgerrpc.Follower, chain ledger.Chain, shown []book.ShownMember) bool {
+// findRival asks the members of the newest charter, and of those that were shown in its place.
+func (c *Charters) findRival(ctx context.Context, f ledgerrpc.Follower, chain ledger.Chain, shown []book.ShownMember) ledgerrpc.Rival {
 	ch := chain.Current()
 	f.Nodes = func(ledger.Charter) []ident.PublicKey { return c.Shown.tellers(ch, ch.Number, shown) }
-	return f.HasRival(ctx, chain)
+	return f.FindRival(ctx, chain)
 }
+
+// forked is a number of proved charters that no chain reaches.
+const forked = ledger.MaxCharters + 2
 
 // noteRival treats a newest charter that has a rival like one whose successor has not arrived. To go over
 // to the rival would let a former quorum with the owner's key take holders away from the true chain.
 //
 // SPEC: A holder that finds one removes nothing until a further charter follows its own.
-func (c *Charters) noteRival(ctx context.Context, chain ledger.Chain) error {
+//
+// SPEC: If it finds a rival of such a charter, it never again removes a shard of the vault.
+func (c *Charters) noteRival(ctx context.Context, chain ledger.Chain, rival ledgerrpc.Rival) error {
 	ch := chain.Current()
+	proved, why := chain.Len()+1, fmt.Errorf("charter %d has a rival", ch.Number)
+	if rival == ledgerrpc.Forked {
+		proved, why = forked, errors.New("it has two chains of charters")
+	}
 	c.Log.Warn("former members have certified two successors of one charter; no shard of this vault is removed", "vault", chain.ID().String(), "number", ch.Number)
-	err := c.Volume.Use(context.WithoutCancel(ctx), func(p *volume.Stores) error { return p.Book.SetProvedCharters(chain.ID(), chain.Len()+1) })
-	return errors.Join(fmt.Errorf("charter %d has a rival", ch.Number), err)
+	err := c.Volume.Use(context.WithoutCancel(ctx), func(p *volume.Stores) error { return p.Book.SetProvedCharters(chain.ID(), proved) })
+	return errors.Join(why, err)
 }
 
 // ErrOldCharter says that a newer charter is in force than the one at hand, whose members have no say.

@@ -96,6 +96,7 @@ func (f Follower) Follow(ctx context.Context, chain ledger.Chain) (ledger.Chain,
 type offer struct {
 	node   ident.PublicKey
 	proved bool
+	known  bool         // it has shown an entry that is not followed
 	next   ledger.Entry // if it has sent only the proof
 	chain  ledger.Chain // longer if it has sent bodies unasked
 	rank   time.Duration
@@ -142,6 +143,7 @@ func (f Follower) ask(ctx context.Context, node ident.PublicKey, chain ledger.Ch
 	o, from := offer{node: node, chain: chain}, int64(chain.Len()+1)
 	take := func(l ledger.Link) error {
 		if slices.Contains(f.except, l.Entry.CID()) {
+			o.known = true
 			return errKnown
 		}
 		if l.Body != nil {

@@ -3,6 +3,7 @@ package ledgerrpc
 import (
 	"context"
 	"errors"
+	"sort"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -10,7 +11,8 @@ import (
 
 // A former quorum that kept its keys can complete a successor that the owner signed and abandoned. It needs
 // no stolen key for that, and may be a quorum of that successor too. The owner signs nothing on top of it, so
-// only the last charter of a chain can be such a one.
+// only the last charter of a chain can be such a one. A thief of the owner's key does sign on top, and can
+// fork the chain wherever its strangers and f liars are all that two quorums share.
 //
 // SPEC: readers without entries and holders ask for a rival of their newest charter.
 
@@ -19,15 +21,54 @@ const maxRivals = 64
 
 var errKnown = errors.New("this successor is known")
 
-// HasRival reports whether a node proves another succession in the place of a chain's last.
-func (f Follower) HasRival(ctx context.Context, chain ledger.Chain) bool {
+// Rival says in the place of which of a chain's successions a node proves another. A larger one is worse.
+type Rival int
+
+// The kinds of rivals.
+const (
+	NoRival     Rival = iota
+	RivalOfLast       // it may be an abandoned successor, which a further charter settles
+	Forked            // where ledger.Chain.MayFork: both chains can go on
+)
+
+// FindRival asks all nodes at once, and returns the worst that one proves.
+func (f Follower) FindRival(ctx context.Context, chain ledger.Chain) (worst Rival) {
 	if chain.Len() < 2 {
-		return false
+		return NoRival
 	}
-	before, last := chain.WithoutLast()
-	f.except = []ident.CID{last}
-	_, ok := f.best(ctx, before, nil)
-	return ok
+	ctx, cancel := context.WithTimeout(ctx, f.Limit)
+	defer cancel()
+	nodes, rivals := f.Nodes(chain.Current()), make(chan Rival)
+	for _, node := range nodes {
+		go func() { rivals <- f.rivalAt(ctx, node, chain) }()
+	}
+	for range nodes {
+		worst = max(worst, <-rivals)
+	}
+	return worst
+}
+
+// rivalAt looks for the first succession that a node does not share. One that shares the last is asked once.
+func (f Follower) rivalAt(ctx context.Context, node ident.PublicKey, chain ledger.Chain) Rival {
+	first, found := 2, NoRival
+	for first < chain.Len() && !chain.MayFork(first) {
+		first++
+	}
+	differs := func(number int) bool {
+		before, entry := chain.Before(number)
+		f.except = []ident.CID{entry}
+		o := f.ask(ctx, node, before)
+		if o.proved && chain.MayFork(number) {
+			found = Forked
+		} else if o.proved && number == chain.Len() {
+			found = RivalOfLast
+		}
+		return !o.known
+	}
+	if differs(chain.Len()) && found == NoRival {
+		sort.Search(chain.Len()-first, func(i int) bool { return differs(first + i) })
+	}
+	return found
 }
 
 // Longest returns the chain that Follow has found, or a better one through a rival of its last charter.
