@@ -140,6 +140,9 @@ func (a *app) claimFrom(ctx context.Context, args []string, f recoverFlags) (c d
 		return c, nil
 	}
 	if c.Kit, err = a.combine(ctx, c, s); err == nil {
+		if len(args) == 0 {
+			a.warnOfUnnamed(s.shares)
+		}
 		a.checkPointer(f.published, c.Kit.Entropy.OwnerKey().Public())
 	}
 	return c, err

@@ -70,6 +70,9 @@ func (a *app) offlineKey(ctx context.Context, args []string, f offlineFlags) (cf
 		}
 	}
 	s, err := a.readSecrets(ctx, f.phrase, f.shares)
+	if len(args) == 0 {
+		a.warnOfUnnamed(s.shares)
+	}
 	cfg.Shares, cfg.Entropy, cfg.Vault = s.shares, s.kit.Entropy, cmp.Or(cfg.Vault, s.kit.Vault)
 	return cfg, err
 }

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"holdfast/vault/guardian"
@@ -109,6 +110,16 @@ func (s *secrets) take(text string) error {
 	}
 	s.shares = append(s.shares, c)
 	return nil
+}
+
+// warnOfUnnamed is for a recovery without the vault's ID. A key file that names no vault helps to open any.
+func (a *app) warnOfUnnamed(shares []guardian.Contribution) {
+	names := func(c guardian.Contribution) bool { return c.File.Vault.Defined() || len(c.Places) > 0 }
+	for _, c := range shares {
+		if c.HasKey() && !names(c) && slices.ContainsFunc(shares, names) {
+			a.warn("%s names no vault, so the other files decide which one is opened; compare its ID with one that you trust", c.From)
+		}
+	}
 }
 
 // addresses counts those that stand beside the secrets.

@@ -40,6 +40,9 @@ func (r Recovery) Kit(ctx context.Context) (local.Kit, error) {
 	case !r.Vault.Defined() && !named.Defined():
 		return local.Kit{}, ErrUnnamed
 	case !r.Vault.Defined():
+		if err := guardian.Disputed(r.Contributions, named); err != nil {
+			return local.Kit{}, fmt.Errorf("%w: %w", lookup.ErrManyVaults, err)
+		}
 		r.Vault = named
 	case named.Defined() && named != r.Vault:
 		return local.Kit{}, fmt.Errorf("%w: they name %s", guardian.ErrForeign, named)

@@ -83,25 +83,27 @@ func Known(given []Contribution, vault ident.CID) Place {
 
 // Shared returns the vaults that all key files name, of those that name any.
 func Shared(given []Contribution) []ident.CID {
-	var files int
-	count := map[ident.CID]int{}
-	for _, c := range given {
-		if len(c.Places) == 0 {
-			continue
-		}
-		files++
-		for _, p := range c.Places {
-			count[p.Vault]++
-		}
-	}
 	var out []ident.CID
-	for vault, n := range count {
-		if n == files {
-			out = append(out, vault)
+	for _, c := range given {
+		for _, p := range c.Places {
+			if Disputed(given, p.Vault) == nil {
+				out = append(out, p.Vault)
+			}
 		}
 	}
 	slices.SortFunc(out, ident.CID.Compare)
-	return out
+	return slices.Compact(out)
+}
+
+// Disputed fails if a key file names vaults, and not this one. A key opens its share in any vault, also
+// in one that another guardian has made and filled.
+func Disputed(given []Contribution, vault ident.CID) error {
+	for _, c := range given {
+		if len(c.Places) > 0 && !slices.ContainsFunc(c.Places, func(p Place) bool { return p.Vault == vault }) {
+			return fmt.Errorf("%s names %s, and another guardian's file %s", c.From, c.Places[0].Vault, vault)
+		}
+	}
+	return nil
 }
 
 // Agree says, before there is a charter, what can be said: whether the shares that

@@ -80,7 +80,10 @@ func wanted(cfg Config) ([]ident.CID, error) {
 			return nil, err
 		case id.Defined() && cfg.Vault.Defined() && id != cfg.Vault:
 			return nil, fmt.Errorf("%w: they name %s", guardian.ErrForeign, id)
-		case id.Defined():
+		case id.Defined() && !cfg.Vault.Defined():
+			if err := guardian.Disputed(cfg.Shares, id); err != nil {
+				return nil, fmt.Errorf("%w: %w", lookup.ErrManyVaults, err)
+			}
 			named = []ident.CID{id}
 		}
 	}
