@@ -48,7 +48,7 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 	if reg.History.Revoked[n.Request.Device] {
 		return Invite{}, replica.Final{}, fmt.Errorf("add device %s: %w and cannot come back under the same key", n.Request.Name, ledger.ErrRevoked)
 	}
-	now := reg.Options.Now()
+	now := reg.Council().Now() // a liar that has answered alone must not set when the grant ends
 	g := ledger.Grant{
 		Vault: reg.Vault(), Device: n.Request.Device, Name: local.ShortName(n.Request.Name), Rights: n.Rights,
 		Quota: quotaOfNode(n.Quota, reg.Charter()), Index: n.Request.Index,
