@@ -542,3 +542,19 @@ func (s *Session) DieVoted(t *testing.T, text string) ident.CID {
 	voteOfSome(t, s, s.Charter().Quorum(), signed, body)
 	return signed.CID()
 }
+
+// A draft that cannot be read is as good as lost: the entry is finished from the members' locks.
+func TestUnreadableDraftStopsNoBackup(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := newInterrupted(t)
+	s := m.begin(t)
+	signed, body := m.prepareEntry(t, s, "voted")
+	voteOfSome(t, s, 2, signed, body)
+	path := s.DraftPath(s.Device())
+	s.Close()
+	if err := errors.Join(os.Remove(path), os.Mkdir(path, 0o700)); err != nil { // also root cannot read this
+		t.Fatal(err)
+	}
+	m.wantHead(t, signed.CID())
+}

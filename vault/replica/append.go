@@ -231,10 +231,7 @@ func (rep *Replica) ResumeLane(ctx context.Context, key ident.PrivateKey) error 
 // ResumeDraft finishes the draft of a key's lane, or gives it up. It reports whether there was one
 // that could still become final.
 func (rep *Replica) ResumeDraft(ctx context.Context, key ident.PrivateKey) (found bool, err error) {
-	d, err := rep.readDraft(key.Public())
-	if err != nil {
-		return false, err
-	}
+	d := rep.readDraft(key.Public())
 	e, ok := rep.pending(d.Entry, key.Public())
 	if !ok {
 		return false, rep.DropDraft(key.Public())

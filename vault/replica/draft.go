@@ -2,7 +2,6 @@ package replica
 
 import (
 	"errors"
-	"fmt"
 	"os"
 	"path/filepath"
 
@@ -53,26 +52,25 @@ func (rep *Replica) KeepDraft(d Draft) error {
 	return atomicfile.WriteFile(rep.DraftPath(e.Lane), data, 0o600)
 }
 
-// readDraft returns a lane's draft; the zero value if there is none, or if it is damaged.
-func (rep *Replica) readDraft(lane ident.PublicKey) (d Draft, err error) {
+// readDraft returns a lane's draft; the zero value if there is none, or if it cannot be read.
+func (rep *Replica) readDraft(lane ident.PublicKey) (d Draft) {
 	data, err := local.ReadLimited(rep.DraftPath(lane), ledger.MaxBody+history.MaxLink)
 	if errors.Is(err, os.ErrNotExist) {
-		return Draft{}, nil
+		return Draft{}
+	}
+	if err == nil {
+		err = wire.Decode(data, &d)
 	}
 	if err != nil {
-		return Draft{}, fmt.Errorf("read draft: %w", err)
+		rep.Warn("the draft of an interrupted run is damaged and was dropped: %v", err)
+		return Draft{}
 	}
-	if err := wire.Decode(data, &d); err != nil {
-		rep.Warn("the draft of an interrupted run is damaged and was dropped")
-		return Draft{}, nil
-	}
-	return d, nil
+	return d
 }
 
 // Drafted returns the entry of a lane's draft; the zero value if none can be read.
 func (rep *Replica) Drafted(lane ident.PublicKey) ledger.Entry {
-	d, _ := rep.readDraft(lane)
-	e, _ := ledger.VerifyEntry(d.Entry)
+	e, _ := ledger.VerifyEntry(rep.readDraft(lane).Entry)
 	return e
 }
 
