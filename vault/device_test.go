@@ -344,3 +344,25 @@ func TestQuotaOfADevice(t *testing.T) {
 		t.Errorf("with a silent node: %+v", u)
 	}
 }
+
+// A reader that was enrolled for 30 days has a profile like a recovery's. It keeps its grant.
+func TestRecoveryTakesNoEnrolledReader(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	const life = 30 * 24 * time.Hour
+	m := createVault(t, newNetwork(t, 4, 4))
+	laptop := m.joined("laptop", devices.NewDevice{Rights: ledger.Read, Life: life})
+	before, err := laptop.home.Load("shop")
+	if err != nil {
+		t.Fatal(err)
+	}
+	_, err = devices.Claim(t.Context(), laptop.home, devices.ClaimOptions{
+		Kit: m.kit, Name: "shop", Rights: ledger.Read, Device: "laptop", Options: laptop.options(), Life: life, Resume: true,
+	})
+	if !errors.Is(err, local.ErrExists) {
+		t.Errorf("the recovery: %v", err)
+	}
+	if after, err := laptop.home.Load("shop"); err != nil || after.Grant.CID() != before.Grant.CID() {
+		t.Errorf("the reader has another grant: %v", err)
+	}
+}

@@ -123,7 +123,8 @@ func claimProfile(ctx context.Context, h local.Home, c ClaimOptions, p local.Pro
 }
 
 func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (Claimed, error) {
-	p.Transient = c.Enrol // nodes serve a grant that is not enrolled, and nobody could revoke it
+	// Nodes serve a grant that is not enrolled, and nobody could revoke it. What is resumed may be an enrolled reader.
+	p.Transient = c.Enrol || c.Resume
 	if err := h.Save(p); err != nil {
 		return Claimed{}, err
 	}
@@ -139,6 +140,10 @@ func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (
 	if err != nil {
 		return Claimed{}, err
 	}
+	if _, enrolled := s.History.Grants[s.Device()]; enrolled && c.Resume {
+		return Claimed{}, fmt.Errorf("%w: %s", local.ErrExists, p.Name)
+	}
+	s.Profile.Transient = c.Enrol
 	if err := keepKeys(s, c); err != nil {
 		return Claimed{}, err
 	}
