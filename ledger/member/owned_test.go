@@ -2,6 +2,8 @@ package member_test
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
 	"testing"
 	"time"
@@ -33,5 +35,28 @@ func TestLaterVaultsHideNoVaultFromItsWords(t *testing.T) {
 	got := s.Vaults(v.Owner.Public().ID())
 	if named := slices.ContainsFunc(got, func(c ident.Signed) bool { return c.CID() == v.ID() }); !named || len(got) != member.MaxOwned {
 		t.Errorf("%d vaults; the true one among them: %v", len(got), named)
+	}
+}
+
+// The time of acceptance is lost with the database. The first charters' files still show the order.
+func TestRebuildKeepsTheOrderOfVaults(t *testing.T) {
+	t.Parallel()
+	v := ledgertest.NewVault("true", 4)
+	cfg := config(t.TempDir(), v, 1)
+	s := open(t, cfg)
+	must(s.Accept(v.Signed))
+	files := must(filepath.Glob(filepath.Join(cfg.Dir, v.ID().Hex(), "charter", "*")))
+	if err := os.Chtimes(files[0], time.Time{}, time.Now().Add(-time.Hour)); err != nil {
+		t.Fatal(err)
+	}
+	for i := 0; len(s.All()) <= member.MaxOwned; i++ {
+		if decoy := v.Change(fmt.Sprint("decoy ", i), func(c *ledger.Charter) { c.Created-- }); decoy.ID().Compare(v.ID()) < 0 {
+			must(s.Accept(decoy.Signed))
+		}
+	}
+	s.Close()
+	must(member.Rebuild(cfg))
+	if got := open(t, cfg).Vaults(v.Owner.Public().ID()); got[0].CID() != v.ID() {
+		t.Error("the true vault is not named first")
 	}
 }

@@ -4,7 +4,9 @@ import (
 	"bytes"
 	"cmp"
 	"fmt"
+	"os"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -34,7 +36,7 @@ func (s *Store) Charter(vault ident.CID) (ledger.Charter, error) {
 // SPEC: the 16 that the member accepted first
 func (s *Store) Vaults(owner [ident.HashSize]byte) []ident.Signed {
 	var owned []*vault
-	accepted := map[*vault]int64{}
+	accepted, written := map[*vault]int64{}, map[*vault]time.Time{}
 	for _, id := range s.All() {
 		v, err := s.vault(id)
 		if err != nil || v.inForce().Owner.ID() != owner {
@@ -45,8 +47,13 @@ func (s *Store) Vaults(owner [ident.HashSize]byte) []ident.Signed {
 			accepted[v] = x.number(aboutAccepted)
 			return nil
 		})
+		if info, err := os.Stat(v.dirs.charterPath(1)); err == nil && accepted[v] == 0 { // lost in a rebuild
+			written[v] = info.ModTime()
+		}
 	}
-	slices.SortStableFunc(owned, func(a, b *vault) int { return cmp.Compare(accepted[a], accepted[b]) })
+	slices.SortStableFunc(owned, func(a, b *vault) int {
+		return cmp.Or(cmp.Compare(accepted[a], accepted[b]), written[a].Compare(written[b]))
+	})
 	var out []ident.Signed
 	for _, v := range owned[:min(len(owned), MaxOwned)] {
 		out = append(out, v.signed)
