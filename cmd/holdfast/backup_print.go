@@ -39,7 +39,7 @@ func (a *app) printBackup(r vault.Result, m moved, took time.Duration) {
 // durableText says "durable" only if every segment of the snapshot can be rebuilt now.
 func durableText(d vault.Durability) string {
 	if d.MinShards < d.K {
-		return fmt.Sprintf("not durable: earlier data that it reuses has %d of %d shards within reach, and %d are needed", d.MinShards, d.N, d.K)
+		return fmt.Sprintf("not durable: some of its data has %d of %d shards within reach, and %d are needed", d.MinShards, d.N, d.K)
 	}
 	return fmt.Sprintf("durable: every segment has at least %d of %d shards on %d operators; any %d rebuild it", d.MinShards, d.N, d.Operators, d.K)
 }

@@ -102,8 +102,8 @@ type Revoked struct {
 }
 
 // ErrNotRotated says that a reader was revoked, and that what is added from now on can
-// still be opened with what it has. The same call goes on.
-var ErrNotRotated = errors.New("the device is revoked, but the vault's encryption key has not been changed yet")
+// still be opened with what it has, or not by all other readers. The same call goes on.
+var ErrNotRotated = errors.New("the device is revoked, but the vault's encryption key has not been changed yet, or has not reached all devices that read")
 
 // RevokeDevice takes a device's rights, for ever. When it returns, a quorum knows; a
 // member that is away learns of it when it is back. If the device was ever given the
