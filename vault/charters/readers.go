@@ -73,7 +73,7 @@ func (chg *Changer) RenewReaders(ctx context.Context, e seal.Entropy) (renewed i
 	grants := maps.Clone(chg.History.SignedGrants)
 	for _, d := range chg.History.Devices() {
 		g, signed := d.Grant, grants[d.Grant.Device]
-		if d.Revoked || !g.Rights.CanRead() || g.ValidAt(chg.Options.Now()) != nil || given[g.Device] >= chg.Charter().Identity {
+		if d.Revoked || !g.Rights.CanRead() || g.ValidAt(chg.Council().Now()) != nil || given[g.Device] >= chg.Charter().Identity {
 			continue
 		}
 		if err := local.CheckIndex(g.Index); err != nil {

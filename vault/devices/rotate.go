@@ -63,6 +63,6 @@ func (reg *Registry) readerWaits(given map[ident.PublicKey]int64) bool {
 	return slices.ContainsFunc(reg.History.Devices(), func(d history.Device) bool {
 		g := d.Grant
 		return !d.Revoked && g.Rights.CanRead() && given[g.Device] < reg.Charter().Identity &&
-			g.ValidAt(reg.Options.Now()) == nil && local.CheckIndex(g.Index) == nil
+			g.ValidAt(reg.Council().Now()) == nil && local.CheckIndex(g.Index) == nil
 	})
 }
