@@ -13,7 +13,7 @@ import (
 //
 // The operator to whom an honest steward would give the shard, by what this member
 // knows; and one more in the order of placement.MayTake with each grace that the shard has
-// been lost, or each tenth of it where the segment is in danger. So an operator who does not
+// been lost, or each tenth of it that the segment has been in danger. So an operator who does not
 // answer, or about whom members disagree, delays a repair and stops none.
 
 // Judge says of single segments which of their shards an operator may take over, by the same
@@ -41,10 +41,10 @@ func (j *Judge) Left(s custody.Segment, by ident.PublicKey) (rows []int) {
 	if by.IsZero() {
 		return slices.Concat(f.lost, f.leaving)
 	}
-	placed, danger := p.placed(s), placement.Endangered(s.Code, f.there())
+	placed := p.placed(s)
 	for _, free := range [][]int{f.lost, f.leaving} {
 		for _, row := range free {
-			if placement.MayTake(s.CID.Hash(), s.Code, p.nodes, placed, free, row, by, p.turns(s, row, danger)) {
+			if placement.MayTake(s.CID.Hash(), s.Code, p.nodes, placed, free, row, by, p.turns(s, f, row)) {
 				rows = append(rows, row)
 			}
 		}
@@ -52,14 +52,40 @@ func (j *Judge) Left(s custody.Segment, by ident.PublicKey) (rows []int) {
 	return rows
 }
 
-// turns is how many operators have had time to take a row before the next one may.
-func (p *planner) turns(s custody.Segment, row int, danger bool) int {
-	wait := p.Grace
-	if danger {
-		wait /= hurry
-	}
-	if p.Since == nil || wait <= 0 {
+// turns is how many operators have had time to take a row before the next one may. Liars can endanger a
+// segment by a moment of silence, so short turns never reach back to when no steward had to hurry.
+//
+// SPEC: ten times as fast from when a segment is endangered.
+func (p *planner) turns(s custody.Segment, f finding, row int) int {
+	short := p.Grace / hurry
+	if p.Since == nil || short <= 0 {
 		return 0
 	}
-	return int(min(max(p.Since(s, row, danger), 0)/wait, time.Duration(len(p.takes))))
+	n := max(p.Since(s, row, false), 0) / p.Grace
+	if placement.Endangered(s.Code, f.there()) {
+		n = min(n+p.endangeredFor(s, f)/short, max(p.Since(s, row, true), 0)/short)
+	}
+	return int(min(n, time.Duration(len(p.takes))))
+}
+
+// endangeredFor is how long an endangered segment has been so.
+func (p *planner) endangeredFor(s custody.Segment, f finding) time.Duration {
+	var absent []time.Duration
+	for _, row := range slices.Concat(f.doubt, f.lost) {
+		var d time.Duration
+		if h := s.Held[row]; h != custody.Nowhere {
+			d = p.condition[h].Silent
+		}
+		if slices.Contains(f.lost, row) {
+			d = max(d, p.Since(s, row, true))
+		}
+		absent = append(absent, d)
+	}
+	slices.Sort(absent)
+	for i, d := range absent { // back in time, until enough rows are there
+		if !placement.Endangered(s.Code, f.there()+i+1) {
+			return d
+		}
+	}
+	return Forever // its code has no safer state
 }

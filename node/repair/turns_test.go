@@ -111,3 +111,49 @@ func TestLiarsGatherNoLostShards(t *testing.T) {
 		t.Errorf("%d of %d segments are in their power, %d without the rule", after[true], segments, after[false])
 	}
 }
+
+// away has an honest operator announce an absence and stay away for three days. The liars that hold a
+// shard beside one of its own then fall silent for an hour, too short to lose theirs, and the others sign for it.
+func (k *takers) away(operator int) {
+	const absence = 72 * time.Hour
+	for _, s := range k.segmentsOf(operator) {
+		k.condition = map[int]Condition{operator: {Silent: absence, Excused: absence}}
+		for _, h := range s.Held {
+			if h < k.liars {
+				k.condition[h] = Condition{Silent: time.Hour}
+			}
+		}
+		v := k.view()
+		v.Since = func(s custody.Segment, row int, danger bool) time.Duration {
+			return max(k.condition[s.Held[row]].Overdue(v.Grace, danger), 0)
+		}
+		row := slices.Index(s.Held, operator)
+		if liar := k.quicker(NewJudge(v), Task{Segment: s, To: []Place{{Row: row}}}, true); liar >= 0 {
+			k.custody.Move(s.CID, row, liar)
+		}
+	}
+}
+
+func (k *takers) segmentsOf(operator int) (all []custody.Segment) {
+	for s := range k.custody.All() {
+		if slices.Contains(s.Held, operator) {
+			s.Held = slices.Clone(s.Held)
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// Liars choose when a segment is in danger. If the short turns reached back to the start of an honest
+// holder's absence, all would be open before any steward had a reason to act.
+func TestLiarsGatherNoShardsOfAbsentHolders(t *testing.T) {
+	const operators, liars, segments = 40, 5, 200
+	k := newTakers(operators, liars, segments)
+	before, _ := k.inTheirPower()
+	for operator := liars; operator < operators; operator++ {
+		k.away(operator)
+	}
+	if after, _ := k.inTheirPower(); after > before+segments/50 {
+		t.Errorf("after one absence of each honest operator the liars can destroy %d of %d segments, before %d", after, segments, before)
+	}
+}

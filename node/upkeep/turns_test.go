@@ -98,10 +98,10 @@ func TestStewardsAndMembersChooseAlike(t *testing.T) {
 	}
 }
 
-// Where a segment is in danger the next operator's turn comes after hours too if a holder is
-// silent, and not only when every segment would be repaired: the first one may refuse.
-func TestTurnsInDangerAreShort(t *testing.T) {
-	t.Parallel()
+// takersInDanger counts who may take the shard of a holder that has been silent for 8 hours, once the
+// segment has been in danger for a time.
+func takersInDanger(t *testing.T, danger time.Duration) (may int) {
+	t.Helper()
 	x := newTurns(t)
 	s, _ := x.m.Find(x.lost[0])
 	silent := x.m.Holders()[s.Held[7]].Node
@@ -109,20 +109,36 @@ func TestTurnsInDangerAreShort(t *testing.T) {
 	for _, row := range []int{3, 4, 5, 6} { // seven of twelve are left, six are needed
 		must(t, x.Stores().Board.Lost(x.Vault.ID(), x.m.Holders()[s.Held[row]].Node, custody.Shard{Segment: s.CID, Index: row}))
 	}
+	x.Clock.Advance(danger)
 	x.who.finds = map[ident.PublicKey][]ledger.HolderReport{}
 	for _, m := range x.Vault.Members[1:] {
 		x.who.finds[m.Node.Public()] = []ledger.HolderReport{{Node: silent, State: ledger.HolderSuspect, Down: 8 * 3600_000}}
 	}
 	_, err := x.steward.plan(t.Context())
 	must(t, err)
-	left, may := x.Takeover.Allowed(x.Stores(), x.Vault.ID()), 0
+	left := x.Takeover.Allowed(x.Stores(), x.Vault.ID())
 	for _, m := range x.Vault.Members {
 		if slices.Contains(left(s, m.Operator.Public(), time.Time{}), 7) {
 			may++
 		}
 	}
-	if may < 3 {
+	return may
+}
+
+// Where a segment is in danger the next operator's turn comes after hours too if a holder is
+// silent, and not only when every segment would be repaired: the first one may refuse.
+func TestTurnsInDangerAreShort(t *testing.T) {
+	t.Parallel()
+	if may := takersInDanger(t, 8*time.Hour); may < 3 {
 		t.Errorf("after 8 hours %d operators may take a shard of a segment in danger over", may)
+	}
+}
+
+// Only the first in the shard's order may, and the one that a steward chooses beside the other lost shards.
+func TestNewDangerOpensNoTurns(t *testing.T) {
+	t.Parallel()
+	if may := takersInDanger(t, 0); may < 1 || may > 2 {
+		t.Errorf("%d operators may take a shard as soon as its segment is in danger", may)
 	}
 }
 
