@@ -100,6 +100,8 @@ type VaultStatus struct {
 	Empty  bool   `json:"empty"` // a quorum of the members has signed so
 	Waits  string `json:"waits,omitempty"`
 
+	Unconfirmed int64 `json:"unconfirmed,omitempty"` // its part of Status.Unconfirmed
+
 	id    ident.CID
 	chain ledger.Chain
 	words []ident.Signed

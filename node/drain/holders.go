@@ -51,7 +51,9 @@ func (d *Drainer) confirm(ctx context.Context, s *Status) (due bool) {
 		}
 		s.Unconfirmed += int64(len(keys))
 		if i := slices.IndexFunc(s.Vaults, func(v VaultStatus) bool { return v.id == vault }); i >= 0 {
-			s.Unconfirmed -= d.confirmed(ctx, s.Vaults[i].chain, keys)
+			confirmed := d.confirmed(ctx, s.Vaults[i].chain, keys)
+			s.Unconfirmed -= confirmed
+			s.Vaults[i].Unconfirmed = int64(len(keys)) - confirmed
 		}
 	}
 	if s.Unconfirmed == 0 {

@@ -78,7 +78,7 @@ func (d *Drainer) knownAfter(ctx context.Context, charters map[ident.CID]ledger.
 					continue
 				}
 				if err := d.checkKnown(ctx, charters[vault], segments); err != nil {
-					return fmt.Errorf("a backup that names this node may be under way: %w", err)
+					return fmt.Errorf("a backup that names this node may be under way: vault %v: %w", vault, err)
 				}
 			}
 			if !next.Vault.Defined() {

@@ -3,6 +3,7 @@ package drain
 import (
 	"bytes"
 	"slices"
+	"strings"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -52,6 +53,23 @@ func TestDrainLeavesAVaultOut(t *testing.T) {
 	d.drain(d.Clock.Now())
 	if got := d.look(t); got.Done || len(got.Without) > 0 {
 		t.Errorf("a new drain: %+v", got)
+	}
+}
+
+// An invented vault can call the node empty and still hold the drain up. The operator must learn which to leave out.
+func TestDrainNamesTheVaultThatItWaitsFor(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	key := d.MustPut(d.Session(), nodetest.Segment(t, 5_000, 1), 0)
+	d.drain(d.Clock.Now())
+	d.who.Says = d.Say(unknown, unknown, unknown, unknown)
+	if got := d.look(t); !strings.Contains(got.Waits, key.Vault.String()) {
+		t.Errorf("with an open commit: %s", got.Waits)
+	}
+	d.Clock.Advance(2 * settleTime)
+	d.named = []ident.PublicKey{wiped, wiped, wiped}
+	if got := d.look(t); len(got.Vaults) != 1 || got.Vaults[0].Unconfirmed != 1 {
+		t.Errorf("with an unconfirmed shard: %+v", got.Vaults)
 	}
 }
 
