@@ -194,12 +194,15 @@ func (a *account) scarce() bool {
 	return !listed && a.onDisk()-r.writing < cfg.Reserve/2
 }
 
-// free returns the bytes that are left for this ledger, other than its share.
+// free returns the bytes that are left for this ledger, by which a device's entries are bounded. Others can
+// use up the capacity: some of it always counts, or no device would get as far as its share.
+//
+// SPEC: a 64th of the capacity always counts as left
 func (a *account) free() int64 {
 	a.store.room.mu.Lock()
 	defer a.store.room.mu.Unlock()
 	_, allowed := a.left()
-	return min(a.store.cfg.Free(), allowed)
+	return min(a.store.cfg.Free(), max(allowed, a.capacity()/sparePart/laneShare))
 }
 
 // Fullest returns the bytes of one ledger and seven eighths of its quota, or the same of all ledgers and

@@ -59,3 +59,73 @@ func TestInventedSegmentsFillNoMemory(t *testing.T) {
 	listed = true
 	mustNot(t, add())
 }
+
+// A device that has been in use for a while is not to blame for what others have taken: it gets its share.
+func TestUsedUpCapacityLeavesOldDevicesTheirShare(t *testing.T) {
+	t.Parallel()
+	const capacity = 16 << 20
+	for name, fill := range map[string]func(*testing.T, *court, *member.Store){
+		"invented vault": fillByInventedVault,
+		"stolen device":  fillByPaddedProposals,
+	} {
+		for bound, limit := range map[string]func(*member.Config){
+			"memory":   func(cfg *member.Config) { cfg.Memory = capacity / 2 },
+			"capacity": func(cfg *member.Config) { cfg.Capacity = func() int64 { return capacity } },
+		} {
+			t.Run(name+", "+bound, func(t *testing.T) {
+				t.Parallel()
+				c := newCourt(t)
+				s := c.limit(limit)
+				for i := range 4 {
+					c.run(c.lane, large(c.lane, fmt.Sprint(i)))
+				}
+				fill(t, c, s)
+				c.add("next", 1)
+			})
+		}
+	}
+}
+
+func fillByInventedVault(t *testing.T, c *court, s *member.Store) {
+	v := c.invent("invented")
+	must(s.Accept(v.Signed))
+	lane := v.Lane(ledgertest.Key("stranger"))
+	untilFull(t, func(i int) error {
+		step := large(lane, fmt.Sprint(i))
+		defer lane.Advance(step)
+		return s.Adopt(v.ID(), v.LinkOf(step, 0, 1, 2, 3))
+	})
+}
+
+// A proposal counts toward the ledger, and not toward the device's entries.
+func fillByPaddedProposals(t *testing.T, c *court, s *member.Store) {
+	stolen := c.device("stolen")
+	untilFull(t, func(i int) error {
+		step := stolen.Snapshot(fmt.Sprint("stolen ", i), 1)
+		step.Proposal = stolen.Key.Sign(ledger.LabelProposal, c.id(), padded(step.Proposal.Object, 120<<10))
+		_, err := c.propose(0, step)
+		if err == nil {
+			_, err = s.Certify(c.id(), c.run(stolen, step, 1, 2, 3))
+		}
+		return err
+	})
+}
+
+// Entries that count toward their lane leave the other devices more than a share.
+func TestOneDeviceUsesUpNoCapacity(t *testing.T) {
+	t.Parallel()
+	c := newCourt(t)
+	s := c.limit(func(cfg *member.Config) { cfg.Memory = 8 << 20 })
+	stolen := c.device("stolen")
+	for {
+		step := large(stolen, fmt.Sprint(stolen.Height))
+		if _, err := c.propose(0, step); err != nil {
+			wantErr(t, err, ledger.ErrTooLarge)
+			break
+		}
+		c.run(stolen, step, 0, 1, 2)
+	}
+	if used, most := s.Fullest(); most-used < most/16 {
+		t.Errorf("the ledger takes %d of %d bytes", used, most)
+	}
+}
