@@ -2,7 +2,6 @@ package placement
 
 import (
 	"slices"
-	"sort"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
@@ -16,8 +15,8 @@ const None = -1
 // and the set of candidates, not on their order. Each operator gets at most one
 // shard while there are n operators, and an even share, never more than n-k, while
 // there are fewer. Among operators, and among the nodes of one, turns are in
-// proportion to space and standing; as few zones as possible hold as many shards as any
-// other. A candidate that leaves makes room for one other and displaces none. No zone
+// proportion to space and standing; shards spread over zones as evenLimit
+// says. A candidate that leaves makes room for one other and displaces none. No zone
 // gets more than n-k shards if all nodes together could avoid that: such a shard goes to
 // another node of its operator, or waits for one that has space.
 //
@@ -122,20 +121,14 @@ func (l lots) turns(ranked []operator, nodes []Candidate, limit int) []turn {
 }
 
 // spread takes n turns, or all if there are fewer, in their order, but no more
-// from one zone than the evenest spread needs, which is limit.
+// from one zone than evenLimit allows, which is limit.
 func spread(all []turn, nodes []Candidate, n int) (taken []turn, limit int) {
 	n = min(n, len(all))
 	inZone := make(map[string]int)
 	for _, t := range all {
 		inZone[nodes[t.node].Zone]++
 	}
-	limit = sort.Search(n, func(z int) bool {
-		sum := 0
-		for _, have := range inZone {
-			sum += min(have, z)
-		}
-		return sum >= n
-	})
+	limit = evenLimit(inZone, n)
 	taken = make([]turn, 0, n)
 	used := make(map[string]int)
 	for _, t := range all {

@@ -8,11 +8,12 @@ type load struct {
 	node map[int]int
 	op   map[ident.PublicKey]int
 	zone map[string]int
+	even int // see evenBelow
 }
 
 // newLoad counts all shards but one.
 func newLoad(nodes []Candidate, placed []int, but int) load {
-	l := load{make(map[int]int), make(map[ident.PublicKey]int), make(map[string]int)}
+	l := load{make(map[int]int), make(map[ident.PublicKey]int), make(map[string]int), evenBelow(nodes, len(placed))}
 	for shard, i := range placed {
 		if shard == but || i < 0 || i >= len(nodes) {
 			continue

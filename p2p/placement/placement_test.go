@@ -276,8 +276,10 @@ func TestZones(t *testing.T) {
 		{map[string]int{"a": 8}, 8},
 		{map[string]int{"a": 8, "b": 8}, 4},
 		{map[string]int{"a": 10, "b": 2, "c": 2}, 4},
-		{map[string]int{"a": 10, "b": 10, "c": 2}, 3},
-		{map[string]int{"a": 20, "b": 1, "c": 1, "d": 1, "e": 1, "f": 1, "g": 1, "h": 1}, 1},
+		{map[string]int{"a": 10, "b": 10, "c": 3}, 3},
+		{map[string]int{"a": 10, "b": 10, "c": 2}, 4},
+		{map[string]int{"a": 20, "b": 1, "c": 1, "d": 1, "e": 1, "f": 1, "g": 1, "h": 1}, 4},
+		{map[string]int{"a": 9, "b": 1, "c": 1, "d": 1, "e": 1, "f": 1, "g": 1, "h": 1}, 1},
 		{map[string]int{"": 4, "b": 6}, 4},
 	} {
 		var nodes []Candidate
@@ -287,18 +289,16 @@ func TestZones(t *testing.T) {
 				nodes = append(nodes, Candidate{Node: key('n', i), Operator: key('o', i), Zone: zone, Space: 1, Weight: Full})
 			}
 		}
+		most := 0
 		for s := range 50 {
 			placed, err := Choose(seeded(3), s, erasure.Code{K: 4, N: 8}, nodes)
 			if err != nil {
 				t.Fatal(err)
 			}
-			most := 0
-			for _, n := range newLoad(nodes, placed, -1).zone {
-				most = max(most, n)
-			}
-			if most != c.want {
-				t.Errorf("zones %v: %d shards in one, want %d", c.zones, most, c.want)
-			}
+			most = max(most, newLoad(nodes, placed, -1).fullest())
+		}
+		if most != c.want {
+			t.Errorf("zones %v: %d shards in one, want %d", c.zones, most, c.want)
 		}
 	}
 }

@@ -152,7 +152,7 @@ func (l load) compare(nodes []Candidate, a, b int) int {
 	return cmp.Or(
 		cmp.Compare(l.operator(nodes, a), l.operator(nodes, b)),
 		cmp.Compare(l.node[a], l.node[b]),
-		cmp.Compare(l.zone[nodes[a].Zone], l.zone[nodes[b].Zone]),
+		cmp.Compare(max(l.zone[nodes[a].Zone], l.even), max(l.zone[nodes[b].Zone], l.even)),
 	)
 }
 
