@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/ledger/member"
 	"holdfast/node/findings"
 	"holdfast/node/members"
 	"holdfast/node/volume"
@@ -61,6 +62,7 @@ type Puller struct {
 	ended   time.Time                // the last run
 	due     time.Time                // when the next one begins without hurry
 	cursors map[pullCursor]pullPlace // in members' releases
+	ledgers *member.Store            // that the cursors are of: another one, after a change of disks, may know less
 	waits   map[pullCursor]int       // runs in which a member's moves could not be taken in yet
 	reviews map[pullCursor]review    // of members' moves that do not count
 	late    retryQueue               // undos
@@ -176,6 +178,12 @@ func (u *Puller) pull(ctx context.Context, vault ident.CID) error {
 func (u *Puller) vaults(ctx context.Context) (all []ident.CID, err error) {
 	err = u.Volume.Use(ctx, func(p *volume.Stores) error {
 		all = p.Member.All()
+		u.mu.Lock()
+		defer u.mu.Unlock()
+		if u.ledgers != p.Member {
+			u.ledgers = p.Member
+			clear(u.cursors)
+		}
 		return nil
 	})
 	return all, err
