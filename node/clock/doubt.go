@@ -49,8 +49,8 @@ type Watch struct {
 	last   time.Time     // the latest that was written down
 }
 
-// NewWatch begins to watch. A file that is not there, or cannot be understood, says
-// nothing.
+// NewWatch begins to watch. A file that is not there, or holds no time, says nothing; one
+// that cannot be read, or is too long, is an error.
 func NewWatch(dir string, now func() time.Time, others func() (int, time.Duration)) (*Watch, error) {
 	start := now()
 	w := &Watch{
