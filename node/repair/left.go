@@ -12,9 +12,14 @@ import (
 // This file holds the rule of whose turn it is to take a shard over.
 //
 // The operator to whom an honest steward would give the shard, by what this member
-// knows; and one more in the order of placement.MayTake with each grace that the shard has
-// been lost, or each tenth of it that the segment has been in danger. So an operator who does not
+// knows; and one more in the order of placement.MayTake with each turn that has passed since the
+// shard was lost, and each tenth of the grace that the segment has been in danger. So an operator who does not
 // answer, or about whom members disagree, delays a repair and stops none.
+
+// laterTurn is how many graces each turn after the first lasts. Turns also pass while a shard only
+// waits for a steward, and each lets one more operator sign for it. They do not wait for the progress of
+// repairs: an operator could feign that for ever with the shards of its own first turns.
+const laterTurn = 4
 
 // Judge says of single segments which of their shards an operator may take over, by the same
 // rules as Plan. Of a View it takes Custody, Condition, Missing, Since, Candidates and Grace.
@@ -55,13 +60,14 @@ func (j *Judge) Left(s custody.Segment, by ident.PublicKey) (rows []int) {
 // turns is how many operators have had time to take a row before the next one may. Liars can endanger a
 // segment by a moment of silence, so short turns never reach back to when no steward had to hurry.
 //
-// SPEC: ten times as fast from when a segment is endangered.
+// SPEC: Members accept a second candidate three quarters of the grace after they found the loss, and one
+// more for every three graces after that. From when a segment is endangered, they add one for every 3/40 of the grace.
 func (p *planner) turns(s custody.Segment, f finding, row int) int {
 	short := p.Grace / hurry
 	if p.Since == nil || short <= 0 {
 		return 0
 	}
-	n := max(p.Since(s, row, false), 0) / p.Grace
+	n := (max(p.Since(s, row, false), 0)/p.Grace + laterTurn - 1) / laterTurn
 	if placement.Endangered(s.Code, f.there()) {
 		n = min(n+p.endangeredFor(s, f)/short, max(p.Since(s, row, true), 0)/short)
 	}

@@ -12,6 +12,9 @@ import (
 	"holdfast/p2p/placement"
 )
 
+// memberGrace is the grace by which members judge, by default.
+const memberGrace = 18 * time.Hour
+
 // takers is a vault of which some operators, the first ones, sign for every shard that is
 // lost, before anybody has rebuilt it; they lose none, and claim all the space there is.
 type takers struct {
@@ -19,6 +22,8 @@ type takers struct {
 	random *rand.Rand
 	liars  int
 	code   erasure.Code
+
+	backlog time.Duration // how long stewards take for all shards of a holder, if they are slow
 }
 
 func newTakers(operators, liars, segments int) *takers {
@@ -34,7 +39,7 @@ func newTakers(operators, liars, segments int) *takers {
 }
 
 // lose has an honest operator lose all that he holds. Stewards rebuild most of it within half
-// a grace, and one shard in twenty after two.
+// a grace, and one shard in twenty after two; or evenly over the backlog.
 func (k *takers) lose(operator int, turns bool) {
 	lost := map[ident.CID][]int{}
 	for s := range k.custody.All() {
@@ -45,11 +50,15 @@ func (k *takers) lose(operator int, turns bool) {
 	v, waited := k.view(), time.Duration(0)
 	v.Missing = func(s ident.CID) []int { return lost[s] }
 	v.Since = func(custody.Segment, int, bool) time.Duration { return waited }
+	v.Grace = memberGrace
 	judge := NewJudge(v)
 	tasks, _ := Plan(v, len(lost))
 	for _, t := range tasks {
 		if waited = v.Grace / 2; k.random.IntN(20) == 0 {
 			waited = 2 * v.Grace
+		}
+		if k.backlog > 0 {
+			waited = time.Duration(k.random.Int64N(int64(k.backlog)))
 		}
 		to := slices.IndexFunc(k.candidates, func(c placement.Candidate) bool { return c.Node == t.To[0].Node })
 		if liar := k.quicker(judge, t, turns); liar >= 0 {
@@ -109,6 +118,43 @@ func TestLiarsGatherNoLostShards(t *testing.T) {
 	}
 	if after[true] > segments/20 || after[false] < segments/2 {
 		t.Errorf("%d of %d segments are in their power, %d without the rule", after[true], segments, after[false])
+	}
+}
+
+// Turns pass while stewards work through a large disk. With one for each grace, the liars could
+// destroy a quarter of the segments.
+func TestLiarsGatherLittleFromABacklog(t *testing.T) {
+	const operators, liars, segments, losses = 40, 5, 200, 35
+	k := newTakers(operators, liars, segments)
+	k.backlog = 14 * 24 * time.Hour
+	for range losses {
+		k.lose(liars+k.random.IntN(operators-liars), true)
+	}
+	if power, _ := k.inTheirPower(); power > segments/20 {
+		t.Errorf("the liars can destroy %d of %d segments", power, segments)
+	}
+}
+
+// However many operators refuse a shard, the first delays it by 18 hours and each other by three days.
+func TestEveryOperatorGetsItsTurn(t *testing.T) {
+	const operators = 40
+	k := newTakers(operators, 0, 1)
+	s, _ := k.custody.Find(segmentName(0))
+	k.missing[s.CID] = []int{0}
+	takersAfter := func(waited time.Duration) (n int) {
+		v := k.view()
+		v.Grace, v.Since = memberGrace, func(custody.Segment, int, bool) time.Duration { return waited }
+		judge := NewJudge(v)
+		for o := range operators {
+			n += len(judge.Left(s, key('o', o)))
+		}
+		return n
+	}
+	for refusing := 1; refusing <= operators-k.code.N; refusing++ {
+		opens := memberGrace + time.Duration(refusing-1)*72*time.Hour
+		if before, after := takersAfter(opens-time.Second), takersAfter(opens); before != refusing || after != refusing+1 {
+			t.Errorf("after %v %d operators may take the shard, and %d just before", opens, after, before)
+		}
 	}
 }
 

@@ -46,6 +46,15 @@ func (x *turns) may(s custody.Segment, stored time.Time) (who []ident.PublicKey)
 	return who
 }
 
+// passTurn lets a turn pass, after so many others.
+func (x *turns) passTurn(passed int) {
+	if passed == 0 {
+		x.Clock.Advance(24 * time.Hour)
+	} else {
+		x.Clock.Advance(72 * time.Hour)
+	}
+}
+
 // One operator may take a lost shard over at once, and the others one after the other, by this
 // member's own clock: who is quicker gets no more. The same holds for a shard that nobody has
 // ever held, since its segment is stored.
@@ -59,11 +68,11 @@ func TestLostShardsGoToOperatorsInTurn(t *testing.T) {
 			who := x.may(s, began)
 			s.Held[3] = custody.Nowhere
 			if gap := x.may(s, began); len(who) != min(passed+1, 4) || len(gap) != min(passed+1, 4) {
-				t.Fatalf("after %d graces %d operators may take a lost shard, and %d one that nobody held", passed, len(who), len(gap))
+				t.Fatalf("after %d turns %d operators may take a lost shard, and %d one that nobody held", passed, len(who), len(gap))
 			}
 			first[who[0]] = first[who[0]] || passed == 0
 		}
-		x.Clock.Advance(24 * time.Hour)
+		x.passTurn(passed)
 	}
 	if len(first) < 4 {
 		t.Errorf("%d of 4 operators are the first for any segment", len(first))
@@ -161,8 +170,8 @@ func TestHolderThatServesSeldomStopsNoTurns(t *testing.T) {
 		_, err := w.plan(t.Context())
 		must(t, err)
 		if may := x.may(s, time.Time{}); len(may) != passed+1 {
-			t.Errorf("after %d graces %d operators may take its shard", passed, len(may))
+			t.Errorf("after %d turns %d operators may take its shard", passed, len(may))
 		}
-		b.Clock.Advance(24 * time.Hour)
+		x.passTurn(passed)
 	}
 }
