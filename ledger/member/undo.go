@@ -20,7 +20,8 @@ const plainUndo = 512
 // The release's certificate must be here, and its trash time not have passed on this
 // member's clock since. From then on this member tells holders that it is undone. The
 // same release gets the same word. While the clock is in doubt it is ledger.ErrClockDoubt, and
-// the undo is kept if it may be in time.
+// the undo is kept if it may be in time. One in time for snapshots that may be incomplete is
+// ledger.ErrTooLate, and is kept too.
 func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	v, err := s.voting(vault)
 	if err != nil {
@@ -34,8 +35,12 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	defer v.releasing.Unlock()
 	// This reads every snapshot of the request, so it stays out of the transaction that all vaults share.
 	// No release comes between: v.releasing is held.
+	var incomplete error
 	err = v.read(func(x index) error {
-		_, err := v.undo(x, u, s.cfg.Now(), s.checkClock(), v.checkWhole)
+		_, err := v.undo(x, u, s.cfg.Now(), s.checkClock(), func(x index, rec releaseRecord) error {
+			incomplete = v.checkWhole(x, rec)
+			return incomplete
+		})
 		return err
 	})
 	if err != nil {
@@ -47,7 +52,7 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	err = v.changeForUndo(func(x index) error {
 		var err error
 		key, doubt = v.voteKey(), s.checkClock()
-		rec, err = v.undo(x, u, s.cfg.Now(), doubt, func(index, releaseRecord) error { return nil })
+		rec, err = v.undo(x, u, s.cfg.Now(), doubt, func(index, releaseRecord) error { return incomplete })
 		return err
 	}, func(x index) error {
 		if len(undo.Object) > plainUndo {
@@ -61,6 +66,9 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 	if err != nil {
 		return ident.Signed{}, err
 	}
+	if incomplete != nil {
+		return ident.Signed{}, fmt.Errorf("release %s: the deleted snapshots are no longer complete: %w", u.Release, incomplete)
+	}
 	if rec.UndoUnder.IsZero() {
 		return ident.Signed{}, fmt.Errorf("%w; this member keeps the undo until its clock is trusted", doubt)
 	}
@@ -70,7 +78,8 @@ func (s *Store) Undo(vault ident.CID, undo ident.Signed) (ident.Signed, error) {
 }
 
 // undo decides, and returns the record with this member's word in it. In doubt of the clock the release is
-// only held back: others can cause that doubt, and end it when the trash time is over.
+// only held back: others can cause that doubt, and end it when the trash time is over. The same goes for
+// incomplete snapshots: a thief can add one to a request, and holders would erase all the others.
 func (v *vault) undo(x index, u ledger.Undo, now time.Time, doubt error, whole func(index, releaseRecord) error) (releaseRecord, error) {
 	ch := v.inForce()
 	if u.Charter != ch.CID() {
@@ -98,11 +107,14 @@ func (v *vault) undo(x index, u ledger.Undo, now time.Time, doubt error, whole f
 	if rec.Closed || doubt == nil && rec.Undo == 0 && rec.late(ledger.Millis(now)) {
 		return rec, fmt.Errorf("%w: release %s", ledger.ErrTooLate, u.Release)
 	}
-	if err := whole(x, rec); err != nil {
-		return rec, fmt.Errorf("release %s: the deleted snapshots are no longer complete: %w", u.Release, err)
+	incomplete := whole(x, rec)
+	if incomplete != nil && !errors.Is(incomplete, ledger.ErrTooLate) {
+		return rec, incomplete
 	}
 	// SPEC: In doubt it keeps an undo of a release that it has not recorded as permanent, reports state 3, and signs later.
-	if doubt != nil {
+	//
+	// SPEC: It still keeps an undo that came in time, and reports state 3.
+	if doubt != nil || incomplete != nil {
 		rec.Undo, rec.UndoUnder = undated, ident.CID{}
 		return rec, nil
 	}

@@ -193,6 +193,19 @@ func (k Case) alsoDeletedBy() (others []string) {
 // Without a certificate, both end with the charter.
 const renewFirst = "others have signed: repeat the undo in ten minutes; if that fails too, run holdfast vault change --renew and repeat it"
 
+const renewToSign = "members have the undo but cannot sign it: run holdfast vault change --renew and repeat it"
+
+// isHeldBack reports whether a quorum reports a release as undone.
+func isHeldBack(ctx context.Context, c poll.Council, release ident.CID) bool {
+	undone := 0
+	for _, st := range c.ReleaseStates(ctx, []ident.CID{release}) {
+		if st.States[0].State == ledger.ReleaseUndone {
+			undone++
+		}
+	}
+	return undone >= c.Quorum()
+}
+
 // undoOne has one undo certified, and returns how many members keep the certificate.
 func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.PrivateKey) (int, error) {
 	signed, err := signUndo(c.InForce, release, key, c.Now())
@@ -223,6 +236,8 @@ func undoOne(ctx context.Context, c poll.Council, release ident.CID, key ident.P
 		err := poll.TooFew(answers, len(words), c.Quorum())
 		if refused && len(words) > c.InForce.Faults() {
 			err = fmt.Errorf("%w; %s", err, renewFirst)
+		} else if refused && isHeldBack(ctx, c, release) {
+			err = fmt.Errorf("%w; %s", err, renewToSign)
 		}
 		return 0, err
 	}

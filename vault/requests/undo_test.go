@@ -126,3 +126,25 @@ func TestFailedUndoNamesTheWayOut(t *testing.T) {
 		}
 	}
 }
+
+// keepsUndo is a member that keeps every undo and signs none.
+type keepsUndo struct{ poll.Seat }
+
+func (s keepsUndo) Undo(ctx context.Context, vault ident.CID, undo ident.Signed) (ident.Signed, error) {
+	_, err := s.Seat.Undo(ctx, vault, undo)
+	return ident.Signed{}, errors.Join(err, ledger.ErrTooLate)
+}
+
+func TestUnsignedUndoNamesTheWayOut(t *testing.T) {
+	b := requeststest.NewQuickChamber(t, 4)
+	entry, _ := b.Snapshot("one", 2)
+	request := b.Request(b.Vault.Owner, []ident.CID{entry})
+	_, err := requests.CarryOut(t.Context(), b.Council, caseOf(b, request))
+	b.Must(err)
+	for node, seat := range b.Seats {
+		b.Seats[node] = keepsUndo{seat}
+	}
+	if _, err := requests.Undo(t.Context(), b.Council, caseOf(b, request), b.Vault.Owner); err == nil || !strings.Contains(err.Error(), "--renew") {
+		t.Errorf("no member signs: %v", err)
+	}
+}
