@@ -10,16 +10,30 @@ import (
 // boast is how many times the median weight an operator has at most.
 const boast = 4
 
-// Bound returns the nodes with their space such that no operator weighs more than four times
-// the median of those that take shards. It is for who places a whole commit: its shards are
+// Bound returns the nodes with their space such that no operator has more than four times the median
+// space or weight of those that take shards. It is for who places a whole commit: its shards are
 // then spread by one list.
 //
 // SPEC: Claimed space counts for at most four times the median, so that exaggerating gains
 // little.
 func Bound(nodes []Candidate) []Candidate {
+	// Space comes first: a large enough claim would otherwise make up for any standing.
+	return boundBy(boundBy(nodes, Candidate.space), Candidate.weight)
+}
+
+// space is a node's weight if its standing were full.
+func (c Candidate) space() uint64 {
+	if !c.Takes() {
+		return 0
+	}
+	return uint64(min(c.Space, maxWeight))
+}
+
+// boundBy is Bound for one measure.
+func boundBy(nodes []Candidate, measure func(Candidate) uint64) []Candidate {
 	sums := map[ident.PublicKey]uint64{}
 	for _, c := range nodes {
-		if w := c.weight(); w > 0 {
+		if w := measure(c); w > 0 {
 			sums[c.Operator] += w
 		}
 	}

@@ -39,6 +39,16 @@ func TestBoastersGetFewNewShards(t *testing.T) {
 	}
 }
 
+// Standing scales what is left of a claim, so no claim makes up for failed audits.
+func TestBoastingMakesUpForNoStanding(t *testing.T) {
+	nodes := plain(40)
+	nodes[0].Space, nodes[0].Weight = 1<<60, Full/100
+	nodes = Bound(nodes)
+	if failed, honest := nodes[0].weight(), nodes[1].weight(); failed > boast*honest/100 {
+		t.Errorf("a failed holder weighs %d, an honest one %d", failed, honest)
+	}
+}
+
 // Who takes shards does so still, and nobody gets more weight than he had, or than four
 // times the median.
 func TestBound(t *testing.T) {
