@@ -124,14 +124,53 @@ func TestReceiptsOfHostagesMakeNoMargin(t *testing.T) {
 	}
 }
 
+// Two holders of four confirm every shard, against the members' findings. A backup must say what a status says.
+func TestListsOfFaultedHoldersMakeNoMargin(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	for _, c := range []struct {
+		name     string
+		finding  ledger.HolderReport
+		hostages int
+	}{
+		{"failed, and announced to be away", ledger.HolderReport{State: ledger.HolderAway, Failed: 1, Shards: 2, Missing: 2}, 0},
+		{"failed, and silent to members", ledger.HolderReport{State: ledger.HolderSuspect, Failed: 1, Shards: 2, Missing: 2}, 0},
+		{"not yet failed, and unable to show its shards", ledger.HolderReport{State: ledger.HolderOK, Shards: 2, Missing: 1}, 2},
+	} {
+		t.Run(c.name, func(t *testing.T) {
+			m := newMachineCoded(t, 4, erasure.Code{K: 2, N: 4}, func(local.Kit) error { return nil })
+			first := m.begin(t)
+			members := first.Charter().Members
+			_, err := first.Backup(t.Context(), Backup{Name: "f", Stream: strings.NewReader("text"), Program: "test"})
+			must(t, err)
+			first.Close()
+			s := m.withFinding(t, c.finding, members[:2], c.hostages, 4)
+			st, err := s.Status(t.Context(), status.StatusSamples)
+			must(t, err)
+			r, err := s.Backup(t.Context(), Backup{Name: "f", Stream: strings.NewReader("text"), Program: "test"})
+			must(t, err)
+			if st.Withstands != 0 || r.Outcome() != OutcomeThin {
+				t.Errorf("status lets %d operators fail, and the backup is %s with %d shards", st.Withstands, r.Outcome(), r.Durability.MinShards)
+			}
+		})
+	}
+}
+
 // withHostages begins a session to which the last members report some holders as gone. The first of those withhold.
 func (m interrupted) withHostages(t *testing.T, gone []ledger.Member, hostages, reporters int) *Session {
+	t.Helper()
+	return m.withFinding(t, ledger.HolderReport{State: ledger.HolderGone, Weight: ledger.FullWeight}, gone, hostages, reporters)
+}
+
+// withFinding is withHostages with any finding about those holders.
+func (m interrupted) withFinding(t *testing.T, finding ledger.HolderReport, about []ledger.Member, hostages, reporters int) *Session {
 	t.Helper()
 	s := m.begin(t)
 	ch, way := s.Charter(), withholding{Opener: rpc.Over[p2p.Stream](s.Host)}
 	var found []ledger.HolderReport
-	for i, h := range gone {
-		found = append(found, ledger.HolderReport{Node: h.Node, State: ledger.HolderGone, Weight: ledger.FullWeight})
+	for i, h := range about {
+		finding.Node = h.Node
+		found = append(found, finding)
 		if i < hostages {
 			way.nodes = append(way.nodes, h.Node)
 		}

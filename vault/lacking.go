@@ -14,10 +14,11 @@ import (
 	"holdfast/vault/segments"
 )
 
-// This file holds the rule for holders that serve and have lost shards, as with a dead volume. They admit
-// it, so they fail no audit, and the ledger names them until a repair succeeds, which may be never.
+// This file holds the rule for holders that serve and have lost shards, as with a dead volume. If they admit
+// it they fail no audit, and the ledger names them until a repair succeeds, which may be never.
 //
-// SPEC: Where a holder lacks one of them, or members have found that it lacks shards, the backup counts only those that it confirms.
+// SPEC: Where a holder lacks one of them, or members have found that it lacks shards, the backup counts only those that it confirms,
+// and only if 16 of these can be read.
 
 const (
 	lackingAtOnce = 512         // shards in one question: a holder opens the file of each
@@ -106,7 +107,29 @@ func (c *commit) askLacking(ctx context.Context) unconfirmed {
 	}
 	ask := shuffledShards(c.thinWith(lacking, lacking), func(node ident.PublicKey) bool { return lacking[node] && c.isFound(node) })
 	c.confirmShards(ctx, ask, all)
+	c.sampleConfirmed(ctx, ask, all)
 	return all
+}
+
+// sampleConfirmed takes back all that a holder has confirmed unless samples of it can be read. They are drawn
+// afterwards: a holder could otherwise tell the truth about those alone.
+func (c *commit) sampleConfirmed(ctx context.Context, asked map[ident.PublicKey][]shardrpc.Ref, into unconfirmed) {
+	confirmed, drawn := map[ident.PublicKey][]shardrpc.Ref{}, map[ident.PublicKey][]shardrpc.Challenge{}
+	for node, refs := range asked {
+		for _, i := range rand.Perm(len(refs)) {
+			if _, open := into[refs[i]]; !open {
+				confirmed[node] = append(confirmed[node], refs[i])
+			}
+		}
+		drawn[node] = c.challengesOf(ctx, confirmed[node][:min(len(confirmed[node]), heldSamples)])
+	}
+	for node, unread := range c.unreadHolders(ctx, drawn, lackingLimit) {
+		if unread || drawn[node] == nil {
+			for _, ref := range confirmed[node] {
+				into[ref] = false
+			}
+		}
+	}
 }
 
 // shuffledShards lists the shards of the wanted holders. The time may not suffice for all, so each backup has

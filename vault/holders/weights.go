@@ -96,7 +96,7 @@ func (s *Selector) LearnWeights(ctx context.Context) {
 		}
 	}
 	reports := s.AskAudits(ctx)
-	heard := weigh(reports, s.MinAuditors(), now)
+	heard := weigh(reports, s.MinAuditors(), len(s.Charter().Members), now)
 	if len(reports) < s.Charter().Quorum() {
 		// So few take nothing back, and are asked again. A liar that keeps silent must not hide their findings.
 		s.Weights.Nodes = slices.Concat(s.Weights.Nodes, heard.Nodes)
@@ -115,7 +115,7 @@ func readWeights(path string, key [32]byte) (w Weights, ok bool) {
 
 // weigh takes the median of what the members say of each node that so many at least speak
 // of. Of other nodes it takes only the faults.
-func weigh(reports []ledger.AuditReport, least int, now time.Time) Weights {
+func weigh(reports []ledger.AuditReport, least, members int, now time.Time) Weights {
 	w := Weights{V: weightsVersion, At: ledger.Millis(now), Nodes: []NodeWeight{}}
 	seen := map[ident.PublicKey]bool{}
 	for _, r := range reports {
@@ -125,7 +125,8 @@ func weigh(reports []ledger.AuditReport, least int, now time.Time) Weights {
 			}
 			seen[h.Node] = true
 			judged, ok := Audited(reports, h.Node, least)
-			failed := judged.State == ledger.HolderFailed
+			// The state alone would not do: a failed holder changes it by announcing an absence.
+			failed := judged.State == ledger.HolderFailed || ledger.HasFailed(reports, h.Node, members)
 			n := NodeWeight{h.Node, judged.Weight, failed || judged.State == ledger.HolderGone, failed, judged.Missing > 0}
 			if ok || n.Lost || n.Lacks {
 				w.Nodes = append(w.Nodes, n)

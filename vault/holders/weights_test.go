@@ -27,19 +27,19 @@ func reportOf(weight ...int64) (r ledger.AuditReport) {
 // A node's weight is the median of what members say; nobody gets nothing, and of whom
 // nothing is known gets all.
 func TestWeights(t *testing.T) {
-	w := weigh([]ledger.AuditReport{reportOf(1000), reportOf(0), reportOf(50)}, 3, ledgertest.Start())
+	w := weigh([]ledger.AuditReport{reportOf(1000), reportOf(0), reportOf(50)}, 3, 4, ledgertest.Start())
 	if got := w.of(ident.PublicKey{'a'}); got != 50 {
 		t.Errorf("median %d", got)
 	}
 	if got := w.of(ident.PublicKey{'z'}); got != placement.Full {
 		t.Errorf("of a node that nobody knows: %d", got)
 	}
-	w = weigh([]ledger.AuditReport{reportOf(0)}, 1, ledgertest.Start())
+	w = weigh([]ledger.AuditReport{reportOf(0)}, 1, 1, ledgertest.Start())
 	if got := w.of(ident.PublicKey{'a'}); got != 1 {
 		t.Errorf("of a node without standing: %d", got)
 	}
 	// Of b only one member speaks, who may be a liar.
-	w = weigh([]ledger.AuditReport{reportOf(900), reportOf(900, 0), reportOf(900)}, 3, ledgertest.Start())
+	w = weigh([]ledger.AuditReport{reportOf(900), reportOf(900, 0), reportOf(900)}, 3, 4, ledgertest.Start())
 	if a, b := w.of(ident.PublicKey{'a'}), w.of(ident.PublicKey{'b'}); a != 900 || b != placement.Full {
 		t.Errorf("weights %d, and by one member's word %d", a, b)
 	}
@@ -49,7 +49,7 @@ func TestWeights(t *testing.T) {
 func TestWeightsKnowWhoFailed(t *testing.T) {
 	r := reportOf(0, 0)
 	r.Holders[0].State, r.Holders[1].State = ledger.HolderFailed, ledger.HolderGone
-	w := weigh([]ledger.AuditReport{r}, 1, ledgertest.Start())
+	w := weigh([]ledger.AuditReport{r}, 1, 1, ledgertest.Start())
 	if len(w.Lost()) != 2 || !w.Failed(ident.PublicKey{'a'}) || w.Failed(ident.PublicKey{'b'}) {
 		t.Errorf("%+v", w.Nodes)
 	}
