@@ -14,7 +14,7 @@ import (
 var neverEmpty = []string{
 	"device", "host", "path", "tag", "include", "exclude", "lose", "only",
 	"keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
-	"scratch", "replace", "add-member", "remove-member", "admit", "guardian", "operators", "code",
+	"scratch", "replace", "add-member", "remove-member", "remove-operator", "admit", "guardian", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "rights", "quota", "expires", "until", "for", "grant", "out",
 	"from", "snapshot", "copy-to",
 	"exec", "webhook", "mail", "page", "language", "fingerprint",

@@ -18,6 +18,7 @@ import (
 type changeFlags struct {
 	phrase, reason              string
 	replace, add, remove, admit []string
+	expel                       []string
 	renew, rotate, requestOnly  bool
 	retention, cooling, trash   string
 	expiryAfter                 string
@@ -60,6 +61,7 @@ func vaultChange(a *app) *cobra.Command {
 	fl.StringSliceVar(&f.add, "add-member", nil, "add this operator as a member, by name or public key")
 	fl.StringSliceVar(&f.remove, "remove-member", nil, "remove this member, by name or public key")
 	fl.StringSliceVar(&f.admit, "admit", nil, "allow this operator's nodes to hold shards, by name or public key")
+	fl.StringSliceVar(&f.expel, "remove-operator", nil, "remove this operator as a holder of shards and as a member, by name or public key")
 	fl.BoolVar(&f.renew, "renew", false, "give all members new vote keys, without other changes")
 	fl.BoolVar(&f.rotate, "rotate", false, "encrypt new data with a new vault key")
 	fl.StringVar(&f.retention, "retention", "", "minimum time for which every snapshot is kept, such as 30d")
@@ -192,7 +194,7 @@ func (f changeFlags) operators(ctx context.Context, s *vault.Session, c *charter
 	for _, list := range []struct {
 		refs []string
 		to   *[]ident.PublicKey
-	}{{f.add, &c.Add}, {f.remove, &c.Remove}, {f.admit, &c.Admit}} {
+	}{{f.add, &c.Add}, {f.remove, &c.Remove}, {f.admit, &c.Admit}, {f.expel, &c.Expel}} {
 		for _, ref := range list.refs {
 			key, err := s.Charters.FindOperator(ctx, ref)
 			if err != nil {

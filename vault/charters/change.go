@@ -36,6 +36,7 @@ type Change struct {
 	Add     []ident.PublicKey                   // operators who become members
 	Remove  []ident.PublicKey                   // operators who are members no more
 	Admit   []ident.PublicKey                   // operators whose nodes may hold shards
+	Expel   []ident.PublicKey                   // operators who are neither members nor holders any more
 	Renew   bool                                // change the vote keys even if nothing else changes
 	Rotate  bool                                // new data goes to the vault's next identity
 	Alter   func(*ledger.Charter) error         // whatever else; it may be called again, and must be the same; nil for nothing
@@ -68,6 +69,8 @@ var (
 	ErrOtherChange = errors.New("the request is for a different change")
 	// ErrNoMember says that somebody is named as a member who is none.
 	ErrNoMember = errors.New("not a member of the vault")
+	// ErrNoHolder says that somebody is to be removed whom no charter has admitted.
+	ErrNoHolder = errors.New("not an operator of the vault")
 )
 
 // maxRounds bounds how often one call begins a change again because the owner's lane has
@@ -212,6 +215,7 @@ func (chg *Changer) Prepare(ctx context.Context, e seal.Entropy, c Change) (Plan
 	if err != nil {
 		return Planned{}, err
 	}
+	chg.warnOfHolders(next, c)
 	same, err := alike(next, chg.Charter())
 	if err != nil {
 		return Planned{}, err

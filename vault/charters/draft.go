@@ -37,6 +37,9 @@ func (chg *Changer) successor(ctx context.Context, e seal.Entropy, c Change) (le
 		}
 	}
 	slices.SortFunc(next.Admitted, ident.PublicKey.Compare)
+	if err := chg.expel(&next, c.Expel); err != nil {
+		return next, err
+	}
 	if c.Alter != nil {
 		if err := c.Alter(&next); err != nil {
 			return next, err
@@ -63,6 +66,9 @@ func (chg *Changer) changeMembers(ctx context.Context, next *ledger.Charter, c C
 			return fmt.Errorf("replace operator %s: %w", old.Short(), ErrNoMember)
 		}
 		out, in = append(out, old), append(in, other)
+	}
+	if err := chg.checkSeated(out); err != nil {
+		return err
 	}
 	next.Members = slices.DeleteFunc(next.Members, func(m ledger.Member) bool { return slices.Contains(out, m.Operator) })
 	in = slices.DeleteFunc(in, func(o ident.PublicKey) bool {

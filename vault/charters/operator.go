@@ -9,6 +9,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/vault/holders"
 	"holdfast/vault/poll"
 )
 
@@ -22,7 +23,7 @@ var (
 // minOperatorPrefix is the shortest beginning of a key that names an operator.
 const minOperatorPrefix = 6
 
-// FindOperator finds an operator by his public key, or, among the members and those
+// FindOperator finds an operator by his public key, or, among those of the charter and those
 // whose nodes are up, by his name or the beginning of his key. The owner's key alone can rename
 // members, so a name that a member was given later hides no other operator who has or had it.
 func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicKey, error) {
@@ -52,6 +53,9 @@ func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicK
 		take(m.Name, m.Operator)
 	}
 	if unknown {
+		for _, o := range chg.Charter().Admitted {
+			take(holders.OperatorName(chg.Replica, o), o)
+		}
 		nodes, err := chg.Host.Nodes(ctx)
 		if err != nil && len(nodes) == 0 {
 			return ident.PublicKey{}, fmt.Errorf("%w: %w", poll.ErrNetwork, err)
@@ -66,5 +70,5 @@ func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicK
 	case 1:
 		return found[0], nil
 	}
-	return ident.PublicKey{}, fmt.Errorf("%w: %s matches %d operators", ErrManyOperators, ref, len(found))
+	return ident.PublicKey{}, fmt.Errorf("%w: %s matches %d operators: %v", ErrManyOperators, ref, len(found), found)
 }
