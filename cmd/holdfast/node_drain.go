@@ -118,7 +118,7 @@ func (a *app) followDrain(ctx context.Context, dir string, without []ident.CID, 
 			return withHint(ctx.Err(), exitInterrupted, "the drain continues; run the same command to follow it, or add --cancel to stop it")
 		case <-stuck:
 			a.say("no shard has moved for a minute; if no other operator can take the shards, a new one must join, or the vault's owner must replace this one: holdfast vault change")
-			a.say("holdfast node status --json shows what each vault waits for; --without VAULT leaves out one that is abandoned")
+			a.say("holdfast node status --json shows what each vault waits for; --without VAULT leaves out one that is abandoned, once the running node is upgraded")
 		case <-tick.C:
 		}
 	}

@@ -213,7 +213,10 @@ func (d *Drainer) end(ctx context.Context, before *Status) (*Status, error) {
 		d.RefuseCommits(false)
 		return s, err
 	}
-	if s.Done {
+	switch {
+	case s.Done && len(s.Without) > 0:
+		d.Log.Info("drain complete apart from the vaults that were left out: their shards may still be needed", "receipt", s.Receipt, "without", s.Without)
+	case s.Done:
 		d.Log.Info("drain complete: no needed shards are left on this node", "receipt", s.Receipt)
 	}
 	return s, nil

@@ -2,6 +2,7 @@ package drain
 
 import (
 	"bytes"
+	"log/slog"
 	"slices"
 	"strings"
 	"testing"
@@ -25,6 +26,8 @@ func TestDrainLeavesAVaultOut(t *testing.T) {
 	t.Parallel()
 	d, _ := withOldShard(t)
 	dead := abandon(t, d.Bench)
+	var log strings.Builder
+	d.Drainer.Log = slog.New(slog.NewTextHandler(&log, nil))
 	if got := d.look(t); got.Done || got.Receipt != "" {
 		t.Fatalf("with a vault that never answers: %+v", got)
 	}
@@ -47,6 +50,9 @@ func TestDrainLeavesAVaultOut(t *testing.T) {
 	}
 	if r, err := VerifyReceipt(got.Receipt); err != nil || len(r.Vaults) != 1 || !slices.Equal(r.Without, want) {
 		t.Errorf("receipt %+v, %v", r, err)
+	}
+	if text := log.String(); !strings.Contains(text, dead.String()) || strings.Contains(text, "no needed shards are left") {
+		t.Errorf("the log does not say what was left out: %s", text)
 	}
 
 	must(t, policy.CancelDrain(d.folder))
