@@ -54,6 +54,11 @@ func emptyOffline(ctx context.Context, v settings.VolumeConfig) (empty bool, err
 	}
 	defer func() { err = errors.Join(err, d.Close()) }()
 	u, err := d.Usage(ctx)
+	if err == nil && !d.Stale() && u.Shards == 0 { // the index may be an old copy
+		if err = d.Survey(ctx); err == nil {
+			u, err = d.Usage(ctx)
+		}
+	}
 	return err == nil && !d.Stale() && u.Shards == 0 && u.Trashed == 0, err
 }
 

@@ -142,6 +142,46 @@ func TestDiskWithoutIndexIsNotDrained(t *testing.T) {
 	}
 }
 
+// An old index looks whole, and lacks the shards that came later. They must not leave with the disk.
+func TestOldIndexHidesNoShard(t *testing.T) {
+	t.Parallel()
+	for _, finds := range []string{"reconciliation", "removal", "offline removal"} {
+		t.Run(finds, func(t *testing.T) {
+			dir := t.TempDir()
+			b := nodetest.NewBenchAt(t, dir, 4)
+			index := filepath.Join(b.AddDisk("two"), "index.db")
+			do := func(change settings.VolumeChange) error { change.Name = "two"; return b.Change(change) }
+			must(t, do(settings.VolumeChange{Do: settings.VolumePause}))
+			old, err := os.ReadFile(index)
+			must(t, errors.Join(err, do(settings.VolumeChange{Do: settings.VolumeResume})))
+			s := b.Session()
+			_, onTwo := b.Spread(s, "two")
+			must(t, do(settings.VolumeChange{Do: settings.VolumePause}))
+			must(t, os.WriteFile(index, old, 0o600))
+			must(t, do(settings.VolumeChange{Do: settings.VolumeDrain}))
+			remove := settings.VolumeChange{Do: settings.VolumeRemove, Name: "two"}
+			switch finds {
+			case "reconciliation":
+				must(t, b.Volume.Reconcile(t.Context()))
+			case "removal":
+				if err := do(remove); !errors.Is(err, settings.ErrVolumeHolds) {
+					t.Fatal("removed with a shard:", err)
+				}
+			default:
+				config, err := b.Volume.Volumes.Get("two")
+				must(t, errors.Join(err, b.Volume.Close()))
+				if empty, err := volume.EmptyOffline(t.Context(), config); empty || err != nil {
+					t.Errorf("empty %v: %v", empty, err)
+				}
+				return
+			}
+			must(t, b.Volume.Drain(t.Context()))
+			must(t, do(remove))
+			b.WantShard(s, onTwo)
+		})
+	}
+}
+
 // A disk is emptied into the others, and only then removed; so after a restart in
 // between.
 func TestDrainDisk(t *testing.T) {

@@ -37,3 +37,6 @@ var ScrubRate = scrubRate
 
 // SetListsAny says whether the operator has listed any vault.
 func (p *Stores) SetListsAny(lists bool) { p.listsAny = func() bool { return lists } }
+
+// EmptyOffline is what a removal asks while the node is stopped.
+var EmptyOffline = emptyOffline

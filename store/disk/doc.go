@@ -33,7 +33,7 @@
 // never walks the shards. Where a file system has no hard links there are no hints;
 // after a crash the index is then stale, which Stale tells and Rebuild repairs. A
 // file system without a journal may lose hints when the power fails: List and Usage
-// then miss the shards of the last seconds until Rebuild is run, Open and Stat do not.
+// then miss the shards of the last seconds until Survey is run, Open and Stat do not.
 //
 // # How a shard gets into the trash, and back
 //

@@ -34,9 +34,9 @@ func (d *Disk) rebuild(ctx context.Context) error {
 	if err := d.mendIndex(ctx); err != nil {
 		return err
 	}
-	trouble := d.findUnknown(ctx)
+	trouble := d.findUnknown(ctx, d.look)
 	if ctx.Err() == nil {
-		trouble = errors.Join(trouble, d.Survey(ctx))
+		trouble = errors.Join(trouble, d.findLost(ctx))
 	}
 	if err := errors.Join(trouble, ctx.Err()); err != nil {
 		return err
@@ -75,9 +75,9 @@ func (d *Disk) mendIndex(ctx context.Context) error {
 
 // findUnknown looks at every file in a shard's place. It returns the first trouble
 // with a single file, and goes on.
-func (d *Disk) findUnknown(ctx context.Context) (trouble error) {
+func (d *Disk) findUnknown(ctx context.Context, look func(context.Context, store.Key) error) (trouble error) {
 	err := d.walk(ctx, func(key store.Key) error {
-		err := d.look(ctx, key)
+		err := look(ctx, key)
 		switch {
 		case errors.Is(err, store.ErrPaused), errors.Is(err, fs.ErrClosed), ctx.Err() != nil:
 			return err

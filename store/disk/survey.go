@@ -8,11 +8,29 @@ import (
 	"holdfast/store"
 )
 
-// Survey looks whether every shard that the index knows has a file, by the names in the
-// folders and without opening one. Those that have none are reported as lost, and the
-// index forgets them. It reads as many folders as there are, and no more of a shard than
-// its name, so that a million of them is a matter of seconds.
+// Survey compares the index with the names in the folders. Shards that have no file are reported
+// as lost and forgotten. Files that the index lacks, as an old copy of it does, are entered. It
+// opens only those, so that a million shards are a matter of seconds.
 func (d *Disk) Survey(ctx context.Context) error {
+	return errors.Join(d.findLost(ctx), d.findUnknown(ctx, d.lookIfUnknown))
+}
+
+// lookIfUnknown opens a shard only if the index lacks it.
+func (d *Disk) lookIfUnknown(ctx context.Context, key store.Key) error {
+	leave, err := d.enter(ctx)
+	if err != nil {
+		return err
+	}
+	known, err := d.index.get(key)
+	leave()
+	if err != nil || known != nil {
+		return err
+	}
+	return d.look(ctx, key)
+}
+
+// findLost makes the index forget the shards that have no file.
+func (d *Disk) findLost(ctx context.Context) error {
 	var folder string
 	var names map[string]bool
 	for info, err := range d.List(ctx, ident.CID{}) {

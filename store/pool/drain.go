@@ -64,8 +64,13 @@ func (p *Pool) Empty(ctx context.Context, name string) (bool, error) {
 		if isStale(s) {
 			return errNotEmpty
 		}
-		for _, err := range s.List(ctx, ident.CID{}) {
-			return first(err, errNotEmpty)
+		if err := listsNothing(ctx, s); err != nil {
+			return err
+		}
+		if x, ok := s.(interface{ Survey(context.Context) error }); ok { // its index may be an old copy
+			if err := first(x.Survey(ctx), listsNothing(ctx, s)); err != nil {
+				return err
+			}
 		}
 		for _, err := range s.Discards(ctx, ident.CID{}) {
 			return first(err, errNotEmpty)
@@ -77,6 +82,14 @@ func (p *Pool) Empty(ctx context.Context, name string) (bool, error) {
 	}
 	// A shard that was recalled meanwhile may be in neither list.
 	return err == nil && at.recalls.Load() == recalled, err
+}
+
+// listsNothing returns errNotEmpty if a shelf lists a shard.
+func listsNothing(ctx context.Context, s Shelf) error {
+	for _, err := range s.List(ctx, ident.CID{}) {
+		return first(err, errNotEmpty)
+	}
+	return nil
 }
 
 func isStale(s Shelf) bool {
