@@ -5,6 +5,7 @@ import (
 	"errors"
 	"math"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"holdfast/internal/effort"
@@ -204,6 +205,27 @@ func TestRotationCompletesNoForeignRequest(t *testing.T) {
 		}
 		if _, err := m.change(charters.Change{Request: out.Request, Rotate: true}); !errors.Is(err, c.want) {
 			t.Fatalf("request %d: %v; want %v", i, err, c.want)
+		}
+	}
+}
+
+// A machine that joins or recovers is shown no earlier charter as news. It has the words, so it can tell
+// that its backups would go to a thief's key.
+func TestClaimWarnsOfAForeignRecipient(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	m := createVault(t, n)
+	for want, change := range []charters.Change{{Rotate: true}, sealTo(1, thiefsIdentity)} {
+		m.changed(change)
+		for _, enrol := range []bool{false, true} {
+			empty, warned := emptyMachine(t, n), atomic.Int64{}
+			o := empty.options()
+			o.Warn = func(text string) { warned.Add(int64(strings.Count(text, "a key that is not yours"))) }
+			c := devices.ClaimOptions{Kit: m.kit, Name: "shop", Rights: ledger.Full, Device: "new", Enrol: enrol, Options: o}
+			if _, err := devices.Claim(t.Context(), empty.home, c); err != nil || warned.Load() != int64(want) {
+				t.Errorf("enrol %v: %d warnings, want %d: %v", enrol, warned.Load(), want, err)
+			}
 		}
 	}
 }

@@ -115,7 +115,7 @@ func memberChanges(before, after ledger.Charter) (all []string) {
 	for _, m := range after.Members {
 		switch was, ok := before.Member(m.Operator); {
 		case !ok:
-			all = append(all, m.Name+" is a member")
+			all = append(all, m.Name+" is a member (operator "+m.Operator.Short()+")")
 		case was.Node != m.Node:
 			all = append(all, m.Name+" has another node")
 		case was.Name != m.Name:
@@ -126,7 +126,7 @@ func memberChanges(before, after ledger.Charter) (all []string) {
 	}
 	for _, m := range before.Members {
 		if _, ok := after.Member(m.Operator); !ok {
-			all = append(all, m.Name+" is no longer a member")
+			all = append(all, m.Name+" is no longer a member (operator "+m.Operator.Short()+")")
 		}
 	}
 	return all

@@ -49,3 +49,15 @@ func TestWantedNamesEarlierChanges(t *testing.T) {
 		t.Errorf("%q", all)
 	}
 }
+
+// The owner's key alone chooses the members' names, so only fingerprints tell guardians who comes and goes.
+func TestChangesTellNamesakesApart(t *testing.T) {
+	honest, stranger := ident.NewPrivateKey([32]byte{1}).Public(), ident.NewPrivateKey([32]byte{2}).Public()
+	seats := func(o ident.PublicKey) ledger.Charter {
+		return ledger.Charter{Members: []ledger.Member{{Name: "acme", Operator: o}}}
+	}
+	want := []string{"acme is a member (operator " + stranger.Short() + ")", "acme is no longer a member (operator " + honest.Short() + ")"}
+	if got := changes(seats(honest), seats(stranger)); !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}

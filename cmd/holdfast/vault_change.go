@@ -158,7 +158,7 @@ func (a *app) changeVault(ctx context.Context, c charters.Change, f changeFlags,
 	if _, err := s.Sync(ctx); err != nil {
 		return err
 	}
-	if err := f.operators(ctx, s, &c); err != nil {
+	if err := f.operators(&c, func(ref string) (ident.PublicKey, error) { return a.findOperator(ctx, s, ref) }); err != nil {
 		return err
 	}
 	if request != "" {
@@ -189,14 +189,23 @@ func (a *app) changeVault(ctx context.Context, c charters.Change, f changeFlags,
 	return err
 }
 
+// findOperator says whom a name was taken to mean: anyone can give himself any name.
+func (a *app) findOperator(ctx context.Context, s *vault.Session, ref string) (ident.PublicKey, error) {
+	key, err := s.Charters.FindOperator(ctx, ref)
+	if err == nil && ref != key.String() {
+		a.say("%s is operator %s", ref, key.Short())
+	}
+	return key, err
+}
+
 // operators finds out whom the flags mean.
-func (f changeFlags) operators(ctx context.Context, s *vault.Session, c *charters.Change) error {
+func (f changeFlags) operators(c *charters.Change, find func(ref string) (ident.PublicKey, error)) error {
 	for _, list := range []struct {
 		refs []string
 		to   *[]ident.PublicKey
 	}{{f.add, &c.Add}, {f.remove, &c.Remove}, {f.admit, &c.Admit}, {f.expel, &c.Expel}} {
 		for _, ref := range list.refs {
-			key, err := s.Charters.FindOperator(ctx, ref)
+			key, err := find(ref)
 			if err != nil {
 				return err
 			}
@@ -208,11 +217,11 @@ func (f changeFlags) operators(ctx context.Context, s *vault.Session, c *charter
 		if !ok {
 			return usagef("--replace: %q is not OLD=NEW", pair)
 		}
-		from, err := s.Charters.FindOperator(ctx, old)
+		from, err := find(old)
 		if err != nil {
 			return err
 		}
-		to, err := s.Charters.FindOperator(ctx, other)
+		to, err := find(other)
 		if err != nil {
 			return err
 		}

@@ -134,7 +134,36 @@ func (chg *Changer) checkNamed(ctx context.Context, e seal.Entropy, c Change) er
 	return nil
 }
 
+// isEnacted reports whether a change names the request for the charter in force, and wishes nothing that this lacks.
+// The run that enacted it may have been killed before readers had its key.
+func (chg *Changer) isEnacted(ctx context.Context, e seal.Entropy, c Change) bool {
+	all := chg.Chain().Since(chg.Vault())
+	if c.Request.IsZero() || c.Renew || len(all) < 2 {
+		return false
+	}
+	k, err := chg.requests.Case(ctx, c.Request.Hex())
+	if err != nil || k.Request.Successor != chg.Charter().CID() {
+		return false
+	}
+	if _, foreign := foreignRecipient(chg.Chain(), e); c.Rotate && (foreign || all[len(all)-2].Recipient == chg.Charter().Recipient) {
+		return false
+	}
+	c.Rotate = false
+	want, err := chg.successor(ctx, e, c)
+	if err != nil {
+		return false
+	}
+	same, err := alike(want, chg.Charter())
+	return err == nil && same
+}
+
 func (chg *Changer) change(ctx context.Context, e seal.Entropy, c Change) (Changed, error) {
+	if chg.isEnacted(ctx, e, c) {
+		if err := chg.CheckView(); err != nil {
+			return Changed{}, err
+		}
+		return Changed{Done: true, Request: c.Request}, chg.settleIn(ctx, e)
+	}
 	p, err := chg.Prepare(ctx, e, c)
 	if err == nil && p.Signed.IsZero() {
 		err = chg.CheckView()

@@ -27,7 +27,7 @@ func (chg *Changer) BeginOwner(ctx context.Context, e seal.Entropy) error {
 	if err := chg.WarnLost(); err != nil {
 		return err
 	}
-	chg.checkRecipient(e)
+	CheckRecipient(chg.Replica, e)
 	// A snapshot may wait for what only the owner can do, like ending a freeze, revoking a device
 	// or replacing a member: that must not wait for the snapshot.
 	if err := chg.Resume(ctx); err != nil && !errors.Is(err, poll.ErrNoQuorum) {

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/replica"
 )
 
 // A thief of the words can bring in a charter with a recipient that the words do not open.
@@ -25,9 +26,9 @@ func Reusable(chain ledger.Chain) []ledger.Charter {
 }
 
 // foreignRecipient returns the newest reusable charter whose recipient the words do not open.
-func (chg *Changer) foreignRecipient(e seal.Entropy) (ledger.Charter, bool) {
+func foreignRecipient(chain ledger.Chain, e seal.Entropy) (ledger.Charter, bool) {
 	sameIdentity := func(a, b ledger.Charter) bool { return a.Identity == b.Identity }
-	for _, c := range slices.Backward(slices.CompactFunc(Reusable(chg.Chain()), sameIdentity)) {
+	for _, c := range slices.Backward(slices.CompactFunc(Reusable(chain), sameIdentity)) {
 		if id, err := e.Identity(c.Salt[:], uint64(c.Identity)); err == nil && id.Recipient().String() != c.Recipient {
 			return c, true
 		}
@@ -35,17 +36,17 @@ func (chg *Changer) foreignRecipient(e seal.Entropy) (ledger.Charter, bool) {
 	return ledger.Charter{}, false
 }
 
-// checkRecipient warns if new snapshots may hold data that the vault's own words do not open.
-func (chg *Changer) checkRecipient(e seal.Entropy) {
-	if c, found := chg.foreignRecipient(e); found {
-		chg.Warn("charter %d encrypts new data to a key that is not yours: someone else has your recovery words. Switch back to your own key with holdfast vault change --rotate, and move to a new vault", c.Number)
+// CheckRecipient warns if new snapshots may hold data that the vault's own words do not open.
+func CheckRecipient(rep *replica.Replica, e seal.Entropy) {
+	if c, found := foreignRecipient(rep.Chain(), e); found {
+		rep.Warn("charter %d encrypts new data to a key that is not yours: someone else has your recovery words. Switch back to your own key with holdfast vault change --rotate, and move to a new vault", c.Number)
 	}
 }
 
 // rotate makes the vault's next identity the recipient of new data.
 func (chg *Changer) rotate(e seal.Entropy, c *ledger.Charter) error {
 	number := c.Identity + 1
-	if _, found := chg.foreignRecipient(e); found {
+	if _, found := foreignRecipient(chg.Chain(), e); found {
 		number++
 	}
 	id, err := e.Identity(c.Salt[:], uint64(number))

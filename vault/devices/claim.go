@@ -13,6 +13,7 @@ import (
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc"
+	"holdfast/vault/charters"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/news"
@@ -157,6 +158,7 @@ func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (
 			return Claimed{}, err
 		}
 	}
+	charters.CheckRecipient(s, c.Kit.Entropy)
 	if c.Resume {
 		news.Resumed(s)
 	} else {
