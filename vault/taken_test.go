@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -14,6 +16,7 @@ import (
 	"holdfast/node/identity"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/vault/charters"
+	"holdfast/vault/local"
 )
 
 // namesake is a member that gives another's key for a vote key of its own.
@@ -85,6 +88,70 @@ func TestKeysOfOthersStopNoChange(t *testing.T) {
 			t.Errorf("%s: %+v, %v", name, out, err)
 		}
 		s.Close()
+	}
+}
+
+// keyless is a member that gives no new vote key.
+type keyless struct{ falseMember }
+
+func (keyless) Key(context.Context, ident.CID, [16]byte) (ident.Signed, error) {
+	return ident.Signed{}, ledger.ErrForbidden
+}
+
+// A member that keeps a spare operator's key as its vote key is named when that operator is added.
+func TestMemberWithTheKeyOfASpareIsNamed(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	var kit local.Kit
+	m := newMachineWith(t, 5, func(k local.Kit) error { kit = k; return nil })
+	s := m.begin(t)
+	named := func(name string) ledger.Member {
+		members := s.Charter().Members
+		return members[slices.IndexFunc(members, func(m ledger.Member) bool { return m.Name == name })]
+	}
+	liar, spare := named("op-1"), named("op-5")
+	change := func(c charters.Change, as func(falseMember) everythingOf) error {
+		m.meetsWith(t, s, []ledger.Member{liar}, func(_ int, truth *ledgerrpc.Member) everythingOf { return as(falseMember{Member: truth}) })
+		_, err := s.Charters.Change(t.Context(), kit.Entropy, c)
+		return err
+	}
+	certified := m.certifiedKey(t, s, liar)
+	spares := []ident.PublicKey{spare.Operator}
+	err := change(charters.Change{Remove: spares, Admit: spares}, func(f falseMember) everythingOf { return namesake{f, certified, spare.Operator} })
+	if err != nil || named("op-1").Vote != spare.Operator {
+		t.Fatalf("the liar has not got the key: %v", err)
+	}
+	keeps := func(f falseMember) everythingOf { return keyless{f} }
+	err = change(charters.Change{Add: spares}, keeps)
+	if !errors.Is(err, charters.ErrTaken) || !strings.Contains(err.Error(), liar.Name) {
+		t.Errorf("the liar is not named: %v", err)
+	}
+}
+
+// feigner is a member that claims to have lost the vault, and gives no new vote key.
+type feigner struct{ keyless }
+
+func (feigner) Heads(context.Context, ident.CID, [16]byte) (ident.Signed, error) {
+	return ident.Signed{}, ledgerrpc.ErrUnknownVault
+}
+
+// One member can have a renewal refused. The rotation that the command then suggests must end a freeze.
+func TestFeignedLossKeepsNoVaultFrozen(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, entropy := newOwned(t)
+	s := m.begin(t)
+	if err := s.FreezeFor(t.Context(), entropy, charters.Change{Renew: true}); err != nil {
+		t.Fatal(err)
+	}
+	m.meetsWith(t, s, s.Charter().Members[:1], func(_ int, truth *ledgerrpc.Member) everythingOf {
+		return feigner{keyless{falseMember{Member: truth}}}
+	})
+	if _, err := s.Charters.Change(t.Context(), entropy, charters.Change{Renew: true}); !errors.Is(err, charters.ErrNoneRenewed) {
+		t.Fatal(err)
+	}
+	if out, err := s.Charters.Change(t.Context(), entropy, charters.Change{Rotate: true}); err != nil || out.Charter.Number != 2 {
+		t.Errorf("charter %d: %v", out.Charter.Number, err)
 	}
 }
 

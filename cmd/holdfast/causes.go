@@ -119,7 +119,7 @@ func causes() []cause {
 		{local.ErrNotInvited, exitConfig, "use it on the machine that wrote the request, or write a new one here: holdfast vault join --request FILE"},
 		{devices.ErrMismatch, exitIntegrity, "get the file from the vault's owner again"},
 		{devices.ErrNotEnrolled, exitNoRight, "ask the owner to add this machine again: holdfast vault device add"},
-		{charters.ErrNoneRenewed, exitNetwork, "nothing was changed; check these nodes, or replace them: holdfast vault change --replace OLD=NEW"},
+		{charters.ErrNoneRenewed, exitNetwork, "nothing was changed; check these nodes, or replace them: holdfast vault change --replace OLD=NEW. If you need a new charter for another reason, use --rotate instead of --renew"},
 		{charters.ErrNotRenewed, exitBelow, "the other members are back; check these nodes and run the same command again, or: holdfast vault change --replace OLD=NEW"},
 		{charters.ErrWaits, exitForbidden, "run the same command again when the request has passed; guardians, if any, approve or veto it: holdfast guardian approve REQUEST"},
 		{devices.ErrNotRotated, exitNetwork, "run the same command again when more members are up"},

@@ -138,7 +138,7 @@ func (chg *Changer) askKeys(ctx context.Context, next *ledger.Charter) (renewal,
 			chg.Warn("%s did not provide a new vote key and keeps the old one: %v", a.Member.Name, a.Err)
 		}
 	}
-	return renewalOf(lost, answers), nil
+	return renewalOf(lost, answers), checkKeptKeys(next.Members)
 }
 
 // askKey asks a node for its vote key for the successor of the charter in force.

@@ -129,3 +129,16 @@ func RefuseTaken(members []ledger.Member, answers []poll.Answer[OwnKey], order [
 		}
 	}
 }
+
+// checkKeptKeys names a member whose old vote key is the key of a new member's operator or node. Nothing
+// proves that a member holds its vote key, and a charter that is only refused would not say whom to replace.
+func checkKeptKeys(members []ledger.Member) error {
+	for _, m := range members {
+		for _, other := range members {
+			if m.Vote == other.Operator || m.Vote == other.Node {
+				return fmt.Errorf("%s: %w, %s; replace it: holdfast vault change --replace OLD=NEW", m.Name, ErrTaken, other.Name)
+			}
+		}
+	}
+	return nil
+}
