@@ -129,3 +129,27 @@ func TestOneDeviceUsesUpNoCapacity(t *testing.T) {
 		t.Errorf("the ledger takes %d of %d bytes", used, most)
 	}
 }
+
+// A ledger may be older than the limit by memory, or its node may have had more.
+func TestLedgerBeyondMemoryRevokesAndRebuilds(t *testing.T) {
+	t.Parallel()
+	const memory = 1 << 20
+	c := newCourt(t)
+	for i := 0; filesIn(c.dirs[0]) < 3*memory; i++ {
+		c.run(c.lane, large(c.lane, fmt.Sprint(i)))
+	}
+	s := c.limit(func(cfg *member.Config) { cfg.Memory = memory })
+	if used, most := s.Fullest(); used <= most {
+		t.Fatalf("the ledger takes only %d of %d bytes", used, most)
+	}
+	c.run(c.owner, c.owner.Revoke(c.lane.Key.Public()), 0, 1, 2)
+	mustNot(t, s.Close())
+	cfg := c.config(0)
+	cfg.Memory = memory
+	if found := must(member.Rebuild(cfg)); len(found.Skipped) > 0 || int64(found.Entries) != c.lane.Height+c.owner.Height {
+		t.Errorf("rebuilt: %+v", found)
+	}
+	if !open(t, cfg).Revoked(c.id(), c.lane.Key.Public()) {
+		t.Error("the revocation is lost")
+	}
+}
