@@ -85,6 +85,8 @@ func wanted(cfg Config) ([]ident.CID, error) {
 				return nil, fmt.Errorf("%w: %w", lookup.ErrManyVaults, err)
 			}
 			named = []ident.CID{id}
+		case len(named) == 0 && !cfg.Vault.Defined() && guardian.Disputed(cfg.Shares, ident.CID{}) != nil: // some file names a vault
+			return nil, fmt.Errorf("%w: the key files name different ones", lookup.ErrManyVaults)
 		}
 	}
 	if cfg.Vault.Defined() {

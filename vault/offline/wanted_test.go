@@ -4,6 +4,7 @@ import (
 	"errors"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/disks"
 	"holdfast/vault/guardian"
@@ -22,5 +23,21 @@ func TestOneGuardianChoosesNoVaultOnDisks(t *testing.T) {
 	}})
 	if !errors.Is(err, lookup.ErrManyVaults) {
 		t.Errorf("got %v", err)
+	}
+}
+
+// Two key files have no vault in common. Trying all on the disks would open the one that a guardian has planted.
+func TestKeyFilesThatDisagreeChooseNoVault(t *testing.T) {
+	g := newGuarded(t)
+	planted := g.cfg.Vault
+	g.keys[0].Places = []guardian.Place{{Vault: planted}}
+	g.keys[1].Places = []guardian.Place{{Vault: ledgertest.NewVault("true", 4).ID()}}
+	g.cfg.Shares, g.cfg.Vault = g.keys[:2], ident.CID{}
+	if v, err := g.try(1, 2); !errors.Is(err, lookup.ErrManyVaults) {
+		t.Errorf("got %v; the planted snapshots are opened: %v", err, err == nil && g.named(v, newest).Open)
+	}
+	g.cfg.Vault = planted
+	if _, err := g.try(1, 2); err != nil {
+		t.Errorf("with the vault's ID: %v", err)
 	}
 }
