@@ -116,8 +116,12 @@ func (s *secrets) take(text string) error {
 func (a *app) warnOfUnnamed(shares []guardian.Contribution) {
 	names := func(c guardian.Contribution) bool { return c.File.Vault.Defined() || len(c.Places) > 0 }
 	for _, c := range shares {
-		if c.HasKey() && !names(c) && slices.ContainsFunc(shares, names) {
+		switch {
+		case !c.HasKey() || names(c):
+		case slices.ContainsFunc(shares, names):
 			a.warn("%s names no vault, so the other files decide which one is opened; compare its ID with one that you trust", c.From)
+		default:
+			a.warn("%s names no vault, so it helps to open any; compare the vault's ID with one that you trust", c.From)
 		}
 	}
 }
