@@ -6,9 +6,9 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/vault/history"
 	"holdfast/vault/holders"
 	"holdfast/vault/poll"
 )
@@ -20,9 +20,6 @@ var (
 	ErrManyOperators = errors.New("several operators have that name")
 )
 
-// minOperatorPrefix is the shortest beginning of a key that names an operator.
-const minOperatorPrefix = 6
-
 // FindOperator finds an operator by his public key, or, among those of the charter and those
 // whose nodes are up, by his name or the beginning of his key. The owner's key alone can rename
 // members, so a name that a member was given later hides no other operator who has or had it.
@@ -32,8 +29,7 @@ func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicK
 	}
 	var found []ident.PublicKey
 	take := func(name string, key ident.PublicKey) {
-		meant := name == ref || len(ref) >= minOperatorPrefix && (strings.HasPrefix(key.String(), ref) || strings.HasPrefix(key.Short(), ref))
-		if meant && !slices.Contains(found, key) {
+		if (name == ref || history.BeginsKey(ref, key)) && !slices.Contains(found, key) {
 			found = append(found, key)
 		}
 	}
@@ -49,13 +45,13 @@ func (chg *Changer) FindOperator(ctx context.Context, ref string) (ident.PublicK
 		take(name, operator)
 	}
 	unknown := len(found) == 0
+	for _, o := range chg.Charter().Admitted {
+		take(holders.OperatorName(chg.Replica, o), o)
+	}
 	for _, m := range chg.Charter().Members {
 		take(m.Name, m.Operator)
 	}
 	if unknown {
-		for _, o := range chg.Charter().Admitted {
-			take(holders.OperatorName(chg.Replica, o), o)
-		}
 		nodes, err := chg.Host.Nodes(ctx)
 		if err != nil && len(nodes) == 0 {
 			return ident.PublicKey{}, fmt.Errorf("%w: %w", poll.ErrNetwork, err)

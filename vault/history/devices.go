@@ -30,11 +30,10 @@ func (h *History) FindDevice(ref string) (Device, error) {
 	all := append(h.Devices(), h.unenrolled()...)
 	var found []Device
 	for _, d := range all {
-		key := d.Grant.Device.String()
-		if key == ref {
+		if d.Grant.Device.String() == ref {
 			return d, nil
 		}
-		if d.Grant.Name == ref || len(ref) >= MinKeyPrefix && (strings.HasPrefix(key, ref) || strings.HasPrefix(d.Grant.Device.Short(), ref)) {
+		if d.Grant.Name == ref || BeginsKey(ref, d.Grant.Device) {
 			found = append(found, d)
 		}
 	}
@@ -50,8 +49,13 @@ func (h *History) FindDevice(ref string) (Device, error) {
 	return Device{}, fmt.Errorf("%w: %s", ErrManyDevices, ref)
 }
 
-// MinKeyPrefix is the shortest beginning of a key that names somebody.
-const MinKeyPrefix = 6
+// minKeyPrefix is the shortest beginning of a key that names somebody.
+const minKeyPrefix = 6
+
+// BeginsKey reports whether a text is the beginning of a key, in either form that people see.
+func BeginsKey(text string, key ident.PublicKey) bool {
+	return len(text) >= minKeyPrefix && (strings.HasPrefix(key.String(), text) || strings.HasPrefix(key.Short(), text))
+}
 
 // DeviceRef returns what FindDevice finds a device by: its name, or its key where others
 // are called the same or a shell would read more than a name.

@@ -6,6 +6,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
+	"holdfast/vault/history"
 	"holdfast/vault/replica"
 	"holdfast/vault/segments"
 )
@@ -36,17 +37,25 @@ func NodeName(rep *replica.Replica, node ident.PublicKey) string {
 }
 
 // OperatorName returns how an operator is called: as the charter has it, or else as he has
-// called himself in the certificates of his nodes, unless a member has that name, or else
-// by the key.
+// called himself in the certificates of his nodes, unless that name would also mean a member or
+// another's key, or else by the key.
 func OperatorName(rep *replica.Replica, operator ident.PublicKey) string {
 	if m, ok := rep.Charter().Member(operator); ok {
 		return m.Name
 	}
 	name := rep.History.Holders.NameOf(operator)
-	if name == "" || slices.ContainsFunc(rep.Charter().Members, func(m ledger.Member) bool { return m.Name == name }) {
+	if name == "" || meansAnother(rep.Charter(), name) {
 		return operator.Short()
 	}
 	return name
+}
+
+// meansAnother reports whether a holder's name, typed into a command, could select somebody else.
+func meansAnother(c ledger.Charter, name string) bool {
+	_, err := ident.ParsePublicKey(name)
+	return err == nil ||
+		slices.ContainsFunc(c.Members, func(m ledger.Member) bool { return m.Name == name || history.BeginsKey(name, m.Operator) }) ||
+		slices.ContainsFunc(c.Admitted, func(o ident.PublicKey) bool { return history.BeginsKey(name, o) })
 }
 
 // Admitted returns the names of the operators who may hold shards and are no members.

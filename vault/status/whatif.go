@@ -125,16 +125,11 @@ func (insp *Inspector) partyHolders(m *custody.Map, p Party) (out []int, err err
 func (insp *Inspector) belongs(h custody.Holder, p Party) bool {
 	switch p.Kind {
 	case custody.Operator:
-		return holders.OperatorName(insp.Replica, h.Operator) == p.Name || named(h.Operator, p.Name)
+		return holders.OperatorName(insp.Replica, h.Operator) == p.Name || history.BeginsKey(p.Name, h.Operator)
 	case custody.Zone:
 		return typed.Place(h.Zone) == typed.Place(p.Name)
 	}
-	return named(h.Node, p.Name)
-}
-
-// named reports whether a text is the beginning of a key, in either form that people see.
-func named(key ident.PublicKey, text string) bool {
-	return len(text) >= history.MinKeyPrefix && (strings.HasPrefix(key.String(), text) || strings.HasPrefix(key.Short(), text))
+	return history.BeginsKey(p.Name, h.Node)
 }
 
 // partiesOf lists who there is of a kind.
