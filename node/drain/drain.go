@@ -229,6 +229,7 @@ func completeBook(ctx context.Context, p *volume.Stores) error {
 	if err := allPresent(ctx, p); err != nil {
 		return err
 	}
+	p.Survey(ctx) // an index may be an old copy
 	if err := p.Compare(ctx); err != nil {
 		return err
 	}

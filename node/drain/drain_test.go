@@ -316,3 +316,26 @@ func TestDrainWaitsForALostIndex(t *testing.T) {
 		t.Errorf("when it is rebuilt: done %v, %d shards", got.Done, got.Shards)
 	}
 }
+
+// Old copies of index and book look whole, and lack the vaults that came later. The drain may get
+// there before the reconciliation does.
+func TestDrainFindsWhatAnOldIndexLacks(t *testing.T) {
+	t.Parallel()
+	d := newDraining(t)
+	index := filepath.Join(d.Bench.AddDisk("two"), "index.db")
+	change := func(do settings.VolumeVerb) { must(t, d.Bench.Change(settings.VolumeChange{Do: do, Name: "two"})) }
+	change(settings.VolumePause)
+	old, err := os.ReadFile(index)
+	must(t, err)
+	change(settings.VolumeResume)
+	key := d.Bench.MustPut(d.Bench.Session(), nodetest.Segment(t, 50_000, 1), 0)
+	change(settings.VolumePause)
+	must(t, os.WriteFile(index, old, 0o600))
+	change(settings.VolumeResume)
+	must(t, d.Stores().Book.Forget(key))
+	d.left = 1
+	d.drain(d.Clock.Now())
+	if got := d.look(t); got.Done || got.Receipt != "" || got.Shards != 1 {
+		t.Errorf("done %v, %d shards, receipt %q: %s", got.Done, got.Shards, got.Receipt, got.Waits)
+	}
+}

@@ -70,6 +70,14 @@ func (p *Stores) putRight(ctx context.Context) error {
 	return errors.Join(append(errs, err)...)
 }
 
+// Survey enters the readable shards that the volumes' indexes lack. It leaves errors to
+// Reconcile, so that a failing disk holds up no drain.
+func (p *Stores) Survey(ctx context.Context) {
+	for _, d := range p.disks.all() {
+		_ = d.Survey(ctx)
+	}
+}
+
 // Compare goes through book and shelf side by side.
 func (p *Stores) Compare(ctx context.Context) (failed error) {
 	c := comparison{Stores: p}
