@@ -83,7 +83,10 @@ func checkEffect(v View, p Proposal, e Entry, eff Effect, b SnapshotBody, now ti
 	case KindSnapshot:
 		return checkSnapshot(v, p, e, eff, b, now)
 	case KindEnrol:
-		if _, _, revoked := v.Grant(eff.Grant.Device); revoked {
+		// If the entry was certified before, only a rival can have revoked the device, and the lane cannot go on with that.
+		//
+		// SPEC: An `enrol` names no revoked device (31), unless it is bound.
+		if _, _, revoked := v.Grant(eff.Grant.Device); revoked && p.bound != e.CID() {
 			return fmt.Errorf("device %s: %w", eff.Grant.Device, ErrRevoked)
 		}
 	case KindRevoke:

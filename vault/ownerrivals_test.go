@@ -18,11 +18,19 @@ import (
 
 // ownerRivals certifies rivals at the next height of the owner's lane, and gives the members the first.
 func (o *ownerMachine) ownerRivals(s *Session, n int64) (h hoard, lastCert []byte) {
+	return o.rivalsOf(s, n, func(attempt int64) (ledger.Kind, []byte, error) {
+		body, err := ledger.RevokeBody{Device: ledgertest.Key(fmt.Sprint("rival ", attempt)).Public()}.Encode()
+		return ledger.KindRevoke, body, err
+	})
+}
+
+// rivalsOf is ownerRivals with the entry of each attempt given.
+func (o *ownerMachine) rivalsOf(s *Session, n int64, entry func(attempt int64) (ledger.Kind, []byte, error)) (h hoard, lastCert []byte) {
 	t, key := o.t, o.kit.Entropy.OwnerKey()
 	for attempt := int64(1); attempt <= n; attempt++ {
-		body, err := ledger.RevokeBody{Device: ledgertest.Key(fmt.Sprint("rival ", attempt)).Public()}.Encode()
+		kind, body, err := entry(attempt)
 		must(t, err)
-		signed, err := s.Sign(key, ledger.Entry{Kind: ledger.KindRevoke}, body)
+		signed, err := s.Sign(key, ledger.Entry{Kind: kind}, body)
 		must(t, err)
 		e, err := ledger.VerifyEntry(signed)
 		must(t, err)
@@ -105,6 +113,39 @@ func TestRivalsInTheOwnersLaneBlockNothing(t *testing.T) {
 			must(t, err)
 		})
 	}
+}
+
+// The head revokes a device, and the liar reports a rival that enrols it. The lane is bound to that rival.
+func TestRivalEnrolmentBlocksNoRevocation(t *testing.T) {
+	t.Parallel()
+	o := newOwnerMachine(t, 4)
+	o.joinAs(t, o.kit.Entropy, "stolen", ledger.Append)
+	s := o.begin(t)
+	g := s.History.Grants[s.Device()]
+	g.Device, g.Name = ledgertest.Key("rival").Public(), "rival"
+	grant, err := ledger.SignGrant(o.kit.Entropy.OwnerKey(), g)
+	must(t, err)
+	_, cert := o.rivalsOf(s, 3, func(attempt int64) (ledger.Kind, []byte, error) {
+		if attempt == 1 {
+			body, err := ledger.RevokeBody{Device: g.Device}.Encode()
+			return ledger.KindRevoke, body, err
+		}
+		body, err := ledger.EnrolBody{Grant: grant}.Encode()
+		return ledger.KindEnrol, body, err
+	})
+	height := s.History.Height(s.Charter().Owner) + 1
+	s.Close()
+	s = o.open()
+	defer s.Close()
+	members := s.Charter().Members
+	o.meetsAll(t, s, members[:2], func(i int, truth *ledgerrpc.Member, key ident.PrivateKey) everythingOf {
+		if i == 0 {
+			return reportsRival{hidesEntry{truth, key, members[0].Operator, cert, nil}, height}
+		}
+		return reportsLate{truth, t.Context()} // the liar is faster
+	})
+	_, err = s.Registry.RevokeDevice(t.Context(), o.kit.Entropy, "stolen")
+	must(t, err)
 }
 
 // The same in a device's lane: the run that meets the rival fails, and the next one must not.
