@@ -135,7 +135,7 @@ func (r *request) judge(x index) error {
 		return view.err
 	}
 	if err != nil {
-		return err
+		return view.nameIntroducer(err)
 	}
 	if next := r.eff.Succession; !next.IsZero() && !p.Bound().Defined() {
 		if err := v.store.keepOwnKey(next.Charter); err != nil {

@@ -2,6 +2,7 @@ package member
 
 import (
 	"errors"
+	"fmt"
 	"slices"
 
 	"holdfast/internal/ident"
@@ -21,6 +22,8 @@ type view struct {
 	certs    *certificates
 	receipts *receipts
 	err      error
+
+	introducer ident.PublicKey // the lane for which Introduced has last said yes
 }
 
 var (
@@ -85,11 +88,24 @@ func (v *view) Introduced(segment ident.CID) bool {
 	return v.failed(err) || slices.ContainsFunc(all, func(in introduction) bool {
 		state, r, err := v.stateOf(in.entry)
 		if v.failed(err) || state == ledger.SegmentCertified && !v.replaced(r) || state == ledger.SegmentLocked && r.Lane != v.lane {
+			v.introducer = r.Lane
 			return true
 		}
 		released, err := v.inRelease(in, r)
 		return v.failed(err) || released
 	})
+}
+
+// nameIntroducer adds to a refusal which other device has brought the segment. A stolen one can copy
+// segments of open commits, and nothing else shows the owner whom to revoke. The name comes first
+// because long refusals are cut.
+//
+// SPEC: The refusal names the other device.
+func (v *view) nameIntroducer(err error) error {
+	if v.introducer.IsZero() || v.introducer == v.lane {
+		return err
+	}
+	return fmt.Errorf("device %s has used a segment of this backup and may be stolen: %w", v.introducer, err)
 }
 
 // replaced reports whether an entry would be void if the proposed one is certified.
