@@ -78,14 +78,28 @@ func (k Case) Successor(now ledger.Charter) (ledger.Charter, bool) {
 	return next, err == nil
 }
 
+// checkApprovable holds that a guardian can know what an approval would mean. That members refuse it is
+// not enough: a liar keeps the signature until they take the request.
+func (k Case) checkApprovable(inForce ledger.Charter) error {
+	switch _, readable := k.Successor(inForce); {
+	case k.short && k.gap == gapFlood:
+		return ErrShortID
+	case k.Request.Charter != inForce.CID():
+		return fmt.Errorf("%w: another charter is in force", ledger.ErrSettled)
+	case k.Request.Kind == ledger.RequestCharter && !readable:
+		return fmt.Errorf("%w: no member shows a valid charter for it", ledger.ErrSettled)
+	}
+	return nil
+}
+
 // Opine signs an approval or a veto and gives it to all members. It returns how many
 // keep it. A veto after a release stops further ones, and is ErrCarriedOut.
 func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, key ident.PrivateKey) (int, error) {
 	if err := ledger.CheckVoice(c, stance, key.Public(), c.Now()); err != nil {
 		return 0, fmt.Errorf("%s request %.8s: %w: %w", stance, k.ID(), ErrNoSay, err)
 	}
-	if stance == ledger.Approve && k.short && k.gap == gapFlood {
-		return 0, fmt.Errorf("%s request %.8s: %w", stance, k.ID(), ErrShortID)
+	if err := k.checkApprovable(c.InForce); err != nil && stance == ledger.Approve {
+		return 0, fmt.Errorf("%s request %.8s: %w", stance, k.ID(), err)
 	}
 	signed, err := ledger.SignOpinion(key, stance, ledger.Opinion{
 		Vault: k.Request.Vault, Charter: k.Request.Charter, Request: k.Request.CID(), Clock: ledger.Millis(c.Now()),
