@@ -113,14 +113,18 @@ func changes(before, after ledger.Charter) (all []string) {
 
 func memberChanges(before, after ledger.Charter) (all []string) {
 	for _, m := range after.Members {
-		switch was, ok := before.Member(m.Operator); {
-		case !ok:
+		was, ok := before.Member(m.Operator)
+		if !ok {
 			all = append(all, m.Name+" is a member (operator "+m.Operator.Short()+")")
-		case was.Node != m.Node:
-			all = append(all, m.Name+" has another node")
-		case was.Name != m.Name:
+			continue
+		}
+		if was.Name != m.Name {
 			all = append(all, "member "+was.Name+" is renamed "+m.Name)
-		case was.Zone != m.Zone:
+		}
+		if was.Node != m.Node {
+			all = append(all, m.Name+" has another node")
+		}
+		if was.Zone != m.Zone {
 			all = append(all, m.Name+" is in another zone")
 		}
 	}
@@ -134,13 +138,15 @@ func memberChanges(before, after ledger.Charter) (all []string) {
 
 func guardianChanges(before, after ledger.Charter) (all []string) {
 	for i, g := range after.Guardians {
-		switch was, ok := before.Guardian(g.Key); {
+		was, ok := before.Guardian(g.Key)
+		if ok && was.Name != g.Name {
+			all = append(all, "guardian "+was.Name+" is renamed "+g.Name)
+		}
+		switch {
 		case !ok:
-			all = append(all, g.Name+" is a guardian")
+			all = append(all, g.Name+" is a guardian (new key "+g.Key.String()+")")
 		case was.Share != g.Share || !bytes.Equal(was.Envelope, g.Envelope) || !bytes.Equal(before.Secret, after.Secret):
 			all = append(all, g.Name+" has another share")
-		case was.Name != g.Name:
-			all = append(all, "guardian "+was.Name+" is renamed "+g.Name)
 		case i >= len(before.Guardians) || before.Guardians[i].Key != g.Key: // a share fits only its position
 			all = append(all, g.Name+"'s share has another position")
 		}

@@ -61,3 +61,21 @@ func TestChangesTellNamesakesApart(t *testing.T) {
 		t.Errorf("%q, want %q", got, want)
 	}
 }
+
+// The owner's key can add its own keys under the guardians' names, or swap names. Neither may read like new
+// shares for the same people.
+func TestNoChangeHidesBehindAnother(t *testing.T) {
+	key := func(i byte) ident.PublicKey { return ident.NewPrivateKey([32]byte{i}).Public() }
+	before := ledger.Charter{Members: []ledger.Member{{Name: "acme"}}, Guardians: []ledger.Guardian{{Name: "Anna", Key: key(1)}}}
+	after := ledger.Charter{
+		Members:   []ledger.Member{{Name: "bolt", Node: key(3), Zone: "north"}},
+		Guardians: []ledger.Guardian{{Name: "Ben", Key: key(1)}, {Name: "Anna", Key: key(2)}}, Secret: []byte{1},
+	}
+	want := []string{
+		"member acme is renamed bolt", "bolt has another node", "bolt is in another zone",
+		"guardian Anna is renamed Ben", "Ben has another share", "Anna is a guardian (new key " + key(2).String() + ")",
+	}
+	if got := changes(before, after); !slices.Equal(got, want) {
+		t.Errorf("%q, want %q", got, want)
+	}
+}
