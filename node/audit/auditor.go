@@ -111,7 +111,7 @@ func (a *Auditor) plan(b *Board, v Vault, nodes map[ident.PublicKey]*stock) ([]*
 	}
 	for node, k := range nodes {
 		of := operators[node]
-		w := b.begin(place{v.ID, node}, of[len(of)-1], k)
+		w := b.begin(place{v.ID, node}, of, k)
 		if k.shards == 0 {
 			continue
 		}
@@ -198,14 +198,15 @@ func contactOf(err error) Contact {
 }
 
 // begin brings the board up to date with what the ledger places with a holder.
-func (b *Board) begin(at place, operator ident.PublicKey, k *stock) *visit {
+func (b *Board) begin(at place, operators []ident.PublicKey, k *stock) *visit {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if k.shards == 0 && b.holders[at] == nil {
 		return &visit{}
 	}
-	b.reach(at.node, operator)
+	b.reach(at.node, operators[len(operators)-1])
 	v := b.record(at)
+	v.claimed = len(operators) > 1
 	v.Shards, v.unrecorded = k.shards, v.unrecorded && k.shards > 0
 	return &visit{
 		at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), closerByShard: v.ByShard.closerLook(), owed: v.unanswered.picks,

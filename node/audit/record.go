@@ -31,6 +31,7 @@ type record struct {
 	unanswered unanswered // not stored
 	visited    int64      // when a visit was last entered, whatever came of it; not stored
 	unrecorded bool       // findings were left out since the last inventory; not stored
+	claimed    bool       // several operators have certified it; not stored
 	bucket     int        // at which a listing last broke off; not stored
 	listed     int        // buckets compared in listings that broke off, since it failed; not stored
 }
@@ -47,11 +48,13 @@ func (v *record) passed(groups int64) {
 
 // failed counts shards that have been found missing, and has an inventory made at once.
 func (v *record) failed(shards int64) {
-	v.Failed += shards
+	v.Failed, v.Hurry = v.Failed+shards, true
+	if v.claimed {
+		return
+	}
 	for range min(shards, 10*recent) {
 		v.Score = towards(v.Score, false, recent)
 	}
-	v.Hurry = true
 }
 
 // lied counts a shard for which wrong bytes were sent again and again: the score is

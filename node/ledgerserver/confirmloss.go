@@ -93,11 +93,22 @@ func (l *Server) askHolders(ctx context.Context, chain ledger.Chain, claimed map
 			continue
 		}
 		gone := lostBy(ctx, l.Losses.Holder(chain, node), challenges)
-		if len(gone) > 0 && l.Volume.Use(ctx, func(p *volume.Stores) error { return p.Board.Lost(vault, node, gone...) }) == nil {
+		if len(gone) > 0 && l.recordLoss(ctx, vault, node, gone) == nil {
 			lost = true
 		}
 	}
 	return lost
+}
+
+// recordLoss enters shards that their holder has denied.
+func (l *Server) recordLoss(ctx context.Context, vault ident.CID, node ident.PublicKey, gone []custody.Shard) error {
+	return l.Volume.Use(ctx, func(p *volume.Stores) error {
+		m, err := p.Member.Custody(vault)
+		if err != nil {
+			return err
+		}
+		return p.Board.Denied(vault, m, node, gone...)
+	})
 }
 
 // lies is how often a holder has to send wrong bytes for a shard, one time after another,

@@ -11,8 +11,11 @@ import (
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
+	"holdfast/node/findings"
+	"holdfast/node/ledgerserver"
 	"holdfast/node/nodetest"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/p2p/shardrpc"
 )
 
 // claimed is a vault of six members. Row 3 of a segment is with an honest node that is no member.
@@ -27,12 +30,19 @@ type claimed struct {
 }
 
 func newClaimed(t *testing.T) *claimed {
+	x, remove := newClaim(t)
+	remove()
+	return x
+}
+
+// newClaim stops before the liar's removal, with the shard that it has claimed.
+func newClaim(t *testing.T) (x *claimed, remove func()) {
 	honest, liar := ledgertest.NewMember("honest"), ledgertest.NewMember("liar")
 	v := ledgertest.NewVault("claimed", 6).Change("claimed", func(c *ledger.Charter) {
 		c.Code.K, c.Code.N = 2, 4
 		c.Admitted = slices.SortedFunc(slices.Values([]ident.PublicKey{honest.Operator.Public(), liar.Operator.Public()}), ident.PublicKey.Compare)
 	})
-	x := &claimed{Bench: nodetest.NewBenchOf(t, t.TempDir(), v, 0), t: t, node: honest.Node.Public()}
+	x = &claimed{Bench: nodetest.NewBenchOf(t, t.TempDir(), v, 0), t: t, node: honest.Node.Public()}
 	x.steward, x.who = stewardOf(t, x.Bench)
 	device, cred := x.Device("device", ledger.Full)
 	owner, lane := v.OwnerLane(), v.Lane(device)
@@ -58,13 +68,13 @@ func newClaimed(t *testing.T) *claimed {
 	x.Clock.Advance(5 * 24 * time.Hour) // the liar's turn
 	x.shard = row3(1)
 	must(t, x.offer(honest))
-	x.shard = row3(0)
-
-	next := v.Next(func(c *ledger.Charter) { c.Admitted = []ident.PublicKey{honest.Operator.Public()} })
-	must(t, x.Stores().Member.Adopt(v.ID(), v.Succeed(owner, next, false, lane)))
-	x.survey()
-	x.Clock.Advance(5 * 24 * time.Hour)
-	return x
+	return x, func() {
+		x.shard = row3(0)
+		next := v.Next(func(c *ledger.Charter) { c.Admitted = []ident.PublicKey{honest.Operator.Public()} })
+		must(t, x.Stores().Member.Adopt(v.ID(), v.Succeed(owner, next, false, lane)))
+		x.survey()
+		x.Clock.Advance(5 * 24 * time.Hour)
+	}
 }
 
 func (x *claimed) survey() {
@@ -110,5 +120,19 @@ func TestRemovedClaimantOpensNoTurns(t *testing.T) {
 	s, _ := m.Find(x.shard.Segment)
 	if who := (&turns{Bench: x.Bench}).may(s, time.Time{}); len(who) != 1 {
 		t.Errorf("%d operators may take the shard at once, want 1", len(who))
+	}
+}
+
+// Any offer for a claimed shard makes members ask the node at once, before an audit has seen the claim.
+func TestDeniedClaimCostsNoStanding(t *testing.T) {
+	t.Parallel()
+	x, _ := newClaim(t)
+	var asked []shardrpc.Challenge
+	x.Ledgers.Losses = &ledgerserver.LossChecker{Holder: func(ledger.Chain, ident.PublicKey) ledgerserver.Prover {
+		return nodetest.Prover{Outcomes: nodetest.Answers(shardrpc.Missing), Asked: &asked}
+	}}
+	_ = x.offer(x.Vault.Members[3]) // it need not be that member's turn
+	if h, _ := x.Stores().Board.Holder(x.Vault.ID(), x.node); h.Missing != 1 || h.Weight != findings.NewcomerWeight {
+		t.Errorf("%d shards are missing, and the weight is %d: %s", h.Missing, h.Weight, h.Why)
 	}
 }
