@@ -55,6 +55,24 @@ func TestBoundEntryNeedsNoRoom(t *testing.T) {
 	w.again(w.owner, s, 1, w.reports(w.owner, s, 1, 0, 1, 2), 0, 1, 2)
 }
 
+// A member that is full of a device's drafts may be needed for an entry that the others have certified.
+func TestBoundEntryNeedsNoRoomAmongDrafts(t *testing.T) {
+	t.Parallel()
+	w := newNarrow(t, func(c *member.Config) { c.MaxDrafts = 1 << 20 })
+	d := w.device("device")
+	must(w.propose(0, large(d, "0")))
+	for attempt := int64(1); attempt < 3; attempt++ {
+		s := large(d, fmt.Sprint(attempt))
+		must(w.stores[0].Propose(w.id(), d.Again(s, attempt, w.reports(d, s, attempt, 0, 1, 2)...), s.Signed, s.Body))
+	}
+	s := large(d, "certified")
+	reports := w.reports(d, s, 3, 0, 1, 2)
+	_, err := w.stores[0].Propose(w.id(), d.Again(s, 3, reports...), s.Signed, s.Body)
+	wantErr(t, err, member.ErrFull)
+	w.adopt(1, ledger.Link{V: 1, Entry: s.Signed, Body: s.Body, Cert: w.again(d, s, 3, reports, 1, 2, 3)})
+	w.again(d, s, 4, w.reports(d, s, 4, 0, 1, 2), 0, 1, 2)
+}
+
 // Drafts repeat the body of an entry, before and after it is certified, and are dropped.
 func TestDraftTakesNoCertifiedBodyAlong(t *testing.T) {
 	t.Parallel()

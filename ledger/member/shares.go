@@ -27,7 +27,7 @@ func (r *request) checkLimits(x index) error {
 	v := r.vault
 	// A quorum has found room for a bound entry, and its lane cannot go on without it.
 	if r.proposal.Bound().Defined() {
-		return r.checkDrafts(x)
+		return r.checkDrafts(x) // for the eviction in the owner's lane
 	}
 	if err := v.checkNewLane(x, r.entry.Lane); err != nil {
 		return err
@@ -147,6 +147,9 @@ func (r *request) checkDrafts(x index) error {
 	if total > r.vault.store.cfg.MaxDrafts && total > int64(len(r.body)) {
 		if r.entry.Lane == r.vault.inForce().Owner {
 			r.evict = drafts
+			return nil
+		}
+		if bound := r.proposal.Bound(); bound.Defined() { // each one took a place at a quorum
 			return nil
 		}
 		return fmt.Errorf("%w: %d bytes that lane %s has proposed are not certified; propose one of these entries again", ErrFull, total, r.entry.Lane)
