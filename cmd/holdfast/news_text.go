@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/news"
 	"holdfast/vault/requests"
@@ -93,8 +94,11 @@ func changes(before, after ledger.Charter) (all []string) {
 	if was, is := before.Operators(), after.Operators(); was != is {
 		all = append(all, fmt.Sprintf("%d operators may hold shards, not %d", is, was))
 	}
-	if n := len(slices.DeleteFunc(slices.Clone(after.Admitted), before.Admits)); n > 0 {
-		all = append(all, plural(n, "operator")+" newly allowed to hold shards")
+	if added := slices.DeleteFunc(slices.Clone(after.Admitted), before.Admits); len(added) > 0 {
+		all = append(all, plural(len(added), "operator")+" newly allowed to hold shards ("+fingerprints(added)+")")
+	}
+	if len(before.Secret) > 0 && len(after.Secret) == 0 {
+		all = append(all, "guardians cannot recover the vault from this charter")
 	}
 	if before.Roster != after.Roster {
 		all = append(all, "the roster of operators that may hold shards is changed")
@@ -109,6 +113,19 @@ func changes(before, after ledger.Charter) (all []string) {
 		all = append(all, "it changes nothing but the members' vote keys")
 	}
 	return all
+}
+
+// fingerprints lists the first keys.
+func fingerprints(keys []ident.PublicKey) string {
+	const most = 20
+	var all []string
+	for _, k := range keys[:min(len(keys), most)] {
+		all = append(all, k.Short())
+	}
+	if len(keys) > most {
+		all = append(all, fmt.Sprintf("and %d more", len(keys)-most))
+	}
+	return strings.Join(all, " ")
 }
 
 func memberChanges(before, after ledger.Charter) (all []string) {

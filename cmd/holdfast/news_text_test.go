@@ -16,7 +16,8 @@ import (
 func TestChanges(t *testing.T) {
 	key := func(i byte) ident.PublicKey { return ident.NewPrivateKey([32]byte{i}).Public() }
 	before := ledger.Charter{Guardians: []ledger.Guardian{{Name: "Anna", Key: key(1)}, {Name: "Ben", Key: key(2)}}, Threshold: 2, Admitted: []ident.PublicKey{key(3)}}
-	before.Members = []ledger.Member{{Name: "acme"}}
+	before.Members, before.Secret = []ledger.Member{{Name: "acme"}}, []byte{2}
+	admitted := "1 operator newly allowed to hold shards (" + key(4).Short() + ")"
 	for want, change := range map[string]func(*ledger.Charter){
 		"it changes nothing but the members' vote keys":           func(*ledger.Charter) {},
 		"member acme is renamed bolt":                             func(c *ledger.Charter) { c.Members = []ledger.Member{{Name: "bolt"}} },
@@ -24,13 +25,14 @@ func TestChanges(t *testing.T) {
 		"Anna is no longer a guardian":                            func(c *ledger.Charter) { c.Guardians = c.Guardians[1:] },
 		"Ben has another share":                                   func(c *ledger.Charter) { c.Guardians[1].Share[0] = 1 },
 		"Anna has another share":                                  func(c *ledger.Charter) { c.Secret = []byte{1} },
+		"guardians cannot recover the vault from this charter":    func(c *ledger.Charter) { c.Secret = nil },
 		"guardian Anna is renamed Ben":                            func(c *ledger.Charter) { c.Guardians[0].Name = "Ben" },
 		"Ben's share has another position":                        func(c *ledger.Charter) { slices.Reverse(c.Guardians) },
 		"the roster of operators that may hold shards is changed": func(c *ledger.Charter) { c.Roster = ident.SumDagCBOR(nil) },
 		"1 guardians have to approve, not 2":                      func(c *ledger.Charter) { c.Threshold = 1 },
 		"snapshots expire after 1m00s if there are 0 newer ones":  func(c *ledger.Charter) { c.Expiry.After = 60 },
-		"1 operator newly allowed to hold shards":                 func(c *ledger.Charter) { c.Admitted = []ident.PublicKey{key(4)} },
-		"new data is encrypted with a new key":                    func(c *ledger.Charter) { c.Recipient = "another" },
+		admitted:                               func(c *ledger.Charter) { c.Admitted = []ident.PublicKey{key(4)} },
+		"new data is encrypted with a new key": func(c *ledger.Charter) { c.Recipient = "another" },
 	} {
 		after := before
 		after.Guardians = slices.Clone(before.Guardians)

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"fmt"
 	"strings"
 	"time"
 
@@ -72,6 +73,9 @@ func (a *app) printCase(k requests.Case, ch ledger.Charter) {
 	}
 	if all := wanted(k, ch); len(all) > 0 {
 		why += "  changes: " + strings.Join(all, ", ")
+	}
+	if k.Request.Reason != "" { // last and quoted, so that it cannot pose as a change
+		why += fmt.Sprintf("  reason: %q", k.Request.Reason)
 	}
 	a.printf("%s  %-9s  %-14s  asked for by %s at %s%s\n", k.ID()[:8], k.State, subject(k), asker(k, ch), ledger.Time(k.Request.Clock).Format(time.DateTime), why)
 }
