@@ -79,7 +79,8 @@ type Chronicle struct {
 	Unusual  map[ident.CID]bool                                   // requests for routine expiry that are news all the same
 	Now      time.Time
 
-	undoEnd map[ident.CID]requests.UndoEnd // by release, as far as members have told it
+	undoEnd  map[ident.CID]requests.UndoEnd // by release, as far as members have told it
+	withheld map[ident.CID]bool             // like Unusual: see withheld.go
 }
 
 // News lists all that has happened, what is open first, and else the newest first.
@@ -121,21 +122,34 @@ func (c Chronicle) News() (all []News) {
 // routine reports whether a request is no news: the charter has agreed to it, and every night's
 // would hide the rest.
 func (c Chronicle) routine(k requests.Case) bool {
-	return k.Request.Kind == ledger.RequestExpiry && !c.Unusual[k.Request.CID()]
+	return k.Request.Kind == ledger.RequestExpiry && !c.Unusual[k.Request.CID()] && !c.withheld[k.Request.CID()]
 }
 
-// WithUndoEnds asks the members until when they undo the releases that are news. A certificate does not
+// WithUndoEnds asks the members until when they undo the releases that may be news. A certificate does not
 // say that: the trash time begins when members receive it, and the requester can keep it back.
 func (c Chronicle) WithUndoEnds(ctx context.Context, members poll.Council) Chronicle {
-	var asked []ident.CID
+	var asked, expired []ident.CID
+	ended := map[ident.CID]time.Time{}
 	for _, k := range c.Cases {
+		list := &asked
+		if since, ok := c.endedExpiry(members, k); ok {
+			ended[k.Request.CID()], list = since, &expired // last: there may be years of them
+		} else if c.routine(k) {
+			continue
+		}
 		for _, r := range k.Announced() {
-			if _, charter := c.certified(k, r); !c.routine(k) && c.quorumStays(charter) {
-				asked = append(asked, r)
+			if _, charter := c.certified(k, r); c.quorumStays(charter) {
+				*list = append(*list, r)
 			}
 		}
 	}
-	c.undoEnd, _ = requests.UndoneUntil(ctx, members, asked)
+	c.undoEnd, _ = requests.UndoneUntil(ctx, members, append(asked, expired...))
+	c.withheld = map[ident.CID]bool{}
+	for _, k := range c.Cases {
+		if since, ok := ended[k.Request.CID()]; ok && c.inTrashSince(k, since) {
+			c.withheld[k.Request.CID()] = true
+		}
+	}
 	return c
 }
 
