@@ -66,7 +66,7 @@ type neighbour struct {
 // neighbours returns them at random from each subnet in turn.
 func (h *Host) neighbours() (all []neighbour) {
 	for _, c := range h.host.Network().Conns() {
-		if e := h.dials.known(c.RemotePeer()); e.conn == c.ID() && h.welcome(e.Certificate) {
+		if e := h.dials.known(c.RemotePeer()); e.conn == c.ID() && !c.IsClosed() && h.welcome(e.Certificate) {
 			at, _ := endpoint(c.RemoteMultiaddr())
 			all = append(all, neighbour{e, c.RemotePeer(), at.Addr()})
 		}
