@@ -129,10 +129,10 @@ func (c Chronicle) routine(k requests.Case) bool {
 // say that: the trash time begins when members receive it, and the requester can keep it back.
 func (c Chronicle) WithUndoEnds(ctx context.Context, members poll.Council) Chronicle {
 	var asked, expired []ident.CID
-	ended := map[ident.CID]time.Time{}
+	ended, superseded := map[ident.CID]time.Time{}, c.superseded()
 	for _, k := range c.Cases {
 		list := &asked
-		if since, ok := c.endedExpiry(members, k); ok {
+		if since, ok := c.endedExpiry(members, k, superseded); ok {
 			ended[k.Request.CID()], list = since, &expired // last: there may be years of them
 		} else if c.routine(k) {
 			continue

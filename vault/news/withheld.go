@@ -6,7 +6,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault/history"
 	"holdfast/vault/requests"
 )
 
@@ -19,7 +18,7 @@ import (
 
 // endedExpiry returns whether a request is for routine expiry and has ended. Trash times that began
 // before since are no news.
-func (c Chronicle) endedExpiry(grants ledger.GrantView, k requests.Case) (since time.Time, ended bool) {
+func (c Chronicle) endedExpiry(grants ledger.GrantView, k requests.Case, superseded map[ident.CID]time.Time) (since time.Time, ended bool) {
 	if !c.routine(k) {
 		return since, false
 	}
@@ -27,24 +26,37 @@ func (c Chronicle) endedExpiry(grants ledger.GrantView, k requests.Case) (since 
 	if len(k.Vetoes) > 0 || (enrolled || revoked) && ledger.CheckAsker(grants, k.Request, c.Now) != nil {
 		return since, true
 	}
-	i := slices.IndexFunc(c.Charters, func(ch ledger.Charter) bool { return ch.Prev == k.Request.Charter })
-	if i < 1 {
-		return since, false
-	}
-	made := c.Charters[i].Created // long before its entry, if it has waited
-	if j := slices.IndexFunc(c.Owner, func(l history.Link) bool {
-		return l.Entry.Kind.Succeeds() && l.Entry.Charter == k.Request.Charter
-	}); j >= 0 {
-		made = c.Owner[j].Entry.Clock
-	}
-	return ledger.Time(made).Add(-ledger.ClockSkew), true
+	since, ended = superseded[k.Request.Charter]
+	return since, ended
 }
 
-// inTrashSince reports whether a quorum may still undo one of a case's releases, and an honest member began
+// superseded returns when each earlier charter ended. The owner's key dates a successor as it likes, so the
+// earliest date of all later ones counts.
+func (c Chronicle) superseded() map[ident.CID]time.Time {
+	entered := map[ident.CID]int64{}
+	for _, l := range c.Owner {
+		if l.Entry.Kind.Succeeds() {
+			entered[l.Entry.Charter] = l.Entry.Clock
+		}
+	}
+	ends, earliest := map[ident.CID]time.Time{}, int64(ledger.Never)
+	for _, ch := range slices.Backward(c.Charters[1:]) {
+		made, ok := entered[ch.Prev]
+		if !ok {
+			made = ch.Created // long before its entry, if it has waited
+		}
+		earliest = min(earliest, made)
+		ends[ch.Prev] = ledger.Time(earliest).Add(-ledger.ClockSkew)
+	}
+	return ends
+}
+
+// inTrashSince reports whether an undo may still keep the shards of one of a case's releases, and f+1 members began
 // its trash time after a moment. New members alone are no reason: they begin that of every old release.
 func (c Chronicle) inTrashSince(k requests.Case, since time.Time) bool {
 	return slices.ContainsFunc(k.Announced(), func(r ident.CID) bool {
 		end := c.undoEnd[r]
-		return c.Now.Before(end.Possible) && c.Now.Before(end.Vouched) && end.Vouched.After(since.Add(c.trash(k.Request.Charter)))
+		inTime := c.Now.Before(end.Possible) || c.Now.Before(end.Next) // strangers and liars can deny a quorum
+		return inTime && c.Now.Before(end.Vouched) && end.Vouched.After(since.Add(c.trash(k.Request.Charter)))
 	})
 }

@@ -57,13 +57,22 @@ func (b *expiry) handIn() {
 func (b *expiry) revoke() { b.Run(b.Owner, b.Owner.Revoke(b.Lane.Key.Public())) }
 
 // turnOff ends routine expiry by a charter of now.
-func (b *expiry) turnOff() {
-	next := b.Vault.Next(func(c *ledger.Charter) { c.Expiry = ledger.Expiry{} })
+func (b *expiry) turnOff() { b.change(b.Now, func(c *ledger.Charter) { c.Expiry = ledger.Expiry{} }) }
+
+// change brings a successor into force by an entry of some date.
+func (b *expiry) change(date time.Time, alter func(*ledger.Charter)) {
+	next := b.Vault.Next(alter)
 	body, err := ledger.CharterBody{Charter: next, Freezes: b.Vault.Freezes(b.Lane, b.Owner)}.Encode()
 	b.Must(err)
 	e := b.Owner.Draft(ledger.KindCharter, body)
-	e.Clock = ledger.Millis(b.Now)
-	link := b.Vault.Final(b.Owner.Sign(e, body))
+	e.Clock = ledger.Millis(date)
+	step := b.Owner.Sign(e, body)
+	for _, s := range b.Stores {
+		_, err := s.Propose(b.Vault.ID(), step.Proposal, step.Signed, step.Body)
+		b.Must(err)
+	}
+	link := b.Vault.Final(step)
+	b.Owner.Advance(step)
 	b.Vault.GoOver(next)
 	b.chain, err = b.chain.Append(link)
 	b.Must(err)
@@ -116,6 +125,41 @@ func TestWithheldExpiryIsAnnounced(t *testing.T) {
 			_, err := requests.Undo(t.Context(), b.Council, *n.Case, b.Guardians[0])
 			b.Must(err)
 		})
+	}
+}
+
+// A thief of the words renews the charter by an entry that is dated ahead. Then the owner ends routine expiry.
+func TestPostdatedCharterHidesNoWithheldExpiry(t *testing.T) {
+	b := newExpiry(t)
+	b.change(b.Now.AddDate(10, 0, 0), nil)
+	b.turnOff()
+	b.Now = b.Now.Add(10 * requeststest.Day)
+	b.handIn()
+	if n, told := b.announced(); !told || !n.Open {
+		t.Fatalf("announced: %v, open: %v", told, n.Open)
+	}
+}
+
+// A stranger and a liar call the trash time over. An undo at the honest members would still keep the shards.
+func TestStrangerAndLiarHideNoWithheldExpiry(t *testing.T) {
+	for _, withheld := range []bool{true, false} {
+		b := newExpiry(t)
+		if !withheld {
+			b.handIn()
+		}
+		in := invaded{Chamber: b.Chamber}
+		in.liars, in.honest = b.SeatStranger()
+		b.chain = b.Council.Chain
+		b.turnOff()
+		b.Now = b.Now.Add(b.Vault.Charter.Terms().Trash + requeststest.Day)
+		b.handIn()
+		for _, m := range in.liars {
+			in.seat(postdater{in: in, m: m, until: b.Now.Add(-time.Hour)}, m)
+		}
+		n, told := b.announced()
+		if end := b.Now.Add(b.Vault.Charter.Terms().Trash); told != withheld || told && (!n.Open || !n.Until.Equal(end)) {
+			t.Errorf("withheld: %v; announced: %v, open: %v, until %v", withheld, told, n.Open, n.Until)
+		}
 	}
 }
 
