@@ -59,7 +59,7 @@ func (p *Pool) Empty(ctx context.Context, name string) (bool, error) {
 	if err != nil || p.awaited(at.volume) {
 		return false, err
 	}
-	recalled := at.recalled.Load()
+	ended := at.ended.Load()
 	err = at.ask(func(s Shelf) error {
 		if isStale(s) {
 			return errNotEmpty
@@ -80,8 +80,8 @@ func (p *Pool) Empty(ctx context.Context, name string) (bool, error) {
 	if errors.Is(err, errNotEmpty) {
 		return false, nil
 	}
-	// A shard that was recalled meanwhile may be in neither list.
-	return err == nil && at.recalls.Load() == recalled, err
+	// A shard that was recalled or moved here meanwhile may be in neither list.
+	return err == nil && at.begun.Load() == ended, err
 }
 
 // listsNothing returns errNotEmpty if a shelf lists a shard.
@@ -152,8 +152,11 @@ func (m *removal) discarded(ctx context.Context, d store.Discarded) error {
 		}
 		return m.carry(ctx, d.Key, nil)
 	}
-	if _, _, err := others.discarded(ctx, d.Key); err == nil || absent == nil {
+	if absent == nil {
 		return ignoreAbsent(m.from.ask(func(s Shelf) error { return s.Erase(ctx, d.Key) }))
+	}
+	if _, second, err := others.discarded(ctx, d.Key); err == nil {
+		d.Reason = second.Reason // that copy cannot be read where it is, so this one takes its place
 	}
 	err := m.from.recall(ctx, d.Key)
 	if err == nil {
@@ -183,6 +186,8 @@ func (m *removal) carry(ctx context.Context, key store.Key, then func(s Shelf) e
 		err = to.ask(then)
 	}
 	if err == nil {
+		// An unread copy in a third trash would be recalled in place of this one. A failing disk holds up no drain.
+		_ = m.pool.places().but(m.from).but(to).all(func(s Shelf) error { return s.Erase(ctx, key) })
 		m.pool.moved(key)
 		err = m.from.ask(func(s Shelf) error { return s.Remove(ctx, key) })
 	}
@@ -201,10 +206,11 @@ func ignoreAbsent(err error) error {
 // copy brings a shard to another volume, unless one has it, and reads it there.
 func (m *removal) copy(ctx context.Context, shard store.Shard) (to place, err error) {
 	key := shard.Info().Key
-	open, err := m.pool.places().but(m.from).open()
+	open, done, err := m.targets()
 	if err != nil {
 		return to, err
 	}
+	defer done()
 	if to, err := open.shelved(ctx, key); err == nil && to.verify(ctx, key) == nil {
 		return to, nil
 	}
@@ -217,6 +223,21 @@ func (m *removal) copy(ctx context.Context, shard store.Shard) (to place, err er
 		return to, fmt.Errorf("read back from volume %s: %v", to.Name, err)
 	}
 	return to, nil
+}
+
+// targets returns the volumes that may take a shard. None of them is Empty until done is called.
+func (m *removal) targets() (open places, done func(), err error) {
+	m.pool.mu.Lock()
+	defer m.pool.mu.Unlock()
+	open, err = m.pool.placesLocked().but(m.from).open()
+	for _, at := range open {
+		at.begun.Add(1)
+	}
+	return open, func() {
+		for _, at := range open {
+			at.ended.Add(1)
+		}
+	}, err
 }
 
 func (m *removal) send(ctx context.Context, shard store.Shard, open places) (to place, err error) {

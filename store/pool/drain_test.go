@@ -503,3 +503,54 @@ func TestEmptyMissesNoRecall(t *testing.T) {
 		t.Error("empty with a recalled shard", err)
 	}
 }
+
+// receiving is a shelf on which something happens before a shard is put.
+type receiving struct {
+	*mem.Shelf
+	happen func()
+}
+
+func (r *receiving) Put(ctx context.Context, key store.Key, d []byte, from io.Reader) error {
+	r.happen()
+	return r.Shelf.Put(ctx, key, d, from)
+}
+
+// A volume that another one's drain is about to fill is not empty. One that was draining before is.
+func TestEmptyMissesNoMove(t *testing.T) {
+	a, b := mem.New(1<<20), &receiving{Shelf: mem.New(1 << 20)}
+	must(t, segment(t, 1000, 1).Put(t.Context(), a, vault, 0))
+	p := pooled(t, a, b, mem.New(1<<20))
+	must(t, errors.Join(p.SetDraining(name(0), true), p.SetDraining(name(2), true)))
+	b.happen = func() {
+		must(t, p.SetDraining(name(1), true))
+		for volume, want := range map[string]bool{name(1): false, name(2): true} {
+			if empty, err := p.Empty(t.Context(), volume); empty != want || err != nil {
+				t.Errorf("%s is empty: %v, %v", volume, empty, err)
+			}
+		}
+	}
+	mustDrain(t, p, name(0))
+	must(t, p.SetDraining(name(2), false))
+	mustDrain(t, p, name(1))
+}
+
+// A good copy in the trash does not give way to a rotten one in another volume's trash.
+func TestDrainOutlivesRottenTrash(t *testing.T) {
+	s := segment(t, 10_000, 1)
+	key, later := s.Key(vault, 0), reason
+	later.Time++
+	for _, third := range []int64{0, 1 << 30} { // it goes to the volume of the rotten copy, or to another
+		c := newVolume(t, t.TempDir(), 0, 1<<20)
+		a, b := mustOpen(t, c), mem.New(1<<20)
+		must(t, errors.Join(s.Put(t.Context(), a, vault, 0), s.Put(t.Context(), b, vault, 0)))
+		rot(t, c, s)
+		must(t, errors.Join(a.Discard(t.Context(), key, later), b.Discard(t.Context(), key, reason)))
+		p := pooled(t, a, b, mem.New(third))
+		mustDrain(t, p, name(1))
+		if d, err := p.Discarded(t.Context(), key); err != nil || d.Reason != later {
+			t.Errorf("in the trash: %+v, %v", d, err)
+		}
+		must(t, p.Recall(t.Context(), key))
+		wantRead(t, p, s, 0)
+	}
+}

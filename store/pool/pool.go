@@ -55,7 +55,7 @@ type volume struct {
 	why    error        // why it is away; wraps store.ErrPaused
 	coming atomic.Int64 // bytes of puts under way
 
-	recalls, recalled atomic.Int64 // how many moves from its trash to its shelf have begun, and ended
+	begun, ended atomic.Int64 // moves to its shelf, from its trash or from another volume
 }
 
 // New makes a pool without volumes.
@@ -137,6 +137,10 @@ type place struct {
 func (p *Pool) places() places {
 	p.mu.Lock()
 	defer p.mu.Unlock()
+	return p.placesLocked()
+}
+
+func (p *Pool) placesLocked() places {
 	all := make(places, len(p.volumes))
 	for i, v := range p.volumes {
 		all[i] = place{v, v.shelf, v.why, v.Draining}

@@ -125,8 +125,8 @@ func (p *Pool) Recall(ctx context.Context, key store.Key) error {
 
 // recall moves a shard from a volume's trash to its shelf, so that Empty notices.
 func (at place) recall(ctx context.Context, key store.Key) error {
-	at.recalls.Add(1)
-	defer at.recalled.Add(1)
+	at.begun.Add(1)
+	defer at.ended.Add(1)
 	return at.ask(func(s Shelf) error { return s.Recall(ctx, key) })
 }
 
