@@ -199,8 +199,8 @@ func (v *Volume) emptyVolume(ctx context.Context, one settings.VolumeConfig) (em
 		return err
 	})
 	if errors.Is(err, store.ErrPaused) {
-		if _, there := disk.ReadMarker(one.Path); there == nil && one.State == settings.VolumePaused {
-			return false, nil // closed by its operator, and not away
+		if _, there := disk.ReadMarker(one.Path); there == nil && (one.State == settings.VolumePaused || v.Paused() != nil) {
+			return false, nil // closed by its operator or with the main volume, and not away
 		}
 		err = fmt.Errorf("%w (%w)", settings.ErrVolumeAway, err)
 	}

@@ -1,11 +1,14 @@
 package volume_test
 
 import (
+	"bytes"
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 
+	"holdfast/internal/wire"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/book"
 	"holdfast/node/nodetest"
@@ -253,4 +256,40 @@ func TestPauseDisk(t *testing.T) {
 	must(t, d.Close())
 	must(t, b.Change(settings.VolumeChange{Do: settings.VolumeResume, Name: "two"}))
 	b.WantShard(s, onTwo)
+}
+
+// That the main volume is away says nothing about the others.
+func TestDiskIsNotLostWithTheMainOne(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	path := b.AddDisk("two")
+	must(t, os.Rename(b.Dir(), b.Dir()+".away"))
+	lose := settings.VolumeChange{Do: settings.VolumeRemove, Name: "two", Lost: true}
+	if err := b.Change(lose); !errors.Is(err, settings.ErrVolumeThere) {
+		t.Fatal("lost while it is there:", err)
+	}
+	must(t, os.Rename(path, path+".away"))
+	must(t, b.Change(lose))
+}
+
+// A later version may keep its shards in another way, so its marker is no damaged one.
+func TestLaterMarkerIsLeftAlone(t *testing.T) {
+	t.Parallel()
+	later := wire.MustEncode(map[string]any{"v": 2, "volume": "of another type", "new": 1})
+	for _, name := range []string{"two", settings.MainVolume} {
+		b := nodetest.NewBench(t, 4)
+		marker := filepath.Join(map[string]string{"two": b.AddDisk("two"), settings.MainVolume: b.Dir()}[name], disk.MarkerName)
+		b.Spread(b.Session(), "two")
+		must(t, errors.Join(b.Volume.Close(), os.WriteFile(marker, later, 0o600)))
+		var err error
+		b.Volume, err = volume.Open(t.Context(), b.Volume.Config)
+		must(t, err)
+		if v := b.State(name); v.State != volume.StatePaused || !strings.Contains(v.Reason, "later version") {
+			t.Errorf("%+v", v)
+		}
+		if got, err := os.ReadFile(marker); err != nil || !bytes.Equal(got, later) {
+			t.Errorf("the marker of %s is %x, %v", name, got, err)
+		}
+		must(t, b.Volume.Close())
+	}
 }

@@ -131,7 +131,7 @@ func create(at layout, m Marker) error {
 
 // Remark gives a volume that is there a marker, in place of one that is damaged or lost: what
 // is on it stays. The caller knows whose it is. The error is fs.ErrNotExist if there is no
-// folder of shards. Marker.V may be left zero.
+// folder of shards. A later version's marker stays. Marker.V may be left zero.
 func Remark(dir string, m Marker) error {
 	if m.V == 0 {
 		m.V = markerVersion
@@ -141,6 +141,9 @@ func Remark(dir string, m Marker) error {
 	if err == nil {
 		_, err = os.Stat(at.shards())
 	}
+	if err == nil && laterMarker(at) {
+		err = fmt.Errorf("%s is of a later version: upgrade holdfast, or empty that file if no later version has run here", at.marker())
+	}
 	if err == nil {
 		err = atomicfile.WriteOwned(at.marker(), wire.MustEncode(m), 0o600)
 	}
@@ -148,6 +151,15 @@ func Remark(dir string, m Marker) error {
 		return fmt.Errorf("mark volume: %w", err)
 	}
 	return nil
+}
+
+// laterMarker reports whether a volume's marker names a later version. It has no checksum, so damage can look the same.
+func laterMarker(at layout) bool {
+	var head struct {
+		V uint64 `cbor:"v"`
+	}
+	p, err := readMarkerFile(at.marker())
+	return err == nil && wire.Decode(p, &head) == nil && head.V > markerVersion
 }
 
 // vacant refuses a folder with a volume, or with anything in a volume's folders.
