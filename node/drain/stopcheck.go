@@ -191,6 +191,7 @@ type held struct {
 func (s *StopChecker) count(ctx context.Context) (map[ident.CID]held, error) {
 	all := map[ident.CID]held{}
 	err := s.Volume.Use(ctx, func(p *volume.Stores) error {
+		p.SurveyOnce(ctx) // an index may be an old copy
 		for vault := range p.Book.VaultUsage() {
 			all[vault] = held{} // its shards may be in the trash, or on a volume that is away
 		}

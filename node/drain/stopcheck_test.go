@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
@@ -18,6 +19,7 @@ import (
 	"holdfast/node/findings"
 	"holdfast/node/members"
 	"holdfast/node/nodetest"
+	"holdfast/node/settings"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/shardrpc"
@@ -320,6 +322,27 @@ func TestCanStopWithALostIndex(t *testing.T) {
 	must(t, b.Volume.Reconcile(t.Context()))
 	if can, got := checkStopWith(t, b, b.Vault.Members, nil); !can {
 		t.Errorf("the index is rebuilt, and all are up: %+v", got)
+	}
+}
+
+// An old index looks whole. Until it is reconciled, it lacks shards that the node serves.
+func TestCanStopWithAnOldIndex(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	index := filepath.Join(b.AddDisk("two"), "index.db")
+	change := func(do settings.VolumeVerb) { must(t, b.Change(settings.VolumeChange{Do: do, Name: "two"})) }
+	change(settings.VolumePause)
+	old, err := os.ReadFile(index)
+	must(t, err)
+	change(settings.VolumeResume)
+	b.MustPut(b.Session(), nodetest.Segment(t, 50_000, 1), 0)
+	silent := []ledger.Member{ledgertest.NewMember("second node").Listed()}
+	_, want := checkStopWith(t, b, b.Vault.Members, silent)
+	change(settings.VolumePause)
+	must(t, os.WriteFile(index, old, 0o600))
+	change(settings.VolumeResume)
+	if can, got := checkStopWith(t, b, b.Vault.Members, silent); can || got != want {
+		t.Errorf("can stop %v: %+v, with a current index %+v", can, got, want)
 	}
 }
 

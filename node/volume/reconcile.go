@@ -78,6 +78,16 @@ func (p *Stores) Survey(ctx context.Context) {
 	}
 }
 
+// SurveyOnce is Survey for the volumes that have had none since they were opened. An index is not
+// replaced while it is open, and a large disk may take longer than a caller can wait each time.
+func (p *Stores) SurveyOnce(ctx context.Context) {
+	for _, d := range p.disks.all() {
+		if !d.Surveyed() {
+			_ = d.Survey(ctx)
+		}
+	}
+}
+
 // Compare goes through book and shelf side by side.
 func (p *Stores) Compare(ctx context.Context) (failed error) {
 	c := comparison{Stores: p}

@@ -57,6 +57,8 @@ type Disk struct {
 	temp    atomic.Uint64 // the last number given out for a name in tmp/
 	buffers sync.Pool     // of *[bufferSize]byte
 
+	surveyed atomic.Bool
+
 	life   sync.RWMutex // held for reading while volume or index are used
 	closed bool
 	stop   chan struct{}

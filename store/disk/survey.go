@@ -12,8 +12,15 @@ import (
 // as lost and forgotten. Files that the index lacks, as an old copy of it does, are entered. It
 // opens only those, so that a million shards are a matter of seconds.
 func (d *Disk) Survey(ctx context.Context) error {
-	return errors.Join(d.findLost(ctx), d.findUnknown(ctx, d.lookIfUnknown))
+	err := errors.Join(d.findLost(ctx), d.findUnknown(ctx, d.lookIfUnknown))
+	if ctx.Err() == nil {
+		d.surveyed.Store(true)
+	}
+	return err
 }
+
+// Surveyed reports whether a Survey has run to its end since the disk was opened.
+func (d *Disk) Surveyed() bool { return d.surveyed.Load() }
 
 // lookIfUnknown opens a shard only if the index lacks it.
 func (d *Disk) lookIfUnknown(ctx context.Context, key store.Key) error {
