@@ -125,9 +125,16 @@ type uptimeCount struct {
 	Served int64 `cbor:"s"`
 }
 
-// count adds one question. What a clock that was set back says goes to the newest part.
+// count adds one question. What a clock that was set back says goes to the newest part. If that is
+// far ahead, all parts move back with the clock, or no new one would begin until it got there again.
 func (u *uptime) count(t int64, served bool) {
 	part := t / uptimePart.Milliseconds()
+	if n := len(*u); n > 0 && (*u)[n-1].Part > part+1 {
+		back := (*u)[n-1].Part - part
+		for i := range *u {
+			(*u)[i].Part -= back
+		}
+	}
 	if n := len(*u); n == 0 || (*u)[n-1].Part < part {
 		*u = append(*u, uptimeCount{Part: part})
 	}

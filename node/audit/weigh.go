@@ -274,10 +274,13 @@ type showing struct {
 
 const showingParts = 20
 
-// heard takes a round in. What a clock that was set back says goes to the newest part.
+// heard takes a round in. What a clock that was set back says goes to the newest part, as in uptime.count.
 func (s *showing) heard(proved, asked, now int64) {
-	if part := now / uptimePart.Milliseconds(); part > s.Part {
+	switch part := now / uptimePart.Milliseconds(); {
+	case part > s.Part:
 		*s = showing{Part: part, Lack: million - s.share()}
+	case s.Part > part+1:
+		s.Part = part
 	}
 	s.Asked, s.Proved = s.Asked+asked, s.Proved+proved
 }
