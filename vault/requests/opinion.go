@@ -140,7 +140,7 @@ func OverrideWarning(c poll.Council, k Case, stance ledger.Stance, by ident.Publ
 	if _, stays := next.Guardian(by); !ok || stays || stance != ledger.Veto || len(c.InForce.Guardians) <= int(c.InForce.Threshold) {
 		return ""
 	}
-	return fmt.Sprintf("request %.8s removes you, so your veto alone does not end it: it can pass 90 days after all other guardians have approved. A second guardian's veto ends it", k.ID())
+	return fmt.Sprintf("request %.8s removes you, so your veto alone does not end it: it can pass once all other guardians have approved, as early as 90 days after %d of them had. A second guardian's veto ends it", k.ID(), c.InForce.Threshold)
 }
 
 // Undo takes a case's certified releases back, and returns how many: a quorum has to
