@@ -220,9 +220,9 @@ func (f Filter) explainTime(err error) error {
 
 // missing says why there is no snapshot of a name.
 func (cat *Catalog) missing(ref string) error {
-	for entry, request := range cat.Releases.Forgotten {
+	for entry, requests := range cat.Releases.Forgotten {
 		if strings.HasPrefix(entry.Hex(), strings.ToLower(ref)) {
-			return fmt.Errorf("%w: %s was released by request %.8s; holdfast trash list says whether it can be brought back", ErrNoSnapshot, ref, request.Hex())
+			return fmt.Errorf("%w: %s was released by request %.8s; holdfast trash list says whether it can be brought back", ErrNoSnapshot, ref, requests[0].Hex())
 		}
 	}
 	return fmt.Errorf("%w: %s", ErrNoSnapshot, ref)

@@ -25,7 +25,7 @@ func TestVetoIsRemembered(t *testing.T) {
 	if all, err := s.vetoed([]requests.Case{b.Only()}); err != nil || len(all) != 2 {
 		t.Errorf("after the veto: %v, %v", all, err)
 	}
-	s.Releases.Forgotten[gone] = ident.SumDagCBOR([]byte("another request")) // by who has named it since
+	s.Releases.Forgotten[gone] = []ident.CID{ident.SumDagCBOR([]byte("another request"))} // by who has named it since
 	if all, err := s.vetoed(nil); err != nil || len(all) != 1 || all[vetoed] != request.CID() {
 		t.Errorf("when no member speaks of it: %v, %v", all, err)
 	}

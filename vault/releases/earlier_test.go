@@ -2,6 +2,7 @@ package releases_test
 
 import (
 	"context"
+	"slices"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -102,7 +103,7 @@ func TestReleasesOutliveTheirCharter(t *testing.T) {
 		b.Now = b.Now.Add(30 * requeststest.Day)
 		liar(b, nil, nil)
 		r := learnt(b, charters)
-		if by, hidden := r.Forgotten[target]; hidden == undone || hidden && by != request.CID() {
+		if by, hidden := r.Forgotten[target]; hidden == undone || hidden && !slices.Equal(by, []ident.CID{request.CID()}) {
 			t.Errorf("taken back: %v, hidden: %v", undone, hidden)
 		}
 	}
@@ -121,7 +122,7 @@ func TestUndoThatWasKeptBackListsNothing(t *testing.T) {
 		t.Error("in its time it counts")
 	}
 	b.Now = b.Now.Add(30 * requeststest.Day)
-	if r := learnt(b, charters); r.Forgotten[target] != request.CID() {
+	if r := learnt(b, charters); !slices.Equal(r.Forgotten[target], []ident.CID{request.CID()}) {
 		t.Errorf("%d snapshots are hidden", len(r.Forgotten))
 	}
 }

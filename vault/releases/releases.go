@@ -32,8 +32,8 @@ type Set struct {
 	Requests map[ident.CID]ident.Signed
 
 	// What follows from the above, of all that was not taken back.
-	Segments  map[ident.CID]bool      // that are gone, or will be
-	Forgotten map[ident.CID]ident.CID // snapshot's entry -> the request that forgot it
+	Segments  map[ident.CID]bool        // that are gone, or will be
+	Forgotten map[ident.CID][]ident.CID // snapshot's entry -> the requests that forgot it, sorted
 }
 
 // Release is one certified release.
@@ -55,7 +55,7 @@ type Release struct {
 func New(dir string) *Set {
 	return &Set{
 		path: filepath.Join(dir, releasesName), seen: map[ident.PublicKey]int64{}, Certs: map[ident.CID]*Release{},
-		Requests: map[ident.CID]ident.Signed{}, Segments: map[ident.CID]bool{}, Forgotten: map[ident.CID]ident.CID{},
+		Requests: map[ident.CID]ident.Signed{}, Segments: map[ident.CID]bool{}, Forgotten: map[ident.CID][]ident.CID{},
 	}
 }
 
@@ -134,7 +134,8 @@ func (r *Set) Add(cert, undo []byte, charters CharterBy) (news bool, err error) 
 
 // Conclude draws the conclusions anew.
 func (r *Set) Conclude() {
-	r.Segments, r.Forgotten = map[ident.CID]bool{}, map[ident.CID]ident.CID{}
+	r.Segments, r.Forgotten = map[ident.CID]bool{}, map[ident.CID][]ident.CID{}
+	targets := map[ident.CID][]ident.CID{} // by request, which may have many releases
 	for _, c := range r.Certs {
 		if !c.Forgets() {
 			continue
@@ -150,8 +151,11 @@ func (r *Set) Conclude() {
 		if end := ledger.Time(request.Clock).Add(ledger.RequestLife + ledger.ClockSkew); c.latest.After(end) {
 			c.latest = end
 		}
-		for _, entry := range request.Targets {
-			r.Forgotten[entry] = request.CID()
+		targets[request.CID()] = request.Targets
+	}
+	for _, request := range slices.SortedFunc(maps.Keys(targets), ident.CID.Compare) {
+		for _, entry := range targets[request] {
+			r.Forgotten[entry] = append(r.Forgotten[entry], request)
 		}
 	}
 }

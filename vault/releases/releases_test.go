@@ -72,7 +72,7 @@ func TestReleasesAreProved(t *testing.T) {
 	if r.Explain(stray) || !r.Explain(request) || r.Unexplained() {
 		t.Error("a release is explained by its own request alone")
 	}
-	if r.Conclude(); len(r.Forgotten) != 1 || r.Forgotten[target] != request.CID() {
+	if r.Conclude(); len(r.Forgotten) != 1 || !slices.Equal(r.Forgotten[target], []ident.CID{request.CID()}) {
 		t.Errorf("forgotten: %v", r.Forgotten)
 	}
 }
@@ -91,7 +91,7 @@ func TestReleasesAreCached(t *testing.T) {
 	r.Save()
 	again := releases.New(dir)
 	again.Load(b.Charters())
-	if again.Forgotten[target] != request.CID() || len(again.Segments) != 3 || again.Seen()[node] != shown.Seq {
+	if !slices.Equal(again.Forgotten[target], []ident.CID{request.CID()}) || len(again.Segments) != 3 || again.Seen()[node] != shown.Seq {
 		t.Errorf("read again: %+v", again)
 	}
 	path := filepath.Join(dir, releases.FileName)
@@ -144,7 +144,7 @@ func TestManyReleasesHideNothing(t *testing.T) {
 	for range requests.MaxCasePages + 1 {
 		release(other)
 	}
-	if r := learnt(b, b.Charters()); r.Forgotten[oldest].IsZero() {
+	if r := learnt(b, b.Charters()); !r.IsForgotten(oldest) {
 		t.Error("the oldest is listed")
 	}
 	cases, _, err := requests.Collect(t.Context(), b.Council)
@@ -187,7 +187,7 @@ func TestInventedReleasesEnd(t *testing.T) {
 	if err == nil || len(err.Error()) > 1<<10 {
 		t.Errorf("%d bytes say that they do not verify", len(fmt.Sprint(err)))
 	}
-	if r.Forgotten[target] != request.CID() {
+	if !slices.Equal(r.Forgotten[target], []ident.CID{request.CID()}) {
 		t.Error("what the others have released is not known")
 	}
 }
@@ -205,7 +205,7 @@ func TestForgedCacheHidesNoRelease(t *testing.T) {
 	r.Key[0] = 1
 	r.Load(b.Charters())
 	_, err := releases.Learn(t.Context(), b.Council, r, releases.Ask(t.Context(), b.Council, r)(), b.Charters())
-	if err != nil || r.Forgotten[target] != request.CID() {
+	if err != nil || !slices.Equal(r.Forgotten[target], []ident.CID{request.CID()}) {
 		t.Errorf("the release is not known: %v", err)
 	}
 }

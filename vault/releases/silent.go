@@ -48,8 +48,10 @@ func MadeAt(l history.Link) time.Time {
 // AddSilent adds the requests that have taken snapshots of a lane whose last entry was too old.
 func (r *Set) AddSilent(out map[ident.CID]bool, from map[ident.CID]time.Time, lane []history.Link, last time.Time) {
 	for _, l := range lane {
-		if request, gone := r.Forgotten[l.CID]; gone && last.Before(from[request]) {
-			out[request] = true
+		for _, request := range r.Forgotten[l.CID] {
+			if last.Before(from[request]) {
+				out[request] = true
+			}
 		}
 	}
 }

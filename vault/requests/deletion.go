@@ -3,6 +3,7 @@ package requests
 import (
 	"cmp"
 	"context"
+	"maps"
 	"slices"
 	"time"
 
@@ -28,14 +29,40 @@ func (desk *Desk) Deletions(ctx context.Context) []Deletion {
 }
 
 func deletionsOf(ctx context.Context, members poll.Council, r *releases.Set) []Deletion {
-	count := map[ident.CID]int{}
-	for _, request := range r.Forgotten {
-		count[request]++
+	all, _ := deletedBy(ctx, members, r)
+	return all
+}
+
+// deletedBy returns the deletions, and the sorted snapshots of each by its request. A snapshot that several
+// requests have deleted comes back only if all are undone, so it belongs to the one that ends first.
+//
+// SPEC: If several requests have deleted a snapshot, the first trash time to end counts.
+func deletedBy(ctx context.Context, members poll.Council, r *releases.Set) ([]Deletion, map[ident.CID][]ident.CID) {
+	all, place := deadlines(ctx, members, r), map[ident.CID]int{}
+	for i, d := range all {
+		place[d.Request] = i
+	}
+	entries := map[ident.CID][]ident.CID{}
+	for _, entry := range slices.SortedFunc(maps.Keys(r.Forgotten), ident.CID.Compare) {
+		first := slices.MaxFunc(r.Forgotten[entry], func(a, b ident.CID) int { return place[a] - place[b] })
+		entries[first] = append(entries[first], entry)
+		all[place[first]].Snapshots++
+	}
+	return slices.DeleteFunc(all, func(d Deletion) bool { return d.Snapshots == 0 }), entries
+}
+
+// deadlines returns a Deletion, without Snapshots, for every request that has forgotten one. Those that end last come first.
+func deadlines(ctx context.Context, members poll.Council, r *releases.Set) []Deletion {
+	deleting := map[ident.CID]bool{}
+	for _, requests := range r.Forgotten {
+		for _, request := range requests {
+			deleting[request] = true
+		}
 	}
 	releases, last := map[ident.CID][]ident.CID{}, map[ident.CID]time.Time{}
 	for id, c := range r.Certs {
 		request := c.Content.Request
-		if !c.Forgets() || count[request] == 0 {
+		if !c.Forgets() || !deleting[request] {
 			continue
 		}
 		releases[request] = append(releases[request], id)
@@ -50,8 +77,8 @@ func deletionsOf(ctx context.Context, members poll.Council, r *releases.Set) []D
 	until, known := UndoneUntil(ctx, members, all)
 	now := members.Now()
 	var out []Deletion
-	for request, n := range count {
-		d, possible := Deletion{Request: request, Snapshots: n, At: last[request], Unknown: !known}, true
+	for request := range deleting {
+		d, possible := Deletion{Request: request, At: last[request], Unknown: !known}, true
 		for i, id := range releases[request] {
 			if at := until[id].Quorum; i == 0 || at.Before(d.Until) {
 				d.Until = at

@@ -43,12 +43,8 @@ type Trashed struct {
 
 // List returns what is in the trash; what stays longest comes first.
 func (t Trash) List(ctx context.Context) (all []Trashed) {
-	byRequest := map[ident.CID][]ident.CID{}
-	for _, entry := range slices.SortedFunc(maps.Keys(t.Releases.Forgotten), ident.CID.Compare) {
-		request := t.Releases.Forgotten[entry]
-		byRequest[request] = append(byRequest[request], entry)
-	}
-	for _, d := range deletionsOf(ctx, t.Council, t.Releases) {
+	deletions, byRequest := deletedBy(ctx, t.Council, t.Releases)
+	for _, d := range deletions {
 		if !d.Unknown && !d.Until.After(t.Council.Now()) {
 			continue
 		}
@@ -66,8 +62,8 @@ func (t Trash) Find(ref string) ([]ident.CID, error) {
 		return nil, fmt.Errorf("%w: %q is shorter than %d digits", ErrNotInTrash, ref, catalog.MinPrefix)
 	}
 	named := map[ident.CID][]ident.CID{}
-	for entry, request := range t.Releases.Forgotten {
-		for _, id := range []ident.CID{entry, request} {
+	for entry, requests := range t.Releases.Forgotten {
+		for _, id := range append([]ident.CID{entry}, requests...) {
 			if strings.HasPrefix(id.Hex(), ref) {
 				named[id] = append(named[id], entry)
 			}
