@@ -114,13 +114,19 @@ func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, ke
 	kept, err := c.TellVoters(ctx, lost, func(ctx context.Context, m poll.Seat) error {
 		return m.Opine(ctx, c.InForce.ID(), stance, signed)
 	})
-	if err == nil && stance == ledger.Veto && k.State != ledger.StateUndone && len(k.Undoable()) > 0 {
+	if err == nil && stance == ledger.Veto && k.stillDeletes() {
 		err = ErrCarriedOut
 	}
 	if err != nil {
 		return kept, fmt.Errorf("%s request %.8s: %w", stance, k.ID(), err)
 	}
 	return kept, nil
+}
+
+// stillDeletes reports whether a release of the case stands. One undone release makes a case undone,
+// so only certificates show whether another remains.
+func (k Case) stillDeletes() bool {
+	return len(k.Releases) > 0 || k.State != ledger.StateUndone && len(k.Undoable()) > 0
 }
 
 // VetoWarning returns what to say of a delivered veto that a quorum of strangers, liars and members without it

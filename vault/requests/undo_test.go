@@ -57,6 +57,9 @@ func TestUndoGoesOnAfterARefusal(t *testing.T) {
 	if _, undone := b.Released(0); n != 1 || undone != 1 || !errors.Is(err, ledger.ErrTooLate) {
 		t.Errorf("%d reported and %d undone: %v", n, undone, err)
 	}
+	if _, err := requests.Opine(t.Context(), b.Council, caseOf(b, request), ledger.Veto, b.Vault.Owner); !errors.Is(err, requests.ErrCarriedOut) {
+		t.Errorf("a veto while one release stands: %v", err)
+	}
 }
 
 // Two requests have released one snapshot. It is back only when both are undone.
