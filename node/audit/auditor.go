@@ -211,7 +211,8 @@ func (b *Board) begin(at place, operators []ident.PublicKey, k *stock) *visit {
 	return &visit{
 		at: at, alert: min(v.Alert, alertShare), closer: v.Whole.closerLook(), closerByShard: v.ByShard.closerLook(), owed: v.unanswered.picks,
 		hurry: v.Hurry, inventoried: v.Inventory, visited: v.visited, bucket: v.bucket, presumed: v.Shards - v.Missing,
-		doubted: v.Whole.Failed > 0 || v.Whole.closerLook()+v.ByShard.closerLook() > 0,
+		excusable: v.Excused <= (excusesMost-1)*excuseCost,
+		doubted:   v.Whole.Failed > 0 || v.Whole.closerLook()+v.ByShard.closerLook() > 0,
 	}
 }
 

@@ -26,6 +26,7 @@ type record struct {
 	Whole     whole   `cbor:"whole"`            // whether it has failed as a whole
 	ByShard   whole   `cbor:"byshard,omitzero"` // the sums of the draws by shard; it never has Failed
 	Showing   showing `cbor:"showing"`          // what part of the groups that were drawn it has shown lately
+	Excused   int64   `cbor:"exc,omitempty"`    // excuseCost for each round that did not count, less one for each flawless one
 	Reach     *reach  `cbor:"reach,omitempty"`  // how it has taken this vault's questions
 
 	unanswered unanswered // not stored

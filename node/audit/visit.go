@@ -32,6 +32,7 @@ type visit struct {
 	inventoried int64  // when there was one last, ms
 	bucket      int    // with which a listing begins: in this round, and then in the next
 	listed      int    // buckets that were compared before a listing broke off
+	excusable   bool   // an admission may keep this round from counting
 	owed        []pick // challenges that it has missed: before the round, and then with it
 
 	closerByShard    int64 // like closer, of the draws by shard

@@ -30,6 +30,9 @@ func (b *Board) weigh(w *visit, proved, lacks, untold int64) error {
 	scant, silent := max(v.Whole.Scant, v.ByShard.Scant), w.contact != Served && !r.away(b.rules.Now())
 	if w.admits(w.byGroup) || w.admits(w.byShard) {
 		scant = max(scant, 1) // a round that does not count against a holder does not end its wait either
+		v.Excused += excuseCost
+	} else if scant == 0 && proved > 0 && lacks+untold == 0 && len(w.lacking) == 0 {
+		v.Excused = max(v.Excused-1, 0)
 	}
 	if v.Whole.Failed > 0 {
 		scant = 0 // that it shows too little is known: it is gone only if it shows nothing

@@ -22,6 +22,9 @@ const (
 	lacksMost = 27
 	// The other sum grows for one that shows less than half, excuses and silence included.
 	scantMost = 13
+	// Repair may return admitted shards to their holder, which could admit them again in every round.
+	excusesMost = 4
+	excuseCost  = 12 // flawless rounds
 )
 
 // whole is what the groups drawn at random say of a holder as a whole. Times are in
@@ -100,10 +103,11 @@ func (w *visit) tally(d drawn) (proved, lacks, untold int64) {
 // admits reports whether the round's inventory explains the draws that were not proved.
 //
 // SPEC: A round does not count if its inventory newly admits at least half the loss that its draws suggest.
+// A holder has four such rounds, and regains one for every twelve flawless ones.
 func (w *visit) admits(d drawn) bool {
 	proved, lacks, untold := w.tally(d)
 	missed, admitted := lacks+untold, int64(len(w.lacking)-len(w.back))
-	return missed > 0 && admitted > 0 && 2*admitted*(proved+missed) >= missed*w.presumed
+	return w.excusable && missed > 0 && admitted > 0 && 2*admitted*(proved+missed) >= missed*w.presumed
 }
 
 // heard takes in what came of a round's draws.
