@@ -45,6 +45,9 @@ func whatHappened(n news.News) string {
 	case news.NewsUndone:
 		return what + " was carried out, then undone"
 	case news.NewsRelease:
+		if n.Case.PartlyUndone {
+			return fmt.Sprintf("%s was carried out and only partly undone: its snapshots stay deleted, and cannot be brought back after %s", what, n.Until.Format(time.DateTime))
+		}
 		return fmt.Sprintf("%s was carried out: what it deletes cannot be brought back after %s", what, n.Until.Format(time.DateTime))
 	case news.NewsLastLook:
 		if len(n.Case.Undoable()) > 0 {

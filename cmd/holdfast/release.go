@@ -177,7 +177,7 @@ func caseJSON(k requests.Case, ch ledger.Charter) map[string]any {
 		"message_type": "release", "request": k.ID(), "short_id": k.ID()[:8], "kind": k.Request.Kind, "state": k.State, "why": k.Why,
 		"by": k.Request.By.String(), "owner": k.Request.By == ch.Owner, "reason": k.Request.Reason, "time": ledger.Time(k.Request.Clock),
 		"approvals": voicesJSON(k.Approvals), "vetoes": voicesJSON(k.Vetoes), "threshold": ch.Threshold, "segments": k.Segments,
-		"members": k.Members, "members_know": len(k.Views), "quorum": k.Quorum, "open": k.State.Open(),
+		"members": k.Members, "members_know": len(k.Views), "quorum": k.Quorum, "open": k.State.Open(), "partly_undone": k.PartlyUndone,
 	}
 	snapshots := []string{}
 	for _, t := range k.Request.Targets {

@@ -33,6 +33,10 @@ func releaseRun(a *app) *cobra.Command {
 				if err != nil {
 					return err
 				}
+				if k.PartlyUndone {
+					return withHint(fmt.Errorf("request %.8s is partly undone and releases nothing more", k.ID()), exitForbidden,
+						"see what is still deleted: holdfast release show "+k.ID()[:8])
+				}
 				if !k.State.Open() && k.State != ledger.StateCertified {
 					return withHint(waitsFor(k), exitForbidden, "the request has failed; make a new one")
 				}
@@ -126,5 +130,9 @@ func (a *app) printCarried(done requests.Carried, k requests.Case) {
 		return
 	}
 	a.printf("released %s and %s by request %.8s\n", plural(len(k.Request.Targets), "snapshot"), plural(done.Segments, "segment"), done.Request.Hex())
+	if len(k.Deleting()) > 0 {
+		a.say("this request had already deleted the snapshots, and their trash period does not restart: see holdfast trash list")
+		return
+	}
 	a.say("nodes keep the data until the trash period ends; to bring it back: holdfast release undo %.8s", done.Request.Hex())
 }

@@ -43,7 +43,7 @@ func (pl *Planner) vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error
 		}
 	}
 	for _, k := range cases {
-		if k.State != ledger.StateUndone && (len(k.Vetoes) == 0 || k.State.Open()) {
+		if k.State != ledger.StateUndone && !k.PartlyUndone && (len(k.Vetoes) == 0 || k.State.Open()) {
 			continue
 		}
 		for _, t := range k.Request.Targets {

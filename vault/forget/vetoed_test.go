@@ -30,3 +30,17 @@ func TestVetoIsRemembered(t *testing.T) {
 		t.Errorf("when no member speaks of it: %v, %v", all, err)
 	}
 }
+
+func TestPartialUndoCountsAsVeto(t *testing.T) {
+	b := requeststest.NewQuickChamber(t, 4)
+	entry, _ := b.Snapshot("one", 1)
+	request := b.Request(b.Vault.Owner, []ident.CID{entry})
+	k := b.Only()
+	k.State, k.PartlyUndone = ledger.StateCertified, true
+
+	s := New(replicatest.New(t, b.Vault), nil, nil)
+	b.Must(s.Home.Reserve("shop"))
+	if all, err := s.vetoed([]requests.Case{k}); err != nil || all[entry] != request.CID() {
+		t.Errorf("%v, %v", all, err)
+	}
+}

@@ -36,7 +36,7 @@ const (
 	NewsApproval NewsKind = "approval" // of a request
 	NewsVeto     NewsKind = "veto"     // of a request
 	NewsRelease  NewsKind = "release"  // what a request named was let go of
-	NewsUndone   NewsKind = "undone"   // a release was taken back
+	NewsUndone   NewsKind = "undone"   // a request's releases were taken back
 	NewsLastLook NewsKind = "last_look"
 )
 
@@ -55,7 +55,7 @@ type News struct {
 	Charter ledger.Charter // the one that came into force; else the one that is in force
 	Before  ledger.Charter // the one before that; zero unless a charter is the news
 	Case    *requests.Case // for requests and what comes of them
-	Until   time.Time      // when a request may be carried out, or a release is final; zero if it is neither
+	Until   time.Time      // when a request may be carried out, or its deletion is final; zero if it is neither
 	Open    bool           // it can still be stopped, or taken back
 
 	Text string // the whole message of news that a Chronicle does not list; empty otherwise
@@ -210,6 +210,8 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		out = append(out, of(NewsUndone, "/undone", time.Time{}, ""))
 	}
 	namers := k.OnlyNamedBy()
+	deleting := k.Deleting()
+	var first time.Time // the earliest deadline of a release that deletes the snapshots
 	for _, r := range releases {
 		at, charter := c.certified(*k, r)
 		end := c.undoEnd[r]
@@ -235,8 +237,28 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 		}
 		n.Open = c.Now.Before(n.Until)
 		out = append(out, n)
+		// A release that may be invented, or may yet be undone, must not close the others.
+		_, deletes := slices.BinarySearchFunc(deleting, r, ident.CID.Compare)
+		certain := len(n.namers) == 0 && (n.Open || !c.Now.Before(end.Possible))
+		if deletes && certain && (first.IsZero() || n.Until.Before(first)) {
+			first = n.Until
+		}
 	}
-	return append(out, c.reminders(k, terms.Cooling, out)...)
+	own := c.endReleasesAt(first, out)
+	return append(out, c.reminders(k, terms.Cooling, own)...)
+}
+
+// endReleasesAt cuts the deadlines of a case's releases to the first, unless that is zero: snapshots come back
+// only if all releases are undone. It returns the news that keep their own deadline, and so their reminder.
+func (c Chronicle) endReleasesAt(first time.Time, told []News) (own []News) {
+	for i, n := range told {
+		if n.Kind == NewsRelease && !first.IsZero() && n.Until.After(first) {
+			told[i].Until, told[i].Open = first, c.Now.Before(first)
+		} else {
+			own = append(own, n)
+		}
+	}
+	return own
 }
 
 // reminders returns the last looks that are due for the news of a case.

@@ -124,5 +124,5 @@ func certifyRelease(ctx context.Context, c poll.Council, w consented, segments [
 // Due reports whether CarryOut can work on a request: it asks for a release and has passed. A
 // certified one may have segments left.
 func (k Case) Due() bool {
-	return k.Request.Kind != ledger.RequestCharter && (k.State == ledger.StatePassed || k.State == ledger.StateCertified)
+	return k.Request.Kind != ledger.RequestCharter && !k.PartlyUndone && (k.State == ledger.StatePassed || k.State == ledger.StateCertified)
 }

@@ -41,6 +41,9 @@ type Case struct {
 	Releases []ident.CID // that a quorum has certified, and not taken back; verified
 	Segments int         // in all that were certified
 
+	// PartlyUndone says that a release stands despite an undo. The case is certified, and releases no more.
+	PartlyUndone bool
+
 	Papers papers
 
 	proved   *releases.Set    // all verified releases of the vault; nil unless the case is from Docket

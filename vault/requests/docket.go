@@ -143,6 +143,11 @@ func settle(r *releases.Set, k *Case) {
 	if k.State == ledger.StateCertified && len(k.Releases) == 0 {
 		k.State = ledger.StatePassed // until its certificate is here
 	}
+	// Members call a request undone after one undo, but each of its releases deletes all its snapshots.
+	if k.State == ledger.StateUndone && len(k.Deleting()) > 0 {
+		k.State, k.PartlyUndone = ledger.StateCertified, true
+		k.Why = "only partly undone: its snapshots stay deleted; repeat the undo unless the trash period has ended"
+	}
 }
 
 // CarryOut drives a request that has passed to its end, and takes in what came of it.

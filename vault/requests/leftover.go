@@ -16,7 +16,7 @@ func Leftover(cases []Case) (Case, bool) {
 				willing++
 			}
 		}
-		if k.State == ledger.StateCertified && k.Request.Kind != ledger.RequestCharter && willing >= k.Quorum {
+		if k.State == ledger.StateCertified && k.Due() && willing >= k.Quorum {
 			return k, true
 		}
 	}

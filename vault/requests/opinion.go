@@ -123,10 +123,9 @@ func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, ke
 	return kept, nil
 }
 
-// stillDeletes reports whether a release of the case stands. One undone release makes a case undone,
-// so only certificates show whether another remains.
+// stillDeletes reports whether a release of the case stands.
 func (k Case) stillDeletes() bool {
-	return len(k.Releases) > 0 || k.State != ledger.StateUndone && len(k.Undoable()) > 0
+	return len(k.Releases) > 0 || len(k.Deleting()) > 0
 }
 
 // VetoWarning returns what to say of a delivered veto that a quorum of strangers, liars and members without it

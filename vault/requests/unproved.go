@@ -27,11 +27,28 @@ func (k Case) Undoable() []ident.CID {
 	return out
 }
 
+// Deleting returns the part of Undoable that keeps the request's snapshots deleted. Without its certificate,
+// a release counts unless an honest member has its undo.
+func (k Case) Deleting() []ident.CID {
+	undone := k.namedIn(func(shown *ledger.Case) []ident.CID { return shown.Undone })
+	return slices.DeleteFunc(k.Undoable(), func(id ident.CID) bool {
+		if k.proved != nil && k.proved.Certs[id] != nil {
+			return !k.proved.Certs[id].Forgets()
+		}
+		return undone[id] > k.liars()
+	})
+}
+
 // namedOnly counts the members that name each release whose certificate has not arrived.
 func (k Case) namedOnly() map[ident.CID]int {
+	return k.namedIn(func(shown *ledger.Case) []ident.CID { return shown.Releases })
+}
+
+// namedIn is namedOnly for any list of releases in the members' cases.
+func (k Case) namedIn(list func(*ledger.Case) []ident.CID) map[ident.CID]int {
 	named := map[ident.CID]int{}
 	for _, shown := range k.Papers.held {
-		for _, id := range slices.Compact(slices.SortedFunc(slices.Values(shown.Releases), ident.CID.Compare)) {
+		for _, id := range slices.Compact(slices.SortedFunc(slices.Values(list(shown)), ident.CID.Compare)) {
 			if k.proved != nil && k.proved.Certs[id] == nil {
 				named[id]++
 			}

@@ -1,0 +1,24 @@
+package main
+
+import (
+	"strings"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/news"
+	"holdfast/vault/requests/requeststest"
+)
+
+func TestPartialUndoIsShown(t *testing.T) {
+	b := requeststest.NewQuickChamber(t, 4)
+	entry, _ := b.Snapshot("one", 1)
+	b.Request(b.Vault.Owner, []ident.CID{entry})
+	k := b.Only()
+	for _, k.PartlyUndone = range []bool{false, true} {
+		text := newsText(news.News{Kind: news.NewsRelease, Case: &k})
+		field := caseJSON(k, b.Vault.Charter)["partly_undone"]
+		if strings.Contains(text, "stay deleted") != k.PartlyUndone || field != k.PartlyUndone {
+			t.Errorf("partly undone %v: field %v, text %q", k.PartlyUndone, field, text)
+		}
+	}
+}
