@@ -2,6 +2,7 @@ package ledger
 
 import (
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -97,6 +98,9 @@ func (c Case) Old(now time.Time) bool { return now.After(Time(c.First).Add(Reque
 // veto of a charter.
 func (c Case) VetoIsFinal(inForce Charter) bool {
 	vetoers := c.Vetoers()
+	if len(vetoers) > 0 && len(inForce.Guardians) == 0 && !slices.Contains(vetoers, inForce.Owner) {
+		vetoers = c.countedVetoers(inForce, c.next(inForce))
+	}
 	if c.request.Kind == RequestCharter && len(vetoers) == 1 {
 		_, guardian := inForce.Guardian(vetoers[0])
 		return !guardian

@@ -69,7 +69,7 @@ func (c Case) Judge(f Facts, now time.Time) (CaseState, string) {
 		return StateVoid, "the new vote keys are not signed by their nodes: " + askAnew
 	}
 	override := c.Overridden(f)
-	if vetoers := c.Vetoers(); len(vetoers) > 0 && !override {
+	if vetoers := c.countedVetoers(f.Charter, f.Next); len(vetoers) > 0 && !override {
 		return StateVetoed, fmt.Sprintf("vetoed by %s", nameOf(f.Charter, vetoers[0]))
 	}
 	if now.After(c.expires(override)) {

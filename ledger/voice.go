@@ -33,7 +33,7 @@ func CheckAsker(v GrantView, r Request, now time.Time) error {
 }
 
 // CheckVoice decides whether a key has a say about a request: guardians have, and
-// where there are none the owner and devices with full rights may veto.
+// where there are none the owner and devices with full rights may veto. CheckVetoer has the exception.
 func CheckVoice(v GrantView, stance Stance, key ident.PublicKey, now time.Time) error {
 	ch := v.Charter()
 	if _, ok := ch.Guardian(key); ok {

@@ -101,6 +101,7 @@ func causes() []cause {
 		{requests.ErrShortID, exitUsage, "ask the person who made the request to check it with holdfast release show REQUEST, and to send you its whole ID"},
 		{requests.ErrNothingReleased, exitFailed, "to stop a request that has not been carried out: holdfast release veto REQUEST"},
 		{requests.ErrCarriedOut, exitFailed, "until the trash period ends, run holdfast release undo REQUEST, or holdfast guardian undo REQUEST"},
+		{requests.ErrOwnersVeto, exitNoRight, "veto it as the owner: holdfast release veto REQUEST --phrase-file FILE"},
 		{requests.ErrNoSay, exitNoRight, "use a guardian's key (--key FILE); in a vault without guardians, the owner and devices with full rights can veto"},
 		{vault.ErrReleased, exitFailed, "no snapshot was made; the same command sends it all again"},
 		{ledger.ErrVetoed, exitForbidden, "it was vetoed: holdfast release show REQUEST; only a new request can pass"},

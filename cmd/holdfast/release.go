@@ -169,6 +169,9 @@ func whoMayVeto(k requests.Case, ch ledger.Charter) string {
 	if len(ch.Guardians) > 0 {
 		return "any guardian can veto until it is carried out: holdfast guardian veto " + k.ID()[:8] + " --key FILE"
 	}
+	if k.OnlyOwnerVetoes(ch) {
+		return "the owner can veto until it is carried out: holdfast release veto " + k.ID()[:8] + " --phrase-file FILE"
+	}
 	return "the owner and every device with full rights can veto until it is carried out: holdfast release veto " + k.ID()[:8]
 }
 

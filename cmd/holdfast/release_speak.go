@@ -84,7 +84,7 @@ func longOf(stance ledger.Stance) string {
 			"which any of them can still veto."
 	}
 	return "Signs your veto. One guardian's veto ends a request. In a vault without guardians, the owner and\n" +
-		"every device with full rights can veto."
+		"every device with full rights can veto; a request that only renews vote keys needs the owner's veto."
 }
 
 func (a *app) printOpinion(k requests.Case, ch ledger.Charter, stance ledger.Stance, kept int) {

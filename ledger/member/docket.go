@@ -205,6 +205,11 @@ func (v *vault) checkOpinion(x index, c ledger.Case, stance ledger.Stance, o led
 	if err := ledger.CheckVoice(known, stance, o.By, now); err != nil || known.err != nil {
 		return errors.Join(err, known.err)
 	}
+	if stance == ledger.Veto {
+		if err := c.CheckVetoer(known.charter, o.By); err != nil {
+			return err
+		}
+	}
 	return roomForOpinion(c, stance)
 }
 

@@ -34,7 +34,7 @@ func (v *vault) judge(x index, c ledger.Case, now time.Time) (ledger.CaseState, 
 	c.Approved = orNow(c.Approved, now)
 	state, why := c.Judge(f, now)
 	for _, by := range rec.Unkept {
-		if state.Open() && !slices.Contains(c.Vetoers(), by) {
+		if state.Open() && !slices.Contains(c.Vetoers(), by) && r.CheckVetoer(f.Charter, f.Next, by) == nil {
 			state, why = ledger.StateVetoed, fmt.Sprintf("vetoed by %s; this member could not store the veto", by.Short())
 		}
 	}

@@ -89,7 +89,8 @@ func (k request) approvals() string {
 
 // hasSay reports whether the originals show that a signer had the right to an opinion. It follows
 // ledger.CheckVoice. No attested time places a veto, so a device must have had the right throughout.
-func (t *teller) hasSay(o opinion, under ledger.Charter) bool {
+func (t *teller) hasSay(o opinion, k request) bool {
+	under := k.under
 	if len(under.Guardians) > 0 || o.stance != ledger.Veto {
 		_, guardian := under.Guardian(o.By)
 		return guardian
@@ -97,7 +98,7 @@ func (t *teller) hasSay(o opinion, under ledger.Charter) bool {
 	granted := slices.ContainsFunc(t.grants, func(g grant) bool { return g.Device == o.By })
 	limited := slices.ContainsFunc(t.grants, func(g grant) bool { return g.Device == o.By && (g.Rights != ledger.Full || g.Expires != 0) })
 	revoked := slices.ContainsFunc(t.owner, func(e entry) bool { return e.Kind == ledger.KindRevoke && t.revoking[e.Body] == o.By })
-	return o.By == under.Owner || granted && !limited && !revoked
+	return o.By == under.Owner || granted && !limited && !revoked && !k.OnlyOwnerVetoes(under, k.next)
 }
 
 // outcome says what the originals show to have come of a request. Certificates go before opinions.
@@ -109,7 +110,7 @@ func (t *teller) outcome(k request) (word, sentence string) {
 		}
 	}
 	next, inForce := t.chain.At(k.Successor)
-	vetoed := slices.ContainsFunc(k.opinions, func(o opinion) bool { return o.stance == ledger.Veto && t.hasSay(o, k.under) })
+	vetoed := slices.ContainsFunc(k.opinions, func(o opinion) bool { return o.stance == ledger.Veto && t.hasSay(o, k) })
 	switch {
 	case inForce && k.By == k.under.Owner && next.Prev == k.Charter:
 		sentence = fmt.Sprintf("The requested rules came into force as charter %d.", next.Number)

@@ -123,7 +123,9 @@ func (t *teller) requestEvents(k request) []Event {
 		}
 		e := t.claimed(kind, o.id, o.Clock, signer{o.By, k.under}, did+" request "+t.short(k.CID()))
 		switch {
-		case t.hasSay(o, k.under):
+		case t.hasSay(o, k):
+		case o.stance == ledger.Veto && k.OnlyOwnerVetoes(k.under, k.next):
+			e.Details = []string{"This does not count: only the owner can veto a renewal of vote keys."}
 		case o.stance == ledger.Approve || len(k.under.Guardians) > 0:
 			e.Details = []string{"This does not count: the signer was not a guardian."}
 		default:

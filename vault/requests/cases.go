@@ -126,6 +126,7 @@ func merge(c poll.Council, answers []poll.Answer[listing]) []Case {
 			k.Unapproved = unapproved()
 		}
 		if isRelevant(c, *k) {
+			dropDeviceVetoes(c, k)
 			conclude(c, k)
 			k.Papers.answered, k.gap = answered, missing
 			out = append(out, *k)
@@ -189,6 +190,16 @@ func addVoices(c poll.Council, k *Case, voices []Voice, stance ledger.Stance, li
 		voices[i].Kept++
 	}
 	return voices
+}
+
+// dropDeviceVetoes removes the vetoes that do not count against a renewal. It runs once all members are heard,
+// since the one that shows such a veto may show a spoilt successor with it.
+func dropDeviceVetoes(c poll.Council, k *Case) {
+	if len(k.Vetoes) == 0 || !k.OnlyOwnerVetoes(c.InForce) {
+		return
+	}
+	k.Vetoes = slices.DeleteFunc(k.Vetoes, func(v Voice) bool { return v.Key != c.InForce.Owner })
+	maps.DeleteFunc(k.Papers.Opinions[ledger.Veto], func(by ident.PublicKey, _ ident.Signed) bool { return by != c.InForce.Owner })
 }
 
 // nameOf returns how a key that may ask or have a say is called.

@@ -78,6 +78,15 @@ func (k Case) Successor(now ledger.Charter) (ledger.Charter, bool) {
 	return next, err == nil
 }
 
+// ErrOwnersVeto says that a device tried to veto a request that only the owner can veto.
+var ErrOwnersVeto = errors.New("a device cannot veto a request that only renews vote keys")
+
+// OnlyOwnerVetoes reports whether devices have no veto of the case: see ledger.Request.OnlyOwnerVetoes.
+func (k Case) OnlyOwnerVetoes(inForce ledger.Charter) bool {
+	next, ok := k.Successor(inForce)
+	return ok && k.Request.OnlyOwnerVetoes(inForce, next)
+}
+
 // checkApprovable holds that a guardian can know what an approval would mean. That members refuse it is
 // not enough: a liar keeps the signature until they take the request.
 func (k Case) checkApprovable(inForce ledger.Charter) error {
@@ -97,6 +106,9 @@ func (k Case) checkApprovable(inForce ledger.Charter) error {
 func Opine(ctx context.Context, c poll.Council, k Case, stance ledger.Stance, key ident.PrivateKey) (int, error) {
 	if err := ledger.CheckVoice(c, stance, key.Public(), c.Now()); err != nil {
 		return 0, fmt.Errorf("%s request %.8s: %w: %w", stance, k.ID(), ErrNoSay, err)
+	}
+	if key.Public() != c.InForce.Owner && k.OnlyOwnerVetoes(c.InForce) {
+		return 0, fmt.Errorf("%s request %.8s: %w", stance, k.ID(), ErrOwnersVeto)
 	}
 	if err := k.checkApprovable(c.InForce); err != nil && stance == ledger.Approve {
 		return 0, fmt.Errorf("%s request %.8s: %w", stance, k.ID(), err)
