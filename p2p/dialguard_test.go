@@ -19,6 +19,7 @@ func TestScopes(t *testing.T) {
 		"0.0.0.0": nowhere, "::": nowhere, "224.0.0.1": nowhere, "ff02::1": nowhere, "255.255.255.255": nowhere, "240.0.0.1": nowhere, "::ffff:0.0.0.0": nowhere,
 		"127.0.0.1": loopback, "127.9.9.9": loopback, "::1": loopback, "::ffff:127.0.0.1": loopback, "64:ff9b::7f00:1": loopback, "::7f00:1": loopback, "2002:7f00:1::": loopback,
 		"168.63.129.16": linkLocal, "168.63.129.17": public,
+		"100.100.100.200": linkLocal, "::ffff:100.100.100.200": linkLocal, "100.100.100.201": private, "fd00:ec2::254": linkLocal, "fd00:ec2::255": private,
 		"169.254.169.254": linkLocal, "fe80::1": linkLocal, "fe80::1%eth0": linkLocal, "::ffff:169.254.169.254": linkLocal, "64:ff9b::a9fe:a9fe": linkLocal,
 		"10.0.0.1": private, "172.16.0.1": private, "192.168.1.1": private, "100.64.0.1": private, "fd00::1": private, "fec0::1": private, "::ffff:10.0.0.1": private, "2002:a00:1::": private,
 		"203.0.113.1": public, "2001:db8::1": public, "64:ff9b::cb00:7101": public,

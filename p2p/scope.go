@@ -28,7 +28,7 @@ func scopeOf(ip netip.Addr) scope {
 		return nowhere
 	case ip.IsLoopback():
 		return loopback
-	case ip.IsLinkLocalUnicast(), within(ip, "168.63.129.16/32"): // Azure has its own there
+	case ip.IsLinkLocalUnicast(), within(ip, "168.63.129.16/32", "100.100.100.200/32", "fd00:ec2::254/128"): // metadata of Azure, Alibaba and AWS
 		return linkLocal
 	case ip.IsPrivate(), within(ip, "100.64.0.0/10", "198.18.0.0/15", "192.0.0.0/24", "64:ff9b:1::/48", "fec0::/10"):
 		return private
