@@ -188,10 +188,23 @@ func (b *Book) Links(vault ident.CID) (list [][]byte, err error) {
 	return list, err
 }
 
+// HasLink reports whether a link is saved for a vault's charter of a number.
+func (b *Book) HasLink(vault ident.CID, number int) (has bool) {
+	err := b.db.View(func(tx *bbolt.Tx) error {
+		has = tx.Bucket(bucketChains).Get(linkKey(vault, number)) != nil
+		return nil
+	})
+	return err == nil && has
+}
+
+func linkKey(vault ident.CID, number int) []byte {
+	return pairKey(vault, binary.BigEndian.AppendUint32(nil, uint32(number)))
+}
+
 // AddLink remembers durably which link brought a vault's charter of a number.
 func (b *Book) AddLink(vault ident.CID, number int, link []byte) error {
 	return b.db.Update(func(tx *bbolt.Tx) error {
-		return b.putWithinRoom(tx, bucketChains, vault, pairKey(vault, binary.BigEndian.AppendUint32(nil, uint32(number))), link)
+		return b.putWithinRoom(tx, bucketChains, vault, linkKey(vault, number), link)
 	})
 }
 

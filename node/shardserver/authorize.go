@@ -56,7 +56,7 @@ var _ shardrpc.Backend = (*Server)(nil)
 func (s *Server) Open(ctx context.Context, peer ident.PublicKey, vault ident.CID, c shardrpc.Credential) (shardrpc.Session, error) {
 	v := &session{Server: s, vault: vault, peer: peer, signed: c.Charter, counts: new(atomic.Pointer[ledger.Grant])}
 	err := v.begin(ctx, c)
-	if c.Newest.Defined() && v.charter.CID() != c.Newest {
+	if c.Newest.Defined() && v.charter.CID() != c.Newest || v.behind() {
 		looked := false
 		if err := rpc.Aside(ctx, func() { looked = s.Learner.charter(ctx, v) }); err != nil {
 			return nil, err
@@ -94,7 +94,13 @@ func (v *session) begin(ctx context.Context, c shardrpc.Credential) error {
 		if v.charter, v.admitted, err = s.admit(p, vault, v.signed, c); err != nil {
 			return err
 		}
-		if v.shown, err = s.granted(ctx, v.charter, peer, c.Grant); err != nil {
+		judge := v.charter
+		if c.Grant.IsZero() {
+			if judge, err = v.beginNode(p); err != nil {
+				return err
+			}
+		}
+		if v.shown, err = s.granted(ctx, judge, peer, c.Grant); err != nil {
 			return err
 		}
 		if p.Book.HasShards(vault) {
@@ -117,7 +123,7 @@ func (v *session) begin(ctx context.Context, c shardrpc.Credential) error {
 //
 // That a successor is in force is not asked here: what it lets a device do, the owner
 // could let it do by a grant. Members judge receipts, and nothing that is certified is
-// let go of by it.
+// let go of by it. A node's rights need more: see inforce.go.
 func (s *Server) admit(p *volume.Stores, vault ident.CID, signed ident.Signed, c shardrpc.Credential) (newest ledger.Charter, admitted bool, err error) {
 	first, err := ledger.VerifyFirstCharter(signed)
 	switch {
@@ -137,7 +143,7 @@ func (s *Server) admit(p *volume.Stores, vault ident.CID, signed ident.Signed, c
 		charters = chain.Since(chain.ID())
 	}
 	unshown := c.Newest.Defined() && charters[len(charters)-1].CID() != c.Newest
-	if unshown || c.Grant.IsZero() && remembersMore(p, vault, len(charters)) {
+	if unshown || c.Grant.IsZero() && p.Book.HasLink(vault, len(charters)+1) {
 		if chain, _, err := members.StoredChain(p, vault); err == nil && chain.Len() > len(charters) {
 			charters = chain.Since(chain.ID())
 		}
@@ -148,13 +154,6 @@ func (s *Server) admit(p *volume.Stores, vault ident.CID, signed ident.Signed, c
 	}
 	newest = charters[len(charters)-1]
 	return newest, newest.Admits(s.Keys.Cert.Operator), nil
-}
-
-// remembersMore reports whether the book has more than so many charters of a vault. A node's rights
-// come from the charter alone, so it must not choose an older one.
-func remembersMore(p *volume.Stores, vault ident.CID, charters int) bool {
-	links, err := p.Book.Links(vault)
-	return err == nil && len(links) >= charters
 }
 
 // following verifies that each successor follows the charter before it.
@@ -200,7 +199,8 @@ func (s *Server) granted(ctx context.Context, charter ledger.Charter, peer ident
 type session struct {
 	*Server
 	vault    ident.CID
-	charter  ledger.Charter // the newest that is known
+	charter  ledger.Charter // the newest that is known or was shown
+	proved   *provedCharter // nil for a device
 	admitted bool           // this node, by that charter
 	signed   ident.Signed   // the first charter
 	peer     ident.PublicKey
@@ -254,7 +254,7 @@ func (s *session) repairs(ctx context.Context, p *volume.Stores, segments ...ide
 	if !s.steward() {
 		return nil
 	}
-	charter := s.newest(p)
+	charter := s.inForce(p)
 	if _, member := charter.MemberByNode(s.peer); !member {
 		return fmt.Errorf("%w: only members' nodes may repair", shardrpc.ErrForbidden)
 	}

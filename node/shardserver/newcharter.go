@@ -13,7 +13,8 @@ import (
 	"holdfast/node/volume"
 )
 
-// This file holds the rule of how a holder learns of charters that are too many to be shown.
+// This file holds the rule of how a holder learns of charters that are too many to be shown,
+// and whether those that a node shows are in force.
 //
 // SPEC: who cannot show all charters names the newest. A holder that does not know it asks
 // the vault's members, once in a minute at most, and remembers what proves itself.
@@ -25,7 +26,14 @@ type CharterLearner struct {
 	flight   singleflight.Group
 
 	mu    sync.Mutex
-	asked map[ident.CID]time.Time // by vault
+	asked map[ident.CID]inquiry // by vault
+}
+
+// inquiry is the last time that a vault's members were asked.
+type inquiry struct {
+	at     time.Time
+	proved ledger.Charter // the newest; a full book has not saved it
+	news   bool           // a node has led to a further charter, so the next change need not wait
 }
 
 const (
@@ -67,7 +75,9 @@ func (l *CharterLearner) charter(ctx context.Context, s *session) bool {
 			return p.Book.KeepShownCharter(s.vault, s.signed, s.from())
 		})
 		if err == nil {
-			_, err = l.Charters.Newest(ctx, s.vault)
+			// What has proved itself counts, also if a silent member has used up the time.
+			chain, _ := l.Charters.Newest(ctx, s.vault)
+			l.note(s, chain)
 		}
 		return err == nil, nil
 	})
@@ -79,17 +89,41 @@ func (l *CharterLearner) due(vault ident.CID) bool {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	now := l.Now()
-	for v, at := range l.asked {
-		if since := now.Sub(at); since >= learnAgain || since < 0 {
+	for v, last := range l.asked {
+		if since := now.Sub(last.at); since >= learnAgain || since < 0 {
 			delete(l.asked, v)
 		}
 	}
-	if _, lately := l.asked[vault]; lately {
+	last, lately := l.asked[vault]
+	if lately && !last.news {
 		return false
 	}
 	if l.asked == nil {
-		l.asked = map[ident.CID]time.Time{}
+		l.asked = map[ident.CID]inquiry{}
 	}
-	l.asked[vault] = now
+	l.asked[vault] = inquiry{at: now, proved: last.proved}
 	return true
+}
+
+// note remembers what the members have proved when a session asked.
+func (l *CharterLearner) note(s *session, chain ledger.Chain) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	last := l.asked[s.vault]
+	if chain.IsZero() || chain.Current().Number <= last.proved.Number {
+		return
+	}
+	last.proved = chain.Current()
+	last.news = s.behind() && last.proved.Number > s.proved.charter.Number
+	l.asked[s.vault] = last
+}
+
+// learned returns the newest charter that members have proved lately; the zero one if there is none.
+func (l *CharterLearner) learned(vault ident.CID) ledger.Charter {
+	if l == nil {
+		return ledger.Charter{}
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.asked[vault].proved
 }

@@ -5,7 +5,6 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
-	"holdfast/ledger"
 	"holdfast/node/volume"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -42,16 +41,8 @@ func (s *session) readsGroup(p *volume.Stores, key store.Key) error {
 }
 
 // isMember reports whether the peer is this node itself, or that of a member by the newest
-// charter that is known here now.
+// charter that is proved here now.
 func (s *session) isMember(p *volume.Stores) bool {
-	_, member := s.newest(p).MemberByNode(s.peer)
+	_, member := s.inForce(p).MemberByNode(s.peer)
 	return member || s.peer == ident.PublicKey(s.Keys.Cert.Node)
-}
-
-// newest is the newest charter that was shown, or is known here now.
-func (s *session) newest(p *volume.Stores) ledger.Charter {
-	if chain, err := p.Member.Chain(s.vault); err == nil && chain.Current().Number >= s.charter.Number {
-		return chain.Current()
-	}
-	return s.charter
 }
