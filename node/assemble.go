@@ -74,6 +74,7 @@ func (n *Node) assemble() {
 	})
 	n.rereads.Reads.NetworkOf = members.NewScheduler(n.volume, n.log).NetworkOf
 	n.assembleLoops(l)
+	n.learner = &shardserver.CharterLearner{Charters: n.charters, Now: n.now}
 	own := &shardserver.Server{
 		Keys: n.keys, Volume: n.volume, Policy: n.policy, Now: n.now, Meters: n.meters,
 		Throttle: n.throttle,
@@ -81,7 +82,7 @@ func (n *Node) assemble() {
 		Operator: n.operatorOf,
 		Source:   n.host.Source,
 		Peers:    n.host.Known,
-		Learner:  &shardserver.CharterLearner{Charters: n.charters, Now: n.now},
+		Learner:  n.learner,
 
 		CheckDevices: n.revoked.Check,
 	}

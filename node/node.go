@@ -25,6 +25,7 @@ import (
 	"holdfast/node/policy"
 	"holdfast/node/release"
 	"holdfast/node/settings"
+	"holdfast/node/shardserver"
 	"holdfast/node/traffic"
 	"holdfast/node/upkeep"
 	"holdfast/node/volume"
@@ -78,6 +79,7 @@ type Node struct {
 	standing    *upkeep.Reputation
 	takeover    *findings.Takeover
 	charters    *members.Charters
+	learner     *shardserver.CharterLearner
 	mender      *upkeep.Mender
 	announce    *upkeep.Announcer
 	safety      *safety
@@ -197,6 +199,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("drain volumes", n.drains.Run)
 	g.Go("follow releases", n.released.Run)
 	g.Go("catch up", n.puller.Run)
+	g.Go("learn charters", n.learner.Run)
 	g.Go("learn of revocations", n.revoked.Run)
 	g.Go("free vault slots", bg.NewLoop("free vault slots", volume.FreeSlotsEvery, func(ctx context.Context) error { return n.volume.FreeVaultSlots(ctx, n.policy.Listed) }, bg.Log(n.log)).Run)
 	loop("tidy up", volume.TidyEvery, n.volume.Tidy)

@@ -7,6 +7,7 @@ import (
 
 	"golang.org/x/sync/singleflight"
 
+	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/node/members"
@@ -24,9 +25,11 @@ type CharterLearner struct {
 	Charters *members.Charters
 	Now      func() time.Time
 	flight   singleflight.Group
+	learners bg.Group
 
 	mu    sync.Mutex
 	asked map[ident.CID]inquiry // by vault
+	slow  map[string]bool       // the subnets and listed vaults that have a learner
 }
 
 // inquiry is the last time that a vault's members were asked.
@@ -78,6 +81,9 @@ func (l *CharterLearner) charter(ctx context.Context, s *session) bool {
 			// What has proved itself counts, also if a silent member has used up the time.
 			chain, _ := l.Charters.Newest(ctx, s.vault)
 			l.note(s, chain)
+			if ctx.Err() != nil {
+				l.learnSlowly(s)
+			}
 		}
 		return err == nil, nil
 	})
