@@ -22,6 +22,9 @@ import (
 // MaxPendingKeys is how many keys wait that strangers have asked for.
 const MaxPendingKeys = 1024
 
+// loneKeyGrace is how long a subnet's only key is safe from eviction, so that a charter can name it.
+const loneKeyGrace = 48 * time.Hour
+
 // lossesSource is the network to which the keys of losses with any other nonce count.
 const lossesSource = "losses"
 
@@ -34,7 +37,7 @@ func (r *keyring) ask(k voteKey) (ident.PrivateKey, error) {
 		return known.key, r.renew(known, k)
 	}
 	if k.from != "" {
-		if err := r.makeRoom(k.from); err != nil {
+		if err := r.makeRoom(k.from, k.made); err != nil {
 			return ident.PrivateKey{}, err
 		}
 	}
@@ -127,7 +130,7 @@ func (s *Store) PendingKeys() (n int) {
 
 // makeRoom makes room for a key that is asked for from a network. The caller holds the
 // lock.
-func (r *keyring) makeRoom(from string) error {
+func (r *keyring) makeRoom(from string, now time.Time) error {
 	waiting := map[string][]voteKey{}
 	total := 0
 	for _, k := range r.all {
@@ -140,6 +143,13 @@ func (r *keyring) makeRoom(from string) error {
 		return nil
 	}
 	most := slices.MaxFunc(slices.Sorted(maps.Keys(waiting)), func(a, b string) int { return cmp.Compare(len(waiting[a]), len(waiting[b])) })
+	// SPEC: If none has two, the oldest goes once it is two days old.
+	if len(waiting[from]) == 0 && len(waiting[most]) == 1 {
+		oldest := slices.MinFunc(slices.Collect(maps.Values(waiting)), func(a, b []voteKey) int { return a[0].made.Compare(b[0].made) })[0]
+		if now.Sub(oldest.made) > loneKeyGrace {
+			return r.remove(oldest.key.Public())
+		}
+	}
 	if len(waiting[from])+1 >= len(waiting[most]) {
 		return fmt.Errorf("%w: %d vote keys are pending, %d of them requested from the same network", ErrFull, total, len(waiting[from]))
 	}
