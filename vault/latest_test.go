@@ -127,7 +127,7 @@ func TestObjectOfARevokedDevice(t *testing.T) {
 	s := m.begin(t)
 	_, err = s.Registry.RevokeDevice(t.Context(), entropy, "stolen")
 	must(t, err)
-	if found, err := s.Catalog.FindObject(t.Context(), snap.Object); err != nil || found.ID() != object.ID() {
+	if found, err := s.Catalog.FindObject(t.Context(), snap.Object); err != nil || found.ID() != object.ID() || found.Info.Object != snap.Object {
 		t.Errorf("the object is in %.8s, not %.8s: %v", found.ID(), object.ID(), err)
 	}
 }

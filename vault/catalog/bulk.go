@@ -13,8 +13,9 @@ import (
 // keeps only so many bytes of them. The oldest come first: they are from before the theft.
 
 const (
-	mostBulk = 256 << 20
-	itemBulk = 64 // what a path or tag takes besides its bytes
+	mostBulk   = 256 << 20
+	itemBulk   = 64  // what a path or tag takes besides its bytes
+	listedBulk = 256 // what an object takes on its way into the index
 )
 
 // ErrBulk says why a snapshot is left unopened in a list.

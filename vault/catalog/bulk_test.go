@@ -19,6 +19,12 @@ import (
 // addSnapshot adds a snapshot of one path to a device's lane, an hour after the last, and caches its body.
 func addSnapshot(t *testing.T, cat *Catalog, device ident.PrivateKey, path string) history.Link {
 	t.Helper()
+	return addObject(t, cat, device, path, ident.CID{})
+}
+
+// addObject is addSnapshot for what put stores.
+func addObject(t *testing.T, cat *Catalog, device ident.PrivateKey, path string, object ident.CID) history.Link {
+	t.Helper()
 	must := func(p []byte, err error) []byte {
 		t.Helper()
 		if err != nil {
@@ -28,7 +34,7 @@ func addSnapshot(t *testing.T, cat *Catalog, device ident.PrivateKey, path strin
 	}
 	refs := must(ledger.Set{Lane: device.Public()}.With(device.Public(), ident.CID{}, ledger.NewSpans(0)).Full().Encode())
 	signed, err := snapshot.SignSnapshot(device, snapshot.Snapshot{
-		Vault: cat.Vault(), Lane: device.Public(), Host: "web", Paths: [][]byte{[]byte(path)}, Root: seal.ChunkID{1}, Refs: ident.SumDagCBOR(refs),
+		Vault: cat.Vault(), Lane: device.Public(), Host: "web", Paths: [][]byte{[]byte(path)}, Root: seal.ChunkID{1}, Refs: ident.SumDagCBOR(refs), Object: object,
 	})
 	must(nil, err)
 	body := must(ledger.SnapshotBody{

@@ -102,11 +102,18 @@ func (f Filter) matches(s Snapshot) bool {
 // it, nobody can see, and a warning counts what is left out for that.
 func (cat *Catalog) Snapshots(ctx context.Context, f Filter) ([]Snapshot, error) {
 	all, closed, err := cat.list(ctx, f)
-	if n := len(closed); err == nil && n > 0 && f.looksInside() && len(cat.Profile.Identities) > 0 {
+	if err == nil && f.looksInside() && len(cat.Profile.Identities) > 0 {
+		cat.warnClosed(closed)
+	}
+	return all, err
+}
+
+// warnClosed counts the closed snapshots that a choice has left out, if there are any.
+func (cat *Catalog) warnClosed(closed []Snapshot) {
+	if n := len(closed); n > 0 {
 		last := closed[n-1]
 		cat.Warn("snapshots that this machine cannot open may also match: %d in all, the last %.8s of device %s (%v)", n, last.ID(), last.Device, last.Closed)
 	}
-	return all, err
 }
 
 // list returns the snapshots that match, oldest first, and the closed ones of the same

@@ -14,8 +14,8 @@ import (
 // Latest is the name of the newest complete snapshot that matches.
 const Latest = "latest"
 
-// ErrManyDevicesMatch says that the latest snapshot may be that of several devices, none of
-// them this one. A device can give its snapshots any host and paths: whose is meant is for a
+// ErrManyDevicesMatch says that the latest snapshot may be that of several devices, and this one
+// has none that it can open. A device can give its snapshots any host and paths: whose is meant is for a
 // person to say.
 var ErrManyDevicesMatch = errors.New("snapshots of several devices match")
 
@@ -62,9 +62,29 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 			return Snapshot{}, fmt.Errorf("the latest snapshot may be %.8s: %w", snap.ID(), ErrBulk)
 		}
 	}
+	if err := cat.checkClosedRivals(found, closed); err != nil {
+		return Snapshot{}, err
+	}
 	cat.warnNewer(found, closed)
 	cat.WarnEmptied(found)
 	return found, nil
+}
+
+// checkClosedRivals refuses another device's snapshot while this one has a closed one, which may match.
+// A third device's is only a warning: a thief could otherwise stop every choice.
+func (cat *Catalog) checkClosedRivals(found Snapshot, closed []Snapshot) error {
+	lane := found.Link.Entry.Lane
+	if lane == cat.Device() {
+		return nil
+	}
+	rivals := slices.DeleteFunc(slices.Clone(closed), func(s Snapshot) bool { return s.Link.Entry.Lane == lane })
+	for _, snap := range slices.Backward(rivals) {
+		if snap.Link.Entry.Lane == cat.Device() {
+			return fmt.Errorf("%w, and perhaps this device's %.8s, which cannot be opened (%v)", cat.manyMatch([]Snapshot{found}), snap.ID(), snap.Closed)
+		}
+	}
+	cat.warnClosed(rivals)
+	return nil
 }
 
 // WarnEmptied tells that a snapshot, which was taken for being the newest, lacks what earlier

@@ -1,11 +1,14 @@
 package catalog
 
 import (
+	"errors"
+	"strings"
 	"testing"
 	"time"
 
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/seal"
 	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
@@ -22,5 +25,29 @@ func TestLatestIsHighest(t *testing.T) {
 	}
 	if got, err := s.latest(byTime, nil); err != nil || got.Link.Entry.Height != 3 {
 		t.Errorf("height %d, %v", got.Link.Entry.Height, err)
+	}
+}
+
+// A machine backs up under a key that has not reached it yet. Another device has claimed its host and path before.
+func TestClosedOwnSnapshotYieldsToNoOther(t *testing.T) {
+	cat, thief := newReader(t), ledgertest.Key("thief")
+	var warned string
+	cat.Options.Warn = func(text string) { warned += text }
+	forged, old := addSnapshot(t, cat, thief, "/srv"), cat.Profile.Identities
+	cat.Profile.Identities = []seal.Identity{identity(t, 2)}
+	own := addSnapshot(t, cat, cat.Profile.Device, "/srv")
+	cat.Profile.Identities = old
+
+	for _, f := range []Filter{{}, {Holds: "/srv"}, {Hosts: []string{"web"}}} {
+		if _, err := cat.Resolve(t.Context(), Latest, f); !errors.Is(err, ErrManyDevicesMatch) || !strings.Contains(err.Error(), own.CID.Hex()[:8]) {
+			t.Errorf("latest with %+v: %v", f, err)
+		}
+	}
+	if snap, err := cat.Resolve(t.Context(), Latest, Filter{Devices: []string{thief.Public().String()}}); err != nil || snap.Link.CID != forged.CID {
+		t.Errorf("latest of the named device: %.8s, %v", snap.ID(), err)
+	}
+	cat.Profile.Device = ledgertest.Key("third")
+	if _, err := cat.Resolve(t.Context(), Latest, Filter{}); err != nil || !strings.Contains(warned, own.CID.Hex()[:8]) {
+		t.Errorf("on a third machine: %v, with the warning %q", err, warned)
 	}
 }

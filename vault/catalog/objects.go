@@ -11,6 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault/content"
 	"holdfast/vault/index"
+	"holdfast/vault/poll"
 	"holdfast/vault/snapshot"
 )
 
@@ -47,6 +48,11 @@ func (cat *Catalog) FindObject(ctx context.Context, object ident.CID) (Snapshot,
 		return Snapshot{}, err
 	}
 	for i, snap := range newest {
+		if cat.History.Revoked[snap.Link.Entry.Lane] {
+			if snap, err = cat.Open(ctx, snap.Link); err != nil {
+				return Snapshot{}, err
+			}
+		}
 		if i == len(newest)-1 || cat.holds(ctx, snap, object) {
 			return snap, ctx.Err()
 		}
@@ -55,7 +61,8 @@ func (cat *Catalog) FindObject(ctx context.Context, object ident.CID) (Snapshot,
 }
 
 // newestWith returns the newest snapshot of each lane that has an object, the newest first. Of a
-// revoked device it returns all: the newest may be a thief's. Only those are opened that may tells of.
+// revoked device it returns all, without their descriptions: any number may be a thief's.
+// Only those are opened that may tells of.
 func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may func(context.Context, ident.PublicKey, ident.CID) func(entry ident.CID) bool) (out []Snapshot, err error) {
 	for _, lane := range cat.DeviceLanes() {
 		mayHave := may(ctx, lane, object)
@@ -71,10 +78,11 @@ func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may func(c
 				return nil, err
 			}
 			if _, ok := pathOf(snap.Info, object); ok && snap.Open {
-				out = append(out, snap)
 				if !cat.History.Revoked[lane] {
+					out = append(out, snap)
 					break
 				}
+				out = append(out, snap.brief())
 			}
 		}
 	}
@@ -83,17 +91,19 @@ func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may func(c
 }
 
 // listedWith tells of the entries that hold an object by the index, which it brings up to date.
+// If that fails, any entry may.
 func (cat *Catalog) listedWith(ctx context.Context, lane ident.PublicKey, object ident.CID) func(ident.CID) bool {
 	err := cat.listObjects(ctx, lane)
 	entries, failed := cat.Index.Objects(object)
 	if err = errors.Join(err, failed); err != nil {
 		cat.Options.Log.Debug("cannot look up which snapshots hold which objects", "error", err)
 	}
-	return func(entry ident.CID) bool { return slices.Contains(entries, entry) }
+	return func(entry ident.CID) bool { return err != nil || slices.Contains(entries, entry) }
 }
 
 // listObjects opens the snapshots of a lane that were added since the last time, and notes
 // which objects they hold. A machine that has got another key looks at all of them again.
+// Deleted ones are noted too, since they may come back, and one that may open later is looked at again.
 func (cat *Catalog) listObjects(ctx context.Context, lane ident.PublicKey) error {
 	links := cat.History.Lanes[lane]
 	at, err := cat.Index.Listed(lane)
@@ -108,25 +118,29 @@ func (cat *Catalog) listObjects(ctx context.Context, lane ident.PublicKey) error
 		return nil
 	}
 	cat.FetchBodies(ctx, links[from:])
-	held := map[ident.CID][]ident.CID{}
+	held, kept := map[ident.CID][]ident.CID{}, 0
 	last := links[len(links)-1]
+	done := index.Listed{Height: last.Entry.Height, Entry: last.CID, Keys: len(cat.Profile.Identities)}
 	for _, l := range content.SnapshotsOf(links[from:]) {
-		if cat.Releases.IsForgotten(l.CID) {
-			continue
-		}
 		snap, err := cat.Open(ctx, l.Link)
 		if err != nil {
 			return err
+		}
+		if errors.Is(snap.Closed, poll.ErrNetwork) || errors.Is(snap.Closed, ErrNotEnrolled) {
+			done = at
 		}
 		objects := snap.Info.Objects
 		if len(objects) == 0 && snap.Info.Object.Defined() {
 			objects = []ident.CID{snap.Info.Object}
 		}
+		if kept += len(objects) * listedBulk; cat.tooBulky(lane, kept) {
+			return ErrBulk
+		}
 		for _, o := range objects {
 			held[o] = append(held[o], l.CID)
 		}
 	}
-	return cat.Index.AddObjects(lane, index.Listed{Height: last.Entry.Height, Entry: last.CID, Keys: len(cat.Profile.Identities)}, held)
+	return cat.Index.AddObjects(lane, done, held)
 }
 
 // holds reports whether all of an object comes back from a snapshot, and is the object.
