@@ -15,6 +15,8 @@ type Heads struct {
 	Operator ident.PublicKey `cbor:"operator"`
 	Clock    int64           `cbor:"clock"` // ms
 	Lanes    []LaneHead      `cbor:"lanes"` // sorted by lane
+
+	Frozen bool `cbor:"frozen,omitempty"` // it votes for no backup under Charter
 }
 
 // LaneHead is the highest certified entry of a lane, and the lock above it.

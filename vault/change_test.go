@@ -16,6 +16,7 @@ import (
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
+	"holdfast/vault/status"
 )
 
 // change runs one change in a session of its own.
@@ -139,6 +140,7 @@ func TestChangeInterrupted(t *testing.T) {
 	if err := m.tryBackup([]byte("meanwhile")); !errors.Is(err, ledger.ErrFrozen) {
 		t.Errorf("a backup under a frozen charter: %v", err)
 	}
+	m.wantVerdict(status.VerdictNoBackups)
 	m.restore("latest", tree)
 	if next := m.changed(charters.Change{Alter: func(c *ledger.Charter) error { c.Retention = 7200; return nil }}); next.Number != 2 || next.Retention != 7200 {
 		t.Errorf("charter %d, retention %d", next.Number, next.Retention)
@@ -146,6 +148,7 @@ func TestChangeInterrupted(t *testing.T) {
 	if err := m.tryBackup([]byte("afterwards")); err != nil {
 		t.Errorf("a backup under the next charter: %v", err)
 	}
+	m.wantVerdict(status.VerdictSafe)
 }
 
 // TestChangeUntold: the only machine of a vault is killed when it has noted a new charter, and

@@ -35,8 +35,9 @@ func statusCommand(a *app) *cobra.Command {
 			"the margin. Data from before more operators joined is safe with its smaller margin only while\n" +
 			"no shard is missing; the first line says so.\n\n" +
 			"With --exit-code the command exits with 8 if the vault is not safe, a request to delete or to\n" +
-			"lower protection is waiting, a source is overdue by its usual backup interval, a drill has\n" +
-			"failed or is overdue, or one of these cannot be checked.",
+			"lower protection is waiting, a deletion can be undone and is not acknowledged, a source is\n" +
+			"overdue by its usual backup interval, a drill has failed or is overdue, or one of these cannot\n" +
+			"be checked.",
 		Example: "  holdfast status\n  holdfast status --json\n  holdfast status --exit-code || mail -s holdfast me@example.org </dev/null",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.status(c.Context(), exitCode, verbose, metrics)
@@ -51,6 +52,7 @@ func statusCommand(a *app) *cobra.Command {
 func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string) error {
 	s, standing, err := a.synced(ctx)
 	if err != nil {
+		a.retractSafe(metrics)
 		a.warnDrillsHere(ctx)
 		return err
 	}
@@ -66,6 +68,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	}
 	st, err := s.Status(ctx, status.StatusSamples)
 	if err != nil {
+		a.retractSafe(metrics)
 		a.warnDrills(drills)
 		return a.tellNewsDespite(ctx, s, err)
 	}
@@ -92,7 +95,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	}
 	if exitCode {
 		return cmp.Or(attention(unseen(blind || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil, !seen), st.Findings(standing).Verdict().Safe(), cases, s.Charter(), missing),
-			drillAttention(drills, unsure))
+			trashAttention(told), drillAttention(drills, unsure))
 	}
 	return nil
 }
@@ -127,6 +130,17 @@ func attention(unseen string, safe bool, cases []requests.Case, ch ledger.Charte
 		return withHint(fmt.Errorf("%w: not every byte is safe", errAttention), exitAttention, "the first line of holdfast status gives the reason and the next step")
 	case missing != "":
 		return withHint(fmt.Errorf("%w: %s", errAttention, missing), exitAttention, "run that backup by hand and check its output")
+	}
+	return nil
+}
+
+// trashAttention is what --exit-code makes of unacknowledged news. A release can follow a veto, or
+// need no waiting request, so the trash may be the only chance to notice it.
+func trashAttention(told []news.News) error {
+	for _, n := range told {
+		if n.Kind == news.NewsRelease && n.Open {
+			return withHint(fmt.Errorf("%w: %s", errAttention, whatHappened(n)), exitAttention, nextStep(n)+"; if it is intended: holdfast news --seen")
+		}
 	}
 	return nil
 }

@@ -2,6 +2,8 @@ package main
 
 import (
 	"context"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -29,5 +31,23 @@ func TestUnseenIsNotWell(t *testing.T) {
 	}
 	if err := attention(unseen(false, false), true, nil, ledger.Charter{}, ""); err != nil {
 		t.Errorf("when all is well it ends with %v", err)
+	}
+}
+
+// A status that fails leaves no "safe" in the metrics, and keeps the figures on which other alerts rest.
+func TestFailedStatusRetractsSafe(t *testing.T) {
+	t.Setenv(envHome, t.TempDir())
+	t.Setenv(envCache, t.TempDir())
+	const due = "holdfast_source_due_timestamp_seconds{} 1\n"
+	path := filepath.Join(t.TempDir(), "status.prom")
+	if err := os.WriteFile(path, []byte("holdfast_status_safe{vault=\"shop\"} 1\n"+due), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	a, _, _ := testApp()
+	if a.status(t.Context(), false, false, path) == nil {
+		t.Fatal("a status without a vault succeeds")
+	}
+	if got, err := os.ReadFile(path); string(got) != "holdfast_status_safe{vault=\"shop\"} 0\n"+due {
+		t.Errorf("%s%v", got, err)
 	}
 }

@@ -1,7 +1,10 @@
 package main
 
 import (
+	"errors"
 	"fmt"
+	"os"
+	"regexp"
 	"strings"
 
 	"holdfast/internal/atomicfile"
@@ -35,4 +38,21 @@ func writeStatusMetrics(path, name string, v statusView, told []news.News) error
 	writeSourceMetrics(&out, "status:"+labelText(name), sources, st.Asked)
 	writeDrillMetrics(&out, name, v.drills)
 	return atomicfile.WriteFile(path, []byte(out.String()), 0o644)
+}
+
+var safeSample = regexp.MustCompile(`(?m)^(holdfast_status_safe\{.*\}) 1$`)
+
+// retractSafe sets an earlier run's "safe" to 0 when a status has failed. The other metrics stay, since alerts rest
+// on their age. An empty path names no file.
+func (a *app) retractSafe(path string) {
+	if path == "" {
+		return
+	}
+	text, err := os.ReadFile(path)
+	if err == nil && safeSample.Match(text) {
+		err = atomicfile.WriteFile(path, safeSample.ReplaceAll(text, []byte("${1} 0")), 0o644)
+	}
+	if err != nil && !errors.Is(err, os.ErrNotExist) {
+		a.warn("the metrics could not be written: %v", err)
+	}
 }

@@ -62,7 +62,9 @@ func nextForBackups(st status.Status, standing poll.Standing) string {
 	case len(st.Room.Expired) > 0 && !st.Room.Enough():
 		return "have " + some(st.Room.Expired) + " renew their nodes' certificates"
 	case st.Voters.Accept() && len(standing.Silent) == 0:
-		return "ask the operators for more space, or holdfast vault change --replace OLD=NEW"
+		return "ask the operators for more space, or holdfast vault change --replace OLD=NEW; holdfast vault device list shows whether this device's quota is used up"
+	case !st.Voters.Accept() && st.Voters.Able+st.Frozen >= st.Voters.Quorum:
+		return "finish the interrupted change of the vault, or holdfast vault change --renew --phrase-file KIT"
 	case len(st.Voters.Lost) > 0:
 		return "holdfast vault change --renew --phrase-file KIT"
 	}

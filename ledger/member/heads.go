@@ -19,6 +19,7 @@ func (s *Store) Heads(vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 		Vault: v.id, Charter: v.inForce().CID(), Nonce: nonce, Operator: s.cfg.Operator, Clock: ledger.Millis(s.cfg.Now()),
 	}
 	err = v.read(func(x index) error {
+		h.Frozen = x.frozen(h.Charter)
 		lanes, err := x.lanes(v.inForce().CID())
 		if err != nil {
 			return err

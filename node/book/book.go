@@ -140,6 +140,13 @@ func (b *Book) VaultUsage() map[ident.CID]Usage {
 	return maps.Clone(b.vaults)
 }
 
+// UsedByVault returns what one vault has on this volume.
+func (b *Book) UsedByVault(vault ident.CID) Usage {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	return b.vaults[vault]
+}
+
 // HasShards reports whether a vault has any shard on this volume.
 func (b *Book) HasShards(vault ident.CID) bool {
 	b.mu.Lock()

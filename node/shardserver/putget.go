@@ -136,6 +136,18 @@ func (s *session) reserve(p *volume.Stores, key store.Key, size int64) (release 
 	return p.Book.Reserve(of, size, s.grant().Quota, most)
 }
 
+// free returns the space that the disks and the operator's limits leave to the session's vault.
+func (s *session) free(ctx context.Context, p *volume.Stores) int64 {
+	room := p.Shelf.Room(ctx)
+	switch most, err := s.Policy.Quota(s.vault); {
+	case errors.Is(err, shardrpc.ErrForbidden):
+		return 0
+	case most > 0:
+		return min(room, max(most-p.Book.UsedByVault(s.vault).Bytes, 0))
+	}
+	return room
+}
+
 // untilGone ends a stream when the volume that it is for goes away.
 type untilGone struct {
 	io.Reader
@@ -251,7 +263,7 @@ func (s *session) Info(ctx context.Context, devices ...ident.PublicKey) (info sh
 	err = s.use(ctx, func(p *volume.Stores) error {
 		u, err := p.Shelf.Usage(ctx)
 		info = shardrpc.Info{
-			Capacity: u.Capacity, Free: p.Shelf.Room(ctx), Quota: s.grant().Quota,
+			Capacity: u.Capacity, Free: s.free(ctx, p), Quota: s.grant().Quota,
 			Used: p.Book.Used(s.vault, s.device()).Bytes, Network: s.Keys.Cert.Network, Clock: s.Now(),
 		}
 		for _, d := range devices {

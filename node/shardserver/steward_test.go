@@ -101,6 +101,15 @@ func TestStewardsAreBoundByTheVaultsQuota(t *testing.T) {
 	}
 }
 
+func TestRefusedVaultHasNoFreeSpace(t *testing.T) {
+	t.Parallel()
+	b := nodetest.NewBench(t, 4)
+	b.Shelf.Policy = nodetest.Policy(t, settings.Config{Vaults: settings.VaultsListed}, b.Clock.Now)
+	if info, err := b.Session().Info(t.Context()); err != nil || info.Free != 0 {
+		t.Errorf("%+v, %v", info, err)
+	}
+}
+
 // A steward may have a receipt for what a device has put, which stays charged with it.
 func TestStewardsCompleteADevicesCommit(t *testing.T) {
 	t.Parallel()

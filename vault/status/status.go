@@ -56,6 +56,7 @@ type Status struct {
 	Believable int            // that have to speak of a holder before its State, Proof and Why are said
 	Voters     replica.Voters // who can vote for the next backup
 	Room       holders.Room   // where it could be placed
+	Frozen     int            // members that vote for none until a change of the charter is completed
 
 	Deleted []requests.Deletion // where there were snapshots and every one was deleted: what can be brought back longest is first
 
@@ -181,11 +182,12 @@ func (insp *Inspector) Status(ctx context.Context, samples int) (Status, error) 
 // askHolders asks all holders, and the members for their audits. What is not shown is in the
 // loss; the status has yet to be weighed.
 func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples int) (Status, *custody.Loss, error) {
-	st := Status{Asked: insp.Options.Now(), charter: insp.Charter(), Believable: insp.holders.MinAuditors(), Voters: insp.Voters()}
+	st := Status{Asked: insp.Options.Now(), charter: insp.Charter(), Believable: insp.holders.MinAuditors()}
+	insp.countVoters(&st, nil)
 	audits := make(chan []ledger.AuditReport, 1)
 	go func() { audits <- insp.holders.AskAudits(ctx) }()
 	up := make(chan []p2p.Node, 1)
-	go func() { up <- insp.holders.NodesUp(ctx) }()
+	go func() { up <- insp.withinQuotas(ctx, insp.holders.NodesUp(ctx)) }()
 	rolls, err := insp.rollCall(samples).call(ctx, m)
 	reports := <-audits
 	st.up = <-up

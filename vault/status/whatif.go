@@ -85,7 +85,8 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 		nodes[m.Holders()[i].Node] = true
 	}
 	insp.weigh(&st, m, loss)
-	st.Voters, st.Room = insp.VotersWithout(nodes), insp.holders.Room(st.up, nodes)
+	insp.countVoters(&st, nodes)
+	st.Room = insp.holders.Room(st.up, nodes)
 	out := Loss{After: st, Nodes: len(gone)}
 	all, err := insp.catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {

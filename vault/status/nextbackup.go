@@ -1,0 +1,53 @@
+package status
+
+import (
+	"context"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/p2p"
+	"holdfast/p2p/shardrpc"
+	"holdfast/vault/poll"
+)
+
+// minRoom is what a node must have left for a small backup. A quota is seldom used to its last byte.
+const minRoom = 4 << 10
+
+// countVoters notes who would vote for the next backup without some nodes. A frozen member answers, and would not.
+func (insp *Inspector) countVoters(st *Status, gone map[ident.PublicKey]bool) {
+	st.Voters, st.Frozen = insp.VotersWithout(gone), 0
+	_, changing := insp.CertifiedSuccessor()
+	for _, a := range insp.Heard() {
+		if a.Err == nil && !gone[a.Member.Node] && (changing || a.Value.Frozen && a.Value.Charter == insp.Charter().CID()) {
+			st.Frozen++
+		}
+	}
+	st.Voters.Able -= st.Frozen
+}
+
+// withinQuotas returns the nodes, with no space at those that have none left for this vault or device.
+// A node that does not answer keeps the space that it has announced.
+func (insp *Inspector) withinQuotas(ctx context.Context, up []p2p.Node) []p2p.Node {
+	var asked []ledger.Member
+	for _, n := range up {
+		if n.Space > 0 && insp.Charter().Admits(n.Certificate.Operator) {
+			asked = append(asked, ledger.Member{Node: n.Certificate.Node, Name: n.Certificate.Name})
+		}
+	}
+	wait := poll.Wait{Enough: len(asked), Limit: poll.AskLimit}
+	full := map[ident.PublicKey]bool{}
+	for _, a := range poll.Gather(ctx, asked, wait, func(ctx context.Context, m ledger.Member) (shardrpc.Info, error) {
+		return insp.Holder(m.Node).Info(ctx)
+	}) {
+		info := a.Value
+		full[a.Member.Node] = a.Err == nil && (info.Free < minRoom || info.Quota > 0 && info.Quota-info.Used < minRoom)
+	}
+	up = slices.Clone(up)
+	for i, n := range up {
+		if full[n.Certificate.Node] {
+			up[i].Space = 0
+		}
+	}
+	return up
+}
