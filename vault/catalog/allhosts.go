@@ -52,9 +52,10 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 
 // closedOf returns the last snapshots of the chosen sources, where they are closed. No filter for hosts,
 // paths or tags matches a closed snapshot, but its entry names its source. If only hosts are named, any
-// source of their devices may be meant.
+// source of their devices may be meant. So may any of this device's, if none of its snapshots was chosen:
+// another device may have claimed its host and paths.
 func (cat *Catalog) closedOf(ctx context.Context, chosen []Snapshot, f Filter) ([]Snapshot, error) {
-	sources, lanes := map[[16]byte]bool{}, map[ident.PublicKey]bool{}
+	sources, lanes := map[[16]byte]bool{}, map[ident.PublicKey]bool{cat.Device(): true}
 	for _, snap := range chosen {
 		sources[snap.Link.Entry.Source] = true
 		lanes[snap.Link.Entry.Lane] = len(f.Paths)+len(f.Tags) == 0

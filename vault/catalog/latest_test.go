@@ -51,3 +51,24 @@ func TestClosedOwnSnapshotYieldsToNoOther(t *testing.T) {
 		t.Errorf("on a third machine: %v, with the warning %q", err, warned)
 	}
 }
+
+// The same theft, and a restore of all hosts whose filter matches only the thief's snapshot.
+func TestAllHostsCountsClosedOwnSnapshot(t *testing.T) {
+	cat, thief := newReader(t), ledgertest.Key("thief")
+	addSnapshot(t, cat, thief, "/srv")
+	addSnapshot(t, cat, thief, "/srv") // its entry names another source than this device's
+	old := cat.Profile.Identities
+	cat.Profile.Identities = []seal.Identity{identity(t, 2)}
+	own := addSnapshot(t, cat, cat.Profile.Device, "/srv")
+	cat.Profile.Identities = old
+
+	for _, f := range []Filter{{}, {Hosts: []string{"web"}}, {Paths: []string{"/srv"}}} {
+		if h, err := cat.AllHosts(t.Context(), f); err != nil || len(h.Closed) != 1 || h.Closed[0].Link.CID != own.CID {
+			t.Errorf("hosts %q, paths %q: %d skipped, %v", f.Hosts, f.Paths, len(h.Closed), err)
+		}
+		f.Devices = []string{thief.Public().String()}
+		if h, err := cat.AllHosts(t.Context(), f); err != nil || len(h.Closed) != 0 {
+			t.Errorf("hosts %q, paths %q of the named device: %d skipped, %v", f.Hosts, f.Paths, len(h.Closed), err)
+		}
+	}
+}
