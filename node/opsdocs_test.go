@@ -136,6 +136,11 @@ func TestAlertRules(t *testing.T) {
 			}
 		}
 	}
+	for _, name := range []string{"HoldfastVaultNotSafe", "HoldfastStatusOld", "HoldfastNewsOpen"} {
+		if !seen[name] {
+			t.Errorf("no rule %s", name)
+		}
+	}
 	if len(seen) < 8 {
 		t.Errorf("only %d rules", len(seen))
 	}

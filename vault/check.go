@@ -76,6 +76,9 @@ const maxListed = 1000
 // lane. Sync has to be called before.
 func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 	h := Health{Worst: -1, all: o.ReadData >= 1, failed: map[custody.Shard]bool{}, served: map[ident.PublicKey]bool{}, faults: map[ident.PublicKey]int{}}
+	if err := s.CheckGrant(); err != nil {
+		return h, fmt.Errorf("check: %w", err)
+	}
 	r := s.checkReader(ctx)
 	defer r.Close()
 	segs, err := s.allSegments(ctx, &h)

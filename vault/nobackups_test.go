@@ -2,14 +2,19 @@ package vault_test
 
 import (
 	"errors"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"holdfast/internal/race"
 	"holdfast/ledger"
+	"holdfast/ledger/custody"
 	"holdfast/node/settings"
 	"holdfast/p2p/shardrpc"
 	"holdfast/testnet"
+	"holdfast/vault"
 	"holdfast/vault/devices"
+	"holdfast/vault/replica"
 	"holdfast/vault/status"
 )
 
@@ -49,4 +54,46 @@ func TestUsedUpQuotaIsNotSafe(t *testing.T) {
 	m.wantVerdict(status.VerdictSafe)
 	fill(m)
 	m.wantVerdict(status.VerdictNoBackups)
+}
+
+// Nodes refuse a device whose grant has ended. That makes the vault neither safe nor lost.
+func TestExpiredDeviceGivesNoVerdict(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	var ahead atomic.Int64
+	now := func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+	m := createVault(t, startNetwork(t, testnet.Config{Nodes: 4, Clock: func(string) func() time.Time { return now }}))
+	host := m.joined("host", devices.NewDevice{Rights: ledger.Append, Life: time.Minute})
+	host.now = now
+	host.wantVerdict(status.VerdictEmpty)
+	ahead.Store(int64(time.Minute))
+	s, err := host.sync()
+	if err != nil {
+		t.Fatal(err)
+	}
+	if st, err := s.Status(t.Context(), status.StatusSamples); !errors.Is(err, replica.ErrNoRight) {
+		t.Errorf("status accepts backups: %v, %v", st.AcceptsBackups(), err)
+	}
+	if _, err := s.WhatIf(t.Context(), nil); !errors.Is(err, replica.ErrNoRight) {
+		t.Errorf("what if: %v", err)
+	}
+	if _, err := s.Check(t.Context(), vault.CheckOptions{}); !errors.Is(err, replica.ErrNoRight) {
+		t.Errorf("check: %v", err)
+	}
+}
+
+// An operator is lost with all its nodes, also those that hold nothing yet.
+func TestWhatIfLosesIdleNodes(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	s, err := createVault(t, newNetwork(t, 5, 4)).sync()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for _, member := range s.Charter().Members {
+		loss, err := s.WhatIf(t.Context(), []status.Party{{Kind: custody.Operator, Name: member.Name}})
+		if err != nil || loss.After.Room.Shards != 3 {
+			t.Errorf("without %s, %d shards find room: %v", member.Name, loss.After.Room.Shards, err)
+		}
+	}
 }

@@ -51,6 +51,9 @@ func checkCommand(a *app) *cobra.Command {
 				if err != nil {
 					return usagef("--read-data-subset: %w", err)
 				}
+				if all && part < 1 {
+					a.warn("--read-data-subset overrides --read-data: only %s of the data is read; leave it out to read everything", subset)
+				}
 				o.ReadData = part
 			}
 			return a.check(c.Context(), o)

@@ -26,11 +26,17 @@ func untilStuck(v replica.Voters) string {
 	}
 }
 
+// onlyLimited reports whether nothing but the members' full ledgers stops backups.
+func onlyLimited(st status.Status) bool { return st.Limited && st.Voters.Accept() && st.Room.Enough() }
+
 // refusesBackups says why nothing can be added now.
 func refusesBackups(st status.Status) string {
 	v := st.Voters
 	if v.Accept() && st.Room.Code != nil {
 		return fmt.Sprintf("no backup is possible: %v", st.Room.Code)
+	}
+	if onlyLimited(st) {
+		return "members refused this device's last backup for lack of room in their ledgers"
 	}
 	if v.Accept() {
 		return fmt.Sprintf("no backup is possible now: %d of a segment's shards would find a node with room, and %d are needed", st.Room.Shards, st.Room.Needed)

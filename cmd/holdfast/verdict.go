@@ -57,6 +57,8 @@ func provedSince(st status.Status) string {
 
 func nextForBackups(st status.Status, standing poll.Standing) string {
 	switch {
+	case onlyLimited(st):
+		return "run holdfast backup again; if it fails, its error names the limit"
 	case st.Voters.Accept() && len(st.Room.Codes) > 0:
 		return fmt.Sprintf("holdfast vault change --code %v --phrase-file KIT", st.Room.Codes[0])
 	case len(st.Room.Expired) > 0 && !st.Room.Enough():

@@ -239,6 +239,7 @@ func (w *watcher) blind(ctx context.Context, why error) error {
 	for _, way := range w.tell.ways() {
 		failed := way.pass(ctx, map[string]any{
 			"message_type": "news", "kind": "blind", "id": "blind/" + w.now().UTC().Format(time.DateOnly), "who": "", "open": true, "message": text, "time": w.now(),
+			"vault": w.vault.String(),
 		})
 		err, told = errors.Join(err, failed), told || failed == nil
 	}

@@ -42,7 +42,7 @@ func TestWatchThatCannotStart(t *testing.T) {
 	if len(posted) != 1 {
 		t.Fatalf("%d warnings", len(posted))
 	}
-	if text := <-posted; !strings.Contains(text, `"kind":"blind"`) || !strings.Contains(text, "kit.txt") {
+	if text := <-posted; !strings.Contains(text, `"kind":"blind"`) || !strings.Contains(text, "kit.txt") || !strings.Contains(text, `"vault":"`+id.String()) {
 		t.Errorf("the warning is %s", text)
 	}
 }

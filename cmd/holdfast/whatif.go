@@ -133,7 +133,7 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	if st.Voters.Accept() && !st.Room.Enough() {
 		backups = fmt.Sprintf("no backup would be possible: %d of a segment's shards would find a node with room, and %d are needed", st.Room.Shards, st.Room.Needed)
 	}
-	if st.Room.Code != nil {
+	if st.Room.Code != nil || onlyLimited(st) {
 		backups = refusesBackups(st)
 	}
 	if !st.Voters.Accept() {

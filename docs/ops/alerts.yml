@@ -35,6 +35,28 @@ groups:
         annotations:
           summary: "the last backup of {{ $labels.source }} is {{ $value | humanizeDuration }} old"
           description: "This rule assumes daily backups: change 93600 (26 hours) to match your schedule. Run the backup by hand and check its output."
+      - alert: HoldfastVaultNotSafe
+        expr: min by (instance, vault) (holdfast_status_safe) == 0
+        for: 15m
+        labels:
+          severity: critical
+        annotations:
+          summary: "vault {{ $labels.vault }} is not safe, or its status has failed on {{ $labels.instance }}"
+          description: "Run holdfast status on that machine: its first line gives the reason and the next step."
+      - alert: HoldfastStatusOld
+        expr: time() - max by (instance, vault) (holdfast_status_time_seconds) > 93600
+        labels:
+          severity: warning
+        annotations:
+          summary: "the last status of {{ $labels.vault }} on {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
+          description: "Check the timer that runs holdfast status --metrics-textfile. This rule assumes a daily run: change 93600 (26 hours) to match your schedule."
+      - alert: HoldfastNewsOpen
+        expr: max by (instance) (holdfast_vault_news_open) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} reports a deletion or a lowering of protection that can still be stopped"
+          description: "holdfast news on that machine says how to veto or undo it. If it is intended, run holdfast news --seen."
       - alert: HoldfastDrillFailed
         expr: max by (vault) (holdfast_drill_failed + holdfast_drill_overdue) > 0
         labels:

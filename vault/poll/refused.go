@@ -14,6 +14,7 @@ import (
 type RefusedError struct {
 	error
 	firmly    int   // members that will never vote for it, and have not
+	limited   int   // members that have no room for it
 	Bound     int   // members that are bound to another entry at this attempt, or to a later attempt
 	Undecided int   // members that do not know whether the entry below is decided
 	Early     int   // members whose clock has not opened the attempt
@@ -53,6 +54,8 @@ func TooFew[T any](answers []Answer[T], have, need int) error {
 			r.Early++
 		case errors.Is(a.Err, ledger.ErrUndecided):
 			r.Undecided++
+		case errors.Is(a.Err, ledgerrpc.ErrFull), errors.Is(a.Err, ledger.ErrTooLarge):
+			r.limited++
 		}
 	}
 	// The members that lie are at the end, if they exaggerate.
@@ -109,6 +112,12 @@ func firm(err error) bool {
 func Hopeless(err error, charter ledger.Charter) bool {
 	var r RefusedError
 	return errors.As(err, &r) && r.firmly >= blocking(len(charter.Members))
+}
+
+// Limited reports whether an entry found no quorum, and more members than may lie had no room for it.
+func Limited(err error, charter ledger.Charter) bool {
+	var r RefusedError
+	return errors.As(err, &r) && r.limited > charter.Faults()
 }
 
 // TurnedDown reports whether a member has refused an entry for good, so that there is no

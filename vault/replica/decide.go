@@ -52,6 +52,7 @@ func (rep *Replica) decide(ctx context.Context, o *offering) (*decision, error) 
 	})
 	d.refuse() // nobody is left who could change anything
 	if d.err != nil {
+		rep.noteLimited(o.entry, d.err)
 		return nil, d.err
 	}
 	if acks := poll.Succeeded(answers); acks < quorum {

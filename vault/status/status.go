@@ -57,6 +57,7 @@ type Status struct {
 	Voters     replica.Voters // who can vote for the next backup
 	Room       holders.Room   // where it could be placed
 	Frozen     int            // members that vote for none until a change of the charter is completed
+	Limited    bool           // members had no room in their ledgers for this device's last backup
 
 	Deleted []requests.Deletion // where there were snapshots and every one was deleted: what can be brought back longest is first
 
@@ -69,7 +70,7 @@ type Status struct {
 
 // AcceptsBackups reports whether enough members vote for the next backup, and enough holders
 // have room for it.
-func (st Status) AcceptsBackups() bool { return st.Voters.Accept() && st.Room.Enough() }
+func (st Status) AcceptsBackups() bool { return st.Voters.Accept() && st.Room.Enough() && !st.Limited }
 
 // Alone is the party of its kind whose loss would do most harm.
 type Alone struct {
@@ -159,8 +160,12 @@ const (
 )
 
 // Status asks all holders now, each for so many groups of bytes. Sync has to be called
-// before. What cannot be asked counts as lost: nothing is said from memory.
+// before. What cannot be asked counts as lost: nothing is said from memory. It fails on a device
+// whose grant has ended: holders refuse it, which says nothing about their shards.
 func (insp *Inspector) Status(ctx context.Context, samples int) (Status, error) {
+	if err := insp.CheckGrant(); err != nil {
+		return Status{}, fmt.Errorf("status: %w", err)
+	}
 	m, err := segments.Custody(ctx, insp.Replica)
 	if err != nil {
 		return Status{}, fmt.Errorf("status: %w", err)
@@ -182,7 +187,7 @@ func (insp *Inspector) Status(ctx context.Context, samples int) (Status, error) 
 // askHolders asks all holders, and the members for their audits. What is not shown is in the
 // loss; the status has yet to be weighed.
 func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples int) (Status, *custody.Loss, error) {
-	st := Status{Asked: insp.Options.Now(), charter: insp.Charter(), Believable: insp.holders.MinAuditors()}
+	st := Status{Asked: insp.Options.Now(), charter: insp.Charter(), Believable: insp.holders.MinAuditors(), Limited: insp.Limited()}
 	insp.countVoters(&st, nil)
 	audits := make(chan []ledger.AuditReport, 1)
 	go func() { audits <- insp.holders.AskAudits(ctx) }()

@@ -61,6 +61,9 @@ func (l Loss) Survives() bool { return l.After.Report.LostCount == 0 && l.After.
 // WhatIf says what would be lost with some parties, besides what holders do not show now.
 // They are asked as for a Status; Sync has to be called before.
 func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error) {
+	if err := insp.CheckGrant(); err != nil {
+		return Loss{}, fmt.Errorf("what if: %w", err)
+	}
 	m, err := segments.Custody(ctx, insp.Replica)
 	if err != nil {
 		return Loss{}, fmt.Errorf("what if: %w", err)
@@ -83,6 +86,12 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 	for i := range gone {
 		loss.Holder(i)
 		nodes[m.Holders()[i].Node] = true
+	}
+	for _, n := range st.up { // those that hold nothing yet are not in the map
+		h := custody.Holder{Node: n.Certificate.Node, Operator: n.Certificate.Operator, Zone: n.Certificate.Zone}
+		if slices.ContainsFunc(parties, func(p Party) bool { return insp.belongs(h, p) }) {
+			nodes[h.Node] = true
+		}
 	}
 	insp.weigh(&st, m, loss)
 	insp.countVoters(&st, nodes)
