@@ -8,11 +8,13 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/forget"
+	"holdfast/vault/index"
 	"holdfast/vault/keep"
 	"holdfast/vault/snapshot"
 )
@@ -107,7 +109,7 @@ func TestLatestOfSeveralDevices(t *testing.T) {
 }
 
 // A thief claims to have stored an object again that the device had stored before the theft. Once the
-// device is revoked, the true one is found.
+// device is revoked, the true one is found, even if the index names only the thief's.
 func TestObjectOfARevokedDevice(t *testing.T) {
 	race.Skip(t, race.Sequential)
 	t.Parallel()
@@ -119,7 +121,7 @@ func TestObjectOfARevokedDevice(t *testing.T) {
 	snap, _, err := c.archive(t.Context())
 	must(t, err)
 	snap.Object = object.Snapshot.Object
-	_, err = c.finish(t.Context(), snap)
+	claim, err := c.finish(t.Context(), snap)
 	must(t, err)
 	c.close()
 	stolen.Close()
@@ -127,7 +129,33 @@ func TestObjectOfARevokedDevice(t *testing.T) {
 	s := m.begin(t)
 	_, err = s.Registry.RevokeDevice(t.Context(), entropy, "stolen")
 	must(t, err)
+	head := claim.Final.Link
+	listed := index.Listed{Height: head.Entry.Height, Entry: head.CID, Keys: len(s.Profile.Identities)}
+	must(t, s.Index.AddObjects(head.Entry.Lane, listed, map[ident.CID][]ident.CID{snap.Object: {head.CID}}))
 	if found, err := s.Catalog.FindObject(t.Context(), snap.Object); err != nil || found.ID() != object.ID() || found.Info.Object != snap.Object {
 		t.Errorf("the object is in %.8s, not %.8s: %v", found.ID(), object.ID(), err)
+	}
+}
+
+// A machine without its cache has verified only the time of each lane's head. Its own closed snapshots
+// are later than the time asked for, and so cannot be meant.
+func TestLaterClosedSnapshotNeedsNoDevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, entropy := newOwned(t)
+	job := Backup{Host: "db-01", Name: "dump.sql"}
+	s := m.begin(t)
+	good := s.store(t, job, 1)
+	s.Close()
+	s = m.joinAs(t, entropy, "new", ledger.Full).begin(t)
+	s.store(t, job, 2)
+	delete(s.History.Grants, s.Device()) // closes its snapshot
+	must(t, s.ProveTime(t.Context(), &s.History.Lanes[good.Final.Link.Entry.Lane][0]))
+	at := s.History.Lanes[good.Final.Link.Entry.Lane][0].Time
+	for _, f := range []catalog.Filter{{At: at}, {At: at, Hosts: []string{job.Host}}} {
+		s.History.Lanes[s.Device()][0].Time = time.Time{}
+		if got, err := s.Catalog.Resolve(t.Context(), catalog.Latest, f); err != nil || got.ID() != good.ID() {
+			t.Errorf("hosts %q: %.8s, %v", f.Hosts, got.ID(), err)
+		}
 	}
 }

@@ -162,6 +162,11 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 		}
 	}
 	if !f.At.IsZero() {
+		for i := range closed { // one whose time stays unknown may match
+			if err := cat.ProveTime(ctx, &closed[i].Link); err != nil && endsList(ctx, err) {
+				return nil, nil, err
+			}
+		}
 		later := func(s Snapshot) bool { return s.Link.Time.After(f.At) }
 		all, closed = slices.DeleteFunc(all, later), slices.DeleteFunc(closed, later)
 	}

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -31,39 +32,65 @@ func pathOf(info snapshot.Snapshot, object ident.CID) (path string, ok bool) {
 }
 
 // FindObject returns the snapshot that holds an object that `put` has stored. Any device can
-// say that it has stored it: where several do, the bytes are read and compared here, and the
-// one whose are right is returned. Which snapshots hold which objects is kept in the index, so
-// only those are opened that were added since the last time.
+// say that it has stored it: where several do, or a revoked one, the bytes are read and compared
+// here. If none are right, the most credible claim is returned, and reading it says why.
+//
+// The index keeps which snapshots hold which objects. All are opened only if it names no good one.
 func (cat *Catalog) FindObject(ctx context.Context, object ident.CID) (Snapshot, error) {
 	if err := cat.CheckRead(); err != nil {
 		return Snapshot{}, err
 	}
-	newest, err := cat.newestWith(ctx, object, cat.listedWith)
-	if err == nil && len(newest) == 0 { // a damaged cache hides nothing
-		newest, err = cat.newestWith(ctx, object, func(context.Context, ident.PublicKey, ident.CID) func(ident.CID) bool {
-			return func(ident.CID) bool { return true }
-		})
-	}
-	if err != nil {
-		return Snapshot{}, err
-	}
-	for i, snap := range newest {
-		if cat.History.Revoked[snap.Link.Entry.Lane] {
-			if snap, err = cat.Open(ctx, snap.Link); err != nil {
-				return Snapshot{}, err
+	var claims []Snapshot
+	failed := map[ident.CID]bool{}
+	for _, may := range []candidates{cat.listedWith, anyEntry} {
+		var err error
+		if claims, err = cat.newestWith(ctx, object, may); err != nil {
+			return Snapshot{}, err
+		}
+		if len(claims) == 1 && !cat.isRevoked(claims[0]) {
+			return claims[0], ctx.Err()
+		}
+		for _, claim := range claims {
+			if failed[claim.Link.CID] {
+				continue
 			}
-		}
-		if i == len(newest)-1 || cat.holds(ctx, snap, object) {
-			return snap, ctx.Err()
+			if snap, err := cat.Open(ctx, claim.Link); err != nil || cat.holds(ctx, snap, object) || ctx.Err() != nil {
+				return snap, cmp.Or(err, ctx.Err())
+			}
+			failed[claim.Link.CID] = true
 		}
 	}
-	return Snapshot{}, fmt.Errorf("%w: no object %s", ErrNoSnapshot, object)
+	if len(claims) == 0 {
+		return Snapshot{}, fmt.Errorf("%w: no object %s", ErrNoSnapshot, object)
+	}
+	return cat.Open(ctx, claims[0].Link)
 }
 
-// newestWith returns the newest snapshot of each lane that has an object, the newest first. Of a
+// candidates tells which entries of a lane may hold an object.
+type candidates func(ctx context.Context, lane ident.PublicKey, object ident.CID) func(entry ident.CID) bool
+
+func anyEntry(context.Context, ident.PublicKey, ident.CID) func(ident.CID) bool {
+	return func(ident.CID) bool { return true }
+}
+
+func (cat *Catalog) isRevoked(s Snapshot) bool { return cat.History.Revoked[s.Link.Entry.Lane] }
+
+// byCredibility puts devices in use before revoked ones, and then older claims first. A thief's
+// file can repeat one chunk so often that reading it never ends.
+func (cat *Catalog) byCredibility(a, b Snapshot) int {
+	switch {
+	case cat.isRevoked(a) == cat.isRevoked(b):
+		return a.Link.Time.Compare(b.Link.Time)
+	case cat.isRevoked(a):
+		return 1
+	}
+	return -1
+}
+
+// newestWith returns the newest snapshot of each lane that has an object, the most credible first. Of a
 // revoked device it returns all, without their descriptions: any number may be a thief's.
 // Only those are opened that may tells of.
-func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may func(context.Context, ident.PublicKey, ident.CID) func(entry ident.CID) bool) (out []Snapshot, err error) {
+func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may candidates) (out []Snapshot, err error) {
 	for _, lane := range cat.DeviceLanes() {
 		mayHave := may(ctx, lane, object)
 		for _, l := range slices.Backward(cat.History.Lanes[lane]) {
@@ -86,7 +113,7 @@ func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may func(c
 			}
 		}
 	}
-	slices.SortStableFunc(out, func(a, b Snapshot) int { return b.Link.Time.Compare(a.Link.Time) })
+	slices.SortStableFunc(out, cat.byCredibility)
 	return out, nil
 }
 

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"slices"
 	"strings"
 	"testing"
 
@@ -62,5 +63,20 @@ func TestClaimsOfAThiefFillNoMemory(t *testing.T) {
 	}
 	if listed, err := cat.Index.Objects(object); err != nil || len(listed) > 0 {
 		t.Errorf("%d claims beyond the limit were collected: %v", len(listed), err)
+	}
+}
+
+// Reading a thief's file may never end, so its claims are tried last.
+func TestClaimsOfAThiefComeLast(t *testing.T) {
+	cat, web, stolen, object := newReader(t), ledgertest.Key("web"), ledgertest.Key("stolen"), ident.SumRaw([]byte("contract"))
+	addSnapshot(t, cat, web, "/srv")
+	want := []ident.CID{addObject(t, cat, web, "/contract", object).CID}
+	for range 3 {
+		want = append(want, addObject(t, cat, stolen, "/contract", object).CID)
+	}
+	cat.History.Revoked[stolen.Public()] = true
+	all, err := cat.newestWith(t.Context(), object, cat.listedWith)
+	if err != nil || !slices.EqualFunc(all, want, func(s Snapshot, id ident.CID) bool { return s.Link.CID == id }) {
+		t.Errorf("%d claims, or in another order: %v", len(all), err)
 	}
 }

@@ -16,7 +16,9 @@ type Listed struct {
 }
 
 const (
-	keyListed  = "listed/" // in tableState, and a lane
+	// keyListed is in tableState, with a lane. What older programs keep under "listed/" does not
+	// count: they pass over snapshots in the trash.
+	keyListed  = "listed2/"
 	listedSize = 8 + ident.CIDSize + 8
 )
 
