@@ -136,7 +136,7 @@ func TestAlertRules(t *testing.T) {
 			}
 		}
 	}
-	for _, name := range []string{"HoldfastVaultNotSafe", "HoldfastStatusOld", "HoldfastNewsOpen"} {
+	for _, name := range []string{"HoldfastVaultNotSafe", "HoldfastStatusOld", "HoldfastNewsOpen", "HoldfastNewsIncomplete"} {
 		if !seen[name] {
 			t.Errorf("no rule %s", name)
 		}

@@ -9,6 +9,7 @@ import (
 	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
+	"holdfast/testnet"
 	"holdfast/vault/status"
 )
 
@@ -53,5 +54,29 @@ func TestFullLedgersAreNotSafe(t *testing.T) {
 			t.Errorf("after %v the verdict is %s: %v", step.refusals, got, err)
 		}
 		s.Close()
+	}
+}
+
+// With one member away, a single full ledger stops every backup.
+func TestFullLedgerBesideAnAbsentMember(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := newInterrupted(t)
+	s := m.opened(t)
+	defer s.Close()
+	members := s.Charter().Members
+	_, err := m.net.Break(t.Context(), testnet.Kill, "operator="+members[0].Name)
+	must(t, err)
+	m.meets(t, s, members[1], func(truth *ledgerrpc.Member, _ ident.PrivateKey) everythingOf {
+		return withoutRoom{truth, ledgerrpc.ErrFull}
+	})
+	standing, err := s.Begin(t.Context())
+	must(t, err)
+	if _, err := s.Backup(t.Context(), Backup{Name: "f", Stream: strings.NewReader("more"), Program: "test"}); err == nil {
+		t.Fatal("the backup has succeeded")
+	}
+	st, err := s.Status(t.Context(), status.StatusSamples)
+	if got := st.Findings(standing).Verdict(); err != nil || got.Safe() {
+		t.Errorf("the verdict is %s: %v", got, err)
 	}
 }

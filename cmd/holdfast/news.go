@@ -2,6 +2,7 @@ package main
 
 import (
 	"context"
+	"errors"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -32,18 +33,21 @@ func newsCommand(a *app) *cobra.Command {
 			}
 			list, err := s.News.News(c.Context(), cases)
 			if all {
-				list, err = s.News.AllNews(c.Context(), cases), nil
+				list, err = s.News.AllNews(c.Context(), cases)
 			}
 			a.printNews(list)
-			if err != nil {
+			if errors.Is(err, news.ErrDeadlines) {
+				a.warn("%v", err)
+			} else if err != nil {
 				return err
 			}
 			if seen {
-				err = s.News.Seen(list)
-			} else if len(list) > 0 && !all {
+				return s.News.Seen(list)
+			}
+			if len(list) > 0 && !all {
 				a.say("next: holdfast news --seen, after you have read the news")
 			}
-			return err
+			return nil
 		},
 	}
 	c.Flags().BoolVar(&all, "all", false, "also list acknowledged events")
@@ -82,7 +86,8 @@ func (a *app) tellNews(ctx context.Context, s *vault.Session) []news.News {
 		a.warn("cannot check for deletion requests: %v", err)
 		return nil
 	}
-	return a.tellNewsOf(ctx, s, cases)
+	told, _ := a.tellNewsOf(ctx, s, cases)
+	return told
 }
 
 // tellNewsDespite shows the news after a command has failed, and returns the failure: a thief must
@@ -94,7 +99,8 @@ func (a *app) tellNewsDespite(ctx context.Context, s *vault.Session, failure err
 	return failure
 }
 
-func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests.Case) []news.News {
+// tellNewsOf also reports whether a deletion in the trash may have been missed.
+func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests.Case) (told []news.News, unsure bool) {
 	list, err := s.News.News(ctx, cases)
 	if err != nil {
 		a.warn("%v", err)
@@ -113,5 +119,5 @@ func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests
 	if len(list) > 0 {
 		a.say("next: holdfast news --seen, after you have read the news")
 	}
-	return append([]news.News{}, list...)
+	return append([]news.News{}, list...), errors.Is(err, news.ErrDeadlines)
 }

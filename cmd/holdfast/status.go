@@ -80,10 +80,11 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	failed := a.printBounds(ctx, s)
 	var told []news.News
 	if !blind {
-		told = a.tellNewsOf(ctx, s, cases)
+		told, blind = a.tellNewsOf(ctx, s, cases)
 	}
+	blind = blind || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil
 	if metrics != "" {
-		if err := writeStatusMetrics(metrics, s.Name(), view, told); err != nil {
+		if err := writeStatusMetrics(metrics, s.Name(), view, told, blind); err != nil {
 			a.warn("the metrics could not be written: %v", err)
 		}
 	}
@@ -94,7 +95,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up; holdfast check lists what is missing")
 	}
 	if exitCode {
-		return cmp.Or(attention(unseen(blind || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil, !seen), st.Findings(standing).Verdict().Safe(), cases, s.Charter(), missing),
+		return cmp.Or(attention(unseen(blind, !seen), st.Findings(standing).Verdict().Safe(), cases, s.Charter(), missing),
 			trashAttention(told), drillAttention(drills, unsure))
 	}
 	return nil

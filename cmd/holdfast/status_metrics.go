@@ -13,10 +13,13 @@ import (
 
 // writeStatusMetrics writes what a status has found for a textfile collector of Prometheus,
 // whole or not at all. Name is what this machine calls the vault. Told is nil if the news could not
-// be seen.
-func writeStatusMetrics(path, name string, v statusView, told []news.News) error {
+// be seen; blind says that there may be more.
+func writeStatusMetrics(path, name string, v statusView, told []news.News, blind bool) error {
 	st, standing, sources := v.status, v.standing, v.sources
-	safe := 0
+	safe, complete := 0, 1
+	if blind {
+		complete = 0
+	}
 	if st.Findings(standing).Verdict().Safe() {
 		safe = 1
 	}
@@ -26,6 +29,7 @@ func writeStatusMetrics(path, name string, v statusView, told []news.News) error
 		value      any
 	}{
 		{"safe", "1 if holdfast status reports the vault as safe.", safe},
+		{"news_complete", "1 if enough members answered to rule out further requests and deletions.", complete},
 		{"operators_may_fail", "Operators that may fail, whichever they are, before data is lost.", st.Withstands},
 		{"time_seconds", "When the holders were asked.", st.Asked.Unix()},
 	} {

@@ -15,7 +15,8 @@ func headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	case status.VerdictSafe:
 		return fmt.Sprintf("safe: every byte is there; %s%s; %s", mayGo(st.Withstands), olderMargin(f, ch), provedSince(st))
 	case status.VerdictReduced:
-		return fmt.Sprintf("safe: every byte can be read; %s; %d of %s are missing; next: %s", mayGo(st.Withstands), f.Missing, plural(int(f.Shards), "shard"), nextForShards(st, ch, standing))
+		return fmt.Sprintf("safe: every byte can be read; %s; %d of %s are missing; %s; next: %s",
+			mayGo(st.Withstands), f.Missing, plural(int(f.Shards), "shard"), provedSince(st), nextForShards(st, ch, standing))
 	case status.VerdictEmpty, status.VerdictDeleted:
 		return safety(f, st, ch, standing)
 	case status.VerdictUnknown:

@@ -57,6 +57,14 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} reports a deletion or a lowering of protection that can still be stopped"
           description: "holdfast news on that machine says how to veto or undo it. If it is intended, run holdfast news --seen."
+      - alert: HoldfastNewsIncomplete
+        expr: min by (instance, vault) (holdfast_status_news_complete) == 0
+        for: 1h
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $labels.instance }} cannot rule out a deletion in vault {{ $labels.vault }}"
+          description: "Run holdfast status on that machine: a warning says what the members have not shown."
       - alert: HoldfastDrillFailed
         expr: max by (vault) (holdfast_drill_failed + holdfast_drill_overdue) > 0
         labels:

@@ -3,6 +3,8 @@ package news
 import (
 	"cmp"
 	"context"
+	"errors"
+	"fmt"
 	"slices"
 	"time"
 
@@ -81,7 +83,14 @@ type Chronicle struct {
 
 	undoEnd  map[ident.CID]requests.UndoEnd // by release, as far as members have told it
 	withheld map[ident.CID]bool             // like Unusual: see withheld.go
+	doubt    error
 }
+
+// ErrDeadlines says that a release which can still be undone may be missing from the news, or be listed as final.
+var ErrDeadlines = fmt.Errorf("%w: too few members have said which deletions can still be undone; try again", poll.ErrNetwork)
+
+// Doubt returns ErrDeadlines if no quorum has answered WithUndoEnds.
+func (c Chronicle) Doubt() error { return c.doubt }
 
 // News lists all that has happened, what is open first, and else the newest first.
 func (c Chronicle) News() (all []News) {
@@ -143,7 +152,10 @@ func (c Chronicle) WithUndoEnds(ctx context.Context, members poll.Council) Chron
 			}
 		}
 	}
-	c.undoEnd, _ = requests.UndoneUntil(ctx, members, append(asked, expired...))
+	ends, known := requests.UndoneUntil(ctx, members, append(asked, expired...))
+	if c.undoEnd, c.doubt = ends, nil; !known {
+		c.doubt = ErrDeadlines
+	}
 	c.withheld = map[ident.CID]bool{}
 	for _, k := range c.Cases {
 		if since, ok := ended[k.Request.CID()]; ok && c.inTrashSince(k, since) {
@@ -304,18 +316,20 @@ func (c Chronicle) trash(charter ident.CID) time.Duration {
 }
 
 // News lists what has happened in the vault, as of the last Sync and of these cases, and has
-// not been seen on this machine: see Seen. What can still be stopped comes first.
+// not been seen on this machine: see Seen. What can still be stopped comes first. The news come with
+// any error, such as ErrDeadlines.
 func (feed *Feed) News(ctx context.Context, cases []requests.Case) ([]News, error) {
-	all, err := seenAt(feed.Home, feed.Profile.Name).Unseen(feed.everything(ctx, cases))
+	all, doubt := feed.everything(ctx, cases)
+	all, err := seenAt(feed.Home, feed.Profile.Name).Unseen(all)
 	feed.date(ctx, all)
-	return all, err
+	return all, errors.Join(doubt, err)
 }
 
 // AllNews is News with what was seen.
-func (feed *Feed) AllNews(ctx context.Context, cases []requests.Case) []News {
-	all := feed.everything(ctx, cases)
+func (feed *Feed) AllNews(ctx context.Context, cases []requests.Case) ([]News, error) {
+	all, doubt := feed.everything(ctx, cases)
 	feed.date(ctx, all)
-	return all
+	return all, doubt
 }
 
 // Look syncs and lists all news, for a watch. If too few members answered to rule out more, the news
@@ -329,14 +343,16 @@ func (feed *Feed) Look(ctx context.Context) ([]News, error) {
 	if err != nil {
 		return nil, err
 	}
-	return feed.AllNews(ctx, cases), cmp.Or(st.Enough(), heard.Enough(), feed.Releases.Explained(feed.Council().Now()))
+	all, doubt := feed.AllNews(ctx, cases)
+	return all, cmp.Or(st.Enough(), heard.Enough(), feed.Releases.Explained(feed.Council().Now()), doubt)
 }
 
 // Seen notes that a person has seen news on this machine.
 func (feed *Feed) Seen(news []News) error { return seenAt(feed.Home, feed.Profile.Name).Add(news) }
 
-func (feed *Feed) everything(ctx context.Context, cases []requests.Case) []News {
-	return feed.chronicle(cases).WithUndoEnds(ctx, feed.Council()).News()
+func (feed *Feed) everything(ctx context.Context, cases []requests.Case) ([]News, error) {
+	c := feed.chronicle(cases).WithUndoEnds(ctx, feed.Council())
+	return c.News(), c.Doubt()
 }
 
 func (feed *Feed) chronicle(cases []requests.Case) Chronicle {

@@ -1,6 +1,7 @@
 package poll
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -15,6 +16,7 @@ type RefusedError struct {
 	error
 	firmly    int   // members that will never vote for it, and have not
 	limited   int   // members that have no room for it
+	away      int   // members that do not answer, or give another reason that may pass
 	Bound     int   // members that are bound to another entry at this attempt, or to a later attempt
 	Undecided int   // members that do not know whether the entry below is decided
 	Early     int   // members whose clock has not opened the attempt
@@ -56,6 +58,8 @@ func TooFew[T any](answers []Answer[T], have, need int) error {
 			r.Undecided++
 		case errors.Is(a.Err, ledgerrpc.ErrFull), errors.Is(a.Err, ledger.ErrTooLarge):
 			r.limited++
+		case a.Err != nil && !firm(a.Err) && !errors.Is(a.Err, context.Canceled):
+			r.away++
 		}
 	}
 	// The members that lie are at the end, if they exaggerate.
@@ -114,10 +118,11 @@ func Hopeless(err error, charter ledger.Charter) bool {
 	return errors.As(err, &r) && r.firmly >= blocking(len(charter.Members))
 }
 
-// Limited reports whether an entry found no quorum, and more members than may lie had no room for it.
+// Limited reports whether an entry found no quorum, and more members than may lie had no room for it. Fewer
+// count if they block it together with those that are away: true or not, their refusal then stops backups.
 func Limited(err error, charter ledger.Charter) bool {
 	var r RefusedError
-	return errors.As(err, &r) && r.limited > charter.Faults()
+	return errors.As(err, &r) && (r.limited > charter.Faults() || r.limited > 0 && r.limited+r.away >= blocking(len(charter.Members)))
 }
 
 // TurnedDown reports whether a member has refused an entry for good, so that there is no

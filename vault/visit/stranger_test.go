@@ -2,6 +2,7 @@ package visit
 
 import (
 	"context"
+	"errors"
 	"slices"
 	"testing"
 	"time"
@@ -131,13 +132,13 @@ func TestStrangerAndLiarHideNoRelease(t *testing.T) {
 	in.release()
 	in.Now = in.Now.Add(6 * requeststest.Day)
 	reminded := []news.NewsKind{news.NewsLastLook, news.NewsRelease}
-	if got, err := in.open(); err != nil || !slices.Equal(got, reminded) {
+	if got, err := in.open(); !errors.Is(err, news.ErrDeadlines) || !slices.Equal(got, reminded) {
 		t.Errorf("while they name no deadline: %v, %v", got, err)
 	}
 
 	keeper := in.Seats[in.honest[0].Node.Public()]
 	in.seat(floodedReleases{keeper}, in.honest[0])
-	if got, err := in.open(); err == nil {
+	if got, err := in.open(); err == nil || errors.Is(err, news.ErrDeadlines) {
 		t.Errorf("no doubt without the certificate: %v", got)
 	}
 
@@ -147,7 +148,7 @@ func TestStrangerAndLiarHideNoRelease(t *testing.T) {
 	in.Must(err)
 	hangs := func() { t.Error("the watcher waits for ever") }
 	in.seat(&endless{Seat: keeper, filler: filler, giveUp: hangs}, in.honest[0])
-	if got, err := in.open(); err == nil {
+	if got, err := in.open(); err == nil || errors.Is(err, news.ErrDeadlines) {
 		t.Errorf("no doubt without the end of the list: %v", got)
 	}
 

@@ -118,10 +118,11 @@ func (v *Visit) News(ctx context.Context) ([]news.News, error) {
 	if n := len(owner); n > 0 && owner[n-1].Entry.Kind.Succeeds() && owner[n-1].Entry.Charter == v.council.InForce.CID() {
 		v.outdated = true
 	}
-	return news.Chronicle{
+	c := news.Chronicle{
 		Charters: v.chain.Since(v.chain.ID()), Device: func(history.Link) string { return "" }, Owner: owner, Cases: cases,
 		Released: v.releases.CertifiedAt, Unusual: v.tookFromSilent(ctx, cases), Now: v.council.Now(),
-	}.WithUndoEnds(ctx, v.council).News(), v.doubt(st)
+	}.WithUndoEnds(ctx, v.council)
+	return c.News(), cmp.Or(v.doubt(st), c.Doubt())
 }
 
 // provedLane is a lane as far as one member has proved it.
