@@ -159,3 +159,22 @@ func TestLaterClosedSnapshotNeedsNoDevice(t *testing.T) {
 		}
 	}
 }
+
+// A thief's trees can take hours to read. Choosing this device's own snapshot of a path fetches nothing of his.
+func TestOwnLatestReadsNoOtherDevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, entropy := newOwned(t)
+	thief := m.joinAs(t, entropy, "stolen", ledger.Append).begin(t)
+	thief.store(t, Backup{Host: "a", Name: "dump.sql"}, 1)
+	bad := thief.store(t, Backup{Host: "b", Name: "dump.sql"}, 2)
+	thief.Close()
+	s := m.begin(t)
+	good := s.store(t, Backup{Name: "dump.sql"}, 3)
+	if got, err := s.Catalog.Resolve(t.Context(), catalog.Latest, catalog.Filter{Holds: "/dump.sql"}); err != nil || got.ID() != good.ID() {
+		t.Errorf("latest: %.8s of device %s, %v", got.ID(), got.Device, err)
+	}
+	if read, err := s.Index.Done(bad.Final.Link.CID); err != nil || read {
+		t.Errorf("the thief's snapshot was read: %v", err)
+	}
+}

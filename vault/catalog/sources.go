@@ -97,6 +97,9 @@ func (cat *Catalog) withoutLinks(ctx context.Context, all []Snapshot, wanted str
 	}
 	newest := newestOfEach(all)
 	maps.DeleteFunc(newest, func(_ sourceKey, snap Snapshot) bool { return !snap.meets(wanted) })
+	if cat.ownHolds(all, wanted) { // it comes first anyway, and a thief's trees can take hours to read
+		maps.DeleteFunc(newest, func(key sourceKey, _ Snapshot) bool { return key.lane != cat.Device() })
+	}
 	if len(newest) < 2 {
 		return all
 	}
@@ -114,6 +117,12 @@ func (cat *Catalog) withoutLinks(ctx context.Context, all []Snapshot, wanted str
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(snap Snapshot) bool { return linked[snap.sourceKey()] })
+}
+
+// ownHolds reports whether this device has a complete snapshot of all that is at a path.
+func (cat *Catalog) ownHolds(all []Snapshot, at string) bool {
+	own := cat.Device()
+	return slices.ContainsFunc(all, func(s Snapshot) bool { return s.Link.Entry.Lane == own && !s.Info.Partial && s.Holds(at) })
 }
 
 // meets reports whether a source lies at, above or below a path.
