@@ -79,6 +79,7 @@ func (a *app) installDrill(c *cobra.Command, d drill.Drill, f drillFlags, user b
 	}
 	a.say("systemd runs a drill every %s; to read the log: journalctl %s-u %s; next: holdfast watch install, to be told of failures",
 		formatSpan(d.Every), userFlag(user), t.unit)
+	a.warnLogout(t)
 	return nil
 }
 

@@ -50,7 +50,7 @@ func whatHappened(n news.News) string {
 		}
 		return fmt.Sprintf("%s was carried out: what it deletes cannot be brought back after %s", what, n.Until.Format(time.DateTime))
 	case news.NewsLastLook:
-		if len(n.Case.Undoable()) > 0 {
+		if n.NeedsUndo() {
 			return fmt.Sprintf("LAST LOOK: what %s deletes cannot be brought back after %s", what, n.Until.Format(time.DateTime))
 		}
 		return fmt.Sprintf("LAST LOOK: %s can be carried out from %s on", what, n.Until.Format(time.DateTime))
@@ -70,7 +70,7 @@ func nextStep(n news.News) string {
 	switch {
 	case !n.Open:
 		return ""
-	case len(n.Case.Undoable()) == 0:
+	case !n.NeedsUndo():
 		return whoMayVeto(*n.Case, n.Charter)
 	case len(n.Charter.Guardians) > 0:
 		return "any guardian can undo it: holdfast guardian undo " + n.Case.ID()[:8] + " --key FILE"

@@ -44,10 +44,10 @@ func writeStatusMetrics(path, name string, v statusView, told []news.News, blind
 	return atomicfile.WriteFile(path, []byte(out.String()), 0o644)
 }
 
-var safeSample = regexp.MustCompile(`(?m)^(holdfast_status_safe\{.*\}) 1$`)
+var safeSample = regexp.MustCompile(`(?m)^(holdfast_status_(?:safe|news_complete)\{.*\}) 1$`)
 
-// retractSafe sets an earlier run's "safe" to 0 when a status has failed. The other metrics stay, since alerts rest
-// on their age. An empty path names no file.
+// retractSafe sets an earlier run's "safe" and "news_complete" to 0 when a status has failed. The other metrics stay,
+// since alerts rest on their age. An empty path names no file.
 func (a *app) retractSafe(path string) {
 	if path == "" {
 		return

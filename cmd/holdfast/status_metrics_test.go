@@ -19,3 +19,14 @@ func TestMetricsOfIncompleteNews(t *testing.T) {
 		t.Errorf("%s%v", text, err)
 	}
 }
+
+func TestFailedStatusRulesOutNoNews(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "status.prom")
+	if err := writeStatusMetrics(path, "shop", statusView{}, []news.News{}, false); err != nil {
+		t.Fatal(err)
+	}
+	(&app{}).retractSafe(path)
+	if text, err := os.ReadFile(path); !strings.Contains(string(text), `holdfast_status_news_complete{vault="shop"} 0`) {
+		t.Errorf("%s%v", text, err)
+	}
+}

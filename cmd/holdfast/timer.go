@@ -51,6 +51,13 @@ func (t timer) install(c *cobra.Command) error {
 	return nil
 }
 
+// warnLogout says what a user's timer needs to run unattended.
+func (a *app) warnLogout(t timer) {
+	if t.user {
+		a.warn("the %s stops when you log out, unless lingering is on; to turn it on: loginctl enable-linger", t.what)
+	}
+}
+
 func (t timer) write() error {
 	dir, err := unitDir(t.user)
 	if err == nil {

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -50,6 +51,9 @@ func watchCommand(a *app) *cobra.Command {
 			w, err := a.watcher(f)
 			if err != nil {
 				return a.cannotWatch(c.Context(), f.tell, err)
+			}
+			if !f.once && c.Flags().Changed("every") {
+				a.warnInterval(c.Context(), f)
 			}
 			return w.run(c.Context(), f.once, f.every)
 		},
@@ -135,10 +139,10 @@ func (a *app) lookOn(device, visit look) look {
 		}
 		a.warn("%v; checking without this device's key instead", err)
 		seen, err := visit(ctx)
-		if err != nil && len(seen) == 0 { // the device may have seen a part
-			return all, err
+		if err == nil { // the device's drill alarms may rest on old reports
+			all = slices.DeleteFunc(all, func(n news.News) bool { return n.Kind == newsDrillOverdue || n.Kind == newsDrillFailed })
 		}
-		return seen, err
+		return news.Merge(seen, all), err
 	}
 }
 

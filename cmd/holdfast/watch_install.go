@@ -1,6 +1,7 @@
 package main
 
 import (
+	"context"
 	"os"
 	"path/filepath"
 	"strings"
@@ -10,6 +11,9 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/vault/news"
+	"holdfast/vault/poll"
+	"holdfast/vault/visit"
 )
 
 // watchUnits is how systemd's names of all watches begin: a guardian may watch several vaults.
@@ -107,7 +111,37 @@ func (a *app) installWatch(c *cobra.Command, w *watcher, f watchFlags, user bool
 		return err
 	}
 	a.say("systemd checks the vault every %s; to read the log: journalctl %s-u %s", formatSpan(f.every), userFlag(user), t.unit)
+	a.warnLogout(t)
+	a.warnInterval(c.Context(), f)
 	return nil
+}
+
+// warnInterval warns if a reminder can fall between two checks.
+func (a *app) warnInterval(ctx context.Context, f watchFlags) {
+	window, err := a.reminderWindow(ctx, f.place)
+	switch {
+	case err != nil:
+		a.warn("cannot compare --every with the vault's waiting times: %v; test the watch with holdfast watch --once", err)
+	case window > 0 && f.every >= window:
+		a.warn("a check every %s can miss a reminder, which is due only in the last %s before a deadline; run this again with --every well below that",
+			formatSpan(f.every), formatSpan(window))
+	}
+}
+
+// reminderWindow asks the vault's members for its terms.
+func (a *app) reminderWindow(ctx context.Context, place placeFlags) (time.Duration, error) {
+	where, err := a.lookup(place)
+	if err != nil {
+		return 0, err
+	}
+	ctx, cancel := context.WithTimeout(ctx, poll.AskLimit)
+	defer cancel()
+	v, err := visit.Open(ctx, where)
+	if err != nil {
+		return 0, err
+	}
+	defer v.Close()
+	return news.ReminderWindow(v.Charter().Terms()), nil
 }
 
 // deliveryEnv returns the variables of this shell on which a delivery may depend. A timer starts without them.

@@ -222,3 +222,15 @@ func TestWatchOfARevokedDevice(t *testing.T) {
 		t.Errorf("the device has seen a part, the visit nothing: %v, %v", list, err)
 	}
 }
+
+// Only a device knows that an expiry was requested by one that is revoked.
+func TestWatchKeepsWhatOnlyTheDeviceSaw(t *testing.T) {
+	a := &app{out: io.Discard, err: io.Discard}
+	device := func(context.Context) ([]news.News, error) {
+		return []news.News{{ID: "expiry", Open: true}, {ID: "withheld", Open: true}, {ID: "both"}, {Kind: newsDrillOverdue}}, news.ErrDeadlines
+	}
+	visit := func(context.Context) ([]news.News, error) { return []news.News{{ID: "withheld"}, {ID: "both"}}, nil }
+	if list, err := a.lookOn(device, visit)(t.Context()); err != nil || len(list) != 3 || !list[0].Open {
+		t.Errorf("%d news, %v", len(list), err)
+	}
+}

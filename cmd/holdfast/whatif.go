@@ -102,6 +102,9 @@ func (a *app) printLoss(parties []status.Party, standing poll.Standing, loss sta
 	}
 	a.printSentence(afterwards(loss, standing))
 	a.printf("without %s: %s less, %d of %s left\n", strings.Join(names, ", "), plural(loss.Nodes, "node"), r.Live, plural(int(r.Shards), "shard"))
+	if r.Segments > 0 {
+		a.printf("%s\n", provedSince(st))
+	}
 	for _, snap := range loss.Broken {
 		a.printf("snapshot %s of %s could not be restored completely\n", snap.ID()[:8], snap.Link.Time.Local().Format("2006-01-02 15:04"))
 	}

@@ -66,10 +66,20 @@ type News struct {
 
 	place int64 // in the owner's lane
 	later bool  // Until is a second deadline, which has its own reminder: one may have been sent for the first
+	waits bool  // it is about an open request whose releases may be invented; true ones are news of their own
 }
+
+// NeedsUndo reports whether open news of a case call for an undo rather than a veto.
+func (n News) NeedsUndo() bool { return !n.waits && len(n.Case.Undoable()) > 0 }
 
 // lastLook returns how long before the end of a time everybody is reminded of it.
 func lastLook(whole time.Duration) time.Duration { return min(3*24*time.Hour, whole/3) }
+
+// ReminderWindow returns the shortest time for which a reminder is due under some terms; zero if nothing waits.
+// A watch that checks less often can miss it.
+func ReminderWindow(t ledger.Terms) time.Duration {
+	return lastLook(cmp.Or(min(t.Cooling, t.Trash), t.Cooling, t.Trash))
+}
 
 // Chronicle is what news are read from.
 type Chronicle struct {
@@ -208,6 +218,7 @@ func (c Chronicle) ofCase(k *requests.Case, ch ledger.Charter) []News {
 	asked := of(NewsRequest, "", ledger.Time(k.Request.Clock), "")
 	asked.Open = k.State.Open()
 	// Strangers and liars can name a release that does not exist.
+	asked.waits = asked.Open && k.Strangers > 0
 	if until, ok := k.Soonest(ch); ok && asked.Open && (len(releases) == 0 || k.Strangers > 0) {
 		asked.Until, asked.later = until, k.Overridden
 	}

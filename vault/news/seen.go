@@ -22,7 +22,7 @@ type seenNews struct {
 	V      int64    `cbor:"v"`
 	Begun  bool     `cbor:"begun"`            // the vault was looked at before
 	Owner  int64    `cbor:"owner"`            // height in the owner's lane at which this machine made or joined the vault
-	News   []string `cbor:"news"`             // IDs, sorted
+	News   []string `cbor:"news"`             // sorted; see seenAs
 	Looked int64    `cbor:"looked,omitempty"` // ms; when a watch has last seen the vault
 	Blind  int64    `cbor:"blind,omitempty"`  // ms; when it has last told that it could not
 	Joined int64    `cbor:"joined,omitempty"` // ms; when this machine joined, if it did not make the vault
@@ -35,9 +35,19 @@ const (
 	seenLimit   = 64 << 20
 )
 
+// seenAs is what the file notes of news. A request or release may only seem over, as when too few members
+// name its deadline, so having seen that does not cover it once it is open.
+func (n News) seenAs() string {
+	if !n.Open && (n.Kind == NewsRequest || n.Kind == NewsRelease) {
+		return n.ID + "/over"
+	}
+	return n.ID
+}
+
 func (s *seenNews) has(n News) bool {
 	_, found := slices.BinarySearch(s.News, n.ID)
-	return found || n.place > 0 && n.place <= s.Owner
+	_, over := slices.BinarySearch(s.News, n.seenAs())
+	return found || over || n.place > 0 && n.place <= s.Owner
 }
 
 // afterJoining reports whether something is known to have happened since this machine joined.
@@ -46,8 +56,11 @@ func (s *seenNews) afterJoining(n News) bool {
 }
 
 func (s *seenNews) add(news []News) {
+	before := s.News
 	for _, n := range news {
-		s.News = append(s.News, n.ID)
+		if _, found := slices.BinarySearch(before, n.ID); !found {
+			s.News = append(s.News, n.seenAs())
+		}
 	}
 	slices.Sort(s.News)
 	s.News = slices.Compact(s.News)
