@@ -22,10 +22,11 @@ type seenNews struct {
 	V      int64    `cbor:"v"`
 	Begun  bool     `cbor:"begun"`            // the vault was looked at before
 	Owner  int64    `cbor:"owner"`            // height in the owner's lane at which this machine made or joined the vault
-	News   []string `cbor:"news"`             // sorted; see seenAs
+	News   []string `cbor:"news"`             // sorted; see marks
 	Looked int64    `cbor:"looked,omitempty"` // ms; when a watch has last seen the vault
 	Blind  int64    `cbor:"blind,omitempty"`  // ms; when it has last told that it could not
 	Joined int64    `cbor:"joined,omitempty"` // ms; when this machine joined, if it did not make the vault
+	Tried  int64    `cbor:"tried,omitempty"`  // ms; when a watch first failed, if it had never seen the vault
 	Behind bool     `cbor:"behind,omitempty"` // only in a backlog: the last delivery left news over
 }
 
@@ -35,31 +36,44 @@ const (
 	seenLimit   = 64 << 20
 )
 
-// seenAs is what the file notes of news. A request or release may only seem over, as when too few members
-// name its deadline, so having seen that does not cover it once it is open.
-func (n News) seenAs() string {
+// marks returns the notes that each cover news; the last one is made when they are seen. A request or release may
+// only seem over, as when too few members name its deadline, so having seen that does not cover it once it is
+// open. Nor does a release that only possible liars have named cover the certified one of that name.
+func (n News) marks() []string {
+	marks := []string{n.ID}
 	if !n.Open && (n.Kind == NewsRequest || n.Kind == NewsRelease) {
-		return n.ID + "/over"
+		marks = append(marks, n.ID+"/over")
 	}
-	return n.ID
+	if n.Kind == NewsRelease && len(n.namers) > 0 {
+		for _, mark := range marks {
+			marks = append(marks, mark+"/named")
+		}
+	}
+	return marks
 }
 
-func (s *seenNews) has(n News) bool {
-	_, found := slices.BinarySearch(s.News, n.ID)
-	_, over := slices.BinarySearch(s.News, n.seenAs())
-	return found || over || n.place > 0 && n.place <= s.Owner
+// notedIn reports whether a sorted list of marks covers news.
+func (n News) notedIn(list []string) bool {
+	return slices.ContainsFunc(n.marks(), func(mark string) bool {
+		_, found := slices.BinarySearch(list, mark)
+		return found
+	})
 }
 
-// afterJoining reports whether something is known to have happened since this machine joined.
+func (s *seenNews) has(n News) bool { return n.notedIn(s.News) || n.place > 0 && n.place <= s.Owner }
+
+// afterJoining reports whether something is known to have happened since this machine joined, or
+// this watch began.
 func (s *seenNews) afterJoining(n News) bool {
-	return s.Joined > 0 && (n.place > s.Owner || n.Time.After(ledger.Time(s.Joined)))
+	return s.Joined > 0 && (n.place > s.Owner || n.Time.After(ledger.Time(s.Joined))) ||
+		s.Tried > 0 && n.Time.After(ledger.Time(s.Tried))
 }
 
 func (s *seenNews) add(news []News) {
 	before := s.News
 	for _, n := range news {
-		if _, found := slices.BinarySearch(before, n.ID); !found {
-			s.News = append(s.News, n.seenAs())
+		if marks := n.marks(); !n.notedIn(before) {
+			s.News = append(s.News, marks[len(marks)-1])
 		}
 	}
 	slices.Sort(s.News)
@@ -144,6 +158,9 @@ func (f SeenFile) Blind(now time.Time, after time.Duration) (since time.Time, er
 		if s.Looked == 0 || s.Looked > ledger.Millis(now) { // the clock was ahead
 			s.Looked = ledger.Millis(now)
 		}
+		if !s.Begun {
+			s.Tried = s.Looked
+		}
 		s.Blind = min(s.Blind, ledger.Millis(now))
 		if now.Sub(ledger.Time(max(s.Looked, s.Blind))) >= after {
 			since = ledger.Time(s.Looked)
@@ -161,7 +178,7 @@ func (f SeenFile) ToldBlind(now time.Time) error {
 func (f SeenFile) change(do func(*seenNews)) error {
 	seen := f.read()
 	was := *seen
-	if do(seen); was.Looked == seen.Looked && was.Blind == seen.Blind && was.Behind == seen.Behind {
+	if do(seen); was.Looked == seen.Looked && was.Tried == seen.Tried && was.Blind == seen.Blind && was.Behind == seen.Behind {
 		return nil
 	}
 	return f.write(seen)
