@@ -258,3 +258,12 @@ func TestBusyInsteadOfFailing(t *testing.T) {
 		t.Errorf("%d of %d samples proved, and it is not doubted: %v", r.proved, r.asked, err)
 	}
 }
+
+// A sample of every shard is still only one group of each.
+func TestHolderOfFewShardsIsDoubtedToo(t *testing.T) {
+	b := newRollBed(t, StatusSamples)
+	b.shelf(0).lost[b.ref(0, 0)], b.shelf(1).lost[b.ref(1, 1)] = true, true
+	if v := b.status(StatusSamples).Findings(proven).Verdict(); v.Safe() {
+		t.Errorf("two of four holders have failed a sample, and the verdict is %s", v)
+	}
+}

@@ -17,7 +17,7 @@ import (
 const scantPart = 4
 
 // scant reports whether a holder has shown too little of what its inventory lists. One
-// failure is an accident; who was asked for every shard has shown exactly what is there.
+// failure is an accident; one that was asked for every shard is only doubted.
 func (r roll) scant() bool {
 	return r.err == nil && r.unshown > 1 && scantPart*r.unshown > r.proved+r.unshown && r.sampled()
 }
@@ -32,8 +32,8 @@ func (insp *Inspector) hasFailed(reports []ledger.AuditReport, node ident.Public
 
 // doubted reports whether a holder that has not failed as a whole could not show something
 // that its inventory lists, now or to the members, who know of so many missing shards. Then
-// nobody knows which of the shards that it was not asked for it has. Who was asked for every
-// shard has shown exactly what is there. A skipped sample counts too: a holder can claim to be
+// it is unknown which of the bytes that it was not asked for it has, even after a sample of
+// every shard. A skipped sample counts too: a holder can claim to be
 // busy whenever it is asked for what it has lost.
 func (r roll) doubted(known int64) bool {
 	if r.err != nil {
@@ -42,7 +42,7 @@ func (r roll) doubted(known int64) bool {
 	if r.partial && r.sampled() { // samples may miss what is on the volume that it lacks
 		return true
 	}
-	return r.unshown+r.skipped > 0 && r.sampled() || known > int64(len(distinct(r.missing)))
+	return r.unshown+r.skipped > 0 || known > int64(len(distinct(r.missing)))
 }
 
 // admitted are the shards that a holder's inventory says it does not have.
