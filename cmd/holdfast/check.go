@@ -104,7 +104,15 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	case findings.Missing > 0:
 		return withHint(errBadShards, exitBelow, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
-	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(st))
+	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(st), notSafe(findings))
+}
+
+// notSafe returns an error if a check has found no damage, and the vault is still not safe.
+func notSafe(f status.Findings) error {
+	if v := f.Verdict(); !v.Safe() {
+		return withHint(fmt.Errorf("%w: the verdict is %s", errAttention, v), exitAttention, "the first line of holdfast status gives the reason and the next step")
+	}
+	return nil
 }
 
 // incomplete returns an error if the vault may hold snapshots that a check has not seen.

@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"time"
@@ -31,7 +32,7 @@ func (a *app) audit(ctx context.Context) error {
 	case !st.Whole():
 		return withHint(errBadShards, exitBelow, "the members rebuild shards that stay missing; holdfast status shows their progress")
 	}
-	return incomplete(standing)
+	return cmp.Or(incomplete(standing), notSafe(st.Findings(standing)))
 }
 
 func (a *app) printAudit(st status.Status, ch ledger.Charter, standing poll.Standing, took time.Duration) {

@@ -98,4 +98,8 @@ func (w *World) AllBytes(ctx context.Context) error {
 	return err
 }
 
-func allThere(r Report) bool { return r.Code == 0 && r.Segments > 0 && r.Present == r.Shards }
+// allThere also holds where too many members have lost their votes for another backup.
+func allThere(r Report) bool {
+	const wholeButNotSafe = 8
+	return (r.Code == 0 || r.Code == wholeButNotSafe) && r.Segments > 0 && r.Present == r.Shards
+}
