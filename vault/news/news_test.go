@@ -95,7 +95,7 @@ func TestFirstLookAtNews(t *testing.T) {
 
 // A watch that cannot see the vault says so once a day, whatever ended it in between.
 func TestBlindWatch(t *testing.T) {
-	day, start := 24*time.Hour, ledgertest.Start().Add(time.Hour) // after the charter was made
+	day, start := 24*time.Hour, time.Date(2026, 1, 1, 0, 0, 0, 0, time.UTC)
 	file := SeenFile(filepath.Join(t.TempDir(), "seen"))
 	blind := func(after time.Duration, want time.Time) {
 		t.Helper()
@@ -116,7 +116,7 @@ func TestBlindWatch(t *testing.T) {
 		t.Fatal(err)
 	}
 	blind(3*day+time.Hour, time.Time{})
-	if list, err := file.Unseen(told(ledger.StateCooling, start).News()); err != nil || slices.ContainsFunc(list, func(n News) bool { return !n.Open }) || len(list) == 0 {
+	if list, err := file.Unseen([]News{{ID: "old", Kind: NewsEnrolled, Time: start.Add(-day)}}); err != nil || len(list) != 0 {
 		t.Errorf("the past is told: %v, %v", kindsOf(list), err)
 	}
 }

@@ -62,11 +62,15 @@ func (n News) notedIn(list []string) bool {
 
 func (s *seenNews) has(n News) bool { return n.notedIn(s.News) || n.place > 0 && n.place <= s.Owner }
 
-// afterJoining reports whether something is known to have happened since this machine joined, or
-// this watch began.
+// afterJoining reports whether something is known to have happened since this machine joined.
 func (s *seenNews) afterJoining(n News) bool {
-	return s.Joined > 0 && (n.place > s.Owner || n.Time.After(ledger.Time(s.Joined))) ||
-		s.Tried > 0 && n.Time.After(ledger.Time(s.Tried))
+	return s.Joined > 0 && (n.place > s.Owner || n.Time.After(ledger.Time(s.Joined)))
+}
+
+// mayBeMissed reports whether something may have happened while a new watch could not see the vault.
+// A charter's date is the owner's word, and may be long before it came into force.
+func (s *seenNews) mayBeMissed(n News) bool {
+	return s.Tried > 0 && (n.Kind == NewsCharter || n.Time.IsZero() || n.Time.After(ledger.Time(s.Tried)))
 }
 
 func (s *seenNews) add(news []News) {
@@ -125,12 +129,12 @@ func (f SeenFile) way(name string) (SeenFile, error) {
 }
 
 // Unseen returns what is not in the file. At the first look, what is over is no news, unless it
-// came after this machine joined. The news are right also if the file cannot be written.
+// came after this machine joined or this watch began. The news are right also if the file cannot be written.
 func (f SeenFile) Unseen(all []News) (news []News, err error) {
 	seen := f.read()
 	if !seen.Begun {
 		seen.Begun = true
-		seen.add(slices.DeleteFunc(slices.Clone(all), func(n News) bool { return n.Open || seen.afterJoining(n) }))
+		seen.add(slices.DeleteFunc(slices.Clone(all), func(n News) bool { return n.Open || seen.afterJoining(n) || seen.mayBeMissed(n) }))
 		err = f.write(seen)
 	}
 	return slices.DeleteFunc(slices.Clone(all), seen.has), err

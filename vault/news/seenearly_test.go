@@ -46,9 +46,11 @@ func TestWatchBeginsWithItsFirstAttempt(t *testing.T) {
 	var got []string
 	failed, unkept := file.Deliver([]News{
 		{ID: "before", Kind: NewsEnrolled, Time: start.Add(-time.Hour), place: 1},
+		{ID: "charter", Kind: NewsCharter, Time: start.Add(-time.Hour)},
+		{ID: "undated", Kind: NewsUndone},
 		{ID: "since", Kind: NewsEnrolled, Time: start.Add(time.Hour), place: 2},
 	}, []Route{{Name: "mail", Pass: func(n News) error { got = append(got, n.ID); return nil }}})
-	if failed != nil || unkept != nil || !slices.Equal(got, []string{"since"}) {
+	if slices.Sort(got); failed != nil || unkept != nil || !slices.Equal(got, []string{"charter", "since", "undated"}) {
 		t.Errorf("delivered %v: %v, %v", got, failed, unkept)
 	}
 }
