@@ -239,7 +239,7 @@ func (h Health) settles(st status.Status) bool {
 // bad, neither knows the whole loss: each operator that has lapsed since is taken off the check's margin. So
 // is each that the status does not count on, unless the check has read every byte.
 func (h Health) operatorsAfter(st status.Status) int {
-	lapsed, overlooked := map[ident.PublicKey]bool{}, false
+	lapsed, overlooked := map[ident.PublicKey]bool{}, map[ident.PublicKey]bool{}
 	for _, holder := range st.Holders {
 		counted := holder.Err == nil && !holder.Scant && !holder.Doubted
 		if h.lapsed(holder) || !counted && !h.all && h.served[holder.Node] {
@@ -251,12 +251,18 @@ func (h Health) operatorsAfter(st status.Status) int {
 				faults--
 			}
 		}
-		overlooked = overlooked || faults > 0 && counted
+		if faults > 0 && counted {
+			overlooked[holder.Operator] = true
+		}
 	}
-	if !overlooked || h.Operators < 0 {
+	if len(overlooked) == 0 || h.Operators < 0 {
 		return h.Operators
 	}
-	return max(h.Operators-len(lapsed), 0)
+	may := h.Operators - len(lapsed)
+	if !h.all { // the status would have doubted these holders, had its own samples failed
+		may = min(may, st.Withstands-len(overlooked))
+	}
+	return max(may, 0)
 }
 
 // Findings are those of a check and of a status of the same time. A check that has not read

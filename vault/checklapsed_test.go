@@ -51,3 +51,24 @@ func TestPartialCheckCountsNoDoubtedHolder(t *testing.T) {
 		}
 	}
 }
+
+// With the code 2/4, a check finds corrupt shards of different segments, which the samples of the status miss.
+// Unless it has read everything, the other shards of those holders are in doubt.
+func TestPartialCheckDoubtsWhomItCatches(t *testing.T) {
+	for _, c := range []struct {
+		caught, want int
+		all          bool
+	}{{1, 1, false}, {2, 0, false}, {3, 0, false}, {3, 1, true}} {
+		h := Health{Segments: 9, Margin: 1, Operators: 1, all: c.all, faults: map[ident.PublicKey]int{}}
+		st := status.Status{Withstands: 2}
+		st.Report.Segments = 9
+		for i := range c.caught {
+			node := ident.PublicKey{byte(i + 1)}
+			st.Holders, h.faults[node] = append(st.Holders, status.HolderStatus{Node: node, Operator: node}), 1
+		}
+		safe := h.Findings(st, poll.Standing{Freshness: ledger.FreshProven}).Margin
+		if may := h.Less(st).Operators; may != c.want || safe != (c.want > 0) {
+			t.Errorf("%+v: %d operators may be lost; safe margin: %v", c, may, safe)
+		}
+	}
+}
