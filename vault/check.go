@@ -12,9 +12,7 @@ import (
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
-	"holdfast/vault/poll"
 	"holdfast/vault/segments"
-	"holdfast/vault/status"
 )
 
 // Health is what the nodes themselves say of all segments of a vault, now.
@@ -221,74 +219,4 @@ func mayLose(held map[ident.PublicKey]int, k int) int {
 		left -= counts[i]
 	}
 	return may
-}
-
-// lapsed reports whether a later status misses a shard of a holder that the check found good. A full
-// reading can take hours.
-func (h Health) lapsed(holder status.HolderStatus) bool {
-	return holder.Silent() && h.served[holder.Node] || slices.ContainsFunc(holder.Lacks, func(sh custody.Shard) bool { return !h.failed[sh] })
-}
-
-// settles reports whether a check overrules the doubts of a status that follows it: it has read
-// every byte, and no good shard has gone since.
-func (h Health) settles(st status.Status) bool {
-	return h.all && !slices.ContainsFunc(st.Holders, h.lapsed)
-}
-
-// operatorsAfter is Operators after a later status. If that status counts on shards that the check found
-// bad, neither knows the whole loss: each operator that has lapsed since is taken off the check's margin. So
-// is each that the status does not count on, unless the check has read every byte.
-func (h Health) operatorsAfter(st status.Status) int {
-	lapsed, overlooked := map[ident.PublicKey]bool{}, map[ident.PublicKey]bool{}
-	for _, holder := range st.Holders {
-		counted := holder.Err == nil && !holder.Scant && !holder.Doubted
-		if h.lapsed(holder) || !counted && !h.all && h.served[holder.Node] {
-			lapsed[holder.Operator] = true
-		}
-		faults := h.faults[holder.Node]
-		for _, sh := range holder.Lacks {
-			if h.failed[sh] {
-				faults--
-			}
-		}
-		if faults > 0 && counted {
-			overlooked[holder.Operator] = true
-		}
-	}
-	if len(overlooked) == 0 || h.Operators < 0 {
-		return h.Operators
-	}
-	may := h.Operators - len(lapsed)
-	if !h.all { // the status would have doubted these holders, had its own samples failed
-		may = min(may, st.Withstands-len(overlooked))
-	}
-	return max(may, 0)
-}
-
-// Findings are those of a check and of a status of the same time. A check that has not read
-// everything knows of most shards only what their holders say.
-func (h Health) Findings(st status.Status, standing poll.Standing) status.Findings {
-	f, settled := st.Findings(standing), h.settles(st)
-	if settled {
-		f.Lost, f.Doubtful, f.Missing = 0, 0, 0
-	}
-	f.Lost = max(f.Lost, len(h.Lost))
-	f.Missing = max(f.Missing, int64(h.Shards-h.Present))
-	f.Margin = (settled || f.Margin) && (h.Segments == 0 || st.MarginSafe(h.operatorsAfter(st)))
-	f.Wrong = len(h.IllCoded) + len(h.False) + len(h.Broken) + h.amiss + int(min(h.Missing, 1))
-	return f
-}
-
-// Less returns h with no margin that rests on what holders say and have failed to prove to a
-// status of the same time.
-func (h Health) Less(st status.Status) Health {
-	worst := st.Report.Worst
-	if h.settles(st) || h.Segments == 0 || st.Report.Segments == 0 {
-		return h
-	}
-	if worst.Margin() < h.Margin {
-		h.Worst, h.K, h.N, h.Margin = worst.Live, worst.Code.K, worst.Code.N, worst.Margin()
-	}
-	h.Operators = min(h.operatorsAfter(st), st.Withstands)
-	return h
 }

@@ -72,3 +72,14 @@ func TestPartialCheckDoubtsWhomItCatches(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckSettlesNothingAboutALostVolume(t *testing.T) {
+	node := ident.PublicKey{1}
+	h := Health{all: true, served: map[ident.PublicKey]bool{node: true}}
+	for _, partial := range []bool{false, true} {
+		st := status.Status{Holders: []status.HolderStatus{{Node: node, Doubted: true, Partial: partial}}}
+		if got := h.settles(st); got == partial {
+			t.Errorf("a volume is away: %v; the check overrules the doubt: %v", partial, got)
+		}
+	}
+}

@@ -88,7 +88,7 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	if err != nil {
 		return err
 	}
-	now, err := s.Status(ctx, status.StatusSamples)
+	now, st, err := s.StatusAfter(ctx, &h, st)
 	if err != nil {
 		return err
 	}
