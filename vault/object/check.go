@@ -194,6 +194,9 @@ func portion(row int64, fraction float64) (off, end int64) {
 	if room := (row - n) / checkAlign; room > 0 {
 		off = rand.Int64N(room+1) * checkAlign
 	}
+	if n > 0 && row-off-n < checkAlign { // no other place covers the row's last, shorter group
+		return off, row
+	}
 	return off, off + n
 }
 
