@@ -40,6 +40,8 @@ type Health struct {
 	amiss int  // of the closed ones, those that no revoked device has made
 	all   bool // every byte was read: nothing rests on what holders say
 
+	checked []index.Segment // with their holders at that time
+
 	failed map[custody.Shard]bool   // every bad shard; Bad lists only the first ones
 	served map[ident.PublicKey]bool // nodes with a good shard
 	faults map[ident.PublicKey]int  // bad shards by node
@@ -83,6 +85,7 @@ func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 	if err != nil {
 		return h, err
 	}
+	h.checked = segs
 	if err := s.checkSegments(ctx, r, segs, o, &h); err != nil {
 		return h, err
 	}

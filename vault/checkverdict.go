@@ -8,6 +8,8 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
+	"holdfast/vault/content"
+	"holdfast/vault/index"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
 )
@@ -22,13 +24,19 @@ func (s *Session) StatusAfter(ctx context.Context, h *Health, standing poll.Stan
 	if err != nil || now.Enough() != nil {
 		standing, standing.Freshness = now, ledger.FreshUnknown
 	}
-	entries := 0
-	for _, lane := range s.DeviceLanes() {
-		entries += int(s.History.Height(lane))
+	if h.all { // what was added, undone or moved since is unread
+		segs, err := s.allSegments(ctx, &Health{})
+		h.all = err == nil && slices.EqualFunc(h.checked, segs, samePlaces)
 	}
 	st, err := s.Status(ctx, status.StatusSamples)
-	h.all = h.all && entries == h.Entries && st.Report.Segments <= h.Segments // what was added or undone since is unread
 	return st, standing, err
+}
+
+// samePlaces reports whether a and b are one segment with the same holders.
+func samePlaces(a, b index.Segment) bool {
+	was, errWas := content.Location(a)
+	is, errIs := content.Location(b)
+	return errWas == nil && errIs == nil && a.CID == b.CID && slices.Equal(was.Nodes, is.Nodes)
 }
 
 // lapsed reports whether a later status misses a shard of a holder that the check found good. A full

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/status"
 )
 
 func TestCheckCountsVotesAtItsEnd(t *testing.T) {
@@ -32,5 +33,34 @@ func TestCheckCountsVotesAtItsEnd(t *testing.T) {
 		if v := h.Findings(st, standing).Verdict(); err != nil || v.Safe() || st.AcceptsBackups() || dead == 1 && st.Voters.Able != 2 {
 			t.Errorf("%d of 4 members have died: verdict %s, %d can vote: %v", dead+1, v, st.Voters.Able, err)
 		}
+	}
+}
+
+// While a full check runs, shards that it has read are rebuilt on a new node, which then dies.
+func TestCheckVouchesForNoNewHolder(t *testing.T) {
+	t.Parallel()
+	must := func(_ any, err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	ctx, n := t.Context(), newHastyNetwork(t, 4)
+	m := createCoded(t, n, mustCode(t, "2/4"))
+	m.backup(makeTree(t, 3))
+	s := m.open()
+	before, err := s.Sync(ctx)
+	must(before, err)
+	h, err := s.Check(ctx, vault.CheckOptions{ReadData: 1})
+	must(h, err)
+	spare, err := n.Add(ctx, n.OperatorOf("node-1"))
+	must(spare, err)
+	must(n.Break(ctx, testnet.Kill, "node-1"))
+	m.statusUntil(status.Status.Whole)
+	must(n.Break(ctx, testnet.Kill, spare))
+	st, standing, err := s.StatusAfter(ctx, &h, before)
+	must(st, err)
+	if f := h.Findings(st, standing); f.Missing == 0 {
+		t.Errorf("%d of %d shards are there, and the verdict is %s", st.Report.Live, st.Report.Shards, f.Verdict())
 	}
 }

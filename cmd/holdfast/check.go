@@ -90,6 +90,7 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	}
 	now, st, err := s.StatusAfter(ctx, &h, st)
 	if err != nil {
+		a.printBad(h.Bad)
 		return err
 	}
 	findings := h.Findings(now, st)
