@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
@@ -40,7 +41,8 @@ type Health struct {
 	amiss int  // of the closed ones, those that no revoked device has made
 	all   bool // every byte was read: nothing rests on what holders say
 
-	checked []index.Segment // with their holders at that time
+	checked []index.Segment      // with their holders at that time
+	audits  []ledger.AuditReport // from before a full reading
 
 	failed map[custody.Shard]bool   // every bad shard; Bad lists only the first ones
 	served map[ident.PublicKey]bool // nodes with a good shard
@@ -85,7 +87,9 @@ func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 	if err != nil {
 		return h, err
 	}
-	h.checked = segs
+	if h.checked = segs; h.all {
+		h.audits = s.Holders.AskAudits(ctx)
+	}
 	if err := s.checkSegments(ctx, r, segs, o, &h); err != nil {
 		return h, err
 	}

@@ -83,3 +83,18 @@ func TestCheckSettlesNothingAboutALostVolume(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckOverrulesNoLaterFindingOfMembers(t *testing.T) {
+	node := ident.PublicKey{1}
+	for _, c := range []struct {
+		before, after int64
+		faults        int
+		want          bool
+	}{{0, 0, 0, false}, {2, 2, 0, false}, {0, 2, 2, false}, {0, 1, 0, true}, {2, 3, 2, true}} {
+		report := ledger.AuditReport{Holders: []ledger.HolderReport{{Node: node, State: ledger.HolderOK, Shards: 9, Missing: c.before}}}
+		h := Health{audits: []ledger.AuditReport{report, report, report}, faults: map[ident.PublicKey]int{node: c.faults}}
+		if got := h.foundSince(status.Status{Holders: []status.HolderStatus{{Node: node, Known: c.after}}}, 3); got != c.want {
+			t.Errorf("%+v: got %v", c, got)
+		}
+	}
+}

@@ -9,6 +9,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/content"
+	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
@@ -29,7 +30,17 @@ func (s *Session) StatusAfter(ctx context.Context, h *Health, standing poll.Stan
 		h.all = err == nil && slices.EqualFunc(h.checked, segs, samePlaces)
 	}
 	st, err := s.Status(ctx, status.StatusSamples)
+	h.all = h.all && !h.foundSince(st, s.Holders.MinAuditors())
 	return st, standing, err
+}
+
+// foundSince reports whether members know of more missing shards at a holder than they did before the
+// check, and than the check has found. Those may have gone after they were read.
+func (h Health) foundSince(st status.Status, auditors int) bool {
+	return slices.ContainsFunc(st.Holders, func(holder status.HolderStatus) bool {
+		before, _ := holders.Audited(h.audits, holder.Node, auditors)
+		return holder.Known > max(before.Missing, int64(h.faults[holder.Node]))
+	})
 }
 
 // samePlaces reports whether a and b are one segment with the same holders.
