@@ -47,6 +47,7 @@ type Health struct {
 	failed map[custody.Shard]bool   // every bad shard; Bad lists only the first ones
 	served map[ident.PublicKey]bool // nodes with a good shard
 	faults map[ident.PublicKey]int  // bad shards by node
+	caught map[ident.PublicKey]bool // nodes that listed a bad shard
 }
 
 // BadShard is a shard that its holder does not have, or has in another form.
@@ -77,7 +78,10 @@ const maxListed = 1000
 // Check asks the nodes, and not this machine's cache, about every segment of every
 // lane. Sync has to be called before.
 func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
-	h := Health{Worst: -1, all: o.ReadData >= 1, failed: map[custody.Shard]bool{}, served: map[ident.PublicKey]bool{}, faults: map[ident.PublicKey]int{}}
+	h := Health{
+		Worst: -1, all: o.ReadData >= 1, failed: map[custody.Shard]bool{},
+		served: map[ident.PublicKey]bool{}, faults: map[ident.PublicKey]int{}, caught: map[ident.PublicKey]bool{},
+	}
 	if err := s.CheckGrant(); err != nil {
 		return h, fmt.Errorf("check: %w", err)
 	}
@@ -175,6 +179,7 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 		if sh.Err != nil {
 			h.failed[custody.Shard{Segment: seg.CID, Index: sh.Index}] = true
 			h.faults[sh.Node]++
+			h.caught[sh.Node] = h.caught[sh.Node] || sh.Claimed
 		}
 		switch {
 		case sh.Err == nil:

@@ -98,3 +98,18 @@ func TestCheckOverrulesNoLaterFindingOfMembers(t *testing.T) {
 		}
 	}
 }
+
+// Two holders each lack one shard and say so. That clears their other shards only if they said it before it was sampled.
+func TestLateAdmissionClearsNoHolderOfACheck(t *testing.T) {
+	a, b, lacks := ident.PublicKey{1}, ident.PublicKey{2}, []custody.Shard{{}}
+	st := status.Status{Withstands: 1, Holders: []status.HolderStatus{{Node: a, Operator: a, Lacks: lacks}, {Node: b, Operator: b, Lacks: lacks}}}
+	for late, want := range map[bool]int{false: 1, true: 0} {
+		h := Health{
+			Operators: 1, failed: map[custody.Shard]bool{{}: true},
+			faults: map[ident.PublicKey]int{a: 1, b: 1}, caught: map[ident.PublicKey]bool{a: late, b: late},
+		}
+		if got := h.operatorsAfter(st); got != want {
+			t.Errorf("admitted late: %v; %d operators may be lost, want %d", late, got, want)
+		}
+	}
+}

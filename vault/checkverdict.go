@@ -79,7 +79,7 @@ func (h Health) operatorsAfter(st status.Status) int {
 				faults--
 			}
 		}
-		if faults > 0 && counted {
+		if counted && (faults > 0 || !h.all && h.caught[holder.Node]) { // admitting a failed sample clears no other shard
 			overlooked[holder.Operator] = true
 		}
 	}
