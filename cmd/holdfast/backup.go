@@ -209,7 +209,7 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 	start := time.Now()
 	st, err := s.Begin(ctx)
 	if err != nil {
-		return a.tellNewsDespite(ctx, s, err)
+		return a.tellNewsDespite(ctx, s, metrics, err)
 	}
 	a.warnStanding(st)
 	count, files := &object.Counters{}, &snapshot.Counters{}
@@ -227,7 +227,7 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 	scanned()
 	bars.close()
 	if err != nil {
-		return a.tellNewsDespite(ctx, s, kept.explain(err))
+		return a.tellNewsDespite(ctx, s, metrics, kept.explain(err))
 	}
 	took := time.Since(start)
 	a.printBackup(r, moved{files.Bytes.Load(), count.Placed.Load()}, took)

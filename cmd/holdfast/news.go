@@ -92,9 +92,14 @@ func (a *app) tellNews(ctx context.Context, s *vault.Session) []news.News {
 
 // tellNewsDespite shows the news after a command has failed, and returns the failure: a thief must
 // not be able to silence them by making backups fail.
-func (a *app) tellNewsDespite(ctx context.Context, s *vault.Session, failure error) error {
-	if ctx.Err() == nil && len(s.Heard()) > 0 {
-		a.tellNews(ctx, s)
+func (a *app) tellNewsDespite(ctx context.Context, s *vault.Session, metrics string, failure error) error {
+	if ctx.Err() != nil || len(s.Heard()) == 0 {
+		return failure
+	}
+	if told := a.tellNews(ctx, s); metrics != "" && len(told) > 0 {
+		if err := updateNewsMetrics(metrics, told); err != nil {
+			a.warn("the metrics could not be written: %v", err)
+		}
 	}
 	return failure
 }

@@ -97,7 +97,7 @@ func (a *app) put(ctx context.Context, b vault.Backup, args []string) error {
 	defer s.Close()
 	start := time.Now()
 	if _, err := s.Begin(ctx); err != nil {
-		return a.tellNewsDespite(ctx, s, err)
+		return a.tellNewsDespite(ctx, s, "", err)
 	}
 	count, files := &object.Counters{}, &snapshot.Counters{}
 	bars := a.watch(ctx, []stage{
@@ -110,7 +110,7 @@ func (a *app) put(ctx context.Context, b vault.Backup, args []string) error {
 	result, err := s.Backup(ctx, b)
 	bars.close()
 	if err != nil {
-		return a.tellNewsDespite(ctx, s, kept.explain(err))
+		return a.tellNewsDespite(ctx, s, "", kept.explain(err))
 	}
 	cid := result.Snapshot.Object
 	for i, object := range result.Snapshot.Objects {

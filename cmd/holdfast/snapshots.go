@@ -38,7 +38,7 @@ func snapshotsCommand(a *app) *cobra.Command {
 			defer s.Close()
 			all, err := s.Catalog.Snapshots(c.Context(), f)
 			if err != nil {
-				return a.tellNewsDespite(c.Context(), s, err)
+				return a.tellNewsDespite(c.Context(), s, "", err)
 			}
 			for _, snap := range all {
 				a.printSnapshot(snap)
