@@ -6,14 +6,13 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/ledger"
-	"holdfast/ledger/custody"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
 	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/object"
 	"holdfast/vault/segments"
+	"holdfast/vault/status"
 )
 
 // Health is what the nodes themselves say of all segments of a vault, now.
@@ -38,16 +37,8 @@ type Health struct {
 	Closed    []catalog.Snapshot // that this machine cannot open: nothing is known of what they need
 	False     []content.FalseClaims
 
-	amiss int  // of the closed ones, those that no revoked device has made
-	all   bool // every byte was read: nothing rests on what holders say
-
-	checked []index.Segment      // with their holders at that time
-	audits  []ledger.AuditReport // from before a full reading
-
-	failed map[custody.Shard]bool   // every bad shard; Bad lists only the first ones
-	served map[ident.PublicKey]bool // nodes with a good shard
-	faults map[ident.PublicKey]int  // bad shards by node
-	caught map[ident.PublicKey]bool // nodes that listed a bad shard
+	amiss   int // of the closed ones, those that no revoked device has made
+	reading status.Reading
 }
 
 // BadShard is a shard that its holder does not have, or has in another form.
@@ -78,10 +69,7 @@ const maxListed = 1000
 // Check asks the nodes, and not this machine's cache, about every segment of every
 // lane. Sync has to be called before.
 func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
-	h := Health{
-		Worst: -1, all: o.ReadData >= 1, failed: map[custody.Shard]bool{},
-		served: map[ident.PublicKey]bool{}, faults: map[ident.PublicKey]int{}, caught: map[ident.PublicKey]bool{},
-	}
+	h := Health{Worst: -1, reading: status.Reading{Began: s.Options.Now(), Full: o.ReadData >= 1, Shards: map[ident.CID][]status.Seen{}}}
 	if err := s.CheckGrant(); err != nil {
 		return h, fmt.Errorf("check: %w", err)
 	}
@@ -91,8 +79,8 @@ func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 	if err != nil {
 		return h, err
 	}
-	if h.checked = segs; h.all {
-		h.audits = s.Holders.AskAudits(ctx)
+	if h.reading.Full {
+		h.reading.Audits = s.Holders.AskAudits(ctx)
 	}
 	if err := s.checkSegments(ctx, r, segs, o, &h); err != nil {
 		return h, err
@@ -172,19 +160,15 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 		return
 	}
 	k, good := int(l.Descriptor.K), 0
-	held := map[ident.PublicKey]int{}
+	held, seen := map[ident.PublicKey]int{}, make([]status.Seen, len(c.Shards))
+	h.reading.Shards[seg.CID] = seen
 	for _, sh := range c.Shards {
 		h.Shards++
 		h.Read += sh.Verified
-		if sh.Err != nil {
-			h.failed[custody.Shard{Segment: seg.CID, Index: sh.Index}] = true
-			h.faults[sh.Node]++
-			h.caught[sh.Node] = h.caught[sh.Node] || sh.Claimed
-		}
+		seen[sh.Index] = status.Seen{Node: sh.Node, Listed: sh.Claimed, Good: sh.Err == nil}
 		switch {
 		case sh.Err == nil:
 			good++
-			h.served[sh.Node] = true
 			held[segments.OperatorOf(s.Replica, sh.Node)]++
 		case sh.Node.IsZero():
 			h.Unplaced++
@@ -200,6 +184,7 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 	may := mayLose(held, k)
 	if c.Searched { // readable, but no margin rests on nodes that a liar may have named
 		good, may = k, 0
+		h.reading.Searched = append(h.reading.Searched, seg.CID)
 	}
 	if margin := good - k; h.Worst < 0 || margin < h.Margin {
 		h.Worst, h.K, h.N, h.Margin = good, k, int(l.Descriptor.N), margin

@@ -92,11 +92,11 @@ func TestShardsLostAfterTheyWereRead(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	st, err := s.Status(t.Context(), status.StatusSamples)
+	st, _, err := s.StatusAfter(t.Context(), &h, standing)
 	if err != nil || st.Report.LostCount == 0 {
 		t.Fatalf("%+v, %v", st.Report, err)
 	}
-	if v, may := h.Findings(st, standing).Verdict(), h.Less(st).Operators; v != status.VerdictLost || may >= 0 {
+	if v, may := h.Findings(st, standing).Verdict(), h.Operators; v != status.VerdictLost || may >= 0 {
 		t.Errorf("verdict %s, and %d operators may be lost", v, may)
 	}
 }
@@ -127,7 +127,7 @@ func TestReturnedShardsOffsetNoLoss(t *testing.T) {
 	if err != nil || h.Shards-h.Present < 3 {
 		t.Fatalf("%+v, %v", h, err)
 	}
-	st, err := s.Status(t.Context(), status.StatusSamples)
+	st, _, err := s.StatusAfter(t.Context(), &h, standing)
 	if v := h.Findings(st, standing).Verdict(); err != nil || v != status.VerdictReduced {
 		t.Fatalf("verdict %s, %v", v, err)
 	}
@@ -146,11 +146,11 @@ func TestReturnedShardsOffsetNoLoss(t *testing.T) {
 		}
 	}
 	s.Close()
-	st, err = m.synced().Status(t.Context(), status.StatusSamples)
+	st, _, err = m.synced().StatusAfter(t.Context(), &h, standing)
 	if err != nil || st.Report.LostCount == 0 {
 		t.Fatalf("%+v, %v", st.Report, err)
 	}
-	if v, may := h.Findings(st, standing).Verdict(), h.Less(st).Operators; v != status.VerdictLost || may >= 0 {
+	if v, may := h.Findings(st, standing).Verdict(), h.Operators; v != status.VerdictLost || may >= 0 {
 		t.Errorf("verdict %s, and %d operators may be lost", v, may)
 	}
 }

@@ -25,7 +25,6 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
-	"holdfast/vault/status"
 )
 
 // showsMoves is a member that counts these later placements.
@@ -89,15 +88,12 @@ func TestHiddenMovesAreNoLossForACheck(t *testing.T) {
 		w.move(1, 0, false, 1)
 		w.move(2, 1, false, 2)
 		s := w.reopen(left)
-		standing, err := s.Sync(t.Context())
+		_, err := s.Sync(t.Context())
 		w.check(err)
 		h, err := s.Check(t.Context(), CheckOptions{ReadData: 1, Trees: true})
 		w.check(err)
-		var st status.Status // which asks only the holders
-		st.Report.Segments, st.Report.LostCount = h.Segments, 1
-		f := h.Findings(st, standing)
-		if f.Lost != lost || f.Verdict().Safe() || h.Operators != -lost {
-			t.Errorf("rows %v are left: %s, %d lost, %d operators may fail", left, f.Verdict(), f.Lost, h.Operators)
+		if len(h.Lost) != lost || len(h.reading.Searched) != 1-lost || h.Operators != -lost {
+			t.Errorf("rows %v are left: %d lost, %d found, %d operators may fail", left, len(h.Lost), len(h.reading.Searched), h.Operators)
 		}
 	}
 }

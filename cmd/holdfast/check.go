@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"sync/atomic"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -67,6 +66,7 @@ func checkCommand(a *app) *cobra.Command {
 
 var (
 	errBadShards = errors.New("some shards are missing or wrong; everything can still be read")
+	errDoubtful  = errors.New("some shards are missing or wrong; whether everything can be read is in doubt")
 	errReach     = errors.New("some segments cannot be rebuilt from the nodes that answer now")
 	errBadData   = errors.New("some data in the vault failed verification")
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
@@ -82,8 +82,6 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 	if !s.Rights().CanRead() {
 		o.Trees = false
 	}
-	var done, total atomic.Int64
-	o.Progress = func(d, t int) { done.Store(int64(d)); total.Store(int64(t)) }
 	h, err := s.Check(ctx, o)
 	if err != nil {
 		return err
@@ -102,10 +100,16 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up; restore and holdfast check --read-data also look at other nodes")
 	case findings.Lost > 0, len(h.Broken) > 0:
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up")
+	case findings.Doubtful > 0:
+		return inDoubt()
 	case findings.Missing > 0:
 		return withHint(errBadShards, exitBelow, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
 	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(st), notSafe(findings))
+}
+
+func inDoubt() error {
+	return withHint(errDoubtful, exitBelow, "run holdfast check --read-data")
 }
 
 // notSafe returns an error if a check has found no damage, and the vault is still not safe.
@@ -142,9 +146,8 @@ func closedEnd(closed []catalog.Snapshot, revoked map[ident.PublicKey]bool) erro
 
 func (a *app) printCheck(h vault.Health, now status.Status, ch ledger.Charter, st poll.Standing, took time.Duration) {
 	findings := h.Findings(now, st)
-	h = h.Less(now)
 	if !a.json {
-		now.Withstands = h.Operators // the samples may have missed what the check has found
+		now.Withstands = h.Operators // a repair during the check is not yet read
 		a.printSentence(headline(findings, now, ch, st))
 	}
 	a.printBad(h.Bad)

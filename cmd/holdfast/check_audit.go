@@ -29,6 +29,8 @@ func (a *app) audit(ctx context.Context) error {
 		return withHint(errBadData, exitIntegrity, "the holders that are named have sent wrong bytes; the members repair those shards, and holdfast status shows their progress")
 	case st.Report.LostCount > 0:
 		return withHint(errReach, exitOutOfReach, "try again when more nodes are up")
+	case st.Doubtful > 0:
+		return inDoubt()
 	case !st.Whole():
 		return withHint(errBadShards, exitBelow, "the members rebuild shards that stay missing; holdfast status shows their progress")
 	}

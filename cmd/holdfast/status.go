@@ -70,7 +70,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	if err != nil {
 		a.retractSafe(metrics)
 		a.warnDrills(drills)
-		return a.tellNewsDespite(ctx, s, err)
+		return a.tellNewsDespite(ctx, s, "", err)
 	}
 	sources, seen := a.sources(ctx, s.Catalog)
 	view := statusView{standing, st, cases, sources, drills}

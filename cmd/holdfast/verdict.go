@@ -50,6 +50,9 @@ func olderMargin(f status.Findings, ch ledger.Charter) string {
 
 // provedSince says how old the proof is that a verdict rests on.
 func provedSince(st status.Status) string {
+	if !st.Read.IsZero() {
+		return "the oldest proof is from " + age(st.Read, st.Asked) + " ago"
+	}
 	if oldest, ok := st.Oldest(); ok && st.Members >= st.Believable {
 		return "the oldest proof is from " + age(oldest, st.Asked) + " ago"
 	}

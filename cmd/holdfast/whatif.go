@@ -156,5 +156,8 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	if standing.Freshness == ledger.FreshUnknown {
 		return "not known: newer snapshots may exist; what is known would survive; " + backups
 	}
+	if f := st.Findings(standing); f.Missing > 0 && !f.Margin {
+		backups += "; the margin would not be safe"
+	}
 	return "every byte would survive; " + backups
 }

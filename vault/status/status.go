@@ -52,6 +52,7 @@ type Status struct {
 	Unplaced   int64          // shards that nobody was ever given
 	Repairing  int64          // shards that most members know to be missing, or with somebody who is gone
 	Asked      time.Time      // when the holders were
+	Read       time.Time      // a check has read every shard that counts since then; else zero
 	Members    int            // whose audits were heard
 	Believable int            // that have to speak of a holder before its State, Proof and Why are said
 	Voters     replica.Voters // who can vote for the next backup
@@ -86,32 +87,33 @@ type HolderStatus struct {
 	Name     string // of its operator
 	Zone     string
 	Shards   int64
-	Missing  int64           // of these, that it has not shown now
-	Lacks    []custody.Shard // by its own answers; being busy or scant adds none
-	Asked    int             // groups of bytes that it was asked for, now
-	Proved   int             // and has sent
-	Lied     int             // and has sent wrong
-	Unshown  int             // groups that it has not sent, of shards that its signed list has
-	Skipped  int             // groups that it was too busy for
-	Partial  bool            // one of its volumes is away
-	Scant    bool            // it answers, and has shown so little, now or to members, that all of it counts as missing
-	Doubted  bool            // it has not shown some of what it lists, now or to members: the margin does without it
-	Err      error           // why it has not answered; nil if it has
+	Missing  int64 // of these, that it has not shown now
+	Asked    int   // groups of bytes that it was asked for, now
+	Proved   int   // and has sent
+	Lied     int   // and has sent wrong
+	Unshown  int   // groups that it has not sent, of shards that its signed list has
+	Skipped  int   // groups that it was too busy for
+	Partial  bool  // one of its volumes is away
+	Scant    bool  // it answers, and has shown so little, now or to members, that all of it counts as missing
+	Doubted  bool  // it has not shown some of what it lists, now or to members: the margin does without it
+	Err      error // why it has not answered; nil if it has
 
 	State ledger.HolderState // by the members' audits; empty if too few speak of it
 	Proof time.Time          // it has held everything since before then, by the same; zero for never
 	Why   string             // what keeps its standing from being the best
 	Known int64              // shards that it lacks, by the same
 
-	holder int // its number in the map
+	holder int             // its number in the map
+	lacks  []custody.Shard // by its own answers; being busy or scant adds none
+	failed bool            // members have found that it has failed as a whole
 }
 
 // Whole reports whether every shard of every segment is where it must be. Whether the vault
 // is safe is for the Verdict of its Findings to say.
 func (st Status) Whole() bool { return st.Report.Live == st.Report.Shards }
 
-// Silent reports whether a holder has not answered, other than by being busy.
-func (h HolderStatus) Silent() bool { return h.Err != nil && !errors.Is(h.Err, shardrpc.ErrBusy) }
+// silent reports whether a holder has not answered, other than by being busy.
+func (h HolderStatus) silent() bool { return h.Err != nil && !errors.Is(h.Err, shardrpc.ErrBusy) }
 
 // InTrash reports whether every snapshot was deleted, and some can, or may, still be brought
 // back.
@@ -163,6 +165,11 @@ const (
 // before. What cannot be asked counts as lost: nothing is said from memory. It fails on a device
 // whose grant has ended: holders refuse it, which says nothing about their shards.
 func (insp *Inspector) Status(ctx context.Context, samples int) (Status, error) {
+	return insp.StatusWith(ctx, samples, nil)
+}
+
+// StatusWith is Status, and takes in what a check has just found, unless that is nil.
+func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) (Status, error) {
 	if err := insp.CheckGrant(); err != nil {
 		return Status{}, fmt.Errorf("status: %w", err)
 	}
@@ -180,7 +187,11 @@ func (insp *Inspector) Status(ctx context.Context, samples int) (Status, error) 
 	if err != nil {
 		return st, fmt.Errorf("status: %w", err)
 	}
-	insp.weigh(&st, m, loss)
+	if r != nil {
+		insp.weighReading(&st, m, r)
+	} else {
+		insp.weigh(&st, m, loss)
+	}
 	return st, nil
 }
 
@@ -229,13 +240,19 @@ func (insp *Inspector) weigh(st *Status, m *custody.Map, loss *custody.Loss) {
 		insp.weighLoss(st, m, loss)
 		return
 	}
-	shown, loss := m.Judge(loss), loss.Clone()
+	unproved := loss.Clone()
 	for _, h := range st.Holders {
 		if h.Doubted {
-			loss.Holder(h.holder)
+			unproved.Holder(h.holder)
 		}
 	}
-	insp.weighLoss(st, m, loss)
+	insp.weighDoubts(st, m, loss, unproved)
+}
+
+// weighDoubts takes lost segments from what is gone, and margins from what is unproved, which includes that.
+func (insp *Inspector) weighDoubts(st *Status, m *custody.Map, gone, unproved *custody.Loss) {
+	shown := m.Judge(gone)
+	insp.weighLoss(st, m, unproved)
 	r := &st.Report
 	st.Doubtful = r.LostCount - shown.LostCount
 	r.Lost, r.LostCount, r.LostBytes = shown.Lost, shown.LostCount, shown.LostBytes
@@ -246,8 +263,9 @@ func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, 
 	h := HolderStatus{
 		Node: r.node, Operator: segments.OperatorOf(insp.Replica, r.node), Name: holders.NodeName(insp.Replica, r.node), Zone: m.Holders()[r.holder].Zone, Shards: r.shards,
 		Asked: r.asked, Proved: r.proved, Lied: r.lied, Unshown: r.unshown, Skipped: r.skipped, Partial: r.partial, Err: r.err, holder: r.holder,
-		Scant: r.err == nil && (r.scant() || insp.hasFailed(reports, r.node)),
+		failed: insp.hasFailed(reports, r.node),
 	}
+	h.Scant = r.err == nil && (r.scant() || h.failed)
 	judged, ok := holders.Audited(reports, r.node, insp.holders.MinAuditors())
 	if h.Known = judged.Missing; ok {
 		h.State, h.Why = judged.State, judged.Why
@@ -256,7 +274,7 @@ func (insp *Inspector) holderStatus(m *custody.Map, r roll, loss *custody.Loss, 
 		}
 	}
 	missing := distinct(r.missing)
-	h.Lacks = missing
+	h.lacks = missing
 	if r.err != nil || h.Scant {
 		loss.Holder(r.holder)
 		h.Missing = r.shards
