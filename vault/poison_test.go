@@ -12,6 +12,7 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"holdfast/chunker"
 	"holdfast/erasure"
 	"holdfast/internal/armour"
 	"holdfast/internal/ident"
@@ -203,7 +204,7 @@ func namesOf(t *testing.T, s *Session, name string, data []byte) []seal.Row {
 // commitForged makes an entry of a forged commit.
 func commitForged(t *testing.T, s *Session, want []seal.Row) history.Link {
 	t.Helper()
-	return commitClaims(t, s, bytesOf(99, 12<<20), func(x seal.Index) seal.Index { return forge(t, x, want) })
+	return commitClaims(t, s, wholeChunks(t, s, 99, len(want)+1), func(x seal.Index) seal.Index { return forge(t, x, want) })
 }
 
 // commitClaims commits garbage with a forged index.
@@ -243,6 +244,21 @@ func bytesOf(seed uint64, n int) []byte {
 	return p
 }
 
+// wholeChunks returns data that the vault cuts into n chunks. No fixed size does: the cuts depend on its random key.
+func wholeChunks(t *testing.T, s *Session, seed byte, n int) (data []byte) {
+	t.Helper()
+	c := chunker.New(s.Profile.Keys.Chunker)
+	c.Reset(rand.NewChaCha8([32]byte{seed}))
+	for range n {
+		chunk, err := c.Next()
+		if err != nil {
+			t.Fatal(err)
+		}
+		data = append(data, chunk...)
+	}
+	return data
+}
+
 // TestForgedIndex: a stolen device with append rights claims, through real nodes and a
 // quorum of members, the names of chunks that another device is about to store, data
 // and directories. The other device sends them all the same, everybody reads the true
@@ -252,8 +268,8 @@ func TestForgedIndex(t *testing.T) {
 	t.Parallel()
 	m, entropy := newOwned(t)
 	stolen := m.joinAs(t, entropy, "stolen", ledger.Append)
-	data := bytesOf(7, 5<<20)
 	thief := stolen.begin(t)
+	data := wholeChunks(t, thief, 7, 6)
 	want := namesOf(t, thief, "database", data)
 	if trees := slices.ContainsFunc(want, func(r seal.Row) bool { return r.Kind == seal.KindTree }); !trees || len(want) < 4 {
 		t.Fatalf("%d names, directories among them: %v", len(want), trees)

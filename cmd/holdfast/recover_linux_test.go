@@ -89,7 +89,7 @@ func (s *shop) recoverOnTerminal(t *testing.T, _ []byte) {
 		}
 		fmt.Fprint(screen, step[1])
 	}
-	if got := <-code; got != 0 || strings.Contains(shown, words[0]+" "+words[1]) || strings.Contains(shown, words[22]+" "+words[23]) {
+	if got := <-code; got != 0 || strings.Contains(shown, strings.Join(words[:3], " ")) || strings.Contains(shown, strings.Join(words[21:], " ")) {
 		t.Errorf("exit code %d, and the screen shows %q", got, shown)
 	}
 }

@@ -3,6 +3,7 @@ package local
 import (
 	"bytes"
 	"crypto/rand"
+	"crypto/sha256"
 	"errors"
 	"sort"
 	"strings"
@@ -47,6 +48,7 @@ func TestWordsAlone(t *testing.T) {
 
 func TestKitRefusals(t *testing.T) {
 	k := testKit(t)
+	k.Entropy = sha256.Sum256([]byte("refusals")) // a random phrase may share a word with an error's own text
 	words := strings.Fields(k.Entropy.Phrase())
 	swapped := append([]string{}, words...)
 	swapped[0] = "zzzz"
@@ -66,8 +68,10 @@ func TestKitRefusals(t *testing.T) {
 		if !errors.Is(err, c.want) {
 			t.Errorf("%s: %v, not %v", name, err, c.want)
 		}
-		if err != nil && strings.Contains(err.Error(), words[5]) {
-			t.Errorf("%s: the error holds a word of the phrase", name)
+		for _, word := range words {
+			if err != nil && strings.Contains(err.Error(), word) {
+				t.Errorf("%s: the error holds the word %q of the phrase", name, word)
+			}
 		}
 	}
 }

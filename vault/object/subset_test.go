@@ -2,6 +2,7 @@ package object
 
 import (
 	"bytes"
+	"slices"
 	"testing"
 	"time"
 
@@ -26,7 +27,8 @@ func TestSubset(t *testing.T) {
 		return each
 	}
 	choices := map[[4]int64]bool{}
-	for seed := range byte(40) {
+	// The segment's CID is random: 128 seeds miss one of the 6 choices with probability 6*(5/6)^128 < 1e-9.
+	for seed := range byte(128) {
 		before := gets()
 		r := b.reader(func(c *ReaderConfig) { c.Subset, c.Hedge = &Subset{seed}, time.Hour })
 		got, err := r.Whole(t.Context(), segment)
@@ -37,6 +39,9 @@ func TestSubset(t *testing.T) {
 		asked := gets()
 		for i := range asked {
 			asked[i] -= before[i]
+		}
+		if !slices.Equal(slices.Sorted(slices.Values(asked[:])), []int64{0, 0, 1, 1}) {
+			t.Fatalf("seed %d: requests per row are %v, want one each for %d rows", seed, asked, code.K)
 		}
 		choices[asked] = true
 	}
