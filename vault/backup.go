@@ -100,8 +100,14 @@ func (r Result) Complete() bool { return r.Durability.Missing == 0 && r.Final.On
 // Begin prepares this device to add: one writer on this machine, a view of the
 // ledger that is up to date, and no loose end of an interrupted run.
 func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
-	if r := s.Rights(); !r.CanAppend() {
-		return poll.Standing{}, fmt.Errorf("%w: its grant says %q", replica.ErrNoRight, r)
+	if !s.Rights().CanAppend() { // the owner may have enrolled it again
+		st, err := s.Sync(ctx)
+		if r := s.Rights(); !r.CanAppend() {
+			return st, fmt.Errorf("%w: its grant says %q", replica.ErrNoRight, r)
+		}
+		if err != nil {
+			return st, err
+		}
 	}
 	if err := s.ClaimLane(ctx); err != nil {
 		return poll.Standing{}, err

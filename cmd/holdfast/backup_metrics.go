@@ -2,11 +2,7 @@ package main
 
 import (
 	"crypto/sha256"
-	"errors"
 	"fmt"
-	"io/fs"
-	"os"
-	"regexp"
 	"strings"
 	"time"
 
@@ -49,6 +45,8 @@ func writeMetrics(path string, b vault.Backup, r vault.Result, took time.Duratio
 	}
 	if news != nil {
 		writeNewsMetrics(&out, sourceLabel(b, r), news)
+	} else {
+		out.WriteString(earlierNewsMetrics(path))
 	}
 	if sources != nil {
 		writeSourceMetrics(&out, sourceLabel(b, r), sources, r.Snapshot.End.Time())
@@ -72,28 +70,6 @@ func writeNewsMetrics(out *strings.Builder, source string, items []news.News) {
 		fmt.Fprintf(out, "%s{source=\"%s\",kind=\"%s\"} %d\n", name, source, kind, count[kind])
 	}
 	fmt.Fprintf(out, "# HELP %s_open Unacknowledged events that can still be vetoed or undone.\n# TYPE %s_open gauge\n%s_open{source=\"%s\"} %d\n", name, name, name, source, open)
-}
-
-var (
-	metricsSource = regexp.MustCompile(`(?m)^holdfast_backup_files\{source="(.*)"\} \d+$`)
-	newsMetrics   = regexp.MustCompile(`(?m)^(# [A-Z]+ )?holdfast_vault_news.*\n`)
-)
-
-// updateNewsMetrics replaces the news in the file of the last successful backup, if there is one.
-// A thief may be the reason why backups fail.
-func updateNewsMetrics(path string, items []news.News) error {
-	old, err := os.ReadFile(path)
-	if errors.Is(err, fs.ErrNotExist) {
-		return nil
-	}
-	source := metricsSource.FindSubmatch(old)
-	if err != nil || source == nil {
-		return err
-	}
-	var out strings.Builder
-	out.Write(newsMetrics.ReplaceAll(old, nil))
-	writeNewsMetrics(&out, string(source[1]), items)
-	return atomicfile.WriteFile(path, []byte(out.String()), 0o644)
 }
 
 // sourceLabel names what was backed up, as a label's value: the host, and the paths or

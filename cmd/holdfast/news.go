@@ -22,7 +22,7 @@ func newsCommand(a *app) *cobra.Command {
 			"them.",
 		Example: "  holdfast news\n  holdfast news --seen",
 		RunE: func(c *cobra.Command, _ []string) error {
-			s, _, err := a.synced(c.Context())
+			s, _, err := a.syncedOrNews(c.Context(), "")
 			if err != nil {
 				return err
 			}
@@ -90,26 +90,8 @@ func (a *app) tellNews(ctx context.Context, s *vault.Session) []news.News {
 	return told
 }
 
-// tellNewsDespite shows the news after a command has failed, and returns the failure: a thief must
-// not be able to silence them by making backups fail.
-func (a *app) tellNewsDespite(ctx context.Context, s *vault.Session, metrics string, failure error) error {
-	if ctx.Err() != nil || len(s.Heard()) == 0 {
-		return failure
-	}
-	if told := a.tellNews(ctx, s); metrics != "" && len(told) > 0 {
-		if err := updateNewsMetrics(metrics, told); err != nil {
-			a.warn("the metrics could not be written: %v", err)
-		}
-	}
-	return failure
-}
-
-// tellNewsOf also reports whether a deletion in the trash may have been missed.
-func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests.Case) (told []news.News, unsure bool) {
-	list, err := s.News.News(ctx, cases)
-	if err != nil {
-		a.warn("%v", err)
-	}
+// showNews writes the first news to standard error.
+func (a *app) showNews(list []news.News) {
 	for i, n := range list {
 		if a.json {
 			a.emitErr(newsJSON(n))
@@ -121,6 +103,15 @@ func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests
 		}
 		writef(a.err, "news: %s\n", newsText(n))
 	}
+}
+
+// tellNewsOf also reports whether a deletion in the trash may have been missed.
+func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests.Case) (told []news.News, unsure bool) {
+	list, err := s.News.News(ctx, cases)
+	if err != nil {
+		a.warn("%v", err)
+	}
+	a.showNews(list)
 	if len(list) > 0 {
 		a.say("next: holdfast news --seen, after you have read the news")
 	}

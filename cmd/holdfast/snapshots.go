@@ -31,7 +31,7 @@ func snapshotsCommand(a *app) *cobra.Command {
 			"the reason. A closed snapshot does not affect the others, and holdfast forget can delete it.",
 		Example: "  holdfast snapshots\n  holdfast snapshots --host web-01 --tag nightly",
 		RunE: func(c *cobra.Command, _ []string) error {
-			s, st, err := a.synced(c.Context())
+			s, st, err := a.syncedOrNews(c.Context(), "")
 			if err != nil {
 				return err
 			}

@@ -50,7 +50,7 @@ func statusCommand(a *app) *cobra.Command {
 }
 
 func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string) error {
-	s, standing, err := a.synced(ctx)
+	s, standing, err := a.syncedOrNews(ctx, metrics)
 	if err != nil {
 		a.retractSafe(metrics)
 		a.warnDrillsHere(ctx)
@@ -70,7 +70,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	if err != nil {
 		a.retractSafe(metrics)
 		a.warnDrills(drills)
-		return a.tellNewsDespite(ctx, s, "", err)
+		return a.tellNewsDespite(ctx, s, metrics, err)
 	}
 	sources, seen := a.sources(ctx, s.Catalog)
 	view := statusView{standing, st, cases, sources, drills}

@@ -38,6 +38,8 @@ func writeStatusMetrics(path, name string, v statusView, told []news.News, blind
 	}
 	if told != nil {
 		writeNewsMetrics(&out, "status:"+labelText(name), told)
+	} else {
+		out.WriteString(earlierNewsMetrics(path))
 	}
 	writeSourceMetrics(&out, "status:"+labelText(name), sources, st.Asked)
 	writeDrillMetrics(&out, name, v.drills)

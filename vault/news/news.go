@@ -331,9 +331,14 @@ func (c Chronicle) trash(charter ident.CID) time.Duration {
 // any error, such as ErrDeadlines.
 func (feed *Feed) News(ctx context.Context, cases []requests.Case) ([]News, error) {
 	all, doubt := feed.everything(ctx, cases)
-	all, err := seenAt(feed.Home, feed.Profile.Name).Unseen(all)
+	all, err := feed.Unseen(all)
 	feed.date(ctx, all)
 	return all, errors.Join(doubt, err)
+}
+
+// Unseen returns the news that are not acknowledged on this machine.
+func (feed *Feed) Unseen(all []News) ([]News, error) {
+	return seenAt(feed.Home, feed.Profile.Name).Unseen(all)
 }
 
 // AllNews is News with what was seen.

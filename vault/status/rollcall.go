@@ -29,7 +29,7 @@ type roll struct {
 	lied    int             // and those that it has sent wrong
 	unshown int             // and those that it has not shown, of shards that its inventory lists
 	skipped int             // and those that it was too busy for
-	partial bool            // one of its volumes is away
+	partial bool            // one of its volumes is away, or it has not said where its inventory differs
 	err     error           // why nothing is known of it now; nil if it has answered
 
 	challenges []shardrpc.Challenge
@@ -138,6 +138,7 @@ func (c rollCall) takeInventory(ctx context.Context, m *custody.Map, r *roll, wa
 		}
 		has, err := c.shelf(r.node).Has(long, refs)
 		if err != nil {
+			r.partial = true
 			return err
 		}
 		for i, ref := range refs {

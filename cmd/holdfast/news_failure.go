@@ -1,0 +1,103 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"os"
+	"regexp"
+	"strings"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/vault"
+	"holdfast/vault/local"
+	"holdfast/vault/news"
+	"holdfast/vault/poll"
+	"holdfast/vault/visit"
+)
+
+// This file shows the news when a command fails: a thief must not be able to silence them by
+// making commands fail, for example by revoking the device.
+
+// syncedOrNews is synced for the commands that show news. Metrics names their file, if any.
+func (a *app) syncedOrNews(ctx context.Context, metrics string) (*vault.Session, poll.Standing, error) {
+	s, err := a.openWith(ctx, a.options())
+	if err != nil {
+		return nil, poll.Standing{}, err
+	}
+	st, err := s.Sync(ctx)
+	if err != nil {
+		defer s.Close()
+		return nil, st, a.tellNewsDespite(ctx, s, metrics, err)
+	}
+	a.warnStanding(st)
+	return s, st, nil
+}
+
+// tellNewsDespite shows the news after a command has failed, and returns the failure.
+func (a *app) tellNewsDespite(ctx context.Context, s *vault.Session, metrics string, failure error) error {
+	var told []news.News
+	switch {
+	case ctx.Err() != nil, errors.Is(failure, local.ErrBusy): // the running backup shows them
+	case len(s.Heard()) > 0:
+		told = a.tellNews(ctx, s)
+	case !errors.Is(failure, poll.ErrNetwork):
+		told = a.tellVisitorsNews(ctx, s)
+	}
+	if metrics != "" && len(told) > 0 { // a look that may be incomplete ends no alert
+		if err := updateNewsMetrics(metrics, told); err != nil {
+			a.warn("the metrics could not be written: %v", err)
+		}
+	}
+	return failure
+}
+
+// tellVisitorsNews shows the unacknowledged news that can be seen without this device's key.
+func (a *app) tellVisitorsNews(ctx context.Context, s *vault.Session) []news.News {
+	all, doubt := a.visitorsNews(ctx)
+	list, err := s.News.Unseen(all)
+	if err := errors.Join(doubt, err); err != nil {
+		a.warn("cannot check for deletion requests: %v", err)
+	}
+	a.showNews(list)
+	return list
+}
+
+func (a *app) visitorsNews(ctx context.Context) ([]news.News, error) {
+	where, err := a.lookup(placeFlags{})
+	if err != nil {
+		return nil, err
+	}
+	v, err := visit.Open(ctx, where)
+	if err != nil {
+		return nil, err
+	}
+	defer v.Close()
+	return v.News(ctx)
+}
+
+var (
+	metricsSource = regexp.MustCompile(`(?m)^holdfast_(?:backup_files|vault_news_open)\{source="(.*)"\} \d+$`)
+	newsMetrics   = regexp.MustCompile(`(?m)^(# [A-Z]+ )?holdfast_vault_news.*\n`)
+)
+
+// updateNewsMetrics replaces the news in the file of the last successful run, if there is one.
+func updateNewsMetrics(path string, items []news.News) error {
+	old, err := os.ReadFile(path)
+	if errors.Is(err, os.ErrNotExist) {
+		return nil
+	}
+	source := metricsSource.FindSubmatch(old)
+	if err != nil || source == nil {
+		return err
+	}
+	var out strings.Builder
+	out.Write(newsMetrics.ReplaceAll(old, nil))
+	writeNewsMetrics(&out, string(source[1]), items)
+	return atomicfile.WriteFile(path, []byte(out.String()), 0o644)
+}
+
+// earlierNewsMetrics returns the news in a metrics file, for a run that could not look for them.
+func earlierNewsMetrics(path string) string {
+	old, _ := os.ReadFile(path) // without the file there are none to keep
+	return strings.Join(newsMetrics.FindAllString(string(old), -1), "")
+}
