@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -22,12 +23,12 @@ func newsCommand(a *app) *cobra.Command {
 			"them.",
 		Example: "  holdfast news\n  holdfast news --seen",
 		RunE: func(c *cobra.Command, _ []string) error {
-			s, _, err := a.syncedOrNews(c.Context(), "")
+			s, standing, err := a.syncedOrNews(c.Context(), "")
 			if err != nil {
 				return err
 			}
 			defer s.Close()
-			cases, err := s.Requests.Cases(c.Context())
+			cases, heard, err := s.Requests.CasesHeard(c.Context())
 			if err != nil {
 				return err
 			}
@@ -35,7 +36,8 @@ func newsCommand(a *app) *cobra.Command {
 			if all {
 				list, err = s.News.AllNews(c.Context(), cases)
 			}
-			a.printNews(list)
+			list = a.withVisitorsNews(c.Context(), s, list)
+			a.printNews(list, errors.Join(err, standing.Enough(), heard.Enough()) == nil)
 			if errors.Is(err, news.ErrDeadlines) {
 				a.warn("%v", err)
 			} else if err != nil {
@@ -55,7 +57,7 @@ func newsCommand(a *app) *cobra.Command {
 	return c
 }
 
-func (a *app) printNews(list []news.News) {
+func (a *app) printNews(list []news.News, complete bool) {
 	for _, n := range list {
 		if a.json {
 			a.emit(newsJSON(n))
@@ -64,7 +66,7 @@ func (a *app) printNews(list []news.News) {
 		a.printf("%s  %s\n", newsTime(n), newsText(n))
 	}
 	if len(list) == 0 {
-		a.say("no news")
+		a.say("no news%s", mark(!complete, " so far, but too few members answered to be sure"))
 	}
 }
 
@@ -79,14 +81,18 @@ func newsTime(n news.News) string {
 const mostNews = 5
 
 // tellNews shows what people have not acknowledged yet, beside what a command is for. It
-// returns all of that, and nil if it cannot be seen.
+// returns all of that, and nil if it shows nothing open and may have missed something.
 func (a *app) tellNews(ctx context.Context, s *vault.Session) []news.News {
-	cases, err := s.Requests.Cases(ctx)
+	cases, heard, err := s.Requests.CasesHeard(ctx)
 	if err != nil {
 		a.warn("cannot check for deletion requests: %v", err)
 		return nil
 	}
-	told, _ := a.tellNewsOf(ctx, s, cases)
+	told, unsure := a.tellNewsOf(ctx, s, cases)
+	unsure = unsure || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil
+	if unsure && !slices.ContainsFunc(told, func(n news.News) bool { return n.Open }) {
+		return nil
+	}
 	return told
 }
 
@@ -111,6 +117,7 @@ func (a *app) tellNewsOf(ctx context.Context, s *vault.Session, cases []requests
 	if err != nil {
 		a.warn("%v", err)
 	}
+	list = a.withVisitorsNews(ctx, s, list)
 	a.showNews(list)
 	if len(list) > 0 {
 		a.say("next: holdfast news --seen, after you have read the news")

@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"holdfast/internal/atomicfile"
+	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"
 	"holdfast/vault/news"
@@ -41,7 +42,8 @@ func (a *app) tellNewsDespite(ctx context.Context, s *vault.Session, metrics str
 	case len(s.Heard()) > 0:
 		told = a.tellNews(ctx, s)
 	case !errors.Is(failure, poll.ErrNetwork):
-		told = a.tellVisitorsNews(ctx, s)
+		told = a.unseenByVisit(ctx, s)
+		a.showNews(told)
 	}
 	if metrics != "" && len(told) > 0 { // a look that may be incomplete ends no alert
 		if err := updateNewsMetrics(metrics, told); err != nil {
@@ -51,14 +53,21 @@ func (a *app) tellNewsDespite(ctx context.Context, s *vault.Session, metrics str
 	return failure
 }
 
-// tellVisitorsNews shows the unacknowledged news that can be seen without this device's key.
-func (a *app) tellVisitorsNews(ctx context.Context, s *vault.Session) []news.News {
+// withVisitorsNews completes the news of a device from which members withhold entries, as after its grant has ended.
+func (a *app) withVisitorsNews(ctx context.Context, s *vault.Session, own []news.News) []news.News {
+	if st := s.StandingOf(s.Heard()); len(st.Unproved) == 0 || st.Freshness == ledger.FreshProven {
+		return own
+	}
+	return news.Merge(own, a.unseenByVisit(ctx, s))
+}
+
+// unseenByVisit returns the unacknowledged news that can be seen without this device's key.
+func (a *app) unseenByVisit(ctx context.Context, s *vault.Session) []news.News {
 	all, doubt := a.visitorsNews(ctx)
 	list, err := s.News.Unseen(all)
 	if err := errors.Join(doubt, err); err != nil {
 		a.warn("cannot check for deletion requests: %v", err)
 	}
-	a.showNews(list)
 	return list
 }
 

@@ -3,7 +3,9 @@ package main
 import (
 	"os"
 	"path/filepath"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"holdfast/vault"
 	"holdfast/vault/news"
@@ -62,4 +64,31 @@ func TestDeviceWithoutRightsHearsNews(t *testing.T) {
 		s.has(errs, "release undo", "the device was revoked")
 	}
 	s.has(s.read(s.path("metrics")), `kind="release"} 1`)
+}
+
+// A thief of the words shortens a device's grant, so that members keep the owner's later entries from it.
+func TestDeviceWithShortenedGrantHearsNews(t *testing.T) {
+	var ahead atomic.Int64
+	s := newShopAt(t, func(string) func() time.Time {
+		return func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }
+	})
+	s.on("web")
+	s.run(0, "vault", "join", "--request", s.path("request"), "--name", "shop", "--device", "web")
+	s.on("first")
+	add := []string{"vault", "device", "add", s.path("request"), "--rights", "append", "--phrase-file", s.kit, "--invite"}
+	s.run(0, append(add, s.path("invite"))...)
+	s.on("web")
+	s.run(0, "vault", "join", "--invite", s.path("invite"), "--name", "shop")
+	s.backup("web", "f", []byte("orders"))
+	s.on("first")
+	s.run(0, append(add, s.path("second invite"), "--expires", "60s")...)
+	s.ahead = 2 * time.Minute
+	ahead.Store(int64(s.ahead))
+	s.on("web")
+	for _, command := range [][]string{{"backup", s.path("web")}, {"status"}} {
+		_, errs := s.run(13, command...)
+		s.has(errs, "was enrolled", "refuse its grant")
+	}
+	out, _ := s.run(0, "news")
+	s.has(out, "was enrolled")
 }

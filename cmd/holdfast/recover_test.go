@@ -26,8 +26,11 @@ type shop struct {
 	ahead    time.Duration // of the machine's clock
 }
 
-func newShop(t testing.TB) *shop {
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Capacity: 2 << 30})
+func newShop(t testing.TB) *shop { return newShopAt(t, nil) }
+
+// newShopAt is newShop with clocks for the nodes.
+func newShopAt(t testing.TB, clock func(node string) func() time.Time) *shop {
+	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Capacity: 2 << 30, Clock: clock})
 	if err != nil {
 		t.Fatal(err)
 	}

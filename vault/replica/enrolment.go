@@ -170,6 +170,8 @@ func (rep *Replica) CheckGrant() error {
 		return fmt.Errorf("%w: %w", ErrNoRight, ledger.ErrRevoked)
 	case g.ValidAt(rep.Options.Now()) != nil:
 		return fmt.Errorf("%w: its grant ended on %s", ErrNoRight, ledger.Time(g.Expires).UTC().Format("2006-01-02 15:04 MST"))
+	case rep.forbidding >= rep.charter.Quorum(): // fewer could be liars, and one that has missed a renewal
+		return fmt.Errorf("%w: the members refuse its grant; the owner may have shortened it", ErrNoRight)
 	}
 	return nil
 }

@@ -55,8 +55,12 @@ func (rep *Replica) Pull(ctx context.Context, answers []poll.Answer[ledger.Heads
 			err = rep.pullLane(ctx, lane, list, unproved)
 		}
 	}
+	rep.forbidding = 0
 	for i, a := range answers {
 		if failed := unproved[a.Member.Node]; failed != nil {
+			if errors.Is(failed, ledger.ErrForbidden) {
+				rep.forbidding++
+			}
 			answers[i].Err = fmt.Errorf("%w: %w", errUnproved, failed)
 			rep.Warn("%s lists entries that it cannot send, and is not counted: %v", a.Member.Name, failed)
 		}

@@ -35,14 +35,15 @@ type Replica struct {
 	Releases *releases.Set
 	Index    *index.Index // replaced when it is damaged or an entry becomes void
 
-	vault   ident.CID
-	chain   ledger.Chain
-	charter ledger.Charter // in force, as far as this machine knows
-	missed  ledger.Entry   // of a successor that was proved and did not arrive
-	heard   []poll.Answer[ledger.Heads]
-	clock   *clock
-	joined  bool      // the host has started
-	hunted  time.Time // when other nodes were last asked for newer charters
+	vault      ident.CID
+	chain      ledger.Chain
+	charter    ledger.Charter // in force, as far as this machine knows
+	missed     ledger.Entry   // of a successor that was proved and did not arrive
+	heard      []poll.Answer[ledger.Heads]
+	forbidding int // members that refused the grant at the last Pull
+	clock      *clock
+	joined     bool      // the host has started
+	hunted     time.Time // when other nodes were last asked for newer charters
 
 	paces, linkPaces paces // of bodies, and of links
 
