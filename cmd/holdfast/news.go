@@ -90,10 +90,14 @@ func (a *app) tellNews(ctx context.Context, s *vault.Session) []news.News {
 	}
 	told, unsure := a.tellNewsOf(ctx, s, cases)
 	unsure = unsure || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil
-	if unsure && !slices.ContainsFunc(told, func(n news.News) bool { return n.Open }) {
+	if unsure && !anyOpen(told) {
 		return nil
 	}
 	return told
+}
+
+func anyOpen(list []news.News) bool {
+	return slices.ContainsFunc(list, func(n news.News) bool { return n.Open })
 }
 
 // showNews writes the first news to standard error.

@@ -42,10 +42,13 @@ func (a *app) tellNewsDespite(ctx context.Context, s *vault.Session, metrics str
 	case len(s.Heard()) > 0:
 		told = a.tellNews(ctx, s)
 	case !errors.Is(failure, poll.ErrNetwork):
-		told = a.unseenByVisit(ctx, s)
-		a.showNews(told)
+		list, sure := a.unseenByVisit(ctx, s)
+		a.showNews(list)
+		if sure || anyOpen(list) {
+			told = list
+		}
 	}
-	if metrics != "" && len(told) > 0 { // a look that may be incomplete ends no alert
+	if metrics != "" && told != nil { // a look that may be incomplete ends no alert
 		if err := updateNewsMetrics(metrics, told); err != nil {
 			a.warn("the metrics could not be written: %v", err)
 		}
@@ -58,17 +61,18 @@ func (a *app) withVisitorsNews(ctx context.Context, s *vault.Session, own []news
 	if st := s.StandingOf(s.Heard()); len(st.Unproved) == 0 || st.Freshness == ledger.FreshProven {
 		return own
 	}
-	return news.Merge(own, a.unseenByVisit(ctx, s))
+	more, _ := a.unseenByVisit(ctx, s)
+	return news.Merge(own, more)
 }
 
 // unseenByVisit returns the unacknowledged news that can be seen without this device's key.
-func (a *app) unseenByVisit(ctx context.Context, s *vault.Session) []news.News {
+func (a *app) unseenByVisit(ctx context.Context, s *vault.Session) (list []news.News, sure bool) {
 	all, doubt := a.visitorsNews(ctx)
 	list, err := s.News.Unseen(all)
 	if err := errors.Join(doubt, err); err != nil {
 		a.warn("cannot check for deletion requests: %v", err)
 	}
-	return list
+	return list, doubt == nil
 }
 
 func (a *app) visitorsNews(ctx context.Context) ([]news.News, error) {
