@@ -36,7 +36,7 @@ func writeStatusMetrics(path, name string, v statusView, told []news.News, blind
 		metric := "holdfast_status_" + m.name
 		fmt.Fprintf(&out, "# HELP %s %s\n# TYPE %s gauge\n%s{vault=\"%s\"} %v\n", metric, m.help, metric, metric, labelText(name), m.value)
 	}
-	if told != nil {
+	if told != nil && (!blind || anyOpen(told)) {
 		writeNewsMetrics(&out, "status:"+labelText(name), told)
 	} else {
 		out.WriteString(earlierNewsMetrics(path))

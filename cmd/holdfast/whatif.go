@@ -101,6 +101,9 @@ func (a *app) printLoss(parties []status.Party, standing poll.Standing, loss sta
 		return
 	}
 	a.printSentence(afterwards(loss, standing))
+	if f := st.Findings(standing); f.Verdict() == status.VerdictMissing && !f.Margin {
+		a.printf("the margin would not be safe\n")
+	}
 	a.printf("without %s: %s less, %d of %s left\n", strings.Join(names, ", "), plural(loss.Nodes, "node"), r.Live, plural(int(r.Shards), "shard"))
 	if r.Segments > 0 {
 		a.printf("%s\n", provedSince(st))
@@ -155,9 +158,6 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	}
 	if standing.Freshness == ledger.FreshUnknown {
 		return "not known: newer snapshots may exist; what is known would survive; " + backups
-	}
-	if f := st.Findings(standing); f.Missing > 0 && !f.Margin {
-		backups += "; the margin would not be safe"
 	}
 	return "every byte would survive; " + backups
 }
