@@ -65,12 +65,16 @@ func (h *Host) sayHello(ctx context.Context, p peer.ID, key ident.PublicKey) (No
 	defer s.Reset() // a second ending has no effect
 	stop := context.AfterFunc(ctx, func() { s.Reset() })
 	defer stop()
+	asked := h.Now()
 	answer, err := h.exchange(&stream{Stream: s, remote: key})
 	if err != nil {
 		return Node{}, "", err
 	}
 	s.Close()
 	n, err := h.readAnswer(key, sourceOfConn(s.Conn()), answer)
+	if n.Skew < 0 { // the other clock was read at some time since the question; a paused machine makes that long
+		n.Skew = min(n.Skew+max(n.Seen.Sub(asked), 0), 0)
+	}
 	return n, s.Conn().ID(), err
 }
 
@@ -199,6 +203,10 @@ func (h *Host) receive(s *stream, r helloRequest) error {
 	}
 	n := Node{Certificate: cert, Signed: r.Cert, Space: max(r.Space, 0), Source: sourceOfConn(s.Conn())}
 	n.State, n.Until = readState(r.State, r.Until, h.Now())
-	h.admit(s.Conn().RemotePeer(), h.seen(s.remote, n, r.Addrs, r.Clock), s.Conn().ID())
+	n = h.seen(s.remote, n, r.Addrs, r.Clock)
+	if known, ok := h.greeted(s.Conn().RemotePeer(), s.remote); ok { // a late request looks like a slow clock
+		n.Skew = max(n.Skew, min(known.Skew, 0))
+	}
+	h.admit(s.Conn().RemotePeer(), n, s.Conn().ID())
 	return nil
 }
