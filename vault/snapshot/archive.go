@@ -148,7 +148,7 @@ func (a *Archiver) Paths(ctx context.Context, paths []string) (seal.ChunkID, Sta
 	run.missUnseen(abs)
 	unread := run.unread.list()
 	if err == nil && run.found.Load() == 0 {
-		err = noSource(unread)
+		err = noSource(unread, run.stats().Unread)
 	}
 	return root, run.stats(), unread, err
 }

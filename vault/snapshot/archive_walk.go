@@ -218,7 +218,7 @@ func (r *archiving) settleGhosts(f *folder, d *pendingDir) {
 			case err != nil:
 				r.skip(path, "", err)
 				r.miss(path, d.source.under(name))
-			case !listed:
+			case !listed || f.createdAgain(name):
 				r.vanish(d, path, "")
 			case look == ghostLooks:
 				r.skip(path, "", errGhost)

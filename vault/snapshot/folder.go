@@ -189,9 +189,18 @@ func (f *folder) steadyNames() ([]string, error) {
 // tell: rsync sets that back.
 func (f *folder) unchanged() bool {
 	info, err := f.self.Stat()
-	if err != nil {
-		return false
-	}
+	return err == nil && f.settledAtOpening(info)
+}
+
+// createdAgain reports whether a name that was not found belongs to a new file now. That it is found
+// does not tell: a share may have failed for a moment. A folder may have returned with all its old files.
+func (f *folder) createdAgain(name string) bool {
+	info, err := f.lstat(name)
+	return err == nil && !info.IsDir() && !f.settledAtOpening(info) && !f.unchanged()
+}
+
+// settledAtOpening reports whether the times in info rule out a change since the folder was opened.
+func (f *folder) settledAtOpening(info fs.FileInfo) bool {
 	var n Node
 	fillSystem(&n, info)
 	since := Span{f.opened, f.opened}

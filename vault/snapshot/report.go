@@ -79,13 +79,13 @@ func (u *unreadList) list() []Unread {
 	return all.items
 }
 
-// noSource says why nothing was stored.
-func noSource(unread []Unread) error {
+// noSource says why nothing was stored. Unread holds the first of all failures.
+func noSource(unread []Unread, all int64) error {
 	const most = 3
 	why := ErrNoSource
 	for i, u := range unread {
 		if i == most {
-			return fmt.Errorf("%w; and %d more", why, len(unread)-most)
+			return fmt.Errorf("%w; and %d more", why, all-most)
 		}
 		why = fmt.Errorf("%w; %s: %s", why, u.Path, u.Error)
 	}

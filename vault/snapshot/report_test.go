@@ -4,7 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path"
+	"strings"
 	"testing"
+	"time"
 )
 
 // All is counted, and what is missing is named before what only lacks attributes.
@@ -38,6 +41,7 @@ func TestGhost(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := newArchiving(newMemStore(), ArchiveOptions{WasMounted: func(string) bool { return true }})
+	f.opened = TimeOf(time.Now().Add(time.Hour)) // nothing in it is new
 	run.root.ghosts = []string{"gone", "there"}
 	run.settleGhosts(f, run.root)
 	if list := run.unread.list(); len(list) != 1 || string(list[0].Path) != "/there" || run.stats().Vanished != 1 {
@@ -68,5 +72,42 @@ func TestComesAndGoes(t *testing.T) {
 	run.settleGhosts(f, run.root)
 	if s := run.stats(); s.Unread != 0 || s.Vanished != 2 {
 		t.Errorf("%+v", s)
+	}
+}
+
+// A file is gone when the walk comes to it, and is created again before the walk leaves its folder.
+func TestVanishedAndCreatedAgain(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"a.tmp", "db-wal", "z.tmp"} {
+		putFile(t, dir+"/"+name, "x")
+	}
+	exclude, err := NewMatcher([]string{"*.tmp"}, nil) // the walk itself reports these
+	if err != nil {
+		t.Fatal(err)
+	}
+	a := Archiver{Sink: newMemStore(), Options: ArchiveOptions{Exclude: exclude, Progress: func(e Event) {
+		switch path.Base(e.Path) {
+		case "a.tmp":
+			if err := os.Remove(dir + "/db-wal"); err != nil {
+				t.Error(err)
+			}
+		case "z.tmp":
+			putFile(t, dir+"/db-wal", "y")
+		}
+	}}}
+	if _, s, _, err := a.Paths(t.Context(), []string{dir}); err != nil || s.Unread != 0 || s.Vanished != 1 {
+		t.Errorf("%+v, %v", s, err)
+	}
+}
+
+func TestNoSourceCountsAll(t *testing.T) {
+	dir := t.TempDir()
+	var paths []string
+	for i := range MaxUnread + 3 {
+		paths = append(paths, fmt.Sprintf("%s/%d", dir, i))
+	}
+	_, _, _, err := new(Archiver).Paths(t.Context(), paths)
+	if !errors.Is(err, ErrNoSource) || !strings.HasSuffix(err.Error(), fmt.Sprintf("and %d more", MaxUnread)) {
+		t.Error(err)
 	}
 }
