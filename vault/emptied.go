@@ -30,9 +30,9 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	bare, blank, listed := setOf(withoutFiles), setOf(withoutBytes), setOf(c.job.Archive.Listed)
 	last := lastHeld{commit: c}
 	defer last.close()
-	anyJob, gained := c.heldByOtherJobs(), c.gainedSince()
+	anyJob, anySource, gained := c.heldByOtherJobs(), c.heldByOtherSources(), c.gainedSince()
 	heldSince := func(path string) bool { // this job's rows may be older than the last snapshot
-		return isVacant(path) && (anyJob[c.pathID(path)] || !listed[path] && last.held(ctx, path, false))
+		return isVacant(path) && (anyJob[c.pathID(path)] || !listed[path] && (anySource[c.pathID(path)] || last.held(ctx, path, false)))
 	}
 	var out [][]byte
 	for _, p := range c.common.Paths {
@@ -121,12 +121,14 @@ func (c *commit) heldByOtherJobs() filled {
 }
 
 // wasMounted returns ArchiveOptions.WasMounted. It also knows the disks that another job of this source,
-// or one under another host name, has found since this one last ran.
+// or one under another host name, has found since this one last ran; a new job knows those of all sources.
 func (c *commit) wasMounted() func(path string) bool {
 	held, anyJob, gained := c.heldBefore(), c.heldByOtherJobs(), c.gainedSince()
 	maps.Copy(held, c.heldRows(c.begunID()))
+	anySource, mounts := c.heldByOtherSources(), setOf(c.mountPoints())
 	return func(path string) bool {
 		id := c.pathID(path)
-		return held[id] || (anyJob[id] || gained(path)) && !c.job.Archive.OneFileSystem && (isVacant(path) || isMissing(path))
+		byOthers := anyJob[id] || gained(path) || anySource[id] && mounts[path]
+		return held[id] || byOthers && !c.job.Archive.OneFileSystem && (isVacant(path) || isMissing(path))
 	}
 }

@@ -106,3 +106,26 @@ func TestEmptiedSource(t *testing.T) {
 		t.Errorf("an empty stream that is allowed: %v", err)
 	}
 }
+
+// A pattern of the shell, such as /home/*, gives a job other paths beside its disk each night.
+func TestEmptiedAmongChangingPaths(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, disk := createVault(t, newNetwork(t, 4, 4)), t.TempDir()
+	for i, night := range []struct {
+		content string
+		allow   bool
+		emptied int
+	}{{content: "x"}, {emptied: 1}, {emptied: 1}, {allow: true}, {}, {content: "x"}, {emptied: 1}} {
+		home := t.TempDir()
+		for dir, content := range map[string]string{home: "text", disk: night.content} {
+			if err := os.WriteFile(filepath.Join(dir, "file"), []byte(content), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r, err := m.run(t.Context(), vault.Backup{Paths: []string{disk, home}, AllowEmpty: night.allow}, nil)
+		if err != nil || len(r.Snapshot.Emptied) != night.emptied {
+			t.Errorf("night %d: %q is marked as emptied; %v", i, r.Snapshot.Emptied, err)
+		}
+	}
+}

@@ -99,17 +99,21 @@ func (c *commit) heldRows(source [16]byte) filled { return c.rowsBeginning(sourc
 func (c *commit) rowsBeginning(prefix []byte) filled {
 	out := filled{}
 	for _, file := range c.heldPaths() {
-		p, _ := local.ReadLimited(file, mostHeld*heldRow)
-		for row := range slices.Chunk(p[:len(p)-len(p)%heldRow], heldRow) {
-			if bytes.HasPrefix(row, prefix) {
-				out.add([16]byte(row[16:]))
-			}
-		}
+		out.addRows(file, prefix)
 		if len(out) > 0 {
 			break
 		}
 	}
 	return out
+}
+
+func (h filled) addRows(file string, prefix []byte) {
+	p, _ := local.ReadLimited(file, mostHeld*heldRow)
+	for row := range slices.Chunk(p[:len(p)-len(p)%heldRow], heldRow) {
+		if bytes.HasPrefix(row, prefix) {
+			h.add([16]byte(row[16:]))
+		}
+	}
 }
 
 // keepHeld replaces them, and takes from the other jobs of this source what is meant to be empty. If
@@ -121,6 +125,7 @@ func (c *commit) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
 	c.addAnyName(next, now, func(path string) bool { return meant[c.pathID(path)] || !scope.Omits(snapshot.PathIn(path)) })
 	next[c.source()], next[c.jobID()] = now, now
 	c.replaceRows(next, meant)
+	c.keepAllowed(now, meant)
 }
 
 func (c *commit) anyNameID() [16]byte { return c.idUnder(anyName, catalog.Texts(c.common.Paths)...) }
