@@ -29,7 +29,7 @@ var cells = regexp.MustCompile(`[^\n\t|:=>]+[\n\t|:=>]?`)
 func wordsOf(text string) words {
 	list := strings.Fields(english)
 	var out words
-	label := 0 // the number before the colon that ended the last cell
+	label := 0 // the number before the colon, bar or tab that ended the last cell
 	for _, line := range cells.FindAllString(strings.ToLower(typed.Plain(text)), -1) {
 		number, begin := label, len(out)
 		for _, part := range parts(line) {
@@ -41,7 +41,7 @@ func wordsOf(text string) words {
 			number = 0
 		}
 		colon := strings.HasSuffix(line, ":") || strings.HasSuffix(line, "=")
-		if label = 0; colon {
+		if label = 0; colon || strings.HasSuffix(line, "|") || strings.HasSuffix(line, "\t") {
 			label = number
 		}
 		if len(out) == begin {
@@ -96,8 +96,10 @@ func readings(all words) (out []reading) {
 			}
 		}
 	}
-	if numbered != nil {
-		out = append(out, numbered.reading())
+	for _, list := range numbered {
+		if !slices.ContainsFunc(list, func(w word) bool { return w.place < 0 }) {
+			out = append(out, list.reading())
+		}
 	}
 	return out
 }
@@ -117,21 +119,43 @@ func (all words) ends(i int) bool {
 	return all[i].last || all[i+1].number != 0 || all[i+1].place < 0
 }
 
-// numbered returns the words that have the numbers 1 to 24, in that order; nil if one is
-// missing, is there twice or is not in the list.
-func (all words) numbered() words {
-	out := make(words, phraseWords)
+// numbered returns each set of words with the numbers 1 to 24, in that order. A set begins at its
+// word 1 if it can: titles, dates and steps around it have numbers too.
+func (all words) numbered() (out []words) {
+	for i, w := range all {
+		if w.number != 1 {
+			continue
+		}
+		if list := all[i:].byNumber(); list != nil {
+			out = append(out, list)
+		}
+	}
+	if list := all.byNumber(); out == nil && list != nil {
+		return []words{list}
+	}
+	return out
+}
+
+// byNumber reads until every number has a word, and prefers words of the list. It returns nil if a
+// number is missing or has two of these, or if the numbers begin again.
+func (all words) byNumber() words {
+	out, missing := make(words, phraseWords), phraseWords
 	for _, w := range all {
 		if w.number < 1 || w.number > phraseWords {
 			continue
 		}
-		if out[w.number-1].text != "" || w.place < 0 {
+		switch at := &out[w.number-1]; {
+		case at.text == "":
+			*at = w
+			missing--
+		case w.number == 1 || at.place >= 0 && w.place >= 0:
 			return nil
+		case at.place < 0:
+			*at = w
 		}
-		out[w.number-1] = w
+		if missing == 0 {
+			return out
+		}
 	}
-	if slices.ContainsFunc(out, func(w word) bool { return w.text == "" }) {
-		return nil
-	}
-	return out
+	return nil
 }

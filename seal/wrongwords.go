@@ -8,6 +8,9 @@ import (
 // fault says what is wrong with words that are no phrase.
 func (all words) fault() string {
 	some := all.likely()
+	if numbered := all.numbered(); numbered != nil {
+		some = numbered[0]
+	}
 	if len(some) == 1 {
 		return fmt.Sprintf("1 word instead of %d", phraseWords)
 	}

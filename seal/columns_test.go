@@ -1,0 +1,43 @@
+package seal
+
+import (
+	"crypto/sha256"
+	"fmt"
+	"strings"
+	"testing"
+)
+
+// inColumns lays words out as the printed kit does: numbered down three columns.
+func inColumns(words []string, cell string) string {
+	var b strings.Builder
+	for row := range 8 {
+		for i := row; i < len(words); i += 8 {
+			fmt.Fprintf(&b, cell, i+1, words[i])
+		}
+		b.WriteString("\n")
+	}
+	return b.String()
+}
+
+func TestColumnsAmongNotes(t *testing.T) {
+	e := Entropy(sha256.Sum256([]byte("columns")))
+	for _, cell := range []string{"%d %s  ", "%d: %s ", "%d\t%s\t", "%d.\t%s ", "| %d | %s "} {
+		for _, page := range []string{"%s", "The 24 words\n%s", "1 March 2026\n%s", "24 March\n%s", "%swritten 10 December", "%sSteps\n1. Install it\n2. Type the words"} {
+			words := strings.Fields(e.Phrase())
+			if got, err := ParsePhrase(fmt.Sprintf(page, inColumns(words, cell))); err != nil || got != e {
+				t.Errorf("%q in %q: %v", cell, page, err)
+			}
+			words[9] = "hovdfast"
+			if _, err := ParsePhrase(fmt.Sprintf(page, inColumns(words, cell))); err == nil || !strings.Contains(err.Error(), "word 10 is") {
+				t.Errorf("%q in %q, with a wrong word: %v", cell, page, err)
+			}
+		}
+	}
+}
+
+func TestTwoNumberedPhrasesAreRefused(t *testing.T) {
+	text := inColumns(strings.Fields(Entropy{1}.Phrase()), "%d %s ") + inColumns(strings.Fields(Entropy{2}.Phrase()), "%d %s ")
+	if _, err := ParsePhrase(text); err == nil || !strings.Contains(err.Error(), "2 ways") {
+		t.Errorf("got %v", err)
+	}
+}
