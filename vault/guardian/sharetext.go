@@ -52,8 +52,12 @@ func ParseCode(text string) (Share, error) {
 		return Share{}, fmt.Errorf("%w: longer than %d bytes", ErrShare, shareLimit)
 	}
 	text = strings.ToLower(typed.Plain(listed.ReplaceAllString(text, " ")))
-	groups := strings.FieldsFunc(text, func(r rune) bool { return unicode.IsSpace(r) || r == '-' })
-	switch found := codes(groups); len(found) {
+	groups := strings.FieldsFunc(text, func(r rune) bool { return !unicode.IsLetter(r) && !unicode.IsDigit(r) })
+	found := codes(groups)
+	if len(found) == 0 { // only now: a wrapped code may leave its own digits alone on a line
+		found = codes(slices.DeleteFunc(slices.Clone(groups), isListNumber))
+	}
+	switch len(found) {
 	case 0:
 		return Share{}, fmt.Errorf("%w: %s", ErrShare, fault(groups))
 	case 1:
@@ -61,6 +65,8 @@ func ParseCode(text string) (Share, error) {
 	}
 	return Share{}, fmt.Errorf("%w: two shares in one text", ErrShare)
 }
+
+func isListNumber(s string) bool { return len(s) <= 2 && strings.Trim(s, "0123456789") == "" }
 
 var shareStart = regexp.MustCompile(`(?i)share: |(^|\s)ae[a-z2-7]{3}[\s-]+[a-z0-9]{5}\b`)
 

@@ -134,3 +134,22 @@ func FuzzParseShareFile(f *testing.F) {
 		}
 	})
 }
+
+func TestShareWithPunctuation(t *testing.T) {
+	s := newCircle(t, "shop", 2, 3).shares(t)[0]
+	numbered := ""
+	for i, group := range strings.Split(s.Code(), "-") {
+		numbered += strconv.Itoa(i+1) + " " + group + "\n"
+	}
+	for name, text := range map[string]string{
+		"commas":   strings.ReplaceAll(s.Code(), "-", ", "),
+		"table":    strings.ReplaceAll(s.Code(), "-", " | "),
+		"sentence": "Mine is " + s.Code() + ". Anna",
+		"quotes":   "Mine is “" + s.Code() + "”",
+		"numbered": numbered,
+	} {
+		if got, err := ParseShareFile([]byte(text)); err != nil || got.Share != s {
+			t.Errorf("%s: %v", name, err)
+		}
+	}
+}
