@@ -12,12 +12,20 @@ var (
 	joined = regexp.MustCompile(`(?i)(phrase|share): .*vault: baf|vault: baf.*bootstrap: /`)
 	// lineStart is how the lines of such a text begin.
 	lineStart = regexp.MustCompile(`(?i)(phrase|share|vault|network|name|bootstrap): |On any machine`)
+	// refilled are the ends of values and the keys behind them, in a paragraph that was wrapped anew.
+	refilled = []*regexp.Regexp{
+		regexp.MustCompile(`(\w) +(vault:\s+baf\w+\s+network:)`),
+		regexp.MustCompile(`(vault:\s+baf\w+) +(network:)`),
+		regexp.MustCompile(`(network:\s+\S+) +(name:)`),
+		regexp.MustCompile(`([\pL\d][.)]?) +(bootstrap:\s+/)`),
+	}
 	// spelledEnd is a line end as an application may spell it.
 	spelledEnd = strings.NewReplacer(`\r\n`, "\n", `\n`, "\n")
 )
 
 // Scanned returns the text of a kit, a share or a card with the lines that it had before a QR scanner read it.
-// Scanners add a prefix, and replace line ends with spaces, tabs, "\n" or nothing. Other texts stay as they are.
+// Scanners add a prefix, and replace line ends with spaces, tabs, "\n" or nothing. It also parts the
+// lines that a mail program has run together. Other texts stay as they are.
 func Scanned(text string) string {
 	lines := strings.Split(symbology.ReplaceAllString(text, ""), "\n")
 	for i, line := range lines {
@@ -25,5 +33,9 @@ func Scanned(text string) string {
 			lines[i] = lineStart.ReplaceAllString(spelledEnd.Replace(line), "\n$0")
 		}
 	}
-	return strings.Join(lines, "\n")
+	text = strings.Join(lines, "\n")
+	for _, key := range refilled {
+		text = key.ReplaceAllString(text, "$1\n$2")
+	}
+	return text
 }

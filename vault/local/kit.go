@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"regexp"
+	"slices"
 	"strings"
 
 	"holdfast/internal/ident"
@@ -79,7 +80,7 @@ func readKit(r io.Reader) (k Kit, err error) {
 		}
 	}
 	var place guardian.Place
-	for _, f := range typed.Fields(plain, append(guardian.PlaceKeys(), "phrase", "name")...) {
+	for _, f := range typed.Fields(plain, kitKeys(plain)...) {
 		if err := place.Read(f); err != nil {
 			return k, err
 		}
@@ -104,6 +105,23 @@ func readKit(r io.Reader) (k Kit, err error) {
 	}
 	k.Entropy, err = seal.ParsePhrase(plain)
 	return k, err
+}
+
+// kitKeys returns the keys to look for. In a text without a vault's ID, a key that is one of the 24
+// words needs a colon or an equals sign: a row of a table of words may begin with it.
+func kitKeys(text string) []string {
+	keys := append(guardian.PlaceKeys(), "phrase", "name")
+	if text = strings.ToLower(text); strings.Contains(text, "baf") {
+		return keys
+	}
+	e, err := seal.ParsePhrase(text)
+	if err != nil {
+		return keys
+	}
+	words, dense := strings.Fields(e.Phrase()), strings.ReplaceAll(text, " ", "")
+	return slices.DeleteFunc(keys, func(key string) bool {
+		return slices.Contains(words, key) && !strings.Contains(dense, key+":") && !strings.Contains(dense, key+"=")
+	})
 }
 
 // token is a word or an ID, without the number before it.

@@ -108,7 +108,8 @@ func TestWordsInTable(t *testing.T) {
 	for _, key := range []string{"vault", "phrase", "name", "network"} {
 		withFirst := func(n int) seal.Entropy { return seal.Entropy{byte(n >> 3), byte(n << 5)} }
 		e := withFirst(sort.Search(2048, func(n int) bool { return withFirst(n).Phrase() >= key }))
-		for _, text := range []string{strings.ReplaceAll(e.Phrase(), " ", "\t"), strings.ReplaceAll(e.Phrase(), " ", " | "), key + ":\n" + e.Phrase()} {
+		for _, text := range []string{strings.ReplaceAll(e.Phrase(), " ", "\t"), strings.ReplaceAll(e.Phrase(), " ", " | "), key + ":\n" + e.Phrase(),
+			"Words of the shop\n" + strings.ReplaceAll(e.Phrase(), " ", "\t")} {
 			got, err := ReadKit(strings.NewReader(text))
 			if err != nil || got.Entropy != e || got.Name != "" || got.Network != "" {
 				t.Errorf("%q: name %q, network %q, %v", text, got.Name, got.Network, err)
@@ -122,5 +123,28 @@ func TestKitErrorHidesWords(t *testing.T) {
 	_, err := ReadKit(strings.NewReader("Words of the shop\nVault:\n" + seal.Entropy{}.Phrase()))
 	if err == nil || !strings.Contains(err.Error(), "line 2") || strings.Contains(err.Error(), "abandon") {
 		t.Errorf("got %v", err)
+	}
+}
+
+// Mail programs and editors fill a paragraph's lines anew, so that keys stand anywhere in them.
+func TestKitWithRefilledLines(t *testing.T) {
+	k := testKit(t)
+	k.Entropy = sha256.Sum256([]byte("refilled"))
+	for width := 30; width < 130; width += 3 {
+		var b strings.Builder
+		for paragraph := range strings.SplitSeq(k.Text(), "\n\n") {
+			line := ""
+			for _, word := range strings.Fields(paragraph) {
+				if len(line)+len(word) > width {
+					b.WriteString(strings.TrimSpace(line) + "\n")
+					line = ""
+				}
+				line += word + " "
+			}
+			b.WriteString(line + "\n\n")
+		}
+		if got, err := ReadKit(strings.NewReader(b.String())); err != nil || got.Text() != k.Text() {
+			t.Errorf("width %d: network %q, name %q, %q, %v", width, got.Network, got.Name, got.Bootstrap, err)
+		}
 	}
 }
