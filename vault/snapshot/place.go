@@ -106,8 +106,13 @@ func (d *place) enter() error {
 		return fmt.Errorf("%w: a link to a folder, which may hold more; restore SNAP:PATH into its place there, or remove the link", ErrInTheWay)
 	case d.run.options.Overwrite != Always:
 		return ErrInTheWay
-	case !dry:
-		err = p.folder.root.Remove(s.name)
+	default:
+		if !dry {
+			err = p.folder.root.Remove(s.name)
+		}
+		if err == nil && info.ModTime().After(d.node.MTime.Time()) {
+			d.run.newer(d.path())
+		}
 	}
 	if dry || err != nil {
 		return onTarget(err)
