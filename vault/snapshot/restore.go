@@ -165,7 +165,7 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 		run.base = strings.TrimSuffix(run.base, "/"+string(n.Name))
 	}
 	run.anchorExcludes(ctx, root)
-	run.owners.numeric = run.owners.numeric || run.bringsUsers(ctx, root, subpath)
+	run.chooseOwners(ctx, root, subpath)
 	if run.deletesAround(found != nil, n) {
 		target.release()
 		return Summary{}, fmt.Errorf("restore %q into %q: %w", run.base, r.Options.Target, ErrDeleteAround)

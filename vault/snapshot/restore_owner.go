@@ -18,15 +18,40 @@ import (
 // names: the numbers of another machine may be somebody else's here. Where there is no such
 // name, and with numeric, the snapshot's numbers count.
 type localOwners struct {
-	numeric bool
+	numeric                     bool
+	numericUsers, numericGroups bool // numeric for one of the two
 
 	mu            sync.Mutex
 	users, groups map[string]int64 // -1: not known here
 	missing       map[string]bool
 }
 
-// userList is where a system has its users, as a path in its snapshots.
-const userList = "/etc/passwd"
+// Where a system has its users and groups, as paths in its snapshots.
+const (
+	userList  = "/etc/passwd"
+	groupList = "/etc/group"
+)
+
+// chooseOwners decides between names and numbers, before anything is written.
+func (r *restoring) chooseOwners(ctx context.Context, root seal.ChunkID, subpath string) {
+	o := &r.owners
+	o.numeric = o.numeric || r.bringsUsers(ctx, root, subpath)
+	o.numericUsers = r.replacesOlder(ctx, root, subpath, userList)
+	o.numericGroups = r.replacesOlder(ctx, root, subpath, groupList)
+}
+
+// replacesOlder reports whether IfNewer is going to replace this machine's list of users or groups.
+func (r *restoring) replacesOlder(ctx context.Context, root seal.ChunkID, subpath, list string) bool {
+	if r.options.Overwrite != IfNewer || r.options.KeepOlder || !strings.HasPrefix(list+"/", join(subpath)+"/") || !r.inPlace() {
+		return false
+	}
+	n, err := Find(ctx, r.src, root, list)
+	if err != nil {
+		return false
+	}
+	info, err := os.Stat(list)
+	return err == nil && info.ModTime().Before(n.MTime.Time()) && r.selects(strings.TrimPrefix(list, r.base))
+}
 
 // bringsUsers reports whether the users of the snapshot's machine are restored as well: with a
 // whole system, wherever it is put together, or into their place here. Then the snapshot's
@@ -59,14 +84,21 @@ func (o *localOwners) of(n *Node) (uid, gid int64) {
 	if o.users == nil {
 		o.users, o.groups, o.missing = map[string]int64{}, map[string]int64{}, map[string]bool{}
 	}
-	uid = o.find(o.users, "user", n.User, n.UID, func(name string) (string, error) {
+	owner, group := n.User, n.Group
+	if o.numericUsers {
+		owner = ""
+	}
+	if o.numericGroups {
+		group = ""
+	}
+	uid = o.find(o.users, "user", owner, n.UID, func(name string) (string, error) {
 		u, err := user.Lookup(name)
 		if err != nil {
 			return "", err
 		}
 		return u.Uid, nil
 	})
-	gid = o.find(o.groups, "group", n.Group, n.GID, func(name string) (string, error) {
+	gid = o.find(o.groups, "group", group, n.GID, func(name string) (string, error) {
 		g, err := user.LookupGroup(name)
 		if err != nil {
 			return "", err
