@@ -2,6 +2,7 @@ package guardian
 
 import (
 	"fmt"
+	"regexp"
 	"strings"
 
 	"holdfast/internal/ident"
@@ -16,6 +17,9 @@ const idPrefix = "baf"
 
 // idLength is how much of a line an error repeats: a secret may follow the ID.
 const idLength = 59
+
+// networkName is the form of a network's name. Anything else after "network" is prose.
+var networkName = regexp.MustCompile(`^[a-z0-9-]+$`)
 
 // Place says which vault is meant, and where the network is found: what stands beside a
 // secret that people keep.
@@ -48,7 +52,9 @@ func (p *Place) Read(f typed.Field) (err error) {
 		}
 		p.Vault = vault
 	case "network":
-		p.Network = typed.Plain(f.Value())
+		if name := typed.Plain(f.Value()); p.Network == "" && networkName.MatchString(name) {
+			p.Network = name
+		}
 	case "bootstrap":
 		if len(p.Bootstrap) == MaxAddrs {
 			return fmt.Errorf("line %d: more than %d addresses", f.Line, MaxAddrs)

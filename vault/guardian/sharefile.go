@@ -45,7 +45,7 @@ func ParseShareFile(text []byte) (ShareFile, error) {
 	var place Place
 	found := false
 	plain := typed.Scanned(typed.Letter(text))
-	for _, line := range typed.Fields(plain, append(PlaceKeys(), "share", "phrase")...) {
+	for _, line := range PlaceFields(plain, append(PlaceKeys(), "share", "phrase")...) {
 		err := place.Read(line)
 		switch {
 		case err != nil:

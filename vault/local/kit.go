@@ -80,7 +80,7 @@ func readKit(r io.Reader) (k Kit, err error) {
 		}
 	}
 	var place guardian.Place
-	for _, f := range typed.Fields(plain, kitKeys(plain)...) {
+	for _, f := range guardian.PlaceFields(plain, kitKeys(plain)...) {
 		if err := place.Read(f); err != nil {
 			return k, err
 		}

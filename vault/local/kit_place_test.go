@@ -1,0 +1,50 @@
+package local
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"testing"
+
+	"holdfast/seal"
+)
+
+func TestKitBesideSignature(t *testing.T) {
+	k := testKit(t)
+	k.Entropy = seal.Entropy{1}
+	for _, signature := range []string{"\nNetwork | Security\n", "\nName: Ben\nnetwork | security\n"} {
+		for _, text := range []string{k.Text() + signature, signature + k.Text()} {
+			if got, err := ReadKit(strings.NewReader(text)); err != nil || got.Text() != k.Text() {
+				t.Errorf("%q: network %q, name %q, %v", signature, got.Network, got.Name, err)
+			}
+		}
+	}
+	if got, err := ReadKit(strings.NewReader(k.Entropy.Phrase() + "\nBen\nNetwork | Security\n")); err != nil || got.Network != "" {
+		t.Errorf("words alone: network %q, %v", got.Network, err)
+	}
+}
+
+func TestRetypedPage(t *testing.T) {
+	k := testKit(t)
+	k.Entropy = seal.Entropy{1}
+	page := "Recovery words\n"
+	for i, word := range strings.Fields(k.Entropy.Phrase()) {
+		page += fmt.Sprintf("%d. %s\n", i+1, word)
+	}
+	a, id := "/ip6/::1/tcp/4710/p2p/12D3KooW"+strings.Repeat("x", 44), k.Vault.String()
+	page += "Addresses of nodes\n- " + a + ", " + a[:50] + "\n" + a[:40] + "\n" + a[40:] + "\n"
+	for _, line := range []string{"Vault ID " + id + "  Network test-kit", "VAULT ID:" + strings.ToUpper(id), "**Vault ID** :\n" + id[:30] + "\n" + id[30:]} {
+		got, err := ReadKit(strings.NewReader(page + line + "\nOperators Anna, Ben\n"))
+		if err != nil || got.Entropy != k.Entropy || got.Vault != k.Vault || !slices.Equal(got.Bootstrap, []string{a, a[:50], a}) {
+			t.Errorf("%q: %v, %q, %v", line, got.Vault, got.Bootstrap, err)
+		}
+	}
+	if _, err := ReadKit(strings.NewReader(page + "Vault ID " + id[:50])); err == nil || !strings.Contains(err.Error(), "line 30") {
+		t.Errorf("a damaged ID: %v", err)
+	}
+	for _, text := range []string{page + "Vault ID " + id[:12] + "…", k.Text() + "Vault ID " + id[:12]} {
+		if _, err := ReadKit(strings.NewReader(text)); err != nil {
+			t.Errorf("a note with a shortened ID: %v", err)
+		}
+	}
+}
