@@ -32,7 +32,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	defer last.close()
 	anyJob, anySource, gained := c.heldByOtherJobs(), c.heldByOtherSources(), c.gainedSince()
 	heldSince := func(path string) bool { // this job's rows may be older than the last snapshot
-		return isVacant(path) && (anyJob[c.pathID(path)] || !listed[path] && (anySource[c.pathID(path)] || last.held(ctx, path, false)))
+		return isAbsent(path) && (anyJob[c.pathID(path)] || !listed[path] && (anySource[c.pathID(path)] || last.held(ctx, path, false)))
 	}
 	var out [][]byte
 	for _, p := range c.common.Paths {
@@ -45,7 +45,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 		case c.job.AllowEmpty:
 			meant.add(c.pathID(path))
 		case before[c.pathID(path)] && (sure || begun[c.pathID(path)] || bare[path] || stats.Bytes == 0 || isVacant(path)),
-			!sure && !listed[path] && last.held(ctx, path, bare[path]), heldSince(path), gained(path) && isVacant(path):
+			!sure && !listed[path] && last.held(ctx, path, bare[path]), heldSince(path), gained(path) && isAbsent(path):
 			now.add(c.pathID(path))
 			out = append(out, p)
 		}
@@ -98,9 +98,14 @@ func isVacant(path string) bool {
 	})
 }
 
-func isMissing(path string) bool {
-	_, err := os.Lstat(path)
-	return errors.Is(err, fs.ErrNotExist)
+// isAbsent reports whether a path is vacant, gone or cannot be listed. A disk that fails today may be
+// unmounted tomorrow, when this job's own rows have to know it.
+func isAbsent(path string) bool {
+	info, err := os.Stat(path)
+	if err == nil && info.IsDir() {
+		_, err = os.ReadDir(path)
+	}
+	return err != nil || isVacant(path)
 }
 
 // gainedSince tells which paths have begun to hold files since this source last found them empty: the
@@ -121,7 +126,7 @@ func (c *commit) heldByOtherJobs() filled {
 }
 
 // wasMounted returns ArchiveOptions.WasMounted. It also knows the disks that another job of this source,
-// or one under another host name, has found since this one last ran; a new job knows those of all sources.
+// one under another host name, or another source has found since this one last ran.
 func (c *commit) wasMounted() func(path string) bool {
 	held, anyJob, gained := c.heldBefore(), c.heldByOtherJobs(), c.gainedSince()
 	maps.Copy(held, c.heldRows(c.begunID()))
@@ -129,6 +134,6 @@ func (c *commit) wasMounted() func(path string) bool {
 	return func(path string) bool {
 		id := c.pathID(path)
 		byOthers := anyJob[id] || gained(path) || anySource[id] && mounts[path]
-		return held[id] || byOthers && !c.job.Archive.OneFileSystem && (isVacant(path) || isMissing(path))
+		return held[id] || byOthers && !c.job.Archive.OneFileSystem && isAbsent(path)
 	}
 }

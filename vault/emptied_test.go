@@ -129,3 +129,31 @@ func TestEmptiedAmongChangingPaths(t *testing.T) {
 		}
 	}
 }
+
+// The same holds if the job returns to paths that it had before the disk held files, or cannot read the disk at first.
+func TestEmptiedAmongEarlierPaths(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, disk, homes := createVault(t, newNetwork(t, 4, 4)), t.TempDir(), []string{t.TempDir(), t.TempDir(), t.TempDir()}
+	for i, night := range []struct {
+		home, emptied int
+		content       string
+		gone, allow   bool
+	}{
+		{}, {home: 1, content: "x"}, {emptied: 1}, {emptied: 1},
+		{home: 2, gone: true, emptied: 1}, {home: 2, emptied: 1}, {allow: true}, {},
+	} {
+		for dir, content := range map[string]string{homes[night.home]: "text", disk: night.content} {
+			if err := errors.Join(os.MkdirAll(dir, 0o755), os.WriteFile(filepath.Join(dir, "file"), []byte(content), 0o644)); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if night.gone {
+			os.RemoveAll(disk)
+		}
+		r, err := m.run(t.Context(), vault.Backup{Paths: []string{disk, homes[night.home]}, AllowEmpty: night.allow}, nil)
+		if err != nil || len(r.Snapshot.Emptied) != night.emptied {
+			t.Errorf("night %d: %q is marked as emptied, outcome %s; %v", i, r.Snapshot.Emptied, r.Outcome(), err)
+		}
+	}
+}

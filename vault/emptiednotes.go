@@ -189,6 +189,7 @@ func (c *commit) keepHeldSoFar() {
 	anyJob := c.heldRows(c.source())
 	maps.Copy(anyJob, c.heldBefore())
 	maps.Copy(anyJob, own)
+	c.addOtherSources(anyJob)
 	next := map[[16]byte]filled{c.source(): anyJob, job: own}
 	c.addAnyName(next, own, nil)
 	c.replaceRows(next, nil)

@@ -1,15 +1,17 @@
 package vault
 
 import (
+	"bytes"
 	"maps"
 	"path/filepath"
 	"slices"
 
+	"holdfast/vault/catalog"
 	"holdfast/vault/local"
 )
 
 // This file holds the rule for a job that gains or loses a path, as by a pattern of the shell. It is
-// a new source then, and still has to miss its disks.
+// another source then, and still has to miss its disks.
 
 // The rows of a source that no longer runs never change. So a file lists, by pathID, those of their
 // paths that were allowed to be empty and have held no files since.
@@ -18,16 +20,44 @@ const (
 	allowedRow  = 16
 )
 
-// heldByOtherSources returns, for a job's first backup, what has held files in any source of this host.
+// heldByOtherSources returns what has held files in any source of this host since this job last ran,
+// or ever if it is new.
 func (c *commit) heldByOtherSources() filled {
-	if c.knowsRules() || c.common.Within {
+	if c.common.Within {
 		return nil
 	}
-	held := c.allHeld()
+	held := c.heldSinceLastRun()
 	for id := range c.allowed() {
 		delete(held, id)
 	}
 	return held
+}
+
+// heldSinceLastRun relies on the order of the file: each backup moves its rows to the end.
+func (c *commit) heldSinceLastRun() filled {
+	if !c.knowsRules() {
+		return c.allHeld()
+	}
+	job, out := c.jobID(), filled{}
+	p, _ := local.ReadLimited(c.heldPaths()[0], mostHeld*heldRow)
+	for end := len(p) - len(p)%heldRow; end > 0 && !bytes.HasPrefix(p[end-heldRow:], job[:]); end -= heldRow {
+		out.add([16]byte(p[end-16 : end]))
+	}
+	return out
+}
+
+// addOtherSources adds the paths and disks that other sources have found since this job last ran. A
+// checkpoint has to keep them, because it moves the job's rows behind theirs.
+func (c *commit) addOtherSources(rows filled) {
+	if !c.knowsRules() {
+		return
+	}
+	others, listed := c.heldByOtherSources(), setOf(c.job.Archive.Listed)
+	for _, path := range append(catalog.Texts(c.common.Paths), c.mountPoints()...) {
+		if id := c.pathID(path); others[id] && !listed[path] {
+			rows.add(id)
+		}
+	}
 }
 
 func (c *commit) allHeld() filled {

@@ -27,3 +27,22 @@ func TestMountOfAnotherSourceIsMissed(t *testing.T) {
 		}
 	}
 }
+
+// A job that has run before misses only the disks that other sources have found since.
+func TestMountFoundSinceIsMissed(t *testing.T) {
+	s, disk := heldSession(t), t.TempDir()
+	job := func(more string) *commit {
+		return &commit{Session: s, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte(filepath.Dir(disk)), []byte(more)}}}
+	}
+	usual, other := job("/etc"), job("/home")
+	usual.keepHeld(filled{}, nil, nil)
+	other.keepMountPoints([]string{disk})
+	other.keepHeld(filled{other.pathID(disk): true}, nil, nil)
+	if !usual.wasMounted()(disk) {
+		t.Error("a disk that was found since is not missed")
+	}
+	usual.keepHeld(filled{}, nil, nil)
+	if usual.wasMounted()(disk) {
+		t.Error("an outdated row raises an alarm")
+	}
+}
