@@ -157,3 +157,32 @@ func TestEmptiedAmongEarlierPaths(t *testing.T) {
 		}
 	}
 }
+
+// One job fills a folder, backs it up and clears it; another always finds it empty, and allows that once.
+func TestAllowedEmptyBesideAnotherJob(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, dumps, home := createVault(t, newNetwork(t, 4, 4)), t.TempDir(), t.TempDir()
+	alone, both := []string{dumps}, []string{dumps, home}
+	for i, run := range []struct {
+		paths   []string
+		content string
+		allow   bool
+		emptied int
+	}{
+		{paths: alone, content: "x"}, {paths: both, allow: true},
+		{paths: alone, content: "x"}, {paths: both},
+		{paths: alone, emptied: 1}, {paths: both},
+		{paths: both, content: "x"}, {paths: both, emptied: 1},
+	} {
+		for dir, content := range map[string]string{home: "text", dumps: run.content} {
+			if err := os.WriteFile(filepath.Join(dir, "file"), []byte(content), 0o644); err != nil {
+				t.Fatal(err)
+			}
+		}
+		r, err := m.run(t.Context(), vault.Backup{Paths: run.paths, AllowEmpty: run.allow}, nil)
+		if err != nil || len(r.Snapshot.Emptied) != run.emptied {
+			t.Errorf("run %d: %q is marked as emptied; %v", i, r.Snapshot.Emptied, err)
+		}
+	}
+}

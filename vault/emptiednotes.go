@@ -107,9 +107,14 @@ func (c *commit) rowsBeginning(prefix []byte) filled {
 	return out
 }
 
-func (h filled) addRows(file string, prefix []byte) {
+// readRows returns the whole rows of a file; none if it cannot be read.
+func readRows(file string) []byte {
 	p, _ := local.ReadLimited(file, mostHeld*heldRow)
-	for row := range slices.Chunk(p[:len(p)-len(p)%heldRow], heldRow) {
+	return p[:len(p)-len(p)%heldRow]
+}
+
+func (h filled) addRows(file string, prefix []byte) {
+	for row := range slices.Chunk(readRows(file), heldRow) {
 		if bytes.HasPrefix(row, prefix) {
 			h.add([16]byte(row[16:]))
 		}
@@ -120,7 +125,7 @@ func (h filled) addRows(file string, prefix []byte) {
 // there is no room for all, sources go that come up least.
 func (c *commit) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
 	now.add(wasRead)
-	next := map[[16]byte]filled{c.begunID(): {}}
+	next := map[[16]byte]filled{c.begunID(): {}, c.allowedID(): c.allowedRows(now, meant)}
 	scope := snapshot.Snapshot{Paths: c.common.Paths, Omitted: omitted}.Scope()
 	c.addAnyName(next, now, func(path string) bool { return meant[c.pathID(path)] || !scope.Omits(snapshot.PathIn(path)) })
 	next[c.source()], next[c.jobID()] = now, now
@@ -197,9 +202,8 @@ func (c *commit) keepHeldSoFar() {
 
 func (c *commit) replaceRows(next map[[16]byte]filled, meant filled) {
 	source, file := c.source(), c.heldPaths()[0]
-	old, _ := local.ReadLimited(file, mostHeld*heldRow)
 	var p []byte
-	for row := range slices.Chunk(old[:len(old)-len(old)%heldRow], heldRow) {
+	for row := range slices.Chunk(readRows(file), heldRow) {
 		if next[[16]byte(row)] == nil && !(bytes.Equal(row[:8], source[:8]) && meant[[16]byte(row[16:])]) {
 			p = append(p, row...)
 		}

@@ -20,30 +20,67 @@ const (
 	allowedRow  = 16
 )
 
-// heldByOtherSources returns what has held files in any source of this host since this job last ran,
-// or ever if it is new.
+// heldByOtherSources returns what has held files since this job last ran, or ever if it is new, in the
+// sources of this host that share a path with it. Other jobs may mount a disk only while they run.
 func (c *commit) heldByOtherSources() filled {
 	if c.common.Within {
 		return nil
 	}
-	held := c.heldSinceLastRun()
-	for id := range c.allowed() {
-		delete(held, id)
+	rows, given, related := c.rowsSinceLastRun(), filled{}, filled{}
+	for _, path := range c.common.Paths {
+		given.add(c.pathID(string(path)))
+	}
+	for row := range slices.Chunk(rows, heldRow) {
+		if given[[16]byte(row[16:])] {
+			related.add([16]byte(row))
+		}
+	}
+	held, allowed, allowedHere := filled{}, c.allowed(), c.heldRows(c.allowedID())
+	for row := range slices.Chunk(rows, heldRow) {
+		if id := [16]byte(row[16:]); related[[16]byte(row)] && !allowed[id] && !allowedHere[asAllowed(id)] {
+			held.add(id)
+		}
 	}
 	return held
 }
 
-// heldSinceLastRun relies on the order of the file: each backup moves its rows to the end.
-func (c *commit) heldSinceLastRun() filled {
+// rowsSinceLastRun relies on the order of the file: each backup moves its rows to the end.
+func (c *commit) rowsSinceLastRun() []byte {
+	files, job := c.heldPaths(), c.jobID()
+	rows := readRows(files[0])
 	if !c.knowsRules() {
-		return c.allHeld()
+		return append(rows, readRows(files[1])...)
 	}
-	job, out := c.jobID(), filled{}
-	p, _ := local.ReadLimited(c.heldPaths()[0], mostHeld*heldRow)
-	for end := len(p) - len(p)%heldRow; end > 0 && !bytes.HasPrefix(p[end-heldRow:], job[:]); end -= heldRow {
-		out.add([16]byte(p[end-16 : end]))
+	start := len(rows)
+	for start > 0 && !bytes.HasPrefix(rows[start-heldRow:], job[:]) {
+		start -= heldRow
 	}
-	return out
+	return rows[start:]
+}
+
+// allowedID names the rows of the paths that this source has allowed to be empty. They last until this
+// source finds files there: another job may fill and clear the same folder each night.
+func (c *commit) allowedID() [16]byte { return asAllowed(c.source()) }
+
+// asAllowed keeps the IDs in these rows apart from those that stand for files. It is its own inverse.
+func asAllowed(id [16]byte) [16]byte {
+	id[0] ^= 1
+	return id
+}
+
+// allowedRows returns the rows of allowedID after this backup.
+func (c *commit) allowedRows(now, meant filled) filled {
+	rows := c.heldRows(c.allowedID())
+	maps.DeleteFunc(rows, func(id [16]byte, _ bool) bool { return now[asAllowed(id)] })
+	if len(meant) == 0 {
+		return rows
+	}
+	for id := range c.allHeld() { // the empty files of a list would displace other rows
+		if meant[id] {
+			rows.add(asAllowed(id))
+		}
+	}
+	return rows
 }
 
 // addOtherSources adds the paths and disks that other sources have found since this job last ran. A
@@ -81,7 +118,7 @@ func (c *commit) allowed() filled {
 	return out
 }
 
-// keepAllowed brings that file up to date, after the rows.
+// keepAllowed brings the file of allowed paths up to date, after the rows.
 func (c *commit) keepAllowed(now, meant filled) {
 	before, next := c.allowed(), filled{}
 	if len(before)+len(meant) == 0 {

@@ -17,7 +17,7 @@ func TestMountOfAnotherSourceIsMissed(t *testing.T) {
 	}
 	first, next := job(folder), job("/etc")
 	first.keepMountPoints([]string{disk})
-	first.keepHeld(filled{first.pathID(disk): true, first.pathID(folder): true}, nil, nil)
+	first.keepHeld(filled{first.pathID(top): true, first.pathID(disk): true, first.pathID(folder): true}, nil, nil)
 	for _, path := range []string{disk, folder} {
 		if err := os.Mkdir(path, 0o755); err != nil {
 			t.Fatal(err)
@@ -37,12 +37,30 @@ func TestMountFoundSinceIsMissed(t *testing.T) {
 	usual, other := job("/etc"), job("/home")
 	usual.keepHeld(filled{}, nil, nil)
 	other.keepMountPoints([]string{disk})
-	other.keepHeld(filled{other.pathID(disk): true}, nil, nil)
+	other.keepHeld(filled{other.pathID(filepath.Dir(disk)): true, other.pathID(disk): true}, nil, nil)
 	if !usual.wasMounted()(disk) {
 		t.Error("a disk that was found since is not missed")
 	}
 	usual.keepHeld(filled{}, nil, nil)
 	if usual.wasMounted()(disk) {
 		t.Error("an outdated row raises an alarm")
+	}
+}
+
+// A job mounts file system snapshots only while it runs. A job with other paths does not miss them.
+func TestMountOfAnUnrelatedJobIsNotMissed(t *testing.T) {
+	s, root := heldSession(t), t.TempDir()
+	top, disk := filepath.Join(root, "frozen"), filepath.Join(root, "frozen", "db")
+	job := func(path string) *commit {
+		return &commit{Session: s, common: snapshot.Snapshot{Host: "web", Paths: [][]byte{[]byte(path)}}}
+	}
+	system, frozen := job(root), job(top)
+	for night := range 2 {
+		frozen.keepMountPoints([]string{disk})
+		frozen.keepHeld(filled{frozen.pathID(top): true, frozen.pathID(disk): true}, nil, nil)
+		if system.wasMounted()(disk) {
+			t.Errorf("night %d: the mount of another job is missed", night)
+		}
+		system.keepHeld(filled{system.pathID(root): true}, nil, nil)
 	}
 }
