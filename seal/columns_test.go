@@ -41,3 +41,13 @@ func TestTwoNumberedPhrasesAreRefused(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestWrongNumberBelowTitle(t *testing.T) {
+	e, text := Entropy{1}, "The 24 words\n"
+	for i, word := range strings.Fields(e.Phrase()) {
+		text += fmt.Sprintf("%d. %s\n", i+1, word)
+	}
+	if got, err := ParsePhrase(strings.Replace(text, "24.", "25.", 1)); err != nil || got != e {
+		t.Errorf("got %v", err)
+	}
+}

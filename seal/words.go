@@ -83,7 +83,9 @@ func place(list []string, s string) int {
 // Where each word has one, the numbers alone say the order: a checksum of 8 bits would let
 // another one pass now and then if a word is wrong.
 func readings(all words) (out []reading) {
-	numbered := all.numbered()
+	numbered := slices.DeleteFunc(all.numbered(), func(list words) bool {
+		return slices.ContainsFunc(list, func(w word) bool { return w.place < 0 })
+	})
 	known := 0 // words of the list in a row
 	for i, w := range all {
 		if known++; w.place < 0 {
@@ -91,15 +93,13 @@ func readings(all words) (out []reading) {
 		}
 		if known >= phraseWords && all.begins(i+1-phraseWords) && all.ends(i) {
 			run := all[i+1-phraseWords : i+1]
-			if numbered == nil || slices.ContainsFunc(run, func(w word) bool { return w.number == 0 }) {
+			if len(numbered) == 0 || slices.ContainsFunc(run, func(w word) bool { return w.number == 0 }) {
 				out = append(out, run.reading())
 			}
 		}
 	}
 	for _, list := range numbered {
-		if !slices.ContainsFunc(list, func(w word) bool { return w.place < 0 }) {
-			out = append(out, list.reading())
-		}
+		out = append(out, list.reading())
 	}
 	return out
 }
