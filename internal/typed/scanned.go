@@ -12,12 +12,14 @@ var (
 	joined = regexp.MustCompile(`(?i)(phrase|share): .*vault: baf|vault: baf.*bootstrap: /`)
 	// lineStart is how the lines of such a text begin.
 	lineStart = regexp.MustCompile(`(?i)(phrase|share|vault|network|name|bootstrap): |On any machine`)
+	// placed is the vault and the network, which a list of addresses lacks.
+	placed = regexp.MustCompile(`vault:\s+baf\w+\s+network:`)
 	// refilled are the ends of values and the keys behind them, in a paragraph that was wrapped anew.
 	refilled = []*regexp.Regexp{
-		regexp.MustCompile(`(\w) +(vault:\s+baf\w+\s+network:)`),
-		regexp.MustCompile(`(vault:\s+baf\w+) +(network:)`),
-		regexp.MustCompile(`(network:\s+\S+) +(name:)`),
-		regexp.MustCompile(`([\pL\d][.)]?) +(bootstrap:\s+/)`),
+		regexp.MustCompile(`(\w +)(vault:\s+baf\w{56}\s+network:)`),
+		regexp.MustCompile(`(vault:\s+baf\w+ +)(network:)`),
+		regexp.MustCompile(`(network:\s+\S+ +)(name:)`),
+		regexp.MustCompile(`([\pL\d][.)]? +)(bootstrap:\s+/)`),
 	}
 	// spelledEnd is a line end as an application may spell it.
 	spelledEnd = strings.NewReplacer(`\r\n`, "\n", `\n`, "\n")
@@ -34,6 +36,9 @@ func Scanned(text string) string {
 		}
 	}
 	text = strings.Join(lines, "\n")
+	if !placed.MatchString(text) {
+		return text
+	}
 	for _, key := range refilled {
 		text = key.ReplaceAllString(text, "$1\n$2")
 	}
