@@ -6,6 +6,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
@@ -136,12 +137,24 @@ func TestRecoveryRefuses(t *testing.T) {
 	anna, foreign := shareOf(m, keys[0]), shareOf(other, strangers[0])
 	nameless := foreign
 	nameless.File.Vault = anna.File.Vault
+	retyped := func(id string) guardian.Contribution {
+		c, err := guardian.ReadContributionFrom(strings.NewReader(anna.File.Share.Code()+"\nVault ID "+id), "page")
+		if err != nil {
+			t.Fatal(err)
+		}
+		return c
+	}
+	typo := retyped(ident.SumDagCBOR([]byte("typo")).String())
 	type given = []guardian.Contribution
 	for name, c := range map[string]struct {
 		vault *merchant
 		given given
 		want  error
 	}{
+		"a retyped ID":               {nil, given{retyped(m.kit.Vault.String()), key(keys[1])}, nil},
+		"a typo in the only ID":      {nil, given{typo, key(keys[1])}, devices.ErrUnnamed},
+		"a typo beside a share":      {nil, given{typo, shareOf(m, keys[1])}, nil},
+		"a typo, and the ID given":   {m, given{typo, key(keys[1])}, nil},
 		"one share":                  {nil, given{anna}, guardian.ErrTooFew},
 		"one key":                    {m, given{key(keys[1])}, guardian.ErrTooFew},
 		"a share and its key":        {m, given{anna, key(keys[0])}, guardian.ErrDuplicate},

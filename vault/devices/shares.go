@@ -36,6 +36,10 @@ func (r Recovery) Kit(ctx context.Context) (local.Kit, error) {
 			return local.Kit{}, fmt.Errorf("%w: the key files name %s", lookup.ErrManyVaults, idList(shared))
 		}
 	}
+	retyped := !r.Vault.Defined() && !named.Defined()
+	if retyped {
+		named = guardian.Retyped(r.Contributions)
+	}
 	switch {
 	case !r.Vault.Defined() && !named.Defined():
 		return local.Kit{}, ErrUnnamed
@@ -51,6 +55,9 @@ func (r Recovery) Kit(ctx context.Context) (local.Kit, error) {
 	r.Bootstrap = append(r.Bootstrap, lookup.SoundAddresses(known.Bootstrap, r.Bootstrap, r.Options)...)
 	r.Network = cmp.Or(r.Network, known.Network)
 	charters, err := r.Charters(ctx)
+	if retyped && errors.Is(err, local.ErrNoVault) {
+		return local.Kit{}, fmt.Errorf("%w except %s, which was not found: compare it with the paper", ErrUnnamed, named)
+	}
 	if err != nil {
 		return local.Kit{}, fmt.Errorf("find vault: %w", err)
 	}

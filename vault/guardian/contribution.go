@@ -95,6 +95,17 @@ func Shared(given []Contribution) []ident.CID {
 	return slices.Compact(out)
 }
 
+// Retyped returns the vault that retyped pages name; zero if none does, or if they differ.
+func Retyped(given []Contribution) (vault ident.CID) {
+	for _, c := range given {
+		id := c.File.Retyped
+		if vault = cmp.Or(vault, id); id.Defined() && id != vault {
+			return ident.CID{}
+		}
+	}
+	return vault
+}
+
 // Disputed fails if a key file names vaults, and not this one. A key opens its share in any vault, also
 // in one that another guardian has made and filled.
 func Disputed(given []Contribution, vault ident.CID) error {

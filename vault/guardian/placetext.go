@@ -6,16 +6,20 @@ import (
 	"strings"
 	"unicode"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 )
 
 // PlaceFields returns the fields of a kit or a share that have one of the keys, without the lines
-// of a mail that only look like its network or name. If no field names the vault, or none an address,
+// of a mail that only look like its network or name. If no field names an address,
 // it adds those that stand as on the printed page.
 func PlaceFields(text string, keys ...string) []typed.Field {
 	all := typed.Fields(text, keys...)
 	all = onlyOne(onlyOne(all, "network"), "name")
-	return append(all, slices.DeleteFunc(printedFields(text), func(f typed.Field) bool { return indexOfKey(all, f.Key) >= 0 })...)
+	if indexOfKey(all, "bootstrap") >= 0 {
+		return all
+	}
+	return append(all, printedAddresses(text)...)
 }
 
 func indexOfKey(all []typed.Field, key string) int {
@@ -40,17 +44,26 @@ var (
 	addressStart = regexp.MustCompile(`^/(ip[46]|dns[46]?)/`)
 )
 
-// printedFields finds the ID after "Vault ID", and addresses without a label. It skips the network's
-// name, which has no checksum and which every node tells.
-func printedFields(text string) (out []typed.Field) {
-	words, lines := wordsAndLines(text)
-	addrs := 0
-	for i, word := range words {
+// printedVault returns the ID after "Vault ID"; zero if there is none, a damaged one, or two.
+func printedVault(text string) ident.CID {
+	var p Place
+	words, _ := wordsAndLines(text)
+	for i := range words {
 		if id := printedID.FindStringSubmatch(strings.Join(words[max(i-2, 0):i+1], " ")); id != nil {
 			words[i] = id[1]
-			out = append(out, typed.Field{Key: "vault", Line: lines[i], Rest: words[i:]})
-		} else if addressStart.MatchString(word) && addrs < MaxAddrs {
-			addrs++
+			if p.Read(typed.Field{Key: "vault", Rest: words[i:]}) != nil {
+				return ident.CID{}
+			}
+		}
+	}
+	return p.Vault
+}
+
+// printedAddresses finds addresses without a label.
+func printedAddresses(text string) (out []typed.Field) {
+	words, lines := wordsAndLines(text)
+	for i, word := range words {
+		if addressStart.MatchString(word) && len(out) < MaxAddrs {
 			out = append(out, typed.Field{Key: "bootstrap", Line: lines[i], Rest: words[i:]})
 		}
 	}

@@ -15,6 +15,9 @@ type ShareFile struct {
 	Vault     ident.CID // zero: the share alone
 	Network   string
 	Bootstrap []string
+
+	// Retyped is the ID on a page's "Vault ID" line. It has no checksum, so it overrules no other.
+	Retyped ident.CID
 }
 
 const (
@@ -66,5 +69,6 @@ func ParseShareFile(text []byte) (ShareFile, error) {
 		f.Share, err = ParseCode(plain)
 	}
 	f.Vault, f.Network, f.Bootstrap = place.Vault, place.Network, place.Bootstrap
+	f.Retyped = printedVault(plain)
 	return f, err
 }

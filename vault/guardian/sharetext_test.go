@@ -157,7 +157,7 @@ func TestShareWithPunctuation(t *testing.T) {
 func TestRetypedSharePage(t *testing.T) {
 	s, id := newCircle(t, "shop", 2, 3).shares(t)[0], ident.SumDagCBOR([]byte("charter"))
 	text := "Your share\n" + s.Code() + "\n/ip4/127.0.0.1/tcp/1/p2p/12D3KooWx\nVault ID " + id.String() + "\n\nNetwork | Security\n"
-	if got, err := ParseShareFile([]byte(text)); err != nil || got.Share != s || got.Vault != id || len(got.Bootstrap) != 1 || got.Network != "" {
+	if got, err := ParseShareFile([]byte(text)); err != nil || got.Share != s || got.Retyped != id || len(got.Bootstrap) != 1 || got.Network != "" {
 		t.Errorf("vault %v, network %q, %q, %v", got.Vault, got.Network, got.Bootstrap, err)
 	}
 }

@@ -100,10 +100,12 @@ func readKit(r io.Reader) (k Kit, err error) {
 	if found {
 		return k, nil
 	}
+	if k.Entropy, err = seal.ParsePhrase(plain); err == nil {
+		return k, nil
+	}
 	if _, err := guardian.ParseShareFile(text); err == nil {
 		return k, fmt.Errorf("%w: it is a guardian's share, for recover --share", ErrKit)
 	}
-	k.Entropy, err = seal.ParsePhrase(plain)
 	return k, err
 }
 

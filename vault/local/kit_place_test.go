@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"holdfast/seal"
+	"holdfast/vault/guardian"
 )
 
 func TestKitBesideSignature(t *testing.T) {
@@ -35,16 +36,24 @@ func TestRetypedPage(t *testing.T) {
 	page += "Addresses of nodes\n- " + a + ", " + a[:50] + "\n" + a[:40] + "\n" + a[40:] + "\n"
 	for _, line := range []string{"Vault ID " + id + "  Network test-kit", "VAULT ID:" + strings.ToUpper(id), "**Vault ID** :\n" + id[:30] + "\n" + id[30:]} {
 		got, err := ReadKit(strings.NewReader(page + line + "\nOperators Anna, Ben\n"))
-		if err != nil || got.Entropy != k.Entropy || got.Vault != k.Vault || !slices.Equal(got.Bootstrap, []string{a, a[:50], a}) {
+		if err != nil || got.Entropy != k.Entropy || got.Vault.Defined() || !slices.Equal(got.Bootstrap, []string{a, a[:50], a}) {
 			t.Errorf("%q: %v, %q, %v", line, got.Vault, got.Bootstrap, err)
 		}
 	}
-	if _, err := ReadKit(strings.NewReader(page + "Vault ID " + id[:50])); err == nil || !strings.Contains(err.Error(), "line 30") {
-		t.Errorf("a damaged ID: %v", err)
-	}
-	for _, text := range []string{page + "Vault ID " + id[:12] + "…", k.Text() + "Vault ID " + id[:12]} {
+	for _, text := range []string{page + "Vault ID " + id[:50], page + "Our vault: bafy network: x", page + "Vault ID " + id[:12] + "…", k.Text() + "Vault ID " + id[:12]} {
 		if _, err := ReadKit(strings.NewReader(text)); err != nil {
 			t.Errorf("a note with a shortened ID: %v", err)
 		}
+	}
+}
+
+func TestWordsBesideShare(t *testing.T) {
+	e := seal.Entropy{1}
+	text := e.Phrase() + "\nMy share is " + guardian.Share{Index: 1, Threshold: 2, Of: 3}.Code() + "."
+	if _, err := guardian.ParseCode(text); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := ReadKit(strings.NewReader(text)); err != nil || got.Entropy != e {
+		t.Errorf("got %v", err)
 	}
 }
