@@ -30,9 +30,9 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	bare, blank, listed := setOf(withoutFiles), setOf(withoutBytes), setOf(c.job.Archive.Listed)
 	last := lastHeld{commit: c}
 	defer last.close()
-	anyJob, anySource, gained := c.heldByOtherJobs(), c.heldByOtherSources(), c.gainedSince()
+	anyJob, gained := c.heldByOtherJobs(), c.gainedSince()
 	heldSince := func(path string) bool { // this job's rows may be older than the last snapshot
-		return isAbsent(path) && (anyJob[c.pathID(path)] || !listed[path] && (anySource[c.pathID(path)] || last.held(ctx, path, false)))
+		return isVacant(path) && (anyJob[c.pathID(path)] || !listed[path] && last.held(ctx, path, false))
 	}
 	var out [][]byte
 	for _, p := range c.common.Paths {
@@ -45,7 +45,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 		case c.job.AllowEmpty:
 			meant.add(c.pathID(path))
 		case before[c.pathID(path)] && (sure || begun[c.pathID(path)] || bare[path] || stats.Bytes == 0 || isVacant(path)),
-			!sure && !listed[path] && last.held(ctx, path, bare[path]), heldSince(path), gained(path) && isAbsent(path):
+			!sure && !listed[path] && last.held(ctx, path, bare[path]), heldSince(path), gained(path) && isVacant(path):
 			now.add(c.pathID(path))
 			out = append(out, p)
 		}
@@ -98,14 +98,9 @@ func isVacant(path string) bool {
 	})
 }
 
-// isAbsent reports whether a path is vacant, gone or cannot be listed. A disk that fails today may be
-// unmounted tomorrow, when this job's own rows have to know it.
-func isAbsent(path string) bool {
-	info, err := os.Stat(path)
-	if err == nil && info.IsDir() {
-		_, err = os.ReadDir(path)
-	}
-	return err != nil || isVacant(path)
+func isMissing(path string) bool {
+	_, err := os.Lstat(path)
+	return errors.Is(err, fs.ErrNotExist)
 }
 
 // gainedSince tells which paths have begun to hold files since this source last found them empty: the
@@ -126,14 +121,12 @@ func (c *commit) heldByOtherJobs() filled {
 }
 
 // wasMounted returns ArchiveOptions.WasMounted. It also knows the disks that another job of this source,
-// one under another host name, or another source has found since this one last ran.
+// or one under another host name, has found since this one last ran.
 func (c *commit) wasMounted() func(path string) bool {
 	held, anyJob, gained := c.heldBefore(), c.heldByOtherJobs(), c.gainedSince()
 	maps.Copy(held, c.heldRows(c.begunID()))
-	anySource, mounts := c.heldByOtherSources(), setOf(c.mountPoints())
 	return func(path string) bool {
 		id := c.pathID(path)
-		byOthers := anyJob[id] || gained(path) || anySource[id] && mounts[path]
-		return held[id] || byOthers && !c.job.Archive.OneFileSystem && isAbsent(path)
+		return held[id] || (anyJob[id] || gained(path)) && !c.job.Archive.OneFileSystem && (isVacant(path) || isMissing(path))
 	}
 }

@@ -99,7 +99,12 @@ func (c *commit) heldRows(source [16]byte) filled { return c.rowsBeginning(sourc
 func (c *commit) rowsBeginning(prefix []byte) filled {
 	out := filled{}
 	for _, file := range c.heldPaths() {
-		out.addRows(file, prefix)
+		p, _ := local.ReadLimited(file, mostHeld*heldRow)
+		for row := range slices.Chunk(p[:len(p)-len(p)%heldRow], heldRow) {
+			if bytes.HasPrefix(row, prefix) {
+				out.add([16]byte(row[16:]))
+			}
+		}
 		if len(out) > 0 {
 			break
 		}
@@ -107,30 +112,15 @@ func (c *commit) rowsBeginning(prefix []byte) filled {
 	return out
 }
 
-// readRows returns the whole rows of a file; none if it cannot be read.
-func readRows(file string) []byte {
-	p, _ := local.ReadLimited(file, mostHeld*heldRow)
-	return p[:len(p)-len(p)%heldRow]
-}
-
-func (h filled) addRows(file string, prefix []byte) {
-	for row := range slices.Chunk(readRows(file), heldRow) {
-		if bytes.HasPrefix(row, prefix) {
-			h.add([16]byte(row[16:]))
-		}
-	}
-}
-
 // keepHeld replaces them, and takes from the other jobs of this source what is meant to be empty. If
 // there is no room for all, sources go that come up least.
 func (c *commit) keepHeld(now, meant filled, omitted *snapshot.Omitted) {
 	now.add(wasRead)
-	next := map[[16]byte]filled{c.begunID(): {}, c.allowedID(): c.allowedRows(now, meant)}
+	next := map[[16]byte]filled{c.begunID(): {}}
 	scope := snapshot.Snapshot{Paths: c.common.Paths, Omitted: omitted}.Scope()
 	c.addAnyName(next, now, func(path string) bool { return meant[c.pathID(path)] || !scope.Omits(snapshot.PathIn(path)) })
 	next[c.source()], next[c.jobID()] = now, now
 	c.replaceRows(next, meant)
-	c.keepAllowed(now, meant)
 }
 
 func (c *commit) anyNameID() [16]byte { return c.idUnder(anyName, catalog.Texts(c.common.Paths)...) }
@@ -194,7 +184,6 @@ func (c *commit) keepHeldSoFar() {
 	anyJob := c.heldRows(c.source())
 	maps.Copy(anyJob, c.heldBefore())
 	maps.Copy(anyJob, own)
-	c.addOtherSources(anyJob)
 	next := map[[16]byte]filled{c.source(): anyJob, job: own}
 	c.addAnyName(next, own, nil)
 	c.replaceRows(next, nil)
@@ -202,8 +191,9 @@ func (c *commit) keepHeldSoFar() {
 
 func (c *commit) replaceRows(next map[[16]byte]filled, meant filled) {
 	source, file := c.source(), c.heldPaths()[0]
+	old, _ := local.ReadLimited(file, mostHeld*heldRow)
 	var p []byte
-	for row := range slices.Chunk(readRows(file), heldRow) {
+	for row := range slices.Chunk(old[:len(old)-len(old)%heldRow], heldRow) {
 		if next[[16]byte(row)] == nil && !(bytes.Equal(row[:8], source[:8]) && meant[[16]byte(row[16:])]) {
 			p = append(p, row...)
 		}
