@@ -60,6 +60,17 @@ func (r *archiving) refuse(ctx context.Context, v visit, info fs.FileInfo, err e
 	}
 }
 
+// reportSwallowed lists a given folder whose whole content a pattern for a folder above it has
+// excluded. Folders that find has listed are exempt.
+func (r *archiving) reportSwallowed(v *visit, path string) {
+	if !v.named() || v.src.up == nil || v.src.listed && v.src.up.listed || r.options.Exclude.takesBackIn(path, false) {
+		return
+	}
+	if text := r.options.Exclude.emptiesFromAbove(path); text != "" {
+		r.skip(path, Dir, fmt.Errorf("named, but all its content is excluded by %q: end that pattern with /* instead of /**, or do not name the folder", text))
+	}
+}
+
 // staysLink reports whether a given link is stored as one, for what it leads to is in the backup
 // anyway.
 func (r *archiving) staysLink(s *sources) bool {
@@ -72,6 +83,9 @@ func (r *archiving) staysLink(s *sources) bool {
 	real, covered := r.covers(s.path)
 	if real == "" { // dangling: no failure in a list that find has filtered
 		return s.listed && s.up.inListed()
+	}
+	if info, err := os.Stat(real); err == nil && info.Mode()&(fs.ModeDevice|fs.ModeNamedPipe) != 0 && !s.inFolder() {
+		return false // the backup has the node, and not its content
 	}
 	return covered || s.listed && r.targets.above[real] && r.targets.whole(real)
 }

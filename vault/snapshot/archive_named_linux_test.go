@@ -20,7 +20,7 @@ func TestArchiveNamed(t *testing.T) {
 	putFile(t, filepath.Join(dir, "all/x"), "x")
 	for name, target := range map[string]string{
 		"data": "disk1", "twice": "data", "latest.sql": "dumps/shop-1.sql", "gone": "unmounted/disk",
-		"tail": "pipe", "all/out": "../disk1", "dumps/latest": "shop-1.sql",
+		"tail": "pipe", "queue": "spool/pickup", "all/out": "../disk1", "dumps/latest": "shop-1.sql",
 	} {
 		if err := os.Symlink(target, filepath.Join(dir, name)); err != nil {
 			t.Fatal(err)
@@ -61,6 +61,15 @@ func TestArchiveNamed(t *testing.T) {
 		{listed: "spool spool/mail spool/sent", want: "spool/mail"}, // it was there when the list was made
 		{listed: "spool/mail spool/sent", want: "spool/mail", refused: "spool/sent"},
 		{listed: "spool/mail spool/pickup", want: "spool/mail", refused: "spool/pickup"},
+		{given: "spool queue", want: "queue@ spool/mail", refused: "queue"},
+		{listed: "spool queue", want: "queue@ spool/mail", refused: "queue"},
+		{given: "spool disk1/books", exclude: "disk1/**", want: "spool/mail", refused: "disk1/books"},
+		{listed: "spool disk1/books", exclude: "disk1/** !keep.o", want: "spool/mail", refused: "disk1/books"},
+		{given: "spool disk1/books", exclude: "disk1/*", want: "disk1/books/ledger spool/mail"},
+		{given: "spool disk1/books", exclude: "books/**", want: "spool/mail"},
+		{given: "spool disk1/books", exclude: "** !mail", want: "spool/mail"},
+		{given: "spool disk1/books", exclude: "disk1/** !/**/books/*.sql", want: "spool/mail"},
+		{listed: "spool disk1 disk1/books", exclude: "disk1/**", want: "spool/mail"},
 		{given: "gone", refused: "gone"},
 		{given: "pipe", refused: "pipe"},
 		{given: "tail", refused: "tail"},

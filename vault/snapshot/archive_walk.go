@@ -372,6 +372,9 @@ func (r *archiving) walkFolder(ctx context.Context, f *folder, v visit, d *pendi
 	if omitted {
 		r.omit(d.path)
 	}
+	if omitted && !tagged {
+		r.reportSwallowed(&v, d.path)
+	}
 	delete(r.mounts.unseen, d.path)
 	r.settleGhosts(f, d)
 	// A mounted disk may hold data that was left out or could not be examined. If the rules have

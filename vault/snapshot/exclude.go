@@ -133,6 +133,18 @@ func (m *Matcher) empties(folder string) bool {
 	})
 }
 
+// emptiesFromAbove returns a pattern such as /mnt/** that matches a folder and all in it, or "".
+// A bare ** does not count: it is meant for the given folders.
+func (m *Matcher) emptiesFromAbove(folder string) string {
+	for _, p := range m.patterns {
+		one := Matcher{[]pattern{p}}
+		if p.stars && one.empties(folder) && !one.empties("") && one.matchItself(folder) {
+			return p.text
+		}
+	}
+	return ""
+}
+
 // takesBackIn reports whether a pattern that begins with ! could match something in a folder.
 // One that is not anchored could in every folder, and counts only with unanchored.
 func (m *Matcher) takesBackIn(folder string, unanchored bool) bool {
