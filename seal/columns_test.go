@@ -51,3 +51,36 @@ func TestWrongNumberBelowTitle(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestRightToLeftBesideTableOfNotes(t *testing.T) {
+	e := Entropy(sha256.Sum256([]byte("columns")))
+	words := strings.Fields(e.Phrase())
+	for _, columns := range []int{2, 3} {
+		var b strings.Builder
+		for row := 0; row < len(words); row += columns {
+			for n := row + columns; n > row; n-- {
+				fmt.Fprintf(&b, "%d. %s\t", n, words[n-1])
+			}
+			b.WriteString("\n")
+		}
+		for _, page := range []string{"Copy | 1 | shop\n%s", "%sCopy\t2\tsafe"} {
+			if got, err := ParsePhrase(fmt.Sprintf(page, b.String())); err != nil || got != e {
+				t.Errorf("%d columns in %q: %v", columns, page, err)
+			}
+		}
+	}
+}
+
+// A date may supply the number that was mistyped, and now and then its month fits the checksum.
+func TestDateNeverReplacesWord(t *testing.T) {
+	for seed, fits := range map[int]bool{0: false, 261: true} {
+		e, text := Entropy(sha256.Sum256(fmt.Append(nil, seed))), ""
+		for i, word := range strings.Fields(e.Phrase()) {
+			text += fmt.Sprintf("| %d | %s |\n", i+1, word)
+		}
+		got, err := ParsePhrase(strings.Replace(text, "24", "25", 1) + "24 March")
+		if fits && (err == nil || !strings.Contains(err.Error(), "2 ways")) || !fits && got != e {
+			t.Errorf("seed %d: right key %v, error %v", seed, got == e, err)
+		}
+	}
+}

@@ -13,8 +13,9 @@ import (
 // word is one word of a text, whatever it is.
 type word struct {
 	text   string
-	place  int // in the list; -1 for a word that is not in it
-	number int // the one before it, as in "7. abandon"; 0 for none
+	place  int  // in the list; -1 for a word that is not in it
+	number int  // the one before it, as in "7. abandon"; 0 for none
+	apart  bool // a bar or a tab stands between the number and the word
 	first  bool
 	last   bool // at an end of a line
 }
@@ -30,18 +31,20 @@ func wordsOf(text string) words {
 	list := strings.Fields(english)
 	var out words
 	label := 0 // the number before the colon, bar or tab that ended the last cell
+	apart := false
 	for _, line := range cells.FindAllString(strings.ToLower(typed.Plain(text)), -1) {
 		number, begin := label, len(out)
 		for _, part := range parts(line) {
 			if n, err := strconv.Atoi(part); err == nil {
-				number = n
+				number, apart = n, false
 				continue
 			}
-			out = append(out, word{text: part, place: place(list, part), number: number, first: len(out) == begin})
+			out = append(out, word{text: part, place: place(list, part), number: number, apart: apart, first: len(out) == begin})
 			number = 0
 		}
 		colon := strings.HasSuffix(line, ":") || strings.HasSuffix(line, "=")
-		if label = 0; colon || strings.HasSuffix(line, "|") || strings.HasSuffix(line, "\t") {
+		apart = strings.HasSuffix(line, "|") || strings.HasSuffix(line, "\t")
+		if label = 0; colon || apart {
 			label = number
 		}
 		if len(out) == begin {
@@ -83,7 +86,9 @@ func place(list []string, s string) int {
 // Where each word has one, the numbers alone say the order: a checksum of 8 bits would let
 // another one pass now and then if a word is wrong.
 func readings(all words) (out []reading) {
-	numbered := slices.DeleteFunc(all.numbered(), func(list words) bool {
+	// A number in a cell of its own may belong to a note, as in "Copy | 1 | shop".
+	adjacent := slices.DeleteFunc(slices.Clone(all), func(w word) bool { return w.apart })
+	numbered := slices.DeleteFunc(append(all.numbered(), adjacent.numbered()...), func(list words) bool {
 		return slices.ContainsFunc(list, func(w word) bool { return w.place < 0 })
 	})
 	known := 0 // words of the list in a row
@@ -93,7 +98,7 @@ func readings(all words) (out []reading) {
 		}
 		if known >= phraseWords && all.begins(i+1-phraseWords) && all.ends(i) {
 			run := all[i+1-phraseWords : i+1]
-			if len(numbered) == 0 || slices.ContainsFunc(run, func(w word) bool { return w.number == 0 }) {
+			if len(numbered) == 0 || !run.reordered() {
 				out = append(out, run.reading())
 			}
 		}
@@ -102,6 +107,21 @@ func readings(all words) (out []reading) {
 		out = append(out, list.reading())
 	}
 	return out
+}
+
+// reordered reports whether each word has a number, and these give another order. That takes two
+// numbers out of place: one alone is mistyped.
+func (all words) reordered() bool {
+	moved := 0
+	for i, w := range all {
+		if w.number == 0 {
+			return false
+		}
+		if w.number != i+1 {
+			moved++
+		}
+	}
+	return moved > 1
 }
 
 func (all words) reading() (r reading) {
