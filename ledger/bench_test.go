@@ -48,6 +48,7 @@ func BenchmarkCheckProposal(b *testing.B) {
 	}
 }
 
+// The signatures are cached after the first round; package ident measures one that is not.
 func BenchmarkVerifyCertificate(b *testing.B) {
 	for _, n := range []int{4, 13} {
 		v, s := certified(n)

@@ -45,7 +45,7 @@ func (s Signed) CID() CID { return SumDagCBOR(s.Object) }
 
 // Verify checks the signature by k. The error is ErrSignature and nothing more.
 func (s Signed) Verify(k PublicKey, label Label, scope CID) error {
-	if k.weak() || !ed25519.Verify(k[:], message(label, scope, s.CID()), s.Signature[:]) {
+	if !(claim{k, s.Signature, label, scope, s.CID()}).valid() {
 		return ErrSignature
 	}
 	return nil

@@ -27,8 +27,10 @@ func TestSignature(t *testing.T) {
 			t.Fatal(err)
 		}
 		refuse := func(what string, s Signed, k PublicKey, label Label, scope CID) {
-			if err := s.Verify(k, label, scope); err != ErrSignature {
-				t.Fatalf("%s: %v", what, err)
+			for range 2 { // a refusal must not be cached as valid
+				if err := s.Verify(k, label, scope); err != ErrSignature {
+					t.Fatalf("%s: %v", what, err)
+				}
 			}
 		}
 		refuse("another label", s, key.Public(), label+"x", scope)
@@ -121,6 +123,7 @@ func BenchmarkVerify(b *testing.B) {
 	k := aKey()
 	s := k.Sign("test", CID{}, []byte{0xa0})
 	for b.Loop() {
+		(&claim{signature: s.Signature}).slot().Store(nil)
 		if err := s.Verify(k.Public(), "test", CID{}); err != nil {
 			b.Fatal(err)
 		}
