@@ -16,11 +16,13 @@ type Writer struct {
 	filling, behind []byte
 	result          chan error // of the write in flight; nil if there is none
 	err             error
+	free            func() // the buffers
 }
 
 // NewWriter takes over f until Finish, which must be called.
 func NewWriter(f *os.File) *Writer {
-	return &Writer{file: File{File: f}, filling: Buffer(bufferSize)[:0], behind: Buffer(bufferSize)}
+	p, free := hugeBuffer(2 * bufferSize)
+	return &Writer{file: File{File: f}, filling: p[:0:bufferSize], behind: p[bufferSize:], free: free}
 }
 
 func (w *Writer) Write(p []byte) (int, error) {
@@ -40,6 +42,8 @@ func (w *Writer) Write(p []byte) (int, error) {
 func (w *Writer) Finish() error {
 	w.send()
 	w.wait()
+	w.free()
+	w.filling, w.behind, w.free = nil, nil, func() {}
 	return cmp.Or(w.err, w.file.useCache())
 }
 

@@ -1,0 +1,5 @@
+//go:build !linux
+
+package direct
+
+func hugeBuffer(size int) (p []byte, free func()) { return Buffer(size), func() {} }
