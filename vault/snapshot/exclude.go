@@ -157,6 +157,15 @@ func (m *Matcher) takesBackIn(folder string, unanchored bool) bool {
 	})
 }
 
+// selectsIn reports whether a pattern that begins with !/ names something inside a folder. One that
+// names the folder itself, or one above it, brings back none of its content.
+func (m *Matcher) selectsIn(folder string) bool {
+	return m != nil && slices.ContainsFunc(m.patterns, func(p pattern) bool {
+		one := Matcher{[]pattern{p}}
+		return one.takesBackIn(folder, false) && (p.stars || len(p.elements) > len(split(folder)))
+	})
+}
+
 // matchItself does not look at parents: for a walk that has left out what is in
 // excluded directories, and was told to go on in one of them.
 func (m *Matcher) matchItself(name string) bool { return m.match(name, true) }
