@@ -107,21 +107,27 @@ func (j *restoreJob) openFound() *os.File {
 	return f
 }
 
-// placeDamaged marks a damaged file and gives it its name.
+// placeDamaged marks a damaged file and gives it its name. Owner and mode come last: a part that
+// has them is not continued.
 func (r *restoring) placeDamaged(j *restoreJob, temp string) error {
 	marked := *j
 	marked.damaged, marked.node.MTime = true, damagedTime
 	marked.node.Mode &^= 0o6000 // a program with gaps must not run with its owner's rights, or with capabilities
 	marked.node.Xattrs = slices.DeleteFunc(slices.Clone(j.node.Xattrs), func(x Xattr) bool { return string(x.Name) == capabilityXattr })
-	if err := r.setMetaOf(&marked, temp); err != nil {
-		return err
+	h, err := openHandle(j.dir.folder, temp, File)
+	if err != nil {
+		return onTarget(err)
 	}
+	defer h.close()
+	r.miss(j.path(), "time", h.setTime(damagedTime))
 	if info, err := j.dir.folder.lstat(temp); err != nil || !isDamaged(info) {
 		return errUnmarked
 	}
 	if err := r.rename(&marked, temp); err != nil {
 		return err
 	}
+	h.name = marked.spot.name
+	r.setMeta(h, &marked.node, j.path())
 	r.renamed(j.path(), marked.spot)
 	return nil
 }
@@ -156,10 +162,9 @@ func (r *restoring) keepDamaged(ctx context.Context, j *restoreJob, temp string,
 		d.Unwritten = errNothingLeft
 	} else if d.Unwritten = j.obstacle(ctx, d.Gaps); d.Unwritten == nil {
 		d.Unwritten = r.placeDamaged(j, temp)
-	} else if strings.HasPrefix(temp, partPrefix) {
-		return d // the part stays: it may hold chunks that are lost since
 	}
-	if d.Unwritten != nil {
+	stays := strings.HasPrefix(temp, partPrefix) && !errors.Is(d.Unwritten, errNothingLeft) // it may hold chunks that are lost since
+	if d.Unwritten != nil && !stays {
 		j.dir.folder.root.Remove(temp)
 	}
 	if errors.Is(d.Unwritten, ErrFull) {

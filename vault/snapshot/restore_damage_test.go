@@ -162,3 +162,33 @@ func TestPartialKeepsPartWithoutItsList(t *testing.T) {
 	}
 	wantFile(t, filepath.Join(o.Target, part), string(data))
 }
+
+// A part that cannot get its name may hold the last copy of a chunk, and the next run continues it.
+func TestPartialKeepsUnplacedPart(t *testing.T) {
+	mark := damagedTime
+	defer func() { damagedTime = mark }()
+	for _, why := range []error{errUnmarked, errOccupied} {
+		m, data := newMemStore(), noise(6000)
+		n := m.file(t, "image", data)
+		n.Extents, n.Size, n.Mode = []int64{0, 6000}, partSize, 0o644
+		o := RestoreOptions{Target: t.TempDir(), Check: testCheck}
+		path, root := filepath.Join(o.Target, "image"), m.tree(t, n)
+		part, _ := partName(&n)
+		must(t, os.WriteFile(filepath.Join(o.Target, part), data[:3000], 0o600))
+		if errors.Is(why, errUnmarked) {
+			damagedTime = Time{320_760_000, 1e9} // no disk gives this back
+			failRows(m, n, map[int]error{0: errGone, 1: errAway})
+		} else {
+			m.failChunk = func(seal.ChunkID) error { return errors.Join(errAway, os.WriteFile(path, nil, 0o600)) }
+		}
+		if d := damageOf(t, m, root, o); !errors.Is(d.Unwritten, why) {
+			t.Fatalf("got %v, want %v", d, why)
+		}
+		damagedTime = mark
+		failRows(m, n, map[int]error{0: errGone})
+		restore(t, m, root, "", o)
+		if got, err := os.ReadFile(path); err != nil || !bytes.HasPrefix(got, data) {
+			t.Errorf("after %q: %d bytes, %v", why, len(got), err)
+		}
+	}
+}
