@@ -26,6 +26,9 @@ func (r *restoreReport) stepAside() error {
 		return nil
 	}
 	real, err := filepath.EvalSymlinks(dir)
+	if errors.Is(err, fs.ErrNotExist) { // not made here: only a new target gets the metadata of PATH
+		return fmt.Errorf("the folder %s does not exist yet; name a file in an existing folder", dir)
+	}
 	if err != nil {
 		return err
 	}
