@@ -233,6 +233,12 @@ func (s *shop) recoverByPointer() {
 	s.must(os.WriteFile(s.path("other"), []byte(strings.Repeat("abandon ", 23)+"art"), 0o600))
 	s.run(exitIntegrity.code, "recover", "--phrase-file", s.path("other"), "--pointer", server.URL)
 	s.run(0, "recover", "--phrase-file", s.path("words"), "--pointer", server.URL)
+	for file, warns := range map[string]bool{"words": false, "other": true} {
+		_, errs := s.run(0, "vault", "pointer", "--phrase-file", s.path(file), "--address", s.net.Bootstrap()[0])
+		if strings.Contains(errs, "match no vault") != warns {
+			s.Errorf("pointer signed with %s: %q", file, errs)
+		}
+	}
 }
 
 func (s *shop) rewindIntoTrash(good string) {

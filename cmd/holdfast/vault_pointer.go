@@ -63,6 +63,9 @@ func (a *app) signPointer(ctx context.Context, phrase string, given []string) (p
 		if len(addrs) > pointer.MaxAddrs {
 			a.warn("only the first %d addresses are used", pointer.MaxAddrs)
 		}
+		if h, err := home(); err != nil || !h.HasOwner(kit.Entropy.OwnerKey().Public()) {
+			a.warn("the words match no vault on this machine; if one is wrong, recover will refuse this pointer: compare them with the kit")
+		}
 		p, err := pointer.Sign(kit.Entropy.OwnerKey(), addrs, a.options().WithDefaults().Now())
 		if err != nil {
 			err = usagef("--address: %w", err)

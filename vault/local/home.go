@@ -80,6 +80,21 @@ func (h Home) KeyDirs() (dirs []string) {
 	return dirs
 }
 
+// HasOwner reports whether a key owns one of this machine's vaults that can be read.
+func (h Home) HasOwner(owner ident.PublicKey) bool {
+	names, _ := h.Names()
+	for _, name := range names {
+		p, err := h.Load(name)
+		if err != nil {
+			continue
+		}
+		if c, err := p.FirstCharter(); err == nil && c.Owner == owner {
+			return true
+		}
+	}
+	return false
+}
+
 // Find turns what a person gave for a vault into its name on this machine: the
 // name, the beginning of the ID, or nothing where there is only one vault.
 func (h Home) Find(ref string) (string, error) {
