@@ -6,6 +6,8 @@ package effort
 import (
 	"os"
 	"testing"
+
+	"holdfast/internal/race"
 )
 
 // All reports whether every test runs, at its full size.
@@ -19,9 +21,9 @@ func Slow(t testing.TB) {
 	}
 }
 
-// Pick returns full if All, and otherwise quick.
+// Pick returns full if All, and otherwise quick. Under the race detector, more rounds of the same show nothing new.
 func Pick[T any](quick, full T) T {
-	if All() {
+	if All() && !race.Enabled {
 		return full
 	}
 	return quick

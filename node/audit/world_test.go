@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/leaktest"
 	"holdfast/internal/seeded"
@@ -24,7 +25,10 @@ import (
 	"holdfast/p2p/shardrpc"
 )
 
-func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+func TestMain(m *testing.M) {
+	effort.InMemory()
+	os.Exit(leaktest.Run(m))
+}
 
 func must(t testing.TB, err error) {
 	t.Helper()

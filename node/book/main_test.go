@@ -6,12 +6,16 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/leaktest"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/shardrpc"
 )
 
-func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+func TestMain(m *testing.M) {
+	effort.InMemory()
+	os.Exit(leaktest.Run(m))
+}
 
 // newManual returns a clock that stands at ledgertest.Start.
 func newManual() *manual { return &manual{t: ledgertest.Start()} }

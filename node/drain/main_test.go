@@ -4,11 +4,15 @@ import (
 	"os"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/leaktest"
 	"holdfast/ledger"
 )
 
-func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+func TestMain(m *testing.M) {
+	effort.InMemory()
+	os.Exit(leaktest.Run(m))
+}
 
 func must(t interface{ Fatal(...any) }, err error) {
 	if err != nil {

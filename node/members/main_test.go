@@ -5,6 +5,7 @@ import (
 	"os"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/leaktest"
 	"holdfast/ledger"
@@ -12,7 +13,10 @@ import (
 	"holdfast/store/storetest"
 )
 
-func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+func TestMain(m *testing.M) {
+	effort.InMemory()
+	os.Exit(leaktest.Run(m))
+}
 
 func shardKey(vault string, segment, i int) store.Key {
 	return store.Key{Vault: storetest.Vault(vault), Segment: ident.SumDagCBOR(fmt.Append(nil, "segment", segment)), Index: i}

@@ -4,12 +4,16 @@ import (
 	"os"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/leaktest"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 )
 
-func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+func TestMain(m *testing.M) {
+	effort.InMemory()
+	os.Exit(leaktest.Run(m))
+}
 
 func must(t interface{ Fatal(...any) }, err error) {
 	if err != nil {

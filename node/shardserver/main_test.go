@@ -4,7 +4,11 @@ import (
 	"os"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/leaktest"
 )
 
-func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }
+func TestMain(m *testing.M) {
+	effort.InMemory()
+	os.Exit(leaktest.Run(m))
+}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/leaktest"
 	"holdfast/store"
@@ -23,6 +24,7 @@ func TestMain(m *testing.M) {
 		run()
 		return
 	}
+	effort.InMemory()
 	os.Exit(leaktest.Run(m))
 }
 
