@@ -83,6 +83,11 @@ func decode(p []byte, v any) error {
 	if err := Validate(p); err != nil {
 		return err
 	}
+	return decodeValid(p, v)
+}
+
+// decodeValid is decode for bytes that Validate has accepted.
+func decodeValid(p []byte, v any) error {
 	known, err := knownPart(p, reflect.TypeOf(v))
 	if err != nil {
 		return err
@@ -112,5 +117,8 @@ func DecodeVersion(p []byte, version uint64, v any) error {
 	if head.V != version {
 		return fmt.Errorf("decode %T: %w %d", v, ErrVersion, head.V)
 	}
-	return Decode(p, v)
+	if err := decodeValid(p, v); err != nil {
+		return fmt.Errorf("decode %T: %w", v, err)
+	}
+	return nil
 }
