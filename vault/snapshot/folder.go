@@ -115,10 +115,19 @@ func (f *folder) lacks(name string) bool {
 	return errors.Is(err, fs.ErrNotExist)
 }
 
-// removed reports whether the folder's own path is known not to exist.
+// removed reports whether the folder is known to be deleted, even if its name is in use again.
+// Another inode at its path does not tell by itself: a share may have been mounted again.
 func (f *folder) removed() bool {
-	_, err := os.Lstat(f.path)
-	return errors.Is(err, fs.ErrNotExist)
+	now, err := os.Lstat(f.path)
+	if err != nil {
+		return errors.Is(err, fs.ErrNotExist)
+	}
+	own, err := f.self.Stat()
+	if err != nil || os.SameFile(own, now) {
+		return false
+	}
+	id := fillSystem(new(Node), own)
+	return id.known && id.links == 0
 }
 
 func (f *folder) readlink(name string) (string, error) {

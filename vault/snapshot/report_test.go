@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"os"
 	"path"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -109,5 +110,37 @@ func TestNoSourceCountsAll(t *testing.T) {
 	_, _, _, err := new(Archiver).Paths(t.Context(), paths)
 	if !errors.Is(err, ErrNoSource) || !strings.HasSuffix(err.Error(), fmt.Sprintf("and %d more", MaxUnread)) {
 		t.Error(err)
+	}
+}
+
+// A folder is removed and created again while the walk is in it, as when a cache is cleared.
+func TestFolderCreatedAgain(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("an open folder cannot be removed")
+	}
+	for _, c := range []struct {
+		given            string
+		unread, vanished int64
+	}{{"", 0, 2}, {"/cache", 2, 0}} {
+		dir := t.TempDir()
+		for _, name := range []string{"cache/prod/a.tmp", "cache/prod/b", "cache/z", "orders"} {
+			putFile(t, dir+"/"+name, "x")
+		}
+		exclude, err := NewMatcher([]string{"*.tmp"}, nil) // the walk itself reports these
+		if err != nil {
+			t.Fatal(err)
+		}
+		a := Archiver{Sink: newMemStore(), Options: ArchiveOptions{Exclude: exclude, Progress: func(e Event) {
+			if e.Action != Excluded {
+				return
+			}
+			if err := errors.Join(os.RemoveAll(dir+"/cache"), os.MkdirAll(dir+"/cache/prod", 0o700)); err != nil {
+				t.Error(err)
+			}
+		}}}
+		_, s, unread, err := a.Paths(t.Context(), []string{dir + c.given})
+		if err != nil || s.Unread != c.unread || s.Vanished != c.vanished {
+			t.Errorf("given %q: %+v, %d listed, %v", c.given, s, len(unread), err)
+		}
 	}
 }
