@@ -231,25 +231,46 @@ func (a *app) ownerOf(s *vault.Session, phrase string) (ident.PrivateKey, error)
 	return kit.Entropy.OwnerKey(), nil
 }
 
+// printChoice lists each snapshot under the heading of its source. Those without a known source come
+// before the first heading. JSON has no headings, and lists all that is kept first.
 func (a *app) printChoice(c forget.Choice) {
-	for _, g := range c.Groups {
-		if !a.json {
-			a.printf("host %s  paths %s  device %s\n", g.Host, strings.Join(g.Paths, " "), g.Device)
+	if a.json || len(c.Groups) == 0 {
+		for _, g := range c.Groups {
+			a.printKept(g)
 		}
-		for _, d := range g.Decisions {
-			if d.Stays() {
-				a.printDecision(decision{id: d.ID, at: d.Time, action: "keep", why: d.Reasons})
-			}
+		a.printKeptClosed(c.Closed)
+		a.printLeaving(c, c.Leave)
+		return
+	}
+	a.printKeptClosed(c.Closed)
+	for i, leave := range c.LeaveByGroup() {
+		g := c.Groups[i]
+		a.printf("host %s  paths %s  device %s\n", g.Host, strings.Join(g.Paths, " "), g.Device)
+		a.printKept(g)
+		a.printLeaving(c, leave)
+	}
+}
+
+func (a *app) printKept(g keep.Group) {
+	for _, d := range g.Decisions {
+		if d.Stays() {
+			a.printDecision(decision{id: d.ID, at: d.Time, action: "keep", why: d.Reasons})
 		}
 	}
-	for _, snap := range c.Closed {
+}
+
+func (a *app) printKeptClosed(closed []catalog.Snapshot) {
+	for _, snap := range closed {
 		if a.json {
 			a.emit(map[string]any{"message_type": "forget", "id": snap.ID(), "short_id": snap.ID()[:8], "action": "keep", "closed": oneLine(snap.Closed.Error())})
 			continue
 		}
 		a.printf("  %-7s  %s\n", "keep", closedLine(snap))
 	}
-	for _, snap := range c.Leave {
+}
+
+func (a *app) printLeaving(c forget.Choice, leave []catalog.Snapshot) {
+	for _, snap := range leave {
 		d := decision{id: snap.ID(), at: snap.Link.Time, action: "forget"}
 		if id, refused := c.Refused[snap.Link.CID]; refused {
 			d.action, d.request = "refused", id.Hex()

@@ -1,6 +1,16 @@
 package main
 
-import "testing"
+import (
+	"errors"
+	"regexp"
+	"strings"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/catalog"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
+)
 
 // A rule without a tag, as --keep-tag "$TAG" where that is not set, is none: alone it would let
 // go of nearly everything.
@@ -14,5 +24,28 @@ func TestForgetWithoutTag(t *testing.T) {
 	f := forgetFlags{tags: []string{"", "yearly"}}
 	if err := f.finish(nil); err != nil || len(f.policy.Tags) != 1 {
 		t.Errorf("%+v, %v", f.policy, err)
+	}
+}
+
+func TestForgetRowsFollowTheirSource(t *testing.T) {
+	snaps := make([]catalog.Snapshot, 5)
+	var all []keep.Snapshot
+	for i, host := range []string{"db", "web", "db", "web"} {
+		snaps[i].Link.CID = ident.SumRaw([]byte{byte(i)})
+		all = append(all, keep.Snapshot{ID: snaps[i].ID(), Number: int64(i + 1), Host: host})
+	}
+	closed := &snaps[4]
+	closed.Link.CID, closed.Closed = ident.SumRaw(nil), errors.New("no key")
+	row := func(action string, i int) string { return "  " + action + " +" + snaps[i].ID()[:8] + ".*\n" }
+	policy := forget.Choice{Groups: keep.Policy{Last: 1}.Groups(all), Leave: snaps[:2], Closed: snaps[4:]}
+	for want, c := range map[string]forget.Choice{
+		row("keep", 4) + "host db.*\n" + row("keep", 2) + row("forget", 0) + "host web.*\n" + row("keep", 3) + row("forget", 1): policy,
+		row("forget", 0) + row("forget", 1): {Leave: snaps[:2]},
+	} {
+		var out strings.Builder
+		(&app{out: &out}).printChoice(c)
+		if !regexp.MustCompile("^" + want + "$").MatchString(out.String()) {
+			t.Errorf("got\n%swant\n%s", &out, want)
+		}
 	}
 }

@@ -79,6 +79,23 @@ func (c Choice) Unasked() []catalog.Snapshot {
 	return out
 }
 
+// LeaveByGroup returns the part of Leave that belongs to each of Groups, oldest first.
+func (c Choice) LeaveByGroup() [][]catalog.Snapshot {
+	groupOf := map[string]int{}
+	for i, g := range c.Groups {
+		for _, d := range g.Decisions {
+			groupOf[d.ID] = i
+		}
+	}
+	out := make([][]catalog.Snapshot, len(c.Groups))
+	for _, snap := range c.Leave {
+		if i, ok := groupOf[snap.ID()]; ok {
+			out[i] = append(out[i], snap)
+		}
+	}
+	return out
+}
+
 // Concerns reports whether a request names one of the snapshots that are no longer wanted.
 func (c Choice) Concerns(k requests.Case) bool {
 	return slices.ContainsFunc(c.Leave, func(snap catalog.Snapshot) bool { return slices.Contains(k.Request.Targets, snap.Link.CID) })
