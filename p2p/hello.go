@@ -24,6 +24,9 @@ const maxHello = 16 << 10
 
 const helloVersion = 1
 
+// lateHello is more than a request usually takes to arrive.
+const lateHello = time.Second
+
 // helloRequest is what whoever opens the stream says of himself. A client leaves
 // out everything but the network, if it knows it, and its clock.
 type helloRequest struct {
@@ -204,8 +207,9 @@ func (h *Host) receive(s *stream, r helloRequest) error {
 	n := Node{Certificate: cert, Signed: r.Cert, Space: max(r.Space, 0), Source: sourceOfConn(s.Conn())}
 	n.State, n.Until = readState(r.State, r.Until, h.Now())
 	n = h.seen(s.remote, n, r.Addrs, r.Clock)
-	if known, ok := h.greeted(s.Conn().RemotePeer(), s.remote); ok { // a late request looks like a slow clock
-		n.Skew = max(n.Skew, min(known.Skew, 0))
+	if known, ok := h.greeted(s.Conn().RemotePeer(), s.remote); ok && n.Skew < min(known.Skew, 0)-lateHello {
+		// A late request looks like a slow clock. The last reading keeps its age, so that greet asks again.
+		n.Skew, n.Seen = min(known.Skew, 0), known.Seen
 	}
 	h.admit(s.Conn().RemotePeer(), n, s.Conn().ID())
 	return nil

@@ -24,3 +24,20 @@ func TestDelayedHelloIsNoSkew(t *testing.T) {
 		t.Errorf("a clock that is an hour slow has a skew of %v: %v", n.Skew, err)
 	}
 }
+
+// A node that always greets first must still be asked for its clock.
+func TestGreetingFirstHidesNoSkew(t *testing.T) {
+	var ahead atomic.Int64
+	a := start(t, withClock(func() time.Time { return time.Now().Add(time.Duration(ahead.Load())) }))
+	b := start(t, withBootstrap(a.Addrs()...))
+	meshed(t, a, b)
+	ahead.Store(int64(time.Hour))
+	until(t, "the skew", func() bool { // a hello from before the jump may still be under way
+		ahead.Add(int64(time.Minute))
+		if _, _, err := b.sayHello(t.Context(), a.host.ID(), a.ID()); err != nil {
+			t.Fatal(err)
+		}
+		n, err := a.Greet(t.Context(), b.ID())
+		return err == nil && n.Skew < -time.Hour
+	})
+}
