@@ -19,6 +19,7 @@ type app struct {
 	in       io.Reader
 	out, err io.Writer
 	now      func() time.Time // the system's clock if nil
+	args     []string         // the command line, as typed
 
 	json  bool
 	quiet bool // -q: no progress, no status lines
@@ -50,6 +51,7 @@ func stdio() *app {
 
 // execute runs one command line and returns the exit code.
 func execute(ctx context.Context, args []string, a *app) int {
+	a.args = args
 	root := newRoot(a)
 	root.SetArgs(args)
 	root.SetIn(a.in)

@@ -43,6 +43,9 @@ func backupCommand(a *app) *cobra.Command {
 			"4 saved, but with less than a safe margin.",
 		Example: "  holdfast backup /srv/shop --exclude '*.tmp' --tag nightly\n  pg_dump shop | holdfast backup --stdin-name shop.sql\n  holdfast backup --stdin-name shop.sql --from-command -- pg_dump shop",
 		RunE: func(c *cobra.Command, args []string) error {
+			if f.command {
+				a.warnStrayFlags(c)
+			}
 			b, done, err := a.backupConfig(c.Context(), args, f)
 			if err != nil {
 				return err
@@ -57,6 +60,12 @@ func backupCommand(a *app) *cobra.Command {
 			return a.backup(c.Context(), b, f.metrics)
 		},
 	}
+	c.SetHelpFunc(func(c *cobra.Command, args []string) {
+		c.Parent().HelpFunc()(c, args)
+		if f.command { // the -h of pg_dump names a host
+			a.warnStrayFlags(c)
+		}
+	})
 	fl := c.Flags()
 	fl.StringSliceVar(&f.tags, "tag", nil, "add this tag to the snapshot; can be repeated")
 	fl.StringVar(&f.host, "host", "", "host name to record in the snapshot (default: this machine's)")

@@ -1,0 +1,30 @@
+package main
+
+import (
+	"io"
+	"strings"
+	"testing"
+)
+
+func TestStrayFlagsAreNamed(t *testing.T) {
+	const backup = "backup --stdin-name x --from-command " // the program does not exist, so no vault is opened
+	for _, c := range []struct {
+		line, want string
+		code       int
+	}{
+		{backup + "no-dump --host db shop", "warning: --host went to holdfast and not to no-dump;", exitUsage.code},
+		{"-qq " + backup + "--tag a no-dump --host=db --force -- shop", "warning: --host, --force went", exitUsage.code},
+		{backup + "no-dump -qq -n public", "warning: -q/--quiet, -n/--dry-run went", exitUsage.code},
+		{backup + "no-dump -h db", "-h/--help went to holdfast and not to no-dump, so no backup is made", 0},
+		{backup + "--host web -- no-dump --host db", "", exitUsage.code},
+		{backup + "--host web no-dump shop", "", exitUsage.code},
+		{backup + "-h", "", 0},
+		{"backup folder --host web -h", "", 0},
+	} {
+		var said strings.Builder
+		code := execute(t.Context(), strings.Fields(c.line), &app{out: io.Discard, err: &said})
+		if got := said.String(); code != c.code || !strings.Contains(got, c.want) || c.want == "" && strings.Contains(got, "warning") {
+			t.Errorf("%s: exit %d, %q", c.line, code, got)
+		}
+	}
+}
