@@ -25,7 +25,8 @@ type file struct {
 	db     *bolt.DB
 	path   string
 	tagger *tagger
-	dir    string // goes with the file; empty for one that stays
+	dir    string                // goes with the file; empty for one that stays
+	limit  func(path string) int // see sizeLimit
 	looked atomic.Int64
 	dirty  atomic.Bool // something is not flushed
 
@@ -44,7 +45,7 @@ func openFile(path string, key [32]byte, wait time.Duration) (f *file, err error
 			return classifyOpen(err)
 		}
 		db.NoSync = true
-		f = &file{db: db, path: path, tagger: newTagger(key)}
+		f = &file{db: db, path: path, tagger: newTagger(key), limit: sizeLimit}
 		return f.prepare()
 	})
 	if err != nil {
@@ -102,12 +103,17 @@ func (f *file) view(use func(tx)) error {
 
 func (f *file) update(use func(tx) error) error {
 	return f.run(func() error {
-		size := int64(0)
+		size, committing := int64(0), false
 		f.dirty.Store(true)
 		err := f.db.Update(func(t *bolt.Tx) error {
 			size = t.Size()
-			return use(&boltTx{t: t, tagger: f.tagger})
+			err := use(&boltTx{t: t, tagger: f.tagger})
+			committing, f.db.MaxSize = err == nil, f.limit(f.path)
+			return err
 		})
+		if err != nil && committing {
+			return fmt.Errorf("%w: %w", errUnwritten, err)
+		}
 		return errors.Join(err, f.forget(size, forgetEvery))
 	})
 }

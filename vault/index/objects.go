@@ -29,7 +29,7 @@ func objectKey(t tx, object ident.CID) string {
 
 // AddObjects notes which entries hold which objects, and how far a lane was looked through.
 func (x *Index) AddObjects(lane ident.PublicKey, at Listed, held map[ident.CID][]ident.CID) error {
-	err := x.update(func(t tx) error {
+	write := func(t tx) error {
 		for object, entries := range held {
 			key := objectKey(t, object)
 			p, _ := get(t, tableObjects, key)
@@ -46,8 +46,8 @@ func (x *Index) AddObjects(lane ident.PublicKey, at Listed, held map[ident.CID][
 		p := binary.LittleEndian.AppendUint64(nil, uint64(at.Height))
 		p = append(p, at.Entry.Bytes()...)
 		return put(t, tableState, keyListed+string(lane[:]), binary.LittleEndian.AppendUint64(p, uint64(at.Keys)))
-	})
-	if err != nil {
+	}
+	if err := again(func() error { return x.update(write) }); err != nil {
 		return fmt.Errorf("note objects: %w", err)
 	}
 	return nil

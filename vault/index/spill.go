@@ -14,6 +14,10 @@ import (
 // the same operation succeeds when it is begun again.
 var errSpilled = errors.New("keeping the index in memory from now on")
 
+// errUnwritten says that a valid change could not be committed. If the file cannot be extended or
+// flushed, bbolt keeps only the text of the system's error.
+var errUnwritten = errors.New("write index file")
+
 // spilling keeps tables in a file for as long as the disk takes them, and then in memory. A
 // cache on a full disk slows a backup or a restore down, and does not stop it. What comes
 // after is not in the file; it is read from the nodes again by the next command.
@@ -51,7 +55,7 @@ func (s *spilling) update(f func(tx) error) error {
 	err := s.file.update(f)
 	s.moving.RUnlock()
 	var refused syscall.Errno
-	if !errors.As(err, &refused) {
+	if !errors.Is(err, errUnwritten) && !errors.As(err, &refused) {
 		return err
 	}
 	if failed := s.spill(err); failed != nil {

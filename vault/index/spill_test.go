@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/seal"
 )
 
@@ -48,4 +49,34 @@ func TestDiskGetsFull(t *testing.T) {
 			t.Errorf("after Close: %v", err)
 		}
 	}
+}
+
+// outgrow adds more than fits in 128 KiB, and expects all of it to be found in memory.
+func outgrow(t *testing.T, x *Index) {
+	t.Helper()
+	must(t, x.AddCommit(cid("before"), lane(1), cid("meta 1"), part("data 1", 0, 10)))
+	must(t, x.AddCommit(cid("long"), lane(1), cid("meta 2"), part("data 2", 10, 5000)))
+	for _, i := range []int{0, 4998} {
+		if got, err := x.Places(seal.KindData, chunk(i)); err != nil || len(got) != 1 {
+			t.Errorf("chunk %d has %d places: %v", i, len(got), err)
+		}
+	}
+	if x.Spilled() == nil {
+		t.Error("the file took everything")
+	}
+}
+
+func TestObjectsFillTheDisk(t *testing.T) {
+	file := reopen(t, config(t)).db.(*spilling).file
+	x := &Index{db: &spilling{file: &fullDisk{file, 0}}}
+	must(t, x.AddObjects(lane(1), Listed{Height: 1, Entry: cid("entry")}, map[ident.CID][]ident.CID{cid("object"): {cid("entry")}}))
+	if got, err := x.Objects(cid("object")); err != nil || len(got) != 1 {
+		t.Errorf("%v, %v", got, err)
+	}
+}
+
+func TestFileReachesItsLimit(t *testing.T) {
+	x := reopen(t, config(t))
+	x.db.(*spilling).file.(*file).limit = func(string) int { return 128 << 10 }
+	outgrow(t, x)
 }
