@@ -20,6 +20,7 @@ type app struct {
 	out, err io.Writer
 	now      func() time.Time // the system's clock if nil
 	args     []string         // the command line, as typed
+	noHelp   error            // why -h was no call for help; a help function cannot return it
 
 	json  bool
 	quiet bool // -q: no progress, no status lines
@@ -58,6 +59,9 @@ func execute(ctx context.Context, args []string, a *app) int {
 	root.SetOut(a.out)
 	root.SetErr(a.err)
 	err := root.ExecuteContext(ctx)
+	if err == nil {
+		err = a.noHelp
+	}
 	if err == nil {
 		return exitDone.code
 	}

@@ -44,7 +44,9 @@ func backupCommand(a *app) *cobra.Command {
 		Example: "  holdfast backup /srv/shop --exclude '*.tmp' --tag nightly\n  pg_dump shop | holdfast backup --stdin-name shop.sql\n  holdfast backup --stdin-name shop.sql --from-command -- pg_dump shop",
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.command {
-				a.warnStrayFlags(c)
+				if err := a.strayFlags(c); err != nil {
+					return err
+				}
 			}
 			b, done, err := a.backupConfig(c.Context(), args, f)
 			if err != nil {
@@ -61,9 +63,11 @@ func backupCommand(a *app) *cobra.Command {
 		},
 	}
 	c.SetHelpFunc(func(c *cobra.Command, args []string) {
-		c.Parent().HelpFunc()(c, args)
 		if f.command { // the -h of pg_dump names a host
-			a.warnStrayFlags(c)
+			a.noHelp = a.strayFlags(c)
+		}
+		if a.noHelp == nil {
+			c.Parent().HelpFunc()(c, args)
 		}
 	})
 	fl := c.Flags()

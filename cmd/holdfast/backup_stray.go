@@ -9,19 +9,23 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// warnStrayFlags names the flags that follow the program of --from-command and that holdfast has
-// taken for its own. Without its --host, a dump is of another database.
-func (a *app) warnStrayFlags(c *cobra.Command) {
+// strayFlags names the flags that follow the program of --from-command and that holdfast has taken
+// for its own. Without its --host, a dump is of another database. It returns an error for -h and -n,
+// with which the command would succeed without a backup.
+func (a *app) strayFlags(c *cobra.Command) error {
 	stray := flagsAfterProgram(c.Flags(), a.args)
 	if len(stray) == 0 {
-		return
+		return nil
 	}
-	effect, program := "", c.Flags().Arg(0)
-	if help, _ := c.Flags().GetBool("help"); help {
-		effect = ", so no backup is made"
+	const advice = "put holdfast's flags first, then -- and the command"
+	taken := strings.Join(stray, ", ") + " went to holdfast and not to " + c.Flags().Arg(0)
+	for short, long := range map[string]string{"-h": "--help", "-n": "--dry-run"} {
+		if slices.Contains(stray, short+"/"+long) && !slices.Contains(a.args, long) {
+			return usagef("%s, so no backup is made; %s", taken, advice)
+		}
 	}
-	a.warn("%s went to holdfast and not to %s%s; put holdfast's flags first, then -- and the command",
-		strings.Join(stray, ", "), program, effect)
+	a.warn("%s; %s", taken, advice)
+	return nil
 }
 
 // flagsAfterProgram parses a backup's command line again, without setting anything. It returns

@@ -14,8 +14,9 @@ func TestStrayFlagsAreNamed(t *testing.T) {
 	}{
 		{backup + "no-dump --host db shop", "warning: --host went to holdfast and not to no-dump;", exitUsage.code},
 		{"-qq " + backup + "--tag a no-dump --host=db --force -- shop", "warning: --host, --force went", exitUsage.code},
-		{backup + "no-dump -qq -n public", "warning: -q/--quiet, -n/--dry-run went", exitUsage.code},
-		{backup + "no-dump -h db", "-h/--help went to holdfast and not to no-dump, so no backup is made", 0},
+		{backup + "no-dump -qq -n public", "error: -q/--quiet, -n/--dry-run went", exitUsage.code},
+		{backup + "no-dump -h db", "-h/--help went to holdfast and not to no-dump, so no backup is made", exitUsage.code},
+		{backup + "no-dump --help", "warning: -h/--help went", 0},
 		{backup + "--host web -- no-dump --host db", "", exitUsage.code},
 		{backup + "--host web no-dump shop", "", exitUsage.code},
 		{backup + "-h", "", 0},
