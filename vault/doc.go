@@ -3,5 +3,4 @@
 // it, none of which calls back up; docs/architecture.md lists them in order.
 //
 // Most files here are tests: they run the whole client against real nodes, so they belong to no layer.
-// The rest is just over 4,000 lines, since backup and check each need all the layers at once.
 package vault

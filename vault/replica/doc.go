@@ -3,6 +3,9 @@
 // know why an entry is made. Questions about what it has verified go to its History, Releases and Index,
 // and to package segments.
 //
+// It is over 4,000 lines because reading and appending call each other: a Sync completes an interrupted
+// change of the charter, and an Append that is overtaken pulls the lane again.
+//
 //	open.go, heads.go, later.go, line.go, clock.go     opening and closing; rollback detection
 //	sync.go, pull.go, page.go, verify.go, replaced.go  reading the lanes
 //	bodies.go, moves.go, released.go, enrolment.go     what a Sync fetches besides entries
