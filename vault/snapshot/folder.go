@@ -201,11 +201,29 @@ func (f *folder) unchanged() bool {
 	return err == nil && f.settledAtOpening(info)
 }
 
-// createdAgain reports whether a name that was not found belongs to a new file now. That it is found
-// does not tell: a share may have failed for a moment. A folder may have returned with all its old files.
+// createdAgain reports whether a name that was not found belongs to something new now. That it is found
+// does not tell: a share may have failed for a moment.
 func (f *folder) createdAgain(name string) bool {
-	info, err := f.lstat(name)
-	return err == nil && !info.IsDir() && !f.settledAtOpening(info) && !f.unchanged()
+	return !f.unchanged() && f.allNew(f, name, maxDepth)
+}
+
+// allNew reports whether a name, and everything below it, may date from after the opening of f: a folder
+// can also return with its old files. It is false for what cannot be read, or has more levels than depth.
+func (f *folder) allNew(in *folder, name string, depth int) bool {
+	info, err := in.lstat(name)
+	if err != nil || depth == 0 || f.settledAtOpening(info) {
+		return false
+	}
+	if !info.IsDir() {
+		return true
+	}
+	sub, err := in.sub(name, info)
+	if err != nil {
+		return false
+	}
+	defer sub.release()
+	names, err := sub.names()
+	return err == nil && !slices.ContainsFunc(names, func(child string) bool { return !f.allNew(sub, child, depth-1) })
 }
 
 // settledAtOpening reports whether the times in info rule out a change since the folder was opened.

@@ -144,3 +144,33 @@ func TestFolderCreatedAgain(t *testing.T) {
 		}
 	}
 }
+
+// A folder was not found, and is there again when the walk leaves its parent. A new one, such as a
+// lock, is no failure; one that has come back with an old file is.
+func TestFolderIsBack(t *testing.T) {
+	for _, old := range []string{"", "lock", "lock/sub", "lock/sub/pid"} {
+		dir := t.TempDir()
+		putFile(t, dir+"/lock/sub/pid", "x")
+		f, err := openFolder(dir)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer f.release()
+		opened := time.Now().Add(time.Hour)
+		f.opened = TimeOf(opened)
+		for _, name := range []string{".", "lock", "lock/sub", "lock/sub/pid"} {
+			if name == old {
+				continue
+			}
+			if err := os.Chtimes(dir+"/"+name, opened, opened); err != nil {
+				t.Fatal(err)
+			}
+		}
+		run := newArchiving(newMemStore(), ArchiveOptions{})
+		run.root.ghosts = []string{"lock"}
+		run.settleGhosts(f, run.root)
+		if s := run.stats(); s.Unread+s.Vanished != 1 || (s.Vanished == 1) != (old == "") {
+			t.Errorf("old %q: %+v", old, s)
+		}
+	}
+}
