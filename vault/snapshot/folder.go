@@ -211,7 +211,7 @@ func (f *folder) createdAgain(name string) bool {
 // can also return with its old files. It is false for what cannot be read, or has more levels than depth.
 func (f *folder) allNew(in *folder, name string, depth int) bool {
 	info, err := in.lstat(name)
-	if err != nil || depth == 0 || f.settledAtOpening(info) {
+	if err != nil || depth == 0 || f.settledAtOpening(info) || in.mayPredate(name, f.opened) {
 		return false
 	}
 	if !info.IsDir() {

@@ -148,21 +148,13 @@ func TestFolderCreatedAgain(t *testing.T) {
 // A folder was not found, and is there again when the walk leaves its parent. A new one, such as a
 // lock, is no failure; one that has come back with an old file is.
 func TestFolderIsBack(t *testing.T) {
-	for _, old := range []string{"", "lock", "lock/sub", "lock/sub/pid"} {
+	for _, old := range []string{"", "lock/old", "lock/sub/old"} {
 		dir := t.TempDir()
+		putFile(t, dir+"/away/file", "x")
+		f := openAfterNow(t, dir)
 		putFile(t, dir+"/lock/sub/pid", "x")
-		f, err := openFolder(dir)
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer f.release()
-		opened := time.Now().Add(time.Hour)
-		f.opened = TimeOf(opened)
-		for _, name := range []string{".", "lock", "lock/sub", "lock/sub/pid"} {
-			if name == old {
-				continue
-			}
-			if err := os.Chtimes(dir+"/"+name, opened, opened); err != nil {
+		if old != "" {
+			if err := os.Rename(dir+"/away", dir+"/"+old); err != nil {
 				t.Fatal(err)
 			}
 		}
@@ -173,4 +165,32 @@ func TestFolderIsBack(t *testing.T) {
 			t.Errorf("old %q: %+v", old, s)
 		}
 	}
+}
+
+// openAfterNow opens a folder such that all existing files count as older, and no later one does.
+func openAfterNow(t *testing.T, dir string) *folder {
+	t.Helper()
+	probe := t.TempDir() + "/probe"
+	stamp := func() time.Time {
+		putFile(t, probe, "x")
+		info, err := os.Stat(probe)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return info.ModTime()
+	}
+	before, now := stamp(), stamp()
+	if before.Nanosecond() == 0 {
+		t.Skip("time stamps have whole seconds")
+	}
+	for !now.After(before) {
+		now = stamp()
+	}
+	f, err := openFolder(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(f.release)
+	f.opened = TimeOf(now.Add(fineStamp))
+	return f
 }

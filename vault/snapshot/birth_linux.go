@@ -1,0 +1,27 @@
+package snapshot
+
+import "golang.org/x/sys/unix"
+
+// mayPredate reports whether a name in an opened folder may have been created before a moment. Without
+// a creation time that is true of all but local file systems, which never fail to find an existing name.
+func (f *folder) mayPredate(name string, moment Time) bool {
+	var st unix.Statx_t
+	err := unix.Statx(int(f.self.Fd()), name, unix.AT_SYMLINK_NOFOLLOW|unix.AT_NO_AUTOMOUNT, unix.STATX_BTIME, &st)
+	if err != nil || st.Mask&unix.STATX_BTIME == 0 {
+		return !f.isLocal()
+	}
+	return Time{st.Btime.Sec, int64(st.Btime.Nsec)}.settled(Span{moment, moment})
+}
+
+// isLocal reports whether an opened folder is known to be on a local file system.
+func (f *folder) isLocal() bool {
+	var st unix.Statfs_t
+	if unix.Fstatfs(int(f.self.Fd()), &st) != nil {
+		return false
+	}
+	switch uint32(st.Type) {
+	case unix.EXT4_SUPER_MAGIC, unix.XFS_SUPER_MAGIC, unix.BTRFS_SUPER_MAGIC, unix.F2FS_SUPER_MAGIC, unix.TMPFS_MAGIC, unix.OVERLAYFS_SUPER_MAGIC, zfsMagic:
+		return true
+	}
+	return false
+}
