@@ -2,13 +2,16 @@ package snapshot
 
 import "golang.org/x/sys/unix"
 
-// mayPredate reports whether a name in an opened folder may have been created before a moment. Without
-// a creation time that is true of all but local file systems, which never fail to find an existing name.
+// mayPredate reports whether a name in an opened folder may have been created before a moment. That is
+// true of every name on a share, which has its own clock and may fail to find an existing file.
 func (f *folder) mayPredate(name string, moment Time) bool {
+	if !f.isLocal() {
+		return true
+	}
 	var st unix.Statx_t
 	err := unix.Statx(int(f.self.Fd()), name, unix.AT_SYMLINK_NOFOLLOW|unix.AT_NO_AUTOMOUNT, unix.STATX_BTIME, &st)
 	if err != nil || st.Mask&unix.STATX_BTIME == 0 {
-		return !f.isLocal()
+		return false
 	}
 	return Time{st.Btime.Sec, int64(st.Btime.Nsec)}.settled(Span{moment, moment})
 }

@@ -2,5 +2,5 @@
 
 package snapshot
 
-// mayPredate is false: on these systems only mtime and ctime tell an old file from a new one.
-func (f *folder) mayPredate(string, Time) bool { return false }
+// mayPredate is true: on these systems a local disk is not told from a share.
+func (f *folder) mayPredate(string, Time) bool { return true }

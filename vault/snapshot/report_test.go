@@ -79,6 +79,7 @@ func TestComesAndGoes(t *testing.T) {
 // A file is gone when the walk comes to it, and is created again before the walk leaves its folder.
 func TestVanishedAndCreatedAgain(t *testing.T) {
 	dir := t.TempDir()
+	needLocalDisk(t, dir)
 	for _, name := range []string{"a.tmp", "db-wal", "z.tmp"} {
 		putFile(t, dir+"/"+name, "x")
 	}
@@ -167,9 +168,22 @@ func TestFolderIsBack(t *testing.T) {
 	}
 }
 
+func needLocalDisk(t *testing.T, dir string) {
+	t.Helper()
+	f, err := openFolder(dir)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer f.release()
+	if f.mayPredate(".", Time{}) {
+		t.Skip("new files are told from old ones only on local disks under Linux")
+	}
+}
+
 // openAfterNow opens a folder such that all existing files count as older, and no later one does.
 func openAfterNow(t *testing.T, dir string) *folder {
 	t.Helper()
+	needLocalDisk(t, dir)
 	probe := t.TempDir() + "/probe"
 	stamp := func() time.Time {
 		putFile(t, probe, "x")
