@@ -175,7 +175,7 @@ func needLocalDisk(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	defer f.release()
-	if f.mayPredate(".", Time{}) {
+	if !f.isLocal() {
 		t.Skip("new files are told from old ones only on local disks under Linux")
 	}
 }
