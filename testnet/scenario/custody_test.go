@@ -6,6 +6,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -69,7 +70,7 @@ func (w *World) wantWhole(t *testing.T) {
 func TestWipedNodeIsReplacedByOthers(t *testing.T) {
 	t.Parallel()
 	w := newKeeper(t, 1)
-	breakNode(t, w.Net, testnet.Wipe, "node-2")
+	breakNode(t, w.Net, testnet.Wipe, fullestFirst(t, w.Net)[0])
 	w.wantWhole(t)
 }
 
@@ -184,9 +185,10 @@ func TestStewardsAreKilled(t *testing.T) {
 	effort.Slow(t)
 	t.Parallel()
 	w := newKeeper(t, 2)
-	breakNode(t, w.Net, testnet.Wipe, "node-2")
+	nodes := fullestFirst(t, w.Net)
+	breakNode(t, w.Net, testnet.Wipe, nodes[0])
 	wait(t, "somebody repairs", func() bool { return w.repairs(t) })
-	for _, name := range []string{"node-5", "node-6", "node-1", "node-5"} {
+	for _, name := range []string{nodes[4], nodes[5], nodes[1], nodes[4]} {
 		breakNode(t, w.Net, testnet.Kill, name)
 		heal(t, w.Net, name)
 	}
@@ -208,9 +210,15 @@ func TestFullNodesDelayRepair(t *testing.T) {
 	effort.Slow(t)
 	t.Parallel()
 	w := newKeeper(t, 2)
-	breakNode(t, w.Net, testnet.Fill, "node-1")
-	breakNode(t, w.Net, testnet.Wipe, "node-2")
+	nodes := fullestFirst(t, w.Net)
+	breakNode(t, w.Net, testnet.Fill, nodes[len(nodes)-1])
+	breakNode(t, w.Net, testnet.Wipe, nodes[0])
 	w.wantWhole(t)
+}
+
+// fullestFirst orders the nodes by their number of shards. Where there are spare nodes, any one may have none.
+func fullestFirst(t *testing.T, n *testnet.Network) []string {
+	return slices.SortedFunc(slices.Values(n.Names()), func(a, b string) int { return shards(t, n, b) - shards(t, n, a) })
 }
 
 // shardFiles lists the shard files of a node.
