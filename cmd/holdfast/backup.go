@@ -63,7 +63,7 @@ func backupCommand(a *app) *cobra.Command {
 		},
 	}
 	c.SetHelpFunc(func(c *cobra.Command, args []string) {
-		if f.command { // the -h of pg_dump names a host
+		if f.command || c.Flags().Changed("stdin-name") { // the -h of pg_dump names a host
 			a.noHelp = a.strayFlags(c)
 		}
 		if a.noHelp == nil {

@@ -19,6 +19,7 @@ func TestStrayFlagsAreNamed(t *testing.T) {
 		{backup + "no-dump --help", "warning: -h/--help went", 0},
 		{backup + "--host web -- no-dump --host db", "", exitUsage.code},
 		{backup + "--host web no-dump shop", "", exitUsage.code},
+		{"backup --stdin-name x no-dump -h db", "so no backup is made", exitUsage.code},
 		{backup + "-h", "", 0},
 		{"backup folder --host web -h", "", 0},
 	} {
