@@ -93,6 +93,9 @@ func TestNodesBehindClosedRouters(t *testing.T) {
 		must(t, w.Tree.Change())
 		w.complete(t)
 	}
+	for name := range routers {
+		w.backUpOnto(t, name) // members audit only nodes that hold shards
+	}
 	for _, r := range routers {
 		r.close()
 	}
@@ -122,6 +125,18 @@ func TestNodesBehindClosedRouters(t *testing.T) {
 		w.wantAlerts(t, name)
 	}
 	w.complete(t)
+}
+
+// backUpOnto makes backups until a node holds a shard. Where there are spare nodes, any one may have none.
+func (w *World) backUpOnto(t *testing.T, name string) {
+	t.Helper()
+	for backups := 0; shards(t, w.Net, name) == 0; backups++ {
+		if backups == 100 {
+			t.Fatalf("%s has no shard after %d backups", name, backups)
+		}
+		must(t, w.Tree.Change())
+		w.complete(t)
+	}
 }
 
 // silent reports whether a member's audits have found a holder silent.
