@@ -42,11 +42,7 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 			empty = append(empty, name)
 		}
 		paths = append(paths, more...)
-		for _, path := range more {
-			if !strings.HasSuffix(path, "/") { // what a link leads to is meant
-				listed = append(listed, path)
-			}
-		}
+		listed = append(listed, withoutNamed(more, nulSeparated(p))...)
 	}
 	if len(empty) > 0 && len(paths) > 0 { // with no path at all, the backup is refused
 		a.warn("--files-from: %s names no path; only the other paths are backed up", strings.Join(empty, ", "))
@@ -123,12 +119,11 @@ func (a *app) readListFile(name string) (p []byte, from fs.FileInfo, err error) 
 // ends with. Else spaces and quotes around it do not count, and one that begins with # is a
 // comment.
 func listedPaths(p []byte, exists func(string) bool) []string {
-	text := typed.Text(p)
-	if strings.Contains(text, "\x00") || endsNames(p) {
+	if nulSeparated(p) {
 		return slices.DeleteFunc(strings.Split(string(p), "\x00"), func(name string) bool { return name == "" })
 	}
 	var out []string
-	for _, line := range typed.Lines(text) {
+	for _, line := range typed.Lines(typed.Text(p)) {
 		plain := strings.TrimSpace(line)
 		switch {
 		case line != "" && exists(line):
@@ -141,6 +136,10 @@ func listedPaths(p []byte, exists func(string) bool) []string {
 		}
 	}
 	return out
+}
+
+func nulSeparated(p []byte) bool {
+	return endsNames(p) || bytes.IndexByte(p, 0) >= 0 && strings.Contains(typed.Text(p), "\x00")
 }
 
 func quoted(s string) bool {

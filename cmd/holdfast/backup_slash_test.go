@@ -1,0 +1,35 @@
+//go:build unix
+
+package main
+
+import (
+	"errors"
+	"os"
+	"strings"
+	"testing"
+)
+
+// Links that find has listed stay links, also below a folder that it prints with a slash.
+func TestListWithFinalSlash(t *testing.T) {
+	t.Chdir(t.TempDir())
+	t.Setenv(envHome, t.TempDir())
+	if err := errors.Join(os.Mkdir("shop", 0o700), os.MkdirAll("web/cache/x/y", 0o700), os.WriteFile("shop/a", []byte("a"), 0o600), os.Symlink("nowhere", "shop/lock")); err != nil {
+		t.Fatal(err)
+	}
+	for list, want := range map[string]int{
+		"shop\nshop/a\nshop/lock\n":  0,
+		"shop/\nshop/a\nshop/lock\n": 0,
+		"shop/lock\nshop/a\nshop/\n": 0,
+		"shop/\x00shop/lock\x00":     0,
+		"shop/\nshop/lock\n":         3, // a person names the link for its target
+		"shop\x00shop/lock/\x00":     3,
+		"shop\nweb\nweb/cache/x\n":   0, // find has filtered its list
+		"shop\nweb/cache/x\n":        3,
+	} {
+		a, _, errs := testApp()
+		a.in = strings.NewReader(list)
+		if got := execute(t.Context(), []string{"backup", "--dry-run", "--exclude", "cache/**", "--files-from", "-"}, a); got != want {
+			t.Errorf("%q: exit %d, want %d: %s", list, got, want, errs)
+		}
+	}
+}
