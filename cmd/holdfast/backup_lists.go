@@ -28,6 +28,7 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 		return nil, nil, usagef("a PATH is empty (is a shell variable not set?); for the current folder, use .")
 	}
 	paths = slices.Clone(args)
+	named := slices.Clone(args)
 	var empty []string
 	for _, name := range files {
 		p, err := a.readList(name)
@@ -42,7 +43,8 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 			empty = append(empty, name)
 		}
 		paths = append(paths, more...)
-		listed = append(listed, withoutNamed(more, nulSeparated(p))...)
+		plain, slashed := splitNamed(more, nulSeparated(p))
+		listed, named = append(listed, plain...), append(named, slashed...)
 	}
 	if len(empty) > 0 && len(paths) > 0 { // with no path at all, the backup is refused
 		a.warn("--files-from: %s names no path; only the other paths are backed up", strings.Join(empty, ", "))
@@ -50,14 +52,15 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 	if len(listed) == 0 {
 		return paths, nil, nil
 	}
-	given, err := snapshot.AbsolutePaths(args)
+	given, err := snapshot.AbsolutePaths(named)
 	if err != nil {
 		return nil, nil, err
 	}
 	if listed, err = snapshot.AbsolutePaths(listed); err != nil {
 		return nil, nil, err
 	}
-	return paths, slices.DeleteFunc(listed, func(path string) bool { return slices.Contains(given, path) }), nil
+	slices.Sort(given)
+	return paths, slices.DeleteFunc(listed, func(path string) bool { return inSorted(given, path) }), nil
 }
 
 // readList refuses a list that an earlier one has used up, as happens to a pipe under any of its names.

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// withoutNamed returns a list's entries without those that a final slash makes count like arguments.
+// splitNamed separates a list's plain entries from those that a final slash makes count like arguments.
 // The slash that "find DIR/" prints does not. It is told from a person's by the entries below it: all
 // that DIR has, or any in a list with NUL bytes.
-func withoutNamed(list []string, nul bool) []string {
+func splitNamed(list []string, nul bool) (plain, named []string) {
 	slashed := func(path string) bool { return strings.HasSuffix(path, "/") }
 	if !slices.ContainsFunc(list, slashed) {
-		return list
+		return list, nil
 	}
 	sorted := slices.Sorted(slices.Values(list))
 	found := func(dir string) bool {
@@ -21,13 +21,22 @@ func withoutNamed(list []string, nul bool) []string {
 		}
 		return nul || listsAll(sorted, dir)
 	}
-	return slices.DeleteFunc(slices.Clone(list), func(path string) bool { return slashed(path) && !found(path) })
+	for _, path := range list {
+		if slashed(path) && !found(path) {
+			named = append(named, path)
+		} else {
+			plain = append(plain, path)
+		}
+	}
+	return plain, named
 }
 
 func listsAll(sorted []string, dir string) bool {
 	entries, err := os.ReadDir(dir)
-	return err == nil && !slices.ContainsFunc(entries, func(e os.DirEntry) bool {
-		_, listed := slices.BinarySearch(sorted, dir+e.Name())
-		return !listed
-	})
+	return err == nil && !slices.ContainsFunc(entries, func(e os.DirEntry) bool { return !inSorted(sorted, dir+e.Name()) })
+}
+
+func inSorted(sorted []string, path string) bool {
+	_, found := slices.BinarySearch(sorted, path)
+	return found
 }

@@ -17,14 +17,15 @@ func TestListWithFinalSlash(t *testing.T) {
 		t.Fatal(err)
 	}
 	for list, want := range map[string]int{
-		"shop\nshop/a\nshop/lock\n":  0,
-		"shop/\nshop/a\nshop/lock\n": 0,
-		"shop/lock\nshop/a\nshop/\n": 0,
-		"shop/\x00shop/lock\x00":     0,
-		"shop/\nshop/lock\n":         3, // a person names the link for its target
-		"shop\x00shop/lock/\x00":     3,
-		"shop\nweb\nweb/cache/x\n":   0, // find has filtered its list
-		"shop\nweb/cache/x\n":        3,
+		"shop\nshop/a\nshop/lock\n":     0,
+		"shop/\nshop/a\nshop/lock\n":    0,
+		"shop/lock\nshop/a\nshop/\n":    0,
+		"shop/\x00shop/lock\x00":        0,
+		"shop/\nshop/lock\n":            3, // a person names the link for its target
+		"shop\x00shop/lock/\x00":        3,
+		"shop\nweb\nweb/cache/x\n":      0, // find has filtered its list
+		"shop\nweb/cache/x\n":           3,
+		"shop\nshop/lock\nshop/lock/\n": 3,
 	} {
 		a, _, errs := testApp()
 		a.in = strings.NewReader(list)
