@@ -18,8 +18,8 @@ func TestListWithFinalSlash(t *testing.T) {
 	}
 	for list, want := range map[string]int{
 		"shop\nshop/a\nshop/lock\n":     0,
-		"shop/\nshop/a\nshop/lock\n":    0,
-		"shop/lock\nshop/a\nshop/\n":    0,
+		"shop/\nshop/a\nshop/lock\n":    3,
+		"shop/lock\x00shop/\x00":        0,
 		"shop/\x00shop/lock\x00":        0,
 		"shop/\nshop/lock\n":            3, // a person names the link for its target
 		"shop\x00shop/lock/\x00":        3,
