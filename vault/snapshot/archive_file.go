@@ -200,12 +200,20 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	in.describe(&j.node)
 	after, err := f.Stat()
 	switch {
-	case err != nil || in.short || after.Size() != before.Size() || !after.ModTime().Equal(before.ModTime()):
+	case err != nil || in.short || touched(before, after):
 		r.changed.Add(1) // and kept as it was read
 	case in.endless:
 		r.skip(j.path, File, errEndless)
 	}
 	return nil
+}
+
+// touched reports whether a file's size, mtime or ctime differs between two looks.
+func touched(before, after fs.FileInfo) bool {
+	var was, is Node
+	fillSystem(&was, before)
+	fillSystem(&is, after)
+	return after.Size() != before.Size() || !after.ModTime().Equal(before.ModTime()) || was.CTime != is.CTime
 }
 
 // store runs the file through the sink and checks what the sink says.

@@ -63,11 +63,11 @@ func (r *archiving) refuse(ctx context.Context, v visit, info fs.FileInfo, err e
 // reportSwallowed lists a given folder whose whole content a pattern for a folder above it has
 // excluded. Folders that find has listed are exempt.
 func (r *archiving) reportSwallowed(v *visit, path string) {
-	if !v.named() || v.src.up == nil || v.src.listed && v.src.up.inListed() || r.options.Exclude.selectsIn(path) {
+	if !v.named() || v.src.up == nil || v.src.listed && v.src.up.inListed() {
 		return
 	}
 	if text := r.options.Exclude.emptiesFromAbove(path); text != "" {
-		r.skip(path, Dir, fmt.Errorf("named, but all its content is excluded by %q: end that pattern with /* instead of /**, or do not name the folder", text))
+		r.skip(path, Dir, fmt.Errorf("named, but all its content is excluded by %q: use /* instead of /** in that pattern, or do not name the folder", text))
 	}
 }
 

@@ -74,6 +74,7 @@ func TestArchiveNamed(t *testing.T) {
 		{given: "spool disk1/books", exclude: "** !mail", want: "spool/mail"},
 		{given: "spool disk1/books", exclude: "disk1/** !/**/books/*.sql", want: "spool/mail"},
 		{listed: "spool disk1 disk1/books", exclude: "disk1/**", want: "spool/mail"},
+		{given: "spool disk1/books", exclude: "!/**/books/* disk1/**", want: "spool/mail", refused: "disk1/books"},
 		{given: "gone", refused: "gone"},
 		{given: "pipe", refused: "pipe"},
 		{given: "tail", refused: "tail"},

@@ -154,6 +154,16 @@ func TestArchiveChanging(t *testing.T) {
 			defer f.Close()
 			f.WriteString("more")
 		}, 10000},
+		"keeps size and mtime": {func(t *testing.T, path string) {
+			var was, is unix.Stat_t
+			err := unix.Stat(path, &was)
+			for is = was; err == nil && is.Ctim == was.Ctim; { // until the clock has ticked
+				err = errors.Join(os.WriteFile(path, make([]byte, was.Size), 0o600), unix.UtimesNano(path, []unix.Timespec{was.Atim, was.Mtim}), unix.Stat(path, &is))
+			}
+			if err != nil {
+				t.Error(err)
+			}
+		}, 10000},
 		"shrinks": {func(t *testing.T, path string) {
 			if err := os.Truncate(path, 7000); err != nil {
 				t.Error(err)

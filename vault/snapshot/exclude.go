@@ -136,9 +136,9 @@ func (m *Matcher) empties(folder string) bool {
 // emptiesFromAbove returns a pattern such as /mnt/** that matches a folder and all in it, or "".
 // A bare ** does not count: it is meant for the given folders.
 func (m *Matcher) emptiesFromAbove(folder string) string {
-	for _, p := range m.patterns {
-		one := Matcher{[]pattern{p}}
-		if p.stars && one.empties(folder) && !one.empties("") && one.matchItself(folder) {
+	for i, p := range m.patterns {
+		one, later := Matcher{[]pattern{p}}, Matcher{m.patterns[i+1:]}
+		if p.stars && one.empties(folder) && !one.empties("") && one.matchItself(folder) && !later.selectsIn(folder) {
 			return p.text
 		}
 	}
