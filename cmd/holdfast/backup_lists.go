@@ -43,8 +43,13 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 			empty = append(empty, name)
 		}
 		paths = append(paths, more...)
-		plain, slashed := splitNamed(more, nulSeparated(p))
-		listed, named = append(listed, plain...), append(named, slashed...)
+		for _, path := range more {
+			if strings.HasSuffix(path, "/") { // what a link leads to is meant
+				named = append(named, path)
+			} else {
+				listed = append(listed, path)
+			}
+		}
 	}
 	if len(empty) > 0 && len(paths) > 0 { // with no path at all, the backup is refused
 		a.warn("--files-from: %s names no path; only the other paths are backed up", strings.Join(empty, ", "))
@@ -60,7 +65,10 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 		return nil, nil, err
 	}
 	slices.Sort(given)
-	return paths, slices.DeleteFunc(listed, func(path string) bool { return inSorted(given, path) }), nil
+	return paths, slices.DeleteFunc(listed, func(path string) bool {
+		_, found := slices.BinarySearch(given, path)
+		return found
+	}), nil
 }
 
 // readList refuses a list that an earlier one has used up, as happens to a pipe under any of its names.
@@ -122,11 +130,12 @@ func (a *app) readListFile(name string) (p []byte, from fs.FileInfo, err error) 
 // ends with. Else spaces and quotes around it do not count, and one that begins with # is a
 // comment.
 func listedPaths(p []byte, exists func(string) bool) []string {
-	if nulSeparated(p) {
+	text := typed.Text(p)
+	if strings.Contains(text, "\x00") || endsNames(p) {
 		return slices.DeleteFunc(strings.Split(string(p), "\x00"), func(name string) bool { return name == "" })
 	}
 	var out []string
-	for _, line := range typed.Lines(typed.Text(p)) {
+	for _, line := range typed.Lines(text) {
 		plain := strings.TrimSpace(line)
 		switch {
 		case line != "" && exists(line):
@@ -139,10 +148,6 @@ func listedPaths(p []byte, exists func(string) bool) []string {
 		}
 	}
 	return out
-}
-
-func nulSeparated(p []byte) bool {
-	return endsNames(p) || bytes.IndexByte(p, 0) >= 0 && strings.Contains(typed.Text(p), "\x00")
 }
 
 func quoted(s string) bool {

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// Links that find has listed stay links, also below a folder that it prints with a slash.
+// Links that find has listed stay links, unless they or their folder are also named with a final slash.
 func TestListWithFinalSlash(t *testing.T) {
 	t.Chdir(t.TempDir())
 	t.Setenv(envHome, t.TempDir())
@@ -19,8 +19,8 @@ func TestListWithFinalSlash(t *testing.T) {
 	for list, want := range map[string]int{
 		"shop\nshop/a\nshop/lock\n":     0,
 		"shop/\nshop/a\nshop/lock\n":    3,
-		"shop/lock\x00shop/\x00":        0,
-		"shop/\x00shop/lock\x00":        0,
+		"shop/lock\x00shop/\x00":        3,
+		"shop/\x00shop/lock\x00":        3,
 		"shop/\nshop/lock\n":            3, // a person names the link for its target
 		"shop\x00shop/lock/\x00":        3,
 		"shop\nweb\nweb/cache/x\n":      0, // find has filtered its list
