@@ -79,7 +79,7 @@ func parseShardName(vault ident.CID, name string) (store.Key, bool) {
 	segment, ok := parseHex(digits)
 	index, err := strconv.Atoi(number)
 	k := store.Key{Vault: vault, Segment: segment, Index: index}
-	return k, ok && err == nil && index < erasure.MaxShards && shardName(k) == name
+	return k, ok && err == nil && index >= 0 && index < erasure.MaxShards && shardName(k) == name
 }
 
 // parseHex reads the digest of a dag-cbor CID from the name of a file or folder.
