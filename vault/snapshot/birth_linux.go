@@ -11,7 +11,7 @@ func (f *folder) mayPredate(name string, moment Time) bool {
 	var st unix.Statx_t
 	err := unix.Statx(int(f.self.Fd()), name, unix.AT_SYMLINK_NOFOLLOW|unix.AT_NO_AUTOMOUNT, unix.STATX_BTIME, &st)
 	if err != nil || st.Mask&unix.STATX_BTIME == 0 {
-		return false
+		return true
 	}
 	return Time{st.Btime.Sec, int64(st.Btime.Nsec)}.settled(Span{moment, moment})
 }

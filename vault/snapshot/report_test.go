@@ -175,8 +175,10 @@ func needLocalDisk(t *testing.T, dir string) {
 		t.Fatal(err)
 	}
 	defer f.release()
-	if !f.isLocal() {
-		t.Skip("new files are told from old ones only on local disks under Linux")
+	putFile(t, dir+"/new", "")
+	defer os.Remove(dir + "/new")
+	if f.mayPredate("new", f.opened) {
+		t.Skip("new files are told from old ones only on local disks with creation times under Linux")
 	}
 }
 
