@@ -214,6 +214,7 @@ func (a *app) dryRun(ctx context.Context, b vault.Backup) error {
 
 // backup makes the snapshot. If metrics is not empty it names a file: see writeMetrics.
 func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error {
+	defer collectSooner()()
 	s, err := a.openToAdd(ctx)
 	if err != nil {
 		return err

@@ -22,3 +22,16 @@ func saveMemory() {
 		debug.SetGCPercent(nodeGCPercent)
 	}
 }
+
+// backupGCPercent keeps a backup of many small files under 300 MB. Its heap is mostly buffers
+// without pointers, so a collection costs little.
+const backupGCPercent = 60
+
+// collectSooner applies backupGCPercent until undo is called, unless the environment says otherwise.
+func collectSooner() (undo func()) {
+	if os.Getenv("GOGC") != "" {
+		return func() {}
+	}
+	before := debug.SetGCPercent(backupGCPercent)
+	return func() { debug.SetGCPercent(before) }
+}

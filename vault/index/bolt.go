@@ -122,7 +122,7 @@ func (f *file) update(use func(tx) error) error {
 // some 64 KiB.
 const (
 	forgetEvery = 1 << 9
-	longFile    = 64 << 20
+	longFile    = 24 << 20
 )
 
 func (f *file) forget(size, gets int64) error {
