@@ -200,10 +200,10 @@ func (r *archiving) content(ctx context.Context, j *fileJob) error {
 	in.describe(&j.node)
 	after, err := f.Stat()
 	switch {
+	case in.endless && err == nil && after.Size() == before.Size():
+		r.skip(j.path, File, errEndless)
 	case err != nil || in.short || touched(before, after):
 		r.changed.Add(1) // and kept as it was read
-	case in.endless:
-		r.skip(j.path, File, errEndless)
 	}
 	return nil
 }
