@@ -8,12 +8,6 @@ import (
 	"holdfast/vault/snapshot"
 )
 
-// A timed read ends after so many bytes, or so much time.
-const (
-	probeBytes = 64 << 20
-	probeTime  = 10 * time.Second
-)
-
 // estimate returns how long a restore of all sources would take on a new machine. A drill that read
 // everything has measured it. A sample pays a round trip for each file and a restore does not, so its
 // pace says little: the time for the ledger and the folders is added to that for all bytes at the
@@ -43,18 +37,14 @@ func (r *reading) probe(ctx context.Context, s source) (bytes int64, spent time.
 	ctx, enough := context.WithCancel(ctx)
 	defer enough()
 	var count snapshot.Counters
-	begun := time.Now()
+	watch := stopwatch{begun: time.Now(), enough: enough}
 	v, err := r.catalog.Read(ctx, s.Snapshot, nil)
 	if err == nil {
 		defer v.Close()
-		err = r.discard(ctx, v, everyFile(v), &count, func() {
-			if count.Bytes.Load() >= probeBytes || time.Since(begun) >= probeTime {
-				enough()
-			}
-		})
+		err = r.discard(ctx, v, everyFile(v), &count, func() { watch.lap(count.Bytes.Load()) })
 	}
 	if err != nil && ctx.Err() == nil {
 		r.fail(s.Snapshot, "/", err)
 	}
-	return count.Bytes.Load(), time.Since(begun)
+	return watch.stop()
 }
