@@ -24,6 +24,7 @@ func recoverMissing(a *app) *cobra.Command {
 			"and counts shard files; only --read-data also finds damage that no earlier run has met.",
 		Example: "  holdfast recover missing --from /mnt/a --from /mnt/b --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) error {
+			f.from, args = f.moreDisks(args)
 			if err := f.check(); err != nil {
 				return err
 			}

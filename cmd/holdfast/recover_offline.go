@@ -4,9 +4,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"os"
+	"slices"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"holdfast/internal/ident"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/offline"
@@ -31,6 +35,7 @@ func (a *app) withOffline(c *cobra.Command, shared *recoverFlags) *cobra.Command
 	c.Flags().StringVar(&f.copyTo, "copy-to", "", "with --offline: first read each disk once, in order, into this folder, then work from the copies")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if f.offline {
+			f.from, args = f.moreDisks(args)
 			return a.recoverOffline(c.Context(), args, f)
 		}
 		if len(f.from) > 0 || f.list || f.snapshot+f.copyTo != "" {
@@ -44,10 +49,29 @@ func (a *app) withOffline(c *cobra.Command, shared *recoverFlags) *cobra.Command
 
 // sourceFlags adds the flags that recover and recover missing share.
 func (f *offlineFlags) sourceFlags(c *cobra.Command) {
+	count := c.Args
+	c.Args = func(c *cobra.Command, args []string) error {
+		_, vault := f.moreDisks(args)
+		return count(c, vault)
+	}
 	fl := c.Flags()
 	fl.BoolVar(&f.offline, "offline", false, "read the disks of nodes, and use no network")
-	fl.StringArrayVar(&f.from, "from", nil, "a node's folder or volume, or a folder that contains several; repeat for each")
+	fl.StringArrayVar(&f.from, "from", nil, "a node's folder or volume, or a folder that contains several; more may follow, as in --from /mnt/*")
 	fl.StringVar(&f.snapshot, "snapshot", "", "from disks, take SNAP[:PATH] and not the newest snapshot of every host and source")
+}
+
+// moreDisks adds to --from the arguments that a shell makes of --from /mnt/*, and returns the others.
+func (f *offlineFlags) moreDisks(args []string) (from, vault []string) {
+	from = slices.Clone(f.from)
+	for _, arg := range args {
+		_, absent := os.Lstat(arg)
+		if _, err := ident.ParseCID(arg); err == nil || len(f.from) == 0 || errors.Is(absent, os.ErrNotExist) && !strings.ContainsAny(arg, `/\`) {
+			vault = append(vault, arg)
+		} else {
+			from = append(from, arg)
+		}
+	}
+	return from, vault
 }
 
 // check reads the flags before any disk is.
@@ -58,8 +82,6 @@ func (f *offlineFlags) check() error {
 		return usagef("--from is needed: a node's folder or volume; repeat it for each disk")
 	case len(f.bootstrap) > 0 || f.name+f.pointer != "":
 		return usagef("--bootstrap, --pointer and --name cannot be used with --offline, which uses no network and makes no profile")
-	case f.pointer != "":
-		return usagef("--pointer cannot be used with --offline, which uses no network")
 	case ref == catalog.Latest && sub != "/":
 		return usagef("--snapshot %s: give a snapshot's ID before the path; --list shows them", f.snapshot)
 	case ref == catalog.Latest:
