@@ -41,6 +41,7 @@ type shop struct {
 	Drill
 	net  *testnet.Network
 	tree string
+	kit  local.Kit
 }
 
 func newShop(t *testing.T) *shop {
@@ -49,7 +50,7 @@ func newShop(t *testing.T) *shop {
 	t.Cleanup(func() { must(t, net.Down(context.Background())) })
 	s := &shop{net: net, tree: t.TempDir(), Drill: Drill{Home: local.Home{Dir: t.TempDir(), Cache: t.TempDir()}}}
 	_, _, err = vault.Create(t.Context(), s.Home, vault.CreateOptions{
-		Name: "shop", Bootstrap: net.Bootstrap(), Retention: time.Hour, Rights: ledger.Full, Device: "machine", KeepKit: func(local.Kit) error { return nil },
+		Name: "shop", Bootstrap: net.Bootstrap(), Retention: time.Hour, Rights: ledger.Full, Device: "machine", KeepKit: func(k local.Kit) error { s.kit = k; return nil },
 	})
 	must(t, err)
 	s.Profile, err = s.Home.Load("shop")

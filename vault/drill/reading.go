@@ -5,11 +5,13 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"time"
 
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
+	"holdfast/vault/poll"
 	"holdfast/vault/snapshot"
 )
 
@@ -38,6 +40,10 @@ type source struct {
 
 // all reads the sources. Files that cannot be read are in the outcome; the error is for what ends the drill.
 func (r *reading) all(ctx context.Context) error {
+	unmatched := r.catalog.Unmatched(ctx, r.Filter)
+	for _, flag := range unmatched {
+		r.catalog.Warn("no snapshot matches %s", flag)
+	}
 	sources, err := r.sources(ctx)
 	if err != nil {
 		return err
@@ -51,6 +57,9 @@ func (r *reading) all(ctx context.Context) error {
 		}
 	}
 	r.out.Files, r.out.Bytes = r.count.Files.Load()+r.count.Skipped.Load(), r.count.Bytes.Load()
+	if len(unmatched) > 0 { // only now, so that a missing source hides no damage to the others
+		return fmt.Errorf("%w: none that can be opened has %s", catalog.ErrNoSnapshot, strings.Join(unmatched, " or "))
+	}
 	if r.out.Failed == 0 && r.out.Bytes == 0 {
 		return fmt.Errorf("%w: the newest ones hold no data", catalog.ErrNoSnapshot)
 	}
@@ -67,7 +76,7 @@ func (r *reading) sources(ctx context.Context) (all []source, err error) {
 		return nil, err
 	}
 	for _, snap := range hosts.Closed {
-		if r.catalog.History.Revoked[snap.Link.Entry.Lane] { // or a thief's last snapshot would fail every drill
+		if r.catalog.History.Revoked[snap.Link.Entry.Lane] && faultOfDevice(snap.Closed) { // or a thief's last snapshot would fail every drill
 			r.catalog.Warn("not tested: the last snapshot of a source of revoked device %s, %.8s, cannot be opened", snap.Device, snap.ID())
 			continue
 		}
@@ -75,9 +84,6 @@ func (r *reading) sources(ctx context.Context) (all []source, err error) {
 	}
 	for _, snap := range hosts.Unfinished {
 		r.catalog.Warn("not tested: a backup of host %s was never finished; its partial snapshot is %.8s", snap.Info.Host, snap.ID())
-	}
-	for _, flag := range r.catalog.Unmatched(ctx, r.Filter) {
-		r.catalog.Warn("no snapshot matches %s", flag)
 	}
 	err = hosts.Restore(ctx, snapshot.RestoreOptions{Target: r.target}, r.catalog.Warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 		r.catalog.WarnEmptied(snap)
@@ -89,6 +95,12 @@ func (r *reading) sources(ctx context.Context) (all []source, err error) {
 		r.count.Total.Store(r.out.TotalBytes)
 	}
 	return all, err
+}
+
+// faultOfDevice reports whether a snapshot is closed because of what its device wrote. One that the
+// members have lost, or whose key this machine lacks, may be the last good backup of a dead machine.
+func faultOfDevice(closed error) bool {
+	return !errors.Is(closed, poll.ErrNetwork) && !errors.Is(closed, catalog.ErrOlderKeys)
 }
 
 // one reads a sample of a source, or with a quota of 0 all of it.

@@ -68,8 +68,8 @@ func (d Drill) logged(ctx context.Context, log *drillbook.Log) (Outcome, error) 
 	return out, err
 }
 
-// mistyped reports whether a plan chooses no snapshot. That is a failure only of a drill that has
-// run before or is scheduled.
+// mistyped reports whether a plan, or one of its hosts or tags, chooses no snapshot. That is a failure
+// only of a drill that has run before or is scheduled.
 func mistyped(err error) bool {
 	return errors.Is(err, catalog.ErrNoSnapshot) || errors.Is(err, catalog.ErrManyPaths) || errors.Is(err, history.ErrNoDevice) || errors.Is(err, history.ErrManyDevices)
 }

@@ -1,0 +1,89 @@
+package drill
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+	"time"
+
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+	"holdfast/vault/local"
+	"holdfast/vault/replica/replicatest"
+)
+
+// session runs f on the open vault.
+func (s *shop) session(t *testing.T, f func(*vault.Session) error) {
+	t.Helper()
+	v, err := vault.Open(t.Context(), s.Home, "shop", local.Options{})
+	must(t, err)
+	defer v.Close()
+	must(t, f(v))
+}
+
+// enrol adds a machine that may only append.
+func (s *shop) enrol(t *testing.T, name string) *shop {
+	other := &shop{tree: t.TempDir(), Drill: Drill{Home: local.Home{Dir: t.TempDir(), Cache: t.TempDir()}}}
+	text, _, err := devices.RequestToJoin(other.Home, "shop", name, local.Options{})
+	path := filepath.Join(t.TempDir(), "request")
+	must(t, errors.Join(err, os.WriteFile(path, text, 0o600)))
+	request, err := devices.ReadRequest(path)
+	must(t, err)
+	s.session(t, func(v *vault.Session) error {
+		invite, _, err := v.Registry.AddDevice(t.Context(), s.kit.Entropy, devices.NewDevice{Request: request, Rights: ledger.Append})
+		must(t, err)
+		_, err = devices.Join(t.Context(), other.Home, devices.JoinOptions{Invite: invite})
+		return err
+	})
+	return other
+}
+
+// What a revoked device sealed wrongly fails no drill. What the members have lost of it does.
+func TestSnapshotsOfARevokedDevice(t *testing.T) {
+	s := newShop(t)
+	s.backup(t, map[string]string{"orders": "bread"})
+	till := s.enrol(t, "till")
+	till.backup(t, map[string]string{"sales": "rolls"})
+	till.session(t, func(v *vault.Session) error {
+		_, err := v.Begin(t.Context())
+		must(t, err)
+		replicatest.Alter(v.Replica, func(ch *ledger.Charter) { ch.Recipient = v.Profile.Index.Recipient().String() })
+		_, err = v.Backup(t.Context(), vault.Backup{Paths: []string{s.tree}, Program: "test"})
+		return err
+	})
+	s.session(t, func(v *vault.Session) error {
+		_, err := v.Registry.RevokeDevice(t.Context(), s.kit.Entropy, "till")
+		return err
+	})
+	out, _ := s.run(t, Plan{Filter: catalog.Filter{Devices: []string{"till"}}}, ledger.DrillPassed)
+	lost := out.Snapshots[0].ID()
+	for _, name := range s.net.Names() {
+		must(t, s.net.Restart(t.Context(), name)) // moves the entries from the database into files
+	}
+	for _, name := range s.net.Names() {
+		must(t, os.WriteFile(filepath.Join(s.net.NodeDir(name), "volume", "ledger", s.Profile.Vault.Hex(), "entry", lost), []byte("damaged"), 0o600))
+	}
+	if out, _ = s.run(t, Plan{}, ledger.DrillData); out.Failed != 1 || out.Failures[0].Snapshot != lost {
+		t.Errorf("%+v", out.Failures)
+	}
+	if faultOfDevice(catalog.ErrOlderKeys) {
+		t.Error("a key that this machine lacks is blamed on the device")
+	}
+}
+
+func TestEveryNamedHostNeedsASnapshot(t *testing.T) {
+	s := newShop(t)
+	s.backup(t, map[string]string{"orders": "bread"})
+	out, _ := s.run(t, Plan{}, ledger.DrillPassed)
+	s.Filter.Hosts = []string{out.Snapshots[0].Info.Host, "no-backup"}
+	if _, err := s.Run(t.Context()); !errors.Is(err, catalog.ErrNoSnapshot) || len(s.reported(t).Alarms()) > 0 {
+		t.Errorf("a typing error is to be refused without an alarm: %v", err)
+	}
+	out, _ = s.run(t, Plan{Filter: s.Filter, Every: time.Hour}, ledger.DrillError)
+	if st := s.reported(t); out.Files != 1 || len(st.Alarms()) != 1 {
+		t.Errorf("%d files; %+v", out.Files, st)
+	}
+}
