@@ -36,7 +36,7 @@ func (a *app) claimWith(kit local.Kit, rights ledger.Rights, args, bootstrap []s
 	if c.Bootstrap, err = a.addresses(bootstrap); err != nil {
 		return c, err
 	}
-	if len(c.Bootstrap)+len(c.Kit.Bootstrap) == 0 {
+	if len(c.Bootstrap)+len(c.Kit.Bootstrap) == 0 && kit.Pointer == "" {
 		return c, usagef("--bootstrap is needed: the file holds no bootstrap line")
 	}
 	return c, nil
@@ -47,11 +47,21 @@ func (a *app) runClaim(ctx context.Context, c devices.ClaimOptions, messageType 
 	if err != nil {
 		return err
 	}
-	got, err := devices.Claim(ctx, h, c)
+	got, err := a.findAndClaim(ctx, h, c)
 	if err != nil {
 		return err
 	}
 	return a.claimed(ctx, h, got, c.Rights, messageType)
+}
+
+// findAndClaim is devices.Claim, with the kit's pointer as the fallback.
+func (a *app) findAndClaim(ctx context.Context, h local.Home, c devices.ClaimOptions) (got devices.Claimed, err error) {
+	err = a.orByPointer(ctx, c.Kit, c.Bootstrap, func(addrs []string) (err error) {
+		c.Bootstrap = addrs
+		got, err = devices.Claim(ctx, h, c)
+		return err
+	})
+	return got, err
 }
 
 // claimed says what a machine has come to, and how sure it is of the newest head.

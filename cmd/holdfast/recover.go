@@ -56,7 +56,7 @@ func recoverCommand(a *app) *cobra.Command {
 	fl.StringArrayVar(&f.shares, "share", nil, "a guardian's share or key file; repeat for each guardian; - for standard input")
 	fl.StringVar(&f.name, "name", "", "name of the vault on this machine (default: the name it already has)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
-	fl.StringVar(&f.pointer, "pointer", "", "DNS name or URL where the owner has published the output of holdfast vault pointer")
+	fl.StringVar(&f.pointer, "pointer", "", "DNS name or URL where the owner has published the output of holdfast vault pointer (default: the kit's, if its addresses fail)")
 	fl.StringVar(&f.restore.options.Target, "target", "", "also restore the newest snapshot of every host and source, into DIR/HOST")
 	fl.StringVar(&f.restore.overwrite, "overwrite", "if-newer", overwriteHelp+"; without it, files that differ are kept")
 	fl.Lookup("overwrite").DefValue = "" // or help shows it
@@ -94,7 +94,7 @@ func (a *app) recoverOnline(ctx context.Context, args []string, f recoverFlags) 
 	if err != nil {
 		return err
 	}
-	got, err := devices.Claim(ctx, h, claim)
+	got, err := a.findAndClaim(ctx, h, claim)
 	if err != nil {
 		return err
 	}
@@ -136,6 +136,9 @@ func (a *app) claimFrom(ctx context.Context, args []string, f recoverFlags) (c d
 	if c.Bootstrap, err = a.waysIn(ctx, &f, s, c.Bootstrap); err != nil {
 		return c, err
 	}
+	if f.pointer != "" {
+		s.kit.Pointer = "" // the flag replaces it
+	}
 	if c.Kit = s.kit; len(s.shares) == 0 {
 		return c, nil
 	}
@@ -163,7 +166,7 @@ func (a *app) waysIn(ctx context.Context, f *recoverFlags, s secrets, given []st
 	known := len(given)+s.addresses() > 0
 	switch {
 	case f.pointer != "":
-	case known:
+	case known || s.kit.Pointer != "":
 		return given, nil
 	case !s.typed && len(s.shares) > 0:
 		return nil, errNoAddress()

@@ -8,7 +8,10 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/p2p"
+	"holdfast/vault/local"
 	"holdfast/vault/pointer"
+	"holdfast/vault/poll"
 )
 
 // published is what was found at the place of --pointer.
@@ -55,4 +58,59 @@ func (a *app) checkPointer(p published, owner ident.PublicKey) {
 	if _, err := pointer.Addresses(p.found, owner); err != nil && len(p.found) > 0 {
 		a.warn("%s: %v; the vault was verified without it", p.place, err)
 	}
+}
+
+const kitPointerHelp = "DNS name or URL to note in the kit, where you publish the output of holdfast vault pointer"
+
+// placeForKit checks the --pointer of a command that writes a kit. It may be empty.
+func placeForKit(text string) (string, error) {
+	if text == "" {
+		return "", nil
+	}
+	text = typed.Plain(text)
+	_, err := pointer.ParsePlace(text)
+	if err == nil {
+		err = local.CheckPointer(text)
+	}
+	if err != nil {
+		return "", usagef("--pointer: %w", err)
+	}
+	return text, nil
+}
+
+// orByPointer calls find with the given addresses. If those and the kit's do not lead to the vault, it
+// calls find again, with the addresses of the kit's pointer in front.
+func (a *app) orByPointer(ctx context.Context, kit local.Kit, given []string, find func([]string) error) error {
+	if kit.Pointer == "" {
+		return find(given)
+	}
+	var failed error
+	if len(given)+len(kit.Bootstrap) > 0 {
+		if failed = find(given); !otherNodesMayHelp(failed) || ctx.Err() != nil {
+			return failed
+		}
+	}
+	more, err := a.followKit(ctx, kit)
+	switch {
+	case err == nil:
+		return find(append(more, given...))
+	case failed == nil || ctx.Err() != nil:
+		return err
+	}
+	a.warn("%v", err)
+	return failed
+}
+
+// otherNodesMayHelp reports whether addresses were dead or damaged, or led to nodes without the vault.
+func otherNodesMayHelp(err error) bool {
+	return errors.Is(err, poll.ErrNetwork) || errors.Is(err, p2p.ErrConfig) || errors.Is(err, p2p.ErrNetwork) || errors.Is(err, local.ErrNoVault)
+}
+
+func (a *app) followKit(ctx context.Context, kit local.Kit) ([]string, error) {
+	place, err := pointer.ParsePlace(kit.Pointer)
+	if err != nil {
+		return nil, usagef("the kit's pointer line: %w", err)
+	}
+	a.say("looking for current addresses at the kit's pointer, %s", place)
+	return a.follow(ctx, &published{place: place}, kit.Entropy.OwnerKey().Public(), false)
 }

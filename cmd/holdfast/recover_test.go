@@ -11,10 +11,12 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
 	"holdfast/testnet"
+	"holdfast/vault/local"
 	"holdfast/vault/snapshot"
 )
 
@@ -138,6 +140,7 @@ func TestWorstDay(t *testing.T) {
 	t.Run("report", func(t *testing.T) { s.in(t).reportInTarget() })
 	t.Run("own keys", func(t *testing.T) { s.in(t).restoreAroundKeys() })
 	t.Run("pointer", func(t *testing.T) { s.in(t).recoverByPointer() })
+	t.Run("pointer in the kit", func(t *testing.T) { s.in(t).recoverByKitPointer() })
 	t.Run("trash", func(t *testing.T) { s.in(t).rewindIntoTrash(good) })
 	s.withSystem(t, film)
 	t.Run("loss", func(t *testing.T) { s.in(t).recoverDespiteLoss(film, filmEnd) })
@@ -241,8 +244,45 @@ func (s *shop) recoverByPointer() {
 	}
 }
 
+// The kit's pointer is asked only when its addresses fail, and counts only with the owner's signature.
+func (s *shop) recoverByKitPointer() {
+	var asked atomic.Int32
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		asked.Add(1)
+		http.ServeFile(w, r, s.path("published"))
+	}))
+	defer server.Close()
+	live, page, stale := s.net.Bootstrap()[0], s.path("pointed.html"), s.path("stale")
+	create := []string{"vault", "create", "second", "--bootstrap", live, "--yes", "--kit", s.path("second"), "--pointer"}
+	s.run(exitUsage.code, append(create, "no place")...)
+	s.run(0, append(create, server.URL)...)
+	s.has(s.read(s.path("second")), "pointer: "+server.URL)
+	s.run(0, "vault", "paper", "--phrase-file", s.kit, "--pointer", server.URL, "--page", page)
+	s.has(s.read(page), "--pointer "+server.URL)
+	s.run(0, "recover", "--phrase-file", page)
+	if asked.Load() > 0 {
+		s.Error("the pointer was fetched although the kit's addresses work")
+	}
+	kit, err := local.ReadKit(strings.NewReader(s.read(page)))
+	s.must(err)
+	gone := httptest.NewServer(nil)
+	gone.Close()
+	kit.Bootstrap = []string{"/ip4/127.0.0.1/tcp/" + gone.URL[strings.LastIndex(gone.URL, ":")+1:] + live[strings.Index(live, "/p2p/"):]}
+	s.must(os.WriteFile(stale, []byte(kit.Text()), 0o600))
+	publish := func(signer string) {
+		text, _ := s.run(0, "vault", "pointer", "--phrase-file", signer, "--address", live)
+		s.must(os.WriteFile(s.path("published"), []byte(text), 0o600))
+	}
+	publish(s.kit)
+	s.run(0, "recover", "--phrase-file", stale, "--name", "moved")
+	s.must(os.WriteFile(stale, []byte("pointer: "+server.URL+"\n"+kit.Entropy.Phrase()), 0o600))
+	s.run(0, "vault", "join", "--phrase-file", stale, "--name", "joined", "--device", "joined")
+	publish(s.path("second"))
+	s.run(exitIntegrity.code, "recover", "--phrase-file", stale, "--name", "foreign")
+}
+
 func (s *shop) rewindIntoTrash(good string) {
-	machine, target := filepath.Base(s.Name()), s.TempDir()
+	machine, target := filepath.Base(s.Name()), filepath.Join(s.TempDir(), "new", "folder")
 	s.on("first")
 	list, _ := s.run(0, "snapshots", "--host", "db")
 	id := list[:8]
@@ -252,10 +292,15 @@ func (s *shop) rewindIntoTrash(good string) {
 	list, _ = s.run(0, "trash", "list")
 	s.has(list, id, "  db  ", "; until 2")
 	rewind := []string{"restore", "--at", good, "--all-hosts", "--host", "db", "--target", target}
-	s.run(exitFailed.code, rewind...)
+	_, errs := s.run(exitFailed.code, rewind...)
+	s.has(errs, "in the trash, and was not restored: "+id)
+	_, errs = s.run(0, "restore", "--at", good, "--all-hosts", "--dry-run", "--target", target) // only host web
+	s.has(errs, "in the trash, and was not restored: "+id)
+	s.refuseBeforeUndo(id)
 	s.run(exitNoRight.code, "trash", "undo", "--all")
 	s.run(exitNoRight.code, append(rewind, "--from-trash")...)
-	s.run(0, append(rewind, "--from-trash", "--phrase-file", s.kit)...)
+	_, errs = s.run(0, append(rewind, "--from-trash", "--phrase-file", s.kit)...)
+	s.has(errs, "the deletion of 1 snapshot is undone")
 	if got := s.restored(target, "db", "shop.sql"); string(got) != "good" {
 		s.Errorf("rewound to %q", got)
 	}
@@ -266,6 +311,20 @@ func (s *shop) rewindIntoTrash(good string) {
 	if list, _ = s.run(0, "trash", "list"); list != "" {
 		s.Errorf("still in the trash: %s", list)
 	}
+}
+
+// Bad arguments leave a snapshot in the trash.
+func (s *shop) refuseBeforeUndo(id string) {
+	restore := func(code int, args ...string) {
+		s.Helper()
+		s.run(code, append([]string{"restore", "--from-trash", "--phrase-file", s.kit}, args...)...)
+		list, _ := s.run(0, "trash", "list")
+		s.has(list, id)
+	}
+	restore(exitUsage.code, id, "--target", s.path("out"), "--report", s.path("absent", "report"))
+	restore(exitFailed.code, id+":/elsewhere", "--target", s.path("out"))
+	restore(exitFailed.code, id, "--target", s.kit)
+	restore(exitFailed.code, id, "--target", filepath.Join(s.kit, "below"))
 }
 
 // The only member that answers may have missed a deletion, or hide it.

@@ -51,7 +51,9 @@ func restoreCommand(a *app) *cobra.Command {
 			"Existing parent folders of the restored paths keep their mode, owner and times.\n\n" +
 			"--delete removes what is in the restored folders and not in the snapshot, except what the backup\n" +
 			"excluded. Snapshots of earlier versions do not record exclusions: repeat the backup's --exclude\n" +
-			"for them. --dry-run lists what would be removed.",
+			"for them. --dry-run lists what would be removed.\n\n" +
+			"--from-trash changes the vault: it first undoes the whole request that deleted the snapshot.\n" +
+			"All snapshots of that request come back, and stay even if the restore then fails.",
 		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --verify\n" +
 			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial\n  holdfast restore --at '2026-12-10 18:00' --target /srv/restore",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -81,7 +83,7 @@ func restoreCommand(a *app) *cobra.Command {
 	fl.BoolVar(&o.NumericIDs, "numeric-ids", false, "restore owners by their numbers, not by their names")
 	fl.BoolVar(&f.allHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")
 	fl.StringVar(&f.at, "at", "", "the newest snapshot up to this time: 2026-12-10, '2026-12-10 18:00', or 6h or 3d ago")
-	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and undo the deletion of those chosen")
+	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and first undo the requests that deleted those chosen")
 	f.keys.add(c)
 	fl.BoolVar(&o.Verify, "verify", false, "read every restored file again and compare")
 	return c
@@ -152,7 +154,7 @@ func (a *app) restore(ctx context.Context, arg string, f restoreFlags) error {
 
 // restoreIn restores from the network of an open vault.
 func (a *app) restoreIn(ctx context.Context, s *vault.Session, st poll.Standing, arg string, f restoreFlags) error {
-	if err := a.rewind(ctx, s, arg, &f); err != nil {
+	if err := f.setTime(s.Options.Now()); err != nil { // by the members' clocks
 		return err
 	}
 	src := restoreSource{checkChunk: s.Content.CheckChunk, network: s, standing: st, opened: s.Catalog.WarnEmptied}
@@ -160,6 +162,10 @@ func (a *app) restoreIn(ctx context.Context, s *vault.Session, st poll.Standing,
 		return s.Catalog.Read(ctx, snap, count)
 	}
 	return a.restoreFrom(src, f, func(r *restoring) error {
+		if err := r.undoDeletion(ctx, s, arg); err != nil {
+			return err
+		}
+		defer r.tellTrashed(ctx, s, arg)
 		if f.allHosts {
 			return r.everything(ctx, s)
 		}

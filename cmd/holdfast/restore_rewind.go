@@ -4,12 +4,14 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
 )
 
 // readRewind checks --at and --from-trash.
@@ -37,45 +39,86 @@ func (f *restoreFlags) setTime(now time.Time) (err error) {
 	return nil
 }
 
-// rewind prepares the choice of snapshots: the time of --at by the members' clocks, and the trash.
-func (a *app) rewind(ctx context.Context, s *vault.Session, arg string, f *restoreFlags) error {
-	if err := f.setTime(s.Options.Now()); err != nil || !f.fromTrash {
-		return err
+// undoDeletion takes what --from-trash chooses out of the trash. The undo outlasts a failed restore,
+// so the arguments are checked first, as far as that needs none of the snapshots' data.
+func (r *restoring) undoDeletion(ctx context.Context, s *vault.Session, arg string) error {
+	if !r.flags.fromTrash {
+		return nil
 	}
 	if !s.Rights().CanRead() {
 		return errMayNotRead()
 	}
-	key, err := a.keyOf(s, f.keys)
+	key, err := r.keyOf(s, r.flags.keys)
 	if err != nil {
 		return err
 	}
-	entries, err := wantedInTrash(ctx, s, arg, *f)
-	if err != nil || len(entries) == 0 {
+	wanted, err := wantedInTrash(ctx, s, arg, r.flags)
+	if err != nil || len(wanted) == 0 {
 		return err
 	}
+	if err := checkBeforeUndo(wanted, arg, r.flags.options); err != nil {
+		r.warn("no deletion was undone; holdfast trash undo does that without a restore")
+		return err
+	}
+	var entries []ident.CID
+	for _, snap := range wanted {
+		entries = append(entries, snap.Link.CID)
+	}
 	back, err := s.Requests.TakeBack(ctx, entries, key)
-	a.printTakenBack(back)
+	r.printTakenBack(back)
+	if len(back) > 0 {
+		r.say("the deletion of %s is undone, even if this restore fails; to delete again, run holdfast forget", plural(len(back), "snapshot"))
+	}
 	return whoMayUndo(err)
 }
 
+func checkBeforeUndo(wanted []catalog.Snapshot, arg string, o snapshot.RestoreOptions) error {
+	_, sub := splitRef(arg)
+	for _, snap := range wanted {
+		if !snap.Open {
+			return fmt.Errorf("snapshot %.8s cannot be opened on this machine: %w", snap.ID(), snap.Closed)
+		}
+		if !snap.MayHold(sub) {
+			return notInside(fmt.Errorf("%q: %w", sub, snapshot.ErrNotFound), snap)
+		}
+		if err := checkDelete(snap, o); err != nil {
+			return err
+		}
+	}
+	return snapshot.CheckTarget(o.Target)
+}
+
+// tellTrashed names the snapshots that --at or a restore of all hosts has passed over because they are
+// in the trash: a whole host may be missing, and will be erased.
+func (r *restoring) tellTrashed(ctx context.Context, s *vault.Session, arg string) {
+	if f := r.flags; f.fromTrash || !f.allHosts && f.at == "" || len(s.Releases.Forgotten) == 0 || ctx.Err() != nil {
+		return
+	}
+	wanted, _ := wantedInTrash(ctx, s, arg, r.flags) // the restore's own result stands
+	var names []string
+	for _, snap := range wanted {
+		names = append(names, fmt.Sprintf("%.8s (host %s, %s)", snap.ID(), snap.Info.Host, snap.Link.Time.Format(time.DateTime)))
+	}
+	if len(names) > 0 {
+		r.warn("the newest matching snapshot of a source is in the trash, and was not restored: %s; to keep it from being erased, run holdfast trash undo SNAP", some(names))
+	}
+}
+
 // wantedInTrash returns the deleted snapshots that the restore would choose if they were listed.
-func wantedInTrash(ctx context.Context, s *vault.Session, arg string, f restoreFlags) ([]ident.CID, error) {
+func wantedInTrash(ctx context.Context, s *vault.Session, arg string, f restoreFlags) ([]catalog.Snapshot, error) {
 	filter := f.filter
 	filter.Also = map[ident.CID]bool{}
 	for _, x := range s.Requests.Trash().List(ctx) {
 		filter.Also[x.Entry] = true
 	}
-	chosen, err := choose(ctx, s, arg, filter, f.allHosts)
-	var entries []ident.CID
-	for _, snap := range chosen {
-		if filter.Also[snap.Link.CID] {
-			entries = append(entries, snap.Link.CID)
-		}
+	if len(filter.Also) == 0 && !f.fromTrash {
+		return nil, nil
 	}
+	chosen, err := choose(ctx, s, arg, filter, f.allHosts)
 	if errors.Is(err, catalog.ErrNoSnapshot) {
 		err = withHint(fmt.Errorf("with the trash: %w", err), exitFailed, "holdfast trash list shows what can still be brought back")
 	}
-	return entries, err
+	return slices.DeleteFunc(chosen, func(snap catalog.Snapshot) bool { return !filter.Also[snap.Link.CID] }), err
 }
 
 func choose(ctx context.Context, s *vault.Session, arg string, filter catalog.Filter, allHosts bool) ([]catalog.Snapshot, error) {

@@ -121,9 +121,8 @@ func (r *restoring) passOver(snap catalog.Snapshot, why error) {
 // one is the full restore of one snapshot, with all that is said about it.
 func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) error {
 	start := time.Now()
-	if err := snap.Info.CheckDelete(); o.Delete && err != nil {
-		return withHint(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), err), exitUsage,
-			"restore without --delete, or choose another snapshot: holdfast snapshots")
+	if err := checkDelete(snap, o); err != nil {
+		return err
 	}
 	next, event := o.Progress, r.event(o.DryRun)
 	o.Progress = func(e snapshot.Event) {
@@ -152,6 +151,15 @@ func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, 
 	r.tellUnread(snap, sub, o)
 	r.tellLink(snap, sub, sum.Link)
 	r.printRestore(restored{snap, sum, count, o.DryRun, time.Since(start)})
+	return nil
+}
+
+// checkDelete refuses --delete with a snapshot that does not allow it.
+func checkDelete(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+	if err := snap.Info.CheckDelete(); o.Delete && err != nil {
+		return withHint(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), err), exitUsage,
+			"restore without --delete, or choose another snapshot: holdfast snapshots")
+	}
 	return nil
 }
 

@@ -29,7 +29,7 @@ type createFlags struct {
 	threshold                  int
 	trash, expiryAfter         string
 	expiryNewer                int64
-	language                   string
+	language, pointer          string
 	yes, noPaper               bool
 }
 
@@ -70,6 +70,7 @@ func vaultCreate(a *app) *cobra.Command {
 	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
 	fl.BoolVar(&f.yes, "yes", false, "do not ask for confirmation, or for words of the kit")
 	fl.BoolVar(&f.noPaper, "no-paper", false, "write neither the kit's page for printing nor the guardians' cards")
+	fl.StringVar(&f.pointer, "pointer", "", kitPointerHelp)
 	languageFlag(c, &f.language)
 	return c
 }
@@ -146,6 +147,9 @@ func (a *app) create(ctx context.Context, c vault.CreateOptions, f createFlags) 
 	if err != nil {
 		return err
 	}
+	if f.pointer, err = placeForKit(f.pointer); err != nil {
+		return err
+	}
 	files := &local.KitFiles{Kit: f.kit, Words: f.phraseOut}
 	if err := files.Check(); err != nil {
 		return err
@@ -155,6 +159,7 @@ func (a *app) create(ctx context.Context, c vault.CreateOptions, f createFlags) 
 	}
 	var kit local.Kit
 	c.KeepKit = func(k local.Kit) error {
+		k.Pointer = f.pointer
 		kit = k
 		return files.Write(k)
 	}
@@ -191,6 +196,9 @@ func (a *app) created(p local.Profile, plan vault.Plan, f createFlags, printed p
 	a.showAlone(a.out, plan)
 	if len(plan.Guardians) > 0 {
 		a.say("ask each guardian to confirm their share now: holdfast guardian confirm --key FILE --vault %s --bootstrap ADDR", p.Vault)
+	}
+	if f.pointer != "" {
+		a.say("publish at %s the output of: holdfast vault pointer --phrase-file %s", f.pointer, f.kit)
 	}
 	if printed.page == "" {
 		a.say("print %s and keep it in a safe place, away from this machine; next: holdfast backup PATH", f.kit)

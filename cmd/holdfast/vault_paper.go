@@ -17,8 +17,8 @@ import (
 
 // paperFlags are the flags of `vault paper`.
 type paperFlags struct {
-	phrase, page, language string
-	bootstrap              []string
+	phrase, page, language, pointer string
+	bootstrap                       []string
 }
 
 func vaultPaper(a *app) *cobra.Command {
@@ -35,6 +35,7 @@ func vaultPaper(a *app) *cobra.Command {
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	fl.StringVar(&f.page, "page", "", "where to write the page (default: beside the kit, ending in .html)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
+	fl.StringVar(&f.pointer, "pointer", "", kitPointerHelp)
 	languageFlag(c, &f.language)
 	return c
 }
@@ -62,6 +63,9 @@ func (a *app) paper(ctx context.Context, f paperFlags) error {
 	kit, err := a.readKit(f.phrase)
 	if err != nil {
 		return err
+	}
+	if kit.Pointer, err = placeForKit(cmp.Or(f.pointer, kit.Pointer)); err != nil {
+		return withHint(err, exitUsage, "correct --pointer, or the kit's pointer line")
 	}
 	page := cmp.Or(f.page, paper.PagePath(f.phrase))
 	if err := local.Absent(page); err != nil {
@@ -91,10 +95,15 @@ func (a *app) completeKit(ctx context.Context, kit local.Kit, bootstrap []string
 	if err != nil {
 		return kit, paper.People{}, err
 	}
-	if len(addrs)+len(kit.Bootstrap) == 0 {
+	if len(addrs)+len(kit.Bootstrap) == 0 && kit.Pointer == "" {
 		return kit, paper.People{}, usagef("--bootstrap is needed: the file holds no bootstrap line")
 	}
-	whole, people, err := paper.Complete(ctx, kit, addrs, a.options())
+	var whole local.Kit
+	var people paper.People
+	err = a.orByPointer(ctx, kit, addrs, func(addrs []string) (err error) {
+		whole, people, err = paper.Complete(ctx, kit, addrs, a.options())
+		return err
+	})
 	if err == nil || !kit.Vault.Defined() || errors.Is(err, lookup.ErrWrongWords) || ctx.Err() != nil {
 		return whole, people, err
 	}

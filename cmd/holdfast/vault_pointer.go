@@ -16,9 +16,9 @@ func vaultPointer(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "pointer --phrase-file FILE", Short: "print a signed list of live nodes, to publish in DNS or at a URL", Args: exactly(0),
 		Long: "Prints one line with the addresses of up to 8 members, signed with the owner's key. It holds no\n" +
-			"secret and does not name the vault. Publish it in a web page or as a TXT record, and write the URL\n" +
-			"or the name on the kit: holdfast recover --pointer finds the network by it when the kit's\n" +
-			"addresses are out of date. Publish a new one when members change.",
+			"secret and does not name the vault. Publish it in a web page or as a TXT record, and put the URL\n" +
+			"or the name on the kit with holdfast vault paper --pointer: recover finds the network by it when\n" +
+			"the kit's addresses are out of date. Publish a new one when members change.",
 		Example: "  holdfast vault pointer --phrase-file kit.txt > pointer.txt\n  holdfast vault pointer --phrase-file kit.txt --dns holdfast.example.com",
 		RunE: func(c *cobra.Command, _ []string) error {
 			name, err := pointer.ParsePlace(dns)

@@ -11,7 +11,7 @@ var (
 	// joined is a kit, a share or a card that has lost its line ends.
 	joined = regexp.MustCompile(`(?i)(phrase|share): .*vault: baf|vault: baf.*bootstrap: /`)
 	// lineStart is how the lines of such a text begin.
-	lineStart = regexp.MustCompile(`(?i)(phrase|share|vault|network|name|bootstrap): |On any machine`)
+	lineStart = regexp.MustCompile(`(?i)(phrase|share|vault|network|name|bootstrap|pointer): |On any machine`)
 	// placed is the vault and the network, which a list of addresses lacks.
 	placed = regexp.MustCompile(`vault:\s+baf\w+\s+network:`)
 	// refilled are the ends of values and the keys behind them, in a paragraph that was wrapped anew.

@@ -173,6 +173,12 @@ func (s Snapshot) Holds(at string) bool {
 	return given && (s.Info.Omitted == nil || s.Info.Scope().Covers(at))
 }
 
+// MayHold reports whether a path lies in one of the snapshot's sources, or on the way to one.
+func (s Snapshot) MayHold(at string) bool {
+	at = path.Clean("/" + at)
+	return at == "/" || s.meets(at)
+}
+
 // within reports whether a is b or lies in it.
 func within(a, b string) bool { return a == b || b == "/" || strings.HasPrefix(a, b+"/") }
 

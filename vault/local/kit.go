@@ -22,6 +22,7 @@ type Kit struct {
 	Network   string
 	Bootstrap []string
 	Name      string // what its owner calls the vault
+	Pointer   string // the DNS name or URL of the owner's pointer, as written; may be empty
 }
 
 // ErrKit says that a file is neither a kit nor words.
@@ -30,12 +31,14 @@ var ErrKit = errors.New("neither a recovery kit nor 24 words")
 // maxKit limits what is read of a kit: 24 words and a few addresses.
 const maxKit = 64 << 10
 
-const kitText = `holdfast recovery kit
+const kitHead = `holdfast recovery kit
 
 Anyone who has the words on the next line can read everything in this vault.
 Keep this on paper, in a different building from the servers.
 
-phrase: %s
+`
+
+const kitText = `phrase: %s
 vault: %s
 network: %s
 name: %s
@@ -45,6 +48,10 @@ name: %s
 // reader skips.
 func (k Kit) Text() string {
 	var b strings.Builder
+	b.WriteString(kitHead)
+	if k.Pointer != "" { // above all fields: a reader that does not know the key cannot take it for a part of one
+		fmt.Fprintf(&b, "pointer: %s\n\n", k.Pointer)
+	}
 	fmt.Fprintf(&b, kitText, k.Entropy.Phrase(), k.Vault, k.Network, k.Name)
 	for _, a := range k.Bootstrap[:min(len(k.Bootstrap), guardian.MaxAddrs)] {
 		fmt.Fprintf(&b, "bootstrap: %s\n", a)
@@ -52,6 +59,18 @@ func (k Kit) Text() string {
 	b.WriteString("\nOn any machine, with this text in a file:\n\n" +
 		"  holdfast recover --phrase-file FILE\n  holdfast restore latest --target DIR\n")
 	return b.String()
+}
+
+// maxPointer is how long a pointer's place may be, so that the page and its QR code have room for it.
+const maxPointer = 120
+
+// CheckPointer returns an error unless a kit can hold the place of a pointer, and is read back with it.
+func CheckPointer(place string) error {
+	back, err := readKit(strings.NewReader(Kit{Vault: ident.Signed{}.CID(), Pointer: place}.Text()))
+	if err != nil || back.Pointer != place || len(place) > maxPointer {
+		return fmt.Errorf("a kit holds only a plain DNS name or URL of at most %d bytes, without spaces", maxPointer)
+	}
+	return nil
 }
 
 // ReadKit reads a kit's text as people save, mail and type it, or a text in which the 24
@@ -87,6 +106,8 @@ func readKit(r io.Reader) (k Kit, err error) {
 		switch {
 		case f.Key == "name":
 			k.Name = typed.Plain(f.Value())
+		case f.Key == "pointer" && k.Pointer == "":
+			k.Pointer, _, _ = strings.Cut(typed.Plain(f.Value()), " ")
 		case f.Key == "phrase" && found:
 			return k, fmt.Errorf("%w: line %d: a second phrase", ErrKit, f.Line)
 		case f.Key == "phrase":
@@ -112,7 +133,7 @@ func readKit(r io.Reader) (k Kit, err error) {
 // kitKeys returns the keys to look for. In a text without a vault's ID, a key that is one of the 24
 // words needs a colon or an equals sign: a row of a table of words may begin with it.
 func kitKeys(text string) []string {
-	keys := append(guardian.PlaceKeys(), "phrase", "name")
+	keys := append(guardian.PlaceKeys(), "phrase", "name", "pointer")
 	if text = strings.ToLower(text); strings.Contains(text, "baf") {
 		return keys
 	}

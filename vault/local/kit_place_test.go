@@ -57,3 +57,23 @@ func TestWordsBesideShare(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+func TestKitKeepsPointer(t *testing.T) {
+	k := testKit(t)
+	k.Entropy = seal.Entropy{1}
+	for _, k.Pointer = range []string{"holdfast.example.com", "https://example.com/vault?id=41&name=x"} {
+		if err := CheckPointer(k.Pointer); err != nil {
+			t.Errorf("%s: %v", k.Pointer, err)
+		}
+		for _, lineEnd := range []string{"\n", "\r\n> ", " ", "\t", "", `\n`} {
+			if got, err := ReadKit(strings.NewReader(strings.ReplaceAll(k.Text(), "\n", lineEnd))); err != nil || got.Pointer != k.Pointer || got.Entropy != k.Entropy {
+				t.Errorf("line end %q: pointer %q, %v", lineEnd, got.Pointer, err)
+			}
+		}
+	}
+	for _, place := range []string{"https://example.com/a b", "https://example.com/" + strings.Repeat("a", maxPointer)} {
+		if CheckPointer(place) == nil {
+			t.Errorf("%s is accepted", place)
+		}
+	}
+}

@@ -11,6 +11,7 @@ import (
 const (
 	printedAddrs, printedBytes = 8, 800
 	codedAddrs, codedBytes     = 4, 400
+	pointerLines               = 3 // addresses that give way to the place of a pointer
 )
 
 // chooseAddrs returns at most so many addresses, of so many bytes together. Every node gets

@@ -22,6 +22,7 @@ type sheet struct {
 	guardian.Place
 	Name     string // of the vault; may be empty
 	Addrs    []string
+	Pointer  string        // its DNS name or URL; may be empty
 	Embedded template.HTML // the text that commands read out of the saved page
 	Codes    []code
 	Words    []string // of the phrase, or the groups of a share
@@ -43,8 +44,11 @@ func (l Language) newSheet(name string, place guardian.Place, p People) *sheet {
 func (l Language) KitPage(k local.Kit, p People) ([]byte, error) {
 	s := l.newSheet(k.Name, placeOf(k), p)
 	s.Words = strings.Fields(k.Entropy.Phrase())
+	if s.Pointer = k.Pointer; s.Pointer != "" {
+		s.Addrs = chooseAddrs(k.Bootstrap, printedAddrs-pointerLines, printedBytes/printedAddrs*(printedAddrs-pointerLines))
+	}
 	whole := k.Text()
-	k.Bootstrap = chooseAddrs(k.Bootstrap, codedAddrs, codedBytes)
+	k.Bootstrap = chooseAddrs(k.Bootstrap, codedAddrs, codedBytes-len(k.Pointer))
 	return s.render("kit", whole, k.Text(), k.Entropy.Phrase())
 }
 

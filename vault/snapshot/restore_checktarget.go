@@ -1,0 +1,38 @@
+package snapshot
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+)
+
+// CheckTarget returns an error if a restore could neither open nor create the folder. It does not
+// create it: only a new target gets the metadata of the restored folder.
+func CheckTarget(target string) error {
+	if err := checkTarget(target); err != nil {
+		return fmt.Errorf("restore: open target %q: %w", target, err)
+	}
+	return nil
+}
+
+func checkTarget(target string) error {
+	nearest := target
+	for nearest != filepath.Dir(nearest) {
+		if _, err := os.Lstat(nearest); !os.IsNotExist(err) {
+			break
+		}
+		nearest = filepath.Dir(nearest)
+	}
+	if nearest != target {
+		probe, err := os.MkdirTemp(nearest, ".holdfast-")
+		if err != nil {
+			return err
+		}
+		return os.Remove(probe)
+	}
+	f, err := (&Restorer{Options: RestoreOptions{Target: target}}).openTarget()
+	if err == nil {
+		f.release()
+	}
+	return err
+}
