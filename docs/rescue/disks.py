@@ -6,6 +6,7 @@ Files are only ever opened for reading.
 import collections
 import contextlib
 import io
+import itertools
 import os
 import re
 import stat
@@ -14,7 +15,7 @@ import struct
 import cbor2
 
 from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, verify, warn
-from groups import GROUP, judge
+from groups import GROUP, ROOT, chaining_value, expected_value, flip_bit, to_words
 
 HEADER = struct.Struct("<8sII36sI")  # magic, version, length of the descriptor, vault, index
 
@@ -59,26 +60,53 @@ def rebuild_row(wanted, rows):
     return total.to_bytes(len(payload), "little")
 
 
-def mend_group(files, descriptor, start, offset):
-    """Returns the group at offset of each data row, from the best k of the files [(index, path)...]."""
-    def first_k(groups):
+def mend_group(files, descriptor, start, offset, always_verify=False):
+    """Returns the group at offset of each data row, from the best k of the files [(index, path)...], or None."""
+    def first_k(candidates):
         rows = {}
-        for index, _, group in groups:
-            if len(rows) < k:
+        for index, group in candidates:
+            if group:
                 rows.setdefault(index, group)
-        return rows
+            if len(rows) == k:
+                return rows
+        return None
 
-    def verdict(index, path, group):
-        return judge(group, offset, size, cid(descriptor["shards"][index])[4:],
-                     lambda number: read_or_less(path, start + size + 8 + 64 * number, 64))
+    def best_first(suspects):
+        unproven, damaged, root = [], [], ROOT * (size <= GROUP)
+        for index, path, group in groups:
+            value = expected_value(offset, size, cid(descriptor["shards"][index])[4:],
+                                   lambda number: read_or_less(path, start + size + 8 + 64 * number, 64))
+            if value is None:
+                unproven.append((index, group))
+            elif value == chaining_value(group, offset, root):
+                yield index, group
+            else:
+                damaged.append((index, group, value))
+        yield from [] if always_verify else unproven
+        yield from ((index, flip_bit(group, offset, root, value, suspects)) for index, group, value in damaged)
+        yield from unproven
 
     k, size = descriptor["k"], -(-descriptor["size"] // descriptor["k"])
     length = min(GROUP, size - offset)
     groups = [(i, path, group) for i, path in files if len(group := read_or_less(path, start + offset, length)) == length]
-    rows = first_k(groups)
-    if len(rows) == k and any(group != (rows.get(i) or rebuild_row(i, rows)) for i, _, group in groups):
-        rows = first_k(sorted(groups, key=lambda g: verdict(*g)))  # only where they disagree: it is slow
-    return [rows.get(i) or rebuild_row(i, rows) for i in range(k)] if len(rows) == k else [b""] * k
+    if rows := first_k((i, group) for i, _, group in groups):
+        pairs = [(group, other) for i, _, group in groups if group != (other := rows.get(i) or rebuild_row(i, rows))]
+        suspects = frozenset(at for a, b in pairs for at in range(0, length, 64) if a[at:at + 64] != b[at:at + 64])
+        if suspects or always_verify:  # it is slow
+            rows = first_k(best_first(suspects))
+    return rows and [rows.get(i) or rebuild_row(i, rows) for i in range(k)]
+
+
+def mend_descriptor(name, files):
+    """Returns a segment's descriptor from a header that is damaged elsewhere, or in one bit."""
+    for _, path in files:
+        header = read_or_less(path, 0, HEADER.size + GROUP)
+        with contextlib.suppress(Exception):  # damaged
+            if blake3(data := cbor2.dumps(cbor2.loads(header[HEADER.size:]))) == name[4:]:
+                return data
+        if data := flip_bit(header[HEADER.size:][:int.from_bytes(header[12:16], "little")], 0, ROOT, to_words(name[4:], 8)):
+            return data
+    raise Failure("no shard has an intact header; add disks of other operators")
 
 
 class Disks:
@@ -187,7 +215,7 @@ class Disks:
     def layout(self, name):
         """Returns a segment's files [(index, path)...], its descriptor, and the offset of the payload in each file."""
         if name not in self.descriptors:
-            raise Failure("no shard has an intact header; add disks of other operators")
+            self.descriptors[name] = mend_descriptor(name, self.shards.get(name, []))
         descriptor, start = decode(self.descriptors[name]), HEADER.size + len(self.descriptors[name]) + 32
         if not (1 <= descriptor["k"] <= 127 and 1 <= descriptor["size"] <= 1 << 30):
             raise Failure("the descriptor is invalid")
@@ -199,9 +227,9 @@ class Disks:
         size, length, data = descriptor["size"], -(-descriptor["size"] // descriptor["k"]), b""
         while (at := max(0, size - count) + len(data)) < size:
             row, offset = divmod(at, length)
-            if not (group := mend_group(files, descriptor, start, offset - offset % GROUP)[row]):
+            if not (groups := mend_group(files, descriptor, start, offset - offset % GROUP)):
                 break
-            data += group[offset % GROUP:][:size - at]
+            data += groups[row][offset % GROUP:][:size - at]
         return data
 
     def segment(self, name):
@@ -218,7 +246,11 @@ class Disks:
                     rows[index] = payload
         if len(rows) == k:
             return memoryview(b"".join(rows.get(i) or rebuild_row(i, rows) for i in range(k)))[:size]
-        mended = [b"".join(row) for row in zip(*(mend_group(files, descriptor, start, at) for at in range(0, length, GROUP)))]
-        if blake3_each(mended) != digests[:k]:
-            raise Failure(f"too few intact shards ({len(rows)}) and groups; add disks of other operators")
-        return memoryview(b"".join(mended))[:size]
+        for always_verify in False, True:  # k shards always agree, and so do more with the same bit flipped
+            groups = (mend_group(files, descriptor, start, at, always_verify) for at in range(0, length, GROUP))
+            mended = [b"".join(row) for row in zip(*itertools.takewhile(bool, groups))]
+            if not mended or len(mended[0]) < length:
+                break
+            if blake3_each(mended) == digests[:k]:
+                return memoryview(b"".join(mended))[:size]
+        raise Failure(f"too few intact shards ({len(rows)}) and groups; add disks of other operators")

@@ -188,6 +188,9 @@ func (c rescueCase) damagedShardsAndNoEntries(t *testing.T) {
 	}
 	c.run(t, 0, disks, "--phrase-file", c.kit, "extract", "all", target)
 	c.wantAll(t, target)
+	for _, path := range matching(t, disks[2]+"/shards/*/*/*/*") {
+		must(t, os.Truncate(path, 1000))
+	}
 	_, said := c.run(t, 1, disks[1:], "--phrase-file", c.kit, "snapshots")
 	wantText(t, said, "the shard is damaged", "too few intact shards (1)", "INCOMPLETE")
 }

@@ -178,3 +178,33 @@ func TestRescueReaderOpensVersionOne(t *testing.T) {
 		wantText(t, out, "/srv/shop/docs/link -> a.txt", "/srv/shop/docs/ü b.txt")
 	})
 }
+
+func TestRescueReaderFindsFlippedBits(t *testing.T) {
+	effort.Slow(t)
+	t.Parallel()
+	r, dir := newRescuer(t), unpackVersionOne(t)
+	for name, offsets := range map[string][]int{ // one for each disk; the payload begins before 300
+		"one group of all shards":    {900, 700, 500, 300},
+		"the same bit of all shards": {300, 300, 300, 300},
+		"exactly k shards":           {300, 310},
+		"every descriptor":           {100, 57},
+		"magic and length":           {0, 12},
+	} {
+		t.Run(name, func(t *testing.T) {
+			disks := rescueCase{net: filepath.Join(dir, "net")}.copies(t, []int{1, 2, 3, 4}[:len(offsets)]...)
+			for i, disk := range disks {
+				removeAll(t, disk+"/ledger/member.db", disk+"/ledger/*/entry/252fa19d53b9*")
+				for _, path := range matching(t, disk+"/shards/*/*/*/*") {
+					p := contentOf(t, path)
+					p[offsets[i]] ^= 4
+					must(t, os.WriteFile(path, p, 0o600))
+				}
+			}
+			target := t.TempDir()
+			out, _ := r.run(t, 0, disks, "--phrase-file", filepath.Join(dir, "kit.txt"), "extract", "all", target)
+			newest := strings.TrimSpace(out[strings.LastIndex(out, target):])
+			_, err := testnet.Compare(t.Context(), filepath.Join(dir, "source"), filepath.Join(newest, "srv/shop"))
+			must(t, err)
+		})
+	}
+}
