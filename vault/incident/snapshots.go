@@ -15,6 +15,10 @@ import (
 // searchLimit is how long one member's lanes are searched. The next member is asked for the rest.
 const searchLimit = time.Minute
 
+// maxSnapshotBytes limits the entries of snapshots in a record. Each has a quorum's votes, so years
+// of routine expiry would exceed MaxFile.
+const maxSnapshotBytes = MaxFile / 4
+
 // search looks for the entries that requests name. Without a device's rights an entry cannot be
 // asked for by its name, so the lanes are read until all are found.
 type search struct {
@@ -25,11 +29,12 @@ type search struct {
 }
 
 // snapshots returns the certified entries that requests name, as far as members have them.
-func (x exporter) snapshots(ctx context.Context, answers []poll.Answer[heads], cases []signedCase) (links []ledger.Link) {
+func (x exporter) snapshots(ctx context.Context, answers []poll.Answer[heads], cases []signedCase) []ledger.Link {
 	s := search{x.chain, map[ident.CID]bool{}, map[ident.PublicKey]bool{}, map[ident.CID]ledger.Link{}}
+	var requests []ledger.Request
 	for _, c := range cases {
 		r, _ := ledger.VerifyRequest(c.Request, x.chain.ID()) // verified when it came
-		s.askers[r.By] = true
+		s.askers[r.By], requests = true, append(requests, r)
 		for _, id := range r.Targets {
 			s.wanted[id] = true
 		}
@@ -40,8 +45,28 @@ func (x exporter) snapshots(ctx context.Context, answers []poll.Answer[heads], c
 			left--
 		}
 	}
-	for _, id := range slices.SortedFunc(maps.Keys(s.found), ident.CID.Compare) {
-		links = append(links, s.found[id])
+	return fitting(s.found, requests, maxSnapshotBytes)
+}
+
+// fitting returns the requests' targets, sorted, as far as they fit into room bytes. Routine expiry
+// gives way first, and then the earlier requests. An export says of each target if its entry is absent.
+func fitting(found map[ident.CID]ledger.Link, requests []ledger.Request, room int) (links []ledger.Link) {
+	kept := map[ident.CID]bool{}
+	for _, routine := range []bool{false, true} {
+		for _, r := range slices.Backward(requests) {
+			if (r.Kind == ledger.RequestExpiry) != routine {
+				continue
+			}
+			for _, id := range r.Targets {
+				l, ok := found[id]
+				if size := len(l.Entry.Object) + len(l.Cert); ok && !kept[id] && size <= room {
+					kept[id], room = true, room-size
+				}
+			}
+		}
+	}
+	for _, id := range slices.SortedFunc(maps.Keys(kept), ident.CID.Compare) {
+		links = append(links, found[id])
 	}
 	return links
 }
