@@ -45,6 +45,9 @@ func (s *Set) trouble(path string, err error) {
 	if errors.Is(err, fs.ErrPermission) {
 		s.denied.Store(true)
 	}
+	if errors.Is(err, syscall.EIO) {
+		s.noteFailing(path)
+	}
 	if e := (*fs.PathError)(nil); errors.As(err, &e) {
 		err = e.Err
 	}
@@ -133,31 +136,24 @@ func (c *Careful) ReadAt(p []byte, off int64) (good int, err error) {
 
 // readRun reads up to the next bad block, and notes it if it is new.
 func (c *Careful) readRun(p []byte, off int64) int {
-	p = p[:c.set.cfg.Map.before(c.id, off, len(p))]
-	if len(p) == 0 {
-		return 0
+	if good := c.set.cfg.Map.before(c.id, off, len(p)); good < len(p) {
+		c.set.noteFailing(c.id.Path)
+		p = p[:good]
+	}
+	if c.set.isFailing(c.id.Path) {
+		return c.readBlocks(p, off)
 	}
 	n, err := c.file.ReadAt(p, off)
 	c.set.read.Add(int64(n))
-	if n < len(p) && !errors.Is(err, io.EOF) {
-		n += c.locate(p[n:], off+int64(n))
+	if n == len(p) || errors.Is(err, io.EOF) {
+		return n
 	}
-	return n
-}
-
-// locate goes on block by block after a failed read: the system may have refused all of it for one block.
-func (c *Careful) locate(p []byte, off int64) (n int) {
-	for n < len(p) {
-		at := off + int64(n)
-		block := p[n:min(len(p), n+int(blockSize-at%blockSize))]
-		if _, err := c.file.ReadAt(block, at); err != nil {
-			c.set.trouble(c.id.Path, err)
-			c.set.cfg.Map.note(c.id, at/blockSize)
-			return n
-		}
-		c.set.read.Add(int64(len(block)))
-		n += len(block)
+	c.set.noteFailing(c.id.Path)
+	if n == 0 && off%blockSize+int64(len(p)) > blockSize {
+		return c.readBlocks(p, off) // the system may have refused all of it for any one block
 	}
+	c.noteBad((off+int64(n))/blockSize, err)
+	c.keepRun(p[:n], off)
 	return n
 }
 
@@ -168,6 +164,10 @@ func (s *Set) ReadFile(path string, limit int64) ([]byte, error) {
 		return nil, err
 	}
 	defer f.Close()
+	if err := f.inflated(); err != nil {
+		s.trouble(path, err)
+		return nil, err
+	}
 	p := make([]byte, size)
 	f.ReadAt(p, 0) // the caller verifies the content
 	return p, nil

@@ -14,6 +14,11 @@ const maxMended = 512 << 10
 
 // group returns one group of a row; nil if it is lost. The caller does not change it.
 func (seg *segment) group(row int, group int64) []byte {
+	seg.budget.count(1)
+	defer seg.budget.count(-1)
+	if seg.stopped() {
+		return nil
+	}
 	if p := verified(seg.readings(row, group)); p != nil {
 		return p
 	}
@@ -24,7 +29,9 @@ func (seg *segment) group(row int, group int64) []byte {
 	}
 	rows, known := seg.mended[group]
 	if !known {
-		rows = seg.likeliest(group)
+		if rows = seg.likeliest(group); seg.stopped() {
+			return nil
+		}
 		if seg.mended == nil || len(seg.mended)*len(rows)*store.GroupSize > maxMended {
 			seg.mended = map[int64][][]byte{}
 		}
@@ -33,7 +40,9 @@ func (seg *segment) group(row int, group int64) []byte {
 	return rows[row]
 }
 
-func (seg *segment) stopped() bool { return seg.shelf.stopped() != nil }
+func (seg *segment) stopped() bool {
+	return seg.shelf.stopped() != nil || seg.budget.exhausted(seg.files)
+}
 
 // likeliest returns one group of all rows, nil for those that are lost. The caller holds seg.mu.
 func (seg *segment) likeliest(group int64) [][]byte {

@@ -34,6 +34,8 @@ type Config struct {
 	From []string // nodes' folders, volumes, or folders that contain them
 	Map  *Map     // nil: damage is remembered for this run only
 	Warn func(format string, args ...any)
+	// Failing is told of a volume at its first read error; it may be nil.
+	Failing func(dir string)
 	// Open opens a regular file for reading; nil is the system's.
 	Open func(path string) (File, error)
 }
@@ -47,6 +49,17 @@ type Set struct {
 	denied atomic.Bool
 	warned sync.Map // of volumes and causes
 	named  named
+
+	given    []string            // Config.From as absolute paths
+	searched map[string]searched // by path without links
+	aliases  aliases
+	spared   spared
+}
+
+// searched is the result of a search in a folder.
+type searched struct {
+	depth int
+	found bool
 }
 
 // Volume is one folder with shards, a ledger, or both.
@@ -68,7 +81,8 @@ func Find(ctx context.Context, cfg Config) (*Set, error) {
 	if cfg.Open == nil {
 		cfg.Open = OpenRegular
 	}
-	s := &Set{cfg: cfg, named: named{paths: map[string]bool{}}}
+	s := &Set{cfg: cfg, named: named{paths: map[string]bool{}}, searched: map[string]searched{}}
+	s.aliases.paths = map[inodeIn][]string{}
 	for _, dir := range cfg.From {
 		if err := s.addFrom(ctx, dir); err != nil {
 			return nil, err
@@ -89,6 +103,7 @@ func (s *Set) addFrom(ctx context.Context, given string) error {
 	if err != nil {
 		return err
 	}
+	s.given = append(s.given, dir)
 	info, err := os.Stat(dir)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -112,6 +127,13 @@ func (s *Set) search(ctx context.Context, dir string, depth int) (found bool) {
 	if filepath.Base(dir) == orphanage {
 		return (depth == 0 || !isLink(dir)) && s.addHeap(ctx, dir)
 	}
+	// Links back to a folder would multiply the work at every level.
+	resolved := resolve(dir, maxLinks)
+	if before, ok := s.searched[resolved]; ok && before.depth <= depth {
+		return before.found
+	}
+	s.searched[resolved] = searched{depth: depth}
+	defer func() { s.searched[resolved] = searched{depth, found} }()
 	if s.isVolume(dir) {
 		s.addVolume(dir)
 		s.search(ctx, filepath.Join(dir, orphanage), 1) // also where dir cannot be listed
@@ -148,6 +170,7 @@ func (s *Set) addVolume(dir string) {
 	if v == nil {
 		return
 	}
+	s.Volumes = append(s.Volumes, v)
 	if p, err := s.ReadFile(filepath.Join(dir, disk.MarkerName), maxMarker); err == nil {
 		m, _ := disk.ParseMarker(p) // a damaged marker names no node
 		v.Node = m.Node
@@ -158,7 +181,6 @@ func (s *Set) addVolume(dir string) {
 			v.addLoose(Copy{Key: k, Path: filepath.Join(quarantine, e.Name()), Quarantined: true})
 		}
 	}
-	s.Volumes = append(s.Volumes, v)
 }
 
 // newVolume returns nil for a folder that is in the set already, under any name.

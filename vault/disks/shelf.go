@@ -26,6 +26,7 @@ type Shelf struct {
 	// stopped is the error of the whole run's context. That of one read will not do: all reads of a segment wait
 	// for the same search, and a context that has timed out does not show an interruption.
 	stopped func() error
+	budget  *Budget
 
 	mu       sync.Mutex
 	segments map[ident.CID]*segment
@@ -50,6 +51,9 @@ type segment struct {
 	shelf *Shelf
 	start int64          // of the payload in each file
 	rows  [][]*shardFile // by row
+
+	files  []Copy
+	budget *Budget // nil if an entry describes it
 
 	mu       sync.Mutex // held while groups are mended
 	searched [][]int64  // by row: the groups in which no flipped bit was found
@@ -83,9 +87,10 @@ func (sh *Shelf) segment(cid ident.CID) (*segment, error) {
 
 func (sh *Shelf) find(cid ident.CID) (*segment, error) {
 	var copies []Copy
+	var budget *Budget
 	encoded := sh.described(cid)
 	if encoded == nil {
-		copies = sh.copies(cid, 0)
+		copies, budget = sh.copies(cid, 0), sh.budget
 		if encoded = sh.descriptorIn(cid, copies); encoded == nil {
 			return nil, ErrNoDescriptor
 		}
@@ -98,6 +103,7 @@ func (sh *Shelf) find(cid ident.CID) (*segment, error) {
 		copies = sh.copies(cid, int(d.N))
 	}
 	seg := &segment{Descriptor: d, shelf: sh, start: disk.PayloadOffset(encoded), rows: make([][]*shardFile, d.N)}
+	seg.files, seg.budget = copies, budget
 	for _, c := range copies {
 		if row := c.Key.Index; row < len(seg.rows) {
 			seg.rows[row] = append(seg.rows[row], &shardFile{Copy: c, seg: seg})
@@ -120,8 +126,10 @@ func (sh *Shelf) descriptorIn(cid ident.CID, copies []Copy) []byte {
 		}
 		damaged = append(damaged, p)
 	}
+	sh.budget.count(1)
+	defer sh.budget.count(-1)
 	for p := range readings(damaged) {
-		if sh.stopped() != nil {
+		if sh.stopped() != nil || sh.budget.exhausted(copies) {
 			break
 		}
 		if ident.SumDagCBOR(p) == cid || len(p) <= blockSize && unflip(p, cid) {

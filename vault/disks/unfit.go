@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"path/filepath"
+	"slices"
 	"sync"
 )
 
@@ -16,6 +17,8 @@ const MaxFile = 2 << 30
 const (
 	// maxHoles is the size of a segment, so a shard is read however little of it a rescue tool has copied.
 	maxHoles = 32 << 20
+	// smallFile is the size up to which reading a file costs little more than opening it.
+	smallFile = 128 << 10
 	// maxNamed is how many files that are skipped get a warning of their own.
 	maxNamed = 100
 )
@@ -55,6 +58,44 @@ func (s *Set) OpenWhole(path string, limit int64) (*Careful, int64, error) {
 func (c *Careful) hollow(n int64) bool {
 	n = min(n, c.Size())
 	return n > maxHoles && holesIn(c.file, n) > max(maxHoles, n/2)
+}
+
+// inflated returns an error for a ledger file that takes much less space than it has bytes to read.
+func (c *Careful) inflated() error {
+	if c.Size() <= smallFile {
+		return nil
+	}
+	if holesIn(c.file, c.Size()) > max(smallFile, c.Size()/8*7) {
+		return errSparse
+	}
+	if info, err := c.file.Stat(); err == nil {
+		if inode, _ := inodeOf(info); inode != 0 && !c.set.aliases.admit(c.id.Path, inode) {
+			return errManyNames
+		}
+	}
+	return nil
+}
+
+// aliases is the paths under which large files were read. They count by folder, so that links on one disk
+// cannot use up the names of a file on another.
+type aliases struct {
+	mu    sync.Mutex
+	paths map[inodeIn][]string
+}
+
+type inodeIn struct {
+	folder string
+	inode  uint64
+}
+
+func (a *aliases) admit(path string, inode uint64) bool {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	k := inodeIn{filepath.Dir(path), inode}
+	if len(a.paths[k]) < maxCopies && !slices.Contains(a.paths[k], path) {
+		a.paths[k] = append(a.paths[k], path)
+	}
+	return slices.Contains(a.paths[k], path)
 }
 
 // named is the files that were warned of.

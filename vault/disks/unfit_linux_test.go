@@ -91,3 +91,30 @@ func TestSparseShards(t *testing.T) {
 		t.Errorf("%v after %d bytes; warnings: %s", err, set.BytesRead(), said)
 	}
 }
+
+func TestInflatedLedgerFiles(t *testing.T) {
+	r := newRack(t, 600).write()
+	set, honest, foreign := r.find(r.dir), filepath.Join(r.dir, "entry"), t.TempDir()
+	r.put(honest, []byte(strings.Repeat("x", 2*smallFile)))
+	r.sparse(filepath.Join(foreign, "holes"), maxHoles)
+	for i := range 3 * maxCopies {
+		r.link(honest, filepath.Join(foreign, fmt.Sprint(i)))
+	}
+	for e := range set.List(foreign) {
+		set.ReadFile(filepath.Join(foreign, e.Name()), MaxFile)
+	}
+	if _, err := set.ReadFile(honest, MaxFile); err != nil || set.BytesRead() != (maxCopies+1)*2*smallFile {
+		t.Errorf("%d bytes were read; %v", set.BytesRead(), err)
+	}
+}
+
+// Following every link would list 27 million folders.
+func TestLinksBackAreNotFollowed(t *testing.T) {
+	r := newRack(t, 600).write()
+	for i := range 300 {
+		r.link("..", filepath.Join(r.dir, fmt.Sprint(i), "volume"))
+	}
+	if got := r.find(r.dir).Volumes; len(got) != 8 || got[0].Dir != filepath.Join(r.dir, "disk-0") {
+		t.Errorf("%d volumes, the first at %s", len(got), got[0].Dir)
+	}
+}
