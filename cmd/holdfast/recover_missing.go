@@ -20,7 +20,7 @@ func recoverMissing(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "missing [VAULT] --from DIR... --phrase-file FILE | --share FILE --share FILE", Short: "list what some disks lack, and which operators' disks would help", Args: between(0, 1),
 		Long: "Lists the paths that recover --offline cannot restore from these disks, and the operators who were\n" +
-			"given the missing shards. It writes no file and uses no network. It reads the folders of the snapshots\n" +
+			"given the missing shards. It restores no file and uses no network. It reads the folders of the snapshots\n" +
 			"and counts shard files; only --read-data also finds damage that no earlier run has met.",
 		Example: "  holdfast recover missing --from /mnt/a --from /mnt/b --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -90,13 +90,16 @@ func (d *deadDisks) toInspect(ctx context.Context, named string) (snaps []catalo
 	for _, s := range c.AfterGap {
 		d.warn("%v", errGap(s))
 	}
+	if c.Newer.Any() {
+		d.warn("%v", errNewer(c.Newer))
+	}
 	for _, s := range c.Closed {
 		d.warn("%v", errSnapshotLost(d.Describe(s)))
 	}
 	for _, s := range c.Unfinished {
 		d.warn("not inspected: a backup of host %s, %s, was never finished; its partial snapshot is %.8s", s.Info.Host, sourceText(s), s.ID())
 	}
-	return c.Snapshots(), "/", len(c.Lost)+len(c.AfterGap)+len(c.Closed) > 0, err
+	return c.Snapshots(), "/", len(c.Lost)+len(c.AfterGap)+len(c.Closed) > 0 || c.Newer.Any(), err
 }
 
 func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub string, readData bool) (whole bool, err error) {

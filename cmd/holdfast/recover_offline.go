@@ -20,6 +20,7 @@ import (
 type offlineFlags struct {
 	*recoverFlags
 	offline, list    bool
+	searchAll        bool
 	from             []string
 	snapshot, copyTo string
 }
@@ -32,7 +33,6 @@ func (a *app) withOffline(c *cobra.Command, shared *recoverFlags) *cobra.Command
 	c.Example += "\n  holdfast recover --offline --from /mnt/a --from /mnt/b --phrase-file kit.txt --target /srv/restore"
 	f.sourceFlags(c)
 	c.Flags().BoolVar(&f.list, "list", false, "with --offline: list the snapshots on the disks, and restore nothing")
-	c.Flags().StringVar(&f.copyTo, "copy-to", "", "with --offline: first read each disk once, in order, into this folder, then work from the copies")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if f.offline {
 			f.from, args = f.moreDisks(args)
@@ -40,6 +40,9 @@ func (a *app) withOffline(c *cobra.Command, shared *recoverFlags) *cobra.Command
 		}
 		if len(f.from) > 0 || f.list || f.snapshot+f.copyTo != "" {
 			return usagef("--from, --snapshot, --list and --copy-to need --offline")
+		}
+		if f.searchAll {
+			return usagef("--search-all needs --offline")
 		}
 		return online(c, args)
 	}
@@ -57,6 +60,8 @@ func (f *offlineFlags) sourceFlags(c *cobra.Command) {
 	fl := c.Flags()
 	fl.BoolVar(&f.offline, "offline", false, "read the disks of nodes, and use no network")
 	fl.StringArrayVar(&f.from, "from", nil, "a node's folder or volume, or a folder that contains several; more may follow, as in --from /mnt/*")
+	fl.StringVar(&f.copyTo, "copy-to", "", "from disks: first read each disk once, in order, into this folder, then work from the copies")
+	fl.BoolVar(&f.searchAll, "search-all", false, "from disks, mend segments that no ledger entry names however long it takes (default: one minute)")
 	fl.StringVar(&f.snapshot, "snapshot", "", "from disks, take SNAP[:PATH] and not the newest snapshot of every host and source")
 }
 
@@ -156,6 +161,10 @@ func (d *deadDisks) restoreNewest(ctx context.Context, r *restoring) error {
 		r.passOver(catalog.Snapshot{}, errGap(snap))
 		r.end.lost = true
 	}
+	if choice.Newer.Any() {
+		r.passOver(catalog.Snapshot{}, errNewer(choice.Newer))
+		r.end.lost = true
+	}
 	if errors.Is(err, object.ErrLost) {
 		r.passOver(catalog.Snapshot{}, err)
 	}
@@ -171,6 +180,11 @@ func errSnapshotLost(s offline.Snapshot) error {
 
 func errGap(next offline.Snapshot) error {
 	return fmt.Errorf("these disks lack the snapshot that device %s made before %.8s, which may be the newest of another source", next.Device, next.ID())
+}
+
+func errNewer(s offline.Signs) error {
+	return fmt.Errorf("these disks show signs of a newer snapshot, or of an interrupted backup (unreadable entries: %d, unreadable segments: %d, "+
+		"snapshots passed over: %d); add disks, or choose from --list with --snapshot", s.Entries, s.Segments, s.Snapshots)
 }
 
 // named finds the snapshot of SNAP[:PATH].

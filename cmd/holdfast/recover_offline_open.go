@@ -7,6 +7,8 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/vault/disks"
@@ -20,6 +22,7 @@ type deadDisks struct {
 	set     *disks.Set
 	damage  *disks.Map
 	mapPath string
+	copying bool // --copy-to was given
 	refused bool // a file that was to be copied
 	reused  bool // a copy that an earlier run has made
 
@@ -35,7 +38,7 @@ func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *
 		return nil, err
 	}
 	a.offline = true
-	d := &deadDisks{app: a, damage: &disks.Map{}, leading: map[string]string{}}
+	d := &deadDisks{app: a, copying: f.copyTo != "", damage: &disks.Map{}, leading: map[string]string{}}
 	if err := d.find(ctx, f.from); err != nil {
 		return nil, err
 	}
@@ -43,7 +46,12 @@ func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *
 		return nil, err
 	}
 	cfg.Disks, cfg.Scratch = d.set, d.keepMap()
-	if f.copyTo != "" {
+	if !f.searchAll {
+		cfg.Budget = &disks.Budget{Limit: time.Minute, Now: time.Now, Spent: d.warnOfSearch}
+	}
+	if !d.copying {
+		d.set.SpoolIn(cfg.Scratch)
+	} else {
 		if cfg.Disks, err = d.copyFirst(ctx, cfg, f.copyTo); err == nil {
 			err = d.checkApart(f.restore, "") // from the copies, which are read now
 		}
@@ -55,7 +63,7 @@ func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *
 		err = d.checkNames(ctx, f)
 	}
 	if err != nil {
-		d.damage.Close()
+		d.closeDisks()
 		return nil, d.explainOpen(err)
 	}
 	d.printFindings()
@@ -78,7 +86,7 @@ func (a *app) offlineKey(ctx context.Context, args []string, f offlineFlags) (cf
 }
 
 func (d *deadDisks) find(ctx context.Context, from []string) (err error) {
-	d.set, err = disks.Find(ctx, disks.Config{From: from, Map: d.damage, Warn: d.warn})
+	d.set, err = disks.Find(ctx, disks.Config{From: from, Map: d.damage, Warn: d.warn, Failing: d.warnOfFailing})
 	switch {
 	case errors.Is(err, fs.ErrPermission):
 		return withHint(err, exitFailed, hintDenied)
@@ -86,6 +94,28 @@ func (d *deadDisks) find(ctx context.Context, from []string) (err error) {
 		return withHint(err, exitUsage, "give --from a node's folder, or the folder that has its shards and ledger")
 	}
 	return err
+}
+
+// warnOfFailing says how to spare a disk, while there is still time.
+func (d *deadDisks) warnOfFailing(dir string) {
+	if d.copying {
+		return
+	}
+	d.warn("%s has a read error, and this run does not read it in order; to read it only once, press Ctrl-C and add --copy-to DIR, a folder on a healthy disk", fileName(dir))
+	words := []string{"holdfast"}
+	for _, arg := range d.args {
+		words = append(words, quotedForShell(arg))
+	}
+	command := "run: " + strings.Join(words, " ") + " --copy-to DIR"
+	if d.json {
+		d.warn("%s", command)
+		return
+	}
+	writef(d.err, "%s\n", oneLine(command)) // a warning would be cut
+}
+
+func (d *deadDisks) warnOfSearch(path string) {
+	d.warn("stopped mending segments that no ledger entry names after a minute; add --search-all, or leave out a disk that you do not trust; the last was %s", fileName(path))
 }
 
 const hintDenied = "a node's files belong to the user that ran it: run the same command as root"
@@ -155,5 +185,12 @@ func (d *deadDisks) close() {
 		d.warn("blocks that an earlier run could not read were skipped; to try them again, delete %s", fileName(d.mapPath))
 	}
 	d.Close()
+	d.closeDisks()
+}
+
+func (d *deadDisks) closeDisks() {
+	if d.set != nil {
+		d.set.Close()
+	}
 	d.damage.Close()
 }

@@ -15,6 +15,8 @@ import (
 type charters struct {
 	chain  ledger.Chain     // that were provably in force; zero if the first is lost
 	signed []ledger.Charter // by the owner: those of the chain, and later ones whose succession is lost
+
+	entries []ident.CID // that put those of the chain in force
 }
 
 const maxCharterFile = ledger.MaxCharter + ledger.MaxSmall
@@ -51,7 +53,7 @@ func (c *charters) succeed(set *disks.Set) bool {
 	for p := range readings(set, c.chain.ID(), ledger.MaxLink, "charter", strconv.Itoa(c.chain.Len()+1)+".link") {
 		if l, err := ledger.ParseLink(p); err == nil {
 			if next, err := c.chain.Append(l); err == nil {
-				c.chain = next
+				c.chain, c.entries = next, append(c.entries, l.Entry.CID())
 				return true
 			}
 		}

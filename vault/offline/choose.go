@@ -19,6 +19,8 @@ type Choice struct {
 	Lost []Snapshot
 	// AfterGap are snapshots whose entries follow one that no disk has. That may be the newest of another source.
 	AfterGap []Snapshot
+	// Newer are the other signs that the chosen snapshots are not the newest.
+	Newer Signs
 }
 
 // Newest chooses the newest complete snapshot of every host and source.
@@ -30,8 +32,10 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 	src := v.Read(nil)
 	defer src.Close()
 	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return s.Open }))
+	var passed []Snapshot
 	for _, other := range others.Snapshots() {
 		if s := v.Describe(other); !counts(s) {
+			passed = append(passed, s)
 			if _, err := src.Reader.Tree(ctx, s.Info.Root); err == nil {
 				c.Passed = append(c.Passed, s)
 			}
@@ -45,6 +49,7 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 			c.AfterGap = append(c.AfterGap, s)
 		}
 	}
+	c.Newer = v.signs(passed)
 	return c, ctx.Err()
 }
 

@@ -49,7 +49,7 @@ type chunkIndex struct {
 const maxIndexPart = 256 << 20
 
 func newChunkIndex(ctx context.Context, v *Vault, x *index.Index) *chunkIndex {
-	cfg := v.readerConfig(nil)
+	cfg := v.readerConfig(v.shelf, nil)
 	cfg.Places, cfg.CacheSegments = x.Places, 1
 	c := &chunkIndex{v: v, x: x, reader: object.NewReader(cfg), scanned: true, listed: map[segmentTag]bool{}}
 	c.addCommit = func(of commit) error { return c.readPart(ctx, of) }

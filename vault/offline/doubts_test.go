@@ -76,7 +76,7 @@ func TestNewestOfAFailedBackupIsNamed(t *testing.T) {
 	w.must(err)
 	w.plant(sealed)
 	c, err := w.open(1, 2).Newest(t.Context())
-	if err != nil || len(c.Passed) != 1 || !c.Passed[0].Abandoned {
+	if err != nil || len(c.Passed) != 1 || !c.Passed[0].Abandoned || c.Newer.Snapshots != 1 {
 		t.Errorf("passed over: %+v, %v", c.Passed, err)
 	}
 }

@@ -83,6 +83,7 @@ func (v *Vault) readEntries(ctx context.Context) {
 		e, body := v.readEntry(id)
 		if e == nil {
 			v.Findings.Damaged++
+			v.damaged = append(v.damaged, id)
 		}
 		return e == nil || v.take(e, body)
 	})
@@ -93,6 +94,7 @@ func (v *Vault) readEntries(ctx context.Context) {
 func (v *Vault) take(e *entry, body []byte) bool {
 	switch {
 	case e.Lane == v.owner:
+		v.unneeded[e.Prev] = true
 		v.applyOwner(e, body)
 	case e.certified:
 		v.device(e.Lane).known = true

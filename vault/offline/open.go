@@ -26,6 +26,8 @@ type Config struct {
 	Shares  []guardian.Contribution // what guardians bring
 
 	Scratch string // folder for the index of chunks, which is removed at the end
+
+	Budget *disks.Budget // for finding snapshots and chunks in damaged segments; files are mended without one
 }
 
 // Vault is what the disks have of one vault. The caller closes it.
@@ -39,7 +41,8 @@ type Vault struct {
 	owner    ident.PublicKey
 	keys     seal.Keys
 	ids      []seal.Identity
-	shelf    *disks.Shelf
+	shelf    *disks.Shelf // under Config.Budget
+	content  *disks.Shelf // for the chunks of snapshots
 	chunks   *chunkIndex
 	devices  map[ident.PublicKey]*device
 	entries  map[ident.CID]*entry
@@ -48,6 +51,10 @@ type Vault struct {
 	bodies   bodies
 	released map[segmentTag]bool
 	short    shortSegments
+
+	damaged   []ident.CID              // the entries of Findings.Damaged
+	unneeded  map[ident.CID]bool       // entries that were released or are the owner's
+	databases map[ident.PublicKey]bool // the nodes in whose databases a certified entry of this vault was found
 }
 
 // Findings say how much of the vault's history the disks show.
@@ -109,6 +116,7 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 		ID: u.vault, cfg: cfg, charters: u.charters, owner: u.entropy.OwnerKey().Public(), keys: u.entropy.Keys(u.salt[:]),
 		devices: map[ident.PublicKey]*device{}, entries: map[ident.CID]*entry{}, released: map[segmentTag]bool{},
 		signed: map[ident.CID]bool{}, recent: map[ident.CID]*ledger.Link{},
+		unneeded: map[ident.CID]bool{}, databases: map[ident.PublicKey]bool{},
 	}
 	var err error
 	if v.ids, err = identities(u); err != nil {
@@ -117,13 +125,15 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 	if n := len(u.charters.signed); n > 0 {
 		v.Findings.Members, v.Findings.BrokenChain = len(u.charters.signed[n-1].Members), n > u.charters.chain.Len()
 	}
-	v.shelf = cfg.Disks.Shelf(ctx, v.ID, v.descriptor)
+	v.shelf = cfg.Disks.Shelf(ctx, v.ID, v.descriptor).Limit(cfg.Budget)
+	v.content = cfg.Disks.Shelf(ctx, v.ID, v.descriptor)
 	at := index.Config{Dir: cfg.Scratch, Vault: v.ID}
 	rand.Read(at.Key[:])
 	v.chunks = newChunkIndex(ctx, v, index.Temporary(at))
 	v.readEntries(ctx)
-	orphans := v.findOrphans(ctx)
-	v.order(orphans, v.readReleases(ctx))
+	released := v.readReleases(ctx)
+	maps.Copy(v.unneeded, released)
+	v.order(v.findOrphans(ctx), released)
 	v.chunks.expect(v.Snapshots)
 	if err := ctx.Err(); err != nil {
 		return nil, errors.Join(fmt.Errorf("read the disks: %w", err), v.Close())
@@ -139,8 +149,8 @@ func (v *Vault) CheckChunk(kind seal.Kind, id seal.ChunkID, plain []byte) error 
 	return v.keys.Check(kind, id, plain)
 }
 
-func (v *Vault) readerConfig(count *object.Counters) object.ReaderConfig {
-	return v.shelf.Attach(object.ReaderConfig{Keys: v.keys, Identities: v.ids, Counters: count})
+func (v *Vault) readerConfig(shelf *disks.Shelf, count *object.Counters) object.ReaderConfig {
+	return shelf.Attach(object.ReaderConfig{Keys: v.keys, Identities: v.ids, Counters: count})
 }
 
 // spareIdentities is how many identities after the newest charter's are tried: the disks may have shards

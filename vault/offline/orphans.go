@@ -71,9 +71,9 @@ func (v *Vault) seemsWhole(segment ident.CID) bool {
 	return err == nil && stock.Lacking() == 0
 }
 
-// unexplained notes a segment that cannot be read, unless an entry names it.
+// unexplained notes a segment that cannot be read, unless an entry or a release names it.
 func (v *Vault) unexplained(segment ident.CID) {
-	if v.bodies.has(segment) {
+	if v.bodies.has(segment) || v.released[tagOf(segment)] {
 		return
 	}
 	v.Findings.Unexplained++

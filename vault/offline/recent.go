@@ -19,23 +19,28 @@ import (
 // readRecent fills v.recent with the certified entries that are not complete.
 func (v *Vault) readRecent(ctx context.Context, complete map[ident.CID]bool) {
 	wanted := map[ident.CID][]*ledger.Link{} // by the CID of the body
-	for p := range v.inDatabases(ctx, "\x64cert") {
+	for node, p := range v.inDatabases(ctx, "\x64cert") {
 		l, err := ledger.ParseLink(bytes.Clone(p))
 		id := l.Entry.CID()
-		if err != nil || l.Cert.IsZero() || complete[id] || v.recent[id] != nil {
+		if err != nil || l.Cert.IsZero() {
+			continue
+		}
+		if complete[id] || v.recent[id] != nil {
+			v.databases[node] = true
 			continue
 		}
 		if e, err := ledger.ParseEntry(l.Entry); err != nil || e.Vault != v.ID {
 			continue
 		}
 		if e, _, err := v.charters.chain.Verify(l); err == nil {
+			v.databases[node] = true
 			v.recent[id], wanted[e.Body] = &l, append(wanted[e.Body], &l)
 		}
 	}
 	if len(wanted) == 0 {
 		return
 	}
-	for p := range v.inDatabases(ctx, "\x64refs", "\x65grant", "\x66device") {
+	for _, p := range v.inDatabases(ctx, "\x64refs", "\x65grant", "\x66device") {
 		id := ident.SumDagCBOR(p)
 		for _, l := range wanted[id] {
 			l.Body = bytes.Clone(p)
@@ -47,12 +52,12 @@ func (v *Vault) readRecent(ctx context.Context, complete map[ident.CID]bool) {
 }
 
 // inDatabases yields the structures in the members' databases whose second key is one of some, as encoded.
-// They are valid until the next.
-func (v *Vault) inDatabases(ctx context.Context, keys ...string) iter.Seq[[]byte] {
-	return func(yield func([]byte) bool) {
+// Each comes with its node, and is valid until the next.
+func (v *Vault) inDatabases(ctx context.Context, keys ...string) iter.Seq2[ident.PublicKey, []byte] {
+	return func(yield func(ident.PublicKey, []byte) bool) {
 		for _, volume := range v.cfg.Disks.Volumes {
 			for window := range windows(ctx, v.cfg.Disks, volume.Votes()) {
-				if !eachStructure(window, keys, yield) {
+				if !eachStructure(window, keys, func(p []byte) bool { return yield(volume.Node, p) }) {
 					return
 				}
 			}

@@ -22,7 +22,7 @@ const cachedSegments = 3
 
 // Read opens the vault's chunks. Count is for progress bars; it may be nil.
 func (v *Vault) Read(count *object.Counters) *Source {
-	cfg := v.readerConfig(count)
+	cfg := v.readerConfig(v.content, count)
 	cfg.Places, cfg.Rest = v.chunks.places, v.chunks.more
 	cfg.CacheSegments = cachedSegments
 	return &Source{object.NewReader(cfg), v}

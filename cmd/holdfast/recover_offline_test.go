@@ -1,0 +1,15 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestFailingDiskGetsTheWholeCommand(t *testing.T) {
+	var said strings.Builder
+	long := strings.Repeat("d", 500)
+	d := deadDisks{app: &app{err: &said, args: []string{"recover", "--offline", "--from", long}}}
+	if d.warnOfFailing("disk"); !strings.Contains(said.String(), "holdfast recover --offline --from "+long+" --copy-to DIR\n") {
+		t.Error(said.String())
+	}
+}

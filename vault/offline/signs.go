@@ -1,0 +1,61 @@
+package offline
+
+import (
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+)
+
+// Signs count what may be left of acknowledged snapshots that are newer than the chosen ones.
+type Signs struct {
+	Entries   int // that cannot be read, and that nothing else on the disks stands for
+	Segments  int // that no entry names and that cannot be read
+	Snapshots int // that are passed over only for lack of an entry or a certificate
+}
+
+// Any reports whether the chosen snapshots may be outdated.
+func (s Signs) Any() bool { return s != Signs{} }
+
+// signs takes the newest snapshots of their sources that are not chosen.
+func (v *Vault) signs(passed []Snapshot) Signs {
+	signs := Signs{Entries: v.unaccounted()}
+	// An interrupted backup leaves the same traces. But a quorum has the entry of an acknowledged one.
+	if v.hasEveryLedger() {
+		return signs
+	}
+	signs.Segments = v.Findings.Unexplained
+	for _, s := range passed {
+		if !s.Released && !v.released[tagOf(s.meta)] && (s.Proof == NoEntry || !s.Abandoned) {
+			signs.Snapshots++
+		}
+	}
+	return signs
+}
+
+// hasEveryLedger reports whether the disks have the undamaged entries and the database of every member.
+func (v *Vault) hasEveryLedger() bool {
+	f := v.Findings
+	if f.Members == 0 || f.BrokenChain || f.Damaged > 0 || f.Ledgers < f.Members {
+		return false
+	}
+	return !slices.ContainsFunc(v.charters.chain.Current().Members, func(m ledger.Member) bool { return !v.databases[m.Node] })
+}
+
+// unaccounted counts the unreadable entries that may be of a snapshot which was not found in another way.
+func (v *Vault) unaccounted() int {
+	n := len(slices.DeleteFunc(slices.Clone(v.damaged), func(id ident.CID) bool {
+		return v.unneeded[id] || slices.Contains(v.charters.entries, id)
+	}))
+	for _, s := range v.Snapshots {
+		if s.Proof == NoEntry && s.counts() && !v.released[tagOf(s.meta)] {
+			n--
+		}
+	}
+	for _, d := range v.devices {
+		if d.known && d.issued == 0 { // its enrolment
+			n--
+		}
+	}
+	return max(0, n)
+}
