@@ -119,6 +119,9 @@ func (s *Session) allSegments(ctx context.Context, h *Health) ([]index.Segment, 
 	var out []index.Segment
 	for _, lane := range s.DeviceLanes() {
 		h.Entries += int(s.History.Height(lane))
+		if err := s.ConfirmBodies(ctx, s.History.Lanes[lane]); err != nil {
+			return nil, fmt.Errorf("list segments: %w", err)
+		}
 		n, err := segments.OfLane(ctx, s.Replica, lane, s.History.Height(lane))
 		if err != nil {
 			return nil, fmt.Errorf("list segments: %w", err)

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
 
@@ -22,6 +23,15 @@ func (s *shop) session(t *testing.T, f func(*vault.Session) error) {
 	must(t, err)
 	defer v.Close()
 	must(t, f(v))
+}
+
+func (s *shop) check(t *testing.T) (failed error) {
+	s.session(t, func(v *vault.Session) error {
+		_, err := v.Sync(t.Context())
+		_, failed = v.Check(t.Context(), vault.CheckOptions{})
+		return err
+	})
+	return failed
 }
 
 // enrol adds a machine that may only append.
@@ -60,6 +70,7 @@ func TestSnapshotsOfARevokedDevice(t *testing.T) {
 	})
 	out, _ := s.run(t, Plan{Filter: catalog.Filter{Devices: []string{"till"}}}, ledger.DrillPassed)
 	lost := out.Snapshots[0].ID()
+	must(t, s.check(t)) // fills the cache
 	for _, name := range s.net.Names() {
 		must(t, s.net.Restart(t.Context(), name)) // moves the entries from the database into files
 	}
@@ -68,6 +79,9 @@ func TestSnapshotsOfARevokedDevice(t *testing.T) {
 	}
 	if out, _ = s.run(t, Plan{}, ledger.DrillData); out.Failed != 1 || out.Failures[0].Snapshot != lost {
 		t.Errorf("%+v", out.Failures)
+	}
+	if err := s.check(t); err == nil || !strings.Contains(err.Error(), lost[:8]) {
+		t.Errorf("check believes its cache: %v", err)
 	}
 	if faultOfDevice(catalog.ErrOlderKeys) {
 		t.Error("a key that this machine lacks is blamed on the device")

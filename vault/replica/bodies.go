@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"os"
 	"slices"
+	"sync"
 	"time"
 
 	"golang.org/x/sync/errgroup"
@@ -69,9 +70,40 @@ func (rep *Replica) Body(ctx context.Context, l history.Link) ([]byte, error) {
 	if errs == nil {
 		return p, nil
 	}
+	return nil, rep.noBody(ctx, l, errs)
+}
+
+// ConfirmBodies makes sure that some member still serves each snapshot's body that is in the cache.
+// A new machine needs them all. Those that are not cached are left to Body.
+func (rep *Replica) ConfirmBodies(ctx context.Context, links []history.Link) error {
+	var failed history.Link
+	var why []error
+	var once sync.Once
+	g, asking := errgroup.WithContext(ctx)
+	g.SetLimit(bodiesAtOnce)
+	for _, l := range links {
+		if _, err := os.Stat(rep.History.BodyPath(l)); err != nil || l.Entry.Kind != ledger.KindSnapshot {
+			continue
+		}
+		g.Go(func() error {
+			_, errs := rep.firstBody(asking, l.Entry.Body, rep.readiest())
+			if errs != nil {
+				once.Do(func() { failed, why = l, errs })
+			}
+			return errors.Join(errs...)
+		})
+	}
+	if g.Wait() == nil {
+		return nil
+	}
+	return rep.noBody(ctx, failed, why)
+}
+
+// noBody explains the members' errors for a body that none has served.
+func (rep *Replica) noBody(ctx context.Context, l history.Link, errs []error) error {
 	failed, revoked := errors.Join(errs...), 0
 	if ctx.Err() != nil {
-		return nil, failed
+		return failed
 	}
 	for _, err := range errs {
 		if errors.Is(err, ledger.ErrRevoked) {
@@ -79,9 +111,9 @@ func (rep *Replica) Body(ctx context.Context, l history.Link) ([]byte, error) {
 		}
 	}
 	if err := rep.revokedBy(revoked); err != nil {
-		return nil, err
+		return err
 	}
-	return nil, fmt.Errorf("fetch body of entry %.8s: %w: %w", l.CID.Hex(), poll.ErrNetwork, failed)
+	return fmt.Errorf("fetch body of entry %.8s: %w: %w", l.CID.Hex(), poll.ErrNetwork, failed)
 }
 
 // fetchBody caches and returns a body, or else each member's error.
