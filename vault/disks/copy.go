@@ -238,6 +238,9 @@ func (c *copier) create(ctx context.Context, f *Careful, size int64, to string) 
 	if err := cmp.Or(c.fill(ctx, out, f, size, to+holesSuffix), out.Sync(), out.Close()); err != nil {
 		return err
 	}
+	if info, err := f.file.Stat(); err == nil {
+		_ = os.Chtimes(out.Name(), info.ModTime(), info.ModTime()) // without its date a shard only seems newer
+	}
 	c.Files++
 	return os.Rename(out.Name(), to)
 }

@@ -118,6 +118,17 @@ func (s *Set) eachIn(vault ident.CID, prefix string, f func(Copy), dirs ...strin
 	}
 }
 
+// Files yields the files of a segment: the folder of the volume, and the path.
+func (sh *Shelf) Files(segment ident.CID) iter.Seq2[string, string] {
+	return func(yield func(string, string) bool) {
+		for _, c := range sh.copies(segment, 0) {
+			if !yield(sh.set.volumeOf(c.Path), c.Path) {
+				return
+			}
+		}
+	}
+}
+
 // copies returns the files of a segment. If the number of its shards is known,
 // those in service are looked up by name, which is faster and works in a folder that cannot be listed.
 func (sh *Shelf) copies(segment ident.CID, shards int) (all []Copy) {

@@ -75,6 +75,8 @@ func TestNewestOfAFailedBackupIsNamed(t *testing.T) {
 	sealed, err := seal.SealBytes(p, v.ids[0].Recipient())
 	w.must(err)
 	w.plant(sealed)
+	w.wantSigns(Signs{}, 1, 2) // the member that has its shard would have its entry
+	w.must(os.Remove(w.cfg.Disks.Volumes[0].Votes()))
 	c, err := w.open(1, 2).Newest(t.Context())
 	if err != nil || len(c.Passed) != 1 || !c.Passed[0].Abandoned || c.Newer.Snapshots != 1 {
 		t.Errorf("passed over: %+v, %v", c.Passed, err)

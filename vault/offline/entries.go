@@ -95,6 +95,9 @@ func (v *Vault) take(e *entry, body []byte) bool {
 	switch {
 	case e.Lane == v.owner:
 		v.unneeded[e.Prev] = true
+		if v.begun.IsZero() || e.time.Before(v.begun) {
+			v.begun = e.time
+		}
 		v.applyOwner(e, body)
 	case e.certified:
 		v.device(e.Lane).known = true

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -52,9 +53,12 @@ type Vault struct {
 	released map[segmentTag]bool
 	short    shortSegments
 
-	damaged   []ident.CID              // the entries of Findings.Damaged
-	unneeded  map[ident.CID]bool       // entries that were released or are the owner's
-	databases map[ident.PublicKey]bool // the nodes in whose databases a certified entry of this vault was found
+	damaged   []ident.CID            // the entries of Findings.Damaged
+	unneeded  map[ident.CID]bool     // entries that were released or are the owner's
+	databases map[*disks.Volume]bool // the volumes in whose databases a certified entry of this vault was found
+	begun     time.Time              // of the owner's earliest entry
+	leftovers leftovers
+	suspect   int // the segments of Findings.Unexplained that are not leftovers
 }
 
 // Findings say how much of the vault's history the disks show.
@@ -116,7 +120,7 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 		ID: u.vault, cfg: cfg, charters: u.charters, owner: u.entropy.OwnerKey().Public(), keys: u.entropy.Keys(u.salt[:]),
 		devices: map[ident.PublicKey]*device{}, entries: map[ident.CID]*entry{}, released: map[segmentTag]bool{},
 		signed: map[ident.CID]bool{}, recent: map[ident.CID]*ledger.Link{},
-		unneeded: map[ident.CID]bool{}, databases: map[ident.PublicKey]bool{},
+		unneeded: map[ident.CID]bool{}, databases: map[*disks.Volume]bool{},
 	}
 	var err error
 	if v.ids, err = identities(u); err != nil {
@@ -131,6 +135,7 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 	rand.Read(at.Key[:])
 	v.chunks = newChunkIndex(ctx, v, index.Temporary(at))
 	v.readEntries(ctx)
+	v.leftovers = v.findLeftovers()
 	released := v.readReleases(ctx)
 	maps.Copy(v.unneeded, released)
 	v.order(v.findOrphans(ctx), released)

@@ -77,6 +77,9 @@ func (v *Vault) unexplained(segment ident.CID) {
 		return
 	}
 	v.Findings.Unexplained++
+	if !v.isLeftover(segment) {
+		v.suspect++
+	}
 	v.short.unnamed = appendFew(v.short.unnamed, segment)
 }
 

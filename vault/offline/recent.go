@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
+	"holdfast/vault/disks"
 )
 
 // This file finds the entries that a member had not yet written to files when it stopped: those of its last
@@ -19,21 +20,21 @@ import (
 // readRecent fills v.recent with the certified entries that are not complete.
 func (v *Vault) readRecent(ctx context.Context, complete map[ident.CID]bool) {
 	wanted := map[ident.CID][]*ledger.Link{} // by the CID of the body
-	for node, p := range v.inDatabases(ctx, "\x64cert") {
+	for volume, p := range v.inDatabases(ctx, "\x64cert") {
 		l, err := ledger.ParseLink(bytes.Clone(p))
 		id := l.Entry.CID()
 		if err != nil || l.Cert.IsZero() {
 			continue
 		}
 		if complete[id] || v.recent[id] != nil {
-			v.databases[node] = true
+			v.databases[volume] = true
 			continue
 		}
 		if e, err := ledger.ParseEntry(l.Entry); err != nil || e.Vault != v.ID {
 			continue
 		}
 		if e, _, err := v.charters.chain.Verify(l); err == nil {
-			v.databases[node] = true
+			v.databases[volume] = true
 			v.recent[id], wanted[e.Body] = &l, append(wanted[e.Body], &l)
 		}
 	}
@@ -52,12 +53,12 @@ func (v *Vault) readRecent(ctx context.Context, complete map[ident.CID]bool) {
 }
 
 // inDatabases yields the structures in the members' databases whose second key is one of some, as encoded.
-// Each comes with its node, and is valid until the next.
-func (v *Vault) inDatabases(ctx context.Context, keys ...string) iter.Seq2[ident.PublicKey, []byte] {
-	return func(yield func(ident.PublicKey, []byte) bool) {
+// Each comes with its volume, and is valid until the next.
+func (v *Vault) inDatabases(ctx context.Context, keys ...string) iter.Seq2[*disks.Volume, []byte] {
+	return func(yield func(*disks.Volume, []byte) bool) {
 		for _, volume := range v.cfg.Disks.Volumes {
 			for window := range windows(ctx, v.cfg.Disks, volume.Votes()) {
-				if !eachStructure(window, keys, func(p []byte) bool { return yield(volume.Node, p) }) {
+				if !eachStructure(window, keys, func(p []byte) bool { return yield(volume, p) }) {
 					return
 				}
 			}

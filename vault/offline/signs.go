@@ -10,7 +10,7 @@ import (
 // Signs count what may be left of acknowledged snapshots that are newer than the chosen ones.
 type Signs struct {
 	Entries   int // that cannot be read, and that nothing else on the disks stands for
-	Segments  int // that no entry names and that cannot be read
+	Segments  int // that no entry names, that cannot be read, and that are not leftovers
 	Snapshots int // that are passed over only for lack of an entry or a certificate
 }
 
@@ -24,9 +24,9 @@ func (v *Vault) signs(passed []Snapshot) Signs {
 	if v.hasEveryLedger() {
 		return signs
 	}
-	signs.Segments = v.Findings.Unexplained
+	signs.Segments = v.suspect
 	for _, s := range passed {
-		if !s.Released && !v.released[tagOf(s.meta)] && (s.Proof == NoEntry || !s.Abandoned) {
+		if !s.Released && !v.released[tagOf(s.meta)] && (!s.Abandoned || s.Proof == NoEntry && !v.isLeftover(s.meta)) {
 			signs.Snapshots++
 		}
 	}
@@ -39,7 +39,11 @@ func (v *Vault) hasEveryLedger() bool {
 	if f.Members == 0 || f.BrokenChain || f.Damaged > 0 || f.Ledgers < f.Members {
 		return false
 	}
-	return !slices.ContainsFunc(v.charters.chain.Current().Members, func(m ledger.Member) bool { return !v.databases[m.Node] })
+	nodes := map[ident.PublicKey]bool{}
+	for volume := range v.databases {
+		nodes[volume.Node] = true
+	}
+	return !slices.ContainsFunc(v.charters.chain.Current().Members, func(m ledger.Member) bool { return !nodes[m.Node] })
 }
 
 // unaccounted counts the unreadable entries that may be of a snapshot which was not found in another way.

@@ -38,15 +38,47 @@ func TestSignsOfANewerSnapshot(t *testing.T) {
 
 func TestAllLedgersRuleOutANewerSnapshot(t *testing.T) {
 	w := newWreck(t)
-	w.put(disk.Raw(w.volume(1)).Shard(store.Key{Vault: w.cfg.Vault, Segment: ident.SumDagCBOR(nil)}), nil)
-	w.wantSigns(Signs{Segments: 1}, 1, 2)
-	w.wantSigns(Signs{}, 1, 2, 3, 4)
+	w.stray(5) // a holder that is not a member
+	w.wantSigns(Signs{Segments: 1}, 1, 2, 5)
+	w.wantSigns(Signs{}, 1, 2, 3, 4, 5)
+}
+
+// stray gives a node a shard that no entry names.
+func (w *wreck) stray(node int) string {
+	path := disk.Raw(w.volume(node)).Shard(store.Key{Vault: w.cfg.Vault, Segment: ident.SumDagCBOR(nil)})
+	w.put(path, nil)
+	return path
+}
+
+func TestLeftoverOnAMembersDiskIsNoSign(t *testing.T) {
+	w := newWreck(t)
+	w.stray(1)
+	w.wantSigns(Signs{}, 1, 2)
+	w.wantSigns(Signs{}, 1, 2, 3)
+	w.must(os.Remove(w.cfg.Disks.Volumes[0].Votes()))
+	w.wantSigns(Signs{Segments: 1}, 1, 2, 3)
+}
+
+func TestLeftoverBeforeEveryDevicesSnapshotIsNoSign(t *testing.T) {
+	w := newWreck(t)
+	w.remove("ledger/*.db")
+	at, path := w.named(w.open(1, 2), ofSecond).Link.Time, w.stray(1)
+	for _, doubtful := range []time.Time{time.Unix(1, 0), at.Add(time.Millisecond)} {
+		w.must(os.Chtimes(path, at, doubtful))
+		w.wantSigns(Signs{Segments: 1}, 1, 2)
+	}
+	w.must(os.Chtimes(path, at, at.Add(-time.Millisecond)))
+	w.wantSigns(Signs{}, 1, 2)
+	_, err := w.cfg.Disks.CopyTo(t.Context(), w.volume(5), []ident.CID{w.cfg.Vault})
+	w.must(err)
+	w.wantSigns(Signs{}, 5)
 }
 
 func TestSpentBudgetCostsNoCertifiedSnapshot(t *testing.T) {
 	w, spent := newWreck(t), ""
 	w.flip("shards/*/*/*/*", func(p []byte) int { return len(p) / 2 })
 	w.plant(make([]byte, 4<<20))
+	w.remove("ledger/*.db")
 	w.cfg.Budget = &disks.Budget{Now: time.Now, Spent: func(path string) { spent = path }}
 	if c := w.wantNewest(w.open(1, 2), Certified); c.Newer.Segments != 1 || !strings.HasPrefix(spent, w.volume(1)) {
 		t.Errorf("%+v, stopped at %q", c.Newer, spent)

@@ -1,0 +1,75 @@
+package offline
+
+import (
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/disks"
+)
+
+// leftovers tells the shards of interrupted backups from those of a snapshot whose entry is lost.
+type leftovers struct {
+	witnesses map[string]bool // folders of the volumes that would have the entry for each of their shards
+	// from is when the vault began; an earlier date of a file is false. Every device has a certified
+	// snapshot after until, so an entry that is absent before it shows as a gap.
+	from, until time.Time
+}
+
+// findLeftovers is called when the entries have been read.
+func (v *Vault) findLeftovers() leftovers {
+	l := leftovers{witnesses: map[string]bool{}, from: v.begun, until: v.coveredUntil()}
+	for _, volume := range v.cfg.Disks.Volumes {
+		l.witnesses[volume.Dir] = v.isWitness(volume)
+	}
+	return l
+}
+
+// isWitness reports whether a volume is a member's, and has its ledger and its database.
+func (v *Vault) isWitness(volume *disks.Volume) bool {
+	if f := v.Findings; f.Members == 0 || f.BrokenChain || f.Damaged > 0 || !v.databases[volume] {
+		return false
+	}
+	for range v.cfg.Disks.List(filepath.Join(volume.Ledger(v.ID), "charter")) {
+		return slices.ContainsFunc(v.charters.chain.Current().Members, func(m ledger.Member) bool { return m.Node == volume.Node })
+	}
+	return false
+}
+
+// coveredUntil returns the earliest of the devices' last certified snapshots; for a device without one, its grant counts.
+func (v *Vault) coveredUntil() (until time.Time) {
+	last := map[ident.PublicKey]time.Time{}
+	for _, e := range v.entries {
+		if e.certified && e.time.After(last[e.Lane]) {
+			last[e.Lane] = e.time
+		}
+	}
+	for lane, d := range v.devices {
+		at, ok := last[lane]
+		if !ok {
+			at = ledger.Time(d.issued)
+		}
+		if d.known && !d.revoked && (until.IsZero() || at.Before(until)) {
+			until = at
+		}
+	}
+	return until
+}
+
+// isLeftover reports whether no file of a segment without an entry points to a newer snapshot.
+func (v *Vault) isLeftover(segment ident.CID) bool {
+	l := v.leftovers
+	for volume, path := range v.shelf.Files(segment) {
+		if l.witnesses[volume] {
+			continue
+		}
+		info, err := os.Stat(path)
+		if err != nil || l.from.IsZero() || info.ModTime().Before(l.from) || !info.ModTime().Before(l.until) {
+			return false
+		}
+	}
+	return true
+}
