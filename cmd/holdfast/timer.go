@@ -154,7 +154,8 @@ func fromHere(command string) string {
 	return command
 }
 
-var changeOfFolder = regexp.MustCompile(`^(cd ('[^']*'|\\'|[^\s;'])+; )+`)
+// changeOfFolder matches no path with a variable: a change into a restored folder decides what a drill checks.
+var changeOfFolder = regexp.MustCompile(`^(cd ('[^']*'|\\'|[^\s;'$])+; )+`)
 
 // withoutFolder returns a command without what fromHere puts before it.
 func withoutFolder(command string) string { return changeOfFolder.ReplaceAllString(command, "") }

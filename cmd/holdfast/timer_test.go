@@ -29,3 +29,10 @@ func TestTimerRunsTheSameCommand(t *testing.T) {
 		t.Errorf("%q becomes %q, then %q", typed, timed, withoutFolder(timed))
 	}
 }
+
+func TestRestoredFolderIsPartOfTheCommand(t *testing.T) {
+	const typed = `cd "$HOLDFAST_DRILL_DIR"/db1; check`
+	if got := withoutFolder("cd /home/anna; " + typed); got != typed {
+		t.Errorf("%q counts as %q", typed, got)
+	}
+}

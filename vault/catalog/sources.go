@@ -286,6 +286,33 @@ func (cat *Catalog) Unmatched(ctx context.Context, f Filter) []string {
 	return out
 }
 
+// Unchosen returns those of several devices, hosts or tags, as flags, that no snapshot has together with
+// the rest of the filter.
+func (cat *Catalog) Unchosen(ctx context.Context, f Filter) (flags []string, err error) {
+	f.Brief = true
+	for _, choice := range []struct {
+		flag   string
+		values *[]string
+	}{{"device", &f.Devices}, {"host", &f.Hosts}, {"tag", &f.Tags}} {
+		values := *choice.values
+		if len(values) < 2 {
+			continue
+		}
+		for _, value := range values {
+			*choice.values = []string{value}
+			all, _, err := cat.list(ctx, f)
+			if err != nil {
+				return nil, err
+			}
+			if len(all) == 0 {
+				flags = append(flags, fmt.Sprintf("--%s %q", choice.flag, value))
+			}
+		}
+		*choice.values = values
+	}
+	return flags, nil
+}
+
 // Texts returns a snapshot's paths as strings.
 func Texts(paths [][]byte) []string {
 	var out []string

@@ -40,11 +40,14 @@ type source struct {
 
 // all reads the sources. Files that cannot be read are in the outcome; the error is for what ends the drill.
 func (r *reading) all(ctx context.Context) error {
-	unmatched := r.catalog.Unmatched(ctx, r.Filter)
-	for _, flag := range unmatched {
+	for _, flag := range r.catalog.Unmatched(ctx, r.Filter) {
 		r.catalog.Warn("no snapshot matches %s", flag)
 	}
 	sources, err := r.sources(ctx)
+	if err != nil {
+		return err
+	}
+	unchosen, err := r.catalog.Unchosen(ctx, r.Filter)
 	if err != nil {
 		return err
 	}
@@ -57,8 +60,8 @@ func (r *reading) all(ctx context.Context) error {
 		}
 	}
 	r.out.Files, r.out.Bytes = r.count.Files.Load()+r.count.Skipped.Load(), r.count.Bytes.Load()
-	if len(unmatched) > 0 { // only now, so that a missing source hides no damage to the others
-		return fmt.Errorf("%w: none that can be opened has %s", catalog.ErrNoSnapshot, strings.Join(unmatched, " or "))
+	if len(unchosen) > 0 { // only now, so that a missing source hides no damage to the others
+		return fmt.Errorf("%w: none that can be opened and fits the other flags has %s", catalog.ErrNoSnapshot, strings.Join(unchosen, " or "))
 	}
 	if r.out.Failed == 0 && r.out.Bytes == 0 {
 		return fmt.Errorf("%w: the newest ones hold no data", catalog.ErrNoSnapshot)

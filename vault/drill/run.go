@@ -53,12 +53,14 @@ func (d Drill) Run(ctx context.Context) (Outcome, error) {
 func (d Drill) logged(ctx context.Context, log *drillbook.Log) (Outcome, error) {
 	kind := d.Kind(d.Profile.Device)
 	if d.Every > 0 && !log.Due(kind, d.Every, d.Options.Now()) {
+		d.forward(ctx, log)
 		return Outcome{}, ErrNotDue
 	}
 	if err := log.Admit(kind); err != nil {
 		return Outcome{}, err
 	}
 	d.warnOf(log.Begin(kind, d.Every, d.Options.Now()))
+	d.forward(ctx, log)
 	out, err := d.rehearse(ctx, log.Retries(kind.Scope))
 	if out.Result == "" || mistyped(err) && !log.Knows(kind) {
 		d.warnOf(log.Cancel())
@@ -68,7 +70,15 @@ func (d Drill) logged(ctx context.Context, log *drillbook.Log) (Outcome, error) 
 	return out, err
 }
 
-// mistyped reports whether a plan, or one of its hosts or tags, chooses no snapshot. That is a failure
+// forward lets a scheduled job enter what the members lack: nothing else may run on this machine, and
+// the next drill may be killed like the last.
+func (d Drill) forward(ctx context.Context, log *drillbook.Log) {
+	if d.Every > 0 && log.Changed {
+		_ = d.Update(ctx, log, func(time.Time) error { return nil }) // the job's next start tries again
+	}
+}
+
+// mistyped reports whether a plan, or one of its devices, hosts or tags, chooses no snapshot. That is a failure
 // only of a drill that has run before or is scheduled.
 func mistyped(err error) bool {
 	return errors.Is(err, catalog.ErrNoSnapshot) || errors.Is(err, catalog.ErrManyPaths) || errors.Is(err, history.ErrNoDevice) || errors.Is(err, history.ErrManyDevices)

@@ -101,3 +101,30 @@ func TestEveryNamedHostNeedsASnapshot(t *testing.T) {
 		t.Errorf("%d files; %+v", out.Files, st)
 	}
 }
+
+// Each value has a snapshot, but not one that the rest of the filter chooses.
+func TestNamedSourceIsFilteredOut(t *testing.T) {
+	s := newShop(t)
+	s.backup(t, map[string]string{"orders": "bread"})
+	s.enrol(t, "till")
+	s.session(t, func(v *vault.Session) error {
+		_, err := v.Begin(t.Context())
+		for host, tag := range map[string]string{"db1": "dump", "db2": "files"} {
+			must(t, err)
+			_, err = v.Backup(t.Context(), vault.Backup{Paths: []string{s.tree}, Host: host, Tags: []string{tag}, Program: "test"})
+		}
+		return err
+	})
+	hosts, tags := []string{"db1", "db2"}, []string{"dump", "files"}
+	for want, f := range map[string]catalog.Filter{
+		`--host "db2"`:    {Hosts: hosts, Tags: tags[:1]},
+		`--tag "files"`:   {Hosts: hosts[:1], Tags: tags},
+		`--device "till"`: {Devices: []string{"machine", "till"}},
+	} {
+		s.Filter = f
+		if _, err := s.Run(t.Context()); !errors.Is(err, catalog.ErrNoSnapshot) || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v", want, err)
+		}
+	}
+	s.run(t, Plan{Filter: catalog.Filter{Hosts: hosts, Tags: tags}}, ledger.DrillPassed)
+}

@@ -184,11 +184,10 @@ func (l *Log) Sync(ctx context.Context, m Members) error {
 	if err != nil {
 		return err
 	}
-	var unsaved error
 	if l.Changed || own.report.Number == l.Number && !slices.Equal(own.report.Drills, l.Drills) {
 		l.limitTimes(m.Council.Now())
 		l.Number, l.Changed = l.Number+1, false
-		unsaved = l.save()
+		_ = l.save() // a full disk must not hold back the report
 	}
 	if l.Number == 0 || own.report.Number == l.Number && len(own.by) >= ledger.Proven(len(m.Council.InForce.Members)) {
 		return nil
@@ -198,7 +197,8 @@ func (l *Log) Sync(ctx context.Context, m Members) error {
 		err = m.tell(ctx, signed)
 	}
 	if err != nil {
-		return errors.Join(err, unsaved)
+		l.Changed = true
+		return errors.Join(err, l.save())
 	}
 	return nil
 }

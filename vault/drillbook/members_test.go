@@ -146,6 +146,9 @@ func TestEarlierMembers(t *testing.T) {
 	if err := l.Sync(t.Context(), c.Members); err == nil || !strings.Contains(err.Error(), "must be upgraded") {
 		t.Errorf("two of four members keep the report: %v", err)
 	}
+	if !readRecord(l.path).Changed {
+		t.Error("the log counts the report as entered")
+	}
 	c.wantAlarms(c.home, 1)
 }
 

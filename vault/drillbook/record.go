@@ -31,7 +31,7 @@ type record struct {
 	V       int64          `cbor:"v"`
 	Number  int64          `cbor:"number,omitempty"` // of the last report that was signed
 	Drills  []ledger.Drill `cbor:"drills,omitempty"`
-	Changed bool           `cbor:"changed,omitempty"` // since that report
+	Changed bool           `cbor:"changed,omitempty"` // since that report, or too few members took it
 	Running ledger.Drill   `cbor:"running,omitzero"`  // the result if the process is killed now
 	Retries []retry        `cbor:"retries,omitempty"`
 	Starts  []start        `cbor:"starts,omitempty"`
@@ -182,7 +182,7 @@ func (r *record) settle() {
 // replaced by an older copy. A failure in the record gives way only to a later failure.
 func (r *record) adopt(report ledger.DrillReport) {
 	for _, d := range report.Drills {
-		if own := r.find(d.Kind); own == nil || d.Time > own.Time && (d.Result.Failed() || !own.Result.Failed()) {
+		if own := r.find(d.Kind); own == nil || own.Result == ledger.DrillPlanned || d.Time > own.Time && (d.Result.Failed() || !own.Result.Failed()) {
 			r.put(d)
 		} else if own.Every == 0 {
 			own.Every, own.Due = d.Every, d.Due

@@ -129,3 +129,11 @@ func TestOnlyItsOwnCommandStandsForASchedule(t *testing.T) {
 	r.run(scheduled, ledger.DrillPassed, monday)
 	r.wantAlarms(t, monday)
 }
+
+// A job whose log was lost plans its drill again before it hears from the members.
+func TestPlanHidesNoReportedFailure(t *testing.T) {
+	var r record
+	r.schedule(whole, week, monday.Add(time.Hour))
+	r.adopt(ledger.DrillReport{Number: 1, Drills: []ledger.Drill{{Kind: whole, Result: ledger.DrillData, Time: ledger.Millis(monday)}}})
+	r.wantAlarms(t, monday.Add(time.Hour), whole)
+}
