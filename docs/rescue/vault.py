@@ -15,6 +15,7 @@ from keys import derive
 DATA, TREE = 0, 1  # kinds of chunks
 MAX_CHUNK, MAX_SEALED = 4 << 20, 16 << 20
 UNNAMED_IDENTITIES = 8  # tried above the highest that a charter on the disks names
+MAX_IDENTITY = 2048  # each of 1,024 charters may add 2
 
 
 def split(segment):
@@ -48,6 +49,7 @@ class Vault:
         self.disks, self.id = disks, vault_id
         salt, named = charters[0]["salt"], {charter["identity"] for charter in charters}
         numbers = sorted(named, reverse=True) + [max(named) + 1 + i for i in range(UNNAMED_IDENTITIES)]
+        numbers += [i for i in range(1, min(max(named), MAX_IDENTITY)) if i not in named]  # of damaged charters
         self.identities = [age_identity(derive(root, salt, f"identity {i}")) for i in numbers]
         self.dedup_keys = {DATA: derive(root, salt, "dedup data"), TREE: derive(root, salt, "dedup tree")}
         self.db = sqlite3.connect("")

@@ -51,6 +51,15 @@ func removeAll(t *testing.T, patterns ...string) {
 	}
 }
 
+func flipBitAt(t *testing.T, pattern string, offset int) {
+	t.Helper()
+	for _, path := range matching(t, pattern) {
+		p := contentOf(t, path)
+		p[offset] ^= 4
+		must(t, os.WriteFile(path, p, 0o600))
+	}
+}
+
 func TestRescueReaderOpensVersionOne(t *testing.T) {
 	t.Parallel()
 	r, dir := newRescuer(t), unpackVersionOne(t)
@@ -172,6 +181,14 @@ func TestRescueReaderOpensVersionOne(t *testing.T) {
 		wantText(t, said, "the shard is damaged", "the header is damaged")
 		wantSource(t, target)
 	})
+	t.Run("the charters before a new identity are damaged", func(t *testing.T) {
+		disks, target := rescueCase{net: net}.copies(t, 1, 2), t.TempDir()
+		for _, disk := range disks {
+			flipBitAt(t, disk+"/ledger/*/charter/[12]", 1000)
+		}
+		r.run(t, 0, disks, "--phrase-file", kit, "extract", newest, target)
+		wantSource(t, target)
+	})
 	t.Run("the other vault", func(t *testing.T) {
 		effort.Slow(t)
 		out, _ := r.run(t, 0, []string{net}, "--phrase-file", filepath.Join(dir, "lone.txt"), "ls", "all")
@@ -179,32 +196,38 @@ func TestRescueReaderOpensVersionOne(t *testing.T) {
 	})
 }
 
+// The search for a bit is slow. So each kind of damage hits one segment of the fixture, in a block that
+// is tried early, and one run reads them all. Payloads begin just before byte 300.
 func TestRescueReaderFindsFlippedBits(t *testing.T) {
-	effort.Slow(t)
 	t.Parallel()
 	r, dir := newRescuer(t), unpackVersionOne(t)
-	for name, offsets := range map[string][]int{ // one for each disk; the payload begins before 300
-		"one group of all shards":    {900, 700, 500, 300},
-		"the same bit of all shards": {300, 300, 300, 300},
-		"exactly k shards":           {300, 310},
-		"every descriptor":           {100, 57},
-		"magic and length":           {0, 12},
+	disks, target := rescueCase{net: filepath.Join(dir, "net")}.copies(t, 1, 2, 3), t.TempDir()
+	const lost = -1
+	for segment, offsets := range map[string][3]int{ // one for each disk
+		"413a3830": {17600, 17500, 17400}, // the second group of all shards
+		"9d1912c5": {1200, 1100, 1000},    // the only group of all shards
+		"28fcd1b6": {300, 300, 300},       // the same bit of all shards
+		"b3c15074": {300, 310, lost},      // exactly k shards
+		"24f3e642": {100, 57, lost},       // every descriptor
+		"884475af": {0, 12, lost},         // magic and length
 	} {
-		t.Run(name, func(t *testing.T) {
-			disks := rescueCase{net: filepath.Join(dir, "net")}.copies(t, []int{1, 2, 3, 4}[:len(offsets)]...)
-			for i, disk := range disks {
-				removeAll(t, disk+"/ledger/member.db", disk+"/ledger/*/entry/252fa19d53b9*")
-				for _, path := range matching(t, disk+"/shards/*/*/*/*") {
-					p := contentOf(t, path)
-					p[offsets[i]] ^= 4
-					must(t, os.WriteFile(path, p, 0o600))
-				}
+		for i, disk := range disks {
+			if shard := disk + "/shards/*/*/*/" + segment + "*"; offsets[i] == lost {
+				removeAll(t, shard)
+			} else {
+				flipBitAt(t, shard, offsets[i])
 			}
-			target := t.TempDir()
-			out, _ := r.run(t, 0, disks, "--phrase-file", filepath.Join(dir, "kit.txt"), "extract", "all", target)
-			newest := strings.TrimSpace(out[strings.LastIndex(out, target):])
-			_, err := testnet.Compare(t.Context(), filepath.Join(dir, "source"), filepath.Join(newest, "srv/shop"))
-			must(t, err)
-		})
+		}
 	}
+	// Without entries, descriptors come from headers alone, and exit 0 needs every segment.
+	for _, disk := range disks {
+		removeAll(t, disk+"/ledger/member.db", disk+"/ledger/*/entry/*")
+	}
+	out, _ := r.run(t, 0, disks, "--phrase-file", filepath.Join(dir, "kit.txt"), "extract", "all", target)
+	if n := strings.Count(out, "\n"); n != 5 {
+		t.Fatalf("%d snapshots, want 5:\n%s", n, out)
+	}
+	newest := strings.TrimSpace(out[strings.LastIndex(out, target):])
+	_, err := testnet.Compare(t.Context(), filepath.Join(dir, "source"), filepath.Join(newest, "srv/shop"))
+	must(t, err)
 }
