@@ -54,13 +54,24 @@ func (a *app) runClaim(ctx context.Context, c devices.ClaimOptions, messageType 
 	return a.claimed(ctx, h, got, c.Rights, messageType)
 }
 
-// findAndClaim is devices.Claim, with the kit's pointer as the fallback.
+// findAndClaim is devices.Claim, with the kit's pointer as the fallback. A recovery also falls back if it
+// hears too few members, which may be cut off from the rest; if no more are found, their view stands.
 func (a *app) findAndClaim(ctx context.Context, h local.Home, c devices.ClaimOptions) (got devices.Claimed, err error) {
-	err = a.orByPointer(ctx, c.Kit, c.Bootstrap, func(addrs []string) (err error) {
+	err = a.orByPointer(ctx, c.Kit, c.Bootstrap, func(addrs []string) error {
 		c.Bootstrap = addrs
-		got, err = devices.Claim(ctx, h, c)
-		return err
+		found, err := devices.Claim(ctx, h, c)
+		if err != nil {
+			return err
+		}
+		if got = found; c.Life == 0 { // only a recovery can be resumed
+			return nil
+		}
+		c.Resume = true
+		return got.Standing.Enough()
 	})
+	if got.Profile.Vault.Defined() && otherNodesMayHelp(err) {
+		return got, context.Cause(ctx)
+	}
 	return got, err
 }
 

@@ -145,6 +145,7 @@ func TestWorstDay(t *testing.T) {
 	s.withSystem(t, film)
 	t.Run("loss", func(t *testing.T) { s.in(t).recoverDespiteLoss(film, filmEnd) })
 	t.Run("one member", func(t *testing.T) { s.in(t).undoWithOneMember() })
+	t.Run("one member and a pointer", func(t *testing.T) { s.in(t).pointerBeyondOneMember() })
 }
 
 func (s *shop) recoverWithWrongClock(film []byte) {
@@ -295,7 +296,7 @@ func (s *shop) rewindIntoTrash(good string) {
 	_, errs := s.run(exitFailed.code, rewind...)
 	s.has(errs, "in the trash, and was not restored: "+id)
 	_, errs = s.run(0, "restore", "--at", good, "--all-hosts", "--dry-run", "--target", target) // only host web
-	s.has(errs, "in the trash, and was not restored: "+id)
+	s.has(errs, "in the trash, and was not restored: "+id, "of host db; holdfast snapshots lists the later ones")
 	s.refuseBeforeUndo(id)
 	s.run(exitNoRight.code, "trash", "undo", "--all")
 	s.run(exitNoRight.code, append(rewind, "--from-trash")...)
@@ -338,6 +339,41 @@ func (s *shop) undoWithOneMember() {
 	for _, who := range [][]string{nil, {"--key", s.path("anna.key")}} {
 		_, errs := s.run(exitNetwork.code, append([]string{"trash", "undo", "--all"}, who...)...)
 		s.has(errs, "there may be more in the trash")
+	}
+	s.run(exitNetwork.code, "trash", "undo", "0123456789abcdef")
+}
+
+// The only member that the kit leads to may be cut off from the others, or hide them.
+func (s *shop) pointerBeyondOneMember() {
+	text, _ := s.run(0, "vault", "pointer", "--phrase-file", s.kit, "--address", s.net.BootstrapFile())
+	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, text) }))
+	defer server.Close()
+	kit := s.path("cut-off")
+	s.must(os.WriteFile(kit, []byte("pointer: "+server.URL+"\n"+s.read(s.kit)), 0o600))
+	for _, name := range []string{"published", "unpublished"} {
+		_, errs := s.run(0, "recover", "--phrase-file", kit, "--name", name)
+		s.has(errs, "at the kit's pointer")
+		server.Close()
+	}
+}
+
+// All snapshots of a second device are deleted.
+func TestDeletedHostIsNamed(t *testing.T) {
+	s := newShop(t)
+	s.backup("web", "page", []byte("hello"))
+	s.on("till")
+	s.run(0, "vault", "join", "--phrase-file", s.kit, "--device", "till", "--rights", "full")
+	s.backup("till", "sales", []byte("sold"))
+	list, _ := s.run(0, "snapshots", "--host", "till")
+	s.run(0, "forget", list[:8], "--apply", "--phrase-file", s.kit)
+	s.on("without till")
+	_, errs := s.run(0, "recover", "--phrase-file", s.kit, "--target", s.TempDir())
+	s.has(errs, "snapshots were deleted: host till")
+	rewind := []string{"restore", "--at", "2100-01-01", "--dry-run", "--target", s.TempDir()}
+	_, errs = s.run(0, rewind...) // takes the other device's
+	s.has(errs, "in the trash, and was not restored: "+list[:8])
+	if _, errs = s.run(0, append(rewind, "--all-hosts", "--host", "web")...); strings.Contains(errs, "not restored") {
+		s.Errorf("a warning about a host that was not asked for: %s", errs)
 	}
 }
 

@@ -204,5 +204,6 @@ func (r *restoring) everything(ctx context.Context, s *vault.Session) error {
 		return err
 	}
 	tellUnmatchedFilter(ctx, s, r.flags.filter, r.warn)
+	defer r.tellLeftOut(ctx, s, hosts)
 	return r.hosts(ctx, hosts)
 }

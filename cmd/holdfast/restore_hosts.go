@@ -41,6 +41,27 @@ func (a *app) tellOthers(ctx context.Context, s *vault.Session, taken catalog.Sn
 	a.say("this is the latest of %s; the vault also holds %s. --path chooses one, restore --all-hosts takes the newest of each", sourceText(taken), strings.Join(others, ", "))
 }
 
+// tellLeftOut names the hosts and sources that a restore of all hosts has no snapshot of.
+func (r *restoring) tellLeftOut(ctx context.Context, s *vault.Session, hosts catalog.AllHosts) {
+	if ctx.Err() != nil {
+		return
+	}
+	out, err := s.Catalog.LeftOut(ctx, r.flags.filter, hosts)
+	if err != nil {
+		r.warn("cannot check whether a host was left out: %v", err)
+	}
+	if len(out.Deleted) > 0 {
+		r.warn("not restored, because all matching snapshots were deleted: host %s", some(out.Deleted))
+	}
+	var later []string
+	for _, snap := range out.Later {
+		later = append(later, fmt.Sprintf("%s of host %s", sourceText(snap), snap.Info.Host))
+	}
+	if len(later) > 0 {
+		r.warn("no snapshot up to %s holds all of %s; holdfast snapshots lists the later ones", r.flags.filter.At.Format(time.DateTime), some(later))
+	}
+}
+
 func sameSource(a, b catalog.Snapshot) bool {
 	if a.Info.Within && a.Link.Entry.Source != b.Link.Entry.Source {
 		return false // another list

@@ -115,6 +115,11 @@ func wantedInTrash(ctx context.Context, s *vault.Session, arg string, f restoreF
 		return nil, nil
 	}
 	chosen, err := choose(ctx, s, arg, filter, f.allHosts)
+	if errors.Is(err, catalog.ErrManyDevicesMatch) && !f.fromTrash { // a deletion may have decided whose is restored
+		_, sub := splitRef(arg)
+		chosen, _, err = s.Catalog.Newest(ctx, filter)
+		chosen = slices.DeleteFunc(chosen, func(snap catalog.Snapshot) bool { return !snap.MayHold(sub) })
+	}
 	if errors.Is(err, catalog.ErrNoSnapshot) {
 		err = withHint(fmt.Errorf("with the trash: %w", err), exitFailed, "holdfast trash list shows what can still be brought back")
 	}

@@ -200,6 +200,10 @@ func (a *app) undoTrash(ctx context.Context, t openTrash, refs []string) error {
 	}
 	for _, ref := range refs {
 		found, err := t.Find(ref)
+		if errors.Is(err, requests.ErrNotInTrash) && t.Doubt != nil {
+			a.warn("%v", err)
+			return t.incomplete()
+		}
 		if err != nil {
 			return err
 		}
