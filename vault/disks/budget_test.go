@@ -30,3 +30,16 @@ func TestSearchStopsWithItsBudget(t *testing.T) {
 		}
 	}
 }
+
+func TestSpentBudgetCostsNoIntactGroup(t *testing.T) {
+	r := newRack(t, 2*store.GroupSize)
+	r.files[0][r.start+store.GroupSize] ^= 1
+	b := &Budget{Now: time.Now, Spent: func(string) {}}
+	h := holder{shelf: r.write().find(r.dir).Shelf(t.Context(), r.vault, func(ident.CID) []byte { return nil }).Limit(b)}
+	for group, want := range []error{nil, shardrpc.ErrCorrupt} {
+		_, err := h.Range(shardrpc.AlsoDamaged(t.Context()), shardrpc.Ref{Segment: r.seg.CID}, ident.CID{}, 0, int64(group)*store.GroupSize, store.GroupSize, nil)
+		if !errors.Is(err, want) {
+			t.Errorf("group %d: %v, want %v", group, err, want)
+		}
+	}
+}

@@ -5,6 +5,7 @@ import (
 	"syscall"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/store"
 )
 
@@ -24,7 +25,7 @@ func (f worn) ReadAt(p []byte, off int64) (int, error) {
 	return f.File.ReadAt(p, off)
 }
 
-func TestNoBlockOfAFailingVolumeIsReadTwice(t *testing.T) {
+func TestOnlyTheFirstBadBlockIsReadTwice(t *testing.T) {
 	r, tried := newRack(t, 2*store.GroupSize).write(), map[int64]int{}
 	r.cfg.Open = func(path string) (File, error) {
 		f, err := OpenRegular(path)
@@ -41,7 +42,7 @@ func TestNoBlockOfAFailingVolumeIsReadTwice(t *testing.T) {
 		}
 	}
 	for block, n := range tried {
-		if n != 1 {
+		if n != 1 && (block != 2 || n != 2) {
 			t.Errorf("block %d was read %d times", block, n)
 		}
 	}
@@ -57,5 +58,46 @@ func TestEachFailingVolumeIsNamedOnce(t *testing.T) {
 	}
 	if !slices.Equal(named, []string{set.Volumes[0].Dir, set.Volumes[1].Dir}) {
 		t.Errorf("named: %q", named)
+	}
+}
+
+// coarse is a worn file on a system that ends a long read one block before the bad one.
+type coarse struct{ worn }
+
+func (f coarse) ReadAt(p []byte, off int64) (int, error) {
+	n, err := f.worn.ReadAt(p, off)
+	if err != nil {
+		n = max(0, n-blockSize)
+	}
+	return n, err
+}
+
+func TestShortReadCostsNoGoodBlock(t *testing.T) {
+	r := newRack(t, store.GroupSize).write()
+	r.cfg.Open = func(path string) (File, error) {
+		f, err := OpenRegular(path)
+		return coarse{worn{f, map[int64]int{}}}, err
+	}
+	clear(r.files[0][2*blockSize:][:blockSize])
+	if got, err := r.find(r.dir).ReadFile(r.path(0), MaxFile); err != nil || !slices.Equal(got, r.files[0]) {
+		t.Errorf("wrong bytes; %v", err)
+	}
+}
+
+func TestCopyWithBadBlocksIsNotWhole(t *testing.T) {
+	r, to := newRack(t, 4*store.GroupSize).write(), t.TempDir()
+	for _, run := range []struct {
+		cfg     Config
+		lacking int
+	}{{Config{Open: (&failing{read: map[string]int64{}}).open}, 4}, {Config{}, 0}} {
+		r.cfg = run.cfg
+		if _, err := r.find(r.dir).CopyTo(t.Context(), to, []ident.CID{r.vault}); err != nil {
+			t.Fatal(err)
+		}
+		r.cfg = Config{}
+		stock, err := r.find(to).Shelf(t.Context(), r.vault, func(ident.CID) []byte { return nil }).Stock(r.seg.CID)
+		if err != nil || stock.Lacking() != run.lacking {
+			t.Errorf("%+v, want %d lacking; %v", stock, run.lacking, err)
+		}
 	}
 }

@@ -149,12 +149,18 @@ func (c *Careful) readRun(p []byte, off int64) int {
 		return n
 	}
 	c.set.noteFailing(c.id.Path)
-	if n == 0 && off%blockSize+int64(len(p)) > blockSize {
-		return c.readBlocks(p, off) // the system may have refused all of it for any one block
-	}
-	c.noteBad((off+int64(n))/blockSize, err)
 	c.keepRun(p[:n], off)
+	at := off + int64(n)
+	if at%blockSize+int64(len(p)-n) > blockSize {
+		return n + c.readBlocks(p[n:], at) // the system may have refused the rest for any one block of it
+	}
+	c.noteBad(at/blockSize, err)
 	return n
+}
+
+// Damaged reports whether a file has shown damage so far, or is a copy with zeros for bad blocks.
+func (s *Set) Damaged(path string, info fs.FileInfo) bool {
+	return s.cfg.Map.damaged(idOf(path, info)) || exists(path+holesSuffix)
 }
 
 // ReadFile returns a file of at most limit bytes, with zeros for its bad blocks.

@@ -16,6 +16,7 @@ const maxMended = 512 << 10
 func (seg *segment) group(row int, group int64) []byte {
 	seg.budget.count(1)
 	defer seg.budget.count(-1)
+	// Proving a group without a sound outboard hashes the whole file, so that needs budget too.
 	if seg.stopped() {
 		return nil
 	}

@@ -198,7 +198,7 @@ func (sh *Shelf) Stock(cid ident.CID) (Stock, error) {
 	for row, files := range seg.rows {
 		for _, f := range files {
 			info, err := os.Stat(f.Path)
-			if err == nil && info.Size() == size && !f.Quarantined && !sh.set.cfg.Map.damaged(idOf(f.Path, info)) {
+			if err == nil && info.Size() == size && !f.Quarantined && !sh.set.Damaged(f.Path, info) {
 				s.Whole[row] = true
 			}
 		}
