@@ -28,6 +28,25 @@ func (v *Vault) findLeftovers() leftovers {
 	return l
 }
 
+// dropDamagedLedgers takes out of v.databases the volumes that may have lost an entry without a trace:
+// in a bad block of the database, or with the folder of entries. A new vault has no entry files anywhere.
+func (v *Vault) dropDamagedLedgers() {
+	written := slices.ContainsFunc(v.cfg.Disks.Volumes, v.hasEntryFiles)
+	for volume := range v.databases {
+		info, err := os.Stat(volume.Votes())
+		if err != nil || v.cfg.Disks.Damaged(volume.Votes(), info) || written && !v.hasEntryFiles(volume) {
+			delete(v.databases, volume)
+		}
+	}
+}
+
+func (v *Vault) hasEntryFiles(volume *disks.Volume) bool {
+	for range v.cfg.Disks.List(filepath.Join(volume.Ledger(v.ID), "entry")) {
+		return true
+	}
+	return false
+}
+
 // isWitness reports whether a volume is a member's, and has its ledger and its database.
 func (v *Vault) isWitness(volume *disks.Volume) bool {
 	if f := v.Findings; f.Members == 0 || f.BrokenChain || f.Damaged > 0 || !v.databases[volume] {

@@ -103,10 +103,10 @@ func Open(ctx context.Context, cfg Config) (*Vault, error) {
 }
 
 // Identify returns the vaults whose files Open would need. It reads only charters. Where the disks have
-// none, as when they are copied one at a time, these are all that the user may mean.
+// none, or none with these guardians, as when they are copied one at a time, these are all that the user may mean.
 func Identify(ctx context.Context, cfg Config) ([]ident.CID, error) {
 	all, err := unlock(ctx, cfg)
-	if errors.Is(err, ErrNoCharter) || len(all) > 1 {
+	if errors.Is(err, ErrNoCharter) || ofAnotherCharter(err) || len(all) > 1 {
 		return wanted(cfg)
 	}
 	if err != nil {
@@ -135,6 +135,7 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 	rand.Read(at.Key[:])
 	v.chunks = newChunkIndex(ctx, v, index.Temporary(at))
 	v.readEntries(ctx)
+	v.dropDamagedLedgers()
 	v.leftovers = v.findLeftovers()
 	released := v.readReleases(ctx)
 	maps.Copy(v.unneeded, released)

@@ -123,3 +123,27 @@ func TestForgedSecretIsNotTaken(t *testing.T) {
 		t.Error("a share code does not decide it")
 	}
 }
+
+// Disks are copied one at a time, and this one is older than the guardians' charter.
+func TestDiskWithoutTheGuardiansCharterIsCopied(t *testing.T) {
+	g := newGuarded(t)
+	var err error
+	g.keys[0].Key, err = guardian.Generate("dora")
+	g.must(err)
+	s, err := guardian.Split(g.words, g.first.Salt, []guardian.Public{g.keys[0].Key.Public(), g.keys[1].Key.Public()}, 2)
+	g.must(err)
+	later := g.first
+	later.Secret, later.Guardians = s.Secret, s.Guardians
+	for i := range 2 {
+		g.codes[i].File.Share, err = g.keys[i].Key.Open(later)
+		g.must(err)
+	}
+	for _, g.cfg.Shares = range [][]guardian.Contribution{g.keys[:2], g.codes[:2]} {
+		if second(g.try(1)) == nil {
+			t.Fatal("the first charter opens")
+		}
+		if ids, err := Identify(t.Context(), g.cfg); err != nil || len(ids) != 1 || ids[0] != g.cfg.Vault {
+			t.Errorf("%v, %v", ids, err)
+		}
+	}
+}

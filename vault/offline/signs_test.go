@@ -2,6 +2,7 @@ package offline
 
 import (
 	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 	"time"
@@ -83,4 +84,19 @@ func TestSpentBudgetCostsNoCertifiedSnapshot(t *testing.T) {
 	if c := w.wantNewest(w.open(1, 2), Certified); c.Newer.Segments != 1 || !strings.HasPrefix(spent, w.volume(1)) {
 		t.Errorf("%+v, stopped at %q", c.Newer, spent)
 	}
+}
+
+// The newest entry may have been in the bad block.
+func TestDatabaseWithBadBlocksRulesOutNothing(t *testing.T) {
+	w := newWreck(t)
+	w.stray(1)
+	w.put((&disks.Volume{Dir: w.volume(1)}).Votes()+".holes", nil) // as CopyTo marks it
+	w.wantSigns(Signs{Segments: 1}, 1, 2)
+}
+
+func TestVolumeWithoutEntryFilesRulesOutNothing(t *testing.T) {
+	w := newWreck(t)
+	w.stray(1)
+	w.must(os.RemoveAll(filepath.Join(w.volume(1), "ledger", w.cfg.Vault.Hex(), "entry")))
+	w.wantSigns(Signs{Segments: 1}, 1, 2)
 }

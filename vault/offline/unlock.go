@@ -134,6 +134,11 @@ func ofAnotherVault(err error) bool {
 	return errors.Is(err, guardian.ErrNoSecret) || errors.Is(err, guardian.ErrForeign) || errors.Is(err, guardian.ErrWrongKey)
 }
 
+// ofAnotherCharter reports whether shares that were refused may fit a charter that these disks lack.
+func ofAnotherCharter(err error) bool {
+	return errors.Is(err, guardian.ErrNoSecret) || errors.Is(err, guardian.ErrOtherSplit) || errors.Is(err, guardian.ErrWrongKey)
+}
+
 func manyVaults(opened []unlocked) error {
 	var ids []string
 	for _, u := range opened {
