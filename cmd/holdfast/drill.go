@@ -111,6 +111,7 @@ func drillPlan(c *cobra.Command, f *drillFlags, interval string) (drill.Plan, er
 	}
 	if f.command != "" {
 		p.Check = withoutFolder(f.command) // the same by hand and from the timer
+		p.FormerCheck = withoutAnyFolder(f.command)
 		p.Command = func(ctx context.Context, dir string) error { return checkRestored(ctx, f.command, dir, f.limit) }
 	}
 	return p, nil

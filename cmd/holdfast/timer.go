@@ -160,6 +160,11 @@ var changeOfFolder = regexp.MustCompile(`^(cd ('[^']*'|\\'|[^\s;'$])+; )+`)
 // withoutFolder returns a command without what fromHere puts before it.
 func withoutFolder(command string) string { return changeOfFolder.ReplaceAllString(command, "") }
 
+var anyChangeOfFolder = regexp.MustCompile(`^(cd ('[^']*'|\\'|[^\s;'])+; )+`)
+
+// withoutAnyFolder returns the text by which earlier versions knew a command in a drill log.
+func withoutAnyFolder(command string) string { return anyChangeOfFolder.ReplaceAllString(command, "") }
+
 func absolute(path string) string {
 	if whole, err := filepath.Abs(path); err == nil && path != "" {
 		return whole

@@ -7,6 +7,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/spf13/cobra"
 )
 
 func TestCronHintHidesProxyLogins(t *testing.T) {
@@ -32,7 +34,8 @@ func TestTimerRunsTheSameCommand(t *testing.T) {
 
 func TestRestoredFolderIsPartOfTheCommand(t *testing.T) {
 	const typed = `cd "$HOLDFAST_DRILL_DIR"/db1; check`
-	if got := withoutFolder("cd /home/anna; " + typed); got != typed {
-		t.Errorf("%q counts as %q", typed, got)
+	f := drillFlags{sample: 1, scratch: "scratch", limit: time.Hour, command: "cd /home/anna; " + typed}
+	if p, err := drillPlan(new(cobra.Command), &f, "schedule"); err != nil || p.Check != typed || p.FormerCheck != "check" {
+		t.Errorf("%q counts as %q, formerly as %q: %v", typed, p.Check, p.FormerCheck, err)
 	}
 }

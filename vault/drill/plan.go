@@ -28,6 +28,8 @@ type Plan struct {
 	Command func(ctx context.Context, dir string) error
 	// Check is the text of Command, and tells it from other commands.
 	Check string
+	// FormerCheck, if set, is the Check under which an earlier version scheduled the same command.
+	FormerCheck string
 	// Guardians, if set, gives the key in place of this machine's profile.
 	Guardians *devices.Recovery
 	// Every, if above 0, schedules the drill: it runs only if it is due.

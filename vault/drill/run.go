@@ -52,6 +52,7 @@ func (d Drill) Run(ctx context.Context) (Outcome, error) {
 
 func (d Drill) logged(ctx context.Context, log *drillbook.Log) (Outcome, error) {
 	kind := d.Kind(d.Profile.Device)
+	d.carryOver(ctx, log, kind)
 	if d.Every > 0 && !log.Due(kind, d.Every, d.Options.Now()) {
 		d.forward(ctx, log)
 		return Outcome{}, ErrNotDue
@@ -68,6 +69,20 @@ func (d Drill) logged(ctx context.Context, log *drillbook.Log) (Outcome, error) 
 	}
 	d.enter(ctx, log, kind, &out)
 	return out, err
+}
+
+// carryOver gives a job the schedule that an earlier version noted for it, here or with the members.
+// Several commands share a FormerCheck, so a drill by hand takes none, nor does a job that has its own.
+func (d Drill) carryOver(ctx context.Context, log *drillbook.Log, kind ledger.DrillKind) {
+	if d.Every == 0 || d.FormerCheck == "" || d.FormerCheck == d.Check || log.Scheduled(kind) {
+		return
+	}
+	former := d.Plan
+	former.Check = d.FormerCheck
+	_ = d.Update(ctx, log, func(time.Time) error { // forward tries again to enter it
+		d.warnOf(log.CarryOver(former.Kind(d.Profile.Device), kind, d.Every))
+		return nil
+	})
 }
 
 // forward lets a scheduled job enter what the members lack: nothing else may run on this machine, and

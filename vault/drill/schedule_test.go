@@ -1,7 +1,10 @@
 package drill
 
 import (
+	"context"
 	"errors"
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -33,4 +36,44 @@ func TestJobReportsWithoutFinishingADrill(t *testing.T) {
 	if alarms := s.reported(t).Alarms(); len(alarms) != 1 || alarms[0].Result != ledger.DrillUnfinished {
 		t.Errorf("the members do not know of the killed drill: %+v", alarms)
 	}
+}
+
+func TestEarlierScheduleCarriesOver(t *testing.T) {
+	s := newShop(t)
+	s.backup(t, map[string]string{"orders": "bread"})
+	old := Plan{Scratch: t.TempDir(), Check: "check", Every: 24 * time.Hour, Command: func(context.Context, string) error { return nil }}
+	job := old
+	job.Check, job.FormerCheck = "cd $DIR/db1; check", old.Check
+	byHand, other := job, job
+	byHand.Every, other.Check = 0, "cd $DIR/db2; check"
+	wantScheduled := func(plans ...Plan) {
+		t.Helper()
+		got := map[ledger.DrillKind]bool{}
+		for _, e := range s.reported(t).Entries {
+			if e.Every > 0 {
+				got[e.Kind] = true
+			}
+		}
+		for _, p := range plans {
+			if !got[p.Kind(s.Profile.Device)] || len(got) != len(plans) {
+				t.Fatalf("want %q among %d schedules: %v", p.Check, len(plans), got)
+			}
+		}
+	}
+	s.run(t, old, ledger.DrillPassed)
+	s.run(t, byHand, ledger.DrillPassed)
+	wantScheduled(old)
+	s.run(t, job, ledger.DrillPassed)
+	wantScheduled(job)
+
+	s.run(t, old, ledger.DrillPassed) // a second job, whose command has no cd
+	s.Plan = job
+	if _, err := s.Run(t.Context()); !errors.Is(err, ErrNotDue) {
+		t.Fatal(err)
+	}
+	wantScheduled(job, old)
+
+	must(t, os.RemoveAll(filepath.Join(s.Home.Dir, "drills"))) // only the members know the schedule
+	s.run(t, other, ledger.DrillPassed)
+	wantScheduled(job, other)
 }

@@ -138,6 +138,19 @@ func (l *Log) Schedule(kind ledger.DrillKind, every time.Duration, now time.Time
 	return l.save()
 }
 
+// Scheduled reports whether a kind of drill has a schedule.
+func (l *Log) Scheduled(kind ledger.DrillKind) bool {
+	d := l.find(kind)
+	return d != nil && d.Every > 0
+}
+
+// CarryOver moves a schedule with the given interval, if there is one, to another kind. Its deadline
+// stays, and so does a failure of either kind. The drill is due at once: the last result may be another command's.
+func (l *Log) CarryOver(from, to ledger.DrillKind, every time.Duration) error {
+	l.carryOver(from, to, every)
+	return l.save()
+}
+
 // Unschedule ends all schedules of this device, and returns how many. Failures stay.
 func (l *Log) Unschedule() (int, error) {
 	n := l.unschedule()

@@ -157,6 +157,21 @@ func (r *record) schedule(kind ledger.DrillKind, every time.Duration, now time.T
 	}
 }
 
+func (r *record) carryOver(from, to ledger.DrillKind, every time.Duration) {
+	old := r.find(from)
+	if old == nil || old.Every != int64(every/time.Second) {
+		return
+	}
+	moved := *old
+	if own := r.find(to); own != nil && own.Result.Failed() {
+		moved = *own
+	}
+	moved.Kind, moved.Every, moved.Due = to, old.Every, old.Due
+	r.Drills = slices.DeleteFunc(r.Drills, func(d ledger.Drill) bool { return d.Kind == from })
+	r.Starts = slices.DeleteFunc(r.Starts, func(s start) bool { return s.Kind == from || s.Kind == to })
+	r.put(moved)
+}
+
 // due reports whether a scheduled drill is to run now, by this machine's clock. A clock that was set
 // back does not put it off.
 func (r *record) due(kind ledger.DrillKind, every time.Duration, now time.Time) bool {

@@ -137,3 +137,20 @@ func TestPlanHidesNoReportedFailure(t *testing.T) {
 	r.adopt(ledger.DrillReport{Number: 1, Drills: []ledger.Drill{{Kind: whole, Result: ledger.DrillData, Time: ledger.Millis(monday)}}})
 	r.wantAlarms(t, monday.Add(time.Hour), whole)
 }
+
+func TestCarryingOverEndsNoAlarm(t *testing.T) {
+	from, to := ledger.DrillKind{Command: true, Check: 1}, ledger.DrillKind{Command: true, Check: 2}
+	for _, failed := range []ledger.DrillKind{from, to} {
+		var r record
+		r.schedule(from, week, monday)
+		r.run(to, ledger.DrillPassed, monday)
+		r.run(failed, ledger.DrillCommand, monday)
+		r.carryOver(from, to, 2*week) // another job
+		r.wantAlarms(t, monday, failed)
+		r.carryOver(from, to, week)
+		r.wantAlarms(t, monday, to)
+		if len(r.Drills) != 1 || r.Drills[0].Due != ledger.Millis(monday.Add(Grace)) || !r.due(to, week, monday) {
+			t.Errorf("%+v", r)
+		}
+	}
+}
