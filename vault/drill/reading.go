@@ -142,9 +142,16 @@ func (r *reading) content(ctx context.Context, v *catalog.View, s source, quota 
 
 // fail notes a path that could not be read. It may be called by several goroutines at once.
 func (r *reading) fail(snap catalog.Snapshot, path string, err error) {
+	r.retryLater(snap, path)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.out.fail(snap, path, err)
+}
+
+// retryLater has later samples include a file, so that none ends the alarm by missing it.
+func (r *reading) retryLater(snap catalog.Snapshot, path string) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
 	if r.Sample > 0 {
 		r.out.failed = append(r.out.failed, fileID(snap, path))
 	}
