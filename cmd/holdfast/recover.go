@@ -64,6 +64,9 @@ func recoverCommand(a *app) *cobra.Command {
 	a.lineFlags(c)
 	run := a.withOffline(c, &f).RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
+		if fl.Changed("target") && f.restore.options.Target == "" {
+			return usagef("--target: %w", errEmptyValue)
+		}
 		f.restore.chosen = fl.Changed("overwrite")
 		f.restore.options.KeepOlder = !f.restore.chosen
 		return run(c, args)

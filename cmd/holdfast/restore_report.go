@@ -69,6 +69,9 @@ func (r *restoreReport) begin() error {
 	if r.path == "" {
 		return nil
 	}
+	if isSecretFile(r.path) {
+		return usagef("--report: %s holds recovery words, a share or a key, and would be replaced; name another file", r.path)
+	}
 	if r.err = r.stepAside(); r.err != nil || r.open() != nil {
 		return usagef("--report: %w", r.err)
 	}

@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/typed"
 	"holdfast/vault/snapshot"
 )
 
@@ -80,6 +81,20 @@ func isReport(path string) bool {
 	p := make([]byte, 16<<10)
 	n, _ := f.Read(p) // an unreadable file is no report
 	return bytes.HasPrefix(p, []byte("{")) && bytes.Contains(p[:n], []byte(`"message_type":"`))
+}
+
+// isSecretFile reports whether a file holds a kit, a share or a key, as text or as a page. It opens no pipe.
+func isSecretFile(path string) bool {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || isReport(path) {
+		return false
+	}
+	f, err := os.Open(path)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	text, err := typed.ReadOrPage(f, 64<<10)
+	return err == nil && holdsSecret(text)
 }
 
 // checkReplaced fails if a restored file has taken the place of the open report.

@@ -5,6 +5,9 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"holdfast/internal/typed"
+	"holdfast/vault/local"
 )
 
 func TestReportInMissingTarget(t *testing.T) {
@@ -16,4 +19,26 @@ func TestReportInMissingTarget(t *testing.T) {
 	if _, err := os.Lstat(target); err == nil {
 		t.Error("the target was made")
 	}
+}
+
+func TestReportReplacesNoSecret(t *testing.T) {
+	s := &shop{TB: t, dir: t.TempDir()}
+	s.on("guardian")
+	s.run(0, "guardian", "init", "--key", s.path("key"), "--name", "Anna")
+	kit := local.Kit{}.Text()
+	for text, secret := range map[string]bool{kit: true, typed.Embed(kit): true, s.read(s.path("key")): true, "an old log": false} {
+		r := restoreReport{target: s.path("out"), path: s.path("file")}
+		s.must(os.WriteFile(r.path, []byte(text), 0o600))
+		err := r.begin()
+		r.file.Close()
+		if kept := s.read(r.path) == text; kept != secret || (err != nil) != secret {
+			t.Errorf("%.20q: kept: %v, %v", text, kept, err)
+		}
+	}
+}
+
+func TestRecoverRefusesEmptyTarget(t *testing.T) {
+	s := &shop{TB: t}
+	_, errs := s.run(exitUsage.code, "recover", "--target", "")
+	s.has(errs, errEmptyValue.Error())
 }

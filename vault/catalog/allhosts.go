@@ -95,7 +95,7 @@ func (h AllHosts) WithEarlyPasses() AllHosts {
 // Where two sources of a host hold the same file, the newer one ends up on the disk: the oldest is
 // restored first, or the newest if nothing may be replaced. A source that fails is reported to warn, and
 // its error is returned after the others are restored. If nothing may be replaced, an older version would
-// keep its place for good: so a failed source ends the restore, and a failed file is left out of older sources.
+// keep its place for good: so a failed file, or all paths of a failed source, are left out of the host's older sources.
 func (h AllHosts) Restore(ctx context.Context, o snapshot.RestoreOptions, warn func(string, ...any), one func(Snapshot, snapshot.RestoreOptions) error) error {
 	if len(h.newest) == 0 {
 		return fmt.Errorf("%w: there is none to restore", ErrNoSnapshot)
@@ -111,13 +111,19 @@ func (h AllHosts) Restore(ctx context.Context, o snapshot.RestoreOptions, warn f
 		if hosts[folder] == nil {
 			hosts[folder] = h.target(o.Target, folder)
 		}
-		o.Turn++
+		if o.Turn++; hosts[folder].allFailed {
+			warn("not restored in %s: snapshot %.8s, whose files would take the place of newer ones that failed", folder, snap.ID())
+			continue
+		}
 		err := one(snap, hosts[folder].options(o, h.beside(i)))
 		if err == nil {
 			continue
 		}
-		if never && !errors.Is(err, snapshot.ErrTargetLink) || ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) {
+		if ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) {
 			return err
+		}
+		if never && !errors.Is(err, snapshot.ErrTargetLink) {
+			hosts[folder].leave(snap.sources())
 		}
 		warn("not restored in %s: %v; continuing with the others", folder, err)
 		first = cmp.Or(first, err)
@@ -148,6 +154,16 @@ type hostTarget struct {
 	shared *snapshot.Shared
 	early  *snapshot.Early
 	failed map[string]bool // paths that older sources must not fill
+
+	allFailed bool // older sources must fill nothing
+}
+
+// leave keeps older sources away from the paths of one that failed.
+func (f *hostTarget) leave(paths []string) {
+	f.allFailed = len(paths) == 0 || slices.Contains(paths, "/")
+	for _, p := range paths {
+		f.failed[p] = true
+	}
 }
 
 func (f *hostTarget) options(o snapshot.RestoreOptions, beside []snapshot.Scope) snapshot.RestoreOptions {

@@ -60,7 +60,7 @@ func TestOneLostSourceStopsNoOther(t *testing.T) {
 	}{
 		{snapshot.Always, gone, 3},
 		{snapshot.Always, fmt.Errorf("restore: %w", snapshot.ErrFull), 1},
-		{snapshot.Never, gone, 1}, // an older source would take its place for good
+		{snapshot.Never, gone, 2}, // an older source of its host would take its place for good
 	} {
 		done, warned := 0, false
 		err := threeSources().Restore(t.Context(), snapshot.RestoreOptions{Overwrite: c.overwrite}, func(string, ...any) { warned = true },
@@ -72,6 +72,27 @@ func TestOneLostSourceStopsNoOther(t *testing.T) {
 			})
 		if !errors.Is(err, c.err) || done != c.want || warned != (done > 1) {
 			t.Errorf("%v: %d of 3 restored, %v, warned: %v", c.err, done, err, warned)
+		}
+	}
+}
+
+// Where nothing is replaced, a failed source holds back only its own paths, in its own host's folder.
+func TestFailedSourceHoldsBackOnlyItsPaths(t *testing.T) {
+	for source, want := range map[string][]string{
+		"/srv": {"db map[]", "web map[]", "db map[/srv:true]"},
+		"/":    {"db map[]", "web map[]"},
+	} {
+		h := threeSources()
+		h.newest[2].Info.Paths = [][]byte{[]byte(source)}
+		var got []string
+		err := h.Restore(t.Context(), snapshot.RestoreOptions{Overwrite: snapshot.Never}, t.Logf, func(_ Snapshot, o snapshot.RestoreOptions) error {
+			if got = append(got, fmt.Sprint(o.Target, " ", o.Leave)); len(got) == 1 {
+				return object.ErrLost
+			}
+			return nil
+		})
+		if !errors.Is(err, object.ErrLost) || !slices.Equal(got, want) {
+			t.Errorf("%s failed: %q, %v", source, got, err)
 		}
 	}
 }
