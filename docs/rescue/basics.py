@@ -105,7 +105,16 @@ def decode(data, versions=(1,)):
 
 def cid(link):
     """Returns the 36 bytes of a CID in a structure."""
+    if not isinstance(link.value, bytes) or len(link.value) != 37:
+        raise Failure("a CID is invalid")
     return link.value[1:]
+
+
+def integer(value):
+    """Section 2: returns an integer of a structure. Python refuses to print a very long one."""
+    if not isinstance(value, int) or not -1 << 63 <= value < 1 << 63:
+        raise Failure("a number is invalid")
+    return value
 
 
 def public_key(seed):

@@ -14,7 +14,7 @@ import struct
 
 import cbor2
 
-from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, verify, warn
+from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, integer, verify, warn
 from groups import GROUP, ROOT, chaining_value, expected_value, flip_bit, to_words
 
 HEADER = struct.Struct("<8sII36sI")  # magic, version, length of the descriptor, vault, index
@@ -140,9 +140,10 @@ class Disks:
     def charters(self):
         """Returns {(vault ID, owner): [charter...]} of all charters that their owner has signed.
 
-        Any key can sign a charter that names a vault. The first charter, whose CID is the ID, decides.
+        Any key can sign a charter that names a vault. The first charter, whose CID is the ID, decides
+        the owner, and the salt against a thief of the words.
         """
-        found, seen, owners = collections.defaultdict(list), set(), {}
+        found, seen, named = collections.defaultdict(list), set(), {}
         for path in (path for (_, kind), files in self.ledger.items() if kind == "charter"
                      for name, paths in files.items() if name.isdigit() for path in paths):
             with attempt(path):
@@ -150,15 +151,17 @@ class Disks:
                 if data not in seen:
                     seen.add(data)
                     name, charter = verify(cbor2.loads(data), b"charter", "owner")
-                    charter["number"] = int(charter["number"])  # a malformed one must fail here
-                    owners[name] = charter["owner"]
-                    vault = bytes(cid(charter["vault"])) if "vault" in charter else name
+                    for key in "number", "identity":  # a malformed one must fail here
+                        integer(charter[key])
+                    named[name] = charter["owner"], charter["salt"]
+                    vault = cid(charter["vault"]) if "vault" in charter else name
                     found[vault, charter["owner"]].append(charter)
-        for vault, owner in list(found):
-            if owners.get(vault, owner) != owner:
-                warn("ignoring a charter that its vault's owner has not signed")
-                del found[vault, owner]
-        return found
+        for (vault, owner), charters in found.items():
+            for charter in [c for c in charters if vault in named and named[vault] != (owner, c["salt"])]:
+                warn("ignoring a charter that its vault's owner has not signed" if named[vault][0] != owner
+                     else "ignoring a charter with another salt than its vault's")
+                charters[:] = [c for c in charters if c is not charter]
+        return {key: charters for key, charters in found.items() if charters}
 
     def ledger_file(self, vault, kind, name, parse):
         """Returns parse(content) of the first copy of a ledger file that parses, or None."""

@@ -40,7 +40,7 @@ def read_words(path):
     words = re.findall("[a-z]+", field(read_text(path), "phrase").lower())
     english = mnemonic.Mnemonic("english")
     if len(words) != 24:
-        raise Failure(f"found {len(words)} words instead of 24")
+        raise Failure(f"found {len(words)} words instead of 24; give the kit's text file, or type the words alone into a file")
     for number, word in enumerate(words, 1):
         if word not in english.wordlist:
             raise Failure(f"word {number} is not in the word list")
@@ -102,5 +102,7 @@ def root_from_shares(shares, charters, fitting):
             fitting.update(found)
             points = dict(found.values())
             if "secret" in charter and len(points) >= charter["threshold"]:
-                return unseal(charter["secret"], [age_identity(combine(points))])
+                if owns(root := unseal(charter["secret"], [age_identity(combine(points))]), charter):
+                    return root
+                raise Failure("the secret is not the owner's")
     return None

@@ -169,8 +169,8 @@ def main():
     snapshots = dict(sorted(vault.snapshots.items(), key=lambda item: item[1]["time"]))
     if arguments.command == "snapshots":
         for name, snapshot in snapshots.items():
-            print(name[:12], date(snapshot["time"]), printable(snapshot["host"]),
-                  *map(printable, snapshot["paths"]), *(f"({note})" for note in snapshot["notes"]), sep="  ")
+            print(name[:12], date(snapshot["time"]), snapshot["host"],
+                  *snapshot["paths"], *(f"({note})" for note in snapshot["notes"]), sep="  ")
     else:
         names = select(snapshots, arguments.snapshot)
         if snapshots and not names:

@@ -9,7 +9,8 @@ import struct
 import cbor2
 import zstandard
 
-from basics import BATCH, DAG_CBOR, Failure, age_identity, attempt, blake3, blake3_each, cid, decode, unseal, verify, warn
+from basics import (BATCH, DAG_CBOR, Failure, age_identity, attempt, blake3, blake3_each, cid, decode, integer,
+                    printable, unseal, verify, warn)
 from keys import derive
 
 DATA, TREE = 0, 1  # kinds of chunks
@@ -74,8 +75,8 @@ class Vault:
         _, snapshot = verify(signed, b"snapshot", "lane", self.id)
         notes += ["checkpoint"] if snapshot.get("partial") else []
         # Any key can sign a snapshot. A malformed one must fail here, not where all are listed.
-        seconds, nanoseconds = map(int, snapshot["time"])
-        listed = {"time": (seconds, nanoseconds), "host": snapshot["host"], "paths": list(snapshot["paths"])}
+        seconds, nanoseconds = map(integer, snapshot["time"])
+        listed = {"time": (seconds, nanoseconds), "host": printable(snapshot["host"]), "paths": [*map(printable, snapshot["paths"])]}
         self.snapshots[name[4:].hex()] = snapshot | listed | {"notes": notes}
 
     def parse_entry(self, file, data):
@@ -90,8 +91,8 @@ class Vault:
 
     def add_height(self, entry):
         if entry["kind"] == "snapshot":
-            prev = bytes(cid(entry["prev"])) if "prev" in entry else None
-            self.lanes[entry["lane"]][int(entry["height"])] = {"prev": prev, "clock": int(entry["clock"])}
+            prev = cid(entry["prev"]) if "prev" in entry else None
+            self.lanes[entry["lane"]][integer(entry["height"])] = {"prev": prev, "clock": integer(entry["clock"])}
 
     def forgotten(self):
         """Returns the entries that a release names and no undo brings back."""
@@ -131,7 +132,7 @@ class Vault:
                     name, entry = verify({"o": data, "s": signature}, b"entry", "lane", self.id)
                     self.add_height(entry)
                     if entry["kind"] == "snapshot":
-                        entries[name] = {"lane": entry["lane"], "body": bytes(cid(entry["body"])[4:])}
+                        entries[name] = {"lane": entry["lane"], "body": cid(entry["body"])[4:]}
         return entries
 
     def read_entries(self, forgotten):

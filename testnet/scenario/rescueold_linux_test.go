@@ -196,6 +196,17 @@ func TestRescueReaderOpensVersionOne(t *testing.T) {
 	})
 }
 
+func TestRescueReaderSurvivesFalseValues(t *testing.T) {
+	t.Parallel()
+	effort.Slow(t)
+	r, dir, disk := newRescuer(t), unpackVersionOne(t), t.TempDir()
+	net, anna, cleo := dir+"/net", dir+"/guardians/anna.key", dir+"/guardians/cleo.key"
+	r.script(t, 0, "testdata/rescue_false_values.py", net, dir+"/kit.txt", anna, cleo, disk)
+	out, said := r.run(t, 1, []string{disk, net}, "--share", anna, "--share", cleo, "snapshots")
+	wantText(t, out, "252fa19d53b9")
+	wantText(t, said, "a number is invalid", "a CID is invalid", "another salt", "not the owner's")
+}
+
 // The search for a bit is slow. So each kind of damage hits one segment of the fixture, in a block that
 // is tried early, and one run reads them all. Payloads begin just before byte 300.
 func TestRescueReaderFindsFlippedBits(t *testing.T) {
