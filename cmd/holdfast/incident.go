@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/vault/guardian"
 	"holdfast/vault/incident"
 	"holdfast/vault/local"
 	"holdfast/vault/poll"
@@ -44,6 +45,9 @@ func (a *app) exportIncident(ctx context.Context, f placeFlags) error {
 	if terminal(a.out) && !a.json {
 		return usagef("standard output is a terminal; redirect it to a file, such as incident.html")
 	}
+	if err := a.selectGuarded(f.key); err != nil {
+		return err
+	}
 	where, err := a.lookup(f)
 	if err != nil {
 		return err
@@ -70,6 +74,25 @@ func (a *app) exportIncident(ctx context.Context, f placeFlags) error {
 	a.say("exported %s and %s; note the fingerprint apart from the file: %s", plural(len(r.Requests), "request"), plural(len(r.Events), "event"), r.Fingerprint)
 	a.say("to check it: holdfast incident verify FILE --vault %s", r.Vault)
 	return nil
+}
+
+// selectGuarded lets a key file stand for --vault. The machine's default vault may be the guardian's
+// own, and since an export signs nothing with the key, no member would refuse it.
+func (a *app) selectGuarded(key string) error {
+	if key == "" || a.vault != "" {
+		return nil
+	}
+	c, err := guardian.ReadContribution(key)
+	if err != nil {
+		return unreadable(err)
+	}
+	for _, p := range c.Places {
+		if id := p.Vault.String(); len(c.Places) == 1 || id == typed.Plain(a.vaultRef()) {
+			a.vault = id
+			return nil
+		}
+	}
+	return usagef("%s names %s; say which to export with --vault", key, plural(len(c.Places), "vault"))
 }
 
 // deviceGrants returns the grants that name the vault's devices, if this machine is one of them.
