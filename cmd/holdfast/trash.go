@@ -85,6 +85,12 @@ func (a *app) visitTrash(ctx context.Context, f trashFlags, do func(openTrash) e
 		return err
 	}
 	defer v.Close()
+	// The machine's default vault may be the guardian's own, whose empty trash would mislead.
+	if f.place.key != "" && a.vault == "" {
+		if _, ok := v.Charter().Guardian(key.Public()); !ok {
+			return usagef("%s is no guardian's key of vault %s; name the vault that you guard with --vault ID", f.place.key, v.Charter().ID())
+		}
+	}
 	t, err := v.Trash(ctx)
 	if err != nil {
 		return err
