@@ -85,15 +85,16 @@ func (a *app) visitTrash(ctx context.Context, f trashFlags, do func(openTrash) e
 		return err
 	}
 	defer v.Close()
-	// The machine's default vault may be the guardian's own, whose empty trash would mislead.
-	if f.place.key != "" && a.vault == "" {
-		if _, ok := v.Charter().Guardian(key.Public()); !ok {
-			return usagef("%s is no guardian's key of vault %s; name the vault that you guard with --vault ID", f.place.key, v.Charter().ID())
-		}
-	}
 	t, err := v.Trash(ctx)
 	if err != nil {
 		return err
+	}
+	// The machine's default vault may be the guardian's own, whose empty trash would mislead.
+	// If too few members answer, a newer charter may name the guardian.
+	if f.place.key != "" && a.vault == "" && t.Doubt == nil {
+		if _, ok := v.Charter().Guardian(key.Public()); !ok {
+			return usagef("%s is no guardian's key of vault %s; name the vault that you guard with --vault ID", f.place.key, v.Charter().ID())
+		}
 	}
 	return do(openTrash{t, nil, func(ctx context.Context, entries []ident.CID) ([]ident.CID, error) {
 		return v.TakeBack(ctx, entries, key)
