@@ -198,7 +198,8 @@ func (c *copier) file(ctx context.Context, from, to string) error {
 		c.Damaged++
 		return nil
 	}
-	copied := exists(to)
+	info, err := os.Lstat(to)
+	copied := err == nil && info.Size() > 0
 	if copied && !exists(to+holesSuffix) {
 		c.Skipped++
 		return nil
@@ -209,10 +210,7 @@ func (c *copier) file(ctx context.Context, from, to string) error {
 	}
 	f, size, err := c.set.OpenWhole(from, MaxFile)
 	if err != nil {
-		if !os.IsNotExist(err) {
-			c.Damaged++
-		}
-		return nil
+		return c.unopened(to, err)
 	}
 	defer f.Close()
 	if copied {
@@ -227,6 +225,26 @@ func (c *copier) file(ctx context.Context, from, to string) error {
 	return err
 }
 
+// unopened leaves an empty copy of a file that cannot be opened: its name may be the only sign of a snapshot.
+func (c *copier) unopened(to string, cause error) error {
+	if os.IsNotExist(cause) {
+		return nil
+	}
+	if c.Damaged++; errors.Is(cause, errUnfit) || exists(to) {
+		return nil
+	}
+	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
+		return err
+	}
+	return os.WriteFile(to, nil, 0o600)
+}
+
+func keepDate(f *Careful, to string) {
+	if info, err := f.file.Stat(); err == nil {
+		_ = os.Chtimes(to, info.ModTime(), info.ModTime()) // without its date a shard only seems newer
+	}
+}
+
 func (c *copier) create(ctx context.Context, f *Careful, size int64, to string) error {
 	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
 		return err
@@ -238,9 +256,7 @@ func (c *copier) create(ctx context.Context, f *Careful, size int64, to string) 
 	if err := cmp.Or(c.fill(ctx, out, f, size, to+holesSuffix), out.Sync(), out.Close()); err != nil {
 		return err
 	}
-	if info, err := f.file.Stat(); err == nil {
-		_ = os.Chtimes(out.Name(), info.ModTime(), info.ModTime()) // without its date a shard only seems newer
-	}
+	keepDate(f, out.Name())
 	c.Files++
 	return os.Rename(out.Name(), to)
 }
@@ -286,6 +302,7 @@ func (c *copier) patch(ctx context.Context, f *Careful, size int64, to string) e
 	if err != nil {
 		return err
 	}
+	defer keepDate(f, to)
 	whole, zeros := true, make([]byte, blockSize)
 	for at := int64(0); at < size && err == nil; at += blockSize {
 		p := c.buf[:min(blockSize, size-at)]

@@ -1,9 +1,13 @@
 package disks
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"slices"
 	"syscall"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/store"
@@ -99,5 +103,30 @@ func TestCopyWithBadBlocksIsNotWhole(t *testing.T) {
 		if err != nil || stock.Lacking() != run.lacking {
 			t.Errorf("%+v, want %d lacking; %v", stock, run.lacking, err)
 		}
+	}
+}
+
+func TestPatchedCopyKeepsItsDate(t *testing.T) {
+	r, to, date := newRack(t, 4*store.GroupSize), t.TempDir(), time.Unix(1e9, 0)
+	clear(r.files[1:])
+	r.write().cfg = Config{Open: (&failing{read: map[string]int64{}}).open}
+	if err := os.Chtimes(r.path(0), date, date); err != nil {
+		t.Fatal(err)
+	}
+	r.copy(r.dir, to)
+	r.cfg = Config{}
+	r.copy(r.dir, to)
+	copies := r.find(to).Shelf(t.Context(), r.vault, nil).copies(r.seg.CID, 0)
+	if info, err := os.Stat(copies[0].Path); err != nil || !info.ModTime().Equal(date) {
+		t.Errorf("the copy has lost its date; %v", err)
+	}
+}
+
+func TestMapKeepsWhatWasNotedBeforeItHadAFile(t *testing.T) {
+	path, id := filepath.Join(t.TempDir(), "map"), fileID{Path: "marker"}
+	var first, next Map
+	first.note(id, 0)
+	if err := errors.Join(first.Keep(path), first.Close(), next.Keep(path), next.Close()); err != nil || !first.damaged(id) || !next.damaged(id) {
+		t.Errorf("the bad block is forgotten; %v", err)
 	}
 }

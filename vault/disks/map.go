@@ -45,8 +45,8 @@ const (
 	maxMap = 64 << 20
 )
 
-// Keep reads the map at a path, and appends to it from then on. A line that a crash has cut is skipped.
-// It is called before the map is shared.
+// Keep reads the map at a path, and appends to it what is noted, also before the call.
+// A line that a crash has cut is skipped. It is called before the map is shared.
 func (m *Map) Keep(path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return err
@@ -55,9 +55,15 @@ func (m *Map) Keep(path string) error {
 	if err != nil {
 		return err
 	}
-	m.old = map[fileID]bool{}
+	early := m.bad
+	m.bad, m.old = nil, map[fileID]bool{}
 	m.load(io.LimitReader(f, maxMap))
 	m.file = f
+	for id, blocks := range early {
+		for block := range blocks {
+			m.note(id, block)
+		}
+	}
 	return nil
 }
 
