@@ -46,7 +46,7 @@ func recoverMissing(a *app) *cobra.Command {
 }
 
 func (d *deadDisks) missing(ctx context.Context, named string, readData bool) error {
-	snaps, sub, lost, err := d.toInspect(ctx, named)
+	todo, err := d.toInspect(ctx, named)
 	if errors.Is(err, object.ErrLost) {
 		return d.lost(ctx, nil, err)
 	}
@@ -54,8 +54,8 @@ func (d *deadDisks) missing(ctx context.Context, named string, readData bool) er
 		return err
 	}
 	var incomplete []catalog.Snapshot
-	for _, snap := range snaps {
-		whole, err := d.inspect(ctx, snap, sub, readData)
+	for _, snap := range todo.snaps {
+		whole, err := d.inspect(ctx, snap, todo.sub, readData)
 		if err != nil {
 			return notInside(err, snap)
 		}
@@ -63,25 +63,39 @@ func (d *deadDisks) missing(ctx context.Context, named string, readData bool) er
 			incomplete = append(incomplete, snap)
 		}
 	}
-	switch {
-	case lost || len(incomplete) > 0:
+	if todo.lost || len(incomplete) > 0 {
 		return d.lost(ctx, incomplete, errMissing)
-	case readData:
-		d.say("nothing is missing; all data was read and verified")
-	default:
-		d.say("no shard is missing; the files' data was not read, and --read-data verifies it")
 	}
+	d.say("%s", todo.verdict(readData))
 	if f := d.Findings; named == "" && f.Damaged+f.Unexplained > 0 {
 		d.warn("this holds only for the snapshots above; the disks show signs of others that cannot be read")
 	}
 	return nil
 }
 
-// toInspect returns what a recovery would restore, and whether a source has no snapshot for it.
-func (d *deadDisks) toInspect(ctx context.Context, named string) (snaps []catalog.Snapshot, sub string, lost bool, err error) {
+// recoverable is what a recovery from disks would restore.
+type recoverable struct {
+	snaps      []catalog.Snapshot
+	sub        string
+	lost       bool // the disks may lack the newest snapshot of a source
+	unfinished int  // sources that have only a partial snapshot
+}
+
+// verdict is the last line if the inspection finds no loss.
+func (r recoverable) verdict(readData bool) string {
+	switch {
+	case r.unfinished > 0:
+		return "the finished snapshots lack no shard, but a recovery leaves out " + plural(r.unfinished, "unfinished source") + "; --snapshot takes a partial snapshot"
+	case readData:
+		return "nothing is missing; all data was read and verified"
+	}
+	return "no shard is missing; the files' data was not read, and --read-data verifies it"
+}
+
+func (d *deadDisks) toInspect(ctx context.Context, named string) (recoverable, error) {
 	if named != "" {
 		snap, sub, err := d.named(named)
-		return []catalog.Snapshot{snap}, sub, false, err
+		return recoverable{snaps: []catalog.Snapshot{snap}, sub: sub}, err
 	}
 	c, err := d.newest(ctx)
 	for _, s := range c.Lost {
@@ -99,7 +113,7 @@ func (d *deadDisks) toInspect(ctx context.Context, named string) (snaps []catalo
 	for _, s := range c.Unfinished {
 		d.warn("not inspected: a backup of host %s, %s, was never finished; its partial snapshot is %.8s", s.Info.Host, sourceText(s), s.ID())
 	}
-	return c.Snapshots(), "/", len(c.Lost)+len(c.AfterGap)+len(c.Closed) > 0 || c.Newer.Any(), err
+	return recoverable{c.Snapshots(), "/", len(c.Lost)+len(c.AfterGap)+len(c.Closed) > 0 || c.Newer.Any(), len(c.Unfinished)}, err
 }
 
 func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub string, readData bool) (whole bool, err error) {

@@ -56,6 +56,8 @@ func (d *deadDisks) printCopied(c disks.Copied, dir string) {
 // doubt says why a snapshot is not as good as a certified one; it is empty if it is.
 func doubt(s offline.Snapshot) string {
 	switch {
+	case s.MaybeUndone:
+		return "was deleted, and the undo of that cannot be verified from these disks"
 	case s.Released:
 		return "was deleted"
 	case s.Revoked:

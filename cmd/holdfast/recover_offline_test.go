@@ -13,3 +13,9 @@ func TestFailingDiskGetsTheWholeCommand(t *testing.T) {
 		t.Error(said.String())
 	}
 }
+
+func TestVerdictNamesUnfinishedSources(t *testing.T) {
+	if got := (recoverable{unfinished: 1}).verdict(true); !strings.Contains(got, "leaves out 1 unfinished source") {
+		t.Error(got)
+	}
+}

@@ -49,7 +49,9 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 			c.AfterGap = append(c.AfterGap, s)
 		}
 	}
-	c.Newer = v.signs(passed)
+	if c.Newer = v.signs(passed); !c.Deleted {
+		c.Newer.Snapshots += v.maybeUndone()
+	}
 	return c, ctx.Err()
 }
 

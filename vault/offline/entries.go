@@ -87,7 +87,7 @@ func (v *Vault) readEntries(ctx context.Context) {
 		}
 		return e == nil || v.take(e, body)
 	})
-	v.Findings.Foreign += twice(rest, func(id ident.CID) bool { return ctx.Err() != nil || v.adoptUncertified(ctx, id) })
+	v.Findings.Foreign += len(twice(rest, func(id ident.CID) bool { return ctx.Err() != nil || v.adoptUncertified(ctx, id) }))
 }
 
 // take reports whether an entry is the owner's or certified, and then takes it in.
@@ -108,13 +108,13 @@ func (v *Vault) take(e *entry, body []byte) bool {
 	return true
 }
 
-// twice offers again what was refused: a later snapshot may have proved the device. It counts what is refused twice.
-func twice(ids []ident.CID, take func(ident.CID) bool) int {
+// twice offers again what was refused: a later snapshot may have proved the device. It returns what is refused twice.
+func twice(ids []ident.CID, take func(ident.CID) bool) []ident.CID {
 	left := slices.DeleteFunc(slices.Clone(ids), take)
 	if len(left) == len(ids) {
-		return len(left)
+		return left
 	}
-	return len(slices.DeleteFunc(left, take))
+	return slices.DeleteFunc(left, take)
 }
 
 func (v *Vault) countLedgers() {

@@ -30,6 +30,7 @@ type Snapshot struct {
 	Height           int64 // of its entry; 0 for none
 	Proof            Proof
 	Released         bool // a quorum has deleted it; its shards may still be there
+	MaybeUndone      bool // it is released, and the disks have an undo that cannot be verified
 	Abandoned        bool // its lane went on without it, so its backup had failed
 	Revoked          bool // its device may be a revoked one, and nothing shows that it was made before that
 
@@ -59,7 +60,8 @@ func (v *Vault) order(orphans []orphan, released map[ident.CID]bool) {
 			s := &lane[i]
 			s.Device, s.Link.Entry.Height = d.name, int64(i+1)
 			s.Released, s.Revoked = released[s.Link.CID], revoked && s.Proof != Certified
-			if s.gap == 1 && released[s.Link.Entry.Prev] {
+			s.MaybeUndone = s.Released && !v.unneeded[s.Link.CID]
+			if s.gap == 1 && v.unneeded[s.Link.Entry.Prev] {
 				s.gap = 0
 			}
 		}

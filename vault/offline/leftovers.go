@@ -1,6 +1,7 @@
 package offline
 
 import (
+	"encoding/binary"
 	"os"
 	"path/filepath"
 	"slices"
@@ -29,15 +30,37 @@ func (v *Vault) findLeftovers() leftovers {
 }
 
 // dropDamagedLedgers takes out of v.databases the volumes that may have lost an entry without a trace:
-// in a bad block of the database, or with the folder of entries. A new vault has no entry files anywhere.
+// in a bad block or the lost end of the database, or with the folder of entries. A new vault has no entry files anywhere.
 func (v *Vault) dropDamagedLedgers() {
 	written := slices.ContainsFunc(v.cfg.Disks.Volumes, v.hasEntryFiles)
 	for volume := range v.databases {
 		info, err := os.Stat(volume.Votes())
-		if err != nil || v.cfg.Disks.Damaged(volume.Votes(), info) || written && !v.hasEntryFiles(volume) {
+		if err != nil || v.isCut(volume.Votes()) || v.cfg.Disks.Damaged(volume.Votes(), info) || written && !v.hasEntryFiles(volume) {
 			delete(v.databases, volume)
 		}
 	}
+}
+
+// isCut reports whether a database may have more pages than were searched. Each of the two meta pages
+// that a bbolt file begins with has their size and number.
+func (v *Vault) isCut(path string) bool {
+	const magic, magicAt, pageSizeAt, pagesAt = 0xed0cdaed, 16, 24, 56
+	f, size, err := v.cfg.Disks.OpenWhole(path, disks.MaxFile)
+	if err != nil {
+		return true
+	}
+	defer f.Close()
+	meta, pageSize, order := make([]byte, pagesAt+8), int64(0), binary.LittleEndian
+	for page := range int64(2) {
+		if _, err := f.ReadAt(meta, page*pageSize); err != nil || order.Uint32(meta[magicAt:]) != magic {
+			return true
+		}
+		pageSize = int64(order.Uint32(meta[pageSizeAt:]))
+		if pageSize == 0 || order.Uint64(meta[pagesAt:]) > uint64(size/pageSize) {
+			return true
+		}
+	}
+	return false
 }
 
 func (v *Vault) hasEntryFiles(volume *disks.Volume) bool {

@@ -54,7 +54,7 @@ type Vault struct {
 	short    shortSegments
 
 	damaged   []ident.CID            // the entries of Findings.Damaged
-	unneeded  map[ident.CID]bool     // entries that were released or are the owner's
+	unneeded  map[ident.CID]bool     // entries that were released beyond doubt or are the owner's
 	databases map[*disks.Volume]bool // the volumes in whose databases a certified entry of this vault was found
 	begun     time.Time              // of the owner's earliest entry
 	leftovers leftovers
@@ -138,7 +138,6 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 	v.dropDamagedLedgers()
 	v.leftovers = v.findLeftovers()
 	released := v.readReleases(ctx)
-	maps.Copy(v.unneeded, released)
 	v.order(v.findOrphans(ctx), released)
 	v.chunks.expect(v.Snapshots)
 	if err := ctx.Err(); err != nil {

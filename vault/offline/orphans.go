@@ -34,7 +34,7 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 			v.unexplained(segment)
 		}
 	}
-	v.Findings.Foreign += twice(metas, func(meta ident.CID) bool {
+	unproved := twice(metas, func(meta ident.CID) bool {
 		info, name, err := v.readOrphan(ctx, meta)
 		switch {
 		case isLost(err), err != nil && !v.seemsWhole(meta):
@@ -49,6 +49,12 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 		}
 		return true
 	})
+	v.Findings.Foreign += len(unproved)
+	for _, meta := range unproved {
+		if !v.seemsWhole(meta) { // the lost part may be the proof of its device
+			v.unexplained(meta)
+		}
+	}
 	return found
 }
 

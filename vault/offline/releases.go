@@ -2,6 +2,8 @@ package offline
 
 import (
 	"context"
+	"path/filepath"
+	"strings"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
@@ -9,8 +11,9 @@ import (
 )
 
 // readReleases returns the entries that a quorum has released and not brought back, and notes their segments.
+// An undo that cannot be verified brings nothing back, since any disk can invent one. It leaves the entries out of v.unneeded.
 func (v *Vault) readReleases(ctx context.Context) map[ident.CID]bool {
-	targets := map[ident.CID]bool{}
+	targets, undos := map[ident.CID]bool{}, v.undoNames()
 	for _, id := range v.digests("release", "") {
 		if ctx.Err() != nil {
 			break
@@ -24,9 +27,23 @@ func (v *Vault) readReleases(ctx context.Context) map[ident.CID]bool {
 		}
 		for _, entry := range v.readTargets(r.Request) {
 			targets[entry] = true
+			v.unneeded[entry] = v.unneeded[entry] || !undos[id.Hex()]
 		}
 	}
 	return targets
+}
+
+// undoNames returns the names of the releases that have an undo file on any volume, readable or not.
+func (v *Vault) undoNames() map[string]bool {
+	names := map[string]bool{}
+	for _, volume := range v.cfg.Disks.Volumes {
+		for e := range v.cfg.Disks.List(filepath.Join(volume.Ledger(v.ID), "release")) {
+			if name, ok := strings.CutSuffix(e.Name(), ".undo"); ok {
+				names[name] = true
+			}
+		}
+	}
+	return names
 }
 
 func (v *Vault) readRelease(id ident.CID) (ledger.Release, bool) {

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/catalog"
 )
 
 // Signs count what may be left of acknowledged snapshots that are newer than the chosen ones.
@@ -31,6 +32,17 @@ func (v *Vault) signs(passed []Snapshot) Signs {
 		}
 	}
 	return signs
+}
+
+// maybeUndone counts the released snapshots that would be chosen if their undos could be verified.
+func (v *Vault) maybeUndone() (n int) {
+	kept := v.where(func(s Snapshot) bool { return s.Open && s.counts() && (!s.Released || s.MaybeUndone) })
+	for _, snap := range catalog.HostsOf(kept).Snapshots() {
+		if v.Describe(snap).MaybeUndone {
+			n++
+		}
+	}
+	return n
 }
 
 // hasEveryLedger reports whether the disks have the undamaged entries and the database of every member.

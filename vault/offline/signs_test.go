@@ -1,9 +1,11 @@
 package offline
 
 import (
+	"bytes"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 	"testing"
 	"time"
 
@@ -99,4 +101,69 @@ func TestVolumeWithoutEntryFilesRulesOutNothing(t *testing.T) {
 	w.stray(1)
 	w.must(os.RemoveAll(filepath.Join(w.volume(1), "ledger", w.cfg.Vault.Hex(), "entry")))
 	w.wantSigns(Signs{Segments: 1}, 1, 2)
+}
+
+func TestCutDatabaseRulesOutNothing(t *testing.T) {
+	w := newWreck(t)
+	w.stray(1)
+	path := (&disks.Volume{Dir: w.volume(1)}).Votes()
+	p := bytes.TrimRight(w.read(path), "\x00")
+	w.put(path, p[:len(p)-1])
+	w.wantSigns(Signs{Segments: 1}, 1, 2)
+}
+
+// The disks have no ledger, and a host's only snapshot has lost the trees that would prove its device.
+func TestDamagedSnapshotOfAnUnprovedDeviceIsASign(t *testing.T) {
+	w := newWreck(t)
+	v := w.open(1, 2)
+	meta := w.named(v, ofSecond).meta
+	start := disk.PayloadOffset(v.descriptor(meta))
+	w.remove("ledger")
+	w.wantSigns(Signs{}, 1, 2, 3, 4)
+	w.each(w.shardsOf(meta), func(path string) {
+		p := w.read(path)
+		if !strings.HasSuffix(path, "1") { // the last data row has the sealed snapshot
+			w.put(path, p[:start])
+		}
+	})
+	w.wantSigns(Signs{Segments: 1}, 1, 2, 3, 4)
+}
+
+func TestUnreadableUndoIsASign(t *testing.T) {
+	w := newWreck(t)
+	v := w.open(1, 2)
+	deleted := w.named(v, released)
+	w.remove("ledger/*.db")
+	for _, s := range v.Snapshots { // it becomes the newest of its source
+		if s.Device == deleted.Device && s.Height > deleted.Height {
+			w.remove("ledger/*/entry/"+s.ID()+"*", w.shardsOf(s.meta))
+		}
+	}
+	w.wantSigns(Signs{}, 1, 2)
+	w.each("ledger/*/release/*", func(path string) {
+		if filepath.Ext(path) == "" {
+			w.put(path+".undo", nil)
+		}
+	})
+	w.wantSigns(Signs{Snapshots: 1}, 1, 2)
+}
+
+func TestCopyKeepsTheSignOfAnEntryThatDoesNotOpen(t *testing.T) {
+	w := newWreck(t)
+	last := w.named(w.open(1, 2), newest)
+	w.remove("ledger/*.db", w.shardsOf(last.meta))
+	broken := true
+	set, err := disks.Find(t.Context(), disks.Config{From: []string{w.volume(1), w.volume(2)}, Warn: t.Logf, Open: func(path string) (disks.File, error) {
+		if broken && strings.Contains(path, last.ID()) {
+			return nil, syscall.EIO
+		}
+		return disks.OpenRegular(path)
+	}})
+	w.must(err)
+	for _, want := range []Signs{{Entries: 1}, {}} {
+		_, err = set.CopyTo(t.Context(), w.volume(5), []ident.CID{w.cfg.Vault})
+		w.must(err)
+		w.wantSigns(want, 5)
+		broken = false
+	}
 }
