@@ -1,9 +1,12 @@
 package drill
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
+	"path"
+	"path/filepath"
 	"slices"
 	"time"
 
@@ -13,6 +16,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
+	"holdfast/vault/snapshot"
 )
 
 // MaxSample is the largest sample: it is held in memory.
@@ -39,8 +43,24 @@ type Plan struct {
 const scopeContext = "holdfast 2026-12 scope of a drill v1"
 
 // Kind is what a device's report says of the plan. Filter and command are hashed with the device's secret key,
-// so that members cannot guess them.
+// so that members cannot guess them. A relative path counts with the current folder, which decides what it chooses.
 func (p Plan) Kind(device ident.PrivateKey) ledger.DrillKind {
+	p.Filter.Paths = slices.Clone(p.Filter.Paths)
+	for i, typed := range p.Filter.Paths {
+		if abs, err := snapshot.AbsolutePaths([]string{typed}); err == nil && !path.IsAbs(typed) && !filepath.IsAbs(typed) {
+			p.Filter.Paths[i] = abs[0]
+		}
+	}
+	return p.kindAsTyped(device)
+}
+
+// formerKind is the Kind under which an earlier version scheduled the plan.
+func (p Plan) formerKind(device ident.PrivateKey) ledger.DrillKind {
+	p.Check = cmp.Or(p.FormerCheck, p.Check)
+	return p.kindAsTyped(device)
+}
+
+func (p Plan) kindAsTyped(device ident.PrivateKey) ledger.DrillKind {
 	k := ledger.DrillKind{Sample: int64(p.Sample), Scratch: p.Scratch != "", Command: p.Command != nil, Guardians: p.Guardians != nil}
 	if f := p.Filter; len(f.Devices)+len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 {
 		k.Scope = opaque(device, fmt.Sprintf("%q%q%q%q", sorted(f.Devices), sorted(f.Hosts), sorted(f.Paths), sorted(f.Tags)))

@@ -123,19 +123,20 @@ func (r *reading) one(ctx context.Context, s source, quota int) error {
 }
 
 func (r *reading) content(ctx context.Context, v *catalog.View, s source, quota int) error {
-	files, only := everyFile(v), snapshot.Only(nil)
+	files := everyFile(v)
+	var picked sample
 	if quota > 0 {
-		picked, err := pick(ctx, v, quota, r.retries)
-		if err != nil {
+		var err error
+		if picked, err = pick(ctx, v, quota, r.retries); err != nil {
 			return err
 		}
-		files, only = picked.each, picked.paths()
+		files, s.options.Only = picked.each, picked.paths()
 		r.sampled, r.sizes = r.sampled+picked.bytes(), append(r.sizes, picked.of)
 		r.count.Total.Add(picked.size())
 		defer func(begun time.Time) { r.sampling += time.Since(begun) }(time.Now())
 	}
 	if r.target != "" {
-		return r.write(ctx, v, s.options, only)
+		return r.write(ctx, v, s.options, picked)
 	}
 	return r.discard(ctx, v, files, &r.count.Counters, nil)
 }

@@ -72,15 +72,14 @@ func (d Drill) logged(ctx context.Context, log *drillbook.Log) (Outcome, error) 
 }
 
 // carryOver gives a job the schedule that an earlier version noted for it, here or with the members.
-// Several commands share a FormerCheck, so a drill by hand takes none, nor does a job that has its own.
+// Several plans share a former kind, so a drill by hand takes none, nor does a job that has its own.
 func (d Drill) carryOver(ctx context.Context, log *drillbook.Log, kind ledger.DrillKind) {
-	if d.Every == 0 || d.FormerCheck == "" || d.FormerCheck == d.Check || log.Scheduled(kind) {
+	former := d.formerKind(d.Profile.Device)
+	if d.Every == 0 || former == kind || log.Scheduled(kind) {
 		return
 	}
-	former := d.Plan
-	former.Check = d.FormerCheck
 	_ = d.Update(ctx, log, func(time.Time) error { // forward tries again to enter it
-		d.warnOf(log.CarryOver(former.Kind(d.Profile.Device), kind, d.Every))
+		d.warnOf(log.CarryOver(former, kind, d.Every))
 		return nil
 	})
 }

@@ -108,6 +108,17 @@ func (s sample) paths() snapshot.Only {
 	return only
 }
 
+// below returns the files in a folder, at any depth.
+func (s sample) below(dir string) (in []file) {
+	prefix := strings.TrimSuffix(dir, "/") + "/"
+	for _, f := range s.files {
+		if strings.HasPrefix(f.path, prefix) {
+			in = append(in, f)
+		}
+	}
+	return in
+}
+
 // size counts holes, and bytes does not.
 func (s sample) size() (sum int64) {
 	for _, f := range s.files {

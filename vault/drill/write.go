@@ -17,11 +17,16 @@ import (
 
 // write restores paths of a snapshot into the scratch folder. Owners and attributes that this user
 // cannot set do not fail the drill, nor do device files.
-func (r *reading) write(ctx context.Context, v *catalog.View, o snapshot.RestoreOptions, only snapshot.Only) error {
+func (r *reading) write(ctx context.Context, v *catalog.View, o snapshot.RestoreOptions, picked sample) error {
 	var unwritten error
 	o = v.Snapshot.Info.Limit(o)
-	o.Only, o.Counters, o.Sync, o.Check = only, &r.count.Counters, true, r.catalog.Profile.Keys.Check
+	o.Counters, o.Sync, o.Check = &r.count.Counters, true, r.catalog.Profile.Keys.Check
 	o.Progress = func(e snapshot.Event) {
+		if e.Action == snapshot.Failed && e.Type == snapshot.Dir { // its files may get no event of their own
+			for _, f := range picked.below(e.Path) {
+				r.retryLater(v.Snapshot, f.path)
+			}
+		}
 		switch {
 		case e.Action != snapshot.Failed || ctx.Err() != nil:
 		case ofVault(e.Err):

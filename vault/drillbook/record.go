@@ -170,6 +170,12 @@ func (r *record) carryOver(from, to ledger.DrillKind, every time.Duration) {
 	r.Drills = slices.DeleteFunc(r.Drills, func(d ledger.Drill) bool { return d.Kind == from })
 	r.Starts = slices.DeleteFunc(r.Starts, func(s start) bool { return s.Kind == from || s.Kind == to })
 	r.put(moved)
+	known := r.retries(to.Scope)
+	for id := range r.retries(from.Scope) {
+		if !known[id] {
+			r.Retries = append(r.Retries, retry{to.Scope, id})
+		}
+	}
 }
 
 // due reports whether a scheduled drill is to run now, by this machine's clock. A clock that was set

@@ -1,0 +1,51 @@
+package drill
+
+import (
+	"context"
+	"errors"
+	"testing"
+	"time"
+
+	"holdfast/ledger"
+	"holdfast/vault/catalog"
+	"holdfast/vault/drillbook"
+	"holdfast/vault/snapshot"
+)
+
+func TestSamePathInAnotherFolderEndsNoAlarm(t *testing.T) {
+	s := newShop(t)
+	db, web := s.tree, t.TempDir()
+	for _, s.tree = range []string{db, web} {
+		s.backup(t, map[string]string{"orders": "bread"})
+	}
+	verdict := errors.New("corrupt")
+	p := Plan{Filter: catalog.Filter{Paths: []string{"."}}, Scratch: t.TempDir(), Command: func(context.Context, string) error { return verdict }}
+	t.Chdir(db)
+	s.run(t, p, ledger.DrillCommand)
+	verdict = nil
+	t.Chdir(web)
+	if s.run(t, p, ledger.DrillPassed); len(s.reported(t).Alarms()) != 1 {
+		t.Error("a drill of another source ended the alarm")
+	}
+	p.Filter.Paths = []string{db}
+	if s.run(t, p, ledger.DrillPassed); len(s.reported(t).Alarms()) != 0 {
+		t.Error("a drill of the same source left the alarm")
+	}
+}
+
+func TestScheduleOfARelativePathCarriesOver(t *testing.T) {
+	s := newShop(t)
+	s.backup(t, map[string]string{"orders": "bread", "stock": "flour"})
+	first, _ := s.run(t, Plan{}, ledger.DrillPassed)
+	t.Chdir(s.tree)
+	job := Plan{Filter: catalog.Filter{Paths: []string{"."}}, Sample: 1, Every: time.Hour}
+	old, failed := job.kindAsTyped(s.Profile.Device), fileID(first.Snapshots[0], snapshot.PathIn(s.tree)+"/orders")
+	log, err := drillbook.Open(t.Context(), s.Home, s.Profile, s.Options)
+	must(t, err)
+	must(t, log.Begin(old, job.Every, time.Now()))
+	must(t, log.End(ledger.Drill{Kind: old, Result: ledger.DrillData}, []drillbook.FileID{failed}))
+	log.Close()
+	if out, _ := s.run(t, job, ledger.DrillPassed); out.Files != 2 || len(s.reported(t).Alarms()) != 0 {
+		t.Errorf("%d files, want the failed one and another; %+v", out.Files, s.reported(t))
+	}
+}
