@@ -28,6 +28,8 @@ type app struct {
 	vault string
 	wait  span // for another command on this machine that writes
 
+	compat compat // see likeRestic
+
 	up, down lineRate // limits of what is sent and received
 
 	silent   bool // -qq for a job: no results either
@@ -54,6 +56,9 @@ func stdio() *app {
 func execute(ctx context.Context, args []string, a *app) int {
 	a.args = args
 	root := newRoot(a)
+	if err := a.compatFromEnvironment(); err != nil {
+		return a.fail(err)
+	}
 	root.SetArgs(args)
 	root.SetIn(a.in)
 	root.SetOut(a.out)
@@ -86,6 +91,7 @@ func newRoot(a *app) *cobra.Command {
 	f := root.PersistentFlags()
 	f.BoolVar(&a.json, "json", false, "print JSON lines on standard output, and nothing else")
 	f.VarPF(loudness{&a.quiet, &a.twice}, "quiet", "q", "hide progress and status lines; -qq also hides the results of jobs such as backup").NoOptDefVal = "true"
+	f.Var(&a.compat, "compat", "restic: use restic's JSON and exit codes where they differ; none: do not (default: $HOLDFAST_COMPAT)")
 	root.AddGroup(
 		&cobra.Group{ID: groupTry, Title: "Try it out:"},
 		&cobra.Group{ID: groupMerchant, Title: "Back up and manage a vault:"},

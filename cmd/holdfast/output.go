@@ -19,6 +19,8 @@ import (
 // jsonVersion is the `v` of every JSON line. Lines only ever gain fields.
 const jsonVersion = 1
 
+const unencodable = `{"v":1,"message_type":"exit_error","message":"a line could not be encoded"}`
+
 // printf writes a result, unless a job was to be silent. Nothing but results goes to standard
 // output.
 func (a *app) printf(format string, args ...any) {
@@ -120,7 +122,7 @@ func (a *app) line(w interface{ Write([]byte) (int, error) }, fields map[string]
 	dropOddTimes(fields)
 	p, err := json.Marshal(fields)
 	if err != nil {
-		p = []byte(`{"v":1,"message_type":"exit_error","message":"a line could not be encoded"}`)
+		p = []byte(unencodable)
 	}
 	_, err = w.Write(append(visible.JSON(p), '\n'))
 	return err
