@@ -3,12 +3,17 @@ package drill
 import (
 	"context"
 	"errors"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
+	"holdfast/vault/local"
 	"holdfast/vault/snapshot"
 )
 
@@ -47,5 +52,31 @@ func TestScheduleOfARelativePathCarriesOver(t *testing.T) {
 	log.Close()
 	if out, _ := s.run(t, job, ledger.DrillPassed); out.Files != 2 || len(s.reported(t).Alarms()) != 0 {
 		t.Errorf("%d files, want the failed one and another; %+v", out.Files, s.reported(t))
+	}
+}
+
+func TestSampleKilledAfterAFailureNeedsAllFiles(t *testing.T) {
+	s := newShop(t)
+	large := make([]byte, 1<<20)
+	rand.NewChaCha8([32]byte{1}).Read(large)
+	s.backup(t, map[string]string{"large": string(large)})
+	for _, path := range s.largeShards(t) {
+		must(t, os.Remove(path))
+	}
+	killed := local.Home{Dir: t.TempDir()}
+	s.Sample, s.Progress = 1, func(*Progress) func() {
+		return func() { // keeps the log as a kill would leave it
+			logs := filepath.Join("drills", s.Profile.Vault.Hex())
+			name := filepath.Join(logs, s.Profile.Device.Public().String()+".log")
+			p, err := os.ReadFile(filepath.Join(s.Home.Dir, name))
+			must(t, errors.Join(err, os.MkdirAll(filepath.Join(killed.Dir, logs), 0o700), os.WriteFile(filepath.Join(killed.Dir, name), p, 0o600)))
+		}
+	}
+	if out, err := s.Run(t.Context()); out.Result != ledger.DrillData || len(s.reported(t).Alarms()) != 1 {
+		t.Fatalf("%q: %v; %+v", out.Result, err, s.reported(t))
+	}
+	alarms := drillbook.LookHere(t.Context(), killed, s.Profile.Vault, time.Now()).Alarms()
+	if !slices.ContainsFunc(alarms, func(e drillbook.Entry) bool { return e.Kind.Sample == 0 }) {
+		t.Errorf("any sample would end these alarms: %+v", alarms)
 	}
 }

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/poll"
@@ -144,9 +145,19 @@ func (r *reading) content(ctx context.Context, v *catalog.View, s source, quota 
 // fail notes a path that could not be read. It may be called by several goroutines at once.
 func (r *reading) fail(snap catalog.Snapshot, path string, err error) {
 	r.retryLater(snap, path)
+	r.noteFailing(ledger.DrillData)
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	r.out.fail(snap, path, err)
+}
+
+// noteFailing has a sample's failure survive a kill.
+func (r *reading) noteFailing(result ledger.DrillResult) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.Sample > 0 && r.failing != nil {
+		r.failing(result)
+	}
 }
 
 // retryLater has later samples include a file, so that none ends the alarm by missing it.

@@ -27,6 +27,8 @@ type Drill struct {
 
 	// Progress, if set, is called when reading begins, and what it returns when reading ends.
 	Progress func(*Progress) (stop func())
+
+	failing func(ledger.DrillResult) // if set, is told at once that a sample could not restore a file
 }
 
 // Run performs the drill, notes its result on this machine and enters it into the ledger. The error
@@ -62,6 +64,7 @@ func (d Drill) logged(ctx context.Context, log *drillbook.Log) (Outcome, error) 
 	}
 	d.warnOf(log.Begin(kind, d.Every, d.Options.Now()))
 	d.forward(ctx, log)
+	d.failing = func(result ledger.DrillResult) { d.warnOf(log.Failing(result)) }
 	out, err := d.rehearse(ctx, log.Retries(kind.Scope))
 	if out.Result == "" || mistyped(err) && !log.Knows(kind) {
 		d.warnOf(log.Cancel())

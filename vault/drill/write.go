@@ -34,6 +34,7 @@ func (r *reading) write(ctx context.Context, v *catalog.View, o snapshot.Restore
 		case e.Type == snapshot.File || e.Type == snapshot.Dir:
 			unwritten = cmp.Or(unwritten, fmt.Errorf("write %q: %w", e.Path, e.Err))
 			r.retryLater(v.Snapshot, e.Path)
+			r.noteFailing(ledger.DrillScratch)
 		default:
 			r.catalog.Warn("not restored: %s %q: %v", e.Type, e.Path, e.Err)
 		}

@@ -116,6 +116,16 @@ func (l *Log) Begin(kind ledger.DrillKind, every time.Duration, now time.Time) e
 	return l.save()
 }
 
+// Failing notes that the running sample could not restore a file. If it is killed before End names its
+// files, only a drill of all files ends the alarm. DrillScratch stays once it is noted: it demands more.
+func (l *Log) Failing(result ledger.DrillResult) error {
+	if l.Running.Result == result || l.Running.Result == ledger.DrillScratch {
+		return nil
+	}
+	l.Running.Result = result
+	return l.save()
+}
+
 // Cancel takes Begin back. A schedule stays.
 func (l *Log) Cancel() error {
 	l.Running = ledger.Drill{}

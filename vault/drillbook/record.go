@@ -105,7 +105,7 @@ func (r *record) end(d ledger.Drill, failed []FileID) {
 // ofAllFiles turns the failure of a sample into one that only a drill of all files covers. It is
 // for a sample whose failed files are not known.
 func ofAllFiles(d ledger.Drill) ledger.Drill {
-	return ledger.Drill{Kind: ledger.DrillKind{Scope: d.Kind.Scope}, Result: d.Result, Time: d.Time}
+	return ledger.Drill{Kind: ledger.DrillKind{Scope: d.Kind.Scope, Scratch: d.Result == ledger.DrillScratch}, Result: d.Result, Time: d.Time}
 }
 
 // cover lets a drill that passed stand for all that it covers. A command that was tried by hand may be
@@ -194,8 +194,13 @@ func (r *record) due(kind ledger.DrillKind, every time.Duration, now time.Time) 
 
 // settle takes a drill that began and never ended for a failure. The caller knows that none runs.
 func (r *record) settle() {
-	if r.Running.Result != "" {
-		r.end(r.Running, nil)
+	killed := r.Running
+	if killed.Result == "" {
+		return
+	}
+	r.end(killed, nil)
+	if killed.Result != ledger.DrillUnfinished && killed.Kind.Sample > 0 {
+		r.put(ofAllFiles(killed))
 	}
 }
 
@@ -203,16 +208,24 @@ func (r *record) settle() {
 // replaced by an older copy. A failure in the record gives way only to a later failure.
 func (r *record) adopt(report ledger.DrillReport) {
 	for _, d := range report.Drills {
-		if own := r.find(d.Kind); own == nil || own.Result == ledger.DrillPlanned || d.Time > own.Time && (d.Result.Failed() || !own.Result.Failed()) {
+		own := r.find(d.Kind)
+		known := own != nil && own.Result == d.Result && own.Time == d.Time
+		if own == nil || own.Result == ledger.DrillPlanned || d.Time > own.Time && (d.Result.Failed() || !own.Result.Failed()) {
 			r.put(d)
 		} else if own.Every == 0 {
 			own.Every, own.Due = d.Every, d.Due
 		}
-		if d.Result == ledger.DrillData && d.Kind.Sample > 0 && len(r.retries(d.Kind.Scope)) == 0 {
+		if !known && mayHaveRetries(d) {
 			r.put(ofAllFiles(d))
 		}
 	}
 	r.Number, r.Changed = report.Number, true
+}
+
+// mayHaveRetries reports whether a sample may have left files to be retried. Any failure may have replaced
+// the one that found them, except a command's: that runs only when all files are restored.
+func mayHaveRetries(d ledger.Drill) bool {
+	return d.Kind.Sample > 0 && d.Result.Failed() && d.Result != ledger.DrillCommand
 }
 
 // limitTimes corrects what a wrong clock wrote while no member could be asked for the time.

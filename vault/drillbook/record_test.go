@@ -154,3 +154,19 @@ func TestCarryingOverEndsNoAlarm(t *testing.T) {
 		}
 	}
 }
+
+// An older copy of the log knows file 7, and not the files that failed since.
+func TestAdoptedFailureNeedsAllFiles(t *testing.T) {
+	written, later := ledger.DrillKind{Sample: 50, Scratch: true}, monday.Add(week)
+	for result, want := range map[ledger.DrillResult][]ledger.DrillKind{
+		ledger.DrillData: {whole}, ledger.DrillNetwork: {whole}, ledger.DrillScratch: {{Scratch: true}}, ledger.DrillCommand: nil,
+	} {
+		var r record
+		r.run(written, ledger.DrillData, monday, 7)
+		r.adopt(ledger.DrillReport{Number: 1, Drills: slices.Clone(r.Drills)})
+		r.wantAlarms(t, monday, written)
+		r.adopt(ledger.DrillReport{Number: 2, Drills: []ledger.Drill{{Kind: written, Result: result, Time: ledger.Millis(later)}}})
+		r.run(written, ledger.DrillPassed, later)
+		r.wantAlarms(t, later, want...)
+	}
+}
