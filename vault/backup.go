@@ -28,6 +28,8 @@ type Backup struct {
 
 	Objects []snapshot.NamedStream // `put` of several files: each is an object of its own
 
+	Carry *Carry // for a tree that comes from another snapshot
+
 	Host    string // os.Hostname if empty
 	Tags    []string
 	Object  bool // `put`: Stream is an object, named by the CID of its plaintext
@@ -172,7 +174,7 @@ func (s *Session) backupOnce(ctx context.Context, b Backup) (Result, error) {
 		return Result{}, c.interrupt(ctx, work, err)
 	}
 	last := work
-	if len(c.given) == 0 { // the signal that ends ctx may have cut a stream first, which looked like its end
+	if len(c.given) == 0 && b.Carry == nil { // the signal that ends ctx may have cut a stream first, which looked like its end
 		last = ctx
 	}
 	r, err := c.finish(last, snap)
@@ -214,6 +216,10 @@ func (k sink) Tree(ctx context.Context, p []byte) (seal.ChunkID, error) { return
 // describe says what all snapshots of one run have in common.
 // Given are the paths that are to be read.
 func (s *Session) describe(b Backup) (snap snapshot.Snapshot, given []string, err error) {
+	if b.Carry != nil {
+		snap, err = s.describeCarried(b)
+		return snap, nil, err
+	}
 	snap = snapshot.Snapshot{
 		Vault: s.Vault(), Lane: s.Device(), Host: b.Host, Tags: typed.Names(strings.Join(b.Tags, ",")), Program: b.Program,
 		Time: snapshot.TimeOf(s.Options.Now()),
@@ -246,6 +252,10 @@ func (s *Session) describe(b Backup) (snap snapshot.Snapshot, given []string, er
 
 // archive reads the sources into the commit.
 func (c *commit) archive(ctx context.Context) (snapshot.Snapshot, []snapshot.Unread, error) {
+	if c.job.Carry != nil {
+		snap, err := c.carry(ctx)
+		return snap, nil, err
+	}
 	snap := c.common
 	if c.job.Stream != nil {
 		return c.stream(ctx, snap)

@@ -65,11 +65,11 @@ func (s *Session) noteClosing(ctx context.Context, err error) {
 	if failed != nil {
 		s.Options.Log.Debug("cannot list other segments that are being released", "error", failed)
 	}
-	s.avoidFromNow(requests.ClosedWith(ctx, s.Council(), cases, named))
+	s.AvoidFromNow(requests.ClosedWith(ctx, s.Council(), cases, named))
 }
 
-// avoidFromNow has nothing built on some segments, by this run or a later one.
-func (s *Session) avoidFromNow(segments []ident.CID) {
+// AvoidFromNow has nothing built on some segments, by this run or a later one.
+func (s *Session) AvoidFromNow(segments []ident.CID) {
 	s.Avoid(segments)
 	known := s.knownClosing()
 	for _, id := range segments {

@@ -219,7 +219,9 @@ func (c *commit) prepare(ctx context.Context, r *round, w part, snap snapshot.Sn
 	if err := c.rests(w); err != nil {
 		return prepared{}, err
 	}
-	snap.End = snapshot.TimeOf(c.Options.Now())
+	if snap.Carried == nil {
+		snap.End = snapshot.TimeOf(c.Options.Now())
+	}
 	if read := c.archiver.Read(); read != (snapshot.Span{}) && snap.Span().With(read) != snap.Span() {
 		snap.Read = [2]snapshot.Time{read.From, read.To}
 	}
@@ -245,7 +247,7 @@ func (c *commit) prepare(ctx context.Context, r *round, w part, snap snapshot.Sn
 	if err != nil {
 		return prepared{}, err
 	}
-	body.Partial = snap.Partial
+	body.Partial = !c.countsAsNewer(ctx, snap)
 	encoded, err := body.Encode()
 	if err != nil {
 		return prepared{}, err
@@ -271,6 +273,9 @@ func (c *commit) rests(w part) error {
 func (c *commit) source() [16]byte {
 	paths := catalog.Texts(c.common.Paths)
 	if c.common.Within {
+		if c.job.Carry != nil {
+			return c.job.Carry.List
+		}
 		paths = c.given
 	}
 	return snapshot.SourceID(c.Profile.Keys, c.common.Host, paths)

@@ -123,6 +123,7 @@ func (c *commit) findStored() {
 	for _, seg := range c.before.Segments {
 		switch {
 		case !reusable[seg.Entry]:
+		case c.job.Carry.bars(seg.CID) || c.job.Carry.bars(c.before.Metas[seg.Entry]):
 		case c.Index.IsReleased(c.before.Metas[seg.Entry]): // the snapshot would have to refer to that too
 		case c.isLost(seg, lost):
 		case whole && placed(seg.Nodes) < len(seg.Nodes):
@@ -180,7 +181,7 @@ const maxEarlier = 3
 // chunk of it is known to be stored.
 func (c *commit) comparePrevious(ctx context.Context) (done func(), err error) {
 	nothing := func() {}
-	if c.job.Force || c.job.Stream != nil || len(c.job.Objects) > 0 || c.CheckRead() != nil {
+	if c.job.Force || c.job.Carry != nil || c.job.Stream != nil || len(c.job.Objects) > 0 || c.CheckRead() != nil {
 		return nothing, nil
 	}
 	earlier, err := c.earlier(ctx)
@@ -230,6 +231,9 @@ func (c *commit) earlierUnder(ctx context.Context, otherNames bool) ([]catalog.S
 		}
 		if !snap.Open {
 			continue // all the more is read again
+		}
+		if snap.Info.Carried != nil {
+			continue // it tells nothing of what this machine has read last
 		}
 		if other && (!snap.Info.OwnName || e.Source != c.idUnder(snap.Info.Host, paths...)) {
 			unrelated[e.Source] = true

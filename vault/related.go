@@ -30,11 +30,14 @@ func (c *commit) related(ctx context.Context) []catalog.Snapshot {
 		if l.Entry.Kind != ledger.KindSnapshot || seen[l.Entry.Source] || c.Releases.IsForgotten(l.CID) || c.IsForeign(l.CID) {
 			continue
 		}
-		seen[l.Entry.Source] = true
 		snap, err := c.Catalog.Open(ctx, l)
 		if err != nil {
 			break
 		}
+		if snap.Info.Carried != nil {
+			continue
+		}
+		seen[l.Entry.Source] = true
 		if snap.Open && snap.Info.Host == c.common.Host && !snap.Info.Object.Defined() && shares(snap.Info) {
 			out = append(out, snap)
 		}

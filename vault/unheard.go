@@ -53,7 +53,7 @@ func (c *commit) leaveDropped(ctx context.Context) {
 	}
 	c.Avoid(unsure)
 	if len(dropped) > 0 {
-		c.avoidFromNow(dropped)
+		c.AvoidFromNow(dropped)
 	}
 	c.writeConfirmed(confirmed.Union(ledger.NewSpans(held...)))
 }

@@ -41,6 +41,9 @@ func (s Snapshot) bulk() int {
 	for _, u := range i.Unread {
 		n += len(u.Path) + len(u.Error) + itemBulk
 	}
+	if c := i.Carried; c != nil {
+		n += len(c.Why) + len(c.From) + len(c.First) + itemBulk
+	}
 	if o := i.Omitted; o != nil {
 		n += bulkOf(o.Paths) + bulkOf(o.Exclude) + bulkOf(o.IExclude) + bulkOf(o.Markers)
 	}
@@ -54,8 +57,8 @@ func bulkOf[T string | []byte](items []T) (n int) {
 	return n
 }
 
-// brief keeps of a description only the root.
+// brief keeps of a description only the root and the origin.
 func (s Snapshot) brief() Snapshot {
-	s.Info = snapshot.Snapshot{Root: s.Info.Root}
+	s.Info = snapshot.Snapshot{Root: s.Info.Root, Carried: s.Info.Carried}
 	return s
 }

@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"sort"
 	"strings"
 	"time"
 
@@ -37,6 +36,9 @@ type Snapshot struct {
 	Open   bool              // this device can read what follows
 	Info   snapshot.Snapshot // zero unless Open
 	Closed error             // why it is not Open
+
+	own   bool            // it is carried or made by this device
+	maker ident.PublicKey // see Maker; zero for its lane
 }
 
 // ID is the name by which people call it.
@@ -50,11 +52,11 @@ type Filter struct {
 	// Holds is a path that is to be read. Latest passes over snapshots whose sources cannot
 	// hold it, if there are others.
 	Holds string
-	// At, unless zero, leaves out what was certified later, by the members' clocks.
+	// At, unless zero, leaves out what stands for a later time; see Snapshot.When.
 	At time.Time
 	// Also are deleted snapshots that count as if they were listed.
 	Also map[ident.CID]bool
-	// Brief keeps only the Root of each Info, so that a list of any snapshots fits into memory.
+	// Brief keeps only Root and Carried of each Info, so that a list of any snapshots fits into memory.
 	Brief bool
 
 	prefix string // of the ID: no other snapshot is fetched or opened
@@ -167,15 +169,10 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 				return nil, nil, err
 			}
 		}
-		later := func(s Snapshot) bool { return s.Link.Time.After(f.At) }
+		later := func(s Snapshot) bool { return s.When().After(f.At) }
 		all, closed = slices.DeleteFunc(all, later), slices.DeleteFunc(closed, later)
 	}
-	sort.SliceStable(all, func(i, j int) bool {
-		if !all[i].Link.Time.Equal(all[j].Link.Time) {
-			return all[i].Link.Time.Before(all[j].Link.Time)
-		}
-		return all[i].Link.CID.Compare(all[j].Link.CID) < 0
-	})
+	slices.SortStableFunc(all, byTime)
 	return all, closed, nil
 }
 

@@ -39,6 +39,12 @@ func (cat *Catalog) Open(ctx context.Context, l history.Link) (Snapshot, error) 
 	switch {
 	case err == nil:
 		snap.Info, snap.Open = info, true
+		snap.own = l.Entry.Lane == cat.Device()
+		if c := info.Carried; c != nil && snap.own {
+			if _, enrolled := cat.History.Grants[c.Lane]; enrolled {
+				snap.maker = c.Lane
+			}
+		}
 	case endsList(ctx, err):
 		return snap, err
 	default:

@@ -27,13 +27,13 @@ func HostFolders(snaps, all []Snapshot) []string {
 		if devices[name] == nil {
 			devices[name] = map[ident.PublicKey]bool{}
 		}
-		devices[name][snap.Link.Entry.Lane] = true
-		keys["-"+foldName(snap.Link.Entry.Lane.Short())] = true
+		devices[name][snap.Maker()] = true
+		keys["-"+foldName(snap.Maker().Short())] = true
 	}
 	taken := map[string]takenFolder{} // by the folded name
 	out := make([]string, len(snaps))
 	for rank, i := range bySource(snaps) {
-		lane, host := snaps[i].Link.Entry.Lane, hostFolder(snaps[i].Info.Host)
+		lane, host := snaps[i].Maker(), hostFolder(snaps[i].Info.Host)
 		folded := foldName(host)
 		if out[i] = host; len(devices[folded]) == 1 && !containsAny(folded, keys) && takeFolder(taken, host, snaps[i]) {
 			continue
@@ -63,7 +63,7 @@ func bySource(snaps []Snapshot) []int {
 	}
 	slices.SortStableFunc(order, func(i, j int) int {
 		a, b := snaps[i], snaps[j]
-		return cmp.Or(a.Link.Entry.Lane.Compare(b.Link.Entry.Lane), cmp.Compare(a.Info.Host, b.Info.Host),
+		return cmp.Or(a.Maker().Compare(b.Maker()), cmp.Compare(a.Info.Host, b.Info.Host),
 			slices.Compare(Texts(a.Info.Paths), Texts(b.Info.Paths)))
 	})
 	return order

@@ -21,23 +21,24 @@ var ErrManyDevicesMatch = errors.New("snapshots of several devices match")
 
 // latest chooses among the snapshots that match. This device's own comes before all others,
 // whatever their time; without one, that of the only device that has any. Of one device's it
-// is the highest in its lane: clocks may have been wrong. A device that cannot read chooses
+// is the last by InOrder. A device that cannot read chooses
 // among closed ones.
 func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 	newest := map[ident.PublicKey]Snapshot{}
 	partial := false
-	for _, snap := range all {
+	for _, snap := range InOrder(all) {
 		switch {
 		case snap.Info.Partial:
 			partial = true
 		case snap.Open || len(cat.Profile.Identities) == 0:
-			if e := snap.Link.Entry; e.Height > newest[e.Lane].Link.Entry.Height {
-				newest[e.Lane] = snap
-			}
+			newest[snap.Maker()] = snap
 		}
 	}
-	byTime := slices.SortedFunc(maps.Values(newest), func(a, b Snapshot) int { return b.Link.Time.Compare(a.Link.Time) })
+	byTime := slices.SortedFunc(maps.Values(newest), func(a, b Snapshot) int { return b.When().Compare(a.When()) })
 	found, own := newest[cat.Device()]
+	if own && byTime[0].When().After(found.When()) && !cat.madeAny(all) {
+		own, byTime = false, slices.DeleteFunc(byTime, func(s Snapshot) bool { return s.Maker() == cat.Device() })
+	}
 	switch {
 	case own:
 		if other := byTime[0]; other.Link.CID != found.Link.CID {
@@ -58,7 +59,7 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, errNothingMatches)
 	}
 	for _, snap := range slices.Backward(closed) {
-		if snap.Link.Entry.Lane == found.Link.Entry.Lane && errors.Is(snap.Closed, ErrBulk) {
+		if snap.Link.Entry.Lane == found.Maker() && errors.Is(snap.Closed, ErrBulk) {
 			return Snapshot{}, fmt.Errorf("the latest snapshot may be %.8s: %w", snap.ID(), ErrBulk)
 		}
 	}
@@ -70,10 +71,16 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 	return found, nil
 }
 
+// madeAny reports whether one of the snapshots stands for a backup by this device. What it has imported
+// or copied may be any machine's, and does not come before newer ones.
+func (cat *Catalog) madeAny(all []Snapshot) bool {
+	return slices.ContainsFunc(all, func(s Snapshot) bool { return s.Maker() == cat.Device() && s.height() > 0 })
+}
+
 // checkClosedRivals refuses another device's snapshot while this one has a closed one, which may match.
 // A third device's is only a warning: a thief could otherwise stop every choice.
 func (cat *Catalog) checkClosedRivals(found Snapshot, closed []Snapshot) error {
-	lane := found.Link.Entry.Lane
+	lane := found.Maker()
 	if lane == cat.Device() {
 		return nil
 	}
@@ -98,7 +105,7 @@ func (cat *Catalog) WarnEmptied(snap Snapshot) {
 // warnNewer tells of what the same device has added since, and this machine cannot open.
 func (cat *Catalog) warnNewer(latest Snapshot, closed []Snapshot) {
 	for _, snap := range slices.Backward(closed) {
-		if e := snap.Link.Entry; e.Lane == latest.Link.Entry.Lane && e.Height > latest.Link.Entry.Height {
+		if e := snap.Link.Entry; e.Lane == latest.Maker() && e.Height > latest.height() {
 			cat.Warn("a snapshot newer than %.8s cannot be opened on this machine: %.8s of device %s (%v)", latest.ID(), snap.ID(), snap.Device, snap.Closed)
 			return
 		}
@@ -113,7 +120,7 @@ const maxNamed = 5
 func (cat *Catalog) manyMatch(newest []Snapshot) error {
 	var each []string
 	for _, snap := range newest[:min(len(newest), maxNamed)] {
-		each = append(each, fmt.Sprintf("%s (%s)", cat.History.DeviceRef(snap.Link.Entry.Lane), snap.Link.Time.Format(time.DateTime)))
+		each = append(each, fmt.Sprintf("%s (%s)", cat.History.DeviceRef(snap.Link.Entry.Lane), snap.When().Format(time.DateTime)))
 	}
 	if more := len(newest) - len(each); more > 0 {
 		each = append(each, fmt.Sprintf("%d more", more))

@@ -40,14 +40,14 @@ func onlyPartial(all []Snapshot) []Snapshot {
 	}
 	of := func(snap Snapshot) source { return source{ownerOf(snap), strings.Join(snap.sources(), "\x00")} }
 	last, whole := map[source]Snapshot{}, finishedIn(all)
-	for _, snap := range all {
-		if snap.Open && snap.Info.Partial && snap.Link.Entry.Height > last[of(snap)].Link.Entry.Height {
+	for _, snap := range InOrder(all) {
+		if snap.Open && snap.Info.Partial {
 			last[of(snap)] = snap
 		}
 	}
 	var out []Snapshot
 	for _, snap := range all {
-		if snap.Open && snap.Info.Partial && last[of(snap)].Link.Entry.Height == snap.Link.Entry.Height && !whole[ownerOf(snap)].holdAll(snap) {
+		if snap.Open && snap.Info.Partial && last[of(snap)].Link.Entry.Height == snap.Link.Entry.Height && last[of(snap)].Link.CID == snap.Link.CID && !whole[ownerOf(snap)].holdAll(snap) {
 			out = append(out, snap)
 		}
 	}
@@ -60,7 +60,7 @@ type hostOf struct {
 	host string
 }
 
-func ownerOf(snap Snapshot) hostOf { return hostOf{snap.Link.Entry.Lane, snap.Info.Host} }
+func ownerOf(snap Snapshot) hostOf { return hostOf{snap.Maker(), snap.Info.Host} }
 
 // finished is what complete snapshots of one machine were given.
 type finished struct {

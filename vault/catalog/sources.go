@@ -1,7 +1,6 @@
 package catalog
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -62,13 +61,13 @@ func holding(all []Snapshot, wanted string) []Snapshot {
 	whole := map[ident.PublicKey]time.Time{} // the newest of each device
 	for _, snap := range all {
 		if snap.Open && !snap.Info.Partial && snap.Holds(wanted) {
-			whole[snap.Link.Entry.Lane] = snap.Link.Time
+			whole[snap.Maker()] = snap.When()
 		}
 	}
 	var out, omitting []Snapshot
 	for _, snap := range all {
-		last, known := whole[snap.Link.Entry.Lane]
-		part := known && snap.Link.Time.Sub(last) < endedLeast
+		last, known := whole[snap.Maker()]
+		part := known && snap.When().Sub(last) < endedLeast
 		switch {
 		case !snap.Open || snap.Holds(wanted):
 			out = append(out, snap)
@@ -122,7 +121,7 @@ func (cat *Catalog) withoutLinks(ctx context.Context, all []Snapshot, wanted str
 // ownHolds reports whether this device has a complete snapshot of all that is at a path.
 func (cat *Catalog) ownHolds(all []Snapshot, at string) bool {
 	own := cat.Device()
-	return slices.ContainsFunc(all, func(s Snapshot) bool { return s.Link.Entry.Lane == own && !s.Info.Partial && s.Holds(at) })
+	return slices.ContainsFunc(all, func(s Snapshot) bool { return s.Maker() == own && !s.Info.Partial && s.Holds(at) })
 }
 
 // meets reports whether a source lies at, above or below a path.
@@ -157,13 +156,16 @@ func (s Snapshot) Names() []string {
 	return names
 }
 
-// ListID tells apart the lists of files in the same folders; empty if the snapshot was made of all
-// that is in its paths.
-func (s Snapshot) ListID() string {
-	if !s.Info.Within {
-		return ""
+// ListID tells apart the sources of one Maker, host and paths: lists of files in the same folders, and
+// what was carried from different devices. It is empty for most snapshots.
+func (s Snapshot) ListID() (id string) {
+	if s.Info.Within {
+		id = string(s.Link.Entry.Source[:])
 	}
-	return string(s.Link.Entry.Source[:])
+	if other := s.otherMaker(); !other.IsZero() {
+		id += other.String()
+	}
+	return id
 }
 
 // Holds reports whether all of what is at a path was to be backed up, and not only a part of it.
@@ -193,7 +195,7 @@ func (s Snapshot) Lacks(at string) bool {
 }
 
 // Newest returns the newest complete snapshot of each source: of one device, one host and the
-// same paths. Of a device's it is the highest in its lane. They come oldest first. Closed are
+// same paths. Of a device's it is the last by InOrder. They come oldest first. Closed are
 // the last ones of sources, unless f looks inside, that this machine cannot open: what is newest
 // of such a source is older than it should be, or missing.
 func (cat *Catalog) Newest(ctx context.Context, f Filter) (open, closed []Snapshot, err error) {
@@ -204,21 +206,8 @@ func (cat *Catalog) Newest(ctx context.Context, f Filter) (open, closed []Snapsh
 	return newestInOrder(all), closedLast(all), nil
 }
 
-// newestInOrder sorts by time, but one device's snapshots by its lane: clocks may have been wrong.
 func newestInOrder(all []Snapshot) []Snapshot {
-	newest := slices.SortedFunc(maps.Values(newestOfEach(all)), func(a, b Snapshot) int { return cmp.Compare(a.Link.Entry.Height, b.Link.Entry.Height) })
-	lanes := map[ident.PublicKey][]Snapshot{}
-	for _, snap := range newest {
-		lanes[snap.Link.Entry.Lane] = append(lanes[snap.Link.Entry.Lane], snap)
-	}
-	slices.SortFunc(newest, func(a, b Snapshot) int {
-		return cmp.Or(a.Link.Time.Compare(b.Link.Time), a.Link.CID.Compare(b.Link.CID))
-	})
-	for i, snap := range newest {
-		lane := snap.Link.Entry.Lane
-		newest[i], lanes[lane] = lanes[lane][0], lanes[lane][1:]
-	}
-	return newest
+	return InOrder(slices.Collect(maps.Values(newestOfEach(all))))
 }
 
 // sourceKey is what the snapshots of one source have in common.
@@ -229,18 +218,14 @@ type sourceKey struct {
 
 func (s Snapshot) sourceKey() sourceKey {
 	paths := slices.Sorted(slices.Values(Texts(s.Info.Paths)))
-	return sourceKey{s.Link.Entry.Lane, s.Info.Host, strings.Join(paths, "\x00"), s.ListID()}
+	return sourceKey{s.Maker(), s.Info.Host, strings.Join(paths, "\x00"), s.ListID()}
 }
 
 func newestOfEach(all []Snapshot) map[sourceKey]Snapshot {
 	newest := map[sourceKey]Snapshot{}
-	for _, snap := range all {
-		if !snap.Open || snap.Info.Partial {
-			continue
-		}
-		key := snap.sourceKey()
-		if old, ok := newest[key]; !ok || old.Link.Entry.Height < snap.Link.Entry.Height {
-			newest[key] = snap
+	for _, snap := range InOrder(all) {
+		if snap.Open && !snap.Info.Partial {
+			newest[snap.sourceKey()] = snap
 		}
 	}
 	return newest
@@ -253,10 +238,10 @@ func closedLast(all []Snapshot) []Snapshot {
 		lane ident.PublicKey
 		id   [16]byte
 	}
-	of := func(snap Snapshot) source { return source{snap.Link.Entry.Lane, snap.Link.Entry.Source} }
+	of := func(snap Snapshot) source { return source{snap.Maker(), snap.Link.Entry.Source} }
 	last := map[source]Snapshot{}
-	for _, snap := range all {
-		if !snap.Info.Partial && snap.Link.Entry.Height > last[of(snap)].Link.Entry.Height {
+	for _, snap := range InOrder(all) {
+		if !snap.Info.Partial {
 			last[of(snap)] = snap
 		}
 	}

@@ -216,7 +216,7 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	for _, lane := range pl.DeviceLanes() {
 		devices[lane] = pl.History.DeviceRef(lane)
 	}
-	for _, snap := range all {
+	for i, snap := range catalog.InOrder(all) {
 		if !snap.Open {
 			c.Closed = append(c.Closed, snap)
 			continue
@@ -224,8 +224,8 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 		byID[snap.ID()], judged = snap, append(judged, snap)
 		lacks, more := snap.Info.Missing()
 		list = append(list, keep.Snapshot{
-			ID: snap.ID(), Number: snap.Link.Entry.Height, Time: snap.Link.Time, Began: snap.Info.Started(), Device: devices[snap.Link.Entry.Lane], Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
-			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0, Blank: snap.Info.Stats.Bytes == 0, Revoked: pl.History.Revoked[snap.Link.Entry.Lane],
+			ID: snap.ID(), Original: snap.Original(), Number: int64(i + 1), Time: snap.When(), Began: snap.Info.Started(), Device: devices[snap.Maker()], Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
+			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0, Blank: snap.Info.Stats.Bytes == 0, Revoked: pl.History.Revoked[snap.Maker()],
 			Lacks: lacks, LacksMore: more, Uncounted: snap.Info.EmptiedMore(), Unread: snap.Info.Stats.Unread - snap.Info.Stats.Attributes, Content: pl.contentOf(ctx, snap, &reading),
 		})
 	}

@@ -48,6 +48,9 @@ type Snapshot struct {
 	Blank   bool // it holds no data, expectedly or not
 	Revoked bool // its device is revoked
 
+	// Original is the same for a snapshot and its replacements, which are newer by Number. It may be empty.
+	Original string
+
 	Lacks     []string // paths in the snapshot that were emptied or could not be read
 	LacksMore bool     // Lacks does not name them all
 	Unread    int64    // how many paths could not be read, named or not
@@ -76,9 +79,15 @@ func (d Decision) Stays() bool { return len(d.Reasons) > 0 }
 // part of the source was empty, the rest is a backup like any other: such snapshots are counted
 // together with the full ones, beside these. The last copy of a path that the newest snapshot
 // lacks always stays, even in a checkpoint.
+//
+// A snapshot and its replacements count as one: only the last replacement is judged.
 func (p Policy) Apply(group []Snapshot) []Decision {
+	return withReplaced(newestFirst(group), p.judge)
+}
+
+func (p Policy) judge(group []Snapshot) []Decision {
 	out := make([]Decision, len(group))
-	for i, s := range newestFirst(group) {
+	for i, s := range group {
 		out[i].Snapshot = s
 	}
 	var full, filled, empty []*Decision
@@ -116,7 +125,6 @@ func (p Policy) Apply(group []Snapshot) []Decision {
 		}
 	}
 	keepLacking(out)
-	keepRevoked(out)
 	return out
 }
 

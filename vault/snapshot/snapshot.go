@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"time"
@@ -88,6 +89,7 @@ type Snapshot struct {
 	Stats   Stats    `cbor:"stats"`
 	Unread  []Unread `cbor:"unread,omitempty"`
 	Program string   `cbor:"program"`
+	Carried *Carried `cbor:"carried,omitempty"` // nil for an ordinary backup
 }
 
 // Span returns from when to when files were read for this snapshot, on the device's clock:
@@ -124,7 +126,7 @@ func (s Snapshot) Started() time.Time { return s.Time.Time() }
 // SignSnapshot encodes and signs s with the lane's key; V is filled in, and Lane
 // must be the key's.
 func SignSnapshot(lane ident.PrivateKey, s Snapshot) (ident.Signed, error) {
-	s.V = snapshotVersion
+	s.V = s.version()
 	if s.Lane != lane.Public() {
 		return ident.Signed{}, fmt.Errorf("sign snapshot: %w: another lane's key", ErrSnapshot)
 	}
@@ -167,7 +169,14 @@ func ParseSnapshot(p []byte) (Snapshot, error) {
 		return Snapshot{}, fmt.Errorf("parse snapshot: %w: %d bytes", ErrSnapshot, len(p))
 	}
 	var s Snapshot
-	if err := wire.DecodeVersion(p, snapshotVersion, &s); err != nil {
+	err := wire.DecodeVersion(p, snapshotVersion, &s)
+	if errors.Is(err, wire.ErrVersion) {
+		err = wire.DecodeVersion(p, carriedVersion, &s)
+	}
+	if err == nil && s.V != s.version() {
+		err = fmt.Errorf("%w %d", wire.ErrVersion, s.V)
+	}
+	if err != nil {
 		return Snapshot{}, fmt.Errorf("parse snapshot: %w", err)
 	}
 	if err := s.validate(); err != nil {
@@ -195,6 +204,8 @@ func (s *Snapshot) validate() error {
 		bad = "too many objects"
 	case slices.ContainsFunc(s.Objects, func(o ident.CID) bool { return o.Codec() != ident.Raw }):
 		bad = "object that is not raw"
+	case s.Carried != nil && !s.Carried.valid(s.Partial):
+		bad = "invalid origin"
 	case !s.Stats.valid():
 		bad = "negative count"
 	}

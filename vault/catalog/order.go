@@ -1,0 +1,132 @@
+package catalog
+
+import (
+	"cmp"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/vault/snapshot"
+)
+
+// This file holds the rule of which snapshot is the newer one.
+
+// When returns the time that a snapshot stands for: when it was certified, or for a carried one the
+// time of its original, if that is earlier. Retention goes by Link.Time.
+func (s Snapshot) When() time.Time {
+	if c := s.Info.Carried; c != nil && c.Time.Time().Before(s.Link.Time) {
+		return c.Time.Time().In(s.Link.Time.Location())
+	}
+	return s.Link.Time
+}
+
+// Maker returns the device among whose snapshots this one counts. That is its lane, unless this machine
+// has carried it from another device. No other carrier is believed: a thief could speak for any device.
+func (s Snapshot) Maker() ident.PublicKey { return cmp.Or(s.maker, s.Link.Entry.Lane) }
+
+// otherMaker returns the device that a carried snapshot claims to be of, unless that is Maker.
+func (s Snapshot) otherMaker() (lane ident.PublicKey) {
+	if c := s.Info.Carried; c != nil && c.Lane != s.Maker() {
+		return c.Lane
+	}
+	return lane
+}
+
+// Original returns the ID that a snapshot has in common with all that were carried from it.
+func (s Snapshot) Original() string {
+	if from := s.Info.CarriedFrom(); from != "" {
+		return cmp.Or(s.Info.Carried.First, from)
+	}
+	return s.ID()
+}
+
+// Rewrites returns how often files were taken out since the original.
+func (s Snapshot) Rewrites() int64 {
+	if s.Info.Carried == nil {
+		return 0
+	}
+	return s.Info.Carried.Rewrites
+}
+
+// CarriedAs returns the description of a snapshot that is to be made of this one, which must come
+// from a list: its time has to be known.
+func (s Snapshot) CarriedAs(why snapshot.Reason) snapshot.Snapshot {
+	c := snapshot.Carried{Why: why, From: s.ID(), Time: snapshot.TimeOf(s.When()), Lane: s.Maker(), Height: s.height(), Rewrites: s.Rewrites()}
+	if s.Original() != c.From {
+		c.First = s.Original()
+	}
+	if s.own {
+		c.Lane = cmp.Or(s.otherMaker(), c.Lane)
+	}
+	switch why {
+	case snapshot.Rewritten:
+		c.Rewrites++
+	case snapshot.Copied:
+		if c.Height = 0; s.own && c.Lane == s.Link.Entry.Lane { // this machine has another key in the other vault
+			c.Lane = ident.PublicKey{}
+		}
+	}
+	s.Info.Carried = &c
+	return s.Info
+}
+
+// height returns a snapshot's place in its Maker's lane; 0 if only its time tells.
+func (s Snapshot) height() int64 {
+	c := s.Info.Carried
+	switch {
+	case c == nil:
+		return s.Link.Entry.Height
+	case !s.otherMaker().IsZero():
+		return 0
+	case s.maker.IsZero():
+		return min(c.Height, s.Link.Entry.Height)
+	}
+	return c.Height
+}
+
+// InOrder returns snapshots oldest first: by time, but those of one Maker by its lane, since clocks may
+// have been wrong. A replacement follows its original.
+//
+// SPEC: A carried snapshot takes the place of its original if that is in the same lane, and otherwise
+// the place of its time.
+func InOrder(all []Snapshot) []Snapshot {
+	out := slices.SortedFunc(slices.Values(all), byTime)
+	placed, timed := map[ident.PublicKey][]Snapshot{}, map[ident.PublicKey][]Snapshot{}
+	for _, s := range out {
+		if s.Info.Carried != nil && s.height() == 0 {
+			timed[s.Maker()] = append(timed[s.Maker()], s)
+		} else {
+			placed[s.Maker()] = append(placed[s.Maker()], s)
+		}
+	}
+	for _, lane := range placed {
+		slices.SortStableFunc(lane, func(a, b Snapshot) int { return cmp.Or(cmp.Compare(a.height(), b.height()), byVersion(a, b)) })
+	}
+	for i := len(out) - 1; i >= 0; i-- {
+		lane, from := out[i].Maker(), placed
+		if p, t := placed[lane], timed[lane]; len(p) == 0 || len(t) > 0 && byTime(t[len(t)-1], p[len(p)-1]) > 0 {
+			from = timed
+		}
+		last := len(from[lane]) - 1
+		out[i], from[lane] = from[lane][last], from[lane][:last]
+	}
+	return out
+}
+
+func byTime(a, b Snapshot) int {
+	if c := a.When().Compare(b.When()); c != 0 {
+		return c
+	}
+	return cmp.Or(cmp.Compare(a.Original(), b.Original()), byVersion(a, b))
+}
+
+// byVersion orders the snapshots of one original: the last is to be preferred.
+func byVersion(a, b Snapshot) int {
+	carriedAt := func(s Snapshot) int64 {
+		if s.Info.Carried == nil {
+			return 0
+		}
+		return s.Link.Entry.Height
+	}
+	return cmp.Or(cmp.Compare(a.Rewrites(), b.Rewrites()), cmp.Compare(carriedAt(a), carriedAt(b)), a.Link.CID.Compare(b.Link.CID))
+}
