@@ -66,6 +66,9 @@ func (d *deadDisks) missing(ctx context.Context, named string, readData bool) er
 	if todo.lost || len(incomplete) > 0 {
 		return d.lost(ctx, incomplete, errMissing)
 	}
+	if err := d.unsearched(); err != nil && named == "" {
+		return err
+	}
 	d.say("%s", todo.verdict(readData))
 	if f := d.Findings; named == "" && f.Damaged+f.Unexplained > 0 {
 		d.warn("this holds only for the snapshots above; the disks show signs of others that cannot be read")

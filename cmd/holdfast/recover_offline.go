@@ -171,7 +171,10 @@ func (d *deadDisks) restoreNewest(ctx context.Context, r *restoring) error {
 	if err != nil {
 		return err
 	}
-	return r.hosts(ctx, choice.AllHosts)
+	if err := r.hosts(ctx, choice.AllHosts); err != nil || r.end.lost {
+		return err // the advice for a loss covers permissions
+	}
+	return d.unsearched()
 }
 
 func errSnapshotLost(s offline.Snapshot) error {

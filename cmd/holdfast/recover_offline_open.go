@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path/filepath"
@@ -25,6 +26,8 @@ type deadDisks struct {
 	copying bool // --copy-to was given
 	refused bool // a file that was to be copied
 	reused  bool // a copy that an earlier run has made
+
+	uncopied string // Set.Unsearched of the disks that were copied
 
 	leading map[string]string // names in the target -> the volume that each leads to
 }
@@ -147,7 +150,7 @@ func (d *deadDisks) copyFirst(ctx context.Context, cfg offline.Config, dir strin
 		return nil, withHint(err, explain(err).exit, "check that the folder of --copy-to is writable and has room; the same command continues")
 	}
 	d.printCopied(copied, dir)
-	d.refused, d.reused = d.set.Denied(), copied.Skipped > 0
+	d.refused, d.uncopied, d.reused = d.set.Denied(), d.set.Unsearched(), copied.Skipped > 0
 	err = d.find(ctx, []string{dir})
 	return d.set, err
 }
@@ -179,6 +182,16 @@ func (d *deadDisks) explainOpen(err error) error {
 
 // denied reports whether something may be missing only because this user cannot read it.
 func (d *deadDisks) denied() bool { return d.refused || d.set != nil && d.set.Denied() }
+
+// unsearched returns an error if a newer snapshot may be where this user cannot read.
+func (d *deadDisks) unsearched() error {
+	dir := cmp.Or(d.uncopied, d.set.Unsearched())
+	if dir == "" {
+		return nil
+	}
+	return withHint(fmt.Errorf("%s may have newer snapshots, and could not be searched in full: %w", fileName(dir), fs.ErrPermission),
+		exitFailed, hintDenied+", or give --from only the volumes that you can read")
+}
 
 func (d *deadDisks) close() {
 	if d.damage.Skipped() {

@@ -410,3 +410,13 @@ func TestSearchStopsWithTheRun(t *testing.T) {
 		t.Errorf("%v after %d reads", err, opened)
 	}
 }
+
+func TestDisksMayBeNamedLikeTheFoldersOfAVolume(t *testing.T) {
+	r, mnt := newRack(t, 600), t.TempDir()
+	for i, name := range []string{"shards", "ledger", "trash", "quarantine"} {
+		r.put(disk.Raw(filepath.Join(mnt, name)).Shard(r.seg.Key(r.vault, i)), r.files[i])
+	}
+	if err := r.read(mnt); err != nil {
+		t.Error(err)
+	}
+}

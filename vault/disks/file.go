@@ -64,6 +64,7 @@ func (s *Set) List(dir string) iter.Seq[fs.DirEntry] {
 		f, err := openFolder(dir)
 		if err != nil {
 			s.trouble(dir, err)
+			s.noteUnsearched(dir, err)
 			return
 		}
 		defer f.Close()
@@ -97,6 +98,9 @@ func (s *Set) Open(path string) (*Careful, error) {
 	f, err := s.cfg.Open(path)
 	if err != nil {
 		s.trouble(path, err)
+		if filepath.Base(path) == votesName {
+			s.noteUnsearched(path, err)
+		}
 		return nil, err
 	}
 	info, err := f.Stat()

@@ -26,6 +26,7 @@ const (
 	maxMarker = 4 << 10
 
 	ledgerName = "ledger"
+	votesName  = "member.db"
 	orphanage  = "lost+found"
 )
 
@@ -49,6 +50,8 @@ type Set struct {
 	denied atomic.Bool
 	warned sync.Map // of volumes and causes
 	named  named
+
+	unsearched atomic.Pointer[string]
 
 	given    []string            // Config.From as absolute paths
 	searched map[string]searched // by path without links
@@ -110,6 +113,7 @@ func (s *Set) addFrom(ctx context.Context, given string) error {
 		return fmt.Errorf("%w: %w", ErrNoVolume, err)
 	case err != nil:
 		s.trouble(dir, err)
+		s.noteUnsearched(dir, err)
 	case !info.IsDir():
 		return fmt.Errorf("%w: %s is not a folder", ErrNoVolume, given)
 	case !s.search(ctx, dir, 0) && !s.addHeap(ctx, dir):
@@ -134,14 +138,15 @@ func (s *Set) search(ctx context.Context, dir string, depth int) (found bool) {
 	}
 	s.searched[resolved] = searched{depth: depth}
 	defer func() { s.searched[resolved] = searched{depth, found} }()
-	if s.isVolume(dir) {
+	volume := s.isVolume(dir)
+	if volume {
 		s.addVolume(dir)
 		s.search(ctx, filepath.Join(dir, orphanage), 1) // also where dir cannot be listed
 		found = true
 	}
 	for e := range s.List(dir) {
 		linked := e.Type()&fs.ModeSymlink != 0 && (depth == 0 || e.Name() == "volume")
-		if (e.IsDir() || linked) && !(found && isPart(dir, e.Name())) && s.search(ctx, filepath.Join(dir, e.Name()), depth+1) {
+		if (e.IsDir() || linked) && !(volume && isPart(dir, e.Name())) && s.search(ctx, filepath.Join(dir, e.Name()), depth+1) {
 			found = true
 		}
 	}
@@ -245,10 +250,7 @@ func (v *Volume) Ledger(vault ident.CID) string { return filepath.Join(v.Dir, le
 func (v *Volume) Book() string { return filepath.Join(v.Dir, "book.db") }
 
 // Votes returns the path of the database in which a member has its newest entries.
-func (v *Volume) Votes() string { return filepath.Join(v.Dir, ledgerName, "member.db") }
+func (v *Volume) Votes() string { return filepath.Join(v.Dir, ledgerName, votesName) }
 
 // BytesRead counts what was read from the volumes so far.
 func (s *Set) BytesRead() int64 { return s.read.Load() }
-
-// Denied reports whether this user was not allowed to read a file or folder.
-func (s *Set) Denied() bool { return s.denied.Load() }
