@@ -85,7 +85,7 @@ func isReport(path string) bool {
 
 // isSecretFile reports whether a file holds a kit, a share or a key, as text or as a page. It opens no pipe.
 func isSecretFile(path string) bool {
-	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() || isReport(path) {
+	if info, err := os.Stat(path); err != nil || !info.Mode().IsRegular() {
 		return false
 	}
 	f, err := os.Open(path)
@@ -94,6 +94,9 @@ func isSecretFile(path string) bool {
 	}
 	defer f.Close()
 	text, err := typed.ReadOrPage(f, 64<<10)
+	if isReport(path) { // or other output of --json
+		return bytes.Contains(text, []byte(`"share":"`))
+	}
 	return err == nil && holdsSecret(text)
 }
 

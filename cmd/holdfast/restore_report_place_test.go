@@ -26,7 +26,8 @@ func TestReportReplacesNoSecret(t *testing.T) {
 	s.on("guardian")
 	s.run(0, "guardian", "init", "--key", s.path("key"), "--name", "Anna")
 	kit := local.Kit{}.Text()
-	for text, secret := range map[string]bool{kit: true, typed.Embed(kit): true, s.read(s.path("key")): true, "an old log": false} {
+	for text, secret := range map[string]bool{kit: true, typed.Embed(kit): true, s.read(s.path("key")): true, "an old log": false,
+		`{"message_type":"share","share":"x"}`: true, `{"message_type":"file","path":"share"}`: false} {
 		r := restoreReport{target: s.path("out"), path: s.path("file")}
 		s.must(os.WriteFile(r.path, []byte(text), 0o600))
 		err := r.begin()
