@@ -15,10 +15,7 @@ import (
 // This file holds the part of a restore that does not depend on where chunks come from.
 
 // snapshotData is one snapshot, opened for reading.
-type snapshotData interface {
-	snapshot.Source
-	Close()
-}
+type snapshotData = catalog.Data
 
 // restoreSource is where a restore reads: the network, or disks.
 type restoreSource struct {
@@ -91,6 +88,7 @@ func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	}
 	err := r.early(ctx, r.flags.options, func(o snapshot.RestoreOptions) error {
 		return hosts.Restore(ctx, o, func(string, ...any) {}, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
+			r.leaveOutdated(ctx, hosts, snap, o)
 			return r.earlyIn(ctx, snap, "/", o)
 		})
 	})
@@ -107,6 +105,7 @@ func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
 		}
 		r.end.lacks = r.end.lacks || snap.Info.EmptiedIn("/", o)
 		defer r.progress.pass(snap)
+		r.leaveOutdated(ctx, hosts, snap, o)
 		return r.one(ctx, snap, "/", o)
 	})
 }

@@ -91,6 +91,7 @@ func (r *reading) sources(ctx context.Context) (all []source, err error) {
 	}
 	err = hosts.Restore(ctx, snapshot.RestoreOptions{Target: r.target}, r.catalog.Warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 		r.catalog.WarnEmptied(snap)
+		r.leaveOutdated(ctx, hosts, snap, o)
 		all, r.out.Snapshots = append(all, source{snap, o}), append(r.out.Snapshots, snap)
 		r.out.TotalFiles, r.out.TotalBytes = r.out.TotalFiles+snap.Info.Stats.Files, r.out.TotalBytes+snap.Info.Stats.Bytes
 		return nil
@@ -99,6 +100,20 @@ func (r *reading) sources(ctx context.Context) (all []source, err error) {
 		r.count.Total.Store(r.out.TotalBytes)
 	}
 	return all, err
+}
+
+// leaveOutdated gives the scratch folder of a full drill the files that a recovery would write.
+func (r *reading) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions) {
+	if r.target == "" || r.Sample > 0 {
+		return
+	}
+	gone, err := hosts.Outdated(ctx, snap, func(s catalog.Snapshot) (catalog.Data, error) { return r.catalog.Read(ctx, s, nil) })
+	if err != nil { // reading the snapshots names the paths
+		r.catalog.Warn("snapshot %.8s cannot be compared with the newer ones: %v", snap.ID(), err)
+	}
+	for path := range gone {
+		o.Leave[path] = true
+	}
 }
 
 // faultOfDevice reports whether a snapshot is closed because of what its device wrote. One that the

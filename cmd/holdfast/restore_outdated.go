@@ -1,0 +1,43 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/object"
+	"holdfast/vault/snapshot"
+)
+
+var errOutdated = errors.New("it is in the target, but was deleted before a newer snapshot; move it away before you use that folder")
+
+// leaveOutdated adds to o.Leave what newer sources of the host show as deleted. Only the full restore reports.
+func (r *restoring) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions) {
+	gone, err := hosts.Outdated(ctx, snap, func(s catalog.Snapshot) (catalog.Data, error) { return r.read(ctx, s, &object.Counters{}) })
+	for path := range gone {
+		o.Leave[path] = true
+	}
+	if o.First != nil || ctx.Err() != nil {
+		return
+	}
+	if err != nil {
+		r.warn("snapshot %.8s may bring back deleted files: it cannot be compared with the newer ones: %v", snap.ID(), err)
+		r.end.failed++
+	}
+	paths := slices.Sorted(maps.Keys(gone))
+	if len(paths) > 0 {
+		r.say("left out of snapshot %.8s, because a newer one shows them as deleted: %s, such as %s", snap.ID(), plural(len(paths), "item"), fileName(paths[0]))
+	}
+	for _, path := range paths { // an earlier run may have lacked the newer snapshot
+		at := filepath.Join(o.Target, path)
+		if info, err := os.Lstat(at); err == nil && gone[path].Is(info) {
+			r.warn("%s: %v", at, errOutdated)
+			r.end.failed++
+			r.report.item(snap, o.Target, snapshot.Event{Path: path, Type: gone[path].Type, Action: snapshot.Failed, Err: errOutdated})
+		}
+	}
+}
