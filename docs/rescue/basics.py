@@ -95,9 +95,29 @@ def unseal(sealed, identities):
     return run(["age", "--decrypt", "--identity"], sealed, [b"\n".join(identities)])
 
 
+def item(data, start=0):
+    """Section 2: returns the encoded item at start. With tags other than 42, a few bytes could fill all memory."""
+    at, left = start, 1
+    while left:
+        major, short = divmod(data[at], 32)
+        width = 0 if short < 24 else 1 << short - 24
+        number = int.from_bytes(data[at + 1:at + 1 + width], "big") if width else short
+        at += 1 + width + (number if major in (2, 3) else 0)
+        left += (0, 0, 0, 0, number, 2 * number, 1, 0)[major] - 1  # the items in an array, a map or a tag
+        if width > 8 or at + left > len(data):
+            raise Failure("damaged (a length is invalid)")
+        if major == 6 and number != 42:
+            raise Failure(f"damaged (tag {number})")
+    return data[start:at]
+
+
+def load(data):
+    return cbor2.loads(item(data))
+
+
 def decode(data, versions=(1,)):
     """Section 2: decodes a structure, and refuses an unknown version."""
-    value = cbor2.loads(data)
+    value = load(data)
     if value["v"] not in versions:
         raise Failure(f"version {value['v']} is unknown to this reader")
     return value
@@ -111,7 +131,7 @@ def cid(link):
 
 
 def integer(value):
-    """Section 2: returns an integer of a structure. Python refuses to print a very long one."""
+    """Section 2: returns an integer of a structure."""
     if not isinstance(value, int) or not -1 << 63 <= value < 1 << 63:
         raise Failure("a number is invalid")
     return value

@@ -5,7 +5,6 @@ Files are only ever opened for reading.
 
 import collections
 import contextlib
-import io
 import itertools
 import os
 import re
@@ -14,7 +13,7 @@ import struct
 
 import cbor2
 
-from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, integer, verify, warn
+from basics import DAG_CBOR, Failure, attempt, blake3, blake3_each, cid, decode, integer, item, load, verify, warn
 from groups import GROUP, ROOT, chaining_value, expected_value, flip_bit, to_words
 
 HEADER = struct.Struct("<8sII36sI")  # magic, version, length of the descriptor, vault, index
@@ -102,7 +101,7 @@ def mend_descriptor(name, files):
     for _, path in files:
         header = read_or_less(path, 0, HEADER.size + GROUP)
         with contextlib.suppress(Exception):  # damaged
-            if blake3(data := cbor2.dumps(cbor2.loads(header[HEADER.size:]))) == name[4:]:
+            if blake3(data := item(header, HEADER.size)) == name[4:]:
                 return data
         if data := flip_bit(header[HEADER.size:][:int.from_bytes(header[12:16], "little")], 0, ROOT, to_words(name[4:], 8)):
             return data
@@ -150,7 +149,7 @@ class Disks:
                 data = read(path)
                 if data not in seen:
                     seen.add(data)
-                    name, charter = verify(cbor2.loads(data), b"charter", "owner")
+                    name, charter = verify(load(data), b"charter", "owner")
                     for key in "number", "identity":  # a malformed one must fail here
                         integer(charter[key])
                     named[name] = charter["owner"], charter["salt"]
@@ -181,11 +180,9 @@ class Disks:
                 data = b""
                 with attempt(f"{path}, which may hold the newest snapshots", self.gaps.append):
                     data = read(path, offset)
-                stream = io.BytesIO(data)
                 for match in pattern.finditer(data, 0, step + 16):
-                    stream.seek(match.start())
                     with contextlib.suppress(Exception):  # a free page holds pieces
-                        yield cbor2.dumps(cbor2.load(stream))
+                        yield item(data, match.start())
                 if len(data) <= step:
                     break
 

@@ -6,11 +6,10 @@ import hashlib
 import sqlite3
 import struct
 
-import cbor2
 import zstandard
 
 from basics import (BATCH, DAG_CBOR, Failure, age_identity, attempt, blake3, blake3_each, cid, decode, integer,
-                    printable, unseal, verify, warn)
+                    load, printable, unseal, verify, warn)
 from keys import derive
 
 DATA, TREE = 0, 1  # kinds of chunks
@@ -71,7 +70,7 @@ class Vault:
         self.find_absent_entries(forgotten)
 
     def add_snapshot(self, name, sealed, notes):
-        signed = cbor2.loads(unseal(sealed, self.identities))
+        signed = load(unseal(sealed, self.identities))
         _, snapshot = verify(signed, b"snapshot", "lane", self.id)
         notes += ["checkpoint"] if snapshot.get("partial") else []
         # Any key can sign a snapshot. A malformed one must fail here, not where all are listed.
@@ -246,6 +245,8 @@ class Vault:
 
     def tree(self, chunk):
         """Returns a tree object. All those of a segment are kept, so that it is read only once."""
+        if not isinstance(chunk, bytes):  # an error of SQLite ends the run
+            raise Failure("the ID of its tree is invalid")
         while not (row := self.db.execute("select content from trees where chunk = ?", [chunk]).fetchone()):
             places = self.db.execute("select segment from places where chunk = ?", [chunk])
             if unread := {segment for segment, in places} - self.trees_read:

@@ -204,7 +204,10 @@ func TestRescueReaderSurvivesFalseValues(t *testing.T) {
 	r.script(t, 0, "testdata/rescue_false_values.py", net, dir+"/kit.txt", anna, cleo, disk)
 	out, said := r.run(t, 1, []string{disk, net}, "--share", anna, "--share", cleo, "snapshots")
 	wantText(t, out, "252fa19d53b9")
-	wantText(t, said, "a number is invalid", "a CID is invalid", "another salt", "not the owner's")
+	wantText(t, said, "a number is invalid", "a CID is invalid", "another salt", "not the owner's", "tag 28")
+	out, said = r.run(t, 1, []string{disk, net}, "--phrase-file", dir+"/kit.txt", "ls", "all")
+	wantText(t, out, "snapshot 252fa19d53b9", "/srv/shop/docs/a.txt")
+	wantText(t, said, "the ID of its tree is invalid")
 }
 
 // The search for a bit is slow. So each kind of damage hits one segment of the fixture, in a block that

@@ -29,10 +29,10 @@ def link(digest):
     return cbor2.CBORTag(42, b"\0" + DAG_CBOR + digest)
 
 
-def write(kind, name, value):
+def write(kind, name, value, **options):
     os.makedirs(parent := f"{new_disk}/ledger/{vault[4:].hex()}/{kind}", exist_ok=True)
     with open(f"{parent}/{name}", "wb") as out:
-        cbor2.dump(value, out)
+        cbor2.dump(value, out, **options)
 
 
 def write_entry(height, fields):
@@ -45,6 +45,12 @@ def write_entry(height, fields):
 
 
 write_entry(huge, {})
+write_entry(1 << 63, {})
+write_entry(1, {"root": [], "stats": {}})
+shared = []
+for _ in range(8):  # each level doubles the printed size
+    shared = [shared, shared]
+write("entry", "11" * 32, {"v": shared}, value_sharing=True)
 for change in {"time": [-huge, 0]}, {"host": huge}, {"paths": [huge]}:
     write_entry(1, change)
 write("release", "00" * 32, {"v": 1, "release": {"request": link(bytes(32))}})
