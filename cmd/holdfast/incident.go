@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -51,6 +52,9 @@ func (a *app) exportIncident(ctx context.Context, f placeFlags) error {
 	where, err := a.lookup(f)
 	if err != nil {
 		return err
+	}
+	if place, ok := a.placeIn(f.key); ok { // given an ID and an address, lookup reads no key file
+		where.Bootstrap = slices.Compact(slices.Sorted(slices.Values(slices.Concat(where.Bootstrap, place.Bootstrap))))
 	}
 	r, err := incident.Export(ctx, where, a.deviceGrants(ctx))
 	if err != nil {
