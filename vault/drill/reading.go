@@ -152,7 +152,10 @@ func (r *reading) content(ctx context.Context, v *catalog.View, s source, quota 
 		defer func(begun time.Time) { r.sampling += time.Since(begun) }(time.Now())
 	}
 	if r.target != "" {
-		return r.write(ctx, v, s.options, picked)
+		if err := r.write(ctx, v, s.options, picked); err != nil || len(s.options.Leave) == 0 {
+			return err
+		}
+		files = files.within(s.options.Leave) // they are not written, but a pass ends their alarms too
 	}
 	return r.discard(ctx, v, files, &r.count.Counters, nil)
 }

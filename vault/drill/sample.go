@@ -58,6 +58,20 @@ func everyFile(v *catalog.View) files {
 	}
 }
 
+// within keeps the files that are at or below one of the paths.
+func (list files) within(paths map[string]bool) files {
+	return func(ctx context.Context, f func(file) error) error {
+		return list(ctx, func(one file) error {
+			for at := one.path; at != ""; at = at[:max(strings.LastIndexByte(at, '/'), 0)] {
+				if paths[at] {
+					return f(one)
+				}
+			}
+			return nil
+		})
+	}
+}
+
 // sample is files of one snapshot, sorted by path.
 type sample struct {
 	files []file
