@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"maps"
-	"os"
 	"path/filepath"
 	"slices"
 
@@ -17,7 +16,8 @@ var errOutdated = errors.New("it is in the target, but was deleted before a newe
 
 // leaveOutdated adds to o.Leave what newer sources of the host show as deleted. Only the full restore reports.
 func (r *restoring) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions) {
-	gone, err := hosts.Outdated(ctx, snap, func(s catalog.Snapshot) (catalog.Data, error) { return r.read(ctx, s, &object.Counters{}) })
+	read := func(s catalog.Snapshot) (catalog.Data, error) { return r.read(ctx, s, &object.Counters{}) }
+	gone, err := hosts.Outdated(ctx, snap, read)
 	for path := range gone {
 		o.Leave[path] = true
 	}
@@ -32,12 +32,9 @@ func (r *restoring) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, s
 	if len(paths) > 0 {
 		r.say("left out of snapshot %.8s, because a newer one shows them as deleted: %s, such as %s", snap.ID(), plural(len(paths), "item"), fileName(paths[0]))
 	}
-	for _, path := range paths { // an earlier run may have lacked the newer snapshot
-		at := filepath.Join(o.Target, path)
-		if info, err := os.Lstat(at); err == nil && gone[path].Is(info) {
-			r.warn("%s: %v", at, errOutdated)
-			r.end.failed++
-			r.report.item(snap, o.Target, snapshot.Event{Path: path, Type: gone[path].Type, Action: snapshot.Failed, Err: errOutdated})
-		}
+	for _, path := range hosts.Leftovers(ctx, snap, gone, o.Target, read) { // an earlier run may have lacked the newer snapshot
+		r.warn("%s: %v", filepath.Join(o.Target, path), errOutdated)
+		r.end.failed++
+		r.report.item(snap, o.Target, snapshot.Event{Path: path, Type: gone[path].Type, Action: snapshot.Failed, Err: errOutdated})
 	}
 }

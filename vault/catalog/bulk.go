@@ -45,7 +45,7 @@ func (s Snapshot) bulk() int {
 		n += len(c.Why) + len(c.From) + len(c.First) + itemBulk
 	}
 	if o := i.Omitted; o != nil {
-		n += bulkOf(o.Paths) + bulkOf(o.Exclude) + bulkOf(o.IExclude) + bulkOf(o.Markers)
+		n += bulkOf(o.Paths) + bulkOf(o.Exclude) + bulkOf(o.IExclude) + bulkOf(o.Markers) + bulkOf(o.Mounts)
 	}
 	return n
 }

@@ -4,6 +4,10 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 
 	"holdfast/vault/snapshot"
@@ -19,7 +23,7 @@ type Data interface {
 // not be restored: an old journal beside a newer database would roll that back. With an error there
 // may be more. Nothing is read unless sources overlap.
 func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapshot) (Data, error)) (out snapshot.Outdated, first error) {
-	i := slices.IndexFunc(h.newest, func(s Snapshot) bool { return s.Link.CID == snap.Link.CID })
+	i := h.index(snap)
 	out = snapshot.Outdated{}
 	compared := map[string]bool{} // a job with a dated path makes a source every night: its newest stands for all
 	for k := len(h.newest) - 1; k > i; k-- {
@@ -40,6 +44,32 @@ func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapsho
 		}
 	}
 	return out, first
+}
+
+// Leftovers returns, sorted, those of a snapshot's outdated paths that are in the target all the same.
+// What a newer snapshot has too is judged with that one: a deleted file may have been put back.
+func (h AllHosts) Leftovers(ctx context.Context, snap Snapshot, gone snapshot.Outdated, target string, read func(Snapshot) (Data, error)) []string {
+	found := map[string]fs.FileInfo{}
+	for path, item := range gone {
+		if info, err := os.Lstat(filepath.Join(target, path)); err == nil && item.Is(info) {
+			found[path] = info
+		}
+	}
+	i := h.index(snap)
+	for k := i + 1; k < len(h.newest) && len(found) > 0; k++ {
+		if h.folders[k] != h.folders[i] {
+			continue
+		}
+		_ = withData(h.newest[k], read, func(now snapshot.Opened) error { // its own restore reports an error
+			maps.DeleteFunc(found, func(path string, info fs.FileInfo) bool { return now.Has(ctx, path, info) })
+			return nil
+		})
+	}
+	return slices.Sorted(maps.Keys(found))
+}
+
+func (h AllHosts) index(snap Snapshot) int {
+	return slices.IndexFunc(h.newest, func(s Snapshot) bool { return s.Link.CID == snap.Link.CID })
 }
 
 func withData(snap Snapshot, read func(Snapshot) (Data, error), do func(snapshot.Opened) error) error {

@@ -36,6 +36,9 @@ func TestMounted(t *testing.T) {
 		if _, _, _, err := a.Paths(t.Context(), []string{dir}); err != nil {
 			t.Fatal(err)
 		}
+		if got := texts(a.Omitted().Mounts); !slices.Equal(got, a.MountedSoFar()) {
+			t.Errorf("recorded mounts: %q", got)
+		}
 		return a.Mounted()
 	}
 	here, gone := look()

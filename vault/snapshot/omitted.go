@@ -9,6 +9,8 @@ type Omitted struct {
 	Exclude  [][]byte `cbor:"exclude,omitempty"`  // patterns, in order
 	IExclude [][]byte `cbor:"iexclude,omitempty"` // later patterns, which ignore case
 	Markers  [][]byte `cbor:"markers,omitempty"`  // as in ArchiveOptions.ExcludeIfPresent
+	// Mounts are stored folders at which a disk with data was mounted, as many as fit.
+	Mounts [][]byte `cbor:"mounts,omitempty"`
 	// Truncated is set if the record did not fit: anything may have been omitted.
 	Truncated bool `cbor:"truncated,omitempty"`
 }
@@ -67,6 +69,12 @@ func (a *Archiver) Omitted() *Omitted {
 	if run == nil {
 		return nil
 	}
-	o := run.omitted.Omitted
-	return &o
+	o := run.omitted
+	for _, p := range a.MountedSoFar() {
+		if !transientMount.MatchString(p) {
+			o.add(&o.Mounts, p)
+		}
+	}
+	o.Truncated = run.omitted.Truncated // mounts are no omissions
+	return &o.Omitted
 }

@@ -52,11 +52,11 @@ func (x OutdatedItem) Is(info fs.FileInfo) bool {
 }
 
 // Add notes what older has below paths of Relisted, and was deleted before newer. It spares what
-// older's backup was given by name, which may be a stream or a disk that is seldom mounted. It goes on
+// older's backup was given by name or found mounted, which may be a stream or a disk that is away. It goes on
 // after a folder that cannot be read, and returns the first such error.
 func (out Outdated) Add(ctx context.Context, older, newer Opened, paths []string) error {
 	missing, _ := newer.Missing()
-	c := outdating{older: older.Source, newer: newer.Source, then: older.Scope(), now: newer.Scope(), missing: pathSet(missing), out: out}
+	c := outdating{older: older.Source, newer: newer.Source, then: older.disks(), now: newer.Scope(), missing: pathSet(missing), out: out}
 	for _, p := range paths {
 		was, err := Find(ctx, older.Source, older.Root, p)
 		if c.note(err); err != nil || was.Type != Dir {
@@ -68,6 +68,20 @@ func (out Outdated) Add(ctx context.Context, older, newer Opened, paths []string
 		}
 	}
 	return c.err
+}
+
+// disks returns a scope in which mount points count as given paths.
+func (s Snapshot) disks() Scope {
+	if s.Omitted != nil {
+		s.Paths = slices.Concat(s.Paths, s.Omitted.Mounts)
+	}
+	return s.Scope()
+}
+
+// Has reports whether something on a disk seems to be what the snapshot has at a path.
+func (s Opened) Has(ctx context.Context, path string, info fs.FileInfo) bool {
+	n, err := Find(ctx, s.Source, s.Root, path)
+	return err == nil && OutdatedItem{n.Type, n.MTime}.Is(info)
 }
 
 // outdating is one call of Outdated.Add.
@@ -89,6 +103,38 @@ func (c *outdating) folder(ctx context.Context, at string, then, now seal.ChunkI
 	if then == now || c.missing[at] {
 		return nil
 	}
+	if (c.then.given[at] || c.now.given[at]) && !c.sameDisk(ctx, then, now, level) {
+		return nil
+	}
+	return c.pairs(ctx, then, now, level, func(was, is *Node) bool {
+		path, found := at+"/"+string(was.Name), is != nil
+		switch {
+		case found && was.Type != Dir && (was.Type != File || is.Type != Dir): // the restore replaces it
+		case c.missing[path] || !c.now.Covers(path):
+		case found && was.Type == Dir && is.Type == Dir:
+			c.note(c.folder(ctx, path, was.Tree, is.Tree, level+1))
+		case !c.then.Names(path):
+			c.out[path] = OutdatedItem{was.Type, was.MTime}
+		}
+		return true
+	})
+}
+
+// sameDisk reports whether any file below a folder is still there, with data. A mount point without its
+// disk need not be empty: people put a note there, and services their folders.
+func (c *outdating) sameDisk(ctx context.Context, then, now seal.ChunkID, level int) (same bool) {
+	c.note(c.pairs(ctx, then, now, level, func(was, is *Node) bool {
+		if is != nil && is.Type == was.Type {
+			same = is.Type == File && is.Size > 0 || is.Type == Dir && c.sameDisk(ctx, was.Tree, is.Tree, level+1)
+		}
+		return !same
+	}))
+	return same
+}
+
+// pairs calls more, until it returns false, with each node of the older folder and its namesake in the
+// newer one, or nil.
+func (c *outdating) pairs(ctx context.Context, then, now seal.ChunkID, level int, more func(was, is *Node) bool) error {
 	older, err := newDirReader(ctx, c.older, then, level)
 	if err != nil {
 		return err
@@ -98,7 +144,7 @@ func (c *outdating) folder(ctx context.Context, at string, then, now seal.ChunkI
 		return err
 	}
 	is, err := newer.readOrNil(ctx)
-	if err != nil || is == nil && (c.then.given[at] || c.now.given[at]) { // an empty source may be an unmounted disk
+	if err != nil {
 		return err
 	}
 	for {
@@ -109,18 +155,17 @@ func (c *outdating) folder(ctx context.Context, at string, then, now seal.ChunkI
 		if err != nil || was == nil {
 			return err
 		}
-		path, found := at+"/"+string(was.Name), is != nil && bytes.Equal(is.Name, was.Name)
-		switch {
-		case found && was.Type != Dir && (was.Type != File || is.Type != Dir): // the restore replaces it
-		case c.missing[path] || !c.now.Covers(path):
-		case found && was.Type == Dir && is.Type == Dir:
-			held, tree := *is, was.Tree
-			is = &held
+		namesake := is
+		if is == nil || !bytes.Equal(is.Name, was.Name) {
+			namesake = nil
+		} else if was.Type == Dir && is.Type == Dir {
+			a, b := *was, *is // copies, so that the readers can free their nodes
+			was, is, namesake = &a, &b, &b
 			older.rest()
 			newer.rest()
-			c.note(c.folder(ctx, path, tree, is.Tree, level+1))
-		case !c.then.Names(path):
-			c.out[path] = OutdatedItem{was.Type, was.MTime}
+		}
+		if !more(was, namesake) {
+			return nil
 		}
 	}
 }

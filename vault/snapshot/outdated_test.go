@@ -16,6 +16,7 @@ func TestOutdatedNeedsProofOfDeletion(t *testing.T) {
 	list := func(p string) [][]byte { return [][]byte{[]byte(p)} }
 	then := m.tree(t, dir("s", dir("a", file("db"), file("wal")), dir("b", file("x")), dir("m", file("x")), file("z")))
 	now := m.tree(t, dir("s", dir("a", file("db")), file("b"), file("c"), dir("m"), dir("z")))
+	bare := m.tree(t, dir("s", dir("a", file("NOT_MOUNTED"), Node{Name: []byte("db"), Type: File}, dir("logs"))))
 	for name, c := range map[string]struct {
 		change func(older, newer *Snapshot)
 		want   string
@@ -24,6 +25,11 @@ func TestOutdatedNeedsProofOfDeletion(t *testing.T) {
 		"newer part":  {func(_, n *Snapshot) { n.Paths = list("/s/a") }, "/s/a/wal"},
 		"older part":  {func(o, _ *Snapshot) { o.Paths = list("/s/a") }, "/s/a/wal"},
 		"unmounted":   {func(o, _ *Snapshot) { o.Paths = list("/s/m") }, ""},
+		"placeholder": {func(o, n *Snapshot) { o.Paths, n.Root = list("/s/a"), bare }, ""},
+		"skeleton":    {func(_, n *Snapshot) { n.Root = bare }, ""},
+		"disk away":   {func(o, _ *Snapshot) { o.Omitted = &Omitted{Mounts: list("/s/m")} }, "/s/a/wal /s/b /s/z"},
+		"mount gone":  {func(o, _ *Snapshot) { o.Omitted = &Omitted{Mounts: list("/s/b")} }, "/s/a/wal /s/m/x /s/z"},
+		"disk there":  {func(o, _ *Snapshot) { o.Omitted = &Omitted{Mounts: list("/s/a")} }, "/s/a/wal /s/b /s/m/x /s/z"},
 		"named":       {func(o, _ *Snapshot) { o.Paths = append(o.Paths, []byte("/s/b")) }, "/s/a/wal /s/m/x /s/z"},
 		"excluded":    {func(_, n *Snapshot) { n.Omitted = &Omitted{Exclude: list("wal"), Paths: list("/s/m")} }, "/s/b /s/z"},
 		"unread":      {func(_, n *Snapshot) { n.Unread = []Unread{{Path: []byte("/s/a")}, {Path: []byte("/s/z")}} }, "/s/b /s/m/x"},
