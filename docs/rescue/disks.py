@@ -118,8 +118,11 @@ class Disks:
         self.shards = collections.defaultdict(list)  # segment CID: [(index, path)...]
         self.descriptors = {}  # segment CID: encoded descriptor
         self.databases = []
-        for folder, names in self.walk(lambda error: None, skip=("shards", "trash")):
-            self.name_link(f"{folder}/volume")
+        for folder, below, names in self.walk(lambda error: None):
+            for name in sorted({*below, "volume"}):  # a node's link to its volume may lead nowhere on this machine
+                self.name_link(f"{folder}/{name}")
+            if re.search(r"/(shards|trash)/(..)/\2[0-9a-f]{62}$", folder):
+                below.clear()  # left to the survey
             if "member.db" in names:
                 self.databases.append(f"{folder}/member.db")
             if match := re.search(r"/([0-9a-f]{64})/(charter|entry|request|release)$", folder):
@@ -130,11 +133,11 @@ class Disks:
         if os.path.islink(path) and not any((os.path.realpath(path) + "/").startswith(top + "/") for top in self.folders):
             warn(f"{path} is a link and is not followed; give it with --from")
 
-    def walk(self, on_error, skip):
+    def walk(self, on_error):
         for top in self.folders:
             for folder, below, names in os.walk(top, onerror=on_error):
-                below[:] = sorted(set(below) - set(skip))
-                yield folder, sorted(names)
+                below.sort()
+                yield folder, below, sorted(names)
 
     def charters(self):
         """Returns {(vault ID, owner): [charter...]} of all charters that their owner has signed.
@@ -188,7 +191,15 @@ class Disks:
 
     def survey(self, vault):
         """Finds the vault's shards by their headers, and by their names where those are damaged."""
-        for folder, names in self.walk(lambda e: self.gaps.append(f"{e.filename}: {e.strerror}"), skip=("keys",)):
+        def has_keys(folder):  # a node's keys are not opened, but a disk may lie below a folder of that name
+            return folder.endswith("/keys") and folder not in self.folders
+
+        def unlisted(error):
+            (warn if has_keys(error.filename) else self.gaps.append)(f"{error.filename}: {error.strerror}")
+
+        for folder, _, names in self.walk(unlisted):
+            if has_keys(folder):
+                continue
             headers, intact = {}, set()
             for path in (f"{folder}/{name}" for name in names):
                 with attempt(path, self.gaps.append):
