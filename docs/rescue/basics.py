@@ -146,7 +146,7 @@ def verify(signed, label, signer, vault=None):
 
     Without a vault the object is a charter, which names its own scope.
     """
-    value = decode(signed["o"], (1, 2) if label == b"entry" else (1,))
+    value = decode(signed["o"], (1, 2) if label in (b"entry", b"snapshot") else (1,))
     name = DAG_CBOR + blake3(signed["o"])
     scope = vault or (cid(value["vault"]) if "vault" in value else name)
     message = b"holdfast signature v1\0" + label + b"\0" + scope + name

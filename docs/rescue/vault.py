@@ -74,6 +74,8 @@ class Vault:
         _, snapshot = verify(signed, b"snapshot", "lane", self.id)
         notes += ["checkpoint"] if snapshot.get("partial") else []
         # Any key can sign a snapshot. A malformed one must fail here, not where all are listed.
+        if "carried" in snapshot:
+            notes += [printable(f"{snapshot['carried']['why']} of {snapshot['carried']['from'][:12]}")]
         seconds, nanoseconds = map(integer, snapshot["time"])
         listed = {"time": (seconds, nanoseconds), "host": printable(snapshot["host"]), "paths": [*map(printable, snapshot["paths"])]}
         self.snapshots[name[4:].hex()] = snapshot | listed | {"notes": notes}
@@ -169,7 +171,7 @@ class Vault:
         """Reports gaps in a device's heights, unless it has enough snapshots without an entry from before."""
         for lane, entries in self.lanes.items():
             heights, absent = sorted(entries), 0
-            times = [s["time"][0] for s in self.snapshots.values() if s["lane"] == lane and "no entry" in s["notes"]]
+            times = [s["time"][0] for s in self.snapshots.values() if s["lane"] == lane and "no entry" in s["notes"] and "carried" not in s]
             for below, height in zip([0] + heights, heights):
                 if height - below > 1 + (entries[height]["prev"] in forgotten):
                     absent += height - below - 1

@@ -33,7 +33,7 @@ func newRescuer(t *testing.T) rescuer {
 	// The test cache sees only the files that this process opens.
 	sources, err := filepath.Glob(rescueDir + "/*.py")
 	must(t, err)
-	for _, name := range append(sources, "testdata/rescue_trees.py", "testdata/rescue_false_disk.py", "testdata/rescue_false_charter.py", "testdata/rescue_false_values.py") {
+	for _, name := range append(sources, "testdata/rescue_trees.py", "testdata/rescue_false_disk.py", "testdata/rescue_false_charter.py", "testdata/rescue_false_values.py", "testdata/rescue_carried.py") {
 		_, err := os.ReadFile(name)
 		must(t, err)
 	}
