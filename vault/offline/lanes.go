@@ -26,7 +26,7 @@ const (
 
 // Snapshot is one that a device of the vault has signed.
 type Snapshot struct {
-	catalog.Snapshot       // Link.Entry.Height is its rank in its lane
+	catalog.Snapshot       // Link.Entry.Height and Info.Carried.Height are ranks in its lane
 	Height           int64 // of its entry; 0 for none
 	Proof            Proof
 	Released         bool // a quorum has deleted it; its shards may still be there
@@ -56,6 +56,7 @@ func (v *Vault) order(orphans []orphan, released map[ident.CID]bool) {
 	for key, d := range v.devices {
 		revoked := d.revoked || d.unnamed && anyRevoked
 		lane := v.withOrphans(mainLine(entries[key]), loose[key])
+		rankOriginals(lane)
 		for i := range lane {
 			s := &lane[i]
 			s.Device, s.Link.Entry.Height = d.name, int64(i+1)
