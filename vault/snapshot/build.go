@@ -1,0 +1,31 @@
+package snapshot
+
+import (
+	"context"
+
+	"holdfast/seal"
+)
+
+// MaxLevels is how deep directories may be nested in a tree that is written.
+const MaxLevels = maxDepth - 1
+
+// SetContent makes a file's node name what a Sink has stored. A large file's chunk lists go into sink.
+func (n *Node) SetContent(ctx context.Context, sink Sink, c Content) error {
+	n.Size, n.Extents = c.Size, nil
+	return n.setContent(ctx, sink, c.Rows)
+}
+
+// StoreDirectory stores nodes that come from no file system, and returns their tree object. Nodes
+// that are invalid, or not in the order of their names, are an ErrTree.
+func StoreDirectory(ctx context.Context, sink Sink, nodes []Node) (seal.ChunkID, error) {
+	w := dirWriter{sink: sink}
+	for i := range nodes {
+		if err := nodes[i].Validate(); err != nil {
+			return seal.ChunkID{}, err
+		}
+		if err := w.add(ctx, &nodes[i]); err != nil {
+			return seal.ChunkID{}, err
+		}
+	}
+	return w.close(ctx)
+}
