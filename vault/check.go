@@ -61,6 +61,9 @@ type CheckOptions struct {
 	ReadData float64 // which part of every shard is read and verified: 0 to 1
 	Trees    bool    // walk every snapshot and look up every chunk, and open ReadData of all chunks; needs read rights
 	Progress func(done, total int)
+
+	group, groups uint32 // see SetSubset
+	bytes         int64
 }
 
 // maxListed bounds the lists in a Health.
@@ -69,7 +72,7 @@ const maxListed = 1000
 // Check asks the nodes, and not this machine's cache, about every segment of every
 // lane. Sync has to be called before.
 func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
-	h := Health{Worst: -1, reading: status.Reading{Began: s.Options.Now(), Full: o.ReadData >= 1, Shards: map[ident.CID][]status.Seen{}}}
+	h := Health{Worst: -1, reading: status.Reading{Began: s.Options.Now(), Shards: map[ident.CID][]status.Seen{}}}
 	if err := s.CheckGrant(); err != nil {
 		return h, fmt.Errorf("check: %w", err)
 	}
@@ -79,10 +82,11 @@ func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 	if err != nil {
 		return h, err
 	}
-	if h.reading.Full {
+	o.ReadData = o.fraction(segs)
+	if h.reading.Full = o.ReadData >= 1; h.reading.Full {
 		h.reading.Audits = s.Holders.AskAudits(ctx)
 	}
-	if err := s.checkSegments(ctx, r, segs, o, &h); err != nil {
+	if err := s.checkSubset(ctx, r, segs, o, &h); err != nil {
 		return h, err
 	}
 	if o.Trees {

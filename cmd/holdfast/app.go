@@ -28,7 +28,10 @@ type app struct {
 	vault string
 	wait  span // for another command on this machine that writes
 
-	compat compat // see likeRestic
+	compat  compat // see likeRestic
+	verb    string // that runs, if restic has it too
+	verbose int    // how often -v was given
+	noScan  bool   // a backup does not measure its sources first
 
 	up, down lineRate // limits of what is sent and received
 
@@ -59,7 +62,7 @@ func execute(ctx context.Context, args []string, a *app) int {
 	if err := a.compatFromEnvironment(); err != nil {
 		return a.fail(err)
 	}
-	root.SetArgs(args)
+	root.SetArgs(a.verbFirst(root, args))
 	root.SetIn(a.in)
 	root.SetOut(a.out)
 	root.SetErr(a.err)
@@ -103,6 +106,7 @@ func newRoot(a *app) *cobra.Command {
 		strictFamily(c)
 		refuseEmpty(c)
 		decimalCounts(c)
+		a.acceptRestic(c)
 		root.AddCommand(c)
 	}
 	return root

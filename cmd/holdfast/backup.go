@@ -23,6 +23,7 @@ type backupFlags struct {
 	host, stdinName, metrics                                    string
 	command                                                     bool
 	order                                                       patternOrder
+	restic                                                      resticBackupFlags
 }
 
 func backupCommand(a *app) *cobra.Command {
@@ -43,6 +44,9 @@ func backupCommand(a *app) *cobra.Command {
 			"4 saved, but with less than a safe margin.",
 		Example: "  holdfast backup /srv/shop --exclude '*.tmp' --tag nightly\n  pg_dump shop | holdfast backup --stdin-name shop.sql\n  holdfast backup --stdin-name shop.sql --from-command -- pg_dump shop",
 		RunE: func(c *cobra.Command, args []string) error {
+			if err := f.readStream(); err != nil {
+				return err
+			}
 			if f.command {
 				if err := a.strayFlags(c); err != nil {
 					return err
@@ -63,32 +67,38 @@ func backupCommand(a *app) *cobra.Command {
 		},
 	}
 	c.SetHelpFunc(func(c *cobra.Command, args []string) {
-		if f.command || c.Flags().Changed("stdin-name") { // the -h of pg_dump names a host
+		if f.command || f.restic.stdinCommand || f.restic.stdin || c.Flags().Changed("stdin-name") { // the -h of pg_dump names a host
 			a.noHelp = a.strayFlags(c)
 		}
 		if a.noHelp == nil {
 			c.Parent().HelpFunc()(c, args)
 		}
 	})
+	f.add(a, c)
+	return c
+}
+
+func (f *backupFlags) add(a *app, c *cobra.Command) {
 	fl := c.Flags()
+	f.restic.add(fl)
+	fl.BoolVar(&a.noScan, "no-scan", false, "do not measure the sources for the progress bar")
 	fl.StringSliceVar(&f.tags, "tag", nil, "add this tag to the snapshot; can be repeated")
-	fl.StringVar(&f.host, "host", "", "host name to record in the snapshot (default: this machine's)")
-	fl.StringArrayVar(&f.exclude, "exclude", nil, "exclude this pattern: *.tmp anywhere, /srv/tmp from the root, ./tmp in the current folder")
+	fl.StringVarP(&f.host, "host", "H", "", "host name to record in the snapshot (default: this machine's)")
+	fl.StringArrayVarP(&f.exclude, "exclude", "e", nil, "exclude this pattern: *.tmp anywhere, /srv/tmp from the root, ./tmp in the current folder")
 	fl.StringArrayVar(&f.iexclude, "iexclude", nil, "like --exclude, but ignore case")
 	fl.StringArrayVar(&f.excludeFiles, "exclude-file", nil, "read exclude patterns from this file, one per line; lines that begin with # are comments")
 	f.order.watch(fl)
 	fl.BoolVar(&f.caches, "exclude-caches", false, "exclude the content of folders with a CACHEDIR.TAG, such as holdfast's own cache")
 	fl.StringArrayVar(&f.ifPresent, "exclude-if-present", nil, "exclude the content of folders that contain this file; with FILE:TEXT, only if it begins with TEXT")
-	fl.BoolVar(&f.oneFS, "one-file-system", false, "stay on the file systems of the given paths; mounts below them are listed and skipped")
+	fl.BoolVarP(&f.oneFS, "one-file-system", "x", false, "stay on the file systems of the given paths; mounts below them are listed and skipped")
 	fl.StringArrayVar(&f.filesFrom, "files-from", nil, "read paths from this file, one per line or from find -print0; - for standard input")
 	fl.BoolVarP(&f.dryRun, "dry-run", "n", false, "show what would be backed up, without reading or storing files")
-	fl.BoolVar(&f.force, "force", false, "read all files again, even those that seem unchanged")
+	fl.BoolVarP(&f.force, "force", "f", false, "read all files again, even those that seem unchanged")
 	fl.BoolVar(&f.allowEmpty, "allow-empty", false, "accept an empty stream, and folders that held files and are now empty")
 	fl.StringVar(&f.stdinName, "stdin-name", "", "store standard input as a file of this name")
 	fl.BoolVar(&f.command, "from-command", false, "store the output of the command after --; if it fails, no snapshot is made")
 	a.lineFlags(c)
 	fl.StringVar(&f.metrics, "metrics-textfile", "", "write backup metrics to this file, for the Prometheus textfile collector")
-	return c
 }
 
 // backupConfig turns flags into what to back up. The function that it returns
@@ -100,8 +110,11 @@ func (a *app) backupConfig(ctx context.Context, args []string, f backupFlags) (v
 		return a.streamConfig(ctx, b, args, f)
 	}
 	var listed []string
-	var err error
-	if b.Paths, listed, err = a.pathsFrom(args, f.filesFrom); err != nil {
+	exact, err := a.exactPaths(f.restic)
+	if err != nil {
+		return b, nothing, err
+	}
+	if b.Paths, listed, err = a.pathsFrom(args, f.filesFrom, exact...); err != nil {
 		return b, nothing, err
 	}
 	if len(b.Paths) == 0 && len(f.filesFrom) > 0 {
@@ -117,7 +130,8 @@ func (a *app) backupConfig(ctx context.Context, args []string, f backupFlags) (v
 	b.Archive = snapshot.ArchiveOptions{
 		Listed: listed, Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.caches, ExcludeIfPresent: f.ifPresent, OneFileSystem: f.oneFS,
 	}
-	return b, nothing, nil
+	err = f.restic.apply(&b.Archive)
+	return b, nothing, err
 }
 
 func (a *app) streamConfig(ctx context.Context, b vault.Backup, args []string, f backupFlags) (vault.Backup, func(), error) {
@@ -125,7 +139,7 @@ func (a *app) streamConfig(ctx context.Context, b vault.Backup, args []string, f
 	if f.stdinName == "" {
 		return b, nothing, usagef("--stdin-name is needed: the file name under which the stream is stored")
 	}
-	if len(f.filesFrom) > 0 {
+	if len(f.filesFrom)+len(f.restic.verbatim)+len(f.restic.raw) > 0 {
 		return b, nothing, usagef("--files-from cannot be used with --stdin-name: a stream is a snapshot of its own")
 	}
 	b.Name, b.Stream = f.stdinName, a.in
@@ -228,12 +242,16 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 	a.warnStanding(st)
 	count, files := &object.Counters{}, &snapshot.Counters{}
 	b.Count, b.Archive.Counters = count, files
-	total, scanned := a.scan(ctx, b)
+	current := a.followFiles(&b)
+	total, totalFiles, scanned := a.scan(ctx, b)
 	bars := a.watch(ctx, []stage{
 		{"read", files.Passed, total},
 		{"place", func() int64 { return placing(count.Placed.Load(), s.Host.Written(), count.Coded.Load()) }, count.Coded.Load},
 	}, func() map[string]any {
-		return map[string]any{"files_done": files.Files.Load(), "bytes_placed": count.Placed.Load()}
+		return map[string]any{
+			"files_done": files.Files.Load(), "bytes_placed": count.Placed.Load(),
+			"total_files": totalFiles(), "error_count": files.Failed.Load(), "current_files": current.list(),
+		}
 	})
 	bars.over(s)
 	kept := a.watchCheckpoints(&b, bars)
@@ -244,7 +262,7 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 		return a.tellNewsDespite(ctx, s, metrics, kept.explain(err))
 	}
 	took := time.Since(start)
-	a.printBackup(r, moved{files.Bytes.Load(), count.Placed.Load()}, took)
+	a.printBackup(r, moved{files.Bytes.Load(), count.Placed.Load()}, took, a.resticSummary(ctx, s, b, r))
 	news := a.tellNews(ctx, s)
 	if metrics != "" {
 		sources, _ := a.sources(ctx, s.Catalog)
@@ -259,10 +277,10 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 // scan walks the sources beside the backup, so that the bar knows its end, once the
 // backup has taken long enough for somebody to look at the bar. Total is 0 until the
 // walk is through; stop ends it and waits for it.
-func (a *app) scan(ctx context.Context, b vault.Backup) (total func() int64, stop func()) {
-	var bytes atomic.Int64
-	if b.Stream != nil || a.quiet {
-		return bytes.Load, func() {}
+func (a *app) scan(ctx context.Context, b vault.Backup) (total, totalFiles func() int64, stop func()) {
+	var bytes, files atomic.Int64
+	if b.Stream != nil || a.quiet || a.noScan {
+		return bytes.Load, files.Load, func() {}
 	}
 	ctx, cancel := context.WithCancel(ctx)
 	options := b.Archive
@@ -280,9 +298,10 @@ func (a *app) scan(ctx context.Context, b vault.Backup) (total func() int64, sto
 		archiver := snapshot.Archiver{Options: options}
 		if _, stats, _, err := archiver.Paths(ctx, b.Paths); err == nil {
 			bytes.Store(stats.Bytes)
+			files.Store(stats.Files)
 		}
 	}()
-	return bytes.Load, func() { cancel(); <-done }
+	return bytes.Load, files.Load, func() { cancel(); <-done }
 }
 
 // patience is how long a backup takes before its end is worth a walk of its own: a

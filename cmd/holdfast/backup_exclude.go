@@ -9,7 +9,7 @@ import (
 )
 
 // patternOrder is the order in which a backup's pattern flags were typed. They are applied in
-// another: --exclude, --exclude-file, --iexclude.
+// another: --exclude, --exclude-file, --iexclude, --iexclude-file.
 type patternOrder []patternArg
 
 // patternArg is one use of such a flag.
@@ -21,7 +21,7 @@ type patternArg struct {
 
 // watch records each use of the flags, which must be defined.
 func (o *patternOrder) watch(flags *pflag.FlagSet) {
-	for rank, name := range []string{"exclude", "exclude-file", "iexclude"} {
+	for rank, name := range []string{"exclude", "exclude-file", "iexclude", "iexclude-file"} {
 		f := flags.Lookup(name)
 		f.Value = watched{f.Value, func(value string) { *o = append(*o, patternArg{name, rank, value}) }}
 		f.DefValue = "" // or help shows []
@@ -42,6 +42,8 @@ func (o patternOrder) asTyped(inFile map[string][]string) (*snapshot.Matcher, er
 			exact = []string{arg.value}
 		case "exclude-file":
 			exact = inFile[arg.value]
+		case "iexclude-file":
+			folded = inFile[arg.value]
 		default:
 			folded = []string{arg.value}
 		}

@@ -19,15 +19,16 @@ import (
 // maxPathList is the longest list of paths or patterns.
 const maxPathList = 1 << 30
 
-// pathsFrom returns what is to be backed up, and which of it comes from a list only.
-func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error) {
+// pathsFrom returns what is to be backed up, and which of it comes from a list only. Exact are
+// the paths of lists that were read already.
+func (a *app) pathsFrom(args, files []string, exact ...string) (paths, listed []string, err error) {
 	if _, err := os.Lstat("-"); err != nil && slices.Contains(args, "-") {
 		return nil, nil, usagef("-: standard input needs a name: --stdin-name NAME stores it, --files-from - reads paths from it")
 	}
 	if slices.Contains(args, "") {
 		return nil, nil, usagef("a PATH is empty (is a shell variable not set?); for the current folder, use .")
 	}
-	paths = slices.Clone(args)
+	paths, listed = slices.Concat(args, exact), exact
 	named := slices.Clone(args)
 	var empty []string
 	for _, name := range files {
@@ -39,6 +40,9 @@ func (a *app) pathsFrom(args, files []string) (paths, listed []string, err error
 			_, err := os.Lstat(path)
 			return err == nil
 		})
+		if a.likeRestic() {
+			more = globbed(more)
+		}
 		if len(more) == 0 {
 			empty = append(empty, name)
 		}
@@ -165,17 +169,19 @@ func (a *app) excludes(f backupFlags) (applied, asTyped *snapshot.Matcher, err e
 	exact := slices.Clone(f.exclude)
 	inFile := map[string][]string{}
 	for _, name := range f.excludeFiles {
-		p, err := a.readList(name)
-		if err != nil {
-			return nil, nil, usagef("--exclude-file: %w", err)
+		if inFile[name], err = a.readPatterns("exclude-file", name); err != nil {
+			return nil, nil, err
 		}
-		for _, line := range typed.Lines(typed.Text(p)) {
-			if line = strings.TrimSpace(line); line != "" && line[0] != '#' {
-				exact, inFile[name] = append(exact, line), append(inFile[name], line)
-			}
-		}
+		exact = append(exact, inFile[name]...)
 	}
-	if applied, err = compileExcludes(exact, f.iexclude); err == nil {
+	folded := slices.Clone(f.iexclude)
+	for _, name := range f.restic.iexcludeFiles {
+		if inFile[name], err = a.readPatterns("iexclude-file", name); err != nil {
+			return nil, nil, err
+		}
+		folded = append(folded, inFile[name]...)
+	}
+	if applied, err = compileExcludes(exact, folded); err == nil {
 		asTyped, err = f.order.asTyped(inFile)
 	}
 	return applied, asTyped, err

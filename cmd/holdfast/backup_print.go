@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"maps"
 	"time"
 
 	"holdfast/vault"
@@ -11,8 +12,8 @@ import (
 // nodes have acknowledged.
 type moved struct{ read, sent int64 }
 
-// printBackup sums up a backup that was acknowledged.
-func (a *app) printBackup(r vault.Result, m moved, took time.Duration) {
+// printBackup sums up a backup that was acknowledged. More are further JSON fields.
+func (a *app) printBackup(r vault.Result, m moved, took time.Duration, more map[string]any) {
 	s, d := r.Snapshot.Stats, r.Durability
 	if a.json {
 		fields := map[string]any{
@@ -22,6 +23,7 @@ func (a *app) printBackup(r vault.Result, m moved, took time.Duration) {
 			"members": r.Final.Members, "members_acked": r.Final.Acks, "complete": r.Complete(), "outcome": r.Outcome(), "safe_shards": d.Safe, "unread": s.Unread, "segments": r.Segments,
 			"bytes_read": m.read, "bytes_placed": m.sent, "files_changed": s.Changed, "files_vanished": s.Vanished,
 		}
+		maps.Copy(fields, more)
 		notesFields(fields, r.Notes)
 		pathsField(fields, "emptied", r.Snapshot.Emptied)
 		a.emit(fields)

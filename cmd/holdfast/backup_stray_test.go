@@ -20,6 +20,8 @@ func TestStrayFlagsAreNamed(t *testing.T) {
 		{backup + "--host web -- no-dump --host db", "", exitUsage.code},
 		{backup + "--host web no-dump shop", "", exitUsage.code},
 		{"backup --stdin-name x no-dump -h db", "so no backup is made", exitUsage.code},
+		{backup + "no-dump -p 5433 shop", "so no backup is made", exitUsage.code},
+		{"backup --stdin-from-command no-dump -x shop", "so no backup is made", exitUsage.code},
 		{backup + "-h", "", 0},
 		{"backup folder --host web -h", "", 0},
 	} {

@@ -5,12 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
@@ -46,21 +46,19 @@ func checkCommand(a *app) *cobra.Command {
 				o.ReadData = 1
 			}
 			if subset != "" {
-				part, err := typed.ParsePercent(subset)
-				if err != nil {
+				if err := o.SetSubset(subset); err != nil {
 					return usagef("--read-data-subset: %w", err)
 				}
-				if all && part < 1 {
+				if all && o.ReadData < 1 {
 					a.warn("--read-data-subset overrides --read-data: only %s of the data is read; leave it out to read everything", subset)
 				}
-				o.ReadData = part
 			}
 			return a.check(c.Context(), o)
 		},
 	}
 	c.Flags().BoolVar(&audit, "audit", false, "have every holder prove random samples of what it holds")
 	c.Flags().BoolVar(&all, "read-data", false, "read and verify all shards")
-	c.Flags().StringVar(&subset, "read-data-subset", "", "read and verify this percentage of every shard, such as 5%")
+	c.Flags().StringVar(&subset, "read-data-subset", "", "read and verify a percentage (5%), a size (2G), or one of several fixed groups (2/7)")
 	return c
 }
 
@@ -153,9 +151,14 @@ func (a *app) printCheck(h vault.Health, now status.Status, ch ledger.Charter, s
 	a.printBad(h.Bad)
 	if a.json {
 		verdict := findings.Verdict()
+		failures := len(h.Bad) + len(h.IllCoded)
+		if a.likeRestic() { // wrappers look at no other count
+			failures += len(h.Lost) + int(h.Missing) + len(h.False) + len(h.Broken)
+		}
 		a.emit(map[string]any{
+			"broken_packs": slices.Concat(h.Lost, h.IllCoded), "suggest_repair_index": false, "suggest_prune": false,
 			"safe": verdict.Safe(), "verdict": verdict, "proof_time": now.Asked, "not_proved": findings.Missing,
-			"message_type": "summary", "num_errors": len(h.Bad) + len(h.IllCoded), "segments": h.Segments, "shards": h.Shards, "present": h.Present,
+			"message_type": "summary", "num_errors": failures, "segments": h.Segments, "shards": h.Shards, "present": h.Present,
 			"worst": h.Worst, "margin": h.Margin, "k": h.K, "n": h.N, "operators_may_be_lost": h.Operators, "bytes_read": h.Read, "snapshots": h.Snapshots,
 			"chunks": h.Chunks, "chunks_missing": h.Missing, "lost": h.Lost, "ill_coded": h.IllCoded, "false_claims": falseClaimsJSON(h.False), "broken": h.Broken, "closed": closedJSON(h.Closed), "entries": h.Entries,
 			"freshness": st.Freshness.String(), "seconds_elapsed": took.Seconds(),
@@ -201,10 +204,14 @@ func (a *app) printBad(bad []vault.BadShard) {
 	type place struct{ name, why string }
 	count := map[place]int{}
 	var order []place
+	emit := a.emit
+	if a.likeRestic() {
+		emit = a.emitErr
+	}
 	for _, b := range bad {
 		if a.json {
-			a.emit(map[string]any{
-				"message_type": "error", "error": map[string]any{"message": oneLine(b.Err.Error())}, "segment": b.Segment.String(),
+			emit(map[string]any{
+				"message_type": "error", "message": oneLine(b.Err.Error()), "error": map[string]any{"message": oneLine(b.Err.Error())}, "segment": b.Segment.String(),
 				"shard": b.Index, "node": b.Node.String(), "operator": b.Name, "reason": reason(b.Err),
 			})
 			continue

@@ -13,6 +13,7 @@ func commands(a *app) []*cobra.Command {
 		receiptCommand(a), dumpCommand(a), getCommand(a), recoverCommand(a), guardianCommand(a), releaseCommand(a),
 		incidentCommand(a), trashCommand(a),
 	)
+	merchant = append(merchant, importCommand(a))
 	for _, c := range merchant {
 		c.PersistentFlags().StringVar(&a.vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")
 		c.PersistentFlags().Var(&a.wait, "retry-lock", "how long to wait for another holdfast process that is writing to the vault, such as 2h")

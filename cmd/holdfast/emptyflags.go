@@ -18,7 +18,7 @@ var neverEmpty = []string{
 	"retention", "cooling-off", "trash", "expiry-after", "rights", "quota", "expires", "until", "for", "grant", "out",
 	"from", "snapshot", "copy-to",
 	"exec", "webhook", "mail", "page", "language", "fingerprint",
-	"first", "report", "at", "pointer", "dns", "address",
+	"iinclude", "first", "report", "at", "pointer", "dns", "address",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup

@@ -46,7 +46,7 @@ func (a *app) resticPassword(ctx context.Context, l resticLogin) (password strin
 		if err != nil {
 			return "", usagef("password file: %w", err)
 		}
-		return strings.TrimSpace(passwordText(p)), nil
+		return strings.TrimSpace(verbatimText(p)), nil
 	case l.none || password != "":
 		return password, nil
 	case !a.canAsk():
@@ -59,8 +59,8 @@ func (a *app) resticPassword(ctx context.Context, l resticLogin) (password strin
 	return password, err
 }
 
-// passwordText decodes a file only if it has a byte order mark: random bytes are a valid password.
-func passwordText(p []byte) string {
+// verbatimText decodes a file only if it has a byte order mark: passwords and paths may be any bytes.
+func verbatimText(p []byte) string {
 	if text := string(p); !strings.HasPrefix(text, "\xff\xfe") && !strings.HasPrefix(text, "\xfe\xff") {
 		return strings.TrimPrefix(text, "\ufeff")
 	}

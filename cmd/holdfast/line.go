@@ -39,8 +39,8 @@ func (r *lineRate) Set(text string) error {
 
 // lineFlags lets a command leave some of the line to others.
 func (a *app) lineFlags(c *cobra.Command) {
-	c.Flags().Var(&a.up, "limit-upload", "upload limit per second, such as 2MB or 10Mbit (default: no limit)")
-	c.Flags().Var(&a.down, "limit-download", "download limit per second, such as 2MB or 10Mbit (default: no limit)")
+	c.Flags().Var(resticRate{&a.up, a}, "limit-upload", "upload limit per second, such as 2MB or 10Mbit (default: no limit)")
+	c.Flags().Var(resticRate{&a.down, a}, "limit-download", "download limit per second, such as 2MB or 10Mbit (default: no limit)")
 }
 
 // theLine is what a session knows of this machine's way to the nodes.

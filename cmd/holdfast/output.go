@@ -131,6 +131,7 @@ func (a *app) line(w interface{ Write([]byte) (int, error) }, fields map[string]
 // fail says what went wrong in two lines, and returns the exit code.
 func (a *app) fail(err error) int {
 	e := explain(err)
+	e.exit.code = a.exitCode(e.exit)
 	if a.reported {
 		return e.exit.code
 	}

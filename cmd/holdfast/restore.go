@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -30,6 +31,9 @@ type restoreFlags struct {
 	at               string
 	fromTrash        bool
 	keys             keyFlags // who takes snapshots out of the trash
+
+	moreInclude, moreExclude morePatterns
+	byName                   bool
 }
 
 const overwriteHelp = "when to replace an existing file: if-changed, if-newer (the snapshot's is newer), always or never"
@@ -64,19 +68,27 @@ func restoreCommand(a *app) *cobra.Command {
 				return err
 			}
 			f.chosen = c.Flags().Changed("overwrite")
+			if err := f.readRestic(a); err != nil {
+				return err
+			}
 			if err := f.read(args[0]); err != nil {
 				return err
 			}
 			return a.restore(c.Context(), args[0], f)
 		},
 	}
-	filterFlags(c, &f.filter)
 	a.lineFlags(c)
+	f.addFlags(c)
+	return c
+}
+
+func (f *restoreFlags) addFlags(c *cobra.Command) {
+	filterFlags(c, &f.filter)
 	f.worstDayFlags(c)
 	fl, o := c.Flags(), &f.options
-	fl.StringVar(&o.Target, "target", "", "the folder to restore into")
-	fl.StringArrayVar(&f.include, "include", nil, "restore only what matches this pattern, beginning at PATH")
-	fl.StringArrayVar(&f.exclude, "exclude", nil, "skip what matches this pattern, beginning at PATH")
+	fl.StringVarP(&o.Target, "target", "t", "", "the folder to restore into")
+	fl.StringArrayVarP(&f.include, "include", "i", nil, "restore only what matches this pattern, beginning at PATH")
+	fl.StringArrayVarP(&f.exclude, "exclude", "e", nil, "skip what matches this pattern, beginning at PATH")
 	fl.BoolVarP(&o.DryRun, "dry-run", "n", false, "show what would be done, without writing anything")
 	fl.StringVar(&f.overwrite, "overwrite", "if-changed", overwriteHelp)
 	fl.BoolVar(&o.Delete, "delete", false, "remove what is in restored folders and not in the snapshot")
@@ -86,7 +98,9 @@ func restoreCommand(a *app) *cobra.Command {
 	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and first undo the requests that deleted those chosen")
 	f.keys.add(c)
 	fl.BoolVar(&o.Verify, "verify", false, "read every restored file again and compare")
-	return c
+	fl.BoolVar(&f.byName, "ownership-by-name", false, "restore owners by their names (the default, except with --compat restic)")
+	f.moreInclude.add(fl, "include")
+	f.moreExclude.add(fl, "exclude")
 }
 
 // worstDayFlags adds the flags that restore and recover share.
@@ -116,8 +130,8 @@ func (f *restoreFlags) read(arg string) error {
 	if o.Overwrite, err = snapshot.ParseOverwrite(f.overwrite); err != nil {
 		return usage(err)
 	}
-	if o.Include, err = fromTop(f.include); err == nil {
-		o.Exclude, err = fromTop(f.exclude)
+	if o.Include, err = fromTop(f.include, f.moreInclude.folded...); err == nil {
+		o.Exclude, err = fromTop(f.exclude, f.moreExclude.folded...)
 	}
 	if f.report != "" && o.DryRun {
 		return usagef("--report cannot be used with --dry-run, which writes nothing")
@@ -131,13 +145,13 @@ func (f *restoreFlags) read(arg string) error {
 	return f.readFirst()
 }
 
-// fromTop compiles patterns of a restore: ./photos is what lies directly in the target.
-func fromTop(patterns []string) (*snapshot.Matcher, error) {
+// fromTop compiles patterns of a restore: ./photos is what lies directly in the target. Folded ones ignore case.
+func fromTop(patterns []string, folded ...string) (*snapshot.Matcher, error) {
 	var out []string
-	for _, p := range patterns {
+	for _, p := range slices.Concat(patterns, folded) {
 		out = append(out, snapshot.PatternFrom("/", p))
 	}
-	return snapshot.NewMatcher(out, nil)
+	return snapshot.NewMatcher(out[:len(patterns)], out[len(patterns):])
 }
 
 func (a *app) restore(ctx context.Context, arg string, f restoreFlags) error {

@@ -37,11 +37,13 @@ func (r *restoring) event(dry bool) func(snapshot.Event) {
 			r.end.lost = r.end.lost || errors.Is(e.Err, object.ErrLost)
 			r.end.unreachable = r.end.unreachable || errors.Is(e.Err, object.ErrOutOfReach)
 		case e.Action == snapshot.Deleted && dry && r.json:
-			fields := map[string]any{"message_type": "verbose_status", "action": "deleted", "size": e.Size}
+			fields := map[string]any{"message_type": "verbose_status", "action": "deleted", "item": e.Path, "size": e.Size}
 			pathField(fields, e.Path)
 			r.emit(fields)
 		case e.Action == snapshot.Deleted && dry:
 			r.printf("would delete %s\n", fileName(e.Path))
+		default:
+			r.tellRestored(e)
 		}
 	}
 }
@@ -104,13 +106,19 @@ func (r *restoring) printRestore(x restored) {
 	sum, snap := x.sum, x.snap
 	r.tellNewer(x)
 	if r.json {
-		r.emit(map[string]any{
+		fields := map[string]any{
 			"message_type": "summary", "snapshot_id": snap.ID(), "files_restored": sum.Files, "dirs_restored": sum.Dirs, "files_skipped": sum.Skipped,
 			"bytes_restored": sum.Bytes, "bytes_skipped": sum.SkippedBytes, "files_failed": sum.Failed, "seconds_elapsed": x.took.Seconds(),
 			"device": snap.Device, "lane": snap.Link.Entry.Lane.String(), "hostname": snap.Info.Host, "time": snap.Link.Time,
 			"dry_run": x.dry, "decoded": x.count.Decoded.Load(), "freshness": r.standing.Freshness.String(),
 			"files_renamed": sum.Renamed, "files_newer": sum.Newer, "files_deleted": sum.Deleted,
-		})
+			"total_files": sum.Files + sum.Skipped + sum.Failed, "total_bytes": sum.Bytes + sum.SkippedBytes,
+		}
+		if r.likeRestic() { // it counts whole seconds, folders as files, and nothing skipped in the totals
+			items := sum.Files + sum.Dirs + sum.Others
+			fields["seconds_elapsed"], fields["files_restored"], fields["total_files"], fields["total_bytes"] = int64(x.took.Seconds()), items, items+sum.Failed, sum.Bytes
+		}
+		r.emit(fields)
 		return
 	}
 	verb, gone := "restored", "deleted"

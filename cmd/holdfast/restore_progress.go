@@ -39,7 +39,10 @@ func (r *restoring) showProgress(ctx context.Context, data snapshot.Source, snap
 	all := r.progress
 	done := func() int64 { return all.bytesDone + o.Counters.Passed() }
 	bars := r.watch(ctx, []stage{{"fetch", done, func() int64 { return cmp.Or(all.bytes, bytes()) }}}, func() map[string]any {
-		return map[string]any{"files_restored": all.filesDone + o.Counters.Files.Load(), "total_files": cmp.Or(all.files, files())}
+		return map[string]any{
+			"files_restored": all.filesDone + o.Counters.Files.Load(), "total_files": cmp.Or(all.files, files()),
+			"bytes_restored": done() - o.Counters.SkippedBytes.Load(), "files_skipped": o.Counters.Skipped.Load(), "bytes_skipped": o.Counters.SkippedBytes.Load(),
+		}
 	})
 	bars.over(r.network, r.standing.Silent...)
 	return func() { bars.close(); measured() }

@@ -34,7 +34,7 @@ func TestScan(t *testing.T) {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				c.app.err = new(bytes.Buffer)
-				total, stop := c.app.scan(t.Context(), c.backup)
+				total, _, stop := c.app.scan(t.Context(), c.backup)
 				time.Sleep(c.wait)
 				synctest.Wait()
 				if got := total(); got != c.want {

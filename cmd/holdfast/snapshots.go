@@ -17,32 +17,35 @@ import (
 // filterFlags are --device, --host, --path and --tag.
 func filterFlags(c *cobra.Command, f *catalog.Filter) {
 	c.Flags().StringSliceVar(&f.Devices, "device", nil, "only snapshots of this device, by its name or key")
-	c.Flags().StringSliceVar(&f.Hosts, "host", nil, "only snapshots of this host")
+	c.Flags().StringSliceVarP(&f.Hosts, "host", "H", nil, "only snapshots of this host")
 	c.Flags().StringArrayVar(&f.Paths, "path", nil, "only snapshots of this path")
 	c.Flags().StringArrayVar(&f.Tags, "tag", nil, "only snapshots with this tag; a,b means both tags")
 }
 
 func snapshotsCommand(a *app) *cobra.Command {
 	var f catalog.Filter
+	var list snapshotList
 	c := &cobra.Command{
-		Use: "snapshots", Short: "list the snapshots in the vault", GroupID: groupMerchant, Args: exactly(0),
+		Use: "snapshots [SNAP...]", Short: "list the snapshots in the vault", GroupID: groupMerchant,
 		Long: "Lists the snapshots, oldest first. \"partial\" marks a backup's checkpoint, which holds the\n" +
 			"files finished up to that point. \"closed\" marks a snapshot that this machine cannot open, with\n" +
 			"the reason. A closed snapshot does not affect the others, and holdfast forget can delete it.",
 		Example: "  holdfast snapshots\n  holdfast snapshots --host web-01 --tag nightly",
-		RunE: func(c *cobra.Command, _ []string) error {
+		RunE: func(c *cobra.Command, args []string) error {
+			if err := list.read(); err != nil {
+				return err
+			}
 			s, st, err := a.syncedOrNews(c.Context(), "")
 			if err != nil {
 				return err
 			}
 			defer s.Close()
-			all, err := s.Catalog.Snapshots(c.Context(), f)
+			all, err := a.listedSnapshots(c.Context(), s.Catalog, args, f)
 			if err != nil {
 				return a.tellNewsDespite(c.Context(), s, "", err)
 			}
-			for _, snap := range all {
-				a.printSnapshot(snap)
-			}
+			all = list.newest(all)
+			a.printSnapshotList(all, list)
 			tellUnmatchedFilter(c.Context(), s, f, a.say)
 			a.say("%s; %s", plural(len(all), "snapshot"), newestFound(st))
 			a.tellNews(c.Context(), s)
@@ -50,6 +53,7 @@ func snapshotsCommand(a *app) *cobra.Command {
 		},
 	}
 	filterFlags(c, &f)
+	list.add(c.Flags())
 	c.Flags().BoolVar(&f.Objects, "objects", false, "also list objects stored with holdfast put")
 	return c
 }
@@ -125,6 +129,7 @@ func snapshotJSON(s catalog.Snapshot) map[string]any {
 		fields["tags"] = s.Info.Tags
 		fields["started"], fields["partial"], fields["program_version"] = s.Info.Started(), s.Info.Partial, s.Info.Program
 		fields["total_files"], fields["total_bytes"], fields["data_added"] = s.Info.Stats.Files, s.Info.Stats.Bytes, s.Info.Stats.Added
+		resticSnapshotFields(fields, s)
 		if s.Info.Object.Defined() {
 			fields["object"] = s.Info.Object.String()
 			if len(s.Info.Objects) > 0 {

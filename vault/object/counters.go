@@ -13,6 +13,8 @@ type Counters struct {
 	Fetched      atomic.Int64 // verified bytes of rows that holders have sent
 	Decoded      atomic.Int64 // whole segments of which data rows were rebuilt; not bytes
 	Restored     atomic.Int64 // plaintext that a reader has handed out
+
+	DataChunks, TreeChunks atomic.Int64 // that a writer has added; not bytes
 }
 
 // Stats sums up what a writer has stored so far.

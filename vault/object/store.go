@@ -36,6 +36,11 @@ func (w *Writer) store(kind seal.Kind, plain []byte) (id seal.ChunkID, fresh boo
 		return id, false, w.cause()
 	}
 	w.count(len(plain), len(stored))
+	if kind == seal.KindTree {
+		w.cfg.Counters.TreeChunks.Add(1)
+	} else {
+		w.cfg.Counters.DataChunks.Add(1)
+	}
 	return id, true, nil
 }
 

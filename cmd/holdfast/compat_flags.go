@@ -1,0 +1,205 @@
+package main
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"slices"
+	"strings"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"holdfast/internal/typed"
+)
+
+// This file holds the flags that restic takes with every verb, and those that have no meaning here.
+
+// resticVerb reports whether restic has a command of this name.
+func resticVerb(name string) bool {
+	return slices.Contains([]string{"backup", "snapshots", "restore", "check", "ls", "find", "diff", "stats", "forget", "dump", "tag", "rewrite", "mount"}, name)
+}
+
+// foreignFlags are flags of restic that holdfast does not act on. Only those that cannot change what is
+// stored or restored pass in silence.
+type foreignFlags struct {
+	verb    string // empty: all
+	names   string // NAME or NAME,LETTER; followed by = if it takes a value
+	why     string // empty: nothing is said
+	refused bool
+}
+
+func allForeignFlags() []foreignFlags {
+	return []foreignFlags{
+		{names: "password-file,p= password-command= key-hint= insecure-no-password no-lock no-cache cache-dir= cleanup-cache no-extra-verify"},
+		{names: "cacert= tls-client-cert= insecure-tls http-user-agent= stuck-request-timeout="},
+		{verb: "backup", names: "compression= pack-size= option,o=", why: "holdfast chooses how data is compressed, packed and sent"},
+		{names: "compression= pack-size= option,o="},
+		{verb: "backup", names: "parent= group-by,g=", why: "files are compared with this device's last snapshot of the same host and paths"},
+		{verb: "backup", names: "ignore-inode ignore-ctime", why: "a file with another inode or ctime is read again, and only new data is stored"},
+		{verb: "backup", names: "skip-if-unchanged", why: "a snapshot is made even if nothing has changed"},
+		{verb: "backup", names: "exclude-cloud-files", why: "files that are only in a cloud are never fetched, and are listed as unread"},
+		{verb: "backup", names: "time=", why: "the members certify a snapshot's time; holdfast import restic keeps earlier times", refused: true},
+		{verb: "backup", names: "with-atime", why: "access times are not stored", refused: true},
+		{verb: "backup", names: "use-fs-snapshot", why: "make the shadow copy first, and back up its path", refused: true},
+		{verb: "restore", names: "sparse", why: "files get the holes that holdfast's backup found, and no others"},
+		{verb: "restore", names: "include-xattr= exclude-xattr=", why: "all extended attributes are restored", refused: true},
+		{verb: "check", names: "with-cache check-unused"},
+		{verb: "check", names: "host,H= path= tag=", why: "the whole vault is checked"},
+	}
+}
+
+// acceptRestic adds restic's flags to a verb, hidden. Names and letters that the verb has keep their meaning.
+func (a *app) acceptRestic(c *cobra.Command) {
+	if !resticVerb(c.Name()) {
+		return
+	}
+	extra, foreign := pflag.NewFlagSet("", pflag.ContinueOnError), map[string]foreignFlags{}
+	repo, repoFile := extra.StringP("repo", "r", "", ""), extra.String("repository-file", "", "")
+	extra.CountVarP(&a.verbose, "verbose", "v", "")
+	extra.Var(resticRate{&a.up, a}, "limit-upload", "")
+	extra.Var(resticRate{&a.down, a}, "limit-download", "")
+	for _, group := range allForeignFlags() {
+		if group.verb == "" || group.verb == c.Name() {
+			group.define(extra, foreign)
+		}
+	}
+	c.Flags().AddFlagSet(c.PersistentFlags())
+	extra.VisitAll(func(f *pflag.Flag) {
+		if c.Flags().Lookup(f.Name) != nil {
+			delete(foreign, f.Name)
+			return
+		}
+		if f.Hidden = true; c.Flags().ShorthandLookup(f.Shorthand) != nil {
+			f.Shorthand = ""
+		}
+		c.Flags().AddFlag(f)
+	})
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error {
+		if err := cmp.Or(a.tellForeign(c.Flags(), foreign), a.vaultFromRepo(*repo, *repoFile), a.hostFromRestic(c)); err != nil {
+			return err
+		}
+		return run(c, args)
+	}
+}
+
+func (g foreignFlags) define(flags *pflag.FlagSet, byName map[string]foreignFlags) {
+	for spec := range strings.FieldsSeq(g.names) {
+		spec, valued := strings.CutSuffix(spec, "=")
+		name, letter, _ := strings.Cut(spec, ",")
+		if flags.Lookup(name) != nil {
+			continue
+		}
+		if byName[name] = g; valued {
+			flags.StringP(name, letter, "", "")
+		} else {
+			flags.BoolP(name, letter, false, "")
+		}
+	}
+}
+
+func (a *app) tellForeign(flags *pflag.FlagSet, foreign map[string]foreignFlags) (err error) {
+	flags.Visit(func(f *pflag.Flag) {
+		switch g := foreign[f.Name]; {
+		case g.why == "" || f.Value.String() == f.DefValue || f.Name == "compression" && f.Value.String() == "auto":
+		case g.refused:
+			err = withHint(fmt.Errorf("--%s is not supported: %s", f.Name, g.why), exitUsage, "run the command without that flag")
+		default:
+			a.warn("--%s has no effect: %s", f.Name, g.why)
+		}
+	})
+	return err
+}
+
+// vaultFromRepo takes restic's repository for the name of a vault. Ignoring it would send a script's
+// two copies to one place.
+func (a *app) vaultFromRepo(repo, file string) error {
+	if repo+file == "" && a.likeRestic() && a.vaultRef() == "" {
+		repo, file = os.Getenv("RESTIC_REPOSITORY"), os.Getenv("RESTIC_REPOSITORY_FILE")
+	}
+	if repo != "" && file != "" || repo+file != "" && a.vault != "" {
+		return usagef("give only one of --vault, --repo and --repository-file")
+	}
+	if file != "" {
+		p, err := typed.ReadFile(file, maxTyped)
+		if err != nil {
+			return usagef("--repository-file: %w", err)
+		}
+		if repo = strings.TrimSpace(typed.Text(p)); repo == "" {
+			return usagef("--repository-file: %s is empty", file)
+		}
+	}
+	if strings.ContainsAny(repo, `/\:`) { // not shown: a URL may hold a password
+		return withHint(errors.New("the repository is given as a path or URL, and not as the name of a vault"), exitNoVault,
+			"set --repo or RESTIC_REPOSITORY to a name from holdfast vault list")
+	}
+	a.vault = cmp.Or(repo, a.vault)
+	return nil
+}
+
+func (a *app) hostFromRestic(c *cobra.Command) error {
+	host, f := os.Getenv("RESTIC_HOST"), c.Flags().Lookup("host")
+	if !a.likeRestic() || host == "" || f == nil || f.Changed {
+		return nil
+	}
+	return typedError(c.Flags().Set("host", host))
+}
+
+// resticRate is a lineRate whose bare numbers are KiB with --compat restic.
+type resticRate struct {
+	*lineRate
+	app *app
+}
+
+// Set reads what was typed.
+func (r resticRate) Set(text string) error {
+	if r.app.likeRestic() && text != "" && strings.Trim(text, "0123456789") == "" {
+		text += "KiB"
+	}
+	return r.lineRate.Set(text)
+}
+
+// verbFirst moves one of restic's verbs in front of its flags, since cobra would take it for the value
+// of the last one. It also reads --compat, on which the meaning of other flags depends.
+func (a *app) verbFirst(root *cobra.Command, args []string) []string {
+	for _, c := range root.Commands() {
+		if !resticVerb(c.Name()) || !slices.Contains(args, c.Name()) {
+			continue
+		}
+		probe, chosen := pflag.NewFlagSet("", pflag.ContinueOnError), a.compat
+		probe.SetOutput(io.Discard)
+		probe.AddFlagSet(c.Flags())
+		probe.AddFlagSet(root.PersistentFlags())
+		note := func(f *pflag.Flag, value string) error {
+			if f.Name == "compat" {
+				return chosen.Set(value)
+			}
+			return nil
+		}
+		probe.SetInterspersed(false)
+		if probe.ParseAll(args, note) != nil || probe.Arg(0) != c.Name() || probe.ArgsLenAtDash() >= 0 {
+			continue
+		}
+		at := len(args) - probe.NArg()
+		probe.SetInterspersed(true)
+		_ = probe.ParseAll(args, note) // cobra reports any error
+		a.verb, a.compat = c.Name(), chosen
+		return slices.Concat(args[at:at+1], args[:at], args[at+1:])
+	}
+	return args
+}
+
+// exitCode returns the number for an exit. restic has few, and its 3 says that a snapshot was made.
+func (a *app) exitCode(e exit) int {
+	switch {
+	case !a.likeRestic() || !slices.Contains([]string{"backup", "snapshots", "restore", "check"}, a.verb):
+	case a.verb == "backup" && (e == exitUnread || e == exitBelow):
+		return exitUnread.code
+	case !slices.Contains([]exit{exitDone, exitNoVault, exitBusy, exitWrongPhrase, exitInterrupted}, e):
+		return exitFailed.code
+	}
+	return e.code
+}

@@ -1,0 +1,167 @@
+package main
+
+import (
+	"context"
+	"encoding/hex"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/spf13/pflag"
+
+	"holdfast/vault/catalog"
+)
+
+// snapshotList is how `snapshots` shortens and arranges its list.
+type snapshotList struct {
+	latest        int
+	last, compact bool
+	groupBy       []string
+}
+
+func (l *snapshotList) add(fl *pflag.FlagSet) {
+	fl.IntVar(&l.latest, "latest", 0, "only the newest N of each device, host and paths, or of each group")
+	fl.BoolVar(&l.last, "last", false, "the same as --latest 1")
+	fl.BoolVarP(&l.compact, "compact", "c", false, "leave out the paths")
+	fl.StringSliceVarP(&l.groupBy, "group-by", "g", nil, "group by host, paths or tags, or by several: host,tags")
+}
+
+func (l *snapshotList) read() error {
+	if l.latest < 0 {
+		return usagef("--latest %d: give a positive number", l.latest)
+	}
+	if l.last && l.latest == 0 {
+		l.latest = 1
+	}
+	for i, by := range l.groupBy {
+		if l.groupBy[i] = strings.TrimSuffix(by, "s"); !slices.Contains([]string{"host", "path", "tag"}, l.groupBy[i]) {
+			return usagef("--group-by %q: use host, paths or tags", by)
+		}
+	}
+	return nil
+}
+
+// listKey is what the snapshots of a group have in common, in restic's form.
+type listKey struct {
+	Host  string   `json:"hostname"`
+	Paths []string `json:"paths"`
+	Tags  []string `json:"tags"`
+}
+
+func listKeyOf(s catalog.Snapshot, by []string) (k listKey) {
+	if slices.Contains(by, "host") {
+		k.Host = s.Info.Host
+	}
+	if slices.Contains(by, "path") {
+		k.Paths = slices.Sorted(slices.Values(s.Names()))
+	}
+	if slices.Contains(by, "tag") {
+		k.Tags = slices.Sorted(slices.Values(s.Info.Tags))
+	}
+	return k
+}
+
+// newest applies --latest. No device's snapshots hide another's, and no checkpoint hides a complete snapshot.
+func (l *snapshotList) newest(all []catalog.Snapshot) (out []catalog.Snapshot) {
+	by, seen := l.groupBy, map[string]int{}
+	if len(by) == 0 {
+		by = []string{"host", "path"}
+	}
+	for _, s := range slices.Backward(all) {
+		key := fmt.Sprintf("%s %q", s.Maker(), listKeyOf(s, by))
+		if l.latest == 0 || seen[key] < l.latest {
+			out = append(out, s)
+		}
+		if !s.Info.Partial {
+			seen[key]++
+		}
+	}
+	slices.Reverse(out)
+	return out
+}
+
+func (l *snapshotList) groups(all []catalog.Snapshot) (out [][]catalog.Snapshot) {
+	place := map[string]int{}
+	for _, s := range all {
+		key := fmt.Sprintf("%q", listKeyOf(s, l.groupBy))
+		if _, ok := place[key]; !ok {
+			place[key], out = len(out), append(out, nil)
+		}
+		out[place[key]] = append(out[place[key]], s)
+	}
+	return out
+}
+
+func (a *app) printSnapshotList(all []catalog.Snapshot, l snapshotList) {
+	if a.json && a.likeRestic() {
+		a.emitDocument(l.resticDocument(all))
+		return
+	}
+	for _, group := range l.groups(all) {
+		key, grouped := listKeyOf(group[0], l.groupBy), len(l.groupBy) > 0
+		if grouped && !a.json {
+			a.printf("group: %s\n", strings.TrimSpace(strings.Join(slices.Concat([]string{key.Host}, key.Paths, key.Tags), " ")))
+		}
+		for _, s := range group {
+			if l.compact && !a.json {
+				s.Info.Paths = nil
+			}
+			if !grouped || !a.json {
+				a.printSnapshot(s)
+				continue
+			}
+			fields := snapshotJSON(s)
+			fields["group_key"] = key
+			a.emit(fields)
+		}
+	}
+}
+
+// resticDocument is an array of snapshots, or of groups.
+func (l *snapshotList) resticDocument(all []catalog.Snapshot) []map[string]any {
+	out := []map[string]any{}
+	for _, group := range l.groups(all) {
+		var items []map[string]any
+		for _, s := range group {
+			items = append(items, snapshotJSON(s))
+		}
+		if len(l.groupBy) == 0 {
+			return items
+		}
+		out = append(out, map[string]any{"group_key": listKeyOf(group[0], l.groupBy), "snapshots": items})
+	}
+	return out
+}
+
+// listedSnapshots returns the snapshots that refs name, or all that match the filter. restic has no
+// checkpoints, so its wrappers would take one for a finished backup: they see only those that they name.
+func (a *app) listedSnapshots(ctx context.Context, cat *catalog.Catalog, refs []string, f catalog.Filter) ([]catalog.Snapshot, error) {
+	named := map[string]bool{}
+	for _, ref := range refs {
+		s, err := cat.Resolve(ctx, ref, f)
+		if err != nil {
+			return nil, err
+		}
+		named[s.ID()] = true
+	}
+	all, err := cat.Snapshots(ctx, f)
+	return slices.DeleteFunc(all, func(s catalog.Snapshot) bool {
+		return !named[s.ID()] && (len(refs) > 0 || s.Info.Partial && a.likeRestic() && a.json)
+	}), err
+}
+
+// resticSnapshotFields adds restic's names for what an open snapshot records.
+func resticSnapshotFields(fields map[string]any, s catalog.Snapshot) {
+	stats := s.Info.Stats
+	fields["tree"] = hex.EncodeToString(s.Info.Root[:])
+	fields["summary"] = map[string]any{
+		"backup_start": s.Info.Started(), "backup_end": s.Info.End.Time(), "data_added": stats.Added, "data_added_packed": stats.Stored,
+		"total_files_processed": stats.Files, "total_bytes_processed": stats.Bytes,
+	}
+	if o := s.Info.Omitted; o != nil && len(o.Exclude) > 0 {
+		pathsField(fields, "excludes", o.Exclude)
+	}
+	if s.Original() != s.ID() {
+		fields["original"] = s.Original()
+	}
+}

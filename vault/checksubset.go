@@ -1,0 +1,72 @@
+package vault
+
+import (
+	"context"
+	"fmt"
+	"hash/crc32"
+	"strconv"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/typed"
+	"holdfast/vault/content"
+	"holdfast/vault/index"
+	"holdfast/vault/object"
+)
+
+// SetSubset chooses what a check reads: a percentage (5%), a size (2G), or one of several groups of
+// segments (2/7). A segment never changes its group, so 1/7 to 7/7 read every shard once.
+func (o *CheckOptions) SetSubset(text string) (err error) {
+	if first, second, ok := strings.Cut(text, "/"); ok {
+		n, badN := strconv.ParseUint(first, 10, 16)
+		t, badT := strconv.ParseUint(second, 10, 16)
+		if badN != nil || badT != nil || n < 1 || n > t {
+			return fmt.Errorf("%q is not a group such as 2/7, from 1/7 to 7/7", text)
+		}
+		o.group, o.groups, o.ReadData = uint32(n-1), uint32(t), 1/float64(t)
+		return nil
+	}
+	o.ReadData, err = typed.ParsePercent(text)
+	if size, bad := typed.ParseSize(text); err != nil && bad == nil && size > 0 && strings.ContainsAny(text, "kKmMgGtT") {
+		o.ReadData, o.bytes, err = 0, int64(size), nil
+	}
+	return err
+}
+
+// fraction returns ReadData, or the part of all shards that the chosen size is.
+func (o *CheckOptions) fraction(segs []index.Segment) float64 {
+	if o.bytes == 0 {
+		return o.ReadData
+	}
+	var total float64
+	for _, seg := range segs {
+		if l, err := content.Location(seg); err == nil { // checkSegments reports the others
+			total += float64(l.Descriptor.RowSize()) * float64(l.Descriptor.N)
+		}
+	}
+	return float64(o.bytes) / max(total, float64(o.bytes))
+}
+
+func (o *CheckOptions) inGroup(segment ident.CID) bool {
+	return crc32.ChecksumIEEE([]byte(segment.Hex()))%o.groups == o.group
+}
+
+// checkSubset asks about all segments, and reads what was chosen.
+func (s *Session) checkSubset(ctx context.Context, r *object.Reader, segs []index.Segment, o CheckOptions, h *Health) error {
+	if o.groups == 0 {
+		return s.checkSegments(ctx, r, segs, o, h)
+	}
+	var read, others []index.Segment
+	for _, seg := range segs {
+		if o.inGroup(seg.CID) {
+			read = append(read, seg)
+		} else {
+			others = append(others, seg)
+		}
+	}
+	if err := s.checkSegments(ctx, r, others, CheckOptions{}, h); err != nil {
+		return err
+	}
+	o.ReadData = 1
+	return s.checkSegments(ctx, r, read, o, h)
+}
