@@ -35,6 +35,9 @@ func (h *acrossHosts) pass(snap catalog.Snapshot) {
 
 // showProgress shows what o.Counters count, until stop is called.
 func (r *restoring) showProgress(ctx context.Context, data snapshot.Source, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) (stop func()) {
+	if r.verbose > 1 && !r.json { // bars would be drawn over the names
+		return func() {}
+	}
 	files, bytes, measured := extent(ctx, data, snap, sub, o)
 	all := r.progress
 	done := func() int64 { return all.bytesDone + o.Counters.Passed() }

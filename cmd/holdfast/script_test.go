@@ -26,6 +26,7 @@ func TestMain(m *testing.M) {
 //	defer PROGRAM ARG...         runs it when the script has ended, however it ends
 //	code NUMBER PROGRAM ARG...   runs it and expects this exit code
 //	version1                     unpacks the network of format version 1
+//	resticfixture                unpacks the restic repositories v1 and v2
 func TestScripts(t *testing.T) {
 	race.Skip(t, "starts the program hundreds of times")
 	testscript.Run(t, testscript.Params{
@@ -37,6 +38,9 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"defer": runAtEnd, "code": expectCode,
+			"resticfixture": func(ts *testscript.TestScript, _ bool, _ []string) {
+				vaulttest.Unpack(t, "../../vault/restic/testdata/repository.tar.zst", ts.MkAbs("."))
+			},
 			"version1": func(ts *testscript.TestScript, _ bool, _ []string) {
 				vaulttest.Unpack(t, "../../vault/testdata/version-1.tar.zst", ts.MkAbs("."))
 			},

@@ -31,7 +31,9 @@ touch -d '2001-02-03 04:05:06.123456789' shop/orders
 python3 -c 'import os; os.setxattr("shop/orders", "user.z", b"\0\xff"); os.setxattr("shop/orders", "user.a", b"")' || true
 backup till "$PWD/shop" --tag all
 backup web shop/odd
-(cd shop && backup web .)
+cd shop
+backup web .
+cd ..
 echo 'select 1' | backup db --stdin --stdin-filename shop.sql
 mv shop/photos shop/moved
 day=9 # made last, and the oldest
