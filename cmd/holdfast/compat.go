@@ -1,12 +1,9 @@
 package main
 
 import (
-	"encoding/json"
 	"errors"
 	"fmt"
 	"os"
-
-	"holdfast/internal/visible"
 )
 
 // compat is the flag --compat: whose form is used where holdfast's and another program's differ.
@@ -42,15 +39,4 @@ func (a *app) compatFromEnvironment() error {
 		}
 	}
 	return nil
-}
-
-// emitDocument writes any value as one line of JSON on standard output, for restic's forms that are no object.
-func (a *app) emitDocument(value any) {
-	dropOddTimes(map[string]any{"": value})
-	p, err := json.Marshal(value)
-	if err != nil {
-		p = []byte(unencodable)
-	}
-	_, err = a.out.Write(append(visible.JSON(p), '\n'))
-	a.wrote(err)
 }

@@ -58,6 +58,9 @@ func (a *app) acceptRestic(c *cobra.Command) {
 	}
 	extra, foreign := pflag.NewFlagSet("", pflag.ContinueOnError), map[string]foreignFlags{}
 	repo, repoFile := extra.StringP("repo", "r", "", ""), extra.String("repository-file", "", "")
+	for _, f := range []*pflag.Flag{extra.Lookup("repo"), extra.Lookup("repository-file")} {
+		f.Value = notEmpty{f.Value}
+	}
 	extra.CountVarP(&a.verbose, "verbose", "v", "")
 	extra.Var(resticRate{&a.up, a}, "limit-upload", "")
 	extra.Var(resticRate{&a.down, a}, "limit-download", "")
@@ -66,7 +69,6 @@ func (a *app) acceptRestic(c *cobra.Command) {
 			group.define(extra, foreign)
 		}
 	}
-	c.Flags().AddFlagSet(c.PersistentFlags())
 	extra.VisitAll(func(f *pflag.Flag) {
 		if c.Flags().Lookup(f.Name) != nil {
 			delete(foreign, f.Name)
@@ -172,6 +174,7 @@ func (a *app) verbFirst(root *cobra.Command, args []string) []string {
 		probe, chosen := pflag.NewFlagSet("", pflag.ContinueOnError), a.compat
 		probe.SetOutput(io.Discard)
 		probe.AddFlagSet(c.Flags())
+		probe.AddFlagSet(c.PersistentFlags())
 		probe.AddFlagSet(root.PersistentFlags())
 		note := func(f *pflag.Flag, value string) error {
 			if f.Name == "compat" {

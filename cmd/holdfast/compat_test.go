@@ -1,10 +1,14 @@
 package main
 
 import (
+	"context"
 	"io"
 	"os"
 	"strings"
 	"testing"
+
+	"holdfast/vault"
+	"holdfast/vault/restic"
 )
 
 // Without a vault, a line that was understood ends with exit code 10.
@@ -39,6 +43,15 @@ func TestResticFlagsAreTakenNamedOrRefused(t *testing.T) {
 		if got := out.String(); code != c.code || !strings.Contains(got, c.said) || strings.Contains(got, "warning") != strings.Contains(c.said, "warning") {
 			t.Errorf("%s: exit %d, %q", c.line, code, got)
 		}
+	}
+}
+
+func TestInterruptedResticImportSaysWhatIsKept(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	tally := importTally{states: map[restic.State]int{restic.Imported: 4}}
+	if e := explain(interrupted{tally.cutShort(ctx, &vault.Interrupted{})}); e.exit != exitInterrupted || !strings.HasPrefix(e.hint, "4 snapshots imported") {
+		t.Errorf("%+v", e)
 	}
 }
 

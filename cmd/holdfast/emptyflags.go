@@ -17,8 +17,9 @@ var neverEmpty = []string{
 	"scratch", "replace", "add-member", "remove-member", "remove-operator", "admit", "guardian", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "rights", "quota", "expires", "until", "for", "grant", "out",
 	"from", "snapshot", "copy-to",
+	"iinclude", "iexclude", "include-file", "iinclude-file", "exclude-file", "iexclude-file", "password-file", "password-command",
 	"exec", "webhook", "mail", "page", "language", "fingerprint",
-	"iinclude", "first", "report", "at", "pointer", "dns", "address",
+	"first", "report", "at", "pointer", "dns", "address",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup

@@ -62,12 +62,20 @@ func TestEmptyPathsAreRefused(t *testing.T) {
 func TestWhichFlagsMayBeEmpty(t *testing.T) {
 	harmless := strings.Fields("admin announce bootstrap capacity dir invite key kit listen log-level mail-from metrics-textfile name network node-data operator output " +
 		"overwrite phrase-file phrase-out reason repair-rate request router share size smtp smtp-password-file smtp-user target without zone")
+	harmless = append(harmless, "key-hint", "group-by")
+	foreign := map[string]foreignFlags{} // their values are not used
+	for _, g := range allForeignFlags() {
+		g.define(new(pflag.FlagSet), foreign)
+	}
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {
 			walk(sub)
 		}
 		c.Flags().VisitAll(func(f *pflag.Flag) {
+			if _, unused := foreign[f.Name]; unused && f.Hidden {
+				return
+			}
 			_, refused := f.Value.(notEmpty)
 			if kind := f.Value.Type(); refused || !strings.HasPrefix(kind, "string") || c.Name() == "backup" {
 				return

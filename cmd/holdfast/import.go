@@ -102,10 +102,7 @@ func (a *app) importRestic(ctx context.Context, m *restic.Import, all []restic.S
 	})
 	bars.close()
 	if err != nil {
-		if n := tally.states[restic.Imported]; n > 0 {
-			a.warn("imported before the run ended: %s; the same command continues", plural(n, "snapshot"))
-		}
-		return err
+		return tally.cutShort(ctx, err)
 	}
 	a.printImportTally(tally, m)
 	a.tellNews(ctx, s)
@@ -122,6 +119,19 @@ func (t *importTally) add(o restic.Outcome) {
 	t.states[o.State]++
 	t.thin = t.thin || o.State == restic.Imported && o.Result.Outcome() == vault.OutcomeThin
 	t.dropped = t.dropped || o.Dropped != restic.Dropped{}
+}
+
+// cutShort explains an error that has ended the run. A backup's hints would say that nothing was kept.
+func (t *importTally) cutShort(ctx context.Context, err error) error {
+	hint := fmt.Sprintf("%s imported so far; the same command continues", plural(t.states[restic.Imported], "snapshot"))
+	if ctx.Err() != nil {
+		return withHint(context.Cause(ctx), exitInterrupted, hint)
+	}
+	e := explain(err)
+	if e.hint != hintNothing {
+		hint = e.hint + "; " + hint
+	}
+	return withHint(err, e.exit, hint)
 }
 
 func (t *importTally) end() error {

@@ -115,6 +115,17 @@ func (a *app) warn(format string, args ...any) {
 // emit writes one JSON line to standard output.
 func (a *app) emit(fields map[string]any) { a.wrote(a.line(a.out, fields)) }
 
+// emitDocument writes any value as one line of JSON on standard output, for restic's forms that are no object.
+func (a *app) emitDocument(value any) {
+	dropOddTimes(map[string]any{"": value})
+	p, err := json.Marshal(value)
+	if err != nil {
+		p = []byte(unencodable)
+	}
+	_, err = a.out.Write(append(visible.JSON(p), '\n'))
+	a.wrote(err)
+}
+
 func (a *app) emitErr(fields map[string]any) { a.line(a.err, fields) }
 
 func (a *app) line(w interface{ Write([]byte) (int, error) }, fields map[string]any) error {
