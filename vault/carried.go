@@ -9,6 +9,8 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
+	"holdfast/vault/index"
+	"holdfast/vault/object"
 	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
 )
@@ -103,4 +105,16 @@ func (c *commit) countsAsNewer(ctx context.Context, snap snapshot.Snapshot) bool
 		return err == nil && before != nil && before.Lane == origin.Lane && before.Time.Time().Before(origin.Time.Time())
 	}
 	return true
+}
+
+// DurabilityOf judges segments of this device's lane as a backup that reused them would now. It stores
+// nothing. Begin has to be called before.
+func (s *Session) DurabilityOf(ctx context.Context, wanted map[ident.CID]bool) (Durability, error) {
+	c, _, err := s.newCommit(ctx, Backup{})
+	if err != nil {
+		return Durability{}, err
+	}
+	defer c.close()
+	c.reused = slices.DeleteFunc(slices.Clone(c.before.Segments), func(seg index.Segment) bool { return !wanted[seg.CID] })
+	return c.durabilityNow(ctx, c.open, object.Commit{}), ctx.Err()
 }

@@ -271,7 +271,7 @@ func (a *app) printKeptClosed(closed []catalog.Snapshot) {
 
 func (a *app) printLeaving(c forget.Choice, leave []catalog.Snapshot) {
 	for _, snap := range leave {
-		d := decision{id: snap.ID(), at: snap.Link.Time, action: "forget"}
+		d := decision{id: snap.ID(), at: snap.When(), action: "forget"}
 		if id, refused := c.Refused[snap.Link.CID]; refused {
 			d.action, d.request = "refused", id.Hex()
 		}

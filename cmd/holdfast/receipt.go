@@ -72,6 +72,9 @@ func (a *app) receipt(ctx context.Context, ref string, f receiptFlags) error {
 			return err
 		}
 	}
+	if c := snap.Info.Carried; c != nil {
+		a.say("snapshot %.8s was made by %.12s: the receipt proves the time of that command, and may call it partial", snap.ID(), c.Why)
+	}
 	p, err := s.Receipts.Issue(ctx, snap, f.brief)
 	if errors.Is(err, receipt.ErrTooMuch) {
 		a.warn("%v: the receipt covers only the data that the snapshot added", err)

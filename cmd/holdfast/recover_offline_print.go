@@ -109,9 +109,9 @@ func (d *deadDisks) lost(ctx context.Context, incomplete []catalog.Snapshot, err
 		s, ok := d.Earlier(ctx, snap)
 		switch {
 		case ok && d.json:
-			d.emit(map[string]any{"message_type": "earlier", "snapshot_id": s.ID(), "instead_of": snap.ID(), "time": s.Link.Time})
+			d.emit(map[string]any{"message_type": "earlier", "snapshot_id": s.ID(), "instead_of": snap.ID(), "time": s.When()})
 		case ok:
-			d.printf("  the earlier snapshot %.8s of %s seems whole: --snapshot %.8s\n", s.ID(), s.Link.Time.Format(time.DateTime), s.ID())
+			d.printf("  the earlier snapshot %.8s of %s seems whole: --snapshot %.8s\n", s.ID(), s.When().Format(time.DateTime), s.ID())
 		}
 	}
 	if d.reused {

@@ -205,7 +205,7 @@ func (r *restoring) named(ctx context.Context, s *vault.Session, arg string) err
 
 // whose says which device made a snapshot, and when. The host is what the device says.
 func whose(snap catalog.Snapshot) string {
-	return fmt.Sprintf("snapshot %s of device %s, host %s, made at %s", snap.ID()[:8], snap.Device, snap.Info.Host, snap.Link.Time.Format(time.DateTime))
+	return fmt.Sprintf("snapshot %s of device %s, host %s, made at %s", snap.ID()[:8], snap.Device, snap.Info.Host, snap.When().Format(time.DateTime))
 }
 
 // everything restores the newest snapshot of every host and source.

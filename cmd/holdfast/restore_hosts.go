@@ -25,7 +25,7 @@ func (a *app) tellOthers(ctx context.Context, s *vault.Session, taken catalog.Sn
 	var others []string
 	for _, snap := range newest {
 		if snap.ID() != taken.ID() && !sameSource(snap, taken) {
-			others = append(others, fmt.Sprintf("%s of host %s (%s)", sourceText(snap), snap.Info.Host, snap.Link.Time.Format(time.DateTime)))
+			others = append(others, fmt.Sprintf("%s of host %s (%s)", sourceText(snap), snap.Info.Host, snap.When().Format(time.DateTime)))
 		}
 	}
 	begun, _ := s.Catalog.OnlyPartial(ctx, catalog.Filter{}) // an error has ended this above

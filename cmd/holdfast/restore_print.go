@@ -109,7 +109,7 @@ func (r *restoring) printRestore(x restored) {
 		fields := map[string]any{
 			"message_type": "summary", "snapshot_id": snap.ID(), "files_restored": sum.Files, "dirs_restored": sum.Dirs, "files_skipped": sum.Skipped,
 			"bytes_restored": sum.Bytes, "bytes_skipped": sum.SkippedBytes, "files_failed": sum.Failed, "seconds_elapsed": x.took.Seconds(),
-			"device": snap.Device, "lane": snap.Link.Entry.Lane.String(), "hostname": snap.Info.Host, "time": snap.Link.Time,
+			"device": snap.Device, "lane": snap.Link.Entry.Lane.String(), "hostname": snap.Info.Host, "time": snap.When(),
 			"dry_run": x.dry, "decoded": x.count.Decoded.Load(), "freshness": r.standing.Freshness.String(),
 			"files_renamed": sum.Renamed, "files_newer": sum.Newer, "files_deleted": sum.Deleted,
 			"total_files": sum.Files + sum.Skipped + sum.Failed, "total_bytes": sum.Bytes + sum.SkippedBytes,

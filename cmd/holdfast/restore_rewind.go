@@ -97,7 +97,7 @@ func (r *restoring) tellTrashed(ctx context.Context, s *vault.Session, arg strin
 	wanted, _ := wantedInTrash(ctx, s, arg, r.flags) // the restore's own result stands
 	var names []string
 	for _, snap := range wanted {
-		names = append(names, fmt.Sprintf("%.8s (host %s, %s)", snap.ID(), snap.Info.Host, snap.Link.Time.Format(time.DateTime)))
+		names = append(names, fmt.Sprintf("%.8s (host %s, %s)", snap.ID(), snap.Info.Host, snap.When().Format(time.DateTime)))
 	}
 	if len(names) > 0 {
 		r.warn("the newest matching snapshot of a source is in the trash, and was not restored: %s; to keep it from being erased, run holdfast trash undo SNAP", some(names))

@@ -71,7 +71,7 @@ func (a *app) printSnapshot(s catalog.Snapshot) {
 		return
 	}
 	if errors.Is(s.Closed, replica.ErrNoRight) {
-		a.printf("%s  %s  %-12s  (this device can add backups but not read them)\n", s.ID()[:8], s.Link.Time.Format(time.DateTime), s.Device)
+		a.printf("%s  %s  %-12s  (this device can add backups but not read them)\n", s.ID()[:8], s.When().Format(time.DateTime), s.Device)
 		return
 	}
 	if !s.Open {
@@ -89,18 +89,21 @@ func (a *app) printSnapshot(s catalog.Snapshot) {
 	if len(s.Info.Emptied) > 0 {
 		mark = "  emptied"
 	}
+	if c := s.Info.Carried; c != nil {
+		mark += fmt.Sprintf("  %.12s of %.8s", c.Why, c.From)
+	}
 	device := ""
 	if s.Device != s.Info.Host { // a device can give its snapshots any host
 		device = "  device " + s.Device
 	}
-	a.printf("%s  %s  %-12s  %9s  %s%s%s%s\n", s.ID()[:8], s.Link.Time.Format(time.DateTime), s.Info.Host, formatSize(s.Info.Stats.Bytes), strings.Join(s.Names(), " "), device, tags, mark)
+	a.printf("%s  %s  %-12s  %9s  %s%s%s%s\n", s.ID()[:8], s.When().Format(time.DateTime), s.Info.Host, formatSize(s.Info.Stats.Bytes), strings.Join(s.Names(), " "), device, tags, mark)
 }
 
 // closedLine says whose a snapshot is that this machine cannot open, and why not.
 func closedLine(s catalog.Snapshot) string {
 	at := "time unknown"
-	if !s.Link.Time.IsZero() {
-		at = s.Link.Time.Format(time.DateTime)
+	if !s.When().IsZero() {
+		at = s.When().Format(time.DateTime)
 	}
 	return fmt.Sprintf("%s  %-19s  closed, of device %s: %s", s.ID()[:8], at, s.Device, cut(oneLine(s.Closed.Error()), 160))
 }
@@ -115,7 +118,7 @@ func pathTexts(paths [][]byte) []string {
 
 func snapshotJSON(s catalog.Snapshot) map[string]any {
 	fields := map[string]any{
-		"message_type": "snapshot", "id": s.ID(), "short_id": s.ID()[:8], "time": s.Link.Time, "device": s.Device,
+		"message_type": "snapshot", "id": s.ID(), "short_id": s.ID()[:8], "time": s.When(), "device": s.Device,
 		"lane": s.Link.Entry.Lane.String(), "height": s.Link.Entry.Height,
 	}
 	if s.Closed != nil {
@@ -130,6 +133,9 @@ func snapshotJSON(s catalog.Snapshot) map[string]any {
 		fields["started"], fields["partial"], fields["program_version"] = s.Info.Started(), s.Info.Partial, s.Info.Program
 		fields["total_files"], fields["total_bytes"], fields["data_added"] = s.Info.Stats.Files, s.Info.Stats.Bytes, s.Info.Stats.Added
 		resticSnapshotFields(fields, s)
+		if c := s.Info.Carried; c != nil {
+			fields["carried"] = map[string]any{"why": c.Why, "from": c.From, "original": s.Original(), "certified": s.Link.Time}
+		}
 		if s.Info.Object.Defined() {
 			fields["object"] = s.Info.Object.String()
 			if len(s.Info.Objects) > 0 {

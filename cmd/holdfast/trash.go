@@ -163,7 +163,7 @@ func (a *app) printTrashed(x requests.Trashed, snap catalog.Snapshot) {
 	}
 	what, until := "", "too few members answered to say until when"
 	if snap.Open {
-		what = snap.Link.Time.Format(time.DateTime) + "  " + snap.Info.Host + "  " + sourceText(snap) + "  "
+		what = snap.When().Format(time.DateTime) + "  " + snap.Info.Host + "  " + sourceText(snap) + "  "
 	}
 	if !x.Unknown {
 		until = "until " + x.Until.Format(time.DateTime)

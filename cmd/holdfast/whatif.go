@@ -109,7 +109,7 @@ func (a *app) printLoss(parties []status.Party, standing poll.Standing, loss sta
 		a.printf("%s\n", provedSince(st))
 	}
 	for _, snap := range loss.Broken {
-		a.printf("snapshot %s of %s could not be restored completely\n", snap.ID()[:8], snap.Link.Time.Local().Format("2006-01-02 15:04"))
+		a.printf("snapshot %s of %s could not be restored completely\n", snap.ID()[:8], snap.When().Local().Format("2006-01-02 15:04"))
 	}
 	for _, h := range st.Holders {
 		if line := trouble(h); line != "" {

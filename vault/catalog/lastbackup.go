@@ -27,6 +27,7 @@ type Source struct {
 	Ended  time.Time     // when it is taken for given up, and not for late any more
 
 	first   time.Time // of all its backups, as the device says
+	carried bool      // all of it has come from elsewhere: it raises no alarm, and succeeds no other
 	revoked bool      // its device, which is never late
 	list    bool      // of files, in the folders of Paths
 	ownName bool      // Host is what the machine called itself
@@ -59,7 +60,7 @@ func (cat *Catalog) Sources(ctx context.Context) ([]Source, error) {
 		}
 		out = append(out, all...)
 	}
-	out = withoutSucceeded(out)
+	out = withoutSucceeded(withoutContinued(out))
 	slices.SortStableFunc(out, func(a, b Source) int {
 		return cmp.Or(cmp.Compare(a.Name(), b.Name()), cmp.Compare(a.Device, b.Device))
 	})
@@ -174,51 +175,26 @@ func hasAll(all, some []string) bool {
 	return len(some) == 0
 }
 
-// mostEmpty bounds how many empty snapshots are looked through for a full one.
-const mostEmpty = 64
-
 // sourceOf looks at the newest snapshots of one source; false if there are none that count.
 func (cat *Catalog) sourceOf(ctx context.Context, lane ident.PublicKey, links []history.Link) (Source, bool, error) {
 	src := Source{Device: cat.History.DeviceRef(lane)}
-	looked := 0
-	for _, l := range slices.Backward(links) {
-		if cat.Releases.IsForgotten(l.CID) {
-			continue
-		}
-		snap, err := cat.Open(ctx, l)
-		if err != nil {
-			return src, false, err
-		}
-		partial := snap.Info.Partial
-		if !snap.Open {
-			if partial, err = segments.IsPartial(ctx, cat.Replica, l); err != nil && endsList(ctx, err) {
-				return src, false, err
-			}
-		}
-		if partial || snap.Info.Object.Defined() {
-			continue
-		}
-		empty := len(snap.Info.Emptied) > 0
-		if src.ID == "" || !empty {
-			if err := cat.ProveTime(ctx, &l); err != nil {
-				return src, false, err
-			}
-		}
-		if src.ID == "" {
-			src.ID, src.Last, src.Empty = snap.ID(), l.Time, empty
-			src.Host, src.Paths = snap.Info.Host, slices.Sorted(slices.Values(snap.Names()))
-			src.list, src.ownName = snap.Info.Within, snap.Info.OwnName
-		}
-		if !empty {
-			src.Full = l.Time
-		}
-		if looked++; !empty || looked == mostEmpty {
-			break
-		}
+	last, full, err := cat.lastOf(ctx, links)
+	if last == nil {
+		return src, false, err
 	}
-	if src.ID == "" {
-		return src, false, nil
+	src.ID, src.Last, src.Empty = last.ID(), last.When(), len(last.Info.Emptied) > 0
+	src.Host, src.Paths = last.Info.Host, slices.Sorted(slices.Values(last.Names()))
+	if full != nil {
+		src.Full = full.When()
 	}
+	if last.isBackup() {
+		links = cat.withoutCarried(ctx, links)
+	}
+	if !last.isBackup() || len(links) == 0 {
+		src.carried, src.Empty = true, false
+		return src, true, nil
+	}
+	src.list, src.ownName = last.Info.Within, last.Info.OwnName
 	times := make([]time.Time, len(links))
 	for i, l := range links {
 		times[i] = about(l)

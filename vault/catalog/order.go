@@ -130,3 +130,18 @@ func byVersion(a, b Snapshot) int {
 	}
 	return cmp.Or(cmp.Compare(a.Rewrites(), b.Rewrites()), cmp.Compare(carriedAt(a), carriedAt(b)), a.Link.CID.Compare(b.Link.CID))
 }
+
+// Replaced returns the entries of those snapshots for which their Maker has a preferred one of the same original.
+func Replaced(all []Snapshot) map[ident.CID]bool {
+	type slot struct {
+		maker, other ident.PublicKey
+		original     string
+		partial      bool
+	}
+	taken, out := map[slot]bool{}, map[ident.CID]bool{}
+	for _, s := range slices.Backward(InOrder(all)) {
+		at := slot{s.Maker(), s.otherMaker(), s.Original(), s.Info.Partial}
+		out[s.Link.CID], taken[at] = taken[at], true
+	}
+	return out
+}

@@ -20,7 +20,7 @@ func renamed(all []Source) bool {
 	type span struct{ from, to time.Time }
 	names := map[string]span{}
 	for _, src := range all {
-		if src.Host == "" {
+		if src.Host == "" || src.carried {
 			continue
 		}
 		old, known := names[src.Host]
@@ -51,6 +51,10 @@ func renamed(all []Source) bool {
 func joinNames(all []Source, links [][]history.Link, renamed bool) (joined [][]history.Link) {
 	at, shared := map[string]int{}, sharedPaths(all, links)
 	for i, src := range all {
+		if src.carried {
+			joined = append(joined, links[i])
+			continue
+		}
 		set := strings.Join(src.Paths, "\x00")
 		if !renamed && (!src.ownName || shared[set]) {
 			set = src.Host + "\x00" + set

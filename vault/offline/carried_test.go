@@ -48,3 +48,13 @@ func TestRewriteKeepsThePlaceOfItsOriginal(t *testing.T) {
 		})
 	}
 }
+
+func TestCarriedHidesNoLostSnapshot(t *testing.T) {
+	var lost, later Snapshot
+	lost.Link.CID, later.Link.Entry.Height = ident.SumDagCBOR(nil), 1
+	for from, want := range map[string]bool{lost.ID(): true, "an older one": false} {
+		if later.Info.Carried = (&snapshot.Carried{From: from}); later.replaces(lost) != want {
+			t.Errorf("carried from %s: replaces is not %v", from, want)
+		}
+	}
+}

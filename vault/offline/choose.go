@@ -59,6 +59,9 @@ func (s Snapshot) counts() bool { return !s.Abandoned && !s.Revoked }
 
 // replaces reports whether s is a later complete snapshot of the same source, by their entries.
 func (s Snapshot) replaces(old Snapshot) bool {
+	if s.Info.Carried != nil {
+		return s.Original() == old.ID()
+	}
 	a, b := s.Link.Entry, old.Link.Entry
 	return a.Lane == b.Lane && a.Source == b.Source && a.Height > b.Height && !s.Info.Partial
 }

@@ -69,7 +69,7 @@ func (v *Vault) order(orphans []orphan, released map[ident.CID]bool) {
 		v.Snapshots = append(v.Snapshots, lane...)
 	}
 	slices.SortFunc(v.Snapshots, func(a, b Snapshot) int {
-		return cmp.Or(a.Link.Time.Compare(b.Link.Time), a.Link.CID.Compare(b.Link.CID))
+		return cmp.Or(a.When().Compare(b.When()), a.Link.Time.Compare(b.Link.Time), a.Link.CID.Compare(b.Link.CID))
 	})
 }
 

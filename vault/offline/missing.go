@@ -184,8 +184,11 @@ const maxEarlier = 100
 // everything. Call Help first: what this finds missing adds to it.
 func (v *Vault) Earlier(ctx context.Context, snap catalog.Snapshot) (Snapshot, bool) {
 	errLoss, tried := errors.New("loss"), 0
-	for _, s := range slices.Backward(v.Snapshots) {
-		if !s.Open || s.Info.Partial || !s.counts() || !s.SameSource(snap) || s.Link.Entry.Height >= snap.Link.Entry.Height {
+	source := catalog.InOrder(v.where(func(s Snapshot) bool { return s.SameSource(snap) }))
+	at := slices.IndexFunc(source, func(s catalog.Snapshot) bool { return s.Link.CID == snap.Link.CID })
+	for _, before := range slices.Backward(source[:max(at, 0)]) {
+		s := v.Describe(before)
+		if !s.Open || s.Info.Partial || !s.counts() {
 			continue
 		}
 		if _, err := v.Inspect(ctx, s.Snapshot, "/", Inspection{Found: func(Loss) error { return errLoss }}); err == nil {

@@ -37,7 +37,7 @@ type EarlierCopy struct {
 const MaxCopied = 1 << 28
 
 // ErrManyNodes is the ErrTree of a tree with more than MaxCopied nodes.
-var ErrManyNodes = fmt.Errorf("%w: more than %d files and folders", ErrTree, MaxCopied)
+var ErrManyNodes = fmt.Errorf("%w: too many files and folders", ErrTree)
 
 // maxRemembered bounds the directories, and the files, whose copies are kept in memory.
 const maxRemembered = 1 << 17

@@ -1,5 +1,10 @@
 package snapshot
 
+import (
+	"slices"
+	"strings"
+)
+
 // Omitted records what a backup chose not to store below the paths it was given. A tree alone
 // cannot tell that from what did not exist. Scope interprets it.
 type Omitted struct {
@@ -77,4 +82,24 @@ func (a *Archiver) Omitted() *Omitted {
 	}
 	o.Truncated = run.omitted.Truncated // mounts are no omissions
 	return &o.Omitted
+}
+
+// OmitMore returns a copy of the snapshot's record, and a function that adds a path to it which is taken out
+// of the tree. Patterns would not do: they do not apply to given paths, and may cancel the backup's own.
+func (s Snapshot) OmitMore() (record *Omitted, omit func(path string)) {
+	o := &omissions{Omitted: Omitted{Truncated: true}} // what the backup left out stays unknown
+	if s.Omitted != nil {
+		o.Omitted = *s.Omitted
+		o.Paths = slices.Clone(o.Paths)
+	}
+	for _, item := range slices.Concat(o.Paths, o.Exclude, o.IExclude, o.Markers) {
+		o.size += len(item) + itemCost
+	}
+	given := s.Scope().sorted
+	return &o.Omitted, func(path string) {
+		o.add(&o.Paths, path)
+		for i, _ := slices.BinarySearch(given, path+"/"); i < len(given) && strings.HasPrefix(given[i], path+"/"); i++ {
+			o.add(&o.Paths, given[i])
+		}
+	}
 }

@@ -156,12 +156,13 @@ func TestAbsolutePaths(t *testing.T) {
 
 func FuzzParseSnapshot(f *testing.F) {
 	f.Add(wire.MustEncode(testSnapshot()))
+	f.Add(wire.MustEncode(carriedSnapshot()))
 	f.Fuzz(func(t *testing.T, p []byte) {
 		s, err := ParseSnapshot(p)
 		if err != nil {
 			return
 		}
-		if err := s.validate(); err != nil || s.V != 1 {
+		if err := s.validate(); err != nil || s.V != s.version() {
 			t.Fatal(s.V, err)
 		}
 	})

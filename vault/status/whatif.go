@@ -177,7 +177,7 @@ func (insp *Inspector) brokenBy(ctx context.Context, all []catalog.Snapshot, los
 			}
 		}
 	}
-	slices.SortFunc(out, func(a, b catalog.Snapshot) int { return a.Link.Time.Compare(b.Link.Time) })
+	slices.SortFunc(out, func(a, b catalog.Snapshot) int { return a.When().Compare(b.When()) })
 	return out, nil
 }
 

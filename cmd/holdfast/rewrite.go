@@ -1,0 +1,195 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/carry"
+	"holdfast/vault/forget"
+)
+
+// rewriteFlags are the flags of `rewrite`.
+type rewriteFlags struct {
+	carry.Selection
+	patterns backupFlags
+	forget   forgetFlags
+}
+
+var errNotAllRead = errors.New("not everything could be read, so more snapshots may hold the excluded files")
+
+func rewriteCommand(a *app) *cobra.Command {
+	var f rewriteFlags
+	c := &cobra.Command{
+		Use: "rewrite [SNAP...] --exclude PATTERN", Short: "take files out of past snapshots", GroupID: groupMerchant,
+		Long: "Replaces the named snapshots, or all that match, by new ones of the same time without the excluded\n" +
+			"files, and lists what else holds their content. Without --apply it only prints the list. With\n" +
+			"--apply it saves and verifies the new snapshots, then requests the deletion of the old ones as\n" +
+			"holdfast forget does. Once the request has passed, the same command carries it out.\n\n" +
+			"Exit codes: 0 done; 3 some snapshots could not be read; 4 the new snapshots lack a safe margin, and\n" +
+			"nothing is deleted; 14 the request is waiting.",
+		Example: "  holdfast rewrite --exclude /srv/shop/.env\n  holdfast rewrite --host web-01 --exclude '*.pem' --apply",
+		RunE: func(c *cobra.Command, args []string) error {
+			if f.Refs = args; len(f.forget.reason) > ledger.MaxReason {
+				return usagef("--reason is too long: at most %d bytes", ledger.MaxReason)
+			}
+			return a.rewrite(c.Context(), f)
+		},
+	}
+	fl := c.Flags()
+	fl.StringArrayVarP(&f.patterns.exclude, "exclude", "e", nil, "take out this pattern: *.pem anywhere, /srv/keys from the root")
+	fl.StringArrayVar(&f.patterns.iexclude, "iexclude", nil, "like --exclude, but ignore case")
+	fl.StringArrayVar(&f.patterns.excludeFiles, "exclude-file", nil, "read patterns from this file, one per line")
+	fl.StringArrayVar(&f.patterns.restic.iexcludeFiles, "iexclude-file", nil, "like --exclude-file, but ignore case")
+	f.patterns.order.watch(fl)
+	fl.BoolVar(&f.forget.apply, "apply", false, "make the new snapshots and request the deletion of the old (default: only print the list)")
+	fl.StringVar(&f.forget.reason, "reason", "rewritten without some files", "reason shown to the guardians")
+	fl.StringVar(&f.forget.phrase, "phrase-file", "", "sign the request as the owner: file with the kit or the 24 words; - for standard input")
+	filterFlags(c, &f.Filter)
+	a.lineFlags(c)
+	return c
+}
+
+func (a *app) rewrite(ctx context.Context, f rewriteFlags) error {
+	exclude, asTyped, err := a.excludes(f.patterns)
+	if err != nil {
+		return err
+	}
+	if !asTyped.Empty() {
+		exclude = asTyped
+	}
+	if exclude.Empty() {
+		return usagef("name what to take out with --exclude, --iexclude or --exclude-file")
+	}
+	s, err := a.openToCarry(ctx, f.forget.apply)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	plan, err := carry.PlanRewrite(ctx, s, f.Selection, exclude)
+	if err != nil {
+		return err
+	}
+	tellUnmatchedFilter(ctx, s, f.Filter, a.warn)
+	if f.forget.apply {
+		err = a.carrying(ctx, s, func(b vault.Backup) error { return plan.Run(ctx, b) })
+	}
+	for _, found := range plan.Findings {
+		a.printFinding(found)
+	}
+	if errors.Is(err, carry.ErrThin) {
+		return withHint(err, exitBelow, "nothing was deleted; run the same command again when holdfast status calls the vault safe")
+	}
+	if err != nil {
+		return err
+	}
+	a.sumUpRewrite(plan, f.forget.apply)
+	if f.forget.apply {
+		err = a.forgetRewritten(ctx, s, plan, f.forget)
+	}
+	if err == nil && (len(plan.With(carry.Unknown)) > 0 || plan.Unlisted != nil) {
+		return withHint(errNotAllRead, exitUnread, "run holdfast check, then the same command again")
+	}
+	return a.written(err, "free disk space and run the same command again")
+}
+
+func (a *app) forgetRewritten(ctx context.Context, s *vault.Session, plan *carry.Rewrite, f forgetFlags) error {
+	var ids []string
+	for _, found := range plan.With(carry.Replaced, carry.Drop) {
+		ids = append(ids, found.Snapshot.ID())
+	}
+	if len(ids) == 0 {
+		return nil
+	}
+	choice, err := s.Forget.Choose(ctx, forget.Forget{Refs: ids})
+	if err != nil {
+		return err
+	}
+	if err := a.askFor(ctx, s, choice.Unasked(), f); err != nil {
+		return err
+	}
+	return a.runNamed(ctx, s, choice)
+}
+
+func (a *app) printFinding(f *carry.Finding) {
+	snap := f.Snapshot
+	if a.json {
+		a.emit(findingJSON(f))
+		return
+	}
+	a.printf("%-8s  %.8s  %s  %s%s%s%.8s\n", f.Action, snap.ID(), snap.When().Format(time.DateTime), snap.Info.Host, mark(snap.Info.Partial, "  partial"), mark(f.New != "", "  now "), f.New)
+	for _, p := range f.Paths {
+		a.printf("  matches %s\n", fileName([]byte(p)))
+	}
+	if more := f.Matches - len(f.Paths); more > 0 {
+		a.printf("  and %d more\n", more)
+	}
+	if f.Matches > 0 {
+		a.printf("  %s, %s\n", plural(int(f.Files), "file"), formatSize(f.Bytes))
+	} else if f.Shares {
+		a.printf("  shares a segment with an excluded file\n")
+	}
+	for _, p := range f.Copies {
+		a.printf("  the same content, or a part of it, stays in %s\n", fileName([]byte(p)))
+	}
+	if f.Request.Defined() {
+		a.printf("  request %.8s asks for its deletion\n", f.Request.Hex())
+	}
+	if f.Err != nil {
+		a.printf("  %s\n", oneLine(f.Err.Error()))
+	}
+}
+
+func findingJSON(f *carry.Finding) map[string]any {
+	fields := map[string]any{
+		"message_type": "rewrite", "action": f.Action, "id": f.Snapshot.ID(), "new_id": f.New, "time": f.Snapshot.When(),
+		"matches": f.Matches, "files": f.Files, "bytes": f.Bytes, "shares_segment": f.Shares,
+	}
+	for name, paths := range map[string][]string{"paths": f.Paths, "same_content": f.Copies} {
+		var raw [][]byte
+		for _, p := range paths {
+			raw = append(raw, []byte(p))
+		}
+		pathsField(fields, name, raw)
+	}
+	if f.Request.Defined() {
+		fields["request"] = f.Request.Hex()
+	}
+	if f.Err != nil {
+		fields["error"] = oneLine(f.Err.Error())
+	}
+	return fields
+}
+
+// sumUpRewrite says what keeps the data, and for how long.
+func (a *app) sumUpRewrite(plan *carry.Rewrite, applied bool) {
+	going, stays := len(plan.With(carry.Replace, carry.Replaced, carry.Drop)), plan.Stays()
+	fields := map[string]any{"message_type": "summary", "dry_run": !applied, "snapshots": going, "content_stays": stays}
+	if plan.Unlisted != nil {
+		a.warn("part of the index is out of reach: %v", plan.Unlisted)
+	}
+	if stays {
+		a.warn("the content stays in the vault, or may: exclude the other paths too, and rewrite or forget the snapshots marked holds or unknown")
+	}
+	for _, name := range plan.OtherWriters() {
+		a.warn("the next backup of device %s may keep the old segments: run this command there instead, or pause its backups until they are deleted", name)
+	}
+	if going > 0 {
+		retained, cooling, trash := plan.Waits()
+		fields["retained_until"], fields["cooling_off_seconds"], fields["trash_seconds"] = retained, cooling.Seconds(), trash.Seconds()
+		a.say("the old snapshots are erased after retention (until %s), approval and cooling-off (%s), and then the trash (%s); exclude the files from future backups too",
+			retained.Local().Format(time.DateTime), formatSpan(cooling), formatSpan(trash))
+	}
+	switch {
+	case a.json:
+		a.emit(fields)
+	case going == 0:
+		a.say("nothing to rewrite; deleted snapshots were not searched: holdfast trash list shows those that are not erased yet")
+	case !applied:
+		a.say("%s would be replaced; nothing was changed; next: run the same command with --apply", plural(going, "snapshot"))
+	}
+}

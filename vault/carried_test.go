@@ -1,0 +1,195 @@
+package vault_test
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/internal/race"
+	"holdfast/seal"
+	"holdfast/vault"
+	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
+	"holdfast/vault/segments"
+	"holdfast/vault/snapshot"
+)
+
+func (m *merchant) readyToCarry() *vault.Session {
+	m.t.Helper()
+	s := m.open()
+	if _, err := s.Begin(m.t.Context()); err != nil {
+		m.t.Fatal(err)
+	}
+	return s
+}
+
+func readNamed(t *testing.T, s *vault.Session, ref string) *catalog.View {
+	t.Helper()
+	snap, err := s.Catalog.Resolve(t.Context(), ref, catalog.Filter{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	v, err := s.Catalog.Read(t.Context(), snap, nil)
+	if err != nil {
+		t.Fatal(err)
+	}
+	return v
+}
+
+func TestCarryingIsNoBackup(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, clock := newNetworkWithClock(t, 4)
+	m := createWith(t, n, func(c *vault.CreateOptions) { c.Options.Now = clock.now })
+	m.now = clock.now
+	dir, ctx := t.TempDir(), t.Context()
+	writeRandom(t, filepath.Join(dir, "f"), 100)
+	first, second := m.backup(dir), m.backup(dir)
+	clock.jump(100 * time.Hour) // long enough for a rhythm
+	s := m.readyToCarry()
+	defer s.Close()
+	v := readNamed(t, s, first.ID())
+	defer v.Close()
+	for i, c := range []struct {
+		host   string
+		at     int64 // 0: a replacement
+		counts bool  // for routine expiry
+	}{{"", 0, false}, {"", 10, false}, {"dead", 10, true}, {"dead", 30, true}, {"dead", 20, false}} {
+		k := vault.CarryOf(v, snapshot.Compacted, nil)
+		if k.Info.Host += c.host; c.at > 0 {
+			k.Info.Carried = &snapshot.Carried{Why: snapshot.Imported, From: fmt.Sprint(i), Time: snapshot.Time{c.at}}
+		}
+		r, err := s.Backup(ctx, vault.Backup{Carry: k})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if partial, err := segments.IsPartial(ctx, s.Replica, r.Final.Link); err != nil || partial == c.counts || r.Snapshot.Root != first.Snapshot.Root {
+			t.Errorf("%+v: marked %v, %v", c, partial, err)
+		}
+	}
+	got, err := s.Catalog.Sources(ctx)
+	if err != nil || len(got) != 2 || got[0].ID != second.ID() || got[1].Last.Unix() != 30 || got[0].Every+got[1].Every != 0 {
+		t.Errorf("sources %+v, %v", got, err)
+	}
+	choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 3}})
+	if err != nil || len(choice.Leave) != 1 || choice.Leave[0].ID() != first.ID() {
+		t.Errorf("%d leave, not only the replaced one: %v", len(choice.Leave), err)
+	}
+}
+
+func TestRewriteFreesTheSegments(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := createWith(t, newNetwork(t, 4, 4), func(*vault.CreateOptions) {})
+	dir, ctx := t.TempDir(), t.Context()
+	secret := filepath.Join(dir, "secret")
+	writeRandom(t, secret, 100)
+	writeRandom(t, filepath.Join(dir, "large"), 5<<20)
+	first := m.backup(dir)
+	if err := os.Remove(secret); err != nil {
+		t.Fatal(err)
+	}
+	m.backup(dir)
+	s := m.readyToCarry()
+	defer s.Close()
+	v := readNamed(t, s, first.ID())
+	defer v.Close()
+	node, err := snapshot.Find(ctx, v, first.Snapshot.Root, snapshot.PathIn(secret))
+	if err != nil {
+		t.Fatal(err)
+	}
+	checkpoint := vault.CarryOf(v, snapshot.Compacted, nil)
+	checkpoint.Info.Partial, checkpoint.Info.Carried.From = true, "a checkpoint"
+	wrong := vault.CarryOf(v, snapshot.Rewritten, func(string, *snapshot.Node) bool { return true }) // replaces nothing
+	for _, k := range []*vault.Carry{checkpoint, wrong} {
+		if _, err := s.Backup(ctx, vault.Backup{Carry: k}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	exclude, _ := snapshot.NewMatcher([]string{"secret"}, nil)
+	var old []string
+	for _, step := range []struct {
+		refs []string
+		want []carry.Action
+	}{
+		{[]string{first.ID()}, []carry.Action{carry.Replace, carry.Replace, carry.Holds}},
+		{nil, []carry.Action{carry.Replaced, carry.Replaced, carry.Replace}},
+	} {
+		plan, err := carry.PlanRewrite(ctx, s, carry.Selection{Refs: step.refs}, exclude)
+		if err != nil {
+			t.Fatal(err)
+		}
+		var got []carry.Action
+		for _, f := range plan.Findings {
+			got, old = append(got, f.Action), append(old, f.Snapshot.ID())
+		}
+		if err := plan.Run(ctx, vault.Backup{}); err != nil || !slices.Equal(got, step.want) {
+			t.Fatal(got, err)
+		}
+	}
+	if r, err := s.Backup(ctx, vault.Backup{Paths: []string{dir}}); err != nil || r.Snapshot.Stats.Added > 1<<16 {
+		t.Fatal(r.Snapshot.Stats, err)
+	}
+	m.forget(s, m.owner(), old...)
+	s.SyncReleases(ctx)
+	places, err := s.Index.Places(seal.KindData, snapshot.RowAt(node.Content, 0).ID)
+	if err != nil || len(places) != 1 || !s.Releases.Segments[places[0].Segment] {
+		t.Errorf("the secret is kept: %v, %v", places, err)
+	}
+}
+
+func TestCopyMovesNothingTwice(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir := newNetwork(t, 4, 4), t.TempDir()
+	m, second := createVault(t, n), createVault(t, n)
+	writeRandom(t, filepath.Join(dir, "large"), 1<<20)
+	from, to := m.readyToCarry(), second.readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	for night := range 3 {
+		if night < 2 {
+			writeRandom(t, filepath.Join(dir, "small"), 10+night)
+		}
+		if _, err := from.Backup(t.Context(), vault.Backup{Paths: []string{dir}}); err != nil {
+			t.Fatal(err)
+		}
+		if night == 0 {
+			interruptCopy(t, from, to)
+		}
+		plan, err := carry.PlanCopy(t.Context(), from, to, carry.Selection{})
+		if err != nil || len(plan.Todo) != 1 || plan.Present != night {
+			t.Fatal(plan, err)
+		}
+		var made snapshot.Stats
+		err = plan.Run(t.Context(), vault.Backup{}, func(_ catalog.Snapshot, r vault.Result) { made = r.Snapshot.Stats })
+		if read := plan.Fetched.Restored.Load(); err != nil || made.Files != 2 || made.Added > 1<<16 || night > 0 && read > 1<<16 {
+			t.Errorf("night %d: %d bytes read, %+v, %v", night, read, made, err)
+		}
+	}
+}
+
+// interruptCopy stops a copy of the latest snapshot just before its end.
+func interruptCopy(t *testing.T, from, to *vault.Session) {
+	v := readNamed(t, from, catalog.Latest)
+	defer v.Close()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
+	k := vault.CarryOf(v, snapshot.Copied, nil)
+	k.Write = func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
+		root, stats, err := snapshot.Copier{From: v, To: to}.Copy(ctx, v.Snapshot.Info.Root)
+		cancel()
+		return root, stats, errors.Join(err, ctx.Err())
+	}
+	var stopped *vault.Interrupted
+	if _, err := to.Backup(ctx, vault.Backup{Carry: k, KeepBytes: 1}); !errors.As(err, &stopped) || !stopped.Kept {
+		t.Fatal(err)
+	}
+}

@@ -1,0 +1,54 @@
+package carry
+
+import (
+	"context"
+	"errors"
+	"slices"
+
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+)
+
+// Selection chooses snapshots: those that are named, or else all that match.
+type Selection struct {
+	Refs   []string
+	Filter catalog.Filter
+}
+
+// Skipped is a snapshot that could not be dealt with.
+type Skipped struct {
+	Snapshot catalog.Snapshot
+	Err      error
+}
+
+// errRevoked keeps this device from signing what may be a thief's without being told to.
+var errRevoked = errors.New("its device is revoked; name the snapshot if you trust it")
+
+// list returns the chosen snapshots, oldest first.
+func (sel Selection) list(ctx context.Context, s *vault.Session) ([]catalog.Snapshot, error) {
+	if err := s.CheckRead(); err != nil {
+		return nil, err
+	}
+	if len(sel.Refs) == 0 {
+		all, err := s.Catalog.Snapshots(ctx, sel.Filter)
+		return catalog.InOrder(all), err
+	}
+	var out []catalog.Snapshot
+	for _, ref := range sel.Refs {
+		snap, err := s.Catalog.Resolve(ctx, ref, sel.Filter)
+		if err != nil {
+			return nil, err
+		}
+		out = append(out, snap)
+	}
+	return slices.CompactFunc(catalog.InOrder(out), func(a, b catalog.Snapshot) bool { return a.Link.CID == b.Link.CID }), nil
+}
+
+func (sel Selection) distrusts(s *vault.Session, snap catalog.Snapshot) bool {
+	return len(sel.Refs) == 0 && s.History.Revoked[snap.Link.Entry.Lane]
+}
+
+// madeHere reports whether this device has signed a snapshot. What others say they have carried proves nothing.
+func madeHere(s *vault.Session, snap catalog.Snapshot) bool {
+	return snap.Link.Entry.Lane == s.Device()
+}

@@ -1,0 +1,165 @@
+package carry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/seal"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/object"
+	"holdfast/vault/snapshot"
+)
+
+// ErrSameVault says that a copy's source and destination are one vault.
+var ErrSameVault = errors.New("source and destination are the same vault")
+
+// Copy is the plan for sending snapshots to a second vault.
+type Copy struct {
+	Todo    []catalog.Snapshot // oldest first
+	Present int                // snapshots that were copied before
+	Skipped []Skipped
+	Fetched object.Counters // what is read from the source
+
+	from, to *vault.Session
+	pairs    []pair
+}
+
+// pair is a snapshot and its copy.
+type pair struct{ from, to catalog.Snapshot }
+
+// PlanCopy finds what the destination lacks. Unless they are named it leaves out checkpoints, snapshots
+// that have a replacement, and those whose copies were deleted: the destination has its own keep policy.
+func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Copy, error) {
+	if from.Vault() == to.Vault() {
+		return nil, ErrSameVault
+	}
+	chosen, err := sel.list(ctx, from)
+	if err != nil {
+		return nil, err
+	}
+	named := len(sel.Refs) > 0
+	there, err := byOriginal(ctx, to, !named)
+	if err != nil {
+		return nil, fmt.Errorf("list the destination: %w", err)
+	}
+	all, err := from.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
+	if err != nil {
+		return nil, err
+	}
+	c, replaced := &Copy{from: from, to: to}, catalog.Replaced(all)
+	for _, snap := range all {
+		for _, made := range there[snap.Original()] {
+			if made.Info.CarriedFrom() == snap.ID() && !to.Releases.IsForgotten(made.Link.CID) {
+				c.pairs = append(c.pairs, pair{snap, made})
+			}
+		}
+	}
+	for _, snap := range chosen {
+		switch {
+		case !snap.Open:
+			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
+		case !named && (snap.Info.Partial || replaced[snap.Link.CID]):
+		case slices.ContainsFunc(there[snap.Original()], func(made catalog.Snapshot) bool { return standsFor(made, snap) }):
+			c.Present++
+		case sel.distrusts(from, snap):
+			c.Skipped = append(c.Skipped, Skipped{snap, errRevoked})
+		default:
+			c.Todo = append(c.Todo, snap)
+		}
+	}
+	return c, nil
+}
+
+// byOriginal lists the ordinary snapshots of a vault, and those that this device has carried.
+func byOriginal(ctx context.Context, s *vault.Session, deletedToo bool) (map[string][]catalog.Snapshot, error) {
+	f := catalog.Filter{Objects: true, Brief: true, Also: map[ident.CID]bool{}}
+	for _, l := range s.History.Lanes[s.Device()] {
+		f.Also[l.CID] = deletedToo
+	}
+	all, err := Selection{Filter: f}.list(ctx, s)
+	out := map[string][]catalog.Snapshot{}
+	for _, snap := range all {
+		if snap.Info.Carried == nil || madeHere(s, snap) {
+			out[snap.Original()] = append(out[snap.Original()], snap)
+		}
+	}
+	return out, err
+}
+
+// standsFor reports whether a snapshot of the destination makes a copy of one with the same original needless.
+func standsFor(made, snap catalog.Snapshot) bool {
+	c := made.Info.Carried
+	switch {
+	case made.Rewrites() < snap.Rewrites():
+		return false
+	case c == nil || c.Height > 0: // the original is the destination's own
+		return true
+	case c.Why == snapshot.Copied && made.Rewrites() == snap.Rewrites() && snap.Info.Carried != nil && snap.Info.Carried.Why == snapshot.Rewritten:
+		return c.From == snap.ID() // another rewrite may have left out other files
+	}
+	return c.Lane == snap.CarriedAs(snapshot.Copied).Carried.Lane
+}
+
+// Run copies Todo with the settings of b, and tells done of each copy. Begin must have been called on the
+// destination. A snapshot that cannot be read is added to Skipped; any other error ends the run.
+func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapshot, vault.Result)) error {
+	for _, snap := range c.Todo {
+		r, err := c.one(ctx, b, snap)
+		switch {
+		case err == nil:
+			c.pairs = append(c.pairs, pair{snap, catalog.Snapshot{Link: r.Final.Link, Open: true, Info: r.Snapshot}})
+			done(snap, r)
+		case ctx.Err() == nil && unreadable(err):
+			c.Skipped = append(c.Skipped, Skipped{snap, err})
+		default:
+			return fmt.Errorf("copy snapshot %.8s: %w", snap.ID(), err)
+		}
+	}
+	return nil
+}
+
+// unreadable reports whether an error is about the data of one snapshot.
+func unreadable(err error) bool {
+	kinds := []error{object.ErrUnreadable, object.ErrUnknownChunk, snapshot.ErrTree, snapshot.ErrContent}
+	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
+}
+
+func (c *Copy) one(ctx context.Context, b vault.Backup, snap catalog.Snapshot) (vault.Result, error) {
+	v, err := c.from.Catalog.Read(ctx, snap, &c.Fetched)
+	if err != nil {
+		return vault.Result{}, err
+	}
+	defer v.Close()
+	earlier, end := c.earlier(ctx, snap)
+	defer end()
+	b.Carry = &vault.Carry{
+		Info: snap.CarriedAs(snapshot.Copied),
+		List: snapshot.SourceID(c.to.Profile.Keys, snap.Info.Host, []string{snap.ListID()}),
+		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
+			return snapshot.Copier{From: v, To: to, Earlier: earlier}.Copy(ctx, snap.Info.Root)
+		},
+	}
+	return c.to.Backup(ctx, b)
+}
+
+// earlier opens the last copy of the same source; nil if there is none. One that another machine has
+// made with this device's key could give any file any content.
+func (c *Copy) earlier(ctx context.Context, snap catalog.Snapshot) (_ *snapshot.EarlierCopy, end func()) {
+	c.to.FindForeign()
+	for _, p := range slices.Backward(c.pairs) {
+		if !p.from.SameSource(snap) || c.to.IsForeign(p.to.Link.CID) {
+			continue
+		}
+		from, err := c.from.Catalog.Read(ctx, p.from, &c.Fetched)
+		if err != nil {
+			break
+		}
+		to := c.to.Content.Reader(nil) // the commit loads the index of its lane
+		return &snapshot.EarlierCopy{From: from, To: to, FromRoot: p.from.Info.Root, ToRoot: p.to.Info.Root}, func() { from.Close(); to.Close() }
+	}
+	return nil, func() {}
+}

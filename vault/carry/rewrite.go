@@ -1,0 +1,214 @@
+package carry
+
+import (
+	"context"
+	"fmt"
+	"maps"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
+)
+
+// Action is what a rewrite does about a snapshot.
+type Action string
+
+// The actions.
+const (
+	Replace  Action = "rewrite"  // it needs a replacement
+	Replaced Action = "replaced" // it has one, and can go
+	Drop     Action = "drop"     // a checkpoint of a carrying: it has no files, and can go
+	Asked    Action = "asked"    // its deletion is requested for another reason; a replacement would undo that
+	Holds    Action = "holds"    // it stays, with some of the data
+	Unknown  Action = "unknown"  // it could not be read, and stays
+)
+
+// Rewrite is the plan for taking files out of snapshots.
+type Rewrite struct {
+	Findings []*Finding // of all snapshots that have some of the data or may, chosen or not; oldest first
+	Unlisted error      // if not nil, part of the index is missing: further segments may hold the data
+
+	s       *vault.Session
+	exclude *snapshot.Matcher
+	barred  map[ident.CID]bool // segments with the data
+	needed  map[ident.CID]bool // segments of the replacements
+}
+
+// PlanRewrite looks through the whole vault, and changes nothing.
+func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *snapshot.Matcher) (*Rewrite, error) {
+	r := &Rewrite{s: s, exclude: exclude, barred: map[ident.CID]bool{}, needed: map[ident.CID]bool{}}
+	if err := r.list(ctx, sel); err != nil {
+		return nil, err
+	}
+	if err := r.examine(ctx); err != nil {
+		return nil, err
+	}
+	clean := map[string][]catalog.Snapshot{} // possible replacements, by original
+	for _, f := range r.Findings {
+		f.Action = f.action()
+		if snap := f.Snapshot; f.Err == nil && f.Matches == 0 && !f.Shares && !f.Request.Defined() && madeHere(s, snap) {
+			clean[snap.Original()] = append(clean[snap.Original()], snap)
+		}
+	}
+	r.Findings = slices.DeleteFunc(r.Findings, func(f *Finding) bool { return f.Action == "" })
+	for _, f := range r.With(Replace, Asked) {
+		for _, snap := range slices.Backward(clean[f.Snapshot.Original()]) {
+			if f.chosen && r.verify(ctx, f.Snapshot, snap) == nil {
+				f.Action, f.New = Replaced, snap.ID()
+				break
+			}
+		}
+	}
+	return r, ctx.Err()
+}
+
+// list begins a finding for each snapshot. A chosen one brings its checkpoints and its replacements.
+// An object of `put` is never chosen: it is deleted whole.
+func (r *Rewrite) list(ctx context.Context, sel Selection) error {
+	chosen, err := sel.list(ctx, r.s)
+	if err != nil {
+		return err
+	}
+	all, err := r.s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
+	if err != nil {
+		return err
+	}
+	cases, err := r.s.Requests.OpenCases(ctx)
+	if err != nil {
+		return err
+	}
+	asked := map[ident.CID]ident.CID{}
+	for _, k := range cases {
+		for _, target := range k.Request.Targets {
+			asked[target] = k.Request.CID()
+		}
+	}
+	runs := map[run]bool{}
+	for _, snap := range chosen {
+		runs[runOf(snap, "")], runs[runOf(snap, snap.Original())] = true, true
+	}
+	for _, snap := range catalog.InOrder(all) {
+		meant := runs[runOf(snap, snap.Original())] || snap.Info.Partial && runs[runOf(snap, "")]
+		meant = meant && !snap.Info.Object.Defined() && !sel.distrusts(r.s, snap)
+		r.Findings = append(r.Findings, &Finding{Snapshot: snap, Err: snap.Closed, Request: asked[snap.Link.CID], chosen: meant})
+	}
+	return nil
+}
+
+// run is what a backup shares with its replacements and, without the original, with its checkpoints.
+type run struct {
+	maker    ident.PublicKey
+	start    snapshot.Time
+	original string
+}
+
+func runOf(snap catalog.Snapshot, original string) run {
+	return run{snap.Maker(), snap.Info.Time, original}
+}
+
+// action is empty for a snapshot that has nothing of the data.
+func (f *Finding) action() Action {
+	touched, origin := f.Matches > 0 || f.Shares, f.Snapshot.Info.Carried
+	switch {
+	case f.Err != nil:
+		return Unknown
+	case !touched && len(f.Copies) == 0:
+		return ""
+	case touched && f.chosen && origin != nil && origin.Unfinished:
+		return Drop
+	case f.Request.Defined():
+		return Asked
+	case touched && f.chosen:
+		return Replace
+	}
+	return Holds
+}
+
+// With returns the findings that have one of the actions.
+func (r *Rewrite) With(actions ...Action) []*Finding {
+	return slices.DeleteFunc(slices.Clone(r.Findings), func(f *Finding) bool { return !slices.Contains(actions, f.Action) })
+}
+
+// Run makes and verifies the replacements with the settings of b. Begin must have been called. Each Replace
+// becomes Replaced, or Unknown if its data cannot be read. Only after a nil error may Replaced and Drop go.
+func (r *Rewrite) Run(ctx context.Context, b vault.Backup) error {
+	if len(r.barred) > 0 {
+		r.s.AvoidFromNow(slices.Collect(maps.Keys(r.barred)))
+	}
+	for _, f := range r.With(Replace) {
+		id, err := r.replace(ctx, b, f)
+		switch {
+		case err == nil:
+			f.Action, f.New = Replaced, id
+		case ctx.Err() == nil && unreadable(err):
+			f.Action, f.Err = Unknown, err
+		default:
+			return fmt.Errorf("rewrite snapshot %.8s: %w", f.Snapshot.ID(), err)
+		}
+	}
+	return r.checkMargin(ctx)
+}
+
+func (r *Rewrite) replace(ctx context.Context, b vault.Backup, f *Finding) (id string, err error) {
+	v, err := r.s.Catalog.Read(ctx, f.Snapshot, nil)
+	if err != nil {
+		return "", err
+	}
+	defer v.Close()
+	b.Carry = vault.CarryOf(v, snapshot.Compacted, nil) // it only shares a segment
+	if f.Matches > 0 {
+		omitted, omit := f.Snapshot.Info.OmitMore()
+		b.Carry = vault.CarryOf(v, snapshot.Rewritten, func(at string, _ *snapshot.Node) bool {
+			goes := r.exclude.Excludes(at)
+			if goes {
+				omit(at)
+			}
+			return goes
+		})
+		b.Carry.Info.Omitted = omitted
+	}
+	b.Carry.Barred = r.barred
+	made, err := r.s.Backup(ctx, b)
+	if err != nil {
+		return "", err
+	}
+	snap, err := r.s.Catalog.Open(ctx, made.Final.Link)
+	if err != nil {
+		return "", err
+	}
+	return snap.ID(), r.verify(ctx, f.Snapshot, snap)
+}
+
+// Waits returns what stands between a request for the old snapshots and the erasure of their data: the end
+// of their retention, the cooling-off, and the time in the trash.
+func (r *Rewrite) Waits() (retained time.Time, cooling, trash time.Duration) {
+	var newest time.Time
+	var retention time.Duration
+	for _, f := range r.With(Replace, Replaced, Drop, Asked) {
+		t := r.s.Requests.TermsOf(f.Snapshot.Link)
+		retention, cooling, trash = max(retention, t.Retention), max(cooling, t.Cooling), max(trash, t.Trash)
+		if f.Snapshot.Link.Time.After(newest) {
+			newest = f.Snapshot.Link.Time
+		}
+	}
+	return newest.Add(retention), cooling, trash
+}
+
+// OtherWriters names the other devices whose next backups may build on a segment with the data.
+func (r *Rewrite) OtherWriters() (names []string) {
+	for _, f := range r.Findings {
+		if snap := f.Snapshot; f.Shares && !madeHere(r.s, snap) && !r.s.History.Revoked[snap.Link.Entry.Lane] && !slices.Contains(names, snap.Device) {
+			names = append(names, snap.Device)
+		}
+	}
+	return names
+}
+
+// Stays reports whether some of the data stays, or may, when the old snapshots are erased.
+func (r *Rewrite) Stays() bool {
+	return r.Unlisted != nil || len(r.With(Holds, Unknown)) > 0 ||
+		slices.ContainsFunc(r.With(Replace, Replaced), func(f *Finding) bool { return len(f.Copies) > 0 })
+}

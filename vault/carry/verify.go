@@ -1,0 +1,127 @@
+package carry
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/zeebo/blake3"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/wire"
+	"holdfast/seal"
+	"holdfast/vault/catalog"
+	"holdfast/vault/index"
+	"holdfast/vault/segments"
+	"holdfast/vault/snapshot"
+)
+
+// This file holds the rule of when a snapshot may go for its replacement.
+
+// Why it may not.
+var (
+	ErrIncomplete = errors.New("the new snapshot does not replace the old one")
+	ErrThin       = errors.New("the new snapshots are saved, but with less than a safe margin")
+)
+
+// verify reads both trees from the holders. The new one must equal the old one without the excluded files,
+// and its reference set must keep every chunk of it, and no barred segment.
+func (r *Rewrite) verify(ctx context.Context, old, made catalog.Snapshot) error {
+	kept, err := r.keptBy(ctx, made)
+	if err != nil {
+		return err
+	}
+	want, err := r.digest(ctx, old, r.exclude, func(seal.Kind, seal.ChunkID) error { return nil })
+	if err != nil {
+		return err
+	}
+	got, err := r.digest(ctx, made, nil, func(kind seal.Kind, id seal.ChunkID) error {
+		places, err := r.s.Index.Places(kind, id)
+		if err == nil && !slices.ContainsFunc(places, func(p index.Place) bool { return kept[p.Segment] && p.Lane == r.s.Device() }) {
+			err = fmt.Errorf("%w: it does not keep chunk %v", ErrIncomplete, id)
+		}
+		return err
+	})
+	if err == nil && (got != want || made.Info.Partial != old.Info.Partial) {
+		return fmt.Errorf("%w: their files differ", ErrIncomplete)
+	}
+	if err == nil {
+		for id := range kept {
+			r.needed[id] = true
+		}
+	}
+	return err
+}
+
+// keptBy returns the segments in the reference set of one of this device's snapshots.
+func (r *Rewrite) keptBy(ctx context.Context, made catalog.Snapshot) (map[ident.CID]bool, error) {
+	reader := r.s.Content.Reader(nil)
+	defer reader.Close()
+	lane, _, err := r.s.Content.LoadIndex(ctx, reader, r.s.Device(), made.Link.Entry.Height) // a missing part shows as a missing chunk
+	if err != nil {
+		return nil, err
+	}
+	set, err := segments.ReferenceSet(ctx, r.s.Replica, made.Link, 0)
+	if err != nil {
+		return nil, err
+	}
+	kept := map[ident.CID]bool{}
+	for _, seg := range lane.Segments {
+		if !set.Contains(seg.Lane, seg.Number) {
+			continue
+		}
+		if kept[seg.CID] = true; r.barred[seg.CID] {
+			return nil, fmt.Errorf("%w: it keeps segment %.8s, which holds excluded data", ErrIncomplete, seg.CID.Hex())
+		}
+	}
+	return kept, nil
+}
+
+// digest hashes all paths, attributes and chunk IDs of a snapshot, and has check judge each chunk.
+func (r *Rewrite) digest(ctx context.Context, snap catalog.Snapshot, exclude *snapshot.Matcher, check func(seal.Kind, seal.ChunkID) error) (sum [32]byte, err error) {
+	v, err := r.s.Catalog.Read(ctx, snap, nil)
+	if err != nil {
+		return sum, err
+	}
+	defer v.Close()
+	src, h := checkedTrees{v, check}, blake3.New()
+	err = walk(ctx, src, snap, func(at string, n *snapshot.Node) error {
+		if exclude.Excludes(at) {
+			return nil
+		}
+		flat := *n
+		flat.Name, flat.Tree = []byte(at), seal.ChunkID{}
+		p, err := wire.Encode(flat)
+		if err != nil {
+			return err
+		}
+		h.Write(p)
+		return eachChunk(ctx, src, n, func(id seal.ChunkID) error { return check(seal.KindData, id) })
+	})
+	return [32]byte(h.Sum(nil)), err
+}
+
+type checkedTrees struct {
+	snapshot.Source
+	check func(seal.Kind, seal.ChunkID) error
+}
+
+func (c checkedTrees) Tree(ctx context.Context, id seal.ChunkID) ([]byte, error) {
+	if err := c.check(seal.KindTree, id); err != nil {
+		return nil, err
+	}
+	return c.Source.Tree(ctx, id)
+}
+
+// checkMargin also judges the replacements of earlier runs, which may have ended with ErrThin.
+func (r *Rewrite) checkMargin(ctx context.Context) error {
+	if len(r.needed) == 0 {
+		return nil
+	}
+	d, err := r.s.DurabilityOf(ctx, r.needed)
+	if err == nil && d.MinShards < d.Safe {
+		return ErrThin
+	}
+	return err
+}

@@ -1,0 +1,58 @@
+package catalog
+
+import (
+	"fmt"
+	"slices"
+	"testing"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger/ledgertest"
+	"holdfast/vault/snapshot"
+)
+
+func certifiedAt(lane ident.PublicKey, height, second int64, info snapshot.Snapshot) Snapshot {
+	s := Snapshot{Open: true, Info: info}
+	s.Link.CID, s.Link.Time = ident.SumDagCBOR(fmt.Append(nil, lane, height)), time.Unix(second, 0)
+	s.Link.Entry.Lane, s.Link.Entry.Height = lane, height
+	return s
+}
+
+func importedAt(second int64) snapshot.Snapshot {
+	return snapshot.Snapshot{Carried: &snapshot.Carried{Why: snapshot.Imported, From: fmt.Sprint(second), Time: snapshot.Time{second}}}
+}
+
+func TestCarriedTakesThePlaceOfItsOriginalOrTime(t *testing.T) {
+	lane := ledgertest.Key("a").Public()
+	first := certifiedAt(lane, 1, 50, snapshot.Snapshot{}) // the clocks were ahead
+	var got []int64
+	for _, s := range InOrder([]Snapshot{
+		first, certifiedAt(lane, 2, 20, snapshot.Snapshot{}),
+		certifiedAt(lane, 3, 60, first.CarriedAs(snapshot.Rewritten)), certifiedAt(lane, 4, 61, first.CarriedAs(snapshot.Compacted)),
+		certifiedAt(lane, 5, 62, importedAt(5)), certifiedAt(lane, 6, 63, importedAt(9999)), certifiedAt(lane, 7, 64, snapshot.Snapshot{}),
+	}) {
+		got = append(got, s.Link.Entry.Height)
+	}
+	if !slices.Equal(got, []int64{5, 1, 4, 3, 2, 6, 7}) {
+		t.Error(got)
+	}
+}
+
+func TestCarriedDoesNotComeFirst(t *testing.T) {
+	cat, other := newReader(t), ledgertest.Key("other").Public()
+	cat.Options.Warn = func(string) {}
+	old, newer := certifiedAt(other, 1, 10, snapshot.Snapshot{}), certifiedAt(other, 2, 20, snapshot.Snapshot{})
+	rewritten := certifiedAt(cat.Device(), 3, 30, old.CarriedAs(snapshot.Rewritten))
+	rewritten.maker = other
+	own := certifiedAt(cat.Device(), 1, 10, snapshot.Snapshot{})
+	for name, all := range map[string][]Snapshot{ // the first is the latest
+		"rewritten":                 {newer, old, rewritten},
+		"replacement":               {rewritten, old},
+		"imported":                  {newer, certifiedAt(cat.Device(), 3, 30, importedAt(15))},
+		"claimed by another device": {own, certifiedAt(other, 3, 30, own.CarriedAs(snapshot.Rewritten))},
+	} {
+		if got, err := cat.latest(all, nil); err != nil || got.ID() != all[0].ID() {
+			t.Errorf("%s: height %d, %v", name, got.Link.Entry.Height, err)
+		}
+	}
+}
