@@ -71,7 +71,9 @@ func (p *Parts) Take(ctx context.Context, i int) (absent, err error) {
 
 // list enters an entry's segments into the index, and begins to fetch its index part.
 func (p *Parts) list(ctx context.Context, e partOf) error {
+	p.Fetcher.ledger.Lock()
 	segs, err := segments.OfEntry(ctx, p.Fetcher.Replica, e.Link, e.first)
+	p.Fetcher.ledger.Unlock()
 	if err != nil {
 		return err
 	}

@@ -2,6 +2,8 @@ package content
 
 import (
 	"errors"
+	"slices"
+	"sync"
 
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
@@ -18,6 +20,10 @@ type Fetcher struct {
 	Accused *Accused // collects false claims, which are warnings otherwise
 
 	Subset *object.Subset // set only by a drill
+
+	// ledger is held while Open or a Stored looks into the replica, which may fetch and keep
+	// bodies: several snapshots can be open and read at once.
+	ledger sync.Mutex
 
 	hanging hanging
 	unread  unread
@@ -46,7 +52,7 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 	}
 	fet.hanging.over(fet.Charter(), fet.History.Holders)
 	return object.ReaderConfig{
-		Keys: fet.Profile.Keys, Identities: append(fet.Profile.Identities, fet.Profile.Index),
+		Keys: fet.Profile.Keys, Identities: append(slices.Clip(fet.Profile.Identities), fet.Profile.Index),
 		Places: x.Places, Locate: func(segment ident.CID) (object.Location, error) { return fet.locateIn(x, segment) },
 		Holder:   func(node ident.PublicKey) shardrpc.Holder { return watchedHolder{holder(node), node, &fet.hanging} },
 		Counters: counters, Line: fet.ObjectLine(), Subset: fet.Subset,

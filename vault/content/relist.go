@@ -30,8 +30,10 @@ func (fet *Fetcher) relist(ctx context.Context, links []history.Link) (x *index.
 	cfg.Locate = func(segment ident.CID) (object.Location, error) { return fet.locateIn(x, segment) }
 	r := object.NewReader(cfg)
 	defer r.Close()
+	fet.ledger.Lock()
 	fet.FetchBodies(ctx, links)
 	p := Parts{Fetcher: fet, To: x, Reader: r, Entries: fet.namedLast(ctx, SnapshotsOf(links))}
+	fet.ledger.Unlock()
 	if missing, err = p.takeAll(ctx); err != nil {
 		return nil, nil, errors.Join(err, x.Close())
 	}

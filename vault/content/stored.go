@@ -30,6 +30,8 @@ func (c *Stored) Close() {
 // Open opens the chunks of a snapshot's entry. Index parts that this machine lacks are read from
 // the nodes as they are needed. Count is for progress bars; it may be nil.
 func (fet *Fetcher) Open(ctx context.Context, l history.Link, count *object.Counters) (*Stored, error) {
+	fet.ledger.Lock()
+	defer fet.ledger.Unlock()
 	e := l.Entry
 	again := fet.newRelisted(ctx, fet.History.Lanes[e.Lane][:min(e.Height, fet.History.Height(e.Lane))])
 	cfg := fet.ReaderConfig(count, fet.holderAfterUndo())

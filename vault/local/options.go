@@ -23,6 +23,9 @@ type Options struct {
 	// Reads says that nothing is done but to read what is stored: members that hang hold that up
 	// for seconds only, however many they are.
 	Reads bool
+	// Serves says that the session answers other programs' reads, perhaps for days. It leaves the local
+	// index to other commands and fills one of its own, and waits only briefly for a lost network.
+	Serves bool
 	// Unheard is told of bootstrap addresses that have not answered some seconds after a machine without a
 	// profile began to look for a vault. It is called from another goroutine, and may be nil.
 	Unheard func(addrs []string)

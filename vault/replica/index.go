@@ -16,8 +16,10 @@ func (rep *Replica) renewIndex() error {
 	if err := rep.Index.Close(); err != nil {
 		return err
 	}
-	if err := index.Remove(rep.IndexConfig()); err != nil {
-		return err
+	if !rep.Options.Serves {
+		if err := index.Remove(rep.IndexConfig()); err != nil {
+			return err
+		}
 	}
 	rep.Index = rep.openIndex()
 	return nil
@@ -65,6 +67,9 @@ func (rep *Replica) ReplaceIndex(ctx context.Context) {
 // openIndex opens the cache on disk. While another command has it, or where it cannot be
 // written, this one does with an index in memory, which it fills from the nodes.
 func (rep *Replica) openIndex() *index.Index {
+	if rep.Options.Serves {
+		return index.Temporary(rep.IndexConfig())
+	}
 	x, err := index.Open(rep.IndexConfig())
 	if err == nil {
 		return x

@@ -15,7 +15,8 @@ import (
 // Line is this machine's way to the nodes. Work that has begun waits while it is cut. It is
 // safe for concurrent use.
 type Line struct {
-	host *p2p.Host
+	host   *p2p.Host
+	serves bool // see local.Options.Serves
 
 	mu       sync.Mutex
 	waiting  int       // calls of Await
@@ -27,6 +28,7 @@ type Line struct {
 // How long a run that has begun waits for the network, and how often it looks.
 const (
 	awayLimit   = 24 * time.Hour
+	awayServing = time.Minute
 	awayPause   = time.Second
 	awayLongest = 15 * time.Second
 	awaySettle  = time.Minute
@@ -57,7 +59,7 @@ func (l *Line) Await(ctx context.Context) (err error) {
 		if l.host.InReach(ctx) {
 			return nil
 		}
-		if away := l.Away(); away > awayLimit {
+		if away := l.Away(); away > awayLimit || l.serves && away > awayServing {
 			return fmt.Errorf("%w for %s", poll.ErrNetwork, away.Truncate(time.Minute))
 		}
 	}

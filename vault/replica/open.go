@@ -75,7 +75,7 @@ func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options
 	if err != nil {
 		return nil, err
 	}
-	rep.Line = &Line{host: rep.Host}
+	rep.Line = &Line{host: rep.Host, serves: o.Serves}
 	network := rpc.Over[p2p.Stream](rep.Host)
 	rep.ShardClient = shardrpc.NewClient(network, shardrpc.Limits{})
 	rep.LedgerClient = ledgerrpc.NewClient(network, ledgerrpc.Limits{})

@@ -245,6 +245,9 @@ func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 			return true
 		}
 	}
+	if n.Type == Dir && id.dev != v.parent.dev.dev && r.leavesOutServed(v) {
+		return true
+	}
 	if n.Type != Dir && r.foreign(v, id) {
 		r.notes.others.add(path)
 		return true
@@ -261,7 +264,7 @@ func (r *archiving) leavesOut(v *visit, n *Node, id identity) bool {
 func (r *archiving) leavesOutUnseen(v *visit, err error) bool {
 	path := v.path()
 	switch {
-	case v.excluded:
+	case v.excluded, r.leavesOutServed(v):
 	case r.options.OneFileSystem && v.in.self != nil && v.in.mountedAt(v.name, false):
 		r.notes.others.add(path)
 	case errors.Is(err, fs.ErrPermission) && ofSession(path):
@@ -269,6 +272,16 @@ func (r *archiving) leavesOutUnseen(v *visit, err error) bool {
 	default:
 		return false
 	}
+	return true
+}
+
+// leavesOutServed leaves out a mount of snapshots. A disk that used to be at its place is still missed.
+func (r *archiving) leavesOutServed(v *visit) bool {
+	if !v.in.servesSnapshots(v.name) {
+		return false
+	}
+	r.notes.kernel.add(v.path())
+	r.miss(v.path(), v.src)
 	return true
 }
 

@@ -7,7 +7,7 @@ type Notes struct {
 	Unmatched  []string // rules that have left out nothing, as they were given
 	Mounts     [][]byte // paths of other file systems that OneFileSystem has left out: the first ones
 	More       int      // how many more there are
-	Kernel     [][]byte // paths of the kernel's own file systems, and of a desktop's, which are left out where they were not given: the first ones
+	Kernel     [][]byte // paths of the kernel's own file systems, a desktop's and holdfast mount's, which are left out where they were not given: the first ones
 	KernelMore int      // how many more there are
 }
 
