@@ -40,6 +40,8 @@ type app struct {
 	listRead bool // a list has used up standard input
 	reported bool // an exit code was chosen and said by the verb itself
 
+	checkOnly bool // stop before the vault is opened: see errChecked
+
 	lists []fs.FileInfo // where lists were read from: see readList
 
 	cut atomic.Bool // results are missing on standard output: see written

@@ -78,6 +78,9 @@ func (a *app) openToAdd(ctx context.Context) (*vault.Session, error) {
 }
 
 func (a *app) openWith(ctx context.Context, o local.Options) (*vault.Session, error) {
+	if a.checkOnly {
+		return nil, errChecked
+	}
 	h, err := home()
 	if err != nil {
 		return nil, err

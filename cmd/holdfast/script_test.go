@@ -5,7 +5,9 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"path/filepath"
 	"strconv"
+	"strings"
 	"testing"
 
 	"github.com/rogpeppe/go-internal/testscript"
@@ -34,6 +36,7 @@ func TestScripts(t *testing.T) {
 		Setup: func(e *testscript.Env) error {
 			e.Setenv("HOLDFAST_HOME", e.WorkDir+"/home")
 			e.Setenv("HOLDFAST_CACHE", e.WorkDir+"/cache")
+			e.Setenv("RECIPES", absolute("../../docs/recipes"))
 			return nil
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
@@ -46,6 +49,10 @@ func TestScripts(t *testing.T) {
 			},
 		},
 		Condition: func(name string) (bool, error) {
+			if pattern, ok := strings.CutPrefix(name, "glob:"); ok {
+				found, err := filepath.Glob(pattern)
+				return len(found) > 0, err
+			}
 			if name != "all" {
 				return false, fmt.Errorf("unknown condition %q", name)
 			}

@@ -15,6 +15,7 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
+	"holdfast/vault/jobs"
 	"holdfast/vault/news"
 	"holdfast/vault/poll"
 	"holdfast/vault/requests"
@@ -36,8 +37,8 @@ func statusCommand(a *app) *cobra.Command {
 			"no shard is missing; the first line says so.\n\n" +
 			"With --exit-code the command exits with 8 if the vault is not safe, a request to delete or to\n" +
 			"lower protection is waiting, a deletion can be undone and is not acknowledged, a source is\n" +
-			"overdue by its usual backup interval, a drill has failed or is overdue, or one of these cannot\n" +
-			"be checked.",
+			"overdue by its usual backup interval, a drill or job has failed or is overdue, or one of these\n" +
+			"cannot be checked.",
 		Example: "  holdfast status\n  holdfast status --json\n  holdfast status --exit-code || mail -s holdfast me@example.org </dev/null",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return a.status(c.Context(), exitCode, verbose, metrics)
@@ -54,6 +55,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	if err != nil {
 		a.retractSafe(metrics)
 		a.warnDrillsHere(ctx)
+		a.warnJobs()
 		return err
 	}
 	defer s.Close()
@@ -70,10 +72,11 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	if err != nil {
 		a.retractSafe(metrics)
 		a.warnDrills(drills)
+		a.warnJobs()
 		return a.tellNewsDespite(ctx, s, metrics, err)
 	}
 	sources, seen := a.sources(ctx, s.Catalog)
-	view := statusView{standing, st, cases, sources, drills}
+	view := statusView{standing, st, cases, sources, drills, jobsHere(s.Vault().String())}
 	a.printStatus(s, view, verbose)
 	missing := a.warnSources(sources, st.Asked)
 	a.printEvidence(status.Evidence(ctx, s.Replica))
@@ -96,7 +99,7 @@ func (a *app) status(ctx context.Context, exitCode, verbose bool, metrics string
 	}
 	if exitCode {
 		return cmp.Or(attention(unseen(blind, !seen), st.Findings(standing).Verdict().Safe(), cases, s.Charter(), missing),
-			trashAttention(told), drillAttention(drills, unsure))
+			trashAttention(told), drillAttention(drills, unsure), jobAttention(view.jobs))
 	}
 	return nil
 }
@@ -153,6 +156,7 @@ type statusView struct {
 	cases    []requests.Case
 	sources  []catalog.Source
 	drills   drillbook.Standing
+	jobs     []jobs.State
 }
 
 func (a *app) printStatus(s *vault.Session, v statusView, verbose bool) {
@@ -162,6 +166,7 @@ func (a *app) printStatus(s *vault.Session, v statusView, verbose bool) {
 		fields := statusJSON(st, standing)
 		maps.Copy(fields, sharesJSON(s.Charter(), st))
 		maps.Copy(fields, drillsJSON(v.drills))
+		fields["jobs"] = jobsJSON(v.jobs)
 		maps.Copy(fields, map[string]any{
 			"message_type": "vault_status", "name": s.Name(), "vault": s.Vault().String(),
 			"freshness": standing.Freshness.String(), "answers": standing.Answers, "members": standing.Members, "silent": standing.Silent, "unproved": standing.Unproved, "clock_offset_seconds": standing.Clock.Seconds(),
@@ -178,6 +183,7 @@ func (a *app) printStatus(s *vault.Session, v statusView, verbose bool) {
 		a.printf("%s\n", alarm(k, s.Charter()))
 	}
 	a.printDrillAlarms(v.drills)
+	a.printJobs(v.jobs)
 	a.printVoters(st.Voters)
 	a.printTable(st, verbose)
 	a.printSources(sources, st.Asked, verbose)

@@ -13,15 +13,16 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 )
 
-// timer is a systemd timer that starts this program at an interval.
+// timer starts this program at an interval or, if it has one, on a schedule.
 type timer struct {
 	unit           string
 	user           bool
 	every          time.Duration
+	at             jobs.Schedule
 	what           string // the job, for a hint
 	service, timer string // descriptions of the units
 	args, env      []string
@@ -29,26 +30,35 @@ type timer struct {
 
 // install writes the units and starts the timer. Without systemd the hint has a line for cron.
 func (t timer) install(c *cobra.Command) error {
-	program, err := os.Executable()
-	if err != nil {
-		return err
-	}
-	h, err := home()
-	if err != nil {
-		return err
-	}
-	t.args, t.env = append([]string{program}, t.args...), append(watchEnv(h), t.env...)
-	if err := t.write(); err != nil {
-		return err
-	}
-	err = systemctl(c, t.user, "daemon-reload")
+	t, err := t.resolved()
 	if err == nil {
-		err = systemctl(c, t.user, "enable", "--now", t.unit+".timer")
+		err = t.write()
 	}
 	if err != nil {
+		return err
+	}
+	if err := t.enable(c); err != nil {
 		return withHint(err, exitFailed, t.cronHint())
 	}
 	return nil
+}
+
+// resolved adds this program and its folders.
+func (t timer) resolved() (timer, error) {
+	program, err := os.Executable()
+	if err != nil {
+		return t, err
+	}
+	h, err := home()
+	t.args, t.env = append([]string{program}, t.args...), append(watchEnv(h), t.env...)
+	return t, err
+}
+
+func (t timer) enable(c *cobra.Command) error {
+	if err := systemctl(c, t.user, "daemon-reload"); err != nil {
+		return err
+	}
+	return systemctl(c, t.user, "enable", "--now", t.unit+".timer")
 }
 
 // warnLogout says what a user's timer needs to run unattended.
@@ -59,22 +69,23 @@ func (a *app) warnLogout(t timer) {
 }
 
 func (t timer) write() error {
-	dir, err := unitDir(t.user)
-	if err == nil {
-		err = os.MkdirAll(dir, 0o755)
-	}
+	files, err := t.units()
 	if err != nil {
 		return err
 	}
+	return writeTimerFiles(files)
+}
+
+func (t timer) units() ([]timerFile, error) {
 	service := "[Unit]\nDescription=" + t.service + "\nWants=network-online.target\nAfter=network-online.target\n\n" +
 		"[Service]\nType=oneshot\nEnvironment=" + unitWords(t.env) + "\nExecStart=" + unitLine(t.args) + "\n"
-	timer := fmt.Sprintf("[Unit]\nDescription=%s\n\n[Timer]\nOnActiveSec=1s\nOnUnitInactiveSec=%ds\n\n[Install]\nWantedBy=timers.target\n", t.timer, int(t.every.Seconds()))
-	for name, text := range map[string]string{".service": service, ".timer": timer} {
-		if err := atomicfile.WriteFile(filepath.Join(dir, t.unit+name), []byte(text), 0o600); err != nil {
-			return err
-		}
+	when := fmt.Sprintf("OnActiveSec=1s\nOnUnitInactiveSec=%ds", int(t.every.Seconds()))
+	if !t.at.IsZero() {
+		when = "OnCalendar=" + onCalendar(t.at) + "\nPersistent=true"
 	}
-	return nil
+	timer := fmt.Sprintf("[Unit]\nDescription=%s\n\n[Timer]\n%s\n\n[Install]\nWantedBy=timers.target\n", t.timer, when)
+	dir, err := unitDir(t.user)
+	return []timerFile{{filepath.Join(dir, t.unit+".service"), service}, {filepath.Join(dir, t.unit+".timer"), timer}}, err
 }
 
 // loginMask stands for a proxy's user and password in a hint, which may end in a log.
@@ -122,11 +133,18 @@ func cronLine(every time.Duration, args []string) string {
 	if minutes := int(every.Minutes()); minutes < 60 {
 		when = fmt.Sprintf("%d-59/%d", minutes/2, minutes)
 	}
+	return when + " * * * * " + cronCommand(args)
+}
+
+// cronCommand escapes %, at which cron ends a command.
+func cronCommand(args []string) string { return strings.ReplaceAll(shellWords(args), "%", `\%`) }
+
+func shellWords(args []string) string {
 	words := make([]string, len(args))
 	for i, arg := range args {
 		words[i] = quotedForShell(arg)
 	}
-	return when + " * * * * " + strings.ReplaceAll(strings.Join(words, " "), "%", `\%`) // cron ends a command at a bare %
+	return strings.Join(words, " ")
 }
 
 func quotedForShell(arg string) string {

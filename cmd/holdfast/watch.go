@@ -102,7 +102,7 @@ func (a *app) watcher(f watchFlags) (*watcher, error) {
 	if name, err := h.Find(where.Vault.Hex()); err == nil { // a device knows the others' names
 		look = a.lookOn(func(ctx context.Context) ([]news.News, error) { return a.newsOf(ctx, h, name) }, visit)
 	}
-	look = withDrillsHere(look, h, where.Vault)
+	look = withJobsHere(withDrillsHere(look, h, where.Vault), where.Vault.String())
 	w := &watcher{app: a, tell: f.tell, vault: where.Vault, look: look, passed: news.Watched(h, where.Vault), now: time.Now}
 	w.where = " --vault " + where.Vault.String()
 	for _, addr := range where.Bootstrap[:min(len(where.Bootstrap), 2)] {

@@ -24,12 +24,13 @@ import (
 	"holdfast/internal/visible"
 )
 
-// tellers are the ways in which `watch` passes news on.
+// tellers are the ways in which `watch` and jobs pass news on.
 type tellers struct {
 	command, webhook   string
 	to                 []string
 	from, server, user string
 	password           string // a file
+	dir                string // where the command runs; empty for here
 }
 
 // tellLimit is how long one way may take for one piece of news.
@@ -123,6 +124,7 @@ func (t tellers) pass(ctx context.Context, news map[string]any) error {
 // standard input, never in the command.
 func (t tellers) run(ctx context.Context, news map[string]any, line []byte, text string) error {
 	c := shellCommand(ctx, t.command)
+	c.Dir = t.dir
 	c.Stdin = bytes.NewReader(append(line, '\n'))
 	c.Env = append(os.Environ(), fmt.Sprintf("HOLDFAST_NEWS_KIND=%v", news["kind"]), fmt.Sprintf("HOLDFAST_NEWS_OPEN=%v", news["open"]), "HOLDFAST_NEWS_TEXT="+text)
 	if err := c.Run(); err != nil {
@@ -134,12 +136,12 @@ func (t tellers) run(ctx context.Context, news map[string]any, line []byte, text
 func (t tellers) post(ctx context.Context, line []byte) error {
 	q, err := http.NewRequestWithContext(ctx, http.MethodPost, t.webhook, bytes.NewReader(line))
 	if err != nil {
-		return fmt.Errorf("--webhook: %w", err)
+		return fmt.Errorf("--webhook: %w", redacted(err))
 	}
 	q.Header.Set("Content-Type", "application/json")
 	a, err := (&http.Client{CheckRedirect: withMessage}).Do(q)
 	if err != nil {
-		return fmt.Errorf("--webhook: %w", err)
+		return fmt.Errorf("--webhook: %w", redacted(err))
 	}
 	defer a.Body.Close()
 	io.Copy(io.Discard, io.LimitReader(a.Body, 1<<20))

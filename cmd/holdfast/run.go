@@ -1,0 +1,198 @@
+package main
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"runtime"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+)
+
+func runCommand(a *app) *cobra.Command {
+	var dry bool
+	c := &cobra.Command{
+		Use: "run JOB", Short: "run a job of holdfast.toml", GroupID: groupMerchant, Args: exactly(1),
+		Long: "Runs the job's before hook, its backup, its after hook and, if these succeeded, its keep rules.\n" +
+			"A failure is sent to the job's notify routes, and shows in holdfast status until a run succeeds.\n" +
+			"holdfast config --help describes the file.\n\n" +
+			"The exit code is that of backup or forget; 1 for a hook or the timeout, 11 if the job is\n" +
+			"already running, 65 for a mistake in the file.",
+		Example: "  holdfast run shop\n  holdfast run shop --dry-run",
+		RunE: func(c *cobra.Command, args []string) error {
+			a.silent = a.twice
+			return a.runNamedJob(c, args[0], dry)
+		},
+	}
+	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show what would be backed up and deleted; run no hook and no dump")
+	configFlag(c)
+	a.lineFlags(c)
+	return c
+}
+
+func (a *app) runNamedJob(c *cobra.Command, name string, dry bool) error {
+	ctx := c.Context()
+	f, err := findJobs(c)
+	if err != nil {
+		return err
+	}
+	s, known := f.book.State(name, time.Now())
+	all, err := loadJobs(f.config, []string{name})
+	if err != nil {
+		if known && s.File == f.config && !dry { // the alarm takes the routes of the last readable file
+			return a.recordRun(ctx, f.book, s, func() error { return err })
+		}
+		return err
+	}
+	j := all[0]
+	a.override(c, j)
+	if err := enterJob(f.book, j); err != nil {
+		return err
+	}
+	if dry {
+		return a.previewJob(ctx, j)
+	}
+	s.Setup = jobSetup(j)
+	return a.recordRun(ctx, f.book, s, func() error { return a.runJob(ctx, j) })
+}
+
+// enterJob changes to the job's folder.
+func enterJob(book jobs.Book, j jobs.Job) error {
+	if err := book.CheckName(j); err != nil {
+		return withHint(fmt.Errorf("job %s: %w", j.Name, err), exitConfig, "rename one of them; if the job has moved: holdfast schedule remove "+j.Name)
+	}
+	return errors.Join(os.Chdir(j.Dir()), os.Setenv("PWD", j.Dir()))
+}
+
+func jobProfile(j jobs.Job) (p local.Profile, err error) {
+	h, err := home()
+	if err != nil {
+		return p, err
+	}
+	name, err := h.Find(j.Value("vault"))
+	if err != nil {
+		return p, err
+	}
+	return h.Load(name)
+}
+
+func jobSetup(j jobs.Job) jobs.Setup {
+	s := jobs.Setup{File: j.File, Notify: j.Notify()}
+	if p, err := jobProfile(j); err == nil { // otherwise the backup says why
+		s.Vault = p.Vault.String()
+	}
+	return s
+}
+
+// recordRun does the work as a run of the job, and sends its alarm and those of the other jobs.
+func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, work func() error) error {
+	warn := func(err error) {
+		if err != nil {
+			a.warn("job %s: %v", s.Name, err)
+		}
+	}
+	run, err := book.Begin(s.Name, time.Now())
+	if errors.Is(err, jobs.ErrRunning) {
+		warn(tellJob(ctx, book, s))
+		return withHint(fmt.Errorf("job %s: %w", s.Name, err), exitBusy, "wait for it to end; holdfast schedule list shows since when it runs")
+	}
+	warn(errors.Join(err, book.SetSetup(s.Name, s.Setup)))
+	warn(tellJob(ctx, book, s)) // a killed or missed run, which this one would hide
+	failed, text, code := work(), "", 0
+	if failed != nil {
+		e := explain(failed)
+		text, code = cut(oneLine(e.message), 2000), e.exit.code
+	}
+	s.Now, s.Unread = time.Now(), nil
+	s.Runs, err = run.End(s.Now, text)
+	warn(errors.Join(err, tellJob(context.WithoutCancel(ctx), book, s)))
+	for _, other := range book.Look(s.Now) {
+		if other.Name != s.Name && ctx.Err() == nil {
+			warn(tellJob(ctx, book, other))
+		}
+	}
+	if a.json {
+		fields := jobJSON(s)
+		fields["message_type"], fields["code"] = "job", code
+		a.emit(fields)
+	} else if failed == nil {
+		a.say("%s", jobText(s))
+	}
+	return failed
+}
+
+func (a *app) runJob(ctx context.Context, j jobs.Job) error {
+	a.pingJob(ctx, j, "notify.ping-start")
+	err := j.Run(ctx, jobs.Steps{
+		Shell:  runHook,
+		Backup: func(ctx context.Context) error { return a.runLine(ctx, j.Backup(), false) },
+		Forget: func(ctx context.Context) error {
+			return a.forgetForJob(ctx, j, "--apply", "--reason=keep rules of job "+j.Name)
+		},
+	})
+	switch {
+	case err == nil:
+		a.pingJob(ctx, j, "notify.ping-success")
+	case ctx.Err() != nil:
+		if errors.Is(err, jobs.ErrHook) {
+			a.warn("%v", err)
+		}
+		return interrupted{err}
+	case errors.Is(err, jobs.ErrTimeout):
+		return withHint(err, exitFailed, "run the job again, or raise timeout in "+j.File)
+	case errors.Is(err, jobs.ErrHook):
+		return withHint(err, exitFailed, "see the hook's output above; fix the cause, then: holdfast run "+j.Name)
+	case explain(err).exit == exitUsage:
+		return misconfigured(j, err)
+	}
+	return err
+}
+
+// runHook stops a hook of several lines at the first that fails.
+func runHook(ctx context.Context, command string, env []string) error {
+	if runtime.GOOS == "windows" {
+		command = strings.Join(strings.FieldsFunc(strings.TrimSpace(command), func(r rune) bool { return r == '\n' }), " && ")
+	} else {
+		command = "set -e; " + command
+	}
+	c := shellCommand(ctx, command)
+	c.Env = append(os.Environ(), env...)
+	return c.Run()
+}
+
+func (a *app) forgetForJob(ctx context.Context, j jobs.Job, flags ...string) error {
+	p, err := jobProfile(j)
+	if err != nil {
+		return err
+	}
+	return a.runLine(ctx, j.Forget(p.Device.Public().String(), hostname(), flags...), false)
+}
+
+func (a *app) previewJob(ctx context.Context, j jobs.Job) (err error) {
+	if command := j.Values("command"); len(command) > 0 {
+		a.say("would store the output of %s as %s", command[0], j.Value("stdin-name"))
+		err = a.checkLine(ctx, j.Backup())
+	} else {
+		err = a.runLine(ctx, j.Backup("--dry-run"), false)
+	}
+	if err != nil || !j.Keeps() {
+		return err
+	}
+	a.quiet = true // forget would advise --apply
+	return a.forgetForJob(ctx, j)
+}
+
+// runLine runs another verb of this program, with this one's output and no input.
+func (a *app) runLine(ctx context.Context, args []string, checkOnly bool) error {
+	inner := &app{in: strings.NewReader(""), out: a.out, err: a.err, now: a.now, args: args, checkOnly: checkOnly}
+	root := newRoot(inner)
+	inner.json, inner.quiet, inner.twice = a.json, a.quiet, a.twice
+	root.SetArgs(args)
+	return root.ExecuteContext(ctx)
+}

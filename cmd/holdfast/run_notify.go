@@ -1,0 +1,97 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"path/filepath"
+	"time"
+
+	"holdfast/vault/jobs"
+)
+
+func jobTellers(n jobs.Notify, config string) tellers {
+	t := tellers{
+		command: n.Exec, webhook: n.Webhook, to: n.Mail,
+		from: cmp.Or(n.MailFrom, "holdfast@"+hostname()), server: n.SMTP, user: n.SMTPUser, password: n.PasswordFile,
+	}
+	if dir := filepath.Dir(config); !absent(dir) {
+		t.dir = dir
+	}
+	return t
+}
+
+// jobRoutes returns a function for each way that a job's notify table has for a message.
+func jobRoutes(ctx context.Context, s jobs.Setup, message map[string]any) map[string]func() error {
+	message["message_type"], message["who"], message["vault"], message["time"] = "news", hostname(), s.Vault, time.Now()
+	routes := map[string]func() error{}
+	for _, way := range jobTellers(s.Notify, s.File).ways() {
+		if way.name() != (tellers{}).name() {
+			routes[way.name()] = func() error { return way.pass(ctx, message) }
+		}
+	}
+	return routes
+}
+
+// tellJob sends a job's alarm, if it has one that was not sent yet.
+func tellJob(ctx context.Context, book jobs.Book, s jobs.State) error {
+	n, message := jobNews(s), jobJSON(s)
+	message["id"], message["kind"], message["open"], message["message"] = n.ID, n.Kind, n.Open, n.Text
+	routes := jobRoutes(ctx, s.Setup, message)
+	if url := s.Notify.PingFailure; url != "" {
+		routes[url] = func() error { return pingURL(ctx, url) }
+	}
+	if err := book.Tell(s, routes); err != nil {
+		return fmt.Errorf("send the alarm of job %s: %w", s.Name, err)
+	}
+	return nil
+}
+
+func testRoutes(ctx context.Context, j jobs.Job) (failed error) {
+	routes := jobRoutes(ctx, jobSetup(j), map[string]any{
+		"id": fmt.Sprintf("job_test/%s/%d", j.Name, time.Now().UnixMilli()), "kind": "job_test", "job": j.Name, "open": false,
+		"message": hostname() + ": test message of job " + j.Name,
+	})
+	if len(routes) == 0 {
+		failed = errors.New("notify has no exec, webhook or mail to test")
+	}
+	for _, send := range routes {
+		failed = errors.Join(failed, send())
+	}
+	if failed != nil {
+		return misconfigured(j, failed)
+	}
+	return nil
+}
+
+// pingJob calls one of a job's ping URLs. A monitor that is down does not fail the backup.
+func (a *app) pingJob(ctx context.Context, j jobs.Job, key string) {
+	if url := j.Value(key); url != "" {
+		if err := pingURL(ctx, url); err != nil {
+			a.warn("job %s: %s: %v", j.Name, key, err)
+		}
+	}
+}
+
+func pingURL(ctx context.Context, url string) error {
+	ctx, cancel := context.WithTimeout(ctx, tellLimit)
+	defer cancel()
+	q, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
+	if err != nil {
+		return redacted(err)
+	}
+	answer, err := http.DefaultClient.Do(q)
+	if err != nil {
+		return redacted(err)
+	}
+	defer answer.Body.Close()
+	if answer.StatusCode >= 300 {
+		return fmt.Errorf("%s answered %s", jobs.Redact(url), answer.Status)
+	}
+	return nil
+}
+
+// redacted keeps the secret in a request's URL out of logs.
+func redacted(err error) error { return errors.New(jobs.Redact(err.Error())) }

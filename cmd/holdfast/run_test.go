@@ -1,0 +1,67 @@
+package main
+
+import (
+	"encoding/xml"
+	"net/http"
+	"net/http/httptest"
+	"strings"
+	"testing"
+	"time"
+
+	"holdfast/vault/jobs"
+)
+
+func TestMissedJobTakesEveryRoute(t *testing.T) {
+	calls := make(chan string, 10)
+	web := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) { calls <- q.Method + " " + q.URL.Path }))
+	defer web.Close()
+	smtp, mails := mailServer(t)
+	s := jobs.State{Name: "shop", Now: time.Now(), Timer: jobs.Timer{Schedule: jobs.Hourly(0), Since: time.Now().Add(-5 * time.Hour)}}
+	s.Notify = jobs.Notify{Webhook: web.URL + "/SECRET", PingFailure: web.URL + "/SECRET/fail", Mail: []string{"anna@example.org"}, SMTP: smtp}
+	if err := tellJob(t.Context(), jobs.OpenBook(t.TempDir()), s); err != nil || len(calls) != 2 {
+		t.Fatal(len(calls), err)
+	}
+	got := strings.Join([]string{<-calls, <-calls, <-mails}, "\n")
+	for _, want := range []string{"POST /SECRET\n", "GET /SECRET/fail\n", "job shop MISSED"} {
+		if !strings.Contains(got, want) {
+			t.Errorf("no %q in %s", want, got)
+		}
+	}
+	if err := jobAttention([]jobs.State{s}); err == nil || explain(err).exit != exitAttention {
+		t.Error(err)
+	}
+}
+
+func TestFailedRequestHidesItsURL(t *testing.T) {
+	web := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
+	defer web.Close()
+	url := web.URL + "/SECRET"
+	for _, err := range []error{pingURL(t.Context(), url), tellers{webhook: url}.post(t.Context(), nil)} {
+		if err == nil || strings.Contains(err.Error(), "SECRET") {
+			t.Error(err)
+		}
+	}
+}
+
+func TestSchedulersWriteTheSameTimes(t *testing.T) {
+	for text, want := range map[string][4]string{
+		"every 20m":       {"=*-*-* *:00,20,40:00", "0,20,40 * * * * ", "<dict><key>Minute</key><integer>40<", "PT20M"},
+		"sat,sun 4:05":    {"=Sun,Sat *-*-* 04:05:00", "5 4 * * 0,6 ", "Weekday</key><integer>6</integer><key>Hour</key><integer>4<", "<Sunday/><Saturday/>"},
+		"monthly 2 23:00": {"=*-*-02 23:00:00", "0 23 2 * * ", "Day</key><integer>2<", "<Day>2</Day>"},
+	} {
+		at, err := jobs.ParseSchedule(text)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, name := range []string{"systemd", "cron", "launchd", "windows"} {
+			files, err := schedulers()[name].files(timer{unit: "a&b", at: at, args: []string{"<holdfast>"}})
+			got := files[len(files)-1].text
+			if _, body, isXML := strings.Cut(got, "?>"); isXML && err == nil {
+				err = xml.Unmarshal([]byte(body), new(struct{}))
+			}
+			if err != nil || !strings.Contains(got, want[i]) {
+				t.Errorf("%s for %s: %v\n%s", text, name, err, got)
+			}
+		}
+	}
+}

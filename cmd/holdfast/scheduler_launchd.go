@@ -1,0 +1,93 @@
+package main
+
+import (
+	"encoding/xml"
+	"fmt"
+	"html"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/vault/jobs"
+)
+
+// launchdPlace returns a timer's file and launchd's domain for it.
+func launchdPlace(t timer) (path, domain string, err error) {
+	if !t.user {
+		return "/Library/LaunchDaemons/" + t.unit + ".plist", "system", nil
+	}
+	dir, err := os.UserHomeDir()
+	return filepath.Join(dir, "Library", "LaunchAgents", t.unit+".plist"), fmt.Sprintf("gui/%d", os.Getuid()), err
+}
+
+func launchdFiles(t timer) ([]timerFile, error) {
+	text := func(s string) string { return "<string>" + html.EscapeString(s) + "</string>\n" }
+	var b strings.Builder
+	b.WriteString(xml.Header + "<plist version=\"1.0\"><dict>\n<key>Label</key>" + text(t.unit) + "<key>ProgramArguments</key><array>\n")
+	for _, arg := range t.args {
+		b.WriteString("  " + text(arg))
+	}
+	b.WriteString("</array>\n<key>EnvironmentVariables</key><dict>\n")
+	for _, v := range t.env {
+		name, value, _ := strings.Cut(v, "=")
+		b.WriteString("  <key>" + name + "</key>" + text(value))
+	}
+	b.WriteString("</dict>\n<key>StartCalendarInterval</key><array>\n")
+	for _, at := range launchdTimes(t.at) {
+		b.WriteString("  <dict>" + at + "</dict>\n")
+	}
+	b.WriteString("</array>\n<key>StandardErrorPath</key>" + text(ownTimerFile(t, ".log")) + "</dict></plist>\n")
+	path, _, err := launchdPlace(t)
+	return []timerFile{{path, b.String()}}, err
+}
+
+// launchdTimes lists every combination: an entry has one value for each field, or none for all.
+func launchdTimes(s jobs.Schedule) []string {
+	entries := []string{""}
+	combine := func(key string, values []int, all int) {
+		if len(values) == 0 || len(values) == all {
+			return
+		}
+		var more []string
+		for _, e := range entries {
+			for _, v := range values {
+				more = append(more, fmt.Sprintf("%s<key>%s</key><integer>%d</integer>", e, key, v))
+			}
+		}
+		entries = more
+	}
+	combine("Day", s.Days, 31)
+	combine("Weekday", s.Weekdays, 7)
+	combine("Hour", s.Hours, 24)
+	combine("Minute", s.Minutes, 60)
+	return entries
+}
+
+func installLaunchd(c *cobra.Command, t timer) error {
+	if err := removeLaunchd(c, t); err != nil {
+		return err
+	}
+	files, err := launchdFiles(t)
+	if err == nil {
+		err = writeTimerFiles(files)
+	}
+	if path, domain, _ := launchdPlace(t); err == nil {
+		_, err = systemTool(c, "", "launchctl", "bootstrap", domain, path)
+	}
+	return err
+}
+
+func removeLaunchd(c *cobra.Command, t timer) error {
+	path, domain, err := launchdPlace(t)
+	if err != nil {
+		return err
+	}
+	if _, unloaded := systemTool(c, "", "launchctl", "print", domain+"/"+t.unit); unloaded == nil {
+		if _, err := systemTool(c, "", "launchctl", "bootout", domain+"/"+t.unit); err != nil {
+			return err
+		}
+	}
+	return os.RemoveAll(path)
+}

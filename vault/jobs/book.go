@@ -1,0 +1,164 @@
+package jobs
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"holdfast/internal/atomicfile"
+)
+
+// Refusals of a Book.
+var (
+	ErrRunning   = errors.New("the job is already running")
+	ErrNameTaken = errors.New("another file has a job of this name")
+)
+
+// The files of a job. Each is replaced whole, so that a run and an installation lose no update.
+const (
+	setupFile = "setup.json"
+	timerFile = "timer.json"
+	runsFile  = "runs.json"
+	toldFile  = "told.json"
+	lockFile  = "lock"
+)
+
+// Book keeps what this machine knows of its jobs. It needs no holdfast.toml.
+type Book struct{ dir string }
+
+// OpenBook returns the book in a home folder.
+func OpenBook(home string) Book { return Book{filepath.Join(home, "jobs")} }
+
+// Setup is the part of a job's last readable configuration that an alarm needs.
+type Setup struct {
+	File   string
+	Vault  string // its ID; empty if unknown
+	Notify Notify
+}
+
+// Timer is an installed schedule.
+type Timer struct {
+	Schedule  Schedule
+	Scheduler string
+	User      bool
+	Since     time.Time
+}
+
+// Runs is the record of a job's latest runs.
+type Runs struct {
+	Started, Ended, Succeeded time.Time
+	Open                      bool   // the run that started last has recorded no end
+	Error                     string // of the run that ended last; empty after a success
+}
+
+func (b Book) read(job, file string, v any) error {
+	path := filepath.Join(b.dir, job, file)
+	data, err := readTrusted(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	if err := json.Unmarshal(data, v); err != nil {
+		return fmt.Errorf("read %s: %w", path, err)
+	}
+	return nil
+}
+
+func (b Book) write(job, file string, v any) error {
+	data, err := json.Marshal(v)
+	if err == nil {
+		err = os.MkdirAll(filepath.Join(b.dir, job), 0o700)
+	}
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteFile(filepath.Join(b.dir, job, file), data, 0o600)
+}
+
+// CheckName returns ErrNameTaken if the name is in use for a job of another file. The two would
+// share their records, and each one's keep rules would delete the other's snapshots.
+func (b Book) CheckName(j Job) error {
+	var known Setup
+	if b.read(j.Name, setupFile, &known) != nil {
+		return nil // the next run replaces the record
+	}
+	old, gone := os.Stat(known.File)
+	if now, err := os.Stat(j.File); gone != nil || err != nil || os.SameFile(old, now) {
+		return nil
+	}
+	return fmt.Errorf("%w: %s", ErrNameTaken, known.File)
+}
+
+// SetSetup records where a job's alarms go.
+func (b Book) SetSetup(job string, s Setup) error { return b.write(job, setupFile, s) }
+
+// SetTimer records an installed schedule. Installing the same one again does not excuse a missed run.
+func (b Book) SetTimer(job string, t Timer) error {
+	var old Timer
+	if b.read(job, timerFile, &old) == nil && old.Schedule.text == t.Schedule.text && old.Since.Before(t.Since) {
+		t.Since = old.Since
+	}
+	return b.write(job, timerFile, t)
+}
+
+// Remove drops a job's records, and so its alarms. The lock stays: a run may hold it.
+func (b Book) Remove(job string) (failed error) {
+	for _, file := range []string{timerFile, runsFile, toldFile, setupFile} {
+		if err := os.Remove(filepath.Join(b.dir, job, file)); !errors.Is(err, fs.ErrNotExist) {
+			failed = errors.Join(failed, err)
+		}
+	}
+	return failed
+}
+
+func (b Book) lock(job string) *flock.Flock { return flock.New(filepath.Join(b.dir, job, lockFile)) }
+
+// Run is a run that has begun. The system frees its lock when the process ends, which is how a killed one shows.
+type Run struct {
+	book Book
+	job  string
+	lock *flock.Flock
+	runs Runs
+}
+
+// Begin records the start of a run. After any error but ErrRunning the Run is usable: a full disk
+// must stop neither the backup nor its alarm.
+func (b Book) Begin(job string, now time.Time) (*Run, error) {
+	r := &Run{book: b, job: job, lock: b.lock(job)}
+	noFolder := os.MkdirAll(filepath.Join(b.dir, job), 0o700)
+	ctx, cancel := context.WithTimeout(context.Background(), 2*time.Second) // Look holds the lock for a moment
+	defer cancel()
+	_, noLock := r.lock.TryLockContext(ctx, 20*time.Millisecond)
+	if errors.Is(noLock, context.DeadlineExceeded) {
+		return nil, ErrRunning
+	}
+	unread := b.read(job, runsFile, &r.runs)
+	r.runs.closeKilled()
+	r.runs.Started, r.runs.Open = now, true
+	return r, errors.Join(noFolder, noLock, unread, b.write(job, runsFile, r.runs))
+}
+
+// End records the result, a failure's text or nothing, and returns the record even if it cannot be stored.
+func (r *Run) End(now time.Time, failure string) (Runs, error) {
+	r.runs.Open, r.runs.Ended, r.runs.Error = false, now, Redact(failure)
+	if failure == "" {
+		r.runs.Succeeded = now
+	}
+	return r.runs, errors.Join(r.book.write(r.job, runsFile, r.runs), r.lock.Close())
+}
+
+// closeKilled is for a caller that holds the lock.
+func (r *Runs) closeKilled() {
+	if r.Open {
+		r.Open, r.Ended, r.Error = false, r.Started, "the run was killed, or the machine stopped, before it ended"
+	}
+}

@@ -1,0 +1,140 @@
+package jobs
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"runtime"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+)
+
+const shop = "[jobs.shop]\npaths = '-odd'\n"
+
+func must(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func jobOf(t *testing.T, text string) Job {
+	t.Helper()
+	c, err := parse("holdfast.toml", []byte(text))
+	must(t, err)
+	return c.Jobs[0]
+}
+
+func TestCommandLines(t *testing.T) {
+	j := jobOf(t, "\ufeffvault = 'a'\r\nlimit_upload = '1MB'\r\n"+shop+"vault = 'b'\nkeep = {within-daily = '7d', group-by = ['host', 'tags']}")
+	for want, got := range map[string][]string{
+		"backup --tag=job:shop --vault=b --retry-lock=2h --limit-upload=1MB -- -odd":                                           j.Backup(),
+		"forget --tag=job:shop --vault=b --retry-lock=2h --device=KEY --host=till --keep-within-daily=7d --group-by=host,tags": j.Forget("KEY", "till"),
+	} {
+		if strings.Join(got, " ") != want {
+			t.Errorf("got %v, want %s", got, want)
+		}
+	}
+}
+
+func TestMistakesAreNamed(t *testing.T) {
+	for text, want := range map[string]string{
+		"":                                      "there is no job",
+		"[jobs.'../x']":                         "is not a job",
+		"keep.last = 1\n" + shop:                "belongs to one job",
+		shop + "excludes = 'a'":                 "has the key exclude",
+		shop + "keep-daily = 7":                 "has the key keep.daily",
+		shop + "keep.tag = ''":                  "empty",
+		shop + "command = ['a']":                "either",
+		shop + "command = 'a | b'":              "as a list",
+		shop + "tags = 'a,job:other'":           "reserved",
+		shop + `exclude = "C:\new"`:             "single quotes",
+		shop + "notify.webhook = 'SECRET'":      "write a URL",
+		shop + "retry-lock = 0\nretry_lock = 1": "twice",
+		shop + "schedule = 'every 7h'":          "not a schedule",
+		shop + "schedule = 'monthly 31 3:00'":   "not a schedule",
+	} {
+		if _, err := parse("f", []byte(text)); err == nil || !strings.Contains(err.Error(), want) || strings.Contains(err.Error(), "SECRET") {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func TestRedact(t *testing.T) {
+	for _, url := range []string{"https://h/SECRET", "https://h?SECRET", "pg://u:SECRET@h/db", "pg://SECRET:1/SECRET@h", "pg://u:%SECRET@h"} {
+		if got := Redact("get " + url + " failed"); strings.Contains(got, "SECRET") || !strings.HasSuffix(got, "... failed") {
+			t.Error(got)
+		}
+	}
+}
+
+func TestFileThatOthersCanChange(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("needs modes")
+	}
+	dir, link := t.TempDir(), filepath.Join(t.TempDir(), "link")
+	file := filepath.Join(dir, FileName)
+	must(t, errors.Join(os.WriteFile(file, []byte(shop), 0o600), os.Symlink(file, link)))
+	for modes, want := range map[[2]os.FileMode]error{
+		{0o755, 0o644}: nil, {0o777 | os.ModeSticky, 0o600}: nil, {0o700, 0o620}: ErrWritable, {0o700, 0o602}: ErrWritable, {0o777, 0o600}: ErrWritable,
+	} {
+		must(t, errors.Join(os.Chmod(dir, modes[0]), os.Chmod(file, modes[1])))
+		for _, path := range []string{file, link} {
+			if _, err := Load(path); !errors.Is(err, want) {
+				t.Errorf("%v: %v", modes, err)
+			}
+		}
+	}
+}
+
+func TestStepsAfterAFailure(t *testing.T) {
+	j := jobOf(t, shop+"before = 'before'\nafter = 'after'\nkeep.last = 1\ntimeout = '1h'")
+	for fails, want := range map[string]string{
+		"": "before backup after forget", "before": "before after", "backup": "before backup after",
+		"slow backup": "before backup after", "after": "before backup after", "forget": "before backup after forget",
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			var ran []string
+			step := func(ctx context.Context, name string, _ []string) error {
+				must(t, ctx.Err())
+				switch ran = append(ran, name); fails {
+				case name:
+					return os.ErrInvalid
+				case "slow " + name:
+					<-ctx.Done()
+				}
+				return ctx.Err()
+			}
+			named := func(name string) func(context.Context) error {
+				return func(ctx context.Context) error { return step(ctx, name, nil) }
+			}
+			err := j.Run(t.Context(), Steps{step, named("backup"), named("forget")})
+			if strings.Join(ran, " ") != want || (err == nil) != (fails == "") || errors.Is(err, ErrTimeout) != (fails == "slow backup") {
+				t.Errorf("%q fails: ran %v: %v", fails, ran, err)
+			}
+		})
+	}
+}
+
+// No file widens what keep rules see, or has a schedule that is never due or cannot be stored.
+func FuzzConfig(f *testing.F) {
+	for _, s := range []string{"fri-mon 3:00", "every 15m", "monthly 28 0:00", "hourly"} {
+		f.Add([]byte(shop + "tags = ['a']\nforce = true\nkeep = {last = 1, tag = 'b'}\nschedule = '" + s + "'"))
+	}
+	f.Fuzz(func(t *testing.T, data []byte) {
+		c, _ := parse("f", data)
+		for _, j := range c.Jobs {
+			tags := slices.DeleteFunc(j.Forget("d", "h"), func(arg string) bool { return !strings.HasPrefix(arg, "--tag") })
+			if !slices.Equal(tags, []string{"--tag=job:" + j.Name}) {
+				t.Error(tags)
+			}
+			again, _ := ParseSchedule(j.Schedule.String())
+			if next := j.Schedule.Next(hour(0)); next.After(hour(0)) == j.Schedule.IsZero() || !next.Equal(again.Next(hour(0))) {
+				t.Error(j.Schedule, next)
+			}
+		}
+	})
+}

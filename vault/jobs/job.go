@@ -1,0 +1,174 @@
+package jobs
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/typed"
+)
+
+// tagPrefix and a job's name make the tag of its snapshots.
+const tagPrefix = "job:"
+
+// Job is one backup with its hooks, keep rules and notifications. Copies share their settings.
+type Job struct {
+	Name, File string
+	Schedule   Schedule      // zero if it has none
+	Timeout    time.Duration // zero for no limit
+	settings   map[string]Setting
+}
+
+// Setting is a key's value in force.
+type Setting struct {
+	Origin string // the flag, variable or place in the file; or "default"
+	key    key
+	values []string
+}
+
+// Key is the setting's name within its job.
+func (s Setting) Key() string { return s.key.name }
+
+// Shown returns the value as a bool, a string or strings, with URLs redacted.
+func (s Setting) Shown() any {
+	out := []string{}
+	for _, v := range s.values {
+		out = append(out, Redact(v))
+	}
+	switch s.key.form {
+	case list, words:
+		return out
+	case boolean:
+		return out[0] == "true"
+	}
+	return out[0]
+}
+
+// Settings lists all that has a value.
+func (j Job) Settings() (all []Setting) {
+	for _, k := range keys() {
+		if s, ok := j.settings[k.name]; ok {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// Override replaces a single value with one from a flag or the environment, unless that is empty.
+func (j Job) Override(name, value, origin string) {
+	if k, err := keyNamed(name); err == nil && value != "" {
+		j.settings[name] = Setting{Origin: origin, key: k, values: []string{value}}
+	}
+}
+
+// Values returns a key's values, with ~/ expanded in paths.
+func (j Job) Values(name string) []string {
+	s := j.settings[name]
+	out := slices.Clone(s.values)
+	for i, v := range out {
+		if home, err := os.UserHomeDir(); err == nil && s.key.file && strings.HasPrefix(v+"/", "~/") {
+			out[i] = home + v[1:]
+		}
+	}
+	return out
+}
+
+// Value returns a key's value; empty if it has none.
+func (j Job) Value(name string) string { return strings.Join(j.Values(name), ",") }
+
+// Dir is the folder in which the job runs.
+func (j Job) Dir() string { return filepath.Dir(j.File) }
+
+// finish checks what backup and forget do not check themselves.
+func (j *Job) finish() (err error) {
+	files, command := j.Value("paths")+j.Value("files-from") != "", j.Value("command") != ""
+	switch {
+	case files == command:
+		return errors.New("give either paths (or files-from) or a command; a dump is a job of its own")
+	case command != (j.Value("stdin-name") != ""):
+		return errors.New("command and stdin-name, the file name for its output, must be given together")
+	case strings.Contains(j.Value("tags"), tagPrefix):
+		return errors.New("tags: " + tagPrefix + " is reserved: keep rules find a job's snapshots by it")
+	}
+	if v := j.Value("schedule"); v != "" {
+		if j.Schedule, err = ParseSchedule(v); err != nil {
+			return err
+		}
+	}
+	if v := j.Value("timeout"); v != "" {
+		if j.Timeout, err = typed.ParseDuration(v, typed.Minutes); err != nil {
+			return fmt.Errorf("timeout: %w", err)
+		}
+	}
+	return nil
+}
+
+func (j Job) flags(flag, name string) (args []string) {
+	for _, v := range j.Values(name) {
+		args = append(args, "--"+flag+"="+v)
+	}
+	return args
+}
+
+func (j Job) line(verb string, more []string) []string {
+	return slices.Concat([]string{verb, "--tag=" + tagPrefix + j.Name}, j.flags("vault", "vault"), j.flags("retry-lock", "retry-lock"), more)
+}
+
+// Backup returns the command line of the job's backup, with more flags.
+func (j Job) Backup(more ...string) []string {
+	args := append(j.line("backup", more), j.flags("tag", "tags")...)
+	for _, k := range keys() {
+		if k.backup {
+			args = append(args, j.flags(k.name, k.name)...)
+		}
+	}
+	if j.Value("command") != "" {
+		return slices.Concat(args, []string{"--from-command", "--"}, j.Values("command"))
+	}
+	return slices.Concat(args, []string{"--"}, j.Values("paths"))
+}
+
+// Keeps reports whether the job has keep rules.
+func (j Job) Keeps() bool { return len(j.keepFlags()) > 0 }
+
+// Forget returns the command line of the job's keep rules. Other machines may have a job of the same name.
+//
+// SPEC: Keep rules see only snapshots with that tag from this device and host
+func (j Job) Forget(device, hostname string, more ...string) []string {
+	return slices.Concat(j.line("forget", more), []string{"--device=" + device, "--host=" + cmp.Or(j.Value("host"), hostname)}, j.keepFlags())
+}
+
+func (j Job) keepFlags() (args []string) {
+	for _, s := range j.Settings() {
+		if rule, ok := strings.CutPrefix(s.Key(), "keep."); rule == "group-by" {
+			args = append(args, "--group-by="+j.Value(s.Key()))
+		} else if ok {
+			args = append(args, j.flags("keep-"+rule, s.Key())...)
+		}
+	}
+	return args
+}
+
+// Notify says where a job's alarms go.
+type Notify struct {
+	Exec, Webhook, PingFailure             string
+	Mail                                   []string
+	MailFrom, SMTP, SMTPUser, PasswordFile string
+}
+
+// Notify returns the job's routes for alarms.
+func (j Job) Notify() Notify {
+	n := Notify{
+		Exec: j.Value("notify.exec"), Webhook: j.Value("notify.webhook"), PingFailure: j.Value("notify.ping-failure"), Mail: j.Values("notify.mail"),
+		MailFrom: j.Value("notify.mail-from"), SMTP: j.Value("notify.smtp"), SMTPUser: j.Value("notify.smtp-user"), PasswordFile: j.Value("notify.smtp-password-file"),
+	}
+	if n.PasswordFile != "" && !filepath.IsAbs(n.PasswordFile) {
+		n.PasswordFile = filepath.Join(j.Dir(), n.PasswordFile)
+	}
+	return n
+}

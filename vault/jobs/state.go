@@ -1,0 +1,142 @@
+package jobs
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"time"
+
+	"holdfast/internal/ident"
+)
+
+// grace is how late a run may start.
+const grace = time.Hour
+
+// Result is the verdict on a job.
+type Result string
+
+// The verdicts. The last three are alarms.
+const (
+	Waiting Result = "waiting" // for its first run
+	Running Result = "running"
+	OK      Result = "ok"
+	Failed  Result = "failed"
+	Missed  Result = "missed"
+	Unknown Result = "unknown" // its records cannot be read
+)
+
+// State is a job as its records show it at one time.
+type State struct {
+	Name string
+	Now  time.Time
+	Setup
+	Timer
+	Runs
+	Unread error
+}
+
+// Look returns the jobs that have run or are installed, by name.
+func (b Book) Look(now time.Time) (all []State) {
+	entries, err := os.ReadDir(b.dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return []State{{Name: "*", Now: now, Unread: err}}
+	}
+	for _, e := range entries {
+		if !e.IsDir() {
+			continue
+		}
+		if s, known := b.State(e.Name(), now); known {
+			all = append(all, s)
+		}
+	}
+	return all
+}
+
+// State returns one job, and whether there is any record of it.
+func (b Book) State(job string, now time.Time) (s State, known bool) {
+	s = State{Name: job, Now: now}
+	if !validName.MatchString(job) {
+		return s, false
+	}
+	s.Unread = errors.Join(b.read(job, setupFile, &s.Setup), b.read(job, timerFile, &s.Timer), b.readRuns(job, &s.Runs))
+	return s, s.Unread != nil || s.File != "" || !s.Schedule.IsZero() || !s.Started.IsZero()
+}
+
+func (b Book) readRuns(job string, r *Runs) error {
+	if err := b.read(job, runsFile, r); err != nil || !r.Open {
+		return err
+	}
+	lock := b.lock(job)
+	if free, err := lock.TryRLock(); !free {
+		return err
+	}
+	err := b.read(job, runsFile, r) // the run may have ended meanwhile
+	r.closeKilled()
+	return errors.Join(err, lock.Close())
+}
+
+// Due returns when the next run has or had to start; zero if no schedule is installed.
+// A start that a wrong clock dated in the future excuses nothing.
+func (s State) Due() time.Time {
+	from := time.Unix(0, 0)
+	for _, t := range []time.Time{s.Since, s.Started, s.Ended} {
+		if t.After(from) && t.Before(s.Now.Add(grace)) {
+			from = t
+		}
+	}
+	return s.Schedule.Next(from.In(s.Now.Location()))
+}
+
+// Result judges the job. A failure stands until a run succeeds, and a run that hangs misses the next one.
+func (s State) Result() Result {
+	switch {
+	case s.Unread != nil:
+		return Unknown
+	case !s.Schedule.IsZero() && s.Now.Sub(s.Due()) > grace:
+		return Missed
+	case s.Error != "":
+		return Failed
+	case s.Open:
+		return Running
+	case s.Started.IsZero():
+		return Waiting
+	}
+	return OK
+}
+
+// Alarm names the job's alarm; empty if there is none. The name changes with each failure, and after each day.
+func (s State) Alarm() string {
+	since, result := time.Unix(0, 0), s.Result()
+	switch result {
+	case Waiting, Running, OK:
+		return ""
+	case Failed:
+		since = s.Ended
+	case Missed:
+		since = s.Due()
+	}
+	return fmt.Sprintf("job_%s/%s/%d/%d", result, s.Name, since.UnixMilli(), s.Now.Sub(since)/(24*time.Hour))
+}
+
+// Tell sends a job's alarm on each of the named routes that has not taken it yet. A crash or a failure
+// repeats it and never drops it.
+func (b Book) Tell(s State, routes map[string]func() error) (failed error) {
+	alarm := s.Alarm()
+	if alarm == "" || len(routes) == 0 {
+		return nil
+	}
+	before, told := map[string]string{}, map[string]string{}
+	_ = b.read(s.Name, toldFile, &before) // without it every route is told
+	for name, send := range routes {
+		id := ident.SumRaw([]byte(name)).Hex()
+		if before[id] != alarm {
+			if err := send(); err != nil {
+				failed = errors.Join(failed, errors.New(Redact(err.Error())))
+				continue
+			}
+		}
+		told[id] = alarm
+	}
+	return errors.Join(failed, b.write(s.Name, toldFile, told))
+}
