@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"io"
+	"io/fs"
 	"os/exec"
 	"strings"
 	"sync/atomic"
@@ -177,6 +178,9 @@ func cannotRun(err error) error { return withHint(err, exitUsage, "name a comman
 func (s *commandStream) start() error {
 	out, err := s.cmd.StdoutPipe()
 	if err == nil {
+		cancelChildren(s.cmd)
+		kill := s.cmd.Cancel
+		s.cmd.Cancel = func() error { return errors.Join(kill(), out.Close()) } // a surviving child holds the pipe open
 		err = s.cmd.Start()
 	}
 	if err != nil {
@@ -193,6 +197,9 @@ func (s *commandStream) Read(p []byte) (int, error) {
 		}
 	}
 	n, err := s.out.Read(p)
+	if errors.Is(err, fs.ErrClosed) && !s.waited {
+		return n, context.Canceled
+	}
 	if err == io.EOF && !s.waited {
 		s.waited = true
 		if failed := s.cmd.Wait(); failed != nil {
