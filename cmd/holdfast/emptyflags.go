@@ -16,7 +16,7 @@ var neverEmpty = []string{
 	"keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
 	"scratch", "replace", "add-member", "remove-member", "remove-operator", "admit", "guardian", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "rights", "quota", "expires", "until", "for", "grant", "out",
-	"from", "snapshot", "copy-to",
+	"from", "snapshot", "copy-to", "sort", "mode",
 	"iinclude", "iexclude", "include-file", "iinclude-file", "exclude-file", "iexclude-file", "password-file", "password-command",
 	"exec", "webhook", "mail", "page", "language", "fingerprint",
 	"first", "report", "at", "pointer", "dns", "address",

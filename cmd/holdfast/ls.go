@@ -1,52 +1,125 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
 	"path"
 	"strings"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/past"
 	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
 
+type lsFlags struct {
+	filter                         catalog.Filter
+	style                          nodeStyle
+	sort                           string
+	order                          past.Order
+	reverse, tree, ncdu, recursive bool
+}
+
 func lsCommand(a *app) *cobra.Command {
-	var f catalog.Filter
-	var long bool
+	var f lsFlags
 	c := &cobra.Command{
-		Use: "ls SNAP [PATH]", Short: "list the files in a snapshot", GroupID: groupMerchant, Args: between(1, 2),
-		Example: "  holdfast ls latest\n  holdfast ls 9e07c1aa /srv/shop --long",
-		RunE: func(c *cobra.Command, args []string) error {
-			ref, sub := splitRef(args[0])
-			if len(args) == 2 {
-				sub = args[1]
+		Use: "ls SNAP [PATH...]", Short: "list the files in a snapshot", GroupID: groupMerchant, Args: argCheck(cobra.MinimumNArgs(1)),
+		Example: "  holdfast ls latest\n  holdfast ls 9e07c1aa /srv/shop --long\n  holdfast ls latest /srv/shop --tree --long --sort size --reverse",
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if f.order, err = past.ParseOrder(f.sort); err != nil {
+				return usagef("--sort: %w", err)
 			}
-			v, done, err := a.view(c.Context(), ref, sub, f)
-			if err != nil {
-				return err
+			if f.ncdu && (a.json || f.tree) {
+				return usagef("--ncdu cannot be used with --json or --tree")
 			}
-			defer done()
-			if a.json {
-				a.emit(snapshotJSON(v.Snapshot))
+			if a.likeRestic() && !c.Flags().Changed("recursive") {
+				f.recursive = len(args) == 1 || f.tree
 			}
-			err = snapshot.Walk(c.Context(), v, v.Snapshot.Info.Root, sub, func(path string, n *snapshot.Node) error {
-				a.printNodeLine(path, n, long)
-				return nil
-			})
-			return a.written(notInside(err, v.Snapshot), "free disk space and run the same command again")
+			return a.ls(c.Context(), args[0], args[1:], f)
 		},
 	}
-	filterFlags(c, &f)
-	c.Flags().BoolVarP(&long, "long", "l", false, "show mode, owner, size and time")
+	filterFlags(c, &f.filter)
+	f.style.add(c)
+	fl := c.Flags()
+	fl.StringVarP(&f.sort, "sort", "s", "name", "sort by name, size, time, ctime or extension")
+	fl.BoolVar(&f.reverse, "reverse", false, "reverse the order")
+	fl.BoolVar(&f.tree, "tree", false, "draw a tree, in which a folder has the size of the files listed below it")
+	fl.BoolVar(&f.ncdu, "ncdu", false, "write an export for ncdu -f -")
+	fl.BoolVar(&f.recursive, "recursive", true, "also list what is in subfolders")
 	return c
+}
+
+func (a *app) ls(ctx context.Context, arg string, paths []string, f lsFlags) error {
+	ref, sub := splitRef(arg)
+	base := "" // restic takes SNAP:PATH for the root
+	if a.likeRestic() {
+		base, sub = strings.TrimSuffix(sub, "/"), "/"
+	}
+	if len(paths) == 0 {
+		paths = []string{sub}
+	}
+	for i := 0; base != "" && i < len(paths); i++ {
+		paths[i] = path.Join(base, path.Clean("/"+paths[i]))
+	}
+	v, done, err := a.view(ctx, ref, paths[0], f.filter)
+	if err != nil {
+		return err
+	}
+	defer done()
+	if a.json {
+		fields := snapshotJSON(v.Snapshot)
+		fields["struct_type"] = "snapshot"
+		a.emit(fields)
+	}
+	list := past.List{Tree: f.tree || f.ncdu}
+	add := list.Add
+	if !list.Tree && !f.reverse && f.sort == "name" {
+		add = func(at string, n *snapshot.Node) error { a.printEntry(at, n, f.style); return nil }
+	}
+	a.buffered(func() {
+		for _, from := range paths {
+			err = cmp.Or(err, f.walk(ctx, v, base, from, add))
+		}
+		if errors.Is(err, past.ErrLongList) {
+			err = withHint(err, exitFailed, "list one folder at a time, or use holdfast find --min-size")
+		} else if ctx.Err() == nil {
+			a.printList(list.Sorted(f.order, f.reverse), v.Snapshot, f)
+		}
+	})
+	return a.written(notInside(err, v.Snapshot), "free disk space and run the same command again")
+}
+
+// walk passes what is at a path to add, without base in its names.
+func (f lsFlags) walk(ctx context.Context, v *catalog.View, base, from string, add func(string, *snapshot.Node) error) error {
+	return snapshot.Walk(ctx, v, v.Snapshot.Info.Root, from, func(at string, n *snapshot.Node) error {
+		if at == base && n.Type == snapshot.Dir {
+			return nil
+		}
+		err := add(cmp.Or(strings.TrimPrefix(at, base), at), n)
+		if err == nil && !f.recursive && n.Type == snapshot.Dir && at != path.Clean("/"+from) {
+			return snapshot.SkipDir
+		}
+		return err
+	})
+}
+
+func (a *app) printList(entries []*past.Entry, s catalog.Snapshot, f lsFlags) {
+	if f.ncdu {
+		a.printf(`[1,2,{"progname":"holdfast","timestamp":%d},[{"name":"/"}`, s.When().Unix())
+		a.printNcdu(entries)
+		a.printf("]]\n")
+		return
+	}
+	for _, e := range entries {
+		a.printEntry(e.Path, e.Node, f.style)
+		a.printBranches(e.Children, "", f.style)
+	}
 }
 
 // splitRef parts SNAP:PATH. SNAP comes as the catalog reads it, so that Latest is latest everywhere.
@@ -109,38 +182,4 @@ func (a *app) view(ctx context.Context, ref, sub string, f catalog.Filter) (*cat
 	}
 	s.Close()
 	return nil, nil, err
-}
-
-func (a *app) printNodeLine(path string, n *snapshot.Node, long bool) {
-	if a.json {
-		fields := map[string]any{
-			"message_type": "node", "struct_type": "node", "name": strings.ToValidUTF8(string(n.Name), "\uFFFD"), "type": string(n.Type),
-			"size": n.Size, "mode": n.Mode, "permissions": modeText(n), "uid": n.UID, "gid": n.GID, "mtime": n.MTime.Time(),
-		}
-		if len(n.Target) > 0 {
-			fields["linktarget"] = strings.ToValidUTF8(string(n.Target), "\uFFFD")
-		}
-		pathField(fields, path)
-		a.emit(fields)
-		return
-	}
-	if !long {
-		a.printf("%s\n", fileName(path))
-		return
-	}
-	target := ""
-	if n.Type == snapshot.Symlink {
-		target = " -> " + string(n.Target)
-	}
-	a.printf("%s %5d %5d %12d %s %s%s\n", modeText(n), n.UID, n.GID, n.Size, n.MTime.Time().Format(time.DateTime), fileName(path), fileName(target))
-}
-
-// modeText is what `ls -l` prints.
-func modeText(n *snapshot.Node) string {
-	kinds := map[snapshot.Type]byte{snapshot.Dir: 'd', snapshot.Symlink: 'l', snapshot.Fifo: 'p', snapshot.Socket: 's', snapshot.Char: 'c', snapshot.Block: 'b'}
-	kind, ok := kinds[n.Type]
-	if !ok {
-		kind = '-'
-	}
-	return fmt.Sprintf("%c%s", kind, fs.FileMode(n.Mode & 0o777).String()[1:])
 }

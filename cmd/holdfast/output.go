@@ -1,6 +1,7 @@
 package main
 
 import (
+	"bufio"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -137,6 +138,27 @@ func (a *app) line(w interface{ Write([]byte) (int, error) }, fields map[string]
 	}
 	_, err = w.Write(append(visible.JSON(p), '\n'))
 	return err
+}
+
+// emitElement writes an object inside of a JSON document that is too long to be built first.
+func (a *app) emitElement(fields map[string]any) {
+	dropOddTimes(fields)
+	p, err := json.Marshal(fields)
+	if err != nil {
+		p = []byte(unencodable)
+	}
+	_, err = a.out.Write(visible.JSON(p))
+	a.wrote(err)
+}
+
+// buffered runs a function that prints many lines. A terminal gets each at once.
+func (a *app) buffered(run func()) {
+	if out := a.out; !terminal(out) {
+		w := bufio.NewWriterSize(out, 64<<10)
+		a.out = w
+		defer func() { a.out = out; a.wrote(w.Flush()) }()
+	}
+	run()
 }
 
 // fail says what went wrong in two lines, and returns the exit code.

@@ -137,3 +137,12 @@ func with(err, reason error) error {
 	more.add(reason)
 	return &more
 }
+
+// CodeOf returns how many shards of a segment are needed, and how many there are.
+func (r *Reader) CodeOf(segment ident.CID) (k, n int, err error) {
+	t, err := r.locate(segment)
+	if err != nil {
+		return 0, 0, err
+	}
+	return t.k(), t.n(), nil
+}
