@@ -50,6 +50,8 @@ type Backup struct {
 
 	Checkpoint func(catalog.Snapshot) // told of each checkpoint, by another goroutine; may be nil
 	Continues  func(catalog.Snapshot) // told of the checkpoint of an earlier run that this one goes on from; may be nil
+
+	retag []snapshot.Retag // makes it a tag record
 }
 
 // Defaults of Backup, and how long the work may go on when the context has ended.
@@ -222,7 +224,7 @@ func (s *Session) describe(b Backup) (snap snapshot.Snapshot, given []string, er
 	}
 	snap = snapshot.Snapshot{
 		Vault: s.Vault(), Lane: s.Device(), Host: b.Host, Tags: typed.Names(strings.Join(b.Tags, ",")), Program: b.Program,
-		Time: snapshot.TimeOf(s.Options.Now()),
+		Time: snapshot.TimeOf(s.Options.Now()), Retag: b.retag,
 	}
 	if snap.Host == "" {
 		snap.Host, _ = os.Hostname()

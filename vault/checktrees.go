@@ -21,7 +21,7 @@ import (
 // needs stands before it in its lane or comes with it, and the metadata segment that lists its
 // chunks has its new tree objects, too: so each is fetched once.
 func (s *Session) checkTrees(ctx context.Context, h *Health) error {
-	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true, Brief: true})
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true, TagRecords: true, Brief: true})
 	if err != nil {
 		return err
 	}
@@ -63,7 +63,7 @@ func (s *Session) checkLaneTrees(ctx context.Context, v *object.Reader, links []
 		}
 		missing = errors.Join(missing, absent)
 		snap, ok := open[e.CID]
-		if !ok {
+		if !ok || e.IsTagRecord() {
 			continue
 		}
 		err = s.checkTree(ctx, v, snap, walked, h)

@@ -247,7 +247,7 @@ func (c *commit) prepare(ctx context.Context, r *round, w part, snap snapshot.Sn
 	if err != nil {
 		return prepared{}, err
 	}
-	body.Partial = !c.countsAsNewer(ctx, snap)
+	body.Partial = c.job.retag != nil || !c.countsAsNewer(ctx, snap)
 	encoded, err := body.Encode()
 	if err != nil {
 		return prepared{}, err
@@ -271,6 +271,9 @@ func (c *commit) rests(w part) error {
 // source names what is backed up. A list that is too long to be named is another source than its
 // folders, and than any other list in these: neither has all that the other one may have.
 func (c *commit) source() [16]byte {
+	if c.job.retag != nil {
+		return history.TagSource()
+	}
 	paths := catalog.Texts(c.common.Paths)
 	if c.common.Within {
 		if c.job.Carry != nil {

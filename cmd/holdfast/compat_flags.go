@@ -46,6 +46,9 @@ func allForeignFlags() []foreignFlags {
 		{verb: "backup", names: "use-fs-snapshot", why: "make the shadow copy first, and back up its path", refused: true},
 		{verb: "restore", names: "sparse", why: "files get the holes that holdfast's backup found, and no others"},
 		{verb: "restore", names: "include-xattr= exclude-xattr=", why: "all extended attributes are restored", refused: true},
+		{verb: "forget", names: "compact,c"},
+		{verb: "forget", names: "max-unused= max-repack-size= repack-cacheable-only repack-small repack-uncompressed repack-smaller-than=", why: "forget does not repack; holdfast compact does"},
+		{verb: "forget", names: "unsafe-allow-remove-all", why: "the newest snapshot of a source is deleted only by its ID", refused: true},
 		{verb: "check", names: "with-cache check-unused"},
 		{verb: "check", names: "host,H= path= tag=", why: "the whole vault is checked"},
 	}

@@ -13,7 +13,7 @@ import (
 // is not set in a script, would choose everything, or leave the limit out.
 var neverEmpty = []string{
 	"device", "host", "path", "tag", "include", "exclude", "lose", "only",
-	"keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
+	"add", "remove", "keep-tag", "keep-within", "read-data-subset", "checkpoint", "verify", "vault",
 	"scratch", "replace", "add-member", "remove-member", "remove-operator", "admit", "guardian", "operators", "code",
 	"retention", "cooling-off", "trash", "expiry-after", "rights", "quota", "expires", "until", "for", "grant", "out",
 	"from", "snapshot", "copy-to", "sort", "mode",

@@ -67,6 +67,7 @@ func TestWhichFlagsMayBeEmpty(t *testing.T) {
 	for _, g := range allForeignFlags() {
 		g.define(new(pflag.FlagSet), foreign)
 	}
+	harmless = append(harmless, "set") // tag checks it
 	var walk func(c *cobra.Command)
 	walk = func(c *cobra.Command) {
 		for _, sub := range c.Commands() {

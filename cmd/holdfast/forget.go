@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"strings"
 	"time"
 
@@ -21,12 +22,12 @@ import (
 
 // forgetFlags are the flags of `forget`.
 type forgetFlags struct {
-	filter         catalog.Filter
-	policy         keep.Policy
-	within         string
-	tags           []string
-	apply          bool
-	reason, phrase string
+	filter               catalog.Filter
+	policy               keep.Policy
+	within               string
+	tags                 []string
+	apply, prune, dryRun bool
+	reason, phrase       string
 }
 
 func forgetCommand(a *app) *cobra.Command {
@@ -34,8 +35,9 @@ func forgetCommand(a *app) *cobra.Command {
 	c := &cobra.Command{
 		Use: "forget [SNAP...]", Short: "delete snapshots, by ID or by a --keep-* policy", GroupID: groupMerchant,
 		Long: "Name the snapshots to delete, or choose with --keep-* which to keep. A policy applies to each\n" +
-			"device, host and set of paths separately, and always keeps the newest complete snapshot that is\n" +
-			"not empty. Without --apply the command only prints a list. With --apply it sends a request to\n" +
+			"device, host and set of paths separately, or as --group-by says. Each of these sources always\n" +
+			"keeps its newest complete snapshot that is not empty.\n\n" +
+			"Without --apply the command only prints a list. With --apply it sends a request to\n" +
 			"the members. Snapshots covered by the charter's routine expiry are deleted at once. The others\n" +
 			"wait for the guardians' approval and the cooling-off period, and any guardian can veto. Once the\n" +
 			"request has passed, the same command or holdfast release run carries it out.\n\n" +
@@ -44,7 +46,7 @@ func forgetCommand(a *app) *cobra.Command {
 			"guardians one request at a time. A snapshot whose deletion was vetoed or undone is requested\n" +
 			"again only if you name it. For named snapshots, exit code 14 means that the request is still\n" +
 			"waiting.",
-		Example: "  holdfast forget --keep-daily 7 --keep-weekly 4 --keep-monthly 12\n  holdfast forget --keep-last 30 --apply\n  holdfast forget 9e07c1aa --apply --reason \"wrong folder\"",
+		Example: "  holdfast forget --keep-daily 7 --keep-weekly 4 --keep-monthly 12\n  holdfast forget --keep-last 30 --apply\n  holdfast forget --group-by host,tags --keep-within-daily 1m --keep-within-monthly 2y6m\n  holdfast forget 9e07c1aa --apply --reason \"wrong folder\"",
 		RunE: func(c *cobra.Command, args []string) error {
 			if err := f.finish(args); err != nil {
 				return err
@@ -53,23 +55,24 @@ func forgetCommand(a *app) *cobra.Command {
 		},
 	}
 	fl := c.Flags()
-	fl.IntVar(&f.policy.Last, "keep-last", 0, "keep the last N snapshots; N = -1 keeps all, in every --keep flag that takes a count")
-	fl.IntVar(&f.policy.Hourly, "keep-hourly", 0, "keep the newest of each of the last N hours that have one")
-	fl.IntVar(&f.policy.Daily, "keep-daily", 0, "keep the newest of each of the last N days that have one")
-	fl.IntVar(&f.policy.Weekly, "keep-weekly", 0, "keep the newest of each of the last N weeks that have one")
-	fl.IntVar(&f.policy.Monthly, "keep-monthly", 0, "keep the newest of each of the last N months that have one")
-	fl.IntVar(&f.policy.Yearly, "keep-yearly", 0, "keep the newest of each of the last N years that have one")
-	fl.StringVar(&f.within, "keep-within", "", "keep snapshots made within this time before the newest one: 30d, 6m (months), 1y")
+	keepFlags(fl, &f.policy)
+	fl.StringVar(&f.within, "keep-within", "", "keep snapshots made within this time before the newest one: 30d, 6m (months), 2y5m7d")
 	fl.StringArrayVar(&f.tags, "keep-tag", nil, "keep snapshots with this tag; a,b means both tags")
 	fl.BoolVar(&f.apply, "apply", false, "request the deletion, and carry out what is allowed now (default: only print the list)")
+	fl.BoolVar(&f.prune, "prune", false, "the same as --apply: nodes free the space by themselves")
+	fl.BoolVarP(&f.dryRun, "dry-run", "n", false, "only print the list, even with --apply or --prune")
 	fl.StringVar(&f.reason, "reason", "", "reason shown to the guardians")
 	fl.StringVar(&f.phrase, "phrase-file", "", "sign the request as the owner: file with the kit or the 24 words; - for standard input")
-	filterFlags(c, &f.filter)
+	var filters cobra.Command
+	filterFlags(&filters, &f.filter)
+	filters.Flags().Lookup("host").Shorthand = "" // -H is --keep-hourly
+	fl.AddFlagSet(filters.Flags())
 	return c
 }
 
 // finish checks the flags and completes the policy.
 func (f *forgetFlags) finish(args []string) error {
+	f.apply = (f.apply || f.prune) && !f.dryRun
 	var err error
 	if f.within != "" {
 		if f.policy.Within, err = typed.ParseDuration(f.within, typed.Months); err != nil {
@@ -108,7 +111,16 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 	if err != nil {
 		return err
 	}
-	a.printChoice(choice)
+	if a.json && a.likeRestic() {
+		a.emitDocument(resticChoice(choice))
+		for _, snap := range choice.Closed {
+			a.warn("kept: %s", closedLine(snap))
+		}
+		defer func(out io.Writer) { a.out = out }(a.out)
+		a.out = a.err // the document stays alone on standard output
+	} else {
+		a.printChoice(choice)
+	}
 	tellUnmatchedFilter(ctx, s, f.filter, a.warn)
 	for _, tags := range f.policy.UnmatchedTags(choice.Groups) {
 		a.warn("--keep-tag %q keeps nothing: no snapshot has it", strings.Join(tags, ","))
@@ -118,7 +130,7 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 		a.warn("request %.8s asks to delete %s that this policy keeps, such as %.8s; it is not carried out here; next: holdfast release show %.8s", k.ID(), plural(len(kept), "snapshot"), kept[0], k.ID())
 	}
 	if !f.apply {
-		a.say("%s would be requested for deletion%s; nothing was changed; next: run the same command with --apply", plural(len(choice.Unasked()), "snapshot"), later(choice, ", "))
+		a.tellPreview(choice, f.dryRun)
 		return nil
 	}
 	if err := a.askFor(ctx, s, choice.Unasked(), f); err != nil {
@@ -128,6 +140,17 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 		return a.runNamed(ctx, s, choice)
 	}
 	return a.runPolicy(ctx, s, choice)
+}
+
+// tellPreview says that nothing was changed. A script made for restic expects otherwise, and gets a warning.
+func (a *app) tellPreview(c forget.Choice, dryRun bool) {
+	tell, next := a.say, "with --apply"
+	if dryRun {
+		next += " and without --dry-run"
+	} else if a.likeRestic() {
+		tell = a.warn
+	}
+	tell("%s would be requested for deletion%s; nothing was changed; next: run the same command %s", plural(len(c.Unasked()), "snapshot"), later(c, ", "), next)
 }
 
 // later says how many snapshots a policy leaves for a later run, behind a separator; nothing
@@ -245,10 +268,23 @@ func (a *app) printChoice(c forget.Choice) {
 	a.printKeptClosed(c.Closed)
 	for i, leave := range c.LeaveByGroup() {
 		g := c.Groups[i]
-		a.printf("host %s  paths %s  device %s\n", g.Host, strings.Join(g.Paths, " "), g.Device)
+		a.printGroupHeading(g)
 		a.printKept(g)
 		a.printLeaving(c, leave)
 	}
+}
+
+func (a *app) printGroupHeading(g keep.Group) {
+	if !g.By.AnyHost {
+		a.printf("host %s  ", g.Host)
+	}
+	if !g.By.AnyPaths {
+		a.printf("paths %s  ", strings.Join(g.Paths, " "))
+	}
+	if g.By.Tags {
+		a.printf("tags [%s]  ", strings.Join(g.Tags, ","))
+	}
+	a.printf("device %s\n", g.Device)
 }
 
 func (a *app) printKept(g keep.Group) {

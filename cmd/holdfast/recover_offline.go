@@ -218,7 +218,7 @@ func (d *deadDisks) newest(ctx context.Context) (offline.Choice, error) {
 	if len(c.Snapshots())+len(c.Closed)+len(c.Unfinished) > 0 {
 		return c, nil
 	}
-	if len(d.Snapshots) > len(c.Lost) {
+	if len(d.Listed()) > len(c.Lost) {
 		return c, withHint(fmt.Errorf("%w: none is restored without being named", catalog.ErrNoSnapshot), exitFailed, "--list shows those that these disks have, and --snapshot takes one")
 	}
 	return c, fmt.Errorf("no snapshot can be read from these disks: %w", object.ErrLost)

@@ -18,11 +18,11 @@ func (d *deadDisks) printFindings() {
 	if d.json {
 		d.emit(map[string]any{
 			"message_type": "disks", "vault": d.ID.String(), "volumes": len(d.set.Volumes), "ledgers": f.Ledgers, "members": f.Members,
-			"shard_files": f.ShardFiles, "segments": f.Segments, "snapshots": len(d.Snapshots), "entries_damaged": f.Damaged,
+			"shard_files": f.ShardFiles, "segments": f.Segments, "snapshots": len(d.Listed()), "entries_damaged": f.Damaged,
 			"entries_absent": f.Gaps, "segments_unexplained": f.Unexplained, "snapshots_foreign": f.Foreign,
 		})
 	} else {
-		d.printf("vault %s\n%s, %d with its ledger: %s, %s\n", d.ID, plural(len(d.set.Volumes), "volume"), f.Ledgers, plural(f.ShardFiles, "shard file"), plural(len(d.Snapshots), "snapshot"))
+		d.printf("vault %s\n%s, %d with its ledger: %s, %s\n", d.ID, plural(len(d.set.Volumes), "volume"), f.Ledgers, plural(f.ShardFiles, "shard file"), plural(len(d.Listed()), "snapshot"))
 	}
 	switch {
 	case f.Members == 0:
@@ -82,7 +82,7 @@ func (d *deadDisks) tellProof(snap catalog.Snapshot) {
 }
 
 func (d *deadDisks) printList() error {
-	for _, s := range d.Snapshots {
+	for _, s := range d.Listed() {
 		if !d.json {
 			d.printSnapshot(s.Snapshot)
 			if text := doubt(s); text != "" {

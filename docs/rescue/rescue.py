@@ -167,6 +167,7 @@ def main():
     if not vault.snapshots:
         report("found no snapshot")
     snapshots = dict(sorted(vault.snapshots.items(), key=lambda item: item[1]["time"]))
+    snapshots = {name: snapshot for name, snapshot in snapshots.items() if "retag" not in snapshot}
     if arguments.command == "snapshots":
         for name, snapshot in snapshots.items():
             print(name[:12], date(snapshot["time"]), snapshot["host"],

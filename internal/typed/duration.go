@@ -56,7 +56,7 @@ var one = regexp.MustCompile(`^([0-9][0-9 '_]*[.,]?[0-9]*(?:e[0-9]+)?|[.,][0-9]+
 //
 // A year has 365 days and a month 31. Between others "m" is clear: months after years and
 // before weeks or days, minutes after hours and before seconds. Alone it is what the
-// caller says. The error is ErrDuration, with what was typed and what may be.
+// caller says; so it is in 5m3h for Months. The error is ErrDuration, with what was typed and what may be.
 func ParseDuration(s string, m M) (time.Duration, error) {
 	wrong := fmt.Errorf("%w: %q (write 30d or 12h)", ErrDuration, s)
 	text := strings.ToLower(strings.TrimPrefix(strings.TrimSuffix(Plain(s), "."), "+"))
@@ -115,7 +115,7 @@ func (m M) between(parts []part, i int) time.Duration {
 		after = timeUnits[parts[i+1].unit]
 	}
 	switch {
-	case before == year || after >= day:
+	case before == year || after >= day || m == Months && i == 0 && after == time.Hour:
 		return month
 	case before == time.Hour || after > 0 && after <= time.Second:
 		return time.Minute

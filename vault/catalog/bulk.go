@@ -41,6 +41,9 @@ func (s Snapshot) bulk() int {
 	for _, u := range i.Unread {
 		n += len(u.Path) + len(u.Error) + itemBulk
 	}
+	for _, r := range i.Retag {
+		n += len(r.Of) + listedBulk + bulkOf(r.Add) + bulkOf(r.Remove)
+	}
 	if c := i.Carried; c != nil {
 		n += len(c.Why) + len(c.From) + len(c.First) + itemBulk
 	}

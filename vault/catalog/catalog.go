@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"slices"
 	"strings"
+	"sync"
 	"time"
 
 	"holdfast/internal/ident"
@@ -22,6 +23,9 @@ type Catalog struct {
 	*replica.Replica
 	content  *content.Fetcher
 	mostBulk int // bytes; see tooBulky
+
+	records     sync.Map // entry -> openedRecord
+	toldRecords sync.Map // the entries of tag records that a warning has named
 }
 
 // New returns the Catalog of an open vault.
@@ -37,6 +41,10 @@ type Snapshot struct {
 	Info   snapshot.Snapshot // zero unless Open
 	Closed error             // why it is not Open
 
+	// TagDoubt is an ErrTagsUnknown if a record that may change Info.Tags cannot be read. Lists apply
+	// tag records; Open does not.
+	TagDoubt error
+
 	own   bool            // it is carried or made by this device
 	maker ident.PublicKey // see Maker; zero for its lane
 }
@@ -49,6 +57,7 @@ type Filter struct {
 	Devices            []string // names or keys, as FindDevice reads them
 	Hosts, Paths, Tags []string
 	Objects            bool // what `put` has stored, too
+	TagRecords         bool // with Objects: the entries that change tags, too
 	// Holds is a path that is to be read. Latest passes over snapshots whose sources cannot
 	// hold it, if there are others.
 	Holds string
@@ -125,30 +134,16 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 	if err != nil {
 		return nil, nil, err
 	}
+	tags, err := cat.tagBook(ctx, f)
+	if err != nil {
+		return nil, nil, err
+	}
 	for _, lane := range lanes {
-		if len(cat.Profile.Identities) > 0 {
-			cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.hides(f, l.CID) }))
+		some, unopened, err := cat.listLane(ctx, lane, f, tags)
+		if err != nil {
+			return nil, nil, err
 		}
-		kept := 0
-		for _, l := range cat.History.Lanes[lane] {
-			if l.Entry.Kind != ledger.KindSnapshot || cat.hides(f, l.CID) {
-				continue
-			}
-			snap, err := cat.openAfter(ctx, l, kept)
-			if err != nil {
-				return nil, nil, err
-			}
-			if !snap.Open {
-				closed = append(closed, snap)
-			}
-			if !f.matches(snap) {
-				continue
-			}
-			if f.Brief {
-				snap = snap.brief()
-			}
-			all, kept = append(all, snap), kept+snap.bulk()
-		}
+		all, closed = append(all, some...), append(closed, unopened...)
 	}
 	if err := f.checkPaths(all); err != nil {
 		return nil, nil, err
@@ -173,6 +168,35 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 		all, closed = slices.DeleteFunc(all, later), slices.DeleteFunc(closed, later)
 	}
 	slices.SortStableFunc(all, byTime)
+	return all, closed, nil
+}
+
+// listLane is list for one lane, by height and without times.
+func (cat *Catalog) listLane(ctx context.Context, lane ident.PublicKey, f Filter, tags tagBook) (all, closed []Snapshot, err error) {
+	if len(cat.Profile.Identities) > 0 {
+		cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.hides(f, l.CID) || l.IsTagRecord() && !f.TagRecords }))
+	}
+	kept := 0
+	for _, l := range cat.History.Lanes[lane] {
+		if l.Entry.Kind != ledger.KindSnapshot || cat.hides(f, l.CID) || l.IsTagRecord() && !f.TagRecords {
+			continue
+		}
+		snap, err := cat.openAfter(ctx, l, kept)
+		if err != nil {
+			return nil, nil, err
+		}
+		if !snap.Open {
+			closed = append(closed, snap)
+		}
+		tags.apply(&snap)
+		if !f.matches(snap) {
+			continue
+		}
+		if f.Brief {
+			snap = snap.brief()
+		}
+		all, kept = append(all, snap), kept+snap.bulk()
+	}
 	return all, closed, nil
 }
 

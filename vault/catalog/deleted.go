@@ -21,6 +21,10 @@ func (cat *Catalog) Deleted(ctx context.Context, entries []ident.CID) (map[ident
 	for _, id := range entries {
 		out[id] = Snapshot{}
 	}
+	tags, err := cat.tagBook(ctx, Filter{})
+	if err != nil {
+		return nil, err
+	}
 	for _, lane := range cat.DeviceLanes() {
 		links := slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { _, ok := out[l.CID]; return !ok })
 		if len(cat.Profile.Identities) > 0 {
@@ -35,6 +39,7 @@ func (cat *Catalog) Deleted(ctx context.Context, entries []ident.CID) (map[ident
 			if err != nil {
 				return nil, err
 			}
+			tags.apply(&snap)
 			out[l.CID], kept = snap, kept+snap.bulk()
 		}
 	}

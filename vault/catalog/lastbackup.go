@@ -72,7 +72,7 @@ func (cat *Catalog) sourcesIn(ctx context.Context, lane ident.PublicKey) ([]Sour
 	bySource := map[[16]byte][]history.Link{}
 	var order [][16]byte
 	for _, l := range cat.History.Lanes[lane] {
-		if l.Entry.Kind != ledger.KindSnapshot {
+		if !l.IsSnapshot() {
 			continue
 		}
 		key := l.Entry.Source

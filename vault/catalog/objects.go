@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/ledger"
 	"holdfast/vault/content"
 	"holdfast/vault/index"
 	"holdfast/vault/poll"
@@ -94,7 +93,7 @@ func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may candid
 	for _, lane := range cat.DeviceLanes() {
 		mayHave := may(ctx, lane, object)
 		for _, l := range slices.Backward(cat.History.Lanes[lane]) {
-			if l.Entry.Kind != ledger.KindSnapshot || cat.Releases.IsForgotten(l.CID) || !mayHave(l.CID) {
+			if !l.IsSnapshot() || cat.Releases.IsForgotten(l.CID) || !mayHave(l.CID) {
 				continue
 			}
 			snap, err := cat.Open(ctx, l)

@@ -162,10 +162,15 @@ func (s Snapshot) ListID() (id string) {
 	if s.Info.Within {
 		id = string(s.Link.Entry.Source[:])
 	}
+	return id + s.OriginID()
+}
+
+// OriginID tells apart what one Maker has carried from different devices. It is empty for most snapshots.
+func (s Snapshot) OriginID() string {
 	if other := s.otherMaker(); !other.IsZero() {
-		id += other.String()
+		return other.String()
 	}
-	return id
+	return ""
 }
 
 // Holds reports whether all of what is at a path was to be backed up, and not only a part of it.

@@ -3,11 +3,13 @@ package forget
 import (
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/keep"
@@ -39,9 +41,10 @@ type Forget struct {
 
 // Choice is what a Forget means for the vault as it is.
 type Choice struct {
-	Groups []keep.Group            // what the policy says; none if snapshots were named
-	Leave  []catalog.Snapshot      // what is no longer wanted, oldest first
-	Asked  map[ident.CID]ident.CID // of these, what an open request names already -> the request
+	Groups []keep.Group                // what the policy says; none if snapshots were named
+	Judged map[string]catalog.Snapshot // the snapshots of Groups, by ID
+	Leave  []catalog.Snapshot          // what is no longer wanted, oldest first
+	Asked  map[ident.CID]ident.CID     // of these, what an open request names already -> the request
 
 	// Refused is what was asked for before and vetoed, or taken back -> that request. A
 	// policy does not ask for it again: a job that runs every night would tire those out
@@ -166,7 +169,7 @@ func (pl *Planner) resolveAll(ctx context.Context, refs []string) ([]catalog.Sna
 	var out []catalog.Snapshot
 	seen := map[ident.CID]bool{}
 	for _, ref := range refs {
-		snap, err := pl.catalog.Resolve(ctx, ref, catalog.Filter{})
+		snap, err := pl.catalog.Resolve(ctx, ref, catalog.Filter{TagRecords: typed.Ref(ref) != catalog.Latest})
 		if errors.Is(err, catalog.ErrNoSnapshot) {
 			if half, ok := pl.halfReleased(ctx, ref); ok {
 				snap, err = half, nil
@@ -207,6 +210,9 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	if err != nil {
 		return err
 	}
+	if err := pl.checkTags(f, all); err != nil {
+		return err
+	}
 	var reading lastView
 	defer reading.close()
 	var list []keep.Snapshot
@@ -224,13 +230,13 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 		byID[snap.ID()], judged = snap, append(judged, snap)
 		lacks, more := snap.Info.Missing()
 		list = append(list, keep.Snapshot{
-			ID: snap.ID(), Original: snap.Original(), Number: int64(i + 1), Time: snap.When(), Began: snap.Info.Started(), Device: devices[snap.Maker()], Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
+			ID: snap.ID(), Original: snap.Original(), Number: int64(i + 1), Time: snap.When(), Began: snap.Info.Started(), Device: devices[snap.Maker()], Origin: snap.OriginID(), Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
 			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0, Blank: snap.Info.Stats.Bytes == 0, Revoked: pl.History.Revoked[snap.Maker()],
 			Lacks: lacks, LacksMore: more, Uncounted: snap.Info.EmptiedMore(), Unread: snap.Info.Stats.Unread - snap.Info.Stats.Attributes, Content: pl.contentOf(ctx, snap, &reading),
 		})
 	}
 	c.beyond = pl.besides(judged)
-	c.Groups = f.Policy.Groups(list)
+	c.Groups, c.Judged = f.Policy.Groups(list), byID
 	leaving := map[ident.CID]bool{}
 	for _, g := range c.Groups {
 		for _, d := range g.Decisions {
@@ -242,6 +248,20 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	for _, snap := range all {
 		if leaving[snap.Link.CID] {
 			c.Leave = append(c.Leave, snap)
+		}
+	}
+	return nil
+}
+
+// checkTags refuses a policy that depends on tags which are in doubt. Those of a revoked device's snapshots
+// do not matter, since all of these stay.
+func (pl *Planner) checkTags(f Forget, all []catalog.Snapshot) error {
+	if !f.Policy.UsesTags() && len(f.Filter.Tags) == 0 {
+		return nil
+	}
+	for _, snap := range all {
+		if snap.TagDoubt != nil && !pl.History.Revoked[snap.Maker()] {
+			return fmt.Errorf("the policy depends on tags, and was not applied: %w", snap.TagDoubt)
 		}
 	}
 	return nil

@@ -21,17 +21,32 @@ type rule struct {
 	count  int
 	period period // nil: every snapshot is a period of its own
 	reason string
+	from   time.Time // older snapshots are left out
 }
 
-func (p Policy) rules() []rule {
-	return []rule{
-		{p.Last, nil, "one of the last"},
-		{p.Hourly, hour, "the newest of its hour"},
-		{p.Daily, day, "the newest of its day"},
-		{p.Weekly, week, "the newest of its week"},
-		{p.Monthly, month, "the newest of its month"},
-		{p.Yearly, year, "the newest of its year"},
+// rules returns the rules that are set. Durations count back from newest.
+func (p Policy) rules(newest time.Time) (out []rule) {
+	for _, r := range []struct {
+		count  int
+		within time.Duration
+		period period
+		reason string
+	}{
+		{p.Last, 0, nil, "one of the last"},
+		{p.Hourly, p.WithinHourly, hour, "the newest of its hour"},
+		{p.Daily, p.WithinDaily, day, "the newest of its day"},
+		{p.Weekly, p.WithinWeekly, week, "the newest of its week"},
+		{p.Monthly, p.WithinMonthly, month, "the newest of its month"},
+		{p.Yearly, p.WithinYearly, year, "the newest of its year"},
+	} {
+		if r.count != 0 {
+			out = append(out, rule{r.count, r.period, r.reason, time.Time{}})
+		}
+		if r.within > 0 {
+			out = append(out, rule{All, r.period, r.reason, newest.Add(-r.within)})
+		}
 	}
+	return out
 }
 
 // keep gives the rule's reason to what it keeps of complete snapshots, newest first.
@@ -45,7 +60,7 @@ func (r rule) keep(newestFirst []*Decision) {
 			number = r.period(d.Time)
 		}
 		fresh := i == 0 || number != last
-		if left == 0 || !fresh && i < len(newestFirst)-1 {
+		if left == 0 || d.Time.Before(r.from) || !fresh && i < len(newestFirst)-1 {
 			continue
 		}
 		if last = number; fresh {

@@ -11,6 +11,8 @@ import (
 // All as a count keeps one snapshot for every period that has one.
 const All = -1
 
+const lastLeft = "the last one that is left"
+
 // Policy says what stays. Its rules are independent: what one of them keeps, stays.
 // Periods are those of the snapshots' own time zone; weeks are ISO 8601's.
 type Policy struct {
@@ -22,14 +24,21 @@ type Policy struct {
 	Yearly  int
 	Within  time.Duration // whatever is not older than that, counted back from the newest
 	Tags    [][]string    // whatever has all the tags of one of the lists
+
+	// The newest one of each hour, and so on, as far back as for Within.
+	WithinHourly, WithinDaily, WithinWeekly, WithinMonthly, WithinYearly time.Duration
+
+	By Grouping
 }
 
 // Empty reports whether the policy has no rule. It would keep nothing, which nobody
 // means.
 func (p Policy) Empty() bool {
-	counts := [...]int{p.Last, p.Hourly, p.Daily, p.Weekly, p.Monthly, p.Yearly}
-	return counts == [len(counts)]int{} && p.Within <= 0 && len(p.Tags) == 0
+	return len(p.rules(time.Time{})) == 0 && p.Within <= 0 && len(p.Tags) == 0
 }
+
+// UsesTags reports whether tags can change what the policy keeps.
+func (p Policy) UsesTags() bool { return len(p.Tags) > 0 || p.By.Tags }
 
 // Snapshot is what the rules look at.
 type Snapshot struct {
@@ -38,6 +47,7 @@ type Snapshot struct {
 	Time    time.Time // that the members' clocks gave it
 	Began   time.Time // the same for a backup and its checkpoints; zero if unknown
 	Device  string    // one name for each
+	Origin  string    // the device that Device has carried it from, if that is another one
 	Host    string
 	Paths   []string
 	List    string // which files in Paths were to be backed up; empty for all
@@ -106,9 +116,10 @@ func (p Policy) judge(group []Snapshot) []Decision {
 		}
 		p.keepTagged(d)
 	}
-	p.keepWithin(out, full)
+	newest := newestTime(out, full)
+	p.keepWithin(out, newest)
 	for _, counted := range [][]*Decision{full, filled, empty} {
-		for _, rule := range p.rules() {
+		for _, rule := range p.rules(newest) {
 			rule.keep(counted)
 		}
 		switch {
@@ -116,7 +127,7 @@ func (p Policy) judge(group []Snapshot) []Decision {
 		case slices.ContainsFunc(counted, func(d *Decision) bool { return d.Stays() }): // an older one, for its tag
 			counted[0].because("the newest one")
 		default:
-			counted[0].because("the last one that is left")
+			counted[0].because(lastLeft)
 		}
 	}
 	for _, counted := range [][]*Decision{full, filled} {
@@ -159,16 +170,23 @@ func (p Policy) keepTagged(d *Decision) {
 	}
 }
 
-// keepWithin counts back from the newest full snapshot: if nothing but empty ones came
-// after it, what was recent then still is.
-func (p Policy) keepWithin(newestFirst []Decision, full []*Decision) {
-	if p.Within <= 0 || len(newestFirst) == 0 {
+// newestTime returns what durations count back from, the newest full snapshot: if nothing but empty
+// ones came after it, what was recent then still is.
+func newestTime(newestFirst []Decision, full []*Decision) time.Time {
+	switch {
+	case len(full) > 0:
+		return full[0].Time
+	case len(newestFirst) > 0:
+		return newestFirst[0].Time
+	}
+	return time.Time{}
+}
+
+func (p Policy) keepWithin(newestFirst []Decision, newest time.Time) {
+	if p.Within <= 0 {
 		return
 	}
-	from := newestFirst[0].Time.Add(-p.Within)
-	if len(full) > 0 {
-		from = full[0].Time.Add(-p.Within)
-	}
+	from := newest.Add(-p.Within)
 	for i := range newestFirst {
 		if !newestFirst[i].Time.Before(from) {
 			newestFirst[i].because("recent enough")

@@ -1,7 +1,10 @@
 package news
 
 import (
+	"slices"
+
 	"holdfast/internal/ident"
+	"holdfast/vault/history"
 	"holdfast/vault/releases"
 )
 
@@ -12,7 +15,12 @@ func (feed *Feed) tookFromSilent() map[ident.CID]bool {
 	}
 	from, out := feed.Releases.SilentFrom(feed.CharterNamed, feed.Council().Now()), map[ident.CID]bool{}
 	for _, lane := range feed.DeviceLanes() {
-		head, _ := feed.History.Head(lane)
+		var head history.Link
+		for _, l := range slices.Backward(feed.History.Lanes[lane]) {
+			if head = l; !l.IsTagRecord() {
+				break
+			}
+		}
 		feed.Releases.AddSilent(out, from, feed.History.Lanes[lane], releases.MadeAt(head))
 	}
 	return out

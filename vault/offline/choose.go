@@ -25,9 +25,10 @@ type Choice struct {
 
 // Newest chooses the newest complete snapshot of every host and source.
 func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
-	c.Deleted = !slices.ContainsFunc(v.Snapshots, func(s Snapshot) bool { return s.counts() && !s.Released }) &&
-		slices.ContainsFunc(v.Snapshots, Snapshot.counts)
-	counts := func(s Snapshot) bool { return s.counts() && s.Released == c.Deleted }
+	backup := func(s Snapshot) bool { return s.counts() && !s.IsTagRecord() }
+	c.Deleted = !slices.ContainsFunc(v.Snapshots, func(s Snapshot) bool { return backup(s) && !s.Released }) &&
+		slices.ContainsFunc(v.Snapshots, backup)
+	counts := func(s Snapshot) bool { return backup(s) && s.Released == c.Deleted }
 	c.AllHosts = catalog.HostsOf(v.where(func(s Snapshot) bool { return counts(s) && !s.bodiless() }))
 	src := v.Read(nil)
 	defer src.Close()
@@ -56,6 +57,16 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 }
 
 func (s Snapshot) counts() bool { return !s.Abandoned && !s.Revoked }
+
+// IsTagRecord reports whether it only changes tags. Records are among the snapshots, to account for their heights.
+func (s Snapshot) IsTagRecord() bool {
+	return s.Link.IsTagRecord() || s.Proof == NoEntry && len(s.Info.Retag) > 0
+}
+
+// Listed returns the snapshots without the tag records.
+func (v *Vault) Listed() []Snapshot {
+	return slices.DeleteFunc(slices.Clone(v.Snapshots), Snapshot.IsTagRecord)
+}
 
 // replaces reports whether s is a later complete snapshot of the same source, by their entries.
 func (s Snapshot) replaces(old Snapshot) bool {

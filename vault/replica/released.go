@@ -4,7 +4,6 @@ import (
 	"context"
 	"slices"
 
-	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"
 	"holdfast/vault/releases"
@@ -16,7 +15,7 @@ const releasesContext = "holdfast 2026-12 releases of a vault in the cache v1"
 func (rep *Replica) AllDeleted() bool {
 	for _, lane := range rep.DeviceLanes() {
 		if slices.ContainsFunc(rep.History.Lanes[lane], func(l history.Link) bool {
-			return l.Entry.Kind == ledger.KindSnapshot && !rep.Releases.IsForgotten(l.CID)
+			return l.IsSnapshot() && !rep.Releases.IsForgotten(l.CID)
 		}) {
 			return false
 		}

@@ -90,6 +90,7 @@ type Snapshot struct {
 	Unread  []Unread `cbor:"unread,omitempty"`
 	Program string   `cbor:"program"`
 	Carried *Carried `cbor:"carried,omitempty"` // nil for an ordinary backup
+	Retag   []Retag  `cbor:"retag,omitempty"`   // counts only in a tag record
 }
 
 // Span returns from when to when files were read for this snapshot, on the device's clock:
@@ -206,6 +207,8 @@ func (s *Snapshot) validate() error {
 		bad = "object that is not raw"
 	case s.Carried != nil && !s.Carried.valid(s.Partial):
 		bad = "invalid origin"
+	case slices.ContainsFunc(s.Retag, Retag.invalid):
+		bad = "invalid change of tags"
 	case !s.Stats.valid():
 		bad = "negative count"
 	}

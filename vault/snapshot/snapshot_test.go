@@ -157,6 +157,9 @@ func TestAbsolutePaths(t *testing.T) {
 func FuzzParseSnapshot(f *testing.F) {
 	f.Add(wire.MustEncode(testSnapshot()))
 	f.Add(wire.MustEncode(carriedSnapshot()))
+	record := testSnapshot()
+	record.Retag = []Retag{{Of: "9e07", Lane: record.Lane, Add: []string{"a"}, Remove: []string{"b"}}}
+	f.Add(wire.MustEncode(record))
 	f.Fuzz(func(t *testing.T, p []byte) {
 		s, err := ParseSnapshot(p)
 		if err != nil {

@@ -1,0 +1,86 @@
+package main
+
+import (
+	"strconv"
+	"time"
+
+	"github.com/spf13/pflag"
+
+	"holdfast/internal/typed"
+	"holdfast/vault/keep"
+)
+
+// keepFlags are the flags that count periods, and --group-by.
+func keepFlags(fl *pflag.FlagSet, p *keep.Policy) {
+	fl.VarP((*keepCount)(&p.Last), "keep-last", "l", "keep the last N snapshots; unlimited or -1 keeps all, in every --keep flag that takes a count")
+	for _, r := range []struct {
+		name, letter, period string
+		count                *int
+		within               *time.Duration
+	}{
+		{"hourly", "H", "hour", &p.Hourly, &p.WithinHourly},
+		{"daily", "d", "day", &p.Daily, &p.WithinDaily},
+		{"weekly", "w", "week", &p.Weekly, &p.WithinWeekly},
+		{"monthly", "m", "month", &p.Monthly, &p.WithinMonthly},
+		{"yearly", "y", "year", &p.Yearly, &p.WithinYearly},
+	} {
+		fl.VarP((*keepCount)(r.count), "keep-"+r.name, r.letter, "keep the newest of each of the last N "+r.period+"s that have one")
+		fl.Var((*keepSpan)(r.within), "keep-within-"+r.name, "keep the newest of each "+r.period+" within this time before the newest snapshot")
+	}
+	fl.VarP(&keepGrouping{by: &p.By}, "group-by", "g", "apply the policy separately by host, paths or tags; '' for none; devices always stay apart (default host,paths)")
+}
+
+// keepCount is a number of periods, or keep.All.
+type keepCount int
+
+// Type is what help calls the value.
+func (n *keepCount) Type() string   { return "int" }
+func (n *keepCount) String() string { return strconv.Itoa(int(*n)) }
+
+// Set reads what was typed.
+func (n *keepCount) Set(text string) error {
+	if text == "unlimited" {
+		*n = keep.All
+		return nil
+	}
+	count, err := strconv.ParseInt(text, 0, 0) // see decimalCounts
+	*n = keepCount(count)
+	return err
+}
+
+// keepSpan is a duration in which 6m is six months.
+type keepSpan time.Duration
+
+// Type is what help calls the value.
+func (d *keepSpan) Type() string { return "duration" }
+
+func (d *keepSpan) String() string {
+	if *d == 0 {
+		return ""
+	}
+	return time.Duration(*d).String()
+}
+
+// Set reads what was typed.
+func (d *keepSpan) Set(text string) error {
+	span, err := typed.ParseDuration(text, typed.Months)
+	*d = keepSpan(span)
+	return err
+}
+
+// keepGrouping is the flag --group-by. Repeated, it adds to the list: dropping a word would delete more.
+type keepGrouping struct {
+	by   *keep.Grouping
+	text string
+}
+
+// Type is what help calls the value.
+func (g *keepGrouping) Type() string   { return "list" }
+func (g *keepGrouping) String() string { return g.text }
+
+// Set reads what was typed.
+func (g *keepGrouping) Set(text string) (err error) {
+	g.text += text + ","
+	*g.by, err = keep.ParseGrouping(g.text)
+	return err
+}

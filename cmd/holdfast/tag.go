@@ -1,0 +1,186 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+	"unicode/utf8"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/internal/typed"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+)
+
+// tagFlags are the flags of `tag`.
+type tagFlags struct {
+	filter           catalog.Filter
+	add, remove, set []string
+	none             bool
+	all, dryRun, log bool
+}
+
+func tagCommand(a *app) *cobra.Command {
+	var f tagFlags
+	c := &cobra.Command{
+		Use: "tag [SNAP...]", Short: "add, remove or replace the tags of snapshots", GroupID: groupMerchant,
+		Long: "Changes the tags of the named snapshots, or of all that match the filters. A snapshot keeps its\n" +
+			"ID: the change is stored beside it, encrypted and signed. It needs a device with full rights.\n" +
+			"If a device is revoked, the tags that it has removed come back.",
+		Example: "  holdfast tag latest --add year-end\n  holdfast tag --host web-01 --tag test --remove test\n  holdfast tag --log",
+		RunE: func(c *cobra.Command, args []string) error {
+			if a.likeRestic() {
+				f.all, f.none = true, f.none || len(f.set) > 0
+			}
+			edit, err := f.edit(args)
+			switch {
+			case err != nil:
+				return err
+			case f.log:
+				return a.tagLog(c.Context())
+			}
+			return a.tag(c.Context(), args, f, edit)
+		},
+	}
+	fl := c.Flags()
+	fl.StringArrayVar(&f.add, "add", nil, "add these tags: a,b")
+	fl.StringArrayVar(&f.remove, "remove", nil, "remove these tags")
+	fl.StringArrayVar(&f.set, "set", nil, "replace all tags with these")
+	fl.BoolVar(&f.none, "clear", false, "remove all tags")
+	fl.BoolVar(&f.all, "all", false, "change every snapshot, if no ID or filter is given")
+	fl.BoolVarP(&f.dryRun, "dry-run", "n", false, "only print what would change")
+	fl.BoolVar(&f.log, "log", false, "list the changes so far, with device and time")
+	filterFlags(c, &f.filter)
+	return c
+}
+
+// edit checks the flags, and returns what they ask for.
+func (f tagFlags) edit(args []string) (catalog.TagEdit, error) {
+	add, remove := strings.Join(slices.Concat(f.add, f.set), ","), strings.Join(f.remove, ",")
+	e := catalog.TagEdit{Clear: f.none || len(f.set) > 0, Add: typed.Names(add), Remove: typed.Names(remove)}
+	edits := e.Clear || len(e.Add)+len(e.Remove) > 0
+	chosen := len(args)+len(f.filter.Devices)+len(f.filter.Hosts)+len(f.filter.Paths)+len(f.filter.Tags) > 0
+	switch {
+	case f.log && (edits || chosen):
+		return e, usagef("--log cannot be combined with snapshots, filters or changes")
+	case f.log:
+	case !edits:
+		return e, usagef("give a tag with --add, --remove or --set")
+	case e.Clear && len(f.add)+len(f.remove) > 0:
+		return e, usagef("--set and --clear cannot be combined with --add or --remove")
+	case e.Clear && !f.none && len(e.Add) == 0:
+		return e, usagef("--set is empty (is a shell variable not set?); --clear removes all tags")
+	case !utf8.ValidString(add) || !utf8.ValidString(remove):
+		return e, usagef("a tag is not valid UTF-8")
+	case !chosen && !f.all:
+		return e, usagef("name the snapshots, choose them with --device, --host, --path or --tag, or add --all")
+	}
+	return e, nil
+}
+
+func (a *app) tag(ctx context.Context, refs []string, f tagFlags, edit catalog.TagEdit) error {
+	s, err := a.openToAdd(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if f.dryRun {
+		_, err = s.Sync(ctx)
+	} else {
+		_, err = s.Begin(ctx)
+	}
+	if err := cmp.Or(err, s.CheckRead()); err != nil {
+		return err
+	}
+	chosen, err := toTag(ctx, s.Catalog, refs, f.filter)
+	if err != nil {
+		return err
+	}
+	tellUnmatchedFilter(ctx, s, f.filter, a.warn)
+	plan, err := vault.PlanTags(chosen, edit)
+	if err == nil && !f.dryRun {
+		plan, err = s.Retag(ctx, plan, "holdfast "+version())
+	}
+	for _, r := range plan {
+		a.printRetagged(r)
+	}
+	if err != nil {
+		return err
+	}
+	return a.tagEnd(chosen, len(plan), f.dryRun)
+}
+
+// toTag returns the named snapshots, or without names all that match.
+func toTag(ctx context.Context, cat *catalog.Catalog, refs []string, f catalog.Filter) (all []catalog.Snapshot, err error) {
+	if len(refs) == 0 {
+		return cat.Snapshots(ctx, f)
+	}
+	for _, ref := range refs {
+		snap, err := cat.Resolve(ctx, ref, f)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, snap)
+	}
+	return all, nil
+}
+
+func (a *app) printRetagged(r vault.Retagged) {
+	if a.json {
+		a.emit(map[string]any{"message_type": "changed", "old_snapshot_id": r.ID(), "new_snapshot_id": r.ID(),
+			"tags": r.Info.Tags, "added": r.Change.Add, "removed": r.Change.Remove})
+		return
+	}
+	a.printf("%s  %s  %s  [%s]\n", r.ID()[:8], r.When().Format(time.DateTime), r.Info.Host, strings.Join(r.Info.Tags, ","))
+}
+
+// tagEnd sums up, and fails if a chosen snapshot or its tags could not be read.
+func (a *app) tagEnd(chosen []catalog.Snapshot, changed int, dryRun bool) (err error) {
+	switch {
+	case a.json:
+		a.emit(map[string]any{"message_type": "summary", "changed_snapshots": changed, "dry_run": dryRun})
+	case dryRun:
+		a.say("the tags of %s would change; nothing was changed", plural(changed, "snapshot"))
+	default:
+		a.say("changed the tags of %s", plural(changed, "snapshot"))
+	}
+	for _, snap := range chosen {
+		if err = cmp.Or(err, snap.TagDoubt); !snap.Open {
+			a.warn("not changed: %s", closedLine(snap))
+			err = fmt.Errorf("snapshot %.8s cannot be opened: %w", snap.ID(), snap.Closed)
+		}
+	}
+	return err
+}
+
+func (a *app) tagLog(ctx context.Context) error {
+	s, _, err := a.syncedToRead(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	if err := s.CheckRead(); err != nil {
+		return err
+	}
+	records, err := s.Catalog.TagRecords(ctx)
+	for _, r := range records {
+		if doubt := r.Doubt(); doubt != nil {
+			a.warn("%v", doubt)
+			err = doubt
+		}
+		for _, c := range r.Changes {
+			if a.json {
+				a.emit(map[string]any{"message_type": "tag_change", "record": r.Link.CID.Hex(), "time": r.Link.Time, "device": r.Device,
+					"original": c.Of, "added": c.Add, "removed": c.Remove})
+				continue
+			}
+			a.printf("%.8s  %s  device %s  snapshot %.8s  added [%s]  removed [%s]\n", r.Link.CID.Hex(), r.Link.Time.Format(time.DateTime),
+				r.Device, c.Of, strings.Join(c.Add, ","), strings.Join(c.Remove, ","))
+		}
+	}
+	return a.written(err, "free disk space and run the same command again")
+}

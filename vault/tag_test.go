@@ -1,0 +1,42 @@
+package vault
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
+	"holdfast/vault/segments"
+	"holdfast/vault/snapshot"
+)
+
+func TestPolicyRefusesUnknownTags(t *testing.T) {
+	t.Parallel()
+	s := newInterrupted(t).begin(t)
+	var record Result
+	for _, retag := range [][]snapshot.Retag{nil, {}} { // a backup, and a record without a change
+		var err error
+		if record, err = s.Backup(t.Context(), Backup{Name: "f", Stream: strings.NewReader("x"), Tags: []string{"a"}, retag: retag}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if partial, err := segments.IsPartial(t.Context(), s.Replica, record.Final.Link); err != nil || !partial {
+		t.Errorf("a record lets earlier ones expire: %v", err)
+	}
+	for _, c := range []struct {
+		forget.Forget
+		want error
+	}{
+		{forget.Forget{Policy: keep.Policy{Last: 1}}, nil},
+		{forget.Forget{Refs: []string{record.ID()}}, nil},
+		{forget.Forget{Policy: keep.Policy{Tags: [][]string{{"b"}}}}, catalog.ErrTagsUnknown},
+		{forget.Forget{Policy: keep.Policy{Last: 1, By: keep.Grouping{Tags: true}}}, catalog.ErrTagsUnknown},
+		{forget.Forget{Policy: keep.Policy{Last: 1}, Filter: catalog.Filter{Tags: []string{"a"}}}, catalog.ErrTagsUnknown},
+	} {
+		if _, err := s.Forget.Choose(t.Context(), c.Forget); !errors.Is(err, c.want) {
+			t.Errorf("%+v: %v", c, err)
+		}
+	}
+}
