@@ -1,20 +1,52 @@
 package offline
 
-import "sort"
+import (
+	"cmp"
+	"slices"
+	"sort"
+)
 
-// rankOriginals replaces the height that each carried snapshot names by a rank in the sorted lane, since it is
-// compared with ranks. Failed backups and absent entries make the two differ.
-func rankOriginals(lane []Snapshot) {
+// rankLane replaces the heights in a sorted lane by ranks, since orphans have no height. The original of a
+// carried snapshot gets a rank of its own: if it is absent, it must not share that of an older backup.
+func rankLane(lane []Snapshot) {
+	type slot struct {
+		position, original int64
+		rank               *int64
+	}
+	var slots []slot
 	for i := range lane {
-		if c := lane[i].Info.Carried; c != nil && c.Height > 0 {
+		s := &lane[i]
+		slots = append(slots, slot{int64(i + 1), 0, &s.Link.Entry.Height})
+		if c := s.Info.Carried; c != nil && c.Height > 0 {
 			ranked := *c
-			ranked.Height = lane[i].originalIn(lane[:i+1])
-			lane[i].Info.Carried = &ranked
+			s.Info.Carried = &ranked
+			slots = append(slots, slot{s.originalIn(lane[:i+1]), c.Height, &ranked.Height})
 		}
+	}
+	compare := func(a, b slot) int {
+		return cmp.Or(cmp.Compare(a.position, b.position), cmp.Compare(a.original, b.original))
+	}
+	slices.SortFunc(slots, compare)
+	for _, s := range slots {
+		before, _ := slices.BinarySearchFunc(slots, s, compare)
+		*s.rank = int64(before + 1)
 	}
 }
 
-// originalIn returns the rank of the last snapshot that is not newer than the original of s; 0 for none.
+// carriedFollows returns which of some ascending heights, the first of them 0, a carried orphan follows.
+// Its times are those of its original, so only its parent can put it into a gap.
+func (v *Vault) carriedFollows(o orphan, heights []int64) int64 {
+	if !o.info.Parent.Defined() {
+		return 0
+	}
+	n := len(heights)
+	if parent, known := v.entries[o.info.Parent]; known {
+		n = sort.Search(n, func(i int) bool { return heights[i] > parent.Height })
+	}
+	return heights[n-1]
+}
+
+// originalIn returns the position of the last snapshot that is not newer than the original of s; 0 for none.
 // Snapshots without an entry are compared by the device's clock: s repeats the end of its original.
 func (s Snapshot) originalIn(lane []Snapshot) int64 {
 	height, end := s.Info.Carried.Height, s.Info.End.Time()

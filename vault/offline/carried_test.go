@@ -58,3 +58,73 @@ func TestCarriedHidesNoLostSnapshot(t *testing.T) {
 		}
 	}
 }
+
+func entryID(height int64) ident.CID { return ident.SumDagCBOR([]byte{byte(height)}) }
+
+// backupAt describes a backup that ends just before the entry of that height is made.
+func backupAt(height int64) snapshot.Snapshot {
+	return snapshot.Snapshot{End: snapshot.TimeOf(time.Unix(10*height-1, 0))}
+}
+
+func carriedFrom(height, rewrites int64) snapshot.Snapshot {
+	s := backupAt(height)
+	s.Carried = &snapshot.Carried{From: entryID(height).Hex(), Time: s.End, Height: height, Rewrites: rewrites}
+	return s
+}
+
+// laneOf orders entries, given by height, and orphans.
+func laneOf(entries map[int64]snapshot.Snapshot, loose ...snapshot.Snapshot) *Vault {
+	v := &Vault{entries: map[ident.CID]*entry{}, devices: map[ident.PublicKey]*device{{}: {}}}
+	for height, info := range entries {
+		made := time.Unix(10*height, 0)
+		v.entries[entryID(height)] = &entry{Entry: ledger.Entry{Height: height, Clock: ledger.Millis(made)}, time: made, info: &info}
+	}
+	var orphans []orphan
+	for i, info := range loose {
+		orphans = append(orphans, orphan{entryID(int64(100 + i)), info})
+	}
+	v.order(orphans, nil)
+	return v
+}
+
+func chosen(v *Vault) catalog.Snapshot {
+	return catalog.HostsOf(v.where(Snapshot.counts)).Snapshots()[0]
+}
+
+func TestCarriedKeepsThePlaceOfAnAbsentOriginal(t *testing.T) {
+	v := laneOf(map[int64]snapshot.Snapshot{1: backupAt(1), 3: carriedFrom(1, 1), 4: carriedFrom(2, 0)})
+	if got := chosen(v).Info.End; got != backupAt(2).End {
+		t.Errorf("chose the backup of second %d", got[0])
+	}
+}
+
+func TestCarriedOrphanFillsOnlyTheGapAfterItsParent(t *testing.T) {
+	for parent, gaps := range map[int64]int{1: 0, 3: 1, 4: 1} {
+		s := carriedFrom(min(parent, 3), 1)
+		s.Parent = entryID(parent)
+		if v := laneOf(map[int64]snapshot.Snapshot{1: backupAt(1), 3: backupAt(3)}, s); v.Findings.Gaps != gaps {
+			t.Errorf("made after entry %d: %d gaps, want %d", parent, v.Findings.Gaps, gaps)
+		}
+	}
+}
+
+func TestCarriedOrphanIsPreferredToItsOriginal(t *testing.T) {
+	if got := chosen(laneOf(nil, carriedFrom(1, 2), carriedFrom(1, 1), backupAt(1))).Rewrites(); got != 2 {
+		t.Errorf("chose the one with %d rewrites", got)
+	}
+	if chosen(laneOf(nil, carriedFrom(1, 0), backupAt(1))).Info.Carried == nil {
+		t.Error("chose the original of a compacted snapshot")
+	}
+}
+
+func TestCarriedReplacesWhatItsOriginalReplaces(t *testing.T) {
+	for original, want := range map[int64]bool{1: false, 3: true} {
+		at := map[int64]Snapshot{}
+		for _, s := range laneOf(map[int64]snapshot.Snapshot{1: backupAt(1), 2: backupAt(2), 3: backupAt(3), 4: carriedFrom(original, 1)}).Snapshots {
+			at[s.Height] = s
+		}
+		if at[4].replaces(at[2]) != want {
+			t.Errorf("carried from entry %d: replaces entry 2 is not %v", original, want)
+		}
+	}
+}

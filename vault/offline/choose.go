@@ -70,10 +70,16 @@ func (v *Vault) Listed() []Snapshot {
 
 // replaces reports whether s is a later complete snapshot of the same source, by their entries.
 func (s Snapshot) replaces(old Snapshot) bool {
-	if s.Info.Carried != nil {
-		return s.Original() == old.ID()
-	}
 	a, b := s.Link.Entry, old.Link.Entry
+	if c := s.Info.Carried; c != nil {
+		if s.Original() == old.ID() {
+			return true
+		}
+		if !c.Lane.IsZero() {
+			return false
+		}
+		a.Height = c.Height
+	}
 	return a.Lane == b.Lane && a.Source == b.Source && a.Height > b.Height && !s.Info.Partial
 }
 

@@ -56,10 +56,10 @@ func (v *Vault) order(orphans []orphan, released map[ident.CID]bool) {
 	for key, d := range v.devices {
 		revoked := d.revoked || d.unnamed && anyRevoked
 		lane := v.withOrphans(mainLine(entries[key]), loose[key])
-		rankOriginals(lane)
+		rankLane(lane)
 		for i := range lane {
 			s := &lane[i]
-			s.Device, s.Link.Entry.Height = d.name, int64(i+1)
+			s.Device = d.name
 			s.Released, s.Revoked = released[s.Link.CID], revoked && s.Proof != Certified
 			s.MaybeUndone = s.Released && !v.unneeded[s.Link.CID]
 			if s.gap == 1 && v.unneeded[s.Link.Entry.Prev] {
@@ -159,6 +159,9 @@ func (v *Vault) withOrphans(lane []Snapshot, orphans []orphan) []Snapshot {
 	last, entries := heights[len(heights)-1], len(lane)
 	for _, o := range orphans {
 		s := o.snapshot(v.follows(o, lane[:entries]))
+		if o.info.Carried != nil {
+			s.after = v.carriedFollows(o, heights)
+		}
 		if _, known := v.entries[o.info.Parent]; room[s.after] == 0 && o.info.Parent.Defined() && !known {
 			s.after = last // it follows an entry that is lost, whatever its clock said
 		}
@@ -178,7 +181,8 @@ func (v *Vault) withOrphans(lane []Snapshot, orphans []orphan) []Snapshot {
 	markGaps(lane[:entries], filled)
 	lane = slices.DeleteFunc(lane, func(s Snapshot) bool { return s.bodiless() && (s.Abandoned || filled(s)) })
 	slices.SortStableFunc(lane, func(a, b Snapshot) int {
-		return cmp.Or(cmp.Compare(a.after, b.after), first(a.Height > 0, b.Height > 0), a.Link.Time.Compare(b.Link.Time))
+		return cmp.Or(cmp.Compare(a.after, b.after), first(a.Height > 0, b.Height > 0), a.Link.Time.Compare(b.Link.Time),
+			cmp.Compare(a.Rewrites(), b.Rewrites()), first(a.Info.Carried == nil, b.Info.Carried == nil))
 	})
 	return lane
 }
