@@ -135,6 +135,8 @@ def read_snapshot(arguments, vault, name, report):
         raise Failure(f"{arguments.path} was not found in it")
     if snapshot.get("partial"):
         warn(f"snapshot {name[:12]} is a checkpoint of an unfinished backup")
+    for path in snapshot.get("emptied", []):
+        warn(f"snapshot {name[:12]} has no files in {printable(path)}, which was empty at the time; look in an earlier one")
     if unread := snapshot["stats"].get("unread"):
         warn(f"the backup of snapshot {name[:12]} could not read {unread} paths")
     if arguments.command == "ls":

@@ -17,11 +17,12 @@ func TestRescueReaderOpensRewrittenFixture(t *testing.T) {
 	r.script(t, 0, "testdata/rescue_carried.py", disks[0], kit, original, disk)
 	out, _ := r.run(t, 0, disks, "--phrase-file", kit, "snapshots")
 	wantText(t, out, "(checkpoint)  (rewrite of "+original+")")
-	line := regexp.MustCompile(`(?m)^(\w+)[^(\n]+\(rewrite of ` + original).FindStringSubmatch(out)
+	line := regexp.MustCompile(`(?m)^(\w+)[^(\n]+\(emptied\)  \(rewrite of ` + original).FindStringSubmatch(out)
 	if line == nil {
 		t.Fatalf("no finished rewrite in:\n%s", out)
 	}
-	r.run(t, 0, disks, "--phrase-file", kit, "extract", line[1], target)
+	_, said := r.run(t, 0, disks, "--phrase-file", kit, "extract", line[1], target)
+	wantText(t, said, "has no files in /srv/shop/disk")
 	_, err := testnet.Compare(t.Context(), dir+"/source", target+"/srv/shop")
 	must(t, err)
 }

@@ -31,7 +31,8 @@ def sign(label, fields):
 
 os.makedirs(parent := f"{new_disk}/ledger/{vault_id[4:].hex()}/entry")
 carried = {"why": "rewrite", "from": name, "time": original["time"], "rewrites": 1}
-for height, fields in enumerate(({"carried": carried | {"unfinished": True}, "partial": True}, {"carried": carried}), 1):
+finished = {"carried": carried, "emptied": [b"/srv/shop/disk"]}
+for height, fields in enumerate(({"carried": carried | {"unfinished": True}, "partial": True}, finished), 1):
     snapshot = sign(b"snapshot", original | {"v": 2} | fields)
     sealed = run(["age", "--encrypt", "--identity"], cbor2.dumps(snapshot), vault.identities[:1])
     encoded = cbor2.dumps(body | {"sealed": sealed})
