@@ -18,16 +18,16 @@ import (
 // say that they are the same host, each has its key in the name, and so has a source whose path
 // differs in case alone from another's, and a host whose name contains a device's key: none writes
 // into another's folder, on any disk. The same sources get the same folders in every run, whichever
-// was backed up last.
+// was backed up last. What was carried from another device has that one's key after the carrier's.
 func HostFolders(snaps, all []Snapshot) []string {
-	devices := map[string]map[ident.PublicKey]bool{} // by the folder's folded name
-	keys := map[string]bool{}                        // as they appear in such names
+	devices := map[string]map[[2]ident.PublicKey]bool{} // by the folder's folded name
+	keys := map[string]bool{}                           // as they appear in such names
 	for _, snap := range slices.Concat(snaps, all) {
 		name := foldName(hostFolder(snap.Info.Host))
 		if devices[name] == nil {
-			devices[name] = map[ident.PublicKey]bool{}
+			devices[name] = map[[2]ident.PublicKey]bool{}
 		}
-		devices[name][snap.Maker()] = true
+		devices[name][[2]ident.PublicKey{snap.Maker(), snap.otherMaker()}] = true
 		keys["-"+foldName(snap.Maker().Short())] = true
 	}
 	taken := map[string]takenFolder{} // by the folded name
@@ -38,9 +38,13 @@ func HostFolders(snaps, all []Snapshot) []string {
 		if out[i] = host; len(devices[folded]) == 1 && !containsAny(folded, keys) && takeFolder(taken, host, snaps[i]) {
 			continue
 		}
-		out[i] = host + "-" + lane.Short()
+		name := host + "-" + lane.Short()
+		if other := snaps[i].otherMaker(); !other.IsZero() {
+			name += "-" + other.Short()
+		}
+		out[i] = name
 		for n := rank; !takeFolder(taken, out[i], snaps[i]); n++ {
-			out[i] = fmt.Sprintf("%s-%s-%d", host, lane.Short(), n)
+			out[i] = fmt.Sprintf("%s-%d", name, n)
 		}
 	}
 	return out

@@ -84,3 +84,19 @@ func TestHostNamedLikeAnother(t *testing.T) {
 		t.Errorf("%q, not %q", got, want)
 	}
 }
+
+func TestCopiedHostsOfOneNameKeepTheirFolders(t *testing.T) {
+	carrier, a, b := ledgertest.Key("carrier").Public(), ledgertest.Key("a").Public(), ledgertest.Key("b").Public()
+	var all []Snapshot
+	for i, lane := range []ident.PublicKey{a, b, b} {
+		original := certifiedAt(lane, int64(i+1), 10, snapshot.Snapshot{Host: "pi", Paths: [][]byte{[]byte("/srv")}})
+		all = append(all, certifiedAt(carrier, int64(i+1), 20, original.CarriedAs(snapshot.Copied)))
+	}
+	got := HostFolders(all, all)
+	if got[0] == got[1] || got[1] != got[2] || HostFolders(all[1:2], all)[0] != got[1] {
+		t.Errorf("folders of two devices: %q", got)
+	}
+	if got := HostFolders(all[1:], nil); !slices.Equal(got, []string{"pi", "pi"}) {
+		t.Errorf("folders of one device: %q", got)
+	}
+}
