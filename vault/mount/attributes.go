@@ -5,6 +5,7 @@ package mount
 import (
 	"context"
 	"os"
+	"path"
 	"slices"
 	"syscall"
 
@@ -37,9 +38,23 @@ func kind(e tree.Entry) uint32 {
 	}
 }
 
-// describe fills in what stat shows. The number of a file's names is not stored: 2 makes cp and tar look
+// describe fills in what stat shows, which in a shared mount also decides who may read. Only what was read
+// from a Unix file system has a ctime at the top of its snapshot. Elsewhere the mode may be made up, or
+// the private folder above may be missing.
+//
+// SPEC: Dumps, backups from Windows and imported snapshots are open to their stored owner only
+func (n *node) describe(a *fuse.Attr) {
+	e := n.entry
+	storedAttributes(e, a)
+	atTop := e.Snapshot != nil && e.Path != "/" && path.Dir(e.Path) == "/"
+	if n.shared && atTop && e.Node.CTime == (snapshot.Time{}) {
+		a.Mode &^= 0o077
+	}
+}
+
+// storedAttributes converts an entry. The number of a file's names is not stored: 2 makes cp and tar look
 // for the others, and 1 tells find that a folder's count means nothing.
-func describe(e tree.Entry, a *fuse.Attr) {
+func storedAttributes(e tree.Entry, a *fuse.Attr) {
 	n := e.Node
 	a.Mode, a.Nlink, a.Blksize = kind(e)|uint32(n.Mode), 1, readSize
 	if n.Linked() {

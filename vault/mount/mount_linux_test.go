@@ -107,11 +107,18 @@ func TestOtherUsers(t *testing.T) {
 			var v treetest.Vault
 			public := v.File("public", "for all")
 			public.Mode = 0o644
-			v.Add(public, v.File("private", "secret"))
+			private, dump := v.File("private", "secret"), v.File("dump", "secret")
+			public.CTime, private.CTime, dump.Mode = public.MTime, private.MTime, 0o644
+			dumps := v.Dir("dumps", dump)
+			dumps.Mode = 0o755
+			v.Add(public, private, dump, dumps)
 			mounted(t, v.Serve(t), Options{AllowOther: allow})
 			const cat = "setpriv --reuid 65534 --regid 65534 --clear-groups cat mnt/latest/"
 			expect(t, cat+"public; true", want)
-			expect(t, cat+"private; true", "Permission denied")
+			for _, name := range []string{"private", "dump", "dumps/dump"} {
+				expect(t, cat+name+"; true", "Permission denied")
+				expect(t, "cat mnt/latest/"+name, "secret")
+			}
 		})
 	}
 }

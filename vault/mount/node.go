@@ -22,6 +22,8 @@ type node struct {
 	entry tree.Entry
 	seed  maphash.Seed
 	top   uint64 // the inode number of its snapshot's folder
+
+	shared bool // other users are admitted
 }
 
 // The library finds methods by assertion, so a wrong signature would go unnoticed.
@@ -70,11 +72,11 @@ func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs
 		return nil, errno(ctx, err)
 	}
 	e.Name = name // a snapshot has two names in ids, and a folder cannot have hard links
-	child, number := &node{t: n.t, entry: e, seed: n.seed, top: n.top}, n.number(e)
+	child, number := &node{t: n.t, entry: e, seed: n.seed, top: n.top, shared: n.shared}, n.number(e)
 	if n.entry.Snapshot == nil {
 		child.top = number
 	}
-	describe(e, &out.Attr)
+	child.describe(&out.Attr)
 	out.SetEntryTimeout(n.lifetime())
 	out.SetAttrTimeout(child.lifetime())
 	return n.NewInode(ctx, child, fs.StableAttr{Mode: kind(e), Ino: number}), 0
@@ -82,7 +84,7 @@ func (n *node) Lookup(ctx context.Context, name string, out *fuse.EntryOut) (*fs
 
 // Getattr implements fs.NodeGetattrer.
 func (n *node) Getattr(_ context.Context, _ fs.FileHandle, out *fuse.AttrOut) syscall.Errno {
-	describe(n.entry, &out.Attr)
+	n.describe(&out.Attr)
 	out.SetTimeout(n.lifetime())
 	return 0
 }

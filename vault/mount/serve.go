@@ -33,7 +33,7 @@ func Serve(ctx context.Context, t *tree.Tree, dir string, o Options) error {
 	if err != nil {
 		return err
 	}
-	server, err := fs.Mount(dir, &node{t: t, entry: t.Root(), seed: maphash.MakeSeed()}, fuseOptions(o))
+	server, err := fs.Mount(dir, &node{t: t, entry: t.Root(), seed: maphash.MakeSeed(), shared: o.AllowOther}, fuseOptions(o))
 	if err != nil {
 		return fmt.Errorf("mount %s: %w: %w", dir, ErrUnavailable, err)
 	}

@@ -71,7 +71,10 @@ func New(ctx context.Context, cfg Config) (*Tree, error) {
 	// A source fetches parts of the index long after the read that has opened it.
 	life, stop := context.WithCancelCause(context.WithoutCancel(ctx))
 	t := &Tree{cfg: cfg, stop: stop}
-	t.sources.read = func(v Vault, s catalog.Snapshot) (Source, error) { return v.Read(life, s) }
+	t.sources.read = func(v Vault, s catalog.Snapshot) (Source, error) {
+		t.warnIncomplete(s)
+		return v.Read(life, s)
+	}
 	t.objects = newCache(&t.work, objectRoom, func(o *treeObject) int { return o.bulk })
 	t.chunks = newCache(&t.work, chunkRoom, func(p []byte) int { return len(p) })
 	if err := t.Refresh(ctx); err != nil {
@@ -126,4 +129,18 @@ func (t *Tree) failed(ctx context.Context, e Entry, err error) error {
 		t.cfg.Failed(err)
 	}
 	return err
+}
+
+// warnIncomplete says what a snapshot lacks. A copy of its folders succeeds, and shows no sign of that.
+func (t *Tree) warnIncomplete(s catalog.Snapshot) {
+	const next = "; holdfast snapshots lists the others"
+	if s.Info.Partial {
+		t.cfg.Warn(fmt.Sprintf("snapshot %.8s is partial: it lacks what its backup had not finished yet%s", s.ID(), next))
+	}
+	if n := s.Info.Stats.Unread; n > 0 {
+		t.cfg.Warn(fmt.Sprintf("snapshot %.8s is incomplete: its backup could not read %d of the items completely%s", s.ID(), n, next))
+	}
+	if text := s.EmptiedText(); text != "" {
+		t.cfg.Warn(text + next)
+	}
 }

@@ -203,3 +203,17 @@ func TestSearchEndsInAnEndlessTree(t *testing.T) {
 		t.Errorf("%+v", found)
 	}
 }
+
+func TestIncompleteSnapshotWarnsWhenRead(t *testing.T) {
+	var v treetest.Vault
+	v.Add(v.File("f"))
+	v.Add(v.File("f")).Info.Partial = true
+	v.Add(v.File("f")).Info.Stats.Unread = 1
+	v.Add(v.File("f")).Info.Emptied = [][]byte{[]byte("/srv")}
+	tr := v.Serve(t)
+	for i, s := range v.All {
+		if find(t, tr, "ids/"+s.ID()+"/f"); v.Warnings.Load() != int64(i) {
+			t.Errorf("%d warnings after snapshot %d", v.Warnings.Load(), i)
+		}
+	}
+}

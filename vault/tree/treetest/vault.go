@@ -29,6 +29,7 @@ type Vault struct {
 	All []catalog.Snapshot
 
 	Fetched, Expected atomic.Int64 // data chunks
+	Warnings          atomic.Int64
 	Failures          atomic.Int64
 	Unclosed          atomic.Int64 // connections and sources
 
@@ -94,7 +95,7 @@ func (v *Vault) Add(nodes ...snapshot.Node) *catalog.Snapshot {
 // Serve returns the vault's Tree. At the test's end it must close all that it has opened.
 func (v *Vault) Serve(t testing.TB) *tree.Tree {
 	t.Helper()
-	served, err := tree.New(t.Context(), tree.Config{Connect: v.connect, Warn: func(s string) { t.Log(s) }, Failed: func(error) { v.Failures.Add(1) }})
+	served, err := tree.New(t.Context(), tree.Config{Connect: v.connect, Warn: func(s string) { v.Warnings.Add(1); t.Log(s) }, Failed: func(error) { v.Failures.Add(1) }})
 	if err != nil {
 		t.Fatal(err)
 	}
