@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"os/exec"
 	"runtime"
 	"strings"
 	"time"
@@ -46,11 +47,12 @@ func (a *app) runNamedJob(c *cobra.Command, name string, dry bool) error {
 	all, err := loadJobs(f.config, []string{name})
 	if err != nil {
 		if known && s.File == f.config && !dry { // the alarm takes the routes of the last readable file
-			return a.recordRun(ctx, f.book, s, func() error { return err })
+			return a.recordRun(ctx, f.book, s, true, func() error { return err })
 		}
 		return err
 	}
 	j := all[0]
+	own := jobSetup(j).Vault
 	a.override(c, j)
 	if err := enterJob(f.book, j); err != nil {
 		return err
@@ -59,7 +61,12 @@ func (a *app) runNamedJob(c *cobra.Command, name string, dry bool) error {
 		return a.previewJob(ctx, j)
 	}
 	s.Setup = jobSetup(j)
-	return a.recordRun(ctx, f.book, s, func() error { return a.runJob(ctx, j) })
+	// SPEC: A success in another vault than the file's ends no alarm and calls no ping URL
+	counts := own == "" || own == s.Vault
+	if !counts {
+		s.Vault = own
+	}
+	return a.recordRun(ctx, f.book, s, counts, func() error { return a.runJob(ctx, j, counts) })
 }
 
 // enterJob changes to the job's folder.
@@ -91,7 +98,8 @@ func jobSetup(j jobs.Job) jobs.Setup {
 }
 
 // recordRun does the work as a run of the job, and sends its alarm and those of the other jobs.
-func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, work func() error) error {
+// A failure is always recorded, a success only if the run counts.
+func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, counts bool, work func() error) error {
 	warn := func(err error) {
 		if err != nil {
 			a.warn("job %s: %v", s.Name, err)
@@ -110,7 +118,12 @@ func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, work 
 		text, code = cut(oneLine(e.message), 2000), e.exit.code
 	}
 	s.Now, s.Unread = time.Now(), nil
-	s.Runs, err = run.End(s.Now, text)
+	if counts || failed != nil {
+		s.Runs, err = run.End(s.Now, text)
+	} else {
+		a.say("the backup is saved in another vault, so it does not count as a run of job %s", s.Name)
+		s.Runs, err = run.Withdraw()
+	}
 	warn(errors.Join(err, tellJob(context.WithoutCancel(ctx), book, s)))
 	for _, other := range book.Look(s.Now) {
 		if other.Name != s.Name && ctx.Err() == nil {
@@ -127,8 +140,10 @@ func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, work 
 	return failed
 }
 
-func (a *app) runJob(ctx context.Context, j jobs.Job) error {
-	a.pingJob(ctx, j, "notify.ping-start")
+func (a *app) runJob(ctx context.Context, j jobs.Job, ping bool) error {
+	if ping {
+		a.pingJob(ctx, j, "notify.ping-start")
+	}
 	err := j.Run(ctx, jobs.Steps{
 		Shell:  runHook,
 		Backup: func(ctx context.Context) error { return a.runLine(ctx, j.Backup(), false) },
@@ -138,7 +153,9 @@ func (a *app) runJob(ctx context.Context, j jobs.Job) error {
 	})
 	switch {
 	case err == nil:
-		a.pingJob(ctx, j, "notify.ping-success")
+		if ping {
+			a.pingJob(ctx, j, "notify.ping-success")
+		}
 	case ctx.Err() != nil:
 		if errors.Is(err, jobs.ErrHook) {
 			a.warn("%v", err)
@@ -154,14 +171,18 @@ func (a *app) runJob(ctx context.Context, j jobs.Job) error {
 	return err
 }
 
-// runHook stops a hook of several lines at the first that fails.
+// runHook stops a hook of several lines at the first that fails. Any part of a pipeline fails it:
+// otherwise `pg_dump | gzip` would pass an empty dump, and keep rules would delete the good ones.
 func runHook(ctx context.Context, command string, env []string) error {
 	if runtime.GOOS == "windows" {
 		command = strings.Join(strings.FieldsFunc(strings.TrimSpace(command), func(r rune) bool { return r == '\n' }), " && ")
 	} else {
-		command = "set -e; " + command
+		command = "(set -o pipefail) 2>/dev/null && set -o pipefail; set -e; " + command
 	}
 	c := shellCommand(ctx, command)
+	if bash, err := exec.LookPath("bash"); err == nil && runtime.GOOS != "windows" {
+		c.Path = bash // still named sh; many versions of dash lack pipefail
+	}
 	c.Env = append(os.Environ(), env...)
 	return c.Run()
 }

@@ -4,6 +4,8 @@ import (
 	"encoding/xml"
 	"net/http"
 	"net/http/httptest"
+	"os/exec"
+	"runtime"
 	"strings"
 	"testing"
 	"time"
@@ -62,6 +64,17 @@ func TestSchedulersWriteTheSameTimes(t *testing.T) {
 			if err != nil || !strings.Contains(got, want[i]) {
 				t.Errorf("%s for %s: %v\n%s", text, name, err, got)
 			}
+		}
+	}
+}
+
+func TestHookFailsWithAnyPartOfAPipeline(t *testing.T) {
+	if _, err := exec.LookPath("bash"); err != nil || runtime.GOOS == "windows" {
+		t.Skip("needs bash")
+	}
+	for hook, passes := range map[string]bool{"true | cat": true, "false | cat": false, "false | cat\ntrue": false} {
+		if err := runHook(t.Context(), hook, nil); (err == nil) != passes {
+			t.Errorf("%q: %v", hook, err)
 		}
 	}
 }

@@ -50,8 +50,22 @@ func (t timer) resolved() (timer, error) {
 		return t, err
 	}
 	h, err := home()
-	t.args, t.env = append([]string{program}, t.args...), append(watchEnv(h), t.env...)
+	t.args, t.env = append([]string{lastingPath(program, os.Args[0])}, t.args...), append(watchEnv(h), t.env...)
 	return t, err
+}
+
+// lastingPath prefers the link by which the program was started. An upgrade may remove the folder behind
+// it, which would stop both a timer and the check that reports missed runs.
+func lastingPath(program, started string) string {
+	link, err := exec.LookPath(started)
+	if err != nil {
+		return program
+	}
+	own, noProgram := os.Stat(program)
+	if found, err := os.Stat(link); err != nil || noProgram != nil || !os.SameFile(own, found) {
+		return program
+	}
+	return absolute(link)
 }
 
 func (t timer) enable(c *cobra.Command) error {

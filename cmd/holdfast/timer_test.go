@@ -39,3 +39,19 @@ func TestRestoredFolderIsPartOfTheCommand(t *testing.T) {
 		t.Errorf("%q counts as %q, formerly as %q: %v", typed, p.Check, p.FormerCheck, err)
 	}
 }
+
+func TestTimerKeepsTheLinkToTheProgram(t *testing.T) {
+	program, err := os.Executable()
+	link := filepath.Join(t.TempDir(), "holdfast.exe")
+	if err := errors.Join(err, os.Symlink(program, link)); err != nil {
+		t.Skip(err)
+	}
+	t.Setenv("PATH", filepath.Dir(link))
+	defer func(name string) { os.Args[0] = name }(os.Args[0])
+	for started, want := range map[string]string{"holdfast.exe": link, link: link, "gone": program, "/bin/sh": program} {
+		os.Args[0] = started
+		if got, err := (timer{}).resolved(); err != nil || got.args[0] != want {
+			t.Errorf("started as %s: %q, %v", started, got.args, err)
+		}
+	}
+}

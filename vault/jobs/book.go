@@ -128,6 +128,8 @@ type Run struct {
 	job  string
 	lock *flock.Flock
 	runs Runs
+
+	before Runs // the record that Begin found
 }
 
 // Begin records the start of a run. After any error but ErrRunning the Run is usable: a full disk
@@ -143,6 +145,7 @@ func (b Book) Begin(job string, now time.Time) (*Run, error) {
 	}
 	unread := b.read(job, runsFile, &r.runs)
 	r.runs.closeKilled()
+	r.before = r.runs
 	r.runs.Started, r.runs.Open = now, true
 	return r, errors.Join(noFolder, noLock, unread, b.write(job, runsFile, r.runs))
 }
@@ -154,6 +157,11 @@ func (r *Run) End(now time.Time, failure string) (Runs, error) {
 		r.runs.Succeeded = now
 	}
 	return r.runs, errors.Join(r.book.write(r.job, runsFile, r.runs), r.lock.Close())
+}
+
+// Withdraw is End for a run that does not count: the earlier record, and any alarm of it, stands again.
+func (r *Run) Withdraw() (Runs, error) {
+	return r.before, errors.Join(r.book.write(r.job, runsFile, r.before), r.lock.Close())
 }
 
 // closeKilled is for a caller that holds the lock.
