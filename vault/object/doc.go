@@ -20,7 +20,7 @@
 //
 // # Files
 //
-//   - Writing: writer, cutters, store, packer, tree, batch, commit.
+//   - Writing: writer, cutters, store, packer, small, tree, batch, commit.
 //   - Uploading: placer, place, deliver, flow, refusals.
 //   - Reading: reader, plan, chunks, chunk, file, open, cache.
 //   - Downloading: whole, ranges, gather, pace, health, salvage, check.

@@ -14,6 +14,7 @@ import (
 type packer struct {
 	lock chan struct{}
 	open *segment
+	held heldChunks // empty once the commit has a data segment
 }
 
 // segment is one on its way: being filled, sealed, coded, placed.
@@ -30,7 +31,7 @@ type segment struct {
 	rows       [][]byte
 }
 
-// addData adds a chunk to the open segment, or to a new one if it does not fit.
+// addData holds a chunk back while the commit is small, and adds it to a data segment otherwise.
 func (w *Writer) addData(r seal.Row, stored []byte) error {
 	select {
 	case w.data.lock <- struct{}{}:
@@ -38,6 +39,18 @@ func (w *Writer) addData(r seal.Row, stored []byte) error {
 	case <-w.done:
 		return w.cause()
 	}
+	if w.batch.count == 0 && w.data.held.add(r, stored) {
+		return w.cause()
+	}
+	if err := w.spillHeld(); err != nil {
+		return err
+	}
+	return w.addToSegment(r, stored)
+}
+
+// addToSegment adds a chunk to the open segment, or to a new one if it does not fit. The
+// caller holds the packer's lock.
+func (w *Writer) addToSegment(r seal.Row, stored []byte) error {
 	if isOver(w.done) { // nobody gives a buffer back that is taken from now on
 		return w.cause()
 	}
@@ -95,7 +108,7 @@ func isOver(done <-chan struct{}) bool {
 	}
 }
 
-// closeOpen seals the open segment, if there is one, and hands it over.
+// closeOpen seals the open segment or the held chunks, if there are any, and hands the segment over.
 func (w *Writer) closeOpen(done <-chan struct{}, full bool) error {
 	select {
 	case w.data.lock <- struct{}{}:
@@ -103,8 +116,8 @@ func (w *Writer) closeOpen(done <-chan struct{}, full bool) error {
 	case <-done:
 		return w.stopped()
 	}
-	if w.data.open == nil {
-		return nil
+	if err := w.spillHeld(); err != nil || w.data.open == nil {
+		return err
 	}
 	return w.handOver(done, full)
 }

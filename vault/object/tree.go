@@ -29,6 +29,14 @@ func (t *treePart) add(to seal.Recipient, r seal.Row, stored []byte) (bool, erro
 	return true, err
 }
 
+// fits reports whether there is room for chunks of that size, which includes their rows and is
+// far below treeLimit.
+func (t *treePart) fits(size int) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	return t.section == nil || t.section.Fits(size)
+}
+
 func (t *treePart) begin(to seal.Recipient) error {
 	if t.section != nil {
 		return nil

@@ -211,7 +211,7 @@ func (w *Writer) Stats() Stats {
 }
 
 // Flush seals what is open and waits until every data segment is placed. It
-// returns their number. All calls of File and Tree must have returned.
+// returns their number, which is 0 for a small commit. All calls of File and Tree must have returned.
 func (w *Writer) Flush(ctx context.Context) (dataSegments int, err error) {
 	ctx, leave, err := w.enter(ctx, writing)
 	if err != nil {
@@ -230,6 +230,9 @@ func (w *Writer) flush(ctx context.Context) error {
 	// Chunks of a stream that has failed may still be on their way, and others may
 	// rely on them. Nobody enters after them: the gate stays shut.
 	if err := w.gate.close(ctx); err != nil {
+		return err
+	}
+	if err := w.embedHeld(); err != nil {
 		return err
 	}
 	if err := w.closeOpen(ctx.Done(), false); err != nil {
