@@ -149,8 +149,8 @@ func (n *Node) open(ctx context.Context) (err error) {
 		return err
 	}
 	n.safety = newSafety(n.now)
-	n.neighbours = peers.NewNeighbours(func(ctx context.Context) ([]p2p.Node, error) {
-		nodes, err := peers.Sample(ctx, n.host.Some, n.auditing.HolderNodes(ctx))
+	n.neighbours = peers.NewNeighbours(func(ctx context.Context, most int) ([]p2p.Node, error) {
+		nodes, err := peers.Sample(ctx, n.host.Some, most, n.auditing.HolderNodes(ctx))
 		n.auditing.Observe(ctx, n.host.Known()) // also who announced an absence and was gone before this look
 		return nodes, err
 	})

@@ -14,8 +14,12 @@ import (
 // Neighbours is what the node last saw of the others: how many are up, and how far
 // their clocks are from its own.
 type Neighbours struct {
-	nodes func(ctx context.Context) ([]p2p.Node, error)
+	nodes func(ctx context.Context, most int) ([]p2p.Node, error)
 	wake  chan struct{} // somebody wants to know
+
+	// Only Run uses these:
+	sampled time.Time // when the last sample was taken; zero if it was cut short
+	peak    int       // the highest count since the node was last alone
 
 	mu       sync.Mutex
 	count    int
@@ -23,8 +27,8 @@ type Neighbours struct {
 	skew     time.Duration // the others' median less ours
 }
 
-// NewNeighbours returns one that samples the network by calling nodes.
-func NewNeighbours(nodes func(ctx context.Context) ([]p2p.Node, error)) *Neighbours {
+// NewNeighbours returns one that samples the network by calling nodes with the size of the sample.
+func NewNeighbours(nodes func(ctx context.Context, most int) ([]p2p.Node, error)) *Neighbours {
 	return &Neighbours{nodes: nodes, wake: make(chan struct{}, 1)}
 }
 
@@ -39,35 +43,36 @@ const (
 	lookLimit  = 10 * time.Second
 )
 
-// Sample greets the nodes that hold shards of this node's vaults, and returns others, chosen at
+// Sample greets the nodes that hold shards of this node's vaults, and returns up to most others, chosen at
 // random.
 //
 // SPEC: the clock of this machine is compared with those of a sample of the network. Who holds shards is
 // in it by chance alone: a vault that a stranger has brought names as many holders as he likes.
-func Sample(ctx context.Context, some func(ctx context.Context, most int, first ...ident.PublicKey) ([]p2p.Node, error), holders []ident.PublicKey) ([]p2p.Node, error) {
+func Sample(ctx context.Context, some func(ctx context.Context, most int, first ...ident.PublicKey) ([]p2p.Node, error), most int, holders []ident.PublicKey) ([]p2p.Node, error) {
 	var greeted sync.WaitGroup
 	defer greeted.Wait()
 	if len(holders) > 0 {
 		greeted.Go(func() { _, _ = some(ctx, 0, holders...) })
 	}
-	return some(ctx, SampleSize)
+	return some(ctx, most)
 }
 
 // Run looks around until ctx ends.
 func (n *Neighbours) Run(ctx context.Context) error {
-	wait := lookMin
+	wait, routine := lookMin, false
 	for {
-		if n.look(ctx, min(4*wait, lookLimit)) {
+		if confirmed := routine && n.spotCheck(ctx); !confirmed && n.look(ctx, min(4*wait, lookLimit)) {
 			wait = lookMin
 		}
-		if !n.pause(ctx, wait) {
-			return ctx.Err()
+		routine = n.pause(ctx, wait) && wait == lookMax
+		if err := ctx.Err(); err != nil {
+			return err
 		}
 		wait = min(2*wait, lookMax)
 	}
 }
 
-// pause waits, or less long if somebody wants to know. It is false when ctx ends.
+// pause waits, and reports whether all of the time has passed. Refresh and ctx end it early.
 func (n *Neighbours) pause(ctx context.Context, wait time.Duration) bool {
 	timer, soon := time.NewTimer(wait), time.NewTimer(min(wait, lookAgain))
 	defer timer.Stop()
@@ -82,7 +87,7 @@ func (n *Neighbours) pause(ctx context.Context, wait time.Duration) bool {
 		case <-soon.C:
 			wake = n.wake
 		case <-wake:
-			return true
+			return false
 		}
 	}
 }
@@ -99,7 +104,11 @@ func (n *Neighbours) Refresh() {
 func (n *Neighbours) look(ctx context.Context, limit time.Duration) bool {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
-	nodes, err := n.nodes(ctx)
+	nodes, err := n.nodes(ctx, SampleSize)
+	n.sampled = time.Time{}
+	if err == nil {
+		n.sampled = time.Now()
+	}
 	skew, networks := agreedSkew(nodes)
 	n.mu.Lock()
 	defer n.mu.Unlock()
@@ -107,9 +116,23 @@ func (n *Neighbours) look(ctx context.Context, limit time.Duration) bool {
 	if err != nil && cmp.Or(networks-n.networks, len(nodes)-n.count) <= 0 {
 		return false // not all were asked
 	}
-	more := len(nodes) > n.count
+	more := n.grew(len(nodes))
 	n.count, n.networks, n.skew = len(nodes), networks, skew
 	return more
+}
+
+// grew notes a new count, and reports whether the node is still finding others. In a large network
+// the count varies by chance, with the dead nodes that are drawn; to hurry at every rise would
+// keep the node greeting without a pause.
+func (n *Neighbours) grew(count int) bool {
+	before := n.count
+	if n.peak > smallNetwork {
+		before = n.peak + n.peak/8
+	}
+	if n.peak = max(n.peak, count); count == 0 {
+		n.peak = 0
+	}
+	return count > before
 }
 
 // agreedSkew is how far the others' clocks are ahead, and how many networks they are in.

@@ -51,7 +51,7 @@ func TestLookAround(t *testing.T) {
 	t.Parallel()
 	var nodes []p2p.Node
 	var failure error
-	n := NewNeighbours(func(context.Context) ([]p2p.Node, error) { return nodes, failure })
+	n := NewNeighbours(func(context.Context, int) ([]p2p.Node, error) { return nodes, failure })
 	see := func(found int, err error, changed bool, want int) {
 		t.Helper()
 		nodes, failure = make([]p2p.Node, found), err
@@ -78,7 +78,7 @@ func TestLookingAroundGetsRare(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var looks int
 		var mu sync.Mutex
-		n := NewNeighbours(func(context.Context) ([]p2p.Node, error) {
+		n := NewNeighbours(func(context.Context, int) ([]p2p.Node, error) {
 			mu.Lock()
 			defer mu.Unlock()
 			looks++
@@ -142,7 +142,7 @@ func TestHoldersDoNotDecideWhatTimeItIs(t *testing.T) {
 		}
 		return all, nil
 	}
-	n := NewNeighbours(func(ctx context.Context) ([]p2p.Node, error) { return Sample(ctx, some, holders) })
+	n := NewNeighbours(func(ctx context.Context, most int) ([]p2p.Node, error) { return Sample(ctx, some, most, holders) })
 	n.look(t.Context(), time.Minute)
 	if count, skew := n.Seen(); count != SampleSize || skew != 0 || greeted != len(holders) {
 		t.Errorf("%d nodes say that the clock is %v off; %d holders were greeted", count, skew, greeted)
@@ -175,7 +175,7 @@ func TestOneNetworkDoesNotDecideWhatTimeItIs(t *testing.T) {
 			}
 			nodes = append(nodes, n)
 		}
-		n := NewNeighbours(func(context.Context) ([]p2p.Node, error) { return nodes, nil })
+		n := NewNeighbours(func(context.Context, int) ([]p2p.Node, error) { return nodes, nil })
 		n.look(t.Context(), time.Minute)
 		if _, skew := n.Seen(); skew != c.want {
 			t.Errorf("%s: %v", name, skew)
@@ -194,7 +194,7 @@ func TestOneNetworkKeepsNoClockInDoubt(t *testing.T) {
 	}
 	nodes[made].Skew, nodes[made].Source = 0, "other"
 	var found []p2p.Node
-	n := NewNeighbours(func(context.Context) ([]p2p.Node, error) { return found, context.DeadlineExceeded })
+	n := NewNeighbours(func(context.Context, int) ([]p2p.Node, error) { return found, context.DeadlineExceeded })
 	for i, answered := range [][]p2p.Node{nodes[:made], nodes[made/2:], nodes[:made]} {
 		found = answered
 		n.look(t.Context(), time.Minute)
