@@ -189,7 +189,7 @@ func TestRefusedReceipt(t *testing.T) {
 		}
 	})
 	w.cfg.Enough = 1 // below what the code allows, to see who is left
-	b.store(w, []byte("data"))
+	b.store(w, noise(smallLimit, 1))
 	c := b.finish(w)
 	if len(c.Receipts) != 1 || c.Incomplete != 6 || !c.Segments[0].Nodes[3].IsZero() {
 		t.Errorf("%d receipts, %d shards missing", len(c.Receipts), c.Incomplete)
@@ -216,7 +216,7 @@ func TestEnough(t *testing.T) {
 	}
 	b.breakAll(Full, 0)
 	w := b.writer(func(c *WriterConfig) { c.Enough = 4 })
-	b.store(w, []byte("data"))
+	b.store(w, noise(smallLimit, 1))
 	_, err := w.Flush(t.Context())
 	wantErr(t, err, ErrFull)
 }
@@ -317,7 +317,7 @@ func TestOrderOfCalls(t *testing.T) {
 	w := b.writer()
 	_, err := w.Finish(t.Context(), nil)
 	wantErr(t, err, ErrFlushed)
-	b.store(w, []byte("data"))
+	b.store(w, noise(smallLimit, 1))
 	if _, err := w.Flush(t.Context()); err != nil {
 		t.Fatal(err)
 	}

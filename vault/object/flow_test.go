@@ -217,7 +217,7 @@ func TestLineWasSilent(t *testing.T) {
 					}}
 				}
 			})
-			b.store(w, noise(1000, 1))
+			b.store(w, noise(smallLimit, 1))
 			if c := b.finish(w); c.Incomplete != missing {
 				t.Errorf("%d failures: %d shards are missing, not %d", failures, c.Incomplete, missing)
 			}

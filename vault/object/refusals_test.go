@@ -49,7 +49,7 @@ func TestRefusalsAreAskedFirst(t *testing.T) {
 				c.Refusals = known
 				c.Holder = func(node ident.PublicKey) shardrpc.Holder { return counted{b.net.Holder(node), &n} }
 			})
-			b.store(w, noise(1000, 1))
+			b.store(w, noise(smallLimit, 1))
 			if _, err = w.Flush(t.Context()); err == nil {
 				_, err = w.Finish(t.Context(), nil)
 			}
