@@ -28,6 +28,9 @@ func (c *crowd) some(_ context.Context, most int, first ...ident.PublicKey) (up 
 		c.holders.Add(int64(len(first)))
 		return nil, nil
 	}
+	if c.greeted.Load() > 100_000 {
+		return nil, nil // a node that never pauses would take minutes to fail the test
+	}
 	for _, i := range c.random.Perm(c.size)[:min(most, c.size)] {
 		c.greeted.Add(1)
 		if i%10 != 0 && !c.cut.Load() {
