@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/drillbook"
 	"holdfast/vault/snapshot"
 )
 
@@ -19,7 +21,7 @@ func TestScratchDrillReadsWhatANewerSourceDeleted(t *testing.T) {
 	must(t, os.MkdirAll(folder, 0o700))
 	large := make([]byte, 1<<20)
 	rand.NewChaCha8([32]byte{1}).Read(large)
-	s.backup(t, map[string]string{"old/large": string(large), "journal": string(large)})
+	s.backup(t, map[string]string{"old/large": string(large), "journal": string(large), "orders": ""})
 	must(t, os.RemoveAll(folder))
 	must(t, os.Remove(journal))
 	s.tree = top
@@ -41,5 +43,33 @@ func TestScratchDrillReadsWhatANewerSourceDeleted(t *testing.T) {
 	s.run(t, Plan{}, ledger.DrillData)
 	if out, _ := s.run(t, p, ledger.DrillData); out.Failed != 2 {
 		t.Errorf("want both deleted files: %+v", out.Failures)
+	}
+}
+
+func TestFailedFileIsRetriedInACarriedSnapshot(t *testing.T) {
+	s := newShop(t)
+	s.enrol(t, "till").backup(t, map[string]string{"sales": "rolls"})
+	before, _ := s.run(t, Plan{}, ledger.DrillPassed)
+	s.session(t, func(v *vault.Session) error {
+		_, err := v.Begin(t.Context())
+		must(t, err)
+		view, err := v.Catalog.Read(t.Context(), before.Snapshots[0], nil)
+		must(t, err)
+		defer view.Close()
+		_, err = v.Backup(t.Context(), vault.Backup{Carry: vault.CarryOf(view, snapshot.Rewritten, nil)})
+		return err
+	})
+	after, _ := s.run(t, Plan{}, ledger.DrillPassed)
+	carried := after.Snapshots[0]
+	if carried.Info.Carried == nil {
+		t.Fatal("the drill read the original")
+	}
+	for noted, id := range map[string]drillbook.FileID{
+		"in the original":       fileID(before.Snapshots[0], "/f"),
+		"by an earlier version": idOn(carried.Link.Entry.Lane, "/f"),
+	} {
+		if !failedBefore(map[drillbook.FileID]bool{id: true}, carried, "/f") {
+			t.Errorf("a failure noted %s is not retried", noted)
+		}
 	}
 }

@@ -38,9 +38,16 @@ func fileOf(path string, n *snapshot.Node) file {
 	return file{path, snapshot.Node{Type: n.Type, Size: n.Size, Content: slices.Clone(n.Content), List: slices.Clone(n.List), Extents: slices.Clone(n.Extents)}}
 }
 
-// fileID names a file across the snapshots of its device.
-func fileID(snap catalog.Snapshot, path string) drillbook.FileID {
-	sum := ident.SumRaw(append(snap.Link.Entry.Lane.Bytes(), path...)).Hash()
+// fileID names a file across the snapshots of its device, including carried ones.
+func fileID(snap catalog.Snapshot, path string) drillbook.FileID { return idOn(snap.Maker(), path) }
+
+// failedBefore also looks under the snapshot's lane, where earlier versions noted a carried file.
+func failedBefore(retries map[drillbook.FileID]bool, snap catalog.Snapshot, path string) bool {
+	return len(retries) > 0 && (retries[fileID(snap, path)] || retries[idOn(snap.Link.Entry.Lane, path)])
+}
+
+func idOn(device ident.PublicKey, path string) drillbook.FileID {
+	sum := ident.SumRaw(append(device.Bytes(), path...)).Hash()
 	return drillbook.FileID(binary.BigEndian.Uint64(sum[:]) >> 1)
 }
 
@@ -89,7 +96,7 @@ func pick(ctx context.Context, v *catalog.View, quota int, retries map[drillbook
 		switch {
 		case size == 0:
 			return nil
-		case len(retries) > 0 && retries[fileID(v.Snapshot, f.path)]:
+		case failedBefore(retries, v.Snapshot, f.path):
 			again = append(again, f)
 			return nil
 		}
