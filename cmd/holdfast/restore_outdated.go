@@ -30,9 +30,14 @@ func (r *restoring) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, s
 	}
 	paths := slices.Sorted(maps.Keys(gone))
 	if len(paths) > 0 {
-		r.say("left out of snapshot %.8s, because a newer one shows them as deleted: %s, such as %s", snap.ID(), plural(len(paths), "item"), fileName(paths[0]))
+		r.warn("left out of snapshot %.8s, because a newer one shows them as deleted: %s, such as %s", snap.ID(), plural(len(paths), "item"), fileName(paths[0]))
 	}
-	for _, path := range hosts.Leftovers(ctx, snap, gone, o.Target, read) { // an earlier run may have lacked the newer snapshot
+	leftovers := hosts.Leftovers(ctx, snap, gone, o.Target, read) // an earlier run may have lacked the newer snapshot
+	for _, path := range paths {
+		if _, there := slices.BinarySearch(leftovers, path); !there {
+			r.report.itemAs(stateOutdated, snap, o.Target, snapshot.Event{Path: path, Type: gone[path].Type})
+			continue
+		}
 		r.warn("%s: %v", filepath.Join(o.Target, path), errOutdated)
 		r.end.failed++
 		r.report.item(snap, o.Target, snapshot.Event{Path: path, Type: gone[path].Type, Action: snapshot.Failed, Err: errOutdated})

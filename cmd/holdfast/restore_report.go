@@ -25,6 +25,7 @@ const (
 	stateUnchanged  = "unchanged"
 	stateKept       = "kept"
 	stateDeleted    = "deleted"
+	stateOutdated   = "outdated"
 	stateLost       = "lost"
 	stateOutOfReach = "out_of_reach"
 	stateFailed     = "failed"
@@ -99,10 +100,12 @@ func (r *restoreReport) write(fields map[string]any) {
 
 // item notes what has become of a path of a snapshot that goes into target.
 func (r *restoreReport) item(snap catalog.Snapshot, target string, e snapshot.Event) {
-	state := stateOf(e)
-	if state == "" {
-		return
+	if state := stateOf(e); state != "" {
+		r.itemAs(state, snap, target, e)
 	}
+}
+
+func (r *restoreReport) itemAs(state string, snap catalog.Snapshot, target string, e snapshot.Event) {
 	r.states[state]++
 	var damage *snapshot.Damage
 	if damaged := errors.As(e.Err, &damage); r.onlyMissing && !damaged && state != stateLost && state != stateOutOfReach {
@@ -112,7 +115,7 @@ func (r *restoreReport) item(snap catalog.Snapshot, target string, e snapshot.Ev
 	pathField(fields, cmp.Or(e.Path, "/"))
 	if e.Err != nil {
 		fields["error"] = oneLine(e.Err.Error())
-	} else {
+	} else if state != stateOutdated {
 		fields["size"] = e.Size
 	}
 	damageFields(fields, e.Err)

@@ -19,13 +19,17 @@ type Data interface {
 	Close()
 }
 
+// maxAlike bounds the newer sources of one scope that a snapshot is compared with. A job with a dated path
+// makes a source every night: the newest that had its disks stands for all.
+const maxAlike = 30
+
 // Outdated returns what one of Snapshots has, and newer ones in its folder show as deleted. It must
 // not be restored: an old journal beside a newer database would roll that back. With an error there
 // may be more. Nothing is read unless sources overlap.
 func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapshot) (Data, error)) (out snapshot.Outdated, first error) {
 	i := h.index(snap)
 	out = snapshot.Outdated{}
-	compared := map[string]bool{} // a job with a dated path makes a source every night: its newest stands for all
+	compared := map[string]int{} // by scope
 	for k := len(h.newest) - 1; k > i; k-- {
 		if h.folders[k] != h.folders[i] {
 			continue
@@ -36,11 +40,17 @@ func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapsho
 			continue
 		}
 		missing, _ := newer.Info.Missing()
-		if scope := fmt.Sprint(paths, *newer.Info.Omitted, missing); !compared[scope] {
-			compared[scope] = true
+		if scope := fmt.Sprint(paths, *newer.Info.Omitted, missing); compared[scope] < maxAlike {
+			away := false
 			first = cmp.Or(first, withData(snap, read, func(then snapshot.Opened) error {
-				return withData(newer, read, func(now snapshot.Opened) error { return out.Add(ctx, then, now, paths) })
+				return withData(newer, read, func(now snapshot.Opened) (err error) {
+					away, err = out.Add(ctx, then, now, paths)
+					return err
+				})
 			}))
+			if compared[scope]++; !away || first != nil {
+				compared[scope] = maxAlike
+			}
 		}
 	}
 	return out, first

@@ -53,8 +53,8 @@ func (x OutdatedItem) Is(info fs.FileInfo) bool {
 
 // Add notes what older has below paths of Relisted, and was deleted before newer. It spares what
 // older's backup was given by name or found mounted, which may be a stream or a disk that is away. It goes on
-// after a folder that cannot be read, and returns the first such error.
-func (out Outdated) Add(ctx context.Context, older, newer Opened, paths []string) error {
+// after a folder that cannot be read, and returns the first such error. Away reports whether it spared a folder.
+func (out Outdated) Add(ctx context.Context, older, newer Opened, paths []string) (away bool, err error) {
 	missing, _ := newer.Missing()
 	c := outdating{older: older.Source, newer: newer.Source, then: older.disks(), now: newer.Scope(), missing: pathSet(missing), out: out}
 	for _, p := range paths {
@@ -65,9 +65,11 @@ func (out Outdated) Add(ctx context.Context, older, newer Opened, paths []string
 		is, err := Find(ctx, newer.Source, newer.Root, p)
 		if c.note(err); err == nil && is.Type == Dir {
 			c.note(c.folder(ctx, p, was.Tree, is.Tree, 0))
+		} else {
+			c.away = true
 		}
 	}
-	return c.err
+	return c.away, c.err
 }
 
 // disks returns a scope in which mount points count as given paths.
@@ -90,6 +92,7 @@ type outdating struct {
 	then, now    Scope
 	missing      map[string]bool // of newer
 	out          Outdated
+	away         bool // a disk may not have been mounted for newer
 	err          error
 }
 
@@ -104,6 +107,7 @@ func (c *outdating) folder(ctx context.Context, at string, then, now seal.ChunkI
 		return nil
 	}
 	if (c.then.given[at] || c.now.given[at]) && !c.sameDisk(ctx, then, now, level) {
+		c.away = true
 		return nil
 	}
 	return c.pairs(ctx, then, now, level, func(was, is *Node) bool {
@@ -115,6 +119,8 @@ func (c *outdating) folder(ctx context.Context, at string, then, now seal.ChunkI
 			c.note(c.folder(ctx, path, was.Tree, is.Tree, level+1))
 		case !c.then.Names(path):
 			c.out[path] = OutdatedItem{was.Type, was.MTime}
+		case was.Type == Dir:
+			c.away = true
 		}
 		return true
 	})

@@ -41,7 +41,10 @@ func TestOutdatedNeedsProofOfDeletion(t *testing.T) {
 		older, newer := Snapshot{Root: then, Paths: list("/s")}, Snapshot{Root: now, Paths: list("/s"), Omitted: &Omitted{}}
 		c.change(&older, &newer)
 		out := Outdated{}
-		err := out.Add(t.Context(), Opened{older, m.source()}, Opened{newer, m.source()}, newer.Relisted(older))
+		away, err := out.Add(t.Context(), Opened{older, m.source()}, Opened{newer, m.source()}, newer.Relisted(older))
+		if away != slices.Contains([]string{"unmounted", "placeholder", "skeleton", "disk away", "mount gone", "named", "lost"}, name) {
+			t.Errorf("%s: away is %v", name, away)
+		}
 		if got := strings.Join(slices.Sorted(maps.Keys(out)), " "); got != c.want || (err != nil) != (name == "lost") {
 			t.Errorf("%s: %q, %v", name, got, err)
 		}
