@@ -172,3 +172,15 @@ func argCheck(check cobra.PositionalArgs) cobra.PositionalArgs {
 		return nil
 	}
 }
+
+// inner returns the app for a command that this one runs, with the same output.
+func (a *app) inner(in io.Reader, args []string, checkOnly bool) *app {
+	return &app{in: in, out: a.out, err: a.err, now: a.now, args: args, checkOnly: checkOnly}
+}
+
+// divert sends results to standard error until the returned function is called.
+func (a *app) divert() (undo func()) {
+	out := a.out
+	a.out = a.err
+	return func() { a.out = out }
+}

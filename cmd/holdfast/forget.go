@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -116,8 +115,7 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 		for _, snap := range choice.Closed {
 			a.warn("kept: %s", closedLine(snap))
 		}
-		defer func(out io.Writer) { a.out = out }(a.out)
-		a.out = a.err // the document stays alone on standard output
+		defer a.divert()() // the document stays alone on standard output
 	} else {
 		a.printChoice(choice)
 	}

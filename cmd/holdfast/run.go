@@ -211,7 +211,7 @@ func (a *app) previewJob(ctx context.Context, j jobs.Job) (err error) {
 
 // runLine runs another verb of this program, with this one's output and no input.
 func (a *app) runLine(ctx context.Context, args []string, checkOnly bool) error {
-	inner := &app{in: strings.NewReader(""), out: a.out, err: a.err, now: a.now, args: args, checkOnly: checkOnly}
+	inner := a.inner(strings.NewReader(""), args, checkOnly)
 	root := newRoot(inner)
 	inner.json, inner.quiet, inner.twice = a.json, a.quiet, a.twice
 	root.SetArgs(args)
