@@ -102,7 +102,7 @@ func (c *commit) countsAsNewer(ctx context.Context, snap snapshot.Snapshot) bool
 		}
 		last, err := c.Catalog.Open(ctx, l)
 		before := last.Info.Carried
-		return err == nil && before != nil && before.Lane == origin.Lane && before.Time.Time().Before(origin.Time.Time())
+		return err == nil && before != nil && before.SameDevice(origin) && before.Time.Time().Before(origin.Time.Time())
 	}
 	return true
 }

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/race"
+	"holdfast/ledger/ledgertest"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/carry"
@@ -191,5 +192,37 @@ func interruptCopy(t *testing.T, from, to *vault.Session) {
 	var stopped *vault.Interrupted
 	if _, err := to.Backup(ctx, vault.Backup{Carry: k, KeepBytes: 1}); !errors.As(err, &stopped) || !stopped.Kept {
 		t.Fatal(err)
+	}
+}
+
+func TestRewriteTrustsOnlyItsOwnReplacements(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, dir, ctx := createVault(t, newNetwork(t, 4, 4)), t.TempDir(), t.Context()
+	writeRandom(t, filepath.Join(dir, "secret"), 0)
+	first, s := m.backup(dir), m.readyToCarry()
+	defer s.Close()
+	v := readNamed(t, s, first.ID())
+	defer v.Close()
+	exclude, _ := snapshot.NewMatcher([]string{"secret"}, nil)
+	for _, c := range []struct {
+		made string
+		want carry.Action
+	}{{"of another device's", carry.Replace}, {"elsewhere", carry.Replace}, {"here", carry.Replaced}} {
+		k := vault.CarryOf(v, snapshot.Rewritten, func(at string, _ *snapshot.Node) bool { return exclude.Excludes(at) })
+		if c.made == "of another device's" {
+			k.Info.Carried.Lane = ledgertest.Key("stolen").Public()
+		}
+		_, err := s.Backup(ctx, vault.Backup{Carry: k})
+		if err == nil && c.made == "elsewhere" {
+			err = os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		plan, err := carry.PlanRewrite(ctx, s, carry.Selection{}, exclude)
+		if err != nil || len(plan.With(c.want)) != 1 {
+			t.Errorf("made %s: the original is not listed as %s: %v", c.made, c.want, err)
+		}
 	}
 }

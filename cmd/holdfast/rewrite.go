@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -94,6 +95,11 @@ func (a *app) rewrite(ctx context.Context, f rewriteFlags) error {
 	if err == nil && (len(plan.With(carry.Unknown)) > 0 || plan.Unlisted != nil) {
 		return withHint(errNotAllRead, exitUnread, "run holdfast check, then the same command again")
 	}
+	if asked := plan.With(carry.Asked); err == nil && f.forget.apply && len(asked) > 0 {
+		id := asked[0].Request.Hex()[:8]
+		return withHint(fmt.Errorf("%w: snapshot %.8s keeps the content until request %s is carried out", errWaiting, asked[0].Snapshot.ID(), id), exitForbidden,
+			fmt.Sprintf("run holdfast release run %s once it has passed, or veto it; then run the same command again", id))
+	}
 	return a.written(err, "free disk space and run the same command again")
 }
 
@@ -173,7 +179,7 @@ func (a *app) sumUpRewrite(plan *carry.Rewrite, applied bool) {
 		a.warn("part of the index is out of reach: %v", plan.Unlisted)
 	}
 	if stays {
-		a.warn("the content stays in the vault, or may: exclude the other paths too, and rewrite or forget the snapshots marked holds or unknown")
+		a.warn("the content stays in the vault, or may: exclude the other paths too, and rewrite or forget the snapshots marked holds, asked or unknown")
 	}
 	for _, name := range plan.OtherWriters() {
 		a.warn("the next backup of device %s may keep the old segments: run this command there instead, or pause its backups until they are deleted", name)
@@ -188,7 +194,7 @@ func (a *app) sumUpRewrite(plan *carry.Rewrite, applied bool) {
 	case a.json:
 		a.emit(fields)
 	case going == 0:
-		a.say("nothing to rewrite; deleted snapshots were not searched: holdfast trash list shows those that are not erased yet")
+		a.say("nothing to rewrite; deleted snapshots were not searched: their content stays while they are in holdfast trash list, or share a segment with another snapshot")
 	case !applied:
 		a.say("%s would be replaced; nothing was changed; next: run the same command with --apply", plural(going, "snapshot"))
 	}

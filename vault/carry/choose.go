@@ -48,7 +48,8 @@ func (sel Selection) distrusts(s *vault.Session, snap catalog.Snapshot) bool {
 	return len(sel.Refs) == 0 && s.History.Revoked[snap.Link.Entry.Lane]
 }
 
-// madeHere reports whether this device has signed a snapshot. What others say they have carried proves nothing.
+// madeHere reports whether this machine has signed a snapshot, as of FindForeign. What others say they have
+// carried proves nothing, even with this device's key.
 func madeHere(s *vault.Session, snap catalog.Snapshot) bool {
-	return snap.Link.Entry.Lane == s.Device()
+	return snap.Link.Entry.Lane == s.Device() && !s.IsForeign(snap.Link.CID)
 }

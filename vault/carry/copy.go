@@ -74,8 +74,9 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	return c, nil
 }
 
-// byOriginal lists the ordinary snapshots of a vault, and those that this device has carried.
+// byOriginal lists the ordinary snapshots of a vault, and those that this machine has carried.
 func byOriginal(ctx context.Context, s *vault.Session, deletedToo bool) (map[string][]catalog.Snapshot, error) {
+	s.FindForeign()
 	f := catalog.Filter{Objects: true, Brief: true, Also: map[ident.CID]bool{}}
 	for _, l := range s.History.Lanes[s.Device()] {
 		f.Also[l.CID] = deletedToo
@@ -101,7 +102,7 @@ func standsFor(made, snap catalog.Snapshot) bool {
 	case c.Why == snapshot.Copied && made.Rewrites() == snap.Rewrites() && snap.Info.Carried != nil && snap.Info.Carried.Why == snapshot.Rewritten:
 		return c.From == snap.ID() // another rewrite may have left out other files
 	}
-	return c.Lane == snap.CarriedAs(snapshot.Copied).Carried.Lane
+	return c.SameDevice(snap.CarriedAs(snapshot.Copied).Carried)
 }
 
 // Run copies Todo with the settings of b, and tells done of each copy. Begin must have been called on the

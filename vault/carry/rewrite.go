@@ -46,6 +46,7 @@ func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *
 	if err := r.examine(ctx); err != nil {
 		return nil, err
 	}
+	s.FindForeign()
 	clean := map[string][]catalog.Snapshot{} // possible replacements, by original
 	for _, f := range r.Findings {
 		f.Action = f.action()
@@ -56,7 +57,7 @@ func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *
 	r.Findings = slices.DeleteFunc(r.Findings, func(f *Finding) bool { return f.Action == "" })
 	for _, f := range r.With(Replace, Asked) {
 		for _, snap := range slices.Backward(clean[f.Snapshot.Original()]) {
-			if f.chosen && r.verify(ctx, f.Snapshot, snap) == nil {
+			if f.chosen && r.sameOrigin(f.Snapshot, snap) && r.verify(ctx, f.Snapshot, snap) == nil {
 				f.Action, f.New = Replaced, snap.ID()
 				break
 			}
@@ -200,7 +201,7 @@ func (r *Rewrite) Waits() (retained time.Time, cooling, trash time.Duration) {
 // OtherWriters names the other devices whose next backups may build on a segment with the data.
 func (r *Rewrite) OtherWriters() (names []string) {
 	for _, f := range r.Findings {
-		if snap := f.Snapshot; f.Shares && !madeHere(r.s, snap) && !r.s.History.Revoked[snap.Link.Entry.Lane] && !slices.Contains(names, snap.Device) {
+		if snap := f.Snapshot; f.Shares && snap.Link.Entry.Lane != r.s.Device() && !r.s.History.Revoked[snap.Link.Entry.Lane] && !slices.Contains(names, snap.Device) {
 			names = append(names, snap.Device)
 		}
 	}
@@ -209,6 +210,6 @@ func (r *Rewrite) OtherWriters() (names []string) {
 
 // Stays reports whether some of the data stays, or may, when the old snapshots are erased.
 func (r *Rewrite) Stays() bool {
-	return r.Unlisted != nil || len(r.With(Holds, Unknown)) > 0 ||
+	return r.Unlisted != nil || len(r.With(Holds, Unknown, Asked)) > 0 ||
 		slices.ContainsFunc(r.With(Replace, Replaced), func(f *Finding) bool { return len(f.Copies) > 0 })
 }

@@ -1,6 +1,7 @@
 package carry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -24,6 +25,13 @@ var (
 	ErrIncomplete = errors.New("the new snapshot does not replace the old one")
 	ErrThin       = errors.New("the new snapshots are saved, but with less than a safe margin")
 )
+
+// sameOrigin reports whether made comes from the device that old does. A stolen one can name any original,
+// and what is carried of its snapshot stays in its own source.
+func (r *Rewrite) sameOrigin(old, made catalog.Snapshot) bool {
+	want, got := old.CarriedAs(snapshot.Rewritten).Carried, made.Info.Carried
+	return got != nil && cmp.Or(got.Lane, r.s.Device()) == want.Lane && got.Via == want.Via
+}
 
 // verify reads both trees from the holders. The new one must equal the old one without the excluded files,
 // and its reference set must keep every chunk of it, and no barred segment.

@@ -45,7 +45,7 @@ func (s Snapshot) bulk() int {
 		n += len(r.Of) + listedBulk + bulkOf(r.Add) + bulkOf(r.Remove)
 	}
 	if c := i.Carried; c != nil {
-		n += len(c.Why) + len(c.From) + len(c.First) + itemBulk
+		n += len(c.Why) + len(c.From) + len(c.First) + len(c.Via) + itemBulk
 	}
 	if o := i.Omitted; o != nil {
 		n += bulkOf(o.Paths) + bulkOf(o.Exclude) + bulkOf(o.IExclude) + bulkOf(o.Markers) + bulkOf(o.Mounts)

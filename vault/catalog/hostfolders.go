@@ -10,7 +10,6 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 )
 
@@ -20,34 +19,38 @@ import (
 // into another's folder, on any disk. The same sources get the same folders in every run, whichever
 // was backed up last. What was carried from another device has that one's key after the carrier's.
 func HostFolders(snaps, all []Snapshot) []string {
-	devices := map[string]map[[2]ident.PublicKey]bool{} // by the folder's folded name
-	keys := map[string]bool{}                           // as they appear in such names
+	devices := map[string]map[author]bool{} // by the folder's folded name
+	keys := map[string]bool{}               // as they appear in such names
 	for _, snap := range slices.Concat(snaps, all) {
 		name := foldName(hostFolder(snap.Info.Host))
 		if devices[name] == nil {
-			devices[name] = map[[2]ident.PublicKey]bool{}
+			devices[name] = map[author]bool{}
 		}
-		devices[name][[2]ident.PublicKey{snap.Maker(), snap.otherMaker()}] = true
+		devices[name][snap.author()] = true
 		keys["-"+foldName(snap.Maker().Short())] = true
 	}
 	taken := map[string]takenFolder{} // by the folded name
 	out := make([]string, len(snaps))
 	for rank, i := range bySource(snaps) {
-		lane, host := snaps[i].Maker(), hostFolder(snaps[i].Info.Host)
+		lane, host := snaps[i].author().short(), hostFolder(snaps[i].Info.Host)
 		folded := foldName(host)
 		if out[i] = host; len(devices[folded]) == 1 && !containsAny(folded, keys) && takeFolder(taken, host, snaps[i]) {
 			continue
 		}
-		name := host + "-" + lane.Short()
-		if other := snaps[i].otherMaker(); !other.IsZero() {
-			name += "-" + other.Short()
-		}
-		out[i] = name
+		out[i] = host + "-" + lane
 		for n := rank; !takeFolder(taken, out[i], snaps[i]); n++ {
-			out[i] = fmt.Sprintf("%s-%d", name, n)
+			out[i] = fmt.Sprintf("%s-%s-%d", host, lane, n)
 		}
 	}
 	return out
+}
+
+// short is the author's part of a folder's name.
+func (a author) short() string {
+	if a.other.IsZero() {
+		return a.maker.Short()
+	}
+	return a.maker.Short() + "-" + a.other.Short()
 }
 
 func containsAny(s string, parts map[string]bool) bool {
@@ -68,7 +71,7 @@ func bySource(snaps []Snapshot) []int {
 	slices.SortStableFunc(order, func(i, j int) int {
 		a, b := snaps[i], snaps[j]
 		return cmp.Or(a.Maker().Compare(b.Maker()), cmp.Compare(a.Info.Host, b.Info.Host),
-			slices.Compare(Texts(a.Info.Paths), Texts(b.Info.Paths)))
+			slices.Compare(Texts(a.Info.Paths), Texts(b.Info.Paths)), cmp.Compare(a.author().behind(), b.author().behind()))
 	})
 	return order
 }

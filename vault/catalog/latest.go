@@ -19,6 +19,9 @@ const Latest = "latest"
 // person to say.
 var ErrManyDevicesMatch = errors.New("snapshots of several devices match")
 
+// ErrManyCarriedMatch is the ErrManyDevicesMatch that no device's name settles.
+var ErrManyCarriedMatch = fmt.Errorf("%w, which one device has copied or rewritten", ErrManyDevicesMatch)
+
 // latest chooses among the snapshots that match. This device's own comes before all others,
 // whatever their time; without one, that of the only device that has any. Of one device's it
 // is the last by InOrder. A device that cannot read chooses
@@ -63,7 +66,7 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 			return Snapshot{}, fmt.Errorf("the latest snapshot may be %.8s: %w", snap.ID(), ErrBulk)
 		}
 	}
-	if err := cat.checkClosedRivals(found, closed); err != nil {
+	if err := errors.Join(checkCarriedRivals(found, all), cat.checkClosedRivals(found, closed)); err != nil {
 		return Snapshot{}, err
 	}
 	cat.warnNewer(found, closed)
@@ -75,6 +78,25 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 // or copied may be any machine's, and does not come before newer ones.
 func (cat *Catalog) madeAny(all []Snapshot) bool {
 	return slices.ContainsFunc(all, func(s Snapshot) bool { return s.Maker() == cat.Device() && s.height() > 0 })
+}
+
+// checkCarriedRivals refuses a snapshot that was carried for another device, if its carrier has matching
+// ones from elsewhere too: where they were made, their times would not have decided either.
+func checkCarriedRivals(found Snapshot, all []Snapshot) error {
+	if found.author().behind() == "" {
+		return nil
+	}
+	var each []string
+	seen := map[author]bool{}
+	for _, s := range slices.Backward(InOrder(all)) {
+		if a := s.author(); s.Open && !s.Info.Partial && a.maker == found.Maker() && !seen[a] && len(each) < maxNamed {
+			seen[a], each = true, append(each, fmt.Sprintf("%.8s (%s)", s.ID(), s.When().Format(time.DateTime)))
+		}
+	}
+	if len(each) < 2 {
+		return nil
+	}
+	return fmt.Errorf("%w: %s", ErrManyCarriedMatch, strings.Join(each, ", "))
 }
 
 // checkClosedRivals refuses another device's snapshot while this one has a closed one, which may match.

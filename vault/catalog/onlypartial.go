@@ -56,11 +56,11 @@ func onlyPartial(all []Snapshot) []Snapshot {
 
 // hostOf is a machine, as its device and host name say.
 type hostOf struct {
-	lane ident.PublicKey
-	host string
+	author author
+	host   string
 }
 
-func ownerOf(snap Snapshot) hostOf { return hostOf{snap.Maker(), snap.Info.Host} }
+func ownerOf(snap Snapshot) hostOf { return hostOf{snap.author(), snap.Info.Host} }
 
 // finished is what complete snapshots of one machine were given.
 type finished struct {

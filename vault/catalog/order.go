@@ -32,6 +32,29 @@ func (s Snapshot) otherMaker() (lane ident.PublicKey) {
 	return lane
 }
 
+// author is the device that a snapshot comes from. Only maker is proved; the rest keeps apart what that has
+// carried for different devices, one of which may be stolen and use another's host and paths.
+type author struct {
+	maker, other ident.PublicKey
+	via          string
+}
+
+func (s Snapshot) author() author {
+	a := author{maker: s.Maker(), other: s.otherMaker()}
+	if c := s.Info.Carried; c != nil {
+		a.via = c.Via
+	}
+	return a
+}
+
+// behind is empty for the maker's own snapshots.
+func (a author) behind() string {
+	if a.other.IsZero() {
+		return a.via
+	}
+	return a.other.String() + a.via
+}
+
 // Original returns the ID that a snapshot has in common with all that were carried from it.
 func (s Snapshot) Original() string {
 	if from := s.Info.CarriedFrom(); from != "" {
@@ -55,8 +78,10 @@ func (s Snapshot) CarriedAs(why snapshot.Reason) snapshot.Snapshot {
 	if s.Original() != c.From {
 		c.First = s.Original()
 	}
-	if s.own {
-		c.Lane = cmp.Or(s.otherMaker(), c.Lane)
+	if a := s.author(); s.own {
+		c.Lane, c.Via = cmp.Or(a.other, c.Lane), a.via
+	} else if behind := a.behind(); behind != "" {
+		c.Via = ident.SumRaw([]byte(behind)).Hex()
 	}
 	switch why {
 	case snapshot.Rewritten:
@@ -134,13 +159,13 @@ func byVersion(a, b Snapshot) int {
 // Replaced returns the entries of those snapshots for which their Maker has a preferred one of the same original.
 func Replaced(all []Snapshot) map[ident.CID]bool {
 	type slot struct {
-		maker, other ident.PublicKey
-		original     string
-		partial      bool
+		author   author
+		original string
+		partial  bool
 	}
 	taken, out := map[slot]bool{}, map[ident.CID]bool{}
 	for _, s := range slices.Backward(InOrder(all)) {
-		at := slot{s.Maker(), s.otherMaker(), s.Original(), s.Info.Partial}
+		at := slot{s.author(), s.Original(), s.Info.Partial}
 		out[s.Link.CID], taken[at] = taken[at], true
 	}
 	return out

@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"errors"
 	"fmt"
 	"slices"
 	"testing"
@@ -53,6 +54,25 @@ func TestCarriedDoesNotComeFirst(t *testing.T) {
 	} {
 		if got, err := cat.latest(all, nil); err != nil || got.ID() != all[0].ID() {
 			t.Errorf("%s: height %d, %v", name, got.Link.Entry.Height, err)
+		}
+	}
+}
+
+func TestCarryingKeepsDevicesApart(t *testing.T) {
+	cat, web := newReader(t), snapshot.Snapshot{Host: "web"}
+	all := []Snapshot{certifiedAt(ledgertest.Key("web").Public(), 1, 10, web), certifiedAt(ledgertest.Key("stolen").Public(), 1, 20, web)}
+	for round, carrier := range []ident.PublicKey{ledgertest.Key("a").Public(), ledgertest.Key("b").Public(), cat.Device()} {
+		for i, s := range all {
+			all[i] = certifiedAt(carrier, int64(i+1), 30, s.CarriedAs(snapshot.Copied))
+		}
+		if _, err := cat.latest(all, nil); !errors.Is(err, ErrManyCarriedMatch) {
+			t.Errorf("copy %d: latest: %v", round, err)
+		}
+		if _, err := cat.latest(all[:1], nil); err != nil {
+			t.Errorf("copy %d: latest of one device: %v", round, err)
+		}
+		if folders := HostFolders(all, all); folders[0] == folders[1] || all[0].ListID() == all[1].ListID() {
+			t.Errorf("copy %d: one source, or one folder: %q", round, folders)
 		}
 	}
 }

@@ -58,15 +58,15 @@ func holding(all []Snapshot, wanted string) []Snapshot {
 	if wanted == "/" {
 		return all
 	}
-	whole := map[ident.PublicKey]time.Time{} // the newest of each device
+	whole := map[author]time.Time{} // the newest of each device
 	for _, snap := range all {
 		if snap.Open && !snap.Info.Partial && snap.Holds(wanted) {
-			whole[snap.Maker()] = snap.When()
+			whole[snap.author()] = snap.When()
 		}
 	}
 	var out, omitting []Snapshot
 	for _, snap := range all {
-		last, known := whole[snap.Maker()]
+		last, known := whole[snap.author()]
 		part := known && snap.When().Sub(last) < endedLeast
 		switch {
 		case !snap.Open || snap.Holds(wanted):
@@ -112,7 +112,7 @@ func (cat *Catalog) withoutLinks(ctx context.Context, all []Snapshot, wanted str
 	linked := map[sourceKey]bool{}
 	for key, link := range links {
 		for other, snap := range newest {
-			linked[key] = linked[key] || link != "" && links[other] == "" && other.lane == key.lane && snap.Info.Scope().Names(link)
+			linked[key] = linked[key] || link != "" && links[other] == "" && snap.author() == newest[key].author() && snap.Info.Scope().Names(link)
 		}
 	}
 	return slices.DeleteFunc(slices.Clone(all), func(snap Snapshot) bool { return linked[snap.sourceKey()] })
@@ -167,10 +167,7 @@ func (s Snapshot) ListID() (id string) {
 
 // OriginID tells apart what one Maker has carried from different devices. It is empty for most snapshots.
 func (s Snapshot) OriginID() string {
-	if other := s.otherMaker(); !other.IsZero() {
-		return other.String()
-	}
-	return ""
+	return s.author().behind()
 }
 
 // Holds reports whether all of what is at a path was to be backed up, and not only a part of it.

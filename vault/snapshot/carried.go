@@ -28,6 +28,9 @@ type Carried struct {
 	Height   int64           `cbor:"height,omitempty"`   // of the original; 0 if that is not in this vault
 	Rewrites int64           `cbor:"rewrites,omitempty"` // how often files were taken out since
 
+	// Via tells apart the devices for which Lane had carried snapshots itself; empty for Lane's own.
+	Via string `cbor:"via,omitempty"`
+
 	// Unfinished marks a checkpoint of the carrying itself. Its tree is empty.
 	Unfinished bool `cbor:"unfinished,omitempty"`
 }
@@ -36,9 +39,12 @@ type Carried struct {
 const maxCarried = 253402214400
 
 func (c *Carried) valid(partial bool) bool {
-	return c.Why != "" && c.From != "" && max(len(c.Why), len(c.From), len(c.First)) <= maxText && c.Time.valid() &&
+	return c.Why != "" && c.From != "" && max(len(c.Why), len(c.From), len(c.First), len(c.Via)) <= maxText && c.Time.valid() &&
 		min(c.Time[0], c.Height, c.Rewrites) >= 0 && max(c.Time[0], c.Height, c.Rewrites) < maxCarried && (partial || !c.Unfinished)
 }
+
+// SameDevice reports whether two snapshots of one carrier come from the same device.
+func (c *Carried) SameDevice(o *Carried) bool { return c.Lane == o.Lane && c.Via == o.Via }
 
 func (s *Snapshot) version() uint64 {
 	if s.Carried != nil {
