@@ -109,6 +109,7 @@ func newRoot(a *app) *cobra.Command {
 		refuseEmpty(c)
 		decimalCounts(c)
 		a.acceptRestic(c)
+		a.attachCompletion(c)
 		root.AddCommand(c)
 	}
 	return root

@@ -11,7 +11,7 @@ func commands(a *app) []*cobra.Command {
 	merchant := append(jobs,
 		vaultCommand(a), snapshotsCommand(a), lsCommand(a), putCommand(a), whatifCommand(a), newsCommand(a), watchCommand(a),
 		receiptCommand(a), dumpCommand(a), getCommand(a), recoverCommand(a), guardianCommand(a), releaseCommand(a),
-		incidentCommand(a), trashCommand(a), tagCommand(a),
+		incidentCommand(a), trashCommand(a), doctorCommand(a), tagCommand(a),
 	)
 	merchant = append(merchant, importCommand(a))
 	merchant = append(merchant, rewriteCommand(a), copyCommand(a))
@@ -22,7 +22,7 @@ func commands(a *app) []*cobra.Command {
 		c.PersistentFlags().StringVar(&a.vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")
 		c.PersistentFlags().Var(&a.wait, "retry-lock", "how long to wait for another holdfast process that is writing to the vault, such as 2h")
 	}
-	return append(merchant, verifyReceiptCommand(a), demoCommand(a), testnetCommand(a), nodeCommand(a), operatorCommand(a))
+	return append(merchant, verifyReceiptCommand(a), demoCommand(a), testnetCommand(a), nodeCommand(a), operatorCommand(a), manCommand(a))
 }
 
 // group makes a command that only has others below it: alone it prints its help, and

@@ -17,7 +17,7 @@ import (
 
 const envConfig = "HOLDFAST_CONFIG"
 
-const configHelp = `holdfast.toml describes backups as named jobs. Only run, config and schedule read it.
+const configHelp = `holdfast.toml describes backups as named jobs. Only run, config, schedule and doctor read it.
 
   [notify]
   mail = "anna@example.org"

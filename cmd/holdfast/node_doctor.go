@@ -49,13 +49,7 @@ func (a *app) printFindings(found []node.Finding) error {
 		a.emit(map[string]any{"message_type": "node_doctor", "result": worst, "checks": found})
 	}
 	for _, f := range found {
-		if a.json {
-			continue
-		}
-		a.printf("%-8s %-14s %s\n", f.Result, f.Check, f.Text)
-		if f.Hint != "" && f.Result != node.Good {
-			a.printf("%-8s %-14s %s\n", "", "", f.Hint)
-		}
+		a.printDiagnosis(f)
 	}
 	switch worst {
 	case node.Bad:
@@ -66,4 +60,14 @@ func (a *app) printFindings(found []node.Finding) error {
 		a.say("the node is healthy; nothing to do")
 	}
 	return nil
+}
+
+func (a *app) printDiagnosis(f node.Finding) {
+	if a.json {
+		return
+	}
+	a.printf("%-8s %-14s %s\n", f.Result, f.Check, f.Text)
+	if f.Hint != "" && f.Result != node.Good {
+		a.printf("%-8s %-14s %s\n", "", "", f.Hint)
+	}
 }

@@ -68,7 +68,8 @@ type Filter struct {
 	// Brief keeps only Root and Carried of each Info, so that a list of any snapshots fits into memory.
 	Brief bool
 
-	prefix string // of the ID: no other snapshot is fetched or opened
+	prefix string             // of the ID: no other snapshot is fetched or opened
+	only   map[ident.CID]bool // unless nil, no other entry is listed
 }
 
 // What can be wrong when a snapshot is named.

@@ -11,7 +11,8 @@ import (
 
 // hides reports whether a snapshot is left out unopened: it was deleted, or another one is named.
 func (cat *Catalog) hides(f Filter, entry ident.CID) bool {
-	return cat.Releases.IsForgotten(entry) && !f.Also[entry] || f.prefix != "" && !strings.HasPrefix(entry.Hex(), f.prefix)
+	return cat.Releases.IsForgotten(entry) && !f.Also[entry] || f.prefix != "" && !strings.HasPrefix(entry.Hex(), f.prefix) ||
+		f.only != nil && !f.only[entry]
 }
 
 // Deleted describes snapshots that were deleted. Members keep their descriptions; their data

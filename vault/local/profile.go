@@ -55,6 +55,9 @@ var ErrProfile = errors.New("the profile on this machine is damaged")
 
 func (h Home) profilePath(name string) string { return filepath.Join(h.VaultDir(name), profileName) }
 
+// KeyFile is the file that holds this machine's keys for a vault.
+func (h Home) KeyFile(name string) string { return h.profilePath(name) }
+
 // Save writes the profile, readable by its owner alone, and returns when it will
 // survive a crash.
 func (h Home) Save(p Profile) error {

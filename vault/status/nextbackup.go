@@ -51,3 +51,10 @@ func (insp *Inspector) withinQuotas(ctx context.Context, up []p2p.Node) []p2p.No
 	}
 	return up
 }
+
+// NextBackup returns only the part of a status that AcceptsBackups needs. It asks for no proof of stored data.
+func (insp *Inspector) NextBackup(ctx context.Context) Status {
+	st := Status{Limited: insp.Limited(), Room: insp.holders.Room(insp.withinQuotas(ctx, insp.holders.NodesUp(ctx)), nil)}
+	insp.countVoters(&st, nil)
+	return st
+}

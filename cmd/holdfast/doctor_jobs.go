@@ -1,0 +1,63 @@
+package main
+
+import (
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/node"
+	"holdfast/vault/jobs"
+)
+
+func (e *examination) jobs(c *cobra.Command) {
+	f, err := findJobs(c)
+	if err != nil {
+		e.failed("configuration", err)
+		return
+	}
+	if absent(f.config) && !c.Flags().Changed("config") && os.Getenv(envConfig) == "" {
+		e.note(node.Skipped, "configuration", "holdfast config --help shows how to schedule backups", "there is no %s", f.config)
+	} else {
+		e.configuration(c, f)
+	}
+	for _, s := range f.book.Look(time.Now()) {
+		e.runs(s)
+	}
+}
+
+func (e *examination) configuration(c *cobra.Command, f jobFiles) {
+	all, err := loadJobs(f.config, nil)
+	if err != nil {
+		e.failed("configuration", err)
+	}
+	for _, j := range all {
+		if j.Value("vault") == "" {
+			j.Override("vault", os.Getenv(envVault), "environment: "+envVault)
+		}
+		if err := e.a.checkJob(c.Context(), f.book, j); err != nil {
+			e.failed("configuration", err)
+			continue
+		}
+		e.good("configuration", "job %s is valid", j.Name)
+		switch s, _ := f.book.State(j.Name, time.Now()); {
+		case j.Schedule.String() == s.Schedule.String():
+		case j.Schedule.IsZero():
+			e.note(node.Dubious, "schedule", "holdfast schedule remove "+j.Name, "job %s has no schedule, but %q is still installed", j.Name, s.Schedule)
+		default:
+			e.note(node.Dubious, "schedule", "holdfast schedule install "+j.Name+" --config "+quotedForShell(j.File), "the schedule %q of job %s is not installed", j.Schedule, j.Name)
+		}
+	}
+}
+
+// runs checks a job's past runs, and that its timer will find it again.
+func (e *examination) runs(s jobs.State) {
+	switch _, err := loadJobs(s.File, []string{s.Name}); {
+	case s.Alarm() != "":
+		e.note(node.Bad, "schedule", jobNext(s), "%s", jobText(s))
+	case err != nil && !s.Schedule.IsZero():
+		e.failed("schedule", err)
+	default:
+		e.good("schedule", "%s", jobText(s))
+	}
+}

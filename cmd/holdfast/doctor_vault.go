@@ -1,0 +1,156 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/ledger"
+	"holdfast/node"
+	"holdfast/vault"
+	"holdfast/vault/devices"
+	"holdfast/vault/doctor"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+)
+
+const hintRenewGrant = "ask the owner to enrol this machine again: holdfast vault device add FILE --phrase-file KIT"
+
+func (e *examination) vaults(ctx context.Context) {
+	names, err := e.home.Names()
+	if ref := e.a.vaultRef(); ref != "" || len(names) == 0 {
+		names = []string{""}
+		names[0], err = e.home.Find(ref)
+	}
+	if err != nil {
+		e.failed("keys", fmt.Errorf("%s: %w", e.home.Dir, err))
+		return
+	}
+	for _, e.vault = range names {
+		p, err := e.home.Load(e.vault)
+		if err != nil {
+			e.failed("keys", err)
+			continue
+		}
+		e.keys()
+		e.cache(e.home.CacheDir(p.Vault))
+		switch err := e.network(ctx); {
+		case ctx.Err() != nil:
+		case errors.Is(err, replica.ErrNoRight):
+			e.note(node.Bad, "grant", hintRenewGrant, "%v", err)
+		case err != nil:
+			e.failed("members", err)
+			e.note(node.Skipped, "clock", "", "clock, grant and quota cannot be checked without the members")
+		}
+	}
+	e.vault = ""
+}
+
+func (e *examination) network(ctx context.Context) error {
+	s, err := vault.Open(ctx, e.home, e.vault, e.a.options())
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	st, err := s.Sync(ctx)
+	if err != nil {
+		return err
+	}
+	e.members(st, s.Charter().Quorum())
+	e.clock(st.Clock)
+	g, err := ledger.ReadGrant(s.Profile.Grant)
+	if err = cmp.Or(s.CheckGrant(), err); err != nil {
+		return err
+	}
+	if _, enrolled := s.History.Grants[s.Device()]; !enrolled {
+		e.note(node.Bad, "grant", hintRenewGrant, "the members do not list this device")
+		return nil
+	}
+	e.grant(g, s.Options.Now())
+	if g.Rights.CanAppend() {
+		e.quota(ctx, s)
+		e.nextBackup(ctx, s, st)
+	}
+	return nil
+}
+
+func (e *examination) members(st poll.Standing, quorum int) {
+	text := fmt.Sprintf("%d of %d answer; a backup needs %d", st.Answers, st.Members, quorum)
+	hint := "check this machine's connection, and ask the operators (" + some(slices.Concat(st.Silent, st.Unproved)) + ") to run holdfast node doctor"
+	switch {
+	case st.Answers < quorum:
+		e.note(node.Bad, "members", hint, "%s", text)
+	case len(st.Older) > 0:
+		e.note(node.Bad, "members", "holdfast check", "they show an older history than this machine has seen")
+	case st.Answers < st.Members:
+		e.note(node.Dubious, "members", hint, "%s", text)
+	default:
+		e.good("members", "%s", text)
+	}
+}
+
+func (e *examination) clock(ahead time.Duration) {
+	const hint = "turn on network time, on Linux with timedatectl set-ntp true"
+	switch {
+	case ahead > 0:
+		e.note(node.Dubious, "clock", hint, "%s ahead of the members", formatSpan(ahead))
+	case ahead < 0:
+		e.note(node.Dubious, "clock", hint, "%s behind the members", formatSpan(-ahead))
+	default:
+		e.good("clock", "within %s of the members", formatSpan(ledger.ClockSkew))
+	}
+}
+
+func (e *examination) grant(g ledger.Grant, now time.Time) {
+	text := fmt.Sprintf("device %s has %s rights", g.Name, g.Rights)
+	if g.Expires != 0 {
+		text += " until " + ledger.Time(g.Expires).Format(time.DateTime)
+	}
+	if doctor.EndsSoon(g, now) {
+		e.note(node.Dubious, "grant", hintRenewGrant, "%s", text)
+		return
+	}
+	e.good("grant", "%s", text)
+}
+
+func (e *examination) quota(ctx context.Context, s *vault.Session) {
+	uses, err := s.Registry.DeviceUses(ctx)
+	if err != nil {
+		e.failed("quota", err)
+	}
+	for _, u := range uses {
+		if u.Grant.Device == s.Device() {
+			e.use(u)
+		}
+	}
+}
+
+func (e *examination) use(u devices.DeviceUse) {
+	text := fmt.Sprintf("%s used and %s left, with redundancy; %d of %d nodes answer", formatSize(u.Used), formatSize(u.Bound), u.Nodes-u.Silent, u.Nodes)
+	switch {
+	case u.Silent == u.Nodes:
+		e.note(node.Bad, "quota", "holdfast status", "no node says how much space is left")
+	case !doctor.NearlyFull(u):
+		e.good("quota", "%s", text)
+	case u.Unbounded:
+		e.note(node.Dubious, "quota", "holdfast forget, or ask the operators for more space", "%s", text)
+	default:
+		e.note(node.Dubious, "quota", "holdfast forget, or ask the owner for more: holdfast vault device add FILE --quota SIZE", "%s", text)
+	}
+}
+
+func (e *examination) nextBackup(ctx context.Context, s *vault.Session, standing poll.Standing) {
+	switch st := s.NextBackup(ctx); {
+	case s.Profile.CheckKeys() != nil:
+		e.failed("backup", s.Profile.CheckKeys())
+	case !st.AcceptsBackups():
+		e.note(node.Bad, "backup", nextForBackups(st, standing), "%s", refusesBackups(st))
+	case len(st.Voters.Lost) > 0:
+		e.note(node.Dubious, "backup", "holdfast vault change --renew --phrase-file KIT", "%s; %s", st.Voters.Names(), untilStuck(st.Voters))
+	default:
+		e.good("backup", "enough members vote, and enough nodes have room")
+	}
+}
