@@ -44,7 +44,7 @@ func TestScheduleOfARelativePathCarriesOver(t *testing.T) {
 	first, _ := s.run(t, Plan{}, ledger.DrillPassed)
 	t.Chdir(s.tree)
 	job := Plan{Filter: catalog.Filter{Paths: []string{"."}}, Sample: 1, Every: time.Hour}
-	old, failed := job.kindAsTyped(s.Profile.Device), fileID(first.Snapshots[0], snapshot.PathIn(s.tree)+"/orders")
+	old, failed := job.kindAsTyped(s.Profile.Device), idOn(first.Snapshots[0].Maker(), snapshot.PathIn(s.tree)+"/orders")
 	log, err := drillbook.Open(t.Context(), s.Home, s.Profile, s.Options)
 	must(t, err)
 	must(t, log.Begin(old, job.Every, time.Now()))

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/ledger"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/snapshot"
 )
@@ -64,12 +65,17 @@ func TestFailedFileIsRetriedInACarriedSnapshot(t *testing.T) {
 	if carried.Info.Carried == nil {
 		t.Fatal("the drill read the original")
 	}
+	foreign := catalog.Snapshot{Link: carried.Link, Info: carried.Info} // as guardians and other devices see it
 	for noted, id := range map[string]drillbook.FileID{
-		"in the original":       fileID(before.Snapshots[0], "/f"),
+		"in the original":       idOn(before.Snapshots[0].Maker(), "/f"),
+		"by its path":           fileID("/f"),
 		"by an earlier version": idOn(carried.Link.Entry.Lane, "/f"),
 	} {
 		if !failedBefore(map[drillbook.FileID]bool{id: true}, carried, "/f") {
 			t.Errorf("a failure noted %s is not retried", noted)
+		}
+		if !failedBefore(map[drillbook.FileID]bool{id: true}, foreign, "/f") {
+			t.Errorf("a failure noted %s is retried only with the carrier's key", noted)
 		}
 	}
 }

@@ -162,7 +162,7 @@ func (r *reading) content(ctx context.Context, v *catalog.View, s source, quota 
 
 // fail notes a path that could not be read. It may be called by several goroutines at once.
 func (r *reading) fail(snap catalog.Snapshot, path string, err error) {
-	r.retryLater(snap, path)
+	r.retryLater(path)
 	r.noteFailing(ledger.DrillData)
 	r.mu.Lock()
 	defer r.mu.Unlock()
@@ -179,10 +179,10 @@ func (r *reading) noteFailing(result ledger.DrillResult) {
 }
 
 // retryLater has later samples include a file, so that none ends the alarm by missing it.
-func (r *reading) retryLater(snap catalog.Snapshot, path string) {
+func (r *reading) retryLater(path string) {
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	if r.Sample > 0 {
-		r.out.failed = append(r.out.failed, fileID(snap, path))
+		r.out.failed = append(r.out.failed, fileID(path))
 	}
 }

@@ -38,12 +38,17 @@ func fileOf(path string, n *snapshot.Node) file {
 	return file{path, snapshot.Node{Type: n.Type, Size: n.Size, Content: slices.Clone(n.Content), List: slices.Clone(n.List), Extents: slices.Clone(n.Extents)}}
 }
 
-// fileID names a file across the snapshots of its device, including carried ones.
-func fileID(snap catalog.Snapshot, path string) drillbook.FileID { return idOn(snap.Maker(), path) }
+// fileID names a file by its path alone. Its device would not do: whose a carried snapshot is depends on
+// the key that reads it, and a drill as guardians has a key of its own.
+func fileID(path string) drillbook.FileID { return idOn(ident.PublicKey{}, path) }
 
-// failedBefore also looks under the snapshot's lane, where earlier versions noted a carried file.
+// failedBefore also looks under the devices by which earlier versions noted a file.
 func failedBefore(retries map[drillbook.FileID]bool, snap catalog.Snapshot, path string) bool {
-	return len(retries) > 0 && (retries[fileID(snap, path)] || retries[idOn(snap.Link.Entry.Lane, path)])
+	if len(retries) == 0 {
+		return false
+	}
+	c := snap.Info.Carried
+	return retries[fileID(path)] || retries[idOn(snap.Link.Entry.Lane, path)] || c != nil && retries[idOn(c.Lane, path)]
 }
 
 func idOn(device ident.PublicKey, path string) drillbook.FileID {

@@ -24,7 +24,7 @@ func (r *reading) write(ctx context.Context, v *catalog.View, o snapshot.Restore
 	o.Progress = func(e snapshot.Event) {
 		if e.Action == snapshot.Failed && e.Type == snapshot.Dir { // its files may get no event of their own
 			for _, f := range picked.below(e.Path) {
-				r.retryLater(v.Snapshot, f.path)
+				r.retryLater(f.path)
 			}
 		}
 		switch {
@@ -33,7 +33,7 @@ func (r *reading) write(ctx context.Context, v *catalog.View, o snapshot.Restore
 			r.fail(v.Snapshot, e.Path, e.Err)
 		case e.Type == snapshot.File || e.Type == snapshot.Dir:
 			unwritten = cmp.Or(unwritten, fmt.Errorf("write %q: %w", e.Path, e.Err))
-			r.retryLater(v.Snapshot, e.Path)
+			r.retryLater(e.Path)
 			r.noteFailing(ledger.DrillScratch)
 		default:
 			r.catalog.Warn("not restored: %s %q: %v", e.Type, e.Path, e.Err)

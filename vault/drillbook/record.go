@@ -23,7 +23,7 @@ const (
 	maxRetries = 1 << 16
 )
 
-// FileID is a hash of a file's source and path.
+// FileID is a hash of a file's path.
 type FileID int64
 
 // record is one device's drills. Only Number and Drills leave the machine.
