@@ -96,6 +96,7 @@ func (a *app) copySnapshots(ctx context.Context, f copyFlags) error {
 		return err
 	}
 	tellUnmatchedFilter(ctx, from, f.Filter, a.warn)
+	a.warnStaleTags(ctx, plan, f.to)
 	made, thin := map[string]string{}, false
 	if !f.dryRun {
 		err = a.carrying(ctx, to, func(b vault.Backup) error {
@@ -114,6 +115,17 @@ func (a *app) copySnapshots(ctx context.Context, f copyFlags) error {
 		return withHint(errBelow, exitBelow, "the network completes the copies when more operators are up; holdfast status shows the margin")
 	}
 	return a.written(nil, "free disk space and run the same command again")
+}
+
+func (a *app) warnStaleTags(ctx context.Context, plan *carry.Copy, to string) {
+	stale, err := plan.StaleTags(ctx)
+	if err != nil {
+		a.warn("the tags of earlier copies were not compared: %v", err)
+	}
+	for _, s := range stale {
+		a.warn("snapshot %.8s was retagged (added %q, removed %q), and keep rules for its copy do not see that; next: holdfast tag --vault %s %.8s with --add or --remove",
+			s.Source, s.Added, s.Removed, to, s.Copy)
+	}
 }
 
 // printCopies takes the IDs of the copies by those of their sources.

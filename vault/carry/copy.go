@@ -26,6 +26,7 @@ type Copy struct {
 
 	from, to *vault.Session
 	pairs    []pair
+	present  []pair // of Present, unless the copy is deleted
 }
 
 // pair is a snapshot and its copy.
@@ -64,7 +65,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
 		case !named && (snap.Info.Partial || replaced[snap.Link.CID]):
 		case slices.ContainsFunc(there[snap.Original()], func(made catalog.Snapshot) bool { return standsFor(made, snap) }):
-			c.Present++
+			c.notePresent(snap, there[snap.Original()])
 		case sel.distrusts(from, snap):
 			c.Skipped = append(c.Skipped, Skipped{snap, errRevoked})
 		default:

@@ -1,0 +1,57 @@
+package carry
+
+import (
+	"context"
+	"slices"
+
+	"holdfast/internal/typed"
+	"holdfast/vault/catalog"
+	"holdfast/vault/history"
+)
+
+// StaleTags is an earlier copy, and what has since happened to the tags of its source only.
+type StaleTags struct {
+	Source, Copy   string // IDs
+	Added, Removed []string
+}
+
+// StaleTags returns the copies of chosen snapshots that lack a later change of tags. The change is not
+// passed on: a stolen device of the source could otherwise steer the destination's keep policy.
+func (c *Copy) StaleTags(ctx context.Context) (stale []StaleTags, err error) {
+	retagged := false
+	for _, lane := range c.from.History.Lanes {
+		retagged = retagged || slices.ContainsFunc(lane, history.Link.IsTagRecord)
+	}
+	if !retagged {
+		return nil, nil
+	}
+	var copies []catalog.Snapshot
+	for _, p := range c.present {
+		made, err := c.to.Catalog.Open(ctx, p.to.Link) // with the tags that it was made with
+		if err != nil {
+			return nil, err
+		}
+		if _, since := (catalog.TagEdit{Clear: true, Add: p.from.Info.Tags}).On(made); len(since.Add)+len(since.Remove) > 0 {
+			copies, stale = append(copies, made), append(stale, StaleTags{p.from.ID(), made.ID(), since.Add, since.Remove})
+		}
+	}
+	if err := c.to.Catalog.UpdateTags(ctx, copies); err != nil {
+		return nil, err
+	}
+	for i, made := range copies {
+		s := &stale[i]
+		s.Added = slices.DeleteFunc(s.Added, func(tag string) bool { return typed.HasName(made.Info.Tags, tag) })
+		s.Removed = slices.DeleteFunc(s.Removed, func(tag string) bool { return !typed.HasName(made.Info.Tags, tag) })
+	}
+	return slices.DeleteFunc(stale, func(s StaleTags) bool { return len(s.Added)+len(s.Removed) == 0 }), nil
+}
+
+// notePresent counts a snapshot that needs no copy. There are the destination's snapshots of its original.
+func (c *Copy) notePresent(snap catalog.Snapshot, there []catalog.Snapshot) {
+	c.Present++
+	for _, made := range there {
+		if standsFor(made, snap) && !c.to.Releases.IsForgotten(made.Link.CID) {
+			c.present = append(c.present, pair{snap, made})
+		}
+	}
+}
