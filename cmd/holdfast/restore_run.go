@@ -170,6 +170,12 @@ func (r *restoring) write(ctx context.Context, snap catalog.Snapshot, sub string
 		return sum, count, err
 	}
 	defer data.Close()
+	if o.Delete {
+		if err := snap.Info.CheckLayout(ctx, data, sub); err != nil {
+			return sum, count, withHint(fmt.Errorf("--delete cannot be used with snapshot %.8s: %w", snap.ID(), err), exitUsage,
+				"restore into an empty folder, without --delete")
+		}
+	}
 	o.Check, o.Sync, o.Lost = r.checkChunk, true, isLost
 	o = snap.Info.Limit(o)
 	if _, asked := r.answers[snap.ID()]; !asked {

@@ -1,6 +1,7 @@
 package snapshot
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -22,6 +23,27 @@ func (s Snapshot) CheckDelete() error {
 		return errors.New("the backup excluded more paths than it could record, so excluded files cannot be told from new ones")
 	case s.Stats.Unread > int64(len(s.Unread)):
 		return fmt.Errorf("the backup could not read %d files, and did not record all their names", s.Stats.Unread)
+	}
+	return nil
+}
+
+// ErrRelative says that a snapshot's tree does not have the paths that it names.
+var ErrRelative = errors.New("it was imported from a backup of relative paths, and does not record which folders are complete")
+
+// CheckLayout returns ErrRelative if a restore of sub with RestoreOptions.Delete would leave surplus files
+// in place, because the tree lies outside the Scope.
+func (s Snapshot) CheckLayout(ctx context.Context, src Source, sub string) error {
+	if s.Carried == nil || s.Omitted != nil || s.Stats.Unread > 0 { // not an import, nor made of one
+		return nil
+	}
+	scope := s.Scope()
+	if scope.inGiven(join(sub)) {
+		return nil
+	}
+	for _, p := range scope.sorted {
+		if _, err := Find(ctx, src, s.Root, p); errors.Is(err, ErrNotFound) {
+			return ErrRelative
+		} // a restore that needs an unreadable folder reports it, and deletes nothing
 	}
 	return nil
 }
