@@ -145,6 +145,7 @@ func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
 // Interrupted.
 func (s *Session) Backup(ctx context.Context, b Backup) (Result, error) {
 	s.recallClosing()
+	s.avoidRetired()
 	if b.Stream != nil {
 		s.leavePassed(ctx)
 	}

@@ -27,7 +27,7 @@ type Carry struct {
 	// again, with another Store, if reused data turns out to be in a release.
 	Write func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error)
 	// Barred are segments that the snapshot must not refer to: their chunks are stored again. A metadata
-	// segment bars all segments of its entry. Session.AvoidFromNow keeps later backups away from them.
+	// segment bars all segments of its entry. Session.Retire keeps later backups away from them.
 	Barred map[ident.CID]bool
 }
 

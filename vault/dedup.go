@@ -114,7 +114,7 @@ func (c *commit) known(kind seal.Kind, id seal.ChunkID) bool {
 func (c *commit) findStored() {
 	whole := c.open.placer.Takers(c.refusers().Refused)*c.Holders.Share() >= c.Charter().Coded().N && !c.open.placer.HasGaps()
 	lost := c.Holders.Weights.Lost()
-	reusable := c.reusableEntries()
+	reusable := c.ReusableEntries()
 	for _, seg := range c.before.Segments {
 		if seg.Meta && c.isLost(seg, lost) { // no other machine could find its entry's chunks
 			reusable[seg.Entry] = false
@@ -134,8 +134,8 @@ func (c *commit) findStored() {
 	}
 }
 
-// reusableEntries returns the entries of this device's lane that stand under charters.Reusable.
-func (s *Session) reusableEntries() map[ident.CID]bool {
+// ReusableEntries returns the entries of this device's lane that stand under charters.Reusable.
+func (s *Session) ReusableEntries() map[ident.CID]bool {
 	under, entries := map[ident.CID]bool{}, map[ident.CID]bool{}
 	for _, ch := range charters.Reusable(s.Chain()) {
 		under[ch.CID()] = true

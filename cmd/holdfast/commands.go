@@ -18,6 +18,7 @@ func commands(a *app) []*cobra.Command {
 	merchant = append(merchant, mountCommand(a), browseCommand(a))
 	merchant = append(merchant, runCommand(a), configCommand(a), scheduleCommand(a))
 	merchant = append(merchant, findCommand(a), historyCommand(a), diffCommand(a), statsCommand(a))
+	merchant = append(merchant, compactCommand(a))
 	for _, c := range merchant {
 		c.PersistentFlags().StringVar(&a.vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")
 		c.PersistentFlags().Var(&a.wait, "retry-lock", "how long to wait for another holdfast process that is writing to the vault, such as 2h")

@@ -108,6 +108,11 @@ func (a *app) forgetRewritten(ctx context.Context, s *vault.Session, plan *carry
 	for _, found := range plan.With(carry.Replaced, carry.Drop) {
 		ids = append(ids, found.Snapshot.ID())
 	}
+	return a.forgetReplaced(ctx, s, ids, f)
+}
+
+// forgetReplaced requests the deletion of snapshots, and carries out what has passed.
+func (a *app) forgetReplaced(ctx context.Context, s *vault.Session, ids []string, f forgetFlags) error {
 	if len(ids) == 0 {
 		return nil
 	}

@@ -115,7 +115,7 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 		case err == nil:
 			c.pairs = append(c.pairs, pair{snap, catalog.Snapshot{Link: r.Final.Link, Open: true, Info: r.Snapshot}})
 			done(snap, r)
-		case ctx.Err() == nil && unreadable(err):
+		case ctx.Err() == nil && Unreadable(err):
 			c.Skipped = append(c.Skipped, Skipped{snap, err})
 		default:
 			return fmt.Errorf("copy snapshot %.8s: %w", snap.ID(), err)
@@ -124,8 +124,8 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 	return nil
 }
 
-// unreadable reports whether an error is about the data of one snapshot.
-func unreadable(err error) bool {
+// Unreadable reports whether an error is about the data of one snapshot.
+func Unreadable(err error) bool {
 	kinds := []error{object.ErrUnreadable, object.ErrUnknownChunk, snapshot.ErrTree, snapshot.ErrContent}
 	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }

@@ -3,7 +3,6 @@ package carry
 import (
 	"context"
 	"fmt"
-	"maps"
 	"slices"
 	"time"
 
@@ -31,15 +30,12 @@ type Rewrite struct {
 	Findings []*Finding // of all snapshots that have some of the data or may, chosen or not; oldest first
 	Unlisted error      // if not nil, part of the index is missing: further segments may hold the data
 
-	s       *vault.Session
-	exclude *snapshot.Matcher
-	barred  map[ident.CID]bool // segments with the data
-	needed  map[ident.CID]bool // segments of the replacements
+	Verifier // bars the segments with the data
 }
 
 // PlanRewrite looks through the whole vault, and changes nothing.
 func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *snapshot.Matcher) (*Rewrite, error) {
-	r := &Rewrite{s: s, exclude: exclude, barred: map[ident.CID]bool{}, needed: map[ident.CID]bool{}}
+	r := &Rewrite{Verifier: Verifier{s: s, exclude: exclude, barred: map[ident.CID]bool{}, needed: map[ident.CID]bool{}}}
 	if err := r.list(ctx, sel); err != nil {
 		return nil, err
 	}
@@ -57,7 +53,7 @@ func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *
 	r.Findings = slices.DeleteFunc(r.Findings, func(f *Finding) bool { return f.Action == "" })
 	for _, f := range r.With(Replace, Asked) {
 		for _, snap := range slices.Backward(clean[f.Snapshot.Original()]) {
-			if f.chosen && r.sameOrigin(f.Snapshot, snap) && r.verify(ctx, f.Snapshot, snap) == nil {
+			if f.chosen && r.Verify(ctx, f.Snapshot, snap) == nil {
 				f.Action, f.New = Replaced, snap.ID()
 				break
 			}
@@ -136,21 +132,21 @@ func (r *Rewrite) With(actions ...Action) []*Finding {
 // Run makes and verifies the replacements with the settings of b. Begin must have been called. Each Replace
 // becomes Replaced, or Unknown if its data cannot be read. Only after a nil error may Replaced and Drop go.
 func (r *Rewrite) Run(ctx context.Context, b vault.Backup) error {
-	if len(r.barred) > 0 {
-		r.s.AvoidFromNow(slices.Collect(maps.Keys(r.barred)))
+	if err := r.s.Retire(r.barred); err != nil {
+		return err
 	}
 	for _, f := range r.With(Replace) {
 		id, err := r.replace(ctx, b, f)
 		switch {
 		case err == nil:
 			f.Action, f.New = Replaced, id
-		case ctx.Err() == nil && unreadable(err):
+		case ctx.Err() == nil && Unreadable(err):
 			f.Action, f.Err = Unknown, err
 		default:
 			return fmt.Errorf("rewrite snapshot %.8s: %w", f.Snapshot.ID(), err)
 		}
 	}
-	return r.checkMargin(ctx)
+	return r.CheckMargin(ctx)
 }
 
 func (r *Rewrite) replace(ctx context.Context, b vault.Backup, f *Finding) (id string, err error) {
@@ -180,19 +176,28 @@ func (r *Rewrite) replace(ctx context.Context, b vault.Backup, f *Finding) (id s
 	if err != nil {
 		return "", err
 	}
-	return snap.ID(), r.verify(ctx, f.Snapshot, snap)
+	return snap.ID(), r.Verify(ctx, f.Snapshot, snap)
 }
 
 // Waits returns what stands between a request for the old snapshots and the erasure of their data: the end
 // of their retention, the cooling-off, and the time in the trash.
 func (r *Rewrite) Waits() (retained time.Time, cooling, trash time.Duration) {
+	var old []catalog.Snapshot
+	for _, f := range r.With(Replace, Replaced, Drop, Asked) {
+		old = append(old, f.Snapshot)
+	}
+	return Waits(r.s, old)
+}
+
+// Waits is Rewrite.Waits for any snapshots.
+func Waits(s *vault.Session, old []catalog.Snapshot) (retained time.Time, cooling, trash time.Duration) {
 	var newest time.Time
 	var retention time.Duration
-	for _, f := range r.With(Replace, Replaced, Drop, Asked) {
-		t := r.s.Requests.TermsOf(f.Snapshot.Link)
+	for _, snap := range old {
+		t := s.Requests.TermsOf(snap.Link)
 		retention, cooling, trash = max(retention, t.Retention), max(cooling, t.Cooling), max(trash, t.Trash)
-		if f.Snapshot.Link.Time.After(newest) {
-			newest = f.Snapshot.Link.Time
+		if snap.Link.Time.After(newest) {
+			newest = snap.Link.Time
 		}
 	}
 	return newest.Add(retention), cooling, trash

@@ -67,6 +67,21 @@ func walk(ctx context.Context, src snapshot.Source, snap catalog.Snapshot, f fun
 	})
 }
 
+// Chunks calls f with the tree objects and data chunks of a snapshot, some more than once. It skips the
+// folders in entered, and adds those that it enters.
+func Chunks(ctx context.Context, v *catalog.View, entered map[seal.ChunkID]bool, f func(seal.Kind, seal.ChunkID) error) error {
+	src := checkedTrees{v, f}
+	return walk(ctx, src, v.Snapshot, func(_ string, n *snapshot.Node) error {
+		if n.Type == snapshot.Dir && entered[n.Tree] {
+			return snapshot.SkipDir
+		}
+		if n.Type == snapshot.Dir && len(entered) < mostRemembered {
+			entered[n.Tree] = true
+		}
+		return eachChunk(ctx, src, n, func(id seal.ChunkID) error { return f(seal.KindData, id) })
+	})
+}
+
 // eachChunk calls f with the data chunks of a node. A chunk list that repeats is read once.
 func eachChunk(ctx context.Context, src snapshot.Source, n *snapshot.Node, f func(seal.ChunkID) error) error {
 	seen := map[seal.ChunkID]int{}

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
 	"holdfast/seal"
+	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/index"
 	"holdfast/vault/segments"
@@ -28,19 +29,31 @@ var (
 
 // sameOrigin reports whether made comes from the device that old does. A stolen one can name any original,
 // and what is carried of its snapshot stays in its own source.
-func (r *Rewrite) sameOrigin(old, made catalog.Snapshot) bool {
+func (r *Verifier) sameOrigin(old, made catalog.Snapshot) bool {
 	want, got := old.CarriedAs(snapshot.Rewritten).Carried, made.Info.Carried
 	return got != nil && cmp.Or(got.Lane, r.s.Device()) == want.Lane && got.Via == want.Via
 }
 
-// verify reads both trees from the holders. The new one must equal the old one without the excluded files,
+// Verifier judges the replacements that this device has made.
+type Verifier struct {
+	s       *vault.Session
+	exclude *snapshot.Matcher  // nil: all files stay
+	barred  map[ident.CID]bool // segments that no replacement may keep
+	needed  map[ident.CID]bool // segments of the verified replacements
+}
+
+// NewVerifier returns a Verifier for replacements that have all files. It adds their segments to needed.
+func NewVerifier(s *vault.Session, barred, needed map[ident.CID]bool) *Verifier {
+	return &Verifier{s: s, barred: barred, needed: needed}
+}
+
+// Verify reads both trees from the holders. The new one must equal the old one without the excluded files,
 // and its reference set must keep every chunk of it, and no barred segment.
-func (r *Rewrite) verify(ctx context.Context, old, made catalog.Snapshot) error {
-	kept, err := r.keptBy(ctx, made)
-	if err != nil {
-		return err
+func (r *Verifier) Verify(ctx context.Context, old, made catalog.Snapshot) error {
+	if !r.sameOrigin(old, made) {
+		return fmt.Errorf("%w: they come from different devices", ErrIncomplete)
 	}
-	want, err := r.digest(ctx, old, r.exclude, func(seal.Kind, seal.ChunkID) error { return nil })
+	kept, err := r.keptBy(ctx, made)
 	if err != nil {
 		return err
 	}
@@ -51,6 +64,10 @@ func (r *Rewrite) verify(ctx context.Context, old, made catalog.Snapshot) error 
 		}
 		return err
 	})
+	want := got
+	if err == nil && (r.exclude != nil || old.Info.Root != made.Info.Root) {
+		want, err = r.digest(ctx, old, r.exclude, func(seal.Kind, seal.ChunkID) error { return nil })
+	}
 	if err == nil && (got != want || made.Info.Partial != old.Info.Partial) {
 		return fmt.Errorf("%w: their files differ", ErrIncomplete)
 	}
@@ -63,7 +80,7 @@ func (r *Rewrite) verify(ctx context.Context, old, made catalog.Snapshot) error 
 }
 
 // keptBy returns the segments in the reference set of one of this device's snapshots.
-func (r *Rewrite) keptBy(ctx context.Context, made catalog.Snapshot) (map[ident.CID]bool, error) {
+func (r *Verifier) keptBy(ctx context.Context, made catalog.Snapshot) (map[ident.CID]bool, error) {
 	reader := r.s.Content.Reader(nil)
 	defer reader.Close()
 	lane, _, err := r.s.Content.LoadIndex(ctx, reader, r.s.Device(), made.Link.Entry.Height) // a missing part shows as a missing chunk
@@ -80,14 +97,14 @@ func (r *Rewrite) keptBy(ctx context.Context, made catalog.Snapshot) (map[ident.
 			continue
 		}
 		if kept[seg.CID] = true; r.barred[seg.CID] {
-			return nil, fmt.Errorf("%w: it keeps segment %.8s, which holds excluded data", ErrIncomplete, seg.CID.Hex())
+			return nil, fmt.Errorf("%w: it keeps segment %.8s, which is to be deleted", ErrIncomplete, seg.CID.Hex())
 		}
 	}
 	return kept, nil
 }
 
 // digest hashes all paths, attributes and chunk IDs of a snapshot, and has check judge each chunk.
-func (r *Rewrite) digest(ctx context.Context, snap catalog.Snapshot, exclude *snapshot.Matcher, check func(seal.Kind, seal.ChunkID) error) (sum [32]byte, err error) {
+func (r *Verifier) digest(ctx context.Context, snap catalog.Snapshot, exclude *snapshot.Matcher, check func(seal.Kind, seal.ChunkID) error) (sum [32]byte, err error) {
 	v, err := r.s.Catalog.Read(ctx, snap, nil)
 	if err != nil {
 		return sum, err
@@ -122,8 +139,8 @@ func (c checkedTrees) Tree(ctx context.Context, id seal.ChunkID) ([]byte, error)
 	return c.Source.Tree(ctx, id)
 }
 
-// checkMargin also judges the replacements of earlier runs, which may have ended with ErrThin.
-func (r *Rewrite) checkMargin(ctx context.Context) error {
+// CheckMargin also judges the replacements of earlier runs, which may have ended with ErrThin.
+func (r *Verifier) CheckMargin(ctx context.Context) error {
 	if len(r.needed) == 0 {
 		return nil
 	}

@@ -157,7 +157,7 @@ func (pl *Planner) Choose(ctx context.Context, f Forget) (Choice, error) {
 	if len(f.Refs) > 0 {
 		return c, nil
 	}
-	if c.Refused, err = pl.vetoed(cases); err != nil {
+	if c.Refused, err = pl.Vetoed(cases); err != nil {
 		return Choice{}, err
 	}
 	return c, pl.postpone(ctx, cases, f.Early, &c)

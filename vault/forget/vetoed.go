@@ -27,8 +27,8 @@ const (
 	vetoedLimit = 64 << 20
 )
 
-// vetoed returns the snapshots that somebody wanted to stay, each with the request that named it.
-func (pl *Planner) vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error) {
+// Vetoed returns the snapshots that somebody wanted to stay, each with the request that named it.
+func (pl *Planner) Vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error) {
 	path := filepath.Join(pl.Home.VaultDir(pl.Profile.Name), vetoedName)
 	noted, err := local.ReadLimited(path, vetoedLimit)
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {

@@ -14,9 +14,15 @@ import (
 const lockEvery = 200 * time.Millisecond
 
 // Lock keeps a second writer on this machine away from a device's lane. While another one
-// has it, it waits as long as the options say. A writer that was killed holds no lock.
+// has it, it waits as long as the options say, or for one that yields. A writer that was killed holds no lock.
 func (h Home) Lock(ctx context.Context, name string, o Options) (unlock func(), err error) {
-	return LockFile(ctx, filepath.Join(h.VaultDir(name), "lock"), name, o)
+	path := filepath.Join(h.VaultDir(name), "lock")
+	if unlock, err = LockFile(ctx, path, name, Options{}); !errors.Is(err, ErrBusy) {
+		return unlock, err
+	}
+	o, done := h.askForTurn(ctx, name, o)
+	defer done()
+	return LockFile(ctx, path, name, o)
 }
 
 // LockFile is Lock with any file. Name is the vault's, for errors.

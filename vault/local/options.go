@@ -20,6 +20,8 @@ type Options struct {
 	Wait  time.Duration // how long a writer waits for another one on this machine
 	Waits func()        // told when it begins to; may be nil
 
+	yields bool // see Home.Yielding
+
 	// Reads says that nothing is done but to read what is stored: members that hang hold that up
 	// for seconds only, however many they are.
 	Reads bool

@@ -1,0 +1,206 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/carry"
+	"holdfast/vault/compact"
+	"holdfast/vault/local"
+)
+
+func compactCommand(a *app) *cobra.Command {
+	var f forgetFlags
+	var maxUnused string
+	c := &cobra.Command{
+		Use: "compact", Short: "free the space of mostly unused segments", GroupID: groupMerchant, Args: exactly(0),
+		Long: "Finds this device's segments that deleted snapshots have left mostly unused. Without --apply it only\n" +
+			"prints what repacking them would bring. With --apply it stores their remaining data again, replaces\n" +
+			"the snapshots that use them by equal ones with new IDs, verifies these, and requests the deletion of\n" +
+			"the old ones as holdfast forget does. It pauses for backups. The same command continues after an\n" +
+			"interruption, and carries the request out once it has passed.\n\n" +
+			"Exit codes: 0 done; 3 some snapshots could not be read; 4 the new snapshots lack a safe margin, and\n" +
+			"nothing is deleted; 14 the request is waiting.",
+		Example: "  holdfast compact\n  holdfast compact --max-unused 30% --limit-upload 2MB --apply",
+		RunE: func(c *cobra.Command, _ []string) error {
+			part, err := typed.ParsePercent(maxUnused)
+			if err != nil || part < compact.LeastUnused {
+				return usagef("--max-unused: %q is not a percentage from %.0f%% to 100%%", maxUnused, 100*compact.LeastUnused)
+			}
+			if len(f.reason) > ledger.MaxReason {
+				return usagef("--reason is too long: at most %d bytes", ledger.MaxReason)
+			}
+			return a.compact(c.Context(), part, f)
+		},
+	}
+	fl := c.Flags()
+	fl.StringVar(&maxUnused, "max-unused", "50%", "repack a segment if more of it is unused; 100% only finishes earlier runs")
+	fl.BoolVar(&f.apply, "apply", false, "make the new snapshots and request the deletion of the old (default: only print the estimate)")
+	fl.StringVar(&f.reason, "reason", "replaced by compacted snapshots with the same files", "reason shown to the guardians")
+	fl.StringVar(&f.phrase, "phrase-file", "", "sign the request as the owner: file with the kit or the 24 words; - for standard input")
+	a.lineFlags(c)
+	return c
+}
+
+func (a *app) compact(ctx context.Context, maxUnused float64, f forgetFlags) error {
+	s, _, err := a.synced(ctx)
+	if err != nil {
+		return err
+	}
+	plan, err := compact.New(ctx, s, maxUnused)
+	work := err == nil && f.apply && len(plan.With(compact.Repack, carry.Replaced, carry.Drop)) > 0
+	if err == nil && !work {
+		err = a.finishCompaction(ctx, s, plan, nil, f)
+	}
+	s.Close()
+	if work {
+		err = a.applyCompaction(ctx, s.Home, s.Profile.Name, plan, f)
+	}
+	if err == nil && len(plan.With(carry.Unknown)) > 0 {
+		return withHint(fmt.Errorf("%s could not be read or replaced", plural(len(plan.With(carry.Unknown)), "snapshot")), exitUnread,
+			"their segments stay; run holdfast check, then the same command again")
+	}
+	return a.written(err, "free disk space and run the same command again")
+}
+
+func (a *app) applyCompaction(ctx context.Context, h local.Home, name string, plan *compact.Plan, f forgetFlags) error {
+	o := a.options()
+	o.Waits = func() { a.say("another holdfast process is writing to this vault; compact continues after it") }
+	var old []string
+	err := h.Yielding(ctx, name, o, func(ctx context.Context, o local.Options) error {
+		s, err := vault.Open(ctx, h, name, o)
+		if err != nil {
+			return err
+		}
+		defer s.Close()
+		if _, err := s.Begin(ctx); err != nil {
+			return err
+		}
+		return a.carrying(ctx, s, func(b vault.Backup) (err error) {
+			old, err = plan.Run(ctx, s, b)
+			return err
+		})
+	})
+	if errors.Is(err, carry.ErrThin) {
+		return withHint(err, exitBelow, "nothing was deleted; run the same command again when holdfast status calls the vault safe")
+	}
+	if err != nil {
+		return err
+	}
+	s, _, err := a.synced(ctx)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	return a.finishCompaction(ctx, s, plan, old, f)
+}
+
+// finishCompaction prints the plan. With --apply it releases what earlier runs have left, and the old snapshots.
+func (a *app) finishCompaction(ctx context.Context, s *vault.Session, plan *compact.Plan, old []string, f forgetFlags) (err error) {
+	a.printCompaction(s, plan, f.apply)
+	if f.apply {
+		if err := a.runLeftover(ctx, s); err != nil {
+			return err
+		}
+		err = a.forgetReplaced(ctx, s, old, f)
+	}
+	pending, failed := plan.Pending(ctx, s)
+	if failed == nil && pending != (compact.Pending{}) {
+		a.printPendingSpace(pending)
+	}
+	return cmp.Or(err, failed)
+}
+
+func (a *app) printPendingSpace(p compact.Pending) {
+	fields := map[string]any{"message_type": "compact_pending", "bytes": p.Bytes}
+	if !p.Until.IsZero() {
+		fields["trash_until"] = p.Until
+	}
+	switch {
+	case a.json:
+		a.emit(fields)
+	case p.Until.IsZero():
+		a.printf("later   %s of deleted snapshots are not released yet; --apply releases them, or else the next deletion\n", formatSize(p.Bytes))
+	default:
+		a.printf("later   snapshots in the trash keep old segments until %s; run holdfast compact --apply again after that\n", p.Until.Local().Format(time.DateTime))
+	}
+}
+
+func (a *app) printCompaction(s *vault.Session, plan *compact.Plan, applied bool) {
+	for _, st := range plan.Steps {
+		a.printCompactStep(st)
+	}
+	for _, o := range plan.Others {
+		a.printOtherGain(o)
+	}
+	fields, going := gainJSON("summary", plan.Gain), len(plan.With(compact.Repack, carry.Replaced, carry.Drop)) > 0
+	retained, cooling, trash := plan.Waits(s)
+	if fields["dry_run"] = !applied; going {
+		fields["retained_until"], fields["cooling_off_seconds"], fields["trash_seconds"] = retained, cooling.Seconds(), trash.Seconds()
+	}
+	if a.json {
+		a.emit(fields)
+		return
+	}
+	if !going {
+		a.say("nothing to repack on this device")
+		return
+	}
+	if plan.Segments > 0 {
+		a.printf("repack  %s of %s in all; new IDs and a new retention period for %s\n", plural(plan.Segments, "segment"), formatSize(plan.Size), plural(plan.Snapshots, "snapshot"))
+		a.printf("move    at least %s read, about %s sent with redundancy\n", formatSize(plan.Read), formatSize(plan.Send))
+	}
+	a.printf("free    about %s on the nodes%s\n", formatSize(max(0, plan.Freed())), mark(len(plan.With(carry.Asked)) > 0, ", if the snapshots marked asked are deleted too"))
+	a.printf("when    after retention (until %s), approval and cooling-off (%s), and then the trash (%s)\n", retained.Local().Format(time.DateTime), formatSpan(cooling), formatSpan(trash))
+	if !applied {
+		a.say("nothing was changed; next: run the same command with --apply%s", mark(len(s.Charter().Guardians) == 0, " --phrase-file FILE"))
+	}
+}
+
+func gainJSON(kind string, g compact.Gain) map[string]any {
+	return map[string]any{
+		"message_type": kind, "segments": g.Segments, "snapshots": g.Snapshots, "segment_bytes": g.Size,
+		"bytes_to_read": g.Read, "bytes_to_send": g.Send, "bytes_to_erase": g.Release, "bytes_freed": g.Freed(),
+	}
+}
+
+func (a *app) printOtherGain(o compact.Other) {
+	if a.json {
+		fields := gainJSON("compact_device", o.Gain)
+		fields["device"], fields["revoked"] = o.Device, o.Revoked
+		a.emit(fields)
+		return
+	}
+	next := "run holdfast compact there, which needs the right to read"
+	if o.Revoked {
+		next = "it is revoked, so only holdfast forget frees them"
+	}
+	a.printf("device %s has about %s to free in %s: %s\n", oneLine(o.Device), formatSize(o.Freed()), plural(o.Segments, "segment"), next)
+}
+
+func (a *app) printCompactStep(st *compact.Step) {
+	snap, more := st.Snapshot, ""
+	fields := map[string]any{"message_type": "compact", "action": st.Action, "id": snap.ID(), "time": snap.When(), "device": snap.Device}
+	if st.New != nil {
+		fields["new_id"], more = st.New.ID(), "  now "+st.New.ID()[:8]
+	}
+	if st.Request.Defined() {
+		fields["request"], more = st.Request.Hex(), more+"  request "+st.Request.Hex()[:8]
+	}
+	if st.Why != nil {
+		fields["reason"], more = oneLine(st.Why.Error()), more+"  "+oneLine(st.Why.Error())
+	}
+	if a.json {
+		a.emit(fields)
+		return
+	}
+	a.printf("%-8s  %.8s  %s  %s%s%s\n", st.Action, snap.ID(), snap.When().Format(time.DateTime), oneLine(snap.Info.Host), mark(snap.Info.Partial, "  partial"), more)
+}

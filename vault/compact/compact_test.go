@@ -1,0 +1,76 @@
+package compact
+
+import (
+	"errors"
+	"slices"
+	"testing"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/carry"
+	"holdfast/vault/index"
+	"holdfast/vault/snapshot"
+)
+
+func cid(n int) ident.CID { return ident.SumDagCBOR([]byte{byte(n)}) }
+
+func TestChoose(t *testing.T) {
+	const unit = 10 << 10
+	for name, c := range map[string]struct {
+		live    [3]int64     // percent of two data segments and their metadata segment
+		other   carry.Action // of a snapshot that keeps the first and the last
+		fixed   int64
+		retired map[ident.CID]bool
+		want    []int64
+	}{
+		"full":                     {live: [3]int64{90, 60, 90}},
+		"data keeps its metadata":  {live: [3]int64{10, 90, 1}, want: []int64{0}},
+		"metadata follows data":    {live: [3]int64{10, 10, 1}, want: []int64{0, 1, 2}},
+		"held":                     {live: [3]int64{10, 10, 1}, other: carry.Holds, want: []int64{1}},
+		"unreadable":               {live: [3]int64{10, 10, 1}, other: carry.Unknown, want: []int64{1}},
+		"asked for":                {live: [3]int64{10, 90, 1}, other: carry.Asked, want: []int64{0}},
+		"costs more than it frees": {live: [3]int64{40, 90, 1}, fixed: 70},
+		"begun earlier":            {live: [3]int64{90, 60, 1}, retired: map[ident.CID]bool{cid(1): true}, want: []int64{1}},
+	} {
+		u := &usage{code: erasure.Code{K: 2, N: 4}}
+		for i, live := range c.live {
+			u.segments = append(u.segments, &segment{Segment: index.Segment{CID: cid(i), Number: int64(i), Meta: i == 2}, size: 100 * unit, held: 200 * unit, live: live * unit, chunks: 1})
+		}
+		u.metas, u.segments[2].fixed = map[ident.CID]*segment{{}: u.segments[2]}, c.fixed*unit
+		refs := func(n ...int64) ledger.Set { return ledger.Set{}.With(u.lane, ident.CID{}, ledger.NewSpans(n...)) }
+		got, _ := u.choose([]*Step{{refs: refs(0, 1, 2)}, {Action: c.other, refs: refs(0, 2)}}, 0.5, c.retired)
+		if !slices.Equal(got, ledger.NewSpans(c.want...)) {
+			t.Errorf("%s: %v", name, got)
+		}
+	}
+}
+
+func TestOnlyAnEqualSnapshotThatStaysReplaces(t *testing.T) {
+	vetoed, foreign := cid(8), cid(9)
+	for name, c := range map[string]struct {
+		change func(old, made *Step)
+		want   carry.Action
+	}{
+		"equal":                  {func(_, _ *Step) {}, carry.Replaced},
+		"requested":              {func(old, _ *Step) { old.Request = cid(3) }, carry.Replaced},
+		"vetoed":                 {func(old, _ *Step) { old.Snapshot.Link.CID = vetoed }, carry.Holds},
+		"both requested":         {func(old, made *Step) { old.Request, made.Request = cid(3), cid(4) }, carry.Asked},
+		"replacement requested":  {func(_, made *Step) { made.Request = cid(3) }, carry.Holds},
+		"replacement unreadable": {func(_, made *Step) { made.Why = errors.New("lost") }, carry.Holds},
+		"other files":            {func(_, made *Step) { made.Snapshot.Info.Root[0]++ }, carry.Holds},
+		"by a stolen key":        {func(_, made *Step) { made.Snapshot.Link.CID = foreign }, carry.Holds},
+		"by another device":      {func(_, made *Step) { made.Snapshot.Link.Entry.Lane[0]++ }, movable},
+		"unfinished":             {func(_, made *Step) { made.Snapshot.Info.Carried.Unfinished = true }, movable},
+		"unfinished backup":      {func(old, made *Step) { old.Snapshot.Info.Partial, made.Snapshot.Link.Entry.Lane[0] = true, 1 }, carry.Holds},
+	} {
+		old, made, origin := &Step{}, &Step{}, &snapshot.Carried{Why: snapshot.Compacted}
+		old.Snapshot.Link.CID, made.Snapshot.Link.CID, made.Snapshot.Info.Carried = cid(1), cid(2), origin
+		c.change(old, made)
+		origin.From = old.Snapshot.ID()
+		classify([]*Step{made, old}, map[ident.CID]ident.CID{vetoed: cid(3)}, func(id ident.CID) bool { return id == foreign })
+		if old.Action != c.want {
+			t.Errorf("%s: %q", name, old.Action)
+		}
+	}
+}
