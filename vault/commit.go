@@ -225,6 +225,7 @@ func (c *commit) prepare(ctx context.Context, r *round, w part, snap snapshot.Sn
 	if read := c.archiver.Read(); read != (snapshot.Span{}) && snap.Span().With(read) != snap.Span() {
 		snap.Read = [2]snapshot.Time{read.From, read.To}
 	}
+	snap.Private = snap.Private || c.archiver.Private()
 	st := w.Stats()
 	snap.Stats.Added, snap.Stats.Stored = st.Added, st.Stored
 	refs, err := c.refs(ctx, introduced)

@@ -60,8 +60,8 @@ func bulkOf[T string | []byte](items []T) (n int) {
 	return n
 }
 
-// brief keeps of a description only the root and the origin.
+// brief keeps of a description only the root, the origin and whether it is private.
 func (s Snapshot) brief() Snapshot {
-	s.Info = snapshot.Snapshot{Root: s.Info.Root, Carried: s.Info.Carried}
+	s.Info = snapshot.Snapshot{Root: s.Info.Root, Carried: s.Info.Carried, Private: s.Info.Private}
 	return s
 }

@@ -47,7 +47,8 @@ func (n *node) describe(a *fuse.Attr) {
 	e := n.entry
 	storedAttributes(e, a)
 	atTop := e.Snapshot != nil && e.Path != "/" && path.Dir(e.Path) == "/"
-	if n.shared && atTop && e.Node.CTime == (snapshot.Time{}) {
+	private := e.Snapshot != nil && e.Path == "/" && e.Snapshot.Info.Private
+	if n.shared && (private || atTop && e.Node.CTime == (snapshot.Time{})) {
 		a.Mode &^= 0o077
 	}
 }

@@ -111,10 +111,15 @@ func TestOtherUsers(t *testing.T) {
 			public.CTime, private.CTime, dump.Mode = public.MTime, private.MTime, 0o644
 			dumps := v.Dir("dumps", dump)
 			dumps.Mode = 0o755
+			linked := v.Add(public)
+			linked.Info.Private = true
+			behindLink := "../" + linked.ID() + "/public"
 			v.Add(public, private, dump, dumps)
 			mounted(t, v.Serve(t), Options{AllowOther: allow})
 			const cat = "setpriv --reuid 65534 --regid 65534 --clear-groups cat mnt/latest/"
 			expect(t, cat+"public; true", want)
+			expect(t, cat+behindLink+"; true", "Permission denied")
+			expect(t, "cat mnt/latest/"+behindLink, "for all")
 			for _, name := range []string{"private", "dump", "dumps/dump"} {
 				expect(t, cat+name+"; true", "Permission denied")
 				expect(t, "cat mnt/latest/"+name, "secret")

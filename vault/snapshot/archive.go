@@ -189,6 +189,7 @@ type archiving struct {
 	mounts  mounts
 	notes   notes
 	omitted omissions
+	private atomic.Bool
 	clock   clock
 	sink    Sink
 	options ArchiveOptions

@@ -34,6 +34,7 @@ func (r *archiving) visitNamed(ctx context.Context, v visit, info fs.FileInfo) {
 				r.refuse(ctx, v, info, err)
 				return
 			}
+			r.noteFollowed(v.src.path, real)
 			v.in, v.name = folderByPath(filepath.Dir(real)), filepath.Base(real)
 		}
 		info = now

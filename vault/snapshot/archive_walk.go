@@ -90,6 +90,7 @@ func (r *archiving) ancestor(s *sources) Node {
 		n, _, _ := r.owners.meta(s.name, info)
 		path := s.path
 		if real, err := filepath.EvalSymlinks(path); err == nil {
+			r.noteFollowed(path, real)
 			path = real // the ACL belongs with the mode
 		}
 		n.Xattrs, _ = folderByPath(filepath.Dir(path)).xattrs(filepath.Base(path))

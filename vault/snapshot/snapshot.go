@@ -91,6 +91,8 @@ type Snapshot struct {
 	Program string   `cbor:"program"`
 	Carried *Carried `cbor:"carried,omitempty"` // nil for an ordinary backup
 	Retag   []Retag  `cbor:"retag,omitempty"`   // counts only in a tag record
+	// Private says that a link was followed into a folder that keeps users out, and that the tree lacks.
+	Private bool `cbor:"private,omitempty"`
 }
 
 // Span returns from when to when files were read for this snapshot, on the device's clock:
