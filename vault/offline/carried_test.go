@@ -128,3 +128,18 @@ func TestCarriedReplacesWhatItsOriginalReplaces(t *testing.T) {
 		}
 	}
 }
+
+func TestCheckpointOfARewriteReplacesNothing(t *testing.T) {
+	var lost, later Snapshot
+	lost.Link.CID, lost.Link.Entry.Height = entryID(1), 1
+	later.Link.CID, later.Link.Entry.Height = entryID(3), 3
+	for _, original := range []int64{1, 2} {
+		later.Info = carriedFrom(original, 1)
+		if !later.replaces(lost) {
+			t.Errorf("the rewrite of entry %d does not replace entry 1", original)
+		}
+		if later.Info.Partial, later.Info.Carried.Unfinished = true, true; later.replaces(lost) {
+			t.Errorf("a checkpoint of the rewrite of entry %d replaces entry 1", original)
+		}
+	}
+}

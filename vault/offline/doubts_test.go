@@ -145,3 +145,22 @@ func TestVolumeInLostAndFound(t *testing.T) {
 	w.must(os.Rename(moved, filepath.Join(w.volume(1), "lost+found", "#12")))
 	w.wantNewest(w.open(1, 2), Certified)
 }
+
+func TestEmptiedSnapshotIsNotOfferedAsWhole(t *testing.T) {
+	w := newWreck(t)
+	v := w.open(1, 2)
+	last := w.named(v, newest)
+	before, _ := v.Earlier(t.Context(), last.Snapshot)
+	for i, s := range v.Snapshots {
+		if s.ID() == before.ID() {
+			v.Snapshots[i].Info.Emptied = s.Info.Paths
+		}
+	}
+	if s, ok := v.Earlier(t.Context(), last.Snapshot); !ok || s.ID() == before.ID() {
+		t.Errorf("offered %.8s, %v", s.ID(), ok)
+	}
+	last.Info.Emptied = before.Info.Paths
+	if s, _ := v.Earlier(t.Context(), last.Snapshot); s.ID() != before.ID() {
+		t.Errorf("both lack the same source: offered %.8s", s.ID())
+	}
+}

@@ -188,7 +188,7 @@ func (v *Vault) Earlier(ctx context.Context, snap catalog.Snapshot) (Snapshot, b
 	at := slices.IndexFunc(source, func(s catalog.Snapshot) bool { return s.Link.CID == snap.Link.CID })
 	for _, before := range slices.Backward(source[:max(at, 0)]) {
 		s := v.Describe(before)
-		if !s.Open || s.Info.Partial || !s.counts() {
+		if !s.Open || s.Info.Partial || !s.counts() || s.emptierThan(snap) {
 			continue
 		}
 		if _, err := v.Inspect(ctx, s.Snapshot, "/", Inspection{Found: func(Loss) error { return errLoss }}); err == nil {
@@ -199,4 +199,10 @@ func (v *Vault) Earlier(ctx context.Context, snap catalog.Snapshot) (Snapshot, b
 		}
 	}
 	return Snapshot{}, false
+}
+
+// emptierThan reports whether s has an emptied source that another snapshot may have files in.
+func (s Snapshot) emptierThan(other catalog.Snapshot) bool {
+	emptied := catalog.Texts(other.Info.Emptied)
+	return s.Info.EmptiedMore() || slices.ContainsFunc(catalog.Texts(s.Info.Emptied), func(p string) bool { return !slices.Contains(emptied, p) })
 }
