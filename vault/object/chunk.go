@@ -178,6 +178,9 @@ func (r *Reader) readByRange(ctx context.Context, t *target, p index.Place, dst 
 	}
 	r.plan.pay(p.Segment, hi-lo)
 	body := extent{lo, make([]byte, hi-lo)}
+	if r.cfg.Guesses {
+		return r.readWithoutEnd(ctx, t, p, body, dst)
+	}
 	fetched := make(chan error, 1)
 	fetching, cancel := context.WithCancel(ctx)
 	defer cancel()

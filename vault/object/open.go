@@ -5,6 +5,7 @@ import (
 	"errors"
 	"io"
 	"sync"
+	"sync/atomic"
 
 	"holdfast/internal/ident"
 	"holdfast/seal"
@@ -15,6 +16,8 @@ import (
 type opening struct {
 	used     uint64        // under the lock of the openings
 	fetching chan struct{} // held by who fetches the two ends
+
+	head atomic.Pointer[extent] // for readWithoutEnd; stored after the key
 
 	mu     sync.Mutex // never held while anybody waits
 	opened bool

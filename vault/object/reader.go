@@ -55,6 +55,7 @@ type ReaderConfig struct {
 	Salvaged func(segment ident.CID)
 	// Guesses says that what holders give of damaged shards may be unverified. A salvaged row that is
 	// wrong is then lost, and not the writer's fault.
+	// Ranged reads then do without the end of a section, which may be wrong or cut off.
 	Guesses bool
 	// Random returns a number from 0 to below n: it decides which healthy reads go
 	// through the decoder. It is called by several goroutines at once. Nil is the

@@ -7,6 +7,8 @@ import (
 
 	"holdfast/p2p/salvage"
 	"holdfast/p2p/shardrpc"
+	"holdfast/seal"
+	"holdfast/vault/index"
 )
 
 // This file holds the rule of when damaged shards are read.
@@ -76,4 +78,31 @@ func (r *Reader) salvaged(t *target, before, now error) error {
 		return errors.Join(ErrIllCoded, now)
 	}
 	return before
+}
+
+// readWithoutEnd reads a chunk from the head of its section and from body, which it fills.
+func (r *Reader) readWithoutEnd(ctx context.Context, t *target, p index.Place, body extent, dst []byte) ([]byte, error) {
+	size := int64(p.Sealed)
+	o := r.openings.get(sectionName{p.Segment, size})
+	if o.head.Load() == nil {
+		head := extent{0, make([]byte, min(seal.HeadSize, size))}
+		if err := r.readRange(ctx, t, 0, head.p); err != nil {
+			return nil, err
+		}
+		key, err := seal.UnwrapHead(head.p, r.cfg.Identities)
+		if err != nil {
+			return nil, err
+		}
+		o.setKey(key)
+		o.head.Store(&head)
+	}
+	if err := r.readRange(ctx, t, body.off, body.p); err != nil {
+		return nil, err
+	}
+	key, _ := o.fileKey()
+	s, err := seal.OpenDamagedSection(extents{size, []extent{body, *o.head.Load()}}, size, key)
+	if err != nil {
+		return nil, err
+	}
+	return s.ReadChunk(dst, p.Row)
 }

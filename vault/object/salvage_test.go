@@ -110,3 +110,40 @@ func TestRangeOfTheOnlyDamagedShard(t *testing.T) {
 		t.Errorf("a bad group: %v", err)
 	}
 }
+
+// truncated is a holder whose copies lack their last bytes.
+type truncated struct{ torn }
+
+func (h truncated) Range(ctx context.Context, ref shardrpc.Ref, want ident.CID, size, off, n int64, dst []byte) ([]byte, error) {
+	if off+n > size-100 {
+		return nil, shardrpc.ErrCorrupt
+	}
+	return h.Holder.Range(ctx, ref, want, size, off, n, dst)
+}
+
+func TestLostEndCostsOnlyItsChunks(t *testing.T) {
+	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
+	w := b.writer()
+	files := [][]byte{noise(100<<10, 1), noise(100<<10, 2), noise(100<<10, 3), noise(100<<10, 4)}
+	var stored []Content
+	for _, p := range files {
+		stored = append(stored, b.store(w, p))
+	}
+	b.finish(w)
+	r := b.reader(func(cfg *ReaderConfig) {
+		holder := cfg.Holder
+		cfg.Guesses = true
+		cfg.Holder = func(node ident.PublicKey) shardrpc.Holder { return truncated{torn{Holder: holder(node)}} }
+	})
+	whole := 0
+	for i, c := range stored {
+		if p, err := load(r, c); err == nil && string(p) == string(files[i]) {
+			whole++
+		} else if !errors.Is(err, ErrLost) {
+			t.Errorf("file %d: %v", i, err)
+		}
+	}
+	if whole == 0 || whole == len(files) {
+		t.Errorf("%d of %d files were read", whole, len(files))
+	}
+}
