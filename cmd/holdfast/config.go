@@ -6,9 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
-	"os/user"
 	"path/filepath"
-	"runtime"
 	"strconv"
 	"strings"
 
@@ -66,18 +64,7 @@ func findJobs(c *cobra.Command) (jobFiles, error) {
 	}
 	path := cmp.Or(c.Flag("config").Value.String(), os.Getenv(envConfig), filepath.Join(h.Dir, jobs.FileName))
 	return jobFiles{absolute(path), jobs.OpenBook(absolute(h.Dir))},
-		errors.Join(os.Setenv(envHome, absolute(h.Dir)), os.Setenv(envCache, absolute(h.Cache)), setUserHome())
-}
-
-// setUserHome supplies the HOME that a system service lacks. Without it ~/ in a pattern matches
-// nothing, and a hook's $HOME/dump.sql is /dump.sql.
-func setUserHome() error {
-	if os.Getenv("HOME") == "" && runtime.GOOS != "windows" {
-		if u, err := user.Current(); err == nil {
-			return os.Setenv("HOME", u.HomeDir)
-		}
-	}
-	return nil
+		errors.Join(os.Setenv(envHome, absolute(h.Dir)), os.Setenv(envCache, absolute(h.Cache)))
 }
 
 // withJobs makes a verb of a function on the jobs that the arguments name, or on all.

@@ -4,7 +4,6 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -54,12 +53,5 @@ func TestTimerKeepsTheLinkToTheProgram(t *testing.T) {
 		if got, err := (timer{}).resolved(); err != nil || got.args[0] != want {
 			t.Errorf("started as %s: %q, %v", started, got.args, err)
 		}
-	}
-}
-
-func TestTimerWithACommandKeepsHome(t *testing.T) {
-	t.Setenv("HOME", "/home/anna")
-	if !slices.Contains(deliveryEnv("hooks"), "HOME=/home/anna") {
-		t.Error("HOME is not kept")
 	}
 }

@@ -148,7 +148,7 @@ func (a *app) reminderWindow(ctx context.Context, place placeFlags) (time.Durati
 func deliveryEnv(command string) (env []string) {
 	names := []string{"HTTPS_PROXY", "https_proxy", "HTTP_PROXY", "http_proxy", "NO_PROXY", "no_proxy", "SSL_CERT_FILE", "SSL_CERT_DIR"}
 	if command != "" {
-		names = append(names, "HOME", "PATH")
+		names = append(names, "PATH")
 	}
 	for _, name := range names {
 		if value := os.Getenv(name); value != "" {
