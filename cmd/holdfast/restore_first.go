@@ -30,7 +30,11 @@ func (f *restoreFlags) readFirst() error {
 }
 
 // earlyTotal is what one early pass has done in all snapshots.
-type earlyTotal struct{ files, bytes, failed int64 }
+type earlyTotal struct {
+	files, bytes, failed int64
+
+	outdated int64 // deleted items that are in the target, and snapshots that could not be checked for them
+}
 
 // early runs pass once for each pattern of --first. Only what would end the full restore ends it:
 // that one reports the failures.
@@ -67,10 +71,12 @@ func (r *restoring) printFirst(pattern string, unmatched bool, took time.Duratio
 		r.warn("--first %q is incomplete: %s failed, and will be tried again with the rest", pattern, plural(int(t.failed), "item"))
 	case unmatched:
 		r.warn("nothing matches --first %q", pattern)
+	case t.outdated > 0:
+		r.warn("--first %q may not be ready: deleted files can lie beside its files; see the warnings above before you use them", pattern)
 	case !r.json:
 		r.printf("--first %q is ready: %s, %s in %s\n", pattern, plural(int(t.files), "file"), formatSize(t.bytes), formatSpan(took))
 	}
 	if r.json {
-		r.emit(map[string]any{"message_type": "first", "pattern": pattern, "files": t.files, "bytes": t.bytes, "files_failed": t.failed, "seconds_elapsed": took.Seconds()})
+		r.emit(map[string]any{"message_type": "first", "pattern": pattern, "files": t.files, "bytes": t.bytes, "files_failed": t.failed + t.outdated, "seconds_elapsed": took.Seconds()})
 	}
 }

@@ -14,32 +14,40 @@ import (
 
 var errOutdated = errors.New("it is in the target, but was deleted before a newer snapshot; move it away before you use that folder")
 
-// leaveOutdated adds to o.Leave what newer sources of the host show as deleted. Only the full restore reports.
+// leaveOutdated adds to o.Leave what newer sources of the host show as deleted. Only the full restore
+// writes the report. An early pass warns too: a database that starts after it would consume an old journal.
 func (r *restoring) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions) {
 	read := func(s catalog.Snapshot) (catalog.Data, error) { return r.read(ctx, s, &object.Counters{}) }
 	gone, err := hosts.Outdated(ctx, snap, read)
 	for path := range gone {
 		o.Leave[path] = true
 	}
-	if o.First != nil || ctx.Err() != nil {
+	if ctx.Err() != nil {
 		return
 	}
+	leftovers := hosts.Leftovers(ctx, snap, gone, o.Target, read) // an earlier run may have lacked the newer snapshot
+	doubts := int64(len(leftovers))
 	if err != nil {
 		r.warn("snapshot %.8s may bring back deleted files: it cannot be compared with the newer ones: %v", snap.ID(), err)
-		r.end.failed++
+		doubts++
 	}
+	for _, path := range leftovers {
+		r.warn("%s: %v", filepath.Join(o.Target, path), errOutdated)
+	}
+	if o.First != nil {
+		r.first.outdated += doubts
+		return
+	}
+	r.end.failed += doubts
 	paths := slices.Sorted(maps.Keys(gone))
 	if len(paths) > 0 {
 		r.warn("left out of snapshot %.8s, because a newer one shows them as deleted: %s, such as %s", snap.ID(), plural(len(paths), "item"), fileName(paths[0]))
 	}
-	leftovers := hosts.Leftovers(ctx, snap, gone, o.Target, read) // an earlier run may have lacked the newer snapshot
 	for _, path := range paths {
 		if _, there := slices.BinarySearch(leftovers, path); !there {
 			r.report.itemAs(stateOutdated, snap, o.Target, snapshot.Event{Path: path, Type: gone[path].Type})
 			continue
 		}
-		r.warn("%s: %v", filepath.Join(o.Target, path), errOutdated)
-		r.end.failed++
 		r.report.item(snap, o.Target, snapshot.Event{Path: path, Type: gone[path].Type, Action: snapshot.Failed, Err: errOutdated})
 	}
 }
