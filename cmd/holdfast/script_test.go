@@ -27,6 +27,8 @@ func TestMain(m *testing.M) {
 //
 //	defer PROGRAM ARG...         runs it when the script has ended, however it ends
 //	code NUMBER PROGRAM ARG...   runs it and expects this exit code
+//	example VERB...              runs the line of docs/merchants.md that begins so
+//	exampleconfig                saves that page's holdfast.toml
 //	version1                     unpacks the network of format version 1
 //	resticfixture                unpacks the restic repositories v1 and v2
 func TestScripts(t *testing.T) {
@@ -40,7 +42,7 @@ func TestScripts(t *testing.T) {
 			return nil
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
-			"defer": runAtEnd, "code": expectCode,
+			"defer": runAtEnd, "code": expectCode, "example": runExample, "exampleconfig": writeExampleConfig,
 			"resticfixture": func(ts *testscript.TestScript, _ bool, _ []string) {
 				vaulttest.Unpack(t, "../../vault/restic/testdata/repository.tar.zst", ts.MkAbs("."))
 			},
