@@ -22,11 +22,11 @@ func TestVetoIsRemembered(t *testing.T) {
 
 	s := New(replicatest.New(t, b.Vault), nil, nil)
 	b.Must(s.Home.Reserve("shop"))
-	if all, err := s.vetoed([]requests.Case{b.Only()}); err != nil || len(all) != 2 {
+	if all, err := s.Vetoed([]requests.Case{b.Only()}); err != nil || len(all) != 2 {
 		t.Errorf("after the veto: %v, %v", all, err)
 	}
 	s.Releases.Forgotten[gone] = []ident.CID{ident.SumDagCBOR([]byte("another request"))} // by who has named it since
-	if all, err := s.vetoed(nil); err != nil || len(all) != 1 || all[vetoed] != request.CID() {
+	if all, err := s.Vetoed(nil); err != nil || len(all) != 1 || all[vetoed] != request.CID() {
 		t.Errorf("when no member speaks of it: %v, %v", all, err)
 	}
 }
@@ -40,7 +40,7 @@ func TestPartialUndoCountsAsVeto(t *testing.T) {
 
 	s := New(replicatest.New(t, b.Vault), nil, nil)
 	b.Must(s.Home.Reserve("shop"))
-	if all, err := s.vetoed([]requests.Case{k}); err != nil || all[entry] != request.CID() {
+	if all, err := s.Vetoed([]requests.Case{k}); err != nil || all[entry] != request.CID() {
 		t.Errorf("%v, %v", all, err)
 	}
 }
