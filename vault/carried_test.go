@@ -11,11 +11,13 @@ import (
 	"time"
 
 	"holdfast/internal/race"
+	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
 	"holdfast/vault/forget"
 	"holdfast/vault/keep"
 	"holdfast/vault/segments"
@@ -80,8 +82,8 @@ func TestCarryingIsNoBackup(t *testing.T) {
 		t.Errorf("sources %+v, %v", got, err)
 	}
 	choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 3}})
-	if err != nil || len(choice.Leave) != 1 || choice.Leave[0].ID() != first.ID() {
-		t.Errorf("%d leave, not only the replaced one: %v", len(choice.Leave), err)
+	if err != nil || len(choice.Leave) != 0 {
+		t.Errorf("%d leave, although a replacement takes no place of its own: %v", len(choice.Leave), err)
 	}
 }
 
@@ -224,5 +226,32 @@ func TestRewriteTrustsOnlyItsOwnReplacements(t *testing.T) {
 		if err != nil || len(plan.With(c.want)) != 1 {
 			t.Errorf("made %s: the original is not listed as %s: %v", c.made, c.want, err)
 		}
+	}
+}
+
+func TestStolenKeyCarriesForNoOtherDevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, dir, ctx := createVault(t, newNetwork(t, 4, 4)), t.TempDir(), t.Context()
+	writeRandom(t, filepath.Join(dir, "secret"), 100)
+	good := m.joined("web", devices.NewDevice{Rights: ledger.Append}).backup(dir)
+	s := m.readyToCarry()
+	defer s.Close()
+	v := readNamed(t, s, good.ID())
+	defer v.Close()
+	k := vault.CarryOf(v, snapshot.Compacted, nil)
+	k.Info.Carried.From, k.Info.Carried.Height = "a later backup", 100
+	_, err := s.Backup(ctx, vault.Backup{Carry: k})
+	if err := errors.Join(err, os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)); err != nil {
+		t.Fatal(err)
+	}
+	choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+	if err != nil || len(choice.Leave) != 0 {
+		t.Errorf("%d true backups go: %v", len(choice.Leave), err)
+	}
+	exclude, _ := snapshot.NewMatcher([]string{"secret"}, nil)
+	plan, err := carry.PlanRewrite(ctx, s, carry.Selection{}, exclude)
+	if err != nil || len(plan.With(carry.Replace)) != 1 || len(plan.With(carry.Holds)) != 1 {
+		t.Errorf("a rewrite would sign the false snapshot: %v", err)
 	}
 }

@@ -21,8 +21,11 @@ type Skipped struct {
 	Err      error
 }
 
-// errRevoked keeps this device from signing what may be a thief's without being told to.
-var errRevoked = errors.New("its device is revoked; name the snapshot if you trust it")
+// These keep this device from signing what may be a thief's without being told to.
+var (
+	errRevoked = errors.New("its device is revoked; name the snapshot if you trust it")
+	errForeign = errors.New("another machine has carried it with this device's key; name the snapshot if you trust it")
+)
 
 // list returns the chosen snapshots, oldest first.
 func (sel Selection) list(ctx context.Context, s *vault.Session) ([]catalog.Snapshot, error) {
@@ -44,8 +47,16 @@ func (sel Selection) list(ctx context.Context, s *vault.Session) ([]catalog.Snap
 	return slices.CompactFunc(catalog.InOrder(out), func(a, b catalog.Snapshot) bool { return a.Link.CID == b.Link.CID }), nil
 }
 
-func (sel Selection) distrusts(s *vault.Session, snap catalog.Snapshot) bool {
-	return len(sel.Refs) == 0 && s.History.Revoked[snap.Link.Entry.Lane]
+// distrust says why a snapshot is carried only if it is named, as of FindForeign.
+func (sel Selection) distrust(s *vault.Session, snap catalog.Snapshot) error {
+	switch {
+	case len(sel.Refs) > 0:
+	case s.History.Revoked[snap.Link.Entry.Lane]:
+		return errRevoked
+	case snap.ForAnother() && s.IsForeign(snap.Link.CID):
+		return errForeign
+	}
+	return nil
 }
 
 // madeHere reports whether this machine has signed a snapshot, as of FindForeign. What others say they have

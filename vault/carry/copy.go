@@ -42,6 +42,9 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if err != nil {
 		return nil, err
 	}
+	if slices.ContainsFunc(chosen, catalog.Snapshot.ForAnother) {
+		from.FindForeign()
+	}
 	named := len(sel.Refs) > 0
 	there, err := byOriginal(ctx, to, !named)
 	if err != nil {
@@ -66,8 +69,8 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 		case !named && (snap.Info.Partial || replaced[snap.Link.CID]):
 		case slices.ContainsFunc(there[snap.Original()], func(made catalog.Snapshot) bool { return standsFor(made, snap) }):
 			c.notePresent(snap, there[snap.Original()])
-		case sel.distrusts(from, snap):
-			c.Skipped = append(c.Skipped, Skipped{snap, errRevoked})
+		case sel.distrust(from, snap) != nil:
+			c.Skipped = append(c.Skipped, Skipped{snap, sel.distrust(from, snap)})
 		default:
 			c.Todo = append(c.Todo, snap)
 		}

@@ -36,13 +36,13 @@ type Rewrite struct {
 // PlanRewrite looks through the whole vault, and changes nothing.
 func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *snapshot.Matcher) (*Rewrite, error) {
 	r := &Rewrite{Verifier: Verifier{s: s, exclude: exclude, barred: map[ident.CID]bool{}, needed: map[ident.CID]bool{}}}
+	s.FindForeign()
 	if err := r.list(ctx, sel); err != nil {
 		return nil, err
 	}
 	if err := r.examine(ctx); err != nil {
 		return nil, err
 	}
-	s.FindForeign()
 	clean := map[string][]catalog.Snapshot{} // possible replacements, by original
 	for _, f := range r.Findings {
 		f.Action = f.action()
@@ -89,7 +89,7 @@ func (r *Rewrite) list(ctx context.Context, sel Selection) error {
 	}
 	for _, snap := range catalog.InOrder(all) {
 		meant := runs[runOf(snap, snap.Original())] || snap.Info.Partial && runs[runOf(snap, "")]
-		meant = meant && !snap.Info.Object.Defined() && !sel.distrusts(r.s, snap)
+		meant = meant && !snap.Info.Object.Defined() && sel.distrust(r.s, snap) == nil
 		r.Findings = append(r.Findings, &Finding{Snapshot: snap, Err: snap.Closed, Request: asked[snap.Link.CID], chosen: meant})
 	}
 	return nil

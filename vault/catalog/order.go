@@ -24,6 +24,9 @@ func (s Snapshot) When() time.Time {
 // has carried it from another device. No other carrier is believed: a thief could speak for any device.
 func (s Snapshot) Maker() ident.PublicKey { return cmp.Or(s.maker, s.Link.Entry.Lane) }
 
+// ForAnother reports whether a snapshot with this device's key counts among another device's.
+func (s Snapshot) ForAnother() bool { return s.Maker() != s.Link.Entry.Lane }
+
 // otherMaker returns the device that a carried snapshot claims to be of, unless that is Maker.
 func (s Snapshot) otherMaker() (lane ident.PublicKey) {
 	if c := s.Info.Carried; c != nil && c.Lane != s.Maker() {

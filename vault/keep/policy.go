@@ -90,7 +90,7 @@ func (d Decision) Stays() bool { return len(d.Reasons) > 0 }
 // together with the full ones, beside these. The last copy of a path that the newest snapshot
 // lacks always stays, even in a checkpoint.
 //
-// A snapshot and its replacements count as one: only the last replacement is judged.
+// A snapshot and its replacements count as one, and stay or go together.
 func (p Policy) Apply(group []Snapshot) []Decision {
 	return withReplaced(newestFirst(group), p.judge)
 }

@@ -1,23 +1,45 @@
 package keep
 
-// withReplaced has judge decide on the snapshots that are not replaced, and returns decisions for all,
-// in the same order. A checkpoint replaces no complete snapshot, and no device another one's.
+import "slices"
+
+// slot is what a snapshot shares with its replacements. A checkpoint replaces no complete snapshot, and no
+// device another one's.
+type slot struct {
+	device, list, original string
+	partial                bool
+	alone                  int // tells apart snapshots without an Original
+}
+
+// withReplaced returns decisions in the order of the snapshots. A replacement may be unverified, or differ from
+// its original, so judge sees the last version of each slot, and then the first. If either stays, all versions do.
 func withReplaced(newestFirst []Snapshot, judge func([]Snapshot) []Decision) []Decision {
-	type slot struct {
-		device, list, original string
-		partial                bool
-	}
-	out, taken := make([]Decision, len(newestFirst)), map[slot]bool{}
-	var current []Snapshot
-	var places []int
+	out, slots, versions := make([]Decision, len(newestFirst)), make([]slot, len(newestFirst)), map[slot][]int{}
 	for i, s := range newestFirst {
-		out[i].Snapshot = s
-		if at := (slot{s.Device, s.List, s.Original, s.Partial}); s.Original == "" || !taken[at] {
-			taken[at], current, places = true, append(current, s), append(places, i)
+		at := slot{device: s.Device, list: s.List, original: s.Original, partial: s.Partial}
+		if s.Original == "" {
+			at.alone = i
+		}
+		out[i].Snapshot, slots[i], versions[at] = s, at, append(versions[at], i)
+	}
+	judgeBy := func(pick func([]int) int) {
+		var picked []Snapshot
+		var places [][]int
+		for i, at := range slots {
+			if pick(versions[at]) == i {
+				picked, places = append(picked, newestFirst[i]), append(places, versions[at])
+			}
+		}
+		for n, d := range judge(picked) {
+			for _, i := range places[n] {
+				if !out[i].Stays() {
+					out[i].Reasons = slices.Clone(d.Reasons)
+				}
+			}
 		}
 	}
-	for i, d := range judge(current) {
-		out[places[i]] = d
+	judgeBy(func(places []int) int { return places[0] })
+	if len(versions) < len(out) {
+		judgeBy(func(places []int) int { return places[len(places)-1] })
 	}
 	keepRevoked(out)
 	return out
