@@ -179,6 +179,46 @@ func TestCopyMovesNothingTwice(t *testing.T) {
 	}
 }
 
+func TestRewrittenCopyIsNoCopyOfTheOriginal(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m, second := createWith(t, n, func(*vault.CreateOptions) {}), createWith(t, n, func(*vault.CreateOptions) {})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	first, from, to := m.backup(dir), m.readyToCarry(), second.readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	v := readNamed(t, from, first.ID())
+	defer v.Close()
+	mistake, err := from.Backup(ctx, vault.Backup{Carry: vault.CarryOf(v, snapshot.Rewritten, func(_ string, n *snapshot.Node) bool { return n.Type == snapshot.File })})
+	if err != nil {
+		t.Fatal(err)
+	}
+	var made vault.Result
+	expect := func(want [3]int, refs ...string) {
+		t.Helper()
+		plan, err := carry.PlanCopy(ctx, from, to, carry.Selection{Refs: refs})
+		if err != nil {
+			t.Fatal(err)
+		}
+		err = plan.Run(ctx, vault.Backup{}, func(_ catalog.Snapshot, r vault.Result) { made = r })
+		if got := [3]int{len(plan.Todo), plan.Present, len(plan.Skipped)}; err != nil || got != want {
+			t.Errorf("copied, present, skipped: %v, want %v: %v", got, want, err)
+		}
+	}
+	copied, present, skipped := [3]int{1, 0, 0}, [3]int{0, 1, 0}, [3]int{0, 0, 1}
+	expect(copied)
+	expect(present)
+	expect(skipped, first.ID())
+	m.forget(from, m.owner(), mistake.ID())
+	from.SyncReleases(ctx)
+	expect(skipped)
+	second.forget(to, second.owner(), made.ID())
+	to.SyncReleases(ctx)
+	expect(copied, first.ID())
+	expect(present)
+}
+
 // interruptCopy stops a copy of the latest snapshot just before its end.
 func interruptCopy(t *testing.T, from, to *vault.Session) {
 	v := readNamed(t, from, catalog.Latest)

@@ -67,6 +67,8 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 		case !snap.Open:
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
 		case !named && (snap.Info.Partial || replaced[snap.Link.CID]):
+		case onlyRewritten(to, there[snap.Original()], snap) != nil:
+			c.Skipped = append(c.Skipped, Skipped{snap, onlyRewritten(to, there[snap.Original()], snap)})
 		case slices.ContainsFunc(there[snap.Original()], func(made catalog.Snapshot) bool { return standsFor(made, snap) }):
 			c.notePresent(snap, there[snap.Original()])
 		case sel.distrust(from, snap) != nil:
@@ -107,6 +109,21 @@ func standsFor(made, snap catalog.Snapshot) bool {
 		return c.From == snap.ID() // another rewrite may have left out other files
 	}
 	return c.SameDevice(snap.CarriedAs(snapshot.Copied).Carried)
+}
+
+// onlyRewritten returns an error if the destination received a snapshot only without some of its files, as
+// before a rewrite was undone. The files may be secrets, so they are not sent unasked.
+func onlyRewritten(to *vault.Session, there []catalog.Snapshot, snap catalog.Snapshot) (err error) {
+	for _, made := range there {
+		switch c := made.Info.Carried; {
+		case !standsFor(made, snap):
+		case made.Rewrites() == snap.Rewrites() || c.Height > 0 || c.Why == snapshot.Rewritten:
+			return nil // complete, or rewritten in the destination
+		case !to.Releases.IsForgotten(made.Link.CID):
+			err = fmt.Errorf("the destination has only its rewritten version %.8s, which lacks files; to copy them, forget that one there and name this snapshot", made.ID())
+		}
+	}
+	return err
 }
 
 // Run copies Todo with the settings of b, and tells done of each copy. Begin must have been called on the
