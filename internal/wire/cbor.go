@@ -108,17 +108,29 @@ func decodeValid(p []byte, v any) error {
 // DecodeVersion is Decode for a structure whose field `v` must be version. Another
 // version is ErrVersion, whatever the other fields are.
 func DecodeVersion(p []byte, version uint64, v any) error {
-	var head struct {
-		V uint64 `cbor:"v"`
-	}
-	if err := decode(p, &head); err != nil {
+	found, err := versionOf(p)
+	if err != nil {
 		return fmt.Errorf("decode %T: %w", v, err)
 	}
-	if head.V != version {
-		return fmt.Errorf("decode %T: %w %d", v, ErrVersion, head.V)
+	if found != version {
+		return fmt.Errorf("decode %T: %w %d", v, ErrVersion, found)
 	}
 	if err := decodeValid(p, v); err != nil {
 		return fmt.Errorf("decode %T: %w", v, err)
 	}
 	return nil
+}
+
+// versionOf validates p and returns its field `v`. That is nearly always a small number, and the first
+// field of a small map, which spares a pass over the rest.
+func versionOf(p []byte) (uint64, error) {
+	const small = 24 // such a number is a part of its item's first byte
+	if len(p) > 3 && p[0] > majorMap<<5 && p[0] < majorMap<<5+small && string(p[1:3]) == "\x61v" && p[3] < small {
+		return uint64(p[3]), Validate(p)
+	}
+	var head struct {
+		V uint64 `cbor:"v"`
+	}
+	err := decode(p, &head)
+	return head.V, err
 }
