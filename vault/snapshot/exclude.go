@@ -305,6 +305,10 @@ func (p *pattern) below(elements []string) bool {
 
 // matchElement: a pattern was compiled, so there is no error.
 func matchElement(pat, name string) bool {
+	// path.Match tries a star at every position, and most names differ at the end.
+	if !strings.HasSuffix(name, pat[strings.LastIndexAny(pat, `*?]\`)+1:]) {
+		return false
+	}
 	ok, err := path.Match(pat, name)
 	return ok && err == nil
 }
