@@ -3,7 +3,7 @@
 //
 // This package reads flags, calls the packages below, prints their results as text or JSON, and
 // chooses the exit code. Rules about data and safety belong in vault, node and ledger. It is large
-// because it has about 80 commands, each with help and two forms of output. It is one package
+// because it has about 100 commands, each with help and two forms of output. It is one package
 // because the commands share the app type and use each other's printers.
 //
 // A command is in the file of its name: backup.go, node_drain.go for "node drain". Further files
@@ -28,7 +28,7 @@
 //	text.go, progress*.go      text and JSON output, escaping of untrusted text, progress bars
 //	exit.go, causes.go,
 //	node_causes.go             exit codes, and the hint for each error
-//	memory.go                  garbage collector settings of node run
+//	memory.go                  garbage collector settings
 //
 // The scripts in testdata/script run the commands against real node processes.
 package main

@@ -19,7 +19,7 @@ var neverEmpty = []string{
 	"from", "snapshot", "copy-to", "sort", "mode",
 	"iinclude", "iexclude", "include-file", "iinclude-file", "exclude-file", "iexclude-file", "password-file", "password-command",
 	"exec", "webhook", "mail", "page", "language", "fingerprint",
-	"first", "report", "at", "pointer", "dns", "address", "to", "scheduler",
+	"first", "report", "at", "pointer", "dns", "address", "to", "scheduler", "max-unused",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup
