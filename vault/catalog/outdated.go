@@ -59,23 +59,56 @@ func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapsho
 // Leftovers returns, sorted, those of a snapshot's outdated paths that are in the target all the same.
 // What a newer snapshot has too is judged with that one: a deleted file may have been put back.
 func (h AllHosts) Leftovers(ctx context.Context, snap Snapshot, gone snapshot.Outdated, target string, read func(Snapshot) (Data, error)) []string {
-	found := map[string]fs.FileInfo{}
+	i := h.index(snap)
+	found := map[string]onDisk{} // by outdated path: what shows that it is the snapshot's
 	for path, item := range gone {
-		if info, err := os.Lstat(filepath.Join(target, path)); err == nil && item.Is(info) {
-			found[path] = info
+		names := func(s snapshot.Scope) bool { return s.Names(path) } // then that source fills the folder
+		switch info, err := os.Lstat(filepath.Join(target, path)); {
+		case err != nil:
+		case item.Is(info):
+			found[path] = onDisk{path, info}
+		case item.Type == snapshot.Dir && info.IsDir() && !slices.ContainsFunc(h.beside(i), names):
+			_ = withData(snap, read, func(then snapshot.Opened) error { // its own restore reports an error
+				if f, ok := fileFrom(ctx, then, target, path); ok {
+					found[path] = f
+				}
+				return nil
+			})
 		}
 	}
-	i := h.index(snap)
 	for k := i + 1; k < len(h.newest) && len(found) > 0; k++ {
 		if h.folders[k] != h.folders[i] {
 			continue
 		}
 		_ = withData(h.newest[k], read, func(now snapshot.Opened) error { // its own restore reports an error
-			maps.DeleteFunc(found, func(path string, info fs.FileInfo) bool { return now.Has(ctx, path, info) })
+			maps.DeleteFunc(found, func(_ string, f onDisk) bool { return now.Has(ctx, f.path, f.info) })
 			return nil
 		})
 	}
 	return slices.Sorted(maps.Keys(found))
+}
+
+// onDisk is something in a target, by its path in a snapshot.
+type onDisk struct {
+	path string
+	info fs.FileInfo
+}
+
+// fileFrom finds one of a snapshot's files below a folder of the target. The folder's own time says
+// nothing after an interrupted restore.
+func fileFrom(ctx context.Context, snap snapshot.Opened, target, dir string) (onDisk, bool) {
+	entries, _ := os.ReadDir(filepath.Join(target, dir)) // a restore can read the folders that it has not finished
+	for _, e := range entries {
+		path := dir + "/" + e.Name()
+		if e.IsDir() {
+			if f, ok := fileFrom(ctx, snap, target, path); ok {
+				return f, true
+			}
+		} else if info, err := e.Info(); err == nil && snap.Has(ctx, path, info) {
+			return onDisk{path, info}, true
+		}
+	}
+	return onDisk{}, false
 }
 
 func (h AllHosts) index(snap Snapshot) int {

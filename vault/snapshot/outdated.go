@@ -45,10 +45,11 @@ type OutdatedItem struct {
 	mtime Time
 }
 
-// Is reports whether something on a disk seems to be the item. FAT rounds times to two seconds.
+// Is reports whether something on a disk seems to be the item. FAT rounds times to two seconds,
+// and a file that a restore has not completed lacks its time.
 func (x OutdatedItem) Is(info fs.FileInfo) bool {
 	kind, _ := typeOf(info.Mode())
-	return kind == x.Type && info.ModTime().Sub(x.mtime.Time()).Abs() < 2*time.Second
+	return kind == x.Type && (info.ModTime().Sub(x.mtime.Time()).Abs() < 2*time.Second || kind == File && isIncomplete(info))
 }
 
 // Add notes what older has below paths of Relisted, and was deleted before newer. It spares what
