@@ -134,7 +134,7 @@ func TestHostileTreesAreRefused(t *testing.T) {
 		wide = plant(t, r, `{"nodes":[{"name":"a","type":"dir","subtree":"%s"},{"name":"b","type":"dir","subtree":"%[1]s"}]}`, wide)
 	}
 	for want, tree := range map[string]ID{
-		"too deeply": deep, "more than": wide,
+		"too deeply": deep, "too many files": wide,
 		"points elsewhere": plant(t, r, `{"nodes":[{"name":"..","type":"file"}]}`),
 		"one path element": plant(t, r, `{"nodes":[{"name":"a\\x2fb","type":"file"}]}`),
 		"twice":            plant(t, r, `{"nodes":[{"name":"a","type":"file"},{"name":"\\x61","type":"fifo"}]}`),
