@@ -23,6 +23,6 @@
 //   - Writing: writer, cutters, store, packer, small, tree, batch, commit.
 //   - Uploading: placer, place, deliver, flow, refusals.
 //   - Reading: reader, plan, chunks, chunk, file, open, cache.
-//   - Downloading: whole, ranges, gather, pace, health, salvage, check.
+//   - Downloading: whole, ranges, gather, pace, health, salvage, trailerless, check.
 //   - Shared: meta, location, pool, big_*, line, counters.
 package object

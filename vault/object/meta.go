@@ -27,22 +27,26 @@ func (r *Reader) Parts(ctx context.Context, meta ident.CID) (Parts, error) {
 // vault's, or the lane's index identity.
 func (r *Reader) Index(ctx context.Context, meta ident.CID) (seal.Index, error) {
 	var x seal.Index
-	err := r.withMeta(ctx, meta, func(read readAt, p Parts) error {
-		sealed := make([]byte, p.B)
-		if err := read(p.A, sealed); err != nil {
-			return err
-		}
-		plain, err := r.openBytes(sealed)
-		if err != nil {
-			return err
-		}
-		x, err = seal.ParseIndex(plain)
+	err := r.withMeta(ctx, meta, func(read readAt, p Parts) (err error) {
+		x, err = r.indexIn(read, p)
 		return err
 	})
 	if err != nil {
 		return seal.Index{}, fmt.Errorf("read index: %w", err)
 	}
 	return x, nil
+}
+
+func (r *Reader) indexIn(read readAt, p Parts) (seal.Index, error) {
+	sealed := make([]byte, p.B)
+	if err := read(p.A, sealed); err != nil {
+		return seal.Index{}, err
+	}
+	plain, err := r.openBytes(sealed)
+	if err != nil {
+		return seal.Index{}, err
+	}
+	return seal.ParseIndex(plain)
 }
 
 // Snapshot reads part C of a metadata segment: the sealed snapshot, as it is.

@@ -2,6 +2,7 @@ package offline
 
 import (
 	"encoding/binary"
+	"slices"
 	"sync"
 
 	"holdfast/internal/ident"
@@ -53,6 +54,16 @@ func (b *bodies) has(segment ident.CID) bool {
 func (v *Vault) certifies(segment ident.CID) bool {
 	i, ok := v.bodies.of[tagOf(segment)]
 	return ok && v.entries[v.bodies.entries[i]].certified
+}
+
+// mayBeMetadata reports whether a segment is an entry's metadata segment, or has no entry and the files of k shards.
+// Without that condition, one disk too few would have all its data searched.
+func (v *Vault) mayBeMetadata(segment ident.CID) bool {
+	if i, ok := v.bodies.of[tagOf(segment)]; ok {
+		return v.entries[v.bodies.entries[i]].meta == segment
+	}
+	l, err := v.shelf.Locate(segment)
+	return err == nil && len(slices.DeleteFunc(l.Nodes, ident.PublicKey.IsZero)) >= int(l.Descriptor.K)
 }
 
 // introduced returns a segment as its entry has it, and that entry's holders; zero if there is none.

@@ -173,10 +173,28 @@ func (c *chunkIndex) readDirectory(ctx context.Context, segment ident.CID) error
 	if err != nil {
 		return err
 	}
-	size := int64(l.Descriptor.Size)
 	if parts, err := c.reader.Parts(ctx, segment); err == nil {
-		size = parts.A
+		return c.readSection(ctx, segment, parts.A)
 	}
+	err = c.readSection(ctx, segment, int64(l.Descriptor.Size))
+	if err != nil && c.v.mayBeMetadata(segment) && c.readWithoutTrailer(ctx, segment) {
+		return nil
+	}
+	return err
+}
+
+// readWithoutTrailer reports whether it has read a metadata segment's index part, or else the directory of its part A.
+func (c *chunkIndex) readWithoutTrailer(ctx context.Context, meta ident.CID) bool {
+	parts := c.reader.FindParts(ctx, meta)
+	if parts.B > 0 {
+		if part, err := c.reader.IndexAt(ctx, meta, parts); err == nil {
+			return c.add(meta, commit{meta: meta}, part) == nil
+		}
+	}
+	return parts.A > 0 && c.readSection(ctx, meta, parts.A) == nil
+}
+
+func (c *chunkIndex) readSection(ctx context.Context, segment ident.CID, size int64) error {
 	if size > maxIndexPart {
 		return seal.ErrTooLarge
 	}

@@ -1,7 +1,9 @@
 package offline
 
 import (
+	"os"
 	"slices"
+	"strings"
 	"testing"
 
 	"holdfast/internal/ident"
@@ -27,6 +29,23 @@ func TestEarlierClaimsHideNoPlace(t *testing.T) {
 	if places := placesAfterAll(t, forged, good); !slices.ContainsFunc(places, func(p index.Place) bool { return p.Segment == good.meta }) {
 		t.Errorf("the true place is not among %d", len(places))
 	}
+}
+
+// Of each metadata segment k shards are left, and the one with the trailer is truncated.
+func TestLostTrailerCostsNoFile(t *testing.T) {
+	w := newWreck(t)
+	for _, s := range w.open(1, 2).Snapshots {
+		w.each(w.shardsOf(s.meta), func(path string) {
+			switch _, row, _ := strings.Cut(path, s.meta.Hex()+"."); row[0] {
+			case '0':
+			case '1':
+				w.must(os.Truncate(path, int64(len(w.read(path))-100)))
+			default:
+				w.must(os.Remove(path))
+			}
+		})
+	}
+	w.wantNewest(w.open(1, 2, 3, 4), Certified)
 }
 
 // placesAfterAll looks for a chunk as a reader does for whom every place fails.
