@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"strings"
+	"sync/atomic"
 	"time"
 
 	"holdfast/vault/catalog"
@@ -32,6 +33,7 @@ func (f *restoreFlags) readFirst() error {
 // earlyTotal is what one early pass has done in all snapshots.
 type earlyTotal struct {
 	files, bytes, failed int64
+	kept                 int64 // files in the target that differ from a snapshot's, and stay
 
 	outdated int64 // deleted items that are in the target, and snapshots that could not be checked for them
 }
@@ -55,9 +57,20 @@ func (r *restoring) early(ctx context.Context, o snapshot.RestoreOptions, pass f
 
 // earlyIn is the early pass over one snapshot.
 func (r *restoring) earlyIn(ctx context.Context, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) error {
+	var kept atomic.Int64
+	next := o.Progress
+	o.Progress = func(e snapshot.Event) {
+		if e.Kept && !r.flags.chosen {
+			kept.Add(1)
+		}
+		if next != nil {
+			next(e)
+		}
+	}
 	sum, _, err := r.write(ctx, snap, sub, o)
 	r.first.files += sum.Files + sum.Others + sum.Skipped
 	r.first.bytes += sum.Bytes + sum.SkippedBytes
+	r.first.kept += kept.Load()
 	if r.first.failed += sum.Failed; err != nil {
 		r.first.failed++
 	}
@@ -73,6 +86,8 @@ func (r *restoring) printFirst(pattern string, unmatched bool, took time.Duratio
 		r.warn("nothing matches --first %q", pattern)
 	case t.outdated > 0:
 		r.warn("--first %q may not be ready: deleted files can lie beside its files; see the warnings above before you use them", pattern)
+	case t.kept > 0:
+		r.warn("--first %q may not be ready: it kept %s with other content than in a snapshot; --overwrite if-changed replaces such files", pattern, plural(int(t.kept), "file"))
 	case !r.json:
 		r.printf("--first %q is ready: %s, %s in %s\n", pattern, plural(int(t.files), "file"), formatSize(t.bytes), formatSpan(took))
 	}
