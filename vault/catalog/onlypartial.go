@@ -64,8 +64,9 @@ func ownerOf(snap Snapshot) hostOf { return hostOf{snap.author(), snap.Info.Host
 
 // finished is what complete snapshots of one machine were given.
 type finished struct {
-	given map[string]bool // true for a path with all that is in it, false for a folder of which a list named some files
-	whole []string        // the former: sorted, ending in a slash, none in another
+	given  map[string]bool // true for a path with all that is in it, false for a folder of which a list named some files
+	whole  []string        // the former: sorted, ending in a slash, none in another
+	newest *covering       // what lies in one of these may have been excluded
 }
 
 func asFolder(p string) string { return strings.TrimSuffix(p, "/") + "/" }
@@ -96,7 +97,12 @@ func finishedIn(all []Snapshot) map[hostOf]finished {
 				top = append(top, p)
 			}
 		}
-		out[of] = finished{f.given, top}
+		out[of] = finished{f.given, top, &covering{}}
+	}
+	for _, snap := range newestOfEach(all) {
+		if !snap.Info.Within {
+			out[ownerOf(snap)].newest.add(snap)
+		}
 	}
 	return out
 }
@@ -105,10 +111,10 @@ func finishedIn(all []Snapshot) map[hostOf]finished {
 // the folders above a path: a stolen device can name one with millions of them.
 func (f finished) holdAll(partial Snapshot) bool {
 	return !slices.ContainsFunc(partial.sources(), func(p string) bool {
-		if _, listed := f.given[p]; listed && partial.Info.Within {
+		if whole, listed := f.given[p]; whole || listed && partial.Info.Within {
 			return false
 		}
 		i, found := slices.BinarySearch(f.whole, asFolder(p))
-		return !found && (i == 0 || !strings.HasPrefix(p, f.whole[i-1]))
+		return !found && (i == 0 || !strings.HasPrefix(p, f.whole[i-1]) || f.newest.omits(p))
 	})
 }

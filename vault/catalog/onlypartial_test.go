@@ -7,6 +7,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
+	"holdfast/vault/snapshot"
 )
 
 // A machine that was lost before its first backup was whole has only partial snapshots. They are
@@ -27,6 +28,10 @@ func TestOnlyPartial(t *testing.T) {
 		of("web", true, "/srv"), of("web", false, "/srv"), of("web", true, "/srv"), of("web", true, "/srv/shop"),
 		of("mail", true, "/srv"), of("mail", true, "/srv"), of("db", false, "/etc"), of("db", true, "/etc", "/srv"),
 	}
+	// A folder that has its own job is not finished by the job that excludes it, or stays off its disk.
+	rest := of("nas", false, "/srv")
+	rest.Info.Omitted = &snapshot.Omitted{Exclude: [][]byte{[]byte("/srv/data")}, Paths: [][]byte{[]byte("/srv/disk")}}
+	all = append(all, rest, of("nas", true, "/srv/data"), of("nas", true, "/srv/disk"), of("nas", true, "/srv/shop"))
 	// A large put makes checkpoints too. It finishes these, and no backup of the same name.
 	checkpoint, put := of("mail", true, "/srv"), of("mail", false, "/srv")
 	checkpoint.Info.Time[0], put.Info.Time[0], put.Info.Object = 1, 1, ident.SumRaw(nil)
@@ -35,7 +40,7 @@ func TestOnlyPartial(t *testing.T) {
 	for _, snap := range got {
 		heights = append(heights, snap.Link.Entry.Height)
 	}
-	if !slices.Equal(heights, []int64{6, 8}) {
+	if !slices.Equal(heights, []int64{6, 8, 10, 11}) {
 		t.Errorf("snapshots %v", heights)
 	}
 }

@@ -1,0 +1,40 @@
+package catalog
+
+import (
+	"sync"
+
+	"holdfast/vault/snapshot"
+)
+
+// mostCovering bounds the work for one machine, as patterns times bytes of paths: a stolen device chooses both.
+const mostCovering = 1 << 22
+
+// covering tells whether the newest snapshots of one machine's sources all left a path out.
+type covering struct {
+	sources []coveringSource
+	work    int64
+}
+
+type coveringSource struct {
+	scope func() snapshot.Scope
+	rules int64
+}
+
+func (c *covering) add(snap Snapshot) {
+	rules := 1
+	if o := snap.Info.Omitted; o != nil {
+		rules += len(o.Exclude) + len(o.IExclude) + len(o.Markers)
+	}
+	c.sources = append(c.sources, coveringSource{sync.OnceValue(snap.Info.Scope), int64(rules)})
+}
+
+// omits is false if finding out is too much work.
+func (c *covering) omits(path string) bool {
+	const longest = 4096
+	for _, s := range c.sources {
+		if c.work += s.rules * int64(len(path)); c.work > mostCovering || len(path) > longest || s.scope().Covers(path) {
+			return false
+		}
+	}
+	return true
+}
