@@ -234,11 +234,17 @@ func (seg *segment) unflip(s *stripe, row int, group int64) bool {
 // Shards are ciphertext, and their padding is shorter.
 func blank(p []byte) bool { return bytes.Contains(p, make([]byte, 512)) }
 
-// best returns all rows if k are verified or may be intact, and else the verified ones.
+// cutOff reports whether a group lacks its end. The bytes before may hold a whole sealed part.
+func cutOff(p []byte) bool {
+	kept := bytes.TrimRight(p, "\x00")
+	return len(kept) > 0 && len(p)-len(kept) >= 16
+}
+
+// best returns all rows if k are verified, may be intact or only lack their end, and else the verified ones.
 func (s *stripe) best(voted [][]byte) [][]byte {
 	rows := slices.Clone(s.good)
 	for _, row := range s.doubtful() {
-		if !s.enough(rows) && !s.proofs[row].Known() {
+		if !s.enough(rows) && (!s.proofs[row].Known() || cutOff(majority(s.read[row]))) {
 			rows[row] = majority(s.read[row])
 		}
 	}

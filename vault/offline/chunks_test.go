@@ -48,6 +48,15 @@ func TestLostTrailerCostsNoFile(t *testing.T) {
 	w.wantNewest(w.open(1, 2, 3, 4), Certified)
 }
 
+// A row of one group is proved by its CID, so a truncated one is known to be wrong.
+func TestAllRowsOfSmallCommitsAreTruncated(t *testing.T) {
+	w := newWreck(t)
+	for _, s := range w.open(1, 2).Snapshots {
+		w.each(w.shardsOf(s.meta), func(path string) { w.must(os.Truncate(path, int64(len(w.read(path))-100))) })
+	}
+	w.wantNewest(w.open(1, 2, 3, 4), Certified)
+}
+
 // placesAfterAll looks for a chunk as a reader does for whom every place fails.
 func placesAfterAll(t *testing.T, forged, good Snapshot) (places []index.Place) {
 	t.Helper()
