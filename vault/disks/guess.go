@@ -48,7 +48,12 @@ func (s *stripe) guesses(voted [][]byte) (all [][][]byte) {
 // outvotes reports whether more than k received rows agree with the decoded ones in every column.
 func outvotes(decoded, received [][]byte, k int) bool {
 	there := present(received)
+	ends := make([]int, len(received))
+	for _, row := range there {
+		ends[row] = kept(received[row])
+	}
 	for column := range received[there[0]] {
+		there = slices.DeleteFunc(there, func(row int) bool { return column >= ends[row] }) // zeros agree with each other
 		if agreeing(decoded, received, there, column) <= k {
 			return false
 		}

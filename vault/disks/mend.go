@@ -91,6 +91,7 @@ func dataIn(all []reading) (data [][]byte) {
 		}
 	}
 	// Of two files that differ the first counts, so it is not the one that was cut or wiped.
+	slices.SortStableFunc(data, func(a, b []byte) int { return kept(b) - kept(a) })
 	if i := slices.IndexFunc(data, func(p []byte) bool { return len(data) == 1 || !blank(p) }); i > 0 {
 		data[0], data[i] = data[i], data[0]
 	}
@@ -187,6 +188,9 @@ func (s *stripe) doubtful() []int {
 			unproved = append(unproved, row)
 		}
 	}
+	for _, rows := range [][]int{unproved, bad} {
+		slices.SortStableFunc(rows, func(a, b int) int { return kept(s.read[b][0]) - kept(s.read[a][0]) })
+	}
 	return append(unproved, bad...)
 }
 
@@ -235,9 +239,14 @@ func (seg *segment) unflip(s *stripe, row int, group int64) bool {
 func blank(p []byte) bool { return bytes.Contains(p, make([]byte, 512)) }
 
 // cutOff reports whether a group lacks its end. The bytes before may hold a whole sealed part.
-func cutOff(p []byte) bool {
-	kept := bytes.TrimRight(p, "\x00")
-	return len(kept) > 0 && len(p)-len(kept) >= 16
+func cutOff(p []byte) bool { return kept(p) > 0 && kept(p) < len(p) }
+
+// kept returns the length of a group without the zeros that stand for a lost end.
+func kept(p []byte) int {
+	if n := len(bytes.TrimRight(p, "\x00")); len(p)-n >= 16 {
+		return n
+	}
+	return len(p)
 }
 
 // best returns all rows if k are verified, may be intact or only lack their end, and else the verified ones.
