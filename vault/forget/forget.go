@@ -160,6 +160,7 @@ func (pl *Planner) Choose(ctx context.Context, f Forget) (Choice, error) {
 	if c.Refused, err = pl.Vetoed(cases); err != nil {
 		return Choice{}, err
 	}
+	inheritVetoes(c.Refused, c.Leave)
 	return c, pl.postpone(ctx, cases, f.Early, &c)
 }
 

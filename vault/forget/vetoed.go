@@ -2,6 +2,7 @@ package forget
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,6 +12,7 @@ import (
 	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/catalog"
 	"holdfast/vault/local"
 	"holdfast/vault/requests"
 )
@@ -38,7 +40,7 @@ func (pl *Planner) Vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error
 	for row := range slices.Chunk(noted[:len(noted)-len(noted)%vetoedRow], vetoedRow) {
 		snapshot, bad := ident.CIDFromBytes(row[:ident.CIDSize])
 		request, worse := ident.CIDFromBytes(row[ident.CIDSize:])
-		if bad == nil && worse == nil && !pl.Releases.IsForgotten(snapshot) {
+		if bad == nil && worse == nil { // a deleted one may have a replacement
 			out[snapshot] = request
 		}
 	}
@@ -56,6 +58,19 @@ func (pl *Planner) Vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error
 		}
 	}
 	return out, nil
+}
+
+// inheritVetoes adds the snapshots that were made of a vetoed one, or have one as their original.
+func inheritVetoes(vetoed map[ident.CID]ident.CID, snaps []catalog.Snapshot) {
+	byID := map[string]ident.CID{}
+	for entry, request := range vetoed {
+		byID[entry.Hex()] = request
+	}
+	for _, s := range snaps {
+		if request := cmp.Or(vetoed[s.Link.CID], byID[s.Info.CarriedFrom()], byID[s.Original()]); request.Defined() {
+			vetoed[s.Link.CID] = request
+		}
+	}
 }
 
 func vetoedRows(all map[ident.CID]ident.CID) []byte {

@@ -5,9 +5,11 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/catalog"
 	"holdfast/vault/replica/replicatest"
 	"holdfast/vault/requests"
 	"holdfast/vault/requests/requeststest"
+	"holdfast/vault/snapshot"
 )
 
 // Members forget a veto after half a year. A policy asks all the same for nothing that somebody has
@@ -26,8 +28,15 @@ func TestVetoIsRemembered(t *testing.T) {
 		t.Errorf("after the veto: %v, %v", all, err)
 	}
 	s.Releases.Forgotten[gone] = []ident.CID{ident.SumDagCBOR([]byte("another request"))} // by who has named it since
-	if all, err := s.Vetoed(nil); err != nil || len(all) != 1 || all[vetoed] != request.CID() {
-		t.Errorf("when no member speaks of it: %v, %v", all, err)
+	all, err := s.Vetoed(nil)
+	if err != nil || all[vetoed] != request.CID() {
+		t.Fatalf("when no member speaks of it: %v, %v", all, err)
+	}
+	var heir, other catalog.Snapshot
+	heir.Link.CID, other.Link.CID = ident.SumDagCBOR([]byte("heir")), ident.SumDagCBOR([]byte("other"))
+	heir.Info.Carried = &snapshot.Carried{Why: snapshot.Rewritten, From: gone.Hex()}
+	if inheritVetoes(all, []catalog.Snapshot{heir, other}); all[heir.Link.CID] != request.CID() || all[other.Link.CID].Defined() {
+		t.Errorf("after a rewrite: %v", all)
 	}
 }
 
