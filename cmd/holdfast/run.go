@@ -52,17 +52,20 @@ func (a *app) runNamedJob(c *cobra.Command, name string, dry bool) error {
 		return err
 	}
 	j := all[0]
-	own := jobSetup(j).Vault
+	own, named := jobSetup(j).Vault, j.Value("vault") != ""
 	a.override(c, j)
 	if err := enterJob(f.book, j); err != nil {
 		return err
 	}
+	s.Setup = jobSetup(j)
+	// SPEC: A success in another vault than the file's ends no alarm and calls no ping URL
+	counts := own == s.Vault || own == "" && !named
+	if dry && !counts {
+		a.warn("in another vault than the file's, a real run skips the keep rules")
+	}
 	if dry {
 		return a.previewJob(ctx, j)
 	}
-	s.Setup = jobSetup(j)
-	// SPEC: A success in another vault than the file's ends no alarm and calls no ping URL
-	counts := own == "" || own == s.Vault
 	if !counts {
 		s.Vault = own
 	}
@@ -140,20 +143,24 @@ func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, count
 	return failed
 }
 
-func (a *app) runJob(ctx context.Context, j jobs.Job, ping bool) error {
-	if ping {
+func (a *app) runJob(ctx context.Context, j jobs.Job, ownVault bool) error {
+	if ownVault {
 		a.pingJob(ctx, j, "notify.ping-start")
 	}
 	err := j.Run(ctx, jobs.Steps{
 		Shell:  runHook,
 		Backup: func(ctx context.Context) error { return a.runLine(ctx, j.Backup(), false) },
 		Forget: func(ctx context.Context) error {
+			if !ownVault { // an archive may hold copies with the job's tag
+				a.warn("the keep rules of job %s are skipped in another vault", j.Name)
+				return nil
+			}
 			return a.forgetForJob(ctx, j, "--apply", "--reason=keep rules of job "+j.Name)
 		},
 	})
 	switch {
 	case err == nil:
-		if ping {
+		if ownVault {
 			a.pingJob(ctx, j, "notify.ping-success")
 		}
 	case ctx.Err() != nil:
