@@ -32,15 +32,21 @@ func NewSegment(t testing.TB, code erasure.Code, size int, seed uint64) Segment 
 
 // MakeSegment is NewSegment for those who are no test, like a child process.
 func MakeSegment(code erasure.Code, size int, seed uint64) (Segment, error) {
-	c, err := erasure.NewCoder(code)
-	if err != nil {
-		return Segment{}, err
-	}
 	sealed := make([]byte, size)
 	random := rand.NewPCG(seed, uint64(size))
 	for i := range sealed {
 		sealed[i] = byte(random.Uint64() >> 56)
 	}
+	return SegmentOf(code, sealed)
+}
+
+// SegmentOf codes the given bytes.
+func SegmentOf(code erasure.Code, sealed []byte) (Segment, error) {
+	c, err := erasure.NewCoder(code)
+	if err != nil {
+		return Segment{}, err
+	}
+	size := len(sealed)
 	sealed = code.Pad(sealed)
 	parity := make([][]byte, code.N-code.K)
 	for i := range parity {

@@ -41,7 +41,11 @@ type rack struct {
 func newRack(t testing.TB, row int) *rack { return newRackOf(t, erasure.Code{K: 4, N: 8}, row) }
 
 func newRackOf(t testing.TB, code erasure.Code, row int) *rack {
-	r := &rack{t: t, dir: t.TempDir(), vault: storetest.Vault("shop"), seg: storetest.NewSegment(t, code, code.K*row, 1)}
+	return rackWith(t, storetest.NewSegment(t, code, code.K*row, 1))
+}
+
+func rackWith(t testing.TB, seg storetest.Segment) *rack {
+	r := &rack{t: t, dir: t.TempDir(), vault: storetest.Vault("shop"), seg: seg}
 	r.start = int(disk.PayloadOffset(r.seg.Descriptor))
 	for i, payload := range r.seg.Rows {
 		head := binary.LittleEndian.AppendUint32([]byte("hfshrd1\x00\x01\x00\x00\x00"), uint32(len(r.seg.Descriptor)))

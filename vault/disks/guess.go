@@ -10,7 +10,7 @@ import (
 )
 
 // This file decides groups that no outboard proves, as in truncated files: by the agreement of more than
-// k rows, or else by the hashes of whole rows.
+// k rows, or else by the hashes of whole rows. What stays open is left to decryption: see object.Guess.
 
 const (
 	maxGuessedRow = 32 << 20 // bytes of a row that is put together to be hashed
@@ -23,7 +23,10 @@ const (
 func (s *stripe) guesses(voted [][]byte) (all [][][]byte) {
 	k, sure, received := s.coder.Code().K, present(s.good), s.received()
 	doubtful, best := s.doubtful(), s.best(voted)
-	if voted == nil || slices.ContainsFunc(doubtful, func(row int) bool { return s.proofs[row].Known() }) {
+	if voted == nil {
+		return append([][][]byte{best}, s.withOtherFiles(best)...)
+	}
+	if slices.ContainsFunc(doubtful, func(row int) bool { return s.proofs[row].Known() }) {
 		return [][][]byte{best} // a proof would have confirmed k intact rows
 	}
 	clean := slices.DeleteFunc(doubtful, func(row int) bool { return blank(received[row]) })
@@ -43,6 +46,22 @@ func (s *stripe) guesses(voted [][]byte) (all [][][]byte) {
 		return append(all, best)
 	}
 	return slices.Insert(all, 0, best)
+}
+
+// withOtherFiles returns what k rows or fewer give if one of them is taken from another of its files.
+func (s *stripe) withOtherFiles(best [][]byte) (all [][][]byte) {
+	for _, row := range s.doubtful() {
+		for _, p := range s.read[row] {
+			if s.proofs[row].Known() || best[row] == nil || bytes.Equal(p, best[row]) || len(all) == maxReadings {
+				continue
+			}
+			other := *s
+			other.read = slices.Clone(s.read)
+			other.read[row] = [][]byte{p}
+			all = append(all, other.best(nil))
+		}
+	}
+	return all
 }
 
 // outvotes reports whether more than k received rows agree with the decoded ones in every column.
@@ -92,13 +111,9 @@ func (seg *segment) decide() map[int64][][][]byte {
 func (seg *segment) decideRow(row int, open map[int64][][][]byte) {
 	values := map[int64][][]byte{}
 	for group, guesses := range open {
-		for _, g := range guesses {
-			if !slices.ContainsFunc(values[group], func(p []byte) bool { return bytes.Equal(p, g[row]) }) {
-				values[group] = append(values[group], g[row])
-			}
-		}
+		values[group] = valuesOf(guesses, row, len(guesses))
 	}
-	maps.DeleteFunc(values, func(_ int64, all [][]byte) bool { return len(all) == 1 })
+	maps.DeleteFunc(values, func(_ int64, all [][]byte) bool { return len(all) <= 1 })
 	if len(values) == 0 {
 		return
 	}
@@ -111,6 +126,16 @@ func (seg *segment) decideRow(row int, open map[int64][][][]byte) {
 		right := whole[group*store.GroupSize:][:seg.groupLength(group)]
 		open[group] = slices.DeleteFunc(open[group], func(g [][]byte) bool { return !bytes.Equal(g[row], right) })
 	}
+}
+
+// valuesOf returns the different values that a row has in some guesses.
+func valuesOf(guesses [][][]byte, row, most int) (values [][]byte) {
+	for _, g := range guesses {
+		if g[row] != nil && len(values) < most && !slices.ContainsFunc(values, func(p []byte) bool { return bytes.Equal(p, g[row]) }) {
+			values = append(values, g[row])
+		}
+	}
+	return values
 }
 
 // likelyRow returns a row with the first guess for each group; nil if a group of it is lost.

@@ -49,13 +49,14 @@ func (h holder) Range(ctx context.Context, ref shardrpc.Ref, _ ident.CID, _, off
 		if err := ctx.Err(); err == context.Canceled {
 			return nil, err
 		}
-		group := seg.group(ref.Index, at/store.GroupSize)
+		values := seg.group(ref.Index, at/store.GroupSize)
 		if err := h.shelf.stopped(); err != nil {
 			return nil, err // the search has not ended, so its result says nothing
 		}
-		if group == nil {
+		if values = seg.withoutGaps(values, ref.Index, at, off+n); len(values) == 0 {
 			return nil, shardrpc.ErrCorrupt
 		}
+		group := values[object.Guess(ctx, ref.Index, at/store.GroupSize, len(values))]
 		at += int64(copy(dst[at-off:], group[at%store.GroupSize:]))
 	}
 	return dst, nil

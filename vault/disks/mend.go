@@ -9,11 +9,13 @@ import (
 	"holdfast/store"
 )
 
-// maxMended is how many bytes of mended groups a segment keeps.
-const maxMended = 512 << 10
+const (
+	maxMended   = 512 << 10 // bytes of mended groups that a segment keeps
+	maxReadings = 24        // of one group of a row
+)
 
-// group returns one group of a row; nil if it is lost. The caller does not change it.
-func (seg *segment) group(row int, group int64) []byte {
+// group returns what one group of a row may be, the likeliest first; nil if it is lost. The caller does not change it.
+func (seg *segment) group(row int, group int64) [][]byte {
 	seg.budget.count(1)
 	defer seg.budget.count(-1)
 	// Proving a group without a sound outboard hashes the whole file, so that needs budget too.
@@ -21,7 +23,7 @@ func (seg *segment) group(row int, group int64) []byte {
 		return nil
 	}
 	if p := verified(seg.readings(row, group)); p != nil {
-		return p
+		return [][]byte{p}
 	}
 	seg.mu.Lock()
 	defer seg.mu.Unlock()
@@ -33,8 +35,11 @@ func (seg *segment) group(row int, group int64) []byte {
 		if rows = seg.likeliest(group); seg.stopped() {
 			return nil
 		}
-		if seg.mended == nil || len(seg.mended)*len(rows)*store.GroupSize > maxMended {
-			seg.mended = map[int64][][]byte{}
+		if seg.mended == nil || seg.mendedSize > maxMended {
+			seg.mended, seg.mendedSize = map[int64][][][]byte{}, 0
+		}
+		for _, values := range rows {
+			seg.mendedSize += max(1, len(values)) * store.GroupSize
 		}
 		seg.mended[group] = rows
 	}
@@ -45,16 +50,17 @@ func (seg *segment) stopped() bool {
 	return seg.shelf.stopped() != nil || seg.budget.exhausted(seg.files)
 }
 
-// likeliest returns one group of all rows, nil for those that are lost. The caller holds seg.mu.
-func (seg *segment) likeliest(group int64) [][]byte {
+// likeliest is group for all rows. The caller holds seg.mu.
+func (seg *segment) likeliest(group int64) [][][]byte {
 	guesses := seg.mend(group)
 	if len(guesses) > 1 && seg.decided == nil {
 		seg.decided = seg.decide()
 	}
-	if decided := seg.decided[group]; decided != nil {
-		return decided[0]
+	rows := make([][][]byte, len(seg.rows))
+	for row := range rows {
+		rows[row] = valuesOf(slices.Concat(seg.decided[group], guesses), row, maxReadings)
 	}
-	return guesses[0]
+	return rows
 }
 
 func (seg *segment) readings(row int, group int64) (all []reading) {
@@ -139,7 +145,14 @@ func (seg *segment) mend(group int64) [][][]byte {
 	if s.enough(s.good) {
 		return [][][]byte{s.best(voted)}
 	}
-	return s.guesses(voted)
+	guesses := s.aroundGaps()
+	if slices.ContainsFunc(guesses, s.confirms) { // a row that went into a guess does not vouch for the others
+		return slices.DeleteFunc(guesses, func(g [][]byte) bool { return !s.confirms(g) })
+	}
+	for _, g := range s.guesses(voted) {
+		guesses = withGuess(guesses, g)
+	}
+	return guesses
 }
 
 func (s *stripe) enough(rows [][]byte) bool { return len(present(rows)) >= s.coder.Code().K }
@@ -243,7 +256,7 @@ func cutOff(p []byte) bool { return kept(p) > 0 && kept(p) < len(p) }
 
 // kept returns the length of a group without the zeros that stand for a lost end.
 func kept(p []byte) int {
-	if n := len(bytes.TrimRight(p, "\x00")); len(p)-n >= 16 {
+	if n := len(bytes.TrimRight(p, "\x00")); len(p)-n >= minGap {
 		return n
 	}
 	return len(p)

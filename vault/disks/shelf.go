@@ -55,11 +55,12 @@ type segment struct {
 	files  []Copy
 	budget *Budget // nil if an entry describes it
 
-	mu       sync.Mutex // held while groups are mended
-	searched [][]int64  // by row: the groups in which no flipped bit was found
-	coder    *erasure.Coder
-	mended   map[int64][][]byte   // by group: all rows, nil for those that are lost
-	decided  map[int64][][][]byte // by group; nil until one has several guesses
+	mu         sync.Mutex // held while groups are mended
+	searched   [][]int64  // by row: the groups in which no flipped bit was found
+	coder      *erasure.Coder
+	mended     map[int64][][][]byte // by group and row: the results of likeliest
+	mendedSize int
+	decided    map[int64][][][]byte // by group; nil until one has several guesses
 }
 
 func (sh *Shelf) segment(cid ident.CID) (*segment, error) {

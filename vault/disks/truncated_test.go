@@ -34,7 +34,7 @@ func TestShorterFileDisplacesNoLongerOne(t *testing.T) {
 			}
 		}
 		seg, err := r.write().find(r.dir).Shelf(t.Context(), r.vault, func(ident.CID) []byte { return nil }).segment(r.seg.CID)
-		if err != nil || !bytes.Equal(seg.group(0, 0), r.seg.Rows[0][:g]) {
+		if err != nil || !bytes.Equal(seg.group(0, 0)[0], r.seg.Rows[0][:g]) {
 			t.Errorf("%s: the first group is wrong (%v)", name, err)
 		}
 	}

@@ -179,7 +179,12 @@ func (r *Reader) readByRange(ctx context.Context, t *target, p index.Place, dst 
 	r.plan.pay(p.Segment, hi-lo)
 	body := extent{lo, make([]byte, hi-lo)}
 	if r.cfg.Guesses {
-		return r.readWithoutEnd(ctx, t, p, body, dst)
+		var plain []byte
+		err := r.guessing(ctx, func(ctx context.Context) (err error) {
+			plain, err = r.readWithoutEnd(ctx, t, p, body, dst)
+			return err
+		})
+		return plain, err
 	}
 	fetched := make(chan error, 1)
 	fetching, cancel := context.WithCancel(ctx)

@@ -54,7 +54,11 @@ func (r *Reader) Snapshot(ctx context.Context, meta ident.CID) ([]byte, error) {
 	var sealed []byte
 	err := r.withMeta(ctx, meta, func(read readAt, p Parts) error {
 		sealed = make([]byte, p.C)
-		return read(p.A+p.B, sealed)
+		err := read(p.A+p.B, sealed)
+		if err == nil && r.cfg.Guesses {
+			_, err = r.openBytes(sealed)
+		}
+		return err
 	})
 	if err != nil {
 		return nil, fmt.Errorf("read snapshot: %w", err)
@@ -77,12 +81,14 @@ func (r *Reader) Directory(ctx context.Context, segment ident.CID, size int64) (
 	if size < 0 || size > t.size() {
 		return nil, fmt.Errorf("read directory: %w", errFalse)
 	}
-	n := sectionName{segment, size}
-	s, err := r.open(n, &remote{ctx: ctx, r: r, t: t})
-	if err != nil {
-		return nil, fmt.Errorf("read directory: %w", orCause(ctx, err))
-	}
-	rows, err := s.Directory()
+	var rows []seal.Row
+	err = r.guessing(ctx, func(ctx context.Context) error {
+		s, err := r.open(sectionName{segment, size}, &remote{ctx: ctx, r: r, t: t})
+		if err == nil {
+			rows, err = s.Directory()
+		}
+		return err
+	})
 	if err != nil {
 		return nil, fmt.Errorf("read directory: %w", orCause(ctx, err))
 	}
@@ -107,22 +113,32 @@ func (r *Reader) withMeta(ctx context.Context, meta ident.CID, f func(readAt, Pa
 	if t.size() < seal.TrailerSize {
 		return fmt.Errorf("segment %v: %w", meta, seal.ErrMalformed)
 	}
-	read := func(off int64, p []byte) error { return r.readRange(ctx, t, off, p) }
 	if t.size() <= smallSegment {
 		if e, release, err := r.whole(ctx, t); err == nil {
 			defer release()
-			read = func(off int64, p []byte) error { copy(p, e.sealed[off:]); return nil }
+			return orCause(ctx, withParts(t, func(off int64, p []byte) error { copy(p, e.sealed[off:]); return nil }, f))
 		}
 	}
+	return orCause(ctx, r.byRanges(ctx, t, func(read readAt) error { return withParts(t, read, f) }))
+}
+
+// byRanges lets f read a segment where it lies. It may call f again, as guessing does.
+func (r *Reader) byRanges(ctx context.Context, t *target, f func(readAt) error) error {
+	return r.guessing(ctx, func(ctx context.Context) error {
+		return f(func(off int64, p []byte) error { return r.readRange(ctx, t, off, p) })
+	})
+}
+
+func withParts(t *target, read readAt, f func(readAt, Parts) error) (err error) {
 	trailer := make([]byte, seal.TrailerSize)
 	if err := read(t.size()-seal.TrailerSize, trailer); err != nil {
-		return orCause(ctx, err)
+		return err
 	}
 	var p Parts
 	if p.A, p.B, p.C, err = seal.ParseTrailer(trailer, t.size()); err != nil {
-		return fmt.Errorf("segment %v: %w", meta, err)
+		return fmt.Errorf("segment %v: %w", t.segment, err)
 	}
-	return orCause(ctx, f(read, p))
+	return f(read, p)
 }
 
 // Ahead begins to fetch a small segment that is going to be read soon, if there is room.

@@ -1,6 +1,7 @@
 package object
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -80,29 +81,49 @@ func (r *Reader) salvaged(t *target, before, now error) error {
 	return before
 }
 
+// readStart is readRange, but after a failure p has the bytes before the first missing one, and then zeros.
+func (r *Reader) readStart(ctx context.Context, t *target, off int64, p []byte) error {
+	err := r.readRange(ctx, t, off, p)
+	if err == nil {
+		return nil
+	}
+	good := 0
+	for bad, try := len(p), 1; try < bad && try > good && ctx.Err() == nil; try = (good + bad) / 2 {
+		if r.readRange(ctx, t, off+int64(good), p[good:try]) == nil {
+			good = try
+		} else {
+			bad = try
+		}
+	}
+	clear(p[good:])
+	return err
+}
+
 // readWithoutEnd reads a chunk from the head of its section and from body, which it fills.
 func (r *Reader) readWithoutEnd(ctx context.Context, t *target, p index.Place, body extent, dst []byte) ([]byte, error) {
 	size := int64(p.Sealed)
 	o := r.openings.get(sectionName{p.Segment, size})
-	if o.head.Load() == nil {
-		head := extent{0, make([]byte, min(seal.HeadSize, size))}
-		if err := r.readRange(ctx, t, 0, head.p); err != nil {
-			return nil, err
-		}
+	head := o.head.Load()
+	if head == nil {
+		head = &extent{0, make([]byte, min(seal.HeadSize, size))}
+		lacking := r.readStart(ctx, t, 0, head.p) // the header is shorter
 		key, err := seal.UnwrapHead(head.p, r.cfg.Identities)
 		if err != nil {
-			return nil, err
+			return nil, cmp.Or(lacking, err)
 		}
 		o.setKey(key)
-		o.head.Store(&head)
 	}
 	if err := r.readRange(ctx, t, body.off, body.p); err != nil {
 		return nil, err
 	}
 	key, _ := o.fileKey()
-	s, err := seal.OpenDamagedSection(extents{size, []extent{body, *o.head.Load()}}, size, key)
+	s, err := seal.OpenDamagedSection(extents{size, []extent{body, *head}}, size, key)
 	if err != nil {
 		return nil, err
 	}
-	return s.ReadChunk(dst, p.Row)
+	plain, err := s.ReadChunk(dst, p.Row)
+	if err == nil { // only now is the nonce in the head proved
+		o.head.Store(head)
+	}
+	return plain, err
 }

@@ -31,9 +31,7 @@ func (r *Reader) FindParts(ctx context.Context, meta ident.CID) (p Parts) {
 	for off := int64(0); off < min(t.size(), wholeLimit) && p.B == 0 && ctx.Err() == nil; {
 		n := min(store.GroupSize, t.row-off%t.row, t.size()-off)
 		window := buf[:overlap+n]
-		if r.readRange(ctx, t, off, window[overlap:]) != nil {
-			clear(window)
-		}
+		_ = r.readStart(ctx, t, off, window[overlap:]) // zeros hold no line
 		p.noteStarts(window, off-overlap)
 		copy(buf, window[n:])
 		off += n
@@ -67,5 +65,10 @@ func (r *Reader) IndexAt(ctx context.Context, meta ident.CID, p Parts) (seal.Ind
 	if err != nil {
 		return seal.Index{}, err
 	}
-	return r.indexIn(func(off int64, dst []byte) error { return r.readRange(ctx, t, off, dst) }, p)
+	var x seal.Index
+	err = r.byRanges(ctx, t, func(read readAt) (err error) {
+		x, err = r.indexIn(read, p)
+		return err
+	})
+	return x, err
 }
