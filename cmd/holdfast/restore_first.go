@@ -3,6 +3,7 @@ package main
 import (
 	"context"
 	"errors"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"time"
@@ -35,6 +36,7 @@ type earlyTotal struct {
 	files, bytes, failed int64
 	kept                 int64 // files in the target that differ from a snapshot's, and stay
 
+	lacking  bool  // a snapshot lacks files that may match
 	outdated int64 // deleted items that are in the target, and snapshots that could not be checked for them
 }
 
@@ -46,7 +48,7 @@ func (r *restoring) early(ctx context.Context, o snapshot.RestoreOptions, pass f
 	}
 	for i, m := range r.flags.passes {
 		start := time.Now()
-		r.first = earlyTotal{}
+		r.first = earlyTotal{lacking: slices.ContainsFunc(r.passed, func(s catalog.Snapshot) bool { return s.MayMatch(m) })}
 		if err := pass(o.EarlyPass(m)); ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) {
 			return err
 		}
@@ -71,6 +73,7 @@ func (r *restoring) earlyIn(ctx context.Context, snap catalog.Snapshot, sub stri
 	r.first.files += sum.Files + sum.Others + sum.Skipped
 	r.first.bytes += sum.Bytes + sum.SkippedBytes
 	r.first.kept += kept.Load()
+	r.first.lacking = r.first.lacking || snap.Info.MayLack(sub, snapshot.RestoreOptions{Include: o.First, Exclude: o.Exclude})
 	if r.first.failed += sum.Failed; err != nil {
 		r.first.failed++
 	}
@@ -82,6 +85,8 @@ func (r *restoring) printFirst(pattern string, unmatched bool, took time.Duratio
 	switch {
 	case t.failed > 0:
 		r.warn("--first %q is incomplete: %s failed, and will be tried again with the rest", pattern, plural(int(t.failed), "item"))
+	case t.lacking:
+		r.warn("--first %q may not be ready: a backup lacks files that may match; see the other warnings", pattern)
 	case unmatched:
 		r.warn("nothing matches --first %q", pattern)
 	case t.outdated > 0:
@@ -92,6 +97,6 @@ func (r *restoring) printFirst(pattern string, unmatched bool, took time.Duratio
 		r.printf("--first %q is ready: %s, %s in %s\n", pattern, plural(int(t.files), "file"), formatSize(t.bytes), formatSpan(took))
 	}
 	if r.json {
-		r.emit(map[string]any{"message_type": "first", "pattern": pattern, "files": t.files, "bytes": t.bytes, "files_failed": t.failed + t.outdated, "seconds_elapsed": took.Seconds()})
+		r.emit(map[string]any{"message_type": "first", "pattern": pattern, "files": t.files, "bytes": t.bytes, "files_failed": t.failed + t.outdated, "may_lack": t.lacking, "seconds_elapsed": took.Seconds()})
 	}
 }

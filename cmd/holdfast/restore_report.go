@@ -170,6 +170,18 @@ func (r *restoreReport) renames(snap catalog.Snapshot, target string, sum snapsh
 	}
 }
 
+// unread notes the wanted items that the backup could not read.
+func (r *restoreReport) unread(snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) {
+	if r.onlyMissing {
+		return
+	}
+	for _, u := range snap.Info.UnreadWanted(sub, o) {
+		fields := map[string]any{"message_type": "unread", "snapshot_id": snap.ID(), "target": o.Target, "error": u.Error}
+		pathField(fields, string(u.Path))
+		r.write(fields)
+	}
+}
+
 // close ends the report with the restore's result, and reports whether a complete file was written.
 func (r *restoreReport) close(end error) (written bool) {
 	if r.out == nil {

@@ -36,6 +36,7 @@ type restoring struct {
 	report *restoreReport
 
 	first    earlyTotal
+	passed   []catalog.Snapshot            // of sources that are not restored
 	answers  map[string]snapshot.Overwrite // by snapshot: what askNewer has returned
 	progress acrossHosts
 
@@ -114,6 +115,7 @@ func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
 func (r *restoring) passOver(snap catalog.Snapshot, why error) {
 	r.warn("not restored: %v", why)
 	r.end.failed++
+	r.passed = append(r.passed, snap)
 	r.report.item(snap, r.flags.options.Target, snapshot.Event{Type: snapshot.Dir, Action: snapshot.Failed, Err: why})
 }
 
@@ -135,6 +137,7 @@ func (r *restoring) one(ctx context.Context, snap catalog.Snapshot, sub string, 
 	sum, count, err := r.write(ctx, snap, sub, o)
 	r.printFailures(sum)
 	r.report.renames(snap, o.Target, sum)
+	r.report.unread(snap, sub, o)
 	r.end.add(sum)
 	if r.lacking != nil && (err != nil || sum.Failed > 0) {
 		r.lacking(snap)

@@ -1,6 +1,9 @@
 package main
 
 import (
+	"errors"
+	"os"
+	"path/filepath"
 	"strings"
 	"testing"
 
@@ -16,6 +19,31 @@ func TestUnnamedUnreadIsTold(t *testing.T) {
 		if told := strings.Contains(errs.String(), "may lack"); told != (unread > 1) {
 			t.Errorf("%d unread: %q", unread, errs)
 		}
+	}
+}
+
+func TestFirstIsNotReadyWithoutWhatABackupMissed(t *testing.T) {
+	unread := catalog.Snapshot{Info: snapshot.Snapshot{Stats: snapshot.Stats{Unread: 1}, Unread: []snapshot.Unread{{Path: []byte("/db/wal")}}}}
+	unfinished := catalog.Snapshot{Open: true, Info: snapshot.Snapshot{Partial: true, Paths: [][]byte{[]byte("/db")}}}
+	for pattern, lacks := range map[string]bool{"/db": true, "wal": true, "/www": false} {
+		a, _, errs := testApp()
+		r := &restoring{app: a, flags: restoreFlags{first: []string{pattern}}, passed: []catalog.Snapshot{unfinished}}
+		if err := errors.Join(r.flags.readFirst(), r.early(t.Context(), snapshot.RestoreOptions{}, func(snapshot.RestoreOptions) error { return nil })); err != nil {
+			t.Fatal(err)
+		}
+		if strings.Contains(errs.String(), "may not be ready") != lacks {
+			t.Errorf("%s beside an unfinished backup: %q", pattern, errs)
+		}
+		if unread.Info.MayLack("/", snapshot.RestoreOptions{Include: r.flags.passes[0]}) != lacks {
+			t.Errorf("%s with an unread file: want %v", pattern, lacks)
+		}
+	}
+	a, _, _ := testApp()
+	report := a.newReport(restoreFlags{report: filepath.Join(t.TempDir(), "report")})
+	report.unread(unread, "/", snapshot.RestoreOptions{})
+	report.close(nil)
+	if p, err := os.ReadFile(report.path); err != nil || !strings.Contains(string(p), `"message_type":"unread","path":"/db/wal"`) {
+		t.Errorf("the report: %s, %v", p, err)
 	}
 }
 

@@ -74,6 +74,11 @@ func HostsOf(all []Snapshot) AllHosts {
 	return h
 }
 
+// MayMatch reports whether patterns could select something in a snapshot's source.
+func (s Snapshot) MayMatch(m *snapshot.Matcher) bool {
+	return !s.Open || slices.ContainsFunc(s.sources(), func(p string) bool { return m.Match(p) || m.Below(p) })
+}
+
 // Snapshots returns what is restored, oldest first.
 func (h AllHosts) Snapshots() []Snapshot { return h.newest }
 

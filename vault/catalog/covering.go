@@ -2,6 +2,7 @@ package catalog
 
 import (
 	"sync"
+	"time"
 
 	"holdfast/vault/snapshot"
 )
@@ -16,8 +17,10 @@ type covering struct {
 }
 
 type coveringSource struct {
-	scope func() snapshot.Scope
-	rules int64
+	scope  func() snapshot.Scope
+	rules  int64
+	height int64
+	when   time.Time
 }
 
 func (c *covering) add(snap Snapshot) {
@@ -25,14 +28,23 @@ func (c *covering) add(snap Snapshot) {
 	if o := snap.Info.Omitted; o != nil {
 		rules += len(o.Exclude) + len(o.IExclude) + len(o.Markers)
 	}
-	c.sources = append(c.sources, coveringSource{sync.OnceValue(snap.Info.Scope), int64(rules)})
+	c.sources = append(c.sources, coveringSource{sync.OnceValue(snap.Info.Scope), int64(rules), snap.height(), snap.When()})
 }
 
-// omits is false if finding out is too much work.
-func (c *covering) omits(path string) bool {
+// before reports whether the source's snapshot is older than a checkpoint, whose path may not have existed then.
+func (s coveringSource) before(checkpoint Snapshot) bool {
+	if height := checkpoint.height(); height > 0 && s.height > 0 {
+		return s.height < height
+	}
+	return s.when.Before(checkpoint.When())
+}
+
+// omits takes a path of a snapshot. It is false if finding out is too much work.
+func (c *covering) omits(path string, of Snapshot) bool {
 	const longest = 4096
 	for _, s := range c.sources {
-		if c.work += s.rules * int64(len(path)); c.work > mostCovering || len(path) > longest || s.scope().Covers(path) {
+		stale := of.Info.Partial && s.before(of)
+		if c.work += s.rules * int64(len(path)); c.work > mostCovering || len(path) > longest || !stale && s.scope().Covers(path) {
 			return false
 		}
 	}

@@ -10,8 +10,8 @@ import (
 )
 
 // OnlyPartial returns the newest partial snapshot of each source whose backup has never been
-// finished: no complete snapshot of the same device and host was to hold all that it names. Newest
-// has none of them.
+// finished: no complete snapshot of the same device and host was given all that it names, and no later one
+// was to hold it. Newest has none of them.
 func (cat *Catalog) OnlyPartial(ctx context.Context, f Filter) ([]Snapshot, error) {
 	all, _, err := cat.list(ctx, Filter{Devices: f.Devices, Objects: true, At: f.At})
 	return slices.DeleteFunc(onlyPartial(all), func(snap Snapshot) bool { return !f.matches(snap) }), err
@@ -115,6 +115,6 @@ func (f finished) holdAll(partial Snapshot) bool {
 			return false
 		}
 		i, found := slices.BinarySearch(f.whole, asFolder(p))
-		return !found && (i == 0 || !strings.HasPrefix(p, f.whole[i-1]) || f.newest.omits(p))
+		return !found && (i == 0 || !strings.HasPrefix(p, f.whole[i-1]) || f.newest.omits(p, partial))
 	})
 }

@@ -25,13 +25,14 @@ func TestOnlyPartial(t *testing.T) {
 		return s
 	}
 	all := []Snapshot{
-		of("web", true, "/srv"), of("web", false, "/srv"), of("web", true, "/srv"), of("web", true, "/srv/shop"),
+		of("web", true, "/srv/shop"), of("web", false, "/srv"), of("web", true, "/srv"), of("web", true, "/srv/new"),
 		of("mail", true, "/srv"), of("mail", true, "/srv"), of("db", false, "/etc"), of("db", true, "/etc", "/srv"),
 	}
 	// A folder that has its own job is not finished by the job that excludes it, or stays off its disk.
+	all = append(all, of("nas", true, "/srv/data"), of("nas", true, "/srv/disk"), of("nas", true, "/srv/shop"))
 	rest := of("nas", false, "/srv")
 	rest.Info.Omitted = &snapshot.Omitted{Exclude: [][]byte{[]byte("/srv/data")}, Paths: [][]byte{[]byte("/srv/disk")}}
-	all = append(all, rest, of("nas", true, "/srv/data"), of("nas", true, "/srv/disk"), of("nas", true, "/srv/shop"))
+	all = append(all, rest)
 	// A large put makes checkpoints too. It finishes these, and no backup of the same name.
 	checkpoint, put := of("mail", true, "/srv"), of("mail", false, "/srv")
 	checkpoint.Info.Time[0], put.Info.Time[0], put.Info.Object = 1, 1, ident.SumRaw(nil)
@@ -40,7 +41,7 @@ func TestOnlyPartial(t *testing.T) {
 	for _, snap := range got {
 		heights = append(heights, snap.Link.Entry.Height)
 	}
-	if !slices.Equal(heights, []int64{6, 8, 10, 11}) {
+	if !slices.Equal(heights, []int64{4, 6, 8, 9, 10}) {
 		t.Errorf("snapshots %v", heights)
 	}
 }

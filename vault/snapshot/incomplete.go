@@ -52,20 +52,29 @@ func (s Snapshot) CheckLayout(ctx context.Context, src Source, sub string) error
 // select, and returns the first. Items whose names were not recorded count only in a restore of
 // everything.
 func (s Snapshot) UnreadIn(sub string, o RestoreOptions) (count int64, first Unread) {
-	base := strings.TrimSuffix(sub, "/")
-	for _, u := range s.Unread {
-		rel, in := strings.CutPrefix(string(u.Path), base)
-		if !in || rel != "" && rel[0] != '/' || u.Attributes || !o.Include.Empty() && !o.Include.Match(rel) && !o.Include.Enters(rel) || o.Exclude.Excludes(rel) {
-			continue
-		}
-		if count++; count == 1 {
-			first = u
-		}
+	wanted := s.UnreadWanted(sub, o)
+	if count = int64(len(wanted)); count == 0 {
+		return 0, first
 	}
-	if all := s.Stats.Unread - s.Stats.Attributes; count > 0 && base == "" && o.Include.Empty() && o.Exclude.Empty() {
-		count = max(count, all)
+	if strings.TrimSuffix(sub, "/") == "" && o.Include.Empty() && o.Exclude.Empty() {
+		count = max(count, s.Stats.Unread-s.Stats.Attributes)
 	}
-	return count, first
+	return count, wanted[0]
+}
+
+// UnreadWanted returns those items of UnreadIn that the snapshot names.
+func (s Snapshot) UnreadWanted(sub string, o RestoreOptions) []Unread {
+	return slices.DeleteFunc(slices.Clone(s.Unread), func(u Unread) bool {
+		rel, in := strings.CutPrefix(string(u.Path), strings.TrimSuffix(sub, "/"))
+		return !in || rel != "" && rel[0] != '/' || u.Attributes || !o.Include.Empty() && !o.Include.Match(rel) && !o.Include.Enters(rel) || o.Exclude.Excludes(rel)
+	})
+}
+
+// MayLack reports whether the backup is known to have missed something that a restore of sub with the
+// patterns of o wants, or does not name all that it missed.
+func (s Snapshot) MayLack(sub string, o RestoreOptions) bool {
+	_, more := s.Missing()
+	return more || s.Partial || len(s.UnreadWanted(sub, o)) > 0 || s.EmptiedIn(sub, o)
 }
 
 // UnreadAround returns the first item below sub that the backup could not read and that, if it was a
