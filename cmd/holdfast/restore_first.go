@@ -5,7 +5,6 @@ import (
 	"errors"
 	"slices"
 	"strings"
-	"sync/atomic"
 	"time"
 
 	"holdfast/vault/catalog"
@@ -34,7 +33,7 @@ func (f *restoreFlags) readFirst() error {
 // earlyTotal is what one early pass has done in all snapshots.
 type earlyTotal struct {
 	files, bytes, failed int64
-	kept                 int64 // files in the target that differ from a snapshot's, and stay
+	kept                 map[string]bool // files in the target that differ from a snapshot's, and stay
 
 	lacking  bool  // a snapshot lacks files that may match
 	outdated int64 // deleted items that are in the target, and snapshots that could not be checked for them
@@ -48,7 +47,7 @@ func (r *restoring) early(ctx context.Context, o snapshot.RestoreOptions, pass f
 	}
 	for i, m := range r.flags.passes {
 		start := time.Now()
-		r.first = earlyTotal{lacking: slices.ContainsFunc(r.passed, func(s catalog.Snapshot) bool { return s.MayMatch(m) })}
+		r.first = earlyTotal{kept: map[string]bool{}, lacking: slices.ContainsFunc(r.passed, func(s catalog.Snapshot) bool { return s.MayMatch(m) })}
 		if err := pass(o.EarlyPass(m)); ctx.Err() != nil || errors.Is(err, snapshot.ErrFull) {
 			return err
 		}
@@ -59,11 +58,12 @@ func (r *restoring) early(ctx context.Context, o snapshot.RestoreOptions, pass f
 
 // earlyIn is the early pass over one snapshot.
 func (r *restoring) earlyIn(ctx context.Context, snap catalog.Snapshot, sub string, o snapshot.RestoreOptions) error {
-	var kept atomic.Int64
 	next := o.Progress
 	o.Progress = func(e snapshot.Event) {
 		if e.Kept && !r.flags.chosen {
-			kept.Add(1)
+			r.first.kept[o.Target+e.Path] = true
+		} else if len(r.first.kept) > 0 { // a newer source has the file as it is
+			delete(r.first.kept, o.Target+e.Path)
 		}
 		if next != nil {
 			next(e)
@@ -72,7 +72,6 @@ func (r *restoring) earlyIn(ctx context.Context, snap catalog.Snapshot, sub stri
 	sum, _, err := r.write(ctx, snap, sub, o)
 	r.first.files += sum.Files + sum.Others + sum.Skipped
 	r.first.bytes += sum.Bytes + sum.SkippedBytes
-	r.first.kept += kept.Load()
 	r.first.lacking = r.first.lacking || snap.Info.MayLack(sub, snapshot.RestoreOptions{Include: o.First, Exclude: o.Exclude})
 	if r.first.failed += sum.Failed; err != nil {
 		r.first.failed++
@@ -91,12 +90,12 @@ func (r *restoring) printFirst(pattern string, unmatched bool, took time.Duratio
 		r.warn("nothing matches --first %q", pattern)
 	case t.outdated > 0:
 		r.warn("--first %q may not be ready: deleted files can lie beside its files; see the warnings above before you use them", pattern)
-	case t.kept > 0:
-		r.warn("--first %q may not be ready: it kept %s with other content than in a snapshot; --overwrite if-changed replaces such files", pattern, plural(int(t.kept), "file"))
+	case len(t.kept) > 0:
+		r.warn("--first %q may not be ready: it kept %s with other content than in a snapshot; --overwrite if-changed replaces such files", pattern, plural(len(t.kept), "file"))
 	case !r.json:
 		r.printf("--first %q is ready: %s, %s in %s\n", pattern, plural(int(t.files), "file"), formatSize(t.bytes), formatSpan(took))
 	}
 	if r.json {
-		r.emit(map[string]any{"message_type": "first", "pattern": pattern, "files": t.files, "bytes": t.bytes, "files_failed": t.failed + t.outdated, "may_lack": t.lacking, "seconds_elapsed": took.Seconds()})
+		r.emit(map[string]any{"message_type": "first", "pattern": pattern, "files": t.files, "bytes": t.bytes, "files_failed": t.failed + t.outdated, "files_kept": len(t.kept), "may_lack": t.lacking, "seconds_elapsed": took.Seconds()})
 	}
 }

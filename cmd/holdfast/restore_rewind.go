@@ -39,6 +39,18 @@ func (f *restoreFlags) setTime(now time.Time) (err error) {
 	return nil
 }
 
+// tellCarried says when a snapshot was really made, if it stands for an earlier time that --at has chosen, or lacks files on purpose.
+func (r *restoring) tellCarried(snap catalog.Snapshot) {
+	made := snap.Link.Time.Format(time.DateTime)
+	switch {
+	case snap.CarriedAfter(r.flags.filter.At):
+		r.warn("snapshot %.8s was made at %s, by %s; only device %s vouches for its earlier date and its files. If that device was not safe then, choose another: holdfast snapshots",
+			snap.ID(), made, snap.Info.Carried.Why, snap.Device)
+	case snap.Rewrites() > 0:
+		r.warn("snapshot %.8s is a rewrite of %.8s, stored at %s by device %s, and may lack files of it", snap.ID(), snap.Original(), made, snap.Device)
+	}
+}
+
 // undoDeletion takes what --from-trash chooses out of the trash. The undo outlasts a failed restore,
 // so the arguments are checked first, as far as that needs none of the snapshots' data.
 func (r *restoring) undoDeletion(ctx context.Context, s *vault.Session, arg string) error {

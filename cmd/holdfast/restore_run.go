@@ -66,6 +66,7 @@ func (a *app) restoreFrom(src restoreSource, f restoreFlags, do func(*restoring)
 
 // single restores one snapshot, or what is in sub.
 func (r *restoring) single(ctx context.Context, snap catalog.Snapshot, sub string) error {
+	r.tellCarried(snap)
 	o := r.flags.options
 	if len(r.flags.passes) > 0 {
 		o.Early = snapshot.NewEarly()
@@ -80,6 +81,9 @@ func (r *restoring) single(ctx context.Context, snap catalog.Snapshot, sub strin
 func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	for _, snap := range hosts.Closed {
 		r.passOver(snap, fmt.Errorf("the last snapshot of a source of device %s, %.8s, cannot be opened on this machine: %v", snap.Device, snap.ID(), snap.Closed))
+	}
+	for _, snap := range hosts.Snapshots() {
+		r.tellCarried(snap)
 	}
 	for _, snap := range hosts.Unfinished {
 		r.passOver(snap, fmt.Errorf("a backup of host %s, %s, was never finished; its partial snapshot is %.8s", snap.Info.Host, sourceText(snap), snap.ID()))

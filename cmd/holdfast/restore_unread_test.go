@@ -25,7 +25,7 @@ func TestUnnamedUnreadIsTold(t *testing.T) {
 func TestFirstIsNotReadyWithoutWhatABackupMissed(t *testing.T) {
 	unread := catalog.Snapshot{Info: snapshot.Snapshot{Stats: snapshot.Stats{Unread: 1}, Unread: []snapshot.Unread{{Path: []byte("/db/wal")}}}}
 	unfinished := catalog.Snapshot{Open: true, Info: snapshot.Snapshot{Partial: true, Paths: [][]byte{[]byte("/db")}}}
-	for pattern, lacks := range map[string]bool{"/db": true, "wal": true, "/www": false} {
+	for pattern, lacks := range map[string]bool{"/db": true, "wal": true, "*.sql": true, "/www": false} {
 		a, _, errs := testApp()
 		r := &restoring{app: a, flags: restoreFlags{first: []string{pattern}}, passed: []catalog.Snapshot{unfinished}}
 		if err := errors.Join(r.flags.readFirst(), r.early(t.Context(), snapshot.RestoreOptions{}, func(snapshot.RestoreOptions) error { return nil })); err != nil {

@@ -166,7 +166,7 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 			}
 		}
 		later := func(s Snapshot) bool { return s.When().After(f.At) }
-		all, closed = slices.DeleteFunc(all, later), slices.DeleteFunc(closed, later)
+		all, closed = asOf(slices.DeleteFunc(all, later), f.At), slices.DeleteFunc(closed, later)
 	}
 	slices.SortStableFunc(all, byTime)
 	return all, closed, nil

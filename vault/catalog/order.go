@@ -159,6 +159,25 @@ func byVersion(a, b Snapshot) int {
 	return cmp.Or(cmp.Compare(a.Rewrites(), b.Rewrites()), cmp.Compare(carriedAt(a), carriedAt(b)), a.Link.CID.Compare(b.Link.CID))
 }
 
+// asOf leaves out the replacements that were made after a time, of snapshots that are still there as they
+// were then. A rewind must also undo a rewrite that no one has approved.
+func asOf(all []Snapshot, at time.Time) []Snapshot {
+	there := map[string]bool{}
+	for _, s := range all {
+		if s.Open && !s.Info.Partial && !s.CarriedAfter(at) {
+			there[s.ID()], there[s.Maker().String()+s.Original()] = true, true
+		}
+	}
+	return slices.DeleteFunc(all, func(s Snapshot) bool {
+		return s.CarriedAfter(at) && (there[s.Original()] || there[s.Maker().String()+s.Original()])
+	})
+}
+
+// CarriedAfter reports whether only its device's word dates a snapshot before a time. It is false for the zero time.
+func (s Snapshot) CarriedAfter(at time.Time) bool {
+	return s.Info.Carried != nil && !at.IsZero() && s.Link.Time.After(at)
+}
+
 // Replaced returns the entries of those snapshots for which their Maker has a preferred one of the same original.
 func Replaced(all []Snapshot) map[ident.CID]bool {
 	type slot struct {

@@ -76,3 +76,19 @@ func TestCarryingKeepsDevicesApart(t *testing.T) {
 		}
 	}
 }
+
+func TestRewindPrefersWhatWasThere(t *testing.T) {
+	at := time.Unix(1000, 0)
+	original, rewrite := Snapshot{Open: true}, Snapshot{Open: true}
+	original.Link.CID, original.Link.Time = ident.SumDagCBOR([]byte("a")), at
+	rewrite.Link.CID, rewrite.Link.Time, rewrite.Info = ident.SumDagCBOR([]byte("b")), at.Add(time.Hour), original.CarriedAs(snapshot.Rewritten)
+	if got := asOf([]Snapshot{original, rewrite}, at); len(got) != 1 || got[0].ID() != original.ID() {
+		t.Errorf("before the rewrite: %d snapshots", len(got))
+	}
+	if got := asOf([]Snapshot{original, rewrite}, at.Add(time.Hour)); len(got) != 2 {
+		t.Errorf("after the rewrite: %d snapshots", len(got))
+	}
+	if got := asOf([]Snapshot{rewrite}, at); len(got) != 1 || !got[0].CarriedAfter(at) {
+		t.Errorf("without the original: %d snapshots", len(got))
+	}
+}

@@ -74,7 +74,8 @@ func (s Snapshot) UnreadWanted(sub string, o RestoreOptions) []Unread {
 // patterns of o wants, or does not name all that it missed.
 func (s Snapshot) MayLack(sub string, o RestoreOptions) bool {
 	_, more := s.Missing()
-	return more || s.Partial || len(s.UnreadWanted(sub, o)) > 0 || s.EmptiedIn(sub, o)
+	_, around := s.UnreadAround(sub, o)
+	return more || around || s.Partial || len(s.UnreadWanted(sub, o)) > 0 || s.emptiedIn(sub, o, o.Include.Below)
 }
 
 // UnreadAround returns the first item below sub that the backup could not read and that, if it was a
@@ -92,13 +93,17 @@ func (s Snapshot) UnreadAround(sub string, o RestoreOptions) (first Unread, foun
 // EmptiedIn reports whether a restore of sub with the patterns of o touches a source that was empty
 // during the backup and held files before, or may do so.
 func (s Snapshot) EmptiedIn(sub string, o RestoreOptions) bool {
+	return s.emptiedIn(sub, o, o.Include.Enters)
+}
+
+func (s Snapshot) emptiedIn(sub string, o RestoreOptions, selectsIn func(folder string) bool) bool {
 	return s.EmptiedMore() || slices.ContainsFunc(s.Emptied, func(p []byte) bool {
 		at := PathIn(string(p))
 		rel, in := strings.CutPrefix(at, strings.TrimSuffix(sub, "/"))
 		if !in || !strings.HasPrefix(rel, "/") {
 			return at == sub || strings.HasPrefix(sub, at+"/")
 		}
-		return (o.Include.Empty() || o.Include.Match(rel) || o.Include.Enters(rel)) && !o.Exclude.Excludes(rel)
+		return (o.Include.Empty() || o.Include.Match(rel) || selectsIn(rel)) && !o.Exclude.Excludes(rel)
 	})
 }
 

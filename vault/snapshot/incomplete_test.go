@@ -80,6 +80,9 @@ func TestChosenPathIsLacking(t *testing.T) {
 		if c.exclude != "" && err == nil {
 			o.Exclude, err = NewMatcher([]string{c.exclude}, nil)
 		}
+		if snap.MayLack(c.sub, o) != (c.want || c.include == "*.conf") {
+			t.Errorf("%+v: MayLack is wrong", c)
+		}
 		if got := snap.EmptiedIn(c.sub, o); got != c.want || err != nil {
 			t.Errorf("%+v: %v %v", c, got, err)
 		}
