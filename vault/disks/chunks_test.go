@@ -45,6 +45,13 @@ func newSealedRack(t *testing.T, code erasure.Code) sealedRack {
 	return r
 }
 
+func (r sealedRack) reader() *object.Reader {
+	cfg := object.ReaderConfig{Identities: []seal.Identity{r.identity}, Places: func(_ seal.Kind, id seal.ChunkID) ([]index.Place, error) {
+		return slices.DeleteFunc(slices.Clone(r.places), func(p index.Place) bool { return p.Row.ID != id }), nil
+	}}
+	return object.NewReader(r.write().find(r.dir).Shelf(r.t.Context(), r.vault, func(ident.CID) []byte { return nil }).Attach(cfg))
+}
+
 // harm truncates, wipes and flips at random, and returns which bytes of each row are left, and what it did.
 func (r sealedRack) harm(random *rand.Rand, disks int) (left [][]bool, story string) {
 	size := len(r.seg.Rows[0])
@@ -96,10 +103,7 @@ func TestEveryDeterminedChunkComesBack(t *testing.T) {
 		random, code := rand.New(rand.NewPCG(uint64(round), 2)), erasure.Code{K: 2 + round%2*2, N: 4 + round%2*4}
 		r := newSealedRack(t, code)
 		left, story := r.harm(random, code.K+round/2%3)
-		cfg := object.ReaderConfig{Identities: []seal.Identity{r.identity}, Places: func(_ seal.Kind, id seal.ChunkID) ([]index.Place, error) {
-			return slices.DeleteFunc(slices.Clone(r.places), func(p index.Place) bool { return p.Row.ID != id }), nil
-		}}
-		reader := object.NewReader(r.write().find(r.dir).Shelf(t.Context(), r.vault, func(ident.CID) []byte { return nil }).Attach(cfg))
+		reader := r.reader()
 		for _, p := range r.places {
 			from, to := seal.CipherRange(int(p.Header), int64(p.Row.Offset), int64(p.Row.Stored))
 			if !determined(left, code.K, 0, int64(p.Header)+16) || !determined(left, code.K, from, min(to, int64(p.Sealed))) {
@@ -115,5 +119,16 @@ func TestEveryDeterminedChunkComesBack(t *testing.T) {
 	}
 	if read == 0 {
 		t.Error("no chunk was determined")
+	}
+}
+
+func TestKeyOutlivesItsGroup(t *testing.T) {
+	r := newSealedRack(t, erasure.Code{K: 2, N: 4})
+	clear(r.files[:2])
+	copy(r.files[2][2*blockSize:], "noise")
+	reader := r.reader()
+	defer reader.Close()
+	if _, err := reader.Tree(t.Context(), r.places[len(r.places)-1].Row.ID); err != nil {
+		t.Error(err)
 	}
 }

@@ -116,6 +116,12 @@ func TestDamage(t *testing.T) {
 			copy(p[r.start+40*i:], bytes.Repeat([]byte{byte(i)}, 70))
 			return p
 		}, false},
+		"k+1 files, noise in neighbouring blocks of three": {large, 5, func(r *rack, i int, p []byte) []byte {
+			if i > 4 {
+				rand.NewChaCha8([32]byte{byte(i)}).Read(p[(i-4)*blockSize:][:blockSize])
+			}
+			return p
+		}, false},
 		"the same bit in every descriptor": {small, 4, func(_ *rack, _ int, p []byte) []byte { p[100] ^= 1; return p }, false},
 		"all headers but one are wiped": {small, 4, func(r *rack, i int, p []byte) []byte {
 			if i != 6 {

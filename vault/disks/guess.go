@@ -6,6 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/seal"
 	"holdfast/store"
 )
 
@@ -62,6 +63,17 @@ func (s *stripe) withOtherFiles(best [][]byte) (all [][][]byte) {
 		}
 	}
 	return all
+}
+
+// addHeads gives the rows of a first group that cannot be mended their start as it was read, followed by
+// a gap. It has the key to the whole segment, and the damage may be elsewhere.
+func (s *stripe) addHeads(guess [][]byte) {
+	for row, p := range s.received() {
+		if p != nil && guess[row] == nil {
+			guess[row] = make([]byte, len(p))
+			copy(guess[row], p[:seal.HeadSize])
+		}
+	}
 }
 
 // outvotes reports whether more than k received rows agree with the decoded ones in every column.

@@ -137,6 +137,9 @@ func (seg *segment) mend(group int64) [][][]byte {
 		s.read[row], s.proofs[row], s.good[row] = dataIn(all), proofIn(all), verified(all)
 	}
 	voted := s.correct()
+	if !s.enough(s.good) && s.breakTies(int(seg.start)) {
+		voted = s.correct()
+	}
 	for row := 0; row < n && !s.enough(s.good) && !s.stopped(); row++ {
 		if seg.unflip(&s, row, group) {
 			voted = s.correct()
@@ -151,6 +154,9 @@ func (seg *segment) mend(group int64) [][][]byte {
 	}
 	for _, g := range s.guesses(voted) {
 		guesses = withGuess(guesses, g)
+	}
+	if group == 0 && seg.RowSize() > store.GroupSize {
+		s.addHeads(guesses[0])
 	}
 	return guesses
 }

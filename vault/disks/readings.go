@@ -7,7 +7,7 @@ import (
 )
 
 // maxMixes bounds the mixtures of two copies that are tried.
-const maxMixes = 6
+const maxMixes = 8
 
 // readings yields the copies of one small thing, and then what Mended makes of them.
 func readings(copies [][]byte) iter.Seq[[]byte] {
@@ -37,7 +37,7 @@ func Mended(copies [][]byte) iter.Seq[[]byte] {
 			if len(same) > 2 && !yield(majority(same)) {
 				return
 			}
-			if !mix(same[0], same[1], yield) {
+			if !mix(same[0], same[1], 0, yield) {
 				return
 			}
 		}
@@ -61,14 +61,15 @@ func majority(copies [][]byte) []byte {
 	return out
 }
 
-// mix yields every way to take each differing stretch from a or from b, if there are few.
-func mix(a, b []byte, yield func([]byte) bool) bool {
+// mix yields every way to take each differing stretch from a or from b, if there are few. They lie at offset
+// in their files, and no stretch spans two blocks.
+func mix(a, b []byte, offset int, yield func([]byte) bool) bool {
 	const gap = 4 // equal bytes that may occur by chance inside a damaged stretch
 	var stretches [][2]int
 	for at := range a {
 		switch last := len(stretches) - 1; {
 		case a[at] == b[at]:
-		case last >= 0 && at-stretches[last][1] <= gap:
+		case last >= 0 && at-stretches[last][1] <= gap && (offset+at)/blockSize == (offset+stretches[last][0])/blockSize:
 			stretches[last][1] = at + 1
 		case len(stretches) == maxMixes:
 			return true

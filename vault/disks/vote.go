@@ -34,6 +34,27 @@ func (s *stripe) vote() [][]byte {
 	return best
 }
 
+// breakTies verifies rows where a vote shows which stretches are damaged, but not in which row, as with
+// k+1 rows. Each stretch is taken as it was read, or as the other rows give it, until the row's hash fits.
+// Start is the payload's offset in a file. It reports whether a row was verified.
+func (s *stripe) breakTies(start int) (verified bool) {
+	for _, row := range s.doubtful() {
+		others := slices.DeleteFunc(slices.Concat(present(s.good), s.doubtful()), func(other int) bool { return other == row })
+		k := s.coder.Code().K
+		if !s.proofs[row].Known() || len(others) < k || s.enough(s.good) || s.stopped() {
+			continue
+		}
+		received := s.received()
+		mix(received[row], complete(s.coder, received, others[:k])[row], start, func(p []byte) bool {
+			if s.proofs[row].Matches(p) {
+				s.good[row], verified = p, true
+			}
+			return s.good[row] == nil
+		})
+	}
+	return verified
+}
+
 // choices yields different choices of n rows, first the first n: all of them if there are at most votingRounds,
 // and else that many. Each is valid until the next.
 func choices(rows []int, n int) iter.Seq[[]int] {

@@ -1,7 +1,6 @@
 package object
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"sync"
@@ -109,7 +108,7 @@ func (r *Reader) readWithoutEnd(ctx context.Context, t *target, p index.Place, b
 		lacking := r.readStart(ctx, t, 0, head.p) // the header is shorter
 		key, err := seal.UnwrapHead(head.p, r.cfg.Identities)
 		if err != nil {
-			return nil, cmp.Or(lacking, err)
+			return nil, errors.Join(lacking, err)
 		}
 		o.setKey(key)
 	}
