@@ -14,10 +14,33 @@ import (
 
 var errOutdated = errors.New("it is in the target, but was deleted before a newer snapshot; move it away before you use that folder")
 
+// besideNewer returns the options for a snapshot of all hosts, without what newer sources supply or show as deleted.
+func (r *restoring) besideNewer(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions) snapshot.RestoreOptions {
+	read := func(s catalog.Snapshot) (catalog.Data, error) { return r.read(ctx, s, &object.Counters{}) }
+	r.leaveOutdated(ctx, hosts, snap, o, read)
+	supplied, err := hosts.Superseded(ctx, snap, read)
+	maps.Copy(o.Leave, supplied)
+	if len(supplied) > 0 && o.First == nil {
+		r.superseded = append(r.superseded, snap.ID()[:8])
+	}
+	if err != nil && ctx.Err() == nil && o.Overwrite != snapshot.Never {
+		o.Overwrite, r.answers[snap.ID()] = snapshot.IfNewer, snapshot.IfNewer
+		r.warn("snapshot %.8s replaces no newer files: it cannot be compared with the newer snapshots: %v", snap.ID(), err)
+		r.end.failed++
+	}
+	return o
+}
+
+// tellSuperseded points to older sources once files of newer ones have failed.
+func (r *restoring) tellSuperseded() {
+	if len(r.superseded) > 0 && (r.end.lost || r.end.unreachable) {
+		r.warn("older versions of missing files are not restored in their place; these snapshots may have them: %s", some(r.superseded))
+	}
+}
+
 // leaveOutdated adds to o.Leave what newer sources of the host show as deleted. Only the full restore
 // writes the report. An early pass warns too: a database that starts after it would consume an old journal.
-func (r *restoring) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions) {
-	read := func(s catalog.Snapshot) (catalog.Data, error) { return r.read(ctx, s, &object.Counters{}) }
+func (r *restoring) leaveOutdated(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions, read func(catalog.Snapshot) (catalog.Data, error)) {
 	gone, err := hosts.Outdated(ctx, snap, read)
 	for path := range gone {
 		o.Leave[path] = true

@@ -40,6 +40,8 @@ type restoring struct {
 	answers  map[string]snapshot.Overwrite // by snapshot: what askNewer has returned
 	progress acrossHosts
 
+	superseded []string // IDs of the snapshots of which newer ones have supplied files
+
 	// unmatched tell what the snapshots lack of which --include has selected nothing. They come after
 	// tellUnmatched, since a pattern that meets an unread path counts as matched.
 	unmatched []func()
@@ -93,13 +95,13 @@ func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	}
 	err := r.early(ctx, r.flags.options, func(o snapshot.RestoreOptions) error {
 		return hosts.Restore(ctx, o, func(string, ...any) {}, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
-			r.leaveOutdated(ctx, hosts, snap, o)
-			return r.earlyIn(ctx, snap, "/", o)
+			return r.earlyIn(ctx, snap, "/", r.besideNewer(ctx, hosts, snap, o))
 		})
 	})
 	if err != nil {
 		return err
 	}
+	defer r.tellSuperseded()
 	r.progress.expect(hosts.Snapshots(), r.flags.options)
 	return hosts.Restore(ctx, r.flags.options, r.warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 		if !r.json {
@@ -110,8 +112,7 @@ func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
 		}
 		r.end.lacks = r.end.lacks || snap.Info.EmptiedIn("/", o)
 		defer r.progress.pass(snap)
-		r.leaveOutdated(ctx, hosts, snap, o)
-		return r.one(ctx, snap, "/", o)
+		return r.one(ctx, snap, "/", r.besideNewer(ctx, hosts, snap, o))
 	})
 }
 

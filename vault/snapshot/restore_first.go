@@ -23,8 +23,9 @@ type Early struct {
 
 type earlyItem struct {
 	turn    int
-	written bool // and not found there
-	renamed bool // the name is not its own
+	written bool    // and not found there
+	renamed bool    // the name is not its own
+	left    verdict // toLeave or toSpare if it stayed untouched
 }
 
 // NewEarly returns an empty record, for one target.
@@ -75,11 +76,17 @@ func (r *restoring) inPlaceNow(j *restoreJob, written bool) {
 	} else {
 		r.same(j.path(), &j.node)
 	}
+	r.noteEarly(j, earlyItem{written: written})
+}
+
+// noteEarly records what an early pass has done with a job.
+func (r *restoring) noteEarly(j *restoreJob, item earlyItem) {
 	if e := r.options.Early; r.options.First != nil {
+		item.turn, item.renamed = r.options.Turn, j.spot.why != nil
 		e.mu.Lock()
 		defer e.mu.Unlock()
 		key := earlyKey(j.at())
-		e.items[key], r.early = earlyItem{r.options.Turn, written, j.spot.why != nil}, append(r.early, key)
+		e.items[key], r.early = item, append(r.early, key)
 	}
 }
 
@@ -111,6 +118,8 @@ func (r *restoring) cameEarly(j *restoreJob) bool {
 	switch {
 	case !ok:
 		return false
+	case item.left != 0:
+		r.skip(j.path(), &j.node, item.left == toSpare)
 	case item.written:
 		r.count.Bytes.Add(j.node.Size)
 		r.done(j.path(), &j.node)

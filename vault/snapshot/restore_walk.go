@@ -119,6 +119,7 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 	case verdict == toLeave || verdict == toSpare || r.options.DryRun && verdict == toKeep:
 		r.renamed(j.path(), j.spot)
 		r.skip(j.path(), n, verdict == toSpare)
+		r.noteEarly(&j, earlyItem{left: verdict})
 		return
 	case r.options.DryRun:
 		r.renamed(j.path(), j.spot)

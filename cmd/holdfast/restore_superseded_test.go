@@ -1,0 +1,56 @@
+package main
+
+import (
+	"bytes"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"holdfast/vault/snapshot"
+)
+
+// onReady is standard output that starts a program when --first says so.
+type onReady func()
+
+func (start onReady) Write(p []byte) (int, error) {
+	if bytes.Contains(p, []byte("is ready")) {
+		start()
+	}
+	return len(p), nil
+}
+
+func TestOlderSourceWritesNothingThatANewerOneHas(t *testing.T) {
+	s, db := newShop(t), noiseOf(3<<20)
+	s.backup("pos", "db", []byte("old"))
+	s.backup("pos", "wal", []byte("old"))
+	before := s.shardFiles()
+	s.must(os.WriteFile(s.path("pos", "db"), db, 0o600))
+	s.must(os.WriteFile(s.path("notes"), nil, 0o600))
+	s.run(0, "backup", "--host", "pos", s.path("pos"), s.path("notes"))
+	restore := []string{"restore", "latest", "--all-hosts", "--target", s.path("out")}
+
+	wal := s.path("out", "pos", snapshot.PathIn(s.path("pos", "wal")))
+	for _, run := range []string{"a new", "a filled"} {
+		a, _, errs := testApp()
+		a.out = onReady(func() { s.must(os.Remove(wal)) })
+		code := execute(t.Context(), append(restore, "--first", "pos", "--overwrite", "never"), a)
+		if _, err := os.Stat(wal); code != 0 || err == nil {
+			t.Errorf("%s target: exit %d, and a consumed journal: %v\n%s", run, code, err, errs)
+		}
+		s.run(0, restore...)
+	}
+
+	for _, p := range s.shardFiles() {
+		if info, err := os.Stat(p); err == nil && info.Size() > 100<<10 && !slices.Contains(before, p) {
+			s.must(os.Remove(p))
+		}
+	}
+	s.run(0, restore...)
+	if !bytes.Equal(db, s.restored(s.path("out"), "pos", "db")) {
+		t.Error("the last copy of a file was rolled back")
+	}
+	if _, errs := s.run(22, append(restore, "--target", s.path("other"))...); !strings.Contains(errs, "older versions") {
+		t.Errorf("no word of the older source:\n%s", errs)
+	}
+}
