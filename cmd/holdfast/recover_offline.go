@@ -212,6 +212,9 @@ func (d *deadDisks) newest(ctx context.Context) (offline.Choice, error) {
 	if c.Deleted {
 		d.warn("every snapshot of this vault was deleted; the newest are taken, as far as their shards are still there")
 	}
+	if c.MaybeDeleted {
+		d.warn("the records of a deletion are incomplete on these disks, so a chosen snapshot may be one that was deleted; check the dates with --list, or add a member's disk")
+	}
 	for _, s := range c.Passed {
 		d.warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, sourceText(s.Snapshot), doubt(s), s.ID())
 	}

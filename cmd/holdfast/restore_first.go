@@ -88,7 +88,7 @@ func (r *restoring) printFirst(pattern string, unmatched bool, took time.Duratio
 		r.warn("--first %q may not be ready: a backup lacks files that may match; see the other warnings", pattern)
 	case unmatched:
 		r.warn("nothing matches --first %q", pattern)
-	case t.outdated > 0:
+	case t.outdated > 0 || r.end.mixed:
 		r.warn("--first %q may not be ready: deleted files can lie beside its files; see the warnings above before you use them", pattern)
 	case len(t.kept) > 0:
 		r.warn("--first %q may not be ready: it kept %s with other content than in a snapshot; --overwrite if-changed replaces such files", pattern, plural(len(t.kept), "file"))

@@ -202,6 +202,8 @@ func emptyFolder(dir string) bool {
 
 // restoreEnd collects what decides on the exit code.
 type restoreEnd struct {
+	mixed bool // the target has files of snapshots that are no longer chosen
+
 	lost, unreachable bool
 	failed, renamed   int64
 	unset             int
@@ -280,6 +282,8 @@ func (e *restoreEnd) err() error {
 		return withHint(errNotRestored, exitOutOfReach, "run the same command again when more nodes are up; it continues")
 	case e.failed > 0:
 		return withHint(errNotRestored, exitUnread, "see the reasons above; the same command continues")
+	case len(e.differ) > 0 && e.mixed:
+		return withHint(fmt.Errorf("kept, and perhaps from an earlier run's snapshots: %s", plural(len(e.differ), "file")), exitUnread, "run the same command with an empty --target")
 	case len(e.differ) > 0:
 		example := slices.Min(slices.Collect(maps.Keys(e.differ)))
 		return withHint(fmt.Errorf("changed since the snapshot, and kept: %s, such as %s; everything else was restored", plural(len(e.differ), "file"), fileName(example)),

@@ -41,6 +41,8 @@ type restoreReport struct {
 	inTarget    bool   // the name is ours, and what a snapshot may have put there is not followed
 	onlyMissing bool   // the file is made when data is missing, and lists only that
 
+	earlier []string // see snapshots
+
 	file   *os.File
 	out    *bufio.Writer
 	err    error
@@ -64,6 +66,7 @@ func (a *app) newReport(f restoreFlags) *restoreReport {
 // begin replaces the report of an earlier run.
 func (r *restoreReport) begin() error {
 	if r.inTarget {
+		r.earlier = reportedSnapshots(r.path)
 		os.Remove(r.path) // if it stays, open fails
 		return nil
 	}

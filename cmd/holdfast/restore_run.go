@@ -81,6 +81,7 @@ func (r *restoring) single(ctx context.Context, snap catalog.Snapshot, sub strin
 
 // hosts restores the newest snapshot of every host and source.
 func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
+	r.tellMixed(hosts.Snapshots())
 	for _, snap := range hosts.Closed {
 		r.passOver(snap, fmt.Errorf("the last snapshot of a source of device %s, %.8s, cannot be opened on this machine: %v", snap.Device, snap.ID(), snap.Closed))
 	}

@@ -54,3 +54,19 @@ func TestOlderSourceWritesNothingThatANewerOneHas(t *testing.T) {
 		t.Errorf("no word of the older source:\n%s", errs)
 	}
 }
+
+func TestRecoveryNoticesOtherSnapshotsInItsTarget(t *testing.T) {
+	s := newShop(t)
+	again := []string{"recover", "--phrase-file", s.kit, "--name", "again", "--target", s.path("out")}
+	s.backup("pos", "db", []byte("old"))
+	s.run(0, again...)
+	if _, errs := s.run(0, again...); strings.Contains(errs, "earlier run") {
+		t.Errorf("with the same snapshot:\n%s", errs)
+	}
+	s.must(os.WriteFile(s.path("pos", "db"), []byte("newer"), 0o600))
+	s.run(0, "backup", "--vault", "shop", "--host", "pos", s.path("pos"))
+	_, errs := s.run(3, again...)
+	s.has(errs, "an earlier run restored other snapshots", "an empty --target")
+	_, errs = s.run(0, append(again, "--overwrite", "if-changed")...)
+	s.has(errs, "an earlier run restored other snapshots")
+}

@@ -21,6 +21,8 @@ type Choice struct {
 	AfterGap []Snapshot
 	// Newer are the other signs that the chosen snapshots are not the newest.
 	Newer Signs
+	// MaybeDeleted says that a deletion cannot be traced to its snapshots, which may be among the chosen ones.
+	MaybeDeleted bool
 }
 
 // Newest chooses the newest complete snapshot of every host and source.
@@ -52,6 +54,8 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 	}
 	if c.Newer = v.signs(passed); !c.Deleted {
 		c.Newer.Snapshots += v.maybeUndone()
+		c.MaybeDeleted = v.unreadDeletions > 0 || len(v.unneeded) > 0 &&
+			slices.ContainsFunc(c.Snapshots(), func(s catalog.Snapshot) bool { return v.Describe(s).Proof == NoEntry })
 	}
 	return c, ctx.Err()
 }

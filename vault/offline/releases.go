@@ -19,13 +19,20 @@ func (v *Vault) readReleases(ctx context.Context) map[ident.CID]bool {
 			break
 		}
 		r, ok := v.readRelease(id)
+		if !ok {
+			v.unreadDeletions++
+		}
 		if !ok || v.isUndone(r) {
 			continue
 		}
 		for _, segment := range r.Segments {
 			v.released[tagOf(segment)] = true
 		}
-		for _, entry := range v.readTargets(r.Request) {
+		entries, ok := v.readTargets(r.Request)
+		if !ok {
+			v.unreadDeletions++
+		}
+		for _, entry := range entries {
 			targets[entry] = true
 			v.unneeded[entry] = v.unneeded[entry] || !undos[id.Hex()]
 		}
@@ -74,7 +81,7 @@ func (v *Vault) isUndone(r ledger.Release) bool {
 	return false
 }
 
-func (v *Vault) readTargets(request ident.CID) []ident.CID {
+func (v *Vault) readTargets(request ident.CID) ([]ident.CID, bool) {
 	for p := range readings(v.cfg.Disks, v.ID, ledger.MaxRequest+maxCharterFile+ledger.MaxSmall, "request", request.Hex()) {
 		var file struct {
 			Request ident.Signed `cbor:"request"`
@@ -83,8 +90,8 @@ func (v *Vault) readTargets(request ident.CID) []ident.CID {
 			continue
 		}
 		if r, err := ledger.VerifyRequest(file.Request, v.ID); err == nil && r.CID() == request {
-			return r.Targets
+			return r.Targets, true
 		}
 	}
-	return nil
+	return nil, false
 }

@@ -148,6 +148,18 @@ func TestUnreadableUndoIsASign(t *testing.T) {
 	w.wantSigns(Signs{Snapshots: 1}, 1, 2)
 }
 
+func TestUnreadableDeletionIsTold(t *testing.T) {
+	for _, records := range []string{"", "ledger/*/release/*", "ledger/*/request/*"} {
+		w := newWreck(t)
+		if records != "" {
+			w.each(records, func(path string) { w.put(path, []byte("torn")) })
+		}
+		if c, err := w.open(1, 2).Newest(t.Context()); err != nil || c.MaybeDeleted != (records != "") {
+			t.Errorf("%q damaged: %v, %v", records, c.MaybeDeleted, err)
+		}
+	}
+}
+
 func TestCopyKeepsTheSignOfAnEntryThatDoesNotOpen(t *testing.T) {
 	w := newWreck(t)
 	last := w.named(w.open(1, 2), newest)
