@@ -96,6 +96,8 @@ func (r *restoring) printFirst(pattern string, unmatched bool, took time.Duratio
 		r.printf("--first %q is ready: %s, %s in %s\n", pattern, plural(int(t.files), "file"), formatSize(t.bytes), formatSpan(took))
 	}
 	if r.json {
-		r.emit(map[string]any{"message_type": "first", "pattern": pattern, "files": t.files, "bytes": t.bytes, "files_failed": t.failed + t.outdated, "files_kept": len(t.kept), "may_lack": t.lacking, "seconds_elapsed": took.Seconds()})
+		r.emit(map[string]any{"message_type": "first", "pattern": pattern, "files": t.files, "bytes": t.bytes, "files_failed": t.failed + t.outdated,
+			"ready":           t.failed+t.outdated == 0 && len(t.kept) == 0 && !t.lacking && !unmatched && !r.end.mixed,
+			"seconds_elapsed": took.Seconds()})
 	}
 }

@@ -18,9 +18,9 @@ var errOutdated = errors.New("it is in the target, but was deleted before a newe
 func (r *restoring) besideNewer(ctx context.Context, hosts catalog.AllHosts, snap catalog.Snapshot, o snapshot.RestoreOptions) snapshot.RestoreOptions {
 	read := func(s catalog.Snapshot) (catalog.Data, error) { return r.read(ctx, s, &object.Counters{}) }
 	r.leaveOutdated(ctx, hosts, snap, o, read)
-	supplied, err := hosts.Superseded(ctx, snap, read)
-	maps.Copy(o.Leave, supplied)
-	if len(supplied) > 0 && o.First == nil {
+	left := len(o.Leave)
+	err := hosts.Superseded(ctx, snap, o, read)
+	if len(o.Leave) > left && o.First == nil {
 		r.superseded = append(r.superseded, snap.ID()[:8])
 	}
 	if err != nil && ctx.Err() == nil && o.Overwrite != snapshot.Never {

@@ -41,6 +41,7 @@ type restoreReport struct {
 	inTarget    bool   // the name is ours, and what a snapshot may have put there is not followed
 	onlyMissing bool   // the file is made when data is missing, and lists only that
 
+	whole   bool     // it is a recovery, which has no filters
 	earlier []string // see snapshots
 
 	file   *os.File
@@ -51,7 +52,7 @@ type restoreReport struct {
 
 // newReport chooses the report of a restore: the file of --report, or one in the target.
 func (a *app) newReport(f restoreFlags) *restoreReport {
-	r := &restoreReport{app: a, target: f.options.Target, path: f.report, states: map[string]int64{}}
+	r := &restoreReport{app: a, target: f.options.Target, path: f.report, whole: f.reportAll, states: map[string]int64{}}
 	switch {
 	case f.options.DryRun:
 		r.path = ""
@@ -65,8 +66,10 @@ func (a *app) newReport(f restoreFlags) *restoreReport {
 
 // begin replaces the report of an earlier run.
 func (r *restoreReport) begin() error {
+	if r.whole {
+		r.earlier = reportedSnapshots(filepath.Join(r.target, reportName))
+	}
 	if r.inTarget {
-		r.earlier = reportedSnapshots(r.path)
 		os.Remove(r.path) // if it stays, open fails
 		return nil
 	}

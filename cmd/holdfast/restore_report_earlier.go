@@ -31,7 +31,7 @@ func reportedSnapshots(path string) []string {
 // snapshots begins a recovery's report with all snapshots that were restored into its target, now
 // or before. It returns the short IDs of those that are no longer chosen.
 func (r *restoreReport) snapshots(chosen []catalog.Snapshot) (others []string) {
-	if !r.inTarget || r.onlyMissing || len(chosen) == 0 {
+	if !r.whole || len(chosen) == 0 {
 		return nil
 	}
 	var all []string
@@ -42,6 +42,9 @@ func (r *restoreReport) snapshots(chosen []catalog.Snapshot) (others []string) {
 		if !slices.Contains(all[:len(chosen)], id) {
 			all, others = append(all, id), append(others, id[:min(len(id), 8)])
 		}
+	}
+	if !r.inTarget {
+		return others
 	}
 	if r.write(map[string]any{"message_type": "snapshots", "snapshot_ids": all}); r.err == nil {
 		r.err = r.out.Flush()

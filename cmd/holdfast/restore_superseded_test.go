@@ -70,3 +70,23 @@ func TestRecoveryNoticesOtherSnapshotsInItsTarget(t *testing.T) {
 	_, errs = s.run(0, append(again, "--overwrite", "if-changed")...)
 	s.has(errs, "an earlier run restored other snapshots")
 }
+
+func TestOlderVersionGivesWayInEveryRun(t *testing.T) {
+	s := newShop(t)
+	night := func(dump string) {
+		s.must(os.WriteFile(s.path(dump), nil, 0o600))
+		s.run(0, "backup", "--host", "pos", s.path("pos"), s.path(dump))
+	}
+	s.backup("pos", "db", []byte("old"))
+	s.run(0, "restore", "latest", "--all-hosts", "--target", s.path("out"))
+	s.must(os.WriteFile(s.path("pos", "db"), []byte("newer"), 0o600))
+	night("monday")
+	s.must(os.Rename(s.path("pos", "db"), s.path("pos", "the disk is away")))
+	night("tuesday")
+	s.on("new")
+	s.run(0, "recover", "--phrase-file", s.kit, "--target", s.path("out"))
+	s.run(0, "restore", "latest", "--all-hosts", "--target", s.path("out"), "--report", s.path("report"))
+	if db, report := s.restored(s.path("out"), "pos", "db"), s.read(s.path("report")); string(db) != "newer" || strings.Contains(report, `"restored"`) {
+		t.Errorf("%q after\n%s", db, report)
+	}
+}

@@ -8,12 +8,12 @@ import (
 	"holdfast/vault/snapshot"
 )
 
-// Superseded returns the paths of one of Snapshots that newer ones in its folder supply. Writing them would
+// Superseded adds to o.Leave the paths of one of Snapshots that newer ones in its folder supply. Writing them would
 // roll back what an earlier run has restored. With an error there may be more. Nothing is read unless
-// sources overlap, and of newer ones with the same scope the last stands for all.
-func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, read func(Snapshot) (Data, error)) (out map[string]bool, first error) {
+// sources overlap, and of newer ones with the same scope the last that had its disks stands for all.
+func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, o snapshot.RestoreOptions, read func(Snapshot) (Data, error)) (first error) {
 	i, own := h.index(snap), snap.Info.Scope()
-	out, compared := map[string]bool{}, map[string]bool{}
+	compared := map[string]int{} // by scope
 	for k := len(h.newest) - 1; k > i; k-- {
 		if h.folders[k] != h.folders[i] {
 			continue
@@ -21,12 +21,18 @@ func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, read func(Snaps
 		newer := h.newest[k]
 		paths := own.Common(newer.Info.Scope())
 		missing, _ := newer.Info.Missing()
-		if scope := fmt.Sprint(paths, newer.Info.Omitted, missing, newer.ListID()); len(paths) > 0 && !compared[scope] {
-			compared[scope] = true
+		if scope := fmt.Sprint(paths, newer.Info.Omitted, missing, newer.ListID()); len(paths) > 0 && compared[scope] < maxAlike {
+			rest := false
 			first = cmp.Or(first, withData(snap, read, func(then snapshot.Opened) error {
-				return withData(newer, read, func(now snapshot.Opened) error { return snapshot.Superseded(ctx, then, now, out) })
+				return withData(newer, read, func(now snapshot.Opened) (err error) {
+					rest, err = snapshot.Superseded(ctx, then, now, o)
+					return err
+				})
 			}))
+			if compared[scope]++; !rest || first != nil {
+				compared[scope] = maxAlike
+			}
 		}
 	}
-	return out, first
+	return first
 }
