@@ -8,6 +8,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/wire"
 	"holdfast/store"
 )
 
@@ -72,6 +73,12 @@ func ParseKey(p []byte) (store.Key, error) {
 // whatever else is damaged. They are the descriptor only if they have the segment's CID.
 func HeaderDescriptor(p []byte) ([]byte, error) {
 	if len(p) >= atDescriptor {
+		item := p[atDescriptor:min(len(p), atDescriptor+erasure.MaxDescriptor)]
+		if n, err := wire.ItemLength(item); err == nil && uint32(n) != binary.LittleEndian.Uint32(p[atLength:]) {
+			if _, err := erasure.ParseDescriptor(item[:n]); err == nil { // the length is what is damaged
+				return item[:n], nil
+			}
+		}
 		if n := int64(binary.LittleEndian.Uint32(p[atLength:])); n <= erasure.MaxDescriptor && atDescriptor+n <= int64(len(p)) {
 			return p[atDescriptor : atDescriptor+n], nil
 		}

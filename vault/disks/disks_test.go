@@ -122,6 +122,7 @@ func TestDamage(t *testing.T) {
 			}
 			return p
 		}, false},
+		"the same bit in every length":     {small, 4, func(_ *rack, _ int, p []byte) []byte { p[12] ^= 1; return p }, false},
 		"the same bit in every descriptor": {small, 4, func(_ *rack, _ int, p []byte) []byte { p[100] ^= 1; return p }, false},
 		"all headers but one are wiped": {small, 4, func(r *rack, i int, p []byte) []byte {
 			if i != 6 {

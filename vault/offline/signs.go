@@ -63,13 +63,44 @@ func (v *Vault) unaccounted() int {
 	n := len(slices.DeleteFunc(slices.Clone(v.damaged), func(id ident.CID) bool {
 		return v.unneeded[id] || slices.Contains(v.charters.entries, id)
 	}))
+	return max(0, n-v.spareOrphans()-v.spareEnrolments())
+}
+
+// spareOrphans counts the snapshots without an entry that may stand for an unreadable one, because no
+// absent or bodiless entry of their lane claims them.
+func (v *Vault) spareOrphans() (n int) {
+	spare := map[ident.PublicKey]int{}
 	for _, s := range v.Snapshots {
 		if s.Proof == NoEntry && s.counts() && !v.released[tagOf(s.meta)] {
-			n--
+			spare[s.Link.Entry.Lane]++
 		}
 	}
+	for _, e := range v.entries {
+		if spare[e.Lane] <= 0 {
+			continue
+		}
+		if !e.meta.Defined() {
+			spare[e.Lane]--
+		}
+		if e.Prev.Defined() && v.entries[e.Prev] == nil && !v.unneeded[e.Prev] && !slices.Contains(v.damaged, e.Prev) {
+			spare[e.Lane]--
+		}
+	}
+	for _, count := range spare {
+		n += max(0, count)
+	}
+	return n
+}
+
+// spareEnrolments counts the lost enrolments, less the unreadable entries that are already known to be harmless.
+func (v *Vault) spareEnrolments() (n int) {
 	for _, d := range v.devices {
-		if d.known && d.issued == 0 { // its enrolment
+		if d.known && d.issued == 0 {
+			n++
+		}
+	}
+	for _, id := range v.damaged {
+		if v.unneeded[id] {
 			n--
 		}
 	}

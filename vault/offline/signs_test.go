@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/vault/disks"
@@ -37,6 +38,27 @@ func TestSignsOfANewerSnapshot(t *testing.T) {
 	w.wantSigns(Signs{Entries: 1}, 2, 3)
 	w.remove(entry)
 	w.wantSigns(Signs{Segments: 1}, 1, 2, 3, 4)
+}
+
+func TestNothingAccountsForTwoEntries(t *testing.T) {
+	w := newWreck(t)
+	v := w.open(1, 2)
+	last := w.named(v, newest)
+	empty := func(id string) { w.each("ledger/*/entry/"+id+"*", func(path string) { w.put(path, nil) }) }
+	w.remove("ledger/*.db", w.shardsOf(last.meta))
+	for _, id := range v.digests("entry", ".cert") {
+		if e, _ := v.readEntry(id); e != nil && e.Kind == ledger.KindEnrol && e.Height == 2 {
+			empty(id.Hex())
+		}
+	}
+	empty(last.ID())
+	w.wantSigns(Signs{Entries: 1}, 1, 2)
+	for _, s := range v.Snapshots {
+		if s.Device == last.Device && s.Height == 1 {
+			w.remove("ledger/*/entry/" + s.ID() + "*")
+		}
+	}
+	w.wantSigns(Signs{Entries: 1}, 1, 2)
 }
 
 func TestAllLedgersRuleOutANewerSnapshot(t *testing.T) {
