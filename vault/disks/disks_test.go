@@ -9,6 +9,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"syscall"
 	"testing"
@@ -431,5 +432,16 @@ func TestDisksMayBeNamedLikeTheFoldersOfAVolume(t *testing.T) {
 	}
 	if err := r.read(mnt); err != nil {
 		t.Error(err)
+	}
+}
+
+func TestDeepVolumesAreFoundOrNamed(t *testing.T) {
+	r, warned := newRack(t, 600), 0
+	for i, depth := range []int{10, searchDepth + 1} {
+		r.put(disk.Raw(filepath.Join(r.dir, strings.Repeat(fmt.Sprint(i, "/"), depth))).Shard(r.seg.Key(r.vault, i)), r.files[i])
+	}
+	set, err := Find(t.Context(), Config{From: []string{r.dir}, Warn: func(string, ...any) { warned++ }})
+	if err != nil || len(set.Volumes) != 1 || warned != 1 {
+		t.Errorf("%d warnings, %v", warned, err)
 	}
 }

@@ -21,7 +21,7 @@ var ErrNoVolume = errors.New("no volume of a node was found")
 
 const (
 	// searchDepth is how many folders below a given one a volume may be.
-	searchDepth = 6
+	searchDepth = 32
 
 	maxMarker = 4 << 10
 
@@ -125,7 +125,7 @@ func (s *Set) addFrom(ctx context.Context, given string) error {
 // search adds the volumes at or below dir, and reports whether there are any. Of links it follows
 // only those directly in a given folder and those named as a node's volume, so that it ends.
 func (s *Set) search(ctx context.Context, dir string, depth int) (found bool) {
-	if depth > searchDepth || ctx.Err() != nil {
+	if s.tooDeep(dir, depth) || ctx.Err() != nil {
 		return false
 	}
 	if filepath.Base(dir) == orphanage {
@@ -151,6 +151,13 @@ func (s *Set) search(ctx context.Context, dir string, depth int) (found bool) {
 		}
 	}
 	return found
+}
+
+func (s *Set) tooDeep(dir string, depth int) bool {
+	if depth > searchDepth {
+		s.name(dir, "%s is over %d folders deep, and is not searched; if it holds a volume, name it with --from", dir, searchDepth)
+	}
+	return depth > searchDepth
 }
 
 func isLink(path string) bool {
@@ -233,7 +240,7 @@ func (s *Set) sniff(ctx context.Context, v *Volume, dir string, depth int) {
 		case ctx.Err() != nil:
 			return
 		case volume && e.IsDir() && isPart(dir, e.Name()):
-		case e.IsDir() && depth < searchDepth:
+		case e.IsDir() && !s.tooDeep(path, depth+1):
 			s.sniff(ctx, v, path, depth+1)
 		case e.Type().IsRegular():
 			if k, err := disk.ParseKey(s.head(path)); err == nil {
