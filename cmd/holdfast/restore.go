@@ -179,6 +179,9 @@ func (a *app) restoreIn(ctx context.Context, s *vault.Session, st poll.Standing,
 		if err := r.undoDeletion(ctx, s, arg); err != nil {
 			return err
 		}
+		if len(f.passes) > 0 { // before anything is called ready
+			r.tellTrashed(ctx, s, arg)
+		}
 		defer r.tellTrashed(ctx, s, arg)
 		if f.allHosts {
 			return r.everything(ctx, s)

@@ -85,7 +85,7 @@ func (r *restoring) printFirst(pattern string, unmatched bool, took time.Duratio
 	case t.failed > 0:
 		r.warn("--first %q is incomplete: %s failed, and will be tried again with the rest", pattern, plural(int(t.failed), "item"))
 	case t.lacking:
-		r.warn("--first %q may not be ready: a backup lacks files that may match; see the other warnings", pattern)
+		r.warn("--first %q may not be ready: a backup lacks files that may match, or sources disagree; see the other warnings", pattern)
 	case unmatched:
 		r.warn("nothing matches --first %q", pattern)
 	case t.outdated > 0 || r.end.mixed:

@@ -19,7 +19,11 @@ func (r *restoring) besideNewer(ctx context.Context, hosts catalog.AllHosts, sna
 	read := func(s catalog.Snapshot) (catalog.Data, error) { return r.read(ctx, s, &object.Counters{}) }
 	r.leaveOutdated(ctx, hosts, snap, o, read)
 	left := len(o.Leave)
-	err := hosts.Superseded(ctx, snap, o, read)
+	conflicts, err := hosts.Superseded(ctx, snap, o, read)
+	for _, path := range slices.Sorted(maps.Keys(conflicts)) {
+		r.warn("check %s of snapshot %.8s: %v", fileName(path), snap.ID(), conflicts[path])
+		r.first.lacking = r.first.lacking || o.First.Match(path) || o.First.Below(path)
+	}
 	if len(o.Leave) > left && o.First == nil {
 		r.superseded = append(r.superseded, snap.ID()[:8])
 	}

@@ -90,3 +90,20 @@ func TestOlderVersionGivesWayInEveryRun(t *testing.T) {
 		t.Errorf("%q after\n%s", db, report)
 	}
 }
+
+func TestConflictsBetweenSourcesAreNamed(t *testing.T) {
+	s := newShop(t)
+	for _, dir := range []string{"moved", "away"} {
+		s.must(os.MkdirAll(s.path("srv", dir), 0o700))
+		s.must(os.WriteFile(s.path("srv", dir, "db"), []byte("old"), 0o600))
+	}
+	s.run(0, "backup", s.path("srv", "moved"), s.path("srv", "away"))
+	s.must(os.Truncate(s.path("srv", "away", "db"), 0))
+	s.must(os.Rename(s.path("srv", "moved"), s.path("srv", "v2")))
+	if err := os.Symlink("v2", s.path("srv", "moved")); err != nil {
+		t.Skip(err)
+	}
+	s.run(0, "backup", s.path("srv"))
+	_, errs := s.run(0, "restore", "latest", "--all-hosts", "--target", s.path("out"), "--first", "db")
+	s.has(errs, snapshot.ErrLinkNow.Error(), snapshot.ErrEmptyNow.Error(), "may not be ready")
+}

@@ -11,7 +11,8 @@ import (
 // Superseded adds to o.Leave the paths of one of Snapshots that newer ones in its folder supply. Writing them would
 // roll back what an earlier run has restored. With an error there may be more. Nothing is read unless
 // sources overlap, and of newer ones with the same scope the last that had its disks stands for all.
-func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, o snapshot.RestoreOptions, read func(Snapshot) (Data, error)) (first error) {
+func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, o snapshot.RestoreOptions, read func(Snapshot) (Data, error)) (conflicts map[string]error, first error) {
+	conflicts = map[string]error{}
 	i, own := h.index(snap), snap.Info.Scope()
 	compared := map[string]int{} // by scope
 	for k := len(h.newest) - 1; k > i; k-- {
@@ -25,7 +26,7 @@ func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, o snapshot.Rest
 			rest := false
 			first = cmp.Or(first, withData(snap, read, func(then snapshot.Opened) error {
 				return withData(newer, read, func(now snapshot.Opened) (err error) {
-					rest, err = snapshot.Superseded(ctx, then, now, o)
+					rest, err = snapshot.Superseded(ctx, then, now, o, conflicts)
 					return err
 				})
 			}))
@@ -34,5 +35,5 @@ func (h AllHosts) Superseded(ctx context.Context, snap Snapshot, o snapshot.Rest
 			}
 		}
 	}
-	return first
+	return conflicts, first
 }

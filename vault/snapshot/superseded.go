@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"context"
+	"errors"
 	"os"
 	"path/filepath"
 	"slices"
@@ -18,11 +19,17 @@ func (s Scope) Common(other Scope) []string {
 	return slices.Compact(paths)
 }
 
+// Conflicts between two sources, which only a person can settle.
+var (
+	ErrLinkNow  = errors.New("it is restored from this snapshot, but a newer one has a link there, whose target may have newer data")
+	ErrEmptyNow = errors.New("it has data in this snapshot, but is restored empty from a newer one, for which its disk may not have been mounted")
+)
+
 // Superseded adds to o.Leave the paths of older that newer has too; an equal folder stands for its content. Where one
 // backup may have followed a link that the other stored, the restore decides. It goes on after a folder that
 // cannot be read, and returns the first such error. Rest reports whether newer lacks other paths that it covers.
-func Superseded(ctx context.Context, older, newer Opened, o RestoreOptions) (rest bool, err error) {
-	c := superseding{outdating{older: older.Source, newer: newer.Source, then: older.Scope(), now: newer.Scope()}, o}
+func Superseded(ctx context.Context, older, newer Opened, o RestoreOptions, conflicts map[string]error) (rest bool, err error) {
+	c := superseding{outdating{older: older.Source, newer: newer.Source, then: older.Scope(), now: newer.Scope()}, o, conflicts, older.disks(), false}
 	c.compare(ctx, "", older.Root, newer.Root, 0)
 	return c.away, c.err
 }
@@ -30,13 +37,21 @@ func Superseded(ctx context.Context, older, newer Opened, o RestoreOptions) (res
 // superseding is one call of Superseded.
 type superseding struct {
 	outdating
-	options RestoreOptions
+	options   RestoreOptions
+	conflicts map[string]error // by path
+	disks     Scope            // of older
+	otherDisk bool             // below the folder that is being compared
 }
 
 func (c *superseding) compare(ctx context.Context, at string, then, now seal.ChunkID, level int) {
+	if !c.otherDisk && (c.disks.given[at] || c.now.given[at]) && !c.sameDisk(ctx, then, now, level) {
+		c.otherDisk = true
+		defer func() { c.otherDisk = false }()
+	}
 	c.note(c.pairs(ctx, then, now, level, func(was, is *Node) bool {
 		path := at + "/" + string(was.Name)
 		named := c.then.Names(path) || c.now.Names(path)
+		c.noteConflict(path, was, is)
 		switch {
 		case c.options.Leave[path]:
 		case is == nil:
@@ -50,6 +65,16 @@ func (c *superseding) compare(ctx context.Context, at string, then, now seal.Chu
 		}
 		return true
 	}))
+}
+
+func (c *superseding) noteConflict(path string, was, is *Node) {
+	switch {
+	case is == nil || c.options.Leave[path]:
+	case is.Type == Symlink && was.Type != Symlink && c.then.Names(path):
+		c.conflicts[path] = ErrLinkNow
+	case c.otherDisk && is.Type == File && is.Size == 0 && was.Size > 0:
+		c.conflicts[path] = ErrEmptyNow
+	}
 }
 
 func (c *superseding) isThere(path string, n *Node) bool {
