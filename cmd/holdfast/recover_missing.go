@@ -70,7 +70,7 @@ func (d *deadDisks) missing(ctx context.Context, named string, readData bool) er
 		return err
 	}
 	d.say("%s", todo.verdict(readData))
-	if f := d.Findings; named == "" && f.Damaged+f.Unexplained > 0 {
+	if f := d.Findings; named == "" && f.Damaged+f.Unexplained+f.Unclaimed > 0 {
 		d.warn("this holds only for the snapshots above; the disks show signs of others that cannot be read")
 	}
 	return nil

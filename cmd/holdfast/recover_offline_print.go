@@ -19,7 +19,7 @@ func (d *deadDisks) printFindings() {
 		d.emit(map[string]any{
 			"message_type": "disks", "vault": d.ID.String(), "volumes": len(d.set.Volumes), "ledgers": f.Ledgers, "members": f.Members,
 			"shard_files": f.ShardFiles, "segments": f.Segments, "snapshots": len(d.Listed()), "entries_damaged": f.Damaged,
-			"entries_absent": f.Gaps, "segments_unexplained": f.Unexplained, "snapshots_foreign": f.Foreign,
+			"entries_absent": f.Gaps, "segments_unexplained": f.Unexplained, "segments_unclaimed": f.Unclaimed, "snapshots_foreign": f.Foreign,
 		})
 	} else {
 		d.printf("vault %s\n%s, %d with its ledger: %s, %s\n", d.ID, plural(len(d.set.Volumes), "volume"), f.Ledgers, plural(f.ShardFiles, "shard file"), plural(len(d.Listed()), "snapshot"))
@@ -38,6 +38,9 @@ func (d *deadDisks) printFindings() {
 	}
 	if f.Unexplained > 0 {
 		d.warn("newer snapshots may exist: no entry here names %s with too few shards to be read; more disks may show them", plural(f.Unexplained, "segment"))
+	}
+	if f.Unclaimed > 0 {
+		d.warn("newer snapshots may exist: no snapshot here owns %s of data, as also happens after an interrupted backup; more disks may show them", plural(f.Unclaimed, "segment"))
 	}
 	if f.Foreign > 0 {
 		d.warn("ignored: %s that no known device of this vault has signed", plural(f.Foreign, "snapshot"))

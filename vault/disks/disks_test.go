@@ -435,13 +435,14 @@ func TestDisksMayBeNamedLikeTheFoldersOfAVolume(t *testing.T) {
 	}
 }
 
-func TestDeepVolumesAreFoundOrNamed(t *testing.T) {
+func TestWhatTheSearchLeavesOutIsNamed(t *testing.T) {
 	r, warned := newRack(t, 600), 0
 	for i, depth := range []int{10, searchDepth + 1} {
 		r.put(disk.Raw(filepath.Join(r.dir, strings.Repeat(fmt.Sprint(i, "/"), depth))).Shard(r.seg.Key(r.vault, i)), r.files[i])
 	}
+	r.put(filepath.Join(r.dir, orphanage, "#12", votesName), nil)
 	set, err := Find(t.Context(), Config{From: []string{r.dir}, Warn: func(string, ...any) { warned++ }})
-	if err != nil || len(set.Volumes) != 1 || warned != 1 {
+	if err != nil || len(set.Volumes) != 1 || warned != 2 {
 		t.Errorf("%d warnings, %v", warned, err)
 	}
 }

@@ -236,6 +236,9 @@ func (s *Set) sniff(ctx context.Context, v *Volume, dir string, depth int) {
 	}
 	for e := range s.List(dir) {
 		path := filepath.Join(dir, e.Name())
+		if e.Name() == votesName || e.IsDir() && e.Name() == "charter" {
+			s.name(path, "%s is part of a ledger outside its volume, and is not read; it may name newer snapshots: copy it to NEW/ledger/ (a vault's folder under the vault's name in shards/), and add --from NEW", path)
+		}
 		switch {
 		case ctx.Err() != nil:
 			return

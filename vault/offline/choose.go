@@ -54,7 +54,7 @@ func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
 	}
 	if c.Newer = v.signs(passed); !c.Deleted {
 		c.Newer.Snapshots += v.maybeUndone()
-		c.MaybeDeleted = v.unreadDeletions > 0 || len(v.unneeded) > 0 &&
+		c.MaybeDeleted = v.unreadDeletions > 0 || len(v.released) > 0 &&
 			slices.ContainsFunc(c.Snapshots(), func(s catalog.Snapshot) bool { return v.Describe(s).Proof == NoEntry })
 	}
 	return c, ctx.Err()

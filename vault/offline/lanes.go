@@ -62,6 +62,9 @@ func (v *Vault) order(orphans []orphan, released map[ident.CID]bool) {
 			s.Device = d.name
 			s.Released, s.Revoked = released[s.Link.CID], revoked && s.Proof != Certified
 			s.MaybeUndone = s.Released && !v.unneeded[s.Link.CID]
+			if s.Proof == NoEntry && v.released[tagOf(s.meta)] {
+				s.Released, s.MaybeUndone = true, v.disputed[tagOf(s.meta)]
+			}
 			if s.gap == 1 && v.unneeded[s.Link.Entry.Prev] {
 				s.gap = 0
 			}

@@ -58,8 +58,9 @@ type Vault struct {
 	databases       map[*disks.Volume]bool // the volumes in whose databases a certified entry of this vault was found
 	begun           time.Time              // of the owner's earliest entry
 	leftovers       leftovers
-	unreadDeletions int // releases whose certificate or request cannot be read
-	suspect         int // the segments of Findings.Unexplained that are not leftovers
+	disputed        map[segmentTag]bool // released segments with an undo that cannot be verified
+	unreadDeletions int                 // releases whose certificate or request cannot be read
+	suspect         int                 // the segments of Findings.Unexplained that are not leftovers
 }
 
 // Findings say how much of the vault's history the disks show.
@@ -71,6 +72,7 @@ type Findings struct {
 	Damaged     int  // entries of which no volume has a readable file
 	Gaps        int  // entries that are absent below a later one
 	Unexplained int  // segments that no entry names and that have too few shards to be read
+	Unclaimed   int  // readable data segments of no snapshot, unless they are known to be leftovers
 	Foreign     int  // snapshots that no device of the vault has signed
 	BrokenChain bool // there is a later charter whose certificate cannot be verified
 	Unvouched   bool // neither a charter nor a share code shows that the root secret is this vault's

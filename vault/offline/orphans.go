@@ -21,6 +21,7 @@ type orphan struct {
 // without a certificate, any device could name another's metadata segment and so hide its snapshot.
 func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 	var metas []ident.CID
+	data := map[segmentTag]bool{}
 	for segment, files := range v.shelf.Survey(ctx) {
 		v.Findings.Segments++
 		v.Findings.ShardFiles += files
@@ -32,6 +33,8 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 			metas = append(metas, segment)
 		case err != nil && (isLost(err) || !v.isData(ctx, segment)):
 			v.unexplained(segment)
+		case err != nil && !v.bodies.has(segment) && !v.released[tagOf(segment)] && !v.isLeftover(segment):
+			data[tagOf(segment)] = true
 		}
 	}
 	unproved := twice(metas, func(meta ident.CID) bool {
@@ -55,7 +58,22 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 			v.unexplained(meta)
 		}
 	}
+	v.Findings.Unclaimed = v.unclaimed(ctx, data, found)
 	return found
+}
+
+// unclaimed counts the data segments that no orphan's index lists.
+func (v *Vault) unclaimed(ctx context.Context, data map[segmentTag]bool, orphans []orphan) int {
+	for i := 0; i < len(orphans) && len(data) > 0; i++ {
+		if parts, err := v.chunks.reader.Parts(ctx, orphans[i].meta); err != nil || parts.B > maxIndexPart {
+			continue
+		}
+		part, _ := v.chunks.reader.Index(ctx, orphans[i].meta) // an unreadable one lists none
+		for _, s := range part.Segments {
+			delete(data, tagOf(s.Segment))
+		}
+	}
+	return len(data)
 }
 
 // isData reports whether a segment in which no trailer was found has none. Of damaged shards its last

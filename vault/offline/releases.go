@@ -14,6 +14,7 @@ import (
 // An undo that cannot be verified brings nothing back, since any disk can invent one. It leaves the entries out of v.unneeded.
 func (v *Vault) readReleases(ctx context.Context) map[ident.CID]bool {
 	targets, undos := map[ident.CID]bool{}, v.undoNames()
+	v.disputed = map[segmentTag]bool{}
 	for _, id := range v.digests("release", "") {
 		if ctx.Err() != nil {
 			break
@@ -26,7 +27,9 @@ func (v *Vault) readReleases(ctx context.Context) map[ident.CID]bool {
 			continue
 		}
 		for _, segment := range r.Segments {
-			v.released[tagOf(segment)] = true
+			if v.released[tagOf(segment)] = true; undos[id.Hex()] {
+				v.disputed[tagOf(segment)] = true
+			}
 		}
 		entries, ok := v.readTargets(r.Request)
 		if !ok {

@@ -61,6 +61,20 @@ func TestNothingAccountsForTwoEntries(t *testing.T) {
 	w.wantSigns(Signs{Entries: 1}, 1, 2)
 }
 
+func TestWithoutEntries(t *testing.T) {
+	w := newWreck(t)
+	v := w.open(1, 2)
+	deleted, last := w.named(v, released), w.named(v, ofSecond)
+	w.remove("ledger/*.db", "ledger/*/entry")
+	if v = w.open(1, 2); v.Findings.Unclaimed != 0 || !w.named(v, deleted.meta.Hex()).Released {
+		t.Errorf("data is unclaimed, or a deleted snapshot counts: %+v", v.Findings)
+	}
+	w.remove(w.shardsOf(last.meta))
+	if f := w.open(1, 2).Findings; f.Unclaimed != 1 {
+		t.Errorf("data without its snapshot: %+v", f)
+	}
+}
+
 func TestAllLedgersRuleOutANewerSnapshot(t *testing.T) {
 	w := newWreck(t)
 	w.stray(5) // a holder that is not a member
