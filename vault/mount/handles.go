@@ -89,6 +89,9 @@ type openDir struct {
 	n      *node
 	cursor *tree.Cursor
 	given  uint64
+
+	midway bool          // the answer that the library is filling has an entry
+	owed   syscall.Errno // has cut the last answer short, and is the next one
 }
 
 // OpendirHandle implements fs.NodeOpendirHandler.
@@ -96,8 +99,26 @@ func (n *node) OpendirHandle(context.Context, uint32) (fs.FileHandle, uint32, sy
 	return &openDir{n: n, cursor: n.t.Cursor(n.entry)}, 0, 0
 }
 
-// Readdirent implements fs.FileReaddirenter.
+// Readdirent implements fs.FileReaddirenter. An error midway only ends the answer; the kernel asks until
+// one is empty. The library would keep such an error, and return it in place of one entry of every later
+// answer: a program that goes on after EINTR would miss files.
 func (d *openDir) Readdirent(ctx context.Context) (*fuse.DirEntry, syscall.Errno) {
+	if failed := d.owed; failed != 0 {
+		d.owed = 0
+		return nil, failed
+	}
+	e, failed := d.next(ctx)
+	if d.midway {
+		if failed != syscall.EINTR { // the short answer has let the signal through
+			d.owed = failed
+		}
+		failed = 0
+	}
+	d.midway = e != nil
+	return e, failed
+}
+
+func (d *openDir) next(ctx context.Context) (*fuse.DirEntry, syscall.Errno) {
 	if d.given < 2 {
 		d.given++
 		return &fuse.DirEntry{Name: ".."[:d.given], Mode: syscall.S_IFDIR, Off: d.given}, 0
@@ -114,11 +135,12 @@ func (d *openDir) Readdirent(ctx context.Context) (*fuse.DirEntry, syscall.Errno
 
 // Seekdir implements fs.FileSeekdirer.
 func (d *openDir) Seekdir(ctx context.Context, off uint64) syscall.Errno {
+	d.midway, d.owed = false, 0
 	if off < d.given {
 		d.cursor, d.given = d.n.t.Cursor(d.n.entry), 0
 	}
 	for d.given < off {
-		if e, failed := d.Readdirent(ctx); e == nil {
+		if e, failed := d.next(ctx); e == nil {
 			return failed
 		}
 	}
