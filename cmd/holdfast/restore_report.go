@@ -7,6 +7,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
@@ -67,8 +69,17 @@ func (a *app) newReport(f restoreFlags) *restoreReport {
 // begin replaces the report of an earlier run.
 func (r *restoreReport) begin() error {
 	if r.whole {
-		r.earlier = reportedSnapshots(filepath.Join(r.target, reportName))
+		r.earlier = reportedSnapshots(filepath.Join(r.target, reportName), r.target)
+		r.earlier = slices.Compact(slices.Sorted(slices.Values(append(r.earlier, reportedSnapshots(r.path, r.target)...))))
 	}
+	err := r.replace()
+	if err == nil && len(r.earlier) > 0 {
+		r.nameSnapshots(r.earlier)
+	}
+	return err
+}
+
+func (r *restoreReport) replace() error {
 	if r.inTarget {
 		os.Remove(r.path) // if it stays, open fails
 		return nil
@@ -85,8 +96,16 @@ func (r *restoreReport) begin() error {
 	return nil
 }
 
+// isDescriptor reports whether a path names an open descriptor, behind which may be a log that must not be emptied.
+func isDescriptor(path string) bool {
+	return path == "/dev/stdout" || path == "/dev/stderr" || strings.HasPrefix(path, "/dev/fd/") || strings.HasPrefix(path, "/proc/self/fd/")
+}
+
 func (r *restoreReport) open() error {
 	flags := os.O_WRONLY | os.O_CREATE | os.O_TRUNC
+	if isDescriptor(r.path) {
+		flags = os.O_WRONLY | os.O_APPEND
+	}
 	if r.inTarget {
 		flags |= os.O_EXCL
 		os.MkdirAll(filepath.Dir(r.path), 0o700) // if it fails, so does OpenFile

@@ -3,7 +3,9 @@ package main
 import (
 	"encoding/json"
 	"io"
+	"io/fs"
 	"os"
+	"path/filepath"
 	"slices"
 
 	"holdfast/vault/catalog"
@@ -11,8 +13,8 @@ import (
 
 // This file lets a recovery notice that its target was filled from other snapshots.
 
-// reportedSnapshots returns the IDs in the first line of a recovery's report, if there is one.
-func reportedSnapshots(path string) []string {
+// reportedSnapshots returns the IDs that a recovery's report begins with, if it is of this target.
+func reportedSnapshots(path, target string) []string {
 	if info, err := os.Lstat(path); err != nil || !info.Mode().IsRegular() {
 		return nil
 	}
@@ -23,9 +25,26 @@ func reportedSnapshots(path string) []string {
 	defer f.Close()
 	var line struct {
 		Snapshots []string `json:"snapshot_ids"`
+		Folder    string   `json:"folder"`
 	}
-	_ = json.NewDecoder(io.LimitReader(f, 16<<20)).Decode(&line) // another line names none
+	lines := json.NewDecoder(io.LimitReader(f, 16<<20))
+	for range 2 {
+		_ = lines.Decode(&line) // a line of another type changes nothing
+	}
+	there, _ := os.ReadDir(target)
+	filled := slices.ContainsFunc(there, fs.DirEntry.IsDir)
+	if folder, _ := filepath.Abs(target); !filled || line.Folder != folder && path != filepath.Join(target, reportName) {
+		return nil
+	}
 	return line.Snapshots
+}
+
+// nameSnapshots writes the line that reportedSnapshots reads, at once: the run may be killed.
+func (r *restoreReport) nameSnapshots(ids []string) {
+	folder, _ := filepath.Abs(r.target)
+	if r.write(map[string]any{"message_type": "snapshots", "snapshot_ids": ids, "folder": folder}); r.err == nil && r.out != nil {
+		r.err = r.out.Flush()
+	}
 }
 
 // snapshots begins a recovery's report with all snapshots that were restored into its target, now
@@ -43,12 +62,7 @@ func (r *restoreReport) snapshots(chosen []catalog.Snapshot) (others []string) {
 			all, others = append(all, id), append(others, id[:min(len(id), 8)])
 		}
 	}
-	if !r.inTarget {
-		return others
-	}
-	if r.write(map[string]any{"message_type": "snapshots", "snapshot_ids": all}); r.err == nil {
-		r.err = r.out.Flush()
-	}
+	r.nameSnapshots(all)
 	return others
 }
 

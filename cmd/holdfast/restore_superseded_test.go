@@ -59,6 +59,8 @@ func TestRecoveryNoticesOtherSnapshotsInItsTarget(t *testing.T) {
 	s := newShop(t)
 	again := []string{"recover", "--phrase-file", s.kit, "--name", "again", "--target", s.path("out")}
 	s.backup("pos", "db", []byte("old"))
+	reported := append(slices.Clone(again), "--target", s.path("second"), "--report", s.path("report"))
+	s.run(0, reported...)
 	s.run(0, again...)
 	if _, errs := s.run(0, again...); strings.Contains(errs, "earlier run") {
 		t.Errorf("with the same snapshot:\n%s", errs)
@@ -67,6 +69,11 @@ func TestRecoveryNoticesOtherSnapshotsInItsTarget(t *testing.T) {
 	s.run(0, "backup", "--vault", "shop", "--host", "pos", s.path("pos"))
 	_, errs := s.run(3, again...)
 	s.has(errs, "an earlier run restored other snapshots", "an empty --target")
+	_, errs = s.run(3, reported...)
+	s.has(errs, "an earlier run restored other snapshots")
+	if _, errs := s.run(0, append(reported, "--target", s.path("third"))...); strings.Contains(errs, "earlier run") {
+		t.Errorf("in an empty target:\n%s", errs)
+	}
 	_, errs = s.run(0, append(again, "--overwrite", "if-changed")...)
 	s.has(errs, "an earlier run restored other snapshots")
 }
