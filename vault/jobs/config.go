@@ -67,7 +67,8 @@ func (c Config) Select(names ...string) (chosen []Job, err error) {
 
 func parse(file string, data []byte) (Config, error) {
 	var top map[string]any
-	if _, err := toml.Decode(typed.Text(data), &top); err != nil {
+	meta, err := toml.Decode(typed.Text(data), &top)
+	if err != nil {
 		return Config{}, err
 	}
 	tables, _ := top["jobs"].(map[string]any)
@@ -75,6 +76,10 @@ func parse(file string, data []byte) (Config, error) {
 		return Config{}, errors.New("there is no job; begin one with a line such as [jobs.shop]")
 	}
 	delete(top, "jobs")
+	places := map[string]int{}
+	for i, k := range meta.Keys() {
+		places[k.String()] = i + 1
+	}
 	shared := section{file: file, found: map[string]Setting{}}
 	if err := shared.read("", top); err != nil {
 		return Config{}, err
@@ -85,7 +90,7 @@ func parse(file string, data []byte) (Config, error) {
 		if !ok || !validName.MatchString(name) {
 			return Config{}, fmt.Errorf("%q is not a job: write [jobs.NAME], with up to 64 small letters, digits, dashes and underscores", name)
 		}
-		own := section{file: file, job: "jobs." + name + ".", found: map[string]Setting{}}
+		own := section{file: file, job: "jobs." + name + ".", places: places, found: map[string]Setting{}}
 		if err := own.read("", table); err != nil {
 			return Config{}, err
 		}
@@ -113,6 +118,7 @@ func presets() map[string]Setting {
 // section collects the settings of one job, or those at the top of the file if job is empty.
 type section struct {
 	file, job string
+	places    map[string]int
 	found     map[string]Setting
 }
 
@@ -141,6 +147,6 @@ func (s section) add(name string, value any) error {
 		return errors.New("the key is given twice")
 	}
 	values, err := k.values(value)
-	s.found[k.name] = Setting{Origin: s.file + ": " + s.job + name, key: k, values: values}
+	s.found[k.name] = Setting{Origin: s.file + ": " + s.job + name, key: k, values: values, place: s.places[s.job+name]}
 	return err
 }

@@ -138,3 +138,18 @@ func FuzzConfig(f *testing.F) {
 		}
 	})
 }
+
+func TestPatternsReachBackupAsWritten(t *testing.T) {
+	home, err := os.UserHomeDir()
+	must(t, err)
+	for text, want := range map[string]string{
+		"exclude = ['~/a/*', '!~/a/b', '!~c']": "--exclude=" + home + "/a/* --exclude=!" + home + "/a/b --exclude=!~c",
+		"iexclude = '!~/a'":                    "--iexclude=!" + home + "/a",
+		"exclude_file = 'f'\nexclude = '!a'":   "--exclude-file=f --exclude=!a",
+		"exclude = '!a'\nexclude_file = 'f'":   "--exclude=!a --exclude-file=f",
+	} {
+		if got := strings.Join(jobOf(t, shop+text).Backup(), " "); !strings.Contains(got, want) {
+			t.Errorf("got %s, want %s", got, want)
+		}
+	}
+}

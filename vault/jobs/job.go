@@ -29,6 +29,7 @@ type Setting struct {
 	Origin string // the flag, variable or place in the file; or "default"
 	key    key
 	values []string
+	place  int // among the file's keys; 0 unless the job's own table has it
 }
 
 // Key is the setting's name within its job.
@@ -66,13 +67,16 @@ func (j Job) Override(name, value, origin string) {
 	}
 }
 
-// Values returns a key's values, with ~/ expanded in paths.
+// Values returns a key's values, with ~/ expanded in paths, also after the ! of a pattern.
 func (j Job) Values(name string) []string {
 	s := j.settings[name]
 	out := slices.Clone(s.values)
 	for i, v := range out {
+		if name == "exclude" || name == "iexclude" {
+			v = strings.TrimPrefix(v, "!")
+		}
 		if home, err := os.UserHomeDir(); err == nil && s.key.file && strings.HasPrefix(v+"/", "~/") {
-			out[i] = home + v[1:]
+			out[i] = strings.Replace(out[i], "~", home, 1)
 		}
 	}
 	return out
@@ -119,12 +123,15 @@ func (j Job) line(verb string, more []string) []string {
 	return slices.Concat([]string{verb, "--tag=" + tagPrefix + j.Name}, j.flags("vault", "vault"), j.flags("retry-lock", "retry-lock"), more)
 }
 
-// Backup returns the command line of the job's backup, with more flags.
+// Backup returns the command line of the job's backup, with more flags. The file's order is kept:
+// backup reports a file that the patterns as written would keep, and its own order leaves out.
 func (j Job) Backup(more ...string) []string {
 	args := append(j.line("backup", more), j.flags("tag", "tags")...)
-	for _, k := range keys() {
-		if k.backup {
-			args = append(args, j.flags(k.name, k.name)...)
+	written := j.Settings()
+	slices.SortStableFunc(written, func(a, b Setting) int { return a.place - b.place })
+	for _, s := range written {
+		if s.key.backup {
+			args = append(args, j.flags(s.Key(), s.Key())...)
 		}
 	}
 	if j.Value("command") != "" {

@@ -28,7 +28,7 @@ type key struct {
 	preset string // the default
 }
 
-// keys lists the settings in the order in which they are shown and passed on.
+// keys lists the settings in the order in which they are shown.
 func keys() []key {
 	all := []key{
 		{name: "vault", shared: true},

@@ -10,6 +10,9 @@ import (
 // afterLimit is how long the after hook may take. It also runs when the job's own time is over.
 const afterLimit = 15 * time.Minute
 
+// StopLimit is how long a scheduler must wait for a run that it stops: for a checkpoint, the after hook and the alarm.
+const StopLimit = afterLimit + 5*time.Minute
+
 // Failures of a run that are not those of backup or forget.
 var (
 	ErrHook    = errors.New("hook failed")
