@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -53,6 +54,9 @@ func (a *app) runNamedJob(c *cobra.Command, name string, dry bool) error {
 	}
 	j := all[0]
 	own, named := jobSetup(j).Vault, j.Value("vault") != ""
+	if own == "" && !named { // a second vault has joined this machine
+		own = s.Vault
+	}
 	a.override(c, j)
 	if err := enterJob(f.book, j); err != nil {
 		return err
@@ -108,6 +112,7 @@ func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, count
 			a.warn("job %s: %v", s.Name, err)
 		}
 	}
+	defer outliveOutput()()
 	run, err := book.Begin(s.Name, time.Now())
 	if errors.Is(err, jobs.ErrRunning) {
 		warn(tellJob(ctx, book, s))
@@ -124,7 +129,7 @@ func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, count
 	if counts || failed != nil {
 		s.Runs, err = run.End(s.Now, text)
 	} else {
-		a.say("the backup is saved in another vault, so it does not count as a run of job %s", s.Name)
+		a.say("the backup is saved in another vault, so it does not count as a run of job %s; to move the job there, set vault in %s", s.Name, s.File)
 		s.Runs, err = run.Withdraw()
 	}
 	warn(errors.Join(err, tellJob(context.WithoutCancel(ctx), book, s)))
@@ -182,7 +187,7 @@ func (a *app) runJob(ctx context.Context, j jobs.Job, ownVault bool) error {
 // otherwise `pg_dump | gzip` would pass an empty dump, and keep rules would delete the good ones.
 func runHook(ctx context.Context, command string, env []string) error {
 	if runtime.GOOS == "windows" {
-		command = strings.Join(strings.FieldsFunc(strings.TrimSpace(command), func(r rune) bool { return r == '\n' }), " && ")
+		command = cmdLine(command)
 	} else {
 		command = "(set -o pipefail) 2>/dev/null && set -o pipefail; set -e; " + command
 	}
@@ -192,6 +197,22 @@ func runHook(ctx context.Context, command string, env []string) error {
 	}
 	c.Env = append(os.Environ(), env...)
 	return c.Run()
+}
+
+// cmdLine joins a hook's lines for cmd.exe, where a comment, an if and a for reach to the end of the line.
+func cmdLine(hook string) string {
+	var commands []string
+	for line := range strings.Lines(hook) {
+		line = strings.TrimSpace(line)
+		switch words := strings.Fields(strings.ToLower(strings.TrimPrefix(line, "@"))); {
+		case len(words) == 0, words[0] == "rem", strings.HasPrefix(line, "::"):
+		case words[0] == "if", words[0] == "for":
+			commands = append(commands, "("+line+")")
+		default:
+			commands = append(commands, line)
+		}
+	}
+	return cmp.Or(strings.Join(commands, " && "), "rem")
 }
 
 func (a *app) forgetForJob(ctx context.Context, j jobs.Job, flags ...string) error {

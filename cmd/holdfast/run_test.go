@@ -2,9 +2,12 @@ package main
 
 import (
 	"encoding/xml"
+	"errors"
 	"net/http"
 	"net/http/httptest"
+	"os"
 	"os/exec"
+	"path/filepath"
 	"runtime"
 	"strings"
 	"testing"
@@ -38,7 +41,7 @@ func TestFailedRequestHidesItsURL(t *testing.T) {
 	web := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) }))
 	defer web.Close()
 	url := web.URL + "/SECRET"
-	for _, err := range []error{pingURL(t.Context(), url), tellers{webhook: url}.post(t.Context(), nil)} {
+	for _, err := range []error{pingURL(t.Context(), url), tellers{webhook: url}.post(t.Context(), nil), tellers{webhook: "host/SECRET"}.check()} {
 		if err == nil || strings.Contains(err.Error(), "SECRET") {
 			t.Error(err)
 		}
@@ -76,5 +79,32 @@ func TestHookFailsWithAnyPartOfAPipeline(t *testing.T) {
 		if err := runHook(t.Context(), hook, nil); (err == nil) != passes {
 			t.Errorf("%q: %v", hook, err)
 		}
+	}
+}
+
+func TestAfterHookOutlivesTheReaderOfItsOutput(t *testing.T) {
+	if runtime.GOOS != "linux" {
+		t.Skip("needs sh and SIGPIPE")
+	}
+	// The damaged record makes the run print a warning.
+	dir := t.TempDir()
+	const job = "[jobs.shop]\npaths = '.'\nbefore = 'false'\nafter = 'echo starting; touch started'"
+	r, w, err := os.Pipe()
+	if err := errors.Join(err, r.Close(), os.Chmod(dir, 0o700), os.WriteFile(filepath.Join(dir, jobs.FileName), []byte(job), 0o600),
+		os.MkdirAll(filepath.Join(dir, "jobs", "shop", "runs.json"), 0o700)); err != nil {
+		t.Fatal(err)
+	}
+	defer w.Close()
+	c := exec.CommandContext(t.Context(), "holdfast", "run", "shop")
+	c.Env, c.Stdout, c.Stderr = append(os.Environ(), envHome+"="+dir, envConfig+"="), w, w
+	if err := c.Run(); absent(filepath.Join(dir, "started")) {
+		t.Errorf("the after hook did not end: %v", err)
+	}
+}
+
+func TestNoLineOfAWindowsHookSwallowsTheNext(t *testing.T) {
+	got := cmdLine("@REM dump\r\n\r\n:: first\r\n  if exist a del a\r\nfor %f in (b) do del %f\r\nremote dump\r\n")
+	if got != "(if exist a del a) && (for %f in (b) do del %f) && remote dump" {
+		t.Error(got)
 	}
 }

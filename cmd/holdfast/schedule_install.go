@@ -88,7 +88,7 @@ func (a *app) installJobs(c *cobra.Command, book jobs.Book, all []jobs.Job, f sc
 	}
 	for _, j := range all {
 		err := a.installTimer(c, timer{
-			unit: jobUnit(j.Name), user: f.user, at: j.Schedule, args: []string{"run", j.Name, "--config", j.File},
+			unit: jobUnit(j.Name), user: f.user, hooks: true, at: j.Schedule, args: []string{"run", j.Name, "--config", j.File},
 			service: "Run the holdfast job " + j.Name, timer: "Start the holdfast job " + j.Name + " on schedule",
 		}, f)
 		if err == nil && !f.dry {

@@ -38,7 +38,11 @@ func launchdFiles(t timer) ([]timerFile, error) {
 	for _, at := range launchdTimes(t.at) {
 		b.WriteString("  <dict>" + at + "</dict>\n")
 	}
-	b.WriteString("</array>\n<key>StandardErrorPath</key>" + text(ownTimerFile(t, ".log")) + "</dict></plist>\n")
+	b.WriteString("</array>\n")
+	if t.hooks {
+		fmt.Fprintf(&b, "<key>ExitTimeOut</key><integer>%d</integer>\n", int(jobs.StopLimit.Seconds()))
+	}
+	b.WriteString("<key>StandardErrorPath</key>" + text(ownTimerFile(t, ".log")) + "</dict></plist>\n")
 	path, _, err := launchdPlace(t)
 	return []timerFile{{path, b.String()}}, err
 }

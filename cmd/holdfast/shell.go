@@ -7,14 +7,17 @@ import (
 	"runtime"
 )
 
-// shellCommand prepares a user's command. All of its output goes to standard error.
+// shellCommand prepares a user's command. All of its output goes to standard error, unless that
+// has no reader left: the command would die of its first message.
 func shellCommand(ctx context.Context, command string) *exec.Cmd {
 	shell, flag := "sh", "-c"
 	if runtime.GOOS == "windows" {
 		shell, flag = "cmd", "/C"
 	}
 	c := exec.CommandContext(ctx, shell, flag, command)
-	c.Stdout, c.Stderr = os.Stderr, os.Stderr
+	if !stderrGone() {
+		c.Stdout, c.Stderr = os.Stderr, os.Stderr
+	}
 	cancelChildren(c)
 	return c
 }

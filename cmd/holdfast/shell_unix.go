@@ -5,7 +5,10 @@ package main
 import (
 	"os"
 	"os/exec"
+	"os/signal"
 	"syscall"
+
+	"golang.org/x/sys/unix"
 )
 
 // cancelChildren makes the end of a command's context kill what the command has started, too. That takes a
@@ -17,4 +20,19 @@ func cancelChildren(c *exec.Cmd) {
 	}
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}
 	c.Cancel = func() error { return syscall.Kill(-c.Process.Pid, syscall.SIGKILL) }
+}
+
+// outliveOutput keeps this process alive when its pipe breaks, as by Ctrl-C on `| tee`, or a closed terminal
+// sends a second hangup. The signals are caught, since children would inherit ignoring them.
+func outliveOutput() (undo func()) {
+	caught := make(chan os.Signal, 1)
+	signal.Notify(caught, syscall.SIGPIPE, syscall.SIGHUP)
+	return func() { signal.Stop(caught) }
+}
+
+// stderrGone reports whether standard error is a pipe, socket or terminal whose other end is closed.
+func stderrGone() bool {
+	fds := []unix.PollFd{{Fd: 2, Events: unix.POLLOUT}}
+	_, err := unix.Poll(fds, 0)
+	return err == nil && fds[0].Revents&(unix.POLLERR|unix.POLLHUP) != 0
 }

@@ -21,6 +21,7 @@ import (
 type timer struct {
 	unit           string
 	user           bool
+	hooks          bool // it runs a job, which needs other services and time to end
 	every          time.Duration
 	at             jobs.Schedule
 	what           string // the job, for a hint
@@ -91,8 +92,14 @@ func (t timer) write() error {
 }
 
 func (t timer) units() ([]timerFile, error) {
-	service := "[Unit]\nDescription=" + t.service + "\nWants=network-online.target\nAfter=network-online.target\n\n" +
-		"[Service]\nType=oneshot\nEnvironment=" + unitWords(t.env) + "\nExecStart=" + unitLine(t.args) + "\n"
+	after, stop := "network-online.target", ""
+	if t.hooks {
+		after += " " + servicesTarget(t.user)
+		// By default systemd signals a running hook too, and kills everything after 90 seconds.
+		stop = fmt.Sprintf("KillMode=mixed\nTimeoutStopSec=%d\n", int(jobs.StopLimit.Seconds()))
+	}
+	service := "[Unit]\nDescription=" + t.service + "\nWants=network-online.target\nAfter=" + after + "\n\n" +
+		"[Service]\nType=oneshot\nEnvironment=" + unitWords(t.env) + "\nExecStart=" + unitLine(t.args) + "\n" + stop
 	when := fmt.Sprintf("OnActiveSec=1s\nOnUnitInactiveSec=%ds", int(t.every.Seconds()))
 	if !t.at.IsZero() {
 		when = "OnCalendar=" + onCalendar(t.at) + "\nPersistent=true"
@@ -100,6 +107,15 @@ func (t timer) units() ([]timerFile, error) {
 	timer := fmt.Sprintf("[Unit]\nDescription=%s\n\n[Timer]\n%s\n\n[Install]\nWantedBy=timers.target\n", t.timer, when)
 	dir, err := unitDir(t.user)
 	return []timerFile{{filepath.Join(dir, t.unit+".service"), service}, {filepath.Join(dir, t.unit+".timer"), timer}}, err
+}
+
+// servicesTarget is reached once databases and container engines have started, and left before they stop.
+// A run that is made up for at boot needs the first, an after hook at shutdown the second.
+func servicesTarget(user bool) string {
+	if user {
+		return "default.target"
+	}
+	return "multi-user.target"
 }
 
 // loginMask stands for a proxy's user and password in a hint, which may end in a log.

@@ -22,6 +22,7 @@ import (
 
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
+	"holdfast/vault/jobs"
 )
 
 // tellers are the ways in which `watch` and jobs pass news on.
@@ -50,7 +51,7 @@ func (t *tellers) add(c *cobra.Command) {
 // check refuses at once what could never be passed on.
 func (t tellers) check() error {
 	if t.webhook != "" && !strings.HasPrefix(t.webhook, "https://") && !strings.HasPrefix(t.webhook, "http://") {
-		return usagef("--webhook: %q is not an address that begins with https://", t.webhook)
+		return usagef("--webhook: the value is not an address that begins with https://")
 	}
 	for _, who := range append([]string{t.from}, t.to...) {
 		if _, err := mail.ParseAddress(who); err != nil && len(t.to) > 0 {
@@ -149,7 +150,7 @@ func (t tellers) post(ctx context.Context, line []byte) error {
 		if leadsToAnswer(ctx, a, at) {
 			return nil
 		}
-		return fmt.Errorf("--webhook: the server answered %s and did not accept the message; use the address that it redirects to, %s", a.Status, at)
+		return fmt.Errorf("--webhook: the server answered %s and did not accept the message; use the address that it redirects to, %s", a.Status, jobs.Redact(at.String()))
 	}
 	if a.StatusCode >= 300 {
 		return fmt.Errorf("--webhook: the server answered %s", a.Status)

@@ -26,7 +26,7 @@ func TestWebhookThatLeadsElsewhere(t *testing.T) {
 	for path, delivered := range map[string]bool{"/hook": true, "/301": false, "/302": false, "/303": false, "/307": true, "/308": true} {
 		taken = 0
 		err := tellers{webhook: hook.URL + path}.pass(t.Context(), map[string]any{"message": "somebody asks to delete"})
-		if (taken == 1) != delivered || (err == nil) != delivered || !delivered && !strings.Contains(err.Error(), hook.URL+"/hook") {
+		if (taken == 1) != delivered || (err == nil) != delivered || !delivered && !strings.HasSuffix(err.Error(), hook.URL+"/...") {
 			t.Errorf("%s: taken in %d times, %v", path, taken, err)
 		}
 	}
