@@ -7,7 +7,9 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
+	"holdfast/ledger"
 	"holdfast/vault/catalog"
+	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
 
@@ -46,6 +48,9 @@ func PlanTags(all []catalog.Snapshot, edit catalog.TagEdit) (plan []Retagged, er
 // Retag commits a plan as tag records, and returns the part of it that is certified, also with an error.
 // Begin has to be called before.
 func (s *Session) Retag(ctx context.Context, plan []Retagged, program string) ([]Retagged, error) {
+	if s.History.Grants[s.Device()].Rights != ledger.Full { // it may have kept a key to read with
+		return nil, fmt.Errorf("%w: changing tags needs full rights", replica.ErrNoRight)
+	}
 	for done := 0; done < len(plan); {
 		b := Backup{Name: "holdfast-tags", Stream: strings.NewReader(""), Object: true, AllowEmpty: true, Program: program}
 		for i, size := done, 0; i < len(plan) && size < recordBytes; i++ {

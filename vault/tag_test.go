@@ -5,9 +5,11 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/forget"
 	"holdfast/vault/keep"
+	"holdfast/vault/replica"
 	"holdfast/vault/segments"
 	"holdfast/vault/snapshot"
 )
@@ -38,5 +40,14 @@ func TestPolicyRefusesUnknownTags(t *testing.T) {
 		if _, err := s.Forget.Choose(t.Context(), c.Forget); !errors.Is(err, c.want) {
 			t.Errorf("%+v: %v", c, err)
 		}
+	}
+}
+
+func TestRetagNeedsFullRights(t *testing.T) {
+	t.Parallel()
+	s := newInterrupted(t).begin(t)
+	s.History.Grants[s.Device()] = ledger.Grant{Device: s.Device(), Rights: ledger.Append}
+	if _, err := s.Retag(t.Context(), nil, ""); !errors.Is(err, replica.ErrNoRight) {
+		t.Errorf("got %v", err)
 	}
 }

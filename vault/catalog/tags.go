@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
@@ -43,7 +44,8 @@ type tagChange struct {
 // tagger is a device that has written records.
 type tagger struct {
 	full, wasFull, revoked bool
-	doubt                  error // of its first record that cannot be read
+	lowered                time.Time // when it last lost its full rights; zero if unknown
+	doubt                  error     // of its first record that cannot be read
 }
 
 // tagBook is all records, ready to be applied. The zero value changes nothing.
@@ -67,6 +69,9 @@ func (cat *Catalog) tagBook(ctx context.Context, f Filter) (tagBook, error) {
 		if b.taggers[lane] == nil {
 			b.taggers[lane] = cat.taggerOf(ctx, lane)
 		}
+		if !b.taggers[lane].wasFull {
+			continue
+		}
 		if by := b.taggers[lane]; by.doubt == nil && r.Closed != nil {
 			by.doubt = r.Doubt()
 			if _, told := cat.toldRecords.LoadOrStore(r.Link.CID, true); !told {
@@ -85,15 +90,26 @@ func (cat *Catalog) tagBook(ctx context.Context, f Filter) (tagBook, error) {
 func (cat *Catalog) taggerOf(ctx context.Context, lane ident.PublicKey) *tagger {
 	full := cat.History.Grants[lane].Rights == ledger.Full
 	by := &tagger{full: full, wasFull: full, revoked: cat.History.Revoked[lane]}
-	for _, l := range cat.History.Lanes[cat.Charter().Owner] {
+	var next history.Link // the device's enrolment after l
+	for _, l := range slices.Backward(cat.History.Lanes[cat.Charter().Owner]) {
 		if by.wasFull || l.Entry.Kind != ledger.KindEnrol {
 			continue
 		}
-		g, err := cat.grantIn(ctx, l)
-		if err != nil {
-			by.doubt = fmt.Errorf("%w: an enrolment cannot be read: %w", ErrTagsUnknown, err)
+		switch g, err := cat.grantIn(ctx, l); {
+		case err != nil:
+			by.wasFull, by.doubt = true, fmt.Errorf("%w: an enrolment cannot be read: %w", ErrTagsUnknown, err)
+		case g.Device != lane:
+		case g.Rights == ledger.Full:
+			by.wasFull = true
+		default:
+			next = l
 		}
-		by.wasFull = err != nil || g.Device == lane && g.Rights == ledger.Full
+	}
+	if by.wasFull && !by.revoked && next.CID.Defined() {
+		if err := cat.ProveTime(ctx, &next); err != nil {
+			by.doubt = fmt.Errorf("%w: the time of an enrolment is unknown: %w", ErrTagsUnknown, err)
+		}
+		by.lowered = next.Time
 	}
 	return by
 }
@@ -121,8 +137,8 @@ func (cat *Catalog) UpdateTags(ctx context.Context, all []Snapshot) error {
 
 // apply gives an open snapshot its present tags.
 //
-// SPEC: A change counts if the record's device is one of the snapshot's own or has `full` rights. Of a revoked
-// device only additions count, and so it is for others' snapshots if a device no longer has `full` rights.
+// SPEC: A record counts only if its device has or once had `full` rights. Of a revoked device only additions count.
+// Of one whose rights were lowered, a removal counts only if it was certified before that, and on its own snapshots.
 func (b tagBook) apply(s *Snapshot) {
 	if len(b.taggers) == 0 || !s.Open {
 		return
@@ -131,10 +147,8 @@ func (b tagBook) apply(s *Snapshot) {
 	if c := s.Info.Carried; c != nil && !c.Lane.IsZero() && c.Lane != own[0] {
 		own = append(own, c.Lane)
 	}
-	for lane, by := range b.taggers {
-		if by.wasFull || slices.Contains(own, lane) {
-			s.TagDoubt = cmp.Or(s.TagDoubt, by.doubt)
-		}
+	for _, by := range b.taggers {
+		s.TagDoubt = cmp.Or(s.TagDoubt, by.doubt)
 	}
 	var changes []tagChange
 	for _, lane := range own {
@@ -148,9 +162,7 @@ func (b tagBook) apply(s *Snapshot) {
 	for _, c := range changes {
 		lane := c.record.Link.Entry.Lane
 		switch by, owns := b.taggers[lane], slices.Contains(own, lane); {
-		case !owns && !by.wasFull:
-			continue
-		case !by.revoked && (owns || by.full):
+		case !by.revoked && (by.full || owns && c.record.at.Before(by.lowered)):
 			tags.remove(c.Remove)
 		case s.Info.Carried != nil: // it may have been carried while the removal counted
 			tags.add(c.Remove)

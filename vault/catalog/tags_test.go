@@ -84,7 +84,7 @@ func TestWhoseTagsCount(t *testing.T) {
 	v, snap := newTagVault(t)
 	v.set("till", snap, "false")
 	v.want(snap, "old")
-	v.set("web", snap, "own")
+	v.set("admin2", snap, "own")
 	v.want(snap, "own")
 	record := v.set("admin", snap, "new")
 	v.Releases.Forgotten = map[ident.CID][]ident.CID{record.CID: {record.CID}}
@@ -144,4 +144,31 @@ func TestTagsOutlastLoweredRights(t *testing.T) {
 	v.link(ledger.Entry{Kind: ledger.KindEnrol, Lane: v.Charter().Owner}, v.must(ledger.EnrolBody{Grant: grant}.Encode()))
 	v.History.Enrol(ledger.Grant{Device: lane, Rights: ledger.Append}, ident.Signed{})
 	v.want(snap, "old,new")
+}
+
+// A thief could otherwise take an archive from under --keep-tag, move it under --tag, or stop the policy.
+func TestAppendDeviceChangesNoTags(t *testing.T) {
+	v, snap := newTagVault(t)
+	v.set("admin", snap, "old", "year-end")
+	carried := v.add("admin", [16]byte{1}, v.get(snap).CarriedAs(snapshot.Compacted))
+	v.set("web", snap, "job:nightly")
+	v.add("web", history.TagSource(), snapshot.Snapshot{})
+	v.want(snap, "old,year-end")
+	v.want(carried, "old,year-end")
+}
+
+func TestLoweredDeviceRemovesNoTags(t *testing.T) {
+	v, snap := newTagVault(t)
+	enrol := func(rights ledger.Rights) {
+		v.now = v.now.Add(time.Hour)
+		grant := ledgertest.NewVault("shop", 1).Grant(ledgertest.Key("web"), rights)
+		v.link(ledger.Entry{Kind: ledger.KindEnrol, Lane: v.Charter().Owner}, v.must(ledger.EnrolBody{Grant: grant}.Encode()))
+	}
+	enrol(ledger.Full)
+	v.set("web", snap, "year-end")
+	enrol(ledger.Append)
+	v.set("web", snap)
+	v.want(snap, "year-end")
+	enrol(ledger.Append) // as for a new quota
+	v.want(snap, "year-end")
 }
