@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"time"
 
@@ -109,6 +110,9 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 	choice, err := s.Forget.Choose(ctx, forget.Forget{Refs: args, Filter: f.filter, Policy: f.policy, Early: f.phrase != ""})
 	if err != nil {
 		return err
+	}
+	if f.apply && a.likeRestic() && slices.ContainsFunc(choice.Groups, f.policy.MissesGroup) {
+		return usagef("--keep-tag is the only rule, and matches no snapshot of a group; nothing was deleted; check the tag with --dry-run, or add --keep-last 1")
 	}
 	if a.json && a.likeRestic() {
 		a.emitDocument(resticChoice(choice))

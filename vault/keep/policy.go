@@ -206,3 +206,12 @@ func (p Policy) UnmatchedTags(groups []Group) [][]string {
 		})
 	})
 }
+
+// MissesGroup reports whether a group loses snapshots although no rule keeps any of it. That takes a policy of
+// tags alone, and is what a mistyped tag leads to.
+func (p Policy) MissesGroup(g Group) bool {
+	tags := p.Tags
+	p.Tags = nil
+	return p.Empty() && slices.ContainsFunc(g.Decisions, func(d Decision) bool { return !d.Stays() }) &&
+		!slices.ContainsFunc(g.Decisions, func(d Decision) bool { return slices.ContainsFunc(tags, d.hasTags) })
+}
