@@ -295,3 +295,77 @@ func TestStolenKeyCarriesForNoOtherDevice(t *testing.T) {
 		t.Errorf("a rewrite would sign the false snapshot: %v", err)
 	}
 }
+
+func TestRewriteSeesLaterDeletions(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, dir, ctx := createWith(t, newNetwork(t, 4, 4), func(*vault.CreateOptions) {}), t.TempDir(), t.Context()
+	writeRandom(t, filepath.Join(dir, "secret"), 100)
+	replaced, deleted, asked := m.backup(dir), m.backup(dir), m.backup(dir)
+	s := m.readyToCarry()
+	defer s.Close()
+	exclude, _ := snapshot.NewMatcher([]string{"secret"}, nil)
+	replacement := carryNamed(t, s, replaced.ID(), snapshot.Rewritten, "secret")
+	plan, err := carry.PlanRewrite(ctx, s, carry.Selection{}, exclude)
+	if err != nil || len(plan.With(carry.Replaced)) != 1 || len(plan.With(carry.Replace)) != 2 {
+		t.Fatal(plan, err)
+	}
+	m.forget(s, m.owner(), replacement, deleted.ID())
+	v := readNamed(t, s, asked.ID())
+	defer v.Close()
+	if _, err := s.Requests.Request(ctx, []catalog.Snapshot{v.Snapshot}, "a test", m.owner()); err != nil {
+		t.Fatal(err)
+	}
+	err = plan.Run(ctx, vault.Backup{})
+	var got []carry.Action
+	for _, f := range plan.Findings {
+		got = append(got, f.Action)
+	}
+	if left := ids(t, s); err != nil || !slices.Equal(got, []carry.Action{carry.Holds, carry.Asked}) || len(left) != 2 {
+		t.Errorf("%v, %d snapshots, %v", got, len(left), err)
+	}
+}
+
+// carryNamed makes a replacement without the files of one name, and returns its ID.
+func carryNamed(t *testing.T, s *vault.Session, ref string, why snapshot.Reason, without string) string {
+	t.Helper()
+	v := readNamed(t, s, ref)
+	defer v.Close()
+	r, err := s.Backup(t.Context(), vault.Backup{Carry: vault.CarryOf(v, why, func(_ string, n *snapshot.Node) bool { return string(n.Name) == without })})
+	if err != nil {
+		t.Fatal(err)
+	}
+	return r.ID()
+}
+
+func TestCopyTellsCompactedRewritesApart(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m := createWith(t, n, func(*vault.CreateOptions) {})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	writeRandom(t, filepath.Join(dir, "secret"), 101)
+	first, from, to := m.backup(dir), m.readyToCarry(), createVault(t, n).readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	expect := func(what string, want int) {
+		t.Helper()
+		plan, err := carry.PlanCopy(ctx, from, to, carry.Selection{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := plan.Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {}); err != nil || len(plan.Todo) != want {
+			t.Errorf("%s: %d copied, want %d: %v", what, len(plan.Todo), want, err)
+		}
+	}
+	mistake := carryNamed(t, from, first.ID(), snapshot.Rewritten, "orders")
+	expect("the wrong rewrite", 1)
+	carryNamed(t, to, catalog.Latest, snapshot.Compacted, "")
+	right := carryNamed(t, from, first.ID(), snapshot.Rewritten, "secret")
+	compacted := carryNamed(t, from, right, snapshot.Compacted, "")
+	m.forget(from, m.owner(), first.ID(), mistake, right)
+	from.SyncReleases(ctx)
+	expect("the right one, compacted", 1)
+	carryNamed(t, from, compacted, snapshot.Compacted, "")
+	expect("compacted again", 0)
+}

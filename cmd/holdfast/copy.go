@@ -28,7 +28,7 @@ func copyCommand(a *app) *cobra.Command {
 		Long: "Copies the named snapshots, or all complete ones that match, with their times, hosts and tags.\n" +
 			"This machine must be able to read both vaults. The command can run every night and be interrupted:\n" +
 			"it skips what was copied before, also if the copy was deleted since, unless you name it.\n\n" +
-			"Exit codes: 0 done; 3 some snapshots were not copied; 4 saved, but with less than a safe margin.",
+			"Exit codes: 0 done; 3 some snapshots were not copied; 4 new or earlier copies lack a safe margin.",
 		Example: "  holdfast copy --vault shop --to archive\n  holdfast copy --vault shop --to archive latest --host web-01",
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.Refs = args; f.to == "" {
@@ -104,6 +104,11 @@ func (a *app) copySnapshots(ctx context.Context, f copyFlags) error {
 				made[snap.ID()], thin = r.ID(), thin || r.Durability.MinShards < r.Durability.Safe
 			})
 		})
+	}
+	if err == nil && !f.dryRun && !thin {
+		if err = plan.CheckEarlier(ctx); errors.Is(err, carry.ErrThin) {
+			thin, err = true, nil
+		}
 	}
 	a.printCopies(plan, made, f.dryRun)
 	switch {

@@ -32,7 +32,7 @@ func rewriteCommand(a *app) *cobra.Command {
 			"--apply it saves and verifies the new snapshots, then requests the deletion of the old ones as\n" +
 			"holdfast forget does. Once the request has passed, the same command carries it out.\n\n" +
 			"Exit codes: 0 done; 3 some snapshots could not be read; 4 the new snapshots lack a safe margin, and\n" +
-			"nothing is deleted; 14 the request is waiting.",
+			"nothing is deleted; 14 the request is waiting, or was vetoed or undone.",
 		Example: "  holdfast rewrite --exclude /srv/shop/.env\n  holdfast rewrite --host web-01 --exclude '*.pem' --apply",
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.Refs = args; len(f.forget.reason) > ledger.MaxReason {
@@ -95,12 +95,24 @@ func (a *app) rewrite(ctx context.Context, f rewriteFlags) error {
 	if err == nil && (len(plan.With(carry.Unknown)) > 0 || plan.Unlisted != nil) {
 		return withHint(errNotAllRead, exitUnread, "run holdfast check, then the same command again")
 	}
-	if asked := plan.With(carry.Asked); err == nil && f.forget.apply && len(asked) > 0 {
-		id := asked[0].Request.Hex()[:8]
-		return withHint(fmt.Errorf("%w: snapshot %.8s keeps the content until request %s is carried out", errWaiting, asked[0].Snapshot.ID(), id), exitForbidden,
-			fmt.Sprintf("run holdfast release run %s once it has passed, or veto it; then run the same command again", id))
+	if err == nil && f.forget.apply {
+		err = notRewritten(plan)
 	}
 	return a.written(err, "free disk space and run the same command again")
+}
+
+// notRewritten names a snapshot that another request, or a veto, keeps from being replaced.
+func notRewritten(plan *carry.Rewrite) error {
+	if asked := plan.With(carry.Asked); len(asked) > 0 {
+		id := asked[0].Request.Hex()[:8]
+		return withHint(fmt.Errorf("%w: snapshot %.8s keeps the content until request %s is carried out", errWaiting, asked[0].Snapshot.ID(), id), exitForbidden,
+			fmt.Sprintf("run holdfast release run %s once it has passed, then the same command again; or veto it, and add the snapshot's ID to the command", id))
+	}
+	if spared := plan.Spared(); len(spared) > 0 {
+		return withHint(fmt.Errorf("%w: snapshot %.8s keeps the content: %w", errWaiting, spared[0].Snapshot.ID(), spared[0].Spared), exitForbidden,
+			"to ask again, run the same command with the IDs of the snapshots marked holds")
+	}
+	return nil
 }
 
 func (a *app) forgetRewritten(ctx context.Context, s *vault.Session, plan *carry.Rewrite, f forgetFlags) error {
@@ -150,6 +162,9 @@ func (a *app) printFinding(f *carry.Finding) {
 	if f.Request.Defined() {
 		a.printf("  request %.8s asks for its deletion\n", f.Request.Hex())
 	}
+	if f.Spared != nil {
+		a.printf("  %v\n", f.Spared)
+	}
 	if f.Err != nil {
 		a.printf("  %s\n", oneLine(f.Err.Error()))
 	}
@@ -169,6 +184,9 @@ func findingJSON(f *carry.Finding) map[string]any {
 	}
 	if f.Request.Defined() {
 		fields["request"] = f.Request.Hex()
+	}
+	if f.Spared != nil {
+		fields["reason"] = f.Spared.Error()
 	}
 	if f.Err != nil {
 		fields["error"] = oneLine(f.Err.Error())

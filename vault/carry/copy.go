@@ -62,15 +62,17 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 			}
 		}
 	}
+	origins := newLineage(from, to)
 	for _, snap := range chosen {
+		versions := origins.withoutOtherRewrites(ctx, there[snap.Original()], snap)
 		switch {
 		case !snap.Open:
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
 		case !named && (snap.Info.Partial || replaced[snap.Link.CID]):
-		case onlyRewritten(to, there[snap.Original()], snap) != nil:
-			c.Skipped = append(c.Skipped, Skipped{snap, onlyRewritten(to, there[snap.Original()], snap)})
-		case slices.ContainsFunc(there[snap.Original()], func(made catalog.Snapshot) bool { return standsFor(made, snap) }):
-			c.notePresent(snap, there[snap.Original()])
+		case onlyRewritten(to, versions, snap) != nil:
+			c.Skipped = append(c.Skipped, Skipped{snap, onlyRewritten(to, versions, snap)})
+		case slices.ContainsFunc(versions, func(made catalog.Snapshot) bool { return standsFor(made, snap) }):
+			c.notePresent(snap, versions)
 		case sel.distrust(from, snap) != nil:
 			c.Skipped = append(c.Skipped, Skipped{snap, sel.distrust(from, snap)})
 		default:
@@ -142,6 +144,16 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 		}
 	}
 	return nil
+}
+
+// CheckEarlier returns ErrThin if copies that this device made of the chosen snapshots in earlier runs
+// lack a safe margin now. Begin must have been called on the destination.
+func (c *Copy) CheckEarlier(ctx context.Context) error {
+	ids := map[string]bool{}
+	for _, p := range c.present {
+		ids[p.to.ID()] = true
+	}
+	return CheckMarginOf(ctx, c.to, ids)
 }
 
 // Unreadable reports whether an error is about the data of one snapshot.

@@ -27,8 +27,11 @@ type Finding struct {
 	New     string    // the ID of its verified replacement
 	Request ident.CID // an open request that names it
 	Err     error     // why it is Unknown
+	Spared  error     // why it Holds, if it was to go
 
-	chosen bool
+	chosen   bool
+	askAgain bool      // it was named after a veto
+	made     ident.CID // the entry of New
 }
 
 // Limits of what a rewrite keeps in memory.

@@ -54,12 +54,19 @@ func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *
 	for _, f := range r.With(Replace, Asked) {
 		for _, snap := range slices.Backward(clean[f.Snapshot.Original()]) {
 			if f.chosen && r.Verify(ctx, f.Snapshot, snap) == nil {
-				f.Action, f.New = Replaced, snap.ID()
+				f.replacedBy(snap)
 				break
 			}
 		}
 	}
+	if err := r.renew(ctx); err != nil {
+		return nil, err
+	}
 	return r, ctx.Err()
+}
+
+func (f *Finding) replacedBy(made catalog.Snapshot) {
+	f.Action, f.New, f.made = Replaced, made.ID(), made.Link.CID
 }
 
 // list begins a finding for each snapshot. A chosen one brings its checkpoints and its replacements.
@@ -73,15 +80,9 @@ func (r *Rewrite) list(ctx context.Context, sel Selection) error {
 	if err != nil {
 		return err
 	}
-	cases, err := r.s.Requests.OpenCases(ctx)
+	asked, vetoed, err := Deletions(ctx, r.s)
 	if err != nil {
 		return err
-	}
-	asked := map[ident.CID]ident.CID{}
-	for _, k := range cases {
-		for _, target := range k.Request.Targets {
-			asked[target] = k.Request.CID()
-		}
 	}
 	runs := map[run]bool{}
 	for _, snap := range chosen {
@@ -90,7 +91,9 @@ func (r *Rewrite) list(ctx context.Context, sel Selection) error {
 	for _, snap := range catalog.InOrder(all) {
 		meant := runs[runOf(snap, snap.Original())] || snap.Info.Partial && runs[runOf(snap, "")]
 		meant = meant && !snap.Info.Object.Defined() && sel.distrust(r.s, snap) == nil
-		r.Findings = append(r.Findings, &Finding{Snapshot: snap, Err: snap.Closed, Request: asked[snap.Link.CID], chosen: meant})
+		f := &Finding{Snapshot: snap, Err: snap.Closed, Request: asked[snap.Link.CID], chosen: meant}
+		f.askAgain = len(sel.Refs) > 0 && vetoed[snap.Link.CID].Defined() && !f.Request.Defined()
+		r.Findings = append(r.Findings, f)
 	}
 	return nil
 }
@@ -130,29 +133,39 @@ func (r *Rewrite) With(actions ...Action) []*Finding {
 }
 
 // Run makes and verifies the replacements with the settings of b. Begin must have been called. Each Replace
-// becomes Replaced, or Unknown if its data cannot be read. Only after a nil error may Replaced and Drop go.
+// becomes Replaced, or Unknown if its data cannot be read, unless a request or a veto has come meanwhile.
+// Only after a nil error may Replaced and Drop go.
 func (r *Rewrite) Run(ctx context.Context, b vault.Backup) error {
 	if err := r.s.Retire(r.barred); err != nil {
 		return err
 	}
 	for _, f := range r.With(Replace) {
-		id, err := r.replace(ctx, b, f)
+		if err := r.renew(ctx); err != nil {
+			return err
+		}
+		if f.Action != Replace || r.s.Releases.IsForgotten(f.Snapshot.Link.CID) {
+			continue // a replacement would undo its deletion
+		}
+		made, err := r.replace(ctx, b, f)
 		switch {
 		case err == nil:
-			f.Action, f.New = Replaced, id
+			f.replacedBy(made)
 		case ctx.Err() == nil && Unreadable(err):
 			f.Action, f.Err = Unknown, err
 		default:
 			return fmt.Errorf("rewrite snapshot %.8s: %w", f.Snapshot.ID(), err)
 		}
 	}
-	return r.CheckMargin(ctx)
+	if err := r.CheckMargin(ctx); err != nil {
+		return err
+	}
+	return r.renew(ctx)
 }
 
-func (r *Rewrite) replace(ctx context.Context, b vault.Backup, f *Finding) (id string, err error) {
+func (r *Rewrite) replace(ctx context.Context, b vault.Backup, f *Finding) (catalog.Snapshot, error) {
 	v, err := r.s.Catalog.Read(ctx, f.Snapshot, nil)
 	if err != nil {
-		return "", err
+		return catalog.Snapshot{}, err
 	}
 	defer v.Close()
 	b.Carry = vault.CarryOf(v, snapshot.Compacted, nil) // it only shares a segment
@@ -170,13 +183,13 @@ func (r *Rewrite) replace(ctx context.Context, b vault.Backup, f *Finding) (id s
 	b.Carry.Barred = r.barred
 	made, err := r.s.Backup(ctx, b)
 	if err != nil {
-		return "", err
+		return catalog.Snapshot{}, err
 	}
 	snap, err := r.s.Catalog.Open(ctx, made.Final.Link)
 	if err != nil {
-		return "", err
+		return catalog.Snapshot{}, err
 	}
-	return snap.ID(), r.Verify(ctx, f.Snapshot, snap)
+	return snap, r.Verify(ctx, f.Snapshot, snap)
 }
 
 // Waits returns what stands between a request for the old snapshots and the erasure of their data: the end

@@ -77,7 +77,7 @@ func (p *Plan) note(ctx context.Context, st *Step, err error) error {
 
 // replace skips a snapshot whose deletion was requested meanwhile: a replacement would undo that.
 func replace(ctx context.Context, s *vault.Session, b vault.Backup, snap catalog.Snapshot, barred map[ident.CID]bool) error {
-	asked, err := askedFor(ctx, s)
+	asked, _, err := carry.Deletions(ctx, s)
 	s.SyncReleases(ctx)
 	if err != nil || asked[snap.Link.CID].Defined() || s.Releases.IsForgotten(snap.Link.CID) {
 		return err

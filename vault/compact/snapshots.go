@@ -48,15 +48,7 @@ func listSteps(ctx context.Context, s *vault.Session, failed map[ident.CID]error
 	if err != nil {
 		return nil, err
 	}
-	asked, err := askedFor(ctx, s)
-	if err != nil {
-		return nil, err
-	}
-	cases, err := s.Requests.Cases(ctx)
-	if err != nil {
-		return nil, err
-	}
-	vetoed, err := s.Forget.Vetoed(cases)
+	asked, vetoed, err := carry.Deletions(ctx, s)
 	if err != nil {
 		return nil, err
 	}
@@ -70,18 +62,6 @@ func listSteps(ctx context.Context, s *vault.Session, failed map[ident.CID]error
 	}
 	classify(steps, vetoed, s.IsForeign)
 	return steps, nil
-}
-
-// askedFor returns the open requests by the snapshots that they name.
-func askedFor(ctx context.Context, s *vault.Session) (map[ident.CID]ident.CID, error) {
-	cases, err := s.Requests.OpenCases(ctx)
-	asked := map[ident.CID]ident.CID{}
-	for _, k := range cases {
-		for _, target := range k.Request.Targets {
-			asked[target] = k.Request.CID()
-		}
-	}
-	return asked, err
 }
 
 // classify gives each step, newest first, its action.
