@@ -61,7 +61,7 @@ func (f *offlineFlags) sourceFlags(c *cobra.Command) {
 	fl.BoolVar(&f.offline, "offline", false, "read the disks of nodes, and use no network")
 	fl.StringArrayVar(&f.from, "from", nil, "a node's folder or volume, or a folder that contains several; more may follow, as in --from /mnt/*")
 	fl.StringVar(&f.copyTo, "copy-to", "", "from disks: first read each disk once, in order, into this folder, then work from the copies")
-	fl.BoolVar(&f.searchAll, "search-all", false, "from disks, mend segments that no ledger entry names however long it takes (default: one minute)")
+	fl.BoolVar(&f.searchAll, "search-all", false, "from disks, mend segments that no ledger entry names however long it takes (default: one minute), and try all rotated keys")
 	fl.StringVar(&f.snapshot, "snapshot", "", "from disks, take SNAP[:PATH] and not the newest snapshot of every host and source")
 }
 

@@ -49,7 +49,7 @@ func (a *app) openDisks(ctx context.Context, args []string, f offlineFlags) (_ *
 		return nil, err
 	}
 	cfg.Disks, cfg.Scratch = d.set, d.keepMap()
-	if !f.searchAll {
+	if cfg.AllKeys = f.searchAll; !f.searchAll {
 		cfg.Budget = &disks.Budget{Limit: time.Minute, Now: time.Now, Spent: d.warnOfSearch}
 	}
 	if !d.copying {

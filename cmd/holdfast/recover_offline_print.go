@@ -45,6 +45,9 @@ func (d *deadDisks) printFindings() {
 	if f.Foreign > 0 {
 		d.warn("ignored: %s that no known device of this vault has signed", plural(f.Foreign, "snapshot"))
 	}
+	if f.Locked > 0 {
+		d.warn("newer snapshots may exist: %s cannot be decrypted; if the vault's key was often rotated, add --search-all", plural(f.Locked, "snapshot"))
+	}
 	d.say("the disks show the vault as it was when they last ran; later snapshots are not on them")
 }
 

@@ -28,7 +28,8 @@ type Config struct {
 
 	Scratch string // folder for the index of chunks, which is removed at the end
 
-	Budget *disks.Budget // for finding snapshots and chunks in damaged segments; files are mended without one
+	AllKeys bool          // try every key that rotations can have made, which is slow
+	Budget  *disks.Budget // for finding snapshots and chunks in damaged segments; files are mended without one
 }
 
 // Vault is what the disks have of one vault. The caller closes it.
@@ -73,6 +74,7 @@ type Findings struct {
 	Gaps        int  // entries that are absent below a later one
 	Unexplained int  // segments that no entry names and that have too few shards to be read
 	Unclaimed   int  // readable data segments of no snapshot, unless they are known to be leftovers
+	Locked      int  // of Foreign: no key that was tried opens them
 	Foreign     int  // snapshots that no device of the vault has signed
 	BrokenChain bool // there is a later charter whose certificate cannot be verified
 	Unvouched   bool // neither a charter nor a share code shows that the root secret is this vault's
@@ -126,7 +128,7 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 		unneeded: map[ident.CID]bool{}, databases: map[*disks.Volume]bool{},
 	}
 	var err error
-	if v.ids, err = identities(u); err != nil {
+	if v.ids, err = identities(u, cfg.AllKeys); err != nil {
 		return nil, err
 	}
 	if n := len(u.charters.signed); n > 0 {
@@ -166,7 +168,11 @@ func (v *Vault) readerConfig(shelf *disks.Shelf, count *object.Counters) object.
 const spareIdentities = 32
 
 // identities returns those that the charters name, the newest first, and then the spare ones.
-func identities(u unlocked) ([]seal.Identity, error) {
+func identities(u unlocked, all bool) ([]seal.Identity, error) {
+	spare := spareIdentities
+	if all {
+		spare = 2 * ledger.MaxCharters
+	}
 	named := map[int64]bool{}
 	for _, c := range u.charters.signed {
 		named[c.Identity] = true
@@ -178,7 +184,7 @@ func identities(u unlocked) ([]seal.Identity, error) {
 		next = uint64(numbers[0]) + 1
 	}
 	var ids []seal.Identity
-	for i := range len(numbers) + spareIdentities {
+	for i := range len(numbers) + spare {
 		number := next + uint64(i-len(numbers))
 		if i < len(numbers) {
 			number = uint64(numbers[i])

@@ -37,8 +37,10 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 			data[tagOf(segment)] = true
 		}
 	}
+	locked := map[ident.CID]bool{}
 	unproved := twice(metas, func(meta ident.CID) bool {
 		info, name, err := v.readOrphan(ctx, meta)
+		locked[meta] = errors.Is(err, seal.ErrSealed)
 		switch {
 		case isLost(err), err != nil && !v.seemsWhole(meta):
 			v.unexplained(meta)
@@ -54,6 +56,9 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 	})
 	v.Findings.Foreign += len(unproved)
 	for _, meta := range unproved {
+		if locked[meta] && !v.cfg.AllKeys {
+			v.Findings.Locked++
+		}
 		if !v.seemsWhole(meta) { // the lost part may be the proof of its device
 			v.unexplained(meta)
 		}

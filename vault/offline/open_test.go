@@ -1,0 +1,14 @@
+package offline
+
+import "testing"
+
+func TestAllKeysReachBeyondTheSpareOnes(t *testing.T) {
+	var u unlocked
+	want, err := u.entropy.Identity(u.salt[:], spareIdentities+1)
+	if err != nil {
+		t.Fatal(err)
+	}
+	if ids, err := identities(u, true); err != nil || len(ids) <= spareIdentities || ids[spareIdentities].Seed() != want.Seed() {
+		t.Errorf("%d keys, %v", len(ids), err)
+	}
+}
