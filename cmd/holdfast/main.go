@@ -15,8 +15,16 @@ func main() {
 // program at once. A closed terminal is a signal too: whatever was begun is cleaned
 // up.
 func run() int {
-	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM, syscall.SIGHUP)
+	ctx, stop := signal.NotifyContext(context.Background(), andHangup(os.Interrupt, syscall.SIGTERM)...)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)()
 	return execute(ctx, os.Args[1:], stdio())
+}
+
+// andHangup adds SIGHUP, except under nohup: catching it would undo that, for child processes too.
+func andHangup(signals ...os.Signal) []os.Signal {
+	if signal.Ignored(syscall.SIGHUP) {
+		return signals
+	}
+	return append(signals, syscall.SIGHUP)
 }

@@ -26,7 +26,7 @@ func cancelChildren(c *exec.Cmd) {
 // sends a second hangup. The signals are caught, since children would inherit ignoring them.
 func outliveOutput() (undo func()) {
 	caught := make(chan os.Signal, 1)
-	signal.Notify(caught, syscall.SIGPIPE, syscall.SIGHUP)
+	signal.Notify(caught, andHangup(syscall.SIGPIPE)...)
 	return func() { signal.Stop(caught) }
 }
 

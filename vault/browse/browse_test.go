@@ -110,6 +110,11 @@ func TestAnswers(t *testing.T) {
 			t.Errorf("%+v: %v, %v, %.300s", c, answer, err, body)
 		}
 	}
+	for _, method := range []string{"GET", "PROPFIND"} {
+		if _, body, err := ask(method, strings.TrimSuffix(home, "/")+"x/latest/shop/bill.pdf", "Depth: 0"); err != nil || !strings.Contains(body, "whole address") {
+			t.Errorf("%s with a wrong secret: %v, %.300s", method, err, body)
+		}
+	}
 }
 
 func TestStoredFilesAreNeverShown(t *testing.T) {
