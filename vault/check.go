@@ -69,10 +69,14 @@ type CheckOptions struct {
 // maxListed bounds the lists in a Health.
 const maxListed = 1000
 
+func (s *Session) newHealth() Health {
+	return Health{Worst: -1, reading: status.Reading{Began: s.Options.Now(), Shards: map[ident.CID][]status.Seen{}}}
+}
+
 // Check asks the nodes, and not this machine's cache, about every segment of every
 // lane. Sync has to be called before.
 func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
-	h := Health{Worst: -1, reading: status.Reading{Began: s.Options.Now(), Shards: map[ident.CID][]status.Seen{}}}
+	h := s.newHealth()
 	if err := s.CheckGrant(); err != nil {
 		return h, fmt.Errorf("check: %w", err)
 	}

@@ -97,7 +97,11 @@ func (a *app) copySnapshots(ctx context.Context, f copyFlags) error {
 	}
 	tellUnmatchedFilter(ctx, from, f.Filter, a.warn)
 	a.warnStaleTags(ctx, plan, f.to)
-	made, thin := map[string]string{}, false
+	thin, err := plan.CheckPresent(ctx)
+	if err != nil {
+		return fmt.Errorf("check earlier copies: %w", err)
+	}
+	made := map[string]string{}
 	if !f.dryRun {
 		err = a.carrying(ctx, to, func(b vault.Backup) error {
 			return plan.Run(ctx, b, func(snap catalog.Snapshot, r vault.Result) {

@@ -127,7 +127,7 @@ func (t *importTally) add(o restic.Outcome) {
 	if o.State == restic.Present {
 		t.present[o.ID] = true
 	}
-	t.thin = t.thin || o.State == restic.Imported && o.Result.Outcome() == vault.OutcomeThin
+	t.thin = t.thin || o.Thin
 	t.dropped = t.dropped || o.Dropped != restic.Dropped{}
 }
 

@@ -27,6 +27,7 @@ type Copy struct {
 	from, to *vault.Session
 	pairs    []pair
 	present  []pair // of Present, unless the copy is deleted
+	short    vault.Shortfall
 }
 
 // pair is a snapshot and its copy.
@@ -128,6 +129,31 @@ func onlyRewritten(to *vault.Session, there []catalog.Snapshot, snap catalog.Sna
 	return err
 }
 
+// CheckPresent asks the destination's holders for the earlier copies. It moves those whose data is out of
+// reach from Present to Skipped, and reports whether any lacks a safe margin. Run then stores lost chunks again.
+func (c *Copy) CheckPresent(ctx context.Context) (anyThin bool, err error) {
+	if len(c.present)+len(c.Todo) == 0 {
+		return false, nil
+	}
+	if c.short, err = c.to.Shortfall(ctx); err != nil {
+		return false, err
+	}
+	for i, p := range c.present {
+		if i+1 < len(c.present) && c.present[i+1].from.Link.CID == p.from.Link.CID {
+			continue // a later version replaces this copy
+		}
+		thin, lost, err := c.short.Of(ctx, p.to.Link)
+		if err != nil {
+			return false, err
+		}
+		if anyThin = anyThin || thin; lost {
+			c.Present--
+			c.Skipped = append(c.Skipped, Skipped{p.from, fmt.Errorf("data of its copy %.8s is out of reach; if it stays so, forget that copy and name this snapshot", p.to.ID())})
+		}
+	}
+	return anyThin, nil
+}
+
 // Run copies Todo with the settings of b, and tells done of each copy. Begin must have been called on the
 // destination. A snapshot that cannot be read is added to Skipped; any other error ends the run.
 func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapshot, vault.Result)) error {
@@ -171,7 +197,7 @@ func (c *Copy) one(ctx context.Context, b vault.Backup, snap catalog.Snapshot) (
 	earlier, end := c.earlier(ctx, snap)
 	defer end()
 	b.Carry = &vault.Carry{
-		Info: snap.CarriedAs(snapshot.Copied),
+		Info: snap.CarriedAs(snapshot.Copied), Barred: c.short.Lost,
 		List: snapshot.SourceID(c.to.Profile.Keys, snap.Info.Host, []string{snap.ListID()}),
 		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 			return snapshot.Copier{From: v, To: to, Earlier: earlier}.Copy(ctx, snap.Info.Root)

@@ -30,6 +30,7 @@ type Outcome struct {
 	ID       string       // in the vault, if Imported or Present
 	Result   vault.Result // if Imported, as is Dropped
 	Dropped  Dropped
+	Thin     bool // it is Imported or Present, with less than a safe margin
 }
 
 // Import moves snapshots into a vault, each in a commit of its own.
@@ -39,22 +40,32 @@ type Import struct {
 	Backup vault.Backup   // Program, Count and checkpoints for each commit
 	DryRun bool
 	Read   atomic.Int64 // plaintext bytes taken from the repository so far
+
+	short vault.Shortfall // at the start of the run
 }
 
-// Run imports those of the snapshots that this device has not yet imported, in order, and tells of
-// each. A fault of the repository costs only the snapshots that it touches; one of the vault ends the run.
+// Run imports those of the snapshots that this device has not yet imported, or whose data is gone, in order,
+// and tells of each. A fault of the repository costs only the snapshots that it touches; one of the vault ends the run.
 func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) error {
 	present, err := m.present(ctx)
+	if err == nil && len(present) > 0 {
+		m.short, err = m.To.Shortfall(ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("look for earlier imports: %w", err)
 	}
 	c := newConverter(m.From, &m.Read)
 	for _, s := range all {
-		o := Outcome{Snapshot: s, ID: present[s.origin()]}
+		o := Outcome{Snapshot: s}
+		if made, ok := present[s.origin()]; ok {
+			if o, err = m.judgeEarlier(ctx, s, made); err != nil {
+				return fmt.Errorf("check the import of snapshot %s: %w", s.ID.Short(), err)
+			}
+		}
 		switch {
 		case o.ID != "":
 			o.State = Present
-		case s.Err != nil:
+		case o.Snapshot.Err != nil:
 			o.State = Failed
 		case m.DryRun:
 			o.State = Pending
@@ -68,17 +79,32 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 	return nil
 }
 
-// present maps origins to snapshots of the vault. Only this device's lane counts: a stolen device
+// judgeEarlier returns an outcome with an ID if an earlier import can still be restored. A rewritten one
+// is not imported again unasked: the files that it lacks may be secrets.
+func (m *Import) judgeEarlier(ctx context.Context, s Snapshot, made catalog.Snapshot) (Outcome, error) {
+	thin, lost, err := m.short.Of(ctx, made.Link)
+	switch {
+	case !lost:
+		return Outcome{Snapshot: s, ID: made.ID(), Thin: thin}, err
+	case made.Rewrites() > 0:
+		s.Err = fmt.Errorf("data of its rewritten version %.8s is out of reach; forget that one to import all files again", made.ID())
+	default:
+		m.To.Warn("restic's snapshot %s has to be imported again: data of its import %.8s is out of reach", s.ID.Short(), made.ID())
+	}
+	return Outcome{Snapshot: s}, nil
+}
+
+// present maps origins to their last versions in the vault. Only this device's lane counts: a stolen device
 // could claim any origin, and so keep the real snapshot out.
-func (m *Import) present(ctx context.Context) (map[string]string, error) {
+func (m *Import) present(ctx context.Context) (map[string]catalog.Snapshot, error) {
 	if err := m.To.CheckRead(); err != nil {
 		return nil, err
 	}
 	all, err := m.To.Catalog.Snapshots(ctx, catalog.Filter{Devices: []string{m.To.Device().String()}})
-	found := map[string]string{}
+	found := map[string]catalog.Snapshot{}
 	for _, s := range all {
 		if s.Open && s.Link.Entry.Lane == m.To.Device() && s.Maker() == m.To.Device() {
-			found[s.Original()] = s.ID()
+			found[s.Original()] = s
 		}
 	}
 	return found, err
@@ -95,7 +121,7 @@ func (m *Import) commit(ctx context.Context, c *converter, s Snapshot) (o Outcom
 	}
 	b := m.Backup
 	b.Carry = &vault.Carry{
-		Info: s.describe(), List: snapshot.SourceID(m.To.Profile.Keys, s.Hostname, s.Paths),
+		Info: s.describe(), List: snapshot.SourceID(m.To.Profile.Keys, s.Hostname, s.Paths), Barred: m.short.Lost,
 		Write: func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
 			root, err := c.convert(ctx, s, to)
 			if err != nil {
@@ -112,6 +138,7 @@ func (m *Import) commit(ctx context.Context, c *converter, s Snapshot) (o Outcom
 	}
 	if err == nil {
 		o.Snapshot, o.State, o.ID = s, Imported, o.Result.ID()
+		o.Thin = o.Result.Outcome() == vault.OutcomeThin
 	}
 	return o, err
 }

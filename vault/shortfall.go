@@ -1,0 +1,67 @@
+package vault
+
+import (
+	"context"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/vault/history"
+	"holdfast/vault/index"
+	"holdfast/vault/segments"
+)
+
+// Shortfall lists the segments that lack a safe margin now. An entry in the ledger does not show that
+// its data is still there, so a command that skips earlier work looks here first.
+type Shortfall struct {
+	Lost map[ident.CID]bool // those of which fewer than k shards were found
+
+	session *Session
+	thin    []index.Segment // Lost included
+}
+
+// Shortfall asks the holders of every segment, and reads no data. Sync has to be called before.
+func (s *Session) Shortfall(ctx context.Context) (Shortfall, error) {
+	f, h := Shortfall{Lost: map[ident.CID]bool{}, session: s}, s.newHealth()
+	r := s.checkReader(ctx)
+	defer r.Close()
+	segs, err := s.allSegments(ctx, &h)
+	if err == nil {
+		err = s.checkSegments(ctx, r, segs, CheckOptions{}, &h)
+	}
+	if err != nil {
+		return f, err
+	}
+	for _, seg := range segs {
+		var have []ident.PublicKey
+		for _, shard := range h.reading.Shards[seg.CID] {
+			if shard.Good {
+				have = append(have, shard.Node)
+			}
+		}
+		code := erasure.Code{K: segments.DataRows(s.Replica, seg), N: len(seg.Nodes)}
+		if len(have) < code.K {
+			f.Lost[seg.CID] = true
+		}
+		if len(have) < s.safeShards(code, have) {
+			f.thin = append(f.thin, seg)
+		}
+	}
+	return f, nil
+}
+
+// Of reports whether a snapshot needs a segment without a safe margin, and whether one of these is Lost.
+func (f Shortfall) Of(ctx context.Context, l history.Link) (thin, lost bool, err error) {
+	if len(f.thin) == 0 {
+		return false, false, nil
+	}
+	set, err := segments.ReferenceSet(ctx, f.session.Replica, l, 0)
+	if err != nil {
+		return false, false, err
+	}
+	for _, seg := range f.thin {
+		if set.Contains(seg.Lane, seg.Number) || seg.Meta && seg.Entry == l.CID {
+			thin, lost = true, lost || f.Lost[seg.CID]
+		}
+	}
+	return thin, lost, nil
+}

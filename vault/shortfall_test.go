@@ -1,0 +1,76 @@
+package vault_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/race"
+	"holdfast/vault"
+	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
+	"holdfast/vault/restic"
+	"holdfast/vault/vaulttest"
+)
+
+func TestRepeatedImportLooksForItsData(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	vaulttest.Unpack(t, "restic/testdata/repository.tar.zst", dir)
+	repo, err := restic.Open(ctx, filepath.Join(dir, "v2"), "", func() (string, error) { return "secret", nil })
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer repo.Close()
+	one, err := repo.Snapshots(ctx, "010064a9")
+	if err != nil {
+		t.Fatal(err)
+	}
+	m := createVault(t, n)
+	expect := func(state restic.State, thin bool) {
+		t.Helper()
+		run := restic.Import{From: repo, To: m.readyToCarry()}
+		defer run.To.Close()
+		var got restic.Outcome
+		if err := run.Run(ctx, one, func(o restic.Outcome) { got = o }); err != nil || got.State != state || got.Thin != thin {
+			t.Fatalf("%s, thin %v: %v", got.State, got.Thin, err)
+		}
+	}
+	expect(restic.Imported, false)
+	removeShards(t, n, []string{"node-1", "node-2"})
+	expect(restic.Present, true)
+	removeShards(t, n, []string{"node-3"})
+	expect(restic.Imported, false)
+	expect(restic.Present, false)
+}
+
+func TestRepeatedCopyLooksForItsData(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m, second := createVault(t, n), createVault(t, n)
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	m.backup(dir)
+	from, to := m.readyToCarry(), second.readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	expect := func(present, skipped int, thin bool) *carry.Copy {
+		t.Helper()
+		plan, err := carry.PlanCopy(ctx, from, to, carry.Selection{})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got, err := plan.CheckPresent(ctx); err != nil || got != thin || plan.Present != present || len(plan.Skipped) != skipped {
+			t.Fatalf("%d present, %d skipped, thin %v: %v", plan.Present, len(plan.Skipped), got, err)
+		}
+		return plan
+	}
+	if err := expect(0, 0, false).Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {}); err != nil {
+		t.Fatal(err)
+	}
+	expect(1, 0, false)
+	removeShards(t, n, []string{"node-1", "node-2"})
+	expect(1, 0, true)
+	removeShards(t, n, []string{"node-3"})
+	expect(0, 1, true)
+}
