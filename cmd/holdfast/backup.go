@@ -217,13 +217,15 @@ func (s *commandStream) stop() {
 }
 
 func (a *app) dryRun(ctx context.Context, b vault.Backup) error {
-	archiver := snapshot.Archiver{Options: b.Archive}
+	a.followFiles(&b)
+	archiver, start := snapshot.Archiver{Options: b.Archive}, time.Now()
 	_, stats, unread, err := archiver.Paths(ctx, b.Paths)
 	if err != nil {
 		return err
 	}
 	if a.json {
 		fields := map[string]any{"message_type": "summary", "dry_run": true, "total_files_processed": stats.Files, "total_bytes_processed": stats.Bytes}
+		fields["backup_start"], fields["backup_end"], fields["total_duration"] = start, time.Now(), time.Since(start).Seconds()
 		notesFields(fields, archiver.Notes())
 		a.emit(fields)
 	} else {

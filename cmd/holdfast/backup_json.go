@@ -32,11 +32,18 @@ func (c *currentFiles) list() []string {
 	return listOf(slices.Sorted(maps.Keys(c.paths)))
 }
 
-// followFiles has the backup report the files that it reads.
+// followFiles has the backup report the files that it reads, and with -vv those that it excludes.
 func (a *app) followFiles(b *vault.Backup) *currentFiles {
 	current := &currentFiles{paths: map[string]bool{}}
-	if a.json && !a.quiet {
-		b.Archive.Progress = current.note
+	if a.json && (!a.quiet || a.verbose >= 2) {
+		b.Archive.Progress = func(e snapshot.Event) {
+			current.note(e)
+			if e.Action == snapshot.Excluded && a.verbose >= 2 {
+				fields := map[string]any{"message_type": "excluded_item", "item": e.Path}
+				pathField(fields, e.Path)
+				a.emit(fields)
+			}
+		}
 	}
 	return current
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
@@ -25,19 +26,22 @@ func checkCommand(a *app) *cobra.Command {
 	var all, audit bool
 	var subset string
 	c := &cobra.Command{
-		Use: "check", Short: "verify the vault from the nodes, not from caches", GroupID: groupMerchant, Args: exactly(0),
+		Use: "check [SNAP...]", Short: "verify the vault from the nodes, not from caches", GroupID: groupMerchant,
 		Long: "Asks every holder for every shard and, if this device has read rights, walks every snapshot.\n" +
 			"With --read-data all n shards of each segment are fetched, verified and compared with each\n" +
 			"other, and a device with read rights decrypts every chunk. A device that has recorded false\n" +
-			"chunk locations is reported.\n\n" +
+			"chunk locations is reported. Named snapshots must exist; the whole vault is checked all the same.\n\n" +
 			"--audit runs the same check as the members' audits and needs no read rights: each holder signs a\n" +
 			"list of its shards and proves 459 random samples. This detects the loss of 1 % of its shards\n" +
 			"with a probability of 99 %.",
 		Example: "  holdfast check\n  holdfast check --audit\n  holdfast check --read-data\n  holdfast check --read-data-subset 5%",
-		RunE: func(c *cobra.Command, _ []string) error {
+		RunE: func(c *cobra.Command, refs []string) error {
 			if audit {
 				if all || subset != "" {
 					return usagef("--audit cannot be used with --read-data or --read-data-subset")
+				}
+				if len(refs) > 0 {
+					return usagef("--audit takes no snapshots: it covers the whole vault")
 				}
 				return a.audit(c.Context())
 			}
@@ -53,7 +57,7 @@ func checkCommand(a *app) *cobra.Command {
 					a.warn("--read-data-subset overrides --read-data: only %s of the data is read; leave it out to read everything", subset)
 				}
 			}
-			return a.check(c.Context(), o)
+			return a.check(c.Context(), o, refs)
 		},
 	}
 	c.Flags().BoolVar(&audit, "audit", false, "have every holder prove random samples of what it holds")
@@ -70,13 +74,16 @@ var (
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
 )
 
-func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
+func (a *app) check(ctx context.Context, o vault.CheckOptions, refs []string) error {
 	start := time.Now()
 	s, st, err := a.synced(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
+	if err := a.requireSnapshots(ctx, s.Catalog, refs); err != nil {
+		return err
+	}
 	if !s.Rights().CanRead() {
 		o.Trees = false
 	}
@@ -104,6 +111,22 @@ func (a *app) check(ctx context.Context, o vault.CheckOptions) error {
 		return withHint(errBadShards, exitBelow, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
 	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(st), notSafe(findings))
+}
+
+// requireSnapshots fails for an ID that the vault lacks: a clean check would seem to vouch for it.
+func (a *app) requireSnapshots(ctx context.Context, cat *catalog.Catalog, refs []string) error {
+	for _, ref := range refs {
+		if typed.Ref(ref) == catalog.Latest { // every device's is checked
+			continue
+		}
+		if _, err := cat.Resolve(ctx, ref, catalog.Filter{}); err != nil {
+			return err
+		}
+	}
+	if len(refs) > 0 {
+		a.warn("the whole vault is checked, not only the named snapshots")
+	}
+	return nil
 }
 
 func inDoubt() error {

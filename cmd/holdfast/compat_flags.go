@@ -46,6 +46,7 @@ func allForeignFlags() []foreignFlags {
 		{verb: "backup", names: "use-fs-snapshot", why: "make the shadow copy first, and back up its path", refused: true},
 		{verb: "restore", names: "sparse", why: "files get the holes that holdfast's backup found, and no others"},
 		{verb: "restore", names: "include-xattr= exclude-xattr=", why: "all extended attributes are restored", refused: true},
+		{verb: "find", names: "blob tree pack show-pack-id", why: "a vault has none of restic's blob, tree or pack IDs; search by name, or run holdfast check to find damage", refused: true},
 		{verb: "forget", names: "compact,c"},
 		{verb: "forget", names: "max-unused= max-repack-size= repack-cacheable-only repack-small repack-uncompressed repack-smaller-than=", why: "forget does not repack; holdfast compact does"},
 		{verb: "forget", names: "unsafe-allow-remove-all", why: "the newest snapshot of a source is deleted only by its ID", refused: true},
@@ -58,6 +59,11 @@ func allForeignFlags() []foreignFlags {
 func (a *app) acceptRestic(c *cobra.Command) {
 	if !resticVerb(c.Name()) {
 		return
+	}
+	if f := c.Flags().Lookup("host"); f != nil {
+		if strict, ok := f.Value.(notEmpty); ok {
+			f.Value = notEmptyHost{strict, a}
+		}
 	}
 	extra, foreign := pflag.NewFlagSet("", pflag.ContinueOnError), map[string]foreignFlags{}
 	repo, repoFile := extra.StringP("repo", "r", "", ""), extra.String("repository-file", "", "")
@@ -151,6 +157,22 @@ func (a *app) hostFromRestic(c *cobra.Command) error {
 		return nil
 	}
 	return typedError(c.Flags().Set("host", host))
+}
+
+// notEmptyHost is a --host whose empty value cancels RESTIC_HOST with --compat restic. Verbs that change
+// something take it only if there is one to cancel: otherwise it is more likely an unset shell variable.
+type notEmptyHost struct {
+	notEmpty
+	app *app
+}
+
+// Set reads what was typed.
+func (h notEmptyHost) Set(text string) error {
+	changes := slices.Contains([]string{"forget", "rewrite", "tag", "restore"}, h.app.verb)
+	if text == "" && h.app.likeRestic() && (!changes || os.Getenv("RESTIC_HOST") != "") {
+		return nil
+	}
+	return h.notEmpty.Set(text)
 }
 
 // resticRate is a lineRate whose bare numbers are KiB with --compat restic.

@@ -14,6 +14,7 @@ import (
 // Without a vault, a line that was understood ends with exit code 10.
 func TestResticFlagsAreTakenNamedOrRefused(t *testing.T) {
 	t.Setenv(envHome, t.TempDir())
+	t.Setenv("RESTIC_HOST", "")
 	for _, c := range []struct {
 		line, said string
 		code       int
@@ -36,6 +37,13 @@ func TestResticFlagsAreTakenNamedOrRefused(t *testing.T) {
 		{"restore latest -t out --include-file -", "holds no pattern", 64},
 		{"snapshots -g colour", "use host, paths or tags", 64},
 		{"snapshots --compat borg", "use restic or none", 64},
+		{"find --blob 0123", "--blob is not supported", 64},
+		{"find --tree 0123", "--tree is not supported", 64},
+		{"find --pack 0123", "--pack is not supported", 64},
+		{"check --audit latest", "takes no snapshots", 64},
+		{"snapshots --host=", "is empty", 64},
+		{"snapshots --host= --compat restic", "", 10},
+		{"forget -l 1 --host= --compat restic", "is empty", 64},
 		{"-v", "", 0},
 	} {
 		var out strings.Builder

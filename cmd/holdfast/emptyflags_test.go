@@ -78,6 +78,9 @@ func TestWhichFlagsMayBeEmpty(t *testing.T) {
 				return
 			}
 			_, refused := f.Value.(notEmpty)
+			if _, host := f.Value.(notEmptyHost); host {
+				refused = f.Value.Set("") != nil
+			}
 			if kind := f.Value.Type(); refused || !strings.HasPrefix(kind, "string") || c.Name() == "backup" {
 				return
 			}

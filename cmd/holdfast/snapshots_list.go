@@ -161,6 +161,9 @@ func resticSnapshotFields(fields map[string]any, s catalog.Snapshot) {
 	if o := s.Info.Omitted; o != nil && len(o.Exclude) > 0 {
 		pathsField(fields, "excludes", o.Exclude)
 	}
+	if s.Previous.Defined() { // Info.Parent is the lane's previous entry, of any source
+		fields["parent"] = s.Previous.Hex()
+	}
 	if s.Original() != s.ID() {
 		fields["original"] = s.Original()
 	}

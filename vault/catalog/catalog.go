@@ -45,6 +45,10 @@ type Snapshot struct {
 	// tag records; Open does not.
 	TagDoubt error
 
+	// Previous is the last complete backup of the same lane and source before this one that is not deleted.
+	// It is zero for a carried snapshot, and for one that was opened by its ID.
+	Previous ident.CID
+
 	own   bool            // it is carried or made by this device
 	maker ident.PublicKey // see Maker; zero for its lane
 }
@@ -177,7 +181,7 @@ func (cat *Catalog) listLane(ctx context.Context, lane ident.PublicKey, f Filter
 	if len(cat.Profile.Identities) > 0 {
 		cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.hides(f, l.CID) || l.IsTagRecord() && !f.TagRecords }))
 	}
-	kept := 0
+	kept, last := 0, map[[16]byte]ident.CID{}
 	for _, l := range cat.History.Lanes[lane] {
 		if l.Entry.Kind != ledger.KindSnapshot || cat.hides(f, l.CID) || l.IsTagRecord() && !f.TagRecords {
 			continue
@@ -188,6 +192,11 @@ func (cat *Catalog) listLane(ctx context.Context, lane ident.PublicKey, f Filter
 		}
 		if !snap.Open {
 			closed = append(closed, snap)
+		}
+		if snap.Open && snap.Info.Carried == nil && f.prefix == "" && f.only == nil {
+			if snap.Previous = last[l.Entry.Source]; !snap.Info.Partial {
+				last[l.Entry.Source] = l.CID
+			}
 		}
 		tags.apply(&snap)
 		if !f.matches(snap) {

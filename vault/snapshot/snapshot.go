@@ -74,7 +74,7 @@ type Snapshot struct {
 	Read    [2]Time         `cbor:"read,omitzero"` // see Span
 	End     Time            `cbor:"end"`
 	Root    seal.ChunkID    `cbor:"root"`
-	Parent  ident.CID       `cbor:"parent,omitzero"` // entry of the snapshot that it was compared with
+	Parent  ident.CID       `cbor:"parent,omitzero"` // the lane's last entry when it was made
 	Refs    ident.CID       `cbor:"refs"`
 	Object  ident.CID       `cbor:"object,omitzero"`   // for put: the plaintext's CID
 	Objects []ident.CID     `cbor:"objects,omitempty"` // where put has stored several: those of Paths, in order; Object is the first
