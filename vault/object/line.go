@@ -37,7 +37,7 @@ func (fastLine) Await(context.Context) error  { return nil }
 // do when the line is cut. A node that refuses has been reached.
 func onTheWay(err error) bool {
 	var refusal *rpc.Refusal
-	return err != nil && !errors.As(err, &refusal) && !errors.Is(err, errStalled) && !errors.Is(err, errNobody) &&
+	return err != nil && !errors.As(err, &refusal) && !errors.Is(err, errStalled) && !errors.Is(err, errNobody) && !errors.Is(err, errHung) &&
 		!errors.Is(err, shardrpc.ErrLied) && !errors.Is(err, rpc.ErrProtocol) && !errors.Is(err, rpc.ErrClosed) && !lasting(err)
 }
 

@@ -128,6 +128,9 @@ func NewReader(cfg ReaderConfig) *Reader {
 	if cfg.Line == nil {
 		cfg.Line = fastLine{}
 	}
+	if !cfg.Guesses { // mending takes long, and ends
+		cfg.Holder = withoutHung(cfg.Holder, cfg.Line)
+	}
 	if cfg.Fault == nil {
 		cfg.Fault = func(ident.PublicKey, shardrpc.Ref, error) {}
 	}

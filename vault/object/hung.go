@@ -1,0 +1,77 @@
+package object
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/p2p/shardrpc"
+)
+
+// This file holds the rule of when a reader stops waiting for a node. Each file that needs one that hangs
+// would cost a time-out, and the files that can be read would wait behind them.
+
+const (
+	hungAfter = 3                // time-outs, one after another, while other nodes answer
+	hungWait  = 2 * time.Second  // a failure that comes sooner is no time-out
+	hungPause = 30 * time.Second // until the node is asked again
+)
+
+var errHung = errors.New("not asked again yet")
+
+// timeouts are those of one node since its last answer.
+type timeouts struct {
+	count int
+	last  time.Time
+	err   error
+}
+
+// hung is safe for concurrent use.
+type hung struct {
+	line  Line
+	mu    sync.Mutex
+	nodes map[ident.PublicKey]timeouts
+}
+
+// withoutHung returns holders whose reads fail at once while their node hangs.
+func withoutHung(holder func(ident.PublicKey) shardrpc.Holder, line Line) func(ident.PublicKey) shardrpc.Holder {
+	h := &hung{line: line, nodes: map[ident.PublicKey]timeouts{}}
+	return func(node ident.PublicKey) shardrpc.Holder { return awaited{holder(node), node, h} }
+}
+
+func (h *hung) read(ctx context.Context, node ident.PublicKey, ask func() ([]byte, error)) ([]byte, error) {
+	h.mu.Lock()
+	before, begun := h.nodes[node], time.Now()
+	h.mu.Unlock()
+	if before.count >= hungAfter && begun.Sub(before.last) < hungPause {
+		return nil, fmt.Errorf("%w; %w", before.err, errHung)
+	}
+	p, err := ask()
+	timedOut := onTheWay(err) && ctx.Err() == nil && time.Since(begun) >= hungWait && h.line.InReach(ctx)
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if t := h.nodes[node]; timedOut && !t.last.After(begun) {
+		h.nodes[node] = timeouts{t.count + 1, time.Now(), err}
+	} else if !onTheWay(err) && ctx.Err() == nil {
+		delete(h.nodes, node)
+	}
+	return p, err
+}
+
+// awaited is a holder under that rule.
+type awaited struct {
+	shardrpc.Holder
+	node ident.PublicKey
+	hung *hung
+}
+
+func (a awaited) Get(ctx context.Context, ref shardrpc.Ref, want ident.CID, size int64, dst []byte) ([]byte, error) {
+	return a.hung.read(ctx, a.node, func() ([]byte, error) { return a.Holder.Get(ctx, ref, want, size, dst) })
+}
+
+func (a awaited) Range(ctx context.Context, ref shardrpc.Ref, want ident.CID, size, off, n int64, dst []byte) ([]byte, error) {
+	return a.hung.read(ctx, a.node, func() ([]byte, error) { return a.Holder.Range(ctx, ref, want, size, off, n, dst) })
+}
