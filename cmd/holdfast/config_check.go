@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"os/exec"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -79,6 +80,10 @@ func (a *app) checkJob(ctx context.Context, book jobs.Book, j jobs.Job) error {
 
 func (a *app) checkSources(ctx context.Context, j jobs.Job) (failed error) {
 	found := []error{a.checkLine(ctx, j.Backup())}
+	if command := j.Values("command"); len(command) > 0 && found[0] == nil { // backup looks only for a bare name
+		_, err := exec.LookPath(command[0])
+		found = append(found, err)
+	}
 	for _, path := range j.Values("paths") {
 		_, err := os.Stat(path)
 		found = append(found, err)

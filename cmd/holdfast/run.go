@@ -47,7 +47,7 @@ func (a *app) runNamedJob(c *cobra.Command, name string, dry bool) error {
 	s, known := f.book.State(name, time.Now())
 	all, err := loadJobs(f.config, []string{name})
 	if err != nil {
-		if known && s.File == f.config && !dry { // the alarm takes the routes of the last readable file
+		if known && s.IsFrom(f.config) && !dry { // the alarm takes the routes of the last readable file
 			return a.recordRun(ctx, f.book, s, true, func() error { return err })
 		}
 		return err
@@ -59,6 +59,9 @@ func (a *app) runNamedJob(c *cobra.Command, name string, dry bool) error {
 	}
 	a.override(c, j)
 	if err := enterJob(f.book, j); err != nil {
+		if !dry {
+			a.tellUnrecorded(ctx, j, err)
+		}
 		return err
 	}
 	s.Setup = jobSetup(j)
@@ -115,7 +118,9 @@ func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, count
 	defer outliveOutput()()
 	run, err := book.Begin(s.Name, time.Now())
 	if errors.Is(err, jobs.ErrRunning) {
-		warn(tellJob(ctx, book, s))
+		running, unstored := book.Blocked(s.Name, time.Now())
+		running.Setup = s.Setup
+		warn(errors.Join(unstored, tellJob(ctx, book, running)))
 		return withHint(fmt.Errorf("job %s: %w", s.Name, err), exitBusy, "wait for it to end; holdfast schedule list shows since when it runs")
 	}
 	warn(errors.Join(err, book.SetSetup(s.Name, s.Setup)))

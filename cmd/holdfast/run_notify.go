@@ -35,15 +35,30 @@ func jobRoutes(ctx context.Context, s jobs.Setup, message map[string]any) map[st
 	return routes
 }
 
-// tellJob sends a job's alarm, if it has one that was not sent yet.
-func tellJob(ctx context.Context, book jobs.Book, s jobs.State) error {
+func alarmRoutes(ctx context.Context, s jobs.State) map[string]func() error {
 	n, message := jobNews(s), jobJSON(s)
 	message["id"], message["kind"], message["open"], message["message"] = n.ID, n.Kind, n.Open, n.Text
 	routes := jobRoutes(ctx, s.Setup, message)
 	if url := s.Notify.PingFailure; url != "" {
 		routes[url] = func() error { return pingURL(ctx, url) }
 	}
-	if err := book.Tell(s, routes); err != nil {
+	return routes
+}
+
+// tellUnrecorded sends the alarm of a run that cannot be recorded, as when its name belongs to another file.
+func (a *app) tellUnrecorded(ctx context.Context, j jobs.Job, failure error) {
+	now := time.Now()
+	s := jobs.State{Name: j.Name, Now: now, Setup: jobSetup(j), Runs: jobs.Runs{Started: now, Ended: now, Error: oneLine(failure.Error())}}
+	for _, send := range alarmRoutes(ctx, s) {
+		if err := send(); err != nil {
+			a.warn("send the alarm of job %s: %v", j.Name, redacted(err))
+		}
+	}
+}
+
+// tellJob sends a job's alarm, if it has one that was not sent yet.
+func tellJob(ctx context.Context, book jobs.Book, s jobs.State) error {
+	if err := book.Tell(s, alarmRoutes(ctx, s)); err != nil {
 		return fmt.Errorf("send the alarm of job %s: %w", s.Name, err)
 	}
 	return nil

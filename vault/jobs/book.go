@@ -23,11 +23,12 @@ var (
 
 // The files of a job. Each is replaced whole, so that a run and an installation lose no update.
 const (
-	setupFile = "setup.json"
-	timerFile = "timer.json"
-	runsFile  = "runs.json"
-	toldFile  = "told.json"
-	lockFile  = "lock"
+	setupFile   = "setup.json"
+	timerFile   = "timer.json"
+	runsFile    = "runs.json"
+	toldFile    = "told.json"
+	blockedFile = "blocked.json"
+	lockFile    = "lock"
 )
 
 // Book keeps what this machine knows of its jobs. It needs no holdfast.toml.
@@ -41,6 +42,13 @@ type Setup struct {
 	File   string
 	Vault  string // its ID; empty if unknown
 	Notify Notify
+}
+
+// IsFrom reports whether the setup was read from a file, under any of its names.
+func (s Setup) IsFrom(file string) bool {
+	old, gone := os.Stat(s.File)
+	now, err := os.Stat(file)
+	return s.File == file || gone == nil && err == nil && os.SameFile(old, now)
 }
 
 // Timer is an installed schedule.
@@ -112,7 +120,7 @@ func (b Book) SetTimer(job string, t Timer) error {
 
 // Remove drops a job's records, and so its alarms. The lock stays: a run may hold it.
 func (b Book) Remove(job string) (failed error) {
-	for _, file := range []string{timerFile, runsFile, toldFile, setupFile} {
+	for _, file := range []string{timerFile, runsFile, toldFile, blockedFile, setupFile} {
 		if err := os.Remove(filepath.Join(b.dir, job, file)); !errors.Is(err, fs.ErrNotExist) {
 			failed = errors.Join(failed, err)
 		}
@@ -148,6 +156,24 @@ func (b Book) Begin(job string, now time.Time) (*Run, error) {
 	r.before = r.runs
 	r.runs.Started, r.runs.Open = now, true
 	return r, errors.Join(noFolder, noLock, unread, b.write(job, runsFile, r.runs))
+}
+
+// blocked is the first start that a long run has prevented.
+type blocked struct {
+	At, RunStarted time.Time
+}
+
+// Blocked records a start that ended with ErrRunning, and returns the job's state even if that fails.
+// Without an installed schedule, such a start is the only sign that a run was due.
+//
+// SPEC: Without an installed schedule: a start finds a run that began over an hour ago
+func (b Book) Blocked(job string, now time.Time) (State, error) {
+	s, _ := b.State(job, now)
+	if !s.Schedule.IsZero() || !s.Open || s.isBlocked() || now.Sub(s.Started) <= grace {
+		return s, nil
+	}
+	s.blocked = blocked{At: now, RunStarted: s.Started}
+	return s, b.write(job, blockedFile, s.blocked)
 }
 
 // End records the result, a failure's text or nothing, and returns the record even if it cannot be stored.

@@ -153,3 +153,22 @@ func TestPatternsReachBackupAsWritten(t *testing.T) {
 		}
 	}
 }
+
+func TestLinkThatOthersCanChange(t *testing.T) {
+	if runtime.GOOS == "windows" {
+		t.Skip("needs modes")
+	}
+	dir := t.TempDir()
+	t.Chdir(dir)
+	must(t, errors.Join(os.MkdirAll("own/sub", 0o700), os.Mkdir("shared", 0o700), os.WriteFile("own/file", []byte(shop), 0o600),
+		os.Symlink("../own/file", "shared/file"), os.Symlink("../own/sub/", "shared/sub"),
+		os.Symlink(dir+"/shared/file", "absolute"), os.Symlink("shared/file", "relative"), os.Symlink("shared/sub/../file", "back")))
+	for mode, want := range map[os.FileMode]error{0o755: nil, 0o777: ErrWritable} {
+		must(t, os.Chmod("shared", mode))
+		for _, link := range []string{"absolute", "relative", "back"} {
+			if _, err := Load(link); !errors.Is(err, want) {
+				t.Errorf("%s, %v: %v", link, mode, err)
+			}
+		}
+	}
+}

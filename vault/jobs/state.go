@@ -34,7 +34,11 @@ type State struct {
 	Timer
 	Runs
 	Unread error
+
+	blocked blocked
 }
+
+func (s State) isBlocked() bool { return s.Open && s.blocked.RunStarted.Equal(s.Started) }
 
 // Look returns the jobs that have run or are installed, by name.
 func (b Book) Look(now time.Time) (all []State) {
@@ -60,6 +64,7 @@ func (b Book) State(job string, now time.Time) (s State, known bool) {
 		return s, false
 	}
 	s.Unread = errors.Join(b.read(job, setupFile, &s.Setup), b.read(job, timerFile, &s.Timer), b.readRuns(job, &s.Runs))
+	_ = b.read(job, blockedFile, &s.blocked) // the next blocked start writes it again
 	return s, s.Unread != nil || s.File != "" || !s.Schedule.IsZero() || !s.Started.IsZero()
 }
 
@@ -76,9 +81,12 @@ func (b Book) readRuns(job string, r *Runs) error {
 	return errors.Join(err, lock.Close())
 }
 
-// Due returns when the next run has or had to start; zero if no schedule is installed.
+// Due returns when the next run has or had to start; zero if that is unknown.
 // A start that a wrong clock dated in the future excuses nothing.
 func (s State) Due() time.Time {
+	if s.isBlocked() {
+		return s.blocked.At
+	}
 	from := time.Unix(0, 0)
 	for _, t := range []time.Time{s.Since, s.Started, s.Ended} {
 		if t.After(from) && t.Before(s.Now.Add(grace)) {
@@ -93,7 +101,7 @@ func (s State) Result() Result {
 	switch {
 	case s.Unread != nil:
 		return Unknown
-	case !s.Schedule.IsZero() && s.Now.Sub(s.Due()) > grace:
+	case s.isBlocked(), !s.Schedule.IsZero() && s.Now.Sub(s.Due()) > grace:
 		return Missed
 	case s.Error != "":
 		return Failed
