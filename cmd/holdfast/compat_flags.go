@@ -13,6 +13,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/internal/typed"
+	"holdfast/vault/catalog"
 )
 
 // This file holds the flags that restic takes with every verb, and those that have no meaning here.
@@ -90,7 +91,7 @@ func (a *app) acceptRestic(c *cobra.Command) {
 	})
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := cmp.Or(a.tellForeign(c.Flags(), foreign), a.vaultFromRepo(*repo, *repoFile), a.hostFromRestic(c)); err != nil {
+		if err := cmp.Or(a.tellForeign(c.Flags(), foreign), a.vaultFromRepo(*repo, *repoFile), a.hostFromRestic(c, args)); err != nil {
 			return err
 		}
 		return run(c, args)
@@ -151,9 +152,10 @@ func (a *app) vaultFromRepo(repo, file string) error {
 	return nil
 }
 
-func (a *app) hostFromRestic(c *cobra.Command) error {
+// hostFromRestic makes RESTIC_HOST the default of --host.
+func (a *app) hostFromRestic(c *cobra.Command, args []string) error {
 	host, f := os.Getenv("RESTIC_HOST"), c.Flags().Lookup("host")
-	if !a.likeRestic() || host == "" || f == nil || f.Changed {
+	if !a.likeRestic() || host == "" || f == nil || f.Changed || !needsHost(c, args) {
 		return nil
 	}
 	return typedError(c.Flags().Set("host", host))
@@ -173,6 +175,27 @@ func (h notEmptyHost) Set(text string) error {
 		return nil
 	}
 	return h.notEmpty.Set(text)
+}
+
+// needsHost is false if a command line leaves no snapshot to choose. A default host would then hide
+// those that it names by ID, or be refused beside them.
+func needsHost(c *cobra.Command, args []string) bool {
+	switch c.Name() {
+	case "backup", "mount":
+		return true
+	case "ls", "dump": // paths follow
+		args = args[:min(1, len(args))]
+	case "find":
+		args, _ = c.Flags().GetStringArray("snapshot") // without any, the host applies
+	case "tag":
+		if log, _ := c.Flags().GetBool("log"); log {
+			return false
+		}
+	}
+	return len(args) == 0 || slices.ContainsFunc(args, func(arg string) bool {
+		ref, _ := splitRef(arg)
+		return ref == catalog.Latest
+	})
 }
 
 // resticRate is a lineRate whose bare numbers are KiB with --compat restic.
