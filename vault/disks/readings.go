@@ -45,6 +45,9 @@ func Mended(copies [][]byte) iter.Seq[[]byte] {
 }
 
 func majority(copies [][]byte) []byte {
+	if len(copies) <= 2 { // the first wins a tie
+		return bytes.Clone(copies[0])
+	}
 	out := make([]byte, len(copies[0]))
 	var votes [256]int
 	for at := range out {

@@ -1,6 +1,7 @@
 package disks
 
 import (
+	"bytes"
 	"iter"
 	"math/rand/v2"
 	"slices"
@@ -12,7 +13,7 @@ import (
 const votingRounds = 256
 
 // vote corrects errors whose places are unknown. It decodes many choices of k received rows: the sure
-// ones, and some of the doubtful ones, at first in their order. A result that is confirmed ends it. Otherwise
+// ones, and some of the doubtful ones, at first in their order. A confirmed or unanimous result ends it. Otherwise
 // each column is that of the result which agrees with most received rows, which is right where few rows are
 // damaged in the same column. It returns nil without more than k rows.
 func (s *stripe) vote() [][]byte {
@@ -26,7 +27,8 @@ func (s *stripe) vote() [][]byte {
 	agreed := make([]int, len(received[there[0]]))
 	for some := range s.choices(doubtful, k-len(sure)) {
 		decoded := complete(coder, received, slices.Concat(sure, some))
-		if s.confirms(decoded) {
+		unanimous := !slices.ContainsFunc(there, func(row int) bool { return !bytes.Equal(decoded[row], received[row]) })
+		if unanimous || s.confirms(decoded) {
 			return decoded
 		}
 		best = keepBetter(best, decoded, received, agreed)
