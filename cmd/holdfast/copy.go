@@ -109,11 +109,6 @@ func (a *app) copySnapshots(ctx context.Context, f copyFlags) error {
 			})
 		})
 	}
-	if err == nil && !f.dryRun && !thin {
-		if err = plan.CheckEarlier(ctx); errors.Is(err, carry.ErrThin) {
-			thin, err = true, nil
-		}
-	}
 	a.printCopies(plan, made, f.dryRun)
 	switch {
 	case err != nil:

@@ -12,7 +12,6 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/vault"
-	"holdfast/vault/carry"
 	"holdfast/vault/object"
 	"holdfast/vault/restic"
 )
@@ -93,7 +92,7 @@ func (a *app) importRestic(ctx context.Context, m *restic.Import, all []restic.S
 		return err
 	}
 	a.warnStanding(st)
-	count, tally := &object.Counters{}, importTally{states: map[restic.State]int{}, present: map[string]bool{}}
+	count, tally := &object.Counters{}, importTally{states: map[restic.State]int{}}
 	m.To, m.Backup = s, vault.Backup{Program: "holdfast " + version(), Count: count}
 	bars := a.watch(ctx, []stage{{"read", m.Read.Load, func() int64 { return 0 }}, {"place", count.Placed.Load, count.Coded.Load}}, nil)
 	bars.over(s)
@@ -102,11 +101,6 @@ func (a *app) importRestic(ctx context.Context, m *restic.Import, all []restic.S
 		bars.above(func() { a.printImported(o) })
 	})
 	bars.close()
-	if err == nil && !m.DryRun && !tally.thin {
-		if err = carry.CheckMarginOf(ctx, s, tally.present); errors.Is(err, carry.ErrThin) {
-			tally.thin, err = true, nil
-		}
-	}
 	if err != nil {
 		return tally.cutShort(ctx, err)
 	}
@@ -118,15 +112,11 @@ func (a *app) importRestic(ctx context.Context, m *restic.Import, all []restic.S
 // importTally collects what decides on the exit code.
 type importTally struct {
 	states        map[restic.State]int
-	present       map[string]bool // IDs of earlier imports
 	thin, dropped bool
 }
 
 func (t *importTally) add(o restic.Outcome) {
 	t.states[o.State]++
-	if o.State == restic.Present {
-		t.present[o.ID] = true
-	}
 	t.thin = t.thin || o.Thin
 	t.dropped = t.dropped || o.Dropped != restic.Dropped{}
 }

@@ -172,16 +172,6 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 	return nil
 }
 
-// CheckEarlier returns ErrThin if copies that this device made of the chosen snapshots in earlier runs
-// lack a safe margin now. Begin must have been called on the destination.
-func (c *Copy) CheckEarlier(ctx context.Context) error {
-	ids := map[string]bool{}
-	for _, p := range c.present {
-		ids[p.to.ID()] = true
-	}
-	return CheckMarginOf(ctx, c.to, ids)
-}
-
 // Unreadable reports whether an error is about the data of one snapshot.
 func Unreadable(err error) bool {
 	kinds := []error{object.ErrUnreadable, object.ErrUnknownChunk, snapshot.ErrTree, snapshot.ErrContent}

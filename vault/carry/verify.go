@@ -11,7 +11,6 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/wire"
-	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -150,36 +149,4 @@ func (r *Verifier) CheckMargin(ctx context.Context) error {
 		return ErrThin
 	}
 	return err
-}
-
-// CheckMarginOf returns ErrThin if one of this device's snapshots with these IDs lacks a safe margin now.
-// Begin must have been called.
-func CheckMarginOf(ctx context.Context, s *vault.Session, ids map[string]bool) error {
-	if len(ids) == 0 {
-		return nil
-	}
-	s.Flush()
-	lane := s.Device()
-	var kept ledger.Spans
-	for _, l := range s.History.Lanes[lane] {
-		if !ids[l.CID.Hex()] {
-			continue
-		}
-		set, err := segments.ReferenceSet(ctx, s.Replica, l, 0)
-		if err != nil {
-			return fmt.Errorf("list the segments of snapshot %.8s: %w", l.CID.Hex(), err)
-		}
-		kept = kept.Union(set.Numbers(lane))
-	}
-	all, err := segments.OfLane(ctx, s.Replica, lane, s.History.Height(lane))
-	if err != nil {
-		return fmt.Errorf("list the segments of this device: %w", err)
-	}
-	needed := map[ident.CID]bool{}
-	for _, seg := range all.Segments {
-		if kept.Contains(seg.Number) {
-			needed[seg.CID] = true
-		}
-	}
-	return NewVerifier(s, nil, needed).CheckMargin(ctx)
 }
