@@ -43,9 +43,6 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(chosen, catalog.Snapshot.ForAnother) {
-		from.FindForeign()
-	}
 	named := len(sel.Refs) > 0
 	there, err := byOriginal(ctx, to, !named)
 	if err != nil {
@@ -55,7 +52,10 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if err != nil {
 		return nil, err
 	}
-	c, replaced := &Copy{from: from, to: to}, catalog.Replaced(all)
+	if slices.ContainsFunc(all, func(snap catalog.Snapshot) bool { return snap.Info.Carried != nil }) {
+		from.FindForeign()
+	}
+	c, replaced := &Copy{from: from, to: to}, superseded(ctx, from, all, chosen)
 	for _, snap := range all {
 		for _, made := range there[snap.Original()] {
 			if made.Info.CarriedFrom() == snap.ID() && !to.Releases.IsForgotten(made.Link.CID) {
@@ -66,12 +66,12 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	origins := newLineage(from, to)
 	for _, snap := range chosen {
 		versions := origins.withoutOtherRewrites(ctx, there[snap.Original()], snap)
-		switch {
+		switch lacking := origins.onlyRewritten(ctx, to, versions, snap); {
 		case !snap.Open:
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
 		case !named && (snap.Info.Partial || replaced[snap.Link.CID]):
-		case onlyRewritten(to, versions, snap) != nil:
-			c.Skipped = append(c.Skipped, Skipped{snap, onlyRewritten(to, versions, snap)})
+		case lacking != nil:
+			c.Skipped = append(c.Skipped, Skipped{snap, lacking})
 		case slices.ContainsFunc(versions, func(made catalog.Snapshot) bool { return standsFor(made, snap) }):
 			c.notePresent(snap, versions)
 		case sel.distrust(from, snap) != nil:
@@ -116,11 +116,11 @@ func standsFor(made, snap catalog.Snapshot) bool {
 
 // onlyRewritten returns an error if the destination received a snapshot only without some of its files, as
 // before a rewrite was undone. The files may be secrets, so they are not sent unasked.
-func onlyRewritten(to *vault.Session, there []catalog.Snapshot, snap catalog.Snapshot) (err error) {
+func (all lineage) onlyRewritten(ctx context.Context, to *vault.Session, there []catalog.Snapshot, snap catalog.Snapshot) (err error) {
 	for _, made := range there {
-		switch c := made.Info.Carried; {
+		switch {
 		case !standsFor(made, snap):
-		case made.Rewrites() == snap.Rewrites() || c.Height > 0 || c.Why == snapshot.Rewritten:
+		case all.arrivedWhole(ctx, made, snap):
 			return nil // complete, or rewritten in the destination
 		case !to.Releases.IsForgotten(made.Link.CID):
 			err = fmt.Errorf("the destination has only its rewritten version %.8s, which lacks files; to copy them, forget that one there and name this snapshot", made.ID())

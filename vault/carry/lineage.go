@@ -37,16 +37,38 @@ func (all lineage) lastRewrite(ctx context.Context, snap catalog.Snapshot) entry
 		if snap.Info.Carried.Why == snapshot.Rewritten {
 			return all[snap.ID()]
 		}
-		from, known := all[snap.Info.CarriedFrom()]
-		if !known {
-			break
-		}
-		var err error
-		if snap, err = from.vault.Catalog.Open(ctx, from.link); err != nil {
-			break
-		}
+		snap = all.parent(ctx, snap)
 	}
 	return entryIn{}
+}
+
+// parent returns what a snapshot was made of. It is not Open if that is unknown or cannot be read.
+func (all lineage) parent(ctx context.Context, snap catalog.Snapshot) catalog.Snapshot {
+	if from, known := all[snap.Info.CarriedFrom()]; known {
+		if parent, err := from.vault.Catalog.Open(ctx, from.link); err == nil {
+			return parent
+		}
+	}
+	return catalog.Snapshot{}
+}
+
+// arrivedWhole reports whether made had all files of snap before any rewrite in its own vault. Where an entry
+// on the way cannot be read, the counts of rewrites decide.
+func (all lineage) arrivedWhole(ctx context.Context, made, snap catalog.Snapshot) bool {
+	for made.Rewrites() > 0 && made.Info.Carried.Why != snapshot.Copied {
+		c := made.Info.Carried
+		if made = all.parent(ctx, made); !made.Open {
+			return c.Rewrites <= snap.Rewrites() || c.Height > 0 || c.Why == snapshot.Rewritten
+		}
+	}
+	if made.Rewrites() > snap.Rewrites() {
+		return false
+	}
+	for made.Rewrites() > 0 && snap.Rewrites() > made.Rewrites() {
+		snap = all.parent(ctx, snap)
+	}
+	got, want := all.lastRewrite(ctx, made), all.lastRewrite(ctx, snap)
+	return got.vault != want.vault || got.link.CID == want.link.CID
 }
 
 // withoutOtherRewrites leaves out of there what comes from another rewrite in the same vault, at the same

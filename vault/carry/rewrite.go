@@ -84,13 +84,16 @@ func (r *Rewrite) list(ctx context.Context, sel Selection) error {
 	if err != nil {
 		return err
 	}
-	runs := map[run]bool{}
+	runs, listed := map[run]bool{}, entriesOf(chosen)
 	for _, snap := range chosen {
 		runs[runOf(snap, "")], runs[runOf(snap, snap.Original())] = true, true
 	}
 	for _, snap := range catalog.InOrder(all) {
 		meant := runs[runOf(snap, snap.Original())] || snap.Info.Partial && runs[runOf(snap, "")]
 		meant = meant && !snap.Info.Object.Defined() && sel.distrust(r.s, snap) == nil
+		if snap.Info.Carried != nil && !listed[snap.Link.CID] { // it can claim any original
+			meant = meant && Selection{}.distrust(r.s, snap) == nil
+		}
 		f := &Finding{Snapshot: snap, Err: snap.Closed, Request: asked[snap.Link.CID], chosen: meant}
 		f.askAgain = len(sel.Refs) > 0 && vetoed[snap.Link.CID].Defined() && !f.Request.Defined()
 		r.Findings = append(r.Findings, f)

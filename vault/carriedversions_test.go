@@ -1,0 +1,99 @@
+package vault_test
+
+import (
+	"errors"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/race"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+	"holdfast/vault/snapshot"
+)
+
+// runCopy returns how many snapshots were copied, present and skipped.
+func runCopy(t *testing.T, from, to *vault.Session, sel carry.Selection) [3]int {
+	t.Helper()
+	plan, err := carry.PlanCopy(t.Context(), from, to, sel)
+	if err == nil {
+		err = plan.Run(t.Context(), vault.Backup{}, func(catalog.Snapshot, vault.Result) {})
+	}
+	if err != nil {
+		t.Fatal(err)
+	}
+	return [3]int{len(plan.Todo), plan.Present, len(plan.Skipped)}
+}
+
+func TestCopyNoticesAnUndoneRewrite(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m := createWith(t, n, func(*vault.CreateOptions) {})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	writeRandom(t, filepath.Join(dir, "secret"), 101)
+	first, from := m.backup(dir), m.readyToCarry()
+	early, late := createVault(t, n).readyToCarry(), createVault(t, n).readyToCarry()
+	defer from.Close()
+	defer early.Close()
+	defer late.Close()
+	copied, present, skipped := [3]int{1, 0, 0}, [3]int{0, 1, 0}, [3]int{0, 0, 1}
+	expect := func(what string, to *vault.Session, want [3]int, refs ...string) {
+		t.Helper()
+		if got := runCopy(t, from, to, carry.Selection{Refs: refs}); got != want {
+			t.Errorf("%s: copied, present, skipped: %v, want %v", what, got, want)
+		}
+	}
+	mistake := readNamed(t, from, carryNamed(t, from, first.ID(), snapshot.Rewritten, "orders"))
+	defer mistake.Close()
+	expect("the wrong rewrite", early, copied)
+	if _, err := from.Requests.Request(ctx, []catalog.Snapshot{mistake.Snapshot}, "undo", m.owner()); err != nil {
+		t.Fatal(err)
+	}
+	expect("while its deletion waits", early, skipped)
+	expect("a first copy meanwhile", late, copied)
+	expect("which is of the original", late, present, first.ID())
+
+	carryNamed(t, early, catalog.Latest, snapshot.Rewritten, "secret")
+	carryNamed(t, late, catalog.Latest, snapshot.Rewritten, "secret")
+	expect("the wrong copy, rewritten there", early, skipped, first.ID())
+	carryNamed(t, from, first.ID(), snapshot.Rewritten, "secret")
+	expect("the wrong copy, rewritten in both vaults", early, skipped)
+	expect("the right copy, rewritten in both vaults", late, present)
+}
+
+func TestForeignReplacementNeedsItsOwnName(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m := createVault(t, n)
+	writeRandom(t, filepath.Join(dir, "secret"), 100)
+	good := m.joined("web", devices.NewDevice{Rights: ledger.Append}).backup(dir)
+	s, to := m.readyToCarry(), createVault(t, n).readyToCarry()
+	defer s.Close()
+	defer to.Close()
+	v := readNamed(t, s, good.ID())
+	defer v.Close()
+	k := vault.CarryOf(v, snapshot.Compacted, nil)
+	k.Info.Host += "-other"
+	foreign, err := s.Backup(ctx, vault.Backup{Carry: k})
+	if err := errors.Join(err, os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0)); err != nil {
+		t.Fatal(err)
+	}
+	if got := runCopy(t, s, to, carry.Selection{Filter: catalog.Filter{Hosts: []string{good.Snapshot.Host}}}); got != [3]int{1, 0, 0} {
+		t.Errorf("the true backup: copied, present, skipped: %v", got)
+	}
+	exclude, _ := snapshot.NewMatcher([]string{"secret"}, nil)
+	for _, refs := range [][]string{{good.ID()}, {good.ID(), foreign.ID()}} {
+		plan, err := carry.PlanRewrite(ctx, s, carry.Selection{Refs: refs}, exclude)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := len(plan.With(carry.Replace)); got != len(refs) {
+			t.Errorf("%d named, %d would be signed", len(refs), got)
+		}
+	}
+}

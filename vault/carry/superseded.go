@@ -1,0 +1,62 @@
+package carry
+
+import (
+	"context"
+	"maps"
+	"slices"
+
+	"holdfast/internal/ident"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+)
+
+// This file holds the rule of which version of a snapshot is copied.
+
+// superseded returns the snapshots that a copy leaves out for another version, as of FindForeign.
+// Another machine's replacement counts only if it is chosen itself, and does not speak for another device.
+func superseded(ctx context.Context, s *vault.Session, all, chosen []catalog.Snapshot) map[ident.CID]bool {
+	listed := entriesOf(chosen)
+	all = slices.DeleteFunc(slices.Clone(all), func(snap catalog.Snapshot) bool {
+		return snap.Info.Carried != nil && !madeHere(s, snap) && (snap.ForAnother() || !listed[snap.Link.CID])
+	})
+	undone := undoneRewrites(ctx, s, all)
+	out := catalog.Replaced(slices.DeleteFunc(all, func(snap catalog.Snapshot) bool { return undone[snap.Link.CID] }))
+	maps.Copy(out, undone)
+	return out
+}
+
+// undoneRewrites returns the rewritten snapshots whose deletion is requested while an earlier version stays.
+// Retention keeps them listed, often for weeks.
+func undoneRewrites(ctx context.Context, s *vault.Session, all []catalog.Snapshot) map[ident.CID]bool {
+	replaced, earlier := catalog.Replaced(all), map[string][]catalog.Snapshot{}
+	for _, snap := range all {
+		if replaced[snap.Link.CID] {
+			earlier[snap.Original()] = append(earlier[snap.Original()], snap)
+		}
+	}
+	if len(earlier) == 0 {
+		return nil
+	}
+	asked, _, err := Deletions(ctx, s)
+	if err != nil { // a copy may be the rescue of a vault without a quorum
+		s.Warn("cannot tell whether a rewrite was undone, so replacements are copied in place of their originals: %v", err)
+	}
+	out := map[ident.CID]bool{}
+	for _, snap := range all {
+		stays := func(old catalog.Snapshot) bool {
+			return old.Maker() == snap.Maker() && old.SameSource(snap) && old.Rewrites() < snap.Rewrites() && !asked[old.Link.CID].Defined()
+		}
+		if asked[snap.Link.CID].Defined() && slices.ContainsFunc(earlier[snap.Original()], stays) {
+			out[snap.Link.CID] = true
+		}
+	}
+	return out
+}
+
+func entriesOf(snaps []catalog.Snapshot) map[ident.CID]bool {
+	out := map[ident.CID]bool{}
+	for _, snap := range snaps {
+		out[snap.Link.CID] = true
+	}
+	return out
+}
