@@ -177,10 +177,11 @@ func (s Snapshot) Holds(at string) bool {
 	return given && (s.Info.Omitted == nil || s.Info.Scope().Covers(at))
 }
 
-// MayHold reports whether a path lies in one of the snapshot's sources, or on the way to one.
+// MayHold reports whether a path lies in one of the snapshot's sources, or on the way to one. An import may
+// hold any path.
 func (s Snapshot) MayHold(at string) bool {
 	at = path.Clean("/" + at)
-	return at == "/" || s.meets(at)
+	return at == "/" || s.meets(at) || s.Info.MayBeRelative()
 }
 
 // within reports whether a is b or lies in it.

@@ -26,6 +26,10 @@ func (z Sizer) Growth(ctx context.Context, snaps []catalog.Snapshot, levels, top
 		z.reader.with(ends[0], func(a *trees) {
 			z.reader.with(ends[1], func(b *trees) {
 				g.sides = [2]*trees{a, b}
+				if ends[1].Info.CheckLayout(ctx, b, "/") != nil { // an import of relative paths
+					g.source(ctx, "/", levels)
+					return
+				}
 				for _, p := range ends[1].Info.Paths {
 					g.source(ctx, snapshot.PathIn(string(p)), levels)
 				}

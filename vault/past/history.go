@@ -64,7 +64,7 @@ func sameVersion(a, b *snapshot.Node, metadata bool) bool {
 func showsDeletion(s catalog.Snapshot, path string) bool {
 	missing, more := s.Info.Missing()
 	return s.Holds(path) && !s.Info.Partial && !more &&
-		!slices.ContainsFunc(missing, func(p string) bool { return strings.HasPrefix(path+"/", strings.TrimSuffix(p, "/")+"/") })
+		!slices.ContainsFunc(missing, func(p string) bool { return within(path, p) })
 }
 
 type lookup struct {
@@ -84,12 +84,28 @@ func (l *lookups) stateIn(ctx context.Context, r Reader, s catalog.Snapshot, pat
 		if n, err = l.find(ctx, t, path); err != nil {
 			t.fail(ctx, path, err)
 		} else if n == nil {
-			known = showsDeletion(s, path)
+			known = showsDeletion(s, path) && (!s.Info.MayBeRelative() || l.hasSource(ctx, t, path))
 		} else {
 			known = n.Type != snapshot.Dir || !s.Info.Partial // a checkpoint has whole files, but not whole folders
 		}
 	})
 	return n, known
+}
+
+// hasSource reports whether the tree has a given path at or above path. An import of relative paths has its files elsewhere.
+func (l *lookups) hasSource(ctx context.Context, t *trees, path string) bool {
+	return slices.ContainsFunc(t.snap.Info.Paths, func(p []byte) bool {
+		source := snapshot.PathIn(string(p))
+		if !within(path, source) {
+			return false
+		}
+		n, _ := l.find(ctx, t, source) // these folders were read on the way to path
+		return n != nil
+	})
+}
+
+func within(path, folder string) bool {
+	return strings.HasPrefix(path+"/", strings.TrimSuffix(folder, "/")+"/")
 }
 
 func (l *lookups) find(ctx context.Context, t *trees, path string) (n *snapshot.Node, err error) {

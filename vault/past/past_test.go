@@ -221,3 +221,26 @@ func TestStats(t *testing.T) {
 	}
 	want(t, "[/b 0 7 / 9 15] []", got, b.failed)
 }
+
+func TestImportsOfRelativePaths(t *testing.T) {
+	b, r := newBed()
+	b.snap(b.dir("shop", file("f", "1")))
+	b.snap(file("f", "2"))
+	b.snap(file("f", "333")).Info.Omitted = &snapshot.Omitted{Truncated: true} // rewritten
+	b.snap(b.dir("shop"))
+	for i := range b.snaps {
+		b.snaps[i].Info.Paths, b.snaps[i].Info.Carried = [][]byte{[]byte("/shop")}, &snapshot.Carried{}
+	}
+	for path, versions := range map[string]string{"/f": "[1:1 2:2] []", "/shop/f": "[1:0 0:3] []"} {
+		var got []string
+		for _, v := range r.History(t.Context(), b.snaps, path, false) {
+			got = append(got, fmt.Sprint(v.Number, ":", v.First.Link.Entry.Height))
+		}
+		want(t, versions, got, b.failed)
+	}
+	var got []any
+	for _, g := range r.Sizer().Growth(t.Context(), b.snaps[1:3], 1, 5) {
+		got = append(got, g.Path, g.Before, g.After)
+	}
+	want(t, "[/ 1 3] []", got, b.failed)
+}

@@ -30,10 +30,16 @@ func (s Snapshot) CheckDelete() error {
 // ErrRelative says that a snapshot's tree does not have the paths that it names.
 var ErrRelative = errors.New("it was imported from a backup of relative paths, and does not record which folders are complete")
 
+// MayBeRelative reports whether the tree may lie outside Paths: the snapshot may be an import, or made of one.
+// An import has no Omitted, and a rewrite gives it a truncated one.
+func (s Snapshot) MayBeRelative() bool {
+	return s.Carried != nil && (s.Omitted == nil || s.Omitted.Truncated) && s.Stats.Unread == 0
+}
+
 // CheckLayout returns ErrRelative if a restore of sub with RestoreOptions.Delete would leave surplus files
 // in place, because the tree lies outside the Scope.
 func (s Snapshot) CheckLayout(ctx context.Context, src Source, sub string) error {
-	if s.Carried == nil || s.Omitted != nil || s.Stats.Unread > 0 { // not an import, nor made of one
+	if !s.MayBeRelative() {
 		return nil
 	}
 	scope := s.Scope()
