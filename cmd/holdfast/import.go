@@ -175,6 +175,9 @@ func (a *app) printImported(o restic.Outcome) {
 	if n := o.Dropped.Irregular; n > 0 {
 		a.warn("restic's snapshot %s: left out %s of unknown kind and without content", s.ID.Short(), plural(int(n), "item"))
 	}
+	if n := o.Dropped.Xattrs; n > 0 {
+		a.warn("restic's snapshot %s: imported %s without extended attributes that are invalid or exceed 1 MiB, such as large resource forks", s.ID.Short(), plural(int(n), "item"))
+	}
 	if n := o.Dropped.Windows; n > 0 {
 		a.warn("restic's snapshot %s: imported %s without Windows attributes and access lists", s.ID.Short(), plural(int(n), "item"))
 	}

@@ -28,6 +28,7 @@ func (u unreadable) Unwrap() error { return u.err }
 type Dropped struct {
 	Irregular int64 // entries of no known kind, of which restic has no content
 	Windows   int64 // entries that are stored without their Windows attributes and access lists
+	Xattrs    int64 // entries that are stored without some of their extended attributes
 }
 
 // converter writes restic's trees into commits. It remembers what the files and folders of each
@@ -158,6 +159,9 @@ func (c *converter) fill(ctx context.Context, f *folder, entries []node, path st
 		if len(e.Windows) > 0 {
 			f.dropped.Windows++
 		}
+		if !n.FitXattrs() {
+			f.dropped.Xattrs++
+		}
 		nodes = append(nodes, n)
 	}
 	f.tree, err = snapshot.StoreDirectory(ctx, sink, nodes)
@@ -172,6 +176,7 @@ func (f *folder) add(sub *folder) error {
 	f.stats.Bytes += sub.stats.Bytes
 	f.dropped.Irregular += sub.dropped.Irregular
 	f.dropped.Windows += sub.dropped.Windows
+	f.dropped.Xattrs += sub.dropped.Xattrs
 	if f.stats.Files+f.stats.Dirs+f.stats.Others > snapshot.MaxCopied {
 		return snapshot.ErrManyNodes
 	}

@@ -152,7 +152,27 @@ func TestDevicesAndWindowsEntries(t *testing.T) {
 	tree := plant(t, r, `{"nodes":[{"name":"a","type":"irregular"},{"name":"b","type":"file","generic_attributes":{"windows.file_attributes":2}},{"name":"c","type":"dev","device":%d}]}`, 0x110305)
 	items, err := m.take(t, Snapshot{Tree: tree})
 	must(t, err)
-	if c, dropped := items["/c"], m.folders[tree].dropped; len(items) != 2 || c.Type != snapshot.Block || c.Dev != 259<<32|261 || dropped != (Dropped{1, 1}) {
+	if c, dropped := items["/c"], m.folders[tree].dropped; len(items) != 2 || c.Type != snapshot.Block || c.Dev != 259<<32|261 || dropped != (Dropped{Irregular: 1, Windows: 1}) {
 		t.Errorf("%+v, %+v", items, dropped)
+	}
+}
+
+// On macOS a resource fork is an attribute of any size, and some file systems list a name twice.
+func TestAttributesCostNoSnapshot(t *testing.T) {
+	r, _ := fixture(t, "v2")
+	m := newMemory(r)
+	sub := plant(t, r, `{"nodes":[
+		{"name":"font","type":"file","extended_attributes":[{"name":"com.apple.ResourceFork","value":"%s"},{"name":"user.a"}]},
+		{"name":"twice","type":"file","extended_attributes":[{"name":"user.a"},{"name":"user.a"}]}]}`, strings.Repeat("AAAA", 1<<19))
+	tree := plant(t, r, `{"nodes":[{"name":"d","type":"dir","subtree":"%s"}]}`, sub)
+	items, err := m.take(t, Snapshot{Tree: tree})
+	must(t, err)
+	for _, path := range []string{"/d/font", "/d/twice"} {
+		if got := fmt.Sprintf("%.20q", items[path].Xattrs); got != `[{"user.a" ""}]` {
+			t.Errorf("%s has %s", path, got)
+		}
+	}
+	if dropped := m.folders[tree].dropped; dropped != (Dropped{Xattrs: 1}) {
+		t.Errorf("%+v", dropped)
 	}
 }

@@ -79,7 +79,7 @@ func (n *node) metadata() snapshot.Node {
 	for _, x := range n.Xattrs {
 		out.Xattrs = append(out.Xattrs, snapshot.Xattr{Name: []byte(x.Name), Value: append([]byte{}, x.Value...)})
 	}
-	slices.SortFunc(out.Xattrs, func(a, b snapshot.Xattr) int { return bytes.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(out.Xattrs, func(a, b snapshot.Xattr) int { return bytes.Compare(a.Name, b.Name) })
 	return out
 }
 

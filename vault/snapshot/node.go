@@ -180,12 +180,35 @@ func checkFields(n *Node) string {
 	return ""
 }
 
+// FitXattrs removes those of the sorted extended attributes that would make the node invalid, and
+// reports whether nothing was lost.
+func (n *Node) FitXattrs() (whole bool) {
+	var kept []Xattr
+	whole, room := true, maxXattrs
+	for _, x := range n.Xattrs {
+		switch size, last := len(x.Name)+len(x.Value), len(kept)-1; {
+		case last >= 0 && bytes.Equal(kept[last].Name, x.Name):
+			whole = whole && bytes.Equal(kept[last].Value, x.Value)
+		case size > room || !x.validName():
+			whole = false
+		default:
+			kept, room = append(kept, x), room-size
+		}
+	}
+	n.Xattrs = kept
+	return whole
+}
+
+func (x Xattr) validName() bool {
+	return len(x.Name) > 0 && len(x.Name) <= maxXattrName && bytes.IndexByte(x.Name, 0) < 0
+}
+
 func checkXattrs(n *Node) string {
 	total := 0
 	for i, x := range n.Xattrs {
 		total += len(x.Name) + len(x.Value)
 		switch {
-		case len(x.Name) == 0 || len(x.Name) > maxXattrName || bytes.IndexByte(x.Name, 0) >= 0:
+		case !x.validName():
 			return "name of an extended attribute"
 		case total > maxXattrs:
 			return "extended attributes too large"
