@@ -276,6 +276,8 @@ func (e *restoreEnd) err() error {
 	switch {
 	case e.lost && e.unreachable:
 		return withHint(errNotRestored, exitLost, "some of the files listed above are lost; run the same command again for the others when more nodes are up")
+	case e.lost && len(e.differ) > 0:
+		return withHint(errNotRestored, exitLost, "the files listed above are lost, and others differ from the snapshot and were kept; see the report")
 	case e.lost:
 		return withHint(errNotRestored, exitLost, "the files listed above are lost; everything else was restored; --partial writes what is left of damaged files")
 	case e.unreachable:

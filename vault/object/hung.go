@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
 )
 
@@ -22,7 +23,14 @@ const (
 
 var errHung = errors.New("not asked again yet")
 
-// timeouts are those of one node since its last answer.
+// hanger is a node that cannot be reached or, with a segment, one of its shards: a bad sector says
+// nothing of the others.
+type hanger struct {
+	node    ident.PublicKey
+	segment ident.CID
+}
+
+// timeouts are those of one hanger since its last answer.
 type timeouts struct {
 	count int
 	last  time.Time
@@ -33,32 +41,45 @@ type timeouts struct {
 type hung struct {
 	line  Line
 	mu    sync.Mutex
-	nodes map[ident.PublicKey]timeouts
+	nodes map[hanger]timeouts
 }
 
 // withoutHung returns holders whose reads fail at once while their node hangs.
 func withoutHung(holder func(ident.PublicKey) shardrpc.Holder, line Line) func(ident.PublicKey) shardrpc.Holder {
-	h := &hung{line: line, nodes: map[ident.PublicKey]timeouts{}}
+	h := &hung{line: line, nodes: map[hanger]timeouts{}}
 	return func(node ident.PublicKey) shardrpc.Holder { return awaited{holder(node), node, h} }
 }
 
-func (h *hung) read(ctx context.Context, node ident.PublicKey, ask func() ([]byte, error)) ([]byte, error) {
-	h.mu.Lock()
-	before, begun := h.nodes[node], time.Now()
-	h.mu.Unlock()
-	if before.count >= hungAfter && begun.Sub(before.last) < hungPause {
-		return nil, fmt.Errorf("%w; %w", before.err, errHung)
+func (h *hung) read(ctx context.Context, shard hanger, ask func() ([]byte, error)) ([]byte, error) {
+	node, begun := hanger{node: shard.node}, time.Now()
+	if err := h.paused(node, shard); err != nil {
+		return nil, err
 	}
 	p, err := ask()
-	timedOut := onTheWay(err) && ctx.Err() == nil && time.Since(begun) >= hungWait && h.line.InReach(ctx)
+	timedOut, blamed := onTheWay(err) && ctx.Err() == nil && time.Since(begun) >= hungWait && h.line.InReach(ctx), node
+	if errors.Is(err, rpc.ErrTimeout) || errors.Is(err, rpc.ErrBroken) { // there was a stream
+		blamed = shard
+	}
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if t := h.nodes[node]; timedOut && !t.last.After(begun) {
-		h.nodes[node] = timeouts{t.count + 1, time.Now(), err}
+	if t := h.nodes[blamed]; timedOut && !t.last.After(begun) {
+		h.nodes[blamed] = timeouts{t.count + 1, time.Now(), err}
 	} else if !onTheWay(err) && ctx.Err() == nil {
 		delete(h.nodes, node)
+		delete(h.nodes, shard)
 	}
 	return p, err
+}
+
+func (h *hung) paused(some ...hanger) error {
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	for _, one := range some {
+		if t := h.nodes[one]; t.count >= hungAfter && time.Since(t.last) < hungPause {
+			return fmt.Errorf("%w; %w", t.err, errHung)
+		}
+	}
+	return nil
 }
 
 // awaited is a holder under that rule.
@@ -69,9 +90,9 @@ type awaited struct {
 }
 
 func (a awaited) Get(ctx context.Context, ref shardrpc.Ref, want ident.CID, size int64, dst []byte) ([]byte, error) {
-	return a.hung.read(ctx, a.node, func() ([]byte, error) { return a.Holder.Get(ctx, ref, want, size, dst) })
+	return a.hung.read(ctx, hanger{a.node, ref.Segment}, func() ([]byte, error) { return a.Holder.Get(ctx, ref, want, size, dst) })
 }
 
 func (a awaited) Range(ctx context.Context, ref shardrpc.Ref, want ident.CID, size, off, n int64, dst []byte) ([]byte, error) {
-	return a.hung.read(ctx, a.node, func() ([]byte, error) { return a.Holder.Range(ctx, ref, want, size, off, n, dst) })
+	return a.hung.read(ctx, hanger{a.node, ref.Segment}, func() ([]byte, error) { return a.Holder.Range(ctx, ref, want, size, off, n, dst) })
 }

@@ -18,19 +18,26 @@ func TestHungNodeCostsFewTimeouts(t *testing.T) {
 	for name, c := range map[string]struct {
 		line  Line
 		takes time.Duration
-		asked int
-	}{"hung": {fastLine{}, 5 * time.Second, hungAfter}, "restarting": {fastLine{}, 0, 100}, "cut off": {deadLine{}, 5 * time.Second, 100}} {
+		err   error
+		asked int // for two shards
+	}{
+		"no connection": {fastLine{}, 5 * time.Second, context.DeadlineExceeded, hungAfter},
+		"bad sectors":   {fastLine{}, 5 * time.Second, rpc.ErrTimeout, 2 * hungAfter},
+		"restarting":    {fastLine{}, 0, rpc.ErrBroken, 100},
+		"cut off":       {deadLine{}, 5 * time.Second, rpc.ErrTimeout, 100},
+	} {
 		synctest.Test(t, func(t *testing.T) {
-			h, asked := &hung{line: c.line, nodes: map[ident.PublicKey]timeouts{}}, 0
-			for range 100 {
-				_, _ = h.read(t.Context(), ident.PublicKey{}, func() ([]byte, error) {
+			h, asked, shard := &hung{line: c.line, nodes: map[hanger]timeouts{}}, 0, hanger{}
+			for i := range byte(100) {
+				shard.segment = ident.SumRaw([]byte{i / 50})
+				_, _ = h.read(t.Context(), shard, func() ([]byte, error) {
 					asked++
 					<-time.After(c.takes)
-					return nil, rpc.ErrTimeout
+					return nil, c.err
 				})
 			}
 			<-time.After(hungPause)
-			if _, err := h.read(t.Context(), ident.PublicKey{}, func() ([]byte, error) { return nil, nil }); err != nil || asked != c.asked || len(h.nodes) > 0 {
+			if _, err := h.read(t.Context(), shard, func() ([]byte, error) { return nil, nil }); err != nil || asked != c.asked {
 				t.Errorf("%s: asked %d times, and after its return: %v", name, asked, err)
 			}
 		})
