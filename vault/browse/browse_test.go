@@ -153,6 +153,29 @@ func TestZip(t *testing.T) {
 	}
 }
 
+func TestZipNamesStayApart(t *testing.T) {
+	names := map[string]string{
+		`a\b`: "%-%-a%5Cb", "a%5Cb": "a%5Cb", "%-a%5Cb": "%-a%5Cb",
+		`\%5C`: "%5C%255C", `%5C\`: "%255C%5C", " ": "%-%20", "%20": "%20",
+	}
+	var v treetest.Vault
+	var nodes []snapshot.Node
+	for stored := range names {
+		nodes = append(nodes, v.File(stored, stored))
+	}
+	v.Add(nodes...)
+	_, body, _ := ask("GET", serve(t, &v)+"latest?zip", "")
+	z, err := zip.NewReader(strings.NewReader(body), int64(len(body)))
+	if err != nil {
+		t.Fatal(err)
+	}
+	for stored, name := range names {
+		if p, err := fs.ReadFile(z, "latest/"+name); err != nil || string(p) != stored {
+			t.Errorf("%s: %q, %v", name, p, err)
+		}
+	}
+}
+
 func FuzzNothingWithoutTheSecret(f *testing.F) {
 	var v treetest.Vault
 	v.Add(v.File("f", "x"))

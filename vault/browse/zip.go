@@ -50,11 +50,32 @@ func (h *handler) zip(w http.ResponseWriter, r *http.Request, dir tree.Entry) {
 }
 
 // zipName keeps a name one path element on Windows, too, which drops dots and spaces at its end.
+// No two names that it changes get the same result.
 func zipName(name string) string {
 	if strings.Trim(name, ". ") == "" {
 		return strings.NewReplacer(".", "%2E", " ", "%20").Replace(name)
 	}
-	return strings.ReplaceAll(name, `\`, "%5C")
+	if strings.Contains(name, `\`) {
+		return strings.NewReplacer(`\`, "%5C", "%", "%25").Replace(name)
+	}
+	return name
+}
+
+// uniqueZipName returns a zipName that no other entry of the folder has. A changed name gives way to a
+// stored one, by a prefix that no changed name has: escaping every % would rename many ordinary files.
+func (h *handler) uniqueZipName(ctx context.Context, dir tree.Entry, stored string) (string, error) {
+	name := zipName(stored)
+	if name == stored {
+		return name, nil
+	}
+	for ; ; name = "%-" + name {
+		switch _, err := h.t.Lookup(ctx, dir, name); {
+		case errors.Is(err, tree.ErrNotFound):
+			return name, nil
+		case err != nil:
+			return "", err
+		}
+	}
 }
 
 func (h *handler) walk(ctx context.Context, e tree.Entry, name string, visit func(string, tree.Entry) error) error {
@@ -62,8 +83,12 @@ func (h *handler) walk(ctx context.Context, e tree.Entry, name string, visit fun
 		return err
 	}
 	for child, err := range h.t.List(ctx, e) {
+		if err != nil {
+			return err
+		}
+		base, err := h.uniqueZipName(ctx, e, child.Name)
 		if err == nil {
-			err = h.walk(ctx, child, name+"/"+zipName(child.Name), visit)
+			err = h.walk(ctx, child, name+"/"+base, visit)
 		}
 		if err != nil {
 			return err
