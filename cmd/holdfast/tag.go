@@ -11,6 +11,7 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -111,7 +112,29 @@ func (a *app) tag(ctx context.Context, refs []string, f tagFlags, edit catalog.T
 	if err != nil {
 		return err
 	}
+	if len(edit.Add) > 0 {
+		a.warnRequested(ctx, s, chosen)
+	}
 	return a.tagEnd(chosen, len(plan), f.dryRun)
+}
+
+// warnRequested names the open requests to delete any of the snapshots: a tag is often meant to keep one.
+func (a *app) warnRequested(ctx context.Context, s *vault.Session, tagged []catalog.Snapshot) {
+	cases, err := s.Requests.Cases(ctx)
+	if err != nil {
+		a.warn("cannot look for deletion requests, which a tag does not stop: %v; next: holdfast release list", err)
+	}
+	chosen := map[ident.CID]bool{}
+	for _, snap := range tagged {
+		chosen[snap.Link.CID] = true
+	}
+	for _, k := range cases {
+		named := slices.DeleteFunc(slices.Clone(k.Request.Targets), func(t ident.CID) bool { return !chosen[t] })
+		if k.State.Open() && len(named) > 0 {
+			a.warn("request %.8s asks to delete %d of these snapshots, such as %.8s, and a tag does not stop it; %s",
+				k.ID(), len(named), named[0].Hex(), whoMayVeto(k, s.Charter()))
+		}
+	}
 }
 
 // toTag returns the named snapshots, or without names all that match.
