@@ -127,8 +127,7 @@ func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, count
 	warn(tellJob(ctx, book, s)) // a killed or missed run, which this one would hide
 	failed, text, code := work(), "", 0
 	if failed != nil {
-		e := explain(failed)
-		text, code = cut(oneLine(e.message), 2000), e.exit.code
+		text, code = failureText(failed), explain(failed).exit.code
 	}
 	s.Now, s.Unread = time.Now(), nil
 	if counts || failed != nil {
@@ -139,8 +138,8 @@ func (a *app) recordRun(ctx context.Context, book jobs.Book, s jobs.State, count
 	}
 	warn(errors.Join(err, tellJob(context.WithoutCancel(ctx), book, s)))
 	for _, other := range book.Look(s.Now) {
-		if other.Name != s.Name && ctx.Err() == nil {
-			warn(tellJob(ctx, book, other))
+		if other.Name != s.Name && other.Alarm() != "" && ctx.Err() == nil {
+			warn(tellJob(ctx, book, withCurrentRoutes(other, s.File)))
 		}
 	}
 	if a.json {
@@ -176,6 +175,9 @@ func (a *app) runJob(ctx context.Context, j jobs.Job, ownVault bool) error {
 	case ctx.Err() != nil:
 		if errors.Is(err, jobs.ErrHook) {
 			a.warn("%v", err)
+		}
+		if errors.As(err, new(jobs.AfterError)) {
+			err = withHint(err, exitFailed, "the after hook failed; start what the job has stopped, then: holdfast run "+j.Name)
 		}
 		return interrupted{err}
 	case errors.Is(err, jobs.ErrTimeout):

@@ -6,21 +6,37 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"path/filepath"
+	"os"
+	"strings"
 	"time"
 
 	"holdfast/vault/jobs"
 )
 
+// jobTellers needs findJobs.
 func jobTellers(n jobs.Notify, config string) tellers {
-	t := tellers{
-		command: n.Exec, webhook: n.Webhook, to: n.Mail,
+	return tellers{
+		command: n.Exec, webhook: n.Webhook, to: n.Mail, dir: jobs.AlarmDir(config, os.Getenv(envHome)),
 		from: cmp.Or(n.MailFrom, "holdfast@"+hostname()), server: n.SMTP, user: n.SMTPUser, password: n.PasswordFile,
 	}
-	if dir := filepath.Dir(config); !absent(dir) {
-		t.dir = dir
+}
+
+// withCurrentRoutes prefers the routes in a job's file to the stored ones. A job whose record names no file is looked up in config.
+func withCurrentRoutes(s jobs.State, config string) jobs.State {
+	if current, unread := loadJobs(cmp.Or(s.File, config), []string{s.Name}); unread == nil {
+		s.File, s.Notify = current[0].File, current[0].Notify()
 	}
-	return t
+	return s
+}
+
+// failureText is what the alarm says of a failed run. Neither an interruption nor a long error hides a failed after hook.
+func failureText(failed error) string {
+	text := cut(oneLine(explain(failed).message), 2000)
+	var after jobs.AfterError
+	if errors.As(failed, &after) && !strings.Contains(text, oneLine(after.Error())) {
+		text += "; " + oneLine(after.Error())
+	}
+	return text
 }
 
 // jobRoutes returns a function for each way that a job's notify table has for a message.

@@ -72,10 +72,7 @@ func scheduleCheck(a *app) *cobra.Command {
 			all := f.book.Look(time.Now())
 			a.listJobs(all)
 			for _, s := range all {
-				if current, unread := loadJobs(s.File, []string{s.Name}); unread == nil {
-					s.Notify = current[0].Notify()
-				}
-				err = errors.Join(err, s.Unread, tellJob(c.Context(), f.book, s))
+				err = errors.Join(err, s.Unread, tellJob(c.Context(), f.book, withCurrentRoutes(s, f.config)))
 			}
 			if err != nil {
 				return withHint(err, exitFailed, "fix the cause and run the same command again: it sends the rest")

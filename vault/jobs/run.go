@@ -19,6 +19,11 @@ var (
 	ErrTimeout = errors.New("the job did not end within its timeout")
 )
 
+// AfterError is the failure of the after hook: what the before hook stopped may still be stopped.
+type AfterError struct{ error }
+
+func (e AfterError) Unwrap() error { return e.error }
+
 // Steps carry out the parts of a job.
 type Steps struct {
 	Shell          func(ctx context.Context, command string, env []string) error
@@ -44,7 +49,10 @@ func (j Job) Run(ctx context.Context, s Steps) error {
 	}
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), afterLimit)
 	defer cancel()
-	if err = errors.Join(err, j.hook(cleanup, s, "after", "HOLDFAST_JOB_RESULT="+string(result))); err != nil || !j.Keeps() {
+	if failed := j.hook(cleanup, s, "after", "HOLDFAST_JOB_RESULT="+string(result)); failed != nil {
+		return errors.Join(err, AfterError{failed})
+	}
+	if err != nil || !j.Keeps() {
 		return err
 	}
 	if err := j.timedOut(ctx, s.Forget(ctx)); err != nil {

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"path/filepath"
 
 	"holdfast/internal/typed"
 )
@@ -12,6 +13,17 @@ import (
 var ErrWritable = errors.New("it can name commands, and another user can change it")
 
 const fileLimit = 1 << 20
+
+// AlarmDir returns the folder for the alarm command of a file's jobs. The command is stored, so it outlives
+// the file's refusal, and may name a script by a relative path.
+//
+// SPEC: If the file's folder is gone or another user can write to it, `notify.exec` runs in `HOLDFAST_HOME`
+func AlarmDir(file, home string) string {
+	if dir := filepath.Dir(file); trusted(file) == nil || trusted(dir) == nil { // Windows accepts a file in any folder
+		return dir
+	}
+	return home
+}
 
 func readTrusted(path string) ([]byte, error) {
 	info, err := os.Stat(path)
