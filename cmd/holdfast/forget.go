@@ -131,6 +131,7 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 		kept := choice.Spares(k)
 		a.warn("request %.8s asks to delete %s that this policy keeps, such as %.8s; it is not carried out here; next: holdfast release show %.8s", k.ID(), plural(len(kept), "snapshot"), kept[0], k.ID())
 	}
+	a.warnAskedVersions(ctx, s, choice)
 	if !f.apply {
 		a.tellPreview(choice, f.dryRun)
 		return nil
@@ -142,6 +143,17 @@ func (a *app) forget(ctx context.Context, args []string, f forgetFlags) error {
 		return a.runNamed(ctx, s, choice)
 	}
 	return a.runPolicy(ctx, s, choice)
+}
+
+func (a *app) warnAskedVersions(ctx context.Context, s *vault.Session, c forget.Choice) {
+	versions, err := s.Forget.AskedVersions(ctx, c)
+	if err != nil {
+		a.warn("cannot tell whether other versions of these snapshots are to be deleted too: %v", err)
+	}
+	for _, v := range versions {
+		a.warn("request %.8s asks to delete %.8s, another version of snapshot %.8s, so both can go; to keep that one: holdfast release veto %.8s",
+			v.Request.Hex(), v.Other, v.Named, v.Request.Hex())
+	}
 }
 
 // tellPreview says that nothing was changed. A script made for restic expects otherwise, and gets a warning.
