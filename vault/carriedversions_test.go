@@ -97,3 +97,67 @@ func TestForeignReplacementNeedsItsOwnName(t *testing.T) {
 		}
 	}
 }
+
+// requestDeletion leaves the request open.
+func (m *merchant) requestDeletion(s *vault.Session, ref string) {
+	m.t.Helper()
+	snap, err := s.Catalog.Resolve(m.t.Context(), ref, catalog.Filter{})
+	if err == nil {
+		_, err = s.Requests.Request(m.t.Context(), []catalog.Snapshot{snap}, "a test", m.owner())
+	}
+	if err != nil {
+		m.t.Fatal(err)
+	}
+}
+
+func TestNamedCopyCountsOnNoneThatIsToGo(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir := newNetwork(t, 4, 4), t.TempDir()
+	m, archive := createVault(t, n), createWith(t, n, func(*vault.CreateOptions) {})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	first, from, to := m.backup(dir), m.readyToCarry(), archive.readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	named := carry.Selection{Refs: []string{first.ID()}}
+	runCopy(t, from, to, named)
+	archive.requestDeletion(to, catalog.Latest)
+	got := [3][3]int{runCopy(t, from, to, carry.Selection{}), runCopy(t, from, to, named), runCopy(t, from, to, named)}
+	if got != [3][3]int{{0, 1, 0}, {1, 0, 0}, {0, 1, 0}} {
+		t.Errorf("copied, present, skipped when unnamed, named and named again: %v", got)
+	}
+}
+
+func TestRewriteFinishesItsLastRequest(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, dir, ctx := createWith(t, newNetwork(t, 4, 4), func(*vault.CreateOptions) {}), t.TempDir(), t.Context()
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	writeRandom(t, filepath.Join(dir, "secret"), 101)
+	naming := m.backup(dir)
+	if err := os.Remove(filepath.Join(dir, "secret")); err != nil {
+		t.Fatal(err)
+	}
+	sharing, s := m.backup(dir), m.readyToCarry()
+	defer s.Close()
+	expect := func(pattern string, want int) {
+		t.Helper()
+		exclude, _ := snapshot.NewMatcher([]string{pattern}, nil)
+		plan, err := carry.PlanRewrite(ctx, s, carry.Selection{}, exclude)
+		if err == nil {
+			err = plan.Run(ctx, vault.Backup{})
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		if got := len(plan.With(carry.Replaced)); got != want || len(plan.Findings) != want {
+			t.Errorf("%s: %d found, %d replaced, want %d", pattern, len(plan.Findings), got, want)
+		}
+	}
+	expect("secret", 2)
+	m.forget(s, m.owner(), naming.ID()) // as routine expiry does with the older ones
+	m.requestDeletion(s, sharing.ID())
+	s.SyncReleases(ctx)
+	expect("secret", 1)
+	expect("another", 0)
+}

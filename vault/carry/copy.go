@@ -83,7 +83,8 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	return c, nil
 }
 
-// byOriginal lists the ordinary snapshots of a vault, and those that this machine has carried.
+// byOriginal lists the ordinary snapshots of a vault, and those that this machine has carried. One whose
+// deletion is requested counts as deleted.
 func byOriginal(ctx context.Context, s *vault.Session, deletedToo bool) (map[string][]catalog.Snapshot, error) {
 	s.FindForeign()
 	f := catalog.Filter{Objects: true, Brief: true, Also: map[ident.CID]bool{}}
@@ -91,9 +92,13 @@ func byOriginal(ctx context.Context, s *vault.Session, deletedToo bool) (map[str
 		f.Also[l.CID] = deletedToo
 	}
 	all, err := Selection{Filter: f}.list(ctx, s)
+	var asked map[ident.CID]ident.CID
+	if err == nil && !deletedToo {
+		asked, _, err = Deletions(ctx, s)
+	}
 	out := map[string][]catalog.Snapshot{}
 	for _, snap := range all {
-		if snap.Info.Carried == nil || madeHere(s, snap) {
+		if (snap.Info.Carried == nil || madeHere(s, snap)) && !asked[snap.Link.CID].Defined() {
 			out[snap.Original()] = append(out[snap.Original()], snap)
 		}
 	}

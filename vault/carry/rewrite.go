@@ -43,6 +43,9 @@ func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *
 	if err := r.examine(ctx); err != nil {
 		return nil, err
 	}
+	if err := r.findLeftover(ctx); err != nil {
+		return nil, err
+	}
 	clean := map[string][]catalog.Snapshot{} // possible replacements, by original
 	for _, f := range r.Findings {
 		f.Action = f.action()
