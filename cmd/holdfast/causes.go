@@ -74,7 +74,7 @@ func causes() []cause {
 		{guardian.ErrName, exitUsage, "choose another name"},
 		{guardian.ErrWrongKey, exitWrongPhrase, "give the key of one of this vault's guardians, or name the vault that it belongs to: holdfast vault show lists them"},
 		{guardian.ErrForeign, exitWrongPhrase, "give shares of one vault: each file names the vault that it belongs to"},
-		{guardian.ErrOtherSplit, exitWrongPhrase, "the guardians have changed between these shares: give shares of the same set, or the guardians' keys"},
+		{guardian.ErrOtherSplit, exitWrongPhrase, "the guardians have changed between these shares: give shares of the same set, or the guardians' keys; old disks know only the shares of their time"},
 		{guardian.ErrDuplicate, exitWrongPhrase, "give the shares of different guardians"},
 		{guardian.ErrTooFew, exitWrongPhrase, "ask another guardian: repeat --share for each"},
 		{guardian.ErrShare, exitWrongPhrase, "check the share for typing errors, or ask the guardian to run holdfast guardian share show"},

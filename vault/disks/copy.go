@@ -56,7 +56,7 @@ func (s *Set) CopyTo(ctx context.Context, dir string, vaults []ident.CID) (Copie
 		if v.isCopyIn(dir) {
 			continue
 		}
-		if err := c.volume(ctx, v, filepath.Join(dir, c.nameOf(v)), vaults); err != nil {
+		if err := c.marked(ctx, v, filepath.Join(dir, c.nameOf(v)), vaults); err != nil {
 			return c.Copied, fmt.Errorf("copy %s: %w", v.Dir, err)
 		}
 	}
@@ -83,6 +83,17 @@ func (v *Volume) isCopyIn(dir string) bool {
 	}
 	name, parent := filepath.Base(path), filepath.Dir(path)
 	return len(name) == copyNameLength && strings.Trim(name, "0123456789abcdef") == "" && Within(parent, dir) && Within(dir, parent)
+}
+
+// marked copies a volume. Until that is done, an empty file beside the copy tells later runs so.
+func (c *copier) marked(ctx context.Context, v *Volume, to string, vaults []ident.CID) error {
+	if err := os.WriteFile(to+partSuffix, nil, 0o600); err != nil {
+		return err
+	}
+	if err := c.volume(ctx, v, to, vaults); err != nil {
+		return err
+	}
+	return os.Remove(to + partSuffix)
 }
 
 func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []ident.CID) error {

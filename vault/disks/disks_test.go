@@ -316,8 +316,15 @@ func TestCopyReadsOnceAndGoesOn(t *testing.T) {
 	if _, err := r.find(r.dir).CopyTo(ctx, to, []ident.CID{r.vault}); !errors.Is(err, context.Canceled) {
 		t.Fatal(err)
 	}
+	warnings := func() (n int) {
+		must(Find(t.Context(), Config{From: []string{to}, Warn: func(string, ...any) { n++ }}))
+		return n
+	}
+	if n := warnings(); n != 1 {
+		t.Errorf("%d warnings of the unfinished copy", n)
+	}
 	got, err := r.find(r.dir).CopyTo(t.Context(), to, []ident.CID{r.vault})
-	if err != nil || got.Skipped != 2 || got.Files != 6 {
+	if err != nil || warnings() != 0 || got.Skipped != 2 || got.Files != 6 {
 		t.Fatalf("%+v, %v", got, err)
 	}
 	for i, p := range r.files {

@@ -183,6 +183,9 @@ func (s *Set) addVolume(dir string) {
 		return
 	}
 	s.Volumes = append(s.Volumes, v)
+	if exists(dir + partSuffix) {
+		s.cfg.Warn("the copy in %s was not finished, and may lack shards or newer snapshots; give its disk to --copy-to again", dir)
+	}
 	if p, err := s.ReadFile(filepath.Join(dir, disk.MarkerName), maxMarker); err == nil {
 		m, _ := disk.ParseMarker(p) // a damaged marker names no node
 		v.Node = m.Node
