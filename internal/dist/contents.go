@@ -26,12 +26,15 @@ func output(env []string, program string, args ...string) (string, error) {
 
 // goFor runs a verb of the Go command on the program. A quick release uses the build cache of go build.
 func (r *release) goFor(target string, args ...string) (string, error) {
-	if r.quick {
+	if r.quick && target == host {
 		return output(nil, "go", append(args, "./cmd/holdfast")...)
 	}
 	system, arch, _ := strings.Cut(target, "/")
 	if system == "" || arch == "" {
 		return "", fmt.Errorf("target %q is not of the form linux/amd64", target)
+	}
+	if r.quick {
+		args = append(args, "-gcflags=all=-N -l -dwarf=false")
 	}
 	return output([]string{"CGO_ENABLED=0", "GOOS=" + system, "GOARCH=" + arch}, "go", append(args, "-trimpath", "./cmd/holdfast")...)
 }

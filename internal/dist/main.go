@@ -32,14 +32,12 @@ func main() {
 	var r release
 	flag.StringVar(&r.out, "out", "dist", "folder for the release; must be empty or missing")
 	flag.StringVar(&r.maintainer, "maintainer", "holdfast maintainers <maintainers@holdfast.invalid>", "for the Debian package")
-	flag.BoolVar(&r.quick, "quick", false, "for a trial: only this system, compiled as go build does, and lightly compressed")
+	flag.BoolVar(&r.quick, "quick", false, "for a trial: this system as go build compiles it, named ones without optimization, and all lightly compressed")
 	flag.Parse()
 	targets := flag.Args()
 	switch {
-	case r.quick && len(targets) > 0:
-		log.Fatal("-quick takes no targets")
 	case r.quick:
-		targets = []string{host}
+		targets = append(targets, host)
 	case len(targets) == 0:
 		targets = []string{"linux/amd64", "linux/arm64", "darwin/arm64", "windows/amd64"}
 	}
