@@ -12,7 +12,7 @@ import (
 
 // lastHeld looks into the last complete snapshot of the source and the checkpoints since, which it
 // opens when it is asked. Without a complete one it looks under the machine's other names: a container
-// may have a new name each night, and no notes.
+// may have a new name each night, and no notes. Failing that, it takes the last carried one, such as an import.
 type lastHeld struct {
 	*commit
 	looked bool
@@ -29,11 +29,38 @@ func (l *lastHeld) open(ctx context.Context) {
 	if n := len(earlier); err == nil && (n == 0 || earlier[n-1].Info.Partial) && l.common.OwnName && !l.common.Within {
 		earlier, err = l.earlierUnder(ctx, true)
 	}
+	if n := len(earlier); err == nil && (n == 0 || earlier[n-1].Info.Partial) {
+		var carried []catalog.Snapshot
+		carried, err = l.lastCarried(ctx)
+		earlier = append(earlier, carried...)
+	}
 	if err != nil {
 		l.Warn("a path holds no files; cannot check now whether it held any in the last snapshot (%v)", err)
 	} else if len(earlier) > 0 {
 		l.snaps, l.source = earlier, l.Content.Reader(nil)
 	}
+}
+
+// lastCarried returns the newest complete carried snapshot, if any, that a keep policy counts among this source's.
+func (l *lastHeld) lastCarried(ctx context.Context) (last []catalog.Snapshot, err error) {
+	source := l.commit.source()
+	for _, link := range l.History.Lanes[l.Device()] {
+		if link.Entry.Source != source || l.Releases.IsForgotten(link.CID) {
+			continue
+		}
+		snap, err := l.Catalog.Open(ctx, link)
+		if err != nil {
+			return nil, err
+		}
+		c := snap.Info.Carried
+		if c == nil || snap.Info.Partial || snap.ForAnother() || snap.OriginID() != "" {
+			continue
+		}
+		if last == nil || !c.Time.Time().Before(last[0].Info.Carried.Time.Time()) {
+			last = []catalog.Snapshot{snap}
+		}
+	}
+	return last, nil
 }
 
 func (l *lastHeld) close() {
@@ -56,7 +83,8 @@ func (l *lastHeld) heldIn(ctx context.Context, info snapshot.Snapshot, path stri
 		return true
 	}
 	found := false
-	err := snapshot.Walk(ctx, l.source, info.Root, snapshot.PathIn(path), func(_ string, n *snapshot.Node) error {
+	at, _ := info.Locate(ctx, l.source, snapshot.PathIn(path)) // the walk meets the same error
+	err := snapshot.Walk(ctx, l.source, info.Root, at, func(_ string, n *snapshot.Node) error {
 		if n.Type == snapshot.File && (emptyOnes || n.Size > 0) {
 			found = true
 			return errFound

@@ -289,7 +289,7 @@ func (pl *Planner) contentOf(ctx context.Context, snap catalog.Snapshot, last *l
 		if last.err != nil {
 			return last.err
 		}
-		_, err := snapshot.Find(ctx, last.view, snap.Info.Root, path)
+		_, err := snap.Info.Locate(ctx, last.view, path)
 		return err
 	}}
 }

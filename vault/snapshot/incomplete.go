@@ -54,6 +54,25 @@ func (s Snapshot) CheckLayout(ctx context.Context, src Source, sub string) error
 	return nil
 }
 
+// Locate returns where the tree has what a backup would store at a path, or ErrNotFound. An import of relative
+// paths lacks an unknown number of leading folders, so there the longest ending that exists is taken.
+func (s Snapshot) Locate(ctx context.Context, src Source, path string) (string, error) {
+	_, err := Find(ctx, src, s.Root, path)
+	if !errors.Is(err, ErrNotFound) || strings.Count(path, "/") > maxDepth || s.CheckLayout(ctx, src, "") == nil {
+		return path, err
+	}
+	path, scope := join(path), s.Scope()
+	for _, folder := range slices.Backward(slices.Collect(upward(path))) {
+		if !scope.Names(folder) {
+			break
+		}
+		if _, err := Find(ctx, src, s.Root, path[len(folder):]); !errors.Is(err, ErrNotFound) {
+			return path[len(folder):], err
+		}
+	}
+	return path, err
+}
+
 // UnreadIn counts the items at or below sub that the backup could not read and the patterns of o
 // select, and returns the first. Items whose names were not recorded count only in a restore of
 // everything.

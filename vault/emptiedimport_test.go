@@ -1,0 +1,66 @@
+package vault_test
+
+import (
+	"context"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/race"
+	"holdfast/seal"
+	"holdfast/vault"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
+	"holdfast/vault/snapshot"
+)
+
+// The import has the layout of `restic backup db www`, and the last copy of db.
+func TestImportKeepsWhatTheFirstBackupLacks(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	m, dir, ctx := createVault(t, newNetwork(t, 4, 4)), t.TempDir(), t.Context()
+	db, www := filepath.Join(dir, "db"), filepath.Join(dir, "www")
+	for _, folder := range []string{db, www} {
+		must(os.Mkdir(folder, 0o700))
+		writeRandom(t, filepath.Join(folder, "f"), 100)
+	}
+	whole := m.backup(dir)
+	s := m.readyToCarry()
+	v := readNamed(t, s, whole.ID())
+	top, err := snapshot.Find(ctx, v, whole.Snapshot.Root, snapshot.PathIn(dir))
+	must(err)
+	k := vault.CarryOf(v, snapshot.Imported, nil)
+	k.Info.Paths, k.Info.Omitted = [][]byte{[]byte(db), []byte(www)}, nil
+	k.Info.Carried = &snapshot.Carried{Why: snapshot.Imported, From: "1", Time: snapshot.Time{10}}
+	k.Write = func(ctx context.Context, to snapshot.Store) (seal.ChunkID, snapshot.Stats, error) {
+		return snapshot.Copier{From: v, To: to, SameKeys: true}.Copy(ctx, top.Tree)
+	}
+	_, err = s.Backup(ctx, vault.Backup{Carry: k})
+	must(err)
+	v.Close()
+	s.Close()
+
+	must(os.Remove(filepath.Join(db, "f")))
+	if got := m.backup(db, www).Outcome(); got != vault.OutcomeEmptied {
+		t.Errorf("the first backup is %s", got)
+	}
+	s = m.synced()
+	defer s.Close()
+	c, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+	must(err)
+	if len(c.Leave) > 0 {
+		t.Errorf("%d snapshots would be deleted", len(c.Leave))
+	}
+	for _, g := range c.Groups {
+		oldest := g.Decisions[len(g.Decisions)-1].Content
+		if at := snapshot.PathIn(db); !oldest.Has(at+"/f") || oldest.Has(at+"/absent") {
+			t.Errorf("the policy misreads the files of %q", g.Paths)
+		}
+	}
+}
