@@ -2,6 +2,8 @@ package vault
 
 import (
 	"context"
+	"errors"
+	"fmt"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
@@ -9,6 +11,9 @@ import (
 	"holdfast/vault/index"
 	"holdfast/vault/segments"
 )
+
+// ErrLostMeanwhile says that a snapshot's data was there during a run, and is out of reach at its end.
+var ErrLostMeanwhile = errors.New("its data went out of reach during this run")
 
 // Shortfall lists the segments that lack a safe margin now. An entry in the ledger does not show that
 // its data is still there, so a command that skips earlier work looks here first.
@@ -64,4 +69,27 @@ func (f Shortfall) Of(ctx context.Context, l history.Link) (thin, lost bool, err
 		}
 	}
 	return thin, lost, nil
+}
+
+// Recheck ends a run of commits, during which holders of its earlier snapshots may have failed. It reports
+// whether one lacks a safe margin now, or returns ErrLostMeanwhile. A single commit has just judged itself.
+func (s *Session) Recheck(ctx context.Context, snapshots []history.Link) (anyThin bool, err error) {
+	if len(snapshots) < 2 {
+		return false, nil
+	}
+	f, err := s.Shortfall(ctx)
+	if err != nil {
+		return false, fmt.Errorf("check the stored snapshots: %w", err)
+	}
+	for _, l := range snapshots {
+		thin, lost, err := f.Of(ctx, l)
+		if lost {
+			err = ErrLostMeanwhile
+		}
+		if err != nil {
+			return false, fmt.Errorf("check snapshot %.8s: %w", l.CID.Hex(), err)
+		}
+		anyThin = anyThin || thin
+	}
+	return anyThin, nil
 }

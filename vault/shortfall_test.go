@@ -1,6 +1,7 @@
 package vault_test
 
 import (
+	"errors"
 	"path/filepath"
 	"testing"
 
@@ -42,6 +43,23 @@ func TestRepeatedImportLooksForItsData(t *testing.T) {
 	removeShards(t, n, []string{"node-3"})
 	expect(restic.Imported, false)
 	expect(restic.Present, false)
+
+	all, err := repo.Snapshots(ctx)
+	if err != nil {
+		t.Fatal(err)
+	}
+	for lose, want := range map[int]error{2: nil, 3: vault.ErrLostMeanwhile} {
+		run := restic.Import{From: repo, To: createVault(t, n).readyToCarry()}
+		err := run.Run(ctx, all[:2], func(o restic.Outcome) {
+			if o.Snapshot.ID == all[1].ID {
+				removeShards(t, n, n.Names()[:lose])
+			}
+		})
+		run.To.Close()
+		if !errors.Is(err, want) || err == nil && !run.Thin {
+			t.Errorf("%d holders lost during the run: thin %v, %v", lose, run.Thin, err)
+		}
+	}
 }
 
 func TestRepeatedCopyLooksForItsData(t *testing.T) {
@@ -73,4 +91,19 @@ func TestRepeatedCopyLooksForItsData(t *testing.T) {
 	expect(1, 0, true)
 	removeShards(t, n, []string{"node-3"})
 	expect(0, 1, true)
+
+	for range 2 {
+		if _, err := from.Backup(ctx, vault.Backup{Paths: []string{dir}}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	copied := 0
+	err := expect(0, 1, true).Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {
+		if copied++; copied == 2 {
+			removeShards(t, n, n.Names()[:3])
+		}
+	})
+	if !errors.Is(err, vault.ErrLostMeanwhile) {
+		t.Errorf("holders lost during the run: %v", err)
+	}
 }

@@ -111,11 +111,13 @@ func (a *app) copySnapshots(ctx context.Context, f copyFlags) error {
 	}
 	a.printCopies(plan, made, f.dryRun)
 	switch {
+	case errors.Is(err, vault.ErrLostMeanwhile):
+		return withHint(err, exitUnread, "keep the originals; the same command names each copy that is out of reach")
 	case err != nil:
 		return err
 	case len(plan.Skipped) > 0:
 		return withHint(fmt.Errorf("%s could not be copied", plural(len(plan.Skipped), "snapshot")), exitUnread, "the warnings say why; the same command tries only these again")
-	case thin:
+	case thin || plan.Thin:
 		return withHint(errBelow, exitBelow, "the network completes the copies when more operators are up; holdfast status shows the margin")
 	}
 	return a.written(nil, "free disk space and run the same command again")

@@ -104,6 +104,7 @@ func (a *app) importRestic(ctx context.Context, m *restic.Import, all []restic.S
 	if err != nil {
 		return tally.cutShort(ctx, err)
 	}
+	tally.thin = tally.thin || m.Thin
 	a.printImportTally(tally, m)
 	a.tellNews(ctx, s)
 	return tally.end()
@@ -126,6 +127,9 @@ func (t *importTally) cutShort(ctx context.Context, err error) error {
 	hint := fmt.Sprintf("%s imported so far; the same command continues", plural(t.states[restic.Imported], "snapshot"))
 	if ctx.Err() != nil {
 		return withHint(context.Cause(ctx), exitInterrupted, hint)
+	}
+	if errors.Is(err, vault.ErrLostMeanwhile) {
+		return withHint(err, exitUnread, "keep the repository; the same command imports again what is out of reach")
 	}
 	e := explain(err)
 	if e.hint != hintNothing {

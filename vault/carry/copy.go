@@ -10,6 +10,7 @@ import (
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/history"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
@@ -23,6 +24,7 @@ type Copy struct {
 	Present int                // snapshots that were copied before
 	Skipped []Skipped
 	Fetched object.Counters // what is read from the source
+	Thin    bool            // after Run: a new copy lacked a safe margin at its end
 
 	from, to *vault.Session
 	pairs    []pair
@@ -161,12 +163,14 @@ func (c *Copy) CheckPresent(ctx context.Context) (anyThin bool, err error) {
 
 // Run copies Todo with the settings of b, and tells done of each copy. Begin must have been called on the
 // destination. A snapshot that cannot be read is added to Skipped; any other error ends the run.
-func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapshot, vault.Result)) error {
+func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapshot, vault.Result)) (err error) {
+	var added []history.Link
 	for _, snap := range c.Todo {
 		r, err := c.one(ctx, b, snap)
 		switch {
 		case err == nil:
 			c.pairs = append(c.pairs, pair{snap, catalog.Snapshot{Link: r.Final.Link, Open: true, Info: r.Snapshot}})
+			added = append(added, r.Final.Link)
 			done(snap, r)
 		case ctx.Err() == nil && Unreadable(err):
 			c.Skipped = append(c.Skipped, Skipped{snap, err})
@@ -174,7 +178,8 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 			return fmt.Errorf("copy snapshot %.8s: %w", snap.ID(), err)
 		}
 	}
-	return nil
+	c.Thin, err = c.to.Recheck(ctx, added)
+	return err
 }
 
 // Unreadable reports whether an error is about the data of one snapshot.

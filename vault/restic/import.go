@@ -9,6 +9,7 @@ import (
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/history"
 	"holdfast/vault/snapshot"
 )
 
@@ -40,12 +41,14 @@ type Import struct {
 	Backup vault.Backup   // Program, Count and checkpoints for each commit
 	DryRun bool
 	Read   atomic.Int64 // plaintext bytes taken from the repository so far
+	Thin   bool         // after Run: a snapshot lacked a safe margin at its end
 
 	short vault.Shortfall // at the start of the run
 }
 
 // Run imports those of the snapshots that this device has not yet imported, or whose data is gone, in order,
 // and tells of each. A fault of the repository costs only the snapshots that it touches; one of the vault ends the run.
+// If it has imported any, it ends with vault.Session.Recheck.
 func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) error {
 	present, err := m.present(ctx)
 	if err == nil && len(present) > 0 {
@@ -55,6 +58,7 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 		return fmt.Errorf("look for earlier imports: %w", err)
 	}
 	c := newConverter(m.From, &m.Read)
+	var earlier, added []history.Link
 	for _, s := range all {
 		o := Outcome{Snapshot: s}
 		if made, ok := present[s.origin()]; ok {
@@ -64,7 +68,7 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 		}
 		switch {
 		case o.ID != "":
-			o.State = Present
+			o.State, earlier = Present, append(earlier, present[s.origin()].Link)
 		case o.Snapshot.Err != nil:
 			o.State = Failed
 		case m.DryRun:
@@ -74,9 +78,15 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 				return fmt.Errorf("import snapshot %s: %w", s.ID.Short(), err)
 			}
 		}
+		if o.State == Imported {
+			added = append(added, o.Result.Final.Link)
+		}
 		tell(o)
 	}
-	return nil
+	if len(added) > 0 {
+		m.Thin, err = m.To.Recheck(ctx, append(earlier, added...))
+	}
+	return err
 }
 
 // judgeEarlier returns an outcome with an ID if an earlier import can still be restored. A rewritten one
@@ -89,7 +99,7 @@ func (m *Import) judgeEarlier(ctx context.Context, s Snapshot, made catalog.Snap
 	case made.Rewrites() > 0:
 		s.Err = fmt.Errorf("data of its rewritten version %.8s is out of reach; forget that one to import all files again", made.ID())
 	default:
-		m.To.Warn("restic's snapshot %s has to be imported again: data of its import %.8s is out of reach", s.ID.Short(), made.ID())
+		m.To.Warn("restic's snapshot %s has to be imported again: data of its import %.8s is out of reach; if it stays so, forget that one afterwards", s.ID.Short(), made.ID())
 	}
 	return Outcome{Snapshot: s}, nil
 }
