@@ -114,6 +114,9 @@ func (a *app) override(c *cobra.Command, j jobs.Job) {
 			j.Override(name, value, "flag: --"+name)
 		}
 	}
+	if f := c.Flag("allow-empty"); f != nil && f.Changed {
+		j.Override(f.Name, f.Value.String(), "flag: --"+f.Name)
+	}
 }
 
 func configShow(a *app) *cobra.Command {

@@ -33,6 +33,7 @@ func runCommand(a *app) *cobra.Command {
 		},
 	}
 	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "show what would be backed up and deleted; run no hook and no dump")
+	c.Flags().Bool("allow-empty", false, "accept an empty dump, and folders that held files and are now empty, in this run")
 	configFlag(c)
 	a.lineFlags(c)
 	return c

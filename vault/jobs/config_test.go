@@ -172,3 +172,10 @@ func TestLinkThatOthersCanChange(t *testing.T) {
 		}
 	}
 }
+
+func TestEmptyValueTurnsASharedRouteOff(t *testing.T) {
+	n := jobOf(t, "notify = {mail = 'anna@example.org', exec = 'true'}\n"+shop+"notify = {mail = '', exec = ''}").Notify()
+	if len(n.Mail) > 0 || n.Exec != "" {
+		t.Errorf("mail %q, exec %q", n.Mail, n.Exec)
+	}
+}

@@ -174,6 +174,7 @@ func (j Job) Notify() Notify {
 		Exec: j.Value("notify.exec"), Webhook: j.Value("notify.webhook"), PingFailure: j.Value("notify.ping-failure"), Mail: j.Values("notify.mail"),
 		MailFrom: j.Value("notify.mail-from"), SMTP: j.Value("notify.smtp"), SMTPUser: j.Value("notify.smtp-user"), PasswordFile: j.Value("notify.smtp-password-file"),
 	}
+	n.Mail = slices.DeleteFunc(n.Mail, func(to string) bool { return strings.TrimSpace(to) == "" })
 	if n.PasswordFile != "" && !filepath.IsAbs(n.PasswordFile) {
 		n.PasswordFile = filepath.Join(j.Dir(), n.PasswordFile)
 	}
