@@ -43,8 +43,9 @@ type restoreReport struct {
 	inTarget    bool   // the name is ours, and what a snapshot may have put there is not followed
 	onlyMissing bool   // the file is made when data is missing, and lists only that
 
-	whole   bool     // it is a recovery, which has no filters
-	earlier []string // see snapshots
+	whole      bool     // it is a recovery, and names its snapshots
+	unfiltered bool     // all sources are restored, so other snapshots in the target are of another time
+	earlier    []string // see snapshots
 
 	file   *os.File
 	out    *bufio.Writer
@@ -55,6 +56,7 @@ type restoreReport struct {
 // newReport chooses the report of a restore: the file of --report, or one in the target.
 func (a *app) newReport(f restoreFlags) *restoreReport {
 	r := &restoreReport{app: a, target: f.options.Target, path: f.report, whole: f.reportAll, states: map[string]int64{}}
+	r.unfiltered = f.reportAll || f.allHosts && len(slices.Concat(f.filter.Devices, f.filter.Hosts, f.filter.Paths, f.filter.Tags)) == 0
 	switch {
 	case f.options.DryRun:
 		r.path = ""
@@ -68,7 +70,7 @@ func (a *app) newReport(f restoreFlags) *restoreReport {
 
 // begin replaces the report of an earlier run.
 func (r *restoreReport) begin() error {
-	if r.whole {
+	if r.unfiltered {
 		r.earlier = reportedSnapshots(filepath.Join(r.target, reportName), r.target)
 		r.earlier = slices.Compact(slices.Sorted(slices.Values(append(r.earlier, reportedSnapshots(r.path, r.target)...))))
 	}

@@ -41,6 +41,9 @@ func reportedSnapshots(path, target string) []string {
 
 // nameSnapshots writes the line that reportedSnapshots reads, at once: the run may be killed.
 func (r *restoreReport) nameSnapshots(ids []string) {
+	if !r.whole {
+		return
+	}
 	folder, _ := filepath.Abs(r.target)
 	if r.write(map[string]any{"message_type": "snapshots", "snapshot_ids": ids, "folder": folder}); r.err == nil && r.out != nil {
 		r.err = r.out.Flush()
@@ -50,7 +53,7 @@ func (r *restoreReport) nameSnapshots(ids []string) {
 // snapshots begins a recovery's report with all snapshots that were restored into its target, now
 // or before. It returns the short IDs of those that are no longer chosen.
 func (r *restoreReport) snapshots(chosen []catalog.Snapshot) (others []string) {
-	if !r.whole || len(chosen) == 0 {
+	if !r.unfiltered || len(chosen) == 0 {
 		return nil
 	}
 	var all []string

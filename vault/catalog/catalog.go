@@ -244,6 +244,9 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 	}
 	if ref == Latest {
 		snap, err := cat.latest(holding(cat.withoutLinks(ctx, all, f.Holds), f.Holds), closed)
+		if err == nil {
+			err = cat.checkOwnLater(ctx, snap, f)
+		}
 		return snap, f.explainTime(err)
 	}
 	snap, err := Named(all, ref)

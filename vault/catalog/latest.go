@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"context"
 	"errors"
 	"fmt"
 	"maps"
@@ -72,6 +73,23 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 	cat.warnNewer(found, closed)
 	cat.WarnEmptied(found)
 	return found, nil
+}
+
+// checkOwnLater refuses another device's snapshot that was found only because this one's are all after
+// the filter's time: a rewind in place would put that machine's files here.
+func (cat *Catalog) checkOwnLater(ctx context.Context, found Snapshot, f Filter) error {
+	if f.At.IsZero() || len(f.Devices) > 0 || found.Maker() == cat.Device() {
+		return nil
+	}
+	at := f.At
+	f.At = time.Time{}
+	all, _, err := cat.list(ctx, f)
+	for _, own := range holding(all, f.Holds) {
+		if own.Maker() == cat.Device() && own.When().After(at) {
+			return fmt.Errorf("%w; those of this device begin only at %s", cat.manyMatch([]Snapshot{found}), own.When().Format(time.DateTime))
+		}
+	}
+	return err
 }
 
 // madeAny reports whether one of the snapshots stands for a backup by this device. What it has imported
