@@ -10,6 +10,7 @@ import (
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/restic"
+	"holdfast/vault/snapshot"
 	"holdfast/vault/vaulttest"
 )
 
@@ -105,5 +106,34 @@ func TestRepeatedCopyLooksForItsData(t *testing.T) {
 	})
 	if !errors.Is(err, vault.ErrLostMeanwhile) {
 		t.Errorf("holders lost during the run: %v", err)
+	}
+}
+
+func TestRewrittenCopyHidesNoLossOfTheWholeOne(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	far, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m := createVault(t, newNetwork(t, 4, 4))
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	first, from, to := m.backup(dir), m.readyToCarry(), createVault(t, far).readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	skipped := func(refs ...string) int {
+		t.Helper()
+		plan, err := carry.PlanCopy(ctx, from, to, carry.Selection{Refs: refs})
+		if err != nil {
+			t.Fatal(err)
+		}
+		_, err = plan.CheckPresent(ctx)
+		if err := errors.Join(err, plan.Run(ctx, vault.Backup{}, func(catalog.Snapshot, vault.Result) {})); err != nil {
+			t.Fatal(err)
+		}
+		return len(plan.Skipped)
+	}
+	skipped()
+	removeShards(t, far, far.Names()[:3])
+	carryNamed(t, from, first.ID(), snapshot.Rewritten, "orders")
+	if rewritten, whole := skipped(), skipped(first.ID()); rewritten != 0 || whole != 1 {
+		t.Errorf("reported as not copied: %d rewritten, %d whole", rewritten, whole)
 	}
 }

@@ -75,7 +75,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 		case lacking != nil:
 			c.Skipped = append(c.Skipped, Skipped{snap, lacking})
 		case slices.ContainsFunc(versions, func(made catalog.Snapshot) bool { return standsFor(made, snap) }):
-			c.notePresent(snap, versions)
+			c.notePresent(snap, origins.onlyWhole(ctx, versions, snap))
 		case sel.distrust(from, snap) != nil:
 			c.Skipped = append(c.Skipped, Skipped{snap, sel.distrust(from, snap)})
 		default:
