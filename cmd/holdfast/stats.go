@@ -111,6 +111,9 @@ type sizeOverview struct {
 }
 
 func (q *inquiry) overview(ctx context.Context, snaps []catalog.Snapshot, f statsFlags) error {
+	if slices.ContainsFunc(snaps, catalog.Snapshot.ForAnother) { // they share chunks with their carrier's
+		f.filter.Devices = nil
+	}
 	all, err := q.session.Catalog.Snapshots(ctx, catalog.Filter{Devices: f.filter.Devices, Objects: true, Brief: true})
 	if err != nil {
 		return err

@@ -26,6 +26,8 @@ type Catalog struct {
 
 	records     sync.Map // entry -> openedRecord
 	toldRecords sync.Map // the entries of tag records that a warning has named
+
+	finding sync.Mutex // held while a list uses FindForeign
 }
 
 // New returns the Catalog of an open vault.
@@ -71,6 +73,8 @@ type Filter struct {
 	Also map[ident.CID]bool
 	// Brief keeps only Root and Carried of each Info, so that a list of any snapshots fits into memory.
 	Brief bool
+	// MakersOnly leaves out what this device has carried for others that Devices does not name.
+	MakersOnly bool
 
 	prefix string             // of the ID: no other snapshot is fetched or opened
 	only   map[ident.CID]bool // unless nil, no other entry is listed
@@ -149,6 +153,9 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 			return nil, nil, err
 		}
 		all, closed = append(all, some...), append(closed, unopened...)
+	}
+	if all, err = cat.followMakers(ctx, all, lanes, f, tags); err != nil {
+		return nil, nil, err
 	}
 	if err := f.checkPaths(all); err != nil {
 		return nil, nil, err

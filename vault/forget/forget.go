@@ -207,6 +207,7 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	if err := pl.CheckRead(); err != nil {
 		return err
 	}
+	f.Filter.MakersOnly = true
 	all, err := pl.catalog.Snapshots(ctx, f.Filter)
 	if err != nil {
 		return err

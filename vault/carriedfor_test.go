@@ -1,0 +1,51 @@
+package vault_test
+
+import (
+	"os"
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/race"
+	"holdfast/ledger"
+	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
+	"holdfast/vault/snapshot"
+)
+
+func TestDeviceFilterFollowsReplacements(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m := createVault(t, n)
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	writeRandom(t, filepath.Join(dir, "secret"), 101)
+	web := m.joined("web", devices.NewDevice{Rights: ledger.Append})
+	first, second := web.backup(dir), web.backup(dir)
+	s, to := m.readyToCarry(), createVault(t, n).readyToCarry()
+	defer s.Close()
+	defer to.Close()
+	carryNamed(t, s, first.ID(), snapshot.Rewritten, "secret")
+	newest := carryNamed(t, s, second.ID(), snapshot.Rewritten, "secret")
+	ofWeb := catalog.Filter{Devices: []string{"web"}}
+	if got := runCopy(t, s, to, carry.Selection{Filter: ofWeb}); got != [3]int{2, 0, 0} {
+		t.Errorf("copied, present, skipped: %v", got)
+	}
+	for device, want := range map[string]int{"web": 2, s.Device().String(): 0} {
+		c, err := s.Forget.Choose(ctx, forget.Forget{Filter: catalog.Filter{Devices: []string{device}}, Policy: keep.Policy{Last: 1}})
+		if err != nil || len(c.Leave) != want {
+			t.Errorf("a policy for %s lets %d go, want %d: %v", device, len(c.Leave), want, err)
+		}
+	}
+	if got, err := s.Catalog.Resolve(ctx, catalog.Latest, ofWeb); err != nil || got.ID() != newest {
+		t.Errorf("latest is not the replacement: %v", err)
+	}
+	if err := os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0); err != nil {
+		t.Fatal(err)
+	}
+	if got, err := s.Catalog.Resolve(ctx, catalog.Latest, ofWeb); err != nil || got.ID() != second.ID() {
+		t.Errorf("latest is what another machine has carried with this key: %v", err)
+	}
+}
