@@ -37,21 +37,38 @@ func (s Snapshot) MayBeRelative() bool {
 }
 
 // CheckLayout returns ErrRelative if a restore of sub with RestoreOptions.Delete would leave surplus files
-// in place, because the tree lies outside the Scope.
+// in place or delete the wrong ones, because the tree lies outside the Scope.
 func (s Snapshot) CheckLayout(ctx context.Context, src Source, sub string) error {
 	if !s.MayBeRelative() {
 		return nil
 	}
 	scope := s.Scope()
-	if scope.inGiven(join(sub)) {
-		return nil
-	}
 	for _, p := range scope.sorted {
 		if _, err := Find(ctx, src, s.Root, p); errors.Is(err, ErrNotFound) {
+			if scope.inGiven(join(sub)) { // an absolute path beside relative ones
+				return nil
+			}
 			return ErrRelative
 		} // a restore that needs an unreadable folder reports it, and deletes nothing
 	}
+	if s.hasOutside(ctx, src, scope) {
+		return ErrRelative
+	}
 	return nil
+}
+
+// hasOutside reports whether the tree has an entry that neither lies in a given path nor leads to one. Then a
+// given path may exist only as a namesake: a backup of "." in /app stores /app/app at /app.
+func (s Snapshot) hasOutside(ctx context.Context, src Source, scope Scope) bool {
+	return errors.Is(Walk(ctx, src, s.Root, "", func(at string, n *Node) error {
+		switch inside := scope.inGiven(at); {
+		case inside && n.Type == Dir:
+			return SkipDir
+		case inside || scope.leads(at):
+			return nil
+		}
+		return ErrRelative
+	}), ErrRelative)
 }
 
 // Locate returns where the tree has what a backup would store at a path, or ErrNotFound. An import of relative
