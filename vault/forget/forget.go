@@ -160,7 +160,9 @@ func (pl *Planner) Choose(ctx context.Context, f Forget) (Choice, error) {
 	if c.Refused, err = pl.Vetoed(cases); err != nil {
 		return Choice{}, err
 	}
-	inheritVetoes(c.Refused, c.Leave)
+	if err := pl.inheritVetoes(ctx, c.Refused, c.Leave); err != nil {
+		return Choice{}, err
+	}
 	return c, pl.postpone(ctx, cases, f.Early, &c)
 }
 

@@ -3,6 +3,7 @@ package forget
 import (
 	"bytes"
 	"cmp"
+	"context"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -13,6 +14,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
+	"holdfast/vault/history"
 	"holdfast/vault/local"
 	"holdfast/vault/requests"
 )
@@ -27,6 +29,8 @@ const (
 	vetoedName  = "vetoed"
 	vetoedRow   = 2 * ident.CIDSize // snapshot and request
 	vetoedLimit = 64 << 20
+
+	mostVersions = 100 // that are opened for one snapshot: a thief can make a chain of any length
 )
 
 // Vetoed returns the snapshots that somebody wanted to stay, each with the request that named it.
@@ -60,17 +64,39 @@ func (pl *Planner) Vetoed(cases []requests.Case) (map[ident.CID]ident.CID, error
 	return out, nil
 }
 
-// inheritVetoes adds the snapshots that were made of a vetoed one, or have one as their original.
-func inheritVetoes(vetoed map[ident.CID]ident.CID, snaps []catalog.Snapshot) {
-	byID := map[string]ident.CID{}
+// inheritVetoes adds the snapshots that were made of a vetoed one, also by way of other versions.
+func (pl *Planner) inheritVetoes(ctx context.Context, vetoed map[ident.CID]ident.CID, snaps []catalog.Snapshot) error {
+	if len(vetoed) == 0 {
+		return nil
+	}
+	byID, links := map[string]ident.CID{}, map[string]history.Link{}
 	for entry, request := range vetoed {
 		byID[entry.Hex()] = request
 	}
+	for _, lane := range pl.DeviceLanes() {
+		for _, l := range pl.History.Lanes[lane] {
+			if l.Entry.Kind == ledger.KindSnapshot {
+				links[l.CID.Hex()] = l
+			}
+		}
+	}
 	for _, s := range snaps {
-		if request := cmp.Or(vetoed[s.Link.CID], byID[s.Info.CarriedFrom()], byID[s.Original()]); request.Defined() {
+		from := s.Info.CarriedFrom()
+		for range mostVersions {
+			if from == s.Original() || byID[from].Defined() || !links[from].CID.Defined() {
+				break
+			}
+			earlier, err := pl.catalog.Open(ctx, links[from])
+			if err != nil {
+				return fmt.Errorf("look for vetoes of earlier versions: %w", err)
+			}
+			from = earlier.Info.CarriedFrom()
+		}
+		if request := cmp.Or(vetoed[s.Link.CID], byID[from], byID[s.Original()]); request.Defined() {
 			vetoed[s.Link.CID] = request
 		}
 	}
+	return nil
 }
 
 func vetoedRows(all map[ident.CID]ident.CID) []byte {

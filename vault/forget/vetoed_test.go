@@ -35,7 +35,7 @@ func TestVetoIsRemembered(t *testing.T) {
 	var heir, other catalog.Snapshot
 	heir.Link.CID, other.Link.CID = ident.SumDagCBOR([]byte("heir")), ident.SumDagCBOR([]byte("other"))
 	heir.Info.Carried = &snapshot.Carried{Why: snapshot.Rewritten, From: gone.Hex()}
-	if inheritVetoes(all, []catalog.Snapshot{heir, other}); all[heir.Link.CID] != request.CID() || all[other.Link.CID].Defined() {
+	if err := s.inheritVetoes(t.Context(), all, []catalog.Snapshot{heir, other}); err != nil || all[heir.Link.CID] != request.CID() || all[other.Link.CID].Defined() {
 		t.Errorf("after a rewrite: %v", all)
 	}
 }

@@ -1,0 +1,50 @@
+package vault_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/race"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
+	"holdfast/vault/requests"
+	"holdfast/vault/snapshot"
+)
+
+// Like an import or a copy, the spared snapshot is not the original of its chain.
+func TestUndoOutlastsTwoReplacements(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m, dir, ctx := createWith(t, newNetwork(t, 4, 4), func(*vault.CreateOptions) {}), t.TempDir(), t.Context()
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	chain := []string{m.backup(dir).ID()}
+	m.backup(dir)
+	s := m.readyToCarry()
+	defer s.Close()
+	for i := range 3 {
+		chain = append(chain, carryNamed(t, s, chain[i], snapshot.Compacted, ""))
+	}
+	spared, err := s.Catalog.Resolve(ctx, chain[1], catalog.Filter{})
+	if err != nil {
+		t.Fatal(err)
+	}
+	m.forget(s, m.owner(), chain[:3]...)
+	s.SyncReleases(ctx)
+	cases, err := s.Requests.Cases(ctx)
+	if err != nil || len(cases) == 0 {
+		t.Fatalf("%d requests, %v", len(cases), err)
+	}
+	undone := cases[0] // stands for an earlier request
+	undone.State, undone.Request.Targets = ledger.StateUndone, []ident.CID{spared.Link.CID}
+	if _, err := s.Forget.Vetoed([]requests.Case{undone}); err != nil {
+		t.Fatal(err)
+	}
+	c, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+	if err != nil || len(c.Leave) != 1 || len(c.Unasked()) > 0 {
+		t.Errorf("%d are not kept, %d would be requested, %v", len(c.Leave), len(c.Unasked()), err)
+	}
+}
