@@ -55,6 +55,9 @@ func (all lineage) parent(ctx context.Context, snap catalog.Snapshot) catalog.Sn
 // arrivedWhole reports whether made had all files of snap before any rewrite in its own vault. Where an entry
 // on the way cannot be read, the counts of rewrites decide.
 func (all lineage) arrivedWhole(ctx context.Context, made, snap catalog.Snapshot) bool {
+	if all.sentOtherTree(ctx, made, snap) {
+		return false
+	}
 	for made.Rewrites() > 0 && made.Info.Carried.Why != snapshot.Copied {
 		c := made.Info.Carried
 		if made = all.parent(ctx, made); !made.Open {
@@ -69,6 +72,28 @@ func (all lineage) arrivedWhole(ctx context.Context, made, snap catalog.Snapshot
 	}
 	got, want := all.lastRewrite(ctx, made), all.lastRewrite(ctx, snap)
 	return got.vault != want.vault || got.link.CID == want.link.CID
+}
+
+// sentOtherTree reports whether made comes from a version whose tree differs from what snap had at the same count
+// of rewrites. A stolen device can call any tree a compaction. It is false if there is nothing to compare.
+func (all lineage) sentOtherTree(ctx context.Context, made, snap catalog.Snapshot) (differs bool) {
+	for made.Info.Carried != nil && made.Info.Carried.Why != snapshot.Copied {
+		made = all.parent(ctx, made)
+	}
+	if made.Info.CarriedFrom() == snap.ID() {
+		return false
+	}
+	sent := all.parent(ctx, made)
+	if sent.Info.Carried == nil {
+		return false
+	}
+	for ; snap.Open && all[snap.ID()].vault == all[sent.ID()].vault; snap = all.parent(ctx, snap) {
+		if snap.Info.Root == sent.Info.Root {
+			return false
+		}
+		differs = differs || snap.Rewrites() == sent.Rewrites()
+	}
+	return differs
 }
 
 // onlyWhole leaves out of there what arrived without some files of snap: its health says nothing of those.

@@ -1,0 +1,43 @@
+package vault_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/race"
+	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
+)
+
+// A stolen device can call any tree a compaction, which raises no count of rewrites.
+func TestCopyOfOtherFilesIsNoCopyOfTheOriginal(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir := newNetwork(t, 4, 4), t.TempDir()
+	m := createVault(t, n)
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	first, second := m.backup(dir).ID(), m.backup(dir).ID()
+	archive := createVault(t, n)
+	from, to := m.readyToCarry(), archive.readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	expect := func(what string, want [3]int, refs ...string) {
+		t.Helper()
+		if got := runCopy(t, from, to, carry.Selection{Refs: refs}); got != want {
+			t.Errorf("%s: copied, present, skipped: %v, want %v", what, got, want)
+		}
+	}
+	carryNamed(t, from, first, snapshot.Compacted, "")
+	carryNamed(t, from, second, snapshot.Compacted, "orders")
+	expect("the replacements", [3]int{2, 0, 0})
+	expect("the original of the true one", [3]int{0, 1, 0}, first)
+	expect("the original of the false one", [3]int{0, 0, 1}, second)
+
+	archive.requestDeletion(to, catalog.Latest)
+	compacted := carryNamed(t, to, catalog.Latest, snapshot.Compacted, "")
+	expect("its copy compacted", [3]int{0, 0, 1}, second)
+	archive.requestDeletion(to, compacted)
+	expect("its copies forgotten", [3]int{1, 0, 0}, second)
+	expect("again", [3]int{0, 1, 0}, second)
+}
