@@ -205,6 +205,11 @@ func (cat *Catalog) listLane(ctx context.Context, lane ident.PublicKey, f Filter
 				last[l.Entry.Source] = l.CID
 			}
 		}
+		if snap.relayed() {
+			if err := cat.ProveTime(ctx, &snap.Link); err != nil {
+				snap.TagDoubt = fmt.Errorf("%w: %w", ErrTagsUnknown, err)
+			}
+		}
 		tags.apply(&snap)
 		if !f.matches(snap) {
 			continue

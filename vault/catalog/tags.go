@@ -163,7 +163,7 @@ func (b tagBook) apply(s *Snapshot) {
 		lane := c.record.Link.Entry.Lane
 		switch by, owns := b.taggers[lane], slices.Contains(own, lane); {
 		case !by.revoked && (by.full || owns && c.record.at.Before(by.lowered)):
-			tags.remove(c.Remove)
+			tags.remove(c.removedFrom(s))
 		case s.Info.Carried != nil: // it may have been carried while the removal counted
 			tags.add(c.Remove)
 		}
@@ -171,6 +171,22 @@ func (b tagBook) apply(s *Snapshot) {
 	}
 	s.Info.Tags = tags.list()
 }
+
+// removedFrom returns the tags that the change takes from a snapshot, whose time has to be known if it is relayed.
+//
+// SPEC: If it has `carried.via`, a record that is older than it removes none of these.
+func (c tagChange) removedFrom(s *Snapshot) []string {
+	if !s.relayed() || !c.record.at.Before(s.Link.Time) {
+		return c.Remove
+	}
+	rest := newTagSet(c.Remove)
+	rest.remove(s.Info.Tags)
+	return rest.list()
+}
+
+// relayed reports whether a snapshot has passed through lanes that it does not name. A tag may have been
+// added again there, by a record that does not concern it.
+func (s Snapshot) relayed() bool { return s.Info.Carried != nil && s.Info.Carried.Via != "" }
 
 // tagSet keeps tags in the order in which they first came.
 type tagSet struct {

@@ -119,6 +119,21 @@ func TestTagsFollowCarriedSnapshots(t *testing.T) {
 	v.want(snap, "old,late")
 }
 
+func TestOldRemovalIsNotRepeatedAfterSeveralCarriers(t *testing.T) {
+	v, snap := newTagVault(t)
+	carry := func(by string) { snap = v.add(by, [16]byte{1}, v.get(snap).CarriedAs(snapshot.Rewritten)) }
+	carry("admin")
+	v.set("admin", snap)
+	carry("admin2")
+	v.set("admin2", snap, "old")
+	carry("admin3")
+	v.want(snap, "old")
+	carry("admin")
+	v.want(snap, "old")
+	v.set("admin", snap)
+	v.want(snap, "")
+}
+
 func TestUnreadableTagRecord(t *testing.T) {
 	v, snap := newTagVault(t)
 	v.add("till", history.TagSource(), snapshot.Snapshot{})
