@@ -53,7 +53,7 @@ func importResticCommand(a *app) *cobra.Command {
 			if len(all) == 0 {
 				return withHint(fmt.Errorf("%s has no snapshots", args[0]), exitFailed, "if it is a copy, check that the folder snapshots was copied too")
 			}
-			return a.importRestic(ctx, &restic.Import{From: repo, DryRun: dry}, all)
+			return a.importRestic(ctx, &restic.Import{From: repo, DryRun: dry, Named: len(args) > 1}, all)
 		},
 	}
 	login.add(c)

@@ -60,6 +60,7 @@ type Snapshot struct {
 
 	// Original is the same for a snapshot and its replacements, which are newer by Number. It may be empty.
 	Original string
+	Imported bool // it comes from outside the vault, so only Time gives its place
 
 	Lacks     []string // paths in the snapshot that were emptied or could not be read
 	LacksMore bool     // Lacks does not name them all

@@ -41,6 +41,7 @@ func withReplaced(newestFirst []Snapshot, judge func([]Snapshot) []Decision) []D
 	if len(versions) < len(out) {
 		judgeBy(func(places []int) int { return places[len(places)-1] })
 	}
+	keepSameTime(out)
 	keepRevoked(out)
 	return out
 }

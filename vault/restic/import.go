@@ -19,7 +19,7 @@ type State string
 // The states of an Outcome.
 const (
 	Imported State = "imported"
-	Present  State = "present" // an earlier run has imported it
+	Present  State = "present" // an earlier run has imported it, or a fuller version
 	Pending  State = "pending" // in a dry run
 	Failed   State = "failed"
 )
@@ -40,10 +40,12 @@ type Import struct {
 	To     *vault.Session // after Begin; a dry run needs only Sync
 	Backup vault.Backup   // Program, Count and checkpoints for each commit
 	DryRun bool
+	Named  bool         // the snapshots were chosen by ID: a fuller version stands for none
 	Read   atomic.Int64 // plaintext bytes taken from the repository so far
 	Thin   bool         // after Run: a snapshot lacked a safe margin at its end
 
-	short vault.Shortfall // at the start of the run
+	short   vault.Shortfall // at the start of the run
+	extents map[ID]extent   // of the trees that were measured
 }
 
 // Run imports those of the snapshots that this device has not yet imported, or whose data is gone, in order,
@@ -58,17 +60,27 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 		return fmt.Errorf("look for earlier imports: %w", err)
 	}
 	c := newConverter(m.From, &m.Read)
+	m.extents = map[ID]extent{}
 	var earlier, added []history.Link
 	for _, s := range all {
 		o := Outcome{Snapshot: s}
-		if made, ok := present[s.origin()]; ok {
+		made, ok := present[s.origin()]
+		if !ok {
+			if made, ok, err = m.fuller(ctx, s, present); err != nil {
+				return fmt.Errorf("compare snapshot %s with earlier imports: %w", s.ID.Short(), err)
+			}
+			if ok {
+				m.To.Warn("restic's snapshot %s is left out, with any new tags: restic has repaired or rewritten it, and its earlier import %.8s has more data; name its ID to import it too", s.ID.Short(), made.ID())
+			}
+		}
+		if ok {
 			if o, err = m.judgeEarlier(ctx, s, made); err != nil {
 				return fmt.Errorf("check the import of snapshot %s: %w", s.ID.Short(), err)
 			}
 		}
 		switch {
 		case o.ID != "":
-			o.State, earlier = Present, append(earlier, present[s.origin()].Link)
+			o.State, earlier = Present, append(earlier, made.Link)
 		case o.Snapshot.Err != nil:
 			o.State = Failed
 		case m.DryRun:
@@ -120,9 +132,16 @@ func (m *Import) present(ctx context.Context) (map[string]catalog.Snapshot, erro
 	return found, err
 }
 
+func (m *Import) loadIndex(ctx context.Context) error {
+	if m.From.index != nil {
+		return nil
+	}
+	return m.From.loadIndex(ctx, func(err error) { m.To.Warn("restic's %v", err) })
+}
+
 func (m *Import) commit(ctx context.Context, c *converter, s Snapshot) (o Outcome, err error) {
 	if m.From.index == nil {
-		err = m.From.loadIndex(ctx, func(err error) { m.To.Warn("restic's %v", err) })
+		err = m.loadIndex(ctx)
 	} else {
 		_, err = m.To.Begin(ctx) // a run may take days, and a failed snapshot may have left a draft
 	}

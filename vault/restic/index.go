@@ -2,6 +2,7 @@ package restic
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"fmt"
 	"path/filepath"
@@ -39,6 +40,18 @@ func (x *index) copies(id ID) []blob {
 		end++
 	}
 	return x.blobs[first:end]
+}
+
+// plainSize returns the length of a file that consists of the blobs; false if one is missing.
+func (x *index) plainSize(blobs []ID) (size int64, ok bool) {
+	for _, id := range blobs {
+		copies := x.copies(id)
+		if len(copies) == 0 {
+			return 0, false
+		}
+		size += cmp.Or(int64(copies[0].Plain), int64(copies[0].Length)-overhead)
+	}
+	return size, true
 }
 
 // loadIndex reads the index files, and the headers of packs that none of them lists: a damaged index

@@ -24,6 +24,7 @@ type Snapshot struct {
 	Tree               ID
 	Paths, Tags        []string
 	Hostname, Username string
+	Original           string // the ID that it had before a change by restic, if any
 }
 
 // Snapshots returns those whose IDs begin with the prefixes, or all without any. The unreadable
