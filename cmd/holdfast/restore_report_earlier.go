@@ -41,7 +41,7 @@ func reportedSnapshots(path, target string) []string {
 
 // nameSnapshots writes the line that reportedSnapshots reads, at once: the run may be killed.
 func (r *restoreReport) nameSnapshots(ids []string) {
-	if !r.whole {
+	if !r.whole && (r.onlyMissing || len(r.earlier) == 0) {
 		return
 	}
 	folder, _ := filepath.Abs(r.target)

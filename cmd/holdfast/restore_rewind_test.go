@@ -15,11 +15,12 @@ func TestRewindTakesNoOtherMachinesFiles(t *testing.T) {
 	s.run(0, rewind...)
 	s.backup("pos", "config", []byte("second"))
 	_, errs := s.run(exitUsage.code, rewind...)
-	s.has(errs, "those of this device begin only at", "--device")
+	s.has(errs, "only the first has one", "--device")
 	s.run(0, append(rewind, "--device", hostname())...)
 
 	s.on("third")
 	s.run(0, "recover", "--phrase-file", s.kit, "--target", s.path("all"))
+	s.run(exitUsage.code, rewind...)
 	_, errs = s.run(0, append(rewind, "--all-hosts", "--target", s.path("all"))...)
 	s.has(errs, "an earlier run restored other snapshots")
 }

@@ -257,7 +257,7 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 	if ref == Latest {
 		snap, err := cat.latest(holding(cat.withoutLinks(ctx, all, f.Holds), f.Holds), closed)
 		if err == nil {
-			err = cat.checkOwnLater(ctx, snap, f)
+			err = cat.checkLaterRivals(ctx, snap, f)
 		}
 		return snap, f.explainTime(err)
 	}

@@ -75,18 +75,17 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 	return found, nil
 }
 
-// checkOwnLater refuses another device's snapshot that was found only because this one's are all after
-// the filter's time: a rewind in place would put that machine's files here.
-func (cat *Catalog) checkOwnLater(ctx context.Context, found Snapshot, f Filter) error {
+// checkLaterRivals refuses another device's snapshot that was found only because its rivals are after the filter's
+// time: a rewind in place could put the wrong machine's files here.
+func (cat *Catalog) checkLaterRivals(ctx context.Context, found Snapshot, f Filter) error {
 	if f.At.IsZero() || len(f.Devices) > 0 || found.Maker() == cat.Device() {
 		return nil
 	}
-	at := f.At
 	f.At = time.Time{}
 	all, _, err := cat.list(ctx, f)
-	for _, own := range holding(all, f.Holds) {
-		if own.Maker() == cat.Device() && own.When().After(at) {
-			return fmt.Errorf("%w; those of this device begin only at %s", cat.manyMatch([]Snapshot{found}), own.When().Format(time.DateTime))
+	for _, rival := range holding(all, f.Holds) {
+		if rival.Open && rival.Maker() != found.Maker() {
+			return fmt.Errorf("%w; only the first has one to restore up to that time", cat.manyMatch([]Snapshot{found, rival}))
 		}
 	}
 	return err
