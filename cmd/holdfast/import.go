@@ -146,7 +146,7 @@ func (t *importTally) end() error {
 			code = exitFailed
 		}
 		return withHint(fmt.Errorf("%s could not be imported; see above", plural(failed, "snapshot")), code,
-			"keep the repository; restic check and restic repair snapshots save what is left, then run the same command again")
+			"keep the repository; if it is damaged, restic check and restic repair snapshots save what is left, then run the same command again")
 	case t.thin:
 		return withHint(errBelow, exitBelow, "keep the repository until holdfast status calls the vault safe")
 	case t.dropped:

@@ -40,7 +40,7 @@ type Import struct {
 	To     *vault.Session // after Begin; a dry run needs only Sync
 	Backup vault.Backup   // Program, Count and checkpoints for each commit
 	DryRun bool
-	Named  bool         // the snapshots were chosen by ID: a fuller version stands for none
+	Named  bool         // the snapshots were chosen by ID: a fuller version stands for none, and any time is accepted
 	Read   atomic.Int64 // plaintext bytes taken from the repository so far
 	Thin   bool         // after Run: a snapshot lacked a safe margin at its end
 
@@ -77,6 +77,9 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 			if o, err = m.judgeEarlier(ctx, s, made); err != nil {
 				return fmt.Errorf("check the import of snapshot %s: %w", s.ID.Short(), err)
 			}
+		}
+		if o.ID == "" && o.Snapshot.Err == nil {
+			o.Snapshot.Err = m.checkTime(s)
 		}
 		switch {
 		case o.ID != "":
