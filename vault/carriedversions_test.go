@@ -161,3 +161,36 @@ func TestRewriteFinishesItsLastRequest(t *testing.T) {
 	expect("secret", 1)
 	expect("another", 0)
 }
+
+func TestFilteredCopyReportsWhatMayMatch(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir := newNetwork(t, 4, 4), t.TempDir()
+	m := createVault(t, n)
+	m.joined("web", devices.NewDevice{Rights: ledger.Append})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	first, from, to := m.backup(dir), m.readyToCarry(), createVault(t, n).readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	expect := func(what string, f catalog.Filter, copied, skipped int) {
+		t.Helper()
+		if got := runCopy(t, from, to, carry.Selection{Filter: f}); got != [3]int{copied, 0, skipped} {
+			t.Errorf("%s: copied, present, skipped: %v", what, got)
+		}
+	}
+	hosts, tags, keys := []string{first.Snapshot.Host}, []string{"audit"}, from.Profile.Identities
+	from.Profile.Identities = to.Profile.Identities // as if it had missed a rotation
+	expect("closed", catalog.Filter{}, 0, 1)
+	expect("closed, by host", catalog.Filter{Hosts: hosts}, 0, 1)
+	expect("closed, of another device", catalog.Filter{Hosts: hosts, Devices: []string{"web"}}, 0, 0)
+	from.Profile.Identities = keys
+
+	expect("without the tag", catalog.Filter{Tags: tags}, 0, 0)
+	if _, err := from.Backup(t.Context(), vault.UnreadableTagRecord()); err != nil {
+		t.Fatal(err)
+	}
+	expect("unknown tags", catalog.Filter{Tags: tags}, 0, 1)
+	expect("unknown tags, of another host", catalog.Filter{Tags: tags, Hosts: []string{hosts[0] + "-other"}}, 0, 0)
+	expect("unknown tags, by host", catalog.Filter{Hosts: hosts}, 1, 0)
+	expect("unknown tags, copied before", catalog.Filter{Tags: tags}, 0, 0)
+}

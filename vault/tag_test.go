@@ -51,3 +51,8 @@ func TestRetagNeedsFullRights(t *testing.T) {
 		t.Errorf("got %v", err)
 	}
 }
+
+// UnreadableTagRecord returns what commits a record without a change.
+func UnreadableTagRecord() Backup {
+	return Backup{Name: "f", Stream: strings.NewReader("x"), retag: []snapshot.Retag{}}
+}

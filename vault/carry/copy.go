@@ -1,6 +1,7 @@
 package carry
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -82,7 +83,22 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 			c.Todo = append(c.Todo, snap)
 		}
 	}
-	return c, nil
+	if named {
+		return c, nil
+	}
+	return c, c.skipUndecided(sel, all, replaced)
+}
+
+// skipUndecided adds to Skipped what the filter could not judge, and might otherwise have been copied.
+func (c *Copy) skipUndecided(sel Selection, all []catalog.Snapshot, replaced map[ident.CID]bool) error {
+	undecided, err := c.from.Catalog.Undecided(all, sel.Filter)
+	for _, snap := range undecided {
+		copied := slices.ContainsFunc(c.pairs, func(p pair) bool { return p.from.Link.CID == snap.Link.CID })
+		if !copied && !snap.Info.Partial && !replaced[snap.Link.CID] && sel.distrust(c.from, snap) == nil {
+			c.Skipped = append(c.Skipped, Skipped{snap, fmt.Errorf("it may match the filter: %w", cmp.Or(snap.Closed, snap.TagDoubt))})
+		}
+	}
+	return err
 }
 
 // byOriginal lists the ordinary snapshots of a vault, and those that this machine has carried. One whose
