@@ -88,6 +88,11 @@ func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
 	for _, snap := range hosts.Snapshots() {
 		r.tellCarried(snap)
 	}
+	for _, snap := range hosts.Wider {
+		r.passed = append(r.passed, snap)
+		r.warn("the newest backup of %s of host %s excludes files that snapshot %.8s of %s may have; they are not restored: restore that one into another folder",
+			sourceText(snap), snap.Info.Host, snap.ID(), snap.When().Format(time.DateTime))
+	}
 	for _, snap := range hosts.Unfinished {
 		r.passOver(snap, fmt.Errorf("a backup of host %s, %s, was never finished; its partial snapshot is %.8s", snap.Info.Host, sourceText(snap), snap.ID()))
 	}

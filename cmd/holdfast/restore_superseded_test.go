@@ -114,3 +114,18 @@ func TestConflictsBetweenSourcesAreNamed(t *testing.T) {
 	_, errs := s.run(0, "restore", "latest", "--all-hosts", "--target", s.path("out"), "--first", "db")
 	s.has(errs, snapshot.ErrLinkNow.Error(), snapshot.ErrEmptyNow.Error(), "may not be ready")
 }
+
+func TestFullerJobIsNamed(t *testing.T) {
+	s := newShop(t)
+	s.backup("pos", "photo", []byte("bread"))
+	s.backup("pos", "db", []byte("rolls"))
+	restore := []string{"restore", "latest", "--all-hosts", "--target", s.path("out"), "--first", "pos"}
+	s.run(0, "backup", "--host", "pos", "--tag", "hourly", "--exclude", "photo", s.path("pos"))
+	_, errs := s.run(0, restore...)
+	if s.has(errs, "may not be ready"); strings.Count(errs, "excludes files that snapshot") != 1 {
+		t.Errorf("the fuller job is not named once:\n%s", errs)
+	}
+	s.run(0, "backup", "--host", "pos", s.path("pos"))
+	out, _ := s.run(0, restore...)
+	s.has(out, "is ready")
+}

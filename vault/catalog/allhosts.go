@@ -16,6 +16,7 @@ import (
 // AllHosts is a restore of the newest snapshot of every host and source, each host into its own folder.
 type AllHosts struct {
 	Closed     []Snapshot // the last snapshots of sources, which this machine cannot open
+	Wider      []Snapshot // of other jobs on the same sources, with fewer exclusions; they are not restored
 	Unfinished []Snapshot // partial snapshots of sources that have no complete one
 
 	newest  []Snapshot // oldest first
@@ -26,9 +27,11 @@ type AllHosts struct {
 
 // AllHosts selects the snapshots. A host has the same folder whatever the filter leaves out.
 func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err error) {
-	if h.newest, h.Closed, err = cat.Newest(ctx, f); err != nil {
+	matching, err := cat.Snapshots(ctx, f)
+	if err != nil {
 		return h, err
 	}
+	h.newest, h.Closed, h.Wider = newestInOrder(matching), closedLast(matching), wider(matching)
 	if f.looksInside() {
 		if h.Closed, err = cat.closedOf(ctx, slices.Concat(h.newest, h.Closed), f); err != nil {
 			return h, err
@@ -68,7 +71,7 @@ func (cat *Catalog) closedOf(ctx context.Context, chosen []Snapshot, f Filter) (
 
 // HostsOf is AllHosts for snapshots that were found without a ledger. They come oldest first.
 func HostsOf(all []Snapshot) AllHosts {
-	h := AllHosts{Closed: closedLast(all), Unfinished: onlyPartial(all)}
+	h := AllHosts{Closed: closedLast(all), Wider: wider(all), Unfinished: onlyPartial(all)}
 	h.newest = newestInOrder(slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return s.Info.Object.Defined() }))
 	h.folders = HostFolders(h.newest, h.newest)
 	return h

@@ -29,6 +29,7 @@ const maxAlike = 30
 func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapshot) (Data, error)) (out snapshot.Outdated, first error) {
 	i := h.index(snap)
 	out = snapshot.Outdated{}
+	var doubt error
 	compared := map[string]int{} // by scope
 	for k := len(h.newest) - 1; k > i; k-- {
 		if h.folders[k] != h.folders[i] {
@@ -36,10 +37,13 @@ func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapsho
 		}
 		newer := h.newest[k]
 		paths := newer.Info.Relisted(snap.Info)
+		missing, more := newer.Info.Missing()
+		if more && len(snap.Info.Scope().Common(newer.Info.Scope())) > 0 {
+			doubt = fmt.Errorf("the backup of snapshot %.8s could not read more items than it names", newer.ID())
+		}
 		if len(paths) == 0 {
 			continue
 		}
-		missing, _ := newer.Info.Missing()
 		if scope := fmt.Sprint(paths, *newer.Info.Omitted, missing); compared[scope] < maxAlike {
 			away := false
 			first = cmp.Or(first, withData(snap, read, func(then snapshot.Opened) error {
@@ -53,7 +57,7 @@ func (h AllHosts) Outdated(ctx context.Context, snap Snapshot, read func(Snapsho
 			}
 		}
 	}
-	return out, first
+	return out, cmp.Or(first, doubt)
 }
 
 // Leftovers returns, sorted, those of a snapshot's outdated paths that are in the target all the same.
