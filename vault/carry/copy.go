@@ -38,6 +38,7 @@ type pair struct{ from, to catalog.Snapshot }
 
 // PlanCopy finds what the destination lacks. Unless they are named it leaves out checkpoints, snapshots
 // that have a replacement, and those whose copies were deleted: the destination has its own keep policy.
+// That policy learns of the source's revocations here.
 func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Copy, error) {
 	if from.Vault() == to.Vault() {
 		return nil, ErrSameVault
@@ -51,6 +52,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if err != nil {
 		return nil, fmt.Errorf("list the destination: %w", err)
 	}
+	passRevocations(from, to, there)
 	all, err := from.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {
 		return nil, err

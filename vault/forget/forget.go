@@ -217,6 +217,10 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	if err := pl.checkTags(f, all); err != nil {
 		return err
 	}
+	revoked, err := pl.revocations()
+	if err != nil {
+		return err
+	}
 	var reading lastView
 	defer reading.close()
 	var list []keep.Snapshot
@@ -236,7 +240,7 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 		lacks, more := snap.Info.Missing()
 		list = append(list, keep.Snapshot{
 			ID: snap.ID(), Original: snap.Original(), Number: int64(i + 1), Time: snap.When(), Began: began(snap), Device: devices[snap.Maker()], Origin: origin(snap), Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
-			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0, Blank: snap.Info.Stats.Bytes == 0, Revoked: pl.History.Revoked[snap.Maker()],
+			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0, Blank: snap.Info.Stats.Bytes == 0, Revoked: revoked(snap),
 			Imported: snap.Info.Carried != nil && snap.Info.Carried.Height == 0,
 			Lacks:    lacks, LacksMore: more, Uncounted: snap.Info.EmptiedMore(), Unread: snap.Info.Stats.Unread - snap.Info.Stats.Attributes, Content: pl.contentOf(ctx, snap, &reading),
 		})

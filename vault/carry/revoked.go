@@ -1,0 +1,30 @@
+package carry
+
+import (
+	"holdfast/internal/ident"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+)
+
+// passRevocations tells the destination's keep policies of the source's revoked devices, and warns once of
+// each that has copies there. It can only make a policy keep more.
+func passRevocations(from, to *vault.Session, there map[string][]catalog.Snapshot) {
+	added, err := to.Forget.NoteRevoked(from.History.Revoked)
+	if err != nil {
+		to.Warn("keep rules of vault %s may count copies of a revoked device's snapshots: %v", to.Profile.Name, err)
+	}
+	copied := map[ident.PublicKey]bool{}
+	for _, versions := range there {
+		for _, made := range versions {
+			if c := made.Info.Carried; c != nil && !to.Releases.IsForgotten(made.Link.CID) {
+				copied[c.Lane] = true
+			}
+		}
+	}
+	for _, device := range added {
+		if copied[device] {
+			to.Warn("device %s is revoked, so its copies in vault %s may include a thief's; keep rules on this machine now keep them all; restore and forget them by ID",
+				from.History.DeviceName(device), to.Profile.Name)
+		}
+	}
+}

@@ -1,0 +1,71 @@
+package forget
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"holdfast/internal/atomicfile"
+	"holdfast/internal/ident"
+	"holdfast/vault/catalog"
+	"holdfast/vault/local"
+)
+
+// This file holds the rule of which snapshots count as a revoked device's. Copies may be a thief's too, and
+// this vault's ledger has no revocations of the vault that they come from: so this machine notes those.
+
+const (
+	revokedName  = "revoked-elsewhere" // beside the profile, one key per line
+	revokedLimit = 16 << 20
+)
+
+func (pl *Planner) revokedPath() string {
+	return filepath.Join(pl.Home.VaultDir(pl.Profile.Name), revokedName)
+}
+
+func (pl *Planner) revokedElsewhere() (map[string]bool, error) {
+	text, err := local.ReadLimited(pl.revokedPath(), revokedLimit)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, fmt.Errorf("read other vaults' revocations: %w", err)
+	}
+	keys := map[string]bool{}
+	for key := range strings.FieldsSeq(string(text)) {
+		keys[key] = true
+	}
+	return keys, nil
+}
+
+// NoteRevoked makes policies on this machine keep all copies from the devices that another vault has revoked.
+// It returns those that were not noted before.
+func (pl *Planner) NoteRevoked(devices map[ident.PublicKey]bool) (added []ident.PublicKey, err error) {
+	keys, err := pl.revokedElsewhere()
+	if err != nil {
+		return nil, err
+	}
+	for device, revoked := range devices {
+		if revoked && !keys[device.String()] {
+			keys[device.String()], added = true, append(added, device)
+		}
+	}
+	if len(added) == 0 {
+		return nil, nil
+	}
+	text := strings.Join(slices.Sorted(maps.Keys(keys)), "\n") + "\n"
+	if err := atomicfile.WriteFile(pl.revokedPath(), []byte(text), 0o600); err != nil {
+		return nil, fmt.Errorf("save other vaults' revocations: %w", err)
+	}
+	return added, nil
+}
+
+// revocations returns what gives keep.Snapshot.Revoked.
+func (pl *Planner) revocations() (func(catalog.Snapshot) bool, error) {
+	elsewhere, err := pl.revokedElsewhere()
+	return func(snap catalog.Snapshot) bool {
+		c := snap.Info.Carried
+		return pl.History.Revoked[snap.Maker()] || c != nil && elsewhere[c.Lane.String()]
+	}, err
+}

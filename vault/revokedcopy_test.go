@@ -1,0 +1,47 @@
+package vault_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/race"
+	"holdfast/ledger"
+	"holdfast/vault/carry"
+	"holdfast/vault/devices"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
+)
+
+func TestThiefDisplacesNoCopyOfARevokedDevice(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m, archive := createVault(t, n), createVault(t, n)
+	till := m.joined("till", devices.NewDevice{Rights: ledger.Append})
+	writeRandom(t, filepath.Join(dir, "sales"), 100)
+	for range 2 {
+		m.backup(dir)
+		till.backup(dir)
+	}
+	night := func(leaving int) forget.Choice {
+		t.Helper()
+		from, to := m.readyToCarry(), archive.readyToCarry()
+		defer from.Close()
+		defer to.Close()
+		runCopy(t, from, to, carry.Selection{})
+		choice, err := to.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+		if err != nil || len(choice.Leave) != leaving {
+			t.Fatalf("%d copies leave, want %d: %v", len(choice.Leave), leaving, err)
+		}
+		return choice
+	}
+	night(2)
+	s := m.open()
+	if _, err := s.Registry.RevokeDevice(ctx, m.kit.Entropy, "till"); err != nil {
+		t.Fatal(err)
+	}
+	s.Close()
+	if !night(1).Leave[0].Info.Carried.Lane.IsZero() {
+		t.Error("a copy of the revoked device leaves")
+	}
+}
