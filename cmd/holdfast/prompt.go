@@ -59,6 +59,9 @@ func (a *app) readKeys(ctx context.Context, wait time.Duration) ([]byte, error) 
 	}
 }
 
+// errMisfit marks the refusal of a complete share: more text cannot help.
+var errMisfit = errors.New("if an earlier share is the wrong one, press Ctrl-C")
+
 // askHidden asks without echo until take accepts all that was entered. After a line that is not enough it
 // waits for more; an empty line shows why the text was refused, and starts again.
 func (a *app) askHidden(ctx context.Context, prompt string, take func(string) error) error {
@@ -79,7 +82,7 @@ func (a *app) askHidden(ctx context.Context, prompt string, take func(string) er
 		switch {
 		case refused == nil:
 			return nil
-		case strings.TrimSpace(more) == "" || len(text) > maxTyped:
+		case strings.TrimSpace(more) == "" || len(text) > maxTyped || errors.Is(refused, errMisfit):
 			a.tellRaw(oneLine(refused.Error()))
 			a.tellRaw("start again, or press Ctrl-C:")
 			text = ""

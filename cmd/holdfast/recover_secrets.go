@@ -106,7 +106,7 @@ func (s *secrets) take(text string) error {
 		return errors.New("this is a guardian's key file: name it with --share")
 	}
 	if _, err := guardian.Agree(append(s.shares, c)); err != nil && !errors.Is(err, guardian.ErrTooFew) {
-		return fmt.Errorf("%w; if an earlier share is the wrong one, press Ctrl-C", err)
+		return fmt.Errorf("%w; %w", err, errMisfit)
 	}
 	s.shares = append(s.shares, c)
 	return nil

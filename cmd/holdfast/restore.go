@@ -181,8 +181,9 @@ func (a *app) restoreIn(ctx context.Context, s *vault.Session, st poll.Standing,
 		}
 		if len(f.passes) > 0 { // before anything is called ready
 			r.tellTrashed(ctx, s, arg)
+		} else {
+			defer r.tellTrashed(ctx, s, arg)
 		}
-		defer r.tellTrashed(ctx, s, arg)
 		if f.allHosts {
 			return r.everything(ctx, s)
 		}

@@ -35,6 +35,7 @@ func (r *restoring) event(dry bool) func(snapshot.Event) {
 		switch {
 		case e.Action == snapshot.Failed:
 			r.end.lost = r.end.lost || errors.Is(e.Err, object.ErrLost)
+			r.end.otherwise = r.end.otherwise || stateOf(e) == stateFailed
 			r.end.unreachable = r.end.unreachable || errors.Is(e.Err, object.ErrOutOfReach)
 		case e.Action == snapshot.Deleted && dry && r.json:
 			fields := map[string]any{"message_type": "verbose_status", "action": "deleted", "item": e.Path, "size": e.Size}
@@ -202,7 +203,8 @@ func emptyFolder(dir string) bool {
 
 // restoreEnd collects what decides on the exit code.
 type restoreEnd struct {
-	mixed bool // the target has files of snapshots that are no longer chosen
+	otherwise bool // something has failed for another reason than missing shards
+	mixed     bool // the target has files of snapshots that are no longer chosen
 
 	lost, unreachable bool
 	failed, renamed   int64
@@ -276,8 +278,8 @@ func (e *restoreEnd) err() error {
 	switch {
 	case e.lost && e.unreachable:
 		return withHint(errNotRestored, exitLost, "some of the files listed above are lost; run the same command again for the others when more nodes are up")
-	case e.lost && len(e.differ) > 0:
-		return withHint(errNotRestored, exitLost, "the files listed above are lost, and others differ from the snapshot and were kept; see the report")
+	case e.lost && (e.otherwise || len(e.differ) > 0):
+		return withHint(errNotRestored, exitLost, "some of the files listed above are lost; others failed for the reasons given, or were kept as they are; --partial writes what is left of damaged files")
 	case e.lost:
 		return withHint(errNotRestored, exitLost, "the files listed above are lost; everything else was restored; --partial writes what is left of damaged files")
 	case e.unreachable:

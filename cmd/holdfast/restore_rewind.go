@@ -107,6 +107,7 @@ func (r *restoring) tellTrashed(ctx context.Context, s *vault.Session, arg strin
 		return
 	}
 	wanted, _ := wantedInTrash(ctx, s, arg, r.flags) // the restore's own result stands
+	r.passed = append(r.passed, wanted...)
 	var names []string
 	for _, snap := range wanted {
 		names = append(names, fmt.Sprintf("%.8s (host %s, %s)", snap.ID(), snap.Info.Host, snap.When().Format(time.DateTime)))

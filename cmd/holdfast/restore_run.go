@@ -126,7 +126,7 @@ func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
 func (r *restoring) passOver(snap catalog.Snapshot, why error) {
 	r.warn("not restored: %v", why)
 	r.end.failed++
-	r.passed = append(r.passed, snap)
+	r.passed, r.end.otherwise = append(r.passed, snap), true
 	r.report.item(snap, r.flags.options.Target, snapshot.Event{Type: snapshot.Dir, Action: snapshot.Failed, Err: why})
 }
 

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"holdfast/vault/catalog"
+	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
 
@@ -67,6 +68,16 @@ func TestLinkIsTold(t *testing.T) {
 		a.tellLink(catalog.Snapshot{}, "/srv/current", target)
 		if got := errs.String(); !strings.HasSuffix(got, want) || (got == "") != (want == "") {
 			t.Errorf("%q: %q", target, got)
+		}
+	}
+}
+
+func TestLossHidesNoOtherFailure(t *testing.T) {
+	var r restoring
+	for _, failure := range []error{object.ErrLost, os.ErrPermission} {
+		r.event(false)(snapshot.Event{Action: snapshot.Failed, Err: failure})
+		if hint := explain(r.end.err()).hint; strings.Contains(hint, "everything else") != isLost(failure) {
+			t.Errorf("after %v: %s", failure, hint)
 		}
 	}
 }
