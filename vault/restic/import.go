@@ -8,6 +8,7 @@ import (
 
 	"holdfast/seal"
 	"holdfast/vault"
+	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/history"
 	"holdfast/vault/snapshot"
@@ -44,8 +45,9 @@ type Import struct {
 	Read   atomic.Int64 // plaintext bytes taken from the repository so far
 	Thin   bool         // after Run: a snapshot lacked a safe margin at its end
 
-	short   vault.Shortfall // at the start of the run
-	extents map[ID]extent   // of the trees that were measured
+	short   vault.Shortfall   // at the start of the run
+	extents map[ID]extent     // of the trees that were measured
+	leaving map[string]string // by origin: the ID of a rewritten version whose deletion is requested
 }
 
 // Run imports those of the snapshots that this device has not yet imported, or whose data is gone, in order,
@@ -79,7 +81,7 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 			}
 		}
 		if o.ID == "" && o.Snapshot.Err == nil {
-			o.Snapshot.Err = m.checkTime(s)
+			o.Snapshot.Err = errors.Join(m.checkTime(s), m.checkLeaving(s))
 		}
 		switch {
 		case o.ID != "":
@@ -120,19 +122,42 @@ func (m *Import) judgeEarlier(ctx context.Context, s Snapshot, made catalog.Snap
 }
 
 // present maps origins to their last versions in the vault. Only this device's lane counts: a stolen device
-// could claim any origin, and so keep the real snapshot out.
+// could claim any origin, and so keep the real snapshot out. One whose deletion is requested counts as deleted.
 func (m *Import) present(ctx context.Context) (map[string]catalog.Snapshot, error) {
 	if err := m.To.CheckRead(); err != nil {
 		return nil, err
 	}
 	all, err := m.To.Catalog.Snapshots(ctx, catalog.Filter{Devices: []string{m.To.Device().String()}})
+	if err != nil || len(all) == 0 {
+		return nil, err
+	}
+	asked, _, err := carry.Deletions(ctx, m.To)
+	if err != nil {
+		if !m.DryRun {
+			return nil, err
+		}
+		m.To.Warn("imports whose deletion is requested may be listed as present: %v", err)
+	}
 	found := map[string]catalog.Snapshot{}
+	m.leaving = map[string]string{}
 	for _, s := range all {
-		if s.Open && s.Link.Entry.Lane == m.To.Device() && s.Maker() == m.To.Device() {
+		switch {
+		case !s.Open || s.Link.Entry.Lane != m.To.Device() || s.Maker() != m.To.Device():
+		case !asked[s.Link.CID].Defined():
 			found[s.Original()] = s
+		case s.Rewrites() > 0:
+			m.leaving[s.Original()] = s.ID()
 		}
 	}
-	return found, err
+	return found, nil
+}
+
+// checkLeaving keeps a mere request, which may be a thief's, from bringing back files that a rewrite took out.
+func (m *Import) checkLeaving(s Snapshot) error {
+	if id := m.leaving[s.origin()]; id != "" && !m.Named {
+		return fmt.Errorf("the deletion of its rewritten version %.8s is requested; veto that, or name %s to import all files again", id, s.ID.Short())
+	}
+	return nil
 }
 
 func (m *Import) loadIndex(ctx context.Context) error {
