@@ -6,10 +6,12 @@ import (
 
 	"holdfast/internal/race"
 	"holdfast/ledger"
+	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/devices"
 	"holdfast/vault/forget"
 	"holdfast/vault/keep"
+	"holdfast/vault/snapshot"
 )
 
 func TestThiefDisplacesNoCopyOfARevokedDevice(t *testing.T) {
@@ -44,4 +46,37 @@ func TestThiefDisplacesNoCopyOfARevokedDevice(t *testing.T) {
 	if !night(1).Leave[0].Info.Carried.Lane.IsZero() {
 		t.Error("a copy of the revoked device leaves")
 	}
+}
+
+func TestRevocationCoversWhatAnotherDeviceHasRewritten(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m := createVault(t, n)
+	till := m.joined("till", devices.NewDevice{Rights: ledger.Append})
+	office := m.joined("office", devices.NewDevice{Rights: ledger.Full})
+	writeRandom(t, filepath.Join(dir, "sales"), 100)
+	for range 2 {
+		made, s := till.backup(dir), office.readyToCarry()
+		carryNamed(t, s, made.ID(), snapshot.Rewritten, "secret")
+		s.Close()
+	}
+	from, to := m.readyToCarry(), createVault(t, n).readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	night := func(leaving int) {
+		t.Helper()
+		runCopy(t, from, to, carry.Selection{})
+		for name, s := range map[string]*vault.Session{"source": from, "destination": to} {
+			choice, err := s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}})
+			if err != nil || len(choice.Leave) != leaving {
+				t.Errorf("%d leave the %s, want %d: %v", len(choice.Leave), name, leaving, err)
+			}
+		}
+	}
+	night(2)
+	if _, err := from.Registry.RevokeDevice(ctx, m.kit.Entropy, "till"); err != nil {
+		t.Fatal(err)
+	}
+	night(0)
 }

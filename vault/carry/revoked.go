@@ -13,16 +13,16 @@ func passRevocations(from, to *vault.Session, there map[string][]catalog.Snapsho
 	if err != nil {
 		to.Warn("keep rules of vault %s may count copies of a revoked device's snapshots: %v", to.Profile.Name, err)
 	}
-	copied := map[ident.PublicKey]bool{}
+	copied, vias := map[ident.PublicKey]bool{}, map[string]bool{}
 	for _, versions := range there {
 		for _, made := range versions {
 			if c := made.Info.Carried; c != nil && !to.Releases.IsForgotten(made.Link.CID) {
-				copied[c.Lane] = true
+				copied[c.Lane], vias[c.Via] = true, true
 			}
 		}
 	}
 	for _, device := range added {
-		if copied[device] {
+		if copied[device] || vias[catalog.Via(device.String())] {
 			to.Warn("device %s is revoked, so its copies in vault %s may include a thief's; keep rules on this machine now keep them all; restore and forget them by ID",
 				from.History.DeviceName(device), to.Profile.Name)
 		}

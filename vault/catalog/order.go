@@ -84,7 +84,7 @@ func (s Snapshot) CarriedAs(why snapshot.Reason) snapshot.Snapshot {
 	if a := s.author(); s.own {
 		c.Lane, c.Via = cmp.Or(a.other, c.Lane), a.via
 	} else if behind := a.behind(); behind != "" {
-		c.Via = ident.SumRaw([]byte(behind)).Hex()
+		c.Via = Via(behind)
 	}
 	switch why {
 	case snapshot.Rewritten:
@@ -97,6 +97,9 @@ func (s Snapshot) CarriedAs(why snapshot.Reason) snapshot.Snapshot {
 	s.Info.Carried = &c
 	return s.Info
 }
+
+// Via returns the snapshot.Carried.Via that a second carrier gives to the device with this key, as text.
+func Via(device string) string { return ident.SumRaw([]byte(device)).Hex() }
 
 // height returns a snapshot's place in its Maker's lane; 0 if only its time tells.
 func (s Snapshot) height() int64 {

@@ -61,11 +61,23 @@ func (pl *Planner) NoteRevoked(devices map[ident.PublicKey]bool) (added []ident.
 	return added, nil
 }
 
-// revocations returns what gives keep.Snapshot.Revoked.
+// revocations returns what gives keep.Snapshot.Revoked. Any carrier is believed here: its word can only keep more.
 func (pl *Planner) revocations() (func(catalog.Snapshot) bool, error) {
-	elsewhere, err := pl.revokedElsewhere()
+	keys, err := pl.revokedElsewhere()
+	if err != nil {
+		return nil, err
+	}
+	for device, revoked := range pl.History.Revoked {
+		if revoked {
+			keys[device.String()] = true
+		}
+	}
+	vias := map[string]bool{}
+	for key := range keys {
+		vias[catalog.Via(key)] = true
+	}
 	return func(snap catalog.Snapshot) bool {
 		c := snap.Info.Carried
-		return pl.History.Revoked[snap.Maker()] || c != nil && elsewhere[c.Lane.String()]
-	}, err
+		return pl.History.Revoked[snap.Maker()] || c != nil && (keys[c.Lane.String()] || vias[c.Via])
+	}, nil
 }
