@@ -50,7 +50,7 @@ func newChunkTree(data []byte, counter uint64, flags uint32) *chunkTree {
 // hashWith returns the hash after a change of the byte at an offset.
 func (t *chunkTree) hashWith(changed int) [8]uint32 {
 	if t.left == nil {
-		node := guts.CompressChunk(t.data, &guts.IV, t.counter, 0)
+		node := guts.CompressSlice(t.data, &guts.IV, t.counter, 0)
 		node.Flags |= t.flags
 		return guts.ChainingValue(node)
 	}
