@@ -1,6 +1,7 @@
 package catalog
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/vault/snapshot"
 )
 
 // Latest is the name of the newest complete snapshot that matches.
@@ -41,10 +43,10 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 	byTime := slices.SortedFunc(maps.Values(newest), func(a, b Snapshot) int { return b.When().Compare(a.When()) })
 	found, own := newest[cat.Device()]
 	if own && byTime[0].When().After(found.When()) && !cat.madeAny(all) {
-		own, byTime = false, slices.DeleteFunc(byTime, func(s Snapshot) bool { return s.Maker() == cat.Device() })
+		own, byTime = false, cat.withoutOwnImport(byTime, found)
 	}
 	switch {
-	case own:
+	case own && (found.FromMaker() || len(byTime) == 1):
 		if other := byTime[0]; other.Link.CID != found.Link.CID {
 			cat.Warn("device %s has a newer snapshot that matches, %.8s; --device %s chooses it", other.Device, other.ID(), cat.History.DeviceRef(other.Link.Entry.Lane))
 		}
@@ -67,7 +69,7 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 			return Snapshot{}, fmt.Errorf("the latest snapshot may be %.8s: %w", snap.ID(), ErrBulk)
 		}
 	}
-	if err := errors.Join(checkCarriedRivals(found, all), cat.checkClosedRivals(found, closed)); err != nil {
+	if err := errors.Join(cat.checkCarriedRivals(found, all), cat.checkClosedRivals(found, closed)); err != nil {
 		return Snapshot{}, err
 	}
 	cat.warnNewer(found, closed)
@@ -78,17 +80,32 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 // checkLaterRivals refuses another device's snapshot that was found only because its rivals are after the filter's
 // time: a rewind in place could put the wrong machine's files here.
 func (cat *Catalog) checkLaterRivals(ctx context.Context, found Snapshot, f Filter) error {
-	if f.At.IsZero() || len(f.Devices) > 0 || found.Maker() == cat.Device() {
+	if f.At.IsZero() || cat.isOwn(found) || len(f.Devices) > 0 && found.height() > 0 {
 		return nil
 	}
 	f.At = time.Time{}
 	all, _, err := cat.list(ctx, f)
-	for _, rival := range holding(all, f.Holds) {
-		if rival.Open && rival.Maker() != found.Maker() {
+	all = holding(all, f.Holds)
+	for _, rival := range all {
+		if len(f.Devices) == 0 && rival.Open && rival.Maker() != found.Maker() {
 			return fmt.Errorf("%w; only the first has one to restore up to that time", cat.manyMatch([]Snapshot{found, rival}))
 		}
 	}
-	return err
+	return cmp.Or(err, cat.checkCarriedRivals(found, all))
+}
+
+// isOwn reports whether a snapshot is this machine's backup or import, or was carried from one.
+func (cat *Catalog) isOwn(s Snapshot) bool { return s.Maker() == cat.Device() && s.FromMaker() }
+
+// withoutOwnImport lets an import yield to a newer backup: the machine whose history it is may have its own device.
+// A copy yields to none, since anyone can claim its host and paths.
+func (cat *Catalog) withoutOwnImport(byTime []Snapshot, own Snapshot) []Snapshot {
+	newer := byTime[0]
+	if c := own.Info.Carried; c == nil || c.Why != snapshot.Imported || len(byTime) > 2 || cat.History.Revoked[newer.Maker()] {
+		return byTime
+	}
+	cat.Warn("snapshot %.8s of device %s is chosen: it is newer than this device's import %.8s", newer.ID(), newer.Device, own.ID())
+	return byTime[:1]
 }
 
 // madeAny reports whether one of the snapshots stands for a backup by this device. What it has imported
@@ -97,10 +114,10 @@ func (cat *Catalog) madeAny(all []Snapshot) bool {
 	return slices.ContainsFunc(all, func(s Snapshot) bool { return s.Maker() == cat.Device() && s.height() > 0 })
 }
 
-// checkCarriedRivals refuses a snapshot that was carried for another device, if its carrier has matching
-// ones from elsewhere too: where they were made, their times would not have decided either.
-func checkCarriedRivals(found Snapshot, all []Snapshot) error {
-	if found.author().behind() == "" {
+// checkCarriedRivals refuses a snapshot that was carried from elsewhere, unless it is this machine's, if its carrier has
+// matching ones of other devices too: where they were made, their times would not have decided either.
+func (cat *Catalog) checkCarriedRivals(found Snapshot, all []Snapshot) error {
+	if cat.isOwn(found) || found.FromMaker() && found.height() > 0 {
 		return nil
 	}
 	var each []string

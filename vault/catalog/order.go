@@ -27,6 +27,9 @@ func (s Snapshot) Maker() ident.PublicKey { return cmp.Or(s.maker, s.Link.Entry.
 // ForAnother reports whether a snapshot with this device's key counts among another device's.
 func (s Snapshot) ForAnother() bool { return s.Maker() != s.Link.Entry.Lane }
 
+// FromMaker reports whether a snapshot was not carried for any device other than Maker.
+func (s Snapshot) FromMaker() bool { return s.author().behind() == "" }
+
 // otherMaker returns the device that a carried snapshot claims to be of, unless that is Maker.
 func (s Snapshot) otherMaker() (lane ident.PublicKey) {
 	if c := s.Info.Carried; c != nil && c.Lane != s.Maker() {
