@@ -1,6 +1,7 @@
 package main
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
+	"holdfast/vault/poll"
 )
 
 // copyFlags are the flags of `copy`.
@@ -46,22 +48,21 @@ func copyCommand(a *app) *cobra.Command {
 }
 
 // openToCarry opens a vault up to date, and with write ready for adding.
-func (a *app) openToCarry(ctx context.Context, write bool) (*vault.Session, error) {
+func (a *app) openToCarry(ctx context.Context, write bool) (*vault.Session, poll.Standing, error) {
 	if !write {
-		s, _, err := a.synced(ctx)
-		return s, err
+		return a.synced(ctx)
 	}
 	s, err := a.openToAdd(ctx)
 	if err != nil {
-		return nil, err
+		return nil, poll.Standing{}, err
 	}
 	st, err := s.Begin(ctx)
 	if err != nil {
 		s.Close()
-		return nil, err
+		return nil, st, err
 	}
 	a.warnStanding(st)
-	return s, nil
+	return s, st, nil
 }
 
 // carrying shows the progress of run.
@@ -77,13 +78,13 @@ func (a *app) carrying(ctx context.Context, s *vault.Session, run func(vault.Bac
 }
 
 func (a *app) copySnapshots(ctx context.Context, f copyFlags) error {
-	from, err := a.openToCarry(ctx, false)
+	from, source, err := a.openToCarry(ctx, false)
 	if err != nil {
 		return err
 	}
 	defer from.Close()
 	a.vault = f.to
-	to, err := a.openToCarry(ctx, !f.dryRun)
+	to, destination, err := a.openToCarry(ctx, !f.dryRun)
 	if err != nil {
 		return fmt.Errorf("--to: %w", err)
 	}
@@ -110,15 +111,39 @@ func (a *app) copySnapshots(ctx context.Context, f copyFlags) error {
 		})
 	}
 	a.printCopies(plan, made, f.dryRun)
+	plan.Thin = plan.Thin || thin
+	return a.endCopy(plan, err, cmp.Or(partlyKnown(from, source), partlyKnown(to, destination)))
+}
+
+// partlyKnown returns an error if a vault may have snapshots, deletions or revocations that the run has not seen.
+func partlyKnown(s *vault.Session, st poll.Standing) error {
+	if err := st.Enough(); err != nil {
+		return withHint(fmt.Errorf("only the known snapshots of vault %s were considered: %w", s.Profile.Name, err), exitNetwork,
+			"run the same command when more members answer; holdfast status names the silent ones")
+	}
+	return nil
+}
+
+// endCopy chooses the exit code.
+func (a *app) endCopy(plan *carry.Copy, err, stale error) error {
+	if plan.Unsaved != nil {
+		a.warn("%v", plan.Unsaved)
+	}
 	switch {
+	case errors.Is(err, carry.ErrLeaving):
+		return withHint(err, exitUnread, "keep the originals; the same command copies them again")
 	case errors.Is(err, vault.ErrLostMeanwhile):
 		return withHint(err, exitUnread, "keep the originals; the same command names each copy that is out of reach")
 	case err != nil:
 		return err
 	case len(plan.Skipped) > 0:
 		return withHint(fmt.Errorf("%s could not be copied", plural(len(plan.Skipped), "snapshot")), exitUnread, "the warnings say why; the same command tries only these again")
-	case thin || plan.Thin:
+	case plan.Thin:
 		return withHint(errBelow, exitBelow, "the network completes the copies when more operators are up; holdfast status shows the margin")
+	case stale != nil:
+		return stale
+	case plan.Unsaved != nil:
+		return withHint(errors.New("the source's revocations were not saved; see above"), exitFailed, "run the same command again before the destination's next forget")
 	}
 	return a.written(nil, "free disk space and run the same command again")
 }

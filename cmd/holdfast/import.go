@@ -12,6 +12,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/vault"
+	"holdfast/vault/carry"
 	"holdfast/vault/object"
 	"holdfast/vault/restic"
 )
@@ -130,6 +131,9 @@ func (t *importTally) cutShort(ctx context.Context, err error) error {
 	}
 	if errors.Is(err, vault.ErrLostMeanwhile) {
 		return withHint(err, exitUnread, "keep the repository; the same command imports again what is out of reach")
+	}
+	if errors.Is(err, carry.ErrLeaving) {
+		return withHint(err, exitUnread, "keep the repository; the same command imports again what is to be deleted")
 	}
 	e := explain(err)
 	if e.hint != hintNothing {

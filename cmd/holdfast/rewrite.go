@@ -66,7 +66,7 @@ func (a *app) rewrite(ctx context.Context, f rewriteFlags) error {
 	if exclude.Empty() {
 		return usagef("name what to take out with --exclude, --iexclude or --exclude-file")
 	}
-	s, err := a.openToCarry(ctx, f.forget.apply)
+	s, _, err := a.openToCarry(ctx, f.forget.apply)
 	if err != nil {
 		return err
 	}

@@ -51,7 +51,7 @@ func (sel Selection) list(ctx context.Context, s *vault.Session) ([]catalog.Snap
 func (sel Selection) distrust(s *vault.Session, snap catalog.Snapshot) error {
 	switch {
 	case len(sel.Refs) > 0:
-	case s.History.Revoked[snap.Link.Entry.Lane]:
+	case s.History.Revoked[snap.Link.Entry.Lane], snap.Info.Carried != nil && s.History.Revoked[snap.Info.Carried.Lane]:
 		return errRevoked
 	case snap.ForAnother() && s.IsForeign(snap.Link.CID):
 		return errForeign
@@ -59,8 +59,8 @@ func (sel Selection) distrust(s *vault.Session, snap catalog.Snapshot) error {
 	return nil
 }
 
-// madeHere reports whether this machine has signed a snapshot, as of FindForeign. What others say they have
+// MadeHere reports whether this machine has signed a snapshot, as of FindForeign. What others say they have
 // carried proves nothing, even with this device's key.
-func madeHere(s *vault.Session, snap catalog.Snapshot) bool {
+func MadeHere(s *vault.Session, snap catalog.Snapshot) bool {
 	return snap.Link.Entry.Lane == s.Device() && !s.IsForeign(snap.Link.CID)
 }

@@ -25,11 +25,14 @@ type Copy struct {
 	Present int                // snapshots that were copied before
 	Skipped []Skipped
 	Fetched object.Counters // what is read from the source
-	Thin    bool            // after Run: a new copy lacked a safe margin at its end
+	Thin    bool            // after Run: a copy lacked a safe margin at its end
+	Unsaved error           // why the destination's keep policies do not know the source's revocations
 
 	from, to *vault.Session
 	pairs    []pair
 	present  []pair // of Present, unless the copy is deleted
+	named    bool
+	counted  []history.Link // the copies that the result rests on
 	short    vault.Shortfall
 }
 
@@ -52,7 +55,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if err != nil {
 		return nil, fmt.Errorf("list the destination: %w", err)
 	}
-	passRevocations(from, to, there)
+	c := &Copy{from: from, to: to, named: named, Unsaved: passRevocations(from, to, there)}
 	all, err := from.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {
 		return nil, err
@@ -60,7 +63,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if slices.ContainsFunc(all, func(snap catalog.Snapshot) bool { return snap.Info.Carried != nil }) {
 		from.FindForeign()
 	}
-	c, replaced := &Copy{from: from, to: to}, superseded(ctx, from, all, chosen)
+	replaced := superseded(ctx, from, all, chosen)
 	for _, snap := range all {
 		for _, made := range there[snap.Original()] {
 			if made.Info.CarriedFrom() == snap.ID() && !to.Releases.IsForgotten(made.Link.CID) {
@@ -118,7 +121,7 @@ func byOriginal(ctx context.Context, s *vault.Session, deletedToo bool) (map[str
 	}
 	out := map[string][]catalog.Snapshot{}
 	for _, snap := range all {
-		if (snap.Info.Carried == nil || madeHere(s, snap)) && !asked[snap.Link.CID].Defined() {
+		if (snap.Info.Carried == nil || MadeHere(s, snap)) && !asked[snap.Link.CID].Defined() {
 			out[snap.Original()] = append(out[snap.Original()], snap)
 		}
 	}
@@ -174,6 +177,8 @@ func (c *Copy) CheckPresent(ctx context.Context) (anyThin bool, err error) {
 		if anyThin = anyThin || thin; lost {
 			c.Present--
 			c.Skipped = append(c.Skipped, Skipped{p.from, fmt.Errorf("data of its copy %.8s is out of reach; if it stays so, forget that copy and name this snapshot", p.to.ID())})
+		} else {
+			c.counted = append(c.counted, p.to.Link)
 		}
 	}
 	return anyThin, nil
@@ -182,13 +187,12 @@ func (c *Copy) CheckPresent(ctx context.Context) (anyThin bool, err error) {
 // Run copies Todo with the settings of b, and tells done of each copy. Begin must have been called on the
 // destination. A snapshot that cannot be read is added to Skipped; any other error ends the run.
 func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapshot, vault.Result)) (err error) {
-	var added []history.Link
 	for _, snap := range c.Todo {
 		r, err := c.one(ctx, b, snap)
 		switch {
 		case err == nil:
 			c.pairs = append(c.pairs, pair{snap, catalog.Snapshot{Link: r.Final.Link, Open: true, Info: r.Snapshot}})
-			added = append(added, r.Final.Link)
+			c.counted = append(c.counted, r.Final.Link)
 			done(snap, r)
 		case ctx.Err() == nil && Unreadable(err):
 			c.Skipped = append(c.Skipped, Skipped{snap, err})
@@ -196,8 +200,13 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 			return fmt.Errorf("copy snapshot %.8s: %w", snap.ID(), err)
 		}
 	}
-	c.Thin, err = c.to.Recheck(ctx, added)
-	return err
+	if len(c.Todo) > 0 {
+		c.Thin, err = c.to.Recheck(ctx, c.counted)
+	}
+	if err != nil || !c.named { // otherwise the destination's keep policy decides what stays
+		return err
+	}
+	return CheckStaying(ctx, c.to, c.counted)
 }
 
 // Unreadable reports whether an error is about the data of one snapshot.

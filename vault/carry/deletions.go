@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/vault"
+	"holdfast/vault/requests"
 )
 
 // This file holds the rule of how requests, vetoes and deletions change a rewrite.
@@ -24,7 +25,12 @@ func Deletions(ctx context.Context, s *vault.Session) (asked, vetoed map[ident.C
 	if err != nil {
 		return nil, nil, err
 	}
-	asked = map[ident.CID]ident.CID{}
+	vetoed, err = s.Forget.Vetoed(cases)
+	return openRequests(cases), vetoed, err
+}
+
+func openRequests(cases []requests.Case) map[ident.CID]ident.CID {
+	asked := map[ident.CID]ident.CID{}
 	for _, k := range cases {
 		if !k.State.Open() {
 			continue
@@ -33,8 +39,7 @@ func Deletions(ctx context.Context, s *vault.Session) (asked, vetoed map[ident.C
 			asked[target] = k.Request.CID()
 		}
 	}
-	vetoed, err = s.Forget.Vetoed(cases)
-	return asked, vetoed, err
+	return asked
 }
 
 // renew applies the present requests and vetoes to the findings, and removes those of deleted snapshots.

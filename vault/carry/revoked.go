@@ -1,6 +1,8 @@
 package carry
 
 import (
+	"fmt"
+
 	"holdfast/internal/ident"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -8,10 +10,10 @@ import (
 
 // passRevocations tells the destination's keep policies of the source's revoked devices, and warns once of
 // each that has copies there. It can only make a policy keep more.
-func passRevocations(from, to *vault.Session, there map[string][]catalog.Snapshot) {
+func passRevocations(from, to *vault.Session, there map[string][]catalog.Snapshot) error {
 	added, err := to.Forget.NoteRevoked(from.History.Revoked)
 	if err != nil {
-		to.Warn("keep rules of vault %s may count copies of a revoked device's snapshots: %v", to.Profile.Name, err)
+		return fmt.Errorf("keep rules of vault %s may count copies of a revoked device's snapshots: %w", to.Profile.Name, err)
 	}
 	copied, vias := map[ident.PublicKey]bool{}, map[string]bool{}
 	for _, versions := range there {
@@ -27,4 +29,5 @@ func passRevocations(from, to *vault.Session, there map[string][]catalog.Snapsho
 				from.History.DeviceName(device), to.Profile.Name)
 		}
 	}
+	return nil
 }

@@ -136,11 +136,12 @@ func (c *converter) fill(ctx context.Context, f *folder, entries []node, path st
 	sink, files := recorder{c.to, f}, f.files
 	nodes := make([]snapshot.Node, 0, len(entries))
 	for _, e := range entries {
-		n := e.metadata()
-		switch n.Type {
-		case "irregular", "":
+		if e.irregular() {
 			f.dropped.Irregular++
 			continue
+		}
+		n := e.metadata()
+		switch n.Type {
 		case snapshot.File:
 			err, files = n.SetContent(ctx, sink, files[0].content), files[1:]
 			f.stats.Files++

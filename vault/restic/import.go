@@ -45,30 +45,29 @@ type Import struct {
 	Read   atomic.Int64 // plaintext bytes taken from the repository so far
 	Thin   bool         // after Run: a snapshot lacked a safe margin at its end
 
-	short   vault.Shortfall   // at the start of the run
-	extents map[ID]extent     // of the trees that were measured
-	leaving map[string]string // by origin: the ID of a rewritten version whose deletion is requested
+	short     vault.Shortfall             // at the start of the run
+	present   map[string]catalog.Snapshot // by origin: the fullest import that counts
+	rewritten map[string]catalog.Snapshot // by origin: a version without some files, whether it counts or not
+	compared  map[folderPair]coverage
 }
 
 // Run imports those of the snapshots that this device has not yet imported, or whose data is gone, in order,
 // and tells of each. A fault of the repository costs only the snapshots that it touches; one of the vault ends the run.
-// If it has imported any, it ends with vault.Session.Recheck.
+// It ends with vault.Session.Recheck if it has imported any, and with carry.CheckStaying.
 func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) error {
-	present, err := m.present(ctx)
-	if err == nil && len(present) > 0 {
-		m.short, err = m.To.Shortfall(ctx)
-	}
+	err := m.findEarlier(ctx)
 	if err != nil {
 		return fmt.Errorf("look for earlier imports: %w", err)
 	}
 	c := newConverter(m.From, &m.Read)
-	m.extents = map[ID]extent{}
-	var earlier, added []history.Link
+	m.compared = map[folderPair]coverage{}
+	var counted []history.Link
+	added := false
 	for _, s := range all {
 		o := Outcome{Snapshot: s}
-		made, ok := present[s.origin()]
+		made, ok := m.present[s.origin()]
 		if !ok {
-			if made, ok, err = m.fuller(ctx, s, present); err != nil {
+			if made, ok, err = m.fuller(ctx, s); err != nil {
 				return fmt.Errorf("compare snapshot %s with earlier imports: %w", s.ID.Short(), err)
 			}
 			if ok {
@@ -81,11 +80,11 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 			}
 		}
 		if o.ID == "" && o.Snapshot.Err == nil {
-			o.Snapshot.Err = errors.Join(m.checkTime(s), m.checkLeaving(s))
+			o.Snapshot.Err = errors.Join(m.checkTime(s), m.checkRewritten(s))
 		}
 		switch {
 		case o.ID != "":
-			o.State, earlier = Present, append(earlier, made.Link)
+			o.State, counted = Present, append(counted, made.Link)
 		case o.Snapshot.Err != nil:
 			o.State = Failed
 		case m.DryRun:
@@ -96,68 +95,17 @@ func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) er
 			}
 		}
 		if o.State == Imported {
-			added = append(added, o.Result.Final.Link)
+			added, counted = true, append(counted, o.Result.Final.Link)
 		}
 		tell(o)
 	}
-	if len(added) > 0 {
-		m.Thin, err = m.To.Recheck(ctx, append(earlier, added...))
+	if added {
+		m.Thin, err = m.To.Recheck(ctx, counted)
 	}
-	return err
-}
-
-// judgeEarlier returns an outcome with an ID if an earlier import can still be restored. A rewritten one
-// is not imported again unasked: the files that it lacks may be secrets.
-func (m *Import) judgeEarlier(ctx context.Context, s Snapshot, made catalog.Snapshot) (Outcome, error) {
-	thin, lost, err := m.short.Of(ctx, made.Link)
-	switch {
-	case !lost:
-		return Outcome{Snapshot: s, ID: made.ID(), Thin: thin}, err
-	case made.Rewrites() > 0:
-		s.Err = fmt.Errorf("data of its rewritten version %.8s is out of reach; forget that one to import all files again", made.ID())
-	default:
-		m.To.Warn("restic's snapshot %s has to be imported again: data of its import %.8s is out of reach; if it stays so, forget that one afterwards", s.ID.Short(), made.ID())
+	if err != nil || m.DryRun {
+		return err
 	}
-	return Outcome{Snapshot: s}, nil
-}
-
-// present maps origins to their last versions in the vault. Only this device's lane counts: a stolen device
-// could claim any origin, and so keep the real snapshot out. One whose deletion is requested counts as deleted.
-func (m *Import) present(ctx context.Context) (map[string]catalog.Snapshot, error) {
-	if err := m.To.CheckRead(); err != nil {
-		return nil, err
-	}
-	all, err := m.To.Catalog.Snapshots(ctx, catalog.Filter{Devices: []string{m.To.Device().String()}})
-	if err != nil || len(all) == 0 {
-		return nil, err
-	}
-	asked, _, err := carry.Deletions(ctx, m.To)
-	if err != nil {
-		if !m.DryRun {
-			return nil, err
-		}
-		m.To.Warn("imports whose deletion is requested may be listed as present: %v", err)
-	}
-	found := map[string]catalog.Snapshot{}
-	m.leaving = map[string]string{}
-	for _, s := range all {
-		switch {
-		case !s.Open || s.Link.Entry.Lane != m.To.Device() || s.Maker() != m.To.Device():
-		case !asked[s.Link.CID].Defined():
-			found[s.Original()] = s
-		case s.Rewrites() > 0:
-			m.leaving[s.Original()] = s.ID()
-		}
-	}
-	return found, nil
-}
-
-// checkLeaving keeps a mere request, which may be a thief's, from bringing back files that a rewrite took out.
-func (m *Import) checkLeaving(s Snapshot) error {
-	if id := m.leaving[s.origin()]; id != "" && !m.Named {
-		return fmt.Errorf("the deletion of its rewritten version %.8s is requested; veto that, or name %s to import all files again", id, s.ID.Short())
-	}
-	return nil
+	return carry.CheckStaying(ctx, m.To, counted)
 }
 
 func (m *Import) loadIndex(ctx context.Context) error {

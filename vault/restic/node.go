@@ -56,6 +56,9 @@ func parseTree(p []byte) ([]node, error) {
 	return tree.Nodes, nil
 }
 
+// irregular reports whether an entry is of no known kind.
+func (n *node) irregular() bool { return n.Type == "irregular" || n.Type == "" }
+
 // metadata converts all but content and subtree. The result is not validated. It has no ctime and
 // inode, so no later backup takes a file for unchanged on the word of another program.
 func (n *node) metadata() snapshot.Node {
