@@ -47,6 +47,8 @@ type restoreReport struct {
 	unfiltered bool     // all sources are restored, so other snapshots in the target are of another time
 	earlier    []string // see snapshots
 
+	waiting bool // a file is at path, and stays until start
+
 	file   *os.File
 	out    *bufio.Writer
 	err    error
@@ -68,12 +70,32 @@ func (a *app) newReport(f restoreFlags) *restoreReport {
 	return r
 }
 
-// begin replaces the report of an earlier run.
+// begin refuses a report that cannot be written. A file with content stays until start, so that a
+// mistyped snapshot does not cost it.
 func (r *restoreReport) begin() error {
 	if r.unfiltered {
 		r.earlier = reportedSnapshots(filepath.Join(r.target, reportName), r.target)
 		r.earlier = slices.Compact(slices.Sorted(slices.Values(append(r.earlier, reportedSnapshots(r.path, r.target)...))))
 	}
+	if !r.inTarget && isSecretFile(r.path) {
+		return usagef("--report: %s holds recovery words, a share or a key, and would be replaced; name another file", r.path)
+	}
+	r.waiting = true
+	if info, err := os.Stat(r.path); err != nil || !info.Mode().IsRegular() || info.Size() == 0 || isDescriptor(r.path) {
+		return r.start()
+	}
+	if err := r.checkReplaceable(); err != nil {
+		return usagef("--report: %w", err)
+	}
+	return nil
+}
+
+// start replaces the report of an earlier run, once.
+func (r *restoreReport) start() error {
+	if !r.waiting {
+		return nil
+	}
+	r.waiting = false
 	err := r.replace()
 	if err == nil && len(r.earlier) > 0 {
 		r.nameSnapshots(r.earlier)
@@ -88,9 +110,6 @@ func (r *restoreReport) replace() error {
 	}
 	if r.path == "" {
 		return nil
-	}
-	if isSecretFile(r.path) {
-		return usagef("--report: %s holds recovery words, a share or a key, and would be replaced; name another file", r.path)
 	}
 	if r.err = r.stepAside(); r.err != nil || r.open() != nil {
 		return usagef("--report: %w", r.err)
@@ -119,7 +138,7 @@ func (r *restoreReport) open() error {
 }
 
 func (r *restoreReport) write(fields map[string]any) {
-	if r.path == "" || r.err != nil || r.out == nil && r.open() != nil {
+	if r.path == "" || r.start() != nil || r.err != nil || r.out == nil && r.open() != nil {
 		return
 	}
 	r.err = r.app.line(r.out, fields)

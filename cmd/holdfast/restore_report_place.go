@@ -18,33 +18,59 @@ import (
 // stepAside chooses that name, and removes the report of an earlier run. It does nothing for a
 // report outside the target.
 func (r *restoreReport) stepAside() error {
-	path, err := filepath.Abs(r.path)
+	final, err := r.placeInTarget()
+	if err != nil || final == "" {
+		return err
+	}
+	if err := os.Remove(final); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	dir, name := filepath.Split(final)
+	r.final, r.path, r.inTarget = final, dir+snapshot.ReportPrefix+name, true
+	os.Remove(r.path) // if it stays, open fails
+	return nil
+}
+
+// checkReplaceable refuses an existing file that the report may not replace. It changes nothing.
+func (r *restoreReport) checkReplaceable() error {
+	if r.inTarget {
+		return nil
+	}
+	if final, err := r.placeInTarget(); err != nil || final != "" {
+		return err
+	}
+	f, err := os.OpenFile(r.path, os.O_WRONLY, 0)
 	if err != nil {
 		return err
+	}
+	return f.Close()
+}
+
+// placeInTarget returns the real path of a report inside the target, and nothing for one outside.
+func (r *restoreReport) placeInTarget() (string, error) {
+	path, err := filepath.Abs(r.path)
+	if err != nil {
+		return "", err
 	}
 	dir, name := filepath.Dir(path), filepath.Base(path)
 	if dir == "/dev" || dir == "/dev/fd" { // streams, although the target may be /
-		return nil
+		return "", nil
 	}
 	real, err := filepath.EvalSymlinks(dir)
 	if errors.Is(err, fs.ErrNotExist) { // not made here: only a new target gets the metadata of PATH
-		return fmt.Errorf("the folder %s does not exist yet; name a file in an existing folder", dir)
+		return "", fmt.Errorf("the folder %s does not exist yet; name a file in an existing folder", dir)
 	}
 	if err != nil {
-		return err
+		return "", err
 	}
 	if !liesIn(real, r.target) {
 		if liesIn(dir, r.target) {
-			return fmt.Errorf("%s leads through a link in the target; name a file outside the target", r.path)
+			return "", fmt.Errorf("%s leads through a link in the target; name a file outside the target", r.path)
 		}
-		return nil
+		return "", nil
 	}
-	if err := removeReport(filepath.Join(real, name)); err != nil {
-		return err
-	}
-	r.final, r.path, r.inTarget = filepath.Join(real, name), filepath.Join(real, snapshot.ReportPrefix+name), true
-	os.Remove(r.path) // if it stays, open fails
-	return nil
+	final := filepath.Join(real, name)
+	return final, checkIsReport(final)
 }
 
 // liesIn reports whether an absolute path is a folder or passes through it.
@@ -58,8 +84,8 @@ func liesIn(path, folder string) bool {
 	return false
 }
 
-// removeReport removes a report or an empty file, and refuses anything else.
-func removeReport(path string) error {
+// checkIsReport accepts a report, an empty file or none, and refuses anything else.
+func checkIsReport(path string) error {
 	info, err := os.Lstat(path)
 	switch {
 	case errors.Is(err, fs.ErrNotExist):
@@ -69,7 +95,7 @@ func removeReport(path string) error {
 	case !info.Mode().IsRegular() || info.Size() > 0 && !isReport(path):
 		return fmt.Errorf("%s is in the target and is not a report; name another file", path)
 	}
-	return os.Remove(path)
+	return nil
 }
 
 func isReport(path string) bool {

@@ -68,6 +68,9 @@ func (a *app) restoreFrom(src restoreSource, f restoreFlags, do func(*restoring)
 
 // single restores one snapshot, or what is in sub.
 func (r *restoring) single(ctx context.Context, snap catalog.Snapshot, sub string) error {
+	if err := r.report.start(); err != nil {
+		return err
+	}
 	r.tellCarried(snap)
 	o := r.flags.options
 	if len(r.flags.passes) > 0 {
@@ -81,6 +84,9 @@ func (r *restoring) single(ctx context.Context, snap catalog.Snapshot, sub strin
 
 // hosts restores the newest snapshot of every host and source.
 func (r *restoring) hosts(ctx context.Context, hosts catalog.AllHosts) error {
+	if err := r.report.start(); err != nil {
+		return err
+	}
 	r.tellMixed(hosts.Snapshots())
 	for _, snap := range hosts.Closed {
 		r.passOver(snap, fmt.Errorf("the last snapshot of a source of device %s, %.8s, cannot be opened on this machine: %v", snap.Device, snap.ID(), snap.Closed))
