@@ -118,7 +118,7 @@ func scheduleRemove(a *app) *cobra.Command {
 
 func (a *app) removeJob(c *cobra.Command, book jobs.Book, s jobs.State) error {
 	if s.Unread != nil && s.Scheduler == "" {
-		a.warn("the records of job %s cannot be read; if it has the timer %s, remove that by hand", s.Name, jobUnit(s.Name))
+		a.warn("the records of job %s cannot be read; if it has the timer %s, remove that by hand", s.Name, jobUnit(s.Name, homeSuffix()))
 	}
 	if err := removeJobTimers(c, book, s); err != nil {
 		return err
@@ -135,13 +135,20 @@ func (a *app) removeJob(c *cobra.Command, book jobs.Book, s jobs.State) error {
 
 // removeJobTimers removes a job's timer and, with a scheduler's last job, its hourly check.
 func removeJobTimers(c *cobra.Command, book jobs.Book, s jobs.State) error {
+	last := !slices.ContainsFunc(book.Look(s.Now), func(o jobs.State) bool { return o.Name != s.Name && o.Scheduler == s.Scheduler && o.User == s.User })
+	return removeNamedTimers(c, s, append(formerSuffixes(s), homeSuffix()), last)
+}
+
+func removeNamedTimers(c *cobra.Command, s jobs.State, suffixes []string, checkToo bool) (err error) {
 	with, ok := schedulers()[s.Scheduler]
 	if !ok {
 		return nil
 	}
-	err := with.remove(c, timer{unit: jobUnit(s.Name), user: s.User})
-	if !slices.ContainsFunc(book.Look(s.Now), func(o jobs.State) bool { return o.Name != s.Name && o.Scheduler == s.Scheduler && o.User == s.User }) {
-		err = errors.Join(err, with.remove(c, checkTimer(s.User)))
+	for _, suffix := range suffixes {
+		err = errors.Join(err, with.remove(c, timer{unit: jobUnit(s.Name, suffix), user: s.User}))
+		if checkToo {
+			err = errors.Join(err, with.remove(c, timer{unit: checkUnit(suffix), user: s.User}))
+		}
 	}
 	if err != nil {
 		return withHint(err, exitFailed, "fix the cause and run the same command again")

@@ -10,7 +10,6 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/internal/ident"
 	"holdfast/vault/jobs"
 )
 
@@ -69,14 +68,9 @@ func (a *app) schedulable(c *cobra.Command, book jobs.Book, all []jobs.Job) (cho
 	return chosen, err
 }
 
-// homeSuffix keeps the timers of two home folders apart. It needs findJobs.
-func homeSuffix() string { return ident.SumRaw([]byte(os.Getenv(envHome))).Hex()[:6] }
-
-func jobUnit(name string) string { return "holdfast-job-" + name + "-" + homeSuffix() }
-
 func checkTimer(user bool) timer {
 	return timer{
-		unit: "holdfast-jobs-" + homeSuffix(), user: user, at: jobs.Hourly(47), what: "schedule", args: []string{"schedule", "check"},
+		unit: checkUnit(homeSuffix()), user: user, at: jobs.Hourly(47), what: "schedule", args: []string{"schedule", "check"},
 		service: "Report failed and missed holdfast jobs", timer: "Check holdfast's jobs every hour",
 	}
 }
@@ -88,7 +82,7 @@ func (a *app) installJobs(c *cobra.Command, book jobs.Book, all []jobs.Job, f sc
 	}
 	for _, j := range all {
 		err := a.installTimer(c, timer{
-			unit: jobUnit(j.Name), user: f.user, hooks: true, at: j.Schedule, args: []string{"run", j.Name, "--config", j.File},
+			unit: jobUnit(j.Name, homeSuffix()), user: f.user, hooks: true, at: j.Schedule, args: []string{"run", j.Name, "--config", j.File},
 			service: "Run the holdfast job " + j.Name, timer: "Start the holdfast job " + j.Name + " on schedule",
 		}, f)
 		if err == nil && !f.dry {
@@ -109,15 +103,18 @@ func (a *app) installJobs(c *cobra.Command, book jobs.Book, all []jobs.Job, f sc
 	return nil
 }
 
-// recordTimer notes that runs are expected, and removes the job's timer in another scheduler.
+// recordTimer notes that runs are expected, and removes the job's timer in another scheduler or under another name.
 func (a *app) recordTimer(c *cobra.Command, book jobs.Book, j jobs.Job, f scheduleFlags) error {
 	old, _ := book.State(j.Name, time.Now())
 	if old.Scheduler != f.scheduler || old.User != f.user && schedulers()[f.scheduler].scoped {
 		if err := removeJobTimers(c, book, old); err != nil {
 			return err
 		}
+	} else if err := removeNamedTimers(c, old, formerSuffixes(old), true); err != nil {
+		return err
 	}
 	t := jobs.Timer{Schedule: j.Schedule, Scheduler: f.scheduler, User: f.user && schedulers()[f.scheduler].scoped, Since: old.Now}
+	t.Home, t.Suffix = os.Getenv(envHome), homeSuffix()
 	if err := errors.Join(book.SetSetup(j.Name, jobSetup(j)), book.SetTimer(j.Name, t)); err != nil {
 		return err
 	}

@@ -57,6 +57,8 @@ type Timer struct {
 	Scheduler string
 	User      bool
 	Since     time.Time
+	// Home is the home folder as the timer spells it, and Suffix ends the timer's name. Older records have neither.
+	Home, Suffix string
 }
 
 // Runs is the record of a job's latest runs.
