@@ -66,6 +66,7 @@ func (a *app) acceptRestic(c *cobra.Command) {
 			f.Value = notEmptyHost{strict, a}
 		}
 	}
+	checkEmptyTags := a.acceptEmptyTags(c)
 	extra, foreign := pflag.NewFlagSet("", pflag.ContinueOnError), map[string]foreignFlags{}
 	repo, repoFile := extra.StringP("repo", "r", "", ""), extra.String("repository-file", "", "")
 	for _, f := range []*pflag.Flag{extra.Lookup("repo"), extra.Lookup("repository-file")} {
@@ -91,7 +92,7 @@ func (a *app) acceptRestic(c *cobra.Command) {
 	})
 	run := c.RunE
 	c.RunE = func(c *cobra.Command, args []string) error {
-		if err := cmp.Or(a.tellForeign(c.Flags(), foreign), a.vaultFromRepo(*repo, *repoFile), a.hostFromRestic(c, args)); err != nil {
+		if err := cmp.Or(checkEmptyTags(), a.tellForeign(c.Flags(), foreign), a.vaultFromRepo(*repo, *repoFile), a.hostFromRestic(c, args)); err != nil {
 			return err
 		}
 		return run(c, args)

@@ -18,6 +18,12 @@ func TestEmptyFlagsAreRefused(t *testing.T) {
 		{"forget", "--keep-last", "1", "--keep-tag", " "},
 		{"forget", "--keep-last", "1", "--keep-within", ""},
 		{"snapshots", "--tag", ","},
+		{"snapshots", "--tag", ""},
+		{"ls", "latest", "--compat", "restic", "--tag", ","},
+		{"forget", "--allow-empty-tag", "--keep-tag", ""},
+		{"forget", "--compat", "restic", "--prune", "-l", "1", "--tag", ""},
+		{"forget", "--compat", "restic", "--prune", "-l", "1", "--keep-tag", ""},
+		{"rewrite", "--compat", "restic", "--exclude", "x", "--tag", ""},
 		{"restore", "latest", "--target", "x", "--path", ""},
 		{"check", "--read-data-subset", ""},
 		{"verify-receipt", "FILE", "--vault", ""},
@@ -78,7 +84,8 @@ func TestWhichFlagsMayBeEmpty(t *testing.T) {
 				return
 			}
 			_, refused := f.Value.(notEmpty)
-			if _, host := f.Value.(notEmptyHost); host {
+			switch f.Value.(type) {
+			case notEmptyHost, notEmptyTag:
 				refused = f.Value.Set("") != nil
 			}
 			if kind := f.Value.Type(); refused || !strings.HasPrefix(kind, "string") || c.Name() == "backup" {

@@ -24,14 +24,15 @@ import (
 type forgetFlags struct {
 	filter               catalog.Filter
 	policy               keep.Policy
-	within               string
-	tags                 []string
+	within, tags         []string
+	emptyTag             bool // an empty one of tags keeps the snapshots without tags
 	apply, prune, dryRun bool
 	reason, phrase       string
 }
 
 func forgetCommand(a *app) *cobra.Command {
 	var f forgetFlags
+	var warnRepeated func()
 	c := &cobra.Command{
 		Use: "forget [SNAP...]", Short: "delete snapshots, by ID or by a --keep-* policy", GroupID: groupMerchant,
 		Long: "Name the snapshots to delete, or choose with --keep-* which to keep. A policy applies to each\n" +
@@ -48,21 +49,24 @@ func forgetCommand(a *app) *cobra.Command {
 			"waiting.",
 		Example: "  holdfast forget --keep-daily 7 --keep-weekly 4 --keep-monthly 12\n  holdfast forget --keep-last 30 --apply\n  holdfast forget --group-by host,tags --keep-within-daily 1m --keep-within-monthly 2y6m\n  holdfast forget 9e07c1aa --apply --reason \"wrong folder\"",
 		RunE: func(c *cobra.Command, args []string) error {
+			f.emptyTag = a.likeRestic()
 			if err := f.finish(args); err != nil {
 				return err
 			}
+			warnRepeated()
 			return a.forget(c.Context(), args, f)
 		},
 	}
 	fl := c.Flags()
 	keepFlags(fl, &f.policy)
-	fl.StringVar(&f.within, "keep-within", "", "keep snapshots made within this time before the newest one: 30d, 6m (months), 2y5m7d")
+	fl.StringArrayVar(&f.within, "keep-within", nil, "keep snapshots made within this `duration` before the newest one: 30d, 6m (months), 2y5m7d")
 	fl.StringArrayVar(&f.tags, "keep-tag", nil, "keep snapshots with this tag; a,b means both tags")
 	fl.BoolVar(&f.apply, "apply", false, "request the deletion, and carry out what is allowed now (default: only print the list)")
 	fl.BoolVar(&f.prune, "prune", false, "the same as --apply: nodes free the space by themselves")
 	fl.BoolVarP(&f.dryRun, "dry-run", "n", false, "only print the list, even with --apply or --prune")
 	fl.StringVar(&f.reason, "reason", "", "reason shown to the guardians")
 	fl.StringVar(&f.phrase, "phrase-file", "", "sign the request as the owner: file with the kit or the 24 words; - for standard input")
+	warnRepeated = a.watchRepeatedRules(fl)
 	var filters cobra.Command
 	filterFlags(&filters, &f.filter)
 	filters.Flags().Lookup("host").Shorthand = "" // -H is --keep-hourly
@@ -73,15 +77,16 @@ func forgetCommand(a *app) *cobra.Command {
 // finish checks the flags and completes the policy.
 func (f *forgetFlags) finish(args []string) error {
 	f.apply = (f.apply || f.prune) && !f.dryRun
-	var err error
-	if f.within != "" {
-		if f.policy.Within, err = typed.ParseDuration(f.within, typed.Months); err != nil {
+	for _, text := range f.within {
+		if err := (*keepSpan)(&f.policy.Within).Set(text); err != nil {
 			return usagef("--keep-within: %w", err)
 		}
 	}
 	for _, list := range f.tags {
 		if names := typed.Names(list); len(names) > 0 { // an empty one is no rule, as of an unset variable
 			f.policy.Tags = append(f.policy.Tags, names)
+		} else if list == "" && f.emptyTag {
+			f.policy.Tags = append(f.policy.Tags, []string{keep.Untagged})
 		}
 	}
 	for _, n := range []int{f.policy.Last, f.policy.Hourly, f.policy.Daily, f.policy.Weekly, f.policy.Monthly, f.policy.Yearly} {

@@ -1,7 +1,9 @@
 package main
 
 import (
+	"slices"
 	"strconv"
+	"strings"
 	"time"
 
 	"github.com/spf13/pflag"
@@ -30,7 +32,39 @@ func keepFlags(fl *pflag.FlagSet, p *keep.Policy) {
 	fl.VarP(&keepGrouping{by: &p.By}, "group-by", "g", "apply the policy separately by host, paths or tags; '' for none; devices always stay apart (default host,paths)")
 }
 
-// keepCount is a number of periods, or keep.All.
+// givenValues is the value of a flag that notes the different texts which it is given.
+type givenValues struct {
+	pflag.Value
+	texts []string
+}
+
+// Set reads what was typed.
+func (g *givenValues) Set(text string) error {
+	if !slices.Contains(g.texts, text) {
+		g.texts = append(g.texts, text)
+	}
+	return g.Value.Set(text)
+}
+
+// watchRepeatedRules returns a function that warns of each count or duration that was given several values.
+func (a *app) watchRepeatedRules(fl *pflag.FlagSet) (warn func()) {
+	given := map[string]*givenValues{}
+	fl.VisitAll(func(f *pflag.Flag) {
+		if strings.HasPrefix(f.Name, "keep-") && f.Name != "keep-tag" {
+			given[f.Name] = &givenValues{Value: f.Value}
+			f.Value = given[f.Name]
+		}
+	})
+	return func() {
+		fl.Visit(func(f *pflag.Flag) {
+			if g := given[f.Name]; g != nil && len(g.texts) > 1 {
+				a.warn("--%s is given as %s; the value that keeps most applies", f.Name, strings.Join(g.texts, " and "))
+			}
+		})
+	}
+}
+
+// keepCount is a number of periods, or keep.All. Repeated, it takes the count that keeps more.
 type keepCount int
 
 // Type is what help calls the value.
@@ -40,15 +74,18 @@ func (n *keepCount) String() string { return strconv.Itoa(int(*n)) }
 // Set reads what was typed.
 func (n *keepCount) Set(text string) error {
 	if text == "unlimited" {
-		*n = keep.All
-		return nil
+		text = strconv.Itoa(keep.All)
 	}
-	count, err := strconv.ParseInt(text, 0, 0) // see decimalCounts
-	*n = keepCount(count)
+	count, err := strconv.ParseInt(text, 0, 0)         // see decimalCounts
+	if least := min(*n, keepCount(count)); least < 0 { // all, or a count that is refused later
+		*n = least
+	} else {
+		*n = max(*n, keepCount(count))
+	}
 	return err
 }
 
-// keepSpan is a duration in which 6m is six months.
+// keepSpan is a duration in which 6m is six months. Repeated, it takes the longer one.
 type keepSpan time.Duration
 
 // Type is what help calls the value.
@@ -64,7 +101,7 @@ func (d *keepSpan) String() string {
 // Set reads what was typed.
 func (d *keepSpan) Set(text string) error {
 	span, err := typed.ParseDuration(text, typed.Months)
-	*d = keepSpan(span)
+	*d = max(*d, keepSpan(span))
 	return err
 }
 

@@ -5,6 +5,9 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+	"time"
+
+	"github.com/spf13/pflag"
 
 	"holdfast/internal/ident"
 	"holdfast/vault/catalog"
@@ -48,4 +51,20 @@ func TestForgetRowsFollowTheirSource(t *testing.T) {
 			t.Errorf("got\n%swant\n%s", &out, want)
 		}
 	}
+}
+
+func TestRepeatedRuleKeepsMost(t *testing.T) {
+	f := forgetFlags{within: []string{"1h", "3h", "2h"}}
+	var fl pflag.FlagSet
+	keepFlags(&fl, &f.policy)
+	err := fl.Parse(strings.Fields("-l 1 -l 9 -l 0 -d unlimited -d 3 -w 3 -w -1 --keep-within-daily 5h --keep-within-daily 1h"))
+	err = errors.Join(err, f.finish(nil))
+	if p := f.policy; err != nil || p.Last != 9 || p.Daily != keep.All || p.Weekly != keep.All || p.Within != 3*time.Hour || p.WithinDaily != 5*time.Hour {
+		t.Errorf("%+v, %v", p, err)
+	}
+	s := &shop{TB: t, dir: t.TempDir()}
+	s.on("empty")
+	_, errs := s.run(exitNoVault.code, "forget", "--keep-within", "1y", "--keep-within", "1d")
+	s.has(errs, "--keep-within is given as 1y and 1d")
+	s.run(exitUsage.code, "forget", "-l", "3", "-l", "-2")
 }

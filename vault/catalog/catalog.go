@@ -94,7 +94,7 @@ var (
 func (f Filter) looksInside() bool { return len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 }
 
 // matches reports whether a snapshot has one of the hosts, all of the paths and one
-// of the tag lists (a list like "a,b" wants all of its tags).
+// of the tag lists (a list like "a,b" wants all of its tags, and "" a snapshot without any).
 func (f Filter) matches(s Snapshot) bool {
 	if !f.Objects && s.Info.Object.Defined() {
 		return false
@@ -111,6 +111,9 @@ func (f Filter) matches(s Snapshot) bool {
 		}
 	}
 	return len(f.Tags) == 0 || slices.ContainsFunc(f.Tags, func(list string) bool {
+		if list == "" {
+			return len(s.Info.Tags) == 0
+		}
 		tags := typed.Names(list)
 		return len(tags) > 0 && !slices.ContainsFunc(tags, func(tag string) bool { return !typed.HasName(s.Info.Tags, tag) })
 	})

@@ -165,7 +165,11 @@ func newestFirst(group []Snapshot) []Snapshot {
 func (p Policy) keepTagged(d *Decision) {
 	for _, list := range p.Tags {
 		if d.hasTags(list) {
-			d.because("has the tag")
+			why := "has the tag"
+			if len(d.Tags) == 0 {
+				why = "has no tags"
+			}
+			d.because(why)
 			return
 		}
 	}
@@ -195,7 +199,13 @@ func (p Policy) keepWithin(newestFirst []Decision, newest time.Time) {
 	}
 }
 
+// Untagged, alone in a list of Policy.Tags, stands for the snapshots without tags.
+const Untagged = ""
+
 func (s Snapshot) hasTags(list []string) bool {
+	if slices.Equal(list, []string{Untagged}) {
+		return len(s.Tags) == 0
+	}
 	return len(list) > 0 && !slices.ContainsFunc(list, func(tag string) bool { return !typed.HasName(s.Tags, tag) })
 }
 

@@ -1,0 +1,48 @@
+package main
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/spf13/cobra"
+)
+
+// notEmptyTag is a --tag or --keep-tag whose empty value means snapshots without tags, with --compat restic.
+type notEmptyTag struct {
+	notEmpty
+	app   *app
+	empty func()
+}
+
+// Set reads what was typed.
+func (t notEmptyTag) Set(text string) error {
+	if text != "" || !t.app.likeRestic() {
+		return t.notEmpty.Set(text)
+	}
+	t.empty()
+	return t.Value.Set(text)
+}
+
+// acceptEmptyTags lets a verb take empty tags, and returns the check to make before it runs. An unset shell
+// variable looks the same, so verbs that delete or overwrite need a flag that confirms them.
+func (a *app) acceptEmptyTags(c *cobra.Command) (check func() error) {
+	var empty string
+	for _, name := range []string{"tag", "keep-tag"} {
+		if f := c.Flags().Lookup(name); f != nil {
+			if strict, ok := f.Value.(notEmpty); ok {
+				f.Value = notEmptyTag{strict, a, func() { empty = name }}
+			}
+		}
+	}
+	allowed := !slices.Contains([]string{"forget", "rewrite", "restore"}, c.Name())
+	if !allowed {
+		c.Flags().BoolVar(&allowed, "allow-empty-tag", false, "with --compat restic, take an empty tag for the snapshots without tags")
+	}
+	return func() error {
+		if dry, _ := c.Flags().GetBool("dry-run"); empty == "" || allowed || dry {
+			return nil
+		}
+		return withHint(fmt.Errorf("--%s is empty (is a shell variable not set?); nothing was changed", empty), exitUsage,
+			"give a tag, or add --allow-empty-tag if you mean the snapshots without tags")
+	}
+}
