@@ -155,6 +155,7 @@ func (a *app) streamConfig(ctx context.Context, b vault.Backup, args []string, f
 	}
 	s := &commandStream{cmd: exec.CommandContext(ctx, args[0], args[1:]...)}
 	s.cmd.Stderr = a.err
+	cancelChildren(ctx, s.cmd)
 	if s.cmd.Err != nil {
 		return b, nothing, cannotRun(s.cmd.Err)
 	}
@@ -178,7 +179,6 @@ func cannotRun(err error) error { return withHint(err, exitUsage, "name a comman
 func (s *commandStream) start() error {
 	out, err := s.cmd.StdoutPipe()
 	if err == nil {
-		cancelChildren(s.cmd)
 		kill := s.cmd.Cancel
 		s.cmd.Cancel = func() error { return errors.Join(kill(), out.Close()) } // a surviving child holds the pipe open
 		err = s.cmd.Start()

@@ -18,6 +18,6 @@ func shellCommand(ctx context.Context, command string) *exec.Cmd {
 	if !stderrGone() {
 		c.Stdout, c.Stderr = os.Stderr, os.Stderr
 	}
-	cancelChildren(c)
+	cancelChildren(ctx, c)
 	return c
 }

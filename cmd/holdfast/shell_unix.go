@@ -3,6 +3,7 @@
 package main
 
 import (
+	"context"
 	"os"
 	"os/exec"
 	"os/signal"
@@ -12,10 +13,11 @@ import (
 )
 
 // cancelChildren makes the end of a command's context kill what the command has started, too. That takes a
-// process group, in which a command could not ask for a password, so it is left out in a terminal.
-func cancelChildren(c *exec.Cmd) {
+// process group, in which a command could not ask for a password, so a terminal has its own way.
+func cancelChildren(ctx context.Context, c *exec.Cmd) {
 	if tty, err := os.Open("/dev/tty"); err == nil {
 		_ = tty.Close() // nothing was written
+		c.Cancel = func() error { return cancelInTerminal(ctx, c.Process) }
 		return
 	}
 	c.SysProcAttr = &syscall.SysProcAttr{Setpgid: true}

@@ -6,6 +6,7 @@ import (
 	"context"
 	"io"
 	"os"
+	"os/exec"
 	"testing"
 	"time"
 )
@@ -14,8 +15,30 @@ import (
 func TestCancelledCommandLeavesNoChild(t *testing.T) {
 	if tty, err := os.Open("/dev/tty"); err == nil {
 		_ = tty.Close()
-		t.Skip("in a terminal only the shell is killed")
+		t.Skip("in a terminal only a time limit kills the children")
 	}
+	leavesNoChild(t, func(*exec.Cmd) {})
+}
+
+func TestTimeoutInTerminalLeavesNoChild(t *testing.T) {
+	expired, cancel := context.WithTimeout(t.Context(), 0)
+	defer cancel()
+	leavesNoChild(t, func(c *exec.Cmd) {
+		c.SysProcAttr, c.Cancel = nil, func() error { return cancelInTerminal(expired, c.Process) }
+	})
+}
+
+func TestParentsFromPS(t *testing.T) {
+	if absent("/bin/ps") {
+		t.Skip("needs ps")
+	}
+	if got := parentsFromPS(t.Context())[os.Getpid()]; got != os.Getppid() {
+		t.Errorf("parent %d, want %d", got, os.Getppid())
+	}
+}
+
+func leavesNoChild(t *testing.T, prepare func(*exec.Cmd)) {
+	t.Helper()
 	r, w, err := os.Pipe()
 	if err != nil {
 		t.Fatal(err)
@@ -23,7 +46,8 @@ func TestCancelledCommandLeavesNoChild(t *testing.T) {
 	defer func() { _ = r.Close() }()
 	ctx, cancel := context.WithCancel(t.Context())
 	defer cancel()
-	c := shellCommand(ctx, "sleep 120 & echo; wait")
+	c := shellCommand(ctx, "(sleep 120 & echo; wait) & wait")
+	prepare(c)
 	c.Stdout = w
 	if err := c.Start(); err != nil {
 		t.Fatal(err)
