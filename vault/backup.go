@@ -35,6 +35,8 @@ type Backup struct {
 	Object  bool // `put`: Stream is an object, named by the CID of its plaintext
 	Program string
 	Force   bool // read all files, also those that seem unchanged since the last snapshot
+	// CountChanges records Snapshot.Changes, if files are compared with the previous snapshot or there is none.
+	CountChanges bool
 	// AllowEmpty takes a stream without a byte, which is an ErrEmptyStream otherwise, and
 	// paths that hold no files any more, which are listed in Snapshot.Emptied otherwise.
 	AllowEmpty bool
@@ -257,6 +259,7 @@ func (s *Session) describe(b Backup) (snap snapshot.Snapshot, given []string, er
 func (c *commit) archive(ctx context.Context) (snapshot.Snapshot, []snapshot.Unread, error) {
 	if c.job.Carry != nil {
 		snap, err := c.carry(ctx)
+		snap.Changes = nil // they are of another tree, or another history
 		return snap, nil, err
 	}
 	snap := c.common
@@ -273,6 +276,7 @@ func (c *commit) archive(ctx context.Context) (snapshot.Snapshot, []snapshot.Unr
 	snap.Root, snap.Stats, snap.Unread, err = c.archiver.Paths(ctx, c.given)
 	if err == nil {
 		snap.Emptied, snap.Omitted = c.emptied(ctx, snap.Stats), c.archiver.Omitted()
+		snap.Changes = c.archiver.Changes()
 	}
 	return snap, snap.Unread, err
 }

@@ -197,6 +197,7 @@ func (c *commit) comparePrevious(ctx context.Context) (done func(), err error) {
 		earlier = append(earlier, c.related(ctx)...)
 	}
 	if len(earlier) == 0 {
+		c.countChanges(ctx, nil, nil)
 		return nothing, nil
 	}
 	r := c.Content.Reader(nil)
@@ -205,6 +206,7 @@ func (c *commit) comparePrevious(ctx context.Context) (done func(), err error) {
 		known = append(known, c.newLookedUp(r, snap.Info))
 	}
 	c.archiver.Options.Unchanged = unchangedSince(known...)
+	c.countChanges(ctx, earlier, known)
 	return r.Close, nil
 }
 

@@ -1,10 +1,12 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
-	"holdfast/seal"
+	"holdfast/internal/ident"
+	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
 
@@ -14,20 +16,10 @@ func (s *Session) SincePrevious(ctx context.Context, r Result, tell func(path st
 	if err := s.CheckRead(); err != nil {
 		return err
 	}
-	var before seal.ChunkID
 	made := r.Final.Link
-	for _, l := range slices.Backward(s.History.Lanes[s.Device()]) {
-		if l.CID == made.CID || l.Entry.Source != made.Entry.Source || s.Releases.IsForgotten(l.CID) || s.IsForeign(l.CID) {
-			continue
-		}
-		snap, err := s.Catalog.Open(ctx, l)
-		if err != nil {
-			return err
-		}
-		if snap.Open && !snap.Info.Partial && snap.Info.Carried == nil {
-			before = snap.Info.Root
-			break
-		}
+	before, err := s.previousBackup(ctx, made.Entry.Source, func(id ident.CID) bool { return id == made.CID || s.IsForeign(id) })
+	if err != nil {
+		return err
 	}
 	snap, err := s.Catalog.Open(ctx, made)
 	if err != nil {
@@ -38,5 +30,57 @@ func (s *Session) SincePrevious(ctx context.Context, r Result, tell func(path st
 		return err
 	}
 	defer view.Close()
-	return snapshot.Since(ctx, view, before, r.Snapshot.Root, tell)
+	return snapshot.Since(ctx, view, before.Info.Root, r.Snapshot.Root, tell)
+}
+
+// previousBackup returns this device's last complete backup of a source. Without one the result is
+// not Open, and has Closed if there may be one that cannot be opened.
+func (s *Session) previousBackup(ctx context.Context, source [16]byte, skip func(ident.CID) bool) (catalog.Snapshot, error) {
+	var closed error
+	for _, l := range slices.Backward(s.History.Lanes[s.Device()]) {
+		if l.Entry.Source != source || s.Releases.IsForgotten(l.CID) || skip(l.CID) {
+			continue
+		}
+		snap, err := s.Catalog.Open(ctx, l)
+		if err != nil || snap.Open && !snap.Info.Partial && snap.Info.Carried == nil {
+			return snap, err
+		}
+		closed = cmp.Or(closed, snap.Closed)
+	}
+	return catalog.Snapshot{Closed: closed}, nil
+}
+
+// OpenPrevious returns the ArchiveOptions.Compare for a dry run of a backup. It needs read rights, and stores nothing.
+func (s *Session) OpenPrevious(ctx context.Context, b Backup) (p *snapshot.Previous, done func(), err error) {
+	if err := s.CheckRead(); err != nil {
+		return nil, nil, err
+	}
+	c := &commit{Session: s, job: b}
+	if c.common, c.given, err = s.describe(b); err != nil {
+		return nil, nil, err
+	}
+	before, err := s.previousBackup(ctx, c.source(), func(ident.CID) bool { return false })
+	if err != nil || !before.Open {
+		return snapshot.NoPrevious(), func() {}, cmp.Or(err, before.Closed)
+	}
+	view, err := s.Catalog.Read(ctx, before, nil)
+	if err != nil {
+		return nil, nil, err
+	}
+	return snapshot.NewPrevious(view, before.Info.Root, before.Info.Span()), func() { view.Close() }, nil
+}
+
+// countChanges has the archiver count changes if that needs no tree besides those of known, which belong to earlier.
+func (c *commit) countChanges(ctx context.Context, earlier []catalog.Snapshot, known []*lookedUp) {
+	if !c.job.CountChanges {
+		return
+	}
+	before, err := c.previousBackup(ctx, c.source(), c.IsForeign)
+	switch i := slices.IndexFunc(earlier, func(s catalog.Snapshot) bool { return s.Link.CID == before.Link.CID }); {
+	case err != nil || before.Closed != nil: // the backup goes on without counts
+	case !before.Open:
+		c.archiver.Options.Compare = snapshot.NoPrevious()
+	case i >= 0:
+		c.archiver.Options.Compare = known[i].previous
+	}
 }

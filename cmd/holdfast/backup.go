@@ -106,7 +106,7 @@ func (f *backupFlags) add(a *app, c *cobra.Command) {
 // closes what was opened.
 func (a *app) backupConfig(ctx context.Context, args []string, f backupFlags) (vault.Backup, func(), error) {
 	nothing := func() {}
-	b := vault.Backup{Host: f.host, Tags: f.tags, Program: "holdfast " + version(), Force: f.force, AllowEmpty: f.allowEmpty}
+	b := vault.Backup{Host: f.host, Tags: f.tags, Program: "holdfast " + version(), Force: f.force, AllowEmpty: f.allowEmpty, CountChanges: a.likeRestic()}
 	if f.command || f.stdinName != "" {
 		return a.streamConfig(ctx, b, args, f)
 	}
@@ -217,8 +217,9 @@ func (s *commandStream) stop() {
 }
 
 func (a *app) dryRun(ctx context.Context, b vault.Backup) error {
-	a.followFiles(&b)
+	a.followFiles(&b, true)
 	archiver, start := snapshot.Archiver{Options: b.Archive}, time.Now()
+	defer a.compareDryRun(ctx, b, &archiver.Options)()
 	_, stats, unread, err := archiver.Paths(ctx, b.Paths)
 	if err != nil {
 		return err
@@ -226,6 +227,7 @@ func (a *app) dryRun(ctx context.Context, b vault.Backup) error {
 	if a.json {
 		fields := map[string]any{"message_type": "summary", "dry_run": true, "total_files_processed": stats.Files, "total_bytes_processed": stats.Bytes}
 		fields["backup_start"], fields["backup_end"], fields["total_duration"] = start, time.Now(), time.Since(start).Seconds()
+		changesFields(fields, archiver.Changes())
 		notesFields(fields, archiver.Notes())
 		a.emit(fields)
 	} else {
@@ -251,7 +253,7 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 	a.warnStanding(st)
 	count, files := &object.Counters{}, &snapshot.Counters{}
 	b.Count, b.Archive.Counters = count, files
-	current := a.followFiles(&b)
+	current := a.followFiles(&b, false)
 	total, totalFiles, scanned := a.scan(ctx, b)
 	bars := a.watch(ctx, []stage{
 		{"read", files.Passed, total},
@@ -271,7 +273,7 @@ func (a *app) backup(ctx context.Context, b vault.Backup, metrics string) error 
 		return a.tellNewsDespite(ctx, s, metrics, kept.explain(err))
 	}
 	took := time.Since(start)
-	a.printBackup(r, moved{files.Bytes.Load(), count.Placed.Load()}, took, a.resticSummary(ctx, s, b, r))
+	a.printBackup(r, moved{files.Bytes.Load(), count.Placed.Load()}, took, a.resticSummary(ctx, s, b, r, current))
 	news := a.tellNews(ctx, s)
 	if metrics != "" {
 		sources, _ := a.sources(ctx, s.Catalog)
@@ -304,8 +306,9 @@ func (a *app) scan(ctx context.Context, b vault.Backup) (total, totalFiles func(
 		case <-ctx.Done():
 			return
 		}
-		archiver := snapshot.Archiver{Options: options}
+		archiver, start := snapshot.Archiver{Options: options}, time.Now()
 		if _, stats, _, err := archiver.Paths(ctx, b.Paths); err == nil {
+			a.tellScanned(stats, time.Since(start))
 			bytes.Store(stats.Bytes)
 			files.Store(stats.Files)
 		}

@@ -5,6 +5,7 @@ import (
 	"maps"
 	"slices"
 	"sync"
+	"time"
 
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
@@ -13,14 +14,18 @@ import (
 // currentFiles are those that a backup is reading.
 type currentFiles struct {
 	mu    sync.Mutex
-	paths map[string]bool
+	paths map[string]time.Time     // since when
+	took  map[string]time.Duration // of those that were read; nil unless -vv asks for it
 }
 
 func (c *currentFiles) note(e snapshot.Event) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	if since, ok := c.paths[e.Path]; ok && e.Action == snapshot.Done && c.took != nil {
+		c.took[e.Path] = time.Since(since)
+	}
 	if e.Action == snapshot.Started {
-		c.paths[e.Path] = true
+		c.paths[e.Path] = time.Now()
 	} else {
 		delete(c.paths, e.Path)
 	}
@@ -32,12 +37,19 @@ func (c *currentFiles) list() []string {
 	return listOf(slices.Sorted(maps.Keys(c.paths)))
 }
 
-// followFiles has the backup report the files that it reads, and with -vv those that it excludes.
-func (a *app) followFiles(b *vault.Backup) *currentFiles {
-	current := &currentFiles{paths: map[string]bool{}}
+// followFiles has the backup report the files that it reads, and with -vv those that it excludes or finds
+// unchanged. Only a dry run reports changes here: resticSummary lists those of a backup.
+func (a *app) followFiles(b *vault.Backup, dryRun bool) *currentFiles {
+	current := &currentFiles{paths: map[string]time.Time{}}
+	if a.verbose >= 2 {
+		current.took = map[string]time.Duration{}
+	}
 	if a.json && (!a.quiet || a.verbose >= 2) {
 		b.Archive.Progress = func(e snapshot.Event) {
 			current.note(e)
+			if e.Action == snapshot.Compared && (dryRun || e.Change == snapshot.ChangeNone) {
+				a.tellItem(string(e.Change), e.Path, "data_size", e.Size)
+			}
 			if e.Action == snapshot.Excluded && a.verbose >= 2 {
 				fields := map[string]any{"message_type": "excluded_item", "item": e.Path}
 				pathField(fields, e.Path)
@@ -50,10 +62,18 @@ func (a *app) followFiles(b *vault.Backup) *currentFiles {
 
 // tellItem names one file or folder, for -vv.
 func (a *app) tellItem(action, path, sizeField string, size int64) {
+	a.tellTimedItem(action, path, sizeField, size, 0)
+}
+
+// tellTimedItem adds how long the item took, unless that is 0 for unknown.
+func (a *app) tellTimedItem(action, path, sizeField string, size int64, took time.Duration) {
 	switch {
 	case a.verbose < 2:
 	case a.json:
 		fields := map[string]any{"message_type": "verbose_status", "action": action, "item": path, sizeField: size}
+		if took > 0 {
+			fields["duration"] = took.Seconds()
+		}
 		pathField(fields, path)
 		a.emit(fields)
 	default:
@@ -63,12 +83,13 @@ func (a *app) tellItem(action, path, sizeField string, size int64) {
 
 // resticSummary returns the fields of restic's summary that holdfast's lacks. The comparison with
 // the previous snapshot fetches folders again, so it is made only if it was asked for.
-func (a *app) resticSummary(ctx context.Context, s *vault.Session, b vault.Backup, r vault.Result) map[string]any {
+func (a *app) resticSummary(ctx context.Context, s *vault.Session, b vault.Backup, r vault.Result, read *currentFiles) map[string]any {
 	fields := map[string]any{
 		"dry_run": false, "files_unmodified": b.Archive.Counters.Skipped.Load(),
 		"data_blobs": b.Count.DataChunks.Load(), "tree_blobs": b.Count.TreeChunks.Load(),
 	}
-	if a.verbose < 2 && (!a.likeRestic() || !a.json) {
+	changesFields(fields, r.Snapshot.Changes)
+	if a.verbose < 2 && (!a.likeRestic() || !a.json || r.Snapshot.Changes != nil) {
 		return fields
 	}
 	added, changed := map[snapshot.Type]int64{}, map[snapshot.Type]int64{}
@@ -78,16 +99,18 @@ func (a *app) resticSummary(ctx context.Context, s *vault.Session, b vault.Backu
 			count, action = changed, "modified"
 		}
 		count[n.Type]++
-		a.tellItem(action, path, "data_size", n.Size)
+		a.tellTimedItem(action, path, "data_size", n.Size, read.took[path])
 	})
 	all := r.Snapshot.Stats
 	if err != nil { // as for a first backup
-		if s.CheckRead() == nil {
+		if r.Snapshot.Changes != nil {
+			a.warn("not all changed files are listed: the comparison with the previous snapshot failed: %v", err)
+		} else if s.CheckRead() == nil {
 			a.warn("all files are counted as new: the comparison with the previous snapshot failed: %v", err)
 		}
 		added, changed = map[snapshot.Type]int64{snapshot.File: all.Files, snapshot.Dir: all.Dirs}, nil
 	}
-	if a.likeRestic() {
+	if a.likeRestic() && r.Snapshot.Changes == nil {
 		for t, total := range map[snapshot.Type]int64{snapshot.File: all.Files, snapshot.Dir: all.Dirs} {
 			name := string(t) + "s_"
 			fields[name+"new"], fields[name+"changed"], fields[name+"unmodified"] = added[t], changed[t], total-added[t]-changed[t]

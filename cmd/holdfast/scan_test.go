@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -43,5 +44,21 @@ func TestScan(t *testing.T) {
 				stop()
 			})
 		})
+	}
+}
+
+func TestScanTellsItsEnd(t *testing.T) {
+	a, out, _ := testApp()
+	a.json, a.verbose = true, 2
+	if err := a.compat.Set("restic"); err != nil {
+		t.Fatal(err)
+	}
+	synctest.Test(t, func(t *testing.T) {
+		_, _, stop := a.scan(t.Context(), vault.Backup{Paths: []string{"scan_test.go"}})
+		<-time.After(2 * a.patience())
+		stop()
+	})
+	if text := out.String(); !strings.Contains(text, `"action":"scan_finished"`) || !strings.Contains(text, `"total_files":1`) {
+		t.Errorf("got %q", text)
 	}
 }

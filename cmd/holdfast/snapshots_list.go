@@ -154,10 +154,12 @@ func (a *app) listedSnapshots(ctx context.Context, cat *catalog.Catalog, refs []
 func resticSnapshotFields(fields map[string]any, s catalog.Snapshot) {
 	stats := s.Info.Stats
 	fields["tree"] = hex.EncodeToString(s.Info.Root[:])
-	fields["summary"] = map[string]any{
+	summary := map[string]any{
 		"backup_start": s.Info.Started(), "backup_end": s.Info.End.Time(), "data_added": stats.Added, "data_added_packed": stats.Stored,
 		"total_files_processed": stats.Files, "total_bytes_processed": stats.Bytes,
 	}
+	changesFields(summary, s.Info.Changes)
+	fields["summary"] = summary
 	if o := s.Info.Omitted; o != nil && len(o.Exclude) > 0 {
 		pathsField(fields, "excludes", o.Exclude)
 	}

@@ -38,6 +38,7 @@ const (
 	Failed                      // listed; Err says why
 	Vanished                    // removed since its folder was listed
 	Deleted                     // from the target: it is not in the snapshot
+	Compared                    // with ArchiveOptions.Compare; Change has the result
 )
 
 // Event tells of one item. Path is its path in the snapshot.
@@ -47,6 +48,7 @@ type Event struct {
 	Action Action
 	Size   int64
 	Err    error
+	Change Change
 	// Kept goes with Unchanged in a restore: what is there is not the snapshot's, and Overwrite spares it.
 	Kept bool
 }
@@ -86,6 +88,8 @@ type ArchiveOptions struct {
 	// and the file is not read. It is called from one goroutine, in the order of
 	// the walk. See Previous.
 	Unchanged func(ctx context.Context, path string, n *Node) (*Node, bool)
+	// Compare, if set, is the tree against which Paths counts Changes. Unchanged may use it too.
+	Compare *Previous
 	// Workers is how many files are read at once; 0 is 4.
 	Workers int
 	// Counters, if set, count on while the work goes on.
@@ -199,6 +203,7 @@ type archiving struct {
 	unread  unreadList
 	count   *Counters
 	report  reporter
+	changes changeTally
 
 	keepsInodes map[uint64]bool // the walk's: by device
 

@@ -34,15 +34,18 @@ func (r *archiving) visitFile(ctx context.Context, v visit, n Node, id identity,
 	j := fileJob{in: v.in.retain(), name: v.name, path: v.path(), node: n, info: info, dir: v.parent}
 	j.slot = v.parent.reserve(ctx)
 	j.slot.given = v.src
+	v.parent.recall(ctx, j.slot, j.path)
+	if r.sink != nil || r.options.Compare != nil {
+		if j.node.CTime == (Time{}) {
+			j.node.CTime = v.in.changeTime(v.name, info)
+		}
+		j.node.Inode = r.inode(&v, id)
+	}
 	if r.sink == nil {
 		r.count.Bytes.Add(n.Size)
 		r.finish(ctx, j, Done)
 		return
 	}
-	if j.node.CTime == (Time{}) {
-		j.node.CTime = v.in.changeTime(v.name, info)
-	}
-	j.node.Inode = r.inode(&v, id)
 	if r.unchanged(ctx, &j) {
 		r.finish(ctx, j, Unchanged)
 		return

@@ -57,6 +57,7 @@ func (r *archiving) walkChildren(ctx context.Context, s *sources, d *pendingDir)
 
 func (r *archiving) walkAncestor(ctx context.Context, s *sources, parent *pendingDir) {
 	d := newPendingDir(r, parent, r.ancestor(s))
+	parent.recall(ctx, d.slot, d.path)
 	d.source = s
 	d.slot.way = true
 	if s.inGiven() {
@@ -327,6 +328,7 @@ func (r *archiving) visitDir(ctx context.Context, v visit, n Node, id identity, 
 		n.Xattrs = r.xattrs(path, func() ([]Xattr, error) { return fileXattrs(f.self) })
 	}
 	d := newPendingDir(r, v.parent, n)
+	v.parent.recall(ctx, d.slot, path)
 	d.dev = id
 	if v.src != nil {
 		d.source = v.src
@@ -424,6 +426,7 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
 	n.Xattrs = r.xattrs(path, func() ([]Xattr, error) { return v.in.xattrs(v.name) })
 	s := v.parent.reserve(ctx)
 	s.way = v.way
+	v.parent.recall(ctx, s, path)
 	v.parent.fill(ctx, s, n)
 	r.count.Others.Add(1)
 	r.report.tell(Event{Path: path, Type: n.Type, Action: Done})
@@ -431,7 +434,7 @@ func (r *archiving) visitOther(ctx context.Context, v visit, n Node) {
 
 // xattrs reads extended attributes; a failure is listed, and what was read kept.
 func (r *archiving) xattrs(path string, read func() ([]Xattr, error)) []Xattr {
-	if r.sink == nil {
+	if r.sink == nil && r.options.Compare == nil {
 		return nil
 	}
 	x, err := read()

@@ -33,11 +33,14 @@ type pendingDir struct {
 	queue  []*slot // in the order of names
 	left   bool    // the walk has left it
 	id     seal.ChunkID
+
+	compared, unchanged int // nodes; see compare
 }
 
 // slot is the place of one node in its directory.
 type slot struct {
 	node  Node
+	old   *Node // the same path in ArchiveOptions.Compare; nil if there is none
 	known bool
 	keep  bool        // false: there is no such node after all
 	way   bool        // it does not count as found: a directory on the way to what was given
@@ -174,5 +177,6 @@ func (d *pendingDir) write(ctx context.Context, s *slot) error {
 		}
 	}
 	d.run.stored(s)
+	d.compare(ctx, s)
 	return nil
 }

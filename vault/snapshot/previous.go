@@ -34,6 +34,7 @@ type previousDir struct {
 	tree   seal.ChunkID
 	reader *dirReader // nil: the earlier snapshot has no such directory
 	node   *Node      // the one read last, nil before the first and after the last
+	count  int        // of the nodes read
 }
 
 // NewPrevious follows the tree of an earlier snapshot, the files of which were read in a span
@@ -41,6 +42,9 @@ type previousDir struct {
 func NewPrevious(src Source, root seal.ChunkID, read Span) *Previous {
 	return &Previous{src: src, root: root, read: read}
 }
+
+// NoPrevious stands for the empty tree before a first backup.
+func NoPrevious() *Previous { return &Previous{stack: []previousDir{{}}} }
 
 // Err returns the first error of the source, if any. What could not be looked up
 // counts as changed.
@@ -66,10 +70,29 @@ func (p *Previous) find(ctx context.Context, elements []string) *Node {
 	if len(elements) == 0 {
 		return nil
 	}
-	if p.stack == nil {
+	p.enter(ctx, elements[:len(elements)-1])
+	return p.seek(ctx, elements[len(elements)-1])
+}
+
+// entries returns how many nodes a directory has.
+func (p *Previous) entries(ctx context.Context, path string) int {
+	p.enter(ctx, split(path))
+	d := p.stack[len(p.stack)-1]
+	p.stack = p.stack[:len(p.stack)-1] // its reader is used up
+	for ; d.reader != nil; d.count++ {
+		if _, err := d.reader.read(ctx); err != nil {
+			p.note(err)
+			break
+		}
+	}
+	return d.count
+}
+
+// enter makes a directory the innermost one.
+func (p *Previous) enter(ctx context.Context, dirs []string) {
+	if len(p.stack) == 0 {
 		p.stack = []previousDir{p.open(ctx, "", p.root)}
 	}
-	dirs, name := elements[:len(elements)-1], elements[len(elements)-1]
 	same := 0
 	for same < len(dirs) && same+1 < len(p.stack) && p.stack[same+1].name == dirs[same] {
 		same++
@@ -82,7 +105,6 @@ func (p *Previous) find(ctx context.Context, elements []string) *Node {
 		}
 		p.stack = append(p.stack, next)
 	}
-	return p.seek(ctx, name)
 }
 
 func (p *Previous) open(ctx context.Context, name string, tree seal.ChunkID) previousDir {
@@ -119,6 +141,7 @@ func (p *Previous) seek(ctx context.Context, name string) *Node {
 			p.tell(d.reader)
 		}
 		d.node = n
+		d.count++
 	}
 	if strings.Compare(string(d.node.Name), name) == 0 {
 		return d.node

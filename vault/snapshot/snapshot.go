@@ -87,6 +87,7 @@ type Snapshot struct {
 	Emptied [][]byte `cbor:"emptied,omitempty"`
 	Omitted *Omitted `cbor:"omitted,omitempty"` // nil if the writer kept no record
 	Stats   Stats    `cbor:"stats"`
+	Changes *Changes `cbor:"changes,omitempty"` // nil if the writer did not count them
 	Unread  []Unread `cbor:"unread,omitempty"`
 	Program string   `cbor:"program"`
 	Carried *Carried `cbor:"carried,omitempty"` // nil for an ordinary backup
@@ -211,7 +212,7 @@ func (s *Snapshot) validate() error {
 		bad = "invalid origin"
 	case slices.ContainsFunc(s.Retag, Retag.invalid):
 		bad = "invalid change of tags"
-	case !s.Stats.valid():
+	case !s.Stats.valid() || s.Changes != nil && !s.Changes.valid():
 		bad = "negative count"
 	}
 	for _, t := range s.Tags {
