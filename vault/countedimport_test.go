@@ -72,7 +72,13 @@ func TestImportCountsOnlyWhatItCanVouchFor(t *testing.T) {
 	}
 	expect("rewritten on another device", all[1], false, restic.Failed)
 
-	expect("new", all[2], false, restic.Imported)
+	id = expect("new", all[2], false, restic.Imported)
 	must(os.Truncate(filepath.Join(m.home.VaultDir(to.Profile.Name), "signed"), 0))
-	expect("signed by another machine", all[2], false, restic.Imported)
+	carryNamed(t, to, id, snapshot.Rewritten, "secret")
+	expect("signed elsewhere, and rewritten here", all[2], true, restic.Imported)
+
+	must(repo.CheckNoneAdded(all))
+	if err := repo.CheckNoneAdded(all[1:]); !errors.Is(err, restic.ErrGrown) {
+		t.Errorf("a snapshot that was added meanwhile: %v", err)
+	}
 }

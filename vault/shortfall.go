@@ -72,9 +72,9 @@ func (f Shortfall) Of(ctx context.Context, l history.Link) (thin, lost bool, err
 }
 
 // Recheck ends a run of commits, during which holders of its earlier snapshots may have failed. It reports
-// whether one lacks a safe margin now, or returns ErrLostMeanwhile. A single commit has just judged itself.
+// whether one lacks a safe margin now, or returns ErrLostMeanwhile. A commit only samples what it reuses.
 func (s *Session) Recheck(ctx context.Context, snapshots []history.Link) (anyThin bool, err error) {
-	if len(snapshots) < 2 {
+	if len(snapshots) == 0 {
 		return false, nil
 	}
 	f, err := s.Shortfall(ctx)

@@ -51,7 +51,7 @@ func TestRepeatedImportLooksForItsData(t *testing.T) {
 	}
 	for lose, want := range map[int]error{2: nil, 3: vault.ErrLostMeanwhile} {
 		run := restic.Import{From: repo, To: createVault(t, n).readyToCarry()}
-		err := run.Run(ctx, all[:2], func(o restic.Outcome) {
+		err := run.Run(ctx, all[lose-2:2], func(o restic.Outcome) { // two snapshots, or one
 			if o.Snapshot.ID == all[1].ID {
 				removeShards(t, n, n.Names()[:lose])
 			}

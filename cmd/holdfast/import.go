@@ -108,6 +108,9 @@ func (a *app) importRestic(ctx context.Context, m *restic.Import, all []restic.S
 	tally.thin = tally.thin || m.Thin
 	a.printImportTally(tally, m)
 	a.tellNews(ctx, s)
+	if !m.Named {
+		tally.grown = m.From.CheckNoneAdded(all)
+	}
 	return tally.end()
 }
 
@@ -115,6 +118,7 @@ func (a *app) importRestic(ctx context.Context, m *restic.Import, all []restic.S
 type importTally struct {
 	states        map[restic.State]int
 	thin, dropped bool
+	grown         error
 }
 
 func (t *importTally) add(o restic.Outcome) {
@@ -151,6 +155,8 @@ func (t *importTally) end() error {
 		}
 		return withHint(fmt.Errorf("%s could not be imported; see above", plural(failed, "snapshot")), code,
 			"keep the repository; if it is damaged, restic check and restic repair snapshots save what is left, then run the same command again")
+	case t.grown != nil:
+		return withHint(t.grown, exitUnread, "keep the repository; stop restic's jobs and run the same command again")
 	case t.thin:
 		return withHint(errBelow, exitBelow, "keep the repository until holdfast status calls the vault safe")
 	case t.dropped:

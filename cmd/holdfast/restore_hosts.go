@@ -63,6 +63,9 @@ func (r *restoring) tellLeftOut(ctx context.Context, s *vault.Session, hosts cat
 }
 
 func sameSource(a, b catalog.Snapshot) bool {
+	if a.FromMaker() != b.FromMaker() {
+		return false // carried for another device
+	}
 	if a.Info.Within && a.Link.Entry.Source != b.Link.Entry.Source {
 		return false // another list
 	}

@@ -4,7 +4,9 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 
+	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 )
@@ -23,8 +25,8 @@ type Skipped struct {
 
 // These keep this device from signing what may be a thief's without being told to.
 var (
-	errRevoked = errors.New("its device is revoked; name the snapshot if you trust it")
-	errForeign = errors.New("another machine has carried it with this device's key; name the snapshot if you trust it")
+	errRevoked = errors.New("its device is revoked; name the snapshot if you trust it, by its ID")
+	errForeign = errors.New("another machine has carried it with this device's key; name the snapshot if you trust it, by its ID")
 )
 
 // list returns the chosen snapshots, oldest first.
@@ -47,10 +49,11 @@ func (sel Selection) list(ctx context.Context, s *vault.Session) ([]catalog.Snap
 	return slices.CompactFunc(catalog.InOrder(out), func(a, b catalog.Snapshot) bool { return a.Link.CID == b.Link.CID }), nil
 }
 
-// distrust says why a snapshot is carried only if it is named, as of FindForeign.
+// distrust says why a snapshot is carried only if it is named, as of FindForeign. "latest" names none: a thief
+// decides what it means.
 func (sel Selection) distrust(s *vault.Session, snap catalog.Snapshot) error {
 	switch {
-	case len(sel.Refs) > 0:
+	case slices.ContainsFunc(sel.Refs, func(ref string) bool { return strings.HasPrefix(snap.ID(), typed.Ref(ref)) }):
 	case s.History.Revoked[snap.Link.Entry.Lane], snap.Info.Carried != nil && s.History.Revoked[snap.Info.Carried.Lane]:
 		return errRevoked
 	case snap.ForAnother() && s.IsForeign(snap.Link.CID):
@@ -59,8 +62,8 @@ func (sel Selection) distrust(s *vault.Session, snap catalog.Snapshot) error {
 	return nil
 }
 
-// MadeHere reports whether this machine has signed a snapshot, as of FindForeign. What others say they have
+// madeHere reports whether this machine has signed a snapshot, as of FindForeign. What others say they have
 // carried proves nothing, even with this device's key.
-func MadeHere(s *vault.Session, snap catalog.Snapshot) bool {
+func madeHere(s *vault.Session, snap catalog.Snapshot) bool {
 	return snap.Link.Entry.Lane == s.Device() && !s.IsForeign(snap.Link.CID)
 }

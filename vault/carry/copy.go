@@ -46,16 +46,16 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if from.Vault() == to.Vault() {
 		return nil, ErrSameVault
 	}
-	chosen, err := sel.list(ctx, from)
-	if err != nil {
-		return nil, err
-	}
 	named := len(sel.Refs) > 0
 	there, err := byOriginal(ctx, to, !named)
 	if err != nil {
 		return nil, fmt.Errorf("list the destination: %w", err)
 	}
 	c := &Copy{from: from, to: to, named: named, Unsaved: passRevocations(from, to, there)}
+	chosen, err := sel.list(ctx, from)
+	if err != nil {
+		return nil, err
+	}
 	all, err := from.Catalog.Snapshots(ctx, catalog.Filter{Objects: true})
 	if err != nil {
 		return nil, err
@@ -109,7 +109,7 @@ func (c *Copy) skipUndecided(sel Selection, all []catalog.Snapshot, replaced map
 // byOriginal lists the ordinary snapshots of a vault, and those that this machine has carried. One whose
 // deletion is requested counts as deleted.
 func byOriginal(ctx context.Context, s *vault.Session, deletedToo bool) (map[string][]catalog.Snapshot, error) {
-	s.FindForeign()
+	vouched := Vouched(ctx, s)
 	f := catalog.Filter{Objects: true, Brief: true, Also: map[ident.CID]bool{}}
 	for _, l := range s.History.Lanes[s.Device()] {
 		f.Also[l.CID] = deletedToo
@@ -121,7 +121,7 @@ func byOriginal(ctx context.Context, s *vault.Session, deletedToo bool) (map[str
 	}
 	out := map[string][]catalog.Snapshot{}
 	for _, snap := range all {
-		if (snap.Info.Carried == nil || MadeHere(s, snap)) && !asked[snap.Link.CID].Defined() {
+		if (snap.Info.Carried == nil || vouched(snap)) && !asked[snap.Link.CID].Defined() {
 			out[snap.Original()] = append(out[snap.Original()], snap)
 		}
 	}

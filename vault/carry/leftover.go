@@ -65,7 +65,7 @@ func (r *Rewrite) deletedOriginals(ctx context.Context) (sets []ledger.Set, err 
 	for _, f := range r.Findings {
 		info := f.Snapshot.Info
 		old, known := entries[info.CarriedFrom()]
-		if !known || info.Carried.Why != snapshot.Rewritten || !MadeHere(r.s, f.Snapshot) || !r.s.Releases.IsForgotten(old.link.CID) ||
+		if !known || info.Carried.Why != snapshot.Rewritten || !madeHere(r.s, f.Snapshot) || !r.s.Releases.IsForgotten(old.link.CID) ||
 			info.Omitted == nil || !slices.ContainsFunc(info.Omitted.Paths, excluded) {
 			continue
 		}

@@ -30,6 +30,24 @@ func newLineage(vaults ...*vault.Session) lineage {
 	return all
 }
 
+// Vouched returns a test of whether this machine has signed a carried snapshot, and each version in its lane
+// that it was made of, as far as those can be read. A rewrite or compaction repeats any origin that a thief claims.
+func Vouched(ctx context.Context, s *vault.Session) func(catalog.Snapshot) bool {
+	s.FindForeign()
+	all := newLineage(s)
+	return func(snap catalog.Snapshot) bool {
+		if !madeHere(s, snap) {
+			return false
+		}
+		for original := snap.Original(); snap.Open && snap.Info.CarriedFrom() != original; snap = all.parent(ctx, snap) {
+			if s.IsForeign(all[snap.Info.CarriedFrom()].link.CID) {
+				return false
+			}
+		}
+		return true
+	}
+}
+
 // lastRewrite follows copies and compactions back to the rewrite whose files a snapshot has. It returns
 // the zero value if there is none, or an entry on the way cannot be read.
 func (all lineage) lastRewrite(ctx context.Context, snap catalog.Snapshot) entryIn {

@@ -49,7 +49,7 @@ func PlanRewrite(ctx context.Context, s *vault.Session, sel Selection, exclude *
 	clean := map[string][]catalog.Snapshot{} // possible replacements, by original
 	for _, f := range r.Findings {
 		f.Action = f.action()
-		if snap := f.Snapshot; f.Err == nil && f.Matches == 0 && !f.Shares && !f.Request.Defined() && MadeHere(s, snap) {
+		if snap := f.Snapshot; f.Err == nil && f.Matches == 0 && !f.Shares && !f.Request.Defined() && madeHere(s, snap) {
 			clean[snap.Original()] = append(clean[snap.Original()], snap)
 		}
 	}

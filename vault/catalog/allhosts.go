@@ -31,6 +31,7 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 	if err != nil {
 		return h, err
 	}
+	matching = slices.DeleteFunc(matching, cat.foreignAmong(matching))
 	h.newest, h.Closed, h.Wider = newestInOrder(matching), closedLast(matching), wider(matching)
 	if f.looksInside() {
 		if h.Closed, err = cat.closedOf(ctx, slices.Concat(h.newest, h.Closed), f); err != nil {

@@ -26,6 +26,19 @@ func (cat *Catalog) followMakers(ctx context.Context, listed []Snapshot, lanes [
 	return append(listed, cat.signedHere(slices.DeleteFunc(own, unnamed))...), err
 }
 
+// foreignAmong warns of what another machine has carried for other devices with this one's key, and returns a test for it.
+func (cat *Catalog) foreignAmong(all []Snapshot) func(Snapshot) bool {
+	carried := slices.DeleteFunc(slices.Clone(all), func(s Snapshot) bool { return !s.ForAnother() })
+	signed := map[ident.CID]bool{}
+	for _, s := range cat.signedHere(carried) {
+		signed[s.Link.CID] = true
+	}
+	if n := len(carried) - len(signed); n > 0 {
+		cat.Warn("%d of the snapshots can be chosen only by ID: another machine has carried them with this device's key", n)
+	}
+	return func(s Snapshot) bool { return s.ForAnother() && !signed[s.Link.CID] }
+}
+
 // signedHere leaves out what another machine has made with this device's key: a thief could speak for any device.
 func (cat *Catalog) signedHere(own []Snapshot) []Snapshot {
 	if len(own) == 0 {

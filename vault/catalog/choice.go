@@ -1,6 +1,9 @@
 package catalog
 
-import "context"
+import (
+	"context"
+	"slices"
+)
 
 // Choice is a list of snapshots in any part of which the latest can be found without listing again.
 type Choice struct {
@@ -13,5 +16,8 @@ type Choice struct {
 // Choice lists the snapshots that match.
 func (cat *Catalog) Choice(ctx context.Context, f Filter) (Choice, error) {
 	all, closed, err := cat.list(ctx, f)
-	return Choice{all, closed, func(among []Snapshot) (Snapshot, error) { return cat.latest(among, closed) }}, err
+	foreign := cat.foreignAmong(all)
+	return Choice{all, closed, func(among []Snapshot) (Snapshot, error) {
+		return cat.latest(slices.DeleteFunc(slices.Clone(among), foreign), closed, f)
+	}}, err
 }

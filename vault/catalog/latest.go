@@ -29,7 +29,7 @@ var ErrManyCarriedMatch = fmt.Errorf("%w, which one device has copied or rewritt
 // whatever their time; without one, that of the only device that has any. Of one device's it
 // is the last by InOrder. A device that cannot read chooses
 // among closed ones.
-func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
+func (cat *Catalog) latest(all, closed []Snapshot, f Filter) (Snapshot, error) {
 	newest := map[ident.PublicKey]Snapshot{}
 	partial := false
 	for _, snap := range InOrder(all) {
@@ -69,7 +69,7 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 			return Snapshot{}, fmt.Errorf("the latest snapshot may be %.8s: %w", snap.ID(), ErrBulk)
 		}
 	}
-	if err := errors.Join(cat.checkCarriedRivals(found, all), cat.checkClosedRivals(found, closed)); err != nil {
+	if err := errors.Join(cat.checkCarriedRivals(found, all, f), cat.checkClosedRivals(found, closed)); err != nil {
 		return Snapshot{}, err
 	}
 	cat.warnNewer(found, closed)
@@ -80,7 +80,7 @@ func (cat *Catalog) latest(all, closed []Snapshot) (Snapshot, error) {
 // checkLaterRivals refuses another device's snapshot that was found only because its rivals are after the filter's
 // time: a rewind in place could put the wrong machine's files here.
 func (cat *Catalog) checkLaterRivals(ctx context.Context, found Snapshot, f Filter) error {
-	if f.At.IsZero() || cat.isOwn(found) || len(f.Devices) > 0 && found.height() > 0 {
+	if f.At.IsZero() || cat.isMeant(found, f) {
 		return nil
 	}
 	f.At = time.Time{}
@@ -91,17 +91,14 @@ func (cat *Catalog) checkLaterRivals(ctx context.Context, found Snapshot, f Filt
 			return fmt.Errorf("%w; only the first has one to restore up to that time", cat.manyMatch([]Snapshot{found, rival}))
 		}
 	}
-	return cmp.Or(err, cat.checkCarriedRivals(found, all))
+	return cmp.Or(err, cat.checkCarriedRivals(found, all, f))
 }
-
-// isOwn reports whether a snapshot is this machine's backup or import, or was carried from one.
-func (cat *Catalog) isOwn(s Snapshot) bool { return s.Maker() == cat.Device() && s.FromMaker() }
 
 // withoutOwnImport lets an import yield to a newer backup: the machine whose history it is may have its own device.
 // A copy yields to none, since anyone can claim its host and paths.
 func (cat *Catalog) withoutOwnImport(byTime []Snapshot, own Snapshot) []Snapshot {
 	newer := byTime[0]
-	if c := own.Info.Carried; c == nil || c.Why != snapshot.Imported || len(byTime) > 2 || cat.History.Revoked[newer.Maker()] {
+	if c := own.Info.Carried; c == nil || c.Why != snapshot.Imported || len(byTime) > 2 || !newer.FromMaker() || cat.History.Revoked[newer.Maker()] {
 		return byTime
 	}
 	cat.Warn("snapshot %.8s of device %s is chosen: it is newer than this device's import %.8s", newer.ID(), newer.Device, own.ID())
@@ -114,10 +111,15 @@ func (cat *Catalog) madeAny(all []Snapshot) bool {
 	return slices.ContainsFunc(all, func(s Snapshot) bool { return s.Maker() == cat.Device() && s.height() > 0 })
 }
 
-// checkCarriedRivals refuses a snapshot that was carried from elsewhere, unless it is this machine's, if its carrier has
-// matching ones of other devices too: where they were made, their times would not have decided either.
-func (cat *Catalog) checkCarriedRivals(found Snapshot, all []Snapshot) error {
-	if cat.isOwn(found) || found.FromMaker() && found.height() > 0 {
+// isMeant reports whether a snapshot has no rivals: it is this machine's, or a backup by a device that was named.
+func (cat *Catalog) isMeant(s Snapshot, f Filter) bool {
+	return s.FromMaker() && (s.Maker() == cat.Device() || len(f.Devices) > 0 && s.height() > 0)
+}
+
+// checkCarriedRivals refuses a snapshot whose lane has matching ones that come from other devices: where
+// they were made, their times would not have decided either.
+func (cat *Catalog) checkCarriedRivals(found Snapshot, all []Snapshot, f Filter) error {
+	if cat.isMeant(found, f) {
 		return nil
 	}
 	var each []string

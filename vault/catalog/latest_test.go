@@ -23,7 +23,7 @@ func TestLatestIsHighest(t *testing.T) {
 		l := history.Link{Entry: ledger.Entry{Lane: s.Device(), Height: height}, Time: ledgertest.Start().Add(time.Duration(i) * time.Minute)}
 		byTime = append(byTime, Snapshot{Link: l, Open: true})
 	}
-	if got, err := s.latest(byTime, nil); err != nil || got.Link.Entry.Height != 3 {
+	if got, err := s.latest(byTime, nil, Filter{}); err != nil || got.Link.Entry.Height != 3 {
 		t.Errorf("height %d, %v", got.Link.Entry.Height, err)
 	}
 }

@@ -26,11 +26,12 @@ func TestLatestNeverChoosesBetweenMachinesByACopysTime(t *testing.T) {
 		"a backup after this machine's copy":    {[]Snapshot{backup, copied(me, me, 10)}, ErrManyDevicesMatch},
 		"a third machine's copy is newest":      {[]Snapshot{copied(me, till, 30), backup}, ErrManyDevicesMatch},
 		"another carrier's own is newest":       {[]Snapshot{copied(other, other, 30), copied(other, till, 10)}, ErrManyCarriedMatch},
+		"its own backup is newest":              {[]Snapshot{backup, copied(other, till, 10)}, ErrManyCarriedMatch},
 		"a revoked device's after an import":    {[]Snapshot{certifiedAt(till, 1, 20, snapshot.Snapshot{}), certifiedAt(me, 1, 30, importedAt(10))}, ErrManyDevicesMatch},
 		"this machine's own is newest":          {[]Snapshot{copied(me, me, 30), copied(me, till, 10), backup}, nil},
 		"all copies come from a single machine": {[]Snapshot{copied(other, till, 30), copied(other, till, 10)}, nil},
 	} {
-		if got, err := cat.latest(row.all, nil); !errors.Is(err, row.want) || err == nil && got.ID() != row.all[0].ID() {
+		if got, err := cat.latest(row.all, nil, Filter{}); !errors.Is(err, row.want) || err == nil && got.ID() != row.all[0].ID() {
 			t.Errorf("%s: height %d, %v", name, got.Link.Entry.Height, err)
 		}
 	}

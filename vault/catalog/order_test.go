@@ -52,7 +52,7 @@ func TestCarriedDoesNotComeFirst(t *testing.T) {
 		"imported":                  {newer, certifiedAt(cat.Device(), 3, 30, importedAt(15))},
 		"claimed by another device": {own, certifiedAt(other, 3, 30, own.CarriedAs(snapshot.Rewritten))},
 	} {
-		if got, err := cat.latest(all, nil); err != nil || got.ID() != all[0].ID() {
+		if got, err := cat.latest(all, nil, Filter{}); err != nil || got.ID() != all[0].ID() {
 			t.Errorf("%s: height %d, %v", name, got.Link.Entry.Height, err)
 		}
 	}
@@ -65,10 +65,10 @@ func TestCarryingKeepsDevicesApart(t *testing.T) {
 		for i, s := range all {
 			all[i] = certifiedAt(carrier, int64(i+1), 30, s.CarriedAs(snapshot.Copied))
 		}
-		if _, err := cat.latest(all, nil); !errors.Is(err, ErrManyCarriedMatch) {
+		if _, err := cat.latest(all, nil, Filter{}); !errors.Is(err, ErrManyCarriedMatch) {
 			t.Errorf("copy %d: latest: %v", round, err)
 		}
-		if _, err := cat.latest(all[:1], nil); err != nil {
+		if _, err := cat.latest(all[:1], nil, Filter{}); err != nil {
 			t.Errorf("copy %d: latest of one device: %v", round, err)
 		}
 		if folders := HostFolders(all, all); folders[0] == folders[1] || all[0].ListID() == all[1].ListID() {

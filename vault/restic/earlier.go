@@ -29,7 +29,7 @@ func (m *Import) findEarlier(ctx context.Context) error {
 		}
 		m.To.Warn("imports whose deletion is requested may be listed as present: %v", err)
 	}
-	m.To.FindForeign()
+	vouched := carry.Vouched(ctx, m.To)
 	for _, s := range all {
 		if s.Info.CarriedFrom() == "" {
 			continue
@@ -38,22 +38,19 @@ func (m *Import) findEarlier(ctx context.Context) error {
 			m.rewritten[s.Original()] = s
 		}
 		before, seen := m.present[s.Original()]
-		if carry.MadeHere(m.To, s) && s.FromMaker() && !s.ForAnother() && !asked[s.Link.CID].Defined() && (!seen || s.Rewrites() <= before.Rewrites()) {
+		if vouched(s) && s.FromMaker() && !s.ForAnother() && !asked[s.Link.CID].Defined() && (!seen || s.Rewrites() <= before.Rewrites()) {
 			m.present[s.Original()] = s
 		}
 	}
-	if len(m.present) > 0 {
-		m.short, err = m.To.Shortfall(ctx)
-	}
-	return err
+	return nil
 }
 
-// versionsOf returns those among some imports that come from the same backup as s. After several changes Original
-// names a version in between. The time tells then, unless it is in whole seconds, as `backup --time` gives to many.
-func (m *Import) versionsOf(s Snapshot, among map[string]catalog.Snapshot) (found []catalog.Snapshot) {
+// versionsOf returns those among some imports that come from the same backup as s. After several changes
+// Original may name another version; byTime then goes by source and time.
+func (m *Import) versionsOf(s Snapshot, among map[string]catalog.Snapshot, byTime bool) (found []catalog.Snapshot) {
 	source := snapshot.SourceID(m.To.Profile.Keys, s.Hostname, s.Paths)
 	for origin, p := range among {
-		if origin == s.origin() || origin == s.Original || s.Time.Nanosecond() != 0 && p.Link.Entry.Source == source && p.When().Equal(s.Time) {
+		if origin == s.origin() || origin == s.Original || byTime && p.Link.Entry.Source == source && p.When().Equal(s.Time) {
 			found = append(found, p)
 		}
 	}
@@ -83,7 +80,7 @@ func (m *Import) judgeEarlier(ctx context.Context, s Snapshot, made catalog.Snap
 // checkRewritten keeps a new tag in restic, or a request that may be a thief's, from bringing back files
 // that a rewrite took out.
 func (m *Import) checkRewritten(s Snapshot) error {
-	if versions := m.versionsOf(s, m.rewritten); len(versions) > 0 && !m.Named {
+	if versions := m.versionsOf(s, m.rewritten, s.Original != "" || s.timeIsUnique()); len(versions) > 0 && !m.Named {
 		return fmt.Errorf("its rewritten version %.8s does not count: its deletion is requested, another machine has made it, or restic has changed the snapshot since; "+
 			"name %s to import all files again", versions[len(versions)-1].ID(), s.ID.Short())
 	}

@@ -56,6 +56,9 @@ type Import struct {
 // It ends with vault.Session.Recheck if it has imported any, and with carry.CheckStaying.
 func (m *Import) Run(ctx context.Context, all []Snapshot, tell func(Outcome)) error {
 	err := m.findEarlier(ctx)
+	if err == nil {
+		m.short, err = m.To.Shortfall(ctx)
+	}
 	if err != nil {
 		return fmt.Errorf("look for earlier imports: %w", err)
 	}

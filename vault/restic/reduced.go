@@ -17,7 +17,7 @@ func (m *Import) fuller(ctx context.Context, s Snapshot) (_ catalog.Snapshot, fo
 	if m.Named || s.Original == "" {
 		return catalog.Snapshot{}, false, nil
 	}
-	for _, made := range m.versionsOf(s, m.present) {
+	for _, made := range m.versionsOf(s, m.present, s.timeIsUnique()) {
 		if found, err = m.exceeds(ctx, made, s); found || err != nil {
 			return made, found, err
 		}

@@ -15,6 +15,9 @@ import (
 // ErrNoSnapshot says that the beginning of an ID fits no snapshot, or several.
 var ErrNoSnapshot = errors.New("no single snapshot has this ID")
 
+// ErrGrown says that restic has added a snapshot since they were listed.
+var ErrGrown = errors.New("restic has added it during this run, and it is not imported")
+
 // Snapshot is restic's description of a snapshot.
 type Snapshot struct {
 	ID  ID    `json:"-"`
@@ -51,6 +54,22 @@ func (r *Repository) Snapshots(ctx context.Context, prefixes ...string) ([]Snaps
 	return all, nil
 }
 
+// CheckNoneAdded returns ErrGrown if the repository now has a snapshot that is not among the listed ones.
+func (r *Repository) CheckNoneAdded(listed []Snapshot) error {
+	ids, err := r.list("snapshots")
+	if err != nil {
+		return fmt.Errorf("list restic's snapshots again: %w", err)
+	}
+	known := map[ID]bool{}
+	for _, s := range listed {
+		known[s.ID] = true
+	}
+	if i := slices.IndexFunc(ids, func(id ID) bool { return !known[id] }); i >= 0 {
+		return fmt.Errorf("snapshot %s: %w", ids[i].Short(), ErrGrown)
+	}
+	return nil
+}
+
 func choose(ids []ID, prefixes []string) (chosen []ID, err error) {
 	for _, prefix := range prefixes {
 		fit := slices.DeleteFunc(slices.Clone(ids), func(id ID) bool { return !strings.HasPrefix(id.String(), strings.ToLower(prefix)) })
@@ -66,6 +85,9 @@ func choose(ids []ID, prefixes []string) (chosen []ID, err error) {
 
 // origin is the snapshot's name in snapshot.Carried.
 func (s Snapshot) origin() string { return s.ID.String() }
+
+// timeIsUnique is false for whole seconds, which `backup --time` may give to many snapshots.
+func (s Snapshot) timeIsUnique() bool { return s.Time.Nanosecond() != 0 }
 
 // source is equal for the snapshots of one job.
 func (s Snapshot) source() string { return s.Hostname + "\x00" + strings.Join(s.Paths, "\x00") }
