@@ -42,7 +42,7 @@ func testnetBench(a *app) *cobra.Command {
 			"in the page cache, and all restored data is compared with them. The part 'many' measures large\n" +
 			"numbers of files and snapshots. If restic is installed, it runs put, get and many on a local\n" +
 			"folder for comparison.\n\n" +
-			"The benchmark needs disk space of about six times --size, plus 4 GB for the tree, and leaves\n" +
+			"The benchmark needs disk space of about nine times --size, plus 4 GB for the tree, and leaves\n" +
 			"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
 			"processes.",
 		Example: "  holdfast testnet bench --quick\n  holdfast testnet bench --only put,get --runs 3 --dir /srv/scratch",

@@ -36,10 +36,24 @@ func (r *round) put(ctx context.Context) error {
 	r.stored.object = r.file.cid
 	r.note(s)
 	rival, err := r.restic(ctx)
-	if err != nil {
+	if err != nil || rival == nil {
+		return err
+	}
+	if err := r.firstBackup(ctx); err != nil {
 		return err
 	}
 	return rival.measure(ctx, r, r.ofFile(Put, opBackup), "backup", r.file.path)
+}
+
+// firstBackup does restic's job, in a vault of its own. A put does more: it also hashes the whole file for its CID.
+func (r *round) firstBackup(ctx context.Context) error {
+	other := *r
+	other.client.dir = filepath.Join(r.dir, "other")
+	if err := other.createVault(ctx); err != nil {
+		return err
+	}
+	_, err := other.backUp(ctx, r.ofFile(Put, opBackup), r.file.path)
+	return err
 }
 
 // spread is what the code makes of a byte.

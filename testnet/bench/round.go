@@ -49,14 +49,18 @@ func (b *bench) withNetwork(ctx context.Context, dir string, f func(*round) erro
 	}()
 	r := &round{bench: b, network: network, dir: dir, client: client{b.Program, filepath.Join(dir, "machine")}}
 	r.nodes = nodesOf(ctx, network)
-	if err := os.MkdirAll(r.client.dir, 0o700); err != nil {
-		return err
-	}
-	_, err = r.client.run(ctx, "vault", "create", vaultName, "--bootstrap", network.BootstrapFile(), "--kit", filepath.Join(dir, "kit.txt"), "--yes")
-	if err != nil {
+	if err := r.createVault(ctx); err != nil {
 		return err
 	}
 	return f(r)
+}
+
+func (r *round) createVault(ctx context.Context) error {
+	if err := os.MkdirAll(r.client.dir, 0o700); err != nil {
+		return err
+	}
+	_, err := r.client.run(ctx, "vault", "create", vaultName, "--bootstrap", r.network.BootstrapFile(), "--kit", r.client.dir+"-kit.txt", "--yes")
+	return err
 }
 
 // all does the parts that need a network, in their order.
