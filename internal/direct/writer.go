@@ -8,21 +8,32 @@ import (
 // bufferSize is the length of a Writer's writes: long enough for a rotating disk.
 const bufferSize = 4 << 20
 
-// Writer fills an empty file from writes of any size and alignment. The disk takes one
-// buffer while the caller fills the other, so a failure shows in a later Write or in Finish.
+// Writer fills an empty file from writes of any size and alignment. The disk takes full
+// buffers while the caller fills the next, so a failure shows in a later Write or in Finish.
 // Nothing is written after a failure: the file always holds a prefix of the data.
 type Writer struct {
-	file            File
-	filling, behind []byte
-	result          chan error // of the write in flight; nil if there is none
-	err             error
-	free            func() // the buffers
+	file    File
+	filling []byte
+	unused  []byte // memory for more buffers, touched only if the disk falls behind
+	full    chan []byte
+	emptied chan emptied
+	err     error
+	free    func() // the buffers; nil after Finish
 }
 
-// NewWriter takes over f until Finish, which must be called.
-func NewWriter(f *os.File) *Writer {
-	p, free := hugeBuffer(2 * bufferSize)
-	return &Writer{file: File{File: f}, filling: p[:0:bufferSize], behind: p[bufferSize:], free: free}
+// emptied is a buffer that is back from the disk, and the first failure so far.
+type emptied struct {
+	buf []byte
+	err error
+}
+
+// NewWriter takes over f until Finish, which must be called. It uses up to so many buffers of 4 MiB.
+func NewWriter(f *os.File, buffers int) *Writer {
+	w := &Writer{file: File{File: f}, full: make(chan []byte, buffers), emptied: make(chan emptied, buffers)}
+	w.unused, w.free = hugeBuffer(buffers * bufferSize)
+	w.nextBuffer()
+	go w.drain()
+	return w
 }
 
 func (w *Writer) Write(p []byte) (int, error) {
@@ -32,7 +43,8 @@ func (w *Writer) Write(p []byte) (int, error) {
 		w.filling = append(w.filling, p[n:n+take]...)
 		n += take
 		if len(w.filling) == bufferSize {
-			w.send()
+			w.full <- w.filling
+			w.nextBuffer()
 		}
 	}
 	return n, w.err
@@ -40,28 +52,34 @@ func (w *Writer) Write(p []byte) (int, error) {
 
 // Finish writes what is buffered and hands the file back, open and not flushed.
 func (w *Writer) Finish() error {
-	w.send()
-	w.wait()
-	w.free()
-	w.filling, w.behind, w.free = nil, nil, func() {}
+	if w.free != nil {
+		w.full <- w.filling
+		close(w.full)
+		for back := range w.emptied {
+			w.err = back.err
+		}
+		w.free()
+		w.filling, w.unused, w.free = nil, nil, nil
+	}
 	return cmp.Or(w.err, w.file.useCache())
 }
 
-func (w *Writer) send() {
-	if w.wait(); w.err != nil {
+func (w *Writer) nextBuffer() {
+	if len(w.emptied) == 0 && len(w.unused) > 0 {
+		w.filling, w.unused = w.unused[:0:bufferSize], w.unused[bufferSize:]
 		return
 	}
-	w.filling, w.behind = w.behind[:0], w.filling
-	w.result = make(chan error, 1)
-	go func() {
-		_, err := w.file.Write(w.behind)
-		w.result <- err
-	}()
+	back := <-w.emptied
+	w.filling, w.err = back.buf[:0], back.err
 }
 
-func (w *Writer) wait() {
-	if w.result != nil {
-		w.err = <-w.result
-		w.result = nil
+func (w *Writer) drain() {
+	defer close(w.emptied)
+	var err error
+	for buf := range w.full {
+		if err == nil {
+			_, err = w.file.Write(buf)
+		}
+		w.emptied <- emptied{buf, err}
 	}
 }

@@ -25,9 +25,9 @@ func TestWriterKeepsEveryByte(t *testing.T) {
 	data := make([]byte, 3*bufferSize+BlockSize+1)
 	_, _ = rand.NewChaCha8([32]byte{}).Read(data)
 	for _, size := range []int{0, 1, minFirstWrite, bufferSize - 1, bufferSize, len(data) - 1, len(data)} {
-		for _, piece := range []int{100_003, len(data)} {
+		for piece, buffers := range map[int]int{100_003: 2, len(data): 3} {
 			f := create(t)
-			w := NewWriter(f)
+			w := NewWriter(f, buffers)
 			for p := range slices.Chunk(data[:size], piece) {
 				if n, err := w.Write(p); n != len(p) || err != nil {
 					t.Fatalf("wrote %d of %d bytes: %v", n, len(p), err)
@@ -49,7 +49,7 @@ func TestWriterReportsFailures(t *testing.T) {
 	for _, size := range []int{1, bufferSize, 3 * bufferSize} {
 		f := create(t)
 		_ = f.Close()
-		w := NewWriter(f)
+		w := NewWriter(f, 2)
 		if _, err := w.Write(make([]byte, size)); size > 2*bufferSize && err == nil {
 			t.Errorf("%d bytes: Write goes on after a failure", size)
 		}

@@ -11,3 +11,20 @@ const bufferSize = 512<<10 + store.GroupSize
 
 // newBuffer makes a buffer whose first byte is aligned.
 func newBuffer() *[bufferSize]byte { return (*[bufferSize]byte)(direct.Buffer(bufferSize)) }
+
+// longBuffer returns one for a large payload while some are free, and nil otherwise.
+func (d *Disk) longBuffer(payload int64) (buf []byte, giveBack func()) {
+	if payload < direct.LongSize {
+		return nil, func() {}
+	}
+	return d.long.Borrow()
+}
+
+// writeBuffer is longBuffer, or else one of bufferSize.
+func (d *Disk) writeBuffer(payload int64) (buf []byte, giveBack func()) {
+	if buf, giveBack = d.longBuffer(payload); buf != nil {
+		return buf, giveBack
+	}
+	short := d.buffers.Get().(*[bufferSize]byte)
+	return short[:], func() { d.buffers.Put(short) }
+}

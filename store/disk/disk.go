@@ -11,6 +11,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/direct"
 	"holdfast/internal/mapped"
 	"holdfast/store"
 )
@@ -56,6 +57,7 @@ type Disk struct {
 	stale   atomic.Bool
 	temp    atomic.Uint64 // the last number given out for a name in tmp/
 	buffers sync.Pool     // of *[bufferSize]byte
+	long    direct.Pool
 
 	surveyed atomic.Bool
 

@@ -8,6 +8,7 @@ import (
 	"io/fs"
 	"os"
 
+	"holdfast/internal/direct"
 	"holdfast/internal/ident"
 	"holdfast/store"
 )
@@ -121,6 +122,7 @@ type shard struct {
 	disk    *Disk
 	key     store.Key // of the place
 	file    *os.File
+	data    direct.Reader // of file
 	head    header
 	payload *store.Payload // nil until first used
 	aside   bool           // the file is in quarantine, and known to be damaged
@@ -195,8 +197,12 @@ func (s *shard) Info() store.Info { return s.head.info() }
 
 func (s *shard) Close() error { return s.file.Close() }
 
-// WriteTo implements store.Shard.
+// WriteTo implements store.Shard. A large shard bypasses the page cache: it is not read again soon.
 func (s *shard) WriteTo(w io.Writer) (n int64, err error) {
+	buf, giveBack := s.disk.longBuffer(s.head.payload())
+	defer giveBack()
+	s.data.SetBuffer(buf)
+	defer s.data.SetBuffer(nil)
 	err = s.serve(w, func(p *store.Payload, w io.Writer) error {
 		n, err = p.WriteTo(w)
 		return err
@@ -250,7 +256,8 @@ func (s *shard) open() (*store.Payload, error) {
 		}
 		return nil, err
 	}
-	p, err := store.NewPayload(io.NewSectionReader(s.file, start, size), size, outboard, s.root())
+	s.data.File = s.file
+	p, err := store.NewPayload(io.NewSectionReader(&s.data, start, size), size, outboard, s.root())
 	if err == nil {
 		s.payload = p
 	}

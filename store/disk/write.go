@@ -15,9 +15,9 @@ import (
 // they are not the ones that the header's descriptor names, the error is
 // store.ErrMismatch, and what has been written to w is worth nothing.
 func (d *Disk) writeShard(ctx context.Context, w io.Writer, h header, r io.Reader) error {
-	buf := d.buffers.Get().(*[bufferSize]byte)
-	defer d.buffers.Put(buf)
-	s := &stream{ctx: ctx, w: w, r: r, buf: buf[:], left: h.payload()}
+	buf, giveBack := d.writeBuffer(h.payload())
+	defer giveBack()
+	s := &stream{ctx: ctx, w: w, r: r, buf: buf, left: h.payload()}
 	s.have = copy(s.buf, h.encode())
 	s.passed = s.have
 	outboard := make([]byte, store.OutboardSize(h.payload()))

@@ -29,7 +29,7 @@ func TestWriteShard(t *testing.T) {
 	d := newDisk(t)
 	head := headerSize(len(segment(t, 1, 1).Descriptor))
 	edge := bufferSize - head // payload that fills the first buffer exactly
-	sizes := []int{1, 1000, edge - 8, edge - 1, edge, edge + 1, 2*bufferSize - head, 2*bufferSize - head + 1, 3 << 20}
+	sizes := []int{1, 1000, edge - 8, edge - 1, edge, edge + 1, 2*bufferSize - head, 2*bufferSize - head + 1, 2 << 20, 3 << 20, 4<<20 - head}
 	for _, size := range sizes {
 		s := storetest.NewSegment(t, erasure.Code{K: 1, N: 2}, size, uint64(size))
 		h, err := newHeader(s.Key(v, 1), s.Descriptor)
@@ -78,6 +78,9 @@ func TestWriteShardFailures(t *testing.T) {
 		t.Fatal(err)
 	}
 	broken := errors.New("broken")
+	for buf, _ := d.long.Borrow(); buf != nil; buf, _ = d.long.Borrow() {
+		clear(buf) // with all long buffers in use, the shard takes four short writes
+	}
 	for left := range 5 {
 		err := d.writeShard(t.Context(), &brokenWriter{left, broken}, h, bytes.NewReader(s.Rows[0]))
 		if left < 4 && !errors.Is(err, broken) || left == 4 && err != nil {

@@ -202,6 +202,7 @@ type restoring struct {
 	cancel  context.CancelCauseFunc
 	jobs    chan restoreJob
 	back    *writeBack // nil if nobody waits for the disk
+	deep    sync.Mutex // held by the file that has manyBuffers
 	times   restoredTimes
 	owners  localOwners
 
