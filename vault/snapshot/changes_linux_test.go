@@ -53,3 +53,25 @@ func TestChanges(t *testing.T) {
 		}
 	}
 }
+
+// Reading a directory again for each new name would take quadratic time.
+func TestNewNamesReadNoDirectoryAgain(t *testing.T) {
+	dir, m := t.TempDir(), newMemStore()
+	putFile(t, dir+"/b", "")
+	putFile(t, dir+"/e", "")
+	root, _ := archive(t, m, ArchiveOptions{}, dir)
+	p := NewPrevious(m.source(), root, muchLater())
+	ask := func(names string) {
+		for name := range strings.FieldsSeq(names) {
+			if n := p.find(t.Context(), split(dir+"/"+name)); (n != nil) != (name == "b" || name == "e") {
+				t.Errorf("%s of %q: %v", name, names, n)
+			}
+		}
+	}
+	ask("a")
+	reads := m.reads
+	if ask("a b b c c d d e e f f"); m.reads != reads {
+		t.Errorf("%d more reads", m.reads-reads)
+	}
+	ask("e c b a e b")
+}

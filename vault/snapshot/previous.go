@@ -34,6 +34,7 @@ type previousDir struct {
 	tree   seal.ChunkID
 	reader *dirReader // nil: the earlier snapshot has no such directory
 	node   *Node      // the one read last, nil before the first and after the last
+	asked  string     // the name sought last; no node lies between it and node
 	count  int        // of the nodes read
 }
 
@@ -123,12 +124,13 @@ func (p *Previous) seek(ctx context.Context, name string) *Node {
 	if d.reader == nil {
 		return nil
 	}
-	if d.node != nil && string(d.node.Name) > name || d.node == nil && d.reader.last != nil && string(d.reader.last) >= name {
+	if d.node != nil && d.asked > name || d.node == nil && d.reader.last != nil && string(d.reader.last) >= name {
 		*d = p.open(ctx, d.name, d.tree) // out of order: from the start
 		if d.reader == nil {
 			return nil
 		}
 	}
+	d.asked = name
 	for d.node == nil || string(d.node.Name) < name {
 		part := d.reader.part
 		n, err := d.reader.read(ctx)
