@@ -24,7 +24,7 @@ func (t notEmptyTag) Set(text string) error {
 }
 
 // acceptEmptyTags lets a verb take empty tags, and returns the check to make before it runs. An unset shell
-// variable looks the same, so verbs that delete or overwrite need a flag that confirms them.
+// variable looks the same, so verbs that change something need a flag that confirms them.
 func (a *app) acceptEmptyTags(c *cobra.Command) (check func() error) {
 	var empty string
 	for _, name := range []string{"tag", "keep-tag"} {
@@ -34,7 +34,7 @@ func (a *app) acceptEmptyTags(c *cobra.Command) (check func() error) {
 			}
 		}
 	}
-	allowed := !slices.Contains([]string{"forget", "rewrite", "restore"}, c.Name())
+	allowed := !slices.Contains([]string{"forget", "rewrite", "tag", "restore"}, c.Name())
 	if !allowed {
 		c.Flags().BoolVar(&allowed, "allow-empty-tag", false, "with --compat restic, take an empty tag for the snapshots without tags")
 	}

@@ -23,6 +23,7 @@ func TestEmptyFlagsAreRefused(t *testing.T) {
 		{"forget", "--allow-empty-tag", "--keep-tag", ""},
 		{"forget", "--compat", "restic", "--prune", "-l", "1", "--tag", ""},
 		{"forget", "--compat", "restic", "--prune", "-l", "1", "--keep-tag", ""},
+		{"tag", "--compat", "restic", "--add", "scratch", "--tag", ""},
 		{"rewrite", "--compat", "restic", "--exclude", "x", "--tag", ""},
 		{"restore", "latest", "--target", "x", "--path", ""},
 		{"check", "--read-data-subset", ""},
