@@ -50,6 +50,9 @@ func processParents(ctx context.Context) map[int]int {
 	if len(files) == 0 {
 		return parentsFromPS(ctx)
 	}
+	if self, _ := os.Readlink("/proc/self"); self != strconv.Itoa(os.Getpid()) {
+		return nil // the numbers are those of another namespace
+	}
 	parents := map[int]int{}
 	for _, file := range files {
 		stat, _ := os.ReadFile(file) // empty if the process has ended
