@@ -1,12 +1,14 @@
 package vault_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
 
 	"holdfast/internal/race"
 	"holdfast/ledger"
+	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
@@ -30,28 +32,68 @@ func TestLatestNamesNoThiefsSnapshot(t *testing.T) {
 	defer from.Close()
 	defer to.Close()
 
-	carryNamed(t, from, id, snapshot.Rewritten, "orders")
-	must(os.Truncate(filepath.Join(from.Home.VaultDir(from.Profile.Name), "signed"), 0))
-	latest, err := from.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{})
-	must(err)
-	hosts, err := from.Catalog.AllHosts(ctx, catalog.Filter{})
-	must(err)
-	choice, err := from.Catalog.Choice(ctx, catalog.Filter{})
-	must(err)
-	mounted, err := choice.Latest(choice.All)
-	must(err)
-	for i, snap := range append(hosts.Snapshots(), latest, mounted) {
-		if snap.ID() != id {
-			t.Errorf("choice %d is what another machine has signed", i)
-		}
-	}
-
-	_, err = from.Registry.RevokeDevice(ctx, m.kit.Entropy, "web")
+	_, err := from.Registry.RevokeDevice(ctx, m.kit.Entropy, "web")
 	must(err)
 	if got := runCopy(t, from, to, carry.Selection{Refs: []string{catalog.Latest}}); got != [3]int{0, 0, 1} {
 		t.Errorf("the latest of a revoked device: %v", got)
 	}
 	if got := runCopy(t, from, to, carry.Selection{Refs: []string{id[:8]}}); got != [3]int{1, 0, 0} {
 		t.Errorf("by its ID: %v", got)
+	}
+
+	for _, s := range []*vault.Session{from, to} {
+		genuine, err := s.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{})
+		must(err)
+		path := filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed")
+		s.FindForeign()
+		before, err := os.ReadFile(path)
+		must(err)
+		carryNamed(t, s, genuine.ID(), snapshot.Rewritten, "orders")
+		must(os.WriteFile(path, before, 0o600))
+		expectForeignNewest(t, s.Catalog, genuine.ID())
+	}
+}
+
+func expectForeignNewest(t *testing.T, cat *catalog.Catalog, genuine string) {
+	t.Helper()
+	if _, err := cat.Resolve(t.Context(), catalog.Latest, catalog.Filter{}); !errors.Is(err, catalog.ErrForeign) {
+		t.Errorf("latest: %v", err)
+	}
+	choice, err := cat.Choice(t.Context(), catalog.Filter{})
+	if err == nil {
+		_, err = choice.Latest(choice.All)
+	}
+	if !errors.Is(err, catalog.ErrForeign) {
+		t.Errorf("latest in a mount: %v", err)
+	}
+	hosts, err := cat.AllHosts(t.Context(), catalog.Filter{})
+	if got := hosts.Snapshots(); err != nil || len(hosts.Closed) != 1 || len(got) != 1 || got[0].ID() != genuine {
+		t.Errorf("all hosts: %d chosen, %d reported, %v", len(got), len(hosts.Closed), err)
+	}
+}
+
+func TestRewriteMakesNoOtherDevicesClaimACopy(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir := newNetwork(t, 4, 4), t.TempDir()
+	m, archive := createVault(t, n), createVault(t, n)
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	thief := archive.joined("thief", devices.NewDevice{Rights: ledger.Full})
+	id, junk, s := m.backup(dir).ID(), thief.backup(dir).ID(), thief.readyToCarry()
+	defer s.Close()
+	v := readNamed(t, s, junk)
+	defer v.Close()
+	claim := vault.CarryOf(v, snapshot.Copied, nil)
+	claim.Info.Carried.From, claim.Info.Carried.Height = id, 1
+	forged, err := s.Backup(t.Context(), vault.Backup{Carry: claim})
+	if err != nil {
+		t.Fatal(err)
+	}
+	from, to := m.readyToCarry(), archive.readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	carryNamed(t, to, forged.ID(), snapshot.Rewritten, "secret")
+	if got := runCopy(t, from, to, carry.Selection{}); got != [3]int{1, 0, 0} {
+		t.Errorf("to copy, present and skipped: %v", got)
 	}
 }

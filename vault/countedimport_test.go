@@ -72,6 +72,11 @@ func TestImportCountsOnlyWhatItCanVouchFor(t *testing.T) {
 	}
 	expect("rewritten on another device", all[1], false, restic.Failed)
 
+	id = expect("new", all[3], false, restic.Imported)
+	carryNamed(t, to, id, snapshot.Copied, "")
+	m.requestDeletion(to, id)
+	expect("only copied", all[3], false, restic.Imported)
+
 	id = expect("new", all[2], false, restic.Imported)
 	must(os.Truncate(filepath.Join(m.home.VaultDir(to.Profile.Name), "signed"), 0))
 	carryNamed(t, to, id, snapshot.Rewritten, "secret")

@@ -4,16 +4,21 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/vault/history"
 	"holdfast/vault/index"
 	"holdfast/vault/segments"
+	"holdfast/vault/status"
 )
 
 // ErrLostMeanwhile says that a snapshot's data was there during a run, and is out of reach at its end.
 var ErrLostMeanwhile = errors.New("its data went out of reach during this run")
+
+// sampledShare is about one group of a full shard.
+const sampledShare = 0.001
 
 // Shortfall lists the segments that lack a safe margin now. An entry in the ledger does not show that
 // its data is still there, so a command that skips earlier work looks here first.
@@ -24,7 +29,8 @@ type Shortfall struct {
 	thin    []index.Segment // Lost included
 }
 
-// Shortfall asks the holders of every segment, and reads no data. Sync has to be called before.
+// Shortfall asks the holders of every segment. It reads a sample only where the margin rests on holders that audits
+// have found wanting; one that has failed them adds to no margin. Sync has to be called before.
 func (s *Session) Shortfall(ctx context.Context) (Shortfall, error) {
 	f, h := Shortfall{Lost: map[ident.CID]bool{}, session: s}, s.newHealth()
 	r := s.checkReader(ctx)
@@ -36,7 +42,7 @@ func (s *Session) Shortfall(ctx context.Context) (Shortfall, error) {
 	if err != nil {
 		return f, err
 	}
-	for _, seg := range segs {
+	count := func(seg index.Segment, without func(ident.PublicKey) bool) (readable, safe bool) {
 		var have []ident.PublicKey
 		for _, shard := range h.reading.Shards[seg.CID] {
 			if shard.Good {
@@ -44,10 +50,25 @@ func (s *Session) Shortfall(ctx context.Context) (Shortfall, error) {
 			}
 		}
 		code := erasure.Code{K: segments.DataRows(s.Replica, seg), N: len(seg.Nodes)}
-		if len(have) < code.K {
+		readable = len(have) >= code.K
+		have = slices.DeleteFunc(have, without)
+		return readable, len(have) >= s.safeShards(code, have)
+	}
+	lost, lacking := s.Holders.Weights.Lost(), s.Holders.Weights.Lacking()
+	doubted := func(node ident.PublicKey) bool { return lost[node] || lacking[node] }
+	unproved := slices.DeleteFunc(slices.Clone(segs), func(seg index.Segment) bool {
+		_, safe := count(seg, doubted)
+		return safe || !slices.ContainsFunc(h.reading.Shards[seg.CID], func(shard status.Seen) bool { return shard.Good && doubted(shard.Node) })
+	})
+	if err := s.checkSegments(ctx, r, unproved, CheckOptions{ReadData: sampledShare}, &h); err != nil {
+		return f, err
+	}
+	for _, seg := range segs {
+		readable, safe := count(seg, s.Holders.Weights.Failed)
+		if !readable {
 			f.Lost[seg.CID] = true
 		}
-		if len(have) < s.safeShards(code, have) {
+		if !safe {
 			f.thin = append(f.thin, seg)
 		}
 	}
@@ -77,6 +98,7 @@ func (s *Session) Recheck(ctx context.Context, snapshots []history.Link) (anyThi
 	if len(snapshots) == 0 {
 		return false, nil
 	}
+	s.Holders.LearnWeights(ctx)
 	f, err := s.Shortfall(ctx)
 	if err != nil {
 		return false, fmt.Errorf("check the stored snapshots: %w", err)

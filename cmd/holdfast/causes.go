@@ -86,6 +86,7 @@ func causes() []cause {
 		{vault.ErrTagsOverruled, exitFailed, "holdfast tag --log shows that time; run the same command after it"},
 		{catalog.ErrIllSealed, exitIntegrity, "choose another snapshot: holdfast snapshots; holdfast forget SNAP --apply removes this one"},
 		{catalog.ErrOlderKeys, exitNoRight, "recover the vault on this machine again, under another name: holdfast recover --name NAME --phrase-file FILE"},
+		{catalog.ErrForeign, exitUsage, "holdfast snapshots lists the IDs; if the key may be stolen, revoke this device"},
 		{catalog.ErrManyCarriedMatch, exitUsage, "add --host, or name a snapshot by its ID; holdfast snapshots lists them"},
 		{catalog.ErrManyDevicesMatch, exitUsage, "run the same command with --device and one of these names; holdfast snapshots lists their snapshots"},
 		{catalog.ErrOnlyPartial, exitFailed, "to restore one, give its ID from holdfast snapshots; to finish the newest, run the same backup command again"},

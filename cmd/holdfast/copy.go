@@ -30,7 +30,8 @@ func copyCommand(a *app) *cobra.Command {
 		Long: "Copies the named snapshots, or all complete ones that match, with their times, hosts and tags.\n" +
 			"This machine must be able to read both vaults. The command can run every night and be interrupted:\n" +
 			"it skips what was copied before, also if the copy was deleted since, unless you name it.\n\n" +
-			"Exit codes: 0 done; 3 some snapshots were not copied; 4 new or earlier copies lack a safe margin.",
+			"Exit codes: 0 done; 3 some snapshots were not copied; 4 new or earlier copies lack a safe margin;\n" +
+			"20 too few members answer.",
 		Example: "  holdfast copy --vault shop --to archive\n  holdfast copy --vault shop --to archive latest --host web-01",
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.Refs = args; f.to == "" {

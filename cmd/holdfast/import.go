@@ -37,7 +37,7 @@ func importResticCommand(a *app) *cobra.Command {
 			"The password comes from the flags, else from RESTIC_PASSWORD_COMMAND, RESTIC_PASSWORD_FILE or\n" +
 			"RESTIC_PASSWORD, else from a prompt.\n\n" +
 			"Exit codes: 0 done; 3 some snapshots could not be imported, or not with all attributes;\n" +
-			"4 imported, but with less than a safe margin; 12 wrong password.",
+			"4 imported, but with less than a safe margin; 12 wrong password; 20 too few members answer.",
 		Example: "  holdfast import restic /srv/restic-repo --password-file /etc/restic/password\n  holdfast import restic /srv/restic-repo 40dc1520 --dry-run",
 		RunE: func(c *cobra.Command, args []string) error {
 			ctx := c.Context()
@@ -158,7 +158,7 @@ func (t *importTally) end() error {
 	case t.grown != nil:
 		return withHint(t.grown, exitUnread, "keep the repository; stop restic's jobs and run the same command again")
 	case t.thin:
-		return withHint(errBelow, exitBelow, "keep the repository until holdfast status calls the vault safe")
+		return withHint(errBelow, exitBelow, "keep the repository until holdfast status calls the vault safe"+mark(t.dropped, ", and for good if you need what was left out; see above"))
 	case t.dropped:
 		return withHint(errors.New("all data was imported, but not every entry or attribute; see above"), exitUnread, "keep the repository if you need them")
 	}

@@ -56,7 +56,7 @@ func (sel Selection) distrust(s *vault.Session, snap catalog.Snapshot) error {
 	case slices.ContainsFunc(sel.Refs, func(ref string) bool { return strings.HasPrefix(snap.ID(), typed.Ref(ref)) }):
 	case s.History.Revoked[snap.Link.Entry.Lane], snap.Info.Carried != nil && s.History.Revoked[snap.Info.Carried.Lane]:
 		return errRevoked
-	case snap.ForAnother() && s.IsForeign(snap.Link.CID):
+	case snap.SpeaksForAnother() && s.IsForeign(snap.Link.CID):
 		return errForeign
 	}
 	return nil

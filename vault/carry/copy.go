@@ -109,7 +109,7 @@ func (c *Copy) skipUndecided(sel Selection, all []catalog.Snapshot, replaced map
 // byOriginal lists the ordinary snapshots of a vault, and those that this machine has carried. One whose
 // deletion is requested counts as deleted.
 func byOriginal(ctx context.Context, s *vault.Session, deletedToo bool) (map[string][]catalog.Snapshot, error) {
-	vouched := Vouched(ctx, s)
+	vouched := Vouched(ctx, s, true)
 	f := catalog.Filter{Objects: true, Brief: true, Also: map[ident.CID]bool{}}
 	for _, l := range s.History.Lanes[s.Device()] {
 		f.Also[l.CID] = deletedToo

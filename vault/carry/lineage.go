@@ -30,17 +30,21 @@ func newLineage(vaults ...*vault.Session) lineage {
 	return all
 }
 
-// Vouched returns a test of whether this machine has signed a carried snapshot, and each version in its lane
-// that it was made of, as far as those can be read. A rewrite or compaction repeats any origin that a thief claims.
-func Vouched(ctx context.Context, s *vault.Session) func(catalog.Snapshot) bool {
+// Vouched returns a test of whether this machine has signed a carried snapshot, and each version in the vault
+// between it and its original, as far as those can be read. A rewrite, compaction or copy repeats any origin
+// that a thief claims. A copy on the way passes only with copiesToo.
+func Vouched(ctx context.Context, s *vault.Session, copiesToo bool) func(catalog.Snapshot) bool {
 	s.FindForeign()
 	all := newLineage(s)
 	return func(snap catalog.Snapshot) bool {
-		if !madeHere(s, snap) {
+		original := snap.Original()
+		if !madeHere(s, snap) || snap.Info.Carried.Height > 0 && all[original].link.Entry.Lane != snap.Maker() {
 			return false
 		}
-		for original := snap.Original(); snap.Open && snap.Info.CarriedFrom() != original; snap = all.parent(ctx, snap) {
-			if s.IsForeign(all[snap.Info.CarriedFrom()].link.CID) {
+		for ; snap.Info.Carried != nil; snap = all.parent(ctx, snap) {
+			from, inVault := all[snap.Info.CarriedFrom()]
+			if snap.Info.Carried.Why == snapshot.Copied && !copiesToo ||
+				inVault && snap.Info.CarriedFrom() != original && !madeHere(s, catalog.Snapshot{Link: from.link}) {
 				return false
 			}
 		}

@@ -17,7 +17,7 @@ import (
 func superseded(ctx context.Context, s *vault.Session, all, chosen []catalog.Snapshot) map[ident.CID]bool {
 	listed := entriesOf(chosen)
 	all = slices.DeleteFunc(slices.Clone(all), func(snap catalog.Snapshot) bool {
-		return snap.Info.Carried != nil && !madeHere(s, snap) && (snap.ForAnother() || !listed[snap.Link.CID])
+		return snap.Info.Carried != nil && !madeHere(s, snap) && (snap.SpeaksForAnother() || !listed[snap.Link.CID])
 	})
 	undone := undoneRewrites(ctx, s, all)
 	out := catalog.Replaced(slices.DeleteFunc(all, func(snap catalog.Snapshot) bool { return undone[snap.Link.CID] }))

@@ -15,7 +15,7 @@ import (
 
 // AllHosts is a restore of the newest snapshot of every host and source, each host into its own folder.
 type AllHosts struct {
-	Closed     []Snapshot // the last snapshots of sources, which this machine cannot open
+	Closed     []Snapshot // the last snapshots of sources, which this machine cannot open or does not trust
 	Wider      []Snapshot // of other jobs on the same sources, with fewer exclusions; they are not restored
 	Unfinished []Snapshot // partial snapshots of sources that have no complete one
 
@@ -31,13 +31,14 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 	if err != nil {
 		return h, err
 	}
-	matching = slices.DeleteFunc(matching, cat.foreignAmong(matching))
+	matching, foreign := cat.splitForeign(matching)
 	h.newest, h.Closed, h.Wider = newestInOrder(matching), closedLast(matching), wider(matching)
 	if f.looksInside() {
 		if h.Closed, err = cat.closedOf(ctx, slices.Concat(h.newest, h.Closed), f); err != nil {
 			return h, err
 		}
 	}
+	h.Closed = append(h.Closed, foreign...)
 	if h.Unfinished, err = cat.OnlyPartial(ctx, f); err != nil {
 		return h, err
 	}

@@ -258,8 +258,8 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 		return Snapshot{}, err
 	}
 	if ref == Latest {
-		all = slices.DeleteFunc(all, cat.foreignAmong(all))
-		snap, err := cat.latest(holding(cat.withoutLinks(ctx, all, f.Holds), f.Holds), closed, f)
+		foreign := cat.foreignAmong(all)
+		snap, err := cat.trustedLatest(holding(cat.withoutLinks(ctx, all, f.Holds), f.Holds), closed, f, foreign)
 		if err == nil {
 			err = cat.checkLaterRivals(ctx, snap, f)
 		}

@@ -1,9 +1,6 @@
 package catalog
 
-import (
-	"context"
-	"slices"
-)
+import "context"
 
 // Choice is a list of snapshots in any part of which the latest can be found without listing again.
 type Choice struct {
@@ -17,7 +14,5 @@ type Choice struct {
 func (cat *Catalog) Choice(ctx context.Context, f Filter) (Choice, error) {
 	all, closed, err := cat.list(ctx, f)
 	foreign := cat.foreignAmong(all)
-	return Choice{all, closed, func(among []Snapshot) (Snapshot, error) {
-		return cat.latest(slices.DeleteFunc(slices.Clone(among), foreign), closed, f)
-	}}, err
+	return Choice{all, closed, func(among []Snapshot) (Snapshot, error) { return cat.trustedLatest(among, closed, f, foreign) }}, err
 }

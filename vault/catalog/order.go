@@ -30,6 +30,9 @@ func (s Snapshot) ForAnother() bool { return s.Maker() != s.Link.Entry.Lane }
 // FromMaker reports whether a snapshot was not carried for any device other than Maker.
 func (s Snapshot) FromMaker() bool { return s.author().behind() == "" }
 
+// SpeaksForAnother reports whether a snapshot with this device's key claims to come from another device, of any vault.
+func (s Snapshot) SpeaksForAnother() bool { return s.ForAnother() || s.own && !s.FromMaker() }
+
 // otherMaker returns the device that a carried snapshot claims to be of, unless that is Maker.
 func (s Snapshot) otherMaker() (lane ident.PublicKey) {
 	if c := s.Info.Carried; c != nil && c.Lane != s.Maker() {

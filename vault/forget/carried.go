@@ -12,11 +12,11 @@ import (
 // origins returns what gives keep.Snapshot.Origin. What another machine has carried with this device's key is
 // counted apart: a thief could otherwise displace the backups of any device.
 func (pl *Planner) origins(all []catalog.Snapshot) func(catalog.Snapshot) string {
-	if slices.ContainsFunc(all, catalog.Snapshot.ForAnother) {
+	if slices.ContainsFunc(all, catalog.Snapshot.SpeaksForAnother) {
 		pl.FindForeign()
 	}
 	return func(snap catalog.Snapshot) string {
-		if snap.ForAnother() && pl.IsForeign(snap.Link.CID) {
+		if snap.SpeaksForAnother() && pl.IsForeign(snap.Link.CID) {
 			return "foreign " + snap.OriginID()
 		}
 		return snap.OriginID()

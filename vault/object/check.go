@@ -5,6 +5,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
+	"math"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -174,7 +175,7 @@ func (r *Reader) compareRows(ctx context.Context, t *target, c *SegmentCheck, fr
 	off, end := portion(t.row, fraction)
 	stripe, again := make([][]byte, t.n()), make([][]byte, t.n())
 	for i := range stripe {
-		stripe[i], again[i] = make([]byte, checkWidth), make([]byte, checkWidth)
+		stripe[i], again[i] = make([]byte, min(checkWidth, end-off)), make([]byte, min(checkWidth, end-off))
 	}
 	for ; off < end && ctx.Err() == nil; off += checkWidth {
 		r.readStripe(ctx, t, c, stripe, off, min(checkWidth, end-off))
@@ -189,7 +190,7 @@ func (r *Reader) compareRows(ctx context.Context, t *target, c *SegmentCheck, fr
 
 // portion returns which columns to read: a fraction of them, from a random place.
 func portion(row int64, fraction float64) (off, end int64) {
-	n := int64(fraction * float64(row))
+	n := int64(math.Ceil(fraction * float64(row)))
 	n = min(row, (n+checkAlign-1)/checkAlign*checkAlign)
 	if room := (row - n) / checkAlign; room > 0 {
 		off = rand.Int64N(room+1) * checkAlign

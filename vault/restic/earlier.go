@@ -29,7 +29,7 @@ func (m *Import) findEarlier(ctx context.Context) error {
 		}
 		m.To.Warn("imports whose deletion is requested may be listed as present: %v", err)
 	}
-	vouched := carry.Vouched(ctx, m.To)
+	vouched := carry.Vouched(ctx, m.To, false)
 	for _, s := range all {
 		if s.Info.CarriedFrom() == "" {
 			continue
@@ -38,7 +38,7 @@ func (m *Import) findEarlier(ctx context.Context) error {
 			m.rewritten[s.Original()] = s
 		}
 		before, seen := m.present[s.Original()]
-		if vouched(s) && s.FromMaker() && !s.ForAnother() && !asked[s.Link.CID].Defined() && (!seen || s.Rewrites() <= before.Rewrites()) {
+		if vouched(s) && !s.SpeaksForAnother() && !asked[s.Link.CID].Defined() && (!seen || s.Rewrites() <= before.Rewrites()) {
 			m.present[s.Original()] = s
 		}
 	}

@@ -57,6 +57,9 @@ func (r *Repository) Snapshots(ctx context.Context, prefixes ...string) ([]Snaps
 // CheckNoneAdded returns ErrGrown if the repository now has a snapshot that is not among the listed ones.
 func (r *Repository) CheckNoneAdded(listed []Snapshot) error {
 	ids, err := r.list("snapshots")
+	if err == nil && len(ids) == 0 {
+		err = errors.New("there are none; is the disk still mounted?")
+	}
 	if err != nil {
 		return fmt.Errorf("list restic's snapshots again: %w", err)
 	}
