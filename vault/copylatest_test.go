@@ -41,14 +41,22 @@ func TestLatestNamesNoThiefsSnapshot(t *testing.T) {
 		t.Errorf("by its ID: %v", got)
 	}
 
-	for _, s := range []*vault.Session{from, to} {
+	third := createVault(t, n).readyToCarry()
+	defer third.Close()
+	runCopy(t, to, third, carry.Selection{})
+	for _, s := range []*vault.Session{from, to, third} {
 		genuine, err := s.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{})
 		must(err)
 		path := filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed")
 		s.FindForeign()
 		before, err := os.ReadFile(path)
 		must(err)
-		carryNamed(t, s, genuine.ID(), snapshot.Rewritten, "orders")
+		if s == third { // an ordinary backup under the same host name
+			_, err = s.Backup(ctx, vault.Backup{Paths: []string{dir}})
+			must(err)
+		} else {
+			carryNamed(t, s, genuine.ID(), snapshot.Rewritten, "orders")
+		}
 		must(os.WriteFile(path, before, 0o600))
 		expectForeignNewest(t, s.Catalog, genuine.ID())
 	}

@@ -9,6 +9,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/vault/history"
+	"holdfast/vault/holders"
 	"holdfast/vault/index"
 	"holdfast/vault/segments"
 	"holdfast/vault/status"
@@ -32,6 +33,11 @@ type Shortfall struct {
 // Shortfall asks the holders of every segment. It reads a sample only where the margin rests on holders that audits
 // have found wanting; one that has failed them adds to no margin. Sync has to be called before.
 func (s *Session) Shortfall(ctx context.Context) (Shortfall, error) {
+	s.Holders.RenewWeights(ctx)
+	return s.shortfallBy(ctx, s.Holders.Weights)
+}
+
+func (s *Session) shortfallBy(ctx context.Context, audits holders.Weights) (Shortfall, error) {
 	f, h := Shortfall{Lost: map[ident.CID]bool{}, session: s}, s.newHealth()
 	r := s.checkReader(ctx)
 	defer r.Close()
@@ -54,7 +60,7 @@ func (s *Session) Shortfall(ctx context.Context) (Shortfall, error) {
 		have = slices.DeleteFunc(have, without)
 		return readable, len(have) >= s.safeShards(code, have)
 	}
-	lost, lacking := s.Holders.Weights.Lost(), s.Holders.Weights.Lacking()
+	lost, lacking := audits.Lost(), audits.Lacking()
 	doubted := func(node ident.PublicKey) bool { return lost[node] || lacking[node] }
 	unproved := slices.DeleteFunc(slices.Clone(segs), func(seg index.Segment) bool {
 		_, safe := count(seg, doubted)
@@ -64,7 +70,7 @@ func (s *Session) Shortfall(ctx context.Context) (Shortfall, error) {
 		return f, err
 	}
 	for _, seg := range segs {
-		readable, safe := count(seg, s.Holders.Weights.Failed)
+		readable, safe := count(seg, audits.Failed)
 		if !readable {
 			f.Lost[seg.CID] = true
 		}
@@ -98,7 +104,6 @@ func (s *Session) Recheck(ctx context.Context, snapshots []history.Link) (anyThi
 	if len(snapshots) == 0 {
 		return false, nil
 	}
-	s.Holders.LearnWeights(ctx)
 	f, err := s.Shortfall(ctx)
 	if err != nil {
 		return false, fmt.Errorf("check the stored snapshots: %w", err)

@@ -29,8 +29,7 @@ func TestShortfallTakesNoDoubtedHoldersWord(t *testing.T) {
 		"has failed too":            {holders.NodeWeight{Node: members[2].Node, Lost: true, Failed: true}, true},
 		"is in good standing":       {holders.NodeWeight{Node: liar}, false},
 	} {
-		s.Holders.Weights.Nodes = []holders.NodeWeight{failed, row.second}
-		f, err := s.Shortfall(t.Context())
+		f, err := s.shortfallBy(t.Context(), holders.Weights{Nodes: []holders.NodeWeight{failed, row.second}})
 		if err != nil {
 			t.Fatal(err)
 		}

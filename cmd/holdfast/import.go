@@ -33,7 +33,8 @@ func importResticCommand(a *app) *cobra.Command {
 		Use: "restic REPOSITORY [SNAP...]", Short: "import the snapshots of a restic repository", Args: argCheck(cobra.MinimumNArgs(1)),
 		Long: "Imports all snapshots of a restic repository in a local folder, or those named by restic's IDs,\n" +
 			"oldest first and with their times, hosts and tags. The repository is only read; do not prune it\n" +
-			"meanwhile. The same command continues after an interruption, or adds what is new.\n\n" +
+			"meanwhile. The same command continues after an interruption, or adds what is new.\n" +
+			"Run holdfast check --read-data before you delete the repository.\n\n" +
 			"The password comes from the flags, else from RESTIC_PASSWORD_COMMAND, RESTIC_PASSWORD_FILE or\n" +
 			"RESTIC_PASSWORD, else from a prompt.\n\n" +
 			"Exit codes: 0 done; 3 some snapshots could not be imported, or not with all attributes;\n" +

@@ -141,8 +141,7 @@ func wantedInTrash(ctx context.Context, s *vault.Session, arg string, f restoreF
 
 func choose(ctx context.Context, s *vault.Session, arg string, filter catalog.Filter, allHosts bool) ([]catalog.Snapshot, error) {
 	if allHosts {
-		newest, _, err := s.Catalog.Newest(ctx, filter)
-		return newest, err
+		return s.Catalog.NewestTrusted(ctx, filter)
 	}
 	ref, sub := splitRef(arg)
 	snap, err := toRead(ctx, s, ref, sub, filter)

@@ -82,7 +82,12 @@ func (w Weights) Failed(node ident.PublicKey) bool {
 }
 
 // LearnWeights brings what is known of the nodes' standing up to date, if it is old.
-func (s *Selector) LearnWeights(ctx context.Context) {
+func (s *Selector) LearnWeights(ctx context.Context) { s.learnWeights(ctx, weightsFresh) }
+
+// RenewWeights is LearnWeights, however recently the members were asked.
+func (s *Selector) RenewWeights(ctx context.Context) { s.learnWeights(ctx, 0) }
+
+func (s *Selector) learnWeights(ctx context.Context, fresh time.Duration) {
 	now := s.Options.Now()
 	path := filepath.Join(s.Home.CacheDir(s.Vault()), weightsName)
 	key := s.CacheKey(weightsContext) // a forged file could hide that holders are lost
@@ -91,7 +96,7 @@ func (s *Selector) LearnWeights(ctx context.Context) {
 		if age >= 0 && age < weightsValid {
 			s.Weights = w
 		}
-		if age >= 0 && age < weightsFresh {
+		if age >= 0 && age < fresh {
 			return
 		}
 	}

@@ -1,0 +1,60 @@
+package catalog
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"holdfast/internal/ident"
+)
+
+// This file holds the rule of how a choice treats what another machine has signed with this device's key.
+
+// ErrForeign says that a snapshot is a thief's, or that this machine's home folder has been set back.
+var ErrForeign = errors.New("it was made with this device's key, but this machine has no record of that; name its ID if you trust it, or else another's")
+
+// foreignAmong returns a test for what another machine has made with this device's key. It finds none unless
+// this device has carried some of all for others: whatever it signs may then pass for theirs.
+func (cat *Catalog) foreignAmong(all []Snapshot) func(Snapshot) bool {
+	if !slices.ContainsFunc(all, Snapshot.SpeaksForAnother) {
+		return func(Snapshot) bool { return false }
+	}
+	signed := map[ident.CID]bool{}
+	for _, s := range cat.signedHere(slices.Clone(all)) {
+		signed[s.Link.CID] = true
+	}
+	return func(s Snapshot) bool { return !signed[s.Link.CID] }
+}
+
+// trustedLatest is latest, and refuses a foreign one. Taking an older one instead would hide a true backup.
+func (cat *Catalog) trustedLatest(all, closed []Snapshot, f Filter, foreign func(Snapshot) bool) (Snapshot, error) {
+	snap, err := cat.latest(all, closed, f)
+	if err == nil && foreign(snap) {
+		return Snapshot{}, fmt.Errorf("the latest snapshot is %.8s: %w", snap.ID(), ErrForeign)
+	}
+	return snap, err
+}
+
+// splitForeign takes out the foreign snapshots that have the host of one which this device has carried for
+// another. Those that are the newest of their source are returned as closed.
+func (cat *Catalog) splitForeign(all []Snapshot) (trusted, closed []Snapshot) {
+	unsigned, hosts := cat.foreignAmong(all), map[string]bool{}
+	for _, s := range all {
+		hosts[s.Info.Host] = hosts[s.Info.Host] || s.SpeaksForAnother()
+	}
+	foreign := func(s Snapshot) bool { return hosts[s.Info.Host] && unsigned(s) }
+	for _, s := range newestInOrder(all) {
+		if foreign(s) {
+			closed = append(closed, Snapshot{Link: s.Link, Device: s.Device, Closed: ErrForeign})
+		}
+	}
+	return slices.DeleteFunc(all, foreign), closed
+}
+
+// NewestTrusted returns the snapshots that AllHosts would restore.
+func (cat *Catalog) NewestTrusted(ctx context.Context, f Filter) ([]Snapshot, error) {
+	all, err := cat.Snapshots(ctx, f)
+	all, _ = cat.splitForeign(all)
+	return newestInOrder(all), err
+}
