@@ -150,7 +150,7 @@ func causes() []cause {
 		{snapshot.ErrNotFound, exitFailed, "holdfast ls SNAP shows what is in it"},
 		{snapshot.ErrDeleteAround, exitUsage, "the content of PATH is restored directly into --target: to restore it in place, give the same folder for both"},
 		{snapshot.ErrTargetLink, exitUnread, "remove the link, or restore that host's snapshots by ID with the link as --target"},
-		{snapshot.ErrFull, exitFull, "free disk space and run the same command again; it continues"},
+		{snapshot.ErrFull, exitFull, "free disk space and run the same command again; it continues, and begins unfinished files anew"},
 
 		{object.ErrFull, exitFull, "ask the operators for more space, or try again later"},
 		{object.ErrTooFewHolders, exitNetwork, "try again when more nodes are up"},

@@ -1,7 +1,6 @@
 package snapshot
 
 import (
-	"context"
 	"errors"
 	"fmt"
 	"slices"
@@ -25,69 +24,6 @@ func (s Snapshot) CheckDelete() error {
 		return fmt.Errorf("the backup could not read %d files, and did not record all their names", s.Stats.Unread)
 	}
 	return nil
-}
-
-// ErrRelative says that a snapshot's tree does not have the paths that it names.
-var ErrRelative = errors.New("it was imported from a backup of relative paths, and does not record which folders are complete")
-
-// MayBeRelative reports whether the tree may lie outside Paths: the snapshot may be an import, or made of one.
-// An import has no Omitted, and a rewrite gives it a truncated one.
-func (s Snapshot) MayBeRelative() bool {
-	return s.Carried != nil && (s.Omitted == nil || s.Omitted.Truncated) && s.Stats.Unread == 0
-}
-
-// CheckLayout returns ErrRelative if a restore of sub with RestoreOptions.Delete would leave surplus files
-// in place or delete the wrong ones, because the tree lies outside the Scope.
-func (s Snapshot) CheckLayout(ctx context.Context, src Source, sub string) error {
-	if !s.MayBeRelative() {
-		return nil
-	}
-	scope := s.Scope()
-	for _, p := range scope.sorted {
-		if _, err := Find(ctx, src, s.Root, p); errors.Is(err, ErrNotFound) {
-			if scope.inGiven(join(sub)) { // an absolute path beside relative ones
-				return nil
-			}
-			return ErrRelative
-		} // a restore that needs an unreadable folder reports it, and deletes nothing
-	}
-	if s.hasOutside(ctx, src, scope) {
-		return ErrRelative
-	}
-	return nil
-}
-
-// hasOutside reports whether the tree has an entry that neither lies in a given path nor leads to one. Then a
-// given path may exist only as a namesake: a backup of "." in /app stores /app/app at /app.
-func (s Snapshot) hasOutside(ctx context.Context, src Source, scope Scope) bool {
-	return errors.Is(Walk(ctx, src, s.Root, "", func(at string, n *Node) error {
-		switch inside := scope.inGiven(at); {
-		case inside && n.Type == Dir:
-			return SkipDir
-		case inside || scope.leads(at):
-			return nil
-		}
-		return ErrRelative
-	}), ErrRelative)
-}
-
-// Locate returns where the tree has what a backup would store at a path, or ErrNotFound. An import of relative
-// paths lacks an unknown number of leading folders, so there the longest ending that exists is taken.
-func (s Snapshot) Locate(ctx context.Context, src Source, path string) (string, error) {
-	_, err := Find(ctx, src, s.Root, path)
-	if !errors.Is(err, ErrNotFound) || strings.Count(path, "/") > maxDepth || s.CheckLayout(ctx, src, "") == nil {
-		return path, err
-	}
-	path, scope := join(path), s.Scope()
-	for _, folder := range slices.Backward(slices.Collect(upward(path))) {
-		if !scope.Names(folder) {
-			break
-		}
-		if _, err := Find(ctx, src, s.Root, path[len(folder):]); !errors.Is(err, ErrNotFound) {
-			return path[len(folder):], err
-		}
-	}
-	return path, err
 }
 
 // UnreadIn counts the items at or below sub that the backup could not read and the patterns of o
@@ -152,6 +88,7 @@ func (s Snapshot) emptiedIn(sub string, o RestoreOptions, selectsIn func(folder 
 // Limit returns options that tell a restore what the backup covered, so that Delete spares the rest.
 func (s Snapshot) Limit(o RestoreOptions) RestoreOptions {
 	o.Paths, o.Unread, o.Omitted = nil, nil, s.Omitted
+	o.mayBeRelative = s.MayBeRelative()
 	for _, p := range s.Paths {
 		o.Paths = append(o.Paths, string(p))
 	}

@@ -49,7 +49,7 @@ type place struct {
 
 func (d *place) child(n *Node) *place {
 	c := &place{run: d.run, parent: d, rel: d.rel + "/" + string(n.Name), node: *n}
-	c.way = !d.run.selects(c.rel) || d.run.scope.onTheWay(c.path())
+	c.way = !d.run.selects(c.rel) || d.run.way.onTheWay(c.path())
 	c.shared = d.run.sharedIn(c.path())
 	c.pending.Store(1)
 	d.pending.Add(1)

@@ -121,6 +121,8 @@ type RestoreOptions struct {
 	Counters *Counters
 	// Progress, if set, is told of every item, one call at a time.
 	Progress func(Event)
+
+	mayBeRelative bool // set by Snapshot.Limit
 }
 
 // Restorer turns a tree into files.
@@ -164,6 +166,7 @@ func (r *Restorer) Restore(ctx context.Context, root seal.ChunkID, subpath strin
 	if n.Type != Dir {
 		run.base = strings.TrimSuffix(run.base, "/"+string(n.Name))
 	}
+	run.way = run.ways(ctx, root)
 	run.anchorExcludes(ctx, root)
 	run.chooseOwners(ctx, root, subpath)
 	if run.deletesAround(found != nil, n) {
@@ -213,6 +216,7 @@ type restoring struct {
 	buf     []byte    // the walk's: for verifying
 
 	scope  Scope
+	way    Scope           // see ways
 	own    []fs.FileInfo   // of options.Own
 	unread map[string]bool // paths in the snapshot that the backup could not read
 	typed  *Matcher        // Exclude before anchorExcludes

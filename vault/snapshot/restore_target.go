@@ -51,7 +51,7 @@ func (r *restoring) begin(target *folder, found fs.FileInfo, n *Node) error {
 	top := &place{run: r, folder: target, made: true, found: found != nil, was: found, before: &listing{}}
 	top.pending.Store(1)
 	r.top, top.shared = top, r.sharedIn(r.base)
-	top.way = n.Type != Dir || !r.options.Include.Empty() || r.scope.onTheWay(r.base)
+	top.way = n.Type != Dir || !r.options.Include.Empty() || r.way.onTheWay(r.base)
 	if n.Type == Dir && len(n.Name) > 0 && (found == nil || !top.way && r.inPlace()) {
 		top.node = *n
 	}

@@ -107,3 +107,19 @@ func TestNamedLink(t *testing.T) {
 		}
 	}
 }
+
+func TestNamesakeInARelativeImportIsNotOnTheWay(t *testing.T) {
+	m, then := newMemStore(), time.Unix(1e9, 0)
+	root := m.tree(t, Node{Name: []byte("var"), Type: Dir, Mode: 0o755, MTime: TimeOf(then), Tree: m.tree(t, m.file(t, "log", []byte("backup")))})
+	for given, want := range map[string]bool{"/var/www/shop": true, "/var/log": false} {
+		imported, target := Snapshot{Paths: [][]byte{[]byte(given)}, Carried: &Carried{Why: Imported}}, t.TempDir()
+		putFile(t, filepath.Join(target, "var/other"), "other")
+		r := Restorer{Source: m.source(), Options: imported.Limit(RestoreOptions{Target: target})}
+		if _, err := r.Restore(t.Context(), root, "/"); err != nil {
+			t.Fatal(err)
+		}
+		if info, err := os.Stat(filepath.Join(target, "var")); err != nil || info.ModTime().Equal(then) != want {
+			t.Errorf("a backup of %s: want the folder's metadata restored: %v (%v)", given, want, err)
+		}
+	}
+}
