@@ -1,6 +1,7 @@
 package vault_test
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"testing"
@@ -45,7 +46,7 @@ func TestDeviceFilterFollowsReplacements(t *testing.T) {
 	if err := os.Truncate(filepath.Join(s.Home.VaultDir(s.Profile.Name), "signed"), 0); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := s.Catalog.Resolve(ctx, catalog.Latest, ofWeb); err != nil || got.ID() != second.ID() {
+	if _, err := s.Catalog.Resolve(ctx, catalog.Latest, ofWeb); !errors.Is(err, catalog.ErrForeign) {
 		t.Errorf("latest is what another machine has carried with this key: %v", err)
 	}
 }

@@ -74,6 +74,9 @@ func expectForeignNewest(t *testing.T, cat *catalog.Catalog, genuine string) {
 	if !errors.Is(err, catalog.ErrForeign) {
 		t.Errorf("latest in a mount: %v", err)
 	}
+	if both, err := cat.NewestOrForeign(t.Context(), catalog.Filter{}); err != nil || len(both) != 2 {
+		t.Errorf("%d would be taken out of the trash: %v", len(both), err)
+	}
 	hosts, err := cat.AllHosts(t.Context(), catalog.Filter{})
 	if got := hosts.Snapshots(); err != nil || len(hosts.Closed) != 1 || len(got) != 1 || got[0].ID() != genuine {
 		t.Errorf("all hosts: %d chosen, %d reported, %v", len(got), len(hosts.Closed), err)

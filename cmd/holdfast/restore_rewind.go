@@ -128,7 +128,7 @@ func wantedInTrash(ctx context.Context, s *vault.Session, arg string, f restoreF
 		return nil, nil
 	}
 	chosen, err := choose(ctx, s, arg, filter, f.allHosts)
-	if errors.Is(err, catalog.ErrManyDevicesMatch) && !f.fromTrash { // a deletion may have decided whose is restored
+	if (errors.Is(err, catalog.ErrManyDevicesMatch) || errors.Is(err, catalog.ErrForeign)) && !f.fromTrash { // a deletion may have decided whose is restored
 		_, sub := splitRef(arg)
 		chosen, _, err = s.Catalog.Newest(ctx, filter)
 		chosen = slices.DeleteFunc(chosen, func(snap catalog.Snapshot) bool { return !snap.MayHold(sub) })
@@ -141,7 +141,7 @@ func wantedInTrash(ctx context.Context, s *vault.Session, arg string, f restoreF
 
 func choose(ctx context.Context, s *vault.Session, arg string, filter catalog.Filter, allHosts bool) ([]catalog.Snapshot, error) {
 	if allHosts {
-		return s.Catalog.NewestTrusted(ctx, filter)
+		return s.Catalog.NewestOrForeign(ctx, filter)
 	}
 	ref, sub := splitRef(arg)
 	snap, err := toRead(ctx, s, ref, sub, filter)

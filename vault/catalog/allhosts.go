@@ -38,7 +38,9 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 			return h, err
 		}
 	}
-	h.Closed = append(h.Closed, foreign...)
+	for _, s := range foreign {
+		h.Closed = append(h.Closed, Snapshot{Link: s.Link, Device: s.Device, Closed: ErrForeign})
+	}
 	if h.Unfinished, err = cat.OnlyPartial(ctx, f); err != nil {
 		return h, err
 	}

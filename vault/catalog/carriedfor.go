@@ -23,7 +23,10 @@ func (cat *Catalog) followMakers(ctx context.Context, listed []Snapshot, lanes [
 		return listed, nil
 	}
 	own, _, err := cat.listLane(ctx, cat.Device(), f, tags)
-	return append(listed, cat.signedHere(slices.DeleteFunc(own, unnamed))...), err
+	if own = slices.DeleteFunc(own, unnamed); f.MakersOnly { // other choices report the foreign ones
+		own = cat.signedHere(own)
+	}
+	return append(listed, own...), err
 }
 
 // signedHere leaves out what another machine has made with this device's key: a thief could speak for any device.

@@ -37,8 +37,8 @@ func (cat *Catalog) trustedLatest(all, closed []Snapshot, f Filter, foreign func
 }
 
 // splitForeign takes out the foreign snapshots that have the host of one which this device has carried for
-// another. Those that are the newest of their source are returned as closed.
-func (cat *Catalog) splitForeign(all []Snapshot) (trusted, closed []Snapshot) {
+// another. Those that are the newest of their source are returned apart.
+func (cat *Catalog) splitForeign(all []Snapshot) (trusted, newest []Snapshot) {
 	unsigned, hosts := cat.foreignAmong(all), map[string]bool{}
 	for _, s := range all {
 		hosts[s.Info.Host] = hosts[s.Info.Host] || s.SpeaksForAnother()
@@ -46,15 +46,15 @@ func (cat *Catalog) splitForeign(all []Snapshot) (trusted, closed []Snapshot) {
 	foreign := func(s Snapshot) bool { return hosts[s.Info.Host] && unsigned(s) }
 	for _, s := range newestInOrder(all) {
 		if foreign(s) {
-			closed = append(closed, Snapshot{Link: s.Link, Device: s.Device, Closed: ErrForeign})
+			newest = append(newest, s)
 		}
 	}
-	return slices.DeleteFunc(all, foreign), closed
+	return slices.DeleteFunc(all, foreign), newest
 }
 
-// NewestTrusted returns the snapshots that AllHosts would restore.
-func (cat *Catalog) NewestTrusted(ctx context.Context, f Filter) ([]Snapshot, error) {
+// NewestOrForeign returns the snapshots that AllHosts would restore, and the foreign ones that it would report.
+func (cat *Catalog) NewestOrForeign(ctx context.Context, f Filter) ([]Snapshot, error) {
 	all, err := cat.Snapshots(ctx, f)
-	all, _ = cat.splitForeign(all)
-	return newestInOrder(all), err
+	trusted, foreign := cat.splitForeign(all)
+	return append(newestInOrder(trusted), foreign...), err
 }
