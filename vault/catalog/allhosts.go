@@ -44,7 +44,7 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 	if h.Unfinished, err = cat.OnlyPartial(ctx, f); err != nil {
 		return h, err
 	}
-	if len(h.newest) == 0 && !f.At.IsZero() {
+	if len(h.newest)+len(foreign) == 0 && !f.At.IsZero() {
 		return h, f.explainTime(fmt.Errorf("%w: %w", ErrNoSnapshot, errNothingMatches))
 	}
 	all := h.newest

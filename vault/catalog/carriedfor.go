@@ -23,7 +23,7 @@ func (cat *Catalog) followMakers(ctx context.Context, listed []Snapshot, lanes [
 		return listed, nil
 	}
 	own, _, err := cat.listLane(ctx, cat.Device(), f, tags)
-	if own = slices.DeleteFunc(own, unnamed); f.MakersOnly { // other choices report the foreign ones
+	if own = slices.DeleteFunc(own, unnamed); f.MakersOnly { // latest and AllHosts have to see the foreign ones
 		own = cat.signedHere(own)
 	}
 	return append(listed, own...), err

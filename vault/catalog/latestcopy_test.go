@@ -3,6 +3,7 @@ package catalog
 import (
 	"errors"
 	"testing"
+	"time"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger/ledgertest"
@@ -34,5 +35,15 @@ func TestLatestNeverChoosesBetweenMachinesByACopysTime(t *testing.T) {
 		if got, err := cat.latest(row.all, nil, Filter{}); !errors.Is(err, row.want) || err == nil && got.ID() != row.all[0].ID() {
 			t.Errorf("%s: height %d, %v", name, got.Link.Entry.Height, err)
 		}
+	}
+}
+
+func TestAnotherDevicesClaimHidesNoLaterCopy(t *testing.T) {
+	carrier := ledgertest.Key("carrier").Public()
+	original := certifiedAt(ledgertest.Key("web").Public(), 1, 10, snapshot.Snapshot{})
+	claim := certifiedAt(ledgertest.Key("thief").Public(), 1, 20, original.CarriedAs(snapshot.Compacted))
+	all := []Snapshot{certifiedAt(carrier, 1, 30, claim.CarriedAs(snapshot.Copied)), certifiedAt(carrier, 2, 50, original.CarriedAs(snapshot.Copied))}
+	if len(asOf(all, time.Unix(40, 0))) != 2 {
+		t.Error("the true copy is left out")
 	}
 }

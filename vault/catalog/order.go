@@ -171,14 +171,18 @@ func byVersion(a, b Snapshot) int {
 // asOf leaves out the replacements that were made after a time, of snapshots that are still there as they
 // were then. A rewind must also undo a rewrite that no one has approved.
 func asOf(all []Snapshot, at time.Time) []Snapshot {
-	there := map[string]bool{}
+	type version struct {
+		author   author
+		original string
+	}
+	ids, versions := map[string]bool{}, map[version]bool{}
 	for _, s := range all {
 		if s.Open && !s.Info.Partial && !s.CarriedAfter(at) {
-			there[s.ID()], there[s.Maker().String()+s.Original()] = true, true
+			ids[s.ID()], versions[version{s.author(), s.Original()}] = true, true
 		}
 	}
 	return slices.DeleteFunc(all, func(s Snapshot) bool {
-		return s.CarriedAfter(at) && (there[s.Original()] || there[s.Maker().String()+s.Original()])
+		return s.CarriedAfter(at) && (ids[s.Original()] || versions[version{s.author(), s.Original()}])
 	})
 }
 

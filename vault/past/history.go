@@ -25,14 +25,14 @@ type Version struct {
 // metadata alone makes a version only if metadata is set.
 func (r Reader) History(ctx context.Context, snaps []catalog.Snapshot, path string, metadata bool) (all []*Version) {
 	type machine struct {
-		device ident.PublicKey
-		host   string
+		device       ident.PublicKey
+		origin, host string
 	}
 	current, nodes, number := map[machine]*Version{}, map[machine]*snapshot.Node{}, 0
 	l := lookups{memo[lookup, *snapshot.Node]{limit: memoSize}}
 	for i := range snaps {
 		s := &snaps[i]
-		m := machine{s.Maker(), s.Info.Host}
+		m := machine{s.Maker(), s.OriginID(), s.Info.Host}
 		n, known := l.stateIn(ctx, r, *s, path)
 		if !known || n == nil && current[m] == nil {
 			continue
