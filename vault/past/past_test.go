@@ -244,3 +244,11 @@ func TestImportsOfRelativePaths(t *testing.T) {
 	}
 	want(t, "[/ 1 3] []", got, b.failed)
 }
+
+func TestHistoryKeepsCopiesOfDevicesApart(t *testing.T) {
+	b, r := newBed()
+	b.snap(file("f", "1"))
+	b.snap().Info.Carried = &snapshot.Carried{Via: "another device"}
+	b.snap(file("f", "1"))
+	want(t, "1 []", len(r.History(t.Context(), b.snaps, "/f", false)), b.failed)
+}
