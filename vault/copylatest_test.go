@@ -43,7 +43,7 @@ func TestLatestNamesNoThiefsSnapshot(t *testing.T) {
 
 	third := createVault(t, n).readyToCarry()
 	defer third.Close()
-	runCopy(t, to, third, carry.Selection{})
+	runCopy(t, from, third, carry.Selection{Refs: []string{id}})
 	for _, s := range []*vault.Session{from, to, third} {
 		genuine, err := s.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{})
 		must(err)

@@ -180,7 +180,10 @@ func (a *app) printCopies(plan *carry.Copy, made map[string]string, dryRun bool)
 	}
 	read := plan.Fetched.Restored.Load()
 	if a.json {
-		a.emit(map[string]any{"message_type": "summary", "dry_run": dryRun, "copied": n, "copied_before": plan.Present, "skipped": len(plan.Skipped), "bytes_read": read})
+		a.emit(map[string]any{"message_type": "summary", "dry_run": dryRun, "copied": n, "copied_before": plan.Present, "deleted_there": plan.Deleted, "skipped": len(plan.Skipped), "bytes_read": read})
 	}
 	a.say("%s %s, %d copied before; %s read", plural(n, "snapshot"), verb, plan.Present, formatSize(read))
+	if plan.Deleted > 0 {
+		a.say("the destination has deleted %d of those copied before; name their IDs to copy them again", plan.Deleted)
+	}
 }

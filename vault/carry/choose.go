@@ -49,11 +49,15 @@ func (sel Selection) list(ctx context.Context, s *vault.Session) ([]catalog.Snap
 	return slices.CompactFunc(catalog.InOrder(out), func(a, b catalog.Snapshot) bool { return a.Link.CID == b.Link.CID }), nil
 }
 
-// distrust says why a snapshot is carried only if it is named, as of FindForeign. "latest" names none: a thief
-// decides what it means.
+// names reports whether a snapshot is named by its ID. "latest" names none: a thief decides what it means.
+func (sel Selection) names(snap catalog.Snapshot) bool {
+	return slices.ContainsFunc(sel.Refs, func(ref string) bool { return strings.HasPrefix(snap.ID(), typed.Ref(ref)) })
+}
+
+// distrust says why a snapshot is carried only if it is named, as of FindForeign.
 func (sel Selection) distrust(s *vault.Session, snap catalog.Snapshot) error {
 	switch {
-	case slices.ContainsFunc(sel.Refs, func(ref string) bool { return strings.HasPrefix(snap.ID(), typed.Ref(ref)) }):
+	case sel.names(snap):
 	case s.History.Revoked[snap.Link.Entry.Lane], snap.Info.Carried != nil && s.History.Revoked[snap.Info.Carried.Lane]:
 		return errRevoked
 	case snap.SpeaksForAnother() && s.IsForeign(snap.Link.CID):

@@ -23,6 +23,7 @@ var ErrSameVault = errors.New("source and destination are the same vault")
 type Copy struct {
 	Todo    []catalog.Snapshot // oldest first
 	Present int                // snapshots that were copied before
+	Deleted int                // those of Present that the destination has deleted
 	Skipped []Skipped
 	Fetched object.Counters // what is read from the source
 	Thin    bool            // after Run: a copy lacked a safe margin at its end
@@ -88,7 +89,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 			c.Todo = append(c.Todo, snap)
 		}
 	}
-	if named {
+	if c.skipRevoked(sel); named {
 		return c, nil
 	}
 	return c, c.skipUndecided(sel, all, replaced)

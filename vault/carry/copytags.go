@@ -49,9 +49,13 @@ func (c *Copy) StaleTags(ctx context.Context) (stale []StaleTags, err error) {
 // notePresent counts a snapshot that needs no copy. There are the destination's snapshots of its original.
 func (c *Copy) notePresent(snap catalog.Snapshot, there []catalog.Snapshot) {
 	c.Present++
+	before := len(c.present)
 	for _, made := range there {
 		if standsFor(made, snap) && !c.to.Releases.IsForgotten(made.Link.CID) {
 			c.present = append(c.present, pair{snap, made})
 		}
+	}
+	if len(c.present) == before {
+		c.Deleted++
 	}
 }

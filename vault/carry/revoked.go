@@ -1,7 +1,9 @@
 package carry
 
 import (
+	"cmp"
 	"fmt"
+	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/vault"
@@ -30,4 +32,19 @@ func passRevocations(from, to *vault.Session, there map[string][]catalog.Snapsho
 		}
 	}
 	return nil
+}
+
+// skipRevoked moves from Todo to Skipped what comes from a device that either vault knows as revoked, so
+// that a thief's snapshot does not return from an archive under this device's name.
+func (c *Copy) skipRevoked(sel Selection) {
+	for _, s := range []*vault.Session{c.from, c.to} {
+		revoked, err := s.Forget.Revocations()
+		c.Todo = slices.DeleteFunc(c.Todo, func(snap catalog.Snapshot) bool {
+			skip := snap.Info.Carried != nil && !sel.names(snap) && (err != nil || revoked(snap))
+			if skip {
+				c.Skipped = append(c.Skipped, Skipped{snap, cmp.Or(err, errRevoked)})
+			}
+			return skip
+		})
+	}
 }

@@ -26,7 +26,7 @@ func superseded(ctx context.Context, s *vault.Session, all, chosen []catalog.Sna
 }
 
 // undoneRewrites returns the rewritten snapshots whose deletion is requested while an earlier version stays.
-// Retention keeps them listed, often for weeks.
+// Retention keeps them listed, often for weeks. Another tree is a rewrite, whatever it is called.
 func undoneRewrites(ctx context.Context, s *vault.Session, all []catalog.Snapshot) map[ident.CID]bool {
 	replaced, earlier := catalog.Replaced(all), map[string][]catalog.Snapshot{}
 	for _, snap := range all {
@@ -44,7 +44,8 @@ func undoneRewrites(ctx context.Context, s *vault.Session, all []catalog.Snapsho
 	out := map[ident.CID]bool{}
 	for _, snap := range all {
 		stays := func(old catalog.Snapshot) bool {
-			return old.Maker() == snap.Maker() && old.SameSource(snap) && old.Rewrites() < snap.Rewrites() && !asked[old.Link.CID].Defined()
+			differs := old.Rewrites() < snap.Rewrites() || old.Rewrites() == snap.Rewrites() && snap.Info.Carried != nil && old.Info.Root != snap.Info.Root
+			return differs && old.SameSource(snap) && !asked[old.Link.CID].Defined()
 		}
 		if asked[snap.Link.CID].Defined() && slices.ContainsFunc(earlier[snap.Original()], stays) {
 			out[snap.Link.CID] = true

@@ -217,7 +217,7 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	if err := pl.checkTags(f, all); err != nil {
 		return err
 	}
-	revoked, err := pl.revocations()
+	revoked, err := pl.Revocations()
 	if err != nil {
 		return err
 	}

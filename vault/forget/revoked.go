@@ -61,8 +61,8 @@ func (pl *Planner) NoteRevoked(devices map[ident.PublicKey]bool) (added []ident.
 	return added, nil
 }
 
-// revocations returns what gives keep.Snapshot.Revoked. Any carrier is believed here: its word can only keep more.
-func (pl *Planner) revocations() (func(catalog.Snapshot) bool, error) {
+// Revocations returns what gives keep.Snapshot.Revoked. Any carrier is believed here: its word can only keep more.
+func (pl *Planner) Revocations() (func(catalog.Snapshot) bool, error) {
 	keys, err := pl.revokedElsewhere()
 	if err != nil {
 		return nil, err
