@@ -107,11 +107,11 @@ func (a *app) importRestic(ctx context.Context, m *restic.Import, all []restic.S
 		return tally.cutShort(ctx, err)
 	}
 	tally.thin = tally.thin || m.Thin
-	a.printImportTally(tally, m)
-	a.tellNews(ctx, s)
 	if !m.Named {
 		tally.grown = m.From.CheckNoneAdded(all)
 	}
+	a.printImportTally(tally, m)
+	a.tellNews(ctx, s)
 	return tally.end()
 }
 
@@ -210,5 +210,8 @@ func (a *app) printImportTally(t importTally, m *restic.Import) {
 		a.printf("would import %s; %d present already, %d unreadable\n", plural(n[restic.Pending], "snapshot"), n[restic.Present], n[restic.Failed])
 	default:
 		a.printf("imported %s, %s read; %d present already, %d failed\n", plural(n[restic.Imported], "snapshot"), formatSize(m.Read.Load()), n[restic.Present], n[restic.Failed])
+		if t.end() == nil {
+			a.printf("before you delete the repository: holdfast check --read-data\n")
+		}
 	}
 }
