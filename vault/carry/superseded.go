@@ -14,13 +14,15 @@ import (
 
 // superseded returns the snapshots that a copy leaves out for another version, as of FindForeign.
 // Another machine's replacement counts only if it is chosen itself, and does not speak for another device.
+// A revoked device's never does.
 func superseded(ctx context.Context, s *vault.Session, all, chosen []catalog.Snapshot) map[ident.CID]bool {
 	listed := entriesOf(chosen)
 	all = slices.DeleteFunc(slices.Clone(all), func(snap catalog.Snapshot) bool {
 		return snap.Info.Carried != nil && !madeHere(s, snap) && (snap.SpeaksForAnother() || !listed[snap.Link.CID])
 	})
 	undone := undoneRewrites(ctx, s, all)
-	out := catalog.Replaced(slices.DeleteFunc(all, func(snap catalog.Snapshot) bool { return undone[snap.Link.CID] }))
+	all = slices.DeleteFunc(all, func(snap catalog.Snapshot) bool { return undone[snap.Link.CID] })
+	out := catalog.ReplacedBy(all, func(snap catalog.Snapshot) bool { return !s.History.Revoked[snap.Link.Entry.Lane] })
 	maps.Copy(out, undone)
 	return out
 }
@@ -44,8 +46,8 @@ func undoneRewrites(ctx context.Context, s *vault.Session, all []catalog.Snapsho
 	out := map[ident.CID]bool{}
 	for _, snap := range all {
 		stays := func(old catalog.Snapshot) bool {
-			differs := old.Rewrites() < snap.Rewrites() || old.Rewrites() == snap.Rewrites() && snap.Info.Carried != nil && old.Info.Root != snap.Info.Root
-			return differs && old.SameSource(snap) && !asked[old.Link.CID].Defined()
+			differs := old.Rewrites() < snap.Rewrites() || snap.Info.Carried != nil && old.Info.Root != snap.Info.Root
+			return differs && old.Maker() == snap.Maker() && !asked[old.Link.CID].Defined()
 		}
 		if asked[snap.Link.CID].Defined() && slices.ContainsFunc(earlier[snap.Original()], stays) {
 			out[snap.Link.CID] = true

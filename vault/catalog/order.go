@@ -193,6 +193,11 @@ func (s Snapshot) CarriedAfter(at time.Time) bool {
 
 // Replaced returns the entries of those snapshots for which their Maker has a preferred one of the same original.
 func Replaced(all []Snapshot) map[ident.CID]bool {
+	return ReplacedBy(all, func(Snapshot) bool { return true })
+}
+
+// ReplacedBy is Replaced where only trusted snapshots count as replacements.
+func ReplacedBy(all []Snapshot, trusted func(Snapshot) bool) map[ident.CID]bool {
 	type slot struct {
 		author   author
 		original string
@@ -201,7 +206,7 @@ func Replaced(all []Snapshot) map[ident.CID]bool {
 	taken, out := map[slot]bool{}, map[ident.CID]bool{}
 	for _, s := range slices.Backward(InOrder(all)) {
 		at := slot{s.author(), s.Original(), s.Info.Partial}
-		out[s.Link.CID], taken[at] = taken[at], true
+		out[s.Link.CID], taken[at] = taken[at], taken[at] || trusted(s)
 	}
 	return out
 }
