@@ -2,12 +2,14 @@ package vault_test
 
 import (
 	"path/filepath"
+	"strings"
 	"testing"
 
 	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
 	"holdfast/vault/snapshot"
 )
@@ -73,4 +75,74 @@ func TestCopyNoticesTheUndoingOfAReplacementUnderAnotherHost(t *testing.T) {
 	if got := runCopy(t, shop, archive, carry.Selection{}); got != [3]int{0, 0, 1} {
 		t.Errorf("the original counts as copied: %v", got)
 	}
+}
+
+func TestCopyOfAThiefsRewriteHidesNoOriginal(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m := createWith(t, n, func(*vault.CreateOptions) {})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	till := m.joined("till", devices.NewDevice{Rights: ledger.Full})
+	genuine, thief := till.backup(dir).ID(), till.readyToCarry()
+	defer thief.Close()
+	fake := carryNamed(t, thief, genuine, snapshot.Rewritten, "orders")
+	shop, archive, third := m.readyToCarry(), createVault(t, n).readyToCarry(), createVault(t, n).readyToCarry()
+	defer shop.Close()
+	defer archive.Close()
+	defer third.Close()
+	runCopy(t, shop, archive, carry.Selection{Refs: []string{genuine, fake}})
+	runCopy(t, archive, third, carry.Selection{})
+	if _, err := shop.Registry.RevokeDevice(ctx, m.kit.Entropy, "till"); err != nil {
+		t.Fatal(err)
+	}
+	runCopy(t, shop, archive, carry.Selection{})
+	if got := runCopy(t, archive, third, carry.Selection{}); got != [3]int{0, 1, 1} {
+		t.Errorf("the original is not reported: %v", got)
+	}
+}
+
+func TestCopyOfAFalseClaimHidesNoObject(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, ctx := newNetwork(t, 4, 4), t.Context()
+	m := createWith(t, n, func(*vault.CreateOptions) {})
+	till, archive := m.joined("till", devices.NewDevice{Rights: ledger.Full}).readyToCarry(), createVault(t, n).readyToCarry()
+	defer till.Close()
+	defer archive.Close()
+	add := func(b vault.Backup) vault.Result {
+		t.Helper()
+		r, err := till.Backup(ctx, b)
+		if err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+	invoice := add(vault.Backup{Name: "invoice", Stream: strings.NewReader("true"), Object: true}).Snapshot.Object
+	copyAndGet := func() {
+		t.Helper()
+		shop := m.readyToCarry()
+		defer shop.Close()
+		runCopy(t, shop, archive, carry.Selection{Filter: catalog.Filter{Objects: true}})
+		snap, err := archive.Catalog.FindObject(ctx, invoice)
+		if err != nil {
+			t.Fatal(err)
+		}
+		v, err := archive.Catalog.Read(ctx, snap, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer v.Close()
+		var got strings.Builder
+		if err := v.WriteObject(ctx, invoice, &got); err != nil || got.String() != "true" {
+			t.Errorf("got %q, %v", got.String(), err)
+		}
+	}
+	copyAndGet()
+	junk := readNamed(t, till, add(vault.Backup{Name: "invoice", Stream: strings.NewReader("junk"), Object: true}).ID())
+	defer junk.Close()
+	lie := vault.CarryOf(junk, snapshot.Compacted, nil)
+	lie.Info.Object = invoice
+	add(vault.Backup{Carry: lie})
+	copyAndGet()
 }

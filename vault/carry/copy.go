@@ -64,7 +64,8 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if slices.ContainsFunc(all, func(snap catalog.Snapshot) bool { return snap.Info.Carried != nil }) {
 		from.FindForeign()
 	}
-	replaced := superseded(ctx, from, all, chosen)
+	revoked := revokedIn(from, to)
+	replaced := superseded(ctx, from, all, chosen, revoked)
 	for _, snap := range all {
 		for _, made := range there[snap.Original()] {
 			if made.Info.CarriedFrom() == snap.ID() && !to.Releases.IsForgotten(made.Link.CID) {
@@ -85,11 +86,13 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 			c.notePresent(snap, origins.onlyWhole(ctx, versions, snap))
 		case sel.distrust(from, snap) != nil:
 			c.Skipped = append(c.Skipped, Skipped{snap, sel.distrust(from, snap)})
+		case !sel.names(snap) && revoked(snap) != nil: // or it would return from an archive under this device's name
+			c.Skipped = append(c.Skipped, Skipped{snap, revoked(snap)})
 		default:
 			c.Todo = append(c.Todo, snap)
 		}
 	}
-	if c.skipRevoked(sel); named {
+	if named {
 		return c, nil
 	}
 	return c, c.skipUndecided(sel, all, replaced)

@@ -3,7 +3,6 @@ package carry
 import (
 	"cmp"
 	"fmt"
-	"slices"
 
 	"holdfast/internal/ident"
 	"holdfast/vault"
@@ -34,17 +33,20 @@ func passRevocations(from, to *vault.Session, there map[string][]catalog.Snapsho
 	return nil
 }
 
-// skipRevoked moves from Todo to Skipped what comes from a device that either vault knows as revoked, so
-// that a thief's snapshot does not return from an archive under this device's name.
-func (c *Copy) skipRevoked(sel Selection) {
-	for _, s := range []*vault.Session{c.from, c.to} {
-		revoked, err := s.Forget.Revocations()
-		c.Todo = slices.DeleteFunc(c.Todo, func(snap catalog.Snapshot) bool {
-			skip := snap.Info.Carried != nil && !sel.names(snap) && (err != nil || revoked(snap))
-			if skip {
-				c.Skipped = append(c.Skipped, Skipped{snap, cmp.Or(err, errRevoked)})
-			}
-			return skip
-		})
+// revokedIn returns a test that fails for what comes from a device that one of the vaults knows as revoked.
+// If their notes cannot be read, it fails for every carried snapshot.
+func revokedIn(from, to *vault.Session) func(catalog.Snapshot) error {
+	inSource, sourceErr := from.Forget.Revocations()
+	inDestination, err := to.Forget.Revocations()
+	err = cmp.Or(sourceErr, err)
+	return func(snap catalog.Snapshot) error {
+		switch {
+		case from.History.Revoked[snap.Link.Entry.Lane]:
+			return errRevoked
+		case snap.Info.Carried == nil:
+		case err != nil || inSource(snap) || inDestination(snap):
+			return cmp.Or(err, errRevoked)
+		}
+		return nil
 	}
 }

@@ -2,6 +2,7 @@ package carry
 
 import (
 	"context"
+	"errors"
 	"maps"
 	"slices"
 
@@ -14,15 +15,15 @@ import (
 
 // superseded returns the snapshots that a copy leaves out for another version, as of FindForeign.
 // Another machine's replacement counts only if it is chosen itself, and does not speak for another device.
-// A revoked device's never does.
-func superseded(ctx context.Context, s *vault.Session, all, chosen []catalog.Snapshot) map[ident.CID]bool {
+// A revoked device's never does, whoever has carried it since.
+func superseded(ctx context.Context, s *vault.Session, all, chosen []catalog.Snapshot, revoked func(catalog.Snapshot) error) map[ident.CID]bool {
 	listed := entriesOf(chosen)
 	all = slices.DeleteFunc(slices.Clone(all), func(snap catalog.Snapshot) bool {
 		return snap.Info.Carried != nil && !madeHere(s, snap) && (snap.SpeaksForAnother() || !listed[snap.Link.CID])
 	})
 	undone := undoneRewrites(ctx, s, all)
 	all = slices.DeleteFunc(all, func(snap catalog.Snapshot) bool { return undone[snap.Link.CID] })
-	out := catalog.ReplacedBy(all, func(snap catalog.Snapshot) bool { return !s.History.Revoked[snap.Link.Entry.Lane] })
+	out := catalog.ReplacedBy(all, func(snap catalog.Snapshot) bool { return !errors.Is(revoked(snap), errRevoked) })
 	maps.Copy(out, undone)
 	return out
 }

@@ -47,7 +47,7 @@ func (cat *Catalog) FindObject(ctx context.Context, object ident.CID) (Snapshot,
 			return Snapshot{}, err
 		}
 		if len(claims) == 1 && !cat.isRevoked(claims[0]) {
-			return claims[0], ctx.Err()
+			return cat.described(ctx, claims[0])
 		}
 		for _, claim := range claims {
 			if failed[claim.Link.CID] {
@@ -74,6 +74,19 @@ func anyEntry(context.Context, ident.PublicKey, ident.CID) func(ident.CID) bool 
 
 func (cat *Catalog) isRevoked(s Snapshot) bool { return cat.History.Revoked[s.Link.Entry.Lane] }
 
+// mayHideAnother reports whether a claim may be a thief's, in a lane that also has honest ones.
+func (cat *Catalog) mayHideAnother(s Snapshot) bool {
+	return cat.isRevoked(s) || s.ForAnother() || !s.FromMaker()
+}
+
+// described returns a claim of newestWith with its whole description.
+func (cat *Catalog) described(ctx context.Context, claim Snapshot) (Snapshot, error) {
+	if cat.mayHideAnother(claim) {
+		return cat.Open(ctx, claim.Link)
+	}
+	return claim, ctx.Err()
+}
+
 // byCredibility puts devices in use before revoked ones, and then older claims first. A thief's
 // file can repeat one chunk so often that reading it never ends.
 func (cat *Catalog) byCredibility(a, b Snapshot) int {
@@ -87,7 +100,7 @@ func (cat *Catalog) byCredibility(a, b Snapshot) int {
 }
 
 // newestWith returns the newest snapshot of each lane that has an object, the most credible first. Of a
-// revoked device it returns all, without their descriptions: any number may be a thief's.
+// revoked device, and of what was carried for others, it returns all, without their descriptions.
 // Only those are opened that may tells of.
 func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may candidates) (out []Snapshot, err error) {
 	for _, lane := range cat.DeviceLanes() {
@@ -104,7 +117,7 @@ func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may candid
 				return nil, err
 			}
 			if _, ok := pathOf(snap.Info, object); ok && snap.Open {
-				if !cat.History.Revoked[lane] {
+				if !cat.mayHideAnother(snap) {
 					out = append(out, snap)
 					break
 				}
