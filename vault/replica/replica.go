@@ -55,6 +55,8 @@ type Replica struct {
 	leaving map[ident.CID]bool // segments that members called closing
 	signed  map[ident.CID]bool // see FindForeign; nil before
 
+	toldForeign ident.CID // the last entry that FindForeign has warned of
+
 	unlock func()
 	later  later
 }

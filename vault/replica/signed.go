@@ -63,7 +63,8 @@ func (rep *Replica) FindForeign() {
 		rep.signed[l.CID] = lines[signedLine(l.CID)]
 	}
 	rep.Index.SetSigned(rep.signed)
-	if head, ok := rep.History.Head(rep.Device()); ok && rep.IsForeign(head.CID) {
+	if head, ok := rep.History.Head(rep.Device()); ok && rep.IsForeign(head.CID) && head.CID != rep.toldForeign {
+		rep.toldForeign = head.CID
 		rep.Warn("snapshot %.8s has this device's key, but this machine has no record of making it, and does not reuse its data; "+
 			"if the key may be stolen, revoke the device", head.CID.Hex())
 	}
