@@ -146,3 +146,40 @@ func TestCopyOfAFalseClaimHidesNoObject(t *testing.T) {
 	add(vault.Backup{Carry: lie})
 	copyAndGet()
 }
+
+func TestCopyTakesNoRevokedDevicesWord(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m := createWith(t, n, func(*vault.CreateOptions) {})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	till := m.joined("till", devices.NewDevice{Rights: ledger.Full})
+	genuine, thief := till.backup(dir).ID(), till.readyToCarry()
+	defer thief.Close()
+	v := readNamed(t, thief, genuine)
+	defer v.Close()
+	lie := vault.CarryOf(v, snapshot.Compacted, nil)
+	lie.Info.Carried.Time = snapshot.Time{1000}
+	if _, err := thief.Backup(ctx, vault.Backup{Carry: lie}); err != nil {
+		t.Fatal(err)
+	}
+	shop, archive, third := m.readyToCarry(), createVault(t, n).readyToCarry(), createVault(t, n).readyToCarry()
+	defer shop.Close()
+	defer archive.Close()
+	defer third.Close()
+	runCopy(t, shop, archive, carry.Selection{})
+	runCopy(t, archive, third, carry.Selection{})
+	if _, err := shop.Registry.RevokeDevice(ctx, m.kit.Entropy, "till"); err != nil {
+		t.Fatal(err)
+	}
+	if got := runCopy(t, shop, archive, carry.Selection{}); got != [3]int{0, 1, 1} {
+		t.Errorf("the original is not reported: %v", got)
+	}
+	for name, to := range map[string]*vault.Session{"archive": archive, "third": third} {
+		for _, want := range [][3]int{{1, 0, 0}, {0, 1, 0}} {
+			if got := runCopy(t, shop, to, carry.Selection{Refs: []string{genuine}}); got != want {
+				t.Errorf("named, to %s: %v, want %v", name, got, want)
+			}
+		}
+	}
+}

@@ -61,7 +61,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	if err != nil {
 		return nil, err
 	}
-	if slices.ContainsFunc(all, func(snap catalog.Snapshot) bool { return snap.Info.Carried != nil }) {
+	if named || slices.ContainsFunc(all, func(snap catalog.Snapshot) bool { return snap.Info.Carried != nil }) {
 		from.FindForeign()
 	}
 	revoked := revokedIn(from, to)
@@ -76,6 +76,9 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	origins := newLineage(from, to)
 	for _, snap := range chosen {
 		versions := origins.withoutOtherRewrites(ctx, there[snap.Original()], snap)
+		if named || revoked(snap) != nil {
+			versions = origins.withoutHearsay(ctx, versions, snap)
+		}
 		switch lacking := origins.onlyRewritten(ctx, to, versions, snap); {
 		case !snap.Open:
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
