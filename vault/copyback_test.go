@@ -183,3 +183,34 @@ func TestCopyTakesNoRevokedDevicesWord(t *testing.T) {
 		}
 	}
 }
+
+func TestFalseCopyCountsNeitherDeletedNorRewritten(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir := newNetwork(t, 4, 4), t.TempDir()
+	m, archivist := createWith(t, n, func(*vault.CreateOptions) {}), createWith(t, n, func(*vault.CreateOptions) {})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	writeRandom(t, filepath.Join(dir, "secret"), 101)
+	till := m.joined("till", devices.NewDevice{Rights: ledger.Full})
+	genuine, thief := till.backup(dir).ID(), till.readyToCarry()
+	defer thief.Close()
+	carryNamed(t, thief, genuine, snapshot.Compacted, "orders")
+	shop, archive, third := m.readyToCarry(), archivist.readyToCarry(), createVault(t, n).readyToCarry()
+	defer shop.Close()
+	defer archive.Close()
+	defer third.Close()
+	runCopy(t, shop, archive, carry.Selection{})
+	runCopy(t, archive, third, carry.Selection{})
+	carryNamed(t, third, catalog.Latest, snapshot.Rewritten, "secret")
+	archivist.forget(archive, archivist.owner(), catalog.Latest)
+	archive.SyncReleases(t.Context())
+	if _, err := shop.Registry.RevokeDevice(t.Context(), m.kit.Entropy, "till"); err != nil {
+		t.Fatal(err)
+	}
+	if got := runCopy(t, shop, archive, carry.Selection{}); got != [3]int{0, 1, 1} {
+		t.Errorf("deleted: %v", got)
+	}
+	if got := runCopy(t, shop, third, carry.Selection{Refs: []string{genuine}}); got != [3]int{0, 0, 1} {
+		t.Errorf("rewritten: %v", got)
+	}
+}

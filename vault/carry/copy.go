@@ -75,18 +75,15 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	}
 	origins := newLineage(from, to)
 	for _, snap := range chosen {
-		versions := origins.withoutOtherRewrites(ctx, there[snap.Original()], snap)
-		if named || revoked(snap) != nil {
-			versions = origins.withoutHearsay(ctx, versions, snap)
-		}
-		switch lacking := origins.onlyRewritten(ctx, to, versions, snap); {
+		whole, lacking := origins.copiesOf(ctx, snap, there[snap.Original()], named || revoked(snap) != nil)
+		switch listed := slices.DeleteFunc(slices.Clone(lacking), origins.deleted); {
 		case !snap.Open:
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
 		case !named && (snap.Info.Partial || replaced[snap.Link.CID]):
-		case lacking != nil:
-			c.Skipped = append(c.Skipped, Skipped{snap, lacking})
-		case slices.ContainsFunc(versions, func(made catalog.Snapshot) bool { return standsFor(made, snap) }):
-			c.notePresent(snap, origins.onlyWhole(ctx, versions, snap))
+		case len(whole) == 0 && len(listed) > 0:
+			c.Skipped = append(c.Skipped, Skipped{snap, onlyRewritten(listed[len(listed)-1])})
+		case len(whole)+len(lacking) > 0:
+			c.notePresent(snap, whole)
 		case sel.distrust(from, snap) != nil:
 			c.Skipped = append(c.Skipped, Skipped{snap, sel.distrust(from, snap)})
 		case !sel.names(snap) && revoked(snap) != nil: // or it would return from an archive under this device's name
@@ -149,19 +146,10 @@ func standsFor(made, snap catalog.Snapshot) bool {
 	return c.SameDevice(snap.CarriedAs(snapshot.Copied).Carried)
 }
 
-// onlyRewritten returns an error if the destination received a snapshot only without some of its files, as
+// onlyRewritten says that the destination received a snapshot only without some of its files, as
 // before a rewrite was undone. The files may be secrets, so they are not sent unasked.
-func (all lineage) onlyRewritten(ctx context.Context, to *vault.Session, there []catalog.Snapshot, snap catalog.Snapshot) (err error) {
-	for _, made := range there {
-		switch {
-		case !standsFor(made, snap):
-		case all.arrivedWhole(ctx, made, snap):
-			return nil // complete, or rewritten in the destination
-		case !to.Releases.IsForgotten(made.Link.CID):
-			err = fmt.Errorf("the destination has only its rewritten version %.8s, which lacks files; to copy them, forget that one there and name this snapshot", made.ID())
-		}
-	}
-	return err
+func onlyRewritten(made catalog.Snapshot) error {
+	return fmt.Errorf("the destination has only its rewritten version %.8s, which lacks files; to copy them, forget that one there and name this snapshot", made.ID())
 }
 
 // CheckPresent asks the destination's holders for the earlier copies. It moves those whose data is out of

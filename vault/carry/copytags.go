@@ -46,12 +46,12 @@ func (c *Copy) StaleTags(ctx context.Context) (stale []StaleTags, err error) {
 	return slices.DeleteFunc(stale, func(s StaleTags) bool { return len(s.Added)+len(s.Removed) == 0 }), nil
 }
 
-// notePresent counts a snapshot that needs no copy. There are the destination's snapshots of its original.
+// notePresent counts a snapshot that needs no copy. There are its whole copies.
 func (c *Copy) notePresent(snap catalog.Snapshot, there []catalog.Snapshot) {
 	c.Present++
 	before := len(c.present)
 	for _, made := range there {
-		if standsFor(made, snap) && !c.to.Releases.IsForgotten(made.Link.CID) {
+		if !c.to.Releases.IsForgotten(made.Link.CID) {
 			c.present = append(c.present, pair{snap, made})
 		}
 	}

@@ -118,11 +118,6 @@ func (all lineage) sentOtherTree(ctx context.Context, made, snap catalog.Snapsho
 	return differs
 }
 
-// onlyWhole leaves out of there what arrived without some files of snap: its health says nothing of those.
-func (all lineage) onlyWhole(ctx context.Context, there []catalog.Snapshot, snap catalog.Snapshot) []catalog.Snapshot {
-	return slices.DeleteFunc(slices.Clone(there), func(made catalog.Snapshot) bool { return !all.arrivedWhole(ctx, made, snap) })
-}
-
 // withoutOtherRewrites leaves out of there what comes from another rewrite in the same vault, at the same
 // count of rewrites as snap: it may lack other files.
 func (all lineage) withoutOtherRewrites(ctx context.Context, there []catalog.Snapshot, snap catalog.Snapshot) []catalog.Snapshot {

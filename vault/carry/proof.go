@@ -2,23 +2,43 @@ package carry
 
 import (
 	"context"
-	"slices"
 
 	"holdfast/vault/catalog"
 )
 
-// This file holds the rule of which copies count for a snapshot that is named, or whose device is revoked.
+// This file holds the rule of which snapshots of the destination count as a copy.
 
-// withoutHearsay leaves out of there what equals snap only by another machine's word. A thief can give
-// any tree, time or description to what it calls a compaction. Versions known to lack files stay, to be reported.
-func (all lineage) withoutHearsay(ctx context.Context, there []catalog.Snapshot, snap catalog.Snapshot) []catalog.Snapshot {
-	own := map[string]bool{snap.ID(): true, snap.Original(): true}
-	for s := snap; s.Info.Carried != nil; s = all.parent(ctx, s) {
-		own[s.Info.CarriedFrom()] = true
+// copiesOf returns those of there that have received all of snap, and those that stand in its place without.
+//
+// With proof, nothing is whole by another machine's word: a thief can give any tree, time or description to
+// a replacement. Such a version only stays in the way while it is listed and may lack files, which may be secrets.
+func (all lineage) copiesOf(ctx context.Context, snap catalog.Snapshot, there []catalog.Snapshot, proof bool) (whole, lacking []catalog.Snapshot) {
+	for _, made := range all.withoutOtherRewrites(ctx, there, snap) {
+		if !standsFor(made, snap) {
+			continue
+		}
+		believed := !proof || all.carriedHereFrom(ctx, made, all.ancestry(ctx, snap))
+		switch arrived := all.arrivedWhole(ctx, made, snap); {
+		case believed && arrived:
+			whole = append(whole, made)
+		case believed, !all.deleted(made) && (!arrived || made.Rewrites() > snap.Rewrites()):
+			lacking = append(lacking, made)
+		}
 	}
-	return slices.DeleteFunc(slices.Clone(there), func(made catalog.Snapshot) bool {
-		return made.Rewrites() == snap.Rewrites() && !all.carriedHereFrom(ctx, made, own) && all.arrivedWhole(ctx, made, snap)
-	})
+	return whole, lacking
+}
+
+func (all lineage) deleted(snap catalog.Snapshot) bool {
+	return all[snap.ID()].vault.Releases.IsForgotten(snap.Link.CID)
+}
+
+// ancestry returns the IDs of a snapshot and of those that it was made of.
+func (all lineage) ancestry(ctx context.Context, snap catalog.Snapshot) map[string]bool {
+	ids := map[string]bool{snap.ID(): true, snap.Original(): true}
+	for ; snap.Info.Carried != nil; snap = all.parent(ctx, snap) {
+		ids[snap.Info.CarriedFrom()] = true
+	}
+	return ids
 }
 
 // carriedHereFrom reports whether made is one of the versions, or this machine has signed each step from one.
