@@ -1,10 +1,12 @@
 package vault_test
 
 import (
+	"errors"
 	"path/filepath"
 	"strings"
 	"testing"
 
+	"holdfast/internal/ident"
 	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -169,6 +171,8 @@ func TestCopyTakesNoRevokedDevicesWord(t *testing.T) {
 	defer third.Close()
 	runCopy(t, shop, archive, carry.Selection{})
 	runCopy(t, archive, third, carry.Selection{})
+	repacked := readNamed(t, archive, carryNamed(t, archive, catalog.Latest, snapshot.Compacted, ""))
+	defer repacked.Close()
 	if _, err := shop.Registry.RevokeDevice(ctx, m.kit.Entropy, "till"); err != nil {
 		t.Fatal(err)
 	}
@@ -181,6 +185,12 @@ func TestCopyTakesNoRevokedDevicesWord(t *testing.T) {
 				t.Errorf("named, to %s: %v, want %v", name, got, want)
 			}
 		}
+	}
+	proved := readNamed(t, archive, catalog.Latest)
+	defer proved.Close()
+	err := carry.NewVerifier(archive, nil, map[ident.CID]bool{}).Verify(ctx, proved.Snapshot, repacked.Snapshot)
+	if !errors.Is(err, carry.ErrIncomplete) {
+		t.Errorf("the false copy replaces the true one: %v", err)
 	}
 }
 

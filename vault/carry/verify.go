@@ -34,12 +34,26 @@ func (r *Verifier) sameOrigin(old, made catalog.Snapshot) bool {
 	return got != nil && cmp.Or(got.Lane, r.s.Device()) == want.Lane && got.Via == want.Via
 }
 
+// descends reports whether this machine has signed every step to made, from old or from what old was made of.
+// Equal files do not prove an equal time, host or object.
+func (r *Verifier) descends(ctx context.Context, old, made catalog.Snapshot) bool {
+	if made.Info.CarriedFrom() == old.ID() {
+		return true
+	}
+	if _, known := r.origins[made.ID()]; !known {
+		r.s.FindForeign()
+		r.origins = newLineage(r.s)
+	}
+	return r.origins.carriedHereFrom(ctx, made, r.origins.ancestry(ctx, old))
+}
+
 // Verifier judges the replacements that this device has made.
 type Verifier struct {
 	s       *vault.Session
 	exclude *snapshot.Matcher  // nil: all files stay
 	barred  map[ident.CID]bool // segments that no replacement may keep
 	needed  map[ident.CID]bool // segments of the verified replacements
+	origins lineage            // made when needed
 }
 
 // NewVerifier returns a Verifier for replacements that have all files. It adds their segments to needed.
@@ -52,6 +66,9 @@ func NewVerifier(s *vault.Session, barred, needed map[ident.CID]bool) *Verifier 
 func (r *Verifier) Verify(ctx context.Context, old, made catalog.Snapshot) error {
 	if !r.sameOrigin(old, made) {
 		return fmt.Errorf("%w: they come from different devices", ErrIncomplete)
+	}
+	if !r.descends(ctx, old, made) {
+		return fmt.Errorf("%w: %.8s was made of another machine's version; forget one of the two", ErrIncomplete, made.ID())
 	}
 	kept, err := r.keptBy(ctx, made)
 	if err != nil {
