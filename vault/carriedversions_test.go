@@ -4,6 +4,8 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"holdfast/internal/race"
@@ -193,4 +195,29 @@ func TestFilteredCopyReportsWhatMayMatch(t *testing.T) {
 	expect("unknown tags, of another host", catalog.Filter{Tags: tags, Hosts: []string{hosts[0] + "-other"}}, 0, 0)
 	expect("unknown tags, by host", catalog.Filter{Hosts: hosts}, 1, 0)
 	expect("unknown tags, copied before", catalog.Filter{Tags: tags}, 0, 0)
+}
+
+func TestCopyWarnsWhenItJoinsTwoVaultsSeries(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n := newNetwork(t, 4, 4)
+	a, b, archive := createVault(t, n).readyToCarry(), createVault(t, n).readyToCarry(), createVault(t, n).readyToCarry()
+	defer a.Close()
+	defer b.Close()
+	defer archive.Close()
+	var warned atomic.Bool
+	archive.Flush()
+	archive.Options.Warn = func(text string) { warned.CompareAndSwap(false, strings.Contains(text, "one series")) }
+	for i, step := range []struct {
+		from  *vault.Session
+		name  string
+		warns bool
+	}{{a, "dump", false}, {b, "other", false}, {a, "dump", false}, {b, "dump", true}, {b, "dump", false}, {a, "dump", true}} {
+		if _, err := step.from.Backup(t.Context(), vault.Backup{Name: step.name, Stream: strings.NewReader("orders")}); err != nil {
+			t.Fatal(err)
+		}
+		if runCopy(t, step.from, archive, carry.Selection{}); warned.Swap(false) != step.warns {
+			t.Errorf("copy %d: want a warning: %v", i, step.warns)
+		}
+	}
 }

@@ -35,6 +35,7 @@ type Copy struct {
 	named    bool
 	counted  []history.Link // the copies that the result rests on
 	short    vault.Shortfall
+	mixed    map[[16]byte]bool // see findMixed
 }
 
 // pair is a snapshot and its copy.
@@ -74,6 +75,7 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 		}
 	}
 	origins := newLineage(from, to)
+	c.findMixed(there, origins)
 	for _, snap := range chosen {
 		whole, lacking := origins.copiesOf(ctx, snap, there[snap.Original()], named || revoked(snap) != nil)
 		switch listed := slices.DeleteFunc(slices.Clone(lacking), origins.deleted); {
@@ -188,6 +190,7 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 		case err == nil:
 			c.pairs = append(c.pairs, pair{snap, catalog.Snapshot{Link: r.Final.Link, Open: true, Info: r.Snapshot}})
 			c.counted = append(c.counted, r.Final.Link)
+			c.warnMixed(r)
 			done(snap, r)
 		case ctx.Err() == nil && Unreadable(err):
 			c.Skipped = append(c.Skipped, Skipped{snap, err})
