@@ -42,11 +42,11 @@ func (f *restoreFlags) setTime(now time.Time) (err error) {
 // tellCarried says when a snapshot was really made, if it stands for an earlier time that --at has chosen, or lacks files on purpose.
 func (r *restoring) tellCarried(snap catalog.Snapshot) {
 	made := snap.Link.Time.Format(time.DateTime)
-	switch {
-	case snap.CarriedAfter(r.flags.filter.At):
+	if snap.CarriedAfter(r.flags.filter.At) {
 		r.warn("snapshot %.8s was made at %s, by %s; only device %s vouches for its earlier date and its files. If that device was not safe then, choose another: holdfast snapshots",
 			snap.ID(), made, snap.Info.Carried.Why, snap.Device)
-	case snap.Rewrites() > 0:
+	}
+	if snap.Rewrites() > 0 {
 		r.warn("snapshot %.8s is a rewrite of %.8s, stored at %s by device %s, and may lack files of it", snap.ID(), snap.Original(), made, snap.Device)
 	}
 }
