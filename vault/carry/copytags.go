@@ -25,13 +25,27 @@ func (c *Copy) StaleTags(ctx context.Context) (stale []StaleTags, err error) {
 	if !retagged {
 		return nil, nil
 	}
+	changed, err := c.from.Catalog.TagsChanged(ctx)
+	if err != nil {
+		return nil, err
+	}
 	var copies []catalog.Snapshot
 	for _, p := range c.present {
 		made, err := c.to.Catalog.Open(ctx, p.to.Link) // with the tags that it was made with
 		if err != nil {
 			return nil, err
 		}
-		if _, since := (catalog.TagEdit{Clear: true, Add: p.from.Info.Tags}).On(made); len(since.Add)+len(since.Remove) > 0 {
+		_, since := catalog.TagEdit{Clear: true, Add: p.from.Info.Tags}.On(made)
+		for _, tag := range changed(p.from, made.Link.Time) { // back to what was copied, after the copy may have followed
+			switch has := typed.HasName(p.from.Info.Tags, tag); {
+			case has != typed.HasName(made.Info.Tags, tag):
+			case has:
+				since.Add = append(since.Add, tag)
+			default:
+				since.Remove = append(since.Remove, tag)
+			}
+		}
+		if len(since.Add)+len(since.Remove) > 0 {
 			copies, stale = append(copies, made), append(stale, StaleTags{p.from.ID(), made.ID(), since.Add, since.Remove})
 		}
 	}

@@ -118,15 +118,29 @@ func (all lineage) sentOtherTree(ctx context.Context, made, snap catalog.Snapsho
 	return differs
 }
 
-// withoutOtherRewrites leaves out of there what comes from another rewrite in the same vault, at the same
-// count of rewrites as snap: it may lack other files.
+// withoutOtherRewrites leaves out of there what has as many rewrites as snap, and cannot be traced to the same
+// last one: it may lack other files. The destination's own rewrite stands for one made elsewhere.
 func (all lineage) withoutOtherRewrites(ctx context.Context, there []catalog.Snapshot, snap catalog.Snapshot) []catalog.Snapshot {
-	want := all.lastRewrite(ctx, snap)
+	if snap.Rewrites() == 0 {
+		return there
+	}
+	want, same := all.lastRewrite(ctx, snap), all.sinceRewrite(ctx, snap)
 	return slices.DeleteFunc(slices.Clone(there), func(made catalog.Snapshot) bool {
-		if want.vault == nil || made.Rewrites() != snap.Rewrites() || made.Info.Carried.Height > 0 {
+		if made.Rewrites() != snap.Rewrites() || made.Info.Carried.Height > 0 {
 			return false
 		}
-		got := all.lastRewrite(ctx, made)
-		return got.vault == want.vault && got.link.CID != want.link.CID
+		if to := all[made.ID()].vault; want.vault != to && all.lastRewrite(ctx, made).vault == to {
+			return false
+		}
+		return !slices.ContainsFunc(all.sinceRewrite(ctx, made), func(id string) bool { return slices.Contains(same, id) })
 	})
+}
+
+// sinceRewrite returns the IDs of a rewritten snapshot and of its versions back to the last rewrite, as far as known.
+func (all lineage) sinceRewrite(ctx context.Context, snap catalog.Snapshot) []string {
+	ids := []string{snap.ID()}
+	for ; snap.Rewrites() > 0 && snap.Info.Carried.Why != snapshot.Rewritten; snap = all.parent(ctx, snap) {
+		ids = append(ids, snap.Info.CarriedFrom())
+	}
+	return ids
 }

@@ -143,17 +143,10 @@ func (b tagBook) apply(s *Snapshot) {
 	if len(b.taggers) == 0 || !s.Open {
 		return
 	}
-	own := []ident.PublicKey{s.Link.Entry.Lane}
-	if c := s.Info.Carried; c != nil && !c.Lane.IsZero() && c.Lane != own[0] {
-		own = append(own, c.Lane)
-	}
 	for _, by := range b.taggers {
 		s.TagDoubt = cmp.Or(s.TagDoubt, by.doubt)
 	}
-	var changes []tagChange
-	for _, lane := range own {
-		changes = append(changes, b.changes[tagged{s.Original(), lane}]...)
-	}
+	own, changes := s.tagLanes(), b.changesOf(s)
 	if len(changes) == 0 {
 		return
 	}
@@ -172,11 +165,31 @@ func (b tagBook) apply(s *Snapshot) {
 	s.Info.Tags = tags.list()
 }
 
+// tagLanes returns the lanes under which records name a snapshot.
+func (s Snapshot) tagLanes() []ident.PublicKey {
+	own := []ident.PublicKey{s.Link.Entry.Lane}
+	if c := s.Info.Carried; c != nil && !c.Lane.IsZero() && c.Lane != own[0] {
+		own = append(own, c.Lane)
+	}
+	return own
+}
+
+func (b tagBook) changesOf(s *Snapshot) (changes []tagChange) {
+	for _, lane := range s.tagLanes() {
+		changes = append(changes, b.changes[tagged{s.Original(), lane}]...)
+	}
+	return changes
+}
+
 // removedFrom returns the tags that the change takes from a snapshot, whose time has to be known if it is relayed.
 //
-// SPEC: If it has `carried.via`, a record that is older than it removes none of these.
+// SPEC: If it has `carried.via` or no `carried.height`, a record that is older than it removes none of these.
 func (c tagChange) removedFrom(s *Snapshot) []string {
-	if !s.relayed() || !c.record.at.Before(s.Link.Time) {
+	older := c.record.at.Before(s.Link.Time)
+	if e := c.record.Link.Entry; e.Lane == s.Link.Entry.Lane {
+		older = e.Height < s.Link.Entry.Height
+	}
+	if !s.relayed() || !older {
 		return c.Remove
 	}
 	rest := newTagSet(c.Remove)
@@ -184,9 +197,12 @@ func (c tagChange) removedFrom(s *Snapshot) []string {
 	return rest.list()
 }
 
-// relayed reports whether a snapshot has passed through lanes that it does not name. A tag may have been
-// added again there, by a record that does not concern it.
-func (s Snapshot) relayed() bool { return s.Info.Carried != nil && s.Info.Carried.Via != "" }
+// relayed reports whether a snapshot has passed through other vaults, or lanes that it does not name. A tag may
+// have been added again there, by a record that does not concern it.
+func (s Snapshot) relayed() bool {
+	c := s.Info.Carried
+	return c != nil && (c.Via != "" || c.Height == 0)
+}
 
 // tagSet keeps tags in the order in which they first came.
 type tagSet struct {

@@ -1,0 +1,81 @@
+package vault_test
+
+import (
+	"path/filepath"
+	"testing"
+
+	"holdfast/internal/race"
+	"holdfast/vault"
+	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
+	"holdfast/vault/snapshot"
+)
+
+func TestCopyTellsAThirdVaultsRewriteApart(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir := newNetwork(t, 4, 4), t.TempDir()
+	m := createVault(t, n)
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	writeRandom(t, filepath.Join(dir, "secret"), 101)
+	id := m.backup(dir).ID()
+	shop, archive, third := m.readyToCarry(), createVault(t, n).readyToCarry(), createVault(t, n).readyToCarry()
+	defer shop.Close()
+	defer archive.Close()
+	defer third.Close()
+	runCopy(t, shop, archive, carry.Selection{})
+	carryNamed(t, archive, catalog.Latest, snapshot.Rewritten, "orders")
+	runCopy(t, archive, third, carry.Selection{})
+	carryNamed(t, shop, carryNamed(t, shop, id, snapshot.Rewritten, "secret"), snapshot.Compacted, "")
+	for _, want := range [][3]int{{1, 0, 0}, {0, 1, 0}} {
+		if got := runCopy(t, shop, third, carry.Selection{}); got != want {
+			t.Errorf("got %v, want %v", got, want)
+		}
+	}
+}
+
+func TestCopyOfATagThatCameBack(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m, archivist := createVault(t, n), createWith(t, n, func(*vault.CreateOptions) {})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	id, from, to := m.backup(dir).ID(), m.readyToCarry(), archivist.readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	latest := func(s *vault.Session) catalog.Snapshot {
+		snap, err := s.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{})
+		must(err)
+		return snap
+	}
+	tag := func(s *vault.Session, edit catalog.TagEdit, warnings int) {
+		t.Helper()
+		changes, err := vault.PlanTags([]catalog.Snapshot{latest(s)}, edit)
+		must(err)
+		_, err = s.Retag(ctx, changes, "")
+		must(err)
+		plan, err := carry.PlanCopy(ctx, from, to, carry.Selection{})
+		must(err)
+		if stale, err := plan.StaleTags(ctx); err != nil || len(stale) != warnings {
+			t.Errorf("stale: %v, %v; want %d", stale, err, warnings)
+		}
+	}
+	add, remove := catalog.TagEdit{Add: []string{"hold"}}, catalog.TagEdit{Remove: []string{"hold"}}
+	tag(from, add, 0)
+	runCopy(t, from, to, carry.Selection{})
+	tag(from, remove, 1)
+	tag(to, remove, 0)
+	tag(from, add, 1)
+	archivist.forget(to, archivist.owner(), catalog.Latest)
+	to.SyncReleases(ctx)
+	runCopy(t, from, to, carry.Selection{Refs: []string{id}})
+	if tags := latest(to).Info.Tags; len(tags) != 1 {
+		t.Errorf("the new copy has tags %q", tags)
+	}
+}
