@@ -1,7 +1,10 @@
 package vault_test
 
 import (
+	"fmt"
 	"path/filepath"
+	"strings"
+	"sync/atomic"
 	"testing"
 
 	"holdfast/internal/race"
@@ -74,8 +77,44 @@ func TestCopyOfATagThatCameBack(t *testing.T) {
 	tag(from, add, 1)
 	archivist.forget(to, archivist.owner(), catalog.Latest)
 	to.SyncReleases(ctx)
+	var warned atomic.Bool
+	to.Flush()
+	to.Options.Warn = func(text string) { warned.CompareAndSwap(false, strings.Contains(text, "lacks the tags")) }
 	runCopy(t, from, to, carry.Selection{Refs: []string{id}})
-	if tags := latest(to).Info.Tags; len(tags) != 1 {
-		t.Errorf("the new copy has tags %q", tags)
+	if tags := latest(to).Info.Tags; len(tags) != 0 || !warned.Load() {
+		t.Errorf("the new copy has tags %q; warned: %v", tags, warned.Load())
+	}
+	carryNamed(t, to, catalog.Latest, snapshot.Compacted, "")
+	tag(to, catalog.TagEdit{Add: []string{"audit"}}, 0) // the destination's own changes are not the source's
+}
+
+func TestCopyContinuesAfterASnapshotWithTooManyTags(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir := newNetwork(t, 4, 4), t.TempDir()
+	m := createVault(t, n)
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	first := m.backup(dir).ID()
+	m.backup(dir)
+	from, to := m.readyToCarry(), createVault(t, n).readyToCarry()
+	defer from.Close()
+	defer to.Close()
+	v := readNamed(t, from, first)
+	defer v.Close()
+	for record := range 2 { // each within the limit
+		var edit catalog.TagEdit
+		for i := range 600 {
+			edit.Add = append(edit.Add, fmt.Sprint(record, "-", i))
+		}
+		changes, err := vault.PlanTags([]catalog.Snapshot{v.Snapshot}, edit)
+		if err == nil {
+			_, err = from.Retag(t.Context(), changes, "")
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	if got := runCopy(t, from, to, carry.Selection{}); got != [3]int{2, 0, 1} {
+		t.Errorf("got %v", got)
 	}
 }

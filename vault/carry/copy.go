@@ -30,6 +30,7 @@ type Copy struct {
 	Unsaved error           // why the destination's keep policies do not know the source's revocations
 
 	from, to *vault.Session
+	origins  lineage // as of the plan
 	pairs    []pair
 	present  []pair // of Present, unless the copy is deleted
 	named    bool
@@ -74,11 +75,11 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 			}
 		}
 	}
-	origins := newLineage(from, to)
-	c.findMixed(there, origins)
+	c.origins = newLineage(from, to)
+	c.findMixed(there)
 	for _, snap := range chosen {
-		whole, lacking := origins.copiesOf(ctx, snap, there[snap.Original()], named || revoked(snap) != nil)
-		switch listed := slices.DeleteFunc(slices.Clone(lacking), origins.deleted); {
+		whole, lacking := c.origins.copiesOf(ctx, snap, there[snap.Original()], named || revoked(snap) != nil)
+		switch listed := slices.DeleteFunc(slices.Clone(lacking), c.origins.deleted); {
 		case !snap.Open:
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
 		case !named && (snap.Info.Partial || replaced[snap.Link.CID]):
@@ -184,6 +185,12 @@ func (c *Copy) CheckPresent(ctx context.Context) (anyThin bool, err error) {
 // Run copies Todo with the settings of b, and tells done of each copy. Begin must have been called on the
 // destination. A snapshot that cannot be read is added to Skipped; any other error ends the run.
 func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapshot, vault.Result)) (err error) {
+	before := len(c.pairs)
+	defer func() {
+		if len(c.pairs) > before {
+			c.warnUntagged(ctx, c.pairs[before:])
+		}
+	}()
 	for _, snap := range c.Todo {
 		r, err := c.one(ctx, b, snap)
 		switch {
@@ -207,9 +214,9 @@ func (c *Copy) Run(ctx context.Context, b vault.Backup, done func(catalog.Snapsh
 	return CheckStaying(ctx, c.to, c.counted)
 }
 
-// Unreadable reports whether an error is about the data of one snapshot.
+// Unreadable reports whether an error is about the data or description of one snapshot.
 func Unreadable(err error) bool {
-	kinds := []error{object.ErrUnreadable, object.ErrUnknownChunk, snapshot.ErrTree, snapshot.ErrContent}
+	kinds := []error{object.ErrUnreadable, object.ErrUnknownChunk, snapshot.ErrTree, snapshot.ErrContent, snapshot.ErrSnapshot}
 	return slices.ContainsFunc(kinds, func(kind error) bool { return errors.Is(err, kind) })
 }
 

@@ -35,10 +35,14 @@ func (c *Copy) StaleTags(ctx context.Context) (stale []StaleTags, err error) {
 		if err != nil {
 			return nil, err
 		}
-		_, since := catalog.TagEdit{Clear: true, Add: p.from.Info.Tags}.On(made)
-		for _, tag := range changed(p.from, made.Link.Time) { // back to what was copied, after the copy may have followed
+		first := c.origins.arrival(ctx, made)
+		if !first.Open || c.to.ProveTime(ctx, &first.Link) != nil {
+			first = made
+		}
+		_, since := catalog.TagEdit{Clear: true, Add: p.from.Info.Tags}.On(first)
+		for _, tag := range changed(p.from, first.Link.Time) { // back to what was copied, after the copy may have followed
 			switch has := typed.HasName(p.from.Info.Tags, tag); {
-			case has != typed.HasName(made.Info.Tags, tag):
+			case has != typed.HasName(first.Info.Tags, tag):
 			case has:
 				since.Add = append(since.Add, tag)
 			default:
@@ -58,6 +62,23 @@ func (c *Copy) StaleTags(ctx context.Context) (stale []StaleTags, err error) {
 		s.Removed = slices.DeleteFunc(s.Removed, func(tag string) bool { return !typed.HasName(made.Info.Tags, tag) })
 	}
 	return slices.DeleteFunc(stale, func(s StaleTags) bool { return len(s.Added)+len(s.Removed) == 0 }), nil
+}
+
+// warnUntagged tells of the tags that new copies lose to the destination's records for earlier versions.
+func (c *Copy) warnUntagged(ctx context.Context, fresh []pair) {
+	var copies []catalog.Snapshot
+	for _, p := range fresh {
+		copies = append(copies, p.to)
+	}
+	if err := c.to.Catalog.UpdateTags(ctx, copies); err != nil {
+		c.to.Warn("the tags of the new copies were not compared: %v", err)
+	}
+	for i, made := range copies {
+		if _, lost := (catalog.TagEdit{Add: fresh[i].from.Info.Tags}).On(made); len(lost.Add) > 0 {
+			c.to.Warn("copy %.8s lacks the tags %q, which were removed from an earlier copy; if keep rules need them: holdfast tag --vault %s %.8s --add TAG",
+				made.ID(), lost.Add, c.to.Profile.Name, made.ID())
+		}
+	}
 }
 
 // notePresent counts a snapshot that needs no copy. There are its whole copies.

@@ -74,6 +74,14 @@ func (all lineage) parent(ctx context.Context, snap catalog.Snapshot) catalog.Sn
 	return catalog.Snapshot{}
 }
 
+// arrival returns the first version of a snapshot in its vault, like parent.
+func (all lineage) arrival(ctx context.Context, snap catalog.Snapshot) catalog.Snapshot {
+	for snap.Info.Carried != nil && snap.Info.Carried.Why != snapshot.Copied {
+		snap = all.parent(ctx, snap)
+	}
+	return snap
+}
+
 // arrivedWhole reports whether made had all files of snap before any rewrite in its own vault. Where an entry
 // on the way cannot be read, the counts of rewrites decide.
 func (all lineage) arrivedWhole(ctx context.Context, made, snap catalog.Snapshot) bool {
@@ -99,10 +107,7 @@ func (all lineage) arrivedWhole(ctx context.Context, made, snap catalog.Snapshot
 // sentOtherTree reports whether made comes from a version whose tree differs from what snap had at the same count
 // of rewrites. A stolen device can call any tree a compaction. It is false if there is nothing to compare.
 func (all lineage) sentOtherTree(ctx context.Context, made, snap catalog.Snapshot) (differs bool) {
-	for made.Info.Carried != nil && made.Info.Carried.Why != snapshot.Copied {
-		made = all.parent(ctx, made)
-	}
-	if made.Info.CarriedFrom() == snap.ID() {
+	if made = all.arrival(ctx, made); made.Info.CarriedFrom() == snap.ID() {
 		return false
 	}
 	sent := all.parent(ctx, made)

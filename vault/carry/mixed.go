@@ -10,7 +10,7 @@ import (
 // come from. That suits a move to a new vault, but not two shops whose dumps have the same name.
 
 // findMixed notes the destination's sources whose last copy of this machine's snapshots is from a third vault.
-func (c *Copy) findMixed(there map[string][]catalog.Snapshot, origins lineage) {
+func (c *Copy) findMixed(there map[string][]catalog.Snapshot) {
 	last := map[[16]byte]catalog.Snapshot{}
 	for _, versions := range there {
 		for _, made := range versions {
@@ -21,7 +21,7 @@ func (c *Copy) findMixed(there map[string][]catalog.Snapshot, origins lineage) {
 	}
 	c.mixed = map[[16]byte]bool{}
 	for source, made := range last {
-		c.mixed[source] = origins[made.Info.CarriedFrom()].vault == nil && origins[made.Original()].vault != c.from
+		c.mixed[source] = c.origins[made.Info.CarriedFrom()].vault == nil && c.origins[made.Original()].vault != c.from
 	}
 }
 

@@ -183,13 +183,9 @@ func (b tagBook) changesOf(s *Snapshot) (changes []tagChange) {
 
 // removedFrom returns the tags that the change takes from a snapshot, whose time has to be known if it is relayed.
 //
-// SPEC: If it has `carried.via` or no `carried.height`, a record that is older than it removes none of these.
+// SPEC: If it has `carried.via`, a record that is older than it removes none of these.
 func (c tagChange) removedFrom(s *Snapshot) []string {
-	older := c.record.at.Before(s.Link.Time)
-	if e := c.record.Link.Entry; e.Lane == s.Link.Entry.Lane {
-		older = e.Height < s.Link.Entry.Height
-	}
-	if !s.relayed() || !older {
+	if !s.relayed() || !c.record.at.Before(s.Link.Time) {
 		return c.Remove
 	}
 	rest := newTagSet(c.Remove)
@@ -197,12 +193,9 @@ func (c tagChange) removedFrom(s *Snapshot) []string {
 	return rest.list()
 }
 
-// relayed reports whether a snapshot has passed through other vaults, or lanes that it does not name. A tag may
-// have been added again there, by a record that does not concern it.
-func (s Snapshot) relayed() bool {
-	c := s.Info.Carried
-	return c != nil && (c.Via != "" || c.Height == 0)
-}
+// relayed reports whether a snapshot has passed through lanes that it does not name. A tag may have been
+// added again there, by a record that does not concern it.
+func (s Snapshot) relayed() bool { return s.Info.Carried != nil && s.Info.Carried.Via != "" }
 
 // tagSet keeps tags in the order in which they first came.
 type tagSet struct {
