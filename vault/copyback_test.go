@@ -224,3 +224,41 @@ func TestFalseCopyCountsNeitherDeletedNorRewritten(t *testing.T) {
 		t.Errorf("rewritten: %v", got)
 	}
 }
+
+func TestTagOfACopyLeavesAnotherDevicesVersionAlone(t *testing.T) {
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	n, dir, ctx := newNetwork(t, 4, 4), t.TempDir(), t.Context()
+	m, archivist := createWith(t, n, func(*vault.CreateOptions) {}), createWith(t, n, func(*vault.CreateOptions) {})
+	writeRandom(t, filepath.Join(dir, "orders"), 100)
+	genuine, thief := m.backup(dir).ID(), m.joined("till", devices.NewDevice{Rights: ledger.Full}).readyToCarry()
+	defer thief.Close()
+	carryNamed(t, thief, genuine, snapshot.Rewritten, "orders")
+	second := archivist.joined("second", devices.NewDevice{Rights: ledger.Full})
+	shop, archive := m.readyToCarry(), archivist.readyToCarry()
+	defer shop.Close()
+	defer archive.Close()
+	runCopy(t, shop, archive, carry.Selection{})
+	copies, err := archive.Catalog.Snapshots(ctx, catalog.Filter{})
+	if err != nil || len(copies) != 2 {
+		t.Fatal(len(copies), err)
+	}
+	other := second.readyToCarry()
+	defer other.Close()
+	for _, made := range copies {
+		carryNamed(t, other, made.ID(), snapshot.Compacted, "")
+	}
+	plan, err := vault.PlanTags(catalog.InOrder(copies)[1:], catalog.TagEdit{Add: []string{"false"}})
+	if err == nil {
+		_, err = other.Retag(ctx, plan, "")
+	}
+	all, unlisted := other.Catalog.Snapshots(ctx, catalog.Filter{})
+	if err != nil || len(all) != 4 {
+		t.Fatal(len(all), err, unlisted)
+	}
+	for _, snap := range all {
+		if int64(len(snap.Info.Tags)) != snap.Rewrites() {
+			t.Errorf("%s, rewritten %d times, has tags %q", snap.Info.Carried.Why, snap.Rewrites(), snap.Info.Tags)
+		}
+	}
+}

@@ -42,7 +42,7 @@ func (s Snapshot) bulk() int {
 		n += len(u.Path) + len(u.Error) + itemBulk
 	}
 	for _, r := range i.Retag {
-		n += len(r.Of) + listedBulk + bulkOf(r.Add) + bulkOf(r.Remove)
+		n += len(r.Of) + len(r.Via) + listedBulk + bulkOf(r.Add) + bulkOf(r.Remove)
 	}
 	if c := i.Carried; c != nil {
 		n += len(c.Why) + len(c.From) + len(c.First) + len(c.Via) + itemBulk

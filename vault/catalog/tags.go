@@ -178,7 +178,19 @@ func (b tagBook) changesOf(s *Snapshot) (changes []tagChange) {
 	for _, lane := range s.tagLanes() {
 		changes = append(changes, b.changes[tagged{s.Original(), lane}]...)
 	}
-	return changes
+	return slices.DeleteFunc(changes, func(c tagChange) bool { return c.Via != "" && c.Via != s.viaIn(c.Lane) })
+}
+
+// viaIn names the device for which one of tagLanes has carried a snapshot. It is empty for that lane's own.
+func (s Snapshot) viaIn(lane ident.PublicKey) string {
+	c := s.Info.Carried
+	if c == nil {
+		return ""
+	}
+	if behind := (author{other: c.Lane, via: c.Via}).behind(); lane == s.Link.Entry.Lane && behind != "" {
+		return Via(behind)
+	}
+	return c.Via
 }
 
 // removedFrom returns the tags that the change takes from a snapshot, whose time has to be known if it is relayed.
@@ -249,5 +261,6 @@ func (e TagEdit) On(s Snapshot) ([]string, snapshot.Retag) {
 		tags = slices.Concat(s.Info.Tags, e.Add)
 	}
 	tags = without(tags, e.Remove)
-	return tags, snapshot.Retag{Of: s.Original(), Lane: s.Link.Entry.Lane, Add: without(tags, s.Info.Tags), Remove: without(s.Info.Tags, tags)}
+	lane := s.Link.Entry.Lane
+	return tags, snapshot.Retag{Of: s.Original(), Lane: lane, Via: s.viaIn(lane), Add: without(tags, s.Info.Tags), Remove: without(s.Info.Tags, tags)}
 }

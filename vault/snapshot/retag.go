@@ -12,15 +12,18 @@ type Retag struct {
 	Lane   ident.PublicKey `cbor:"lane"` // that has the snapshot
 	Add    []string        `cbor:"add,omitempty"`
 	Remove []string        `cbor:"remove,omitempty"`
+
+	// Via keeps apart what Lane has carried for different devices, like Carried.Via. Empty concerns them all.
+	Via string `cbor:"via,omitempty"`
 }
 
 func (r Retag) invalid() bool {
-	return r.Of == "" || len(r.Of) > maxText || !ValidTags(r.Add) || !ValidTags(r.Remove)
+	return r.Of == "" || len(r.Of) > maxText || len(r.Via) > maxText || !ValidTags(r.Add) || !ValidTags(r.Remove)
 }
 
 // Size returns an upper bound of its encoded length.
 func (r Retag) Size() int {
-	n := len(r.Of) + 80
+	n := len(r.Of) + len(r.Via) + 88
 	for _, tag := range slices.Concat(r.Add, r.Remove) {
 		n += len(tag) + 3
 	}
