@@ -189,15 +189,7 @@ func (a *app) get(ctx context.Context, cid ident.CID, output string) error {
 		}
 		return w.Flush()
 	}
-	f, err := atomicfile.Create(output)
-	if err != nil {
-		return err
-	}
-	defer f.Abort()
-	if err := v.WriteObject(ctx, cid, f); err != nil {
-		return err
-	}
-	if err := f.Commit(); err != nil {
+	if err := atomicfile.WriteStream(output, size, func(w io.Writer) error { return v.WriteObject(ctx, cid, w) }); err != nil {
 		return err
 	}
 	if a.json {

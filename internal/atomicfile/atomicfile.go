@@ -25,9 +25,8 @@ const createPerm = 0o600
 
 // File is a new content for a path, invisible there until Commit.
 type File struct {
-	f      *os.File // nil once committed or aborted
-	path   string
-	behind behind
+	f    *os.File // nil once committed or aborted
+	path string
 }
 
 // Create starts a new content for path. The caller ends with Commit, or with
@@ -58,9 +57,7 @@ func (t *File) Write(p []byte) (int, error) {
 	if t.f == nil {
 		return 0, fs.ErrClosed
 	}
-	n, err := t.f.Write(p)
-	t.behind.wrote(t.f, int64(n))
-	return n, err
+	return t.f.Write(p)
 }
 
 // Commit puts the new content in the place of the old one. When it returns nil the

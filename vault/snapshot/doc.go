@@ -14,7 +14,7 @@
 //
 //   - Format: snapshot, node, content, directory, dirreader, dirwriter.
 //   - Backup: archive*, sources, previous, settled, pending, partial, stream*, exclude*.
-//   - Restore: restore*, place, disk, copies, verify, writeback.
+//   - Restore: restore*, place, disk, copies, verify.
 //   - Reading without restoring: walk, dump, tar, measure.
 //   - File system layer: folder, stat*, mode*, mount_*, extent*, xattr_*, system_*.
 package snapshot

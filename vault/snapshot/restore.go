@@ -15,6 +15,7 @@ import (
 
 	"golang.org/x/sync/errgroup"
 
+	"holdfast/internal/direct"
 	"holdfast/seal"
 )
 
@@ -204,8 +205,8 @@ type restoring struct {
 	temps   atomic.Int64
 	cancel  context.CancelCauseFunc
 	jobs    chan restoreJob
-	back    *writeBack // nil if nobody waits for the disk
-	deep    sync.Mutex // held by the file that has manyBuffers
+	back    *direct.WriteBack // nil if nobody waits for the disk
+	deep    sync.Mutex        // held by the file that has manyBuffers
 	times   restoredTimes
 	owners  localOwners
 
@@ -295,11 +296,11 @@ func (r *restoring) syncing() (wait func() error) {
 	if !r.options.Sync || r.options.DryRun || r.top.folder == nil {
 		return func() error { r.top.finishTop(); return nil }
 	}
-	r.back = newWriteBack(r.settleTimes)
+	r.back = direct.NewWriteBack(r.settleTimes)
 	var group errgroup.Group
-	group.Go(r.back.run)
+	group.Go(r.back.Run)
 	return func() error {
-		r.back.close()
+		r.back.Close()
 		if err := group.Wait(); err != nil {
 			return err
 		}

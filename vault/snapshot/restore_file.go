@@ -300,7 +300,7 @@ func (r *restoring) fill(ctx context.Context, f *os.File, n *Node, with filling)
 		k, err := f.WriteAt(p, off)
 		data += int64(k)
 		r.count.Bytes.Add(int64(k))
-		r.back.wrote(int64(k))
+		r.back.Wrote(int64(k))
 		return onTarget(err)
 	}
 	copied, err := r.copyContent(ctx, n, with.buf, put)

@@ -24,7 +24,7 @@ func (r *restoring) fillLarge(ctx context.Context, f *os.File, n *Node) error {
 	err := placeContent(ctx, r.src, n, func(_ int64, p []byte) error {
 		k, err := w.Write(p)
 		written += int64(k)
-		r.back.wrote(int64(k)) // the disk has a cache of its own
+		r.back.Wrote(int64(k)) // the disk has a cache of its own
 		r.count.Bytes.Add(int64(k))
 		return onTarget(err)
 	})

@@ -50,7 +50,7 @@ func (r *restoring) finishLater(j *restoreJob, failures int64) {
 	if !r.waits(j) {
 		return
 	}
-	r.back.wrote(fileCost)
+	r.back.Wrote(fileCost)
 	r.times.mu.Lock()
 	defer r.times.mu.Unlock()
 	r.times.files = append(r.times.files, restoredFile{j.dir.at, j.spot.name, j.path(), j.node.MTime, failures})

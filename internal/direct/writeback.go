@@ -1,4 +1,4 @@
-package snapshot
+package direct
 
 import (
 	"errors"
@@ -9,20 +9,21 @@ import (
 // them to the disk, beside the restore. What is left for its end is then little.
 const writeBackEvery = 32 << 20
 
-// writeBack has what was written brought to the disk while more is written. It
-// belongs to the goroutine that calls run; wrote may be called by many.
-type writeBack struct {
+// WriteBack has what was written brought to the disk while more is written. It
+// belongs to the goroutine that calls Run; Wrote may be called by many.
+type WriteBack struct {
 	flush func() error
 	bytes atomic.Int64 // written since it was last wanted
 	wants chan struct{}
 }
 
-func newWriteBack(flush func() error) *writeBack {
-	return &writeBack{flush: flush, wants: make(chan struct{}, 1)}
+// NewWriteBack starts nothing: the caller runs Run.
+func NewWriteBack(flush func() error) *WriteBack {
+	return &WriteBack{flush: flush, wants: make(chan struct{}, 1)}
 }
 
-// wrote counts bytes that were written. It waits for nothing.
-func (w *writeBack) wrote(n int64) {
+// Wrote counts bytes that were written. It waits for nothing.
+func (w *WriteBack) Wrote(n int64) {
 	if w == nil || w.bytes.Add(n) < writeBackEvery {
 		return
 	}
@@ -33,9 +34,9 @@ func (w *writeBack) wrote(n int64) {
 	}
 }
 
-// run flushes when enough was written, and once more after close. Its error is that
+// Run flushes when enough was written, and once more after Close. Its error is that
 // of any flush: the system tells of a failed write only once.
-func (w *writeBack) run() error {
+func (w *WriteBack) Run() error {
 	var failed error
 	for range w.wants {
 		failed = errors.Join(failed, w.flush())
@@ -43,5 +44,5 @@ func (w *writeBack) run() error {
 	return errors.Join(failed, w.flush())
 }
 
-// close says that nothing more is written.
-func (w *writeBack) close() { close(w.wants) }
+// Close says that nothing more is written.
+func (w *WriteBack) Close() { close(w.wants) }

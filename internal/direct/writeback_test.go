@@ -1,4 +1,4 @@
-package snapshot
+package direct
 
 import (
 	"errors"
@@ -9,21 +9,21 @@ import (
 // The disk is given work as soon as there is enough of it, and the rest at the end.
 func TestWriteBack(t *testing.T) {
 	flushed := make(chan struct{})
-	w := newWriteBack(func() error { flushed <- struct{}{}; return nil })
+	w := NewWriteBack(func() error { flushed <- struct{}{}; return nil })
 	done := make(chan error)
-	go func() { done <- w.run() }()
+	go func() { done <- w.Run() }()
 	for range 3 {
-		w.wrote(writeBackEvery / 2)
+		w.Wrote(writeBackEvery / 2)
 		select {
 		case <-flushed:
 			t.Fatal("half of what is enough was enough")
 		default:
 		}
-		w.wrote(writeBackEvery / 2)
-		<-flushed // before close
+		w.Wrote(writeBackEvery / 2)
+		<-flushed // before Close
 	}
-	w.wrote(1)
-	w.close()
+	w.Wrote(1)
+	w.Close()
 	<-flushed
 	if err := <-done; err != nil {
 		t.Error(err)
@@ -35,15 +35,15 @@ func TestWriteBack(t *testing.T) {
 func TestWriteBackIsSlow(t *testing.T) {
 	var flushes atomic.Int64
 	begun, on := make(chan struct{}, 100), make(chan struct{})
-	w := newWriteBack(func() error { flushes.Add(1); begun <- struct{}{}; <-on; return nil })
+	w := NewWriteBack(func() error { flushes.Add(1); begun <- struct{}{}; <-on; return nil })
 	done := make(chan error)
-	go func() { done <- w.run() }()
-	w.wrote(writeBackEvery)
+	go func() { done <- w.Run() }()
+	w.Wrote(writeBackEvery)
 	<-begun
 	for range 50 {
-		w.wrote(writeBackEvery)
+		w.Wrote(writeBackEvery)
 	}
-	w.close()
+	w.Close()
 	close(on)
 	if err := <-done; err != nil || flushes.Load() != 3 {
 		t.Errorf("%d flushes: %v", flushes.Load(), err)
@@ -55,7 +55,7 @@ func TestWriteBackFails(t *testing.T) {
 	full := errors.New("no space left")
 	n := 0
 	flushed := make(chan struct{}, 2)
-	w := newWriteBack(func() error {
+	w := NewWriteBack(func() error {
 		flushed <- struct{}{}
 		if n++; n == 1 {
 			return full
@@ -63,12 +63,12 @@ func TestWriteBackFails(t *testing.T) {
 		return nil
 	})
 	done := make(chan error)
-	go func() { done <- w.run() }()
-	w.wrote(writeBackEvery)
+	go func() { done <- w.Run() }()
+	w.Wrote(writeBackEvery)
 	<-flushed
-	w.close()
+	w.Close()
 	if err := <-done; !errors.Is(err, full) {
 		t.Error(err)
 	}
-	(*writeBack)(nil).wrote(writeBackEvery) // nobody waits for the disk
+	(*WriteBack)(nil).Wrote(writeBackEvery) // nobody waits for the disk
 }

@@ -1,0 +1,50 @@
+package atomicfile
+
+import (
+	"cmp"
+	"io"
+	"os"
+
+	"holdfast/internal/direct"
+)
+
+// Files from largeSize on go past the page cache. Their buffers keep the source going during a flush.
+const largeSize, largeBuffers = 16 << 20, 6
+
+// WriteStream makes what fill writes, about size bytes, the whole content of path. Its promise is that of Commit.
+func WriteStream(path string, size int64, fill func(io.Writer) error) error {
+	t, err := Create(path)
+	if err != nil {
+		return err
+	}
+	defer t.Abort()
+	if size < largeSize {
+		err = fill(t)
+	} else {
+		err = fillLarge(t.f, fill)
+	}
+	if err != nil {
+		return err
+	}
+	return t.Commit()
+}
+
+func fillLarge(f *os.File, fill func(io.Writer) error) error {
+	w, flushed := flushing{direct.NewWriter(f, largeBuffers), direct.NewWriteBack(f.Sync)}, make(chan error)
+	go func() { flushed <- w.back.Run() }()
+	err := fill(w)
+	err = cmp.Or(w.to.Finish(), err)
+	w.back.Close()
+	return cmp.Or(err, <-flushed)
+}
+
+type flushing struct {
+	to   *direct.Writer
+	back *direct.WriteBack
+}
+
+func (w flushing) Write(p []byte) (int, error) {
+	n, err := w.to.Write(p)
+	w.back.Wrote(int64(n))
+	return n, err
+}
