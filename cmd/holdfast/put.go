@@ -160,6 +160,9 @@ func getCommand(a *app) *cobra.Command {
 }
 
 func (a *app) get(ctx context.Context, cid ident.CID, output string) error {
+	if info, err := os.Lstat(output); err == nil && info.IsDir() {
+		return withHint(fmt.Errorf("%s is a folder", output), exitFailed, "give --output the name of a file")
+	}
 	s, _, err := a.syncedToRead(ctx)
 	if err != nil {
 		return err
