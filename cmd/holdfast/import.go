@@ -211,7 +211,7 @@ func (a *app) printImportTally(t importTally, m *restic.Import) {
 	default:
 		a.printf("imported %s, %s read; %d present already, %d failed\n", plural(n[restic.Imported], "snapshot"), formatSize(m.Read.Load()), n[restic.Present], n[restic.Failed])
 		if t.end() == nil {
-			a.printf("before you delete the repository: holdfast check --read-data\n")
+			a.say("before you delete the repository: holdfast check --vault %s --read-data", m.To.Profile.Name)
 		}
 	}
 }
