@@ -1,0 +1,115 @@
+// Package table defines the storage that buckets stand on: sorted rows with content, changed in
+// transactions. It has no implementation, and knows neither S3 nor ledgers.
+package table
+
+import (
+	"context"
+	"errors"
+	"iter"
+	"time"
+
+	"holdfast/seal"
+)
+
+// Limits of a table.
+const (
+	MaxKey         = 4 << 10 // bytes; a key is not empty, and does not begin with a zero byte
+	MaxValue       = 1 << 20
+	MaxChunk       = seal.MaxChunk // bytes of one chunk
+	ChunkSize      = 1 << 20       // where a long stream is cut
+	MaxChunks      = 1 << 14       // of one row
+	MaxTransaction = 3 << 20       // bytes of one transaction's rows, at 64 for each chunk
+)
+
+// Refusals of a Store.
+var (
+	// ErrUnavailable says that too few nodes answer. A transaction that ends so may still take effect.
+	ErrUnavailable = errors.New("too few nodes answer")
+	// ErrReadOnly says that this store is not the vault's writer. Nothing was changed.
+	ErrReadOnly = errors.New("this gateway only reads")
+	// ErrFull says that the nodes have no space or quota left. The transaction may still take effect.
+	ErrFull = errors.New("the nodes have no space left for this vault")
+	// ErrTooLarge says that a row or transaction is above a limit. Nothing was changed.
+	ErrTooLarge = errors.New("the change is too large")
+)
+
+// Chunk is a piece of content. Users of a table read ID and Size, and may copy a Chunk into another
+// row within the transaction in which they have read it.
+type Chunk struct {
+	ID   seal.ChunkID
+	Size uint32 // of the plaintext
+	Place
+}
+
+// Place says where a chunk is stored. Only the Store reads it.
+type Place struct {
+	Log    uint64 // the log's number
+	Record uint32 // offset of the record in each row of the log
+	Sealed uint32 // length of the record's sealed section
+	Offset uint32 // of the stored chunk in the section's plaintext
+	Stored uint32
+	Coding seal.Coding
+}
+
+// Row is a key with its value and its content. Content is kept for as long as a row names it.
+type Row struct {
+	Key    []byte
+	Value  []byte
+	Chunks []Chunk
+}
+
+// View is one state of a table. The rows that it returns must not be changed, and stay valid.
+type View interface {
+	Get(key []byte) (row Row, found bool, err error)
+	// Scan yields the rows from a key on, in ascending order of their bytes. Nothing follows an error.
+	Scan(from []byte) iter.Seq2[Row, error]
+}
+
+// Tx is a transaction. It sees all earlier transactions and its own changes, but a Scan that has
+// begun does not see later ones. The Store owns the rows that are put.
+type Tx interface {
+	View
+	Put(Row)
+	Delete(key []byte)
+	// Chunks returns the chunks of an upload in the order in which they were added.
+	Chunks(Upload) []Chunk
+	// Number is greater than that of every earlier transaction.
+	Number() uint64
+	Time() time.Time
+}
+
+// Upload gathers content for a transaction. It is for one goroutine at a time.
+type Upload interface {
+	// Add stores one chunk of 1 to MaxChunk bytes, and does not keep plain. It waits while the nodes are behind.
+	Add(ctx context.Context, plain []byte) error
+	// Close lets go of the content that no row names.
+	Close()
+}
+
+// State says how far a Store can be relied on now.
+type State struct {
+	Writable bool
+	Stale    bool   // a View may lack acknowledged transactions
+	Why      string // for people; empty if it is writable and not stale
+}
+
+// Reader reads a table. It is safe for concurrent use.
+type Reader interface {
+	// View calls read with a state that has only durable transactions. At the writer it has all that have returned.
+	// Read does not wait for the network or for a client: it holds the state back from being replaced.
+	View(ctx context.Context, read func(View) error) error
+	// Read calls f with the verified plaintext of each chunk, in order. Plain is valid during f.
+	// It fetches ahead, and fetches neighbours together. An error of f ends the call and is returned.
+	Read(ctx context.Context, chunks []Chunk, f func(i int, plain []byte) error) error
+}
+
+// Store is a table that can be changed. It is safe for concurrent use.
+type Store interface {
+	Reader
+	NewUpload() Upload
+	// Update runs change once, alone among all transactions, so change must be quick. If that returns
+	// an error, nothing is changed. In either case Update returns only when everything that change could
+	// see is durable, with its own changes.
+	Update(ctx context.Context, change func(Tx) error) error
+	State() State
+}
