@@ -72,6 +72,9 @@ func readEffect(ch Charter, e Entry, body []byte) (Effect, SnapshotBody, error) 
 			return fail(err)
 		}
 		g, err := VerifyGrant(b.Grant, ch.Owner, ch.ID())
+		if err == nil {
+			err = g.Rights.ValidUnder(ch)
+		}
 		if err != nil {
 			return fail(err)
 		}

@@ -15,13 +15,28 @@ const (
 	Append Rights = "append" // add, and read nothing
 	Read   Rights = "read"
 	Full   Rights = "full"
+	// Gateway reads everything. It adds, holds and requests routine expiry in its own lane, and has no other say.
+	Gateway Rights = "gateway"
 )
 
 // CanAppend reports whether snapshots may be added.
-func (r Rights) CanAppend() bool { return r == Append || r == Full }
+func (r Rights) CanAppend() bool { return r == Append || r == Full || r == Gateway }
 
 // CanRead reports whether everything may be read.
-func (r Rights) CanRead() bool { return r == Read || r == Full }
+func (r Rights) CanRead() bool { return r == Read || r == Full || r == Gateway }
+
+// CanWriteBuckets reports whether a device may be the writer of the vault's buckets.
+func (r Rights) CanWriteBuckets() bool { return r == Full || r == Gateway }
+
+// ValidUnder returns ErrKind for a right that no device can be enrolled with under a charter.
+//
+// SPEC: The right gateway needs a charter of version 2.
+func (r Rights) ValidUnder(ch Charter) error {
+	if r == Gateway && !ch.Upgraded() {
+		return fmt.Errorf("%w: the right gateway needs version 2 of the charter", ErrKind)
+	}
+	return nil
+}
 
 // ParseRights reads a person's word.
 func ParseRights(s string) (Rights, error) {

@@ -112,7 +112,7 @@ func checkHold(v View, p Proposal, e Entry, now time.Time) error {
 		switch lane, certified := holds.SnapshotLane(target); {
 		case !certified:
 			return fmt.Errorf("%w: snapshot %.8s is not certified here", ErrBehind, target.Hex())
-		// SPEC: An append device holds only snapshots of its own lane (10).
+		// SPEC: An append or gateway device holds only snapshots of its own lane (10).
 		case lane != e.Lane && grant.Rights != Full:
 			return fmt.Errorf("%w: only a full device can hold snapshot %.8s of another device", ErrForbidden, target.Hex())
 		// SPEC: After consenting, or storing the certificate, a member MUST NOT vote for a hold of one of the

@@ -29,7 +29,29 @@ func CheckAsker(v GrantView, r Request, now time.Time) error {
 	case len(ch.Guardians) == 0 && r.Kind != RequestExpiry:
 		return fmt.Errorf("%w: without guardians only the owner can make a request", ErrForbidden)
 	}
+	if g, enrolled, revoked := v.Grant(r.By); enrolled && !revoked && g.Rights == Gateway {
+		return checkGateway(v, r, g, now)
+	}
 	return checkFull(v, r.By, now)
+}
+
+// checkGateway decides about a gateway's request. A target that is not certified yet keeps a request from
+// passing, and makes it void if it turns out to be of another lane. Only members, whose view is a HoldView,
+// judge the targets.
+//
+// SPEC: A gateway device may request only expiry, and only of its own lane.
+func checkGateway(v GrantView, r Request, g Grant, now time.Time) error {
+	if r.Kind != RequestExpiry {
+		return fmt.Errorf("%w: a gateway can request only routine expiry", ErrForbidden)
+	}
+	if lanes, ok := v.(HoldView); ok {
+		for _, target := range r.Targets {
+			if lane, certified := lanes.SnapshotLane(target); certified && lane != r.By {
+				return fmt.Errorf("%w: a gateway cannot expire snapshot %.8s of another device", ErrForbidden, target.Hex())
+			}
+		}
+	}
+	return g.ValidAt(now)
 }
 
 // CheckVoice decides whether a key has a say about any request: guardians have, and

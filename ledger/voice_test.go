@@ -29,6 +29,7 @@ func TestWhoHasASay(t *testing.T) {
 		{3, "owner", release | expiry | charter | undo},
 		{3, "guardian", approve | veto | undo},
 		{3, "full", release | expiry | undo},
+		{3, "gateway", expiry},
 		{3, "append", none},
 		{3, "read", none},
 		{3, "revoked", none},
@@ -36,6 +37,7 @@ func TestWhoHasASay(t *testing.T) {
 		{0, "owner", release | expiry | charter | veto | undo},
 		{0, "guardian", none},
 		{0, "full", expiry | veto | undo},
+		{0, "gateway", expiry},
 		{0, "append", none},
 		{0, "revoked", none},
 		{0, "stranger", none},
@@ -45,14 +47,14 @@ func TestWhoHasASay(t *testing.T) {
 			v = v.Change("voices", ledgertest.Guardians(c.guardians, 2))
 		}
 		m := newMemory(v.Charter)
-		for key, rights := range map[string]ledger.Rights{"full": ledger.Full, "revoked": ledger.Full, "append": ledger.Append, "read": ledger.Read} {
+		for key, rights := range map[string]ledger.Rights{"full": ledger.Full, "revoked": ledger.Full, "append": ledger.Append, "read": ledger.Read, "gateway": ledger.Gateway} {
 			k := ledgertest.Key(key)
 			m.grants[k.Public()] = must(ledger.VerifyGrant(v.Grant(k, rights), v.Charter.Owner, v.ID()))
 		}
 		m.revoked[revoked.Public()] = true
 		key := map[string]ident.PrivateKey{
 			"owner": v.Owner, "guardian": ledgertest.GuardianKey(1), "full": full, "append": appends, "read": reads,
-			"revoked": revoked, "stranger": ledgertest.Key("stranger"),
+			"revoked": revoked, "stranger": ledgertest.Key("stranger"), "gateway": ledgertest.Key("gateway"),
 		}[c.who].Public()
 		now := ledgertest.Start()
 		ask := func(kind ledger.RequestKind) error {

@@ -117,6 +117,9 @@ func (c CreateOptions) checkSettings() error {
 	if c.Version < 0 || c.Version > ledger.NewestCharter {
 		return fmt.Errorf("charter: %w %d", ledger.ErrVersion, c.Version)
 	}
+	if c.Rights.ValidUnder(ledger.Charter{V: cmp.Or(c.Version, ledger.NewestCharter)}) != nil {
+		return devices.ErrNoGateways
+	}
 	return charters.CheckSettings(ledger.Charter{}, ledger.Charter{
 		V: cmp.Or(c.Version, ledger.NewestCharter), Retention: seconds(c.Retention), Cooling: seconds(c.Cooling), Trash: seconds(c.Trash),
 		StrictHolds: seconds(c.StrictHolds), GuardedMembers: c.GuardedMembers, Threshold: int64(c.Threshold),

@@ -21,7 +21,7 @@ func (c CreateOptions) version(members []ledger.Member, admitted []ident.PublicK
 		return !votes
 	})
 	if err := charters.CheckPrograms(draft.V, voters); err != nil {
-		if c.Version != 0 || c.StrictHolds > 0 || c.GuardedMembers {
+		if c.Version != 0 || c.StrictHolds > 0 || c.GuardedMembers || c.Rights == ledger.Gateway {
 			return 0, err
 		}
 		c.Options.Warn(fmt.Sprintf("the vault gets a charter of version 1, without holds, because %v; when they are updated: holdfast vault change --upgrade --phrase-file KIT", err))

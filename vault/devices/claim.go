@@ -144,6 +144,9 @@ func enter(ctx context.Context, h local.Home, c ClaimOptions, p local.Profile) (
 	if _, enrolled := s.History.Grants[s.Device()]; enrolled && c.Resume && !c.Enrol { // with Enrol, an earlier attempt was cut off before it saved
 		return Claimed{}, fmt.Errorf("%w: %s", local.ErrExists, p.Name)
 	}
+	if err := checkRights(s.Charter(), c.Rights); err != nil {
+		return Claimed{}, err
+	}
 	s.Profile.Transient = c.Enrol
 	if err := keepKeys(s, c); err != nil {
 		return Claimed{}, err

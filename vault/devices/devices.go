@@ -60,7 +60,7 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 	}
 	signed, err := ledger.SignGrant(e.OwnerKey(), g)
 	if err == nil {
-		err = local.CheckIndex(g.Index)
+		err = errors.Join(local.CheckIndex(g.Index), checkRights(reg.Charter(), g.Rights))
 	}
 	if err != nil {
 		return Invite{}, replica.Final{}, fmt.Errorf("add device: %w", err)
@@ -85,6 +85,17 @@ func (reg *Registry) AddDevice(ctx context.Context, e seal.Entropy, n NewDevice)
 	}
 	i := Invite{V: inviteVersion, Name: reg.Profile.Name, Charter: reg.Profile.Charter, Grant: signed, Bootstrap: reg.Profile.Bootstrap, charter: reg.Charter(), grant: g}
 	return i, final, nil
+}
+
+// ErrNoGateways says that the vault's charter is of version 1.
+var ErrNoGateways = errors.New("the right gateway needs version 2 of the vault's charter")
+
+// checkRights refuses a right that the members would refuse under a charter.
+func checkRights(ch ledger.Charter, r ledger.Rights) error {
+	if r.ValidUnder(ch) != nil {
+		return ErrNoGateways
+	}
+	return nil
 }
 
 // quotaOfNode is what each node takes at most, so that all operators together take

@@ -11,4 +11,6 @@ func (l Link) IsTagRecord() bool {
 }
 
 // IsSnapshot reports whether an entry is a backup, a checkpoint or an object.
-func (l Link) IsSnapshot() bool { return l.Entry.Kind == ledger.KindSnapshot && !l.IsTagRecord() }
+func (l Link) IsSnapshot() bool {
+	return l.Entry.Kind == ledger.KindSnapshot && !l.IsTagRecord() && !l.IsBucketCommit()
+}

@@ -76,7 +76,10 @@ func (t *teller) ownerEvents() []Event {
 	events := []Event{created}
 	for _, g := range t.grants {
 		_, device := t.party(g.Device, owner.under)
-		right := map[ledger.Rights]string{ledger.Append: "add backups", ledger.Read: "read backups", ledger.Full: "add and read backups and to request deletions"}[g.Rights]
+		right := map[ledger.Rights]string{
+			ledger.Append: "add backups", ledger.Read: "read backups", ledger.Full: "add and read backups and to request deletions",
+			ledger.Gateway: "add and read backups and to request routine expiry of its own",
+		}[g.Rights]
 		if g.Expires != 0 {
 			right += " until " + stamp(ledger.Time(g.Expires))
 		}

@@ -92,6 +92,8 @@ type Snapshot struct {
 	Program string   `cbor:"program"`
 	Carried *Carried `cbor:"carried,omitempty"` // nil for an ordinary backup
 	Retag   []Retag  `cbor:"retag,omitempty"`   // counts only in a tag record
+	// Manifest describes the table under the vault's buckets. It counts only in a bucket commit, and is opaque here.
+	Manifest []byte `cbor:"manifest,omitempty"`
 	// Private says that a link was followed into a folder that keeps users out, and that the tree lacks.
 	Private bool `cbor:"private,omitempty"`
 }

@@ -133,6 +133,7 @@ func Causes() []cause {
 		{charters.ErrNotRenewed, Below, "the other members are back; check these nodes and run the same command again, or: holdfast vault change --replace OLD=NEW --phrase-file KIT"},
 		{charters.ErrWaits, Forbidden, "run the same command again when the request has passed; guardians, if any, approve or veto it: holdfast guardian approve REQUEST"},
 		{devices.ErrNotRotated, Network, "run the same command again when more members are up"},
+		{devices.ErrNoGateways, Forbidden, "upgrade the vault, then repeat this command: holdfast vault change --upgrade --phrase-file KIT"},
 		{charters.ErrUnguarded, Forbidden, "appoint guardians first: holdfast vault change --guardian FILE.pub --guardian FILE.pub --phrase-file KIT"},
 		{holders.ErrNoBackups, Config, "stored data can be restored; to allow backups again, the owner changes the code: holdfast vault change --phrase-file KIT"},
 		{holders.ErrCode, Usage, "name one of the codes that are possible, or leave out --code"},

@@ -111,7 +111,7 @@ func (joinRequestMessage) MessageType() string { return "join_request" }
 type grantFields struct {
 	Name   string        `json:"name"`
 	Device string        `json:"device"` // its key
-	Rights ledger.Rights `json:"rights"` // append, read or full
+	Rights ledger.Rights `json:"rights"` // append, read, gateway or full
 }
 
 func grantFieldsOf(g ledger.Grant) grantFields {

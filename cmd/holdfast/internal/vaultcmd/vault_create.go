@@ -77,7 +77,7 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.strictHolds, "strict-holds", "0", strictHoldsHelp)
 	fl.BoolVar(&f.guarded, "guarded-membership", false, guardedHelp)
 	fl.Int64Var(&f.version, "charter-version", 0, "version of the charter: 1 for older programs, or 2 (default: 2 if all members support it)")
-	fl.StringVar(&f.rights, "rights", string(ledger.Full), "what this machine may do: append or full")
+	fl.StringVar(&f.rights, "rights", string(ledger.Full), "what this machine may do: append, gateway or full")
 	fl.StringVar(&f.kit, "kit", "", "where to write the recovery kit (default: NAME-kit.txt)")
 	fl.StringVar(&f.phraseOut, "phrase-out", "", "also write the 24 words, without the rest of the kit, to this file")
 	fl.StringVar(&f.device, "device", cli.Hostname(), "device name of this machine")
@@ -110,7 +110,7 @@ func createConfig(a *cli.App, name string, f createFlags) (vault.CreateOptions, 
 		}
 	}
 	if c.Rights, err = ledger.ParseRights(f.rights); err != nil || !c.Rights.CanAppend() {
-		return c, exit.Usagef("--rights: %q is neither append nor full", f.rights)
+		return c, exit.Usagef("--rights: %q is not append, gateway or full", f.rights)
 	}
 	if c.Retention, err = cli.ParseSpan(f.retention); err != nil {
 		return c, err

@@ -52,7 +52,7 @@ func deviceAdd(a *cli.App) *cobra.Command {
 		},
 	}
 	fl := c.Flags()
-	fl.StringVar(&f.rights, "rights", "", "rights of the device: append, read or full")
+	fl.StringVar(&f.rights, "rights", "", "rights of the device: append, read, gateway or full")
 	fl.StringVar(&f.key, "device", "", "the machine's key, as holdfast vault join --request printed it; any other request is refused")
 	fl.StringVar(&f.quota, "quota", "", "space for the device's shards, redundancy included, such as 500GB (default: no limit)")
 	fl.StringVar(&f.expires, "expires", "", "when its rights expire, such as 90d or 2027-12-31 (default: never)")
@@ -63,7 +63,7 @@ func deviceAdd(a *cli.App) *cobra.Command {
 
 func (f addFlags) device(path string) (n devices.NewDevice, err error) {
 	if f.rights == "" {
-		return n, exit.Usagef("--rights is needed: append, read or full")
+		return n, exit.Usagef("--rights is needed: append, read, gateway or full")
 	}
 	if n.Rights, err = ledger.ParseRights(f.rights); err != nil {
 		return n, exit.UsageError(err)
@@ -73,7 +73,7 @@ func (f addFlags) device(path string) (n devices.NewDevice, err error) {
 			return n, err
 		}
 		if n.Quota == 0 || !n.Rights.CanAppend() {
-			return n, exit.Usagef("--quota must be above 0, and needs append or full rights")
+			return n, exit.Usagef("--quota must be above 0, and needs append, gateway or full rights")
 		}
 	}
 	if f.expires != "" {

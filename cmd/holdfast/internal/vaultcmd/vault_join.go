@@ -41,7 +41,7 @@ func vaultJoin(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.invite, "invite", "", "invitation file from the owner")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	fl.StringVar(&f.name, "name", "", "name of the vault on this machine (default: the name it already has)")
-	fl.StringVar(&f.rights, "rights", string(ledger.Full), "with --phrase-file: rights of this machine: append, read or full")
+	fl.StringVar(&f.rights, "rights", string(ledger.Full), "with --phrase-file: rights of this machine: append, read, gateway or full")
 	fl.StringVar(&f.device, "device", cli.Hostname(), "device name of this machine")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	return c
