@@ -1,0 +1,152 @@
+package bucket
+
+import (
+	"context"
+	"fmt"
+	"io"
+	"math"
+
+	"holdfast/internal/table"
+)
+
+// spanChunks is how many chunks of an object in parts are looked up at a time.
+const spanChunks = 4096
+
+// Span is a range of an object's content. It stays valid after the view that made it.
+type Span struct {
+	object         *Object
+	offset, length int64
+	chunks         []table.Chunk // those of the range's beginning
+	skip           int64         // bytes of the first chunk that precede the range
+}
+
+// Span looks up a range that lies within the object. Its first 4 GiB can be read even if the object is then deleted.
+func (b *Bucket) Span(o *Object, offset, length int64) (Span, error) {
+	s := Span{object: o, offset: offset, length: length}
+	return s, s.load(b, spanChunks)
+}
+
+// load finds the chunks of the range, in whole parts, until it has limit of them.
+func (s *Span) load(b *Bucket, limit int) error {
+	o, end := s.object, s.offset+s.length
+	if s.offset < 0 || s.length < 0 || end > o.Size {
+		return fmt.Errorf("read %d bytes at %d of %q: it has %d", s.length, s.offset, o.Key, o.Size)
+	}
+	s.chunks, s.skip = o.Chunks, s.offset
+	if o.inParts() {
+		for x := range o.Extents() {
+			if x.Offset+x.Size <= s.offset {
+				s.skip -= x.Size
+				continue
+			}
+			if x.Offset >= end || len(s.chunks) >= limit {
+				break
+			}
+			row, found, err := b.view.Get(b.partKey(o.upload, x.Number))
+			if err != nil {
+				return err
+			}
+			// A rewind can bring the upload back, and the part can then be replaced.
+			if !found || sizeOf(row.Chunks) != x.Size {
+				return ErrChanged
+			}
+			s.chunks = append(s.chunks, row.Chunks...)
+		}
+	}
+	s.trim()
+	if s.length > 0 && len(s.chunks) == 0 {
+		return fmt.Errorf("read %q: its content is shorter than its size: %w", o.Key, ErrFormat)
+	}
+	return nil
+}
+
+// inParts reports whether the chunks have yet to be read from part rows.
+func (o *Object) inParts() bool { return o.upload != "" && len(o.Chunks) == 0 }
+
+func sizeOf(chunks []table.Chunk) (size int64) {
+	for _, c := range chunks {
+		size += int64(c.Size)
+	}
+	return size
+}
+
+// trim drops the chunks that lie outside the range.
+func (s *Span) trim() {
+	for len(s.chunks) > 0 && int64(s.chunks[0].Size) <= s.skip {
+		s.skip -= int64(s.chunks[0].Size)
+		s.chunks = s.chunks[1:]
+	}
+	n := 0
+	for covered := -s.skip; n < len(s.chunks) && covered < s.length && s.length > 0; n++ {
+		covered += int64(s.chunks[n].Size)
+	}
+	s.chunks = s.chunks[:n:n]
+}
+
+// Send writes the range to w.
+func (s Span) Send(ctx context.Context, r table.Reader, w io.Writer) error {
+	return s.each(ctx, r, func(piece []byte, _ bool) error {
+		_, err := w.Write(piece)
+		return err
+	})
+}
+
+// each calls f with the range's share of each chunk, and says whether that is the whole chunk.
+func (s Span) each(ctx context.Context, r table.Reader, f func(piece []byte, whole bool) error) error {
+	for s.length > 0 {
+		if len(s.chunks) == 0 {
+			if err := s.reload(ctx, r); err != nil {
+				return err
+			}
+		}
+		err := r.Read(ctx, s.chunks, func(_ int, plain []byte) error {
+			piece := plain[s.skip:min(int64(len(plain)), s.skip+s.length)]
+			s.skip, s.offset, s.length = 0, s.offset+int64(len(piece)), s.length-int64(len(piece))
+			return f(piece, len(piece) == len(plain))
+		})
+		if err != nil {
+			return err
+		}
+		s.chunks = nil
+	}
+	return nil
+}
+
+func (s *Span) reload(ctx context.Context, r table.Reader) error {
+	if !s.object.inParts() {
+		return s.load(nil, 0)
+	}
+	return r.View(ctx, func(v table.View) error {
+		b, _, err := s.object.again(v)
+		if err != nil {
+			return err
+		}
+		return s.load(b, spanChunks)
+	})
+}
+
+// again finds the version in another view, or returns ErrChanged.
+func (o *Object) again(v table.View) (*Bucket, *Object, error) {
+	b, err := Open(v, o.Bucket)
+	if err != nil {
+		return nil, nil, err
+	}
+	now, err := b.Object(o.Key, o.Version())
+	if Missing(err) || err == nil && (now.sequence != o.sequence || now.Digest != o.Digest) {
+		return nil, nil, ErrChanged
+	}
+	return b, now, err
+}
+
+// Read writes a range that lies within an object to w.
+func Read(ctx context.Context, r table.Reader, o *Object, offset, length int64, w io.Writer) error {
+	return Span{object: o, offset: offset, length: length}.Send(ctx, r, w)
+}
+
+// loadChunks fills in the Chunks of an object in parts.
+func (b *Bucket) loadChunks(o *Object) error {
+	s := Span{object: o, length: o.Size}
+	err := s.load(b, math.MaxInt)
+	o.Chunks = s.chunks
+	return err
+}
