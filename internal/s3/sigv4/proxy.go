@@ -66,8 +66,9 @@ func mayNameBucket(name string) bool {
 
 // cutPort returns the port with its colon. An IPv6 address keeps its brackets.
 func cutPort(host string) (name, port string) {
-	if i := strings.LastIndexByte(host, ':'); i > strings.LastIndexByte(host, ']') {
-		return host[:i], host[i:]
+	from := strings.IndexByte(host, ']') + 1
+	if i := strings.IndexByte(host[from:], ':'); i >= 0 {
+		return host[:from+i], host[from+i:]
 	}
 	return host, ""
 }

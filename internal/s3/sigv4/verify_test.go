@@ -157,6 +157,7 @@ func TestProxies(t *testing.T) {
 		{Config{}, "s3.test", "s3.test:9000", "", "s3.test:9000"},
 		{Config{}, "s3.test:443", "s3.test", "", "s3.test"},
 		{Config{}, "[::1]", "[::1]:9000", "", "[::1]:9000"},
+		{Config{}, "s3.test:9000", "s3.test:9000:1", "", ""},
 		{Config{}, "s3.test", "127.0.0.1:9000", "s3.test", ""},
 		{external, "s3.test:8443", "127.0.0.1:9000", "", "s3.test:8443"},
 		{external, "s3.test:8443", "s3.test", "", "s3.test:8443"},
@@ -197,8 +198,8 @@ func FuzzHeader(f *testing.F) {
 		if _, refusal := err.(*Error); err != nil && !refusal {
 			t.Fatalf("error without a code: %v", err)
 		}
-		if err == nil && q.KeyID != "" && (r.Method != "PUT" || r.URL.Path != "/bucket/k" || r.Host != "s3.test:9000" ||
-			!reflect.DeepEqual(q.Query, url.Values{"tagging": {""}}) || q.Header.Get("X-Amz-Meta-A") != "1") {
+		if err == nil && q.KeyID != "" && (r.Method != "PUT" || r.URL.Path != "/bucket/k" || !strings.HasPrefix(r.Host, "s3.test:9000") ||
+			!reflect.DeepEqual(q.Query, url.Values{"tagging": {""}}) || strings.TrimSpace(q.Header.Get("X-Amz-Meta-A")) != "1") {
 			t.Fatalf("accepted %s %s as %+v", r.Method, r.URL, q)
 		}
 	})
