@@ -23,12 +23,14 @@ var (
 	ErrFenced = errors.New("another writer has taken over")
 	// ErrDiverged says that the file is shorter than the offset, has other bytes there, or was closed.
 	ErrDiverged = errors.New("the log here does not continue that way")
-	// ErrLeaving says that the node drains, or is no longer admitted, and takes no appends.
+	// ErrLeaving says that the node drains, has announced an absence or is no longer admitted, and takes no appends.
 	ErrLeaving = errors.New("the node is leaving")
 	// ErrNotFound says that the holder has no such file, or none so long.
 	ErrNotFound = errors.New("no such log")
 	// ErrFull says that the disk or a quota is used up.
 	ErrFull = errors.New("no space left for the log")
+	// ErrOldNode says that the node's program has no logs.
+	ErrOldNode = errors.New("the node cannot keep buckets until its operator upgrades holdfast")
 )
 
 // Name names one row of one log within a vault.

@@ -5,6 +5,7 @@ import (
 	"context"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/logs"
 	"holdfast/p2p/rpc"
 )
 
@@ -31,6 +32,20 @@ func NewClient(o rpc.Opener, l Limits) *Client {
 // credential that is too long for the protocol is refused by every method of the
 // holder.
 func (c *Client) Holder(node ident.PublicKey, vault ident.CID, cred Credential) Holder {
+	return c.remote(node, vault, cred)
+}
+
+// Logs returns a node's logs. It shares the streams of Holder.
+func (c *Client) Logs(node ident.PublicKey, vault ident.CID, cred Credential) logs.Holder {
+	return remoteLogs{c.remote(node, vault, cred)}
+}
+
+// Handover gives a member a copy of a whole log. When it returns nil the copy survives a crash of that node.
+func (c *Client) Handover(ctx context.Context, node ident.PublicKey, vault ident.CID, cred Credential, n logs.Name, file []byte) error {
+	return remoteLogs{c.remote(node, vault, cred)}.handover(ctx, n, file)
+}
+
+func (c *Client) remote(node ident.PublicKey, vault ident.CID, cred Credential) remote {
 	hello, err := greeting(vault, cred)
 	if err != nil {
 		return remote{node: node, broken: err}

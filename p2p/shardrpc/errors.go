@@ -3,6 +3,7 @@ package shardrpc
 import (
 	"errors"
 
+	"holdfast/internal/logs"
 	"holdfast/p2p/rpc"
 	"holdfast/store"
 )
@@ -47,4 +48,7 @@ var refusals = rpc.NewRefusals(
 	rpc.Row{Number: 19, Err: ErrClock, Explain: true},
 	rpc.Row{Number: 25, Err: ErrRevoked},
 	rpc.Row{Number: 26, Err: ErrReleased},
+	rpc.Row{Number: 27, Err: logs.ErrFenced},
+	rpc.Row{Number: 28, Err: logs.ErrDiverged},
+	rpc.Row{Number: 29, Err: logs.ErrLeaving},
 )

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/logs"
 	"holdfast/internal/wire"
 )
 
@@ -22,7 +23,18 @@ var (
 
 // Messages are examples of every message, by name.
 func Messages(vault, segment ident.CID, descriptor []byte, n Nonce) map[string]any {
+	name := logName{Lane: ident.NewPrivateKey([ident.SeedSize]byte{1}).Public(), Epoch: 2, Number: 7, Row: 1}
+	copied := name
+	copied.Copy = [8]byte{0xff, 5}
 	return map[string]any{
+		"append":          spanRequest{Op: opAppend, Log: name, Off: 4096, N: 5400},
+		"read":            spanRequest{Op: opRead, Log: copied, N: 4096},
+		"handover":        spanRequest{Op: opHandover, Log: copied, N: 9496},
+		"fence":           fenceRequest{Op: opFence, Lane: name.Lane, Epoch: 2},
+		"logs":            logsRequest{Op: opLogs, From: name, Uncovered: true, Writer: true},
+		"logs, answer":    logsAnswer{More: true, Fenced: 1, Silent: -1, Parts: []uint64{120}},
+		"logs, files":     []logFile{{Log: name, Size: 9496, Written: 1700000000000, Covered: true}},
+		"close":           closeRequest{Op: opClose, Log: name, Nonce: n, Index: 1, Descriptor: descriptor, Size: 40, Suffix: []byte("0123456789")},
 		"auth":            authRequest{Op: opAuth, Vault: vault, Grant: true, Parts: []uint64{2000, 300}},
 		"auth, nothing":   authRequest{Op: opAuth, Vault: vault},
 		"put":             putRequest{Op: opPut, Nonce: n, Index: 1, Descriptor: descriptor},
@@ -99,6 +111,10 @@ func Parse(p []byte) []byte {
 	case opBucket:
 		m, _, err := parseBucket(p)
 		return try(m, err)
+	case opAppend, opRead, opHandover:
+		return try(parseSpan(p))
+	case opClose:
+		return try(parseClose(p))
 	}
 	return nil
 }
@@ -126,6 +142,7 @@ func ParseAnswers(p []byte) {
 	if wire.Decode(p, &bucket) == nil {
 		_ = bucketBounds.Check(bucket.Parts)
 	}
+	_, _ = parseFiles(p, logs.Name{Lane: ident.NewPrivateKey([ident.SeedSize]byte{1}).Public()})
 	_ = wire.Decode(p, &get)
 	if wire.Decode(p, &has) == nil {
 		_ = checkHas(has.Has, 2)

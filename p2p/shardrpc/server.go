@@ -19,9 +19,9 @@ const workOfOne = 8
 // Serve answers the streams that peers open. It returns at once; the registrar ends
 // the serving.
 func Serve(r rpc.Registrar, b Backend, l Limits) {
-	gate, opens, lists := rpc.NewGate(l), rpc.NewTurns(workOfOne), rpc.NewTurns(workOfOne)
+	gate, opens, lists, closes := rpc.NewGate(l), rpc.NewTurns(workOfOne), rpc.NewTurns(workOfOne), rpc.NewTurns(workOfOne)
 	r.Handle(Protocol, func(ctx context.Context, s rpc.Stream) {
-		v := &visit{backend: b, opens: opens, lists: lists}
+		v := &visit{backend: b, opens: opens, lists: lists, closes: closes}
 		gate.Serve(ctx, s, refusals, v.answer)
 	})
 }
@@ -31,7 +31,7 @@ type visit struct {
 	backend Backend
 	session Session
 
-	opens, lists *rpc.Turns // of the whole server
+	opens, lists, closes *rpc.Turns // of the whole server
 }
 
 // answer serves one request.
@@ -68,8 +68,11 @@ func (v *visit) answer(ctx context.Context, x *rpc.Exchange, request []byte) err
 	case opBucket:
 		return v.bucket(ctx, x, request)
 	}
+	if err := v.log(ctx, x, h.Op, request); err != errNoVerb {
+		return err
+	}
 	x.Named(rpc.Unknown)
-	return fmt.Errorf("%w: no such verb", ErrBadRequest)
+	return errNoVerb
 }
 
 func (v *visit) auth(ctx context.Context, x *rpc.Exchange, request []byte) error {
