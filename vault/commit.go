@@ -124,16 +124,21 @@ func (c *commit) close() {
 }
 
 func (s *Session) newRound(nodes []p2p.Node) (*round, error) {
-	r := &round{Session: s, found: nodes, nodes: map[ident.PublicKey]nodeOf{}}
-	if _, err := rand.Read(r.nonce[:]); err != nil {
+	var nonce shardrpc.Nonce
+	if _, err := rand.Read(nonce[:]); err != nil {
 		return nil, err
 	}
+	return s.roundWith(nonce, nodes), nil
+}
+
+func (s *Session) roundWith(nonce shardrpc.Nonce, nodes []p2p.Node) *round {
+	r := &round{Session: s, nonce: nonce, found: nodes, nodes: map[ident.PublicKey]nodeOf{}}
 	for _, n := range nodes {
 		r.nodes[n.Certificate.Node] = nodeOf{n.Certificate, n.Signed}
 	}
 	r.placer = s.Holders.NewPlacer(r.nonce, nodes)
 	r.next = object.Next{Nonce: r.nonce, Placer: r.placer, CheckReceipt: r.checkReceipt}
-	return r, nil
+	return r
 }
 
 // checkReceipt judges a holder's receipt as the members will.
@@ -142,6 +147,11 @@ func (r *round) checkReceipt(node ident.PublicKey, signed ident.Signed, shards [
 	if !ok {
 		return fmt.Errorf("receipt of node %s: no certificate", node.Short())
 	}
+	return r.checkReceiptOf(n, signed, shards)
+}
+
+func (r *round) checkReceiptOf(n nodeOf, signed ident.Signed, shards []object.Held) error {
+	node := n.cert.Node
 	if err := n.cert.ValidAt(r.Options.Now().Add(certificateLeft)); err != nil { // it was valid when the round began
 		return err
 	}
@@ -323,8 +333,8 @@ func (c *commit) refs(ctx context.Context, introduced int) (ledger.Raw, error) {
 	})
 }
 
-func (c *commit) sealSnapshot(snap snapshot.Snapshot) ([]byte, error) {
-	signed, err := snapshot.SignSnapshot(c.Profile.Device, snap)
+func (s *Session) sealSnapshot(snap snapshot.Snapshot) ([]byte, error) {
+	signed, err := snapshot.SignSnapshot(s.Profile.Device, snap)
 	if err != nil {
 		return nil, err
 	}
@@ -332,7 +342,7 @@ func (c *commit) sealSnapshot(snap snapshot.Snapshot) ([]byte, error) {
 	if err != nil {
 		return nil, err
 	}
-	recipient, err := seal.ParseRecipient(c.Charter().Recipient)
+	recipient, err := seal.ParseRecipient(s.Charter().Recipient)
 	if err != nil {
 		return nil, err
 	}

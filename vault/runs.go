@@ -75,6 +75,11 @@ func (c *commit) fitRuns(needed ledger.Spans, most int) ledger.Spans {
 		return needed
 	}
 	_, referable := c.referable()
+	return fillGaps(needed, referable, len(needed)-most)
+}
+
+// fillGaps returns the needed numbers with at most n of their gaps: the shortest that are all referable.
+func fillGaps(needed, referable ledger.Spans, n int) ledger.Spans {
 	var gaps ledger.Spans
 	var lengths []int64
 	for i, next := range needed[1:] {
@@ -83,7 +88,7 @@ func (c *commit) fitRuns(needed ledger.Spans, most int) ledger.Spans {
 		}
 	}
 	var filled ledger.Spans
-	for _, i := range cheapest(lengths, len(needed)-most) {
+	for _, i := range cheapest(lengths, n) {
 		filled = append(filled, gaps[i])
 	}
 	return needed.Union(filled)

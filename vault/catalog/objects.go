@@ -175,7 +175,7 @@ func (cat *Catalog) listObjects(ctx context.Context, lane ident.PublicKey) (ledg
 	for _, l := range links[at.Height:] {
 		if cat.Releases.IsForgotten(l.CID) {
 			deleted = append(deleted, l.Entry.Height)
-		} else if l.Entry.Kind == ledger.KindSnapshot {
+		} else if l.Entry.Kind == ledger.KindSnapshot && !l.IsBucketCommit() {
 			added = append(added, l)
 		}
 	}

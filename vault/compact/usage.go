@@ -51,8 +51,12 @@ func listSegments(ctx context.Context, s *vault.Session, lane ident.PublicKey) (
 		return nil, err
 	}
 	u := &usage{lane: lane, code: s.Charter().Coded(), byID: map[ident.CID]*segment{}, metas: map[ident.CID]*segment{}}
+	buckets := map[ident.CID]bool{} // a gateway compacts its logs itself
+	for _, l := range all.Entries {
+		buckets[l.CID] = l.IsBucketCommit()
+	}
 	for _, listed := range all.Segments {
-		if s.Releases.Segments[listed.CID] {
+		if s.Releases.Segments[listed.CID] || buckets[listed.Entry] {
 			continue
 		}
 		d, err := erasure.ParseDescriptor(listed.Descriptor)

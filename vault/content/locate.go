@@ -116,8 +116,10 @@ func (fet *Fetcher) LoadIndex(ctx context.Context, r *object.Reader, lane ident.
 	return fet.LoadParts(ctx, r, links)
 }
 
-// LoadParts is LoadIndex for entries whose segments the history knows.
+// LoadParts is LoadIndex for entries whose segments the history knows. Both leave out bucket commits, whose
+// chunks are in no index part.
 func (fet *Fetcher) LoadParts(ctx context.Context, r *object.Reader, links []history.Link) (n segments.Numbered, missing, err error) {
+	links = slices.DeleteFunc(slices.Clone(links), history.Link.IsBucketCommit)
 	unknown, err := fet.unlisted(links)
 	if err == nil {
 		n, err = segments.Of(fet.Replica, links)

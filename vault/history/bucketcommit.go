@@ -10,3 +10,6 @@ func BucketSource() [16]byte { return [16]byte([]byte("holdfast bucket1")) }
 func (l Link) IsBucketCommit() bool {
 	return l.Entry.Kind == ledger.KindSnapshot && l.Entry.Source == BucketSource()
 }
+
+// ShowsLife reports whether an entry shows that its device still stores data. Holds and tag records do not.
+func (l Link) ShowsLife() bool { return l.IsSnapshot() || l.IsBucketCommit() }

@@ -45,11 +45,12 @@ func MadeAt(l history.Link) time.Time {
 	return l.Time
 }
 
-// AddSilent adds the requests that have taken snapshots of a lane whose last entry was too old.
+// AddSilent adds the requests that have taken snapshots of a lane whose last entry was too old. Bucket commits do
+// not count: a quiet gateway lets its earlier states expire.
 func (r *Set) AddSilent(out map[ident.CID]bool, from map[ident.CID]time.Time, lane []history.Link, last time.Time) {
 	for _, l := range lane {
 		for _, request := range r.Forgotten[l.CID] {
-			if last.Before(from[request]) {
+			if last.Before(from[request]) && !l.IsBucketCommit() {
 				out[request] = true
 			}
 		}

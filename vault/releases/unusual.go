@@ -24,7 +24,7 @@ func (r *Set) Unusual(c poll.Council, lanes Lanes, charters CharterBy) map[ident
 	for lane, links := range lanes {
 		var head history.Link
 		for _, head = range slices.Backward(links) {
-			if head.IsSnapshot() {
+			if head.ShowsLife() {
 				break
 			}
 		}

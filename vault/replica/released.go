@@ -2,9 +2,7 @@ package replica
 
 import (
 	"context"
-	"slices"
 
-	"holdfast/vault/history"
 	"holdfast/vault/poll"
 	"holdfast/vault/releases"
 )
@@ -13,14 +11,18 @@ const releasesContext = "holdfast 2026-12 releases of a vault in the cache v1"
 
 // AllDeleted reports whether the vault has held snapshots, and every one was deleted.
 func (rep *Replica) AllDeleted() bool {
+	deleted := len(rep.Releases.Forgotten)
 	for _, lane := range rep.DeviceLanes() {
-		if slices.ContainsFunc(rep.History.Lanes[lane], func(l history.Link) bool {
-			return l.IsSnapshot() && !rep.Releases.IsForgotten(l.CID)
-		}) {
-			return false
+		for _, l := range rep.History.Lanes[lane] {
+			switch gone := rep.Releases.IsForgotten(l.CID); {
+			case l.IsSnapshot() && !gone:
+				return false
+			case l.IsBucketCommit() && gone:
+				deleted--
+			}
 		}
 	}
-	return len(rep.Releases.Forgotten) > 0
+	return deleted > 0
 }
 
 // takeReleased takes in what the members have shown to a session.

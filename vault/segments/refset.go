@@ -46,12 +46,12 @@ func resolveOn(ctx context.Context, rep *replica.Replica, l history.Link, above 
 	return r.Resolve(l.Entry.Lane, l.CID, base)
 }
 
-// NewestSet returns the reference set of a lane's newest snapshot: the zero value for a lane
-// without one. It reads the bodies from the last full set on, or from the entry that
+// NewestSet returns the reference set of a lane's newest snapshot that is no bucket commit: the zero value for
+// a lane without one. It reads the bodies from the last full set on, or from the entry that
 // it was asked about last.
 func NewestSet(ctx context.Context, rep *replica.Replica, lane ident.PublicKey) (ledger.Set, error) {
 	for _, l := range slices.Backward(rep.History.Lanes[lane]) {
-		if l.Entry.Kind != ledger.KindSnapshot {
+		if l.Entry.Kind != ledger.KindSnapshot || l.IsBucketCommit() {
 			continue
 		}
 		set, err := resolveOn(ctx, rep, l, 0, rep.History.NewestSet)

@@ -38,7 +38,7 @@ func (v *Visit) tookFromSilent(ctx context.Context, cases []requests.Case, lanes
 		v.releases.AddSilent(out, from, links, last)
 		for _, l := range links {
 			for _, request := range unproved[l.CID] {
-				out[request] = out[request] || last.Before(from[request])
+				out[request] = out[request] || last.Before(from[request]) && !l.IsBucketCommit()
 			}
 		}
 	}
@@ -72,8 +72,8 @@ func (v *Visit) ifSilent(ctx context.Context, d descent, since time.Time) (links
 	ctx, cancel := context.WithTimeout(ctx, 2*poll.AskLimit) // there may be many devices
 	defer cancel()
 	for {
-		page := v.descend(ctx, &d, func(l history.Link) bool { return last.IsZero() && l.IsSnapshot() })
-		if i := slices.IndexFunc(page, history.Link.IsSnapshot); i >= 0 && last.IsZero() {
+		page := v.descend(ctx, &d, func(l history.Link) bool { return last.IsZero() && l.ShowsLife() })
+		if i := slices.IndexFunc(page, history.Link.ShowsLife); i >= 0 && last.IsZero() {
 			if last = releases.MadeAt(page[i]); !last.Before(since) {
 				return nil, last
 			}

@@ -1,0 +1,74 @@
+package bucketvault
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/tablestore"
+	"holdfast/vault"
+	"holdfast/vault/history"
+	"holdfast/vault/object"
+	"holdfast/vault/segments"
+)
+
+// longestTurn is how long another command of the profile is waited for, unless the context ends first.
+const longestTurn = 30 * 24 * time.Hour
+
+// adding calls f with a session that has the writer's lock and has finished what an interrupted run left.
+func (v *Vault) adding(ctx context.Context, f func(*vault.Session) error) error {
+	o := v.cfg.Options
+	o.Adds, o.Wait = true, longestTurn
+	s, err := vault.Open(ctx, v.cfg.Home, v.cfg.Name, o)
+	if err != nil {
+		return err
+	}
+	defer s.Close() // it writes caches only
+	if s.Device() != v.Device() {
+		return fmt.Errorf("the profile %s is of another device now; start the gateway again", v.cfg.Name)
+	}
+	if _, err := s.Begin(ctx); err != nil {
+		return err
+	}
+	return f(s)
+}
+
+// Commit implements tablestore.Ledger.
+func (v *Vault) Commit(ctx context.Context, d tablestore.Draft) (c tablestore.Commit, err error) {
+	wanted := vault.BucketCommit{After: d.After, Nonce: d.Nonce, Needs: d.Needs, Manifest: d.Manifest, Aside: d.Aside, Program: v.cfg.Program}
+	for _, closed := range d.Closed {
+		wanted.Closed = append(wanted.Closed, object.CommitSegment{CID: ident.SumDagCBOR(closed.Descriptor), Descriptor: closed.Descriptor, Nodes: closed.Nodes})
+	}
+	err = v.adding(ctx, func(s *vault.Session) error {
+		l, err := s.CommitBuckets(ctx, wanted)
+		if err != nil {
+			return err
+		}
+		c = tablestore.Commit{Entry: l.CID, Lane: l.Entry.Lane, Height: l.Entry.Height, Time: l.Time}
+		s.Flush() // readers find its body in the cache
+		if made, err := segments.Of(s.Replica, []history.Link{l}); err == nil {
+			v.Learn(made)
+		}
+		return nil
+	})
+	switch {
+	case errors.Is(err, vault.ErrNotNewest):
+		err = tablestore.ErrOvertaken
+	case errors.Is(err, vault.ErrNeedsReleased):
+		err = fmt.Errorf("%w (%w)", tablestore.ErrReleased, err)
+	}
+	if err != nil {
+		return c, fmt.Errorf("commit the buckets: %w", err)
+	}
+	return c, nil
+}
+
+// Hold implements tablestore.Ledger. It adds nothing if the commit is held so already.
+func (v *Vault) Hold(ctx context.Context, entry ident.CID, until time.Time, strict bool) error {
+	return v.adding(ctx, func(s *vault.Session) error {
+		_, err := s.Hold(ctx, []vault.Hold{{Snapshot: entry, Until: until, Strict: strict}})
+		return err
+	})
+}

@@ -1,0 +1,102 @@
+package commits
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/p2p/shardrpc"
+	"holdfast/vault/content"
+	"holdfast/vault/history"
+	"holdfast/vault/object"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+	"holdfast/vault/segments"
+)
+
+// ReadRow implements tablestore.Ledger.
+func (l *Ledger) ReadRow(ctx context.Context, segment ident.CID, row int, offset, size int64) ([]byte, error) {
+	if size < 0 || size > erasure.MaxSegment {
+		return nil, fmt.Errorf("read segment %.8s: %w: %d bytes", segment.Hex(), shardrpc.ErrRange, size)
+	}
+	p, err := make([]byte, size), l.describe(ctx, segment)
+	if err == nil {
+		err = l.rows.ReadRow(ctx, segment, row, offset, p)
+	}
+	if err != nil {
+		return nil, fmt.Errorf("read segment %.8s: %w", segment.Hex(), err)
+	}
+	return p, nil
+}
+
+// describe makes sure that a segment's place and descriptor are known. It waits for the replica only
+// if the segment is newer than the last Sync, or the cache has lost its entry's body.
+func (l *Ledger) describe(ctx context.Context, segment ident.CID) error {
+	at, known := l.places.get(segment)
+	if at.descriptor != nil {
+		return nil
+	}
+	if known {
+		if body, cached := (&history.History{Dir: l.places.cacheDir}).CachedBody(*at.entry); cached {
+			return l.places.describe(body)
+		}
+	}
+	l.using.Lock()
+	defer l.using.Unlock()
+	if at, known = l.places.get(segment); !known {
+		if _, err := l.sync(ctx); err != nil {
+			return err
+		}
+		if at, known = l.places.get(segment); !known {
+			return ErrUnknown
+		}
+	}
+	body, err := l.rep.Body(ctx, *at.entry)
+	if err != nil {
+		return err
+	}
+	return l.places.describe(body)
+}
+
+func (l *Ledger) newReader() *object.Reader {
+	log := l.rep.Options.Log
+	return object.NewReader(object.ReaderConfig{
+		Locate: l.locate, Holder: l.holder, Line: impatient{l.rep.Line},
+		Fault: func(node ident.PublicKey, ref shardrpc.Ref, err error) {
+			if errors.Is(err, shardrpc.ErrLied) || errors.Is(err, shardrpc.ErrCorrupt) {
+				log.Warn("a node sent corrupt data; other shards are used", "node", node.String(), "shard", ref.String())
+			}
+		},
+	})
+}
+
+func (l *Ledger) locate(segment ident.CID) (object.Location, error) {
+	at, _ := l.places.get(segment)
+	if at.descriptor == nil { // it was released just now
+		return object.Location{}, ErrUnknown
+	}
+	d, err := erasure.ParseDescriptor(at.descriptor)
+	return object.Location{Descriptor: d, Nodes: at.nodes, Others: func() [][]ident.PublicKey { return l.others(segment, *at.entry) }}, err
+}
+
+// others returns all nodes that may have a segment's shards, for a read that its holders have failed.
+func (l *Ledger) others(segment ident.CID, entry history.Link) [][]ident.PublicKey {
+	l.using.Lock()
+	defer l.using.Unlock()
+	if _, cached := l.rep.History.CachedBody(entry); !cached {
+		return nil
+	}
+	segs, err := segments.OfEntry(context.Background(), l.rep, entry, l.rep.History.Introduced.Entries[entry.CID].First)
+	if err != nil || l.rep.Index.AddSegments(entry.CID, segs) != nil {
+		return nil
+	}
+	return content.New(l.rep).Others(segment)()
+}
+
+// impatient is a line that does not wait for the network to come back: a client waits for each read.
+type impatient struct{ *replica.Line }
+
+// Await implements object.Line.
+func (impatient) Await(context.Context) error { return poll.ErrNetwork }

@@ -1,0 +1,48 @@
+package holders
+
+import (
+	"slices"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/p2p"
+	"holdfast/p2p/placement"
+)
+
+// Seats places the rows of segments that are still to be written, on nodes that are up. A node of before keeps
+// its row if it takes shards, is not lost, and leaves its operator within its share. The zero key stands for
+// a row that no node can take.
+func (s *Selector) Seats(code erasure.Code, before []ident.PublicKey, up []p2p.Node) ([]ident.PublicKey, error) {
+	p, lost := s.NewPlacer([16]byte{}, up), s.Weights.Lost()
+	p.code, p.least = code, s.MinShardsOf(code)
+	for i, c := range p.Candidates {
+		if lost[c.Node] {
+			p.Candidates[i].Space = 0
+		}
+	}
+	if len(before) != code.N {
+		return p.Place(0)
+	}
+	seats := p.keep(before)
+	for row := range seats {
+		if seats[row].IsZero() {
+			seats[row], _ = p.Spare(0, row, nil)
+		}
+	}
+	return seats, nil
+}
+
+// keep begins segment 0 with those of some holders that may stay.
+func (p *Placer) keep(before []ident.PublicKey) []ident.PublicKey {
+	kept, placed := make([]ident.PublicKey, len(before)), slices.Repeat([]int{placement.None}, len(before))
+	share, rows := placement.Share(p.code, placement.Operators(p.Candidates)), map[ident.PublicKey]int{}
+	for row, node := range before {
+		i := slices.IndexFunc(p.Candidates, func(c placement.Candidate) bool { return c.Node == node && c.Takes() })
+		if i >= 0 && rows[p.Candidates[i].Operator] < share {
+			rows[p.Candidates[i].Operator]++
+			kept[row], placed[row] = node, i
+		}
+	}
+	p.placed[0] = placed
+	return kept
+}
