@@ -86,6 +86,7 @@ func (n *Node) assemble() {
 		Learner:  n.learner,
 
 		CheckDevices: n.revoked.Check,
+		OnClosed:     n.logs.Closed,
 	}
 	n.holders = shardrpc.NewClient(net, shardrpc.Limits{})
 	n.mender = upkeep.NewMender(upkeep.MenderConfig{Volume: n.volume, Node: n.keys.Cert.Node, Shelf: own, Log: n.log, Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {
@@ -156,6 +157,7 @@ func (n *Node) assembleLoops(l *ledgerserver.Server) {
 		OnDamagedLedger: n.puller.Repair,
 	})
 	n.drains = bg.NewLoop("drain volumes", volume.DrainEvery, n.volume.Drain, bg.AtOnce(), bg.Log(n.log))
+	n.logs = n.logKeeper()
 	n.assembleDrain(l)
 	n.volume.OnResume = func() {
 		n.reconciles.Trigger()
@@ -197,7 +199,7 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 		},
 		At: func(node ident.PublicKey) ledgerrpc.Auditor { return n.client.Member(node, ident.Signed{}) }, Now: n.now, Lost: &n.lostVotes,
 		Known: n.host.Known, Relaying: drain.RelayingOf(n.host),
-		Agreed:  n.takeover.AgreedOn,
+		Agreed: n.takeover.AgreedOn, Handed: n.logs.Handed,
 		Counter: func(node ident.PublicKey) ledgerrpc.Counter { return n.client.Member(node, ident.Signed{}) },
 		Holder: func(chain ledger.Chain, node ident.PublicKey) shardrpc.Holder {
 			return n.holders.Holder(node, chain.ID(), shardrpc.Shown(chain.Charters()))
@@ -206,7 +208,7 @@ func (n *Node) assembleDrain(l *ledgerserver.Server) {
 	n.drainer = drain.NewDrainer(drain.DrainerConfig{
 		Dir: n.dir, Keys: n.keys, Volume: n.volume, Charters: n.charters, Intent: n.policy.Intent,
 		RefuseCommits: n.policy.RefuseCommits, Witnesses: n.charters.Witnesses, Doubt: n.clock.Doubt, Now: n.now, Log: n.log,
-		Members: n.placerAt(l), Greet: n.host.Greet, Relaying: n.stop.Relaying,
+		Members: n.placerAt(l), Greet: n.host.Greet, Relaying: n.stop.Relaying, Handed: n.logs.Handed,
 		Holder: func(chain ledger.Chain, node ident.PublicKey) drain.Holder { return n.stop.Holder(chain, node) },
 		At: func(node ident.PublicKey) ledgerrpc.Counter {
 			if node == n.keys.Cert.Node {

@@ -20,6 +20,7 @@ import (
 	"holdfast/node/drain"
 	"holdfast/node/findings"
 	"holdfast/node/identity"
+	"holdfast/node/internal/logkeeper"
 	"holdfast/node/internal/usage"
 	"holdfast/node/mailer"
 	"holdfast/node/members"
@@ -76,6 +77,7 @@ type Node struct {
 	moved       *release.MovedSweeper
 	rereads     *upkeep.Rereader
 	provisional *release.ProvisionalSweeper
+	logs        *logkeeper.Keeper
 	released    *release.Follower
 	puller      *catchup.Puller
 	revoked     *catchup.Revocations
@@ -207,6 +209,7 @@ func (n *Node) Run(ctx context.Context) error {
 	g.Go("network", n.host.Start)
 	n.runNetwork(g)
 	n.runMail(g)
+	n.runLogs(g)
 	g.Go("find peers", n.neighbours.Run)
 	g.Go("ask others to dial this node", n.wayIn.Loop.Run)
 	g.Go("announce", n.announce.Run)

@@ -67,6 +67,8 @@ type Status struct {
 	Erased   int64         `json:"erased_24h"`      // bytes that were
 	Vaults   []VaultStatus `json:"vaults"`
 
+	Logs LogStatus `json:"logs,omitzero"` // of buckets, that are in no commit yet
+
 	Page       string   `json:"page"`        // the URL of the node's page, on its own machine
 	LocalAddrs []string `json:"local_addrs"` // addresses that work on its own machine, whatever it announces
 
@@ -221,6 +223,7 @@ func (n *Node) readVolumes(ctx context.Context, s *Status) error {
 		u, err := p.Shelf.Usage(ctx)
 		s.Used, s.Free, s.Shards, s.Trash = u.Used, p.Shelf.Room(ctx), u.Shards, u.Trashed
 		s.Budget = book.DeletionBudget(n.config.DeletionBudget, u)
+		s.Logs = LogStatus(p.Logs.Total())
 		s.Erased = p.Book.Erased(n.now())
 		t := p.Board.Totals()
 		s.Audits = AuditStatus{t.Holders, t.Suspect, t.Gone, t.Missing, t.Issued, t.Passed, t.Failed, t.Timeouts}

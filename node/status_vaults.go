@@ -40,6 +40,10 @@ func newSafety(now func() time.Time) *safety {
 // vaults lists the vaults of which something is here, sorted by ID.
 func (s *safety) vaults(p *volume.Stores, rules *policy.Policy) []VaultStatus {
 	usage := p.Book.VaultUsage()
+	for v, u := range usage {
+		u.Shards = max(0, u.Shards-p.Book.LogsOf(v).Shards)
+		usage[v] = u
+	}
 	all := []VaultStatus{}
 	for _, v := range p.Member.All() {
 		u := usage[v]

@@ -41,10 +41,13 @@ type accounts struct {
 	vaults  map[ident.CID]Usage
 	coming  map[Account]int64 // bytes of puts that have begun
 	arrive  map[ident.CID]int64
+
+	logs      map[Account]Usage   // not part of devices, which are written
+	vaultLogs map[ident.CID]Usage // part of vaults
 }
 
 func newAccounts() accounts {
-	return accounts{map[Account]Usage{}, map[ident.CID]Usage{}, map[Account]int64{}, map[ident.CID]int64{}}
+	return accounts{map[Account]Usage{}, map[ident.CID]Usage{}, map[Account]int64{}, map[ident.CID]int64{}, map[Account]Usage{}, map[ident.CID]Usage{}}
 }
 
 // openAccount brings a device's account into memory until the next flush. They are not all kept
@@ -98,13 +101,14 @@ func addTo[K comparable](m map[K]Usage, k K, u Usage) {
 // reserve books size bytes that are on their way in, unless that is above a quota; 0
 // is none.
 func (a accounts) reserve(of Account, size, deviceQuota, vaultQuota int64) error {
-	if have := a.devices[of].Bytes + a.coming[of]; deviceQuota > 0 && size > deviceQuota-have {
+	device := a.devices[of].plus(a.logs[of])
+	if have := device.Bytes + a.coming[of]; deviceQuota > 0 && size > deviceQuota-have {
 		return fmt.Errorf("%w: %d of %d bytes are used by the device", shardrpc.ErrQuota, have, deviceQuota)
 	}
 	if have := a.vaults[of.Vault].Bytes + a.arrive[of.Vault]; vaultQuota > 0 && size > vaultQuota-have {
 		return fmt.Errorf("%w: %d of %d bytes are used by the vault", shardrpc.ErrQuota, have, vaultQuota)
 	}
-	if u := a.devices[of]; size > 0 && u.tooMany(deviceQuota) {
+	if u := device; size > 0 && u.tooMany(deviceQuota) {
 		return fmt.Errorf("%w: the device has %d shards, too many for %d bytes", shardrpc.ErrQuota, u.Shards, deviceQuota)
 	}
 	if u := a.vaults[of.Vault]; size > 0 && u.tooMany(vaultQuota) {

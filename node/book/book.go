@@ -130,7 +130,7 @@ func (b *Book) Used(vault ident.CID, device ident.PublicKey) Usage {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	u, _ := b.usage(Account{vault, device}) // it is only shown
-	return u
+	return u.plus(b.logs[Account{vault, device}])
 }
 
 // VaultUsage returns what each vault has on this volume.
@@ -147,7 +147,7 @@ func (b *Book) UsedByVault(vault ident.CID) Usage {
 	return b.vaults[vault]
 }
 
-// HasShards reports whether a vault has any shard on this volume.
+// HasShards reports whether a vault has any shard, or any lane of logs, on this volume.
 func (b *Book) HasShards(vault ident.CID) bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

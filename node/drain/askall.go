@@ -36,6 +36,11 @@ func (d *Drainer) askAll(ctx context.Context, vaults []VaultStatus) {
 			if err := d.ask(ctx, &v); err != nil {
 				v.Waits = err.Error()
 			}
+			if !v.chain.IsZero() {
+				if err := d.countLogs(ctx, &v); err != nil {
+					v.Waits = err.Error()
+				}
+			}
 			if ctx.Err() == nil { // else a newer charter may have been missed
 				*byID[id] = v
 				asked.Store(id, true)

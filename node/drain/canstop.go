@@ -40,6 +40,7 @@ type StopVault struct {
 	Quorum   int    `json:"quorum"`
 	Why      string `json:"why,omitempty"` // not; empty if nothing stands in the way
 	Unknown  string `json:"unknown,omitempty"`
+	Logs     int    `json:"logs,omitempty"` // of buckets, that are neither in a commit nor handed to the members
 }
 
 // stopView is what is known of a vault when the question is asked.

@@ -55,6 +55,7 @@ type DrainerConfig struct {
 	Holder        func(chain ledger.Chain, node ident.PublicKey) Holder
 	Greet         func(ctx context.Context, node ident.PublicKey) (p2p.Node, error)
 	Relaying      Relaying
+	Handed        Handed
 	Intent        func() policy.Intent
 	RefuseCommits func(receipts bool) // whether commits get receipts no more
 	Witnesses     members.Witnesses
@@ -105,6 +106,7 @@ type VaultStatus struct {
 	Waits  string `json:"waits,omitempty"`
 
 	Unconfirmed int64 `json:"unconfirmed,omitempty"` // its part of Status.Unconfirmed
+	Logs        int   `json:"logs,omitempty"`        // of buckets, that are neither in a commit nor handed to the members
 	NoRoom      bool  `json:"no_room,omitempty"`     // the other admitted operators are too few to hold all shards
 
 	id    ident.CID
@@ -175,7 +177,7 @@ func (d *Drainer) runOnce(ctx context.Context) error {
 	}
 	// A drain stays done until members count shards here again, as after an undo. Their silence
 	// changes nothing: older versions do not answer an operator that was removed since.
-	if before != nil && before.Done && before.Since.Equal(since) && s.Shards == 0 {
+	if before != nil && before.Done && before.Since.Equal(since) && s.Shards == 0 && !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return v.Logs > 0 }) {
 		done := *before
 		done.handsOver, done.Without, done.CutsOff = s.handsOver, s.Without, d.stranded(ctx, before)
 		if s.Voting > done.Voting || !slices.ContainsFunc(s.Vaults, func(v VaultStatus) bool { return v.chain.IsZero() }) {

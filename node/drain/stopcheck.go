@@ -38,6 +38,7 @@ type StopChecker struct {
 	Relaying Relaying
 	Lost     *members.LostVotes
 	Agreed   func(vault ident.CID) findings.Agreed
+	Handed   Handed
 	Now      func() time.Time
 }
 
@@ -142,7 +143,12 @@ func (s *StopChecker) judgeAll(ctx context.Context, r *stopRound, views []stopVi
 	for _, v := range views {
 		v.cut = r.cut
 		v.absent = s.absent(v, known, answering)
-		out = append(out, v.judge())
+		one := v.judge()
+		owed, err := s.Handed.owed(ctx, s.Volume, v.charter)
+		if v.judgeLogs(&one, owed, func(v stopView) int { return s.absent(v, known, answering) }); err != nil {
+			one.Why = "its logs cannot be listed: " + err.Error()
+		}
+		out = append(out, one)
 		for _, d := range r.cut {
 			o := d.Certificate.Operator
 			r.judged[o] = r.judged[o] || v.charter.Admits(o)
@@ -151,8 +157,11 @@ func (s *StopChecker) judgeAll(ctx context.Context, r *stopRound, views []stopVi
 	return out
 }
 
-// emptied reports whether a quorum of a vault's members places nothing with this node.
+// emptied reports whether a quorum of a vault's members places nothing with this node, and no log is owed.
 func (s *StopChecker) emptied(ctx context.Context, charter ledger.Charter) bool {
+	if owed, err := s.Handed.owed(ctx, s.Volume, charter); err != nil || owed.files > 0 {
+		return false
+	}
 	words, _, err := askHeld(ctx, s.Counter, charter, s.Node)
 	return err == nil && ledger.Emptied(charter, words)
 }

@@ -32,7 +32,7 @@ func replacement(dir string, old ledger.NodeCertificate) (volumeMaker, error) {
 	if err == nil && !lostLedgers(volume) {
 		return nil, fmt.Errorf("%w and intact: %s", ErrVolumeInUse, volume)
 	}
-	if err == nil || holdsAny(filepath.Join(volume, "shards")) {
+	if err == nil || holdsAny(filepath.Join(volume, "shards")) || holdsAny(filepath.Join(volume, settings.LogsName)) {
 		node, vote, unproved := member.Whose(filepath.Join(volume, settings.LedgerName))
 		if unproved == nil && node == old.Node && vote == old.Vote {
 			return nil, fmt.Errorf("%w, only its marker is lost: start the node to recreate it: %s", ErrVolumeInUse, volume)

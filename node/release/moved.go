@@ -129,7 +129,7 @@ func (m *MovedSweeper) follow(ctx context.Context, vault ident.CID, keys []store
 	if err != nil {
 		return err
 	}
-	for node, keys := range m.moved(chain, answers, elsewhere) {
+	for node, keys := range m.moved(ctx, chain, answers, elsewhere) {
 		err = errors.Join(err, m.letGo(ctx, chain, node, keys))
 	}
 	return err
@@ -159,7 +159,7 @@ func (m *MovedSweeper) suspect(ctx context.Context, chain ledger.Chain, keys []s
 }
 
 // moved returns the shards of which this node may let go, by who holds them now.
-func (m *MovedSweeper) moved(chain ledger.Chain, answers []ledger.Placed, keys []store.Key) map[ident.PublicKey][]store.Key {
+func (m *MovedSweeper) moved(ctx context.Context, chain ledger.Chain, answers []ledger.Placed, keys []store.Key) map[ident.PublicKey][]store.Key {
 	charter := chain.Current()
 	// Not even an honest member's finding will do: it may be about a holder that liars have told it of.
 	// Nor will a drain: they could take the shards of one draining node after another.
@@ -182,11 +182,22 @@ func (m *MovedSweeper) moved(chain ledger.Chain, answers []ledger.Placed, keys [
 			}
 		}
 		node, ok := ledger.Moved(charter, since, i)
-		if ok && node != m.Self && (leaves || ledger.Relieved(charter, since, i, node)) {
+		if ok && node != m.Self && (leaves || ledger.Relieved(charter, since, i, node) && !m.holdsLog(ctx, k)) {
 			moved[node] = append(moved[node], k)
 		}
 	}
 	return moved
+}
+
+// holdsLog reports whether a stub may name a shard. A device can write an entry that places its shard elsewhere.
+//
+// SPEC: nor as moved, unless the node drains or is no longer admitted
+func (m *MovedSweeper) holdsLog(ctx context.Context, k store.Key) (holds bool) {
+	err := m.Volume.Use(ctx, func(p *volume.Stores) error {
+		holds = p.Logs.HasStub(k)
+		return nil
+	})
+	return holds || err != nil
 }
 
 // AskPlaced asks the members of a charter who holds shards, with a nonce, and returns what

@@ -118,7 +118,7 @@ func (m *MovedSweeper) emptySome(ctx context.Context, chain ledger.Chain, bin []
 		return errors.Join(members.ErrSilent, err)
 	}
 	to, due := map[store.Key]ident.PublicKey{}, map[ident.PublicKey][]store.Discarded{}
-	for node, gone := range m.moved(chain, answers, keys) {
+	for node, gone := range m.moved(ctx, chain, answers, keys) {
 		for _, k := range gone {
 			to[k] = node
 		}

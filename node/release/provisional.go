@@ -109,7 +109,7 @@ func (r *ProvisionalSweeper) follow(ctx context.Context, p *volume.Stores, chain
 			certified = append(certified, k.Segment)
 		case !v.Locked:
 			err := r.letGo(ctx, p, chain, k, v)
-			if err != nil && !errors.Is(err, store.ErrPaused) { // of its volume, perhaps alone
+			if err != nil && !errors.Is(err, errStub) && !errors.Is(err, store.ErrPaused) { // of its volume, perhaps alone
 				return err
 			}
 		}
@@ -129,6 +129,8 @@ func segmentsOf(keys []store.Key) (segments []ident.CID) {
 // Strangers and liars must not make up the number with honest members that missed the entry.
 func unknownNeeded(n, strangers int) int { return min(n, max(ledger.Proven(n)+strangers, 2)) }
 
+var errStub = errors.New("the shard holds a log")
+
 // letGo removes one shard, if enough members whose clocks are past its time know
 // nothing of it. Clocks are theirs, so that this node's own, if it is wrong, breaks
 // no promise. A member in doubt of its clock says that it is 0.
@@ -138,6 +140,10 @@ func (r *ProvisionalSweeper) letGo(ctx context.Context, p *volume.Stores, chain 
 		return err
 	}
 	gone, err := p.Book.RemoveProvisional(k, func() error {
+		// SPEC: A stub's shard is never removed as provisional
+		if p.Logs.HasStub(k) {
+			return errStub
+		}
 		if err := p.Shelf.Remove(ctx, k); !errors.Is(err, store.ErrNotFound) {
 			return err
 		}

@@ -14,6 +14,9 @@ var ErrNoNode = errors.New("no node is in this folder")
 const (
 	// VolumeName is the folder of the main volume, in the node's folder.
 	VolumeName = "volume"
+
+	// LogsName is the folder of the buckets' logs, on the main volume.
+	LogsName = "logs"
 	// LedgerName is the folder of the ledgers, on the main volume.
 	LedgerName = "ledger"
 )

@@ -48,6 +48,9 @@ type Server struct {
 
 	// CheckDevices, if not nil, brings what is known of a vault's devices up to date before one is served.
 	CheckDevices func(ctx context.Context, vault ident.CID)
+
+	// OnClosed, if not nil, is told that a log of a vault was closed. It must not block.
+	OnClosed func(vault ident.CID)
 }
 
 var _ shardrpc.Backend = (*Server)(nil)

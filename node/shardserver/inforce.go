@@ -84,8 +84,10 @@ func (s *session) behind() bool {
 }
 
 // inForce returns the newest charter that is proved here now. It is for sessions of nodes only.
-func (s *session) inForce(p *volume.Stores) ledger.Charter {
-	c := s.proved
+func (s *session) inForce(p *volume.Stores) ledger.Charter { return s.newestProved(p, s.proved) }
+
+// newestProved advances c to the newest charter that is proved here now, and returns that.
+func (s *session) newestProved(p *volume.Stores, c *provedCharter) ledger.Charter {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if chain, err := p.Member.Chain(s.vault); err == nil {

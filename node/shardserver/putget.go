@@ -53,26 +53,46 @@ func (s *session) Put(ctx context.Context, nonce shardrpc.Nonce, index int, desc
 			return err
 		}
 		defer done()
-		if err := s.keepCharter(p); err != nil {
-			return err
-		}
-		if err := p.Book.KeepShown(s.charter); err != nil { // else a restart leaves the shard to former members
-			return err
-		}
-		if err := p.Book.Arriving(key); err != nil {
-			return err
-		}
-		if err := p.Shelf.Put(ctx, key, descriptor, untilGone{row, p.Gone}); err != nil {
-			return err
-		}
-		s.Meters.Stored.Add(float64(size))
-		err = p.Book.Arrived(key, s.device(), nonce, size, func() error { return recalled(ctx, p, key) })
-		s.Learner.shown(p, s.charter) // it may have been forgotten while the vault had no shard here
+		err = s.shelve(ctx, p, arrival{key: key, nonce: nonce, descriptor: descriptor, size: size, row: row})
 		if err != nil || !s.steward() {
 			return err
 		}
 		return p.Book.MarkCertified(s.vault, []ident.CID{key.Segment})
 	})
+}
+
+// arrival is a row on its way to the shelf.
+type arrival struct {
+	key        store.Key
+	nonce      shardrpc.Nonce
+	descriptor []byte
+	size       int64
+	row        io.Reader
+}
+
+// shelve stores a row for which room is reserved, and enters it in the book.
+func (s *session) shelve(ctx context.Context, p *volume.Stores, a arrival) error {
+	if err := s.keepVault(p); err != nil {
+		return err
+	}
+	if err := p.Book.Arriving(a.key); err != nil {
+		return err
+	}
+	if err := p.Shelf.Put(ctx, a.key, a.descriptor, untilGone{a.row, p.Gone}); err != nil {
+		return err
+	}
+	s.Meters.Stored.Add(float64(a.size))
+	err := p.Book.Arrived(a.key, s.device(), a.nonce, a.size, func() error { return recalled(ctx, p, a.key) })
+	s.Learner.shown(p, s.charter) // it may have been forgotten while the vault had no shard here
+	return err
+}
+
+// keepVault saves what is needed to ask the vault's members later.
+func (s *session) keepVault(p *volume.Stores) error {
+	if err := s.keepCharter(p); err != nil {
+		return err
+	}
+	return p.Book.KeepShown(s.charter) // else a restart leaves the shard to former members
 }
 
 // keepCharter takes the vault's place here. A steward shows no grant, so its network does not become the vault's.
@@ -126,8 +146,14 @@ func (s *session) reserve(p *volume.Stores, key store.Key, size int64) (release 
 	if known && (s.steward() || r.Device == s.peer) {
 		return p.Book.Reserve(of, 0, s.grant().Quota, 0)
 	}
+	return s.reserveNew(p, size, !known)
+}
+
+// reserveNew sets size bytes of the quotas aside, for a file that is new or for one that is here.
+func (s *session) reserveNew(p *volume.Stores, size int64, newFile bool) (release func(), err error) {
+	of := book.Account{Vault: s.vault, Device: s.device()}
 	most, err := s.Policy.Quota(s.vault)
-	if err == nil && !known {
+	if err == nil && newFile {
 		err = p.RoomForRecord(s.vault)
 	}
 	if err != nil {

@@ -49,6 +49,18 @@ func (l Holder) Put(ctx context.Context, nonce shardrpc.Nonce, index int, descri
 	return l.tell(ctx, err)
 }
 
+// Send waits until the limits let a request of size bytes pass, calls send, and counts them if that succeeds.
+func (t *Throttle) Send(ctx context.Context, vault ident.CID, c Class, size int64, send func() error) error {
+	if err := t.Up.pay(ctx, c, size); err != nil {
+		return err
+	}
+	err := send()
+	if err == nil {
+		t.count(vault, c, 0, size)
+	}
+	return err
+}
+
 // Get implements shardrpc.Holder.
 func (l Holder) Get(ctx context.Context, ref shardrpc.Ref, want ident.CID, size int64, dst []byte) ([]byte, error) {
 	if err := l.Throttle.Down.pay(ctx, l.Class, size); err != nil {

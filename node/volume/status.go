@@ -21,6 +21,9 @@ func (v *Volume) Status(ctx context.Context) []Status {
 	states := map[string]pool.State{}
 	why := v.Use(ctx, func(p *Stores) error {
 		for _, s := range p.Shelf.States(ctx) {
+			if s.Name == settings.MainVolume {
+				s.Usage.Used += p.logged.Load()
+			}
 			states[s.Name] = s
 		}
 		return nil
@@ -73,7 +76,7 @@ type Status struct {
 	State    string `json:"state"`            // serving, paused, draining, or drained: it can be removed
 	Reason   string `json:"reason,omitempty"` // why it is paused
 	Capacity int64  `json:"capacity"`
-	Used     int64  `json:"used"` // trash, quarantine and databases included
+	Used     int64  `json:"used"` // trash, quarantine, logs and databases included
 	Free     int64  `json:"free"`
 	Shards   int64  `json:"shards"`
 	Trash    int64  `json:"trash"`

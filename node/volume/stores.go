@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 
 	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
@@ -15,6 +16,7 @@ import (
 	"holdfast/ledger/member"
 	"holdfast/node/audit"
 	"holdfast/node/book"
+	"holdfast/node/internal/logstore"
 	"holdfast/node/settings"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"
@@ -31,6 +33,9 @@ type Stores struct {
 	Book   *book.Book
 	Member *member.Store
 	Board  *audit.Board
+	Logs   *logstore.Store
+
+	logged atomic.Int64 // bytes that the logs take of the main volume
 
 	lacks func(p *Stores, vault ident.CID, shards []custody.Shard) error // told of shards that are gone; may be nil
 
@@ -92,7 +97,7 @@ func (p *Stores) failed() error {
 }
 
 func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.VolumeID) (err error) {
-	if p.first, err = v.openDisk(ctx, settings.MainVolume, disk.Config{Dir: dir, Capacity: v.Volumes.Current().Capacity, Volume: id}); err != nil {
+	if p.first, err = v.openDisk(ctx, settings.MainVolume, disk.Config{Dir: dir, Capacity: v.Volumes.Current().Capacity, Volume: id, Beside: p.logged.Load}); err != nil {
 		return err
 	}
 	if err := v.openPool(ctx, p); err != nil {
@@ -115,7 +120,8 @@ func (v *Volume) fill(ctx context.Context, p *Stores, dir string, id disk.Volume
 		return err
 	}
 	p.Board.Room = p.room.forBoard(p.sharing)
-	return nil
+	p.Logs, err = v.openLogs(p)
+	return err
 }
 
 // reported takes what the shelf of a volume has found out.
@@ -127,12 +133,18 @@ func (v *Volume) reported(volume string) func(disk.Event) {
 	}
 }
 
-// openDisk opens one volume's shelf.
+// openDisk opens one volume's shelf. The caller sets c.Beside only to what logs take.
 func (v *Volume) openDisk(ctx context.Context, name string, c disk.Config) (*disk.Disk, error) {
 	c.Now, c.Report = v.Now, v.reported(name)
 	// The reserve for ledgers and book holds for what arrives, and not only for what is offered.
 	c.Room = func() int64 { return roomForShards(c.Dir) }
-	c.Beside = func() int64 { return besideShards(c.Dir) }
+	logs := c.Beside
+	c.Beside = func() int64 {
+		if logs == nil {
+			return besideShards(c.Dir)
+		}
+		return besideShards(c.Dir) + logs()
+	}
 	return disk.Open(ctx, c)
 }
 
@@ -140,7 +152,7 @@ func (v *Volume) openDisk(ctx context.Context, name string, c disk.Config) (*dis
 // there is no error.
 func (v *Volume) openPool(ctx context.Context, p *Stores) error {
 	p.Shelf = pool.New()
-	if err := p.Shelf.Add(pool.Volume{Name: settings.MainVolume, Free: func(u store.Usage) int64 { return v.Probes.free(p.dir, u) }}); err != nil {
+	if err := p.Shelf.Add(pool.Volume{Name: settings.MainVolume, Free: p.mainFree}); err != nil {
 		return err
 	}
 	if err := p.Shelf.Attach(settings.MainVolume, p.first); err != nil {

@@ -19,8 +19,8 @@ func (v *Volume) FreeVaultSlots(ctx context.Context, listed func(vault ident.CID
 }
 
 // Tidy destroys vote keys that nothing can need, dates entries that arrived while the clock was in
-// doubt, outdates copies of member.db, and forgets vaults of which nothing is here. Its first call also
-// measures the ledgers.
+// doubt, outdates copies of member.db, and forgets vaults of which nothing is here and stubs whose shards
+// are gone. Its first call also measures the ledgers.
 func (v *Volume) Tidy(ctx context.Context) error {
 	return v.useIfPresent(ctx, func(p *Stores) error {
 		hasLedger := func(vault ident.CID) bool {
@@ -32,7 +32,7 @@ func (v *Volume) Tidy(ctx context.Context) error {
 		defer p.Member.MeasureOnce()
 		return errors.Join(
 			p.Member.Outdate(), p.Member.SweepKeys(), p.Member.TrimKeys(member.MaxPendingKeys, needed), p.Member.DateEntries(),
-			p.Book.DropCharters(), p.Book.DropSources(hasLedger),
+			p.Book.DropCharters(), p.Book.DropSources(hasLedger), p.forgetClosings(ctx),
 		)
 	})
 }

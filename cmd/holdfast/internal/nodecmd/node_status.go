@@ -45,6 +45,9 @@ func PrintNode(a *cli.App, s node.Status) {
 		ShowVolumes(a, s.Volumes)
 	}
 	a.Printf("trash    %s; %s erased of %s a day\n", prose.FormatSize(s.Trash), prose.FormatSize(s.Erased), prose.FormatSize(s.Budget))
+	if s.Logs.Files > 0 {
+		a.Printf("logs     %s in %s of buckets, not yet in a commit\n", prose.FormatSize(s.Logs.Bytes), prose.Plural(int(s.Logs.Files), "log"))
+	}
 	a.Printf("certificate %d until %s\n", s.Serial, s.Expires.Format(time.DateOnly))
 	for _, addr := range s.Addrs {
 		a.Printf("address  %s\n", addr)

@@ -1,0 +1,136 @@
+package logstore
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/logs"
+	"holdfast/store"
+)
+
+// Open reads the names in the folder, which need not exist, and clears away what a crash has left half done.
+// It fails if a folder cannot be read: the node would otherwise deny logs and fences that it has.
+func Open(c Config) (*Store, error) {
+	s := &Store{config: c, limits: defaultLimits(), vaults: map[ident.CID]*vault{}, stubs: map[store.Key]int{}, heard: map[laneID]time.Time{}}
+	folders, err := os.ReadDir(c.Dir)
+	if errors.Is(err, fs.ErrNotExist) {
+		return s, nil
+	}
+	for _, f := range folders {
+		if digest, ok := parseHex(f.Name()); ok && err == nil {
+			err = s.loadVault(ident.NewCID(ident.DagCBOR, digest))
+		}
+	}
+	if err != nil {
+		return nil, fmt.Errorf("open logs: %w", err)
+	}
+	return s, nil
+}
+
+func (s *Store) loadVault(id ident.CID) error {
+	names, err := os.ReadDir(filepath.Join(s.config.Dir, id.Hex()))
+	var generation uint64
+	for _, f := range names {
+		generation = max(generation, parseNumber(orderPrefix, f.Name()))
+		if key, ok := parseHex(f.Name()); ok && err == nil {
+			err = s.addLane(laneID{id, key}).load()
+		}
+	}
+	if v := s.vaults[id]; v != nil {
+		v.generation = generation
+	}
+	return err
+}
+
+// remains are the files of one log.
+type remains struct {
+	data     entry   // of size 0 if the log's own file is gone
+	closings []entry // see parseClosing
+}
+
+func (l *lane) load() error {
+	files, err := os.ReadDir(l.dir)
+	if err != nil {
+		return err
+	}
+	found := map[logs.Name]remains{}
+	for _, f := range files {
+		if err := l.loadFile(f, found); err != nil {
+			return err
+		}
+	}
+	for _, n := range slices.SortedFunc(maps.Keys(found), logs.Name.Compare) {
+		e, err := l.rebuild(n, found[n])
+		if err != nil {
+			return err
+		}
+		l.set(&entry{name: n}, e)
+	}
+	return nil
+}
+
+func (l *lane) loadFile(f fs.DirEntry, found map[logs.Name]remains) error {
+	name := f.Name()
+	if n, ok := logs.ParseName(l.id.key, name); ok {
+		info, err := f.Info()
+		if err != nil {
+			return err
+		}
+		r := found[n]
+		r.data.size, r.data.written = min(info.Size(), logs.MaxSize), info.ModTime().UnixMilli()
+		found[n] = r
+	} else if e, ok := parseClosing(l.id.key, name); ok {
+		r := found[e.name]
+		r.closings = append(r.closings, e)
+		found[e.name] = r
+	} else if n, giver, ok := parseGiver(l.id.key, name); ok {
+		r := found[n]
+		r.data.giver = giver
+		found[n] = r
+	} else if strings.HasPrefix(name, tempPrefix) {
+		return l.remove(name)
+	}
+	l.fenced = max(l.fenced, parseNumber(fencePrefix, name))
+	return nil
+}
+
+// rebuild decides what a log's files mean. While its own file is there it is not covered, whatever a marker says.
+func (l *lane) rebuild(n logs.Name, r remains) (e entry, err error) {
+	e = r.data
+	e.name = n
+	slices.SortFunc(r.closings, func(a, b entry) int { return cmp.Compare(a.closings[0].serial, b.closings[0].serial) })
+	first := 0
+	for i, one := range r.closings {
+		if r.data.size == 0 && one.closings[0].covers {
+			first, e.size = i, one.size
+		}
+	}
+	for i, one := range r.closings {
+		c, name := one.closings[0], closingName(&one, one.closings[0])
+		if i < first || one.size != e.size {
+			err = errors.Join(err, l.remove(name))
+			continue
+		}
+		if len(e.closings) == 0 {
+			e.written = one.written
+		}
+		c.covers = r.data.size == 0 && i == first
+		e.closings = append(e.closings, c)
+		if right := closingName(&e, c); right != name {
+			err = errors.Join(err, os.Rename(l.path(name), l.path(right)))
+		}
+	}
+	if r.data.size == 0 && (e.size == 0 || !e.giver.IsZero()) {
+		err = errors.Join(err, l.remove(n.String()), l.remove(giverName(n, e.giver)))
+	}
+	return e, err
+}

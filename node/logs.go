@@ -1,0 +1,44 @@
+package node
+
+import (
+	"context"
+
+	"holdfast/internal/bg"
+	"holdfast/internal/ident"
+	"holdfast/internal/logs"
+	"holdfast/ledger"
+	"holdfast/node/internal/logkeeper"
+	"holdfast/node/traffic"
+	"holdfast/node/upkeep"
+	"holdfast/p2p/shardrpc"
+)
+
+// LogStatus counts the logs of buckets that no certified shard holds yet. They are not audited or repaired.
+type LogStatus struct {
+	Files int64 `json:"files"`
+	Bytes int64 `json:"bytes"`
+}
+
+func (n *Node) logKeeper() *logkeeper.Keeper {
+	return &logkeeper.Keeper{
+		Volume: n.volume, Charters: n.charters, Self: n.keys.Cert, Intent: n.policy.Intent,
+		Wait: upkeep.RepairRulesOf(n.config).After / 10, Now: n.now, Log: n.log,
+		Give: func(ctx context.Context, chain ledger.Chain, node ident.PublicKey, name logs.Name, file []byte) error {
+			return n.throttle.Send(ctx, chain.ID(), traffic.ClassRepair, int64(len(file)), func() error {
+				return n.holders.Handover(ctx, node, chain.ID(), shardrpc.Shown(chain.Charters()), name, file)
+			})
+		},
+	}
+}
+
+func (n *Node) runLogs(g *bg.Group) {
+	g.Go("cover logs", bg.NewLoop("cover logs", logkeeper.Every, n.logs.Cover, bg.Log(n.log)).Run)
+	g.Go("hand logs over", bg.NewLoop("hand logs over", logkeeper.Every, n.logs.HandOver, bg.Log(n.log)).Run)
+}
+
+func logGauges() []gauge {
+	return []gauge{
+		plain("holdfast_logs_uncovered", "Logs of buckets that are in no commit yet.", func(s Status) float64 { return float64(s.Logs.Files) }),
+		plain("holdfast_logs_uncovered_bytes", "Bytes of the logs that are in no commit yet.", func(s Status) float64 { return float64(s.Logs.Bytes) }),
+	}
+}

@@ -1,0 +1,73 @@
+package shardserver
+
+import (
+	"context"
+	"fmt"
+	"io"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/logs"
+	"holdfast/node/internal/logstore"
+	"holdfast/node/traffic"
+	"holdfast/node/volume"
+	"holdfast/p2p/shardrpc"
+)
+
+// TakeLog implements shardrpc.LogSession. A session without a grant is open only to nodes of operators that some
+// charter has admitted; removed ones must be able to hand over too.
+func (s *session) TakeLog(ctx context.Context, n logs.Name, size int64, r io.Reader) error {
+	if !s.steward() {
+		return fmt.Errorf("%w: only nodes hand logs over", shardrpc.ErrForbidden)
+	}
+	return s.look(ctx, func(p *volume.Stores) error {
+		giver, err := s.giver(ctx, p)
+		if err != nil {
+			return err
+		}
+		if !p.Logs.Has(s.vault, n) {
+			release, err := s.reserveForCopy(ctx, p, size)
+			if err != nil {
+				return err
+			}
+			defer release()
+		}
+		r, done, err := s.receiving(ctx, traffic.ClassRepair, r)
+		if err != nil {
+			return err
+		}
+		defer done()
+		if err := s.keepVault(p); err != nil {
+			return err
+		}
+		h := logstore.Handover{Name: n, Size: size, Giver: giver, Enrolled: s.enrolled(p, n.Lane)}
+		return p.Logs.Take(ctx, s.vault, h, untilGone{r, p.Gone})
+	})
+}
+
+// giver returns the peer's operator, if this node takes its logs. Two leaving nodes must not rely on each other.
+//
+// SPEC: Only a member that is not leaving takes a copy.
+func (s *session) giver(ctx context.Context, p *volume.Stores) (ident.PublicKey, error) {
+	charter := s.inForce(p)
+	if _, member := charter.MemberByNode(s.Keys.Cert.Node); !member {
+		return ident.PublicKey{}, fmt.Errorf("%w: this node is not a member of the vault", shardrpc.ErrForbidden)
+	}
+	if !s.Policy.TakesShards() {
+		return ident.PublicKey{}, logs.ErrLeaving
+	}
+	if m, member := charter.MemberByNode(s.peer); member {
+		return m.Operator, nil
+	}
+	operator := s.Operator(ctx, s.peer)
+	if operator.IsZero() {
+		return operator, fmt.Errorf("%w: the node's operator is not known", shardrpc.ErrForbidden)
+	}
+	return operator, nil
+}
+
+func (s *session) reserveForCopy(ctx context.Context, p *volume.Stores, size int64) (release func(), err error) {
+	if err := p.RoomForLog(ctx, size, 0); err != nil {
+		return nil, err
+	}
+	return s.reserveNew(p, size, true)
+}

@@ -1,0 +1,98 @@
+package volume
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"path/filepath"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/node/book"
+	"holdfast/node/internal/logstore"
+	"holdfast/node/settings"
+	"holdfast/store"
+)
+
+// openLogs charges the logs to the book, and so to quotas and usage figures, and to the main volume's capacity.
+func (v *Volume) openLogs(p *Stores) (*logstore.Store, error) {
+	return logstore.Open(logstore.Config{
+		Dir: filepath.Join(p.dir, settings.LogsName), Shards: p.Shelf, Listed: v.Listed, Now: v.Now,
+		Charge: func(vault ident.CID, device ident.PublicKey, change logstore.Load) {
+			p.logged.Add(change.Bytes)
+			p.Book.ChargeLogs(book.Account{Vault: vault, Device: device}, book.Usage{Bytes: change.Bytes, Shards: change.Files})
+		},
+	})
+}
+
+// mainFree returns what the main volume can still take.
+func (p *Stores) mainFree(u store.Usage) int64 {
+	u.Used += p.logged.Load()
+	return p.disks.probes.free(p.dir, u)
+}
+
+// RoomForLog returns store.ErrFull unless the main volume has room for size bytes of a log, and all volumes
+// together for later bytes of shards besides.
+func (p *Stores) RoomForLog(ctx context.Context, size, later int64) error {
+	u, err := p.first.Usage(ctx)
+	if err != nil {
+		return err
+	}
+	if free := p.mainFree(u); free < size || free < size+later && p.Shelf.Room(ctx) < size+later {
+		return fmt.Errorf("%w: logs need room on the main volume, and as much again to become shards", store.ErrFull)
+	}
+	return nil
+}
+
+// Certified reports whether this node's own ledger has a certified entry that introduces a segment.
+func (p *Stores) Certified(vault, segment ident.CID) bool {
+	in, err := p.Member.Introduced(vault, segment)
+	return err == nil && in.State == ledger.SegmentCertified
+}
+
+// CoverLogs turns the closed logs of a vault into stubs where their segments are certified.
+func (p *Stores) CoverLogs(ctx context.Context, vault ident.CID, certified func(vault, segment ident.CID) bool) (err error) {
+	for _, c := range p.Logs.Pending(vault) {
+		if certified(vault, c.Shard.Segment) {
+			err = errors.Join(err, p.cover(ctx, c))
+		}
+	}
+	return err
+}
+
+// cover lets no shard leave between the look at the shelf and the stub, which then keeps it.
+func (p *Stores) cover(ctx context.Context, c logstore.Closing) error {
+	defer p.Book.LockShards()()
+	_, err := p.Shelf.Stat(ctx, c.Shard)
+	if IsAbsent(err) || errors.Is(err, store.ErrPaused) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(p.Logs.Cover(c), p.Book.MarkCertified(c.Shard.Vault, []ident.CID{c.Shard.Segment}))
+}
+
+// forgetClosings drops the stubs and closings whose shards are neither on the shelf nor in the trash.
+func (p *Stores) forgetClosings(ctx context.Context) (failed error) {
+	for _, c := range p.Logs.Closings() {
+		if _, known, err := p.Book.Get(c.Shard); err == nil && !known && ctx.Err() == nil {
+			failed = errors.Join(failed, p.forgetClosing(ctx, c))
+		}
+	}
+	return failed
+}
+
+// forgetClosing asks the shelf, since a book that was replaced knows no shard.
+//
+// SPEC: The stub goes when its shard is neither on the shelf nor in the trash.
+func (p *Stores) forgetClosing(ctx context.Context, c logstore.Closing) error {
+	defer p.Book.LockShards()()
+	if _, err := p.Shelf.Stat(ctx, c.Shard); !errors.Is(err, store.ErrNotFound) {
+		return nil
+	}
+	if _, err := p.Shelf.Discarded(ctx, c.Shard); !errors.Is(err, store.ErrNotFound) {
+		return nil
+	}
+	return p.Logs.Forget(c)
+}
