@@ -1,5 +1,7 @@
 package bucket
 
+import "slices"
+
 // Permission is a set of things that a grant allows.
 type Permission uint8
 
@@ -49,6 +51,9 @@ func (a ACL) Allows(user string, p Permission, groups bool) bool {
 	}
 	return has&p == p
 }
+
+// Equal reports whether two ACLs have the same owner, and the same grants in the same order.
+func (a ACL) Equal(b ACL) bool { return a.Owner == b.Owner && slices.Equal(a.Grants, b.Grants) }
 
 // Public reports whether a group has a grant.
 func (a ACL) Public() bool {

@@ -1,0 +1,78 @@
+package s3
+
+import (
+	"net/http"
+	"slices"
+	"strings"
+
+	"holdfast/internal/bucket"
+)
+
+// Limits of what is stored with an object, in bytes of names and values. They are those of S3.
+const (
+	maxUserMetadata = 2 << 10
+	maxMetadata     = 8 << 10
+)
+
+// contentHeaders are stored with an object, and a signed request may override them in the response.
+func contentHeaders() [6]string {
+	return [...]string{"Cache-Control", "Content-Disposition", "Content-Encoding", "Content-Language", "Content-Type", "Expires"}
+}
+
+// storedHeaders returns the headers to keep, spelled as they are sent back: S3 has user metadata in lower case.
+func storedHeaders(h http.Header) ([]bucket.Pair, error) {
+	var kept []bucket.Pair
+	user, all, standard := 0, 0, contentHeaders()
+	for name, values := range h {
+		if strings.HasPrefix(name, metaPrefix) {
+			name = strings.ToLower(name)
+		} else if !slices.Contains(standard[:], name) || values[0] == "" {
+			continue
+		}
+		p := bucket.Pair{Name: name, Value: strings.Join(values, ",")}
+		kept, all = append(kept, p), all+len(p.Name)+len(p.Value)
+		if !slices.Contains(standard[:], name) {
+			user += len(p.Name) - len(metaPrefix) + len(p.Value)
+		}
+	}
+	if user > maxUserMetadata || all > maxMetadata {
+		return nil, refuse(http.StatusBadRequest, "MetadataTooLarge", "User metadata may have %d bytes, and all stored headers %d.", maxUserMetadata, maxMetadata)
+	}
+	slices.SortFunc(kept, func(a, b bucket.Pair) int { return strings.Compare(a.Name, b.Name) })
+	return kept, nil
+}
+
+// newAttributes checks that the request may write its key, and returns what its headers say about the new object.
+// It comes before the body is read. The transaction checks the right again.
+func (c *call) newAttributes() (a bucket.Attributes, err error) {
+	var retention bucket.Retention
+	err = c.view(c.mayWrite, func(b *bucket.Bucket) (err error) {
+		if a.Lock, err = c.headerLock(); err != nil {
+			return err
+		}
+		if a.ACL, err = c.newObjectACL(b); err != nil {
+			return err
+		}
+		retention = b.Default
+		return b.Admits(a.Lock)
+	})
+	if err != nil {
+		return a, err
+	}
+	if a.Headers, err = storedHeaders(c.signed.Header); err != nil {
+		return a, err
+	}
+	if a.Tags, err = headerTags(c.header("X-Amz-Tagging")); err != nil {
+		return a, err
+	}
+	return a, c.checkNewLock(a.Lock, retention)
+}
+
+func (c *call) writeCondition() (bucket.Condition, error) {
+	h := c.signed.Header
+	cond := bucket.Condition{IfMatch: strings.Join(h["If-Match"], ","), IfNoneMatch: strings.Join(h["If-None-Match"], ",")}
+	if cond.IfMatch == "" && h["If-Match"] != nil || cond.IfNoneMatch == "" && h["If-None-Match"] != nil {
+		return cond, invalidArgument("If-Match and If-None-Match need an ETag or *.")
+	}
+	return cond, nil
+}

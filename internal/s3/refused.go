@@ -1,0 +1,124 @@
+package s3
+
+import (
+	"net/http"
+	"strings"
+
+	"holdfast/internal/s3/checksum"
+)
+
+// Requests are checked against what is known, so that a feature which S3 gains later is refused too.
+// The table of features only adds a name to the refusal.
+
+// feature is a part of S3 that is not implemented. docs/reference/s3.md is checked against these.
+type feature struct {
+	name  string
+	signs string // the parameters, headers and XML elements that ask for it; * ends a prefix
+}
+
+func refusedFeatures() []feature {
+	return []feature{
+		{"Bucket policies", "policy policyStatus abac"},
+		{"Ownership controls", "ownershipControls x-amz-object-ownership"},
+		{"Grants by email address", "EmailAddress"},
+		{"Server-side encryption", "encryption x-amz-server-side-encryption* x-amz-copy-source-server-side-encryption*"},
+		{"Storage classes other than STANDARD", "x-amz-storage-class restore intelligent-tiering"},
+		{"Lifecycle transitions", "Transition NoncurrentVersionTransition"},
+		{"MFA delete", "x-amz-mfa MfaDelete"},
+		{"Website hosting", "website x-amz-website-redirect-location"},
+		{"Replication", "replication"},
+		{"Notifications and logging", "notification logging"},
+		{"Reports", "analytics inventory metrics metadataConfiguration metadataTable"},
+		{"Acceleration and requester pays", "accelerate requestPayment"},
+		{"Select and torrents", "select select-type torrent"},
+		{"Directory buckets, appending and renaming", "session renameObject x-amz-write-offset-bytes"},
+	}
+}
+
+// notImplemented refuses a parameter, a header or an XML element.
+func notImplemented(kind, name string) error {
+	if kind == "header" {
+		name = strings.ToLower(name)
+	}
+	for _, f := range refusedFeatures() {
+		for sign := range strings.FieldsSeq(f.signs) {
+			if prefix, open := strings.CutSuffix(sign, "*"); sign == name || open && strings.HasPrefix(name, prefix) {
+				return refuse(http.StatusNotImplemented, "NotImplemented", "Not implemented: %s (the %s %.100q).", f.name, kind, name)
+			}
+		}
+	}
+	return refuse(http.StatusNotImplemented, "NotImplemented", "The %s %.100q is not implemented for this request.", kind, name)
+}
+
+func (c *call) checkParameters(op *operation) error {
+	for name, values := range c.signed.Query {
+		known := name == op.selector || strings.Contains(op.parameters, " "+name+" ") && !strings.Contains(name, " ")
+		amazon := strings.HasPrefix(strings.ToLower(name), "x-amz-")
+		switch {
+		case known && len(values) > 1:
+			return invalidArgument("The parameter %q is given twice.", name)
+		case known:
+		case !amazon && strings.HasPrefix(name, "x-"): // S3 leaves these to the client's own logs
+		case !amazon && op.traits&anyParameter != 0 && values[0] != "":
+		default:
+			return notImplemented("parameter", name)
+		}
+	}
+	return nil
+}
+
+const (
+	metaPrefix = "X-Amz-Meta-"
+	lockPrefix = "X-Amz-Object-Lock-"
+)
+
+func knownHeaders() map[string]bool {
+	const names = `date content-sha256 decoded-content-length trailer algorithm credential signature security-token
+		sdk-checksum-algorithm checksum-algorithm checksum-mode checksum-type mp-object-size
+		acl grant-read grant-write grant-read-acp grant-write-acp grant-full-control
+		expected-bucket-owner source-expected-bucket-owner tagging tagging-directive metadata-directive
+		copy-source copy-source-range copy-source-if-match copy-source-if-none-match
+		copy-source-if-modified-since copy-source-if-unmodified-since if-match-size if-match-last-modified-time
+		object-lock-mode object-lock-retain-until-date object-lock-legal-hold bucket-object-lock-enabled
+		bypass-governance-retention object-attributes max-parts part-number-marker storage-class object-ownership`
+	// These describe the client, or offer something that needs no action here.
+	const harmless = `user-agent api-version cf-id te request-payer optional-object-attributes
+		bucket-object-lock-token transition-default-minimum-object-size`
+	known := map[string]bool{}
+	for name := range strings.FieldsSeq(names + " " + harmless) {
+		known[http.CanonicalHeaderKey("x-amz-"+name)] = true
+	}
+	for _, kind := range checksum.Kinds() {
+		known[http.CanonicalHeaderKey(kind.Header())] = true
+	}
+	return known
+}
+
+// checkHeaders refuses unknown headers of S3, and conditions and locks that the operation would not honour.
+func (c *call) checkHeaders(h http.Header, t traits) error {
+	writes := c.request.Method != http.MethodGet && c.request.Method != http.MethodHead
+	for name, values := range h {
+		ok := !strings.HasPrefix(name, "X-Amz-") || c.headers[name] || strings.HasPrefix(name, metaPrefix)
+		switch {
+		case name == "X-Amz-Storage-Class":
+			ok = len(values) == 1 && (values[0] == storageClass || values[0] == "")
+		case name == "X-Amz-Object-Ownership":
+			ok = len(values) == 1 && values[0] == "ObjectWriter"
+		case !writes:
+		case name == "If-Match":
+			ok = t&matches != 0
+		case name == "If-None-Match":
+			ok = t&noneMatches != 0
+		case name == "If-Unmodified-Since", name == "Content-Range":
+			ok = false
+		case strings.HasPrefix(name, "X-Amz-If-Match-"):
+			ok = ok && t&matches != 0 && c.request.Method == http.MethodDelete
+		case strings.HasPrefix(name, lockPrefix):
+			ok = ok && t&locks != 0
+		}
+		if !ok {
+			return notImplemented("header", name)
+		}
+	}
+	return nil
+}

@@ -1,0 +1,130 @@
+package s3
+
+import (
+	"net/http"
+
+	"holdfast/internal/bucket"
+	"holdfast/internal/table"
+)
+
+// readSettings reads the body of a request that configures a bucket, if the request may do that.
+func (c *call) readSettings(root string, limit int64, into any) error {
+	if err := c.view(c.mayAdminister, nil); err != nil {
+		return err
+	}
+	return c.readXML(root, limit, into)
+}
+
+// configure changes the bucket's settings.
+func (c *call) configure(change func(*bucket.Editor, *bucket.Settings)) error {
+	return c.update(c.mayAdminister, func(_ table.Tx, e *bucket.Editor) error {
+		s := e.Settings
+		change(e, &s)
+		return e.Configure(s)
+	})
+}
+
+func (c *call) setDocument(name bucket.Document, text []byte) error {
+	return c.update(c.mayAdminister, func(_ table.Tx, e *bucket.Editor) error {
+		e.SetDocument(name, text)
+		return nil
+	})
+}
+
+func (c *call) putDocument(name bucket.Document, root string, value any) error {
+	text, err := encodeXML(root, value)
+	if err != nil {
+		return err
+	}
+	return c.setDocument(name, text)
+}
+
+// getDocument returns the operation that sends a document. Missing is S3's code for a bucket without it.
+func getDocument(name bucket.Document, missing string) func(*call) error {
+	return func(c *call) error {
+		var text []byte
+		err := c.view(c.mayAdminister, func(b *bucket.Bucket) (err error) {
+			text, err = b.Document(name)
+			return err
+		})
+		if err != nil {
+			return err
+		}
+		if text == nil {
+			return refuse(http.StatusNotFound, missing, "The bucket has no %s configuration.", name)
+		}
+		return c.send(http.StatusOK, text)
+	}
+}
+
+func deleteDocument(name bucket.Document) func(*call) error {
+	return func(c *call) error { return c.noContent(c.setDocument(name, nil)) }
+}
+
+type versioningConfiguration struct{ Status, MfaDelete string }
+
+func versioningNames() [3]string {
+	return [...]string{bucket.Versioned: "Enabled", bucket.Suspended: "Suspended"}
+}
+
+// named returns the value that has a name in a list which is indexed by values, or 0.
+func named[T ~uint8](names [3]string, name string) T {
+	for value, n := range names {
+		if n == name {
+			return T(value)
+		}
+	}
+	return 0
+}
+
+func (c *call) getVersioning() error {
+	s, err := c.settings(c.maySee)
+	if err != nil {
+		return err
+	}
+	d := newDocument("VersioningConfiguration")
+	d.optional("Status", versioningNames()[s.Versioning])
+	return c.reply(d)
+}
+
+func (c *call) putVersioning() error {
+	var config versioningConfiguration
+	if err := c.readSettings("VersioningConfiguration", maxSettingsXML, &config); err != nil {
+		return err
+	}
+	if config.MfaDelete != "" && config.MfaDelete != "Disabled" {
+		return notImplemented("element", "MfaDelete")
+	}
+	state := named[bucket.Versioning](versioningNames(), config.Status)
+	if state == bucket.Unversioned {
+		return malformed("Status must be Enabled or Suspended.")
+	}
+	return c.configure(func(_ *bucket.Editor, s *bucket.Settings) { s.Versioning = state })
+}
+
+// publicAccessBlock has two settings about policies, which hold by themselves: no bucket has a policy.
+type publicAccessBlock struct{ BlockPublicAcls, IgnorePublicAcls, BlockPublicPolicy, RestrictPublicBuckets bool }
+
+func (c *call) putPublicAccess() error {
+	const root = "PublicAccessBlockConfiguration"
+	var block publicAccessBlock
+	if err := c.readSettings(root, maxSettingsXML, &block); err != nil {
+		return err
+	}
+	text, err := encodeXML(root, block)
+	if err != nil {
+		return err
+	}
+	return c.setPublicAccess(block, text)
+}
+
+func (c *call) deletePublicAccess() error {
+	return c.noContent(c.setPublicAccess(publicAccessBlock{}, nil))
+}
+
+func (c *call) setPublicAccess(block publicAccessBlock, text []byte) error {
+	return c.configure(func(e *bucket.Editor, s *bucket.Settings) {
+		s.BlockPublic, s.IgnorePublic = block.BlockPublicAcls, block.IgnorePublicAcls
+		e.SetDocument(bucket.PublicAccess, text)
+	})
+}
