@@ -1,0 +1,143 @@
+package dag
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"slices"
+
+	"github.com/ipfs/go-cid"
+)
+
+const (
+	lookAhead = 1024     // blocks that are asked for at once
+	maxHeld   = 16 << 20 // bytes read ahead, above which blocks are asked for singly
+)
+
+// Limits bound one DAG. A zero field stands for its default.
+type Limits struct {
+	Blocks int // 5,000,000; also the links that wait to be followed
+	Depth  int // 1,000,000 links below the root
+}
+
+func (l Limits) blocks() int { return cmp.Or(l.Blocks, 5_000_000) }
+func (l Limits) depth() int  { return cmp.Or(l.Depth, 1_000_000) }
+
+// Walker visits blocks depth first, each before its links, and reads ahead.
+type Walker struct {
+	Source Source
+	Limits Limits
+	// Seen has the blocks that are not visited again. If it is nil, a block is visited for each link to it.
+	Seen Set
+	// LinksOnly lets the visited blocks be Bare.
+	LinksOnly bool
+}
+
+// step is a block that waits for its visit.
+type step struct {
+	cid   cid.Cid
+	depth int
+	part  *part // in a file
+	block *Block
+}
+
+// key tells apart the visits of a block that lead to different links.
+func (s step) key() string {
+	if s.part == nil || s.part.Range == Whole() {
+		return s.cid.KeyString()
+	}
+	return fmt.Sprint(s.cid.KeyString(), s.part.Range)
+}
+
+func stepsTo(cids []cid.Cid) []step {
+	steps := make([]step, len(cids))
+	for i, c := range cids {
+		steps[i].cid = c
+	}
+	return steps
+}
+
+// Walk visits the DAGs of the roots. It ends with a MissingError at the first absent block.
+func (w Walker) Walk(ctx context.Context, visit func(Block) error, roots ...cid.Cid) error {
+	return w.run(ctx, stepsTo(roots), func(_ step, b Block) ([]step, error) {
+		links, err := b.Links()
+		if err != nil {
+			return nil, err
+		}
+		return stepsTo(links), visit(b)
+	})
+}
+
+// run visits the steps, and after each one those that its visit returns.
+func (w Walker) run(ctx context.Context, stack []step, visit func(step, Block) ([]step, error)) error {
+	slices.Reverse(stack)
+	for visits, held := 0, 0; len(stack) > 0; {
+		top := len(stack) - 1
+		fresh := w.Seen == nil || w.Seen.Add(stack[top].key())
+		if fresh && stack[top].block == nil {
+			size, err := w.load(ctx, stack, held)
+			if err != nil {
+				return err
+			}
+			held += size
+		}
+		s := stack[top]
+		stack[top], stack = step{}, stack[:top]
+		if s.block != nil {
+			held -= len(s.block.Data)
+		}
+		if !fresh {
+			continue
+		}
+		visits++
+		if err := cmp.Or(ctx.Err(), w.check(s, max(visits, top))); err != nil {
+			return err
+		}
+		next, err := visit(s, *s.block)
+		if err != nil {
+			return err
+		}
+		for _, n := range slices.Backward(next) {
+			n.depth = s.depth + 1
+			stack = append(stack, n)
+		}
+	}
+	return nil
+}
+
+func (w Walker) check(s step, blocks int) error {
+	switch {
+	case s.block.Absent:
+		return &MissingError{s.cid}
+	case blocks > w.Limits.blocks():
+		return fmt.Errorf("%w: the DAG has more than %d blocks", ErrLimit, w.Limits.blocks())
+	case s.depth > w.Limits.depth():
+		return fmt.Errorf("%w: the DAG is more than %d links deep", ErrLimit, w.Limits.depth())
+	}
+	return nil
+}
+
+// load gives the top step its block, and some of the following ones too. It returns their size.
+func (w Walker) load(ctx context.Context, stack []step, held int) (size int, err error) {
+	top := &stack[len(stack)-1]
+	if err := accept(top.cid); err != nil {
+		return 0, err
+	}
+	if Inline(top.cid) {
+		b, err := Load(ctx, w.Source, top.cid)
+		top.block = &b
+		return len(b.Data), err
+	}
+	steps, cids := []*step{top}, []cid.Cid{top.cid}
+	for i := len(stack) - 2; i >= max(0, len(stack)-lookAhead) && held < maxHeld; i-- {
+		if s := &stack[i]; s.block == nil && !Inline(s.cid) && !w.Seen.Has(s.key()) {
+			steps, cids = append(steps, s), append(cids, s.cid)
+		}
+	}
+	blocks, err := w.Source.Get(ctx, cids, w.LinksOnly)
+	for i, b := range blocks {
+		steps[i].block = &b
+		size += len(b.Data)
+	}
+	return size, err
+}

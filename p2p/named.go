@@ -1,0 +1,28 @@
+package p2p
+
+import (
+	"net"
+	"net/netip"
+)
+
+// MayName reports whether an address may be dialled that a client at another address has named.
+// The zero client counts as a public one. This machine's own addresses count as loopback.
+func MayName(client, addr netip.Addr) bool {
+	own, err := net.InterfaceAddrs()
+	if err != nil {
+		return false
+	}
+	judge := func(ip netip.Addr) scope {
+		for _, a := range own {
+			if p, err := netip.ParsePrefix(a.String()); err == nil && unwrap(p.Addr()) == unwrap(ip) {
+				return loopback
+			}
+		}
+		return scopeOf(ip)
+	}
+	least := judge(client)
+	if least == nowhere {
+		least = public
+	}
+	return judge(addr) >= least
+}
