@@ -252,7 +252,7 @@ func (s *session) repairs(ctx context.Context, p *volume.Stores, segments ...ide
 
 // use is Volume.Use for as long as the peer is allowed.
 //
-// SPEC: A node of an operator that only an earlier charter admits may use `has` and nothing else.
+// SPEC: A node of an operator that only an earlier charter admits may use `has` and `handover`, and nothing else.
 func (s *session) use(ctx context.Context, f func(p *volume.Stores) error) error {
 	if s.removed {
 		return fmt.Errorf("%w: the operator was removed", shardrpc.ErrForbidden)

@@ -30,11 +30,11 @@ func (s *session) readsLogs(ctx context.Context, f func(p *volume.Stores) error)
 	})
 }
 
-// writesLogs is use for a device that may read and add.
+// writesLogs is use for a device that may write buckets.
 func (s *session) writesLogs(ctx context.Context, f func(p *volume.Stores) error) error {
 	return s.readsLogs(ctx, func(p *volume.Stores) error {
-		if !s.grant().Rights.CanAppend() {
-			return fmt.Errorf("%w: the device may not add", shardrpc.ErrForbidden)
+		if !s.grant().Rights.CanWriteBuckets() {
+			return fmt.Errorf("%w: the device may not write buckets", shardrpc.ErrForbidden)
 		}
 		return f(p)
 	})

@@ -2,9 +2,11 @@ package shardserver_test
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"testing"
 	"time"
 
@@ -331,4 +333,31 @@ func BenchmarkCloseLog(b *testing.B) {
 		must(b, g.Close(b.Context(), g.Log(1), c))
 		w.Erase(segment.Key(w.Vault.ID(), 0))
 	}
+}
+
+// remove puts a charter in force without one of the members.
+func remove(t *testing.T, b *nodetest.Bench, node ident.PublicKey) {
+	v := b.Vault
+	link, err := v.Succeed(v.OwnerLane(), v.Next(func(c *ledger.Charter) {
+		c.Members = slices.DeleteFunc(c.Members, func(m ledger.Member) bool { return m.Node == node })
+	}), false).Encode()
+	must(t, err)
+	must(t, b.Stores().Book.AddLink(v.ID(), 2, link))
+}
+
+func TestLogsOfARemovedOperator(t *testing.T) {
+	t.Parallel()
+	v, ctx, data := ledgertest.NewVault("bench", 5), t.Context(), []byte("record")
+	removed, member := nodetest.NewBenchOf(t, t.TempDir(), v, 0), nodetest.NewBenchOf(t, t.TempDir(), v, 1)
+	g := removed.Gateway("device", ledger.Full)
+	must(t, g.Append(ctx, g.Log(1), 0, data))
+	must(t, member.Gateway("device", ledger.Full).Append(ctx, g.Log(1), 0, data))
+	self := removed.Keys.Cert
+	remove(t, removed, self.Node)
+	remove(t, member, self.Node)
+	wantErr(t, "a new log, on an open stream", g.Append(ctx, g.Log(2), 0, data), logs.ErrLeaving)
+	c, _ := nodetest.Closing(t, data, ".")
+	must(t, g.Close(ctx, g.Log(1), c))
+	member.Shelf.Operator = func(context.Context, ident.PublicKey) ident.PublicKey { return self.Operator }
+	must(t, member.Dial(self.Node).Handover(ctx, member.Keys.Cert.Node, v.ID(), shardrpc.Credential{Charter: v.Signed}, g.Log(1), data))
 }

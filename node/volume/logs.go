@@ -38,7 +38,7 @@ func (p *Stores) RoomForLog(ctx context.Context, size, later int64) error {
 	if err != nil {
 		return err
 	}
-	if free := p.mainFree(u); free < size || free < size+later && p.Shelf.Room(ctx) < size+later {
+	if p.mainFree(u) < size || later > 0 && p.Shelf.Room(ctx) < size+later {
 		return fmt.Errorf("%w: logs need room on the main volume, and as much again to become shards", store.ErrFull)
 	}
 	return nil
