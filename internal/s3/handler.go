@@ -168,6 +168,9 @@ func (c *call) serve() (err error) {
 	if c.signed, err = c.verifier.Verify(&c.request, c.keys); err != nil {
 		return err
 	}
+	if c.signed.Version2 && (c.virtual || c.key == "") {
+		return invalidRequest("A link with signature version 2 must address an object in path style. Please use AWS4-HMAC-SHA256.")
+	}
 	c.who, _ = c.keys.ByID(c.signed.KeyID)
 	op, err := c.route()
 	if err != nil {

@@ -93,7 +93,9 @@ func (g *gateway) request(user, line, body string, headers ...string) *http.Requ
 	method, path, _ := strings.Cut(line, " ")
 	r, err := http.NewRequestWithContext(g.Context(), method, g.URL+path, strings.NewReader(body))
 	g.must(err)
-	r.Header.Set("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD")
+	if user != "" {
+		r.Header.Set("X-Amz-Content-Sha256", "UNSIGNED-PAYLOAD")
+	}
 	for _, h := range headers {
 		if name, value, _ := strings.Cut(h, ": "); name == "Host" {
 			r.Host = value

@@ -16,6 +16,7 @@ import (
 	sdk "github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/minio/minio-go/v7"
+	"github.com/minio/minio-go/v7/pkg/credentials"
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 
 	"holdfast/internal/bucket"
@@ -234,4 +235,30 @@ func TestVirtualHosts(t *testing.T) {
 	g = newGateway(t, false, s3.Config{External: &url.URL{Scheme: "https", Host: "proxy.test"}}, nil)
 	g.want("200", "owner", "PUT /a", "proxied", "Host: shop.proxy.test")
 	g.want("200", "owner", "GET /shop/a", "", "Host: proxy.test")
+}
+
+func TestLinksOfVersion2(t *testing.T) {
+	g := newGateway(t, false, s3.Config{Domains: []string{"s3.test"}}, nil)
+	m, err := minio.New(g.Listener.Addr().String(), &minio.Options{Creds: credentials.NewStaticV2("owner", secret, ""), Region: "us-east-1"})
+	g.must(err)
+	link := func(method, key string, life time.Duration, query url.Values) string {
+		u, err := m.Presign(g.Context(), method, "shop", key, life, query)
+		g.must(err)
+		return method + " " + u.RequestURI()
+	}
+	put, get := link("PUT", "a b+c", time.Hour, nil), link("GET", "a b+c", time.Hour, url.Values{"response-content-type": {"text/plain; a=b"}})
+	g.want("200", "", put, "content")
+	if got := g.want("200", "", get, ""); got.body != "content" || got.Get("Content-Type") != "text/plain; a=b" {
+		t.Errorf("the link gives %v", got)
+	}
+	const mismatch, unsupported = "403 SignatureDoesNotMatch", "400 InvalidRequest"
+	g.want(mismatch, "", put, "", "X-Amz-Acl: public-read")
+	g.want(mismatch, "", put+"&x-amz-copy-source=shop/b", "")
+	g.want(mismatch, "", get+"&versionId=null", "")
+	g.want(mismatch, "", strings.Replace(put, "PUT", "DELETE", 1), "")
+	g.want(mismatch, "", strings.Replace(get, "/a", "/b", 1), "")
+	g.want(unsupported, "", put+"&legal-hold", "")
+	g.want(unsupported, "", get, "", "Host: other.s3.test")
+	g.want("403 AccessDenied", "", strings.Replace(get, "Expires=", "Expires=-", 1), "")
+	g.want("403 AccessDenied", "", strings.Replace(get, "Expires=", "Expires=1", 1), "")
 }

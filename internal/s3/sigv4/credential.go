@@ -92,7 +92,7 @@ type signingKeys struct {
 func (c *signingKeys) authenticate(cred credential, secrets Secrets, valid func(key digest) bool) error {
 	secret, known := secrets.Secret(cred.id)
 	if !known {
-		return forbidden("InvalidAccessKeyId", "This server has no access key with that ID.")
+		return unknownKey()
 	}
 	source := keySource{secret, cred.day, cred.region}
 	c.mu.RLock()

@@ -27,6 +27,10 @@ func unsupportedMechanism() error {
 	return badRequest("InvalidRequest", "The authorization mechanism you have provided is not supported. Please use AWS4-HMAC-SHA256.")
 }
 
+func unknownKey() error {
+	return forbidden("InvalidAccessKeyId", "This server has no access key with that ID.")
+}
+
 func wrongSignature(of string) error {
 	return forbidden("SignatureDoesNotMatch", "The signature of the %s does not match. Check the secret key, and that no proxy changes the request.", of)
 }

@@ -117,21 +117,28 @@ func (f *Form) isSigned() bool {
 
 // authorize sets the form's KeyID, and returns the sizes that its policy allows.
 func (v *Verifier) authorize(f *Form, secrets Secrets) (sizeRange, error) {
-	cred, err := formCredential(f.Fields)
+	id, err := v.authenticateForm(f.Fields, secrets)
 	if err != nil {
 		return sizeRange{}, err
 	}
-	encoded, signature := f.Fields.Get("Policy"), f.Fields.Get("X-Amz-Signature")
-	err = v.keys.authenticate(cred, secrets, func(key digest) bool { return matches(sign(key[:], []byte(encoded)), signature) })
+	p, err := parsePolicy(f.Fields.Get("Policy"))
 	if err != nil {
 		return sizeRange{}, err
 	}
-	p, err := parsePolicy(encoded)
-	if err != nil {
-		return sizeRange{}, err
-	}
-	f.KeyID = cred.id
+	f.KeyID = id
 	return p.size, p.check(f.Fields, v.config.Now())
+}
+
+func (v *Verifier) authenticateForm(fields http.Header, secrets Secrets) (id string, err error) {
+	if fields.Get(version2ID) != "" && fields.Get("X-Amz-Algorithm") == "" {
+		return authenticateForm2(fields, secrets)
+	}
+	cred, err := formCredential(fields)
+	if err != nil {
+		return "", err
+	}
+	encoded, signature := fields.Get("Policy"), fields.Get("X-Amz-Signature")
+	return cred.id, v.keys.authenticate(cred, secrets, func(key digest) bool { return matches(sign(key[:], []byte(encoded)), signature) })
 }
 
 func formCredential(fields http.Header) (credential, error) {

@@ -136,3 +136,20 @@ func FuzzPolicy(f *testing.F) {
 		}
 	})
 }
+
+func TestFormOfVersion2(t *testing.T) {
+	policy := base64.StdEncoding.EncodeToString([]byte(`{"expiration": "2013-05-25T00:00:00Z", "conditions": [{"bucket": "bucket"}, {"key": "a"}]}`))
+	for _, c := range []struct{ field, value, want string }{
+		{"key", "a", ""},
+		{"key", "b", denied},
+		{"acl", "public-read", denied},
+		{"signature", minio.PostPresignSignatureV2(policy, "another secret"), mismatch},
+		{"signature", "", "400 InvalidArgument"},
+		{"AWSAccessKeyId", "unknown", "403 InvalidAccessKeyId"},
+	} {
+		fields := map[string]string{"key": "a", "policy": policy, "AWSAccessKeyId": exampleID, "signature": minio.PostPresignSignatureV2(policy, exampleSecret)}
+		fields[c.field] = c.value
+		_, _, err := post(formRequest(fields, "file"))
+		wantCode(t, err, c.want)
+	}
+}

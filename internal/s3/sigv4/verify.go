@@ -45,6 +45,9 @@ type Request struct {
 	KeyID     string // empty if the request is anonymous
 	Region    string // any is accepted
 	Presigned bool
+	// Version2 marks a link whose signature covers neither the host nor the names of most operations.
+	// The caller must accept it only for an object that the path alone addresses.
+	Version2 bool
 
 	Query  url.Values  // without the x-amz- parameters of a presigned URL
 	Header http.Header // with those that stand for headers, and without the encoding aws-chunked
@@ -74,6 +77,12 @@ func (v *Verifier) Verify(r *http.Request, secrets Secrets) (*Request, error) {
 	}
 	q := &Request{Query: query, Header: r.Header}
 	q.Presigned = query.Has("X-Amz-Algorithm") || query.Has("X-Amz-Credential") || query.Has("X-Amz-Signature")
+	if query.Has(version2ID) {
+		if err := q.verifyLink(r, secrets, v.config.Now()); err != nil {
+			return nil, err
+		}
+		return q, q.openBody(r, nil)
+	}
 	c, err := q.readClaim(v.config.Now())
 	if err != nil {
 		return nil, err
@@ -99,8 +108,6 @@ func (v *Verifier) Verify(r *http.Request, secrets Secrets) (*Request, error) {
 func (q *Request) readClaim(now time.Time) (c claim, err error) {
 	inHeader := q.Header.Get("Authorization") != ""
 	switch {
-	case q.Query.Has("AWSAccessKeyId"):
-		err = unsupportedMechanism()
 	case inHeader && q.Presigned:
 		err = badRequest("InvalidArgument", "A request may be signed in the Authorization header or in the URL, but not in both.")
 	case inHeader:
