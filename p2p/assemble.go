@@ -25,6 +25,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"holdfast/p2p/internal/admit"
+	"holdfast/p2p/internal/conn"
 )
 
 // parts are what a libp2p host is made of.
@@ -38,6 +39,7 @@ type parts struct {
 	dial     time.Duration
 	dialer   tcp.ContextDialer     // nil dials from any port
 	metrics  prometheus.Registerer // nil for none
+	early    bool                  // see conn.Early
 }
 
 // assembled is a libp2p host, with the parts that further transports need.
@@ -150,7 +152,11 @@ func (a *assembly) addTCP(sw *swarm.Swarm) (transport.Upgrader, error) {
 	if a.dialer != nil {
 		opts = append(opts, tcp.WithDialerForAddr(func(ma.Multiaddr) (tcp.ContextDialer, error) { return a.dialer, nil }))
 	}
-	direct, err := tcp.NewTCPTransport(upgrader, sw.ResourceManager(), nil, opts...)
+	overTCP := upgrader
+	if a.early {
+		overTCP = conn.Early(upgrader)
+	}
+	direct, err := tcp.NewTCPTransport(overTCP, sw.ResourceManager(), nil, opts...)
 	if err != nil {
 		return nil, err
 	}

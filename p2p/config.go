@@ -32,6 +32,10 @@ type Config struct {
 	Now         func() time.Time          // optional
 	Rates       Rates                     // limits of all that is sent and received; optional
 
+	// Expects lists protocols, such as "shard/1", that every node speaks. A client that names some sends its
+	// first request two round trips sooner, and keeps track of Host.Life. Optional, and not for nodes.
+	Expects []string
+
 	// News is called when another node announces another state than before. It must not
 	// wait for anything. Optional.
 	News func()

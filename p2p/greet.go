@@ -211,7 +211,7 @@ func (h *Host) dial(ctx context.Context, p peer.ID) error {
 	bounded, cancel := context.WithTimeout(ctx, h.timing.reach)
 	defer cancel()
 	defer h.dialling.begin(p, cancel)()
-	if err := h.host.Connect(bounded, info); err != nil {
+	if err := h.connectTo(bounded, info); err != nil {
 		if ctx.Err() == nil && errors.Is(bounded.Err(), context.Canceled) {
 			return nil // see approach
 		}

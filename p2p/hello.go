@@ -69,7 +69,7 @@ type helloAnswer struct {
 // of itself, its certificate verified, and the connection's name. The network is
 // the certificate's if this host knows none.
 func (h *Host) sayHello(ctx context.Context, p peer.ID, key ident.PublicKey) (Node, string, error) {
-	s, err := h.host.NewStream(network.WithNoDial(ctx, "hello"), p, helloProtocol)
+	s, err := h.newStream(network.WithNoDial(ctx, "hello"), p, helloProtocol)
 	if err != nil {
 		return Node{}, "", openFailure(ctx, err)
 	}
@@ -120,7 +120,7 @@ func failed(err error) error {
 	switch {
 	case errors.Is(err, wire.ErrMalformed), errors.Is(err, wire.ErrTooLong), errors.Is(err, wire.ErrVersion):
 		return fmt.Errorf("%w: %w", ErrHello, err)
-	case errors.Is(err, ErrBusy), errors.Is(err, ErrUnreachable):
+	case errors.Is(err, ErrBusy), errors.Is(err, ErrUnreachable), errors.Is(err, ErrNotFound):
 		return err
 	}
 	return fmt.Errorf("%w: no hello (%w)", ErrUnreachable, err)

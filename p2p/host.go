@@ -81,6 +81,9 @@ func newHost(ctx context.Context, cfg Config, t timing) (*Host, error) {
 	nodes := newDirectory()
 	dials := newDialGuard(nodes, t)
 	moved := conn.NewTraffic(s.Rates.Up, s.Rates.Down)
+	if s.isEager() {
+		moved.KeepLives()
+	}
 	own := newOwnAddrs(s.announce, dials)
 	key, err := identity(s.Key)
 	if err != nil {

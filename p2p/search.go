@@ -132,6 +132,10 @@ func (s *search) run(ctx context.Context) {
 		case a := <-s.heard:
 			s.note(ctx, a)
 		case <-moved: // perhaps: those that answer have done so
+			if len(s.h.Greeted()) == 0 { // the line is long, and there is no node to ask yet
+				moved = time.After(s.h.timing.reach / 4)
+				continue
+			}
 			for _, w := range s.wanted {
 				w.recent = w.recent && w.met > 0
 				s.proceed(ctx, w)

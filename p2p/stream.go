@@ -77,6 +77,8 @@ func (s *stream) reason(err error) error {
 		return fmt.Errorf("%w (%v)", ErrBusy, err)
 	case errors.As(err, &timeout) && timeout.Timeout():
 		return os.ErrDeadlineExceeded
+	case isUnsupported(err):
+		return unsupported(err)
 	case s.Conn().IsClosed():
 		return fmt.Errorf("%w (%v)", ErrUnreachable, err)
 	case errors.Is(err, network.ErrReset):
@@ -101,7 +103,7 @@ func (h *Host) Open(ctx context.Context, node ident.PublicKey, protocol string) 
 	if id == "" {
 		return nil, fmt.Errorf("open stream to %s: %w: the network's name is not known yet", node.Short(), ErrUnreachable)
 	}
-	s, err := h.host.NewStream(ctx, p, id)
+	s, err := h.newStream(ctx, p, id)
 	if err != nil {
 		return nil, fmt.Errorf("open stream to %s: %w", node.Short(), openFailure(ctx, err))
 	}
@@ -117,6 +119,10 @@ func (s *stream) Moved() int64 {
 	return s.conn.Moved()
 }
 
+func unsupported(err error) error {
+	return fmt.Errorf("%w: the node does not speak this protocol (%v)", ErrNotFound, err)
+}
+
 func openFailure(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return fmt.Errorf("%w (%v)", ctx.Err(), err)
@@ -125,7 +131,7 @@ func openFailure(ctx context.Context, err error) error {
 		return fmt.Errorf("%w (%v)", ErrBusy, err)
 	}
 	if isUnsupported(err) {
-		return fmt.Errorf("%w: the node does not speak this protocol (%v)", ErrNotFound, err)
+		return unsupported(err)
 	}
 	return fmt.Errorf("%w (%v)", ErrUnreachable, err)
 }

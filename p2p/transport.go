@@ -49,7 +49,7 @@ func newTransport(s settings, t timing, guard *dialGuard, own *ownAddrs, moved *
 	}
 	h, err := assemble(parts{
 		key: key, security: conn.Secure(below, moved), muxers: muxers,
-		gater: guard, addrs: own.forAll, dial: t.dial, dialer: guard.port, metrics: s.Registerer,
+		gater: guard, addrs: own.forAll, dial: t.dial, dialer: guard.port, metrics: s.Registerer, early: s.isEager(),
 		known: func(p peer.ID) bool {
 			e := guard.known(p)
 			return !e.Signed.IsZero() || len(e.addrs()) > 0

@@ -36,20 +36,22 @@ func (t *tlsChannel) SecureOutbound(ctx context.Context, c net.Conn, p peer.ID) 
 }
 
 func (t *tlsChannel) open(ctx context.Context, c net.Conn, p peer.ID, shake func(context.Context, net.Conn, peer.ID) (sec.SecureConn, error)) (sec.SecureConn, error) {
-	below := new(batched)
-	circuit, relayed := meterCircuit(c)
-	if relayed {
-		below.Conn = circuit
-	} else {
-		below.Conn = t.traffic.meter(c)
+	metered, relayed := meterCircuit(c)
+	if !relayed {
+		metered = t.traffic.meter(c)
 	}
+	metered.life = t.traffic.lifeOf(p)
+	below := &batched{Conn: metered}
 	s, err := shake(ctx, below, p)
 	if err != nil {
 		_ = below.Close()
 		return nil, err
 	}
+	if p == "" { // no other goroutine has the connection yet
+		metered.life = t.traffic.lifeOf(s.RemotePeer())
+	}
 	if relayed {
-		t.traffic.addCircuit(s.RemotePublicKey(), circuit)
+		t.traffic.addCircuit(s.RemotePublicKey(), metered)
 	}
 	return &tlsConn{s, below}, nil
 }

@@ -10,6 +10,7 @@ import (
 
 	"github.com/libp2p/go-libp2p/core/crypto"
 	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/libp2p/go-libp2p/core/peer"
 	manet "github.com/multiformats/go-multiaddr/net"
 	"golang.org/x/time/rate"
 
@@ -27,6 +28,7 @@ type Traffic struct {
 
 	mu    sync.Mutex
 	conns map[ends]*Metered // that are open
+	lives map[peer.ID]*life // nil without KeepLives
 
 	// Circuits have no ends of their own. Each handshake decodes the remote key anew, so that value's
 	// identity names the circuit.
@@ -106,7 +108,7 @@ func (t *Traffic) Open() int {
 }
 
 // meter puts the counting around a connection.
-func (t *Traffic) meter(c net.Conn) net.Conn {
+func (t *Traffic) meter(c net.Conn) *Metered {
 	m := &Metered{Conn: c, traffic: t}
 	m.open, m.shut = context.WithCancel(context.Background())
 	m.ends = ends{c.LocalAddr().String(), c.RemoteAddr().String()}
@@ -122,6 +124,7 @@ type Metered struct {
 	net.Conn
 	traffic *Traffic
 	ends    ends
+	life    *life           // of the peer; may be nil
 	open    context.Context // until Close: it belongs to the connection, and to no caller
 	shut    context.CancelFunc
 
@@ -159,6 +162,7 @@ func (m *Metered) Read(p []byte) (int, error) {
 	if n > 0 {
 		m.moved.Add(int64(n))
 		m.traffic.hear(n)
+		m.life.hear()
 		m.heard.Store(m.traffic.heard.Load())
 		if limiter != nil && limiter.WaitN(m.open, n) != nil {
 			return n, net.ErrClosed
@@ -193,6 +197,7 @@ func (m *Metered) Write(p []byte) (done int, err error) {
 // count adds what must have left the machine: all but the last bytes.
 func (m *Metered) count(n int) {
 	m.traffic.written.Add(int64(n))
+	m.life.send(n)
 	m.moved.Add(int64(n))
 	now := int64(time.Since(m.traffic.begun))
 	if now-m.last.Swap(now) > int64(drained) {

@@ -1,0 +1,70 @@
+package conn
+
+import (
+	"sync"
+	"time"
+
+	"github.com/libp2p/go-libp2p/core/peer"
+)
+
+// A peer that is still receiving sends nothing, and a probe waits behind what it receives. So bytes that were
+// written earn it time: at fairRate, beyond the first freeBacklog of that time, up to mostBacklog.
+const (
+	fairRate    = 32 << 10 // bytes a second
+	freeBacklog = time.Second
+	mostBacklog = 15 * time.Second
+)
+
+// life is what all connections to one peer have shown of it. A nil life notes nothing.
+type life struct {
+	mu    sync.Mutex
+	heard time.Time
+	due   time.Time
+}
+
+func (l *life) hear() {
+	if l != nil {
+		l.mu.Lock()
+		defer l.mu.Unlock()
+		l.heard = time.Now()
+	}
+}
+
+func (l *life) send(n int) {
+	if l == nil {
+		return
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	now := time.Now()
+	backlog := max(l.due.Sub(now), -freeBacklog) + time.Duration(n)*time.Second/fairRate
+	l.due = now.Add(min(backlog, mostBacklog))
+}
+
+// KeepLives makes Life work. It is for a client, which meets few peers, and is called before the first connection.
+func (t *Traffic) KeepLives() { t.lives = map[peer.ID]*life{} }
+
+// Life returns when a byte last came from a peer, in a handshake too, and by when what was written to it
+// arrives at a fair rate. Both are zero for a peer that was never connected.
+func (t *Traffic) Life(p peer.ID) (heard, due time.Time) {
+	t.mu.Lock()
+	l := t.lives[p]
+	t.mu.Unlock()
+	if l == nil {
+		return heard, due
+	}
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.heard, l.due
+}
+
+// lifeOf is called for each new connection. Only the first counts as a sign of life: the system accepts
+// connections for a program that hangs.
+func (t *Traffic) lifeOf(p peer.ID) *life {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if t.lives != nil && p != "" && t.lives[p] == nil {
+		t.lives[p] = &life{heard: time.Now()}
+	}
+	return t.lives[p]
+}
