@@ -21,6 +21,7 @@ var network *testnet.Network
 
 // TestMain makes the vault shop, which the examples use, this machine's only one.
 func TestMain(m *testing.M) {
+	effort.Patient()
 	effort.InMemory()
 	ctx := context.Background()
 	dir, err := os.MkdirTemp("", "holdfast-library-")

@@ -34,6 +34,7 @@ type Vault struct {
 	home    local.Home
 	name    string
 	options local.Options
+	grace   time.Duration
 
 	turn    chan struct{} // holds a value while a call writes
 	mu      sync.Mutex    // orders the beginning of calls and Close
@@ -60,7 +61,11 @@ func Open(ctx context.Context, name string, o *Options) (*Vault, error) {
 	if err != nil {
 		return nil, failure.Mark(fmt.Errorf("open a vault in %s: %w", home.Dir, err))
 	}
-	v := &Vault{home: home, name: name, turn: make(chan struct{}, 1)}
+	grace, err := local.Grace()
+	if err != nil {
+		return nil, failure.Mark(err)
+	}
+	v := &Vault{grace: grace, home: home, name: name, turn: make(chan struct{}, 1)}
 	v.options = local.Options{Warn: o.Warn, Wait: cmp.Or(o.LockWait, local.DefaultWait), Shared: new(p2p.Shared)}.WithDefaults()
 	v.alive, v.end = context.WithCancel(context.Background())
 	return v, nil
@@ -133,6 +138,9 @@ func (s session) close() {
 func (v *Vault) connect(ctx context.Context, p purpose) (s session, err error) {
 	o := v.options
 	o.Reads, o.Adds = p == toRead || p == toServe, p == toWrite
+	if o.Reads || o.Adds { // a status waits for every node
+		o.Grace = v.grace
+	}
 	s.release = func() { v.indexed.Add(-1) }
 	if taken := v.indexed.Add(1) > 1; p == toServe || p == toRead && taken {
 		s.release()

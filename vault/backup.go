@@ -94,7 +94,7 @@ type Result struct {
 	Durability Durability
 	Law        []string // who holds more of its last entry than may be lost together, a line each
 	Segments   int      // that this run introduced, those of its checkpoints included
-	Silent     []string // names of the members that did not answer before it began
+	Silent     []string // names of the members that did not answer before it began, or were passed over
 }
 
 // ID is the snapshot's name.

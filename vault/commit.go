@@ -108,6 +108,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 		Code: s.Charter().Coded(), Keys: s.Profile.Keys, Recipient: recipient, Index: s.Profile.Index.Recipient(),
 		Nonce: c.open.nonce, Placer: c.open.next.Placer, Holder: s.Holder, Known: c.known,
 		CheckReceipt: c.open.checkReceipt, Counters: b.Count, Enough: s.Holders.MinShards(), Stored: c.growth.add, Line: s.Line, Refusals: s.refusers(),
+		Stragglers: s.Stragglers,
 	})
 	if err != nil {
 		c.end()
@@ -133,10 +134,12 @@ func (s *Session) newRound(nodes []p2p.Node) (*round, error) {
 
 func (s *Session) roundWith(nonce shardrpc.Nonce, nodes []p2p.Node) *round {
 	r := &round{Session: s, nonce: nonce, found: nodes, nodes: map[ident.PublicKey]nodeOf{}}
+	know := func(n p2p.Node) { r.nodes[n.Certificate.Node] = nodeOf{n.Certificate, n.Signed} }
 	for _, n := range nodes {
-		r.nodes[n.Certificate.Node] = nodeOf{n.Certificate, n.Signed}
+		know(n)
 	}
 	r.placer = s.Holders.NewPlacer(r.nonce, nodes)
+	s.Holders.AdmitLatecomers(r.placer, nodes, know)
 	r.next = object.Next{Nonce: r.nonce, Placer: r.placer, CheckReceipt: r.checkReceipt}
 	return r
 }
@@ -212,8 +215,19 @@ func (c *commit) finish(ctx context.Context, snap snapshot.Snapshot) (Result, er
 	if err != nil {
 		return Result{}, err
 	}
-	r := Result{Final: final, Snapshot: p.snap, Durability: c.durabilityNow(ctx, c.open, p.done), Law: c.open.law(append(placedAt(p.done), c.placed...)), Segments: c.own + len(p.done.Segments), Silent: c.StandingOf(c.Heard()).Silent}
+	r := Result{Final: final, Snapshot: p.snap, Durability: c.durabilityNow(ctx, c.open, p.done), Law: c.open.law(append(placedAt(p.done), c.placed...)), Segments: c.own + len(p.done.Segments), Silent: c.silent()}
 	return r, c.takeOwn(final.Link, p.body, p.done)
+}
+
+// silent names the members that did not answer at the start, or were passed over since.
+func (c *commit) silent() []string {
+	names := c.StandingOf(c.Heard()).Silent
+	for _, m := range c.Charter().Members {
+		if c.Stragglers.PassedOver(m.Node) && !slices.Contains(names, m.Name) {
+			names = append(names, m.Name)
+		}
+	}
+	return names
 }
 
 // placedAt lists who holds the shards of each segment of a commit.

@@ -2,6 +2,7 @@ package vault
 
 import (
 	"context"
+	"maps"
 	"math/rand/v2"
 	"slices"
 	"sync"
@@ -48,6 +49,12 @@ func (c *commit) askSamples(ctx context.Context, drawn samples, limit time.Durat
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	lost, answers := c.Holders.Weights.Lost(), map[ident.PublicKey]bool{}
+	round := c.Stragglers.Begin()
+	defer round.End()
+	if limit == heldGlance { // no margin depends on these answers
+		drawn = maps.Clone(drawn)
+		maps.DeleteFunc(drawn, func(node ident.PublicKey, _ []shardrpc.Ref) bool { return c.Stragglers.PassedOver(node) })
+	}
 	var mu sync.Mutex
 	var group sync.WaitGroup
 	for node, refs := range drawn {
@@ -59,6 +66,8 @@ func (c *commit) askSamples(ctx context.Context, drawn samples, limit time.Durat
 			}
 		}
 		group.Go(func() {
+			ctx, done := round.Ask(ctx, node)
+			defer done()
 			// While any of its volumes is away, a holder cannot deny a shard that does not exist.
 			has, err := holder.Has(ctx, append(refs, shardrpc.Ref{Segment: c.Vault()}))
 			if err != nil || len(has) != len(refs)+1 {
@@ -67,7 +76,9 @@ func (c *commit) askSamples(ctx context.Context, drawn samples, limit time.Durat
 			all := !slices.Contains(has[:len(refs)], false) && holders.ReadGroups(ctx, holder, challenges) == nil
 			mu.Lock()
 			defer mu.Unlock()
-			answers[node] = all
+			if answers[node] = all; limit == heldGlance && 2*len(answers) >= len(drawn) {
+				round.Suffice()
+			}
 		})
 	}
 	group.Wait()

@@ -23,6 +23,7 @@ import (
 // TestMain lets this test program be the shipped one, under its name: scripts run
 // it, and so do the test networks that they start.
 func TestMain(m *testing.M) {
+	effort.Patient()
 	testscript.Main(m, map[string]func(){"holdfast": main})
 }
 

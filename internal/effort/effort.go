@@ -21,6 +21,14 @@ func Slow(t testing.TB) {
 	}
 }
 
+// Patient makes the program and the library wait for every node, unless the environment says otherwise. On a
+// starved machine a healthy node could be taken for one that hangs. A TestMain calls it, also where it is the program.
+func Patient() {
+	if os.Getenv("HOLDFAST_GRACE") == "" {
+		_ = os.Setenv("HOLDFAST_GRACE", "off") // the name is valid
+	}
+}
+
 // Pick returns full if All, and otherwise quick. Under the race detector, more rounds of the same show nothing new.
 func Pick[T any](quick, full T) T {
 	if All() && !race.Enabled {

@@ -29,6 +29,7 @@ var (
 var program string
 
 func TestMain(m *testing.M) {
+	effort.Patient()
 	if race.Enabled {
 		return // the work is done by other processes, which are built without the race detector
 	}

@@ -61,7 +61,7 @@ func (m *till) files() string { return filepath.Join(m.dir, "srv", "shop") }
 
 func (m *till) command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	c := exec.CommandContext(ctx, name, args...)
-	c.Dir, c.Env = m.dir, []string{"HOME=" + m.home(), "PATH=" + filepath.Join(m.dir, "bin") + ":" + os.Getenv("PATH"), "TMPDIR=" + os.TempDir()}
+	c.Dir, c.Env = m.dir, []string{"HOME=" + m.home(), "PATH=" + filepath.Join(m.dir, "bin") + ":" + os.Getenv("PATH"), "TMPDIR=" + os.TempDir(), "HOLDFAST_GRACE=off"}
 	return c
 }
 

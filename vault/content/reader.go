@@ -63,7 +63,7 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 				fet.Warn("node %s sent corrupt data for shard %d of segment %.8s; other shards are used", node.Short(), ref.Index, ref.Segment.Hex())
 			}
 		},
-		FalsePlace: fet.Accuse, IllCoded: fet.reportIllCoded,
+		FalsePlace: fet.Accuse, IllCoded: fet.reportIllCoded, Stragglers: fet.Stragglers,
 		Salvaged: func(segment ident.CID) {
 			fet.Warn("segment %.8s has too few intact shards left and was rebuilt from damaged ones: run holdfast check", segment.Hex())
 		},

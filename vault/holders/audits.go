@@ -19,7 +19,7 @@ import (
 func (s *Selector) AskAudits(ctx context.Context) []ledger.AuditReport {
 	var nonce [16]byte
 	rand.Read(nonce[:]) // never fails: crypto/rand ends the program instead
-	wait := poll.Wait{Enough: s.Charter().Quorum(), Grace: poll.AskGrace, Limit: poll.AskLimit}
+	wait := s.Council().Promptly(poll.Wait{Enough: s.Charter().Quorum(), Grace: poll.AskGrace, Limit: poll.AskLimit})
 	var out []ledger.AuditReport
 	for _, a := range poll.Gather(ctx, s.Charter().Members, wait, func(ctx context.Context, m ledger.Member) (ledger.AuditReport, error) {
 		signed, err := s.Member(m).Audits(ctx, s.Vault(), nonce, ident.PublicKey{})

@@ -22,6 +22,7 @@ type Placer struct {
 	least      int // shards of a segment that a commit needs
 	Candidates []placement.Candidate
 	placed     map[int][]int // segment -> shard -> index of the candidate
+	latecomers func()        // see AdmitLatecomers; may be nil
 }
 
 // NewPlacer takes the nodes that are up and that the charter admits, each with the weight
@@ -32,19 +33,28 @@ type Placer struct {
 func (s *Selector) NewPlacer(nonce [16]byte, nodes []p2p.Node) *Placer {
 	p := &Placer{code: s.Charter().Coded(), least: s.MinShards(), placed: map[int][]int{}}
 	p.seed = blake3.Sum256(append(s.Vault().Bytes(), nonce[:]...))
+	candidate := s.candidates()
 	for _, n := range nodes {
-		c := n.Certificate
-		if s.Charter().Admits(c.Operator) {
-			candidate := placement.Candidate{Node: c.Node, Operator: c.Operator, Zone: custody.ZoneOf(c.Operator, c.Zone), Space: n.Space, Weight: s.Weights.of(c.Node)}
-			if now := s.Options.Now(); n.StateAt(now) != p2p.Serving || n.TooOldFor(s.Charter().V) || ledger.CheckHolder(s.Charter(), c, now) != nil {
-				candidate.Space = 0
-			}
-			p.Candidates = append(p.Candidates, candidate)
+		if s.Charter().Admits(n.Certificate.Operator) {
+			p.Candidates = append(p.Candidates, candidate(n))
 		}
 	}
 	p.addSilent(s.Charter())
 	p.Candidates = placement.Bound(p.Candidates)
 	return p
+}
+
+// candidates returns a function that weighs nodes by the present charter and audits. It may run beside the session.
+func (s *Selector) candidates() func(p2p.Node) placement.Candidate {
+	charter, weights, clock := s.Charter(), s.Weights, s.Options.Now
+	return func(n p2p.Node) placement.Candidate {
+		c := n.Certificate
+		candidate := placement.Candidate{Node: c.Node, Operator: c.Operator, Zone: custody.ZoneOf(c.Operator, c.Zone), Space: n.Space, Weight: weights.of(c.Node)}
+		if now := clock(); n.StateAt(now) != p2p.Serving || n.TooOldFor(charter.V) || ledger.CheckHolder(charter, c, now) != nil {
+			candidate.Space = 0
+		}
+		return candidate
+	}
 }
 
 // addSilent adds the members who are not up. Others whom the charter admits count where members
@@ -85,6 +95,9 @@ func (p *Placer) Takers(refused func(node ident.PublicKey) bool) int {
 // Place implements object.Placer. Shards for which there is no operator stay with
 // nobody; whether the others are enough is not decided here.
 func (p *Placer) Place(segment int) ([]ident.PublicKey, error) {
+	if p.latecomers != nil {
+		p.latecomers()
+	}
 	chosen, err := p.choose(segment)
 	if err != nil {
 		return nil, err

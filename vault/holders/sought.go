@@ -66,7 +66,8 @@ func (s *Selector) keepContacts(q p2p.Search, found []p2p.Node) {
 	if !q.Recent {
 		next.At = ledger.Millis(s.Options.Now())
 	}
-	same := next.At == s.Contacts.At && slices.Equal(next.Nodes, s.Contacts.Nodes)
+	next.Waited = noteWaited(next.Waited, s.Options.Now())
+	same := next.At == s.Contacts.At && next.Waited == s.Contacts.Waited && slices.Equal(next.Nodes, s.Contacts.Nodes)
 	s.Contacts = next
 	path := s.Home.ContactsPath(s.Vault())
 	if p, err := wire.Encode(next); err == nil && !same && os.MkdirAll(filepath.Dir(path), 0o700) == nil {

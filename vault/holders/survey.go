@@ -41,6 +41,11 @@ type survey struct {
 	at      time.Time
 	done    chan struct{} // closed when a look that was begun ahead is over; nil if none was
 	stop    context.CancelFunc
+
+	roll    *rollCall // nil if every node is waited for
+	begun   time.Time
+	called  chan struct{} // closed when the roll call is over
+	missing bool          // a known node has not answered it
 }
 
 // surveyFresh is how long commits of one session rely on one look around.
@@ -51,11 +56,17 @@ func (s *Selector) Prefetch() {
 	s.Stop()
 	ctx, stop := context.WithCancel(context.Background())
 	v := survey{charter: s.Charter().CID(), sought: s.sought(), done: make(chan struct{}), stop: stop}
+	v.roll, v.begun, v.called = s.newRollCall(v.sought), time.Now(), make(chan struct{})
 	s.survey = &v
+	go func() {
+		defer close(v.called)
+		v.missing = v.roll != nil && v.roll.run(ctx)
+	}()
 	go func() {
 		defer close(v.done)
 		v.nodes, v.err = s.Host.NodesOf(ctx, v.sought)
 		v.at = time.Now()
+		<-v.called
 	}()
 }
 
@@ -92,6 +103,9 @@ func (s *Selector) nodesAhead(ctx context.Context) ([]p2p.Node, bool) {
 // enough shards of a segment for a commit to be acknowledged. While operators are
 // missing, each commit looks anew.
 func (s *Selector) FindNodes(ctx context.Context) ([]p2p.Node, error) {
+	if nodes, ok := s.nodesPresent(ctx); ok {
+		return nodes, nil
+	}
 	if nodes, ok := s.nodesAhead(ctx); ok && s.operatorsIn(nodes)*s.Share() >= s.Charter().Coded().N {
 		return nodes, nil
 	}

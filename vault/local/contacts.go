@@ -22,6 +22,7 @@ const (
 	contactsVersion = 1
 	contactsLimit   = 1 << 20
 	contactsValid   = 7 * 24 * time.Hour // for so long an operator's new nodes may be missed while an old one has room
+	waitedValid     = 2 * 24 * time.Hour // for so long a node that has moved may be taken for one that hangs
 )
 
 // Contacts is where this machine has reached nodes of a vault's operators. The file behind it
@@ -30,6 +31,8 @@ type Contacts struct {
 	V     int64     `cbor:"v"`
 	At    int64     `cbor:"at"` // ms; when all operators were looked for
 	Nodes []Contact `cbor:"nodes"`
+
+	Waited int64 `cbor:"waited,omitempty"` // ms; when a search last waited for the nodes that were silent
 }
 
 // Contact is the address at which a node last answered.
@@ -79,10 +82,15 @@ func (c Contacts) Recent(now time.Time) bool {
 	return age >= 0 && age < contactsValid
 }
 
+// WaitedLately reports whether a search has waited for silent nodes not long ago.
+func (c Contacts) WaitedLately(now time.Time) bool {
+	return now.Sub(ledger.Time(c.Waited)).Abs() < waitedValid
+}
+
 // After returns what is known when some nodes were reached, at most so many of each operator.
 // One that was not stays while there is room: it may be down for an hour.
 func (c Contacts) After(reached []Contact, each int) Contacts {
-	next := Contacts{V: contactsVersion, At: c.At, Nodes: []Contact{}}
+	next := Contacts{V: contactsVersion, At: c.At, Waited: c.Waited, Nodes: []Contact{}}
 	seen, count := map[ident.PublicKey]bool{}, map[ident.PublicKey]int{}
 	for _, n := range slices.Concat(reached, c.Nodes) {
 		if !seen[n.Node] && count[n.Operator] < each && len(next.Nodes) < MaxGreeted {

@@ -25,6 +25,9 @@ type Options struct {
 	// Reads says that nothing is done but to read what is stored: members that hang hold that up
 	// for seconds only, however many they are.
 	Reads bool
+	// Grace is how long a node may show no sign of life, beyond the time that the others took, before the session
+	// goes on without it where it is not needed. 0 waits for every node up to the limits of each request.
+	Grace time.Duration
 	// Serves says that the session answers other programs' reads, perhaps for days. It leaves the local
 	// index to other commands and fills one of its own, and waits only briefly for a lost network.
 	Serves bool

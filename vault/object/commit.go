@@ -164,7 +164,7 @@ func (w *Writer) receipts(ctx context.Context, batch *batch, segments []CommitSe
 			}
 		}
 	}
-	receipts, reasons := w.ask(ctx, batch, held)
+	receipts, reasons := w.ask(ctx, batch, held, segments)
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}
@@ -173,7 +173,7 @@ func (w *Writer) receipts(ctx context.Context, batch *batch, segments []CommitSe
 
 // ask asks all holders at once. Once half of them have answered, it loses patience
 // with the others, and soon if all of those have failed before.
-func (w *Writer) ask(ctx context.Context, batch *batch, held map[ident.PublicKey][]Held) (receipts map[ident.PublicKey]ident.Signed, reasons []error) {
+func (w *Writer) ask(ctx context.Context, batch *batch, held map[ident.PublicKey][]Held, segments []CommitSegment) (receipts map[ident.PublicKey]ident.Signed, reasons []error) {
 	type answer struct {
 		node    ident.PublicKey
 		receipt ident.Signed
@@ -181,9 +181,15 @@ func (w *Writer) ask(ctx context.Context, batch *batch, held map[ident.PublicKey
 	}
 	ctx, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
-	answers := make(chan answer)
+	answers, round := make(chan answer), w.cfg.Stragglers.Begin()
+	defer round.End()
 	for node, shards := range held {
 		go func() {
+			ctx, done := ctx, func() {}
+			if len(shards) <= fewShards {
+				ctx, done = round.Ask(ctx, node)
+			}
+			defer done()
 			r, err := w.receipt(ctx, batch, node, shards)
 			answers <- answer{node, r, err}
 		}()
@@ -205,9 +211,26 @@ func (w *Writer) ask(ctx context.Context, batch *batch, held map[ident.PublicKey
 		if receipts[a.node] = a.receipt; 2*len(receipts) >= len(held) {
 			late.Reset(w.receiptPatience(batch, waiting))
 		}
+		if !slices.ContainsFunc(segments, func(s CommitSegment) bool { return s.covered(receipts) < w.cfg.Enough }) {
+			round.Suffice()
+		}
 	}
 	return receipts, reasons
 }
+
+// covered counts the shards whose holders have given receipts.
+func (s CommitSegment) covered(receipts map[ident.PublicKey]ident.Signed) (n int) {
+	for _, node := range s.Nodes {
+		if _, ok := receipts[node]; ok {
+			n++
+		}
+	}
+	return n
+}
+
+// fewShards is how many shards a holder may have and still be passed over. Without its receipt they are all
+// left to repair, which a short pause of the holder must not cause for many.
+const fewShards = 4
 
 // secondLook is how long a holder that was given up may take to prove that it is well.
 const secondLook = 2 * time.Second
@@ -256,15 +279,12 @@ func (w *Writer) receipt(ctx context.Context, batch *batch, node ident.PublicKey
 // strike takes the shards of holders without a receipt out of the segments.
 func (w *Writer) strike(segments []CommitSegment, receipts map[ident.PublicKey]ident.Signed, reasons []error) error {
 	for _, s := range segments {
-		left := 0
 		for i, node := range s.Nodes {
 			if _, ok := receipts[node]; !ok {
 				s.Nodes[i] = ident.PublicKey{}
-			} else {
-				left++
 			}
 		}
-		if left < w.cfg.Enough {
+		if left := s.covered(receipts); left < w.cfg.Enough {
 			return fmt.Errorf("%w: %d receipts for segment %v: %w", ErrTooFewHolders, left, s.CID, errors.Join(reasons...))
 		}
 	}

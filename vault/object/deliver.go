@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/straggler"
 	"holdfast/p2p/shardrpc"
 )
 
@@ -17,6 +18,7 @@ type delivery struct {
 	w *Writer
 	s *segment
 
+	round *straggler.Round
 	asked chan struct{} // closed when those that have refused before have answered
 
 	mu      sync.Mutex
@@ -56,7 +58,19 @@ func (d *delivery) mayFollow(ctx context.Context) bool {
 // deliver sends the rows and returns who has which; the zero key is nobody. It
 // fails as soon as it is certain that fewer than Enough will be placed. All that it
 // started has ended when it returns.
+//
+// A holder that was passed over gets rows again when it shows life, or when there are too few without it.
 func (w *Writer) deliver(ctx context.Context, s *segment) ([]ident.PublicKey, error) {
+	s.batch.targets.recall(func(node ident.PublicKey) bool { return !w.cfg.Stragglers.PassedOver(node) })
+	holders, err := w.deliverOnce(ctx, s)
+	if ctx.Err() == nil && errors.Is(err, straggler.ErrPassedOver) {
+		s.batch.targets.recall(func(ident.PublicKey) bool { return true })
+		return w.deliverOnce(ctx, s)
+	}
+	return holders, err
+}
+
+func (w *Writer) deliverOnce(ctx context.Context, s *segment) ([]ident.PublicKey, error) {
 	n := len(s.rows)
 	nodes, err := s.batch.targets.place(s.number)
 	if err != nil {
@@ -67,7 +81,8 @@ func (w *Writer) deliver(ctx context.Context, s *segment) ([]ident.PublicKey, er
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d := &delivery{w: w, s: s, flights: make([]flight, n), asked: make(chan struct{})}
+	d := &delivery{w: w, s: s, flights: make([]flight, n), asked: make(chan struct{}), round: w.cfg.Stragglers.Begin()}
+	defer d.round.End()
 	outcomes := make(chan outcome, n)
 	var group sync.WaitGroup
 	before := 0
@@ -123,6 +138,9 @@ func (d *delivery) collect(ctx context.Context, cancel context.CancelCauseFunc, 
 				continue
 			}
 			holders[o.shard] = o.node
+			if settled-len(reasons) >= d.w.cfg.Enough {
+				d.round.Suffice()
+			}
 			if arrived := settled - len(reasons); arrived <= max(1, n/2) {
 				half = max(half, o.took)
 			}
@@ -252,14 +270,16 @@ func (d *delivery) attempt(ctx context.Context, shard int, node ident.PublicKey)
 		return 0, err
 	}
 	defer func() { leave(err == nil) }()
+	ctx, done := d.round.Ask(ctx, node)
+	defer done()
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
 	begun := time.Now()
 	d.setFlight(shard, flight{begun, cancel})
 	defer d.setFlight(shard, flight{})
 	err = d.w.cfg.Holder(node).Put(ctx, d.s.batch.Nonce, shard, d.s.descriptor, row)
-	if err != nil && errors.Is(context.Cause(ctx), errStalled) {
-		err = fmt.Errorf("%w: %w", errStalled, err)
+	if cause := context.Cause(ctx); err != nil && !errors.Is(err, cause) && (errors.Is(cause, errStalled) || errors.Is(cause, straggler.ErrPassedOver)) {
+		err = fmt.Errorf("%w: %w", cause, err)
 	}
 	return time.Since(begun), err
 }

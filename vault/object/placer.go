@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/straggler"
 	"holdfast/p2p/shardrpc"
 )
 
@@ -71,6 +72,21 @@ func (t *targets) usable(segment, shard int, node ident.PublicKey) (ident.Public
 	return t.spare(segment, shard)
 }
 
+// recall gives holders that were passed over another chance, if wanted says so, and reports whether there is one.
+func (t *targets) recall(wanted func(node ident.PublicKey) bool) (some bool) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for node, why := range t.reasons {
+		if errors.Is(why, straggler.ErrPassedOver) && wanted(node) {
+			delete(t.reasons, node)
+			delete(t.failed, node)
+			delete(t.strikes, node)
+			some = true
+		}
+	}
+	return some
+}
+
 // gone reports whether a node has failed for good in this commit.
 func (t *targets) gone(node ident.PublicKey) bool {
 	t.mu.Lock()
@@ -117,7 +133,7 @@ func (t *targets) spare(segment, shard int) (ident.PublicKey, bool) {
 // lasting reports whether a node that failed so will fail again.
 func lasting(err error) bool {
 	for _, e := range []error{
-		errStalled, shardrpc.ErrFull, shardrpc.ErrQuota, shardrpc.ErrForbidden, shardrpc.ErrUnknownVault,
+		errStalled, straggler.ErrPassedOver, shardrpc.ErrFull, shardrpc.ErrQuota, shardrpc.ErrForbidden, shardrpc.ErrUnknownVault,
 		shardrpc.ErrPaused, shardrpc.ErrClock, shardrpc.ErrBadRequest, shardrpc.ErrMismatch,
 	} {
 		if errors.Is(err, e) {

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 	"holdfast/vault/index"
@@ -14,6 +15,9 @@ import (
 
 // ReaderConfig says where a reader finds things and with what it opens them.
 type ReaderConfig struct {
+	// Stragglers knows the holders that hang. They are asked last. May be nil.
+	Stragglers *straggler.Watch
+
 	Keys       seal.Keys
 	Identities []seal.Identity // tried in turn
 

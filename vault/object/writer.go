@@ -10,6 +10,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 )
@@ -36,6 +37,8 @@ type WriterConfig struct {
 	Counters *Counters // may be nil
 	// Line is this machine's way to the holders. Nil is one that is fast and never cut.
 	Line Line
+	// Stragglers passes over holders that hang once Enough shards are placed. Nil waits for Patience.
+	Stragglers *straggler.Watch
 
 	// Refusals knows which holders have refused earlier commits. Nil knows of none.
 	Refusals Refusals

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 )
@@ -23,6 +24,8 @@ type Council struct {
 	Now     func() time.Time // Liars alone cannot set it
 	Reads   bool             // see Options.Reads
 	Warn    func(string)     // may be nil
+
+	Stragglers *straggler.Watch // nil passes no member over
 }
 
 var _ ledger.GrantView = Council{}
@@ -78,12 +81,19 @@ func (c Council) Patience() Wait {
 	if c.Reads {
 		w.Beside = (n + 1) / 2
 	}
+	return c.Promptly(w)
+}
+
+// Promptly returns a Wait that also passes over members that show no sign of life: once Enough have answered,
+// or so many that they are a quorum and every other quorum has an honest one of them.
+func (c Council) Promptly(w Wait) Wait {
+	w.stragglers, w.suffice = c.Stragglers, min(w.Enough, max(c.Quorum(), c.Proven()))
 	return w
 }
 
-// Ask asks every member, and waits for all of them.
+// Ask asks every member, and waits for all of them but the stragglers.
 func Ask[T any](ctx context.Context, c Council, question func(context.Context, Seat) (T, error)) []Answer[T] {
-	wait := Wait{Enough: len(c.InForce.Members), Limit: AskLimit}
+	wait := c.Promptly(Wait{Enough: len(c.InForce.Members), Limit: AskLimit})
 	return Gather(ctx, c.InForce.Members, wait, func(ctx context.Context, m ledger.Member) (T, error) {
 		return question(ctx, c.Member(m))
 	})

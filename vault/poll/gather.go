@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/fan"
+	"holdfast/internal/straggler"
 	"holdfast/ledger"
 )
 
@@ -31,6 +32,9 @@ type Wait struct {
 	// Absent reports a member that is known to be down. When enough have answered and only such
 	// members are left, they have AskGrace instead of Grace. It may be nil.
 	Absent func(ledger.Member) bool
+
+	stragglers *straggler.Watch // see Council.Promptly
+	suffice    int              // answers without error that settle the verdict
 }
 
 // BesideOthers is the least that late members are waited for after Wait.Beside others have answered.
@@ -43,7 +47,11 @@ const BesideOthers = 3 * time.Second
 func Gather[T any](ctx context.Context, members []ledger.Member, w Wait, ask func(context.Context, ledger.Member) (T, error)) []Answer[T] {
 	ctx, cancel := context.WithTimeout(ctx, w.Limit)
 	defer cancel()
+	round := w.stragglers.Begin()
+	defer round.End()
 	answer := func(m ledger.Member) Answer[T] {
+		ctx, done := round.Ask(ctx, m.Node)
+		defer done()
 		v, err := ask(ctx, m)
 		return Answer[T]{m, v, err}
 	}
@@ -53,6 +61,9 @@ func Gather[T any](ctx context.Context, members []ledger.Member, w Wait, ask fun
 		out[i] = a
 		if a.Err == nil {
 			good++
+		}
+		if good >= w.suffice {
+			round.Suffice()
 		}
 		if good == w.Enough && a.Err == nil {
 			grace := time.AfterFunc(w.Grace, cancel)

@@ -8,6 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"holdfast/internal/ident"
+	"holdfast/internal/straggler"
 	"holdfast/ledger"
 )
 
@@ -86,4 +88,36 @@ func TestGatherHasALimit(t *testing.T) {
 			t.Errorf("%d of 3 ended, %d succeeded", ended.Load(), Succeeded(answers))
 		}
 	})
+}
+
+// noSigns is a network in which no node answers a probe.
+type noSigns struct{}
+
+func (noSigns) Life(ident.PublicKey) (heard, due time.Time) { return heard, due }
+func (noSigns) Probe(ident.PublicKey)                       {}
+
+// Members that hang are passed over only beside a quorum, also by a reader and in a question to all.
+func TestStragglersAreWaitedForUntilAQuorumAnswers(t *testing.T) {
+	for _, c := range []struct{ members, hanging, passed int }{{4, 1, 1}, {4, 2, 0}, {8, 2, 2}, {8, 3, 0}} {
+		synctest.Test(t, func(t *testing.T) {
+			council := Council{InForce: ledger.Charter{Members: someMembers(c.members)}, Reads: true, Stragglers: straggler.New(noSigns{}, time.Millisecond)}
+			for i := range council.InForce.Members {
+				council.InForce.Members[i].Node[0] = byte(i)
+			}
+			passed := 0
+			for _, a := range Gather(t.Context(), council.InForce.Members, council.Patience(), func(ctx context.Context, m ledger.Member) (int, error) {
+				if int(m.Node[0]) < c.hanging {
+					<-ctx.Done()
+				}
+				return 0, context.Cause(ctx)
+			}) {
+				if errors.Is(a.Err, straggler.ErrPassedOver) {
+					passed++
+				}
+			}
+			if passed != c.passed {
+				t.Errorf("%+v: %d were passed over", c, passed)
+			}
+		})
+	}
 }

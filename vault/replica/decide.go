@@ -46,7 +46,7 @@ func (rep *Replica) decide(ctx context.Context, o *offering) (*decision, error) 
 	defer stop()
 	d := &decision{rep: rep, stop: stop, patient: o.renewed, place: o.place(), entry: o.entry, link: o.link, combine: o.combine, ready: make(chan struct{})}
 	quorum := rep.charter.Quorum()
-	wait := poll.Wait{Enough: quorum, Grace: poll.WriteGrace, Limit: 2 * poll.WriteLimit, Absent: rep.absent}
+	wait := rep.Council().Promptly(poll.Wait{Enough: quorum, Grace: poll.WriteGrace, Limit: 2 * poll.WriteLimit, Absent: rep.absent})
 	answers := poll.Gather(ctx, rep.charter.Members, wait, func(ctx context.Context, m ledger.Member) (struct{}, error) {
 		return struct{}{}, d.member(ctx, m, proposal)
 	})

@@ -4,9 +4,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
+	"sync"
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
@@ -70,12 +73,13 @@ func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options
 	rep.Contacts = local.ReadContacts(h.ContactsPath(rep.vault))
 	err = rep.openHost(ctx, p2p.Config{
 		Key: p.Device, Network: rep.charter.Network, Bootstrap: append(o.Bootstrap, p.Bootstrap...), Reached: rep.Contacts.Reached(),
-		Now: rep.clock.own, Log: rep.Options.Log, Rates: o.Rates,
+		Now: rep.clock.own, Log: rep.Options.Log, Rates: o.Rates, Expects: []string{ledgerrpc.Protocol, shardrpc.Protocol},
 	})
 	if err != nil {
 		return nil, err
 	}
 	rep.Line = &Line{host: rep.Host, serves: o.Serves, before: rep.Host.Received()}
+	rep.Stragglers = straggler.New(rep.Host, o.Grace)
 	network := rpc.Over[p2p.Stream](rep.Host)
 	rep.ShardClient = shardrpc.NewClient(network, shardrpc.Limits{})
 	rep.LedgerClient = ledgerrpc.NewClient(network, ledgerrpc.Limits{})
@@ -96,6 +100,25 @@ func (rep *Replica) openHost(ctx context.Context, cfg p2p.Config) (err error) {
 	}
 	rep.Host, err = p2p.New(ctx, cfg)
 	return err
+}
+
+// join starts the host, once. If all members can be dialled they are asked beside the hellos, and joined
+// waits for the first of those.
+func (rep *Replica) join(ctx context.Context) (joined func()) {
+	if rep.joined {
+		return func() {}
+	}
+	rep.joined = true
+	var group sync.WaitGroup
+	group.Go(func() {
+		if err := rep.Host.Start(ctx); err != nil { // it keeps trying; the answers decide
+			rep.Options.Log.Debug("no bootstrap node answers yet", "error", err)
+		}
+	})
+	if slices.ContainsFunc(rep.charter.Members, func(m ledger.Member) bool { return !rep.Host.HasAddress(m.Node) }) {
+		group.Wait()
+	}
+	return group.Wait
 }
 
 // ClaimLane makes the session the only one on this machine that writes to the vault.

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
@@ -27,6 +28,7 @@ type Replica struct {
 
 	Host         *p2p.Host
 	Line         *Line
+	Stragglers   *straggler.Watch // nil without Options.Grace
 	LedgerClient *ledgerrpc.Client
 	ShardClient  *shardrpc.Client
 	Contacts     local.Contacts // where nodes were last reached
@@ -70,7 +72,7 @@ func (rep *Replica) Heard() []poll.Answer[ledger.Heads] { return rep.heard }
 
 // Council returns the members of the charter in force, asked as this device.
 func (rep *Replica) Council() poll.Council {
-	return poll.Council{InForce: rep.charter, Chain: rep.Chain(), Grants: rep.History.GrantOf, Now: rep.vouchedNow, Member: func(m ledger.Member) poll.Seat { return rep.Member(m) }, Reads: rep.Options.Reads, Warn: rep.Options.Warn}
+	return poll.Council{InForce: rep.charter, Chain: rep.Chain(), Grants: rep.History.GrantOf, Now: rep.vouchedNow, Member: func(m ledger.Member) poll.Seat { return rep.Member(m) }, Reads: rep.Options.Reads, Warn: rep.Options.Warn, Stragglers: rep.Stragglers}
 }
 
 // CharterNamed returns one of the charters that have been in force.

@@ -117,16 +117,12 @@ func (rep *Replica) StandingOf(answers []poll.Answer[ledger.Heads]) poll.Standin
 // says how sure that is. Every link is verified from the charter on; the DHT and the
 // cache decide nothing.
 func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
-	if !rep.joined {
-		rep.joined = true
-		if err := rep.Host.Start(ctx); err != nil { // it keeps trying; the answers decide
-			rep.Options.Log.Debug("no bootstrap node answers yet", "error", err)
-		}
-	}
+	joined := rep.join(ctx)
 	before, asked := rep.rememberedHeads(), rep.charter.Members
 	released, moved := releases.Ask(ctx, rep.Council(), rep.Releases), rep.askMoves(ctx)
 	answers, st, err := rep.AskHeads(ctx)
 	shown, moves := released(), moved()
+	joined()
 	if err != nil {
 		return st, err
 	}

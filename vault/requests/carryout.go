@@ -78,7 +78,7 @@ func collectConsents(ctx context.Context, c poll.Council, k Case, segments []ide
 		return consented{}, err
 	}
 	name := ident.SumDagCBOR(encoded)
-	answers := poll.Gather(ctx, c.InForce.Members, poll.Wait{Enough: c.Quorum(), Grace: poll.WriteGrace, Limit: 2 * poll.WriteLimit},
+	answers := poll.Gather(ctx, c.InForce.Members, c.Promptly(poll.Wait{Enough: c.Quorum(), Grace: poll.WriteGrace, Limit: 2 * poll.WriteLimit}),
 		func(ctx context.Context, m ledger.Member) (ident.Signed, error) {
 			word, err := c.Member(m).Consent(ctx, c.InForce.ID(), encoded)
 			if err != nil {
@@ -109,7 +109,7 @@ func certifyRelease(ctx context.Context, c poll.Council, w consented, segments [
 	if err != nil {
 		return err
 	}
-	answers := poll.Gather(ctx, c.InForce.Members, poll.Wait{Enough: c.Quorum(), Grace: poll.WriteGrace, Limit: poll.WriteLimit},
+	answers := poll.Gather(ctx, c.InForce.Members, c.Promptly(poll.Wait{Enough: c.Quorum(), Grace: poll.WriteGrace, Limit: poll.WriteLimit}),
 		func(ctx context.Context, m ledger.Member) (struct{}, error) {
 			return struct{}{}, c.Member(m).Release(ctx, c.InForce.ID(), cert)
 		})

@@ -43,7 +43,7 @@ func Confirmations(ctx context.Context, c poll.Council, charters []ledger.Charte
 	if len(c.InForce.Secret) == 0 {
 		return nil, nil
 	}
-	wait := poll.Wait{Enough: c.Quorum(), Grace: poll.AskGrace, Limit: poll.AskLimit}
+	wait := c.Promptly(poll.Wait{Enough: c.Quorum(), Grace: poll.AskGrace, Limit: poll.AskLimit})
 	answers := poll.Gather(ctx, c.InForce.Members, wait, func(ctx context.Context, m ledger.Member) ([]ident.Signed, error) {
 		return c.Member(m).Confirmations(ctx, c.InForce.ID())
 	})

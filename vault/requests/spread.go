@@ -20,7 +20,7 @@ func spread(ctx context.Context, c poll.Council, r *releases.Set, cases []Case) 
 	wait := poll.Wait{Enough: len(c.InForce.Members), Limit: poll.AskLimit}
 	answers := poll.Gather(ctx, c.InForce.Members, wait, func(ctx context.Context, m ledger.Member) (vetoed []ident.CID, err error) {
 		for _, k := range heldFirst(cases, m) {
-			if ctx.Err() != nil {
+			if ctx.Err() != nil || c.Stragglers.PassedOver(m.Node) {
 				break
 			}
 			if k.Papers.answered[m.Node] && (k.State.Open() || k.State == ledger.StateVetoed) && handOver(ctx, c, m, k) {

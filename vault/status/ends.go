@@ -4,6 +4,7 @@ import (
 	"context"
 	"time"
 
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/shardrpc"
@@ -14,10 +15,19 @@ import (
 
 // Ends lists the operators that leave, and what runs out soon or has run out, the earliest first. It knows the nodes that have
 // answered in this session: the members after Sync, all holders after a backup or a status.
-func (insp *Inspector) Ends(ctx context.Context) []holders.End {
+func (insp *Inspector) Ends(ctx context.Context) []holders.End { return insp.AskEnds(ctx)() }
+
+// AskEnds begins Ends, and leaves the session free meanwhile. What it returns waits for the answers, and must be called.
+func (insp *Inspector) AskEnds(ctx context.Context) func() []holders.End {
 	now, nodes := insp.Council().Now(), holders.InService(insp.Charter(), insp.Host.Known())
+	allowances := insp.askAllowances(ctx, nodes, now)
+	return func() []holders.End { return insp.endsWith(ctx, allowances(), nodes, now) }
+}
+
+// endsWith adds the other ends to those of allowances.
+func (insp *Inspector) endsWith(ctx context.Context, allowances []holders.End, nodes []p2p.Node, now time.Time) []holders.End {
 	all := append(holders.FindDepartures(ctx, insp.Host, insp.Chain(), now), holders.CertificateEnds(insp.Charter(), nodes, now)...)
-	all = append(all, insp.allowanceEnds(ctx, nodes, now)...)
+	all = append(all, allowances...)
 	for _, d := range insp.History.Devices() {
 		if e, due := grantEnd(d, d.Grant.Device == insp.Device(), now); due {
 			e.Name = insp.History.DeviceRef(e.Key)
@@ -41,17 +51,27 @@ func grantEnd(d history.Device, own bool, now time.Time) (holders.End, bool) {
 // endsLimit is how long nodes are waited for. A backup asks too, and has many later chances to hear a slow one.
 const endsLimit = 2 * time.Second
 
-// allowanceEnds asks nodes until when they take the vault's shards.
-func (insp *Inspector) allowanceEnds(ctx context.Context, nodes []p2p.Node, now time.Time) (all []holders.End) {
+// askAllowances begins to ask nodes until when they take the vault's shards.
+func (insp *Inspector) askAllowances(ctx context.Context, nodes []p2p.Node, now time.Time) func() []holders.End {
 	var asked []ledger.Member
+	shelves := map[ident.PublicKey]shardrpc.Holder{}
 	for _, n := range nodes {
 		c := n.Certificate
+		shelves[c.Node] = insp.Holder(c.Node)
 		asked = append(asked, ledger.Member{Operator: c.Operator, Node: c.Node, Name: holders.NameIn(insp.Charter(), c)})
 	}
-	wait := poll.Wait{Enough: (len(asked) + 1) / 2, Grace: poll.AskGrace, Limit: endsLimit}
-	for _, a := range poll.Gather(ctx, asked, wait, func(ctx context.Context, m ledger.Member) (shardrpc.Info, error) {
-		return insp.Holder(m.Node).Info(ctx)
-	}) {
+	wait := insp.Council().Promptly(poll.Wait{Enough: (len(asked) + 1) / 2, Grace: poll.AskGrace, Limit: endsLimit})
+	answers := make(chan []poll.Answer[shardrpc.Info], 1)
+	go func() {
+		answers <- poll.Gather(ctx, asked, wait, func(ctx context.Context, m ledger.Member) (shardrpc.Info, error) {
+			return shelves[m.Node].Info(ctx)
+		})
+	}()
+	return func() []holders.End { return allowanceEnds(<-answers, now) }
+}
+
+func allowanceEnds(answers []poll.Answer[shardrpc.Info], now time.Time) (all []holders.End) {
+	for _, a := range answers {
 		if e, due := holders.NewEnd(holders.EndAllowance, a.Member.Operator, a.Member.Name, a.Value.Until, now); a.Err == nil && due {
 			all = append(all, e)
 		}

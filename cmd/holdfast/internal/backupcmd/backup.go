@@ -262,7 +262,7 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, metrics string) err
 	r, err := s.Backup(ctx, b)
 	scanned()
 	bars.Close()
-	defer a.TellEnds(ctx, s)
+	defer a.AskEnds(ctx, s)()
 	if err != nil {
 		return newscmd.TellNewsDespite(ctx, a, s, metrics, kept.Explain(err))
 	}

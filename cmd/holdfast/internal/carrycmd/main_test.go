@@ -7,9 +7,11 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"holdfast/cmd/holdfast/internal/root"
+	"holdfast/internal/effort"
 )
 
 // TestMain puts this test program on the PATH as holdfast.
 func TestMain(m *testing.M) {
+	effort.Patient()
 	testscript.Main(m, map[string]func(){"holdfast": func() { os.Exit(root.Main()) }})
 }

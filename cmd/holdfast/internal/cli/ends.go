@@ -75,12 +75,22 @@ func (n endNotice) Next(ch ledger.Charter) string {
 
 func (n endNotice) line(ch ledger.Charter) string { return n.Text() + "; " + n.Next(ch) }
 
-// TellEnds warns of what threatens this machine's backups. Status tells of other devices.
-func (a *App) TellEnds(ctx context.Context, s *vault.Session) {
+// AskEnds begins to ask what threatens this machine's backups. Tell waits for the answers and warns of it,
+// and must be called. Status tells of other devices.
+func (a *App) AskEnds(ctx context.Context, s *vault.Session) (tell func()) {
 	if ctx.Err() != nil {
-		return
+		return func() {}
 	}
-	ends := slices.DeleteFunc(s.Ends(ctx), func(e holders.End) bool { return e.Kind == holders.EndGrant && e.Key != s.Device() })
+	answered := s.AskEnds(ctx)
+	return func() {
+		if ends := answered(); ctx.Err() == nil {
+			a.tellEnds(ctx, s, ends)
+		}
+	}
+}
+
+func (a *App) tellEnds(ctx context.Context, s *vault.Session, ends []holders.End) {
+	ends = slices.DeleteFunc(ends, func(e holders.End) bool { return e.Kind == holders.EndGrant && e.Key != s.Device() })
 	for _, n := range NoticesOf(ends) {
 		a.Warn("%s", n.line(s.Charter()))
 	}

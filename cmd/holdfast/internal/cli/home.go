@@ -58,12 +58,27 @@ func (a *App) Options() local.Options {
 	}
 }
 
+// PromptOptions is Options for a command that does not wait for nodes that hang, unless it needs them.
+// A command that judges nodes or changes the charter uses Options.
+func (a *App) PromptOptions() (o local.Options, err error) {
+	if o = a.Options(); a.Grace == nil {
+		return o, nil
+	}
+	if o.Grace, err = a.Grace(); err != nil {
+		return o, exit.Usagef("%v", err)
+	}
+	return o, nil
+}
+
 // Open opens the one vault that the command is about.
 func (a *App) Open(ctx context.Context) (*vault.Session, error) { return a.OpenWith(ctx, a.Options()) }
 
 // OpenToAdd is open for a command that stores something. It waits for its turn.
 func (a *App) OpenToAdd(ctx context.Context) (*vault.Session, error) {
-	o := a.Options()
+	o, err := a.PromptOptions()
+	if err != nil {
+		return nil, err
+	}
 	o.Adds = true
 	return a.OpenWith(ctx, o)
 }
@@ -100,9 +115,21 @@ func (a *App) Synced(ctx context.Context) (*vault.Session, poll.Standing, error)
 	return a.SyncedWith(ctx, a.Options())
 }
 
+// SyncedPromptly is Synced with PromptOptions.
+func (a *App) SyncedPromptly(ctx context.Context) (*vault.Session, poll.Standing, error) {
+	o, err := a.PromptOptions()
+	if err != nil {
+		return nil, poll.Standing{}, err
+	}
+	return a.SyncedWith(ctx, o)
+}
+
 // SyncedToRead is synced for a command that only reads what is stored.
 func (a *App) SyncedToRead(ctx context.Context) (*vault.Session, poll.Standing, error) {
-	o := a.Options()
+	o, err := a.PromptOptions()
+	if err != nil {
+		return nil, poll.Standing{}, err
+	}
 	o.Reads = true
 	return a.SyncedWith(ctx, o)
 }

@@ -56,7 +56,10 @@ func (s *serving) run(ctx context.Context, serve func(*tree.Tree) error) error {
 }
 
 func (s *serving) connect(ctx context.Context) (tree.Vault, error) {
-	o := s.a.Options()
+	o, err := s.a.PromptOptions()
+	if err != nil {
+		return tree.Vault{}, err
+	}
 	o.Reads, o.Serves, o.Warn = true, true, s.warn
 	session, _, err := s.a.SyncedWith(ctx, o)
 	if err != nil {

@@ -28,7 +28,11 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 			if err := list.read(); err != nil {
 				return err
 			}
-			s, st, err := newscmd.SyncedOrNews(c.Context(), a, "")
+			o, err := a.PromptOptions()
+			if err != nil {
+				return err
+			}
+			s, st, err := newscmd.SyncedOrNews(c.Context(), a, o, "")
 			if err != nil {
 				return err
 			}

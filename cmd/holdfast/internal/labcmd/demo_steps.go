@@ -212,7 +212,8 @@ func (s *story) command(ctx context.Context, machine string, args ...string) *ex
 		cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	}
 	cmd.WaitDelay = cleanUpLimit
-	cmd.Env = append(os.Environ(), "HOLDFAST_HOME="+filepath.Join(home, "home"), "HOLDFAST_CACHE="+filepath.Join(home, "cache"))
+	cmd.Env = append(os.Environ(), "HOLDFAST_HOME="+filepath.Join(home, "home"), "HOLDFAST_CACHE="+filepath.Join(home, "cache"),
+		"HOLDFAST_GRACE=off") // all nodes share this machine, which may be busy
 	return cmd
 }
 

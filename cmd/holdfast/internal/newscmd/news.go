@@ -27,7 +27,7 @@ func NewsCommand(a *cli.App) *cobra.Command {
 			"them.",
 		Example: "  holdfast news\n  holdfast news --seen",
 		RunE: func(c *cobra.Command, _ []string) error {
-			s, standing, err := SyncedOrNews(c.Context(), a, "")
+			s, standing, err := SyncedOrNews(c.Context(), a, a.Options(), "")
 			if err != nil {
 				return err
 			}

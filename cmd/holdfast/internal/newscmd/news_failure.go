@@ -16,8 +16,8 @@ import (
 )
 
 // SyncedOrNews is synced for the commands that show news. Metrics names their file, if any.
-func SyncedOrNews(ctx context.Context, a *cli.App, metrics string) (*vault.Session, poll.Standing, error) {
-	s, err := a.OpenWith(ctx, a.Options())
+func SyncedOrNews(ctx context.Context, a *cli.App, o local.Options, metrics string) (*vault.Session, poll.Standing, error) {
+	s, err := a.OpenWith(ctx, o)
 	if err != nil {
 		return nil, poll.Standing{}, err
 	}

@@ -119,7 +119,7 @@ func (f *ForgetFlags) Finish(args []string) error {
 }
 
 func runForget(ctx context.Context, a *cli.App, args []string, f ForgetFlags) error {
-	s, _, err := a.Synced(ctx)
+	s, _, err := a.SyncedPromptly(ctx)
 	if err != nil {
 		return err
 	}

@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/uicmd"
 	"holdfast/internal/shell"
+	"holdfast/vault/local"
 )
 
 // Main runs the program and returns its exit code. The first signal ends the command's context; the second
@@ -21,7 +22,9 @@ func Main() int {
 	ctx, stop := signal.NotifyContext(context.Background(), shell.AndHangup(os.Interrupt, syscall.SIGTERM)...)
 	defer stop()
 	defer context.AfterFunc(ctx, stop)()
-	return Execute(ctx, uicmd.ForDoubleClick(os.Args[1:]), cli.Stdio())
+	a := cli.Stdio()
+	a.Grace = local.Grace
+	return Execute(ctx, uicmd.ForDoubleClick(os.Args[1:]), a)
 }
 
 // Execute runs one command line and returns the exit code.

@@ -22,6 +22,7 @@ import (
 
 // TestMain puts this test program on the PATH as holdfast.
 func TestMain(m *testing.M) {
+	effort.Patient()
 	testscript.Main(m, map[string]func(){"holdfast": func() { os.Exit(root.Main()) }})
 }
 

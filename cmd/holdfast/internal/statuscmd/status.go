@@ -58,7 +58,7 @@ func StatusCommand(a *cli.App) *cobra.Command {
 }
 
 func runStatus(ctx context.Context, a *cli.App, exitCode, verbose bool, metrics string) error {
-	s, standing, err := newscmd.SyncedOrNews(ctx, a, metrics)
+	s, standing, err := newscmd.SyncedOrNews(ctx, a, a.Options(), metrics)
 	if err != nil {
 		retractSafe(a, metrics)
 		warnDrillsHere(ctx, a)

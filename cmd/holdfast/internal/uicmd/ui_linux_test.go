@@ -30,6 +30,7 @@ const asProgram = "HOLDFAST_TEST_AS_PROGRAM"
 const programName = "holdfast"
 
 func TestMain(m *testing.M) {
+	effort.Patient()
 	if os.Getenv(asProgram) != "" || filepath.Base(os.Args[0]) == programName {
 		os.Exit(root.Main())
 	}

@@ -1,0 +1,62 @@
+package straggler
+
+import (
+	"errors"
+	"sync"
+	"time"
+
+	"holdfast/internal/ident"
+)
+
+// ErrPassedOver is the cause with which the request to a straggler ends.
+var ErrPassedOver = errors.New("the node shows no sign of life, and the others have answered")
+
+// Signs tells whether nodes are alive. *p2p.Host is one.
+type Signs interface {
+	// Life returns when a byte last came from a node, and by when what was sent to it arrives at a fair rate.
+	Life(node ident.PublicKey) (heard, due time.Time)
+	// Probe asks a node for a sign of life, and does not wait for it.
+	Probe(node ident.PublicKey)
+}
+
+// Watch remembers the stragglers of one run. A nil Watch is patient: it passes no node over.
+// It is safe for concurrent use.
+type Watch struct {
+	signs Signs
+	grace time.Duration
+
+	mu     sync.Mutex
+	passed map[ident.PublicKey]time.Time
+}
+
+// New returns a Watch that lets a node be silent for the grace at least. It is nil without a grace.
+func New(signs Signs, grace time.Duration) *Watch {
+	if grace <= 0 {
+		return nil
+	}
+	return &Watch{signs: signs, grace: grace, passed: map[ident.PublicKey]time.Time{}}
+}
+
+// PassedOver reports whether a node was passed over and has shown no sign of life since.
+func (w *Watch) PassedOver(node ident.PublicKey) bool {
+	if w == nil {
+		return false
+	}
+	heard, _ := w.signs.Life(node)
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	at, ok := w.passed[node]
+	return ok && !heard.After(at)
+}
+
+func (w *Watch) passOver(node ident.PublicKey, now time.Time) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.passed[node] = now
+}
+
+// silence returns how long a node has owed a sign of life since it was asked.
+func (w *Watch) silence(node ident.PublicKey, asked, now time.Time) time.Duration {
+	heard, due := w.signs.Life(node)
+	return min(now.Sub(asked), now.Sub(heard), now.Sub(due))
+}
