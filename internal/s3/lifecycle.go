@@ -95,8 +95,10 @@ func checkActions(r *bucket.Rule) error {
 		return invalidArgument("NewerNoncurrentVersions must be from 1 to %d.", maxNewerVersions)
 	case x == nil:
 		return nil
-	case x.Date != nil && !x.Date.Equal(x.Date.Truncate(24*time.Hour)):
-		return invalidArgument("A date must be midnight UTC.")
+	case x.Date != nil:
+		if *x.Date = x.Date.UTC(); !x.Date.Equal(x.Date.Truncate(24*time.Hour)) || x.Date.Year() < 1970 || x.Date.Year() > 9999 {
+			return invalidArgument("A date must be midnight UTC, in a year from 1970 to 9999.")
+		}
 	}
 	markers := x.ExpiredObjectDeleteMarker
 	if n := countTrue(x.Days != nil, x.Date != nil, markers != nil && *markers); n > 1 || n == 0 && markers == nil {

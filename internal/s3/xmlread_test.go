@@ -40,7 +40,7 @@ func documents() map[string]func() (any, func() error) {
 func validDocuments() []string {
 	return []string{
 		`<LifecycleConfiguration xmlns="` + namespace + `"><Rule><ID>a</ID><Status>Enabled</Status><Filter><And><Prefix>a&amp;</Prefix><Tag><Key>k</Key><Value/></Tag>
-			<ObjectSizeLessThan>9</ObjectSizeLessThan></And></Filter><Expiration><Date>2030-01-01T00:00:00Z</Date></Expiration></Rule></LifecycleConfiguration>`,
+			<ObjectSizeLessThan>9</ObjectSizeLessThan></And></Filter><Expiration><Date>2030-01-01T00:00:00+24:00</Date></Expiration></Rule></LifecycleConfiguration>`,
 		`<CORSConfiguration><CORSRule><AllowedOrigin>*</AllowedOrigin><AllowedMethod>GET</AllowedMethod><MaxAgeSeconds>1</MaxAgeSeconds></CORSRule></CORSConfiguration>`,
 		xmlDeclaration + `<Delete><Quiet>true</Quiet><Object><Key> a&#xD;</Key><VersionId>null</VersionId></Object></Delete>`,
 		`<Tagging><TagSet><Tag><Key>b</Key><Value><![CDATA[<]]></Value></Tag><Tag><Key>a</Key></Tag></TagSet></Tagging>`,
