@@ -7,6 +7,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/journal"
 	"holdfast/internal/logs"
 	"holdfast/seal"
 )
@@ -41,6 +42,13 @@ type Ledger interface {
 	Now() time.Time
 }
 
+// Commits is the part of a Ledger that reading what is committed needs.
+type Commits interface {
+	Sync(ctx context.Context) (Standing, error)
+	Manifest(ctx context.Context, entry ident.CID) ([]byte, error)
+	ReadRow(ctx context.Context, segment ident.CID, row int, offset, size int64) ([]byte, error)
+}
+
 // Standing is what the members show at one moment.
 type Standing struct {
 	Terms
@@ -64,10 +72,7 @@ type Terms struct {
 }
 
 // Seat is the holder of one row.
-type Seat struct {
-	Node     ident.PublicKey `cbor:"node"`
-	Operator ident.PublicKey `cbor:"operator"`
-}
+type Seat = journal.Seat
 
 // Commit is a certified entry of a table.
 type Commit struct {

@@ -1,0 +1,207 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"holdfast/erasure"
+	"holdfast/internal/ident"
+	"holdfast/internal/logs"
+)
+
+const (
+	// Lease is how long a writer's reads count as fresh after enough holders have shown no fence.
+	Lease = 10 * time.Second
+	// Ping is how often an idle writer asks each holder.
+	Ping = 2 * time.Second
+
+	stallTime = 3 * time.Second // without progress, while too many holders fail
+)
+
+// ping asks a holder for its fence whenever no append has done so.
+func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
+	query := logs.Query{From: logs.Name{Lane: w.cfg.Key.Public(), Epoch: logs.MaxNumber, Number: 1}, Writer: true}
+	for wait := time.Duration(0); pause(ctx, wait); {
+		w.mu.Lock()
+		wait = Ping - time.Since(q.heard)
+		w.mu.Unlock()
+		if wait > 0 {
+			continue
+		}
+		sent := time.Now()
+		asking, cancel := context.WithTimeout(ctx, Lease)
+		listing, err := q.holder.List(asking, query)
+		cancel()
+		if err != nil {
+			wait = Ping / 2
+			continue
+		}
+		w.mu.Lock()
+		if q.heard, q.fenced = sent, listing.Fenced >= w.cfg.Epoch; !q.fenced {
+			w.confirm(b, q, sent)
+		}
+		w.review()
+		w.mu.Unlock()
+	}
+}
+
+func (q *queue) answers() bool { return time.Since(q.heard) < Lease }
+
+// confirm notes that a holder had no fence at some time after sent. The lock is held.
+//
+// SPEC: A view is **fresh** while enough rows have shown no fence in answer to a call that was sent in the last ten seconds.
+func (w *Writer) confirm(b *bench, q *queue, sent time.Time) {
+	if sent.After(q.confirmed) {
+		q.heard, q.confirmed = sent, sent
+	}
+	for _, o := range b.queues {
+		until := o.confirmed.Add(Lease)
+		if until.After(*w.lease.Load()) && b.Enough(func(row int) bool { return !b.queues[row].confirmed.Before(o.confirmed) }) {
+			w.lease.Store(&until)
+		}
+	}
+}
+
+// Fresh reports whether no successor can have acknowledged anything yet. It also asks the wall clock,
+// because the monotonic one may stand still while the machine sleeps.
+func (w *Writer) Fresh() bool {
+	now, until := time.Now(), *w.lease.Load()
+	return now.Before(until) && now.Round(0).Before(until.Round(0))
+}
+
+// AwaitFresh waits until Fresh is true, but no longer than a lease.
+func (w *Writer) AwaitFresh(ctx context.Context) {
+	ctx, cancel := context.WithTimeout(ctx, Lease)
+	defer cancel()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	_ = w.await(ctx, w.Fresh) // Fresh tells the caller
+}
+
+// Refusal returns what a write would be refused with now: ErrStalled, logs.ErrFull, ErrClosed or nil.
+func (w *Writer) Refusal() error { return *w.refusal.Load() }
+
+func (w *Writer) watch(ctx context.Context) {
+	for pause(ctx, time.Second) {
+		w.mu.Lock()
+		w.review()
+		w.mu.Unlock()
+	}
+}
+
+// review brings the refusal up to date, and wakes all that wait. The lock is held.
+func (w *Writer) review() {
+	was, is := w.Refusal(), w.obstacle()
+	if was == nil && is != nil {
+		close(w.halted)
+	} else if was != nil && is == nil {
+		w.halted = make(chan struct{})
+	}
+	w.refusal.Store(&is)
+	w.broadcast()
+}
+
+func (w *Writer) obstacle() error {
+	if w.failure != nil {
+		return w.failure
+	}
+	if time.Since(*w.lease.Load()) > Ping {
+		return ErrStalled
+	}
+	waited := time.Since(w.progress)
+	if len(w.flight) == 0 || waited < stallTime {
+		return nil
+	}
+	b := w.flight[0]
+	could := func(excused error) bool {
+		return b.log.bench.Enough(func(row int) bool {
+			failing := b.log.bench.queues[row].failing
+			return b.isOn(row) || !b.log.out[row] && (failing == nil || errors.Is(failing, excused))
+		})
+	}
+	switch {
+	case could(nil) && waited < timeFor(recordSize(b.log.Code, b.sealed)+joinedAppend/4):
+		return nil
+	case !could(nil) && could(logs.ErrFull):
+		return logs.ErrFull
+	}
+	return ErrStalled
+}
+
+// Status is how a Writer is doing.
+type Status struct {
+	Records     uint64    // that have become durable
+	Uncommitted int64     // durable bytes in the data rows of open logs
+	Since       time.Time // when the oldest open log began; zero if there is none
+	Behind      []Lag
+	Silent      []ident.PublicKey // seated nodes that have not answered within a lease
+
+	Fenced  bool // more holders than may lie say that the epoch has ended
+	Stuck   bool // writes are refused, and enough holders answer for a restart
+	Leaving bool // a seated node takes no more appends
+	Gaps    bool // a node that answers lacks part of an open log for good
+}
+
+// Lag says how many durable bytes of open logs a seat lacks.
+type Lag struct {
+	Seat
+	Row   int
+	Bytes int64
+}
+
+// Status returns the present state.
+func (w *Writer) Status() Status {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	s := Status{Records: w.records}
+	for _, b := range w.benches {
+		s.Fenced = s.Fenced || b.operators(func(row int) bool { return b.queues[row].fenced }) > b.Faults
+		for row, q := range b.queues {
+			lag := Lag{Seat: b.Seats[row], Row: row}
+			for _, l := range w.logs {
+				if l.bench == b {
+					lag.Bytes += max(0, l.durable-l.acked[row])
+					s.Gaps = s.Gaps || l.out[row] && q.answers()
+				}
+			}
+			if lag.Bytes > 0 {
+				s.Behind = append(s.Behind, lag)
+			}
+			if b == w.bench && q.holder != nil && !q.answers() {
+				s.Silent = append(s.Silent, lag.Node)
+			}
+			s.Leaving = s.Leaving || b == w.bench && errors.Is(q.failing, logs.ErrLeaving)
+		}
+	}
+	for _, l := range slices.Backward(w.logs) {
+		s.Since, s.Uncommitted = l.since, s.Uncommitted+l.durable*int64(l.Code.K)
+	}
+	s.Stuck = w.Refusal() != nil && !slices.ContainsFunc(w.benches, func(b *bench) bool { return b.Judge(b.worstAnswer) == Undecided })
+	return s
+}
+
+func (b *bench) worstAnswer(row int) Answer {
+	if b.queues[row].answers() {
+		return GoesOn
+	}
+	return Unheard
+}
+
+// Locate returns the code and the rows of an open log.
+func (w *Writer) Locate(log uint64) (code erasure.Code, rows []Row) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if len(w.logs) == 0 || log-w.logs[0].number >= uint64(len(w.logs)) {
+		return code, nil
+	}
+	l := w.logs[log-w.logs[0].number]
+	for i, q := range l.bench.queues {
+		if l.acked[i] > 0 {
+			name := logs.Name{Lane: w.cfg.Key.Public(), Epoch: w.cfg.Epoch, Number: log, Row: i}
+			rows = append(rows, Row{Index: i, Size: l.acked[i], Health: &q.health, Read: reading(q.holder, name)})
+		}
+	}
+	return l.Code, rows
+}

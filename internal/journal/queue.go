@@ -1,0 +1,257 @@
+package journal
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"holdfast/internal/logs"
+)
+
+const (
+	joinedAppend = 1 << 20 // up to this size, queued records go in one append
+
+	firstRetry = 50 * time.Millisecond
+	lastRetry  = 2 * time.Second
+
+	callTime = 10 * time.Second // for a call to a holder, besides its bytes
+	slowRate = 32 << 10         // bytes a second that a holder is expected to move at least
+)
+
+// timeFor returns how long a call that moves so many bytes may take.
+func timeFor(bytes int64) time.Duration {
+	return callTime + time.Duration(bytes/slowRate)*time.Second
+}
+
+// pause waits, and reports whether ctx is still alive.
+func pause(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-t.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}
+
+// bench is a seating in use.
+type bench struct {
+	Seating
+	queues []*queue
+	stops  []context.CancelFunc
+}
+
+// queue feeds one seat. The Writer's lock guards it.
+type queue struct {
+	row    int
+	holder logs.Holder // nil for the zero Seat
+	health Health
+	wake   chan struct{}
+
+	pieces    []piece
+	failing   error     // of the last append
+	heard     time.Time // when the last answered call was sent
+	confirmed time.Time // when the last call was sent that showed no fence
+	fenced    bool
+}
+
+// piece is one row of one record, with its header.
+type piece struct {
+	log    *openLog
+	offset int64
+	p      []byte
+}
+
+// openLog is a log that no commit has yet. The Writer's lock guards all but the Log, which is the sealer's until it has ended.
+type openLog struct {
+	*Log
+	number       uint64
+	bench        *bench
+	since        time.Time
+	cut, durable int64
+	acked        []int64
+	out          []bool // the row gets no more appends, and is put when the log is closed
+}
+
+func newOpenLog(number uint64, b *bench) *openLog {
+	n := len(b.Seats)
+	return &openLog{Log: NewLog(b.Code(), b.Seats), number: number, bench: b, since: time.Now(), acked: make([]int64, n), out: make([]bool, n)}
+}
+
+// Reseat chooses the seats of all logs that begin later.
+func (w *Writer) Reseat(s Seating) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if w.failure != nil {
+		return
+	}
+	b := &bench{Seating: s}
+	for row, seat := range s.Seats {
+		q := &queue{row: row, wake: make(chan struct{}, 1)}
+		if b.queues = append(b.queues, q); !seat.Node.IsZero() {
+			q.holder = w.cfg.Holders(seat.Node)
+			b.stops = append(b.stops, w.spawn(func(ctx context.Context) { w.feed(ctx, b, q) }), w.spawn(func(ctx context.Context) { w.ping(ctx, b, q) }))
+		}
+	}
+	w.bench, w.benches = b, append(w.benches, b)
+}
+
+// send queues a record's rows. A holder that is two logs behind loses the older one, so memory is bounded.
+func (w *Writer) send(b *Batch, rows [][]byte) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	l := b.log
+	for row, q := range l.bench.queues {
+		if q.holder == nil || l.out[row] {
+			continue
+		}
+		if len(q.pieces) > 0 {
+			if old := q.pieces[0].log; old.number+1 < l.number && old.durable == old.cut {
+				q.drop(old)
+			}
+		}
+		q.pieces = append(q.pieces, piece{l, int64(b.Offset), rows[row]})
+		signal(q.wake)
+	}
+}
+
+func (q *queue) drop(l *openLog) {
+	l.out[q.row] = true
+	q.pieces = slices.DeleteFunc(q.pieces, func(p piece) bool { return p.log == l })
+}
+
+// feed appends what is queued, in order, until it succeeds.
+func (w *Writer) feed(ctx context.Context, b *bench, q *queue) {
+	for retry := firstRetry; ctx.Err() == nil; {
+		next := w.peek(q)
+		if next == nil {
+			select {
+			case <-q.wake:
+			case <-ctx.Done():
+			}
+			continue
+		}
+		sent := time.Now()
+		if err := w.appended(b, q, next, sent, w.append(ctx, q, next)); err == nil {
+			retry = firstRetry
+		} else if pause(ctx, retry) {
+			retry = min(2*retry, lastRetry)
+		}
+	}
+}
+
+// peek returns the pieces of the next append.
+func (w *Writer) peek(q *queue) (next []piece) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	size := 0
+	for i, p := range q.pieces {
+		if size += len(p.p); i > 0 && (size > joinedAppend || p.log != next[0].log) {
+			break
+		}
+		next = append(next, p)
+	}
+	return next
+}
+
+func (w *Writer) append(ctx context.Context, q *queue, pieces []piece) error {
+	first := pieces[0]
+	p := first.p
+	if last := pieces[len(pieces)-1]; len(pieces) > 1 {
+		p = Buffer(int(last.offset-first.offset) + len(last.p))
+		for _, piece := range pieces {
+			copy(p[piece.offset-first.offset:], piece.p)
+		}
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeFor(int64(len(p)))+callTime)
+	defer cancel()
+	name := logs.Name{Lane: w.cfg.Key.Public(), Epoch: w.cfg.Epoch, Number: first.log.number, Row: q.row}
+	err := q.holder.Append(ctx, name, first.offset, p)
+	if err == nil && len(pieces) > 1 {
+		Recycle(p)
+	}
+	return err
+}
+
+// appended takes in a holder's answer, and returns its error if the append has to be repeated.
+func (w *Writer) appended(b *bench, q *queue, pieces []piece, sent time.Time, err error) error {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	defer w.review()
+	l := pieces[0].log
+	if errors.Is(err, logs.ErrDiverged) {
+		q.drop(l)
+		err = nil
+	} else if err == nil {
+		for _, p := range pieces {
+			l.acked[q.row] = p.offset + int64(len(p.p))
+			Recycle(p.p)
+		}
+		if !l.out[q.row] { // or else they have left the queue already
+			clear(q.pieces[:len(pieces)])
+			q.pieces = q.pieces[len(pieces):]
+		}
+		w.confirm(b, q, sent)
+		w.acknowledge()
+	}
+	q.failing, q.fenced = err, q.fenced || errors.Is(err, logs.ErrFenced)
+	return err
+}
+
+// Ended returns the logs before a position that EndLog has returned, once the holders that answer have their
+// rows or some seconds have passed.
+func (w *Writer) Ended(ctx context.Context, end Position) (ended []*Log) {
+	ctx, cancel := context.WithTimeout(ctx, callTime/2)
+	defer cancel()
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	busy := func(q *queue) bool {
+		return q.answers() && q.failing == nil && len(q.pieces) > 0 && q.pieces[0].log.number < end.Log
+	}
+	_ = w.await(ctx, func() bool { // a row that is late is put
+		return !slices.ContainsFunc(w.benches, func(b *bench) bool { return slices.ContainsFunc(b.queues, busy) })
+	})
+	for _, l := range w.logs {
+		if l.number < end.Log {
+			ended = append(ended, l.Log)
+		}
+	}
+	return ended
+}
+
+// Forget lets go of the logs before a position, which a commit has made segments, and of seats that are no longer used.
+func (w *Writer) Forget(end Position) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for len(w.logs) > 0 && w.logs[0].number < end.Log {
+		for _, q := range w.logs[0].bench.queues {
+			q.drop(w.logs[0])
+		}
+		w.logs = slices.Delete(w.logs, 0, 1)
+	}
+	for w.benches[0] != w.bench && (len(w.logs) == 0 || w.logs[0].bench != w.benches[0]) {
+		for _, stop := range w.benches[0].stops {
+			stop()
+		}
+		w.benches = slices.Delete(w.benches, 0, 1)
+	}
+}
+
+// Seatings returns where the logs from a position on are or will be written, the present seating last.
+func (w *Writer) Seatings(from Position) (all []Seating) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	for _, b := range w.benches {
+		if b == w.bench || slices.ContainsFunc(w.logs, func(l *openLog) bool { return l.bench == b && l.number >= from.Log }) {
+			all = append(all, b.Seating)
+		}
+	}
+	return all
+}
+
+// Rows implements Source, with the bytes that each holder has flushed.
+func (w *Writer) Rows(log uint64) []Row {
+	_, rows := w.Locate(log)
+	return rows
+}
