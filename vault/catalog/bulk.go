@@ -27,11 +27,11 @@ func (cat *Catalog) tooBulky(lane ident.PublicKey, kept int) bool {
 }
 
 // openAfter is Open for a list that keeps so many bytes of the lane already.
-func (cat *Catalog) openAfter(ctx context.Context, l history.Link, kept int) (Snapshot, error) {
+func (cat *Catalog) openAfter(ctx context.Context, l history.Link, kept int, before *opened) (Snapshot, error) {
 	if lane := l.Entry.Lane; cat.tooBulky(lane, kept) {
 		return Snapshot{Link: l, Device: cat.History.DeviceName(lane), Closed: ErrBulk}, nil
 	}
-	return cat.Open(ctx, l)
+	return cat.open(ctx, l, before)
 }
 
 // bulk returns about how many bytes of memory a description takes.

@@ -194,12 +194,17 @@ func (cat *Catalog) listLane(ctx context.Context, lane ident.PublicKey, f Filter
 	if len(cat.Profile.Identities) > 0 {
 		cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.hides(f, l.CID) || l.IsTagRecord() && !f.TagRecords }))
 	}
+	var before *opened
+	if f.prefix == "" && f.only == nil {
+		before = cat.loadOpened(lane)
+		defer before.save(cat.Releases.IsForgotten)
+	}
 	kept, last := 0, map[[16]byte]ident.CID{}
 	for _, l := range cat.History.Lanes[lane] {
 		if l.Entry.Kind != ledger.KindSnapshot || cat.hides(f, l.CID) || l.IsTagRecord() && !f.TagRecords {
 			continue
 		}
-		snap, err := cat.openAfter(ctx, l, kept)
+		snap, err := cat.openAfter(ctx, l, kept, before)
 		if err != nil {
 			return nil, nil, err
 		}

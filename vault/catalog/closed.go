@@ -30,12 +30,17 @@ var (
 // Open opens a snapshot if this machine can, and says in Closed why not. It fails where
 // the others would fail as well.
 func (cat *Catalog) Open(ctx context.Context, l history.Link) (Snapshot, error) {
+	return cat.open(ctx, l, nil)
+}
+
+// open is Open that looks among the descriptions that were verified before, and adds to them.
+func (cat *Catalog) open(ctx context.Context, l history.Link, before *opened) (Snapshot, error) {
 	snap := Snapshot{Link: l, Device: cat.History.DeviceName(l.Entry.Lane)}
 	if len(cat.Profile.Identities) == 0 {
 		snap.Closed = replica.ErrNoRight
 		return snap, nil
 	}
-	info, err := cat.openSnapshot(ctx, l)
+	info, err := cat.openSnapshot(ctx, l, before)
 	switch {
 	case err == nil:
 		snap.Info, snap.Open = info, true
@@ -65,18 +70,21 @@ func endsList(ctx context.Context, err error) bool {
 
 // openSnapshot opens and verifies the sealed snapshot of an entry: it must be signed
 // by the lane that the entry belongs to, and that lane's device must be enrolled.
-func (cat *Catalog) openSnapshot(ctx context.Context, l history.Link) (snapshot.Snapshot, error) {
+func (cat *Catalog) openSnapshot(ctx context.Context, l history.Link, before *opened) (snapshot.Snapshot, error) {
 	if _, enrolled := cat.History.Grants[l.Entry.Lane]; !enrolled {
 		return snapshot.Snapshot{}, ErrNotEnrolled
+	}
+	if p, ok := before.get(l.CID); ok {
+		return snapshot.ParseSnapshot(p)
 	}
 	b, err := segments.SnapshotBody(ctx, cat.Replica, l)
 	if err != nil {
 		return snapshot.Snapshot{}, err
 	}
-	return cat.unseal(l, b.Sealed)
+	return cat.unseal(l, b.Sealed, before)
 }
 
-func (cat *Catalog) unseal(l history.Link, sealed []byte) (snapshot.Snapshot, error) {
+func (cat *Catalog) unseal(l history.Link, sealed []byte, verified *opened) (snapshot.Snapshot, error) {
 	signed, err := Unseal(sealed, cat.Profile.Identities)
 	switch {
 	case errors.Is(err, seal.ErrSealed):
@@ -84,7 +92,11 @@ func (cat *Catalog) unseal(l history.Link, sealed []byte) (snapshot.Snapshot, er
 	case err != nil:
 		return snapshot.Snapshot{}, err
 	}
-	return snapshot.VerifySnapshot(signed, l.Entry.Lane, cat.Vault())
+	info, err := snapshot.VerifySnapshot(signed, l.Entry.Lane, cat.Vault())
+	if err == nil {
+		verified.add(l.CID, signed.Object)
+	}
+	return info, err
 }
 
 // whyNot says whose fault it is that no key of this machine opens a snapshot.

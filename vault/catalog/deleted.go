@@ -36,7 +36,7 @@ func (cat *Catalog) Deleted(ctx context.Context, entries []ident.CID) (map[ident
 			if err := cat.ProveTime(ctx, &l); err != nil && endsList(ctx, err) {
 				return nil, err
 			}
-			snap, err := cat.openAfter(ctx, l, kept)
+			snap, err := cat.openAfter(ctx, l, kept, nil)
 			if err != nil {
 				return nil, err
 			}

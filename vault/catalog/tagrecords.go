@@ -97,7 +97,7 @@ func (cat *Catalog) openRecord(ctx context.Context, l *history.Link) ([]snapshot
 	cached, _ := cat.records.Load(l.CID)
 	r, known := cached.(openedRecord)
 	if !known {
-		info, err := cat.openSnapshot(ctx, *l)
+		info, err := cat.openSnapshot(ctx, *l, nil)
 		if err == nil && len(info.Retag) == 0 {
 			err = errNoRetag
 		}
