@@ -225,14 +225,21 @@ func (c *commit) comparePrevious(ctx context.Context) (done func(), err error) {
 		c.countChanges(ctx, nil, nil)
 		return nothing, nil
 	}
-	r := c.Content.Reader(nil)
-	var known []*lookedUp
+	var links []history.Link
 	for _, snap := range earlier {
-		known = append(known, c.newLookedUp(r, snap.Info))
+		links = append(links, snap.Link)
+	}
+	r := c.Content.TreeReader(ctx, links)
+	var known []*lookedUp
+	var beside sync.WaitGroup
+	for _, snap := range earlier {
+		l := c.newLookedUp(r, snap.Info)
+		l.previous.ReadBeside(&beside)
+		known = append(known, l)
 	}
 	c.archiver.Options.Unchanged = unchangedSince(known...)
 	c.countChanges(ctx, earlier, known)
-	return r.Close, nil
+	return func() { r.Close(); beside.Wait() }, nil
 }
 
 // earlier returns the snapshots of the same source to compare with, newest first.

@@ -30,8 +30,9 @@ type partOf struct {
 	first int64
 }
 
-// partsAhead is how many metadata segments are fetched before their turn.
-const partsAhead = 12
+// partsAhead returns how many metadata segments are asked for before their turn, when so many have been
+// taken in. It grows, since the first few are enough for many a single file.
+func partsAhead(taken int) int { return min(12+8*taken, 256) }
 
 // SnapshotsOf leaves out the entries that introduce nothing.
 func SnapshotsOf(links []history.Link) (out []partOf) {
@@ -46,7 +47,7 @@ func SnapshotsOf(links []history.Link) (out []partOf) {
 // Take enters the segments and chunks of the i-th entry into the index. What is out of reach
 // is absent.
 func (p *Parts) Take(ctx context.Context, i int) (absent, err error) {
-	for len(p.metas) < min(len(p.Entries), i+1+partsAhead) {
+	for len(p.metas) < min(len(p.Entries), i+1+partsAhead(i)) {
 		err := p.list(ctx, p.Entries[len(p.metas)])
 		if err != nil && len(p.metas) <= i {
 			return nil, err

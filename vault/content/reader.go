@@ -25,6 +25,7 @@ type Fetcher struct {
 	// bodies: several snapshots can be open and read at once.
 	ledger sync.Mutex
 
+	kept    *keptSegments // see keptCopies
 	hanging hanging
 	unread  unread
 }

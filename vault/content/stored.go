@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/history"
 	"holdfast/vault/index"
@@ -49,25 +50,47 @@ func (fet *Fetcher) Open(ctx context.Context, l history.Link, count *object.Coun
 	cfg := fet.ReaderConfig(count, fet.holderAfterUndo())
 	cfg.Places, cfg.Locate, cfg.Rest = again.places, again.locate, again.rest
 	cfg.Unlisted = again.unlisted
-	r := object.NewReader(cfg)
-	wanted, err := fet.namedBy(ctx, l)
+	named, wanted, err := fet.partsOf(ctx, l)
 	if errors.Is(err, index.ErrCorrupt) {
 		fet.ReplaceIndex(ctx)
-		wanted, err = fet.namedBy(ctx, l)
+		named, wanted, err = fet.partsOf(ctx, l)
 	}
 	if err != nil && !errors.Is(err, index.ErrCorrupt) { // the ledger stands in for a damaged index
-		r.Close()
 		return nil, err
 	}
+	cfg.Kept, cfg.Related = fet.keptCopies(), fet.metasOf(named, wanted)
+	r := object.NewReader(cfg)
 	if len(wanted) > 0 {
 		again.want = fet.newWantedParts(ctx, Parts{Fetcher: fet, To: fet.Index, Reader: r, Entries: wanted})
 	}
 	return &Stored{r, again}, nil
 }
 
-// namedBy returns the entries whose index parts a snapshot needs and this machine has not
-// taken in, the newest first.
-func (fet *Fetcher) namedBy(ctx context.Context, l history.Link) ([]partOf, error) {
+// partsOf returns the entries of namedBy, and those of them whose index parts this machine has not taken in.
+func (fet *Fetcher) partsOf(ctx context.Context, l history.Link) (named []history.Link, wanted []partOf, err error) {
+	if named, err = fet.namedBy(ctx, l); err != nil {
+		return nil, nil, err
+	}
+	if wanted, err = fet.unlisted(named); err != nil {
+		return nil, nil, err
+	}
+	return named, wanted, nil
+}
+
+// metasOf returns the metadata segments of some entries, but for those that are released or not in the index yet.
+func (fet *Fetcher) metasOf(links []history.Link, unlisted []partOf) (metas []ident.CID) {
+	for _, l := range links {
+		if len(unlisted) > 0 && unlisted[0].CID == l.CID { // they are in the same order
+			unlisted = unlisted[1:]
+		} else if segs, known := fet.History.Introduced.Get(l); known && !fet.Releases.Segments[segs[len(segs)-1].CID] {
+			metas = append(metas, segs[len(segs)-1].CID)
+		}
+	}
+	return metas
+}
+
+// namedBy returns the entries whose index parts a snapshot needs, the newest first.
+func (fet *Fetcher) namedBy(ctx context.Context, l history.Link) ([]history.Link, error) {
 	set, err := segments.ReferenceSet(ctx, fet.Replica, l, 0)
 	if err != nil {
 		return nil, err
@@ -77,11 +100,11 @@ func (fet *Fetcher) namedBy(ctx context.Context, l history.Link) ([]partOf, erro
 		return nil, err
 	}
 	// SPEC: a reference set has the metadata segments that list the chunks of its snapshot
-	unknown, err := fet.unlisted(slices.DeleteFunc(links, func(x history.Link) bool {
+	links = slices.DeleteFunc(links, func(x history.Link) bool {
 		return !set.Contains(l.Entry.Lane, fet.History.Introduced.Entries[x.CID].End()-1)
-	}))
-	slices.Reverse(unknown)
-	return unknown, err
+	})
+	slices.Reverse(links)
+	return links, nil
 }
 
 // CheckChunk is for snapshot.RestoreOptions: it holds a chunk against its keyed ID.

@@ -6,6 +6,7 @@ import (
 	"slices"
 	"sort"
 	"strconv"
+	"sync"
 
 	"holdfast/seal"
 )
@@ -64,6 +65,24 @@ func putRuns(t tx, all []run) error {
 type runHead struct {
 	fences []byte // the first key of each block
 	filter filter
+
+	verified sync.Map // number -> block, of a short run
+}
+
+// shortRun is the most blocks, about 2 MiB, of a run whose blocks stay in memory once their tags are verified.
+// A walk over all chunks looks into each block once for each of its rows.
+const shortRun = 512
+
+// block returns a run's i-th block, or nil if it is damaged.
+func (h *runHead) block(t tx, r run, i int) []byte {
+	if p, ok := h.verified.Load(i); ok {
+		return p.([]byte)
+	}
+	p, ok := get(t, r.table(), blockKey(i))
+	if ok && h.blocks() <= shortRun {
+		h.verified.Store(i, bytes.Clone(p))
+	}
+	return p
 }
 
 func (h *runHead) blocks() int { return len(h.fences) / keySize }
@@ -96,10 +115,7 @@ func (x *Index) findIn(t tx, r run, key string) []spot {
 	first := sort.Search(h.blocks(), func(i int) bool { return bytes.Compare(h.fence(i), want) >= 0 })
 	var found []spot
 	for i := max(first-1, 0); i < h.blocks() && bytes.Compare(h.fence(i), want) <= 0; i++ {
-		p, ok := get(t, r.table(), blockKey(i))
-		if ok {
-			found = append(found, spotsIn(p, want)...)
-		}
+		found = append(found, spotsIn(h.block(t, r, i), want)...)
 	}
 	return found
 }

@@ -144,5 +144,5 @@ func BenchmarkGetChunkByRange(b *testing.B) {
 func (p *plan) forget() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.wants, p.order = nil, nil
+	p.wants, p.expected = nil, 0
 }

@@ -10,32 +10,53 @@ import (
 	"holdfast/seal"
 )
 
-// cache keeps whole sealed segments in a fixed number of buffers. Whoever wants the
-// same segment at the same time waits for the same fetch; who wants another one
-// waits for a buffer that nobody uses, the one that was used longest ago.
+// cache keeps whole sealed segments in a bounded number of bytes outside the collector's heap. Readers
+// of one segment share one fetch. A fetch that finds no room takes that of the idle segment that was
+// used longest ago, or waits.
 type cache struct {
-	buffers *pool
+	room    int64             // bytes
+	keep    int               // segments that stay once they have been used
+	spawn   func(func()) bool // starts a fetch, unless the reader is closed
+	evicted func(*entry)      // told of entries that had to go
 
 	mu      sync.Mutex
-	entries map[ident.CID]*entry
+	entries map[entryName]*entry
+	taken   int64 // bytes of all buffers
 	tick    uint64
-	idle    chan struct{} // closed, and replaced, when a buffer may have become free
-	evicted func(*entry)  // told of entries that had to go
+	idle    chan struct{} // closed, and replaced, when room may have become free
+	queue   aheadQueue
+	over    bool // see clear
+}
+
+// entryName tells a segment as the holders have sent it from its copy on this machine's disk.
+type entryName struct {
+	segment ident.CID
+	local   bool
+}
+
+// request says how to get a segment.
+type request struct {
+	entryName
+	size  int64                                                    // of its k rows
+	fetch func(ctx context.Context, buffer []byte) ([]byte, error) // returns the part that it has filled
+
+	saves bool // fetch also saves it on the disk, so it need not wait in memory for a reader
 }
 
 // entry is a segment in the cache, or on its way there.
 type entry struct {
-	segment ident.CID
-	ready   chan struct{} // closed when sealed or err is set
-	err     error
-	buffer  []byte
-	sealed  []byte
-	cancel  context.CancelFunc // of the fetch
+	entryName
+	ready  chan struct{} // closed when sealed or err is set
+	err    error
+	buffer []byte
+	sealed []byte
+	cancel context.CancelFunc // of the fetch
+	saved  sync.Once          // in ReaderConfig.Kept
 
 	// Under the cache's lock.
 	refs      int
-	ahead     bool // fetched before anybody asked for it
-	abandoned bool // its fetch was stopped because nobody waited for it any more
+	ahead     bool // fetched before a reader asked for it, and not asked for since
+	abandoned bool // its fetch was stopped because no reader waited for it any more
 	used      uint64
 	served    int64 // stored bytes of chunks that were read from it
 
@@ -59,20 +80,16 @@ func (e *entry) open(size int64, open func(src io.ReaderAt, size int64) (*seal.S
 	return e.section, nil
 }
 
-func newCache(buffers *pool, evicted func(*entry)) *cache {
-	return &cache{buffers: buffers, entries: map[ident.CID]*entry{}, idle: make(chan struct{}), evicted: evicted}
+func newCache(room int64, keep int, spawn func(func()) bool, evicted func(*entry)) *cache {
+	return &cache{room: room, keep: keep, spawn: spawn, evicted: evicted, entries: map[entryName]*entry{}, idle: make(chan struct{})}
 }
 
-// fetcher fills a buffer with a sealed segment and returns the part that it has
-// filled.
-type fetcher func(ctx context.Context, buffer []byte) ([]byte, error)
-
 // acquire returns an entry that is ready, fetching it if need be, and release,
-// which must be called when its bytes are not read any more. Spawn starts the
-// fetch, which outlives its first caller as long as another one waits.
-func (c *cache) acquire(ctx context.Context, segment ident.CID, spawn func(func()) bool, fetch fetcher) (*entry, func(), error) {
+// which must be called when its bytes are not read any more. The fetch outlives
+// its first caller as long as another one waits.
+func (c *cache) acquire(ctx context.Context, q request) (*entry, func(), error) {
 	for {
-		e, err := c.join(ctx, segment, spawn, fetch)
+		e, err := c.join(ctx, q)
 		if err != nil {
 			return nil, nil, err
 		}
@@ -93,94 +110,81 @@ func (c *cache) acquire(ctx context.Context, segment ident.CID, spawn func(func(
 }
 
 // join takes part in an entry, which it begins if there is none.
-func (c *cache) join(ctx context.Context, segment ident.CID, spawn func(func()) bool, fetch fetcher) (*entry, error) {
+func (c *cache) join(ctx context.Context, q request) (*entry, error) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	e := c.entries[segment]
+	e := c.entries[q.entryName]
 	if e == nil {
-		var ok bool
-		if e, ok = c.begin(ctx, segment, nil, spawn, fetch); !ok {
+		if e = c.begin(ctx, q, c.take(q.size, true), false); e == nil {
 			return nil, ErrClosed
 		}
 	}
 	e.refs++
-	e.ahead = false
 	c.touch(e)
+	if e.ahead {
+		c.endAhead(e)
+		c.advance()
+	}
 	return e, nil
 }
 
-// begin starts the fetch of an entry. Without a buffer the fetch begins by waiting
-// for one.
-func (c *cache) begin(ctx context.Context, segment ident.CID, buffer []byte, spawn func(func()) bool, fetch fetcher) (*entry, bool) {
+// begin starts the fetch of an entry; nil if the reader is closed. Without a buffer the fetch begins
+// by waiting for one.
+func (c *cache) begin(ctx context.Context, q request, buffer []byte, ahead bool) *entry {
 	ctx, cancel := context.WithCancel(context.WithoutCancel(ctx))
-	e := &entry{segment: segment, ready: make(chan struct{}), cancel: cancel, buffer: buffer}
+	e := &entry{entryName: q.entryName, ready: make(chan struct{}), cancel: cancel, buffer: buffer}
 	c.touch(e)
-	if !spawn(func() { c.run(ctx, e, fetch) }) {
+	if !c.spawn(func() { c.run(ctx, e, q, ahead) }) {
 		cancel()
-		return nil, false
+		c.free(buffer)
+		return nil
 	}
-	c.entries[segment] = e
-	return e, true
+	c.entries[q.entryName] = e
+	delete(c.queue.requests, q.entryName)
+	return e
 }
 
-// prefetch fetches a segment that nobody has asked for yet, if there is room for it
-// without loss.
-func (c *cache) prefetch(ctx context.Context, segment ident.CID, spawn func(func()) bool, fetch fetcher) {
+func (c *cache) has(name entryName) bool {
 	c.mu.Lock()
 	defer c.mu.Unlock()
-	if c.entries[segment] != nil {
-		return
-	}
-	buffer, ok := c.take(false)
-	if !ok {
-		return
-	}
-	e, ok := c.begin(ctx, segment, buffer, spawn, fetch)
-	if !ok {
-		c.buffers.put(buffer)
-		return
-	}
-	e.ahead = true
-}
-
-func (c *cache) has(segment ident.CID) bool {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return c.entries[segment] != nil
+	return c.entries[name] != nil
 }
 
 // run is the fetch of one entry, from the buffer to the end.
-func (c *cache) run(ctx context.Context, e *entry, fetch fetcher) {
+func (c *cache) run(ctx context.Context, e *entry, q request, ahead bool) {
 	defer e.cancel()
 	var sealed []byte
-	err := c.wait(ctx, e)
+	err := c.wait(ctx, e, q.size)
 	if err == nil {
-		sealed, err = fetch(ctx, e.buffer)
+		sealed, err = q.fetch(ctx, e.buffer[:q.size])
 	}
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	e.sealed, e.err = sealed, err
+	if ahead {
+		c.queue.fetching--
+	}
+	if err != nil || q.saves {
+		c.endAhead(e)
+	}
 	if err != nil {
-		if e.buffer != nil {
-			c.buffers.put(e.buffer)
-			e.buffer = nil
-		}
-		delete(c.entries, e.segment)
+		c.free(e.buffer)
+		e.buffer = nil
+		delete(c.entries, e.entryName)
 	}
 	close(e.ready)
 	c.wake()
 }
 
 // wait gets the entry a buffer.
-func (c *cache) wait(ctx context.Context, e *entry) error {
+func (c *cache) wait(ctx context.Context, e *entry, size int64) error {
 	for e.buffer == nil {
 		c.mu.Lock()
-		buffer, ok := c.take(true)
+		e.buffer = c.take(size, true)
 		idle := c.idle
 		c.mu.Unlock()
-		if ok {
-			e.buffer = buffer
-			return ctx.Err()
+		if e.buffer != nil {
+			break
 		}
 		select {
 		case <-idle:
@@ -191,27 +195,61 @@ func (c *cache) wait(ctx context.Context, e *entry) error {
 	return ctx.Err()
 }
 
-// take returns a free buffer, or that of the segment that was used longest ago
-// among those that nobody reads. What was fetched ahead goes only by force.
-func (c *cache) take(force bool) ([]byte, bool) {
-	if b, ok := c.buffers.try(); ok {
-		return b, true
+// bufferFor rounds a length up to pages. Long segments get buffers of one length, which are used again.
+func bufferFor(size int64) int64 {
+	const page = 4 << 10
+	if size > wholeLimit/2 {
+		return fullBuffer
 	}
-	var oldest *entry
+	return (max(size, 1) + page - 1) / page * page
+}
+
+// take returns a buffer for so many bytes, or nil if there is no room. What was fetched ahead
+// gives up its room only by force.
+func (c *cache) take(size int64, force bool) []byte {
+	size = bufferFor(size)
+	for {
+		full := c.taken+size > c.room
+		if !full && len(c.entries)-c.queue.unread < c.keep {
+			break
+		}
+		e := c.oldest(force && full)
+		if e == nil && full {
+			return nil
+		}
+		if e == nil {
+			break
+		}
+		delete(c.entries, e.entryName)
+		c.evicted(e)
+		c.endAhead(e)
+		if int64(len(e.buffer)) == size {
+			return e.buffer
+		}
+		c.free(e.buffer)
+	}
+	c.taken += size
+	return allocBig(int(size))
+}
+
+// oldest returns the entry that was used longest ago among those that are not read now, or nil.
+func (c *cache) oldest(alsoAhead bool) (oldest *entry) {
 	for _, e := range c.entries {
-		if e.refs > 0 || e.sealed == nil || e.ahead && !force {
+		if e.refs > 0 || e.sealed == nil || e.ahead && !alsoAhead {
 			continue
 		}
 		if oldest == nil || e.used < oldest.used {
 			oldest = e
 		}
 	}
-	if oldest == nil {
-		return nil, false
+	return oldest
+}
+
+func (c *cache) free(buffer []byte) {
+	if buffer != nil {
+		c.taken -= int64(len(buffer))
+		freeBig(buffer)
 	}
-	delete(c.entries, oldest.segment)
-	c.evicted(oldest)
-	return oldest.buffer, true
 }
 
 // leave ends one use. A fetch that nobody waits for any more is stopped; leave
@@ -225,6 +263,9 @@ func (c *cache) leave(e *entry) (abandoned bool) {
 	if e.sealed == nil && e.err == nil {
 		e.abandoned = true
 		e.cancel()
+	}
+	if c.over && c.entries[e.entryName] == e && e.sealed != nil {
+		c.drop(e)
 	}
 	c.wake()
 	return e.abandoned
@@ -246,25 +287,32 @@ func (c *cache) touch(e *entry) {
 func (c *cache) wake() {
 	close(c.idle)
 	c.idle = make(chan struct{})
+	c.advance()
 }
 
-// stop ends all fetches; clear, once they have ended, gives the buffers back.
+// stop ends all fetches.
 func (c *cache) stop() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.queue.order, c.queue.requests = nil, nil
 	for _, e := range c.entries {
 		e.cancel()
 	}
 }
 
+// clear gives the buffers back, once the fetches have ended. One that is still read goes when it is released.
 func (c *cache) clear() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	c.over = true
 	for _, e := range c.entries {
-		if e.buffer != nil {
-			c.buffers.put(e.buffer)
+		if e.refs == 0 {
+			c.drop(e)
 		}
 	}
-	c.entries = map[ident.CID]*entry{}
-	c.buffers.release()
+}
+
+func (c *cache) drop(e *entry) {
+	delete(c.entries, e.entryName)
+	c.free(e.buffer)
 }

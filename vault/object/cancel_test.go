@@ -197,14 +197,20 @@ func (b *bed) allIdle(r *Reader) {
 	b.t.Helper()
 	r.Close()
 	for _, c := range []*cache{r.cache, r.short} {
-		if made, _ := c.buffers.live(); made != 0 {
-			b.t.Errorf("%d segments left", made)
+		if c.taken != 0 {
+			b.t.Errorf("%d bytes of segments left", c.taken)
 		}
 	}
 	if _, used := r.chunks.live(); used != 0 {
 		b.t.Errorf("%d chunks left", used)
 	}
 	wantErr(b.t, r.Chunks(context.Background(), nil, nil), ErrClosed)
+}
+
+func (c *cache) bytesTaken() int64 {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	return c.taken
 }
 
 // A writer takes as much memory for much data as for little.
@@ -266,8 +272,8 @@ func TestMemoryOfGet(t *testing.T) {
 			}
 			return err
 		})
-		if made, _ := r.cache.buffers.live(); made > segments {
-			t.Errorf("%d segments in memory, not %d", made, segments)
+		if taken := r.cache.bytesTaken(); taken > int64(segments)*fullBuffer {
+			t.Errorf("%d bytes in memory, with room for %d segments", taken, segments)
 		}
 		b.allIdle(r)
 	}

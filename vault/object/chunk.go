@@ -37,11 +37,13 @@ func (r *Reader) read(ctx context.Context, w wanted, dst []byte) ([]byte, error)
 	var reasons []error
 	for i := 0; i < len(w.places) || r.findMore(&w); i++ {
 		p := w.places[i]
-		plain, err := r.readPlace(ctx, p, w.local, dst)
+		plain, err := r.readPlace(ctx, w, p, dst)
 		if err == nil {
 			err = r.cfg.Keys.Check(w.kind, w.id, plain)
 		}
-		r.plan.read(p.Segment, int64(p.Row.Stored))
+		if w.kind == seal.KindData {
+			r.plan.read(p.Segment, int64(p.Row.Stored))
+		}
 		if err == nil {
 			r.cfg.Counters.Restored.Add(int64(len(plain)))
 			return plain, nil
@@ -112,7 +114,7 @@ var errFalse = errors.New("no such place in the segment")
 // Ranges also where the whole cannot be had: a row that is still there may suffice.
 // The whole also where ranges lead to nonsense: it tells whether the segment is
 // ill-coded.
-func (r *Reader) readPlace(ctx context.Context, p index.Place, local int64, dst []byte) ([]byte, error) {
+func (r *Reader) readPlace(ctx context.Context, w wanted, p index.Place, dst []byte) ([]byte, error) {
 	t, err := r.locate(p.Segment)
 	if err != nil {
 		return nil, err
@@ -120,14 +122,21 @@ func (r *Reader) readPlace(ctx context.Context, p index.Place, local int64, dst 
 	if p.Sealed > t.Descriptor.Size {
 		return nil, errFalse
 	}
-	if !r.plan.wholly(p.Segment, t.size(), local) && !r.cacheOf(t).has(p.Segment) {
+	if w.kind == seal.KindTree {
+		if e, release, err := r.kept(ctx, t); err == nil {
+			defer release()
+			return r.readEntry(e, t, p, dst)
+		}
+		r.missed(t)
+	}
+	if !r.plan.wholly(p.Segment, t.size(), w.local) && !r.cacheOf(t).has(entryName{segment: p.Segment}) {
 		plain, err := r.readByRange(ctx, t, p, dst)
 		if err == nil || ctx.Err() != nil || !isFalse(err) || t.size() > wholeLimit {
 			return plain, err
 		}
-		return r.readFromWhole(ctx, t, p, dst)
+		return r.readFromWhole(ctx, w.kind, t, p, dst)
 	}
-	plain, err := r.readFromWhole(ctx, t, p, dst)
+	plain, err := r.readFromWhole(ctx, w.kind, t, p, dst)
 	if err == nil || ctx.Err() != nil || !errors.Is(err, ErrOutOfReach) && !errors.Is(err, ErrLost) {
 		return plain, err
 	}
@@ -139,13 +148,19 @@ func (r *Reader) readPlace(ctx context.Context, p index.Place, local int64, dst 
 	return nil, err
 }
 
-func (r *Reader) readFromWhole(ctx context.Context, t *target, p index.Place, dst []byte) ([]byte, error) {
+func (r *Reader) readFromWhole(ctx context.Context, kind seal.Kind, t *target, p index.Place, dst []byte) ([]byte, error) {
 	e, release, err := r.whole(ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	defer release()
-	r.readAhead(ctx, t)
+	if kind == seal.KindTree {
+		r.save(e)
+	}
+	return r.readEntry(e, t, p, dst)
+}
+
+func (r *Reader) readEntry(e *entry, t *target, p index.Place, dst []byte) ([]byte, error) {
 	s, err := e.open(int64(p.Sealed), func(src io.ReaderAt, size int64) (*seal.Section, error) {
 		return r.open(sectionName{p.Segment, size}, src)
 	})
@@ -157,14 +172,6 @@ func (r *Reader) readFromWhole(ctx context.Context, t *target, p index.Place, ds
 		r.cacheOf(t).serve(e, int64(p.Row.Stored))
 	}
 	return plain, err
-}
-
-// readAhead fetches the segment that is expected after this one.
-func (r *Reader) readAhead(ctx context.Context, t *target) {
-	next, ok := r.plan.after(t.segment)
-	if ok {
-		r.fetchAhead(ctx, next, 0)
-	}
 }
 
 // readByRange fetches nothing but the pieces of the age file that hold the chunk,

@@ -118,7 +118,7 @@ func (r *Reader) produce(ctx context.Context, w *window, queue chan<- chan resul
 			plain, err := r.readRow(ctx, next, buf)
 			slot <- result{buf, plain, err}
 		})
-		w.readAhead(ctx, next)
+		w.readAhead(next)
 	}
 }
 
@@ -185,23 +185,16 @@ func (w *window) fill() {
 	}
 }
 
-// readAhead has the next segment of these rows fetched while this one is read.
-func (w *window) readAhead(ctx context.Context, now rowWanted) {
+// readAhead has the next segments of these rows fetched while this one is read.
+func (w *window) readAhead(now rowWanted) {
+	last := now.places[0].Segment
 	for _, c := range w.resolved {
-		if s := c.places[0].Segment; s != now.places[0].Segment {
-			w.r.fetchAhead(ctx, s, w.bytes[s])
+		s := c.places[0].Segment
+		if s != last && !w.r.fetchAhead(s, w.bytes[s]) {
 			return
 		}
+		last = s
 	}
-}
-
-// fetchAhead fetches a segment that is going to be read whole, if there is room.
-func (r *Reader) fetchAhead(ctx context.Context, segment ident.CID, local int64) {
-	t, err := r.locate(segment)
-	if err != nil || r.cacheOf(t).has(segment) || !r.plan.wholly(segment, t.size(), local) {
-		return
-	}
-	r.cacheOf(t).prefetch(ctx, segment, r.spawn, r.fetcher(t))
 }
 
 // Range calls f with the pieces of a file's bytes [off, off+n), in their order; what

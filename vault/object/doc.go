@@ -7,8 +7,8 @@
 // Memory, with default settings and a code 4/8 (a segment is 32 MiB, a row 8 MiB):
 // a writer has at most 3 segments (96 MiB; one is filled while two are on their
 // way), parity for 2 (64 MiB), 6 chunks on their way to the packer (24 MiB), room
-// to compress 4 (16 MiB), and 4 cutters of 8 MiB. A reader has at most 4 segments
-// (128 MiB) and 8 chunks on their way out (32 MiB). What is not cutters or chunks on
+// to compress 4 (16 MiB), and 4 cutters of 8 MiB. A reader has at most 128 MiB of long
+// segments, 24 MiB of short ones and 8 chunks on their way out (32 MiB). What is not cutters or chunks on
 // their way out lives outside the collector's heap, which would otherwise grow to
 // twice its size. What grows with the data is the index of the commit that is open: a
 // Checkpoint ends it.
@@ -22,7 +22,7 @@
 //
 //   - Writing: writer, cutters, store, packer, small, tree, batch, commit.
 //   - Uploading: placer, place, deliver, flow, refusals.
-//   - Reading: reader, plan, chunks, chunk, file, open, cache.
-//   - Downloading: whole, ranges, gather, pace, health, salvage, trailerless, check.
+//   - Reading: reader, plan, chunks, chunk, file, open, cache, ahead, kept.
+//   - Downloading: whole, stripes, ranges, gather, pace, health, salvage, trailerless, check.
 //   - Shared: meta, location, pool, big_*, line, counters.
 package object

@@ -23,6 +23,7 @@ type gathering struct {
 	pace  *pace
 	size  int64 // of each answer
 	aside int   // rows that the caller asks for itself, and adds to a shortage
+	flow  *flow // unless nil, each request waits for its turn in it
 	fetch func(ctx context.Context, slot, row int) error
 
 	mu     sync.Mutex
@@ -117,7 +118,14 @@ func (g *gathering) hasSpare() bool {
 func (g *gathering) try(ctx context.Context, slot, row int) bool {
 	attempt, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	fetch := func() error {
+	fetch := func() (err error) {
+		if g.flow != nil {
+			leave, stopped := g.flow.enter(attempt, int(g.size))
+			if stopped != nil {
+				return stopped
+			}
+			defer func() { leave(err == nil) }()
+		}
 		if g.hasSpare() {
 			defer g.pace.watch(g.size, 1, func() {
 				if g.hasSpare() && othersAnswer(attempt, g.r.cfg.Line) {

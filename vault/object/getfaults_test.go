@@ -153,13 +153,13 @@ func TestDeadNodesAreNotAskedEachTime(t *testing.T) {
 	effort.Slow(t)
 	b := newBed(t, erasure.Code{K: 2, N: 4}, 0)
 	w := b.writer()
-	data := noise(66<<20, 1)
+	data := noise(98<<20, 1)
 	c := b.store(w, data)
 	b.finish(w)
 	b.breakAll(Lost, 0)
 	b.mustLoad(b.reader(), c, data)
-	if n := len(b.faultsOf(0)); n < 1 || n > 2 { // two segments may be fetched at once
-		t.Errorf("asked %d times in 3 segments", n)
+	if n := len(b.faultsOf(0)); n < 1 || n > 3 { // three segments may be fetched at once
+		t.Errorf("asked %d times in 4 segments", n)
 	}
 }
 

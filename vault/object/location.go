@@ -26,13 +26,21 @@ type target struct {
 	Location
 	segment ident.CID
 	row     int64 // length of a row
+	ahead   bool  // it is fetched before it is needed
+}
+
+// early returns the target for a fetch ahead.
+func (t *target) early() *target {
+	early := *t
+	early.ahead = true
+	return &early
 }
 
 func newTarget(segment ident.CID, l Location) (*target, error) {
 	if err := l.Descriptor.Check(); err != nil {
 		return nil, fmt.Errorf("locate segment %v: %w", segment, err)
 	}
-	return &target{l, segment, l.Descriptor.RowSize()}, nil
+	return &target{Location: l, segment: segment, row: l.Descriptor.RowSize()}, nil
 }
 
 func (t *target) k() int { return int(t.Descriptor.K) }

@@ -113,11 +113,15 @@ func (r *Reader) withMeta(ctx context.Context, meta ident.CID, f func(readAt, Pa
 	if t.size() < seal.TrailerSize {
 		return fmt.Errorf("segment %v: %w", meta, seal.ErrMalformed)
 	}
-	if t.size() <= smallSegment {
-		if e, release, err := r.whole(ctx, t); err == nil {
-			defer release()
-			return orCause(ctx, withParts(t, func(off int64, p []byte) error { copy(p, e.sealed[off:]); return nil }, f))
+	e, release, err := r.kept(ctx, t)
+	if err != nil && t.size() <= smallSegment {
+		if e, release, err = r.whole(ctx, t); err == nil {
+			r.save(e)
 		}
+	}
+	if err == nil {
+		defer release()
+		return orCause(ctx, withParts(t, func(off int64, p []byte) error { copy(p, e.sealed[off:]); return nil }, f))
 	}
 	return orCause(ctx, r.byRanges(ctx, t, func(read readAt) error { return withParts(t, read, f) }))
 }
@@ -139,13 +143,6 @@ func withParts(t *target, read readAt, f func(readAt, Parts) error) (err error) 
 		return fmt.Errorf("segment %v: %w", t.segment, err)
 	}
 	return f(read, p)
-}
-
-// Ahead begins to fetch a small segment that is going to be read soon, if there is room.
-func (r *Reader) Ahead(ctx context.Context, segment ident.CID) {
-	if t, err := r.locate(segment); err == nil && t.size() <= smallSegment {
-		r.cacheOf(t).prefetch(ctx, segment, r.spawn, r.fetcher(t))
-	}
 }
 
 func (r *Reader) openBytes(sealed []byte) ([]byte, error) {

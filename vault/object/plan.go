@@ -1,10 +1,10 @@
 package object
 
 import (
+	"maps"
 	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/seal"
 )
 
 const (
@@ -17,54 +17,53 @@ const (
 	rangeCost = 128 << 10
 )
 
-// plan knows how much of each segment is going to be read, and in which order the
-// segments come. What it does not know it learns from what is read.
+// plan knows how much of each segment is going to be read. What it does not know it
+// learns from what is read.
 type plan struct {
-	mu    sync.Mutex
-	wants map[ident.CID]*want
-	order []ident.CID // of those that were expected
+	mu       sync.Mutex
+	wants    map[ident.CID]*want
+	expected int // of wants, when the others were last forgotten
 }
 
 type want struct {
-	bytes  int64 // stored bytes of chunks that are expected and were not read yet
-	rent   int64 // what was read in ranges, and rangeCost for each
-	ranges bool  // never again whole
-	at     int   // in order; -1 if it was not expected
+	bytes     int64 // stored bytes of chunks that are expected and were not read yet
+	rent      int64 // what was read in ranges, and rangeCost for each
+	ranges    bool  // never again whole
+	announced bool  // its fetch was queued for these bytes
 }
 
-// maxUnplanned bounds what is remembered of segments that nobody expected.
+// maxUnplanned bounds what is remembered of segments of which nothing is expected.
 const maxUnplanned = 1 << 14
 
 func (p *plan) want(segment ident.CID) *want {
+	if p.wants == nil {
+		p.wants = map[ident.CID]*want{}
+	}
 	w := p.wants[segment]
 	if w == nil {
-		if p.wants == nil || len(p.wants)-len(p.order) > maxUnplanned {
-			p.forgetUnplanned()
+		if len(p.wants)-p.expected > maxUnplanned {
+			maps.DeleteFunc(p.wants, func(_ ident.CID, w *want) bool { return w.bytes == 0 })
+			p.expected = len(p.wants)
 		}
-		w = &want{at: -1}
+		w = &want{}
 		p.wants[segment] = w
 	}
 	return w
 }
 
-func (p *plan) forgetUnplanned() {
-	kept := make(map[ident.CID]*want, len(p.order))
-	for _, s := range p.order {
-		kept[s] = p.wants[s]
-	}
-	p.wants = kept
-}
-
-// expect adds a chunk of that stored length.
-func (p *plan) expect(segment ident.CID, stored int64) {
+// expect adds a chunk of that stored length, and reports whether its segment is announced.
+func (p *plan) expect(segment ident.CID, stored int64) (announced bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	w := p.want(segment)
-	if w.at < 0 {
-		w.at = len(p.order)
-		p.order = append(p.order, segment)
-	}
 	w.bytes += stored
+	return w.announced
+}
+
+func (p *plan) announce(segment ident.CID) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	p.want(segment).announced = true
 }
 
 // read takes a chunk out that was read.
@@ -73,6 +72,7 @@ func (p *plan) read(segment ident.CID, stored int64) {
 	defer p.mu.Unlock()
 	w := p.want(segment)
 	w.bytes = max(0, w.bytes-stored)
+	w.announced = w.announced && w.bytes > 0
 }
 
 // wholly reports whether to fetch a segment of that size whole. Besides what is
@@ -104,32 +104,4 @@ func (p *plan) rangesOnly(segment ident.CID) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	p.want(segment).ranges = true
-}
-
-// after returns the next expected segment after this one of which chunks are still
-// to be read.
-func (p *plan) after(segment ident.CID) (ident.CID, bool) {
-	const look = 16
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	w := p.wants[segment]
-	if w == nil || w.at < 0 {
-		return ident.CID{}, false
-	}
-	for i := w.at + 1; i < min(len(p.order), w.at+look); i++ {
-		if p.wants[p.order[i]].bytes > 0 {
-			return p.order[i], true
-		}
-	}
-	return ident.CID{}, false
-}
-
-// Expect says that a data chunk is going to be read, in about this order. From what
-// is expected a reader decides which segments it fetches whole, and fetches them
-// ahead. An unknown chunk is no error here.
-func (r *Reader) Expect(id seal.ChunkID) {
-	places, err := r.cfg.Places(seal.KindData, id)
-	if err == nil && len(places) > 0 {
-		r.plan.expect(places[0].Segment, int64(places[0].Row.Stored))
-	}
 }

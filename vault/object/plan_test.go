@@ -58,11 +58,11 @@ func TestWholeOrRanges(t *testing.T) {
 	}
 
 	r = b.reader()
+	rows, ranges = b.asked()
 	for i := range chunks {
 		r.Expect(seal.ChunkID(row(i)[:32]))
 	}
 	r.Expect(seal.ChunkID{})
-	rows, ranges = b.asked()
 	for i := range chunks {
 		read(r, row(i))
 	}
@@ -75,7 +75,7 @@ func TestWholeOrRanges(t *testing.T) {
 // segments. Reading them in any order fetches each segment once.
 func TestShortSegmentsStay(t *testing.T) {
 	b := newBed(t, erasure.Code{K: 4, N: 8}, 0)
-	const commits, trees = shortSegments, 5
+	const commits, trees = 24, 5
 	ids := make([][]seal.ChunkID, trees)
 	for i := range commits {
 		w := b.writer()
@@ -122,14 +122,14 @@ func TestReadAhead(t *testing.T) {
 			}
 			err := r.Chunks(t.Context(), rows, func(i int, _ []byte) error {
 				if i == 0 && !expect {
-					until(func() bool { return r.cache.has(second) })
+					until(func() bool { return r.cache.has(entryName{segment: second}) })
 				}
 				return nil
 			})
 			if err != nil {
 				t.Fatal(err)
 			}
-			if !r.cache.has(second) {
+			if !r.cache.has(entryName{segment: second}) {
 				t.Error("the next segment was not fetched")
 			}
 		})
@@ -149,18 +149,13 @@ func TestPlan(t *testing.T) {
 	if !p.wholly(s(1), size, 0) {
 		t.Error("an expected segment")
 	}
-	if n, ok := p.after(s(1)); !ok || n != s(2) {
-		t.Error("the second comes after the first")
+	p.announce(s(2))
+	if p.expect(s(1), 1) || !p.expect(s(2), 1) {
+		t.Error("a segment is announced once")
 	}
-	p.read(s(2), 10<<20)
-	if n, ok := p.after(s(1)); !ok || n != s(3) || p.wholly(s(2), size, 0) {
-		t.Error("what was read is not fetched ahead")
-	}
-	if _, ok := p.after(s(4)); ok {
-		t.Error("nothing comes after the last")
-	}
-	if _, ok := p.after(s(9)); ok {
-		t.Error("nothing comes after an unexpected one")
+	p.read(s(2), 10<<20+1)
+	if p.wholly(s(2), size, 0) || p.expect(s(2), 1) {
+		t.Error("what was read is not fetched ahead, until more of it is expected")
 	}
 	p.rangesOnly(s(1))
 	if p.wholly(s(1), size, size) {
@@ -201,16 +196,16 @@ func (d *direct) wait() {
 
 func TestCacheEvictsTheOldest(t *testing.T) {
 	var evicted []ident.CID
-	c := newCache(newPool(10, 2), func(e *entry) { evicted = append(evicted, e.segment) })
 	d := &direct{t: t, done: make(chan struct{}, 10)}
+	c := newCache(2*bufferFor(10), 10, d.spawn, func(e *entry) { evicted = append(evicted, e.segment) })
 	fetched := map[ident.CID]int{}
 	get := func(i byte) func() {
 		s := ident.SumDagCBOR([]byte{i})
-		e, release, err := c.acquire(t.Context(), s, d.spawn, func(_ context.Context, b []byte) ([]byte, error) {
+		e, release, err := c.acquire(t.Context(), tiny(i, func(_ context.Context, b []byte) ([]byte, error) {
 			fetched[s]++
 			b[0] = i
 			return b[:1], nil
-		})
+		}))
 		if err != nil || e.sealed[0] != i {
 			t.Fatalf("%d: %v", i, err)
 		}
@@ -234,48 +229,60 @@ func TestCacheEvictsTheOldest(t *testing.T) {
 		}
 	}
 	failed := errors.New("failed")
-	_, _, err := c.acquire(t.Context(), ident.SumDagCBOR([]byte{5}), d.spawn, func(context.Context, []byte) ([]byte, error) {
+	_, _, err := c.acquire(t.Context(), tiny(5, func(context.Context, []byte) ([]byte, error) {
 		return nil, failed
-	})
+	}))
 	d.wait()
 	wantErr(t, err, failed)
-	if c.has(ident.SumDagCBOR([]byte{5})) {
+	if c.has(tiny(5, nil).entryName) {
 		t.Error("a failure is kept")
 	}
 	c.clear()
-	if made, used := c.buffers.live(); made+used != 0 {
-		t.Errorf("%d buffers made, %d used", made, used)
+	if c.taken != 0 {
+		t.Errorf("%d bytes are still taken", c.taken)
 	}
 }
 
+// tiny is the request for the i-th of some segments of ten bytes.
+func tiny(i byte, fetch func(context.Context, []byte) ([]byte, error)) request {
+	return request{entryName: entryName{segment: ident.SumDagCBOR([]byte{i})}, size: 10, fetch: fetch}
+}
+
 func TestPrefetchTakesNothingAway(t *testing.T) {
-	c := newCache(newPool(10, 2), func(*entry) {})
 	d := &direct{t: t, done: make(chan struct{}, 10)}
-	fill := func(_ context.Context, b []byte) ([]byte, error) { return b, nil }
-	s := func(i byte) ident.CID { return ident.SumDagCBOR([]byte{i}) }
-	_, release, err := c.acquire(t.Context(), s(1), d.spawn, fill)
-	if err != nil {
-		t.Fatal(err)
+	c := newCache(2*bufferFor(10), 10, d.spawn, func(*entry) {})
+	s := func(i byte) request {
+		return tiny(i, func(_ context.Context, b []byte) ([]byte, error) { return b, nil })
 	}
+	has := func(i byte) bool { return c.has(s(i).entryName) }
+	read := func(i byte) (release func()) {
+		_, release, err := c.acquire(t.Context(), s(i))
+		if err != nil {
+			t.Fatal(err)
+		}
+		d.wait()
+		return release
+	}
+	release := read(1)
 	for _, i := range []byte{2, 2, 3} { // 3 finds no room
-		c.prefetch(t.Context(), s(i), d.spawn, fill)
+		c.enqueue(s(i))
 		d.wait()
 	}
-	if !c.has(s(1)) || !c.has(s(2)) || c.has(s(3)) {
+	if c.prefetch(s(4)) || !has(1) || !has(2) || has(3) {
 		t.Error("what was fetched ahead, and is still to come, was given up")
 	}
 	release()
-	c.prefetch(t.Context(), s(3), d.spawn, fill)
-	d.wait()
-	if c.has(s(1)) || !c.has(s(2)) || !c.has(s(3)) {
-		t.Error("a segment that nobody reads was kept")
+	read(2)()
+	if has(1) || !has(2) || !has(3) {
+		t.Error("the next in the queue has not taken the room of a segment that was read")
 	}
-	if _, release, err = c.acquire(t.Context(), s(4), d.spawn, fill); err != nil {
-		t.Fatal(err)
-	}
+	release = read(2)
+	read(4)() // a reader takes the room of 3
 	release()
-	d.wait()
 	c.clear()
+	if c.taken != 0 || c.queue.bytes != 0 || c.queue.unread != 0 || c.queue.fetching != 0 {
+		t.Errorf("%d bytes are still taken; queue %+v", c.taken, c.queue)
+	}
 }
 
 func TestHealth(t *testing.T) {

@@ -4,6 +4,7 @@ import (
 	"context"
 	"runtime"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"holdfast/internal/ident"
@@ -39,8 +40,15 @@ type ReaderConfig struct {
 	// Line is this machine's way to the holders. Nil is one that is fast and never cut.
 	Line Line
 
-	// CacheSegments is how many whole segments are kept, besides some short ones; 0
-	// is 4.
+	// Kept, unless nil, is asked for tree objects and index parts before the holders, and is given
+	// the segments that were fetched whole for those.
+	Kept Kept
+	// Related are the metadata segments that may hold the tree objects to be read, the likeliest
+	// first. They are fetched into Kept if those turn out to be scattered.
+	Related []ident.CID
+
+	// CacheSegments is for how many full segments there is room in memory, besides the short
+	// ones; 0 is 4.
 	CacheSegments int
 	// Hedge is the least time that a holder gets before another one is asked for the
 	// same bytes; three times what answers of that length usually take, if that is
@@ -82,11 +90,12 @@ const (
 	// wholeLimit is the longest segment that is fetched whole: a full one.
 	wholeLimit = 32 << 20
 	maxPadding = 255 // of its k rows
-	// shortLimit is the longest segment that is kept in a short buffer. Such are the
-	// metadata segments of small commits: after many of them a snapshot's directories
-	// lie scattered over dozens.
+	fullBuffer = wholeLimit + maxPadding
+	// shortLimit is the longest segment that is kept among the short ones. Such are the
+	// segments of small commits: after many of them a snapshot lies scattered over hundreds.
 	shortLimit    = 1 << 20
-	shortSegments = 24
+	shortRoom     = 24 << 20
+	shortSegments = 128
 	// plainBuffers is how many chunks are on their way out at once.
 	plainBuffers = 8
 	plainSize    = seal.MaxChunk + 64 // the decoder likes a little room behind
@@ -107,6 +116,9 @@ type Reader struct {
 	targets   targetCache
 	plan      plan
 	searches  searches
+	flow      flow         // of stripes, and of rows that are fetched ahead
+	stripes   *stripes     // nil if only whole rows are fetched
+	misses    atomic.Int64 // see missed
 
 	done  <-chan struct{}
 	stop  context.CancelCauseFunc
@@ -129,12 +141,37 @@ func NewReader(cfg ReaderConfig) *Reader {
 	if cfg.Hedge <= 0 {
 		cfg.Hedge, hedgeRows = defaultHedge, rowPatience*defaultHedge
 	}
-	if cfg.Line == nil {
+	measured := cfg.Line != nil
+	if !measured {
 		cfg.Line = fastLine{}
 	}
 	if !cfg.Guesses { // mending takes long, and ends
 		cfg.Holder = withoutHung(cfg.Holder, cfg.Line)
 	}
+	cfg.fillCallbacks()
+	ctx, stop := context.WithCancelCause(context.Background())
+	extra, coming := newAllowance(), &arrivals{received: cfg.Line.Received}
+	r := &Reader{
+		cfg: cfg, health: newHealth(),
+		rowPace:   pace{least: hedgeRows, first: firstHedge, extra: extra, arrivals: coming},
+		rangePace: pace{least: cfg.Hedge, first: firstHedge, extra: extra, arrivals: coming},
+		chunks:    newPool(plainSize, max(plainBuffers, 2*runtime.GOMAXPROCS(0))),
+		done:      ctx.Done(),
+		stop:      stop,
+		after:     func(f func()) func() bool { return context.AfterFunc(ctx, f) },
+	}
+	r.cache = newCache(int64(cfg.CacheSegments)*fullBuffer, cfg.CacheSegments, r.spawn, r.evicted)
+	r.short = newCache(shortRoom, shortSegments, r.spawn, r.evicted)
+	if measured {
+		r.flow.sent = cfg.Line.Received
+	}
+	if measured && cfg.Subset == nil && !cfg.Guesses {
+		r.stripes = newStripes()
+	}
+	return r
+}
+
+func (cfg *ReaderConfig) fillCallbacks() {
 	if cfg.Fault == nil {
 		cfg.Fault = func(ident.PublicKey, shardrpc.Ref, error) {}
 	}
@@ -150,20 +187,6 @@ func NewReader(cfg ReaderConfig) *Reader {
 	if cfg.FalsePlace == nil {
 		cfg.FalsePlace = func(index.Place, error) {}
 	}
-	ctx, stop := context.WithCancelCause(context.Background())
-	extra, coming := newAllowance(), &arrivals{received: cfg.Line.Received}
-	r := &Reader{
-		cfg: cfg, health: newHealth(),
-		rowPace:   pace{least: hedgeRows, first: firstHedge, extra: extra, arrivals: coming},
-		rangePace: pace{least: cfg.Hedge, first: firstHedge, extra: extra, arrivals: coming},
-		chunks:    newPool(plainSize, max(plainBuffers, 2*runtime.GOMAXPROCS(0))),
-		done:      ctx.Done(),
-		stop:      stop,
-		after:     func(f func()) func() bool { return context.AfterFunc(ctx, f) },
-	}
-	r.cache = newCache(newBigPool(wholeLimit+maxPadding, cfg.CacheSegments), r.evicted)
-	r.short = newCache(newBigPool(shortLimit, shortSegments), r.evicted)
-	return r
 }
 
 // Close stops what is fetched ahead, waits for it, and forgets the file keys.
@@ -225,7 +248,7 @@ func (r *Reader) fault(node ident.PublicKey, ref shardrpc.Ref, err error) {
 // evicted remembers segments that had to go before a good part of them was read: to
 // fetch them whole again would be a waste.
 func (r *Reader) evicted(e *entry) {
-	if n := int64(len(e.sealed)); n > smallSegment && !e.ahead && e.served < n/wholeShare {
+	if n := int64(len(e.sealed)); n > smallSegment && !e.ahead && !e.local && e.served < n/wholeShare {
 		r.plan.rangesOnly(e.segment)
 	}
 }
@@ -240,14 +263,15 @@ func (r *Reader) cacheOf(t *target) *cache {
 
 // whole returns a segment from the cache; see cache.acquire.
 func (r *Reader) whole(ctx context.Context, t *target) (*entry, func(), error) {
-	return r.cacheOf(t).acquire(ctx, t.segment, r.spawn, r.fetcher(t))
+	return r.cacheOf(t).acquire(ctx, r.fromHolders(t))
 }
 
-func (r *Reader) fetcher(t *target) fetcher {
-	return func(ctx context.Context, buffer []byte) ([]byte, error) {
-		if err := r.fetchWhole(ctx, t, buffer[:t.padded()]); err != nil {
+func (r *Reader) fromHolders(t *target) request {
+	fetch := func(ctx context.Context, buffer []byte) ([]byte, error) {
+		if err := r.fetchWhole(ctx, t, buffer); err != nil {
 			return nil, err
 		}
 		return buffer[:t.size()], nil
 	}
+	return request{entryName: entryName{segment: t.segment}, size: t.padded(), fetch: fetch}
 }

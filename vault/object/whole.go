@@ -23,9 +23,23 @@ func (r *Reader) fetchWhole(ctx context.Context, t *target, buf []byte) error {
 
 // wholeFromHolders fetches k data rows at once, straight to their places, and parity rows in place
 // of those that are missing, wrong or late. A healthy segment is decoded only for
-// exercise. If that finds it ill-coded, its data rows are still what they are.
+// exercise, or in stripes. If that finds it ill-coded, its data rows are still what they are.
 func (r *Reader) wholeFromHolders(ctx context.Context, t *target, buf []byte) error {
-	first, spare, healthy := r.candidates(t)
+	first, spare, good := r.candidates(t)
+	healthy := len(good) == t.n()
+	if r.mayStripe(t) {
+		defer r.stripes.measure(r.cfg.Line)()
+	}
+	if r.mayStripe(t) && len(good) > t.k() && !r.stripes.fast.Load() {
+		err := (&striping{r: r, t: t, buf: buf, good: good}).fetch(ctx)
+		if err == nil || ctx.Err() != nil {
+			return err
+		}
+		if healthy && errors.Is(err, ErrIllCoded) {
+			r.cfg.IllCoded(t.segment)
+		}
+		return r.fetchRows(ctx, t, buf, first, spare) // which asks all holders, and gives the verdict
+	}
 	rows, others, exercised := r.exercise(t, first, spare, healthy)
 	err := r.fetchRows(ctx, t, buf, rows, others)
 	if exercised && errors.Is(err, ErrIllCoded) {
@@ -39,6 +53,9 @@ func (r *Reader) wholeFromHolders(ctx context.Context, t *target, buf []byte) er
 // missing among the data rows.
 func (r *Reader) fetchRows(ctx context.Context, t *target, buf []byte, first, spare []int) error {
 	g := &gathering{r: r, t: t, pace: &r.rowPace, size: t.row, spare: spare}
+	if t.ahead {
+		g.flow = &r.flow
+	}
 	g.fetch = func(ctx context.Context, slot, row int) error {
 		return r.fetchRow(ctx, t, row, slotOf(buf, slot, t.row))
 	}
@@ -46,7 +63,11 @@ func (r *Reader) fetchRows(ctx context.Context, t *target, buf []byte, first, sp
 	if err != nil {
 		return r.salvageWhole(ctx, t, buf, err)
 	}
-	return r.arrange(t, buf, rows)
+	rebuilt, err := r.arrange(t, buf, rows, span{0, t.row})
+	if err != nil {
+		return err
+	}
+	return r.checkRebuilt(t, buf, rebuilt)
 }
 
 func slotOf(buf []byte, slot int, row int64) []byte {
@@ -54,26 +75,23 @@ func slotOf(buf []byte, slot int, row int64) []byte {
 }
 
 // candidates returns the row that each slot begins with, its own if its holder is
-// in good repute, and all other rows that are with somebody, suspects last. It is
-// healthy if every row is with somebody in good repute.
-func (r *Reader) candidates(t *target) (first, spare []int, healthy bool) {
+// in good repute, and all other rows that are with somebody, suspects last. Good
+// are the rows of all holders in good repute.
+func (r *Reader) candidates(t *target) (first, spare, good []int) {
 	var suspects []int
-	healthy = true
 	first = make([]int, t.k())
 	for row := range t.n() {
 		node := t.node(row)
 		isData := row < t.k()
 		switch {
 		case node.IsZero():
-			healthy = false
 		case r.avoids(t, row):
-			healthy = false
 			suspects = append(suspects, row)
 		case isData:
-			first[row] = row
+			first[row], good = row, append(good, row)
 			continue
 		default:
-			spare = append(spare, row)
+			spare, good = append(spare, row), append(good, row)
 		}
 		if isData {
 			first[row] = -1
@@ -83,7 +101,7 @@ func (r *Reader) candidates(t *target) (first, spare []int, healthy bool) {
 		h := t.segment.Hash()
 		spare = rotated(spare, int(h[0])%len(spare))
 	}
-	return first, append(spare, suspects...), healthy
+	return first, append(spare, suspects...), good
 }
 
 // fetchRow fetches one verified row into dst.
@@ -104,15 +122,17 @@ func (r *Reader) fetchRow(ctx context.Context, t *target, row int, dst []byte) e
 // columns is how wide a stripe is decoded at a time, in cache.
 const columns = 32 << 10
 
-// arrange puts the data rows where they belong, when slots hold other rows: those
-// that are missing are rebuilt, stripe by stripe, in place. A rebuilt row that is
-// not the descriptor's means that the segment is ill-coded.
-func (r *Reader) arrange(t *target, buf []byte, rows []int) error {
+// span is some columns of a segment's rows.
+type span struct{ from, to int64 }
+
+// arrange puts some columns of the data rows where they belong, when slots hold other rows. Those
+// that are missing are rebuilt in place, and returned for checkRebuilt.
+func (r *Reader) arrange(t *target, buf []byte, rows []int, c span) (rebuilt []int, err error) {
 	there := make(map[int]int, len(rows)) // row -> slot
 	for slot, row := range rows {
 		there[row] = slot
 	}
-	var moves, rebuilt []int
+	var moves []int
 	for row := range rows {
 		if rows[row] == row {
 			continue
@@ -123,29 +143,33 @@ func (r *Reader) arrange(t *target, buf []byte, rows []int) error {
 		}
 	}
 	if len(moves) == 0 {
-		return nil
+		return nil, nil
 	}
-	if err := r.decode(t, buf, there, moves, rebuilt); err != nil {
-		return fmt.Errorf("segment %v: %w", t.segment, err)
+	coder, err := r.coders.get(t.Descriptor.Code())
+	if err == nil {
+		err = decoding{coder, t, there, moves, rebuilt}.run(buf, c)
 	}
-	if err := checkRebuilt(t, buf, rebuilt); err != nil {
-		return err
+	if err != nil {
+		return nil, fmt.Errorf("segment %v: %w", t.segment, err)
 	}
-	if len(rebuilt) > 0 {
-		r.cfg.Counters.Decoded.Add(1)
-	}
-	return nil
+	return rebuilt, nil
 }
 
-func (r *Reader) decode(t *target, buf []byte, there map[int]int, moves, rebuilt []int) error {
-	coder, err := r.coders.get(t.Descriptor.Code())
-	if err != nil {
-		return err
-	}
+// decoding is the work of arrange.
+type decoding struct {
+	coder   *erasure.Coder
+	t       *target
+	there   map[int]int // row -> slot
+	moves   []int       // data rows that are not in their slots
+	rebuilt []int       // of moves, those that are in no slot
+}
+
+func (d decoding) run(buf []byte, c span) error {
+	coder, t, there, moves, rebuilt := d.coder, d.t, d.there, d.moves, d.rebuilt
 	scratch := make([]byte, len(moves)*columns)
 	stripe := make([][]byte, t.n())
-	for at := int64(0); at < t.row; at += columns {
-		width := min(columns, t.row-at)
+	for at := c.from; at < c.to; at += columns {
+		width := min(columns, c.to-at)
 		clear(stripe)
 		for row, slot := range there {
 			stripe[row] = slotOf(buf, slot, t.row)[at : at+width]
@@ -168,13 +192,17 @@ func (r *Reader) decode(t *target, buf []byte, there map[int]int, moves, rebuilt
 	return nil
 }
 
-// checkRebuilt hashes the rows that were rebuilt, two at a time.
-func checkRebuilt(t *target, buf []byte, rebuilt []int) error {
+// checkRebuilt hashes the rows that were rebuilt, two at a time. One that is not the descriptor's
+// means that the segment is ill-coded.
+func (r *Reader) checkRebuilt(t *target, buf []byte, rebuilt []int) error {
 	wrong := fan.Map(rebuilt, 2, func(row int) bool { return ident.SumRaw(slotOf(buf, row, t.row)) != t.cid(row) })
 	for i, row := range rebuilt {
 		if wrong[i] {
 			return fmt.Errorf("segment %v: %w: row %d", t.segment, ErrIllCoded, row)
 		}
+	}
+	if len(rebuilt) > 0 {
+		r.cfg.Counters.Decoded.Add(1)
 	}
 	return nil
 }

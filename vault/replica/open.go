@@ -20,6 +20,10 @@ import (
 	"holdfast/vault/releases"
 )
 
+// shardStreams is how many requests a holder is sent at once: a little below the 32 that it takes of one peer.
+// A snapshot that has grown over many backups lies in as many small segments.
+const shardStreams = 30
+
 // Open opens the vault that this machine calls name. It speaks to nobody yet but the
 // bootstrap addresses; Sync does.
 func Open(ctx context.Context, h local.Home, name string, o local.Options) (*Replica, error) {
@@ -81,7 +85,7 @@ func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options
 	rep.Line = &Line{host: rep.Host, serves: o.Serves, before: rep.Host.Received()}
 	rep.Stragglers = straggler.New(rep.Host, o.Grace)
 	network := rpc.Over[p2p.Stream](rep.Host)
-	rep.ShardClient = shardrpc.NewClient(network, shardrpc.Limits{})
+	rep.ShardClient = shardrpc.NewClient(network, shardrpc.Limits{Streams: shardStreams})
 	rep.LedgerClient = ledgerrpc.NewClient(network, ledgerrpc.Limits{})
 	rep.Releases.Key = rep.CacheKey(releasesContext)
 	rep.Releases.Load(rep.CharterNamed)

@@ -3,6 +3,7 @@ package snapshot
 import (
 	"context"
 	"strings"
+	"sync"
 
 	"holdfast/seal"
 )
@@ -26,6 +27,9 @@ type Previous struct {
 	read  Span
 	stack []previousDir // from the root to the last question's directory
 	err   error
+
+	beside *sync.WaitGroup // see ReadBeside
+	next   *nextDir        // may be nil
 }
 
 // previousDir is a directory of the earlier snapshot, read up to some name.
@@ -106,10 +110,13 @@ func (p *Previous) enter(ctx context.Context, dirs []string) {
 		}
 		p.stack = append(p.stack, next)
 	}
+	if same < len(dirs) {
+		p.openNext(ctx)
+	}
 }
 
 func (p *Previous) open(ctx context.Context, name string, tree seal.ChunkID) previousDir {
-	r, err := newDirReader(ctx, p.src, tree, len(p.stack))
+	r, err := p.reader(ctx, tree)
 	if err != nil {
 		p.note(err)
 		return previousDir{name: name}

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 )
@@ -29,8 +30,13 @@ func TestPrevious(t *testing.T) {
 
 		m.files, m.reads = 0, 0
 		p := NewPrevious(m.source(), first, muchLater())
+		var beside sync.WaitGroup
+		if round > 0 {
+			p.ReadBeside(&beside)
+		}
 		count := new(Counters)
 		second, _ := archive(t, m, ArchiveOptions{Unchanged: p.Unchanged, Counters: count}, dir)
+		beside.Wait()
 		if m.files != 0 || p.Err() != nil || count.Skipped.Load() < int64(all) {
 			t.Errorf("%d of %d files read again, %v", m.files, all, p.Err())
 		}

@@ -14,6 +14,7 @@ import (
 	"sync/atomic"
 
 	"golang.org/x/sync/errgroup"
+	"golang.org/x/sync/semaphore"
 
 	"holdfast/internal/direct"
 	"holdfast/seal"
@@ -137,10 +138,6 @@ type Restorer struct {
 	Options RestoreOptions
 }
 
-// aheadJobs is how far the walk runs ahead of the workers, so that the source
-// hears early which chunks will be wanted.
-const aheadJobs = 128
-
 // Restore writes what is at subpath into the target: what is in a directory, or
 // one file under its own name. Files are written under temporary names (they begin
 // with .holdfast-) and renamed when they are complete, metadata included: a crash
@@ -213,9 +210,10 @@ type restoring struct {
 	temp    string
 	temps   atomic.Int64
 	cancel  context.CancelCauseFunc
-	jobs    chan restoreJob
-	back    *direct.WriteBack // nil if nobody waits for the disk
-	deep    sync.Mutex        // held by the file that has manyBuffers
+	jobs    chan *restoreJob
+	ahead   *semaphore.Weighted // of the jobs that wait
+	back    *direct.WriteBack   // nil if nobody waits for the disk
+	deep    sync.Mutex          // held by the file that has manyBuffers
 	times   restoredTimes
 	owners  localOwners
 
@@ -224,6 +222,7 @@ type restoring struct {
 	surplus []surplus // the walk's: what Delete removes in the end
 	spared  int64     // the walk's: failures that are ErrEmptySource
 	buf     []byte    // the walk's: for verifying
+	lastDir *place    // the walk's: of the job before
 
 	scope  Scope
 	way    Scope           // see ways
@@ -248,7 +247,8 @@ func newRestoring(src Source, o RestoreOptions) *restoring {
 		src: src, options: o, count: o.Counters, report: reporter{f: o.Progress},
 		asRoot: os.Geteuid() == 0,
 		temp:   tempPrefix + hex.EncodeToString(random[:]) + "-",
-		jobs:   make(chan restoreJob, aheadJobs),
+		jobs:   make(chan *restoreJob, aheadRoom),
+		ahead:  semaphore.NewWeighted(aheadRoom),
 		links:  restoredLinks{files: map[[32]byte]*restoredLink{}},
 		unset:  map[string]int{},
 	}

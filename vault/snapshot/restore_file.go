@@ -17,8 +17,9 @@ import (
 // work is one worker.
 func (r *restoring) work(ctx context.Context) {
 	var buf []byte // for verifying and copying, made when it is needed
-	for j := range r.jobs {
-		for again := true; again; {
+	for next := range r.jobs {
+		r.ahead.Release(next.weight)
+		for j, again := *next, true; again; {
 			if ctx.Err() != nil {
 				j.dir.done()
 				break

@@ -22,6 +22,8 @@ type restoreJob struct {
 	keep bool          // what is there seems the same: set metadata only
 	link *restoredLink // of a file with several names; nil otherwise
 
+	weight int64 // see weigh
+
 	placed fs.FileInfo // what another snapshot has put there; nil if none has
 
 	damaged bool // it has gaps, and replaces only another such file
@@ -140,11 +142,11 @@ func (r *restoring) leaf(ctx context.Context, d *place, n *Node) {
 	if !j.keep && !r.planCopy(n) {
 		expect(r.src, n)
 	}
-	select {
-	case r.jobs <- j:
-	case <-ctx.Done():
+	if j.weight = r.weigh(&j); r.ahead.Acquire(ctx, j.weight) != nil {
 		d.done()
+		return
 	}
+	r.jobs <- &j
 }
 
 // verdict says what to do about one path.
