@@ -2,6 +2,7 @@ package snapshot
 
 import (
 	"context"
+	"iter"
 
 	"holdfast/seal"
 )
@@ -18,12 +19,26 @@ func (n *Node) SetContent(ctx context.Context, sink Sink, c Content) error {
 // StoreDirectory stores nodes that come from no file system, and returns their tree object. Nodes
 // that are invalid, or not in the order of their names, are an ErrTree.
 func StoreDirectory(ctx context.Context, sink Sink, nodes []Node) (seal.ChunkID, error) {
-	w := dirWriter{sink: sink}
-	for i := range nodes {
-		if err := nodes[i].Validate(); err != nil {
-			return seal.ChunkID{}, err
+	return StoreNodes(ctx, sink, func(yield func(*Node, error) bool) {
+		for i := range nodes {
+			if !yield(&nodes[i], nil) {
+				return
+			}
 		}
-		if err := w.add(ctx, &nodes[i]); err != nil {
+	})
+}
+
+// StoreNodes is StoreDirectory for more nodes than fit into memory. It returns the first error that is yielded.
+func StoreNodes(ctx context.Context, sink Sink, nodes iter.Seq2[*Node, error]) (seal.ChunkID, error) {
+	w := dirWriter{sink: sink}
+	for n, err := range nodes {
+		if err == nil {
+			err = n.Validate()
+		}
+		if err == nil {
+			err = w.add(ctx, n)
+		}
+		if err != nil {
 			return seal.ChunkID{}, err
 		}
 	}
