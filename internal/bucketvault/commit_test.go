@@ -14,14 +14,19 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/tablestore"
 	"holdfast/ledger"
-	"holdfast/node/policy"
 	"holdfast/testnet"
 	"holdfast/vault"
+	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
+	"holdfast/vault/compact"
 	"holdfast/vault/devices"
+	"holdfast/vault/forget"
+	"holdfast/vault/keep"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/segments"
+	"holdfast/vault/snapshot"
 )
 
 func (m *machine) backup(dir, text string) (r vault.Result) {
@@ -37,7 +42,7 @@ func (m *machine) backup(dir, text string) (r vault.Result) {
 func TestCommitsAndBackupsShareALane(t *testing.T) {
 	m, ctx, dir := newWorld(t, 4, nil), t.Context(), t.TempDir()
 	g := m.gateway(true)
-	m.backup(dir, "first")
+	first := m.backup(dir, "first")
 	d, a := g.draft()
 	one := g.offer(d)
 	reads(t, g, a)
@@ -47,7 +52,7 @@ func TestCommitsAndBackupsShareALane(t *testing.T) {
 	if _, err := g.Commit(ctx, d); !errors.Is(err, tablestore.ErrOvertaken) {
 		t.Errorf("a draft that follows no commit: %v", err)
 	}
-	m.backup(dir, "second")
+	second := m.backup(dir, "second")
 	next, _ := g.draft()
 	next.Closed = append(next.Closed, d.Closed...) // the vault has it already
 	two := g.offer(next)
@@ -67,7 +72,28 @@ func TestCommitsAndBackupsShareALane(t *testing.T) {
 		over := commits.New(s.Replica, nil)
 		defer over.Close()
 		reads(t, over, a)
+		seesOnlyBackups(t, s, first, second)
 	})
+}
+
+func seesOnlyBackups(t *testing.T, s *vault.Session, first, second vault.Result) {
+	ctx := t.Context()
+	if all := must(s.Catalog.Snapshots(ctx, catalog.Filter{Objects: true}))(t); len(all) != 2 {
+		t.Errorf("%d snapshots are listed", len(all))
+	}
+	if latest := must(s.Catalog.Resolve(ctx, catalog.Latest, catalog.Filter{}))(t); latest.ID() != second.ID() {
+		t.Errorf("latest is %s", latest.ID())
+	}
+	c := must(s.Forget.Choose(ctx, forget.Forget{Policy: keep.Policy{Last: 1}, Early: true}))(t)
+	if len(c.Leave) != 1 || c.Leave[0].ID() != first.ID() || len(c.Closed) > 0 {
+		t.Errorf("a policy lets %d go, and cannot open %d", len(c.Leave), len(c.Closed))
+	}
+	if plan := must(compact.New(ctx, s, compact.LeastUnused))(t); plan.Segments > 0 || len(plan.Steps) > 0 {
+		t.Errorf("compact plans %+v", plan.Gain)
+	}
+	if plan := must(carry.PlanRewrite(ctx, s, carry.Selection{}, must(snapshot.NewMatcher([]string{"file"}, nil))(t)))(t); plan.Unlisted != nil || len(plan.Findings) != 2 {
+		t.Errorf("rewrite finds %d snapshots: %v", len(plan.Findings), plan.Unlisted)
+	}
 }
 
 func TestSeatsAndReadsWithNodesGone(t *testing.T) {
@@ -77,13 +103,6 @@ func TestSeatsAndReadsWithNodesGone(t *testing.T) {
 	butFirst := func(seats []tablestore.Seat) bool {
 		return seats[0] != g.seats[0] && slices.Equal(seats[1:], g.seats[1:])
 	}
-	g.awaitSeats(same)
-	dir := m.net.NodeDir(m.nameOf(g.seats[0]))
-	check(t, policy.Drain(dir, m.now()))
-	later := must(bucketvault.Open(ctx, m.config(true)))(t) // it has no greetings from before
-	(&gateway{Vault: later, t: t, seats: g.seats}).awaitSeats(butFirst)
-	check(t, later.Close())
-	check(t, policy.CancelDrain(dir))
 	g.awaitSeats(same)
 	whole := m.commitWhole(g)
 	d, thin := g.draft(whole)

@@ -44,6 +44,7 @@ const expiryAfter = 3 * time.Hour
 func newWorld(t *testing.T, nodes int, change func(*vault.CreateOptions)) *machine {
 	t.Helper()
 	effort.Slow(t)
+	t.Parallel()
 	w := &world{t: t}
 	w.net = must(testnet.InProcess(t.Context(), testnet.Config{
 		Dir: t.TempDir(), Nodes: nodes, Operators: nodes, Clock: func(string) func() time.Time { return w.now },
