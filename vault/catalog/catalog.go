@@ -67,7 +67,7 @@ type Filter struct {
 	Devices            []string // names or keys, as FindDevice reads them
 	Hosts, Paths, Tags []string
 	Objects            bool // what `put` has stored, too
-	TagRecords         bool // with Objects: the entries that change tags, too
+	TagRecords         bool // with Objects: the entries that change tags, and bucket commits, too
 	// Holds is a path that is to be read. Latest passes over snapshots whose sources cannot
 	// hold it, if there are others.
 	Holds string
@@ -192,7 +192,7 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 // listLane is list for one lane, by height and without times.
 func (cat *Catalog) listLane(ctx context.Context, lane ident.PublicKey, f Filter, tags tagBook) (all, closed []Snapshot, err error) {
 	if len(cat.Profile.Identities) > 0 {
-		cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.hides(f, l.CID) || l.IsTagRecord() && !f.TagRecords }))
+		cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.hides(f, l.CID) || !l.IsSnapshot() && !f.TagRecords }))
 	}
 	var before *opened
 	if f.prefix == "" && f.only == nil {
@@ -201,7 +201,7 @@ func (cat *Catalog) listLane(ctx context.Context, lane ident.PublicKey, f Filter
 	}
 	kept, last := 0, map[[16]byte]ident.CID{}
 	for _, l := range cat.History.Lanes[lane] {
-		if l.Entry.Kind != ledger.KindSnapshot || cat.hides(f, l.CID) || l.IsTagRecord() && !f.TagRecords {
+		if l.Entry.Kind != ledger.KindSnapshot || cat.hides(f, l.CID) || !l.IsSnapshot() && !f.TagRecords {
 			continue
 		}
 		snap, err := cat.openAfter(ctx, l, kept, before)
