@@ -71,8 +71,8 @@ func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoc
 	}
 	e.journal.AwaitFresh(ctx)
 	s.setOpen(e.journal.Locate)
-	s.counters.epochs.Add(1)
 	s.epoch.Store(e)
+	s.counters.epochs.Add(1)
 	return e
 }
 

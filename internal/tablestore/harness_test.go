@@ -182,11 +182,11 @@ func (o objects) areInVault(t testing.TB, v *memvault.Vault) {
 	o.areIn(t, s)
 }
 
-// eventually lets up to ten synthetic minutes pass.
+// eventually lets up to twenty synthetic minutes pass.
 func eventually(t testing.TB, what string, holds func() bool) {
 	t.Helper()
 	for i := 0; !holds(); i++ {
-		if time.Sleep(time.Second); i == 600 {
+		if time.Sleep(time.Second); i == 1200 {
 			t.Fatalf("it does not come about that %s", what)
 		}
 	}

@@ -16,6 +16,8 @@ type mark struct {
 	Number uint64           `cbor:"number"` // of its last transaction
 	Time   int64            `cbor:"time"`   // the latest of any transaction
 	At     journal.Position `cbor:"at"`
+	// Acknowledged is as far as a writer with this copy knew records to be durable. Records that were only read may never have been.
+	Acknowledged journal.Position `cbor:"acknowledged"`
 }
 
 // layer has the changes above the local file. It is not modified once it is shared.
@@ -56,10 +58,10 @@ func (l *layer) add(c *change) {
 	l.weight += weight(c.Row) + 128 // with what it takes in memory
 }
 
-// at returns the same layer as the state at a position.
+// at returns the same layer as the state at a position that has become durable.
 func (l *layer) at(p journal.Position) *layer {
 	next := *l
-	next.At = p
+	next.At, next.Acknowledged = p, p
 	return &next
 }
 

@@ -95,9 +95,7 @@ func (l *local) reset() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	l.saved.Store(&saved{})
-	if l.db != nil {
-		_ = l.db.Close() // its content is not wanted
-	}
+	_ = l.discard() // its content is not wanted
 	if err := os.Remove(l.path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -105,15 +103,20 @@ func (l *local) reset() error {
 	return l.open()
 }
 
+// discard closes the file without saving.
+func (l *local) discard() error {
+	if l.db == nil {
+		return nil
+	}
+	return l.db.Close()
+}
+
 func (l *local) close() error {
 	var err error
 	if l.usable() {
 		err = l.save()
 	}
-	if l.db == nil {
-		return err
-	}
-	if err = errors.Join(err, l.db.Close()); l.damaged.Load() {
+	if err = errors.Join(err, l.discard()); l.damaged.Load() {
 		return os.Remove(l.path)
 	}
 	return err

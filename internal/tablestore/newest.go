@@ -98,7 +98,7 @@ func (e election) table() (head, error) {
 }
 
 // Close removes the Snapshot's files.
-func (s *Snapshot) Close() error { return errors.Join(s.local.db.Close(), os.RemoveAll(s.dir)) }
+func (s *Snapshot) Close() error { return errors.Join(s.local.discard(), os.RemoveAll(s.dir)) }
 
 // Report is what the ledger and the holders say about the table. The holders' part is their claim.
 type Report struct {

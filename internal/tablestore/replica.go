@@ -26,7 +26,8 @@ type replica struct {
 	manifests manifests
 	local     *local
 	terms     atomic.Pointer[Terms]
-	joined    head // the local copy is known to be on the chain of this commit's epoch
+	electing  chan struct{} // held during elect, so that older terms never replace newer ones
+	joined    head          // the local copy is known to be on the chain of this commit's epoch
 
 	mu     sync.RWMutex
 	head   head
@@ -41,12 +42,19 @@ func openReplica(commits Commits, path string) (*replica, error) {
 		return nil, fmt.Errorf("open the local table: %w", err)
 	}
 	r := &replica{commits: commits, manifests: newManifests(commits), local: l, closed: map[uint64]closedLog{}, codes: map[uint64]erasure.Code{}}
+	r.electing = make(chan struct{}, 1)
 	r.content = newContent(r.terms.Load, r.locate)
 	return r, nil
 }
 
 // elect asks the members, and takes on their terms.
 func (r *replica) elect(ctx context.Context) (election, error) {
+	select {
+	case r.electing <- struct{}{}:
+		defer func() { <-r.electing }()
+	case <-ctx.Done():
+		return election{}, ctx.Err()
+	}
 	e, err := r.manifests.elect(ctx)
 	if err == nil {
 		r.terms.Store(new(e.Terms))

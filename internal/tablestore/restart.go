@@ -182,7 +182,7 @@ func (s *Store) recover(ctx context.Context, h head, order ident.Signed) (r *rec
 		case verdict == journal.Certain:
 			return r, nil
 		case verdict == journal.Undecided:
-			return nil, unheardError(unheard)
+			return nil, &UnheardError{unheard}
 		case waited || len(unheard) == 0:
 			s.counters.doubtful.Add(1)
 			s.log.Warn("the end of the journal is doubtful: a last write is left out, which was not acknowledged unless more nodes have failed than the vault allows for",
@@ -195,8 +195,6 @@ func (s *Store) recover(ctx context.Context, h head, order ident.Signed) (r *rec
 
 // UnheardError says that a restart waits for these seats. It wraps table.ErrUnavailable.
 type UnheardError struct{ Seats []Seat }
-
-func unheardError(seats []Seat) error { return &UnheardError{seats} }
 
 func (e *UnheardError) Error() string {
 	text := "the newest writes may be at operators that do not answer:"
@@ -213,8 +211,8 @@ func (s *Store) fence(ctx context.Context, h head, order ident.Signed) (r *recov
 	q.Fence, q.Order = true, order
 	r = &recovered{poll: journal.Ask(ctx, q)}
 	// SPEC: A writer that fences an epoch which it did not write waits until the old writer's views are no longer fresh.
-	if h.Writer != s.id && !s.wroteLocally(h) {
-		s.notBefore = time.Now().Add(r.poll.LeaseLeft())
+	if until := time.Now().Add(r.poll.LeaseLeft()); h.Writer != s.id && !s.wroteLocally(h) && until.After(s.notBefore) {
+		s.notBefore = until
 	}
 	each := r.add
 	if r.poll.Verdict(journal.Position{}) == journal.Undecided {
@@ -222,22 +220,25 @@ func (s *Store) fence(ctx context.Context, h head, order ident.Signed) (r *recov
 	}
 	r.cut, err = s.advance(ctx, h, r.poll, each, func(end journal.Position) bool {
 		ok := s.expendable(h, r.poll, end)
-		if ok && s.wroteLocally(h) {
+		if ok && s.dropsAcknowledged(h, end) {
 			s.counters.lost.Add(1)
 			s.log.Error("acknowledged writes are lost: more nodes have lost data than the vault allows for", "log", end.Log, "offset", end.Offset)
 		}
 		return ok
 	})
 	if errors.Is(err, errAstray) || err == nil && each == nil {
-		return nil, unheardError(r.poll.Unheard())
+		return nil, &UnheardError{r.poll.Unheard()}
 	}
-	if err == nil && !s.local.durable.Load().At.Same(r.cut) || err == nil && len(r.logs) > 0 && !r.endsAtCut() {
+	if err == nil && !r.endsAtCut(h.End) { // a rebuild has read the chain a second time
 		err = fmt.Errorf("%w: the holders have changed their answers", table.ErrUnavailable)
 	}
 	return r, err
 }
 
-func (r *recovered) endsAtCut() bool {
+func (r *recovered) endsAtCut(start journal.Position) bool {
+	if len(r.logs) == 0 {
+		return r.cut == start
+	}
 	last := r.logs[len(r.logs)-1]
 	return last.Start.Log == r.cut.Log && last.Size == int64(r.cut.Offset)
 }

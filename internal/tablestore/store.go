@@ -234,9 +234,14 @@ func (s *Store) question(h head, grace time.Duration) journal.Question {
 
 // expendable reports whether a local copy that goes beyond the end of the chain may be given up.
 //
-// SPEC: A writer whose own table goes beyond the cut waits for every seat that is not gone.
+// SPEC: A writer that knows of an acknowledged record behind the cut waits for every seat that is not gone.
 func (s *Store) expendable(h head, poll *journal.Poll, end journal.Position) bool {
-	return poll.Verdict(end) != journal.Undecided && (!s.wroteLocally(h) || len(poll.Unheard()) == 0)
+	return poll.Verdict(end) != journal.Undecided && (!s.dropsAcknowledged(h, end) || len(poll.Unheard()) == 0)
+}
+
+func (s *Store) dropsAcknowledged(h head, cut journal.Position) bool {
+	known := s.local.durable.Load().Acknowledged
+	return s.wroteLocally(h) && (known.Log > cut.Log || known.Log == cut.Log && known.Offset > cut.Offset)
 }
 
 // wroteLocally reports whether a commit's process has used this local copy.

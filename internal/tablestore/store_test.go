@@ -401,6 +401,28 @@ func TestADoubtfulCut(t *testing.T) {
 	})
 }
 
+// A restart that fails has read a record which was never acknowledged. That is no reason to wait for its holder.
+func TestARecordThatWasOnlyReadMayBeCutOff(t *testing.T) {
+	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
+		g, o := start(t, v, 1), objects{}
+		o.put(g, "a", 100)
+		time.Sleep(time.Second)
+		v.Nodes[2].Set(memvault.Down)
+		v.Nodes[3].Set(memvault.Down)
+		_ = g.tryPut("never acknowledged", noise(100))
+		g.kill()
+		start(t, v, 1, in(g.dir)).kill()
+		v.Nodes[0].Set(memvault.Down)
+		v.Nodes[2].Set(memvault.Up)
+		v.Nodes[3].Set(memvault.Up)
+		g = start(t, v, 1, in(g.dir))
+		if st := g.Stats(); !st.Writable || st.Losses > 0 || st.DoubtfulCuts != 1 {
+			t.Fatalf("%+v", st)
+		}
+		o.areIn(t, g)
+	})
+}
+
 func TestCopiesAtMembersCount(t *testing.T) {
 	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
 		g, o := start(t, v, 1), objects{}
@@ -467,6 +489,24 @@ func TestAReadingGatewayFollows(t *testing.T) {
 		if err := reader.tryDelete("0"); !errors.Is(err, table.ErrReadOnly) || !reader.State().Stale {
 			t.Errorf("%v in %+v", err, reader.State())
 		}
+	})
+}
+
+func TestAHolderCannotForgeARecord(t *testing.T) {
+	memvault.Bubble(t, func(t *testing.T) {
+		// Another vault has the same keys for content. Its first record would continue the chain, but for the signature.
+		v, other := memvault.New(twoOfFour, 4), memvault.New(twoOfFour, 4)
+		g := start(t, v, 1)
+		objects{}.put(start(t, other, 2), "forged", 1)
+		time.Sleep(time.Second)
+		g.kill()
+		for _, n := range other.Nodes {
+			for name, data := range n.Uncovered() {
+				name.Lane, name.Copy = g.client.Device.Public(), 1
+				v.Nodes[0].Plant(name, data)
+			}
+		}
+		objects{}.areIn(t, start(t, v, 1))
 	})
 }
 

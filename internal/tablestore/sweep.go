@@ -26,9 +26,9 @@ const (
 // sweeper gives the leftovers at holders a way out: a rest beyond a cut, a part of a row, a copy. Each becomes a
 // segment that one commit refers to, and ages out with that commit.
 type sweeper struct {
-	settled head // the logs before its end are committed or cut off
-	day     time.Time
-	spent   map[ident.PublicKey]allowance
+	settled   head // the logs before its end are committed or cut off
+	last, day time.Time
+	spent     map[ident.PublicKey]allowance
 }
 
 type allowance struct {
@@ -38,12 +38,12 @@ type allowance struct {
 
 // sweep returns new segments for a commit, and the former seats that may still have leftovers. It does nothing at
 // a second attempt, so it cannot make a commit fail for long.
-func (w *sweeper) sweep(ctx context.Context, s *Store, el election, former []ident.PublicKey, like *journal.Closer, seating journal.Seating) (swept []Closed, left []ident.PublicKey) {
+func (w *sweeper) sweep(ctx context.Context, s *Store, el election, former []ident.PublicKey, closer *journal.Closer, seating journal.Seating) (swept []Closed, left []ident.PublicKey) {
 	settled := w.settled
-	if settled.Epoch > 0 && s.ledger.Now().Sub(settled.Commit.Time) < settleTime {
+	if time.Since(w.last) < settleTime || settled.Epoch > 0 && s.ledger.Now().Sub(settled.Commit.Time) < settleTime {
 		return nil, former
 	}
-	if w.settled = s.current(); settled.Epoch == 0 {
+	if w.settled, w.last = s.current(), time.Now(); settled.Epoch == 0 {
 		return nil, former
 	}
 	if time.Since(w.day) >= 24*time.Hour {
@@ -61,7 +61,7 @@ func (w *sweeper) sweep(ctx context.Context, s *Store, el election, former []ide
 			if !w.allow(node, f.Size) {
 				continue
 			}
-			segment, placed := like.Sweep(ctx, node, f, seating)
+			segment, placed := closer.Sweep(ctx, node, f, seating)
 			if placed && !slices.ContainsFunc(swept, func(c Closed) bool { return bytes.Equal(c.Descriptor, segment.Descriptor) }) {
 				swept = append(swept, Closed(segment))
 			}
