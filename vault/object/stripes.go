@@ -3,6 +3,7 @@ package object
 import (
 	"cmp"
 	"context"
+	"errors"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -48,6 +49,9 @@ func (s *stripes) measure(l Line) (done func()) {
 	return func() { s.fast.Store(float64(l.Received()-before) >= fastRate*time.Since(begun).Seconds()) }
 }
 
+// errFastLine says that the line has turned out to be fast while a segment waited for its turn.
+var errFastLine = errors.New("no stripes are needed")
+
 // striping is the fetch of one segment in stripes.
 type striping struct {
 	r   *Reader
@@ -66,14 +70,21 @@ func (s *striping) fetch(ctx context.Context) error {
 	if !send(ctx, shared.turn) {
 		return context.Cause(ctx)
 	}
+	if shared.fast.Load() {
+		<-shared.turn
+		return errFastLine
+	}
 	group, running := errgroup.WithContext(ctx)
-	off := int64(0)
+	off, measured := int64(0), shared.measure(s.r.cfg.Line)
 	for ; off < s.t.row && send(running, shared.slots); off += stripeWidth {
 		columns := span{off, min(off+stripeWidth, s.t.row)}
 		group.Go(func() error {
 			defer func() { <-shared.slots }()
 			return s.stripe(running, columns)
 		})
+	}
+	if off > stripesAtOnce*stripeWidth { // some have ended
+		measured()
 	}
 	<-shared.turn
 	if err := group.Wait(); err != nil || off < s.t.row {
