@@ -76,7 +76,7 @@ func (e *epoch) plan(ctx context.Context) (*manifest, error) {
 	if err != nil {
 		return nil, err
 	}
-	if m.Runs, err = e.writeRuns(ctx, m.Runs, at.Number); err != nil {
+	if m.Runs, err = e.writeRuns(ctx, runsOutside(m.Runs, e.emptied), at.Number); err != nil {
 		return nil, err
 	}
 	if m.End, err = e.journal.EndLog(ctx); err != nil {

@@ -51,6 +51,8 @@ type epoch struct {
 	committed time.Time
 	owed      bool // the runs lack what a restart has recovered
 	sweeper   sweeper
+
+	emptied map[uint64]bool // by the last compaction; runs in these logs are written again
 }
 
 // begin starts writing after the commit h, which followed the commit before.

@@ -34,6 +34,9 @@ type manifest struct {
 	Logs     []closedLog       `cbor:"logs,omitempty"`
 	Seatings []journal.Seating `cbor:"seatings,omitempty"` // of the open logs; none after a shutdown
 	Former   []ident.PublicKey `cbor:"former,omitempty"`   // nodes that were seated, and may have leftovers
+	Branch   branch            `cbor:"branch,omitzero"`
+
+	Kept *kept `cbor:"kept,omitempty"` // only without an epoch
 }
 
 // run has the rows that were changed after the run before it, up to a transaction. The first is the base.

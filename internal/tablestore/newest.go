@@ -56,7 +56,21 @@ func OpenFrom(ctx context.Context, c Commits, open OpenLogs, dir string) (*Snaps
 	})
 }
 
-func openSnapshot(ctx context.Context, c Commits, dir string, open func(election, head) (journal.Source, func(end journal.Position) bool)) (_ *Snapshot, err error) {
+func openSnapshot(ctx context.Context, c Commits, dir string, open func(election, head) (journal.Source, func(end journal.Position) bool)) (*Snapshot, error) {
+	return withSnapshot(ctx, c, dir, func(s *Snapshot, el election) error {
+		h, err := el.table()
+		if err != nil {
+			return err
+		}
+		source, complete := open(el, h)
+		end, err := s.advance(ctx, h, source, nil, func(journal.Position) bool { return false })
+		s.Commit, s.Complete = h.Commit, err == nil && complete(end)
+		return err
+	})
+}
+
+// withSnapshot asks the members, and returns the Snapshot that fill has filled.
+func withSnapshot(ctx context.Context, c Commits, dir string, fill func(*Snapshot, election) error) (_ *Snapshot, err error) {
 	s := &Snapshot{}
 	if s.dir, err = os.MkdirTemp(dir, "holdfast-table-"); err != nil {
 		return nil, err
@@ -73,17 +87,11 @@ func openSnapshot(ctx context.Context, c Commits, dir string, open func(election
 	if err != nil {
 		return nil, err
 	}
-	h, err := el.table()
-	if err != nil {
+	if err := fill(s, el); err != nil {
 		return nil, err
 	}
-	source, complete := open(el, h)
-	end, err := s.advance(ctx, h, source, nil, func(journal.Position) bool { return false })
-	if err != nil {
-		return nil, err
-	}
-	if s.Commit, s.Complete = h.Commit, complete(end); s.local.durable.Load().Number > 0 {
-		s.Time = time.UnixMilli(s.local.durable.Load().Time)
+	if last := s.local.durable.Load().Time; last > 0 {
+		s.Time = time.UnixMilli(last)
 	}
 	return s, nil
 }

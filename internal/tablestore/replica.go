@@ -329,6 +329,11 @@ func (r *replica) apply(rec journal.Record) error {
 	if err != nil {
 		return err
 	}
+	return r.applyAll(all, rec.Next())
+}
+
+// applyAll adds transactions, which bring the local copy to a position.
+func (r *replica) applyAll(all []transaction, end journal.Position) error {
 	next := r.local.fork(r.local.durable.Load())
 	for _, t := range all {
 		if t.number <= next.Number || t.number > 1<<62 {
@@ -339,7 +344,7 @@ func (r *replica) apply(rec journal.Record) error {
 			next.add(c)
 		}
 	}
-	next.At = rec.Next()
+	next.At = end
 	if r.local.durable.Store(next); r.local.unsaved() >= saveSoon {
 		return r.local.save()
 	}

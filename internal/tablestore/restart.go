@@ -35,7 +35,7 @@ func (s *Store) restart(ctx context.Context) (*epoch, error) {
 	if _, err := el.head(); err != nil {
 		return nil, err
 	}
-	if el, err = s.claim(ctx, el); err != nil {
+	if el, err = s.claim(ctx, el, false); err != nil {
 		return nil, err
 	}
 	h, err := el.head()
@@ -49,6 +49,11 @@ func (s *Store) restart(ctx context.Context) (*epoch, error) {
 	if err != nil {
 		return nil, err
 	}
+	return s.resume(ctx, el, h, r)
+}
+
+// resume commits what was recovered after a commit, and begins the next epoch.
+func (s *Store) resume(ctx context.Context, el election, h head, r *recovered) (*epoch, error) {
 	next, err := s.commitRecovered(ctx, el, h, r)
 	if err == nil {
 		err = s.check(ctx)
@@ -95,11 +100,12 @@ func canOpen(t Terms) error {
 }
 
 // claim makes this lane the one with the highest generation, if it is not, and returns the ledger after that.
-func (s *Store) claim(ctx context.Context, el election) (election, error) {
+// With anew it also passes its own generation.
+func (s *Store) claim(ctx context.Context, el election, anew bool) (election, error) {
 	own, m := el.lanes[s.lane()], manifest{V: manifestVersion, Generation: 1}
 	var err error
-	if el.admits(s.lane()) != nil { // mayWrite has let it pass, so the words are here
-		m.Generation = el.rival(s.lane()).generation + 1
+	if anew || el.admits(s.lane()) != nil { // mayWrite has let it pass, so the words are here
+		m.Generation = max(el.rival(s.lane()).generation, own.generation) + 1
 		m.Order, err = logs.SignOrder(s.cfg.Owner, logs.Order{Vault: el.Vault, Device: s.lane(), Generation: m.Generation})
 	} else if own.generation > 0 {
 		return el, nil

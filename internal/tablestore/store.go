@@ -39,6 +39,8 @@ type Config struct {
 
 	// Owner is the key from the words. With it the Store takes over from another writer.
 	Owner ident.PrivateKey
+	// At, with Owner, takes over the table as it was at that time. Open then returns only a Store that writes.
+	At time.Time
 	// Without names operators or nodes that are gone for good. If they do not answer, their open logs count as empty.
 	Without []ident.PublicKey
 
@@ -62,6 +64,8 @@ type Store struct {
 	epoch    atomic.Pointer[epoch]
 	reads    atomic.Bool // it will never write
 	counters counters
+
+	rewinding atomic.Pointer[[]byte] // the prefix of the rows that a Rewind changes
 
 	// These belong to the goroutine that restarts.
 	wrote     bool      // it has been the writer
@@ -87,6 +91,10 @@ func Open(ctx context.Context, cfg Config) (*Store, error) {
 	var e *epoch
 	if s.reads.Load() {
 		err = s.follow(ctx, &election{}, true)
+	} else if !cfg.At.IsZero() {
+		if e, err = s.takeOverAt(ctx, cfg.At); err != nil {
+			return nil, errors.Join(err, s.closeDir())
+		}
 	} else if e, err = s.restart(ctx); errors.Is(err, errDamaged) {
 		e, err = s.restart(ctx) // which rebuilds the copy
 	}
@@ -113,6 +121,7 @@ func (s *Store) openDir() error {
 	if !locked {
 		return fmt.Errorf("%w: %s is in use", ErrLocked, s.cfg.Dir)
 	}
+	_ = os.RemoveAll(filepath.Join(s.cfg.Dir, pastDir)) // what a killed process has left only takes room
 	if s.replica, err = openReplica(s.ledger, filepath.Join(s.cfg.Dir, "table.db")); err != nil {
 		return errors.Join(err, s.lock.Unlock())
 	}

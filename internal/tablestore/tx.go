@@ -140,6 +140,9 @@ func (t *tx) add(c *change) {
 		t.weight > table.MaxTransaction || t.weight+8*int64(len(t.changes)) > 2*table.MaxTransaction {
 		t.err = cmp.Or(t.err, table.ErrTooLarge)
 	}
+	if !t.internal && t.epoch.store.resting(c.Key) {
+		t.err = cmp.Or(t.err, errRewinding)
+	}
 	if t.err != nil {
 		return
 	}

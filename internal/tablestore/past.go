@@ -1,0 +1,180 @@
+package tablestore
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"holdfast/erasure"
+	"holdfast/internal/journal"
+)
+
+// pastDir is the folder, in that of a Store, for its Snapshots.
+const pastDir = "past"
+
+// errPassed ends a replay at the first transaction after its time.
+var errPassed = errors.New("the time has passed")
+
+// OpenAt is OpenNewest for the table as it was at a time. Commit is the one that was the newest then. Complete is
+// false if nodes that may have transactions up to that time do not answer. The error may be a *TooEarlyError,
+// ErrFuture or ErrNoTable.
+func OpenAt(ctx context.Context, l Ledger, at time.Time, dir string) (*Snapshot, error) {
+	if err := checkPast(l, at); err != nil {
+		return nil, err
+	}
+	return withSnapshot(ctx, l, dir, func(s *Snapshot, el election) error {
+		if len(el.Commits) == 0 {
+			return ErrNoTable
+		}
+		line := newTimeline(s.manifests, el.Standing)
+		base, err := line.base(ctx, at)
+		if err != nil {
+			return err
+		}
+		if base.Epoch == 0 || base.Commit.Released {
+			return line.tooEarly(ctx, at, base)
+		}
+		s.adopt(base)
+		if err := s.rebuild(ctx, base); err != nil {
+			return err
+		}
+		s.Commit = base.Commit
+		p := replay{Snapshot: s, line: line, base: base, until: at, at: base.End, unlinked: map[uint64]bounds{}}
+		return p.run(ctx, journal.Ask(ctx, base.question(el.Terms, l.Logs, nil, glanceTime)), el.Proven)
+	})
+}
+
+// At is OpenAt, with the Snapshot's files in the Store's folder.
+func (s *Store) At(ctx context.Context, at time.Time) (*Snapshot, error) {
+	dir := filepath.Join(s.cfg.Dir, pastDir)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	return OpenAt(ctx, s.ledger, at, dir)
+}
+
+// replay follows the chain from a base to a time. It never leaves the base's epoch: the next one began after that time.
+type replay struct {
+	*Snapshot
+	line  timeline
+	base  head
+	until time.Time
+
+	at       journal.Position
+	passed   bool
+	unlinked map[uint64]bounds // of the last record that counts, in each log that is known only at holders
+}
+
+type bounds struct{ start, end journal.Position }
+
+// run reads the holders' logs first. No device can change those, while a stolen one can commit another chain.
+//
+// SPEC: The records come from the holders' logs and stubs and, where those end, from the segments of later commits.
+func (p *replay) run(ctx context.Context, holders *journal.Poll, proven bool) error {
+	codes := map[uint64]erasure.Code{}
+	err := p.follow(ctx, holders, func(rec journal.Record) {
+		codes[rec.At.Log], p.unlinked[rec.At.Log] = rec.Code, bounds{rec.At, rec.Next()}
+	})
+	if err != nil {
+		return err
+	}
+	p.setOpen(func(log uint64) (erasure.Code, []journal.Row) { return codes[log], holders.Rows(log) })
+	unread := false
+	for _, c := range p.line.commits {
+		if !c.follows(p.base.Commit) || p.passed && len(p.unlinked) == 0 {
+			continue
+		}
+		h, err := p.line.state(ctx, c)
+		if err != nil {
+			return err
+		}
+		if h.Epoch == 0 || h.Generation < p.base.Generation {
+			continue
+		}
+		p.link(ctx, h)
+		failed, err := p.followClosed(ctx, h)
+		if err != nil {
+			return err
+		}
+		if unread = unread || failed; failed && c.Released {
+			return p.line.tooEarly(ctx, p.until, p.base)
+		}
+		if !h.sameEpoch(p.base) {
+			p.Complete = h.Branch == p.base.Branch && p.at.Same(h.End)
+			break
+		}
+	}
+	p.Complete = p.Complete || p.passed || !unread && proven && holders.Verdict(p.at) == journal.Certain
+	return ctx.Err()
+}
+
+// follow applies what a source has of the chain, and calls used for each record that counts, wholly or in part.
+func (p *replay) follow(ctx context.Context, source journal.Source, used func(journal.Record)) (err error) {
+	if p.passed {
+		return nil
+	}
+	p.at, err = p.chain(p.base, source).Follow(ctx, p.at, func(rec journal.Record) error {
+		all, err := p.transactions(rec)
+		if err != nil {
+			return err
+		}
+		later := slices.IndexFunc(all, func(t transaction) bool { return t.time > p.until.UnixMilli() })
+		if later != 0 {
+			used(rec)
+		}
+		if later < 0 {
+			return p.applyAll(all, rec.Next())
+		}
+		if err := p.applyAll(all[:later], rec.At); err != nil {
+			return err
+		}
+		return errPassed
+	})
+	if p.passed = errors.Is(err, errPassed); p.passed {
+		return nil
+	}
+	return err
+}
+
+// followClosed goes on in the logs that a commit has closed, and reports whether one of them could not be read.
+func (p *replay) followClosed(ctx context.Context, h head) (failed bool, err error) {
+	var failure atomic.Bool
+	err = p.follow(ctx, journal.SourceFunc(func(number uint64) []journal.Row {
+		if l, ok := h.closed(number); ok {
+			return p.segmentRows(l, func(error) { failure.Store(true) })
+		}
+		return nil
+	}), func(rec journal.Record) {
+		l, _ := h.closed(rec.At.Log)
+		p.remember(l)
+		delete(p.unlinked, l.Number)
+	})
+	return failure.Load() && !p.passed, err
+}
+
+// link lets content be read from the segments that have the same records as the holders' logs. Each header has the
+// hash of the one before, so comparing the last is enough.
+func (p *replay) link(ctx context.Context, h head) {
+	for _, l := range h.Logs {
+		last, ok := p.unlinked[l.Number]
+		if !ok {
+			continue
+		}
+		rows := journal.SourceFunc(func(uint64) []journal.Row { return p.segmentRows(l, nil) })
+		if rec, err := p.chain(h, rows).Record(ctx, l.Number, last.start.Offset); err == nil && rec.Next() == last.end {
+			p.remember(l)
+			delete(p.unlinked, l.Number)
+		}
+	}
+}
+
+func (m manifest) closed(number uint64) (closedLog, bool) {
+	if i := slices.IndexFunc(m.Logs, func(l closedLog) bool { return l.Number == number }); i >= 0 {
+		return m.Logs[i], true
+	}
+	return closedLog{}, false
+}
