@@ -1,0 +1,21 @@
+package bucketvault
+
+import (
+	"context"
+	"maps"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+)
+
+// Holds asks the members, and returns until when each snapshot is held. It leaves out those that were released.
+func (v *Vault) Holds(ctx context.Context) (map[ident.CID]ledger.Kept, error) {
+	if _, err := v.Sync(ctx); err != nil {
+		return nil, err
+	}
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	kept := v.session.History.Kept()
+	maps.DeleteFunc(kept, func(id ident.CID, _ ledger.Kept) bool { return v.session.Releases.IsForgotten(id) })
+	return kept, nil
+}
