@@ -58,6 +58,8 @@ func (c *call) headerLock() (bucket.Lock, error) {
 	return l, err
 }
 
+const raiseLimit = "have the owner raise the limit: holdfast vault change --strict-holds DURATION --phrase-file KIT"
+
 // checkNewLock refuses a date in compliance mode that the vault's operators would not enforce.
 // The bucket's default applies if the lock has no mode.
 func (c *call) checkNewLock(l bucket.Lock, otherwise bucket.Retention) error {
@@ -70,9 +72,9 @@ func (c *call) checkNewLock(l bucket.Lock, otherwise bucket.Retention) error {
 	}
 	switch limit := c.config.ComplianceLimit(); {
 	case limit <= 0:
-		return invalidRequest("This vault's charter allows no strict holds, so operators would not enforce compliance mode. Use governance mode, or change the charter.")
+		return invalidRequest("This vault's charter allows no strict holds, so operators would not enforce compliance mode. Use governance mode, or " + raiseLimit)
 	case l.Until.After(now.Add(limit)):
-		return invalidRequest("A retention in compliance mode may last until %s at most, since this vault's charter limits strict holds. Choose an earlier date, or change the charter.",
+		return invalidRequest("A retention in compliance mode may last until %s at most, since this vault's charter limits strict holds. Choose an earlier date, or "+raiseLimit,
 			now.Add(limit).Format(time.RFC3339))
 	}
 	return nil

@@ -32,12 +32,7 @@ func (launchd) files(t Timer) ([]File, error) {
 		}
 	}
 	var b strings.Builder
-	b.WriteString(xml.Header + plistHead(t) + "<key>EnvironmentVariables</key><dict>\n")
-	for _, v := range t.Env {
-		name, value, _ := strings.Cut(v, "=")
-		b.WriteString("  <key>" + name + "</key>" + plistString(value))
-	}
-	b.WriteString("</dict>\n<key>StartCalendarInterval</key><array>\n")
+	b.WriteString(xml.Header + plistHead(t) + plistEnv(t) + "<key>StartCalendarInterval</key><array>\n")
 	for _, at := range entries {
 		b.WriteString("  <dict>" + at + "</dict>\n")
 	}
@@ -62,6 +57,15 @@ func plistHead(t Timer) string {
 }
 
 // plistEnd closes a property list with the log.
+func plistEnv(t Timer) string {
+	text := "<key>EnvironmentVariables</key><dict>\n"
+	for _, v := range t.Env {
+		name, value, _ := strings.Cut(v, "=")
+		text += "  <key>" + name + "</key>" + plistString(value)
+	}
+	return text + "</dict>\n"
+}
+
 func plistEnd(t Timer) string {
 	return "<key>StandardErrorPath</key>" + plistString(t.ownFile(".log")) + "</dict></plist>\n"
 }

@@ -18,7 +18,7 @@ const (
 )
 
 // Service is a command that runs from the machine's start on, and is started again if it fails.
-// It gets no variables.
+// It gets no variables but those of Env.
 type Service struct {
 	Name string
 	User bool   // it is this user's, not the machine's
@@ -26,6 +26,7 @@ type Service struct {
 
 	What    string   // a description
 	Args    []string // the program comes first
+	Env     []string // NAME=VALUE
 	Data    string   // the folder that the command writes to
 	Account string   // the user that a machine's service runs as; empty for the one that installs it
 	Final   []int    // exit codes, besides 0, after which another start would not help
@@ -38,7 +39,9 @@ type Service struct {
 }
 
 // timer returns the timer with the same name and place, whose files are found and removed alike.
-func (s Service) timer() Timer { return Timer{Name: s.Name, User: s.User, Dir: s.Dir, Args: s.Args} }
+func (s Service) timer() Timer {
+	return Timer{Name: s.Name, User: s.User, Dir: s.Dir, Args: s.Args, Env: s.Env}
+}
 
 type serviceBackend interface {
 	serviceFiles(Service) ([]File, error)

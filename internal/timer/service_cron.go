@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"slices"
 	"strconv"
 	"strings"
 	"syscall"
@@ -31,6 +32,9 @@ done
 
 func (cron) serviceFiles(s Service) ([]File, error) {
 	t, args := s.timer(), s.Args
+	if len(s.Env) > 0 {
+		args = slices.Concat([]string{"env"}, s.Env, args)
+	}
 	if s.Account != "" {
 		script := `exec setpriv --reuid="$0" --regid="$(id -g "$0")" --init-groups "$@"` // unlike su, it passes signals on
 		args = append([]string{"/bin/sh", "-c", script, s.Account}, args...)
@@ -53,7 +57,7 @@ func (cron) installService(ctx context.Context, s Service, files []File) error {
 		}
 	}
 	if err := replaceLines(ctx, s.timer(), files[1].Text); err != nil {
-		return fmt.Errorf("%w; install cron or allow its use, and run holdfast node service install (%w)", ErrNotLasting, err)
+		return fmt.Errorf("%w; install cron or allow its use, and install the service again (%w)", ErrNotLasting, err)
 	}
 	return nil
 }

@@ -12,6 +12,9 @@ func (launchd) serviceFiles(s Service) ([]File, error) {
 	t := s.timer()
 	var b strings.Builder
 	b.WriteString(xml.Header + plistHead(t))
+	if len(s.Env) > 0 {
+		b.WriteString(plistEnv(t))
+	}
 	if s.Account != "" {
 		b.WriteString("<key>UserName</key>" + plistString(s.Account))
 	}

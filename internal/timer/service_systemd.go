@@ -56,6 +56,9 @@ func (s Service) Unit() string {
 	if s.Account != "" {
 		fmt.Fprintf(&b, "User=%s\n", s.Account)
 	}
+	if len(s.Env) > 0 {
+		fmt.Fprintf(&b, "Environment=%s\n", unitWords(s.Env))
+	}
 	fmt.Fprintf(&b, "ExecStart=%s\nRestart=on-failure\nRestartSec=%d\nRestartPreventExitStatus=%s\nTimeoutStopSec=%d\n",
 		strings.ReplaceAll(plainWords(s.Args...), "$", "$$"), int(restartAfter.Seconds()), numbers(s.Final, " "), int(stopWithin.Seconds()))
 	b.WriteString("LimitNOFILE=65536\nLimitCORE=0\nUMask=0077\nNoNewPrivileges=yes\n")

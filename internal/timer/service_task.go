@@ -28,7 +28,7 @@ func (tasks) serviceFiles(s Service) ([]File, error) {
 		}
 		trigger, logon = "<LogonTrigger><UserId>"+html.EscapeString(u.Username)+"</UserId></LogonTrigger>", "InteractiveToken"
 	}
-	command := strings.ReplaceAll(batchWords(s.Args)+` >>"`+t.ownFile(".log")+`" 2>&1`, "%", "%%")
+	command := strings.ReplaceAll(batchEnv(t)+batchWords(s.Args)+` >>"`+t.ownFile(".log")+`" 2>&1`, "%", "%%")
 	return []File{
 		{t.ownFile(".cmd"), fmt.Sprintf(serviceScript, command, numbers(append([]int{0}, s.Final...), " "), int(restartAfter.Seconds())+1)},
 		{t.ownFile(".xml"), fmt.Sprintf(taskXML, trigger, logon, html.EscapeString(t.ownFile(".cmd")))},

@@ -54,11 +54,15 @@ func (tasks) files(t Timer) ([]File, error) {
 	}, nil
 }
 
-func taskScript(t Timer) string {
-	script, log := "@echo off\nchcp 65001 >nul\n", `"`+t.ownFile(".log")+`" 2>&1`
+func batchEnv(t Timer) (lines string) {
 	for _, v := range t.Env {
-		script += `set "` + strings.ReplaceAll(v, `"`, "") + "\"\n"
+		lines += `set "` + strings.ReplaceAll(v, `"`, "") + "\"\n"
 	}
+	return lines
+}
+
+func taskScript(t Timer) string {
+	script, log := "@echo off\nchcp 65001 >nul\n"+batchEnv(t), `"`+t.ownFile(".log")+`" 2>&1`
 	literal := strings.NewReplacer("%", "%%").Replace
 	script = literal(script + batchWords(t.Args) + " >" + log + "\n")
 	if t.Cleanup != nil {

@@ -28,6 +28,11 @@ func Exposures(h local.Home, name string) (found []Exposure, err error) {
 	if guard != keyfile.Private {
 		found = append(found, Exposure{path, mode, guard == keyfile.Modeless})
 	}
+	for _, path := range []string{h.AccessKeyFile(name), h.GatewayFile(name)} {
+		if guard, mode, err := keyfile.Of(path); err == nil && guard == keyfile.Exposed { // most machines have neither
+			found = append(found, Exposure{Path: path, Mode: mode})
+		}
+	}
 	for _, dir := range []string{h.VaultDir(name), filepath.Dir(h.VaultDir(name)), h.Dir} {
 		info, err := os.Stat(dir)
 		if err != nil {

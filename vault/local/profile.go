@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/seal"
+	"holdfast/vault/internal/statefile"
 )
 
 // Profile is all that a machine keeps of one vault: which vault it is, what this
@@ -57,6 +58,14 @@ func (h Home) profilePath(name string) string { return filepath.Join(h.VaultDir(
 
 // KeyFile is the file that holds this machine's keys for a vault.
 func (h Home) KeyFile(name string) string { return h.profilePath(name) }
+
+// AccessKeyFile is the file that holds the access keys of a vault's S3 clients. It need not exist.
+func (h Home) AccessKeyFile(name string) string {
+	return statefile.AccessKeys.In(h.VaultDir(name)).Path
+}
+
+// GatewayFile is the file with the address and the token of a vault's running gateway. It need not exist.
+func (h Home) GatewayFile(name string) string { return statefile.Gateway.In(h.VaultDir(name)).Path }
 
 // Save writes the profile, readable by its owner alone, and returns when it will
 // survive a crash.

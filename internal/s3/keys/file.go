@@ -22,6 +22,9 @@ const (
 	lockRetry = 10 * time.Millisecond
 )
 
+// ErrFile says that a file's text is not a set of keys.
+var ErrFile = errors.New("the file is not valid")
+
 // Load reads a file of keys. A missing file has none.
 func Load(path string) (*Set, error) {
 	data, err := read(path)
@@ -42,7 +45,7 @@ func read(path string) ([]byte, error) {
 func parse(path string, data []byte) (*Set, error) {
 	s, err := decode(data)
 	if err != nil {
-		return nil, fmt.Errorf("read access keys: %s: %w", path, err)
+		return nil, fmt.Errorf("read access keys: %s: %w: %w", path, ErrFile, err)
 	}
 	return s, nil
 }

@@ -26,6 +26,8 @@ const (
 	RewriteTraces
 	Seen
 	Declined
+	AccessKeys
+	Gateway
 )
 
 // HeadsName is the name of Heads, for package replica to export as a constant.
@@ -59,6 +61,8 @@ func table() []row {
 		RewriteTraces:    {"rewrite-traces", 64 * mib, "`rewrite` no longer finds the content that earlier runs have left"},
 		Seen:             {"seen", 64 * mib, "open news are shown again, and those that are over are not shown"},
 		Declined:         {"declined", mib, "`status` and `vault change --follow-network` propose again the operators that were declined there"},
+		AccessKeys:       {"s3-keys.toml", mib, "S3 clients are refused, and the next `serve s3` makes a new first key"},
+		Gateway:          {"gateway", mib, "commands cannot reach the gateway that runs; it writes the file at each start, and removes it when it stops"},
 	}
 }
 

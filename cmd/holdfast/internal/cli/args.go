@@ -12,6 +12,7 @@ import (
 const (
 	GroupTry      = "try"
 	GroupMerchant = "merchant"
+	GroupStore    = "store"
 	GroupRecovery = "recovery"
 	GroupGuardian = "guardian"
 	GroupOperator = "operator"

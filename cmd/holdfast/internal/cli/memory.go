@@ -14,9 +14,12 @@ const (
 	nodeGCPercent = 400
 )
 
-func SaveMemory() {
+func SaveMemory() { LimitMemory(nodeMemory) }
+
+// LimitMemory is SaveMemory for a server with another soft limit, in bytes.
+func LimitMemory(limit int64) {
 	if os.Getenv("GOMEMLIMIT") == "" {
-		debug.SetMemoryLimit(nodeMemory)
+		debug.SetMemoryLimit(limit)
 	}
 	if os.Getenv("GOGC") == "" {
 		debug.SetGCPercent(nodeGCPercent)

@@ -6,6 +6,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
+	"os"
 	"strings"
 	"syscall"
 
@@ -66,6 +68,16 @@ func (a *App) PrintSentence(text string) {
 
 // Width returns the columns of the terminal that shows results; 0 for a pipe, or if it does not say.
 func (a *App) Width() int { return widthOf(a.Out) }
+
+// OutputMode returns the mode of the file that takes results; 0 if they go to none.
+func (a *App) OutputMode() fs.FileMode {
+	if f, ok := a.Out.(*os.File); ok {
+		if info, err := f.Stat(); err == nil {
+			return info.Mode()
+		}
+	}
+	return 0
+}
 
 // Tell writes a line to standard error, even for a quiet command.
 func (a *App) Tell(text string) { writeFolded(a.Err, text) }

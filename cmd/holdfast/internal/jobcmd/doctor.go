@@ -116,8 +116,13 @@ func (e *examination) keys() {
 	found, err := doctor.Exposures(e.home, e.vault)
 	for _, x := range found {
 		hint := "chmod go-rwx " + shell.Quote(x.Path) + "; if the keys may have been copied: holdfast vault device revoke DEVICE --phrase-file KIT"
-		if x.Modeless {
+		switch {
+		case x.Modeless:
 			hint = "this disk has no file modes: move " + e.home.Dir + " to one that has, and set " + cli.EnvHome
+		case x.Path == e.home.AccessKeyFile(e.vault):
+			hint = "chmod go-rwx " + shell.Quote(x.Path) + "; if the keys may have been copied, replace each: holdfast s3 key remove NAME"
+		case x.Path == e.home.GatewayFile(e.vault):
+			hint = "restart the gateway, which then writes a new file"
 		}
 		e.note(node.Bad, "keys", hint, "%s is open to other users (mode %04o)", x.Path, uint32(x.Mode))
 	}

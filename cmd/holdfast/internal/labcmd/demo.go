@@ -30,26 +30,39 @@ const (
 )
 
 func DemoCommand(a *cli.App) *cobra.Command {
-	return &cobra.Command{
+	var s3 bool
+	var listen string
+	c := &cobra.Command{
 		Use: "demo [PATH]", Short: "demonstrate backup, failures and recovery on this machine", GroupID: cli.GroupTry, Args: cli.Between(0, 1),
 		Long: "Starts 8 nodes of 8 operators as real processes and backs up PATH (default: the Go toolchain's\n" +
 			"source, or sample files where Go is not installed). An administrator with the recovery words then\n" +
 			"tries to delete everything, two nodes are wiped during a restore, two more are killed, and the\n" +
 			"merchant's machine and recovery kit are destroyed. Two of three guardians recover the vault on a\n" +
 			"new machine, and every file is compared. The demo takes under a minute, uses only this machine,\n" +
-			"and leaves no processes or files behind.",
-		Example: "  holdfast demo\n  holdfast demo ~/Documents",
+			"and leaves no processes or files behind.\n\n" +
+			"With --s3 it starts 4 nodes, a vault and an S3 endpoint instead, prints what a client needs, and\n" +
+			"runs until Ctrl-C.",
+		Example: "  holdfast demo\n  holdfast demo ~/Documents\n  holdfast demo --s3",
 		RunE: func(c *cobra.Command, args []string) error {
-			source, err := demoSource(args)
-			if err != nil {
-				return err
+			if s3 && len(args) > 0 || !s3 && listen != "" {
+				return exit.Usagef("--s3 takes no PATH, and --listen is only for --s3")
 			}
 			signal.Ignore(syscall.SIGPIPE) // whoever reads along may go; the demo cleans up
 			ctx, stop := untilOrphaned(c.Context())
 			defer stop()
+			if s3 {
+				return demoS3(ctx, a, listen)
+			}
+			source, err := demoSource(args)
+			if err != nil {
+				return err
+			}
 			return demo(ctx, a, source)
 		},
 	}
+	c.Flags().BoolVar(&s3, "s3", false, "run an S3 endpoint on a test network, until Ctrl-C")
+	c.Flags().StringVar(&listen, "listen", "", "with --s3: loopback `address` of the endpoint (default: 127.0.0.1:9000, or any port if that is taken)")
+	return c
 }
 
 // demoSource is the tree that is backed up. It is empty if the demo has to make one.

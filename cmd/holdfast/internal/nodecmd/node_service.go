@@ -55,10 +55,7 @@ func serviceInstall(a *cli.App) *cobra.Command {
 			if err := NeedDir(dir); err != nil {
 				return err
 			}
-			if f.Scheduler == "" {
-				f.Scheduler = timer.UsualForService(c.Context(), f.User)
-			}
-			if err := f.Choose(c.Context()); err != nil {
+			if err := f.ChooseForService(c.Context()); err != nil {
 				return err
 			}
 			if f.Dry {
@@ -88,23 +85,16 @@ func installService(ctx context.Context, a *cli.App, dir string, f unattended.Fl
 }
 
 func printService(a *cli.App, dir string, f unattended.Flags) error {
-	s, source, err := planService(dir, f)
-	if err != nil {
-		return err
-	}
-	files, err := f.Scheduler.ServiceFiles(s)
+	s, err := planService(dir, f)
 	if err == nil {
-		err = f.PrintFiles(a, s.Name, files)
+		err = f.PrintService(a, s)
 	}
 	if err != nil {
 		return err
-	}
-	if source != "" {
-		a.Warn("%s is in a temporary folder, so the service would run a copy of it", source)
 	}
 	if a.JSON {
-		a.Emit(serviceMessage{Dir: dir, Unit: s.Name, Scheduler: string(f.Scheduler), Log: f.Scheduler.ServiceLog(s), DryRun: true})
-	} else if len(files) == 0 {
+		a.Emit(serviceMessage{Dir: dir, Unit: s.Name, Scheduler: string(f.Scheduler), Log: f.Scheduler.ServiceLog(s.Service), DryRun: true})
+	} else if s.Provided && f.Scheduler == timer.Systemd {
 		a.Printf("would turn on the existing unit %s\n", s.Name)
 	}
 	unattended.SayDry(a)
@@ -136,7 +126,7 @@ func removeService(ctx context.Context, a *cli.App, dir string, user, dry bool) 
 	if err != nil {
 		return err
 	}
-	found := schedulersWith(ctx, s)
+	found := unattended.SchedulersWith(ctx, s)
 	for _, from := range found {
 		if dry {
 			break

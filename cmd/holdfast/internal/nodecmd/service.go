@@ -1,27 +1,20 @@
 package nodecmd
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
-	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/unattended"
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/nodehost"
 	"holdfast/internal/timer"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 )
-
-// serviceWait is how long a service may take to answer, or to stop.
-const serviceWait = 2 * time.Minute
 
 // RunningService is a node that a scheduler runs.
 type RunningService struct {
@@ -40,37 +33,19 @@ func StartService(ctx context.Context, a *cli.App, dir string) (RunningService, 
 }
 
 func startService(ctx context.Context, a *cli.App, dir string, f unattended.Flags) (r RunningService, err error) {
-	s, source, err := planService(dir, f)
+	s, err := planService(dir, f)
 	if err != nil {
 		return r, err
 	}
-	r = RunningService{Name: s.Name, Scheduler: f.Scheduler, Log: f.Scheduler.ServiceLog(s), Lasting: true}
+	r = RunningService{Name: s.Name, Scheduler: f.Scheduler, Log: f.Scheduler.ServiceLog(s.Service)}
 	_, silent := node.Ask(ctx, dir)
-	byHand := silent == nil && len(schedulersWith(ctx, s)) == 0
-	err = nodehost.HandOver(dir)
-	if err == nil && source != "" {
-		if err = copyProgram(source, s.Args[0]); err == nil {
-			a.Warn("%s is in a temporary folder, so the service runs a copy of it; to upgrade, run holdfast node service install with the new program", source)
-		}
-	}
-	if err == nil {
-		err = f.Scheduler.InstallService(ctx, s)
-	}
-	if errors.Is(err, timer.ErrNotLasting) {
-		a.Warn("%v", err)
-		r.Lasting, err = false, nil
+	byHand := silent == nil && len(unattended.SchedulersWith(ctx, s.Service)) == 0
+	if err = nodehost.HandOver(dir); err == nil {
+		r.Lasting, err = f.InstallService(ctx, a, s)
 	}
 	if err != nil {
 		return r, exit.WithHint(fmt.Errorf("the node's service is not installed: %w", err), exit.Failed,
 			"fix the cause and run holdfast node service install; or start the node yourself with holdfast node run")
-	}
-	for _, other := range schedulersWith(ctx, s) {
-		if other != f.Scheduler {
-			err = errors.Join(err, other.RemoveService(ctx, s))
-		}
-	}
-	if err != nil {
-		a.Warn("an earlier service of this node is still installed: %v", err)
 	}
 	if byHand {
 		a.Warn("the node was already running outside the service; the service takes over when that process ends")
@@ -82,26 +57,22 @@ func startService(ctx context.Context, a *cli.App, dir string, f unattended.Flag
 	return r, err
 }
 
-// planService returns the service of a node that is fit to run. Source is this program if the service needs a copy of it.
-func planService(dir string, f unattended.Flags) (s timer.Service, source string, err error) {
+// planService returns the service of a node that is fit to run.
+func planService(dir string, f unattended.Flags) (s unattended.Service, err error) {
 	if f.User && nodehost.IsPackaged(dir) {
-		return s, "", exit.WithHint(fmt.Errorf("the node in %s belongs to the package's service", dir), exit.Usage, "run the command as root, without --user")
+		return s, exit.WithHint(fmt.Errorf("the node in %s belongs to the package's service", dir), exit.Usage, "run the command as root, without --user")
 	}
 	if _, err := settings.ReadConfig(dir); err != nil {
-		return s, "", err
+		return s, err
 	}
 	if _, err := identity.ReadKeys(dir); err != nil {
-		return s, "", err
+		return s, err
 	}
-	if s, err = serviceOf(dir, f.User); err != nil || !nodehost.IsTemporary(s.Args[0]) {
-		return s, "", err
+	own, err := serviceOf(dir, f.User)
+	if err != nil {
+		return s, err
 	}
-	if s.Account != "" { // it could not read root's copy
-		return s, "", exit.WithHint(fmt.Errorf("%s is in a temporary folder, and may be gone after a reboot", s.Args[0]), exit.Usage,
-			"copy the program to /usr/local/bin, and run the command from there")
-	}
-	source, s.Args[0] = s.Args[0], programCopy(s)
-	return s, source, nil
+	return unattended.PlanService(own, "holdfast node service install")
 }
 
 func serviceOf(dir string, user bool) (timer.Service, error) {
@@ -116,46 +87,16 @@ func serviceOf(dir string, user bool) (timer.Service, error) {
 	return nodehost.Service(program, dir, cli.Absolute(h.Dir), user), err
 }
 
-func programCopy(s timer.Service) string {
-	return filepath.Join(s.Dir, filepath.Base(s.Args[0]))
-}
-
-// copyProgram leaves an equal copy alone: Windows cannot replace one that runs.
-func copyProgram(from, to string) error {
-	program, err := os.ReadFile(from)
-	if old, _ := os.ReadFile(to); err != nil || bytes.Equal(old, program) {
-		return err
+// awaitNode asks the node in dir until the outcome is as wanted, or for as long as a service may take. It returns the last outcome.
+func awaitNode(ctx context.Context, dir string, wanted func(error) bool) (s node.Status, err error) {
+	unattended.AwaitService(ctx, func() bool {
+		s, err = node.Ask(ctx, dir)
+		return wanted(err)
+	})
+	if !wanted(err) && ctx.Err() != nil {
+		err = ctx.Err()
 	}
-	if err := os.MkdirAll(filepath.Dir(to), 0o700); err != nil {
-		return err
-	}
-	return atomicfile.WriteFile(to, program, 0o700)
-}
-
-func schedulersWith(ctx context.Context, s timer.Service) (all []timer.Scheduler) {
-	for _, scheduler := range timer.Schedulers() {
-		if scheduler.HasService(ctx, s) {
-			all = append(all, scheduler)
-		}
-	}
-	return all
-}
-
-// awaitNode asks the node in dir until the outcome is as wanted, or serviceWait has passed. It returns the last outcome.
-func awaitNode(ctx context.Context, dir string, wanted func(error) bool) (node.Status, error) {
-	tick, end := time.NewTicker(100*time.Millisecond), time.Now().Add(serviceWait)
-	defer tick.Stop()
-	for {
-		s, err := node.Ask(ctx, dir)
-		if wanted(err) || time.Now().After(end) {
-			return s, err
-		}
-		select {
-		case <-ctx.Done():
-			return s, ctx.Err()
-		case <-tick.C:
-		}
-	}
+	return s, err
 }
 
 // stopService stops the node's service and removes it from a scheduler. The node's folder stays.
@@ -176,8 +117,6 @@ func stopService(ctx context.Context, s timer.Service, from timer.Scheduler) err
 		return exit.WithHint(errors.New("the service is removed, but the node still runs"), exit.Failed,
 			fmt.Sprintf("it may have been started by hand; end process %d to stop it", node.PID(s.Data)))
 	}
-	if own := programCopy(s); own != s.Args[0] {
-		_ = os.Remove(own) // there is usually none
-	}
+	unattended.RemoveProgramCopy(s)
 	return nil
 }

@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/backupcmd"
+	"holdfast/cmd/holdfast/internal/bucketcmd"
 	"holdfast/cmd/holdfast/internal/carrycmd"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/guardiancmd"
@@ -16,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/recovercmd"
 	"holdfast/cmd/holdfast/internal/releasecmd"
 	"holdfast/cmd/holdfast/internal/restorecmd"
+	"holdfast/cmd/holdfast/internal/servecmd"
 	"holdfast/cmd/holdfast/internal/setupcmd"
 	"holdfast/cmd/holdfast/internal/statuscmd"
 	"holdfast/cmd/holdfast/internal/uicmd"
@@ -40,6 +42,7 @@ func commands(a *cli.App) []*cobra.Command {
 	merchant = append(merchant, jobcmd.RunCommand(a), jobcmd.ConfigCommand(a), jobcmd.ScheduleCommand(a))
 	merchant = append(merchant, inspectcmd.FindCommand(a), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))
 	merchant = append(merchant, carrycmd.CompactCommand(a), setupcmd.Command(a))
+	merchant = append(merchant, servecmd.ServeCommand(a), servecmd.S3Command(a), bucketcmd.Command(a))
 	merchant = append(merchant, resticCommands(a)...)
 	for _, c := range merchant {
 		c.PersistentFlags().StringVar(&a.Vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")

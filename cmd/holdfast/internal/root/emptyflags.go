@@ -21,6 +21,7 @@ var neverEmpty = []string{
 	"iinclude", "iexclude", "include-file", "iinclude-file", "exclude-file", "iexclude-file", "password-file", "password-command",
 	"exec", "webhook", "webhook-secret-file", "mail", "page", "language", "fingerprint",
 	"first", "report", "at", "pointer", "dns", "address", "to", "scheduler", "max-unused", "accept", "decline", "offer",
+	"allow", "id", "secret-file", "tls-cert", "tls-key", "domain", "external-url", "access-log", "older-than",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup

@@ -72,6 +72,7 @@ func newRoot(a *cli.App) *cobra.Command {
 		&cobra.Group{ID: cli.GroupTry, Title: "Try it out:"},
 		&cobra.Group{ID: cli.GroupMerchant, Title: "Back up and manage a vault:"},
 		&cobra.Group{ID: cli.GroupRecovery, Title: "Restore and recover:"},
+		&cobra.Group{ID: cli.GroupStore, Title: "Store for other programs:"},
 		&cobra.Group{ID: cli.GroupGuardian, Title: "Guard a vault:"},
 		&cobra.Group{ID: cli.GroupOperator, Title: "Contribute disk:"},
 	)

@@ -9,7 +9,7 @@ import (
 	"holdfast/vault/jobs"
 )
 
-// fileMessage is printed by schedule install for each file of a timer, and by watch install, drill install and node service install with --dry-run.
+// fileMessage is printed by schedule install for each file of a timer, and by watch install, drill install, node service install and s3 service install with --dry-run.
 type fileMessage struct {
 	Unit   string `json:"unit"`
 	Path   string `json:"path"` // "crontab" for lines of the crontab

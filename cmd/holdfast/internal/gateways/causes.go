@@ -1,0 +1,73 @@
+package gateways
+
+import (
+	"errors"
+
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/bucket"
+	"holdfast/internal/gateway"
+	"holdfast/internal/table"
+	"holdfast/internal/tablestore"
+	"holdfast/internal/webpage"
+	"holdfast/vault"
+)
+
+const (
+	// HintTakeOver names the two ways on for a second gateway.
+	HintTakeOver = "to read only: holdfast serve s3 --read-only; to replace the other gateway: holdfast serve s3 --take-over --phrase-file KIT"
+	// HintWithout is for a start that waits for holders.
+	HintWithout = "start those nodes; only if one is gone for good: holdfast serve s3 --without OPERATOR"
+
+	hintWriterForCommand = "run the command on that gateway's machine; if it is gone, first replace it: holdfast serve s3 --take-over --phrase-file KIT"
+)
+
+type cause struct {
+	err  error
+	exit exit.Kind
+	hint string
+}
+
+// causes is looked through from the top, before those of package exit. They are kept apart so that
+// other commands do not depend on the gateway.
+func causes() []cause {
+	return []cause{
+		{tablestore.ErrOtherWriter, exit.NoRight, HintTakeOver},
+		{tablestore.ErrLocked, exit.Busy, "wait until the other command has finished, or stop the gateway"},
+		{tablestore.ErrUnusable, exit.Integrity, "holdfast trash list shows whether the commit can be brought back"},
+		{tablestore.ErrNoTable, exit.Failed, "start a gateway, and make a bucket with any S3 client: holdfast serve s3"},
+		{vault.ErrNoBuckets, exit.Config, "holdfast vault show prints the version of the charter"},
+		{gateway.ErrAddress, exit.Usage, "give HOST:PORT, such as --listen 127.0.0.1:9000"},
+		{webpage.ErrAddress, exit.Usage, "--admin takes only an address of this machine, such as 127.0.0.1:9001"},
+		{gateway.ErrPlain, exit.Usage, "add --tls-cert FILE and --tls-key FILE; behind a proxy that has TLS, add --external-url URL; in a network that you trust, add --plain-http"},
+		{gateway.ErrListen, exit.Failed, "stop the program that has the port, or choose another one, such as --listen 127.0.0.1:9010"},
+		{gateway.ErrCertificate, exit.Config, "give the certificate chain and its private key as PEM files"},
+		{gateway.ErrOtherVersion, exit.Failed, "restart the gateway with this program, and run the command again"},
+		{gateway.ErrBrokenOff, exit.Network, "part of the work may be done; run the same command again"},
+		{gateway.ErrNotWritable, exit.Network, "nothing was changed; holdfast status says how many nodes answer"},
+		{table.ErrFull, exit.Full, "ask the operators for more space; holdfast status shows the quotas"},
+		{table.ErrReadOnly, exit.NoRight, hintWriterForCommand},
+		{table.ErrUnavailable, exit.Network, "run the same command again when more nodes are up; holdfast status says how many answer"},
+		{bucket.ErrNoBucket, exit.Failed, "holdfast bucket list shows the buckets"},
+	}
+}
+
+// Explain gives a gateway's failure its exit code and hint.
+func Explain(err error) error { return explain(err, HintTakeOver) }
+
+func explain(err error, otherWriter string) error {
+	if err == nil || errors.As(err, new(exit.Hinted)) {
+		return err
+	}
+	if errors.Is(err, tablestore.ErrOtherWriter) {
+		return exit.WithHint(err, exit.NoRight, otherWriter)
+	}
+	if errors.As(err, new(*gateway.RunningError)) {
+		return exit.WithHint(err, exit.Busy, "use that gateway, or stop it first; to read beside it: holdfast serve s3 --read-only --listen 127.0.0.1:9010")
+	}
+	for _, c := range causes() {
+		if errors.Is(err, c.err) {
+			return exit.WithHint(err, c.exit, c.hint)
+		}
+	}
+	return err
+}

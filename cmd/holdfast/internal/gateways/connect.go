@@ -1,0 +1,65 @@
+package gateways
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/gateway"
+	"holdfast/vault/local"
+)
+
+// Config returns the configuration for the vault that a command is about. It uses no network.
+func Config(a *cli.App) (gateway.Config, error) {
+	c := gateway.Config{Options: a.Options(), Program: "holdfast " + cli.Version()}
+	h, err := cli.Home()
+	if err != nil {
+		return c, err
+	}
+	name, err := h.Find(a.VaultRef())
+	if errors.Is(err, local.ErrNoVault) {
+		err = fmt.Errorf("%w in %s", err, h.Dir)
+	}
+	if err != nil {
+		return c, err
+	}
+	p, err := h.Load(name)
+	if err != nil {
+		return c, err
+	}
+	a.Hints.About(h, name, p.Vault)
+	c.Home, c.Name = h, name
+	for _, cause := range causes() {
+		c.Errors = append(c.Errors, cause.err)
+	}
+	for _, cause := range exit.Causes() {
+		c.Errors = append(c.Errors, cause.Err)
+	}
+	return c, nil
+}
+
+// With calls use with a client for tasks. A command that writes, and finds no gateway on this machine, is the
+// vault's writer meanwhile. Errors get their exit codes and hints.
+func With(ctx context.Context, a *cli.App, writes bool, use func(*gateway.Client) error) error {
+	c, err := Config(a)
+	if err != nil {
+		return err
+	}
+	c.ReadOnly = !writes
+	client, err := gateway.Connect(ctx, c)
+	if err != nil {
+		return explain(err, hintWriterForCommand)
+	}
+	err = use(client)
+	WarnUncommitted(a, client.Close(ctx))
+	return explain(err, hintWriterForCommand)
+}
+
+// WarnUncommitted tells of a store that has not closed well.
+func WarnUncommitted(a *cli.App, closing error) {
+	if closing != nil {
+		a.Warn("the last writes are stored but not committed, so they are not audited or repaired yet; the next start of holdfast serve s3 commits them (%v)", closing)
+	}
+}

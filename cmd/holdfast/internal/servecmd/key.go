@@ -1,0 +1,254 @@
+package servecmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/gateway"
+	"holdfast/internal/s3/keys"
+	"holdfast/internal/typed"
+)
+
+const (
+	// keyLockTime is how long a change of the keys waits for another one.
+	keyLockTime = 30 * time.Second
+	maxSecret   = 4 << 10
+)
+
+// keyMessage is printed by s3 key list for each access key, and by s3 key remove as "s3_key_removed".
+type keyMessage struct {
+	Name          string   `json:"name"`
+	ID            string   `json:"access_key_id"`
+	Allow         []string `json:"allow"`
+	CreateBuckets bool     `json:"create_buckets"`
+
+	removed bool
+}
+
+func (m keyMessage) MessageType() string {
+	if m.removed {
+		return "s3_key_removed"
+	}
+	return "s3_key"
+}
+
+func messageOf(k keys.Key) keyMessage {
+	m := keyMessage{Name: k.Name, ID: k.ID, Allow: []string{}, CreateBuckets: k.CreateBuckets}
+	for _, r := range k.Rights {
+		m.Allow = append(m.Allow, r.String())
+	}
+	return m
+}
+
+// rights returns what a key may do, as the flags of key add say it.
+func (m keyMessage) rights() string {
+	all := append([]string{}, m.Allow...)
+	if m.CreateBuckets {
+		all = append(all, "create-buckets")
+	}
+	return cmp.Or(strings.Join(all, " "), "none")
+}
+
+func keyCommand(a *cli.App) *cobra.Command {
+	c := &cobra.Command{
+		Use: "key", Short: "manage the access keys of S3 clients",
+		Long:    "Access keys are kept on this machine, beside the vault's profile. A running gateway applies a change\nfrom the next request on.",
+		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 key list",
+	}
+	c.AddCommand(keyAdd(a), keyList(a), keyRemove(a))
+	return cli.Group(c)
+}
+
+// newKey has the flags of key add.
+type newKey struct {
+	allow      []string
+	create     bool
+	id, secret string
+}
+
+func keyAdd(a *cli.App) *cobra.Command {
+	var f newKey
+	c := &cobra.Command{
+		Use: "add NAME", Short: "make an access key, and print it once", Args: cli.Exactly(1),
+		Long: "A right is ACTIONS[:BUCKET[/PREFIX]]. The actions are read, list, write, delete and admin, or all;\n" +
+			"none implies another. Without --allow and --create-buckets, the key may do everything.",
+		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 key add website --allow read,list:photos/public/",
+		RunE: func(c *cobra.Command, args []string) error {
+			k, err := f.key(a, args[0])
+			if err != nil {
+				return err
+			}
+			config, err := gateways.Config(a)
+			if err == nil {
+				err = addKey(c.Context(), config, k)
+			}
+			if err != nil {
+				return err
+			}
+			running, _ := gateway.Running(c.Context(), config.Home, config.Name)
+			if f.secret != "" {
+				k.Secret = ""
+			}
+			return printKey(a, k, cmp.Or(running.Doors[gateway.S3Door], "http://"+S3Listen))
+		},
+	}
+	c.Flags().StringArrayVar(&f.allow, "allow", nil, "a `right`, such as read,write:photos/2026/; can be repeated")
+	c.Flags().BoolVar(&f.create, "create-buckets", false, "let the key create buckets, and do everything in those")
+	c.Flags().StringVar(&f.id, "id", "", "with --secret-file: keep this access key ID of another service (default: a random one)")
+	c.Flags().StringVar(&f.secret, "secret-file", "", "with --id: `file` with the secret to keep; - for standard input")
+	return c
+}
+
+func (f newKey) key(a *cli.App, name string) (keys.Key, error) {
+	k := keys.Generate(name)
+	for _, text := range f.allow {
+		r, err := keys.ParseRight(text)
+		if err != nil {
+			return k, exit.Usagef("--allow: %w", err)
+		}
+		k.Rights = append(k.Rights, r)
+	}
+	if k.CreateBuckets = f.create; len(f.allow) == 0 && !f.create {
+		k = withAllRights(k)
+	}
+	if (f.id == "") != (f.secret == "") {
+		return k, exit.Usagef("--id and --secret-file are needed together")
+	}
+	if f.id != "" {
+		secret, err := readSecret(a, f.secret)
+		if err != nil {
+			return k, exit.Usagef("--secret-file: %w", err)
+		}
+		k.ID, k.Secret = f.id, strings.TrimSpace(typed.Text(secret))
+	}
+	if _, err := keys.NewSet(k); err != nil {
+		return k, exit.UsageError(err)
+	}
+	return k, nil
+}
+
+func withAllRights(k keys.Key) keys.Key {
+	k.Rights, k.CreateBuckets = []keys.Right{{Actions: keys.All}}, true
+	return k
+}
+
+func readSecret(a *cli.App, path string) ([]byte, error) {
+	if path == "-" {
+		return typed.Read(a.In, maxSecret)
+	}
+	return typed.ReadFile(path, maxSecret)
+}
+
+func addKey(ctx context.Context, c gateway.Config, k keys.Key) error {
+	ctx, cancel := context.WithTimeout(ctx, keyLockTime)
+	defer cancel()
+	return explainKeys(keys.Add(ctx, c.Home.AccessKeyFile(c.Name), k))
+}
+
+func explainKeys(err error) error {
+	switch {
+	case errors.Is(err, keys.ErrNotFound):
+		return exit.WithHint(err, exit.Usage, "holdfast s3 key list shows the keys")
+	case errors.Is(err, keys.ErrFile):
+		return exit.WithHint(err, exit.Config, "correct that file, or remove it and make new keys: holdfast s3 key add NAME")
+	case errors.Is(err, keys.ErrExists):
+		return exit.WithHint(err, exit.Usage, "choose another one, or first remove the key: holdfast s3 key remove NAME")
+	}
+	return err
+}
+
+func keyList(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "list", Short: "list the access keys, without their secrets", Args: cli.Exactly(0),
+		Example: "  holdfast s3 key list",
+		RunE: func(*cobra.Command, []string) error {
+			c, err := gateways.Config(a)
+			if err != nil {
+				return err
+			}
+			set, err := keys.Load(c.Home.AccessKeyFile(c.Name))
+			if err != nil {
+				return explainKeys(err)
+			}
+			printKeys(a, set.All())
+			return nil
+		},
+	}
+}
+
+func printKeys(a *cli.App, all []keys.Key) {
+	name, id := len("NAME"), len("ACCESS KEY ID")
+	for _, k := range all {
+		if name, id = max(name, len(k.Name)), max(id, len(k.ID)); a.JSON {
+			a.Emit(messageOf(k))
+		}
+	}
+	switch {
+	case a.JSON:
+		return
+	case len(all) == 0:
+		a.Printf("no access key exists\n")
+		a.Say("next: holdfast s3 key add NAME")
+		return
+	}
+	a.Printf("%s\n", fmt.Sprintf("%-*s  %-*s  RIGHTS", name, "NAME", id, "ACCESS KEY ID"))
+	for _, k := range all {
+		a.Printf("%s\n", fmt.Sprintf("%-*s  %-*s  %s", name, k.Name, id, k.ID, messageOf(k).rights()))
+	}
+}
+
+func keyRemove(a *cli.App) *cobra.Command {
+	return &cobra.Command{
+		Use: "remove NAME", Short: "remove an access key; its buckets and objects stay", Args: cli.Exactly(1),
+		Long:    "NAME is the key's name or its access key ID. A later key of the same name owns the same buckets.",
+		Example: "  holdfast s3 key remove shop",
+		ValidArgsFunction: func(_ *cobra.Command, args []string, _ string) (names []string, _ cobra.ShellCompDirective) {
+			if c, err := gateways.Config(a); err == nil && len(args) == 0 {
+				names = keyNames(c)
+			}
+			return names, cobra.ShellCompDirectiveNoFileComp
+		},
+		RunE: func(c *cobra.Command, args []string) error {
+			config, err := gateways.Config(a)
+			if err != nil {
+				return err
+			}
+			ctx, cancel := context.WithTimeout(c.Context(), keyLockTime)
+			defer cancel()
+			k, err := keys.Remove(ctx, config.Home.AccessKeyFile(config.Name), args[0])
+			if err != nil {
+				return explainKeys(err)
+			}
+			if m := messageOf(k); a.JSON {
+				m.removed = true
+				a.Emit(m)
+			} else {
+				a.Printf("removed access key %s (%s)\n", k.Name, k.ID)
+			}
+			return nil
+		},
+	}
+}
+
+// keyNames leaves out what a shell would expand.
+func keyNames(c gateway.Config) (names []string) {
+	set, err := keys.Load(c.Home.AccessKeyFile(c.Name))
+	if err != nil {
+		return nil
+	}
+	for _, k := range set.All() {
+		if !strings.Contains(k.Name, "$") {
+			names = append(names, k.Name)
+		}
+	}
+	return names
+}

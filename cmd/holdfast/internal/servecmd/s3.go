@@ -1,0 +1,135 @@
+package servecmd
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/gateway"
+	"holdfast/internal/s3/keys"
+)
+
+// S3Listen is where the S3 door listens by default.
+const S3Listen = "127.0.0.1:9000"
+
+const firstKey = "admin"
+
+// S3Command returns holdfast s3.
+func S3Command(a *cli.App) *cobra.Command {
+	c := &cobra.Command{
+		Use: "s3", Short: "manage the access keys and the service of the S3 endpoint", GroupID: cli.GroupStore,
+		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 service install",
+	}
+	c.AddCommand(keyCommand(a), serviceCommand(a))
+	return cli.Group(c)
+}
+
+func serveS3(a *cli.App) *cobra.Command {
+	var p process
+	var d s3Door
+	c := &cobra.Command{
+		Use: "s3", Short: "serve a vault's buckets to S3 clients", Args: cli.Exactly(0),
+		Long: "Runs an S3 endpoint until Ctrl-C. The first start makes an access key and prints what a client\n" +
+			"needs. Objects are encrypted on this machine, and a write is answered only when enough operators\n" +
+			"have it on disk. A delete frees nothing by itself: holdfast bucket rewind brings objects back.\n\n" +
+			"A vault has one gateway that writes. Others read with --read-only, or replace it with --take-over.",
+		Example: "  holdfast serve s3\n  holdfast serve s3 --listen :9000 --tls-cert s3.pem --tls-key s3.key\n  holdfast serve s3 --take-over --phrase-file kit.txt",
+		RunE: func(c *cobra.Command, _ []string) error {
+			if _, err := d.address(); err != nil {
+				return gateways.Explain(err)
+			}
+			return p.run(c.Context(), a, &d)
+		},
+	}
+	p.flags(c)
+	d.flags(c)
+	c.Flags().BoolVar(&d.noFirstKey, "no-first-key", false, "never make an access key, so that no secret gets into a log")
+	return c
+}
+
+// Disposable returns serve s3 for a vault that is thrown away afterwards, so a stop does not wait for a commit.
+func Disposable(listen string) (func(context.Context, *cli.App) error, error) {
+	p, d := process{stop: time.Second, disposable: true}, s3Door{addressFlags: addressFlags{listen: listen}}
+	if _, err := d.address(); err != nil {
+		return nil, exit.Usagef("--listen: %q is not a loopback address with a port, such as %s", listen, S3Listen)
+	}
+	return func(ctx context.Context, a *cli.App) error { return p.run(ctx, a, &d) }, nil
+}
+
+// s3Door is the door for S3 clients.
+type s3Door struct {
+	addressFlags
+	anonymous  bool
+	accessLog  string
+	noFirstKey bool
+}
+
+func (d *s3Door) flags(c *cobra.Command) {
+	d.add(c, S3Listen)
+	c.Flags().StringArrayVar(&d.domains, "domain", nil, "host `name` of the endpoint, so that BUCKET.NAME selects a bucket; can be repeated")
+	c.Flags().BoolVar(&d.anonymous, "anonymous", false, "let requests without a key read what has the ACL public-read")
+	c.Flags().StringVar(&d.accessLog, "access-log", "", "append a line for each request to this `file`; - for standard error")
+}
+
+func (d *s3Door) open(ctx context.Context, a *cli.App, g *gateway.Gateway, c gateway.Config) (opened gateway.Door, done func(), err error) {
+	at, err := d.address()
+	if err != nil {
+		return opened, nil, err
+	}
+	l, err := gateway.Listen(ctx, at, c.Options.Warn)
+	if err != nil {
+		return opened, nil, err
+	}
+	config, log := gateway.S3{Anonymous: d.anonymous}, &accessLog{a: a, path: d.accessLog}
+	done = func() { _ = l.Close(); log.close() } // the gateway has closed the listener if it has started
+	if d.accessLog != "" {
+		config.Finished, err = log.write, log.open()
+	}
+	if err == nil {
+		opened, err = g.S3(l, config)
+		err = explainKeys(err)
+	}
+	if err != nil {
+		done()
+	}
+	return opened, done, err
+}
+
+func (d *s3Door) introduce(ctx context.Context, a *cli.App, opened gateway.Door, c gateway.Config) error {
+	if !d.noFirstKey && !inJournal(a) {
+		if made, err := makeFirstKey(ctx, a, c, opened.URL); made || err != nil {
+			return err
+		}
+	}
+	if set, err := keys.Load(c.Home.AccessKeyFile(c.Name)); err == nil && len(set.All()) == 0 {
+		a.Warn("no access key exists, so clients are refused; make one: holdfast s3 key add NAME")
+	}
+	return nil
+}
+
+// makeFirstKey makes and prints a key with all rights, unless the profile has ever had one.
+func makeFirstKey(ctx context.Context, a *cli.App, c gateway.Config, endpoint string) (made bool, err error) {
+	if _, err := os.Lstat(c.Home.AccessKeyFile(c.Name)); !errors.Is(err, fs.ErrNotExist) {
+		return false, nil
+	}
+	k := withAllRights(keys.Generate(firstKey))
+	if err := addKey(ctx, c, k); errors.Is(err, keys.ErrExists) { // another gateway was quicker
+		return false, nil
+	} else if err != nil {
+		return false, err
+	}
+	return true, printKey(a, k, endpoint)
+}
+
+// inJournal reports whether results go to systemd's journal, as under a unit that a person has written.
+// The variable alone says nothing: every child of a service inherits it.
+func inJournal(a *cli.App) bool {
+	return os.Getenv("JOURNAL_STREAM") != "" && a.OutputMode()&fs.ModeSocket != 0
+}

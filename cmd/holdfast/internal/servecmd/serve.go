@@ -1,0 +1,171 @@
+package servecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/gateway"
+	"holdfast/internal/ident"
+	"holdfast/internal/shell"
+	"holdfast/vault/lookup"
+)
+
+const (
+	// softMemory leaves room below 400 MB for the program, the table's mapped pages and buffers outside the heap.
+	softMemory = 256 << 20
+	// stopTime is a little less than a service gets before it is killed.
+	stopTime = 25 * time.Second
+)
+
+// ServeCommand returns holdfast serve.
+func ServeCommand(a *cli.App) *cobra.Command {
+	c := &cobra.Command{
+		Use: "serve", Short: "let other programs store in a vault", GroupID: cli.GroupStore,
+		Example: "  holdfast serve s3",
+	}
+	c.AddCommand(serveS3(a))
+	return cli.Group(c)
+}
+
+// door is one protocol of the process, as its flags describe it.
+type door interface {
+	// open listens. Done is called when the gateway has closed.
+	open(ctx context.Context, a *cli.App, g *gateway.Gateway, c gateway.Config) (d gateway.Door, done func(), err error)
+	// introduce tells clients how to connect, once the gateway has started.
+	introduce(ctx context.Context, a *cli.App, d gateway.Door, c gateway.Config) error
+}
+
+// process has the flags that all doors share.
+type process struct {
+	admin    string
+	readOnly bool
+	stop     time.Duration
+
+	takeOver bool
+	phrase   string
+	without  []string
+
+	disposable bool // the last commit does not matter
+}
+
+// lasting adds the flags that a service keeps.
+func (p *process) lasting(c *cobra.Command) {
+	c.Flags().StringVar(&p.admin, "admin", "", "loopback address for health and metrics, such as 127.0.0.1:9001 (default: any port)")
+	c.Flags().BoolVar(&p.readOnly, "read-only", false, "only read, beside the gateway that writes")
+}
+
+func (p *process) flags(c *cobra.Command) {
+	p.lasting(c)
+	cli.SpanFlag(c, &p.stop, "stop-timeout", stopTime, "how long a stop waits for running requests and the last commit")
+	c.Flags().BoolVar(&p.takeOver, "take-over", false, "replace the gateway that writes now; needs the recovery words")
+	c.Flags().StringVar(&p.phrase, "phrase-file", "", "with --take-over: file with the kit or the 24 words; - for standard input")
+	c.Flags().StringArrayVar(&p.without, "without", nil, "start without this `operator`, which is gone for good; writes that only it can confirm are given up")
+}
+
+func (p *process) config(a *cli.App) (c gateway.Config, err error) {
+	switch {
+	case p.readOnly && (p.takeOver || len(p.without) > 0):
+		return c, exit.Usagef("--read-only cannot be used with --take-over or --without")
+	case p.phrase != "" && !p.takeOver:
+		return c, exit.Usagef("--phrase-file is only for --take-over")
+	case slices.Contains(p.without, ""):
+		return c, exit.Usagef("--without: %w", cli.ErrEmptyValue)
+	}
+	if c, err = gateways.Config(a); err != nil {
+		return c, err
+	}
+	c.Admin, c.ReadOnly, c.Without = p.admin, p.readOnly, p.without
+	if p.takeOver {
+		c.Owner, err = p.owner(a, c)
+	}
+	return c, err
+}
+
+// owner reads the words, and checks them before anything listens.
+func (p *process) owner(a *cli.App, c gateway.Config) (key ident.PrivateKey, err error) {
+	if p.phrase == "" && a.CanAsk() {
+		p.phrase = "-"
+	}
+	kit, err := a.ReadKit(p.phrase)
+	if err != nil {
+		return key, err
+	}
+	profile, err := c.Home.Load(c.Name)
+	if err != nil {
+		return key, err
+	}
+	first, err := profile.FirstCharter()
+	if err == nil && first.Owner != kit.Entropy.OwnerKey().Public() {
+		err = fmt.Errorf("%w: they are not those of this vault", lookup.ErrWrongWords)
+	}
+	return kit.Entropy.OwnerKey(), err
+}
+
+// run serves the doors until ctx ends, which is the usual end and no failure.
+func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
+	c, err := p.config(a)
+	if err != nil {
+		return err
+	}
+	cli.LimitMemory(softMemory)
+	defer shell.OutliveOutput()()
+	t := &teller{a: a}
+	c.Opened, c.Changed = t.opened, t.changed
+	g, err := gateway.New(ctx, c)
+	if err != nil {
+		return gateways.Explain(err)
+	}
+	t.readOnly = g.ReadOnly()
+	done, err := p.serve(ctx, g, c, t, doors)
+	if err == nil && g.Status().Writable && !p.disposable {
+		a.Say("stopping; committing the last writes, for at most %s", prose.FormatSpan(p.stop))
+	}
+	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), p.stop)
+	defer cancel()
+	closing := g.Close(stopping)
+	for _, f := range done {
+		f()
+	}
+	if !p.disposable {
+		gateways.WarnUncommitted(a, closing)
+	}
+	if err != nil && (ctx.Err() == nil || !errors.Is(err, context.Canceled)) {
+		return gateways.Explain(err)
+	}
+	t.stopped(closing == nil)
+	return nil
+}
+
+func (p *process) serve(ctx context.Context, g *gateway.Gateway, c gateway.Config, t *teller, doors []door) (done []func(), err error) {
+	var opened []gateway.Door
+	for _, d := range doors {
+		o, finish, err := d.open(ctx, t.a, g, c)
+		if err != nil {
+			return done, err
+		}
+		opened, done = append(opened, o), append(done, finish)
+	}
+	status, err := g.Start(ctx, opened...)
+	if err != nil {
+		return done, err
+	}
+	for _, o := range opened {
+		t.serving(c.Name, o, g.AdminURL())
+	}
+	for i, d := range doors {
+		if err := d.introduce(ctx, t.a, opened[i], c); err != nil {
+			return done, err
+		}
+	}
+	t.started(status, g.AdminURL())
+	return done, g.Wait(ctx)
+}

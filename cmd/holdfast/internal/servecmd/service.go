@@ -1,0 +1,264 @@
+package servecmd
+
+import (
+	"cmp"
+	"context"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+
+	"github.com/spf13/cobra"
+	"github.com/spf13/pflag"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/gateway"
+	"holdfast/internal/owner"
+	"holdfast/internal/timer"
+)
+
+// serviceMessage is printed by s3 service install once the gateway is ready, or at the end of a dry run.
+type serviceMessage struct {
+	Vault     string `json:"vault"`
+	Unit      string `json:"unit"`
+	Scheduler string `json:"scheduler"`
+	Endpoint  string `json:"endpoint,omitempty"`
+	Log       string `json:"log"`     // says where the log is
+	Lasting   bool   `json:"lasting"` // the gateway starts after a reboot without a login; false in a dry run
+	DryRun    bool   `json:"dry_run"`
+}
+
+func (serviceMessage) MessageType() string { return "s3_service" }
+
+// serviceRemovedMessage is printed by s3 service remove.
+type serviceRemovedMessage struct {
+	Vault  string `json:"vault"`
+	Unit   string `json:"unit"`
+	Found  bool   `json:"found"` // the service was installed
+	DryRun bool   `json:"dry_run"`
+}
+
+func (serviceRemovedMessage) MessageType() string { return "s3_service_removed" }
+
+func serviceCommand(a *cli.App) *cobra.Command {
+	c := &cobra.Command{
+		Use: "service", Short: "run the S3 endpoint in the background, also after a reboot",
+		Example: "  holdfast s3 service install\n  holdfast s3 service remove",
+	}
+	c.AddCommand(serviceInstall(a), serviceRemove(a))
+	return cli.Group(c)
+}
+
+// installation is one run of service install.
+type installation struct {
+	unattended.Flags
+	process process
+	door    s3Door
+	kept    []string // names of the flags that the service gets
+}
+
+func serviceInstall(a *cli.App) *cobra.Command {
+	var in installation
+	c := &cobra.Command{
+		Use: "install", Short: "start the S3 endpoint now, after a failure and after a reboot", Args: cli.Exactly(0),
+		Long: "Installs holdfast serve s3, with the flags given here, as a service of systemd, launchd or the Task\n" +
+			"Scheduler, or else of cron, and waits until it is ready. The first access key is printed here, and\n" +
+			"never into the service's log. Run it again to change the flags; that restarts the gateway.",
+		Example: "  holdfast s3 service install\n  holdfast s3 service install --admin 127.0.0.1:9001 --access-log s3.log",
+		RunE:    func(c *cobra.Command, _ []string) error { return gateways.Explain(in.run(c.Context(), a, c.Flags())) },
+	}
+	in.process.lasting(c)
+	in.door.flags(c)
+	c.Flags().VisitAll(func(f *pflag.Flag) { in.kept = append(in.kept, f.Name) })
+	in.AddForService(c, unattended.Schedulers)
+	return c
+}
+
+// serviceOf returns a vault's service without its flags. Its name depends on the profile's folder alone.
+func serviceOf(c gateway.Config, user bool) (timer.Service, error) {
+	program, err := unattended.Program()
+	dir := cli.Absolute(c.Home.VaultDir(c.Name))
+	s := timer.Service{
+		Name: fmt.Sprintf("holdfast-s3-%.4x", sha256.Sum256([]byte(dir))), User: user, What: "holdfast S3 gateway", Data: dir,
+		Args: []string{program, "serve", "s3", "--vault", c.Name, "--no-first-key"}, Env: unattended.HomeEnv(c.Home),
+		Final: []int{exit.NoVault.Code, exit.NoRight.Code, exit.Usage.Code, exit.Config.Code},
+	}
+	s.Dir = filepath.Join(cli.Absolute(c.Home.Dir), "services", s.Name)
+	return s, err
+}
+
+// args returns the flags that were given. A service starts in another folder, so paths become absolute.
+func (in *installation) args(flags *pflag.FlagSet) (args []string) {
+	flags.Visit(func(f *pflag.Flag) {
+		values := []string{f.Value.String()}
+		switch {
+		case !slices.Contains(in.kept, f.Name):
+			return
+		case f.Name == "domain":
+			values = in.door.domains
+		case slices.Contains([]string{"tls-cert", "tls-key", "access-log"}, f.Name) && values[0] != "-":
+			values[0] = cli.Absolute(values[0])
+		}
+		for _, v := range values {
+			args = append(args, "--"+f.Name+"="+v)
+		}
+	})
+	return args
+}
+
+func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSet) error {
+	if _, err := in.door.address(); err != nil {
+		return err
+	}
+	c, err := in.process.config(a)
+	if err == nil {
+		err = in.ChooseForService(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	if uid, known := owner.Of(c.Home.Dir); known && uid != os.Geteuid() { // root must not run what another user can change
+		return exit.WithHint(fmt.Errorf("%s belongs to another user", c.Home.Dir), exit.Usage, "run the command as that user")
+	}
+	own, err := serviceOf(c, in.User)
+	if err != nil {
+		return err
+	}
+	own.Args = append(own.Args, in.args(flags)...)
+	s, err := unattended.PlanService(own, "holdfast s3 service install")
+	if err != nil {
+		return err
+	}
+	m := serviceMessage{Vault: c.Name, Unit: s.Name, Scheduler: string(in.Scheduler), Log: in.Scheduler.ServiceLog(s.Service), DryRun: in.Dry}
+	if !in.Dry {
+		return in.install(ctx, a, c, s, m)
+	}
+	if err := in.PrintService(a, s); err != nil {
+		return err
+	}
+	if a.JSON {
+		a.Emit(m)
+	}
+	unattended.SayDry(a)
+	return nil
+}
+
+func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Config, s unattended.Service, m serviceMessage) (err error) {
+	before := unattended.SchedulersWith(ctx, s.Service)
+	if err := stopService(ctx, c, s.Service, before); err != nil {
+		return err
+	}
+	if m.Endpoint, err = in.rehearse(ctx, a, c); err != nil {
+		if len(before) > 0 {
+			a.Warn("the earlier service is removed, so vault %s is not served until this command succeeds", c.Name)
+		}
+		return err
+	}
+	if m.Lasting, err = in.InstallService(ctx, a, s); err != nil {
+		return exit.WithHint(fmt.Errorf("the gateway's service is not installed: %w", err), exit.Failed,
+			"fix the cause and run the same command again; or start the gateway yourself with holdfast serve s3")
+	}
+	at, _ := in.door.address() // run has checked it
+	var why error
+	if !unattended.AwaitService(ctx, func() bool { why = gateway.Probe(ctx, at); return why == nil }) {
+		return exit.WithHint(fmt.Errorf("the service is installed, but its gateway is not ready: %w", cmp.Or(ctx.Err(), why)), exit.Failed,
+			m.Log+"; fix the cause and run the same command again")
+	}
+	if a.JSON {
+		a.Emit(m)
+	} else {
+		a.Printf("vault %s is served at %s, by service %s (%s)\n", c.Name, m.Endpoint, m.Unit, m.Scheduler)
+	}
+	a.Say("%s", m.Log)
+	_, err = makeFirstKey(ctx, a, c, m.Endpoint)
+	return err
+}
+
+// rehearse starts the gateway here and stops it, so that a refusal is seen by a person and not only by a log.
+func (in *installation) rehearse(ctx context.Context, a *cli.App, c gateway.Config) (endpoint string, err error) {
+	t := &teller{a: a, begun: true}
+	c.Opened = t.opened
+	g, err := gateway.New(ctx, c)
+	if err != nil {
+		return "", err
+	}
+	t.readOnly = g.ReadOnly()
+	d, done, err := in.door.open(ctx, a, g, c)
+	if err == nil {
+		defer done()
+		_, err = g.Start(ctx, d)
+	}
+	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTime)
+	defer cancel()
+	_ = g.Close(stopping) // the service commits what is left
+	return d.URL, err
+}
+
+func serviceRemove(a *cli.App) *cobra.Command {
+	var user, dry bool
+	c := &cobra.Command{
+		Use: "remove", Short: "stop the S3 endpoint and remove its service; keys and buckets stay", Args: cli.Exactly(0),
+		Example: "  holdfast s3 service remove",
+		RunE:    func(c *cobra.Command, _ []string) error { return removeService(c.Context(), a, user, dry) },
+	}
+	c.Flags().BoolVar(&user, "user", os.Geteuid() != 0, "remove this user's service instead of the system-wide one")
+	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "only print what would be removed")
+	return c
+}
+
+func removeService(ctx context.Context, a *cli.App, user, dry bool) error {
+	c, err := gateways.Config(a)
+	if err != nil {
+		return err
+	}
+	s, err := serviceOf(c, user)
+	if err != nil {
+		return err
+	}
+	found := unattended.SchedulersWith(ctx, s)
+	if !dry {
+		if err := stopService(ctx, c, s, found); err != nil {
+			return err
+		}
+		unattended.RemoveProgramCopy(s)
+	}
+	switch {
+	case a.JSON:
+		a.Emit(serviceRemovedMessage{Vault: c.Name, Unit: s.Name, Found: len(found) > 0, DryRun: dry})
+	case len(found) == 0:
+		a.Printf("no service is installed for vault %s\n", c.Name)
+	case dry:
+		a.Printf("would stop the gateway and remove service %s\n", s.Name)
+	default:
+		a.Printf("stopped the gateway and removed service %s; keys and buckets stay\n", s.Name)
+	}
+	return nil
+}
+
+// stopService removes a service from its schedulers, and waits until the gateway that writes has ended.
+func stopService(ctx context.Context, c gateway.Config, s timer.Service, from []timer.Scheduler) error {
+	if len(from) == 0 {
+		return nil
+	}
+	running, found := gateway.Running(ctx, c.Home, c.Name)
+	for _, scheduler := range from {
+		if err := scheduler.RemoveService(ctx, s); err != nil {
+			return exit.WithHint(fmt.Errorf("remove %s: %w", s.Name, err), exit.Failed, "fix the cause and run the same command again")
+		}
+	}
+	if found && slices.Contains(from, timer.Windows) { // it ends only its script
+		if p, err := os.FindProcess(running.PID); err == nil {
+			_ = p.Kill() // a gateway that goes on is reported below
+		}
+	}
+	if found && !unattended.AwaitService(ctx, func() bool { return gateway.Idle(ctx, c.Home, c.Name) }) {
+		return exit.WithHint(cmp.Or(ctx.Err(), errors.New("the service is removed, but the gateway still runs")), exit.Failed,
+			fmt.Sprintf("it may have been started by hand; end process %d to stop it", running.PID))
+	}
+	return nil
+}

@@ -1,0 +1,261 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"holdfast/internal/bg"
+	"holdfast/internal/bucket"
+	"holdfast/internal/bucketvault"
+	"holdfast/internal/table"
+	"holdfast/ledger"
+	"holdfast/vault/local"
+)
+
+const (
+	retryEvery  = 3 * time.Second // between two attempts to open the store
+	watchEvery  = time.Second
+	expireEvery = time.Hour
+	// drainTime is how long requests may go on when the gateway stops.
+	drainTime = 5 * time.Second
+)
+
+// Config names a profile, and says how it is served. Only Home and Name are required.
+type Config struct {
+	Home    local.Home
+	Name    string
+	Options local.Options // Wait is for another command that is the writer; Warn is called by several goroutines
+	Program string        // is recorded in commits
+
+	ReadOnly bool // a device that may only read implies it
+	Succession
+	CommitEvery time.Duration // how long a write may stay uncommitted; 0 is an hour
+
+	Admin string // the loopback address of health, metrics and the control channel; any port if empty
+	// Errors are sentinels that errors.Is still finds in a task's error after the control channel.
+	Errors []error
+
+	Opened  func(Facts)  // is told when the store has opened; may be nil
+	Changed func(Status) // is told of each state after the one that Start has returned with; may be nil
+}
+
+// Gateway is one process's service of a vault. It is made by New, started once, and closed once.
+type Gateway struct {
+	cfg    Config
+	unlock func() // of the profile's gateway lock
+	meters *meters
+	admin  *admin
+	doors  []*entrance
+	tasks  []anyTask
+
+	store    atomic.Pointer[bucketvault.Store] // nil until it has opened
+	why      atomic.Pointer[string]            // the store has not opened
+	strict   atomic.Int64                      // the charter's limit of strict holds, in nanoseconds
+	stopping atomic.Bool
+
+	requests sync.RWMutex // shared by each request that may use the store
+	servers  sync.WaitGroup
+	work     bg.Group
+	failed   chan error
+}
+
+// New checks the profile and opens the admin listener. It uses no network. If another gateway of the profile
+// writes on this machine, a writer gets a *RunningError.
+func New(ctx context.Context, c Config) (_ *Gateway, err error) {
+	if c, err = c.checked(); err != nil {
+		return nil, err
+	}
+	g := &Gateway{cfg: c, unlock: func() {}, tasks: tasks(), failed: make(chan error, 1)}
+	g.work.Log = slog.New(slog.DiscardHandler)
+	g.notOpen("the gateway is starting")
+	if !c.ReadOnly {
+		var running *place
+		if g.unlock, running, err = c.enter(ctx); err != nil {
+			return nil, err
+		} else if running != nil {
+			return nil, &RunningError{running.Process}
+		}
+	}
+	g.meters = newMeters(g.Status, c.Program)
+	if g.admin, err = listenAdmin(ctx, c.Admin); err != nil {
+		g.unlock()
+		return nil, err
+	}
+	return g, nil
+}
+
+// checked returns the configuration as it applies to the profile's device.
+func (c Config) checked() (Config, error) {
+	p, err := c.Home.Load(c.Name)
+	if err != nil {
+		return c, err
+	}
+	if g, err := ledger.ReadGrant(p.Grant); err == nil && g.Rights == ledger.Read && !c.asked() {
+		c.ReadOnly = true
+	}
+	c.Options = c.Options.WithDefaults()
+	return c, nil
+}
+
+// ReadOnly reports whether the gateway was meant not to write.
+func (g *Gateway) ReadOnly() bool { return g.cfg.ReadOnly }
+
+// AdminURL returns where health and metrics are served.
+func (g *Gateway) AdminURL() string { return "http://" + g.admin.listener.Addr().String() }
+
+// Store returns the store; nil while the network has been away since the start.
+func (g *Gateway) Store() *bucketvault.Store { return g.store.Load() }
+
+// Start serves the doors, whose listeners it then owns, and tries to open the store. If the network is
+// away it returns all the same, and keeps trying; the doors answer 503 meanwhile. Close is needed in any case.
+func (g *Gateway) Start(ctx context.Context, doors ...Door) (Status, error) {
+	for _, d := range doors {
+		g.doors = append(g.doors, g.serveDoor(d))
+	}
+	g.serveAdmin()
+	if err := g.announce(); err != nil {
+		return Status{}, err
+	}
+	if err := g.tryOpen(ctx); err != nil {
+		return Status{}, err
+	}
+	s := g.Status()
+	g.work.Go("watch", func(ctx context.Context) error { return g.watch(ctx, s.State) })
+	g.work.Go("open", g.keepOpening)
+	return s, nil
+}
+
+// tryOpen returns nil if the store has opened, or may open later.
+func (g *Gateway) tryOpen(ctx context.Context) error {
+	s, err := g.cfg.open(ctx)
+	if err != nil {
+		if ctx.Err() != nil || !mayPass(err) {
+			return err
+		}
+		g.notOpen(err.Error())
+		return nil
+	}
+	facts := g.cfg.facts(s)
+	g.strict.Store(int64(strictLimit(s)))
+	for _, d := range g.doors {
+		if work := d.admit(s); work != nil {
+			g.work.Go("door", func(ctx context.Context) error { work(ctx); return nil })
+		}
+	}
+	g.store.Store(s)
+	g.work.Go("charter", func(ctx context.Context) error { return g.followCharter(ctx, s) })
+	g.work.Go("lifecycle", func(ctx context.Context) error { return g.expire(ctx, s) })
+	if g.cfg.Opened != nil {
+		g.cfg.Opened(facts)
+	}
+	return nil
+}
+
+func (g *Gateway) notOpen(why string) { g.why.Store(&why) }
+
+func (g *Gateway) keepOpening(ctx context.Context) error {
+	for g.Store() == nil && pause(ctx, retryEvery) {
+		if err := g.tryOpen(ctx); err != nil && ctx.Err() == nil {
+			g.fail(err)
+			break
+		}
+	}
+	return nil
+}
+
+func (g *Gateway) watch(ctx context.Context, last table.State) error {
+	for pause(ctx, watchEvery) {
+		if now := g.Status(); now.State != last && g.cfg.Changed != nil && !g.stopping.Load() {
+			last = now.State
+			g.cfg.Changed(now)
+		}
+	}
+	return nil
+}
+
+// followCharter copies what requests need, since the charter cannot be read while the members are asked.
+func (g *Gateway) followCharter(ctx context.Context, s *bucketvault.Store) error {
+	for pause(ctx, watchEvery) {
+		g.strict.Store(int64(strictLimit(s)))
+	}
+	return nil
+}
+
+func strictLimit(s *bucketvault.Store) time.Duration {
+	return time.Duration(s.Vault.Charter().StrictHolds) * time.Second
+}
+
+// expire applies the buckets' lifecycle rules as soon as the store is writable, and then hourly.
+// It goes by the members' time, so that a wrong clock here expires nothing early.
+func (g *Gateway) expire(ctx context.Context, s *bucketvault.Store) error {
+	for wait := time.Duration(0); pause(ctx, wait); {
+		if wait = watchEvery; !s.State().Writable {
+			continue
+		}
+		wait = expireEvery
+		removed, err := bucket.Expire(ctx, s, s.Vault.Now())
+		g.meters.expired.Add(float64(removed))
+		if err != nil && ctx.Err() == nil {
+			g.warn("lifecycle rules were not applied, and are tried again in an hour: %v", err)
+		}
+	}
+	return nil
+}
+
+// Wait returns nil when ctx ends, or the error after which the gateway cannot go on.
+func (g *Gateway) Wait(ctx context.Context) error {
+	select {
+	case <-ctx.Done():
+		return nil
+	case err := <-g.failed:
+		return err
+	}
+}
+
+func (g *Gateway) fail(err error) {
+	select {
+	case g.failed <- err:
+	default: // the first cause is the one to tell
+	}
+}
+
+// Close lets running requests finish for some seconds, and commits. It gives up when ctx ends. An error
+// loses nothing that was acknowledged: the next start finds it in the logs.
+func (g *Gateway) Close(ctx context.Context) error {
+	g.stopping.Store(true)
+	defer g.unlock()
+	err := g.withdraw()
+	drain, cancel := context.WithTimeout(ctx, drainTime)
+	defer cancel()
+	var closing sync.WaitGroup
+	for _, d := range g.doors {
+		closing.Go(func() { d.close(drain) })
+	}
+	g.admin.close(drain)
+	closing.Wait()
+	g.servers.Wait()
+	g.requests.Lock() // for good
+	err = errors.Join(err, g.work.Close(ctx))
+	if s := g.Store(); s != nil {
+		err = errors.Join(err, s.Close(ctx))
+	}
+	return err
+}
+
+func (g *Gateway) warn(format string, args ...any) { g.cfg.Options.Warn(fmt.Sprintf(format, args...)) }
+
+// pause reports whether d has passed before ctx has ended.
+func pause(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-ctx.Done():
+	case <-t.C:
+	}
+	return ctx.Err() == nil
+}

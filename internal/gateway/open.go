@@ -1,0 +1,88 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"sync/atomic"
+
+	"holdfast/internal/bucketvault"
+	"holdfast/internal/failure"
+	"holdfast/internal/ident"
+	"holdfast/internal/table"
+	"holdfast/internal/tablestore"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/history"
+	"holdfast/vault/replica"
+)
+
+// Succession is what a person decides about an earlier writer.
+type Succession struct {
+	Owner   ident.PrivateKey // from the words; with it this device takes over from another writer
+	Without []string         // names or keys of operators that are gone for good
+}
+
+func (s Succession) asked() bool { return !s.Owner.IsZero() || len(s.Without) > 0 }
+
+// open makes one attempt to open the store.
+func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
+	without, err := c.gone(ctx)
+	if err != nil {
+		return nil, err
+	}
+	var opened atomic.Pointer[bucketvault.Store]
+	writable := func() bool { s := opened.Load(); return s != nil && s.State().Writable }
+	s, err := bucketvault.OpenStore(ctx,
+		bucketvault.Config{Home: c.Home, Name: c.Name, Options: c.Options, Writes: !c.ReadOnly, Program: c.Program},
+		tablestore.Config{Owner: c.Owner, Without: without, CommitEvery: c.CommitEvery, Log: newStoreLog(c.Options.Warn, writable)})
+	opened.Store(s)
+	return s, err
+}
+
+// gone finds the operators of Without.
+func (c Config) gone(ctx context.Context) (operators []ident.PublicKey, err error) {
+	if len(c.Without) == 0 {
+		return nil, nil
+	}
+	o := c.Options
+	o.Reads, o.Serves = true, true
+	s, err := vault.Open(ctx, c.Home, c.Name, o)
+	if err != nil {
+		return nil, err
+	}
+	defer s.Close() // it writes caches only
+	if _, err := s.Sync(ctx); err != nil {
+		return nil, err
+	}
+	for _, ref := range c.Without {
+		key, err := s.FindOperator(ctx, ref)
+		if err != nil {
+			return nil, err
+		}
+		operators = append(operators, key)
+	}
+	return operators, nil
+}
+
+// mayPass reports whether a failure to open the store is the network's.
+func mayPass(err error) bool {
+	marked := failure.Mark(err)
+	return errors.Is(marked, failure.ErrNetwork) || errors.Is(marked, failure.ErrOutOfReach) ||
+		errors.Is(err, table.ErrUnavailable) || errors.Is(err, context.DeadlineExceeded)
+}
+
+// Facts are what the person who runs a gateway may want to change.
+type Facts struct {
+	Charter ledger.Charter
+	BacksUp bool   // the device also makes backups, for which its commits have to wait
+	Warning string // about the vault's code; may be empty
+}
+
+func (c Config) facts(s *bucketvault.Store) Facts {
+	f := Facts{Charter: s.Vault.Charter(), Warning: s.Stats().Warning}
+	if rep, err := replica.Cached(c.Home, c.Name); err == nil { // it only decides about a piece of advice
+		f.BacksUp = slices.ContainsFunc(rep.History.Lanes[s.Vault.Device()], history.Link.IsSnapshot)
+	}
+	return f
+}

@@ -1,0 +1,79 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/s3"
+	"holdfast/internal/s3/keys"
+	"holdfast/internal/table"
+)
+
+// S3Door is the name of the door that speaks S3.
+const S3Door = "s3"
+
+// S3 says how the S3 protocol is served.
+type S3 struct {
+	Keys      func() *keys.Set // nil follows the profile's file of access keys
+	Anonymous bool             // requests without a key may read what ACLs grant to everyone
+	Finished  func(s3.Record)  // is called after each request, concurrently; may be nil
+}
+
+// S3 returns the door for S3 clients. It fails if the file of access keys is invalid.
+func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
+	if c.Keys == nil {
+		w, err := keys.Watch(g.cfg.Home.AccessKeyFile(g.cfg.Name), func(err error) { g.warn("%v", err) })
+		if err != nil {
+			return Door{}, err
+		}
+		c.Keys = w.Current
+	}
+	failures := &throttle{warn: g.cfg.Options.Warn}
+	config := s3.Config{
+		Keys: c.Keys, Domains: append(slices.Clone(at.Domains), "localhost"), External: at.External, Anonymous: c.Anonymous, Now: g.cfg.Options.Now,
+		ComplianceLimit: func() time.Duration { return time.Duration(g.strict.Load()) },
+		Finished: func(r s3.Record) {
+			g.meters.count(r)
+			if r.Err != nil && !errors.Is(r.Err, context.Canceled) && !errors.Is(r.Err, table.ErrUnavailable) && r.Status >= http.StatusInternalServerError {
+				failures.tell(fmt.Sprintf("request %s (%s) failed: %v", r.ID, r.Operation, r.Err))
+			}
+			if c.Finished != nil {
+				c.Finished(r)
+			}
+		},
+	}
+	return at.Door(S3Door, func(s table.Store) (http.Handler, func(context.Context)) {
+		config := config
+		config.Store = s
+		return g.withHealth(config, s3.New(config)), nil
+	}), nil
+}
+
+// withHealth answers load balancers at paths that name no bucket. Below a bucket's host name they are keys.
+func (g *Gateway) withHealth(c s3.Config, next http.Handler) http.Handler {
+	domains := slices.Clone(c.Domains)
+	if c.External != nil {
+		domains = append(domains, c.External.Hostname())
+	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		switch path := r.URL.Path; {
+		case path != "/_livez" && path != "/_readyz", isBelow(r.Host, domains), r.URL.RawQuery != "", r.Header.Get("Authorization") != "":
+			next.ServeHTTP(w, r)
+		case path == "/_livez":
+			answerHealth(w, !g.stopping.Load(), "")
+		default:
+			answerHealth(w, g.Status().Ready, "")
+		}
+	})
+}
+
+func isBelow(host string, domains []string) bool {
+	name := strings.ToLower((&url.URL{Host: host}).Hostname())
+	return slices.ContainsFunc(domains, func(d string) bool { return strings.HasSuffix(name, "."+strings.ToLower(d)) })
+}
