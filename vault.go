@@ -65,8 +65,12 @@ func Open(ctx context.Context, name string, o *Options) (*Vault, error) {
 	if err != nil {
 		return nil, failure.Mark(err)
 	}
+	once, err := local.SendOnceFromEnv()
+	if err != nil {
+		return nil, failure.Mark(err)
+	}
 	v := &Vault{grace: grace, home: home, name: name, turn: make(chan struct{}, 1)}
-	v.options = local.Options{Warn: o.Warn, Wait: cmp.Or(o.LockWait, local.DefaultWait), Shared: new(p2p.Shared)}.WithDefaults()
+	v.options = local.Options{SendOnce: once, Warn: o.Warn, Wait: cmp.Or(o.LockWait, local.DefaultWait), Shared: new(p2p.Shared)}.WithDefaults()
 	v.alive, v.end = context.WithCancel(context.Background())
 	return v, nil
 }

@@ -84,6 +84,7 @@ func (n *Node) assemble() {
 		Source:   n.host.Source,
 		Peers:    n.host.Known,
 		Learner:  n.learner,
+		Building: n.building(),
 
 		CheckDevices: n.revoked.Check,
 		OnClosed:     n.logs.Closed,

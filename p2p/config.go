@@ -40,6 +40,9 @@ type Config struct {
 	// wait for anything. Optional.
 	News func()
 
+	// Builds tells others that this node builds rows for writers, and serves its rows to other builders.
+	Builds bool
+
 	// Relay says whether this node relays now for admitted nodes that cannot be dialled. It is asked
 	// often. Nil never relays.
 	Relay func() bool

@@ -18,6 +18,7 @@ type Node struct {
 	Addrs       []string      // direct multiaddrs, without /p2p/
 	Via         []string      // circuit addresses, without the node's own /p2p/; see Relays
 	Relay       bool          // it offers to relay for nodes that cannot be dialled
+	Builds      bool          // it offers to build rows, and to serve builders; false before a hello
 	Space       int64         // free bytes
 	State       State         // what it announces; see StateAt
 	Until       time.Time     // end of an announced absence, at most MaxAway ahead; else zero

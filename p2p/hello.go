@@ -43,6 +43,7 @@ type helloRequest struct {
 	Inside  []string     `cbor:"inside,omitempty"` // private addresses, for nodes that are seen at the same address
 	Reads   int64        `cbor:"reads,omitempty"`  // the newest version of the charter that a node reads
 	Relay   bool         `cbor:"relay,omitempty"`  // the node offers to relay
+	Builds  bool         `cbor:"builds,omitempty"` // the node builds rows, and serves builders
 }
 
 // helloAnswer is the other side's. Refused tells why it does not accept the
@@ -62,6 +63,7 @@ type helloAnswer struct {
 	Beside   []string     `cbor:"beside,omitempty"` // other nodes that are seen at the asker's address, with /p2p/
 
 	Relay  bool              `cbor:"relay,omitempty"`
+	Builds bool              `cbor:"builds,omitempty"`
 	Behind []ident.PublicKey `cbor:"behind,omitempty"` // nodes that are reached through this one
 }
 
@@ -132,6 +134,7 @@ func (h *Host) request(to peer.ID) helloRequest {
 		r.Cert, r.Space, r.Addrs = h.certificate(), h.space(), h.claimsTo(to)
 		r.State, r.Until = h.state()
 		r.Inside, r.Reads, r.Relay = h.inside(to), ledger.NewestCharter, h.relays()
+		r.Builds = h.Builds
 	}
 	return r
 }
@@ -156,7 +159,7 @@ func (h *Host) readAnswer(key ident.PublicKey, c network.Conn, a helloAnswer) (N
 		h.dials.port.see(c, a.Observed)
 		h.meetBeside(a.Beside)
 	}
-	n := Node{Certificate: cert, Signed: a.Cert, Space: max(a.Space, 0), Source: source, Relay: a.Relay, Reads: max(a.Reads, ledger.CharterV1)}
+	n := Node{Certificate: cert, Signed: a.Cert, Space: max(a.Space, 0), Source: source, Relay: a.Relay, Builds: a.Builds, Reads: max(a.Reads, ledger.CharterV1)}
 	n.State, n.Until = readState(a.State, a.Until, h.Now())
 	n = h.seen(key, n, a.Addrs, a.Clock)
 	h.meetRelayed(c, n, a.Behind)
@@ -197,7 +200,7 @@ func (h *Host) serveHello(_ context.Context, st Stream) {
 	a := helloAnswer{
 		V: helloVersion, Network: h.Network(), Cert: h.certificate(), Clock: h.Now().UnixMilli(),
 		Space: h.space(), Addrs: h.claimsTo(s.Conn().RemotePeer()),
-		Reads: ledger.NewestCharter, Relay: h.relays(), Behind: h.Relaying(),
+		Reads: ledger.NewestCharter, Relay: h.relays(), Builds: h.Builds, Behind: h.Relaying(),
 	}
 	a.State, a.Until = h.state()
 	err := malformed
@@ -233,7 +236,7 @@ func (h *Host) receive(s *stream, r helloRequest) error {
 	if err != nil {
 		return err
 	}
-	n := Node{Certificate: cert, Signed: r.Cert, Space: max(r.Space, 0), Source: sourceOfNode(s.Conn()), Relay: r.Relay, Reads: max(r.Reads, ledger.CharterV1)}
+	n := Node{Certificate: cert, Signed: r.Cert, Space: max(r.Space, 0), Source: sourceOfNode(s.Conn()), Relay: r.Relay, Builds: r.Builds, Reads: max(r.Reads, ledger.CharterV1)}
 	n.State, n.Until = readState(r.State, r.Until, h.Now())
 	n = h.seen(s.remote, n, r.Addrs, r.Clock)
 	if known, ok := h.greeted(s.Conn().RemotePeer(), s.remote); ok && n.Skew < min(known.Skew, 0)-lateHello {

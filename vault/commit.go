@@ -108,7 +108,7 @@ func (s *Session) newCommit(ctx context.Context, b Backup) (c *commit, work cont
 		Code: s.Charter().Coded(), Keys: s.Profile.Keys, Recipient: recipient, Index: s.Profile.Index.Recipient(),
 		Nonce: c.open.nonce, Placer: c.open.next.Placer, Holder: s.Holder, Known: c.known,
 		CheckReceipt: c.open.checkReceipt, Counters: b.Count, Enough: s.Holders.MinShards(), Stored: c.growth.add, Line: s.Line, Refusals: s.refusers(),
-		Stragglers: s.Stragglers,
+		Stragglers: s.Stragglers, Builders: s.Builders(),
 	})
 	if err != nil {
 		c.end()

@@ -14,7 +14,7 @@ import (
 // units, _total for counters, no label per object.
 type Meters struct {
 	Stored, Served        prometheus.Counter
-	Appended              prometheus.Counter
+	Appended, Built       prometheus.Counter
 	Receipts, Votes, Acks prometheus.Counter
 	Expired, Released     prometheus.Counter
 	refusals              map[string]*prometheus.CounterVec // by protocol
@@ -56,6 +56,7 @@ func New(r prometheus.Registerer, version string) *Meters {
 		Stored:   counter("holdfast_shard_put_bytes_total", "Payload bytes put on the volume."),
 		Served:   counter("holdfast_shard_get_bytes_total", "Payload bytes served."),
 		Appended: counter("holdfast_log_append_bytes_total", "Bytes appended to the logs of buckets."),
+		Built:    counter("holdfast_shard_built_bytes_total", "Payload bytes that were built here instead of sent by their writer."),
 		Receipts: counter("holdfast_receipts_total", "Receipts signed."),
 		Votes:    counter("holdfast_votes_total", "Votes signed."),
 		Acks:     counter("holdfast_acks_total", "Certificates stored and acknowledged."),

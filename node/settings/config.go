@@ -38,6 +38,9 @@ type Config struct {
 	Roster    string         `toml:"roster,omitempty"`    // file with the operators; a relative path is in the node's folder
 	Vaults    string         `toml:"vaults,omitempty"`    // whose shards are taken: VaultsOpen, the default, or VaultsListed
 
+	// BuildShards lets writers send once: the node builds its shards from those of other nodes, and serves them its own.
+	BuildShards bool `toml:"build_shards,omitempty"`
+
 	// How this node audits the holders of the vaults of which it is a member.
 	AuditEvery     Duration `toml:"audit_every,omitzero"`     // between two rounds
 	AuditSamples   int      `toml:"audit_samples,omitzero"`   // groups a day, of each holder and vault, by all members together

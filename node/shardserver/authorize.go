@@ -45,6 +45,7 @@ type Server struct {
 	Peers    members.KnownPeers
 	asked    traffic.ProofLimiter
 	Learner  *CharterLearner // of charters that a peer cannot show; nil: of none
+	Building *Building       // nil: no rows are built
 
 	// CheckDevices, if not nil, brings what is known of a vault's devices up to date before one is served.
 	CheckDevices func(ctx context.Context, vault ident.CID)

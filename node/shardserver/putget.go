@@ -23,6 +23,11 @@ func (s *session) key(r shardrpc.Ref) store.Key {
 
 // Put implements shardrpc.Session.
 func (s *session) Put(ctx context.Context, nonce shardrpc.Nonce, index int, descriptor []byte, row io.Reader) error {
+	return s.put(ctx, nonce, index, descriptor, func() (io.Reader, func(), error) { return s.receiving(ctx, s.putClass(nonce), row) })
+}
+
+// put stores the row that open returns, if the peer may add it.
+func (s *session) put(ctx context.Context, nonce shardrpc.Nonce, index int, descriptor []byte, open func() (row io.Reader, done func(), err error)) error {
 	if err := s.writer(nonce); err != nil {
 		return err
 	}
@@ -48,7 +53,7 @@ func (s *session) Put(ctx context.Context, nonce shardrpc.Nonce, index int, desc
 		}
 		defer release()
 		// Only now: a vault that is refused takes no transfer while its members are asked.
-		row, done, err := s.receiving(ctx, s.putClass(nonce), row)
+		row, done, err := open()
 		if err != nil {
 			return err
 		}

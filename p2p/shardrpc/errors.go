@@ -51,4 +51,5 @@ var refusals = rpc.NewRefusals(
 	rpc.Row{Number: 27, Err: logs.ErrFenced},
 	rpc.Row{Number: 28, Err: logs.ErrDiverged},
 	rpc.Row{Number: 29, Err: logs.ErrLeaving},
+	rpc.Row{Number: 30, Err: ErrNotBuilt},
 )

@@ -38,6 +38,7 @@ func Messages(vault, segment ident.CID, descriptor []byte, n Nonce) map[string]a
 		"auth":            authRequest{Op: opAuth, Vault: vault, Grant: true, Parts: []uint64{2000, 300}},
 		"auth, nothing":   authRequest{Op: opAuth, Vault: vault},
 		"put":             putRequest{Op: opPut, Nonce: n, Index: 1, Descriptor: descriptor},
+		"build":           buildRequest{opBuild, Build{Nonce: n, Index: 1, Descriptor: descriptor, Sources: []Source{{Row: 0, Node: name.Lane}}}},
 		"get":             getRequest{Op: opGet, Segment: segment, Index: 0},
 		"get, answer":     getAnswer{Size: 8 << 20},
 		"range":           rangeRequest{Op: opRange, Segment: segment, Index: 1, Off: 65536, N: 16384},
@@ -113,6 +114,8 @@ func Parse(p []byte) []byte {
 		return try(m, err)
 	case opAppend, opRead, opHandover:
 		return try(parseSpan(p))
+	case opBuild:
+		return try(parseBuild(p))
 	case opClose:
 		return try(parseClose(p))
 	}

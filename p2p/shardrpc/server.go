@@ -51,6 +51,8 @@ func (v *visit) answer(ctx context.Context, x *rpc.Exchange, request []byte) err
 		return v.auth(ctx, x, request)
 	case opPut:
 		return v.put(ctx, x, request)
+	case opBuild:
+		return v.build(ctx, x, request)
 	case opGet:
 		return v.get(ctx, x, request)
 	case opRange:

@@ -28,6 +28,8 @@ type Options struct {
 	// Grace is how long a node may show no sign of life, beyond the time that the others took, before the session
 	// goes on without it where it is not needed. 0 waits for every node up to the limits of each request.
 	Grace time.Duration
+	// SendOnce says when backups have members build rows instead of sending them.
+	SendOnce SendOnce
 	// Serves says that the session answers other programs' reads, perhaps for days. It leaves the local
 	// index to other commands and fills one of its own, and waits only briefly for a lost network.
 	Serves bool

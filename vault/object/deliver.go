@@ -13,13 +13,14 @@ import (
 	"holdfast/p2p/shardrpc"
 )
 
-// delivery is one segment's rows on their way to n holders, all at once.
+// delivery is one segment's rows on their way to n holders: all at once, or in stages.
 type delivery struct {
 	w *Writer
 	s *segment
 
-	round *straggler.Round
-	asked chan struct{} // closed when those that have refused before have answered
+	stages *stages
+	round  *straggler.Round
+	asked  chan struct{} // closed when those that have refused before have answered
 
 	mu      sync.Mutex
 	flights []flight // of shard i
@@ -81,10 +82,13 @@ func (w *Writer) deliverOnce(ctx context.Context, s *segment) ([]ident.PublicKey
 	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
-	d := &delivery{w: w, s: s, flights: make([]flight, n), asked: make(chan struct{}), round: w.cfg.Stragglers.Begin()}
+	d := &delivery{w: w, s: s, flights: make([]flight, n), asked: make(chan struct{})}
+	d.stages = d.stage(ctx, nodes)
+	d.round = w.cfg.Stragglers.Begin()
 	defer d.round.End()
 	outcomes := make(chan outcome, n)
 	var group sync.WaitGroup
+	group.Go(func() { d.stages.watch(ctx) })
 	before := 0
 	for i, node := range nodes {
 		first := w.cfg.Refusals.Refused(node)
@@ -96,7 +100,7 @@ func (w *Writer) deliverOnce(ctx context.Context, s *segment) ([]ident.PublicKey
 				outcomes <- outcome{shard: i, err: context.Cause(ctx)}
 				return
 			}
-			o := d.shard(ctx, i, node)
+			o := d.row(ctx, i, node)
 			o.first = first
 			outcomes <- o
 		})
@@ -218,6 +222,26 @@ func tooFew(n, enough int, reasons []error) error {
 	return fmt.Errorf("%w: at most %d of %d can be placed, %d are needed: %w", err, n-len(reasons), n, enough, errors.Join(reasons...))
 }
 
+// row has a row built by its holder, or else sends it.
+func (d *delivery) row(ctx context.Context, shard int, node ident.PublicKey) outcome {
+	if d.stages.build(ctx, shard, node) {
+		d.placed(shard, node)
+		d.w.cfg.Counters.Built.Add(int64(len(d.s.rows[shard])))
+		return outcome{shard: shard, node: node}
+	}
+	o := d.shard(ctx, shard, node)
+	d.stages.note(o)
+	o.took = d.stages.shared(o.took)
+	return o
+}
+
+// placed notes that a node has acknowledged a row.
+func (d *delivery) placed(shard int, node ident.PublicKey) {
+	d.s.batch.targets.succeed(node)
+	d.w.cfg.Refusals.Note(node, len(d.s.rows[shard]), false)
+	d.w.cfg.Counters.Placed.Add(int64(len(d.s.rows[shard])))
+}
+
 // shard brings one row to its holder, or to spares until one has it.
 func (d *delivery) shard(ctx context.Context, shard int, node ident.PublicKey) outcome {
 	err := d.s.batch.targets.nobody(node)
@@ -227,11 +251,10 @@ func (d *delivery) shard(ctx context.Context, shard int, node ident.PublicKey) o
 		var took time.Duration
 		strikes := d.s.batch.targets.strikesOf(node)
 		if took, err = d.send(ctx, shard, node); err == nil {
-			d.s.batch.targets.succeed(node)
-			d.w.cfg.Refusals.Note(node, len(d.s.rows[shard]), false)
-			d.w.cfg.Counters.Placed.Add(int64(len(d.s.rows[shard])))
+			d.placed(shard, node)
 			return outcome{shard: shard, node: node, took: took}
 		}
+		d.stages.note(outcome{shard: shard, err: err})
 		if ctx.Err() != nil {
 			break
 		}
@@ -282,6 +305,16 @@ func (d *delivery) attempt(ctx context.Context, shard int, node ident.PublicKey)
 		err = fmt.Errorf("%w: %w", cause, err)
 	}
 	return time.Since(begun), err
+}
+
+// age returns how long a row has been under way; 0 if it is not.
+func (d *delivery) age(shard int) time.Duration {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if f := d.flights[shard]; f.cancel != nil {
+		return time.Since(f.begun)
+	}
+	return 0
 }
 
 func (d *delivery) setFlight(shard int, f flight) {

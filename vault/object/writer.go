@@ -39,6 +39,8 @@ type WriterConfig struct {
 	Line Line
 	// Stragglers passes over holders that hang once Enough shards are placed. Nil waits for Patience.
 	Stragglers *straggler.Watch
+	// Builders lets the writer send only k rows of a large segment. Nil sends all.
+	Builders *Builders
 
 	// Refusals knows which holders have refused earlier commits. Nil knows of none.
 	Refusals Refusals
@@ -81,7 +83,8 @@ type Writer struct {
 	sealed  *pool // segments
 	parity  *pool
 
-	flow flow // of rows to their holders
+	flow   flow    // of rows to their holders
+	uplink *uplink // nil without Builders
 
 	gate  gate // chunks that are being stored are inside
 	seen  seen
@@ -120,7 +123,7 @@ func NewWriter(ctx context.Context, cfg WriterConfig) (*Writer, error) {
 	size := int(seal.SealedSize(seal.TargetSize(cfg.Code.K), 1))
 	cores := runtime.GOMAXPROCS(0)
 	w := &Writer{
-		cfg: cfg, coder: coder,
+		cfg: cfg, coder: coder, uplink: newUplink(cfg.Builders),
 		done:    ctx.Done(),
 		cause:   func() error { return context.Cause(ctx) },
 		fail:    fail,

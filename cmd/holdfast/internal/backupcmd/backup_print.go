@@ -19,7 +19,10 @@ func printBackup(a *cli.App, b vault.Backup, r vault.Result, took time.Duration,
 	}
 	if cli.Terminal(a.Out) {
 		a.Printf("snapshot %s  %s  %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSpan(took))
-		a.Printf("%s read, %s after compression, %s sent with redundancy\n", prose.FormatSize(m.BytesRead), prose.FormatSize(s.Stored), prose.FormatSize(m.BytesPlaced))
+		a.Printf("%s read, %s after compression, %s sent with redundancy\n", prose.FormatSize(m.BytesRead), prose.FormatSize(s.Stored), prose.FormatSize(m.BytesPlaced-m.BytesBuilt))
+		if m.BytesBuilt > 0 {
+			a.Printf("the nodes built another %s of redundancy\n", prose.FormatSize(m.BytesBuilt))
+		}
 		a.Printf("%s\n", plainlyDurable(d))
 	} else { // scripts read these lines
 		a.Printf("snapshot %s  %s  %s  new %s  stored %s  took %s\n", r.ID()[:8], prose.Plural(int(s.Files), "file"), prose.FormatSize(s.Bytes), prose.FormatSize(s.Added), prose.FormatSize(s.Stored), prose.FormatSpan(took))
@@ -32,7 +35,7 @@ func summaryOf(b vault.Backup, r vault.Result, took time.Duration, changes *snap
 	m := backupSummaryMessage{
 		SnapshotID: r.ID(), totals: totalsOf(s, r.Notes, changes), Dirs: s.Dirs,
 		FilesChanged: s.Changed, FilesUnmodified: b.Archive.Counters.Skipped.Load(), FilesVanished: s.Vanished, Unread: s.Unread,
-		BytesRead: b.Archive.Counters.Bytes.Load(), DataAdded: s.Added, DataAddedPacked: s.Stored, BytesPlaced: b.Count.Placed.Load(),
+		BytesRead: b.Archive.Counters.Bytes.Load(), DataAdded: s.Added, DataAddedPacked: s.Stored, BytesPlaced: b.Count.Placed.Load(), BytesBuilt: b.Count.Built.Load(),
 		DataBlobs: b.Count.DataChunks.Load(), TreeBlobs: b.Count.TreeChunks.Load(), Segments: r.Segments,
 		Outcome: r.Outcome(), Complete: r.Complete(), Durability: r.Durability, SafeShards: r.Durability.Safe,
 		Members: r.Final.Members, MembersAcked: r.Final.Acks, Law: prose.ListOf(r.Law),

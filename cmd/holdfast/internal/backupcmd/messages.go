@@ -43,9 +43,10 @@ type backupSummaryMessage struct {
 	Unread          int64 `json:"unread"`
 
 	BytesRead       int64 `json:"bytes_read"`
-	DataAdded       int64 `json:"data_added"`        // bytes that were not stored before
-	DataAddedPacked int64 `json:"data_added_packed"` // the same after compression
-	BytesPlaced     int64 `json:"bytes_placed"`      // sent, with redundancy
+	DataAdded       int64 `json:"data_added"`            // bytes that were not stored before
+	DataAddedPacked int64 `json:"data_added_packed"`     // the same after compression
+	BytesPlaced     int64 `json:"bytes_placed"`          // given to the nodes, with redundancy
+	BytesBuilt      int64 `json:"bytes_built,omitempty"` // of these, built by nodes instead of sent
 	DataBlobs       int64 `json:"data_blobs"`
 	TreeBlobs       int64 `json:"tree_blobs"`
 	Segments        int   `json:"segments"`

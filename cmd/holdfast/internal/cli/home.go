@@ -61,7 +61,11 @@ func (a *App) Options() local.Options {
 // PromptOptions is Options for a command that does not wait for nodes that hang, unless it needs them.
 // A command that judges nodes or changes the charter uses Options.
 func (a *App) PromptOptions() (o local.Options, err error) {
-	if o = a.Options(); a.Grace == nil {
+	o = a.Options()
+	if o.SendOnce, err = local.SendOnceFromEnv(); err != nil {
+		return o, exit.Usagef("%v", err)
+	}
+	if a.Grace == nil {
 		return o, nil
 	}
 	if o.Grace, err = a.Grace(); err != nil {

@@ -44,6 +44,7 @@ func (n *nodeFlags) add(c *cobra.Command) {
 		}
 		return relay
 	}
+	f.BoolVar(&n.config.BuildShards, "build-shards", false, "exchange shards with other nodes so that backups upload less; multiplies this node's traffic")
 	f.StringSliceVar(&n.config.Bootstrap, "bootstrap", nil, "address of another node (multiaddr), or a file with one address per line; omit for the first node")
 	f.StringVar(&n.config.Network, "network", "", "name of the network (default: that of the --bootstrap node)")
 	f.StringVar(&n.config.Admin, "admin", settings.DefaultAdmin, "loopback address for status and metrics")
