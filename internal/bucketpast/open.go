@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"errors"
+	"fmt"
 	"time"
 
 	"holdfast/internal/bucket"
@@ -36,10 +37,13 @@ func OpenAt(ctx context.Context, l tablestore.Ledger, name string, at time.Time,
 	if s, err = tablestore.OpenKept(ctx, l, dir, c.choose); err != nil {
 		return nil, errors.Join(early, err)
 	}
-	if !c.found {
-		return nil, errors.Join(early, s.Close())
+	if c.found {
+		return &Past{s, early}, nil
 	}
-	return &Past{s, early}, nil
+	if err = early; !s.Complete {
+		err = fmt.Errorf("%w; holds may keep locked versions, but %w", early, table.ErrUnavailable)
+	}
+	return nil, errors.Join(err, s.Close())
 }
 
 // lockedChoice makes one bucket of the rows that holds keep.

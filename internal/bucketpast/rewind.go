@@ -59,7 +59,7 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 			return err
 		}
 		select {
-		case <-time.After(min(p.Began.Sub(k.vault.Now()), time.Second) + 10*time.Millisecond):
+		case <-time.After(min(p.Began.Sub(k.vault.Now()), time.Second) + 10*time.Millisecond): // so that Began is before all changes
 		case <-ctx.Done():
 		}
 		return ctx.Err()

@@ -23,12 +23,22 @@ func (g *gateway) expire(commits ...ident.CID) bucketvault.Deleted {
 }
 
 // membersSay asks for an expiry without the client's own judgement, and returns how far it comes.
-func (m *machine) membersSay(target ident.CID) (state ledger.CaseState, err error) {
+func (m *machine) membersSay(target ident.CID) (ledger.CaseState, error) {
+	m.t.Helper()
+	return m.membersSayTo(ledger.RequestExpiry, target)
+}
+
+// membersSayTo lets the owner ask if the kind is a release.
+func (m *machine) membersSayTo(kind ledger.RequestKind, target ident.CID) (state ledger.CaseState, err error) {
 	m.t.Helper()
 	m.command(func(s *vault.Session) {
-		r := must(ledger.SignRequest(s.Profile.Device, ledger.Request{
-			Vault: s.Vault(), Charter: s.Charter().CID(), Kind: ledger.RequestExpiry, Targets: []ident.CID{target},
-			By: s.Device(), Clock: ledger.Millis(m.now()), Nonce: [16]byte{1},
+		by := s.Profile.Device
+		if kind == ledger.RequestRelease {
+			by = m.kit.Entropy.OwnerKey()
+		}
+		r := must(ledger.SignRequest(by, ledger.Request{
+			Vault: s.Vault(), Charter: s.Charter().CID(), Kind: kind, Targets: []ident.CID{target},
+			By: by.Public(), Clock: ledger.Millis(m.now()), Nonce: [16]byte{1},
 		}))(m.t)
 		_, err = s.Council().Tell(m.t.Context(), func(ctx context.Context, member poll.Seat) error {
 			return member.Request(ctx, s.Vault(), r, ident.Signed{})

@@ -45,9 +45,9 @@ func (s *Store) takeOverAt(ctx context.Context, at time.Time) (*epoch, error) {
 
 // branchOff begins an epoch from an old commit.
 //
-// SPEC: A takeover at a named time claims a new generation, fences the newest epoch and that of the time's base, and
-// commits the base's state again. It then rewinds the whole table to that time.
-func (s *Store) branchOff(ctx context.Context, base head) (*epoch, error) {
+// SPEC: A takeover at a named time claims a new generation, fences the newest epoch and that of the time's starting commit, and
+// commits that commit's state again. It then rewinds the whole table to that time.
+func (s *Store) branchOff(ctx context.Context, start head) (*epoch, error) {
 	el, err := s.elect(ctx)
 	if err == nil {
 		err = s.mayWrite(el)
@@ -58,9 +58,9 @@ func (s *Store) branchOff(ctx context.Context, base head) (*epoch, error) {
 	if err != nil {
 		return nil, err
 	}
-	own, r := el.lanes[s.lane()], &recovered{cut: base.End}
+	own, r := el.lanes[s.lane()], &recovered{cut: start.End}
 	newest, _ := el.head() // its epoch is fenced even if it is unusable
-	for _, h := range []head{base, newest} {
+	for _, h := range []head{start, newest} {
 		q := h.question(el.Terms, s.ledger.Logs, s.cfg.Without, waitForUnheard)
 		q.Fence, q.Order = true, own.order
 		r.poll = journal.Ask(ctx, q)
@@ -69,12 +69,12 @@ func (s *Store) branchOff(ctx context.Context, base head) (*epoch, error) {
 		return nil, &UnheardError{r.poll.Unheard()}
 	}
 	s.notBefore = time.Now().Add(journal.Lease)
-	s.adopt(base)
-	if err := s.rebuild(ctx, base); err != nil {
+	s.adopt(start)
+	if err := s.rebuild(ctx, start); err != nil {
 		return nil, err
 	}
-	if base.Branch.Generation = own.generation; base.Branch.From == 0 {
-		base.Branch.From = base.End.Log
+	if start.Branch.Generation = own.generation; start.Branch.From == 0 {
+		start.Branch.From = start.End.Log
 	}
-	return s.resume(ctx, el, base, r)
+	return s.resume(ctx, el, start, r)
 }

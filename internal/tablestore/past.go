@@ -31,20 +31,20 @@ func OpenAt(ctx context.Context, l Ledger, at time.Time, dir string) (*Snapshot,
 			return ErrNoTable
 		}
 		line := newTimeline(s.manifests, el.Standing)
-		base, err := line.base(ctx, at)
+		start, err := line.start(ctx, at)
 		if err != nil {
 			return err
 		}
-		if base.Epoch == 0 || base.Commit.Released {
-			return line.tooEarly(ctx, at, base)
+		if start.Epoch == 0 || start.Commit.Released {
+			return line.tooEarly(ctx, at, start)
 		}
-		s.adopt(base)
-		if err := s.rebuild(ctx, base); err != nil {
+		s.adopt(start)
+		if err := s.rebuild(ctx, start); err != nil {
 			return err
 		}
-		s.Commit = base.Commit
-		p := replay{Snapshot: s, line: line, base: base, until: at, at: base.End, unlinked: map[uint64]bounds{}}
-		return p.run(ctx, journal.Ask(ctx, base.question(el.Terms, l.Logs, nil, glanceTime)), el.Proven)
+		s.Commit = start.Commit
+		p := replay{Snapshot: s, line: line, start: start, until: at, at: start.End, unlinked: map[uint64]bounds{}}
+		return p.run(ctx, journal.Ask(ctx, start.question(el.Terms, l.Logs, nil, glanceTime)), el.Proven)
 	})
 }
 
@@ -57,11 +57,12 @@ func (s *Store) At(ctx context.Context, at time.Time) (*Snapshot, error) {
 	return OpenAt(ctx, s.ledger, at, dir)
 }
 
-// replay follows the chain from a base to a time. It never leaves the base's epoch: the next one began after that time.
+// replay follows the chain from a starting commit to a time. It never leaves that commit's epoch:
+// the next one began after that time.
 type replay struct {
 	*Snapshot
 	line  timeline
-	base  head
+	start head
 	until time.Time
 
 	at       journal.Position
@@ -85,14 +86,14 @@ func (p *replay) run(ctx context.Context, holders *journal.Poll, proven bool) er
 	p.setOpen(func(log uint64) (erasure.Code, []journal.Row) { return codes[log], holders.Rows(log) })
 	unread := false
 	for _, c := range p.line.commits {
-		if !c.follows(p.base.Commit) || p.passed && len(p.unlinked) == 0 {
+		if !c.follows(p.start.Commit) || p.passed && len(p.unlinked) == 0 {
 			continue
 		}
 		h, err := p.line.state(ctx, c)
 		if err != nil {
 			return err
 		}
-		if h.Epoch == 0 || h.Generation < p.base.Generation {
+		if h.Epoch == 0 || h.Generation < p.start.Generation {
 			continue
 		}
 		p.link(ctx, h)
@@ -101,10 +102,10 @@ func (p *replay) run(ctx context.Context, holders *journal.Poll, proven bool) er
 			return err
 		}
 		if unread = unread || failed; failed && c.Released {
-			return p.line.tooEarly(ctx, p.until, p.base)
+			return p.line.tooEarly(ctx, p.until, p.start)
 		}
-		if !h.sameEpoch(p.base) {
-			p.Complete = h.Branch == p.base.Branch && p.at.Same(h.End)
+		if !h.sameEpoch(p.start) {
+			p.Complete = h.Branch == p.start.Branch && p.at.Same(h.End)
 			break
 		}
 	}
@@ -117,7 +118,7 @@ func (p *replay) follow(ctx context.Context, source journal.Source, used func(jo
 	if p.passed {
 		return nil
 	}
-	p.at, err = p.chain(p.base, source).Follow(ctx, p.at, func(rec journal.Record) error {
+	p.at, err = p.chain(p.start, source).Follow(ctx, p.at, func(rec journal.Record) error {
 		all, err := p.transactions(rec)
 		if err != nil {
 			return err

@@ -269,7 +269,7 @@ func TestATimeOutOfReachNamesTheEarliest(t *testing.T) {
 		refused(past[0], all[2])
 		past[1].isIn(t, v)
 
-		// The base stays, and the records after it go.
+		// The starting commit stays, and the records after it go.
 		v.Release(func(e memvault.Entry) bool { return e.Entry == all[3].Entry || e.Entry == all[4].Entry })
 		if _, err := tablestore.OpenAt(t.Context(), v.Client(9), past[1].at, t.TempDir()); !errors.As(err, new(*tablestore.TooEarlyError)) {
 			t.Errorf("in a gap: %v", err)

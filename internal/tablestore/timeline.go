@@ -75,11 +75,11 @@ func (h head) since() time.Time {
 	return h.Commit.Time
 }
 
-// base returns the commit from which the table at a time is replayed. It may be released. Its epoch is 0 if there is none.
+// start returns the commit from which the table at a time is replayed. It may be released. Its epoch is 0 if there is none.
 //
-// SPEC: The **base** of a time is, among the commits with an epoch that were certified by then, the newest one of the
+// SPEC: The **starting commit** of a time is, among the commits with an epoch that were certified by then, the newest one of the
 // highest generation.
-func (l timeline) base(ctx context.Context, at time.Time) (best head, err error) {
+func (l timeline) start(ctx context.Context, at time.Time) (best head, err error) {
 	found := map[ident.PublicKey]bool{}
 	for _, c := range slices.Backward(l.commits) {
 		if c.Time.After(at) || found[c.Lane] {
@@ -109,8 +109,8 @@ func (l timeline) next(ctx context.Context, at time.Time, generation uint64) (he
 	return head{}, nil
 }
 
-func (l timeline) tooEarly(ctx context.Context, at time.Time, base head) error {
-	h, err := l.next(ctx, at, base.Generation)
+func (l timeline) tooEarly(ctx context.Context, at time.Time, start head) error {
+	h, err := l.next(ctx, at, start.Generation)
 	if err != nil {
 		return err
 	}
@@ -124,18 +124,18 @@ func (h head) firstSecond() time.Time {
 	return h.since().Add(time.Second - 1).Truncate(time.Second)
 }
 
-// follows reports whether a commit may continue the chain of a base.
-func (c Commit) follows(base Commit) bool {
-	if c.Lane == base.Lane {
-		return c.Height > base.Height
+// follows reports whether a commit may continue the chain of a starting commit.
+func (c Commit) follows(start Commit) bool {
+	if c.Lane == start.Lane {
+		return c.Height > start.Height
 	}
-	return !c.Time.Before(base.Time)
+	return !c.Time.Before(start.Time)
 }
 
 // Superseded returns the commits that the table needs at no time from a given one on, and the earliest time at which
 // it can be read without them. They are not released, and may be held.
 //
-// SPEC: A time needs its base and every later commit, except those of writers that the base has replaced.
+// SPEC: A time needs its starting commit and every later commit, except those of writers that the starting commit has replaced.
 func Superseded(ctx context.Context, commits Commits, from time.Time) (old []Commit, earliest time.Time, err error) {
 	ms := newManifests(commits)
 	el, err := ms.elect(ctx)
@@ -146,22 +146,22 @@ func Superseded(ctx context.Context, commits Commits, from time.Time) (old []Com
 		return nil, earliest, errUnproven
 	}
 	l := newTimeline(ms, el.Standing)
-	base, err := l.base(ctx, from)
-	if err == nil && (base.Epoch == 0 || base.Commit.Released) {
-		base, err = l.next(ctx, from, base.Generation)
+	start, err := l.start(ctx, from)
+	if err == nil && (start.Epoch == 0 || start.Commit.Released) {
+		start, err = l.next(ctx, from, start.Generation)
 	}
-	if err != nil || base.Epoch == 0 {
+	if err != nil || start.Epoch == 0 {
 		return nil, earliest, err
 	}
 	for _, c := range l.commits {
 		of := el.lanes[c.Lane]
-		replaced := c.Lane != base.Commit.Lane && of.generation < base.Generation && !base.since().After(from)
-		claims := of.generation > base.Generation && c.Entry == of.newest.Entry // its takeover is not finished
-		if !c.Released && !claims && c.Entry != base.Commit.Entry && (replaced || !c.follows(base.Commit) && !c.Time.After(from)) {
+		replaced := c.Lane != start.Commit.Lane && of.generation < start.Generation && !start.since().After(from)
+		claims := of.generation > start.Generation && c.Entry == of.newest.Entry // its takeover is not finished
+		if !c.Released && !claims && c.Entry != start.Commit.Entry && (replaced || !c.follows(start.Commit) && !c.Time.After(from)) {
 			old = append(old, c)
 		}
 	}
-	return old, base.firstSecond(), nil
+	return old, start.firstSecond(), nil
 }
 
 func checkPast(l Ledger, at time.Time) error {
