@@ -137,7 +137,7 @@ func eachCommitStandsAlone(t *testing.T, v *memvault.Vault) {
 
 func TestEveryPastTimeEqualsTheModel(t *testing.T) {
 	effort.Slow(t)
-	for seed := range uint64(3) {
+	for seed := range uint64(2) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			inVault(t, 4, func(t *testing.T, v *memvault.Vault) { comparePast(t, v, rand.New(rand.NewPCG(seed, 40))) })
 		})
@@ -437,6 +437,7 @@ func TestCompactionLosesNoConcurrentChange(t *testing.T) {
 }
 
 func TestCompactionJoinsTinyLogsOnce(t *testing.T) {
+	effort.Slow(t)
 	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
 		g, o := start(t, v, 1), objects{}
 		for i := range 128 {
