@@ -36,6 +36,8 @@ type Health struct {
 	Broken    []string           // snapshots whose trees cannot be walked now, and why
 	Closed    []catalog.Snapshot // that this machine cannot open: nothing is known of what they need
 	False     []content.FalseClaims
+	Buckets   int   // whose chunks were looked up
+	BucketErr error // why not all of them could be checked
 
 	amiss   int // of the closed ones, those that no revoked device has made
 	reading status.Reading
@@ -53,7 +55,7 @@ type BadShard struct {
 // Safe reports whether every byte can be read, nothing was rejected and nothing is closed.
 // Whether the vault is safe is for its Verdict to say.
 func (h Health) Safe() bool {
-	return h.Margin >= 0 && len(h.Lost) == 0 && len(h.IllCoded) == 0 && h.Missing == 0 && len(h.Broken) == 0 && len(h.Closed) == 0 && len(h.False) == 0
+	return h.Margin >= 0 && len(h.Lost) == 0 && len(h.IllCoded) == 0 && h.Missing == 0 && len(h.Broken) == 0 && len(h.Closed) == 0 && len(h.False) == 0 && h.BucketErr == nil
 }
 
 // CheckOptions say how hard to look.
@@ -95,6 +97,10 @@ func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 	}
 	if o.Trees {
 		err = s.checkContent(ctx, segs, o, &h)
+	}
+	if o.Trees && err == nil && s.Catalog.HasBuckets() {
+		h.BucketErr = s.checkBuckets(ctx, o.ReadData, &h)
+		err = context.Cause(ctx)
 	}
 	return h, err
 }

@@ -67,7 +67,7 @@ func (s *Session) checkLaneTrees(ctx context.Context, v *object.Reader, lane ide
 		}
 		missing = errors.Join(missing, absent)
 		snap, ok := open[e.CID]
-		if !ok || e.IsTagRecord() {
+		if !ok || !e.IsSnapshot() {
 			continue
 		}
 		err = s.checkTree(ctx, v, snap, walked, h)

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 
+	"holdfast/internal/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
@@ -45,6 +46,8 @@ func (h Health) Findings(st status.Status, standing poll.Standing) status.Findin
 	f.Lost = max(f.Lost, len(h.Lost))
 	f.Missing = max(f.Missing, int64(h.Shards-h.Present))
 	f.Margin = f.Margin && (h.Segments == 0 || st.MarginSafe(h.Operators))
-	f.Wrong = len(h.IllCoded) + len(h.False) + len(h.Broken) + h.amiss + int(min(h.Missing, 1))
+	if f.Wrong += len(h.IllCoded) + len(h.False) + len(h.Broken) + h.amiss + int(min(h.Missing, 1)); h.BucketErr != nil && !errors.Is(h.BucketErr, bucketview.ErrStale) {
+		f.Wrong++
+	}
 	return f
 }

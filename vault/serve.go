@@ -3,6 +3,7 @@ package vault
 import (
 	"context"
 
+	"holdfast/internal/bucketview"
 	"holdfast/vault/catalog"
 	"holdfast/vault/tree"
 )
@@ -17,7 +18,10 @@ func (s *Session) Serve(ctx context.Context, f catalog.Filter) (v tree.Vault, er
 		s.Close()
 		return v, err
 	}
-	return s.ServeChoice(v.Choice), nil
+	if v = s.ServeChoice(v.Choice); s.Catalog.HasBuckets() && !f.Chooses() {
+		v.Buckets = func(ctx context.Context) (tree.Buckets, error) { return bucketview.Serve(ctx, s.Replica) }
+	}
+	return v, nil
 }
 
 // ServeChoice is Serve for snapshots that are chosen already.

@@ -2,7 +2,9 @@ package buckettree
 
 import (
 	"bytes"
+	"cmp"
 	"context"
+	"slices"
 	"sync"
 
 	"holdfast/internal/table"
@@ -20,6 +22,11 @@ type ahead struct {
 
 	mu           sync.Mutex              // held while a batch is read
 	batch, older map[seal.ChunkID][]byte // the last two
+}
+
+// ByPlace orders chunks so that a table reads neighbours together.
+func ByPlace(a, b table.Chunk) int {
+	return cmp.Or(cmp.Compare(a.Log, b.Log), cmp.Compare(a.Record, b.Record), cmp.Compare(a.Offset, b.Offset))
 }
 
 // Expect implements snapshot.Source.
@@ -53,6 +60,7 @@ func (t *Tree) readAhead(ctx context.Context, c table.Chunk) []byte {
 	if len(chunks) == 1 {
 		return nil
 	}
+	slices.SortFunc(chunks, ByPlace)
 	a.batch, a.older = map[seal.ChunkID][]byte{}, a.batch
 	_ = t.table.Read(ctx, chunks, func(i int, plain []byte) error { // a chunk that fails is reported when it is read alone
 		a.batch[chunks[i].ID] = bytes.Clone(plain)

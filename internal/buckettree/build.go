@@ -56,7 +56,7 @@ func (b *builder) all(ctx context.Context) (err error) {
 	b.Root, err = b.store(ctx, b.open[0])
 	b.Newest = b.open[0].newest.Time()
 	b.places.sort()
-	return err
+	return cmp.Or(err, b.spool.finish())
 }
 
 func (b *builder) add(ctx context.Context, o *bucket.Object) error {

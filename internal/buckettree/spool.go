@@ -1,6 +1,7 @@
 package buckettree
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"io"
@@ -25,21 +26,27 @@ func (s *spool) add(p []byte) (int64, error) {
 	if s.tail = append(s.tail, p...); len(s.tail) < s.room {
 		return at, nil
 	}
-	if err := s.flush(); err != nil {
-		return 0, fmt.Errorf("write a temporary list of the objects: %w", err)
+	return at, s.flush()
+}
+
+// finish frees the memory, unless that is little: many spools may be open at once.
+func (s *spool) finish() (err error) {
+	if len(s.tail) > s.room/32 {
+		err = s.flush()
 	}
-	return at, nil
+	s.tail = bytes.Clone(s.tail)
+	return err
 }
 
 func (s *spool) flush() (err error) {
 	if s.file == nil {
 		if s.file, err = os.CreateTemp(s.dir, "holdfast-bucket-"); err != nil {
-			return err
+			return fmt.Errorf("make a temporary list of the objects: %w", err)
 		}
 		_ = os.Remove(s.file.Name()) // where the system allows it, so that a crash leaves nothing
 	}
 	if _, err := s.file.Write(s.tail); err != nil {
-		return err
+		return fmt.Errorf("write the temporary list of the objects: %w", err)
 	}
 	s.written, s.tail = s.size(), s.tail[:0]
 	return nil

@@ -49,7 +49,7 @@ func (t *Tree) Close() { t.spool.close() }
 
 // Snapshot returns a stand-in for code that takes a snapshot. Its ID is in no ledger.
 func (t *Tree) Snapshot() catalog.Snapshot {
-	s := catalog.Snapshot{Open: true, Info: snapshot.Snapshot{Root: t.Root, Stats: t.Stats, Time: snapshot.TimeOf(t.Newest), End: snapshot.TimeOf(t.Newest)}}
+	s := catalog.Snapshot{Bucket: t.Bucket, Open: true, Info: snapshot.Snapshot{Root: t.Root, Stats: t.Stats, Time: snapshot.TimeOf(t.Newest), End: snapshot.TimeOf(t.Newest)}}
 	s.Link.CID, s.Link.Time = ident.SumRaw(t.Root[:]), t.Newest
 	return s
 }

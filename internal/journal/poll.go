@@ -237,27 +237,12 @@ type Backlog struct {
 
 // Backlog sums up the answers without reading a log. It counts what k rows show.
 func (p *Poll) Backlog() (b Backlog) {
-	for log := p.q.From; len(p.q.Seatings) > 0; log++ {
-		var s Seating
-		var size int64
-		for _, o := range p.q.Seatings {
-			sizes := make([]int64, len(o.Seats))
-			for row, seat := range o.Seats {
-				sizes[row] = p.size(seat.Node, log, row)
-			}
-			if slices.Sort(sizes); sizes[len(sizes)-o.K] > size {
-				s, size = o, sizes[len(sizes)-o.K]
-			}
-		}
-		if size == 0 {
-			break
-		}
-		b.Bytes += size * int64(s.K)
-		for row, seat := range s.Seats {
-			has := p.size(seat.Node, log, row)
-			b.addLag(Lag{seat, row, size - has})
-			if has >= size && b.Written.IsZero() {
-				b.Written = time.UnixMilli(p.answers[seat.Node].files[log][0].Written)
+	for _, l := range p.OpenLogs() {
+		b.Bytes += l.Size * int64(l.K)
+		for row, seat := range l.Seats {
+			b.addLag(Lag{seat, row, l.Size - p.size(seat.Node, l.Number, row)})
+			if l.Has[row] && b.Written.IsZero() {
+				b.Written = time.UnixMilli(p.answers[seat.Node].files[l.Number][0].Written)
 			}
 		}
 	}

@@ -3,6 +3,7 @@ package overview
 import (
 	"time"
 
+	"holdfast/internal/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 )
@@ -21,7 +22,8 @@ type Facts struct {
 	Stored    int64 // bytes, before redundancy
 	Sources   []Source
 	Growth    []Point
-	Drills    []Drill // those with an alarm first
+	Drills    []Drill  // those with an alarm first
+	Buckets   *Buckets // nil if the vault has none
 
 	Requests  []Request // those that need attention first, then the newest
 	Trash     []Snapshot
@@ -50,6 +52,16 @@ const (
 	PartDrills   Part = "drills"
 	PartTrash    Part = "trash"
 )
+
+// Buckets is the state of a vault's buckets.
+type Buckets struct {
+	Writer      string
+	Committed   time.Time
+	Checked     bool // the nodes were asked for later writes
+	Running     bool
+	Uncommitted int64 // bytes
+	Alarm       bucketview.Alarm
+}
 
 // Operator sums up the holders of one operator.
 type Operator struct {

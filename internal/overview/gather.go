@@ -46,6 +46,9 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 		g.At, g.Verdict, g.Next = time.Now().Round(0), st.Findings(standing).Verdict(), st.Next(standing)
 		g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st.Holders)
 		g.addPeople(st)
+		if b := st.Buckets; b != nil && !b.Deleted {
+			g.Buckets = &Buckets{b.Writer, b.Commit.Time, !b.Blind && b.Err == nil, b.Running, b.Uncommitted, b.Alarm()}
+		}
 		g.addUrgent(glance, st)
 		g.LostVotes, g.Accusations = len(st.Voters.Lost), len(status.Evidence(ctx, s.Replica))
 		for _, e := range s.Ends(ctx) {

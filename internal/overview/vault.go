@@ -7,6 +7,7 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/bucketview"
 	"holdfast/internal/restore"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
@@ -45,6 +46,7 @@ type Loss struct {
 	Verdict           status.Verdict
 	Unsure            bool // newer snapshots may exist
 	Snapshots, Broken int
+	Buckets           bool // objects of them would be lost
 	Withstands        int
 	Backups           bool // would still be possible
 }
@@ -63,7 +65,7 @@ func (v Vault) WhatIf(ctx context.Context, operators []string) (Loss, error) {
 	l, err := s.WhatIf(ctx, parties)
 	return Loss{
 		Verdict: l.After.Findings(standing).Verdict(), Unsure: standing.Freshness == ledger.FreshUnknown,
-		Snapshots: l.Snapshots, Broken: len(l.Broken), Withstands: l.After.Withstands, Backups: l.After.AcceptsBackups(),
+		Snapshots: l.Snapshots, Broken: len(l.Broken), Buckets: l.Buckets, Withstands: l.After.Withstands, Backups: l.After.AcceptsBackups(),
 	}, err
 }
 
@@ -116,14 +118,15 @@ func (v Vault) History(ctx context.Context, path string) (h History, err error) 
 // Restoring says what Restore brings back, and where.
 type Restoring struct {
 	Snapshot, Path string
+	Bucket         string // if set, it takes the place of Snapshot
 	Target         string // must not exist yet
 	Counters       *snapshot.Counters
 	Failed         func(path string, err error)
 }
 
-// Restore writes a path of a snapshot into a new folder, which only this user can open.
+// Restore writes a path of a snapshot or bucket into a new folder, which only this user can open.
 func (v Vault) Restore(ctx context.Context, r Restoring) (restore.Verdict, error) {
-	s, _, err := v.synced(ctx, local.Options{Reads: true})
+	s, standing, err := v.synced(ctx, local.Options{Reads: true})
 	if err != nil {
 		return restore.Failed, err
 	}
@@ -131,14 +134,31 @@ func (v Vault) Restore(ctx context.Context, r Restoring) (restore.Verdict, error
 	if err := s.CheckRead(); err != nil {
 		return restore.Failed, err
 	}
-	snap, err := s.Catalog.Resolve(ctx, r.Snapshot, catalog.Filter{})
+	if r.Bucket == "" {
+		snap, err := s.Catalog.Resolve(ctx, r.Snapshot, catalog.Filter{})
+		if err != nil {
+			return restore.Failed, err
+		}
+		return r.run(ctx, restore.FromCatalog(s.Catalog), snap)
+	}
+	table, err := bucketview.Open(ctx, s.Replica, standing)
 	if err != nil {
 		return restore.Failed, err
 	}
+	defer table.Close()
+	objects, snap, err := table.Tree(ctx, r.Bucket)
+	if err != nil {
+		return restore.Failed, err
+	}
+	defer objects.Close()
+	return r.run(ctx, restore.FromData(objects.Lend(), s.Catalog), snap)
+}
+
+func (r Restoring) run(ctx context.Context, src restore.Source, snap catalog.Snapshot) (restore.Verdict, error) {
 	if err := cmp.Or(os.MkdirAll(filepath.Dir(r.Target), 0o700), os.Mkdir(r.Target, 0o700)); err != nil {
 		return restore.Failed, fmt.Errorf("make a new folder: %w", err)
 	}
-	run := restore.New(restore.FromCatalog(s.Catalog), restore.Config{
+	run := restore.New(src, restore.Config{
 		Options: snapshot.RestoreOptions{Target: r.Target, NoLink: true, Sync: true, Counters: r.Counters},
 		Tell: func(e restore.Event) {
 			if item, ok := e.(restore.Item); ok && item.Action == snapshot.Failed {

@@ -43,7 +43,7 @@ func (r *Run) earlyIn(ctx context.Context, snap catalog.Snapshot, path string, o
 	sum, err := r.pass(ctx, Pass{Snapshot: snap, Path: path, Options: o}, &object.Counters{})
 	r.first.Files += sum.Files + sum.Others + sum.Skipped
 	r.first.Bytes += sum.Bytes + sum.SkippedBytes
-	r.first.Lacking = r.first.Lacking || snap.Info.MayLack(path, snapshot.RestoreOptions{Include: o.First, Exclude: o.Exclude})
+	r.first.Lacking = r.first.Lacking || snap.Doubt != nil || snap.Info.MayLack(path, snapshot.RestoreOptions{Include: o.First, Exclude: o.Exclude})
 	if r.first.Failed += sum.Failed; err != nil {
 		r.first.Failed++
 	}

@@ -1,6 +1,7 @@
 package restore
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -23,14 +24,14 @@ type DeleteError struct {
 }
 
 func (e *DeleteError) Error() string {
-	return fmt.Sprintf("%v with snapshot %.8s: %v", snapshot.ErrDeleteUnsafe, e.Snapshot.ID(), e.Why)
+	return fmt.Sprintf("%v with %s: %v", snapshot.ErrDeleteUnsafe, e.Snapshot.Title(), e.Why)
 }
 
 func (e *DeleteError) Unwrap() []error { return []error{snapshot.ErrDeleteUnsafe, e.Why} }
 
 // checkDelete is the part of the guards that needs none of the snapshot's data.
 func checkDelete(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
-	if err := snap.Info.CheckDelete(); o.Delete && err != nil {
+	if err := cmp.Or(snap.Doubt, snap.Info.CheckDelete()); o.Delete && err != nil {
 		return &DeleteError{snap, err}
 	}
 	return nil

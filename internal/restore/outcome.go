@@ -20,6 +20,7 @@ type Outcome struct {
 	Mixed   bool // the target has files of snapshots that are no longer chosen
 	Skipped bool // a restore of all hosts has left out a source in the trash, or a fuller job
 	Emptied bool // the latest snapshot was made of a source that was empty then
+	Stale   bool // a bucket may lack writes that were acknowledged
 	Touched bool // anything at all was to be restored
 
 	// The patterns that have matched nothing. They are known only if no error has ended the restore.
@@ -39,6 +40,7 @@ const (
 	Kept
 	Skipped
 	Emptied
+	Stale
 	Renamed
 	Unset
 	Whole
@@ -61,6 +63,8 @@ func (o Outcome) Verdict() Verdict {
 		return Skipped
 	case o.Emptied:
 		return Emptied
+	case o.Stale:
+		return Stale
 	case o.Renamed > 0:
 		return Renamed
 	case o.Unset > 0:

@@ -32,6 +32,13 @@ func FromCatalog(cat *catalog.Catalog) Source {
 	return Source{Read: read, Check: check, Home: cat.Home}
 }
 
+// FromData reads a bucket that is open, and leaves it open.
+func FromData(data catalog.Data, cat *catalog.Catalog) Source {
+	src := FromCatalog(cat)
+	src.Read = func(context.Context, catalog.Snapshot, *object.Counters) (catalog.Data, error) { return data, nil }
+	return src
+}
+
 // Config says what a Run does. Its functions may be nil.
 type Config struct {
 	// Options are what was asked for. The Run adds the guards.
@@ -103,7 +110,7 @@ func (r *Run) Single(ctx context.Context, snap catalog.Snapshot, path string, la
 	if err != nil {
 		return err
 	}
-	r.out.Emptied = latest && snap.Info.EmptiedIn(path, o)
+	r.out.Emptied, r.out.Stale = latest && snap.Info.EmptiedIn(path, o), snap.Doubt != nil
 	early := o
 	if len(r.cfg.First) > 0 {
 		early.Early = snapshot.NewEarly()

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"holdfast/internal/ident"
@@ -14,6 +15,9 @@ import (
 
 // glanceTime is how long a command that only looks waits for holders that it can do without.
 const glanceTime = 2 * time.Second
+
+// laterLooks is how often Inspect asks again while a seat of a running writer is behind.
+const laterLooks = 2
 
 // Snapshot is a table that was read once, and does not change. It implements table.Reader.
 type Snapshot struct {
@@ -35,36 +39,36 @@ type OpenLogs func(lane ident.PublicKey, epoch uint64) journal.Source
 // OpenNewest reads the newest commit and its open logs, and changes nothing in the vault. The Snapshot keeps its
 // rows in a new folder in dir, or among the temporary files if that is empty. The error may be ErrNoTable.
 func OpenNewest(ctx context.Context, l Ledger, dir string) (*Snapshot, error) {
-	return openSnapshot(ctx, l, dir, func(el election, h head) (journal.Source, func(journal.Position) bool) {
-		poll := journal.Ask(ctx, h.question(el.Terms, l.Logs, nil, glanceTime))
-		return poll, func(end journal.Position) bool { return el.Proven && poll.Verdict(end) == journal.Certain }
+	return withSnapshot(ctx, l, dir, func(s *Snapshot, el election) error {
+		h, err := el.table()
+		if err != nil {
+			return err
+		}
+		q, never := h.question(el.Terms, l.Logs, nil, glanceTime), func(journal.Position) bool { return false }
+		poll := journal.Ask(ctx, q)
+		end, err := s.advance(ctx, h, poll, nil, never)
+		// A record that was on its way casts doubt on the end until it can be read.
+		if err == nil && poll.Verdict(end) == journal.Doubtful && poll.Heard(journal.Lease) && pause(ctx, followTime) {
+			if later := journal.Ask(ctx, q); len(later.Unheard()) <= len(poll.Unheard()) {
+				end, err = s.advance(ctx, h, later, nil, never)
+			}
+		}
+		s.Commit, s.Complete = h.Commit, err == nil && el.Proven && poll.Verdict(end) == journal.Certain
+		return err
 	})
 }
 
 // OpenFrom is OpenNewest with any source of open logs, such as the disks of dead nodes.
 func OpenFrom(ctx context.Context, c Commits, open OpenLogs, dir string) (*Snapshot, error) {
-	return openSnapshot(ctx, c, dir, func(_ election, h head) (journal.Source, func(journal.Position) bool) {
-		source := open(h.Commit.Lane, h.Epoch)
-		return source, func(end journal.Position) bool {
-			for _, row := range source.Rows(end.Log) {
-				if row.Size > int64(end.Offset) {
-					return false
-				}
-			}
-			return len(source.Rows(end.Log+1)) == 0
-		}
-	})
-}
-
-func openSnapshot(ctx context.Context, c Commits, dir string, open func(election, head) (journal.Source, func(end journal.Position) bool)) (*Snapshot, error) {
 	return withSnapshot(ctx, c, dir, func(s *Snapshot, el election) error {
 		h, err := el.table()
 		if err != nil {
 			return err
 		}
-		source, complete := open(el, h)
+		source := open(h.Commit.Lane, h.Epoch)
 		end, err := s.advance(ctx, h, source, nil, func(journal.Position) bool { return false })
-		s.Commit, s.Complete = h.Commit, err == nil && complete(end)
+		goesOn := slices.ContainsFunc(source.Rows(end.Log), func(row journal.Row) bool { return row.Size > int64(end.Offset) })
+		s.Commit, s.Complete = h.Commit, err == nil && !goesOn && len(source.Rows(end.Log+1)) == 0
 		return err
 	})
 }
@@ -105,6 +109,12 @@ func (e election) table() (head, error) {
 	return h, err
 }
 
+// Segment returns the segment that a log has become. It is undefined for a log that is open, or unknown.
+func (s *Snapshot) Segment(log uint64) (segment ident.CID, open bool) {
+	l, closed := s.closedLog(log)
+	return l.Segment, !closed && log >= s.current().End.Log
+}
+
 // Close removes the Snapshot's files.
 func (s *Snapshot) Close() error { return errors.Join(s.local.discard(), os.RemoveAll(s.dir)) }
 
@@ -119,6 +129,7 @@ type Report struct {
 	Since       time.Time // when the oldest open log last grew; zero if there is none
 	Behind      []Lag     // seats that do not answer are among them
 	Unheard     []Seat
+	Open        []journal.OpenLog
 	Restartable bool // enough seats answer for a restart or a takeover
 }
 
@@ -133,10 +144,14 @@ func Inspect(ctx context.Context, l Ledger) (Report, error) {
 		return Report{}, err
 	}
 	poll := journal.Ask(ctx, h.question(el.Terms, l.Logs, nil, glanceTime))
-	backlog := poll.Backlog()
+	backlog, open := poll.Backlog(), poll.OpenLogs()
+	// A record that is on its way is at some seats only, and is no reason for an alarm.
+	for later, n := poll, 0; later.Confirm(open) && n < laterLooks && poll.Heard(journal.Lease) && pause(ctx, followTime); n++ {
+		later = journal.Ask(ctx, h.question(el.Terms, l.Logs, nil, glanceTime))
+	}
 	return Report{
 		Commit: h.Commit, Generation: h.Generation, Stopped: len(h.Seatings) == 0, Running: poll.Heard(journal.Lease),
 		Uncommitted: backlog.Bytes, Since: backlog.Written, Behind: backlog.Behind,
-		Unheard: poll.Unheard(), Restartable: poll.Verdict(journal.Position{}) != journal.Undecided,
+		Open: open, Unheard: poll.Unheard(), Restartable: poll.Verdict(journal.Position{}) != journal.Undecided,
 	}, ctx.Err()
 }

@@ -24,6 +24,7 @@ const (
 type filesView struct {
 	Search            searchForm
 	In                *snapshotRow // nil in a search of all snapshots
+	Buckets           bool         // it lists them
 	Trail             []link
 	Download, Restore string // of the folder
 	Files             []fileRow
@@ -48,9 +49,13 @@ func (s *Server) entryOf(w http.ResponseWriter, r *http.Request, v *vaultState) 
 	if q.Get("snapshot") == "" {
 		return t, t.Root(), true
 	}
-	e, err := t.Find(r.Context(), "/ids/"+q.Get("snapshot")+"/"+q.Get("path"))
+	top := "/ids/" + q.Get("snapshot")
+	if name, ok := strings.CutPrefix(q.Get("snapshot"), bucketRef); ok {
+		top = tree.BucketsPath + "/" + name
+	}
+	e, err := t.Find(r.Context(), top+"/"+q.Get("path"))
 	switch {
-	case errors.Is(err, tree.ErrNotFound) || err == nil && e.Snapshot == nil:
+	case errors.Is(err, tree.ErrNotFound) || err == nil && e.Snapshot == nil && e.Path != tree.BucketsPath:
 		s.refuse(w, r, http.StatusNotFound, say("no_such_file"), nil)
 	case err != nil:
 		s.refuse(w, r, http.StatusBadGateway, say("files_unread"), err)
@@ -76,7 +81,7 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *vaultState
 	switch {
 	case view.Search.Query != "":
 		v.addHits(r.Context(), &view, t, dir)
-	case dir.Snapshot == nil:
+	case dir.Snapshot == nil && dir.Path != tree.BucketsPath:
 		http.Redirect(w, r, v.url+"/snapshots", http.StatusSeeOther)
 		return
 	case !dir.IsDir():
@@ -93,10 +98,10 @@ func (s *Server) showFiles(w http.ResponseWriter, r *http.Request, v *vaultState
 func (v *vaultState) filesViewOf(dir tree.Entry) filesView {
 	view := filesView{Search: searchForm{Action: v.url + "/files"}}
 	snap := dir.Snapshot
-	if snap == nil {
+	if view.Buckets = snap == nil && dir.Path == tree.BucketsPath; snap == nil {
 		return view
 	}
-	view.In, view.Search.Snapshot, view.Search.Path = new(v.snapshotRow(snap)), snap.ID(), dir.Path
+	view.In, view.Search.Snapshot, view.Search.Path = new(v.snapshotRow(snap)), refOf(snap), dir.Path
 	view.Download, view.Restore = v.at("download", snap, dir.Path), v.at("restore", snap, dir.Path)
 	view.Trail = []link{{URL: v.at("files", snap, "/"), Text: say("files_top")}}
 	at := ""
@@ -105,6 +110,9 @@ func (v *vaultState) filesViewOf(dir tree.Entry) filesView {
 		view.Trail = append(view.Trail, link{URL: v.at("files", snap, at), Text: say("as_is", "text", name)})
 	}
 	view.Trail[len(view.Trail)-1].Current = true
+	if snap.Doubt != nil {
+		view.Notes = append(view.Notes, say("bucket_stale"))
+	}
 	if overview.Lacks(*snap) {
 		view.Notes = append(view.Notes, say("files_lacking"))
 	}
@@ -118,6 +126,9 @@ func (v *vaultState) fileRow(e tree.Entry) fileRow {
 		row.Kind, row.URL, row.Download = "folder", v.at("files", e.Snapshot, e.Path), v.at("download", e.Snapshot, e.Path)
 	case e.Node.Type == snapshot.File:
 		row.Kind, row.Download, row.Versions = "file", v.at("download", e.Snapshot, e.Path), v.at("versions", e.Snapshot, e.Path)
+	}
+	if e.Snapshot.Bucket != "" {
+		row.Versions = ""
 	}
 	return row
 }

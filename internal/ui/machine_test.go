@@ -39,6 +39,7 @@ type fake struct {
 	facts    overview.Facts
 	recalled *overview.Facts
 	stored   treetest.Vault
+	buckets  func(context.Context) (tree.Buckets, error)
 	treeErr  error
 	hang     atomic.Bool // Gather waits until the server ends
 	dead     atomic.Bool
@@ -79,7 +80,12 @@ func (f *fake) Tree(ctx context.Context) (*tree.Tree, error) {
 	if f.treeErr != nil {
 		return nil, f.treeErr
 	}
-	return tree.New(ctx, tree.Config{Connect: f.stored.Connect, Warn: func(string) {}, Failed: func(error) {}})
+	connect := func(ctx context.Context) (tree.Vault, error) {
+		v, err := f.stored.Connect(ctx)
+		v.Buckets = f.buckets
+		return v, err
+	}
+	return tree.New(ctx, tree.Config{Connect: connect, Warn: func(string) {}, Failed: func(error) {}})
 }
 
 func (f *fake) History(_ context.Context, path string) (h overview.History, _ error) {

@@ -90,8 +90,13 @@ func noneOf(o visit.Outcome, open bool, of phrase) phrase {
 }
 
 func (out *meaning) addOutcome(f visit.Facts, open bool) {
+	for i, m := range f.Machines {
+		if m.NewestCommit {
+			out.Alarms = append(out.Alarms, say("takes_newest_commit", "machine", machineName(f, i)))
+		}
+	}
 	if f.Outcome != visit.SomeRemain {
-		out.Alarms = []phrase{noneOf(f.Outcome, open, phrase{})}
+		out.Alarms = append(out.Alarms, noneOf(f.Outcome, open, phrase{}))
 		return
 	}
 	if out.Remain = say("remain", "n", f.Remaining.Count); open {
@@ -182,6 +187,7 @@ func (out *meaning) addNotes(f visit.Facts) {
 		text    phrase
 	}{
 		{f.Unseen > 0, say("note_unseen", "n", f.Unseen)}, {f.TagsGoing > 0, say("note_tags", "n", f.TagsGoing)},
+		{f.Commits > 0, say("note_commits", "n", f.Commits)},
 		{f.Unverified > 0, say("note_unverified", "n", f.Unverified)}, {f.Partial > 0, say("note_partial", "n", f.Partial)},
 		{f.Requested > 0, say("note_requested", "n", f.Requested)}, {f.Doubt != nil, say("note_doubt")},
 		{f.Going.First.Claimed || f.Going.Last.Claimed, say("note_claimed")},

@@ -29,6 +29,8 @@ type overviewView struct {
 	Sources   paged[sourceView]
 	Growth    *chart
 	Drills    []drillView
+	Committed phrase // the newest commit of the buckets
+	Buckets   string // their URL
 }
 
 type operatorView struct {
@@ -63,6 +65,9 @@ func (s *Server) showOverview(w http.ResponseWriter, r *http.Request, v *vaultSt
 	})
 	if len(k.Sources) > 0 {
 		view.Last = ago(slices.MaxFunc(k.Sources, func(a, b overview.Source) int { return a.Last.Compare(b.Last) }).Last, now)
+	}
+	if k.Buckets != nil {
+		view.Committed, view.Buckets = ago(k.Buckets.Committed, now), v.bucketsURL()
 	}
 	for _, d := range k.Drills[:min(len(k.Drills), mostConcerns)] {
 		view.Drills = append(view.Drills, drillView{d, drillMark(d), ago(d.Time, now)})
@@ -131,8 +136,15 @@ func lossConcern(l overview.Loss, names []string) concern {
 		c.Tone, c.Next = watch, say("loss_no_backups")
 	}
 	switch {
+	case l.Buckets && l.Broken == 0:
+		return concern{Tone: bad, Text: say("loss_buckets", "names", names), Next: say("loss_spread")}
+	case l.Verdict == status.VerdictWrong:
+		return concern{Tone: bad, Text: say("buckets_unusable")}
 	case l.Verdict == status.VerdictLost:
-		return concern{Tone: bad, Text: say("loss_lost", "names", names, "broken", l.Broken, "n", l.Snapshots), Next: say("loss_spread")}
+		c = concern{Tone: bad, Text: say("loss_lost", "names", names, "broken", l.Broken, "n", l.Snapshots), Next: say("loss_spread")}
+		if l.Buckets {
+			c.Next = say("loss_buckets", "names", names)
+		}
 	case l.Verdict == status.VerdictCutOff:
 		return concern{Tone: bad, Text: say("verdict_out_of_reach")}
 	case l.Verdict == status.VerdictDoubtful:

@@ -80,7 +80,7 @@ func (s *Server) beginRestore(key taskKey, v *vaultState, e tree.Entry, target s
 	}
 	return s.start(key, t, func(ctx context.Context) concern {
 		verdict, err := v.Restore(ctx, overview.Restoring{
-			Snapshot: e.Snapshot.ID(), Path: e.Path, Target: target, Counters: counters,
+			Snapshot: e.Snapshot.ID(), Bucket: e.Snapshot.Bucket, Path: e.Path, Target: target, Counters: counters,
 			Failed: func(path string, err error) { t.log(path + ": " + causeOf(err)) },
 		})
 		if err != nil {
@@ -96,6 +96,8 @@ func restoreResult(verdict restore.Verdict, lacking bool) concern {
 		return concern{Tone: bad, Text: say("restore_lost"), Next: say("next_check")}
 	case verdict == restore.OutOfReach:
 		return concern{Tone: bad, Text: say("restore_out_of_reach"), Next: say("next_unseen")}
+	case verdict == restore.Stale:
+		return concern{Tone: watch, Text: say("restore_done"), Next: say("bucket_stale")}
 	case verdict < restore.Renamed:
 		return concern{Tone: bad, Text: say("restore_failed")}
 	case lacking:

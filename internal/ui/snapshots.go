@@ -19,12 +19,14 @@ type snapshotsView struct {
 	Search    searchForm
 	Snapshots paged[snapshotRow]
 	Outdated  string // why newer ones may be missing
+	Buckets   string // their URL, if the vault has some
 }
 
 type searchForm struct{ Action, Snapshot, Path, Query string }
 
 type snapshotRow struct {
 	ID, Host     string
+	Bucket       string
 	Paths, Tags  []string
 	Time         time.Time
 	Size         int64
@@ -34,11 +36,23 @@ type snapshotRow struct {
 
 // at is the URL of a page about a path in a snapshot.
 func (v *vaultState) at(page string, s *catalog.Snapshot, path string) string {
-	return v.url + "/" + page + "?" + url.Values{"snapshot": {s.ID()}, "path": {path}}.Encode()
+	return v.url + "/" + page + "?" + url.Values{"snapshot": {refOf(s)}, "path": {path}}.Encode()
 }
 
+// bucketRef, with a bucket's name or alone, takes the place of a snapshot's ID in a URL.
+const bucketRef = "bucket:"
+
+func refOf(s *catalog.Snapshot) string {
+	if s.Bucket != "" {
+		return bucketRef + s.Bucket
+	}
+	return s.ID()
+}
+
+func (v *vaultState) bucketsURL() string { return v.url + "/files?snapshot=" + bucketRef }
+
 func (v *vaultState) snapshotRow(s *catalog.Snapshot) snapshotRow {
-	row := snapshotRow{ID: short(s.ID()), Host: s.Info.Host, Paths: s.Names(), Tags: s.Info.Tags, Time: s.When(), Size: s.Info.Stats.Bytes}
+	row := snapshotRow{ID: short(s.ID()), Bucket: s.Bucket, Host: s.Info.Host, Paths: s.Names(), Tags: s.Info.Tags, Time: s.When(), Size: s.Info.Stats.Bytes}
 	if !s.Open {
 		row.Host, row.Mark = s.Device, mark{bad, say("snapshot_closed")}
 		return row
@@ -90,8 +104,12 @@ func (s *Server) showSnapshots(w http.ResponseWriter, r *http.Request, v *vaultS
 	all := slices.Clone(t.Snapshots())
 	slices.Reverse(all)
 	slices.SortStableFunc(all, func(a, b tree.Entry) int { return b.Snapshot.When().Compare(a.Snapshot.When()) })
+	buckets := ""
+	if t.HasBuckets() {
+		buckets = v.bucketsURL()
+	}
 	p := vaultPage(v, "snapshots", "snapshots", snapshotsView{
-		searchForm{Action: v.url + "/files"}, pageOf(r, "skip", pageRows, all, func(e tree.Entry) snapshotRow { return v.snapshotRow(e.Snapshot) }), causeOf(v.tree.peek().Err),
+		searchForm{Action: v.url + "/files"}, pageOf(r, "skip", pageRows, all, func(e tree.Entry) snapshotRow { return v.snapshotRow(e.Snapshot) }), causeOf(v.tree.peek().Err), buckets,
 	})
 	p.Live = liveSlow
 	s.render(w, r, p)

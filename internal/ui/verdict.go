@@ -3,6 +3,7 @@ package ui
 import (
 	"slices"
 
+	"holdfast/internal/bucketview"
 	"holdfast/internal/overview"
 	"holdfast/ledger"
 	"holdfast/vault/status"
@@ -96,6 +97,9 @@ func alarmsOf(v *vaultState, f overview.Facts) (all []concern) {
 			all = append(all, concern{watch, say("source_is_overdue", "source", sourceName(src), "time", src.Last), say("next_source"), v.url + "/jobs"})
 		}
 	}
+	if b := f.Buckets; b != nil && b.Alarm != "" {
+		all = append(all, bucketConcern(b))
+	}
 	for _, r := range f.Requests {
 		if r.Unnoticed {
 			all = append(all, concern{watch, say("in_trash", "n", r.Snapshots), say("next_unnoticed", "id", short(r.ID)), v.url + "/deletions"})
@@ -124,6 +128,19 @@ func troublesOf(f overview.Facts) (all []concern) {
 		all = append(all, concern{watch, say("ending", "names", f.Ending), say("next_status"), ""})
 	}
 	return all
+}
+
+func bucketConcern(b *overview.Buckets) concern {
+	c := concern{Tone: watch, Text: say("buckets_" + string(b.Alarm)), Next: say("next_start_gateway")}
+	switch {
+	case b.Alarm == bucketview.Unusable:
+		c.Tone, c.Next = bad, say("next_undo")
+	case b.Alarm == bucketview.Unchecked:
+		c.Next = say("next_unseen")
+	case b.Running:
+		c.Next = say("next_status")
+	}
+	return c
 }
 
 func sourceName(src overview.Source) phrase {

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/bucketview"
 	"holdfast/internal/overview"
 	"holdfast/ledger"
 	"holdfast/vault/jobs"
@@ -80,6 +81,7 @@ func TestEveryAlarmTakesTheVerdictsPlace(t *testing.T) {
 		"signed_twice":      func(f *overview.Facts) { f.Accusations = 1 },
 		"change_is_urgent":  func(f *overview.Facts) { f.Urgent = []string{"clinic"} },
 		"unseen_drills":     func(f *overview.Facts) { f.Unseen = []overview.Part{overview.PartDrills} },
+		"buckets_old":       func(f *overview.Facts) { f.Buckets = &overview.Buckets{Alarm: bucketview.Old} },
 		"drill_alarm":       func(f *overview.Facts) { f.Drills[0].Result = ledger.DrillData },
 	} {
 		f := healthy()
@@ -109,6 +111,7 @@ func TestThePageHasEveryAlarmOfStatus(t *testing.T) {
 	want := map[string]int{}
 	for function, alarms := range map[string][]string{
 		"attention":          {"request_release", "unseen_requests", "verdict_lost", "source_is_overdue"},
+		"bucketAttention":    {"buckets_old"},
 		"trashAttention":     {"in_trash"},
 		"DrillAttention":     {"drill_alarm", "unseen_drills"},
 		"JobAttention":       {"job_alarm_missed"},

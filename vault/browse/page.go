@@ -1,6 +1,7 @@
 package browse
 
 import (
+	"cmp"
 	"context"
 	"embed"
 	"fmt"
@@ -34,6 +35,7 @@ type view struct {
 	Trail                    []link
 	In                       *snapshotRow // nil above the snapshots
 	Notes                    []string
+	Buckets                  bool // the vault has some
 	Snapshots                []snapshotRow
 	Entries                  []entryRow
 }
@@ -42,6 +44,7 @@ type link struct{ Name, URL string }
 
 type snapshotRow struct {
 	URL, ID, Host, Device, Paths, Tags string
+	Bucket                             bool
 	Time                               time.Time
 	Size                               int64
 	Latest, Partial, Closed, Lacks     bool
@@ -57,7 +60,10 @@ type entryRow struct {
 
 // urlOf names a snapshot by its ID, so that a link keeps its meaning when latest moves.
 func (h *handler) urlOf(snap *catalog.Snapshot, at string) string {
-	if snap != nil {
+	switch {
+	case snap != nil && snap.Bucket != "":
+		at = tree.BucketsPath + "/" + snap.Bucket + at
+	case snap != nil:
 		at = "/ids/" + snap.ID() + at
 	}
 	return (&url.URL{Path: "/" + h.secret + at}).EscapedPath()
@@ -73,7 +79,7 @@ func (h *handler) show(w http.ResponseWriter, r *http.Request, dir tree.Entry) {
 	switch {
 	case v.Query != "":
 		h.addHits(r.Context(), v, dir)
-	case dir.Snapshot == nil && dir.Path != "/hosts" && dir.Path != "/tags":
+	case dir.Snapshot == nil && dir.Path != "/hosts" && dir.Path != "/tags" && dir.Path != tree.BucketsPath:
 		h.addSnapshots(r.Context(), v, dir, skip)
 	default:
 		if err := h.addEntries(r.Context(), v, dir, skip); err != nil {
@@ -87,7 +93,7 @@ func (h *handler) show(w http.ResponseWriter, r *http.Request, dir tree.Entry) {
 func (v *view) from(skip int) string { return fmt.Sprintf("%s?skip=%d", v.Here, skip) }
 
 func (h *handler) viewOf(dir tree.Entry) *view {
-	v := &view{Vault: h.t.Name(), Home: h.urlOf(nil, "/"), Here: h.urlOf(dir.Snapshot, dir.Path)}
+	v := &view{Vault: h.t.Name(), Home: h.urlOf(nil, "/"), Here: h.urlOf(dir.Snapshot, dir.Path), Buckets: h.t.HasBuckets()}
 	trail := []link{{"Snapshots of " + v.Vault, v.Home}}
 	if s := dir.Snapshot; s != nil {
 		v.In, v.Notes = new(h.snapshotRow(s)), notesOn(s)
@@ -106,6 +112,9 @@ func (h *handler) viewOf(dir tree.Entry) *view {
 
 // notesOn says what a snapshot lacks.
 func notesOn(s *catalog.Snapshot) (notes []string) {
+	if s.Doubt != nil {
+		notes = append(notes, "The newest writes may be missing, since too few nodes answer.")
+	}
 	if s.Info.Partial {
 		notes = append(notes, "This is a checkpoint of an unfinished backup. It has only some of the files.")
 	}
@@ -128,7 +137,7 @@ func brief(texts ...string) string {
 
 func (h *handler) snapshotRow(s *catalog.Snapshot) snapshotRow {
 	return snapshotRow{
-		URL: h.urlOf(s, "/"), ID: s.ID()[:8], Host: brief(s.Info.Host), Device: brief(s.Device), Paths: brief(s.Names()...), Tags: brief(s.Info.Tags...),
+		URL: h.urlOf(s, "/"), ID: cmp.Or(s.Bucket, s.ID()[:8]), Bucket: s.Bucket != "", Host: brief(s.Info.Host), Device: brief(s.Device), Paths: brief(s.Names()...), Tags: brief(s.Info.Tags...),
 		Time: s.When(), Size: s.Info.Stats.Bytes, Partial: s.Info.Partial, Closed: !s.Open, Lacks: len(notesOn(s)) > 0,
 	}
 }

@@ -53,6 +53,11 @@ type Snapshot struct {
 	// It is zero for a carried snapshot, and for one that was opened by its ID.
 	Previous ident.CID
 
+	// Bucket names the bucket for which the Snapshot stands in. It is in no ledger then, and its ID means nothing.
+	Bucket string
+	// Doubt says why a bucket may lack writes that were acknowledged.
+	Doubt error
+
 	own   bool            // it is carried or made by this device
 	maker ident.PublicKey // see Maker; zero for its lane
 

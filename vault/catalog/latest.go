@@ -62,6 +62,8 @@ func (cat *Catalog) latest(all, closed []Snapshot, f Filter) (Snapshot, error) {
 		return Snapshot{}, fmt.Errorf("%w: %w, except perhaps snapshots that this machine cannot open, such as %.8s of device %s (%v)", ErrNoSnapshot, errNothingMatches, last.ID(), last.Device, last.Closed)
 	case cat.AllDeleted():
 		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, errAllDeleted)
+	case cat.OnlyBuckets():
+		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, ErrOnlyBuckets)
 	default:
 		return Snapshot{}, fmt.Errorf("%w: %w", ErrNoSnapshot, errNothingMatches)
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"sync"
 
-	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
 
@@ -16,7 +15,7 @@ const (
 
 // discard reads files, which checks every chunk against its ID, and keeps nothing. Read, if set, is
 // called after each chunk. The error is that of listing the files.
-func (r *reading) discard(ctx context.Context, v *catalog.View, list files, count *snapshot.Counters, read func()) error {
+func (r *reading) discard(ctx context.Context, v view, list files, count *snapshot.Counters, read func()) error {
 	jobs := make(chan file, ahead)
 	var group sync.WaitGroup
 	for range workers {

@@ -38,7 +38,7 @@ func (r *reading) probe(ctx context.Context, s source) (bytes int64, spent time.
 	defer enough()
 	var count snapshot.Counters
 	watch := stopwatch{begun: time.Now(), enough: enough}
-	v, err := r.catalog.Read(ctx, s.Snapshot, nil)
+	v, err := r.open(ctx, s)
 	if err == nil {
 		defer v.Close()
 		err = r.discard(ctx, v, everyFile(v), &count, func() { watch.lap(count.Bytes.Load()) })

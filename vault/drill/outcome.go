@@ -23,8 +23,9 @@ type Outcome struct {
 	Standing   poll.Standing
 
 	Snapshots              []catalog.Snapshot
+	Buckets                []string
 	Files, Bytes           int64 // restored
-	TotalFiles, TotalBytes int64 // of the snapshots
+	TotalFiles, TotalBytes int64 // of the snapshots and buckets
 
 	Took     time.Duration
 	Estimate time.Duration // for restoring all of the snapshots on a new machine; 0 unless it passed
@@ -43,6 +44,7 @@ type Failure struct {
 	Device   string
 	Path     string
 	Err      error
+	Bucket   string // in place of Snapshot; AllBuckets if they cannot be opened
 }
 
 // Progress counts while a drill reads.
@@ -65,7 +67,11 @@ func (l Line) Hanging() []string { return l.fetcher.Hanging() }
 func (o *Outcome) fail(snap catalog.Snapshot, path string, err error) {
 	o.Failed++
 	if len(o.Failures) < snapshot.MaxFailures {
-		o.Failures = append(o.Failures, Failure{snap.ID(), snap.Device, path, err})
+		f := Failure{Device: snap.Device, Path: path, Err: err, Bucket: snap.Bucket}
+		if snap.Bucket == "" {
+			f.Snapshot = snap.ID()
+		}
+		o.Failures = append(o.Failures, f)
 	}
 	if o.worst == nil || errors.Is(err, object.ErrLost) {
 		o.worst = err

@@ -39,6 +39,21 @@ type reading struct {
 type source struct {
 	catalog.Snapshot
 	options snapshot.RestoreOptions
+	bucket  catalog.Data // nil unless the snapshot stands in for a bucket
+}
+
+// view is a source that is open.
+type view struct {
+	catalog.Data
+	Snapshot catalog.Snapshot
+}
+
+func (r *reading) open(ctx context.Context, s source) (view, error) {
+	if s.bucket != nil {
+		return view{s.bucket, s.Snapshot}, nil
+	}
+	v, err := r.catalog.Read(ctx, s.Snapshot, nil)
+	return view{v, s.Snapshot}, err
 }
 
 // all reads the sources. Files that cannot be read are in the outcome; the error is for what ends the drill.
@@ -51,6 +66,14 @@ func (r *reading) all(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
+	buckets, done, err := r.buckets(ctx)
+	defer done()
+	if err != nil {
+		return err
+	}
+	if sources = append(sources, buckets...); r.Sample == 0 {
+		r.count.Total.Store(r.out.TotalBytes)
+	}
 	unchosen, err := r.catalog.Unchosen(ctx, r.Filter)
 	if err != nil {
 		return err
@@ -58,7 +81,7 @@ func (r *reading) all(ctx context.Context) error {
 	if r.Progress != nil {
 		defer r.Progress(&r.count)()
 	}
-	for i, quota := range quotas(r.Sample, r.out.Snapshots) {
+	for i, quota := range quotas(r.Sample, snapshotsOf(sources)) {
 		if err := r.one(ctx, sources[i], quota); err != nil {
 			return err
 		}
@@ -78,6 +101,9 @@ func (r *reading) all(ctx context.Context) error {
 
 // sources chooses the snapshots that restore --all-hosts would.
 func (r *reading) sources(ctx context.Context) (all []source, err error) {
+	if r.catalog.OnlyBuckets() && !r.Filter.Chooses() {
+		return nil, nil
+	}
 	hosts, err := r.catalog.AllHosts(ctx, r.Filter)
 	if err != nil {
 		return nil, err
@@ -97,14 +123,18 @@ func (r *reading) sources(ctx context.Context) (all []source, err error) {
 		if r.target != "" && r.Sample == 0 { // the scratch folder gets the files that a recovery would write
 			o = r.restore.BesideNewer(ctx, hosts, snap, o)
 		}
-		all, r.out.Snapshots = append(all, source{snap, o}), append(r.out.Snapshots, snap)
+		all, r.out.Snapshots = append(all, source{Snapshot: snap, options: o}), append(r.out.Snapshots, snap)
 		r.out.TotalFiles, r.out.TotalBytes = r.out.TotalFiles+snap.Info.Stats.Files, r.out.TotalBytes+snap.Info.Stats.Bytes
 		return nil
 	})
-	if r.Sample == 0 {
-		r.count.Total.Store(r.out.TotalBytes)
-	}
 	return all, err
+}
+
+func snapshotsOf(sources []source) (all []catalog.Snapshot) {
+	for _, s := range sources {
+		all = append(all, s.Snapshot)
+	}
+	return all
 }
 
 // tell passes on what a recovery would warn of. Reading the snapshots names the paths that fail.
@@ -125,7 +155,7 @@ func faultOfDevice(closed error) bool {
 
 // one reads a sample of a source, or with a quota of 0 all of it.
 func (r *reading) one(ctx context.Context, s source, quota int) error {
-	v, err := r.catalog.Read(ctx, s.Snapshot, nil)
+	v, err := r.open(ctx, s)
 	if err == nil {
 		defer v.Close()
 		err = r.content(ctx, v, s, quota)
@@ -139,7 +169,7 @@ func (r *reading) one(ctx context.Context, s source, quota int) error {
 	return nil
 }
 
-func (r *reading) content(ctx context.Context, v *catalog.View, s source, quota int) error {
+func (r *reading) content(ctx context.Context, v view, s source, quota int) error {
 	files := everyFile(v)
 	var picked sample
 	if quota > 0 {

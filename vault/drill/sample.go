@@ -59,7 +59,7 @@ func idOn(device ident.PublicKey, path string) drillbook.FileID {
 // files calls f for some files of a snapshot, until f fails.
 type files func(ctx context.Context, f func(file) error) error
 
-func everyFile(v *catalog.View) files {
+func everyFile(v view) files {
 	return func(ctx context.Context, f func(file) error) error {
 		return snapshot.Walk(ctx, v, v.Snapshot.Info.Root, "/", func(path string, n *snapshot.Node) error {
 			if n.Type != snapshot.File {
@@ -92,7 +92,7 @@ type sample struct {
 
 // pick reads every folder of a snapshot. It chooses quota of the files that hold data, each with the
 // same chance, and adds those that failed before.
-func pick(ctx context.Context, v *catalog.View, quota int, retries map[drillbook.FileID]bool) (s sample, err error) {
+func pick(ctx context.Context, v view, quota int, retries map[drillbook.FileID]bool) (s sample, err error) {
 	var again []file
 	seen := 0
 	err = everyFile(v)(ctx, func(f file) error {

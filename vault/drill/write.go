@@ -11,14 +11,13 @@ import (
 
 	"holdfast/internal/restore"
 	"holdfast/ledger"
-	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
 )
 
 // write restores paths of a snapshot into the scratch folder. Owners and attributes that this user
 // cannot set do not fail the drill, nor do device files.
-func (r *reading) write(ctx context.Context, v *catalog.View, o snapshot.RestoreOptions, picked sample) error {
+func (r *reading) write(ctx context.Context, v view, o snapshot.RestoreOptions, picked sample) error {
 	var unwritten error
 	o.Counters = &r.count.Counters
 	o.Progress = func(e snapshot.Event) {

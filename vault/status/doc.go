@@ -1,3 +1,3 @@
 // Package status asks every holder to prove its shards, weighs what is missing, and gives the one verdict
-// that status, check and whatif share. It reads samples only, and needs no key.
+// that status, check and whatif share. It reads samples only, and needs a key only to find the open logs of buckets.
 package status

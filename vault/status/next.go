@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"holdfast/erasure"
+	"holdfast/internal/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 )
@@ -27,6 +28,7 @@ const (
 	StepMoreSpace    StepKind = "more_space"
 	StepFinishChange StepKind = "finish_change"
 	StepRenewVotes   StepKind = "renew_votes"
+	StepStartGateway StepKind = "start_gateway" // it commits the open logs of the buckets
 )
 
 // Step is the next step, with the operators or the code that it is about.
@@ -107,6 +109,8 @@ func (st Status) NextForShards(ch ledger.Charter, standing poll.Standing) Step {
 	switch {
 	case standing.Answers < ch.Quorum() && len(standing.Silent) > 0:
 		return st.BringBack(standing.Silent)
+	case st.Whole() && st.Buckets.Alarm() == bucketview.Thin:
+		return Step{Kind: StepStartGateway}
 	case len(away) == 0 && st.Voters.Accept() && !st.Room.Enough(): // nor for repair
 		return st.NextForBackups(standing)
 	case st.Report.LostCount > 0 && len(away) > 0, len(st.BringBack(away).Relays) > 0:

@@ -9,6 +9,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bucketview"
 	"holdfast/internal/ident"
 	"holdfast/internal/relays"
 	"holdfast/ledger"
@@ -68,6 +69,9 @@ type Status struct {
 	GuardiansErr error                // why no member says what they confirm
 	Told         requests.Told        // who would hear of a request by mail; no verdict depends on it
 
+	Buckets *bucketview.State // nil if the vault has none
+
+	logs    bucketview.Margin // of the buckets' open logs
 	up      []p2p.Node
 	relayed relays.Map
 	gone    map[ident.PublicKey]bool // nodes whose loss is imagined
@@ -209,6 +213,7 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 	} else {
 		insp.weigh(&st, m, loss)
 	}
+	st.weighLogs(nil)
 	insp.describeRelays(&st, func(p2p.Node) bool { return false })
 	return st, nil
 }
@@ -218,6 +223,7 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 func (insp *Inspector) askHolders(ctx context.Context, m *custody.Map, samples int) (Status, *custody.Loss, error) {
 	st := Status{Asked: insp.Options.Now(), charter: insp.Charter(), Believable: insp.holders.MinAuditors(), Limited: insp.Limited()}
 	insp.countVoters(&st, nil)
+	st.Buckets = bucketview.Inspect(ctx, insp.Replica)
 	audits := make(chan []ledger.AuditReport, 1)
 	go func() { audits <- insp.holders.AskAudits(ctx) }()
 	up := make(chan []p2p.Node, 1)

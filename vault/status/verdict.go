@@ -87,10 +87,10 @@ func (st Status) Findings(standing poll.Standing) Findings {
 	if st.Whole() { // no repair changes what relays take off
 		mayFail = st.Durable()
 	}
-	return Findings{
+	return st.withBuckets(Findings{
 		Deleted: st.allDeleted(standing), Segments: r.Segments, Shards: r.Shards, Lost: r.LostCount, Doubtful: st.Doubtful, Missing: r.Shards - r.Live, Margin: st.MarginSafe(mayFail),
 		CutOff: st.Reach.Segments, Freshness: standing.Freshness, Accepts: st.AcceptsBackups(),
-	}
+	})
 }
 
 // MarginSafe is SafeMargin for the charter that the status was made under.

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"maps"
 	"slices"
 	"strings"
 
@@ -54,6 +55,7 @@ type Loss struct {
 	Nodes     int    // that hold shards, or may, and would be gone
 	Snapshots int    // that there are
 	Broken    []catalog.Snapshot
+	Buckets   bool // objects of the buckets, as they are now, would be lost
 
 	// Deprecated: Use After.Report.
 	Report custody.Report
@@ -61,12 +63,14 @@ type Loss struct {
 	Withstands int
 }
 
-// Survives reports whether the vault has a snapshot, and every byte could be read with what was shown.
-func (l Loss) Survives() bool { return l.Snapshots > 0 && !l.Harms() }
+// Survives reports whether the vault has a snapshot or buckets, and every byte could be read with what was shown.
+func (l Loss) Survives() bool {
+	return (l.Snapshots > 0 || l.After.Buckets != nil && !l.After.Buckets.Deleted && l.After.Buckets.Err == nil) && !l.Harms()
+}
 
 // Harms reports whether some data would be lost, in doubt, or out of reach.
 func (l Loss) Harms() bool {
-	return l.After.Report.LostCount+l.After.Doubtful+l.After.Reach.Segments > 0
+	return l.Buckets || l.After.Report.LostCount+l.After.Doubtful+l.After.Reach.Segments > 0
 }
 
 // WhatIf says what would be lost with some parties, besides what holders do not show now.
@@ -99,9 +103,14 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 		return out, fmt.Errorf("what if: %w", err)
 	}
 	out.Snapshots = len(all)
+	var lost map[ident.CID]bool
 	if st.Report.LostCount > 0 {
-		out.Broken, err = insp.brokenBy(ctx, all, m.Lost(loss))
+		lost = m.Lost(loss)
+		if out.Broken, err = insp.brokenBy(ctx, all, lost); err != nil {
+			return out, err
+		}
 	}
+	out.Buckets, err = insp.breaksBuckets(ctx, st, lost)
 	return out, err
 }
 
@@ -115,12 +124,14 @@ func (insp *Inspector) weighWithout(ctx context.Context, st *Status, m *custody.
 			st.gone[n.Certificate.Node] = true
 		}
 	}
+	destroyed := maps.Clone(st.gone)
 	st.relayed = st.relayed.Without(func(n p2p.Node) bool { return st.gone[n.Certificate.Node] })
 	cut := st.relayed.CutOff()
 	for _, d := range cut {
 		st.gone[d.Certificate.Node] = true
 	}
 	insp.weigh(st, m, loss)
+	st.weighLogs(destroyed)
 	insp.countVoters(st, st.gone)
 	st.Room = insp.holders.Room(st.up, st.gone)
 	if len(cut) > 0 {

@@ -71,11 +71,11 @@ func (t *Tree) Lookup(ctx context.Context, dir Entry, name string) (Entry, error
 		return Entry{}, ErrNotFound
 	}
 	if dir.Snapshot == nil {
-		l := t.layout.Load()
-		if e, ok := l.folders[dir.Path][name]; ok {
-			return e, nil
+		entries, err := t.above(ctx, dir)
+		if e, ok := entries[name]; ok || err != nil {
+			return e, err
 		}
-		if e, ok := l.byID[name]; ok && dir.Path == "/ids" {
+		if e, ok := t.layout.Load().byID[name]; ok && dir.Path == "/ids" {
 			return e, nil
 		}
 		return Entry{}, ErrNotFound
@@ -88,6 +88,14 @@ func (t *Tree) Lookup(ctx context.Context, dir Entry, name string) (Entry, error
 		return Entry{}, ErrNotFound
 	}
 	return dir.child(*n), nil
+}
+
+// above returns the entries of a folder above the snapshots. Only that of the buckets can fail.
+func (t *Tree) above(ctx context.Context, dir Entry) (map[string]Entry, error) {
+	if dir.Path == BucketsPath {
+		return t.bucketFolders(ctx)
+	}
+	return t.layout.Load().folders[dir.Path], nil
 }
 
 // List yields a folder's entries in the order of their names. Nothing follows an error.
@@ -110,22 +118,24 @@ type Cursor struct {
 	t     *Tree
 	dir   Entry
 	above []Entry // what is left of a folder above the snapshots
+	begun bool    // above was filled
 
 	part, next int
 	last       string
 }
 
 // Cursor returns the beginning of a folder. It reads nothing.
-func (t *Tree) Cursor(dir Entry) *Cursor {
-	c := &Cursor{t: t, dir: dir}
-	if dir.Snapshot == nil {
-		c.above = slices.SortedFunc(maps.Values(t.layout.Load().folders[dir.Path]), func(a, b Entry) int { return strings.Compare(a.Name, b.Name) })
-	}
-	return c
-}
+func (t *Tree) Cursor(dir Entry) *Cursor { return &Cursor{t: t, dir: dir} }
 
 // Next returns the next entry; ok is false after the last. An error leaves the cursor where it is.
 func (c *Cursor) Next(ctx context.Context) (e Entry, ok bool, err error) {
+	if c.dir.Snapshot == nil && !c.begun {
+		entries, err := c.t.above(ctx, c.dir)
+		if err != nil {
+			return Entry{}, false, err
+		}
+		c.above, c.begun = slices.SortedFunc(maps.Values(entries), func(a, b Entry) int { return strings.Compare(a.Name, b.Name) }), true
+	}
 	if c.dir.Snapshot == nil {
 		if ok = len(c.above) > 0; ok {
 			e, c.above = c.above[0], c.above[1:]

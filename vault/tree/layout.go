@@ -39,7 +39,9 @@ func newLayout(v Vault, warn func(string)) *layout {
 		alike[s.ID()[:shortID]]++
 		l.newest[0] = max(l.newest[0], s.Link.Time.Unix())
 	}
-	l.addFolder("/ids")
+	if l.addFolder("/ids"); v.Buckets != nil {
+		l.addFolder(BucketsPath)
+	}
 	for i, s := range v.All {
 		name := s.ID()
 		if alike[name[:shortID]] == 1 {

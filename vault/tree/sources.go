@@ -12,7 +12,8 @@ const keptSources = 3
 
 // sources opens snapshots when they are read. An open one keeps the connection that it was opened with.
 type sources struct {
-	read func(Vault, catalog.Snapshot) (Source, error)
+	read    func(Vault, catalog.Snapshot) (Source, error)
+	buckets buckets
 
 	mu      sync.Mutex
 	current *connection
@@ -41,6 +42,9 @@ type source struct {
 // with calls f with a snapshot's data. A source that fails is not used again, since it remembers what was
 // out of reach. If it was of an earlier connection, f is called once more: shards may have moved.
 func (p *sources) with(snap *catalog.Snapshot, f func(Source) error) (err error) {
+	if snap.Bucket != "" {
+		return p.buckets.with(snap, f)
+	}
 	for range 2 {
 		s := p.acquire(snap)
 		s.once.Do(func() { s.src, s.err = p.read(s.from.Vault, *snap) })

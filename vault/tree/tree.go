@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -25,6 +26,8 @@ type Vault struct {
 	Name string
 	// Read may be called by several goroutines at once. Its context lasts as long as the Source.
 	Read func(context.Context, catalog.Snapshot) (Source, error)
+	// Buckets is nil for a vault without any. It is called when their folder is entered, also after Close.
+	Buckets func(context.Context) (Buckets, error)
 	// Close is called after all its Sources were closed.
 	Close func()
 }
@@ -77,6 +80,7 @@ func New(ctx context.Context, cfg Config) (*Tree, error) {
 	}
 	t.objects = newCache(&t.work, objectRoom, func(o *treeObject) int { return o.bulk })
 	t.chunks = newCache(&t.work, chunkRoom, func(p []byte) int { return len(p) })
+	t.sources.buckets.loads = newCache(&t.work, 2*slotBulk, func(Buckets) int { return 0 })
 	if err := t.Refresh(ctx); err != nil {
 		t.Close()
 		return nil, err
@@ -104,6 +108,7 @@ func (t *Tree) Refresh(ctx context.Context) error {
 	}
 	l := newLayout(v, t.cfg.Warn)
 	t.sources.switchTo(&connection{Vault: v, users: 1})
+	t.sources.buckets.renew(v.Buckets)
 	t.layout.Store(l)
 	return nil
 }
@@ -120,11 +125,12 @@ func (t *Tree) Close() {
 	t.stop(ErrClosed)
 	_ = t.work.Close(context.Background()) // fails only with its context
 	t.sources.switchTo(nil)
+	t.sources.buckets.closeFirst(len(t.sources.buckets.kept))
 }
 
 // failed reports that an entry could not be read, unless its reader gave up.
 func (t *Tree) failed(ctx context.Context, e Entry, err error) error {
-	err = fmt.Errorf("cannot read %.8s:%s: %w", e.Snapshot.ID(), e.Path, err)
+	err = fmt.Errorf("cannot read %s:%s: %w", strings.TrimPrefix(e.Snapshot.Title(), "snapshot "), e.Path, err)
 	if ctx.Err() == nil && !t.closed.Load() {
 		t.cfg.Failed(err)
 	}

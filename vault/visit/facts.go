@@ -26,6 +26,7 @@ type Facts struct {
 	Machines  []Machine // that have snapshots, by name
 	Unseen    int       // of Going: no member has shown them, so their machines, dates and sizes are unknown
 	TagsGoing int       // of Going: records of tags, which hold no files
+	Commits   int       // of Going: commits of the buckets
 	Changes   []Change  // of a request for a charter that can still pass
 
 	// UndoUntil is how long a quorum says that it undoes a request that was carried out. Zero if it is unknown or over.
@@ -63,6 +64,8 @@ type Machine struct {
 	Name    string // as the owner has enrolled it; empty if unknown
 	Revoked bool
 	Sources []Source // the one with the newest snapshot first
+	// NewestCommit says that its newest commit of the buckets goes. If it is their writer, no older one takes its place.
+	NewestCommit bool
 }
 
 // Source is one set of paths of a machine. Its ID is a keyed hash, so the paths are unknown.

@@ -96,6 +96,33 @@ func TestFactsOfADeletion(t *testing.T) {
 	}
 }
 
+func TestFactsOfBucketCommits(t *testing.T) {
+	for name, c := range map[string]struct {
+		backup  bool // the vault has one, as entry 3
+		target  int  // of the older commit, the newest, and a later one that is aside
+		commits int
+		newest  bool
+		outcome Outcome
+	}{
+		"an older commit":                     {target: 0, commits: 1, outcome: SomeRemain},
+		"one that is aside":                   {target: 2, commits: 1, outcome: SomeRemain},
+		"the newest":                          {target: 1, commits: 1, newest: true, outcome: NoneKnown},
+		"the newest, beside a backup":         {backup: true, target: 1, commits: 1, newest: true, outcome: SomeRemain},
+		"the only backup, beside the commits": {backup: true, target: 3, outcome: NoneRemain},
+	} {
+		b, source := requeststest.NewChamber(t, 4, 3), history.BucketSource()
+		b.Now = b.Now.Add(100 * requeststest.Day)
+		entries := []ident.CID{commit(b, source, false), commit(b, source, false), commit(b, source, true)}
+		if c.backup {
+			entries = append(entries, commit(b, [16]byte{1}, false))
+		}
+		_, f := factsOf(t, readerOf(b, nil), b.Request(b.Lane.Key, []ident.CID{entries[c.target]}))
+		if f.Commits != c.commits || f.Machines[0].NewestCommit != c.newest || f.Outcome != c.outcome {
+			t.Errorf("%s: %+v", name, f)
+		}
+	}
+}
+
 // lyingLanes is a member that cuts, shifts or spoils what it shows.
 type lyingLanes struct {
 	laneReader

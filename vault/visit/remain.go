@@ -6,6 +6,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/history"
 	"holdfast/vault/requests"
 )
 
@@ -120,13 +121,18 @@ func (s sorting) remaining() []*item {
 }
 
 func (l look) facts(r ledger.Request, sources []sorting) Facts {
-	f := Facts{Doubt: l.doubt}
+	f, backups := Facts{Doubt: l.doubt}, Group{}
 	for _, s := range sources {
 		if n := len(f.Machines); n == 0 || f.Machines[n-1].Key != s.lane {
 			f.Machines = append(f.Machines, Machine{Key: s.lane, Name: l.devices.names[s.lane], Revoked: l.devices.revoked[s.lane]})
 		}
 		m, g := &f.Machines[len(f.Machines)-1], s.group()
 		m.Sources = append(m.Sources, Source{l.judged(g), s.source})
+		if s.source != history.BucketSource() {
+			backups = backups.plus(g)
+		} else {
+			f.Commits, m.NewestCommit = f.Commits+len(s.going), s.takesNewest()
+		}
 		m.Group, f.Group = l.judged(m.plus(g)), f.plus(g)
 	}
 	slices.SortStableFunc(f.Machines, func(a, b Machine) int { return cmp.Compare(a.Name, b.Name) })
@@ -140,7 +146,21 @@ func (l look) facts(r ledger.Request, sources []sorting) Facts {
 	f.Going.Count += f.Unseen + f.TagsGoing
 	f.Total += f.Unseen + f.TagsGoing
 	f.Group = l.judged(f.Group)
+	// A commit of the buckets is no substitute for a backup, nor for a newer commit.
+	switch alone := l.judged(backups).Outcome; {
+	case f.Outcome != SomeRemain || alone == SomeRemain:
+	case backups.Going.Count > 0:
+		f.Outcome = alone
+	case slices.ContainsFunc(f.Machines, func(m Machine) bool { return m.NewestCommit }):
+		f.Outcome = NoneKnown
+	}
 	return f
+}
+
+// takesNewest reports whether a complete entry goes, and no newer one stays.
+func (s sorting) takesNewest() bool {
+	i, remaining := slices.IndexFunc(s.going, func(it *item) bool { return !it.partial }), s.remaining()
+	return i >= 0 && (len(remaining) == 0 || remaining[0].Entry.Height < s.going[i].Entry.Height)
 }
 
 // judged sets the outcome.

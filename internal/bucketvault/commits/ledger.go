@@ -11,6 +11,7 @@ import (
 	"holdfast/internal/tablestore"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
 
@@ -27,6 +28,7 @@ type Ledger struct {
 	now    func() time.Time
 	places places
 	rows   *object.Reader
+	synced *poll.Standing // unless nil, the members are not asked again
 }
 
 var _ tablestore.Ledger = (*Ledger)(nil)
@@ -41,6 +43,14 @@ func New(rep *replica.Replica, using sync.Locker) *Ledger {
 	l.places.cacheDir = rep.History.Dir
 	l.renewAccess()
 	l.rows = l.newReader()
+	return l
+}
+
+// AsOf is New for a replica that a command has just synced, with that result. Its Sync asks no member, and is Proven
+// if enough have answered for a reader.
+func AsOf(rep *replica.Replica, st poll.Standing) *Ledger {
+	l := New(rep, nil)
+	l.synced = &st
 	return l
 }
 

@@ -11,6 +11,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/history"
+	"holdfast/vault/poll"
 	"holdfast/vault/releases"
 )
 
@@ -22,7 +23,10 @@ func (l *Ledger) Sync(ctx context.Context) (tablestore.Standing, error) {
 }
 
 func (l *Ledger) sync(ctx context.Context) (out tablestore.Standing, err error) {
-	st, err := l.rep.Sync(ctx)
+	var st poll.Standing
+	if l.synced == nil {
+		st, err = l.rep.Sync(ctx)
+	}
 	l.renewAccess()
 	if err == nil {
 		err = l.rep.CheckRead()
@@ -38,6 +42,10 @@ func (l *Ledger) sync(ctx context.Context) (out tablestore.Standing, err error) 
 	}
 	if err != nil {
 		return tablestore.Standing{}, fmt.Errorf("read the bucket commits: %w", err)
+	}
+	if l.synced != nil {
+		out.Proven = l.synced.Enough() == nil
+		return out, nil
 	}
 	// A newer charter may have shut a reader out, so a writer must rule that out as a backup does.
 	out.Proven = st.Freshness == ledger.FreshProven && l.rep.CheckRecipient(ctx) == nil

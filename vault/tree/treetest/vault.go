@@ -125,6 +125,22 @@ func (v *Vault) Connect(context.Context) (tree.Vault, error) {
 	}, nil
 }
 
+// Bucket adds a snapshot, and returns it as the only bucket of a state of the buckets.
+func (v *Vault) Bucket(name string, nodes ...snapshot.Node) tree.Buckets {
+	s := v.Add(nodes...)
+	s.Bucket = name
+	v.Unclosed.Add(1)
+	return oneBucket{source{v}, *s}
+}
+
+type oneBucket struct {
+	source
+	snap catalog.Snapshot
+}
+
+func (b oneBucket) All() []catalog.Snapshot       { return []catalog.Snapshot{b.snap} }
+func (b oneBucket) Source(string) snapshot.Source { return b.source }
+
 type source struct{ v *Vault }
 
 func (s source) Close()              { s.v.Unclosed.Add(-1) }

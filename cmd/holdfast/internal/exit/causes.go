@@ -94,6 +94,7 @@ func Causes() []cause {
 		{catalog.ErrManyCarriedMatch, Usage, "add --host, or name a snapshot by its ID; holdfast snapshots lists them"},
 		{catalog.ErrManyDevicesMatch, Usage, "run the same command with --device and one of these names; holdfast snapshots lists their snapshots"},
 		{catalog.ErrOnlyPartial, Failed, "to restore one, give its ID from holdfast snapshots; to finish the newest, run the same backup command again"},
+		{catalog.ErrOnlyBuckets, Failed, "holdfast bucket list names them; to restore one: holdfast restore --bucket NAME --target DIR"},
 		{catalog.ErrNoSnapshot, Failed, "list the snapshots with holdfast snapshots"},
 		{vault.ErrTooManyObjects, Usage, "store them in several runs, or as files: holdfast backup FOLDER"},
 		{catalog.ErrManyPaths, Usage, "give --path one of the two in full"},

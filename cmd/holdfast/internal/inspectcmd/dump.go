@@ -2,6 +2,7 @@ package inspectcmd
 
 import (
 	"bufio"
+	"cmp"
 	"context"
 	"io"
 	"path"
@@ -20,6 +21,7 @@ import (
 
 type dumpFlags struct {
 	filter          catalog.Filter
+	bucket          snaps.BucketFlags
 	archive, target string
 }
 
@@ -27,12 +29,15 @@ func DumpCommand(a *cli.App) *cobra.Command {
 	var f dumpFlags
 	c := &cobra.Command{
 		Use: "dump SNAP[:PATH] [PATH]", Short: "write one file, or a folder as tar or zip, to standard output", GroupID: cli.GroupRecovery,
-		Args: cli.ArgCheck(cobra.RangeArgs(1, 2)),
+		Args: func(c *cobra.Command, args []string) error {
+			return cli.ArgCheck(cobra.RangeArgs(1, 2))(c, withRef(f.bucket, args))
+		},
 		Long: "Writes a file as it is, and a folder as an archive. Names in the archive begin below the path after the\n" +
 			"colon: latest:/srv/shop has the folder's content, and latest /srv/shop has srv/shop with its content.",
-		Example: "  holdfast dump latest:/shop.sql | psql shop\n  holdfast dump latest:/srv/shop > shop.tar\n  holdfast dump latest:/srv shop --archive zip --target shop.zip",
+		Example: "  holdfast dump latest:/shop.sql | psql shop\n  holdfast dump latest:/srv/shop > shop.tar\n  holdfast dump latest:/srv shop --archive zip --target shop.zip\n" +
+			"  holdfast dump --bucket photos 2026/cat.jpg > cat.jpg",
 		RunE: func(c *cobra.Command, args []string) error {
-			switch {
+			switch args = withRef(f.bucket, args); {
 			case a.JSON && !a.LikeRestic():
 				return exit.Usagef("--json cannot be used with dump, which writes raw data; use holdfast restore SNAP:PATH --target DIR")
 			case f.archive != "tar" && f.archive != "zip":
@@ -42,13 +47,14 @@ func DumpCommand(a *cli.App) *cobra.Command {
 			case len(args) == 2 && strings.TrimSpace(args[1]) == "":
 				return exit.Usagef("PATH is empty (is a shell variable not set?); for the whole snapshot, use /")
 			}
-			if err := snaps.NeedPath(args[0]); err != nil {
+			if err := cmp.Or(snaps.NeedPath(args[0]), f.bucket.Check(f.filter)); err != nil {
 				return err
 			}
 			return dump(c.Context(), a, args[0], snaps.PathIn(path.Join(args[1:]...)), f)
 		},
 	}
 	snaps.FilterFlags(c, &f.filter)
+	f.bucket.Add(c)
 	c.Flags().StringVarP(&f.archive, "archive", "a", "tar", "the `format` for a folder: tar, or zip, which has no ACLs, extended attributes, hard links or devices")
 	c.Flags().StringVarP(&f.target, "target", "t", "", "write to this `file`, which is replaced only when all is written")
 	return c
@@ -61,7 +67,7 @@ func errTerminal() error {
 // dump writes what is at a path below SNAP:PATH.
 func dump(ctx context.Context, a *cli.App, arg, below string, f dumpFlags) error {
 	ref, base := snaps.SplitRef(arg)
-	v, done, err := view(ctx, a, ref, path.Join(base, below), f.filter)
+	v, done, err := view(ctx, a, ref, path.Join(base, below), f.filter, f.bucket)
 	if err != nil {
 		return err
 	}
@@ -92,7 +98,7 @@ func dump(ctx context.Context, a *cli.App, arg, below string, f dumpFlags) error
 	if ref == catalog.Latest && v.Snapshot.Lacks(at) {
 		return restorecmd.Lacking()
 	}
-	return nil
+	return v.end()
 }
 
 func (f dumpFlags) output(a *cli.App, size int64, write func(io.Writer) error) error {

@@ -11,7 +11,6 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/vault/catalog"
 	"holdfast/vault/past"
@@ -20,13 +19,14 @@ import (
 
 type lsFlags struct {
 	filter                         catalog.Filter
+	bucket                         snaps.BucketFlags
 	style                          nodeStyle
 	sort                           string
 	order                          past.Order
 	reverse, tree, ncdu, recursive bool
 }
 
-// lsSnapshotMessage is printed by ls before the entries.
+// lsSnapshotMessage is printed by ls before the entries of a snapshot.
 type lsSnapshotMessage struct {
 	snaps.Message
 	StructType string `json:"struct_type"` // always snapshot
@@ -35,9 +35,16 @@ type lsSnapshotMessage struct {
 func LsCommand(a *cli.App) *cobra.Command {
 	var f lsFlags
 	c := &cobra.Command{
-		Use: "ls SNAP [PATH...]", Short: "list the files in a snapshot", GroupID: cli.GroupMerchant, Args: cli.ArgCheck(cobra.MinimumNArgs(1)),
-		Example: "  holdfast ls latest\n  holdfast ls 9e07c1aa /srv/shop --long\n  holdfast ls latest /srv/shop --tree --long --sort size --reverse",
+		Use: "ls SNAP [PATH...]", Short: "list the files in a snapshot or bucket", GroupID: cli.GroupMerchant,
+		Args: func(c *cobra.Command, args []string) error {
+			return cli.ArgCheck(cobra.MinimumNArgs(1))(c, withRef(f.bucket, args))
+		},
+		Example: "  holdfast ls latest\n  holdfast ls 9e07c1aa /srv/shop --long\n  holdfast ls latest /srv/shop --tree --long --sort size --reverse\n  holdfast ls --bucket photos 2026",
 		RunE: func(c *cobra.Command, args []string) (err error) {
+			args = withRef(f.bucket, args)
+			if err := f.bucket.Check(f.filter); err != nil {
+				return err
+			}
 			if f.order, err = past.ParseOrder(f.sort); err != nil {
 				return exit.Usagef("--sort: %w", err)
 			}
@@ -52,6 +59,7 @@ func LsCommand(a *cli.App) *cobra.Command {
 	}
 	snaps.FilterFlags(c, &f.filter)
 	f.style.add(c)
+	f.bucket.Add(c)
 	fl := c.Flags()
 	fl.StringVarP(&f.sort, "sort", "s", "name", "sort by name, size, time, ctime or extension")
 	fl.BoolVar(&f.reverse, "reverse", false, "reverse the order")
@@ -70,12 +78,12 @@ func ls(ctx context.Context, a *cli.App, arg string, paths []string, f lsFlags) 
 	if len(paths) == 0 {
 		paths = []string{sub}
 	}
-	v, done, err := view(ctx, a, ref, path.Join(base, snaps.PathIn(paths[0])), f.filter)
+	v, done, err := view(ctx, a, ref, path.Join(base, snaps.PathIn(paths[0])), f.filter, f.bucket)
 	if err != nil {
 		return err
 	}
 	defer done()
-	if a.JSON {
+	if a.JSON && f.bucket.Name == "" {
 		a.Emit(lsSnapshotMessage{snaps.MessageOf(v.Snapshot), "snapshot"})
 	}
 	list := past.List{Tree: f.tree || f.ncdu}
@@ -97,11 +105,11 @@ func ls(ctx context.Context, a *cli.App, arg string, paths []string, f lsFlags) 
 			printList(a, list.Sorted(f.order, f.reverse), v.Snapshot, f)
 		}
 	})
-	return a.Written(snaps.NotInside(err, v.Snapshot), "free disk space and run the same command again")
+	return a.Written(cmp.Or(snaps.NotInside(err, v.Snapshot), v.end()), "free disk space and run the same command again")
 }
 
 // walk passes what is at a path below base to add, without base in its names.
-func (f lsFlags) walk(ctx context.Context, v *catalog.View, base, below string, add func(string, *snapshot.Node) error) error {
+func (f lsFlags) walk(ctx context.Context, v opened, base, below string, add func(string, *snapshot.Node) error) error {
 	base, from, err := spellBelow(ctx, v, base, below)
 	if err != nil {
 		return err
@@ -132,30 +140,9 @@ func printList(a *cli.App, entries []*past.Entry, s catalog.Snapshot, f lsFlags)
 }
 
 // spellBelow returns a typed folder, without a slash at its end, and a path below it, as the snapshot spells them.
-func spellBelow(ctx context.Context, v *catalog.View, folder, below string) (base, at string, err error) {
+func spellBelow(ctx context.Context, v opened, folder, below string) (base, at string, err error) {
 	if base, err = v.Snapshot.Info.Spell(ctx, v, folder); err == nil {
 		at, err = v.Snapshot.Info.Spell(ctx, v, path.Join(base, below))
 	}
 	return strings.TrimSuffix(base, "/"), at, err
-}
-
-// view opens a snapshot for reading what is at sub. The function that it returns closes everything.
-func view(ctx context.Context, a *cli.App, ref, sub string, f catalog.Filter) (*catalog.View, func(), error) {
-	s, _, err := a.SyncedToRead(ctx)
-	if err != nil {
-		return nil, nil, err
-	}
-	snap, err := snaps.ToRead(ctx, s, ref, sub, f)
-	if err == nil && ref == catalog.Latest && (sub == "/" || !snap.Holds(snap.SpellBySources(sub))) && len(f.Paths) == 0 {
-		restorecmd.TellOthers(ctx, a, s, snap)
-	}
-	if err == nil {
-		snaps.TellUnmatchedChoices(ctx, s, f, a.Warn)
-		var v *catalog.View
-		if v, err = s.Catalog.Read(ctx, snap, nil); err == nil {
-			return v, func() { v.Close(); s.Close() }, nil
-		}
-	}
-	s.Close()
-	return nil, nil, err
 }

@@ -18,7 +18,8 @@ func MountCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "mount DIR", Short: "show all snapshots as read-only folders", GroupID: cli.GroupRecovery, Args: cli.Exactly(1),
 		Long: "Mounts the snapshots at an empty folder, under ids, snapshots (by time), hosts, tags and latest,\n" +
-			"until Ctrl-C or umount. Data is fetched when it is read. It needs FUSE; holdfast browse does not.",
+			"until Ctrl-C or umount. A vault's buckets are under buckets. Data is fetched when it is read.\n" +
+			"It needs FUSE; holdfast browse does not.",
 		Example: "  holdfast mount /mnt/backups\n  holdfast mount /mnt/backups --host web-01",
 		RunE: func(c *cobra.Command, args []string) error {
 			dir := args[0]
@@ -26,7 +27,7 @@ func MountCommand(a *cli.App) *cobra.Command {
 				return explainMount(err)
 			}
 			return s.run(c.Context(), func(t *tree.Tree) error {
-				o.Ready = func() { tellMounted(a, dir, len(t.Snapshots())) }
+				o.Ready = func() { tellMounted(a, dir, len(t.Snapshots()), t.HasBuckets()) }
 				return explainMount(mount.Serve(c.Context(), t, dir, o))
 			})
 		},
@@ -44,11 +45,11 @@ type mountedMessage struct {
 
 func (mountedMessage) MessageType() string { return "mounted" }
 
-func tellMounted(a *cli.App, dir string, snapshots int) {
+func tellMounted(a *cli.App, dir string, snapshots int, buckets bool) {
 	if a.JSON {
 		a.Emit(mountedMessage{cli.PathOf(dir), snapshots})
 	}
-	a.Say("%s mounted at %s; Ctrl-C unmounts", prose.Plural(snapshots, "snapshot"), dir)
+	a.Say("%s%s mounted at %s; Ctrl-C unmounts", prose.Plural(snapshots, "snapshot"), prose.Mark(buckets, " and the buckets"), dir)
 }
 
 func explainMount(err error) error {

@@ -45,6 +45,9 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 			printSnapshotList(a, all, list)
 			snaps.TellUnmatchedFilter(c.Context(), s, f, a.Say)
 			a.Say("%s%s", prose.Plural(len(all), "snapshot"), a.ErrWords("; "+cli.NewestFound(st), cli.PlainlyNewest(st)))
+			if s.Catalog.HasBuckets() {
+				a.Say("the vault has buckets, which are no snapshots: holdfast bucket list")
+			}
 			newscmd.TellNews(c.Context(), a, s)
 			return a.Written(nil, "free disk space and run the same command again")
 		},

@@ -17,7 +17,8 @@ type factsObject struct {
 
 type deletionObject struct {
 	groupObject
-	Unseen    int             `json:"unseen"` // going snapshots that no member has shown
+	Unseen    int             `json:"unseen"`                   // going snapshots that no member has shown
+	Commits   int             `json:"bucket_commits,omitempty"` // going snapshots that are commits of the buckets
 	Machines  []machineObject `json:"machines"`
 	UndoUntil *cli.Time       `json:"undo_until,omitzero"`
 	Doubt     string          `json:"doubt,omitempty"` // why other deletions may be hidden
@@ -38,7 +39,8 @@ type machineObject struct {
 	Name    string `json:"name"` // empty if unknown
 	Revoked bool   `json:"revoked"`
 	groupObject
-	Sources []sourceObject `json:"sources"`
+	NewestCommit bool           `json:"newest_bucket_commit,omitempty"` // its newest commit of the buckets goes
+	Sources      []sourceObject `json:"sources"`
 }
 
 type sourceObject struct {
@@ -86,12 +88,12 @@ func factsObjectOf(k requests.Case, f visit.Facts) *factsObject {
 	if k.Request.Kind == ledger.RequestCharter {
 		return out
 	}
-	out.Deletes = &deletionObject{groupObject: groupObjectOf(f.Group), Unseen: f.Unseen, Machines: []machineObject{}, UndoUntil: cli.TimeIfSet(f.UndoUntil)}
+	out.Deletes = &deletionObject{groupObject: groupObjectOf(f.Group), Unseen: f.Unseen, Commits: f.Commits, Machines: []machineObject{}, UndoUntil: cli.TimeIfSet(f.UndoUntil)}
 	if f.Doubt != nil {
 		out.Deletes.Doubt = f.Doubt.Error()
 	}
 	for _, m := range f.Machines {
-		one := machineObject{Device: m.Key.String(), Name: m.Name, Revoked: m.Revoked, groupObject: groupObjectOf(m.Group)}
+		one := machineObject{Device: m.Key.String(), Name: m.Name, Revoked: m.Revoked, NewestCommit: m.NewestCommit, groupObject: groupObjectOf(m.Group)}
 		for _, s := range m.Sources {
 			one.Sources = append(one.Sources, sourceObject{hex.EncodeToString(s.ID[:]), groupObjectOf(s.Group)})
 		}

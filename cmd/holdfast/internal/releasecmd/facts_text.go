@@ -54,6 +54,11 @@ func printFacts(a *cli.App, indent string, k requests.Case, ch ledger.Charter, f
 		return
 	}
 	s.outcome(f)
+	for _, m := range f.Machines {
+		if m.NewestCommit {
+			s.line("THIS TAKES THE NEWEST COMMIT OF THE BUCKETS of machine %s. Unless another gateway has taken over, the buckets are unusable without it.", machineName(m, f))
+		}
+	}
 	going, staying := "To be deleted", "What would stay"
 	if s.done {
 		going, staying = "Deleted", "What stays"
@@ -64,6 +69,9 @@ func printFacts(a *cli.App, indent string, k requests.Case, ch ledger.Charter, f
 	}
 	if f.TagsGoing > 0 {
 		s.line("  %d of them only record tags.", f.TagsGoing)
+	}
+	if f.Commits > 0 {
+		s.line("  %d of them are commits of the buckets, which then cannot be rewound to those times.", f.Commits)
 	}
 	s.list(staying, f.Remaining, f)
 	s.doubts(f)

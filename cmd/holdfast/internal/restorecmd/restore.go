@@ -1,6 +1,7 @@
 package restorecmd
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 
@@ -32,6 +33,7 @@ type RestoreFlags struct {
 	Report           string
 	ReportAll        bool // without --report, the target gets a report of every file
 	at               string
+	bucket           string
 	fromTrash        bool
 	keys             access.KeyFlags // who takes snapshots out of the trash
 
@@ -60,14 +62,19 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"excluded. Snapshots of earlier versions do not record exclusions: repeat the backup's --exclude\n" +
 			"for them. --dry-run lists what would be removed.\n\n" +
 			"--from-trash changes the vault: it first undoes the whole request that deleted the snapshot.\n" +
-			"All snapshots of that request come back, and stay even if the restore then fails.",
+			"All snapshots of that request come back, and stay even if the restore then fails.\n\n" +
+			"--bucket NAME takes the place of SNAP, and restores that bucket's objects as files; an argument then\n" +
+			"names a folder in it. With --at, the bucket is restored as it was at that second.",
 		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --verify\n" +
-			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial\n  holdfast restore --at '2026-12-10 18:00' --target /srv/restore",
-		RunE: func(c *cobra.Command, args []string) error {
-			if len(args) == 0 && f.at != "" {
+			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial\n  holdfast restore --at '2026-12-10 18:00' --target /srv/restore\n" +
+			"  holdfast restore --bucket photos --target /srv/photos",
+		RunE: func(c *cobra.Command, args []string) (err error) {
+			if f.bucket != "" {
+				args, err = f.readBucket(args)
+			} else if len(args) == 0 && f.at != "" {
 				args = []string{catalog.Latest}
 			}
-			if err := cli.Exactly(1)(c, args); err != nil {
+			if err := cmp.Or(err, cli.Exactly(1)(c, args)); err != nil {
 				return err
 			}
 			f.Chosen = c.Flags().Changed("overwrite")
@@ -98,6 +105,7 @@ func (f *RestoreFlags) addFlags(c *cobra.Command) {
 	fl.BoolVar(&o.NumericIDs, "numeric-ids", false, "restore owners by their numbers, not by their names")
 	fl.BoolVar(&f.AllHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")
 	fl.StringVar(&f.at, "at", "", "the newest snapshot up to this time: 2026-12-10, '2026-12-10 18:00', or 6h or 3d ago")
+	fl.StringVar(&f.bucket, "bucket", "", "restore the objects of this bucket, in place of a snapshot")
 	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and first undo the requests that deleted those chosen")
 	f.keys.Add(c)
 	fl.BoolVar(&o.Verify, "verify", false, "read every restored file again and compare")
@@ -157,6 +165,9 @@ func Restore(ctx context.Context, a *cli.App, arg string, f RestoreFlags) error 
 	if len(st.Silent) > 0 {
 		a.Say("%s", progress.Hangs(st.Silent))
 	}
+	if f.bucket != "" {
+		return restoreBucket(ctx, a, s, st, arg, f)
+	}
 	return RestoreIn(ctx, a, s, st, arg, f)
 }
 
@@ -213,6 +224,9 @@ func Whose(snap catalog.Snapshot) string {
 func (r *Restoring) everything(ctx context.Context, s *vault.Session) error {
 	if !s.Rights().CanRead() {
 		return snaps.ErrMayNotRead()
+	}
+	if s.Catalog.OnlyBuckets() {
+		return fmt.Errorf("%w: %w", catalog.ErrNoSnapshot, catalog.ErrOnlyBuckets)
 	}
 	hosts, err := s.Catalog.AllHosts(ctx, r.flags.filter)
 	if err != nil {

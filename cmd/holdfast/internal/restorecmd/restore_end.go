@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/restore"
 	"holdfast/vault/snapshot"
 )
@@ -45,6 +46,8 @@ func (f *RestoreFlags) exitOf(out restore.Outcome) error {
 		return exit.WithHint(errSkipped, exit.Unread, "the warnings name the snapshots and the next step; --host, --path or --tag leave them out")
 	case restore.Emptied:
 		return Lacking()
+	case restore.Stale:
+		return snaps.StaleBucket(errStale)
 	case restore.Renamed:
 		return exit.WithHint(errRenamed, exit.Unread, "the target's file system does not allow all of the names; to keep them, restore to another file system")
 	case restore.Unset:

@@ -56,6 +56,9 @@ func (r *Restoring) tellLeftOut(ctx context.Context, s *vault.Session, hosts cat
 	if len(out.Deleted) > 0 {
 		r.Warn("not restored, because all matching snapshots were deleted: host %s", prose.Some(out.Deleted))
 	}
+	if s.Catalog.HasBuckets() && !r.flags.filter.Chooses() {
+		r.Warn("the vault's buckets are not restored with its snapshots; for each of them, run %s", snaps.HintRestoreBucket)
+	}
 	var later []string
 	for _, snap := range out.Later {
 		later = append(later, fmt.Sprintf("%s of host %s", snaps.SourceText(snap), snap.Info.Host))

@@ -7,9 +7,11 @@ import (
 	"holdfast/vault/snapshot"
 )
 
-// summaryMessage is printed by restore and recover after each snapshot.
+// summaryMessage is printed by restore and recover after each snapshot or bucket.
 type summaryMessage struct {
-	SnapshotID string   `json:"snapshot_id"`
+	SnapshotID string   `json:"snapshot_id"` // empty for a bucket
+	Bucket     string   `json:"bucket,omitempty"`
+	Stale      bool     `json:"stale,omitempty"` // the bucket may have objects that could not be found
 	Device     string   `json:"device"`
 	Lane       string   `json:"lane"`
 	Hostname   string   `json:"hostname"`

@@ -94,7 +94,7 @@ func (r *Restoring) printRestore(e restore.Ended) {
 	if sum.Newer > 0 && !e.KeptNewer {
 		newer = fmt.Sprintf("; %d replaced a newer one", sum.Newer)
 	}
-	r.Printf("%s %s, %s from snapshot %s in %s; %d were there already%s\n", verb, prose.Plural(int(sum.Files), "file"), prose.FormatSize(sum.Bytes), e.Snapshot.ID()[:8], prose.FormatSpan(e.Took), sum.Skipped, newer)
+	r.Printf("%s %s, %s from %s in %s; %d were there already%s\n", verb, prose.Plural(int(sum.Files), "file"), prose.FormatSize(sum.Bytes), e.Snapshot.Title(), prose.FormatSpan(e.Took), sum.Skipped, newer)
 	if sum.Deleted > 0 {
 		r.Printf("%s %s that the snapshot does not have\n", gone, prose.Plural(int(sum.Deleted), "item"))
 	}
@@ -103,7 +103,7 @@ func (r *Restoring) printRestore(e restore.Ended) {
 func (r *Restoring) summaryOf(e restore.Ended) summaryMessage {
 	sum, snap := e.Summary, e.Snapshot
 	m := summaryMessage{
-		SnapshotID: snap.ID(), Device: snap.Device, Lane: snap.Link.Entry.Lane.String(), Hostname: snap.Info.Host, Time: cli.Time(snap.When()),
+		SnapshotID: snapshotID(snap), Bucket: snap.Bucket, Stale: snap.Doubt != nil, Device: snap.Device, Lane: snap.Link.Entry.Lane.String(), Hostname: snap.Info.Host, Time: cli.Time(snap.When()),
 		FilesRestored: sum.Files, DirsRestored: sum.Dirs, FilesSkipped: sum.Skipped, FilesFailed: sum.Failed,
 		FilesRenamed: sum.Renamed, FilesNewer: sum.Newer, FilesDeleted: sum.Deleted, TotalFiles: sum.Files + sum.Skipped + sum.Failed,
 		BytesRestored: sum.Bytes, BytesSkipped: sum.SkippedBytes, TotalBytes: sum.Bytes + sum.SkippedBytes,

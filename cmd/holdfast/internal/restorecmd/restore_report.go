@@ -111,7 +111,7 @@ func (r *report) item(state fileState, e restore.Item) {
 	if r.onlyMissing && gaps == nil && state != stateLost && state != stateOutOfReach {
 		return
 	}
-	m := reportFileMessage{State: state, Path: cli.PathOf(cmp.Or(e.Path, "/")), Type: e.Type, SnapshotID: e.Snapshot.ID(), Target: e.Target, damage: gaps}
+	m := reportFileMessage{State: state, Path: cli.PathOf(cmp.Or(e.Path, "/")), Type: e.Type, SnapshotID: snapshotID(e.Snapshot), Target: e.Target, damage: gaps}
 	if e.Err != nil {
 		text := prose.OneLine(e.Err.Error())
 		m.Error = &text
@@ -147,7 +147,7 @@ func (r *report) ended(e restore.Ended) {
 	if r.onlyMissing {
 		return
 	}
-	id, target := e.Snapshot.ID(), e.Options.Target
+	id, target := snapshotID(e.Snapshot), e.Options.Target
 	for _, x := range e.Summary.Renames {
 		r.write(reportRenamedMessage{cli.PathOf(x.Path), x.Name, id, target})
 	}

@@ -92,6 +92,8 @@ func (r *Restoring) Hosts(ctx context.Context, hosts catalog.AllHosts) error {
 func explainRefusal(err error, snap catalog.Snapshot) error {
 	var refused *restore.DeleteError
 	switch {
+	case errors.As(err, &refused) && snap.Bucket != "":
+		return explainBucketRefusal(refused)
 	case errors.As(err, &refused):
 		hint := "restore without --delete, or choose another snapshot: holdfast snapshots"
 		if errors.Is(err, snapshot.ErrRelative) {

@@ -27,7 +27,13 @@ func New(t testing.TB) *Shop { return NewAt(t, nil) }
 
 // NewAt is New with clocks for the nodes.
 func NewAt(t testing.TB, clock func(node string) func() time.Time) *Shop {
-	n, err := testnet.InProcess(t.Context(), testnet.Config{Dir: t.TempDir(), Nodes: 4, Operators: 4, Capacity: 2 << 30, Clock: clock})
+	return NewOn(t, testnet.Config{Clock: clock})
+}
+
+// NewOn is New with other settings for the four nodes.
+func NewOn(t testing.TB, c testnet.Config) *Shop {
+	c.Dir, c.Nodes, c.Operators, c.Capacity = t.TempDir(), 4, 4, 2<<30
+	n, err := testnet.InProcess(t.Context(), c)
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -18,6 +18,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/object"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
 )
@@ -27,7 +28,7 @@ func CheckCommand(a *cli.App) *cobra.Command {
 	var subset string
 	c := &cobra.Command{
 		Use: "check [SNAP...]", Short: "verify the vault from the nodes, not from caches", GroupID: cli.GroupMerchant,
-		Long: "Asks every holder for every shard and, if this device has read rights, walks every snapshot.\n" +
+		Long: "Asks every holder for every shard and, if this device has read rights, walks every snapshot and bucket.\n" +
 			"With --read-data all n shards of each segment are fetched, verified and compared with each\n" +
 			"other, and a device with read rights decrypts every chunk. A device that has recorded false\n" +
 			"chunk locations is reported. Named snapshots must exist; the whole vault is checked all the same.\n\n" +
@@ -107,10 +108,22 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 		return exit.WithHint(errReach, exit.OutOfReach, "try again when more nodes are up")
 	case findings.Doubtful > 0:
 		return inDoubt()
+	case h.BucketErr != nil:
+		return explainBuckets(h.BucketErr)
+	case findings.Missing > 0 && now.Whole() && h.Present == h.Shards && now.Buckets.Alarm() != "":
+		return bucketAttention(now.Buckets)
 	case findings.Missing > 0:
 		return exit.WithHint(errBadShards, exit.Below, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
 	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(st), notSafe(findings))
+}
+
+// explainBuckets gives the failure of the buckets' check its exit code.
+func explainBuckets(err error) error {
+	if err = fmt.Errorf("the buckets could not be checked completely: %w", err); errors.Is(err, object.ErrUnreadable) {
+		return exit.WithHint(err, exit.Integrity, "holdfast trash list shows whether a deleted commit can be brought back")
+	}
+	return exit.WithHint(err, exit.OutOfReach, "try again when more nodes are up")
 }
 
 // requireSnapshots fails for an ID that the vault lacks: a clean check would seem to vouch for it.
@@ -177,10 +190,14 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 		a.Emit(checkMessageOf(a, h, findings, now.Asked, took))
 		return
 	}
-	a.Printf("%s: %d of %s are there; %s, %s looked up, %d missing; %s read; took %s\n", prose.Plural(h.Segments, "segment"), h.Present, prose.Plural(h.Shards, "shard"), prose.Plural(h.Snapshots, "snapshot"), prose.Plural(int(h.Chunks), "chunk"), h.Missing, prose.FormatSize(h.Read), prose.FormatSpan(took))
+	a.Printf("%s: %d of %s are there; %s, %s looked up, %d missing; %s read; took %s\n", prose.Plural(h.Segments, "segment"), h.Present, prose.Plural(h.Shards, "shard"), prose.Plural(h.Snapshots, "snapshot")+prose.Mark(h.Buckets > 0, ", "+prose.Plural(h.Buckets, "bucket")), prose.Plural(int(h.Chunks), "chunk"), h.Missing, prose.FormatSize(h.Read), prose.FormatSpan(took))
 	for _, s := range h.Broken {
 		a.Printf("snapshot %s\n", prose.Cut(prose.OneLine(s), 160))
 	}
+	if h.BucketErr != nil {
+		a.Printf("buckets: %s\n", prose.Cut(prose.OneLine(h.BucketErr.Error()), 200))
+	}
+	printBucketAlarm(a, now.Buckets)
 	for _, snap := range h.Closed {
 		a.Printf("%s\n", snaps.ClosedLine(snap))
 	}

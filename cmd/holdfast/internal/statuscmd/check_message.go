@@ -26,6 +26,8 @@ type checkMessage struct {
 	BytesRead          int64            `json:"bytes_read"`
 	Entries            int              `json:"entries"` // of the ledger
 	Snapshots          int              `json:"snapshots"`
+	Buckets            int              `json:"buckets,omitempty"`
+	BucketError        string           `json:"bucket_error,omitempty"` // why the buckets could not be checked completely
 	Chunks             int64            `json:"chunks"`
 	ChunksMissing      int64            `json:"chunks_missing"`
 	Lost               []string         `json:"lost"`         // segments that cannot be rebuilt now
@@ -59,9 +61,12 @@ func checkMessageOf(a *cli.App, h vault.Health, f status.Findings, asked time.Ti
 	m := checkMessage{
 		verdictFields: verdictFieldsOf(f, asked), Errors: len(h.Bad) + len(h.IllCoded), NotProved: f.Missing,
 		Segments: h.Segments, Shards: h.Shards, Present: h.Present, Worst: h.Worst, Margin: h.Margin, K: h.K, N: h.N, Operators: h.Operators,
-		BytesRead: h.Read, Entries: h.Entries, Snapshots: h.Snapshots, Chunks: h.Chunks, ChunksMissing: h.Missing,
+		BytesRead: h.Read, Entries: h.Entries, Snapshots: h.Snapshots, Buckets: h.Buckets, Chunks: h.Chunks, ChunksMissing: h.Missing,
 		Lost: h.Lost, IllCoded: h.IllCoded, FalseClaims: []falseClaim{}, Broken: h.Broken, Closed: []closedSnapshot{},
 		Seconds: took.Seconds(), BrokenPacks: slices.Concat(h.Lost, h.IllCoded),
+	}
+	if h.BucketErr != nil {
+		m.BucketError = prose.OneLine(h.BucketErr.Error())
 	}
 	if a.LikeRestic() { // wrappers look at no other count
 		m.Errors += len(h.Lost) + int(h.Missing) + len(h.False) + len(h.Broken)

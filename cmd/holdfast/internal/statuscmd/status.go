@@ -45,7 +45,7 @@ func StatusCommand(a *cli.App) *cobra.Command {
 			"With --exit-code the command exits with 8 if the vault is not safe, a request to delete or to\n" +
 			"lower protection is waiting, a deletion can be undone and is not acknowledged, a source is\n" +
 			"overdue by its usual backup interval, a drill or job has failed or is overdue, a change of\n" +
-			"operators is urgent, or one of these cannot be checked.",
+			"operators is urgent, writes to buckets have no commit after a day, or one of these cannot be checked.",
 		Example: "  holdfast status\n  holdfast status --json\n  holdfast status --exit-code || mail -s holdfast me@example.org </dev/null",
 		RunE: func(c *cobra.Command, _ []string) error {
 			return runStatus(c.Context(), a, exitCode, verbose, metrics)
@@ -124,7 +124,7 @@ func (v statusView) end(exitCode bool) error {
 		return nil
 	}
 	return cmp.Or(attention(v.unseen, v.status.Findings(v.standing).Verdict().Safe(), v.cases, v.charter, firstOverdue(v.sources, v.status.Asked)),
-		trashAttention(v.news), DrillAttention(v.drills, v.drillsUnsure), JobAttention(v.jobs), departureAttention(v.ends, v.charter), dueAttention(v.due))
+		bucketAttention(v.status.Buckets), trashAttention(v.news), DrillAttention(v.drills, v.drillsUnsure), JobAttention(v.jobs), departureAttention(v.ends, v.charter), dueAttention(v.due))
 }
 
 // ErrAttention says that somebody has to look.
@@ -225,6 +225,7 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	for _, k := range open {
 		a.PrintHint("%s", alarm(k, v.charter))
 	}
+	printBucketAlarm(a, st.Buckets)
 	PrintDrillAlarms(a, v.drills)
 	PrintJobs(a, v.jobs)
 	printVoters(a, st.Voters)
@@ -235,6 +236,9 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	}
 	printTable(a, st, verbose)
 	printSources(a, sources, st.Asked, verbose)
+	if st.Buckets != nil {
+		a.Printf("buckets: %s\n", bucketSummary(st.Buckets))
+	}
 	a.Printf("vault %s   %s\n", v.name, v.vault)
 	a.Printf("%s\n", cli.NewestFound(standing))
 	for _, name := range standing.Silent {

@@ -73,6 +73,9 @@ func plainStep(s status.Step) string {
 // alarms lists all that the long form marks with ATTENTION or a warning, beside the verdict.
 func (v statusView) alarms() []concern {
 	all := slices.Concat(v.deletionAlarms(), v.operatorAlarms())
+	if text, next := BucketAlarm(v.status.Buckets); text != "" {
+		all = append(all, concern{text, next})
+	}
 	for _, e := range v.drills.Alarms() {
 		all = append(all, concern{DrillText(e, v.drills.Now), DrillNext(e)})
 	}

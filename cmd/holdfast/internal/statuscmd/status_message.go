@@ -38,6 +38,7 @@ type statusMessage struct {
 	Ends       []cli.End                `json:"ends"`              // certificates, allowances and grants that have expired, or will soon
 	WaysOn     []cli.Way                `json:"ways_on,omitempty"` // what can be done if too few members vote
 	Network    *networkDue              `json:"network,omitempty"` // in a closed network
+	Buckets    *bucketState             `json:"buckets,omitempty"` // if the vault has some
 }
 
 func (statusMessage) MessageType() string { return "vault_status" }
@@ -54,6 +55,7 @@ func statusMessageOf(s *vault.Session, v statusView, ways []cli.Way) statusMessa
 		Sources:        listOf(v.sources, func(src catalog.Source) sourceState { return sourceStateOf(src, st.Asked) }),
 		Drills:         listOf(v.drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.drills.Now) }),
 		DrillAlarm:     len(v.drills.Alarms()) > 0, Jobs: listOf(v.jobs, JobMessageOf), Ends: cli.EndsOf(v.ends, ch), WaysOn: ways, Network: v.due,
+		Buckets: bucketStateOf(st.Buckets),
 	}
 }
 

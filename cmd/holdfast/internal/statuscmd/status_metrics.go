@@ -31,6 +31,9 @@ func writeStatusMetrics(path, name string, v statusView, told []news.News, blind
 	}
 	f.SetSources("status:"+name, v.sources, st.Asked)
 	setDrillMetrics(f, labels, v.drills)
+	if st.Buckets != nil {
+		f.Set("holdfast_status_buckets_alarm", "1 if writes to buckets have no commit after a day, are on too few nodes, or cannot be checked.", labels, textfile.Bool(st.Buckets.Alarm() != ""))
+	}
 	for _, e := range slices.Backward(v.ends) { // the earliest of each kind is set last
 		f.Set("holdfast_status_end_timestamp_seconds", "The earliest end of a certificate, allowance or grant, if it is within 60 days.",
 			labels.With("kind", string(e.Kind)), float64(e.At.Unix()))

@@ -62,7 +62,7 @@ func printShort(a *cli.App, v statusView) {
 // summary returns rows that ask nothing of a person, the most useful first.
 func (v statusView) summary(hints *cli.HintFlags) (rows []string) {
 	for _, row := range [][2]string{
-		{"backup", v.backupSummary()}, {"guardians", v.guardianSummary()}, {"operators", v.operatorSummary()},
+		{"backup", v.backupSummary()}, {"buckets", bucketSummary(v.status.Buckets)}, {"guardians", v.guardianSummary()}, {"operators", v.operatorSummary()},
 		{"schedule", v.jobSummary()}, {"drill", hints.Complete(v.drillSummary())},
 	} {
 		if row[1] != "" {

@@ -7,6 +7,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/guardiancmd"
 	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
@@ -37,6 +38,9 @@ func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 		return fmt.Sprintf("not safe: whether %s can be read is in doubt; next: holdfast check --read-data", prose.Plural(f.Doubtful, "segment"))
 	}
 	read := "every byte can be read"
+	if b := st.Buckets; b.Alarm() == bucketview.Thin && !b.Restartable {
+		read = "every committed byte can be read"
+	}
 	if !f.Accepts {
 		read += ", but no backup is possible"
 	}
@@ -87,6 +91,8 @@ func stepText(s status.Step) string {
 		return "holdfast vault change --renew --phrase-file KIT"
 	case status.StepReplace:
 		return bringBack(s) + ", or holdfast vault change --replace OLD=NEW --phrase-file KIT"
+	case status.StepStartGateway:
+		return hintGateway
 	case status.StepWait:
 		return "give the members time to repair, then holdfast status"
 	}
@@ -128,6 +134,9 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 		return "not safe: " + prose.Plural(f.Doubtful, "segment") + " can be rebuilt only if holders that have failed samples have the rest of what they list"
 	case status.VerdictWrong:
 		return "not safe: some stored data failed verification, or cannot be opened"
+	}
+	if st.Whole() && st.Buckets != nil {
+		return "not safe: all " + prose.Plural(int(r.Shards), "shard") + " are there, but the newest writes to the buckets are on too few operators"
 	}
 	return fmt.Sprintf("every byte can be read, but shards are missing: the worst segment has %s and needs %d; %s; %s",
 		prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands), outlook(st, ch, standing.Answers))

@@ -25,7 +25,7 @@ func WhatifCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "whatif --lose operator=NAME", Short: "show what would be lost if some operators, zones or nodes failed", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Shows the effect of permanently losing the given operators, zones or nodes at the same time:\n" +
-			"which segments could not be rebuilt, which snapshots need them, and whether a backup would still\n" +
+			"which segments could not be rebuilt, which snapshots or buckets need them, and whether a backup would still\n" +
 			"be possible. The holders are checked as in holdfast status, and shards that are missing now\n" +
 			"count as lost. A node that would have no relay left is out of reach, and keeps its shards.\n" +
 			"Exits with 21 if data would be lost or out of reach, and with 8 if every snapshot was deleted.",
@@ -79,7 +79,7 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 	}
 	PrintLoss(a, parties, standing, loss)
 	switch f := loss.After.Findings(standing); {
-	case f.Deleted:
+	case f.Deleted, f.Verdict() == status.VerdictWrong:
 		return notSafe(f)
 	case f.Verdict() == status.VerdictCutOff:
 		return exit.WithHint(errWouldBeCutOff, exit.OutOfReach, hintAnotherRelay)
@@ -102,7 +102,8 @@ type whatifMessage struct {
 	Lost          []string `json:"lost"` // the first of the lost segments
 	Snapshots     int      `json:"snapshots"`
 	SnapshotsLost int      `json:"snapshots_lost"`
-	Broken        []string `json:"broken"` // the IDs of the lost snapshots
+	Broken        []string `json:"broken"`                 // the IDs of the lost snapshots
+	BucketsLost   bool     `json:"buckets_lost,omitempty"` // objects that the buckets have now would be lost
 }
 
 func (whatifMessage) MessageType() string { return "whatif" }
@@ -119,7 +120,7 @@ func PrintLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 			Lose: names, Nodes: loss.Nodes, Survives: loss.Survives() && standing.Enough() == nil,
 			verdictFields: verdictFieldsOf(st.Findings(standing), st.Asked), marginFields: marginFieldsOf(st),
 			Left: r.Live, SegmentsLost: r.LostCount, BytesLost: r.LostBytes, Lost: listOf(r.Lost, ident.CID.String),
-			Snapshots: loss.Snapshots, SnapshotsLost: len(loss.Broken), Broken: listOf(loss.Broken, catalog.Snapshot.ID),
+			Snapshots: loss.Snapshots, SnapshotsLost: len(loss.Broken), Broken: listOf(loss.Broken, catalog.Snapshot.ID), BucketsLost: loss.Buckets,
 		})
 		return
 	}
@@ -133,6 +134,11 @@ func PrintLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 	}
 	for _, snap := range loss.Broken {
 		a.Printf("snapshot %s of %s could not be restored completely\n", snap.ID()[:8], typed.FormatTime(snap.When()))
+	}
+	if loss.Buckets {
+		a.Printf("the buckets could not be restored completely\n")
+	} else if b := st.Buckets; b != nil && (b.Blind || b.Err != nil) {
+		a.Printf("writes to the buckets since their last commit could not be checked, and are not counted\n")
 	}
 	for _, h := range st.Holders {
 		if line := trouble(h); line != "" {
@@ -158,12 +164,25 @@ func printOutcome(a *cli.App, standing poll.Standing, loss status.Loss) {
 		a.Printf("nothing is stored yet\n")
 	case st.Doubtful > 0 && r.LostCount == 0:
 		a.Printf("%s would be in doubt: they need shards that holders list but have not proved\n", prose.Plural(st.Doubtful, "segment"))
+	case r.LostCount == 0 && loss.Buckets:
+		a.Printf("lost: writes to the buckets since their last commit\n")
 	case r.LostCount == 0 && st.Reach.Segments > 0:
 	case r.LostCount == 0:
 		a.Printf("every byte would survive: the worst segment has %s and needs %d; %s\n", prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands))
 	default:
 		a.Printf("lost: %d of %s, %s; %d of %s\n", r.LostCount, prose.Plural(r.Segments, "segment"), prose.FormatSize(r.LostBytes), len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
 	}
+}
+
+func whatIsLost(loss status.Loss) string {
+	snapshots := fmt.Sprintf("%d of %s", len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
+	switch {
+	case loss.Buckets:
+		return "objects of the buckets" + prose.Mark(len(loss.Broken) > 0, " and "+snapshots)
+	case loss.After.Buckets != nil && loss.Snapshots == 0:
+		return "earlier states of the buckets"
+	}
+	return snapshots
 }
 
 // afterwards answers in one sentence what a loss would do, and what is next.
@@ -181,7 +200,10 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	}
 	switch st.Findings(standing).Verdict() {
 	case status.VerdictLost:
-		return fmt.Sprintf("not safe: %d of %s would be lost; next: spread new backups over more operators", len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
+		return "not safe: " + whatIsLost(loss) + " would be lost; next: spread new backups over more operators"
+	case status.VerdictWrong:
+		text, next := BucketAlarm(st.Buckets)
+		return "not safe: " + text + "; next: " + next
 	case status.VerdictCutOff:
 		return "not safe: no data would be lost, but some would be out of reach until its nodes find another relay; " + backups
 	case status.VerdictDoubtful:

@@ -8,12 +8,14 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
+	"holdfast/vault/poll"
 )
 
 // claim reads what `join` and `recover` share.
@@ -64,16 +66,24 @@ func runClaim(ctx context.Context, a *cli.App, c devices.ClaimOptions, messageTy
 
 // Claimed says what a machine has come to, and how sure it is of the newest head.
 func Claimed(ctx context.Context, a *cli.App, h local.Home, got devices.Claimed, rights ledger.Rights, messageType string) error {
-	snapshots, err := countSnapshots(ctx, a, h, got.Profile.Name)
+	s, err := vault.Open(ctx, h, got.Profile.Name, a.Options())
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	has, err := ContentOf(ctx, a, s, got.Standing)
 	if err != nil {
 		return err
 	}
 	access.HintsAbout(a, got.Profile)
 	a.WarnStanding(got.Standing)
-	PrintClaimed(a, got, snapshots, rights, messageType)
+	PrintClaimed(a, got, has, rights, messageType)
 	next := "holdfast snapshots, holdfast restore latest --target DIR"
-	if !rights.CanRead() {
+	switch {
+	case !rights.CanRead():
 		next = "holdfast backup PATH"
+	case s.Catalog.OnlyBuckets():
+		next = snaps.HintRestoreBucket
 	}
 	a.Say("this machine has rights %q; next: %s", rights, next)
 	return nil
@@ -88,6 +98,7 @@ type claimedMessage struct {
 	Network   string        `json:"network"`
 	Rights    ledger.Rights `json:"rights"`
 	Snapshots int           `json:"snapshots"`
+	Buckets   []string      `json:"buckets,omitempty"`
 
 	Freshness          string   `json:"freshness"` // how sure it is that no newer snapshot exists
 	Answers            int      `json:"answers"`   // members that answered
@@ -98,29 +109,50 @@ type claimedMessage struct {
 
 func (m claimedMessage) MessageType() string { return m.kind }
 
-func PrintClaimed(a *cli.App, got devices.Claimed, snapshots int, rights ledger.Rights, messageType string) {
+func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Rights, messageType string) {
 	st := got.Standing
 	if a.JSON {
 		a.Emit(claimedMessage{
-			kind: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: snapshots,
+			kind: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: has.Snapshots, Buckets: has.Buckets,
 			Freshness: st.Freshness.String(), Answers: st.Answers, Members: st.Members, Silent: prose.ListOf(st.Silent), ClockOffsetSeconds: st.Clock.Seconds(),
 		})
 		return
 	}
 	a.Printf("vault %s %s\n", got.Profile.Name, got.Profile.Vault)
 	a.Printf("%s\n", cli.NewestFound(st))
-	a.Printf("%s\n", prose.Plural(snapshots, "snapshot"))
+	a.Printf("%s\n", prose.Plural(has.Snapshots, "snapshot"))
+	printBuckets(a, has.Buckets, rights)
 	if len(st.Silent) > 0 {
 		a.Say("%s", progress.Hangs(st.Silent))
 	}
 }
 
-func countSnapshots(ctx context.Context, a *cli.App, h local.Home, name string) (int, error) {
-	s, err := vault.Open(ctx, h, name, a.Options())
-	if err != nil {
-		return 0, err
+// printBuckets names the buckets, and the commands that bring them back.
+func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
+	if len(names) == 0 {
+		return
 	}
-	defer s.Close()
+	a.Printf("%s: %s\n", prose.Plural(len(names), "bucket"), prose.Some(names))
+	a.Say("to get a bucket's objects as files: holdfast restore --bucket %s --target DIR", names[len(names)-1])
+	if rights.CanWriteBuckets() {
+		a.Say("to replace their gateway with this machine: holdfast serve s3 --take-over --phrase-file KIT")
+		return
+	}
+	a.Say("to replace their gateway with this machine: holdfast vault join --name gateway --rights gateway --phrase-file KIT")
+	a.Say("and then: holdfast serve s3 --vault gateway --take-over --phrase-file KIT")
+}
+
+// Content is what a vault holds.
+type Content struct {
+	Snapshots int
+	Buckets   []string
+}
+
+// ContentOf looks into a vault whose last Sync has given st.
+func ContentOf(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (Content, error) {
 	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Brief: true})
-	return len(all), err
+	if err != nil {
+		return Content{}, err
+	}
+	return Content{len(all), snaps.BucketNames(ctx, a, s, st)}, nil
 }

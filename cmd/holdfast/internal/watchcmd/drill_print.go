@@ -1,6 +1,7 @@
 package watchcmd
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"strings"
@@ -32,7 +33,7 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 		return
 	}
 	for _, f := range out.Failures[:min(len(out.Failures), mostDrillFailures)] {
-		a.Warn("not restored: %s of snapshot %.8s, device %s: %v", cli.FileName(f.Path), f.Snapshot, f.Device, f.Err)
+		a.Warn("not restored: %s: %v", failedPath(f), f.Err)
 	}
 	if more := out.Failed - mostDrillFailures; more > 0 {
 		a.Warn("not restored: %d more", more)
@@ -42,14 +43,33 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 		return
 	}
 	a.Printf("drill passed: %d of %s (%s of %s) from %s restored and verified in %s\n", out.Files, prose.Plural(int(out.TotalFiles), "file"),
-		prose.FormatSize(out.Bytes), prose.FormatSize(out.TotalBytes), prose.Plural(len(out.Snapshots), "snapshot"), prose.FormatSpan(out.Took))
+		prose.FormatSize(out.Bytes), prose.FormatSize(out.TotalBytes), drilled(out), prose.FormatSpan(out.Took))
 	if plan.Guardians != nil {
 		a.Printf("the guardians' shares gave the key; it was neither shown nor saved\n")
 	}
-	a.Printf("estimate for restoring all files of these snapshots on a new machine: %s\n", prose.FormatSpan(out.Estimate))
+	a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", cmp.Or(prose.Mark(len(out.Buckets) > 0, "sources"), "snapshots"), prose.FormatSpan(out.Estimate))
 	if out.NotEntered == nil {
 		a.Say("the signed report is in the ledger")
 	}
+}
+
+func failedPath(f drill.Failure) string {
+	switch f.Bucket {
+	case "":
+		return fmt.Sprintf("%s of snapshot %.8s, device %s", cli.FileName(f.Path), f.Snapshot, f.Device)
+	case drill.AllBuckets:
+		return "the buckets"
+	}
+	return fmt.Sprintf("%s of bucket %s", cli.FileName(f.Path), f.Bucket)
+}
+
+// drilled counts the snapshots and buckets of a drill.
+func drilled(out drill.Outcome) string {
+	snapshots, buckets := prose.Plural(len(out.Snapshots), "snapshot"), prose.Plural(len(out.Buckets), "bucket")
+	if len(out.Buckets) == 0 {
+		return snapshots
+	}
+	return prose.Mark(len(out.Snapshots) > 0, snapshots+" and ") + buckets
 }
 
 // drillMessage is printed by drill at its end.
@@ -61,6 +81,7 @@ type drillMessage struct {
 	Sample           int                `json:"sample"` // 0 for all files
 	AsGuardians      bool               `json:"as_guardians"`
 	Snapshots        []string           `json:"snapshots"`
+	Buckets          []string           `json:"buckets,omitempty"`
 	FilesRestored    int64              `json:"files_restored"`
 	BytesRestored    int64              `json:"bytes_restored"`
 	TotalFiles       int64              `json:"total_files"`
@@ -79,12 +100,13 @@ type drillFailure struct {
 	Snapshot string `json:"snapshot"`
 	Device   string `json:"device"`
 	Error    string `json:"error"`
+	Bucket   string `json:"bucket,omitempty"` // in place of snapshot; * for all of them
 }
 
 func drillMessageOf(plan drill.Plan, out drill.Outcome) drillMessage {
 	m := drillMessage{
 		Passed: out.Result == ledger.DrillPassed, Result: out.Result, Entered: out.NotEntered == nil,
-		All: plan.Sample == 0, Sample: plan.Sample, AsGuardians: plan.Guardians != nil, Snapshots: []string{},
+		All: plan.Sample == 0, Sample: plan.Sample, AsGuardians: plan.Guardians != nil, Snapshots: []string{}, Buckets: out.Buckets,
 		FilesRestored: out.Files, BytesRestored: out.Bytes, TotalFiles: out.TotalFiles, TotalBytes: out.TotalBytes,
 		Failed: out.Failed, Failures: []drillFailure{}, FailingOperators: append([]string{}, out.Failing...), Seconds: out.Took.Seconds(),
 	}
@@ -92,7 +114,7 @@ func drillMessageOf(plan drill.Plan, out drill.Outcome) drillMessage {
 		m.Snapshots = append(m.Snapshots, snap.ID())
 	}
 	for _, f := range out.Failures {
-		m.Failures = append(m.Failures, drillFailure{cli.PathOf(f.Path), f.Snapshot, f.Device, f.Err.Error()})
+		m.Failures = append(m.Failures, drillFailure{cli.PathOf(f.Path), f.Snapshot, f.Device, f.Err.Error(), f.Bucket})
 	}
 	if m.Passed {
 		m.Estimate = new(out.Estimate.Seconds())

@@ -18,6 +18,7 @@ import (
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/statuscmd"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/bucketview"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/internal/typed"
@@ -189,6 +190,7 @@ func newsOf(ctx context.Context, a *cli.App, h local.Home, name string) ([]news.
 	}
 	drills, unsure := statuscmd.Drills(ctx, a, s)
 	greetHolders(ctx, s)
+	all = append(all, bucketNews(bucketview.Inspect(ctx, s.Replica), s.Charter())...)
 	return slices.Concat(all, drillNews(drills, s.Charter()), cli.EndNews(s.Ends(ctx), s.Charter(), s.Council().Now())), cmp.Or(err, unsure)
 }
 

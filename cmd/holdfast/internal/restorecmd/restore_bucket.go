@@ -1,0 +1,64 @@
+package restorecmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/restore"
+	"holdfast/internal/typed"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/poll"
+)
+
+var errStale = errors.New("restored, but the bucket may have objects that could not be found")
+
+// readBucket checks the flags of --bucket, and returns its argument in the form latest:PATH.
+func (f *RestoreFlags) readBucket(args []string) ([]string, error) {
+	if f.AllHosts || f.fromTrash {
+		return nil, exit.Usagef("--bucket cannot be used with --all-hosts or --from-trash, which choose snapshots")
+	}
+	ref := catalog.Latest
+	if len(args) > 0 {
+		ref += ":" + args[0]
+	}
+	return []string{ref}, snaps.BucketFlags{Name: f.bucket, At: f.at}.Check(f.filter)
+}
+
+// restoreBucket restores the objects of a bucket, or those of one folder.
+func restoreBucket(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing, arg string, f RestoreFlags) error {
+	b, err := snaps.BucketFlags{Name: f.bucket, At: f.at}.Open(ctx, a, s, st)
+	if err != nil {
+		return err
+	}
+	defer b.Close()
+	if when := "as it is now"; !a.JSON {
+		if !b.At.IsZero() {
+			when = "as it was at " + typed.FormatTime(b.At)
+		}
+		a.Printf("bucket %s of device %s, %s\n", f.bucket, b.Snapshot.Device, when)
+	}
+	if b.Escaped > 0 {
+		a.Say("keys that no file system can hold get names that end in %%file or %%folder: %s", prose.Plural(int(b.Escaped), "name"))
+	}
+	_, sub := snaps.SplitRef(arg)
+	src := RestoreSource{Source: restore.FromData(b.Lend(), s.Catalog), network: s, standing: st}
+	return RestoreFrom(a, src, f, func(r *Restoring) error { return r.Single(ctx, b.Snapshot, sub, false) })
+}
+
+// snapshotID returns the ID of a snapshot, and "" for a bucket.
+func snapshotID(snap catalog.Snapshot) string {
+	if snap.Bucket != "" {
+		return ""
+	}
+	return snap.ID()
+}
+
+func explainBucketRefusal(refused *restore.DeleteError) error {
+	return exit.WithHint(fmt.Errorf("--delete cannot be used with %s: %w", refused.Snapshot.Title(), refused.Why), exit.Usage, "restore without --delete")
+}

@@ -1,0 +1,168 @@
+package snaps
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/bucket"
+	"holdfast/internal/bucketpast"
+	"holdfast/internal/buckettree"
+	"holdfast/internal/bucketview"
+	"holdfast/internal/tablestore"
+	"holdfast/internal/typed"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/poll"
+)
+
+// HintRestoreBucket is the command that restores a bucket.
+const HintRestoreBucket = "holdfast restore --bucket NAME --target DIR"
+
+// BucketFlags choose a bucket in place of a snapshot.
+type BucketFlags struct {
+	Name string
+	At   string // as typed; empty for the newest state
+}
+
+// Add adds --bucket and --at.
+func (b *BucketFlags) Add(c *cobra.Command) {
+	c.Flags().StringVar(&b.Name, "bucket", "", "read the objects of this bucket, in place of a snapshot")
+	c.Flags().StringVar(&b.At, "at", "", "with --bucket: the bucket as it was at this time: '2026-12-10 18:00', or 6h or 3d ago")
+}
+
+// Check refuses what does not go with the flags.
+func (b BucketFlags) Check(f catalog.Filter) error {
+	switch {
+	case b.Name == "" && b.At != "":
+		return exit.Usagef("--at needs --bucket NAME")
+	case b.Name == "":
+		return nil
+	case f.Chooses():
+		return exit.Usagef("--bucket cannot be used with --device, --host, --path or --tag, which choose snapshots")
+	case !bucket.ValidName(b.Name) && !bucket.Internal(b.Name):
+		return exit.Usagef("--bucket: %q is not the name of a bucket; holdfast bucket list shows them", b.Name)
+	}
+	_, err := b.time(time.Now())
+	return err
+}
+
+func (b BucketFlags) time(now time.Time) (at time.Time, err error) {
+	if b.At != "" {
+		if at, err = typed.ParsePast(b.At, now); err != nil {
+			err = exit.Usagef("--at: %w", err)
+		}
+	}
+	return at, err
+}
+
+// Bucket is a bucket that is open for reading.
+type Bucket struct {
+	*buckettree.Tree
+	Snapshot catalog.Snapshot // that stands in for it
+	At       time.Time        // zero for the newest state
+	table    *bucketview.Table
+}
+
+// Open reads the bucket through a session whose Sync has just given st.
+func (b BucketFlags) Open(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (_ *Bucket, err error) {
+	if !s.Rights().CanRead() {
+		return nil, ErrMayNotRead()
+	}
+	out := &Bucket{}
+	if out.At, err = b.time(s.Options.Now()); err != nil { // by the members' clocks
+		return nil, err
+	}
+	if out.table, err = openTable(ctx, s, st, b.Name, out.At); err != nil {
+		return nil, explainTable(err)
+	}
+	if out.Tree, out.Snapshot, err = out.table.Tree(ctx, b.Name); err != nil {
+		defer out.table.Close()
+		if names, failed := out.table.Names(ctx); errors.Is(err, bucket.ErrNoBucket) && failed == nil {
+			err = noSuchBucket(b.Name, names, out.At, out.table.Doubt)
+		}
+		return nil, err
+	}
+	if doubt := out.Snapshot.Doubt; doubt != nil {
+		a.Warn("in bucket %s, %v", b.Name, doubt)
+	}
+	return out, nil
+}
+
+func noSuchBucket(name string, others []string, at time.Time, doubt error) error {
+	text, hint := "the vault has no bucket "+name, "if it was deleted, add --at with an earlier time"
+	if !at.IsZero() {
+		text, hint = "the vault had no bucket "+name+" at "+typed.FormatTime(at), "try another time"
+	}
+	if len(others) > 0 {
+		text += ", only " + prose.Some(others)
+	}
+	if doubt != nil {
+		return StaleBucket(fmt.Errorf("%s; %w", text, doubt))
+	}
+	return exit.WithHint(errors.New(text), exit.Failed, hint)
+}
+
+// Close leaves the session open.
+func (b *Bucket) Close() {
+	b.Tree.Close()
+	b.table.Close()
+}
+
+// StaleBucket is the end of a command that has read a bucket whose Doubt is set.
+func StaleBucket(err error) error {
+	return exit.WithHint(err, exit.Unread, "if nodes are away, run the same command again when they are back; holdfast status says how many answer")
+}
+
+func explainTable(err error) error {
+	switch {
+	case errors.Is(err, tablestore.ErrNoTable):
+		return exit.WithHint(tablestore.ErrNoTable, exit.Failed, "holdfast snapshots lists what it has")
+	case errors.Is(err, tablestore.ErrFuture), errors.As(err, new(*tablestore.TooEarlyError)):
+		return exit.WithHint(err, exit.Usage, "give --at another time")
+	case errors.Is(err, tablestore.ErrUnusable), errors.Is(err, tablestore.ErrMalformed):
+		return exit.WithHint(err, exit.Integrity, "holdfast trash list shows whether the commit can be brought back; --at TIME reads an earlier state")
+	}
+	return err
+}
+
+// BucketNames lists the buckets of a vault that has some and that this device may read. It warns if that fails.
+func BucketNames(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (names []string) {
+	if !s.Rights().CanRead() || !s.Catalog.HasBuckets() {
+		return nil
+	}
+	t, err := bucketview.Open(ctx, s.Replica, st)
+	if err == nil {
+		defer t.Close()
+		if names, err = t.Names(ctx); err == nil {
+			err = t.Doubt
+		}
+	}
+	if err != nil && !errors.Is(err, tablestore.ErrNoTable) {
+		a.Warn("the vault has buckets, and not all may be listed: %v", err)
+	}
+	return names
+}
+
+func openTable(ctx context.Context, s *vault.Session, st poll.Standing, name string, at time.Time) (*bucketview.Table, error) {
+	if at.IsZero() {
+		return bucketview.Open(ctx, s.Replica, st)
+	}
+	var past *bucketpast.Past
+	t, err := bucketview.OpenWith(ctx, s.Replica, st, func(ctx context.Context, l tablestore.Ledger, dir string) (_ *tablestore.Snapshot, err error) {
+		if past, err = bucketpast.OpenAt(ctx, l, name, at, dir); err != nil {
+			return nil, err
+		}
+		return past.Snapshot, nil
+	})
+	if err == nil && past.OnlyLocked != nil {
+		t.Doubt = fmt.Errorf("only locked objects are left of that time: %w", past.OnlyLocked)
+	}
+	return t, err
+}
