@@ -26,7 +26,22 @@ func OpenAt(ctx context.Context, l Ledger, at time.Time, dir string) (*Snapshot,
 	if err := checkPast(l, at); err != nil {
 		return nil, err
 	}
-	return withSnapshot(ctx, l, dir, func(s *Snapshot, el election) error {
+	return openAt(ctx, l, at, dir, func(el election, start head) (journal.Source, func(journal.Position) bool) {
+		poll := journal.Ask(ctx, start.question(el.Terms, l.Logs, nil, glanceTime))
+		return poll, func(end journal.Position) bool { return el.Proven && poll.Verdict(end) == journal.Certain }
+	})
+}
+
+// OpenFromAt is OpenAt with any source of open logs, and without a clock. Complete is true only if a later
+// transaction or epoch was found.
+func OpenFromAt(ctx context.Context, c Commits, open OpenLogs, at time.Time, dir string) (*Snapshot, error) {
+	return openAt(ctx, c, at, dir, func(_ election, start head) (journal.Source, func(journal.Position) bool) {
+		return open(start.Commit.Lane, start.Epoch), func(journal.Position) bool { return false }
+	})
+}
+
+func openAt(ctx context.Context, c Commits, at time.Time, dir string, open func(election, head) (journal.Source, func(end journal.Position) bool)) (*Snapshot, error) {
+	return withSnapshot(ctx, c, dir, func(s *Snapshot, el election) error {
 		if len(el.Commits) == 0 {
 			return ErrNoTable
 		}
@@ -44,7 +59,8 @@ func OpenAt(ctx context.Context, l Ledger, at time.Time, dir string) (*Snapshot,
 		}
 		s.Commit = start.Commit
 		p := replay{Snapshot: s, line: line, start: start, until: at, at: start.End, unlinked: map[uint64]bounds{}}
-		return p.run(ctx, journal.Ask(ctx, start.question(el.Terms, l.Logs, nil, glanceTime)), el.Proven)
+		holders, certain := open(el, start)
+		return p.run(ctx, holders, certain)
 	})
 }
 
@@ -75,7 +91,7 @@ type bounds struct{ start, end journal.Position }
 // run reads the holders' logs first. No device can change those, while a stolen one can commit another chain.
 //
 // SPEC: The records come from the holders' logs and stubs and, where those end, from the segments of later commits.
-func (p *replay) run(ctx context.Context, holders *journal.Poll, proven bool) error {
+func (p *replay) run(ctx context.Context, holders journal.Source, certain func(end journal.Position) bool) error {
 	codes := map[uint64]erasure.Code{}
 	err := p.follow(ctx, holders, func(rec journal.Record) {
 		codes[rec.At.Log], p.unlinked[rec.At.Log] = rec.Code, bounds{rec.At, rec.Next()}
@@ -109,7 +125,7 @@ func (p *replay) run(ctx context.Context, holders *journal.Poll, proven bool) er
 			break
 		}
 	}
-	p.Complete = p.Complete || p.passed || !unread && proven && holders.Verdict(p.at) == journal.Certain
+	p.Complete = p.Complete || p.passed || !unread && certain(p.at)
 	return ctx.Err()
 }
 
