@@ -115,6 +115,11 @@ func (c *copier) volume(ctx context.Context, v *Volume, to string, vaults []iden
 		}
 	}
 	for _, id := range vaults {
+		for _, dir := range c.set.lanes(v, id) {
+			if err := c.folder(ctx, dir, filepath.Join(copyOf.Logs(id), filepath.Base(dir))); err != nil {
+				return err
+			}
+		}
 		if err := c.shards(ctx, v, disk.Raw(to), id); err != nil {
 			return err
 		}

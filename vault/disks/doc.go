@@ -1,4 +1,4 @@
-// Package disks reads shards from the volumes of nodes that do not run: copied or mounted read-only,
+// Package disks reads shards and logs from the volumes of nodes that do not run: copied or mounted read-only,
 // of any age, with any damage. It writes nothing to them and opens none of their databases. It knows no
 // key and no ledger rule; it offers rows to vault/object as holders do, and stands on store/disk and erasure.
 //

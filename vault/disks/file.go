@@ -59,12 +59,16 @@ func (s *Set) trouble(path string, err error) {
 }
 
 // List yields what can be read of a folder, in no order.
-func (s *Set) List(dir string) iter.Seq[fs.DirEntry] {
+func (s *Set) List(dir string) iter.Seq[fs.DirEntry] { return s.list(dir, func() {}) }
+
+// list is List, and calls failed if a part cannot be read.
+func (s *Set) list(dir string, failed func()) iter.Seq[fs.DirEntry] {
 	return func(yield func(fs.DirEntry) bool) {
 		f, err := openFolder(dir)
 		if err != nil {
 			s.trouble(dir, err)
 			s.noteUnsearched(dir, err)
+			failed()
 			return
 		}
 		defer f.Close()
@@ -79,6 +83,7 @@ func (s *Set) List(dir string) iter.Seq[fs.DirEntry] {
 		}
 		if !errors.Is(err, io.EOF) {
 			s.trouble(dir, err)
+			failed()
 		}
 	}
 }

@@ -147,7 +147,7 @@ func (s *Set) search(ctx context.Context, dir string, depth int) (found bool) {
 	}
 	for e := range s.List(dir) {
 		linked := e.Type()&fs.ModeSymlink != 0 && (depth == 0 || e.Name() == "volume")
-		if (e.IsDir() || linked) && !(volume && isPart(dir, e.Name())) && s.search(ctx, filepath.Join(dir, e.Name()), depth+1) {
+		if (e.IsDir() || linked) && (!volume || !isPart(dir, e.Name()) && e.Name() != logsName) && s.search(ctx, filepath.Join(dir, e.Name()), depth+1) {
 			found = true
 		}
 	}

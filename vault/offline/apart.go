@@ -12,6 +12,7 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/disks"
 	"holdfast/vault/snapshot"
@@ -21,7 +22,7 @@ import (
 var ErrOnDisks = errors.New("nothing is written to the disks that are read")
 
 // Apart keeps a recovery from writing to the volumes that it reads. Check comes before anything is written,
-// and again for copies of the disks. CheckHosts or CheckSnapshot follows when the vault is open.
+// and again for copies of the disks. CheckHosts, CheckSnapshot or CheckTree follows when the vault is open.
 type Apart struct {
 	target  string
 	leading map[string]string // names in the target -> the volume that each leads to
@@ -66,6 +67,14 @@ func (a *Apart) CheckSnapshot(ctx context.Context, v *Vault, snap catalog.Snapsh
 		defer data.Close()
 		folder, _ := snap.Info.Spell(ctx, data, sub) // as the restore does, which also reports the error
 		_, err := snapshot.Find(ctx, data, snap.Info.Root, path.Join(folder, name))
+		return err == nil
+	})
+}
+
+// CheckTree returns ErrOnDisks if a restore of a whole tree would write one of the noted names.
+func (a *Apart) CheckTree(ctx context.Context, src snapshot.Source, root seal.ChunkID) error {
+	return a.checkNames(func(name string) bool {
+		_, err := snapshot.Find(ctx, src, root, "/"+name)
 		return err == nil
 	})
 }

@@ -27,14 +27,14 @@ type Choice struct {
 
 // Newest chooses the newest complete snapshot of every host and source.
 func (v *Vault) Newest(ctx context.Context) (c Choice, err error) {
-	backup := func(s Snapshot) bool { return s.counts() && !s.IsTagRecord() }
+	backup := func(s Snapshot) bool { return s.counts() && !s.isRecord() }
 	c.Deleted = !slices.ContainsFunc(v.Snapshots, func(s Snapshot) bool { return backup(s) && !s.Released }) &&
 		slices.ContainsFunc(v.Snapshots, backup)
 	counts := func(s Snapshot) bool { return backup(s) && s.Released == c.Deleted }
 	c.AllHosts = catalog.HostsOf(v.where(func(s Snapshot) bool { return counts(s) && !s.bodiless() }))
 	src := v.Read(nil)
 	defer src.Close()
-	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return s.Open }))
+	others := catalog.HostsOf(v.where(func(s Snapshot) bool { return s.Open && !s.IsBucketCommit() }))
 	var passed []Snapshot
 	for _, other := range others.Snapshots() {
 		if s := v.Describe(other); !counts(s) {
@@ -67,9 +67,11 @@ func (s Snapshot) IsTagRecord() bool {
 	return s.Link.IsTagRecord() || s.Proof == NoEntry && len(s.Info.Retag) > 0
 }
 
-// Listed returns the snapshots without the tag records.
+func (s Snapshot) isRecord() bool { return s.IsTagRecord() || s.IsBucketCommit() }
+
+// Listed returns the snapshots without the tag records and bucket commits.
 func (v *Vault) Listed() []Snapshot {
-	return slices.DeleteFunc(slices.Clone(v.Snapshots), Snapshot.IsTagRecord)
+	return slices.DeleteFunc(slices.Clone(v.Snapshots), Snapshot.isRecord)
 }
 
 // replaces reports whether s is a later complete snapshot of the same source, by their entries.
@@ -104,7 +106,7 @@ func (v *Vault) Describe(snap catalog.Snapshot) Snapshot {
 
 // Named finds a snapshot by the beginning of its ID, whatever its state.
 func (v *Vault) Named(ref string) (Snapshot, error) {
-	snap, err := catalog.Named(v.where(func(Snapshot) bool { return true }), ref)
+	snap, err := catalog.Named(v.where(func(s Snapshot) bool { return !s.IsBucketCommit() }), ref)
 	if err != nil {
 		return Snapshot{}, err
 	}

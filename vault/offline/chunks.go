@@ -65,6 +65,9 @@ func (c *chunkIndex) close() error {
 // expect names the snapshots whose commits may be read.
 func (c *chunkIndex) expect(all []Snapshot) {
 	for _, s := range all {
+		if s.IsBucketCommit() {
+			continue
+		}
 		if s.meta.Defined() {
 			c.waiting = append(c.waiting, commit{s.Link.Entry.Lane, s.meta, s.Proof != NoEntry, s.Proof == Certified})
 		}
@@ -161,7 +164,7 @@ func (c *chunkIndex) add(name ident.CID, of commit, part seal.Index) error {
 
 func (c *chunkIndex) readDirectories(ctx context.Context) {
 	for segment := range c.v.shelf.Survey(ctx) {
-		if !c.listed[tagOf(segment)] {
+		if !c.listed[tagOf(segment)] && !c.v.isOfBuckets(segment) {
 			c.note(segment, c.readDirectory(ctx, segment))
 		}
 	}

@@ -1,5 +1,5 @@
 // Package offline reads a vault from the disks of nodes that do not run: it finds the vault that a key
-// opens, the snapshots that the ledger files and the metadata segments name, and what these disks lack.
+// opens, the snapshots that the ledger files and the metadata segments name, its buckets, and what these disks lack.
 // It opens no socket and needs no profile. Rows come from vault/disks; decoding, decryption and the choice of
 // snapshots are those of vault/object and vault/catalog.
 //

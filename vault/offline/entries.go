@@ -39,6 +39,8 @@ type device struct {
 	known   bool  // it belongs to the vault
 	revoked bool
 	unnamed bool // by any grant or certificate: it has only shown the key of the chunk IDs
+
+	wroteBuckets bool // one of its grants allows that
 }
 
 func (v *Vault) device(lane ident.PublicKey) *device {
@@ -172,8 +174,12 @@ func (v *Vault) applyOwner(e *entry, body []byte) {
 	switch e.Kind {
 	case ledger.KindEnrol:
 		b, _ := ledger.ParseEnrolBody(body) // without a body there is no grant
-		if g, err := ledger.VerifyGrant(b.Grant, v.owner, v.ID); err == nil && g.Issued >= v.device(g.Device).issued {
-			d := v.device(g.Device)
+		g, err := ledger.VerifyGrant(b.Grant, v.owner, v.ID)
+		if err != nil {
+			return
+		}
+		d := v.device(g.Device)
+		if d.wroteBuckets = d.wroteBuckets || g.Rights.CanWriteBuckets(); g.Issued >= d.issued {
 			d.name, d.issued, d.known = g.Name, g.Issued, true
 		}
 	case ledger.KindRevoke:
@@ -210,7 +216,7 @@ func (v *Vault) adopt(e *entry, body []byte) {
 	}
 }
 
-// open decrypts an entry's snapshot, and returns its segments.
+// open returns an entry's segments, and decrypts its snapshot unless it is a certified bucket commit.
 func (v *Vault) open(e *entry, body []byte) []ledger.Segment {
 	b, err := ledger.ParseSnapshotBody(body)
 	if err != nil {
@@ -221,13 +227,22 @@ func (v *Vault) open(e *entry, body []byte) []ledger.Segment {
 		return nil
 	}
 	e.meta = segments[len(segments)-1].CID
-	signed, err := catalog.Unseal(b.Sealed, v.ids)
-	var info snapshot.Snapshot
-	if err == nil {
-		info, err = snapshot.VerifySnapshot(signed, e.Lane, v.ID)
+	if e.certified && e.isBucketCommit() {
+		return segments
 	}
+	info, name, err := v.unseal(b.Sealed, e.Lane)
 	if e.closed = err; err == nil {
-		e.info, e.signed = &info, signed.CID()
+		e.info, e.signed = &info, name
 	}
 	return segments
+}
+
+// unseal returns the snapshot that a lane has signed, and its CID.
+func (v *Vault) unseal(sealed []byte, lane ident.PublicKey) (snapshot.Snapshot, ident.CID, error) {
+	signed, err := catalog.Unseal(sealed, v.ids)
+	if err != nil {
+		return snapshot.Snapshot{}, ident.CID{}, err
+	}
+	info, err := snapshot.VerifySnapshot(signed, lane, v.ID)
+	return info, signed.CID(), err
 }

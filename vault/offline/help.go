@@ -32,14 +32,23 @@ func appendFew(list []ident.CID, segment ident.CID) []ident.CID {
 }
 
 func (s *shortSegments) addChunk(places []index.Place) {
+	if len(places) > 0 {
+		s.addWanted(places[0].Segment)
+		return
+	}
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.unknown = true
+}
+
+func (s *shortSegments) addWanted(segment ident.CID) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if s.wanted == nil {
 		s.wanted = map[ident.CID]bool{}
 	}
-	s.unknown = s.unknown || len(places) == 0
-	if len(places) > 0 && len(s.wanted) < maxShort {
-		s.wanted[places[0].Segment] = true
+	if len(s.wanted) < maxShort {
+		s.wanted[segment] = true
 	}
 }
 

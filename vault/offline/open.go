@@ -35,7 +35,7 @@ type Config struct {
 // Vault is what the disks have of one vault. The caller closes it.
 type Vault struct {
 	ID        ident.CID
-	Snapshots []Snapshot // oldest first
+	Snapshots []Snapshot // oldest first; with tag records and bucket commits
 	Findings  Findings
 
 	cfg      Config
@@ -54,6 +54,7 @@ type Vault struct {
 	released map[segmentTag]bool
 	short    shortSegments
 
+	looseLogs         map[ident.CID]logID    // closed logs that no certified entry names
 	damaged           []ident.CID            // the entries of Findings.Damaged
 	unneeded          map[ident.CID]bool     // entries that were released beyond doubt or are the owner's
 	databases         map[*disks.Volume]bool // the volumes in whose databases a certified entry of this vault was found
@@ -126,7 +127,7 @@ func load(ctx context.Context, cfg Config, u unlocked) (*Vault, error) {
 		ID: u.vault, cfg: cfg, charters: u.charters, owner: u.entropy.OwnerKey().Public(), keys: u.entropy.Keys(u.salt[:]),
 		devices: map[ident.PublicKey]*device{}, entries: map[ident.CID]*entry{}, released: map[segmentTag]bool{},
 		signed: map[ident.CID]bool{}, recent: map[ident.CID]*ledger.Link{},
-		unneeded: map[ident.CID]bool{}, databases: map[*disks.Volume]bool{},
+		unneeded: map[ident.CID]bool{}, databases: map[*disks.Volume]bool{}, looseLogs: map[ident.CID]logID{},
 	}
 	var err error
 	if v.ids, err = identities(u, cfg.AllKeys); err != nil {

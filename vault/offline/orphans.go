@@ -25,7 +25,7 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 	for segment, files := range v.shelf.Survey(ctx) {
 		v.Findings.Segments++
 		v.Findings.ShardFiles += files
-		if v.certifies(segment) {
+		if v.certifies(segment) || v.noteLog(segment) {
 			continue
 		}
 		switch parts, err := v.chunks.reader.Parts(ctx, segment); {
@@ -46,6 +46,7 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 			v.unexplained(meta)
 		case err != nil || !v.knows(info.Lane) && !v.proveDevice(ctx, info, meta):
 			return false
+		case v.isOutrun(info):
 		case v.signed[name]: // any holder can put a sealed snapshot into a segment of its own
 			v.chunks.waiting = append(v.chunks.waiting, commit{lane: info.Lane, meta: meta})
 		default:
@@ -65,6 +66,15 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 	}
 	v.Findings.Unclaimed = v.unclaimed(ctx, data, found)
 	return found
+}
+
+// noteLog reports whether a segment is a closed log of the buckets. It then says nothing about snapshots.
+func (v *Vault) noteLog(segment ident.CID) bool {
+	h, ok := v.shelf.FirstRecord(segment)
+	if ok {
+		v.looseLogs[segment] = logID{epoch: h.Epoch, number: h.At.Log}
+	}
+	return ok
 }
 
 // unclaimed counts the data segments that no orphan's index lists.

@@ -36,7 +36,9 @@ func (v *Vault) signs(passed []Snapshot) Signs {
 
 // maybeUndone counts the released snapshots that would be chosen if their undos could be verified.
 func (v *Vault) maybeUndone() (n int) {
-	kept := v.where(func(s Snapshot) bool { return s.Open && s.counts() && (!s.Released || s.MaybeUndone) })
+	kept := v.where(func(s Snapshot) bool {
+		return s.Open && s.counts() && !s.IsBucketCommit() && (!s.Released || s.MaybeUndone)
+	})
 	for _, snap := range catalog.HostsOf(kept).Snapshots() {
 		if v.Describe(snap).MaybeUndone {
 			n++

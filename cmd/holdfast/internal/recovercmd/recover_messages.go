@@ -16,6 +16,7 @@ type disksMessage struct {
 	ShardFiles int    `json:"shard_files"`
 	Segments   int    `json:"segments"`
 	Snapshots  int    `json:"snapshots"`
+	HasBuckets bool   `json:"has_buckets,omitempty"`
 
 	EntriesDamaged      int `json:"entries_damaged"`      // no volume has a readable file of them
 	EntriesAbsent       int `json:"entries_absent"`       // are missing below a later one
@@ -45,7 +46,19 @@ type diskSnapshotMessage struct {
 	Revoked   bool   `json:"revoked"`
 }
 
-// missingMessage is printed by recover missing for each file or folder that the disks lack data of.
+// diskBucketMessage is printed by recover --offline --list for each bucket on the disks.
+type diskBucketMessage struct {
+	Name     string   `json:"name"`
+	Objects  int64    `json:"objects"` // the current ones
+	Bytes    int64    `json:"bytes"`
+	Device   string   `json:"device"`        // that wrote the buckets
+	Time     cli.Time `json:"time,omitzero"` // of the last change that was read, in any bucket
+	Complete bool     `json:"complete"`      // the disks show that no acknowledged write is missing from the list
+}
+
+func (diskBucketMessage) MessageType() string { return "bucket" }
+
+// missingMessage is printed by recover missing for each file, folder or object that the disks lack data of.
 type missingMessage struct {
 	cli.Path
 	SnapshotID   string        `json:"snapshot_id"`
@@ -56,9 +69,10 @@ type missingMessage struct {
 
 func (missingMessage) MessageType() string { return "missing" }
 
-// inspectedMessage is printed by recover missing after each snapshot.
+// inspectedMessage is printed by recover missing after each snapshot or bucket.
 type inspectedMessage struct {
-	SnapshotID   string        `json:"snapshot_id"`
+	SnapshotID   string        `json:"snapshot_id"` // empty for a bucket
+	Bucket       string        `json:"bucket,omitempty"`
 	Hostname     string        `json:"hostname"`
 	Proof        offline.Proof `json:"proof"`     // certified, signed or no-entry
 	DataRead     bool          `json:"data_read"` // --read-data was given

@@ -26,7 +26,8 @@ func recoverMissing(a *cli.App) *cobra.Command {
 		Use: "missing [VAULT] --from DIR... --phrase-file FILE | --share FILE --share FILE", Short: "list what some disks lack, and which operators' disks would help", Args: cli.Between(0, 1),
 		Long: "Lists the paths that recover --offline cannot restore from these disks, and the operators who were\n" +
 			"given the missing shards. It restores no file and uses no network. It reads the folders of the snapshots\n" +
-			"and counts shard files; only --read-data also finds damage that no earlier run has met.",
+			"and counts shard files; only --read-data also finds damage that no earlier run has met.\n" +
+			"With --bucket it reads and verifies all objects of that bucket.",
 		Example: "  holdfast recover missing --from /mnt/a --from /mnt/b --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, args []string) error {
 			f.from, args = f.moreDisks(args)
@@ -38,7 +39,12 @@ func recoverMissing(a *cli.App) *cobra.Command {
 				return err
 			}
 			defer d.close()
-			return a.Written(d.missing(c.Context(), f.snapshot, readData), "free disk space and run the same command again")
+			if ctx := c.Context(); f.bucket != "" {
+				err = d.withBucket(ctx, f, func(t *offline.Table) error { return d.inspectBucket(ctx, t, f.bucket) })
+			} else {
+				err = d.missing(ctx, f.snapshot, readData)
+			}
+			return a.Written(err, "free disk space and run the same command again")
 		},
 	}
 	f.sourceFlags(c)
@@ -133,28 +139,31 @@ func (d *deadDisks) inspect(ctx context.Context, snap catalog.Snapshot, sub stri
 	how := offline.Inspection{ReadData: readData, Passed: func(n int64) { passed.Add(n) }}
 	bars := progress.Start(ctx, d.App, []progress.Stage{{Name: "read", Done: passed.Load, Total: func() int64 { return snap.Info.Stats.Bytes }}}, nil)
 	how.Found = func(l offline.Loss) error {
-		bars.Above(func() { d.printLoss(snap, l) })
+		bars.Above(func() { d.printLoss(snap.ID(), l) })
 		return nil
 	}
 	t, err := d.Inspect(ctx, snap, sub, how)
 	bars.Close()
-	switch {
-	case err != nil:
-	case d.JSON:
-		d.Emit(inspectedMessage{
-			SnapshotID: snap.ID(), Hostname: snap.Info.Host, Proof: d.Describe(snap).Proof, DataRead: readData,
-			TotalFiles: t.Files, TotalBytes: t.Bytes, FilesMissing: t.LostFiles, DirsMissing: t.LostDirs, BytesMissing: t.MissingBytes,
-		})
-	default:
-		d.Printf("  %s seen, %s; incomplete: %s, %s\n", prose.Plural(int(t.Files), "file"), prose.FormatSize(t.Bytes), prose.Plural(int(t.LostFiles), "file"), prose.Plural(int(t.LostDirs), "folder"))
+	if err == nil {
+		d.printTally(inspectedMessage{SnapshotID: snap.ID(), Hostname: snap.Info.Host, Proof: d.Describe(snap).Proof, DataRead: readData}, t)
 	}
 	return t.Whole(), err
 }
 
-func (d *deadDisks) printLoss(snap catalog.Snapshot, l offline.Loss) {
+// printTally adds the counts to a message that says what was inspected.
+func (d *deadDisks) printTally(m inspectedMessage, t offline.Tally) {
+	if !d.JSON {
+		d.Printf("  %s seen, %s; incomplete: %s, %s\n", prose.Plural(int(t.Files), "file"), prose.FormatSize(t.Bytes), prose.Plural(int(t.LostFiles), "file"), prose.Plural(int(t.LostDirs), "folder"))
+		return
+	}
+	m.TotalFiles, m.TotalBytes, m.FilesMissing, m.DirsMissing, m.BytesMissing = t.Files, t.Bytes, t.LostFiles, t.LostDirs, t.MissingBytes
+	d.Emit(m)
+}
+
+func (d *deadDisks) printLoss(snapshotID string, l offline.Loss) {
 	switch {
 	case d.JSON:
-		d.Emit(missingMessage{Path: cli.PathOf(l.Path), SnapshotID: snap.ID(), Type: l.Type, Size: l.Size, BytesMissing: l.Missing})
+		d.Emit(missingMessage{Path: cli.PathOf(l.Path), SnapshotID: snapshotID, Type: l.Type, Size: l.Size, BytesMissing: l.Missing})
 	case l.Type == snapshot.Dir:
 		d.Printf("  %s: cannot be listed; all of it is missing\n", cli.FileName(l.Path))
 	default:

@@ -7,6 +7,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/spf13/cobra"
 
@@ -27,16 +28,20 @@ type offlineFlags struct {
 	searchAll        bool
 	from             []string
 	snapshot, copyTo string
+	bucket, at       string
+	time             time.Time // of at
 }
 
 // withOffline gives the recover command its other source, the disks of dead nodes.
 func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Command {
 	f, online := offlineFlags{recoverFlags: shared}, c.RunE
 	c.Long += "\n\nWith --offline it needs no network: it restores from the disks of nodes, which may be old, damaged\n" +
-		"and mounted read-only. The same command continues after an interruption, or with more disks."
-	c.Example += "\n  holdfast recover --offline --from /mnt/a --from /mnt/b --phrase-file kit.txt --target /srv/restore"
+		"and mounted read-only. The same command continues after an interruption, or with more disks.\n" +
+		"With --bucket it restores the objects of a bucket as files, with the writes that no commit has yet."
+	c.Example += "\n  holdfast recover --offline --from /mnt/a --from /mnt/b --phrase-file kit.txt --target /srv/restore" +
+		"\n  holdfast recover --offline --from /mnt/* --phrase-file kit.txt --bucket photos --target /srv/photos"
 	f.sourceFlags(c)
-	c.Flags().BoolVar(&f.list, "list", false, "with --offline: list the snapshots on the disks, and restore nothing")
+	c.Flags().BoolVar(&f.list, "list", false, "with --offline: list the snapshots and buckets on the disks, and restore nothing")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if f.offline && len(f.guardians) > 0 {
 			return exit.Usagef("--guardian needs the network; with --offline, give each share with --share")
@@ -47,6 +52,9 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 		}
 		if len(f.from) > 0 || f.list || f.snapshot+f.copyTo != "" {
 			return exit.Usagef("--from, --snapshot, --list and --copy-to need --offline")
+		}
+		if f.bucket+f.at != "" {
+			return exit.Usagef("--bucket and --at need --offline; with a network, run holdfast recover without --target, and then holdfast restore --bucket NAME")
 		}
 		if f.searchAll {
 			return exit.Usagef("--search-all needs --offline")
@@ -70,6 +78,8 @@ func (f *offlineFlags) sourceFlags(c *cobra.Command) {
 	fl.StringVar(&f.copyTo, "copy-to", "", "from disks: first read each disk once, in order, into this folder, then work from the copies")
 	fl.BoolVar(&f.searchAll, "search-all", false, "from disks, mend segments that no ledger entry names however long it takes (default: one minute), and try all rotated keys")
 	fl.StringVar(&f.snapshot, "snapshot", "", "from disks, take SNAP[:PATH] and not the newest snapshot of every host and source")
+	fl.StringVar(&f.bucket, "bucket", "", "from disks, take the objects of this bucket and no snapshot")
+	fl.StringVar(&f.at, "at", "", "from disks, take the buckets as they were at this time: '2026-12-10 18:00', or 6h or 3d ago")
 }
 
 // moreDisks adds to --from the arguments that a shell makes of --from /mnt/*, and returns the others.
@@ -88,6 +98,9 @@ func (f *offlineFlags) moreDisks(args []string) (from, vault []string) {
 
 // check reads the flags before any disk is.
 func (f *offlineFlags) check() error {
+	if err := f.checkBucket(); err != nil {
+		return err
+	}
 	ref, sub := snaps.SplitRef(f.snapshot)
 	switch {
 	case len(f.from) == 0:
@@ -109,10 +122,13 @@ func (f *offlineFlags) checkRestore() error {
 	if f.list && f.snapshot+f.restore.Options.Target != "" {
 		return exit.Usagef("--list cannot be used with --target or --snapshot")
 	}
+	if f.list && f.bucket != "" {
+		return exit.Usagef("--list cannot be used with --bucket")
+	}
 	if f.list {
 		return nil
 	}
-	f.restore.ReportAll = f.snapshot == "" // else the target holds the snapshot's own names
+	f.restore.ReportAll = f.snapshot+f.bucket == "" // else the target holds the snapshot's own names
 	return f.restore.Read(catalog.Latest)
 }
 
@@ -126,13 +142,13 @@ func recoverOffline(ctx context.Context, a *cli.App, args []string, f offlineFla
 	}
 	defer d.close()
 	if f.list {
-		return d.printList()
+		return d.printList(ctx, f.time)
 	}
-	src := restorecmd.RestoreSource{Opened: d.tellProof}
-	if h, err := cli.Home(); err == nil { // a rescue system may have none
-		src.Home = h
+	if f.bucket != "" {
+		return d.withBucket(ctx, f, func(t *offline.Table) error { return d.restoreBucket(ctx, t, f) })
 	}
-	src.Check = d.CheckChunk
+	src := d.restoreSource()
+	src.Opened = d.tellProof
 	src.Read = func(_ context.Context, _ catalog.Snapshot, count *object.Counters) (catalog.Data, error) {
 		return d.Read(count), nil
 	}
@@ -148,6 +164,14 @@ func recoverOffline(ctx context.Context, a *cli.App, args []string, f offlineFla
 		return err
 	}
 	return d.lost(ctx, incomplete, errMissing)
+}
+
+func (d *deadDisks) restoreSource() (src restorecmd.RestoreSource) {
+	if h, err := cli.Home(); err == nil { // a rescue system may have none
+		src.Home = h
+	}
+	src.Check = d.CheckChunk
+	return src
 }
 
 func (d *deadDisks) restoreNamed(ctx context.Context, r *restorecmd.Restoring, arg string) error {
@@ -227,7 +251,13 @@ func (d *deadDisks) newest(ctx context.Context) (offline.Choice, error) {
 		d.Warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, snaps.SourceText(s.Snapshot), doubt(s), s.ID())
 	}
 	if len(c.Snapshots())+len(c.Closed)+len(c.Unfinished) > 0 {
+		if d.HasBuckets() {
+			d.Warn("the vault's buckets are not taken with its snapshots; %s", hintBuckets)
+		}
 		return c, nil
+	}
+	if len(d.Listed()) == 0 && d.HasBuckets() {
+		return c, exit.WithHint(fmt.Errorf("%w: these disks show only buckets", catalog.ErrNoSnapshot), exit.Failed, hintBuckets)
 	}
 	if len(d.Listed()) > len(c.Lost) {
 		return c, exit.WithHint(fmt.Errorf("%w: none is restored without being named", catalog.ErrNoSnapshot), exit.Failed, "--list shows those that these disks have, and --snapshot takes one")

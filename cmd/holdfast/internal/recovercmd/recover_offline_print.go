@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"strings"
+	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -25,9 +26,14 @@ func (d *deadDisks) printFindings() {
 			Vault: d.ID.String(), Volumes: len(d.set.Volumes), Ledgers: f.Ledgers, Members: f.Members,
 			ShardFiles: f.ShardFiles, Segments: f.Segments, Snapshots: len(d.Listed()), EntriesDamaged: f.Damaged,
 			EntriesAbsent: f.Gaps, SegmentsUnexplained: f.Unexplained, SegmentsUnclaimed: f.Unclaimed, SnapshotsForeign: f.Foreign,
+			HasBuckets: d.HasBuckets(),
 		})
 	} else {
-		d.Printf("vault %s\n%s, %d with its ledger: %s, %s\n", d.ID, prose.Plural(len(d.set.Volumes), "volume"), f.Ledgers, prose.Plural(f.ShardFiles, "shard file"), prose.Plural(len(d.Listed()), "snapshot"))
+		content := prose.Plural(len(d.Listed()), "snapshot")
+		if d.HasBuckets() {
+			content += ", and buckets"
+		}
+		d.Printf("vault %s\n%s, %d with its ledger: %s, %s\n", d.ID, prose.Plural(len(d.set.Volumes), "volume"), f.Ledgers, prose.Plural(f.ShardFiles, "shard file"), content)
 	}
 	switch {
 	case f.Members == 0:
@@ -92,7 +98,7 @@ func (d *deadDisks) tellProof(snap catalog.Snapshot) {
 	}
 }
 
-func (d *deadDisks) printList() error {
+func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 	for _, s := range d.Listed() {
 		if !d.JSON {
 			inspectcmd.PrintSnapshot(d.App, s.Snapshot)
@@ -105,7 +111,8 @@ func (d *deadDisks) printList() error {
 		m.Height = s.Height
 		d.Emit(m)
 	}
-	return d.Written(nil, "free disk space and run the same command again")
+	d.listBuckets(ctx, at)
+	return d.Written(context.Cause(ctx), "free disk space and run the same command again")
 }
 
 // lost says which disks would help and which earlier snapshots are whole, and returns the end of the command.
