@@ -143,7 +143,7 @@ def public_key(seed):
 
 
 def verify(signed, label, signer, vault=None):
-    """Section 1: returns the CID and content of an object signed by the key in its field signer.
+    """Section 1: returns the CID and content of an object signed by signer: a key, or the field that has it.
 
     Without a vault the object is a charter, which names its own scope.
     """
@@ -151,5 +151,5 @@ def verify(signed, label, signer, vault=None):
     name = DAG_CBOR + blake3(signed["o"])
     scope = vault or (cid(value["vault"]) if "vault" in value else name)
     message = b"holdfast signature v1\0" + label + b"\0" + scope + name
-    nacl.signing.VerifyKey(value[signer][2:]).verify(message, signed["s"][3:])
+    nacl.signing.VerifyKey((value[signer] if isinstance(signer, str) else signer)[2:]).verify(message, signed["s"][3:])
     return name, value

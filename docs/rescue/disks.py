@@ -18,6 +18,7 @@ from groups import GROUP, ROOT, chaining_value, expected_value, flip_bit, to_wor
 from packs import Pack
 
 HEADER = struct.Struct("<8sII36sI")  # magic, version, length of the descriptor, vault, index
+RECORD_MAGIC = b"hfrec1\0\0"  # a log of the buckets begins with it
 
 
 def read(path, offset=0, length=65 << 20):
@@ -125,6 +126,7 @@ class Disks:
         self.shards = collections.defaultdict(list)  # segment CID: [(index, path)...]
         self.descriptors = {}  # segment CID: encoded descriptor
         self.databases = []
+        self.logs = collections.defaultdict(list)  # vault's digest: [(lane, path)...]
         for folder, below, names in self.walk(lambda error: None):
             for name in sorted({*below, "volume"}):  # a node's link to its volume may lead nowhere on this machine
                 self.name_link(f"{folder}/{name}")
@@ -137,6 +139,16 @@ class Disks:
                     self.ledger[match[1], match[2]].setdefault(name, []).append(f"{folder}/{name}")
             if match := re.search(r"/([0-9a-f]{64})/pack$", folder):
                 self.packs[match[1]] += [f"{folder}/{name}" for name in names if name.isdigit()]
+            if match := re.search(r"/logs/([0-9a-f]{64})/([0-9a-f]{64})$", folder):
+                self.logs[match[1]] += [(b"\xed\x01" + bytes.fromhex(match[2]), f"{folder}/{name}") for name in names]
+
+    def log_holders(self, vault):
+        """Returns the keys of the nodes whose volumes have logs of a vault."""
+        nodes = set()
+        for volume in {path.rsplit("/", 4)[0] for _, path in self.logs[vault[4:].hex()]}:
+            with attempt(f"{volume}/holdfast-volume"):
+                nodes.add(decode(read(f"{volume}/holdfast-volume"))["node"])
+        return nodes
 
     def name_link(self, path):
         if os.path.islink(path) and not any((os.path.realpath(path) + "/").startswith(top + "/") for top in self.folders):
@@ -250,6 +262,11 @@ class Disks:
         if not (1 <= descriptor["k"] <= 127 and 1 <= descriptor["size"] <= 1 << 30):
             raise Failure("the descriptor is invalid")
         return sorted(f for f in self.shards.get(name, []) if f[0] < len(descriptor["shards"])), descriptor, start
+
+    def is_log(self, name):
+        """Says whether a segment is a closed log. All files must agree, or one disk could hide a snapshot."""
+        files, _, start = self.layout(name)
+        return bool(files) and all(read_or_less(path, start, 8) == RECORD_MAGIC for _, path in files)
 
     def tail(self, name, count):
         """Returns the last bytes of a segment, unverified, without reading the rest; fewer if shards are lacking."""

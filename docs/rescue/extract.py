@@ -116,7 +116,7 @@ class Extraction:
         def pieces(chunk):
             return self.db.execute("select start, length, offset, file from pieces where chunk = ?", [chunk])
 
-        query = "select distinct segment from places where chunk in (select chunk from pieces)"
+        query = "select distinct segment from places where chunk in (select chunk from pieces) order by segment"
         for segment, in self.db.execute(query).fetchall():
             for chunk, plain in self.vault.chunks(segment, DATA, lambda chunk: pieces(chunk).fetchone()):
                 for start, length, offset, name in pieces(chunk):

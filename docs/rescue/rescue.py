@@ -1,13 +1,15 @@
 #!/usr/bin/python3 -B
-"""List and extract holdfast snapshots from the disks of nodes, without holdfast.
+"""List and extract holdfast snapshots and buckets from the disks of nodes, without holdfast.
 
   rescue.py --from disk1 --from disk2 --phrase-file kit.txt snapshots
   rescue.py --from disks --share anna.key --share ben.txt ls 84d70cfc /srv
   rescue.py --from disks --phrase-file kit.txt extract 84d70cfc restored
+  rescue.py --from disks --phrase-file kit.txt extract-bucket photos restored --at 2026-12-10T18:00Z
 """
 
 import argparse
 import base64
+import datetime
 import os
 import shutil
 import sqlite3
@@ -18,12 +20,18 @@ import time
 try:
     import keys
     from basics import Failure, age_identity, attempt, printable, run, warn
+    from buckets import Table
     from disks import Disks
     from extract import TYPES, Extraction, make_folder
     from vault import Vault
 except ModuleNotFoundError as error:
     print(f"rescue: Python lacks the module {error.name}; README.md lists the packages to install", file=sys.stderr)
     sys.exit(2)
+
+
+def moment(text):
+    """Returns the last millisecond of a second. Without a zone it is local time."""
+    return 1000 * int(datetime.datetime.fromisoformat(text).timestamp()) + 999
 
 
 def parse_arguments():
@@ -43,6 +51,12 @@ def parse_arguments():
         if command is extract:
             command.add_argument("target", help="a new or empty folder")
         command.add_argument("path", nargs="?", default="", help="only this file or folder")
+    buckets = commands.add_parser("buckets", help="list the buckets")
+    bucket = commands.add_parser("extract-bucket", help="write the objects of a bucket into an empty folder")
+    bucket.add_argument("bucket", help="its name")
+    bucket.add_argument("target", help="a new or empty folder")
+    for command in buckets, bucket:
+        command.add_argument("--at", type=moment, metavar="TIME", help="as it was at this second, such as 2026-12-10T18:00:00Z")
     return parser.parse_args()
 
 
@@ -161,23 +175,28 @@ def read_snapshot(arguments, vault, name, report):
     print(f"snapshot {name[:12]}: {count} files and folders written to {printable(target)}")
 
 
-def main():
-    def report(text):
-        nonlocal problems
-        problems += 1
-        warn(text)
+def read_buckets(arguments, vault, report):
+    table = Table(vault, arguments.at, report)
+    warn(f"the last change that was read is of {date([table.time // 1000])}")
+    if arguments.command == "buckets":
+        for name in table.names():
+            sizes = [size for _, _, size, _ in table.objects(name)]
+            print(printable(name), f"{len(sizes)} objects", f"{sum(sizes)} bytes", sep="  ")
+        return
+    if (name := os.fsencode(arguments.bucket)) not in table.names():
+        stop(f"found no bucket {arguments.bucket}; the command buckets lists them, and --at finds one that was deleted")
+    make_folder(os.path.realpath(arguments.target))
+    count = Extraction(table, arguments.target, report).run(name, ())
+    print(f"bucket {printable(name)}: {count} files and folders written to {printable(arguments.target)}")
 
-    arguments, problems = parse_arguments(), 0
-    os.umask(0o077)
-    sys.stdout.reconfigure(errors="backslashreplace")
-    folders = [os.path.realpath(folder) for folder in arguments.folders]
-    check_folders(folders, getattr(arguments, "target", None))
-    check_tools()
-    vault = open_vault(arguments, Disks(folders))
+
+def read_snapshots(arguments, vault, report):
     # A gap can hide a snapshot, which matters only where all are asked for.
     for gap in vault.disks.gaps:
         (report if getattr(arguments, "snapshot", "all") == "all" else warn)(gap)
-    if not vault.snapshots:
+    if vault.commits:
+        warn("the vault has buckets, which are no snapshots; the command buckets lists them")
+    if not vault.snapshots and not (vault.commits and arguments.command == "snapshots"):
         report("found no snapshot")
     snapshots = dict(sorted(vault.snapshots.items(), key=lambda item: item[1]["time"]))
     snapshots = {name: snapshot for name, snapshot in snapshots.items() if "retag" not in snapshot}
@@ -195,6 +214,28 @@ def main():
         for name in names:
             with attempt(f"snapshot {name[:12]}", report):
                 read_snapshot(arguments, vault, name, report)
+
+
+def main():
+    def report(text):
+        nonlocal problems
+        problems += 1
+        warn(text)
+
+    arguments, problems = parse_arguments(), 0
+    os.umask(0o077)
+    sys.stdout.reconfigure(errors="backslashreplace")
+    folders = [os.path.realpath(folder) for folder in arguments.folders]
+    check_folders(folders, getattr(arguments, "target", None))
+    check_tools()
+    vault = open_vault(arguments, Disks(folders))
+    if "at" in arguments:
+        for gap in vault.disks.gaps:
+            warn(gap)
+        with attempt("buckets", report):
+            read_buckets(arguments, vault, report)
+    else:
+        read_snapshots(arguments, vault, report)
     if problems:
         warn(f"INCOMPLETE: see the messages above (problems: {problems})")
     return 1 if problems else 0

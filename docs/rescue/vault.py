@@ -42,11 +42,30 @@ def expand(stored, length, coding):
     return zstandard.ZstdDecompressor().decompress(stored)
 
 
+def verified_chunks(what, open_section, kind, key, wanted):
+    """Yields (ID, plaintext) of a section's chunks with wanted(ID), if the two match."""
+    def verified(batch):
+        digests = blake3_each([plain for _, plain in batch], key)
+        return [pair for pair, digest in zip(batch, digests) if pair[0] == digest]
+
+    batch, size = [], 0
+    with attempt(what):
+        section = open_section()
+        for chunk, offset, stored, length, row_kind, coding in directory(section):
+            if row_kind == kind and wanted(chunk):
+                batch.append((chunk, expand(section[offset:offset + stored], length, coding)))
+                size += len(batch[-1][1])
+            if len(batch) == BATCH or size > 2 * MAX_CHUNK:
+                yield from verified(batch)
+                batch, size = [], 0
+    yield from verified(batch)
+
+
 class Vault:
     """A vault on some disks. Its tables are in a temporary file without a name, to bound memory."""
 
     def __init__(self, disks, vault_id, root, charters):
-        self.disks, self.id = disks, vault_id
+        self.disks, self.id, self.owner = disks, vault_id, charters[0]["owner"]
         salt, named = charters[0]["salt"], {charter["identity"] for charter in charters}
         numbers = sorted(named, reverse=True) + [max(named) + 1 + i for i in range(UNNAMED_IDENTITIES)]
         numbers += [i for i in range(1, min(max(named), MAX_IDENTITY)) if i not in named]  # of damaged charters
@@ -57,6 +76,8 @@ class Vault:
             create table places (chunk, segment, primary key (chunk, segment)) without rowid;
             create table trees (chunk primary key, content);""")
         self.snapshots = {}  # ID: snapshot, with "notes" added
+        self.commits = {}  # the same for bucket commits
+        self.loose_logs = set()  # segments that are closed logs, and that no entry names
         self.metadata, self.data = set(), set()  # segments, as entries describe them
         self.sealed = set()  # digests of the sealed snapshots in entries
         self.lanes = collections.defaultdict(dict)  # device: {height: entry}
@@ -80,7 +101,7 @@ class Vault:
             notes += [printable(f"{snapshot['carried']['why']} of {snapshot['carried']['from'][:12]}")]
         seconds, nanoseconds = map(integer, snapshot["time"])
         listed = {"time": (seconds, nanoseconds), "host": printable(snapshot["host"]), "paths": [*map(printable, snapshot["paths"])]}
-        self.snapshots[name[4:].hex()] = snapshot | listed | {"notes": notes}
+        (self.commits if "manifest" in snapshot else self.snapshots)[name[4:].hex()] = snapshot | listed | {"notes": notes}
 
     def parse_entry(self, file, data):
         link = decode(data)
@@ -159,10 +180,13 @@ class Vault:
         self.disks.gaps += [f"entry {file}: no copy is intact" for file in sorted(files - known)]
         return {name: entry for name, entry in recent.items() if name not in forgotten}
 
+    def without_entry(self):
+        return [s for s in (self.snapshots | self.commits).values() if "no entry" in s["notes"]]
+
     def account_for(self, bodiless):
         """Reports entries without a body: as gaps if their devices have too few snapshots that could be theirs."""
         lanes = [entry["lane"] for entry in bodiless.values()]
-        found = [snapshot["lane"] for snapshot in self.snapshots.values() if "no entry" in snapshot["notes"]]
+        found = [snapshot["lane"] for snapshot in self.without_entry()]
         for name, entry in bodiless.items():
             if lanes.count(entry["lane"]) > found.count(entry["lane"]):
                 self.disks.gaps.append(f"snapshot {name[4:10].hex()} was made, but may be missing here; add disks of other operators")
@@ -173,7 +197,7 @@ class Vault:
         """Reports gaps in a device's heights, unless it has enough snapshots without an entry from before."""
         for lane, entries in self.lanes.items():
             heights, absent = sorted(entries), 0
-            times = [s["time"][0] for s in self.snapshots.values() if s["lane"] == lane and "no entry" in s["notes"] and "carried" not in s]
+            times = [s["time"][0] for s in self.without_entry() if s["lane"] == lane and "carried" not in s]
             for below, height in zip([0] + heights, heights):
                 if height - below > 1 + (entries[height]["prev"] in forgotten):
                     absent += height - below - 1
@@ -194,6 +218,9 @@ class Vault:
         for name in sorted(self.disks.shards):
             with attempt(f"segment {name[4:].hex()}, which may hold a snapshot", self.disks.gaps.append):
                 if name in named and not self.is_hidden(name):
+                    continue
+                if self.disks.is_log(name):
+                    self.loose_logs.add(name)
                     continue
                 _, _, sealed = split(self.disks.segment(name))
                 if sealed:
@@ -220,7 +247,8 @@ class Vault:
         self.indexed.update(names)
         for name in names:
             with attempt(f"segment {name[4:].hex()}"):
-                self.add_places((row[0], name) for row in directory(self.section(name)))
+                if not self.disks.is_log(name):
+                    self.add_places((row[0], name) for row in directory(self.section(name)))
         return bool(names)
 
     def add_places(self, rows):
@@ -230,22 +258,7 @@ class Vault:
         return unseal(split(self.disks.segment(name))[0], self.identities)
 
     def chunks(self, segment, kind, wanted):
-        """Yields (ID, plaintext) of the segment's chunks with wanted(ID), if the two match."""
-        def verified(batch):
-            digests = blake3_each([plain for _, plain in batch], self.dedup_keys[kind])
-            return [pair for pair, digest in zip(batch, digests) if pair[0] == digest]
-
-        batch, size = [], 0
-        with attempt(f"segment {segment[4:].hex()}"):
-            section = self.section(segment)
-            for chunk, offset, stored, length, row_kind, coding in directory(section):
-                if row_kind == kind and wanted(chunk):
-                    batch.append((chunk, expand(section[offset:offset + stored], length, coding)))
-                    size += len(batch[-1][1])
-                if len(batch) == BATCH or size > 2 * MAX_CHUNK:
-                    yield from verified(batch)
-                    batch, size = [], 0
-        yield from verified(batch)
+        return verified_chunks(f"segment {segment[4:].hex()}", lambda: self.section(segment), kind, self.dedup_keys[kind], wanted)
 
     def tree(self, chunk):
         """Returns a tree object. All those of a segment are kept, so that it is read only once."""
