@@ -66,13 +66,17 @@ func (s *bucketShop) write() {
 	}
 	put("2026/large", "2026/large", clitest.Noise(1_500_000))
 	put("../out", "..%folder/out", []byte("inside"))
-	var commit tablestore.Commit
-	s.await("a commit", func() bool { commit, err = store.Commit(s.Context()); return err == nil })
-	s.commit = commit.Entry.Hex()
+	s.await("a commit", func() bool { _, err := store.Commit(s.Context()); return err == nil })
 	s.before = time.Now().Truncate(time.Second).Add(time.Second)
 	s.await("a later second", func() bool { return store.Vault.Now().After(s.before.Add(time.Second)) })
-	put("2026/late", "2026/late", []byte("not committed"))
-	s.await("all rows", func() bool { return len(store.Stats().Behind) == 0 })
+	for s.commit == "" { // on a slow machine the gateway may restart, which commits
+		before := store.Stats().Commit.Entry
+		put("2026/late", "2026/late", []byte("not committed"))
+		s.await("all rows", func() bool { return store.State().Writable && len(store.Stats().Behind) == 0 })
+		if store.Stats().Commit.Entry == before {
+			s.commit = before.Hex()
+		}
+	}
 }
 
 func (s *bucketShop) hasFiles(dir string) {
