@@ -36,6 +36,10 @@ func TestMain(m *testing.M) {
 //	exampleconfig                saves that page's holdfast.toml
 //	version1                     unpacks the network of format version 1
 //	resticfixture                unpacks the restic repositories v1 and v2
+//	await FILE PATTERN           waits until a file matches
+//	gateway FILE                 waits until the output of serve --json says ready; sets S3_URL, ADMIN_URL and a first key
+//	s3 STATUS METHOD PATH ...    sends a signed request with [BODY [HEADER=VALUE...]]; the response's headers go to stderr
+//	moment VARIABLE              names a second between what came before and what follows
 func TestScripts(t *testing.T) {
 	race.Skip(t, "starts the program hundreds of times")
 	testscript.Run(t, testscript.Params{
@@ -48,6 +52,7 @@ func TestScripts(t *testing.T) {
 		},
 		Cmds: map[string]func(ts *testscript.TestScript, neg bool, args []string){
 			"defer": runAtEnd, "code": expectCode, "fields": expectFields, "example": runExample, "exampleconfig": writeExampleConfig,
+			"await": awaitFile, "gateway": awaitGateway, "s3": requestS3, "moment": noteMoment,
 			"resticfixture": func(ts *testscript.TestScript, _ bool, _ []string) {
 				vaulttest.Unpack(t, "../../vault/restic/testdata/repository.tar.zst", ts.MkAbs("."))
 			},

@@ -217,3 +217,27 @@ groups:
         annotations:
           summary: "{{ $value }} vaults of {{ $labels.instance }} cannot be found through it"
           description: "The node could not announce them to the network: it is cut off, or its bootstrap nodes are gone."
+  - name: holdfast-gateway
+    rules:
+      - alert: HoldfastGatewayNotReady
+        expr: holdfast_gateway_ready == 0
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the S3 gateway {{ $labels.instance }} refuses writes"
+          description: "Its /readyz gives the reason, and holdfast status says which nodes do not answer."
+      - alert: HoldfastGatewayNotCommitting
+        expr: holdfast_gateway_uncommitted_age_seconds > 3 * 3600
+        labels:
+          severity: warning
+        annotations:
+          summary: "the S3 gateway {{ $labels.instance }} has not committed for three hours"
+          description: "Its newest writes are neither audited nor repaired. Its log says why; a long backup of the same device delays commits."
+      - alert: HoldfastGatewayLostWrites
+        expr: holdfast_gateway_losses_total > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: "the S3 gateway {{ $labels.instance }} has lost acknowledged writes"
+          description: "More nodes have lost data than the vault allows for. Send the last hour's objects again, and run holdfast check."

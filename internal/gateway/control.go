@@ -60,7 +60,7 @@ func (e ending) err(sentinels []error) error {
 	return &relayed{e.Error, slices.DeleteFunc(sentinels, func(s error) bool { return !slices.Contains(e.Is, s.Error()) })}
 }
 
-// relayed is a task's error in the command's process.
+// relayed is an error with the sentinels that it stands for.
 type relayed struct {
 	text   string
 	causes []error

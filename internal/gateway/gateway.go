@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
-	"holdfast/internal/bucket"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/table"
 	"holdfast/ledger"
@@ -18,9 +17,8 @@ import (
 )
 
 const (
-	retryEvery  = 3 * time.Second // between two attempts to open the store
-	watchEvery  = time.Second
-	expireEvery = time.Hour
+	retryEvery = 3 * time.Second // between two attempts to open the store
+	watchEvery = time.Second
 	// drainTime is how long requests may go on when the gateway stops.
 	drainTime = 5 * time.Second
 )
@@ -140,7 +138,9 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 		g.notOpen(err.Error())
 		return nil
 	}
-	facts := g.cfg.facts(s)
+	if g.cfg.Opened != nil {
+		g.cfg.Opened(g.cfg.facts(s))
+	}
 	g.strict.Store(int64(strictLimit(s)))
 	for _, d := range g.doors {
 		if work := d.admit(s); work != nil {
@@ -149,9 +149,9 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	}
 	g.store.Store(s)
 	g.work.Go("charter", func(ctx context.Context) error { return g.followCharter(ctx, s) })
-	g.work.Go("lifecycle", func(ctx context.Context) error { return g.expire(ctx, s) })
-	if g.cfg.Opened != nil {
-		g.cfg.Opened(facts)
+	if !g.cfg.ReadOnly {
+		g.work.Go("lifecycle", func(ctx context.Context) error { return g.expire(ctx, s) })
+		g.work.Go("upkeep", func(ctx context.Context) error { return g.keep(ctx, s) })
 	}
 	return nil
 }
@@ -188,23 +188,6 @@ func (g *Gateway) followCharter(ctx context.Context, s *bucketvault.Store) error
 
 func strictLimit(s *bucketvault.Store) time.Duration {
 	return time.Duration(s.Vault.Charter().StrictHolds) * time.Second
-}
-
-// expire applies the buckets' lifecycle rules as soon as the store is writable, and then hourly.
-// It goes by the members' time, so that a wrong clock here expires nothing early.
-func (g *Gateway) expire(ctx context.Context, s *bucketvault.Store) error {
-	for wait := time.Duration(0); pause(ctx, wait); {
-		if wait = watchEvery; !s.State().Writable {
-			continue
-		}
-		wait = expireEvery
-		removed, err := bucket.Expire(ctx, s, s.Vault.Now())
-		g.meters.expired.Add(float64(removed))
-		if err != nil && ctx.Err() == nil {
-			g.warn("lifecycle rules were not applied, and are tried again in an hour: %v", err)
-		}
-	}
-	return nil
 }
 
 // Wait returns nil when ctx ends, or the error after which the gateway cannot go on.

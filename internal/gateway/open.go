@@ -5,6 +5,7 @@ import (
 	"errors"
 	"slices"
 	"sync/atomic"
+	"time"
 
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/failure"
@@ -20,6 +21,7 @@ import (
 // Succession is what a person decides about an earlier writer.
 type Succession struct {
 	Owner   ident.PrivateKey // from the words; with it this device takes over from another writer
+	At      time.Time        // with Owner: the time whose state is taken over, unless it is zero
 	Without []string         // names or keys of operators that are gone for good
 }
 
@@ -35,9 +37,9 @@ func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
 	writable := func() bool { s := opened.Load(); return s != nil && s.State().Writable }
 	s, err := bucketvault.OpenStore(ctx,
 		bucketvault.Config{Home: c.Home, Name: c.Name, Options: c.Options, Writes: !c.ReadOnly, Program: c.Program},
-		tablestore.Config{Owner: c.Owner, Without: without, CommitEvery: c.CommitEvery, Log: newStoreLog(c.Options.Warn, writable)})
+		tablestore.Config{Owner: c.Owner, At: c.At, Without: without, CommitEvery: c.CommitEvery, Log: newStoreLog(c.Options.Warn, writable)})
 	opened.Store(s)
-	return s, err
+	return s, markTooEarly(err)
 }
 
 // gone finds the operators of Without.

@@ -3,31 +3,43 @@ package gateway
 import (
 	"context"
 	"crypto/tls"
+	"errors"
 	"fmt"
 	"net"
 	"net/http"
-	"strings"
 	"time"
+
+	"holdfast/vault/local"
 )
 
 const probeTime = 5 * time.Second
 
-// Probe returns nil if the S3 door at an address of this machine is ready.
-func Probe(ctx context.Context, a Address) error {
-	host, port, err := net.SplitHostPort(a.Listen)
-	if err != nil {
-		return err
+// ProbeWriter returns the gateway that writes for a profile on this machine, if it is ready.
+func ProbeWriter(ctx context.Context, h local.Home, name string) (Process, error) {
+	p, found := Running(ctx, h, name)
+	if !found {
+		return p, errors.New("it does not run")
 	}
-	if host == "" || strings.EqualFold(host, "localhost") || net.ParseIP(host).IsUnspecified() {
+	return p, probe(ctx, "http://"+p.Admin+"/readyz")
+}
+
+// ProbeS3 returns nil if a gateway is ready at the address that an S3 door has had.
+func ProbeS3(ctx context.Context, d Door) error {
+	host, port, _ := net.SplitHostPort(d.Listener.Addr().String()) // a TCP address has both
+	if net.ParseIP(host).IsUnspecified() {
 		host = "127.0.0.1"
 	}
 	scheme := "http://"
-	if a.CertFile != "" {
+	if d.TLS != nil {
 		scheme = "https://"
 	}
+	return probe(ctx, scheme+net.JoinHostPort(host, port)+"/_readyz")
+}
+
+func probe(ctx context.Context, url string) error {
 	ctx, cancel := context.WithTimeout(ctx, probeTime)
 	defer cancel()
-	r, err := http.NewRequestWithContext(ctx, http.MethodGet, scheme+net.JoinHostPort(host, port)+"/_readyz", nil)
+	r, err := http.NewRequestWithContext(ctx, http.MethodGet, url, nil)
 	if err != nil {
 		return err
 	}

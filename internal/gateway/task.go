@@ -11,10 +11,15 @@ import (
 
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/table"
+	"holdfast/internal/tablestore"
 )
 
-// closeTime is how long a command that was interrupted may take for its commit.
-const closeTime = 25 * time.Second
+const (
+	// writableTime is how long a task waits for a store that accepts no writes.
+	writableTime = 30 * time.Second
+	// closeTime is how long a command that was interrupted may take for its commit.
+	closeTime = 25 * time.Second
+)
 
 // Task is work on a store that a command asks for. It runs in the gateway that writes on this machine, or,
 // without one, in the command's own process. In and Out travel as JSON. Each task is listed in tasks.
@@ -50,10 +55,28 @@ func (t Task[In, Out]) answer(ctx context.Context, s *bucketvault.Store, args []
 }
 
 func (t Task[In, Out]) run(ctx context.Context, s *bucketvault.Store, in In, streams Streams) (out Out, err error) {
-	if state := s.State(); t.Writes && !state.Writable {
-		return out, fmt.Errorf("%w: %s", ErrNotWritable, state.Why)
+	if t.Writes {
+		if err := awaitWritable(ctx, s); err != nil {
+			return out, err
+		}
 	}
 	return t.Run(ctx, s, in, streams)
+}
+
+// awaitWritable sits out a stall or a restart of the journal.
+func awaitWritable(ctx context.Context, s *bucketvault.Store) error {
+	for began := time.Now(); ; {
+		switch now := s.Stats(); {
+		case now.Writable:
+			return nil
+		case errors.Is(now.Trouble, tablestore.ErrOtherWriter):
+			return now.Trouble
+		case time.Since(began) > writableTime:
+			return fmt.Errorf("%w: %s", ErrNotWritable, now.Why)
+		case !pause(ctx, lockEvery):
+			return ctx.Err()
+		}
+	}
 }
 
 // ErrNotWritable says that a task has not begun, because the store accepts no writes now.

@@ -10,7 +10,7 @@ import (
 )
 
 // tasks lists what a gateway does for other commands.
-func tasks() []anyTask { return []anyTask{ListBuckets()} }
+func tasks() []anyTask { return []anyTask{ListBuckets(), PlanRewind(), Rewind()} }
 
 // Listing is the result of ListBuckets.
 type Listing struct {

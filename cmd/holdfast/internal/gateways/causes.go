@@ -5,6 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucketpast"
 	"holdfast/internal/gateway"
 	"holdfast/internal/table"
 	"holdfast/internal/tablestore"
@@ -13,8 +14,8 @@ import (
 )
 
 const (
-	// HintTakeOver names the two ways on for a second gateway.
-	HintTakeOver = "to read only: holdfast serve s3 --read-only; to replace the other gateway: holdfast serve s3 --take-over --phrase-file KIT"
+	// hintTakeOver names the two ways on for a second gateway.
+	hintTakeOver = "to read only: holdfast serve s3 --read-only; to replace the other gateway: holdfast serve s3 --take-over --phrase-file KIT"
 	// HintWithout is for a start that waits for holders.
 	HintWithout = "start those nodes; only if one is gone for good: holdfast serve s3 --without OPERATOR"
 
@@ -29,11 +30,15 @@ type cause struct {
 
 // causes is looked through from the top, before those of package exit. They are kept apart so that
 // other commands do not depend on the gateway.
-func causes() []cause {
+func causes(otherWriter string) []cause {
 	return []cause{
-		{tablestore.ErrOtherWriter, exit.NoRight, HintTakeOver},
+		{tablestore.ErrOtherWriter, exit.NoRight, otherWriter},
 		{tablestore.ErrLocked, exit.Busy, "wait until the other command has finished, or stop the gateway"},
-		{tablestore.ErrUnusable, exit.Integrity, "holdfast trash list shows whether the commit can be brought back"},
+		{tablestore.ErrUnusable, exit.Integrity, "holdfast trash list shows whether the commit can be brought back; if not, go on from an earlier state: holdfast serve s3 --take-over --at TIME --phrase-file KIT"},
+		{tablestore.ErrFuture, exit.Usage, "give a past time, such as 2026-03-01T14:30:00, or 2h for two hours ago"},
+		{gateway.ErrTooEarly, exit.Failed, "nothing was changed; choose a later time"},
+		{bucketpast.ErrLocked, exit.Forbidden, "nothing was changed; with --drop-locked these versions leave the bucket, and holds keep their data until their dates"},
+		{bucketpast.ErrIncomplete, exit.Network, "nothing was changed; wait until those nodes are up, or add --allow-incomplete"},
 		{tablestore.ErrNoTable, exit.Failed, "start a gateway, and make a bucket with any S3 client: holdfast serve s3"},
 		{vault.ErrNoBuckets, exit.Config, "holdfast vault show prints the version of the charter"},
 		{gateway.ErrAddress, exit.Usage, "give HOST:PORT, such as --listen 127.0.0.1:9000"},
@@ -52,19 +57,16 @@ func causes() []cause {
 }
 
 // Explain gives a gateway's failure its exit code and hint.
-func Explain(err error) error { return explain(err, HintTakeOver) }
+func Explain(err error) error { return explain(err, hintTakeOver) }
 
 func explain(err error, otherWriter string) error {
 	if err == nil || errors.As(err, new(exit.Hinted)) {
 		return err
 	}
-	if errors.Is(err, tablestore.ErrOtherWriter) {
-		return exit.WithHint(err, exit.NoRight, otherWriter)
-	}
 	if errors.As(err, new(*gateway.RunningError)) {
 		return exit.WithHint(err, exit.Busy, "use that gateway, or stop it first; to read beside it: holdfast serve s3 --read-only --listen 127.0.0.1:9010")
 	}
-	for _, c := range causes() {
+	for _, c := range causes(otherWriter) {
 		if errors.Is(err, c.err) {
 			return exit.WithHint(err, c.exit, c.hint)
 		}

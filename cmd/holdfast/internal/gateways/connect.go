@@ -8,7 +8,9 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/gateway"
+	"holdfast/internal/ident"
 	"holdfast/vault/local"
+	"holdfast/vault/lookup"
 )
 
 // Config returns the configuration for the vault that a command is about. It uses no network.
@@ -31,13 +33,30 @@ func Config(a *cli.App) (gateway.Config, error) {
 	}
 	a.Hints.About(h, name, p.Vault)
 	c.Home, c.Name = h, name
-	for _, cause := range causes() {
+	for _, cause := range causes("") {
 		c.Errors = append(c.Errors, cause.err)
 	}
 	for _, cause := range exit.Causes() {
 		c.Errors = append(c.Errors, cause.Err)
 	}
 	return c, nil
+}
+
+// Owner reads the owner's key from --phrase-file, and checks it against the profile.
+func Owner(a *cli.App, c gateway.Config, phrase string) (key ident.PrivateKey, err error) {
+	kit, err := a.ReadKit(phrase)
+	if err != nil {
+		return key, err
+	}
+	profile, err := c.Home.Load(c.Name)
+	if err != nil {
+		return key, err
+	}
+	first, err := profile.FirstCharter()
+	if err == nil && first.Owner != kit.Entropy.OwnerKey().Public() {
+		err = fmt.Errorf("%w: they are not those of this vault", lookup.ErrWrongWords)
+	}
+	return kit.Entropy.OwnerKey(), err
 }
 
 // With calls use with a client for tasks. A command that writes, and finds no gateway on this machine, is the

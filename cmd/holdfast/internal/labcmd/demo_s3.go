@@ -57,7 +57,7 @@ func demoS3(ctx context.Context, a *cli.App, listen string) (err error) {
 	} else {
 		a.Printf("# for commands such as holdfast bucket list, and to kill a node:\n")
 		a.Printf("export %s=%s\nexport %s=%s\n", cli.EnvHome, shell.Quote(m.Home), cli.EnvCache, shell.Quote(m.Cache))
-		a.Printf("# holdfast testnet break --dir %s kill node-1\n", shell.Quote(m.Network))
+		a.Printf("# holdfast testnet break kill node-1 --dir %s\n", shell.Quote(m.Network))
 	}
 	return serve(ctx, a)
 }

@@ -3,7 +3,6 @@ package servecmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -14,9 +13,8 @@ import (
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/gateway"
-	"holdfast/internal/ident"
 	"holdfast/internal/shell"
-	"holdfast/vault/lookup"
+	"holdfast/internal/typed"
 )
 
 const (
@@ -50,9 +48,9 @@ type process struct {
 	readOnly bool
 	stop     time.Duration
 
-	takeOver bool
-	phrase   string
-	without  []string
+	takeOver   bool
+	phrase, at string
+	without    []string
 
 	disposable bool // the last commit does not matter
 }
@@ -68,6 +66,7 @@ func (p *process) flags(c *cobra.Command) {
 	cli.SpanFlag(c, &p.stop, "stop-timeout", stopTime, "how long a stop waits for running requests and the last commit")
 	c.Flags().BoolVar(&p.takeOver, "take-over", false, "replace the gateway that writes now; needs the recovery words")
 	c.Flags().StringVar(&p.phrase, "phrase-file", "", "with --take-over: file with the kit or the 24 words; - for standard input")
+	c.Flags().StringVar(&p.at, "at", "", "with --take-over: go on from the state at this `time`, if the newest one is unusable; later writes are dropped")
 	c.Flags().StringArrayVar(&p.without, "without", nil, "start without this `operator`, which is gone for good; writes that only it can confirm are given up")
 }
 
@@ -75,8 +74,8 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 	switch {
 	case p.readOnly && (p.takeOver || len(p.without) > 0):
 		return c, exit.Usagef("--read-only cannot be used with --take-over or --without")
-	case p.phrase != "" && !p.takeOver:
-		return c, exit.Usagef("--phrase-file is only for --take-over")
+	case (p.phrase != "" || p.at != "") && !p.takeOver:
+		return c, exit.Usagef("--phrase-file and --at are only for --take-over")
 	case slices.Contains(p.without, ""):
 		return c, exit.Usagef("--without: %w", cli.ErrEmptyValue)
 	}
@@ -84,30 +83,19 @@ func (p *process) config(a *cli.App) (c gateway.Config, err error) {
 		return c, err
 	}
 	c.Admin, c.ReadOnly, c.Without = p.admin, p.readOnly, p.without
-	if p.takeOver {
-		c.Owner, err = p.owner(a, c)
+	if !p.takeOver {
+		return c, nil
 	}
-	return c, err
-}
-
-// owner reads the words, and checks them before anything listens.
-func (p *process) owner(a *cli.App, c gateway.Config) (key ident.PrivateKey, err error) {
+	if p.at != "" {
+		if c.At, err = typed.ParsePast(p.at, time.Now()); err != nil {
+			return c, exit.Usagef("--at: %w", err)
+		}
+	}
 	if p.phrase == "" && a.CanAsk() {
 		p.phrase = "-"
 	}
-	kit, err := a.ReadKit(p.phrase)
-	if err != nil {
-		return key, err
-	}
-	profile, err := c.Home.Load(c.Name)
-	if err != nil {
-		return key, err
-	}
-	first, err := profile.FirstCharter()
-	if err == nil && first.Owner != kit.Entropy.OwnerKey().Public() {
-		err = fmt.Errorf("%w: they are not those of this vault", lookup.ErrWrongWords)
-	}
-	return kit.Entropy.OwnerKey(), err
+	c.Owner, err = gateways.Owner(a, c, p.phrase)
+	return c, err
 }
 
 // run serves the doors until ctx ends, which is the usual end and no failure.
@@ -118,7 +106,7 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	}
 	cli.LimitMemory(softMemory)
 	defer shell.OutliveOutput()()
-	t := &teller{a: a}
+	t := &teller{a: a, takesOver: p.takeOver}
 	c.Opened, c.Changed = t.opened, t.changed
 	g, err := gateway.New(ctx, c)
 	if err != nil {

@@ -84,7 +84,7 @@ func serviceOf(c gateway.Config, user bool) (timer.Service, error) {
 	program, err := unattended.Program()
 	dir := cli.Absolute(c.Home.VaultDir(c.Name))
 	s := timer.Service{
-		Name: fmt.Sprintf("holdfast-s3-%.4x", sha256.Sum256([]byte(dir))), User: user, What: "holdfast S3 gateway", Data: dir,
+		Name: fmt.Sprintf("holdfast-s3-%.4x", sha256.Sum256([]byte(dir))), User: user, What: "S3 gateway of holdfast", Data: dir,
 		Args: []string{program, "serve", "s3", "--vault", c.Name, "--no-first-key"}, Env: unattended.HomeEnv(c.Home),
 		Final: []int{exit.NoVault.Code, exit.NoRight.Code, exit.Usage.Code, exit.Config.Code},
 	}
@@ -148,12 +148,13 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 	return nil
 }
 
-func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Config, s unattended.Service, m serviceMessage) (err error) {
+func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Config, s unattended.Service, m serviceMessage) error {
 	before := unattended.SchedulersWith(ctx, s.Service)
 	if err := stopService(ctx, c, s.Service, before); err != nil {
 		return err
 	}
-	if m.Endpoint, err = in.rehearse(ctx, a, c); err != nil {
+	door, readOnly, err := in.rehearse(ctx, a, c)
+	if err != nil {
 		if len(before) > 0 {
 			a.Warn("the earlier service is removed, so vault %s is not served until this command succeeds", c.Name)
 		}
@@ -163,9 +164,8 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 		return exit.WithHint(fmt.Errorf("the gateway's service is not installed: %w", err), exit.Failed,
 			"fix the cause and run the same command again; or start the gateway yourself with holdfast serve s3")
 	}
-	at, _ := in.door.address() // run has checked it
 	var why error
-	if !unattended.AwaitService(ctx, func() bool { why = gateway.Probe(ctx, at); return why == nil }) {
+	if !unattended.AwaitService(ctx, func() bool { m.Endpoint, why = probe(ctx, c, door, readOnly); return why == nil }) {
 		return exit.WithHint(fmt.Errorf("the service is installed, but its gateway is not ready: %w", cmp.Or(ctx.Err(), why)), exit.Failed,
 			m.Log+"; fix the cause and run the same command again")
 	}
@@ -179,13 +179,22 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 	return err
 }
 
+// probe returns the service's endpoint once it is ready. A gateway that only reads is found by its address alone.
+func probe(ctx context.Context, c gateway.Config, rehearsed gateway.Door, readOnly bool) (endpoint string, err error) {
+	if readOnly {
+		return rehearsed.URL, gateway.ProbeS3(ctx, rehearsed)
+	}
+	p, err := gateway.ProbeWriter(ctx, c.Home, c.Name)
+	return p.Doors[gateway.S3Door], err
+}
+
 // rehearse starts the gateway here and stops it, so that a refusal is seen by a person and not only by a log.
-func (in *installation) rehearse(ctx context.Context, a *cli.App, c gateway.Config) (endpoint string, err error) {
+func (in *installation) rehearse(ctx context.Context, a *cli.App, c gateway.Config) (d gateway.Door, readOnly bool, err error) {
 	t := &teller{a: a, begun: true}
 	c.Opened = t.opened
 	g, err := gateway.New(ctx, c)
 	if err != nil {
-		return "", err
+		return d, false, err
 	}
 	t.readOnly = g.ReadOnly()
 	d, done, err := in.door.open(ctx, a, g, c)
@@ -196,7 +205,7 @@ func (in *installation) rehearse(ctx context.Context, a *cli.App, c gateway.Conf
 	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTime)
 	defer cancel()
 	_ = g.Close(stopping) // the service commits what is left
-	return d.URL, err
+	return d, g.ReadOnly(), err
 }
 
 func serviceRemove(a *cli.App) *cobra.Command {

@@ -11,6 +11,8 @@ import (
 	"holdfast/ledger"
 )
 
+const day = 24 * 60 * 60 // seconds
+
 // servingMessage is printed by serve for each protocol when it listens.
 type servingMessage struct {
 	Protocol string `json:"protocol"` // such as s3
@@ -45,9 +47,11 @@ type teller struct {
 	a        *cli.App
 	readOnly bool
 
-	mu    sync.Mutex
-	begun bool
-	held  []func()
+	mu        sync.Mutex
+	begun     bool
+	held      []func()
+	takesOver bool  // and has not said yet that it has
+	retention int64 // in seconds
 }
 
 func (t *teller) inOrder(tell func()) {
@@ -93,6 +97,7 @@ func (t *teller) state(s gateway.Status) {
 		t.a.Warn("requests get 503 until the vault can be reached; the gateway keeps trying: %s", s.Why)
 	case s.Writable && !s.Stale:
 		t.a.Say("ready for reads and writes")
+		t.afterTakeover()
 	case t.readOnly && s.Trouble == nil:
 		t.a.Say("ready for reads, which may lag behind the gateway that writes")
 	case t.readOnly, s.Writable:
@@ -107,7 +112,19 @@ func (t *teller) state(s gateway.Status) {
 	}
 }
 
+func (t *teller) afterTakeover() {
+	if !t.takesOver {
+		return
+	}
+	t.takesOver = false
+	t.a.Say("later starts need no --take-over; if the old gateway's machine is lost, revoke its device: holdfast vault device revoke DEVICE --phrase-file KIT")
+	t.a.Say("a replaced gateway's last commits never expire; to free their space after the retention: holdfast bucket forget --older-than %dd", (t.retention+day-1)/day)
+}
+
 func (t *teller) opened(f gateway.Facts) {
+	t.mu.Lock()
+	t.retention = f.Charter.Retention
+	t.mu.Unlock()
 	t.inOrder(func() {
 		if t.readOnly {
 			return

@@ -1,0 +1,133 @@
+package bucketcmd
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/cmd/holdfast/internal/newscmd"
+	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/bucketpast"
+	"holdfast/internal/bucketvault"
+	"holdfast/internal/typed"
+	"holdfast/ledger"
+	"holdfast/vault/replica"
+)
+
+// forgetMessage is printed by bucket forget.
+type forgetMessage struct {
+	Before   cli.Time  `json:"before,omitzero"`
+	Commits  int       `json:"commits"`           // that no later time needs
+	Held     int       `json:"held"`              // further ones that holds keep
+	Earliest *cli.Time `json:"earliest,omitzero"` // to which a bucket can be rewound without them
+	Waiting  []string  `json:"waiting"`           // the IDs of requests that have not passed
+	Deleted  int       `json:"deleted"`           // commits that were released now
+	Segments int       `json:"segments"`          // that were released now
+	DryRun   bool      `json:"dry_run"`
+}
+
+func (forgetMessage) MessageType() string { return "bucket_forget" }
+
+func forgetCommand(a *cli.App) *cobra.Command {
+	var f bucketpast.Forgetting
+	var older, phrase string
+	var apply bool
+	c := &cobra.Command{
+		Use: "forget --older-than AGE", Short: "request the deletion of the buckets' old states, to free space", Args: cli.Exactly(0),
+		Long: "Deleted and overwritten objects take space for as long as a commit has them. This requests the\n" +
+			"deletion of the commits that no later time needs, those of a replaced gateway too. It concerns\n" +
+			"all buckets, and never their present content. Afterwards they cannot be rewound beyond that time.\n\n" +
+			"Without --apply it only shows what it would request. The request takes the steps of any deletion.",
+		Example: "  holdfast bucket forget --older-than 30d\n  holdfast bucket forget --older-than 30d --apply",
+		RunE: func(c *cobra.Command, _ []string) (err error) {
+			if older == "" {
+				return exit.Usagef("--older-than is needed: a duration such as 30d, or a time")
+			}
+			if f.Before, err = typed.ParsePast(older, time.Now()); err != nil {
+				return exit.Usagef("--older-than: %w", err)
+			}
+			if f.Before.After(time.Now().Add(time.Second)) {
+				return exit.Usagef("--older-than: %s is not over yet", typed.FormatTime(f.Before))
+			}
+			f.DryRun = f.DryRun || !apply
+			return gateways.Explain(forget(c.Context(), a, f, phrase))
+		},
+	}
+	c.Flags().StringVar(&older, "older-than", "", "give up the states that are older than this `age`, such as 30d, or than a time")
+	c.Flags().BoolVar(&apply, "apply", false, "make the request")
+	c.Flags().BoolVarP(&f.DryRun, "dry-run", "n", false, "only show what would be requested, even with --apply")
+	c.Flags().BoolVar(&f.Locked, "drop-locked", false, "also name commits that are held for governance mode or a legal hold")
+	c.Flags().StringVar(&f.Reason, "reason", "", "why, for those who approve or veto")
+	c.Flags().StringVar(&phrase, "phrase-file", "", "ask as the owner: file with the kit or the 24 words; - for standard input")
+	return c
+}
+
+func forget(ctx context.Context, a *cli.App, f bucketpast.Forgetting, phrase string) error {
+	c, err := gateways.Config(a)
+	if err == nil && phrase != "" {
+		f.Owner, err = gateways.Owner(a, c, phrase)
+	}
+	if err != nil {
+		return err
+	}
+	v, err := bucketvault.Open(ctx, bucketvault.Config{Home: c.Home, Name: c.Name, Options: c.Options, Program: c.Program})
+	if err != nil {
+		return err
+	}
+	defer v.Close() // it writes caches only
+	done, err := bucketpast.Forget(ctx, v, f)
+	if (errors.Is(err, replica.ErrNoRight) || errors.Is(err, ledger.ErrForbidden)) && phrase == "" {
+		return exit.WithHint(err, exit.NoRight, "to ask as the owner, add --phrase-file KIT")
+	}
+	if err != nil && done.Deleted.Commits == 0 && len(done.Deleted.Asked) == 0 {
+		return err
+	}
+	printForgotten(a, f, done)
+	return cmp.Or(err, waiting(a, done.Deleted, v.Charter()))
+}
+
+func printForgotten(a *cli.App, f bucketpast.Forgetting, done bucketpast.Forgotten) {
+	d, before := done.Deleted, typed.FormatTime(f.Before)
+	if a.JSON {
+		m := forgetMessage{cli.Time(f.Before.Truncate(time.Second)), len(done.Commits), done.Held, cli.TimeIfSet(done.Earliest), []string{}, d.Commits, d.Segments, f.DryRun}
+		for _, k := range d.Waiting {
+			m.Waiting = append(m.Waiting, k.ID())
+		}
+		a.Emit(m)
+		return
+	}
+	if len(done.Commits) == 0 {
+		a.Printf("no commit can go without losing a state after %s\n", before)
+	} else {
+		a.Printf("%s can go, with states from before %s\n", prose.Plural(len(done.Commits), "commit"), before)
+		if !done.Earliest.IsZero() {
+			a.Printf("the earliest possible rewind is then to %s\n", typed.FormatTime(done.Earliest))
+		}
+	}
+	if done.Held > 0 {
+		a.Printf("holds keep %s more\n", prose.Plural(done.Held, "commit"))
+	}
+	if d.Commits+d.Segments > 0 {
+		a.Printf("deleted %s and %s; the space returns after the trash time\n", prose.Plural(d.Commits, "commit"), prose.Plural(d.Segments, "segment"))
+	}
+	if f.DryRun && len(done.Commits) > 0 {
+		a.Say("nothing was changed; next: run the same command with --apply")
+	}
+}
+
+// waiting ends the command as forget does while its request has not passed.
+func waiting(a *cli.App, d bucketvault.Deleted, ch ledger.Charter) error {
+	if len(d.Waiting) == 0 {
+		return nil
+	}
+	k := d.Waiting[0]
+	state := cli.Waiting{Err: fmt.Errorf("deletion requested (%.8s); %s", k.ID(), newscmd.ForErr(a, newscmd.WaitsFor(k, ch)))}
+	return exit.WithHint(state, exit.Forbidden, fmt.Sprintf("the gateway that writes carries it out within a day after it has passed; or then run holdfast release run %.8s", k.ID()))
+}
