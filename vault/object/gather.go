@@ -127,11 +127,13 @@ func (g *gathering) try(ctx context.Context, slot, row int) bool {
 			defer func() { leave(err == nil) }()
 		}
 		if g.hasSpare() {
-			defer g.pace.watch(g.size, 1, func() {
+			late := func() {
 				if g.hasSpare() && othersAnswer(attempt, g.r.cfg.Line) {
 					cancel(errLate)
 				}
-			})()
+			}
+			defer g.pace.watch(g.size, 1, late)()
+			defer g.r.whenHung(g.t, row, g.size, late)()
 		}
 		return g.fetch(attempt, slot, row)
 	}

@@ -23,6 +23,21 @@ const (
 
 var errHung = errors.New("not asked again yet")
 
+// whenHung calls late if the holder of a row straggles while n bytes are asked of it. Long answers are
+// left to their pace: a short stall of the connection is not worth the loss of what has come.
+func (r *Reader) whenHung(t *target, row int, n int64, late func()) (stop func()) {
+	if r.cfg.Stragglers == nil || n > shortLimit {
+		return func() {}
+	}
+	var others []ident.PublicKey
+	for i := range t.n() {
+		if node := t.node(i); !node.IsZero() && node != t.node(row) {
+			others = append(others, node)
+		}
+	}
+	return r.cfg.Stragglers.Hedge(t.node(row), others, late)
+}
+
 // hanger is a node that cannot be reached or, with a segment, one of its shards: a bad sector says
 // nothing of the others.
 type hanger struct {

@@ -88,7 +88,9 @@ func (r *Reader) hedgedPiece(ctx context.Context, t *target, p piece) error {
 	answer := make(chan error, 1)
 	go func() { answer <- r.fetchPiece(direct, t, p) }()
 	late := make(chan struct{})
-	defer r.rangePace.watch(int64(len(p.dst)), int64(t.k()), func() { close(late) })()
+	giveUp := sync.OnceFunc(func() { close(late) })
+	defer r.rangePace.watch(int64(len(p.dst)), int64(t.k()), giveUp)()
+	defer r.whenHung(t, p.row, int64(len(p.dst)), giveUp)()
 	select {
 	case err := <-answer:
 		if err == nil || ctx.Err() != nil {

@@ -118,3 +118,39 @@ func TestWriterRecallsAStragglerThatItNeeds(t *testing.T) {
 		}
 	})
 }
+
+// mute is a holder that answers no read.
+type mute struct{ shardrpc.Holder }
+
+func (mute) Get(ctx context.Context, _ shardrpc.Ref, _ ident.CID, _ int64, _ []byte) ([]byte, error) {
+	<-ctx.Done()
+	return nil, ctx.Err()
+}
+
+func (m mute) Range(ctx context.Context, ref shardrpc.Ref, want ident.CID, size, _, _ int64, dst []byte) ([]byte, error) {
+	return m.Get(ctx, ref, want, size, dst)
+}
+
+func TestReaderPassesOverHoldersThatBeginToHang(t *testing.T) {
+	bubble(t, func(t *testing.T) {
+		b, data := newBed(t, erasure.Code{K: 2, N: 4}, 0), noise(100, 1)
+		w := b.writer()
+		content := b.store(w, data)
+		b.finish(w)
+		hanging := deaf{b.key(0), b.key(1)} // no answer tells the reader what is usual
+		r := b.reader(func(cfg *ReaderConfig) {
+			cfg.Stragglers = straggler.New(hanging, firstHedge/10)
+			cfg.Holder = func(node ident.PublicKey) shardrpc.Holder {
+				if slices.Contains(hanging, node) {
+					return mute{b.net.Holder(node)}
+				}
+				return b.net.Holder(node)
+			}
+		})
+		begun := time.Now()
+		b.mustLoad(r, content, data)
+		if took := time.Since(begun); took < firstHedge/10 || took > firstHedge/2 {
+			t.Errorf("the read took %v", took)
+		}
+	})
+}
