@@ -36,6 +36,10 @@ type Config struct {
 	// defaults. Network, zone, listen and bootstrap are set after it.
 	Node func(name string, c *settings.Config)
 
+	// Front, unless nil, is given the port of each first node in turn, and returns another port of 127.0.0.1
+	// that leads to it. The node announces that one, and the bootstrap addresses name it.
+	Front func(port int) (int, error)
+
 	// Clock returns a node's clock; InProcess alone can give one to a node. The
 	// system's if nil.
 	Clock func(node string) func() time.Time

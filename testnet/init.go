@@ -36,6 +36,12 @@ func (n *Network) initNodes(c Config) error {
 		if d.Addr, err = n.makeKey(d, port); err != nil {
 			return err
 		}
+		if c.Front != nil {
+			if port, err = c.Front(port); err != nil {
+				return err
+			}
+			d.Front = listenAddr(port)
+		}
 		n.desc.Nodes = append(n.desc.Nodes, d)
 	}
 	var g errgroup.Group
@@ -81,9 +87,12 @@ func (n *Network) makeKey(d nodeDesc, port int) (addr string, err error) {
 // operator. It is told of the first others.
 func (n *Network) initNode(d nodeDesc, c settings.Config, now func() time.Time) error {
 	c.Zone, c.Listen, c.Bootstrap = d.Zone, []string{d.listen()}, nil
+	if d.Front != "" {
+		c.Announce = []string{d.Front}
+	}
 	for _, other := range n.nodes() {
 		if other.Name != d.Name && len(c.Bootstrap) < bootstrapNodes {
-			c.Bootstrap = append(c.Bootstrap, other.Addr)
+			c.Bootstrap = append(c.Bootstrap, other.public())
 		}
 	}
 	key, operator, err := identity.ReadKeyFile(n.OperatorKey(d.Operator), identity.OperatorKey)

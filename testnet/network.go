@@ -1,6 +1,7 @@
 package testnet
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -42,7 +43,13 @@ type nodeDesc struct {
 	Name     string `json:"name"`
 	Operator string `json:"operator"`
 	Zone     string `json:"zone"`
-	Addr     string `json:"addr"` // with /p2p/
+	Addr     string `json:"addr"`            // with /p2p/
+	Front    string `json:"front,omitempty"` // announced instead, without /p2p/
+}
+
+// public is the address by which others reach the node, with /p2p/.
+func (d nodeDesc) public() string {
+	return cmp.Or(d.Front, d.listen()) + strings.TrimPrefix(d.Addr, d.listen())
 }
 
 // listen is the address without the node's name.
@@ -154,7 +161,7 @@ func (n *Network) BootstrapFile() string { return filepath.Join(n.dir, "bootstra
 func (n *Network) Bootstrap() []string {
 	var addrs []string
 	for _, d := range n.nodes() {
-		addrs = append(addrs, d.Addr)
+		addrs = append(addrs, d.public())
 	}
 	return addrs
 }

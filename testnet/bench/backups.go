@@ -34,14 +34,24 @@ func (r *round) ofFile(part Part, op string) sample {
 	return sample{part: part, source: SourceFile, op: op, bytes: r.file.size, files: 1}
 }
 
-// trees stores the tree and restores it.
+// trees stores the tree and restores it, and has restic do the same where it is installed.
 func (r *round) trees(ctx context.Context) error {
 	sum, err := r.backUp(ctx, r.ofTree(Tree, opBackup), r.tree.dir)
 	if err != nil {
 		return err
 	}
 	r.stored.tree = sum.ID
-	return r.restoreTree(ctx, Tree, opRestore)
+	if err := r.restoreTree(ctx, Tree, opRestore); err != nil {
+		return err
+	}
+	rival, err := r.restic(ctx)
+	if err != nil {
+		return err
+	}
+	if err := rival.measure(ctx, r, r.ofTree(Tree, opBackup), "backup", r.tree.dir); err != nil {
+		return err
+	}
+	return rival.restore(ctx, r, r.ofTree(Tree, opRestore), "restore", "latest")
 }
 
 func (r *round) restoreTree(ctx context.Context, part Part, op string) error {
@@ -65,8 +75,11 @@ func (r *round) again(ctx context.Context) error {
 		return nil
 	}
 	sum, err := r.backUp(ctx, r.ofTree(Again, opUnchanged), r.tree.dir)
+	if err != nil {
+		return err
+	}
 	r.stored.tree = sum.ID
-	return err
+	return r.rival.measure(ctx, r, r.ofTree(Again, opUnchanged), "backup", r.tree.dir)
 }
 
 // knownFile backs up the file, which the vault holds as an object, unless that was done.

@@ -1,6 +1,7 @@
 package bench
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,10 @@ type Config struct {
 	Many      int // tiny files; 0 is 100,000
 	Snapshots int // that a check is measured with; 0 is 100
 
+	LineSize  int64         // bytes of the file that is backed up over a line; 0 is 40 MB
+	Grown     int           // backups over which a tree grows; 0 is 1,000
+	RoundTrip time.Duration // of the nearer line, and half that of the other; 0 is 50 ms
+
 	Parts []Part // all if empty
 	Runs  int    // the whole is done as often; 0 is once
 	Seed  uint64 // of all data
@@ -42,6 +47,7 @@ type Report struct {
 	Machine    Machine
 	Primitives []Primitive
 	Rows       []Row
+	Lines      []LineRow
 }
 
 // defaultEach is long enough for figures that repeat within a few percent.
@@ -64,6 +70,10 @@ func Run(ctx context.Context, c Config) (Report, error) {
 	}
 	if c.Snapshots <= 0 {
 		c.Snapshots = defaultHistory
+	}
+	c.LineSize, c.Grown, c.RoundTrip = cmp.Or(c.LineSize, defaultLineSize), cmp.Or(c.Grown, defaultGrown), cmp.Or(c.RoundTrip, defaultRoundTrip)
+	if c.LineSize < 0 || c.LineSize > maxLineSize || c.Grown < 0 || c.RoundTrip < 0 {
+		return Report{}, fmt.Errorf("%w: %d bytes over a line, %d backups, a round trip of %v", ErrConfig, c.LineSize, c.Grown, c.RoundTrip)
 	}
 	code, err := erasure.ForOperators(c.Nodes)
 	if err != nil || c.Size < minSize || c.Files < 1 || c.Nodes > testnet.MaxNodes {
@@ -88,13 +98,14 @@ type bench struct {
 	code       erasure.Code // of the vault
 	primitives []Primitive  // of all runs
 	samples    []sample     // of all runs
+	lineRows   []LineRow    // of all runs
 
 	file file
 	tree tree
 }
 
 func (b *bench) report() Report {
-	return Report{Machine: b.machine, Primitives: merge(b.primitives), Rows: summarize(b.samples)}
+	return Report{Machine: b.machine, Primitives: merge(b.primitives), Rows: summarize(b.samples), Lines: medianRows(b.lineRows)}
 }
 
 // run does everything once, with a network and a vault of its own.
@@ -107,10 +118,13 @@ func (b *bench) run(ctx context.Context, i int) error {
 			return err
 		}
 	}
-	if !b.choice.network() {
-		return nil
+	dir := filepath.Join(b.Dir, fmt.Sprintf("run-%d", i+1))
+	if b.choice.network() {
+		if err := b.withNetwork(ctx, dir, func(r *round) error { return r.all(ctx, uint64(i)) }); err != nil {
+			return err
+		}
 	}
-	return b.withNetwork(ctx, filepath.Join(b.Dir, fmt.Sprintf("run-%d", i+1)), func(r *round) error { return r.all(ctx, uint64(i)) })
+	return b.lines(ctx, dir)
 }
 
 // sources makes what is stored, once for all runs.

@@ -18,6 +18,7 @@ func tiny(t *testing.T) Config {
 	t.Setenv("PATH", t.TempDir()) // no restic
 	return Config{
 		Dir: t.TempDir(), Program: program, Size: 4 << 20, Files: 50, Nodes: 4, Each: 3 * time.Millisecond, Many: 30, Snapshots: 10,
+		Parts:    Parts()[:slices.Index(Parts(), Upload)], // the others are in TestLines
 		Progress: func(text string) { t.Log(text) },
 	}
 }
@@ -107,10 +108,11 @@ func TestRunsAgain(t *testing.T) {
 
 func TestConfig(t *testing.T) {
 	for name, edit := range map[string]func(*Config){
-		"no nodes":       func(c *Config) { c.Nodes = 1 },
-		"too many nodes": func(c *Config) { c.Nodes = 1 << 20 },
-		"no file":        func(c *Config) { c.Size = 0 },
-		"no files":       func(c *Config) { c.Files = 0 },
+		"no nodes":        func(c *Config) { c.Nodes = 1 },
+		"too many nodes":  func(c *Config) { c.Nodes = 1 << 20 },
+		"no file":         func(c *Config) { c.Size = 0 },
+		"negative growth": func(c *Config) { c.Grown = -1 },
+		"no files":        func(c *Config) { c.Files = 0 },
 	} {
 		c := tiny(t)
 		edit(&c)

@@ -11,6 +11,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 )
@@ -19,6 +20,7 @@ import (
 type client struct {
 	program string
 	dir     string
+	env     []string // beside this process's own
 }
 
 const (
@@ -55,13 +57,19 @@ type cost struct {
 	memory  int64 // peak, bytes; 0 if not known
 }
 
-// run runs one command to its end. When the context ends it is interrupted, and
+// command prepares one command. When the context ends it is interrupted, and
 // killed if it does not heed that.
-func (c client) run(ctx context.Context, args ...string) (ran, error) {
+func (c client) command(ctx context.Context, args ...string) *exec.Cmd {
 	cmd := exec.CommandContext(ctx, c.program, append(args, "--json", "--quiet")...)
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = endPatience
-	cmd.Env = append(os.Environ(), "HOLDFAST_HOME="+c.home(), "HOLDFAST_CACHE="+c.cache())
+	cmd.Env = slices.Concat(os.Environ(), c.env, []string{"HOLDFAST_HOME=" + c.home(), "HOLDFAST_CACHE=" + c.cache()})
+	return cmd
+}
+
+// run runs one command to its end.
+func (c client) run(ctx context.Context, args ...string) (ran, error) {
+	cmd := c.command(ctx, args...)
 	var out, said bytes.Buffer
 	cmd.Stdout, cmd.Stderr = &out, &said
 	begun := time.Now()

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"holdfast/internal/effort"
 	"holdfast/internal/leaktest"
 	"holdfast/internal/race"
 )
@@ -18,6 +19,7 @@ func TestMain(m *testing.M) {
 	if race.Enabled {
 		return // the work is done by other processes, which are built without the race detector
 	}
+	effort.Patient()
 	dir, err := os.MkdirTemp("", "bench-program-")
 	if err == nil {
 		program = filepath.Join(dir, "holdfast")

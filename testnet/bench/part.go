@@ -22,11 +22,17 @@ const (
 	Changed    Part = "changed"    // a backup after one percent has changed
 	Many       Part = "many"       // many tiny files, snapshots and objects, beside restic
 	Degraded   Part = "degraded"   // restores with half of the nodes dead
+
+	// These run over an emulated line.
+	Upload  Part = "upload"  // a first backup and its restore, beside restic
+	Uplinks Part = "uplinks" // a restore from nodes with slow lines
+	Hang    Part = "hang"    // small commands, also while a node hangs
+	Grown   Part = "grown"   // a tree that grew over many backups, and a vault with many commits
 )
 
 // Parts lists them all.
 func Parts() []Part {
-	return []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded}
+	return []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown}
 }
 
 // ErrPart says that there is no such part.

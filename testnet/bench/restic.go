@@ -2,6 +2,7 @@ package bench
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -16,6 +17,7 @@ import (
 // none, with which nothing is measured.
 type restic struct {
 	program, dir string
+	server       string // the URL under which the repositories are instead; may be empty
 	repositories int
 }
 
@@ -94,7 +96,7 @@ func (c *restic) cost(ctx context.Context, args ...string) (cost, error) {
 	cmd.Cancel = func() error { return cmd.Process.Signal(os.Interrupt) }
 	cmd.WaitDelay = endPatience
 	cmd.Env = append(os.Environ(), "RESTIC_PASSWORD=bench", "RESTIC_CACHE_DIR="+filepath.Join(c.dir, "cache"),
-		"RESTIC_REPOSITORY="+filepath.Join(c.dir, fmt.Sprint(c.repositories)))
+		"RESTIC_REPOSITORY="+cmp.Or(c.server, c.dir+string(filepath.Separator))+fmt.Sprint(c.repositories))
 	var said bytes.Buffer
 	cmd.Stderr = &said
 	begun := time.Now()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"log/slog"
 	"os"
 	"path/filepath"
 	"time"
@@ -30,12 +29,15 @@ type round struct {
 }
 
 // withNetwork starts a network and makes a vault for f, and takes both away again.
-func (b *bench) withNetwork(ctx context.Context, dir string, f func(*round) error) (err error) {
-	b.Progress(fmt.Sprintf("start %d nodes", b.Nodes))
-	network, err := testnet.Up(ctx, testnet.Config{
-		Dir: filepath.Join(dir, "net"), Nodes: b.Nodes, Network: "test-bench", Program: b.Program, Attached: true,
-		Log: slog.New(slog.DiscardHandler),
-	})
+func (b *bench) withNetwork(ctx context.Context, dir string, f func(*round) error) error {
+	return b.withNodes(ctx, dir, testnet.Config{Nodes: b.Nodes}, f)
+}
+
+// withNodes is withNetwork for nodes that c describes.
+func (b *bench) withNodes(ctx context.Context, dir string, c testnet.Config, f func(*round) error) (err error) {
+	b.Progress(fmt.Sprintf("start %d nodes", c.Nodes))
+	c.Dir, c.Network, c.Program, c.Attached = filepath.Join(dir, "net"), "test-bench", b.Program, true
+	network, err := testnet.Up(ctx, c)
 	if err != nil {
 		return err
 	}
@@ -47,7 +49,7 @@ func (b *bench) withNetwork(ctx context.Context, dir string, f func(*round) erro
 			err = removeTree(dir)
 		}
 	}()
-	r := &round{bench: b, network: network, dir: dir, client: client{b.Program, filepath.Join(dir, "machine")}}
+	r := &round{bench: b, network: network, dir: dir, client: client{program: b.Program, dir: filepath.Join(dir, "machine")}}
 	r.nodes = nodesOf(ctx, network)
 	if err := r.createVault(ctx); err != nil {
 		return err

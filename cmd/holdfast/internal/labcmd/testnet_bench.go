@@ -28,6 +28,12 @@ const (
 	quickMany    = 5_000
 	quickHistory = 10
 
+	benchLineSize  = "40MB"
+	benchRoundTrip = 50 * time.Millisecond
+	benchGrown     = 1000
+	quickLineSize  = "4MB"
+	quickGrown     = 30
+
 	quickEach = 100 * time.Millisecond
 )
 
@@ -35,46 +41,37 @@ const benchHelp = "Measures the primitives of the data path, then the whole prog
 	"loopback, with every shard flushed to disk. It reports throughput, the CPU and memory of client\n" +
 	"and nodes, and how close these are to the limit (\"floor\") that the primitives set. Sources are\n" +
 	"in the page cache, and all restored data is compared with them. The part 'many' measures large\n" +
-	"numbers of files and snapshots. If restic is installed, it runs put, get and many on a local\n" +
-	"folder for comparison.\n\n" +
+	"numbers of files and snapshots. If restic is installed, it runs put, get, tree and many on a\n" +
+	"local folder for comparison.\n\n" +
+	"The parts upload, uplinks, hang and grown run over an emulated line with 20 Mbit/s up, 100 down,\n" +
+	"and round trips of 50 and 100 ms. They count bytes and round trips, and need no root. If restic\n" +
+	"and rclone are installed, restic uses a REST server over the same line for comparison.\n\n" +
 	"The benchmark needs disk space of about nine times --size, plus 4 GB for the tree, and leaves\n" +
 	"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
 	"processes."
 
 func testnetBench(a *cli.App) *cobra.Command {
 	var config bench.Config
-	var size string
+	var size, lineSize string
 	var only []string
 	var quick bool
 	c := &cobra.Command{
 		Use: "bench", Short: "measure holdfast's speed against this machine's limits", Args: cli.Exactly(0),
 		Long:    benchHelp,
-		Example: "  holdfast testnet bench --quick\n  holdfast testnet bench --only put,get --runs 3 --dir /srv/scratch",
+		Example: "  holdfast testnet bench --quick\n  holdfast testnet bench --only put,get --runs 3 --dir /srv/scratch\n  holdfast testnet bench --only upload,hang",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if quick {
-				if !c.Flags().Changed("size") {
-					size = quickSize
-				}
-				if !c.Flags().Changed("files") {
-					config.Files = quickFiles
-				}
-				if !c.Flags().Changed("many") {
-					config.Many = quickMany
-				}
-				if !c.Flags().Changed("snapshots") {
-					config.Snapshots = quickHistory
-				}
+				unlessGiven(c, "size", &size, quickSize)
+				unlessGiven(c, "files", &config.Files, quickFiles)
+				unlessGiven(c, "many", &config.Many, quickMany)
+				unlessGiven(c, "snapshots", &config.Snapshots, quickHistory)
+				unlessGiven(c, "line-size", &lineSize, quickLineSize)
+				unlessGiven(c, "grown", &config.Grown, quickGrown)
 				config.Each = quickEach
 			}
-			if config.Runs < 1 {
-				return exit.Usagef("--runs: at least 1")
-			}
-			var err error
-			if config.Size, err = cli.ParseSize(size); err != nil {
+			err := parseBench(&config, size, lineSize, only)
+			if err != nil {
 				return err
-			}
-			if config.Parts, err = bench.ParseParts(only); err != nil {
-				return exit.UsageError(err)
 			}
 			if config.Program, err = os.Executable(); err != nil {
 				return err
@@ -91,12 +88,42 @@ func testnetBench(a *cli.App) *cobra.Command {
 	f.IntVar(&config.Files, "files", benchFiles, "number of files in the tree")
 	f.IntVar(&config.Many, "many", benchMany, "number of tiny files in the part 'many'")
 	f.IntVar(&config.Snapshots, "snapshots", benchHistory, "number of snapshots that a check is measured with")
+	f.StringVar(&lineSize, "line-size", benchLineSize, "size of the file that is backed up over the emulated line")
+	f.IntVar(&config.Grown, "grown", benchGrown, "number of backups over which the tree of the part 'grown' grows")
+	f.DurationVar(&config.RoundTrip, "round-trip", benchRoundTrip, "round trip of the nearer emulated line; the other has twice as much")
 	f.IntVar(&config.Nodes, "nodes", 8, "number of nodes, each of its own operator")
 	f.StringSliceVar(&only, "only", nil, "run only these parts (default: all): "+partNames())
 	f.IntVar(&config.Runs, "runs", 1, "number of repetitions; figures are medians")
 	f.Uint64Var(&config.Seed, "seed", 1, "random seed for the test data")
 	f.BoolVar(&quick, "quick", false, "run a small benchmark: --size "+quickSize+" --files 2000")
 	return c
+}
+
+// parseBench checks the flags, and completes the configuration with those that are text.
+func parseBench(config *bench.Config, size, lineSize string, only []string) (err error) {
+	if config.Runs < 1 {
+		return exit.Usagef("--runs: at least 1")
+	}
+	if config.Size, err = cli.ParseSize(size); err != nil {
+		return err
+	}
+	if config.LineSize, err = cli.ParseSize(lineSize); err != nil {
+		return err
+	}
+	if config.LineSize < 1 || config.Grown < 1 || config.RoundTrip <= 0 {
+		return exit.Usagef("--line-size, --grown and --round-trip: more than 0")
+	}
+	if config.Parts, err = bench.ParseParts(only); err != nil {
+		return exit.UsageError(err)
+	}
+	return nil
+}
+
+// unlessGiven sets the value of a flag that is not on the command line.
+func unlessGiven[T any](c *cobra.Command, flag string, value *T, to T) {
+	if !c.Flags().Changed(flag) {
+		*value = to
+	}
 }
 
 // runBench runs the benchmark in a folder of its own and prints what came of it, also

@@ -28,6 +28,7 @@ func printBench(a *cli.App, r bench.Report) {
 	writePrimitives(a.Out, r)
 	writeFloors(a.Out, r)
 	writeRows(a.Out, r)
+	writeLines(a.Out, r.Lines)
 }
 
 func columns(w io.Writer) *tabwriter.Writer { return tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) }
@@ -163,6 +164,9 @@ func emitBench(a *cli.App, r bench.Report) {
 	}
 	for _, row := range r.Rows {
 		a.Emit(benchRow(row))
+	}
+	for _, row := range r.Lines {
+		a.Emit(benchLine(row))
 	}
 }
 

@@ -103,3 +103,23 @@ func TestBenchJSON(t *testing.T) {
 		t.Error("a latency with a rate")
 	}
 }
+
+func TestBenchLines(t *testing.T) {
+	report := bench.Report{Lines: []bench.LineRow{
+		{Op: "first backup", RoundTrip: 50e6, Seconds: 22, RoundTrips: 9, Up: 44e6, Down: 1e5, ClientCPU: 0.5, ClientMem: 90e6, Figure: 1.1, Unit: "sent", Peer: "restic", PeerSeconds: 20},
+		{Op: "mount", Missing: "not measured"},
+	}}
+	var table, lines bytes.Buffer
+	printBench(&cli.App{Out: &table}, report)
+	for begins, want := range map[string]string{"first backup": "50 22.00 9 44.00 0.10 0.50 90 1.10 sent; 1.10 of restic's 20.00 s", "mount": "not measured"} {
+		if got := strings.Join(strings.Fields(lineOf(table.String(), begins)), " "); got != want {
+			t.Errorf("%s: %q", begins, got)
+		}
+	}
+	printBench(&cli.App{Out: &lines, JSON: true}, report)
+	for _, want := range []string{`"message_type":"bench_line"`, `"round_trip_ms":50`, `"round_trips":9`, `"peer_seconds":20`, `"missing":"not measured"`} {
+		if !strings.Contains(lines.String(), want) {
+			t.Errorf("no %s in %s", want, &lines)
+		}
+	}
+}
