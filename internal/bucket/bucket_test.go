@@ -247,6 +247,26 @@ func TestAPageDoesNotReadWhatItLeavesOut(t *testing.T) {
 	})
 }
 
+func TestLargeRowsEndAPageEarly(t *testing.T) {
+	f := newFixture(t, Settings{})
+	const objects, note = 12, 1_000_000
+	for i := range objects {
+		f.put(fmt.Sprint(i), Attributes{Headers: []Pair{{"note", strings.Repeat("x", note)}}})
+	}
+	for _, list := range []func(*Bucket, Query) (Page[*Object], error){(*Bucket).List, (*Bucket).Versions} {
+		f.view(func(b *Bucket) error {
+			p, err := list(b, Query{Max: 1000})
+			if len(p.Items) != pageWeight/note+1 {
+				t.Errorf("the first page has %d objects", len(p.Items))
+			}
+			return err
+		})
+		if all := f.listed(list, Query{Max: 1000}); len(all) != objects {
+			t.Errorf("all pages have %q", all)
+		}
+	}
+}
+
 func TestTenThousandParts(t *testing.T) {
 	f, content := newFixture(t, Settings{}), noise(MinPart)
 	f.upload("big", content, MaxParts, 0, Attributes{})
@@ -334,10 +354,15 @@ func TestLockedRowsAreATableOfTheirOwn(t *testing.T) {
 	f.put("expired", Attributes{Lock: Lock{Mode: Governance, Until: f.now}})
 	f.upload("parts", []byte("content"), 1, 1, Attributes{})
 	var held []Held
+	var kept []table.Row
 	f.view(func(b *Bucket) error {
 		for h, err := range Locked(b.view, f.now) {
 			f.must(err)
-			held = append(held, h)
+			held, kept = append(held, h), append(kept, h.Settings, h.Row)
+			for part, err := range h.Parts {
+				f.must(err)
+				kept = append(kept, part)
+			}
 		}
 		return nil
 	})
@@ -346,7 +371,7 @@ func TestLockedRowsAreATableOfTheirOwn(t *testing.T) {
 	}
 	f.must(f.edit(func(e *Editor) error {
 		err := e.deleteAll(Prefix(name))
-		for _, row := range held[0].Rows {
+		for _, row := range kept {
 			e.tx.Put(row)
 		}
 		return err

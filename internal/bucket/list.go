@@ -5,6 +5,9 @@ import (
 	"strings"
 )
 
+// pageWeight ends a page early, so that large rows cannot exhaust memory. A row grows with its object.
+const pageWeight = 4 << 20
+
 // Query asks for one page of a listing.
 type Query struct {
 	Prefix, Delimiter string
@@ -14,17 +17,40 @@ type Query struct {
 }
 
 // Page is a part of a listing. Its cost depends on its length, and not on what it leaves out.
+// It may be truncated before it has Max items.
 type Page[T any] struct {
 	Items     []T
 	Prefixes  []string
 	Truncated bool
 	Next      Query // asks for the following page, if Truncated
+
+	weight int
 }
 
-type item interface{ position() (key string) }
+type item interface {
+	position() (key string)
+	weight() int // about the bytes of its row
+}
 
 func (o *Object) position() string { return o.Key }
 func (u *Upload) position() string { return u.Key }
+
+func (o *Object) weight() int {
+	return len(o.Key) + len(o.extents) + 64*len(o.Chunks) + o.Attributes.weight()
+}
+func (u *Upload) weight() int { return len(u.Key) + u.Attributes.weight() }
+
+func (a Attributes) weight() (n int) {
+	for _, pairs := range [][]Pair{a.Headers, a.Tags} {
+		for _, p := range pairs {
+			n += len(p.Name) + len(p.Value)
+		}
+	}
+	for _, g := range a.ACL.Grants {
+		n += len(g.User)
+	}
+	return n
+}
 
 // List lists the current objects.
 func (b *Bucket) List(q Query) (Page[*Object], error) {
@@ -121,14 +147,14 @@ func fill[T item](p *Page[T], q Query, items iter.Seq2[T, error]) (common string
 				return common, nil
 			}
 		}
-		if p.Truncated = len(p.Items)+len(p.Prefixes) == q.Max; p.Truncated {
+		if p.Truncated = len(p.Items)+len(p.Prefixes) == q.Max || p.weight >= pageWeight; p.Truncated {
 			break
 		}
 		if common != "" {
 			p.Prefixes, p.Next.After = append(p.Prefixes, common), common
 			return common, nil
 		}
-		p.Items, p.Next.After = append(p.Items, it), key
+		p.Items, p.Next.After, p.weight = append(p.Items, it), key, p.weight+it.weight()
 	}
 	return "", nil
 }

@@ -84,12 +84,13 @@ func (e *Editor) Amend(o *Object, a Attributes, bypass bool) error {
 	return nil
 }
 
-// Held is a version under a retention or a legal hold.
+// Held is a version under a retention or a legal hold. Its rows together are a table that this package can read.
 type Held struct {
 	*Object
-	// Rows are the bucket's settings, the version's parts and its own row, in ascending order.
-	// The last one's key changes when the version ceases to be the latest, or becomes so again.
-	Rows []table.Row
+	Settings table.Row // of its bucket
+	// Parts reads the rows of its parts, which may be too many for memory. It ends with ErrChanged if one has gone.
+	Parts iter.Seq2[table.Row, error]
+	Row   table.Row // its key changes when the version ceases to be the latest, or becomes so again
 }
 
 // Locked yields the versions of all buckets that are retained beyond now, or have a legal hold.
@@ -111,28 +112,27 @@ func Locked(v table.View, now time.Time) iter.Seq2[Held, error] {
 func (b *Bucket) locked(now time.Time, yield func(Held, error) bool) bool {
 	settings := table.Row{Key: b.key(settingsRow, ""), Value: b.encode()}
 	for o, err := range b.versions("", newest) {
-		if err == nil && !o.Lock.protects(now, false) {
-			continue
+		if err != nil {
+			yield(Held{}, err)
+			return false
 		}
-		h := Held{o, []table.Row{settings}}
-		if err == nil {
-			h.Rows, err = b.appendRows(h.Rows, o)
-		}
-		if !yield(h, err) || err != nil {
+		if o.Lock.protects(now, false) && !yield(Held{o, settings, b.partRows(o), table.Row{Key: b.place(o), Value: o.encode(), Chunks: o.Chunks}}, nil) {
 			return false
 		}
 	}
 	return true
 }
 
-func (b *Bucket) appendRows(all []table.Row, o *Object) ([]table.Row, error) {
-	if o.upload != "" {
-		for row, err := range rows(b.view, b.key(partRow, string(o.upload))) {
-			if err != nil {
-				return nil, err
+func (b *Bucket) partRows(o *Object) iter.Seq2[table.Row, error] {
+	return func(yield func(table.Row, error) bool) {
+		for x := range o.Extents() {
+			row, found, err := b.view.Get(b.partKey(o.upload, x.Number))
+			if err == nil && !found {
+				err = ErrChanged
 			}
-			all = append(all, row)
+			if !yield(row, err) || err != nil {
+				return
+			}
 		}
 	}
-	return append(all, table.Row{Key: b.place(o), Value: o.encode(), Chunks: o.Chunks}), nil
 }

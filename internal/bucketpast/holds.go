@@ -67,31 +67,45 @@ func month(ms int64) time.Time {
 	return time.Date(t.Year(), t.Month(), 1, 0, 0, 0, 0, time.UTC)
 }
 
+// load measures rows that wait for a commit.
+type load struct {
+	bytes int
+	logs  map[uint64]bool
+}
+
+func (l *load) count(row table.Row) {
+	if l.logs == nil {
+		l.logs = map[uint64]bool{}
+	}
+	l.bytes += 128 + 2*len(row.Key) + len(row.Value) + 64*len(row.Chunks)
+	for _, c := range row.Chunks {
+		l.logs[c.Log] = true
+	}
+}
+
+func (l *load) full() bool { return l.bytes >= batchBytes || len(l.logs) >= batchLogs }
+
 // batch gathers versions that need new holds.
 type batch struct {
 	groups []*group
-	bytes  int
-	logs   map[uint64]bool
+	load
 }
 
-func (b *batch) add(h bucket.Held, want ledger.Kept) {
+func (b *batch) add(h bucket.Held, parts []table.Row, want ledger.Kept) {
 	i := slices.IndexFunc(b.groups, func(g *group) bool {
 		return month(g.holds.Until).Equal(month(want.Until)) && month(g.holds.StrictUntil).Equal(month(want.StrictUntil))
 	})
 	if i < 0 {
 		i, b.groups = len(b.groups), append(b.groups, &group{})
 	}
-	g, rows := b.groups[i], h.Rows
-	if g.bucket == h.Bucket {
-		rows = rows[1:] // it has the settings
+	g, rows := b.groups[i], append(parts, h.Row)
+	if g.bucket != h.Bucket {
+		g.rows = append(g.rows, h.Settings)
 	}
 	g.holds = ledger.Kept{Until: max(g.holds.Until, want.Until), StrictUntil: max(g.holds.StrictUntil, want.StrictUntil)}
 	g.rows, g.marks, g.bucket = append(g.rows, rows...), append(g.marks, markKey(h.Object)), h.Bucket
 	for _, row := range rows {
-		b.bytes += 128 + 2*len(row.Key) + len(row.Value) + 64*len(row.Chunks)
-		for _, c := range row.Chunks {
-			b.logs[c.Log] = true
-		}
+		b.count(row)
 	}
 }
 
@@ -119,7 +133,7 @@ func (k *Keeper) holdLocked(ctx context.Context) (n int, err error) {
 	if err := k.dropMarks(ctx, kept, now); err != nil {
 		return 0, err
 	}
-	v, b := tablestore.Paged(ctx, k.store), batch{logs: map[uint64]bool{}}
+	v, b := tablestore.Paged(ctx, k.store), batch{}
 	for h, err := range bucket.Locked(v, now) {
 		if err != nil {
 			return n, err
@@ -128,19 +142,46 @@ func (k *Keeper) holdLocked(ctx context.Context) (n int, err error) {
 		if err != nil {
 			return n, err
 		}
-		deleted := h.Upload() != "" && len(h.Rows) < 2+h.ETag.Parts // while it was read
-		if want, due := wanted(h.Lock, holdsOf(mark, kept), now, strict); due && !deleted {
-			b.add(h, want)
-		}
-		if b.bytes >= batchBytes || len(b.logs) >= batchLogs {
-			if err := k.hold(ctx, b.groups, &n); err != nil {
+		if want, due := wanted(h.Lock, holdsOf(mark, kept), now, strict); due {
+			if err := k.gather(ctx, &b, h, want, &n); err != nil {
 				return n, err
 			}
-			b = batch{logs: map[uint64]bool{}}
 		}
 	}
 	err = k.hold(ctx, b.groups, &n)
 	return n, err
+}
+
+// gather adds a version to a batch, and holds the batch once it is full.
+//
+// SPEC: A version whose parts are too many for one commit gets several of its own, with equal holds. Only the last has its row.
+func (k *Keeper) gather(ctx context.Context, b *batch, h bucket.Held, want ledger.Kept, versions *int) error {
+	var parts []table.Row
+	size, alone := load{}, false
+	for part, err := range h.Parts {
+		if errors.Is(err, bucket.ErrChanged) { // the version was deleted meanwhile
+			return nil
+		} else if err != nil {
+			return err
+		}
+		if size.full() {
+			if err := k.hold(ctx, []*group{{holds: want, rows: parts}}, versions); err != nil {
+				return err
+			}
+			parts, size, alone = nil, load{}, true
+		}
+		parts = append(parts, part)
+		size.count(part)
+	}
+	if alone { // the mark must not promise longer holds than the other commits have
+		b = &batch{}
+	}
+	if b.add(h, parts, want); !alone && !b.full() {
+		return nil
+	}
+	groups := b.groups
+	*b = batch{}
+	return k.hold(ctx, groups, versions)
 }
 
 // hold commits groups, holds the commits, and counts the versions.

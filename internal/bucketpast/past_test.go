@@ -4,12 +4,15 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
 	"holdfast/erasure"
 	"holdfast/internal/bucket"
+	"holdfast/internal/effort"
 	"holdfast/internal/ident"
+	"holdfast/internal/table"
 	"holdfast/internal/tablestore"
 	"holdfast/internal/tablestore/memvault"
 	"holdfast/ledger"
@@ -158,6 +161,59 @@ func TestHoldsKeepLockedVersions(t *testing.T) {
 		}
 		if _, err := OpenAt(t.Context(), w, shop, began, t.TempDir()); !errors.As(err, new(*tablestore.TooEarlyError)) {
 			t.Errorf("before any version was written: %v", err)
+		}
+	})
+}
+
+// putHuge writes an object with the largest rows. They all name one small chunk, as copies do.
+func (w *world) putHuge(key string, parts int) {
+	u := w.store.NewUpload()
+	defer u.Close()
+	w.check(u.Add(w.t.Context(), make([]byte, bucket.MinPart/table.MaxChunks)))
+	up := &bucket.Upload{Key: key}
+	w.edit(func(e *bucket.Editor) error { return e.Begin(up) })
+	var choices []bucket.Choice
+	for number := 1; number <= parts; number++ {
+		part := &bucket.Part{Number: number, Digest: bucket.Digest{Size: bucket.MinPart}}
+		w.check(w.store.Update(w.t.Context(), func(tx table.Tx) error {
+			e, err := bucket.Edit(tx, shop)
+			if err != nil {
+				return err
+			}
+			part.Chunks = slices.Repeat(tx.Chunks(u), table.MaxChunks)
+			return e.PutPart(up, part)
+		}))
+		choices = append(choices, bucket.Choice{Number: number, ETag: part.ETag.String()})
+	}
+	w.edit(func(e *bucket.Editor) error {
+		_, err := e.Complete(key, up.ID, choices, bucket.Condition{})
+		return err
+	})
+}
+
+func TestAHugeVersionIsHeldInPieces(t *testing.T) {
+	effort.Slow(t)
+	inWorld(t, locking, func(t *testing.T, w *world) {
+		const parts = batchBytes/(64*table.MaxChunks) + 1
+		w.putHuge("huge", parts)
+		w.put("small", "1")
+		w.lock("huge", bucket.Lock{Mode: bucket.Compliance, Until: w.Now().Add(40 * day)})
+		w.lock("small", bucket.Lock{Mode: bucket.Compliance, Until: w.Now().Add(41 * day)})
+		written := w.moment()
+		n, err := w.holdLocked(t.Context())
+		if kept, _ := w.Holds(t.Context()); err != nil || n != 2 || len(kept) != 3 {
+			t.Fatalf("%d versions were held by %d commits: %v", n, len(kept), err)
+		}
+		w.skip(day)
+		w.commit()
+		_, err = Forget(t.Context(), w, Forgetting{})
+		w.check(err)
+		past, err := OpenAt(t.Context(), w, shop, written, t.TempDir())
+		w.check(err)
+		defer past.Close()
+		o, err := bucket.Get(t.Context(), past, shop, "huge")
+		if w.check(err); past.OnlyLocked == nil || len(o.Chunks) != parts*table.MaxChunks {
+			t.Errorf("the holds keep %d chunks: %v", len(o.Chunks), past.OnlyLocked)
 		}
 	})
 }
