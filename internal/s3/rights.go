@@ -36,11 +36,17 @@ func (c *call) granted(b *bucket.Bucket, acl bucket.ACL, p bucket.Permission) bo
 	case c.who == nil:
 		return false
 	}
-	member := c.member(b)
-	if c.who.Name == acl.Owner && (member || !c.who.CreateBuckets) {
+	if c.who.Name == acl.Owner && !c.guest(b) {
 		return false
 	}
+	member := c.member(b)
 	return acl.Allows(c.who.Name, p, !b.IgnorePublic && !member)
+}
+
+// guest reports whether the key is like another account in S3, which owns the objects that it writes: it has
+// buckets of its own, and only a grant lets it write in this one. So taking its rights away leaves it nothing.
+func (c *call) guest(b *bucket.Bucket) bool {
+	return c.who.CreateBuckets && !c.member(b) && b.ACL.Allows(c.who.Name, bucket.MayWrite, !b.IgnorePublic)
 }
 
 // may judges a need by the bucket's ACL.
