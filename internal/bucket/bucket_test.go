@@ -418,6 +418,36 @@ func TestLifecycle(t *testing.T) {
 	}
 }
 
+func TestManyRulesReadNoMoreThanOne(t *testing.T) {
+	f := newFixture(t, Settings{Versioning: Versioned})
+	first := f.put("often", Attributes{})
+	for range 3 {
+		f.put("often", Attributes{})
+	}
+	const rule = "<Rule><Status>Enabled</Status><NoncurrentVersionExpiration><NoncurrentDays>%d</NoncurrentDays>" +
+		"<NewerNoncurrentVersions>%d</NewerNoncurrentVersions></NoncurrentVersionExpiration></Rule>"
+	f.must(f.edit(func(e *Editor) error {
+		all := strings.Repeat(fmt.Sprintf(rule, 1, 3), 50) + fmt.Sprintf(rule, 5, 2) + fmt.Sprintf(rule, 1, 4)
+		e.SetDocument(Lifecycle, []byte("<LifecycleConfiguration>"+all+"</LifecycleConfiguration>"))
+		return nil
+	}))
+	f.view(func(b *Bucket) error {
+		rules, err := b.rules()
+		f.must(err)
+		oldest, err := b.Object("often", first.Version())
+		f.must(err)
+		v := &countingView{View: b.view}
+		b.view = v
+		for days, want := range map[int]bool{3: false, 7: true} {
+			v.rows = 0
+			if due, err := b.expires(rules, oldest, f.now.AddDate(0, 0, days)); err != nil || due != want || v.rows > 4 {
+				t.Errorf("after %d days, due is %v, and that took %d rows: %v", days, due, v.rows, err)
+			}
+		}
+		return nil
+	})
+}
+
 func TestPutManyIntoAnInternalBucket(t *testing.T) {
 	f := newFixture(t, Settings{})
 	items := []Item{{"a", nil}, {"b", noise(table.ChunkSize + 1)}}

@@ -43,7 +43,7 @@ func (x *expiry) run(ctx context.Context) error {
 	dueVersions := func(b *Bucket, q Query) (Page[*Object], error) {
 		p, err := b.Versions(q)
 		p.Items = slices.DeleteFunc(p.Items, func(o *Object) bool {
-			due, failure := x.due(b, rules, o)
+			due, failure := b.expires(rules, o, x.now)
 			err = errors.Join(err, failure)
 			return !due
 		})
@@ -56,15 +56,6 @@ func (x *expiry) run(ctx context.Context) error {
 	return pages(ctx, x.store, x.name, "", (*Bucket).Uploads, func(p []*Upload) error {
 		return apply(ctx, x, slices.DeleteFunc(p, func(u *Upload) bool { return !x.abandoned(rules, u) }), x.abort)
 	})
-}
-
-func (x *expiry) due(b *Bucket, rules []Rule, o *Object) (bool, error) {
-	for _, r := range rules {
-		if due, err := b.expires(r, o, x.now); due || err != nil {
-			return due, err
-		}
-	}
-	return false, nil
 }
 
 func (x *expiry) abandoned(rules []Rule, u *Upload) bool {
@@ -100,7 +91,7 @@ func (x *expiry) remove(e *Editor, rules []Rule, seen *Object) (bool, error) {
 	} else if err != nil {
 		return false, err
 	}
-	if due, err := x.due(e.Bucket, rules, o); !due || err != nil {
+	if due, err := e.expires(rules, o, x.now); !due || err != nil {
 		return false, err
 	}
 	d := Deletion{Key: o.Key, By: e.ACL.Owner}

@@ -97,30 +97,40 @@ func elapsed(since time.Time, days int, now time.Time) bool {
 	return !now.Before(since.UTC().AddDate(0, 0, days).Add(day - 1).Truncate(day))
 }
 
-// expires reports whether a rule removes a version now.
-func (b *Bucket) expires(r Rule, o *Object, now time.Time) (bool, error) {
-	if !r.Terms().selects(o) {
-		return false, nil
-	}
+// expires reports whether one of the rules removes a version now. What it reads does not grow with their number.
+func (b *Bucket) expires(rules []Rule, o *Object, now time.Time) (bool, error) {
 	if !o.Latest() {
-		old := r.NoncurrentVersionExpiration
-		if old == nil || !elapsed(o.Replaced, old.NoncurrentDays, now) || o.Lock.protects(now, false) {
+		newer, due := outlived(rules, o, now)
+		if !due || o.Lock.protects(now, false) {
 			return false, nil
 		}
-		return b.behind(o, old.NewerNoncurrentVersions)
+		return b.behind(o, newer)
 	}
-	x := r.Expiration
-	if x == nil {
-		return false, nil
-	}
-	due := x.Days != nil && elapsed(o.Modified, *x.Days, now) || x.Date != nil && !now.Before(*x.Date)
-	if !o.Marker || !due && (x.ExpiredObjectDeleteMarker == nil || !*x.ExpiredObjectDeleteMarker) {
+	if due := slices.ContainsFunc(rules, func(r Rule) bool { return r.ends(o, now) }); !due || !o.Marker {
 		return due, nil
 	}
 	// A marker stays while it hides a version.
 	older := scan(b.view, b.escaped(historyRow, o.Key), append(b.place(o), 0), b.decodeHistory)
 	_, hides, err := first(older)
 	return !hides && err == nil, err
+}
+
+// ends reports whether the rule's expiration applies to the latest version of a key.
+func (r Rule) ends(o *Object, now time.Time) bool {
+	x := r.Expiration
+	return x != nil && r.Terms().selects(o) && (x.Days != nil && elapsed(o.Modified, *x.Days, now) || x.Date != nil && !now.Before(*x.Date) ||
+		o.Marker && x.ExpiredObjectDeleteMarker != nil && *x.ExpiredObjectDeleteMarker)
+}
+
+// outlived reports whether a rule finds an old version old enough, and the fewest newer ones that such a rule asks for.
+func outlived(rules []Rule, o *Object, now time.Time) (newer int, due bool) {
+	for _, r := range rules {
+		old := r.NoncurrentVersionExpiration
+		if old != nil && (!due || old.NewerNoncurrentVersions < newer) && r.Terms().selects(o) && elapsed(o.Replaced, old.NoncurrentDays, now) {
+			newer, due = old.NewerNoncurrentVersions, true
+		}
+	}
+	return newer, due
 }
 
 // behind reports whether at least n versions that are not the latest are newer than o.
