@@ -168,6 +168,7 @@ func (r *round) placeBucketMeta(ctx context.Context, c BucketCommit, refs ledger
 	w, err := object.NewWriter(ctx, object.WriterConfig{
 		Code: r.Charter().Coded(), Keys: r.Profile.Keys, Recipient: recipient, Index: r.Profile.Index.Recipient(), Nonce: r.nonce,
 		Placer: r.placer, Holder: r.Holder, CheckReceipt: r.checkReceipt, Enough: r.Holders.MinShards(), Patience: metaPatience,
+		Stragglers: r.Stragglers,
 	})
 	if err != nil {
 		return done, nil, err

@@ -99,7 +99,13 @@ func (r *round) askReceipts(ctx context.Context, logs []closedLog, held map[iden
 	defer cancel()
 	nodes, enough := slices.SortedFunc(maps.Keys(heldIn(logs)), ident.PublicKey.Compare), false
 	signed = map[ident.PublicKey]signedBy{}
-	for i, s := range fan.Out(nodes, func(node ident.PublicKey) signedBy { return r.askReceipt(ctx, node, held[node]) }) {
+	asking := r.Stragglers.Begin()
+	defer asking.End()
+	for i, s := range fan.Out(nodes, func(node ident.PublicKey) signedBy {
+		ctx, done := asking.Ask(ctx, node)
+		defer done()
+		return r.askReceipt(ctx, node, held[node])
+	}) {
 		if s.err == nil {
 			signed[nodes[i]] = s
 			s.err = r.checkShares(logs, signed)
@@ -110,6 +116,7 @@ func (r *round) askReceipts(ctx context.Context, logs []closedLog, held map[iden
 		}
 		if !enough && r.checkMargins(logs, signed) == nil {
 			enough = true
+			asking.Suffice()
 			defer time.AfterFunc(receiptGrace, cancel).Stop()
 		}
 	}

@@ -17,11 +17,23 @@ import (
 // longestTurn is how long another command of the profile is waited for, unless the context ends first.
 const longestTurn = 30 * 24 * time.Hour
 
+// awaitTurn opens a session that has the writer's lock.
+func (v *Vault) awaitTurn(ctx context.Context) (*vault.Session, error) {
+	var waits int64
+	defer func() { v.waiting.Add(-waits) }()
+	o := v.cfg.Options
+	o.Adds, o.Wait, o.Waits = true, longestTurn, func() {
+		waits++
+		if v.waiting.Add(1); v.cfg.Options.Waits != nil {
+			v.cfg.Options.Waits()
+		}
+	}
+	return vault.Open(ctx, v.cfg.Home, v.cfg.Name, o)
+}
+
 // adding calls f with a session that has the writer's lock and has finished what an interrupted run left.
 func (v *Vault) adding(ctx context.Context, f func(*vault.Session) error) error {
-	o := v.cfg.Options
-	o.Adds, o.Wait = true, longestTurn
-	s, err := vault.Open(ctx, v.cfg.Home, v.cfg.Name, o)
+	s, err := v.awaitTurn(ctx)
 	if err != nil {
 		return err
 	}

@@ -15,7 +15,7 @@ func (v *Vault) Seats(ctx context.Context, before []tablestore.Seat) ([]tablesto
 	code := v.session.Charter().Coded()
 	selector := v.session.Holders
 	selector.LearnWeights(ctx)
-	up, operators := selector.NodesUp(ctx), map[ident.PublicKey]ident.PublicKey{}
+	up, operators := selector.NodesUpPromptly(ctx), map[ident.PublicKey]ident.PublicKey{}
 	if err := context.Cause(ctx); err != nil {
 		return nil, err
 	}

@@ -19,7 +19,7 @@ type Store struct {
 }
 
 // OpenStore opens a profile and its table: as the writer if c.Writes is set, else as a reading gateway. It fills in
-// Ledger and Device of t, and Dir and Log unless they are set. The default folder is in the vault's cache. Besides
+// Ledger, Waits and Device of t, and Dir and Log unless they are set. The default folder is in the vault's cache. Besides
 // the errors of Open, a second writer gets tablestore.ErrLocked or tablestore.ErrOtherWriter.
 func OpenStore(ctx context.Context, c Config, t tablestore.Config) (*Store, error) {
 	v, err := Open(ctx, c)
@@ -35,7 +35,7 @@ func OpenStore(ctx context.Context, c Config, t tablestore.Config) (*Store, erro
 }
 
 func (v *Vault) openTable(ctx context.Context, t tablestore.Config) (s *tablestore.Store, err error) {
-	t.Ledger = v
+	t.Ledger, t.Waits = v, func() bool { return v.waiting.Load() > 0 }
 	if t.Log == nil {
 		t.Log = v.cfg.Options.Log
 	}

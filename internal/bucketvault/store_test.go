@@ -125,3 +125,27 @@ func TestTableSurvivesKillAndTakeover(t *testing.T) {
 	next.kill()
 	office.run(false, tablestore.Config{}, written).hasAll()
 }
+
+func TestACommitSaysThatItWaitsForAnotherCommand(t *testing.T) {
+	m := newWorld(t, 4, nil)
+	r := m.run(true, tablestore.Config{}, map[string][]byte{})
+	r.put("before", 100)
+	unlock := sync.OnceFunc(must(m.home.Lock(t.Context(), "shop", m.options()))(t))
+	defer unlock()
+	waits := func() bool { return errors.Is(r.Stats().Trouble, tablestore.ErrWaits) }
+	var committing sync.WaitGroup
+	ctx, cancel := context.WithCancel(t.Context())
+	committing.Go(func() {
+		for ctx.Err() == nil {
+			if _, err := r.Commit(ctx); err == nil {
+				return
+			}
+		}
+	})
+	defer committing.Wait()
+	defer cancel()
+	eventually(t, "the commit to wait", waits)
+	_ = r.tryPut("meanwhile", []byte("x")) // it returns, whether or not the nodes are quick enough
+	unlock()
+	eventually(t, "the commit's turn", func() bool { return !waits() })
+}

@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 	"sync"
+	"sync/atomic"
 
 	"holdfast/internal/bucketvault/commits"
 	"holdfast/internal/ident"
@@ -30,6 +31,8 @@ type Vault struct {
 	cfg    Config
 	device ident.PrivateKey
 	shared *p2p.Shared // nil if the host is the caller's
+
+	waiting atomic.Int64 // changes of the ledger that wait for another command
 
 	mu      sync.Mutex // held while session is used
 	session *vault.Session

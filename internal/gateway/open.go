@@ -35,6 +35,7 @@ func (c Config) open(ctx context.Context) (*bucketvault.Store, error) {
 	}
 	var opened atomic.Pointer[bucketvault.Store]
 	writable := func() bool { s := opened.Load(); return s != nil && s.State().Writable }
+	c.Options.Waits = func() { c.Options.Warn(tablestore.ErrWaits.Error()) } // a commit waits without a limit
 	s, err := bucketvault.OpenStore(ctx,
 		bucketvault.Config{Home: c.Home, Name: c.Name, Options: c.Options, Writes: !c.ReadOnly, Program: c.Program},
 		tablestore.Config{Owner: c.Owner, At: c.At, Without: without, CommitEvery: c.CommitEvery, Log: newStoreLog(c.Options.Warn, writable)})
@@ -78,7 +79,7 @@ func mayPass(err error) bool {
 type Facts struct {
 	Charter ledger.Charter
 	BacksUp bool   // the device also makes backups, for which its commits have to wait
-	Warning string // about the vault's code; may be empty
+	Warning string // about the nodes' room or the vault's code; may be empty
 }
 
 func (c Config) facts(s *bucketvault.Store) Facts {

@@ -14,22 +14,19 @@ import (
 const (
 	// Lease is how long a writer's reads count as fresh after enough holders have shown no fence.
 	Lease = 10 * time.Second
-	// Ping is how often an idle writer asks each holder.
+	// Ping is how often a writer asks each holder.
 	Ping = 2 * time.Second
 
 	stallTime = 3 * time.Second // without progress, while too many holders fail
 )
 
-// ping asks a holder for its fence whenever no append has done so.
+// ping asks a holder for its fence and its room.
 func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 	query := logs.Query{From: logs.Name{Lane: w.cfg.Key.Public(), Epoch: logs.MaxNumber, Number: 1}, Writer: true}
 	for wait := time.Duration(0); pause(ctx, wait); {
 		w.mu.Lock()
-		wait = Ping - time.Since(q.heard)
+		taken := q.taken
 		w.mu.Unlock()
-		if wait > 0 {
-			continue
-		}
 		sent := time.Now()
 		asking, cancel := context.WithTimeout(ctx, Lease)
 		listing, err := q.holder.List(asking, query)
@@ -38,7 +35,9 @@ func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 			wait = Ping / 2
 			continue
 		}
+		wait = Ping - time.Since(sent)
 		w.mu.Lock()
+		q.limit = taken + min(max(listing.Room, 0), mostRoom)
 		if q.heard, q.fenced = sent, listing.Fenced >= w.cfg.Epoch; !q.fenced {
 			w.confirm(b, q, sent)
 		}
@@ -142,6 +141,7 @@ type Status struct {
 	Stuck   bool // writes are refused, and enough holders answer for a restart
 	Leaving bool // a seated node takes no more appends
 	Gaps    bool // a node that answers lacks part of an open log for good
+	Tight   bool // content is refused, because only the reserve is left
 }
 
 // Lag says how many durable bytes of open logs a seat lacks.
@@ -155,7 +155,7 @@ type Lag struct {
 func (w *Writer) Status() Status {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	s := Status{Records: w.records}
+	s := Status{Records: w.records, Tight: w.tight()}
 	for _, b := range w.benches {
 		s.Fenced = s.Fenced || b.operators(func(row int) bool { return b.queues[row].fenced }) > b.Faults
 		for row, q := range b.queues {

@@ -54,6 +54,8 @@ type queue struct {
 	heard     time.Time // when the last answered call was sent
 	confirmed time.Time // when the last call was sent that showed no fence
 	fenced    bool
+
+	taken, limit int64 // the bytes that it has flushed, and up to how many it has room
 }
 
 // piece is one row of one record, with its header.
@@ -88,7 +90,7 @@ func (w *Writer) Reseat(s Seating) {
 	}
 	b := &bench{Seating: s}
 	for row, seat := range s.Seats {
-		q := &queue{row: row, wake: make(chan struct{}, 1)}
+		q := &queue{row: row, limit: mostRoom, wake: make(chan struct{}, 1)}
 		if b.queues = append(b.queues, q); !seat.Node.IsZero() {
 			q.holder = w.cfg.Holders(seat.Node)
 			b.stops = append(b.stops, w.spawn(func(ctx context.Context) { w.feed(ctx, b, q) }), w.spawn(func(ctx context.Context) { w.ping(ctx, b, q) }))
@@ -185,7 +187,7 @@ func (w *Writer) appended(b *bench, q *queue, pieces []piece, sent time.Time, er
 		err = nil
 	} else if err == nil {
 		for _, p := range pieces {
-			l.acked[q.row] = p.offset + int64(len(p.p))
+			l.acked[q.row], q.taken = p.offset+int64(len(p.p)), q.taken+int64(len(p.p))
 			Recycle(p.p)
 		}
 		if !l.out[q.row] { // or else they have left the queue already

@@ -45,6 +45,8 @@ type Config struct {
 	Keys    seal.Keys
 	// Recipient is asked for each record.
 	Recipient func() seal.Recipient
+	// Reserve returns how many bytes, before coding, content leaves free for other records. It is quick.
+	Reserve func() int64
 	// Cut is told that the batch takes nothing more. The function that it returns is called when the record is
 	// durable, in the order of the records and before any caller learns of it. Both run alone, as a fill does.
 	Cut func(sealed uint32) (durable func(end Position))
@@ -149,12 +151,16 @@ func (w *Writer) admit(ctx context.Context) error {
 }
 
 // Write calls fill, alone among all fills, to add one chunk. It waits for room, and not for the holders.
-// The record is sent when it is full, or when a caller waits for it.
-func (w *Writer) Write(ctx context.Context, fill func(*Batch)) error {
+// The record is sent when it is full, or when a caller waits for it. Unless the chunk is vital, it is refused with
+// logs.ErrFull rather than take from the reserve.
+func (w *Writer) Write(ctx context.Context, vital bool, fill func(*Batch)) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.admit(ctx); err != nil {
 		return err
+	}
+	if !vital && w.tight() {
+		return logs.ErrFull
 	}
 	if fill(w.batch); w.batch.full() {
 		signal(w.wake)

@@ -188,7 +188,7 @@ func (e *epoch) writeRuns(ctx context.Context, runs []run, number uint64) ([]run
 			sum, runs = sum+runs[len(runs)-1].Weight, runs[:len(runs)-1]
 		}
 	}
-	u, walk := &upload{store: e.store, epoch: e}, local.walkRun(upto(runs), number)
+	u, walk := &upload{store: e.store, epoch: e, vital: true}, local.walkRun(upto(runs), number)
 	defer u.Close()
 	for {
 		chunk, err := walk.next()

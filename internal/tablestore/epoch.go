@@ -19,6 +19,7 @@ const (
 	defaultCommitAfter = 256 << 20
 	commitAtLeast      = 24 * time.Hour   // so that older commits can expire
 	mendAfter          = 10 * time.Minute // between commits for the sake of a holder with gaps
+	commitWhenTight    = 1 << 20          // bytes; holders keep as much again free for closing the logs
 
 	syncEvery  = time.Minute
 	stuckTicks = 10 // seconds of being stuck before a restart
@@ -66,7 +67,7 @@ func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoc
 	t := s.terms.Load()
 	e.journal = journal.NewWriter(journal.Config{
 		Vault: t.Vault, Key: s.cfg.Device, Epoch: h.Epoch, Start: h.End, Seating: h.Seatings[0], Holders: s.ledger.Logs,
-		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut,
+		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut, Reserve: s.reserve.Load,
 	})
 	if !h.Seatings[0].Tolerant() {
 		s.log.Warn(intolerant, "code", t.Code.String(), "faults", t.Faults)
@@ -134,6 +135,7 @@ func (e *epoch) restartHelps(st journal.Status) bool {
 func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
 	every, age := cmp.Or(e.store.cfg.CommitEvery, defaultCommitEvery), time.Since(e.committed)
 	due := e.planned != nil || e.reseat.Load() || age >= commitAtLeast || e.owed && age >= every || st.Gaps && age >= mendAfter ||
+		st.Tight && st.Uncommitted >= commitWhenTight ||
 		st.Uncommitted >= cmp.Or(e.store.cfg.CommitAfter, defaultCommitAfter) || !st.Since.IsZero() && time.Since(st.Since) >= every
 	// A commit that came first has made the status out of date.
 	if !due || e.ending.Load() || e.planned == nil && (e.journal.Refusal() != nil || e.journal.Status().Since != st.Since) {

@@ -26,7 +26,7 @@ func (s *Store) Keep(ctx context.Context, sets [][]table.Row) (made []Commit, er
 	}
 	runs := make([]*upload, len(sets))
 	for i, rows := range sets {
-		runs[i] = &upload{store: s, epoch: e}
+		runs[i] = &upload{store: s, epoch: e, vital: true}
 		defer runs[i].Close()
 		if err := addRows(ctx, runs[i], rows); err != nil {
 			return nil, err

@@ -71,7 +71,8 @@ type view struct {
 	tx       *bolt.Tx
 	rows     *bolt.Bucket
 	layer    *layer
-	internal bool // it shows the keys that begin with a zero byte
+	saved    uint64 // tx has all changes up to this number; it does not see what is saved later
+	internal bool   // it shows the keys that begin with a zero byte
 }
 
 func (v *view) close() { _ = v.tx.Rollback() } // it only reads

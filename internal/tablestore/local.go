@@ -152,15 +152,13 @@ func (l *local) view(of *layer) (*view, error) {
 	if of == nil {
 		of = l.durable.Load()
 	}
-	v := &view{local: l, tx: tx, layer: of}
+	v := &view{local: l, tx: tx, layer: of, saved: l.saved.Load().Mark.Number}
 	if err := l.guard(func() error { v.rows = tx.Bucket([]byte(rowsBucket)); _ = v.rows.Root(); return nil }); err != nil {
 		v.close()
 		return nil, err
 	}
 	return v, nil
 }
-
-func (l *local) fork(of *layer) *layer { return of.fork(l.saved.Load().Mark.Number) }
 
 func (l *local) unsaved() int64 { return l.durable.Load().weight - l.saved.Load().weight }
 

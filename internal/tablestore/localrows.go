@@ -15,7 +15,7 @@ import (
 // The buckets of the local file. Numbers in keys are big-endian.
 const (
 	rowsBucket    = "rows"    // key: checksum, number of the last change, body
-	changedBucket = "changed" // number and key of each change since the base: checksum, weight
+	changedBucket = "changed" // number and key of each change since the base: checksum, weight, and a byte if it deletes
 	liveBucket    = "live"    // log: checksum, stored bytes that rows name
 	stateBucket   = "state"
 
@@ -131,8 +131,11 @@ func (w rowWriter) write(c *change) (err error) {
 	if err != nil || c.number == 0 {
 		return err
 	}
-	key := changedKey(c.number, c.Key)
-	return w.changed.Put(key, withChecksum(key, numbered(uint64(heft), 0)))
+	key, noted := changedKey(c.number, c.Key), numbered(uint64(heft), 1)
+	if c.gone {
+		noted = append(noted, 1)
+	}
+	return w.changed.Put(key, withChecksum(key, noted))
 }
 
 func (w rowWriter) count(r table.Row, sign int64) {
@@ -219,7 +222,7 @@ func (w *runWalk) next() ([]byte, error) {
 			return errEnough
 		}
 		if w.bucket == changedBucket {
-			return w.addChanged(v, binary.BigEndian.Uint64(key), key[8:], int64(number))
+			return w.addChanged(v, binary.BigEndian.Uint64(key), key[8:], int64(number), len(body) > 0)
 		}
 		if number <= w.upto {
 			w.addRow(key, body, int64(len(key)+len(body)))
@@ -233,11 +236,15 @@ func (w *runWalk) addRow(key, body []byte, weight int64) {
 	w.chunk, w.weight = append(append(appendBytes(w.chunk, key), 1), body...), w.weight+weight
 }
 
-func (w *runWalk) addChanged(v *view, number uint64, key []byte, weight int64) error {
+// addChanged does not take a missing row for a deleted one: a flipped bit in a key also hides a row.
+func (w *runWalk) addChanged(v *view, number uint64, key []byte, weight int64, gone bool) error {
 	if number > w.upto {
 		return errEnough
 	}
 	stored := v.rows.Get(key)
+	if stored == nil && !gone {
+		return errDamaged
+	}
 	if stored == nil {
 		w.chunk, w.weight = append(appendBytes(w.chunk, key), 0), w.weight+weight
 		return nil

@@ -28,8 +28,9 @@ type replica struct {
 	terms     atomic.Pointer[Terms]
 	electing  chan struct{} // held during elect, so that older terms never replace newer ones
 	joined    head          // the local copy is known to be on the chain of this commit's epoch
+	reserve   atomic.Int64  // bytes for deleting every row of the head's runs, and for the run that says so
 
-	mu     sync.RWMutex
+	mu     sync.RWMutex // is taken before the journal's lock
 	head   head
 	closed map[uint64]closedLog // that were seen in this epoch
 	open   func(log uint64) (erasure.Code, []journal.Row)
@@ -92,6 +93,11 @@ func (r *replica) adopt(h head) {
 		r.keys.Purge()
 	}
 	r.head = h
+	var weight int64
+	for _, run := range h.Runs {
+		weight += run.Weight
+	}
+	r.reserve.Store(2 * weight)
 	for _, l := range h.Logs {
 		r.closed[l.Number] = l
 		delete(r.codes, l.Number)
@@ -334,7 +340,7 @@ func (r *replica) apply(rec journal.Record) error {
 
 // applyAll adds transactions, which bring the local copy to a position.
 func (r *replica) applyAll(all []transaction, end journal.Position) error {
-	next := r.local.fork(r.local.durable.Load())
+	next := r.local.durable.Load().fork(r.local.saved.Load().Mark.Number)
 	for _, t := range all {
 		if t.number <= next.Number || t.number > 1<<62 {
 			return fmt.Errorf("%w: transaction %d follows %d", ErrMalformed, t.number, next.Number)

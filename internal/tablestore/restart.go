@@ -15,8 +15,11 @@ import (
 	"holdfast/seal"
 )
 
-// waitForUnheard is how long a restart waits for holders that it could do without.
-const waitForUnheard = 5 * time.Second
+// How long a restart waits for holders that it could do without: at first, and once that has given no certain cut.
+const (
+	glanceAtUnheard = time.Second
+	waitForUnheard  = 5 * time.Second
+)
 
 var errUnproven = fmt.Errorf("%w: too few members confirm the newest commit", table.ErrUnavailable)
 
@@ -181,7 +184,8 @@ func (r *recovered) add(rec journal.Record) error {
 // recover fences a commit's epoch, and brings the local copy to the cut.
 func (s *Store) recover(ctx context.Context, h head, order ident.Signed) (r *recovered, err error) {
 	for waited := false; ; waited = true {
-		if r, err = s.fence(ctx, h, order); err != nil {
+		r, err = s.fence(ctx, h, order)
+		if s.patient = err != nil || r.poll.Verdict(r.cut) != journal.Certain; err != nil {
 			return nil, err
 		}
 		switch verdict, unheard := r.poll.Verdict(r.cut), r.poll.Unheard(); {
@@ -213,8 +217,10 @@ func (e *UnheardError) Error() string {
 func (e *UnheardError) Unwrap() error { return table.ErrUnavailable }
 
 func (s *Store) fence(ctx context.Context, h head, order ident.Signed) (r *recovered, err error) {
-	q := s.question(h, waitForUnheard)
-	q.Fence, q.Order = true, order
+	q := s.question(h, glanceAtUnheard)
+	if q.Fence, q.Order = true, order; s.patient {
+		q.Grace = waitForUnheard
+	}
 	r = &recovered{poll: journal.Ask(ctx, q)}
 	// SPEC: A writer that fences an epoch which it did not write waits until the old writer's views are no longer fresh.
 	if until := time.Now().Add(r.poll.LeaseLeft()); h.Writer != s.id && !s.wroteLocally(h) && until.After(s.notBefore) {

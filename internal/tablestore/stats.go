@@ -10,7 +10,13 @@ import (
 	"holdfast/internal/table"
 )
 
-const intolerant = "the vault's code leaves no room: writes or restarts stop while as many nodes are away as the vault otherwise survives"
+const (
+	intolerant = "the vault's code leaves no room: writes or restarts stop while as many nodes are away as the vault otherwise survives"
+	tight      = "the nodes are full: uploads are refused, and deletions still work"
+)
+
+// ErrWaits is the trouble of a Store whose commit waits for its turn.
+var ErrWaits = errors.New("a commit waits until another holdfast command has finished writing to this vault; a device of its own spares the gateway that")
 
 type counters struct {
 	epochs, commits, failures, records, doubtful, lost atomic.Uint64
@@ -25,7 +31,12 @@ func (s *Store) note(err error) {
 	}
 }
 
+func (s *Store) waits() bool { return s.cfg.Waits != nil && s.cfg.Waits() }
+
 func (s *Store) trouble() error {
+	if s.waits() {
+		return ErrWaits
+	}
 	if err := s.counters.trouble.Load(); err != nil {
 		return *err
 	}
@@ -54,6 +65,9 @@ func (s *Store) State() table.State {
 	} else if state.Stale || !state.Writable {
 		state.Why = table.ErrUnavailable.Error()
 	}
+	if !state.Writable && s.waits() { // no restart begins meanwhile
+		state.Why += "; " + ErrWaits.Error()
+	}
 	return state
 }
 
@@ -64,7 +78,7 @@ type Lag = journal.Lag
 type Stats struct {
 	table.State
 	Trouble error  // of the last commit, restart or look at the holders; may be an *UnheardError
-	Warning string // about the vault's code; empty if there is none
+	Warning string // about the nodes' room or the vault's code; empty if there is none
 
 	Commit     Commit // the newest of the table; its lane is the writer
 	Generation uint64
@@ -91,7 +105,9 @@ func (s *Store) Stats() Stats {
 	if e := s.epoch.Load(); e != nil {
 		j := e.journal.Status()
 		st.Records, st.Uncommitted, st.Since, st.Behind = st.Records+j.Records, j.Uncommitted, j.Since, j.Behind
-		if !e.seating.Load().Tolerant() {
+		if j.Tight {
+			st.Warning = tight
+		} else if !e.seating.Load().Tolerant() {
 			st.Warning = intolerant
 		}
 	}

@@ -47,6 +47,7 @@ type Config struct {
 	CommitEvery time.Duration // how long a change may stay uncommitted; 0 is an hour
 	CommitAfter int64         // bytes from which a commit is made sooner; 0 is 256 MiB
 	Log         *slog.Logger  // may be nil
+	Waits       func() bool   // reports whether the Ledger waits for another command now; may be nil
 }
 
 // Store implements table.Store in a vault.
@@ -69,6 +70,7 @@ type Store struct {
 
 	// These belong to the goroutine that restarts.
 	wrote     bool      // it has been the writer
+	patient   bool      // the last fence has given no certain cut
 	notBefore time.Time // when the lease of a former writer ends
 }
 

@@ -147,7 +147,7 @@ func (t *tx) add(c *change) {
 		return
 	}
 	if !t.owned {
-		t.layer, t.owned = t.local.fork(t.layer), true
+		t.layer, t.owned = t.layer.fork(t.saved), true
 	}
 	c.number, t.changes = t.number, append(t.changes, c)
 	t.layer.add(c)

@@ -2,6 +2,7 @@ package policy
 
 import (
 	"fmt"
+	"math"
 	"sync"
 	"sync/atomic"
 
@@ -124,16 +125,39 @@ func (o *Policy) Reserve(p *volume.Stores, charter ledger.Charter, steward ident
 	return o.closed.reserve(p, l, payer, size)
 }
 
-// SPEC: A merchant's quota counts all its vaults on one node together.
-func (c *closed) reserve(p *volume.Stores, l *network.List, payer network.Participant, size int64) (release func(), err error) {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	var all book.Usage
+// Left returns what the quota of a vault's merchant leaves to its devices, and reserves nothing.
+func (o *Policy) Left(p *volume.Stores, charter ledger.Charter) int64 {
+	if !o.decides(charter.ID()) {
+		return math.MaxInt64
+	}
+	l := o.closed.List()
+	if l == nil {
+		return 0
+	}
+	payer, _ := l.OfOwner(charter.Owner)
+	if payer.Quota == 0 {
+		return math.MaxInt64
+	}
+	o.closed.mu.Lock()
+	defer o.closed.mu.Unlock()
+	return payer.Quota - o.closed.usage(p, l, payer).Bytes
+}
+
+// usage sums up a merchant's vaults. The caller holds the lock.
+func (c *closed) usage(p *volume.Stores, l *network.List, payer network.Participant) (all book.Usage) {
 	for vault, u := range p.Book.VaultUsage() {
 		if other, _ := l.OfOwner(c.ownerOf(p, vault)); other.Key == payer.Key {
 			all.Bytes, all.Shards = all.Bytes+u.Bytes, all.Shards+u.Shards
 		}
 	}
+	return all
+}
+
+// SPEC: A merchant's quota counts all its vaults on one node together.
+func (c *closed) reserve(p *volume.Stores, l *network.List, payer network.Participant, size int64) (release func(), err error) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	all := c.usage(p, l, payer)
 	if used := all.Bytes + c.coming[payer.Key]; size > payer.Quota-used || all.Shards >= spareShards+payer.Quota/blockSize {
 		return nil, fmt.Errorf("%w: %q uses %d of its %d bytes on this node", shardrpc.ErrMerchantQuota, payer.Name, used, payer.Quota)
 	}

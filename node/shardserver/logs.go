@@ -100,6 +100,17 @@ func (s *session) admitAppend(ctx context.Context, p *volume.Stores, more logsto
 	return s.keepVault(p)
 }
 
+// roomForAppends returns how many bytes admitAppend would take. It reserves nothing, so it makes no put fail.
+func (s *session) roomForAppends(ctx context.Context, p *volume.Stores) int64 {
+	own, all := p.Logs.Unclosed(s.vault)
+	free := min(s.free(ctx, p), s.Policy.Left(p, s.charter))
+	if quota := s.grant().Quota; quota > 0 {
+		free = min(free, quota-p.Book.Used(s.vault, s.peer).Bytes)
+	}
+	free = min(free-own, p.Shelf.Room(ctx)-all)
+	return max(0, min((free-commitRoom)/2, p.MainFree(ctx)))
+}
+
 // stillAdmitted looks for later charters than the session began with: a writer's streams never rest.
 func (s *session) stillAdmitted(p *volume.Stores) bool {
 	return s.newestProved(p, &provedCharter{charter: s.charter}).Admits(s.Keys.Cert.Operator)
@@ -154,7 +165,9 @@ func (s *session) ListLogs(ctx context.Context, q logs.Query) (l logs.Listing, e
 	err = s.readsLogs(ctx, func(p *volume.Stores) error {
 		_ = p.CoverLogs(ctx, s.vault, p.Certified) // the background tries again, and reports
 		q.Writer = q.Writer && q.From.Lane == s.peer
-		l = p.Logs.List(s.vault, q)
+		if l = p.Logs.List(s.vault, q); q.Writer {
+			l.Room = s.roomForAppends(ctx, p)
+		}
 		return nil
 	})
 	return l, err

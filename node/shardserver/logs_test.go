@@ -221,6 +221,10 @@ func TestLogsWithinAQuota(t *testing.T) {
 	g, piece := b.Gateway("device", ledger.Full), make([]byte, 256<<10)
 	var data []byte
 	for range 4 {
+		l, err := g.List(ctx, logs.Query{From: g.Log(1), Writer: true})
+		if want := int64(4*len(piece) - len(data)); err != nil || l.Room != want {
+			t.Errorf("room for %d bytes, not %d: %v", l.Room, want, err)
+		}
 		must(t, g.Append(ctx, g.Log(1), int64(len(data)), piece))
 		data = append(data, piece...)
 	}

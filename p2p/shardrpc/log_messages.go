@@ -94,6 +94,7 @@ type logsAnswer struct {
 	More   bool     `cbor:"more,omitempty"`
 	Fenced uint64   `cbor:"fenced"`
 	Silent int64    `cbor:"silent"`
+	Room   int64    `cbor:"room,omitempty"`
 	Parts  []uint64 `cbor:"parts"`
 }
 

@@ -1,6 +1,7 @@
 package holders
 
 import (
+	"context"
 	"slices"
 
 	"holdfast/erasure"
@@ -8,6 +9,18 @@ import (
 	"holdfast/p2p"
 	"holdfast/p2p/placement"
 )
+
+// NodesUpPromptly is NodesUp without waiting for nodes that hang, if the others are enough for a commit.
+func (s *Selector) NodesUpPromptly(ctx context.Context) []p2p.Node {
+	if s.newRollCall(s.sought()) != nil {
+		s.Prefetch()
+		if nodes, ok := s.nodesPresent(ctx); ok {
+			s.Stop()
+			return nodes
+		}
+	}
+	return s.NodesUp(ctx)
+}
 
 // Seats places the rows of segments that are still to be written, on nodes that are up. A node of before keeps
 // its row if it takes shards, is not lost, and leaves its operator within its share. The zero key stands for

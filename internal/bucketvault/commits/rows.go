@@ -63,7 +63,7 @@ func (l *Ledger) describe(ctx context.Context, segment ident.CID) error {
 func (l *Ledger) newReader() *object.Reader {
 	log := l.rep.Options.Log
 	return object.NewReader(object.ReaderConfig{
-		Locate: l.locate, Holder: l.holder, Line: impatient{l.rep.Line},
+		Locate: l.locate, Holder: l.holder, Line: impatient{l.rep.Line}, Stragglers: l.rep.Stragglers,
 		Fault: func(node ident.PublicKey, ref shardrpc.Ref, err error) {
 			if errors.Is(err, shardrpc.ErrLied) || errors.Is(err, shardrpc.ErrCorrupt) {
 				log.Warn("a node sent corrupt data; other shards are used", "node", node.String(), "shard", ref.String())

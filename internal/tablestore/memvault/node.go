@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"maps"
+	"math"
 	"slices"
 	"time"
 
@@ -34,6 +35,7 @@ type Node struct {
 
 	// The vault's lock guards the rest.
 	mode       Mode
+	quota      int64 // 0 for none
 	changed    chan struct{}
 	files      map[logs.Name]*file
 	shards     map[shardID][]byte
@@ -62,6 +64,29 @@ func (n *Node) Set(m Mode) {
 		close(n.changed)
 		n.changed = nil
 	}
+}
+
+// Limit lets the node refuse appends that leave too little of a quota for closing the logs.
+func (n *Node) Limit(quota int64) {
+	n.vault.mu.Lock()
+	defer n.vault.mu.Unlock()
+	n.quota = quota
+}
+
+func (n *Node) room() int64 {
+	if n.quota == 0 {
+		return math.MaxInt64
+	}
+	free := n.quota
+	for _, row := range n.shards {
+		free -= int64(len(row))
+	}
+	for _, f := range n.files {
+		if f.closed == nil {
+			free -= 2 * int64(len(f.data))
+		}
+	}
+	return max(free/2, 0)
 }
 
 // Wipe lets the node forget everything, its fences too.
@@ -156,7 +181,7 @@ func (h holder) Append(ctx context.Context, name logs.Name, offset int64, p []by
 			return logs.ErrDiverged
 		case grows && h.mode == Leaving:
 			return logs.ErrLeaving
-		case grows && h.mode == Full:
+		case grows && h.mode == Full, int64(len(p)-len(known)) > h.room():
 			return logs.ErrFull
 		}
 		f.data, f.written = append(f.data, p[len(known):]...), time.Now()
@@ -189,7 +214,7 @@ func (h holder) List(ctx context.Context, q logs.Query) (l logs.Listing, err err
 			l.Silent = time.Since(h.heard[lane]).Milliseconds()
 		}
 		if q.Writer && lane == h.client.Device.Public() {
-			h.heard[lane] = time.Now()
+			h.heard[lane], l.Room = time.Now(), h.room()
 		}
 		for name, f := range h.files {
 			if name.Lane == lane && name.Compare(q.From) >= 0 && !(q.Uncovered && h.covered(f)) {

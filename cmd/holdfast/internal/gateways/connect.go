@@ -15,7 +15,11 @@ import (
 
 // Config returns the configuration for the vault that a command is about. It uses no network.
 func Config(a *cli.App) (gateway.Config, error) {
-	c := gateway.Config{Options: a.Options(), Program: "holdfast " + cli.Version()}
+	o, err := a.PromptOptions()
+	c := gateway.Config{Options: o, Program: "holdfast " + cli.Version()}
+	if err != nil {
+		return c, err
+	}
 	h, err := cli.Home()
 	if err != nil {
 		return c, err
