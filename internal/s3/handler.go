@@ -127,9 +127,7 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	defer c.finish()
 	c.set("X-Amz-Request-Id", c.record.ID)
 	c.set("X-Content-Type-Options", "nosniff")
-	if h.config.Store.State().Stale {
-		c.set(StaleHeader, "true")
-	}
+	c.markStale()
 	switch err := c.serve(); {
 	case err != nil && c.status != 0:
 		// Only a broken connection tells the client that the body is not whole.
@@ -140,6 +138,19 @@ func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case c.status == 0:
 		c.begin(http.StatusOK)
 	}
+}
+
+// markStale is called before and after a request's views, since the store may lose or regain its freshness in between.
+func (c *call) markStale() {
+	if c.config.Store.State().Stale {
+		c.set(StaleHeader, "true")
+	}
+}
+
+// begin sends the status and the headers.
+func (c *call) begin(status int) {
+	c.markStale()
+	c.wire.begin(status)
 }
 
 func (c *call) finish() {

@@ -167,6 +167,18 @@ func TestWhatIsNotImplementedIsRefused(t *testing.T) {
 	g.holds("a", []byte("kept"))
 }
 
+func TestAStoreThatTurnsStaleDuringARequestIsMarked(t *testing.T) {
+	g := newGateway(t, false, s3.Config{}, nil)
+	g.want("200", "owner", "PUT /shop/a", string(noise(table.ChunkSize+1)))
+	g.store.Fail(tabletest.Faults{Read: func(table.Chunk) error {
+		g.store.Fail(tabletest.Faults{Stale: "another gateway has taken over"})
+		return nil
+	}})
+	if got := g.want("200", "owner", "GET /shop/a", ""); got.Get(s3.StaleHeader) != "true" {
+		t.Error("the response is not marked")
+	}
+}
+
 func TestFaultsOfTheStore(t *testing.T) {
 	aborted := make(chan s3.Record, 1)
 	g := newGateway(t, false, s3.Config{Finished: func(r s3.Record) {
