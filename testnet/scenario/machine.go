@@ -171,14 +171,19 @@ func (m Machine) Start(ctx context.Context, c Call) (*Running, error) {
 			return nil, fmt.Errorf("run holdfast %s: %w", c.Args[0], err)
 		}
 	}
-	place := m.Place
-	if place == nil {
-		place = func(start func() error) error { return start() }
-	}
-	if err := place(func() error { return testnet.StartAhead(r.cmd, m.Ahead) }); err != nil {
+	if err := m.start(r.cmd); err != nil {
 		return nil, fmt.Errorf("run holdfast %s: %w", c.Args[0], err)
 	}
 	return r, nil
+}
+
+// start starts any program in the machine's place, and with its clock.
+func (m Machine) start(cmd *exec.Cmd) error {
+	start := func() error { return testnet.StartAhead(cmd, m.Ahead) }
+	if m.Place == nil {
+		return start()
+	}
+	return m.Place(start)
 }
 
 // Kill ends the program as kill -9 does. It may have ended already.
