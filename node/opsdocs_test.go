@@ -49,7 +49,7 @@ func metricLabels(t *testing.T) map[string][]string {
 // named returns the metrics that a text names, parts of histograms by their whole.
 // What clients and gateways write is tested with them.
 func named(text string) []string {
-	clients := regexp.MustCompile(`^holdfast_(backup|vault_news|source|status|drill|gateway|s3)_?`)
+	clients := regexp.MustCompile(`^holdfast_(backup|vault_news|source|status|drill|job|gateway|s3)_?`)
 	var names []string
 	for _, name := range regexp.MustCompile(`\bholdfast_[a-z0-9_]+`).FindAllString(text, -1) {
 		for _, part := range []string{"_bucket", "_sum", "_count"} {

@@ -32,7 +32,7 @@ const (
 // charter's limit.
 //
 // SPEC: Compliance mode gets a strict hold until its date, governance mode a plain one, and a legal hold a plain one
-// for a year. A hold that cannot reach its date is renewed when half of its term has passed.
+// for a year. ... A hold that cannot reach its date is renewed when half of its term has passed.
 func wanted(l bucket.Lock, has ledger.Kept, now time.Time, strict time.Duration) (want ledger.Kept, due bool) {
 	reach := func(date time.Time, term time.Duration, has int64) int64 {
 		if date.After(now.Add(term)) {

@@ -45,6 +45,11 @@ func TestBackupMetrics(t *testing.T) {
 				t.Errorf("%s names %s, which is not written", document, name)
 			}
 		}
+		for name := range written {
+			if document == "README.md" && !strings.Contains(string(words), "`"+name+"`") {
+				t.Errorf("%s is not in %s", name, document)
+			}
+		}
 	}
 	for _, line := range []string{`,kind="request"} 1`, `,kind="charter"} 1`, `,kind="veto"} 0`, "holdfast_vault_news_open{"} {
 		if !strings.Contains(string(text), line) {
