@@ -27,11 +27,13 @@ type Config struct {
 	Grown     int           // backups over which a tree grows; 0 is 1,000
 	RoundTrip time.Duration // of the nearer line, and half that of the other; 0 is 50 ms
 
+	Keys int // in the largest bucket; 0 is 1,000,000
+
 	Parts []Part // all if empty
 	Runs  int    // the whole is done as often; 0 is once
 	Seed  uint64 // of all data
 
-	Each time.Duration // how long each primitive is measured, alone and at once; 0 is half a second
+	Each time.Duration // how long each primitive is measured, alone and at once; 0 is half a second. Rates of S3 take ten times as long
 
 	Progress func(text string) // told what begins and what came of it; may be nil
 }
@@ -48,6 +50,7 @@ type Report struct {
 	Primitives []Primitive
 	Rows       []Row
 	Lines      []LineRow
+	S3         []S3Row
 }
 
 // defaultEach is long enough for figures that repeat within a few percent.
@@ -75,6 +78,9 @@ func Run(ctx context.Context, c Config) (Report, error) {
 	if c.LineSize < 0 || c.LineSize > maxLineSize || c.Grown < 0 || c.RoundTrip < 0 {
 		return Report{}, fmt.Errorf("%w: %d bytes over a line, %d backups, a round trip of %v", ErrConfig, c.LineSize, c.Grown, c.RoundTrip)
 	}
+	if c.Keys = cmp.Or(c.Keys, defaultKeys); c.Keys < minKeys || c.Keys > maxKeys {
+		return Report{}, fmt.Errorf("%w: %d keys; use %d to %d", ErrConfig, c.Keys, minKeys, maxKeys)
+	}
 	code, err := erasure.ForOperators(c.Nodes)
 	if err != nil || c.Size < minSize || c.Files < 1 || c.Nodes > testnet.MaxNodes {
 		return Report{}, fmt.Errorf("%w: %d bytes, %d files, %d nodes", ErrConfig, c.Size, c.Files, c.Nodes)
@@ -99,13 +105,14 @@ type bench struct {
 	primitives []Primitive  // of all runs
 	samples    []sample     // of all runs
 	lineRows   []LineRow    // of all runs
+	s3Rows     []S3Row      // of all runs
 
 	file file
 	tree tree
 }
 
 func (b *bench) report() Report {
-	return Report{Machine: b.machine, Primitives: merge(b.primitives), Rows: summarize(b.samples), Lines: medianRows(b.lineRows)}
+	return Report{Machine: b.machine, Primitives: merge(b.primitives), Rows: summarize(b.samples), Lines: medianRows(b.lineRows), S3: medianS3Rows(b.s3Rows)}
 }
 
 // run does everything once, with a network and a vault of its own.
@@ -124,7 +131,10 @@ func (b *bench) run(ctx context.Context, i int) error {
 			return err
 		}
 	}
-	return b.lines(ctx, dir)
+	if err := b.lines(ctx, dir); err != nil || !b.choice.parts[S3] {
+		return err
+	}
+	return b.s3(ctx, dir)
 }
 
 // sources makes what is stored, once for all runs.

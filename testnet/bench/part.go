@@ -28,11 +28,13 @@ const (
 	Uplinks Part = "uplinks" // a restore from nodes with slow lines
 	Hang    Part = "hang"    // small commands, also while a node hangs
 	Grown   Part = "grown"   // a tree that grew over many backups, and a vault with many commits
+
+	S3 Part = "s3" // the gateway, beside MinIO
 )
 
 // Parts lists them all.
 func Parts() []Part {
-	return []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown}
+	return []Part{Primitives, Put, Get, Range, Tree, Commit, Again, Changed, Many, Degraded, Upload, Uplinks, Hang, Grown, S3}
 }
 
 // ErrPart says that there is no such part.

@@ -44,17 +44,22 @@ func (l *lineRound) serveRestic(ctx context.Context) (*restServer, error) {
 
 // startRclone serves a folder on a free port of 127.0.0.1, and returns HOST:PORT.
 func startRclone(ctx context.Context, dir string) (addr string, stop func(), err error) {
-	ctx, cancel := context.WithCancel(ctx)
-	cmd := exec.CommandContext(ctx, "rclone", "serve", "restic", "--addr", "127.0.0.1:0", "--config", os.DevNull, filepath.Join(dir, "served"))
+	cmd := exec.Command("rclone", "serve", "restic", "--addr", "127.0.0.1:0", "--config", os.DevNull, filepath.Join(dir, "served"))
 	cmd.Env = []string{"HOME=" + dir}
+	return startServer(ctx, cmd)
+}
+
+// startServer starts a program, and returns the HOST:PORT on loopback that it prints. It is killed when ctx ends.
+func startServer(ctx context.Context, cmd *exec.Cmd) (addr string, stop func(), err error) {
 	log, err := cmd.StderrPipe()
-	if err == nil {
+	if cmd.Stdout = cmd.Stderr; err == nil {
 		err = cmd.Start()
 	}
 	if err != nil {
-		cancel()
 		return "", nil, err
 	}
+	ctx, cancel := context.WithCancel(ctx)
+	context.AfterFunc(ctx, func() { _ = cmd.Process.Kill() }) // it may have ended
 	tooLate := time.AfterFunc(time.Minute, cancel)
 	defer tooLate.Stop()
 	var said strings.Builder

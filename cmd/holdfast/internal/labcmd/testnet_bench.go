@@ -34,6 +34,9 @@ const (
 	quickLineSize  = "4MB"
 	quickGrown     = 30
 
+	benchKeys = 1_000_000
+	quickKeys = 50_000
+
 	quickEach = 100 * time.Millisecond
 )
 
@@ -46,6 +49,8 @@ const benchHelp = "Measures the primitives of the data path, then the whole prog
 	"The parts upload, uplinks, hang and grown run over an emulated line with 20 Mbit/s up, 100 down,\n" +
 	"and round trips of 50 and 100 ms. They count bytes and round trips, and need no root. If restic\n" +
 	"and rclone are installed, restic uses a REST server over the same line for comparison.\n\n" +
+	"The part s3 measures 'serve s3' with 4 nodes and 16 clients. Its large objects hold --size bytes\n" +
+	"together. If minio is installed, it gets the same requests on loopback for comparison.\n\n" +
 	"The benchmark needs disk space of about nine times --size, plus 4 GB for the tree, and leaves\n" +
 	"nothing behind. Run it on an idle machine: the column 'rest' shows the CPU used by other\n" +
 	"processes."
@@ -67,6 +72,7 @@ func testnetBench(a *cli.App) *cobra.Command {
 				unlessGiven(c, "snapshots", &config.Snapshots, quickHistory)
 				unlessGiven(c, "line-size", &lineSize, quickLineSize)
 				unlessGiven(c, "grown", &config.Grown, quickGrown)
+				unlessGiven(c, "keys", &config.Keys, quickKeys)
 				config.Each = quickEach
 			}
 			err := parseBench(&config, size, lineSize, only)
@@ -91,6 +97,7 @@ func testnetBench(a *cli.App) *cobra.Command {
 	f.StringVar(&lineSize, "line-size", benchLineSize, "size of the file that is backed up over the emulated line")
 	f.IntVar(&config.Grown, "grown", benchGrown, "number of backups over which the tree of the part 'grown' grows")
 	f.DurationVar(&config.RoundTrip, "round-trip", benchRoundTrip, "round trip of the nearer emulated line; the other has twice as much")
+	f.IntVar(&config.Keys, "keys", benchKeys, "number of keys in the largest bucket of the part 's3'")
 	f.IntVar(&config.Nodes, "nodes", 8, "number of nodes, each of its own operator")
 	f.StringSliceVar(&only, "only", nil, "run only these parts (default: all): "+partNames())
 	f.IntVar(&config.Runs, "runs", 1, "number of repetitions; figures are medians")
@@ -110,8 +117,8 @@ func parseBench(config *bench.Config, size, lineSize string, only []string) (err
 	if config.LineSize, err = cli.ParseSize(lineSize); err != nil {
 		return err
 	}
-	if config.LineSize < 1 || config.Grown < 1 || config.RoundTrip <= 0 {
-		return exit.Usagef("--line-size, --grown and --round-trip: more than 0")
+	if config.LineSize < 1 || config.Grown < 1 || config.Keys < 1 || config.RoundTrip <= 0 {
+		return exit.Usagef("--line-size, --grown, --keys and --round-trip: more than 0")
 	}
 	if config.Parts, err = bench.ParseParts(only); err != nil {
 		return exit.UsageError(err)

@@ -29,6 +29,7 @@ func printBench(a *cli.App, r bench.Report) {
 	writeFloors(a.Out, r)
 	writeRows(a.Out, r)
 	writeLines(a.Out, r.Lines)
+	writeS3(a.Out, r.S3)
 }
 
 func columns(w io.Writer) *tabwriter.Writer { return tabwriter.NewWriter(w, 0, 0, 2, ' ', 0) }
@@ -167,6 +168,9 @@ func emitBench(a *cli.App, r bench.Report) {
 	}
 	for _, row := range r.Lines {
 		a.Emit(benchLine(row))
+	}
+	for _, row := range r.S3 {
+		a.Emit(benchS3(row))
 	}
 }
 

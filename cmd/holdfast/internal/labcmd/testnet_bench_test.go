@@ -123,3 +123,20 @@ func TestBenchLines(t *testing.T) {
 		}
 	}
 }
+
+func TestBenchS3(t *testing.T) {
+	report := bench.Report{S3: []bench.S3Row{
+		{Op: "disk", Figure: 24.5, Unit: "KB", Peers: []bench.S3Peer{{Name: "other", Figure: 49}}, Missing: "no minio"},
+	}}
+	var table, lines bytes.Buffer
+	printBench(&cli.App{Out: &table}, report)
+	if got := strings.Join(strings.Fields(lineOf(table.String(), "disk")), " "); got != "24.5 KB 0.50 of other (49); no minio" {
+		t.Errorf("%q", got)
+	}
+	printBench(&cli.App{Out: &lines, JSON: true}, report)
+	for _, want := range []string{`"message_type":"bench_s3"`, `"figure":24.5`, `"peers":[{"name":"other","figure":49}]`, `"missing":"no minio"`} {
+		if !strings.Contains(lines.String(), want) {
+			t.Errorf("no %s in %s", want, &lines)
+		}
+	}
+}

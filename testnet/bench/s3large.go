@@ -1,0 +1,118 @@
+package bench
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strconv"
+	"time"
+)
+
+const (
+	opPutLarge    = "PUT of large objects"
+	opCommitLarge = "the same until they are committed"
+	opGetLarge    = "GET of large objects, until flushed"
+	opMemoryLarge = "peak memory, large objects"
+
+	largeObject = 64 << 20
+)
+
+// rate is in MB a second.
+func (f file) rate(seconds float64) float64 { return float64(f.size) / 1e6 / seconds }
+
+// asObjects is a load that calls do for each piece of the file. Pieces have 64 MiB, unless that leaves a client without one.
+func (f file) asObjects(do func(c *s3Client, target string, offset, size int64) error) load {
+	size := min(largeObject, f.size/s3Clients)
+	return load{clients: s3Clients, requests: int((f.size + size - 1) / size), do: func(c *s3Client, i int) error {
+		offset := int64(i) * size
+		return do(c, "/bench/large/"+strconv.Itoa(i), offset, min(size, f.size-offset))
+	}}
+}
+
+func (s *s3Round) putLarge(ctx context.Context, e endpoint, f file) (effect, error) {
+	r, err := os.Open(f.path)
+	if err != nil {
+		return effect{}, err
+	}
+	defer r.Close()
+	settle()
+	return e.run(ctx, f.asObjects(func(c *s3Client, target string, offset, size int64) error {
+		return c.do(http.MethodPut, target, io.NewSectionReader(r, offset, size), size, io.Discard)
+	}))
+}
+
+// getLarge writes the objects into a file and flushes it, as a restore does. It then compares and removes it.
+func (s *s3Round) getLarge(ctx context.Context, e endpoint, f file) (effect, error) {
+	w, err := os.Create(filepath.Join(s.dir, "fetched"))
+	if err != nil {
+		return effect{}, err
+	}
+	defer os.Remove(w.Name())
+	settle()
+	took, err := e.run(ctx, f.asObjects(func(c *s3Client, target string, offset, _ int64) error {
+		if err := c.do(http.MethodGet, target, nil, 0, io.NewOffsetWriter(w, offset)); err != nil {
+			return err
+		}
+		return w.Sync()
+	}))
+	if err = errors.Join(err, w.Close()); err != nil {
+		return took, err
+	}
+	got, err := hashFile(w.Name())
+	if err == nil && got != f.cid {
+		err = fmt.Errorf("%s: %w", opGetLarge, ErrDiffers)
+	}
+	return took, err
+}
+
+// largeObjects measures the file as objects, beside its backup and restore.
+func (s *s3Round) largeObjects(ctx context.Context, f file) error {
+	if err := s.backUpLarge(ctx, f); err != nil {
+		return err
+	}
+	if err := s.gateway.start(ctx); err != nil {
+		return err
+	}
+	put, err := s.putLarge(ctx, s.gateway.endpoint, f)
+	if err != nil {
+		return err
+	}
+	s.keep(opPutLarge, f.rate(put.seconds), "MB/s", put)
+	answered := time.Now()
+	if err := s.gateway.stop(); err != nil {
+		return err
+	}
+	s.keep(opCommitLarge, f.rate(put.seconds+time.Since(answered).Seconds()), "MB/s", effect{})
+	if err := s.gateway.start(ctx); err != nil {
+		return err
+	}
+	get, err := s.getLarge(ctx, s.gateway.endpoint, f)
+	if err != nil {
+		return err
+	}
+	s.keep(opGetLarge, f.rate(get.seconds), "MB/s", get)
+	return s.keepMemory(opMemoryLarge)
+}
+
+func (s *s3Round) backUpLarge(ctx context.Context, f file) error {
+	backup, _, err := s.command(ctx, sample{source: SourceFile, op: opBackup}, "backup", f.path)
+	if err != nil {
+		return err
+	}
+	target := filepath.Join(s.dir, "restored")
+	defer removeTree(target)
+	restore, _, err := s.command(ctx, sample{source: SourceFile, op: opRestore}, "restore", "latest", "--target", target)
+	if err != nil {
+		return err
+	}
+	for _, took := range []sample{backup, restore} {
+		s.Progress(fmt.Sprintf("%s: %.1f s, CPU %.1f s in the client and %.1f s in the nodes", took.op, took.client.seconds, took.client.cpu, took.nodesCPU))
+	}
+	s.compare(opBackup, f.rate(backup.client.seconds), opPutLarge, opCommitLarge)
+	s.compare(opRestore, f.rate(restore.client.seconds), opGetLarge)
+	return nil
+}

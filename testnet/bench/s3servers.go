@@ -1,0 +1,110 @@
+package bench
+
+import (
+	"bufio"
+	"bytes"
+	"cmp"
+	"context"
+	"crypto/rand"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+)
+
+// lastCommitPatience is how long a gateway has to stop, on a machine that may be busy.
+const lastCommitPatience = 5 * time.Minute
+
+// gateway is holdfast serve s3 on the client's machine. It can be started again.
+type gateway struct {
+	endpoint
+	client client
+	end    func() error // nil unless it runs
+	peak   int64        // of its processes that have ended
+}
+
+// gatewayLine has the fields of the lines that a gateway prints when it starts.
+type gatewayLine struct {
+	Listen   string `json:"listen"`
+	ID       string `json:"access_key_id"`
+	Secret   string `json:"secret_access_key"`
+	Writable bool   `json:"writable"`
+}
+
+// start returns when the gateway takes writes. The caller stops it, also after an error.
+func (g *gateway) start(ctx context.Context) error {
+	ctx, cancel := context.WithCancel(ctx)
+	cmd := g.client.command(ctx, "serve", "s3", "--listen", "127.0.0.1:0", "--stop-timeout", lastCommitPatience.String())
+	var said bytes.Buffer
+	cmd.Stderr, cmd.WaitDelay = &said, lastCommitPatience
+	out, err := cmd.StdoutPipe()
+	if err == nil {
+		err = cmd.Start()
+	}
+	if err != nil {
+		cancel()
+		return fmt.Errorf("start the gateway: %w", err)
+	}
+	g.pid, g.end = cmd.Process.Pid, func() error {
+		peak := watchPeak(cmd.Process.Pid)
+		before, _ := processPeak(cmd.Process.Pid) // it is 0 where it is not known
+		cancel()
+		rest, _ := io.ReadAll(out) // without its last line, the stop counts as failed
+		_ = cmd.Wait()             // it was interrupted
+		if g.peak = max(g.peak, before, peak(cmd.ProcessState)); !bytes.Contains(rest, []byte(`"clean":true`)) {
+			return fmt.Errorf("the gateway has failed: %s", strings.TrimSpace(said.String()))
+		}
+		return nil
+	}
+	tooLate := time.AfterFunc(requestPatience, cancel)
+	defer tooLate.Stop()
+	var line gatewayLine
+	for lines := bufio.NewScanner(out); !line.Writable && lines.Scan(); {
+		_ = json.Unmarshal(lines.Bytes(), &line) // a line of another kind has none of the fields
+	}
+	if !line.Writable {
+		return errors.Join(errors.New("the gateway takes no writes"), g.stop())
+	}
+	g.addr, g.id, g.secret = line.Listen, cmp.Or(line.ID, g.id), cmp.Or(line.Secret, g.secret)
+	return nil
+}
+
+// stop returns after the gateway's last commit.
+func (g *gateway) stop() error {
+	end := g.end
+	if g.end = nil; end == nil {
+		return nil
+	}
+	return end()
+}
+
+// restart leaves the gateway with its table on disk, and with nothing in memory.
+func (g *gateway) restart(ctx context.Context) error {
+	if err := g.stop(); err != nil {
+		return err
+	}
+	return g.start(ctx)
+}
+
+// startMinIO starts MinIO with one drive in dir, on a free port of 127.0.0.1. It contacts no other machine.
+func startMinIO(ctx context.Context, dir string) (e endpoint, stop func(), err error) {
+	e.id, e.secret = "bench", rand.Text()
+	if err := os.MkdirAll(filepath.Join(dir, "drive"), 0o700); err != nil {
+		return e, nil, err
+	}
+	cmd := exec.Command("minio", "server", "--address", "127.0.0.1:0", filepath.Join(dir, "drive"))
+	cmd.Env = []string{
+		"HOME=" + dir, "MINIO_ROOT_USER=" + e.id, "MINIO_ROOT_PASSWORD=" + e.secret,
+		"MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_CALLHOME_ENABLE=off",
+	}
+	if e.addr, stop, err = startServer(ctx, cmd); err != nil {
+		return e, nil, fmt.Errorf("start minio: %w", err)
+	}
+	e.pid = cmd.Process.Pid
+	return e, stop, nil
+}
