@@ -152,6 +152,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	if !g.cfg.ReadOnly {
 		g.work.Go("lifecycle", func(ctx context.Context) error { return g.expire(ctx, s) })
 		g.work.Go("upkeep", func(ctx context.Context) error { return g.keep(ctx, s) })
+		g.work.Go("collect", func(ctx context.Context) error { return g.collect(ctx, s) })
 	}
 	return nil
 }

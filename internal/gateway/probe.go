@@ -23,8 +23,8 @@ func ProbeWriter(ctx context.Context, h local.Home, name string) (Process, error
 	return p, probe(ctx, "http://"+p.Admin+"/readyz")
 }
 
-// ProbeS3 returns nil if a gateway is ready at the address that an S3 door has had.
-func ProbeS3(ctx context.Context, d Door) error {
+// ProbeDoor returns nil if a gateway is ready at the address that a door has had.
+func ProbeDoor(ctx context.Context, d Door) error {
 	host, port, _ := net.SplitHostPort(d.Listener.Addr().String()) // a TCP address has both
 	if net.ParseIP(host).IsUnspecified() {
 		host = "127.0.0.1"

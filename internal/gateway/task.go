@@ -111,6 +111,14 @@ func Connect(ctx context.Context, c Config) (_ *Client, err error) {
 	return client, nil
 }
 
+// Door returns the URL of a door of the gateway that runs the tasks; empty if there is none.
+func (c *Client) Door(name string) string {
+	if c.running == nil {
+		return ""
+	}
+	return c.running.Doors[name]
+}
+
 // Close commits what the client has written as the writer. If ctx ends, it still has some seconds for that.
 // An error loses nothing that a task has written.
 func (c *Client) Close(ctx context.Context) error {

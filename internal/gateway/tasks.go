@@ -10,7 +10,12 @@ import (
 )
 
 // tasks lists what a gateway does for other commands.
-func tasks() []anyTask { return []anyTask{ListBuckets(), PlanRewind(), Rewind()} }
+func tasks() []anyTask {
+	return []anyTask{
+		ListBuckets(), PlanRewind(), Rewind(),
+		ImportCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
+	}
+}
 
 // Listing is the result of ListBuckets.
 type Listing struct {

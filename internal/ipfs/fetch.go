@@ -27,7 +27,7 @@ var errTooLong = errors.New("the time for one pin has run out")
 // Fetch completes a queued pin from the origins, which it asks in order, or marks it as failed. An error
 // means that the pin was removed, or is still queued because ctx has ended or the table has failed.
 func Fetch(ctx context.Context, s table.Store, p Pin, origins []Origin, limits FetchLimits) error {
-	limit := cmp.Or(limits.Time, MinKeep/2)
+	limit := cmp.Or(limits.Time, MaxPinTime)
 	timed, cancel := context.WithTimeoutCause(ctx, limit, errTooLong)
 	defer cancel()
 	f := &fetcher{writer: writer{store: s}, origins: slices.Clone(origins)}
@@ -62,10 +62,13 @@ func Fetch(ctx context.Context, s table.Store, p Pin, origins []Origin, limits F
 	return update(ctx, s, finish)
 }
 
+// MaxPinTime is the longest time for one pin. Collect spares a block that has arrived for longer.
+const MaxPinTime = MinKeep / 2
+
 // FetchLimits bound one pin.
 type FetchLimits struct {
 	dag.Limits
-	Time time.Duration // zero means 12 hours; it begins anew after a restart
+	Time time.Duration // zero means MaxPinTime; it begins anew after a restart
 }
 
 // fetcher is a dag.Source that stores the blocks that the table lacks, and answers only from the table.

@@ -8,6 +8,7 @@ import (
 	"runtime"
 
 	"holdfast/internal/keyfile"
+	"holdfast/internal/s3/keys"
 	"holdfast/vault/local"
 )
 
@@ -28,7 +29,7 @@ func Exposures(h local.Home, name string) (found []Exposure, err error) {
 	if guard != keyfile.Private {
 		found = append(found, Exposure{path, mode, guard == keyfile.Modeless})
 	}
-	for _, path := range []string{h.AccessKeyFile(name), h.GatewayFile(name)} {
+	for _, path := range []string{h.AccessKeyFile(name), keys.TokenFile(h.VaultDir(name)), h.GatewayFile(name)} {
 		if guard, mode, err := keyfile.Of(path); err == nil && guard == keyfile.Exposed { // most machines have neither
 			found = append(found, Exposure{Path: path, Mode: mode})
 		}

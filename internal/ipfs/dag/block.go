@@ -34,14 +34,17 @@ var (
 	ErrLimit       = errors.New("a limit is exceeded")
 	ErrNoPath      = errors.New("no such path")
 	ErrNotFile     = errors.New("not a UnixFS file")
+	ErrIncomplete  = errors.New("the DAG is incomplete") // every MissingError wraps it
 )
 
 // MissingError names the first block of a DAG that a Source lacks.
 type MissingError struct{ CID cid.Cid }
 
 func (e *MissingError) Error() string {
-	return fmt.Sprintf("the DAG is incomplete: block %s is missing", e.CID)
+	return fmt.Sprintf("%v: block %s is missing", ErrIncomplete, e.CID)
 }
+
+func (e *MissingError) Unwrap() error { return ErrIncomplete }
 
 // Block is a block, or the fact that it is absent.
 type Block struct {

@@ -11,17 +11,25 @@ import (
 
 const (
 	lookAhead = 1024     // blocks that are asked for at once
-	maxHeld   = 16 << 20 // bytes read ahead, above which blocks are asked for singly
+	maxHeld   = 32 << 20 // bytes read ahead, above which blocks are asked for singly
+	// maxEarly is the same for blocks that wait at higher levels. They must leave room for those that are due.
+	maxEarly = 4 << 20
+)
+
+// The default limits, which are also the highest.
+const (
+	MaxBlocks = 5_000_000
+	MaxDepth  = 1_000_000
 )
 
 // Limits bound one DAG. A zero field stands for its default.
 type Limits struct {
-	Blocks int // 5,000,000; also the links that wait to be followed
-	Depth  int // 1,000,000 links below the root
+	Blocks int // also the links that wait to be followed
+	Depth  int // links below the root
 }
 
-func (l Limits) blocks() int { return cmp.Or(l.Blocks, 5_000_000) }
-func (l Limits) depth() int  { return cmp.Or(l.Depth, 1_000_000) }
+func (l Limits) blocks() int { return cmp.Or(l.Blocks, MaxBlocks) }
+func (l Limits) depth() int  { return cmp.Or(l.Depth, MaxDepth) }
 
 // Walker visits blocks depth first, each before its links, and reads ahead.
 type Walker struct {
@@ -130,6 +138,9 @@ func (w Walker) load(ctx context.Context, stack []step, held int) (size int, err
 	}
 	steps, cids := []*step{top}, []cid.Cid{top.cid}
 	for i := len(stack) - 2; i >= max(0, len(stack)-lookAhead) && held < maxHeld; i-- {
+		if stack[i].depth < top.depth && held >= maxEarly {
+			break
+		}
 		if s := &stack[i]; s.block == nil && !Inline(s.cid) && !w.Seen.Has(s.key()) {
 			steps, cids = append(steps, s), append(cids, s.cid)
 		}

@@ -25,6 +25,10 @@ const (
 // ErrFile says that a file's text is not a set of keys.
 var ErrFile = errors.New("the file is not valid")
 
+// TokenFile returns the file in a vault's folder that has the tokens of IPFS pinning clients. They are keys
+// without rights, and only their being in another file keeps them from S3.
+func TokenFile(vaultDir string) string { return filepath.Join(vaultDir, "ipfs-tokens.toml") }
+
 // Load reads a file of keys. A missing file has none.
 func Load(path string) (*Set, error) {
 	data, err := read(path)

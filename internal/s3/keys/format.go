@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/typed"
 )
 
-const heading = `# The access keys of holdfast's S3 endpoint. Keep this file private.
+const heading = `# The secrets of a holdfast gateway's clients. Keep this file private.
 # A running endpoint follows changes. Adding or removing a key by command drops other comments.
 
 `

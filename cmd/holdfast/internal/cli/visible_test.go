@@ -57,6 +57,7 @@ var printers = map[string]string{
 	"backup.go":              "standard error of the command that the user gave",
 	"dump.go":                "content of files, not to a terminal",
 	"put.go":                 "content of objects, not to a terminal",
+	"export.go":              "blocks and files of IPFS, not to a terminal",
 	"receipt.go":             "a file, not to a terminal",
 	"node_run.go":            "the log, which visible.NewLog makes",
 	"shell.go":               "output of the command that the user gave",

@@ -7,6 +7,8 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucketpast"
 	"holdfast/internal/gateway"
+	"holdfast/internal/ipfs"
+	"holdfast/internal/ipfs/dag"
 	"holdfast/internal/table"
 	"holdfast/internal/tablestore"
 	"holdfast/internal/webpage"
@@ -19,6 +21,7 @@ const (
 	// HintWithout is for a start that waits for holders.
 	HintWithout = "start those nodes; only if one is gone for good: holdfast serve s3 --without OPERATOR"
 
+	hintPins             = "holdfast ipfs pins lists the roots"
 	hintWriterForCommand = "run the command on that gateway's machine; if it is gone, first replace it: holdfast serve s3 --take-over --phrase-file KIT"
 )
 
@@ -53,6 +56,16 @@ func causes(otherWriter string) []cause {
 		{table.ErrReadOnly, exit.NoRight, hintWriterForCommand},
 		{table.ErrUnavailable, exit.Network, "run the same command again when more nodes are up; holdfast status says how many answer"},
 		{bucket.ErrNoBucket, exit.Failed, "holdfast bucket list shows the buckets"},
+		{dag.ErrInvalid, exit.Integrity, "get the data again from its source; this copy is damaged"},
+		{dag.ErrIncomplete, exit.Failed, "import a CAR that has the missing blocks: holdfast import car FILE; the other blocks stay for a week"},
+		{dag.ErrUnsupported, exit.Failed, "encode the data with a codec and a hash that are supported; it then has other CIDs"},
+		{dag.ErrLimit, exit.Failed, "split the data into smaller blocks, or into several roots"},
+		{dag.ErrNoPath, exit.Failed, "check the path; its names are case-sensitive"},
+		{dag.ErrNotFile, exit.Failed, "add the path of a file, or write the whole DAG: holdfast export car CID"},
+		{gateway.ErrNoRoot, exit.Failed, hintPins},
+		{ipfs.ErrNoPin, exit.Failed, hintPins},
+		{ipfs.ErrNotKept, exit.Failed, hintPins},
+		{ipfs.ErrNotPublished, exit.Failed, hintPins},
 	}
 }
 
@@ -64,7 +77,7 @@ func explain(err error, otherWriter string) error {
 		return err
 	}
 	if errors.As(err, new(*gateway.RunningError)) {
-		return exit.WithHint(err, exit.Busy, "use that gateway, or stop it first; to read beside it: holdfast serve s3 --read-only --listen 127.0.0.1:9010")
+		return exit.WithHint(err, exit.Busy, "use that gateway, or stop it first; one process serves S3 and IPFS if it has --ipfs-listen; to read beside it: holdfast serve s3 --read-only --listen 127.0.0.1:9010")
 	}
 	for _, c := range causes(otherWriter) {
 		if errors.Is(err, c.err) {

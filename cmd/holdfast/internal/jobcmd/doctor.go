@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/nodecmd"
 	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/s3/keys"
 	"holdfast/internal/shell"
 	"holdfast/node"
 	"holdfast/node/volume"
@@ -121,6 +122,8 @@ func (e *examination) keys() {
 			hint = "this disk has no file modes: move " + e.home.Dir + " to one that has, and set " + cli.EnvHome
 		case x.Path == e.home.AccessKeyFile(e.vault):
 			hint = "chmod go-rwx " + shell.Quote(x.Path) + "; if the keys may have been copied, replace each: holdfast s3 key remove NAME"
+		case x.Path == keys.TokenFile(e.home.VaultDir(e.vault)):
+			hint = "chmod go-rwx " + shell.Quote(x.Path) + "; if the tokens may have been copied, replace each: holdfast ipfs token remove NAME"
 		case x.Path == e.home.GatewayFile(e.vault):
 			hint = "restart the gateway, which then writes a new file"
 		}

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/guardiancmd"
 	"holdfast/cmd/holdfast/internal/inspectcmd"
+	"holdfast/cmd/holdfast/internal/ipfscmd"
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/cmd/holdfast/internal/labcmd"
 	"holdfast/cmd/holdfast/internal/networkcmd"
@@ -33,16 +34,16 @@ func commands(a *cli.App) []*cobra.Command {
 	}
 	merchant := append(jobs,
 		vaultcmd.VaultCommand(a), inspectcmd.SnapshotsCommand(a), inspectcmd.LsCommand(a), backupcmd.PutCommand(a), statuscmd.WhatifCommand(a), newscmd.NewsCommand(a), watchcmd.WatchCommand(a),
-		statuscmd.ReceiptCommand(a), inspectcmd.DumpCommand(a), backupcmd.GetCommand(a), recovercmd.RecoverCommand(a), guardiancmd.WithLines(a, guardiancmd.GuardianCommand(a)), releasecmd.ReleaseCommand(a),
+		ipfscmd.WithRoots(a, statuscmd.ReceiptCommand(a)), inspectcmd.DumpCommand(a), ipfscmd.WithFiles(a, backupcmd.GetCommand(a)), recovercmd.RecoverCommand(a), guardiancmd.WithLines(a, guardiancmd.GuardianCommand(a)), releasecmd.ReleaseCommand(a),
 		releasecmd.IncidentCommand(a), releasecmd.TrashCommand(a), jobcmd.DoctorCommand(a), releasecmd.TagCommand(a), releasecmd.HoldCommand(a),
 	)
-	merchant = append(merchant, carrycmd.ImportCommand(a))
+	merchant = append(merchant, ipfscmd.WithCAR(a, carrycmd.ImportCommand(a)))
 	merchant = append(merchant, carrycmd.RewriteCommand(a), carrycmd.CopyCommand(a))
 	merchant = append(merchant, inspectcmd.MountCommand(a), inspectcmd.BrowseCommand(a), uicmd.UICommand(a))
 	merchant = append(merchant, jobcmd.RunCommand(a), jobcmd.ConfigCommand(a), jobcmd.ScheduleCommand(a))
 	merchant = append(merchant, inspectcmd.FindCommand(a), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))
 	merchant = append(merchant, carrycmd.CompactCommand(a), setupcmd.Command(a))
-	merchant = append(merchant, servecmd.ServeCommand(a), servecmd.S3Command(a), bucketcmd.Command(a))
+	merchant = append(merchant, servecmd.ServeCommand(a), servecmd.S3Command(a), bucketcmd.Command(a), ipfscmd.Command(a), ipfscmd.ExportCommand(a))
 	merchant = append(merchant, resticCommands(a)...)
 	for _, c := range merchant {
 		c.PersistentFlags().StringVar(&a.Vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")

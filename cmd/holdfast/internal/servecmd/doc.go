@@ -1,3 +1,3 @@
-// Package servecmd has the commands serve and s3: the gateway's process, its access keys and its service.
+// Package servecmd has the commands serve, s3, ipfs token and ipfs service: the gateway's process, its secrets and its service.
 // It parses and prints; internal/gateway assembles the process.
 package servecmd

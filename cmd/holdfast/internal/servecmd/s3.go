@@ -27,7 +27,7 @@ func S3Command(a *cli.App) *cobra.Command {
 		Use: "s3", Short: "manage the access keys and the service of the S3 endpoint", GroupID: cli.GroupStore,
 		Example: "  holdfast s3 key add shop --allow all:photos\n  holdfast s3 service install",
 	}
-	c.AddCommand(keyCommand(a), serviceCommand(a))
+	c.AddCommand(keyCommand(a), serviceCommand(a, protocolOf(gateway.S3Door)))
 	return cli.Group(c)
 }
 
@@ -42,15 +42,16 @@ func serveS3(a *cli.App) *cobra.Command {
 			"A vault has one gateway that writes. Others read with --read-only, or replace it with --take-over.",
 		Example: "  holdfast serve s3\n  holdfast serve s3 --listen :9000 --tls-cert s3.pem --tls-key s3.key\n  holdfast serve s3 --take-over --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if _, err := d.address(); err != nil {
+			doors, err := d.doors()
+			if err != nil {
 				return gateways.Explain(err)
 			}
-			return p.run(c.Context(), a, &d)
+			return p.run(c.Context(), a, doors...)
 		},
 	}
 	p.flags(c)
 	d.flags(c)
-	c.Flags().BoolVar(&d.noFirstKey, "no-first-key", false, "never make an access key, so that no secret gets into a log")
+	c.Flags().BoolVar(&d.noFirstKey, "no-first-key", false, "never make an access key or a token, so that no secret gets into a log")
 	return c
 }
 
@@ -69,6 +70,7 @@ type s3Door struct {
 	anonymous  bool
 	accessLog  string
 	noFirstKey bool
+	ipfs       ipfsDoor // is served too if it has an address
 }
 
 func (d *s3Door) flags(c *cobra.Command) {
@@ -76,6 +78,33 @@ func (d *s3Door) flags(c *cobra.Command) {
 	c.Flags().StringArrayVar(&d.domains, "domain", nil, "host `name` of the endpoint, so that BUCKET.NAME selects a bucket; can be repeated")
 	c.Flags().BoolVar(&d.anonymous, "anonymous", false, "let requests without a key read what has the ACL public-read")
 	c.Flags().StringVar(&d.accessLog, "access-log", "", "append a line for each request to this `file`; - for standard error")
+	c.Flags().StringVar(&d.ipfs.listen, "ipfs-listen", "", "also serve IPFS at this `address`, such as "+ipfsListen+", with the same TLS flags")
+	c.Flags().StringVar(&d.ipfs.external, "ipfs-external-url", "", "the `URL` that IPFS clients use if a proxy stands in front")
+	d.ipfs.fetchFlags(c, "ipfs-")
+}
+
+func (d *s3Door) repeated(flag string) []string {
+	if flag == "domain" {
+		return d.domains
+	}
+	return d.ipfs.repeated(flag)
+}
+
+func (d *s3Door) doors() ([]door, error) {
+	if _, err := d.address(); err != nil {
+		return nil, err
+	}
+	if d.ipfs.listen == "" && (d.ipfs.external != "" || len(d.ipfs.gateways) > 0) {
+		return nil, exit.Usagef("--ipfs-external-url and --ipfs-gateway need --ipfs-listen")
+	} else if d.ipfs.listen == "" {
+		return []door{d}, nil
+	}
+	d.ipfs.cert, d.ipfs.key, d.ipfs.plain, d.ipfs.noFirstToken = d.cert, d.key, d.plain, d.noFirstKey
+	second, err := d.ipfs.doors()
+	if errors.Is(err, gateway.ErrPlain) {
+		err = exit.WithHint(err, exit.Usage, "add --tls-cert FILE and --tls-key FILE; behind a proxy that has TLS, add --ipfs-external-url URL; in a network that you trust, add --plain-http")
+	}
+	return append([]door{d}, second...), err
 }
 
 func (d *s3Door) open(ctx context.Context, a *cli.App, g *gateway.Gateway, c gateway.Config) (opened gateway.Door, done func(), err error) {

@@ -18,8 +18,8 @@ import (
 )
 
 const (
-	// softMemory leaves room below 400 MB for the program, the table's mapped pages and buffers outside the heap.
-	softMemory = 256 << 20
+	// SoftMemory leaves room below 400 MB for the program, the table's mapped pages and buffers outside the heap.
+	SoftMemory = 256 << 20
 	// stopTime is a little less than a service gets before it is killed.
 	stopTime = 25 * time.Second
 )
@@ -28,9 +28,9 @@ const (
 func ServeCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "serve", Short: "let other programs store in a vault", GroupID: cli.GroupStore,
-		Example: "  holdfast serve s3",
+		Example: "  holdfast serve s3\n  holdfast serve ipfs",
 	}
-	c.AddCommand(serveS3(a))
+	c.AddCommand(serveS3(a), serveIPFS(a))
 	return cli.Group(c)
 }
 
@@ -104,7 +104,7 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	if err != nil {
 		return err
 	}
-	cli.LimitMemory(softMemory)
+	cli.LimitMemory(SoftMemory)
 	defer shell.OutliveOutput()()
 	t := &teller{a: a, takesOver: p.takeOver}
 	c.Opened, c.Changed = t.opened, t.changed
@@ -133,14 +133,22 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	return nil
 }
 
-func (p *process) serve(ctx context.Context, g *gateway.Gateway, c gateway.Config, t *teller, doors []door) (done []func(), err error) {
-	var opened []gateway.Door
+// openAll returns what is to be done at the end also beside an error.
+func openAll(ctx context.Context, a *cli.App, g *gateway.Gateway, c gateway.Config, doors []door) (opened []gateway.Door, done []func(), err error) {
 	for _, d := range doors {
-		o, finish, err := d.open(ctx, t.a, g, c)
+		o, finish, err := d.open(ctx, a, g, c)
 		if err != nil {
-			return done, err
+			return nil, done, err
 		}
 		opened, done = append(opened, o), append(done, finish)
+	}
+	return opened, done, nil
+}
+
+func (p *process) serve(ctx context.Context, g *gateway.Gateway, c gateway.Config, t *teller, doors []door) (done []func(), err error) {
+	opened, done, err := openAll(ctx, t.a, g, c, doors)
+	if err != nil {
+		return done, err
 	}
 	status, err := g.Start(ctx, opened...)
 	if err != nil {

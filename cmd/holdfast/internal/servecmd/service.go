@@ -22,7 +22,7 @@ import (
 	"holdfast/internal/timer"
 )
 
-// serviceMessage is printed by s3 service install once the gateway is ready, or at the end of a dry run.
+// serviceMessage is printed by s3 service install, and by ipfs service install as "ipfs_service", once the gateway is ready, or at the end of a dry run.
 type serviceMessage struct {
 	Vault     string `json:"vault"`
 	Unit      string `json:"unit"`
@@ -31,61 +31,77 @@ type serviceMessage struct {
 	Log       string `json:"log"`     // says where the log is
 	Lasting   bool   `json:"lasting"` // the gateway starts after a reboot without a login; false in a dry run
 	DryRun    bool   `json:"dry_run"`
+
+	door string
 }
 
-func (serviceMessage) MessageType() string { return "s3_service" }
+func (m serviceMessage) MessageType() string {
+	if m.door == gateway.IPFSDoor {
+		return "ipfs_service"
+	}
+	return "s3_service"
+}
 
-// serviceRemovedMessage is printed by s3 service remove.
+// serviceRemovedMessage is printed by s3 service remove, and by ipfs service remove as "ipfs_service_removed".
 type serviceRemovedMessage struct {
 	Vault  string `json:"vault"`
 	Unit   string `json:"unit"`
 	Found  bool   `json:"found"` // the service was installed
 	DryRun bool   `json:"dry_run"`
+
+	door string
 }
 
-func (serviceRemovedMessage) MessageType() string { return "s3_service_removed" }
-
-func serviceCommand(a *cli.App) *cobra.Command {
-	c := &cobra.Command{
-		Use: "service", Short: "run the S3 endpoint in the background, also after a reboot",
-		Example: "  holdfast s3 service install\n  holdfast s3 service remove",
+func (m serviceRemovedMessage) MessageType() string {
+	if m.door == gateway.IPFSDoor {
+		return "ipfs_service_removed"
 	}
-	c.AddCommand(serviceInstall(a), serviceRemove(a))
+	return "s3_service_removed"
+}
+
+func serviceCommand(a *cli.App, p protocol) *cobra.Command {
+	c := &cobra.Command{
+		Use: "service", Short: "run the " + p.title + " endpoint in the background, also after a reboot",
+		Example: "  " + p.command("install") + "\n  " + p.command("remove"),
+	}
+	c.AddCommand(serviceInstall(a, p), serviceRemove(a, p))
 	return cli.Group(c)
 }
 
 // installation is one run of service install.
 type installation struct {
 	unattended.Flags
-	process process
-	door    s3Door
-	kept    []string // names of the flags that the service gets
+	process  process
+	protocol protocol
+	given    doorFlags
+	doors    []door
+	kept     []string // names of the flags that the service gets
 }
 
-func serviceInstall(a *cli.App) *cobra.Command {
-	var in installation
+func serviceInstall(a *cli.App, p protocol) *cobra.Command {
+	in := installation{protocol: p, given: p.newFlags()}
 	c := &cobra.Command{
-		Use: "install", Short: "start the S3 endpoint now, after a failure and after a reboot", Args: cli.Exactly(0),
-		Long: "Installs holdfast serve s3, with the flags given here, as a service of systemd, launchd or the Task\n" +
-			"Scheduler, or else of cron, and waits until it is ready. The first access key is printed here, and\n" +
+		Use: "install", Short: "start the " + p.title + " endpoint now, after a failure and after a reboot", Args: cli.Exactly(0),
+		Long: "Installs holdfast serve " + p.name + ", with the flags given here, as a service of systemd, launchd or the Task\n" +
+			"Scheduler, or else of cron, and waits until it is ready. The first " + p.secret + " is printed here, and\n" +
 			"never into the service's log. Run it again to change the flags; that restarts the gateway.",
-		Example: "  holdfast s3 service install\n  holdfast s3 service install --admin 127.0.0.1:9001 --access-log s3.log",
+		Example: "  " + p.command("install") + "\n  " + p.command("install") + " " + p.example,
 		RunE:    func(c *cobra.Command, _ []string) error { return gateways.Explain(in.run(c.Context(), a, c.Flags())) },
 	}
 	in.process.lasting(c)
-	in.door.flags(c)
+	in.given.flags(c)
 	c.Flags().VisitAll(func(f *pflag.Flag) { in.kept = append(in.kept, f.Name) })
 	in.AddForService(c, unattended.Schedulers)
 	return c
 }
 
 // serviceOf returns a vault's service without its flags. Its name depends on the profile's folder alone.
-func serviceOf(c gateway.Config, user bool) (timer.Service, error) {
+func serviceOf(p protocol, c gateway.Config, user bool) (timer.Service, error) {
 	program, err := unattended.Program()
 	dir := cli.Absolute(c.Home.VaultDir(c.Name))
 	s := timer.Service{
-		Name: fmt.Sprintf("holdfast-s3-%.4x", sha256.Sum256([]byte(dir))), User: user, What: "S3 gateway of holdfast", Data: dir,
-		Args: []string{program, "serve", "s3", "--vault", c.Name, "--no-first-key"}, Env: unattended.HomeEnv(c.Home),
+		Name: fmt.Sprintf("holdfast-%s-%.4x", p.name, sha256.Sum256([]byte(dir))), User: user, What: p.title + " gateway of holdfast", Data: dir,
+		Args: []string{program, "serve", p.name, "--vault", c.Name, p.noFirst}, Env: unattended.HomeEnv(c.Home),
 		Final: []int{exit.NoVault.Code, exit.NoRight.Code, exit.Usage.Code, exit.Config.Code},
 	}
 	s.Dir = filepath.Join(cli.Absolute(c.Home.Dir), "services", s.Name)
@@ -99,8 +115,8 @@ func (in *installation) args(flags *pflag.FlagSet) (args []string) {
 		switch {
 		case !slices.Contains(in.kept, f.Name):
 			return
-		case f.Name == "domain":
-			values = in.door.domains
+		case in.given.repeated(f.Name) != nil:
+			values = in.given.repeated(f.Name)
 		case slices.Contains([]string{"tls-cert", "tls-key", "access-log"}, f.Name) && values[0] != "-":
 			values[0] = cli.Absolute(values[0])
 		}
@@ -111,8 +127,8 @@ func (in *installation) args(flags *pflag.FlagSet) (args []string) {
 	return args
 }
 
-func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSet) error {
-	if _, err := in.door.address(); err != nil {
+func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSet) (err error) {
+	if in.doors, err = in.given.doors(); err != nil {
 		return err
 	}
 	c, err := in.process.config(a)
@@ -125,16 +141,16 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 	if uid, known := owner.Of(c.Home.Dir); known && uid != os.Geteuid() { // root must not run what another user can change
 		return exit.WithHint(fmt.Errorf("%s belongs to another user", c.Home.Dir), exit.Usage, "run the command as that user")
 	}
-	own, err := serviceOf(c, in.User)
+	own, err := serviceOf(in.protocol, c, in.User)
 	if err != nil {
 		return err
 	}
 	own.Args = append(own.Args, in.args(flags)...)
-	s, err := unattended.PlanService(own, "holdfast s3 service install")
+	s, err := unattended.PlanService(own, in.protocol.command("install"))
 	if err != nil {
 		return err
 	}
-	m := serviceMessage{Vault: c.Name, Unit: s.Name, Scheduler: string(in.Scheduler), Log: in.Scheduler.ServiceLog(s.Service), DryRun: in.Dry}
+	m := serviceMessage{Vault: c.Name, Unit: s.Name, Scheduler: string(in.Scheduler), Log: in.Scheduler.ServiceLog(s.Service), DryRun: in.Dry, door: in.protocol.name}
 	if !in.Dry {
 		return in.install(ctx, a, c, s, m)
 	}
@@ -153,7 +169,7 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 	if err := stopService(ctx, c, s.Service, before); err != nil {
 		return err
 	}
-	door, readOnly, err := in.rehearse(ctx, a, c)
+	doors, readOnly, err := in.rehearse(ctx, a, c)
 	if err != nil {
 		if len(before) > 0 {
 			a.Warn("the earlier service is removed, so vault %s is not served until this command succeeds", c.Name)
@@ -162,70 +178,81 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 	}
 	if m.Lasting, err = in.InstallService(ctx, a, s); err != nil {
 		return exit.WithHint(fmt.Errorf("the gateway's service is not installed: %w", err), exit.Failed,
-			"fix the cause and run the same command again; or start the gateway yourself with holdfast serve s3")
+			"fix the cause and run the same command again; or start the gateway yourself with holdfast serve "+in.protocol.name)
 	}
 	var why error
-	if !unattended.AwaitService(ctx, func() bool { m.Endpoint, why = probe(ctx, c, door, readOnly); return why == nil }) {
+	var urls map[string]string
+	if !unattended.AwaitService(ctx, func() bool { urls, why = probe(ctx, c, doors, readOnly); return why == nil }) {
 		return exit.WithHint(fmt.Errorf("the service is installed, but its gateway is not ready: %w", cmp.Or(ctx.Err(), why)), exit.Failed,
 			m.Log+"; fix the cause and run the same command again")
 	}
-	if a.JSON {
+	if m.Endpoint = urls[in.protocol.name]; a.JSON {
 		a.Emit(m)
 	} else {
 		a.Printf("vault %s is served at %s, by service %s (%s)\n", c.Name, m.Endpoint, m.Unit, m.Scheduler)
 	}
 	a.Say("%s", m.Log)
-	_, err = makeFirstKey(ctx, a, c, m.Endpoint)
-	return err
+	for _, d := range doors {
+		if _, err := protocolOf(d.Name).makeFirst(ctx, a, c, urls[d.Name]); err != nil {
+			return err
+		}
+	}
+	return nil
 }
 
-// probe returns the service's endpoint once it is ready. A gateway that only reads is found by its address alone.
-func probe(ctx context.Context, c gateway.Config, rehearsed gateway.Door, readOnly bool) (endpoint string, err error) {
-	if readOnly {
-		return rehearsed.URL, gateway.ProbeS3(ctx, rehearsed)
+// probe returns the URLs of the service's doors once it is ready. A gateway that only reads is found by its address alone.
+func probe(ctx context.Context, c gateway.Config, rehearsed []gateway.Door, readOnly bool) (map[string]string, error) {
+	if !readOnly {
+		p, err := gateway.ProbeWriter(ctx, c.Home, c.Name)
+		return p.Doors, err
 	}
-	p, err := gateway.ProbeWriter(ctx, c.Home, c.Name)
-	return p.Doors[gateway.S3Door], err
+	urls := map[string]string{}
+	for _, d := range rehearsed {
+		urls[d.Name] = d.URL
+	}
+	return urls, gateway.ProbeDoor(ctx, rehearsed[0])
 }
 
 // rehearse starts the gateway here and stops it, so that a refusal is seen by a person and not only by a log.
-func (in *installation) rehearse(ctx context.Context, a *cli.App, c gateway.Config) (d gateway.Door, readOnly bool, err error) {
+func (in *installation) rehearse(ctx context.Context, a *cli.App, c gateway.Config) (opened []gateway.Door, readOnly bool, err error) {
 	t := &teller{a: a, begun: true}
 	c.Opened = t.opened
 	g, err := gateway.New(ctx, c)
 	if err != nil {
-		return d, false, err
+		return nil, false, err
 	}
 	t.readOnly = g.ReadOnly()
-	d, done, err := in.door.open(ctx, a, g, c)
+	opened, done, err := openAll(ctx, a, g, c, in.doors)
+	for _, f := range done {
+		defer f()
+	}
 	if err == nil {
-		defer done()
-		_, err = g.Start(ctx, d)
+		_, err = g.Start(ctx, opened...)
 	}
 	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTime)
 	defer cancel()
 	_ = g.Close(stopping) // the service commits what is left
-	return d, g.ReadOnly(), err
+	return opened, g.ReadOnly(), err
 }
 
-func serviceRemove(a *cli.App) *cobra.Command {
+func serviceRemove(a *cli.App, p protocol) *cobra.Command {
 	var user, dry bool
 	c := &cobra.Command{
-		Use: "remove", Short: "stop the S3 endpoint and remove its service; keys and buckets stay", Args: cli.Exactly(0),
-		Example: "  holdfast s3 service remove",
-		RunE:    func(c *cobra.Command, _ []string) error { return removeService(c.Context(), a, user, dry) },
+		Use: "remove", Short: "stop the " + p.title + " endpoint and remove its service; " + p.stays + " stay", Args: cli.Exactly(0),
+		Example: "  " + p.command("remove"),
+		RunE:    func(c *cobra.Command, _ []string) error { return removeService(c.Context(), a, p, user, dry) },
 	}
 	c.Flags().BoolVar(&user, "user", os.Geteuid() != 0, "remove this user's service instead of the system-wide one")
 	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "only print what would be removed")
 	return c
 }
 
-func removeService(ctx context.Context, a *cli.App, user, dry bool) error {
+func removeService(ctx context.Context, a *cli.App, p protocol, user, dry bool) error {
 	c, err := gateways.Config(a)
 	if err != nil {
 		return err
 	}
-	s, err := serviceOf(c, user)
+	s, err := serviceOf(p, c, user)
 	if err != nil {
 		return err
 	}
@@ -238,13 +265,13 @@ func removeService(ctx context.Context, a *cli.App, user, dry bool) error {
 	}
 	switch {
 	case a.JSON:
-		a.Emit(serviceRemovedMessage{Vault: c.Name, Unit: s.Name, Found: len(found) > 0, DryRun: dry})
+		a.Emit(serviceRemovedMessage{Vault: c.Name, Unit: s.Name, Found: len(found) > 0, DryRun: dry, door: p.name})
 	case len(found) == 0:
 		a.Printf("no service is installed for vault %s\n", c.Name)
 	case dry:
 		a.Printf("would stop the gateway and remove service %s\n", s.Name)
 	default:
-		a.Printf("stopped the gateway and removed service %s; keys and buckets stay\n", s.Name)
+		a.Printf("stopped the gateway and removed service %s; %s stay\n", s.Name, p.stays)
 	}
 	return nil
 }

@@ -27,6 +27,7 @@ type receiptMessage struct {
 	Holders    []receiptHolder    `json:"holders"`
 	Operators  int                `json:"operators_may_be_lost"`
 	Checkpoint *receiptCheckpoint `json:"checkpoint,omitempty"` // with --checkpoint
+	Root       *RootStatement     `json:"ipfs,omitempty"`       // in the receipt of an IPFS root
 }
 
 func (receiptMessage) MessageType() string { return "receipt" }

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"os"
+	"strings"
 
 	"github.com/spf13/cobra"
 
@@ -12,13 +13,14 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/rootreceipt"
 	"holdfast/ledger"
 	"holdfast/ledger/witness"
 	"holdfast/vault/devices"
 )
 
 // verifyFlags are the flags of `verify-receipt`.
-type verifyFlags struct{ vault, checkpoint string }
+type verifyFlags struct{ vault, checkpoint, digest string }
 
 func VerifyReceiptCommand(a *cli.App) *cobra.Command {
 	var f verifyFlags
@@ -27,7 +29,8 @@ func VerifyReceiptCommand(a *cli.App) *cobra.Command {
 		Long: "Verifies every signature in a receipt, from the vault's first charter on. Shows which members\n" +
 			"certified the snapshot and when, and which operators signed that they hold it. A receipt does\n" +
 			"not prove who the owner and the operators are: compare their keys with those they have\n" +
-			"published.",
+			"published.\n\n" +
+			"The receipt of an IPFS root also has the signed statement of the device that the root is in the commit.",
 		Example: "  holdfast verify-receipt shop.receipt\n  holdfast verify-receipt shop.receipt --vault bafyr4i... --checkpoint shop.tlog-proof",
 		RunE: func(_ *cobra.Command, args []string) error {
 			return verifyReceipt(a, args[0], f)
@@ -35,6 +38,7 @@ func VerifyReceiptCommand(a *cli.App) *cobra.Command {
 	}
 	c.Flags().StringVar(&f.vault, "vault", "", "require that the receipt belongs to the vault with this ID")
 	c.Flags().StringVar(&f.checkpoint, "checkpoint", "", "require that this checkpoint file includes the snapshot")
+	c.Flags().StringVar(&f.digest, "digest", "", "require that the file has this SHA-256, as recorded in a transaction")
 	return c
 }
 
@@ -43,11 +47,10 @@ func verifyReceipt(a *cli.App, path string, f verifyFlags) error {
 	if err != nil {
 		return err
 	}
-	p, err := ledger.ParseProof(file)
-	if err != nil {
-		return err
+	if got := rootreceipt.Digest(file); f.digest != "" && "0x"+strings.TrimPrefix(strings.ToLower(f.digest), "0x") != got {
+		return fmt.Errorf("%w: its digest is %s, and not the one given", ledger.ErrProof, got)
 	}
-	shown, err := p.Verify()
+	shown, root, err := verifyFile(file)
 	if err != nil {
 		return err
 	}
@@ -66,7 +69,7 @@ func verifyReceipt(a *cli.App, path string, f verifyFlags) error {
 			return err
 		}
 	}
-	printShown(a, shown, head)
+	printShown(a, shown, head, root)
 	return nil
 }
 
@@ -101,21 +104,27 @@ func checkWitnessed(path string, s ledger.Shown) (*witness.Checkpoint, error) {
 	return &c, err
 }
 
-func printShown(a *cli.App, s ledger.Shown, head *witness.Checkpoint) {
+func printShown(a *cli.App, s ledger.Shown, head *witness.Checkpoint, root *RootStatement) {
 	if a.JSON {
-		a.Emit(receiptMessageOf(s, head))
+		m := receiptMessageOf(s, head)
+		m.Root = root
+		a.Emit(m)
 		return
 	}
 	e, ch := s.Entry, s.Charter
 	a.Printf("vault %s   network %s\n", s.Chain.ID(), ch.Network)
-	a.Printf("snapshot %s%s, number %d of device %s\n", e.CID().Hex(), prose.Mark(s.Partial, " (partial)"), e.Height, e.Lane)
+	kind := "snapshot"
+	if root != nil {
+		kind = "commit"
+	}
+	a.Printf("%s %s%s, number %d of device %s\n", kind, e.CID().Hex(), prose.Mark(s.Partial, " (partial)"), e.Height, e.Lane)
 	a.Printf("certified %s: the median of the clocks of %d of %d members (a quorum is %d)\n", prose.StampText(s.Time()), len(s.Voters), len(ch.Members), ch.Quorum())
 	for _, v := range s.Voters {
 		a.Printf("  voted %-16s %s   %s\n", v.Member.Name, prose.StampText(v.Clock), v.Member.Operator)
 	}
 	what := "all of its data"
 	if !s.Whole {
-		what = "the data that it added; data shared with earlier snapshots is not covered"
+		what = "the data that it added; data shared with earlier " + kind + "s is not covered"
 	}
 	a.Printf("held: %s, %s (%s)\n", prose.Plural(s.Segments, "segment"), prose.FormatSize(s.Bytes), what)
 	for _, h := range s.Holders {
@@ -124,6 +133,9 @@ func printShown(a *cli.App, s ledger.Shown, head *witness.Checkpoint) {
 	a.Printf("%s\n", lossText(s.Losses))
 	if head != nil {
 		a.Printf("in the lane's checkpoint over %d entries, which has %s\n", head.Size, prose.Plural(len(head.Cosigners), "further signature"))
+	}
+	if root != nil {
+		printRoot(a, s, *root)
 	}
 }
 

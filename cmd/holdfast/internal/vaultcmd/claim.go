@@ -2,6 +2,7 @@ package vaultcmd
 
 import (
 	"context"
+	"slices"
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
@@ -127,13 +128,21 @@ func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Ri
 	}
 }
 
+// ipfsBucket is ipfs.Bucket, whose package would bring the IPLD libraries into most commands.
+const ipfsBucket = "_ipfs"
+
 // printBuckets names the buckets, and the commands that bring them back.
 func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
 	if len(names) == 0 {
 		return
 	}
 	a.Printf("%s: %s\n", prose.Plural(len(names), "bucket"), prose.Some(names))
-	a.Say("to get a bucket's objects as files: holdfast restore --bucket %s --target DIR", names[len(names)-1])
+	if i := slices.IndexFunc(names, func(name string) bool { return name != ipfsBucket }); i >= 0 {
+		a.Say("to get a bucket's objects as files: holdfast restore --bucket %s --target DIR", names[i])
+	}
+	if slices.Contains(names, ipfsBucket) {
+		a.Say("holdfast ipfs pins lists the IPFS roots; to get one: holdfast export car CID --output FILE")
+	}
 	if rights.CanWriteBuckets() {
 		a.Say("to replace their gateway with this machine: holdfast serve s3 --take-over --phrase-file KIT")
 		return

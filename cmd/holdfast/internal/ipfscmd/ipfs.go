@@ -1,0 +1,41 @@
+package ipfscmd
+
+import (
+	"strings"
+
+	"github.com/ipfs/go-cid"
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/servecmd"
+	"holdfast/internal/ipfs"
+	"holdfast/internal/ipfs/dag"
+)
+
+// Command returns holdfast ipfs.
+func Command(a *cli.App) *cobra.Command {
+	c := &cobra.Command{
+		Use: "ipfs", Short: "manage IPFS pins, published roots, tokens and the service", GroupID: cli.GroupStore,
+		Example: "  holdfast ipfs pins\n  holdfast ipfs publish bafybei...\n  holdfast ipfs token add laptop",
+	}
+	c.AddCommand(pinsCommand(a), unpinCommand(a), publishCommand(a), unpublishCommand(a), servecmd.TokenCommand(a), servecmd.IPFSServiceCommand(a))
+	return cli.Group(c)
+}
+
+// parseRoot reads a CID, also with /ipfs/ or ipfs:// before it.
+func parseRoot(text string) (cid.Cid, error) {
+	root, path, err := dag.ParsePath(text)
+	if err != nil {
+		return root, exit.UsageError(err)
+	}
+	if len(path) > 0 {
+		return root, exit.Usagef("give a CID without a path: %.80q", strings.Join(path, "/"))
+	}
+	return root, nil
+}
+
+func sizeText(s ipfs.Size) string {
+	return prose.Plural(int(s.Blocks), "block") + ", " + prose.FormatSize(s.Bytes)
+}
