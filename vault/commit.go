@@ -46,7 +46,7 @@ type commit struct {
 	stored   ownSegments              // of it, those that chunks need not be sent again of
 	partly   ownSegments              // of it, those that chunks are sent again of, but not for ever
 	doubted  unconfirmed              // of its shards, those that their holders may have lost
-	unheard  map[ident.PublicKey]bool // of its holders, those that greet and did not answer for their shards
+	unheard  map[ident.PublicKey]bool // of its holders, those that did not answer for their shards at the start
 	reused   []index.Segment          // earlier segments that the snapshot refers to
 	cut      *cutting                 // a checkpoint that is not final; nil: all that were begun are
 	last     ident.CID                // the newest checkpoint of this run

@@ -37,14 +37,14 @@ func (u unconfirmed) denied(seg index.Segment, shard int) bool {
 	return u[shardrpc.Ref{Segment: seg.CID, Index: shard}]
 }
 
-// isFound reports whether a node was up when the open round began.
+// isFound reports whether a node was up when the open round began. It is called before anything is placed.
 func (c *commit) isFound(node ident.PublicKey) bool {
 	_, ok := c.open.nodes[node]
 	return ok
 }
 
 // findLacking returns the holders that lack shards, by the members' word or their own, and notes those
-// that greet and do not answer for their shards.
+// that do not answer for their shards.
 func (c *commit) findLacking(ctx context.Context) map[ident.PublicKey]bool {
 	lacking, lost := c.Holders.Weights.Lacking(), c.Holders.Weights.Lost()
 	c.unheard = map[ident.PublicKey]bool{}
@@ -68,7 +68,19 @@ func (c *commit) findLacking(ctx context.Context) map[ident.PublicKey]bool {
 		}
 	}
 	ask(func(node ident.PublicKey) bool { return needed[node] }, lackingLimit)
+	c.noteUnfound()
 	return lacking
+}
+
+// noteUnfound counts the holders that have not greeted yet as unheard. One that greets later may have lost its disk.
+func (c *commit) noteUnfound() {
+	for _, seg := range c.before.Segments {
+		for _, node := range seg.Nodes {
+			if !c.isFound(node) {
+				c.unheard[node] = true
+			}
+		}
+	}
 }
 
 // thinWith returns the segments that one of these holders has a shard of, and that are not safe without

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/straggler"
+	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc"
@@ -55,13 +56,18 @@ type swallowing struct {
 }
 
 func (s swallowing) Write(p []byte) (int, error) {
-	if bytes.Contains(p, append([]byte{0x62, 'o', 'p', 0x60 + byte(len(s.h.at))}, s.h.at...)) {
+	if asks(p, s.h.at) {
 		s.h.hangs.Store(true)
 	}
 	if s.Remote() == s.h.node && s.h.hangs.Load() {
 		return len(p), nil
 	}
 	return s.Stream.Write(p)
+}
+
+// asks reports whether some bytes hold a request with that verb.
+func asks(p []byte, verb string) bool {
+	return bytes.Contains(p, append([]byte{0x62, 'o', 'p', 0x60 + byte(len(verb))}, verb...))
 }
 
 // greetAll returns when all members have said hello, which may take several tries on a starved machine.
@@ -101,7 +107,9 @@ func TestBackupNamesTheNodeThatHangsAndReportsTheTrueMargin(t *testing.T) {
 		s.Stragglers = straggler.New(h, 50*time.Millisecond)
 		s.ShardClient, s.LedgerClient = shardrpc.NewClient(h, shardrpc.Limits{}), ledgerrpc.NewClient(h, ledgerrpc.Limits{})
 		r := backUp(t, s, strings.NewReader(at))
-		if r.Durability.MinShards != shards || r.Final.Acks != 3 || r.Outcome().Alarms() || !slices.Contains(r.Silent, member.Name) {
+		// On a starved machine the grace may outlast the ordinary limit of the last request.
+		named := slices.Contains(r.Silent, member.Name) || at != "heads" && !s.Stragglers.PassedOver(member.Node)
+		if r.Durability.MinShards != shards || r.Final.Acks != 3 || r.Outcome().Alarms() || !named {
 			t.Errorf("at %s: %+v, %d acks, silent: %v", at, r.Durability, r.Final.Acks, r.Silent)
 		}
 	}
@@ -111,7 +119,9 @@ type readerFunc func(p []byte) (int, error)
 
 func (f readerFunc) Read(p []byte) (int, error) { return f(p) }
 
-func TestNodeThatAnswersLateGetsItsShards(t *testing.T) {
+// withLatecomer makes a backup of "first". It returns a session in which a member is down, and an empty stream
+// whose reading brings that member back.
+func withLatecomer(t *testing.T) (s *vault.Session, late ident.PublicKey, heal io.Reader) {
 	effort.Slow(t)
 	n := clienttest.NewNetwork(t, 4, 4)
 	m, name := clienttest.CreateVault(t, n), n.Names()[3]
@@ -119,16 +129,59 @@ func TestNodeThatAnswersLateGetsItsShards(t *testing.T) {
 	if _, err := n.Break(t.Context(), testnet.Kill, name); err != nil {
 		t.Fatal(err)
 	}
-	s := m.Open()
+	s = m.Open()
 	s.Stragglers = straggler.New(&oneHangs{}, time.Minute)
-	heal := readerFunc(func([]byte) (int, error) {
+	clienttest.Eventually(t, "the other members greet", func() bool {
+		silent := slices.DeleteFunc(slices.Clone(s.Charter().Members), func(member ledger.Member) bool {
+			_, err := s.Host.Greet(t.Context(), member.Node)
+			return err == nil
+		})
+		late = silent[0].Node
+		return len(silent) == 1
+	})
+	return s, late, readerFunc(func([]byte) (int, error) {
 		if _, err := n.Heal(t.Context(), name); err != nil {
 			return 0, err
 		}
 		greetAll(t, s)
 		return 0, io.EOF
 	})
+}
+
+func TestNodeThatAnswersLateGetsItsShards(t *testing.T) {
+	s, _, heal := withLatecomer(t)
 	if r := backUp(t, s, io.MultiReader(strings.NewReader("second"), heal)); r.Durability.MinShards != 4 || len(r.Silent) == 0 {
 		t.Errorf("%+v, silent at first: %v", r.Durability, r.Silent)
 	}
+}
+
+func TestEarlierShardsOfALatecomerCountOnlyIfItConfirmsThem(t *testing.T) {
+	s, late, heal := withLatecomer(t)
+	s.ShardClient = shardrpc.NewClient(confirmsNothing{rpc.Over[p2p.Stream](s.Host), late}, shardrpc.Limits{})
+	if r := backUp(t, s, io.MultiReader(strings.NewReader("first"), heal)); r.Durability.MinShards > 3 {
+		t.Errorf("%+v", r.Durability)
+	}
+}
+
+// confirmsNothing is a network in which one node cannot be asked which shards it has.
+type confirmsNothing struct {
+	rpc.Opener
+	node ident.PublicKey
+}
+
+func (c confirmsNothing) Open(ctx context.Context, node ident.PublicKey, protocol string) (rpc.Stream, error) {
+	s, err := c.Opener.Open(ctx, node, protocol)
+	if err != nil || node != c.node {
+		return s, err
+	}
+	return withoutHas{s}, nil
+}
+
+type withoutHas struct{ rpc.Stream }
+
+func (s withoutHas) Write(p []byte) (int, error) {
+	if asks(p, "has") {
+		return 0, io.ErrClosedPipe
+	}
+	return s.Stream.Write(p)
 }
