@@ -85,7 +85,7 @@ def mend_group(files, descriptor, start, offset, always_verify=False):
                 unproven.append((index, group))
             elif value == chaining_value(group, offset, root):
                 yield index, group
-            else:
+            elif bytes(512) not in group:  # sealed data has no such run: a sector is lost, and no search can help
                 damaged.append((index, group, value))
         yield from [] if always_verify else unproven
         yield from ((index, flip_bit(group, offset, root, value, suspects)) for index, group, value in damaged)
