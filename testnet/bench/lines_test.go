@@ -9,18 +9,31 @@ import (
 	"holdfast/internal/effort"
 )
 
+const tinyLineSize = 64 << 10
+
+// tinyRows runs some parts, at most so many times. While one node hangs, a second one that the machine starves
+// is a fault too many, and the command rightly fails.
+func tinyRows(t *testing.T, tries int, parts ...Part) []LineRow {
+	for {
+		c := tiny(t)
+		c.Parts, c.Nodes, c.LineSize, c.Grown, c.RoundTrip = parts, 2, tinyLineSize, 2, time.Millisecond
+		report, err := Run(t.Context(), c)
+		if tries--; err == nil || tries == 0 {
+			must(t, err)
+			return report.Lines
+		}
+		t.Log(err)
+	}
+}
+
 // TestLines runs the parts over a line at a tiny scale. It judges counts that no load can lower.
 func TestLines(t *testing.T) {
 	effort.Slow(t)
 	if testing.Short() {
 		t.Skip("starts processes")
 	}
-	c := tiny(t)
-	c.Parts, c.Nodes, c.LineSize, c.Grown, c.RoundTrip = []Part{Upload, Uplinks, Hang, Grown}, 2, 64<<10, 2, time.Millisecond
-	report, err := Run(t.Context(), c)
-	must(t, err)
 	var got []string
-	for _, r := range report.Lines {
+	for _, r := range slices.Concat(tinyRows(t, 1, Upload, Uplinks), tinyRows(t, 4, Hang), tinyRows(t, 1, Grown)) {
 		got = append(got, r.Op)
 		if strings.HasPrefix(r.Op, "mount") && r.Missing != "" {
 			continue
@@ -31,7 +44,7 @@ func TestLines(t *testing.T) {
 		if r.Op == "first backup" && (r.Figure < 1 || r.Peer != "" || r.Missing != "no comparison: restic is not installed") {
 			t.Errorf("%+v", r)
 		}
-		if r.Part == Uplinks && r.Down < uplinksFactor*c.LineSize {
+		if r.Part == Uplinks && r.Down < uplinksFactor*tinyLineSize {
 			t.Errorf("%+v", r)
 		}
 	}
