@@ -143,15 +143,17 @@ func (e election) head() (head, error) {
 			best = l
 		}
 	}
-	if best.head.Epoch > 0 {
-		return best.head, best.unusable
+	found := best.head.Epoch > 0
+	if !found {
+		best.head = emptyHead()
 	}
-	for _, l := range e.lanes {
-		if l.unusable != nil {
-			return emptyHead(), l.unusable
+	// Commits that cannot be read may be a successor's, if this device lacks the newest key.
+	if !found || !e.Recipient.IsZero() && canOpen(e.Terms) != nil {
+		for _, l := range e.lanes {
+			best.unusable = cmp.Or(best.unusable, l.unusable)
 		}
 	}
-	return emptyHead(), nil
+	return best.head, best.unusable
 }
 
 // rival returns the other lane with the highest claim. Its generation is 0 if there is none.
