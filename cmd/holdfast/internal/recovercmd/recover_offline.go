@@ -54,7 +54,7 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 			return exit.Usagef("--from, --snapshot, --list and --copy-to need --offline")
 		}
 		if f.bucket+f.at != "" {
-			return exit.Usagef("--bucket and --at need --offline; with a network, run holdfast recover without --target, and then holdfast restore --bucket NAME")
+			return exit.Usagef("--bucket and --at need --offline; with a network, recover without --target, and then run: holdfast restore --bucket NAME --target DIR")
 		}
 		if f.searchAll {
 			return exit.Usagef("--search-all needs --offline")
