@@ -5,6 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
+	"sync"
 
 	"holdfast/internal/ident"
 	"holdfast/internal/logs"
@@ -47,7 +49,9 @@ func (s *session) AppendLog(ctx context.Context, n logs.Name, offset, size int64
 		return fmt.Errorf("%w: the lane is another device's", shardrpc.ErrForbidden)
 	}
 	return s.writesLogs(ctx, func(p *volume.Stores) error {
-		data, err := s.receive(ctx, size, untilGone{r, p.Gone})
+		buffer := appendBuffers.Get().(*[]byte)
+		defer appendBuffers.Put(buffer)
+		data, err := s.receive(ctx, buffer, size, untilGone{r, p.Gone})
 		if err != nil {
 			return err
 		}
@@ -59,21 +63,23 @@ func (s *session) AppendLog(ctx context.Context, n logs.Name, offset, size int64
 	})
 }
 
-// receive reads size bytes into memory, which grows as they arrive.
-func (s *session) receive(ctx context.Context, size int64, r io.Reader) ([]byte, error) {
+var appendBuffers = sync.Pool{New: func() any { return new([]byte) }}
+
+// receive reads size bytes into a buffer, which grows only as they arrive.
+func (s *session) receive(ctx context.Context, buffer *[]byte, size int64, r io.Reader) ([]byte, error) {
 	r, done, err := s.receiving(ctx, traffic.ClassPut, r)
 	if err != nil {
 		return nil, err
 	}
 	defer done()
-	var data []byte
+	data := (*buffer)[:0]
 	for have := int64(0); have < size; have = int64(len(data)) {
-		next := make([]byte, min(size, max(256<<10, 4*have)))
-		copy(next, data)
-		if _, err := io.ReadFull(r, next[have:]); err != nil {
+		want := min(size, max(256<<10, 4*have))
+		data = slices.Grow(data, int(want-have))[:want]
+		*buffer = data
+		if _, err := io.ReadFull(r, data[have:]); err != nil {
 			return nil, err
 		}
-		data = next
 	}
 	return data, nil
 }
