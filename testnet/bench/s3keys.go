@@ -17,7 +17,7 @@ const (
 	defaultKeys = 1_000_000
 	minKeys     = 200
 	maxKeys     = 100_000_000 // their names have eight digits
-	keyContent  = 100         // bytes
+	keyContent  = 16          // bytes; more would only slow the filling
 	keysAtOnce  = 5000
 	listPage    = 1000
 )
