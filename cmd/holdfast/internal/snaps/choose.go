@@ -61,7 +61,7 @@ func NotInside(err error, snap catalog.Snapshot) error {
 		return err
 	}
 	if snap.Bucket != "" {
-		return exit.WithHint(err, exit.Failed, "see what is in the bucket: holdfast ls --bucket "+snap.Bucket)
+		return exit.WithHint(err, exit.Failed, "see what is in the bucket: holdfast ls --bucket "+snap.Bucket+" /")
 	}
 	return exit.WithHint(err, exit.Failed, fmt.Sprintf("snapshot %s holds %s; holdfast snapshots lists the others, and --path chooses among them", snap.ID()[:8], SourceText(snap)))
 }
