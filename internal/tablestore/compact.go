@@ -147,10 +147,10 @@ func (e *epoch) empty(ctx context.Context, logs map[uint64]bool) error {
 // SPEC: The transaction reads each row again, and replaces only chunks that it still names.
 func (e *epoch) move(ctx context.Context, seen []table.Row, logs map[uint64]bool) error {
 	c, err := e.appendAgain(ctx, e.store, seen, func(log uint64) bool { return logs[log] })
-	defer c.Close()
 	if err != nil {
 		return err
 	}
+	defer c.Close()
 	return e.update(ctx, false, func(t table.Tx) error {
 		placed, room := t.Chunks(c.upload), int64(table.MaxTransaction)
 		for _, old := range seen {

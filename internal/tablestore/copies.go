@@ -33,10 +33,14 @@ func (e *epoch) appendAgain(ctx context.Context, from table.Reader, rows []table
 	})
 	chunks = slices.Compact(chunks)
 	c := copies{&upload{store: e.store, epoch: e}, map[table.Chunk]int{}}
-	return c, from.Read(ctx, chunks, func(i int, plain []byte) error {
+	err := from.Read(ctx, chunks, func(i int, plain []byte) error {
 		c.index[chunks[i]] = i
 		return c.Add(ctx, plain)
 	})
+	if err != nil {
+		c.Close()
+	}
+	return c, err
 }
 
 // replace returns a row that names the copies in place of their originals. Placed is what the transaction says of the upload.

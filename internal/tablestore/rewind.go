@@ -113,10 +113,10 @@ func (e *epoch) restore(ctx context.Context, past *Snapshot, step []Difference, 
 		rows[i] = d.Then
 	}
 	c, err := e.appendAgain(ctx, past, rows, func(log uint64) bool { _, ok := shared[log]; return !ok })
-	defer c.Close()
 	if err != nil {
 		return err
 	}
+	defer c.Close()
 	return e.update(ctx, true, func(t table.Tx) error {
 		if e.ending.Load() { // no later commit would have it
 			return errRestarted

@@ -28,7 +28,7 @@ func (v *Volume) openLogs(p *Stores) (*logstore.Store, error) {
 // mainFree returns what the main volume can still take.
 func (p *Stores) mainFree(u store.Usage) int64 {
 	u.Used += p.logged.Load()
-	return p.disks.probes.free(p.dir, u)
+	return p.free(u)
 }
 
 // RoomForLog returns store.ErrFull unless the main volume has room for size bytes of a log, and all volumes

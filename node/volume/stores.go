@@ -35,7 +35,8 @@ type Stores struct {
 	Board  *audit.Board
 	Logs   *logstore.Store
 
-	logged atomic.Int64 // bytes that the logs take of the main volume
+	logged atomic.Int64            // bytes that the logs take of the main volume
+	free   func(store.Usage) int64 // of the main volume, as if it had no logs
 
 	lacks func(p *Stores, vault ident.CID, shards []custody.Shard) error // told of shards that are gone; may be nil
 
@@ -151,7 +152,7 @@ func (v *Volume) openDisk(ctx context.Context, name string, c disk.Config) (*dis
 // openPool makes one shelf of the main volume and the others. That one of those is not
 // there is no error.
 func (v *Volume) openPool(ctx context.Context, p *Stores) error {
-	p.Shelf = pool.New()
+	p.Shelf, p.free = pool.New(), func(u store.Usage) int64 { return v.Probes.free(p.dir, u) }
 	if err := p.Shelf.Add(pool.Volume{Name: settings.MainVolume, Free: p.mainFree}); err != nil {
 		return err
 	}

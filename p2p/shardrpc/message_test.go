@@ -88,7 +88,7 @@ func TestRefusalsBothWays(t *testing.T) {
 		10: shardrpc.ErrForbidden, 11: shardrpc.ErrUnknownVault, 12: shardrpc.ErrNotFound, 13: shardrpc.ErrFull,
 		14: shardrpc.ErrQuota, 15: shardrpc.ErrMismatch, 16: shardrpc.ErrCorrupt, 17: shardrpc.ErrPaused,
 		18: shardrpc.ErrRange, 19: shardrpc.ErrClock, 25: shardrpc.ErrRevoked, 26: shardrpc.ErrReleased,
-		27: logs.ErrFenced, 28: logs.ErrDiverged, 29: logs.ErrLeaving,
+		27: logs.ErrFenced, 28: logs.ErrDiverged, 29: logs.ErrLeaving, 30: shardrpc.ErrNotBuilt,
 		1: shardrpc.ErrInternal, 2: shardrpc.ErrBadRequest, 3: shardrpc.ErrBusy,
 	}
 	if len(shardrpc.Refusals) != len(want) {

@@ -152,7 +152,8 @@ func TestUplinkStaysFullWhileRowsAreBuilt(t *testing.T) {
 		begun := time.Now()
 		c := b.backUp(size)
 		sent := b.line.sent.Load()
-		if idle := time.Since(begun) - time.Second*time.Duration(sent)/2_500_000; c.Incomplete != 0 || sent > size*102/100 || idle > building*3/2 {
+		// Padding depends on where chunks are cut. One more row of a full segment would add 23 %.
+		if idle := time.Since(begun) - time.Second*time.Duration(sent)/2_500_000; c.Incomplete != 0 || sent > size*115/100 || idle > building*3/2 {
 			t.Errorf("%d bytes sent for %d, the line was idle for %v, %d shards are missing", sent, size, idle, c.Incomplete)
 		}
 	})
