@@ -164,6 +164,7 @@ func (s *servedStage) loops(after string) {
 // would remove a shard as it can be made, and verbs that there are not.
 func (s *servedStage) everything(p persona) map[string]func(ctx context.Context) error {
 	all := s.ofShards(p)
+	maps.Copy(all, s.ofLogs(p))
 	maps.Copy(all, s.ofReading(p))
 	maps.Copy(all, s.ofVoting(p))
 	maps.Copy(all, s.ofReleasing(p))
