@@ -29,12 +29,8 @@ func Expand(dst, stored []byte, coding Coding, size int) ([]byte, error) {
 	}
 }
 
-// Room behind the output. The decoder copies in wide steps, and is a fifth faster, only while a whole
-// block of 128 KiB and the slack still fit. The longer room is used where dst has it.
-const (
-	slack      = 16
-	blockSlack = 128<<10 + slack
-)
+// slack is room behind the output in which the decoder is faster.
+const slack = 16
 
 func expandZstd(dst, stored []byte, size int) ([]byte, error) {
 	if !isFrame(stored, size) {
@@ -43,7 +39,7 @@ func expandZstd(dst, stored []byte, size int) ([]byte, error) {
 	d := takeDecoder()
 	defer decoders.Put(d)
 	dst = slices.Grow(dst[:0], size+slack)
-	plain, err := d.DecodeAll(stored, dst[:0:min(cap(dst), size+blockSlack)])
+	plain, err := d.DecodeAll(stored, dst[:0:size+slack])
 	if err != nil || len(plain) != size {
 		return nil, fmt.Errorf("expand chunk: %w: zstd frame is damaged", ErrChunk)
 	}
