@@ -75,7 +75,7 @@ func slotOf(buf []byte, slot int, row int64) []byte {
 }
 
 // candidates returns the row that each slot begins with, its own if its holder is
-// in good repute, and all other rows that are with somebody, suspects last. Good
+// in good repute, and all other rows that have a holder, suspects last. Good
 // are the rows of all holders in good repute.
 func (r *Reader) candidates(t *target) (first, spare, good []int) {
 	var suspects []int

@@ -212,7 +212,7 @@ type restoring struct {
 	cancel  context.CancelCauseFunc
 	jobs    chan *restoreJob
 	ahead   *semaphore.Weighted // of the jobs that wait
-	back    *direct.WriteBack   // nil if nobody waits for the disk
+	back    *direct.WriteBack   // nil if the restore does not flush
 	deep    sync.Mutex          // held by the file that has manyBuffers
 	times   restoredTimes
 	owners  localOwners
