@@ -94,7 +94,7 @@ func (n *Network) wipe(ctx context.Context, name string) error {
 	if err := os.Remove(filepath.Join(volume, disk.MarkerName)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := emptyFolder(volume); err != nil {
+	if err := emptyFolder(ctx, name, volume); err != nil {
 		return err
 	}
 	if !n.state(name).up() {
@@ -103,21 +103,25 @@ func (n *Network) wipe(ctx context.Context, name string) error {
 	return n.awaitState(ctx, name, node.StatePaused)
 }
 
-// emptyFolder removes what is in a folder, and again if something came meanwhile.
-func emptyFolder(dir string) error {
-	const tries = 10
+// emptyFolder removes what is in a node's folder until nothing is left. The node may add files
+// meanwhile, and Windows removes its open files only when it has noticed and closed them.
+func emptyFolder(ctx context.Context, name, dir string) error {
 	var failed error
-	for range tries {
+	err := within(ctx, name, func() bool {
 		left, err := os.ReadDir(dir)
 		if errors.Is(err, fs.ErrNotExist) || err == nil && len(left) == 0 {
-			return nil
+			return true
 		}
 		failed = err
 		for _, e := range left {
 			failed = errors.Join(failed, os.RemoveAll(filepath.Join(dir, e.Name())))
 		}
+		return false
+	})
+	if err != nil {
+		return errors.Join(fmt.Errorf("%s is not empty: %w", dir, err), failed)
 	}
-	return errors.Join(fmt.Errorf("%s is not empty", dir), failed)
+	return nil
 }
 
 // fill takes away the node's free space: it is started again with a capacity of what

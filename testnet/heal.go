@@ -58,7 +58,7 @@ func (n *Network) renewIfWiped(ctx context.Context, name string) error {
 	if err := n.runner.stop(ctx, name, dir); err != nil {
 		return err
 	}
-	if err := emptyFolder(volume); err != nil {
+	if err := emptyFolder(ctx, name, volume); err != nil {
 		return err
 	}
 	key, operator, err := identity.ReadKeyFile(n.OperatorKey(n.OperatorOf(name)), identity.OperatorKey)
