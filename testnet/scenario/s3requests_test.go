@@ -53,12 +53,10 @@ func (b *bucketClient) send(method, path string, body []byte, header http.Header
 	}
 	r, err := http.NewRequest(method, *endpoint+"/shop"+path, bytes.NewReader(body))
 	if err == nil {
-		sum := fmt.Sprintf("%x", sha256.Sum256(body))
 		if header != nil {
 			r.Header = header
 		}
-		r.Header.Set("X-Amz-Content-Sha256", sum)
-		err = v4.NewSigner().SignHTTP(context.Background(), aws.Credentials{AccessKeyID: testKeyID, SecretAccessKey: testSecret}, r, sum, "s3", "us-east-1", time.Now())
+		err = signS3(r, body, aws.Credentials{AccessKeyID: testKeyID, SecretAccessKey: testSecret})
 	}
 	if err != nil {
 		b.t.Error(err)
@@ -73,6 +71,12 @@ func (b *bucketClient) send(method, path string, body []byte, header http.Header
 		return s3Answer{sent: true}
 	}
 	return s3Answer{true, response.StatusCode, response.Header.Get(s3.StaleHeader) != "", body}
+}
+
+func signS3(r *http.Request, body []byte, key aws.Credentials) error {
+	sum := fmt.Sprintf("%x", sha256.Sum256(body))
+	r.Header.Set("X-Amz-Content-Sha256", sum)
+	return v4.NewSigner().SignHTTP(context.Background(), key, r, sum, "s3", "us-east-1", time.Now())
 }
 
 func etagOf(body []byte) string { return fmt.Sprintf(`"%x"`, md5.Sum(body)) }

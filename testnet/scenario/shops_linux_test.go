@@ -63,9 +63,6 @@ func TestFiveShops(t *testing.T) {
 	}
 }
 
-// kitOnPage is the file into which a shop has typed its printed kit.
-const kitOnPage = "kit.txt"
-
 // highStreet is the shops, and what their people remember between two commands.
 type highStreet struct {
 	t       *testing.T
@@ -77,11 +74,16 @@ type highStreet struct {
 	leaving func() answer     // waits until node leave has ended
 }
 
-func newHighStreet(t *testing.T) *highStreet {
+// newStreet skips the test on a machine where tills would not keep to their folders.
+func newStreet(t *testing.T) *street.Street {
 	if _, err := os.Stat("/run/systemd/system"); err == nil || nodehost.Installed() {
 		t.Skip("the shops would install their services in this machine's systemd, or use its package's folder")
 	}
-	s := street.New(t)
+	return street.New(t)
+}
+
+func newHighStreet(t *testing.T) *highStreet {
+	s := newStreet(t)
 	h := &highStreet{t: t, street: s, tills: map[string]*till{}, codes: map[string]string{}}
 	for _, name := range []string{"bakery", "books", "florist"} {
 		h.tills[name] = newTill(t, name, s.Public())
@@ -116,10 +118,9 @@ func (h *highStreet) typeAll(page []prompt) {
 
 // fill adds what a person supplies to a command.
 func (h *highStreet) fill(shop string, p prompt) []string {
-	own := strings.NewReplacer("CODE", h.codes[shop], "/srv/shop", h.tills[shop].files(), "500GB", "500MB")
 	var args []string
 	for _, arg := range p.args {
-		args = append(args, own.Replace(arg))
+		args = append(args, h.tills[shop].own(strings.ReplaceAll(arg, "CODE", h.codes[shop])))
 	}
 	if p.is("setup") || p.is("vault", "change") {
 		args = append(args, "--yes")
@@ -181,10 +182,7 @@ func (h *highStreet) after(p prompt, a answer) {
 		h.codes[p.args[2]] = codeIn(a)
 	case p.is("setup"):
 		h.owners = append(h.owners, p.shop)
-		m := h.tills[p.shop]
-		kits := filepath.Join(m.home(), ".config", "holdfast", "kit")
-		must(h.t, os.Rename(filepath.Join(kits, "shop-kit.txt"), filepath.Join(m.dir, kitOnPage)))
-		must(h.t, os.RemoveAll(kits))
+		h.tills[p.shop].putKitAway()
 	}
 }
 

@@ -26,6 +26,7 @@ type till struct {
 	name  string
 	host  *street.Host
 	dir   string // the working folder; it holds the home, the shop's files and the fake schedulers
+	words string // what its user types when asked for a secret
 	power *exec.Cmd
 	plug  io.Closer
 }
@@ -58,6 +59,24 @@ func newTill(t *testing.T, name string, host *street.Host) *till {
 
 func (m *till) home() string  { return filepath.Join(m.dir, "home") }
 func (m *till) files() string { return filepath.Join(m.dir, "srv", "shop") }
+
+// own adapts an argument of a page: an absolute path moves into the machine's folder, and the offer fits any disk.
+func (m *till) own(arg string) string {
+	if before, path, ok := strings.Cut(arg, "/"); ok && (before == "" || before == "latest:") {
+		return before + filepath.Join(m.dir, path)
+	}
+	return strings.ReplaceAll(arg, "500GB", "500MB")
+}
+
+// kitOnPage is the file into which a shop has typed its printed kit.
+const kitOnPage = "kit.txt"
+
+// putKitAway leaves only that file of the kit that setup has written.
+func (m *till) putKitAway() {
+	kits := filepath.Join(m.home(), ".config", "holdfast", "kit")
+	must(m.t, os.Rename(filepath.Join(kits, "shop-kit.txt"), filepath.Join(m.dir, kitOnPage)))
+	must(m.t, os.RemoveAll(kits))
+}
 
 func (m *till) command(ctx context.Context, name string, args ...string) *exec.Cmd {
 	c := exec.CommandContext(ctx, name, args...)
@@ -93,7 +112,7 @@ type answer struct {
 func (a answer) String() string { return fmt.Sprintf("%s\n%s(exit %d)", a.line, a.out, a.code) }
 
 // text is the output without its line breaks.
-func (a answer) text() string { return strings.Join(strings.Fields(a.out), " ") }
+func (a answer) text() string { return oneLine(a.out) }
 
 // run runs the program once.
 func (m *till) run(args ...string) answer {
@@ -104,20 +123,29 @@ func (m *till) run(args ...string) answer {
 	if err != nil && c.ProcessState == nil {
 		out = fmt.Appendln(out, err)
 	}
-	return answer{m.name + "$ holdfast " + strings.Join(args, " "), c.ProcessState.ExitCode(), string(out)}
+	return m.answer(args, c.ProcessState, string(out))
 }
 
-// runUntil repeats a command until its answer is final or the patience is over, and logs the first and the last one.
+// answer takes a nil state for a command that did not start.
+func (m *till) answer(args []string, state *os.ProcessState, out string) answer {
+	return answer{m.name + "$ holdfast " + strings.Join(args, " "), state.ExitCode(), out}
+}
+
 func (m *till) runUntil(final func(answer) bool, args ...string) answer {
+	return m.tryUntil(final, func() answer { return m.run(args...) })
+}
+
+// tryUntil repeats a command until its answer is final or the patience is over, and logs the first and the last one.
+func (m *till) tryUntil(final func(answer) bool, try func() answer) answer {
 	began := time.Now()
-	a := m.run(args...)
+	a := try()
 	if !final(a) {
 		m.t.Logf("%v, and again", a)
 	}
-	for p := newPatience(); !final(a) && p.lasts() && m.t.Context().Err() == nil; a = m.run(args...) {
+	for p := newPatience(); !final(a) && p.lasts() && m.t.Context().Err() == nil; a = try() {
 		pause(m.t.Context())
 	}
-	m.t.Logf("%.3000v after %v", a, time.Since(began).Round(time.Second))
+	m.t.Logf("%.3000v after %v", a, time.Since(began).Round(100*time.Millisecond))
 	return a
 }
 

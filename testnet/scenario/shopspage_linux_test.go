@@ -1,54 +1,24 @@
 package scenario
 
-import (
-	"os"
-	"regexp"
-	"slices"
-	"strings"
-	"testing"
-)
+import "testing"
 
 // This file reads the commands of the manual's page for five shops.
 
-const shopsPage = "../../docs/start/five-shops.md"
-
-// prompt is a command of the page.
-type prompt struct {
-	shop string // or everyOwner
-	args []string
-}
+const shopsPage = "five-shops.md"
 
 // everyOwner stands on the page for all shops that have a vault.
 const everyOwner = "each"
 
-func (p prompt) is(words ...string) bool {
-	return len(p.args) >= len(words) && slices.Equal(p.args[:len(words)], words)
-}
-
-// readShopsPage returns the commands below each heading. It fails if a prompt is followed by another program.
-func readShopsPage(t *testing.T) map[string][]prompt {
-	t.Helper()
-	text, err := os.ReadFile(shopsPage)
-	must(t, err)
-	parts, heading, command := map[string][]prompt{}, "", regexp.MustCompile(`^ +(\w*)\$ +(\S+)(.*)`)
-	for line := range strings.Lines(string(text)) {
-		if h, ok := strings.CutPrefix(line, "## "); ok {
-			heading = strings.TrimSpace(h)
-		}
-		if m := command.FindStringSubmatch(line); m != nil {
-			if m[1] == "" || m[2] != "holdfast" {
-				t.Fatalf("%s: not a shop's holdfast command: %s", shopsPage, line)
-			}
-			parts[heading] = append(parts[heading], prompt{m[1], strings.Fields(m[3])})
-		}
-	}
-	return parts
-}
-
 // shopsParts returns the page's three parts, which hold all of its commands.
 func shopsParts(t *testing.T) (setUp, replace, recovery []prompt) {
 	t.Helper()
-	parts := readShopsPage(t)
+	parts := map[string][]prompt{}
+	for _, p := range readPage(t, shopsPage).prompts {
+		if p.shop == "" {
+			t.Fatalf("%s names no shop for %v", shopsPage, p)
+		}
+		parts[p.heading] = append(parts[p.heading], p)
+	}
 	setUp, replace, recovery = parts["Set up"], parts["A sixth shop replaces one that leaves"], parts["The founder's machine is destroyed"]
 	if len(parts) != 3 || len(setUp) == 0 || len(replace) == 0 || len(recovery) == 0 {
 		t.Fatalf("%s has other parts than the scenario types: %v", shopsPage, parts)

@@ -39,6 +39,11 @@ func Start(t testing.TB) *Server {
 	if err != nil {
 		t.Fatal(err)
 	}
+	return Serve(t, l)
+}
+
+// Serve starts a server on a listener, which it closes.
+func Serve(t testing.TB, l net.Listener) *Server {
 	s := &Server{listener: l, changed: make(chan struct{}), letters: map[string][]notify.Letter{}, failures: map[string]int{}}
 	var group sync.WaitGroup
 	ended := make(chan struct{})

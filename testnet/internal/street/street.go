@@ -2,8 +2,10 @@ package street
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
+	"net"
 	"net/netip"
 	"os"
 	"os/exec"
@@ -127,6 +129,27 @@ func (h *Host) Unplug() {
 
 // Start starts a command on h. The caller waits for it.
 func (h *Host) Start(c *exec.Cmd) error { return h.space.do(c.Start) }
+
+// Listen opens a free TCP port of h for the test itself.
+func (h *Host) Listen() (l net.Listener, err error) {
+	err = h.space.do(func() (err error) {
+		l, err = net.Listen("tcp", netip.AddrPortFrom(h.IP, 0).String())
+		return err
+	})
+	return l, err
+}
+
+// Dial connects from h to a numeric address. It may be called from any goroutine.
+func (h *Host) Dial(ctx context.Context, network, address string) (c net.Conn, err error) {
+	if _, err := netip.ParseAddrPort(address); err != nil {
+		return nil, err // a name would be looked up outside the street
+	}
+	err = h.space.do(func() (err error) {
+		c, err = new(net.Dialer).DialContext(ctx, network, address)
+		return err
+	})
+	return c, err
+}
 
 // Run runs a command on h, and returns its standard output and error together.
 func (h *Host) Run(c *exec.Cmd) ([]byte, error) { return h.space.output(c) }
