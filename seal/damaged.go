@@ -7,6 +7,7 @@ import (
 	"crypto/sha256"
 	"encoding/binary"
 	"io"
+	"slices"
 
 	"filippo.io/age"
 	"golang.org/x/crypto/chacha20poly1305"
@@ -67,7 +68,10 @@ type singlePieces struct {
 
 // ReadAt takes only whole pieces inside the file, as pieces asks for them.
 func (s singlePieces) ReadAt(p []byte, off int64) (n int, err error) {
-	buf := make([]byte, sealedPiece)
+	pooled := takeBuffer()
+	defer buffers.Put(pooled)
+	*pooled = slices.Grow((*pooled)[:0], sealedPiece)
+	buf := (*pooled)[:sealedPiece]
 	for ; n < len(p); off += pieceSize {
 		lo, hi := CipherRange(s.header, off, 1)
 		var nonce [chacha20poly1305.NonceSize]byte // the piece's number, and a flag for the last
@@ -78,11 +82,11 @@ func (s singlePieces) ReadAt(p []byte, off int64) (n int, err error) {
 		if err := readFull(s.src, buf[:hi-lo], lo); err != nil {
 			return 0, err
 		}
-		plain, err := s.aead.Open(buf[:0], nonce[:], buf[:hi-lo], nil)
-		if err != nil {
+		plain, err := s.aead.Open(p[n:n:len(p)], nonce[:], buf[:hi-lo], nil)
+		if err != nil || n+len(plain) > len(p) {
 			return 0, ErrSealed
 		}
-		n += copy(p[n:], plain)
+		n += len(plain)
 	}
 	return n, nil
 }

@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"strings"
+	"sync/atomic"
 
 	"filippo.io/age"
 )
@@ -89,11 +90,24 @@ func ageRecipients(rs []Recipient) ([]age.Recipient, error) {
 	}
 	as := make([]age.Recipient, len(rs))
 	for i, r := range rs {
-		a, err := age.ParseHybridRecipient(r.text)
-		if err != nil {
-			return nil, fmt.Errorf("seal to recipient %d: %w", i, ErrRecipient)
+		p := lastRecipient.Load()
+		if p == nil || p.Recipient != r {
+			a, err := age.ParseHybridRecipient(r.text)
+			if err != nil {
+				return nil, fmt.Errorf("seal to recipient %d: %w", i, ErrRecipient)
+			}
+			p = &parsedRecipient{r, a}
+			lastRecipient.Store(p)
 		}
-		as[i] = a
+		as[i] = p.age
 	}
 	return as, nil
+}
+
+// lastRecipient saves parsing the same recipient for each section, which costs half as much as sealing to it.
+var lastRecipient atomic.Pointer[parsedRecipient]
+
+type parsedRecipient struct {
+	Recipient
+	age *age.HybridRecipient
 }

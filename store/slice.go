@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"sync"
 
 	"holdfast/internal/ident"
 
@@ -55,7 +56,12 @@ func (s Slice) Verify(w io.Writer, r io.Reader) error {
 		return err
 	}
 	left := io.LimitedReader{R: r, N: s.Len()}
-	in := bufio.NewReaderSize(&left, 4*GroupSize)
+	in := sliceReaders.Get().(*bufio.Reader)
+	in.Reset(&left)
+	defer func() {
+		in.Reset(nil)
+		sliceReaders.Put(in)
+	}()
 	// SPEC: The length is not covered by the hash and MUST be compared with r first.
 	prefix, err := in.Peek(prefixSize)
 	if err != nil {
@@ -73,6 +79,8 @@ func (s Slice) Verify(w io.Writer, r io.Reader) error {
 	}
 	return nil
 }
+
+var sliceReaders = sync.Pool{New: func() any { return bufio.NewReaderSize(nil, 4*GroupSize) }}
 
 func sliceError(err error) error {
 	if errors.Is(err, io.EOF) {
