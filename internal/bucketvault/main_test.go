@@ -184,8 +184,9 @@ func (g *gateway) commit(needs ...segment) (ident.CID, segment) {
 func reads(t *testing.T, l tablestore.Ledger, seg segment) {
 	t.Helper()
 	for row, want := range seg.rows {
-		if got := must(l.ReadRow(t.Context(), seg.id, row, 17_000, 20_000))(t); !bytes.Equal(got, want[17_000:37_000]) {
-			t.Errorf("row %d has other bytes", row)
+		got := make([]byte, 20_000)
+		if err := l.ReadRow(t.Context(), seg.id, row, 17_000, got); err != nil || !bytes.Equal(got, want[17_000:37_000]) {
+			t.Errorf("row %d has other bytes: %v", row, err)
 		}
 	}
 }

@@ -33,6 +33,7 @@ type extent struct {
 	row      int
 	from, to int64
 	data     []byte
+	pooled   bool // data is a Buffer that nothing else uses
 }
 
 // parts calls f for each part of a span that lies in one row, with its distance from the span's start.
@@ -74,6 +75,16 @@ func Fetch(ctx context.Context, code erasure.Code, rows []Row, spans []Span) (*F
 	})...)
 }
 
+// Release recycles the memory. No section may be read afterwards.
+func (f *Fetched) Release() {
+	for _, e := range f.extents {
+		if e.pooled {
+			Recycle(e.data)
+		}
+	}
+	f.extents = nil
+}
+
 type fetchedRow struct {
 	index int
 	data  []byte
@@ -86,6 +97,7 @@ func (e *extent) fetch(ctx context.Context, code erasure.Code, rows []Row) ([]by
 		return nil, ErrUnreadable
 	}
 	if rows[0].Verified && rows[0].Index == e.row {
+		e.pooled = true
 		return rows[0].read(ctx, e.from, e.to-e.from)
 	}
 	return e.hedge(ctx, code, rows)

@@ -29,7 +29,8 @@ type Row struct {
 	Size  int64
 	// Read returns size bytes at an offset, which lie within Size. The caller does not change them.
 	Read func(ctx context.Context, offset, size int64) ([]byte, error)
-	// Verified says that Read returns only bytes of a committed segment. Their signatures are not checked again.
+	// Verified says that Read returns only bytes of a committed segment, in a Buffer that is then the caller's.
+	// Their signatures are not checked again.
 	Verified bool
 	Health   *Health // may be nil
 }

@@ -18,9 +18,9 @@ const (
 	// logSize is where a log ends: k times the length of its rows.
 	logSize = 32 << 20
 
-	// How many records may be on their way before a batch that is wanted, or one that is full, has to wait.
-	wantedInFlight = 2
-	fullInFlight   = 4
+	// fullInFlight is how many records may be on their way before a full batch has to wait. Another batch waits
+	// for all of them: each holder appends one after another, so it would only make the groups smaller.
+	fullInFlight = 4
 )
 
 // Refusals of a Writer, besides logs.ErrFull. What was added before may still become durable.
@@ -270,7 +270,7 @@ func (w *Writer) cut() *Batch {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	b := w.batch
-	due := b.wanted && len(w.flight) < wantedInFlight || b.full() && len(w.flight) < fullInFlight
+	due := b.wanted && len(w.flight) == 0 || b.full() && len(w.flight) < fullInFlight
 	if !due || w.failure != nil {
 		return nil
 	}

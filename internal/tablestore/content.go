@@ -206,6 +206,7 @@ func (c *content) fill(ctx context.Context, g *group) error {
 	}
 	if err == nil {
 		err = c.decode(ctx, g, log, fetched, keys)
+		fetched.Release()
 	}
 	if err != nil && ctx.Err() == nil {
 		return fmt.Errorf("read log %d: %w: %w", number, table.ErrUnavailable, err)

@@ -32,8 +32,8 @@ type Ledger interface {
 	Seats(ctx context.Context, before []Seat) ([]Seat, error)
 	// Logs returns a node's logs. It does not dial.
 	Logs(node ident.PublicKey) logs.Holder
-	// ReadRow returns verified bytes of one row of a committed segment, and rebuilds them if its holder is slow or gone.
-	ReadRow(ctx context.Context, segment ident.CID, row int, offset, size int64) ([]byte, error)
+	// ReadRow fills dst with verified bytes of one row of a committed segment, and rebuilds them if its holder is slow or gone.
+	ReadRow(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte) error
 	// Commit collects the receipts and makes the entry final.
 	Commit(ctx context.Context, d Draft) (Commit, error)
 	// Hold keeps a commit until a time.
@@ -46,7 +46,7 @@ type Ledger interface {
 type Commits interface {
 	Sync(ctx context.Context) (Standing, error)
 	Manifest(ctx context.Context, entry ident.CID) ([]byte, error)
-	ReadRow(ctx context.Context, segment ident.CID, row int, offset, size int64) ([]byte, error)
+	ReadRow(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte) error
 }
 
 // Standing is what the members show at one moment.

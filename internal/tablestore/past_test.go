@@ -108,11 +108,11 @@ func (a alone) Sync(ctx context.Context) (tablestore.Standing, error) {
 	return s, err
 }
 
-func (a alone) ReadRow(ctx context.Context, segment ident.CID, row int, offset, size int64) ([]byte, error) {
+func (a alone) ReadRow(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte) error {
 	if !slices.Contains(a.entry.Segments(), segment) {
-		return nil, errors.New("the commit does not refer to this segment")
+		return errors.New("the commit does not refer to this segment")
 	}
-	return a.Client.ReadRow(ctx, segment, row, offset, size)
+	return a.Client.ReadRow(ctx, segment, row, offset, dst)
 }
 
 func eachCommitStandsAlone(t *testing.T, v *memvault.Vault) {

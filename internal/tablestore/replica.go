@@ -148,7 +148,8 @@ func (r *replica) chain(h head, source journal.Source) journal.Chain {
 func (r *replica) segmentRows(l closedLog, failed func(error)) (rows []journal.Row) {
 	for i := range int(l.K) {
 		rows = append(rows, journal.Row{Index: i, Size: int64(l.Size), Verified: true, Read: func(ctx context.Context, offset, size int64) ([]byte, error) {
-			p, err := r.commits.ReadRow(ctx, l.Segment, i, offset, size)
+			p := journal.Buffer(int(size))
+			err := r.commits.ReadRow(ctx, l.Segment, i, offset, p)
 			if err != nil && failed != nil {
 				failed(err)
 			}

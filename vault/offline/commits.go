@@ -106,12 +106,11 @@ func (c commits) Manifest(_ context.Context, id ident.CID) ([]byte, error) {
 }
 
 // ReadRow notes a segment that is short of shards.
-func (c commits) ReadRow(ctx context.Context, segment ident.CID, row int, offset, size int64) ([]byte, error) {
-	p := make([]byte, size)
-	err := c.reader.ReadRow(ctx, segment, row, offset, p)
+func (c commits) ReadRow(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte) error {
+	err := c.reader.ReadRow(ctx, segment, row, offset, dst)
 	if isLost(err) && ctx.Err() == nil {
 		c.v.short.addWanted(segment)
-		return nil, errLost{}
+		return errLost{}
 	}
-	return p, err
+	return err
 }

@@ -17,18 +17,15 @@ import (
 )
 
 // ReadRow implements tablestore.Ledger.
-func (l *Ledger) ReadRow(ctx context.Context, segment ident.CID, row int, offset, size int64) ([]byte, error) {
-	if size < 0 || size > erasure.MaxSegment {
-		return nil, fmt.Errorf("read segment %.8s: %w: %d bytes", segment.Hex(), shardrpc.ErrRange, size)
-	}
-	p, err := make([]byte, size), l.describe(ctx, segment)
+func (l *Ledger) ReadRow(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte) error {
+	err := l.describe(ctx, segment)
 	if err == nil {
-		err = l.rows.ReadRow(ctx, segment, row, offset, p)
+		err = l.rows.ReadRow(ctx, segment, row, offset, dst)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("read segment %.8s: %w", segment.Hex(), err)
+		return fmt.Errorf("read segment %.8s: %w", segment.Hex(), err)
 	}
-	return p, nil
+	return nil
 }
 
 // describe makes sure that a segment's place and descriptor are known. It waits for the replica only

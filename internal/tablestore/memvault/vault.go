@@ -1,7 +1,6 @@
 package memvault
 
 import (
-	"bytes"
 	"context"
 	"errors"
 	"fmt"
@@ -320,19 +319,18 @@ func (c *Client) Seats(ctx context.Context, before []tablestore.Seat) (seats []t
 func (c *Client) Logs(node ident.PublicKey) logs.Holder { return holder{c, c.vault.node(node)} }
 
 // ReadRow implements tablestore.Ledger.
-func (c *Client) ReadRow(ctx context.Context, segment ident.CID, row int, offset, size int64) (p []byte, err error) {
-	err = c.call(ctx, "ReadRow", func() error {
+func (c *Client) ReadRow(ctx context.Context, segment ident.CID, row int, offset int64, dst []byte) error {
+	return c.call(ctx, "ReadRow", func() error {
 		rows, err := c.vault.rows(segment, func(n *Node) bool { return n.answers() && n.mode != Lying })
 		if err != nil {
 			return err
 		}
-		if offset+size > int64(len(rows[row])) {
+		if offset+int64(len(dst)) > int64(len(rows[row])) {
 			return errors.New("the range is outside the row")
 		}
-		p = bytes.Clone(rows[row][offset : offset+size])
+		copy(dst, rows[row][offset:])
 		return nil
 	})
-	return p, err
 }
 
 // Commit implements tablestore.Ledger. It refuses what members refuse.
