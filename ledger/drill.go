@@ -105,7 +105,7 @@ func VerifyDrillReport(s ident.Signed, vault ident.CID) (DrillReport, error) {
 // MayDrill returns ErrForbidden unless a device's reports count. An expired grant still counts,
 // so that the alarm of a schedule outlives it.
 //
-// SPEC: A report counts while its device is enrolled, not revoked, and may read.
+// SPEC: It counts while its device is enrolled, not revoked, and may read.
 func MayDrill(g Grant, enrolled, revoked bool) error {
 	if !enrolled || revoked || !g.Rights.CanRead() {
 		return fmt.Errorf("%s: %w: not an enrolled device that may read", LabelDrill, ErrForbidden)

@@ -42,7 +42,7 @@ func CheckSettings(prev, next Charter) error {
 			return fmt.Errorf("%w: a %s of %d days, at most %d are possible", ErrSetting, t.name, t.will/(24*3600), int64(t.most/(24*time.Hour)))
 		}
 	}
-	// SPEC: identity rises by at most 2
+	// SPEC: Members that freeze or vote refuse an `identity` that rises by more than 2.
 	if prev.Number > 0 && next.Identity-prev.Identity > mostIdentityStep {
 		return invalid(LabelCharter, "identity %d after %d", next.Identity, prev.Identity)
 	}

@@ -18,10 +18,9 @@ import (
 
 // This file holds the rule of who may change a node by its admin listener.
 //
-// SPEC: the admin listener is on loopback only. Whoever changes something shows,
-// besides, that he can read the node's folder: the key that stands in its run/admin, new
-// with every start, and that no answer tells. So neither another user of the machine nor
-// a page in a browser changes anything.
+// SPEC: Requests that change the node need the key in run/admin, because every local user and browser can reach
+// loopback.
+// The key is new with every start, and no answer tells it.
 
 // changeTimeout is for changes that open and close volumes.
 const changeTimeout = 30 * time.Second

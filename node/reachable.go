@@ -16,8 +16,8 @@ import (
 // This file holds what follows from whether a node can be dialled: this one, by the word of
 // others, and others, by this node's own attempts.
 //
-// SPEC: members believe no connection that a holder has opened itself. Who cannot be dialled
-// gets no new shards, and counts as silent for audits, and so for repair.
+// SPEC: A member MUST NOT count a holder as serving unless it has itself opened a connection to it within the last
+// hour. A steward gives no shards to a node it cannot dial.
 
 // ReachStatus is whether others can dial this node.
 type ReachStatus struct {

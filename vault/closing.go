@@ -25,7 +25,7 @@ const maxAgain = 4
 // again reports whether a backup that has failed with err is to begin again: members
 // told it which segments are closing, and from now on nothing is built on these.
 //
-// SPEC: the writer is told `closing` and sends those chunks again in a new segment.
+// SPEC: A writer MUST NOT rely on a released segment or one refused with 26; it sends those chunks again.
 func (s *Session) again(ctx context.Context, b Backup, err error) (bool, error) {
 	if !errors.Is(err, ledger.ErrClosing) || ctx.Err() != nil {
 		return false, err

@@ -99,7 +99,8 @@ func (m *mind) take(f *facts, s subject, ack bool) error {
 
 // recalls says whether an entry is certified here, or can be put back.
 //
-// SPEC: A frozen member keeps the certificates of replaced heads, and restores one that the successor starts after.
+// SPEC: A frozen member keeps the certified rivals of each device's head, replaced or refused, and restores one
+// that the successor starts after.
 func (m *mind) recalls(s subject) bool {
 	return m.holds(s) || slices.ContainsFunc(m.replaced, func(r subject) bool { return r.entry == s.entry })
 }

@@ -12,7 +12,7 @@ import (
 
 // This file holds the one rule of how much a node erases in a day.
 //
-// SPEC: Each node also has a daily deletion budget.
+// SPEC: Erasure of released and moved shards is limited by the node's daily deletion budget.
 
 const (
 	// LeastBudget is what a node may erase in 24 hours however little it stores.

@@ -10,8 +10,8 @@ import (
 // This file holds the one rule that every shard passes on its way out of this node: when
 // it is let go, surrendered, put into the trash and erased.
 //
-// SPEC: in doubt nothing is let go. Whatever is counted by a clock that is not believed, a
-// promise, a grace or a trash time, may not be over.
+// SPEC: While its clock is in doubt, a holder removes no released, provisional or moved shard.
+// A promise, a grace or a trash time that such a clock has counted may not be over.
 
 // leaving returns the record of a shard that is about to leave, or ledger.ErrClockDoubt.
 // The caller holds b.letting, and asks before it touches the shelf.

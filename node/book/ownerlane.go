@@ -77,8 +77,7 @@ const maxRevoked = 1 << 14
 
 // Apply takes in that a device was revoked, or enrolled.
 //
-// SPEC: no more than 1,024 devices of a vault are enrolled and not revoked: where members have let in more,
-// the lane is read no further
+// SPEC: A holder stops reading the owner's lane at an enrolment beyond these 1,024.
 func (o OwnerLane) Apply(eff ledger.Effect) (OwnerLane, error) {
 	if gone := eff.Revoked; !gone.IsZero() {
 		o.Revoked = append(slices.Clone(o.Revoked[max(len(o.Revoked)-maxRevoked+1, 0):]), gone)

@@ -12,9 +12,7 @@ import (
 // This file holds the rule of how the places for vaults are shared, where everybody may
 // bring one:
 //
-// SPEC: an eighth of the places is for vaults that the operator has listed. Of the rest a
-// network (24 bits of an IPv4 address, 48 of an IPv6 one) may take one while it has taken no
-// more than are left.
+// SPEC: An eighth is reserved for listed vaults. A subnet may add one while it has no more than remain.
 //
 // So one network alone gets half of them, and two get a third each.
 //

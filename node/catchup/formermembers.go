@@ -12,8 +12,8 @@ import (
 
 // This file holds what a member asks those who are members no more.
 //
-// SPEC: a successor that leaves out more than f members may leave out all who have heard of a release,
-// or know where a shard has moved. For 30 days the members ask those too.
+// SPEC: For 30 days after a successor removes more than f members, they too are asked for `released` and `moves`.
+// They may be the only ones that have heard of a release, or know where a shard has moved.
 
 // FormerFor is how long former members are asked.
 const FormerFor = 30 * 24 * time.Hour

@@ -13,9 +13,9 @@ import (
 
 // pullPlace is how far a member's releases have been looked through.
 //
-// SPEC: what finds no room among those that wait, or comes without its request, is passed over, and shown
-// again when all behind it have been: strangers' vaults, which may take all the room, hold up no other
-// vault.
+// SPEC: A release that finds no room there, or comes without its request, is passed over, and read again after all
+// later ones.
+// So strangers' vaults, which may take all the room, hold up no other vault.
 type pullPlace struct {
 	ledgers *member.Store   // that has taken them: another one, after a change of disks, may know less
 	last    ledger.Bookmark // the last one that was looked at

@@ -36,7 +36,8 @@ var errNoRoom = errors.New("too many certificates are already queued")
 
 // add keeps a certificate, or returns errNoRoom.
 //
-// SPEC: a vault may add one while it has no more than is left then, so that one alone gets half.
+// SPEC: A vault may add one while it has no more bytes there than remain.
+// So one vault alone gets half.
 func (l *retryQueue) add(vault, release ident.CID, cert []byte, most int) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

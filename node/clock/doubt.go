@@ -16,8 +16,8 @@ import (
 
 // This file holds the one rule of when a node does not believe its own clock.
 //
-// SPEC: a member whose clock jumps, or is far off its peers', treats everything as
-// locked.
+// SPEC: A node's clock is in doubt after it has jumped, while it is earlier than the last time that the node
+// trusted, and while it is off.
 
 const (
 	// Tolerance is how far a clock may be off.

@@ -8,8 +8,8 @@ import (
 
 // Corrected is the time by which a node judges how long its certificate and its roster hold.
 //
-// SPEC: where the other nodes say that this clock is wrong, their time decides. A dead battery
-// makes no certificate invalid, and hides none that has expired.
+// SPEC: While its clock is off, a node judges certificates and the roster by the other nodes' time.
+// So a dead battery makes no certificate invalid, and hides none that has expired.
 func Corrected(now time.Time, ahead time.Duration) time.Time {
 	if Unusable(ahead) {
 		return now.Add(ahead)

@@ -12,8 +12,8 @@ import (
 
 // This file holds the one rule of when a node can be stopped.
 //
-// SPEC: not if stopping it would leave a segment with fewer than k+max(f,1) shards, or a
-// vault without q members that are up.
+// SPEC: `node can-stop` ... if stopping would leave a segment with fewer than k+max(f,1) shards, or a vault
+// without a quorum.
 
 // StopReport says whether a node can be stopped now.
 type StopReport struct {

@@ -53,8 +53,8 @@ func TestCanStopWithoutVotes(t *testing.T) {
 	}
 }
 
-// SPEC: not if stopping it would leave a segment with fewer than k+max(f,1) shards, or a
-// vault without q members that are up.
+// SPEC: `node can-stop` ... if stopping would leave a segment with fewer than k+max(f,1) shards, or a vault
+// without a quorum.
 func TestCanStop(t *testing.T) {
 	t.Parallel()
 	whole, elsewhere := []int{0, 1, 2, 3, 4, 5}, []int{1, 2, 3, 4, 5, 6}

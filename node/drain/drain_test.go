@@ -95,8 +95,8 @@ func (d *draining) look(t *testing.T) Status {
 	return Status{}
 }
 
-// SPEC: a node is not empty while a commit that it has signed a receipt for may still be
-// certified; once it says that it is, it signs none.
+// SPEC: A draining node that seems empty signs no more receipts for commits. It is empty only if n-q+f+1 members
+// know as certified every segment of which a shard has arrived within the last hour.
 func TestDrainWaitsForCommits(t *testing.T) {
 	t.Parallel()
 	d := newDraining(t)

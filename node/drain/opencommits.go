@@ -18,11 +18,10 @@ import (
 // This file holds the rule by which a node that drains makes sure that no commit under
 // way still names it.
 //
-// SPEC: members place with a node what is certified, and a commit is certified minutes
-// after the node has signed its receipt. So a node that seems to be empty signs receipts
-// for commits no more, and is empty only if n-q+f+1 members say of every shard that has come within
-// an hour that it is certified, and a quorum of members, asked after that, place none with it.
-// One of that quorum is then honest and knows the entry.
+// SPEC: A draining node that seems empty signs no more receipts for commits. It is empty only if n-q+f+1 members
+// know as certified every segment of which a shard has arrived within the last hour.
+// Members place only certified shards with a node, and a commit is certified minutes after its receipts. A quorum
+// that is asked afterwards has an honest member that knows the entry.
 
 // settleTime is how long after its first shard a commit may still be certified. A writer
 // commits every five minutes, or more often.

@@ -13,8 +13,9 @@ import (
 
 // This file holds what a node remembers of the findings that members share.
 //
-// SPEC: what one member does not get from a holder may be its route: it makes nothing lost
-// unless enough others find the same.
+// SPEC: Silence counts if at most f members say that the holder serves, and a quorum, or all but f of the members
+// other than its operator (at least f+1), report it.
+// What one member does not get from a holder may be the fault of its route.
 
 // Agreed is what enough members have found of a vault's holders together, when this node last
 // asked them. It asks about what it misses itself, and about nothing else.

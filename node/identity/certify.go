@@ -107,7 +107,8 @@ func fits(dir string, c settings.Config, cert ledger.NodeCertificate, now time.T
 		return nil
 	case err != nil:
 		return err
-	// SPEC: a node belongs to one operator. Vaults name it by both keys.
+	// SPEC: A node belongs to one operator.
+	// Vaults name it by both keys.
 	case old.Operator != cert.Operator:
 		return fmt.Errorf("%w: it was issued by operator %s, but the node belongs to %s", ErrCertificateFile, cert.Operator, old.Operator)
 	case cert.Serial <= old.Serial:

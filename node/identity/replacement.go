@@ -18,9 +18,8 @@ import (
 
 // This file holds the rule of what may be put in the place of a main volume.
 //
-// SPEC: a volume that has the memory of the node's votes is not replaced. Where only that is
-// lost the shards stay, and the node votes with a new key. Where nothing is left the new volume
-// is empty.
+// SPEC: `node resume --new-volume` never replaces a main volume that still has the node's votes. If only the votes
+// are lost, the shards stay, and the node votes with a new key. If nothing is left, the new volume is empty.
 
 // replacement returns how the volume is made that takes the place of what is there now.
 func replacement(dir string, old ledger.NodeCertificate) (volumeMaker, error) {

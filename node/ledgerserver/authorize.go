@@ -51,11 +51,10 @@ var (
 
 // Admit judges a request before its parts are read.
 //
-// SPEC: charters, entries and heads are for everybody who names the vault; bodies are
-// for the charter's devices, members and holders, and for whoever proves the owner
-// key. Who signs with it a grant for himself has proved it. Requests, opinions and what
-// follows from them are signed, and for everybody; the arithmetic of what is free is
-// work, and is for those whom the vault knows.
+// SPEC: Charters, heads, links and the records of requests, confirmations and drills are open to any peer that
+// names the vault.
+// Bodies, and the work of computing what is free, are for the vault's devices, members and holders, and for a peer
+// with a grant that the owner has signed.
 func (l *Server) Admit(ctx context.Context, r ledgerrpc.Request) error {
 	return l.use(ctx, r.Vault, func(p *volume.Stores) error {
 		switch r.Verb {

@@ -24,8 +24,8 @@ import (
 // A member that is shown a new holder of shards which are not lost, as far as its own audits
 // know, asks those who hold them, now. It takes nobody's word for a loss but theirs.
 //
-// SPEC: whoever signs for shards that are not lost has members use up a quarter of the proofs
-// that a holder owes them, and no more: their own audits go on.
+// SPEC: It uses at most a quarter of the groups that a holder gives it per minute for this, so that its own audits
+// go on.
 
 const (
 	// lossLimit is how long that may take: the steward waits.

@@ -15,8 +15,8 @@ var _ ledgerrpc.Successor = (*Server)(nil)
 
 // Key implements ledgerrpc.Successor.
 //
-// SPEC: for a vault that the node does not know, or one that is to be created, only where
-// the operator lets it take that vault
+// SPEC: A node without the vault's ledger gives a key only if its operator lets it take that vault, or as a holder
+// for the successor's nonce.
 func (l *Server) Key(ctx context.Context, vault ident.CID, nonce [16]byte) (ident.Signed, error) {
 	return query(ctx, l, vault, func(p *volume.Stores) (ident.Signed, error) {
 		if chain, ok := expects(p, vault, nonce); ok {

@@ -18,8 +18,7 @@ import (
 // This file holds the rule by which a holder knows that a segment is in a certified
 // entry, before it takes a shard of it from a steward.
 //
-// SPEC: the holder looks in its own ledger if it is a member; else f+1 members say that
-// it is certified.
+// SPEC: the holder checks its own ledger if it is a member; otherwise f+1 members MUST confirm it by `segments`.
 
 // SegmentChecker knows which segments are certified, and asks about others.
 type SegmentChecker struct {

@@ -9,10 +9,9 @@ import (
 
 // This file holds the rule of which grant of a device counts.
 //
-// SPEC: the newest in the owner's lane, as far as this node knows that. What a device shows
-// counts only if it was issued later: the owner has just signed it, and it is on its way
-// there. So a device whose rights, quota or lifetime were reduced gains nothing by an
-// older grant.
+// SPEC: A node uses the newest grant it knows from the owner's lane, or the one shown if that was issued later.
+// A later one is on its way into the lane. So a device whose rights, quota or lifetime were reduced gains nothing
+// by an older grant.
 
 // NewestGrant returns the grant that counts of a device that shows one.
 func NewestGrant(p *volume.Stores, vault ident.CID, shown ledger.Grant) ledger.Grant {

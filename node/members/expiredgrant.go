@@ -13,8 +13,8 @@ type KnownPeers func() []p2p.Node
 
 // Expired reports whether a grant is over.
 //
-// SPEC: a node with a wrong clock ends nobody's right to read. Where most of the vault's other
-// members, and more than f, say that this clock is wrong, a grant has expired if it has by theirs as well.
+// SPEC: If most of a vault's other members, and more than f, say that a node's clock is wrong, a device's grant
+// has expired there only if it has by their clocks too.
 func (known KnownPeers) Expired(g ledger.Grant, charter ledger.Charter, now time.Time) bool {
 	if g.ValidAt(now) == nil {
 		return false

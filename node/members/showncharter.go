@@ -11,10 +11,9 @@ import (
 
 // This file holds the rule of who tells a holder of newer charters.
 //
-// SPEC: a holder asks for successions the members of the newest charter that it knows, those of
-// all later ones that it was shown, and its own ledger. A vault begins with few members: if these
-// alone were asked, they could keep a holder under the charter of then, and have it let go of
-// everything.
+// SPEC: A holder also asks the members of all later charters shown in `auth` ... and its own ledger.
+// A vault begins with few members. If these alone were asked, they could keep a holder under the first charter,
+// and have it let go of everything.
 
 // maxShown bounds the vaults of which it is remembered who was shown. One that is forgotten is
 // shown again with the next session. It is above book.MaxVaults.

@@ -46,8 +46,9 @@ const (
 // Sample greets the nodes that hold shards of this node's vaults, and returns up to most others, chosen at
 // random.
 //
-// SPEC: the clock of this machine is compared with those of a sample of the network. Who holds shards is
-// in it by chance alone: a vault that a stranger has brought names as many holders as he likes.
+// SPEC: A node compares its clock with a random sample of the network, in which the holders of its vaults are only
+// by chance.
+// A stranger's vault can name any number of holders.
 func Sample(ctx context.Context, some func(ctx context.Context, most int, first ...ident.PublicKey) ([]p2p.Node, error), most int, holders []ident.PublicKey) ([]p2p.Node, error) {
 	var greeted sync.WaitGroup
 	defer greeted.Wait()
@@ -137,8 +138,9 @@ func (n *Neighbours) grew(count int) bool {
 
 // agreedSkew is how far the others' clocks are ahead, and how many networks they are in.
 //
-// SPEC: a clock is off if most operators say so, and most networks: whoever makes up operators on one
-// machine would else stop audits, repair and deletions at every node
+// SPEC: The clock is off if the median of the operators, and more than half of the subnets, put it over 10 minutes
+// ahead or behind.
+// Otherwise operators that were made up on one machine could stop audits, repair and deletions at every node.
 func agreedSkew(nodes []p2p.Node) (skew time.Duration, networks int) {
 	operators := medianSkew(nodes)
 	if len(nodes) == 0 {

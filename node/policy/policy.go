@@ -197,7 +197,7 @@ func (o *Policy) Admit(c ledger.NodeCertificate) error {
 // Quota returns how many bytes a vault may have here, 0 for no limit. The error, which
 // wraps shardrpc.ErrForbidden, says that nothing new of it is taken.
 //
-// SPEC: what stands in allow.toml goes before a grant, and a grant before node.toml.
+// SPEC: allow.toml overrides a grant, and a grant overrides node.toml.
 func (o *Policy) Quota(vault ident.CID) (int64, error) {
 	if o == nil {
 		return 0, nil

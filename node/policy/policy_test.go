@@ -54,7 +54,7 @@ func (o *office) look(t *testing.T) {
 	must(t, o.orders.Reload(t.Context()))
 }
 
-// SPEC: what stands in allow.toml goes before a grant, and a grant before node.toml.
+// SPEC: allow.toml overrides a grant, and a grant overrides node.toml.
 func TestQuotaOfAVault(t *testing.T) {
 	t.Parallel()
 	o := newOffice(t, func(c *settings.Config) { c.Vaults, c.VaultQuota = settings.VaultsListed, 5 })

@@ -90,8 +90,7 @@ func (r Roster) Len() int { return len(r.names) }
 
 // add puts one operator on the list.
 //
-// SPEC: an operator is one key and one name. Shards are spread, and votes are counted,
-// by operator: who stood there twice would count twice.
+// SPEC: A key or name that appears twice invalidates the roster, because that operator would count twice.
 func (r *Roster) add(key ident.PublicKey, l listed) error {
 	if before, ok := r.names[key]; ok {
 		return fmt.Errorf("the key %s is listed twice: as %q and as %q", key, before.name, l.name)

@@ -11,9 +11,8 @@ import (
 
 // This file holds the rule of when a holder goes on with a release.
 //
-// SPEC: before trashing and again before erasing they ask the members of the newest
-// charter they can find, with a nonce, and go on only if n-q+f+1 confirm the charter,
-// the release, and no undo.
+// SPEC: It moves the shard to the trash only if n-q+f+1 members confirm by `standing` that the release is
+// certified and not undone. After the longest trash time since the release's charter, it asks again.
 
 // confirmation is what members said of one release, all of them with the newest
 // charter in force.

@@ -19,11 +19,10 @@ import (
 	"holdfast/node/volume"
 )
 
-// This file holds the way of certified shards out of a node: there is no other.
+// This file holds the way of released shards out of a node.
 //
-// SPEC: a node drops a certified shard only on a release certificate with votes of a
-// quorum. Holders move shards to trash, before that and again before erasing they ask
-// the members, erase, and keep a tombstone.
+// SPEC: The holder verifies a release certificate under its charter, proved by successions from the first.
+// It asks the members before it moves a shard to the trash, and again before it erases it and keeps a tombstone.
 
 // Follower follows the release certificates of the vaults that have shards here.
 type Follower struct {
@@ -194,7 +193,7 @@ func (r *Follower) follow(ctx context.Context, chain ledger.Chain) error {
 	if err != nil || len(ids) == 0 {
 		return err
 	}
-	// SPEC: a member whose clock is in doubt treats everything as locked
+	// SPEC: While its clock is in doubt, a holder removes no released, provisional or moved shard.
 	if err := r.Doubt(); err != nil {
 		return err
 	}

@@ -21,16 +21,12 @@ import (
 
 // This file holds the rule by which shards that have moved leave a node.
 //
-// SPEC: moved: the shard was lost or its holder is leaving, as f+1 members found, the new
-// holder's receipt is stored by q members, who signed so, and members' own clocks, not the
-// receipt's, say since when; a holder that was there all along and is admitted keeps its
-// copy. A holder lets go of its copy if q members of the newest charter have signed that
-// another node holds the shard, since more than a grace ago by their own clocks; if this node
-// drains, or its operator is admitted no more, or more than f of them, two at least, have
-// found it themselves; and if the other node proves two groups of it to this holder now. The
-// copy goes to the trash, and is erased when all of that holds again after the trash time:
-// until then it is not served, so that no proof can have been fetched from here. A holder in
-// doubt of its clock lets go of nothing. No tombstone is written: the shard may come back.
+// SPEC: q members sign `placed` for one other node, which by their clocks has held the shard for longer than
+// `moved_after` ... That node proves at least two groups ... to this holder by `audit` ... The holder drains, or
+// is no longer admitted, or f+1 of those members ... set `found`.
+// So an admitted holder that was there all along keeps its copy. Otherwise the copy goes to the trash, and is
+// erased if all of that holds again after the trash time. Until then it is not served, so that no proof can have
+// been fetched from here. No tombstone is written: the shard may come back.
 
 // MovedSweeper lets go of shards that others hold now.
 type MovedSweeper struct {
@@ -103,7 +99,7 @@ func (m *MovedSweeper) Run(ctx context.Context) error { return m.networks.Within
 
 // runOnce looks at the next page of each vault.
 func (m *MovedSweeper) runOnce(ctx context.Context) error {
-	// SPEC: a holder in doubt of its clock drops nothing.
+	// SPEC: While its clock is in doubt, a holder removes no released, provisional or moved shard.
 	if m.Doubt() != nil {
 		return nil
 	}

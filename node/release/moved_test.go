@@ -178,7 +178,7 @@ func TestWhatLeavesAsMoved(t *testing.T) {
 	}
 }
 
-// SPEC: that node passes an audit challenge of >= 2 groups by this holder itself.
+// SPEC: That node proves at least two groups (all, if fewer) to this holder by `audit`.
 func TestTwoDifferentGroupsAreProved(t *testing.T) {
 	t.Parallel()
 	a := newAway(t)
@@ -216,7 +216,7 @@ func TestMovedShardThatComesBackMeanwhile(t *testing.T) {
 	}
 }
 
-// SPEC: what leaves goes through the trash, and is erased within the deletion budget.
+// SPEC: Erasure of released and moved shards is limited by the node's daily deletion budget.
 func TestMovedWithinTheBudget(t *testing.T) {
 	t.Parallel()
 	a := newAway(t)

@@ -19,9 +19,8 @@ import (
 
 // This file holds the rule by which provisional shards leave a node.
 //
-// SPEC: provisional: never in a certified entry, the receipt's hold-until has passed,
-// and n-q+l+1 members answer, with a nonce, that none has certified it or holds a
-// lock on it.
+// SPEC: The shard is in no known certified entry, its receipts have expired, n-q+l+1 members ... answer `segments`
+// with state 0, and none reports a lock or a certificate.
 
 // ProvisionalSweeper lets go of provisional shards that nobody needs.
 type ProvisionalSweeper struct {

@@ -21,14 +21,13 @@ import (
 
 // This file holds the one rule of who may use a shelf.
 //
-// SPEC: a shelf is open to the charter's devices, and to the nodes of its members and of
-// the operators that it admits; readers.go says which of these get any bytes;
-// a device is whoever's key stands in a grant that the vault's owner has signed. So
-// whoever holds the owner key is let in as well: he signs himself a grant.
+// SPEC: A holder lets in the vault's devices, and the nodes of its members and admitted operators. A device is any
+// key with a grant that the owner has signed.
+// So the owner's key can let itself in. readers.go says which of these peers get any bytes.
 //
-// SPEC: a member's node is a steward: it may put, and ask for a receipt, with the zero
-// nonce, of segments that are certified and of no others. What it puts is the vault's,
-// and no device's.
+// SPEC: A node may put only as a member of the newest proved charter, with the zero nonce, for a certified
+// segment.
+// It may ask for a receipt likewise. What it puts is charged to the vault, and to no device.
 
 // Server is what this node offers to devices and members: the backend of the shard
 // protocol.

@@ -17,8 +17,8 @@ import (
 // This file holds the rule of how a holder learns of charters that are too many to be shown,
 // and whether those that a node shows are in force.
 //
-// SPEC: who cannot show all charters names the newest. A holder that does not know it asks
-// the vault's members, once in a minute at most, and remembers what proves itself.
+// SPEC: A holder that does not know `newest` asks the members for `successions`, at most once a minute, and
+// remembers what they prove.
 
 // CharterLearner asks members for charters. It is safe for concurrent use.
 type CharterLearner struct {

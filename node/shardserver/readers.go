@@ -12,11 +12,11 @@ import (
 
 // This file holds the rule of who gets bytes of a vault's shards.
 //
-// SPEC: the vault's devices, and the nodes of its members, who audit and repair. The node
-// of an operator whom the charter merely admits reads nothing: a group of one row follows
-// from the same group of k others, so that with them it would pass audits of what it has
-// thrown away. It has proved to it, group by group, what came here later than its commit:
-// that is how it learns that what it held is elsewhere.
+// SPEC: Only the vault's devices and the members of the newest proved charter may use `get`, `range`, `inventory`
+// and `bucket`.
+// A group of one row follows from the same group of k others, so another holder could pass audits of what it has
+// thrown away. It may audit only what came here later than its commit: that is how it learns that what it held is
+// elsewhere.
 
 // readsAll judges whether the peer may read, and list what there is.
 func (s *session) readsAll(p *volume.Stores) error {

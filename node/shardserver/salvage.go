@@ -15,9 +15,9 @@ import (
 
 // This file holds the rule of what is given of a copy that was found to be damaged.
 //
-// SPEC: one bad group of 16 KiB takes no others with it. The copy does not count as there, in
-// no inventory and in no audit; who asks for what is good of it gets that. What a release has
-// erased is not given again out of quarantine.
+// SPEC: With `damaged` ... a holder also serves the good groups of a corrupt copy ... Such a copy otherwise counts
+// as absent.
+// What a release has erased is not given again out of quarantine.
 
 // openShard finds a shard for a reader, and for one that takes them, a damaged copy.
 func openShard(ctx context.Context, p *volume.Stores, key store.Key) (store.Shard, error) {

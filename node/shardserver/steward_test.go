@@ -15,7 +15,8 @@ import (
 	"holdfast/p2p/shardrpc"
 )
 
-// SPEC: only if the segment is certified: f+1 members say so. There are 4: f = 1.
+// SPEC: f+1 members MUST confirm it by `segments`.
+// There are 4 here, so f = 1.
 func TestStewardsPutWhatIsCertified(t *testing.T) {
 	t.Parallel()
 	for name, c := range map[string]struct {
@@ -86,7 +87,8 @@ func TestWhatAStewardPuts(t *testing.T) {
 	}
 }
 
-// SPEC: vault quota holds; operators' limits hold. What is put again takes nothing.
+// SPEC: A steward's shards are charged to the vault, within its quota and the holder's limits.
+// What is put again takes nothing.
 func TestStewardsAreBoundByTheVaultsQuota(t *testing.T) {
 	t.Parallel()
 	b := nodetest.NewBench(t, 4)

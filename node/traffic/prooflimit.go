@@ -11,9 +11,10 @@ import (
 
 // This file holds the rule of how much proof may be asked of a node.
 //
-// SPEC: per peer and vault at most 1,024 groups and 16 pages of inventory a minute;
-// what is above gets busy. A page with few shards on it costs less, so that all of an
-// inventory's buckets can be listed in a minute where they are small.
+// SPEC: A holder gives at most 1,024 groups and 16 full pages per minute, peer and vault, and then refuses as
+// busy.
+// A page with few shards costs less, so that all of an inventory's buckets can be listed in a minute where they
+// are small.
 
 const (
 	// GroupsPerMinute and PagesPerMinute are the allowance of one peer in one vault.

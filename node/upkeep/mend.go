@@ -26,9 +26,9 @@ import (
 
 // This file holds the rule of how a node makes its own damaged shards whole again.
 //
-// SPEC: a member's node rebuilds what is bad in its copy from the same columns of k others,
-// damaged ones among them: a bad group costs k groups, and shards that are all damaged in
-// different places heal each other. What cannot be mended so is repaired like any lost shard.
+// SPEC: A member mends its own copy by fetching only the bad groups from k others.
+// These may be damaged too, so shards that are all damaged in different places heal each other. What cannot be
+// mended so is repaired like any lost shard.
 
 const (
 	mendEvery = 10 * time.Minute // between two tries of a shard

@@ -14,10 +14,10 @@ import (
 
 // This file holds the rule that slow nodes of one vault hold up no other network's repairs.
 //
-// SPEC: a repair has five minutes. If it takes half a minute, what its network has brought is
-// repaired beside the others for as long as a silent holder is waited for, with three
-// hours each. A network that has used that crew for some time lets each of the others have as long,
-// also if its repairs were just not slow: those could fill every shift.
+// SPEC: one whose repair takes 30 seconds moves to a separate queue.
+// An ordinary repair has five minutes. A network stays in that queue for as long as a silent holder is waited for,
+// and each repair has three hours there. A network that has used that crew for some time lets each of the others
+// have as long, also if its repairs were just not slow: those could fill every shift.
 
 const (
 	jobLimit = 5 * time.Minute
@@ -141,8 +141,8 @@ func (w *Steward) networksOf(ctx context.Context, jobs []repair.Job) map[ident.C
 
 // inTurn orders jobs, which come with the most endangered segment first.
 //
-// SPEC: every other repair is that of the most endangered segment. Those between are of the
-// networks in turn, so that one whose segments are always in danger keeps no other waiting.
+// SPEC: Every second repair goes to the most endangered segment, and the others to the subnets in turn.
+// So one whose segments are always in danger keeps no other waiting.
 func inTurn(jobs []repair.Job, from map[ident.CID]string) (out []repair.Job) {
 	rounds, turns := make([]int, len(jobs)), make([]int, len(jobs))
 	had := map[string]int{}

@@ -15,12 +15,11 @@ import (
 // This file holds the rule of when a holder withholds a shard: it may pass every audit, and
 // still refuse what readers ask for.
 //
-// SPEC: a shard that could not be read for as long as a silent holder is waited for, in
-// three tries at least, whatever the reason given. What others say they could not read is
-// only a reason to try.
+// SPEC: unreadable for `repair_after` in at least three tries.
+// The reason that the holder gives does not matter. What others say they could not read is only a reason to try.
 //
-// SPEC: the vaults that one network has brought may take room while they have taken no more than is left:
-// strangers' vaults, of whose shards none can be read, keep no other vault's from being remembered.
+// SPEC: The vaults of one subnet may add one while they have no more than remain.
+// So strangers' vaults, of whose shards none can be read, keep no other vault's from being remembered.
 
 // reading is how the reads of one shard went lately.
 type reading struct {

@@ -21,9 +21,9 @@ import (
 
 // This file holds what a steward makes of shards that it could not read.
 //
-// SPEC: one that has to leave its holder is rebuilt after a tenth of repair_after: it moves
-// in any case. Of a holder that stays, a shard is lost only if as many members as it takes
-// for a silent holder could not read it either.
+// SPEC: are moved, or rebuilt if copying fails for a tenth of the grace.
+// That is for shards that have to leave their holder in any case. Of a holder that stays, a shard is lost only if
+// as many members as it takes for a silent holder could not read it either.
 
 // copyPart is what part of repair_after a copy is tried.
 const copyPart = 10

@@ -18,9 +18,8 @@ import (
 
 // This file holds the rule of when the disk of a volume is left alone.
 //
-// SPEC: a disk that takes no writes is offered to nobody, and serves what it has. One that
-// stands still is paused, since whoever waits for it waits for ever. On a full one the reserve
-// is given up, so that what was released can go.
+// SPEC: A volume whose disk takes no writes serves what it has, and gets nothing new. One whose disk hangs is
+// paused. On a full disk the node gives up its reserve, so that released shards can still be erased.
 
 // Probes say of each volume, by its folder, whether the disk takes what is written to it. Nil
 // knows of no fault.

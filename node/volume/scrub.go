@@ -24,9 +24,9 @@ import (
 // This file holds the rule of how a node reads its own volumes through, so that rot is
 // found before the shard is needed.
 //
-// SPEC: scrub reads everything on the volume once in scrub_every, within scrub_rate; a
-// cursor on the volume; bad copies go to quarantine, and into the board as missing at
-// once.
+// SPEC: The copy moves to quarantine on the same volume and is reported to the operator.
+// A scrub reads everything once in scrub_every, within scrub_rate, and keeps its cursor on the volume. The board
+// learns of a bad copy at once.
 
 const (
 	// DefaultScrubEvery is the default of scrub_every.

@@ -11,8 +11,8 @@ import (
 // A thief of the words can bring in a charter with a recipient that the words do not open.
 // Members and devices cannot tell it from a rotation: only the words show whose key it is.
 //
-// SPEC: a writer reuses no segment from before a charter that skips an identity number. The
-// owner's rotation skips one if a foreign recipient has been named since the last skip.
+// SPEC: A writer MUST NOT reuse a segment from before a charter that skips an identity number; the owner's
+// rotation skips one if a foreign recipient was named since the last skip.
 
 // Reusable returns the charters whose segments a new snapshot may refer to, the oldest first.
 func Reusable(chain ledger.Chain) []ledger.Charter {

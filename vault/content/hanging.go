@@ -17,8 +17,9 @@ import (
 
 // This file holds the rule of when a holder hangs.
 //
-// SPEC: one that was asked for bytes, and of which nothing at all has come for some seconds,
-// is named; the work goes on at the pace of the others. One that is only slow is not.
+// SPEC: A reader names a holder as hanging if it has asked it for bytes, and nothing at all has come from it for
+// three seconds.
+// One that is only slow is not named. The work goes on at the pace of the others.
 
 // hangsAfter is how long a holder may be silent that was asked for something.
 const hangsAfter = 3 * time.Second

@@ -12,8 +12,8 @@ import (
 
 // This file holds the rule of reading what has just been taken out of the trash.
 //
-// SPEC: Holders do not serve their trash, and learn of an undo with a delay. Until then their
-// "not found" proves no loss.
+// SPEC: Holders do not serve their trash, and learn of an undo with a delay. So for two hours after an undo,
+// refusal 12 proves no loss of its segments.
 
 const (
 	returnWait  = 20 * time.Second // so long after an undo a reader waits: members act within seconds

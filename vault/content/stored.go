@@ -99,7 +99,7 @@ func (fet *Fetcher) namedBy(ctx context.Context, l history.Link) ([]history.Link
 	if err != nil {
 		return nil, err
 	}
-	// SPEC: a reference set has the metadata segments that list the chunks of its snapshot
+	// SPEC: It also holds the metadata segments that list the chunks of its snapshot.
 	links = slices.DeleteFunc(links, func(x history.Link) bool {
 		return !set.Contains(l.Entry.Lane, fet.History.Introduced.Entries[x.CID].End()-1)
 	})

@@ -9,8 +9,8 @@ import (
 
 // This file holds the rule of when a recovery may use a name that is taken.
 //
-// SPEC: Only what an earlier recovery of the same vault has left is used again: a profile whose grant
-// is for reading and expires, or a folder without a profile. An enrolled device is never touched.
+// SPEC: `recover` uses a vault's folder again only if an earlier recovery of the same vault has left it: with a
+// profile whose grant is for reading and expires, or without a profile. It never touches an enrolled device.
 
 // resumes reports whether a reader's grant is that of a recovery. An enrolment keeps the device's keys, so it
 // takes nothing from any reader whose grant expires.

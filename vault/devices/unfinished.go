@@ -27,8 +27,9 @@ type Unfinished struct {
 // UnfinishedEntries returns the entries of all devices but this one that were unfinished at the
 // last Sync, the oldest first.
 //
-// SPEC: an open vote ends when the lane goes on, or when the next charter fixes the lane's
-// end by the freezes of a quorum: above it everything is void.
+// SPEC: An entry that the member voted for counts as a snapshot until an entry above it is certified, or until the
+// next charter.
+// That charter fixes the lane's end by the freezes of a quorum, and everything above it is void.
 func UnfinishedEntries(ctx context.Context, rep *replica.Replica) []Unfinished {
 	var out []Unfinished
 	for _, a := range rep.Heard() {

@@ -81,7 +81,7 @@ func (s shown) with(r ledger.DrillReport, member ident.PublicKey) shown {
 
 // counts reports whether a device may report.
 //
-// SPEC: A reader that knows no grants takes a device's report only if f+1 members show one of it.
+// SPEC: A reader that knows no grants takes a device's report only if f+1 members show one of that device.
 func (m Members) counts(device ident.PublicKey, s shown) bool {
 	if m.Visitor {
 		return len(s.vouched) > m.Council.InForce.Faults()

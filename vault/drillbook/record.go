@@ -9,8 +9,8 @@ import (
 
 // This file holds the rule of what ends an alarm.
 //
-// SPEC: A failed drill stays in the report until the same device passes one that covers it, or
-// dismisses it. Every sample includes the files that earlier samples failed to restore.
+// SPEC: A failed drill stays in the report until the same device passes one that covers it, or dismisses it. Every
+// sample includes the files that earlier samples failed to restore.
 
 const (
 	// Grace is how late a scheduled drill may be, besides the time that the last one took.

@@ -323,8 +323,9 @@ func (l *lastView) close() {
 
 // This file holds the rule of when a snapshot that was released can be asked for again.
 //
-// SPEC: a release that more members take back than holders can do without, and that no quorum
-// takes back, neither goes on nor ends. Its snapshots can be asked for again, by a new request.
+// SPEC: If neither happens, the release is stuck. Once more than q-f-1 members report state 3, a client may
+// request its snapshots again.
+// Holders cannot follow such a release, and no quorum has taken it back.
 
 // halfReleased returns a snapshot that is in no list because of releases which are all half
 // taken back, by the beginning of its ID; false if there is no such one, or several.

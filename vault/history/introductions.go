@@ -23,7 +23,7 @@ type introductions struct {
 // Introduced is the rows of one entry's segments: what is counted of them, and where the
 // entry's body has put their shards.
 //
-// SPEC: row = segment (32) || size (8) || k (1) || shards (1) || number of a node (4), for each shard
+// Layout: row = segment (32) || size (8) || k (1) || shards (1) || number of a node (4), for each shard
 type Introduced struct {
 	Rows  []byte // never changed in place
 	Count int
@@ -153,7 +153,7 @@ func (x *introductions) Get(l Link) ([]index.Segment, bool) {
 
 // introducedHead stands before an entry's rows in the summary.
 //
-// SPEC: head = number of the first segment (8) || traced (1)
+// Layout: head = number of the first segment (8) || traced (1)
 const introducedHead = 8 + 1
 
 func (in Introduced) appendTo(p []byte) []byte {

@@ -60,11 +60,11 @@ const (
 	// summary.
 	SummaryEvery = 8
 
-	// SPEC: file = tag (32) || length of the summary (4) || summary || rows of each lane
+	// Layout: file = tag (32) || length of the summary (4) || summary || rows of each lane
 	tagSize    = 32
 	lengthSize = 4
 
-	// SPEC: row = entry (32) || body (32) || source (16) || kind (1) || clock (8) || time (8) || segments (4)
+	// Layout: row = entry (32) || body (32) || source (16) || kind (1) || clock (8) || time (8) || segments (4)
 	linkRow      = 32 + 32 + 16 + 1 + 8 + 8 + 4
 	notRead      = ^uint32(0) // what the entry introduces is not known
 	kindsInOrder = 6

@@ -13,8 +13,7 @@ import (
 // together, at the worst of some segments; nobody where it is empty. Placement keeps to
 // the law wherever the operators can: what is found here cannot be helped with them.
 //
-// SPEC: no single node, operator or zone, where there are enough zones, holds more than
-// n-k shards of a segment.
+// SPEC: No node, operator or zone holds more than n-k shards of a segment, where there are enough zones.
 func Breaches(code erasure.Code, candidates []placement.Candidate, segments [][]ident.PublicKey) []string {
 	type party struct {
 		operator ident.PublicKey

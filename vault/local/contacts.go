@@ -10,9 +10,9 @@ import (
 	"holdfast/ledger"
 )
 
-// SPEC: a backup looks for the operators of its charter and greets nobody else's nodes, about
-// maxGreeted of them. Where their nodes were is remembered, so that only who is not there any
-// more, or has no room, is looked for in the network.
+// SPEC: A backup looks up only the operators of its charter, at most 50 and members first, and greets about 64 of
+// their nodes.
+// Their addresses are remembered, so that only a node that has moved or has no room is looked for again.
 
 const (
 	MaxGreeted = 64 // nodes, for one backup

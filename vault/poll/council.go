@@ -101,8 +101,8 @@ func Ask[T any](ctx context.Context, c Council, question func(context.Context, S
 
 // Tell hands something signed to every member, and returns how many keep it.
 //
-// SPEC: Approvals and vetoes count for the CLI when n-q+f+1 members have persisted
-// them. So each quorum holds an honest member that has them.
+// SPEC: A request, opinion or confirmation counts as delivered when n-q+f+1 members have stored it.
+// So each quorum holds an honest member that has it.
 func (c Council) Tell(ctx context.Context, give func(context.Context, Seat) error) (int, error) {
 	return c.TellVoters(ctx, nil, give)
 }

@@ -14,10 +14,10 @@ import (
 // back can show it when the members have long done without it: a release that would hide a snapshot
 // which they keep, or an undo that would list one whose shards are erased.
 //
-// SPEC: a release of an earlier charter counts unless so many members do not hold its certificate
-// that no holder can follow it. An undo of an earlier charter counts unless a quorum says that the
-// release is for good: of those who have made it too many stay with it for that, whoever lies and
-// whoever was cut off.
+// SPEC: It ignores the release if more than q-f-1 members lack the certificate ... It ignores the undo if a quorum
+// reports state 2 past its `until`.
+// In the first case no holder can follow the release. The second cannot happen to a true undo: too many of its
+// signers stay with it, whichever members lie or were cut off.
 
 // worth is what the members make of the certificates of one release.
 type worth struct {
@@ -50,7 +50,7 @@ func (c *Release) Unsafe(inForce ident.CID) bool {
 // RefuseBeyond leaves releases out that forget a snapshot of a later charter than their own, whatever
 // members say of them, and also if few answer: members release no such snapshot.
 //
-// SPEC: those who were a quorum once release nothing that came after them
+// SPEC: It ignores the release ... if a target belongs to a later charter.
 func (r *Set) RefuseBeyond(chain ledger.Chain, lanes map[ident.PublicKey][]history.Link) {
 	of, by := map[ident.CID]int64{}, map[ident.CID][]*Release{}
 	for _, ch := range chain.Since(chain.ID()) {

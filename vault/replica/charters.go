@@ -120,8 +120,8 @@ const (
 // has seen more of the owner's lane than it has, where that lane ends in a change that seems unfinished, and
 // where a machine that backs up has not looked around for a week.
 //
-// SPEC: who knows a charter asks others than its members, too, for what came after it: they may be
-// few, and hide it together
+// SPEC: They MUST NOT ask only the members of the newest charter they know, who may be few and hide its
+// successors.
 func (rep *Replica) asksOthers() bool {
 	begins := len(rep.History.Lanes) == 0 || rep.rememberedHeads().height(rep.charter.Owner) > rep.History.Height(rep.charter.Owner)
 	_, changing := rep.CertifiedSuccessor()

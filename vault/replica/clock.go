@@ -10,9 +10,8 @@ import (
 
 // This file holds the rule of which clock a machine of the merchant's goes by.
 //
-// SPEC: time is judged by the members' clocks. A machine whose own is wrong, as after a dead
-// battery or on a live stick, reads, recovers and backs up like any other, and is told how
-// wrong it is.
+// SPEC: A client whose clock is wrong goes by the members' clocks, and says how wrong it is.
+// So it reads, recovers and backs up like any other, also after a dead battery or on a live stick.
 
 // clock is this machine's, set right by what the members say. It is safe for concurrent use.
 // Nil knows no members.

@@ -109,8 +109,8 @@ func (rep *Replica) sealedEnrolments(ctx context.Context) iter.Seq2[ledger.Enrol
 // can enrol it too, with keys that the words do not give. The owner's enrolment is final before there
 // is an invitation, so only a view that is not proven can lack it.
 //
-// SPEC: a device without keys takes them only if an enrolment with keys has the grant of its
-// invitation, and all its enrolments have the same keys.
+// SPEC: takes the first ones only if the members' heads prove its view the newest, all its enrolments agree on
+// them, and one has the grant of its invitation.
 func (rep *Replica) checkFirstKeys(ctx context.Context, st poll.Standing, keys seal.Keys) error {
 	if err := rep.CheckProven(st); err != nil {
 		return err

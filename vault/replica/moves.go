@@ -72,7 +72,7 @@ func (rep *Replica) takeMoves(ctx context.Context, shown []poll.Answer[movesPage
 			answered++
 		}
 	}
-	// SPEC: a move counts if f+1 members count it, or all of fewer that answer.
+	// SPEC: For a client, a placement counts if f+1 members count it, or all that answer if they are fewer.
 	need := min(rep.charter.Faults()+1, max(answered, 1))
 	news := false
 	for _, a := range shown {

@@ -65,7 +65,7 @@ func (rep *Replica) linkUnder(encoded []byte, above ledger.Entry) (history.Link,
 	if err != nil {
 		return history.Link{}, err
 	}
-	// SPEC: prev is the CID of the entry at height-1 in the same lane
+	// SPEC: `prev` ... entry at height-1; absent at 1.
 	if p.Entry.CID() != above.Prev {
 		return history.Link{}, fmt.Errorf("%w: entry %s does not follow at height %d", poll.ErrFork, p.Entry.CID(), above.Height)
 	}

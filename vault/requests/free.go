@@ -13,7 +13,7 @@ import (
 // asked for the first of its list. What is certified leaves the lists: so who asks
 // again, after a release, gets what comes next.
 //
-// SPEC: the requester never names segments: they are from the members' arithmetic.
+// SPEC: Members compute what is free from the reference sets; a request never names segments.
 func Free(ctx context.Context, c poll.Council, request ident.CID, without map[ident.CID]bool) ([]ident.CID, error) {
 	return FreeBy(ctx, c, c.Quorum(), request, without)
 }

@@ -12,8 +12,8 @@ import (
 
 // This file holds the rule of where a file with missing data goes, with RestoreOptions.Partial.
 //
-// SPEC: A damaged file counts as failed. It takes its name only from nothing or from an earlier
-// damaged file, and has a time by which every later restore knows it and writes it again.
+// SPEC: A file that is written with gaps counts as failed. It replaces nothing but an earlier such file, and is
+// dated 1980-03-01, so that every later restore writes it again.
 
 // damagedTime is the time of such a file. Its seconds are whole and even, so that coarse clocks keep it.
 var damagedTime = Time{320_760_000, 0} // 1980-03-01

@@ -9,9 +9,9 @@ import (
 
 // This file holds the rule of how some files are restored before the others.
 //
-// SPEC: An early pass restores what its pattern matches and reports nothing. The full restore
-// that follows reports these files as its own and does not touch them again: they may be in use
-// by then, or removed by their program. It tries again whatever an early pass did not put in place.
+// SPEC: An early pass restores the files that its pattern matches, and reports nothing. The full pass reports them
+// as its own and does not touch them again, since they may be in use by then. It tries again whatever an early
+// pass did not put in place.
 
 // Early records what early passes have put into one target. The passes and the full restores
 // run one after another.

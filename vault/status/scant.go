@@ -9,9 +9,9 @@ import (
 // This file holds the rules of when all that a holder has counts as lost for a status, or is
 // taken off the margin, although it answers.
 //
-// SPEC: judge the holder as a whole: what is not shown counts as lost, in status as well.
-// A few random groups stand for all others: of one that cannot show a quarter of them nobody
-// knows which of the rest it has.
+// SPEC: If a holder fails more than a quarter of the samples that `status` takes, and at least two, all that it
+// has not proved counts as lost there.
+// A few random groups stand for all others, so it is unknown which of the rest such a holder has.
 
 // scantPart is the part of the groups that a holder must not fail to show: one in so many.
 const scantPart = 4
