@@ -16,7 +16,7 @@ func TestNoMetricIsWithdrawn(t *testing.T) {
 	t.Parallel()
 	text, err := os.ReadFile("testdata/metrics.txt")
 	must(t, err)
-	promised, offered := strings.Fields(string(text)), metricLabels(t)
+	promised, offered := strings.Fields(string(text)), described(t)
 	for _, name := range promised {
 		if _, ok := offered[name]; !ok {
 			t.Errorf("%s is no longer offered", name)

@@ -6,17 +6,19 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	"github.com/prometheus/client_golang/prometheus"
 	"go.yaml.in/yaml/v3"
 
+	"holdfast/internal/reference"
 	"holdfast/ledger/ledgertest"
 )
 
-// metricLabels returns the names of this program's metrics, each with its labels.
-func metricLabels(t *testing.T) map[string][]string {
+// described returns a node's own metrics, also those that have no value yet.
+func described(t *testing.T) reference.Metrics {
 	t.Helper()
 	dir := newNode(t, "one")
 	n := start(t, dir, ledgertest.Start)
@@ -26,19 +28,21 @@ func metricLabels(t *testing.T) map[string][]string {
 		defer close(descs)
 		n.registry.Describe(descs)
 	}()
-	form := regexp.MustCompile(`fqName: "(holdfast_[a-z0-9_]+)".*constLabels: \{(.*?)\}, variableLabels: \{(.*?)\}`)
-	found := map[string][]string{}
+	form := regexp.MustCompile(`fqName: "(holdfast_[a-z0-9_]+)", help: ("(?:[^"\\]|\\.)*").*constLabels: \{(.*?)\}, variableLabels: \{(.*?)\}`)
+	found := reference.Metrics{}
 	for d := range descs {
 		m := form.FindStringSubmatch(d.String())
 		if m == nil {
 			continue // of the Go runtime, or the process
 		}
-		labels := strings.FieldsFunc(m[3], func(r rune) bool { return r == ',' })
-		for _, l := range strings.FieldsFunc(m[2], func(r rune) bool { return r == ',' }) {
+		labels := strings.FieldsFunc(m[4], func(r rune) bool { return r == ',' })
+		for _, l := range strings.FieldsFunc(m[3], func(r rune) bool { return r == ',' }) {
 			name, _, _ := strings.Cut(l, "=")
 			labels = append(labels, name)
 		}
-		found[m[1]] = labels
+		help, err := strconv.Unquote(m[2])
+		must(t, err)
+		found[m[1]] = reference.Metric{Help: help, Labels: labels}
 	}
 	if len(found) < 40 {
 		t.Fatalf("only %d metrics", len(found))
@@ -69,25 +73,14 @@ func readDocument(t *testing.T, name string) string {
 	return string(text)
 }
 
-// Every metric that documents, alert rules and the dashboard name is there, and every
-// one that is there is in ops/README.md. No label has a value for each object.
-func TestMetricsAreAsDocumented(t *testing.T) {
+// No label has a value for each object.
+func TestMetricReference(t *testing.T) {
 	t.Parallel()
-	metrics := metricLabels(t)
-	for _, document := range []string{"ops/alerts.yml", "ops/grafana.json", "ops/README.md"} {
-		for _, name := range named(readDocument(t, document)) {
-			if _, ok := metrics[name]; !ok {
-				t.Errorf("%s names %s, which is not there", document, name)
-			}
-		}
-	}
-	documented := named(readDocument(t, "ops/README.md"))
+	metrics := described(t)
+	reference.CheckPart(t, "metrics.md", "node", metrics.Table())
 	few := []string{"version", "state", "volume", "op", "rpc", "code", "number", "dir", "class", "severity", "category"}
-	for name, labels := range metrics {
-		if !slices.Contains(documented, name) {
-			t.Errorf("%s is not in ops/README.md", name)
-		}
-		for _, label := range labels {
+	for name, m := range metrics {
+		for _, label := range m.Labels {
 			if !slices.Contains(few, label) {
 				t.Errorf("%s has the label %q: are its values few?", name, label)
 			}
@@ -113,7 +106,7 @@ func TestAlertRules(t *testing.T) {
 	d := yaml.NewDecoder(strings.NewReader(readDocument(t, "ops/alerts.yml")))
 	d.KnownFields(true)
 	must(t, d.Decode(&file))
-	seen, metrics := map[string]bool{}, metricLabels(t)
+	seen, metrics := map[string]bool{}, described(t)
 	for _, g := range file.Groups {
 		for _, r := range g.Rules {
 			for _, m := range regexp.MustCompile(`\$labels\.([a-z]+)`).FindAllStringSubmatch(r.Annotations["summary"]+r.Annotations["description"], -1) {
@@ -148,7 +141,7 @@ func TestAlertRules(t *testing.T) {
 
 // labelsOf returns the labels of what an expression comes to: those by which it adds up,
 // else those that all of its metrics have.
-func labelsOf(expr string, metrics map[string][]string) []string {
+func labelsOf(expr string, metrics reference.Metrics) []string {
 	if m := regexp.MustCompile(`\bby \(([a-z, ]+)\)`).FindStringSubmatch(expr); m != nil {
 		return strings.FieldsFunc(m[1], func(r rune) bool { return r == ',' || r == ' ' })
 	}
@@ -158,10 +151,10 @@ func labelsOf(expr string, metrics map[string][]string) []string {
 	}
 	for i, name := range named(expr) {
 		if i == 0 {
-			labels = append(labels, metrics[name]...)
+			labels = append(labels, metrics[name].Labels...)
 		}
 		labels = slices.DeleteFunc(labels, func(l string) bool {
-			return l != "job" && l != "instance" && !slices.Contains(metrics[name], l)
+			return l != "job" && l != "instance" && !slices.Contains(metrics[name].Labels, l)
 		})
 	}
 	return labels

@@ -14,7 +14,7 @@ var (
 	linkTarget  = regexp.MustCompile(`\]\(([^)\s]+)\)`)
 	headingLine = regexp.MustCompile(`(?m)^#+ (.+)$`)
 	notInAnchor = regexp.MustCompile(`[^a-z0-9 _-]`)
-	pageInCode  = regexp.MustCompile(`\b(docs/[\w/-]+\.md)(?:, section (\d+))?`)
+	pageInCode  = regexp.MustCompile(`\b(docs/[\w/-]+\.(?:md|ya?ml|json|toml|service|py))\b(?:#([\w-]+)|, section (\d+))?`)
 )
 
 // readFiles returns the module's files with one of the extensions, by slash-separated path.
@@ -67,12 +67,13 @@ func TestLinksResolve(t *testing.T) {
 	}
 }
 
+// The documents that messages, help texts, pages, alert rules and comments name exist, with their sections.
 func TestPagesNamedInCodeExist(t *testing.T) {
 	pages := readFiles(t, ".md")
-	for name, text := range readFiles(t, ".go", ".yml", ".service") {
+	for name, text := range readFiles(t, ".go", ".yml", ".yaml", ".service", ".toml", ".html", ".js", ".sh", ".py") {
 		for _, m := range pageInCode.FindAllStringSubmatch(text, -1) {
-			page, ok := pages[m[1]]
-			if !ok || m[2] != "" && !strings.Contains(page, "\n## "+m[2]+". ") {
+			_, err := fs.Stat(os.DirFS(root), m[1])
+			if page := pages[m[1]]; err != nil || m[2] != "" && !hasAnchor(page, m[2]) || m[3] != "" && !strings.Contains(page, "\n## "+m[3]+". ") {
 				t.Errorf("%s: %s does not exist", name, m[0])
 			}
 		}

@@ -1,15 +1,11 @@
 package archtest
 
 import (
-	"os"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
 )
-
-// paraphrases lists, by file and first words, the comments that restate a rule instead of quoting it.
-const paraphrases = "testdata/paraphrases.txt"
 
 var (
 	specComment = regexp.MustCompile(`(?m)^\s*// SPEC: (.*)$`)
@@ -73,33 +69,15 @@ func TestSpecCommentsQuoteTheDocuments(t *testing.T) {
 	for _, page := range readFiles(t, ".md") {
 		words = append(words, wordsOf(page)...)
 	}
-	list, err := os.ReadFile(paraphrases)
-	if err != nil {
-		t.Fatal(err)
-	}
-	manual, unused := strings.Join(words, " "), map[string]bool{}
-	for line := range strings.Lines(string(list)) {
-		unused[strings.TrimSpace(line)] = true
-	}
+	manual := strings.Join(words, " ")
 	for name, source := range readFiles(t, ".go") {
 		if !strings.Contains(source, "SPEC:") {
 			continue
 		}
 		for _, q := range quotations(source) {
-			if isQuoted(manual, q) {
-				continue
+			if !isQuoted(manual, q) {
+				t.Errorf("%s: no document says %q", name, q)
 			}
-			first := wordsOf(q)
-			entry := name + " " + strings.Join(first[:min(6, len(first))], " ")
-			if _, listed := unused[entry]; !listed {
-				t.Errorf("%s: no document says %q", entry, q)
-			}
-			unused[entry] = false
-		}
-	}
-	for entry, stale := range unused {
-		if stale {
-			t.Errorf("remove this line from %s: %s", paraphrases, entry)
 		}
 	}
 }

@@ -10,7 +10,6 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
-	"regexp"
 	"strings"
 	"testing"
 	"testing/iotest"
@@ -19,6 +18,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/effort"
+	"holdfast/internal/reference"
 	"holdfast/internal/s3"
 	"holdfast/internal/table"
 	"holdfast/ledger"
@@ -144,26 +144,12 @@ func checkTasks(t *testing.T, client *Client) {
 	}
 }
 
-func TestMetricsAreAsDocumented(t *testing.T) {
+func TestMetricReference(t *testing.T) {
 	var s Status
 	s.Commit.Time = time.Unix(1e9, 0)
 	m := newMeters(func() Status { return s }, "test")
 	m.count(s3.Record{Operation: "GetObject", Status: 200})
-	families, err := m.registry.Gather()
+	served, err := reference.Gathered(m.registry)
 	check(t, err)
-	pattern, served := regexp.MustCompile(`holdfast_(gateway|s3)_[a-z_]+`), map[string]bool{}
-	readme, err := os.ReadFile("../../docs/ops/README.md")
-	check(t, err)
-	for _, f := range families {
-		if served[f.GetName()] = true; pattern.MatchString(f.GetName()) && !bytes.Contains(readme, []byte("`"+f.GetName()+"`")) {
-			t.Errorf("%s is not documented", f.GetName())
-		}
-	}
-	alerts, err := os.ReadFile("../../docs/ops/alerts.yml")
-	check(t, err)
-	for _, name := range pattern.FindAllString(string(readme)+string(alerts), -1) {
-		if !served[name] {
-			t.Errorf("%s is documented, but not served", name)
-		}
-	}
+	reference.CheckPart(t, "metrics.md", "gateway", served.Table())
 }

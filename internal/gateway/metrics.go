@@ -10,7 +10,7 @@ import (
 	"holdfast/internal/s3"
 )
 
-// meters are what a gateway counts. docs/ops/README.md lists them, and a test compares it.
+// meters are what a gateway counts. docs/reference/metrics.md is generated from their help texts.
 type meters struct {
 	registry       *prometheus.Registry
 	requests       *prometheus.CounterVec

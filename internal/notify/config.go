@@ -20,20 +20,34 @@ const DefaultSMTP = "localhost:25"
 const secretLimit = 64 << 10
 
 // Config is a [notify] table. The flags of watch have the same names.
+// The comments of the fields are the table in docs/reference/configuration.md.
 type Config struct {
-	Exec         string   `toml:"exec,omitempty"`
-	Webhook      string   `toml:"webhook,omitempty"`
-	SecretFile   string   `toml:"webhook-secret-file,omitempty"` // signs messages to DingTalk and Feishu
-	Mail         []string `toml:"mail,omitempty"`
-	MailFrom     string   `toml:"mail-from,omitempty"`
-	SMTP         string   `toml:"smtp,omitempty"`
-	SMTPUser     string   `toml:"smtp-user,omitempty"`
-	PasswordFile string   `toml:"smtp-password-file,omitempty"`
-	PingStart    string   `toml:"ping-start,omitempty"`
-	PingSuccess  string   `toml:"ping-success,omitempty"`
-	PingFailure  string   `toml:"ping-failure,omitempty"`
+	// A shell command that is run for each message; see docs/guides/alarms.md.
+	Exec string `toml:"exec,omitempty"`
+	// The URL of a chat service, or any other that takes JSON by POST; see docs/guides/alarms.md.
+	Webhook string `toml:"webhook,omitempty"`
+	// The file with the signing secret of a DingTalk or Feishu robot.
+	SecretFile string `toml:"webhook-secret-file,omitempty"`
+	// Addresses to write to.
+	Mail []string `toml:"mail,omitempty"`
+	// The sender's address. Default: `smtp-user` if that is an address, or else `holdfast@` and the machine's name.
+	MailFrom string `toml:"mail-from,omitempty"`
+	// The mail server, as `HOST:PORT`. Port 465 and `smtps://HOST:PORT` begin with TLS; others use STARTTLS if it is
+	// offered. Default: [DefaultSMTP].
+	SMTP string `toml:"smtp,omitempty"`
+	// The login, by PLAIN or LOGIN. It needs `smtp-password-file`.
+	SMTPUser string `toml:"smtp-user,omitempty"`
+	// The file with the password. A password goes to another machine only over TLS, with a valid certificate.
+	PasswordFile string `toml:"smtp-password-file,omitempty"`
+	// A monitor's URL for the start of a run. Only in a job or in `node.toml`.
+	PingStart string `toml:"ping-start,omitempty"`
+	// A monitor's URL for a success. Only in a job or in `node.toml`.
+	PingSuccess string `toml:"ping-success,omitempty"`
+	// A monitor's URL for a failure. Only in a job or in `node.toml`.
+	PingFailure string `toml:"ping-failure,omitempty"`
 
-	// MailGuardians lets a node write to the guardians of its vaults. Only node.toml has the key.
+	// Whether a node writes to the guardians of its vaults through this mail server; see
+	// docs/guides/alarms.md#mail-to-guardians. It needs `mail`. Only in `node.toml`.
 	MailGuardians bool `toml:"mail-guardians,omitempty"`
 }
 

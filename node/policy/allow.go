@@ -42,14 +42,19 @@ type Allowance struct {
 // allowances are those of one node, by vault.
 type allowances map[ident.CID]Allowance
 
+// allowFile is allow.toml. The comments of the fields are the table in docs/reference/configuration.md.
 type allowFile struct {
+	// One listed vault.
 	Vaults []allowLine `toml:"vault"`
 }
 
 type allowLine struct {
-	Vault string        `toml:"vault"`
+	// The vault's ID. Required.
+	Vault string `toml:"vault"`
+	// The space that the vault may use on this node. Default: unlimited.
 	Quota settings.Size `toml:"quota,omitzero"`
-	Until time.Time     `toml:"until,omitempty"`
+	// From then on the node takes nothing new of the vault. Default: no end.
+	Until time.Time `toml:"until,omitempty"`
 }
 
 // readAllowances reads allow.toml. A file that is not there holds none.

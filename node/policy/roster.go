@@ -38,11 +38,15 @@ type listed struct {
 	until time.Time // zero for no end
 }
 
-// rosterFile is what people write.
+// rosterFile is what people write. The comments of the fields are the table in docs/reference/configuration.md.
 type rosterFile struct {
+	// One admitted operator. A roster has 1 to [maxOperators].
 	Operators []struct {
-		Key   string    `toml:"key"`
-		Name  string    `toml:"name"`
+		// The operator's public key, `z6Mk...`. Required.
+		Key string `toml:"key"`
+		// The operator's name, as in its nodes' certificates. Required.
+		Name string `toml:"name"`
+		// The operator is removed when this day begins. Default: no end.
 		Until time.Time `toml:"until"`
 	} `toml:"operator"`
 }

@@ -15,46 +15,82 @@ import (
 
 // Config is what an operator decides about a node: node.toml in the node's folder.
 // A key that is not known is an error, never ignored. Sizes are numbers of bytes there, or
-// text as in flags.
+// text as in flags. A zero field has its default. The comments of the fields are the table in
+// docs/reference/configuration.md.
 type Config struct {
-	Network    string   `toml:"network"`
-	Zone       string   `toml:"zone"`
-	Listen     []string `toml:"listen"`               // multiaddrs
-	Bootstrap  []string `toml:"bootstrap,omitempty"`  // multiaddrs with /p2p/; none for a network's first node
-	Capacity   int64    `toml:"capacity"`             // bytes that this node offers
-	VaultQuota int64    `toml:"vault_quota,omitzero"` // bytes that one vault may use of it; 0 for no limit
-	Admin      string   `toml:"admin,omitempty"`      // loopback address of the admin listener
+	// The network's name. Required.
+	Network string `toml:"network"`
+	// The failure domain. The zone `default` is a separate one for each operator.
+	Zone string `toml:"zone"`
+	// Addresses to listen on, such as `/ip4/0.0.0.0/tcp/4710`. Required.
+	Listen []string `toml:"listen"`
+	// Other nodes' addresses, with `/p2p/...`. A network's first node has none.
+	Bootstrap []string `toml:"bootstrap,omitempty"`
+	// The size of the main volume, including its trash. Required.
+	Capacity int64 `toml:"capacity"`
+	// The space for one vault's shards. A ledger of that size only raises an alert; see
+	// docs/protocol.md#resource-limits. Default: unlimited.
+	VaultQuota int64 `toml:"vault_quota,omitzero"`
+	// The loopback address of the admin listener; see docs/ops/README.md. Port 0 is any free port. Default:
+	// [DefaultAdmin].
+	Admin string `toml:"admin,omitempty"`
 
-	// DeletionBudget is how many bytes this node erases in 24 hours at most; 0 for the
-	// default, the larger of LeastBudget and a twentieth of what is stored.
+	// The most that the node erases in 24 hours. One shard always fits. Default: [holdfast/node/book.LeastBudget],
+	// or 1/[holdfast/node/book.budgetPart] of the stored data if that is more.
 	DeletionBudget int64 `toml:"deletion_budget,omitzero"`
 
-	Volumes   []VolumeConfig `toml:"volume,omitempty"`    // besides the one in the node's folder
-	Limits    []Limit        `toml:"limit,omitempty"`     // of bandwidth, by the time of day
-	Announce  []string       `toml:"announce,omitempty"`  // multiaddrs told to others instead of those listened on
-	Router    string         `toml:"router,omitempty"`    // asked to pass the node's port on: "auto", or where it is; not asked if empty
-	Relay     *bool          `toml:"relay,omitempty"`     // whether the node relays for nodes that cannot be dialled; nil: only in a closed network
-	Admission string         `toml:"admission,omitempty"` // whose nodes are let in: AdmissionOpen, the default, or AdmissionRoster
-	Roster    string         `toml:"roster,omitempty"`    // file with the operators; a relative path is in the node's folder
-	Vaults    string         `toml:"vaults,omitempty"`    // whose shards are taken: VaultsOpen, the default, or VaultsListed
+	// Further disks, at most [MaxVolumes]; see docs/reference/node.md#volumes.
+	Volumes []VolumeConfig `toml:"volume,omitempty"`
+	// Limits of bandwidth, at most [MaxLimits]; see docs/reference/node.md#bandwidth.
+	Limits []Limit `toml:"limit,omitempty"`
+	// Addresses to advertise instead of those in `listen`.
+	Announce []string `toml:"announce,omitempty"`
+	// The router that is asked to forward the node's port: `auto`, `natpmp://IP` or a UPnP description URL. Default:
+	// none is asked.
+	Router string `toml:"router,omitempty"`
+	// Whether the node relays for nodes that cannot be dialled; see docs/guides/nat.md. Default: only in a closed
+	// network.
+	Relay *bool `toml:"relay,omitempty"`
+	// Whose nodes may connect: [AdmissionOpen] for all, or [AdmissionRoster]. Default: [AdmissionOpen].
+	Admission string `toml:"admission,omitempty"`
+	// The file with the admitted operators, for `admission = "roster"`. A relative path begins at the node's folder.
+	Roster string `toml:"roster,omitempty"`
+	// Whose shards are taken: [VaultsOpen] for all vaults, or [VaultsListed]. Default: [VaultsOpen].
+	Vaults string `toml:"vaults,omitempty"`
 
-	// BuildShards lets writers send once: the node builds its shards from those of other nodes, and serves them its own.
+	// Whether the node builds its shards from those of other nodes, and serves them its own, so that backups send
+	// once; see docs/guides/node-care.md#let-backups-send-once.
 	BuildShards bool `toml:"build_shards,omitempty"`
 
-	// How this node audits the holders of the vaults of which it is a member.
-	AuditEvery     Duration `toml:"audit_every,omitzero"`     // between two rounds
-	AuditSamples   int      `toml:"audit_samples,omitzero"`   // groups a day, of each holder and vault, by all members together
-	InventoryEvery Duration `toml:"inventory_every,omitzero"` // between two inventories of a holder
-	RepairRate     int64    `toml:"repair_rate,omitzero"`     // bytes a second that repair reads and writes; 0 for the default, -1 for no limit
-	MovedAfter     Duration `toml:"moved_after,omitzero"`     // how long a shard is kept that another node holds now
-	RepairTurn     Duration `toml:"repair_turn,omitzero"`     // how long a segment is left to each steward before this one
-	RepairAfter    Duration `toml:"repair_after,omitzero"`    // how long a holder may be down before it is gone
+	// The time between two rounds of audits; see docs/concepts/custody.md#audits. Default:
+	// [holdfast/node/audit.DefaultEvery].
+	AuditEvery Duration `toml:"audit_every,omitzero"`
+	// Samples per holder, vault and day, by all members together. More are taken where shards differ in size.
+	// Default: [holdfast/node/audit.DefaultSamples].
+	AuditSamples int `toml:"audit_samples,omitzero"`
+	// The time between two inventories of a holder. Default: [holdfast/node/audit.DefaultInventory].
+	InventoryEvery Duration `toml:"inventory_every,omitzero"`
+	// Bytes per second that repair reads and writes, except to mend this node's damaged shards. -1 is unlimited.
+	// Default: [holdfast/node/upkeep.DefaultRepairRate].
+	RepairRate int64 `toml:"repair_rate,omitzero"`
+	// How long a shard is kept after it has moved to another node. Default:
+	// [holdfast/node/release.DefaultMovedAfter].
+	MovedAfter Duration `toml:"moved_after,omitzero"`
+	// How long a repair is left to each steward ahead of this one. Default:
+	// [holdfast/node/upkeep.DefaultRepairTurn].
+	RepairTurn Duration `toml:"repair_turn,omitzero"`
+	// How long a holder may be silent before its shards are rebuilt. Default: [holdfast/node/audit.DefaultRepair].
+	RepairAfter Duration `toml:"repair_after,omitzero"`
 
-	// How this node reads its own volumes through.
-	ScrubEvery Duration `toml:"scrub_every,omitzero"` // once in so long everything is read
-	ScrubRate  int64    `toml:"scrub_rate,omitzero"`  // bytes in a second, at most
+	// The period in which the node rereads all its shards and ledgers. Default:
+	// [holdfast/node/volume.DefaultScrubEvery].
+	ScrubEvery Duration `toml:"scrub_every,omitzero"`
+	// Bytes per second for scrubbing. Default: [holdfast/node/volume.leastScrub], or enough to finish in 80 % of the
+	// period.
+	ScrubRate int64 `toml:"scrub_rate,omitzero"`
 
-	Notify notify.Config `toml:"notify,omitempty"` // where the node's alerts go
+	// Where the node's alerts go; see docs/reference/configuration.md#notify.
+	Notify notify.Config `toml:"notify,omitempty"`
 }
 
 // ErrConfig says that node.toml cannot be used.

@@ -8,10 +8,14 @@ import (
 
 // Limit is a limit of bandwidth at a time of the day: [[limit]] in node.toml.
 type Limit struct {
-	From Hour `toml:"from,omitempty"` // local time; with To, a part of the day, across midnight if From is the later one
-	To   Hour `toml:"to,omitempty"`
-	Up   Rate `toml:"up,omitzero"`   // of payload that this node sends
-	Down Rate `toml:"down,omitzero"` // of payload that comes to it
+	// When the limit begins, in local time, such as `07:00`. Without `from` and `to` it applies all day.
+	From Hour `toml:"from,omitempty"`
+	// When it ends. A time before `from` is on the next day.
+	To Hour `toml:"to,omitempty"`
+	// The most payload that the node sends per second, at least [LeastRate]. Default: unlimited.
+	Up Rate `toml:"up,omitzero"`
+	// The most payload that it receives per second, at least [LeastRate]. Default: unlimited.
+	Down Rate `toml:"down,omitzero"`
 }
 
 // Hour is a time of the day as people write it: 07:00.

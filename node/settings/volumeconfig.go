@@ -15,11 +15,16 @@ import (
 // VolumeConfig is one more disk of a node: [[volume]] in node.toml. The one of the name
 // MainVolume is the volume in the node's own folder: of it only the state stands here.
 type VolumeConfig struct {
-	Name     string      `toml:"name"`
-	Path     string      `toml:"path,omitempty"`    // absolute
-	Capacity int64       `toml:"capacity,omitzero"` // bytes that shards may take
-	ID       string      `toml:"id,omitempty"`      // 32 hexadecimal digits, those of its marker
-	State    VolumeState `toml:"state,omitempty"`
+	// Small letters, digits and dashes. A table with the name [MainVolume] has only a state.
+	Name string `toml:"name"`
+	// The volume's folder, as an absolute path.
+	Path string `toml:"path,omitempty"`
+	// The space that shards may take.
+	Capacity int64 `toml:"capacity,omitzero"`
+	// The 32 hexadecimal digits of the volume's marker, which `node volume add` writes.
+	ID string `toml:"id,omitempty"`
+	// [VolumePaused] or [VolumeDraining]. Default: the volume serves.
+	State VolumeState `toml:"state,omitempty"`
 }
 
 // VolumeState is what an operator wants of a volume.

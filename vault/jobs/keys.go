@@ -30,40 +30,90 @@ type key struct {
 	preset string // the default
 }
 
-// keys lists the settings in the order in which they are shown.
+// keys lists the settings in the order in which they are shown. Their comments are the table in
+// docs/reference/configuration.md.
+//
+//nolint:funlen // a table
 func keys() []key {
-	all := []key{
+	return append([]key{
+		// The vault to back up into. Default: the machine's only vault.
 		{name: "vault", shared: true},
+		// Local times, such as `daily 03:30, 15:30`, `mon-fri 22:00`, `every 6h` or `30 3 * * 1-5`, or a list of them;
+		// see docs/guides/timers.md.
 		{name: "schedule"},
+		// The files and folders to back up.
 		{name: "paths", form: list, file: true},
+		// Files that list further paths.
 		{name: "files-from", form: list, backup: true, file: true},
+		// Instead of paths: a program and its arguments, whose output is backed up.
 		{name: "command", form: words},
+		// The file name for the output of `command`.
 		{name: "stdin-name", backup: true},
+		// The host name in the snapshots. Default: this machine's.
 		{name: "host", backup: true, shared: true},
+		// Tags for the snapshots, besides `job:NAME`.
 		{name: "tags", form: list},
+		// Patterns to leave out; see docs/guides/backup.md.
 		{name: "exclude", form: list, backup: true, file: true},
+		// Files with such patterns, one per line.
 		{name: "exclude-file", form: list, backup: true, file: true},
+		// Like `exclude`, but case is ignored.
 		{name: "iexclude", form: list, backup: true, file: true},
+		// The content of a folder is left out if it has a file of this name.
 		{name: "exclude-if-present", form: list, backup: true},
+		// Whether the content of folders with a `CACHEDIR.TAG` is left out.
 		{name: "exclude-caches", form: boolean, backup: true},
+		// Whether other file systems below the paths are left out.
 		{name: "one-file-system", form: boolean, backup: true},
+		// Whether an empty stream, and folders that held files and are now empty, are accepted.
 		{name: "allow-empty", form: boolean, backup: true},
+		// Whether files that seem unchanged are read again.
 		{name: "force", form: boolean, backup: true},
+		// The file for the backup's metrics; see docs/reference/metrics.md#backup.
 		{name: "metrics-textfile", backup: true, file: true},
+		// The most that is sent per second, such as `2MB` or `10Mbit`. Default: unlimited.
 		{name: "limit-upload", backup: true, shared: true},
+		// The most that is received per second. Default: unlimited.
 		{name: "limit-download", backup: true, shared: true},
+		// How long to wait for another holdfast that is writing to the vault.
 		{name: "retry-lock", shared: true, preset: "2h"},
+		// How long a run may take. Default: unlimited.
 		{name: "timeout", shared: true},
+		// Shell commands that run before the backup; see docs/guides/jobs.md#hooks.
 		{name: "before"},
+		// Shell commands that run after it, also if it has failed.
 		{name: "after"},
+		// Keep this many of the newest snapshots; see docs/guides/retention.md.
 		{name: "keep.last"},
+		// Keep all that were made within this duration before the newest.
 		{name: "keep.within"},
-	}
-	for _, period := range []string{"hourly", "daily", "weekly", "monthly", "yearly"} {
-		all = append(all, key{name: "keep." + period}, key{name: "keep.within-" + period})
-	}
-	all = append(all, key{name: "keep.tag", form: list}, key{name: "keep.group-by", form: list}, key{name: "keep.hold", form: boolean})
-	return append(all, notifyKeys()...)
+		// Keep the newest snapshot of each of this many hours.
+		{name: "keep.hourly"},
+		// Keep the newest of each hour within this duration.
+		{name: "keep.within-hourly"},
+		// Keep the newest snapshot of each of this many days.
+		{name: "keep.daily"},
+		// Keep the newest of each day within this duration.
+		{name: "keep.within-daily"},
+		// Keep the newest snapshot of each of this many weeks.
+		{name: "keep.weekly"},
+		// Keep the newest of each week within this duration.
+		{name: "keep.within-weekly"},
+		// Keep the newest snapshot of each of this many months.
+		{name: "keep.monthly"},
+		// Keep the newest of each month within this duration.
+		{name: "keep.within-monthly"},
+		// Keep the newest snapshot of each of this many years.
+		{name: "keep.yearly"},
+		// Keep the newest of each year within this duration.
+		{name: "keep.within-yearly"},
+		// Keep snapshots with these tags, as `forget --keep-tag` does.
+		{name: "keep.tag", form: list},
+		// How snapshots are grouped for the rules, as by `forget --group-by`.
+		{name: "keep.group-by", form: list},
+		// Whether the snapshots that are kept get holds; see docs/guides/holds.md.
+		{name: "keep.hold", form: boolean},
+	}, notifyKeys()...)
 }
 
 func keyNamed(name string) (key, error) {

@@ -16,16 +16,25 @@ const heading = `# The secrets of a holdfast gateway's clients. Keep this file p
 
 `
 
+// document is the file. The comments of the fields are the table in docs/reference/configuration.md.
 type document struct {
+	// One access key or token.
 	Keys []entry `toml:"key"`
 }
 
 type entry struct {
-	Name          string   `toml:"name"`
-	ID            string   `toml:"id"`
-	Secret        string   `toml:"secret"`
-	Allow         []string `toml:"allow,omitempty"`
-	CreateBuckets bool     `toml:"create_buckets,omitempty"`
+	// Up to [maxField] letters, digits and `. _ - @ + $`. It is also the S3 user ID, so a later key of the same name
+	// owns the same buckets. Required.
+	Name string `toml:"name"`
+	// The access key ID: 3 to [maxField] ASCII letters, digits and `. _ - @ +`. Required.
+	ID string `toml:"id"`
+	// 8 to [maxField] characters on one line. Required.
+	Secret string `toml:"secret"`
+	// Rights, each as `ACTIONS:BUCKET/PREFIX`, such as `read,list:photos/2026/`. The bucket `*`, or none, means all
+	// buckets. Default: no rights.
+	Allow []string `toml:"allow,omitempty"`
+	// Whether the key may create buckets, and has all rights in those.
+	CreateBuckets bool `toml:"create_buckets,omitempty"`
 }
 
 func decode(data []byte) (*Set, error) {

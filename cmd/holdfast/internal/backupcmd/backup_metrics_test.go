@@ -9,12 +9,14 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/backupcmd"
+	"holdfast/internal/reference"
 	"holdfast/vault"
+	"holdfast/vault/catalog"
 	"holdfast/vault/news"
 	"holdfast/vault/snapshot"
 )
 
-// What `backup --metrics-textfile` writes is what docs/ops names, in the form that
+// What `backup --metrics-textfile` writes has the form that
 // Prometheus reads, whatever a path holds.
 func TestBackupMetrics(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "shop.prom")
@@ -35,22 +37,6 @@ func TestBackupMetrics(t *testing.T) {
 		}
 		written[m[3]] = true
 	}
-	for _, document := range []string{"README.md", "alerts.yml", "grafana.json"} {
-		words, err := os.ReadFile(filepath.Join("../../../../docs", "ops", document))
-		if err != nil {
-			t.Fatal(err)
-		}
-		for _, name := range regexp.MustCompile(`holdfast_backup_[a-z_]+`).FindAllString(string(words), -1) {
-			if !written[name] {
-				t.Errorf("%s names %s, which is not written", document, name)
-			}
-		}
-		for name := range written {
-			if document == "README.md" && !strings.Contains(string(words), "`"+name+"`") {
-				t.Errorf("%s is not in %s", name, document)
-			}
-		}
-	}
 	for _, line := range []string{`,kind="request"} 1`, `,kind="charter"} 1`, `,kind="veto"} 0`, "holdfast_vault_news_open{"} {
 		if !strings.Contains(string(text), line) {
 			t.Errorf("no %s", line)
@@ -59,4 +45,12 @@ func TestBackupMetrics(t *testing.T) {
 	if len(written) != 11 || !strings.Contains(string(text), "holdfast_backup_duration_seconds{") {
 		t.Errorf("%v", written)
 	}
+}
+
+func TestMetricReference(t *testing.T) {
+	path, later := filepath.Join(t.TempDir(), "shop.prom"), time.Unix(2e9, 0)
+	if err := backupcmd.WriteMetrics(path, vault.Backup{}, vault.Result{}, 0, []news.News{}, []catalog.Source{{Due: later, Ended: later}}); err != nil {
+		t.Fatal(err)
+	}
+	reference.CheckTextfile(t, "backup", path)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Kind is a way in which the program ends. The table is part of the contract with
-// scripts: docs/reference/exit-codes.md holds the same one, and a test compares them.
+// scripts: the one in docs/reference/exit-codes.md is generated from it.
 type Kind struct {
 	Code  int
 	Name  string

@@ -2,45 +2,29 @@ package exit_test
 
 import (
 	"bytes"
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
-	"os"
 	"strings"
 	"syscall"
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/reference"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
 
-// TestExitTable holds the table of the program against the one in the documents.
-func TestExitTable(t *testing.T) {
-	doc, err := os.ReadFile("../../../../docs/reference/exit-codes.md")
-	if err != nil {
-		t.Fatal(err)
-	}
-	var rows []string
-	for line := range strings.Lines(string(doc)) {
-		if cells := strings.Split(strings.TrimSpace(line), "|"); len(cells) == 6 && strings.TrimSpace(cells[1]) != "code" && !strings.Contains(cells[1], "-") {
-			rows = append(rows, strings.Join(strings.Fields(line), " "))
-		}
-	}
-	var want []string
+func TestExitCodeReference(t *testing.T) {
+	table := reference.Head("code", "name", "class", "meaning")
 	for _, e := range exit.All() {
-		class := e.Class
-		if class == "" {
-			class = "-"
-		}
-		want = append(want, fmt.Sprintf("| %d | %s | %s | %s |", e.Code, e.Name, class, e.Text))
+		table += reference.Row(fmt.Sprint(e.Code), e.Name, cmp.Or(e.Class, "-"), e.Text)
 	}
-	if strings.Join(rows, "\n") != strings.Join(want, "\n") {
-		t.Errorf("docs/reference/exit-codes.md has\n%s\nand the program\n%s", strings.Join(rows, "\n"), strings.Join(want, "\n"))
-	}
+	reference.CheckPart(t, "exit-codes.md", "exit codes", table)
 }
 
 func TestExitsDiffer(t *testing.T) {

@@ -3,7 +3,6 @@ package root
 import (
 	"cmp"
 	"fmt"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -12,6 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/reference"
 )
 
 const referenceHead = `# Commands
@@ -24,16 +24,7 @@ The commands and flags that exist only for restic's scripts are in [Moving from 
 `
 
 func TestCommandReferenceIsCurrent(t *testing.T) {
-	const path = "../../../../docs/reference/commands.md"
-	want := commandReference()
-	if os.Getenv("HOLDFAST_WRITE_DOCS") != "" {
-		if err := os.WriteFile(path, []byte(want), 0o644); err != nil {
-			t.Fatal(err)
-		}
-	}
-	if got, err := os.ReadFile(path); err != nil || strings.ReplaceAll(string(got), "\r\n", "\n") != want {
-		t.Errorf("docs/reference/commands.md is out of date (%v); run: HOLDFAST_WRITE_DOCS=1 go test ./cmd/holdfast/internal/root -run TestCommandReference", err)
-	}
+	reference.CheckPage(t, "commands.md", commandReference())
 }
 
 // A default that comes from the environment would make the page differ between machines.

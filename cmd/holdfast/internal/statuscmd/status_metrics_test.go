@@ -1,33 +1,32 @@
 package statuscmd
 
 import (
-	"os"
 	"path/filepath"
-	"strings"
 	"testing"
+	"time"
 
-	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/bucketview"
+	"holdfast/internal/reference"
+	"holdfast/ledger"
+	"holdfast/vault/catalog"
+	"holdfast/vault/drillbook"
+	"holdfast/vault/holders"
+	"holdfast/vault/jobs"
 	"holdfast/vault/news"
+	"holdfast/vault/status"
 )
 
-// A count of no open news must not stand alone while members may hide a deletion.
-func TestMetricsOfIncompleteNews(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "status.prom")
-	if err := writeStatusMetrics(path, "shop", statusView{}, []news.News{}, true); err != nil {
+func TestMetricReference(t *testing.T) {
+	path, later := filepath.Join(t.TempDir(), "status.prom"), time.Unix(2e9, 0)
+	everything := statusView{
+		status:  status.Status{Buckets: &bucketview.State{}},
+		sources: []catalog.Source{{Due: later, Ended: later}},
+		drills:  drillbook.Standing{Entries: []drillbook.Entry{{Drill: ledger.Drill{Estimate: 1}}}},
+		jobs:    []jobs.State{{}},
+		ends:    []holders.End{{}},
+	}
+	if err := writeStatusMetrics(path, "shop", everything, []news.News{}, false); err != nil {
 		t.Fatal(err)
 	}
-	if text, err := os.ReadFile(path); !strings.Contains(string(text), `holdfast_status_news_complete{vault="shop"} 0`) {
-		t.Errorf("%s%v", text, err)
-	}
-}
-
-func TestFailedStatusRulesOutNoNews(t *testing.T) {
-	path := filepath.Join(t.TempDir(), "status.prom")
-	if err := writeStatusMetrics(path, "shop", statusView{}, []news.News{}, false); err != nil {
-		t.Fatal(err)
-	}
-	retractSafe((&cli.App{}), path)
-	if text, err := os.ReadFile(path); !strings.Contains(string(text), `holdfast_status_news_complete{vault="shop"} 0`) {
-		t.Errorf("%s%v", text, err)
-	}
+	reference.CheckTextfile(t, "status", path)
 }

@@ -1,10 +1,9 @@
-package jsonref
+package reference
 
 import (
 	"cmp"
 	"go/ast"
 	"go/types"
-	"reflect"
 	"slices"
 	"strings"
 )
@@ -90,10 +89,7 @@ func (s *source) fieldsOf(in *decl, of *ast.StructType, nesting int) []field {
 
 // keysOf returns the keys that one line of a struct declares.
 func (s *source) keysOf(in *decl, f *ast.Field, nesting int) (keys []field) {
-	var tag string
-	if f.Tag != nil {
-		tag = reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get("json")
-	}
+	tag := tagOf(f, "json")
 	name, options, _ := strings.Cut(tag, ",")
 	pointer, names := pointee(f.Type) != f.Type, f.Names
 	switch {

@@ -1,4 +1,4 @@
-package jsonref
+package reference
 
 import (
 	"os"
@@ -7,18 +7,12 @@ import (
 	"testing/fstest"
 )
 
-func TestPageIsCurrent(t *testing.T) {
-	const path = "../../docs/reference/json.md"
-	want, err := Page(os.DirFS("../.."))
-	if err == nil && os.Getenv("HOLDFAST_WRITE_DOCS") != "" {
-		err = os.WriteFile(path, []byte(want), 0o644)
-	}
+func TestMessageReference(t *testing.T) {
+	page, err := Messages(os.DirFS("../.."))
 	if err != nil {
 		t.Fatal(err)
 	}
-	if got, err := os.ReadFile(path); err != nil || strings.ReplaceAll(string(got), "\r\n", "\n") != want {
-		t.Errorf("docs/reference/json.md is out of date (%v); run: HOLDFAST_WRITE_DOCS=1 go test ./internal/jsonref", err)
-	}
+	CheckPage(t, "json.md", page)
 }
 
 // pageOf takes the declarations of one command package, with ' in place of backquotes.
@@ -26,7 +20,7 @@ func pageOf(code string) (string, error) {
 	file := func(text string) *fstest.MapFile {
 		return &fstest.MapFile{Data: []byte(strings.ReplaceAll(text, "'", "`"))}
 	}
-	return Page(fstest.MapFS{
+	return Messages(fstest.MapFS{
 		"cmd/holdfast/internal/a/a.go": file("package a\nimport \"holdfast/node\"\n" + code),
 		"node/node.go":                 file("package node\ntype State string\ntype Disk struct { Size int64 'json:\"size\"' // in bytes\n}"),
 	})

@@ -1,8 +1,7 @@
-package jsonref
+package reference
 
 import (
 	"cmp"
-	"fmt"
 	"go/ast"
 	"go/token"
 	"io/fs"
@@ -22,20 +21,20 @@ Results go to standard output; ` + "`warning` and `exit_error`" + ` go to standa
 - A time is a string in the form of RFC 3339. It is left out if its year is not between 0 and 9999, as a foreign clock may claim.
 - ` + "`a[].b` is the field `b` of each object in the array `a`, and `a.*.b`" + ` of each object in the map ` + "`a`" + `.
 
-This page is generated from the message structs: ` + "`HOLDFAST_WRITE_DOCS=1 go test ./internal/jsonref`" + `.
+This page is generated from the message structs: ` + "`HOLDFAST_WRITE_DOCS=1 go test ./internal/reference`" + `.
 `
 
 // untyped is the heading of documents that are no message.
 const untyped = "Without a type"
 
-// Page returns the reference for the packages below cmd/holdfast/internal of a module. It lists each type that has
+// Messages returns json.md for the packages below cmd/holdfast/internal of a module. It lists each type that has
 // a MessageType method, or whose comment begins "NAME is printed by".
-func Page(tree fs.FS) (string, error) {
-	s := &source{tree: tree, packages: map[string]map[string]*decl{}}
+func Messages(tree fs.FS) (string, error) {
+	s := newSource(tree)
 	dirs, _ := fs.Glob(tree, "cmd/holdfast/internal/*") // fails only for a bad pattern
 	sections := map[string]string{}
 	for _, dir := range dirs {
-		all := s.declsIn(dir)
+		all := s.packageIn(dir).types
 		for _, name := range slices.Sorted(maps.Keys(all)) {
 			d := all[name]
 			if d.methods["MessageType"] != nil || strings.HasPrefix(d.doc, name+" is printed by ") {
@@ -94,7 +93,7 @@ func (s *source) describe(d *decl) string {
 	}
 	text := "\n" + strings.ToUpper(says[:1]) + says[1:] + "\n"
 	if f := s.formOf(d, d.expr, 0); len(f.fields) > 0 {
-		text += "\n| field | type | meaning |\n|---|---|---|\n" + rows("", f.fields)
+		text += "\n" + Head("field", "type", "meaning") + rows("", f.fields)
 	}
 	return text
 }
@@ -105,7 +104,7 @@ func rows(prefix string, fields []field) (text string) {
 		if f.optional {
 			kind += ", optional"
 		}
-		text += fmt.Sprintf("| `%s` | %s | %s |\n", prefix+f.name, kind, strings.ReplaceAll(f.comment, "|", `\|`))
+		text += Row(code(prefix+f.name), kind, f.comment)
 		text += rows(prefix+f.name+f.step+".", f.fields)
 	}
 	return text

@@ -1,4 +1,4 @@
-package jsonref
+package reference
 
 import (
 	"fmt"
@@ -7,16 +7,34 @@ import (
 	"go/token"
 	"io/fs"
 	"path"
+	"reflect"
 	"strings"
 )
 
 const module = "holdfast"
 
-// source is the type declarations of a module. It parses a package when it is first needed.
+// source is the declarations of a module. It parses a package when it is first needed.
 type source struct {
 	tree     fs.FS
-	packages map[string]map[string]*decl // by folder and name
-	err      error                       // the first one
+	files    *token.FileSet
+	packages map[string]*pkg // by folder
+	err      error           // the first one
+}
+
+func newSource(tree fs.FS) *source {
+	return &source{tree: tree, files: token.NewFileSet(), packages: map[string]*pkg{}}
+}
+
+// pkg is the declarations of a package, by name.
+type pkg struct {
+	types     map[string]*decl
+	constants map[string]ast.Expr
+	functions map[string]*function
+}
+
+type function struct {
+	decl *ast.FuncDecl
+	file *ast.File
 }
 
 // decl is a named type.
@@ -33,12 +51,12 @@ func (s *source) failf(format string, args ...any) {
 	}
 }
 
-// declsIn returns the types of a package, without those of its tests.
-func (s *source) declsIn(dir string) map[string]*decl {
+// packageIn returns the declarations of a package, without those of its tests.
+func (s *source) packageIn(dir string) *pkg {
 	if all, ok := s.packages[dir]; ok {
 		return all
 	}
-	all := map[string]*decl{}
+	all := &pkg{types: map[string]*decl{}, constants: map[string]ast.Expr{}, functions: map[string]*function{}}
 	s.packages[dir] = all
 	names, _ := fs.Glob(s.tree, dir+"/*.go") // fails only for a bad pattern
 	for _, name := range names {
@@ -48,35 +66,39 @@ func (s *source) declsIn(dir string) map[string]*decl {
 		text, err := fs.ReadFile(s.tree, name)
 		var file *ast.File
 		if err == nil {
-			file, err = parser.ParseFile(token.NewFileSet(), name, text, parser.ParseComments|parser.SkipObjectResolution)
+			file, err = parser.ParseFile(s.files, name, text, parser.ParseComments|parser.SkipObjectResolution)
 		}
 		if err != nil {
 			s.failf("parse %s: %w", name, err)
 			continue
 		}
-		addDecls(all, dir, file)
+		all.add(dir, file)
 	}
 	return all
 }
 
-func addDecls(all map[string]*decl, dir string, file *ast.File) {
+func (p *pkg) add(dir string, file *ast.File) {
 	named := func(name string) *decl {
-		if all[name] == nil {
-			all[name] = &decl{name: name, dir: dir, methods: map[string]*ast.FuncDecl{}}
+		if p.types[name] == nil {
+			p.types[name] = &decl{name: name, dir: dir, methods: map[string]*ast.FuncDecl{}}
 		}
-		return all[name]
+		return p.types[name]
 	}
 	for _, top := range file.Decls {
 		switch top := top.(type) {
 		case *ast.FuncDecl:
 			if top.Recv == nil {
-				continue
-			}
-			if receiver, ok := pointee(top.Recv.List[0].Type).(*ast.Ident); ok {
+				p.functions[top.Name.Name] = &function{top, file}
+			} else if receiver, ok := pointee(top.Recv.List[0].Type).(*ast.Ident); ok {
 				named(receiver.Name).methods[top.Name.Name] = top
 			}
 		case *ast.GenDecl:
 			for _, spec := range top.Specs {
+				if v, ok := spec.(*ast.ValueSpec); ok && top.Tok == token.CONST {
+					for i, value := range v.Values {
+						p.constants[v.Names[i].Name] = value
+					}
+				}
 				if t, ok := spec.(*ast.TypeSpec); ok {
 					d := named(t.Name.Name)
 					if d.expr, d.file, d.doc = t.Type, file, textOf(t.Doc); !top.Lparen.IsValid() {
@@ -92,7 +114,7 @@ func addDecls(all map[string]*decl, dir string, file *ast.File) {
 func (s *source) resolve(in *decl, e ast.Expr) *decl {
 	switch e := e.(type) {
 	case *ast.Ident:
-		return s.declsIn(in.dir)[e.Name]
+		return s.packageIn(in.dir).types[e.Name]
 	case *ast.SelectorExpr:
 		for _, imported := range in.file.Imports {
 			dir, own := strings.CutPrefix(strings.Trim(imported.Path.Value, `"`), module+"/")
@@ -101,7 +123,7 @@ func (s *source) resolve(in *decl, e ast.Expr) *decl {
 				name = imported.Name.Name
 			}
 			if own && name == fmt.Sprint(e.X) {
-				return s.declsIn(dir)[e.Sel.Name]
+				return s.packageIn(dir).types[e.Sel.Name]
 			}
 		}
 	}
@@ -117,3 +139,11 @@ func pointee(e ast.Expr) ast.Expr {
 
 // textOf returns a comment as one line.
 func textOf(c *ast.CommentGroup) string { return strings.Join(strings.Fields(c.Text()), " ") }
+
+// tagOf returns one key of a field's tag.
+func tagOf(f *ast.Field, key string) string {
+	if f.Tag == nil {
+		return ""
+	}
+	return reflect.StructTag(strings.Trim(f.Tag.Value, "`")).Get(key)
+}
