@@ -24,9 +24,9 @@ import (
 // A snapshot that has grown over many backups lies in as many small segments.
 const shardStreams = 30
 
-// servingSpare is how many idle streams a server keeps to a holder. Its clients' reads come in bursts, and a new
-// stream costs the holder as much as a small read.
-const servingSpare = 16
+// spareStreams is how many idle streams are kept to a holder. Reads come in bursts, and a new stream costs the
+// holder as much as a small read.
+const spareStreams = 16
 
 // Open opens the vault that this machine calls name. It speaks to nobody yet but the
 // bootstrap addresses; Sync does.
@@ -89,11 +89,7 @@ func Connect(ctx context.Context, h local.Home, p local.Profile, o local.Options
 	rep.Line = &Line{host: rep.Host, serves: o.Serves, before: rep.Host.Received()}
 	rep.Stragglers = straggler.New(rep.Host, o.Grace)
 	network := rpc.Over[p2p.Stream](rep.Host)
-	limits := shardrpc.Limits{Streams: shardStreams}
-	if rep.Options.Serves {
-		limits.Spare = servingSpare
-	}
-	rep.ShardClient = shardrpc.NewClient(network, limits)
+	rep.ShardClient = shardrpc.NewClient(network, shardrpc.Limits{Streams: shardStreams, Spare: spareStreams})
 	rep.LedgerClient = ledgerrpc.NewClient(network, ledgerrpc.Limits{})
 	rep.Releases.Key = rep.CacheKey(releasesContext)
 	rep.Releases.Load(rep.CharterNamed)
