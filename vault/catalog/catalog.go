@@ -196,13 +196,16 @@ func (cat *Catalog) list(ctx context.Context, f Filter) (all, closed []Snapshot,
 
 // listLane is list for one lane, by height and without times.
 func (cat *Catalog) listLane(ctx context.Context, lane ident.PublicKey, f Filter, tags tagBook) (all, closed []Snapshot, err error) {
-	if len(cat.Profile.Identities) > 0 {
-		cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool { return cat.hides(f, l.CID) || !l.IsSnapshot() && !f.TagRecords }))
-	}
 	var before *opened
 	if f.prefix == "" && f.only == nil {
 		before = cat.loadOpened(lane)
 		defer before.save(cat.Releases.IsForgotten)
+	}
+	if len(cat.Profile.Identities) > 0 {
+		cat.FetchBodies(ctx, slices.DeleteFunc(slices.Clone(cat.History.Lanes[lane]), func(l history.Link) bool {
+			_, known := before.get(l.CID)
+			return known || cat.hides(f, l.CID) || !l.IsSnapshot() && !f.TagRecords
+		}))
 	}
 	kept, last := 0, map[[16]byte]ident.CID{}
 	for _, l := range cat.History.Lanes[lane] {
