@@ -287,11 +287,13 @@ func (c *commit) earlierUnder(ctx context.Context, otherNames bool) ([]catalog.S
 
 // lookedUp answers for the files of an earlier snapshot. It looks up the chunks of
 // many files at once, as they come into sight; what it has not kept it looks up when
-// it is asked. It is for one goroutine.
+// it is asked. It is for one goroutine, but for nodes.
 type lookedUp struct {
 	*commit
 	source   snapshot.Source
 	previous *snapshot.Previous
+
+	lookups  sync.Mutex
 	segments map[seal.ChunkID]ident.CID // of data chunks; none: not stored
 }
 
@@ -325,17 +327,22 @@ func (l *lookedUp) nodes(nodes []snapshot.Node) {
 			ids = append(ids, snapshot.RowAt(rows, 0).ID)
 		}
 	}
+	places := l.Index.OwnAll(seal.KindData, ids, l.Device())
+	l.lookups.Lock()
+	defer l.lookups.Unlock()
 	if len(l.segments)+len(ids) > maxLookedUp || l.segments == nil {
 		l.segments = make(map[seal.ChunkID]ident.CID, len(ids))
 	}
-	for i, p := range l.Index.OwnAll(seal.KindData, ids, l.Device()) {
+	for i, p := range places {
 		l.segments[ids[i]] = p.Segment
 	}
 }
 
 // has reports whether a data chunk is stored, and counts its segment as used.
 func (l *lookedUp) has(id seal.ChunkID) bool {
+	l.lookups.Lock()
 	segment, ok := l.segments[id]
+	l.lookups.Unlock()
 	if !ok {
 		return l.known(seal.KindData, id)
 	}

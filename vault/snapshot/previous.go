@@ -16,7 +16,7 @@ import (
 type Previous struct {
 	// Ahead, if set, is told of the nodes of a directory, some hundred at a time,
 	// before the first question about one of them is answered. They are valid
-	// during the call.
+	// during the call. After ReadBeside, two goroutines may call it at once.
 	Ahead func(nodes []Node)
 	// Partly says that some extended attributes could not be read for the earlier snapshot: they
 	// are read again, of all files.
@@ -121,7 +121,6 @@ func (p *Previous) open(ctx context.Context, name string, tree seal.ChunkID) pre
 		p.note(err)
 		return previousDir{name: name}
 	}
-	p.tell(r)
 	return previousDir{name: name, tree: tree, reader: r}
 }
 

@@ -17,7 +17,7 @@ type nextDir struct {
 	err    error
 }
 
-// ReadBeside lets p read and parse the next directory while the walk is in the one before, in goroutines of
+// ReadBeside lets p read the next directory, and tell Ahead of it, while the walk is in the one before, in goroutines of
 // the group. The caller waits for the group when the walk has ended and the source is closed.
 func (p *Previous) ReadBeside(group *sync.WaitGroup) { p.beside = group }
 
@@ -45,7 +45,7 @@ func (p *Previous) begin(ctx context.Context, tree seal.ChunkID, level int) {
 	p.next = next
 	p.beside.Go(func() {
 		defer close(next.ready)
-		next.reader, next.err = newDirReader(ctx, p.src, tree, level)
+		next.reader, next.err = p.load(ctx, tree, level)
 	})
 }
 
@@ -65,5 +65,14 @@ func (p *Previous) reader(ctx context.Context, tree seal.ChunkID) (*dirReader, e
 		p.next = nil
 		return next.reader, next.err
 	}
-	return newDirReader(ctx, p.src, tree, len(p.stack))
+	return p.load(ctx, tree, len(p.stack))
+}
+
+// load reads a directory's first part, and tells Ahead of it.
+func (p *Previous) load(ctx context.Context, tree seal.ChunkID, level int) (*dirReader, error) {
+	r, err := newDirReader(ctx, p.src, tree, level)
+	if err == nil {
+		p.tell(r)
+	}
+	return r, err
 }
