@@ -2,6 +2,7 @@ package content
 
 import (
 	"context"
+	"crypto/cipher"
 	"io"
 	"io/fs"
 	"os"
@@ -29,6 +30,7 @@ type keptSegments struct {
 	dir      string
 	room     int64
 	released func(segment ident.CID) bool
+	keys     cipher.AEAD // see keyCipher
 
 	mu      sync.Mutex
 	trimmed bool
@@ -42,7 +44,9 @@ func (fet *Fetcher) keptCopies() object.Kept {
 		return nil
 	}
 	if fet.kept == nil {
-		fet.kept = &keptSegments{dir: filepath.Join(fet.History.Dir, keptFolder), room: keptRoom, released: fet.Index.IsReleased}
+		fet.kept = &keptSegments{
+			dir: filepath.Join(fet.History.Dir, keptFolder), room: keptRoom, released: fet.Index.IsReleased, keys: keyCipher(fet.identities()),
+		}
 	}
 	return fet.kept
 }
@@ -72,22 +76,29 @@ func (k *keptSegments) Has(segment ident.CID) bool {
 	return err == nil
 }
 
-// Load implements object.Kept. A file's time says when it was last used, to a day.
-func (k *keptSegments) Load(segment ident.CID, p []byte) bool {
+// open returns a segment's file if it has at least that length, or nil. A file's time says when it was
+// last used, to a day.
+func (k *keptSegments) open(segment ident.CID, flag int, length int64) *os.File {
 	path := k.path(segment)
 	info, err := os.Lstat(path)
-	if err != nil || !info.Mode().IsRegular() || info.Size() != int64(len(p)) {
-		return false
+	if err != nil || !info.Mode().IsRegular() || info.Size() < length {
+		return nil
 	}
 	if now := time.Now(); now.Sub(info.ModTime()).Abs() > keptTouch {
 		_ = os.Chtimes(path, now, now) // at worst it is fetched again
 	}
-	f, err := os.Open(path)
-	if err != nil {
+	f, _ := os.OpenFile(path, flag, 0)
+	return f
+}
+
+// Load implements object.Kept.
+func (k *keptSegments) Load(segment ident.CID, p []byte) bool {
+	f := k.open(segment, os.O_RDONLY, int64(len(p)))
+	if f == nil {
 		return false
 	}
 	defer f.Close()
-	_, err = io.ReadFull(f, p)
+	_, err := io.ReadFull(f, p)
 	return err == nil
 }
 

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
+	"holdfast/seal"
 	"holdfast/vault/object"
 	"holdfast/vault/replica"
 )
@@ -53,7 +54,7 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 	}
 	fet.hanging.over(fet.Charter(), fet.History.Holders)
 	return object.ReaderConfig{
-		Keys: fet.Profile.Keys, Identities: append(slices.Clip(fet.Profile.Identities), fet.Profile.Index),
+		Keys: fet.Profile.Keys, Identities: fet.identities(),
 		Places: x.Places, Locate: func(segment ident.CID) (object.Location, error) { return fet.locateIn(x, segment) },
 		Holder:   func(node ident.PublicKey) shardrpc.Holder { return watchedHolder{holder(node), node, &fet.hanging} },
 		Counters: counters, Line: fet.ObjectLine(), Subset: fet.Subset,
@@ -69,6 +70,11 @@ func (fet *Fetcher) ReaderConfig(counters *object.Counters, holder func(ident.Pu
 			fet.Warn("segment %.8s has too few intact shards left and was rebuilt from damaged ones: run holdfast check", segment.Hex())
 		},
 	}
+}
+
+// identities returns all that this device opens segments with.
+func (fet *Fetcher) identities() []seal.Identity {
+	return append(slices.Clip(fet.Profile.Identities), fet.Profile.Index)
 }
 
 // reportIllCoded names the lane whose segment does not decode, although each row is what

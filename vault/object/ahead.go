@@ -96,7 +96,7 @@ func (r *Reader) Expect(id seal.ChunkID) {
 		return
 	}
 	segment := places[0].Segment
-	if announced := r.plan.expect(segment, int64(places[0].Row.Stored)); announced {
+	if announced := r.plan.expect(segment, int64(places[0].Row.Stored)); announced || r.hasFetched(segment) {
 		return
 	}
 	if t, err := r.locate(segment); err == nil && r.plan.wholly(segment, t.size(), 0) {

@@ -122,7 +122,7 @@ func (r *Reader) readPlace(ctx context.Context, w wanted, p index.Place, dst []b
 	if p.Sealed > t.Descriptor.Size {
 		return nil, errFalse
 	}
-	if w.kind == seal.KindTree {
+	if w.kind == seal.KindTree || r.hasFetched(p.Segment) {
 		if e, release, err := r.kept(ctx, t); err == nil {
 			defer release()
 			return r.readEntry(e, t, p, dst)
@@ -161,9 +161,7 @@ func (r *Reader) readFromWhole(ctx context.Context, kind seal.Kind, t *target, p
 }
 
 func (r *Reader) readEntry(e *entry, t *target, p index.Place, dst []byte) ([]byte, error) {
-	s, err := e.open(int64(p.Sealed), func(src io.ReaderAt, size int64) (*seal.Section, error) {
-		return r.open(sectionName{p.Segment, size}, src)
-	})
+	s, err := e.open(int64(p.Sealed), func(src io.ReaderAt, size int64) (*seal.Section, error) { return r.open(t, src, size) })
 	if err != nil {
 		return nil, err
 	}

@@ -3,22 +3,28 @@ package object
 import (
 	"context"
 	"errors"
+	"io"
 
 	"holdfast/internal/ident"
+	"holdfast/seal"
 )
 
 // This file holds the rule of what a reader takes from this machine's disk: tree objects and index
-// parts, out of segments whose rows are those of the descriptor. File content always comes from the
-// holders, also where it lies in a metadata segment: a restore that succeeds shows that they have it.
+// parts, out of segments whose rows are those of the descriptor. File content is taken only from a copy that
+// the same reader has fetched: a restore that succeeds shows that the holders have it.
 
 // Kept has copies of segments, sealed as they came. It may lose or damage any of them, and is safe for
 // concurrent use.
 type Kept interface {
 	Has(segment ident.CID) bool
-	// Load fills p, and reports whether there was a copy of that length.
+	// Load fills p, and reports whether there was a copy that is long enough.
 	Load(segment ident.CID, p []byte) bool
 	Save(segment ident.CID, p []byte)
 	Drop(segment ident.CID)
+	// SaveKey keeps a file key for as long as the copy of its segment, which has that length. Without a copy it
+	// does nothing. It must protect the key as well as the reader's identities are protected.
+	SaveKey(segment ident.CID, length int64, key seal.FileKey)
+	Key(segment ident.CID, length int64) (seal.FileKey, bool)
 }
 
 const (
@@ -67,10 +73,39 @@ func (r *Reader) save(e *entry) {
 	if r.cfg.Kept != nil && len(e.sealed) <= keptLimit {
 		e.saved.Do(func() {
 			if !r.cfg.Kept.Has(e.segment) {
-				r.cfg.Kept.Save(e.segment, e.sealed)
+				r.keep(e.segment, e.sealed)
 			}
 		})
 	}
+}
+
+func (r *Reader) keep(segment ident.CID, sealed []byte) {
+	r.cfg.Kept.Save(segment, sealed)
+	r.fetched.Store(segment, true)
+}
+
+// hasFetched reports whether this reader has made a segment's local copy.
+func (r *Reader) hasFetched(segment ident.CID) bool {
+	_, ok := r.fetched.Load(segment)
+	return ok
+}
+
+// unlockOnce is unlock that keeps the file key with the segment's copy. Unwrapping it costs more than
+// all else that is done with a short segment.
+func (r *Reader) unlockOnce(t *target, src io.ReaderAt, size int64) (*seal.Section, error) {
+	if r.cfg.Kept == nil {
+		return r.unlock(src, size)
+	}
+	if key, ok := r.cfg.Kept.Key(t.segment, t.size()); ok {
+		if s, err := seal.OpenSectionWithKey(src, size, key); err == nil {
+			return s, nil
+		}
+	}
+	s, err := r.unlock(src, size)
+	if err == nil {
+		r.cfg.Kept.SaveKey(t.segment, t.size(), s.FileKey())
+	}
+	return s, err
 }
 
 // metaAhead has a short metadata segment fetched and kept, unless it is kept already.
@@ -84,7 +119,7 @@ func (r *Reader) metaAhead(t *target) {
 		q.fetch = func(ctx context.Context, buffer []byte) ([]byte, error) {
 			sealed, err := fetch(ctx, buffer)
 			if err == nil {
-				r.cfg.Kept.Save(t.segment, sealed)
+				r.keep(t.segment, sealed)
 			}
 			return sealed, err
 		}

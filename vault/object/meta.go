@@ -83,7 +83,7 @@ func (r *Reader) Directory(ctx context.Context, segment ident.CID, size int64) (
 	}
 	var rows []seal.Row
 	err = r.guessing(ctx, func(ctx context.Context) error {
-		s, err := r.open(sectionName{segment, size}, &remote{ctx: ctx, r: r, t: t})
+		s, err := r.open(t, &remote{ctx: ctx, r: r, t: t}, size)
 		if err == nil {
 			rows, err = s.Directory()
 		}

@@ -111,12 +111,12 @@ func (o *openings) clear() {
 
 // open opens a section whose sealed bytes are at hand. It waits for nobody: who
 // fetches the ends of the same section may have to wait for a slow holder.
-func (r *Reader) open(n sectionName, src io.ReaderAt) (*seal.Section, error) {
-	o := r.openings.get(n)
+func (r *Reader) open(t *target, src io.ReaderAt, size int64) (*seal.Section, error) {
+	o := r.openings.get(sectionName{t.segment, size})
 	if key, ok := o.fileKey(); ok {
-		return seal.OpenSectionWithKey(src, n.size, key)
+		return seal.OpenSectionWithKey(src, size, key)
 	}
-	s, err := r.unlock(src, n.size)
+	s, err := r.unlockOnce(t, src, size)
 	if err == nil {
 		o.setKey(s.FileKey())
 	}

@@ -119,6 +119,7 @@ type Reader struct {
 	flow      flow         // of stripes, and of rows that are fetched ahead
 	stripes   *stripes     // nil if only whole rows are fetched
 	misses    atomic.Int64 // see missed
+	fetched   sync.Map     // see hasFetched
 
 	done  <-chan struct{}
 	stop  context.CancelCauseFunc

@@ -103,7 +103,10 @@ func (h farHolder) Range(ctx context.Context, ref shardrpc.Ref, _ ident.CID, _, 
 }
 
 // keptInMemory is a Kept.
-type keptInMemory struct{ sync.Map }
+type keptInMemory struct {
+	sync.Map
+	keys sync.Map
+}
 
 func (k *keptInMemory) Has(s ident.CID) bool       { _, ok := k.Map.Load(s); return ok }
 func (k *keptInMemory) Save(s ident.CID, p []byte) { k.Store(s, bytes.Clone(p)) }
@@ -112,6 +115,14 @@ func (k *keptInMemory) Drop(s ident.CID)           { k.Delete(s) }
 func (k *keptInMemory) Load(s ident.CID, p []byte) bool {
 	v, ok := k.Map.Load(s)
 	return ok && copy(p, v.([]byte)) == len(p)
+}
+
+func (k *keptInMemory) SaveKey(s ident.CID, _ int64, key seal.FileKey) { k.keys.Store(s, key) }
+
+func (k *keptInMemory) Key(s ident.CID, _ int64) (seal.FileKey, bool) {
+	v, _ := k.keys.Load(s)
+	key, ok := v.(seal.FileKey)
+	return key, ok
 }
 
 // grown is many small commits, each with one directory and one file in its metadata segment.
@@ -199,6 +210,34 @@ func TestDamagedCopiesAreReplaced(t *testing.T) {
 	if first, second := g.trips(t, g.cfg, g.walk), g.trips(t, g.cfg, g.walk); first != 3 || second != 0 {
 		t.Errorf("%d round trips with damaged copies, and %d after that", first, second)
 	}
+}
+
+// More segments than stay in memory are fetched for their directories, and none again for its file.
+func TestAColdRestoreFetchesEachSegmentOnce(t *testing.T) {
+	g := newGrown(t, 2*scatteredAfter)
+	g.trips(t, g.cfg, func(t *testing.T, r *Reader) {
+		r.short.keep = 1
+		g.walk(t, r)
+		before := g.Received()
+		for i, c := range g.files {
+			r.Expect(seal.ChunkID(c.Rows[:32]))
+			if p, err := load(r, c); err != nil || !bytes.Equal(p, noise(100, uint64(i))) {
+				t.Fatalf("file %d differs: %v", i, err)
+			}
+		}
+		if again := g.Received() - before; again != 0 {
+			t.Errorf("%d bytes are fetched again", again)
+		}
+	})
+}
+
+func TestFileKeysAreUnwrappedOnce(t *testing.T) {
+	g := newGrown(t, 2)
+	g.cfg.FalsePlace = func(_ index.Place, err error) { t.Errorf("a lane is blamed for a local key: %v", err) }
+	g.kept.SaveKey(g.cfg.Related[0], 0, seal.FileKey{1}) // a wrong one is replaced
+	g.trips(t, g.cfg, g.walk)
+	g.cfg.Identities = nil // only the kept keys can open the segments now
+	g.trips(t, g.cfg, g.walk)
 }
 
 func TestFileContentNeverComesFromACopy(t *testing.T) {
