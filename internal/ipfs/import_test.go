@@ -152,7 +152,10 @@ func TestBadCARGivesNoPin(t *testing.T) {
 		car  []byte
 		want error
 	}{
-		"empty":                {nil, dag.ErrInvalid},
+		"empty":                {nil, dag.ErrNotCAR},
+		"text":                 {[]byte("roots and version are words of this text\n"), dag.ErrNotCAR},
+		"zip":                  {[]byte("PK\x03\x04\x14\x00\x00\x00\x08\x00" + strings.Repeat("z", 200)), dag.ErrNotCAR},
+		"cut in the header":    {two[:20], dag.ErrInvalid},
 		"wrong hash":           {carOf(dag.Block{CID: a.CID, Data: b.Data}), dag.ErrInvalid},
 		"cut in a block":       {two[:len(two)-1], dag.ErrInvalid},
 		"cut after a length":   {two[:one+1], dag.ErrInvalid},

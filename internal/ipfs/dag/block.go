@@ -30,6 +30,7 @@ const (
 // Refusals of input.
 var (
 	ErrInvalid     = errors.New("invalid IPFS data")
+	ErrNotCAR      = errors.New("the input is not a CAR file")
 	ErrUnsupported = errors.New("unsupported IPFS data")
 	ErrLimit       = errors.New("a limit is exceeded")
 	ErrNoPath      = errors.New("no such path")

@@ -2,6 +2,7 @@ package dag
 
 import (
 	"bufio"
+	"bytes"
 	"context"
 	"encoding/binary"
 	"errors"
@@ -46,13 +47,32 @@ func (t *tally) explain(err error) error {
 	case t.err != nil, errors.Is(err, io.EOF), errors.Is(err, io.ErrUnexpectedEOF):
 		return fmt.Errorf("%w: the CAR is truncated after %d bytes", ErrInvalid, t.read)
 	}
-	return fmt.Errorf("%w: not a CAR with blocks of at most 2 MiB, at byte %d: %.200s", ErrInvalid, t.read, err.Error())
+	return fmt.Errorf("%w: the CAR is malformed at byte %d, or has a block above 2 MiB: %.200s", ErrInvalid, t.read, err.Error())
+}
+
+// recognize tells other files from damaged CARs, and consumes nothing. A header is a length, and then a CBOR map
+// whose keys are roots and version.
+func recognize(r *bufio.Reader) error {
+	start, err := r.Peek(16)
+	switch {
+	case err != nil && err != io.EOF:
+		return fmt.Errorf("read the CAR: %w", err)
+	case len(start) == 0:
+		return fmt.Errorf("%w: it is empty", ErrNotCAR)
+	case !bytes.Contains(start, []byte("\x65roots")) && !bytes.Contains(start, []byte("\x67version")):
+		return ErrNotCAR
+	}
+	return nil
 }
 
 // ReadCAR calls each with the verified blocks of a CAR of version 1 or 2, and returns its roots, of which
 // there is at least one. Each may keep the data. The index of version 2 is not read.
 func ReadCAR(r io.Reader, limits Limits, each func(Block) error) ([]cid.Cid, error) {
-	in := &tally{r: bufio.NewReaderSize(r, buffer)}
+	buffered := bufio.NewReaderSize(r, buffer)
+	if err := recognize(buffered); err != nil {
+		return nil, err
+	}
+	in := &tally{r: buffered}
 	// Verify does the checking: go-car would take weak hashes.
 	blocks, err := car.NewBlockReader(in, car.WithTrustedCAR(true),
 		car.MaxAllowedHeaderSize(maxHeader), car.MaxAllowedSectionSize(MaxBlock+maxText))

@@ -56,6 +56,7 @@ func causes(otherWriter string) []cause {
 		{table.ErrReadOnly, exit.NoRight, hintWriterForCommand},
 		{table.ErrUnavailable, exit.Network, "run the same command again when more nodes are up; holdfast status says how many answer"},
 		{bucket.ErrNoBucket, exit.Failed, "holdfast bucket list shows the buckets"},
+		{dag.ErrNotCAR, exit.Usage, "make a CAR with ipfs dag export CID > FILE.car; to store an ordinary file: holdfast put FILE"},
 		{dag.ErrInvalid, exit.Integrity, "get the data again from its source; this copy is damaged"},
 		{dag.ErrIncomplete, exit.Failed, "import a CAR that has the missing blocks: holdfast import car FILE; the other blocks stay for a week"},
 		{dag.ErrUnsupported, exit.Failed, "encode the data with a codec and a hash that are supported; it then has other CIDs"},

@@ -41,7 +41,7 @@ func WithCAR(a *cli.App, parent *cobra.Command) *cobra.Command {
 		Long: "Reads a CAR of version 1 or 2, checks every block against its CID, and pins each root whose DAG is\n" +
 			"complete. The CIDs stay the same. The same command continues after an interruption.\n\n" +
 			"Exit codes: 0 all roots are pinned; 1 a DAG is incomplete or unsupported; 23 the CAR is truncated,\n" +
-			"or a block does not match its hash, and nothing is pinned.",
+			"or a block does not match its hash, and nothing is pinned; 64 the file is not a CAR.",
 		Example: "  holdfast import car site.car\n  ipfs dag export bafybei... | holdfast import car - --name site",
 		RunE:    func(c *cobra.Command, args []string) error { return importCAR(c.Context(), a, args[0], name) },
 	}
