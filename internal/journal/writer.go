@@ -45,8 +45,8 @@ type Config struct {
 	Keys    seal.Keys
 	// Recipient is asked for each record.
 	Recipient func() seal.Recipient
-	// Reserve returns how many bytes, before coding, content leaves free for other records. It is quick.
-	Reserve func() int64
+	// Reserve returns the room to keep for vital records. It is quick.
+	Reserve func() Reserve
 	// Cut is told that the batch takes nothing more. The function that it returns is called when the record is
 	// durable, in the order of the records and before any caller learns of it. Both run alone, as a fill does.
 	Cut func(sealed uint32) (durable func(end Position))
@@ -171,6 +171,7 @@ func (w *Writer) Write(ctx context.Context, vital bool, fill func(*Batch)) error
 // Transact calls fill as Write does, and returns when all changes up to its own are durable.
 func (w *Writer) Transact(ctx context.Context, fill func(*Batch)) error {
 	b, err := w.want(ctx, func(b *Batch) bool {
+		b.Spent = w.spent()
 		fill(b)
 		return len(b.changes) > 0
 	})

@@ -72,6 +72,7 @@ func (e *epoch) plan(ctx context.Context) (*manifest, error) {
 	if err := e.mapLogs(ctx, m.End.Log); err != nil {
 		return nil, err
 	}
+	covers := e.scales.put.Load()
 	at, err := e.settle(ctx)
 	if err != nil {
 		return nil, err
@@ -83,6 +84,7 @@ func (e *epoch) plan(ctx context.Context) (*manifest, error) {
 		return nil, err
 	}
 	m.Replay, m.Time = at.At, s.local.durable.Load().Time
+	m.Peak, e.covers = m.Peak.with(e.scales.weight(), s.ledger.Now(), s.terms.Load().Retention), covers
 	holdsRun := map[uint64]bool{}
 	for _, r := range m.Runs {
 		chunks, _ := r.chunks() // they were parsed or made here
@@ -257,7 +259,8 @@ func (e *epoch) finish(ctx context.Context, el election, last bool) error {
 func (e *epoch) adopt(h head) error {
 	e.store.adopt(h)
 	e.journal.Forget(h.End)
-	e.after, e.planned, e.owed, e.committed = h.Commit.Entry, nil, false, time.Now()
+	e.scales.adopt(h.manifest, e.covers)
+	e.after, e.planned, e.covers, e.owed, e.committed = h.Commit.Entry, nil, 0, false, time.Now()
 	if len(h.Runs) == 0 {
 		return nil
 	}

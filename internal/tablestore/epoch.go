@@ -33,6 +33,7 @@ type epoch struct {
 	journal *journal.Writer
 	began   time.Time
 	pins    pins
+	scales  scales
 	ending  atomic.Bool                     // the Store is being closed
 	seating atomic.Pointer[journal.Seating] // in use
 	reseat  atomic.Bool                     // other seats would be better
@@ -49,6 +50,7 @@ type epoch struct {
 	turn      chan struct{}
 	after     ident.CID // the lane's newest commit
 	planned   *manifest // of a commit that is not known to be final
+	covers    int64     // what its runs have of scales.put
 	committed time.Time
 	owed      bool // the runs lack what a restart has recovered
 	sweeper   sweeper
@@ -64,10 +66,11 @@ func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoc
 	}
 	e.life, e.end = context.WithCancelCause(context.WithoutCancel(ctx))
 	e.seating.Store(&h.Seatings[0])
+	e.weighRecovered(h)
 	t := s.terms.Load()
 	e.journal = journal.NewWriter(journal.Config{
 		Vault: t.Vault, Key: s.cfg.Device, Epoch: h.Epoch, Start: h.End, Seating: h.Seatings[0], Holders: s.ledger.Logs,
-		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut, Reserve: s.reserve.Load,
+		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut, Reserve: e.scales.reserve,
 	})
 	if !h.Seatings[0].Tolerant() {
 		s.log.Warn(intolerant, "code", t.Code.String(), "faults", t.Faults)

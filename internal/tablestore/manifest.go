@@ -35,6 +35,7 @@ type manifest struct {
 	Seatings []journal.Seating `cbor:"seatings,omitempty"` // of the open logs; none after a shutdown
 	Former   []ident.PublicKey `cbor:"former,omitempty"`   // nodes that were seated, and may have leftovers
 	Branch   branch            `cbor:"branch,omitzero"`
+	Peak     peak              `cbor:"peak,omitzero"`
 
 	Kept *kept `cbor:"kept,omitempty"` // only without an epoch
 }

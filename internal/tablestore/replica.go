@@ -28,7 +28,6 @@ type replica struct {
 	terms     atomic.Pointer[Terms]
 	electing  chan struct{} // held during elect, so that older terms never replace newer ones
 	joined    head          // the local copy is known to be on the chain of this commit's epoch
-	reserve   atomic.Int64  // bytes for deleting every row of the head's runs, and for the run that says so
 
 	mu     sync.RWMutex // is taken before the journal's lock
 	head   head
@@ -93,11 +92,6 @@ func (r *replica) adopt(h head) {
 		r.keys.Purge()
 	}
 	r.head = h
-	var weight int64
-	for _, run := range h.Runs {
-		weight += run.Weight
-	}
-	r.reserve.Store(2 * weight)
 	for _, l := range h.Logs {
 		r.closed[l.Number] = l
 		delete(r.codes, l.Number)

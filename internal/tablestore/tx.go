@@ -26,10 +26,13 @@ type tx struct {
 	batch  *journal.Batch
 	owned  bool // nothing else reads its layer
 	weight int64
+	put    int64 // the part of it that is no deletion
+	spent  bool  // it may only delete, since only the reserve is left
 	err    error
 }
 
-// update runs a transaction. An internal one sees the keys that begin with a zero byte, and is taken during a shutdown.
+// update runs a transaction. An internal one sees the keys that begin with a zero byte, is taken during a shutdown,
+// and may use the reserve.
 func (e *epoch) update(ctx context.Context, internal bool, change func(table.Tx) error) error {
 	if l := e.store.local; l.unsaved() >= saveNow {
 		if err := l.save(); err != nil {
@@ -73,13 +76,17 @@ func (e *epoch) run(b *journal.Batch, internal bool, change func(table.Tx) error
 	}
 	defer v.close()
 	v.internal = internal
-	t := &tx{view: v, epoch: e, batch: b, transaction: transaction{number: e.pending.Number + 1, time: e.store.ledger.Now().UnixMilli()}}
+	t := &tx{view: v, epoch: e, batch: b, spent: b.Spent && !internal, transaction: transaction{number: e.pending.Number + 1, time: e.store.ledger.Now().UnixMilli()}}
 	if back := e.pending.Time - t.time; back > 0 && back < smallStepBack.Milliseconds() {
 		t.time = e.pending.Time
 	}
 	if err := change(t); err != nil || t.err != nil || len(t.changes) == 0 {
 		return false, cmp.Or(t.err, err)
 	}
+	if t.put > 0 && t.spent {
+		return false, table.ErrFull
+	}
+	e.scales.put.Add(t.put)
 	t.layer.Number, t.layer.Time = t.number, max(t.time, t.layer.Time)
 	e.pending, e.gathered = t.layer, append(e.gathered, t.changes...)
 	e.scratch = appendTransaction(e.scratch[:0], t.transaction)
@@ -126,10 +133,16 @@ func (t *tx) Put(r table.Row) {
 			t.err = cmp.Or(t.err, errors.New("a row names a chunk that is not of this transaction"))
 		}
 	}
+	t.put += weight(r)
 	t.add(&change{Row: r})
 }
 
 func (t *tx) Delete(key []byte) {
+	if t.spent && !t.hidden(key) { // deleting what is absent could take the reserve without end
+		if _, found, err := t.Get(key); err == nil && !found {
+			return
+		}
+	}
 	t.add(&change{Row: table.Row{Key: bytes.Clone(key)}, gone: true})
 }
 
