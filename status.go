@@ -11,8 +11,8 @@ import (
 
 // Status is the state of a vault, as its operators have proved it just now.
 type Status struct {
-	// Safe says that every byte can be read with a safe margin, the newest snapshot is known, and the next backup
-	// is possible.
+	// Safe says that every byte can be read with a safe margin, the newest snapshot and the newest writes to
+	// buckets are known, and the next backup is possible.
 	Safe    bool
 	Verdict string // the field verdict of holdfast status --json, such as "safe", "reduced" or "lost"
 	MayFail int    // how many more operators may be lost, whichever they are; negative if data cannot be read

@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/bucketview"
 	"holdfast/ledger"
+	"holdfast/vault/object"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
 )
@@ -46,8 +47,11 @@ func (h Health) Findings(st status.Status, standing poll.Standing) status.Findin
 	f.Lost = max(f.Lost, len(h.Lost))
 	f.Missing = max(f.Missing, int64(h.Shards-h.Present))
 	f.Margin = f.Margin && (h.Segments == 0 || st.MarginSafe(h.Operators))
-	if f.Wrong += len(h.IllCoded) + len(h.False) + len(h.Broken) + h.amiss + int(min(h.Missing, 1)); h.BucketErr != nil && !errors.Is(h.BucketErr, bucketview.ErrStale) {
+	f.Wrong += len(h.IllCoded) + len(h.False) + len(h.Broken) + h.amiss + int(min(h.Missing, 1))
+	if errors.Is(h.BucketErr, object.ErrUnreadable) {
 		f.Wrong++
+	} else if h.BucketErr != nil {
+		f = f.Doubting(bucketview.ErrUnchecked)
 	}
 	return f
 }

@@ -117,6 +117,26 @@ func (s *State) Alarm() Alarm {
 	return ""
 }
 
+// Why the newest writes to the buckets are not judged.
+var (
+	ErrUnchecked = errors.New("the newest writes to the buckets could not be checked")
+	ErrBlind     = fmt.Errorf("%w, since this device may not read", ErrUnchecked)
+)
+
+// Doubt says why there may be acknowledged writes that neither the commits nor Open have. It wraps ErrUnchecked, and
+// is nil if there are none. The State may be nil.
+func (s *State) Doubt() error {
+	switch {
+	case s == nil || s.Deleted:
+		return nil
+	case s.Blind:
+		return ErrBlind
+	case s.Err != nil || !s.Restartable:
+		return ErrUnchecked
+	}
+	return nil
+}
+
 // Margin is what the seats have of the open logs.
 type Margin struct {
 	Logs, Lost    int // Lost have fewer than k rows

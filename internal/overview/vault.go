@@ -9,7 +9,6 @@ import (
 
 	"holdfast/internal/bucketview"
 	"holdfast/internal/restore"
-	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -44,7 +43,7 @@ func (v Vault) synced(ctx context.Context, o local.Options) (*vault.Session, pol
 // Loss is what would become of a vault without some operators.
 type Loss struct {
 	Verdict           status.Verdict
-	Unsure            bool // newer snapshots may exist
+	Unsure            bool // newer snapshots or writes may exist
 	Snapshots, Broken int
 	Buckets           bool // objects of them would be lost
 	Withstands        int
@@ -63,8 +62,9 @@ func (v Vault) WhatIf(ctx context.Context, operators []string) (Loss, error) {
 		parties = append(parties, status.Party{Kind: custody.Operator, Name: key})
 	}
 	l, err := s.WhatIf(ctx, parties)
+	f := l.After.Findings(standing)
 	return Loss{
-		Verdict: l.After.Findings(standing).Verdict(), Unsure: standing.Freshness == ledger.FreshUnknown,
+		Verdict: f.Verdict(), Unsure: f.Doubt != nil,
 		Snapshots: l.Snapshots, Broken: len(l.Broken), Buckets: l.Buckets, Withstands: l.After.Withstands, Backups: l.After.AcceptsBackups(),
 	}, err
 }

@@ -1,6 +1,7 @@
 package status
 
 import (
+	"errors"
 	"slices"
 
 	"holdfast/erasure"
@@ -29,6 +30,8 @@ const (
 	StepFinishChange StepKind = "finish_change"
 	StepRenewVotes   StepKind = "renew_votes"
 	StepStartGateway StepKind = "start_gateway" // it commits the open logs of the buckets
+	StepRetry        StepKind = "retry"         // when more nodes answer
+	StepAskReader    StepKind = "ask_reader"    // only a device that may read can check the buckets
 )
 
 // Step is the next step, with the operators or the code that it is about.
@@ -60,7 +63,7 @@ func (st Status) BringBack(silent []string) Step {
 
 // Next returns the step that answers the verdict.
 func (st Status) Next(standing poll.Standing) Step {
-	switch st.Findings(standing).Verdict() {
+	switch f := st.Findings(standing); f.Verdict() {
 	case VerdictSafe:
 		return Step{Kind: StepNone}
 	case VerdictEmpty, VerdictDeleted:
@@ -69,16 +72,28 @@ func (st Status) Next(standing poll.Standing) Step {
 		}
 		return Step{Kind: StepBackup}
 	case VerdictUnknown:
-		if len(standing.Older) > 0 {
-			return Step{Kind: StepAskOperators}
-		}
-		return st.BringBack(standing.Silent)
+		return st.NextForDoubt(f, standing)
 	case VerdictNoBackups:
 		return st.NextForBackups(standing)
 	case VerdictWrong, VerdictDoubtful:
 		return Step{Kind: StepCheck}
 	}
 	return st.NextForShards(st.charter, standing)
+}
+
+// NextForDoubt returns the step that answers the verdict unknown.
+func (st Status) NextForDoubt(f Findings, standing poll.Standing) Step {
+	switch {
+	case len(standing.Older) > 0:
+		return Step{Kind: StepAskOperators}
+	case !errors.Is(f.Doubt, bucketview.ErrUnchecked):
+		return st.BringBack(standing.Silent)
+	case !f.Accepts:
+		return st.NextForBackups(standing)
+	case errors.Is(f.Doubt, bucketview.ErrBlind):
+		return Step{Kind: StepAskReader}
+	}
+	return Step{Kind: StepRetry}
 }
 
 // OnlyLimited reports whether nothing but the members' full ledgers stops backups.

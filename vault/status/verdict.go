@@ -19,7 +19,7 @@ const (
 	VerdictCutOff    Verdict = "out_of_reach" // an imagined loss would cut segments off with their holders' relays, and destroy none
 	VerdictDoubtful  Verdict = "doubtful"     // segments can be rebuilt only with what doubted holders list and may not have
 	VerdictMissing   Verdict = "missing"      // every byte can be read, shards are missing, and the margin is not safe without them
-	VerdictUnknown   Verdict = "unknown"      // what is known is whole, and newer snapshots may exist
+	VerdictUnknown   Verdict = "unknown"      // what is known is whole, and newer snapshots or writes may exist
 	VerdictNoBackups Verdict = "no_backups"   // what is stored is whole, and no more can be added
 	VerdictReduced   Verdict = "reduced"      // shards are missing, and the margin is safe all the same
 	VerdictEmpty     Verdict = "empty"        // nothing was ever stored
@@ -50,7 +50,16 @@ type Findings struct {
 	Margin    bool  // it is safe, without what is missing or doubtful
 	Wrong     int   // things that do not verify, or cannot be opened
 	Freshness ledger.Freshness
-	Accepts   bool // enough members vote for a new entry, and enough holders have room
+	Doubt     error // why data may exist that was not judged; Freshness is unknown exactly if it is set
+	Accepts   bool  // enough members vote for a new entry, and enough holders have room
+}
+
+// Doubting returns the findings with a reason why some data was not judged, unless that is nil. The first reason stays.
+func (f Findings) Doubting(why error) Findings {
+	if why != nil && f.Doubt == nil {
+		f.Doubt, f.Freshness = why, ledger.FreshUnknown
+	}
+	return f
 }
 
 // Verdict is the one place that decides.
@@ -90,7 +99,7 @@ func (st Status) Findings(standing poll.Standing) Findings {
 	return st.withBuckets(Findings{
 		Deleted: st.allDeleted(standing), Segments: r.Segments, Shards: r.Shards, Lost: r.LostCount, Doubtful: st.Doubtful, Missing: r.Shards - r.Live, Margin: st.MarginSafe(mayFail),
 		CutOff: st.Reach.Segments, Freshness: standing.Freshness, Accepts: st.AcceptsBackups(),
-	})
+	}).Doubting(standing.Enough()).Doubting(st.Buckets.Doubt())
 }
 
 // MarginSafe is SafeMargin for the charter that the status was made under.

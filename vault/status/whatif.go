@@ -64,8 +64,10 @@ type Loss struct {
 }
 
 // Survives reports whether the vault has a snapshot or buckets, and every byte could be read with what was shown.
+// Whether the members have shown everything is for the Doubt of the Findings to say.
 func (l Loss) Survives() bool {
-	return (l.Snapshots > 0 || l.After.Buckets != nil && !l.After.Buckets.Deleted && l.After.Buckets.Err == nil) && !l.Harms()
+	b := l.After.Buckets
+	return (l.Snapshots > 0 || b != nil && !b.Deleted) && b.Doubt() == nil && !l.Harms()
 }
 
 // Harms reports whether some data would be lost, in doubt, or out of reach.

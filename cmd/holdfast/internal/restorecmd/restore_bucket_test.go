@@ -153,6 +153,19 @@ func (s *bucketShop) isSeen() {
 	s.On("till")
 	s.Run(0, "vault", "join", "--phrase-file", s.Kit, "--rights", "append", "--device", "till")
 	s.prints(exit.Done, []string{"status"}, "buckets: last commit", "may not check later writes")
+	s.prints(exit.Attention, []string{"status", "--exit-code"}, "not known to be safe", "on a device that may read")
+	s.prints(exit.NoRight, append(lose, "--json"), `"survives":false`, `"safe":false`)
+	s.prints(exit.NoRight, []string{"check", "--json"}, `"verdict":"unknown"`)
+	s.prints(exit.NoRight, []string{"check", "--audit"}, "not known to be safe")
+	home, err := cli.Home()
+	s.Must(err)
+	page := overview.Vault{Home: home, Name: "shop"}
+	if facts, err := page.Gather(s.Context()); err != nil || facts.Verdict.Safe() {
+		s.Errorf("the page's verdict is %s: %v", facts.Verdict, err)
+	}
+	if loss, err := page.WhatIf(s.Context(), []string{s.Net.OperatorOf("node-1")}); err != nil || !loss.Unsure {
+		s.Errorf("the page's loss is %+v: %v", loss, err)
+	}
 	s.Run(exit.NoRight.Code, "restore", "--bucket", "photos", "--target", s.Path("none"))
 }
 
@@ -198,6 +211,7 @@ func (s *bucketShop) isStaleWithHalfOfTheNodes() {
 	s.hasFiles("half")
 	s.prints(exit.Usage, append(restore, "--delete"), "--delete cannot be used with bucket photos")
 	s.prints(exit.Attention, []string{"status", "--exit-code"}, "not safe", "ATTENTION: the newest writes to the buckets")
+	s.prints(exit.Network, []string{"whatif", "--lose", "operator=" + s.Net.OperatorOf("node-4")}, "not known: ")
 	a, out, errs := clitest.New()
 	root.Execute(s.Context(), []string{"watch", "--once"}, a) // it also fails, for lack of members
 	s.Has(out.String()+errs.String(), "the newest writes to the buckets")

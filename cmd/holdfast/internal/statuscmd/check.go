@@ -13,6 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/bucketview"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -115,7 +116,7 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 	case findings.Missing > 0:
 		return exit.WithHint(errBadShards, exit.Below, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
-	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(st), notSafe(findings))
+	return cmp.Or(closedEnd(h.Closed, s.History.Revoked), incomplete(findings), notSafe(findings))
 }
 
 // explainBuckets gives the failure of the buckets' check its exit code.
@@ -155,10 +156,15 @@ func notSafe(f status.Findings) error {
 	return nil
 }
 
-// incomplete returns an error if the vault may hold snapshots that a check has not seen.
-func incomplete(st poll.Standing) error {
-	if err := st.Enough(); err != nil {
-		return exit.WithHint(fmt.Errorf("only the known snapshots were checked: %w", err), exit.Network, "try again when more members answer; holdfast status names the silent ones")
+// incomplete returns an error if the vault may hold data that was not judged.
+func incomplete(f status.Findings) error {
+	switch {
+	case errors.Is(f.Doubt, bucketview.ErrBlind):
+		return exit.WithHint(f.Doubt, exit.NoRight, "run the same command on a device that may read")
+	case doubtsBuckets(f):
+		return exit.WithHint(f.Doubt, exit.Network, "try again when more operators answer; holdfast status gives the reason")
+	case f.Doubt != nil:
+		return exit.WithHint(fmt.Errorf("only the known snapshots were checked: %w", f.Doubt), exit.Network, "try again when more members answer; holdfast status names the silent ones")
 	}
 	return nil
 }

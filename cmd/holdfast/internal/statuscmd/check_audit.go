@@ -37,7 +37,8 @@ func runAudit(ctx context.Context, a *cli.App) error {
 	case !st.Whole():
 		return exit.WithHint(errBadShards, exit.Below, "the members rebuild shards that stay missing; holdfast status shows their progress")
 	}
-	return cmp.Or(incomplete(standing), notSafe(st.Findings(standing)))
+	f := st.Findings(standing)
+	return cmp.Or(incomplete(f), notSafe(f))
 }
 
 // auditMessage is printed by check --audit.

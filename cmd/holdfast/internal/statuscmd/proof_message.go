@@ -18,7 +18,7 @@ type verdictFields struct {
 	Safe      bool           `json:"safe"`
 	Verdict   status.Verdict `json:"verdict"`             // safe, empty, reduced, no_backups, unknown, missing, doubtful, out_of_reach (whatif only), wrong, lost or deleted
 	ProofTime cli.Time       `json:"proof_time,omitzero"` // when the holders were asked
-	Freshness string         `json:"freshness"`           // how sure it is that the newest snapshot is known
+	Freshness string         `json:"freshness"`           // how sure it is that the newest snapshot, and the newest write to a bucket, is known
 }
 
 func verdictFieldsOf(f status.Findings, asked time.Time) verdictFields {

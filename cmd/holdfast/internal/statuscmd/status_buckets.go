@@ -44,7 +44,7 @@ func BucketAlarm(b *bucketview.State) (text, next string) {
 	case bucketview.Thin:
 		text, next = "the newest writes to the buckets are not on enough operators that answer", hintGateway
 		if b.Running || !b.Restartable {
-			next = "bring back the nodes that are away; if one is gone for good: holdfast serve s3 --without OPERATOR"
+			next = "bring back the nodes that are away; if one is gone for good, and a quorum of members is left: holdfast serve s3 --without OPERATOR"
 		}
 	case bucketview.Old:
 		text = fmt.Sprintf("%s written to the buckets has waited for a commit for more than a day, and is neither audited nor repaired", prose.FormatSize(b.Uncommitted))

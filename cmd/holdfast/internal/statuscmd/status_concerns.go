@@ -42,6 +42,9 @@ func (v statusView) verdict() concern {
 		}
 		return concern{text: allDeleted(st)}
 	case status.VerdictUnknown:
+		if doubtsBuckets(f) {
+			return concern{"not known to be safe: " + whyUnknown(f, st, v.standing), next}
+		}
 		if len(v.standing.Older) > 0 {
 			return concern{"not known to be safe: the operators show less of " + vault + " than this machine has seen before", next}
 		}
@@ -51,7 +54,11 @@ func (v statusView) verdict() concern {
 	case status.VerdictLost:
 		return concern{"not safe: some data of " + vault + " cannot be read now", next}
 	case status.VerdictMissing:
-		return concern{"not safe: all of " + vault + " can be read, but too much spare data is missing; " + mayGo(st.Withstands) + prose.Mark(!f.Accepts, "; no backup is possible"), next}
+		text := "all of " + vault + " can be read, but too much spare data is missing; " + mayGo(st.Withstands)
+		if doubt := st.Buckets.Doubt(); doubt != nil {
+			text = vault + " lacks spare data, and " + doubt.Error()
+		}
+		return concern{"not safe: " + text + prose.Mark(!f.Accepts, "; no backup is possible"), next}
 	}
 	return concern{"not safe: some data of " + vault + " may be damaged", next}
 }
@@ -62,8 +69,6 @@ func plainStep(s status.Step) string {
 		return "holdfast backup PATH"
 	case status.StepCheck:
 		return "holdfast check --read-data"
-	case status.StepAskOperators:
-		return "ask the operators whether nodes are away or were restored from old images"
 	case status.StepWait:
 		return "give the network time to repair, then: holdfast status"
 	}

@@ -31,7 +31,7 @@ func writeStatusMetrics(path, name string, v statusView, told []news.News, blind
 	}
 	f.SetSources("status:"+name, v.sources, st.Asked)
 	setDrillMetrics(f, labels, v.drills)
-	if st.Buckets != nil {
+	if st.Buckets != nil && !st.Buckets.Blind {
 		f.Set("holdfast_status_buckets_alarm", "1 if writes to buckets have no commit after a day, are on too few nodes, or cannot be checked.", labels, textfile.Bool(st.Buckets.Alarm() != ""))
 	}
 	for _, e := range slices.Backward(v.ends) { // the earliest of each kind is set last

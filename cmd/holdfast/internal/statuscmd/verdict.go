@@ -1,6 +1,7 @@
 package statuscmd
 
 import (
+	"errors"
 	"fmt"
 	"strings"
 
@@ -24,10 +25,7 @@ func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	case status.VerdictEmpty, status.VerdictDeleted:
 		return safety(f, st, ch, standing)
 	case status.VerdictUnknown:
-		if len(standing.Older) > 0 {
-			return "not known to be safe: " + cli.WentBack + "; next: ask the operators whether nodes are away or were restored from old images"
-		}
-		return fmt.Sprintf("not known to be safe: only %d of %d members answer; next: %s", standing.Answers, standing.Members, stepText(st.BringBack(standing.Silent)))
+		return "not known to be safe: " + whyUnknown(f, st, standing) + "; next: " + stepText(st.NextForDoubt(f, standing))
 	case status.VerdictNoBackups:
 		return "not safe: " + RefusesBackups(st) + "; next: " + NextForBackups(st, standing)
 	case status.VerdictWrong:
@@ -37,14 +35,32 @@ func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	case status.VerdictDoubtful:
 		return fmt.Sprintf("not safe: whether %s can be read is in doubt; next: holdfast check --read-data", prose.Plural(f.Doubtful, "segment"))
 	}
-	read := "every byte can be read"
-	if b := st.Buckets; b.Alarm() == bucketview.Thin && !b.Restartable {
-		read = "every committed byte can be read"
-	}
+	read := everyByte(st) + " can be read"
 	if !f.Accepts {
 		read += ", but no backup is possible"
 	}
 	return fmt.Sprintf("not safe: %d of %s are not proved; %s; next: %s", f.Missing, prose.Plural(int(f.Shards), "shard"), read, nextForShards(st, ch, standing))
+}
+
+// doubtsBuckets reports whether enough members answer, and the buckets are what could not be judged.
+func doubtsBuckets(f status.Findings) bool { return errors.Is(f.Doubt, bucketview.ErrUnchecked) }
+
+// whyUnknown words the doubt behind the verdict unknown.
+func whyUnknown(f status.Findings, st status.Status, standing poll.Standing) string {
+	switch {
+	case doubtsBuckets(f) && !f.Accepts:
+		return f.Doubt.Error() + "; " + RefusesBackups(st)
+	case doubtsBuckets(f):
+		return f.Doubt.Error() + "; everything else is there"
+	case len(standing.Older) > 0:
+		return cli.WentBack
+	}
+	return fmt.Sprintf("only %d of %d members answer", standing.Answers, standing.Members)
+}
+
+// everyByte claims nothing of writes to buckets that were not judged.
+func everyByte(st status.Status) string {
+	return "every " + prose.Mark(st.Buckets.Doubt() != nil, "committed ") + "byte"
 }
 
 // olderMargin tells of whole data that has less than today's margin. No repair changes that, so it is no alarm.
@@ -93,6 +109,12 @@ func stepText(s status.Step) string {
 		return bringBack(s) + ", or holdfast vault change --replace OLD=NEW --phrase-file KIT"
 	case status.StepStartGateway:
 		return hintGateway
+	case status.StepAskOperators:
+		return "ask the operators whether nodes are away or were restored from old images"
+	case status.StepRetry:
+		return "try again when more operators answer"
+	case status.StepAskReader:
+		return "run holdfast status on a device that may read"
 	case status.StepWait:
 		return "give the members time to repair, then holdfast status"
 	}
@@ -115,8 +137,8 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 	case status.VerdictEmpty:
 		return "nothing is stored yet; next: holdfast backup PATH"
 	case status.VerdictUnknown:
-		if len(standing.Older) > 0 {
-			return "not known to be safe: " + cli.WentBack
+		if len(standing.Older) > 0 || doubtsBuckets(f) {
+			return "not known to be safe: " + whyUnknown(f, st, standing)
 		}
 		if r.Segments == 0 {
 			return "this machine knows of no snapshot, but only " + prose.Plural(standing.Answers, "member") + " answered: there may be some; look again when more are up"
@@ -138,8 +160,8 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 	if st.Whole() && st.Buckets != nil {
 		return "not safe: all " + prose.Plural(int(r.Shards), "shard") + " are there, but the newest writes to the buckets are on too few operators"
 	}
-	return fmt.Sprintf("every byte can be read, but shards are missing: the worst segment has %s and needs %d; %s; %s",
-		prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands), outlook(st, ch, standing.Answers))
+	return fmt.Sprintf("%s can be read, but shards are missing: the worst segment has %s and needs %d; %s; %s",
+		everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands), outlook(st, ch, standing.Answers))
 }
 
 // outlook says what becomes of missing shards: members rebuild them if a quorum is up, and

@@ -78,7 +78,8 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 		return err
 	}
 	PrintLoss(a, parties, standing, loss)
-	switch f := loss.After.Findings(standing); {
+	f := loss.After.Findings(standing)
+	switch {
 	case f.Deleted, f.Verdict() == status.VerdictWrong:
 		return notSafe(f)
 	case f.Verdict() == status.VerdictCutOff:
@@ -86,14 +87,14 @@ func whatif(ctx context.Context, a *cli.App, parties []status.Party) error {
 	case loss.Harms():
 		return exit.WithHint(errWouldBeLost, exit.OutOfReach, "spread new backups over more operators or zones; the losses above occur only if all of these fail at once")
 	}
-	return incomplete(standing)
+	return incomplete(f)
 }
 
 // whatifMessage is printed by whatif. It describes the vault as it would be after the loss.
 type whatifMessage struct {
 	Lose     []string `json:"lose"`     // the parties that are assumed lost
 	Nodes    int      `json:"nodes"`    // that belong to them
-	Survives bool     `json:"survives"` // no data would be lost or out of reach, and enough members have answered to be sure
+	Survives bool     `json:"survives"` // no data would be lost or out of reach, and all data could be judged
 	verdictFields
 	marginFields
 	Left          int64    `json:"left"` // shards
@@ -114,18 +115,18 @@ func PrintLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 		names = append(names, p.String())
 	}
 	st := loss.After
-	r := st.Report
+	r, f := st.Report, st.Findings(standing)
 	if a.JSON {
 		a.Emit(whatifMessage{
-			Lose: names, Nodes: loss.Nodes, Survives: loss.Survives() && standing.Enough() == nil,
-			verdictFields: verdictFieldsOf(st.Findings(standing), st.Asked), marginFields: marginFieldsOf(st),
+			Lose: names, Nodes: loss.Nodes, Survives: loss.Survives() && f.Doubt == nil,
+			verdictFields: verdictFieldsOf(f, st.Asked), marginFields: marginFieldsOf(st),
 			Left: r.Live, SegmentsLost: r.LostCount, BytesLost: r.LostBytes, Lost: listOf(r.Lost, ident.CID.String),
 			Snapshots: loss.Snapshots, SnapshotsLost: len(loss.Broken), Broken: listOf(loss.Broken, catalog.Snapshot.ID), BucketsLost: loss.Buckets,
 		})
 		return
 	}
 	a.PrintSentence(afterwards(loss, standing))
-	if f := st.Findings(standing); f.Verdict() == status.VerdictMissing && !f.Margin {
+	if f.Verdict() == status.VerdictMissing && !f.Margin {
 		a.Printf("the margin would not be safe\n")
 	}
 	a.Printf("without %s: %s less, %d of %s left\n", strings.Join(names, ", "), prose.Plural(loss.Nodes, "node"), r.Live, prose.Plural(int(r.Shards), "shard"))
@@ -137,8 +138,8 @@ func PrintLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 	}
 	if loss.Buckets {
 		a.Printf("the buckets could not be restored completely\n")
-	} else if b := st.Buckets; b != nil && (b.Blind || b.Err != nil) {
-		a.Printf("writes to the buckets since their last commit could not be checked, and are not counted\n")
+	} else if doubt := st.Buckets.Doubt(); doubt != nil {
+		a.Printf("not counted: %v\n", doubt)
 	}
 	for _, h := range st.Holders {
 		if line := trouble(h); line != "" {
@@ -168,7 +169,7 @@ func printOutcome(a *cli.App, standing poll.Standing, loss status.Loss) {
 		a.Printf("lost: writes to the buckets since their last commit\n")
 	case r.LostCount == 0 && st.Reach.Segments > 0:
 	case r.LostCount == 0:
-		a.Printf("every byte would survive: the worst segment has %s and needs %d; %s\n", prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands))
+		a.Printf("%s would survive: the worst segment has %s and needs %d; %s\n", everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands))
 	default:
 		a.Printf("lost: %d of %s, %s; %d of %s\n", r.LostCount, prose.Plural(r.Segments, "segment"), prose.FormatSize(r.LostBytes), len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
 	}
@@ -198,7 +199,8 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	if !st.Voters.Accept() {
 		backups = fmt.Sprintf("no backup would be possible: %d of %d members would vote, and %d are needed", st.Voters.Able, st.Voters.Members, st.Voters.Quorum)
 	}
-	switch st.Findings(standing).Verdict() {
+	f := st.Findings(standing)
+	switch f.Verdict() {
 	case status.VerdictLost:
 		return "not safe: " + whatIsLost(loss) + " would be lost; next: spread new backups over more operators"
 	case status.VerdictWrong:
@@ -212,7 +214,9 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	switch {
 	case st.InTrash():
 		return "not safe: every snapshot is in the trash, which whatif does not examine; next: holdfast status"
-	case standing.Freshness == ledger.FreshUnknown:
+	case doubtsBuckets(f):
+		return "not known: " + f.Doubt.Error() + "; everything else would survive; " + backups
+	case f.Doubt != nil:
 		return "not known: newer snapshots may exist; what is known would survive; " + backups
 	case st.Report.Segments == 0 || len(st.Deleted) > 0:
 		return "there is nothing to lose; " + backups
