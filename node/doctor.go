@@ -153,7 +153,7 @@ func examineCertificate(cert ledger.NodeCertificate, c settings.Config, now time
 
 func examineRoster(dir string, c settings.Config, cert ledger.NodeCertificate, now time.Time) Finding {
 	if c.Admission != settings.AdmissionRoster {
-		return good(checkRoster, "the network is open: nodes of any operator are admitted")
+		return good(checkRoster, "no roster file is in use")
 	}
 	r, err := policy.ReadAdmission(policy.RosterPath(dir, c))
 	if err != nil {

@@ -146,7 +146,7 @@ func Causes() []cause {
 		{ledger.ErrLowers, Forbidden, "request the change first: holdfast vault change --phrase-file KIT, with its flags"},
 		{history.ErrNoDevice, Usage, "holdfast vault device list shows them"},
 		{charters.ErrOtherChange, Usage, "complete the request without other flags, then make the other change"},
-		{history.ErrManyDevices, Usage, "name it by its key: holdfast vault device list --json"},
+		{history.ErrManyDevices, Usage, "name it by the ID that holdfast vault device list shows"},
 		{catalog.ErrIntegrity, Integrity, "run holdfast check --read-data"},
 		{replica.ErrOtherHead, Integrity, "keep this message and tell the operators; to accept the members' history instead, rename the file heads beside the vault's profile, and keep it as evidence"},
 		{poll.ErrFork, Integrity, "two conflicting histories are signed by the same member; keep this message and check that member: holdfast status"},

@@ -267,7 +267,8 @@ func printMail(a *cli.App, vault, name string, s visit.MailState) {
 		a.Printf("  mail from %s still goes to your earlier address, until you enter the codes\n", prose.Plural(n, "operator"))
 	}
 	if len(s.Members) > 0 && s.Address.To != "" && len(s.Names(mailrpc.StateOff)) == len(s.Members) {
-		a.Printf("  no operator of this vault writes to guardians; %s\n", allowMail)
+		a.Printf("  no operator of this vault writes to guardians, so tell the owner; %s\n", allowMail)
+		a.Printf("  until then, look for yourself every week: holdfast guardian requests\n")
 	}
 	for _, line := range []struct {
 		state mailrpc.State

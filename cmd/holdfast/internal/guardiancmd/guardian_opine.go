@@ -50,7 +50,7 @@ func guardianRequests(a *cli.App) *cobra.Command {
 	}
 	f.Add(c)
 	c.Flags().StringVar(&f.Key, "key", "", keyHelp)
-	c.Flags().BoolVar(&all, "all", false, "also list failed requests")
+	c.Flags().BoolVar(&all, "all", false, "also list requests that were vetoed or have failed")
 	return c
 }
 

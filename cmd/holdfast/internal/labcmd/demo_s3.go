@@ -55,7 +55,7 @@ func demoS3(ctx context.Context, a *cli.App, listen string) (err error) {
 	if a.JSON {
 		a.Emit(m)
 	} else {
-		a.Printf("# for commands such as holdfast bucket list, and to kill a node:\n")
+		a.Printf("# for commands such as holdfast bucket rewind, and to kill a node:\n")
 		a.Printf("export %s=%s\nexport %s=%s\n", cli.EnvHome, shell.Quote(m.Home), cli.EnvCache, shell.Quote(m.Cache))
 		a.Printf("# holdfast testnet break kill node-1 --dir %s\n", shell.Quote(m.Network))
 	}

@@ -43,7 +43,7 @@ func releaseList(a *cli.App) *cobra.Command {
 		},
 	}
 	f.Add(c)
-	c.Flags().BoolVar(&all, "all", false, "also list failed requests")
+	c.Flags().BoolVar(&all, "all", false, "also list requests that were vetoed or have failed")
 	return c
 }
 

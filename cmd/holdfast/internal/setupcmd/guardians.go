@@ -158,6 +158,6 @@ func (s *session) tellGuardians(ctx context.Context) {
 		people = guardiancmd.Serving(first)
 	}
 	if untold := guardiancmd.Appointed(ctx, s.App, s.name, people); len(untold) < len(people) && s.start != startExisting {
-		s.todo("tell_guardians", "Ask each invited guardian to run holdfast guardian confirm once. It finds the vault; their cards are only a fallback.")
+		s.todo("tell_guardians", "Ask each invited guardian to run holdfast guardian requests once. It finds the vault; their cards are only a fallback.")
 	}
 }

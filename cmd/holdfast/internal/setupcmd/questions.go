@@ -206,7 +206,7 @@ func (s *session) settleGuardians(ctx context.Context) error {
 		s.say("That is not possible: %v. Start again.", err)
 	}
 	if len(s.people) > 0 {
-		s.say("\nAny %d of these %d guardians can recover the vault, and approve a deletion or a new operator. Compare each key that came as a file with its guardian:", s.needed(), len(s.people))
+		s.say("\nAny %d of these %d guardians can recover the vault, and approve a deletion or a new operator. You have compared the words of those that you invited. Compare a key below only if it came as a file:", s.needed(), len(s.people))
 		for _, p := range s.people {
 			s.line("  %-16s %s", p.Name, p.Key.String())
 		}

@@ -254,5 +254,5 @@ func (v statusView) drillSummary() string {
 	if len(v.drills.Entries) == 0 {
 		return "none yet; to test that files can be restored: holdfast drill"
 	}
-	return "no test of restoring has passed yet"
+	return "no test of restoring yet; to run one now: holdfast drill"
 }

@@ -165,6 +165,9 @@ func deviceList(a *cli.App) *cobra.Command {
 			for _, u := range uses {
 				PrintDevice(a, u)
 			}
+			if len(uses) > 1 {
+				a.Say("this machine is %s", prose.Short(s.Profile.Device.Public().String()))
+			}
 			return nil
 		},
 	}
