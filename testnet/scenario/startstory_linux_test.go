@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 
@@ -76,6 +77,7 @@ func (w *town) operatorsJoin() {
 	w.startNode(w.joinQuickly("books", "cafe"), notify.Config{})
 	w.startNode(w.joinQuickly("florist", "grocer"), w.post.Route())
 	w.enterUntil(bakery, "network status", "all 5 operators can be reached")
+	w.enter(bakery, "network invite kiosk --merchant")
 	w.aside(bakery, 0, "node status")
 	w.aside(bakery, 0, "node doctor")
 }
@@ -137,7 +139,9 @@ func (w *town) merchantSetsUp(m *till) {
 	w.stock(m)
 	w.pick(w.enter(m, "setup"), `is created, with (5) operators`) // the later steps need all of them
 	m.putKitAway()
-	w.aside(m, 0, "status")
+	w.enter(m, "status")
+	must(w.t, os.Remove(filepath.Join(m.files(), "orders.sql")))
+	w.enter(m, "restore latest:/srv/shop/orders.sql")
 	w.enter(m, "snapshots")
 	w.enter(m, "restore latest:/srv/shop --target =back")
 	w.restored(m, m, "back")
@@ -177,6 +181,7 @@ func (w *town) guardianDecides(owner, anna *till) {
 	w.aside(owner, waitsForOthers, "forget --apply --reason 'old test backups' "+first+" "+w.backUp(owner))
 	w.enter(anna, "guardian requests")
 	w.enter(anna, "guardian veto")
+	w.pick(w.aside(anna, 0, "guardian requests --all"), `(vetoed by Anna)`)
 	w.aside(owner, waitsForOthers, "vault change --trash 1h --phrase-file kit.txt")
 	w.enter(anna, "guardian approve")
 }
@@ -284,4 +289,11 @@ func (w *town) bakeryBurns(lost *till) {
 	must(w.t, os.MkdirAll(filepath.Dir(m.files()), 0o755))
 	must(w.t, os.Rename(files, m.files()))
 	w.pick(w.enter(m, "setup --phrase-file"), `(Setup is complete)`)
+	list := w.enter(m, "vault device list")
+	own := w.pick(list, `this machine is (\w+)`)
+	for _, device := range regexp.MustCompile(`(?m)^\S+ +full +(\w+)`).FindAllStringSubmatch(list, -1) {
+		if device[1] != own {
+			w.enter(m, "vault device revoke ="+device[1])
+		}
+	}
 }
