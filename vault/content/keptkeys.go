@@ -2,6 +2,7 @@ package content
 
 import (
 	"crypto/cipher"
+	"crypto/rand"
 	"os"
 
 	"github.com/zeebo/blake3"
@@ -16,7 +17,8 @@ import (
 
 const (
 	keptKeyContext = "holdfast 2026-12 file keys of segments in the cache v1"
-	keptKeySize    = len(seal.FileKey{}) + chacha20poly1305.Overhead
+	keptKeySize    = nonceSize + len(seal.FileKey{}) + chacha20poly1305.Overhead
+	nonceSize      = chacha20poly1305.NonceSizeX
 )
 
 func keyCipher(identities []seal.Identity) cipher.AEAD {
@@ -29,17 +31,13 @@ func keyCipher(identities []seal.Identity) cipher.AEAD {
 	return aead
 }
 
-// keyNonce never serves for two keys, since a segment's CID fixes its file key.
-func keyNonce(segment ident.CID) []byte {
-	hash := segment.Hash()
-	return hash[:chacha20poly1305.NonceSizeX]
-}
-
 // SaveKey implements object.Kept.
 func (k *keptSegments) SaveKey(segment ident.CID, length int64, key seal.FileKey) {
 	if f := k.open(segment, os.O_WRONLY, length); f != nil {
 		defer f.Close()
-		_, _ = f.WriteAt(k.keys.Seal(nil, keyNonce(segment), key[:], nil), length) // at worst it is unwrapped again
+		nonce := make([]byte, nonceSize, keptKeySize)
+		_, _ = rand.Read(nonce)                                                      // never fails
+		_, _ = f.WriteAt(k.keys.Seal(nonce, nonce, key[:], segment.Bytes()), length) // at worst it is unwrapped again
 	}
 }
 
@@ -54,6 +52,6 @@ func (k *keptSegments) Key(segment ident.CID, length int64) (key seal.FileKey, o
 	if _, err := f.ReadAt(sealed, length); err != nil {
 		return key, false
 	}
-	_, err := k.keys.Open(key[:0], keyNonce(segment), sealed, nil)
+	_, err := k.keys.Open(key[:0], sealed[:nonceSize], sealed[nonceSize:], segment.Bytes())
 	return key, err == nil
 }
