@@ -2,16 +2,12 @@ package p2p
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"slices"
 	"time"
 
-	"github.com/libp2p/go-libp2p/core/network"
 	"github.com/libp2p/go-libp2p/core/peer"
 	"github.com/libp2p/go-libp2p/core/peerstore"
-	"github.com/libp2p/go-libp2p/p2p/net/swarm"
-	ma "github.com/multiformats/go-multiaddr"
 
 	"holdfast/internal/ident"
 )
@@ -150,75 +146,4 @@ func (h *Host) unprotect(p peer.ID) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	delete(h.protected, p)
-}
-
-// connect makes sure that there is a connection to a node, asking the DHT for its
-// addresses if those at hand lead nowhere; not again, if that was tried just now, and not to
-// where it was not. The last resort is a walk: the record may be withheld, or an old one.
-func (h *Host) connect(ctx context.Context, p peer.ID) error {
-	key, err := keyOf(p)
-	if err != nil {
-		return err
-	}
-	err = h.dial(ctx, p)
-	if err == nil || ctx.Err() != nil {
-		return err
-	}
-	h.nodes.fail(key, h.Now())
-	if !h.nodes.seek(key, h.Now(), h.timing.recent) {
-		return err
-	}
-	tried := h.addrsOf(p, key)
-	found, _ := h.record(ctx, key) // its hellos may also have named a relay of p
-	if slices.ContainsFunc(append(parseAddrs(p, found.Addrs), h.circuitsOf(p)...), func(a ma.Multiaddr) bool { return !ma.Contains(tried, a) }) {
-		if err = h.dial(ctx, p); err == nil {
-			return nil
-		}
-	}
-	if h.walk(ctx); h.admitted(p) {
-		return nil
-	}
-	return err
-}
-
-// circuitsOf returns the circuit addresses that were heard of for p lately.
-func (h *Host) circuitsOf(p peer.ID) []ma.Multiaddr {
-	return ma.FilterAddrs(h.host.Peerstore().Addrs(p), isCircuit)
-}
-
-// addrsOf returns where a node is tried.
-func (h *Host) addrsOf(p peer.ID, key ident.PublicKey) []ma.Multiaddr {
-	e, _ := h.nodes.get(key)
-	return slices.Concat(h.host.Peerstore().Addrs(p), parseAddrs(p, e.addrs()))
-}
-
-// dial connects to a peer at the addresses that are known. Earlier failures do not
-// hold it back: whoever calls it counts them himself.
-func (h *Host) dial(ctx context.Context, p peer.ID) error {
-	net := h.host.Network()
-	if net.Connectedness(p) == network.Connected {
-		return nil
-	}
-	info := peer.AddrInfo{ID: p}
-	if key, err := keyOf(p); err == nil {
-		if e, ok := h.nodes.get(key); ok {
-			info.Addrs = parseAddrs(p, e.addrs())
-		}
-	}
-	if s, ok := net.(*swarm.Swarm); ok {
-		s.Backoff().Clear(p)
-	}
-	bounded, cancel := context.WithTimeout(ctx, h.timing.reach)
-	defer cancel()
-	defer h.dialling.begin(p, cancel)()
-	if err := h.connectTo(bounded, info); err != nil {
-		if ctx.Err() == nil && errors.Is(bounded.Err(), context.Canceled) {
-			return nil // see approach
-		}
-		if ctx.Err() != nil {
-			return fmt.Errorf("%w (%w)", ErrUnreachable, ctx.Err())
-		}
-		return fmt.Errorf("%w (%v)", ErrUnreachable, err)
-	}
-	return nil
 }

@@ -38,6 +38,7 @@ type Host struct {
 	served    served
 	walks     walks
 	hellos    singleflight.Group
+	seeking   singleflight.Group // of nodes that are not where they were
 	life      singleflight.Group // of the question whether any node answers
 	news      *signal            // the routing table has grown
 	lost      chan struct{}

@@ -13,6 +13,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/peer"
 
 	"holdfast/internal/effort"
+	"holdfast/internal/fan"
 	"holdfast/ledger"
 )
 
@@ -114,6 +115,13 @@ func TestNodeMoves(t *testing.T) {
 		n, err := nodes[1].record(t.Context(), moved.ID())
 		return err == nil && len(n.Addrs) == 1 && n.Addrs[0]+"/" == moved.Addrs()[0][:len(n.Addrs[0])+1]
 	})
+	open := func(c *Host) error {
+		s, err := c.Open(t.Context(), moved.ID(), "echo/1")
+		if err == nil {
+			s.Reset()
+		}
+		return err
+	}
 	for name, find := range map[string]func(*Host) error{
 		"nodes": func(c *Host) error {
 			found, err := c.Nodes(t.Context())
@@ -122,12 +130,9 @@ func TestNodeMoves(t *testing.T) {
 			}
 			return err
 		},
-		"open": func(c *Host) error {
-			s, err := c.Open(t.Context(), moved.ID(), "echo/1")
-			if err == nil {
-				s.Reset()
-			}
-			return err
+		"open": open,
+		"open at once": func(c *Host) error {
+			return errors.Join(fan.Map(make([]int, 8), fan.All, func(int) error { return open(c) })...)
 		},
 	} {
 		c := build(t, asClient(), withBootstrap(nodes[0].Addrs()...))

@@ -1,0 +1,111 @@
+package p2p
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+
+	"github.com/libp2p/go-libp2p/core/network"
+	"github.com/libp2p/go-libp2p/core/peer"
+	"github.com/libp2p/go-libp2p/p2p/net/swarm"
+	ma "github.com/multiformats/go-multiaddr"
+
+	"holdfast/internal/ident"
+)
+
+// connect makes sure that there is a connection to a node, and seeks the node if the addresses at hand
+// lead nowhere. Callers at the same time share one search. Each waits as long as its own context lets it.
+func (h *Host) connect(ctx context.Context, p peer.ID) error {
+	if h.isConnected(p) {
+		return nil
+	}
+	key, err := keyOf(p)
+	if err != nil {
+		return err
+	}
+	tried := h.addrsOf(p, key) // before the dial, which misses an address that arrives meanwhile
+	err = h.dial(ctx, p)
+	if err == nil || ctx.Err() != nil {
+		return err
+	}
+	h.nodes.fail(key, h.Now())
+	over := h.seeking.DoChan(string(p), func() (any, error) {
+		h.seek(context.WithoutCancel(ctx), p, key, tried)
+		return struct{}{}, nil
+	})
+	select {
+	case <-over:
+	case <-ctx.Done():
+	}
+	if h.isConnected(p) {
+		return nil
+	}
+	return err
+}
+
+func (h *Host) isConnected(p peer.ID) bool {
+	return h.host.Network().Connectedness(p) == network.Connected
+}
+
+// seek asks the DHT where a node is, and dials it if that gives a new address. The last resort is a walk,
+// since the record may be withheld or old. A node that was sought a moment ago is not sought again.
+func (h *Host) seek(ctx context.Context, p peer.ID, key ident.PublicKey, tried []ma.Multiaddr) {
+	if !h.work.begin() {
+		return
+	}
+	defer h.work.end()
+	if !h.nodes.seek(key, h.Now(), h.timing.recent) {
+		return
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(h.alive, cancel)()
+	found, _ := h.record(ctx, key) // its hellos may also have named a relay of p
+	isNew := func(a ma.Multiaddr) bool { return !ma.Contains(tried, a) }
+	if slices.ContainsFunc(append(parseAddrs(p, found.Addrs), h.circuitsOf(p)...), isNew) && h.dial(ctx, p) == nil {
+		return
+	}
+	h.walk(ctx)
+}
+
+// circuitsOf returns the circuit addresses that were heard of for p lately.
+func (h *Host) circuitsOf(p peer.ID) []ma.Multiaddr {
+	return ma.FilterAddrs(h.host.Peerstore().Addrs(p), isCircuit)
+}
+
+// addrsOf returns where a node is tried.
+func (h *Host) addrsOf(p peer.ID, key ident.PublicKey) []ma.Multiaddr {
+	e, _ := h.nodes.get(key)
+	return slices.Concat(h.host.Peerstore().Addrs(p), parseAddrs(p, e.addrs()))
+}
+
+// dial connects to a peer at the addresses that are known. Earlier failures do not
+// hold it back: whoever calls it counts them himself.
+func (h *Host) dial(ctx context.Context, p peer.ID) error {
+	if h.isConnected(p) {
+		return nil
+	}
+	info := peer.AddrInfo{ID: p}
+	if key, err := keyOf(p); err == nil {
+		if e, ok := h.nodes.get(key); ok {
+			info.Addrs = parseAddrs(p, e.addrs())
+		}
+	}
+	if s, ok := h.host.Network().(*swarm.Swarm); ok {
+		s.Backoff().Clear(p)
+	}
+	bounded, cancel := context.WithTimeout(ctx, h.timing.reach)
+	defer cancel()
+	defer h.dialling.begin(p, cancel)()
+	if err := h.connectTo(bounded, info); err != nil {
+		if ctx.Err() == nil && errors.Is(bounded.Err(), context.Canceled) {
+			return nil // see approach
+		}
+		if ctx.Err() != nil {
+			return fmt.Errorf("%w (%w)", ErrUnreachable, ctx.Err())
+		}
+		return fmt.Errorf("%w (%v)", ErrUnreachable, err)
+	}
+	return nil
+}
