@@ -13,7 +13,8 @@ import (
 func TestBucketsAreOpenedWhenEnteredAndRenewedWhenIdle(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var v, states treetest.Vault
-		tr, err := tree.New(t.Context(), tree.Config{Warn: func(string) {}, Failed: func(error) {}, Connect: func(ctx context.Context) (tree.Vault, error) {
+		warn := func(text string) { t.Errorf("a vault with only buckets gives a warning: %s", text) }
+		tr, err := tree.New(t.Context(), tree.Config{Warn: warn, Failed: func(error) {}, Connect: func(ctx context.Context) (tree.Vault, error) {
 			c, err := v.Connect(ctx)
 			c.Buckets = func(context.Context) (tree.Buckets, error) {
 				return states.Bucket("photos", states.File(string(rune('a'+len(states.All))), "content")), nil

@@ -52,7 +52,9 @@ func newLayout(v Vault, warn func(string)) *layout {
 		l.folders["/ids"][name], l.byID[s.ID()] = e, e
 		l.snapshots = append(l.snapshots, e)
 	}
-	l.addLatest("/", v, v.All, warn)
+	if len(v.All) > 0 || v.Buckets == nil {
+		l.addLatest("/", v, v.All, warn)
+	}
 	l.addTimes("/snapshots", v.All)
 	l.addLatest("/snapshots", v, v.All, func(string) {})
 	l.addGroups("/hosts", v, func(s catalog.Snapshot) []string { return []string{s.Info.Host} }, warn)
