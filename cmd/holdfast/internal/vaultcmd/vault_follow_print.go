@@ -60,7 +60,7 @@ func ShowFollowing(a *cli.App, plan follow.Plan) {
 		a.Printf("nothing that is due can be changed now\n")
 	default:
 		a.Printf("nothing is due; the charter stays as it is\n")
-		a.Say("to replace an operator that is gone, have the others run: holdfast network remove NAME")
+		a.Say("if an operator is gone for good, the others run: holdfast network remove NAME")
 	}
 	for _, s := range plan.Steps {
 		a.PrintSentence("  " + cli.DueText(s.Item) + ": " + outcomeText(s))
