@@ -261,11 +261,11 @@ func TestLyingContentSize(t *testing.T) {
 		for i := range 4 { // 4-byte content size, behind magic and descriptor
 			lie[5+i] = byte(size >> (8 * i))
 		}
-		room := bytes.Repeat([]byte{0xa5}, MaxChunk+2*slack)
+		room := bytes.Repeat([]byte{0xa5}, MaxChunk+64)
 		if _, err := Expand(room, lie, Zstd, size); !errors.Is(err, ErrChunk) {
 			t.Errorf("%d bytes announced as %d: %v", len(plain), size, err)
 		}
-		for i := size + slack; i < len(room); i++ {
+		for i := size; i < len(room); i++ {
 			if room[i] != 0xa5 {
 				t.Fatalf("announced as %d: byte %d was written", size, i)
 			}
@@ -291,7 +291,7 @@ func FuzzExpand(f *testing.F) {
 		} else if len(out) != n {
 			t.Fatalf("%d bytes instead of %d", len(out), n)
 		}
-		for _, b := range room[n+slack:] {
+		for _, b := range room[n:] {
 			if b != 0xa5 {
 				t.Fatal("wrote behind its room")
 			}

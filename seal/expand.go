@@ -29,21 +29,24 @@ func Expand(dst, stored []byte, coding Coding, size int) ([]byte, error) {
 	}
 }
 
-// slack is room behind the output in which the decoder is faster.
-const slack = 16
+// decoderRoom is the room behind the output that the decoder's fast loop needs: a whole block and 32 bytes.
+const decoderRoom = 128<<10 + 32
 
+// expandZstd decodes into a buffer of its own, since a lying frame can write all over the decoder's room.
 func expandZstd(dst, stored []byte, size int) ([]byte, error) {
 	if !isFrame(stored, size) {
 		return nil, fmt.Errorf("expand chunk: %w: not one zstd frame of %d bytes", ErrChunk, size)
 	}
 	d := takeDecoder()
 	defer decoders.Put(d)
-	dst = slices.Grow(dst[:0], size+slack)
-	plain, err := d.DecodeAll(stored, dst[:0:size+slack])
+	buf := takeBuffer()
+	defer buffers.Put(buf)
+	*buf = slices.Grow((*buf)[:0], size+decoderRoom)
+	plain, err := d.DecodeAll(stored, (*buf)[:0:size+decoderRoom])
 	if err != nil || len(plain) != size {
 		return nil, fmt.Errorf("expand chunk: %w: zstd frame is damaged", ErrChunk)
 	}
-	return plain, nil
+	return append(dst[:0], plain...), nil
 }
 
 // isFrame reports whether p has the outward form of one zstd frame (RFC 8878,
