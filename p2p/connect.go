@@ -61,9 +61,9 @@ func (h *Host) seek(ctx context.Context, p peer.ID, key ident.PublicKey, tried [
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(h.alive, cancel)()
-	found, _ := h.record(ctx, key) // its hellos may also have named a relay of p
+	_, _ = h.record(ctx, key) // even if it finds none, its hellos may have named a relay of p
 	isNew := func(a ma.Multiaddr) bool { return !ma.Contains(tried, a) }
-	if slices.ContainsFunc(append(parseAddrs(p, found.Addrs), h.circuitsOf(p)...), isNew) && h.dial(ctx, p) == nil {
+	if h.isConnected(p) || slices.ContainsFunc(h.addrsOf(p, key), isNew) && h.dial(ctx, p) == nil {
 		return
 	}
 	h.walk(ctx)

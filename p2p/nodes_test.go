@@ -1,9 +1,11 @@
 package p2p
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"net"
+	"strings"
 	"sync/atomic"
 	"testing"
 	"time"
@@ -145,6 +147,27 @@ func TestNodeMoves(t *testing.T) {
 		if err := find(c); err != nil {
 			t.Errorf("%s: %v", name, err)
 		}
+	}
+}
+
+// A host that has greeted a node tries the address in its record too, and needs no walk for that.
+func TestGreetedNodeMoves(t *testing.T) {
+	nodes := cluster(t, 3)
+	meshed(t, nodes...)
+	c := start(t, asClient(), withBootstrap(nodes[0].Addrs()...))
+	until(t, "its hello", func() bool { found, _ := c.Nodes(t.Context()); return names(found)[nodes[2].ID()] })
+	c.walk(t.Context())
+	nodes[2].Close()
+	moved := start(t, withKey(nodes[2].Key), withCertificate(nodes[2].Certificate), withBootstrap(nodes[0].Addrs()...))
+	for _, n := range nodes[:2] {
+		until(t, "its new record", func() bool {
+			value, err := n.value(t.Context(), nodeKey(moved.ID()))
+			return err == nil && bytes.Contains(value, []byte(strings.Split(moved.Addrs()[0], "/p2p/")[0]))
+		})
+	}
+	until(t, "its end", func() bool { return !c.isConnected(moved.host.ID()) })
+	if err := c.connect(t.Context(), moved.host.ID()); err != nil {
+		t.Error(err)
 	}
 }
 

@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"math/bits"
+	"slices"
 	"strings"
 	"time"
 
@@ -152,7 +153,7 @@ func (h *Host) record(ctx context.Context, key ident.PublicKey) (Node, error) {
 	}
 	n := Node{Certificate: r.Certificate(), Signed: r.Cert}
 	n.Addrs, n.Via = splitClaims(h.dials.claims(p, parseAddrs(p, r.Addrs)))
-	h.noteWay(p, parseAddrs(p, n.Via)) // relays change, so these are tried even beside the node's own older word
+	h.noteWay(p, parseAddrs(p, slices.Concat(n.Addrs, n.Via))) // nodes move and relays change, so these are tried even beside the node's own older word
 	n.State, n.Until = readState(State(r.State), r.Until, h.Now())
 	if r.Space > 0 && r.Space < 63 {
 		n.Space = 1 << r.Space
