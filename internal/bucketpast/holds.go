@@ -244,7 +244,7 @@ func (k *Keeper) dropMarks(ctx context.Context, kept map[ident.CID]ledger.Kept, 
 // each changes marks, in as many transactions as they need.
 func (k *Keeper) each(ctx context.Context, keys [][]byte, change func(table.Tx, []byte)) error {
 	for some := range slices.Chunk(keys, markRows) {
-		err := k.store.Update(ctx, func(tx table.Tx) error {
+		err := k.store.UpdateVital(ctx, func(tx table.Tx) error {
 			for _, key := range some {
 				change(tx, key)
 			}

@@ -21,7 +21,7 @@ const (
 type Batch struct {
 	Log    uint64
 	Offset uint32 // of the record in each row
-	Spent  bool   // in Transact: only Reserve.Rows is left, so the function should add only vital changes
+	Room   Room   // in Transact: which changes the function may add
 
 	data    []byte
 	chunks  []seal.Row

@@ -8,16 +8,34 @@ const (
 	mostRoom     = 1 << 50 // what a holder is taken to have until it has said
 )
 
-// Reserve is how many bytes, before coding, ordinary writes leave free.
-type Reserve struct{ Content, Rows int64 }
+// Reserve is how many bytes, before coding, each kind of ordinary write leaves free. Only vital records use the last.
+type Reserve struct{ Content, Rows, Deletions int64 }
+
+// Room says which changes the holders still have room for.
+type Room int
+
+// Each of these includes the ones after it.
+const (
+	RoomForRows Room = iota
+	RoomForDeletions
+	RoomForVital
+)
 
 // tight reports whether new content is refused. The lock is held.
 //
 // SPEC: A write is refused unless enough holders would still have room for the reserve.
 func (w *Writer) tight() bool { return w.lacks(leastReserve, w.cfg.Reserve().Content) }
 
-// spent is tight for new rows. The lock is held.
-func (w *Writer) spent() bool { return w.lacks(leastReserve/2, w.cfg.Reserve().Rows) }
+// room is tight for changes. The lock is held.
+func (w *Writer) room() Room {
+	switch r := w.cfg.Reserve(); {
+	case !w.lacks(leastReserve/2, r.Rows):
+		return RoomForRows
+	case !w.lacks(leastReserve/4, r.Deletions):
+		return RoomForDeletions
+	}
+	return RoomForVital
+}
 
 // lacks reports whether too few holders have room for some bytes of each row, and for their part of a reserve.
 // If too few answer, room is not the problem.

@@ -171,7 +171,7 @@ func (w *Writer) Write(ctx context.Context, vital bool, fill func(*Batch)) error
 // Transact calls fill as Write does, and returns when all changes up to its own are durable.
 func (w *Writer) Transact(ctx context.Context, fill func(*Batch)) error {
 	b, err := w.want(ctx, func(b *Batch) bool {
-		b.Spent = w.spent()
+		b.Room = w.room()
 		fill(b)
 		return len(b.changes) > 0
 	})

@@ -1,14 +1,16 @@
 package tablestore
 
 import (
+	"context"
 	"sync/atomic"
 	"time"
 
 	"holdfast/internal/journal"
+	"holdfast/internal/table"
 )
 
 // This file holds how much room the writer keeps for itself. A stolen access key can empty a bucket and fill the
-// quota, and a rewind must then write the old rows twice: as transactions, and as a run.
+// quota. A rewind must then keep the locked rows, and write the old ones twice: as transactions, and as a run.
 
 // peak is the greatest weight of the table in the present period, and in the one before.
 type peak struct {
@@ -29,7 +31,7 @@ func (p peak) with(weight int64, now time.Time, retention time.Duration) peak {
 // scales keeps upper bounds of the table's weight. It is safe for concurrent use.
 type scales struct {
 	runs, peak atomic.Int64 // of the newest commit
-	put        atomic.Int64 // of the rows that were written after those runs
+	put        atomic.Int64 // what transactions have added after those runs
 }
 
 // adopt takes a commit whose runs have covered some of what was put.
@@ -48,11 +50,29 @@ func (s *scales) weight() int64 { return s.runs.Load() + s.put.Load() }
 
 // reserve is the journal's Config.Reserve.
 //
-// SPEC: Transactions that put rows leave twice the sum of the table's weight and its peak. Content leaves the weight once more.
+// SPEC: No client's write takes the room for a rewind, which is four times the table's weight and twice its peak.
 func (s *scales) reserve() journal.Reserve {
 	weight := s.weight()
-	rewind := 2 * (weight + max(weight, s.peak.Load()))
-	return journal.Reserve{Rows: rewind, Content: rewind + weight}
+	rewind := 4*weight + 2*max(weight, s.peak.Load())
+	return journal.Reserve{Deletions: rewind, Rows: rewind + weight, Content: rewind + 2*weight}
+}
+
+// UpdateVital is Update for the few rows that a rewind depends on. It may use all of the reserve.
+func (s *Store) UpdateVital(ctx context.Context, change func(table.Tx) error) error {
+	e, err := s.writing()
+	if err != nil {
+		return err
+	}
+	return e.updateVital(ctx, change)
+}
+
+func (e *epoch) updateVital(ctx context.Context, change func(table.Tx) error) error {
+	return e.update(ctx, true, func(t table.Tx) error {
+		if e.ending.Load() { // no later commit would have it
+			return errRestarted
+		}
+		return change(t)
+	})
 }
 
 // weighRecovered counts the changes that a restart has replayed behind the runs.

@@ -19,7 +19,7 @@ func TestTheReserveRemembersAnEmptiedTable(t *testing.T) {
 			}
 			m.Peak = m.Peak.with(m.Runs[0].Weight, day(n), retention*24*time.Hour)
 			s.adopt(m, 0)
-			if rows := s.reserve().Rows; n <= emptied+retention && rows < 2000 || n > emptied+2*retention+2 && rows != 40 {
+			if rows := s.reserve().Deletions; n <= emptied+retention && rows < 2000 || n > emptied+2*retention+2 && rows != 60 {
 				t.Fatalf("emptied on day %d: the reserve is %d on day %d", emptied, rows, n)
 			}
 		}

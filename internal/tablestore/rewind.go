@@ -117,10 +117,7 @@ func (e *epoch) restore(ctx context.Context, past *Snapshot, step []Difference, 
 		return err
 	}
 	defer c.Close()
-	return e.update(ctx, true, func(t table.Tx) error {
-		if e.ending.Load() { // no later commit would have it
-			return errRestarted
-		}
+	return e.updateVital(ctx, func(t table.Tx) error {
 		placed := t.Chunks(c.upload)
 		for _, d := range step {
 			if d.Then.Key == nil {

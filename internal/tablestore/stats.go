@@ -12,7 +12,7 @@ import (
 
 const (
 	intolerant = "the vault's code leaves no room: writes or restarts stop while as many nodes are away as the vault otherwise survives"
-	tight      = "the nodes are full: uploads are refused, and deletions still work"
+	tight      = "the nodes are full: uploads are refused, and little room is left for deletions"
 )
 
 // ErrWaits is the trouble of a Store whose commit waits for its turn.

@@ -26,8 +26,8 @@ type tx struct {
 	batch  *journal.Batch
 	owned  bool // nothing else reads its layer
 	weight int64
-	put    int64 // the part of it that is no deletion
-	spent  bool  // it may only delete, since only the reserve is left
+	growth int64        // of the table's weight, at most; exact if only deletions have room
+	room   journal.Room // an internal transaction always has room
 	err    error
 }
 
@@ -76,17 +76,20 @@ func (e *epoch) run(b *journal.Batch, internal bool, change func(table.Tx) error
 	}
 	defer v.close()
 	v.internal = internal
-	t := &tx{view: v, epoch: e, batch: b, spent: b.Spent && !internal, transaction: transaction{number: e.pending.Number + 1, time: e.store.ledger.Now().UnixMilli()}}
+	t := &tx{view: v, epoch: e, batch: b, transaction: transaction{number: e.pending.Number + 1, time: e.store.ledger.Now().UnixMilli()}}
+	if !internal {
+		t.room = b.Room
+	}
 	if back := e.pending.Time - t.time; back > 0 && back < smallStepBack.Milliseconds() {
 		t.time = e.pending.Time
 	}
 	if err := change(t); err != nil || t.err != nil || len(t.changes) == 0 {
 		return false, cmp.Or(t.err, err)
 	}
-	if t.put > 0 && t.spent {
+	if t.room == journal.RoomForVital || t.room == journal.RoomForDeletions && t.growth >= 0 {
 		return false, table.ErrFull
 	}
-	e.scales.put.Add(t.put)
+	e.scales.put.Add(max(t.growth, 0))
 	t.layer.Number, t.layer.Time = t.number, max(t.time, t.layer.Time)
 	e.pending, e.gathered = t.layer, append(e.gathered, t.changes...)
 	e.scratch = appendTransaction(e.scratch[:0], t.transaction)
@@ -133,18 +136,11 @@ func (t *tx) Put(r table.Row) {
 			t.err = cmp.Or(t.err, errors.New("a row names a chunk that is not of this transaction"))
 		}
 	}
-	t.put += weight(r)
+	t.growth += weight(r)
 	t.add(&change{Row: r})
 }
 
-func (t *tx) Delete(key []byte) {
-	if t.spent && !t.hidden(key) { // deleting what is absent could take the reserve without end
-		if _, found, err := t.Get(key); err == nil && !found {
-			return
-		}
-	}
-	t.add(&change{Row: table.Row{Key: bytes.Clone(key)}, gone: true})
-}
+func (t *tx) Delete(key []byte) { t.add(&change{Row: table.Row{Key: bytes.Clone(key)}, gone: true}) }
 
 func (t *tx) add(c *change) {
 	// The second limit counts the few bytes that frame each change.
@@ -155,6 +151,11 @@ func (t *tx) add(c *change) {
 	}
 	if !t.internal && t.epoch.store.resting(c.Key) {
 		t.err = cmp.Or(t.err, errRewinding)
+	}
+	if t.err == nil && t.room == journal.RoomForDeletions {
+		var old table.Row
+		old, _, t.err = t.Get(c.Key)
+		t.growth -= weight(old)
 	}
 	if t.err != nil {
 		return
