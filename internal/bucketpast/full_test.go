@@ -202,3 +202,45 @@ func TestVersionsCanBeDeletedWhenNewRowsAreRefused(t *testing.T) {
 		}
 	})
 }
+
+// The rows weigh more than the least reserve, and their deletions take several commits.
+func TestAFullBucketCanBeEmptiedInBatches(t *testing.T) {
+	effort.Slow(t)
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		w.limit(48 << 20)
+		owner := &crowd{world: w, keySize: 1000}
+		w.exhaust(func() error { return owner.add(100) })
+		for len(owner.written) > 0 {
+			w.check(owner.drop(500))
+			w.commit()
+			time.Sleep(2 * journal.Ping)
+		}
+		if n := w.count(); n != 0 {
+			t.Errorf("%d objects are left", n)
+		}
+	})
+}
+
+// Copies that find no room would be garbage until they expire.
+func TestCompactionLeavesRoomForUploads(t *testing.T) {
+	effort.Slow(t)
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		for i := range 40 {
+			w.put(fmt.Sprint(i), noise(1<<20))
+			if i%10 == 9 {
+				w.commit()
+			}
+		}
+		for i := range 40 {
+			if i%5 > 1 {
+				w.remove(fmt.Sprint(i))
+			}
+		}
+		w.commit()
+		w.limit(42 << 20) // the 16 MiB that are alive do not fit a second time
+		if done := w.upkeep().Compacted; done.Logs == 0 || done.Logs >= 4 {
+			t.Errorf("compacted: %+v", done)
+		}
+		w.put("more", noise(1<<20))
+	})
+}

@@ -37,13 +37,30 @@ func (w *Writer) room() Room {
 	return RoomForVital
 }
 
+// Spare returns how many bytes of content the holders would take now.
+func (w *Writer) Spare() int64 {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	b, most := w.bench, int64(0)
+	for row := range b.queues {
+		if each := w.roomAt(b, row); b.Enough(w.haveRoom(b, each)) {
+			most = max(most, each)
+		}
+	}
+	return max((most-leastReserve)*int64(b.K)-w.cfg.Reserve().Content, 0)
+}
+
 // lacks reports whether too few holders have room for some bytes of each row, and for their part of a reserve.
 // If too few answer, room is not the problem.
 func (w *Writer) lacks(each, reserve int64) bool {
 	b := w.bench
 	needed := each + (reserve+w.batch.need())/int64(b.K)
-	answers := func(row int) bool { return b.queues[row].answers() }
-	return !b.Enough(func(row int) bool { return w.roomAt(b, row) >= needed && answers(row) }) && b.Enough(answers)
+	return !b.Enough(w.haveRoom(b, needed)) && b.Enough(func(row int) bool { return b.queues[row].answers() })
+}
+
+// haveRoom selects the seats that answer and have room for some bytes.
+func (w *Writer) haveRoom(b *bench, bytes int64) func(row int) bool {
+	return func(row int) bool { return w.roomAt(b, row) >= bytes && b.queues[row].answers() }
 }
 
 // roomAt returns the room that a seat will have left when it has all records so far.

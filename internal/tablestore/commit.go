@@ -85,6 +85,7 @@ func (e *epoch) plan(ctx context.Context) (*manifest, error) {
 	}
 	m.Replay, m.Time = at.At, s.local.durable.Load().Time
 	m.Peak, e.covers = m.Peak.with(e.scales.weight(), s.ledger.Now(), s.terms.Load().Retention), covers
+	m.Peak.Now = s.local.saved.Load().Rows
 	holdsRun := map[uint64]bool{}
 	for _, r := range m.Runs {
 		chunks, _ := r.chunks() // they were parsed or made here

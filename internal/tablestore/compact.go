@@ -36,7 +36,7 @@ func (s *Store) Compact(ctx context.Context) (done Compacted, err error) {
 		return done, err
 	}
 	chosen := map[uint64]bool{}
-	for _, c := range worthEmptying(costs) {
+	for _, c := range worthEmptying(costs, min(mostMoved, e.journal.Spare()/2)) {
 		chosen[c.log], done.Logs, done.Bytes = true, done.Logs+1, done.Bytes+c.size
 	}
 	if len(chosen) == 0 {
@@ -95,11 +95,11 @@ func (s *Store) costs(ctx context.Context) (all []cost, err error) {
 	return all, nil
 }
 
-// worthEmptying chooses logs, those with the smallest share of live bytes first.
+// worthEmptying chooses logs, those with the smallest share of live bytes first, until their copies reach a limit.
 //
 // SPEC: A log is emptied if that appends less than half of its size and gains at least 64 KiB. Logs below 1 MiB are
 // all emptied once there are 128 of them.
-func worthEmptying(costs []cost) (chosen []cost) {
+func worthEmptying(costs []cost, limit int64) (chosen []cost) {
 	var tiny []cost
 	for _, c := range costs {
 		if 2*c.moved < c.size && c.size-c.moved >= leastGain {
@@ -114,7 +114,7 @@ func worthEmptying(costs []cost) (chosen []cost) {
 	}
 	var sum int64
 	for i, c := range chosen {
-		if sum += c.moved; sum > mostMoved {
+		if sum += c.moved; sum > limit {
 			return chosen[:i]
 		}
 	}

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	localVersion = 1
+	localVersion = 2
 
 	// The weight of unsaved changes from which they are saved soon, and from which writes wait for that.
 	saveSoon = 2 << 20
@@ -52,6 +52,7 @@ type saved struct {
 	Complete bool     `cbor:"complete"` // or else it is being loaded
 	Base     uint64   `cbor:"base"`     // the index of changes lacks those up to this number
 	Writer   [16]byte `cbor:"writer"`   // the process that last wrote the vault from this copy
+	Rows     int64    `cbor:"rows"`     // their weight
 	weight   int64
 }
 
@@ -201,13 +202,13 @@ func (l *local) save() error {
 		d := l.durable.Load()
 		changes := d.after(s.Mark.Number)
 		s.Mark, s.weight = d.mark, d.weight
-		return writeChanges(tx, changes, false)
+		return writeChanges(tx, s, changes, false)
 	})
 }
 
 // load writes a part of a run into an incomplete copy.
 func (l *local) load(changes []*change, base bool) error {
-	return l.update(func(tx *bolt.Tx, _ *saved) error { return writeChanges(tx, slices.Values(changes), base) })
+	return l.update(func(tx *bolt.Tx, s *saved) error { return writeChanges(tx, s, slices.Values(changes), base) })
 }
 
 // loaded says which state the runs have given.

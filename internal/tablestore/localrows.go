@@ -72,14 +72,15 @@ func changedKey(number uint64, key []byte) []byte {
 	return append(binary.BigEndian.AppendUint64(make([]byte, 0, 8+len(key)), number), key...)
 }
 
-// rowWriter keeps the rows, the index of changes and the count of live bytes in step.
+// rowWriter keeps the rows, their weight, the index of changes and the count of live bytes in step.
 type rowWriter struct {
 	rows, changed *bolt.Bucket
+	state         *saved
 	live          map[uint64]int64 // differences
 }
 
-func writeChanges(tx *bolt.Tx, changes iter.Seq[*change], sorted bool) error {
-	w := rowWriter{tx.Bucket([]byte(rowsBucket)), tx.Bucket([]byte(changedBucket)), map[uint64]int64{}}
+func writeChanges(tx *bolt.Tx, s *saved, changes iter.Seq[*change], sorted bool) error {
+	w := rowWriter{tx.Bucket([]byte(rowsBucket)), tx.Bucket([]byte(changedBucket)), s, map[uint64]int64{}}
 	if w.changed.FillPercent = 0.95; sorted {
 		w.rows.FillPercent = 0.9
 	}
@@ -139,6 +140,7 @@ func (w rowWriter) write(c *change) (err error) {
 }
 
 func (w rowWriter) count(r table.Row, sign int64) {
+	w.state.Rows += sign * weight(r)
 	for _, c := range r.Chunks {
 		w.live[c.Log] += sign * int64(c.Stored)
 	}

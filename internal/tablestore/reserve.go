@@ -12,8 +12,9 @@ import (
 // This file holds how much room the writer keeps for itself. A stolen access key can empty a bucket and fill the
 // quota. A rewind must then keep the locked rows, and write the old ones twice: as transactions, and as a run.
 
-// peak is the greatest weight of the table in the present period, and in the one before.
+// peak is the weight of the table's rows: at a commit, and at most in the present period and in the one before.
 type peak struct {
+	Now    int64 `cbor:"now"`
 	Since  int64 `cbor:"since"`
 	Weight int64 `cbor:"weight"`
 	Before int64 `cbor:"before"`
@@ -30,23 +31,19 @@ func (p peak) with(weight int64, now time.Time, retention time.Duration) peak {
 
 // scales keeps upper bounds of the table's weight. It is safe for concurrent use.
 type scales struct {
-	runs, peak atomic.Int64 // of the newest commit
-	put        atomic.Int64 // what transactions have added after those runs
+	rows, peak atomic.Int64 // of the newest commit
+	put        atomic.Int64 // what transactions have added after its runs
 }
 
 // adopt takes a commit whose runs have covered some of what was put.
 func (s *scales) adopt(m manifest, covered int64) {
-	var weight int64
-	for _, r := range m.Runs {
-		weight += r.Weight
-	}
-	s.runs.Store(weight)
+	s.rows.Store(m.Peak.Now)
 	s.peak.Store(max(m.Peak.Weight, m.Peak.Before))
 	s.put.Add(-covered)
 }
 
 // weight is not below that of any state since the newest commit's runs.
-func (s *scales) weight() int64 { return s.runs.Load() + s.put.Load() }
+func (s *scales) weight() int64 { return s.rows.Load() + s.put.Load() }
 
 // reserve is the journal's Config.Reserve.
 //

@@ -13,11 +13,12 @@ func TestTheReserveRemembersAnEmptiedTable(t *testing.T) {
 		var s scales
 		var m manifest
 		for n := range emptied + 3*retention {
-			m.Runs = []run{{Weight: 1000}}
+			weight := int64(1000)
 			if n > emptied {
-				m.Runs[0].Weight = 10
+				weight = 10
 			}
-			m.Peak = m.Peak.with(m.Runs[0].Weight, day(n), retention*24*time.Hour)
+			m.Peak = m.Peak.with(weight, day(n), retention*24*time.Hour)
+			m.Peak.Now = weight
 			s.adopt(m, 0)
 			if rows := s.reserve().Deletions; n <= emptied+retention && rows < 2000 || n > emptied+2*retention+2 && rows != 60 {
 				t.Fatalf("emptied on day %d: the reserve is %d on day %d", emptied, rows, n)
