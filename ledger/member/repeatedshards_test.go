@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"
@@ -34,6 +35,7 @@ func rowOf(s ledgertest.Step, row int) (shards []ledger.ReceiptShard) {
 // Honest holders sign again for any device or member. If each receipt leaves out one more shard,
 // all of them stay, each as the newest for that one.
 func TestOverlappingReceiptsFillNoDisk(t *testing.T) {
+	race.Skip(t, "many rounds by one goroutine")
 	t.Parallel()
 	const segments, disk = 256, 3 << 20
 	for name, offer := range map[string]func(w *world, l ledger.Placement) error{

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/effort"
 	"holdfast/internal/ident"
+	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
@@ -64,6 +65,7 @@ func TestInventedSegmentsFillNoMemory(t *testing.T) {
 
 // A device that has been in use for a while is not to blame for what others have taken: it gets its share.
 func TestUsedUpCapacityLeavesOldDevicesTheirShare(t *testing.T) {
+	race.Skip(t, "many rounds by one goroutine")
 	t.Parallel()
 	const capacity = 16 << 20
 	for name, fill := range map[string]func(*testing.T, *court, *member.Store){
