@@ -18,8 +18,9 @@ import (
 
 var shardFiles = flag.Int("shard-files", 1_000_000, "how many BenchmarkSurvey makes")
 
-// BenchmarkSurvey opens a vault with a million shard files on four volumes, first with the entries that
-// name them, then without. MB-from-system is all that the Go runtime has ever taken in this process.
+// BenchmarkSurvey opens a vault with a million shard files on four volumes, first with entries that name them,
+// then without. Those entries have no certificates, which is the slowest case: try -shard-files 25000.
+// MB-from-system is all that the Go runtime has ever taken in this process.
 func BenchmarkSurvey(b *testing.B) {
 	w := newWreck(b)
 	entries := w.inflate(*shardFiles / 4)
