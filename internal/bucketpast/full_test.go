@@ -159,7 +159,7 @@ func TestRewindAfterAThiefHasFilledTheQuota(t *testing.T) {
 	r := rand.New(rand.NewPCG(seeded.Seed(t), 0))
 	for name, th := range map[string]theft{
 		"old rows above the least reserve": {objects: 4000, emptied: true, restart: true, content: true, keySize: 1000, perRequest: 100},
-		"single deletions":                 {objects: 100, content: true, keySize: 16, perRequest: 1},
+		"single deletions":                 {objects: 100, keySize: 16, perRequest: 1},
 		"locked junk":                      {settings: locking, objects: 100, keySize: 16, locked: true, perRequest: 1},
 		"random":                           randomTheft(r),
 	} {

@@ -58,7 +58,11 @@ func inWorld(t *testing.T, s bucket.Settings, test func(*testing.T, *world)) {
 func (w *world) start() {
 	s, err := tablestore.Open(w.t.Context(), tablestore.Config{Ledger: w, Device: w.Device, Dir: w.t.TempDir()})
 	w.check(err)
-	w.Keeper, w.stop = New(s, w), sync.OnceFunc(func() { w.check(s.Close(context.Background())) })
+	w.Keeper, w.stop = New(s, w), sync.OnceFunc(func() {
+		if err := s.Close(context.Background()); err != nil {
+			w.t.Error(err)
+		}
+	})
 	w.t.Cleanup(w.stop)
 }
 
