@@ -80,8 +80,8 @@ func (h *Host) addrsOf(p peer.ID, key ident.PublicKey) []ma.Multiaddr {
 	return slices.Concat(h.host.Peerstore().Addrs(p), parseAddrs(p, e.addrs()))
 }
 
-// dial connects to a peer at the addresses that are known. Earlier failures do not
-// hold it back: whoever calls it counts them himself.
+// dial connects to a peer at the addresses that are known. It clears libp2p's backoff,
+// because the directory already notes which nodes have failed.
 func (h *Host) dial(ctx context.Context, p peer.ID) error {
 	if h.isConnected(p) {
 		return nil

@@ -8,7 +8,7 @@ const (
 	mostRoom     = 1 << 50 // what a holder is taken to have until it has said
 )
 
-// Reserve is how many bytes, before coding, each kind of ordinary write leaves free. Only vital records use the last.
+// Reserve is how many bytes, before coding, each kind of ordinary write leaves free.
 type Reserve struct{ Content, Rows, Deletions int64 }
 
 // Room says which changes the holders still have room for.
@@ -26,7 +26,7 @@ const (
 // SPEC: A write is refused unless enough holders would still have room for the reserve.
 func (w *Writer) tight() bool { return w.lacks(leastReserve, w.cfg.Reserve().Content) }
 
-// room is tight for changes. The lock is held.
+// room reports which changes are still accepted. The lock is held.
 func (w *Writer) room() Room {
 	switch r := w.cfg.Reserve(); {
 	case !w.lacks(leastReserve/2, r.Rows):

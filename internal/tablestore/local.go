@@ -52,7 +52,7 @@ type saved struct {
 	Complete bool     `cbor:"complete"` // or else it is being loaded
 	Base     uint64   `cbor:"base"`     // the index of changes lacks those up to this number
 	Writer   [16]byte `cbor:"writer"`   // the process that last wrote the vault from this copy
-	Rows     int64    `cbor:"rows"`     // their weight
+	Rows     int64    `cbor:"rows"`     // the weight of all saved rows
 	weight   int64
 }
 
