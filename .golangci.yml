@@ -1,5 +1,5 @@
 # golangci-lint 2. A short list: each linter finds mistakes, not taste. What the
-# architecture forbids is tested by internal/archtest, not here.
+# architecture forbids is tested by internal/dev/archtest, not here.
 version: "2"
 
 linters:

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"holdfast"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"

@@ -10,7 +10,7 @@ import (
 	"testing/iotest"
 
 	"holdfast/chunker"
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/seeded"
 )
 
 // cut returns copies of a stream's chunks.

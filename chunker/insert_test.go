@@ -9,7 +9,7 @@ import (
 	"github.com/zeebo/blake3"
 
 	"holdfast/chunker"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 // digests is what a store knows of a stream's chunks: names and sizes.

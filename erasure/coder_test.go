@@ -7,8 +7,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	_ "holdfast/internal/seeded"
 
 	"pgregory.net/rapid"
 )

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/quick"
 
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )

@@ -7,8 +7,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	_ "holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )

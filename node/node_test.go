@@ -17,7 +17,7 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
-	"holdfast/internal/deadport"
+	"holdfast/internal/dev/deadport"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"

@@ -13,7 +13,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"go.yaml.in/yaml/v3"
 
-	"holdfast/internal/reference"
+	"holdfast/internal/dev/reference"
 	"holdfast/ledger/ledgertest"
 )
 

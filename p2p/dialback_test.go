@@ -10,7 +10,7 @@ import (
 	"github.com/libp2p/go-libp2p/core/network"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"holdfast/internal/deadport"
+	"holdfast/internal/dev/deadport"
 	"holdfast/internal/wire"
 )
 

@@ -16,7 +16,7 @@ import (
 	"github.com/libp2p/go-libp2p/p2p/net/swarm"
 	ma "github.com/multiformats/go-multiaddr"
 
-	"holdfast/internal/deadport"
+	"holdfast/internal/dev/deadport"
 )
 
 // deadAddr is an address of this machine at which nobody listens.

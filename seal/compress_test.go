@@ -13,11 +13,11 @@ import (
 
 	"github.com/klauspost/compress/zstd"
 
-	_ "holdfast/internal/seeded"
+	_ "holdfast/internal/dev/seeded"
 
 	"pgregory.net/rapid"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 )
 
 func randomBytes(seed byte, n int) []byte {

@@ -11,7 +11,7 @@ import (
 	"filippo.io/age"
 	"pgregory.net/rapid"
 
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/seeded"
 )
 
 func TestSealBytesLaw(t *testing.T) {

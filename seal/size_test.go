@@ -7,7 +7,7 @@ import (
 	"filippo.io/age"
 	"pgregory.net/rapid"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 )
 
 // sealedLength asks age itself.

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"testing/iotest"
 
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	_ "holdfast/internal/seeded"
 
 	"lukechampine.com/blake3/bao"
 	"pgregory.net/rapid"

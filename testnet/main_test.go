@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/leaktest"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
 )
 
 // program is the shipped program, built once for all tests with real processes.

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/node/settings"

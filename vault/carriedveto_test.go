@@ -4,9 +4,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"

@@ -7,8 +7,8 @@ import (
 
 	"github.com/zeebo/blake3"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/seal"
 	"holdfast/vault/catalog"

@@ -3,7 +3,7 @@ package vault_test
 import (
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/testnet"
 	"holdfast/vault"
 	"holdfast/vault/internal/clienttest"

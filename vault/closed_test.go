@@ -5,8 +5,8 @@ import (
 	"errors"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/catalog"

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault/local"

@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
 	"holdfast/vault/poll"

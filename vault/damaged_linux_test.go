@@ -8,8 +8,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 )
 
 // The index turns out to be damaged, and the system does not let go of a file that is open, as

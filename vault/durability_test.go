@@ -4,8 +4,8 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/index"

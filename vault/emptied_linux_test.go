@@ -9,8 +9,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/vault"
 	"holdfast/vault/internal/clienttest"
 )

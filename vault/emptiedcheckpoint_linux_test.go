@@ -9,7 +9,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/vault"
 	"holdfast/vault/internal/clienttest"
 	"holdfast/vault/snapshot"

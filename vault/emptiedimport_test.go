@@ -6,8 +6,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/forget"

@@ -7,7 +7,7 @@ import (
 	"strconv"
 	"testing"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p"

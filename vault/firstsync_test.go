@@ -5,9 +5,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/testnet"
 	"holdfast/vault"

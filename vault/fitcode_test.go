@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/holders"

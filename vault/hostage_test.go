@@ -12,9 +12,9 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"

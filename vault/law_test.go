@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/placement"
 	"holdfast/vault/holders"

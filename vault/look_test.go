@@ -5,8 +5,8 @@ import (
 	"errors"
 	"testing"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/testnet"

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 	"holdfast/node/settings"
 	"holdfast/testnet"

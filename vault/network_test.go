@@ -14,10 +14,10 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/node/settings"
 	"holdfast/testnet"

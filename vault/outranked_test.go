@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/ledgerrpc"

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"
 	"holdfast/vault/internal/clienttest"

@@ -8,8 +8,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault"

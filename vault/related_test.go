@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/vault"
 	"holdfast/vault/internal/clienttest"
 	"holdfast/vault/snapshot"

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/policy"

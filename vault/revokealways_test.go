@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/vault/charters"
 	"holdfast/vault/devices"

@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/seal"

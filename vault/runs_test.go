@@ -6,10 +6,10 @@ import (
 	"slices"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/index"

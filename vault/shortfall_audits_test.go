@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/vault/holders"
 	"holdfast/vault/local"
 )

@@ -4,8 +4,8 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/vault/local"
 	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"

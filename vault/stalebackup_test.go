@@ -10,7 +10,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/testnet"

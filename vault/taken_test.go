@@ -9,9 +9,9 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/node/identity"

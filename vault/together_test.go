@@ -5,7 +5,7 @@ import (
 	"sync"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"

@@ -3,7 +3,7 @@ package vault_test
 import (
 	"testing"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/vault/devices"
 	"holdfast/vault/internal/clienttest"

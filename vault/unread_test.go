@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/node"
 	"holdfast/testnet"
 	"holdfast/vault/internal/clienttest"

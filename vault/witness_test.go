@@ -4,7 +4,7 @@ import (
 	"errors"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 )

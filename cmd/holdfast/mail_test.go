@@ -8,9 +8,9 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/notify/mailtest"
-	"holdfast/internal/race"
 	"holdfast/node/settings"
 	"holdfast/testnet"
 )

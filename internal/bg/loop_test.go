@@ -13,7 +13,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"holdfast/internal/leaktest"
+	"holdfast/internal/dev/leaktest"
 )
 
 func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }

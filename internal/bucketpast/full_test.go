@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/journal"
-	"holdfast/internal/seeded"
 	"holdfast/internal/table"
 )
 

@@ -16,7 +16,7 @@ import (
 	"holdfast/erasure"
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/table"
 	"holdfast/internal/tablestore"

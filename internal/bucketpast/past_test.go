@@ -10,7 +10,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/bucket"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/table"
 	"holdfast/internal/tablestore"

@@ -17,7 +17,7 @@ import (
 	"pgregory.net/rapid"
 
 	"holdfast/internal/bucket"
-	_ "holdfast/internal/seeded"
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/table"
 	"holdfast/internal/table/tabletest"
 	"holdfast/vault/snapshot"

@@ -13,9 +13,9 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
 	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/node/identity"

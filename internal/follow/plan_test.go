@@ -8,9 +8,9 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p"

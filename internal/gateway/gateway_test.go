@@ -17,8 +17,8 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/effort"
-	"holdfast/internal/reference"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/reference"
 	"holdfast/internal/s3"
 	"holdfast/internal/table"
 	"holdfast/ledger"

@@ -15,7 +15,7 @@ import (
 	"github.com/multiformats/go-multibase"
 	"github.com/multiformats/go-multihash"
 
-	_ "holdfast/internal/seeded"
+	_ "holdfast/internal/dev/seeded"
 
 	"pgregory.net/rapid"
 )

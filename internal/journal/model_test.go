@@ -5,8 +5,8 @@ import (
 	"math/bits"
 	"testing"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 )
 
 // The model has an old writer that appends two records, changes its seats and commits, and a successor that

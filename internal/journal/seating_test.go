@@ -5,8 +5,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 )
 
 func TestRemainingAgreesWithTryingEveryChoice(t *testing.T) {

@@ -11,7 +11,7 @@ import (
 
 	"go.etcd.io/bbolt"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 )
 
 func must(t testing.TB, err error) {

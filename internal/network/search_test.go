@@ -6,9 +6,9 @@ import (
 	"slices"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 )
 
 // machine is a node in the search. A liar signs on any list that it has ever had, and shows any.

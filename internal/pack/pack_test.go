@@ -10,8 +10,8 @@ import (
 	"slices"
 	"testing"
 
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 )
 
 // alike returns files that share a long part, and have a short random one each.

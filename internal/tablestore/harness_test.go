@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/table"
 	"holdfast/internal/tablestore"
 	"holdfast/internal/tablestore/memvault"

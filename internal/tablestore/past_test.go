@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/journal"
 	"holdfast/internal/table"

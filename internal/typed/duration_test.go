@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	_ "holdfast/internal/seeded"
+	_ "holdfast/internal/dev/seeded"
 
 	"pgregory.net/rapid"
 )

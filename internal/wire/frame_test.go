@@ -12,8 +12,8 @@ import (
 
 	"pgregory.net/rapid"
 
-	"holdfast/internal/race"
-	_ "holdfast/internal/seeded"
+	"holdfast/internal/dev/race"
+	_ "holdfast/internal/dev/seeded"
 )
 
 func readFrame(s string, limit int) ([]byte, error) {

@@ -6,7 +6,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "holdfast/internal/seeded"
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/ledger/custody"
 )
 

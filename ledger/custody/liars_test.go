@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger/custody"
 )
 

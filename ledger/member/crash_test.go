@@ -12,9 +12,9 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/race"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"

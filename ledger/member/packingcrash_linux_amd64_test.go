@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
+	"holdfast/internal/dev/seeded"
 	"holdfast/ledger/ledgertest"
 	"holdfast/ledger/member"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 )
 

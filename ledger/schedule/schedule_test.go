@@ -6,8 +6,8 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/seeded"
 	"holdfast/ledger"
 )
 

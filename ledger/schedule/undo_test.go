@@ -4,7 +4,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/seeded"
 	"holdfast/ledger"
 )
 

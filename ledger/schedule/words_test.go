@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 )

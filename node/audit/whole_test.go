@@ -8,10 +8,10 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/rpc"

@@ -15,10 +15,10 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/rpc"

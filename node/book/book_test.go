@@ -13,8 +13,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	_ "holdfast/internal/seeded"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/shardrpc"
 	"holdfast/store"

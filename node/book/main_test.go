@@ -6,8 +6,8 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/leaktest"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/ledger/ledgertest"
 	"holdfast/p2p/shardrpc"
 )

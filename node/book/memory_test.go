@@ -7,7 +7,7 @@ import (
 	"runtime"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/store/storetest"

@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/leaktest"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/ledger"
 )
 

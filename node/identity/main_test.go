@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"holdfast/internal/leaktest"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/node/settings"
 )
 

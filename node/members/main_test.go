@@ -5,9 +5,9 @@ import (
 	"os"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
 	"holdfast/ledger"
 	"holdfast/store"
 	"holdfast/store/storetest"

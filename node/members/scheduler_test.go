@@ -9,8 +9,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/ledger"
 	"holdfast/node/members"
 	"holdfast/node/nodetest"

@@ -8,8 +8,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/node/members"
 	"holdfast/node/nodetest"
 )

@@ -4,8 +4,8 @@ import (
 	"os"
 	"testing"
 
+	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
 )
 
 func TestMain(m *testing.M) { os.Exit(leaktest.Run(m)) }

@@ -8,8 +8,8 @@ import (
 	"pgregory.net/rapid"
 
 	"holdfast/erasure"
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	_ "holdfast/internal/seeded"
 	"holdfast/ledger/custody"
 	"holdfast/p2p/placement"
 )

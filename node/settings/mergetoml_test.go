@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "holdfast/internal/seeded"
+	_ "holdfast/internal/dev/seeded"
 )
 
 const ownText = `# only at night, or Mr Keller complains

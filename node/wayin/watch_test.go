@@ -11,8 +11,8 @@ import (
 	"testing/synctest"
 	"time"
 
+	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
 	"holdfast/ledger"
 	"holdfast/p2p"
 )

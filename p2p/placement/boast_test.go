@@ -6,7 +6,7 @@ import (
 	"pgregory.net/rapid"
 
 	"holdfast/erasure"
-	_ "holdfast/internal/seeded"
+	_ "holdfast/internal/dev/seeded"
 )
 
 // Five of 40 operators who claim a petabyte each get more than n-k shards of few segments, and

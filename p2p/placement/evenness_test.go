@@ -7,8 +7,8 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 )
 
 // inPower plays 40 operators, of which the first five are in so many zones of their own and never lose a disk.

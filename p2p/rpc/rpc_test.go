@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
 	"holdfast/internal/wire"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/rpc/pipenet"

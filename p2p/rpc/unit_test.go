@@ -10,8 +10,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	_ "holdfast/internal/seeded"
 	"holdfast/internal/wire"
 )
 

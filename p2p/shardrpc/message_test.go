@@ -15,10 +15,10 @@ import (
 	"pgregory.net/rapid"
 
 	"holdfast/erasure"
+	"holdfast/internal/dev/leaktest"
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
 	"holdfast/internal/logs"
-	_ "holdfast/internal/seeded"
 	"holdfast/internal/wire"
 	"holdfast/p2p/shardrpc"
 	"holdfast/p2p/shardrpc/shardrpctest"

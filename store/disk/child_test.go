@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/seeded"
 	"holdfast/store"
 	"holdfast/store/storetest"
 )

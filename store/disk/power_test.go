@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 	"holdfast/store"
 	"holdfast/store/storetest"
 )

@@ -10,7 +10,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/seeded"
 	"holdfast/store"
 	"holdfast/store/disk"
 	"holdfast/store/storetest"

@@ -9,8 +9,8 @@ import (
 	"sync"
 	"testing"
 
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	_ "holdfast/internal/seeded"
 	"holdfast/store"
 
 	"pgregory.net/rapid"

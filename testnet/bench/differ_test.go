@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 )
 

@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/leaktest"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
+	"holdfast/internal/dev/race"
 )
 
 // program is the shipped program, built once.

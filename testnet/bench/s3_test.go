@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 // TestS3 runs the part at a tiny scale. The part itself compares all that it reads.

@@ -15,7 +15,7 @@ import (
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/tablestore"
 	"holdfast/testnet"
 	"holdfast/vault/local"

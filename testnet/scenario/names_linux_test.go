@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/testnet"
 )
 

@@ -4,7 +4,7 @@ import (
 	"regexp"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/testnet"
 )
 

@@ -8,7 +8,7 @@ import (
 	"sync"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 	"holdfast/testnet"

@@ -14,7 +14,7 @@ import (
 	"syscall"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/testnet"
 )
 

@@ -12,7 +12,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/fan"
 	"holdfast/internal/invitation"
 	"holdfast/internal/nodehost"

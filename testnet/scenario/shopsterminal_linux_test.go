@@ -11,7 +11,7 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/ptytest"
+	"holdfast/internal/dev/ptytest"
 )
 
 // This file holds a person at a terminal, who types a command and answers its questions.

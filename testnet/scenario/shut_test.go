@@ -11,7 +11,7 @@ import (
 	"sync"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/settings"

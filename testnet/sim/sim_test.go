@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/node/repair"
 )
 

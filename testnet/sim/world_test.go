@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 // quiet is a network that nothing befalls, of so many operators with a node each.

@@ -8,7 +8,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/webpage/pagetest"
 	"holdfast/ledger"
 	"holdfast/node/settings"

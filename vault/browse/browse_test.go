@@ -13,7 +13,7 @@ import (
 
 	"github.com/chromedp/chromedp"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/webpage/pagetest"
 	"holdfast/vault/snapshot"
 	"holdfast/vault/tree/treetest"

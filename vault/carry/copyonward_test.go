@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"

@@ -4,8 +4,8 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/carry"

@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 func TestPathsThatTouchAVolume(t *testing.T) {

@@ -15,9 +15,9 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 	"holdfast/store"

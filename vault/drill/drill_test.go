@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/leaktest"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"

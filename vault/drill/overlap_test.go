@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"

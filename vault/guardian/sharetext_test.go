@@ -8,8 +8,8 @@ import (
 
 	"pgregory.net/rapid"
 
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	_ "holdfast/internal/seeded"
 )
 
 // shareFileOf is a share with everything that a file can say beside it.

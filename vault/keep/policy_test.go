@@ -9,7 +9,7 @@ import (
 
 	"pgregory.net/rapid"
 
-	_ "holdfast/internal/seeded"
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/vault/keep"
 )
 

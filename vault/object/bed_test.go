@@ -13,8 +13,8 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
 	"holdfast/p2p/shardrpc"
 	"holdfast/p2p/shardrpc/shardrpctest"
 	"holdfast/seal"

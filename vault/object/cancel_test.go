@@ -10,9 +10,9 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
-	"holdfast/internal/race"
 	"holdfast/p2p/shardrpc"
 	. "holdfast/p2p/shardrpc/shardrpctest"
 	"holdfast/seal"

@@ -14,7 +14,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"

@@ -9,7 +9,7 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/seal"
 )

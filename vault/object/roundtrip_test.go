@@ -9,8 +9,8 @@ import (
 
 	"holdfast/chunker"
 	"holdfast/erasure"
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/p2p/shardrpc/shardrpctest"
 	"holdfast/seal"
 )

@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/seal"
 	"holdfast/vault/index"

@@ -13,9 +13,9 @@ import (
 	"testing"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"

@@ -3,7 +3,7 @@ package offline
 import (
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 func TestAllKeysReachBeyondTheSpareOnes(t *testing.T) {

@@ -5,9 +5,9 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 	"holdfast/vault/disks"
 	"holdfast/vault/vaulttest"
 )

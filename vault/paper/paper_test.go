@@ -16,7 +16,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/internal/language"
 	"holdfast/internal/typed"

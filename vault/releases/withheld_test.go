@@ -3,7 +3,7 @@ package releases_test
 import (
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/requests/requeststest"

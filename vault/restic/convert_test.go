@@ -13,7 +13,7 @@ import (
 
 	"golang.org/x/crypto/poly1305" //nolint:staticcheck // see key.go
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/vault/snapshot"
 )
 

@@ -13,7 +13,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/leaktest"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/seal"
 )
 

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/seeded"
 )
 
 func newRandom(t testing.TB) *rand.Rand { return rand.New(rand.NewPCG(seeded.Seed(t), 1)) }

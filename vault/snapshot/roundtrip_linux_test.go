@@ -4,7 +4,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 // What is archived and restored is the same in everything that a tree holds.

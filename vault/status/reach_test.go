@@ -8,9 +8,9 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
 	"holdfast/internal/relays"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/ledgertest"

@@ -6,7 +6,7 @@ import (
 	"math/rand/v2"
 	"testing"
 
-	"holdfast/internal/seeded"
+	"holdfast/internal/dev/seeded"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/vault/history"

@@ -16,10 +16,10 @@ import (
 	"pgregory.net/rapid"
 
 	"holdfast/erasure"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
 	"holdfast/internal/logs"
-	_ "holdfast/internal/seeded"
 	"holdfast/store"
 	"holdfast/store/mem"
 	"holdfast/store/storetest"

@@ -11,9 +11,9 @@ import (
 
 	"pgregory.net/rapid"
 
+	"holdfast/internal/dev/leaktest"
+	_ "holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/leaktest"
-	_ "holdfast/internal/seeded"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/rpc/pipenet"
 )

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/leaktest"
+	"holdfast/internal/dev/leaktest"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/p2p/shardrpc"

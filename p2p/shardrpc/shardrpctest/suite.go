@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/dev/seeded"
 	"holdfast/internal/ident"
-	"holdfast/internal/seeded"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"
 )

@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/backupcmd"
-	"holdfast/internal/reference"
+	"holdfast/internal/dev/reference"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/news"

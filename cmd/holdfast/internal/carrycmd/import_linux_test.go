@@ -16,8 +16,8 @@ import (
 
 	"golang.org/x/sys/unix"
 
-	"holdfast/internal/effort"
-	"holdfast/internal/race"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 )
 
 func TestTenResticSnapshotsRestoreIdentically(t *testing.T) {

@@ -4,7 +4,7 @@ import (
 	"os"
 	"testing"
 
-	"holdfast/internal/ptytest"
+	"holdfast/internal/dev/ptytest"
 )
 
 // NewTerminal returns both ends of a terminal of the system.

@@ -12,7 +12,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/reference"
+	"holdfast/internal/dev/reference"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/poll"

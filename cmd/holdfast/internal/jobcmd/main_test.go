@@ -7,7 +7,7 @@ import (
 	"github.com/rogpeppe/go-internal/testscript"
 
 	"holdfast/cmd/holdfast/internal/root"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 // TestMain puts this test program on the PATH as holdfast.

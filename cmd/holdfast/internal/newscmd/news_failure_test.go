@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/backupcmd"
 	"holdfast/cmd/holdfast/internal/shoptest"
 	"holdfast/cmd/holdfast/internal/textfile"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/vault"
 	"holdfast/vault/news"
 )

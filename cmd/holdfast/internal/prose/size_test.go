@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
-	_ "holdfast/internal/seeded"
+	_ "holdfast/internal/dev/seeded"
 )
 
 func TestParseSize(t *testing.T) {

@@ -17,7 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/root"
 	"holdfast/cmd/holdfast/internal/shoptest"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/restore"
 )
 

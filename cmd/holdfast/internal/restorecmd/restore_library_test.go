@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/shoptest"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/shoptest"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 	"holdfast/internal/restore"
 	"holdfast/vault/snapshot"
 )

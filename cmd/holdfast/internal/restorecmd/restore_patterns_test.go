@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/shoptest"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 func TestDryRunNamesThePatternsThatTheRealRunNames(t *testing.T) {

@@ -7,7 +7,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/shoptest"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 func TestRewindTakesNoOtherMachinesFiles(t *testing.T) {

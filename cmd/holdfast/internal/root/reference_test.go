@@ -11,7 +11,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/reference"
+	"holdfast/internal/dev/reference"
 )
 
 const referenceHead = `# Commands

@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/bucketview"
-	"holdfast/internal/reference"
+	"holdfast/internal/dev/reference"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"

@@ -11,10 +11,10 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
 	"holdfast/internal/network/keeper"
 	"holdfast/internal/notify/mailtest"
-	"holdfast/internal/race"
 	"holdfast/internal/webpage/pagetest"
 	"holdfast/node"
 	"holdfast/node/settings"

@@ -20,7 +20,7 @@ import (
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/root"
 	"holdfast/cmd/holdfast/internal/shoptest"
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 // asProgram makes the test binary the program, which the page starts for a job.

@@ -8,7 +8,7 @@ import (
 )
 
 func TestConfigurationReference(t *testing.T) {
-	tree := os.DirFS("../..")
+	tree := os.DirFS("../../..")
 	for _, file := range []struct{ part, dir, name string }{
 		{"node.toml", "node/settings", "Config"},
 		{"notify", "internal/notify", "Config"},

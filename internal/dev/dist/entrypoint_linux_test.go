@@ -19,7 +19,7 @@ fi
 
 // entryPoint returns the command that a container runs, with the program in bin and its volume at data.
 func entryPoint(t *testing.T, bin, data, invitation, offer string, args ...string) *exec.Cmd {
-	cmd := exec.CommandContext(t.Context(), "/bin/sh", append([]string{"../../docs/ops/docker/entrypoint.sh"}, args...)...)
+	cmd := exec.CommandContext(t.Context(), "/bin/sh", append([]string{"../../../docs/ops/docker/entrypoint.sh"}, args...)...)
 	cmd.Env = []string{
 		"PATH=" + bin + ":" + os.Getenv("PATH"), "HOLDFAST_HOME=" + data, "HOLDFAST_NODE=" + filepath.Join(data, "node"),
 		"HOLDFAST_INVITATION=" + invitation, "HOLDFAST_OFFER=" + offer,

@@ -8,7 +8,7 @@ import (
 )
 
 func TestMessageReference(t *testing.T) {
-	page, err := Messages(os.DirFS("../.."))
+	page, err := Messages(os.DirFS("../../.."))
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -2,7 +2,7 @@
 // fails on an incompatible change that the page does not list for that release, and on a listed name
 // that is compatible. Each release is a folder of source code whose name is the release's.
 //
-//	go run ./internal/apicheck docs/reference/go-upgrade.md /tmp/releases/7b39f67
+//	go run ./internal/dev/apicheck docs/reference/go-upgrade.md /tmp/releases/7b39f67
 //
 // It compiles nothing and reads all releases against today's dependencies, so it needs neither a build
 // cache nor old modules. The script .ci/api unpacks the releases and runs it.

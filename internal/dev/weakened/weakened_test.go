@@ -13,7 +13,7 @@ import (
 	"testing"
 )
 
-// The flags of TestEachRuleIsNeeded: go test ./internal/weakened -rule 'quorum|veto' -v
+// The flags of TestEachRuleIsNeeded: go test ./internal/dev/weakened -rule 'quorum|veto' -v
 var (
 	all  = flag.Bool("all", false, "leave out each rule of rules.txt in turn: about an hour on two cores")
 	some = flag.String("rule", "", "leave out the rules of rules.txt that match this expression")
@@ -89,7 +89,7 @@ func declared(t *testing.T, test named) bool {
 // shows it fails. A program that cannot be built shows nothing.
 func TestEachRuleIsNeeded(t *testing.T) {
 	if !*all && *some == "" {
-		t.Skip("builds the program once for each rule: go test ./internal/weakened -all -timeout 3h, or -rule REGEXP")
+		t.Skip("builds the program once for each rule: go test ./internal/dev/weakened -all -timeout 3h, or -rule REGEXP")
 	}
 	chosen, err := regexp.Compile(*some)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 
 	"golang.org/x/tools/go/packages"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 // A weakening that is not valid Go shows nothing, and TestEachRuleIsNeeded runs too rarely to say so.
@@ -29,7 +29,7 @@ func TestWeakeningsAreValid(t *testing.T) {
 			t.Errorf("%s: %v", w.rule, err)
 		}
 	}
-	if m.check(map[string]string{"internal/effort/effort.go": "package effort\nvar _ = missing"}) == nil {
+	if m.check(map[string]string{"internal/dev/effort/effort.go": "package effort\nvar _ = missing"}) == nil {
 		t.Error("an undefined name is accepted")
 	}
 }

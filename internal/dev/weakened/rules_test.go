@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-const root = "../.."
+const root = "../../.."
 
 // weakening is a change of the program that leaves out a rule.
 type weakening struct {

@@ -34,7 +34,7 @@ func tests(t *testing.T, folder string) map[string]bool {
 
 // What docs/threat-model.md promises is shown by tests that are there.
 func TestNamedTestsExist(t *testing.T) {
-	const index = "internal/weakened/threats.txt"
+	const index = "internal/dev/weakened/threats.txt"
 	text, err := os.ReadFile(filepath.Join(root, index))
 	if err != nil {
 		t.Fatal(err)
@@ -43,7 +43,7 @@ func TestNamedTestsExist(t *testing.T) {
 	for i, line := range strings.Split(string(text), "\n") {
 		words := strings.Fields(line)
 		if len(words) < 3 {
-			continue // internal/weakened checks the form of the file
+			continue // internal/dev/weakened checks the form of the file
 		}
 		folder := words[1]
 		for _, name := range words[2:] {

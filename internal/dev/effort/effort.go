@@ -7,7 +7,7 @@ import (
 	"os"
 	"testing"
 
-	"holdfast/internal/race"
+	"holdfast/internal/dev/race"
 )
 
 // All reports whether every test runs, at its full size.

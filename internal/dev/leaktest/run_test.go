@@ -8,7 +8,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/effort"
+	"holdfast/internal/dev/effort"
 )
 
 // childEnv tells this program, started again by its test, how long the goroutine lives

@@ -10,7 +10,7 @@ import (
 
 const (
 	module   = "holdfast"
-	root     = "../.."
+	root     = "../../.."
 	document = root + "/docs/architecture.md"
 )
 

@@ -80,11 +80,11 @@ func TestListAndClosure(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if imports := strings.Join(g["holdfast/internal/archtest"], " "); len(g) != 1 || !strings.Contains(imports, "os/exec") || strings.Contains(imports, "testing") {
+	if imports := strings.Join(g["holdfast/internal/dev/archtest"], " "); len(g) != 1 || !strings.Contains(imports, "os/exec") || strings.Contains(imports, "testing") {
 		t.Errorf("%q", g)
 	}
 	closure, err := Closure(t.Context(), ".", "linux", ".")
-	if err != nil || len(Within(closure, "holdfast/internal/archtest", "syscall")) < 2 {
+	if err != nil || len(Within(closure, "holdfast/internal/dev/archtest", "syscall")) < 2 {
 		t.Errorf("%q, %v", closure, err)
 	}
 	if _, err := Closure(t.Context(), ".", "linux", "holdfast/no/such/package"); err == nil || !strings.Contains(err.Error(), "no/such/package") {

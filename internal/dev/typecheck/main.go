@@ -2,7 +2,7 @@
 // systems. It generates no code, so it is much faster than a cross-build with empty caches; it
 // cannot find what only a linker finds.
 //
-//	go run ./internal/typecheck darwin/arm64 windows/amd64
+//	go run ./internal/dev/typecheck darwin/arm64 windows/amd64
 package main
 
 import (

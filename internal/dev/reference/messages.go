@@ -21,7 +21,7 @@ Results go to standard output; ` + "`warning` and `exit_error`" + ` go to standa
 - A time is a string in the form of RFC 3339. It is left out if its year is not between 0 and 9999, as a foreign clock may claim.
 - ` + "`a[].b` is the field `b` of each object in the array `a`, and `a.*.b`" + ` of each object in the map ` + "`a`" + `.
 
-This page is generated from the message structs: ` + "`HOLDFAST_WRITE_DOCS=1 go test ./internal/reference`" + `.
+This page is generated from the message structs: ` + "`HOLDFAST_WRITE_DOCS=1 go test ./internal/dev/reference`" + `.
 `
 
 // untyped is the heading of documents that are no message.
