@@ -14,11 +14,11 @@ import (
 
 	"golang.org/x/time/rate"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
-	"holdfast/internal/shell"
-	"holdfast/internal/trust"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/system/trust"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/node/identity"

@@ -14,7 +14,7 @@ import (
 	"strings"
 	"sync"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 )
 
 // Network is a running test network.

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 )
 
 // Reopen starts the nodes of a network that no longer runs inside this process, as

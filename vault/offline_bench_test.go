@@ -29,8 +29,8 @@ import (
 	"golang.org/x/crypto/chacha20poly1305"
 
 	"holdfast/erasure"
-	"holdfast/internal/direct"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/direct"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/seal"

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"sync"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/object"
 )
 

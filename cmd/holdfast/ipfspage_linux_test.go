@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 )
 
 // pageShell has what a person does by eye: waiting for a server, and pasting its token.

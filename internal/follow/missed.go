@@ -7,9 +7,9 @@ import (
 	"path/filepath"
 	"strings"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/network/pass"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/local"
 )
 

@@ -9,7 +9,7 @@ import (
 	"os"
 	"time"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/internal/webpage"
 	"holdfast/vault/local"

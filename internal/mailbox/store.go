@@ -10,8 +10,8 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
 )

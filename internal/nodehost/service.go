@@ -11,8 +11,8 @@ import (
 	"strconv"
 	"strings"
 
-	"holdfast/internal/owner"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/owner"
+	"holdfast/internal/system/timer"
 )
 
 // What the Debian package installs.

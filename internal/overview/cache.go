@@ -11,7 +11,7 @@ import (
 
 	"github.com/zeebo/blake3"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/local"
 )
 

@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"

@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"os"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 )
 
 // This file holds who is charged for a file or a change of the index, and how much: see room.go.

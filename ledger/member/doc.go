@@ -3,7 +3,7 @@
 // knows that a lock is on the disk before a vote is signed, and an entry before an
 // ack; it does not know a network, nor who may ask, nor any key that opens what it
 // keeps. It stands on ledger for every rule, on bbolt for the locks, the index and what
-// was promised last, and on internal/atomicfile for the files that all of it but the
+// was promised last, and on internal/system/atomicfile for the files that all of it but the
 // locks can be rebuilt from.
 //
 // # Why one package

@@ -10,10 +10,10 @@ import (
 	"strconv"
 	"strings"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/owner"
 	"holdfast/internal/pack"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )

@@ -6,8 +6,8 @@ import (
 	"io/fs"
 	"os"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 )
 

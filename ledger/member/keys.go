@@ -11,8 +11,8 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )

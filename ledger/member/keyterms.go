@@ -6,7 +6,7 @@ import (
 	"io/fs"
 	"os"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 )

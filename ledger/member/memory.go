@@ -13,9 +13,9 @@ import (
 
 	bolt "go.etcd.io/bbolt"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/mapped"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/mapped"
 	"holdfast/ledger"
 )
 

@@ -22,7 +22,7 @@ func (s *solo) whileWritten(first, second func() error) (early bool) {
 	seen := change{apply: func(tx *bolt.Tx) error {
 		tx.OnCommit(func() {
 			go func() { answered <- second() }()
-			for stacks := make([]byte, 1<<20); len(answered) == 0 && !strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), "[chan receive]:\nholdfast/internal/mapped.(*DB).View"); {
+			for stacks := make([]byte, 1<<20); len(answered) == 0 && !strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), "[chan receive]:\nholdfast/internal/system/mapped.(*DB).View"); {
 				runtime.Gosched()
 			}
 			early = len(answered) > 0

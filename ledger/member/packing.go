@@ -6,9 +6,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/pack"
+	"holdfast/internal/system/atomicfile"
 )
 
 // This file holds which files are packed, and in what order: the pack is flushed, then the index names

@@ -7,9 +7,9 @@ import (
 	"os"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 )
 
 // What a vote or an ack promises is in the database, on the disk by one transaction:

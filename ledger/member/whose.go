@@ -9,7 +9,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/mapped"
+	"holdfast/internal/system/mapped"
 )
 
 // Whose returns of which node, and of which vote key, the folder of a member that is not open

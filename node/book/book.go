@@ -11,7 +11,7 @@ import (
 	"go.etcd.io/bbolt"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/mapped"
+	"holdfast/internal/system/mapped"
 	"holdfast/store"
 )
 

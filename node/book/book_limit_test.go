@@ -9,7 +9,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/mapped"
+	"holdfast/internal/system/mapped"
 )
 
 // A good book stays where it is when the system, and not the book, is in the way.

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 	"holdfast/node/settings"
 )

@@ -9,9 +9,9 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/node/members"

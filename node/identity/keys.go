@@ -14,10 +14,10 @@ import (
 	"unicode"
 	"unicode/utf8"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/keyfile"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/keyfile"
+	"holdfast/internal/system/owner"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/settings"

@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 	"holdfast/node/settings"
 	"holdfast/store/disk"

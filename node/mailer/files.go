@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/p2p/mailrpc"
 )

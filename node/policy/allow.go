@@ -11,9 +11,9 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/tomlfile"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 	"holdfast/node/book"
 	"holdfast/node/settings"

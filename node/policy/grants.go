@@ -9,9 +9,9 @@ import (
 	"strings"
 
 	"holdfast/internal/armour"
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/identity"

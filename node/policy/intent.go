@@ -8,8 +8,8 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 	"holdfast/node/identity"
 	"holdfast/node/settings"

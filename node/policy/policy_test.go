@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/identity"

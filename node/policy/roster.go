@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/tomlfile"
+	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/identity"

@@ -13,8 +13,8 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"holdfast/internal/atomicfile"
-	"holdfast/internal/tomlfile"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 )
 

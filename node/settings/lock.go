@@ -8,7 +8,7 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"holdfast/internal/owner"
+	"holdfast/internal/system/owner"
 )
 
 // ErrRunning says that a node already runs in a folder, or is just being made there.

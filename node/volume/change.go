@@ -9,7 +9,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/internal/owner"
+	"holdfast/internal/system/owner"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 	"holdfast/store"

@@ -13,9 +13,9 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/node/book"
 	"holdfast/node/settings"
 	"holdfast/store"

@@ -10,8 +10,8 @@ import (
 	"sync"
 	"sync/atomic"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger/custody"
 	"holdfast/ledger/member"
 	"holdfast/node/audit"

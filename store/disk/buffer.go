@@ -1,7 +1,7 @@
 package disk
 
 import (
-	"holdfast/internal/direct"
+	"holdfast/internal/system/direct"
 	"holdfast/store"
 )
 

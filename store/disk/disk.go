@@ -11,8 +11,8 @@ import (
 	"sync/atomic"
 	"time"
 
-	"holdfast/internal/direct"
-	"holdfast/internal/mapped"
+	"holdfast/internal/system/direct"
+	"holdfast/internal/system/mapped"
 	"holdfast/store"
 )
 

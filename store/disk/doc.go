@@ -1,7 +1,7 @@
 // Package disk keeps shards as files, one each, self-describing and crash-safe,
 // on a volume that is recognised by its marker. It does not know who may put,
 // read or remove a shard, it never removes one by itself, and it holds no key.
-// It stands on internal/atomicfile, on bbolt for an index that can be rebuilt, and
+// It stands on internal/system/atomicfile, on bbolt for an index that can be rebuilt, and
 // on docs/format.md, section 7, for the bytes of a shard file.
 //
 // # What is on a volume

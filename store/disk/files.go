@@ -5,9 +5,9 @@ import (
 	"io"
 	"os"
 
-	"holdfast/internal/atomicfile"
-	"holdfast/internal/direct"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/direct"
+	"holdfast/internal/system/owner"
 )
 
 // filesystem is everything that a shelf does to the folders of its volume.

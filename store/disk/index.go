@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/mapped"
+	"holdfast/internal/system/mapped"
 	"holdfast/store"
 
 	"go.etcd.io/bbolt"

@@ -10,9 +10,9 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/mapped"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/mapped"
 	"holdfast/store"
 
 	"go.etcd.io/bbolt"

@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 	"holdfast/internal/wire"
 )
 

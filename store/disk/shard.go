@@ -8,8 +8,8 @@ import (
 	"io/fs"
 	"os"
 
-	"holdfast/internal/direct"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/direct"
 	"holdfast/store"
 )
 

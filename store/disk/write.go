@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"io"
 
-	"holdfast/internal/direct"
+	"holdfast/internal/system/direct"
 	"holdfast/store"
 )
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"holdfast/internal/owner"
+	"holdfast/internal/system/owner"
 )
 
 // ReserveName is the folder of a disk's reserve, beside what it is kept for.

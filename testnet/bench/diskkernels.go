@@ -10,8 +10,8 @@ import (
 
 	"lukechampine.com/blake3/bao"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/store"
 )
 

@@ -12,9 +12,9 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/pack"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/store/disk"
 )
 

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"holdfast/internal/keyfile"
 	"holdfast/internal/s3/keys"
+	"holdfast/internal/system/keyfile"
 	"holdfast/vault/local"
 )
 

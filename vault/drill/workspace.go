@@ -12,7 +12,7 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/local"
 )
 

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/vault/local"

@@ -9,9 +9,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/keyfile"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/keyfile"
 	"holdfast/internal/typed"
 	"holdfast/seal"
 )

@@ -11,8 +11,8 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 )
 

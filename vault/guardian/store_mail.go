@@ -8,8 +8,8 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/p2p/mailrpc"
 )

@@ -14,7 +14,7 @@ import (
 	bolt "go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"holdfast/internal/mapped"
+	"holdfast/internal/system/mapped"
 )
 
 // file keeps tables in a bbolt file. The library panics, and a truncated map

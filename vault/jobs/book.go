@@ -12,7 +12,7 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 )
 
 // Refusals of a Book.

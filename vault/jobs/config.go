@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/tomlfile"
+	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 )
 

@@ -11,10 +11,10 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/notify"
-	"holdfast/internal/tomlfile"
-	"holdfast/internal/trust"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/tomlfile"
+	"holdfast/internal/system/trust"
 	"holdfast/internal/typed"
 )
 

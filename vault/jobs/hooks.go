@@ -6,7 +6,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 )
 
 // afterDueFile exists from the start of a run's before hook to the end of its after hook. It is empty,

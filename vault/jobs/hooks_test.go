@@ -8,7 +8,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 )
 
 func logStep(word string) error {

@@ -12,7 +12,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
-	"holdfast/internal/tomlfile"
+	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 )
 

@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
 )
 

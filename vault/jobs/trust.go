@@ -5,7 +5,7 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/trust"
+	"holdfast/internal/system/trust"
 	"holdfast/internal/typed"
 )
 

@@ -5,7 +5,7 @@ import (
 	"path/filepath"
 	"strconv"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/internal/statefile"
 )
 

@@ -9,8 +9,8 @@ import (
 	"sort"
 	"strings"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 )
 

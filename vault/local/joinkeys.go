@@ -9,7 +9,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 )
 
 // The keys of a join request end when they are in the profile of a vault on this machine,

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/seal"

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/internal/statefile"
 )
 

@@ -16,7 +16,7 @@ import (
 	"golang.org/x/sync/errgroup"
 	"golang.org/x/sync/semaphore"
 
-	"holdfast/internal/direct"
+	"holdfast/internal/system/direct"
 	"holdfast/seal"
 )
 

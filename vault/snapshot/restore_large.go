@@ -5,7 +5,7 @@ import (
 	"context"
 	"os"
 
-	"holdfast/internal/direct"
+	"holdfast/internal/system/direct"
 )
 
 // One file at a time has many buffers, so that decryption goes on during a flush.

@@ -8,11 +8,11 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/networkrpc"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 	"holdfast/internal/wire"
 	"holdfast/node/settings"
 )

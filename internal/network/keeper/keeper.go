@@ -10,11 +10,11 @@ import (
 	"sync/atomic"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/networkrpc"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/p2p"
 )
 

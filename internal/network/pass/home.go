@@ -7,9 +7,9 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/internal/wire"
 )

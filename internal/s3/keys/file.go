@@ -12,8 +12,8 @@ import (
 
 	"github.com/gofrs/flock"
 
-	"holdfast/internal/atomicfile"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 	"holdfast/internal/typed"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"github.com/BurntSushi/toml"
 
-	"holdfast/internal/tomlfile"
+	"holdfast/internal/system/tomlfile"
 	"holdfast/internal/typed"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/keyfile"
+	"holdfast/internal/system/keyfile"
 )
 
 // ErrExposed is a warning: the keys work, but other users of the machine can read them.

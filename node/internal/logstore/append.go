@@ -8,9 +8,9 @@ import (
 	"io/fs"
 	"os"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/logs"
+	"holdfast/internal/system/atomicfile"
 )
 
 // Admit judges whether the logs may take more space. It may be asked more than once, and must call no method

@@ -9,9 +9,9 @@ import (
 
 	"github.com/zeebo/blake3"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/logs"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/store"
 )
 

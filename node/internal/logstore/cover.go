@@ -6,9 +6,9 @@ import (
 	"os"
 	"slices"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/logs"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/store"
 )
 

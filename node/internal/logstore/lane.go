@@ -8,9 +8,9 @@ import (
 	"slices"
 	"sync"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
 	"holdfast/internal/logs"
+	"holdfast/internal/system/atomicfile"
 )
 
 // lane is one lane's folder. Its lock is held across a write and its flush, which orders appends, fences and listings.

@@ -15,9 +15,9 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 )
 
 // A month's file is a header, one record for each row, and the CRC-32 of these, all big-endian.

@@ -6,9 +6,9 @@ import (
 	"maps"
 	"path/filepath"
 
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/ident"
-	"holdfast/internal/owner"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/owner"
 	"holdfast/internal/typed"
 )
 

@@ -18,7 +18,7 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/notify"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/vault"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"

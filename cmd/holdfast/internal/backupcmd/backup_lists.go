@@ -12,7 +12,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/listfile"
+	"holdfast/internal/system/listfile"
 	"holdfast/internal/typed"
 	"holdfast/seal"
 	"holdfast/vault/guardian"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/listfile"
+	"holdfast/internal/system/listfile"
 )
 
 // A pipe holds one list, whatever it is called. What is empty anyway may be named twice.

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 )
 

@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/nodehost"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/vault/local"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/ident"
-	"holdfast/internal/keyfile"
+	"holdfast/internal/system/keyfile"
 	"holdfast/internal/typed"
 	"holdfast/node/identity"
 	"holdfast/node/settings"

@@ -15,7 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/backupcmd"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/listfile"
+	"holdfast/internal/system/listfile"
 	"holdfast/node/identity"
 	"holdfast/seal"
 	"holdfast/vault/guardian"

@@ -8,7 +8,7 @@ import (
 	"os"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 )
 
 // ReplaceKind writes a text that another command reads, and that is no secret. What is

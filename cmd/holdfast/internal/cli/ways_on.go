@@ -9,7 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"

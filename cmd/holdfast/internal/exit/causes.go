@@ -7,7 +7,7 @@ import (
 	"syscall"
 
 	"holdfast/erasure"
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
 	"holdfast/ledger/witness"
 	"holdfast/node"

@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
 	"holdfast/vault/devices"

@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )

@@ -16,8 +16,8 @@ import (
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/servecmd"
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/gateway"
+	"holdfast/internal/system/atomicfile"
 )
 
 // writtenMessage is printed by export car --output, and by get --output of an IPFS file, at its end.

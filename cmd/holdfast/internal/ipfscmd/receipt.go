@@ -12,10 +12,10 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/statuscmd"
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/gateway"
 	"holdfast/internal/ipfs/dag"
 	"holdfast/internal/rootreceipt"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/local"
 )
 

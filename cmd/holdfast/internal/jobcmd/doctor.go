@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/nodecmd"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/node"
 	"holdfast/node/volume"
 	"holdfast/vault/doctor"

@@ -8,7 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/statuscmd"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/node"
 	"holdfast/vault/jobs"
 )

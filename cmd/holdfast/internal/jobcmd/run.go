@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/statuscmd"
 	"holdfast/cmd/holdfast/internal/unattended"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"

@@ -19,7 +19,7 @@ import (
 	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
 )

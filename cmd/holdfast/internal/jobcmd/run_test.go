@@ -17,7 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/statuscmd"
 	"holdfast/cmd/holdfast/internal/unattended"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
 )
 

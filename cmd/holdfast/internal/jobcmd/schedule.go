@@ -15,7 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/statuscmd"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/cmd/holdfast/internal/watchcmd"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
 )
 

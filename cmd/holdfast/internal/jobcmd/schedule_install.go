@@ -11,7 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/unattended"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
 	"holdfast/vault/jobs"
 )

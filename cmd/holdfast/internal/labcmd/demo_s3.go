@@ -11,7 +11,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/servecmd"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/testnet"
 )
 

@@ -8,7 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/unattended"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 )
 
 // serviceMessage is printed by node service install once the node answers, or at the end of a dry run.

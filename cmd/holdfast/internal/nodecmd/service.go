@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/nodehost"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/node"
 	"holdfast/node/identity"
 	"holdfast/node/settings"

@@ -17,7 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/ident"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/vault/disks"
 	"holdfast/vault/offline"
 )

@@ -11,7 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/ident"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/local"

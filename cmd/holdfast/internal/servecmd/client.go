@@ -5,7 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 )
 
 // region is what clients are told. The endpoint accepts any.

@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/gateway"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 )
 

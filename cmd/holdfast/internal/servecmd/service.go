@@ -18,8 +18,8 @@ import (
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/gateway"
-	"holdfast/internal/owner"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/owner"
+	"holdfast/internal/system/timer"
 )
 
 // serviceMessage is printed by s3 service install, and by ipfs service install as "ipfs_service", once the gateway is ready, or at the end of a dry run.

@@ -16,7 +16,7 @@ import (
 	"holdfast/internal/gateway"
 	"holdfast/internal/ipfs/pinning"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 )
 
 const firstToken = "first"

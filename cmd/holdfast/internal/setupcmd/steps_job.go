@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/internal/notify"
 	"holdfast/internal/setup"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
 )
 

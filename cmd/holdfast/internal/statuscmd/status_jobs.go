@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/newscmd"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"

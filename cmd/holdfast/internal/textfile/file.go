@@ -14,7 +14,7 @@ import (
 	"github.com/prometheus/common/expfmt"
 	"github.com/prometheus/common/model"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 )
 

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/vault/local"
 )
 

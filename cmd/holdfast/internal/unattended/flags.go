@@ -9,7 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 )
 
 // NetworkWait is how long a timer's command waits for the network, unless the installation says otherwise.

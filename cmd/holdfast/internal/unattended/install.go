@@ -7,7 +7,7 @@ import (
 	"runtime"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 )
 
 // Check returns the error of a timer that the scheduler cannot express. It changes nothing.

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
 )
 

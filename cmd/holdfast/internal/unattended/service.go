@@ -12,9 +12,9 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/atomicfile"
 	"holdfast/internal/nodehost"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/timer"
 )
 
 // serviceWait is how long a service may take to answer, or to stop.

@@ -10,7 +10,7 @@ import (
 	"testing/synctest"
 	"time"
 
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 )
 
 func TestPrintedTimerHidesSecrets(t *testing.T) {

@@ -19,7 +19,7 @@ import (
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/notify"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
 	"holdfast/vault/drill"

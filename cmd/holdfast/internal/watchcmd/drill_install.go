@@ -16,7 +16,7 @@ import (
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/cmd/holdfast/internal/unattended"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/ledger"
 	"holdfast/vault/drill"
 	"holdfast/vault/drillbook"

@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 )
 
 // fromHere makes a shell command change to the current directory first, if it names a file relative to it.

@@ -15,7 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/ident"
-	"holdfast/internal/timer"
+	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"

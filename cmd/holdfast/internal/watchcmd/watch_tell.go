@@ -18,7 +18,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/notify"
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 	"holdfast/vault/jobs"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 	"syscall"
 
-	"holdfast/internal/owner"
+	"holdfast/internal/system/owner"
 )
 
 // Temporary files are called ".<name>.<random>.tmp" and stand in the folder of the

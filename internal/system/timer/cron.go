@@ -7,7 +7,7 @@ import (
 	"os/exec"
 	"strings"
 
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 )
 
 type cron struct{}

@@ -11,7 +11,7 @@ import (
 	"strings"
 	"syscall"
 
-	"holdfast/internal/shell"
+	"holdfast/internal/system/shell"
 )
 
 // supervisor is the script that does for cron what the other schedulers do themselves. It waits for its children

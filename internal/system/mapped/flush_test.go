@@ -23,7 +23,7 @@ func TestReadersWaitForTheFlush(t *testing.T) {
 				must(t, db.View(func(tx *bbolt.Tx) error { seen = tx.Bucket([]byte("b")) != nil; return nil }))
 				read <- seen
 			}()
-			for stacks := make([]byte, 1<<16); len(read) == 0 && !strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), "[chan receive]:\nholdfast/internal/mapped.(*DB).View"); {
+			for stacks := make([]byte, 1<<16); len(read) == 0 && !strings.Contains(string(stacks[:runtime.Stack(stacks, true)]), "[chan receive]:\nholdfast/internal/system/mapped.(*DB).View"); {
 				runtime.Gosched()
 			}
 			early = len(read) > 0

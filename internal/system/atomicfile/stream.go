@@ -5,7 +5,7 @@ import (
 	"io"
 	"os"
 
-	"holdfast/internal/direct"
+	"holdfast/internal/system/direct"
 )
 
 // Files from largeSize on go past the page cache. Their buffers keep the source going during a flush.

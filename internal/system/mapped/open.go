@@ -18,7 +18,7 @@ import (
 	"go.etcd.io/bbolt"
 	bolterrors "go.etcd.io/bbolt/errors"
 
-	"holdfast/internal/owner"
+	"holdfast/internal/system/owner"
 )
 
 // ErrDamaged says that a database's file is to blame, and not the operating system.

@@ -3,7 +3,7 @@ package mapped
 import (
 	"fmt"
 
-	"holdfast/internal/atomicfile"
+	"holdfast/internal/system/atomicfile"
 )
 
 // OpenOrReplace opens a database whose content can be rebuilt. If it is damaged, the file is
