@@ -4,8 +4,8 @@ import (
 	"context"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/ledger"
 	"holdfast/node/internal/logkeeper"
 	"holdfast/node/traffic"

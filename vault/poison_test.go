@@ -14,9 +14,9 @@ import (
 
 	"holdfast/chunker"
 	"holdfast/erasure"
-	"holdfast/internal/armour"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
+	"holdfast/internal/format/armour"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/p2p/shardrpc"

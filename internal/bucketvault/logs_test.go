@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"holdfast/erasure"
-	"holdfast/internal/logs"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/tablestore"
 	"holdfast/node"
 	"holdfast/node/policy"

@@ -8,8 +8,8 @@ import (
 	"github.com/zeebo/blake3"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 )
 
 const (

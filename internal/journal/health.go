@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 )
 
 const (

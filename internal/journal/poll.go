@@ -9,8 +9,8 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/fan"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 )
 
 const (

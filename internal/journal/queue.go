@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/logs"
+	"holdfast/internal/format/logs"
 )
 
 const (

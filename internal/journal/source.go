@@ -8,7 +8,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"holdfast/internal/logs"
+	"holdfast/internal/format/logs"
 )
 
 // Source finds the rows of one epoch's logs: at holders, in segments, or in files.

@@ -9,8 +9,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/seal"
 )
 

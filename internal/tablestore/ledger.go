@@ -6,9 +6,9 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/journal"
-	"holdfast/internal/logs"
 	"holdfast/seal"
 )
 

@@ -6,9 +6,9 @@ import (
 	"slices"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/journal"
-	"holdfast/internal/logs"
 	"holdfast/internal/table"
 	"holdfast/internal/wire"
 )

@@ -5,9 +5,9 @@ import (
 	"errors"
 	"testing"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/journal"
-	"holdfast/internal/logs"
 	"holdfast/internal/table"
 	"holdfast/internal/wire"
 )

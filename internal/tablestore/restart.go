@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/journal"
-	"holdfast/internal/logs"
 	"holdfast/internal/table"
 	"holdfast/internal/wire"
 	"holdfast/seal"

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/journal"
-	"holdfast/internal/logs"
 	"holdfast/internal/table"
 )
 

@@ -7,9 +7,9 @@ import (
 	"time"
 
 	"holdfast/internal/fan"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/journal"
-	"holdfast/internal/logs"
 )
 
 const (

@@ -10,8 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/journal"
-	"holdfast/internal/logs"
 	"holdfast/internal/table"
 )
 

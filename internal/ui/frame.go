@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/language"
+	"holdfast/internal/format/language"
 	"holdfast/internal/visible"
 	"holdfast/internal/webpage"
 )

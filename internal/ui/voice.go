@@ -11,8 +11,8 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/format/language"
 	"holdfast/internal/invite"
-	"holdfast/internal/language"
 	"holdfast/internal/visible"
 	"holdfast/internal/webpage"
 )

@@ -13,7 +13,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/language"
+	"holdfast/internal/format/language"
 )
 
 func TestLanguagesAreComplete(t *testing.T) {

@@ -10,8 +10,8 @@ import (
 	"strconv"
 	"strings"
 
+	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
-	"holdfast/internal/pack"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/owner"
 	"holdfast/internal/wire"

@@ -6,8 +6,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
-	"holdfast/internal/pack"
 	"holdfast/internal/system/atomicfile"
 )
 

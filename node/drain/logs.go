@@ -6,8 +6,8 @@ import (
 	"maps"
 	"slices"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/ledger"
 	"holdfast/node/volume"
 )

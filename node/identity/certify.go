@@ -5,7 +5,7 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/internal/armour"
+	"holdfast/internal/format/armour"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"time"
 
-	"holdfast/internal/armour"
+	"holdfast/internal/format/armour"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"

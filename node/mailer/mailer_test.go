@@ -12,8 +12,8 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/format/language"
 	"holdfast/internal/ident"
-	"holdfast/internal/language"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
 	"holdfast/ledger/member"

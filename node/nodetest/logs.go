@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/ledger"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/p2p/shardrpc"

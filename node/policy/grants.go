@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"holdfast/internal/armour"
+	"holdfast/internal/format/armour"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/owner"

@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/ledger"
 	"holdfast/node/book"
 	"holdfast/node/nodetest"

@@ -5,8 +5,8 @@ import (
 
 	"github.com/zeebo/blake3"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/node/nodetest"
 	"holdfast/p2p/shardrpc"
 )

@@ -8,8 +8,8 @@ import (
 	"fmt"
 	"io"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/node/book"
 	"holdfast/node/internal/logstore"
 	"holdfast/node/volume"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"io"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/node/internal/logstore"
 	"holdfast/node/traffic"
 	"holdfast/node/volume"

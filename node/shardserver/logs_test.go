@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"

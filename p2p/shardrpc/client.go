@@ -4,8 +4,8 @@ import (
 	"bytes"
 	"context"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/p2p/rpc"
 )
 

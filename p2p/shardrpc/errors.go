@@ -3,7 +3,7 @@ package shardrpc
 import (
 	"errors"
 
-	"holdfast/internal/logs"
+	"holdfast/internal/format/logs"
 	"holdfast/p2p/rpc"
 	"holdfast/store"
 )

@@ -4,8 +4,8 @@ import (
 	"bytes"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/internal/wire"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/internal/wire"
 	"holdfast/p2p/rpc"
 )

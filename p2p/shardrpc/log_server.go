@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"io"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/p2p/rpc"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/p2p/rpc/pipenet"
 	"holdfast/p2p/shardrpc"
 	"holdfast/p2p/shardrpc/shardrpctest"

@@ -12,8 +12,8 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
-	"holdfast/internal/pack"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/store/disk"
 )

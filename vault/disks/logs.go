@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/journal"
-	"holdfast/internal/logs"
 	"holdfast/store/disk"
 )
 

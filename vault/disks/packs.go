@@ -8,8 +8,8 @@ import (
 	"strconv"
 	"sync"
 
+	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
-	"holdfast/internal/pack"
 )
 
 // Packs is the packed ledger files of one vault on one volume.

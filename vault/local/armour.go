@@ -1,6 +1,6 @@
 package local
 
-import "holdfast/internal/armour"
+import "holdfast/internal/format/armour"
 
 // Labels of the texts (RFC 7468) in which machines hand each other what is no secret.
 const (

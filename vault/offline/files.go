@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/internal/format/pack"
 	"holdfast/internal/ident"
-	"holdfast/internal/pack"
 	"holdfast/store/disk"
 	"holdfast/vault/disks"
 )

@@ -3,7 +3,7 @@ package paper
 import (
 	"embed"
 
-	"holdfast/internal/language"
+	"holdfast/internal/format/language"
 )
 
 //go:embed languages/*.toml

@@ -17,8 +17,8 @@ import (
 	"testing"
 
 	"holdfast/internal/dev/effort"
+	"holdfast/internal/format/language"
 	"holdfast/internal/ident"
-	"holdfast/internal/language"
 	"holdfast/internal/typed"
 	"holdfast/seal"
 	"holdfast/vault/guardian"

@@ -7,7 +7,7 @@ import (
 	"html/template"
 	"strings"
 
-	"holdfast/internal/language"
+	"holdfast/internal/format/language"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault/guardian"

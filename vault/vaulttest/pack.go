@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
-	"holdfast/internal/pack"
+	"holdfast/internal/format/pack"
 	"holdfast/store/disk"
 )
 

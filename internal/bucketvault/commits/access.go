@@ -3,8 +3,8 @@ package commits
 import (
 	"sync"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/p2p/shardrpc"
 )
 

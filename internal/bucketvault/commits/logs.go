@@ -3,8 +3,8 @@ package commits
 import (
 	"context"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 )
 
 // Logs implements tablestore.Ledger. The holder stays valid when the charter or the grant changes.

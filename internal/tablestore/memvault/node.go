@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/internal/tablestore"
 )
 

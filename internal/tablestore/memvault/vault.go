@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
 	"holdfast/internal/journal"
-	"holdfast/internal/logs"
 	"holdfast/internal/tablestore"
 	"holdfast/seal"
 )

@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"holdfast/internal/fan"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/ledger"
 	"holdfast/node/volume"
 )

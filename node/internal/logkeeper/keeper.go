@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"holdfast/internal/fan"
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/ledger"
 	"holdfast/node/members"
 	"holdfast/node/policy"

@@ -9,8 +9,8 @@ import (
 
 	"github.com/zeebo/blake3"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/store"
 )

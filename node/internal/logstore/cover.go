@@ -6,8 +6,8 @@ import (
 	"os"
 	"slices"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/store"
 )

@@ -5,8 +5,8 @@ import (
 	"os"
 	"path/filepath"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 )
 
 // Fence ends the epochs of a lane up to one.

@@ -8,8 +8,8 @@ import (
 	"slices"
 	"sync"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/internal/system/atomicfile"
 )
 

@@ -4,8 +4,8 @@ import (
 	"errors"
 	"fmt"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/store/health"
 )
 

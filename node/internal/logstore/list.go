@@ -3,8 +3,8 @@ package logstore
 import (
 	"slices"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 )
 
 // List implements logs.Holder. The caller has checked that a Writer is the lane's device.

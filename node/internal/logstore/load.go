@@ -12,8 +12,8 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/store"
 )
 

@@ -6,8 +6,8 @@ import (
 	"strconv"
 	"strings"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/store"
 )
 

@@ -8,8 +8,8 @@ import (
 	"io/fs"
 	"os"
 
+	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/logs"
 	"holdfast/store"
 )
 
