@@ -5,7 +5,7 @@ import (
 	"iter"
 	"time"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // Versioning says what a bucket does with the versions that are replaced.

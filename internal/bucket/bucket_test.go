@@ -14,8 +14,8 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/table"
-	"holdfast/internal/table/tabletest"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/table/tabletest"
 )
 
 const name = "shop"

@@ -6,8 +6,8 @@ import (
 	"math"
 	"time"
 
-	"holdfast/internal/s3/checksum"
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/checksum"
+	"holdfast/internal/bucket/table"
 )
 
 // format is the first byte of every value. docs/buckets.md specifies the rest.

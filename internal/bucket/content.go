@@ -6,7 +6,7 @@ import (
 	"io"
 	"math"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // spanChunks is how many chunks of an object in parts are looked up at a time.

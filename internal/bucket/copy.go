@@ -6,7 +6,7 @@ import (
 	"math"
 	"slices"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // Stage prepares a copy of the range. It writes the range to w, for its digests,

@@ -4,7 +4,7 @@ import (
 	"errors"
 	"time"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // batchBytes is where a series of changes goes on in another transaction. The largest single change,

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // Expire applies the lifecycle rules of all buckets, and returns how many versions and uploads it has removed

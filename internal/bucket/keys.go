@@ -8,7 +8,7 @@ import (
 	"strings"
 	"unicode/utf8"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // MaxKey is the length of the longest object key, in bytes.

@@ -4,7 +4,7 @@ import (
 	"iter"
 	"time"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // Mode is the kind of an object lock.

@@ -7,8 +7,8 @@ import (
 	"strconv"
 	"time"
 
-	"holdfast/internal/s3/checksum"
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/checksum"
+	"holdfast/internal/bucket/table"
 )
 
 // Pair is a header or a tag.

@@ -5,7 +5,7 @@ import (
 	"encoding/binary"
 	"time"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // This file is for callers that handle a bucket's rows one by one, as a rewind does.

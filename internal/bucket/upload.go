@@ -10,8 +10,8 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/s3/checksum"
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/checksum"
+	"holdfast/internal/bucket/table"
 )
 
 // Limits of uploads, which are those of S3.

@@ -7,7 +7,7 @@ import (
 	"iter"
 	"slices"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // pageRows is how many versions a walk reads in one view.

@@ -4,9 +4,9 @@ import (
 	"context"
 	"time"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 )
 

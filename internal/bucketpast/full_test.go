@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
-	"holdfast/internal/journal"
-	"holdfast/internal/table"
 )
 
 // crowd writes empty objects, which take room without any content, and remembers them.

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 )
 

@@ -15,12 +15,12 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/bucket/tablestore/memvault"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
-	"holdfast/internal/tablestore/memvault"
 	"holdfast/ledger"
 )
 

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 )
 
 // holdDelay is how long after a lock its hold is expected at the latest.

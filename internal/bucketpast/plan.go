@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 )
 
 // Count is a number of current objects, with their size.

@@ -7,10 +7,10 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/ident"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 )
 

@@ -7,7 +7,7 @@ import (
 	"slices"
 	"sync"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 	"holdfast/seal"
 )
 

@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 	"holdfast/seal"
 	"holdfast/vault/snapshot"
 )

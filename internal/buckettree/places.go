@@ -6,7 +6,7 @@ import (
 	"hash/maphash"
 	"slices"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 	"holdfast/seal"
 	"holdfast/vault/snapshot"
 )

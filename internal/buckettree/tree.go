@@ -11,8 +11,8 @@ import (
 	"io"
 	"time"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ident"
-	"holdfast/internal/table"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"

@@ -17,9 +17,9 @@ import (
 	"pgregory.net/rapid"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/table/tabletest"
 	_ "holdfast/internal/dev/seeded"
-	"holdfast/internal/table"
-	"holdfast/internal/table/tabletest"
 	"holdfast/vault/snapshot"
 )
 

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"time"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 	"holdfast/vault"
 	"holdfast/vault/history"
 	"holdfast/vault/object"

@@ -9,10 +9,10 @@ import (
 	"strings"
 	"testing"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/bucketvault/commits"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"

@@ -6,9 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/format/logs"
-	"holdfast/internal/tablestore"
 	"holdfast/node"
 	"holdfast/node/policy"
 	"holdfast/store/storetest"

@@ -12,11 +12,11 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/node/identity"
 	"holdfast/testnet"

@@ -4,8 +4,8 @@ import (
 	"context"
 	"fmt"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 )
 
 // Seats implements tablestore.Ledger.

@@ -6,7 +6,7 @@ import (
 	"fmt"
 	"path/filepath"
 
-	"holdfast/internal/tablestore"
+	"holdfast/internal/bucket/tablestore"
 )
 
 // mostReaders is how many reading gateways one profile can run at once. Each has its own copy of the table.

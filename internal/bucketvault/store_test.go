@@ -8,9 +8,9 @@ import (
 	"sync"
 	"testing"
 
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/testnet"
 )

@@ -6,9 +6,9 @@ import (
 	"sync"
 	"sync/atomic"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault/commits"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"

@@ -8,9 +8,9 @@ import (
 	"math/rand/v2"
 	"slices"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/buckettree"
 	"holdfast/internal/ident"
-	"holdfast/internal/table"
 	"holdfast/vault/history"
 	"holdfast/vault/object"
 	"holdfast/vault/segments"

@@ -6,9 +6,9 @@ import (
 	"errors"
 	"sync"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/buckettree"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"

@@ -7,10 +7,10 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault/commits"
 	"holdfast/internal/ident"
-	"holdfast/internal/journal"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"

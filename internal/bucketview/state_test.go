@@ -5,9 +5,9 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
-	"holdfast/internal/journal"
-	"holdfast/internal/tablestore"
 )
 
 func key(n byte) ident.PublicKey { return ident.NewPrivateKey([32]byte{n}).Public() }

@@ -9,10 +9,10 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/buckettree"
 	"holdfast/internal/bucketvault/commits"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"

@@ -14,7 +14,7 @@ import (
 	"sync"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // A task is a POST to taskPath+NAME with the token. The request's body is one frame with the arguments, and then

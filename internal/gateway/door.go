@@ -10,8 +10,8 @@ import (
 	"net/http"
 	"sync/atomic"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/s3"
-	"holdfast/internal/table"
 )
 
 // Door is one protocol that clients speak, on one listener.

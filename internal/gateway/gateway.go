@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"holdfast/internal/bg"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/table"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )

@@ -16,11 +16,11 @@ import (
 	"time"
 
 	"holdfast/erasure"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/reference"
 	"holdfast/internal/s3"
-	"holdfast/internal/table"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"

@@ -10,12 +10,12 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/ipfs"
 	"holdfast/internal/ipfs/pinning"
 	"holdfast/internal/ipfs/trustless"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/table"
 	"holdfast/p2p/bitswap"
 )
 

@@ -12,7 +12,7 @@ import (
 	"strconv"
 	"strings"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/webpage"
 )
 

@@ -7,11 +7,11 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/failure"
 	"holdfast/internal/ident"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/history"

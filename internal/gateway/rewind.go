@@ -5,9 +5,9 @@ import (
 	"errors"
 	"time"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketpast"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/tablestore"
 )
 
 // ErrTooEarly stands for a *tablestore.TooEarlyError, whose type does not pass the control channel.

@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/s3"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/table"
 )
 
 // S3Door is the name of the door that speaks S3.

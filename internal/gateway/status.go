@@ -1,8 +1,8 @@
 package gateway
 
 import (
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 )
 
 // Status is how a gateway is doing. Before the store has opened, only State is set.

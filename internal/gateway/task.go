@@ -9,9 +9,9 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 )
 
 const (

@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/table"
 )
 
 // tasks lists what a gateway does for other commands.

@@ -8,8 +8,8 @@ import (
 	"github.com/ipfs/go-cid"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
 )
 
 // readBytes is how much one call of Get reads, apart from its last block.

@@ -10,8 +10,8 @@ import (
 	"github.com/ipfs/go-cid"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
 )
 
 // How long a block stays after it was last offered or needed.

@@ -7,10 +7,10 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/table/tabletest"
 	"holdfast/internal/ipfs"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
-	"holdfast/internal/table/tabletest"
 )
 
 // aged returns a table with an unpinned DAG of two blocks that were last needed a year ago.

@@ -11,8 +11,8 @@ import (
 
 	"github.com/ipfs/go-cid"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
 )
 
 // Origin is a peer or a gateway, for the time of one pin.

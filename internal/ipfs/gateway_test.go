@@ -9,10 +9,10 @@ import (
 
 	"github.com/ipfs/go-cid"
 
+	"holdfast/internal/bucket/table/tabletest"
 	"holdfast/internal/ipfs"
 	"holdfast/internal/ipfs/dag"
 	"holdfast/internal/ipfs/trustless"
-	"holdfast/internal/table/tabletest"
 )
 
 func call(h http.Handler, method, target, body string, header ...string) *httptest.ResponseRecorder {

@@ -14,10 +14,10 @@ import (
 	"github.com/ipfs/go-cid"
 	"github.com/multiformats/go-multihash"
 
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/table/tabletest"
 	"holdfast/internal/ipfs"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
-	"holdfast/internal/table/tabletest"
 )
 
 func must[T any](v T, err error) T {

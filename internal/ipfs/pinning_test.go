@@ -16,12 +16,12 @@ import (
 
 	"github.com/ipfs/go-cid"
 
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/table/tabletest"
 	"holdfast/internal/ipfs"
 	"holdfast/internal/ipfs/pinning"
 	"holdfast/internal/ipfs/trustless"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/table"
-	"holdfast/internal/table/tabletest"
 )
 
 type apiPin struct {

@@ -7,8 +7,8 @@ import (
 	"github.com/ipfs/go-cid"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
 )
 
 // Publish makes the blocks of a complete DAG public, all at once, and keeps them as a pin does.

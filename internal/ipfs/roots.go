@@ -8,8 +8,8 @@ import (
 	"github.com/ipfs/go-cid"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
 )
 
 // ErrNotKept says that a root is neither pinned nor published.

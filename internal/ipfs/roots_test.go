@@ -9,10 +9,10 @@ import (
 
 	"github.com/ipfs/go-cid"
 
+	"holdfast/internal/bucket/table/tabletest"
 	"holdfast/internal/ipfs"
 	"holdfast/internal/ipfs/dag"
 	"holdfast/internal/rootreceipt"
-	"holdfast/internal/table/tabletest"
 	"holdfast/ledger"
 )
 

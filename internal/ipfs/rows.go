@@ -10,7 +10,7 @@ import (
 	"github.com/ipfs/go-cid"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // Bucket is the reserved bucket. S3 clients cannot reach it.

@@ -9,8 +9,8 @@ import (
 	"github.com/ipfs/go-cid"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
 )
 
 const (

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/table"
 )
 
 const (

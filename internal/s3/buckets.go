@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 const (

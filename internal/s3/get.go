@@ -9,7 +9,7 @@ import (
 	"golang.org/x/net/http/httpguts"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/s3/checksum"
+	"holdfast/internal/bucket/checksum"
 	"holdfast/internal/s3/keys"
 )
 

@@ -13,9 +13,9 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/s3/keys"
 	"holdfast/internal/s3/sigv4"
-	"holdfast/internal/table"
 )
 
 // StaleHeader is "true" in every response of a gateway whose reads may lack acknowledged writes.

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/s3/checksum"
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/checksum"
+	"holdfast/internal/bucket/table"
 )
 
 // digester computes the digests of pieces that are handed to it.

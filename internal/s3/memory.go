@@ -8,7 +8,7 @@ import (
 
 	"golang.org/x/sync/semaphore"
 
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // What all requests together may hold in buffers. Each direction has its own share, so that a client which

@@ -8,9 +8,9 @@ import (
 	"strings"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/s3/checksum"
+	"holdfast/internal/bucket/checksum"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/table"
 )
 
 func (c *call) beginUpload() error {

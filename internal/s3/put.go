@@ -7,9 +7,9 @@ import (
 	"strings"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/s3/checksum"
+	"holdfast/internal/bucket/checksum"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/s3/sigv4"
-	"holdfast/internal/table"
 )
 
 func (c *call) putObject() error {

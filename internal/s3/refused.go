@@ -4,7 +4,7 @@ import (
 	"net/http"
 	"strings"
 
-	"holdfast/internal/s3/checksum"
+	"holdfast/internal/bucket/checksum"
 )
 
 // Requests are checked against what is known, so that a feature which S3 gains later is refused too.

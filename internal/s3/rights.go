@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/table"
 )
 
 // need is what a request must have: a right of its key, or else a grant of an ACL.

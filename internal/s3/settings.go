@@ -4,7 +4,7 @@ import (
 	"net/http"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/table"
+	"holdfast/internal/bucket/table"
 )
 
 // readSettings reads the body of a request that configures a bucket, if the request may do that.

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/internal/s3/checksum"
+	"holdfast/internal/bucket/checksum"
 )
 
 // Limits of XML in requests.

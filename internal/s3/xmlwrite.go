@@ -12,7 +12,7 @@ import (
 	"unicode/utf8"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/s3/checksum"
+	"holdfast/internal/bucket/checksum"
 )
 
 const (

@@ -8,8 +8,8 @@ import (
 	"math/rand/v2"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/tablestore"
 	"holdfast/vault/local"
 )
 

@@ -14,9 +14,9 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/tablestore"
 	"holdfast/testnet"
 	"holdfast/vault/local"
 	"holdfast/vault/vaulttest"

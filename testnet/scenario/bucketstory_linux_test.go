@@ -16,9 +16,9 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"

@@ -7,9 +7,9 @@ import (
 	"strconv"
 	"strings"
 
+	"holdfast/internal/bucket/journal"
 	"holdfast/internal/format/logs"
 	"holdfast/internal/ident"
-	"holdfast/internal/journal"
 	"holdfast/store/disk"
 )
 

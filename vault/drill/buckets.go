@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"path/filepath"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/buckettree"
 	"holdfast/internal/bucketview"
-	"holdfast/internal/tablestore"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"

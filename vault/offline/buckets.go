@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/buckettree"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 	"holdfast/seal"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"

@@ -6,8 +6,8 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/object"

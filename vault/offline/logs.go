@@ -4,9 +4,9 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
-	"holdfast/internal/journal"
-	"holdfast/internal/tablestore"
 	"holdfast/vault/disks"
 	"holdfast/vault/object"
 )

@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/history"

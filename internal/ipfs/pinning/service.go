@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ipfs"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/table"
 )
 
 const (

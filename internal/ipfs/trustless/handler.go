@@ -10,9 +10,9 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ipfs"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
 )
 
 const (

@@ -20,9 +20,9 @@ import (
 	"github.com/minio/minio-go/v7"
 	"github.com/minio/minio-go/v7/pkg/credentials"
 
+	"holdfast/internal/bucket/table/tabletest"
 	"holdfast/internal/s3"
 	"holdfast/internal/s3/keys"
-	"holdfast/internal/table/tabletest"
 )
 
 const secret = "secret-of-the-tests"

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/table/tabletest"
 	"holdfast/internal/s3"
-	"holdfast/internal/table"
-	"holdfast/internal/table/tabletest"
 )
 
 const forbidden = "403 AccessDenied"

@@ -20,8 +20,8 @@ import (
 	"github.com/minio/minio-go/v7/pkg/lifecycle"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/s3"
-	"holdfast/internal/table"
 )
 
 func TestOddKeysRoundTrip(t *testing.T) {

@@ -5,12 +5,12 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketpast"
 	"holdfast/internal/gateway"
 	"holdfast/internal/ipfs"
 	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/table"
-	"holdfast/internal/tablestore"
 	"holdfast/internal/webpage"
 	"holdfast/vault"
 )

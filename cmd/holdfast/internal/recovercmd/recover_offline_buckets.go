@@ -11,7 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/internal/bucket"
-	"holdfast/internal/tablestore"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"

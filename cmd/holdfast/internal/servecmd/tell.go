@@ -6,8 +6,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 )
 

@@ -7,8 +7,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketview"
-	"holdfast/internal/tablestore"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault"

@@ -1,0 +1,204 @@
+package tablestore
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/ident"
+	"holdfast/seal"
+)
+
+const (
+	defaultCommitEvery = time.Hour
+	defaultCommitAfter = 256 << 20
+	commitAtLeast      = 24 * time.Hour   // so that older commits can expire
+	mendAfter          = 10 * time.Minute // between commits for the sake of a holder with gaps
+	commitWhenTight    = 1 << 20          // bytes; holders keep as much again free for closing the logs
+
+	syncEvery  = time.Minute
+	stuckTicks = 10 // seconds of being stuck before a restart
+)
+
+var errStuck = errors.New("writes have stalled, so the journal is restarted")
+
+// epoch is one term as the writer, from a restart until the next.
+type epoch struct {
+	store   *Store
+	journal *journal.Writer
+	began   time.Time
+	pins    pins
+	scales  scales
+	ending  atomic.Bool                     // the Store is being closed
+	seating atomic.Pointer[journal.Seating] // in use
+	reseat  atomic.Bool                     // other seats would be better
+	leaving chan struct{}
+	life    context.Context // ends with the epoch, and has the reason
+	end     context.CancelCauseFunc
+
+	// The journal's lock guards these.
+	pending  *layer    // with all transactions
+	gathered []*change // since the last cut
+	scratch  []byte
+
+	// turn is held during a commit, and guards the rest.
+	turn      chan struct{}
+	after     ident.CID // the lane's newest commit
+	planned   *manifest // of a commit that is not known to be final
+	covers    int64     // what its runs have of scales.put
+	committed time.Time
+	owed      bool // the runs lack what a restart has recovered
+	sweeper   sweeper
+
+	emptied map[uint64]bool // by the last compaction; runs in these logs are written again
+}
+
+// begin starts writing after the commit h, which followed the commit before.
+func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoch {
+	e := &epoch{
+		store: s, began: time.Now(), committed: time.Now(), owed: recovered, after: h.Commit.Entry, pins: pins{counts: map[uint64]int{}},
+		pending: s.local.durable.Load(), turn: make(chan struct{}, 1), leaving: make(chan struct{}, 1), sweeper: sweeper{settled: before},
+	}
+	e.life, e.end = context.WithCancelCause(context.WithoutCancel(ctx))
+	e.seating.Store(&h.Seatings[0])
+	e.weighRecovered(h)
+	t := s.terms.Load()
+	e.journal = journal.NewWriter(journal.Config{
+		Vault: t.Vault, Key: s.cfg.Device, Epoch: h.Epoch, Start: h.End, Seating: h.Seatings[0], Holders: s.ledger.Logs,
+		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut, Reserve: e.scales.reserve,
+	})
+	if !h.Seatings[0].Tolerant() {
+		s.log.Warn(intolerant, "code", t.Code.String(), "faults", t.Faults)
+	}
+	e.journal.AwaitFresh(ctx)
+	s.setOpen(e.journal.Locate)
+	s.epoch.Store(e)
+	s.counters.epochs.Add(1)
+	return e
+}
+
+// serve makes commits until the epoch ends, and returns why it did.
+func (e *epoch) serve(ctx context.Context) error {
+	defer context.AfterFunc(ctx, func() { e.end(ctx.Err()) })()
+	var watching sync.WaitGroup
+	watching.Go(func() { e.watch(e.life) })
+	stuck, retry, notBefore := 0, firstRetry, time.Time{}
+	for pause(e.life, time.Second) {
+		st := e.journal.Status()
+		if stuck++; !e.restartHelps(st) {
+			stuck = 0
+		}
+		if err := e.fault(st, stuck); err != nil {
+			e.end(err)
+		} else if time.Now().After(notBefore) {
+			if e.inTurn(e.life, func(ctx context.Context) error { return e.commitIfDue(ctx, st) }) == nil {
+				retry = firstRetry
+			} else {
+				notBefore, retry = time.Now().Add(retry), min(2*retry, 10*lastRetry)
+			}
+		}
+		if st.Leaving {
+			signal(e.leaving)
+		}
+	}
+	e.store.epoch.Store(nil)
+	e.journal.Close()
+	e.turn <- struct{}{} // for good
+	watching.Wait()
+	e.store.counters.records.Add(e.journal.Status().Records)
+	return context.Cause(e.life)
+}
+
+// fault reports why the epoch must end.
+func (e *epoch) fault(st journal.Status, stuck int) error {
+	switch err := e.journal.Refusal(); {
+	case st.Fenced:
+		return fmt.Errorf("%w: the holders have ended this one's epoch", ErrOtherWriter)
+	case e.store.local.damaged.Load():
+		return errDamaged
+	case errors.Is(err, journal.ErrClosed):
+		return err
+	case stuck >= stuckTicks:
+		return fmt.Errorf("%w: %w", errStuck, err)
+	}
+	return nil
+}
+
+// restartHelps is true if a restart is possible, and would not merely repeat the last one. It drops the records in
+// flight, takes new seats, and closes the logs, which frees the space that holders keep for that.
+func (e *epoch) restartHelps(st journal.Status) bool {
+	return st.Stuck && (st.Records > 0 || e.reseat.Load() || time.Since(e.began) > defaultCommitEvery)
+}
+
+func (e *epoch) commitIfDue(ctx context.Context, st journal.Status) error {
+	every, age := cmp.Or(e.store.cfg.CommitEvery, defaultCommitEvery), time.Since(e.committed)
+	due := e.planned != nil || e.reseat.Load() || age >= commitAtLeast || e.owed && age >= every || st.Gaps && age >= mendAfter ||
+		st.Tight && st.Uncommitted >= commitWhenTight ||
+		st.Uncommitted >= cmp.Or(e.store.cfg.CommitAfter, defaultCommitAfter) || !st.Since.IsZero() && time.Since(st.Since) >= every
+	// A commit that came first has made the status out of date.
+	if !due || e.ending.Load() || e.planned == nil && (e.journal.Refusal() != nil || e.journal.Status().Since != st.Since) {
+		return nil
+	}
+	return e.commit(ctx, false)
+}
+
+// inTurn runs f while no other commit is made. Its context also ends with the epoch.
+func (e *epoch) inTurn(ctx context.Context, f func(context.Context) error) error {
+	select {
+	case e.turn <- struct{}{}:
+		defer func() { <-e.turn }()
+	case <-e.life.Done():
+		return errRestarted
+	case <-ctx.Done():
+		return ctx.Err()
+	}
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	defer context.AfterFunc(e.life, cancel)()
+	err := f(ctx)
+	if errors.Is(err, ErrOtherWriter) || errors.Is(err, ErrReleased) {
+		e.end(err)
+	}
+	return err
+}
+
+// watch takes in new terms, a successor's claim, and seats that should change, also while a commit waits.
+func (e *epoch) watch(ctx context.Context) {
+	tick := time.NewTicker(syncEvery)
+	defer tick.Stop()
+	for ctx.Err() == nil {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-e.leaving:
+		}
+		if _, err := e.sync(ctx); err == nil {
+			next, err := e.store.seating(ctx, e.seating.Load().Seats)
+			e.reseat.Store(err == nil && !next.Equal(*e.seating.Load()))
+		}
+		pause(ctx, followSync)
+	}
+}
+
+// sync asks the members, and ends the epoch if this process must not write any more.
+func (e *epoch) sync(ctx context.Context) (election, error) {
+	s := e.store
+	el, err := s.elect(ctx)
+	if err != nil {
+		return el, err
+	}
+	err = cmp.Or(el.admits(s.lane()), canOpen(el.Terms))
+	if h := el.lanes[s.lane()].head; h.Writer != s.id && h.Epoch > s.current().Epoch {
+		err = fmt.Errorf("%w: another process of this device", ErrOtherWriter)
+	}
+	if err != nil {
+		e.end(err)
+	}
+	return el, err
+}

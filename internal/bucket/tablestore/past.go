@@ -1,0 +1,197 @@
+package tablestore
+
+import (
+	"context"
+	"errors"
+	"os"
+	"path/filepath"
+	"slices"
+	"sync/atomic"
+	"time"
+
+	"holdfast/erasure"
+	"holdfast/internal/bucket/journal"
+)
+
+// pastDir is the folder, in that of a Store, for its Snapshots.
+const pastDir = "past"
+
+// errPassed ends a replay at the first transaction after its time.
+var errPassed = errors.New("the time has passed")
+
+// OpenAt is OpenNewest for the table as it was at a time. Commit is the one that was the newest then. Complete is
+// false if nodes that may have transactions up to that time do not answer. The error may be a *TooEarlyError,
+// ErrFuture or ErrNoTable.
+func OpenAt(ctx context.Context, l Ledger, at time.Time, dir string) (*Snapshot, error) {
+	if err := checkPast(l, at); err != nil {
+		return nil, err
+	}
+	return openAt(ctx, l, at, dir, func(el election, start head) (journal.Source, func(journal.Position) bool) {
+		poll := journal.Ask(ctx, start.question(el.Terms, l.Logs, nil, glanceTime))
+		return poll, func(end journal.Position) bool { return el.Proven && poll.Verdict(end) == journal.Certain }
+	})
+}
+
+// OpenFromAt is OpenAt with any source of open logs, and without a clock. Complete is true only if a later
+// transaction or epoch was found.
+func OpenFromAt(ctx context.Context, c Commits, open OpenLogs, at time.Time, dir string) (*Snapshot, error) {
+	return openAt(ctx, c, at, dir, func(_ election, start head) (journal.Source, func(journal.Position) bool) {
+		return open(start.Commit.Lane, start.Epoch), func(journal.Position) bool { return false }
+	})
+}
+
+func openAt(ctx context.Context, c Commits, at time.Time, dir string, open func(election, head) (journal.Source, func(end journal.Position) bool)) (*Snapshot, error) {
+	return withSnapshot(ctx, c, dir, func(s *Snapshot, el election) error {
+		if len(el.Commits) == 0 {
+			return ErrNoTable
+		}
+		line := newTimeline(s.manifests, el.Standing)
+		start, err := line.start(ctx, at)
+		if err != nil {
+			return err
+		}
+		if start.Epoch == 0 || start.Commit.Released {
+			return line.tooEarly(ctx, at, start)
+		}
+		s.adopt(start)
+		if err := s.rebuild(ctx, start); err != nil {
+			return err
+		}
+		s.Commit = start.Commit
+		p := replay{Snapshot: s, line: line, start: start, until: at, at: start.End, unlinked: map[uint64]bounds{}}
+		holders, certain := open(el, start)
+		return p.run(ctx, holders, certain)
+	})
+}
+
+// At is OpenAt, with the Snapshot's files in the Store's folder.
+func (s *Store) At(ctx context.Context, at time.Time) (*Snapshot, error) {
+	dir := filepath.Join(s.cfg.Dir, pastDir)
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return nil, err
+	}
+	return OpenAt(ctx, s.ledger, at, dir)
+}
+
+// replay follows the chain from a starting commit to a time. It never leaves that commit's epoch:
+// the next one began after that time.
+type replay struct {
+	*Snapshot
+	line  timeline
+	start head
+	until time.Time
+
+	at       journal.Position
+	passed   bool
+	unlinked map[uint64]bounds // of the last record that counts, in each log that is known only at holders
+}
+
+type bounds struct{ start, end journal.Position }
+
+// run reads the holders' logs first. No device can change those, while a stolen one can commit another chain.
+//
+// SPEC: The records come from the holders' logs and stubs and, where those end, from the segments of later commits.
+func (p *replay) run(ctx context.Context, holders journal.Source, certain func(end journal.Position) bool) error {
+	codes := map[uint64]erasure.Code{}
+	err := p.follow(ctx, holders, func(rec journal.Record) {
+		codes[rec.At.Log], p.unlinked[rec.At.Log] = rec.Code, bounds{rec.At, rec.Next()}
+	})
+	if err != nil {
+		return err
+	}
+	p.setOpen(func(log uint64) (erasure.Code, []journal.Row) { return codes[log], holders.Rows(log) })
+	unread := false
+	for _, c := range p.line.commits {
+		if !c.follows(p.start.Commit) || p.passed && len(p.unlinked) == 0 {
+			continue
+		}
+		h, err := p.line.state(ctx, c)
+		if err != nil {
+			return err
+		}
+		if h.Epoch == 0 || h.Generation < p.start.Generation {
+			continue
+		}
+		p.link(ctx, h)
+		failed, err := p.followClosed(ctx, h)
+		if err != nil {
+			return err
+		}
+		if unread = unread || failed; failed && c.Released {
+			return p.line.tooEarly(ctx, p.until, p.start)
+		}
+		if !h.sameEpoch(p.start) {
+			p.Complete = h.Branch == p.start.Branch && p.at.Same(h.End)
+			break
+		}
+	}
+	p.Complete = p.Complete || p.passed || !unread && certain(p.at)
+	return ctx.Err()
+}
+
+// follow applies what a source has of the chain, and calls used for each record that counts, wholly or in part.
+func (p *replay) follow(ctx context.Context, source journal.Source, used func(journal.Record)) (err error) {
+	if p.passed {
+		return nil
+	}
+	p.at, err = p.chain(p.start, source).Follow(ctx, p.at, func(rec journal.Record) error {
+		all, err := p.transactions(rec)
+		if err != nil {
+			return err
+		}
+		later := slices.IndexFunc(all, func(t transaction) bool { return t.time > p.until.UnixMilli() })
+		if later != 0 {
+			used(rec)
+		}
+		if later < 0 {
+			return p.applyAll(all, rec.Next())
+		}
+		if err := p.applyAll(all[:later], rec.At); err != nil {
+			return err
+		}
+		return errPassed
+	})
+	if p.passed = errors.Is(err, errPassed); p.passed {
+		return nil
+	}
+	return err
+}
+
+// followClosed goes on in the logs that a commit has closed, and reports whether one of them could not be read.
+func (p *replay) followClosed(ctx context.Context, h head) (failed bool, err error) {
+	var failure atomic.Bool
+	err = p.follow(ctx, journal.SourceFunc(func(number uint64) []journal.Row {
+		if l, ok := h.closed(number); ok {
+			return p.segmentRows(l, func(error) { failure.Store(true) })
+		}
+		return nil
+	}), func(rec journal.Record) {
+		l, _ := h.closed(rec.At.Log)
+		p.remember(l)
+		delete(p.unlinked, l.Number)
+	})
+	return failure.Load() && !p.passed, err
+}
+
+// link lets content be read from the segments that have the same records as the holders' logs. Each header has the
+// hash of the one before, so comparing the last is enough.
+func (p *replay) link(ctx context.Context, h head) {
+	for _, l := range h.Logs {
+		last, ok := p.unlinked[l.Number]
+		if !ok {
+			continue
+		}
+		rows := journal.SourceFunc(func(uint64) []journal.Row { return p.segmentRows(l, nil) })
+		if rec, err := p.chain(h, rows).Record(ctx, l.Number, last.start.Offset); err == nil && rec.Next() == last.end {
+			p.remember(l)
+			delete(p.unlinked, l.Number)
+		}
+	}
+}
+
+func (m manifest) closed(number uint64) (closedLog, bool) {
+	if i := slices.IndexFunc(m.Logs, func(l closedLog) bool { return l.Number == number }); i >= 0 {
+		return m.Logs[i], true
+	}
+	return closedLog{}, false
+}

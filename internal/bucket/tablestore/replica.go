@@ -1,0 +1,353 @@
+package tablestore
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"sync"
+	"sync/atomic"
+
+	"holdfast/erasure"
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/table"
+)
+
+// farBehind is the number of logs from which loading the runs is preferred to replaying.
+const farBehind = 16
+
+// errAstray says that the local copy has a record which the chain lacks, as far as it can be read.
+var errAstray = errors.New("the nodes that answer lack the newest changes")
+
+// replica keeps the local copy on the chain of records, and reads content. It implements table.Reader. One goroutine
+// at a time moves it.
+type replica struct {
+	*content
+	commits   Commits
+	manifests manifests
+	local     *local
+	terms     atomic.Pointer[Terms]
+	electing  chan struct{} // held during elect, so that older terms never replace newer ones
+	joined    head          // the local copy is known to be on the chain of this commit's epoch
+
+	mu     sync.RWMutex // is taken before the journal's lock
+	head   head
+	closed map[uint64]closedLog // that were seen in this epoch
+	open   func(log uint64) (erasure.Code, []journal.Row)
+	codes  map[uint64]erasure.Code // of the logs that were followed at holders
+}
+
+func openReplica(commits Commits, path string) (*replica, error) {
+	l, err := openLocal(path)
+	if err != nil {
+		return nil, fmt.Errorf("open the local table: %w", err)
+	}
+	r := &replica{commits: commits, manifests: newManifests(commits), local: l, closed: map[uint64]closedLog{}, codes: map[uint64]erasure.Code{}}
+	r.electing = make(chan struct{}, 1)
+	r.content = newContent(r.terms.Load, r.locate)
+	return r, nil
+}
+
+// elect asks the members, and takes on their terms.
+func (r *replica) elect(ctx context.Context) (election, error) {
+	select {
+	case r.electing <- struct{}{}:
+		defer func() { <-r.electing }()
+	case <-ctx.Done():
+		return election{}, ctx.Err()
+	}
+	e, err := r.manifests.elect(ctx)
+	if err == nil {
+		r.terms.Store(new(e.Terms))
+	}
+	return e, err
+}
+
+// View implements table.Reader.
+func (r *replica) View(ctx context.Context, read func(table.View) error) error {
+	if err := ctx.Err(); err != nil {
+		return err
+	}
+	v, err := r.local.view(nil)
+	if err != nil {
+		return err
+	}
+	defer v.close()
+	return read(v)
+}
+
+func (h head) sameEpoch(o head) bool { return h.Commit.Lane == o.Commit.Lane && h.Epoch == o.Epoch }
+
+func (r *replica) current() head {
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	return r.head
+}
+
+// adopt makes a commit the one that says where logs are. After a cut, a number may name another log than before.
+func (r *replica) adopt(h head) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if !h.sameEpoch(r.head) {
+		clear(r.closed)
+		r.keys.Purge()
+	}
+	r.head = h
+	for _, l := range h.Logs {
+		r.closed[l.Number] = l
+		delete(r.codes, l.Number)
+	}
+}
+
+func (r *replica) setOpen(open func(uint64) (erasure.Code, []journal.Row)) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.open = open
+}
+
+// closedLog finds the segment of a log, in the commits that were seen or in the table.
+func (r *replica) closedLog(number uint64) (closedLog, bool) {
+	r.mu.RLock()
+	l, known := r.closed[number]
+	h := r.head
+	r.mu.RUnlock()
+	if known || number >= h.End.Log {
+		return l, known
+	}
+	v, err := r.local.view(nil)
+	if err != nil {
+		return l, false
+	}
+	v.internal = true
+	row, _, _ := v.Get(logKey(number)) // a row that is not found does not parse
+	v.close()
+	if l, err = parseLogRow(row); err != nil {
+		return l, false
+	}
+	r.remember(l)
+	return l, true
+}
+
+// remember keeps a log's segment known, also when its row is deleted while a read is under way.
+func (r *replica) remember(l closedLog) {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.closed[l.Number] = l
+}
+
+func (r *replica) chain(h head, source journal.Source) journal.Chain {
+	return journal.Chain{Vault: r.terms.Load().Vault, Lane: h.Commit.Lane, Epoch: h.Epoch, Source: source}
+}
+
+// segmentRows returns the data rows of a closed log. Failed, unless it is nil, is told of reads that fail.
+func (r *replica) segmentRows(l closedLog, failed func(error)) (rows []journal.Row) {
+	for i := range int(l.K) {
+		rows = append(rows, journal.Row{Index: i, Size: int64(l.Size), Verified: true, Read: func(ctx context.Context, offset, size int64) ([]byte, error) {
+			p := journal.Buffer(int(size))
+			err := r.commits.ReadRow(ctx, l.Segment, i, offset, p)
+			if err != nil && failed != nil {
+				failed(err)
+			}
+			return p, err
+		}})
+	}
+	return rows
+}
+
+func (r *replica) locate(number uint64) (located, error) {
+	r.closedLog(number)
+	r.mu.RLock()
+	defer r.mu.RUnlock()
+	var code erasure.Code
+	var rows []journal.Row
+	if l, ok := r.closed[number]; ok {
+		code, rows = l.code(), r.segmentRows(l, nil)
+	} else if r.open != nil {
+		code, rows = r.open(number)
+	}
+	if !code.Valid() {
+		return located{}, journal.ErrUnreadable
+	}
+	return located{r.chain(r.head, journal.SourceFunc(func(uint64) []journal.Row { return rows })), code}, nil
+}
+
+// advance brings the local copy to the end of the chain that a commit and its open logs give, and returns that end.
+// Each, unless it is nil, is called with every record of the open logs. A copy that is not on the chain is rebuilt
+// if expendable says so of the end, and is otherwise left as it is, with errAstray.
+func (r *replica) advance(ctx context.Context, h head, open journal.Source, each func(journal.Record) error, expendable func(journal.Position) bool) (journal.Position, error) {
+	r.adopt(h)
+	r.setOpen(func(log uint64) (erasure.Code, []journal.Row) { // the lock is held
+		code, followed := r.codes[log]
+		if !followed && len(h.Seatings) > 0 {
+			code = h.Seatings[0].Code()
+		}
+		return code, open.Rows(log)
+	})
+	if err := r.reach(ctx, h, open); err != nil {
+		return journal.Position{}, err
+	}
+	end, err := r.followOpen(ctx, h, open, each)
+	if errors.Is(err, errAstray) && expendable(end) {
+		if err = r.rebuild(ctx, h); err == nil {
+			end, err = r.followOpen(ctx, h, open, nil)
+		}
+	}
+	if err == nil && len(h.Runs) > 0 {
+		err = r.local.dropChanged(h.Runs[0].Upto)
+	}
+	return end, err
+}
+
+// reach brings the local copy at least as far as a commit's end.
+func (r *replica) reach(ctx context.Context, h head, open journal.Source) error {
+	if at := r.local.durable.Load().At; r.local.usable() {
+		if at.Log >= h.End.Log || at.Same(h.End) {
+			return nil
+		}
+		if h.End.Log-at.Log <= farBehind {
+			if err := r.replayClosed(ctx, h, open); !errors.Is(err, errAstray) {
+				return err
+			}
+		}
+	}
+	return r.rebuild(ctx, h)
+}
+
+// replayClosed follows the chain from the local copy to a commit's end. Holders still serve the logs that the commit does not name.
+func (r *replica) replayClosed(ctx context.Context, h head, holders journal.Source) error {
+	var failure atomic.Pointer[error]
+	end, err := r.chain(h, journal.SourceFunc(func(log uint64) []journal.Row {
+		if l, ok := r.closedLog(log); ok {
+			return r.segmentRows(l, func(err error) { failure.Store(&err) })
+		}
+		if log >= h.End.Log || holders == nil {
+			return nil
+		}
+		return holders.Rows(log)
+	})).Follow(ctx, r.local.durable.Load().At, r.apply)
+	switch {
+	case err != nil || end.Same(h.End):
+		return err
+	case failure.Load() != nil:
+		return *failure.Load()
+	}
+	return errAstray
+}
+
+// rebuild loads the table as it is at a commit's end.
+func (r *replica) rebuild(ctx context.Context, h head) error {
+	if err := r.local.reset(); err != nil {
+		return err
+	}
+	var base uint64
+	for i, run := range h.Runs {
+		number := run.Upto
+		if i == 0 {
+			base, number = run.Upto, 0
+		}
+		if err := r.readRun(ctx, run, number, func(changes []*change) error { return r.local.load(changes, i == 0) }); err != nil {
+			return err
+		}
+	}
+	if err := r.local.loaded(mark{Number: upto(h.Runs), Time: h.Time, At: h.Replay}, base); err != nil {
+		return err
+	}
+	err := r.replayClosed(ctx, h, nil)
+	if errors.Is(err, errAstray) {
+		return fmt.Errorf("%w: the logs of commit %.8s do not lead to its end", ErrMalformed, h.Commit.Entry.Hex())
+	}
+	if err == nil {
+		err = r.local.save()
+	}
+	if err != nil {
+		return err
+	}
+	return r.local.set(func(s *saved) { s.Complete = true })
+}
+
+// readRun calls f with the changes in each chunk of a run. They are valid during f.
+func (r *replica) readRun(ctx context.Context, run run, number uint64, f func([]*change) error) error {
+	chunks, err := run.chunks()
+	if err != nil {
+		return err
+	}
+	return r.Read(ctx, chunks, func(_ int, plain []byte) error {
+		changes, err := parseRun(plain, number)
+		if err != nil {
+			return err
+		}
+		return f(changes)
+	})
+}
+
+func (r *replica) followOpen(ctx context.Context, h head, open journal.Source, each func(journal.Record) error) (journal.Position, error) {
+	from, at := h.End, r.local.durable.Load().At
+	if each == nil && r.joined.Epoch > 0 && h.sameEpoch(r.joined) && at.Log >= from.Log {
+		from = at
+	}
+	joined := from.Same(at)
+	end, err := r.chain(h, open).Follow(ctx, from, func(rec journal.Record) error {
+		if rec.At.Offset == 0 {
+			r.mu.Lock()
+			r.codes[rec.At.Log] = rec.Code
+			r.mu.Unlock()
+		}
+		if each != nil {
+			if err := each(rec); err != nil {
+				return err
+			}
+		}
+		if joined {
+			return r.apply(rec)
+		}
+		joined = rec.Next().Same(at)
+		return nil
+	})
+	if err == nil && !joined {
+		r.joined = head{}
+		return end, errAstray
+	}
+	if joined {
+		r.joined = h
+	}
+	return end, err
+}
+
+// transactions opens a record.
+//
+// SPEC: A record that verifies and cannot be opened is an error, and never the end of the chain.
+func (r *replica) transactions(rec journal.Record) ([]transaction, error) {
+	t := r.terms.Load()
+	p, err := rec.Changes(t.Identities, t.Keys)
+	if err != nil {
+		return nil, err
+	}
+	return parseTransactions(p, rec.Sealed)
+}
+
+// apply adds the record that follows the local copy.
+func (r *replica) apply(rec journal.Record) error {
+	all, err := r.transactions(rec)
+	if err != nil {
+		return err
+	}
+	return r.applyAll(all, rec.Next())
+}
+
+// applyAll adds transactions, which bring the local copy to a position.
+func (r *replica) applyAll(all []transaction, end journal.Position) error {
+	next := r.local.durable.Load().fork(r.local.saved.Load().Mark.Number)
+	for _, t := range all {
+		if t.number <= next.Number || t.number > 1<<62 {
+			return fmt.Errorf("%w: transaction %d follows %d", ErrMalformed, t.number, next.Number)
+		}
+		next.Number, next.Time = t.number, max(next.Time, t.time)
+		for _, c := range t.changes {
+			next.add(c)
+		}
+	}
+	next.At = end
+	if r.local.durable.Store(next); r.local.unsaved() >= saveSoon {
+		return r.local.save()
+	}
+	return nil
+}

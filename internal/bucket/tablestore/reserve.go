@@ -1,0 +1,82 @@
+package tablestore
+
+import (
+	"context"
+	"sync/atomic"
+	"time"
+
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/table"
+)
+
+// This file holds how much room the writer keeps for itself. A stolen access key can empty a bucket and fill the
+// quota. A rewind must then keep the locked rows, and write the old ones twice: as transactions, and as a run.
+
+// peak is the weight of the table's rows: at a commit, and at most in the present period and in the one before.
+type peak struct {
+	Now    int64 `cbor:"now"`
+	Since  int64 `cbor:"since"`
+	Weight int64 `cbor:"weight"`
+	Before int64 `cbor:"before"`
+}
+
+// with notes a weight, which then counts for at least the retention.
+func (p peak) with(weight int64, now time.Time, retention time.Duration) peak {
+	if now.Sub(time.UnixMilli(p.Since)) > max(retention, commitAtLeast) {
+		p = peak{Since: now.UnixMilli(), Before: p.Weight}
+	}
+	p.Weight = max(p.Weight, weight)
+	return p
+}
+
+// scales keeps upper bounds of the table's weight. It is safe for concurrent use.
+type scales struct {
+	rows, peak atomic.Int64 // of the newest commit
+	put        atomic.Int64 // what transactions have added after its runs
+}
+
+// adopt takes a commit whose runs have covered some of what was put.
+func (s *scales) adopt(m manifest, covered int64) {
+	s.rows.Store(m.Peak.Now)
+	s.peak.Store(max(m.Peak.Weight, m.Peak.Before))
+	s.put.Add(-covered)
+}
+
+// weight is not below that of any state since the newest commit's runs.
+func (s *scales) weight() int64 { return s.rows.Load() + s.put.Load() }
+
+// reserve is the journal's Config.Reserve.
+//
+// SPEC: No client's write takes the room for a rewind, which is four times the table's weight and twice its peak.
+func (s *scales) reserve() journal.Reserve {
+	weight := s.weight()
+	rewind := 4*weight + 2*max(weight, s.peak.Load())
+	return journal.Reserve{Deletions: rewind, Rows: rewind + weight, Content: rewind + 2*weight}
+}
+
+// UpdateVital is Update for the few rows that a rewind depends on. It may use all of the reserve.
+func (s *Store) UpdateVital(ctx context.Context, change func(table.Tx) error) error {
+	e, err := s.writing()
+	if err != nil {
+		return err
+	}
+	return e.updateVital(ctx, change)
+}
+
+func (e *epoch) updateVital(ctx context.Context, change func(table.Tx) error) error {
+	return e.update(ctx, true, func(t table.Tx) error {
+		if e.ending.Load() { // no later commit would have it
+			return errRestarted
+		}
+		return change(t)
+	})
+}
+
+// weighRecovered counts the changes that a restart has replayed behind the runs.
+func (e *epoch) weighRecovered(h head) {
+	local := e.store.local
+	unsaved := local.unsaved()
+	saved, _ := local.changedWeight(upto(h.Runs)) // a copy that cannot be read ends the epoch
+	e.scales.put.Store(saved + unsaved)
+	e.scales.adopt(h.manifest, 0)
+}

@@ -1,0 +1,132 @@
+package tablestore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"slices"
+
+	"holdfast/internal/bucket/table"
+)
+
+var errRewinding = fmt.Errorf("%w: the bucket is being rewound", table.ErrUnavailable)
+
+// Rewind makes the rows that have a prefix the same as in a Snapshot from At. It only appends, and can be repeated
+// after an interruption. Content that no commit has yet is appended again, so a Commit should precede At.
+//
+// Other changes of those rows get table.ErrUnavailable meanwhile. Approve is called once the rows have come to rest,
+// and its error ends the call before any change. One Rewind runs at a time.
+func (s *Store) Rewind(ctx context.Context, past *Snapshot, prefix []byte, approve func() error) error {
+	if !s.rewinding.CompareAndSwap(nil, &prefix) {
+		return errors.New("another rewind is running")
+	}
+	defer s.rewinding.Store(nil)
+	if err := s.Update(ctx, func(table.Tx) error { return nil }); err != nil {
+		return err
+	}
+	if err := approve(); err != nil {
+		return err
+	}
+	e, err := s.writing()
+	if err != nil {
+		return err
+	}
+	shared, err := s.sharedLogs(ctx, past, prefix)
+	if err != nil {
+		return err
+	}
+	unpin, err := e.revive(ctx, slices.Collect(maps.Values(shared)))
+	defer unpin()
+	if err != nil {
+		return err
+	}
+	var step []Difference
+	var sum int64
+	for d, err := range Differences(ctx, past, s, prefix) {
+		if err != nil {
+			return err
+		}
+		if step, sum = append(step, d), sum+weight(d.Then)+weight(d.Now); sum >= stepWeight {
+			if err := e.restore(ctx, past, step, shared); err != nil {
+				return err
+			}
+			step, sum = step[:0], 0
+		}
+	}
+	return e.restore(ctx, past, step, shared)
+}
+
+// resting reports whether only a rewind may change a key now.
+func (s *Store) resting(key []byte) bool {
+	prefix := s.rewinding.Load()
+	return prefix != nil && bytes.HasPrefix(key, *prefix)
+}
+
+// sharedLogs returns the committed logs that the differing old rows name, as far as their numbers mean the same today.
+func (s *Store) sharedLogs(ctx context.Context, past *Snapshot, prefix []byte) (map[uint64]closedLog, error) {
+	shared, then, now := map[uint64]closedLog{}, past.current(), s.current()
+	for d, err := range Differences(ctx, past, s, prefix) {
+		if err != nil {
+			return nil, err
+		}
+		for _, c := range d.Then.Chunks {
+			if _, done := shared[c.Log]; done || c.Log >= now.End.Log || !now.Branch.shares(then.Branch, c.Log) {
+				continue
+			}
+			old, committed := past.closedLog(c.Log)
+			if present, known := s.closedLog(c.Log); committed && (!known || present == old) {
+				shared[c.Log] = old
+			}
+		}
+	}
+	return shared, nil
+}
+
+// revive lets rows name old logs again, until unpin is called.
+//
+// SPEC: A rewind first makes a commit without an epoch that refers to the old segments. Only then does it give their
+// logs rows again, and every commit refers to them until the rewind ends.
+func (e *epoch) revive(ctx context.Context, old []closedLog) (unpin func(), err error) {
+	u := &upload{store: e.store, epoch: e}
+	if len(old) == 0 {
+		return u.Close, nil
+	}
+	return u.Close, e.beside(ctx, func(ctx context.Context) error {
+		if _, err := e.aside(ctx, old, nil); err != nil {
+			return err
+		}
+		for _, l := range old {
+			e.store.remember(l)
+			e.pins.add(l.Number, 1)
+			u.pinned = append(u.pinned, l.Number)
+		}
+		return e.mapLogs(ctx, e.store.current().End.Log)
+	})
+}
+
+// restore undoes some differences in one transaction.
+func (e *epoch) restore(ctx context.Context, past *Snapshot, step []Difference, shared map[uint64]closedLog) error {
+	rows := make([]table.Row, len(step))
+	for i, d := range step {
+		rows[i] = d.Then
+	}
+	c, err := e.appendAgain(ctx, past, rows, func(log uint64) bool { _, ok := shared[log]; return !ok })
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	return e.updateVital(ctx, func(t table.Tx) error {
+		placed := t.Chunks(c.upload)
+		for _, d := range step {
+			if d.Then.Key == nil {
+				t.Delete(d.Now.Key)
+				continue
+			}
+			row, _ := c.replace(d.Then, placed)
+			t.Put(row)
+		}
+		return nil
+	})
+}

@@ -1,0 +1,292 @@
+package tablestore
+
+import (
+	"context"
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"log/slog"
+	"os"
+	"path/filepath"
+	"sync"
+	"sync/atomic"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/ident"
+)
+
+const (
+	saveEvery  = 10 * time.Second
+	followTime = time.Second      // between two looks of a reading gateway at the holders
+	followSync = 10 * time.Second // and at the ledger
+
+	firstRetry = time.Second
+	lastRetry  = 30 * time.Second
+)
+
+// ErrLocked says that another process uses the folder.
+var ErrLocked = errors.New("another gateway of this vault runs on this machine")
+
+// Config says how a Store is opened.
+type Config struct {
+	Ledger Ledger
+	Dir    string           // for the local copy of the table; it has keys and values in the clear
+	Device ident.PrivateKey // of the Ledger's lane; without it the Store only reads
+
+	// Owner is the key from the words. With it the Store takes over from another writer.
+	Owner ident.PrivateKey
+	// At, with Owner, takes over the table as it was at that time. Open then returns only a Store that writes.
+	At time.Time
+	// Without names operators or nodes that are gone for good. If they do not answer, their open logs count as empty.
+	Without []ident.PublicKey
+
+	CommitEvery time.Duration // how long a change may stay uncommitted; 0 is an hour
+	CommitAfter int64         // bytes from which a commit is made sooner; 0 is 256 MiB
+	Log         *slog.Logger  // may be nil
+	Waits       func() bool   // reports whether the Ledger waits for another command now; may be nil
+}
+
+// Store implements table.Store in a vault.
+type Store struct {
+	*replica
+	cfg     Config
+	ledger  Ledger
+	log     *slog.Logger
+	lock    *flock.Flock
+	stop    context.CancelFunc
+	running sync.WaitGroup
+	unsaved chan struct{}
+
+	id       [16]byte // of this process, in manifests
+	epoch    atomic.Pointer[epoch]
+	reads    atomic.Bool // it will never write
+	counters counters
+
+	rewinding atomic.Pointer[[]byte] // the prefix of the rows that a Rewind changes
+
+	// These belong to the goroutine that restarts.
+	wrote     bool      // it has been the writer
+	patient   bool      // the last fence has given no certain cut
+	notBefore time.Time // when the lease of a former writer ends
+}
+
+var _ table.Store = (*Store)(nil)
+
+// Open opens the table of a vault, and keeps it current until Close. It returns after one attempt to become the
+// writer. If that fails but the table can be read, the Store keeps trying, and State says why it does not write.
+// A second writer is refused with ErrLocked or ErrOtherWriter.
+func Open(ctx context.Context, cfg Config) (*Store, error) {
+	s := &Store{cfg: cfg, ledger: cfg.Ledger, log: cfg.Log, unsaved: make(chan struct{}, 1)}
+	if s.log == nil {
+		s.log = slog.New(slog.DiscardHandler)
+	}
+	_, _ = rand.Read(s.id[:]) // it never fails
+	s.reads.Store(cfg.Device.IsZero())
+	err := s.openDir()
+	if err != nil {
+		return nil, err
+	}
+	var e *epoch
+	if s.reads.Load() {
+		err = s.follow(ctx, &election{}, true)
+	} else if !cfg.At.IsZero() {
+		if e, err = s.takeOverAt(ctx, cfg.At); err != nil {
+			return nil, errors.Join(err, s.closeDir())
+		}
+	} else if e, err = s.restart(ctx); errors.Is(err, errDamaged) {
+		e, err = s.restart(ctx) // which rebuilds the copy
+	}
+	if err != nil && (!s.local.usable() || s.terms.Load() == nil || errors.Is(err, ErrOtherWriter) || errors.Is(err, ErrUnusable) || ctx.Err() != nil) {
+		return nil, errors.Join(err, s.closeDir())
+	}
+	s.note(err)
+	life, stop := context.WithCancel(context.WithoutCancel(ctx))
+	s.stop = stop
+	s.running.Go(func() { s.run(life, e) })
+	s.running.Go(func() { s.keepSaving(life) })
+	return s, nil
+}
+
+func (s *Store) openDir() error {
+	if err := os.MkdirAll(s.cfg.Dir, 0o700); err != nil {
+		return err
+	}
+	s.lock = flock.New(filepath.Join(s.cfg.Dir, "lock"))
+	locked, err := s.lock.TryLock()
+	if err != nil {
+		return err
+	}
+	if !locked {
+		return fmt.Errorf("%w: %s is in use", ErrLocked, s.cfg.Dir)
+	}
+	_ = os.RemoveAll(filepath.Join(s.cfg.Dir, pastDir)) // what a killed process has left only takes room
+	if s.replica, err = openReplica(s.ledger, filepath.Join(s.cfg.Dir, "table.db")); err != nil {
+		return errors.Join(err, s.lock.Unlock())
+	}
+	return nil
+}
+
+func (s *Store) closeDir() error { return errors.Join(s.local.close(), s.lock.Unlock()) }
+
+// Close makes a last commit if the Store writes, and gives that up when ctx ends. Nothing acknowledged is lost
+// either way: the next start finds it in the open logs. Close is called once.
+func (s *Store) Close(ctx context.Context) error {
+	var err error
+	if e := s.epoch.Load(); e != nil {
+		e.ending.Store(true)
+		err = e.inTurn(ctx, func(ctx context.Context) error { return e.commit(ctx, true) })
+	}
+	s.stop()
+	s.running.Wait()
+	return errors.Join(err, s.closeDir())
+}
+
+// writing returns the epoch, or why there is none.
+func (s *Store) writing() (*epoch, error) {
+	if e := s.epoch.Load(); e != nil {
+		return e, nil
+	}
+	if s.reads.Load() {
+		return nil, table.ErrReadOnly
+	}
+	return nil, table.ErrUnavailable
+}
+
+// Update implements table.Store.
+func (s *Store) Update(ctx context.Context, change func(table.Tx) error) error {
+	e, err := s.writing()
+	if err != nil {
+		return err
+	}
+	return e.update(ctx, false, change)
+}
+
+// Commit makes a commit that has every transaction which has returned.
+func (s *Store) Commit(ctx context.Context) (c Commit, err error) {
+	e, err := s.writing()
+	if err != nil {
+		return c, err
+	}
+	err = e.inTurn(ctx, func(ctx context.Context) error {
+		err := e.commit(ctx, false)
+		c = s.current().Commit
+		return err
+	})
+	return c, err
+}
+
+// run writes, restarts after each epoch, and only reads once another gateway has taken over.
+func (s *Store) run(ctx context.Context, e *epoch) {
+	for retry := firstRetry; !s.reads.Load(); {
+		var err error
+		if e != nil {
+			err, retry = e.serve(ctx), firstRetry
+			if e.ending.Load() {
+				return
+			}
+			e = nil
+		} else if e, err = s.restart(ctx); e != nil {
+			s.note(nil)
+			continue
+		}
+		if ctx.Err() != nil {
+			return
+		}
+		s.note(err)
+		s.reads.Store(errors.Is(err, ErrOtherWriter))
+		pause(ctx, retry)
+		retry = min(2*retry, lastRetry)
+	}
+	var last election
+	var synced time.Time
+	for pause(ctx, followTime) {
+		again := time.Since(synced) >= followSync
+		if again {
+			synced = time.Now()
+		}
+		if err := s.follow(ctx, &last, again); ctx.Err() == nil && (err != nil || s.cfg.Device.IsZero()) {
+			s.note(err)
+		}
+	}
+}
+
+// follow applies what the holders show now, without a fence.
+func (s *Store) follow(ctx context.Context, last *election, sync bool) error {
+	if sync {
+		e, err := s.elect(ctx)
+		if err != nil {
+			return err
+		}
+		*last = e
+	}
+	if last.lanes == nil {
+		return table.ErrUnavailable
+	}
+	h, err := last.head()
+	if err != nil {
+		return err
+	}
+	poll := journal.Ask(ctx, s.question(h, followTime))
+	_, err = s.advance(ctx, h, poll, nil, func(end journal.Position) bool { return last.Proven && s.expendable(h, poll, end) })
+	return err
+}
+
+func (s *Store) question(h head, grace time.Duration) journal.Question {
+	q := h.question(*s.terms.Load(), s.ledger.Logs, s.cfg.Without, grace)
+	if at := s.local.durable.Load().At; s.local.usable() && at.Log < q.From && q.From-at.Log <= farBehind {
+		q.From = at.Log
+	}
+	return q
+}
+
+// expendable reports whether a local copy that goes beyond the end of the chain may be given up.
+//
+// SPEC: A writer that knows of an acknowledged record behind the cut waits for every seat that is not gone.
+func (s *Store) expendable(h head, poll *journal.Poll, end journal.Position) bool {
+	return poll.Verdict(end) != journal.Undecided && (!s.dropsAcknowledged(h, end) || len(poll.Unheard()) == 0)
+}
+
+func (s *Store) dropsAcknowledged(h head, cut journal.Position) bool {
+	known := s.local.durable.Load().Acknowledged
+	return s.wroteLocally(h) && (known.Log > cut.Log || known.Log == cut.Log && known.Offset > cut.Offset)
+}
+
+// wroteLocally reports whether a commit's process has used this local copy.
+func (s *Store) wroteLocally(h head) bool {
+	return h.Epoch > 0 && h.Writer == s.local.saved.Load().Writer
+}
+
+func (s *Store) keepSaving(ctx context.Context) {
+	tick := time.NewTicker(saveEvery)
+	defer tick.Stop()
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-tick.C:
+		case <-s.unsaved:
+		}
+		if !s.local.usable() {
+			continue
+		}
+		if err := s.local.save(); err != nil {
+			s.log.Warn("the local copy of the table cannot be saved", "error", err)
+			pause(ctx, firstRetry)
+		}
+	}
+}
+
+// pause waits, and reports whether ctx is still alive.
+func pause(ctx context.Context, d time.Duration) bool {
+	t := time.NewTimer(d)
+	defer t.Stop()
+	select {
+	case <-t.C:
+	case <-ctx.Done():
+	}
+	return ctx.Err() == nil
+}

@@ -1,0 +1,183 @@
+package tablestore
+
+import (
+	"bytes"
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"iter"
+	"slices"
+	"time"
+
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/format/logs"
+)
+
+// smallStepBack is how far the clock may go back without the times of transactions doing so.
+const smallStepBack = time.Minute
+
+// tx implements table.Tx. It runs while the journal is locked.
+type tx struct {
+	*view
+	transaction
+	epoch  *epoch
+	batch  *journal.Batch
+	owned  bool // nothing else reads its layer
+	weight int64
+	growth int64        // of the table's weight, at most; exact if only deletions have room
+	room   journal.Room // an internal transaction always has room
+	err    error
+}
+
+// update runs a transaction. An internal one sees the keys that begin with a zero byte, is taken during a shutdown,
+// and may use the reserve.
+func (e *epoch) update(ctx context.Context, internal bool, change func(table.Tx) error) error {
+	if l := e.store.local; l.unsaved() >= saveNow {
+		if err := l.save(); err != nil {
+			return fmt.Errorf("%w: %w", table.ErrUnavailable, err)
+		}
+	}
+	var refusal error
+	wrote := false
+	err := e.journal.Transact(ctx, func(b *journal.Batch) { wrote, refusal = e.run(b, internal, change) })
+	switch {
+	case err != nil:
+		return refused(err)
+	case !wrote && !e.journal.Fresh(): // a successor may have changed what it has read
+		return refused(journal.ErrStalled)
+	}
+	return refusal
+}
+
+// refused turns an error of the journal into one of the table.
+func refused(err error) error {
+	switch {
+	case errors.Is(err, logs.ErrFull):
+		return table.ErrFull
+	case errors.Is(err, journal.ErrStalled):
+		return table.ErrUnavailable
+	case errors.Is(err, journal.ErrClosed):
+		return errRestarted
+	}
+	return err
+}
+
+var errRestarted = fmt.Errorf("%w: the gateway has stopped or restarted its journal", table.ErrUnavailable)
+
+func (e *epoch) run(b *journal.Batch, internal bool, change func(table.Tx) error) (wrote bool, err error) {
+	if e.ending.Load() && !internal {
+		return false, errRestarted
+	}
+	v, err := e.store.local.view(e.pending)
+	if err != nil {
+		return false, err
+	}
+	defer v.close()
+	v.internal = internal
+	t := &tx{view: v, epoch: e, batch: b, transaction: transaction{number: e.pending.Number + 1, time: e.store.ledger.Now().UnixMilli()}}
+	if !internal {
+		t.room = b.Room
+	}
+	if back := e.pending.Time - t.time; back > 0 && back < smallStepBack.Milliseconds() {
+		t.time = e.pending.Time
+	}
+	if err := change(t); err != nil || t.err != nil || len(t.changes) == 0 {
+		return false, cmp.Or(t.err, err)
+	}
+	if t.room == journal.RoomForVital || t.room == journal.RoomForDeletions && t.growth >= 0 {
+		return false, table.ErrFull
+	}
+	e.scales.put.Add(max(t.growth, 0))
+	t.layer.Number, t.layer.Time = t.number, max(t.time, t.layer.Time)
+	e.pending, e.gathered = t.layer, append(e.gathered, t.changes...)
+	e.scratch = appendTransaction(e.scratch[:0], t.transaction)
+	b.AddChanges(e.scratch)
+	return true, nil
+}
+
+// cut is the journal's Config.Cut.
+func (e *epoch) cut(sealed uint32) func(journal.Position) {
+	for _, c := range e.gathered {
+		fillSealed(c.Chunks, sealed)
+	}
+	state, local := e.pending, e.store.local
+	e.gathered = nil
+	return func(end journal.Position) {
+		if local.durable.Store(state.at(end)); local.unsaved() >= saveSoon {
+			signal(e.store.unsaved)
+		}
+	}
+}
+
+func signal(c chan struct{}) {
+	select {
+	case c <- struct{}{}:
+	default:
+	}
+}
+
+func (t *tx) Number() uint64 { return t.number }
+
+func (t *tx) Time() time.Time { return time.UnixMilli(t.time) }
+
+func (t *tx) Scan(from []byte) iter.Seq2[table.Row, error] {
+	return func(yield func(table.Row, error) bool) {
+		t.owned = false
+		t.scan(t.layer, from)(yield)
+	}
+}
+
+func (t *tx) Put(r table.Row) {
+	r.Chunks = slices.Clone(r.Chunks) // cut completes them
+	for _, c := range r.Chunks {
+		if !possible(c) || c.Log > t.batch.Log || c.Sealed == 0 && (c.Log != t.batch.Log || c.Record != t.batch.Offset) {
+			t.err = cmp.Or(t.err, errors.New("a row names a chunk that is not of this transaction"))
+		}
+	}
+	t.growth += weight(r)
+	t.add(&change{Row: r})
+}
+
+func (t *tx) Delete(key []byte) { t.add(&change{Row: table.Row{Key: bytes.Clone(key)}, gone: true}) }
+
+func (t *tx) add(c *change) {
+	// The second limit counts the few bytes that frame each change.
+	t.weight += weight(c.Row)
+	if t.hidden(c.Key) || len(c.Key) > table.MaxKey || len(c.Value) > table.MaxValue || len(c.Chunks) > table.MaxChunks ||
+		t.weight > table.MaxTransaction || t.weight+8*int64(len(t.changes)) > 2*table.MaxTransaction {
+		t.err = cmp.Or(t.err, table.ErrTooLarge)
+	}
+	if !t.internal && t.epoch.store.resting(c.Key) {
+		t.err = cmp.Or(t.err, errRewinding)
+	}
+	if t.err == nil && t.room == journal.RoomForDeletions {
+		var old table.Row
+		old, _, t.err = t.Get(c.Key)
+		t.growth -= weight(old)
+	}
+	if t.err != nil {
+		return
+	}
+	if !t.owned {
+		t.layer, t.owned = t.layer.fork(t.saved), true
+	}
+	c.number, t.changes = t.number, append(t.changes, c)
+	t.layer.add(c)
+}
+
+// Chunks implements table.Tx.
+//
+// SPEC: An upload belongs to its epoch: a restart may have cut its records off.
+func (t *tx) Chunks(of table.Upload) []table.Chunk {
+	u, ok := of.(*upload)
+	if !ok || u.closed {
+		t.err = cmp.Or(t.err, errors.New("the upload is closed, or of another store"))
+		return nil
+	}
+	if u.epoch != nil && u.epoch != t.epoch {
+		t.err = cmp.Or(t.err, errRestarted)
+	}
+	return slices.Clone(u.placed())
+}

@@ -1,0 +1,99 @@
+package tablestore
+
+import (
+	"bytes"
+	"context"
+	"errors"
+	"maps"
+	"slices"
+	"sync"
+
+	"holdfast/internal/bucket/journal"
+	"holdfast/internal/bucket/table"
+	"holdfast/seal"
+)
+
+// upload implements table.Upload. Its chunks go into the gathering record, which is not sent for their sake until
+// it is full. So a small object and its transaction share one record.
+type upload struct {
+	store   *Store
+	epoch   *epoch // from the first chunk on
+	chunks  []table.Chunk
+	waiting []*journal.Batch // of the last chunks, whose Sealed is not set yet
+	pinned  []uint64
+	vital   bool // it is a run, and may use the holders' reserve
+	closed  bool
+}
+
+// NewUpload implements table.Store.
+func (s *Store) NewUpload() table.Upload { return &upload{store: s} }
+
+// Add implements table.Upload.
+func (u *upload) Add(ctx context.Context, plain []byte) (err error) {
+	if len(plain) == 0 || len(plain) > table.MaxChunk {
+		return table.ErrTooLarge
+	}
+	if u.closed {
+		return errors.New("the upload is closed")
+	}
+	if u.epoch == nil {
+		if u.epoch, err = u.store.writing(); err != nil {
+			return err
+		}
+	}
+	buf := journal.Buffer(len(plain) + len(plain)/128 + 128)
+	defer journal.Recycle(buf)
+	stored, coding := seal.Compress(buf, plain)
+	c := table.Chunk{ID: u.store.terms.Load().Keys.ID(seal.KindData, plain), Size: uint32(len(plain))}
+	err = u.epoch.journal.Write(ctx, u.vital, func(b *journal.Batch) {
+		offset := b.AddChunk(seal.Row{ID: c.ID, Plain: c.Size, Coding: coding}, stored)
+		c.Place = table.Place{Log: b.Log, Record: b.Offset, Offset: offset, Stored: uint32(len(stored)), Coding: coding}
+		u.chunks = append(u.placed(), c)
+		u.waiting = append(u.waiting, b)
+		if !slices.Contains(u.pinned, b.Log) {
+			u.pinned = append(u.pinned, b.Log)
+			u.epoch.pins.add(b.Log, 1)
+		}
+	})
+	if err == nil && len(u.chunks) == 1 && len(plain) <= maxCached {
+		u.store.cache.add(c.ID, bytes.Clone(plain))
+	}
+	return refused(err)
+}
+
+// placed returns the chunks, with the lengths of the records that have been cut. The journal is locked, or has been flushed.
+func (u *upload) placed() []table.Chunk {
+	for len(u.waiting) > 0 && u.waiting[0].Sealed() > 0 {
+		u.chunks[len(u.chunks)-len(u.waiting)].Sealed = u.waiting[0].Sealed()
+		u.waiting = u.waiting[1:]
+	}
+	return u.chunks
+}
+
+// Close implements table.Upload.
+func (u *upload) Close() {
+	for _, log := range u.pinned {
+		u.epoch.pins.add(log, -1)
+	}
+	u.pinned, u.closed = nil, true
+}
+
+// pins counts the reasons, other than rows, for which commits must keep a log. It is safe for concurrent use.
+type pins struct {
+	mu     sync.Mutex
+	counts map[uint64]int
+}
+
+func (p *pins) add(log uint64, n int) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.counts[log] += n; p.counts[log] == 0 {
+		delete(p.counts, log)
+	}
+}
+
+func (p *pins) logs() []uint64 {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	return slices.Collect(maps.Keys(p.counts))
+}
