@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"context"
 
-	"holdfast/internal/failure"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/failure"
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
 )

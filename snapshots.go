@@ -4,7 +4,7 @@ import (
 	"context"
 	"time"
 
-	"holdfast/internal/failure"
+	"holdfast/internal/vault/failure"
 	"holdfast/vault/catalog"
 )
 

@@ -9,7 +9,7 @@ import (
 	"sync/atomic"
 	"time"
 
-	"holdfast/internal/failure"
+	"holdfast/internal/vault/failure"
 	"holdfast/p2p"
 	"holdfast/vault"
 	"holdfast/vault/local"

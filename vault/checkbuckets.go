@@ -8,7 +8,7 @@ import (
 	"slices"
 
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/bucketview"
 )
 
 // checkBuckets looks up every chunk of the buckets, and reads a share of them. It syncs first: the rest of a check can

@@ -5,7 +5,7 @@ import (
 	"errors"
 	"slices"
 
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/object"
 	"holdfast/vault/poll"

@@ -3,7 +3,7 @@ package vault
 import (
 	"context"
 
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/vault/catalog"
 	"holdfast/vault/tree"
 )

@@ -11,8 +11,8 @@ import (
 
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/bucketvault"
-	"holdfast/internal/bucketvault/commits"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/commits"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"

@@ -7,8 +7,8 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketvault/commits"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/commits"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"

@@ -3,7 +3,7 @@ package overview
 import (
 	"time"
 
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 )

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/follow"
+	"holdfast/internal/vault/follow"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"

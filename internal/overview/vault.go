@@ -7,8 +7,8 @@ import (
 	"os"
 	"path/filepath"
 
-	"holdfast/internal/bucketview"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/restore"
 	"holdfast/ledger/custody"
 	"holdfast/vault"
 	"holdfast/vault/catalog"

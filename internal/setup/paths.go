@@ -9,9 +9,9 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/internal/invite"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/network/site"
+	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"
 )

@@ -7,8 +7,8 @@ import (
 	"slices"
 
 	"holdfast/internal/invitation"
-	"holdfast/internal/invite"
 	"holdfast/internal/mailbox"
+	"holdfast/internal/vault/invite"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/mailrpc"

@@ -5,7 +5,7 @@ import (
 	"net/http"
 
 	"holdfast/internal/invitation"
-	"holdfast/internal/invite"
+	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"
 )
 

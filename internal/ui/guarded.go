@@ -9,8 +9,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/invitation"
-	"holdfast/internal/invite"
 	"holdfast/internal/overview"
+	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"
 	"holdfast/vault/visit"
 )

@@ -16,7 +16,7 @@ import (
 	"time"
 
 	"holdfast/internal/overview"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 	"holdfast/internal/webpage"
 	"holdfast/ledger"
 	"holdfast/node"

@@ -12,7 +12,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/invitation"
-	"holdfast/internal/invite"
+	"holdfast/internal/vault/invite"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
 )

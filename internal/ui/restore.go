@@ -8,7 +8,7 @@ import (
 	"strings"
 
 	"holdfast/internal/overview"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 	"holdfast/vault/snapshot"
 	"holdfast/vault/tree"
 )

@@ -11,9 +11,9 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
-	"holdfast/internal/invite"
 	"holdfast/internal/overview"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/invite"
+	"holdfast/internal/vault/restore"
 	"holdfast/internal/webpage"
 	"holdfast/node"
 	"holdfast/vault/guardian"

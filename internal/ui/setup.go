@@ -9,10 +9,10 @@ import (
 	"sync"
 
 	"holdfast/internal/invitation"
-	"holdfast/internal/invite"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/setup"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/invite"
 )
 
 // setupStep is one screen of the set-up.

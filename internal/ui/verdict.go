@@ -3,8 +3,8 @@ package ui
 import (
 	"slices"
 
-	"holdfast/internal/bucketview"
 	"holdfast/internal/overview"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 )

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"holdfast/internal/format/language"
-	"holdfast/internal/invite"
+	"holdfast/internal/vault/invite"
 	"holdfast/internal/visible"
 	"holdfast/internal/webpage"
 )

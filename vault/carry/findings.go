@@ -10,7 +10,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/sweep"
+	"holdfast/internal/vault/sweep"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/segments"

@@ -7,8 +7,8 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/buckettree"
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/buckettree"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"

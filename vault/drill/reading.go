@@ -9,7 +9,7 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"

@@ -9,7 +9,7 @@ import (
 	"slices"
 	"syscall"
 
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 	"holdfast/ledger"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"

@@ -7,7 +7,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
-	"holdfast/internal/straggler"
+	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/placement"

@@ -6,7 +6,7 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/straggler"
+	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 )
 

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/ident"
-	"holdfast/internal/straggler"
+	"holdfast/internal/vault/straggler"
 	"holdfast/p2p/shardrpc"
 	"holdfast/seal"
 )

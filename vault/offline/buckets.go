@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/buckettree"
+	"holdfast/internal/vault/buckettree"
 	"holdfast/seal"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"

@@ -8,7 +8,7 @@ import (
 	"fmt"
 	"sync"
 
-	"holdfast/internal/sweep"
+	"holdfast/internal/vault/sweep"
 	"holdfast/seal"
 	"holdfast/vault/snapshot"
 )

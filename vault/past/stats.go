@@ -7,7 +7,7 @@ import (
 	"github.com/zeebo/blake3"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/sweep"
+	"holdfast/internal/vault/sweep"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )

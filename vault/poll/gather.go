@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/fan"
-	"holdfast/internal/straggler"
+	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 )
 

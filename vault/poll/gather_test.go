@@ -9,7 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/straggler"
+	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 )
 

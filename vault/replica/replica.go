@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/straggler"
+	"holdfast/internal/vault/straggler"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/p2p/ledgerrpc"

@@ -5,8 +5,8 @@ import (
 	"fmt"
 	"slices"
 
-	"holdfast/internal/bucketview"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/vault/history"
 	"holdfast/vault/segments"
 )

@@ -5,7 +5,7 @@ import (
 	"slices"
 
 	"holdfast/erasure"
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 )

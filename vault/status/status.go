@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/bucketview"
 	"holdfast/internal/ident"
 	"holdfast/internal/relays"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"

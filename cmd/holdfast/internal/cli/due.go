@@ -1,7 +1,7 @@
 package cli
 
 import (
-	"holdfast/internal/follow"
+	"holdfast/internal/vault/follow"
 )
 
 // HintFollow is the owner's one command for all that a closed network makes due.

@@ -6,7 +6,7 @@ import (
 	"slices"
 	"testing"
 
-	"holdfast/internal/failure"
+	"holdfast/internal/vault/failure"
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
 )

@@ -11,7 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/ident"
-	"holdfast/internal/invite"
+	"holdfast/internal/vault/invite"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
 )

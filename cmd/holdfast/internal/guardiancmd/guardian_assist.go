@@ -10,8 +10,8 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/invite"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/invite"
 	"holdfast/internal/visible"
 	"holdfast/vault/guardian"
 )

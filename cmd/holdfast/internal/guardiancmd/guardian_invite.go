@@ -9,9 +9,9 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/invite"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/invite"
 	"holdfast/internal/visible"
 )
 

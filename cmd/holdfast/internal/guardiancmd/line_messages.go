@@ -3,7 +3,7 @@ package guardiancmd
 import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/invite"
+	"holdfast/internal/vault/invite"
 )
 
 // invitationMessage is printed by guardian invite and guardian verify, and by guardian invitations for each invitation.

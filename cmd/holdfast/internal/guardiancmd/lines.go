@@ -12,8 +12,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/invitation"
-	"holdfast/internal/invite"
 	"holdfast/internal/mailbox"
+	"holdfast/internal/vault/invite"
 )
 
 // WithLines adds the commands that work by a line to the guardian command, and lets its others find the vaults of invitations.

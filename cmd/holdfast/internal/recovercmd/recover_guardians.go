@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/internal/ident"
 	"holdfast/internal/invitation"
-	"holdfast/internal/invite"
+	"holdfast/internal/vault/invite"
 	"holdfast/internal/visible"
 	"holdfast/vault/catalog"
 	"holdfast/vault/guardian"

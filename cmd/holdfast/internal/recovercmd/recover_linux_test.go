@@ -18,7 +18,7 @@ import (
 	"holdfast/cmd/holdfast/internal/root"
 	"holdfast/cmd/holdfast/internal/shoptest"
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 )
 
 // withSystem runs the scenarios of TestWorstDay that need a terminal, a disk or a process.

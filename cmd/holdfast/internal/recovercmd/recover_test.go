@@ -20,7 +20,7 @@ import (
 	"holdfast/cmd/holdfast/internal/shoptest"
 	"holdfast/internal/dev/deadport"
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 	"holdfast/testnet"
 	"holdfast/vault/local"
 	"holdfast/vault/snapshot"

@@ -6,7 +6,7 @@ import (
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 )
 
 func TestExitOfEveryVerdict(t *testing.T) {

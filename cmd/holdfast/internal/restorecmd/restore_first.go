@@ -5,7 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 )
 
 // readFirst compiles --first: each pattern is one early pass.

@@ -8,7 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/shoptest"
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 	"holdfast/vault/snapshot"
 )
 

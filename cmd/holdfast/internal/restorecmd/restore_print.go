@@ -8,7 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 	"holdfast/vault/snapshot"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )

@@ -13,8 +13,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/shoptest"
-	"holdfast/internal/restore"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/restore"
 	"holdfast/vault/catalog"
 	"holdfast/vault/local"
 )

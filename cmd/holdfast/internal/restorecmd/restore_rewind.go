@@ -12,8 +12,8 @@ import (
 	"holdfast/cmd/holdfast/internal/releasecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/ident"
-	"holdfast/internal/restore"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/restore"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 )

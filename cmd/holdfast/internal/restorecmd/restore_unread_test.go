@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/clitest"
-	"holdfast/internal/restore"
+	"holdfast/internal/vault/restore"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )

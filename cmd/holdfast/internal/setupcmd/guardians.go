@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/internal/invite"
+	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"
 )
 

@@ -4,9 +4,9 @@ import (
 	"slices"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/follow"
 	"holdfast/internal/ident"
 	"holdfast/internal/setup"
+	"holdfast/internal/vault/follow"
 	"holdfast/vault/holders"
 )
 

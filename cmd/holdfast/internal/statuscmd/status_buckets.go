@@ -7,7 +7,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guardiancmd"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/bucketview"
 )
 
 const hintGateway = "run holdfast serve s3 on the gateway's machine; if that is gone: holdfast serve s3 --take-over --phrase-file KIT"

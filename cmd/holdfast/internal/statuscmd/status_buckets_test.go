@@ -8,7 +8,7 @@ import (
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault"

@@ -7,7 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/follow"
+	"holdfast/internal/vault/follow"
 )
 
 // networkDue is what a closed network asks of the charter.

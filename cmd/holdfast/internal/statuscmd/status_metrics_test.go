@@ -5,8 +5,8 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/bucketview"
 	"holdfast/internal/dev/reference"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"

@@ -8,7 +8,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/guardiancmd"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"

@@ -12,10 +12,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/follow"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/pass"
+	"holdfast/internal/vault/follow"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/charters"

@@ -5,7 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/follow"
+	"holdfast/internal/vault/follow"
 )
 
 // followMessage is printed by vault change --follow-network before each change, and alone if it makes none.

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/statuscmd"
-	"holdfast/internal/bucketview"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/news"
 )

@@ -9,8 +9,8 @@ import (
 
 	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketvault/commits"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/commits"
 	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/poll"

@@ -9,8 +9,8 @@ import (
 	"slices"
 
 	"holdfast/internal/bucket/table"
-	"holdfast/internal/buckettree"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/buckettree"
 	"holdfast/vault/history"
 	"holdfast/vault/object"
 	"holdfast/vault/segments"

@@ -7,8 +7,8 @@ import (
 	"sync"
 
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/buckettree"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/buckettree"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
