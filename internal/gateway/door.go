@@ -11,7 +11,7 @@ import (
 	"sync/atomic"
 
 	"holdfast/internal/bucket/table"
-	"holdfast/internal/s3"
+	"holdfast/internal/gateway/s3"
 )
 
 // Door is one protocol that clients speak, on one listener.

@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/bucket/table"
-	"holdfast/internal/bucketvault"
+	"holdfast/internal/gateway/bucketvault"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )

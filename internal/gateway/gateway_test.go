@@ -17,10 +17,10 @@ import (
 
 	"holdfast/erasure"
 	"holdfast/internal/bucket/table"
-	"holdfast/internal/bucketvault"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/reference"
-	"holdfast/internal/s3"
+	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/gateway/s3"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"

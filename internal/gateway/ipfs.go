@@ -11,11 +11,11 @@ import (
 	"time"
 
 	"holdfast/internal/bucket/table"
-	"holdfast/internal/bucketvault"
-	"holdfast/internal/ipfs"
-	"holdfast/internal/ipfs/pinning"
-	"holdfast/internal/ipfs/trustless"
-	"holdfast/internal/s3/keys"
+	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/pinning"
+	"holdfast/internal/gateway/ipfs/trustless"
+	"holdfast/internal/gateway/keys"
 	"holdfast/p2p/bitswap"
 )
 

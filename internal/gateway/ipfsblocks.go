@@ -7,10 +7,10 @@ import (
 
 	"github.com/ipfs/go-cid"
 
-	"holdfast/internal/bucketvault"
-	"holdfast/internal/ipfs"
-	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/rootreceipt"
+	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/internal/gateway/rootreceipt"
 )
 
 // ErrNoRoot says that not even the top block of a DAG is stored.

@@ -11,8 +11,8 @@ import (
 	"github.com/ipfs/go-cid"
 
 	"holdfast/internal/bucket/table"
-	"holdfast/internal/bucketvault"
-	"holdfast/internal/ipfs"
+	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/gateway/ipfs"
 )
 
 // Pin is a pin as commands get it. A published root that has no pin has only Root and Published.

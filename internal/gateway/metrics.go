@@ -7,7 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
-	"holdfast/internal/s3"
+	"holdfast/internal/gateway/s3"
 )
 
 // meters are what a gateway counts. docs/reference/metrics.md is generated from their help texts.

@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketvault"
+	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/failure"
 	"holdfast/ledger"

@@ -6,8 +6,8 @@ import (
 	"time"
 
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketpast"
-	"holdfast/internal/bucketvault"
+	"holdfast/internal/gateway/bucketpast"
+	"holdfast/internal/gateway/bucketvault"
 )
 
 // ErrTooEarly stands for a *tablestore.TooEarlyError, whose type does not pass the control channel.

@@ -11,8 +11,8 @@ import (
 	"time"
 
 	"holdfast/internal/bucket/table"
-	"holdfast/internal/s3"
-	"holdfast/internal/s3/keys"
+	"holdfast/internal/gateway/keys"
+	"holdfast/internal/gateway/s3"
 )
 
 // S3Door is the name of the door that speaks S3.

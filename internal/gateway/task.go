@@ -11,7 +11,7 @@ import (
 
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketvault"
+	"holdfast/internal/gateway/bucketvault"
 )
 
 const (

@@ -6,7 +6,7 @@ import (
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
-	"holdfast/internal/bucketvault"
+	"holdfast/internal/gateway/bucketvault"
 )
 
 // tasks lists what a gateway does for other commands.

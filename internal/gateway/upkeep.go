@@ -5,8 +5,8 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
-	"holdfast/internal/bucketpast"
-	"holdfast/internal/bucketvault"
+	"holdfast/internal/gateway/bucketpast"
+	"holdfast/internal/gateway/bucketvault"
 )
 
 const expireEvery = time.Hour

@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketvault"
+	"holdfast/internal/gateway/bucketvault"
 	"holdfast/vault/local"
 )
 

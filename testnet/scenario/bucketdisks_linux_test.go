@@ -15,8 +15,8 @@ import (
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketvault"
 	"holdfast/internal/dev/effort"
+	"holdfast/internal/gateway/bucketvault"
 	"holdfast/testnet"
 	"holdfast/vault/local"
 	"holdfast/vault/vaulttest"

@@ -18,7 +18,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketvault"
+	"holdfast/internal/gateway/bucketvault"
 	"holdfast/ledger"
 	"holdfast/testnet"
 	"holdfast/vault"

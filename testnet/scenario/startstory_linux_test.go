@@ -271,7 +271,7 @@ func (w *town) storePhoto(m *till, photo string) {
 func (w *town) bakeryBurns(lost *till) {
 	const photo = "the shop window"
 	w.storePhoto(lost, photo)
-	must(w.t, copyFile("../../internal/ipfs/testdata/kubo.car", filepath.Join(lost.dir, "site.car"), 0o600))
+	must(w.t, copyFile("../../internal/gateway/ipfs/testdata/kubo.car", filepath.Join(lost.dir, "site.car"), 0o600))
 	w.aside(lost, 0, "import car site.car")
 	lost.switchOff()
 

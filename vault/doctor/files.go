@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"runtime"
 
-	"holdfast/internal/s3/keys"
+	"holdfast/internal/gateway/keys"
 	"holdfast/internal/system/keyfile"
 	"holdfast/vault/local"
 )

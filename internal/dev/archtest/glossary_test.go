@@ -34,7 +34,7 @@ func TestCommandsAreInTheGlossary(t *testing.T) {
 // unprinted are the enumerations that are no states for a user: those of formats and protocols, which their
 // specifications list, values of flags and names of commands, and those that only choose a sentence or a style.
 const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb internal/network.kind internal/bucket.Document internal/bucket.VersionID
-	internal/ipfs/dag.Scope ledger.Stance ledger/member.Order node/identity.KeyKind p2p.State
+	internal/gateway/ipfs/dag.Scope ledger.Stance ledger/member.Order node/identity.KeyKind p2p.State
 	cmd/holdfast/internal/cli.compat node/settings.VolumeVerb node/settings.VolumeState internal/overview.Act
 	internal/overview.Part internal/ui.tone internal/ui.setupStep vault.Outcome`
 

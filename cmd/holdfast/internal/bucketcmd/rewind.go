@@ -14,8 +14,8 @@ import (
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/bucket"
-	"holdfast/internal/bucketpast"
 	"holdfast/internal/gateway"
+	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/typed"
 )
 

@@ -7,10 +7,10 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketpast"
 	"holdfast/internal/gateway"
-	"holdfast/internal/ipfs"
-	"holdfast/internal/ipfs/dag"
+	"holdfast/internal/gateway/bucketpast"
+	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/dag"
 	"holdfast/internal/webpage"
 	"holdfast/vault"
 )

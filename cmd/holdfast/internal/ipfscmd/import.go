@@ -17,7 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/servecmd"
 	"holdfast/internal/gateway"
-	"holdfast/internal/ipfs"
+	"holdfast/internal/gateway/ipfs"
 )
 
 // maxName is the Pinning Service API's limit, in characters.

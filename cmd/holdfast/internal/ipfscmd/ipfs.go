@@ -10,8 +10,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/servecmd"
-	"holdfast/internal/ipfs"
-	"holdfast/internal/ipfs/dag"
+	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/dag"
 )
 
 // Command returns holdfast ipfs.

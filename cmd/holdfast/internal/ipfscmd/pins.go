@@ -11,8 +11,8 @@ import (
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/gateway"
-	"holdfast/internal/ipfs"
-	"holdfast/internal/ipfs/dag"
+	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/dag"
 )
 
 // pinMessage is printed by ipfs pins and import car for each pin, and by ipfs unpin as "ipfs_pin_removed".

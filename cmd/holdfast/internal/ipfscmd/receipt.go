@@ -13,8 +13,8 @@ import (
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/statuscmd"
 	"holdfast/internal/gateway"
-	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/rootreceipt"
+	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/internal/gateway/rootreceipt"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/vault/local"
 )

@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/nodecmd"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/s3/keys"
+	"holdfast/internal/gateway/keys"
 	"holdfast/internal/system/shell"
 	"holdfast/node"
 	"holdfast/node/volume"

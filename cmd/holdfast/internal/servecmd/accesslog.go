@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/s3"
+	"holdfast/internal/gateway/s3"
 )
 
 // maxLogged limits each foreign text in a line. It is that of an object's key.

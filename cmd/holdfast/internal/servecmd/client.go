@@ -4,7 +4,7 @@ import (
 	"runtime"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/s3/keys"
+	"holdfast/internal/gateway/keys"
 	"holdfast/internal/system/shell"
 )
 

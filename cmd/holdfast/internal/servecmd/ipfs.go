@@ -11,10 +11,10 @@ import (
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/gateway"
-	"holdfast/internal/ipfs"
-	"holdfast/internal/ipfs/dag"
-	"holdfast/internal/ipfs/trustless"
-	"holdfast/internal/s3/keys"
+	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/internal/gateway/ipfs/trustless"
+	"holdfast/internal/gateway/keys"
 )
 
 // ipfsListen is where the IPFS door listens by default.

@@ -14,7 +14,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/internal/gateway"
-	"holdfast/internal/s3/keys"
+	"holdfast/internal/gateway/keys"
 	"holdfast/internal/typed"
 )
 

@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/internal/gateway"
-	"holdfast/internal/s3/keys"
+	"holdfast/internal/gateway/keys"
 )
 
 // S3Listen is where the S3 door listens by default.

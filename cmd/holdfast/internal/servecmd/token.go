@@ -14,8 +14,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/internal/gateway"
-	"holdfast/internal/ipfs/pinning"
-	"holdfast/internal/s3/keys"
+	"holdfast/internal/gateway/ipfs/pinning"
+	"holdfast/internal/gateway/keys"
 	"holdfast/internal/system/shell"
 )
 

@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
-	"holdfast/internal/bucketpast"
+	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckettree"
 	"holdfast/internal/vault/bucketview"

@@ -3,7 +3,7 @@ package statuscmd
 import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/rootreceipt"
+	"holdfast/internal/gateway/rootreceipt"
 	"holdfast/ledger"
 )
 

@@ -1,0 +1,114 @@
+package bucketpast
+
+import (
+	"context"
+	"encoding/binary"
+	"errors"
+	"fmt"
+	"time"
+
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+)
+
+const (
+	day        = 24 * time.Hour
+	lookEvery  = time.Minute
+	retryAfter = time.Hour
+
+	// upkeepKey is that of the row which says when the last whole round began.
+	upkeepKey = "u"
+)
+
+// Vault is what *bucketvault.Vault has beyond the ledger of a table.
+type Vault interface {
+	tablestore.Ledger
+	Charter() ledger.Charter
+	Holds(ctx context.Context) (map[ident.CID]ledger.Kept, error)
+	Delete(ctx context.Context, d bucketvault.Deletion) (bucketvault.Deleted, error)
+}
+
+// Keeper looks after the past of the buckets at their writer. It is safe for concurrent use.
+type Keeper struct {
+	store   *tablestore.Store
+	vault   Vault
+	holding chan struct{} // is taken while holds are made
+}
+
+// New returns the Keeper of a store and its ledger. A store has only one.
+func New(s *tablestore.Store, v Vault) *Keeper { return &Keeper{s, v, make(chan struct{}, 1)} }
+
+// Report is what one round of upkeep has done.
+type Report struct {
+	Compacted tablestore.Compacted
+	Held      int // locked versions that got new holds
+	Deleted   bucketvault.Deleted
+}
+
+// Upkeep compacts, makes holds and asks for routine expiry. A step that fails does not stop the others. Compaction
+// comes first, so that a hold keeps little dead content.
+func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
+	began := k.vault.Now()
+	if r.Compacted, err = k.store.Compact(ctx); err != nil {
+		err = fmt.Errorf("compact the logs: %w", err)
+	}
+	var holding, expiring error
+	r.Held, holding = k.holdLocked(ctx)
+	r.Deleted, expiring = expire(ctx, k.vault)
+	if err := errors.Join(err, holding, expiring); err != nil {
+		return r, err
+	}
+	return r, k.store.Update(ctx, func(tx table.Tx) error {
+		tx.Put(table.Row{Key: []byte(upkeepKey), Value: binary.BigEndian.AppendUint64(nil, uint64(began.UnixMilli()))})
+		return nil
+	})
+}
+
+// Run calls Upkeep whenever it is due and the store writes, and done after each round. It returns when ctx ends.
+func (k *Keeper) Run(ctx context.Context, done func(Report, error)) {
+	tick := time.NewTicker(lookEvery)
+	defer tick.Stop()
+	var failed time.Time
+	for ctx.Err() == nil {
+		// Full nodes refuse writes, and only expiry can make room.
+		state, every := k.store.State(), period(k.vault.Charter().Terms())
+		if !state.Stale && time.Since(failed) >= min(every, retryAfter) && k.due(ctx, every) {
+			r, err := k.Upkeep(ctx)
+			if err != nil {
+				failed = time.Now()
+			}
+			if ctx.Err() == nil {
+				done(r, err)
+			}
+		}
+		select {
+		case <-ctx.Done():
+		case <-tick.C:
+		}
+	}
+}
+
+// period returns the time between two rounds.
+//
+// SPEC: Upkeep runs once a day, and twice within the retention and within `after` if those are shorter than two days.
+func period(t ledger.Terms) time.Duration {
+	every := day
+	for _, d := range []time.Duration{t.Retention, time.Duration(t.Expiry.After) * time.Second} {
+		if d > 0 {
+			every = min(every, d/2)
+		}
+	}
+	return every
+}
+
+// due is also true if the last round lies ahead, since a clock has jumped.
+func (k *Keeper) due(ctx context.Context, every time.Duration) bool {
+	row, _, err := tablestore.Paged(ctx, k.store).Get([]byte(upkeepKey))
+	if err != nil || len(row.Value) != 8 {
+		return err == nil
+	}
+	return k.vault.Now().Sub(time.UnixMilli(int64(binary.BigEndian.Uint64(row.Value)))).Abs() >= every
+}

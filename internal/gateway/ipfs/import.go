@@ -1,0 +1,77 @@
+package ipfs
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"io"
+
+	"github.com/ipfs/go-cid"
+
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/gateway/ipfs/dag"
+)
+
+// Imported is the result of Import.
+type Imported struct {
+	Read, Added Size  // the blocks in the CAR, and those of them that were new
+	Pins        []Pin // of the complete roots
+}
+
+// Import stores the blocks of a CAR, and pins its roots under a name. A faulty CAR gives no pin. Each incomplete
+// root gives an error that wraps a dag.MissingError; its blocks stay for a while, so another CAR can complete it.
+func Import(ctx context.Context, s table.Store, car io.Reader, name string, limits dag.Limits) (Imported, error) {
+	var result Imported
+	w := &writer{store: s}
+	roots, err := dag.ReadCAR(car, limits, func(b dag.Block) error {
+		result.Read.add(b)
+		return cmp.Or(ctx.Err(), w.add(ctx, b))
+	})
+	if err == nil {
+		err = w.flush(ctx)
+	}
+	if err = cmp.Or(err, w.wait()); err != nil {
+		return result, err
+	}
+	result.Added = w.added
+	var errs []error
+	for _, root := range roots {
+		if p, err := PinStored(ctx, s, root, name, limits); err != nil {
+			errs = append(errs, fmt.Errorf("%s is not pinned: %w", root, err))
+		} else {
+			result.Pins = append(result.Pins, p)
+		}
+	}
+	return result, errors.Join(errs...)
+}
+
+// PinStored pins a root whose blocks are all in the table. If it is pinned under that name, it returns that pin.
+func PinStored(ctx context.Context, s table.Store, root cid.Cid, name string, limits dag.Limits) (Pin, error) {
+	p := Pin{Root: root, Name: name, Status: Pinned}
+	var same string
+	for old, err := range Pins(ctx, s) {
+		if err != nil {
+			return Pin{}, err
+		}
+		if old.Root == root && old.Name == name && old.Status == Pinned {
+			same = old.ID
+		}
+	}
+	err := keep(ctx, s, func() error {
+		size, err := Measure(ctx, Blocks(s), root, limits, nil)
+		p.Blocks, p.Bytes = size.Blocks, size.Bytes
+		return err
+	}, func(e editor) error {
+		old, err := findPin(e.Bucket, same)
+		if errors.Is(err, ErrNoPin) {
+			return e.addPin(&p)
+		}
+		p = old
+		return err
+	})
+	if err != nil {
+		return Pin{}, err
+	}
+	return p, nil
+}

@@ -1,0 +1,153 @@
+package trustless
+
+import (
+	"bytes"
+	"crypto/sha256"
+	"errors"
+	"fmt"
+	"mime"
+	"net/http"
+	"strings"
+	"time"
+
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/dag"
+)
+
+const (
+	maxRequests = 32          // that are answered at once; others wait
+	patience    = time.Minute // for a turn, and for a client to take one block
+)
+
+// Handler serves the published roots of a table below /ipfs/.
+type Handler struct {
+	source dag.Source
+	report func(error)
+	turns  chan struct{}
+}
+
+// NewHandler returns a gateway. Report gets the table's failures, concurrently; it may be nil.
+func NewHandler(r table.Reader, report func(error)) *Handler {
+	return &Handler{ipfs.Public(r), report, make(chan struct{}, maxRequests)}
+}
+
+func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	w.Header().Set("Access-Control-Allow-Origin", "*")
+	w.Header().Set("Access-Control-Expose-Headers", "*")
+	w.Header().Set("Vary", "Accept")
+	if r.Method != http.MethodGet && r.Method != http.MethodHead {
+		w.Header().Set("Allow", "GET, HEAD")
+		http.Error(w, "this gateway only reads", http.StatusMethodNotAllowed)
+		return
+	}
+	q, err := parse(r)
+	if errors.Is(err, errFormat) {
+		http.Error(w, err.Error(), http.StatusNotAcceptable)
+		return
+	} else if err != nil {
+		http.Error(w, err.Error(), http.StatusBadRequest)
+		return
+	}
+	select {
+	case h.turns <- struct{}{}:
+		defer func() { <-h.turns }()
+		h.serve(w, r, q)
+	case <-time.After(patience):
+		w.Header().Set("Retry-After", "10")
+		http.Error(w, "this gateway is busy", http.StatusTooManyRequests)
+	case <-r.Context().Done():
+	}
+}
+
+func (h *Handler) serve(w http.ResponseWriter, r *http.Request, q request) {
+	target, err := dag.Resolve(r.Context(), h.source, q.root, q.path)
+	if err != nil {
+		status, text := h.judge(r, err)
+		http.Error(w, text, status)
+		return
+	}
+	describe(w.Header(), r, q, target)
+	out := patient{w}
+	defer func() { _ = http.NewResponseController(w).SetWriteDeadline(time.Time{}) }()
+	switch match := r.Header.Get("If-None-Match"); {
+	case q.format == "raw":
+		http.ServeContent(out, r, "", time.Time{}, bytes.NewReader(target.Block.Data))
+	case match == "*" || strings.Contains(match, w.Header().Get("Etag")):
+		w.WriteHeader(http.StatusNotModified)
+	case r.Method == http.MethodGet:
+		walker := dag.Walker{Source: h.source}
+		if !q.dups {
+			walker.Seen = dag.Set{}
+		}
+		err := dag.WriteCAR(out, target.Block.CID, func(put func(dag.Block) error) error {
+			return walker.Select(r.Context(), target, q.scope, q.bytes, func(b dag.Block) error {
+				if dag.Inline(b.CID) {
+					return nil
+				}
+				return put(b)
+			})
+		})
+		if err != nil {
+			h.judge(r, err)
+			panic(http.ErrAbortHandler) // a client must not take a part for the whole
+		}
+	}
+}
+
+// judge returns the answer to an error, and reports one that is not the client's.
+func (h *Handler) judge(r *http.Request, err error) (status int, text string) {
+	var missing *dag.MissingError
+	switch {
+	case errors.As(err, &missing), errors.Is(err, dag.ErrNoPath):
+		return http.StatusNotFound, "not found"
+	case errors.Is(err, dag.ErrInvalid), errors.Is(err, dag.ErrUnsupported), errors.Is(err, dag.ErrLimit):
+		return http.StatusBadRequest, err.Error()
+	case h.report != nil && r.Context().Err() == nil:
+		h.report(err)
+	}
+	return http.StatusServiceUnavailable, "the blocks cannot be read now"
+}
+
+func describe(h http.Header, r *http.Request, q request, t dag.Target) {
+	kind, name, tag := rawType, t.Block.CID.String()+".bin", t.Block.CID.String()+".raw"
+	if q.format == "car" {
+		kind, name = carType+"; version=1; order=dfs; dups=n", q.root.String()+".car"
+		if q.dups {
+			kind = carType + "; version=1; order=dfs; dups=y"
+		}
+		sum := sha256.Sum256(fmt.Appendf(nil, "%q %s %v %t", q.path, q.scope, q.bytes, q.dups))
+		tag = fmt.Sprintf("%s.%x", name, sum[:8])
+		h.Set("Accept-Ranges", "none")
+	}
+	query := r.URL.Query()
+	if given := query.Get("filename"); given != "" {
+		name = given
+	}
+	if !query.Has("format") {
+		query.Set("format", q.format)
+		if q.dups {
+			query.Set("car-dups", "y")
+		}
+		h.Set("Content-Location", r.URL.EscapedPath()+"?"+query.Encode())
+	}
+	roots := make([]string, len(t.Roots))
+	for i, c := range t.Roots {
+		roots[i] = c.String()
+	}
+	h.Set("Content-Type", kind)
+	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+	h.Set("Etag", `"`+tag+`"`)
+	h.Set("Cache-Control", "public, max-age=29030400, immutable")
+	h.Set("X-Content-Type-Options", "nosniff")
+	h.Set("X-Ipfs-Path", r.URL.EscapedPath())
+	h.Set("X-Ipfs-Roots", strings.Join(roots, ","))
+}
+
+// patient gives up on a client that has stopped reading.
+type patient struct{ http.ResponseWriter }
+
+func (p patient) Write(data []byte) (int, error) {
+	_ = http.NewResponseController(p.ResponseWriter).SetWriteDeadline(time.Now().Add(patience)) // not every writer has deadlines
+	return p.ResponseWriter.Write(data)
+}

@@ -1,0 +1,26 @@
+package s3
+
+import (
+	"testing"
+
+	"holdfast/internal/bucket"
+	"holdfast/internal/gateway/keys"
+)
+
+func TestAKeyThatLostItsRightsKeepsNoObject(t *testing.T) {
+	c := &call{Handler: &Handler{}, who: &keys.Key{Name: "app", CreateBuckets: true}}
+	written, err := cannedACL("private", "app", "shop")
+	if err != nil {
+		t.Fatal(err)
+	}
+	b := &bucket.Bucket{Name: "photos", Settings: bucket.Settings{ACL: bucket.ACL{Owner: "shop"}}}
+	for _, p := range []bucket.Permission{bucket.MayRead, bucket.MayWriteACL} {
+		if c.granted(b, written, p) {
+			t.Errorf("without a right or a grant in the bucket, the key has the permission %d", p)
+		}
+	}
+	b.ACL.Grants = []bucket.Grant{{User: "app", Permission: bucket.MayWrite}}
+	if !c.granted(b, written, bucket.MayRead) {
+		t.Error("a key that may write by a grant cannot read its own object")
+	}
+}
