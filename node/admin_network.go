@@ -9,8 +9,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
-	"holdfast/internal/network/keeper"
 	"holdfast/internal/network/networkrpc"
+	"holdfast/internal/node/keeper"
 	"holdfast/internal/wire"
 )
 

@@ -14,7 +14,7 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
-	"holdfast/internal/network/keeper"
+	"holdfast/internal/node/keeper"
 	"holdfast/node/catchup"
 	"holdfast/node/clock"
 	"holdfast/node/drain"

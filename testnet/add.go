@@ -10,7 +10,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/network/keeper"
+	"holdfast/internal/node/keeper"
 	"holdfast/node/identity"
 	"holdfast/node/settings"
 )

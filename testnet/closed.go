@@ -6,8 +6,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
-	"holdfast/internal/network/keeper"
 	"holdfast/internal/network/pass"
+	"holdfast/internal/node/keeper"
 	"holdfast/node/identity"
 )
 

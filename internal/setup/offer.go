@@ -11,7 +11,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/pass"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/p2p"

@@ -10,7 +10,7 @@ import (
 	"slices"
 
 	"holdfast/internal/network/pass"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"
 	"holdfast/vault/local"

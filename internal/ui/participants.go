@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/network/pass"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 )
 
 const networkEvery = time.Minute

@@ -15,7 +15,7 @@ import (
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/fan"
 	"holdfast/internal/invitation"
-	"holdfast/internal/nodehost"
+	"holdfast/internal/node/nodehost"
 	"holdfast/testnet"
 	"holdfast/testnet/internal/street"
 )

@@ -11,7 +11,7 @@ import (
 	"time"
 
 	"holdfast/internal/dev/effort"
-	"holdfast/internal/nodehost"
+	"holdfast/internal/node/nodehost"
 )
 
 func put(t *testing.T, path, text string) {

@@ -8,7 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/nodehost"
+	"holdfast/internal/node/nodehost"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/local"
 )

@@ -3,11 +3,11 @@ package exit
 import (
 	"holdfast/internal/invitation"
 	"holdfast/internal/network"
-	"holdfast/internal/network/join"
-	"holdfast/internal/network/keeper"
 	"holdfast/internal/network/networkrpc"
 	"holdfast/internal/network/pass"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/join"
+	"holdfast/internal/node/keeper"
+	"holdfast/internal/node/site"
 	"holdfast/p2p/shardrpc"
 )
 

@@ -8,7 +8,7 @@ import (
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 )
 
 // claimMessage is printed by network claim once a node has the claim on disk.

@@ -7,7 +7,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/network"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 	"holdfast/node/peers"
 	"holdfast/node/wayin"
 	"holdfast/p2p"

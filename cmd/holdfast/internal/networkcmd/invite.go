@@ -9,8 +9,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/nodecmd"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/network/keeper"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/keeper"
+	"holdfast/internal/node/site"
 	"holdfast/internal/typed"
 )
 

@@ -10,8 +10,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/invitation"
 	"holdfast/internal/network"
-	"holdfast/internal/network/join"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/join"
+	"holdfast/internal/node/site"
 )
 
 func networkJoin(a *cli.App) *cobra.Command {

@@ -10,7 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/nodecmd"
 	"holdfast/internal/network"
 	"holdfast/internal/network/pass"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 	"holdfast/node"
 	"holdfast/node/settings"
 )

@@ -11,7 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/nodecmd"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 	"holdfast/internal/typed"
 	"holdfast/node/identity"
 	"holdfast/node/settings"

@@ -12,7 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/network"
 	"holdfast/internal/network/overview"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 )
 
 func networkStatus(a *cli.App) *cobra.Command {

@@ -3,7 +3,7 @@ package networkcmd
 import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/network"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 )
 
 // statusMessage is printed by network status.

@@ -9,7 +9,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/overview"
-	"holdfast/internal/network/site"
+	"holdfast/internal/node/site"
 	"holdfast/node"
 )
 

@@ -9,7 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/unattended"
-	"holdfast/internal/nodehost"
+	"holdfast/internal/node/nodehost"
 	"holdfast/internal/system/timer"
 	"holdfast/node"
 	"holdfast/node/identity"

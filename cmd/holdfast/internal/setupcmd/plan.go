@@ -13,7 +13,7 @@ import (
 	"holdfast/cmd/holdfast/internal/guardiancmd"
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/internal/ident"
-	"holdfast/internal/nodehost"
+	"holdfast/internal/node/nodehost"
 	"holdfast/internal/setup"
 	"holdfast/internal/typed"
 	"holdfast/ledger"

@@ -13,7 +13,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/race"
-	"holdfast/internal/network/keeper"
+	"holdfast/internal/node/keeper"
 	"holdfast/internal/notify/mailtest"
 	"holdfast/internal/webpage/pagetest"
 	"holdfast/node"

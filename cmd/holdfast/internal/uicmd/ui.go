@@ -12,7 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/watchcmd"
-	"holdfast/internal/nodehost"
+	"holdfast/internal/node/nodehost"
 	"holdfast/internal/ui"
 	"holdfast/internal/webpage"
 	"holdfast/vault/jobs"

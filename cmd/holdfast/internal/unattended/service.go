@@ -12,7 +12,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/internal/nodehost"
+	"holdfast/internal/node/nodehost"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/timer"
 )

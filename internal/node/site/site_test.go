@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/network/join"
+	"holdfast/internal/node/join"
 	"holdfast/node"
 	"holdfast/node/settings"
 	"holdfast/node/volume"

@@ -9,8 +9,8 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/network/keeper"
 	"holdfast/internal/network/pass"
+	"holdfast/internal/node/keeper"
 	"holdfast/node"
 	"holdfast/node/peers"
 	"holdfast/node/settings"

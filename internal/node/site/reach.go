@@ -6,7 +6,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/network/keeper"
+	"holdfast/internal/node/keeper"
 	"holdfast/node"
 	"holdfast/node/settings"
 	"holdfast/node/wayin"

@@ -9,10 +9,10 @@ import (
 
 	"holdfast/internal/invitation"
 	"holdfast/internal/network"
-	"holdfast/internal/network/join"
-	"holdfast/internal/network/keeper"
 	"holdfast/internal/network/pass"
-	"holdfast/internal/nodehost"
+	"holdfast/internal/node/join"
+	"holdfast/internal/node/keeper"
+	"holdfast/internal/node/nodehost"
 	"holdfast/internal/typed"
 	"holdfast/node"
 	"holdfast/node/identity"

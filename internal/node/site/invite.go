@@ -6,7 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/invitation"
-	"holdfast/internal/network/keeper"
+	"holdfast/internal/node/keeper"
 	"holdfast/node"
 	"holdfast/node/wayin"
 )

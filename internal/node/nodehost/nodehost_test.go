@@ -60,7 +60,7 @@ func TestIsTemporary(t *testing.T) {
 
 // The unit of docs/ops is the package's, is one that systemd takes, and keeps its exposure low.
 func TestUnit(t *testing.T) {
-	const page = "../../docs/ops/holdfast-node.service"
+	const page = "../../../docs/ops/holdfast-node.service"
 	if os.Getenv("HOLDFAST_WRITE_DOCS") == "1" {
 		if err := os.WriteFile(page, []byte(UnitText()), 0o644); err != nil {
 			t.Fatal(err)
