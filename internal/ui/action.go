@@ -6,8 +6,8 @@ import (
 	"net/http"
 	"slices"
 
-	"holdfast/internal/invitation"
-	"holdfast/internal/mailbox"
+	"holdfast/internal/network/invitation"
+	"holdfast/internal/network/mailbox"
 	"holdfast/internal/vault/invite"
 	"holdfast/ledger"
 	"holdfast/p2p"

@@ -4,7 +4,7 @@ import (
 	"context"
 	"net/http"
 
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"
 )

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/overview"
 	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"

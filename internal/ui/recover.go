@@ -11,7 +11,7 @@ import (
 	"sync"
 
 	"holdfast/internal/fan"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/vault/invite"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"

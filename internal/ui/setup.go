@@ -8,7 +8,7 @@ import (
 	"strings"
 	"sync"
 
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/setup"
 	"holdfast/internal/typed"

@@ -6,7 +6,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/relays"
+	"holdfast/internal/network/relays"
 	"holdfast/p2p"
 )
 

@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/relays"
+	"holdfast/internal/network/relays"
 	"holdfast/ledger"
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"

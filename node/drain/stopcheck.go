@@ -10,7 +10,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
-	"holdfast/internal/relays"
+	"holdfast/internal/network/relays"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/node/audit"

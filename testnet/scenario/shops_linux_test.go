@@ -14,7 +14,7 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/fan"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/node/nodehost"
 	"holdfast/testnet"
 	"holdfast/testnet/internal/street"

@@ -7,7 +7,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/relays"
+	"holdfast/internal/network/relays"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
 	"holdfast/vault/holders"

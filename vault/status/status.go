@@ -10,7 +10,7 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/relays"
+	"holdfast/internal/network/relays"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"

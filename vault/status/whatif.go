@@ -9,7 +9,7 @@ import (
 	"strings"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/relays"
+	"holdfast/internal/network/relays"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"

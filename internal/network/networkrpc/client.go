@@ -6,8 +6,8 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
 	"holdfast/internal/network"
+	"holdfast/internal/network/invitation"
 	"holdfast/p2p"
 	"holdfast/p2p/rpc"
 )

@@ -4,8 +4,8 @@ import (
 	"errors"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
 	"holdfast/internal/network"
+	"holdfast/internal/network/invitation"
 	"holdfast/p2p/rpc"
 )
 

@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
 	"holdfast/internal/network"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/wire"
 	"holdfast/p2p/rpc"
 )

@@ -9,8 +9,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
 	"holdfast/internal/network"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/networkrpc"
 	"holdfast/internal/network/pass"
 	"holdfast/p2p"

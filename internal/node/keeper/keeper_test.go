@@ -10,8 +10,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
 	"holdfast/internal/network"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/networkrpc"
 	"holdfast/ledger"
 )

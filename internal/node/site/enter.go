@@ -7,8 +7,8 @@ import (
 	"os"
 	"time"
 
-	"holdfast/internal/invitation"
 	"holdfast/internal/network"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/join"
 	"holdfast/internal/node/keeper"

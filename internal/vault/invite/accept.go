@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/vault/guardian"
 )
 

@@ -6,7 +6,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/seal"
 	"holdfast/vault/devices"
 	"holdfast/vault/guardian"

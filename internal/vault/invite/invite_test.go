@@ -12,8 +12,8 @@ import (
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
-	"holdfast/internal/mailbox"
+	"holdfast/internal/network/invitation"
+	"holdfast/internal/network/mailbox"
 	"holdfast/internal/wire"
 	"holdfast/ledger"
 	"holdfast/p2p"

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/p2p"
 	"holdfast/vault/guardian"
 	"holdfast/vault/lookup"

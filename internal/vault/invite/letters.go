@@ -6,7 +6,7 @@ import (
 	"unicode"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/wire"
 	"holdfast/seal"
 )

@@ -9,7 +9,7 @@ import (
 
 	"holdfast/internal/fan"
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/typed"
 	"holdfast/vault/guardian"

@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
-	"holdfast/internal/mailbox"
+	"holdfast/internal/network/invitation"
+	"holdfast/internal/network/mailbox"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/seal"

@@ -1,8 +1,8 @@
 package exit
 
 import (
-	"holdfast/internal/invitation"
 	"holdfast/internal/network"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/networkrpc"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/join"

@@ -9,7 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/invite"
 	"holdfast/internal/visible"

@@ -11,8 +11,8 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/invitation"
-	"holdfast/internal/mailbox"
+	"holdfast/internal/network/invitation"
+	"holdfast/internal/network/mailbox"
 	"holdfast/internal/vault/invite"
 )
 

@@ -16,7 +16,7 @@ import (
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/p2p"

@@ -12,7 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/guardiancmd"
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/internal/ident"
-	"holdfast/internal/invitation"
+	"holdfast/internal/network/invitation"
 	"holdfast/internal/vault/invite"
 	"holdfast/internal/visible"
 	"holdfast/vault/catalog"
