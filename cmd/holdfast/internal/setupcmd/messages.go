@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/setup"
+	"holdfast/internal/app/setup"
 	"holdfast/vault/jobs"
 )
 

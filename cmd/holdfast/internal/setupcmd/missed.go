@@ -4,8 +4,8 @@ import (
 	"slices"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/app/setup"
 	"holdfast/internal/ident"
-	"holdfast/internal/setup"
 	"holdfast/internal/vault/follow"
 	"holdfast/vault/holders"
 )

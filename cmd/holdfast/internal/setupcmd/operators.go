@@ -9,10 +9,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/app/setup"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/node/site"
-	"holdfast/internal/setup"
 	"holdfast/internal/visible"
 	"holdfast/vault/holders"
 )

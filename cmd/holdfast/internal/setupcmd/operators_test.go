@@ -5,8 +5,8 @@ import (
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/app/setup"
 	"holdfast/internal/ident"
-	"holdfast/internal/setup"
 )
 
 func TestNamedOperatorIsNotLeftOut(t *testing.T) {

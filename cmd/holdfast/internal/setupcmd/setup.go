@@ -14,8 +14,8 @@ import (
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/cmd/holdfast/internal/watchcmd"
+	"holdfast/internal/app/setup"
 	"holdfast/internal/notify"
-	"holdfast/internal/setup"
 	"holdfast/vault/local"
 )
 

@@ -12,8 +12,8 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/cmd/holdfast/internal/watchcmd"
+	"holdfast/internal/app/setup"
 	"holdfast/internal/notify"
-	"holdfast/internal/setup"
 	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
 )

@@ -9,7 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
-	"holdfast/internal/setup"
+	"holdfast/internal/app/setup"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"

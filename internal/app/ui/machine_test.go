@@ -15,7 +15,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/internal/vault/restore"
 	"holdfast/internal/webpage"
 	"holdfast/ledger"

@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/vault/browse"
 	"holdfast/vault/past"
 	"holdfast/vault/snapshot"

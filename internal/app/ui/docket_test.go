@@ -11,8 +11,8 @@ import (
 	"testing"
 	"time"
 
+	"holdfast/internal/app/overview"
 	"holdfast/internal/ident"
-	"holdfast/internal/overview"
 	"holdfast/ledger"
 	"holdfast/p2p/mailrpc"
 	"holdfast/vault/guardian"

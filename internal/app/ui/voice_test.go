@@ -41,8 +41,8 @@ func TestEveryKeyExists(t *testing.T) {
 	}
 	for _, c := range [][3]string{
 		{"verdict_", "vault/status", "Verdict"}, {"next_", "vault/status", "StepKind"}, {"state_", "ledger", "CaseState"}, {"request_", "ledger", "RequestKind"},
-		{"rights_", "ledger", "Rights"}, {"job_", "vault/jobs", "Result"}, {"unseen_", "internal/overview", "Part"},
-		{"buckets_", "internal/vault/bucketview", "Alarm"}, {"rule_", "vault/visit", "Rule"}, {"invited_", "internal/vault/invite", "State"}, {"reach_", "internal/network/overview", "Reach"}, {"step_", "internal/ui", "setupStep"},
+		{"rights_", "ledger", "Rights"}, {"job_", "vault/jobs", "Result"}, {"unseen_", "internal/app/overview", "Part"},
+		{"buckets_", "internal/vault/bucketview", "Alarm"}, {"rule_", "vault/visit", "Rule"}, {"invited_", "internal/vault/invite", "State"}, {"reach_", "internal/network/overview", "Reach"}, {"step_", "internal/app/ui", "setupStep"},
 	} {
 		for _, value := range constantsOf(t, c[1], c[2]) {
 			keys = append(keys, c[0]+value)
@@ -57,7 +57,7 @@ func TestEveryKeyExists(t *testing.T) {
 
 // constantsOf returns the values of a package's string constants of one type.
 func constantsOf(t *testing.T, dir, kind string) (values []string) {
-	names, _ := filepath.Glob("../../" + dir + "/*.go")
+	names, _ := filepath.Glob("../../../" + dir + "/*.go")
 	for _, name := range names {
 		if strings.HasSuffix(name, "_test.go") {
 			continue

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/node"
 )
 

@@ -5,7 +5,7 @@ import (
 	"net/http"
 	"slices"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/ledger"
 	"holdfast/vault/requests"
 )

@@ -7,7 +7,7 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/vault/tree"
 )
 

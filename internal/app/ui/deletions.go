@@ -3,7 +3,7 @@ package ui
 import (
 	"net/http"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/ledger"
 )
 

@@ -4,7 +4,7 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/internal/webpage"
 	"holdfast/ledger"
 	"holdfast/vault/visit"

@@ -3,7 +3,7 @@ package ui
 import (
 	"slices"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/status"

@@ -5,7 +5,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 )
 
 // The measures of the drawings, in the units of their viewBox.

@@ -11,7 +11,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/jobs"
@@ -121,7 +121,7 @@ func TestThePageHasEveryAlarmOfStatus(t *testing.T) {
 		want[function] = len(alarms)
 	}
 	got := map[string]int{}
-	files, _ := filepath.Glob("../../cmd/holdfast/internal/statuscmd/status*.go") // none fails below
+	files, _ := filepath.Glob("../../../cmd/holdfast/internal/statuscmd/status*.go") // none fails below
 	for _, name := range files {
 		if strings.HasSuffix(name, "_test.go") {
 			continue

@@ -9,9 +9,9 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/app/overview"
 	"holdfast/internal/bg"
 	"holdfast/internal/ident"
-	"holdfast/internal/overview"
 	"holdfast/internal/vault/invite"
 	"holdfast/internal/vault/restore"
 	"holdfast/internal/webpage"

@@ -8,7 +8,7 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/vault/catalog"
 	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"

@@ -8,9 +8,9 @@ import (
 	"strings"
 	"sync"
 
+	"holdfast/internal/app/setup"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/network/pass"
-	"holdfast/internal/setup"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/invite"
 )

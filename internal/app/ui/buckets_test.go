@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/vault/tree"
 	"holdfast/vault/tree/treetest"
 )

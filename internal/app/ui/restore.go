@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault/snapshot"
 	"holdfast/vault/tree"

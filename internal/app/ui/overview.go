@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/overview"
+	"holdfast/internal/app/overview"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 )

@@ -7,9 +7,9 @@ import (
 	"slices"
 	"time"
 
+	"holdfast/internal/app/overview"
 	"holdfast/internal/ident"
 	"holdfast/internal/network/invitation"
-	"holdfast/internal/overview"
 	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"
 	"holdfast/vault/visit"
