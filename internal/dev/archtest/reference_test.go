@@ -11,7 +11,7 @@ import (
 // programSources returns the Go files of the program, without tests and the tools that build or test it.
 func programSources(t *testing.T) map[string]string {
 	t.Helper()
-	files, tools := readFiles(t, ".go"), regexp.MustCompile(`_test\.go$|test/|^testnet/|^ledger/schedule/|^internal/(dist|reference|weakened)/`)
+	files, tools := readFiles(t, ".go"), regexp.MustCompile(`_test\.go$|test/|^testnet/|^ledger/schedule/|^internal/dev/(dist|reference|weakened)/`)
 	maps.DeleteFunc(files, func(name, _ string) bool { return tools.MatchString(name) })
 	return files
 }
