@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/roots"
 )
 
 // Pin is a pin as commands get it. A published root that has no pin has only Root and Published.
@@ -37,7 +38,7 @@ func listPins() Task[struct{}, table.State] {
 }
 
 func eachPin(ctx context.Context, r table.Reader, to *json.Encoder) error {
-	published, err := ipfs.Published(ctx, r)
+	published, err := roots.Published(ctx, r)
 	if err != nil {
 		return err
 	}

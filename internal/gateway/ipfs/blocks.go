@@ -10,6 +10,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/internal/gateway/ipfs/roots"
 )
 
 // readBytes is how much one call of Get reads, apart from its last block.
@@ -41,7 +42,7 @@ func (s source) Get(ctx context.Context, cids []cid.Cid, linksOnly bool) ([]dag.
 				return err
 			case o == nil:
 				blocks = append(blocks, dag.Block{CID: c, Absent: true})
-			case linksOnly && (c.Type() == cid.Raw || noteOf(o) == leafNote(c)):
+			case linksOnly && (c.Type() == cid.Raw || roots.Note(o) == leafNote(c)):
 				blocks = append(blocks, dag.Block{CID: c, Size: o.Size, Bare: true})
 			default:
 				blocks, size = append(blocks, dag.Block{CID: c, Size: o.Size}), size+o.Size

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/internal/gateway/ipfs/roots"
 )
 
 // How long a block stays after it was last offered or needed.
@@ -51,7 +52,7 @@ func (c *collector) mark(ctx context.Context) (err error) {
 	}
 	// A root that loses its pin or mark meanwhile is among the released ones, which come last.
 	for _, prefix := range []string{pinRows, publishedRows, releasedRows} {
-		for o, err := range objects(ctx, c.store, prefix) {
+		for o, err := range roots.Objects(ctx, c.store, prefix) {
 			if err == nil {
 				err = c.follow(ctx, prefix, o)
 			}
@@ -97,7 +98,7 @@ func (c *collector) unused(o *bucket.Object) bool {
 
 func (c *collector) sweep(ctx context.Context, prefix string) error {
 	var keys []string
-	for o, err := range objects(ctx, c.store, prefix) {
+	for o, err := range roots.Objects(ctx, c.store, prefix) {
 		if err == nil && c.unused(o) {
 			if keys = append(keys, o.Key); len(keys) == batchRows {
 				keys, err = nil, c.remove(ctx, keys)

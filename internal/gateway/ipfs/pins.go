@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/internal/gateway/ipfs/roots"
 )
 
 // Refusals.
@@ -51,7 +52,7 @@ type Pin struct {
 
 func decodePin(o *bucket.Object) (p Pin, err error) {
 	p.ID = strings.TrimPrefix(o.Key, pinRows)
-	if err := json.Unmarshal([]byte(noteOf(o)), &p); err != nil {
+	if err := json.Unmarshal([]byte(roots.Note(o)), &p); err != nil {
 		return p, fmt.Errorf("read pin %q: %w", p.ID, err)
 	}
 	return p, nil
@@ -141,7 +142,7 @@ func GetPin(ctx context.Context, r table.Reader, id string) (p Pin, err error) {
 // Pins yields all pins, the newest first. Nothing follows an error.
 func Pins(ctx context.Context, r table.Reader) iter.Seq2[Pin, error] {
 	return func(yield func(Pin, error) bool) {
-		for o, err := range objects(ctx, r, pinRows) {
+		for o, err := range roots.Objects(ctx, r, pinRows) {
 			var p Pin
 			if err == nil {
 				p, err = decodePin(o)

@@ -61,21 +61,6 @@ func Unpublish(ctx context.Context, s table.Store, root cid.Cid) error {
 	})
 }
 
-// Published returns the published roots.
-func Published(ctx context.Context, r table.Reader) (roots []cid.Cid, err error) {
-	for o, err := range objects(ctx, r, publishedRows) {
-		if err != nil {
-			return nil, err
-		}
-		root, err := dag.Parse(noteOf(o))
-		if err != nil {
-			return nil, err
-		}
-		roots = append(roots, root)
-	}
-	return roots, nil
-}
-
 // Public returns the blocks of published roots. All others are absent: their rows are not even looked up.
 func Public(r table.Reader) dag.Source { return source{r, findPublic} }
 

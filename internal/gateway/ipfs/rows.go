@@ -4,27 +4,27 @@ import (
 	"context"
 	"encoding/base32"
 	"errors"
-	"iter"
 	"strconv"
 
 	"github.com/ipfs/go-cid"
 
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/gateway/ipfs/roots"
 )
 
 // Bucket is the reserved bucket. S3 clients cannot reach it.
-const Bucket = "_ipfs"
+const Bucket = roots.Bucket
 
 // The keys of its objects, or what they begin with.
 const (
-	blockRows     = "block/"     // then the multihash
-	pinRows       = "pin/"       // then the request's ID
-	publishedRows = "published/" // then the root
-	publicRows    = "public/"    // then the multihash, a slash, and a root that has the block
-	releasedRows  = "released/"  // then a root that was pinned or published until the row's time
-	rootedRow     = "rooted"     // the last transaction that pinned or published a root
-	sweptRow      = "swept"      // the last transaction in which Collect removed rows
+	pinRows       = roots.PinRows
+	publishedRows = roots.PublishedRows
+	blockRows     = "block/"    // then the multihash
+	publicRows    = "public/"   // then the multihash, a slash, and a root that has the block
+	releasedRows  = "released/" // then a root that was pinned or published until the row's time
+	rootedRow     = "rooted"    // the last transaction that pinned or published a root
+	sweptRow      = "swept"     // the last transaction in which Collect removed rows
 )
 
 // batchRows is how many rows one transaction changes at most.
@@ -75,17 +75,6 @@ func find(b *bucket.Bucket, key string) (*bucket.Object, error) {
 	return o, err
 }
 
-// objects is bucket.Objects for a bucket that may not exist yet.
-func objects(ctx context.Context, r table.Reader, prefix string) iter.Seq2[*bucket.Object, error] {
-	return func(yield func(*bucket.Object, error) bool) {
-		for o, err := range bucket.Objects(ctx, r, Bucket, prefix) {
-			if errors.Is(err, bucket.ErrNoBucket) || !yield(o, err) {
-				return
-			}
-		}
-	}
-}
-
 // noted returns an object with a note. A note is in the row itself, so reading it needs no node.
 func noted(key, text string) *bucket.Object {
 	o := &bucket.Object{Key: key}
@@ -93,13 +82,6 @@ func noted(key, text string) *bucket.Object {
 		o.Headers = []bucket.Pair{{Name: "ipfs", Value: text}}
 	}
 	return o
-}
-
-func noteOf(o *bucket.Object) string {
-	if o == nil || len(o.Headers) == 0 {
-		return ""
-	}
-	return o.Headers[0].Value
 }
 
 func (e editor) set(key, note string) error { return e.Put(noted(key, note), bucket.Condition{}) }
@@ -116,7 +98,7 @@ var errRaced = errors.New("the blocks or the roots have changed")
 func counter(ctx context.Context, r table.Reader, key string) (note string, err error) {
 	err = view(ctx, r, func(b *bucket.Bucket) error {
 		o, err := find(b, key)
-		note = noteOf(o)
+		note = roots.Note(o)
 		return err
 	})
 	return note, err
@@ -129,7 +111,7 @@ func (e editor) exclude(other, was, own string) error {
 	if err != nil {
 		return err
 	}
-	if noteOf(o) != was {
+	if roots.Note(o) != was {
 		return errRaced
 	}
 	return e.set(own, strconv.FormatUint(e.tx.Number(), 10))

@@ -1,0 +1,129 @@
+package roots
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"iter"
+
+	"github.com/ipfs/go-cid"
+
+	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+)
+
+// Bucket is the reserved bucket. S3 clients cannot reach it.
+const Bucket = "_ipfs"
+
+// What the keys of the objects that keep a root begin with.
+const (
+	PinRows       = "pin/"       // then the request's ID
+	PublishedRows = "published/" // then the root as a CID of version 1
+)
+
+// Root is a root whose blocks are all in the table, because it is pinned or published.
+type Root struct {
+	CID           cid.Cid
+	Name          string // of its pin; foreign text, and perhaps empty
+	Blocks, Bytes int64  // 0 if it has no pin
+	Published     bool
+}
+
+// identity is the same for both versions of a CID.
+type identity struct {
+	cid  cid.Cid
+	name string
+}
+
+func version1(c cid.Cid) cid.Cid { return cid.NewCidV1(c.Type(), c.Hash()) }
+
+// List returns each pinned root once for each of its names, the newest first, and then the published roots that have
+// no pin. Queued and failed pins keep nothing, and are left out. It reads only rows, so it needs no node.
+func List(ctx context.Context, r table.Reader) ([]Root, error) {
+	published, err := Published(ctx, r)
+	if err != nil {
+		return nil, err
+	}
+	hasPin := map[cid.Cid]bool{} // of the published roots
+	for _, c := range published {
+		hasPin[version1(c)] = false
+	}
+	var all []Root
+	seen := map[identity]bool{}
+	for root, err := range pinned(ctx, r) {
+		if err != nil {
+			return nil, err
+		}
+		id := identity{version1(root.CID), root.Name}
+		if _, root.Published = hasPin[id.cid]; root.Published {
+			hasPin[id.cid] = true
+		}
+		if !seen[id] {
+			all, seen[id] = append(all, root), true
+		}
+	}
+	for _, c := range published {
+		if !hasPin[version1(c)] {
+			all = append(all, Root{CID: c, Published: true})
+		}
+	}
+	return all, nil
+}
+
+// Published returns the published roots.
+func Published(ctx context.Context, r table.Reader) (all []cid.Cid, err error) {
+	for o, err := range Objects(ctx, r, PublishedRows) {
+		if err != nil {
+			return nil, err
+		}
+		c, err := cid.Decode(Note(o))
+		if err != nil {
+			return nil, fmt.Errorf("read %q: %w", o.Key, err)
+		}
+		all = append(all, c)
+	}
+	return all, nil
+}
+
+func pinned(ctx context.Context, r table.Reader) iter.Seq2[Root, error] {
+	return func(yield func(Root, error) bool) {
+		for o, err := range Objects(ctx, r, PinRows) {
+			if err != nil {
+				yield(Root{}, err)
+				return
+			}
+			var p struct {
+				Root          cid.Cid
+				Name, Status  string
+				Blocks, Bytes int64
+			}
+			if err := json.Unmarshal([]byte(Note(o)), &p); err != nil {
+				yield(Root{}, fmt.Errorf("read %q: %w", o.Key, err))
+				return
+			}
+			if p.Status == "pinned" && !yield(Root{CID: p.Root, Name: p.Name, Blocks: p.Blocks, Bytes: p.Bytes}, nil) {
+				return
+			}
+		}
+	}
+}
+
+// Objects is bucket.Objects for the reserved bucket, which may not exist yet.
+func Objects(ctx context.Context, r table.Reader, prefix string) iter.Seq2[*bucket.Object, error] {
+	return func(yield func(*bucket.Object, error) bool) {
+		for o, err := range bucket.Objects(ctx, r, Bucket, prefix) {
+			if errors.Is(err, bucket.ErrNoBucket) || !yield(o, err) {
+				return
+			}
+		}
+	}
+}
+
+// Note returns the text that an object of the reserved bucket has in its row. Nil has none.
+func Note(o *bucket.Object) string {
+	if o == nil || len(o.Headers) == 0 {
+		return ""
+	}
+	return o.Headers[0].Value
+}
