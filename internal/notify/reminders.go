@@ -19,6 +19,8 @@ type Condition struct {
 	Key    string // the same for as long as the fault is
 	Urgent bool
 	Text   string
+	Once   bool          // it gets no reminder, and its end is not sent
+	Wait   time.Duration // how long it must stand before it is first sent
 }
 
 // Notice is a message that is due.
@@ -35,12 +37,13 @@ type Reminders map[string]reminder
 type reminder struct {
 	Text     string    `json:"text"`
 	Urgent   bool      `json:"urgent,omitempty"`
+	Once     bool      `json:"once,omitempty"`
 	Since    time.Time `json:"since"`
-	Sent     time.Time `json:"sent"`
+	Sent     time.Time `json:"sent"`           // zero while it waits to be sent for the first time
 	Over     bool      `json:"over,omitempty"` // its end was sent
 	Unsteady bool      `json:"unsteady,omitempty"`
-
-	gone time.Time // since when it is absent; zero while it stands
+	Waiting  time.Time `json:"waiting,omitzero"` // since when it stands without having been sent
+	Gone     time.Time `json:"gone,omitzero"`    // since when it is absent; zero while it stands
 }
 
 // Due returns what to send, given the conditions that stand, the most urgent first. Judged reports whether
@@ -52,46 +55,72 @@ func (r Reminders) Due(standing []Condition, judged func(key string) bool, now t
 			continue
 		}
 		stands[c.Key] = true
-		told, known := r[c.Key]
-		pause := remindOthers
-		if c.Urgent {
-			pause = remindUrgent
-		}
-		switch {
-		case !known, told.Over, c.Urgent && !told.Urgent:
-			due = append(due, Notice{Condition: c, Since: now})
-		case now.Sub(told.Sent).Abs() >= pause: // a clock that was ahead must not silence it
-			due = append(due, Notice{Condition: c, Reminder: true, Since: told.Since})
+		if n, ok := r.noticeOf(c, now); ok {
+			due = append(due, n)
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(r)) {
-		if r.observe(key, stands[key] || !judged(key), now) {
-			due = append(due, Notice{Condition: Condition{key, r[key].Urgent, r[key].Text}, Over: true, Since: r[key].Since})
+		if told := r[key]; r.observe(key, stands[key] || !judged(key), now) {
+			due = append(due, Notice{Condition: Condition{Key: key, Urgent: told.Urgent, Text: told.Text}, Over: true, Since: told.Since})
 		}
 	}
 	return due
 }
 
+// noticeOf returns the notice that is due for a condition that stands, and starts its waiting time.
+func (r Reminders) noticeOf(c Condition, now time.Time) (n Notice, due bool) {
+	told, pause := r[c.Key], remindOthers
+	if c.Urgent {
+		pause = remindUrgent
+	}
+	if told.open() && (!c.Urgent || told.Urgent) && (c.Once || !told.Once) {
+		// A clock that was ahead must not silence it.
+		return Notice{Condition: c, Reminder: true, Since: told.Since}, !c.Once && now.Sub(told.Sent).Abs() >= pause
+	}
+	if c.Wait == 0 {
+		return Notice{Condition: c, Since: now}, true
+	}
+	if told.Waiting.IsZero() {
+		told.Waiting = now
+		r[c.Key] = told
+	}
+	return Notice{Condition: c, Since: told.Waiting}, now.Sub(told.Waiting).Abs() >= c.Wait
+}
+
+// open reports whether the route was told of the condition, and not of its end.
+func (r reminder) open() bool { return !r.Sent.IsZero() && !r.Over }
+
 // observe notes whether a condition may still stand, and reports whether its end is due.
 func (r Reminders) observe(key string, stands bool, now time.Time) bool {
 	told := r[key]
 	switch {
-	case told.Over:
-		if now.Sub(told.Sent).Abs() > relapseTime {
+	case stands:
+		told.Gone = time.Time{}
+	case told.Gone.IsZero():
+		told.Gone, told.Waiting = now, time.Time{}
+	}
+	r[key] = told
+	absent := now.Sub(told.Gone).Abs()
+	switch {
+	case !told.open():
+		if told.Waiting.IsZero() && (told.Sent.IsZero() || now.Sub(told.Sent).Abs() > relapseTime) {
 			delete(r, key)
 		}
 		return false
-	case stands:
-		told.gone = time.Time{}
-	case told.gone.IsZero():
-		told.gone = now
+	case told.Once:
+		if !stands && absent >= remindOthers {
+			delete(r, key)
+		}
+		return false
 	}
-	r[key] = told
-	return !stands && (!told.Unsteady || now.Sub(told.gone).Abs() >= steadyTime)
+	return !stands && (!told.Unsteady || absent >= steadyTime)
 }
 
 // Sent notes that the route has accepted a notice.
 func (r Reminders) Sent(n Notice, now time.Time) {
 	before := r[n.Key]
-	r[n.Key] = reminder{Text: n.Text, Urgent: n.Urgent, Since: n.Since, Sent: now, Over: n.Over, Unsteady: before.Over || before.Unsteady && !n.Reminder}
+	r[n.Key] = reminder{
+		Text: n.Text, Urgent: n.Urgent, Once: n.Once, Since: n.Since, Sent: now, Over: n.Over,
+		Unsteady: before.Over || before.Unsteady && !n.Reminder,
+	}
 }

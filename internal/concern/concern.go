@@ -1,0 +1,59 @@
+package concern
+
+import (
+	"cmp"
+	"slices"
+	"time"
+)
+
+// Kind says what sort of thing is wrong. It is the kind of a message on a route, so a released one keeps its
+// text. It has no spaces. The package that finds a concern declares its kind.
+type Kind string
+
+// Severity says how soon a concern needs a person.
+type Severity string
+
+// The severities, from the least.
+const (
+	Note     Severity = "note"     // a standing risk: a route is told once, and no exit code changes
+	Warning  Severity = "warning"  // needs a person within days: a route is reminded every week
+	Critical Severity = "critical" // needs a person now: a route is reminded every day
+)
+
+// Patience is how long a machine may be away before a route is told. A computer that is off for a night needs no person.
+const Patience = 24 * time.Hour
+
+// Concern is one thing that needs a person. Many failures with one cause are one concern.
+type Concern struct {
+	Kind     Kind     `json:"kind"`
+	Key      string   `json:"key,omitempty"` // which one of its kind, such as a bucket's name; the same for as long as it lasts
+	Severity Severity `json:"severity"`
+	Subject  string   `json:"subject"`        // what has happened, in the owner's words
+	Next     string   `json:"next,omitempty"` // a step that works in this state
+
+	// Wait is how long it must last before a route is told. It is zero for what is proven, and Patience for an
+	// absence, which may end by itself. A person who asks is told at once.
+	Wait time.Duration `json:"-"`
+}
+
+// nextSeparator stands between a subject and its next step.
+const nextSeparator = "; next: "
+
+// String returns the subject and the next step.
+func (c Concern) String() string {
+	if c.Next == "" {
+		return c.Subject
+	}
+	return c.Subject + nextSeparator + c.Next
+}
+
+// NeedsPerson reports whether the concern is more than a note.
+func (c Concern) NeedsPerson() bool { return c.Severity != Note }
+
+// Sort puts the most severe concerns first, and keeps the order of the others.
+func Sort(all []Concern) {
+	order := []Severity{Critical, Warning, Note}
+	slices.SortStableFunc(all, func(a, b Concern) int {
+		return cmp.Compare(slices.Index(order, a.Severity), slices.Index(order, b.Severity))
+	})
+}

@@ -1,0 +1,152 @@
+package concern
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"time"
+
+	"github.com/gofrs/flock"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/notify"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/typed"
+)
+
+const (
+	recordLimit  = 4 << 20
+	lockPatience = 2 * notify.Limit // after this, a message may go out twice rather than not at all
+	lockRetry    = 50 * time.Millisecond
+	hangsAfter   = 10 * time.Second // a route that takes so long to fail gets no further notice in that call
+)
+
+// Route is a destination of notices. Its name tells it apart across runs, and only its hash is stored.
+type Route struct {
+	Name string
+	Send func(context.Context, Notice) error
+}
+
+// Routes sends each notice on the routes of a [notify] table, in the form that wrap gives it.
+func Routes(routes []notify.Route, wrap func(Notice) notify.Message) (all []Route) {
+	for _, r := range routes {
+		all = append(all, Route{r.Name, func(ctx context.Context, n Notice) error { return r.Send(ctx, wrap(n)) }})
+	}
+	return all
+}
+
+// Look is the result of one check.
+type Look struct {
+	Time     time.Time
+	Concerns []Concern
+	// Judged reports whether a concern of a kind would be in the list if it stood. Only then is its end told:
+	// what could not be checked has not recovered. Nil means that every kind was checked.
+	Judged func(Kind) bool
+}
+
+// Teller tells routes of each concern once, again while it lasts, and when it ends. Processes that name the
+// same file send each notice once between them. One goroutine may use a Teller at a time.
+type Teller struct {
+	File string // what each route has been told; without it, standing concerns are told again
+
+	unsaved record // what the file should hold, if it could not be written
+}
+
+// record holds the reminders of each route, by the hash of its name.
+type record map[string]notify.Reminders
+
+// Tell sends what is due. A notice counts as told only after its route has accepted it, so a failure or a
+// crash repeats it and never drops it. Routes fail apart, and a file that cannot be written stops none.
+func (t *Teller) Tell(ctx context.Context, routes []Route, look Look) (failed error) {
+	if len(routes) == 0 {
+		return nil
+	}
+	defer t.lock(ctx)()
+	told, stored := t.load()
+	due := told.due(routes, look)
+	if stored, failed = t.save(told, stored); failed != nil { // the next process would start every wait again
+		look.Concerns = slices.Clone(look.Concerns)
+		for i := range look.Concerns {
+			look.Concerns[i].Wait = 0
+		}
+		due = told.due(routes, look)
+	}
+	for i, r := range routes {
+		for _, n := range due[i] {
+			began := time.Now()
+			if err := r.Send(ctx, noticeOf(n, look.Concerns)); err != nil {
+				if failed = errors.Join(failed, err); time.Since(began) > hangsAfter {
+					break
+				}
+				continue
+			}
+			told.of(r).Sent(n, look.Time)
+		}
+	}
+	if _, err := t.save(told, stored); failed == nil {
+		return err
+	}
+	return failed
+}
+
+// due returns the notices of each route, the most severe first.
+func (told record) due(routes []Route, look Look) (due [][]notify.Notice) {
+	sorted := slices.Clone(look.Concerns)
+	Sort(sorted)
+	var standing []notify.Condition
+	for _, c := range sorted {
+		standing = append(standing, c.Condition())
+	}
+	judged := func(key string) bool { return look.Judged == nil || look.Judged(kindOf(key)) }
+	for _, r := range routes {
+		due = append(due, told.of(r).Due(standing, judged, look.Time))
+	}
+	return due
+}
+
+func (told record) of(r Route) notify.Reminders {
+	id := ident.SumRaw([]byte(r.Name)).Hex()
+	if told[id] == nil {
+		told[id] = notify.Reminders{}
+	}
+	return told[id]
+}
+
+// lock keeps other processes from the file. If that fails, the caller goes on without it.
+func (t *Teller) lock(ctx context.Context) (unlock func()) {
+	_ = os.MkdirAll(filepath.Dir(t.File), 0o700) // save reports the failure
+	ctx, cancel := context.WithTimeout(ctx, lockPatience)
+	defer cancel()
+	lock := flock.New(t.File + ".lock")
+	_, _ = lock.TryLockContext(ctx, lockRetry)
+	return func() { _ = lock.Close() }
+}
+
+// load returns the record, and the bytes of the file. A damaged file counts as an empty one.
+func (t *Teller) load() (told record, stored []byte) {
+	if t.unsaved != nil {
+		return t.unsaved, nil
+	}
+	stored, err := typed.ReadFile(t.File, recordLimit)
+	if err != nil || json.Unmarshal(stored, &told) != nil || told == nil {
+		return record{}, nil
+	}
+	return told, stored
+}
+
+// save writes the record unless the file holds it already, and returns what the file holds then.
+func (t *Teller) save(told record, stored []byte) ([]byte, error) {
+	p, err := json.Marshal(told)
+	if err == nil && !slices.Equal(p, stored) {
+		err = atomicfile.WriteOwned(t.File, p, 0o600)
+	}
+	if t.unsaved = nil; err != nil {
+		t.unsaved = told
+		return stored, fmt.Errorf("note which alarms were sent: %w", err)
+	}
+	return p, nil
+}
