@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/ipfs/go-cid"
+
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/gateway/ipfs"
@@ -83,7 +85,7 @@ func (g *Gateway) routeIPFS(pins, blocks http.Handler) http.Handler {
 func (c IPFS) origins(p ipfs.Pin) (all []ipfs.Origin, done func()) {
 	peers := bitswap.Peers(p.Origins, p.From, c.Stall)
 	for _, peer := range peers {
-		all = append(all, peer)
+		all = append(all, peerOrigin{peer})
 	}
 	for _, u := range c.Gateways {
 		all = append(all, &trustless.Origin{Gateway: u, Root: p.Root, Limits: c.Limits.Limits, Stall: c.Stall})
@@ -93,6 +95,17 @@ func (c IPFS) origins(p ipfs.Pin) (all []ipfs.Origin, done func()) {
 			peer.Close()
 		}
 	}
+}
+
+// peerOrigin tells which of a peer's failures last.
+type peerOrigin struct{ peer *bitswap.Peer }
+
+func (o peerOrigin) Fetch(ctx context.Context, want []cid.Cid, got func(cid.Cid, []byte) error) error {
+	err := o.peer.Fetch(ctx, want, got)
+	if errors.Is(err, bitswap.ErrScope) {
+		return &ipfs.Fault{Err: err, Lasting: true}
+	}
+	return err
 }
 
 // collect removes unused IPFS blocks daily, by the members' time.

@@ -88,22 +88,24 @@ func (l *pinLines) Write(p []byte) (int, error) {
 	}
 }
 
-// Unpin removes the pin with an ID, or all pins of a root, and returns them.
+// Unpin removes the pin with an ID, or all pins of a root, and returns them with the pins that they had replaced.
 func Unpin() Task[string, []Pin] {
 	return Task[string, []Pin]{Name: "unpin", Writes: true, Run: func(ctx context.Context, s *bucketvault.Store, name string, _ Streams) (removed []Pin, err error) {
 		pins, err := ipfs.Named(ctx, s, name)
 		if err != nil {
 			return nil, err
 		}
-		published, err := ipfs.IsPublished(ctx, s, pins[0].Root)
-		if err != nil {
-			return nil, err
-		}
-		for _, p := range pins {
-			if err := ipfs.Unpin(ctx, s, p.ID); err != nil && !errors.Is(err, ipfs.ErrNoPin) {
+		for _, named := range pins {
+			gone, err := ipfs.Remove(ctx, s, named.ID)
+			if err != nil {
 				return removed, err
 			}
-			removed = append(removed, Pin{p, p.ID, published})
+			for _, p := range gone {
+				published, err := ipfs.IsPublished(ctx, s, p.Root)
+				if removed = append(removed, Pin{p, p.ID, published}); err != nil {
+					return removed, err
+				}
+			}
 		}
 		return removed, nil
 	}}

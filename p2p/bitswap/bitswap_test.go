@@ -105,7 +105,7 @@ func TestStallingOriginFails(t *testing.T) {
 func TestOutsideClientCannotNameLoopback(t *testing.T) {
 	p := Peers([]string{origin(t, message.New(false))}, netip.Addr{}, time.Hour)[0]
 	defer p.Close()
-	if err := p.connect(t.Context()); !errors.Is(err, errScope) {
+	if err := p.connect(t.Context()); !errors.Is(err, ErrScope) {
 		t.Fatal(err)
 	}
 }

@@ -94,7 +94,7 @@ func (p *Peer) dial(ctx context.Context) (first transport.CapableConn, err error
 	for range p.addrs {
 		switch o := <-outcomes; {
 		case o.err != nil:
-			if err == nil || errors.Is(err, errScope) {
+			if err == nil || errors.Is(err, ErrScope) {
 				err = o.err
 			}
 		case first == nil:
@@ -110,13 +110,14 @@ func (p *Peer) dial(ctx context.Context) (first transport.CapableConn, err error
 	return first, nil
 }
 
-var errScope = errors.New("it is not dialled, because it is more private than the address that the request came from")
+// ErrScope says that a peer has no address that its client may name.
+var ErrScope = errors.New("it is not dialled, because it is more private than the address that the request came from")
 
 // dialAt dials the very addresses that it has judged, so a name cannot change its meaning in between.
 func (p *Peer) dialAt(ctx context.Context, t *tcp.TcpTransport, addr ma.Multiaddr) (transport.CapableConn, error) {
 	ips, err := net.DefaultResolver.LookupNetIP(ctx, "ip", addr[0].Value())
 	if err == nil {
-		err = errScope
+		err = ErrScope
 	}
 	ips = slices.DeleteFunc(ips, func(ip netip.Addr) bool { return !p2p.MayName(p.client, ip) })
 	for _, ip := range ips[:min(len(ips), maxPerName)] {

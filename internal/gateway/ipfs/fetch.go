@@ -5,7 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -14,53 +13,6 @@ import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/ipfs/dag"
 )
-
-// Origin is a peer or a gateway, for the time of one pin.
-type Origin interface {
-	// Fetch calls got with those of the wanted blocks that the origin has, and perhaps with others.
-	// They need not be verified. After an error the origin is not asked again.
-	Fetch(ctx context.Context, want []cid.Cid, got func(cid.Cid, []byte) error) error
-}
-
-var errTooLong = errors.New("the time for one pin has run out")
-
-// Fetch completes a queued pin from the origins, which it asks in order, or marks it as failed. An error
-// means that the pin was removed, or is still queued because ctx has ended or the table has failed.
-func Fetch(ctx context.Context, s table.Store, p Pin, origins []Origin, limits FetchLimits) error {
-	limit := cmp.Or(limits.Time, MaxPinTime)
-	timed, cancel := context.WithTimeoutCause(ctx, limit, errTooLong)
-	defer cancel()
-	f := &fetcher{writer: writer{store: s}, origins: slices.Clone(origins)}
-	finish := func(e editor) error {
-		if now, err := findPin(e.Bucket, p.ID); err != nil || now.Status != Queued {
-			return err
-		}
-		return e.putPin(p)
-	}
-	err := keep(ctx, s, func() error {
-		size, err := Measure(timed, f, p.Root, limits.Limits, nil)
-		p.Status, p.Blocks, p.Bytes = Pinned, size.Blocks, size.Bytes
-		return err
-	}, finish)
-	var missing *dag.MissingError
-	switch {
-	case err == nil:
-		return nil
-	case context.Cause(timed) == errTooLong:
-		p.Why = fmt.Sprintf("the DAG was not complete after %s, the limit for one pin", limit)
-	case errors.As(err, &missing):
-		if len(origins) == 0 {
-			f.faults = []string{"the request names no TCP origin, and no gateway is configured"}
-		}
-		p.Why = strings.Join(slices.Insert(f.faults, 0, err.Error()), "; ")
-	case errors.Is(err, dag.ErrInvalid), errors.Is(err, dag.ErrUnsupported), errors.Is(err, dag.ErrLimit):
-		p.Why = err.Error()
-	default:
-		return err
-	}
-	p.Status, p.Blocks, p.Bytes = Failed, 0, 0
-	return update(ctx, s, finish)
-}
 
 // MaxPinTime is the longest time for one pin. Collect spares a block that has arrived for longer.
 const MaxPinTime = MinKeep / 2
@@ -71,40 +23,97 @@ type FetchLimits struct {
 	Time time.Duration // zero means MaxPinTime; it begins anew after a restart
 }
 
-// fetcher is a dag.Source that stores the blocks that the table lacks, and answers only from the table.
-type fetcher struct {
-	writer
-	origins []Origin // nil once it has failed
-	faults  []string
+// Fetching completes one queued pin, in as many attempts as its time allows. It is for one goroutine at a time.
+type Fetching struct {
+	Store  table.Store
+	Limits FetchLimits
+	// Idle is called when an origin has been silent for a second, and all that has arrived is stored.
+	// The function that it returns is called before the attempt goes on, and may block. Idle may be nil.
+	Idle func() (resume func())
+
+	deadline time.Time
+	records  []record // of the origins
+	missing  cid.Cid  // at which the last attempt ended
 }
 
-func (f *fetcher) Get(ctx context.Context, cids []cid.Cid, linksOnly bool) ([]dag.Block, error) {
-	for i := 0; ; i++ {
-		blocks, err := Blocks(f.store).Get(ctx, cids, linksOnly)
-		var want []cid.Cid
-		for _, b := range blocks {
-			if b.Absent {
-				want = append(want, b.CID)
-			}
+var errTooLong = errors.New("the time for one pin has run out")
+
+// Attempt asks the origins in order, which must be the same in each attempt. It returns the pin as it is stored then.
+// If that is still queued, the next attempt is due at the time returned. An error means that the pin was removed,
+// or is still queued because ctx has ended or the table has failed.
+func (f *Fetching) Attempt(ctx context.Context, p Pin, origins []Origin) (_ Pin, due time.Time, err error) {
+	limit := cmp.Or(f.Limits.Time, MaxPinTime)
+	if f.deadline.IsZero() {
+		f.deadline, f.records = time.Now().Add(limit), make([]record, len(origins))
+	}
+	timed, cancel := context.WithDeadlineCause(ctx, f.deadline, errTooLong)
+	defer cancel()
+	source := newFetcher(f.Store, origins, f.records, f.Idle)
+	done := p
+	err = keep(ctx, f.Store, func() error {
+		size, err := f.measure(timed, source, p.Root)
+		done.Status, done.Why, done.Blocks, done.Bytes = Pinned, "", size.Blocks, size.Bytes
+		return err
+	}, func(e editor) error { return e.advancePin(done) })
+	missing, incomplete := errors.AsType[*dag.MissingError](err)
+	switch {
+	case err == nil:
+		return done, due, nil
+	case context.Cause(timed) == errTooLong:
+		p.Status, p.Why = Failed, f.explain(fmt.Sprintf("the DAG was not complete after %s, the limit for one pin", limit))
+	case incomplete:
+		if p.Why, due = f.explain(err.Error()), f.due(); due.IsZero() {
+			p.Status = Failed
+		} else if missing.CID == f.missing { // the row already says why it waits
+			return p, due, nil
 		}
-		for i < len(f.origins) && f.origins[i] == nil {
-			i++
-		}
-		if len(want) == 0 || i == len(f.origins) {
-			return blocks, err
-		}
-		cids = cids[:len(blocks)]
-		fault := f.origins[i].Fetch(ctx, want, func(c cid.Cid, data []byte) error {
-			if err := dag.Verify(c, data); err != nil {
-				return err
-			}
-			return f.add(ctx, dag.Block{CID: c, Data: data, Size: int64(len(data))})
-		})
-		if err := cmp.Or(f.flush(ctx), ctx.Err()); err != nil {
-			return nil, err
-		}
-		if fault != nil {
-			f.origins[i], f.faults = nil, append(f.faults, fmt.Sprintf("%.500s", fault.Error()))
+		f.missing = missing.CID
+	case refused(err):
+		p.Status, p.Why = Failed, err.Error()
+	default:
+		return p, due, err
+	}
+	return p, due, update(ctx, f.Store, func(e editor) error { return e.advancePin(p) })
+}
+
+// measure first asks for the block that was missing, so that an origin that is still away costs no walk of the DAG.
+func (f *Fetching) measure(ctx context.Context, source dag.Source, root cid.Cid) (Size, error) {
+	if f.missing.Defined() {
+		if _, err := dag.Load(ctx, source, f.missing); err != nil {
+			return Size{}, err
 		}
 	}
+	return Measure(ctx, source, root, f.Limits.Limits, nil)
+}
+
+// due returns when the first origin may be asked again, or the deadline if that is earlier. It is zero if none may.
+func (f *Fetching) due() (first time.Time) {
+	for _, r := range f.records {
+		if !r.due.IsZero() && (first.IsZero() || r.due.Before(first)) {
+			first = r.due
+		}
+	}
+	if first.After(f.deadline) {
+		return f.deadline
+	}
+	return first
+}
+
+// explain adds the faults of the origins to a verdict.
+func (f *Fetching) explain(verdict string) string {
+	parts := []string{verdict}
+	if len(f.records) == 0 {
+		parts = append(parts, "the request names no TCP origin, and no gateway is configured")
+	}
+	for _, r := range f.records {
+		if r.fault != "" {
+			parts = append(parts, r.fault)
+		}
+	}
+	return strings.Join(parts, "; ")
+}
+
+// refused reports whether data was wrong or above a limit, which another attempt cannot change.
+func refused(err error) bool {
+	return errors.Is(err, dag.ErrInvalid) || errors.Is(err, dag.ErrUnsupported) || errors.Is(err, dag.ErrLimit)
 }

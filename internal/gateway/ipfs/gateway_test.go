@@ -109,3 +109,16 @@ func TestGatewayScopes(t *testing.T) {
 		t.Error(got.Code)
 	}
 }
+
+func TestGatewayQuotesFileNames(t *testing.T) {
+	h := trustless.NewHandler(&tabletest.Memory{}, nil)
+	for query, want := range map[string]string{
+		"format=car":                        `attachment; filename="bafkqaaa.car"`,
+		"format=raw&filename=a.bin":         `attachment; filename="a.bin"`,
+		"format=raw&filename=%22%C3%BC+%0A": `attachment; filename="__ _"; filename*=UTF-8''%22%C3%BC%20%0A`,
+	} {
+		if got := call(h, "GET", "/ipfs/bafkqaaa?"+query, "").Header().Get("Content-Disposition"); got != want {
+			t.Errorf("%s: %s", query, got)
+		}
+	}
+}

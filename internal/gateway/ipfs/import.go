@@ -54,21 +54,24 @@ func PinStored(ctx context.Context, s table.Store, root cid.Cid, name string, li
 		if err != nil {
 			return Pin{}, err
 		}
-		if old.Root == root && old.Name == name && old.Status == Pinned {
+		if old.Root == root && old.Name == name && old.Status == Pinned && !old.Replaced() {
 			same = old.ID
 		}
 	}
 	err := keep(ctx, s, func() error {
-		size, err := Measure(ctx, Blocks(s), root, limits, nil)
+		size, err := Measure(ctx, newFetcher(s, nil, nil, nil), root, limits, nil)
 		p.Blocks, p.Bytes = size.Blocks, size.Bytes
 		return err
 	}, func(e editor) error {
-		old, err := findPin(e.Bucket, same)
-		if errors.Is(err, ErrNoPin) {
-			return e.addPin(&p)
+		old, err := findRequest(e.Bucket, same)
+		if !errors.Is(err, ErrNoPin) {
+			p = old
+			return err
 		}
-		p = old
-		return err
+		if err := e.numberPin(&p); err != nil {
+			return err
+		}
+		return e.putPin(p)
 	})
 	if err != nil {
 		return Pin{}, err

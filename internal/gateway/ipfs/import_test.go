@@ -116,6 +116,17 @@ func TestManyAndLargeBlocks(t *testing.T) {
 	}
 }
 
+func TestPlainCodecsAndTheEmptyBlock(t *testing.T) {
+	// In plain JSON, this is no link.
+	plain, cbor, empty := block(0x0200, string(list(raw("absent")).Data)), block(0x51, "\x01"), raw("")
+	s, root := &tabletest.Memory{}, list(plain, empty, cbor)
+	var out bytes.Buffer
+	check(t, dag.Export(t.Context(), ipfs.Blocks(s), store(t, s, carOf(root, plain, cbor)).Root, &out))
+	if !bytes.Equal(out.Bytes(), carOf(root, plain, empty, cbor)) {
+		t.Error("the export differs")
+	}
+}
+
 func TestFilesByPath(t *testing.T) {
 	s := &tabletest.Memory{}
 	root := store(t, s, kuboCAR()).Root

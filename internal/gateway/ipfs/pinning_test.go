@@ -27,6 +27,9 @@ import (
 type apiPin struct {
 	RequestID, Status, Created string
 	Pin                        struct{ Name string }
+	Info                       struct {
+		Details string `json:"status_details"`
+	}
 }
 
 type api struct {
@@ -176,23 +179,27 @@ func TestFetchFromGateways(t *testing.T) {
 	for _, c := range []struct {
 		serve        http.HandlerFunc
 		stall, limit time.Duration
+		status       ipfs.Status
 		why          string
 	}{
-		{only("car"), time.Hour, 0, ""},
-		{only("raw"), time.Hour, 0, ""},
-		{only("neither"), time.Hour, 0, "does not match its hash"},
-		{http.NotFound, time.Hour, 0, root.String() + " is missing"},
-		{http.RedirectHandler(other.URL, 302).ServeHTTP, time.Hour, 0, "redirects to another host"},
-		{silent, time.Millisecond, 0, "has sent no block for 1ms"},
-		{silent, time.Hour, time.Millisecond, "not complete after 1ms"},
+		{only("car"), time.Hour, 0, ipfs.Pinned, ""},
+		{only("raw"), time.Hour, 0, ipfs.Pinned, ""},
+		{only("neither"), time.Hour, 0, ipfs.Failed, "does not match its hash"},
+		{http.NotFound, time.Hour, 0, ipfs.Failed, root.String() + " is missing"},
+		{http.RedirectHandler(other.URL, 302).ServeHTTP, time.Hour, 0, ipfs.Failed, "redirects to another host"},
+		{silent, time.Millisecond, 0, ipfs.Queued, "has sent no block for 1ms"},
+		{silent, time.Hour, time.Millisecond, ipfs.Failed, "not complete after 1ms"},
 	} {
 		s, server := &tabletest.Memory{}, httptest.NewServer(c.serve)
 		p := must(ipfs.Queue(t.Context(), s, ipfs.Pin{Root: root}, ""))
-		broken := originFunc(func(context.Context, []cid.Cid, func(cid.Cid, []byte) error) error { return errors.New("down") })
+		broken := originFunc(func(context.Context, []cid.Cid, func(cid.Cid, []byte) error) error {
+			return &ipfs.Fault{Err: errors.New("refused"), Lasting: true}
+		})
 		origins := []ipfs.Origin{broken, &trustless.Origin{Gateway: must(trustless.ParseGateway(server.URL)), Root: root, Stall: c.stall}}
-		check(t, ipfs.Fetch(t.Context(), s, p, origins, ipfs.FetchLimits{Time: c.limit}))
+		_, _, err := (&ipfs.Fetching{Store: s, Limits: ipfs.FetchLimits{Time: c.limit}}).Attempt(t.Context(), p, origins)
+		check(t, err)
 		server.Close()
-		if p = must(ipfs.GetPin(t.Context(), s, p.ID)); (p.Status == ipfs.Pinned) != (c.why == "") || !strings.Contains(p.Why, c.why) {
+		if p = must(ipfs.GetPin(t.Context(), s, p.ID)); p.Status != c.status || !strings.Contains(p.Why, c.why) {
 			t.Errorf("want %q: %+v", c.why, p)
 		}
 	}

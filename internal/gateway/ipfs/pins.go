@@ -1,6 +1,7 @@
 package ipfs
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -45,10 +46,17 @@ type Pin struct {
 	From    netip.Addr        `json:"from,omitzero"` // where the request came from; zero counts as a public address
 	Created time.Time         `json:"created"`       // no two pins have the same
 	Status  Status            `json:"status"`
-	Why     string            `json:"why,omitempty"`    // it has failed; may hold foreign text
+	Why     string            `json:"why,omitempty"`    // it has failed, or waits; may hold foreign text
 	Blocks  int64             `json:"blocks,omitempty"` // once it is pinned
 	Bytes   int64             `json:"bytes,omitempty"`
+
+	// A complete pin that is replaced stays until its successor is complete or removed.
+	Replaces   string  `json:"replaces,omitempty"`   // the ID of the pin that stays for this one
+	ReplacedBy cid.Cid `json:"replaced_by,omitzero"` // the root of this pin's successor
 }
+
+// Replaced reports whether the pin only keeps its root for a successor. Its request no longer exists.
+func (p Pin) Replaced() bool { return p.ReplacedBy.Defined() }
 
 func decodePin(o *bucket.Object) (p Pin, err error) {
 	p.ID = strings.TrimPrefix(o.Key, pinRows)
@@ -71,16 +79,25 @@ func findPin(b *bucket.Bucket, id string) (Pin, error) {
 	return decodePin(o)
 }
 
+// findRequest is findPin without the replaced pins.
+func findRequest(b *bucket.Bucket, id string) (Pin, error) {
+	p, err := findPin(b, id)
+	if err == nil && p.Replaced() {
+		return Pin{}, ErrNoPin
+	}
+	return p, err
+}
+
 func (e editor) putPin(p Pin) error {
 	text, err := json.Marshal(p)
 	if err != nil {
 		return err
 	}
-	return e.set(pinRows+p.ID, string(text))
+	return cmp.Or(e.set(pinRows+p.ID, string(text)), e.noteChange(p.ID))
 }
 
-// addPin sets the time, and an ID that sorts before those of all other pins.
-func (e editor) addPin(p *Pin) error {
+// numberPin sets the time, and an ID that sorts before those of all other pins.
+func (e editor) numberPin(p *Pin) error {
 	p.Created = e.Now()
 	page, err := e.List(bucket.Query{Prefix: pinRows, Max: 1})
 	if err != nil {
@@ -96,41 +113,108 @@ func (e editor) addPin(p *Pin) error {
 		}
 	}
 	p.ID = fmt.Sprintf("%016x-%x", math.MaxInt64-p.Created.UnixMilli(), e.tx.Number())
-	return e.putPin(*p)
+	return nil
 }
 
-func (e editor) removePin(id string) error {
-	p, err := findPin(e.Bucket, id)
-	if err == nil && p.Status == Pinned {
-		err = e.set(releasedRows+rootText(p.Root), "")
+// advancePin stores what has become of a queued pin.
+func (e editor) advancePin(p Pin) error {
+	if now, err := findPin(e.Bucket, p.ID); err != nil || now.Status != Queued {
+		return err
 	}
+	if p.Status == Pinned {
+		if _, err := e.removePin(p.Replaces); err != nil {
+			return err
+		}
+		p.Replaces = ""
+	}
+	return e.putPin(p)
+}
+
+// removePin removes a pin, if there is one, and the pin that stays for it. It returns them.
+func (e editor) removePin(id string) ([]Pin, error) {
+	p, err := findPin(e.Bucket, id)
+	if errors.Is(err, ErrNoPin) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	if err := e.dropPin(p); err != nil {
+		return nil, err
+	}
+	replaced, err := e.removePin(p.Replaces)
+	return append([]Pin{p}, replaced...), err
+}
+
+func (e editor) dropPin(p Pin) error {
+	if p.Status == Pinned {
+		if err := e.set(releasedRows+rootText(p.Root), ""); err != nil {
+			return err
+		}
+	}
+	return cmp.Or(e.remove(pinRows+p.ID), e.noteChange(p.ID))
+}
+
+// replacePin ends a request in favour of a new one. The last complete pin before that stays, however many have failed since.
+func (e editor) replacePin(id string, successor *Pin) error {
+	last, err := findRequest(e.Bucket, id)
 	if err != nil {
 		return err
 	}
-	return e.remove(pinRows + id)
+	if last.Status != Pinned {
+		if err := e.dropPin(last); err != nil {
+			return err
+		}
+		if last, err = findPin(e.Bucket, last.Replaces); errors.Is(err, ErrNoPin) {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
+	last.ReplacedBy, successor.Replaces = successor.Root, last.ID
+	return e.putPin(last)
 }
 
-// Queue adds a pin that Fetch has yet to complete. If replaces is not empty, it removes that pin at once.
+// Queue adds a pin that a Fetching has yet to complete. If replaces is not empty, that request ends at once.
 func Queue(ctx context.Context, s table.Store, p Pin, replaces string) (Pin, error) {
 	p.Status = Queued
 	err := update(ctx, s, func(e editor) error {
-		if err := e.addPin(&p); err != nil || replaces == "" {
+		if err := e.numberPin(&p); err != nil {
 			return err
 		}
-		return e.removePin(replaces)
+		if replaces != "" {
+			if err := e.replacePin(replaces, &p); err != nil {
+				return err
+			}
+		}
+		return e.putPin(p)
 	})
 	return p, err
 }
 
-// Unpin removes a pin, and no block.
+// Unpin removes a pin, with the one that it has replaced, and no block. A replaced pin gives ErrNoPin.
 func Unpin(ctx context.Context, s table.Store, id string) error {
-	return update(ctx, s, func(e editor) error { return e.removePin(id) })
+	return update(ctx, s, func(e editor) error {
+		_, err := findRequest(e.Bucket, id)
+		if err == nil {
+			_, err = e.removePin(id)
+		}
+		return err
+	})
 }
 
-// GetPin returns a pin, or ErrNoPin.
+// Remove is Unpin for any pin, also a replaced one. It returns the pins that it has removed, which may be none.
+func Remove(ctx context.Context, s table.Store, id string) (removed []Pin, err error) {
+	err = update(ctx, s, func(e editor) error {
+		removed, err = e.removePin(id)
+		return err
+	})
+	return removed, err
+}
+
+// GetPin returns a pin that is not replaced, or ErrNoPin.
 func GetPin(ctx context.Context, r table.Reader, id string) (p Pin, err error) {
 	err = bucket.View(ctx, r, Bucket, func(b *bucket.Bucket) error {
-		p, err = findPin(b, id)
+		p, err = findRequest(b, id)
 		return err
 	})
 	if errors.Is(err, bucket.ErrNoBucket) {
@@ -139,7 +223,7 @@ func GetPin(ctx context.Context, r table.Reader, id string) (p Pin, err error) {
 	return p, err
 }
 
-// Pins yields all pins, the newest first. Nothing follows an error.
+// Pins yields all pins, replaced ones too, the newest first. Nothing follows an error.
 func Pins(ctx context.Context, r table.Reader) iter.Seq2[Pin, error] {
 	return func(yield func(Pin, error) bool) {
 		for o, err := range roots.Objects(ctx, r, pinRows) {

@@ -23,6 +23,7 @@ const (
 	blockRows     = "block/"    // then the multihash
 	publicRows    = "public/"   // then the multihash, a slash, and a root that has the block
 	releasedRows  = "released/" // then a root that was pinned or published until the row's time
+	changedRow    = "pins"      // the last changes of pins; it sorts after them, so a rewind restores it last
 	rootedRow     = "rooted"    // the last transaction that pinned or published a root
 	sweptRow      = "swept"     // the last transaction in which Collect removed rows
 )
@@ -94,7 +95,7 @@ func (e editor) remove(key string) error {
 // errRaced says that a transaction's premise no longer holds.
 var errRaced = errors.New("the blocks or the roots have changed")
 
-// counter returns the note of rootedRow or sweptRow.
+// counter returns the note of changedRow, rootedRow or sweptRow.
 func counter(ctx context.Context, r table.Reader, key string) (note string, err error) {
 	err = view(ctx, r, func(b *bucket.Bucket) error {
 		o, err := find(b, key)

@@ -27,6 +27,12 @@ const (
 	maxText              = 512 // of a CID
 )
 
+// The codecs json and cbor cannot express links, so their blocks are kept as bytes, like raw ones.
+const (
+	plainCBOR = 0x51
+	plainJSON = 0x0200
+)
+
 // Refusals of input.
 var (
 	ErrInvalid     = errors.New("invalid IPFS data")
@@ -113,6 +119,9 @@ func Verify(c cid.Cid, data []byte) error {
 // Inline reports whether a CID holds its block itself.
 func Inline(c cid.Cid) bool { return c.Prefix().MhType == multihash.IDENTITY }
 
+// Empty reports whether a CID is that of the block of no bytes.
+func Empty(c cid.Cid) bool { return Verify(c, nil) == nil }
+
 // Load returns one block with its data, or a MissingError.
 func Load(ctx context.Context, s Source, c cid.Cid) (Block, error) {
 	if Inline(c) {
@@ -146,7 +155,7 @@ func (b Block) decode() (datamodel.Node, error) {
 	var err error
 	builder := basicnode.Prototype.Any.NewBuilder()
 	switch b.CID.Type() {
-	case cid.Raw:
+	case cid.Raw, plainJSON, plainCBOR:
 		return basicnode.NewBytes(b.Data), nil
 	case cid.DagProtobuf:
 		builder = dagpb.Type.PBNode.NewBuilder()
@@ -156,7 +165,7 @@ func (b Block) decode() (datamodel.Node, error) {
 	case cid.DagJSON:
 		err = dagjson.Decode(builder, bytes.NewReader(b.Data))
 	default:
-		return nil, fmt.Errorf("%w: block %s has the codec 0x%x; use dag-pb, dag-cbor, dag-json or raw", ErrUnsupported, b.CID, b.CID.Type())
+		return nil, fmt.Errorf("%w: block %s has the codec 0x%x; use dag-pb, dag-cbor, dag-json, cbor, json or raw", ErrUnsupported, b.CID, b.CID.Type())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: decode block %s: %.200s", ErrInvalid, b.CID, err.Error())

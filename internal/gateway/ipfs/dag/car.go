@@ -106,6 +106,22 @@ func ReadCAR(r io.Reader, limits Limits, each func(Block) error) ([]cid.Cid, err
 	return nil, fmt.Errorf("%w: the CAR has more than %d blocks", ErrLimit, limits.blocks())
 }
 
+// Complete reports whether a CAR is intact, and has a root and every block that one of its blocks links to.
+func Complete(r io.Reader, root cid.Cid) bool {
+	have, needed := Set{}, Set{}
+	needed.Add(root.KeyString())
+	_, err := ReadCAR(r, Limits{}, func(b Block) error {
+		links, err := b.Links()
+		have.Add(b.CID.KeyString())
+		needed.Add(b.CID.KeyString())
+		for _, c := range links {
+			needed.Add(c.KeyString())
+		}
+		return err
+	})
+	return err == nil && len(have) == len(needed)
+}
+
 // WriteCAR writes a CAR of version 1 with the blocks that fill puts.
 func WriteCAR(w io.Writer, root cid.Cid, fill func(put func(Block) error) error) error {
 	node, err := qp.BuildMap(basicnode.Prototype.Map, 2, func(m datamodel.MapAssembler) {

@@ -1,6 +1,7 @@
 package pinning
 
 import (
+	"context"
 	"encoding/json"
 	"errors"
 	"fmt"
@@ -143,10 +144,7 @@ func (s *Service) add(w http.ResponseWriter, r *http.Request) error {
 		return err
 	}
 	s.stop(old)
-	select {
-	case s.wake <- struct{}{}:
-	default:
-	}
+	s.wakeUp()
 	answer(w, http.StatusAccepted, s.describe(queued))
 	return nil
 }
@@ -174,6 +172,7 @@ func (s *Service) remove(w http.ResponseWriter, r *http.Request) error {
 	err := ipfs.Unpin(r.Context(), s.config.Store, r.PathValue("id"))
 	if err == nil {
 		s.stop(r.PathValue("id"))
+		s.wakeUp()
 		w.WriteHeader(http.StatusAccepted)
 	}
 	return err
@@ -184,20 +183,32 @@ func (s *Service) list(w http.ResponseWriter, r *http.Request) error {
 	if err != nil {
 		return fmt.Errorf("%w: %w", errRequest, err)
 	}
-	found := results{Results: []pinStatus{}}
-	for p, err := range ipfs.Pins(r.Context(), s.config.Store) {
-		if err != nil {
-			return err
-		}
-		if !f.matches(p) {
-			continue
-		}
-		if d := s.describe(p); f.status[d.Status] {
-			if found.Count++; found.Count <= f.limit {
-				found.Results = append(found.Results, d)
-			}
-		}
+	pins, count, err := s.page(r.Context(), f)
+	if err != nil {
+		return err
+	}
+	found := results{Count: count, Results: make([]pinStatus, len(pins))}
+	for i, p := range pins {
+		found.Results[i] = s.describe(p)
 	}
 	answer(w, http.StatusOK, found)
 	return nil
+}
+
+// page returns the first pins that match, and how many do. It reads all pins only if the index cannot judge the filter.
+func (s *Service) page(ctx context.Context, f filter) (pins []ipfs.Pin, count int, err error) {
+	if selection, ok := f.indexed(); ok {
+		return s.index.Page(ctx, selection, f.limit)
+	}
+	for p, err := range ipfs.Pins(ctx, s.config.Store) {
+		if err != nil {
+			return nil, 0, err
+		}
+		if f.matches(p) && f.status[s.status(p)] {
+			if count++; count <= f.limit {
+				pins = append(pins, p)
+			}
+		}
+	}
+	return pins, count, nil
 }

@@ -64,6 +64,17 @@ func parseFilter(q url.Values) (f filter, err error) {
 	return f, nil
 }
 
+// indexed returns the filter as a selection, if it is one. The table does not tell queued from pinning.
+func (f filter) indexed() (s ipfs.Selection, ok bool) {
+	s = ipfs.Selection{After: f.after, Before: f.before}
+	for _, status := range []ipfs.Status{ipfs.Queued, ipfs.Pinned, ipfs.Failed} {
+		if f.status[string(status)] {
+			s.Statuses = append(s.Statuses, status)
+		}
+	}
+	return s, f.roots == nil && f.name == "" && len(f.meta) == 0 && f.status[string(ipfs.Queued)] == f.status[pinning]
+}
+
 // matches judges everything but the status.
 func (f filter) matches(p ipfs.Pin) bool {
 	for key, want := range f.meta {
@@ -71,7 +82,7 @@ func (f filter) matches(p ipfs.Pin) bool {
 			return false
 		}
 	}
-	return (f.roots == nil || slices.ContainsFunc(f.roots, func(c cid.Cid) bool { return ipfs.SameRoot(c, p.Root) })) &&
+	return !p.Replaced() && (f.roots == nil || slices.ContainsFunc(f.roots, func(c cid.Cid) bool { return ipfs.SameRoot(c, p.Root) })) &&
 		(f.before.IsZero() || p.Created.Before(f.before)) && p.Created.After(f.after) && f.matchesName(p.Name)
 }
 

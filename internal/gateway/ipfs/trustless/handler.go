@@ -5,8 +5,8 @@ import (
 	"crypto/sha256"
 	"errors"
 	"fmt"
-	"mime"
 	"net/http"
+	"net/url"
 	"strings"
 	"time"
 
@@ -136,12 +136,28 @@ func describe(h http.Header, r *http.Request, q request, t dag.Target) {
 		roots[i] = c.String()
 	}
 	h.Set("Content-Type", kind)
-	h.Set("Content-Disposition", mime.FormatMediaType("attachment", map[string]string{"filename": name}))
+	h.Set("Content-Disposition", attachment(name))
 	h.Set("Etag", `"`+tag+`"`)
 	h.Set("Cache-Control", "public, max-age=29030400, immutable")
 	h.Set("X-Content-Type-Options", "nosniff")
 	h.Set("X-Ipfs-Path", r.URL.EscapedPath())
 	h.Set("X-Ipfs-Roots", strings.Join(roots, ","))
+}
+
+// attachment always quotes the name, as the gateway's specification does. A name that is not plain ASCII
+// is also given in the encoding of RFC 8187.
+func attachment(name string) string {
+	plain := strings.Map(func(r rune) rune {
+		if r < ' ' || r > '~' || r == '"' || r == '\\' {
+			return '_'
+		}
+		return r
+	}, name)
+	value := `attachment; filename="` + plain + `"`
+	if plain != name {
+		value += "; filename*=UTF-8''" + strings.ReplaceAll(url.QueryEscape(name), "+", "%20")
+	}
+	return value
 }
 
 // patient gives up on a client that has stopped reading.
