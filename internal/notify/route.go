@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"time"
 
+	"holdfast/internal/system/shell"
 	"holdfast/internal/visible"
 )
 
@@ -72,13 +73,17 @@ func (c Config) TestRoutes(shell Shell) (all []Route, untested []string) {
 }
 
 // run starts a command. Foreign text is in its environment and its standard input, never in the command.
-func run(ctx context.Context, shell Shell, command string, m Message) error {
-	if shell == nil {
+func run(ctx context.Context, prepare Shell, command string, m Message) error {
+	if prepare == nil {
 		return errors.New("this program runs no commands")
 	}
-	c := shell(ctx, command)
+	c := prepare(ctx, command)
 	c.Stdin = bytes.NewReader(append(slices.Clip(m.JSON), '\n'))
-	c.Env = append(os.Environ(), "HOLDFAST_NEWS_KIND="+m.Kind, "HOLDFAST_NEWS_OPEN="+strconv.FormatBool(m.Open), "HOLDFAST_NEWS_TEXT="+visible.Text(m.Text),
-		"HOLDFAST_NEWS_VAULT="+visible.Text(m.Vault), "HOLDFAST_NEWS_MACHINE="+visible.Text(m.Machine))
+	c.Env = os.Environ()
+	for _, v := range [][2]string{
+		{"KIND", m.Kind}, {"OPEN", strconv.FormatBool(m.Open)}, {"TEXT", m.Text}, {"VAULT", m.Vault}, {"MACHINE", m.Machine},
+	} {
+		c.Env = append(c.Env, "HOLDFAST_NEWS_"+v[0]+"="+shell.Data(visible.Text(v[1])))
+	}
 	return c.Run()
 }
