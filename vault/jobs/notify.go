@@ -121,9 +121,9 @@ func sharedIn(file string, data []byte) (Notify, error) {
 }
 
 // Tell sends a job's alarm on each of the named routes that has not taken it yet. A crash or a failure
-// repeats it and never drops it.
+// repeats it and never drops it. A missed run waits while MayCatchUp is true.
 func (b Book) Tell(s State, routes map[string]func() error) error {
-	if s.Alarm() == "" || len(routes) == 0 {
+	if s.Alarm() == "" || len(routes) == 0 || b.MayCatchUp(s) {
 		return nil
 	}
 	return b.tell(s.Name, s.Alarm(), routes)

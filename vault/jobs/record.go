@@ -50,7 +50,9 @@ func (b Book) Record(ctx context.Context, s State, r Recording) (State, error) {
 	if r.Await != nil {
 		r.Await()
 	}
-	warn(r.Tell(ctx, s)) // a killed or missed run, which this one would hide
+	before := s
+	before.Since = time.Now() // this run makes up for any that was missed
+	warn(r.Tell(ctx, before)) // a killed run, which this one would hide
 	failed := unlessPanic(r.Work)
 	s.Now, s.Unread = time.Now(), nil
 	switch {
