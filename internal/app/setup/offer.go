@@ -45,6 +45,8 @@ type Offer struct {
 	Closed    bool
 	Bootstrap []string
 	Operators []Operator // by name
+
+	reach reach
 }
 
 // Survey looks at the network of this machine's pass, or else at the open one behind some addresses. Without
@@ -97,7 +99,9 @@ func look(ctx context.Context, here site.Site, bootstrap []string, now time.Time
 	if len(up) == 0 && err != nil {
 		return Offer{}, err
 	}
-	return Offer{Network: h.Network(), Bootstrap: bootstrap, Operators: operatorsOf(holders.TakeCensus(ctx, h, nil, up), now)}, ctx.Err()
+	census := holders.TakeCensus(ctx, h, nil, up)
+	o := Offer{Network: h.Network(), Bootstrap: bootstrap, Operators: operatorsOf(census, now), reach: surveyReach(ctx, h, census.Up)}
+	return o, ctx.Err()
 }
 
 func lookClosed(ctx context.Context, here site.Site, bootstrap []string, now time.Time) (Offer, error) {
@@ -126,7 +130,7 @@ func lookClosed(ctx context.Context, here site.Site, bootstrap []string, now tim
 		return o, nil
 	}
 	up, _ := h.NodesOf(ctx, q) // the census names those that were not found
-	o.Operators = operatorsOf(holders.Census{Listed: keys, Up: up}, now)
+	o.Operators, o.reach = operatorsOf(holders.Census{Listed: keys, Up: up}, now), surveyReach(ctx, h, up)
 	for i := range o.Operators {
 		op := &o.Operators[i]
 		p, _ := n.List.Participant(op.Key)

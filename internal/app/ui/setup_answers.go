@@ -81,6 +81,7 @@ type setupPlan struct {
 		Warning     string        `json:"warning"`
 		MayBeLost   int           `json:"may_be_lost"`
 		MayBeDown   int           `json:"may_be_down"`
+		Relay       string        `json:"only_relay"`
 		Replaceable int           `json:"replaceable"`
 		Threshold   int           `json:"threshold"`
 		Times       []waitingTime `json:"times"`
