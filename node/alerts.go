@@ -38,13 +38,14 @@ type Alert struct {
 	Detail   string    `json:"detail,omitempty"` // the error or the addresses behind it
 	Since    time.Time `json:"since"`
 
-	about string // which of several, where there can be: a volume, or a file's fault
+	about string        // which of several, where there can be: a volume, or a file's fault
+	wait  time.Duration // before a route is told, if it may end by itself
 }
 
 // Bounds beyond which an operator is told.
 const (
 	spaceLow = 20               // one part in so many of what is offered
-	aloneFor = 10 * time.Minute // a node that has just been started looks for others first
+	aloneFor = 10 * time.Minute // other nodes may be restarting, or this one has just been started
 )
 
 // raiseEvery is how often the log is told of new alerts.
@@ -55,13 +56,15 @@ type alarms struct {
 	mu    sync.Mutex
 	since map[string]time.Time
 	said  map[string]time.Time
+	alone time.Time // since when no other node answers; zero while one does
 }
 
 // alerts are those of a status, the worst first.
 func (n *Node) alerts(s Status) []Alert {
 	agreed := clock.Corrected(n.now(), s.othersAhead())
 	list := slices.Concat(
-		ofState(s), ofDisk(s), ofCertificate(s, agreed), ofNetwork(s, n.now(), len(n.config.Bootstrap) > 0), withDetails(ofReach(s), s.Reach.Router), ofSegments(s), ofVotes(s), ofLimits(s), ofQuota(n.config.VaultQuota),
+		ofState(s), ofDisk(s), ofCertificate(s, agreed), ofNetwork(s, n.lonely(s)), ofReach(s),
+		ofSegments(s), ofVotes(s), ofLimits(s), ofQuota(n.config.VaultQuota),
 		n.ofConfig(), n.ofRoster(agreed), n.ofParticipants(), n.ofCopies(), ofAllowances(n.policy.Ending(agreed), agreed),
 	)
 	for _, err := range n.policy.Errors() {
@@ -137,17 +140,22 @@ func ofState(s Status) (list []Alert) {
 	case StateAway:
 		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node has announced that it is away, " + s.Reason, Hint: "run holdfast node resume when it is back"})
 	}
-	if s.Doubt != "" {
-		list = append(list, ofDoubt(s.Doubt))
+	if s.doubt != nil {
+		list = append(list, ofDoubt(s.doubt))
 	}
 	return list
 }
 
-// ofDoubt takes the words of clock.Watch, which has advice of its own after a semicolon.
-func ofDoubt(doubt string) Alert {
-	text, own, _ := strings.Cut(doubt, "; ")
-	hint := "correct this machine's clock and enable a time service (NTP); " + cmp.Or(own, "after a jump, restart the node too")
-	return Alert{Severity: Critical, Category: "clock", Text: text, Hint: hint + "; until then the node approves no deletion and erases nothing"}
+func ofDoubt(doubt error) Alert {
+	next := "after a jump, restart the node too"
+	if own, ok := errors.AsType[*clock.AdvisedError](doubt); ok {
+		doubt, next = own.Cause, own.Next
+	}
+	return Alert{
+		Severity: Critical, Category: "clock", Text: doubt.Error(),
+		Hint: "correct this machine's clock and enable a time service (NTP); " + next +
+			"; until then the node approves no deletion and erases nothing",
+	}
 }
 
 func ofPolicyFile(err error) Alert {
@@ -208,30 +216,6 @@ func ofSpace(v volume.Status) []Alert {
 		one.Hint = "correct the fault of its disk, which takes no writes"
 	}
 	return []Alert{one}
-}
-
-func ofNetwork(s Status, now time.Time, expectsOthers bool) []Alert {
-	if s.refusals > s.Peers {
-		why := causeOfRefusal(s.refusal)
-		return []Alert{{
-			Severity: Critical, Category: "network", Text: fmt.Sprintf("%d of %d other nodes refuse this one: %s", s.refusals, s.refusals+s.Peers, why.text),
-			Hint: why.hint, Detail: s.refusal,
-		}}
-	}
-	if s.Peers > 0 || !expectsOthers || now.Sub(s.Started) < aloneFor {
-		return nil
-	}
-	return []Alert{{Severity: Critical, Category: "network", Text: "no other node answers", Hint: "run holdfast node doctor to find the cause"}}
-}
-
-// withDetails moves what other nodes and the router have said out of the sentence and the advice of alerts.
-func withDetails(list []Alert, router string) []Alert {
-	for i, one := range list {
-		text, said, _ := strings.Cut(one.Text, ": ")
-		list[i].Text, list[i].Hint = text, strings.TrimPrefix(one.Hint, router+"; ")
-		list[i].Detail = strings.Trim(said+"; "+router, "; ")
-	}
-	return list
 }
 
 // leastQuota is what a vault needs to store anything worth the name.

@@ -1,6 +1,7 @@
 package node
 
 import (
+	"cmp"
 	"context"
 	"encoding/json"
 	"errors"
@@ -14,9 +15,9 @@ import (
 
 	"golang.org/x/time/rate"
 
+	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
-	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/system/trust"
 	"holdfast/internal/typed"
@@ -28,12 +29,10 @@ import (
 
 const (
 	// notifiedName is the file with what each route has been told. Without it standing alerts are sent again.
-	notifiedName  = "notified.json"
-	notifiedLimit = 4 << 20
+	notifiedName = "notified.json"
 
 	heartbeatEvery = 5 * time.Minute
-	retryAfter     = 5 * time.Minute  // for a route that has failed
-	hangsAfter     = 10 * time.Second // a route that takes so long to fail gets no further notice in that pass
+	retryAfter     = 5 * time.Minute // for a route that has failed
 	settleTime     = aloneFor + 5*time.Minute
 
 	// A route takes so many messages at once, then one in each interval. A new critical alert never waits.
@@ -62,13 +61,13 @@ type notifier struct {
 	dir, name, peer string
 	config          notify.Config
 	outlets         []*outlet
+	teller          concern.Teller
 	beat            time.Time // when ping-success was last called
 }
 
-// outlet is a route with what it has been told.
+// outlet is a route with its pace.
 type outlet struct {
 	notify.Route
-	told         notify.Reminders
 	onlyFailures bool // it is ping-failure
 	room         *rate.Limiter
 	failed       time.Time
@@ -88,13 +87,13 @@ func newNotifier(dir string, c notify.Config, keys identity.Keyring) (*notifier,
 		return nil, fmt.Errorf("%w: notify: %w", settings.ErrConfig, err)
 	}
 	n := &notifier{dir: dir, name: keys.Cert.Name, peer: p2p.PeerID(keys.Cert.Node), config: c.In(dir)}
+	n.teller.File = filepath.Join(dir, notifiedName)
 	for _, r := range n.config.Routes(n.shell) {
-		n.outlets = append(n.outlets, &outlet{Route: r})
+		n.outlets = append(n.outlets, newOutlet(r, false))
 	}
 	if c.PingFailure != "" {
-		n.outlets = append(n.outlets, &outlet{Route: notify.PingRoute(c.PingFailure), onlyFailures: true})
+		n.outlets = append(n.outlets, newOutlet(notify.PingRoute(c.PingFailure), true))
 	}
-	n.load()
 	return n, nil
 }
 
@@ -104,30 +103,24 @@ func (n *notifier) shell(ctx context.Context, command string) *exec.Cmd {
 	return c
 }
 
-func (o *outlet) id() string { return ident.SumRaw([]byte(o.Name)).Hex() }
-
-func (n *notifier) load() {
-	var stored map[string]notify.Reminders
-	if p, err := typed.ReadFile(filepath.Join(n.dir, notifiedName), notifiedLimit); err != nil || json.Unmarshal(p, &stored) != nil {
-		stored = nil
-	}
-	for _, o := range n.outlets {
-		if o.told, o.room = stored[o.id()], rate.NewLimiter(rate.Every(noticeEvery), noticeBurst); o.told == nil {
-			o.told = notify.Reminders{}
-		}
-	}
+func newOutlet(r notify.Route, onlyFailures bool) *outlet {
+	return &outlet{Route: r, onlyFailures: onlyFailures, room: rate.NewLimiter(rate.Every(noticeEvery), noticeBurst)}
 }
 
-func (n *notifier) save() error {
-	stored := map[string]notify.Reminders{}
-	for _, o := range n.outlets {
-		stored[o.id()] = o.told
+// errLater leaves a notice due without a failure.
+var errLater = errors.New("the notice is sent later")
+
+// pass sends a notice, unless it must wait or is not for this route.
+func (o *outlet) pass(ctx context.Context, notice concern.Notice, m notify.Message, now time.Time) error {
+	critical := notice.Severity == concern.Critical
+	fresh := critical && !notice.Over && !notice.Reminder
+	switch {
+	case o.onlyFailures && (!critical || notice.Over):
+		return nil
+	case !fresh && !o.room.AllowN(now, 1):
+		return errLater
 	}
-	p, err := json.Marshal(stored)
-	if err != nil {
-		return err
-	}
-	return atomicfile.WriteOwned(filepath.Join(n.dir, notifiedName), p, 0o600)
+	return o.Send(ctx, m)
 }
 
 // sendAlerts has a loop of its own, so that a slow route does not delay the log.
@@ -138,42 +131,35 @@ func (n *Node) sendAlerts(ctx context.Context) error {
 	return n.notifier.send(ctx, n.look(ctx), n.now())
 }
 
-// send tells each route what is new in a status. A notice counts as sent only after its route has accepted it.
+// send tells each route what is new in a status.
 func (n *notifier) send(ctx context.Context, s Status, now time.Time) (failed error) {
-	standing, sent := n.conditions(s), false
-	failed = n.heartbeat(ctx, standing, now) // first, so that no slow route makes the node look dead
+	look := concern.Look{Time: now, Concerns: n.concerns(s), Judged: func(k concern.Kind) bool { return s.judges(k, now) }}
+	failed = n.heartbeat(ctx, look.Concerns, now) // first, so that no slow route makes the node look dead
+	var routes []concern.Route
 	for _, o := range n.outlets {
-		due := o.told.Due(standing, func(key string) bool { return s.judges(key, now) }, now)
-		if now.Sub(o.failed).Abs() < retryAfter {
-			continue
-		}
-		for _, notice := range due {
-			fresh := notice.Urgent && !notice.Over && !notice.Reminder
-			if o.onlyFailures && !notice.Urgent || !fresh && !o.room.AllowN(now, 1) {
-				continue
+		resting := now.Sub(o.failed).Abs() < retryAfter
+		routes = append(routes, concern.Route{Name: o.Name, Send: func(ctx context.Context, notice concern.Notice) error {
+			if resting {
+				return errLater
 			}
-			if !o.onlyFailures || !notice.Over {
-				began := time.Now()
-				if err := o.Send(ctx, n.noticeMessage(notice, now)); err != nil {
-					if failed, o.failed = errors.Join(failed, err), now; time.Since(began) > hangsAfter {
-						break
-					}
-					continue
-				}
+			err := o.pass(ctx, notice, n.noticeMessage(notice, now), now)
+			if err == nil || errors.Is(err, errLater) {
+				return err
 			}
-			o.told.Sent(notice, now)
-			sent = true
-		}
+			failed, o.failed = errors.Join(failed, err), now
+			return errLater
+		}})
 	}
-	if sent {
-		failed = errors.Join(failed, n.save())
+	if err := n.teller.Tell(ctx, routes, look); !errors.Is(err, errLater) {
+		failed = errors.Join(failed, err)
 	}
 	return failed
 }
 
 // heartbeat tells a monitor that the node runs and has no critical alert.
-func (n *notifier) heartbeat(ctx context.Context, standing []notify.Condition, now time.Time) (failed error) {
-	if slices.ContainsFunc(standing, func(c notify.Condition) bool { return c.Urgent }) || now.Sub(n.beat).Abs() < heartbeatEvery {
+func (n *notifier) heartbeat(ctx context.Context, standing []concern.Concern, now time.Time) (failed error) {
+	critical := func(c concern.Concern) bool { return c.Severity == concern.Critical }
+	if slices.ContainsFunc(standing, critical) || now.Sub(n.beat).Abs() < heartbeatEvery {
 		return nil
 	}
 	if n.beat.IsZero() && n.config.PingStart != "" {
@@ -185,29 +171,25 @@ func (n *notifier) heartbeat(ctx context.Context, standing []notify.Condition, n
 	return failed
 }
 
-// hintSeparator stands between an alert's text and its advice.
-const hintSeparator = "; next: "
-
-// conditions are the alerts that need an operator. A key leaves out the severity, so that an alert
-// that gets worse has not ended.
-func (n *notifier) conditions(s Status) (all []notify.Condition) {
+// concerns are the alerts that need an operator, with next steps that work in any folder.
+func (n *notifier) concerns(s Status) (all []concern.Concern) {
 	for _, a := range s.Alerts {
 		if a.Severity == Info {
 			continue
 		}
-		hint := strings.ReplaceAll(a.Hint, "--dir DIR", "--dir "+shell.Quote(n.dir))
-		if hint == "" {
-			hint = "holdfast node doctor --dir " + shell.Quote(n.dir)
-		}
-		all = append(all, notify.Condition{Key: a.Category + " " + ident.SumRaw([]byte(a.about)).Hex()[:16], Urgent: a.Severity == Critical, Text: notify.Redact(a.Text) + hintSeparator + hint})
+		next := strings.ReplaceAll(cmp.Or(a.Hint, "holdfast node doctor --dir DIR"), "--dir DIR", "--dir "+shell.Quote(n.dir))
+		all = append(all, concern.Concern{
+			Kind: concern.Kind(a.Category), Key: ident.SumRaw([]byte(a.about)).Hex()[:16], Severity: concern.Severity(a.Severity),
+			Subject: notify.Redact(a.Text), Next: next, Wait: a.wait,
+		})
 	}
 	return all
 }
 
 // judges reports whether the status would have an alert if its cause stood. Without its volumes a node
 // sees little else, and after a start it needs time to hear from other nodes.
-func (s Status) judges(key string, now time.Time) bool {
-	switch category, _, _ := strings.Cut(key, " "); category {
+func (s Status) judges(category concern.Kind, now time.Time) bool {
+	switch category {
 	case "certificate", "roster", "allowance", "configuration":
 		return true
 	case "network", "copy", "clock", "votes":
@@ -218,21 +200,18 @@ func (s Status) judges(key string, now time.Time) bool {
 	return serves(s.State) && len(s.Volumes) > 0
 }
 
-func (n *notifier) noticeMessage(notice notify.Notice, now time.Time) notify.Message {
-	m := alertMessage{Kind: "node_alert", Open: true, Severity: Warning}
-	if m.Category, _, _ = strings.Cut(notice.Key, " "); notice.Urgent {
-		m.Severity = Critical
-	}
+func (n *notifier) noticeMessage(notice concern.Notice, now time.Time) notify.Message {
+	m := alertMessage{Kind: "node_alert", Open: true, Category: string(notice.Kind), Severity: Severity(notice.Severity)}
 	switch since := typed.FormatTime(notice.Since); {
 	case notice.Over:
-		what, _, _ := strings.Cut(notice.Text, hintSeparator)
-		m.Kind, m.Open, m.Message = "node_recovered", false, fmt.Sprintf("node %s has RECOVERED from its alert of %s: %s", n.name, since, what)
+		m.Kind, m.Open = "node_recovered", false
+		m.Message = fmt.Sprintf("node %s has RECOVERED from its alert of %s: %s", n.name, since, notice.Subject)
 	case notice.Reminder:
-		m.Message = fmt.Sprintf("node %s, %s since %s: %s", n.name, m.Severity, since, notice.Text)
+		m.Message = fmt.Sprintf("node %s, %s since %s: %s", n.name, m.Severity, since, notice.Concern)
 	default:
-		m.Message = fmt.Sprintf("node %s, %s: %s", n.name, m.Severity, notice.Text)
+		m.Message = fmt.Sprintf("node %s, %s: %s", n.name, m.Severity, notice.Concern)
 	}
-	m.ID = fmt.Sprintf("%s/%s/%d", m.Kind, strings.ReplaceAll(notice.Key, " ", "/"), now.Unix())
+	m.ID = fmt.Sprintf("%s/%s/%s/%d", m.Kind, notice.Kind, notice.Key, now.Unix())
 	return n.message(m, now)
 }
 

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"holdfast/internal/typed"
@@ -108,7 +109,26 @@ func (n *Node) examine(ctx context.Context) []Finding {
 	for _, a := range n.ofCopies() {
 		found = append(found, bad(checkCopy, a.Hint, "%s; %s", a.Text, a.Detail))
 	}
-	return append(found, network...)
+	return withAlerts(append(found, network...), s.Alerts)
+}
+
+// withAlerts adds the alerts that no check has found, so that a node with an alert is never called healthy.
+func withAlerts(found []Finding, alerts []Alert) []Finding {
+	checked := slices.Clone(found)
+	others := map[string][]string{"space": {checkDisk}, "network": {checkPeers, checkDialBack}}
+	for _, a := range alerts {
+		covers := func(f Finding) bool {
+			return (f.Result == Dubious || f.Result == Bad) && (f.Check == a.Category || slices.Contains(others[a.Category], f.Check))
+		}
+		switch {
+		case a.Severity == Info, slices.ContainsFunc(checked, covers):
+		case a.Severity == Critical:
+			found = append(found, bad(a.Category, a.Hint, "%s", a.Text))
+		default:
+			found = append(found, dubious(a.Category, a.Hint, "%s", a.Text))
+		}
+	}
+	return found
 }
 
 // offered tells how much each volume should still take.
@@ -171,7 +191,7 @@ func examineRoster(dir string, c settings.Config, cert ledger.NodeCertificate, n
 func (n *Node) examineClock() Finding {
 	count, skew := n.neighbours.Seen()
 	if doubt := n.clock.Doubt(); doubt != nil {
-		a := ofDoubt(doubt.Error())
+		a := ofDoubt(doubt)
 		return bad(checkClock, a.Hint, "%s", a.Text)
 	}
 	if count == 0 {

@@ -5,7 +5,6 @@ import (
 	"crypto/rand"
 	"errors"
 	"fmt"
-	"slices"
 	"strings"
 
 	"holdfast/internal/fan"
@@ -26,7 +25,7 @@ const (
 // examinePeers says why no node answers, or why most refuse this one.
 func (n *Node) examinePeers(ctx context.Context, answering int) []Finding {
 	refusals, refusal := n.host.Refusals()
-	addrs := slices.DeleteFunc(slices.Clone(n.config.Bootstrap), func(addr string) bool { return strings.HasSuffix(addr, p2p.PeerID(n.keys.Cert.Node)) })
+	addrs := n.othersBootstrap()
 	switch {
 	case refusals > answering:
 		why := causeOfRefusal(refusal)
@@ -35,8 +34,8 @@ func (n *Node) examinePeers(ctx context.Context, answering int) []Finding {
 		return []Finding{good(checkPeers, "%d other nodes answer", answering)}
 	case len(addrs) > 0:
 		return fan.Map(addrs[:min(len(addrs), mostBootstrap)], mostBootstrap, func(addr string) Finding { return n.examineBootstrap(ctx, addr) })
-	case len(n.host.Known()) > 0:
-		return []Finding{dubious(checkPeers, "check this machine's network connection, and whether the other nodes run", "none of the nodes that this one has met answers now")}
+	case n.expectsOthers(n.look(ctx)):
+		return []Finding{dubious(checkPeers, hintCutOff, "none of the nodes that this one has met answers now")}
 	}
 	return []Finding{skipped(checkPeers, "this is the network's first node, and the only one; other nodes join through its address")}
 }

@@ -15,6 +15,7 @@ import (
 	"holdfast/node/nodetest"
 	"holdfast/node/settings"
 	"holdfast/node/volume"
+	"holdfast/node/wayin"
 	"holdfast/p2p"
 	"holdfast/store/health"
 )
@@ -78,8 +79,8 @@ func TestRawErrorsStayInTheDetail(t *testing.T) {
 	alerts := slices.Concat(
 		ofState(Status{State: StatePaused, Reason: err.Error(), why: err}),
 		ofDisk(Status{Volumes: []volume.Status{{State: volume.StatePaused, Reason: err.Error(), Err: err}, {State: StateServing, Fault: fault.Error(), Err: fault}}}),
-		ofNetwork(Status{refusals: 1, refusal: raw}, time.Time{}, true),
-		withDetails(ofReach(Status{Reach: ReachStatus{State: "shut", Text: "no other node can dial this one: " + raw, Router: raw}}), raw),
+		ofNetwork(Status{refusals: 1, refusal: raw}, nil),
+		ofReach(Status{Reach: ReachStatus{State: "shut", Router: raw}, wayIn: wayin.Report{Why: raw}}),
 		[]Alert{ofPolicyFile(errors.New(raw))},
 	)
 	if len(alerts) != 6 {

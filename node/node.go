@@ -69,6 +69,7 @@ type Node struct {
 	volume      *volume.Volume
 	host        *p2p.Host
 	contacts    *peers.Contacts
+	hadContacts bool // at the start
 	neighbours  *peers.Neighbours
 	clock       *clock.Watch
 	client      *ledgerrpc.Client
@@ -177,6 +178,7 @@ func (n *Node) open(ctx context.Context) (err error) {
 	if n.contacts, err = peers.ReadContacts(n.dir); err != nil {
 		n.log.Warn("cannot load the saved addresses of other nodes", "error", err)
 	}
+	n.hadContacts = len(n.contacts.All) > 0
 	n.wayIn = n.watchWayIn()
 	n.clones = peers.NewCloneWatch(peers.CloneWatchConfig{Find: func(ctx context.Context) ([]string, bool, error) { return n.host.Copy(ctx) }, Now: n.now, Log: n.log})
 	if n.host, err = p2p.New(ctx, n.withRelays(p2p.Config{

@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"slices"
+	"strings"
 	"time"
 
 	"holdfast/internal/fan"
@@ -75,7 +76,7 @@ func (h hostOf) DialBack(ctx context.Context, node ident.PublicKey, ports []uint
 func (h hostOf) Known() []p2p.Node { return h.node.host.Known() }
 func (h hostOf) Addrs() []string   { return h.node.host.Addrs() }
 
-func (n *Node) reachStatus() ReachStatus {
+func (n *Node) reachStatus() (ReachStatus, wayin.Report) {
 	r, since := n.wayIn.Report()
 	s := ReachStatus{
 		State: string(r.State()), Since: since, Checked: r.Checked, Asked: r.Asked, Reached: r.Reached, Seen: r.Seen, Text: r.String(),
@@ -87,7 +88,7 @@ func (n *Node) reachStatus() ReachStatus {
 	direct := n.host.Addrs()
 	s.Via = slices.DeleteFunc(n.host.Dialable(), func(a string) bool { return slices.Contains(direct, a) })
 	s.Relaying = len(n.host.Relaying())
-	return s
+	return s, r
 }
 
 // ofReach is critical: nobody can read what such a node holds.
@@ -96,13 +97,14 @@ func ofReach(s Status) []Alert {
 		return nil
 	}
 	hint := "open the port in the firewall and router, or set `announce` in node.toml to the address that others can reach; holdfast node doctor tries again"
-	if s.Reach.Router != "" {
-		hint = s.Reach.Router + "; " + hint
-	} else {
+	if s.Reach.Router == "" {
 		hint += "; `router = \"auto\"` in node.toml makes the node request port forwarding from the router"
 	}
-	hint += "; or ask an operator with an open port to set `relay = true`"
-	return []Alert{{Severity: Critical, Category: "network", about: "way in", Text: s.Reach.Text, Hint: hint}}
+	return []Alert{{
+		Severity: Critical, Category: "network", about: "way in", Text: s.wayIn.ShutText(), wait: aloneFor, // a relay may be restarting
+		Hint:   hint + "; or ask an operator with an open port to set `relay = true`",
+		Detail: strings.Trim(s.wayIn.Why+"; "+s.Reach.Router, "; "),
+	}}
 }
 
 // checkReachable is the line of /readyz that says whether others can dial this node.

@@ -16,6 +16,7 @@ import (
 	"holdfast/node/traffic"
 	"holdfast/node/upkeep"
 	"holdfast/node/volume"
+	"holdfast/node/wayin"
 	"holdfast/p2p"
 )
 
@@ -91,9 +92,11 @@ type Status struct {
 	Audits   AuditStatus        `json:"audits"`
 	Scrub    volume.ScrubStatus `json:"scrub"`
 
-	why      error  // behind Reason, of a paused node
-	refusals int    // nodes that answer and let this one not in
-	refusal  string // why, as one of them says
+	doubt    error        // behind Doubt
+	wayIn    wayin.Report // behind Reach
+	why      error        // behind Reason, of a paused node
+	refusals int          // nodes that answer and let this one not in
+	refusal  string       // why, as one of them says
 }
 
 // AuditStatus is what this node, as a member, has found of the holders of its vaults.
@@ -195,10 +198,10 @@ func (n *Node) look(ctx context.Context) Status {
 	s.refusals, s.refusal = n.host.Refusals()
 	count, skew := n.neighbours.Seen()
 	s.Peers, s.Skew, s.ClockBad = count, -skew.Seconds(), clock.Unusable(skew)
-	if doubt := n.clock.Doubt(); doubt != nil {
-		s.Doubt = doubt.Error()
+	if s.doubt = n.clock.Doubt(); s.doubt != nil {
+		s.Doubt = s.doubt.Error()
 	}
-	s.Reach = n.reachStatus()
+	s.Reach, s.wayIn = n.reachStatus()
 	s.Drain = n.drainer.Status()
 	s.Alerts = n.alerts(s)
 	return s

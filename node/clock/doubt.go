@@ -80,13 +80,24 @@ func (w *Watch) Doubt() error {
 	case w.jumped.Abs() > Tolerance:
 		return fmt.Errorf("%w: it has jumped by %v since the node was started", ledger.ErrClockDoubt, w.jumped.Round(time.Second))
 	case w.last.Sub(w.wall) > Tolerance:
-		return fmt.Errorf("%w: it shows %s, but the later time %s was already recorded (%s); if the clock is correct now, remove that file and restart the node", ledger.ErrClockDoubt,
+		cause := fmt.Errorf("%w: it shows %s, but the later time %s was already recorded (%s)", ledger.ErrClockDoubt,
 			w.wall.UTC().Format(time.RFC3339), w.last.UTC().Format(time.RFC3339), w.path)
+		return &AdvisedError{cause, "if the clock is correct now, remove that file and restart the node"}
 	case count > 0 && skew.Abs() > Tolerance:
 		return fmt.Errorf("%w: it differs by %v from the median of %d other nodes", ledger.ErrClockDoubt, -skew.Round(time.Second), count)
 	}
 	return nil
 }
+
+// AdvisedError is a doubt that correcting the clock may not end.
+type AdvisedError struct {
+	Cause error
+	Next  string
+}
+
+func (e *AdvisedError) Error() string { return e.Cause.Error() + "; " + e.Next }
+
+func (e *AdvisedError) Unwrap() error { return e.Cause }
 
 // look adds up jumps. The caller holds the lock.
 func (w *Watch) look() {

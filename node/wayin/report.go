@@ -125,10 +125,15 @@ func (r Report) String() string {
 	case Partly:
 		return fmt.Sprintf("%d of %d nodes can connect; the others cannot: %s", r.Reached, r.Asked, r.Why)
 	case Shut:
-		if r.Elsewhere {
-			return "no other node can find this one: " + r.Why
-		}
-		return fmt.Sprintf("no other node can dial this one, which they see at %s: %s", seen, r.Why)
+		return r.ShutText() + ": " + r.Why
 	}
 	return "no other node has tried yet"
+}
+
+// ShutText words the state Shut without Why, which other nodes have written.
+func (r Report) ShutText() string {
+	if r.Elsewhere {
+		return "no other node can find this one"
+	}
+	return "no other node can dial this one, which they see at " + strings.Join(r.Seen, ", ")
 }

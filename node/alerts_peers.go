@@ -1,0 +1,74 @@
+package node
+
+import (
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"holdfast/internal/network"
+	"holdfast/p2p"
+)
+
+// This file holds when an operator is told that the other nodes do not answer, or refuse this one.
+
+// hintCutOff is for a node without a bootstrap address. The others may be behind routers, and only they can connect.
+const hintCutOff = "check this machine's network connection, and whether the other nodes run; if this machine has a new address, " +
+	"send the other operators the one that holdfast node status --dir DIR shows: they add it to `bootstrap` in node.toml, " +
+	"and restart their nodes"
+
+// othersBootstrap returns the bootstrap addresses without the node's own.
+func (n *Node) othersBootstrap() []string {
+	own := p2p.PeerID(n.keys.Cert.Node)
+	return slices.DeleteFunc(slices.Clone(n.config.Bootstrap), func(addr string) bool { return strings.HasSuffix(addr, own) })
+}
+
+// expectsOthers is false only for a network's first node before a second one has joined. A restart does not change it.
+func (n *Node) expectsOthers(s Status) bool {
+	if len(n.othersBootstrap()) > 0 || len(s.Vaults) > 0 || n.hadContacts || n.host != nil && len(n.host.Known()) > 0 {
+		return true
+	}
+	if n.keeper == nil {
+		return false
+	}
+	list := n.keeper.List()
+	return list != nil && slices.ContainsFunc(list.Operators(), func(p network.Participant) bool { return p.Key != n.keys.Cert.Operator })
+}
+
+// lonely returns the alert of a node that has missed all others for aloneFor.
+func (n *Node) lonely(s Status) []Alert {
+	if n.alarms.timeAlone(s.Peers == 0 && n.expectsOthers(s), n.now()) < aloneFor {
+		return nil
+	}
+	hint := hintCutOff
+	if len(n.othersBootstrap()) > 0 {
+		hint = "run holdfast node doctor --dir DIR to find the cause"
+	}
+	return []Alert{{Severity: Critical, Category: "network", Text: "no other node answers", Hint: hint}}
+}
+
+// timeAlone notes whether the node is alone, and returns for how long it has been.
+func (a *alarms) timeAlone(alone bool, now time.Time) time.Duration {
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	if !alone {
+		a.alone = time.Time{}
+		return 0
+	}
+	if a.alone.IsZero() {
+		a.alone = now
+	}
+	return now.Sub(a.alone)
+}
+
+// ofNetwork prefers a refusal to the alert of being alone, because it is the cause.
+func ofNetwork(s Status, lonely []Alert) []Alert {
+	if s.refusals <= s.Peers {
+		return lonely
+	}
+	why := causeOfRefusal(s.refusal)
+	return []Alert{{
+		Severity: Critical, Category: "network", Hint: why.hint, Detail: s.refusal,
+		Text: fmt.Sprintf("%d of %d other nodes refuse this one: %s", s.refusals, s.refusals+s.Peers, why.text),
+	}}
+}
