@@ -36,7 +36,8 @@ type ending struct {
 
 func (c Config) sentinels() []error {
 	return append([]error{
-		ErrOtherVersion, ErrNotWritable, table.ErrUnavailable, table.ErrReadOnly, table.ErrFull, table.ErrTooLarge, bucket.ErrNoBucket, bucket.ErrNoKey,
+		ErrOtherVersion, ErrNotWritable, table.ErrUnavailable, table.ErrLost, table.ErrReadOnly, table.ErrFull, table.ErrTooLarge,
+		bucket.ErrNoBucket, bucket.ErrNoKey,
 	}, c.Errors...)
 }
 

@@ -11,7 +11,9 @@ import (
 
 	"holdfast/internal/bg"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/concern"
 	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 )
@@ -40,6 +42,10 @@ type Config struct {
 
 	Opened  func(Facts)  // is told when the store has opened; may be nil
 	Changed func(Status) // is told of each state after the one that Start has returned with; may be nil
+	// Routes returns where the concerns of a gateway that writes are sent. It is called about every minute, and may be nil.
+	Routes func() []concern.Route
+
+	vault ident.CID
 }
 
 // Gateway is one process's service of a vault. It is made by New, started once, and closed once.
@@ -54,7 +60,13 @@ type Gateway struct {
 	store    atomic.Pointer[bucketvault.Store] // nil until it has opened
 	why      atomic.Pointer[string]            // the store has not opened
 	strict   atomic.Int64                      // the charter's limit of strict holds, in nanoseconds
+	expires  atomic.Bool                       // the charter has routine expiry
 	stopping atomic.Bool
+
+	started time.Time
+	board   *board
+	saving  sync.Mutex  // of the report
+	metLoss atomic.Bool // a request has failed with table.ErrLost
 
 	requests sync.RWMutex // shared by each request that may use the store
 	servers  sync.WaitGroup
@@ -79,6 +91,7 @@ func New(ctx context.Context, c Config) (_ *Gateway, err error) {
 			return nil, &RunningError{running.Process}
 		}
 	}
+	g.started, g.board = time.Now(), newBoard(c.loadReport())
 	g.meters = newMeters(g.Status, c.Program)
 	if g.admin, err = listenAdmin(ctx, c.Admin); err != nil {
 		g.unlock()
@@ -96,7 +109,7 @@ func (c Config) checked() (Config, error) {
 	if g, err := ledger.ReadGrant(p.Grant); err == nil && g.Rights == ledger.Read && !c.asked() {
 		c.ReadOnly = true
 	}
-	c.Options = c.Options.WithDefaults()
+	c.Options, c.vault = c.Options.WithDefaults(), p.Vault
 	return c, nil
 }
 
@@ -125,6 +138,9 @@ func (g *Gateway) Start(ctx context.Context, doors ...Door) (Status, error) {
 	s := g.Status()
 	g.work.Go("watch", func(ctx context.Context) error { return g.watch(ctx, s.State) })
 	g.work.Go("open", g.keepOpening)
+	if !g.cfg.ReadOnly && g.cfg.Routes != nil {
+		g.work.Go("tell", g.tell)
+	}
 	return s, nil
 }
 
@@ -141,7 +157,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	if g.cfg.Opened != nil {
 		g.cfg.Opened(g.cfg.facts(s))
 	}
-	g.strict.Store(int64(strictLimit(s)))
+	g.copyCharter(s)
 	for _, d := range g.doors {
 		if work := d.admit(s); work != nil {
 			g.work.Go("door", func(ctx context.Context) error { work(ctx); return nil })
@@ -170,10 +186,18 @@ func (g *Gateway) keepOpening(ctx context.Context) error {
 }
 
 func (g *Gateway) watch(ctx context.Context, last table.State) error {
+	var refusing time.Time
 	for pause(ctx, watchEvery) {
-		if now := g.Status(); now.State != last && g.cfg.Changed != nil && !g.stopping.Load() {
+		now := g.Status()
+		if g.stopping.Load() {
+			continue
+		}
+		if now.State != last && g.cfg.Changed != nil {
 			last = now.State
 			g.cfg.Changed(now)
+		}
+		if !g.cfg.ReadOnly {
+			refusing = g.checkFaults(now, refusing)
 		}
 	}
 	return nil
@@ -182,13 +206,15 @@ func (g *Gateway) watch(ctx context.Context, last table.State) error {
 // followCharter copies what requests need, since the charter cannot be read while the members are asked.
 func (g *Gateway) followCharter(ctx context.Context, s *bucketvault.Store) error {
 	for pause(ctx, watchEvery) {
-		g.strict.Store(int64(strictLimit(s)))
+		g.copyCharter(s)
 	}
 	return nil
 }
 
-func strictLimit(s *bucketvault.Store) time.Duration {
-	return time.Duration(s.Vault.Charter().StrictHolds) * time.Second
+func (g *Gateway) copyCharter(s *bucketvault.Store) {
+	c := s.Vault.Charter()
+	g.strict.Store(int64(time.Duration(c.StrictHolds) * time.Second))
+	g.expires.Store(c.Expiry != ledger.Expiry{})
 }
 
 // Wait returns nil when ctx ends, or the error after which the gateway cannot go on.
@@ -225,6 +251,7 @@ func (g *Gateway) Close(ctx context.Context) error {
 	g.servers.Wait()
 	g.requests.Lock() // for good
 	err = errors.Join(err, g.work.Close(ctx))
+	g.saveReport(true)
 	if s := g.Store(); s != nil {
 		err = errors.Join(err, s.Close(ctx))
 	}

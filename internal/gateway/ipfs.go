@@ -13,11 +13,13 @@ import (
 	"github.com/ipfs/go-cid"
 
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/concern"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/gateway/ipfs"
 	"holdfast/internal/gateway/ipfs/pinning"
 	"holdfast/internal/gateway/ipfs/trustless"
 	"holdfast/internal/gateway/keys"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/p2p/bitswap"
 )
 
@@ -48,6 +50,7 @@ func (g *Gateway) IPFS(at *Listener, c IPFS) (Door, error) {
 	}
 	failures := &throttle{warn: g.cfg.Options.Warn}
 	report := func(err error) {
+		g.noteLoss(err)
 		if !errors.Is(err, table.ErrUnavailable) { // the gateway's state shows that
 			failures.tell(fmt.Sprintf("an IPFS request has failed: %v", err))
 		}
@@ -110,13 +113,18 @@ func (o peerOrigin) Fetch(ctx context.Context, want []cid.Cid, got func(cid.Cid,
 
 // collect removes unused IPFS blocks daily, by the members' time.
 func (g *Gateway) collect(ctx context.Context, s *bucketvault.Store) error {
+	blocks := &chore{kind: bucketview.GatewayCollect, severity: concern.Warning, undone: "unused IPFS blocks are not removed"}
 	for wait := firstCollect; pause(ctx, wait); {
 		if wait = firstCollect; !s.State().Writable {
 			continue
 		}
 		wait = collectEvery
-		if _, err := ipfs.Collect(ctx, s, s.Vault.Now(), ipfs.DefaultKeep); err != nil && ctx.Err() == nil {
-			g.warn("unused IPFS blocks were not removed, and that is tried again in a day: %v", err)
+		_, err := ipfs.Collect(ctx, s, s.Vault.Now(), ipfs.DefaultKeep)
+		if err != nil {
+			wait = expireEvery
+		}
+		if ctx.Err() == nil {
+			g.attempted(blocks, err)
 		}
 	}
 	return nil

@@ -7,7 +7,9 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 	"github.com/prometheus/client_golang/prometheus/collectors"
 
+	"holdfast/internal/concern"
 	"holdfast/internal/gateway/s3"
+	"holdfast/internal/vault/bucketview"
 )
 
 // meters are what a gateway counts. docs/reference/metrics.md is generated from their help texts.
@@ -76,7 +78,9 @@ func (g statusMetrics) Collect(to chan<- prometheus.Metric) {
 		age = time.Since(s.Since)
 	}
 	gauge("holdfast_gateway_ready", "1 while /readyz answers 200.", one[s.Ready])
-	gauge("holdfast_gateway_writable", "1 while writes are accepted.", one[s.Writable])
+	gauge("holdfast_gateway_writable", "1 while writes are accepted, uploads among them.", one[s.Writable && !s.Full])
+	gauge("holdfast_gateway_full", "1 while uploads are refused for lack of space. Reads and deletions go on.", one[s.Full])
+	collectConcerns(to, s.Concerns)
 	gauge("holdfast_gateway_stale", "1 while reads may lack acknowledged writes.", one[s.Stale])
 	gauge("holdfast_gateway_uncommitted_bytes", "Durable bytes that are in no commit yet.", float64(s.Uncommitted))
 	gauge("holdfast_gateway_uncommitted_age_seconds", "Age of the oldest write that is in no commit yet.", age.Seconds())
@@ -94,4 +98,19 @@ func (g statusMetrics) Collect(to chan<- prometheus.Metric) {
 	counter("holdfast_gateway_losses_total", "Starts that lacked acknowledged writes.", s.Losses)
 	counter("holdfast_gateway_cache_hits_total", "Chunks that were read from memory.", s.CacheHits)
 	counter("holdfast_gateway_cache_misses_total", "Chunks that were read from nodes.", s.CacheMisses)
+}
+
+// collectConcerns also gives a zero for each of the gateway's own kinds.
+func collectConcerns(to chan<- prometheus.Metric, all []concern.Concern) {
+	counts := map[concern.Kind]float64{kindLost: 0}
+	for _, kind := range bucketview.GatewayKinds() {
+		counts[kind] = 0
+	}
+	for _, c := range all {
+		counts[c.Kind]++
+	}
+	desc := prometheus.NewDesc("holdfast_gateway_concerns", "Alarms of the gateway that stand.", []string{"kind"}, nil)
+	for kind, n := range counts {
+		to <- prometheus.MustNewConstMetric(desc, prometheus.GaugeValue, n, string(kind))
+	}
 }

@@ -40,6 +40,7 @@ func (g *Gateway) S3(at *Listener, c S3) (Door, error) {
 		ComplianceLimit: func() time.Duration { return time.Duration(g.strict.Load()) },
 		Finished: func(r s3.Record) {
 			g.meters.count(r)
+			g.noteLoss(r.Err)
 			if r.Err != nil && !errors.Is(r.Err, context.Canceled) && !errors.Is(r.Err, table.ErrUnavailable) && r.Status >= http.StatusInternalServerError {
 				failures.tell(fmt.Sprintf("request %s (%s) failed: %v", r.ID, r.Operation, r.Err))
 			}

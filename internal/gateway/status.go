@@ -3,23 +3,27 @@ package gateway
 import (
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/concern"
 )
 
-// Status is how a gateway is doing. Before the store has opened, only State is set.
+// Status is how a gateway is doing. Before the store has opened, only State and Concerns are set.
 type Status struct {
 	tablestore.Stats
 	Open bool // the store has opened
 	// Ready says that the gateway does what it was started for: it writes, or it was meant only to read.
+	// A full gateway is ready, so that a load balancer still sends it reads and deletions.
 	Ready bool
+
+	Concerns []concern.Concern // the most severe first
 }
 
 // Status returns the present state. It does not wait for the network.
 func (g *Gateway) Status() Status {
 	store := g.Store()
 	if store == nil {
-		return Status{Stats: tablestore.Stats{State: table.State{Stale: true, Why: *g.why.Load()}}}
+		return Status{Stats: tablestore.Stats{State: table.State{Stale: true, Why: *g.why.Load()}}, Concerns: g.board.look().Concerns}
 	}
-	s := Status{Stats: store.Stats(), Open: true}
-	s.Ready = !g.stopping.Load() && (s.Writable || g.cfg.ReadOnly)
+	s := Status{Stats: store.Stats(), Open: true, Concerns: g.board.look().Concerns}
+	s.Ready = !g.stopping.Load() && (s.Writable || s.Full && !s.Stale || g.cfg.ReadOnly)
 	return s
 }

@@ -2,22 +2,92 @@ package gateway
 
 import (
 	"context"
+	"errors"
+	"strings"
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/concern"
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/notify"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/failure"
 )
 
-const expireEvery = time.Hour
+const (
+	expireEvery = time.Hour
+	mostCause   = 300 // bytes of an error in a concern
+)
+
+// chore is routine work that the gateway has promised. One goroutine uses it.
+type chore struct {
+	kind     concern.Kind
+	severity concern.Severity
+	undone   string // what follows while it fails
+	failed   bool   // the last attempt has
+}
+
+// judge returns the concerns after an attempt, if it decides anything. The network may fail one attempt, but not two in a row.
+func (c *chore) judge(err error) (all []concern.Concern, decided bool) {
+	again := c.failed
+	if c.failed = err != nil; err == nil {
+		return nil, true
+	}
+	if !again && mayPass(err) {
+		return nil, false
+	}
+	return []concern.Concern{{Kind: c.kind, Severity: c.severity, Subject: c.undone + ": " + brief(err.Error()), Next: nextFor(err)}}, true
+}
+
+// attempted reports how an attempt at a chore has ended.
+func (g *Gateway) attempted(c *chore, err error) {
+	if all, decided := c.judge(err); decided {
+		g.report(c.kind, all...)
+	} else {
+		g.warn("%s, and the gateway tries again: %v", c.undone, err)
+	}
+}
+
+// nextFor says what ends a failure of the gateway's own work. Err may be nil.
+func nextFor(err error) string {
+	const retried = "; the gateway then tries again by itself"
+	switch marked := failure.Mark(err); {
+	case errors.Is(err, tablestore.ErrWaits):
+		return nextWaits
+	case errors.Is(err, table.ErrFull), errors.Is(marked, failure.ErrFull):
+		return "ask the operators for more space" + retried
+	case errors.Is(err, table.ErrLost), errors.Is(marked, failure.ErrLost):
+		return "run holdfast check, and delete or upload again the objects that are lost" + retried
+	case errors.Is(marked, failure.ErrNoRight):
+		return "enrol the gateway anew with holdfast vault join --rights gateway --phrase-file KIT, and start it with --take-over"
+	case err != nil && mayPass(err):
+		return "have the nodes started that holdfast status names" + retried
+	}
+	return "follow what holdfast doctor and holdfast status advise, and restart the gateway"
+}
+
+// brief returns the first of several failures, which usually have one cause.
+func brief(cause string) string {
+	first, _, _ := strings.Cut(notify.Redact(cause), "\n")
+	if len(first) > mostCause {
+		return strings.ToValidUTF8(first[:mostCause], "") + "..."
+	}
+	return first
+}
 
 // keep does the daily work on the buckets' past: compaction, holds for object lock, and routine expiry.
 func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
-	bucketpast.New(s.Store, s.Vault).Run(ctx, func(_ bucketpast.Report, err error) {
+	holds := &chore{kind: bucketview.GatewayHolds, severity: concern.Critical, undone: "new object locks may lack their holds at the nodes"}
+	expiry := &chore{kind: bucketview.GatewayExpiry, severity: concern.Warning, undone: "the space of deleted objects does not return"}
+	bucketpast.New(s.Store, s.Vault).Run(ctx, func(r bucketpast.Report, err error) {
 		if err != nil {
 			g.meters.upkeepFailures.Inc()
-			g.warn("the daily upkeep has failed and is tried again, so new object locks may lack their holds, and space may not return: %v", err)
 		}
+		g.attempted(holds, r.NotHeld)
+		g.attempted(expiry, r.NotFreed)
 	})
 	return nil
 }
@@ -25,6 +95,7 @@ func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 // expire applies the buckets' lifecycle rules as soon as the store is writable, and then hourly.
 // It goes by the members' time, so that a wrong clock here expires nothing early.
 func (g *Gateway) expire(ctx context.Context, s *bucketvault.Store) error {
+	rules := &chore{kind: bucketview.GatewayLifecycle, severity: concern.Warning, undone: "the buckets' lifecycle rules are not applied"}
 	for wait := time.Duration(0); pause(ctx, wait); {
 		if wait = watchEvery; !s.State().Writable {
 			continue
@@ -32,8 +103,8 @@ func (g *Gateway) expire(ctx context.Context, s *bucketvault.Store) error {
 		wait = expireEvery
 		removed, err := bucket.Expire(ctx, s, s.Vault.Now())
 		g.meters.expired.Add(float64(removed))
-		if err != nil && ctx.Err() == nil {
-			g.warn("lifecycle rules were not applied, and are tried again in an hour: %v", err)
+		if ctx.Err() == nil {
+			g.attempted(rules, err)
 		}
 	}
 	return nil

@@ -67,6 +67,11 @@ func (h Home) AccessKeyFile(name string) string {
 // GatewayFile is the file with the address and the token of a vault's running gateway. It need not exist.
 func (h Home) GatewayFile(name string) string { return statefile.Gateway.In(h.VaultDir(name)).Path }
 
+// GatewayReportFile returns the file in which that gateway says what needs a person.
+func (h Home) GatewayReportFile(name string) string {
+	return statefile.GatewayReport.In(h.VaultDir(name)).Path
+}
+
 // Save writes the profile, readable by its owner alone, and returns when it will
 // survive a crash.
 func (h Home) Save(p Profile) error {

@@ -25,6 +25,8 @@ const (
 var (
 	// ErrUnavailable says that too few nodes answer. A transaction that ends so may still take effect.
 	ErrUnavailable = errors.New("too few nodes answer")
+	// ErrLost says that the holders have answered, and too few of them still have the content. Waiting does not help.
+	ErrLost = errors.New("the data is lost: too few nodes still have their part of it")
 	// ErrReadOnly says that this store is not the vault's writer. Nothing was changed.
 	ErrReadOnly = errors.New("this gateway only reads")
 	// ErrFull says that the nodes have no space or quota left. The transaction may still take effect.

@@ -3,6 +3,7 @@ package tablestore
 import (
 	"bytes"
 	"context"
+	"errors"
 	"fmt"
 	"io"
 	"slices"
@@ -208,10 +209,13 @@ func (c *content) fill(ctx context.Context, g *group) error {
 		err = c.decode(ctx, g, log, fetched, keys)
 		fetched.Release()
 	}
-	if err != nil && ctx.Err() == nil {
-		return fmt.Errorf("read log %d: %w: %w", number, table.ErrUnavailable, err)
+	switch {
+	case err == nil || ctx.Err() != nil:
+		return ctx.Err()
+	case errors.Is(err, table.ErrLost):
+		return fmt.Errorf("read log %d: %w", number, err)
 	}
-	return ctx.Err()
+	return fmt.Errorf("read log %d: %w: %w", number, table.ErrUnavailable, err)
 }
 
 // decode opens the chunks. If what was fetched gives a wrong one, a holder has lied, and its whole record is

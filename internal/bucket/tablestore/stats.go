@@ -78,6 +78,7 @@ type Lag = journal.Lag
 type Stats struct {
 	table.State
 	Trouble error  // of the last commit, restart or look at the holders; may be an *UnheardError
+	Full    bool   // uploads are refused for lack of space
 	Warning string // about the nodes' room or the vault's code; empty if there is none
 
 	Commit     Commit // the newest of the table; its lane is the writer
@@ -105,7 +106,7 @@ func (s *Store) Stats() Stats {
 	if e := s.epoch.Load(); e != nil {
 		j := e.journal.Status()
 		st.Records, st.Uncommitted, st.Since, st.Behind = st.Records+j.Records, j.Uncommitted, j.Since, j.Behind
-		if j.Tight {
+		if st.Full = j.Tight || errors.Is(e.journal.Refusal(), logs.ErrFull); j.Tight {
 			st.Warning = tight
 		} else if !e.seating.Load().Tolerant() {
 			st.Warning = intolerant

@@ -46,6 +46,8 @@ type Report struct {
 	Compacted tablestore.Compacted
 	Held      int // locked versions that got new holds
 	Deleted   bucketvault.Deleted
+
+	NotHeld, NotFreed error // why holds, and why compaction or routine expiry, were not carried out in full
 }
 
 // Upkeep compacts, makes holds and asks for routine expiry. A step that fails does not stop the others. Compaction
@@ -55,10 +57,11 @@ func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 	if r.Compacted, err = k.store.Compact(ctx); err != nil {
 		err = fmt.Errorf("compact the logs: %w", err)
 	}
-	var holding, expiring error
-	r.Held, holding = k.holdLocked(ctx)
+	var expiring error
+	r.Held, r.NotHeld = k.holdLocked(ctx)
 	r.Deleted, expiring = expire(ctx, k.vault)
-	if err := errors.Join(err, holding, expiring); err != nil {
+	r.NotFreed = errors.Join(err, expiring)
+	if err := errors.Join(r.NotHeld, r.NotFreed); err != nil {
 		return r, err
 	}
 	return r, k.store.Update(ctx, func(tx table.Tx) error {
@@ -104,11 +107,11 @@ func period(t ledger.Terms) time.Duration {
 	return every
 }
 
-// due is also true if the last round lies ahead, since a clock has jumped.
+// due is also true if the last round lies ahead, since a clock has jumped, or if its time cannot be read: only a round reports a failure.
 func (k *Keeper) due(ctx context.Context, every time.Duration) bool {
 	row, _, err := tablestore.Paged(ctx, k.store).Get([]byte(upkeepKey))
 	if err != nil || len(row.Value) != 8 {
-		return err == nil
+		return true
 	}
 	return k.vault.Now().Sub(time.UnixMilli(int64(binary.BigEndian.Uint64(row.Value)))).Abs() >= every
 }

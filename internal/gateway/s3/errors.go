@@ -60,6 +60,7 @@ func spell(err error) *sigv4.Error {
 		{bucket.ErrChanged, http.StatusServiceUnavailable, "SlowDown"},
 		{table.ErrFull, http.StatusInsufficientStorage, "InsufficientStorage"},
 		{table.ErrReadOnly, http.StatusForbidden, "AccessDenied"},
+		{table.ErrLost, http.StatusInternalServerError, "DataLost"}, // never 404, on which a mirror would delete its copy
 		{table.ErrUnavailable, http.StatusServiceUnavailable, "ServiceUnavailable"},
 		{table.ErrTooLarge, http.StatusBadRequest, "EntityTooLarge"},
 		{context.Canceled, http.StatusServiceUnavailable, "ServiceUnavailable"},

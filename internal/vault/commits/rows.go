@@ -6,6 +6,7 @@ import (
 	"fmt"
 
 	"holdfast/erasure"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/ident"
 	"holdfast/p2p/shardrpc"
 	"holdfast/vault/content"
@@ -22,11 +23,19 @@ func (l *Ledger) ReadRow(ctx context.Context, segment ident.CID, row int, offset
 	if err == nil {
 		err = l.rows.ReadRow(ctx, segment, row, offset, dst)
 	}
+	if errors.Is(err, object.ErrLost) && !errors.Is(err, object.ErrOutOfReach) {
+		err = lostError{err}
+	}
 	if err != nil {
 		return fmt.Errorf("read segment %.8s: %w", segment.Hex(), err)
 	}
 	return nil
 }
+
+// lostError is also table.ErrLost, which the doors of a gateway know.
+type lostError struct{ error }
+
+func (e lostError) Unwrap() []error { return []error{e.error, table.ErrLost} }
 
 // describe makes sure that a segment's place and descriptor are known. It waits for the replica only
 // if the segment is newer than the last Sync, or the cache has lost its entry's body.

@@ -28,6 +28,7 @@ const (
 	Declined
 	AccessKeys
 	Gateway
+	GatewayReport
 )
 
 // HeadsName is the name of Heads, for package replica to export as a constant.
@@ -63,6 +64,7 @@ func table() []row {
 		Declined:         {"declined", mib, "`status` and `vault change --follow-network` propose again the operators that were declined there"},
 		AccessKeys:       {"s3-keys.toml", mib, "S3 clients are refused, and the next `serve s3` makes a new first key"},
 		Gateway:          {"gateway", mib, "commands cannot reach the gateway that runs; it writes the file at each start, and removes it when it stops"},
+		GatewayReport:    {"gateway-concerns", mib, "`status` misses the alarms of the gateway until it finds them again"},
 	}
 }
 

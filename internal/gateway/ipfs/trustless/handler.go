@@ -106,6 +106,9 @@ func (h *Handler) judge(r *http.Request, err error) (status int, text string) {
 	case h.report != nil && r.Context().Err() == nil:
 		h.report(err)
 	}
+	if errors.Is(err, table.ErrLost) {
+		return http.StatusInternalServerError, table.ErrLost.Error()
+	}
 	return http.StatusServiceUnavailable, "the blocks cannot be read now"
 }
 

@@ -1,0 +1,123 @@
+package gateway
+
+import (
+	"context"
+	"maps"
+	"slices"
+	"sync"
+	"time"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/vault/news"
+)
+
+// This file holds the list of what needs a person at the gateway that writes, and its ways out: the log, the
+// report for other commands, and the routes. faults.go and upkeep.go find the concerns.
+
+// tellEvery is how often reminders and failed deliveries are looked for. A change is told at once.
+const tellEvery = time.Minute
+
+// board has the standing concerns of each kind that has been checked. It is safe for concurrent use.
+type board struct {
+	mu      sync.Mutex
+	byKind  map[concern.Kind][]concern.Concern
+	changed chan struct{}
+}
+
+func newBoard(standing []concern.Concern) *board {
+	b := &board{byKind: map[concern.Kind][]concern.Concern{}, changed: make(chan struct{}, 1)}
+	for _, c := range standing {
+		b.byKind[c.Kind] = append(b.byKind[c.Kind], c)
+	}
+	return b
+}
+
+// set replaces the concerns of a kind, and returns those that are new.
+func (b *board) set(kind concern.Kind, all []concern.Concern) (fresh []concern.Concern, changed bool) {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	before, checked := b.byKind[kind]
+	if checked && slices.Equal(before, all) {
+		return nil, false
+	}
+	b.byKind[kind] = slices.Clone(all)
+	select {
+	case b.changed <- struct{}{}:
+	default:
+	}
+	return slices.DeleteFunc(slices.Clone(all), func(c concern.Concern) bool {
+		return slices.ContainsFunc(before, func(old concern.Concern) bool { return old.Key == c.Key })
+	}), true
+}
+
+// look returns the standing concerns, the most severe first.
+func (b *board) look() concern.Look {
+	b.mu.Lock()
+	defer b.mu.Unlock()
+	checked := slices.Sorted(maps.Keys(b.byKind))
+	l := concern.Look{Time: time.Now(), Judged: func(k concern.Kind) bool { return k != kindLost && slices.Contains(checked, k) }}
+	for _, kind := range checked {
+		l.Concerns = append(l.Concerns, b.byKind[kind]...)
+	}
+	concern.Sort(l.Concerns)
+	return l
+}
+
+// report gives all concerns of a kind that stand now. Without any it says that the kind was checked, and has
+// ended. It does not wait for a route.
+func (g *Gateway) report(kind concern.Kind, all ...concern.Concern) {
+	fresh, changed := g.board.set(kind, all)
+	for _, c := range fresh {
+		g.warn("%s", c)
+	}
+	if changed && slices.Contains(bucketview.GatewayKinds(), kind) {
+		g.saveReport(false)
+	}
+}
+
+// loadReport returns the concerns that the last gateway of the profile has left.
+func (c Config) loadReport() []concern.Concern {
+	if c.ReadOnly {
+		return nil
+	}
+	r, _ := bucketview.ReadGatewayReport(c.Home, c.Name) // the first check replaces a damaged one
+	return r.Concerns
+}
+
+// saveReport leaves the gateway's own concerns for status. That it was replaced needs no person once it has stopped.
+func (g *Gateway) saveReport(stopped bool) {
+	if g.cfg.ReadOnly {
+		return
+	}
+	g.saving.Lock()
+	defer g.saving.Unlock()
+	own := slices.DeleteFunc(g.board.look().Concerns, func(c concern.Concern) bool {
+		return !slices.Contains(bucketview.GatewayKinds(), c.Kind) || stopped && c.Kind == bucketview.GatewayReplaced
+	})
+	if err := (bucketview.GatewayReport{Concerns: own, Stopped: stopped}).Save(g.cfg.Home, g.cfg.Name); err != nil {
+		g.warn("holdfast status cannot show the gateway's alarms: %v", err)
+	}
+}
+
+// tell keeps the routes informed. It shares its record with watch and jobs, so that each route gets a message once.
+func (g *Gateway) tell(ctx context.Context) error {
+	teller := concern.Teller{File: string(news.Watched(g.cfg.Home, g.cfg.vault)) + "-told"}
+	tick := time.NewTicker(tellEvery)
+	defer tick.Stop()
+	for said := ""; ; {
+		select {
+		case <-ctx.Done():
+			return nil
+		case <-g.board.changed:
+		case <-tick.C:
+		}
+		switch err := teller.Tell(ctx, g.cfg.Routes(), g.board.look()); {
+		case err == nil:
+			said = ""
+		case ctx.Err() == nil && err.Error() != said:
+			said = err.Error()
+			g.warn("an alarm was not sent, and is tried again every minute: %s", said)
+		}
+	}
+}

@@ -1,0 +1,140 @@
+package gateway
+
+import (
+	"errors"
+	"fmt"
+	"time"
+
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/concern"
+	"holdfast/internal/typed"
+	"holdfast/internal/vault/bucketview"
+)
+
+const (
+	// unwritableAfter is how long writes may be refused before that needs a person. Nodes and routers restart sooner.
+	unwritableAfter = 10 * time.Minute
+	// uncommittedAfter is three times the usual time between two commits.
+	uncommittedAfter = 3 * time.Hour
+
+	// kindLost never ends on a route, because no check of the gateway shows that lost data is back.
+	kindLost concern.Kind = "gateway_lost"
+)
+
+// condition is all that decides about the faults of the gateway that writes.
+type condition struct {
+	Status
+	now, started time.Time
+	refusing     time.Time // since when it is not ready; zero while it is
+	expires      bool      // the charter has routine expiry
+	metLoss      bool      // a read has found that its data is lost
+}
+
+// faults returns the concerns of each kind that can be judged in this condition. One cause gives one concern: while
+// writes are refused, room and commits are not judged.
+func (c condition) faults() map[concern.Kind][]concern.Concern {
+	found := map[concern.Kind][]concern.Concern{kindLost: c.losses()}
+	judge := func(stands bool, one concern.Concern) {
+		if found[one.Kind] = nil; stands {
+			found[one.Kind] = []concern.Concern{one}
+		}
+	}
+	replaced := errors.Is(c.Trouble, tablestore.ErrOtherWriter)
+	judge(replaced, concern.Concern{
+		Kind: bucketview.GatewayReplaced, Severity: concern.Note, Subject: "another gateway has taken over the buckets, so this one only reads",
+		Next: "stop this gateway; if you did not order the takeover, another person has the recovery words",
+	})
+	if c.Ready || !replaced && c.now.Sub(c.refusing) >= unwritableAfter {
+		judge(!c.Ready, c.unwritable())
+	}
+	if c.Ready && !c.Stale {
+		judge(c.Full, c.full())
+		judge(c.Uncommitted > 0 && c.now.Sub(c.Since) >= uncommittedAfter, c.uncommitted())
+	}
+	return found
+}
+
+func (c condition) unwritable() concern.Concern {
+	one := concern.Concern{
+		Kind: bucketview.GatewayUnwritable, Severity: concern.Critical,
+		Subject: fmt.Sprintf("the gateway has refused all writes since %s: %s", typed.FormatTime(c.refusing), brief(c.Why)),
+		Next:    "check this machine's network connection, and have the nodes started that holdfast status names; writes then go on by themselves",
+	}
+	switch {
+	case errors.Is(c.Trouble, tablestore.ErrWaits):
+		one.Next = nextWaits
+	case errors.Is(c.Trouble, table.ErrLost), errors.Is(c.Trouble, tablestore.ErrUnusable):
+		one.Next = "waiting does not help; stop the gateway, and go on from an earlier state with " +
+			"holdfast serve s3 --take-over --at TIME --phrase-file KIT"
+	case errors.As(c.Trouble, new(*tablestore.UnheardError)):
+		one.Next = "have those nodes started; only if one is gone for good, stop the gateway and run holdfast serve s3 --without OPERATOR"
+	}
+	return one
+}
+
+const nextWaits = "end the other holdfast command that writes to this vault, or let it finish"
+
+func (c condition) full() concern.Concern {
+	one := concern.Concern{
+		Kind: bucketview.GatewayFull, Severity: concern.Critical,
+		Subject: "the gateway refuses uploads, because the nodes have no space left for this vault",
+		Next:    "ask the operators for more space; or delete objects, whose space returns after the retention",
+	}
+	if !c.expires {
+		one.Next = "ask the operators for more space; or delete objects, and then request their space back with holdfast bucket forget"
+	}
+	if !c.Writable {
+		one.Next = "ask the operators for more space; even deletions need some"
+	}
+	return one
+}
+
+func (c condition) uncommitted() concern.Concern {
+	one := concern.Concern{
+		Kind: bucketview.GatewayUncommitted, Severity: concern.Warning, Next: nextFor(c.Trouble),
+		Subject: fmt.Sprintf("the gateway has not committed its writes since %s, so they are neither audited nor repaired", typed.FormatTime(c.Since)),
+	}
+	if c.Trouble != nil {
+		one.Subject += ": " + brief(c.Trouble.Error())
+	}
+	return one
+}
+
+// losses have the start of the process in their keys, so that a later loss is told again.
+func (c condition) losses() (all []concern.Concern) {
+	add := func(key, subject, next string) {
+		all = append(all, concern.Concern{
+			Kind: kindLost, Key: fmt.Sprint(key, "/", c.started.Unix()), Severity: concern.Critical, Subject: subject,
+			Next: next + "; a restart of the gateway ends the reminders",
+		})
+	}
+	if c.Losses > 0 {
+		add("writes", "the nodes have lost writes that the gateway had acknowledged", "upload the last hour's objects again, and run holdfast check")
+	}
+	if c.metLoss {
+		add("objects", "a client has asked for data that the nodes have lost", "run holdfast check, and upload the lost objects again")
+	}
+	return all
+}
+
+// noteLoss looks at the error of a request.
+func (g *Gateway) noteLoss(err error) {
+	if errors.Is(err, table.ErrLost) {
+		g.metLoss.Store(true)
+	}
+}
+
+// checkFaults reports the faults of the present condition, and returns since when the gateway is not ready.
+func (g *Gateway) checkFaults(s Status, refusing time.Time) time.Time {
+	c := condition{Status: s, now: time.Now(), started: g.started, expires: g.expires.Load(), metLoss: g.metLoss.Load()}
+	if !s.Ready {
+		if c.refusing = refusing; refusing.IsZero() {
+			c.refusing = c.now
+		}
+	}
+	for kind, all := range c.faults() {
+		g.report(kind, all...)
+	}
+	return c.refusing
+}

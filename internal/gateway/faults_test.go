@@ -1,0 +1,125 @@
+package gateway
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/concern"
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/vault/local"
+)
+
+// rig is a gateway without a store, whose route notes what it is told.
+type rig struct {
+	*Gateway
+	told     []string
+	refusing time.Time
+	stop     func()
+}
+
+func newRig(t *testing.T, home string) *rig {
+	r := &rig{}
+	c := Config{Home: local.Home{Dir: home}, Name: "shop", Options: local.Options{Warn: func(string) {}}, vault: ident.SumRaw([]byte("vault"))}
+	check(t, os.MkdirAll(c.Home.VaultDir(c.Name), 0o700))
+	c.Routes = func() []concern.Route {
+		return []concern.Route{{Name: "route", Send: func(_ context.Context, n concern.Notice) error {
+			r.told = append(r.told, string(n.Kind)+map[[2]bool]string{{true, false}: " again", {false, true}: " over"}[[2]bool{n.Reminder, n.Over}])
+			return nil
+		}}}
+	}
+	r.Gateway = &Gateway{cfg: c, started: time.Now(), board: newBoard(c.loadReport())}
+	ctx, cancel := context.WithCancel(t.Context())
+	go func() { _ = r.tell(ctx) }()
+	r.stop = func() { cancel(); synctest.Wait(); r.saveReport(true) }
+	return r
+}
+
+// spend keeps the gateway in a state, and checks what the route gets meanwhile.
+func (r *rig) spend(t *testing.T, d time.Duration, s Status, want ...string) {
+	t.Helper()
+	for step, end := max(time.Minute, d/10), time.Now().Add(d); time.Now().Before(end); time.Sleep(step) {
+		r.refusing = r.checkFaults(s, r.refusing)
+		synctest.Wait()
+	}
+	if synctest.Wait(); !slices.Equal(r.told, want) {
+		t.Errorf("the route got %q, want %q", r.told, want)
+	}
+	r.told = nil
+}
+
+func well() Status {
+	return Status{Stats: tablestore.Stats{State: table.State{Writable: true}}, Open: true, Ready: true}
+}
+
+func TestFullGatewayIsToldUntilItHasRoom(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		home, full := t.TempDir(), well()
+		full.Full = true
+		r := newRig(t, home)
+		r.spend(t, time.Hour, well())
+		r.spend(t, 2*time.Minute, Status{}) // the nodes restart
+		r.spend(t, time.Minute, full, "gateway_full")
+		r.spend(t, 25*time.Hour, full, "gateway_full again")
+		r.stop()
+		all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name)
+		if err != nil || len(all) != 1 || !strings.HasPrefix(all[0].Next, "start the gateway") {
+			t.Errorf("after a stop, status has %+v, %v", all, err)
+		}
+		r = newRig(t, home)
+		defer r.stop()
+		r.spend(t, 5*time.Minute, Status{}) // room cannot be checked yet
+		r.spend(t, time.Minute, full)
+		r.spend(t, time.Minute, well(), "gateway_full over")
+		if all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name); len(all) > 0 || err != nil {
+			t.Errorf("at the end, status has %+v, %v", all, err)
+		}
+	})
+}
+
+func TestOneCauseIsOneAlarmOfAGateway(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		home, behind := t.TempDir(), well()
+		behind.Uncommitted, behind.Since = 1, time.Now()
+		r := newRig(t, home)
+		r.spend(t, 5*time.Hour, Status{Stats: tablestore.Stats{Uncommitted: 1, Since: behind.Since}}, "gateway_unwritable")
+		r.spend(t, time.Minute, well(), "gateway_unwritable over")
+		r.spend(t, time.Minute, behind, "gateway_uncommitted")
+		r.noteLoss(table.ErrUnavailable)
+		r.spend(t, time.Minute, well(), "gateway_uncommitted over")
+		r.noteLoss(fmt.Errorf("read log 1: %w", table.ErrLost))
+		r.spend(t, time.Minute, well(), "gateway_lost")
+		r.stop()
+		r = newRig(t, home)
+		defer r.stop()
+		r.spend(t, time.Hour, well()) // a restart has brought nothing back
+		r.spend(t, time.Hour, Status{Stats: tablestore.Stats{Trouble: tablestore.ErrOtherWriter}}, "gateway_replaced")
+	})
+}
+
+func TestOnlyTheNetworkMayFailAChoreOnce(t *testing.T) {
+	var c chore
+	for i, step := range []struct {
+		err  error
+		next string // empty if the attempt raises nothing
+	}{
+		{table.ErrUnavailable, ""}, {nil, ""}, {table.ErrUnavailable, ""}, {table.ErrUnavailable, "have the nodes started"}, {nil, ""},
+		{errors.Join(table.ErrFull, table.ErrFull), "ask the operators for more space"}, {nil, ""}, {table.ErrLost, "run holdfast check"},
+	} {
+		all, decided := c.judge(step.err)
+		if raised := len(all) == 1; raised != (step.next != "") || decided != (raised || step.err == nil) {
+			t.Errorf("step %d: %+v, %v", i, all, decided)
+		} else if raised && (!strings.HasPrefix(all[0].Next, step.next) || strings.Contains(all[0].Subject, "\n")) {
+			t.Errorf("step %d: %+v", i, all)
+		}
+	}
+}

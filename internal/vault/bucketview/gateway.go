@@ -1,0 +1,82 @@
+package bucketview
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/typed"
+	"holdfast/vault/local"
+)
+
+// What only the gateway that writes can know.
+const (
+	GatewayFull        concern.Kind = "gateway_full"        // it refuses uploads for lack of space
+	GatewayUnwritable  concern.Kind = "gateway_unwritable"  // it refuses writes for another reason
+	GatewayReplaced    concern.Kind = "gateway_replaced"    // another gateway has taken over
+	GatewayUncommitted concern.Kind = "gateway_uncommitted" // its commits fail or wait
+	GatewayHolds       concern.Kind = "gateway_holds"       // locked versions lack their holds
+	GatewayExpiry      concern.Kind = "gateway_expiry"      // compaction or routine expiry fails
+	GatewayLifecycle   concern.Kind = "gateway_lifecycle"   // lifecycle rules are not applied
+	GatewayCollect     concern.Kind = "gateway_collect"     // unused IPFS blocks are not removed
+)
+
+// GatewayKinds lists the kinds that a GatewayReport has.
+func GatewayKinds() []concern.Kind {
+	return []concern.Kind{
+		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
+	}
+}
+
+const mostReport = 1 << 20
+
+// GatewayReport is what a gateway leaves for other commands on its machine, and for its own next start. A concern
+// stands until a gateway has checked it again: a restart mends nothing.
+type GatewayReport struct {
+	Concerns []concern.Concern `json:"concerns"`
+	Stopped  bool              `json:"stopped"`
+}
+
+// ReadGatewayReport returns an empty report if there is none.
+func ReadGatewayReport(h local.Home, name string) (r GatewayReport, err error) {
+	data, err := typed.ReadFile(h.GatewayReportFile(name), mostReport)
+	if err == nil {
+		err = json.Unmarshal(data, &r)
+	}
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return GatewayReport{}, fmt.Errorf("read %s: %w", h.GatewayReportFile(name), err)
+	}
+	return r, nil
+}
+
+// Save replaces the report. One without concerns leaves no file.
+func (r GatewayReport) Save(h local.Home, name string) error {
+	if len(r.Concerns) == 0 {
+		if err := os.Remove(h.GatewayReportFile(name)); !errors.Is(err, fs.ErrNotExist) {
+			return err
+		}
+		return nil
+	}
+	data, err := json.Marshal(r)
+	if err != nil {
+		return err
+	}
+	return atomicfile.WriteOwned(h.GatewayReportFile(name), data, 0o600)
+}
+
+// GatewayConcerns returns what the gateway on this machine has last reported. It uses no network.
+func GatewayConcerns(h local.Home, name string) ([]concern.Concern, error) {
+	r, err := ReadGatewayReport(h, name)
+	for i, c := range r.Concerns {
+		if r.Stopped {
+			r.Concerns[i].Next = fmt.Sprintf("start the gateway, which has stopped since, with holdfast serve s3; if that is not enough, %s; "+
+				"if this machine no longer serves the vault, delete %s", c.Next, shell.Quote(h.GatewayReportFile(name)))
+		}
+	}
+	return r.Concerns, err
+}
