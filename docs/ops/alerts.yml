@@ -227,6 +227,21 @@ groups:
         annotations:
           summary: "the S3 gateway {{ $labels.instance }} refuses writes"
           description: "Its /readyz gives the reason, and holdfast status says which nodes do not answer."
+      - alert: HoldfastGatewayFull
+        expr: holdfast_gateway_full == 1
+        for: 5m
+        labels:
+          severity: critical
+        annotations:
+          summary: "the S3 gateway {{ $labels.instance }} refuses uploads for lack of space"
+          description: "Reads and deletions go on. Ask the operators for more space; holdfast status on its machine has the details."
+      - alert: HoldfastGatewayUpkeepFails
+        expr: holdfast_gateway_concerns{kind=~"gateway_(holds|expiry|lifecycle|collect)"} > 0
+        labels:
+          severity: warning
+        annotations:
+          summary: "the S3 gateway {{ $labels.instance }} cannot make holds or free space ({{ $labels.kind }})"
+          description: "holdfast status on its machine gives the cause and the next step."
       - alert: HoldfastGatewayNotCommitting
         expr: holdfast_gateway_uncommitted_age_seconds > 3 * 3600
         labels:

@@ -18,9 +18,6 @@ type Margins struct {
 	Lost        int // with all their disks, and every snapshot can be restored
 	Down        int // at one time, and backups go on
 	Replaceable int // in the whole life of a vault without guardians
-
-	Relay   string // the operator of a relay that lowers Down by itself; empty if there is none
-	Carried int    // operators that are reached only through it
 }
 
 // MarginsOf returns the margins of a vault on so many operators; none if they are too few for a vault.

@@ -22,18 +22,24 @@ func surveyReach(ctx context.Context, h *p2p.Host, up []p2p.Node) reach {
 
 func operatorOf(n p2p.Node) ident.PublicKey { return n.Certificate.Operator }
 
+// OnlyRelay is an operator whose failure puts others out of reach. It is zero if there is none.
+type OnlyRelay struct {
+	Name    string
+	Carries int // chosen operators that are reached only through it
+}
+
 // Margins returns what a vault on some of the operators survives, with the relays counted. A relay that fails
-// destroys nothing, so only Down can be lower than in MarginsOf.
-func (o Offer) Margins(chosen []Operator) Margins {
-	m := MarginsOf(len(chosen))
+// destroys nothing, so only Down can be lower than in MarginsOf. The relay is named only if it is.
+func (o Offer) Margins(chosen []Operator) (m Margins, relay OnlyRelay) {
+	m = MarginsOf(len(chosen))
 	direct := m.Down
 	m.Down = max(0, o.reach.relayed.Withstands(operatorOf, func(failed []ident.PublicKey, cut relays.Map) int {
 		return max(direct-o.reach.countAway(chosen, failed, cut), -1)
 	}))
 	if m.Down < direct {
-		m.Relay, m.Carried = o.reach.busiestRelay(chosen)
+		relay = o.reach.busiestRelay(chosen)
 	}
-	return m
+	return m, relay
 }
 
 // countAway returns how many of the chosen operators have failed, or have only nodes that are cut off.
@@ -47,15 +53,15 @@ func (r reach) countAway(chosen []Operator, failed []ident.PublicKey, cut relays
 	return n
 }
 
-// busiestRelay names the operator whose relays are the only way to most of the chosen operators, and counts those.
-func (r reach) busiestRelay(chosen []Operator) (name string, carried int) {
+// busiestRelay returns the operator whose relays are the only way to most of the chosen operators.
+func (r reach) busiestRelay(chosen []Operator) (busiest OnlyRelay) {
 	for _, d := range r.relayed {
 		for _, relay := range d.Through {
 			cut := r.relayed.Without(func(n p2p.Node) bool { return operatorOf(n) == operatorOf(relay) }).CutOff()
-			if n := r.countAway(chosen, nil, cut); n > carried {
-				name, carried = cmp.Or(relay.Certificate.Name, relay.Certificate.Node.Short()), n
+			if n := r.countAway(chosen, nil, cut); n > busiest.Carries {
+				busiest = OnlyRelay{cmp.Or(relay.Certificate.Name, relay.Certificate.Node.Short()), n}
 			}
 		}
 	}
-	return name, carried
+	return busiest
 }

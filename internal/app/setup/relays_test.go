@@ -39,9 +39,9 @@ func TestMarginsCountRelays(t *testing.T) {
 			o.reach.relayed = append(o.reach.relayed, d)
 		}
 		want := MarginsOf(c.operators)
-		want.Down, want.Relay, want.Carried = c.down, c.relay, c.carried
-		if got := o.Margins(o.Operators); got != want {
-			t.Errorf("%s: %+v, want %+v", name, got, want)
+		want.Down = c.down
+		if got, relay := o.Margins(o.Operators); got != want || relay != (OnlyRelay{c.relay, c.carried}) {
+			t.Errorf("%s: %+v and %+v, want %+v", name, got, relay, want)
 		}
 	}
 }
