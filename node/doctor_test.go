@@ -9,7 +9,6 @@ import (
 	"strings"
 	"syscall"
 	"testing"
-	"time"
 
 	"holdfast/ledger/ledgertest"
 	"holdfast/node/nodetest"
