@@ -56,7 +56,8 @@ type alarms struct {
 	mu    sync.Mutex
 	since map[string]time.Time
 	said  map[string]time.Time
-	alone time.Time // since when no other node answers; zero while one does
+
+	notAlone time.Time // when the node last missed no other; it is looked at every minute
 }
 
 // alerts are those of a status, the worst first.
@@ -140,8 +141,8 @@ func ofState(s Status) (list []Alert) {
 	case StateAway:
 		list = append(list, Alert{Severity: Info, Category: "state", Text: "the node has announced that it is away, " + s.Reason, Hint: "run holdfast node resume when it is back"})
 	}
-	if s.doubt != nil {
-		list = append(list, ofDoubt(s.doubt))
+	if s.Doubt != "" {
+		list = append(list, ofDoubt(cmp.Or(s.doubt, errors.New(s.Doubt))))
 	}
 	return list
 }

@@ -19,7 +19,7 @@ const hintCutOff = "check this machine's network connection, and whether the oth
 
 // othersBootstrap returns the bootstrap addresses without the node's own.
 func (n *Node) othersBootstrap() []string {
-	own := p2p.PeerID(n.keys.Cert.Node)
+	own := "/" + p2p.PeerID(n.keys.Cert.Node)
 	return slices.DeleteFunc(slices.Clone(n.config.Bootstrap), func(addr string) bool { return strings.HasSuffix(addr, own) })
 }
 
@@ -37,7 +37,8 @@ func (n *Node) expectsOthers(s Status) bool {
 
 // lonely returns the alert of a node that has missed all others for aloneFor.
 func (n *Node) lonely(s Status) []Alert {
-	if n.alarms.timeAlone(s.Peers == 0 && n.expectsOthers(s), n.now()) < aloneFor {
+	now := n.now()
+	if min(n.alarms.timeAlone(s.Peers == 0 && n.expectsOthers(s), now), now.Sub(s.Started)) < aloneFor {
 		return nil
 	}
 	hint := hintCutOff
@@ -47,18 +48,14 @@ func (n *Node) lonely(s Status) []Alert {
 	return []Alert{{Severity: Critical, Category: "network", Text: "no other node answers", Hint: hint}}
 }
 
-// timeAlone notes whether the node is alone, and returns for how long it has been.
+// timeAlone notes whether the node is alone, and returns how long ago it last was not.
 func (a *alarms) timeAlone(alone bool, now time.Time) time.Duration {
 	a.mu.Lock()
 	defer a.mu.Unlock()
 	if !alone {
-		a.alone = time.Time{}
-		return 0
+		a.notAlone = now
 	}
-	if a.alone.IsZero() {
-		a.alone = now
-	}
-	return now.Sub(a.alone)
+	return now.Sub(a.notAlone)
 }
 
 // ofNetwork prefers a refusal to the alert of being alone, because it is the cause.

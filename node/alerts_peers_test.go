@@ -18,7 +18,7 @@ func TestNodeIsAloneOnlyAfterTenMinutesWithoutItsPeers(t *testing.T) {
 		t.Error("a network's first node waits for no other")
 	}
 	n.hadContacts = true // it still has no bootstrap address
-	got := []bool{alerted(0, 1), alerted(60, 0), alerted(2, 0), alerted(1, 1), alerted(60, 0), alerted(10, 0), alerted(1, 1)}
+	got := []bool{alerted(60, 1), alerted(1, 0), alerted(2, 0), alerted(1, 1), alerted(9, 0), alerted(1, 0), alerted(1, 1)}
 	if want := []bool{false, false, false, false, false, true, false}; !slices.Equal(got, want) {
 		t.Errorf("%v, want %v", got, want)
 	}

@@ -236,7 +236,7 @@ groups:
           summary: "the S3 gateway {{ $labels.instance }} refuses uploads for lack of space"
           description: "Reads and deletions go on. Ask the operators for more space; holdfast status on its machine has the details."
       - alert: HoldfastGatewayUpkeepFails
-        expr: holdfast_gateway_concerns{kind=~"gateway_(holds|expiry|lifecycle|collect)"} > 0
+        expr: max by (instance, kind) (holdfast_gateway_concerns{kind=~"gateway_(holds|expiry|lifecycle|collect)"}) > 0
         labels:
           severity: warning
         annotations:
