@@ -1,7 +1,9 @@
 package bucket
 
 import (
+	"fmt"
 	"iter"
+	"slices"
 	"time"
 
 	"holdfast/internal/bucket/table"
@@ -47,6 +49,20 @@ func (l Lock) protects(now time.Time, bypass bool) bool {
 	return l.Hold == HoldOn || l.binds(now, bypass)
 }
 
+// Protects reports whether the lock retains its version beyond now, or has a legal hold.
+func (l Lock) Protects(now time.Time) bool { return l.protects(now, false) }
+
+// With returns the lock, strengthened by another. The retention is one of the two, so no date gets a stronger mode than it had.
+func (l Lock) With(other Lock, now time.Time) Lock {
+	if other.Hold == HoldOn {
+		l.Hold = HoldOn
+	}
+	if other.Retains(now) && (!l.Retains(now) || other.Mode > l.Mode || other.Mode == l.Mode && other.Until.After(l.Until)) {
+		l.Mode, l.Until = other.Mode, other.Until
+	}
+	return l
+}
+
 // The longest default retention.
 const (
 	MaxRetentionDays  = 36500
@@ -84,7 +100,7 @@ func (e *Editor) Amend(o *Object, a Attributes, bypass bool) error {
 	return nil
 }
 
-// Held is a version under a retention or a legal hold. Its rows together are a table that this package can read.
+// Held is a version as a hold keeps it. Its rows together are a table that this package can read.
 type Held struct {
 	*Object
 	Settings table.Row // of its bucket
@@ -110,17 +126,60 @@ func Locked(v table.View, now time.Time) iter.Seq2[Held, error] {
 }
 
 func (b *Bucket) locked(now time.Time, yield func(Held, error) bool) bool {
-	settings := table.Row{Key: b.key(settingsRow, ""), Value: b.encode()}
-	for o, err := range b.versions("", newest) {
-		if err != nil {
-			yield(Held{}, err)
-			return false
-		}
-		if o.Lock.protects(now, false) && !yield(Held{o, settings, b.partRows(o), table.Row{Key: b.place(o), Value: o.encode(), Chunks: o.Chunks}}, nil) {
+	for h, err := range b.AllHeld() {
+		if (err != nil || h.Lock.Protects(now)) && !yield(h, err) || err != nil {
 			return false
 		}
 	}
 	return true
+}
+
+// AllHeld yields every version but the delete markers, in the order of their identities. Nothing follows an error.
+func (b *Bucket) AllHeld() iter.Seq2[Held, error] {
+	return func(yield func(Held, error) bool) {
+		settings := b.settingsRow()
+		for o, err := range b.versions("", newest) {
+			if err != nil {
+				yield(Held{}, err)
+				return
+			}
+			if !o.Marker && !yield(b.held(o, settings), nil) {
+				return
+			}
+		}
+	}
+}
+
+// HeldIn returns a version with the settings and parts that a view has for it.
+func HeldIn(v table.View, o *Object) (Held, error) {
+	b, err := Open(v, o.Bucket)
+	if err != nil {
+		return Held{}, err
+	}
+	return b.held(o, b.settingsRow()), nil
+}
+
+func (b *Bucket) settingsRow() table.Row {
+	return table.Row{Key: b.key(settingsRow, ""), Value: b.encode()}
+}
+
+func (b *Bucket) held(o *Object, settings table.Row) Held {
+	return Held{o, settings, b.partRows(o), table.Row{Key: b.place(o), Value: o.encode(), Chunks: o.Chunks}}
+}
+
+// Content returns all chunks of the version, those of its parts too.
+func (h Held) Content() ([]table.Chunk, error) {
+	chunks := slices.Clip(h.Row.Chunks)
+	for part, err := range h.Parts {
+		if err != nil {
+			return nil, err
+		}
+		chunks = append(chunks, part.Chunks...)
+	}
+	if sizeOf(chunks) != h.Size {
+		return nil, fmt.Errorf("read %q: its content does not have its size: %w", h.Key, ErrFormat)
+	}
+	return chunks, nil
 }
 
 func (b *Bucket) partRows(o *Object) iter.Seq2[table.Row, error] {

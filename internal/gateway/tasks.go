@@ -12,7 +12,7 @@ import (
 // tasks lists what a gateway does for other commands.
 func tasks() []anyTask {
 	return []anyTask{
-		ListBuckets(), PlanRewind(), Rewind(),
+		ListBuckets(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(),
 		ImportCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
 	}
 }

@@ -82,13 +82,13 @@ func (e *epoch) keep(ctx context.Context, run []table.Chunk, rows []table.Row) (
 	return e.aside(ctx, k.Logs, k)
 }
 
-// Choose decides about a row that a commit keeps, in view of those chosen so far. It returns the row to store,
-// with the same chunks, or one without a key.
+// Choose decides about a row that a commit keeps, in view of those chosen so far. It returns the row to store, or one
+// without a key. An error passes over the rest of that commit.
 type Choose func(chosen table.View, from Commit, row table.Row) (table.Row, error)
 
-// OpenKept makes a table of rows that the commits of Keep have, oldest commit first. Complete is false if one of
-// them could not be read.
-func OpenKept(ctx context.Context, commits Commits, dir string, choose Choose) (*Snapshot, error) {
+// OpenKept makes a table of rows that the commits of Keep have, oldest commit first. Unless only is nil, it opens no
+// other commits than those. Complete is false if one of them could not be read.
+func OpenKept(ctx context.Context, commits Commits, dir string, only func(ident.CID) bool, choose Choose) (*Snapshot, error) {
 	return withSnapshot(ctx, commits, dir, func(s *Snapshot, el election) error {
 		if err := s.rebuild(ctx, emptyHead()); err != nil {
 			return err
@@ -96,20 +96,22 @@ func OpenKept(ctx context.Context, commits Commits, dir string, choose Choose) (
 		s.Complete = el.Proven
 		line, numbers := newTimeline(s.manifests, el.Standing), map[ident.CID]uint64{}
 		for _, c := range line.commits {
-			if c.Released {
+			if c.Released || only != nil && !only(c.Entry) || ctx.Err() != nil {
 				continue
 			}
 			h, err := line.state(ctx, c)
-			if err != nil {
-				return err
+			if err == nil && h.Kept != nil {
+				s.Commit, err = c, s.addKept(ctx, h, numbers, choose)
 			}
-			if h.Kept != nil {
-				s.Commit = c
-				s.Complete = s.addKept(ctx, h, numbers, choose) == nil && s.Complete
-			}
+			s.Complete = s.Complete && err == nil
 		}
 		return ctx.Err()
 	})
+}
+
+// OpenEmpty returns a table without rows. It stands in for one that cannot be read, where holds may still be.
+func OpenEmpty(ctx context.Context, commits Commits, dir string) (*Snapshot, error) {
+	return OpenKept(ctx, commits, dir, func(ident.CID) bool { return false }, nil)
 }
 
 // addKept gives each segment a number of its own: after a takeover at a named time, one number may name two logs.

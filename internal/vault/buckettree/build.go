@@ -25,10 +25,28 @@ func Build(ctx context.Context, r table.Reader, name, dir string) (*Tree, error)
 }
 
 func build(ctx context.Context, r table.Reader, name string, s *spool) (*Tree, error) {
-	b := builder{Tree: newTree(r, name, s), open: []*folder{{}}, uid: int64(max(0, os.Getuid())), gid: int64(max(0, os.Getgid()))}
-	if err := b.all(ctx); err != nil {
+	b := newBuilder(r, name, s)
+	return b.finish(ctx, b.addCurrent(ctx))
+}
+
+func newBuilder(r table.Reader, name string, s *spool) *builder {
+	return &builder{Tree: newTree(r, name, s), open: []*folder{{}}, uid: int64(max(0, os.Getuid())), gid: int64(max(0, os.Getgid()))}
+}
+
+// finish stores the root, unless adding the objects has failed.
+func (b *builder) finish(ctx context.Context, err error) (*Tree, error) {
+	if err == nil {
+		err = b.leaveTo(ctx, 0)
+	}
+	if err == nil {
+		b.Root, err = b.store(ctx, b.open[0])
+		b.Newest = b.open[0].newest.Time()
+		b.places.sort()
+		err = cmp.Or(err, b.spool.finish())
+	}
+	if err != nil {
 		b.Close()
-		return nil, fmt.Errorf("list bucket %s: %w", name, err)
+		return nil, fmt.Errorf("list bucket %s: %w", b.Bucket, err)
 	}
 	return b.Tree, nil
 }
@@ -39,9 +57,11 @@ type builder struct {
 	open     []*folder // from the root to that of the last key
 	bulk     int       // of their pending entries
 	uid, gid int64
+
+	inVersions bool // the current objects are done
 }
 
-func (b *builder) all(ctx context.Context) (err error) {
+func (b *builder) addCurrent(ctx context.Context) error {
 	for o, err := range bucket.Objects(ctx, b.table, b.Bucket, "") {
 		if err = cmp.Or(err, context.Cause(ctx)); err != nil {
 			return err
@@ -50,13 +70,7 @@ func (b *builder) all(ctx context.Context) (err error) {
 			return fmt.Errorf("object %q: %w", o.Key, err)
 		}
 	}
-	if err := b.leaveTo(ctx, 0); err != nil {
-		return err
-	}
-	b.Root, err = b.store(ctx, b.open[0])
-	b.Newest = b.open[0].newest.Time()
-	b.places.sort()
-	return cmp.Or(err, b.spool.finish())
+	return b.leaveTo(ctx, 0)
 }
 
 func (b *builder) add(ctx context.Context, o *bucket.Object) error {
@@ -64,27 +78,37 @@ func (b *builder) add(ctx context.Context, o *bucket.Object) error {
 	if err := b.enter(ctx, folders); err != nil {
 		return err
 	}
-	in, modified := b.open[len(folders)], snapshot.TimeOf(o.Modified)
-	in.touch(modified)
+	in := b.open[len(folders)]
+	in.touch(snapshot.TimeOf(o.Modified))
 	// SPEC: An empty object whose last part is empty only makes its folder.
 	if last == "" && o.Size == 0 {
 		return nil
 	}
+	e, err := b.file(ctx, last, o, o.Chunks)
+	if err != nil {
+		return err
+	}
+	b.settle(in, last, false)
+	in.waiting = append(in.waiting, e)
+	return b.makeRoom()
+}
+
+// file notes where the chunks of a version are, and returns its entry.
+func (b *builder) file(ctx context.Context, name string, o *bucket.Object, chunks []table.Chunk) (entry, error) {
 	var rows []byte
-	for _, c := range o.Chunks {
+	for _, c := range chunks {
 		if err := b.places.add(c); err != nil {
-			return err
+			return entry{}, err
 		}
 		rows = snapshot.AppendRow(rows, snapshot.Row{ID: c.ID, Length: int64(c.Size)})
 	}
 	var n snapshot.Node
 	if err := n.SetContent(ctx, sink{b.Tree}, snapshot.Content{Rows: rows, Size: o.Size}); err != nil {
-		return err
+		return entry{}, err
 	}
 	b.Stats.Files, b.Stats.Bytes = b.Stats.Files+1, b.Stats.Bytes+o.Size
-	b.settle(in, last, false)
-	in.waiting = append(in.waiting, entry{[]byte(last), modified[0], modified[1], o.Size, n.Content, n.List})
-	return b.makeRoom()
+	modified := snapshot.TimeOf(o.Modified)
+	return entry{[]byte(name), modified[0], modified[1], o.Size, n.Content, n.List}, nil
 }
 
 func (f *folder) touch(t snapshot.Time) {
@@ -154,7 +178,7 @@ func (b *builder) leaveTo(ctx context.Context, level int) error {
 		if err != nil {
 			return err
 		}
-		name := nameOf(f.part, folderMark)
+		name := b.folderName(i)
 		if b.Stats.Dirs++; name != f.part {
 			b.Escaped++
 		}

@@ -16,6 +16,9 @@ const (
 	folderMark = "%folder"
 )
 
+// VersionsFolder is at the top of a Tree, and has the versions that are not current.
+const VersionsFolder = "%versions"
+
 // split returns the parts of a key that are folders, and the last part.
 func split(key string) (folders []string, last string) {
 	parts := strings.SplitN(key, "/", maxFolders+1)
@@ -24,9 +27,9 @@ func split(key string) (folders []string, last string) {
 
 // nameOf returns the name of a key's part. Mark is fileMark or folderMark.
 //
-// SPEC: A part is its own name unless it is empty, `.` or `..`, has more than 255 bytes, contains NUL or `/`, ends in `%file` or `%folder`
+// SPEC: A part is its own name unless it is empty, `.`, `..` or `%versions`, has more than 255 bytes, contains NUL or `/`, ends in `%file` or `%folder`
 func nameOf(part, mark string) string {
-	if part == "" || part == "." || part == ".." || len(part) > maxName || strings.ContainsAny(part, "\x00/") ||
+	if part == "" || part == "." || part == ".." || part == VersionsFolder || len(part) > maxName || strings.ContainsAny(part, "\x00/") ||
 		strings.HasSuffix(part, fileMark) || strings.HasSuffix(part, folderMark) {
 		return escape(part, mark)
 	}

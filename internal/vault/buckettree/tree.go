@@ -24,11 +24,12 @@ const mostPlaces = 4
 // Tree is a bucket as a snapshot.Source. It is safe for concurrent use. Data chunks have their true IDs, so the
 // vault's keys verify them. The IDs of tree objects mean something only to this Tree.
 type Tree struct {
-	Bucket  string
-	Root    seal.ChunkID
-	Stats   snapshot.Stats // Files, Dirs and Bytes
-	Escaped int64          // files and folders whose name differs from their part of the key
-	Newest  time.Time      // when an object was last written
+	Bucket   string
+	Root     seal.ChunkID
+	Stats    snapshot.Stats // Files, Dirs and Bytes
+	Escaped  int64          // files and folders whose name differs from their part of the key
+	Newest   time.Time      // when an object was last written
+	Versions Versions       // zero unless it comes from BuildWith
 
 	table  table.Reader
 	spool  *spool

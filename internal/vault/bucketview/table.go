@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"sync"
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/locked"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/vault/buckettree"
@@ -36,6 +38,9 @@ type Table struct {
 	rep    *replica.Replica
 	dir    string
 	writer string // the name of its device
+
+	opening sync.Mutex
+	locked  *locked.Set // nil until Locked is called
 }
 
 // Opener reads a state of the table, and keeps its rows in a folder.
@@ -82,6 +87,9 @@ func workFolder(rep *replica.Replica) string {
 // Close removes the copy of the table, and leaves the replica open.
 func (t *Table) Close() {
 	t.ledger.Close()
+	if t.locked != nil {
+		t.locked.Close()
+	}
 	_ = t.snap.Close() // workFolder removes what stays
 }
 
