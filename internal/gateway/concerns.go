@@ -76,13 +76,13 @@ func (g *Gateway) report(kind concern.Kind, all ...concern.Concern) {
 	}
 }
 
-// loadReport returns the concerns that the last gateway of the profile has left.
-func (c Config) loadReport() []concern.Concern {
-	if c.ReadOnly {
-		return nil
+// loadReport goes on from what the last gateway of the profile has left.
+func (g *Gateway) loadReport() {
+	var r bucketview.GatewayReport
+	if !g.cfg.ReadOnly {
+		r, _ = bucketview.ReadGatewayReport(g.cfg.Home, g.cfg.Name) // the first check replaces a damaged one
 	}
-	r, _ := bucketview.ReadGatewayReport(c.Home, c.Name) // the first check replaces a damaged one
-	return r.Concerns
+	g.started, g.board, g.unheld = time.Now(), newBoard(r.Concerns), r.Unheld
 }
 
 // saveReport leaves the gateway's own concerns for status. That it was replaced needs no person once it has stopped.
@@ -95,7 +95,8 @@ func (g *Gateway) saveReport(stopped bool) {
 	own := slices.DeleteFunc(g.board.look().Concerns, func(c concern.Concern) bool {
 		return !slices.Contains(bucketview.GatewayKinds(), c.Kind) || stopped && c.Kind == bucketview.GatewayReplaced
 	})
-	if err := (bucketview.GatewayReport{Concerns: own, Stopped: stopped}).Save(g.cfg.Home, g.cfg.Name); err != nil {
+	r := bucketview.GatewayReport{Concerns: own, Stopped: stopped, Unheld: g.unheld}
+	if err := r.Save(g.cfg.Home, g.cfg.Name); err != nil {
 		g.warn("holdfast status cannot show the gateway's alarms: %v", err)
 	}
 }

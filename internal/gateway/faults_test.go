@@ -37,7 +37,8 @@ func newRig(t *testing.T, home string) *rig {
 			return nil
 		}}}
 	}
-	r.Gateway = &Gateway{cfg: c, started: time.Now(), board: newBoard(c.loadReport())}
+	r.Gateway = &Gateway{cfg: c}
+	r.loadReport()
 	ctx, cancel := context.WithCancel(t.Context())
 	go func() { _ = r.tell(ctx) }()
 	r.stop = func() { cancel(); synctest.Wait(); r.saveReport(true) }

@@ -65,7 +65,8 @@ type Gateway struct {
 
 	started time.Time
 	board   *board
-	saving  sync.Mutex  // of the report
+	saving  sync.Mutex  // of the report, and guards unheld
+	unheld  time.Time   // since when locked versions wait for their holds
 	metLoss atomic.Bool // a request has failed with table.ErrLost
 
 	requests sync.RWMutex // shared by each request that may use the store
@@ -91,7 +92,7 @@ func New(ctx context.Context, c Config) (_ *Gateway, err error) {
 			return nil, &RunningError{running.Process}
 		}
 	}
-	g.started, g.board = time.Now(), newBoard(c.loadReport())
+	g.loadReport()
 	g.meters = newMeters(g.Status, c.Program)
 	if g.admin, err = listenAdmin(ctx, c.Admin); err != nil {
 		g.unlock()
@@ -168,6 +169,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 	if !g.cfg.ReadOnly {
 		g.work.Go("lifecycle", func(ctx context.Context) error { return g.expire(ctx, s) })
 		g.work.Go("upkeep", func(ctx context.Context) error { return g.keep(ctx, s) })
+		g.work.Go("unheld", func(ctx context.Context) error { return g.watchUnheld(ctx, s) })
 		g.work.Go("collect", func(ctx context.Context) error { return g.collect(ctx, s) })
 	}
 	return nil
@@ -251,7 +253,7 @@ func (g *Gateway) Close(ctx context.Context) error {
 	g.servers.Wait()
 	g.requests.Lock() // for good
 	err = errors.Join(err, g.work.Close(ctx))
-	g.saveReport(true)
+	g.leaveReport(ctx)
 	if s := g.Store(); s != nil {
 		err = errors.Join(err, s.Close(ctx))
 	}

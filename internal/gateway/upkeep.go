@@ -86,6 +86,9 @@ func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 		if err != nil {
 			g.meters.upkeepFailures.Inc()
 		}
+		if r.NotHeld == nil {
+			g.noteUnheld(false)
+		}
 		g.attempted(holds, r.NotHeld)
 		g.attempted(expiry, r.NotFreed)
 	})

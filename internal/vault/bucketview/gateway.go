@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"io/fs"
 	"os"
+	"slices"
+	"time"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/system/atomicfile"
@@ -24,22 +26,30 @@ const (
 	GatewayExpiry      concern.Kind = "gateway_expiry"      // compaction or routine expiry fails
 	GatewayLifecycle   concern.Kind = "gateway_lifecycle"   // lifecycle rules are not applied
 	GatewayCollect     concern.Kind = "gateway_collect"     // unused IPFS blocks are not removed
+
+	// GatewayIdle says that no gateway has tried to make holds. Only other commands can find that.
+	GatewayIdle concern.Kind = "gateway_idle"
 )
 
-// GatewayKinds lists the kinds that a GatewayReport has.
+// GatewayKinds lists the kinds that GatewayConcerns returns.
 func GatewayKinds() []concern.Kind {
 	return []concern.Kind{
 		GatewayFull, GatewayUnwritable, GatewayReplaced, GatewayUncommitted, GatewayHolds, GatewayExpiry, GatewayLifecycle, GatewayCollect,
+		GatewayIdle,
 	}
 }
 
-const mostReport = 1 << 20
+const (
+	mostReport = 1 << 20
+	mostUnheld = 48 * time.Hour // twice the time between two rounds of upkeep
+)
 
 // GatewayReport is what a gateway leaves for other commands on its machine, and for its own next start. A concern
 // stands until a gateway has checked it again: a restart mends nothing.
 type GatewayReport struct {
 	Concerns []concern.Concern `json:"concerns"`
 	Stopped  bool              `json:"stopped"`
+	Unheld   time.Time         `json:"unheld,omitzero"` // since when locked versions wait for their first holds
 }
 
 // ReadGatewayReport returns an empty report if there is none.
@@ -54,9 +64,9 @@ func ReadGatewayReport(h local.Home, name string) (r GatewayReport, err error) {
 	return r, nil
 }
 
-// Save replaces the report. One without concerns leaves no file.
+// Save replaces the report. One with nothing to say leaves no file.
 func (r GatewayReport) Save(h local.Home, name string) error {
-	if len(r.Concerns) == 0 {
+	if len(r.Concerns) == 0 && r.Unheld.IsZero() {
 		if err := os.Remove(h.GatewayReportFile(name)); !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
@@ -72,11 +82,19 @@ func (r GatewayReport) Save(h local.Home, name string) error {
 // GatewayConcerns returns what the gateway on this machine has last reported. It uses no network.
 func GatewayConcerns(h local.Home, name string) ([]concern.Concern, error) {
 	r, err := ReadGatewayReport(h, name)
+	gone := "; if this machine no longer serves the vault, delete " + shell.Quote(h.GatewayReportFile(name))
 	for i, c := range r.Concerns {
 		if r.Stopped {
-			r.Concerns[i].Next = fmt.Sprintf("start the gateway, which has stopped since, with holdfast serve s3; if that is not enough, %s; "+
-				"if this machine no longer serves the vault, delete %s", c.Next, shell.Quote(h.GatewayReportFile(name)))
+			r.Concerns[i].Next = "start the gateway, which has stopped since, with holdfast serve s3; if that is not enough, " + c.Next + gone
 		}
+	}
+	explained := slices.ContainsFunc(r.Concerns, func(c concern.Concern) bool { return c.Kind == GatewayHolds || c.Kind == GatewayUnwritable })
+	if !r.Unheld.IsZero() && time.Since(r.Unheld) > mostUnheld && !explained {
+		r.Concerns = append(r.Concerns, concern.Concern{
+			Kind: GatewayIdle, Severity: concern.Warning,
+			Subject: "locked objects have waited since " + typed.FormatTime(r.Unheld) + " for the gateway to make their holds at the nodes",
+			Next:    "start or restart the gateway with holdfast serve s3, and leave it running" + gone,
+		})
 	}
 	return r.Concerns, err
 }
