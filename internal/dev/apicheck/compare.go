@@ -13,31 +13,41 @@ import (
 // change is an incompatible change. Its name is as a program writes it: package.Name or package.Type.Member.
 type change struct{ name, what string }
 
+// comparison is of a release with today's code.
+type comparison struct {
+	old, today *tree
+	successors map[*types.TypeName]*types.TypeName
+}
+
 // compare returns the incompatible changes that apidiff finds.
 //
-// apidiff looks at one package at a time, so it takes a type that has moved and left an alias for a
-// different type. Here such a type is the same, and its fields and methods are compared at the new place.
+// apidiff looks at one package at a time, so it takes a type that has moved for a different type. Here a type
+// is the same if it has left an alias or is internal, and its fields and methods are compared at the new place.
 func compare(old, today *tree) (all []change) {
+	t := comparison{old, today, findSuccessors(old, today)}
 	for _, p := range old.public {
 		was, is := old.packages[p], today.packages[p]
 		if is == nil {
 			all = append(all, change{path.Base(p), "package " + p + " removed"})
 			continue
 		}
-		all = append(all, today.changes(was, is)...)
+		all = append(all, t.changes(was, is)...)
 		for _, name := range was.Scope().Names() {
 			before, after := old.named(p, name), today.named(p, name)
 			if token.IsExported(name) && before != nil && after != nil && before.Pkg() == was && after.Pkg() != is {
-				all = append(all, today.changesOfMoved(before, after)...)
+				all = append(all, t.changesOfMoved(before, after)...)
 			}
 		}
+	}
+	for before, after := range t.successors {
+		all = append(all, t.changesOfMoved(before, after)...)
 	}
 	return all
 }
 
 // changesOfMoved compares a type with its successor in another package. apidiff pairs types by name, so
 // both packages get an alias that no source file could declare.
-func (t *tree) changesOfMoved(before, after *types.TypeName) (all []change) {
+func (t comparison) changesOfMoved(before, after *types.TypeName) (all []change) {
 	pair := "A " + before.Pkg().Path() + " " + before.Name()
 	for _, side := range []*types.TypeName{before, after} {
 		alias := types.NewTypeName(token.NoPos, side.Pkg(), pair, nil)
@@ -55,16 +65,24 @@ func (t *tree) changesOfMoved(before, after *types.TypeName) (all []change) {
 	return all
 }
 
-// changes leaves out the changes of type in which both sides name the same types of t.
-func (t *tree) changes(was, is *types.Package) (all []change) {
+// changes leaves out the changes of type in which both sides name the same types of today.
+func (t comparison) changes(was, is *types.Package) (all []change) {
 	for _, c := range apidiff.Changes(was, is).Changes {
 		subject, what, _ := strings.Cut(c.Message, ": ")
 		from, to, ok := strings.Cut(strings.TrimPrefix(what, "changed from "), " to ")
-		if !c.Compatible && !(ok && t.resolve(was, from) == t.resolve(is, to)) {
+		if !c.Compatible && !(ok && resolve(was, from, t.successor) == resolve(is, to, t.today.named)) {
 			all = append(all, change{was.Name() + "." + nameOf(subject), what})
 		}
 	}
 	return all
+}
+
+// successor returns what has become of a type of the release; nil if the name is of no defined type.
+func (t comparison) successor(path, name string) *types.TypeName {
+	if after := t.successors[t.old.named(path, name)]; after != nil {
+		return after
+	}
+	return t.today.named(path, name)
 }
 
 var (
@@ -74,15 +92,15 @@ var (
 	punctuation   = regexp.MustCompile(`[(*)]|\[.*\]`)
 )
 
-// resolve gives each type in a type's text, as written in package p, the full name that it has in t.
-func (t *tree) resolve(p *types.Package, text string) string {
+// resolve gives each type in a type's text, as written in package p, the full name of what find returns for it.
+func resolve(p *types.Package, text string, find func(path, name string) *types.TypeName) string {
 	text = strings.NewReplacer("chan ", "chan·", "chan<- ", "chan<-·").Replace(text)
 	return typeName.ReplaceAllStringFunc(parameterName.ReplaceAllString(text, "$1"), func(name string) string {
 		parts := typeName.FindStringSubmatch(name)
 		if parts[1] == "" && p.Scope().Lookup(name) != nil {
 			parts[1] = p.Path()
 		}
-		if obj := t.named(parts[1], parts[2]); obj != nil {
+		if obj := find(parts[1], parts[2]); obj != nil {
 			return obj.Pkg().Path() + "." + obj.Name()
 		}
 		return parts[1] + "." + parts[2]

@@ -53,6 +53,45 @@ func TestCheck(t *testing.T) {
 			func Renamed()`,
 		"page.md": "## Since v1\n| `a.Listed`, `a.Fine` | `a.Swapped` |\n## Since v2\n| `a.Moved.Lost` | |\n",
 	})
+	wantChanges(t, old, today, "a.Fine", "a.Moved.Goes", "a.Moved.Lost", "a.Renamed.N", "a.Shell.Goes", "a.Shell.Lost", "a.Swapped", "gone")
+}
+
+func TestInternalTypesMayMoveButKeepTheirMembers(t *testing.T) {
+	old := module(t, "v1", map[string]string{
+		"a/a.go": `package a
+			import ("example/internal/view"; "example/internal/stays")
+			type Status struct{ Buckets *view.Summary }
+			func List() map[string][]view.Summary
+			func Split(view.Summary)
+			func Key() stays.Key`,
+		"internal/view/view.go": `package view
+			type Summary struct{ Kept, Lost int; hidden Unseen }
+			func (Summary) Rows(func(Row)) {}
+			func (*Summary) Goes() {}
+			type Row struct{ Name string; Size int }
+			type Unseen struct{ N int }
+			func Private()`,
+		"internal/stays/stays.go": "package stays; type Key int; func (Key) Hex() string",
+	})
+	today := module(t, "today", map[string]string{
+		"a/a.go": `package a
+			import ("example/internal/deep/seen"; "example/internal/stays")
+			type Status struct{ Buckets *seen.Totals }
+			func List() map[string][]seen.Totals
+			func Split(seen.Row)
+			func Key() stays.Key`,
+		"internal/deep/seen/seen.go": `package seen
+			type Totals struct{ Kept, Added int }
+			func (Totals) Rows(func(Row)) {}
+			type Row struct{ Name string; Size int64 }`,
+		"internal/stays/stays.go": "package stays; type Key int",
+		"page.md":                 "",
+	})
+	wantChanges(t, old, today, "a.Split", "stays.Key.Hex", "view.Row.Size", "view.Summary.Goes", "view.Summary.Lost")
+}
+
+func wantChanges(t *testing.T, old, today string, want ...string) {
+	t.Helper()
 	err := check(today, filepath.Join(today, "page.md"), []string{old})
 	if err == nil {
 		t.Fatal("no change is found")
@@ -61,7 +100,6 @@ func TestCheck(t *testing.T) {
 	for line := range strings.Lines(err.Error()) {
 		got = append(got, strings.Split(line, ": ")[1])
 	}
-	want := []string{"a.Fine", "a.Moved.Goes", "a.Moved.Lost", "a.Renamed.N", "a.Shell.Goes", "a.Shell.Lost", "a.Swapped", "gone"}
 	if got = slices.Compact(got); !slices.Equal(got, want) {
 		t.Errorf("want %v:\n%v", want, err)
 	}
