@@ -5,14 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"slices"
 	"testing"
 	"time"
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/leaktest"
+	"holdfast/internal/dev/shipped"
 )
 
 // program is the shipped program, built once for all tests with real processes.
@@ -27,28 +26,8 @@ func TestMain(m *testing.M) {
 		beClient(dir)
 		return
 	}
-	dir, err := os.MkdirTemp("", "testnet-program-")
-	if err == nil {
-		program = filepath.Join(dir, "holdfast")
-		err = build(program)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "build holdfast:", err)
-		os.RemoveAll(dir)
-		os.Exit(1)
-	}
 	effort.Crowd()
-	status := leaktest.Run(m)
-	os.RemoveAll(dir)
-	os.Exit(status)
-}
-
-func build(to string) error {
-	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", to, "holdfast/cmd/holdfast").CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("%w: %s", err, out)
-	}
-	return nil
+	os.Exit(shipped.With(func(path string) int { program = path; return leaktest.Run(m) }))
 }
 
 // parentEnv names the folder of a network that this program, started again by a

@@ -1,15 +1,13 @@
 package bench
 
 import (
-	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/dev/race"
+	"holdfast/internal/dev/shipped"
 )
 
 // program is the shipped program, built once.
@@ -20,27 +18,7 @@ func TestMain(m *testing.M) {
 		return // the work is done by other processes, which are built without the race detector
 	}
 	effort.Patient()
-	dir, err := os.MkdirTemp("", "bench-program-")
-	if err == nil {
-		program = filepath.Join(dir, "holdfast")
-		err = build(program)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "build holdfast:", err)
-		os.RemoveAll(dir)
-		os.Exit(1)
-	}
-	status := leaktest.Run(m)
-	os.RemoveAll(dir)
-	os.Exit(status)
-}
-
-func build(to string) error {
-	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", to, "holdfast/cmd/holdfast").CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("%w: %s", err, out)
-	}
-	return nil
+	os.Exit(shipped.With(func(path string) int { program = path; return leaktest.Run(m) }))
 }
 
 func must(t testing.TB, err error) {

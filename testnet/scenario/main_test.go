@@ -4,17 +4,15 @@ import (
 	"context"
 	"errors"
 	"flag"
-	"fmt"
 	"math/rand/v2"
 	"os"
-	"os/exec"
-	"path/filepath"
 	"testing"
 	"time"
 
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/leaktest"
 	"holdfast/internal/dev/race"
+	"holdfast/internal/dev/shipped"
 	"holdfast/testnet"
 )
 
@@ -40,27 +38,7 @@ func TestMain(m *testing.M) {
 		effort.Crowd()
 		effort.InMemory()
 	}
-	dir, err := os.MkdirTemp("", "scenario-program-")
-	if err == nil {
-		program = filepath.Join(dir, "holdfast")
-		err = build(program)
-	}
-	if err != nil {
-		fmt.Fprintln(os.Stderr, "build holdfast:", err)
-		os.RemoveAll(dir)
-		os.Exit(1)
-	}
-	status := leaktest.Run(m)
-	os.RemoveAll(dir)
-	os.Exit(status)
-}
-
-func build(to string) error {
-	out, err := exec.Command("go", "build", "-ldflags=-s -w", "-o", to, "holdfast/cmd/holdfast").CombinedOutput()
-	if err != nil {
-		return fmt.Errorf("%w: %s", err, out)
-	}
-	return nil
+	os.Exit(shipped.With(func(path string) int { program = path; return leaktest.Run(m) }))
 }
 
 // newSeed is the same in every short run, and another one each time with -long. It is logged, so that
