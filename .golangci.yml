@@ -1,11 +1,10 @@
 # golangci-lint 2. A short list: each linter finds mistakes, not taste. What the
-# architecture forbids is tested by internal/dev/archtest, not here.
+# architecture forbids is tested by internal/dev/archtest, and go vet and gofmt are stages of .ci/run.
 version: "2"
 
 linters:
   default: none
   enable:
-    - govet            # what the compiler lets pass
     - staticcheck      # bugs, and calls that are deprecated
     - ineffassign      # values that nobody reads
     - unused           # code that nobody calls
@@ -48,7 +47,3 @@ linters:
 issues:
   max-issues-per-linter: 0
   max-same-issues: 0
-
-formatters:
-  enable:
-    - gofmt

@@ -17,7 +17,7 @@ type entry struct {
 	claim
 	fact    bool // the text is part of a paragraph, and needs no rule
 	tests   []named
-	scripts int
+	scripts []named
 }
 
 // readIndex reads threats.txt, which describes its own form.
@@ -47,7 +47,10 @@ func parseIndex(text string) (index []entry, err error) {
 		case (key == "claim" || key == "fact") && value != "":
 			index, inEntry = append(index, entry{claim: claim{section, value}, fact: key == "fact"}), true
 		case key == "script" && inEntry && len(words) > 1:
-			index[len(index)-1].scripts += len(words) - 1
+			e := &index[len(index)-1]
+			for _, script := range words[1:] {
+				e.scripts = append(e.scripts, named{words[0], scriptTest(script)})
+			}
 		case key == "tests" && inEntry && len(words) > 1:
 			e := &index[len(index)-1]
 			for _, test := range words[1:] {
@@ -85,7 +88,7 @@ func mismatches(page string, index []entry) (found []string) {
 		switch {
 		case indexed[e.claim]:
 			found = append(found, fmt.Sprintf("threats.txt has this twice: %q", e.claim))
-		case len(e.tests)+e.scripts == 0:
+		case len(e.tests)+len(e.scripts) == 0:
 			found = append(found, fmt.Sprintf("threats.txt names no test for %q", e.claim))
 		case e.fact && !strings.Contains(prose[e.section], e.text), !e.fact && !slices.Contains(claims, e.claim):
 			found = append(found, fmt.Sprintf("the page does not say %q", e.claim))

@@ -1,0 +1,119 @@
+package main
+
+import (
+	"bufio"
+	"cmp"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"maps"
+	"slices"
+	"strings"
+)
+
+// event is a line of go test -json; see go doc test2json.
+type event struct {
+	Action, Package, Test, Output string
+	Elapsed                       float64 // seconds
+}
+
+type timing struct {
+	name    string
+	seconds float64
+}
+
+type report struct {
+	out             io.Writer
+	running         map[string][]event // by package, its output so far
+	results         map[string]string  // by package and test: pass, fail or skip
+	packages, tests []timing
+	failed          []string
+}
+
+func newReport(out io.Writer) *report {
+	return &report{out: out, running: map[string][]event{}, results: map[string]string{}}
+}
+
+// read passes on the lines that are not events.
+func (r *report) read(in io.Reader) error {
+	lines := bufio.NewScanner(in)
+	lines.Buffer(nil, 64<<20)
+	for lines.Scan() {
+		var e event
+		if json.Unmarshal(lines.Bytes(), &e) != nil {
+			e = event{Action: "build-output", Output: lines.Text() + "\n"}
+		}
+		r.add(e)
+	}
+	for _, name := range slices.Sorted(maps.Keys(r.running)) {
+		r.endPackage(event{Action: "fail", Package: name})
+	}
+	return lines.Err()
+}
+
+func (r *report) add(e event) {
+	switch e.Action {
+	case "build-output":
+		fmt.Fprint(r.out, e.Output)
+	case "start", "output":
+		r.running[e.Package] = append(r.running[e.Package], e)
+	case "pass", "fail", "skip":
+		if e.Test == "" {
+			r.endPackage(e)
+		} else {
+			r.endTest(e)
+		}
+	}
+}
+
+// endTest ranks subtests too, because a test's own time leaves out those that are parallel.
+func (r *report) endTest(e event) {
+	name := e.Package + " " + e.Test
+	r.results[name] = e.Action
+	r.tests = append(r.tests, timing{name, e.Elapsed})
+	if e.Action == "fail" {
+		r.failed = append(r.failed, name)
+	}
+}
+
+// endPackage prints the last line of a package that has passed. Of any other it prints all output, except that
+// of tests which have passed or were skipped. So a test that has crashed or hung is shown too.
+func (r *report) endPackage(end event) {
+	output := r.running[end.Package]
+	delete(r.running, end.Package)
+	r.packages = append(r.packages, timing{end.Package, end.Elapsed})
+	if end.Action == "fail" {
+		r.failed = append(r.failed, end.Package)
+	} else {
+		output = output[max(0, len(output)-1):]
+	}
+	for _, e := range output {
+		if result := r.results[e.Package+" "+e.Test]; result == "" || result == "fail" {
+			fmt.Fprint(r.out, e.Output)
+		}
+	}
+}
+
+func (r *report) printSlowest(n int) {
+	r.printRanking("packages", r.packages, n)
+	r.printRanking("tests", r.tests, n)
+}
+
+func (r *report) printRanking(what string, all []timing, n int) {
+	slices.SortStableFunc(all, func(a, b timing) int { return cmp.Compare(b.seconds, a.seconds) })
+	fmt.Fprintf(r.out, "\nthe slowest of %d %s:\n", len(all), what)
+	for _, t := range all[:max(0, min(n, len(all)))] {
+		fmt.Fprintf(r.out, "%7.1f s  %s\n", t.seconds, t.name)
+	}
+}
+
+func (r *report) verdict() error {
+	switch {
+	case len(r.failed) > 0:
+		return fmt.Errorf("\nfailed:\n  %s", strings.Join(r.failed, "\n  "))
+	case len(r.packages) == 0:
+		return errors.New("no package was tested; the input must come from go test -json")
+	}
+	return nil
+}
