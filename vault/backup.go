@@ -55,6 +55,7 @@ type Backup struct {
 
 	retag  []snapshot.Retag // makes it a tag record
 	dryRun bool             // it leaves no notes
+	source [16]byte         // of the run's entries, if it stores objects
 }
 
 // Defaults of Backup, and how long the work may go on when the context has ended.
@@ -105,7 +106,8 @@ func (r Result) ID() string { return r.Final.Link.CID.Hex() }
 func (r Result) Complete() bool { return r.Durability.Missing == 0 && r.Final.OnAll() }
 
 // Begin prepares this device to add: one writer on this machine, a view of the
-// ledger that is up to date, and no loose end of an interrupted run.
+// ledger that is up to date, and no loose end of an interrupted run. It also
+// holds the objects that routine expiry could take.
 func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
 	if !s.Rights().CanAppend() { // the owner may have enrolled it again
 		st, err := s.Sync(ctx)
@@ -137,7 +139,11 @@ func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
 		return st, err
 	}
 	s.Holders.LearnWeights(ctx)
-	return st, s.Resume(ctx)
+	if err := s.Resume(ctx); err != nil {
+		return st, err
+	}
+	s.holdExposed(ctx)
+	return st, nil
 }
 
 // Backup stores files or a stream and returns when a quorum has the certificate.
@@ -149,6 +155,7 @@ func (s *Session) Begin(ctx context.Context) (poll.Standing, error) {
 func (s *Session) Backup(ctx context.Context, b Backup) (Result, error) {
 	s.recallClosing()
 	s.avoidRetired()
+	b.source = b.objectSource()
 	if b.Stream != nil {
 		s.leavePassed(ctx)
 	}

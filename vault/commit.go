@@ -301,6 +301,9 @@ func (c *commit) source() [16]byte {
 	if c.job.retag != nil {
 		return history.TagSource()
 	}
+	if history.IsObjectSource(c.job.source) {
+		return c.job.source
+	}
 	if k := c.job.Carry; k != nil && (k.KeepSource || c.common.Within) {
 		return k.List
 	}

@@ -7,7 +7,6 @@ import (
 	"sync"
 
 	"holdfast/internal/ident"
-	"holdfast/ledger"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/charters"
@@ -256,7 +255,7 @@ func (c *commit) earlierUnder(ctx context.Context, otherNames bool) ([]catalog.S
 	for i := len(links) - 1; i >= 0; i-- {
 		e := links[i].Entry
 		other := e.Source != source
-		if other && (!otherNames || e.Kind != ledger.KindSnapshot || unrelated[e.Source]) || c.Releases.IsForgotten(links[i].CID) {
+		if other && (!otherNames || !links[i].MayBeBackup() || unrelated[e.Source]) || c.Releases.IsForgotten(links[i].CID) {
 			continue
 		}
 		snap, err := c.Catalog.Open(ctx, links[i])

@@ -138,3 +138,8 @@ func (s *Session) BackupAs(t *testing.T, name string, b Backup) Result {
 	must(t, err)
 	return r
 }
+
+// BackupUnderItsName stores an object as earlier releases did, with the source of its host and name.
+func (s *Session) BackupUnderItsName(ctx context.Context, b Backup) (Result, error) {
+	return s.backupOnce(ctx, b)
+}

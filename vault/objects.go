@@ -9,11 +9,23 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/vault/content"
+	"holdfast/vault/history"
 	"holdfast/vault/snapshot"
 )
 
 // ErrTooManyObjects says that one snapshot does not hold so many objects.
 var ErrTooManyObjects = errors.New("too many objects for one snapshot")
+
+// objectSource returns the source for a run that stores or carries objects, and otherwise zero.
+func (b Backup) objectSource() (source [16]byte) {
+	switch k := b.Carry; {
+	case k != nil && history.IsObjectSource(k.List):
+		return k.List
+	case k != nil && k.Info.Object.Defined(), k == nil && b.retag == nil && (b.Object || len(b.Objects) > 0):
+		return history.NewObjectSource()
+	}
+	return source
+}
 
 // objects reads the sources of a `put` of several files into the commit, and names each by
 // the CID of its plaintext.

@@ -4,7 +4,6 @@ import (
 	"context"
 	"path/filepath"
 
-	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )
@@ -27,7 +26,7 @@ func (c *commit) related(ctx context.Context) []catalog.Snapshot {
 	var out []catalog.Snapshot
 	for i := len(links) - 1; i >= 0 && len(seen) <= maxRelated && len(out) < maxCompared; i-- {
 		l := links[i]
-		if l.Entry.Kind != ledger.KindSnapshot || seen[l.Entry.Source] || c.Releases.IsForgotten(l.CID) || c.IsForeign(l.CID) {
+		if !l.MayBeBackup() || seen[l.Entry.Source] || c.Releases.IsForgotten(l.CID) || c.IsForeign(l.CID) {
 			continue
 		}
 		snap, err := c.Catalog.Open(ctx, l)

@@ -112,7 +112,7 @@ func (cat *Catalog) bySource(lane ident.PublicKey) [][]history.Link {
 	links, groupOf := cat.History.Lanes[lane], map[[16]byte]int{}
 	var places [][]int
 	for i := range links {
-		if !links[i].IsSnapshot() {
+		if !links[i].MayBeBackup() {
 			continue
 		}
 		key := links[i].Entry.Source

@@ -35,17 +35,22 @@ type Asked struct {
 // go is asked for by itself, because it waits for nobody. Owner is the zero key if the
 // words were not given: then the device asks.
 func (desk *Desk) Request(ctx context.Context, leave []catalog.Snapshot, reason string, owner ident.PrivateKey) ([]Asked, error) {
-	var ids []ident.CID
+	var ids, objects []ident.CID
 	for _, snap := range leave {
-		ids = append(ids, snap.Link.CID)
+		if snap.Info.Object.Defined() { // it may share its source with unrelated ones, and have no hold yet
+			objects = append(objects, snap.Link.CID)
+		} else {
+			ids = append(ids, snap.Link.CID)
+		}
 	}
-	if err := desk.checkUnheld(ids); err != nil {
+	if err := desk.checkUnheld(slices.Concat(ids, objects)); err != nil {
 		return nil, err
 	}
 	expired, rest, err := desk.ByExpiry(ctx, ids, desk.Options.Now())
 	if err != nil {
 		return nil, err
 	}
+	rest = append(rest, objects...)
 	var out []Asked
 	for i, part := range append(expired, rest) {
 		kind := ledger.RequestExpiry

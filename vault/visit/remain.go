@@ -69,10 +69,11 @@ func (l look) sort(r ledger.Request) (out []sorting) {
 			if it.IsTagRecord() || f == gone || f != goes && l.deleted(it.CID) {
 				continue
 			}
-			i, ok := place[it.Entry.Source]
+			source := shownSource(it.Entry.Source, f)
+			i, ok := place[source]
 			if !ok {
-				i, place[it.Entry.Source] = len(out), len(out)
-				out = append(out, sorting{lane: it.Entry.Lane, source: it.Entry.Source})
+				i, place[source] = len(out), len(out)
+				out = append(out, sorting{lane: it.Entry.Lane, source: source})
 			}
 			switch s := &out[i]; f {
 			case goes:
@@ -85,6 +86,18 @@ func (l look) sort(r ledger.Request) (out []sorting) {
 		}
 	}
 	return out
+}
+
+// shownSource joins a machine's objects, which have a source each, into two: those that go, and the others. No object
+// is a substitute for another.
+func shownSource(source [16]byte, f fate) [16]byte {
+	switch {
+	case !history.IsObjectSource(source):
+		return source
+	case f == goes:
+		return [16]byte([]byte("objects that go."))
+	}
+	return [16]byte([]byte("objects to stay."))
 }
 
 func newest(items []*item) []*item { return items[:min(len(items), Listed)] }

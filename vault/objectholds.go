@@ -1,0 +1,37 @@
+package vault
+
+import (
+	"context"
+	"errors"
+
+	"holdfast/ledger"
+	"holdfast/vault/catalog"
+)
+
+// holdExposed keeps routine expiry from the objects that earlier releases have stored, as far as this device may.
+// A failure is only a warning: the next Begin tries again.
+//
+// SPEC: Before it writes, a device that can read them gives such objects a plain hold of 100 years.
+func (s *Session) holdExposed(ctx context.Context) {
+	exposed, err := s.Catalog.ExposedObjects(ctx)
+	if err != nil {
+		s.Options.Log.Debug("cannot look for objects that need holds", "error", err)
+		return
+	}
+	var wanted []Hold
+	until := s.Options.Now().Add(catalog.ObjectHoldTerm)
+	for _, l := range exposed {
+		if s.Rights() == ledger.Full || l.Entry.Lane == s.Device() {
+			wanted = append(wanted, Hold{Snapshot: l.CID, Until: until})
+		}
+	}
+	if len(wanted) == 0 {
+		return
+	}
+	switch _, err := s.Hold(ctx, wanted); {
+	case errors.Is(err, ErrNoHolds):
+		s.Warn("routine expiry can delete objects that an earlier release has stored; to protect them: holdfast vault change --upgrade --phrase-file KIT")
+	case err != nil && ctx.Err() == nil:
+		s.Warn("routine expiry can delete objects that an earlier release has stored; the next command that writes tries to hold them again: %v", err)
+	}
+}

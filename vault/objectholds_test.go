@@ -1,0 +1,75 @@
+package vault_test
+
+import (
+	"strings"
+	"testing"
+	"time"
+
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/internal/clienttest"
+	"holdfast/vault/snapshot"
+)
+
+// Objects, their replacements and a stream share one name. Routine expiry takes only the stream's old snapshot.
+func TestObjectsNeverExpire(t *testing.T) {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := clienttest.CreateWith(t, clienttest.NewNetwork(t, 4, 4), func(o *vault.CreateOptions) { o.Expiry = ledger.Expiry{After: 1, Newer: 1} })
+	check := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	s := m.ReadyToCarry()
+	defer s.Close()
+	var all []ident.CID
+	add := func(r vault.Result, err error) ident.CID {
+		t.Helper()
+		check(err)
+		all = append(all, r.Final.Link.CID)
+		return r.Final.Link.CID
+	}
+	named := func(text string, object bool) vault.Backup {
+		return vault.Backup{Name: "stdin", Stream: strings.NewReader(text), Object: object}
+	}
+	old := add(s.BackupUnderItsName(t.Context(), named("stored by an earlier release", true)))
+	add(s.Backup(t.Context(), named("a contract", true)))
+	add(s.Backup(t.Context(), named("an invoice", true)))
+	dump := add(s.Backup(t.Context(), named("a dump", false)))
+	_, err := s.Backup(t.Context(), named("the next dump", false))
+	check(err)
+	expiring := func() (ids []ident.CID) {
+		t.Helper()
+		due, _, err := s.Requests.ByExpiry(t.Context(), all, time.Now().Add(10*365*24*time.Hour))
+		check(err)
+		for _, some := range due {
+			ids = append(ids, some...)
+		}
+		return ids
+	}
+	exposed, err := s.Catalog.ExposedObjects(t.Context())
+	if ids := expiring(); err != nil || len(exposed) != 1 || exposed[0].CID != old || len(ids) != 2 {
+		t.Fatalf("%d objects are exposed, and %d snapshots can expire: %v", len(exposed), len(ids), err)
+	}
+
+	for range 2 { // the second adds no hold
+		_, err = s.Begin(t.Context())
+		check(err)
+	}
+	exposed, err = s.Catalog.ExposedObjects(t.Context())
+	if ids := expiring(); err != nil || len(exposed) != 0 || len(ids) != 1 || ids[0] != dump || s.History.Height(s.Device()) != 6 {
+		t.Errorf("%d objects are exposed, %v can expire, the lane has %d entries: %v", len(exposed), ids, s.History.Height(s.Device()), err)
+	}
+
+	replacement, err := s.Catalog.Resolve(t.Context(), clienttest.CarryNamed(t, s, old.Hex(), snapshot.Compacted, ""), catalog.Filter{})
+	if err != nil || replacement.Link.MayBeBackup() {
+		t.Errorf("the replacement of an object has the source %x: %v", replacement.Link.Entry.Source, err)
+	}
+}
