@@ -62,7 +62,7 @@ func (v *Vault) Restore(ctx context.Context, ref, target string, o *RestoreOptio
 		})
 		v.warnOfRestore(done)
 		report = reportOf(ID{snap.Link.CID}, done)
-		return err
+		return snap.Absence(err)
 	})
 	return report, err
 }

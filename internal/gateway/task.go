@@ -6,12 +6,17 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"slices"
 	"strings"
 	"time"
 
+	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/vault/poll"
 )
 
 const (
@@ -60,7 +65,19 @@ func (t Task[In, Out]) run(ctx context.Context, s *bucketvault.Store, in In, str
 			return out, err
 		}
 	}
-	return t.Run(ctx, s, in, streams)
+	unsure := s.State().Unsure
+	if out, err = t.Run(ctx, s, in, streams); isAbsence(err) && (unsure || s.State().Unsure) {
+		err = poll.Absent("it is not in the newest state that can be read", err, table.ErrUnavailable)
+	}
+	return out, err
+}
+
+// isAbsence reports whether an error says that the table lacks something.
+func isAbsence(err error) bool {
+	return slices.ContainsFunc([]error{
+		tablestore.ErrNoTable, bucket.ErrNoBucket, bucket.ErrNoKey, bucket.ErrNoVersion,
+		ErrNoRoot, dag.ErrIncomplete, ipfs.ErrNoPin, ipfs.ErrNotKept, ipfs.ErrNotPublished,
+	}, func(absence error) bool { return errors.Is(err, absence) })
 }
 
 // awaitWritable sits out a stall or a restart of the journal.

@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/vault/poll"
 	"holdfast/vault/snapshot"
 )
 
@@ -44,8 +45,8 @@ func (cat *Catalog) AllHosts(ctx context.Context, f Filter) (h AllHosts, err err
 	if h.Unfinished, err = cat.OnlyPartial(ctx, f); err != nil {
 		return h, err
 	}
-	if len(h.newest)+len(foreign) == 0 && !f.At.IsZero() {
-		return h, f.explainTime(fmt.Errorf("%w: %w", ErrNoSnapshot, errNothingMatches))
+	if doubt := cat.doubtAmong(h.Closed); len(h.newest)+len(foreign) == 0 && (!f.At.IsZero() || doubt != nil) {
+		return h, poll.Absent("a snapshot that matches", f.explainTime(fmt.Errorf("%w: %w", ErrNoSnapshot, errNothingMatches)), doubt)
 	}
 	all := h.newest
 	if len(f.Devices)+len(f.Hosts)+len(f.Paths)+len(f.Tags) > 0 || !f.At.IsZero() {

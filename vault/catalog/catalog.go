@@ -14,6 +14,7 @@ import (
 	"holdfast/ledger"
 	"holdfast/vault/content"
 	"holdfast/vault/history"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
@@ -62,6 +63,8 @@ type Snapshot struct {
 	maker ident.PublicKey // see Maker; zero for its lane
 
 	lookAlike bool // it is listed for a path that only looks like its own
+
+	newer error // why it may not be the latest, if it was chosen as that
 }
 
 // ID is the name by which people call it.
@@ -250,7 +253,7 @@ func (cat *Catalog) lanesNamed(devices []string) ([]ident.PublicKey, error) {
 	}
 	var out []ident.PublicKey
 	for _, ref := range devices {
-		d, err := cat.History.FindDevice(ref)
+		d, err := cat.FindDevice(ref)
 		if err != nil {
 			return nil, err
 		}
@@ -282,7 +285,11 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 		if err == nil {
 			err = cat.checkLaterRivals(ctx, snap, f)
 		}
-		return snap, f.explainTime(err)
+		if errors.Is(err, ErrNoSnapshot) {
+			err = poll.Absent("a snapshot that matches", f.explainTime(err), cat.doubtAmong(closed))
+		}
+		snap.newer = cat.Doubt()
+		return snap, err
 	}
 	snap, err := Named(all, ref)
 	if errors.Is(err, ErrNoSnapshot) && len(ref) >= MinPrefix {
@@ -306,5 +313,28 @@ func (cat *Catalog) missing(ref string) error {
 			return fmt.Errorf("%w: %s was released by request %.8s; holdfast trash list says whether it can be brought back", ErrNoSnapshot, ref, requests[0].Hex())
 		}
 	}
-	return fmt.Errorf("%w: %s", ErrNoSnapshot, ref)
+	return poll.Absent("snapshot "+ref, fmt.Errorf("%w: %s", ErrNoSnapshot, ref), cat.Doubt())
+}
+
+// doubtAmong says why a search may have missed something, given the snapshots that it could not open.
+func (cat *Catalog) doubtAmong(closed []Snapshot) error {
+	for _, snap := range closed {
+		if errors.Is(snap.Closed, poll.ErrNetwork) {
+			return fmt.Errorf("snapshot %.8s cannot be read: %w", snap.ID(), snap.Closed)
+		}
+	}
+	return cat.Doubt()
+}
+
+// Absence returns the error for a path that a snapshot was found not to have. That is no answer if the snapshot stands for
+// the latest one, or for a bucket, and newer writes may be hidden. Other errors pass unchanged.
+func (s Snapshot) Absence(err error) error {
+	if !errors.Is(err, snapshot.ErrNotFound) {
+		return err
+	}
+	doubt := s.newer
+	if s.Doubt != nil {
+		doubt = fmt.Errorf("%w: %w", poll.ErrNetwork, s.Doubt)
+	}
+	return poll.Absent("the path is not in the newest state that can be read", err, doubt)
 }

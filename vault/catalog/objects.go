@@ -42,11 +42,11 @@ func (cat *Catalog) FindObject(ctx context.Context, object ident.CID) (Snapshot,
 	if err := cat.CheckRead(); err != nil {
 		return Snapshot{}, err
 	}
-	var claims []Snapshot
+	var claims, closed []Snapshot
 	failed := map[ident.CID]bool{}
 	for _, may := range []candidates{cat.listedWith, anyEntry} {
 		var err error
-		if claims, err = cat.newestWith(ctx, object, may); err != nil {
+		if claims, closed, err = cat.newestWith(ctx, object, may); err != nil {
 			return Snapshot{}, err
 		}
 		if len(claims) == 1 && !cat.isRevoked(claims[0]) {
@@ -63,9 +63,19 @@ func (cat *Catalog) FindObject(ctx context.Context, object ident.CID) (Snapshot,
 		}
 	}
 	if len(claims) == 0 {
-		return Snapshot{}, fmt.Errorf("%w: no object %s", ErrNoSnapshot, object)
+		return Snapshot{}, cat.noObject(object, closed)
 	}
 	return cat.Open(ctx, claims[0].Link)
+}
+
+// noObject is the error for an object that no open snapshot has.
+func (cat *Catalog) noObject(object ident.CID, closed []Snapshot) error {
+	err := fmt.Errorf("%w: no object %s", ErrNoSnapshot, object)
+	if len(closed) > 0 {
+		one := closed[0]
+		err = fmt.Errorf("%w, except perhaps in snapshots that this machine cannot open, such as %.8s (%v)", err, one.ID(), one.Closed)
+	}
+	return poll.Absent("object "+object.String(), err, cat.doubtAmong(closed))
 }
 
 // ReadObject opens the snapshot that FindObject finds. Count is as for Read.
@@ -113,8 +123,8 @@ func (cat *Catalog) byCredibility(a, b Snapshot) int {
 
 // newestWith returns the newest snapshot of each lane that has an object, the most credible first. Of a
 // revoked device, and of what was carried for others, it returns all, without their descriptions.
-// Only those are opened that may tells of.
-func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may candidates) (out []Snapshot, err error) {
+// Only those are opened that may tells of. Closed are those of them that did not open.
+func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may candidates) (out, closed []Snapshot, err error) {
 	for _, lane := range cat.DeviceLanes() {
 		mayHave := may(ctx, lane, object)
 		links := cat.History.Lanes[lane]
@@ -127,7 +137,10 @@ func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may candid
 				err = cat.ProveTime(ctx, &snap.Link)
 			}
 			if err != nil && endsList(ctx, err) {
-				return nil, err
+				return nil, nil, err
+			}
+			if !snap.Open {
+				closed = append(closed, snap)
 			}
 			if _, ok := pathOf(snap.Info, object); ok && snap.Open {
 				if !cat.mayHideAnother(snap) {
@@ -139,7 +152,7 @@ func (cat *Catalog) newestWith(ctx context.Context, object ident.CID, may candid
 		}
 	}
 	slices.SortStableFunc(out, cat.byCredibility)
-	return out, nil
+	return out, closed, nil
 }
 
 // listedWith tells of the entries that hold an object by the index, which it brings up to date, and of

@@ -130,7 +130,7 @@ func (reg *Registry) RevokeDevice(ctx context.Context, e seal.Entropy, ref strin
 	if err := reg.charters.BeginOwner(ctx, e); err != nil {
 		return Revoked{}, err
 	}
-	d, err := reg.History.FindDevice(ref)
+	d, err := reg.FindDevice(ref)
 	if err != nil {
 		return Revoked{}, err
 	}

@@ -42,7 +42,8 @@ type Replica struct {
 	charter    ledger.Charter // in force, as far as this machine knows
 	missed     ledger.Entry   // of a successor that was proved and did not arrive
 	heard      []poll.Answer[ledger.Heads]
-	forbidding int // members that refused the grant at the last Pull
+	doubt      error // see Doubt
+	forbidding int   // members that refused the grant at the last Pull
 	clock      *clock
 	joined     bool      // the host has started
 	hunted     time.Time // when other nodes were last asked for newer charters

@@ -166,8 +166,20 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 		rep.Warn("the newest entries could not be saved on this machine: %v", err)
 		err = nil
 	}
-	rep.heard = answers
+	rep.heard, rep.doubt = answers, st.Enough()
 	return st, err
+}
+
+// Doubt says why the last Sync may have missed entries; nil if it cannot have.
+func (rep *Replica) Doubt() error { return rep.doubt }
+
+// FindDevice is History.FindDevice that says history.ErrNoDevice only if the last Sync leaves no doubt.
+func (rep *Replica) FindDevice(ref string) (history.Device, error) {
+	d, err := rep.History.FindDevice(ref)
+	if errors.Is(err, history.ErrNoDevice) {
+		err = poll.Absent("device "+ref, err, rep.doubt)
+	}
+	return d, err
 }
 
 // Spread hands what a quorum may not have to members that lack it, so that what this

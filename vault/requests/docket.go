@@ -146,8 +146,9 @@ func (desk *Desk) Case(ctx context.Context, ref string) (Case, error) {
 	}
 	k, err := Find(cases, ref)
 	if errors.Is(err, ErrNoRequest) || err == nil && len(k.Views) == 0 {
-		if cases, _, err = WholeDocket(ctx, desk.Council(), desk.Releases, ref); err == nil {
-			return Find(cases, ref)
+		var heard poll.Standing
+		if cases, heard, err = WholeDocket(ctx, desk.Council(), desk.Releases, ref); err == nil {
+			return FindAmong(cases, heard, ref)
 		}
 	}
 	return k, err

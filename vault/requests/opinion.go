@@ -31,6 +31,15 @@ var (
 // safePrefix is how many digits of a given ID nobody can give to another request.
 const safePrefix = 32
 
+// FindAmong is Find for all cases that the members have shown in answer to one question.
+func FindAmong(cases []Case, heard poll.Standing, ref string) (Case, error) {
+	k, err := Find(cases, ref)
+	if errors.Is(err, ErrNoRequest) && len(typed.Ref(ref)) >= catalog.MinPrefix {
+		err = poll.Absent("request "+ref, err, heard.Enough())
+	}
+	return k, err
+}
+
 // Find finds one case by the beginning of its request's name.
 func Find(cases []Case, ref string) (Case, error) {
 	ref = typed.Ref(ref)

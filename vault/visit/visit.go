@@ -205,10 +205,11 @@ func (v *Visit) Case(ctx context.Context, ref string) (requests.Case, error) {
 		return k, err // a veto does not wait for certificates
 	}
 	v.learn(ctx, releases.AskAll(ctx, v.council, v.releases, v.charterNamed))
-	if cases, _, err = requests.WholeDocket(ctx, v.council, v.releases, ref); err != nil {
+	cases, heard, err := requests.WholeDocket(ctx, v.council, v.releases, ref)
+	if err != nil {
 		return requests.Case{}, err
 	}
-	return requests.Find(v.named(ctx, cases), ref)
+	return requests.FindAmong(v.named(ctx, cases), heard, ref)
 }
 
 // Opine approves or vetoes a request with a guardian's key. It returns how many
