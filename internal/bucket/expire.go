@@ -13,6 +13,7 @@ import (
 // Expire applies the lifecycle rules of all buckets, and returns how many versions and uploads it has removed
 // or hidden. It writes nothing unless something is due, and a failure in one bucket does not stop the others.
 func Expire(ctx context.Context, s table.Store, now time.Time) (int, error) {
+	ctx = table.MakingRoom(ctx)
 	all, err := buckets(ctx, s)
 	x := expiry{store: s, now: now}
 	for _, b := range all {
@@ -49,13 +50,20 @@ func (x *expiry) run(ctx context.Context) error {
 		})
 		return p, err
 	}
-	err = pages(ctx, x.store, x.name, "", dueVersions, func(p []*Object) error { return apply(ctx, x, p, x.remove) })
+	var full error
+	err = pages(ctx, x.store, x.name, "", dueVersions, func(p []*Object) error {
+		err := apply(ctx, x, p, x.remove)
+		if errors.Is(err, table.ErrFull) { // delete markers take room, and must not hold up the removals that make some
+			full, err = err, apply(ctx, x, slices.DeleteFunc(p, (*Object).current), x.remove)
+		}
+		return err
+	})
 	if err != nil {
 		return err
 	}
-	return pages(ctx, x.store, x.name, "", (*Bucket).Uploads, func(p []*Upload) error {
+	return errors.Join(full, pages(ctx, x.store, x.name, "", (*Bucket).Uploads, func(p []*Upload) error {
 		return apply(ctx, x, slices.DeleteFunc(p, func(u *Upload) bool { return !x.abandoned(rules, u) }), x.abort)
-	})
+	}))
 }
 
 func (x *expiry) abandoned(rules []Rule, u *Upload) bool {

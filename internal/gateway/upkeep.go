@@ -83,6 +83,9 @@ func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 	holds := &chore{kind: bucketview.GatewayHolds, severity: concern.Critical, undone: "new object locks may lack their holds at the nodes"}
 	expiry := &chore{kind: bucketview.GatewayExpiry, severity: concern.Warning, undone: "the space of deleted objects does not return"}
 	bucketpast.New(s.Store, s.Vault).Run(ctx, func(r bucketpast.Report, err error) {
+		if n := r.Compacted.Unreadable; n > 0 {
+			g.warn("compaction has passed over segments that it cannot read, %d in all; holdfast check names the objects that are lost", n)
+		}
 		if err != nil {
 			g.meters.upkeepFailures.Inc()
 		}

@@ -21,7 +21,7 @@ const (
 type Batch struct {
 	Log    uint64
 	Offset uint32 // of the record in each row
-	Room   Room   // in Transact: which changes the function may add
+	Room   Room   // in Transact: the first kind of change that has room
 
 	data    []byte
 	chunks  []seal.Row

@@ -41,6 +41,7 @@ func (w *Writer) ping(ctx context.Context, b *bench, q *queue) {
 		if q.heard, q.fenced = sent, listing.Fenced >= w.cfg.Epoch; !q.fenced {
 			w.confirm(b, q, sent)
 		}
+		w.reviewNeeds()
 		w.review()
 		w.mu.Unlock()
 	}

@@ -4,58 +4,115 @@ package journal
 // commits, which are records too, and a record that a holder refuses holds up all later ones.
 
 const (
-	leastReserve = 4 << 20 // of each row
-	mostRoom     = 1 << 50 // what a holder is taken to have until it has said
+	mostRoom = 1 << 50 // what a holder is taken to have until it has said
+
+	leastLogSize = 4 << 20
 )
 
-// Reserve is how many bytes, before coding, each kind of ordinary write leaves free.
-type Reserve struct{ Content, Rows, Deletions int64 }
-
-// Room says which changes the holders still have room for.
+// Room is a kind of write. Each leaves the room that the later ones need.
 type Room int
 
-// Each of these includes the ones after it.
+// The kinds, in the order in which they are refused.
 const (
-	RoomForRows Room = iota
+	RoomForContent Room = iota
+	RoomForRows
+	RoomForCompaction
+	RoomForExpiry
 	RoomForDeletions
-	RoomForVital
+	RoomForVital // is never refused here
 )
 
-// tight reports whether new content is refused. The lock is held.
-//
-// SPEC: A write is refused unless enough holders would still have room for the reserve.
-func (w *Writer) tight() bool { return w.lacks(leastReserve, w.cfg.Reserve().Content) }
-
-// room reports which changes are still accepted. The lock is held.
-func (w *Writer) room() Room {
-	switch r := w.cfg.Reserve(); {
-	case !w.lacks(leastReserve/2, r.Rows):
-		return RoomForRows
-	case !w.lacks(leastReserve/4, r.Deletions):
-		return RoomForDeletions
-	}
-	return RoomForVital
+// least returns how many bytes a kind of write leaves at each holder, besides that holder's part of the Reserve.
+func (r Room) least() int64 {
+	return [RoomForVital]int64{4 << 20, 2 << 20, 3 << 19, 5 << 18, 1 << 20}[r]
 }
 
-// Spare returns how many bytes of content the holders would take now.
-func (w *Writer) Spare() int64 {
+// Reserve is how many bytes, before coding, each kind of write leaves free.
+type Reserve [RoomForVital]int64
+
+// Extent measures some logs, in bytes before coding.
+type Extent struct{ All, Largest int64 }
+
+// With adds a log.
+func (e Extent) With(size int64) Extent { return Extent{e.All + size, max(e.Largest, size)} }
+
+// extent measures the open logs and the committed ones. The lock is held.
+func (w *Writer) extent() Extent {
+	e := w.cfg.Committed()
+	for _, l := range w.logs {
+		e = e.With(l.cut * int64(l.Code.K))
+	}
+	return e
+}
+
+// tight reports whether new content is refused. The lock is held.
+func (w *Writer) tight() bool { return w.lacks(RoomForContent) }
+
+// room returns the first kind of change that is still accepted. The lock is held.
+func (w *Writer) room() Room {
+	r := RoomForRows
+	for r < RoomForVital && w.lacks(r) {
+		r++
+	}
+	return r
+}
+
+// lacks reports whether too few holders have room for a kind of write. If too few answer, room is not the problem.
+// The lock is held.
+//
+// SPEC: A write is refused unless enough holders would still have room for the reserve.
+func (w *Writer) lacks(r Room) bool {
+	b := w.bench
+	return r != RoomForVital && !b.Enough(w.haveRoom(b, w.left(r)+w.batch.need()/int64(b.K))) && b.answers()
+}
+
+// left returns the room that a kind of write leaves at each holder. The lock is held.
+func (w *Writer) left(r Room) int64 {
+	return r.least() + w.cfg.Reserve(w.extent())[r]/int64(w.bench.K)
+}
+
+func (b *bench) answers() bool {
+	return b.Enough(func(row int) bool { return b.queues[row].answers() })
+}
+
+// Spare returns how many bytes of a kind of write, other than a vital one, the holders would take now.
+func (w *Writer) Spare(r Room) int64 {
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	b, most := w.bench, int64(0)
+	return max(w.commonRoom()-w.left(r), 0) * int64(w.bench.K)
+}
+
+// commonRoom returns the most room that enough holders have. The lock is held.
+func (w *Writer) commonRoom() (most int64) {
+	b := w.bench
 	for row := range b.queues {
 		if each := w.roomAt(b, row); b.Enough(w.haveRoom(b, each)) {
 			most = max(most, each)
 		}
 	}
-	return max((most-leastReserve)*int64(b.K)-w.cfg.Reserve().Content, 0)
+	return most
 }
 
-// lacks reports whether too few holders have room for some bytes of each row, and for their part of a reserve.
-// If too few answer, room is not the problem.
-func (w *Writer) lacks(each, reserve int64) bool {
-	b := w.bench
-	needed := each + (reserve+w.batch.need())/int64(b.K)
-	return !b.Enough(w.haveRoom(b, needed)) && b.Enough(func(row int) bool { return b.queues[row].answers() })
+// Needs returns how many more bytes each holder must offer before compaction has room for the largest log. It is cheap,
+// and up to a Ping old.
+func (w *Writer) Needs() int64 { return w.needs.Load() }
+
+// reviewNeeds counts twice what is missing, since a holder keeps as much as an open log free for closing it. The lock is held.
+func (w *Writer) reviewNeeds() {
+	if b := w.bench; b.answers() {
+		w.needs.Store(2 * max(w.left(RoomForCompaction)+w.extent().Largest/int64(b.K)-w.commonRoom(), 0))
+	}
+}
+
+// logLimit returns the size at which a log ends. Compaction needs room for a whole log, so a small quota has small logs.
+// The lock is held.
+//
+// SPEC: A log ends when k times its row length reaches 32 MiB, or an eighth of the holders' room but at least 4 MiB, and at each commit.
+func (w *Writer) logLimit() int64 {
+	if !w.bench.answers() {
+		return logSize
+	}
+	return min(logSize, max(leastLogSize, w.commonRoom()*int64(w.bench.K)/8))
 }
 
 // haveRoom selects the seats that answer and have room for some bytes.

@@ -15,7 +15,7 @@ import (
 )
 
 const (
-	// logSize is where a log ends: k times the length of its rows.
+	// logSize is where a log ends at the latest: k times the length of its rows.
 	logSize = 32 << 20
 
 	// fullInFlight is how many records may be on their way before a full batch has to wait. Another batch waits
@@ -45,8 +45,10 @@ type Config struct {
 	Keys    seal.Keys
 	// Recipient is asked for each record.
 	Recipient func() seal.Recipient
-	// Reserve returns the room to keep for vital records. It is quick.
-	Reserve func() Reserve
+	// Committed measures the committed logs that the table needs. It is quick.
+	Committed func() Extent
+	// Reserve returns the room to keep, given these logs and the open ones. It is quick.
+	Reserve func(Extent) Reserve
 	// Cut is told that the batch takes nothing more. The function that it returns is called when the record is
 	// durable, in the order of the records and before any caller learns of it. Both run alone, as a fill does.
 	Cut func(sealed uint32) (durable func(end Position))
@@ -61,11 +63,13 @@ type Writer struct {
 	wake    chan struct{}             // tells the sealer to look at the batch
 	lease   atomic.Pointer[time.Time] // until when no successor can have written
 	refusal atomic.Pointer[error]     // changed under mu
+	needs   atomic.Int64              // changed under mu
 
 	mu       sync.Mutex
 	changed  chan struct{} // closed and replaced when a wait may have ended
 	halted   chan struct{} // closed while there is a refusal
 	failure  error         // why it has ended
+	alone    bool          // one call has the journal to itself
 	batch    *Batch
 	last     *Batch   // the newest that was cut
 	flight   []*Batch // cut, and not durable
@@ -144,22 +148,22 @@ func (w *Writer) await(ctx context.Context, ready func() bool) error {
 
 // admit waits until the batch has room. The lock is held.
 func (w *Writer) admit(ctx context.Context) error {
-	if err := w.await(ctx, func() bool { return w.Refusal() != nil || !w.batch.full() }); err != nil {
+	if err := w.await(ctx, func() bool { return w.Refusal() != nil || !w.batch.full() && !w.excludes(ctx) }); err != nil {
 		return err
 	}
 	return w.Refusal()
 }
 
 // Write calls fill, alone among all fills, to add one chunk. It waits for room, and not for the holders.
-// The record is sent when it is full, or when a caller waits for it. Unless the chunk is vital, it is refused with
-// logs.ErrFull rather than take from the reserve.
-func (w *Writer) Write(ctx context.Context, vital bool, fill func(*Batch)) error {
+// The record is sent when it is full, or when a caller waits for it. The chunk is refused with logs.ErrFull rather
+// than take the room that its kind must leave.
+func (w *Writer) Write(ctx context.Context, r Room, fill func(*Batch)) error {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	if err := w.admit(ctx); err != nil {
 		return err
 	}
-	if !vital && w.tight() {
+	if w.lacks(r) {
 		return logs.ErrFull
 	}
 	if fill(w.batch); w.batch.full() {
@@ -285,7 +289,7 @@ func (w *Writer) cut() *Batch {
 	b.durable = w.cfg.Cut(b.sealed)
 	w.last, w.flight = b, append(w.flight, b)
 	b.log.cut = int64(b.Offset) + recordSize(b.log.Code, b.sealed)
-	if b.endsLog || b.log.cut*int64(b.log.Code.K) >= logSize {
+	if b.endsLog || b.log.cut*int64(b.log.Code.K) >= w.logLimit() {
 		w.begin(b.Log+1, 0)
 	} else {
 		w.begin(b.Log, uint32(b.log.cut))

@@ -5,6 +5,7 @@ package table
 import (
 	"context"
 	"errors"
+	"fmt"
 	"iter"
 	"time"
 
@@ -93,6 +94,20 @@ type State struct {
 	Writable bool
 	Stale    bool   // a View may lack acknowledged transactions
 	Why      string // for people; empty if it is writable and not stale
+
+	// Unsure says that too few nodes answer to rule out newer writes. A row that a View lacks may then exist.
+	Unsure bool
+	// Needs is how many more bytes each node must offer so that compaction can free deleted data; mostly 0.
+	Needs int64
+}
+
+// Shortage says in a sentence what Needs means; it is empty if nothing is needed.
+func (s State) Shortage() string {
+	if s.Needs == 0 {
+		return ""
+	}
+	return fmt.Sprintf("compaction needs %d MiB more at each node to free scattered deletions; "+
+		"ask the operators for that, unless as much deleted data is about to leave", (s.Needs+1<<20-1)>>20)
 }
 
 // Reader reads a table. It is safe for concurrent use.

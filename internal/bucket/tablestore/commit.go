@@ -142,7 +142,7 @@ func (e *epoch) mapLogs(ctx context.Context, firstOpen uint64) error {
 		}
 	}
 	for some := range slices.Chunk(changes, 10_000) {
-		err := e.update(ctx, true, func(t table.Tx) error {
+		err := e.update(ctx, journal.RoomForVital, func(t table.Tx) error {
 			for _, c := range some {
 				t.(*tx).add(c)
 			}
@@ -191,7 +191,7 @@ func (e *epoch) writeRuns(ctx context.Context, runs []run, number uint64) ([]run
 			sum, runs = sum+runs[len(runs)-1].Weight, runs[:len(runs)-1]
 		}
 	}
-	u, walk := &upload{store: e.store, epoch: e, vital: true}, local.walkRun(upto(runs), number)
+	u, walk := &upload{store: e.store, epoch: e, room: journal.RoomForVital}, local.walkRun(upto(runs), number)
 	defer u.Close()
 	for {
 		chunk, err := walk.next()
@@ -261,6 +261,7 @@ func (e *epoch) adopt(h head) error {
 	e.store.adopt(h)
 	e.journal.Forget(h.End)
 	e.scales.adopt(h.manifest, e.covers)
+	e.measureLogs(h)
 	e.after, e.planned, e.covers, e.owed, e.committed = h.Commit.Entry, nil, 0, false, time.Now()
 	if len(h.Runs) == 0 {
 		return nil

@@ -6,6 +6,7 @@ import (
 	"maps"
 	"slices"
 
+	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
 )
 
@@ -20,12 +21,13 @@ const (
 
 // Compacted is what a compaction has done.
 type Compacted struct {
-	Logs  int   // that newer commits no longer need
-	Bytes int64 // their size, before redundancy
+	Logs       int   // that newer commits no longer need
+	Bytes      int64 // their size, before redundancy
+	Unreadable int   // logs that it has passed over
 }
 
 // Compact appends the live content of logs that are mostly dead, or of very many tiny ones, again, and commits.
-// Writes go on meanwhile. The space returns when the older commits expire.
+// Writes go on meanwhile. The space returns when the older commits expire. A log that cannot be read stops no other.
 func (s *Store) Compact(ctx context.Context) (done Compacted, err error) {
 	e, err := s.writing()
 	if err != nil {
@@ -35,15 +37,25 @@ func (s *Store) Compact(ctx context.Context) (done Compacted, err error) {
 	if err != nil {
 		return done, err
 	}
-	chosen := map[uint64]bool{}
-	for _, c := range worthEmptying(costs, min(mostMoved, e.journal.Spare()/2)) {
-		chosen[c.log], done.Logs, done.Bytes = true, done.Logs+1, done.Bytes+c.size
-	}
-	if len(chosen) == 0 {
-		return done, nil
-	}
-	if err := e.empty(ctx, chosen); err != nil {
-		return Compacted{}, err
+	var chosen map[uint64]bool
+	for len(chosen) == 0 { // again if none could be read
+		some := worthEmptying(costs, e.compactionLimits())
+		if len(some) == 0 {
+			return done, nil
+		}
+		chosen = numbersOf(some)
+		tried := maps.Clone(chosen)
+		if err := e.empty(ctx, chosen); err != nil {
+			return Compacted{}, err
+		}
+		costs = slices.DeleteFunc(costs, func(c cost) bool { return tried[c.log] })
+		for _, c := range some {
+			if chosen[c.log] {
+				done.Logs, done.Bytes = done.Logs+1, done.Bytes+c.size
+			} else {
+				done.Unreadable++
+			}
+		}
 	}
 	err = e.beside(ctx, func(ctx context.Context) error {
 		e.emptied = chosen
@@ -53,6 +65,22 @@ func (s *Store) Compact(ctx context.Context) (done Compacted, err error) {
 		return Compacted{}, err
 	}
 	return done, nil
+}
+
+// limits says what one compaction may do.
+type limits struct {
+	moved int64 // bytes that it appends
+	full  bool  // a small gain is worth it
+}
+
+// compactionLimits leaves half of the room to the clients, unless the vault is full.
+//
+// SPEC: The vault is **full** while content has less room than is kept for compaction.
+func (e *epoch) compactionLimits() limits {
+	if spare := e.journal.Spare(journal.RoomForContent); spare >= compactionRoom(e.scales.committed()) {
+		return limits{moved: min(mostMoved, spare/2)}
+	}
+	return limits{moved: min(mostMoved, e.journal.Spare(journal.RoomForCompaction)), full: true}
 }
 
 // cost compares a committed log with what emptying it would append.
@@ -89,81 +117,66 @@ func (s *Store) costs(ctx context.Context) (all []cost, err error) {
 	}
 	for _, log := range slices.Sorted(maps.Keys(moved)) {
 		if l, ok := s.closedLog(log); ok {
-			all = append(all, cost{log, int64(l.Size) * int64(l.K), moved[log]})
+			all = append(all, cost{log, l.bytes(), moved[log]})
 		}
 	}
 	return all, nil
 }
 
-// worthEmptying chooses logs, those with the smallest share of live bytes first, until their copies reach a limit.
+// worthEmptying chooses logs, those with the smallest share of live bytes first.
 //
-// SPEC: A log is emptied if that appends less than half of its size and gains at least 64 KiB. Logs below 1 MiB are
+// SPEC: A log is emptied if that appends less than half of its size and gains at least 64 KiB. ... Logs below 1 MiB are
 // all emptied once there are 128 of them.
-func worthEmptying(costs []cost, limit int64) (chosen []cost) {
+func worthEmptying(costs []cost, l limits) (chosen []cost) {
 	var tiny []cost
 	for _, c := range costs {
-		if 2*c.moved < c.size && c.size-c.moved >= leastGain {
+		if gain := c.size - c.moved; gain >= leastGain && (2*gain > c.size || l.full && 16*gain >= c.size) {
 			chosen = append(chosen, c)
 		} else if max(c.size, c.moved) < tinyLog {
 			tiny = append(tiny, c)
 		}
 	}
-	slices.SortStableFunc(chosen, func(a, b cost) int { return cmp.Compare(a.moved*b.size, b.moved*a.size) })
-	if len(tiny) >= manyTiny {
+	slices.SortStableFunc(chosen, emptierFirst)
+	if len(tiny) >= manyTiny && !l.full {
 		chosen = append(chosen, tiny...)
 	}
-	var sum int64
-	for i, c := range chosen {
-		if sum += c.moved; sum > limit {
-			return chosen[:i]
-		}
-	}
-	return chosen
+	return within(chosen, l.moved)
 }
 
-// empty lets the rows name copies of what they name in some logs.
+func emptierFirst(a, b cost) int { return cmp.Compare(a.moved*b.size, b.moved*a.size) }
+
+// within keeps the logs, in their order, whose copies fit into a limit. Records need up to a 32nd more.
+func within(costs []cost, limit int64) (fitting []cost) {
+	for _, c := range costs {
+		if need := c.moved + c.moved/32; need <= limit {
+			fitting, limit = append(fitting, c), limit-need
+		}
+	}
+	return fitting
+}
+
+func numbersOf(costs []cost) map[uint64]bool {
+	logs := map[uint64]bool{}
+	for _, c := range costs {
+		logs[c.log] = true
+	}
+	return logs
+}
+
+// empty lets the rows name copies of what they name in some logs. It takes those that it cannot read out of logs.
 func (e *epoch) empty(ctx context.Context, logs map[uint64]bool) error {
-	var step []table.Row
-	var sum int64
-	for row, err := range Paged(ctx, e.store).Scan(nil) {
+	return inSteps(Paged(ctx, e.store).Scan(nil), logs, func(step []table.Row) error {
+		c := e.newCopies(journal.RoomForCompaction)
+		defer c.Close()
+		chunks := chunksIn(step, func(log uint64) bool { return logs[log] })
+		unread, err := e.readSurviving(ctx, chunks, func(chunk table.Chunk, plain []byte) error { return c.add(ctx, chunk, plain) })
 		if err != nil {
 			return err
 		}
-		if !slices.ContainsFunc(row.Chunks, func(c table.Chunk) bool { return logs[c.Log] }) {
-			continue
+		for _, log := range unread {
+			delete(logs, log)
 		}
-		if step, sum = append(step, row), sum+weight(row); sum >= stepWeight {
-			if err := e.move(ctx, step, logs); err != nil {
-				return err
-			}
-			step, sum = step[:0], 0
-		}
-	}
-	return e.move(ctx, step, logs)
-}
-
-// move is one step of empty. A row that has grown too large for it is left to the next compaction.
-//
-// SPEC: The transaction reads each row again, and replaces only chunks that it still names.
-func (e *epoch) move(ctx context.Context, seen []table.Row, logs map[uint64]bool) error {
-	c, err := e.appendAgain(ctx, e.store, seen, func(log uint64) bool { return logs[log] })
-	if err != nil {
-		return err
-	}
-	defer c.Close()
-	return e.update(ctx, false, func(t table.Tx) error {
-		placed, room := t.Chunks(c.upload), int64(table.MaxTransaction)
-		for _, old := range seen {
-			row, _, err := t.Get(old.Key)
-			if err != nil {
-				return err
-			}
-			if row, changed := c.replace(row, placed); changed && weight(row) <= room {
-				room -= weight(row)
-				t.Put(row)
-			}
-		}
-		return nil
+		return c.repoint(ctx, step)
 	})
 }
 

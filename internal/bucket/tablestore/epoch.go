@@ -70,7 +70,8 @@ func (s *Store) begin(ctx context.Context, h, before head, recovered bool) *epoc
 	t := s.terms.Load()
 	e.journal = journal.NewWriter(journal.Config{
 		Vault: t.Vault, Key: s.cfg.Device, Epoch: h.Epoch, Start: h.End, Seating: h.Seatings[0], Holders: s.ledger.Logs,
-		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut, Reserve: e.scales.reserve,
+		Keys: t.Keys, Recipient: func() seal.Recipient { return s.terms.Load().Recipient }, Cut: e.cut,
+		Committed: e.scales.committed, Reserve: e.scales.reserve,
 	})
 	if !h.Seatings[0].Tolerant() {
 		s.log.Warn(intolerant, "code", t.Code.String(), "faults", t.Faults)

@@ -7,6 +7,7 @@ import (
 	"maps"
 	"slices"
 
+	"holdfast/internal/bucket/journal"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/ident"
 )
@@ -18,18 +19,26 @@ type kept struct {
 }
 
 // Keep makes a commit for each set of rows, which were read from this Store. Such a commit keeps the rows and their
-// content after all other commits have gone, and is meant to be held. With an error it returns those that it has made.
+// content after all other commits have gone, and little else. It is meant to be held. With an error Keep returns those that it has made.
 func (s *Store) Keep(ctx context.Context, sets [][]table.Row) (made []Commit, err error) {
 	e, err := s.writing()
 	if err != nil {
 		return nil, err
 	}
-	runs := make([]*upload, len(sets))
-	for i, rows := range sets {
-		runs[i] = &upload{store: s, epoch: e, vital: true}
-		defer runs[i].Close()
-		if err := addRows(ctx, runs[i], rows); err != nil {
+	if _, err := s.Commit(ctx); err != nil { // only a closed log has a size
+		return nil, err
+	}
+	runs, sets := make([]*upload, len(sets)), slices.Clone(sets)
+	for i := range sets {
+		content := e.newCopies(journal.RoomForCompaction)
+		defer content.Close()
+		if sets[i], err = content.isolate(ctx, sets[i]); err != nil {
 			return nil, err
+		}
+		runs[i] = &upload{store: s, epoch: e, room: journal.RoomForVital}
+		defer runs[i].Close()
+		if err := e.journal.Alone(ctx, func(ctx context.Context) error { return addRows(ctx, runs[i], sets[i]) }); err != nil {
+			return nil, refused(err)
 		}
 	}
 	// SPEC: The ordinary commit just before it stores the run.

@@ -3,6 +3,8 @@ package tablestore
 import (
 	"testing"
 	"time"
+
+	"holdfast/internal/bucket/journal"
 )
 
 // A table weighs 1000 until some day, and 10 after it.
@@ -20,7 +22,7 @@ func TestTheReserveRemembersAnEmptiedTable(t *testing.T) {
 			m.Peak = m.Peak.with(weight, day(n), retention*24*time.Hour)
 			m.Peak.Now = weight
 			s.adopt(m, 0)
-			if rows := s.reserve().Deletions; n <= emptied+retention && rows < 2000 || n > emptied+2*retention+2 && rows != 60 {
+			if rows := s.reserve(journal.Extent{})[journal.RoomForDeletions]; n <= emptied+retention && rows < 2000 || n > emptied+2*retention+2 && rows != 60 {
 				t.Fatalf("emptied on day %d: the reserve is %d on day %d", emptied, rows, n)
 			}
 		}

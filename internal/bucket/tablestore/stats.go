@@ -53,13 +53,14 @@ func (s *Store) State() table.State {
 		} else if s.reads.Load() {
 			why = table.ErrReadOnly.Error()
 		}
-		return table.State{Stale: true, Why: why}
+		return table.State{Stale: true, Why: why, Unsure: !s.follows.Load()}
 	}
 	if e.ending.Load() {
 		return table.State{Stale: true, Why: "the gateway is stopping"}
 	}
 	refusal := e.journal.Refusal()
 	state := table.State{Writable: refusal == nil, Stale: !e.journal.Fresh() || errors.Is(refusal, journal.ErrClosed)}
+	state.Unsure, state.Needs = state.Stale, e.journal.Needs()
 	if errors.Is(refusal, logs.ErrFull) {
 		state.Why = table.ErrFull.Error()
 	} else if state.Stale || !state.Writable {
@@ -106,7 +107,9 @@ func (s *Store) Stats() Stats {
 	if e := s.epoch.Load(); e != nil {
 		j := e.journal.Status()
 		st.Records, st.Uncommitted, st.Since, st.Behind = st.Records+j.Records, j.Uncommitted, j.Since, j.Behind
-		if st.Full = j.Tight || errors.Is(e.journal.Refusal(), logs.ErrFull); j.Tight {
+		if st.Full = j.Tight || errors.Is(e.journal.Refusal(), logs.ErrFull); st.Needs > 0 {
+			st.Warning = "the nodes are full, and " + st.Shortage()
+		} else if j.Tight {
 			st.Warning = tight
 		} else if !e.seating.Load().Tolerant() {
 			st.Warning = intolerant

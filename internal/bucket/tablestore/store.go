@@ -64,6 +64,7 @@ type Store struct {
 	id       [16]byte // of this process, in manifests
 	epoch    atomic.Pointer[epoch]
 	reads    atomic.Bool // it will never write
+	follows  atomic.Bool // it reads, and enough nodes have answered its last look
 	counters counters
 
 	rewinding atomic.Pointer[[]byte] // the prefix of the rows that a Rewind changes
@@ -162,7 +163,10 @@ func (s *Store) Update(ctx context.Context, change func(table.Tx) error) error {
 	if err != nil {
 		return err
 	}
-	return e.update(ctx, false, change)
+	if table.MakesRoom(ctx) {
+		return e.update(ctx, journal.RoomForExpiry, change)
+	}
+	return e.update(ctx, journal.RoomForRows, change)
 }
 
 // Commit makes a commit that has every transaction which has returned.
@@ -216,6 +220,8 @@ func (s *Store) run(ctx context.Context, e *epoch) {
 
 // follow applies what the holders show now, without a fence.
 func (s *Store) follow(ctx context.Context, last *election, sync bool) error {
+	heard := false
+	defer func() { s.follows.Store(heard) }()
 	if sync {
 		e, err := s.elect(ctx)
 		if err != nil {
@@ -231,7 +237,8 @@ func (s *Store) follow(ctx context.Context, last *election, sync bool) error {
 		return err
 	}
 	poll := journal.Ask(ctx, s.question(h, followTime))
-	_, err = s.advance(ctx, h, poll, nil, func(end journal.Position) bool { return last.Proven && s.expendable(h, poll, end) })
+	end, err := s.advance(ctx, h, poll, nil, func(end journal.Position) bool { return last.Proven && s.expendable(h, poll, end) })
+	heard = err == nil && last.Proven && poll.Verdict(end) != journal.Undecided
 	return err
 }
 

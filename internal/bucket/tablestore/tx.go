@@ -26,14 +26,15 @@ type tx struct {
 	batch  *journal.Batch
 	owned  bool // nothing else reads its layer
 	weight int64
-	growth int64        // of the table's weight, at most; exact if only deletions have room
-	room   journal.Room // an internal transaction always has room
+	growth int64        // of the table's weight, at most
+	kind   journal.Room // the room that it may use
+	room   journal.Room // RoomForRows if that is there; otherwise RoomForDeletions or RoomForVital
 	err    error
 }
 
-// update runs a transaction. An internal one sees the keys that begin with a zero byte, is taken during a shutdown,
-// and may use the reserve.
-func (e *epoch) update(ctx context.Context, internal bool, change func(table.Tx) error) error {
+// update runs a transaction of some kind. A vital one sees the keys that begin with a zero byte, and is taken during
+// a shutdown.
+func (e *epoch) update(ctx context.Context, kind journal.Room, change func(table.Tx) error) error {
 	if l := e.store.local; l.unsaved() >= saveNow {
 		if err := l.save(); err != nil {
 			return fmt.Errorf("%w: %w", table.ErrUnavailable, err)
@@ -41,7 +42,7 @@ func (e *epoch) update(ctx context.Context, internal bool, change func(table.Tx)
 	}
 	var refusal error
 	wrote := false
-	err := e.journal.Transact(ctx, func(b *journal.Batch) { wrote, refusal = e.run(b, internal, change) })
+	err := e.journal.Transact(ctx, func(b *journal.Batch) { wrote, refusal = e.run(b, kind, change) })
 	switch {
 	case err != nil:
 		return refused(err)
@@ -66,7 +67,8 @@ func refused(err error) error {
 
 var errRestarted = fmt.Errorf("%w: the gateway has stopped or restarted its journal", table.ErrUnavailable)
 
-func (e *epoch) run(b *journal.Batch, internal bool, change func(table.Tx) error) (wrote bool, err error) {
+func (e *epoch) run(b *journal.Batch, kind journal.Room, change func(table.Tx) error) (wrote bool, err error) {
+	internal := kind == journal.RoomForVital
 	if e.ending.Load() && !internal {
 		return false, errRestarted
 	}
@@ -77,8 +79,8 @@ func (e *epoch) run(b *journal.Batch, internal bool, change func(table.Tx) error
 	defer v.close()
 	v.internal = internal
 	t := &tx{view: v, epoch: e, batch: b, transaction: transaction{number: e.pending.Number + 1, time: e.store.ledger.Now().UnixMilli()}}
-	if !internal {
-		t.room = b.Room
+	if t.kind, t.room = kind, journal.RoomForRows; b.Room > kind {
+		t.room = max(b.Room, journal.RoomForDeletions)
 	}
 	if back := e.pending.Time - t.time; back > 0 && back < smallStepBack.Milliseconds() {
 		t.time = e.pending.Time
@@ -149,10 +151,12 @@ func (t *tx) add(c *change) {
 		t.weight > table.MaxTransaction || t.weight+8*int64(len(t.changes)) > 2*table.MaxTransaction {
 		t.err = cmp.Or(t.err, table.ErrTooLarge)
 	}
-	if !t.internal && t.epoch.store.resting(c.Key) {
+	// A rewind compares chunks by their IDs, so their places may change.
+	if !t.internal && t.kind != journal.RoomForCompaction && t.epoch.store.resting(c.Key) {
 		t.err = cmp.Or(t.err, errRewinding)
 	}
-	if t.err == nil && t.room == journal.RoomForDeletions {
+	// Where room is short, the row that is replaced is worth a look-up.
+	if t.err == nil && !t.internal && (t.room == journal.RoomForDeletions || t.kind != journal.RoomForRows) {
 		var old table.Row
 		old, _, t.err = t.Get(c.Key)
 		t.growth -= weight(old)

@@ -21,7 +21,7 @@ type upload struct {
 	chunks  []table.Chunk
 	waiting []*journal.Batch // of the last chunks, whose Sealed is not set yet
 	pinned  []uint64
-	vital   bool // it is a run, and may use the holders' reserve
+	room    journal.Room // that it may use
 	closed  bool
 }
 
@@ -45,7 +45,7 @@ func (u *upload) Add(ctx context.Context, plain []byte) (err error) {
 	defer journal.Recycle(buf)
 	stored, coding := seal.Compress(buf, plain)
 	c := table.Chunk{ID: u.store.terms.Load().Keys.ID(seal.KindData, plain), Size: uint32(len(plain))}
-	err = u.epoch.journal.Write(ctx, u.vital, func(b *journal.Batch) {
+	err = u.epoch.journal.Write(ctx, u.room, func(b *journal.Batch) {
 		offset := b.AddChunk(seal.Row{ID: c.ID, Plain: c.Size, Coding: coding}, stored)
 		c.Place = table.Place{Log: b.Log, Record: b.Offset, Offset: offset, Stored: uint32(len(stored)), Coding: coding}
 		u.chunks = append(u.placed(), c)

@@ -237,7 +237,7 @@ func TestCompactionLeavesRoomForUploads(t *testing.T) {
 			}
 		}
 		w.commit()
-		w.limit(42 << 20) // the 16 MiB that are alive do not fit a second time
+		w.limit(56 << 20) // the 16 MiB that are alive are more than half of the room
 		if done := w.upkeep().Compacted; done.Logs == 0 || done.Logs >= 4 {
 			t.Errorf("compacted: %+v", done)
 		}

@@ -43,6 +43,7 @@ type world struct {
 	mu        sync.Mutex
 	skipped   time.Duration
 	certified map[ident.CID]time.Time
+	lost      []ident.CID // segments
 }
 
 func inWorld(t *testing.T, s bucket.Settings, test func(*testing.T, *world)) {

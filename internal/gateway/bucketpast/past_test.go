@@ -334,8 +334,8 @@ func TestForgetLeavesTheNewestStateAndWhatIsHeld(t *testing.T) {
 				t.Fatalf("%+v names %d commits and leaves out %d: %v", f, len(got.Commits), got.Held, err)
 			}
 		}
-		forget(Forgetting{DryRun: true}, 4, 2) // the claim, the start, and two more
-		forget(Forgetting{Before: from}, 3, 2)
+		forget(Forgetting{DryRun: true}, 5, 2) // the claim, the start, and three more
+		forget(Forgetting{Before: from}, 4, 2)
 		w.showed(from, false, "plain=1 strict=1")
 		forget(Forgetting{Before: from.Add(day), Locked: true}, 2, 1)
 		forget(Forgetting{Locked: true}, 0, 1)

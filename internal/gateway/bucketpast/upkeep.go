@@ -50,8 +50,7 @@ type Report struct {
 	NotHeld, NotFreed error // why holds, and why compaction or routine expiry, were not carried out in full
 }
 
-// Upkeep compacts, makes holds and asks for routine expiry. A step that fails does not stop the others. Compaction
-// comes first, so that a hold keeps little dead content.
+// Upkeep compacts, makes holds and asks for routine expiry. A step that fails does not stop the others.
 func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 	began := k.vault.Now()
 	if r.Compacted, err = k.store.Compact(ctx); err != nil {
@@ -64,7 +63,7 @@ func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 	if err := errors.Join(r.NotHeld, r.NotFreed); err != nil {
 		return r, err
 	}
-	return r, k.store.Update(ctx, func(tx table.Tx) error {
+	return r, k.store.UpdateVital(ctx, func(tx table.Tx) error {
 		tx.Put(table.Row{Key: []byte(upkeepKey), Value: binary.BigEndian.AppendUint64(nil, uint64(began.UnixMilli()))})
 		return nil
 	})

@@ -108,7 +108,6 @@ func TestDeletedDataComesBackAndThenLeavesUnlessItIsLocked(t *testing.T) {
 
 	edit(emptyBucket)
 	persist(t, "a commit", func() error { _, err := s.Commit(ctx); return err })
-	persist(t, "the compaction", func() error { _, err := s.Compact(ctx); return err }) // else the hold may keep the photo
 	upkeep := func() error { _, err := k.Upkeep(ctx); return err }
 	persist(t, "the upkeep", upkeep)
 	before := office.largeShards()

@@ -95,7 +95,14 @@ func sentence(err error) string {
 
 // fail answers with an error.
 func (c *call) fail(err error) {
+	state := c.config.Store.State()
+	if state.Unsure && (bucket.Missing(err) || errors.Is(err, bucket.ErrNoBucket)) { // a write that it has not seen may have made it
+		err = table.ErrUnavailable
+	}
 	e := spell(err)
+	if errors.Is(err, table.ErrFull) && state.Needs > 0 {
+		e.Message += " " + sentence(errors.New(state.Shortage()))
+	}
 	c.record.Code = e.Code
 	if e.Status >= http.StatusInternalServerError {
 		c.record.Err = err

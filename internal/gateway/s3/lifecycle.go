@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
 )
 
 // Limits of lifecycle rules, which are those of S3.
@@ -24,6 +25,7 @@ func (c *call) putLifecycle() error {
 	if err := checkRules(config.Rules); err != nil {
 		return err
 	}
+	c.request = *c.request.WithContext(table.MakingRoom(c.ctx()))
 	return c.putDocument(bucket.Lifecycle, root, config)
 }
 

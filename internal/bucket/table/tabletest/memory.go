@@ -33,6 +33,9 @@ type Faults struct {
 	Write error                   // ends every Update and Add; it makes the store unwritable
 	Read  func(table.Chunk) error // is asked before each chunk is read
 	Stale string                  // why views may be stale
+
+	Unsure bool  // as in table.State
+	Needs  int64 // the same
 }
 
 // Fail replaces the store's faults.
@@ -51,7 +54,7 @@ func (m *Memory) Added() int64 { return m.added.Load() }
 // State implements table.Store.
 func (m *Memory) State() table.State {
 	f := m.fault()
-	s := table.State{Writable: f.Write == nil, Stale: f.Stale != "", Why: f.Stale}
+	s := table.State{Writable: f.Write == nil, Stale: f.Stale != "", Why: f.Stale, Unsure: f.Unsure, Needs: f.Needs}
 	if f.Write != nil {
 		s.Why = f.Write.Error()
 	}

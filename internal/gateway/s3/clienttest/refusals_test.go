@@ -179,6 +179,28 @@ func TestAStoreThatTurnsStaleDuringARequestIsMarked(t *testing.T) {
 	}
 }
 
+func TestNotFoundIsSaidOnlyWhenItIsKnown(t *testing.T) {
+	g := newGateway(t, false, s3.Config{}, nil)
+	g.store.Fail(tabletest.Faults{Stale: "it only reads"})
+	g.want("404 NoSuchKey", "owner", "GET /shop/a", "")
+	g.store.Fail(tabletest.Faults{Stale: "half of the nodes are gone", Unsure: true})
+	g.want("503 ServiceUnavailable", "owner", "GET /shop/a", "")
+	g.want("503 ServiceUnavailable", "owner", "GET /other/a", "")
+}
+
+func TestAFullStoreSaysWhatItNeeds(t *testing.T) {
+	g := newGateway(t, false, s3.Config{}, nil)
+	g.store.Fail(tabletest.Faults{Write: table.ErrFull, Needs: 5<<20 - 1})
+	response, err := g.Client().Do(g.request("owner", "PUT /shop/a", "a"))
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer response.Body.Close()
+	if body, err := io.ReadAll(response.Body); err != nil || !strings.Contains(string(body), "needs 5 MiB more at each node") {
+		t.Errorf("%s: %v", body, err)
+	}
+}
+
 func TestFaultsOfTheStore(t *testing.T) {
 	aborted := make(chan s3.Record, 1)
 	g := newGateway(t, false, s3.Config{Finished: func(r s3.Record) {
