@@ -87,6 +87,9 @@ func (c condition) full() concern.Concern {
 	if !c.Writable {
 		one.Next = "ask the operators for more space; even deletions need some"
 	}
+	if c.Needs > 0 {
+		one.Next = "delete objects; " + c.Shortage()
+	}
 	return one
 }
 

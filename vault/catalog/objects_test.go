@@ -37,7 +37,7 @@ func TestFalseClaimHidesNoObjectThatCameBack(t *testing.T) {
 		good := addObject(t, cat, web, "/contract", object)
 		addObject(t, cat, ledgertest.Key("thief"), "/contract", object)
 		claims := func(want int) {
-			if all, err := cat.newestWith(t.Context(), object, cat.listedWith); err != nil || len(all) != want {
+			if all, _, err := cat.newestWith(t.Context(), object, cat.listedWith); err != nil || len(all) != want {
 				t.Errorf("%s: %d claims, want %d: %v", how, len(all), want, err)
 			}
 		}
@@ -58,7 +58,7 @@ func TestClaimsOfAThiefFillNoMemory(t *testing.T) {
 	path := "/" + strings.Repeat("a", 10_000)
 	addObject(t, cat, thief, path, object)
 	cat.History.Revoked[thief.Public()], cat.mostBulk = true, 1
-	if all, err := cat.newestWith(t.Context(), object, cat.listedWith); err != nil || len(all) != 1 || all[0].bulk() > 0 {
+	if all, _, err := cat.newestWith(t.Context(), object, cat.listedWith); err != nil || len(all) != 1 || all[0].bulk() > 0 {
 		t.Errorf("%d claims, or a description is kept: %v", len(all), err)
 	}
 	if listed, err := cat.Index.Objects(object); err != nil || len(listed) > 0 {
@@ -75,7 +75,7 @@ func TestClaimsOfAThiefComeLast(t *testing.T) {
 		want = append(want, addObject(t, cat, stolen, "/contract", object).CID)
 	}
 	cat.History.Revoked[stolen.Public()] = true
-	all, err := cat.newestWith(t.Context(), object, cat.listedWith)
+	all, _, err := cat.newestWith(t.Context(), object, cat.listedWith)
 	if err != nil || !slices.EqualFunc(all, want, func(s Snapshot, id ident.CID) bool { return s.Link.CID == id }) {
 		t.Errorf("%d claims, or in another order: %v", len(all), err)
 	}

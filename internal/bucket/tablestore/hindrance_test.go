@@ -14,7 +14,7 @@ import (
 func TestFullNodesCanBeEmptied(t *testing.T) {
 	inVault(t, 4, func(t *testing.T, v *memvault.Vault) {
 		for _, n := range v.Nodes {
-			n.Limit(14 << 20)
+			n.Limit(18 << 20)
 		}
 		g, o := start(t, v, 1), objects{}
 		for refusals := 0; refusals < 3; {
