@@ -69,7 +69,7 @@ func (g Graph) Check(module string, t Table) []string {
 			continue
 		}
 		for _, imported := range g[pkg] {
-			if other, ok := names[imported]; ok && !matches(row.May, other) {
+			if other, ok := names[imported]; ok && !t.allows(row, other) && !isFixture(name) {
 				wrong = append(wrong, fmt.Sprintf("%s imports %s, which row %s does not allow", name, other, row.Package))
 			}
 		}
@@ -84,7 +84,7 @@ func (t Table) stale(names []string) []string {
 	var wrong []string
 	for _, row := range t {
 		for _, p := range append([]Pattern{row.Package}, row.May...) {
-			if !slices.ContainsFunc(names, p.Match) {
+			if p != everyPackage && !slices.ContainsFunc(names, p.Match) {
 				wrong = append(wrong, fmt.Sprintf("row %s: there is no package %s", row.Package, p))
 			}
 		}
@@ -116,6 +116,9 @@ func Within(closure []string, trees ...string) []string {
 	}
 	return found
 }
+
+// isFixture reports whether a package only supports tests.
+func isFixture(pkg string) bool { return strings.HasSuffix(pkg, "test") }
 
 func matches(patterns []Pattern, pkg string) bool {
 	return slices.ContainsFunc(patterns, func(p Pattern) bool { return p.Match(pkg) })

@@ -33,7 +33,7 @@ func (g Graph) CheckLayers(module string, l Layers) []string {
 	rank := func(pkg string) int { return slices.Index(l, strings.TrimPrefix(pkg, module+"/")) }
 	for pkg, imports := range g {
 		own := rank(pkg)
-		if own < 0 && Pattern(module+"/"+l[0]+"/...").Match(pkg) && !strings.HasSuffix(pkg, "test") {
+		if own < 0 && Pattern(module+"/"+l[0]+"/...").Match(pkg) && !isFixture(pkg) {
 			wrong = append(wrong, pkg+" is no layer")
 		}
 		for _, imported := range imports {

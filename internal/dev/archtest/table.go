@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"path"
 	"slices"
 	"strings"
 )
@@ -23,11 +24,14 @@ type Row struct {
 }
 
 // Pattern is the path of a package, or of a folder with "/..." behind it, which
-// stands for the folder's package and all below.
+// stands for the folder's package and all below. With "/*" it stands for the packages directly in the folder.
 type Pattern string
 
 // Match reports whether p stands for a package.
 func (p Pattern) Match(pkg string) bool {
+	if dir, ok := strings.CutSuffix(string(p), "/*"); ok {
+		return path.Dir(pkg) == dir
+	}
 	dir, below := strings.CutSuffix(string(p), "/...")
 	return pkg == dir || below && strings.HasPrefix(pkg, dir+"/")
 }
@@ -106,6 +110,16 @@ func (t Table) valid() error {
 		}
 	}
 	return nil
+}
+
+// everyPackage heads a row of what all packages may import.
+const everyPackage Pattern = "all"
+
+// allows reports whether the packages of a row may import another. Those of one row may import each other.
+func (t Table) allows(row Row, imported string) bool {
+	theirs, _ := t.row(imported)
+	common, _ := t.row(string(everyPackage))
+	return theirs.Package == row.Package || matches(row.May, imported) || matches(common.May, imported)
 }
 
 // row returns the row that holds for a package: of those that match, the one with

@@ -12,9 +12,10 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/announce"
+	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/newscmd"
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/notify"
@@ -24,18 +25,8 @@ import (
 	"holdfast/vault/snapshot"
 )
 
-// BackupFlags are the flags of `backup`.
-type BackupFlags struct {
-	tags, Exclude, Iexclude, ExcludeFiles, ifPresent, filesFrom []string
-	caches, oneFS, dryRun, force, allowEmpty                    bool
-	host, stdinName, metrics                                    string
-	command                                                     bool
-	Order                                                       patternOrder
-	Restic                                                      resticBackupFlags
-}
-
 func BackupCommand(a *cli.App) *cobra.Command {
-	var f BackupFlags
+	var f backupflags.BackupFlags
 	c := &cobra.Command{
 		Use: "backup PATH...", Short: "store files, folders or a stream as a snapshot", GroupID: cli.GroupMerchant,
 		Long: "Reads the paths and stores what is new. The backup is reported as \"durable\" only when its\n" +
@@ -52,10 +43,10 @@ func BackupCommand(a *cli.App) *cobra.Command {
 			"4 saved, but with less than a safe margin.",
 		Example: "  holdfast backup /srv/shop --exclude '*.tmp' --tag nightly\n  pg_dump shop | holdfast backup --stdin-name shop.sql\n  holdfast backup --stdin-name shop.sql --from-command -- pg_dump shop",
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := f.readStream(); err != nil {
+			if err := f.ReadStream(); err != nil {
 				return err
 			}
-			if f.command {
+			if f.Command {
 				if err := strayFlags(a, c); err != nil {
 					return err
 				}
@@ -65,56 +56,33 @@ func BackupCommand(a *cli.App) *cobra.Command {
 				return err
 			}
 			defer done()
-			if f.dryRun && b.Stream != nil {
+			if f.DryRun && b.Stream != nil {
 				return exit.Usagef("--dry-run cannot be used with a stream: its size is known only after reading it")
 			}
-			if f.dryRun {
+			if f.DryRun {
 				return dryRun(c.Context(), a, b)
 			}
-			return backup(c.Context(), a, b, f.metrics)
+			return backup(c.Context(), a, b, f.Metrics)
 		},
 	}
 	c.SetHelpFunc(func(c *cobra.Command, args []string) {
-		if f.command || f.Restic.stdinCommand || f.Restic.stdin || c.Flags().Changed("stdin-name") { // the -h of pg_dump names a host
+		if f.Command || f.Restic.StdinCommand || f.Restic.Stdin || c.Flags().Changed("stdin-name") { // the -h of pg_dump names a host
 			a.NoHelp = strayFlags(a, c)
 		}
 		if a.NoHelp == nil {
 			c.Parent().HelpFunc()(c, args)
 		}
 	})
-	f.add(a, c)
+	f.Add(a, c)
 	return c
-}
-
-func (f *BackupFlags) add(a *cli.App, c *cobra.Command) {
-	fl := c.Flags()
-	f.Restic.add(fl)
-	fl.BoolVar(&a.NoScan, "no-scan", false, "do not measure the sources for the progress bar")
-	fl.StringSliceVar(&f.tags, "tag", nil, "add this tag to the snapshot; can be repeated")
-	fl.StringVarP(&f.host, "host", "H", "", "host name to record in the snapshot (default: this machine's)")
-	fl.StringArrayVarP(&f.Exclude, "exclude", "e", nil, "exclude this pattern: *.tmp anywhere, /srv/tmp from the root, ./tmp in the current folder")
-	fl.StringArrayVar(&f.Iexclude, "iexclude", nil, "like --exclude, but ignore case")
-	fl.StringArrayVar(&f.ExcludeFiles, "exclude-file", nil, "read exclude patterns from this file, one per line; lines that begin with # are comments")
-	f.Order.Watch(fl)
-	fl.BoolVar(&f.caches, "exclude-caches", false, "exclude the content of folders with a CACHEDIR.TAG, such as holdfast's own cache")
-	fl.StringArrayVar(&f.ifPresent, "exclude-if-present", nil, "exclude the content of folders that contain this file; with FILE:TEXT, only if it begins with TEXT")
-	fl.BoolVarP(&f.oneFS, "one-file-system", "x", false, "stay on the file systems of the given paths; mounts below them are listed and skipped")
-	fl.StringArrayVar(&f.filesFrom, "files-from", nil, "read paths from this file, one per line or from find -print0; - for standard input")
-	fl.BoolVarP(&f.dryRun, "dry-run", "n", false, "show what would be backed up, without reading or storing files")
-	fl.BoolVarP(&f.force, "force", "f", false, "read all files again, even those that seem unchanged")
-	fl.BoolVar(&f.allowEmpty, "allow-empty", false, "accept an empty stream, and folders that held files and are now empty")
-	fl.StringVar(&f.stdinName, "stdin-name", "", "store standard input as a file of this name")
-	fl.BoolVar(&f.command, "from-command", false, "store the output of the command after --; if it fails, no snapshot is made")
-	a.LineFlags(c)
-	fl.StringVar(&f.metrics, "metrics-textfile", "", "write backup metrics to this file, for the Prometheus textfile collector")
 }
 
 // backupConfig turns flags into what to back up. The function that it returns
 // closes what was opened.
-func backupConfig(ctx context.Context, a *cli.App, args []string, f BackupFlags) (vault.Backup, func(), error) {
+func backupConfig(ctx context.Context, a *cli.App, args []string, f backupflags.BackupFlags) (vault.Backup, func(), error) {
 	nothing := func() {}
-	b := vault.Backup{Host: f.host, Tags: f.tags, Program: "holdfast " + cli.Version(), Force: f.force, AllowEmpty: f.allowEmpty, CountChanges: a.LikeRestic()}
-	if f.command || f.stdinName != "" {
+	b := vault.Backup{Host: f.Host, Tags: f.Tags, Program: "holdfast " + cli.Version(), Force: f.Force, AllowEmpty: f.AllowEmpty, CountChanges: a.LikeRestic()}
+	if f.Command || f.StdinName != "" {
 		return streamConfig(ctx, a, b, args, f)
 	}
 	var listed []string
@@ -122,36 +90,36 @@ func backupConfig(ctx context.Context, a *cli.App, args []string, f BackupFlags)
 	if err != nil {
 		return b, nothing, err
 	}
-	if b.Paths, listed, err = PathsFrom(a, args, f.filesFrom, exact...); err != nil {
+	if b.Paths, listed, err = PathsFrom(a, args, f.FilesFrom, exact...); err != nil {
 		return b, nothing, err
 	}
-	if len(b.Paths) == 0 && len(f.filesFrom) > 0 {
-		return b, nothing, exit.Usagef("--files-from: %s names no path", strings.Join(f.filesFrom, ", "))
+	if len(b.Paths) == 0 && len(f.FilesFrom) > 0 {
+		return b, nothing, exit.Usagef("--files-from: %s names no path", strings.Join(f.FilesFrom, ", "))
 	}
 	if len(b.Paths) == 0 {
 		return b, nothing, exit.Usagef("name what to back up: a PATH, --files-from or --stdin-name")
 	}
-	matcher, asTyped, err := Excludes(a, f)
+	matcher, asTyped, err := backupflags.Excludes(a, f)
 	if err != nil {
 		return b, nothing, err
 	}
 	b.Archive = snapshot.ArchiveOptions{
-		Listed: listed, Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.caches, ExcludeIfPresent: f.ifPresent, OneFileSystem: f.oneFS,
+		Listed: listed, Exclude: matcher, AsTyped: asTyped, ExcludeCaches: f.Caches, ExcludeIfPresent: f.IfPresent, OneFileSystem: f.OneFS,
 	}
-	err = f.Restic.apply(&b.Archive)
+	err = f.Restic.Apply(&b.Archive)
 	return b, nothing, err
 }
 
-func streamConfig(ctx context.Context, a *cli.App, b vault.Backup, args []string, f BackupFlags) (vault.Backup, func(), error) {
+func streamConfig(ctx context.Context, a *cli.App, b vault.Backup, args []string, f backupflags.BackupFlags) (vault.Backup, func(), error) {
 	nothing := func() {}
-	if f.stdinName == "" {
+	if f.StdinName == "" {
 		return b, nothing, exit.Usagef("--stdin-name is needed: the file name under which the stream is stored")
 	}
-	if len(f.filesFrom)+len(f.Restic.verbatim)+len(f.Restic.raw) > 0 {
+	if len(f.FilesFrom)+len(f.Restic.Verbatim)+len(f.Restic.Raw) > 0 {
 		return b, nothing, exit.Usagef("--files-from cannot be used with --stdin-name: a stream is a snapshot of its own")
 	}
-	b.Name, b.Stream = f.stdinName, a.In
-	if !f.command {
+	b.Name, b.Stream = f.StdinName, a.In
+	if !f.Command {
 		if len(args) > 0 {
 			return b, nothing, exit.Usagef("PATH cannot be used with --stdin-name: give one or the other")
 		}
@@ -242,7 +210,7 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, metrics string) err
 	start := time.Now()
 	st, err := s.Begin(ctx)
 	if err != nil {
-		return newscmd.TellNewsDespite(ctx, a, s, metrics, err)
+		return announce.TellNewsDespite(ctx, a, s, metrics, err)
 	}
 	a.WarnStanding(st)
 	count, files := &object.Counters{}, &snapshot.Counters{}
@@ -264,11 +232,11 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, metrics string) err
 	bars.Close()
 	defer a.AskEnds(ctx, s)()
 	if err != nil {
-		return newscmd.TellNewsDespite(ctx, a, s, metrics, kept.Explain(err))
+		return announce.TellNewsDespite(ctx, a, s, metrics, kept.Explain(err))
 	}
 	took := time.Since(start)
 	printBackup(a, b, r, took, changesSince(ctx, a, s, r, current))
-	news := newscmd.TellNews(ctx, a, s)
+	news := announce.TellNews(ctx, a, s)
 	if metrics != "" {
 		sources, _ := snaps.Sources(ctx, a, s.Catalog)
 		if err := WriteMetrics(metrics, b, r, took, news, sources); err != nil {

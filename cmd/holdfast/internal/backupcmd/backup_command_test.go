@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"testing"
 
+	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/vault"
@@ -15,7 +16,7 @@ func TestCommandWaitsForItsReader(t *testing.T) {
 	if _, err := exec.LookPath("echo"); err != nil {
 		t.Skip(err)
 	}
-	f := BackupFlags{stdinName: "dump", command: true}
+	f := backupflags.BackupFlags{StdinName: "dump", Command: true}
 	b, stop, err := streamConfig(t.Context(), (&cli.App{Err: io.Discard}), vault.Backup{}, []string{"echo", "rows"}, f)
 	if err != nil {
 		t.Fatal(err)
@@ -37,11 +38,11 @@ func TestCommandWaitsForItsReader(t *testing.T) {
 func TestStreamIsStoredAlone(t *testing.T) {
 	for _, c := range []struct {
 		args []string
-		f    BackupFlags
+		f    backupflags.BackupFlags
 	}{
-		{[]string{"/srv/shop"}, BackupFlags{stdinName: "dump"}},
-		{nil, BackupFlags{stdinName: "dump", filesFrom: []string{"list"}}},
-		{[]string{"echo", "rows"}, BackupFlags{stdinName: "dump", command: true, filesFrom: []string{"list"}}},
+		{[]string{"/srv/shop"}, backupflags.BackupFlags{StdinName: "dump"}},
+		{nil, backupflags.BackupFlags{StdinName: "dump", FilesFrom: []string{"list"}}},
+		{[]string{"echo", "rows"}, backupflags.BackupFlags{StdinName: "dump", Command: true, FilesFrom: []string{"list"}}},
 	} {
 		if _, _, err := backupConfig(t.Context(), (&cli.App{Err: io.Discard}), c.args, c.f); err == nil || exit.Explain(err).Exit != exit.Usage {
 			t.Errorf("%q %+v: %v", c.args, c.f, err)

@@ -1,18 +1,13 @@
 package backupcmd
 
 import (
-	"errors"
 	"fmt"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/vault"
-)
-
-var (
-	errEmptied = errors.New("saved, but a source that held files before is empty; earlier snapshots have those files")
-	ErrBelow   = errors.New("saved, but with less than a safe margin")
 )
 
 // tellSources says what a backup, or its dry run, has found wrong with its sources. The error is about the unread ones.
@@ -35,9 +30,9 @@ func backupEnd(a *cli.App, r vault.Result) error {
 	case vault.OutcomeUnread:
 		return unread
 	case vault.OutcomeEmptied:
-		return exit.WithHint(errEmptied, exit.Unread, "mount the disk or create the dump, then run the same command again; add --allow-empty if the source is meant to be empty")
+		return exit.WithHint(snaps.ErrEmptied, exit.Unread, "mount the disk or create the dump, then run the same command again; add --allow-empty if the source is meant to be empty")
 	case vault.OutcomeThin:
-		return exit.WithHint(ErrBelow, exit.Below, "run the same command again when more operators are up; holdfast status shows the current margin")
+		return exit.WithHint(snaps.ErrBelow, exit.Below, "run the same command again when more operators are up; holdfast status shows the current margin")
 	case vault.OutcomeAway:
 		a.Warn("%s", awayText(a, r))
 	}

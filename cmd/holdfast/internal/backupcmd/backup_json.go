@@ -8,7 +8,8 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
 )
@@ -50,7 +51,7 @@ func followFiles(a *cli.App, b *vault.Backup, dryRun bool) *currentFiles {
 		b.Archive.Progress = func(e snapshot.Event) {
 			current.note(e)
 			if e.Action == snapshot.Compared && (dryRun || e.Change == snapshot.ChangeNone) {
-				tellItem(a, e.Path, itemMessage{Action: string(e.Change), DataSize: &e.Size})
+				snaps.TellItem(a, e.Path, snaps.ItemMessage{Action: string(e.Change), DataSize: &e.Size})
 			}
 			if e.Action == snapshot.Excluded && a.Verbose >= 2 {
 				a.Emit(excludedMessage{e.Path, cli.PathOf(e.Path)})
@@ -58,22 +59,6 @@ func followFiles(a *cli.App, b *vault.Backup, dryRun bool) *currentFiles {
 		}
 	}
 	return current
-}
-
-// TellRestored names one file or folder of a restore, for -vv.
-func TellRestored(a *cli.App, action, path string, size int64) {
-	tellItem(a, path, itemMessage{Action: action, Size: &size})
-}
-
-func tellItem(a *cli.App, path string, m itemMessage) {
-	switch {
-	case a.Verbose < 2:
-	case a.JSON:
-		m.Item, m.Path = path, cli.PathOf(path)
-		a.Emit(m)
-	default:
-		a.Printf("%-9s  %s\n", m.Action, cli.FileName(path))
-	}
 }
 
 // changesSince returns restic's counts of changes since the previous snapshot, or nil, and lists the items
@@ -89,7 +74,7 @@ func changesSince(ctx context.Context, a *cli.App, s *vault.Session, r vault.Res
 			count, action = changed, "modified"
 		}
 		count[n.Type]++
-		tellItem(a, path, itemMessage{Action: action, DataSize: &n.Size, Duration: read.took[path].Seconds()})
+		snaps.TellItem(a, path, snaps.ItemMessage{Action: action, DataSize: &n.Size, Duration: read.took[path].Seconds()})
 	})
 	all := r.Snapshot.Stats
 	if err != nil { // as for a first backup

@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
 )

@@ -11,8 +11,8 @@ import (
 	"holdfast/cmd/holdfast/internal/backupcmd"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/inspectcmd"
 	"holdfast/cmd/holdfast/internal/progress"
+	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/ident"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -59,7 +59,7 @@ func TestPartialIsMarked(t *testing.T) {
 		for _, json := range []bool{false, true} {
 			var out bytes.Buffer
 			a := &cli.App{Out: &out, Err: &out, JSON: json}
-			inspectcmd.PrintSnapshot(a, s)
+			snaps.PrintSnapshot(a, s)
 			mark := "  partial\n"
 			if json {
 				mark = `"partial":true`

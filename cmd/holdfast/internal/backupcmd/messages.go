@@ -107,19 +107,6 @@ type continueMessage struct {
 // MessageType implements cli.Message.
 func (continueMessage) MessageType() string { return "continue" }
 
-// itemMessage is printed by backup -vv and restore -vv for each file or folder.
-type itemMessage struct {
-	Action string `json:"action"` // new, modified, unchanged, restored or deleted
-	Item   string `json:"item"`
-	cli.Path
-	DataSize *int64  `json:"data_size,omitempty"` // in a backup
-	Size     *int64  `json:"size,omitempty"`      // in a restore
-	Duration float64 `json:"duration,omitempty"`  // in seconds, for a file that was read
-}
-
-// MessageType implements cli.Message.
-func (itemMessage) MessageType() string { return "verbose_status" }
-
 // scanFinishedMessage is printed by backup -vv --compat restic when it has measured its sources.
 type scanFinishedMessage struct {
 	Action     string  `json:"action"` // scan_finished

@@ -11,11 +11,11 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/newscmd"
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/vault"
@@ -102,7 +102,7 @@ func put(ctx context.Context, a *cli.App, b vault.Backup, args []string) error {
 	defer s.Close()
 	start := time.Now()
 	if _, err := s.Begin(ctx); err != nil {
-		return newscmd.TellNewsDespite(ctx, a, s, "", err)
+		return announce.TellNewsDespite(ctx, a, s, "", err)
 	}
 	count, files := &object.Counters{}, &snapshot.Counters{}
 	bars := progress.Start(ctx, a, []progress.Stage{
@@ -115,7 +115,7 @@ func put(ctx context.Context, a *cli.App, b vault.Backup, args []string) error {
 	result, err := s.Backup(ctx, b)
 	bars.Close()
 	if err != nil {
-		return newscmd.TellNewsDespite(ctx, a, s, "", kept.Explain(err))
+		return announce.TellNewsDespite(ctx, a, s, "", kept.Explain(err))
 	}
 	cid := result.Snapshot.Object
 	for i, object := range result.Snapshot.Objects {
@@ -133,7 +133,7 @@ func put(ctx context.Context, a *cli.App, b vault.Backup, args []string) error {
 	} else if len(result.Snapshot.Objects) == 0 {
 		a.Printf("%s\n", cid)
 	}
-	newscmd.TellNews(ctx, a, s)
+	announce.TellNews(ctx, a, s)
 	a.SayLaw(result.Law)
 	return a.Written(backupEnd(a, result), "everything is stored; holdfast snapshots --objects --json has the CIDs")
 }

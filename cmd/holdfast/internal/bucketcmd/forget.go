@@ -9,14 +9,15 @@ import (
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault/replica"
 )
@@ -128,6 +129,6 @@ func waiting(a *cli.App, d bucketvault.Deleted, ch ledger.Charter) error {
 		return nil
 	}
 	k := d.Waiting[0]
-	state := cli.Waiting{Err: fmt.Errorf("deletion requested (%.8s); %s", k.ID(), newscmd.ForErr(a, newscmd.WaitsFor(k, ch)))}
+	state := cli.Waiting{Err: fmt.Errorf("deletion requested (%.8s); %s", k.ID(), announce.ForErr(a, newstext.WaitsFor(k, ch)))}
 	return exit.WithHint(state, exit.Forbidden, fmt.Sprintf("the gateway that writes carries it out within a day after it has passed; or then run holdfast release run %.8s", k.ID()))
 }

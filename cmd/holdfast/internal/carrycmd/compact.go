@@ -9,9 +9,9 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/releasecmd"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -21,7 +21,7 @@ import (
 )
 
 func CompactCommand(a *cli.App) *cobra.Command {
-	var f releasecmd.ForgetFlags
+	var f deleting.ForgetFlags
 	var maxUnused string
 	c := &cobra.Command{
 		Use: "compact", Short: "free the space of mostly unused segments", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
@@ -53,7 +53,7 @@ func CompactCommand(a *cli.App) *cobra.Command {
 	return c
 }
 
-func runCompact(ctx context.Context, a *cli.App, maxUnused float64, f releasecmd.ForgetFlags) error {
+func runCompact(ctx context.Context, a *cli.App, maxUnused float64, f deleting.ForgetFlags) error {
 	s, _, err := a.Synced(ctx)
 	if err != nil {
 		return err
@@ -74,7 +74,7 @@ func runCompact(ctx context.Context, a *cli.App, maxUnused float64, f releasecmd
 	return a.Written(err, "free disk space and run the same command again")
 }
 
-func applyCompaction(ctx context.Context, a *cli.App, h local.Home, name string, plan *compact.Plan, f releasecmd.ForgetFlags) error {
+func applyCompaction(ctx context.Context, a *cli.App, h local.Home, name string, plan *compact.Plan, f deleting.ForgetFlags) error {
 	o := a.Options()
 	o.Waits = func() { a.Say("another holdfast process is writing to this vault; compact continues after it") }
 	var old []string
@@ -107,10 +107,10 @@ func applyCompaction(ctx context.Context, a *cli.App, h local.Home, name string,
 }
 
 // finishCompaction prints the plan. With --apply it releases what earlier runs have left, and the old snapshots.
-func finishCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *compact.Plan, old []string, f releasecmd.ForgetFlags) (err error) {
+func finishCompaction(ctx context.Context, a *cli.App, s *vault.Session, plan *compact.Plan, old []string, f deleting.ForgetFlags) (err error) {
 	printCompaction(a, s, plan, f.Apply)
 	if f.Apply {
-		if err := releasecmd.RunLeftover(ctx, a, s); err != nil {
+		if err := deleting.RunLeftover(ctx, a, s); err != nil {
 			return err
 		}
 		err = forgetReplaced(ctx, a, s, old, f)

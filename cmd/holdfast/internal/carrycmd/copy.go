@@ -8,12 +8,11 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/internal/backupcmd"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/carry"
@@ -154,7 +153,7 @@ func endCopy(a *cli.App, plan *carry.Copy, err, stale error) error {
 	case len(plan.Skipped) > 0:
 		return exit.WithHint(fmt.Errorf("%s could not be copied", prose.Plural(len(plan.Skipped), "snapshot")), exit.Unread, "the warnings say why; the same command tries only these again")
 	case plan.Thin:
-		return exit.WithHint(backupcmd.ErrBelow, exit.Below, "the network completes the copies when more operators are up; holdfast status shows the margin")
+		return exit.WithHint(snaps.ErrBelow, exit.Below, "the network completes the copies when more operators are up; holdfast status shows the margin")
 	case stale != nil:
 		return stale
 	case plan.Unsaved != nil:

@@ -10,12 +10,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/internal/backupcmd"
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/newscmd"
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/vault"
 	"holdfast/vault/carry"
@@ -120,7 +120,7 @@ func importRestic(ctx context.Context, a *cli.App, m *restic.Import, all []resti
 		tally.grown = m.From.CheckNoneAdded(all)
 	}
 	printImportTally(a, tally, m)
-	newscmd.TellNews(ctx, a, s)
+	announce.TellNews(ctx, a, s)
 	return tally.end()
 }
 
@@ -168,7 +168,7 @@ func (t *ImportTally) end() error {
 	case t.grown != nil:
 		return exit.WithHint(t.grown, exit.Unread, "keep the repository; stop restic's jobs and run the same command again")
 	case t.thin:
-		return exit.WithHint(backupcmd.ErrBelow, exit.Below, "keep the repository until holdfast status calls the vault safe"+prose.Mark(t.dropped, ", and for good if you need what was left out; see above"))
+		return exit.WithHint(snaps.ErrBelow, exit.Below, "keep the repository until holdfast status calls the vault safe"+prose.Mark(t.dropped, ", and for good if you need what was left out; see above"))
 	case t.dropped:
 		return exit.WithHint(errors.New("all data was imported, but not every entry or attribute; see above"), exit.Unread, "keep the repository if you need them")
 	}

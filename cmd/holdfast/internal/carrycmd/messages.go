@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/vault/carry"
 	"holdfast/vault/compact"
 	"holdfast/vault/restic"

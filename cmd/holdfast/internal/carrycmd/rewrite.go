@@ -8,12 +8,12 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/internal/backupcmd"
+	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/releasecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -25,8 +25,8 @@ import (
 // rewriteFlags are the flags of `rewrite`.
 type rewriteFlags struct {
 	carry.Selection
-	patterns backupcmd.BackupFlags
-	forget   releasecmd.ForgetFlags
+	patterns backupflags.BackupFlags
+	forget   deleting.ForgetFlags
 }
 
 var (
@@ -68,7 +68,7 @@ func RewriteCommand(a *cli.App) *cobra.Command {
 }
 
 func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
-	exclude, asTyped, err := backupcmd.Excludes(a, f.patterns)
+	exclude, asTyped, err := backupflags.Excludes(a, f.patterns)
 	if err != nil {
 		return err
 	}
@@ -120,7 +120,7 @@ func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
 func notRewritten(plan *carry.Rewrite) error {
 	if asked := plan.With(carry.Asked); len(asked) > 0 {
 		id := asked[0].Request.Hex()[:8]
-		return exit.WithHint(cli.Waiting{Err: fmt.Errorf("%w: snapshot %.8s keeps the content until request %s is carried out", releasecmd.ErrWaiting, asked[0].Snapshot.ID(), id)}, exit.Forbidden,
+		return exit.WithHint(cli.Waiting{Err: fmt.Errorf("%w: snapshot %.8s keeps the content until request %s is carried out", deleting.ErrWaiting, asked[0].Snapshot.ID(), id)}, exit.Forbidden,
 			fmt.Sprintf("run holdfast release run %s once it has passed, then the same command again; or veto it, and add the snapshot's ID to the command", id))
 	}
 	if spared := plan.Spared(); len(spared) > 0 {
@@ -128,7 +128,7 @@ func notRewritten(plan *carry.Rewrite) error {
 		if errors.Is(spared[0].Spared, requests.ErrHeld) {
 			hint = "nothing can delete it before then; run the same command again after that date"
 		}
-		return exit.WithHint(fmt.Errorf("%w: snapshot %.8s keeps the content: %w", releasecmd.ErrWaiting, spared[0].Snapshot.ID(), spared[0].Spared), exit.Forbidden, hint)
+		return exit.WithHint(fmt.Errorf("%w: snapshot %.8s keeps the content: %w", deleting.ErrWaiting, spared[0].Snapshot.ID(), spared[0].Spared), exit.Forbidden, hint)
 	}
 	if plan.Stays() {
 		return exit.WithHint(errContentStays, exit.Attention,
@@ -137,7 +137,7 @@ func notRewritten(plan *carry.Rewrite) error {
 	return nil
 }
 
-func forgetRewritten(ctx context.Context, a *cli.App, s *vault.Session, plan *carry.Rewrite, f releasecmd.ForgetFlags) error {
+func forgetRewritten(ctx context.Context, a *cli.App, s *vault.Session, plan *carry.Rewrite, f deleting.ForgetFlags) error {
 	var ids []string
 	for _, found := range plan.With(carry.Replaced, carry.Drop) {
 		ids = append(ids, found.Snapshot.ID())
@@ -146,7 +146,7 @@ func forgetRewritten(ctx context.Context, a *cli.App, s *vault.Session, plan *ca
 }
 
 // forgetReplaced requests the deletion of snapshots, and carries out what has passed.
-func forgetReplaced(ctx context.Context, a *cli.App, s *vault.Session, ids []string, f releasecmd.ForgetFlags) error {
+func forgetReplaced(ctx context.Context, a *cli.App, s *vault.Session, ids []string, f deleting.ForgetFlags) error {
 	if len(ids) == 0 {
 		return nil
 	}
@@ -154,11 +154,11 @@ func forgetReplaced(ctx context.Context, a *cli.App, s *vault.Session, ids []str
 	if err != nil {
 		return err
 	}
-	err = releasecmd.AskFor(ctx, a, s, choice.Unasked(), f)
+	err = deleting.AskFor(ctx, a, s, choice.Unasked(), f)
 	if err != nil && !errors.Is(err, requests.ErrNeedsOwner) { // routine expiry takes the others without the words
 		return err
 	}
-	return cmp.Or(err, releasecmd.RunNamed(ctx, a, s, choice))
+	return cmp.Or(err, deleting.RunNamed(ctx, a, s, choice))
 }
 
 func printFinding(a *cli.App, f *carry.Finding) {

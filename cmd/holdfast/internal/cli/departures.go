@@ -3,7 +3,7 @@ package cli
 import (
 	"strings"
 
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
 	"holdfast/vault/news"

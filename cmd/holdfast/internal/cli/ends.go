@@ -6,7 +6,7 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/holders"

@@ -12,7 +12,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"

@@ -12,7 +12,7 @@ import (
 	"syscall"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/visible"
 )
 

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/term"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/vault/local"
 )

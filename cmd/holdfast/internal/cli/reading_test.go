@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/backupcmd"
+	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/system/listfile"
@@ -156,7 +157,7 @@ func TestSecretsAreNoListsOfPaths(t *testing.T) {
 		"a guardian's key":  guardianKey,
 		"an operator's key": operatorKey,
 	} {
-		_, _, excludeErr := backupcmd.Excludes(new(cli.App), backupcmd.BackupFlags{ExcludeFiles: []string{path}})
+		_, _, excludeErr := backupflags.Excludes(new(cli.App), backupflags.BackupFlags{ExcludeFiles: []string{path}})
 		_, _, pathsErr := backupcmd.PathsFrom(new(cli.App), nil, []string{path})
 		for _, err := range []error{excludeErr, pathsErr} {
 			if err == nil || exit.Explain(err).Exit != exit.Usage || !strings.Contains(err.Error(), "is not a list") {
@@ -169,7 +170,7 @@ func TestSecretsAreNoListsOfPaths(t *testing.T) {
 		"/" + strings.ReplaceAll(phrase, " ", "\n/"),
 		strings.Repeat("abandon\n", 23) + "art\n", // its checksum fits
 	} {
-		if _, err := backupcmd.ReadList(new(cli.App), saved(t, list), listfile.Paths()); err != nil {
+		if _, err := backupflags.ReadList(new(cli.App), saved(t, list), listfile.Paths()); err != nil {
 			t.Errorf("%q: %v", list, err)
 		}
 	}

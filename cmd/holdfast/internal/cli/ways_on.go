@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"
 	"holdfast/p2p"

@@ -6,7 +6,7 @@ import (
 
 	"golang.org/x/term"
 
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/visible"
 )
 

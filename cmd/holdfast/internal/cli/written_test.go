@@ -6,10 +6,10 @@ import (
 	"syscall"
 	"testing"
 
-	"holdfast/cmd/holdfast/internal/backupcmd"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/snaps"
 )
 
 // fullDisk is standard output in a file that has no more room, or that is not open.
@@ -31,8 +31,8 @@ func TestCutResults(t *testing.T) {
 			} else {
 				a.Printf("bafkr4i\n")
 			}
-			end := a.Written(backupcmd.ErrBelow, "look again")
-			if !errors.Is(end, backupcmd.ErrBelow) || errors.Is(end, cli.ErrCut) != cut {
+			end := a.Written(snaps.ErrBelow, "look again")
+			if !errors.Is(end, snaps.ErrBelow) || errors.Is(end, cli.ErrCut) != cut {
 				t.Errorf("%v: %v", cause, end)
 			}
 			if end := a.Written(nil, "look again"); cut && exit.Explain(end).Exit != exit.Full || !cut && end != nil {

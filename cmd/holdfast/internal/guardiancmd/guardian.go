@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/devices"
@@ -81,7 +82,7 @@ func guardianShareShow(a *cli.App) *cobra.Command {
 			"needed. Keep the share secret: enough shares together can read everything in the vault.",
 		Example: "  holdfast guardian share show --key anna.key --vault VAULT --bootstrap ADDR --out anna-share.txt\n  holdfast guardian share show --key anna.key --vault shop --page anna-share.html",
 		RunE: func(c *cobra.Command, _ []string) error {
-			language, err := LanguageOf(tag)
+			language, err := guarding.LanguageOf(tag)
 			if err != nil {
 				return err
 			}
@@ -119,10 +120,10 @@ func guardianShareShow(a *cli.App) *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&file, "key", "", keyHelp)
+	f.StringVar(&file, "key", "", guarding.KeyHelp)
 	f.StringVar(&out, "out", "", "write the share to this file, readable by you alone, instead of printing it")
 	f.StringVar(&page, "page", "", "write the share to this file as an HTML page for printing, readable by you alone")
-	LanguageFlag(c, &tag)
+	guarding.LanguageFlag(c, &tag)
 	f.StringSliceVar(&bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	f.StringVar(&network, "network", "", "name of the network (default: that of the bootstrap node)")
 	return c

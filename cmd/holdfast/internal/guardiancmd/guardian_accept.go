@@ -8,7 +8,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/invite"
@@ -31,20 +32,20 @@ func guardianAccept(a *cli.App) *cobra.Command {
 			if address = typed.Plain(address); address != "" && mailrpc.CheckAddress(address) != nil {
 				return exit.Usagef("--mail: %w", mailrpc.CheckAddress(address))
 			}
-			m, err := Machine(a)
+			m, err := guarding.Machine(a)
 			if err != nil {
 				return err
 			}
 			e, err := readLine(c.Context(), a, args)
 			if err != nil {
-				return Explain(err, askOwnerAgain)
+				return guarding.Explain(err, askOwnerAgain)
 			}
 			got, err := m.Accept(c.Context(), e, file)
 			if errors.Is(err, guardian.ErrManyKeys) {
 				return exit.Usagef("--key is needed: %w", err)
 			}
 			if err != nil {
-				return Explain(err, askOwnerAgain)
+				return guarding.Explain(err, askOwnerAgain)
 			}
 			printAccepted(a, got)
 			return noteMailOf(a, got.KeyFile, address)

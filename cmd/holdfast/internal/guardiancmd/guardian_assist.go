@@ -10,6 +10,7 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/invite"
 	"holdfast/internal/visible"
@@ -37,7 +38,7 @@ func guardianAssist(a *cli.App) *cobra.Command {
 			if f.again && f.words != "" {
 				return exit.Usagef("--again cannot be used with --words")
 			}
-			m, err := Machine(a)
+			m, err := guarding.Machine(a)
 			if err != nil {
 				return err
 			}
@@ -48,11 +49,11 @@ func guardianAssist(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			return Explain(assist(c.Context(), a, m, g, f), assistAgain)
+			return guarding.Explain(assist(c.Context(), a, m, g, f), assistAgain)
 		},
 	}
 	fl := c.Flags()
-	fl.StringVar(&f.key, "key", "", keyHelp)
+	fl.StringVar(&f.key, "key", "", guarding.KeyHelp)
 	fl.StringVar(&f.words, "words", "", "send your share to the person who has read out these ten words (default: ask on the terminal)")
 	fl.BoolVar(&f.again, "again", false, "withdraw the earlier line, and make a new one")
 	return c
@@ -62,11 +63,11 @@ func assist(ctx context.Context, a *cli.App, m invite.Machine, g guardian.Guarde
 	var s invite.Assistance
 	words := invite.Words(f.words)
 	if words == "" {
-		if s, err = offerHelp(ctx, a, m, g, f); err != nil || !Asks(a) || s.State == invite.Verified {
+		if s, err = offerHelp(ctx, a, m, g, f); err != nil || !guarding.Asks(a) || s.State == invite.Verified {
 			return err
 		}
 		cli.Writef(a.Err, "Have the words on their screen read out.\n")
-		if words, err = confirmedWords(ctx, a, s.Answers, "Do you hear exactly these words, from a person who may have all the data? Type yes to send your share:"); err != nil {
+		if words, err = guarding.ConfirmedWords(ctx, a, s.Answers, "Do you hear exactly these words, from a person who may have all the data? Type yes to send your share:"); err != nil {
 			return err
 		}
 	}
@@ -86,10 +87,10 @@ func offerHelp(ctx context.Context, a *cli.App, m invite.Machine, g guardian.Gua
 	if s, err = m.Assist(ctx, g, cli.Absolute(f.key), f.again); err != nil {
 		return s, err
 	}
-	warnOfNodes(a, s.Progress)
+	guarding.WarnOfNodes(a, s.Progress)
 	printAssistance(a, s)
-	for Asks(a) && s.State == invite.Waiting {
-		if err := Pause(ctx); err != nil {
+	for guarding.Asks(a) && s.State == invite.Waiting {
+		if err := guarding.Pause(ctx); err != nil {
 			return s, err
 		}
 		if !m.Assisting(g.Vault) {
@@ -123,7 +124,7 @@ func printAssistance(a *cli.App, s invite.Assistance) {
 		a.Say("the line has been answered")
 	}
 	a.Warn("%s", danger)
-	if !Asks(a) {
+	if !guarding.Asks(a) {
 		a.Say("to send your share, give the ten words that they read out: holdfast guardian assist --words WORDS")
 	} else if s.State == invite.Waiting {
 		a.Say("waiting for the answer; you can press Ctrl-C, and run this command again later")

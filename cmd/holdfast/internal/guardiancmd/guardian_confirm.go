@@ -10,7 +10,8 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/ledger"
@@ -41,7 +42,7 @@ func guardianConfirm(a *cli.App) *cobra.Command {
 		},
 	}
 	f.Add(c)
-	c.Flags().StringVar(&f.Key, "key", "", keyHelp)
+	c.Flags().StringVar(&f.Key, "key", "", guarding.KeyHelp)
 	c.Flags().StringVar(&name, "name", "", "what you call the vault on this machine (default: its earlier name, or one made from its ID)")
 	return c
 }
@@ -128,22 +129,22 @@ func PrintGuardianList(a *cli.App, ch ledger.Charter, all []requests.Confirmed, 
 	now := time.Now()
 	if a.JSON {
 		for _, g := range all {
-			m := guardianMessageOf(g, now)
+			m := guarding.GuardianMessageOf(g, now)
 			m.ToldBy = toldBy(told, g.Key)
 			a.Emit(m)
 		}
 		return
 	}
-	a.Printf("%s\n", GuardedBy(ch))
+	a.Printf("%s\n", guarding.GuardedBy(ch))
 	for _, g := range all {
 		word := "not confirmed"
 		if !g.Time.IsZero() {
-			word = "confirmed " + Age(g.Time, now) + " ago" + prose.Mark(g.Old(now), ": ask again")
+			word = "confirmed " + prose.Age(g.Time, now) + " ago" + prose.Mark(g.Old(now), ": ask again")
 		}
 		a.Printf("  guardian %-16s %s   %s\n", visible.Name(g.Name), g.Key.String(), prose.Mark(len(ch.Secret) > 0, word))
 	}
 	if len(ch.Secret) > 0 {
-		a.Printf("%s\n", shares(ch, all))
+		a.Printf("%s\n", guarding.SharesLine(ch, all))
 	}
-	PrintTold(a, told)
+	guarding.PrintTold(a, told)
 }

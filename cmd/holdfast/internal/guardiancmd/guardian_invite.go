@@ -3,21 +3,15 @@ package guardiancmd
 import (
 	"context"
 	"errors"
-	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/invite"
-	"holdfast/internal/visible"
 )
-
-func inviteAgain(name string) string {
-	return "make a new line with holdfast guardian invite " + shell.Quote(name) + " --again"
-}
 
 func guardianInvite(a *cli.App) *cobra.Command {
 	var bootstrap []string
@@ -29,7 +23,7 @@ func guardianInvite(a *cli.App) *cobra.Command {
 			"holdfast guardian verify NAME. Repeating the command prints the same line.",
 		Example: "  holdfast guardian invite Anna\n  holdfast guardian invite Anna --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
-			m, err := Machine(a)
+			m, err := guarding.Machine(a)
 			if err != nil {
 				return err
 			}
@@ -40,7 +34,7 @@ func guardianInvite(a *cli.App) *cobra.Command {
 			if t.Bootstrap, err = a.Addresses(bootstrap); err != nil {
 				return err
 			}
-			i, err := Invite(c.Context(), a, m, t)
+			i, err := guarding.Invite(c.Context(), a, m, t)
 			if err == nil {
 				printInvited(a, i)
 			}
@@ -54,18 +48,9 @@ func guardianInvite(a *cli.App) *cobra.Command {
 	return c
 }
 
-// Invite makes an invitation, or returns the earlier one of that name.
-func Invite(ctx context.Context, a *cli.App, m invite.Machine, t invite.Terms) (invite.Invitation, error) {
-	i, err := m.Invite(ctx, t)
-	if err == nil {
-		warnOfNodes(a, i.Progress)
-	}
-	return i, Explain(err, inviteAgain(t.Name))
-}
-
 func withdrawInvitation(ctx context.Context, a *cli.App, m invite.Machine, name string) error {
 	if err := m.Withdraw(ctx, name); err != nil {
-		return Explain(err, inviteAgain(name))
+		return guarding.Explain(err, guarding.InviteAgain(name))
 	}
 	a.Say("the invitation of %s is withdrawn", name)
 	return nil
@@ -80,29 +65,9 @@ func printInvited(a *cli.App, i invite.Invitation) {
 		a.Say("send this line to %s, who has until %s to run: holdfast guardian accept CODE", i.Name, typed.FormatTime(i.Expires))
 		a.Say("then call them, and run: holdfast guardian verify %s", shell.Quote(i.Name))
 	default:
-		a.PrintHint("%s", Standing(i))
-		a.Say("this invitation is used; if need be, %s", inviteAgain(i.Name))
+		a.PrintHint("%s", guarding.Standing(i))
+		a.Say("this invitation is used; if need be, %s", guarding.InviteAgain(i.Name))
 	}
-}
-
-// Standing says in one line what has become of an invitation, and what is next.
-func Standing(i invite.Invitation) string {
-	name, arg := visible.Name(i.Name), shell.Quote(i.Name)
-	switch {
-	case i.State == invite.Verified && len(i.Answers) > 1:
-		return name + " is verified; another key has answered the line too, and is not used"
-	case i.State == invite.Verified:
-		return name + " is verified"
-	case i.Err != nil:
-		return name + " may have answered; the nodes could not be asked"
-	case i.State == invite.Answered:
-		return name + " has accepted; call them, and run: holdfast guardian verify " + arg
-	case i.State == invite.Contested:
-		return fmt.Sprintf("%s: %d DIFFERENT KEYS have answered, and none is taken; call them, and run: holdfast guardian verify %s", name, len(i.Answers), arg)
-	case i.State == invite.Expired:
-		return name + " did not answer in time; to make a new line: holdfast guardian invite " + arg
-	}
-	return name + " has not answered yet; the line lasts until " + typed.FormatTime(i.Expires)
 }
 
 func guardianInvitations(a *cli.App) *cobra.Command {
@@ -111,25 +76,25 @@ func guardianInvitations(a *cli.App) *cobra.Command {
 		Long:    "Asks the nodes for answers. It also tells invited guardians of a vault, if that has failed before.",
 		Example: "  holdfast guardian invitations",
 		RunE: func(c *cobra.Command, _ []string) error {
-			m, err := Machine(a)
+			m, err := guarding.Machine(a)
 			if err != nil {
 				return err
 			}
 			all, failed := m.Invitations(c.Context())
 			for _, i := range all {
 				if failed = errors.Join(failed, i.Err); i.Err == nil {
-					warnOfNodes(a, i.Progress)
+					guarding.WarnOfNodes(a, i.Progress)
 				}
 				if a.JSON {
 					a.Emit(invitationMessageOf(i))
 				} else {
-					a.PrintHint("%s", Standing(i))
+					a.PrintHint("%s", guarding.Standing(i))
 				}
 			}
 			if len(all) == 0 && failed == nil {
 				a.Say("this machine has invited no guardian; to do so: holdfast guardian invite NAME")
 			}
-			return Explain(failed, inviteAgain("NAME"))
+			return guarding.Explain(failed, guarding.InviteAgain("NAME"))
 		},
 	}
 }
@@ -143,18 +108,18 @@ func guardianVerify(a *cli.App) *cobra.Command {
 			"--guardian NAME names them in setup, vault create and vault change.",
 		Example: "  holdfast guardian verify Anna\n  holdfast guardian verify Anna --words \"TEN WORDS\"",
 		RunE: func(c *cobra.Command, args []string) error {
-			m, err := Machine(a)
+			m, err := guarding.Machine(a)
 			if err != nil {
 				return err
 			}
-			i, err := Verify(c.Context(), a, m, args[0], invite.Words(words))
+			i, err := guarding.Verify(c.Context(), a, m, args[0], invite.Words(words))
 			switch {
 			case err != nil:
 				return err
 			case a.JSON:
 				a.Emit(invitationMessageOf(i))
 			default:
-				a.Printf("%s\n", Standing(i))
+				a.Printf("%s\n", guarding.Standing(i))
 				a.Say("name them with --guardian %s in holdfast setup PATH; or, if the vault exists: holdfast vault change --add-guardian %[1]s --phrase-file KIT", shell.Quote(i.Name))
 			}
 			return nil
@@ -162,31 +127,4 @@ func guardianVerify(a *cli.App) *cobra.Command {
 	}
 	c.Flags().StringVar(&words, "words", "", "the ten words that the guardian has read out (default: ask on the terminal)")
 	return c
-}
-
-// Verify takes the key that has some words. Without words it asks on the terminal.
-func Verify(ctx context.Context, a *cli.App, m invite.Machine, name string, words invite.Words) (i invite.Invitation, err error) {
-	if words == "" {
-		switch i, err = m.Invitation(ctx, name); {
-		case i.State == invite.Verified:
-			return i, nil
-		case err != nil:
-			return i, Explain(err, inviteAgain(name))
-		case len(i.Answers) == 0:
-			return i, exit.WithHint(cli.Waiting{Err: errors.New(Standing(i))}, exit.Forbidden, "the guardian runs holdfast guardian accept CODE; then run this command again")
-		case !Asks(a):
-			return i, exit.Usagef("--words is needed without a terminal: the ten words that %s reads out", name)
-		}
-		cli.Writef(a.Err, "Call %s on a number that you already had, and have the words on their screen read out.\n", i.Name)
-		if words, err = confirmedWords(ctx, a, i.Answers, "Do you hear exactly these words? Type yes:"); err != nil {
-			return i, err
-		}
-	}
-	i, err = m.Verify(ctx, name, words)
-	return i, Explain(err, inviteAgain(name))
-}
-
-// Declined reports whether Verify has failed only because the words were not confirmed, or were wrong.
-func Declined(err error) bool {
-	return errors.Is(err, errUnconfirmed) || errors.Is(err, invite.ErrWords)
 }

@@ -15,8 +15,9 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/internal/format/language"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -45,7 +46,7 @@ func guardianMail(a *cli.App) *cobra.Command {
 		Use: "mail [ADDRESS]", Short: "get mail about requests, also while your computer is off", Args: atMostOne,
 		Long: "Gives your address to the operators that write to guardians, for every vault that you guard. Each of them\n" +
 			"mails you a code once. One code is enough to be told; each further one adds an operator.\n" +
-			"Without ADDRESS it says who would tell you. The owner sees that too, but not your address.\n" + placeHelp,
+			"Without ADDRESS it says who would tell you. The owner sees that too, but not your address.\n" + guarding.PlaceHelp,
 		Example: "  holdfast guardian mail anna@example.org\n  holdfast guardian mail --code 7K2M-9QXD-4HTB\n  holdfast guardian mail --remove",
 		RunE: func(c *cobra.Command, args []string) (err error) {
 			if w.remove && (len(args)+len(codes) > 0 || w.order.Again || w.language != "") {
@@ -66,7 +67,7 @@ func guardianMail(a *cli.App) *cobra.Command {
 	}
 	w.place.Add(c)
 	f := c.Flags()
-	f.StringVar(&w.place.Key, "key", "", keyHelp)
+	f.StringVar(&w.place.Key, "key", "", guarding.KeyHelp)
 	f.StringVar(&w.language, "language", "", "language of the mail: en or zh-Hans (default: the earlier one, or this computer's)")
 	f.StringSliceVar(&codes, "code", nil, "a code from an operator's mail; repeat it for several")
 	f.BoolVar(&w.order.Again, "again", false, "ask for the codes that you have not entered to be sent again")
@@ -267,7 +268,7 @@ func printMail(a *cli.App, vault, name string, s visit.MailState) {
 		a.Printf("  mail from %s still goes to your earlier address, until you enter the codes\n", prose.Plural(n, "operator"))
 	}
 	if len(s.Members) > 0 && s.Address.To != "" && len(s.Names(mailrpc.StateOff)) == len(s.Members) {
-		a.Printf("  no operator of this vault writes to guardians, so tell the owner; %s\n", allowMail)
+		a.Printf("  no operator of this vault writes to guardians, so tell the owner; %s\n", guarding.AllowMail)
 		a.Printf("  until then, look for yourself every week: holdfast guardian requests\n")
 	}
 	for _, line := range []struct {

@@ -8,20 +8,14 @@ import (
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/releasecmd"
+	"holdfast/cmd/holdfast/internal/deleting"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault/requests"
 	"holdfast/vault/visit"
-)
-
-const (
-	keyHelp   = "the guardian's key file (default: the one that holdfast guardian confirm or accept has noted)"
-	placeHelp = "After holdfast guardian confirm, this machine knows the key and the vault. On another machine,\n" +
-		"give --key, the vault's ID and the address of a node."
-	verbUndo = "undo"
 )
 
 func guardianRequests(a *cli.App) *cobra.Command {
@@ -29,7 +23,7 @@ func guardianRequests(a *cli.App) *cobra.Command {
 	var all bool
 	c := &cobra.Command{
 		Use: "requests", Short: "list requests to delete snapshots or lower protection", Args: cli.Exactly(0),
-		Long:    "Lists the requests of every vault that you guard, and says what each open one would do.\n" + placeHelp,
+		Long:    "Lists the requests of every vault that you guard, and says what each open one would do.\n" + guarding.PlaceHelp,
 		Example: "  holdfast guardian requests\n  holdfast guardian requests --key anna.key --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, _ []string) error {
 			if f.Key != "" {
@@ -44,19 +38,19 @@ func guardianRequests(a *cli.App) *cobra.Command {
 				}
 				defer v.Close()
 				defer remindOfCodes(a, v)
-				return releasecmd.Review(c.Context(), a, v, name, all)
+				return deleting.Review(c.Context(), a, v, name, all)
 			})
 		},
 	}
 	f.Add(c)
-	c.Flags().StringVar(&f.Key, "key", "", keyHelp)
+	c.Flags().StringVar(&f.Key, "key", "", guarding.KeyHelp)
 	c.Flags().BoolVar(&all, "all", false, "also list requests that were vetoed or have failed")
 	return c
 }
 
 // speakAsGuardian finds the request that args name, or else the one that waits for the verb, and lets do
 // say something about it.
-func speakAsGuardian(ctx context.Context, a *cli.App, verb string, args []string, f access.PlaceFlags, do func(releasecmd.Signer, requests.Case) error) (err error) {
+func speakAsGuardian(ctx context.Context, a *cli.App, verb string, args []string, f access.PlaceFlags, do func(deleting.Signer, requests.Case) error) (err error) {
 	var ref string
 	if len(args) == 0 {
 		ref, err = chooseRequest(ctx, a, verb, f)
@@ -81,7 +75,7 @@ func speakAsGuardian(ctx context.Context, a *cli.App, verb string, args []string
 		return err
 	}
 	defer remindOfCodes(a, v)
-	return do(releasecmd.Signer{Visit: v, Key: key.Approval}, k)
+	return do(deleting.Signer{Visit: v, Key: key.Approval}, k)
 }
 
 // chooseRequest looks in every vault. If one cannot be asked, the request that is meant may be there. So it then
@@ -101,11 +95,11 @@ func chooseRequest(ctx context.Context, a *cli.App, verb string, f access.PlaceF
 		defer v.Close()
 		cases, err := waitingFor(ctx, v, verb, key.Approval.Public())
 		for _, k := range cases {
-			all = append(all, access.Choice{Vault: v.Charter().ID(), ID: k.ID(), Text: prose.Mark(name != "", name+": ") + newscmd.Asked(k, v.Charter())})
+			all = append(all, access.Choice{Vault: v.Charter().ID(), ID: k.ID(), Text: prose.Mark(name != "", name+": ") + newstext.Asked(k, v.Charter())})
 		}
 		return err
 	})
-	if err != nil && (len(all) == 0 || !protects(verb)) {
+	if err != nil && (len(all) == 0 || !guarding.Protects(verb)) {
 		return "", err
 	}
 	if err != nil {
@@ -116,7 +110,7 @@ func chooseRequest(ctx context.Context, a *cli.App, verb string, f access.PlaceF
 
 // waitingFor returns the requests to which a verb applies.
 func waitingFor(ctx context.Context, v *visit.Visit, verb string, key ident.PublicKey) ([]requests.Case, error) {
-	if verb == verbUndo {
+	if verb == guarding.VerbUndo {
 		return v.Undoable(ctx)
 	}
 	cases, err := v.Cases(ctx)
@@ -129,19 +123,19 @@ func guardianOpine(a *cli.App, stance ledger.Stance) *cobra.Command {
 	var f access.PlaceFlags
 	var yes bool
 	c := &cobra.Command{
-		Use: string(stance) + " [REQUEST]", Short: releasecmd.ShortOf(stance), Args: atMostOne,
-		Long:    releasecmd.LongOf(stance) + "\n\nREQUEST is not needed if only one waits; of several, a terminal offers a choice.\n" + placeHelp,
+		Use: string(stance) + " [REQUEST]", Short: deleting.ShortOf(stance), Args: atMostOne,
+		Long:    deleting.LongOf(stance) + "\n\nREQUEST is not needed if only one waits; of several, a terminal offers a choice.\n" + guarding.PlaceHelp,
 		Example: "  holdfast guardian " + string(stance) + "\n  holdfast guardian " + string(stance) + " 1a2b3c4d --key anna.key --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
-			return speakAsGuardian(c.Context(), a, string(stance), args, f, func(s releasecmd.Signer, k requests.Case) error {
+			return speakAsGuardian(c.Context(), a, string(stance), args, f, func(s deleting.Signer, k requests.Case) error {
 				s.Yes = yes
 				return s.Opine(c.Context(), a, k, stance)
 			})
 		},
 	}
 	f.Add(c)
-	c.Flags().StringVar(&f.Key, "key", "", keyHelp)
-	releasecmd.YesFlag(c, stance, &yes)
+	c.Flags().StringVar(&f.Key, "key", "", guarding.KeyHelp)
+	deleting.YesFlag(c, stance, &yes)
 	return c
 }
 
@@ -150,16 +144,16 @@ func guardianUndo(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "undo [REQUEST]", Short: "undo a deletion while the data is still in the trash", Args: atMostOne,
 		Long: "Asks the members to undo a deletion. One guardian is enough, until the trash period ends.\n\n" +
-			"REQUEST is not needed if only one is in the trash; of several, a terminal offers a choice.\n" + placeHelp,
+			"REQUEST is not needed if only one is in the trash; of several, a terminal offers a choice.\n" + guarding.PlaceHelp,
 		Example: "  holdfast guardian undo\n  holdfast guardian undo 1a2b3c4d --key anna.key --vault VAULT --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
-			return speakAsGuardian(c.Context(), a, verbUndo, args, f, func(s releasecmd.Signer, k requests.Case) error {
+			return speakAsGuardian(c.Context(), a, guarding.VerbUndo, args, f, func(s deleting.Signer, k requests.Case) error {
 				return s.Undo(c.Context(), a, k)
 			})
 		},
 	}
 	f.Add(c)
-	c.Flags().StringVar(&f.Key, "key", "", keyHelp)
+	c.Flags().StringVar(&f.Key, "key", "", guarding.KeyHelp)
 	return c
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/guardian"
@@ -25,7 +26,7 @@ func TestShowGuardians(t *testing.T) {
 	}
 	var out bytes.Buffer
 	a := &cli.App{}
-	ShowGuardians(a, &out, people, 2)
+	guarding.ShowGuardians(a, &out, people, 2)
 	if !strings.HasPrefix(out.String(), "guardians: any 2 of 3 recover the key, and approve\n") {
 		t.Error(out.String())
 	}
@@ -35,7 +36,7 @@ func TestShowGuardians(t *testing.T) {
 		}
 	}
 	out.Reset()
-	if ShowGuardians(a, &out, nil, 0); !strings.Contains(out.String(), "losing the kit loses the vault") {
+	if guarding.ShowGuardians(a, &out, nil, 0); !strings.Contains(out.String(), "losing the kit loses the vault") {
 		t.Error(out.String())
 	}
 }
@@ -50,7 +51,7 @@ func TestGuardedBy(t *testing.T) {
 		{ledger.Charter{Guardians: three, Threshold: 2, Secret: []byte{1}}, "guardians: 2 of 3 recover the key, and approve (Anna, Ben, Cleo); 1 may be lost"},
 		{ledger.Charter{Guardians: three, Threshold: 3}, "guardians: 3 of 3 approve (Anna, Ben, Cleo); the key cannot be recovered from them"},
 	} {
-		if got := GuardedBy(c.charter); got != c.want {
+		if got := guarding.GuardedBy(c.charter); got != c.want {
 			t.Errorf("%s, not %s", got, c.want)
 		}
 	}

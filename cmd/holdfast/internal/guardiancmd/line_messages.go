@@ -2,7 +2,7 @@ package guardiancmd
 
 import (
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/invite"
 )
 

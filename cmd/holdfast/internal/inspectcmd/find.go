@@ -8,7 +8,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/vault/catalog"
 	"holdfast/vault/past"
 	"holdfast/vault/snapshot"
@@ -173,7 +174,7 @@ func (p *matchPrinter) print(s *catalog.Snapshot, m past.Match) {
 	case p.JSON:
 		p.Emit(matchMessage{placedEntry{cli.PathOf(m.Path), entryOf(p.App, m.Node)}, s.ID(), cli.Time(s.When())})
 	default:
-		p.Printf("%s  ", timeText(p.App, s.When()))
+		p.Printf("%s  ", snaps.TimeText(p.App, s.When()))
 		printEntry(p.App, s.ID()[:8]+":"+m.Path, m.Node, p.style)
 	}
 }

@@ -12,9 +12,9 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
 	"holdfast/vault/past"
@@ -166,5 +166,5 @@ func printVersion(a *cli.App, v *past.Version) {
 	if v.Last.Device != whose { // a device can give its snapshots any host
 		whose += ", device " + v.Last.Device
 	}
-	a.Printf("%3s  %s  %.8s  %9s  in %s of %s\n", number, timeText(a, v.First.When()), v.Last.ID(), what, prose.Plural(v.Snapshots, "snapshot"), whose)
+	a.Printf("%3s  %s  %.8s  %9s  in %s of %s\n", number, snaps.TimeText(a, v.First.When()), v.Last.ID(), what, prose.Plural(v.Snapshots, "snapshot"), whose)
 }

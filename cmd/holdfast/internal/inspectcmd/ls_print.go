@@ -4,13 +4,12 @@ import (
 	"fmt"
 	"io/fs"
 	"strconv"
-	"time"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/internal/typed"
+	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/visible"
 	"holdfast/vault/past"
 	"holdfast/vault/snapshot"
@@ -48,15 +47,7 @@ func printEntry(a *cli.App, path string, n *snapshot.Node, style nodeStyle) {
 	if style.human {
 		size = prose.FormatSize(n.Size)
 	}
-	a.Printf("%s %5d %5d %12s %s %s%s\n", modeText(n), n.UID, n.GID, size, timeText(a, n.MTime.Time()), cli.FileName(path), cli.FileName(target))
-}
-
-// timeText is a time in a row of a list. restic's form has no zone.
-func timeText(a *cli.App, t time.Time) string {
-	if a.LikeRestic() {
-		return t.Local().Format(time.DateTime)
-	}
-	return typed.FormatTime(t)
+	a.Printf("%s %5d %5d %12s %s %s%s\n", modeText(n), n.UID, n.GID, size, snaps.TimeText(a, n.MTime.Time()), cli.FileName(path), cli.FileName(target))
 }
 
 func resticTypeAndMode(n *snapshot.Node) (string, fs.FileMode) {

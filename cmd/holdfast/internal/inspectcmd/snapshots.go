@@ -1,18 +1,13 @@
 package inspectcmd
 
 import (
-	"errors"
-	"fmt"
-	"strings"
-
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/vault/catalog"
-	"holdfast/vault/replica"
 )
 
 func SnapshotsCommand(a *cli.App) *cobra.Command {
@@ -32,14 +27,14 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 			if err != nil {
 				return err
 			}
-			s, st, err := newscmd.SyncedOrNews(c.Context(), a, o, "")
+			s, st, err := announce.SyncedOrNews(c.Context(), a, o, "")
 			if err != nil {
 				return err
 			}
 			defer s.Close()
 			all, err := listedSnapshots(c.Context(), a, s.Catalog, args, f)
 			if err != nil {
-				return newscmd.TellNewsDespite(c.Context(), a, s, "", err)
+				return announce.TellNewsDespite(c.Context(), a, s, "", err)
 			}
 			all = list.newest(all)
 			printSnapshotList(a, all, list)
@@ -48,7 +43,7 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 			if s.Catalog.HasBuckets() {
 				a.Say("the vault has buckets, which are no snapshots: holdfast bucket list")
 			}
-			newscmd.TellNews(c.Context(), a, s)
+			announce.TellNews(c.Context(), a, s)
 			return a.Written(nil, "free disk space and run the same command again")
 		},
 	}
@@ -56,38 +51,4 @@ func SnapshotsCommand(a *cli.App) *cobra.Command {
 	list.add(c.Flags())
 	c.Flags().BoolVar(&f.Objects, "objects", false, "also list objects stored with holdfast put")
 	return c
-}
-
-func PrintSnapshot(a *cli.App, s catalog.Snapshot) {
-	if a.JSON {
-		a.Emit(snaps.MessageOf(s))
-		return
-	}
-	if errors.Is(s.Closed, replica.ErrNoRight) {
-		a.Printf("%s  %s  %-12s  (this device can add backups but not read them)\n", s.ID()[:8], timeText(a, s.When()), s.Device)
-		return
-	}
-	if !s.Open {
-		a.Printf("%s\n", snaps.ClosedLine(s))
-		return
-	}
-	tags := ""
-	if len(s.Info.Tags) > 0 {
-		tags = "  [" + strings.Join(s.Info.Tags, ",") + "]"
-	}
-	mark := ""
-	if s.Info.Partial {
-		mark = "  partial"
-	}
-	if len(s.Info.Emptied) > 0 {
-		mark = "  emptied"
-	}
-	if c := s.Info.Carried; c != nil {
-		mark += fmt.Sprintf("  %.12s of %.8s", c.Why, c.From)
-	}
-	device := ""
-	if s.Device != s.Info.Host { // a device can give its snapshots any host
-		device = a.OutWords("  device ", "  machine ") + s.Device
-	}
-	a.Printf("%s  %s  %-12s  %9s  %s%s%s%s\n", s.ID()[:8], timeText(a, s.When()), s.Info.Host, prose.FormatSize(s.Info.Stats.Bytes), strings.Join(s.Names(), " "), device, tags, mark)
 }

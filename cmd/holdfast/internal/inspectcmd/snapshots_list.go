@@ -119,7 +119,7 @@ func printSnapshotList(a *cli.App, all []catalog.Snapshot, l snapshotList) {
 				s.Info.Paths = nil
 			}
 			if !grouped || !a.JSON {
-				PrintSnapshot(a, s)
+				snaps.PrintSnapshot(a, s)
 				continue
 			}
 			a.Emit(groupedSnapshotMessage{snaps.MessageOf(s), key})

@@ -15,7 +15,6 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/servecmd"
 	"holdfast/internal/gateway"
 	"holdfast/internal/system/atomicfile"
 )
@@ -58,7 +57,7 @@ func exportCAR(ctx context.Context, to destination, root cid.Cid) error {
 	if err := to.check(); err != nil {
 		return err
 	}
-	cli.LimitMemory(servecmd.SoftMemory)
+	cli.LimitMemory(gateways.SoftMemory)
 	return gateways.With(ctx, to.a, false, func(client *gateway.Client) error {
 		size, err := gateway.MeasureDAG().Do(ctx, client, root, gateway.Streams{})
 		if err != nil {

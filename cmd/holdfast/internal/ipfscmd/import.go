@@ -15,7 +15,6 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/servecmd"
 	"holdfast/internal/gateway"
 	"holdfast/internal/gateway/ipfs"
 )
@@ -64,7 +63,7 @@ func importCAR(ctx context.Context, a *cli.App, path, name string) error {
 		return err
 	}
 	defer car.Close()
-	cli.LimitMemory(servecmd.SoftMemory)
+	cli.LimitMemory(gateways.SoftMemory)
 	return gateways.With(ctx, a, true, func(client *gateway.Client) error {
 		var read counter
 		bars := progress.Start(ctx, a, []progress.Stage{{Name: "read", Done: read.Load, Total: func() int64 { return size }}}, nil)

@@ -8,19 +8,19 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/servecmd"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/ipfs"
 	"holdfast/internal/gateway/ipfs/dag"
 )
 
-// Command returns holdfast ipfs.
-func Command(a *cli.App) *cobra.Command {
+// Command returns holdfast ipfs, with the subcommands that other packages define.
+func Command(a *cli.App, others ...*cobra.Command) *cobra.Command {
 	c := &cobra.Command{
 		Use: "ipfs", Short: "manage IPFS pins, published roots, tokens and the service", GroupID: cli.GroupStore,
 		Example: "  holdfast ipfs pins\n  holdfast ipfs publish bafybei...\n  holdfast ipfs token add laptop",
 	}
-	c.AddCommand(pinsCommand(a), unpinCommand(a), publishCommand(a), unpublishCommand(a), servecmd.TokenCommand(a), servecmd.IPFSServiceCommand(a))
+	c.AddCommand(pinsCommand(a), unpinCommand(a), publishCommand(a), unpublishCommand(a))
+	c.AddCommand(others...)
 	return cli.Group(c)
 }
 

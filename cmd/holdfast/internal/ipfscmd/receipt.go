@@ -11,7 +11,6 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
-	"holdfast/cmd/holdfast/internal/statuscmd"
 	"holdfast/internal/gateway"
 	"holdfast/internal/gateway/ipfs/dag"
 	"holdfast/internal/gateway/rootreceipt"
@@ -21,7 +20,7 @@ import (
 
 // receiptMessage is printed by receipt --output for an IPFS root.
 type receiptMessage struct {
-	statuscmd.RootStatement
+	gateways.RootStatement
 	Entry  string `json:"entry"` // the bucket commit
 	Whole  bool   `json:"whole"` // false if holders sign only for the data that this commit added
 	Output string `json:"output"`
@@ -85,7 +84,7 @@ func writeReceipt(ctx context.Context, to destination, root cid.Cid, brief bool)
 	if err != nil {
 		return err
 	}
-	m := receiptMessage{statuscmd.StatementOf(shown, file), shown.Statement.Entry.String(), shown.Commit.Whole, to.file}
+	m := receiptMessage{gateways.StatementOf(shown, file), shown.Statement.Entry.String(), shown.Commit.Whole, to.file}
 	switch {
 	case a.JSON:
 		a.Emit(m)
@@ -94,7 +93,7 @@ func writeReceipt(ctx context.Context, to destination, root cid.Cid, brief bool)
 	default:
 		a.Printf("%s\n", m.Digest)
 	}
-	for _, line := range statuscmd.Attested(shown.Commit) {
+	for _, line := range gateways.Attested(shown.Commit) {
 		a.Say("%s", line)
 	}
 	a.Say("record the digest, and keep the file; holdfast verify-receipt checks it")

@@ -12,8 +12,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/releasecmd"
 	"holdfast/ledger"
 	"holdfast/vault/jobs"
 )
@@ -76,7 +76,7 @@ func checkJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error
 	}
 	p, noVault := jobProfile(j)
 	found := []error{noVault, checkSources(ctx, a, j), j.NotifyConfig().Check(), j.NotifyConfig().CheckFiles()}
-	var rules releasecmd.KeepRules
+	var rules deleting.KeepRules
 	if j.Keeps() && noVault == nil {
 		var err error
 		rules, err = keepRulesOf(ctx, a, j, p)

@@ -7,8 +7,8 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/releasecmd"
+	"holdfast/cmd/holdfast/internal/deleting"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/vault/jobs"
@@ -18,18 +18,18 @@ import (
 )
 
 // keepRulesOf reads a job's keep rules as forget does. It asks no node.
-func keepRulesOf(ctx context.Context, a *cli.App, j jobs.Job, p local.Profile) (releasecmd.KeepRules, error) {
-	var checked releasecmd.CheckedRules
+func keepRulesOf(ctx context.Context, a *cli.App, j jobs.Job, p local.Profile) (deleting.KeepRules, error) {
+	var checked deleting.CheckedRules
 	if err := runLine(ctx, a, j.Forget(p.Device.Public().String(), cli.Hostname()), true); !errors.As(err, &checked) {
-		return releasecmd.KeepRules{}, err
+		return deleting.KeepRules{}, err
 	}
 	h, err := cli.Home()
 	if err != nil {
-		return releasecmd.KeepRules{}, err
+		return deleting.KeepRules{}, err
 	}
 	chain, err := replica.KnownCharters(h, p)
 	if err != nil {
-		return releasecmd.KeepRules{}, err
+		return deleting.KeepRules{}, err
 	}
 	checked.Charter = chain.Current()
 	return checked.KeepRules, nil
@@ -53,7 +53,7 @@ func (e *examination) unheld(ctx context.Context, j jobs.Job) {
 	if rules := r.Policy.Beyond(after); len(rules) > 0 && !r.Hold {
 		next := "add hold = true to its keep rules in " + j.File
 		if !r.Charter.Upgraded() {
-			next = releasecmd.HintUpgrade + ", then " + next
+			next = deleting.HintUpgrade + ", then " + next
 		}
 		name(rules, next)
 	}

@@ -11,8 +11,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/nodecmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/keys"
 	"holdfast/internal/system/shell"
 	"holdfast/node"
@@ -69,7 +69,7 @@ func (e *examination) note(result node.Result, check, hint, format string, args 
 	if f.Text = prose.Cut(f.Text, 400); e.vault != "" {
 		f.Text = e.vault + ": " + f.Text
 	}
-	nodecmd.PrintDiagnosis(e.a, f)
+	thisnode.PrintDiagnosis(e.a, f)
 }
 
 func (e *examination) good(check, format string, args ...any) {

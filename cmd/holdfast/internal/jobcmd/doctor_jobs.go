@@ -7,7 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/system/shell"
 	"holdfast/node"
 	"holdfast/vault/jobs"
@@ -58,10 +58,10 @@ func (e *examination) configuration(c *cobra.Command, f jobFiles) {
 func (e *examination) runs(s jobs.State) {
 	switch _, err := LoadJobs(s.File, []string{s.Name}); {
 	case s.Alarm() != "":
-		e.note(node.Bad, "schedule", statuscmd.JobNext(s), "%s", statuscmd.JobText(s))
+		e.note(node.Bad, "schedule", statustext.JobNext(s), "%s", statustext.JobText(s))
 	case err != nil && !s.Schedule.IsZero():
 		e.failed("schedule", err)
 	default:
-		e.good("schedule", "%s", statuscmd.JobText(s))
+		e.good("schedule", "%s", statustext.JobText(s))
 	}
 }

@@ -11,8 +11,8 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node"
@@ -170,13 +170,13 @@ func (e *examination) nextBackup(ctx context.Context, s *vault.Session, standing
 	case s.Profile.CheckKeys() != nil:
 		e.failed("backup", s.Profile.CheckKeys())
 	case !st.AcceptsBackups():
-		hint := statuscmd.NextForBackups(st, standing)
+		hint := statustext.NextForBackups(st, standing)
 		if ways, stuck := e.a.WaysOnFor(s); stuck {
 			hint += "; " + ways.Summary()
 		}
-		e.note(node.Bad, "backup", hint, "%s", statuscmd.RefusesBackups(st))
+		e.note(node.Bad, "backup", hint, "%s", statustext.RefusesBackups(st))
 	case len(st.Voters.Lost) > 0:
-		e.note(node.Dubious, "backup", "holdfast vault change --renew --phrase-file KIT", "%s; %s", st.Voters.Names(), statuscmd.UntilStuck(st.Voters))
+		e.note(node.Dubious, "backup", "holdfast vault change --renew --phrase-file KIT", "%s; %s", st.Voters.Names(), statustext.UntilStuck(st.Voters))
 	default:
 		e.good("backup", "enough members vote, and enough nodes have room")
 	}

@@ -12,7 +12,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
@@ -146,7 +146,7 @@ func jobSetup(j jobs.Job) jobs.Setup {
 
 // runMessage is printed by run at its end.
 type runMessage struct {
-	statuscmd.JobMessage
+	statustext.JobMessage
 	Code int `json:"code"` // the exit code
 }
 
@@ -181,9 +181,9 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 		}
 	}
 	if a.JSON {
-		a.Emit(runMessage{statuscmd.JobMessageOf(s), code})
+		a.Emit(runMessage{statustext.JobMessageOf(s), code})
 	} else if failed == nil {
-		a.Say("%s", statuscmd.JobText(s))
+		a.Say("%s", statustext.JobText(s))
 	}
 	return failed
 }

@@ -14,9 +14,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/watchcmd"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
@@ -31,19 +32,19 @@ type jobEventMessage struct {
 	Who  string   `json:"who"`  // the machine
 	Open bool     `json:"open"` // false for job_recovered
 	Time cli.Time `json:"time,omitzero"`
-	statuscmd.JobMessage
-	watchcmd.Origin
+	statustext.JobMessage
+	notifying.Origin
 }
 
 func (jobEventMessage) MessageType() string { return "news" }
 
 // jobEvent is a job's alarm, or without one its recovery.
 func jobEvent(s jobs.State) notify.Message {
-	n := statuscmd.JobNews(s)
-	m := jobEventMessage{n.ID, string(n.Kind), n.Who, true, cli.Time(time.Now()), statuscmd.JobMessageOf(s), watchcmd.OriginOf(s.Vault)}
+	n := statustext.JobNews(s)
+	m := jobEventMessage{n.ID, string(n.Kind), n.Who, true, cli.Time(time.Now()), statustext.JobMessageOf(s), notifying.OriginOf(s.Vault)}
 	if m.Message = n.Text; s.Alarm() == "" {
 		m.ID, m.Kind, m.Open = fmt.Sprintf("job_recovered/%s/%d", s.Name, s.Ended.UnixMilli()), "job_recovered", false
-		m.Message = n.Who + ": RECOVERED: " + statuscmd.JobText(s)
+		m.Message = n.Who + ": RECOVERED: " + statustext.JobText(s)
 	}
 	return m.Wrap(m.Kind, m.Open, m.Message, m)
 }
@@ -82,7 +83,7 @@ func hookOutput(err error) string {
 
 // sendersOf returns a function for each route of a job's alarm or recovery. A monitor learns of the recovery by ping-success.
 func sendersOf(ctx context.Context, s jobs.State) map[string]func() error {
-	routes := watchcmd.RoutesOf(s.Setup)
+	routes := notifying.RoutesOf(s.Setup)
 	if url := s.Notify.PingFailure; url != "" && s.Alarm() != "" {
 		routes = append(routes, notify.PingRoute(url))
 	}
@@ -119,7 +120,7 @@ func tellJob(ctx context.Context, book jobs.Book, s jobs.State) error {
 // forwardFor returns what sends the warnings of a backup on its job's routes, each once.
 func forwardFor(a *cli.App, j jobs.Job) func(context.Context, ident.CID, []news.News) {
 	return func(ctx context.Context, vault ident.CID, all []news.News) {
-		if err := watchcmd.ForwardEnds(ctx, a, j.Name, vault, watchcmd.RoutesOf(jobSetup(j)), all); err != nil {
+		if err := watchcmd.ForwardEnds(ctx, a, j.Name, vault, notifying.RoutesOf(jobSetup(j)), all); err != nil {
 			a.Warn("job %s: send a warning: %v", j.Name, err)
 		}
 	}
@@ -128,9 +129,9 @@ func forwardFor(a *cli.App, j jobs.Job) func(context.Context, ident.CID, []news.
 // newsRoutes are those of the [notify] at the top of a job's file, or else the job's own.
 func newsRoutes(book jobs.Book, s jobs.Setup) []notify.Route {
 	if shared, _ := book.Shared(s.File); shared.Notify.Config().HasRoute() { // a broken file has its own alarm
-		return watchcmd.RoutesOf(shared)
+		return notifying.RoutesOf(shared)
 	}
-	return watchcmd.RoutesOf(s)
+	return notifying.RoutesOf(s)
 }
 
 // forwardNews sends the requests, charter changes and drill alarms of the jobs' vaults. A vault that
@@ -138,7 +139,7 @@ func newsRoutes(book jobs.Book, s jobs.Setup) []notify.Route {
 func forwardNews(ctx context.Context, a *cli.App, book jobs.Book, all ...jobs.State) (failed error) {
 	routes := map[string][]notify.Route{}
 	for _, s := range all {
-		routes[s.Vault] = watchcmd.AddRoutes(routes[s.Vault], newsRoutes(book, s.Setup))
+		routes[s.Vault] = notifying.AddRoutes(routes[s.Vault], newsRoutes(book, s.Setup))
 	}
 	for _, vault := range slices.Sorted(maps.Keys(routes)) {
 		unseen, err := watchcmd.ForwardNews(ctx, a, vault, routes[vault])
@@ -151,11 +152,11 @@ func forwardNews(ctx context.Context, a *cli.App, book jobs.Book, all ...jobs.St
 
 // routesToTest returns a job's routes, its monitor's log, and the routes of its vault's news.
 func routesToTest(a *cli.App, book jobs.Book, j jobs.Job) []notify.Route {
-	routes, untested := j.NotifyConfig().TestRoutes(watchcmd.ShellFor(j.File))
+	routes, untested := j.NotifyConfig().TestRoutes(notifying.ShellFor(j.File))
 	for _, url := range untested {
 		a.Say("job %s: %s is not called: the monitor would take a test for a result", j.Name, url)
 	}
-	return watchcmd.AddRoutes(routes, newsRoutes(book, jobSetup(j)))
+	return notifying.AddRoutes(routes, newsRoutes(book, jobSetup(j)))
 }
 
 func testRoutes(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) error {
@@ -163,7 +164,7 @@ func testRoutes(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job) err
 	if len(routes) == 0 {
 		return misconfigured(j, errors.New("notify has no exec, webhook or mail to test"))
 	}
-	if err := watchcmd.SendTest(ctx, a, routes, watchcmd.TestMessage(jobSetup(j).Vault, j.Name)); err != nil {
+	if err := notifying.SendTest(ctx, a, routes, notifying.TestMessage(jobSetup(j).Vault, j.Name)); err != nil {
 		return misconfigured(j, err)
 	}
 	return nil
@@ -174,8 +175,8 @@ func testInstalledRoutes(ctx context.Context, a *cli.App, book jobs.Book, all []
 	var tested []notify.Route
 	for _, j := range all {
 		before := len(tested)
-		tested = watchcmd.AddRoutes(tested, routesToTest(a, book, j))
-		watchcmd.TestInstalled(ctx, a, tested[before:], watchcmd.TestMessage(jobSetup(j).Vault, j.Name), "holdfast config check --notify")
+		tested = notifying.AddRoutes(tested, routesToTest(a, book, j))
+		notifying.TestInstalled(ctx, a, tested[before:], notifying.TestMessage(jobSetup(j).Vault, j.Name), "holdfast config check --notify")
 	}
 }
 
@@ -190,7 +191,7 @@ func checkWithoutJobs(c *cobra.Command, a *cli.App, test bool) error {
 		err = errors.New("there is no job, and [notify] has no exec, webhook or mail")
 	}
 	if err = errors.Join(err, s.Notify.Config().CheckFiles()); err == nil && test {
-		err = watchcmd.SendTest(c.Context(), a, watchcmd.RoutesOf(s), watchcmd.TestMessage("", ""))
+		err = notifying.SendTest(c.Context(), a, notifying.RoutesOf(s), notifying.TestMessage("", ""))
 	}
 	if err != nil {
 		return exit.WithHint(err, exit.Config, "correct "+f.Config+", then run holdfast config check")

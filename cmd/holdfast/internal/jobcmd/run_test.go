@@ -15,7 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
@@ -37,7 +37,7 @@ func TestMissedJobTakesEveryRoute(t *testing.T) {
 			t.Errorf("no %q in %s", want, got)
 		}
 	}
-	if err := statuscmd.JobAttention([]jobs.State{s}); err == nil || exit.Explain(err).Exit != exit.Attention {
+	if err := statustext.JobAttention([]jobs.State{s}); err == nil || exit.Explain(err).Exit != exit.Attention {
 		t.Error(err)
 	}
 }

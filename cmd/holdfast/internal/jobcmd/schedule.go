@@ -12,9 +12,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/unattended"
-	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/internal/system/timer"
 	"holdfast/vault/jobs"
 )
@@ -59,11 +58,11 @@ func listJobs(a *cli.App, all []jobs.State) {
 		a.Say("no job has run or is installed on this machine; next: holdfast schedule install")
 	}
 	if !a.JSON {
-		statuscmd.PrintJobs(a, all)
+		statustext.PrintJobs(a, all)
 		return
 	}
 	for _, s := range all {
-		a.Emit(statuscmd.JobMessageOf(s))
+		a.Emit(statustext.JobMessageOf(s))
 	}
 }
 
@@ -79,7 +78,7 @@ func listOtherTimers(ctx context.Context, a *cli.App) error {
 	all, err := unattended.Find(ctx, "holdfast-", os.Geteuid() != 0)
 	for _, t := range all {
 		switch {
-		case !watchcmd.IsTimer(t.Name):
+		case !unattended.IsTimer(t.Name):
 		case a.JSON:
 			a.Emit(timerMessage{t.Name, string(t.Scheduler)})
 		default:
@@ -112,7 +111,7 @@ func scheduleCheck(a *cli.App) *cobra.Command {
 				return exit.WithHint(err, exit.Failed, "fix the cause and run the same command again: it sends the rest")
 			}
 			if exitCode {
-				return statuscmd.JobAttention(all)
+				return statustext.JobAttention(all)
 			}
 			return nil
 		},

@@ -9,7 +9,7 @@ import (
 	"os/exec"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 )
 
 // rogue is an administrator who has the merchant's machine, the owner's words and the

@@ -15,7 +15,7 @@ import (
 	"sync/atomic"
 
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/testnet"
 	"holdfast/vault/guardian"
 	"holdfast/vault/snapshot"

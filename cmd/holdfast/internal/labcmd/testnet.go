@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/nodecmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/testnet"
 )
 
@@ -31,7 +31,7 @@ func testnetUp(a *cli.App) *cobra.Command {
 		Use: "up --dir DIR", Short: "start a network and wait until it is ready", Args: cli.Exactly(0),
 		Example: "  holdfast testnet up --nodes 8 --operators 8 --dir /tmp/net",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := nodecmd.NeedDir(config.Dir); err != nil {
+			if err := thisnode.NeedDir(config.Dir); err != nil {
 				return err
 			}
 			var err error
@@ -73,7 +73,7 @@ func testnetUp(a *cli.App) *cobra.Command {
 
 // attach takes over the network in dir.
 func attach(dir string) (*testnet.Network, error) {
-	if err := nodecmd.NeedDir(dir); err != nil {
+	if err := thisnode.NeedDir(dir); err != nil {
 		return nil, err
 	}
 	return testnet.Attach(dir, slog.New(slog.DiscardHandler))

@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/nodecmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/node/site"
@@ -57,7 +57,7 @@ func networkClaim(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	nodecmd.DirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().StringVar(&phrase, "phrase-file", "", "file with the recovery kit or the 24 words; - for standard input")
 	return c
 }

@@ -5,7 +5,7 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/network"
 	"holdfast/internal/node/site"
 	"holdfast/node/peers"

@@ -7,8 +7,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/nodecmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/node/keeper"
 	"holdfast/internal/node/site"
 	"holdfast/internal/typed"
@@ -52,7 +52,7 @@ func networkInvite(a *cli.App) *cobra.Command {
 			return a.Written(nil, "free disk space and run the same command again")
 		},
 	}
-	nodecmd.DirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().BoolVar(&merchant, "merchant", false, "invite a participant that stores, and runs no node")
 	c.Flags().StringVar(&quota, "quota", "", "how much the merchant may store on each node, such as 50GB (default: no limit)")
 	c.Flags().StringVar(&expires, "expires", "7d", "how long the invitation lasts, such as 2d, or its last day")

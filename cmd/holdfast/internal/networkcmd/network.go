@@ -7,7 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/nodecmd"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/network"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/site"
@@ -28,7 +28,7 @@ func NetworkCommand(a *cli.App) *cobra.Command {
 
 // siteOf returns this machine's site, with the node's folder that --dir names.
 func siteOf(dir string) (site.Site, error) {
-	if err := nodecmd.NeedDir(dir); err != nil {
+	if err := thisnode.NeedDir(dir); err != nil {
 		return site.Site{}, err
 	}
 	h, err := cli.Home()

@@ -9,8 +9,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/nodecmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/node/site"
 	"holdfast/internal/typed"
 	"holdfast/node/identity"
@@ -23,12 +23,12 @@ type offerFlags struct {
 	config                      settings.Config
 	noService                   bool
 
-	service nodecmd.RunningService // once it runs
+	service thisnode.RunningService // once it runs
 }
 
 func (o *offerFlags) add(c *cobra.Command) {
 	f := c.Flags()
-	nodecmd.DirFlag(c, &o.dir)
+	thisnode.DirFlag(c, &o.dir)
 	f.StringVar(&o.size, "offer", "", "disk space to offer, such as 500GB")
 	f.StringSliceVar(&o.config.Listen, "listen", nil, "multiaddr to listen on (default: all addresses, at port 4710 or the next free one)")
 	f.StringSliceVar(&o.config.Announce, "announce", nil, "public address (multiaddr) of the node, if it differs from --listen")
@@ -58,12 +58,12 @@ func (o *offerFlags) read(a *cli.App, network string) (offer site.Offer, err err
 			return offer, exit.Unreadable(err)
 		}
 	}
-	o.config.Router = nodecmd.RouterOf(o.router, o.config)
+	o.config.Router = thisnode.RouterOf(o.router, o.config)
 	offer = site.Offer{Config: o.config, OperatorKey: o.operator}
 	if !o.noService {
 		offer.Start = func(ctx context.Context, dir string) (err error) {
 			a.Say("starting the node and testing its connection; this can take half a minute")
-			o.service, err = nodecmd.StartService(ctx, a, dir)
+			o.service, err = thisnode.StartService(ctx, a, dir)
 			return err
 		}
 	}

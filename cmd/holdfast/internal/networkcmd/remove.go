@@ -4,8 +4,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/nodecmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/network"
 	"holdfast/node"
 )
@@ -44,7 +44,7 @@ func networkRemove(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	nodecmd.DirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().BoolVar(&cancel, "cancel", false, "withdraw this operator's vote, while the removal is not final")
 	return c
 }

@@ -8,8 +8,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/nodecmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/network"
 	"holdfast/internal/network/overview"
 	"holdfast/internal/node/site"
@@ -50,7 +50,7 @@ func networkStatus(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	nodecmd.DirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().BoolVarP(&verbose, "verbose", "v", false, "also show fingerprints, whole names and versions, and when each participant joined")
 	cli.SpanFlag(c, &wait, "timeout", site.Patience, "how long to wait for a node that does not answer")
 	return c

@@ -5,7 +5,7 @@ import (
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/clitest"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/network"
 	"holdfast/internal/network/overview"

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/releasecmd"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/newstext"
 	"holdfast/vault/news"
 	"holdfast/vault/requests/requeststest"
 )
@@ -17,8 +17,8 @@ func TestPartialUndoIsShown(t *testing.T) {
 	b.Request(b.Vault.Owner, []ident.CID{entry})
 	k := b.Only()
 	for _, k.PartlyUndone = range []bool{false, true} {
-		text := newscmd.NewsText(news.News{Kind: news.NewsRelease, Case: &k})
-		field := releasecmd.CaseMessageOf(k, b.Vault.Charter).PartlyUndone
+		text := newstext.NewsText(news.News{Kind: news.NewsRelease, Case: &k})
+		field := deleting.CaseMessageOf(k, b.Vault.Charter).PartlyUndone
 		if strings.Contains(text, "stay deleted") != k.PartlyUndone || field != k.PartlyUndone {
 			t.Errorf("partly undone %v: field %v, text %q", k.PartlyUndone, field, text)
 		}

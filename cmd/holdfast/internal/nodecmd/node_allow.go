@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/ledger"
 	"holdfast/node/identity"
 	"holdfast/node/policy"
@@ -30,7 +31,7 @@ func nodeAllow(a *cli.App) *cobra.Command {
 			"data.",
 		Example: "  holdfast node allow VAULT --quota 500GB\n  holdfast node allow VAULT --remove\n  holdfast node allow --grant vault.grant",
 		RunE: func(_ *cobra.Command, args []string) error {
-			if err := NeedDir(f.dir); err != nil {
+			if err := thisnode.NeedDir(f.dir); err != nil {
 				return err
 			}
 			switch {
@@ -44,7 +45,7 @@ func nodeAllow(a *cli.App) *cobra.Command {
 			return allowVault(a, f, args[0])
 		},
 	}
-	dirFlag(c, &f.dir)
+	thisnode.DirFlag(c, &f.dir)
 	c.Flags().StringVar(&f.quota, "quota", "", "space that the vault may use on this node, such as 500GB (default: no limit)")
 	c.Flags().StringVar(&f.until, "until", "", "end date or duration, such as 2027-12-31 or 90d (default: no end)")
 	c.Flags().StringVar(&f.grant, "grant", "", "install this grant file, written by holdfast operator grant")

@@ -8,7 +8,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/node"
 	"holdfast/node/drain"
 )
@@ -24,7 +25,7 @@ func nodeCanStop(a *cli.App) *cobra.Command {
 			"Exits with 7 otherwise: wait, or bring the other nodes back first.",
 		Example: "  holdfast node can-stop && systemctl restart holdfast-node",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			without, err := parseWithout(names)
@@ -38,7 +39,7 @@ func nodeCanStop(a *cli.App) *cobra.Command {
 			return PrintCanStop(a, report)
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	withoutFlag(c, &names)
 	return c
 }

@@ -8,6 +8,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/identity"
@@ -27,7 +28,7 @@ func nodeCertificate(a *cli.App) *cobra.Command {
 			"once, without a restart.",
 		Example: "  holdfast node certificate node.cert",
 		RunE: func(c *cobra.Command, args []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			before, _, _ := identity.ReadCertificate(dir) // Install reports what is wrong with it
@@ -50,7 +51,7 @@ func nodeCertificate(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	return c
 }
 

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/node"
 )
 
@@ -21,7 +22,7 @@ func nodeDoctor(a *cli.App) *cobra.Command {
 			"other nodes try to connect to it. Exits with 0 if the node can work, and with 1 otherwise.",
 		Example: "  holdfast node doctor",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			found, err := examineNode(c.Context(), dir)
@@ -34,7 +35,7 @@ func nodeDoctor(a *cli.App) *cobra.Command {
 			return PrintFindings(a, found)
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().BoolVar(&notify, "notify", false, "also send a test message on each route of [notify] in node.toml")
 	return c
 }
@@ -59,7 +60,7 @@ func PrintFindings(a *cli.App, found []node.Finding) error {
 		a.Emit(doctorMessage{Result: worst, Checks: found})
 	}
 	for _, f := range found {
-		PrintDiagnosis(a, f)
+		thisnode.PrintDiagnosis(a, f)
 	}
 	switch worst {
 	case node.Bad:
@@ -70,14 +71,4 @@ func PrintFindings(a *cli.App, found []node.Finding) error {
 		a.Say("the node is healthy; nothing to do")
 	}
 	return nil
-}
-
-func PrintDiagnosis(a *cli.App, f node.Finding) {
-	if a.JSON {
-		return
-	}
-	a.Printf("%-8s %-14s %s\n", f.Result, f.Check, f.Text)
-	if f.Hint != "" && f.Result != node.Good {
-		a.Printf("%-8s %-14s %s\n", "", "", f.Hint)
-	}
 }

@@ -10,7 +10,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/node"
 	"holdfast/node/drain"
 	"holdfast/node/policy"
@@ -40,7 +41,7 @@ func nodeDrain(a *cli.App) *cobra.Command {
 			if verify != "" {
 				return verifyDrain(a, verify)
 			}
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			if cancel {
@@ -52,7 +53,7 @@ func nodeDrain(a *cli.App) *cobra.Command {
 			return followDrain(c.Context(), a, dir, without, &drainReport{App: a, dir: dir, noWait: noWait})
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	withoutFlag(c, &names)
 	c.Flags().BoolVar(&cancel, "cancel", false, "cancel the drain, and accept new shards again")
 	c.Flags().BoolVar(&noWait, "no-wait", false, "return as soon as the drain has started")

@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"fmt"
-	"slices"
 	"strings"
 	"time"
 
@@ -12,7 +11,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger/custody"
@@ -31,7 +31,7 @@ type nodeFlags struct {
 
 func (n *nodeFlags) add(c *cobra.Command) {
 	f := c.Flags()
-	dirFlag(c, &n.dir)
+	thisnode.DirFlag(c, &n.dir)
 	f.StringVar(&n.capacity, "capacity", "", "disk space to offer, such as 500GB")
 	f.StringVar(&n.config.Zone, "zone", custody.UnnamedZone, "name for the nodes that can fail together: a rack, a site, a provider; the default is one zone for each operator")
 	f.StringSliceVar(&n.config.Listen, "listen", []string{"/ip4/127.0.0.1/tcp/0"}, "multiaddr to listen on")
@@ -68,7 +68,7 @@ func (n *nodeFlags) read(ctx context.Context, a *cli.App) (err error) {
 				"check the address after --bootstrap, and that its node runs; or name the network with --network")
 		}
 	}
-	n.config.Router, n.config.Relay = RouterOf(n.router, n.config), n.relay()
+	n.config.Router, n.config.Relay = thisnode.RouterOf(n.router, n.config), n.relay()
 	return nil
 }
 
@@ -90,31 +90,11 @@ func networkOf(ctx context.Context, bootstrap []string) (string, error) {
 	return host.Network(), err
 }
 
-func onLoopbackOnly(c settings.Config) bool {
-	return !slices.ContainsFunc(c.Listen, func(addr string) bool {
-		return !strings.HasPrefix(addr, "/ip4/127.") && !strings.HasPrefix(addr, "/ip6/::1/")
-	})
-}
-
 // warnLoopback tells of a new node that other machines cannot reach. With announce, a proxy may pass them on.
 func warnLoopback(a *cli.App, c settings.Config) {
-	if onLoopbackOnly(c) && len(c.Announce) == 0 && !strings.HasPrefix(c.Network, "test-") {
+	if thisnode.OnLoopbackOnly(c) && len(c.Announce) == 0 && !strings.HasPrefix(c.Network, "test-") {
 		a.Warn(`the node listens only on loopback, so no other machine can reach it; set listen = ["/ip4/0.0.0.0/tcp/4710"] in node.toml`)
 	}
-}
-
-// RouterOf returns the router setting of a new node. By default it is off in test networks, on
-// loopback, and for a node that announces its own address.
-func RouterOf(flag string, c settings.Config) string {
-	switch {
-	case flag == "off":
-		return ""
-	case flag != "":
-		return flag
-	case strings.HasPrefix(c.Network, "test-"), len(c.Announce) > 0, onLoopbackOnly(c):
-		return ""
-	}
-	return "auto"
 }
 
 func nodeInit(a *cli.App) *cobra.Command {
@@ -124,7 +104,7 @@ func nodeInit(a *cli.App) *cobra.Command {
 		Use: "init", Short: "create a node in an empty folder", Args: cli.Exactly(0),
 		Example: "  holdfast node init --operator operator.key --capacity 500GB \\\n    --zone rack-1 --listen /ip4/0.0.0.0/tcp/4710 --bootstrap ADDR",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(n.dir); err != nil {
+			if err := thisnode.NeedDir(n.dir); err != nil {
 				return err
 			}
 			if operator == "" || n.capacity == "" || !n.namesNetwork() {

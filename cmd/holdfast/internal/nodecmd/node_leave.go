@@ -11,7 +11,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/visible"
 	"holdfast/node"
 	"holdfast/node/drain"
@@ -38,7 +39,7 @@ func nodeLeave(a *cli.App) *cobra.Command {
 			if cancel && (len(without) > 0 || noWait) {
 				return exit.Usagef("--cancel goes with neither --without nor --no-wait")
 			}
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			if cancel {
@@ -50,7 +51,7 @@ func nodeLeave(a *cli.App) *cobra.Command {
 			return followDrain(c.Context(), a, dir, without, &leaveReport{App: a, noWait: noWait, owners: ownersOf(c.Context(), dir)})
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	withoutFlag(c, &names)
 	c.Flags().BoolVar(&cancel, "cancel", false, "stay in the network, and accept new shards again")
 	c.Flags().BoolVar(&noWait, "no-wait", false, "say what the node waits for now, and return")

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/node"
 	"holdfast/node/policy"
 )
@@ -21,7 +22,7 @@ func nodePause(a *cli.App) *cobra.Command {
 			"them. The node keeps serving while it runs. holdfast node resume ends the pause.",
 		Example: "  holdfast node pause --until 2026-12-10 --reason holiday\n  holdfast node pause --until 6h",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			now := time.Now()
@@ -45,7 +46,7 @@ func nodePause(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().StringVar(&until, "until", "", "end of the pause, such as 2026-12-10, 2026-12-10T18:00:00Z or 6h")
 	c.Flags().StringVar(&reason, "reason", "", "reason to announce with the pause")
 	return c

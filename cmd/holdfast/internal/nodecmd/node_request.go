@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/node/identity"
 	"holdfast/p2p"
 )
@@ -26,7 +27,7 @@ func nodeRequest(a *cli.App) *cobra.Command {
 			"one.",
 		Example: "  holdfast node request --capacity 500GB --zone rack-1 \\\n    --listen /ip4/0.0.0.0/tcp/4710 --bootstrap ADDR --network NAME --out node.req\n  holdfast node request --out node.req",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(n.dir); err != nil {
+			if err := thisnode.NeedDir(n.dir); err != nil {
 				return err
 			}
 			if out == "" {

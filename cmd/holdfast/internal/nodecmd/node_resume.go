@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/node/identity"
 	"holdfast/p2p"
 )
@@ -22,7 +23,7 @@ func nodeResume(a *cli.App) *cobra.Command {
 			"vote with the old key again. Stop the node first.",
 		Example: "  holdfast node resume\n  holdfast node resume --new-volume --operator operator.key",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			if !newVolume && operator == "" {
@@ -49,7 +50,7 @@ func nodeResume(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().BoolVar(&newVolume, "new-volume", false, "replace a permanently lost volume with an empty one")
 	c.Flags().StringVar(&operator, "operator", "", "the operator's key file")
 	return c

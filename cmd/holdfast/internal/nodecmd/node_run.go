@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/visible"
 	"holdfast/node"
 )
@@ -23,7 +24,7 @@ func nodeRun(a *cli.App) *cobra.Command {
 			"resumes when the volume is back.",
 		Example: "  holdfast node run",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			log, err := Logger(a, level)
@@ -44,7 +45,7 @@ func nodeRun(a *cli.App) *cobra.Command {
 			return n.Run(ctx)
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().StringVar(&level, "log-level", "info", "debug, info, warn or error")
 	c.Flags().BoolVar(&withStdin, "exit-with-stdin", false, "stop when standard input is closed, so that the node exits with its supervisor")
 	return c

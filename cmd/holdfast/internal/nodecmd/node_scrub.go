@@ -4,6 +4,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/node"
 	"holdfast/node/volume"
 )
@@ -15,7 +16,7 @@ func nodeScrub(a *cli.App) *cobra.Command {
 		Use: "scrub [--now]", Short: "show how much of its volumes a node has verified, or start a pass now", Args: cli.Exactly(0),
 		Example: "  holdfast node scrub --now",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			s, err := scrubStatus(c, dir, now)
@@ -33,7 +34,7 @@ func nodeScrub(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().BoolVar(&now, "now", false, "start verifying all shards now")
 	return c
 }

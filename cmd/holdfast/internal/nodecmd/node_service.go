@@ -7,6 +7,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/timer"
 )
@@ -52,7 +53,7 @@ func serviceInstall(a *cli.App) *cobra.Command {
 			"command can be repeated.",
 		Example: "  holdfast node service install\n  holdfast node service install --dir /mnt/disk/node --dry-run",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			if err := f.ChooseForService(c.Context()); err != nil {
@@ -64,13 +65,13 @@ func serviceInstall(a *cli.App) *cobra.Command {
 			return installService(c.Context(), a, dir, f)
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	f.AddForService(c, unattended.Schedulers)
 	return c
 }
 
 func installService(ctx context.Context, a *cli.App, dir string, f unattended.Flags) error {
-	r, err := startService(ctx, a, dir, f)
+	r, err := thisnode.StartServiceWith(ctx, a, dir, f)
 	if err != nil {
 		return err
 	}
@@ -85,7 +86,7 @@ func installService(ctx context.Context, a *cli.App, dir string, f unattended.Fl
 }
 
 func printService(a *cli.App, dir string, f unattended.Flags) error {
-	s, err := planService(dir, f)
+	s, err := thisnode.PlanService(dir, f)
 	if err == nil {
 		err = f.PrintService(a, s)
 	}
@@ -109,20 +110,20 @@ func serviceRemove(a *cli.App) *cobra.Command {
 		Long:    "Stops the node at once. Run holdfast node can-stop first, to see whether any vault needs it now.",
 		Example: "  holdfast node can-stop && holdfast node service remove",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			return removeService(c.Context(), a, dir, user, dry)
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().BoolVar(&user, "user", os.Geteuid() != 0, "remove this user's service instead of the system-wide one")
 	c.Flags().BoolVarP(&dry, "dry-run", "n", false, "only print what would be removed")
 	return c
 }
 
 func removeService(ctx context.Context, a *cli.App, dir string, user, dry bool) error {
-	s, err := serviceOf(dir, user)
+	s, err := thisnode.ServiceOf(dir, user)
 	if err != nil {
 		return err
 	}

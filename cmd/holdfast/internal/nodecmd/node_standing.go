@@ -4,7 +4,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/volume"

@@ -8,7 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/node"
 )
 
@@ -18,7 +19,7 @@ func nodeStatus(a *cli.App) *cobra.Command {
 		Use: "status", Short: "show the status of a node", Args: cli.Exactly(0),
 		Example: "  holdfast node status",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			s, err := node.Ask(c.Context(), dir)
@@ -33,7 +34,7 @@ func nodeStatus(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	return c
 }
 

@@ -11,7 +11,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/node"
 )
 
@@ -25,7 +26,7 @@ func nodeUsage(a *cli.App) *cobra.Command {
 			"by calendar month (UTC). Bill storage by the average. The node need not run.",
 		Example: "  holdfast node usage\n  holdfast node usage --month last --csv > usage.csv",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			if asCSV && a.JSON {
@@ -41,7 +42,7 @@ func nodeUsage(a *cli.App) *cobra.Command {
 			return a.Written(printUsage(a, reports, asCSV), "free some space, then run holdfast node usage again")
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().Var(&month, "month", "show only this month: 2027-03, this or last (default all)")
 	c.Flags().BoolVar(&asCSV, "csv", false, "print CSV for a spreadsheet, with sizes in bytes")
 	return c

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/node"
 )

@@ -10,7 +10,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/thisnode"
+	"holdfast/internal/format/prose"
 	"holdfast/node"
 	"holdfast/node/settings"
 	"holdfast/node/volume"
@@ -63,7 +64,7 @@ func volumeAdd(a *cli.App) *cobra.Command {
 			return changeVolume(c.Context(), a, dir, settings.VolumeChange{Do: settings.VolumeAdd, Name: name, Path: path, Capacity: capacity})
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().StringVar(&name, "name", "", "name of the volume, from a-z, 0-9 and - (default: the last part of PATH)")
 	c.Flags().StringVar(&size, "size", "", "disk space to offer, such as 4TB")
 	return c
@@ -87,7 +88,7 @@ func volumeResize(a *cli.App) *cobra.Command {
 			return changeVolume(c.Context(), a, dir, settings.VolumeChange{Do: settings.VolumeResize, Name: args[0], Capacity: capacity})
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().StringVar(&size, "size", "", "disk space to offer, such as 4TB")
 	return c
 }
@@ -101,7 +102,7 @@ func volumeVerb(a *cli.App, do settings.VolumeVerb, short, long string) *cobra.C
 			return changeVolume(c.Context(), a, dir, settings.VolumeChange{Do: do, Name: args[0]})
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	return c
 }
 
@@ -118,7 +119,7 @@ func volumeRemove(a *cli.App) *cobra.Command {
 			return changeVolume(c.Context(), a, dir, settings.VolumeChange{Do: settings.VolumeRemove, Name: args[0], Lost: lost})
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	c.Flags().BoolVar(&lost, "lost", false, "the disk and its shards are permanently lost")
 	return c
 }
@@ -129,7 +130,7 @@ func volumeList(a *cli.App) *cobra.Command {
 		Use: "list", Short: "show the volumes of a node", Args: cli.Exactly(0),
 		Example: "  holdfast node volume list",
 		RunE: func(c *cobra.Command, _ []string) error {
-			if err := NeedDir(dir); err != nil {
+			if err := thisnode.NeedDir(dir); err != nil {
 				return err
 			}
 			s, err := node.Ask(c.Context(), dir)
@@ -144,12 +145,12 @@ func volumeList(a *cli.App) *cobra.Command {
 			return nil
 		},
 	}
-	dirFlag(c, &dir)
+	thisnode.DirFlag(c, &dir)
 	return c
 }
 
 func changeVolume(ctx context.Context, a *cli.App, dir string, ch settings.VolumeChange) error {
-	if err := NeedDir(dir); err != nil {
+	if err := thisnode.NeedDir(dir); err != nil {
 		return err
 	}
 	all, err := node.ChangeVolume(ctx, dir, ch)

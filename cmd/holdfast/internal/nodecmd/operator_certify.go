@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/thisnode"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/node/identity"
@@ -41,7 +42,7 @@ func operatorCertify(a *cli.App) *cobra.Command {
 		},
 	}
 	c.Flags().StringVar(&f.key, "key", "", "the operator's key file")
-	dirFlag(c, &f.dir)
+	thisnode.DirFlag(c, &f.dir)
 	c.Flags().StringVar(&f.out, "out", "", "where to write the certificate")
 	c.Flags().StringVar(&f.zone, "zone", "", "the node's zone: a rack, a site, a provider (default: the zone in the request)")
 	c.Flags().StringVar(&f.life, "for", "", "validity of the certificate, such as 90d (default: one year)")

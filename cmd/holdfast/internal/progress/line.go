@@ -5,7 +5,7 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 )
 
 // TheLine is what a session knows of this machine's way to the nodes.

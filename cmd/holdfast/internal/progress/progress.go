@@ -12,7 +12,7 @@ import (
 	"golang.org/x/term"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 )
 
 // Stage is one bar: how far one part of the work is.

@@ -7,7 +7,7 @@ import (
 	"time"
 	"unicode/utf8"
 
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 )
 
 const (

@@ -11,10 +11,10 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/restorecmd"
-	"holdfast/cmd/holdfast/internal/vaultcmd"
+	"holdfast/cmd/holdfast/internal/vaulttext"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/network/invitation"
 	"holdfast/internal/typed"
@@ -129,7 +129,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 		}
 	}()
 	if !restores {
-		return vaultcmd.Claimed(ctx, a, h, got, ledger.Read, "recover")
+		return vaulttext.Claimed(ctx, a, h, got, ledger.Read, "recover")
 	}
 	a.Vault = got.Profile.Name
 	s, st, err := a.SyncedToRead(ctx)
@@ -137,12 +137,12 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 		return err
 	}
 	defer s.Close()
-	has, err := vaultcmd.ContentOf(ctx, a, s, st)
+	has, err := vaulttext.ContentOf(ctx, a, s, st)
 	if err != nil {
 		return err
 	}
 	got.Standing = st
-	vaultcmd.PrintClaimed(a, got, has, ledger.Read, "recover")
+	vaulttext.PrintClaimed(a, got, has, ledger.Read, "recover")
 	return restorecmd.RestoreIn(ctx, a, s, st, catalog.Latest, f.restore)
 }
 
@@ -199,7 +199,7 @@ func waysIn(ctx context.Context, a *cli.App, f *recoverFlags, s access.Secrets, 
 	case known || s.Kit.Pointer != "":
 		return given, nil
 	case !s.Typed && len(s.Shares) > 0:
-		return nil, guardiancmd.ErrNoAddress()
+		return nil, guarding.ErrNoAddress()
 	case !s.Typed:
 		return nil, exit.Usagef("--bootstrap is needed: the file holds no bootstrap line")
 	default:

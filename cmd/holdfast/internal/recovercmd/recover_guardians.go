@@ -9,7 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/internal/ident"
 	"holdfast/internal/network/invitation"
@@ -43,7 +43,7 @@ func (f *recoverFlags) readLines(a *cli.App) error {
 			_, err = e.Meeting(invitation.Recovery)
 		}
 		if err != nil {
-			return guardiancmd.Explain(fmt.Errorf("--guardian, number %d: %w", i+1, err), askGuardianAgain)
+			return guarding.Explain(fmt.Errorf("--guardian, number %d: %w", i+1, err), askGuardianAgain)
 		}
 		if slices.ContainsFunc(f.lines, func(old invitation.Envelope) bool { return slices.Equal(old.Contents, e.Contents) }) {
 			return exit.Usagef("--guardian: the same line is given twice")
@@ -62,7 +62,7 @@ func (f *recoverFlags) secrets(ctx context.Context, a *cli.App) (access.Secrets,
 	if err != nil {
 		return s, err
 	}
-	m, err := guardiancmd.Machine(a)
+	m, err := guarding.Machine(a)
 	if err != nil {
 		return s, err
 	}
@@ -75,17 +75,17 @@ func (f *recoverFlags) secrets(ctx context.Context, a *cli.App) (access.Secrets,
 			s.Shares = got
 			return s, nil
 		case failed != nil:
-			return s, guardiancmd.Explain(failed, askGuardianAgain)
+			return s, guarding.Explain(failed, askGuardianAgain)
 		case len(got)+open < needed:
 			return s, exit.WithHint(cli.Waiting{Err: fmt.Errorf("the shares of %d guardians are needed, and the command names only %d", needed, len(got)+open)}, exit.Forbidden,
 				"ask another guardian to run holdfast guardian assist; then run the same command with one more --guardian")
-		case !guardiancmd.Asks(a):
+		case !guarding.Asks(a):
 			return s, exit.WithHint(cli.Waiting{Err: fmt.Errorf("%d of %d shares have arrived", len(got), needed)}, exit.Forbidden,
 				"when the guardians have confirmed the words, run the same command again")
 		case first:
 			a.Say("waiting for the guardians; you can press Ctrl-C, and run the same command again later")
 		}
-		if err := guardiancmd.Pause(ctx); err != nil {
+		if err := guarding.Pause(ctx); err != nil {
 			return s, err
 		}
 	}
@@ -132,7 +132,7 @@ func tally(files []guardian.Contribution, asked []invite.Requested) (got []guard
 
 // recoveredBefore returns the vault that the lines have brought to this machine, if there is a target to restore it to.
 func (f *recoverFlags) recoveredBefore(a *cli.App, args []string) (name string, ok bool) {
-	m, err := guardiancmd.Machine(a)
+	m, err := guarding.Machine(a)
 	if err != nil || f.restore.Options.Target == "" {
 		return "", false
 	}
@@ -160,7 +160,7 @@ func (f *recoverFlags) forgetLines(a *cli.App, vault ident.CID) {
 	if len(f.lines) == 0 {
 		return
 	}
-	m, err := guardiancmd.Machine(a)
+	m, err := guarding.Machine(a)
 	if err == nil {
 		err = m.Forget(vault, f.lines...)
 	}

@@ -8,10 +8,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"

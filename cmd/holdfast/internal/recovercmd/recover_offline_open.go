@@ -15,7 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/disks"

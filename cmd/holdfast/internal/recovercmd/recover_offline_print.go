@@ -8,9 +8,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/inspectcmd"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault/catalog"
@@ -101,7 +100,7 @@ func (d *deadDisks) tellProof(snap catalog.Snapshot) {
 func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 	for _, s := range d.Listed() {
 		if !d.JSON {
-			inspectcmd.PrintSnapshot(d.App, s.Snapshot)
+			snaps.PrintSnapshot(d.App, s.Snapshot)
 			if text := doubt(s); text != "" {
 				d.Printf("          %s\n", text)
 			}

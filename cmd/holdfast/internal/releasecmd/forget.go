@@ -10,14 +10,14 @@ import (
 
 	"github.com/spf13/cobra"
 
-	"holdfast/cmd/holdfast/internal/access"
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
-	"holdfast/ledger"
+	"holdfast/internal/vault/newstext"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/forget"
@@ -25,19 +25,8 @@ import (
 	"holdfast/vault/requests"
 )
 
-// ForgetFlags are the flags of `forget`.
-type ForgetFlags struct {
-	filter               catalog.Filter
-	Policy               keep.Policy
-	Within, Tags         []string
-	emptyTag             bool // an empty one of tags keeps the snapshots without tags
-	Apply, prune, dryRun bool
-	hold                 bool
-	Reason, Phrase       string
-}
-
 func ForgetCommand(a *cli.App) *cobra.Command {
-	var f ForgetFlags
+	var f deleting.ForgetFlags
 	var warnRepeated func()
 	c := &cobra.Command{
 		Use: "forget [SNAP...]", Short: "delete snapshots, by ID or by a --keep-* policy", GroupID: cli.GroupMerchant,
@@ -55,13 +44,13 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 			"waiting.",
 		Example: "  holdfast forget --keep-daily 7 --keep-weekly 4 --keep-monthly 12\n  holdfast forget --keep-last 30 --apply\n  holdfast forget --group-by host,tags --keep-within-daily 1m --keep-within-monthly 2y6m\n  holdfast forget 9e07c1aa --apply --reason \"wrong folder\"",
 		RunE: func(c *cobra.Command, args []string) error {
-			f.emptyTag = a.LikeRestic()
+			f.EmptyTag = a.LikeRestic()
 			if err := f.Finish(args); err != nil {
 				return err
 			}
 			warnRepeated()
 			if a.CheckOnly {
-				return CheckedRules{KeepRules{Policy: f.Policy, Hold: f.hold}}
+				return deleting.CheckedRules{deleting.KeepRules{Policy: f.Policy, Hold: f.Hold}}
 			}
 			return runForget(c.Context(), a, args, f)
 		},
@@ -70,61 +59,27 @@ func ForgetCommand(a *cli.App) *cobra.Command {
 	KeepFlags(fl, &f.Policy)
 	fl.StringArrayVar(&f.Within, "keep-within", nil, "keep snapshots made within this `duration` before the newest one: 30d, 6m (months), 2y5m7d")
 	fl.StringArrayVar(&f.Tags, "keep-tag", nil, "keep snapshots with this tag; a,b means both tags")
-	fl.BoolVar(&f.hold, "hold", false, "protect from routine expiry what is kept by its time or tag")
+	fl.BoolVar(&f.Hold, "hold", false, "protect from routine expiry what is kept by its time or tag")
 	fl.BoolVar(&f.Apply, "apply", false, "request the deletion, and carry out what is allowed now (default: only print the list)")
-	fl.BoolVar(&f.prune, "prune", false, "the same as --apply: nodes free the space by themselves")
-	fl.BoolVarP(&f.dryRun, "dry-run", "n", false, "only print the list, even with --apply or --prune")
+	fl.BoolVar(&f.Prune, "prune", false, "the same as --apply: nodes free the space by themselves")
+	fl.BoolVarP(&f.DryRun, "dry-run", "n", false, "only print the list, even with --apply or --prune")
 	fl.StringVar(&f.Reason, "reason", "", "reason shown to the guardians")
 	fl.StringVar(&f.Phrase, "phrase-file", "", "sign the request as the owner: file with the kit or the 24 words; - for standard input")
 	warnRepeated = watchRepeatedRules(a, fl)
 	var filters cobra.Command
-	snaps.FilterFlags(&filters, &f.filter)
+	snaps.FilterFlags(&filters, &f.Filter)
 	filters.Flags().Lookup("host").Shorthand = "" // -H is --keep-hourly
 	fl.AddFlagSet(filters.Flags())
 	return c
 }
 
-// Finish checks the flags and completes the policy.
-func (f *ForgetFlags) Finish(args []string) error {
-	f.Apply = (f.Apply || f.prune) && !f.dryRun
-	for _, text := range f.Within {
-		if err := (*keepSpan)(&f.Policy.Within).Set(text); err != nil {
-			return exit.Usagef("--keep-within: %w", err)
-		}
-	}
-	for _, list := range f.Tags {
-		if names := typed.Names(list); len(names) > 0 { // an empty one is no rule, as of an unset variable
-			f.Policy.Tags = append(f.Policy.Tags, names)
-		} else if list == "" && f.emptyTag {
-			f.Policy.Tags = append(f.Policy.Tags, []string{keep.Untagged})
-		}
-	}
-	for _, n := range []int{f.Policy.Last, f.Policy.Hourly, f.Policy.Daily, f.Policy.Weekly, f.Policy.Monthly, f.Policy.Yearly} {
-		if n < keep.All {
-			return exit.Usagef("--keep-...: %d is not a valid count; -1 keeps all", n)
-		}
-	}
-	filtered := len(f.filter.Devices)+len(f.filter.Hosts)+len(f.filter.Paths)+len(f.filter.Tags) > 0
-	switch {
-	case len(args) == 0 && f.Policy.Empty():
-		return exit.Usagef("name the snapshots to delete, or choose what to keep with --keep-...")
-	case len(args) > 0 && (!f.Policy.Empty() || filtered):
-		return exit.Usagef("named snapshots cannot be combined with --keep-..., --device, --host, --path or --tag")
-	case len(args) > 0 && f.hold:
-		return exit.Usagef("--hold needs --keep-...; to hold named snapshots, use holdfast hold")
-	case len(f.Reason) > ledger.MaxReason:
-		return exit.Usagef("--reason is too long: at most %d bytes", ledger.MaxReason)
-	}
-	return nil
-}
-
-func runForget(ctx context.Context, a *cli.App, args []string, f ForgetFlags) error {
+func runForget(ctx context.Context, a *cli.App, args []string, f deleting.ForgetFlags) error {
 	s, _, err := a.SyncedPromptly(ctx)
 	if err != nil {
 		return err
 	}
 	defer s.Close()
-	choice, err := s.Forget.Choose(ctx, forget.Forget{Refs: args, Filter: f.filter, Policy: f.Policy, Early: f.Phrase != ""})
+	choice, err := s.Forget.Choose(ctx, forget.Forget{Refs: args, Filter: f.Filter, Policy: f.Policy, Early: f.Phrase != ""})
 	if err != nil {
 		return err
 	}
@@ -140,7 +95,7 @@ func runForget(ctx context.Context, a *cli.App, args []string, f ForgetFlags) er
 	} else {
 		PrintChoice(a, choice)
 	}
-	snaps.TellUnmatchedFilter(ctx, s, f.filter, a.Warn)
+	snaps.TellUnmatchedFilter(ctx, s, f.Filter, a.Warn)
 	for _, tags := range f.Policy.UnmatchedTags(choice.Groups) {
 		a.Warn("--keep-tag %q keeps nothing: no snapshot has it", strings.Join(tags, ","))
 	}
@@ -150,18 +105,18 @@ func runForget(ctx context.Context, a *cli.App, args []string, f ForgetFlags) er
 	}
 	warnAskedVersions(ctx, a, s, choice)
 	var unheld error // it ends the command, but stops no deletion of other snapshots
-	if f.hold {
+	if f.Hold {
 		unheld = holdKept(ctx, a, s, choice, !f.Apply)
 	}
 	if !f.Apply {
-		tellPreview(a, choice, f.dryRun)
+		tellPreview(a, choice, f.DryRun)
 		return nil
 	}
-	if err := AskFor(ctx, a, s, choice.Unasked(), f); err != nil {
+	if err := deleting.AskFor(ctx, a, s, choice.Unasked(), f); err != nil {
 		return errors.Join(unheld, err)
 	}
 	if len(args) > 0 {
-		return RunNamed(ctx, a, s, choice)
+		return deleting.RunNamed(ctx, a, s, choice)
 	}
 	return errors.Join(unheld, runPolicy(ctx, a, s, choice))
 }
@@ -207,29 +162,11 @@ func later(c forget.Choice, separator string) string {
 	return text
 }
 
-// RunNamed carries out what has passed for the named snapshots, and not for others beside them.
-func RunNamed(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice) error {
-	var wider []requests.Case
-	err := runAll(ctx, a, s, func(k requests.Case) bool {
-		if k.State == ledger.StatePassed && c.Concerns(k) && !c.Covers(k) {
-			wider = append(wider, k)
-			return false
-		}
-		return c.Concerns(k)
-	})
-	if err != nil || len(wider) == 0 {
-		return err
-	}
-	id := wider[0].ID()[:8]
-	return exit.WithHint(fmt.Errorf("%w: request %s has passed, and also names snapshots that are not named here", ErrWaiting, id), exit.Forbidden,
-		fmt.Sprintf("holdfast release show %s lists them all, and holdfast release run %s deletes them all; to delete only these, veto that request first", id, id))
-}
-
 // runPolicy carries out what has passed of what a policy lets go of, and what earlier
 // requests have freed together. What waits is said, and is no failure: the same command goes
 // on with it on another night.
 func runPolicy(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice) error {
-	waiting, err := carryOut(ctx, a, s, func(k requests.Case) bool {
+	waiting, err := deleting.CarryOut(ctx, a, s, func(k requests.Case) bool {
 		covers := c.Covers(k)
 		if !covers && c.Concerns(k) && k.State.Open() && len(c.Spares(k)) == 0 {
 			a.Say("request %.8s also names snapshots outside this selection, and is not carried out; next: holdfast release show %.8s", k.ID(), k.ID())
@@ -237,7 +174,7 @@ func runPolicy(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choic
 		return covers
 	})
 	if err == nil {
-		err = RunLeftover(ctx, a, s)
+		err = deleting.RunLeftover(ctx, a, s)
 	}
 	if err != nil {
 		return err
@@ -245,39 +182,13 @@ func runPolicy(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choic
 	for _, k := range waiting {
 		a.Say("request %.8s is %s: %s; the same command carries it out when it has passed", k.ID(), k.State, k.Why)
 		if k.NeedsAttention() {
-			a.Say("%s; %s", newscmd.WaitsFor(k, s.Charter()), newscmd.ForErr(a, newscmd.WhoMayVeto(k, s.Charter())))
+			a.Say("%s; %s", newstext.WaitsFor(k, s.Charter()), announce.ForErr(a, newstext.WhoMayVeto(k, s.Charter())))
 		}
 	}
 	if text := later(c, ""); text != "" {
 		a.Say("%s", text)
 	}
 	return nil
-}
-
-// AskFor makes the requests for what nobody has asked for yet.
-func AskFor(ctx context.Context, a *cli.App, s *vault.Session, leave []catalog.Snapshot, f ForgetFlags) error {
-	if len(leave) == 0 {
-		return nil
-	}
-	owner, err := access.OwnerOf(a, s, f.Phrase)
-	if err != nil {
-		return err
-	}
-	asked, err := s.Requests.Request(ctx, leave, f.Reason, owner)
-	for _, one := range asked {
-		if a.JSON {
-			a.Emit(requestMessage{Request: one.Request.Hex(), Kind: one.Kind, Snapshots: one.Targets, Members: one.Kept})
-			continue
-		}
-		a.Say("asked to delete %s: request %.8s, stored by %s", prose.Plural(one.Targets, "snapshot"), one.Request.Hex(), prose.Plural(one.Kept, a.ErrWords("member", "operator")))
-	}
-	if errors.Is(err, requests.ErrNeedsOwner) {
-		return exit.WithHint(err, exit.NoRight, "add --phrase-file to request it as the owner, which starts the cooling-off period; for a nightly job, "+hintAppoint)
-	}
-	if errors.Is(err, requests.ErrHeld) {
-		return exit.WithHint(err, exit.Forbidden, "nothing can delete it before then; holdfast hold list shows all holds")
-	}
-	return err
 }
 
 // PrintChoice lists each snapshot under the heading of its source. Those without a known source come

@@ -9,7 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/internal/typed"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/vault/keep"
 )
 
@@ -28,7 +28,7 @@ func KeepFlags(fl *pflag.FlagSet, p *keep.Policy) {
 		{"yearly", "y", "year", &p.Yearly, &p.WithinYearly},
 	} {
 		fl.VarP((*keepCount)(r.count), "keep-"+r.name, r.letter, "keep the newest of each of the last N "+r.period+"s that have one")
-		fl.Var((*keepSpan)(r.within), "keep-within-"+r.name, "keep the newest of each "+r.period+" within this time before the newest snapshot")
+		fl.Var((*deleting.KeepSpan)(r.within), "keep-within-"+r.name, "keep the newest of each "+r.period+" within this time before the newest snapshot")
 	}
 	fl.VarP(&keepGrouping{by: &p.By}, "group-by", "g", "apply the policy separately by host, paths or tags; '' for none; devices always stay apart (default host,paths)")
 }
@@ -84,26 +84,6 @@ func (n *keepCount) Set(text string) error {
 	} else {
 		*n = max(*n, keepCount(count))
 	}
-	return err
-}
-
-// keepSpan is a duration in which 6m is six months. Repeated, it takes the longer one.
-type keepSpan time.Duration
-
-// Type is what help calls the value.
-func (d *keepSpan) Type() string { return "duration" }
-
-func (d *keepSpan) String() string {
-	if *d == 0 {
-		return ""
-	}
-	return time.Duration(*d).String()
-}
-
-// Set reads what was typed.
-func (d *keepSpan) Set(text string) error {
-	span, err := typed.ParseDuration(text, typed.Months)
-	*d = max(*d, keepSpan(span))
 	return err
 }
 

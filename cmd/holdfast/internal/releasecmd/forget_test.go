@@ -10,6 +10,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/releasecmd"
 	"holdfast/cmd/holdfast/internal/shoptest"
@@ -23,12 +24,12 @@ import (
 // go of nearly everything.
 func TestForgetWithoutTag(t *testing.T) {
 	for _, tag := range []string{"", " ", ","} {
-		f := releasecmd.ForgetFlags{Tags: []string{tag}}
+		f := deleting.ForgetFlags{Tags: []string{tag}}
 		if err := f.Finish(nil); err == nil {
 			t.Errorf("--keep-tag %q is a policy: %+v", tag, f.Policy)
 		}
 	}
-	f := releasecmd.ForgetFlags{Tags: []string{"", "yearly"}}
+	f := deleting.ForgetFlags{Tags: []string{"", "yearly"}}
 	if err := f.Finish(nil); err != nil || len(f.Policy.Tags) != 1 {
 		t.Errorf("%+v, %v", f.Policy, err)
 	}
@@ -58,7 +59,7 @@ func TestForgetRowsFollowTheirSource(t *testing.T) {
 }
 
 func TestRepeatedRuleKeepsMost(t *testing.T) {
-	f := releasecmd.ForgetFlags{Within: []string{"1h", "3h", "2h"}}
+	f := deleting.ForgetFlags{Within: []string{"1h", "3h", "2h"}}
 	var fl pflag.FlagSet
 	releasecmd.KeepFlags(&fl, &f.Policy)
 	err := fl.Parse(strings.Fields("-l 1 -l 9 -l 0 -d unlimited -d 3 -w 3 -w -1 --keep-within-daily 5h --keep-within-daily 1h"))

@@ -9,9 +9,10 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -22,8 +23,6 @@ import (
 
 // longestHold catches a mistyped year, since a hold cannot be shortened.
 const longestHold = 100 * 366 * 24 * time.Hour
-
-const HintUpgrade = "holdfast vault change --upgrade --phrase-file FILE"
 
 type holdFlags struct {
 	filter catalog.Filter
@@ -117,7 +116,7 @@ func hold(ctx context.Context, a *cli.App, refs []string, f holdFlags) error {
 func explainHold(err error) error {
 	switch {
 	case errors.Is(err, vault.ErrNoHolds):
-		return exit.WithHint(err, exit.Forbidden, "upgrade the vault, then repeat this command: "+HintUpgrade)
+		return exit.WithHint(err, exit.Forbidden, "upgrade the vault, then repeat this command: "+deleting.HintUpgrade)
 	case errors.Is(err, ledger.ErrSetting):
 		return exit.WithHint(err, exit.Forbidden, "leave out --strict, or raise the limit: holdfast vault change --strict-holds TIME --phrase-file FILE")
 	case errors.Is(err, ledger.ErrReleasing):

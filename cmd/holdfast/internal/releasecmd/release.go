@@ -1,16 +1,14 @@
 package releasecmd
 
 import (
-	"fmt"
-	"strings"
-
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/deleting"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault/devices"
 	"holdfast/vault/requests"
@@ -33,10 +31,10 @@ func releaseList(a *cli.App) *cobra.Command {
 		Use: "list", Short: "list open requests and completed deletions", Args: cli.Exactly(0),
 		Example: "  holdfast release list\n  holdfast release list --all\n  holdfast release list --phrase-file kit.txt",
 		RunE: func(c *cobra.Command, _ []string) error {
-			return inDocket(c.Context(), a, f, func(d openDocket) error {
+			return inDocket(c.Context(), a, f, func(d deleting.OpenDocket) error {
 				cases, err := d.AllCases(c.Context())
 				if err == nil {
-					PrintCases(a, cases, d.charter, all)
+					PrintCases(a, cases, d.Charter, all)
 				}
 				return err
 			})
@@ -55,7 +53,7 @@ func PrintCases(a *cli.App, cases []requests.Case, ch ledger.Charter, all bool) 
 			open++
 		}
 		if all || k.State.Open() || k.State == ledger.StateCertified {
-			printCase(a, k, ch)
+			deleting.PrintCase(a, k, ch)
 		}
 	}
 	if open == 0 {
@@ -65,38 +63,18 @@ func PrintCases(a *cli.App, cases []requests.Case, ch ledger.Charter, all bool) 
 	a.Say("%s open; next: holdfast release show REQUEST", prose.Plural(open, "request"))
 }
 
-func printCase(a *cli.App, k requests.Case, ch ledger.Charter) {
-	if a.JSON {
-		a.Emit(CaseMessageOf(k, ch))
-		return
-	}
-	why := ""
-	if k.Why != "" {
-		why = "  (" + newscmd.ForOut(a, k.Why) + ")"
-	}
-	if all := newscmd.Wanted(k, ch); len(all) > 0 {
-		why += "  changes: " + strings.Join(all, ", ")
-	}
-	if k.Request.Reason != "" { // last and quoted, so that it cannot pose as a change
-		why += fmt.Sprintf("  reason: %q", k.Request.Reason)
-	}
-	// The bar keeps a long reason from posing as one of the facts below it.
-	a.PrintFolded(underLine+"| ", fmt.Sprintf("%s  %-9s  %-14s  asked for by %s at %s%s", k.ID()[:8], k.State, newscmd.ForOut(a, newscmd.Subject(k)),
-		newscmd.ForOut(a, newscmd.Asker(k, ch)), typed.FormatTime(ledger.Time(k.Request.Clock)), why))
-}
-
 func releaseShow(a *cli.App) *cobra.Command {
 	var f access.VisitorFlags
 	c := &cobra.Command{
 		Use: "show REQUEST", Short: "show what a request would do, its approvals, and what it still needs", Args: cli.Exactly(1),
 		Example: "  holdfast release show 1a2b3c4d",
 		RunE: func(c *cobra.Command, args []string) error {
-			return atCase(c.Context(), a, f, args[0], func(d openDocket, k requests.Case) error {
+			return atCase(c.Context(), a, f, args[0], func(d deleting.OpenDocket, k requests.Case) error {
 				var unfinished []devices.Unfinished
-				if d.session != nil {
-					unfinished = devices.UnfinishedEntries(c.Context(), d.session.Replica)
+				if d.Session != nil {
+					unfinished = devices.UnfinishedEntries(c.Context(), d.Session.Replica)
 				}
-				ShowCase(a, k, d.charter, d.facts(c.Context(), k)[0], unfinished)
+				ShowCase(a, k, d.Charter, d.Facts(c.Context(), k)[0], unfinished)
 				return nil
 			})
 		},
@@ -107,22 +85,22 @@ func releaseShow(a *cli.App) *cobra.Command {
 
 func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unfinished []devices.Unfinished) {
 	if a.JSON {
-		m := CaseMessageOf(k, ch)
-		m.Facts = factsObjectOf(k, f)
-		a.Emit(shownCaseMessage{m, UnfinishedOf(unfinished)})
+		m := deleting.CaseMessageOf(k, ch)
+		m.Facts = deleting.FactsObjectOf(k, f)
+		a.Emit(shownCaseMessage{m, deleting.UnfinishedOf(unfinished)})
 		return
 	}
-	a.Printf("request %s\n%s, asked for by %s at %s\n", k.ID(), newscmd.Subject(k), newscmd.Asker(k, ch), typed.FormatTime(ledger.Time(k.Request.Clock)))
+	a.Printf("request %s\n%s, asked for by %s at %s\n", k.ID(), newstext.Subject(k), newstext.Asker(k, ch), typed.FormatTime(ledger.Time(k.Request.Clock)))
 	if k.Request.Reason != "" {
 		a.Printf("reason: %s (as the requester claims)\n", k.Request.Reason)
 	}
 	for _, t := range k.Request.Targets {
 		a.Printf("  snapshot %.8s\n", t.Hex())
 	}
-	for _, change := range newscmd.Wanted(k, ch) {
+	for _, change := range newstext.Wanted(k, ch) {
 		a.Printf("  %s\n", change)
 	}
-	printFacts(a, "", k, ch, f)
+	deleting.PrintFacts(a, "", k, ch, f)
 	a.Printf("state: %s", k.State)
 	if k.Why != "" {
 		a.Printf(" (%s)", k.Why)
@@ -146,8 +124,8 @@ func ShowCase(a *cli.App, k requests.Case, ch ledger.Charter, f visit.Facts, unf
 	if k.Request.Kind != ledger.RequestCharter && (k.State.Open() || k.State == ledger.StateCertified) {
 		printUnfinished(a, unfinished)
 	}
-	printNext(a, "", k, ch, f)
+	deleting.PrintNext(a, "", k, ch, f)
 	if k.State.Open() {
-		a.Say("%s", newscmd.WhoMayVeto(k, ch))
+		a.Say("%s", newstext.WhoMayVeto(k, ch))
 	}
 }

@@ -1,20 +1,15 @@
 package releasecmd
 
 import (
-	"context"
-	"errors"
 	"fmt"
 
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault"
-	"holdfast/vault/carry"
 	"holdfast/vault/requests"
 )
 
@@ -43,105 +38,17 @@ func releaseRun(a *cli.App) *cobra.Command {
 						"see what is still deleted: holdfast release show "+k.ID()[:8])
 				}
 				if !k.State.Open() && k.State != ledger.StateCertified {
-					return exit.WithHint(waitsFor(k), exit.Forbidden, "the request has failed; make a new one")
+					return exit.WithHint(deleting.WaitsFor(k), exit.Forbidden, "the request has failed; make a new one")
 				}
 				named[k.Request.CID()] = true
 			}
 			if len(args) > 0 {
-				return runAll(c.Context(), a, s, func(k requests.Case) bool { return named[k.Request.CID()] })
+				return deleting.RunAll(c.Context(), a, s, func(k requests.Case) bool { return named[k.Request.CID()] })
 			}
-			if err := RunLeftover(c.Context(), a, s); err != nil {
+			if err := deleting.RunLeftover(c.Context(), a, s); err != nil {
 				return err
 			}
-			return runAll(c.Context(), a, s, func(k requests.Case) bool { return k.State != ledger.StateCertified })
+			return deleting.RunAll(c.Context(), a, s, func(k requests.Case) bool { return k.State != ledger.StateCertified })
 		},
 	}
-}
-
-// RunLeftover releases what requests that were carried out have freed together.
-func RunLeftover(ctx context.Context, a *cli.App, s *vault.Session) error {
-	cases, err := s.Requests.Cases(ctx)
-	if err != nil {
-		return err
-	}
-	k, ok := requests.Leftover(cases)
-	if !ok {
-		return nil
-	}
-	done, err := s.Requests.CarryOut(ctx, k)
-	if a.JSON {
-		printCarried(a, done, k)
-	} else if len(done.Releases) > 0 {
-		a.Printf("%s that earlier requests have freed together\n", a.OutWords("released "+prose.Plural(done.Segments, "segment"), "deleted the data"))
-	}
-	return err
-}
-
-// ErrWaiting says that something that was asked for is not allowed, or not yet.
-var ErrWaiting = errors.New("not deleted")
-
-// runAll carries out the requests that have passed, of those that are meant. What others
-// wait for is an error.
-func runAll(ctx context.Context, a *cli.App, s *vault.Session, meant func(requests.Case) bool) error {
-	waiting, err := carryOut(ctx, a, s, meant)
-	if err != nil || len(waiting) == 0 {
-		return err
-	}
-	k, ch := waiting[0], s.Charter()
-	state := cli.Waiting{Err: waitsFor(k), Text: fmt.Sprintf("deletion requested (%.8s); %s", k.ID(), newscmd.ForErr(a, newscmd.WaitsFor(k, ch)))}
-	return exit.WithHint(state, exit.Forbidden, "run the same command again when the request has passed; "+newscmd.ForErr(a, newscmd.WhoMayVeto(k, ch)))
-}
-
-// carryOut carries out the requests that have passed, of those that are meant, and returns
-// those that wait. One that fails does not keep the others from being carried out.
-func carryOut(ctx context.Context, a *cli.App, s *vault.Session, meant func(requests.Case) bool) (waiting []requests.Case, err error) {
-	cases, err := s.Requests.Cases(ctx)
-	if err != nil {
-		return nil, err
-	}
-	for _, k := range cases {
-		switch {
-		case !meant(k) || k.Request.Kind == ledger.RequestCharter:
-		case k.Due():
-			if failed := carry.PassHoldsBefore(ctx, s, k); failed != nil {
-				err = errors.Join(err, fmt.Errorf("carry out request %.8s: %w", k.ID(), failed))
-				continue
-			}
-			done, failed := s.Requests.CarryOut(ctx, k)
-			printCarried(a, done, k)
-			if err = errors.Join(err, failed); ctx.Err() != nil {
-				return waiting, err
-			}
-		case k.State.Open():
-			printCase(a, k, s.Charter())
-			waiting = append(waiting, k)
-		}
-	}
-	return waiting, err
-}
-
-// waitsFor says why a request is not carried out.
-func waitsFor(k requests.Case) error {
-	return fmt.Errorf("%w: request %.8s is %s: %s", ErrWaiting, k.ID(), k.State, k.Why)
-}
-
-func printCarried(a *cli.App, done requests.Carried, k requests.Case) {
-	if len(done.Releases) == 0 {
-		return
-	}
-	if a.JSON {
-		releases := []string{}
-		for _, id := range done.Releases {
-			releases = append(releases, id.Hex())
-		}
-		a.Emit(releasedMessage{Request: done.Request.Hex(), Snapshots: len(k.Request.Targets), Segments: done.Segments, SegmentsKept: done.Kept, Releases: releases})
-		return
-	}
-	snapshots := prose.Plural(len(k.Request.Targets), "snapshot")
-	a.Printf("%s by request %.8s\n", a.OutWords("released "+snapshots+" and "+prose.Plural(done.Segments, "segment"), "moved "+snapshots+" to the trash"), done.Request.Hex())
-	if len(k.Deleting()) > 0 {
-		a.Say("this request had already deleted the snapshots, and their trash period does not restart: see holdfast trash list")
-		return
-	}
-	a.Say("%s", newscmd.ForErr(a, "nodes keep the data until the trash period ends; to bring it back: holdfast release undo "+done.Request.Hex()[:8]))
 }

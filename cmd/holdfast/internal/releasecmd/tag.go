@@ -12,11 +12,11 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -141,7 +141,7 @@ func warnRequested(ctx context.Context, a *cli.App, s *vault.Session, tagged []c
 		named := slices.DeleteFunc(slices.Clone(k.Request.Targets), func(t ident.CID) bool { return !chosen[t] })
 		if k.State.Open() && len(named) > 0 && slices.Contains(kinds, k.Request.Kind) {
 			a.Warn("request %.8s asks to delete %d of these snapshots, such as %.8s, and %s does not stop it; %s",
-				k.ID(), len(named), named[0].Hex(), added, newscmd.WhoMayVeto(k, s.Charter()))
+				k.ID(), len(named), named[0].Hex(), added, newstext.WhoMayVeto(k, s.Charter()))
 		}
 	}
 }

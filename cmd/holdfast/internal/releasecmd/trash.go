@@ -10,9 +10,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/vault"
@@ -161,7 +162,7 @@ func printTrashed(a *cli.App, x requests.Trashed, snap catalog.Snapshot) {
 	if !x.Unknown {
 		until = "until " + typed.FormatTime(x.Until)
 	}
-	a.PrintFolded(underLine, fmt.Sprintf("%.8s  %sdeleted by request %.8s; %s", x.Entry.Hex(), what, x.Request.Hex(), until))
+	a.PrintFolded(deleting.UnderLine, fmt.Sprintf("%.8s  %sdeleted by request %.8s; %s", x.Entry.Hex(), what, x.Request.Hex(), until))
 }
 
 func trashUndo(a *cli.App) *cobra.Command {
@@ -213,35 +214,9 @@ func undoTrash(ctx context.Context, a *cli.App, t openTrash, refs []string) erro
 		return doubt
 	}
 	back, err := t.takeBack(ctx, entries)
-	PrintTakenBack(a, back)
+	deleting.PrintTakenBack(a, back)
 	if len(back) > 0 && !a.JSON {
-		sayAfterUndo(a)
+		deleting.SayAfterUndo(a)
 	}
-	return cmp.Or(WhoMayUndo(err), doubt)
-}
-
-// WhoMayUndo gives a refusal the hint that fits an undo.
-func WhoMayUndo(err error) error {
-	if !errors.Is(err, requests.ErrNoSay) {
-		return err
-	}
-	return exit.WithHint(errors.New("this device or key may not undo a deletion"), exit.NoRight, "use a device with full rights, the kit (--phrase-file FILE), or a guardian's key (--key FILE)")
-}
-
-// takenBackMessage is printed by trash undo and restore --from-trash for each snapshot that is back.
-type takenBackMessage struct {
-	ID      string `json:"id"`
-	ShortID string `json:"short_id"`
-}
-
-func (takenBackMessage) MessageType() string { return "taken_back" }
-
-func PrintTakenBack(a *cli.App, back []ident.CID) {
-	for _, id := range back {
-		if a.JSON {
-			a.Emit(takenBackMessage{ID: id.Hex(), ShortID: id.Hex()[:8]})
-		} else {
-			a.Printf("snapshot %.8s is back from the trash\n", id.Hex())
-		}
-	}
+	return cmp.Or(deleting.WhoMayUndo(err), doubt)
 }

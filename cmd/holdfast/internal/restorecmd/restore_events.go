@@ -5,8 +5,8 @@ import (
 	"fmt"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault/catalog"

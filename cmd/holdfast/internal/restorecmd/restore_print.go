@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault/snapshot"
 )

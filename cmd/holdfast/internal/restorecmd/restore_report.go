@@ -7,10 +7,10 @@ import (
 	"path/filepath"
 	"slices"
 
-	"holdfast/cmd/holdfast/internal/backupcmd"
+	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
@@ -50,7 +50,7 @@ func newReport(a *cli.App, f RestoreFlags) *report {
 	r := &report{app: a, target: f.Options.Target, whole: f.ReportAll, states: map[fileState]int64{}}
 	switch {
 	case f.Report != "" || f.Options.DryRun: // a dry run has no --report
-		r.file = restore.ReportAt(f.Report, r.target, backupcmd.HoldsSecret)
+		r.file = restore.ReportAt(f.Report, r.target, backupflags.HoldsSecret)
 	case f.ReportAll:
 		r.file = restore.ReportIn(r.target, restore.ReportName)
 	default:

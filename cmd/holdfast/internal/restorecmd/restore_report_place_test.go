@@ -7,7 +7,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/cmd/holdfast/internal/backupcmd"
+	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/exit"
@@ -26,7 +26,7 @@ func TestReportReplacesNoSecret(t *testing.T) {
 	kit := local.Kit{}.Text()
 	for text, secret := range map[string]bool{kit: true, typed.Embed(kit): true, s.Read(s.Path("key")): true, "an old log": false,
 		`{"message_type":"share","share":"x"}`: true, `{"message_type":"file","path":"share"}`: false} {
-		r := restore.ReportAt(s.Path("file"), s.Path("out"), backupcmd.HoldsSecret)
+		r := restore.ReportAt(s.Path("file"), s.Path("out"), backupflags.HoldsSecret)
 		s.Must(os.WriteFile(r.Path, []byte(text), 0o600))
 		err := errors.Join(r.Begin(), r.Start(), r.Close())
 		if kept := s.Read(r.Path) == text; kept != secret || (err != nil) != secret {

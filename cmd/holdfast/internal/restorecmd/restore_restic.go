@@ -3,9 +3,10 @@ package restorecmd
 import (
 	"github.com/spf13/pflag"
 
-	"holdfast/cmd/holdfast/internal/backupcmd"
+	"holdfast/cmd/holdfast/internal/backupflags"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/vault/snapshot"
 )
 
@@ -20,11 +21,11 @@ func (m *morePatterns) add(fl *pflag.FlagSet, name string) {
 
 // load adds the patterns of the files to exact and to m.folded.
 func (m *morePatterns) load(a *cli.App, name string, exact *[]string) error {
-	more, err := backupcmd.ReadPatterns(a, name+"-file", m.files...)
+	more, err := backupflags.ReadPatterns(a, name+"-file", m.files...)
 	if err != nil {
 		return err
 	}
-	folded, err := backupcmd.ReadPatterns(a, "i"+name+"-file", m.foldedFiles...)
+	folded, err := backupflags.ReadPatterns(a, "i"+name+"-file", m.foldedFiles...)
 	*exact, m.folded = append(*exact, more...), append(m.folded, folded...)
 	return err
 }
@@ -53,11 +54,11 @@ func (f *RestoreFlags) readRestic(a *cli.App) error {
 func tellRestored(a *cli.App, e snapshot.Event) {
 	switch e.Action {
 	case snapshot.Done:
-		backupcmd.TellRestored(a, "restored", e.Path, e.Size)
+		snaps.TellRestored(a, "restored", e.Path, e.Size)
 	case snapshot.Unchanged:
-		backupcmd.TellRestored(a, "unchanged", e.Path, e.Size)
+		snaps.TellRestored(a, "unchanged", e.Path, e.Size)
 	case snapshot.Deleted:
-		backupcmd.TellRestored(a, "deleted", e.Path, e.Size)
+		snaps.TellRestored(a, "deleted", e.Path, e.Size)
 	default:
 	}
 }

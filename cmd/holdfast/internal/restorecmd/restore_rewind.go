@@ -7,10 +7,10 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/access"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/releasecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/restore"
@@ -80,11 +80,11 @@ func (r *Restoring) undoDeletion(ctx context.Context, s *vault.Session, trash re
 		entries = append(entries, snap.Link.CID)
 	}
 	back, err := s.Requests.TakeBack(ctx, entries, key)
-	releasecmd.PrintTakenBack(r.App, back)
+	deleting.PrintTakenBack(r.App, back)
 	if len(back) > 0 {
 		r.Say("the deletion of %s is undone, even if this restore fails; to delete again, run holdfast forget SNAP --apply", prose.Plural(len(back), "snapshot"))
 	}
-	return releasecmd.WhoMayUndo(err)
+	return deleting.WhoMayUndo(err)
 }
 
 func (r *Restoring) tellTrashed(wanted []catalog.Snapshot) {

@@ -43,7 +43,8 @@ func commands(a *cli.App) []*cobra.Command {
 	merchant = append(merchant, jobcmd.RunCommand(a), jobcmd.ConfigCommand(a), jobcmd.ScheduleCommand(a))
 	merchant = append(merchant, inspectcmd.FindCommand(a), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))
 	merchant = append(merchant, carrycmd.CompactCommand(a), setupcmd.Command(a))
-	merchant = append(merchant, servecmd.ServeCommand(a), servecmd.S3Command(a), bucketcmd.Command(a), ipfscmd.Command(a), ipfscmd.ExportCommand(a))
+	merchant = append(merchant, servecmd.ServeCommand(a), servecmd.S3Command(a), bucketcmd.Command(a),
+		ipfscmd.Command(a, servecmd.TokenCommand(a), servecmd.IPFSServiceCommand(a)), ipfscmd.ExportCommand(a))
 	merchant = append(merchant, resticCommands(a)...)
 	for _, c := range merchant {
 		c.PersistentFlags().StringVar(&a.Vault, "vault", "", "name or ID of the vault (default: the only vault on this machine)")

@@ -10,7 +10,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/jobcmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault/catalog"

@@ -15,10 +15,11 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/inspectcmd"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/nodecmd"
 	"holdfast/cmd/holdfast/internal/releasecmd"
 	"holdfast/cmd/holdfast/internal/restorecmd"
+	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/cmd/holdfast/internal/statuscmd"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/cmd/holdfast/internal/watchcmd"
@@ -97,9 +98,9 @@ func screens() map[string]any {
 	return map[string]any{
 		"vault create":     vaultcmd.ShowPlan,
 		"vault created":    vaultcmd.Created,
-		"guardians":        guardiancmd.PrintGuardians,
+		"guardians":        guarding.PrintGuardians,
 		"guardians' words": guardiancmd.PrintGuardianList,
-		"shares":           guardiancmd.PrintShares,
+		"shares":           guarding.PrintShares,
 		"release list":     releasecmd.PrintCases,
 		"release show":     releasecmd.ShowCase,
 		"who has spoken":   statuscmd.PrintHeard,
@@ -112,7 +113,7 @@ func screens() map[string]any {
 		"drills":           statuscmd.PrintDrillAlarms,
 		"what if":          statuscmd.PrintLoss,
 		"devices":          vaultcmd.PrintDevice,
-		"snapshots":        inspectcmd.PrintSnapshot,
+		"snapshots":        snaps.PrintSnapshot,
 		"failures":         restorecmd.PrintFailures,
 		"node status":      nodecmd.PrintNode,
 		"node standing":    nodecmd.PrintStanding,

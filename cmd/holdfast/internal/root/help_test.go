@@ -7,7 +7,7 @@ import (
 	"testing"
 
 	"holdfast/cmd/holdfast/internal/clitest"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 )
 
 func helpOf(t *testing.T, args ...string) string {

@@ -12,7 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 )
 
 type timesMessage struct {

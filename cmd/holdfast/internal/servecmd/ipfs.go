@@ -9,7 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 	"holdfast/internal/gateway/ipfs"
 	"holdfast/internal/gateway/ipfs/dag"

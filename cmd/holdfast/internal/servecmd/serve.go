@@ -11,17 +11,10 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
-)
-
-const (
-	// SoftMemory leaves room below 400 MB for the program, the table's mapped pages and buffers outside the heap.
-	SoftMemory = 256 << 20
-	// stopTime is a little less than a service gets before it is killed.
-	stopTime = 25 * time.Second
 )
 
 // ServeCommand returns holdfast serve.
@@ -63,7 +56,7 @@ func (p *process) lasting(c *cobra.Command) {
 
 func (p *process) flags(c *cobra.Command) {
 	p.lasting(c)
-	cli.SpanFlag(c, &p.stop, "stop-timeout", stopTime, "how long a stop waits for running requests and the last commit")
+	cli.SpanFlag(c, &p.stop, "stop-timeout", gateways.StopTime, "how long a stop waits for running requests and the last commit")
 	c.Flags().BoolVar(&p.takeOver, "take-over", false, "replace the gateway that writes now; needs the recovery words")
 	c.Flags().StringVar(&p.phrase, "phrase-file", "", "with --take-over: file with the kit or the 24 words; - for standard input")
 	c.Flags().StringVar(&p.at, "at", "", "with --take-over: go on from the state at this `time`, if the newest one is unusable; later writes are dropped")
@@ -104,7 +97,7 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	if err != nil {
 		return err
 	}
-	cli.LimitMemory(SoftMemory)
+	cli.LimitMemory(gateways.SoftMemory)
 	defer shell.OutliveOutput()()
 	t := &teller{a: a, takesOver: p.takeOver}
 	c.Opened, c.Changed = t.opened, t.changed

@@ -229,7 +229,7 @@ func (in *installation) rehearse(ctx context.Context, a *cli.App, c gateway.Conf
 	if err == nil {
 		_, err = g.Start(ctx, opened...)
 	}
-	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), stopTime)
+	stopping, cancel := context.WithTimeout(context.WithoutCancel(ctx), gateways.StopTime)
 	defer cancel()
 	_ = g.Close(stopping) // the service commits what is left
 	return opened, g.ReadOnly(), err

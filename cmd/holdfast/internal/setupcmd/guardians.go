@@ -9,7 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/internal/vault/invite"
 	"holdfast/vault/guardian"
 )
@@ -32,7 +32,7 @@ func (s *session) askGuardians(ctx context.Context) ([]guardian.Public, error) {
 	if names, err = s.awaitInvited(ctx, names); err != nil || len(names) == 0 {
 		return files, err
 	}
-	invited, err := guardiancmd.GuardiansOf(names)
+	invited, err := guarding.GuardiansOf(names)
 	return slices.Concat(invited, files), err
 }
 
@@ -44,8 +44,8 @@ func (s *session) askWhom(ctx context.Context) (names []string, files []guardian
 			if text == "" {
 				return nil
 			}
-			if guardiancmd.IsPath(text) {
-				one, err := guardiancmd.GuardiansOf([]string{typedPath(text)})
+			if guarding.IsPath(text) {
+				one, err := guarding.GuardiansOf([]string{typedPath(text)})
 				files = append(files, one...)
 				return err
 			}
@@ -77,7 +77,7 @@ func (s *session) askAboutEach(ctx context.Context, earlier []string) (names []s
 
 // inviteOne returns the name as the invitation has it.
 func (s *session) inviteOne(ctx context.Context, name string) (string, error) {
-	i, err := guardiancmd.Invite(ctx, s.App, s.machine(), invite.Terms{Name: name, Vault: s.name, Bootstrap: s.offer.Bootstrap})
+	i, err := guarding.Invite(ctx, s.App, s.machine(), invite.Terms{Name: name, Vault: s.name, Bootstrap: s.offer.Bootstrap})
 	if err == nil && i.State == invite.Waiting {
 		s.say("Send this line to %s, who gives it to holdfast guardian accept CODE:", i.Name)
 		s.line("\n%s\n", i.Line)
@@ -122,17 +122,17 @@ func (s *session) verifyInvited(ctx context.Context, names []string) (verified, 
 			continue
 		}
 		if i.State == invite.Answered || i.State == invite.Contested {
-			now, err := guardiancmd.Verify(ctx, s.App, s.machine(), i.Name, "")
+			now, err := guarding.Verify(ctx, s.App, s.machine(), i.Name, "")
 			switch {
 			case err == nil:
 				i = now
-			case guardiancmd.Declined(err):
+			case guarding.Declined(err):
 				s.say("%v.", err)
 			default:
 				return nil, nil, err
 			}
 		}
-		s.say("%s", guardiancmd.Standing(i))
+		s.say("%s", guarding.Standing(i))
 		if i.State == invite.Verified {
 			verified = append(verified, i.Name)
 		} else {
@@ -155,9 +155,9 @@ func (s *session) tellGuardians(ctx context.Context) {
 	if s.start != startNew {
 		p, _ := s.home.Load(s.name) // the next step reports a damaged profile
 		first, _ := p.FirstCharter()
-		people = guardiancmd.Serving(first)
+		people = guarding.Serving(first)
 	}
-	if untold := guardiancmd.Appointed(ctx, s.App, s.name, people); len(untold) < len(people) && s.start != startExisting {
+	if untold := guarding.Appointed(ctx, s.App, s.name, people); len(untold) < len(people) && s.start != startExisting {
 		s.todo("tell_guardians", "Ask each invited guardian to run holdfast guardian requests once. It finds the vault; their cards are only a fallback.")
 	}
 }

@@ -3,8 +3,8 @@ package setupcmd
 import (
 	"time"
 
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/app/setup"
+	"holdfast/internal/format/prose"
 	"holdfast/vault/jobs"
 )
 

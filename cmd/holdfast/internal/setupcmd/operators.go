@@ -8,8 +8,8 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/app/setup"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/node/nodehost"
 	"holdfast/internal/node/site"

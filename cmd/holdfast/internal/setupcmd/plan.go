@@ -10,7 +10,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/internal/app/setup"
 	"holdfast/internal/ident"
@@ -73,10 +73,10 @@ func (s *session) read(ctx context.Context, paths []string) (err error) {
 	if s.addrs, err = s.Addresses(s.bootstrap); err != nil {
 		return err
 	}
-	if s.people, err = guardiancmd.GuardiansOf(s.guardians); err != nil {
+	if s.people, err = guarding.GuardiansOf(s.guardians); err != nil {
 		return err
 	}
-	s.pages, err = guardiancmd.LanguageOf(s.language)
+	s.pages, err = guarding.LanguageOf(s.language)
 	return err
 }
 

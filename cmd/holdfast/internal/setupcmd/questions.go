@@ -12,7 +12,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/watchcmd"
+	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/internal/notify"
 	"holdfast/vault/guardian"
 	"holdfast/vault/jobs"
@@ -98,8 +98,8 @@ func (s *session) checkAnswerable() error {
 // checkAdditions finds out early whether holdfast.toml can take what the flags ask for.
 func (s *session) checkAdditions() (err error) {
 	d := s.draft
-	if have := watchcmd.RoutesOf(jobs.Setup{File: d.File, Notify: d.Notify}); len(have) > 0 {
-		if len(watchcmd.AddRoutes(have, s.tell.Routes(watchcmd.ShellFor(d.File)))) > len(have) {
+	if have := notifying.RoutesOf(jobs.Setup{File: d.File, Notify: d.Notify}); len(have) > 0 {
+		if len(notifying.AddRoutes(have, s.tell.Routes(notifying.ShellFor(d.File)))) > len(have) {
 			return exit.WithHint(fmt.Errorf("%s says already who is told", d.File), exit.Usage, "leave out --mail, --webhook and --exec, or edit its [notify] table")
 		}
 	} else if s.tell.HasRoute() {

@@ -7,7 +7,7 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/shell"
 	"holdfast/ledger"

@@ -10,10 +10,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/jobcmd"
+	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/unattended"
-	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/internal/app/setup"
 	"holdfast/internal/notify"
 	"holdfast/vault/local"
@@ -77,7 +77,7 @@ func (f *flags) define(c *cobra.Command) {
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file with one address per line")
 	fl.StringArrayVar(&f.operators, "operator", nil, "an operator to store with, by name or fingerprint; repeat for each (default: all)")
 	fl.BoolVar(&f.few, "allow-few-operators", false, "create the vault even with fewer than 4 operators")
-	fl.StringSliceVar(&f.guardians, "guardian", nil, guardiancmd.NameHelp+"; repeat for each guardian, at least twice")
+	fl.StringSliceVar(&f.guardians, "guardian", nil, guarding.NameHelp+"; repeat for each guardian, at least twice")
 	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
 	fl.BoolVar(&f.noGuardians, "no-guardians", false, "create the vault without guardians")
 	for i, t := range waitingTimes {
@@ -85,13 +85,13 @@ func (f *flags) define(c *cobra.Command) {
 	}
 	fl.StringVar(&f.kit, "kit", "", "where to write the kit (default: the folder kit in holdfast's home folder)")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
-	guardiancmd.LanguageFlag(c, &f.language)
+	guarding.LanguageFlag(c, &f.language)
 	f.schedule = defaultSchedule
 	fl.Var((*scheduleFlag)(&f.schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
 	fl.BoolVar(&f.noSchedule, "no-schedule", false, "install no timer: another program starts the backups")
 	f.timers.Add(c, unattended.Schedulers)
 	fl.Lookup("dry-run").Usage = "only show the operators, the waiting times and the defaults"
-	watchcmd.RouteFlags(c, &f.tell)
+	notifying.RouteFlags(c, &f.tell)
 	fl.BoolVar(&f.noNotify, "no-notify", false, "tell no one when a backup fails")
 	jobcmd.ConfigFlag(c)
 }

@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/jobcmd"
+	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/internal/app/setup"
 	"holdfast/internal/notify"
@@ -60,7 +61,7 @@ func (s *session) notifyStep(ctx context.Context) error {
 	if !routes.HasRoute() {
 		routes, isNew = s.tell, true
 	}
-	all := routes.Routes(watchcmd.ShellFor(s.draft.File))
+	all := routes.Routes(notifying.ShellFor(s.draft.File))
 	switch {
 	case len(all) == 0 && s.jobsNotify():
 		s.step("notify", statePresent, "The job says who is told of failures.")
@@ -73,7 +74,7 @@ func (s *session) notifyStep(ctx context.Context) error {
 		s.step("notify", statePresent, "Failures are to be reported by %s.", labelsOf(all))
 		return nil
 	}
-	if err := watchcmd.SendTest(ctx, s.part(), all, watchcmd.TestMessage(s.id.String(), "")); err != nil {
+	if err := notifying.SendTest(ctx, s.part(), all, notifying.TestMessage(s.id.String(), "")); err != nil {
 		s.failed("notify", "The test message has failed, so no one may be told when a backup fails", err)
 		if !isNew {
 			s.todo("test_notify", "Repeat the test message with:", s.command("config", "check", "--notify"))

@@ -7,9 +7,9 @@ import (
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/vaultcmd"
 	"holdfast/internal/app/setup"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"

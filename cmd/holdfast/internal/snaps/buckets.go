@@ -10,9 +10,9 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckettree"

@@ -4,7 +4,7 @@ import (
 	"encoding/hex"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/vault/catalog"
 	"holdfast/vault/snapshot"
 )

@@ -11,8 +11,9 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
@@ -151,7 +152,7 @@ func inDoubt() error {
 // notSafe returns an error if a check has found no damage, and the vault is still not safe.
 func notSafe(f status.Findings) error {
 	if v := f.Verdict(); !v.Safe() {
-		return exit.WithHint(fmt.Errorf("%w: the verdict is %s", ErrAttention, v), exit.Attention, "the first line of holdfast status gives the reason and the next step")
+		return exit.WithHint(fmt.Errorf("%w: the verdict is %s", statustext.ErrAttention, v), exit.Attention, "the first line of holdfast status gives the reason and the next step")
 	}
 	return nil
 }
@@ -232,7 +233,7 @@ func PrintBad(a *cli.App, bad []vault.BadShard) {
 			emit(badShardMessageOf(b))
 			continue
 		}
-		p := place{b.Name, prose.Reason(b.Err)}
+		p := place{b.Name, cli.Reason(b.Err)}
 		if count[p]++; count[p] == 1 {
 			order = append(order, p)
 		}

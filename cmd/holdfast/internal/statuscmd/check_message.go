@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/vault"
 	"holdfast/vault/status"
 )
@@ -100,6 +100,6 @@ type shardError struct {
 func badShardMessageOf(b vault.BadShard) badShardMessage {
 	text := prose.OneLine(b.Err.Error())
 	return badShardMessage{
-		Message: text, Error: shardError{text}, Segment: b.Segment.String(), Shard: b.Index, Node: b.Node.String(), Operator: b.Name, Reason: prose.Reason(b.Err),
+		Message: text, Error: shardError{text}, Segment: b.Segment.String(), Shard: b.Index, Node: b.Node.String(), Operator: b.Name, Reason: cli.Reason(b.Err),
 	}
 }

@@ -2,32 +2,33 @@ package statuscmd
 
 import (
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/ledger/witness"
 )
 
 // receiptMessage is printed by verify-receipt.
 type receiptMessage struct {
-	Vault      string             `json:"vault"`
-	Network    string             `json:"network"`
-	Charter    string             `json:"charter"`
-	SnapshotID string             `json:"snapshot_id"`
-	Entry      string             `json:"entry"`         // the snapshot's ID as a CID
-	Lane       string             `json:"lane"`          // the key of the device that made it
-	Height     int64              `json:"height"`        // its number among that device's entries
-	Time       cli.Time           `json:"time,omitzero"` // the median of the voters' clocks
-	Partial    bool               `json:"partial"`
-	Members    int                `json:"members"`
-	Quorum     int                `json:"quorum"`
-	Voters     []receiptVoter     `json:"voters"`
-	Segments   int                `json:"segments"`
-	Bytes      int64              `json:"bytes"`
-	Whole      bool               `json:"whole"` // false if only the data that the snapshot added is covered
-	Holders    []receiptHolder    `json:"holders"`
-	Operators  int                `json:"operators_may_be_lost"`
-	Checkpoint *receiptCheckpoint `json:"checkpoint,omitempty"` // with --checkpoint
-	Root       *RootStatement     `json:"ipfs,omitempty"`       // in the receipt of an IPFS root
+	Vault      string                  `json:"vault"`
+	Network    string                  `json:"network"`
+	Charter    string                  `json:"charter"`
+	SnapshotID string                  `json:"snapshot_id"`
+	Entry      string                  `json:"entry"`         // the snapshot's ID as a CID
+	Lane       string                  `json:"lane"`          // the key of the device that made it
+	Height     int64                   `json:"height"`        // its number among that device's entries
+	Time       cli.Time                `json:"time,omitzero"` // the median of the voters' clocks
+	Partial    bool                    `json:"partial"`
+	Members    int                     `json:"members"`
+	Quorum     int                     `json:"quorum"`
+	Voters     []receiptVoter          `json:"voters"`
+	Segments   int                     `json:"segments"`
+	Bytes      int64                   `json:"bytes"`
+	Whole      bool                    `json:"whole"` // false if only the data that the snapshot added is covered
+	Holders    []receiptHolder         `json:"holders"`
+	Operators  int                     `json:"operators_may_be_lost"`
+	Checkpoint *receiptCheckpoint      `json:"checkpoint,omitempty"` // with --checkpoint
+	Root       *gateways.RootStatement `json:"ipfs,omitempty"`       // in the receipt of an IPFS root
 }
 
 func (receiptMessage) MessageType() string { return "receipt" }

@@ -2,42 +2,17 @@ package statuscmd
 
 import (
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/rootreceipt"
 	"holdfast/ledger"
 )
 
-// RootStatement is what a device has signed about an IPFS root. No operator attests it.
-type RootStatement struct {
-	Root   string `json:"root"`
-	Blocks int64  `json:"blocks"`
-	Bytes  int64  `json:"bytes"`
-	Digest string `json:"digest"` // 0x and the SHA-256 of the receipt's file
-}
-
-// StatementOf returns the statement of a verified file.
-func StatementOf(s rootreceipt.Shown, file []byte) RootStatement {
-	return RootStatement{s.Statement.Root, s.Statement.Blocks, s.Statement.Bytes, rootreceipt.Digest(file)}
-}
-
-// Attested says who attests what in the receipt of a root.
-func Attested(commit ledger.Shown) []string {
-	held := "all encrypted data that it needs"
-	if !commit.Whole {
-		held = "the encrypted data that it added; the root may lie in earlier data, for which this file has no holder's signature"
-	}
-	return []string{
-		"the operators attest the commit, its time, and that they had received " + held,
-		"only the owner's device attests that the root is in that commit, since operators cannot read it",
-		"a receipt does not keep the data, and does not show that it still exists",
-	}
-}
-
 // verifyFile takes both kinds of receipt. Root is nil for that of a snapshot.
-func verifyFile(file []byte) (shown ledger.Shown, root *RootStatement, err error) {
+func verifyFile(file []byte) (shown ledger.Shown, root *gateways.RootStatement, err error) {
 	if rootreceipt.Is(file) {
 		s, err := rootreceipt.Verify(file)
-		return s.Commit, new(StatementOf(s, file)), err
+		return s.Commit, new(gateways.StatementOf(s, file)), err
 	}
 	p, err := ledger.ParseProof(file)
 	if err == nil {
@@ -46,10 +21,10 @@ func verifyFile(file []byte) (shown ledger.Shown, root *RootStatement, err error
 	return shown, nil, err
 }
 
-func printRoot(a *cli.App, commit ledger.Shown, root RootStatement) {
+func printRoot(a *cli.App, commit ledger.Shown, root gateways.RootStatement) {
 	a.Printf("IPFS root %s: %s, %s, as stated by that device\n", root.Root, prose.Plural(int(root.Blocks), "block"), prose.FormatSize(root.Bytes))
 	a.Printf("digest %s\n", root.Digest)
-	for _, line := range Attested(commit) {
+	for _, line := range gateways.Attested(commit) {
 		a.Printf("%s\n", line)
 	}
 }

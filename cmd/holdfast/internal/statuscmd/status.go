@@ -3,21 +3,22 @@ package statuscmd
 import (
 	"cmp"
 	"context"
-	"errors"
 	"fmt"
 	"time"
 
 	"github.com/spf13/cobra"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/snaps"
-	"holdfast/cmd/holdfast/internal/vaultcmd"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/cmd/holdfast/internal/vaulttext"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -58,7 +59,7 @@ func StatusCommand(a *cli.App) *cobra.Command {
 }
 
 func runStatus(ctx context.Context, a *cli.App, exitCode, verbose bool, metrics string) error {
-	s, standing, err := newscmd.SyncedOrNews(ctx, a, a.Options(), metrics)
+	s, standing, err := announce.SyncedOrNews(ctx, a, a.Options(), metrics)
 	if err != nil {
 		retractSafe(a, metrics)
 		warnDrillsHere(ctx, a)
@@ -73,7 +74,7 @@ func runStatus(ctx context.Context, a *cli.App, exitCode, verbose bool, metrics 
 	if blind {
 		a.Warn("cannot check for deletion requests: %v", err)
 	}
-	drills, unsure := Drills(ctx, a, s)
+	drills, unsure := statustext.Drills(ctx, a, s)
 	if unsure != nil {
 		a.Warn("%v", unsure)
 	}
@@ -82,24 +83,24 @@ func runStatus(ctx context.Context, a *cli.App, exitCode, verbose bool, metrics 
 		retractSafe(a, metrics)
 		warnDrills(a, drills)
 		warnJobs(a)
-		return newscmd.TellNewsDespite(ctx, a, s, metrics, err)
+		return announce.TellNewsDespite(ctx, a, s, metrics, err)
 	}
 	sources, seen := snaps.Sources(ctx, a, s.Catalog)
 	view := statusView{
 		name: s.Name(), vault: s.Vault(), charter: s.Charter(), standing: standing, status: st, cases: cases, sources: sources, drills: drills, drillsUnsure: unsure,
-		jobs: jobsHere(s.Vault().String()), ends: s.Ends(ctx), due: networkDueOf(glance.Open(st)), evidence: status.Evidence(ctx, s.Replica),
+		jobs: statustext.JobsHere(s.Vault().String()), ends: s.Ends(ctx), due: networkDueOf(glance.Open(st)), evidence: status.Evidence(ctx, s.Replica),
 	}
 	ways, stuck := a.WaysOnFor(s)
 	if stuck {
 		view.waysOn = ways.Write
 	}
-	short, readNews := cli.Terminal(a.Out) && !a.JSON && !verbose, newscmd.Unread
+	short, readNews := cli.Terminal(a.Out) && !a.JSON && !verbose, announce.Unread
 	var failed error
 	if short {
 		_, failed = s.Registry.DeviceUses(ctx) // both forms end with the same code
 	} else {
 		printStatus(a, s, view, ways.Ways, verbose)
-		failed, readNews = vaultcmd.PrintBounds(ctx, a, s), newscmd.TellNewsOf
+		failed, readNews = vaulttext.PrintBounds(ctx, a, s), announce.TellNewsOf
 	}
 	if !blind {
 		view.news, blind = readNews(ctx, a, s, cases, heard)
@@ -124,11 +125,8 @@ func (v statusView) end(exitCode bool) error {
 		return nil
 	}
 	return cmp.Or(attention(v.unseen, v.status.Findings(v.standing).Verdict().Safe(), v.cases, v.charter, firstOverdue(v.sources, v.status.Asked)),
-		bucketAttention(v.status.Buckets), trashAttention(v.news), DrillAttention(v.drills, v.drillsUnsure), JobAttention(v.jobs), departureAttention(v.ends, v.charter), dueAttention(v.due))
+		bucketAttention(v.status.Buckets), trashAttention(v.news), DrillAttention(v.drills, v.drillsUnsure), statustext.JobAttention(v.jobs), departureAttention(v.ends, v.charter), dueAttention(v.due))
 }
-
-// ErrAttention says that somebody has to look.
-var ErrAttention = errors.New("the vault needs attention")
 
 // unseen names what a status could not look at; empty if it has seen everything.
 func unseen(requests, sources bool) string {
@@ -147,16 +145,16 @@ func unseen(requests, sources bool) string {
 func attention(unseen string, safe bool, cases []requests.Case, ch ledger.Charter, missing string) error {
 	for _, k := range cases {
 		if k.NeedsAttention() {
-			return exit.WithHint(fmt.Errorf("%w: request %s (%s) is %s", ErrAttention, k.ID()[:8], newscmd.Subject(k), k.State), exit.Attention, newscmd.WhoMayVeto(k, ch))
+			return exit.WithHint(fmt.Errorf("%w: request %s (%s) is %s", statustext.ErrAttention, k.ID()[:8], newstext.Subject(k), k.State), exit.Attention, newstext.WhoMayVeto(k, ch))
 		}
 	}
 	switch {
 	case unseen != "":
-		return exit.WithHint(fmt.Errorf("%w: cannot check %s", ErrAttention, unseen), exit.Attention, "try again when more members answer")
+		return exit.WithHint(fmt.Errorf("%w: cannot check %s", statustext.ErrAttention, unseen), exit.Attention, "try again when more members answer")
 	case !safe:
-		return exit.WithHint(fmt.Errorf("%w: not every byte is safe", ErrAttention), exit.Attention, "the first line of holdfast status gives the reason and the next step")
+		return exit.WithHint(fmt.Errorf("%w: not every byte is safe", statustext.ErrAttention), exit.Attention, "the first line of holdfast status gives the reason and the next step")
 	case missing != "":
-		return exit.WithHint(fmt.Errorf("%w: %s", ErrAttention, missing), exit.Attention, "run that backup by hand and check its output")
+		return exit.WithHint(fmt.Errorf("%w: %s", statustext.ErrAttention, missing), exit.Attention, "run that backup by hand and check its output")
 	}
 	return nil
 }
@@ -166,7 +164,7 @@ func attention(unseen string, safe bool, cases []requests.Case, ch ledger.Charte
 func trashAttention(told []news.News) error {
 	for _, n := range told {
 		if n.Kind == news.NewsRelease && n.Open {
-			return exit.WithHint(fmt.Errorf("%w: %s", ErrAttention, newscmd.WhatHappened(n)), exit.Attention, newscmd.NextStep(n)+"; if it is intended: holdfast news --seen")
+			return exit.WithHint(fmt.Errorf("%w: %s", statustext.ErrAttention, newstext.WhatHappened(n)), exit.Attention, newstext.NextStep(n)+"; if it is intended: holdfast news --seen")
 		}
 	}
 	return nil
@@ -176,7 +174,7 @@ func trashAttention(told []news.News) error {
 func departureAttention(ends []holders.End, ch ledger.Charter) error {
 	for _, n := range cli.NoticesOf(ends) {
 		if n[0].Kind == holders.EndDeparture {
-			return exit.WithHint(fmt.Errorf("%w: %s", ErrAttention, n.Text()), exit.Attention, n.Next(ch))
+			return exit.WithHint(fmt.Errorf("%w: %s", statustext.ErrAttention, n.Text()), exit.Attention, n.Next(ch))
 		}
 	}
 	return nil
@@ -227,7 +225,7 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	}
 	printBucketAlarm(a, st.Buckets)
 	PrintDrillAlarms(a, v.drills)
-	PrintJobs(a, v.jobs)
+	statustext.PrintJobs(a, v.jobs)
 	printVoters(a, st.Voters)
 	a.PrintEnds(v.ends, v.charter)
 	printDue(a, v.due)
@@ -247,10 +245,10 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	for _, name := range standing.Unproved {
 		a.Printf("  claims entries that it does not provide: %s\n", name)
 	}
-	a.Printf("%s\n", guardiancmd.GuardedBy(v.charter))
+	a.Printf("%s\n", guarding.GuardedBy(v.charter))
 	PrintHeard(a, v.charter, cases)
-	guardiancmd.PrintShares(a, v.charter, st)
-	guardiancmd.PrintTold(a, st.Told)
+	guarding.PrintShares(a, v.charter, st)
+	guarding.PrintTold(a, st.Told)
 	a.Printf("%s\n", deletion(v.charter))
 	printDrills(a, v.drills, verbose)
 	PrintHolders(a, st)
@@ -289,9 +287,9 @@ func deletion(ch ledger.Charter) string {
 
 // alarm says loudly that somebody asks for what destroys, or could.
 func alarm(k requests.Case, ch ledger.Charter) string {
-	text := "ATTENTION: " + newscmd.Asked(k, ch)
+	text := "ATTENTION: " + newstext.Asked(k, ch)
 	if k.Why != "" {
 		text += " (" + k.Why + ")"
 	}
-	return text + "; " + newscmd.WhoMayVeto(k, ch)
+	return text + "; " + newstext.WhoMayVeto(k, ch)
 }

@@ -6,10 +6,11 @@ import (
 	"slices"
 	"strings"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault/news"
 	"holdfast/vault/requests"
@@ -50,7 +51,7 @@ func (v statusView) verdict() concern {
 		}
 		return concern{fmt.Sprintf("not known to be safe: only %d of the %d operators of %s answer", v.standing.Answers, v.standing.Members, vault), next}
 	case status.VerdictNoBackups:
-		return concern{"not safe: " + RefusesBackups(st), next}
+		return concern{"not safe: " + statustext.RefusesBackups(st), next}
 	case status.VerdictLost:
 		return concern{"not safe: some data of " + vault + " cannot be read now", next}
 	case status.VerdictMissing:
@@ -72,20 +73,20 @@ func plainStep(s status.Step) string {
 	case status.StepWait:
 		return "give the network time to repair, then: holdfast status"
 	}
-	return stepText(s)
+	return statustext.StepText(s)
 }
 
 // alarms lists all that the long form marks with ATTENTION or a warning, beside the verdict.
 func (v statusView) alarms() []concern {
 	all := slices.Concat(v.deletionAlarms(), v.operatorAlarms())
-	if text, next := BucketAlarm(v.status.Buckets); text != "" {
+	if text, next := statustext.BucketAlarm(v.status.Buckets); text != "" {
 		all = append(all, concern{text, next})
 	}
 	for _, e := range v.drills.Alarms() {
-		all = append(all, concern{DrillText(e, v.drills.Now), DrillNext(e)})
+		all = append(all, concern{statustext.DrillText(e, v.drills.Now), statustext.DrillNext(e)})
 	}
-	for _, s := range jobAlarms(v.jobs) {
-		all = append(all, concern{JobText(s), strings.TrimPrefix(JobNext(s), "next: ")})
+	for _, s := range statustext.JobAlarms(v.jobs) {
+		all = append(all, concern{statustext.JobText(s), strings.TrimPrefix(statustext.JobNext(s), "next: ")})
 	}
 	for _, src := range v.sources {
 		if sourceTrouble(src, v.status.Asked) != "" {
@@ -104,13 +105,13 @@ func (v statusView) alarms() []concern {
 // deletionAlarms lists what can still be vetoed or undone.
 func (v statusView) deletionAlarms() (all []concern) {
 	for _, k := range openCases(v.cases) {
-		veto, _, _ := strings.Cut(newscmd.WhoMayVeto(k, v.charter), "; ")
-		all = append(all, concern{newscmd.Plain(newscmd.Asked(k, v.charter) + "; " + newscmd.WaitsFor(k, v.charter)), newscmd.Plain(veto)})
+		veto, _, _ := strings.Cut(newstext.WhoMayVeto(k, v.charter), "; ")
+		all = append(all, concern{announce.Plain(newstext.Asked(k, v.charter) + "; " + newstext.WaitsFor(k, v.charter)), announce.Plain(veto)})
 	}
 	for _, n := range v.news {
 		if v.isAlarm(n) {
-			next, _, _ := strings.Cut(newscmd.NextStep(n), "; ")
-			all = append(all, concern{newscmd.Plain(newscmd.WhatHappened(n)), newscmd.Plain(next) + "; if it is intended: holdfast news --seen"})
+			next, _, _ := strings.Cut(newstext.NextStep(n), "; ")
+			all = append(all, concern{announce.Plain(newstext.WhatHappened(n)), announce.Plain(next) + "; if it is intended: holdfast news --seen"})
 		}
 	}
 	return all
@@ -127,7 +128,7 @@ func (v statusView) isAlarm(n news.News) bool {
 
 func (v statusView) operatorAlarms() (all []concern) {
 	if voters := v.status.Voters; len(voters.Lost) > 0 {
-		all = append(all, concern{voters.Names() + "; " + UntilStuck(voters), hintRenew})
+		all = append(all, concern{voters.Names() + "; " + statustext.UntilStuck(voters), hintRenew})
 	}
 	for _, n := range cli.NoticesOf(v.ends) {
 		all = append(all, concern{n.Text(), n.Next(v.charter)})
@@ -248,7 +249,7 @@ func (v statusView) unread() string {
 func (v statusView) drillSummary() string {
 	for _, e := range v.drills.Entries[len(v.drills.Alarms()):] {
 		if e.Result == ledger.DrillPassed {
-			return "files were last restored as a test " + guardiancmd.Age(ledger.Time(e.Time), v.drills.Now) + " ago"
+			return "files were last restored as a test " + prose.Age(ledger.Time(e.Time), v.drills.Now) + " ago"
 		}
 	}
 	if len(v.drills.Entries) == 0 {

@@ -3,7 +3,8 @@ package statuscmd
 import (
 	"fmt"
 
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/vault/requests"
 	"holdfast/vault/status"
@@ -16,7 +17,7 @@ func allDeleted(st status.Status) string {
 	if !st.InTrash() {
 		text += ", and none can be brought back: " + whoDeleted(st.Deleted)
 		if !st.AcceptsBackups() {
-			return "not safe: " + text + "; " + RefusesBackups(st)
+			return "not safe: " + text + "; " + statustext.RefusesBackups(st)
 		}
 		return "not safe: " + text + "; next: holdfast backup PATH"
 	}

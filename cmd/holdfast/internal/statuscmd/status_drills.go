@@ -1,34 +1,19 @@
 package statuscmd
 
 import (
-	"cmp"
 	"context"
 	"fmt"
-	"strings"
 	"time"
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/ledger"
-	"holdfast/vault"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/vault/drillbook"
 )
 
 // mostDrills is how many drills without an alarm status lists, unless it is verbose.
 const mostDrills = 3
-
-// Drills enters what this device has not reported yet, and returns the vault's drills. The error
-// says that there may be newer ones.
-func Drills(ctx context.Context, a *cli.App, s *vault.Session) (drillbook.Standing, error) {
-	members := drillbook.MembersOf(s.Replica)
-	if err := drillbook.Forward(ctx, s.Home, s.Profile, members); err != nil {
-		a.Warn("this machine's drill report is not in the ledger: %v", err)
-	}
-	return drillbook.Look(ctx, s.Home, members)
-}
 
 // warnDrillsHere names this machine's failed drills when the vault cannot be reached.
 func warnDrillsHere(ctx context.Context, a *cli.App) {
@@ -40,13 +25,13 @@ func warnDrillsHere(ctx context.Context, a *cli.App) {
 
 func warnDrills(a *cli.App, s drillbook.Standing) {
 	for _, e := range s.Alarms() {
-		a.Warn("%s", DrillText(e, s.Now))
+		a.Warn("%s", statustext.DrillText(e, s.Now))
 	}
 }
 
 func PrintDrillAlarms(a *cli.App, s drillbook.Standing) {
 	for _, e := range s.Alarms() {
-		a.PrintHint("ATTENTION: %s; %s", DrillText(e, s.Now), DrillNext(e))
+		a.PrintHint("ATTENTION: %s; %s", statustext.DrillText(e, s.Now), statustext.DrillNext(e))
 	}
 }
 
@@ -60,90 +45,17 @@ func printDrills(a *cli.App, s drillbook.Standing, verbose bool) {
 			a.Printf("drills: %d more; --verbose lists them\n", len(quiet)-i)
 			break
 		}
-		a.Printf("%s\n", DrillText(e, s.Now))
+		a.Printf("%s\n", statustext.DrillText(e, s.Now))
 	}
 }
 
 // DrillAttention is what --exit-code makes of the drills.
 func DrillAttention(s drillbook.Standing, unsure error) error {
 	if alarms := s.Alarms(); len(alarms) > 0 {
-		return exit.WithHint(fmt.Errorf("%w: %s", ErrAttention, DrillText(alarms[0], s.Now)), exit.Attention, DrillNext(alarms[0]))
+		return exit.WithHint(fmt.Errorf("%w: %s", statustext.ErrAttention, statustext.DrillText(alarms[0], s.Now)), exit.Attention, statustext.DrillNext(alarms[0]))
 	}
 	if unsure != nil {
-		return exit.WithHint(fmt.Errorf("%w: cannot check the drills", ErrAttention), exit.Attention, "try again when more members answer")
+		return exit.WithHint(fmt.Errorf("%w: cannot check the drills", statustext.ErrAttention), exit.Attention, "try again when more members answer")
 	}
 	return nil
-}
-
-// DrillText says in one sentence how a drill ended, and when.
-func DrillText(e drillbook.Entry, now time.Time) string {
-	text := fmt.Sprintf("drill of %s on device %s", drillKindText(e.Kind), cmp.Or(e.Device, e.By.Short()))
-	ago := guardiancmd.Age(ledger.Time(e.Time), now) + " ago"
-	switch e.Result {
-	case ledger.DrillPassed:
-		text += " passed " + ago
-		if e.Estimate > 0 {
-			text += ", with an estimate of " + prose.SpanOfSeconds(e.Estimate) + " for a full restore"
-		}
-	case ledger.DrillPlanned:
-		text += " has not run yet"
-	case ledger.DrillDismissed:
-		text += " failed " + ago + ", and was dismissed"
-	default:
-		text += " FAILED " + ago + ": " + DrillFailure(e.Result)
-	}
-	switch {
-	case e.Overdue(now) && !e.Result.Failed():
-		text = "OVERDUE: " + text + "; it should run every " + prose.SpanOfSeconds(e.Every)
-	case e.Every > 0:
-		text += "; it runs every " + prose.SpanOfSeconds(e.Every)
-	}
-	return text
-}
-
-func drillKindText(k ledger.DrillKind) string {
-	text := "all files"
-	if k.Sample > 0 {
-		text = prose.Plural(int(k.Sample), "file")
-	}
-	var with []string
-	for _, one := range []struct {
-		set  bool
-		text string
-	}{{k.Scope != 0, "chosen sources"}, {k.Scratch && !k.Command, "--scratch"}, {k.Command, "--exec"}, {k.Guardians, "--as-guardians"}} {
-		if one.set {
-			with = append(with, one.text)
-		}
-	}
-	if len(with) > 0 {
-		text += " (" + strings.Join(with, ", ") + ")"
-	}
-	return text
-}
-
-// DrillNext says what ends an alarm.
-func DrillNext(e drillbook.Entry) string {
-	if e.Result.Failed() {
-		return "run the same holdfast drill on that device to see why; the alarm ends when it passes"
-	}
-	return "check that device's timer, or end the schedule there with holdfast drill remove"
-}
-
-// DrillFailure says why a drill failed.
-func DrillFailure(r ledger.DrillResult) string {
-	switch r {
-	case ledger.DrillData:
-		return "not all files could be restored"
-	case ledger.DrillNetwork:
-		return "the vault's members were out of reach"
-	case ledger.DrillScratch:
-		return "the scratch folder could not be written"
-	case ledger.DrillCommand:
-		return "the command that checks the restored files failed"
-	case ledger.DrillShares:
-		return "the guardians' shares did not give the key"
-	case ledger.DrillUnfinished:
-		return "it was killed before it ended"
-	}
-	return "an error stopped it"
 }

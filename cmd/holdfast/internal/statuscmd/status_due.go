@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/vault/follow"
 )
 
@@ -49,5 +50,5 @@ func dueAttention(n *networkDue) error {
 	if n == nil || !n.Urgent {
 		return nil
 	}
-	return exit.WithHint(fmt.Errorf("%w: %s", ErrAttention, n.text()), exit.Attention, "the owner runs: "+cli.HintFollow)
+	return exit.WithHint(fmt.Errorf("%w: %s", statustext.ErrAttention, n.text()), exit.Attention, "the owner runs: "+cli.HintFollow)
 }

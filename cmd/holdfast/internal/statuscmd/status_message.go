@@ -4,9 +4,10 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/releasecmd"
+	"holdfast/cmd/holdfast/internal/deleting"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -28,17 +29,17 @@ type statusMessage struct {
 	Guardians      int             `json:"guardians"`
 	Threshold      int64           `json:"threshold"`
 	GuardiansHeard []guardianHeard `json:"guardians_heard"`
-	*guardiancmd.Shares
-	guardiancmd.Told
-	Requests   []releasecmd.CaseMessage `json:"requests"` // that are open
-	Sources    []sourceState            `json:"sources"`
-	Drills     []drillState             `json:"drills"`
-	DrillAlarm bool                     `json:"drill_alarm"`       // a drill has failed or is overdue
-	Jobs       []JobMessage             `json:"jobs"`              // of this machine
-	Ends       []cli.End                `json:"ends"`              // certificates, allowances and grants that have expired, or will soon
-	WaysOn     []cli.Way                `json:"ways_on,omitempty"` // what can be done if too few members vote
-	Network    *networkDue              `json:"network,omitempty"` // in a closed network
-	Buckets    *bucketState             `json:"buckets,omitempty"` // if the vault has some
+	*guarding.Shares
+	guarding.Told
+	Requests   []deleting.CaseMessage  `json:"requests"` // that are open
+	Sources    []sourceState           `json:"sources"`
+	Drills     []drillState            `json:"drills"`
+	DrillAlarm bool                    `json:"drill_alarm"`       // a drill has failed or is overdue
+	Jobs       []statustext.JobMessage `json:"jobs"`              // of this machine
+	Ends       []cli.End               `json:"ends"`              // certificates, allowances and grants that have expired, or will soon
+	WaysOn     []cli.Way               `json:"ways_on,omitempty"` // what can be done if too few members vote
+	Network    *networkDue             `json:"network,omitempty"` // in a closed network
+	Buckets    *bucketState            `json:"buckets,omitempty"` // if the vault has some
 }
 
 func (statusMessage) MessageType() string { return "vault_status" }
@@ -48,13 +49,13 @@ func statusMessageOf(s *vault.Session, v statusView, ways []cli.Way) statusMessa
 	return statusMessage{
 		Name: s.Name(), Vault: s.Vault().String(), proofFields: proofFieldsOf(st, standing),
 		Answers: standing.Answers, Members: standing.Members, Silent: standing.Silent, Unproved: standing.Unproved, ClockOffset: standing.Clock.Seconds(),
-		Devices: len(s.History.Devices()), Guardians: len(ch.Guardians), Threshold: ch.Threshold, Shares: guardiancmd.SharesOf(ch, st),
-		Told:           guardiancmd.ToldOf(st.Told),
+		Devices: len(s.History.Devices()), Guardians: len(ch.Guardians), Threshold: ch.Threshold, Shares: guarding.SharesOf(ch, st),
+		Told:           guarding.ToldOf(st.Told),
 		GuardiansHeard: listOf(ch.Guardians, func(g ledger.Guardian) guardianHeard { return guardianHeard{g.Name, cli.TimeIfSet(heard(g, v.cases))} }),
-		Requests:       listOf(openCases(v.cases), func(k requests.Case) releasecmd.CaseMessage { return releasecmd.CaseMessageOf(k, ch) }),
+		Requests:       listOf(openCases(v.cases), func(k requests.Case) deleting.CaseMessage { return deleting.CaseMessageOf(k, ch) }),
 		Sources:        listOf(v.sources, func(src catalog.Source) sourceState { return sourceStateOf(src, st.Asked) }),
 		Drills:         listOf(v.drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.drills.Now) }),
-		DrillAlarm:     len(v.drills.Alarms()) > 0, Jobs: listOf(v.jobs, JobMessageOf), Ends: cli.EndsOf(v.ends, ch), WaysOn: ways, Network: v.due,
+		DrillAlarm:     len(v.drills.Alarms()) > 0, Jobs: listOf(v.jobs, statustext.JobMessageOf), Ends: cli.EndsOf(v.ends, ch), WaysOn: ways, Network: v.due,
 		Buckets: bucketStateOf(st.Buckets),
 	}
 }

@@ -3,8 +3,8 @@ package statuscmd
 import (
 	"slices"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/newscmd"
 	"holdfast/cmd/holdfast/internal/textfile"
 	"holdfast/ledger"
 	"holdfast/vault/drillbook"
@@ -24,7 +24,7 @@ func writeStatusMetrics(path, name string, v statusView, told []news.News, blind
 	f.Set(completeGauge, "1 if enough members answered to rule out further requests and deletions.", labels, textfile.Bool(!blind))
 	f.Set("holdfast_status_operators_may_fail", "Operators that may fail, whichever they are, before data is lost.", labels, float64(st.Durable()))
 	f.Set("holdfast_status_time_seconds", "When the holders were asked.", labels, float64(st.Asked.Unix()))
-	if told != nil && (!blind || newscmd.AnyOpen(told)) {
+	if told != nil && (!blind || announce.AnyOpen(told)) {
 		f.SetNews(textfile.Label("source", "status:"+name), told)
 	} else {
 		f.KeepNews(path)

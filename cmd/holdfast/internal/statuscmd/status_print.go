@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/requests"
@@ -74,7 +73,7 @@ func trouble(h status.HolderStatus) string {
 	var parts []string
 	switch {
 	case h.Err != nil:
-		parts = append(parts, fmt.Sprintf("%s; %s", prose.Reason(h.Err), notShown(h.Shards)))
+		parts = append(parts, fmt.Sprintf("%s; %s", cli.Reason(h.Err), notShown(h.Shards)))
 	case h.Scant:
 		parts = append(parts, fmt.Sprintf("it has proved too few samples (%d of %s now): none of its %s counts", h.Proved, prose.Plural(h.Asked, "sample"), prose.Plural(int(h.Shards), "shard")))
 	default:
@@ -155,7 +154,7 @@ func alone(st status.Status) string {
 func PrintHeard(a *cli.App, ch ledger.Charter, cases []requests.Case) {
 	for _, g := range ch.Guardians {
 		if at := heard(g, cases); !at.IsZero() {
-			a.Printf("  %s last approved or vetoed %s ago\n", g.Name, guardiancmd.Age(at, time.Now()))
+			a.Printf("  %s last approved or vetoed %s ago\n", g.Name, prose.Age(at, time.Now()))
 		}
 	}
 }

@@ -8,8 +8,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/visible"
 	"holdfast/vault/catalog"
 	"holdfast/vault/jobs"
@@ -77,7 +76,7 @@ func (v statusView) backupSummary() string {
 		return ""
 	}
 	last := slices.MaxFunc(v.sources, func(x, y catalog.Source) int { return x.Last.Compare(y.Last) })
-	return fmt.Sprintf("%s ago%s: %s", guardiancmd.Age(last.Last, v.status.Asked),
+	return fmt.Sprintf("%s ago%s: %s", prose.Age(last.Last, v.status.Asked),
 		prose.Mark(len(v.sources) > 1, fmt.Sprintf(", the newest of %d sources", len(v.sources))), prose.Cut(last.Name(), maxSourceName))
 }
 

@@ -7,8 +7,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault/catalog"
@@ -32,7 +31,7 @@ func printSources(a *cli.App, all []catalog.Source, now time.Time, verbose bool)
 	}
 	a.Printf("%-20s %s\n", "last backup", "source")
 	for _, src := range listed {
-		line := fmt.Sprintf("%-20s %s", guardiancmd.Age(src.Last, now)+" ago", prose.Cut(visible.Text(src.Name()), maxSourceName))
+		line := fmt.Sprintf("%-20s %s", prose.Age(src.Last, now)+" ago", prose.Cut(visible.Text(src.Name()), maxSourceName))
 		if why := sourceTrouble(src, now); why != "" {
 			line += "  (" + why + ")"
 		}
@@ -76,5 +75,5 @@ func firstOverdue(all []catalog.Source, now time.Time) string {
 }
 
 func sourceText(src catalog.Source, now time.Time) string {
-	return fmt.Sprintf("%s was last backed up %s ago (%s)", prose.Cut(src.Name(), maxSourceName), guardiancmd.Age(src.Last, now), sourceTrouble(src, now))
+	return fmt.Sprintf("%s was last backed up %s ago (%s)", prose.Cut(src.Name(), maxSourceName), prose.Age(src.Last, now), sourceTrouble(src, now))
 }

@@ -5,8 +5,7 @@ import (
 	"slices"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/visible"
 	"holdfast/vault/status"
 )
@@ -46,7 +45,7 @@ func wellness(h status.HolderStatus) int {
 func since(h status.HolderStatus, st status.Status) string {
 	switch {
 	case h.Err != nil:
-		return prose.Cut(prose.Reason(h.Err), 30)
+		return prose.Cut(cli.Reason(h.Err), 30)
 	case h.Scant:
 		return "shows too little"
 	case h.Doubted:
@@ -56,5 +55,5 @@ func since(h status.HolderStatus, st status.Status) string {
 	case h.Proof.IsZero():
 		return "not yet"
 	}
-	return guardiancmd.Age(h.Proof, st.Asked) + " ago"
+	return prose.Age(h.Proof, st.Asked) + " ago"
 }

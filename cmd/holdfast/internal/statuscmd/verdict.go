@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
@@ -25,9 +25,9 @@ func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	case status.VerdictEmpty, status.VerdictDeleted:
 		return safety(f, st, ch, standing)
 	case status.VerdictUnknown:
-		return "not known to be safe: " + whyUnknown(f, st, standing) + "; next: " + stepText(st.NextForDoubt(f, standing))
+		return "not known to be safe: " + whyUnknown(f, st, standing) + "; next: " + statustext.StepText(st.NextForDoubt(f, standing))
 	case status.VerdictNoBackups:
-		return "not safe: " + RefusesBackups(st) + "; next: " + NextForBackups(st, standing)
+		return "not safe: " + statustext.RefusesBackups(st) + "; next: " + statustext.NextForBackups(st, standing)
 	case status.VerdictWrong:
 		return "not safe: some stored data is damaged, or cannot be opened; next: check the items listed below"
 	case status.VerdictLost:
@@ -49,7 +49,7 @@ func doubtsBuckets(f status.Findings) bool { return errors.Is(f.Doubt, bucketvie
 func whyUnknown(f status.Findings, st status.Status, standing poll.Standing) string {
 	switch {
 	case doubtsBuckets(f) && !f.Accepts:
-		return f.Doubt.Error() + "; " + RefusesBackups(st)
+		return f.Doubt.Error() + "; " + statustext.RefusesBackups(st)
 	case doubtsBuckets(f):
 		return f.Doubt.Error() + "; everything else is there"
 	case len(standing.Older) > 0:
@@ -74,55 +74,16 @@ func olderMargin(f status.Findings, ch ledger.Charter) string {
 // provedSince says how old the proof is that a verdict rests on.
 func provedSince(st status.Status) string {
 	if !st.Read.IsZero() {
-		return "the oldest proof is from " + guardiancmd.Age(st.Read, st.Asked) + " ago"
+		return "the oldest proof is from " + prose.Age(st.Read, st.Asked) + " ago"
 	}
 	if oldest, ok := st.Oldest(); ok && st.Members >= st.Believable {
-		return "the oldest proof is from " + guardiancmd.Age(oldest, st.Asked) + " ago"
+		return "the oldest proof is from " + prose.Age(oldest, st.Asked) + " ago"
 	}
 	return "proved by samples only, just now"
 }
 
-func NextForBackups(st status.Status, standing poll.Standing) string {
-	return stepText(st.NextForBackups(standing))
-}
-
 func nextForShards(st status.Status, ch ledger.Charter, standing poll.Standing) string {
-	return stepText(st.NextForShards(ch, standing))
-}
-
-// stepText words a step that brings back backups or shards.
-func stepText(s status.Step) string {
-	switch s.Kind {
-	case status.StepBackupAgain:
-		return "run holdfast backup again; if it fails, its error names the limit"
-	case status.StepChangeCode:
-		return fmt.Sprintf("holdfast vault change --code %v --phrase-file KIT", s.Code)
-	case status.StepCertify:
-		return "have " + prose.Some(s.Names) + " renew their nodes' certificates: holdfast operator certify --key FILE --dir DIR"
-	case status.StepMoreSpace:
-		return "ask the operators for more space, or holdfast vault change --replace OLD=NEW --phrase-file KIT; holdfast vault device list shows whether this device's quota is used up"
-	case status.StepFinishChange:
-		return "finish the interrupted change of the vault, or holdfast vault change --renew --phrase-file KIT"
-	case status.StepRenewVotes:
-		return "holdfast vault change --renew --phrase-file KIT"
-	case status.StepReplace:
-		return bringBack(s) + ", or holdfast vault change --replace OLD=NEW --phrase-file KIT"
-	case status.StepStartGateway:
-		return hintGateway
-	case status.StepAskOperators:
-		return "ask the operators whether nodes are away or were restored from old images"
-	case status.StepRetry:
-		return "try again when more operators answer"
-	case status.StepAskReader:
-		return "run holdfast status on a device that may read"
-	case status.StepWait:
-		return "give the members time to repair, then holdfast status"
-	}
-	return bringBack(s)
-}
-
-func bringBack(s status.Step) string {
-	return "bring back " + prose.Some(s.Names) + prose.Mark(len(s.Relays) > 0, " ("+prose.Some(s.Behind)+" can be reached only through the relay of "+prose.Some(s.Relays)+")")
+	return statustext.StepText(st.NextForShards(ch, standing))
 }
 
 // safety says what the headline rests on.
@@ -147,9 +108,9 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 			" answered: newer snapshots may exist, and nothing is known of these"
 	case status.VerdictNoBackups:
 		if r.Segments == 0 {
-			return "not safe: " + RefusesBackups(st) + "; nothing is stored yet"
+			return "not safe: " + statustext.RefusesBackups(st) + "; nothing is stored yet"
 		}
-		return "not safe: " + RefusesBackups(st) + "; the stored data is intact: all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now)"
+		return "not safe: " + statustext.RefusesBackups(st) + "; the stored data is intact: all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now)"
 	case status.VerdictLost:
 		return "not safe: " + prose.Plural(f.Lost, "segment") + " cannot be rebuilt from the nodes that answer now"
 	case status.VerdictDoubtful:

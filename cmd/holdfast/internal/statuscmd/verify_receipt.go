@@ -11,7 +11,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/rootreceipt"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -104,7 +105,7 @@ func checkWitnessed(path string, s ledger.Shown) (*witness.Checkpoint, error) {
 	return &c, err
 }
 
-func printShown(a *cli.App, s ledger.Shown, head *witness.Checkpoint, root *RootStatement) {
+func printShown(a *cli.App, s ledger.Shown, head *witness.Checkpoint, root *gateways.RootStatement) {
 	if a.JSON {
 		m := receiptMessageOf(s, head)
 		m.Root = root

@@ -11,7 +11,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -194,7 +195,7 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 		backups = fmt.Sprintf("no backup would be possible: %d of a segment's shards would find a node with room, and %d are needed", st.Room.Shards, st.Room.Needed)
 	}
 	if st.Room.Code != nil || st.OnlyLimited() {
-		backups = RefusesBackups(st)
+		backups = statustext.RefusesBackups(st)
 	}
 	if !st.Voters.Accept() {
 		backups = fmt.Sprintf("no backup would be possible: %d of %d members would vote, and %d are needed", st.Voters.Able, st.Voters.Members, st.Voters.Quorum)
@@ -204,7 +205,7 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	case status.VerdictLost:
 		return "not safe: " + whatIsLost(loss) + " would be lost; next: spread new backups over more operators"
 	case status.VerdictWrong:
-		text, next := BucketAlarm(st.Buckets)
+		text, next := statustext.BucketAlarm(st.Buckets)
 		return "not safe: " + text + "; next: " + next
 	case status.VerdictCutOff:
 		return "not safe: no data would be lost, but some would be out of reach until its nodes find another relay; " + backups

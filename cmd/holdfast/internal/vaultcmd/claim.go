@@ -2,21 +2,15 @@ package vaultcmd
 
 import (
 	"context"
-	"slices"
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/cmd/holdfast/internal/vaulttext"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
-	"holdfast/vault"
-	"holdfast/vault/catalog"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
-	"holdfast/vault/poll"
 )
 
 // claim reads what `join` and `recover` share.
@@ -62,106 +56,5 @@ func runClaim(ctx context.Context, a *cli.App, c devices.ClaimOptions, messageTy
 	if c.Rights.CanAppend() {
 		Inherit(ctx, a, h, got.Charter.Network, c.Kit.Entropy.OwnerKey())
 	}
-	return Claimed(ctx, a, h, got, c.Rights, messageType)
-}
-
-// Claimed says what a machine has come to, and how sure it is of the newest head.
-func Claimed(ctx context.Context, a *cli.App, h local.Home, got devices.Claimed, rights ledger.Rights, messageType string) error {
-	s, err := vault.Open(ctx, h, got.Profile.Name, a.Options())
-	if err != nil {
-		return err
-	}
-	defer s.Close()
-	has, err := ContentOf(ctx, a, s, got.Standing)
-	if err != nil {
-		return err
-	}
-	access.HintsAbout(a, got.Profile)
-	a.WarnStanding(got.Standing)
-	PrintClaimed(a, got, has, rights, messageType)
-	next := "holdfast snapshots, holdfast restore latest --target DIR"
-	switch {
-	case !rights.CanRead():
-		next = "holdfast backup PATH"
-	case s.Catalog.OnlyBuckets():
-		next = snaps.HintRestoreBucket
-	}
-	a.Say("this machine has rights %q; next: %s", rights, next)
-	return nil
-}
-
-// claimedMessage is printed by recover, with the type "recover", and by vault join, with the type "vault_join", when this machine has access.
-type claimedMessage struct {
-	kind string
-
-	Name      string        `json:"name"` // of the vault on this machine
-	Vault     string        `json:"vault"`
-	Network   string        `json:"network"`
-	Rights    ledger.Rights `json:"rights"`
-	Snapshots int           `json:"snapshots"`
-	Buckets   []string      `json:"buckets,omitempty"`
-
-	Freshness          string   `json:"freshness"` // how sure it is that no newer snapshot exists
-	Answers            int      `json:"answers"`   // members that answered
-	Members            int      `json:"members"`
-	Silent             []string `json:"silent"`               // members that did not answer
-	ClockOffsetSeconds float64  `json:"clock_offset_seconds"` // by which this machine's clock is ahead of the members'
-}
-
-func (m claimedMessage) MessageType() string { return m.kind }
-
-func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Rights, messageType string) {
-	st := got.Standing
-	if a.JSON {
-		a.Emit(claimedMessage{
-			kind: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: has.Snapshots, Buckets: has.Buckets,
-			Freshness: st.Freshness.String(), Answers: st.Answers, Members: st.Members, Silent: prose.ListOf(st.Silent), ClockOffsetSeconds: st.Clock.Seconds(),
-		})
-		return
-	}
-	a.Printf("vault %s %s\n", got.Profile.Name, got.Profile.Vault)
-	a.Printf("%s\n", cli.NewestFound(st))
-	a.Printf("%s\n", prose.Plural(has.Snapshots, "snapshot"))
-	printBuckets(a, has.Buckets, rights)
-	if len(st.Silent) > 0 {
-		a.Say("%s", progress.Hangs(st.Silent))
-	}
-}
-
-// ipfsBucket is ipfs.Bucket, whose package would bring the IPLD libraries into most commands.
-const ipfsBucket = "_ipfs"
-
-// printBuckets names the buckets, and the commands that bring them back.
-func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
-	if len(names) == 0 {
-		return
-	}
-	a.Printf("%s: %s\n", prose.Plural(len(names), "bucket"), prose.Some(names))
-	if i := slices.IndexFunc(names, func(name string) bool { return name != ipfsBucket }); i >= 0 {
-		a.Say("to get a bucket's objects as files: holdfast restore --bucket %s --target DIR", names[i])
-	}
-	if slices.Contains(names, ipfsBucket) {
-		a.Say("holdfast ipfs pins lists the IPFS roots; to get one: holdfast export car CID --output FILE")
-	}
-	if rights.CanWriteBuckets() {
-		a.Say("to replace their gateway with this machine: holdfast serve s3 --take-over --phrase-file KIT")
-		return
-	}
-	a.Say("to replace their gateway with this machine: holdfast vault join --name gateway --rights gateway --phrase-file KIT")
-	a.Say("and then: holdfast serve s3 --vault gateway --take-over --phrase-file KIT")
-}
-
-// Content is what a vault holds.
-type Content struct {
-	Snapshots int
-	Buckets   []string
-}
-
-// ContentOf looks into a vault whose last Sync has given st.
-func ContentOf(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (Content, error) {
-	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Brief: true})
-	if err != nil {
-		return Content{}, err
-	}
-	return Content{len(all), snaps.BucketNames(ctx, a, s, st)}, nil
+	return vaulttext.Claimed(ctx, a, h, got, c.Rights, messageType)
 }

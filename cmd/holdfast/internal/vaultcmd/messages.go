@@ -2,9 +2,9 @@ package vaultcmd
 
 import (
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/releasecmd"
+	"holdfast/cmd/holdfast/internal/deleting"
+	"holdfast/cmd/holdfast/internal/vaulttext"
 	"holdfast/ledger"
-	"holdfast/vault/devices"
 	"holdfast/vault/holders"
 )
 
@@ -107,56 +107,9 @@ type joinRequestMessage struct {
 
 func (joinRequestMessage) MessageType() string { return "join_request" }
 
-// grantFields is embedded in each message about a device.
-type grantFields struct {
-	Name   string        `json:"name"`
-	Device string        `json:"device"` // its key
-	Rights ledger.Rights `json:"rights"` // append, read, gateway or full
-}
-
-func grantFieldsOf(g ledger.Grant) grantFields {
-	return grantFields{Name: g.Name, Device: g.Device.String(), Rights: g.Rights}
-}
-
-type grantLimits struct {
-	Quota   int64     `json:"quota_per_node"` // in bytes; 0 for no limit
-	Expires *cli.Time `json:"expires,omitzero"`
-}
-
-func grantLimitsOf(g ledger.Grant) grantLimits {
-	l := grantLimits{Quota: g.Quota}
-	if g.Expires != 0 {
-		l.Expires = new(cli.Time(ledger.Time(g.Expires)))
-	}
-	return l
-}
-
-// deviceMessage is printed by vault device list for each device, and by status for each one that can only append.
-type deviceMessage struct {
-	grantFields
-	grantLimits
-	Revoked   bool     `json:"revoked"`
-	Entries   int64    `json:"entries"`       // that it has added to the ledger
-	Last      cli.Time `json:"last,omitzero"` // of its newest entry
-	Used      int64    `json:"used"`          // bytes on all nodes
-	Nodes     int      `json:"nodes"`
-	Silent    int      `json:"silent"`    // nodes that did not answer
-	MayAdd    int64    `json:"may_add"`   // the most bytes that it could still store
-	Unbounded bool     `json:"unbounded"` // it has no quota
-}
-
-func (deviceMessage) MessageType() string { return "device" }
-
-func deviceMessageOf(u devices.DeviceUse) deviceMessage {
-	return deviceMessage{
-		grantFields: grantFieldsOf(u.Grant), grantLimits: grantLimitsOf(u.Grant), Revoked: u.Revoked, Entries: u.Entries, Last: cli.Time(u.Last),
-		Used: u.Used, Nodes: u.Nodes, Silent: u.Silent, MayAdd: u.Bound, Unbounded: u.Unbounded,
-	}
-}
-
 // addedMessage is printed by vault device add.
 type addedMessage struct {
-	grantFields
+	vaulttext.GrantFields
 	Quota  int64  `json:"quota"` // bytes on all nodes together; 0 for no limit
 	Vault  string `json:"vault"`
 	Invite string `json:"invite"` // the file of the invitation
@@ -166,20 +119,20 @@ func (addedMessage) MessageType() string { return "device_added" }
 
 // renewedMessage is printed by vault device renew.
 type renewedMessage struct {
-	grantFields
-	grantLimits
+	vaulttext.GrantFields
+	vaulttext.GrantLimits
 }
 
 func (renewedMessage) MessageType() string { return "device_renewed" }
 
 // revokedMessage is printed by vault device revoke.
 type revokedMessage struct {
-	grantFields
-	Acks       int                     `json:"acks"`              // members that have the revocation
-	Members    int                     `json:"members"`           // 0 if it was revoked before
-	Rotated    bool                    `json:"recipient_rotated"` // new data is encrypted with a new key
-	Unfinished []releasecmd.Unfinished `json:"unfinished"`        // its backups that still block deletions
-	Voided     []voidedJSON            `json:"voided,omitempty"`  // open requests that the revocation has voided
+	vaulttext.GrantFields
+	Acks       int                   `json:"acks"`              // members that have the revocation
+	Members    int                   `json:"members"`           // 0 if it was revoked before
+	Rotated    bool                  `json:"recipient_rotated"` // new data is encrypted with a new key
+	Unfinished []deleting.Unfinished `json:"unfinished"`        // its backups that still block deletions
+	Voided     []voidedJSON          `json:"voided,omitempty"`  // open requests that the revocation has voided
 }
 
 func (revokedMessage) MessageType() string { return "device_revoked" }

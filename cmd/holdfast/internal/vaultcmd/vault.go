@@ -8,8 +8,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/internal/visible"
 	"holdfast/vault"
@@ -146,7 +146,7 @@ func printVault(a *cli.App, s *vault.Session) {
 		a.Printf("routine expiry after %s, with %s\n", span(v.ExpiryAfter), prose.Plural(int(v.ExpiryNewer), "newer snapshot"))
 	}
 	a.Printf("%s\n", versionSettings(s.Charter()))
-	guardiancmd.PrintGuardians(a, s.Charter())
+	guarding.PrintGuardians(a, s.Charter())
 	a.Printf("this machine is device %s with rights %s\n", prose.Short(v.Device), v.Rights)
 }
 

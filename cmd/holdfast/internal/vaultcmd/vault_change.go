@@ -11,7 +11,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/erasure"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -99,8 +99,8 @@ func (f *ChangeFlags) define(c *cobra.Command) {
 	fl.StringVar(&f.ExpiryAfter, "expiry-after", "", "routine expiry: age after which snapshots can be deleted without guardians, such as 90d; 0 turns it off")
 	fl.Int64Var(&f.ExpiryNewer, "expiry-newer", -1, "routine expiry: number of newer snapshots of the same source that must exist; -1 keeps the current number, or 7 if none is set")
 	fl.StringVar(&f.Code, "code", "", "erasure code K/N for new data (default: unchanged, or chosen by the number of operators if the current code allows no backup)")
-	fl.StringSliceVar(&f.guardians, "guardian", nil, guardiancmd.NameHelp+"; repeat for every guardian, including those who stay")
-	fl.StringSliceVar(&f.newGuardians, "add-guardian", nil, guardiancmd.NameHelp+", to serve beside the present ones")
+	fl.StringSliceVar(&f.guardians, "guardian", nil, guarding.NameHelp+"; repeat for every guardian, including those who stay")
+	fl.StringSliceVar(&f.newGuardians, "add-guardian", nil, guarding.NameHelp+", to serve beside the present ones")
 	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
 	fl.BoolVar(&f.requestOnly, "request-only", false, "only submit the request for a change that has to wait; do not try to complete it")
 	fl.StringVar(&f.reason, "reason", "", "reason shown to the guardians")
@@ -179,7 +179,7 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 	if len(f.guardians) > 0 && len(f.newGuardians) > 0 {
 		return exit.Usagef("--guardian names all guardians, so it cannot be used with --add-guardian")
 	}
-	public, err := guardiancmd.GuardiansOf(append(f.guardians, f.newGuardians...))
+	public, err := guarding.GuardiansOf(append(f.guardians, f.newGuardians...))
 	if err != nil {
 		return err
 	}
@@ -213,7 +213,7 @@ func changeVault(ctx context.Context, a *cli.App, c charters.Change, f ChangeFla
 // appoint makes a change with new guardians. The invited are told also while it waits, since another machine may complete it.
 func (f ChangeFlags) appoint(ctx context.Context, a *cli.App, s *vault.Session, words seal.Entropy, c charters.Change, people []guardian.Public) (err error) {
 	if len(f.newGuardians) > 0 {
-		if people, err = guardiancmd.WithServing(a, s.Charter(), people); err != nil {
+		if people, err = guarding.WithServing(a, s.Charter(), people); err != nil {
 			return err
 		}
 		f.threshold = cmp.Or(f.threshold, max(int(s.Charter().Threshold), guardian.Majority(len(people))))
@@ -226,7 +226,7 @@ func (f ChangeFlags) appoint(ctx context.Context, a *cli.App, s *vault.Session, 
 		return appoint(ch)
 	}
 	if err = applyChange(ctx, a, s, words, c, f.yes); err == nil || errors.Is(err, charters.ErrWaits) {
-		guardiancmd.Appointed(ctx, a, s.Name(), people)
+		guarding.Appointed(ctx, a, s.Name(), people)
 	}
 	return err
 }

@@ -15,9 +15,9 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/erasure"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/follow"
@@ -81,12 +81,12 @@ func vaultCreate(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.kit, "kit", "", "where to write the recovery kit (default: NAME-kit.txt)")
 	fl.StringVar(&f.phraseOut, "phrase-out", "", "also write the 24 words, without the rest of the kit, to this file")
 	fl.StringVar(&f.device, "device", cli.Hostname(), "device name of this machine")
-	fl.StringSliceVar(&f.guardians, "guardian", nil, guardiancmd.NameHelp+"; repeat for each guardian, at least twice")
+	fl.StringSliceVar(&f.guardians, "guardian", nil, guarding.NameHelp+"; repeat for each guardian, at least twice")
 	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
 	fl.BoolVar(&f.yes, "yes", false, "do not ask for confirmation, or for words of the kit")
 	fl.BoolVar(&f.noPaper, "no-paper", false, "write neither the kit's page for printing nor the guardians' cards")
 	fl.StringVar(&f.pointer, "pointer", "", access.KitPointerHelp)
-	guardiancmd.LanguageFlag(c, &f.language)
+	guarding.LanguageFlag(c, &f.language)
 	return c
 }
 
@@ -97,7 +97,7 @@ func createConfig(a *cli.App, name string, f createFlags) (vault.CreateOptions, 
 	if err != nil {
 		return c, err
 	}
-	if c.Guardians, err = guardiancmd.GuardiansOf(f.guardians); err != nil {
+	if c.Guardians, err = guarding.GuardiansOf(f.guardians); err != nil {
 		return c, err
 	}
 	c.Threshold = f.threshold
@@ -168,7 +168,7 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 	if f.kit == "" {
 		f.kit = c.Name + "-kit.txt"
 	}
-	language, err := guardiancmd.LanguageOf(f.language)
+	language, err := guarding.LanguageOf(f.language)
 	if err != nil {
 		return err
 	}
@@ -205,7 +205,7 @@ func runCreate(ctx context.Context, a *cli.App, c vault.CreateOptions, f createF
 	if !f.noPaper {
 		printed = firstPapers(a, language, f.kit, kit, p)
 	}
-	f.untold = guardiancmd.Appointed(ctx, a, p.Name, c.Guardians)
+	f.untold = guarding.Appointed(ctx, a, p.Name, c.Guardians)
 	Created(a, p, plan, f, printed)
 	if !f.yes {
 		askWords(a, kit.Entropy, cmp.Or(printed.page, f.kit))
@@ -240,9 +240,9 @@ func Created(a *cli.App, p local.Profile, plan vault.Plan, f createFlags, printe
 	}
 	a.Printf("vault %s %s\ncode %v on %d operators\nkit %s\n", p.Name, p.Vault, plan.Code, len(plan.Members), cli.FileName(f.kit))
 	showPapers(a, printed)
-	guardiancmd.ShowGuardians(a, a.Out, plan.Guardians, plan.Threshold)
+	guarding.ShowGuardians(a, a.Out, plan.Guardians, plan.Threshold)
 	showAlone(a, a.Out, plan)
-	guardiancmd.AskToConfirm(a, p.Vault, len(plan.Guardians), f.untold)
+	guarding.AskToConfirm(a, p.Vault, len(plan.Guardians), f.untold)
 	if f.pointer != "" {
 		a.Say("publish at %s the output of: holdfast vault pointer --phrase-file %s", f.pointer, f.kit)
 	}
@@ -279,7 +279,7 @@ func ShowPlan(a *cli.App, p vault.Plan) {
 	for _, line := range p.Law {
 		cli.Writef(a.Err, "  law: %s\n", line)
 	}
-	guardiancmd.ShowGuardians(a, a.Err, p.Guardians, p.Threshold)
+	guarding.ShowGuardians(a, a.Err, p.Guardians, p.Threshold)
 	showAlone(a, a.Err, p)
 }
 

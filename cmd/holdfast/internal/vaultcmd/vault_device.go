@@ -9,14 +9,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/releasecmd"
+	"holdfast/cmd/holdfast/internal/vaulttext"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
-	"holdfast/vault"
 	"holdfast/vault/devices"
 	"holdfast/vault/local"
 )
@@ -138,7 +138,7 @@ func addDevice(ctx context.Context, a *cli.App, path string, f addFlags) error {
 	}
 	key := n.Request.Device.String()
 	if a.JSON {
-		a.Emit(addedMessage{grantFields: grantFields{n.Request.Name, key, n.Rights}, Quota: n.Quota, Vault: s.Vault().String(), Invite: f.invite})
+		a.Emit(addedMessage{GrantFields: vaulttext.GrantFields{n.Request.Name, key, n.Rights}, Quota: n.Quota, Vault: s.Vault().String(), Invite: f.invite})
 		return nil
 	}
 	a.Printf("device %s %s\nrights %s\ninvite %s\n", n.Request.Name, key, n.Rights, cli.FileName(f.invite))
@@ -176,7 +176,7 @@ func deviceList(a *cli.App) *cobra.Command {
 func PrintDevice(a *cli.App, u devices.DeviceUse) {
 	g := u.Grant
 	if a.JSON {
-		a.Emit(deviceMessageOf(u))
+		a.Emit(vaulttext.DeviceMessageOf(u))
 		return
 	}
 	a.Printf("%-20s %-7s %s   %d entries   %s used%s%s\n", g.Name, g.Rights, prose.Short(g.Device.String()), u.Entries, prose.FormatSize(u.Used), deviceTerms(u), prose.Mark(u.Revoked, "   revoked"))
@@ -185,24 +185,13 @@ func PrintDevice(a *cli.App, u devices.DeviceUse) {
 // deviceTerms says within what a device may add, and until when.
 func deviceTerms(u devices.DeviceUse) string {
 	text := ""
-	if bound := boundText(u); bound != "" {
+	if bound := vaulttext.BoundText(u); bound != "" {
 		text = "   can add " + bound
 	}
 	if u.Grant.Expires != 0 && !u.Revoked {
 		text += "   until " + typed.FormatTime(ledger.Time(u.Grant.Expires))
 	}
 	return text
-}
-
-// boundText says what a thief of the device could still add; empty: nothing.
-func boundText(u devices.DeviceUse) string {
-	switch {
-	case u.Unbounded:
-		return "without limit: it has no quota (" + prose.FormatSize(u.Bound) + " are free)"
-	case u.Bound > 0:
-		return "at most " + prose.FormatSize(u.Bound) + prose.Mark(u.Silent > 0, " ("+prose.Plural(u.Silent, "node")+" did not answer)")
-	}
-	return ""
 }
 
 func deviceRevoke(a *cli.App) *cobra.Command {
@@ -247,7 +236,7 @@ func printRevoked(a *cli.App, r devices.Revoked, voided []voidedJSON) {
 	g := r.Device.Grant
 	if a.JSON {
 		a.Emit(revokedMessage{
-			grantFields: grantFieldsOf(g), Acks: r.Final.Acks, Members: r.Final.Members, Rotated: r.Rotated, Unfinished: releasecmd.UnfinishedOf(r.Unfinished),
+			GrantFields: vaulttext.GrantFieldsOf(g), Acks: r.Final.Acks, Members: r.Final.Members, Rotated: r.Rotated, Unfinished: deleting.UnfinishedOf(r.Unfinished),
 			Voided: voided,
 		})
 	} else {
@@ -266,24 +255,4 @@ func printRevoked(a *cli.App, r devices.Revoked, voided []voidedJSON) {
 	if r.Rotated {
 		a.Say("new data is encrypted with a key that this device does not have; it may have kept copies of older data")
 	}
-}
-
-// PrintBounds says what each device that may add and not read could still add: it
-// stands on the host that is most likely to be broken into.
-func PrintBounds(ctx context.Context, a *cli.App, s *vault.Session) error {
-	uses, err := s.Registry.DeviceUses(ctx)
-	if err != nil {
-		return err
-	}
-	for _, u := range uses {
-		bound := boundText(u)
-		switch {
-		case u.Grant.Rights != ledger.Append || bound == "":
-		case a.JSON:
-			a.Emit(deviceMessageOf(u))
-		default:
-			a.Printf("if it is stolen, device %s can add %s, and nothing else\n", u.Grant.Name, bound)
-		}
-	}
-	return nil
 }

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/vaulttext"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
 	"holdfast/vault/devices"
@@ -76,7 +77,7 @@ func renewDevice(ctx context.Context, a *cli.App, ref string, f renewFlags) erro
 		return err
 	}
 	if a.JSON {
-		a.Emit(renewedMessage{grantFieldsOf(g), grantLimitsOf(g)})
+		a.Emit(renewedMessage{vaulttext.GrantFieldsOf(g), vaulttext.GrantLimitsOf(g)})
 		return nil
 	}
 	until := "without an end"

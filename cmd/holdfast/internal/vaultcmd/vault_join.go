@@ -7,6 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/vaulttext"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/atomicfile"
 	"holdfast/ledger"
@@ -115,5 +116,5 @@ func takeInvite(ctx context.Context, a *cli.App, args []string, f joinFlags) err
 	if err != nil {
 		return err
 	}
-	return Claimed(ctx, a, h, got, j.Invite.Rights(), "vault_join")
+	return vaulttext.Claimed(ctx, a, h, got, j.Invite.Rights(), "vault_join")
 }

@@ -10,8 +10,8 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
@@ -39,12 +39,12 @@ func vaultPaper(a *cli.App) *cobra.Command {
 	fl.StringVar(&f.page, "page", "", "where to write the page (default: beside the kit, ending in .html)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "address of a node (multiaddr), or a file with one address per line")
 	fl.StringVar(&f.pointer, "pointer", "", access.KitPointerHelp)
-	guardiancmd.LanguageFlag(c, &f.language)
+	guarding.LanguageFlag(c, &f.language)
 	return c
 }
 
 func runPaper(ctx context.Context, a *cli.App, f paperFlags) error {
-	language, err := guardiancmd.LanguageOf(f.language)
+	language, err := guarding.LanguageOf(f.language)
 	if err != nil {
 		return err
 	}

@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
 	"holdfast/vault/charters"
 )
 

@@ -7,7 +7,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/newscmd"
+	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -44,7 +44,7 @@ func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Cha
 	if unknown != nil || !k.State.Open() || k.Request.Rescues() && s.Voters().MayLose() < 0 { // that failure lists the ways on
 		return err
 	}
-	err = cli.Waiting{Err: err, Text: fmt.Sprintf("the change is pending: request %.8s; %s", k.ID(), newscmd.WaitsFor(k, s.Charter()))}
+	err = cli.Waiting{Err: err, Text: fmt.Sprintf("the change is pending: request %.8s; %s", k.ID(), newstext.WaitsFor(k, s.Charter()))}
 	switch {
 	case out.Needs == ledger.NeedsCooling:
 		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again after the cooling-off, or as soon as each guardian has updated holdfast and run: "+
@@ -53,7 +53,7 @@ func waitHint(ctx context.Context, s *vault.Session, err error, out charters.Cha
 		return exit.WithHint(err, exit.Forbidden, fmt.Sprintf("run the same command again as soon as %d guardians have run: holdfast guardian approve %.8s --key FILE --vault %s --bootstrap ADDR",
 			out.Charter.Threshold, out.Request.Hex(), out.Charter.ID()))
 	}
-	return exit.WithHint(err, exit.Forbidden, "run the same command again when the request has passed; "+newscmd.WhoMayVeto(k, s.Charter()))
+	return exit.WithHint(err, exit.Forbidden, "run the same command again when the request has passed; "+newstext.WhoMayVeto(k, s.Charter()))
 }
 
 // versionSettings says in one line which version a charter has, and what it sets.
@@ -61,5 +61,5 @@ func versionSettings(c ledger.Charter) string {
 	if !c.Upgraded() {
 		return "charter version 1: no holds and no guarded membership; to get them: holdfast vault change --upgrade --phrase-file KIT"
 	}
-	return fmt.Sprintf("charter version %d   %s   %s", c.V, newscmd.StrictHoldsText(c), newscmd.MembershipText(c))
+	return fmt.Sprintf("charter version %d   %s   %s", c.V, newstext.StrictHoldsText(c), newstext.MembershipText(c))
 }

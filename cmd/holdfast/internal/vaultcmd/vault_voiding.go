@@ -6,8 +6,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/newstext"
 	"holdfast/vault"
 	"holdfast/vault/charters"
 	"holdfast/vault/requests"
@@ -33,11 +33,11 @@ func reviewVoiding(a *cli.App, s *vault.Session, yes bool) *voiding {
 // ReviewVoiding implements charters.VoidReviewer.
 func (v *voiding) ReviewVoiding(ctx context.Context, open []requests.Case) (asked bool, err error) {
 	for _, k := range open {
-		subject := "the deletion of " + newscmd.Subject(k)
+		subject := "the deletion of " + newstext.Subject(k)
 		if len(k.Request.Targets) == 0 {
-			subject = newscmd.Subject(k)
+			subject = newstext.Subject(k)
 		}
-		if wanted := newscmd.Wanted(k, v.session.Charter()); len(wanted) > 0 {
+		if wanted := newstext.Wanted(k, v.session.Charter()); len(wanted) > 0 {
 			subject += ": " + prose.Cut(strings.Join(wanted, ", "), 160)
 		}
 		v.app.Warn("this voids request %.8s (%s); its approvals and waiting time are lost; to ask again, %s", k.ID(), subject, charters.AskAgain(k))

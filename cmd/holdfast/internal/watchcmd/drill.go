@@ -13,11 +13,11 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
+	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/progress"
-	"holdfast/cmd/holdfast/internal/prose"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
 	"holdfast/vault/catalog"
@@ -177,7 +177,7 @@ func drillShares(ctx context.Context, a *cli.App, p local.Profile, shares, boots
 		}
 	}
 	r.Bootstrap = p.Bootstrap
-	return &r, guardiancmd.ReadShares(ctx, a, &r, shares, bootstrap)
+	return &r, guarding.ReadShares(ctx, a, &r, shares, bootstrap)
 }
 
 // drillStatusMessage is printed by drill while it reads files.

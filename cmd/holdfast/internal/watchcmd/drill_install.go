@@ -13,9 +13,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/system/timer"
 	"holdfast/ledger"
 	"holdfast/vault/drill"
@@ -34,7 +35,7 @@ const (
 )
 
 func drillTimer(d drill.Drill, user bool) (timer.Timer, error) {
-	t, err := unattended.Named(drillUnits+d.Profile.Vault.Hex()[:16], user)
+	t, err := unattended.Named(unattended.DrillUnits+d.Profile.Vault.Hex()[:16], user)
 	t.Former = unattended.AddedByHand(t.Dir, "drill --quiet --vault", func(args []string) bool {
 		return len(args) > 1 && slices.Equal(args[:2], []string{d.Profile.Name, "--schedule"})
 	})
@@ -125,11 +126,11 @@ func installDrill(ctx context.Context, a *cli.App, d drill.Drill, f drillFlags, 
 }
 
 func testDrillRoutes(ctx context.Context, a *cli.App, d drill.Drill, config configFile) {
-	routes := RoutesOf(config.setup(a))
+	routes := notifying.RoutesOf(config.setup(a))
 	if len(routes) == 0 {
 		a.Say("next: a [notify] table in %s, or holdfast watch install, to be told of failures", jobs.FileName)
 	}
-	TestInstalled(ctx, a, routes, TestMessage(d.Profile.Vault.String(), ""), "holdfast watch test")
+	notifying.TestInstalled(ctx, a, routes, notifying.TestMessage(d.Profile.Vault.String(), ""), "holdfast watch test")
 }
 
 // EnsureDrill installs a weekly drill of the vault that --vault names, unless it has a timer for drills.

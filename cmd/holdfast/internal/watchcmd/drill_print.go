@@ -8,8 +8,8 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/vault/drill"
 	"holdfast/vault/snapshot"
@@ -39,7 +39,7 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 		a.Warn("not restored: %d more", more)
 	}
 	if out.Result != ledger.DrillPassed {
-		a.Printf("drill FAILED after %s: %s\n", prose.FormatSpan(out.Took), statuscmd.DrillFailure(out.Result))
+		a.Printf("drill FAILED after %s: %s\n", prose.FormatSpan(out.Took), statustext.DrillFailure(out.Result))
 		return
 	}
 	a.Printf("drill passed: %d of %s (%s of %s) from %s restored and verified in %s\n", out.Files, prose.Plural(int(out.TotalFiles), "file"),

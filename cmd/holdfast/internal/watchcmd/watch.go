@@ -11,13 +11,14 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/access"
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/guardiancmd"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/internal/typed"
@@ -39,7 +40,7 @@ type WatchFlags struct {
 
 func (f *WatchFlags) add(c *cobra.Command) {
 	f.Place.Add(c)
-	routeFlags(c, &f.Tell)
+	notifying.RouteFlags(c, &f.Tell)
 	f.config.add(c)
 }
 
@@ -81,8 +82,8 @@ func WatchCommand(a *cli.App) *cobra.Command {
 	cli.SpanFlag(c, &f.every, "every", 15*time.Minute, "time between checks, such as 15m")
 	c.Flags().BoolVar(&f.once, "once", false, "check once, then exit")
 	unattended.WaitFlag(c, &f.wait)
-	c.AddCommand(guardiancmd.Learning(a, watchInstall(a), false), watchTest(a), watchRemove(a))
-	return guardiancmd.Learning(a, c, false)
+	c.AddCommand(guarding.Learning(a, watchInstall(a), false), watchTest(a), watchRemove(a))
+	return guarding.Learning(a, c, false)
 }
 
 // watcher looks at one vault.
@@ -92,7 +93,7 @@ type watcher struct {
 	tell   notify.Config
 	config *configFile // whose [notify] is used; nil if the flags name a route
 	vault  ident.CID
-	look   newscmd.Look
+	look   announce.Look
 	passed news.SeenFile
 	now    func() time.Time
 }
@@ -124,7 +125,7 @@ func newWatcher(a *cli.App, f WatchFlags) (*watcher, error) {
 	if name, err := h.Find(where.Vault.Hex()); err == nil { // a device knows the others' names
 		look = lookOn(a, func(ctx context.Context) ([]news.News, error) { return newsOf(ctx, a, h, name) }, visit)
 	}
-	look = statuscmd.WithJobsHere(withDrillsHere(look, h, where.Vault), where.Vault.String())
+	look = statustext.WithJobsHere(withDrillsHere(look, h, where.Vault), where.Vault.String())
 	w := &watcher{App: a, vault: where.Vault, look: look, passed: news.Watched(h, where.Vault), now: time.Now}
 	w.use(f)
 	w.where = whereOf(where.Vault, where.Bootstrap)
@@ -162,7 +163,7 @@ func cannotWatch(ctx context.Context, a *cli.App, f WatchFlags, why error) error
 
 // lookOn looks as a device, and as somebody without one where that fails: a thief may have
 // revoked the device so that nobody is told.
-func lookOn(a *cli.App, device, visit newscmd.Look) newscmd.Look {
+func lookOn(a *cli.App, device, visit announce.Look) announce.Look {
 	return func(ctx context.Context) ([]news.News, error) {
 		all, err := device(ctx)
 		if err == nil || ctx.Err() != nil {
@@ -188,7 +189,7 @@ func newsOf(ctx context.Context, a *cli.App, h local.Home, name string) ([]news.
 	if len(s.Heard()) == 0 {
 		return all, err
 	}
-	drills, unsure := statuscmd.Drills(ctx, a, s)
+	drills, unsure := statustext.Drills(ctx, a, s)
 	greetHolders(ctx, s)
 	all = append(all, bucketNews(bucketview.Inspect(ctx, s.Replica), s.Charter())...)
 	return slices.Concat(all, drillNews(drills, s.Charter()), cli.EndNews(s.Ends(ctx), s.Charter(), s.Council().Now())), cmp.Or(err, unsure)
@@ -242,7 +243,7 @@ const printOnly = "\n"
 
 // pass prints and sends the result of a look. Unseen says why the list may be incomplete.
 func (w *watcher) pass(ctx context.Context, all []news.News, unseen error) (failed error) {
-	routes := w.tell.Routes(ShellFor(""))
+	routes := w.tell.Routes(notifying.ShellFor(""))
 	failed = w.noteLook(ctx, w.passed, routes, unseen)
 	if len(routes) == 0 {
 		routes = []notify.Route{{Name: printOnly}}
@@ -261,7 +262,7 @@ func (w *watcher) pass(ctx context.Context, all []news.News, unseen error) (fail
 		}), failed)
 	}
 	if w.config != nil { // it is read at each check, as jobs read it at each run
-		failed = errors.Join(failed, w.share(ctx, RoutesOf(w.config.setup(w.App)), all, unseen))
+		failed = errors.Join(failed, w.share(ctx, notifying.RoutesOf(w.config.setup(w.App)), all, unseen))
 	}
 	return failed
 }
@@ -281,7 +282,7 @@ func deliver(record news.SeenFile, all []news.News, routes []notify.Route, send 
 
 // message is what is passed on. Its reader may have to act from a machine that does not know the vault.
 func (w *watcher) message(n news.News) forwardedMessage {
-	m := forwardedMessage{NewsMessage: newscmd.MessageOf(n), Origin: OriginOf(w.vault.String())}
+	m := forwardedMessage{NewsMessage: announce.MessageOf(n), Origin: notifying.OriginOf(w.vault.String())}
 	if n.Open && n.Case != nil && len(n.Charter.Guardians) > 0 {
 		m.Message = w.forAnyMachine(m.Message)
 	}
@@ -297,14 +298,14 @@ func (w *watcher) print(n news.News, m forwardedMessage) {
 		w.Emit(m)
 		return
 	}
-	w.Printf("%s  %s\n", newscmd.NewsTime(n), m.Message)
+	w.Printf("%s  %s\n", announce.NewsTime(n), m.Message)
 }
 
 // noteLook records whether the vault was seen. The routes learn once a day that it has not been seen
 // for that long, and once that it is seen again.
 func (w *watcher) noteLook(ctx context.Context, record news.SeenFile, routes []notify.Route, unseen error) error {
 	blind, now := marker(record+"-blind"), w.now()
-	m := EventMessage{Time: cli.Time(now)}
+	m := notifying.EventMessage{Time: cli.Time(now)}
 	if unseen == nil {
 		if err := record.Looked(now); err != nil || !blind.isSet() {
 			return err
@@ -324,11 +325,11 @@ func (w *watcher) noteLook(ctx context.Context, record news.SeenFile, routes []n
 }
 
 // tellAny sends a message on every route, and calls told if one has accepted it.
-func (w *watcher) tellAny(ctx context.Context, routes []notify.Route, m EventMessage, told func() error) (failed error) {
-	m.Origin = OriginOf(w.vault.String())
+func (w *watcher) tellAny(ctx context.Context, routes []notify.Route, m notifying.EventMessage, told func() error) (failed error) {
+	m.Origin = notifying.OriginOf(w.vault.String())
 	accepted := false
 	for _, r := range routes {
-		err := r.Send(ctx, m.wrapped())
+		err := r.Send(ctx, m.Wrapped())
 		failed, accepted = errors.Join(failed, err), accepted || err == nil
 	}
 	if !accepted {

@@ -4,7 +4,7 @@ import (
 	"fmt"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/news"
@@ -15,7 +15,7 @@ const newsBuckets news.NewsKind = "buckets_alarm"
 
 // bucketNews has each alarm once a day.
 func bucketNews(b *bucketview.State, ch ledger.Charter) []news.News {
-	text, next := statuscmd.BucketAlarm(b)
+	text, next := statustext.BucketAlarm(b)
 	if text == "" {
 		return nil
 	}

@@ -6,8 +6,8 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/announce"
+	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
 	"holdfast/vault/drillbook"
@@ -26,7 +26,7 @@ const (
 // drillNews has each drill once, and each alarm once a day.
 func drillNews(s drillbook.Standing, ch ledger.Charter) (all []news.News) {
 	for _, e := range s.Entries {
-		n := news.News{Time: ledger.Time(e.Time), Who: e.Device, Charter: ch, Open: e.Alarm(s.Now), Text: statuscmd.DrillText(e, s.Now)}
+		n := news.News{Time: ledger.Time(e.Time), Who: e.Device, Charter: ch, Open: e.Alarm(s.Now), Text: statustext.DrillText(e, s.Now)}
 		when := fmt.Sprint(e.Time)
 		switch {
 		case e.Result.Failed():
@@ -41,7 +41,7 @@ func drillNews(s drillbook.Standing, ch ledger.Charter) (all []news.News) {
 			continue
 		}
 		if n.Open {
-			n.Text += "; " + statuscmd.DrillNext(e)
+			n.Text += "; " + statustext.DrillNext(e)
 			day := s.Now.UTC().Format(time.DateOnly)
 			if when += "/" + day; e.Result == ledger.DrillNetwork { // it is repeated every hour
 				when = day
@@ -55,7 +55,7 @@ func drillNews(s drillbook.Standing, ch ledger.Charter) (all []news.News) {
 
 // withDrillsHere adds this machine's failed drills to a look that failed: a drill that found no
 // network could not enter its report.
-func withDrillsHere(inner newscmd.Look, h local.Home, vault ident.CID) newscmd.Look {
+func withDrillsHere(inner announce.Look, h local.Home, vault ident.CID) announce.Look {
 	return func(ctx context.Context) ([]news.News, error) {
 		all, err := inner(ctx)
 		if err == nil {

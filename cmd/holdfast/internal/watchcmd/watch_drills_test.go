@@ -6,8 +6,9 @@ import (
 	"testing"
 	"time"
 
-	"holdfast/cmd/holdfast/internal/newscmd"
 	"holdfast/cmd/holdfast/internal/statuscmd"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault/drillbook"
 )
@@ -21,7 +22,7 @@ func TestOverdueDrill(t *testing.T) {
 		s := drillbook.Standing{Entries: []drillbook.Entry{e}, Now: due.Add(late)}
 		n, overdue := drillNews(s, ledger.Charter{})[0], late > 0
 		ids[n.ID] = true
-		if n.Open != overdue || (n.Kind == newsDrillOverdue) != overdue || strings.HasPrefix(newscmd.NewsText(n), "OVERDUE") != overdue || errors.Is(statuscmd.DrillAttention(s, nil), statuscmd.ErrAttention) != overdue {
+		if n.Open != overdue || (n.Kind == newsDrillOverdue) != overdue || strings.HasPrefix(newstext.NewsText(n), "OVERDUE") != overdue || errors.Is(statuscmd.DrillAttention(s, nil), statustext.ErrAttention) != overdue {
 			t.Errorf("%s late: %+v", late, n)
 		}
 	}

@@ -12,8 +12,9 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/system/timer"
 	"holdfast/internal/typed"
@@ -23,18 +24,7 @@ import (
 	"holdfast/vault/visit"
 )
 
-// The names of timers begin with these, and end with a part of the vault's ID: a guardian may watch several vaults.
-const (
-	watchUnits = "holdfast-watch-"
-	drillUnits = "holdfast-drill-"
-)
-
-// IsTimer reports whether a name is that of a watch's or a drill's timer.
-func IsTimer(name string) bool {
-	return strings.HasPrefix(name, watchUnits) || strings.HasPrefix(name, drillUnits)
-}
-
-func watchUnit(id ident.CID) string { return watchUnits + id.Hex()[:16] }
+func watchUnit(id ident.CID) string { return unattended.WatchUnits + id.Hex()[:16] }
 
 func watchTimer(name string, user bool) (timer.Timer, error) {
 	t, err := unattended.Named(name, user)
@@ -102,7 +92,7 @@ func installWatch(ctx context.Context, a *cli.App, w *watcher, f WatchFlags, wit
 	if len(routes) == 0 {
 		a.Warn("the watch has no route, so it only writes to its log; give --mail, --webhook or --exec, or write a [notify] table in %s", jobs.FileName)
 	}
-	TestInstalled(ctx, a, routes, TestMessage(w.vault.String(), ""), "run the same command again")
+	notifying.TestInstalled(ctx, a, routes, notifying.TestMessage(w.vault.String(), ""), "run the same command again")
 	return nil
 }
 
@@ -125,7 +115,7 @@ func watchRemove(a *cli.App) *cobra.Command {
 }
 
 func removeWatch(ctx context.Context, a *cli.App, user bool) error {
-	prefix := watchUnits
+	prefix := unattended.WatchUnits
 	if a.VaultRef() != "" {
 		id, err := access.VaultID(a)
 		if err != nil {

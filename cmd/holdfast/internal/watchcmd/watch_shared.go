@@ -10,9 +10,10 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/newscmd"
-	"holdfast/cmd/holdfast/internal/prose"
+	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
@@ -57,8 +58,8 @@ func (m marker) clear() error {
 
 // forwardedMessage is printed by watch, and sent on a route by watch, run, schedule check and drill, for each event of a vault.
 type forwardedMessage struct {
-	newscmd.NewsMessage
-	Origin
+	announce.NewsMessage
+	notifying.Origin
 	Job string `json:"job,omitempty"` // whose backup has found the event
 }
 
@@ -105,7 +106,7 @@ func (w *watcher) share(ctx context.Context, routes []notify.Route, all []news.N
 // the list has all of the vault's drills.
 func (w *watcher) shareDrills(ctx context.Context, routes []notify.Route, all []news.News, complete bool) (unkept error) {
 	alarmed := marker(w.passed + sharedDrills + "-alarm")
-	if newscmd.AnyOpen(all) {
+	if announce.AnyOpen(all) {
 		unkept = alarmed.set()
 	}
 	wanted := alarmed.isSet()
@@ -115,7 +116,7 @@ func (w *watcher) shareDrills(ctx context.Context, routes []notify.Route, all []
 		}
 		return r.Send(ctx, w.message(n).wrapped())
 	})
-	if err == nil && complete && !newscmd.AnyOpen(all) {
+	if err == nil && complete && !announce.AnyOpen(all) {
 		return alarmed.clear()
 	}
 	return errors.Join(err, unkept)
@@ -158,7 +159,7 @@ func ForwardEnds(ctx context.Context, a *cli.App, job string, vault ident.CID, r
 		return err
 	}
 	return deliver(news.Watched(h, vault)+sharedEnds, ends, routes, func(r notify.Route, n news.News) error {
-		m := forwardedMessage{newscmd.MessageOf(n), OriginOf(vault.String()), job}
+		m := forwardedMessage{announce.MessageOf(n), notifying.OriginOf(vault.String()), job}
 		m.Who, m.Message = m.Machine, m.Machine+": "+a.Hints.Complete(n.Text)
 		return r.Send(ctx, m.wrapped())
 	})
@@ -166,7 +167,7 @@ func ForwardEnds(ctx context.Context, a *cli.App, job string, vault ident.CID, r
 
 // tellDrill sends the alarm of a drill that has just failed, with its cause, or the end of an earlier alarm.
 func tellDrill(ctx context.Context, a *cli.App, config configFile, vault ident.CID, out drill.Outcome, failure error) {
-	routes := RoutesOf(config.setup(a))
+	routes := notifying.RoutesOf(config.setup(a))
 	h, err := cli.Home()
 	if err != nil || len(routes) == 0 || ctx.Err() != nil || !vault.Defined() { // guardians may drill where the vault is unknown
 		return

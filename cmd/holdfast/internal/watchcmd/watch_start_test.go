@@ -15,6 +15,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/root"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/cmd/holdfast/internal/watchcmd"
@@ -86,7 +87,7 @@ func TestInstalledWatchFindsItsCommand(t *testing.T) {
 	t.Chdir(dir)
 	args := watchcmd.WatchArgs(watchcmd.WatchFlags{Tell: notify.Config{Exec: "sh tell.sh"}})
 	t.Chdir(t.TempDir())
-	if err := (notify.Config{Exec: args[1]}).Routes(watchcmd.ShellFor(""))[0].Send(t.Context(), notify.Message{}); err != nil {
+	if err := (notify.Config{Exec: args[1]}).Routes(notifying.ShellFor(""))[0].Send(t.Context(), notify.Message{}); err != nil {
 		t.Errorf("%q: %v", args, err)
 	}
 }

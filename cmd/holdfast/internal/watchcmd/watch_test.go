@@ -19,6 +19,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
+	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/internal/notify"
 	"holdfast/vault/news"
 	"holdfast/vault/poll"
@@ -48,8 +49,8 @@ func TestNewsArePassedOn(t *testing.T) {
 	if err := tell.Check(); err != nil {
 		t.Fatal(err)
 	}
-	message := EventMessage{Kind: "request", Open: true, Message: evil}.wrapped()
-	if err := SendTest(t.Context(), &cli.App{Quiet: true}, tell.Routes(ShellFor("")), message); err != nil {
+	message := notifying.EventMessage{Kind: "request", Open: true, Message: evil}.Wrapped()
+	if err := notifying.SendTest(t.Context(), &cli.App{Quiet: true}, tell.Routes(notifying.ShellFor("")), message); err != nil {
 		t.Fatal(err)
 	}
 	line, err := os.ReadFile(out)

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/releasecmd"
+	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
 	"holdfast/vault/news"
@@ -42,7 +42,7 @@ func TestTimeWithoutAJSONForm(t *testing.T) {
 
 	var out bytes.Buffer
 	k := requests.Case{Quorum: 3, Views: []requests.CaseView{{First: far}}, Approvals: []requests.Voice{{Time: far}}}
-	(&cli.App{Out: &out}).Emit(releasecmd.CaseMessageOf(k, ledger.Charter{}))
+	(&cli.App{Out: &out}).Emit(deleting.CaseMessageOf(k, ledger.Charter{}))
 	if !strings.Contains(out.String(), `"quorum":3`) {
 		t.Errorf("status: %s", &out)
 	}

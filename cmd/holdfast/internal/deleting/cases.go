@@ -1,0 +1,33 @@
+package deleting
+
+import (
+	"fmt"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/announce"
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/typed"
+	"holdfast/internal/vault/newstext"
+	"holdfast/ledger"
+	"holdfast/vault/requests"
+)
+
+func PrintCase(a *cli.App, k requests.Case, ch ledger.Charter) {
+	if a.JSON {
+		a.Emit(CaseMessageOf(k, ch))
+		return
+	}
+	why := ""
+	if k.Why != "" {
+		why = "  (" + announce.ForOut(a, k.Why) + ")"
+	}
+	if all := newstext.Wanted(k, ch); len(all) > 0 {
+		why += "  changes: " + strings.Join(all, ", ")
+	}
+	if k.Request.Reason != "" { // last and quoted, so that it cannot pose as a change
+		why += fmt.Sprintf("  reason: %q", k.Request.Reason)
+	}
+	// The bar keeps a long reason from posing as one of the facts below it.
+	a.PrintFolded(UnderLine+"| ", fmt.Sprintf("%s  %-9s  %-14s  asked for by %s at %s%s", k.ID()[:8], k.State, announce.ForOut(a, newstext.Subject(k)),
+		announce.ForOut(a, newstext.Asker(k, ch)), typed.FormatTime(ledger.Time(k.Request.Clock)), why))
+}

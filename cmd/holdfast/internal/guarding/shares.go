@@ -1,0 +1,59 @@
+package guarding
+
+import (
+	"fmt"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/format/prose"
+	"holdfast/ledger"
+	"holdfast/vault/requests"
+	"holdfast/vault/status"
+)
+
+// PrintShares says which guardians have confirmed that they have their shares, for the
+// shares of the charter in force, and how long ago.
+func PrintShares(a *cli.App, ch ledger.Charter, st status.Status) {
+	if len(ch.Secret) == 0 {
+		return
+	}
+	if st.GuardiansErr != nil {
+		a.Printf("shares: the guardians' confirmations could not be fetched: %s\n", cli.Reason(st.GuardiansErr))
+		return
+	}
+	a.Printf("%s\n", SharesLine(ch, st.Guardians))
+	for _, g := range st.Guardians {
+		switch {
+		case g.Old(st.Asked):
+			a.Printf("  %s confirmed %s ago: ask again\n", g.Name, prose.Age(g.Time, st.Asked))
+		case !g.Time.IsZero():
+			a.Printf("  %s confirmed %s ago\n", g.Name, prose.Age(g.Time, st.Asked))
+		}
+	}
+}
+
+// SharesLine says in one line how many guardians have confirmed their shares, and names
+// those who have not.
+func SharesLine(ch ledger.Charter, all []requests.Confirmed) string {
+	silent := unconfirmed(all)
+	text := fmt.Sprintf("shares: %d of %s confirmed", len(all)-len(silent), prose.Plural(len(all), "guardian"))
+	if len(silent) == 0 {
+		return text
+	}
+	text += fmt.Sprintf("; not yet: %s", strings.Join(silent, ", "))
+	if have := len(all) - len(silent); have < int(ch.Threshold) {
+		text += fmt.Sprintf("; recovery is unverified until %d have confirmed", ch.Threshold)
+	}
+	return text + "; next, each of them runs: holdfast guardian confirm --key FILE"
+}
+
+// unconfirmed names those who have not confirmed the shares of today.
+func unconfirmed(all []requests.Confirmed) []string {
+	names := []string{}
+	for _, g := range all {
+		if g.Time.IsZero() {
+			names = append(names, g.Name)
+		}
+	}
+	return names
+}

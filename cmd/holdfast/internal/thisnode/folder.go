@@ -1,0 +1,48 @@
+package thisnode
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/node/nodehost"
+	"holdfast/node"
+	"holdfast/node/settings"
+)
+
+// DirFlag adds --dir, with the default folder as its value, to a command whose RunE is set. If the command
+// then finds no node, its error says where it looked.
+func DirFlag(c *cobra.Command, dir *string) {
+	c.Flags().StringVar(dir, "dir", nodehost.DefaultDir(), "the node's folder (default: $"+nodehost.EnvDir+", or else this user's or the package's)")
+	c.Flags().Lookup("dir").DefValue = "" // manual pages must not name the folder of the user that made them
+	run := c.RunE
+	c.RunE = func(c *cobra.Command, args []string) error { return withoutNode(*dir, run(c, args)) }
+}
+
+// NeedDir refuses an empty --dir, as of a variable that a script has not set. It is also empty for a user without a home.
+func NeedDir(dir string) error {
+	if dir == "" {
+		return exit.Usagef("--dir is needed")
+	}
+	return nil
+}
+
+// withoutNode explains the failure of a command by a folder that holds no node, if that is the cause.
+func withoutNode(dir string, err error) error {
+	if !errors.Is(err, node.ErrNotRunning) && !errors.Is(err, settings.ErrNoNode) {
+		return err
+	}
+	if _, found := os.Lstat(filepath.Join(dir, settings.ConfigName)); !errors.Is(found, fs.ErrNotExist) {
+		return err
+	}
+	hint := exit.Explain(settings.ErrNoNode).Hint
+	if nodehost.Installed() && os.Geteuid() != 0 {
+		hint = "for the package's node in " + nodehost.PackageDir + ", run the command with sudo; otherwise " + hint
+	}
+	return exit.WithHint(fmt.Errorf("%w: %s", settings.ErrNoNode, dir), exit.Explain(err).Exit, hint)
+}

@@ -1,0 +1,37 @@
+package newstext
+
+import (
+	"fmt"
+	"time"
+
+	"holdfast/internal/format/prose"
+	"holdfast/ledger"
+)
+
+// versionChanges lists how the version and its settings differ between two charters.
+func versionChanges(before, after ledger.Charter) (all []string) {
+	if ledger.Upgrades(before, after) {
+		all = append(all, fmt.Sprintf("the charter is upgraded to version %d, which older programs cannot read", after.V))
+	}
+	if before.StrictHolds != after.StrictHolds {
+		all = append(all, StrictHoldsText(after))
+	}
+	if before.GuardedMembers != after.GuardedMembers {
+		all = append(all, MembershipText(after))
+	}
+	return all
+}
+
+func StrictHoldsText(c ledger.Charter) string {
+	if c.StrictHolds == 0 {
+		return "no new strict holds"
+	}
+	return "strict holds up to " + prose.FormatSpan(time.Duration(c.StrictHolds)*time.Second)
+}
+
+func MembershipText(c ledger.Charter) string {
+	if c.GuardedMembers {
+		return "guarded membership is on"
+	}
+	return "guarded membership is off"
+}

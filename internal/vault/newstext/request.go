@@ -1,0 +1,103 @@
+package newstext
+
+import (
+	"fmt"
+	"strings"
+
+	"holdfast/internal/format/prose"
+	"holdfast/internal/visible"
+	"holdfast/ledger"
+	"holdfast/vault/requests"
+)
+
+// Subject says what a request is about.
+func Subject(k requests.Case) string {
+	switch {
+	case k.Request.Rescues():
+		return "new vote keys without the votes that are lost"
+	case k.Request.Kind == ledger.RequestCharter:
+		return "a new charter"
+	}
+	return prose.Plural(len(k.Request.Targets), "snapshot")
+}
+
+// Asker says who made a request: a device by its name, or else by its key.
+func Asker(k requests.Case, ch ledger.Charter) string {
+	if k.Request.By == ch.Owner {
+		return "the owner"
+	}
+	if k.Asker != "" {
+		return "device " + visible.Name(k.Asker)
+	}
+	return "device " + prose.Short(k.Request.By.String())
+}
+
+// WhoMayVeto says what can still be done against a request, and how a missing approval is given.
+func WhoMayVeto(k requests.Case, ch ledger.Charter) string {
+	if len(ch.Guardians) > 0 {
+		return "any guardian can veto until it is carried out: holdfast guardian veto " + k.ID()[:8] + howToApprove(k, ch)
+	}
+	if k.OnlyOwnerVetoes(ch) {
+		return "the owner can veto until it is carried out: holdfast release veto " + k.ID()[:8] + " --phrase-file FILE"
+	}
+	return "the owner and every device with full rights can veto until it is carried out: holdfast release veto " + k.ID()[:8]
+}
+
+// Asked says who asks for what, and how far that has come.
+func Asked(k requests.Case, ch ledger.Charter) string {
+	if k.Request.Kind == ledger.RequestCharter && k.State == ledger.StateVoid && k.Request.Charter != ch.CID() {
+		// What it would have changed is not known any more. An upgrade ends so once all guardians have confirmed.
+		return fmt.Sprintf("%s asked for a new charter; request %s has ended, because the charter has changed since", Asker(k, ch), k.ID()[:8])
+	}
+	what := "delete " + prose.Plural(len(k.Request.Targets), "snapshot")
+	if k.Request.Kind == ledger.RequestCharter {
+		what = purpose(k, ch)
+		if all := Wanted(k, ch); len(all) > 0 {
+			what += " (" + strings.Join(all, ", ") + ")"
+		}
+	}
+	if n := len(k.Request.Losses); n > 0 {
+		what = fmt.Sprintf("continue without the votes that %d members report as lost", n)
+	}
+	return fmt.Sprintf("%s asks to %s; request %s is %s", Asker(k, ch), what, k.ID()[:8], k.State)
+}
+
+// purpose says what a request for a charter asks for. Some changes wait although they take nothing away.
+func purpose(k requests.Case, ch ledger.Charter) string {
+	next, ok := k.Successor(ch)
+	switch {
+	case ok:
+		return purposeOf(ch, next)
+	case k.Needs == ledger.NeedsBoth:
+		return "lower the vault's protection"
+	}
+	return "change the vault's charter"
+}
+
+func purposeOf(ch, next ledger.Charter) string {
+	joins, leaves := membersBeyond(next, ch), membersBeyond(ch, next)
+	fewer := joins < leaves || next.Operators() < ch.Operators()
+	thinner := next.Coded().Share(next.Operators()) > ch.Coded().Share(ch.Operators())
+	switch {
+	// With the successor as the base, Lowers leaves out how many members change.
+	case fewer || thinner || next.Roster != ch.Roster || len(ledger.Lowers(next, ch, next)) > 0:
+		return "lower the vault's protection"
+	case leaves > 0:
+		return "replace " + prose.Plural(leaves, "member")
+	case joins > 0:
+		return "add " + prose.Plural(joins, "member")
+	case next.Operators() > ch.Operators():
+		return "let more operators hold shards"
+	}
+	return "change the vault's charter"
+}
+
+// membersBeyond counts the members of a whose nodes have no seat in b.
+func membersBeyond(a, b ledger.Charter) (n int) {
+	for _, m := range a.Members {
+		if _, seated := b.MemberByNode(m.Node); !seated {
+			n++
+		}
+	}
+	return n
+}
