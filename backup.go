@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 
+	"holdfast/internal/vault/lossalarm"
 	"holdfast/vault"
 	"holdfast/vault/snapshot"
 )
@@ -61,6 +62,7 @@ func (v *Vault) store(ctx context.Context, b vault.Backup) (stored vault.Result,
 	err = v.use(ctx, toWrite, func(ctx context.Context, s session) (err error) {
 		if stored, err = s.Backup(ctx, b); err == nil {
 			v.warnOfBackup(stored)
+			lossalarm.WarnAfter(ctx, s.Session, stored, v.warnf)
 		}
 		return err
 	})

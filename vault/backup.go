@@ -195,6 +195,7 @@ func (s *Session) backupOnce(ctx context.Context, b Backup) (Result, error) {
 	if err != nil {
 		return r, c.interrupt(ctx, work, err)
 	}
+	c.census.save(r.ID())
 	return r, nil
 }
 
@@ -206,12 +207,16 @@ func (c *commit) read(ctx, work context.Context) (snapshot.Snapshot, []snapshot.
 		return snapshot.Snapshot{}, nil, err
 	}
 	defer done()
+	c.census = c.beginCensus(ctx)
 	reading, stop := context.WithCancelCause(ctx)
 	defer stop(nil)
 	end := c.keepOn(work, stop)
 	snap, unread, err := c.archive(reading)
 	if failed := end(); failed != nil {
 		err = failed
+	}
+	if err == nil {
+		c.census.judge(&snap)
 	}
 	return snap, unread, err
 }

@@ -36,6 +36,7 @@ type commit struct {
 	writer   *object.Writer
 	end      func() // of the context that the writer works in
 	growth   growth
+	census   *census                  // nil unless it is a backup of paths or of a stream
 	common   snapshot.Snapshot        // what all snapshots of this run share
 	given    []string                 // the paths to read
 	open     *round                   // of the entry that is being filled

@@ -52,7 +52,7 @@ func (s *Session) Retag(ctx context.Context, plan []Retagged, program string) ([
 		return nil, fmt.Errorf("%w: changing tags needs full rights", replica.ErrNoRight)
 	}
 	for done := 0; done < len(plan); {
-		b := Backup{Name: "holdfast-tags", Stream: strings.NewReader(""), Object: true, AllowEmpty: true, Program: program}
+		b := tagRecord(program)
 		for i, size := done, 0; i < len(plan) && size < recordBytes; i++ {
 			b.retag, size = append(b.retag, plan[i].Change), size+plan[i].Change.Size()
 		}
@@ -62,6 +62,10 @@ func (s *Session) Retag(ctx context.Context, plan []Retagged, program string) ([
 		done += len(b.retag)
 	}
 	return plan, s.checkTags(ctx, plan)
+}
+
+func tagRecord(program string, changes ...snapshot.Retag) Backup {
+	return Backup{Name: "holdfast-tags", Stream: strings.NewReader(""), Object: true, AllowEmpty: true, Program: program, retag: changes}
 }
 
 // checkTags looks whether a plan has taken effect: records apply by their time, and clocks may have been ahead.

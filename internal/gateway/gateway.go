@@ -170,6 +170,7 @@ func (g *Gateway) tryOpen(ctx context.Context) error {
 		g.work.Go("lifecycle", func(ctx context.Context) error { return g.expire(ctx, s) })
 		g.work.Go("upkeep", func(ctx context.Context) error { return g.keep(ctx, s) })
 		g.work.Go("unheld", func(ctx context.Context) error { return g.watchUnheld(ctx, s) })
+		g.work.Go("losses", func(ctx context.Context) error { return g.watchLosses(ctx, s) })
 		g.work.Go("collect", func(ctx context.Context) error { return g.collect(ctx, s) })
 	}
 	return nil

@@ -28,7 +28,7 @@ func PlanRewind() Task[Rewinding, bucketpast.Plan] { return rewinding("plan-rewi
 
 func rewinding(name string, writes bool) Task[Rewinding, bucketpast.Plan] {
 	run := func(ctx context.Context, s *bucketvault.Store, r Rewinding, _ Streams) (bucketpast.Plan, error) {
-		p, err := bucketpast.New(s.Store, s.Vault).Rewind(ctx, bucketpast.Rewinding{
+		p, err := bucketpast.Of(s).Rewind(ctx, bucketpast.Rewinding{
 			Bucket: r.Bucket, To: r.To, DryRun: !writes, DropLocked: r.DropLocked, Incomplete: r.Incomplete,
 		})
 		return p, markTooEarly(err)

@@ -12,7 +12,7 @@ import (
 // tasks lists what a gateway does for other commands.
 func tasks() []anyTask {
 	return []anyTask{
-		ListBuckets(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(),
+		ListBuckets(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(), DecideLoss(),
 		ImportCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
 	}
 }

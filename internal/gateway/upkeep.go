@@ -6,7 +6,6 @@ import (
 	"strings"
 	"time"
 
-	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/concern"
@@ -82,7 +81,7 @@ func brief(cause string) string {
 func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 	holds := &chore{kind: bucketview.GatewayHolds, severity: concern.Critical, undone: "new object locks may lack their holds at the nodes"}
 	expiry := &chore{kind: bucketview.GatewayExpiry, severity: concern.Warning, undone: "the space of deleted objects does not return"}
-	bucketpast.New(s.Store, s.Vault).Run(ctx, func(r bucketpast.Report, err error) {
+	bucketpast.Of(s).Run(ctx, func(r bucketpast.Report, err error) {
 		if n := r.Compacted.Unreadable; n > 0 {
 			g.warn("compaction has passed over segments that it cannot read, %d in all; holdfast check names the objects that are lost", n)
 		}
@@ -107,7 +106,7 @@ func (g *Gateway) expire(ctx context.Context, s *bucketvault.Store) error {
 			continue
 		}
 		wait = expireEvery
-		removed, err := bucket.Expire(ctx, s, s.Vault.Now())
+		removed, err := s.Losses.Expire(ctx, s.Vault.Now())
 		g.meters.expired.Add(float64(removed))
 		if ctx.Err() == nil {
 			g.attempted(rules, err)

@@ -41,6 +41,9 @@ func (s Snapshot) bulk() int {
 	for _, u := range i.Unread {
 		n += len(u.Path) + len(u.Error) + itemBulk
 	}
+	for _, l := range i.Losses {
+		n += len(l.Path) + listedBulk
+	}
 	for _, r := range i.Retag {
 		n += len(r.Of) + len(r.Via) + listedBulk + bulkOf(r.Add) + bulkOf(r.Remove)
 	}

@@ -26,7 +26,7 @@ type Catalog struct {
 	mostBulk int // bytes; see tooBulky
 
 	records     sync.Map // entry -> openedRecord
-	toldRecords sync.Map // the entries of tag records that a warning has named
+	toldRecords sync.Map // the tag records and foreign snapshots that a warning has named
 
 	finding sync.Mutex // held while a list uses FindForeign
 }
@@ -288,10 +288,17 @@ func (cat *Catalog) Resolve(ctx context.Context, ref string, f Filter) (Snapshot
 		if errors.Is(err, ErrNoSnapshot) {
 			err = poll.Absent("a snapshot that matches", f.explainTime(err), cat.doubtAmong(closed))
 		}
+		if err == nil {
+			cat.warnForeign(snap)
+			cat.warnLoss(ctx, snap)
+		}
 		snap.newer = cat.Doubt()
 		return snap, err
 	}
 	snap, err := Named(all, ref)
+	if err == nil {
+		cat.warnForeign(snap)
+	}
 	if errors.Is(err, ErrNoSnapshot) && len(ref) >= MinPrefix {
 		err = cat.missing(ref)
 	}

@@ -58,3 +58,16 @@ func (cat *Catalog) NewestOrForeign(ctx context.Context, f Filter) ([]Snapshot, 
 	trusted, foreign := cat.splitForeign(all)
 	return append(newestInOrder(trusted), foreign...), err
 }
+
+// warnForeign tells once of a chosen snapshot that has this device's key, but was made elsewhere.
+func (cat *Catalog) warnForeign(snap Snapshot) {
+	if snap.Link.Entry.Lane != cat.Device() {
+		return
+	}
+	if foreign, _ := cat.Foreign(); !foreign[snap.Link.CID] { // status tells of a file that cannot be read
+		return
+	}
+	if _, told := cat.toldRecords.LoadOrStore(snap.Link.CID, true); !told {
+		cat.Warn("snapshot %.8s has this machine's key, but was made elsewhere and may be a thief's; next: holdfast loss list", snap.ID())
+	}
+}

@@ -159,8 +159,9 @@ func (cat *Catalog) checkClosedRivals(found Snapshot, closed []Snapshot) error {
 }
 
 // WarnEmptied tells that a snapshot, which was taken for being the newest, lacks what earlier
-// ones have.
+// ones have, or was made elsewhere with this device's key.
 func (cat *Catalog) WarnEmptied(snap Snapshot) {
+	cat.warnForeign(snap)
 	if text := snap.EmptiedText(); text != "" {
 		cat.Warn("%s; earlier ones do: see holdfast snapshots", text)
 	}

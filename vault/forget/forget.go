@@ -227,6 +227,10 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	if err != nil {
 		return err
 	}
+	doubt, err := pl.doubts(ctx)
+	if err != nil {
+		return err
+	}
 	var reading lastView
 	defer reading.close()
 	var list []keep.Snapshot
@@ -236,7 +240,6 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 	for _, lane := range pl.DeviceLanes() {
 		devices[lane] = pl.History.DeviceRef(lane)
 	}
-	origin := pl.origins(all)
 	for i, snap := range catalog.InOrder(all) {
 		if !snap.Open {
 			c.Closed = append(c.Closed, snap)
@@ -244,12 +247,12 @@ func (pl *Planner) applyPolicy(ctx context.Context, f Forget, c *Choice) error {
 		}
 		byID[snap.ID()], judged = snap, append(judged, snap)
 		lacks, more := snap.Info.Missing()
-		list = append(list, keep.Snapshot{
-			ID: snap.ID(), Original: snap.Original(), Number: int64(i + 1), Time: snap.When(), Began: began(snap), Device: devices[snap.Maker()], Origin: origin(snap), Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
+		list = append(list, doubt(snap, keep.Snapshot{
+			ID: snap.ID(), Original: snap.Original(), Number: int64(i + 1), Time: snap.When(), Began: began(snap), Device: devices[snap.Maker()], Origin: snap.OriginID(), Host: snap.Info.Host, Paths: snap.Names(), List: snap.ListID(), Tags: snap.Info.Tags, Partial: snap.Info.Partial,
 			Empty: len(snap.Info.Emptied) > 0, Rest: snap.Info.Stats.Bytes > 0, Blank: snap.Info.Stats.Bytes == 0, Revoked: revoked(snap),
 			Imported: snap.Info.Carried != nil && snap.Info.Carried.Height == 0,
 			Lacks:    lacks, LacksMore: more, Uncounted: snap.Info.EmptiedMore(), Unread: snap.Info.Stats.Unread - snap.Info.Stats.Attributes, Content: pl.contentOf(ctx, snap, &reading),
-		})
+		}))
 	}
 	c.beyond = pl.besides(judged)
 	c.Groups, c.Judged = f.Policy.Groups(list), byID

@@ -57,6 +57,9 @@ type Snapshot struct {
 	Rest    bool // of an empty one: other parts of its source held files
 	Blank   bool // it holds no data, expectedly or not
 	Revoked bool // its device is revoked
+	Foreign bool // it has this machine's key, but was made elsewhere
+
+	BeforeLoss bool // it is the last one before a sudden loss that is not accepted
 
 	// Original is the same for a snapshot and its replacements, which are newer by Number. It may be empty.
 	Original string
@@ -92,9 +95,9 @@ func (d Decision) Stays() bool { return len(d.Reasons) > 0 }
 // together with the full ones, beside these. The last copy of a path that the newest snapshot
 // lacks always stays, even in a checkpoint.
 //
-// A snapshot and its replacements count as one, and stay or go together.
+// A snapshot and its replacements count as one, and stay or go together. A foreign snapshot is not counted.
 func (p Policy) Apply(group []Snapshot) []Decision {
-	return withReplaced(newestFirst(group), p.judge)
+	return withDoubted(newestFirst(group), func(own []Snapshot) []Decision { return withReplaced(own, p.judge) })
 }
 
 func (p Policy) judge(group []Snapshot) []Decision {

@@ -8,6 +8,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/vault/history"
 	"holdfast/vault/internal/statefile"
 )
 
@@ -32,12 +33,7 @@ func (rep *Replica) noteSigned(e ledger.Entry) {
 	if !e.Kind.OfDevice() {
 		return
 	}
-	f, err := os.OpenFile(rep.signedFile().Path, os.O_WRONLY|os.O_APPEND, 0)
-	if err == nil {
-		_, err = f.WriteString("\n" + signedLine(e.CID()))
-		err = errors.Join(err, f.Sync(), f.Close())
-	}
-	if err != nil && !errors.Is(err, os.ErrNotExist) {
+	if err := rep.CountAsSigned(e.CID()); err != nil && !errors.Is(err, os.ErrNotExist) {
 		rep.Warn("cannot save that this machine made the snapshot, so the next backup may send its data again: %v", err)
 	}
 }
@@ -110,6 +106,36 @@ func (rep *Replica) beginSigned() (text []byte) {
 		rep.Warn("cannot save which snapshots this machine has made: %v", err)
 	}
 	return text
+}
+
+// MadeElsewhere returns the entries with data in this device's lane that this machine has not signed and that are not
+// deleted, oldest first. Unlike FindForeign it changes nothing, so it may run beside a backup. Without the file there are none.
+func (rep *Replica) MadeElsewhere() (foreign []history.Link, err error) {
+	text, found, err := rep.signedFile().Load()
+	if err != nil || !found {
+		return nil, err
+	}
+	signed := rep.signedBy(text)
+	for _, l := range rep.History.Lanes[rep.Device()] {
+		if here, known := signed[l.CID]; known && !here && l.Entry.Kind == ledger.KindSnapshot && !rep.Releases.IsForgotten(l.CID) {
+			foreign = append(foreign, l)
+		}
+	}
+	return foreign, nil
+}
+
+// CountAsSigned lets entries count as made by this machine from now on.
+func (rep *Replica) CountAsSigned(entries ...ident.CID) error {
+	var text []byte
+	for _, id := range entries {
+		text = append(text, "\n"+signedLine(id)...)
+	}
+	f, err := os.OpenFile(rep.signedFile().Path, os.O_WRONLY|os.O_APPEND, 0)
+	if err != nil {
+		return err
+	}
+	_, err = f.Write(text)
+	return errors.Join(err, f.Sync(), f.Close())
 }
 
 // IsForeign reports whether FindForeign has found an entry that this machine has not signed.

@@ -98,6 +98,8 @@ type ArchiveOptions struct {
 	Counters *Counters
 	// Progress, if set, is told of every item, one call at a time.
 	Progress func(Event)
+	// Stored, if set, is told of every file that Paths has put into the tree, by several goroutines. The node is valid during the call.
+	Stored func(path string, n *Node)
 	// Now is the clock for what has no time of its own; nil is time.Now.
 	Now func() time.Time
 }

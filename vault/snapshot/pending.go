@@ -177,6 +177,9 @@ func (d *pendingDir) write(ctx context.Context, s *slot) error {
 		}
 	}
 	d.run.stored(s)
+	if tell := d.run.options.Stored; tell != nil && n.Type == File {
+		tell(d.path+"/"+string(n.Name), n)
+	}
 	d.compare(ctx, s)
 	return nil
 }

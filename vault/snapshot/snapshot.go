@@ -85,6 +85,8 @@ type Snapshot struct {
 	// stand in for an earlier one when it is chosen what to keep, and its source needs
 	// somebody's attention. What was emptied on purpose is not listed.
 	Emptied [][]byte `cbor:"emptied,omitempty"`
+	// Losses are the sudden losses of this source that were not accepted when it was made, oldest first.
+	Losses  []Loss   `cbor:"losses,omitempty"`
 	Omitted *Omitted `cbor:"omitted,omitempty"` // nil if the writer kept no record
 	Stats   Stats    `cbor:"stats"`
 	Changes *Changes `cbor:"changes,omitempty"` // nil if the writer did not count them
@@ -214,6 +216,8 @@ func (s *Snapshot) validate() error {
 		bad = "invalid origin"
 	case slices.ContainsFunc(s.Retag, Retag.invalid):
 		bad = "invalid change of tags"
+	case len(s.Losses) > MaxLosses || slices.ContainsFunc(s.Losses, Loss.invalid):
+		bad = "invalid loss"
 	case !s.Stats.valid() || s.Changes != nil && !s.Changes.valid():
 		bad = "negative count"
 	}

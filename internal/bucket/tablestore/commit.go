@@ -77,6 +77,9 @@ func (e *epoch) plan(ctx context.Context) (*manifest, error) {
 	if err != nil {
 		return nil, err
 	}
+	if m.Notice, err = s.noticeRow(ctx); err != nil {
+		return nil, err
+	}
 	if m.Runs, err = e.writeRuns(ctx, runsOutside(m.Runs, e.emptied), at.Number); err != nil {
 		return nil, err
 	}

@@ -36,6 +36,7 @@ type manifest struct {
 	Former   []ident.PublicKey `cbor:"former,omitempty"`   // nodes that were seated, and may have leftovers
 	Branch   branch            `cbor:"branch,omitzero"`
 	Peak     peak              `cbor:"peak,omitzero"`
+	Notice   []byte            `cbor:"notice,omitempty"` // the value of the row NoticeKey
 
 	Kept *kept `cbor:"kept,omitempty"` // only without an epoch
 }

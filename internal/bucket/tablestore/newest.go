@@ -122,8 +122,9 @@ func (s *Snapshot) Close() error { return errors.Join(s.local.discard(), os.Remo
 type Report struct {
 	Commit     Commit // the newest; its lane is the writer
 	Generation uint64
-	Stopped    bool // the writer was shut down, and has left no open logs
-	Running    bool // holders have heard it within the last ten seconds
+	Notice     []byte // see NoticeKey
+	Stopped    bool   // the writer was shut down, and has left no open logs
+	Running    bool   // holders have heard it within the last ten seconds
 
 	Uncommitted int64     // bytes, which are neither audited nor repaired yet
 	Since       time.Time // when the oldest open log last grew; zero if there is none
@@ -150,7 +151,7 @@ func Inspect(ctx context.Context, l Ledger) (Report, error) {
 		later = journal.Ask(ctx, h.question(el.Terms, l.Logs, nil, glanceTime))
 	}
 	return Report{
-		Commit: h.Commit, Generation: h.Generation, Stopped: len(h.Seatings) == 0, Running: poll.Heard(journal.Lease),
+		Commit: h.Commit, Generation: h.Generation, Notice: h.Notice, Stopped: len(h.Seatings) == 0, Running: poll.Heard(journal.Lease),
 		Uncommitted: backlog.Bytes, Since: backlog.Written, Behind: backlog.Behind,
 		Open: open, Unheard: poll.Unheard(), Restartable: poll.Verdict(journal.Position{}) != journal.Undecided,
 	}, ctx.Err()

@@ -2,6 +2,7 @@ package bucketpast
 
 import (
 	"context"
+	"slices"
 	"time"
 
 	"holdfast/internal/bucket/tablestore"
@@ -68,13 +69,20 @@ func superseded(ctx context.Context, v Vault, before time.Time, kind ledger.Requ
 // expire asks for routine expiry, and carries out what earlier requests have freed.
 //
 // SPEC: Routine expiry names no commit that is needed at any time within the longer of the retention and `after`.
-func expire(ctx context.Context, v Vault) (bucketvault.Deleted, error) {
+// Nor does it name one that the time before an open loss needs.
+func (k *Keeper) expire(ctx context.Context) (bucketvault.Deleted, error) {
+	v := k.vault
 	t := v.Charter().Terms()
 	window := max(t.Retention, time.Duration(t.Expiry.After)*time.Second)
 	old, err := superseded(ctx, v, v.Now().Add(-window), ledger.RequestExpiry)
 	if err != nil {
 		return bucketvault.Deleted{}, err
 	}
+	kept, err := k.losses.Kept(ctx)
+	if err != nil {
+		return bucketvault.Deleted{}, err
+	}
+	old.Commits = slices.DeleteFunc(old.Commits, func(c tablestore.Commit) bool { return kept[c.Entry] })
 	return v.Delete(ctx, bucketvault.Deletion{Commits: entries(old.Commits), Reason: "superseded bucket commits"})
 }
 

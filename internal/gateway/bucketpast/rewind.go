@@ -51,11 +51,16 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 		err = plan()
 		return p, err
 	}
+	resume := func(bool) error { return nil }
 	err = k.store.Rewind(ctx, past, bucket.Prefix(r.Bucket), func() error {
 		if err := plan(); err != nil {
 			return err
 		}
 		if err := k.approve(ctx, r, p); err != nil || p.Empty() {
+			return err
+		}
+		var err error
+		if resume, err = k.losses.Rewinding(ctx, r.Bucket, r.To, p.Locked); err != nil {
 			return err
 		}
 		select {
@@ -64,7 +69,7 @@ func (k *Keeper) Rewind(ctx context.Context, r Rewinding) (p Plan, err error) {
 		}
 		return ctx.Err()
 	})
-	return p, err
+	return p, errors.Join(err, resume(err == nil))
 }
 
 // approve lets no lock defeat a rewind, and no rewind destroy a locked version.

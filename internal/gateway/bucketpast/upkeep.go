@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/bucketloss"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -35,11 +36,21 @@ type Vault interface {
 type Keeper struct {
 	store   *tablestore.Store
 	vault   Vault
+	losses  *bucketloss.Watch
 	holding chan struct{} // is taken while holds are made
 }
 
 // New returns the Keeper of a store and its ledger. A store has only one.
-func New(s *tablestore.Store, v Vault) *Keeper { return &Keeper{s, v, make(chan struct{}, 1)} }
+func New(s *tablestore.Store, v Vault) *Keeper {
+	return &Keeper{store: s, vault: v, losses: bucketloss.New(s, v), holding: make(chan struct{}, 1)}
+}
+
+// Of is New for a store that already has a watch for sudden losses.
+func Of(s *bucketvault.Store) *Keeper {
+	k := New(s.Store, s.Vault)
+	k.losses = s.Losses
+	return k
+}
 
 // Report is what one round of upkeep has done.
 type Report struct {
@@ -58,7 +69,7 @@ func (k *Keeper) Upkeep(ctx context.Context) (r Report, err error) {
 	}
 	var expiring error
 	r.Held, r.NotHeld = k.holdLocked(ctx)
-	r.Deleted, expiring = expire(ctx, k.vault)
+	r.Deleted, expiring = k.expire(ctx)
 	r.NotFreed = errors.Join(err, expiring)
 	if err := errors.Join(r.NotHeld, r.NotFreed); err != nil {
 		return r, err

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/bucketloss"
 )
 
 // mostReaders is how many reading gateways one profile can run at once. Each has its own copy of the table.
@@ -15,7 +16,8 @@ const mostReaders = 16
 // Store is a profile's table, ready for use. It implements table.Store.
 type Store struct {
 	*tablestore.Store
-	Vault *Vault
+	Vault  *Vault
+	Losses *bucketloss.Watch
 }
 
 // OpenStore opens a profile and its table: as the writer if c.Writes is set, else as a reading gateway. It fills in
@@ -31,7 +33,7 @@ func OpenStore(ctx context.Context, c Config, t tablestore.Config) (*Store, erro
 		_ = v.Close() // it has written caches only
 		return nil, fmt.Errorf("open the buckets of vault %s: %w", c.Name, err)
 	}
-	return &Store{s, v}, nil
+	return &Store{s, v, bucketloss.New(s, v)}, nil
 }
 
 func (v *Vault) openTable(ctx context.Context, t tablestore.Config) (s *tablestore.Store, err error) {
@@ -66,8 +68,10 @@ func tableDirs(parent string, writes bool) (dirs []string) {
 	return dirs
 }
 
-// Close makes a last commit, unless ctx ends first, and leaves the network. An error loses nothing that was acknowledged.
+// Close looks for sudden losses and makes a last commit, unless ctx ends first, and leaves the network. An error
+// loses nothing that was acknowledged.
 func (s *Store) Close(ctx context.Context) error {
+	s.Losses.Close(ctx)
 	err := s.Store.Close(ctx)
 	return errors.Join(err, s.Vault.Close())
 }

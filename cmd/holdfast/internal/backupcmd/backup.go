@@ -20,6 +20,7 @@ import (
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/lossalarm"
 	"holdfast/vault"
 	"holdfast/vault/object"
 	"holdfast/vault/snapshot"
@@ -244,6 +245,7 @@ func backup(ctx context.Context, a *cli.App, b vault.Backup, metrics string) err
 		}
 	}
 	a.SayLaw(r.Law)
+	lossalarm.WarnAfter(ctx, s, r, a.Warn)
 	return backupEnd(a, r)
 }
 

@@ -204,6 +204,9 @@ func tagLog(ctx context.Context, a *cli.App) error {
 			err = doubt
 		}
 		for _, c := range r.Changes {
+			if catalog.IsAcceptance(c) { // it changes no snapshot's tags
+				continue
+			}
 			if a.JSON {
 				a.Emit(tagChangeMessage{Record: r.Link.CID.Hex(), Time: cli.Time(r.Link.Time), Device: r.Device, Original: c.Of, Added: c.Add, Removed: c.Remove})
 				continue

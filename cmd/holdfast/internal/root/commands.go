@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/ipfscmd"
 	"holdfast/cmd/holdfast/internal/jobcmd"
 	"holdfast/cmd/holdfast/internal/labcmd"
+	"holdfast/cmd/holdfast/internal/losscmd"
 	"holdfast/cmd/holdfast/internal/networkcmd"
 	"holdfast/cmd/holdfast/internal/newscmd"
 	"holdfast/cmd/holdfast/internal/nodecmd"
@@ -42,7 +43,7 @@ func commands(a *cli.App) []*cobra.Command {
 	merchant = append(merchant, inspectcmd.MountCommand(a), inspectcmd.BrowseCommand(a), uicmd.UICommand(a))
 	merchant = append(merchant, jobcmd.RunCommand(a), jobcmd.ConfigCommand(a), jobcmd.ScheduleCommand(a))
 	merchant = append(merchant, inspectcmd.FindCommand(a), inspectcmd.HistoryCommand(a), inspectcmd.DiffCommand(a), inspectcmd.StatsCommand(a))
-	merchant = append(merchant, carrycmd.CompactCommand(a), setupcmd.Command(a))
+	merchant = append(merchant, carrycmd.CompactCommand(a), losscmd.Command(a), setupcmd.Command(a))
 	merchant = append(merchant, servecmd.ServeCommand(a), servecmd.S3Command(a), bucketcmd.Command(a),
 		ipfscmd.Command(a, servecmd.TokenCommand(a), servecmd.IPFSServiceCommand(a)), ipfscmd.ExportCommand(a))
 	merchant = append(merchant, resticCommands(a)...)

@@ -1,0 +1,164 @@
+package bucketloss
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/vault/loss"
+)
+
+// This file holds the ways in which a loss is intended: a person says so or rewinds, or a lifecycle rule causes it.
+
+// dropShown is how long status goes on showing a drop that was accepted.
+const dropShown = 30 * 24 * time.Hour
+
+// Decision is what a person says about a bucket's losses.
+type Decision struct {
+	Bucket string // empty for every bucket with an open loss or drop
+	Accept bool   // what was lost until now was intended
+	Always bool   // so is every later loss. A Decision with neither takes that back
+}
+
+// Decide looks, records a decision, and returns what it has ended.
+func (w *Watch) Decide(ctx context.Context, d Decision) (ended loss.Book, err error) {
+	if ended, err = w.decide(ctx, d); err != nil {
+		return ended, err
+	}
+	if err := w.publish(ctx); err != nil {
+		return ended, fmt.Errorf("the decision is saved, but status shows it only after the next commit: %w", err)
+	}
+	return ended, nil
+}
+
+func (w *Watch) decide(ctx context.Context, d Decision) (ended loss.Book, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := w.ledger.Now()
+	if err := w.look(ctx, now); err != nil {
+		return ended, err
+	}
+	meant := func(name string) bool { return d.Accept && (d.Bucket == "" || name == d.Bucket) }
+	if d.Always || !d.Accept {
+		if err := w.book.SetAlways(d.Bucket, d.Always); err != nil {
+			return ended, err
+		}
+	}
+	for _, l := range slices.Clone(w.book.Losses) {
+		if meant(l.Bucket) {
+			w.book.End(l.Bucket)
+			w.tracker(l.Bucket).Intended(l.Change)
+			ended.Losses = append(ended.Losses, l)
+		}
+	}
+	for i, drop := range w.book.Drops {
+		if meant(drop.Bucket) && !drop.Accepted {
+			w.book.Drops[i].Accepted, ended.Drops = true, append(ended.Drops, drop)
+		}
+	}
+	for name, b := range w.buckets {
+		if n := len(b.States); meant(name) && n > 0 { // what has gone so far adds to no later loss
+			b.States, b.unsaved = b.States[n-1:], true
+		}
+	}
+	if err := w.saveBook(ctx); err != nil {
+		return ended, err
+	}
+	// Full nodes refuse other rows, and an old tracker would repeat the loss after a restart.
+	for name, b := range w.buckets {
+		if meant(name) && b.unsaved && (d.Bucket != "" || ended.Find(name) != nil) {
+			err = errors.Join(err, w.saveTrackers(ctx, w.store.UpdateVital, name))
+		}
+	}
+	return ended, err
+}
+
+// forgetDrops takes out the accepted drops that were shown for long enough.
+func (w *Watch) forgetDrops(now time.Time) {
+	w.book.Drops = slices.DeleteFunc(w.book.Drops, func(d loss.Drop) bool { return d.Accepted && now.Sub(time.UnixMilli(d.Time)) > dropShown })
+}
+
+// Rewinding is called before a rewind changes a bucket, and resume after it, also after an error. What goes in between is
+// no loss. Locked versions that go are entered first. A finished rewind to the state before an open loss ends that.
+func (w *Watch) Rewinding(ctx context.Context, name string, to time.Time, locked int64) (resume func(finished bool) error, err error) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	now := w.ledger.Now()
+	if err := w.look(ctx, now); err != nil {
+		return func(bool) error { return nil }, err
+	}
+	if locked > 0 {
+		w.book.AddDrop(loss.Drop{Bucket: name, Versions: locked, Time: now.UnixMilli()})
+	}
+	b := w.tracker(name)
+	b.States, b.counted, b.resting = nil, false, true
+	err = w.saveBook(ctx)
+	if err == nil {
+		err = w.saveTrackers(ctx, w.store.UpdateVital, name)
+	}
+	return func(finished bool) error { return w.rewound(ctx, name, to, finished) }, err
+}
+
+func (w *Watch) rewound(ctx context.Context, name string, to time.Time, finished bool) error {
+	w.mu.Lock()
+	w.tracker(name).resting, w.seen = false, 0
+	if l := w.book.Find(name); finished && l != nil && l.Since/1000 == to.Unix() {
+		w.book.End(name)
+	}
+	w.mu.Unlock()
+	if !finished {
+		return nil
+	}
+	if _, err := w.Look(ctx); err != nil {
+		return err
+	}
+	_ = w.publish(ctx) // the store reports a failed commit, and repeats it
+	return nil
+}
+
+// Expire is bucket.Expire. What it removes is no loss.
+func (w *Watch) Expire(ctx context.Context, now time.Time) (int, error) {
+	removed, err := bucket.Expire(ctx, excusing{w.store, w}, now)
+	if removed > 0 {
+		_, failure := w.Look(ctx)
+		err = errors.Join(err, failure)
+	}
+	return removed, err
+}
+
+// excusing is a store whose deletions of objects are no loss.
+type excusing struct {
+	table.Store
+	watch *Watch
+}
+
+// Update keeps looks away until the trackers know what has gone.
+func (e excusing) Update(ctx context.Context, change func(table.Tx) error) error {
+	w := e.watch
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	if err := w.load(ctx); err != nil {
+		return err
+	}
+	// A transaction that ends with an error may still take effect, so its objects are excused in any case.
+	return e.Store.Update(ctx, func(tx table.Tx) error { return change(excusingTx{tx, w}) })
+}
+
+type excusingTx struct {
+	table.Tx
+	watch *Watch
+}
+
+func (t excusingTx) Delete(key []byte) {
+	row, _, _ := t.Get(key) // what cannot be read is not excused
+	if o, _ := bucket.VersionIn(row); o != nil && o.Current() {
+		b := t.watch.tracker(o.Bucket)
+		b.Excuse(itemOf(o))
+		b.unsaved, b.rest = true, 0
+	}
+	t.Tx.Delete(key)
+}

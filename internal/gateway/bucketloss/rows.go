@@ -1,0 +1,126 @@
+package bucketloss
+
+import (
+	"bytes"
+	"context"
+	"maps"
+	"slices"
+	"time"
+
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/vault/loss"
+	"holdfast/internal/wire"
+)
+
+const (
+	// trackerPrefix, with a bucket's name, is the key of the row that has its tracker.
+	trackerPrefix = "t"
+
+	// A bucket that keeps changing is saved after pauses that double up to this.
+	longestUnsaved = 10 * time.Minute
+	savedTogether  = 64 // trackers in one transaction
+)
+
+// load reads the book and the trackers, once. A tracker that cannot be read begins anew.
+func (w *Watch) load(ctx context.Context) error {
+	if w.buckets != nil {
+		return nil
+	}
+	v, buckets := tablestore.Paged(ctx, w.store), map[string]*tracked{}
+	row, _, err := v.Get([]byte(tablestore.NoticeKey))
+	if err != nil {
+		return err
+	}
+	if w.book, err = loss.ParseBook(row.Value); err != nil {
+		return err
+	}
+	for row, err := range v.Scan([]byte(trackerPrefix)) {
+		if err != nil {
+			return err
+		}
+		name, ok := bytes.CutPrefix(row.Key, []byte(trackerPrefix))
+		if !ok {
+			break
+		}
+		if b := (&tracked{}); wire.Decode(row.Value, &b.Tracker) == nil {
+			buckets[string(name)] = b
+		}
+	}
+	w.buckets, w.stored = buckets, row.Value
+	return nil
+}
+
+// save writes the book, and then the trackers that are due. So a crash can repeat a loss, and never drops one.
+func (w *Watch) save(ctx context.Context, all bool) error {
+	if err := w.saveBook(ctx); err != nil {
+		return err
+	}
+	due := slices.DeleteFunc(slices.Sorted(maps.Keys(w.buckets)), func(name string) bool {
+		b := w.buckets[name]
+		return !b.unsaved || !all && time.Since(b.saved) < b.rest
+	})
+	for some := range slices.Chunk(due, savedTogether) {
+		if err := w.saveTrackers(ctx, w.store.Update, some...); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// saveBook may use the reserve: a full vault needs it to know what to keep.
+func (w *Watch) saveBook(ctx context.Context) error {
+	book := w.book.Encode()
+	if bytes.Equal(book, w.stored) {
+		return nil
+	}
+	err := w.store.UpdateVital(ctx, func(tx table.Tx) error { set(tx, tablestore.NoticeKey, book); return nil })
+	if err == nil {
+		w.stored = book
+	}
+	return err
+}
+
+// updater is one of a store's ways to run a transaction.
+type updater func(context.Context, func(table.Tx) error) error
+
+func (w *Watch) saveTrackers(ctx context.Context, update updater, names ...string) error {
+	var number uint64
+	err := update(ctx, func(tx table.Tx) error {
+		for _, name := range names {
+			var value []byte
+			if b := w.buckets[name]; !b.gone {
+				value = wire.MustEncode(b.Short())
+			}
+			set(tx, trackerPrefix+name, value)
+		}
+		number = tx.Number()
+		return nil
+	})
+	if err != nil {
+		return err
+	}
+	if number == w.seen+1 { // it is no reason for another look
+		w.seen = number
+	}
+	for _, name := range names {
+		b := w.buckets[name]
+		if time.Since(b.saved) > 2*longestUnsaved {
+			b.rest = 0
+		}
+		b.unsaved, b.saved, b.rest = false, time.Now(), min(max(2*b.rest, time.Second/4), longestUnsaved)
+		if b.gone && !b.resting {
+			delete(w.buckets, name)
+		}
+	}
+	return nil
+}
+
+// set puts a row, or deletes it if it has no value.
+func set(tx table.Tx, key string, value []byte) {
+	if len(value) == 0 {
+		tx.Delete([]byte(key))
+	} else {
+		tx.Put(table.Row{Key: []byte(key), Value: value})
+	}
+}

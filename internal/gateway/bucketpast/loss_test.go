@@ -1,0 +1,185 @@
+package bucketpast
+
+import (
+	"context"
+	"fmt"
+	"testing"
+	"time"
+
+	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/bucketloss"
+	"holdfast/internal/vault/loss"
+)
+
+// look takes a census just after a whole second, as a running gateway does.
+func (w *world) look() loss.Book {
+	w.t.Helper()
+	<-time.After(w.Now().Truncate(time.Second).Add(time.Second).Sub(w.Now()))
+	book, err := w.losses.Look(w.t.Context())
+	w.check(err)
+	return book
+}
+
+func (w *world) days(n int) {
+	w.t.Helper()
+	for range n {
+		w.skip(day)
+		w.commit()
+		w.upkeep()
+	}
+}
+
+func (w *world) decide(d bucketloss.Decision) {
+	w.t.Helper()
+	_, err := w.losses.Decide(w.t.Context(), d)
+	w.check(err)
+}
+
+// published returns the book as status reads it.
+func (w *world) published() loss.Book {
+	w.t.Helper()
+	r, err := tablestore.Inspect(w.t.Context(), w)
+	w.check(err)
+	book, err := loss.ParseBook(r.Notice)
+	w.check(err)
+	return book
+}
+
+func (w *world) liveCommits() (n int) {
+	for _, e := range w.memory.Entries() {
+		if !e.Released {
+			n++
+		}
+	}
+	return n
+}
+
+func TestTheStateBeforeALossOutlastsExpiry(t *testing.T) {
+	for _, restart := range []string{"never", "before the look", "after the look"} {
+		t.Run(restart, func(t *testing.T) {
+			inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+				w.put("a", "committed")
+				w.days(1)
+				w.put("b", "only in a log")
+				w.look()
+				w.remove("a", "b")
+				if restart == "after the look" {
+					w.look()
+				}
+				if restart != "never" { // without a last look, and with a new cache
+					w.stop()
+					w.skip(10 * day)
+					w.start()
+				}
+				w.days(6)
+				w.put("junk", "1")
+				w.look()
+				w.remove("junk") // a later loss keeps nothing more
+				w.days(6)
+				open := w.published().Losses
+				if len(open) != 1 || !open[0].Kept || open[0].Change.Before.Items != 2 || w.liveCommits() > 7 {
+					t.Fatalf("%d commits are left, and the losses are %+v", w.liveCommits(), open)
+				}
+				w.rewind(Rewinding{To: time.UnixMilli(open[0].Since)})
+				if w.shows(w.store, "a=committed b=only in a log"); len(w.published().Losses) > 0 {
+					t.Error("the rewind has not ended the loss")
+				}
+			})
+		})
+	}
+}
+
+func TestAnAcceptedLossExpires(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		lose := func() []loss.InBucket {
+			w.put("a", "1")
+			w.look()
+			w.remove("a")
+			return w.look().Losses
+		}
+		since := time.UnixMilli(lose()[0].Since)
+		w.decide(bucketloss.Decision{Bucket: shop, Accept: true})
+		w.days(5)
+		if needed, err := tablestore.Needed(t.Context(), w, since); err != nil || len(needed) > 0 {
+			t.Errorf("the state before is still there: %v, %v", needed, err)
+		}
+		if len(lose()) != 1 {
+			t.Error("accepting once has covered the next loss")
+		}
+		if w.decide(bucketloss.Decision{Bucket: shop, Accept: true, Always: true}); len(lose()) != 0 {
+			t.Error("accepting always has not covered the next loss")
+		}
+		if w.decide(bucketloss.Decision{Bucket: shop}); len(lose()) != 1 {
+			t.Error("that cannot be taken back")
+		}
+	})
+}
+
+func TestARunningWatchTellsOfJunkAtOnce(t *testing.T) {
+	inWorld(t, bucket.Settings{Versioning: bucket.Versioned}, func(t *testing.T, w *world) {
+		fill := func(content string) {
+			var items []bucket.Item
+			for i := range 12 {
+				items = append(items, bucket.Item{Key: fmt.Sprint(i), Content: fmt.Append(nil, content, i)})
+			}
+			w.check(bucket.PutMany(t.Context(), w.store, shop, items))
+		}
+		fill("good")
+		ctx, stop := context.WithTimeout(t.Context(), 5*time.Minute)
+		defer stop()
+		var told []loss.InBucket
+		junked := false
+		w.losses.Run(ctx, func(b loss.Book) {
+			if !junked {
+				fill("junk")
+				junked = true
+			} else if told = b.Losses; len(told) > 0 {
+				stop()
+			}
+		})
+		if len(told) != 1 || told[0].Change.Gone != 12 || len(w.published().Losses) != 1 {
+			t.Errorf("told %+v, and committed %+v", told, w.published())
+		}
+	})
+}
+
+func TestLifecycleRulesAndRewindsAreNoLoss(t *testing.T) {
+	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+		empty := w.moment()
+		w.put("a", "1")
+		w.look()
+		if w.rewind(Rewinding{To: empty}); len(w.look().Losses) > 0 {
+			t.Error("a rewind has counted as a loss")
+		}
+		w.put("a", "1")
+		w.edit(func(e *bucket.Editor) error {
+			e.SetDocument(bucket.Lifecycle, []byte(`<LifecycleConfiguration><Rule><Status>Enabled</Status>`+
+				`<Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>`))
+			return nil
+		})
+		w.look()
+		w.skip(3 * day)
+		removed, err := w.losses.Expire(t.Context(), w.Now())
+		w.stop()
+		if w.start(); err != nil || removed != 1 || len(w.look().Losses) > 0 {
+			t.Errorf("%d were removed, which gave %+v: %v", removed, w.look(), err)
+		}
+	})
+}
+
+func TestDroppedLocksAreCommitted(t *testing.T) {
+	inWorld(t, locking, func(t *testing.T, w *world) {
+		empty := w.moment()
+		w.put("a", "1")
+		w.lock("a", bucket.Lock{Hold: bucket.HoldOn})
+		w.rewind(Rewinding{To: empty, DropLocked: true})
+		if drops := w.published().Drops; len(drops) != 1 || drops[0].Versions != 1 || drops[0].Accepted {
+			t.Fatalf("%+v", drops)
+		}
+		w.decide(bucketloss.Decision{Bucket: shop, Accept: true})
+		if drops := w.published().Drops; len(drops) != 1 || !drops[0].Accepted {
+			t.Fatalf("after accepting: %+v", drops)
+		}
+	})
+}

@@ -1,0 +1,27 @@
+package gateway
+
+import (
+	"context"
+
+	"holdfast/internal/gateway/bucketloss"
+	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/vault/loss"
+	"holdfast/internal/vault/lossalarm"
+)
+
+// watchLosses reports sudden losses in the buckets, and locked versions that a rewind has dropped.
+func (g *Gateway) watchLosses(ctx context.Context, s *bucketvault.Store) error {
+	s.Losses.Run(ctx, func(book loss.Book) {
+		g.report(lossalarm.BucketLoss, lossalarm.OfBuckets(book)...)
+		g.report(lossalarm.LocksDropped, lossalarm.OfDrops(book)...)
+	})
+	return nil
+}
+
+// DecideLoss records what a person says about the sudden losses of a bucket, and returns what that has ended.
+func DecideLoss() Task[bucketloss.Decision, loss.Book] {
+	run := func(ctx context.Context, s *bucketvault.Store, d bucketloss.Decision, _ Streams) (loss.Book, error) {
+		return s.Losses.Decide(ctx, d)
+	}
+	return Task[bucketloss.Decision, loss.Book]{Name: "decide-loss", Writes: true, Run: run}
+}

@@ -1,0 +1,146 @@
+package loss
+
+import (
+	"bytes"
+	"encoding/binary"
+	"hash/crc32"
+	"iter"
+	"math/rand/v2"
+	"slices"
+	"time"
+)
+
+// SampleSize is how many items a census remembers.
+const SampleSize = 1024
+
+// An entry of a sample is the fingerprint of the content, that of the name, and 1 if the item is recent.
+const (
+	nameAt    = 8
+	recentAt  = 12
+	entrySize = 13
+)
+
+// Item is a file, an object or a pin.
+type Item struct {
+	Name    string
+	Content [8]byte // a hash
+	Size    int64
+	// Written is zero for a file or a pin. An object counts as gone only if it was Settled, or is overwritten.
+	Written time.Time
+}
+
+// filled reports whether an item counts for more than its presence.
+func (it Item) filled() bool { return it.Size > 0 && !isLog(it.Name) }
+
+func (it Item) name() uint32 { return crc32.ChecksumIEEE([]byte(it.Name)) }
+
+func (it Item) entry(now time.Time) []byte {
+	e := make([]byte, entrySize)
+	copy(e, it.Content[:])
+	binary.BigEndian.PutUint32(e[nameAt:], it.name())
+	if !it.Written.IsZero() && now.Sub(it.Written) < Settled {
+		e[recentAt] = 1
+	}
+	return e
+}
+
+// Census is a state, in at most 13 KiB.
+type Census struct {
+	Time   int64  `cbor:"time"` // in milliseconds
+	Tally  Tally  `cbor:"tally"`
+	Filled int64  `cbor:"filled"` // the items from which the sample is drawn
+	Sample []byte `cbor:"sample"`
+}
+
+func (s Census) entries() iter.Seq[[]byte] {
+	return slices.Chunk(s.Sample[:len(s.Sample)/entrySize*entrySize], entrySize)
+}
+
+// Counter takes a census, and looks for the samples of earlier ones. It is for one goroutine.
+type Counter struct {
+	census   Census
+	random   *rand.Rand
+	contents map[[8]byte]bool // of the earlier samples; true once it is found
+	names    map[uint32]bool
+	since    int64 // the time of the newest earlier census
+	older    int64 // counts the items that were written before that
+}
+
+// Count begins the census of a state that is to be compared with those of the Tracker.
+func (t *Tracker) Count(now time.Time, random *rand.Rand) *Counter {
+	c := &Counter{census: Census{Time: now.UnixMilli()}, random: random, contents: map[[8]byte]bool{}, names: map[uint32]bool{}}
+	for _, earlier := range slices.Concat(t.Missed, t.States) {
+		c.since = earlier.Time
+		for e := range earlier.entries() {
+			c.contents[[8]byte(e)], c.names[binary.BigEndian.Uint32(e[nameAt:])] = false, false
+		}
+	}
+	return c
+}
+
+// Add counts an item. Each has the same chance to be in the sample.
+func (c *Counter) Add(it Item) {
+	s := &c.census
+	if s.Tally.Items++; !it.Written.IsZero() && it.Written.UnixMilli() <= c.since {
+		c.older++
+	}
+	if _, sought := c.contents[it.Content]; sought {
+		c.contents[it.Content] = true
+	}
+	name := it.name()
+	if _, sought := c.names[name]; sought {
+		c.names[name] = true
+	}
+	if !it.filled() {
+		return
+	}
+	s.Filled, s.Tally.Bytes = s.Filled+1, s.Tally.Bytes+it.Size
+	if now := time.UnixMilli(s.Time); s.Filled <= SampleSize {
+		s.Sample = append(s.Sample, it.entry(now)...)
+	} else if at := c.random.Int64N(s.Filled); at < SampleSize {
+		copy(s.Sample[at*entrySize:], it.entry(now))
+	}
+}
+
+// Tally returns what was counted so far.
+func (c *Counter) Tally() Tally { return c.census.Tally }
+
+// Since compares what was counted with one of the Tracker's states.
+func (c *Counter) Since(earlier Census) Change {
+	var gone int64
+	for e := range earlier.entries() {
+		if !c.contents[[8]byte(e)] && (e[recentAt] == 0 || c.names[binary.BigEndian.Uint32(e[nameAt:])]) {
+			gone++
+		}
+	}
+	if gone > 0 {
+		gone = gone * earlier.Filled / int64(len(earlier.Sample)/entrySize)
+	}
+	return Change{Before: earlier.Tally, After: c.census.Tally, Gone: gone}
+}
+
+// hasBack reports whether nine tenths of a state's items were counted.
+func (c *Counter) hasBack(earlier Census) bool {
+	back := 0
+	for e := range earlier.entries() {
+		if c.contents[[8]byte(e)] {
+			back++
+		}
+	}
+	return back > 0 && 10*back >= 9*len(earlier.Sample)/entrySize
+}
+
+// without takes an object out of a census that has counted it.
+func (s *Census) without(it Item) {
+	if it.Written.UnixMilli() > s.Time {
+		return
+	}
+	if s.Tally.Items = max(0, s.Tally.Items-1); !it.filled() {
+		return
+	}
+	s.Filled, s.Tally.Bytes = max(0, s.Filled-1), max(0, s.Tally.Bytes-it.Size)
+	e := it.entry(time.Time{})
+	if at := bytes.Index(s.Sample, e[:recentAt]); at%entrySize == 0 && at+entrySize <= len(s.Sample) {
+		s.Sample = slices.Delete(s.Sample, at, at+entrySize)
+	}
+}

@@ -1,0 +1,100 @@
+package lossalarm
+
+import (
+	"context"
+	"fmt"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/typed"
+	"holdfast/internal/visible"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/history"
+	"holdfast/vault/releases"
+	"holdfast/vault/replica"
+)
+
+// InSource returns the concern about one open loss.
+func InSource(l catalog.Loss) concern.Concern {
+	place := "the backup"
+	if len(l.Path) > 0 {
+		place = string(l.Path)
+	}
+	place = visible.Text(place + " on " + l.Newest.Info.Host)
+	what, name := happened(place, "file", l.Change), l.Newest.ID()
+	if l.Emptied && l.Change.After.Items > 0 {
+		what = place + " has a disk or a path that is empty now"
+	}
+	c := concern.Concern{Kind: SuddenLoss, Key: l.Before, Severity: concern.Critical}
+	if !l.Last.Link.CID.Defined() {
+		c.Subject = what + "; the last snapshot before that was deleted"
+		c.Next = fmt.Sprintf("look for another in holdfast snapshots and holdfast trash list; then run: holdfast loss accept %.8s", name)
+		return c
+	}
+	c.Subject = what + "; " + keeping(fmt.Sprintf("snapshot %.8s from before that", l.Last.ID()), l.Kept, l.Change.Before.Bytes)
+	c.Next = fmt.Sprintf("bring it back with: holdfast restore %.8s --target DIR; after that, or if this was intended: holdfast loss accept %.8[1]s",
+		l.Last.ID())
+	return c
+}
+
+// OfBackups returns the concerns of kind SuddenLoss, as of the last Sync.
+func OfBackups(ctx context.Context, s *vault.Session) (all []concern.Concern, err error) {
+	losses, err := s.Losses(ctx)
+	for _, l := range losses {
+		all = append(all, InSource(l))
+	}
+	return all, err
+}
+
+// WarnAfter tells, at the end of a backup, of the open loss of its source.
+func WarnAfter(ctx context.Context, s *vault.Session, r vault.Result, warn func(format string, args ...any)) {
+	if len(r.Snapshot.Losses) == 0 {
+		return
+	}
+	losses, err := s.Losses(ctx)
+	if err != nil {
+		warn("this source has suddenly lost data; snapshot %.8s is from before that; next: holdfast loss list", r.Snapshot.Losses[0].Before)
+	}
+	for _, l := range losses {
+		if l.Newest.Link.CID == r.Final.Link.CID {
+			warn("%s", InSource(l))
+		}
+	}
+}
+
+// Foreign returns this device's snapshots and tag records that were made elsewhere and are not accepted, oldest first.
+// A revoked device has none: its key is of no use any more.
+func Foreign(rep *replica.Replica) (foreign []history.Link, err error) {
+	if rep.History.Revoked[rep.Device()] {
+		return nil, nil
+	}
+	links, err := rep.MadeElsewhere()
+	if err != nil {
+		return nil, fmt.Errorf("tell which snapshots this machine has made: %w", err)
+	}
+	for _, l := range links {
+		if !l.IsBucketCommit() {
+			foreign = append(foreign, l)
+		}
+	}
+	return foreign, nil
+}
+
+// OfForeign returns the one concern of kind ForeignSnapshot, if there is any, as of the last Sync.
+func OfForeign(rep *replica.Replica) ([]concern.Concern, error) {
+	foreign, err := Foreign(rep)
+	if len(foreign) == 0 {
+		return nil, err
+	}
+	first := foreign[0]
+	what := fmt.Sprintf("snapshot %.8s of %s", first.CID.Hex(), typed.FormatTime(releases.MadeAt(first)))
+	if len(foreign) > 1 {
+		what += " and " + plural(int64(len(foreign)-1), "later one")
+	}
+	return []concern.Concern{{
+		Kind: ForeignSnapshot, Key: first.CID.Hex(), Severity: concern.Critical,
+		Subject: "another machine has used this machine's key to store " + what + "; keep rules and holds count only this machine's own",
+		Next: fmt.Sprintf("if the key was stolen, run: holdfast vault device revoke %s --phrase-file KIT; "+
+			"if you copied or restored holdfast's folder yourself: holdfast loss accept --foreign", rep.History.DeviceRef(rep.Device())),
+	}}, nil
+}

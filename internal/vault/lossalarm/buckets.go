@@ -1,0 +1,90 @@
+package lossalarm
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/gateway/ipfs/roots"
+	"holdfast/internal/typed"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/loss"
+)
+
+const onGateway = "on the gateway's machine, "
+
+// BucketFlag returns the flag by which holdfast loss names a bucket.
+func BucketFlag(name string) string {
+	if name == roots.Bucket {
+		return "--pins"
+	}
+	return "--bucket " + name
+}
+
+// InBucket returns the concern about one open loss.
+func InBucket(l loss.InBucket) concern.Concern {
+	since, what := time.UnixMilli(l.Since), happened("bucket "+l.Bucket, "object", l.Change)
+	if l.Bucket == roots.Bucket {
+		what = happened("the IPFS store", "pinned or published root", l.Change)
+	}
+	return concern.Concern{
+		Kind: BucketLoss, Key: fmt.Sprintf("%s/%d", l.Bucket, l.Since), Severity: concern.Critical,
+		Subject: what + "; " + keeping("its state of "+typed.FormatTime(since), l.Kept, l.Change.Before.Bytes),
+		Next: fmt.Sprintf(onGateway+"bring it back with: holdfast bucket rewind %s --to %s; if this was intended: holdfast loss accept %s",
+			l.Bucket, since.Format(time.RFC3339), BucketFlag(l.Bucket)),
+	}
+}
+
+// OfBuckets returns the concerns of kind BucketLoss. The losses beyond the first few are one concern.
+func OfBuckets(b loss.Book) (all []concern.Concern) {
+	for _, l := range b.Losses[:min(len(b.Losses), loss.MostKept)] {
+		all = append(all, InBucket(l))
+	}
+	if more := len(b.Losses) - len(all); more > 0 {
+		all = append(all, concern.Concern{
+			Kind: BucketLoss, Key: "more", Severity: concern.Critical,
+			Subject: fmt.Sprintf("%s suddenly lost data too, such as %s", plural(int64(more), "more bucket"), b.Losses[len(all)].Bucket),
+			Next:    "see how to bring each back with: holdfast loss list",
+		})
+	}
+	return all
+}
+
+// OfDrops returns the concerns of kind LocksDropped, one for each bucket's newest drop that is not accepted. Accepted ones
+// are notes for a while, so that the device that has dropped the versions cannot hide that by a command.
+func OfDrops(b loss.Book) (all []concern.Concern) {
+	var sums []loss.Drop
+	for _, d := range b.Drops {
+		if i := slices.IndexFunc(sums, func(s loss.Drop) bool { return s.Bucket == d.Bucket && s.Accepted == d.Accepted }); i >= 0 {
+			sums[i].Versions, sums[i].Time = sums[i].Versions+d.Versions, d.Time
+		} else {
+			sums = append(sums, d)
+		}
+	}
+	for _, d := range sums {
+		c := concern.Concern{
+			Kind: LocksDropped, Key: fmt.Sprintf("%s/%d", d.Bucket, d.Time), Severity: concern.Critical,
+			Subject: fmt.Sprintf("a rewind of bucket %s removed or unlocked %s at %s; holds keep the data",
+				d.Bucket, plural(d.Versions, "locked version"), typed.FormatTime(time.UnixMilli(d.Time))),
+			Next: fmt.Sprintf(onGateway+"return the versions with: holdfast bucket put-back %s; "+
+				"after that, or if this was intended: holdfast loss accept --bucket %[1]s", d.Bucket),
+		}
+		if d.Accepted {
+			c.Key, c.Severity, c.Subject = c.Key+"/accepted", concern.Note, c.Subject+", and this was accepted"
+			c.Next = "list the versions with: holdfast bucket locked " + d.Bucket
+		}
+		all = append(all, c)
+	}
+	return all
+}
+
+// BookOf returns the book of the newest commit. The State may be nil. A device that may not read finds an empty one.
+func BookOf(s *bucketview.State) (loss.Book, error) {
+	if s == nil {
+		return loss.Book{}, nil
+	} else if s.Err != nil {
+		return loss.Book{}, fmt.Errorf("look for sudden losses in the buckets: %w", s.Err)
+	}
+	return loss.ParseBook(s.Notice)
+}

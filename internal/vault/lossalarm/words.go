@@ -1,0 +1,43 @@
+package lossalarm
+
+import (
+	"fmt"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/loss"
+)
+
+// The kinds of concern.
+const (
+	SuddenLoss      concern.Kind = "sudden_loss" // in a source of backups
+	ForeignSnapshot concern.Kind = "foreign_snapshot"
+	BucketLoss      concern.Kind = "bucket_loss" // also of pins
+	LocksDropped    concern.Kind = "locks_dropped"
+)
+
+func plural(n int64, noun string) string { return prose.Plural(int(n), noun) }
+
+// happened says what has become of a place that holds items of some kind.
+func happened(place, noun string, c loss.Change) string {
+	before := fmt.Sprintf("%s (%s)", plural(c.Before.Items, noun), prose.FormatSize(c.Before.Bytes))
+	switch c.Kind() {
+	case loss.Emptied:
+		return fmt.Sprintf("%s was emptied of %s", place, before)
+	case loss.Shrunk:
+		return fmt.Sprintf("%s shrank from %s to %s", place, prose.FormatSize(c.Before.Bytes), prose.FormatSize(c.After.Bytes))
+	}
+	gone := fmt.Sprint(c.Gone)
+	if c.Before.Items > loss.SampleSize {
+		gone = "about " + gone
+	}
+	return fmt.Sprintf("%s had %s of its %s deleted or replaced", place, gone, before)
+}
+
+// keeping says whether a state is kept, and what that costs.
+func keeping(state string, kept bool, bytes int64) string {
+	if !kept {
+		return state + " is not kept from expiry"
+	}
+	return fmt.Sprintf("%s is kept until you decide, which takes about %s plus redundancy", state, prose.FormatSize(bytes))
+}

@@ -1,0 +1,73 @@
+package catalog
+
+import (
+	"context"
+	"encoding/hex"
+	"slices"
+	"strings"
+
+	"holdfast/internal/ident"
+	"holdfast/ledger"
+	"holdfast/vault/snapshot"
+)
+
+// This file holds how a person accepts the sudden losses of a source: by a tag record whose change names the source in
+// place of a snapshot.
+
+const (
+	lossesOf = "losses:" // then the source
+	always   = "always"
+)
+
+// Acceptance says which losses of a source were intended.
+type Acceptance struct {
+	Before []string // the values of snapshot.Loss.Before
+	Always bool
+}
+
+// Open returns the losses that were not intended.
+func (a Acceptance) Open(all []snapshot.Loss) []snapshot.Loss {
+	return slices.DeleteFunc(slices.Clone(all), func(l snapshot.Loss) bool { return a.Always || slices.Contains(a.Before, l.Before) })
+}
+
+// Change returns what records the Acceptance. One that accepts nothing takes Always back.
+func (a Acceptance) Change(lane ident.PublicKey, source [16]byte) snapshot.Retag {
+	c := snapshot.Retag{Of: lossesOf + hex.EncodeToString(source[:]), Lane: lane, Add: slices.Clone(a.Before)}
+	if a.Always {
+		c.Add = append(c.Add, always)
+	} else if len(a.Before) == 0 {
+		c.Remove = []string{always}
+	}
+	return c
+}
+
+// IsAcceptance reports whether a change of a tag record is that of an Acceptance.
+func IsAcceptance(c snapshot.Retag) bool { return strings.HasPrefix(c.Of, lossesOf) }
+
+// Acceptance reads the records about a source. It needs read rights.
+//
+// SPEC: Such a change counts if its device is the source's or has `full` rights, and is not revoked.
+func (cat *Catalog) Acceptance(ctx context.Context, lane ident.PublicKey, source [16]byte) (Acceptance, error) {
+	records, err := cat.TagRecords(ctx)
+	if err != nil {
+		return Acceptance{}, err
+	}
+	foreign, err := cat.Foreign()
+	if err != nil {
+		return Acceptance{}, err
+	}
+	tags, of := newTagSet(nil), Acceptance{}.Change(lane, source).Of
+	for _, r := range records {
+		by := r.Link.Entry.Lane
+		if cat.History.Revoked[by] || foreign[r.Link.CID] || by != lane && cat.History.Grants[by].Rights != ledger.Full {
+			continue
+		}
+		for _, c := range r.Changes {
+			if c.Of == of && c.Lane == lane {
+				tags.remove(c.Remove)
+				tags.add(c.Add)
+			}
+		}
+	}
+	return Acceptance{Before: tags.list(), Always: tags.has[always]}, nil
+}

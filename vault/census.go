@@ -1,0 +1,216 @@
+package vault
+
+import (
+	"context"
+	"hash/fnv"
+	"math/rand/v2"
+	"slices"
+	"strings"
+	"sync"
+
+	"holdfast/internal/vault/loss"
+	"holdfast/vault/catalog"
+	"holdfast/vault/history"
+	"holdfast/vault/snapshot"
+)
+
+// This file applies the rule of sudden losses to a backup.
+
+// mostParts is up to how many paths of a source each is judged alone.
+const mostParts = 16
+
+// census counts the files of one backup, and compares them with those of the last one.
+type census struct {
+	*commit
+	note     censusNote
+	accepted catalog.Acceptance
+
+	mu       sync.Mutex
+	counters []*loss.Counter // for each of note.Parts
+	within   []string        // the parts' paths in the snapshot
+	random   *rand.Rand
+}
+
+// beginCensus returns nil for what is no backup. A backup never fails for its census: what cannot be read is warned of.
+func (c *commit) beginCensus(ctx context.Context) *census {
+	if c.job.Carry != nil || c.job.Object || len(c.job.Objects) > 0 {
+		return nil
+	}
+	n := &census{commit: c, note: c.loadCensus(), random: rand.New(rand.NewPCG(rand.Uint64(), rand.Uint64()))} //nolint:gosec // for samples
+	n.accepted.Always = n.note.Always
+	for _, p := range n.note.Parts {
+		n.within = append(n.within, strings.TrimSuffix(snapshot.PathIn(string(p.Path)), "/")+"/")
+	}
+	if c.CheckRead() == nil {
+		if err := n.readLast(ctx); err != nil && ctx.Err() == nil {
+			c.Warn("cannot compare this backup with the last snapshot, so a sudden loss may go unnoticed: %v", err)
+		}
+	}
+	n.applyAcceptance()
+	n.beginCounting()
+	c.archiver.Options.Stored = n.add
+	return n
+}
+
+func (n *census) beginCounting() {
+	n.counters = nil
+	for i := range n.note.Parts {
+		n.counters = append(n.counters, n.note.Parts[i].Tracker.Count(n.Options.Now(), n.random))
+	}
+}
+
+// readLast takes the open losses from the last snapshot, and counts its files where the notes name no snapshot that is left.
+func (n *census) readLast(ctx context.Context) error {
+	last, err := n.Catalog.LastBackup(ctx, n.Device(), n.source())
+	if err != nil {
+		return err
+	}
+	n.note.Losses = last.Info.Losses
+	if n.accepted, err = n.Catalog.Acceptance(ctx, n.Device(), n.source()); err != nil {
+		return err
+	}
+	var stale []int
+	for i := range n.note.Parts {
+		if p := &n.note.Parts[i]; !n.ownSnapshot(p.Before).Link.CID.Defined() {
+			p.Before, p.Tracker.States, stale = "", nil, append(stale, i)
+		}
+	}
+	if len(stale) == 0 || !last.Open {
+		return nil
+	}
+	n.beginCounting()
+	if err := n.countIn(ctx, last); err != nil {
+		return err
+	}
+	for _, i := range stale {
+		n.note.Parts[i].Before = last.Original()
+		n.note.Parts[i].Tracker.Observe(n.counters[i], 0)
+	}
+	return nil
+}
+
+// countIn counts the files of an earlier snapshot, unless that was made by other rules: what these leave out is no loss.
+func (n *census) countIn(ctx context.Context, last catalog.Snapshot) error {
+	if n.job.Stream != nil {
+		n.addStream(last.Info.Stats.Bytes)
+		return nil
+	}
+	if !n.knowsRules() && len(n.heldRows(n.source())) > 0 {
+		return nil
+	}
+	trees := n.Content.TreeReader(ctx, []history.Link{last.Link})
+	defer trees.Close()
+	return snapshot.Walk(ctx, trees, last.Info.Root, "/", func(path string, node *snapshot.Node) error {
+		if node.Type == snapshot.File {
+			n.add(path, node)
+		}
+		return nil
+	})
+}
+
+// applyAcceptance drops the losses that were intended. An accepted one of an emptied path is as good as AllowEmpty.
+func (n *census) applyAcceptance() {
+	intended := map[string]loss.Change{} // one acceptance counts once, however many losses it covers
+	for _, l := range n.note.Losses {
+		if !slices.Contains(n.accepted.Before, l.Before) && !slices.Contains(n.note.Accepted, l.Before) {
+			continue
+		}
+		if n.job.AllowEmpty = n.job.AllowEmpty || l.Emptied; !l.Emptied {
+			intended[string(l.Path)] = l.Change
+		}
+	}
+	for i, p := range n.note.Parts {
+		if change, ok := intended[string(p.Path)]; ok {
+			n.note.Parts[i].Tracker.Intended(change)
+		}
+	}
+	n.accepted.Before, n.note.Accepted = slices.Concat(n.accepted.Before, n.note.Accepted), nil
+}
+
+// partOf returns the innermost part that has a path of the snapshot, or -1.
+func (n *census) partOf(path string) int {
+	best := -1
+	for i, dir := range n.within {
+		if (strings.HasPrefix(path, dir) || path == dir[:len(dir)-1]) && (best < 0 || len(dir) > len(n.within[best])) {
+			best = i
+		}
+	}
+	return best
+}
+
+func (n *census) add(path string, node *snapshot.Node) {
+	sum := fnv.New64a() // of keyed hashes
+	sum.Write(node.Content)
+	sum.Write(node.List)
+	it := loss.Item{Name: path, Size: node.Size}
+	sum.Sum(it.Content[:0])
+	if i := n.partOf(path); i >= 0 {
+		n.mu.Lock()
+		defer n.mu.Unlock()
+		n.counters[i].Add(it)
+	}
+}
+
+func (n *census) addStream(size int64) { n.counters[0].Add(loss.Item{Size: size}) }
+
+// judge sets the Losses of the finished snapshot. The census may be nil.
+//
+// An emptied path keeps the state from before. So the loss ends if the files return, and stays if junk takes their place.
+func (n *census) judge(snap *snapshot.Snapshot) {
+	if n == nil {
+		return
+	}
+	if n.job.Stream != nil {
+		n.addStream(snap.Stats.Bytes)
+	}
+	lasting := slices.DeleteFunc(slices.Clone(n.note.Losses), func(l snapshot.Loss) bool { return l.Emptied })
+	var emptied []snapshot.Loss
+	_, unmounted := n.archiver.Mounted()
+	for i, counter := range n.counters {
+		p, has := &n.note.Parts[i], func(path string) bool { return n.partOf(snapshot.PathIn(path)) == i }
+		if slices.ContainsFunc(catalog.Texts(snap.Emptied), has) {
+			if states := p.Tracker.States; len(states) > 0 && states[0].Tally.Items > 0 {
+				emptied = append(emptied, snapshot.Loss{Before: p.Before, Path: p.Path, Change: counter.Since(states[0]), Emptied: true})
+			}
+			continue
+		}
+		allowed := counter.Tally().Bytes == 0 || slices.ContainsFunc(unmounted, has) // or else it would be in Emptied
+		if sudden, found := p.Tracker.Observe(counter, 0); found && !allowed {
+			lasting = append(lasting, snapshot.Loss{Before: p.Before, Path: p.Path, Change: sudden.Change})
+		}
+		p.Before = ""
+	}
+	open := n.accepted.Open(append(lasting, emptied...))
+	if len(open) > snapshot.MaxLosses { // a device that may not read does not learn which were accepted elsewhere
+		open = append(open[:snapshot.MaxLosses-1], open[len(open)-1])
+	}
+	if len(open) == 0 {
+		open = nil
+	}
+	snap.Losses, n.note.Losses, n.note.Always = open, open, n.accepted.Always
+}
+
+// save notes the census of an acknowledged backup. The census may be nil.
+func (n *census) save(id string) {
+	if n == nil {
+		return
+	}
+	for i := range n.note.Parts {
+		if p := &n.note.Parts[i]; p.Before == "" {
+			p.Before = id
+		}
+	}
+	n.note.Host, n.note.Newest = n.common.Host, id
+	err := n.editCensuses(func(all []censusNote) []censusNote {
+		all = slices.DeleteFunc(all, func(other censusNote) bool { return other.Job == n.note.Job })
+		for i := range all { // the other jobs of the source go on from here
+			if all[i].Source == n.note.Source {
+				all[i].Losses, all[i].Accepted, all[i].Newest = n.note.Losses, nil, id
+			}
+		}
+		return append(all, n.note)
+	})
+	if err != nil {
+		n.Warn("cannot save what this backup holds, so the next one may not notice a sudden loss: %v", err)
+	}
+}

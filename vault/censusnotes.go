@@ -1,0 +1,88 @@
+package vault
+
+import (
+	"slices"
+
+	"holdfast/internal/vault/loss"
+	"holdfast/internal/wire"
+	"holdfast/vault/internal/statefile"
+	"holdfast/vault/snapshot"
+)
+
+// This file holds the notes in which a machine remembers what its last backups held. They spare a backup the walk of
+// the last snapshot, and a device that may not read has nothing else.
+
+type censusNotes struct {
+	Jobs []censusNote `cbor:"jobs"` // the one that ran last comes last
+}
+
+// censusNote is about one source, as it is backed up by one set of rules.
+type censusNote struct {
+	Job    [16]byte     `cbor:"job"`
+	Source [16]byte     `cbor:"source"`
+	Host   string       `cbor:"host"`
+	Parts  []censusPart `cbor:"parts"`
+
+	// Only a device that may not read relies on these.
+	Newest   string          `cbor:"newest"` // the ID of the source's last snapshot
+	Losses   []snapshot.Loss `cbor:"losses,omitempty"`
+	Accepted []string        `cbor:"accepted,omitempty"` // since the last backup
+	Always   bool            `cbor:"always,omitempty"`
+}
+
+// censusPart is what is judged together.
+type censusPart struct {
+	Path    []byte       `cbor:"path,omitempty"` // as snapshot.Loss.Path
+	Before  string       `cbor:"before"`         // the ID of the snapshot whose state Tracker has
+	Tracker loss.Tracker `cbor:"tracker"`
+}
+
+func (s *Session) censusFile() statefile.File {
+	return statefile.Censuses.In(s.Home.VaultDir(s.Profile.Name))
+}
+
+// censuses returns the notes. A damaged file is as good as none.
+func (s *Session) censuses() []censusNote {
+	var notes censusNotes
+	if p, _, err := s.censusFile().Load(); err != nil || wire.Decode(p, &notes) != nil {
+		return nil
+	}
+	return notes.Jobs
+}
+
+// editCensuses needs the writer's lock. If there is no room for all notes, those go whose jobs ran longest ago.
+func (s *Session) editCensuses(edit func([]censusNote) []censusNote) error {
+	for notes, file := edit(s.censuses()), s.censusFile(); ; notes = notes[len(notes)/8+1:] {
+		p, err := wire.Encode(censusNotes{notes})
+		if err != nil {
+			return err
+		}
+		if len(p) <= file.Limit {
+			return file.Save(p)
+		}
+	}
+}
+
+// loadCensus returns the note of this backup's job. A new job goes on with the losses of its source.
+func (c *commit) loadCensus() censusNote {
+	note := censusNote{Job: c.jobID(), Source: c.source(), Parts: []censusPart{{}}}
+	if len(c.common.Paths) <= mostParts {
+		note.Parts = make([]censusPart, len(c.common.Paths))
+		for i, path := range c.common.Paths {
+			note.Parts[i].Path = path
+		}
+	}
+	for _, old := range c.censuses() {
+		if old.Source != note.Source {
+			continue
+		}
+		note.Losses, note.Accepted, note.Always = old.Losses, old.Accepted, old.Always
+		for i, p := range note.Parts {
+			at := slices.IndexFunc(old.Parts, func(q censusPart) bool { return string(q.Path) == string(p.Path) })
+			if old.Job == note.Job && at >= 0 {
+				note.Parts[i] = old.Parts[at]
+			}
+		}
+	}
+	return note
+}

@@ -1,0 +1,29 @@
+package forget
+
+import (
+	"context"
+	"fmt"
+
+	"holdfast/vault/catalog"
+	"holdfast/vault/keep"
+)
+
+// doubts returns a function that marks the snapshots which wait for a person.
+func (pl *Planner) doubts(ctx context.Context) (func(catalog.Snapshot, keep.Snapshot) keep.Snapshot, error) {
+	foreign, err := pl.catalog.Foreign()
+	if err != nil {
+		return nil, err
+	}
+	losses, err := pl.catalog.Losses(ctx)
+	if err != nil {
+		return nil, fmt.Errorf("look for sudden losses: %w", err)
+	}
+	before := map[string]bool{}
+	for _, l := range losses {
+		before[l.Before] = before[l.Before] || l.Kept
+	}
+	return func(snap catalog.Snapshot, s keep.Snapshot) keep.Snapshot {
+		s.Foreign, s.BeforeLoss = foreign[snap.Link.CID], before[snap.Original()]
+		return s
+	}, nil
+}

@@ -1,0 +1,179 @@
+package vault_test
+
+import (
+	"bytes"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"holdfast/internal/dev/effort"
+	"holdfast/internal/dev/race"
+	"holdfast/ledger"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/devices"
+	"holdfast/vault/forget"
+	"holdfast/vault/internal/clienttest"
+	"holdfast/vault/keep"
+)
+
+// lossShop backs up a folder of twenty files.
+type lossShop struct {
+	*clienttest.Merchant
+	owner *clienttest.Merchant // has full rights
+	dir   string
+}
+
+func newLossShop(t *testing.T) lossShop {
+	effort.Slow(t)
+	race.Skip(t, race.Sequential)
+	t.Parallel()
+	m := clienttest.CreateVault(t, clienttest.NewNetwork(t, 4, 4))
+	return lossShop{m, m, t.TempDir()}
+}
+
+func (s lossShop) check(err error) {
+	s.T.Helper()
+	if err != nil {
+		s.T.Fatal(err)
+	}
+}
+
+// night gives all files a content, or removes them, and returns the ID of their backup.
+func (s lossShop) night(content string) string {
+	s.T.Helper()
+	for i := range 20 {
+		if path := filepath.Join(s.dir, fmt.Sprint(i)); content == "" {
+			s.check(os.RemoveAll(path))
+		} else {
+			s.check(os.WriteFile(path, fmt.Append(nil, content, i), 0o600))
+		}
+	}
+	return s.Backup(s.dir).ID()
+}
+
+// waits checks that both machines find the loss after a snapshot, or none, and that a policy keeps that snapshot.
+func (s lossShop) waits(before ...string) {
+	s.T.Helper()
+	for _, m := range []*clienttest.Merchant{s.Merchant, s.owner} {
+		session := m.Synced()
+		losses, err := session.Losses(s.T.Context())
+		s.check(err)
+		s.check(session.Close())
+		if !slices.EqualFunc(losses, before, func(l catalog.Loss, id string) bool { return l.Last.ID() == id && l.Kept }) {
+			s.T.Fatalf("%d losses, want those after %q: %+v", len(losses), before, losses)
+		}
+	}
+	if kept := s.kept(); len(kept) != 1+len(before) || len(before) > 0 && !slices.Contains(kept, before[0]) {
+		s.T.Fatalf("the policy keeps %q, want the newest and %q", kept, before)
+	}
+}
+
+func (s lossShop) kept() (ids []string) {
+	session := s.owner.Synced()
+	defer session.Close()
+	choice, err := session.Forget.Choose(s.T.Context(), forget.Forget{Policy: keep.Policy{Last: 1}})
+	s.check(err)
+	for _, g := range choice.Groups {
+		for _, d := range g.Decisions {
+			if d.Stays() {
+				ids = append(ids, d.ID)
+			}
+		}
+	}
+	return ids
+}
+
+func (s lossShop) decide(m *clienttest.Merchant, id string, d vault.LossDecision) {
+	s.T.Helper()
+	session := m.ReadyToCarry()
+	defer session.Close()
+	snap, err := session.Catalog.Resolve(s.T.Context(), id, catalog.Filter{})
+	s.check(err)
+	_, err = session.DecideLosses(s.T.Context(), snap.Link, d)
+	s.check(err)
+}
+
+func TestASuddenLossWaitsForAPerson(t *testing.T) {
+	s := newLossShop(t)
+	forgetAll := func() {
+		s.check(os.RemoveAll(s.Home.Cache))
+		s.check(os.Remove(filepath.Join(s.Home.VaultDir("shop"), "censuses")))
+	}
+	good := s.night("good")
+	forgetAll()
+	s.night("encrypted")
+	forgetAll()
+	newest := s.night("encrypted again")
+	s.waits(good)
+	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
+	s.waits()
+	s.night("once more")
+	s.waits(newest)
+	s.decide(s.Merchant, good, vault.LossDecision{Accept: true, Always: true})
+	s.night(strings.Repeat("large", 100))
+	s.night("small")
+	s.waits()
+}
+
+func TestTheLossOfAnEmptiedPathEndsOnlyWithItsFiles(t *testing.T) {
+	s := newLossShop(t)
+	good := s.night("good")
+	s.night("")
+	s.waits(good)
+	good = s.night("good")
+	s.waits()
+	s.night("")
+	junk := s.night("junk")
+	s.waits(good)
+	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
+	s.night("")
+	s.decide(s.Merchant, junk, vault.LossDecision{Accept: true})
+	if r := s.Backup(s.dir); r.Outcome().Alarms() || len(r.Snapshot.Losses) > 0 {
+		t.Errorf("after accepting, the backup ends as %s with %+v", r.Outcome(), r.Snapshot.Losses)
+	}
+}
+
+func TestADeviceThatMayNotReadNoticesALoss(t *testing.T) {
+	s := newLossShop(t)
+	s.Merchant = s.owner.Joined("till", devices.NewDevice{Rights: ledger.Append})
+	dump := func(size int) string {
+		r, err := runBackup(s.Merchant, t.Context(), vault.Backup{Name: "db.sql", Stream: bytes.NewReader(make([]byte, size))}, nil)
+		s.check(err)
+		return r.ID()
+	}
+	dump(90_000)
+	good := dump(100_000)
+	dump(10_000)
+	again := dump(100_000)
+	s.waits(good)
+	s.decide(s.owner, good, vault.LossDecision{Accept: true}) // which the till does not learn
+	dump(10_000)
+	if !slices.Contains(s.kept(), again) {
+		t.Error("an accepted loss has hidden the next")
+	}
+	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
+	s.waits()
+}
+
+func TestACopiedKeyDisplacesNoSnapshot(t *testing.T) {
+	s := newLossShop(t)
+	own := s.night("good")
+	thief := lossShop{clienttest.EmptyMachine(t, s.Net), s.owner, s.dir}
+	s.check(os.CopyFS(thief.Home.Dir, os.DirFS(s.Home.Dir)))
+	junk := thief.night("junk")
+	if kept := s.kept(); !slices.Equal(kept, []string{junk, own}) {
+		t.Errorf("the policy keeps %q, want %s and %s", kept, junk, own)
+	}
+	session := s.Synced()
+	foreign, err := session.MadeElsewhere()
+	if s.check(err); len(foreign) != 1 {
+		t.Fatalf("made elsewhere: %v", foreign)
+	}
+	s.check(session.CountAsSigned(foreign[0].CID))
+	s.check(session.Close())
+	s.waits(own) // it is a true snapshot now, and follows a loss
+}

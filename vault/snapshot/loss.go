@@ -1,0 +1,23 @@
+package snapshot
+
+import (
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/loss"
+)
+
+// MaxLosses is how many sudden losses a snapshot names.
+const MaxLosses = 8
+
+// Loss is a sudden loss in a source.
+type Loss struct {
+	Before string      `cbor:"before"`         // the ID of the original of the last snapshot before it
+	Path   []byte      `cbor:"path,omitempty"` // one of Paths; empty for all together
+	Change loss.Change `cbor:"change"`
+	// Emptied says that the path, or a disk below it, is in Snapshot.Emptied. The loss ends when the files return.
+	Emptied bool `cbor:"emptied,omitempty"`
+}
+
+func (l Loss) invalid() bool {
+	c := l.Change
+	return len(l.Before) != 2*ident.HashSize || min(c.Before.Items, c.Before.Bytes, c.After.Items, c.After.Bytes, c.Gone) < 0
+}
