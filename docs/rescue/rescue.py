@@ -23,6 +23,7 @@ try:
     from buckets import Table
     from disks import Disks
     from extract import TYPES, Extraction, make_folder
+    from roots import list_roots
     from vault import Vault
 except ModuleNotFoundError as error:
     print(f"rescue: Python lacks the module {error.name}; README.md lists the packages to install", file=sys.stderr)
@@ -55,7 +56,8 @@ def parse_arguments():
     bucket = commands.add_parser("extract-bucket", help="write the objects of a bucket into an empty folder")
     bucket.add_argument("bucket", help="its name")
     bucket.add_argument("target", help="a new or empty folder")
-    for command in buckets, bucket:
+    roots = commands.add_parser("roots", help="list the pinned and published IPFS roots")
+    for command in buckets, bucket, roots:
         command.add_argument("--at", type=moment, metavar="TIME", help="as it was at this second, such as 2026-12-10T18:00:00Z")
     return parser.parse_args()
 
@@ -178,6 +180,9 @@ def read_snapshot(arguments, vault, name, report):
 def read_buckets(arguments, vault, report):
     table = Table(vault, arguments.at, report)
     warn(f"the last change that was read is of {date([table.time // 1000])}")
+    if arguments.command == "roots":
+        list_roots(table, report)
+        return
     if arguments.command == "buckets":
         for name in table.names():
             sizes = [size for _, _, size, _ in table.objects(name)]

@@ -4,9 +4,11 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 
 	"github.com/ipfs/go-cid"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/gateway/ipfs"
 	"holdfast/internal/gateway/ipfs/dag"
@@ -23,9 +25,16 @@ type Imported struct {
 }
 
 // ImportCAR stores the CAR of its input, and pins its roots under a name.
-func ImportCAR() Task[string, Imported] {
-	return Task[string, Imported]{Name: "import-car", Writes: true, Run: func(ctx context.Context, s *bucketvault.Store, name string, st Streams) (Imported, error) {
-		done, err := ipfs.Import(ctx, s, st.Input, name, dag.Limits{})
+func ImportCAR() Task[string, Imported] { return importTask("import-car", ipfs.Import) }
+
+// RepairCAR is ImportCAR, but stores all blocks again.
+func RepairCAR() Task[string, Imported] { return importTask("repair-car", ipfs.Repair) }
+
+type importFunc func(context.Context, table.Store, io.Reader, string, dag.Limits) (ipfs.Imported, error)
+
+func importTask(task string, store importFunc) Task[string, Imported] {
+	return Task[string, Imported]{Name: task, Writes: true, Run: func(ctx context.Context, s *bucketvault.Store, name string, st Streams) (Imported, error) {
+		done, err := store(ctx, s, st.Input, name, dag.Limits{})
 		out := Imported{Read: done.Read, Added: done.Added}
 		for _, p := range done.Pins {
 			is, unread := ipfs.IsPublished(ctx, s, p.Root)

@@ -13,7 +13,7 @@ import (
 func tasks() []anyTask {
 	return []anyTask{
 		ListBuckets(), PlanRewind(), Rewind(), PlanPutBack(), PutBack(), DecideLoss(),
-		ImportCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
+		ImportCAR(), RepairCAR(), MeasureDAG(), ExportCAR(), GetFile(), CommitRoot(), listPins(), Unpin(), Publish(), Unpublish(),
 	}
 }
 

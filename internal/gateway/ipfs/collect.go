@@ -82,10 +82,14 @@ func (c *collector) follow(ctx context.Context, prefix string, o *bucket.Object)
 		c.needed.Add(o.Key)
 	}
 	w := dag.Walker{Source: Blocks(c.store), Seen: c.seen, LinksOnly: true}
-	return w.Walk(ctx, func(b dag.Block) error {
+	err = w.Walk(ctx, func(b dag.Block) error {
 		c.needed.Add(blockKey(b.CID))
 		return nil
 	}, root)
+	if err != nil {
+		return fmt.Errorf("root %s: %w", root, err)
+	}
+	return nil
 }
 
 func (c *collector) unused(o *bucket.Object) bool {
@@ -115,7 +119,7 @@ func (c *collector) sweep(ctx context.Context, prefix string) error {
 func (c *collector) remove(ctx context.Context, keys []string) error {
 	for len(keys) > 0 {
 		removed := c.removed
-		err := update(ctx, c.store, func(e editor) error {
+		err := update(table.MakingRoom(ctx), c.store, func(e editor) error {
 			if err := e.exclude(rootedRow, c.rooted, sweptRow); err != nil {
 				return err
 			}

@@ -68,7 +68,7 @@ func (f *Fetching) Attempt(ctx context.Context, p Pin, origins []Origin) (_ Pin,
 			return p, due, nil
 		}
 		f.missing = missing.CID
-	case refused(err):
+	case refused(err), errors.Is(err, table.ErrLost):
 		p.Status, p.Why = Failed, err.Error()
 	default:
 		return p, due, err

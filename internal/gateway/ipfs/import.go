@@ -22,8 +22,16 @@ type Imported struct {
 // Import stores the blocks of a CAR, and pins its roots under a name. A faulty CAR gives no pin. Each incomplete
 // root gives an error that wraps a dag.MissingError; its blocks stay for a while, so another CAR can complete it.
 func Import(ctx context.Context, s table.Store, car io.Reader, name string, limits dag.Limits) (Imported, error) {
+	return (&writer{store: s}).importCAR(ctx, car, name, limits)
+}
+
+// Repair is Import, but also stores the blocks again that the table has, since their content may be lost.
+func Repair(ctx context.Context, s table.Store, car io.Reader, name string, limits dag.Limits) (Imported, error) {
+	return (&writer{store: s, again: true}).importCAR(ctx, car, name, limits)
+}
+
+func (w *writer) importCAR(ctx context.Context, car io.Reader, name string, limits dag.Limits) (Imported, error) {
 	var result Imported
-	w := &writer{store: s}
 	roots, err := dag.ReadCAR(car, limits, func(b dag.Block) error {
 		result.Read.add(b)
 		return cmp.Or(ctx.Err(), w.add(ctx, b))
@@ -37,7 +45,7 @@ func Import(ctx context.Context, s table.Store, car io.Reader, name string, limi
 	result.Added = w.added
 	var errs []error
 	for _, root := range roots {
-		if p, err := PinStored(ctx, s, root, name, limits); err != nil {
+		if p, err := PinStored(ctx, w.store, root, name, limits); err != nil {
 			errs = append(errs, fmt.Errorf("%s is not pinned: %w", root, err))
 		} else {
 			result.Pins = append(result.Pins, p)

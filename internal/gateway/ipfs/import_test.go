@@ -127,6 +127,14 @@ func TestPlainCodecsAndTheEmptyBlock(t *testing.T) {
 	}
 }
 
+func TestRepairStoresBlocksAgain(t *testing.T) {
+	s, car := &tabletest.Memory{}, carOf(list(raw("a")), raw("a"))
+	p, once := store(t, s, car), s.Added()
+	if again := must(ipfs.Repair(t.Context(), s, bytes.NewReader(car), "", dag.Limits{})); again.Pins[0].ID != p.ID || s.Added() != 2*once {
+		t.Errorf("%+v; %d bytes were stored after %d", again, s.Added(), once)
+	}
+}
+
 func TestFilesByPath(t *testing.T) {
 	s := &tabletest.Memory{}
 	root := store(t, s, kuboCAR()).Root

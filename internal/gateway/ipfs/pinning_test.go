@@ -207,3 +207,15 @@ func TestFetchFromGateways(t *testing.T) {
 		t.Error("a redirect to another host was followed")
 	}
 }
+
+func TestNothingIsCalledAbsentInAnOutage(t *testing.T) {
+	s := &tabletest.Memory{}
+	p, a := store(t, s, carOf(raw("a"))), newAPI(pinning.Config{Store: s})
+	s.Fail(tabletest.Faults{Unsure: true})
+	for path, want := range map[string]int{"/pins": 200, "/pins/" + p.ID: 200, "/pins/other": 503, "/pins?name=other": 503} {
+		a.do(t, "GET", path, "", want)
+	}
+	if got := call(trustless.NewHandler(s, nil), "GET", "/ipfs/"+raw("b").CID.String()+"?format=raw", ""); got.Code != 503 {
+		t.Error(got.Code)
+	}
+}

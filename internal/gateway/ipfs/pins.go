@@ -193,7 +193,7 @@ func Queue(ctx context.Context, s table.Store, p Pin, replaces string) (Pin, err
 
 // Unpin removes a pin, with the one that it has replaced, and no block. A replaced pin gives ErrNoPin.
 func Unpin(ctx context.Context, s table.Store, id string) error {
-	return update(ctx, s, func(e editor) error {
+	return update(table.MakingRoom(ctx), s, func(e editor) error {
 		_, err := findRequest(e.Bucket, id)
 		if err == nil {
 			_, err = e.removePin(id)
@@ -204,7 +204,7 @@ func Unpin(ctx context.Context, s table.Store, id string) error {
 
 // Remove is Unpin for any pin, also a replaced one. It returns the pins that it has removed, which may be none.
 func Remove(ctx context.Context, s table.Store, id string) (removed []Pin, err error) {
-	err = update(ctx, s, func(e editor) error {
+	err = update(table.MakingRoom(ctx), s, func(e editor) error {
 		removed, err = e.removePin(id)
 		return err
 	})

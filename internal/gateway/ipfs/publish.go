@@ -47,7 +47,7 @@ func Publish(ctx context.Context, s table.Store, root cid.Cid) (size Size, err e
 
 // Unpublish withdraws a root at once, or returns ErrNotPublished. Blocks that another published root has stay public.
 func Unpublish(ctx context.Context, s table.Store, root cid.Cid) error {
-	return update(ctx, s, func(e editor) error {
+	return update(table.MakingRoom(ctx), s, func(e editor) error {
 		name := rootText(root)
 		if o, err := find(e.Bucket, publishedRows+name); err != nil {
 			return err

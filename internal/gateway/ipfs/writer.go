@@ -22,6 +22,7 @@ const (
 // writer stores verified blocks in batches, one while the next is gathered. Its user must call wait at the end.
 type writer struct {
 	store   table.Store
+	again   bool // blocks that the table has are stored too
 	batch   []dag.Block
 	size    int64
 	storing chan error // nil if no batch is being stored
@@ -117,6 +118,9 @@ func rowOf(b dag.Block) *bucket.Object {
 func (w *writer) absent(ctx context.Context, batch []dag.Block) ([]dag.Block, error) {
 	seen, old := dag.Set{}, []dag.Block(nil)
 	batch = slices.DeleteFunc(batch, func(b dag.Block) bool { return !seen.Add(string(b.CID.Hash())) })
+	if w.again {
+		return batch, nil
+	}
 	err := view(ctx, w.store, func(b *bucket.Bucket) error {
 		var absent []dag.Block
 		for _, block := range batch {

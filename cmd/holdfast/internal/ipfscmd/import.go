@@ -35,6 +35,7 @@ func (importedMessage) MessageType() string { return "summary" }
 // WithCAR adds car to the command import.
 func WithCAR(a *cli.App, parent *cobra.Command) *cobra.Command {
 	var name string
+	var repair bool
 	c := &cobra.Command{
 		Use: "car FILE|-", Short: "import the IPFS blocks of a CAR file, and pin its roots", Args: cli.Exactly(1),
 		Long: "Reads a CAR of version 1 or 2, checks every block against its CID, and pins each root whose DAG is\n" +
@@ -42,16 +43,17 @@ func WithCAR(a *cli.App, parent *cobra.Command) *cobra.Command {
 			"Exit codes: 0 all roots are pinned; 1 a DAG is incomplete or unsupported; 23 the CAR is truncated,\n" +
 			"or a block does not match its hash, and nothing is pinned; 64 the file is not a CAR.",
 		Example: "  holdfast import car site.car\n  ipfs dag export bafybei... | holdfast import car - --name site",
-		RunE:    func(c *cobra.Command, args []string) error { return importCAR(c.Context(), a, args[0], name) },
+		RunE:    func(c *cobra.Command, args []string) error { return importCAR(c.Context(), a, args[0], name, repair) },
 	}
 	c.Flags().StringVar(&name, "name", "", "name of the pins (default: the file's name)")
+	c.Flags().BoolVar(&repair, "repair", false, "also store the blocks again that the vault has, to replace lost ones")
 	a.LineFlags(c)
 	parent.Short, parent.Example = "move another program's snapshots or IPFS blocks into the vault", parent.Example+"\n  holdfast import car site.car"
 	parent.AddCommand(c)
 	return parent
 }
 
-func importCAR(ctx context.Context, a *cli.App, path, name string) error {
+func importCAR(ctx context.Context, a *cli.App, path, name string, repair bool) error {
 	if name == "" && path != "-" {
 		name = filepath.Base(path)
 	}
@@ -63,11 +65,15 @@ func importCAR(ctx context.Context, a *cli.App, path, name string) error {
 		return err
 	}
 	defer car.Close()
+	task := gateway.ImportCAR()
+	if repair {
+		task = gateway.RepairCAR()
+	}
 	cli.LimitMemory(gateways.SoftMemory)
 	return gateways.With(ctx, a, true, func(client *gateway.Client) error {
 		var read counter
 		bars := progress.Start(ctx, a, []progress.Stage{{Name: "read", Done: read.Load, Total: func() int64 { return size }}}, nil)
-		done, err := gateway.ImportCAR().Do(ctx, client, name, gateway.Streams{Input: io.TeeReader(car, &read)})
+		done, err := task.Do(ctx, client, name, gateway.Streams{Input: io.TeeReader(car, &read)})
 		bars.Close()
 		printImported(a, done, err == nil)
 		return a.Written(err, "the roots are pinned; holdfast ipfs pins lists them")

@@ -3,6 +3,7 @@ package ipfscmd
 import (
 	"cmp"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/spf13/cobra"
@@ -17,15 +18,16 @@ import (
 
 // pinMessage is printed by ipfs pins and import car for each pin, and by ipfs unpin as "ipfs_pin_removed".
 type pinMessage struct {
-	ID        string    `json:"id,omitempty"` // the request ID of the Pinning Service API
-	Root      string    `json:"root"`
-	Name      string    `json:"name,omitempty"`
-	Status    string    `json:"status"`        // queued, pinned or failed; unpinned for a published root without a pin
-	Why       string    `json:"why,omitempty"` // it has failed
-	Created   *cli.Time `json:"created,omitzero"`
-	Blocks    int64     `json:"blocks"` // 0 unless it is pinned
-	Bytes     int64     `json:"bytes"`
-	Published bool      `json:"published"`
+	ID         string    `json:"id,omitempty"` // the request ID of the Pinning Service API
+	Root       string    `json:"root"`
+	Name       string    `json:"name,omitempty"`
+	Status     string    `json:"status"`        // queued, pinned or failed; unpinned for a published root without a pin
+	Why        string    `json:"why,omitempty"` // it has failed, or waits for another attempt
+	Created    *cli.Time `json:"created,omitzero"`
+	Blocks     int64     `json:"blocks"` // 0 unless it is pinned
+	Bytes      int64     `json:"bytes"`
+	Published  bool      `json:"published"`
+	ReplacedBy string    `json:"replaced_by,omitempty"` // this pin stays until the pin of that root is complete or removed
 
 	removed bool
 }
@@ -48,7 +50,7 @@ func (pinsMessage) MessageType() string { return "summary" }
 func messageOf(p gateway.Pin) pinMessage {
 	return pinMessage{
 		ID: p.RequestID, Root: p.Root.String(), Name: p.Name, Status: cmp.Or(string(p.Status), "unpinned"), Why: p.Why,
-		Created: cli.TimeIfSet(p.Created), Blocks: p.Blocks, Bytes: p.Bytes, Published: p.Published,
+		Created: cli.TimeIfSet(p.Created), Blocks: p.Blocks, Bytes: p.Bytes, Published: p.Published, ReplacedBy: prose.Mark(p.Replaced(), p.ReplacedBy.String()),
 	}
 }
 
@@ -82,6 +84,9 @@ func printPin(a *cli.App, p gateway.Pin) {
 	if p.Why != "" {
 		a.Printf("  %s\n", prose.Cut(prose.OneLine(p.Why), 1000))
 	}
+	if p.Replaced() {
+		a.Printf("  kept until the pin that replaces it is complete or removed: %s\n", p.ReplacedBy)
+	}
 }
 
 func endPins(a *cli.App, m pinsMessage) {
@@ -99,7 +104,8 @@ func endPins(a *cli.App, m pinsMessage) {
 func unpinCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "unpin CID|ID", Short: "remove all pins of a root, or the pin with an ID", Args: cli.Exactly(1),
-		Long:    "This frees nothing by itself. A gateway removes blocks that no pinned or published root has needed\nfor a week, and their space then returns as that of any deleted object.",
+		Long: "This frees nothing by itself. A gateway removes blocks that no pinned or published root has needed\nfor a week, and their space then returns as that of any deleted object.\n" +
+			"Removing an unfinished or failed pin also removes the pin that it was to replace.",
 		Example: "  holdfast ipfs unpin bafybei...",
 		RunE: func(c *cobra.Command, args []string) error {
 			name := args[0]
@@ -115,20 +121,22 @@ func unpinCommand(a *cli.App) *cobra.Command {
 	}
 }
 
+// printRemoved tells of the named root first, and then of each root that its pins had replaced.
 func printRemoved(a *cli.App, removed []gateway.Pin) {
-	if len(removed) == 0 {
-		return
-	}
-	if !a.JSON {
-		a.Printf("removed %s of %s; its blocks stay for at least a week\n", prose.Plural(len(removed), "pin"), removed[0].Root)
-	}
-	for _, p := range removed {
-		if m := messageOf(p); a.JSON {
-			m.removed = true
-			a.Emit(m)
+	for len(removed) > 0 {
+		first, before := removed[0], len(removed)
+		removed = slices.DeleteFunc(removed, func(p gateway.Pin) bool {
+			m, same := messageOf(p), ipfs.SameRoot(p.Root, first.Root)
+			if m.removed = true; same && a.JSON {
+				a.Emit(m)
+			}
+			return same
+		})
+		if !a.JSON {
+			a.Printf("removed %s of %s; its blocks stay for at least a week\n", prose.Plural(before-len(removed), "pin"), first.Root)
 		}
-	}
-	if removed[0].Published {
-		a.Say("it is still published, which keeps it too; to end that: holdfast ipfs unpublish %s", removed[0].Root)
+		if first.Published {
+			a.Say("it is still published, which keeps it too; to end that: holdfast ipfs unpublish %s", first.Root)
+		}
 	}
 }

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/restorecmd"
 	"holdfast/cmd/holdfast/internal/snaps"
+	"holdfast/internal/gateway/ipfs/roots"
 	"holdfast/internal/ident"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
@@ -37,7 +38,8 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 	f, online := offlineFlags{recoverFlags: shared}, c.RunE
 	c.Long += "\n\nWith --offline it needs no network: it restores from the disks of nodes, which may be old, damaged\n" +
 		"and mounted read-only. The same command continues after an interruption, or with more disks.\n" +
-		"With --bucket it restores the objects of a bucket as files, with the writes that no commit has yet."
+		"With --bucket it restores the objects of a bucket as files, with the writes that no commit has yet.\n" +
+		"With --bucket _ipfs it writes each IPFS root as a CAR file."
 	c.Example += "\n  holdfast recover --offline --from /mnt/a --from /mnt/b --phrase-file kit.txt --target /srv/restore" +
 		"\n  holdfast recover --offline --from /mnt/* --phrase-file kit.txt --bucket photos --target /srv/photos"
 	f.sourceFlags(c)
@@ -143,6 +145,9 @@ func recoverOffline(ctx context.Context, a *cli.App, args []string, f offlineFla
 	defer d.close()
 	if f.list {
 		return d.printList(ctx, f.time)
+	}
+	if f.bucket == roots.Bucket {
+		return d.withBucket(ctx, f, func(t *offline.Table) error { return d.restoreRoots(ctx, t, f) })
 	}
 	if f.bucket != "" {
 		return d.withBucket(ctx, f, func(t *offline.Table) error { return d.restoreBucket(ctx, t, f) })

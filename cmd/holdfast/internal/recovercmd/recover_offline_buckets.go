@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/gateway/ipfs/roots"
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
@@ -71,6 +72,9 @@ func (d *deadDisks) listBuckets(ctx context.Context, at time.Time) {
 		} else {
 			d.Printf("bucket %s: %s, %s\n", b.Name, prose.Plural(int(b.Objects), "object"), prose.FormatSize(b.Bytes))
 		}
+	}
+	if len(all) > 0 {
+		d.listRoots(ctx, t)
 	}
 	if len(all) > 0 && !d.JSON {
 		d.Printf("%s\n", lastWrite(t))
@@ -149,6 +153,9 @@ func (d *deadDisks) restoreBucket(ctx context.Context, t *offline.Table, f offli
 }
 
 func (d *deadDisks) inspectBucket(ctx context.Context, t *offline.Table, name string) error {
+	if name == roots.Bucket {
+		return d.inspectRoots(ctx, t)
+	}
 	tally, err := t.Inspect(ctx, name, func(l offline.Loss) error {
 		d.printLoss("", l)
 		return nil

@@ -89,6 +89,9 @@ func (s *Service) routes() *http.ServeMux {
 }
 
 func (s *Service) fail(w http.ResponseWriter, r *http.Request, err error) {
+	if errors.Is(err, ipfs.ErrNoPin) && s.config.Store.State().Unsure {
+		err = table.ErrUnavailable
+	}
 	switch {
 	case errors.Is(err, errRequest):
 		refuse(w, http.StatusBadRequest, "BAD_REQUEST", err.Error())
@@ -186,6 +189,9 @@ func (s *Service) list(w http.ResponseWriter, r *http.Request) error {
 	pins, count, err := s.page(r.Context(), f)
 	if err != nil {
 		return err
+	}
+	if count == 0 && s.config.Store.State().Unsure {
+		return table.ErrUnavailable
 	}
 	found := results{Count: count, Results: make([]pinStatus, len(pins))}
 	for i, p := range pins {

@@ -23,13 +23,14 @@ const (
 // Handler serves the published roots of a table below /ipfs/.
 type Handler struct {
 	source dag.Source
+	state  func() table.State
 	report func(error)
 	turns  chan struct{}
 }
 
 // NewHandler returns a gateway. Report gets the table's failures, concurrently; it may be nil.
-func NewHandler(r table.Reader, report func(error)) *Handler {
-	return &Handler{ipfs.Public(r), report, make(chan struct{}, maxRequests)}
+func NewHandler(r table.Store, report func(error)) *Handler {
+	return &Handler{ipfs.Public(r), r.State, report, make(chan struct{}, maxRequests)}
 }
 
 func (h *Handler) ServeHTTP(w http.ResponseWriter, r *http.Request) {
@@ -99,6 +100,7 @@ func (h *Handler) serve(w http.ResponseWriter, r *http.Request, q request) {
 func (h *Handler) judge(r *http.Request, err error) (status int, text string) {
 	var missing *dag.MissingError
 	switch {
+	case errors.As(err, &missing) && h.state().Unsure: // a write that it has not seen may have published the block
 	case errors.As(err, &missing), errors.Is(err, dag.ErrNoPath):
 		return http.StatusNotFound, "not found"
 	case errors.Is(err, dag.ErrInvalid), errors.Is(err, dag.ErrUnsupported), errors.Is(err, dag.ErrLimit):
