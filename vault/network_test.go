@@ -33,6 +33,7 @@ import (
 )
 
 func TestMain(m *testing.M) {
+	effort.Crowd()
 	effort.InMemory()
 	os.Exit(leaktest.Run(m))
 }

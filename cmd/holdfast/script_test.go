@@ -24,7 +24,15 @@ import (
 // it, and so do the test networks that they start.
 func TestMain(m *testing.M) {
 	effort.Patient()
-	testscript.Main(m, map[string]func(){"holdfast": main})
+	testscript.Main(crowded{m}, map[string]func(){"holdfast": main})
+}
+
+// crowded runs more scripts at once, since they mostly wait. The program itself must not parse the tests' flags.
+type crowded struct{ *testing.M }
+
+func (m crowded) Run() int {
+	effort.Crowd()
+	return m.M.Run()
 }
 
 // TestScripts runs testdata/script. Besides the usual commands there are

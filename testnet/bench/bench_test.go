@@ -18,14 +18,14 @@ func tiny(t *testing.T) Config {
 	t.Setenv("PATH", t.TempDir()) // no restic
 	return Config{
 		Dir: t.TempDir(), Program: program, Size: 4 << 20, Files: 50, Nodes: 4, Each: 3 * time.Millisecond, Many: 30, Snapshots: 10,
-		Parts:    Parts()[:slices.Index(Parts(), Upload)], // the others are in TestLines
+		Parts:    Parts()[:slices.Index(Parts(), Upload)], // the others are in TestPartsOverLines
 		Progress: func(text string) { t.Log(text) },
 	}
 }
 
-// TestRun runs all of it with tiny sources. That what came back is what was stored it
+// TestEveryPartRuns runs all of it with tiny sources. That what came back is what was stored it
 // checks itself: see TestNoticesDifferences.
-func TestRun(t *testing.T) {
+func TestEveryPartRuns(t *testing.T) {
 	effort.Slow(t)
 	if testing.Short() {
 		t.Skip("starts processes")

@@ -26,8 +26,8 @@ func tinyRows(t *testing.T, tries int, parts ...Part) []LineRow {
 	}
 }
 
-// TestLines runs the parts over a line at a tiny scale. It judges counts that no load can lower.
-func TestLines(t *testing.T) {
+// TestPartsOverLines runs the parts over a line at a tiny scale. It judges counts that no load can lower.
+func TestPartsOverLines(t *testing.T) {
 	effort.Slow(t)
 	if testing.Short() {
 		t.Skip("starts processes")

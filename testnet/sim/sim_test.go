@@ -206,7 +206,7 @@ func lost(t *testing.T, change func(*Config)) int {
 }
 
 // Better care never loses more, but for what chance can explain.
-func TestLaws(t *testing.T) {
+func TestBetterCareLosesNoMore(t *testing.T) {
 	effort.Slow(t)
 	race.Skip(t, "simulates many years")
 	weeks := func(n int) time.Duration { return time.Duration(n) * 7 * 24 * time.Hour }

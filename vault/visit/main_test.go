@@ -1,0 +1,13 @@
+package visit_test
+
+import (
+	"os"
+	"testing"
+
+	"holdfast/internal/dev/effort"
+)
+
+func TestMain(m *testing.M) {
+	effort.InMemory()
+	os.Exit(m.Run())
+}
