@@ -1,5 +1,5 @@
 package node
 
 func examineLimits() Finding {
-	return skipped(checkLimits, "this system has no limit of open files")
+	return good(checkLimits, "this system has no limit of open files")
 }

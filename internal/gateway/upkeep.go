@@ -3,6 +3,7 @@ package gateway
 import (
 	"context"
 	"errors"
+	"fmt"
 	"strings"
 	"time"
 
@@ -43,7 +44,9 @@ func (c *chore) judge(err error) (all []concern.Concern, decided bool) {
 
 // attempted reports how an attempt at a chore has ended.
 func (g *Gateway) attempted(c *chore, err error) {
-	if all, decided := c.judge(err); decided {
+	// The alarm of a full gateway already says that space is short.
+	covered := c.kind != bucketview.GatewayHolds && errors.Is(err, table.ErrFull) && g.Status().Full
+	if all, decided := c.judge(err); decided && !covered {
 		g.report(c.kind, all...)
 	} else {
 		g.warn("%s, and the gateway tries again: %v", c.undone, err)
@@ -92,6 +95,9 @@ func (g *Gateway) keep(ctx context.Context, s *bucketvault.Store) error {
 			g.noteUnheld(false)
 		}
 		g.attempted(holds, r.NotHeld)
+		if r.NotFreed == nil && r.Compacted.Unreadable > 0 {
+			r.NotFreed = fmt.Errorf("compaction cannot read %d logs: %w", r.Compacted.Unreadable, table.ErrUnavailable)
+		}
 		g.attempted(expiry, r.NotFreed)
 	})
 	return nil

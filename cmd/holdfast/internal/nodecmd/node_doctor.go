@@ -3,6 +3,8 @@ package nodecmd
 import (
 	"context"
 	"errors"
+	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -68,7 +70,21 @@ func PrintFindings(a *cli.App, found []node.Finding) error {
 	case node.Dubious:
 		a.Say("the node can work; see the warnings above")
 	default:
-		a.Say("the node is healthy; nothing to do")
+		a.Say("%s", goodVerdict(found))
 	}
 	return nil
+}
+
+// goodVerdict is for findings without a problem. What could not be checked is not healthy.
+func goodVerdict(found []node.Finding) string {
+	var unchecked []string
+	for _, f := range found {
+		if f.Result == node.Skipped && !slices.Contains(unchecked, f.Check) {
+			unchecked = append(unchecked, f.Check)
+		}
+	}
+	if len(unchecked) > 0 {
+		return "no problem was found, but these could not be checked: " + strings.Join(unchecked, ", ")
+	}
+	return "the node is healthy; nothing to do"
 }

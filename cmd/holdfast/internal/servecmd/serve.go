@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 	"holdfast/internal/system/shell"
@@ -37,9 +38,10 @@ type door interface {
 
 // process has the flags that all doors share.
 type process struct {
-	admin    string
-	readOnly bool
-	stop     time.Duration
+	admin      string
+	notifyFile string
+	readOnly   bool
+	stop       time.Duration
 
 	takeOver   bool
 	phrase, at string
@@ -52,6 +54,8 @@ type process struct {
 func (p *process) lasting(c *cobra.Command) {
 	c.Flags().StringVar(&p.admin, "admin", "", "loopback address for health and metrics, such as 127.0.0.1:9001 (default: any port)")
 	c.Flags().BoolVar(&p.readOnly, "read-only", false, "only read, beside the gateway that writes")
+	c.Flags().StringVar(&p.notifyFile, "config", "",
+		"file with the [notify] table for alarms (default: $"+notifying.EnvConfig+", or holdfast.toml in holdfast's home folder)")
 }
 
 func (p *process) flags(c *cobra.Command) {
@@ -100,7 +104,7 @@ func (p *process) run(ctx context.Context, a *cli.App, doors ...door) error {
 	cli.LimitMemory(gateways.SoftMemory)
 	defer shell.OutliveOutput()()
 	t := &teller{a: a, takesOver: p.takeOver}
-	c.Opened, c.Changed = t.opened, t.changed
+	c.Opened, c.Changed, c.Routes = t.opened, t.changed, p.routes(a, c)
 	g, err := gateway.New(ctx, c)
 	if err != nil {
 		return gateways.Explain(err)
@@ -156,5 +160,8 @@ func (p *process) serve(ctx context.Context, g *gateway.Gateway, c gateway.Confi
 		}
 	}
 	t.started(status, g.AdminURL())
+	if !g.ReadOnly() {
+		p.adviseRoute(t.a)
+	}
 	return done, g.Wait(ctx)
 }

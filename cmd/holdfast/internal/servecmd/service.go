@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/cmd/holdfast/internal/notifying"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/gateway"
 	"holdfast/internal/system/owner"
@@ -117,7 +118,7 @@ func (in *installation) args(flags *pflag.FlagSet) (args []string) {
 			return
 		case in.given.repeated(f.Name) != nil:
 			values = in.given.repeated(f.Name)
-		case slices.Contains([]string{"tls-cert", "tls-key", "access-log"}, f.Name) && values[0] != "-":
+		case slices.Contains([]string{"tls-cert", "tls-key", "access-log", "config"}, f.Name) && values[0] != "-":
 			values[0] = cli.Absolute(values[0])
 		}
 		for _, v := range values {
@@ -145,7 +146,10 @@ func (in *installation) run(ctx context.Context, a *cli.App, flags *pflag.FlagSe
 	if err != nil {
 		return err
 	}
-	own.Args = append(own.Args, in.args(flags)...)
+	own.Args, own.Env = append(own.Args, in.args(flags)...), append(own.Env, unattended.DeliveryEnv(true)...)
+	if file := notifying.NamedFile(""); file != "" && in.process.notifyFile == "" {
+		own.Args = append(own.Args, "--config="+file)
+	}
 	s, err := unattended.PlanService(own, in.protocol.command("install"))
 	if err != nil {
 		return err
@@ -192,6 +196,9 @@ func (in *installation) install(ctx context.Context, a *cli.App, c gateway.Confi
 		a.Printf("vault %s is served at %s, by service %s (%s)\n", c.Name, m.Endpoint, m.Unit, m.Scheduler)
 	}
 	a.Say("%s", m.Log)
+	if !readOnly {
+		in.process.adviseRoute(a)
+	}
 	for _, d := range doors {
 		if _, err := protocolOf(d.Name).makeFirst(ctx, a, c, urls[d.Name]); err != nil {
 			return err

@@ -3,7 +3,6 @@ package setupcmd
 import (
 	"time"
 
-	"holdfast/internal/app/setup"
 	"holdfast/internal/format/prose"
 	"holdfast/vault/jobs"
 )
@@ -31,11 +30,12 @@ type vaultJSON struct {
 	Network     string         `json:"network"`
 	Closed      bool           `json:"closed"`
 	Operators   []operatorJSON `json:"operators"`
-	Enough      bool           `json:"enough"`            // if not, the command fails after this message
-	Warning     string         `json:"warning,omitempty"` // that one participant stands behind most of the chosen
-	MayBeLost   int            `json:"may_be_lost"`       // operators, and all snapshots can be restored
-	MayBeDown   int            `json:"may_be_down"`       // operators, and backups go on
-	Replaceable int            `json:"replaceable"`       // operators in the vault's life, without guardians
+	Enough      bool           `json:"enough"`               // if not, the command fails after this message
+	Warning     string         `json:"warning,omitempty"`    // that one participant stands behind most of the chosen
+	MayBeLost   int            `json:"may_be_lost"`          // operators, and all snapshots can be restored
+	MayBeDown   int            `json:"may_be_down"`          // operators, and backups go on; relays are counted
+	OnlyRelay   string         `json:"only_relay,omitempty"` // an operator whose failure puts others out of reach
+	Replaceable int            `json:"replaceable"`          // operators in the vault's life, without guardians
 	Times       []timeJSON     `json:"times"`
 	Guardians   []guardianJSON `json:"guardians"`
 	Threshold   int            `json:"threshold"`
@@ -113,10 +113,10 @@ func (s *session) planMessage() planMessage {
 }
 
 func (s *session) vaultJSON() *vaultJSON {
-	margins := setup.MarginsOf(len(s.chosen))
+	margins, relay := s.offer.Margins(s.chosen)
 	v := &vaultJSON{
 		Network: s.offer.Network, Closed: s.offer.Closed, Enough: s.checkEnough(len(s.chosen)) == nil, Warning: s.patronText(),
-		MayBeLost: margins.Lost, MayBeDown: margins.Down, Replaceable: margins.Replaceable,
+		MayBeLost: margins.Lost, MayBeDown: margins.Down, OnlyRelay: relay.Name, Replaceable: margins.Replaceable,
 		Operators: []operatorJSON{}, Guardians: []guardianJSON{}, Threshold: s.needed(), Unguarded: s.unguardedTexts(), Kit: s.kit,
 	}
 	for _, op := range s.offer.Operators {

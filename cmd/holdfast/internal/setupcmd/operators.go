@@ -146,12 +146,17 @@ func (s *session) patronText() string {
 }
 
 func (s *session) survivalText() string {
-	m := setup.MarginsOf(len(s.chosen))
+	m, relay := s.offer.Margins(s.chosen)
 	text := fmt.Sprintf("With %d operators, your snapshots survive the loss of any %d.", len(s.chosen), m.Lost)
-	if m.Down == 0 {
-		text += " New backups need all of them."
-	} else {
+	switch {
+	case m.Down > 0:
 		text += fmt.Sprintf(" New backups go on with %d of them down.", m.Down)
+	case relay.Carries == 0:
+		text += " New backups need all of them."
+	}
+	if relay.Carries > 0 {
+		text += fmt.Sprintf(" %s is the only relay for %d of them, so while it is down, backups and restores may stop. "+
+			"Ask a second operator to open a port.", visible.Name(relay.Name), relay.Carries)
 	}
 	if len(s.chosen) < setup.EnoughOperators {
 		text += " With fewer than 4, one dishonest operator is too many."

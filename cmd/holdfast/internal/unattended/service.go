@@ -51,6 +51,7 @@ func PlanService(s timer.Service, install string) (Service, error) {
 
 // PrintService prints what InstallService writes.
 func (f Flags) PrintService(a *cli.App, s Service) error {
+	s.Env = withoutSecrets(timer.Timer{Env: s.Env}).Env
 	files, err := f.Scheduler.ServiceFiles(s.Service)
 	if err == nil {
 		err = f.PrintFiles(a, s.Name, files)
