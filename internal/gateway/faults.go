@@ -15,6 +15,8 @@ import (
 const (
 	// unwritableAfter is how long writes may be refused before that needs a person. Nodes and routers restart sooner.
 	unwritableAfter = 10 * time.Minute
+	// roomAfter is how long uploads must be accepted again. Each commit frees a little, which a busy client fills at once.
+	roomAfter = 30 * time.Second
 	// uncommittedAfter is three times the usual time between two commits.
 	uncommittedAfter = 3 * time.Hour
 
@@ -22,13 +24,19 @@ const (
 	kindLost concern.Kind = "gateway_lost"
 )
 
+// spells is what the gateway remembers from one check to the next.
+type spells struct {
+	refusing time.Time // since when it is not ready; zero while it is
+	lastFull time.Time
+}
+
 // condition is all that decides about the faults of the gateway that writes.
 type condition struct {
 	Status
 	now, started time.Time
-	refusing     time.Time // since when it is not ready; zero while it is
-	expires      bool      // the charter has routine expiry
-	metLoss      bool      // a read has found that its data is lost
+	spells
+	expires bool // the charter has routine expiry
+	metLoss bool // a read has found that its data is lost
 }
 
 // faults returns the concerns of each kind that can be judged in this condition. One cause gives one concern: while
@@ -49,7 +57,9 @@ func (c condition) faults() map[concern.Kind][]concern.Concern {
 		judge(!c.Ready, c.unwritable())
 	}
 	if c.Ready && !c.Stale {
-		judge(c.Full, c.full())
+		if c.Full || c.now.Sub(c.lastFull) >= roomAfter {
+			judge(c.Full, c.full())
+		}
 		judge(c.Uncommitted > 0 && c.now.Sub(c.Since) >= uncommittedAfter, c.uncommitted())
 	}
 	return found
@@ -128,16 +138,19 @@ func (g *Gateway) noteLoss(err error) {
 	}
 }
 
-// checkFaults reports the faults of the present condition, and returns since when the gateway is not ready.
-func (g *Gateway) checkFaults(s Status, refusing time.Time) time.Time {
-	c := condition{Status: s, now: time.Now(), started: g.started, expires: g.expires.Load(), metLoss: g.metLoss.Load()}
-	if !s.Ready {
-		if c.refusing = refusing; refusing.IsZero() {
-			c.refusing = c.now
-		}
+// checkFaults reports the faults of the present condition.
+func (g *Gateway) checkFaults(s Status, past *spells) {
+	now := time.Now()
+	if s.Ready {
+		past.refusing = time.Time{}
+	} else if past.refusing.IsZero() {
+		past.refusing = now
 	}
+	if s.Full {
+		past.lastFull = now
+	}
+	c := condition{Status: s, spells: *past, now: now, started: g.started, expires: g.expires.Load(), metLoss: g.metLoss.Load()}
 	for kind, all := range c.faults() {
 		g.report(kind, all...)
 	}
-	return c.refusing
 }

@@ -22,9 +22,9 @@ import (
 // rig is a gateway without a store, whose route notes what it is told.
 type rig struct {
 	*Gateway
-	told     []string
-	refusing time.Time
-	stop     func()
+	told []string
+	past spells
+	stop func()
 }
 
 func newRig(t *testing.T, home string) *rig {
@@ -49,7 +49,7 @@ func newRig(t *testing.T, home string) *rig {
 func (r *rig) spend(t *testing.T, d time.Duration, s Status, want ...string) {
 	t.Helper()
 	for step, end := max(time.Minute, d/10), time.Now().Add(d); time.Now().Before(end); time.Sleep(step) {
-		r.refusing = r.checkFaults(s, r.refusing)
+		r.checkFaults(s, &r.past)
 		synctest.Wait()
 	}
 	if synctest.Wait(); !slices.Equal(r.told, want) {
@@ -70,6 +70,10 @@ func TestFullGatewayIsToldUntilItHasRoom(t *testing.T) {
 		r.spend(t, time.Hour, well())
 		r.spend(t, 2*time.Minute, Status{}) // the nodes restart
 		r.spend(t, time.Minute, full, "gateway_full")
+		r.checkFaults(full, &r.past)
+		r.checkFaults(well(), &r.past) // a commit frees a little
+		synctest.Wait()
+		r.spend(t, time.Minute, full)
 		r.spend(t, 25*time.Hour, full, "gateway_full again")
 		r.stop()
 		all, err := bucketview.GatewayConcerns(r.cfg.Home, r.cfg.Name)

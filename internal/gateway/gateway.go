@@ -189,7 +189,7 @@ func (g *Gateway) keepOpening(ctx context.Context) error {
 }
 
 func (g *Gateway) watch(ctx context.Context, last table.State) error {
-	var refusing time.Time
+	var past spells
 	for pause(ctx, watchEvery) {
 		now := g.Status()
 		if g.stopping.Load() {
@@ -200,7 +200,7 @@ func (g *Gateway) watch(ctx context.Context, last table.State) error {
 			g.cfg.Changed(now)
 		}
 		if !g.cfg.ReadOnly {
-			refusing = g.checkFaults(now, refusing)
+			g.checkFaults(now, &past)
 		}
 	}
 	return nil
