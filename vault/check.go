@@ -5,7 +5,11 @@ import (
 	"fmt"
 	"slices"
 
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/gateway/ipfs/roots"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/datakind"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
 	"holdfast/vault/holders"
@@ -39,7 +43,13 @@ type Health struct {
 	Buckets   int   // whose chunks were looked up
 	BucketErr error // why not all of them could be checked
 
-	amiss   int // of the closed ones, those that no revoked device has made
+	Kinds        datakind.Report   // what was looked into
+	Damaged      []datakind.Damage // the items that cannot be read whole, up to a million
+	DamagedCount int64
+
+	short   bucketview.Short
+	unread  map[ident.CID]error // short segments of which nothing can be read
+	amiss   int                 // of the closed ones, those that no revoked device has made
 	reading status.Reading
 }
 
@@ -63,6 +73,8 @@ type CheckOptions struct {
 	ReadData float64 // which part of every shard is read and verified: 0 to 1
 	Trees    bool    // walk every snapshot and look up every chunk, and open ReadData of all chunks; needs read rights
 	Progress func(done, total int)
+	// IncompleteRoot reports whether a table lacks a block of an IPFS root. If it is nil, a damaged block counts against every root.
+	IncompleteRoot func(context.Context, table.Reader, roots.Root) (bool, error)
 
 	group, groups uint32 // see SetSubset
 	bytes         int64
@@ -72,7 +84,10 @@ type CheckOptions struct {
 const maxListed = 1000
 
 func (s *Session) newHealth() Health {
-	return Health{Worst: -1, reading: status.Reading{Began: s.Options.Now(), Shards: map[ident.CID][]status.Seen{}}}
+	return Health{
+		Worst: -1, reading: status.Reading{Began: s.Options.Now(), Shards: map[ident.CID][]status.Seen{}},
+		Kinds: datakind.NewReport(), short: bucketview.Short{}, unread: map[ident.CID]error{},
+	}
 }
 
 // Check asks the nodes, and not this machine's cache, about every segment of every
@@ -95,14 +110,18 @@ func (s *Session) Check(ctx context.Context, o CheckOptions) (Health, error) {
 	if err := s.checkSubset(ctx, r, segs, o, &h); err != nil {
 		return h, err
 	}
-	if o.Trees {
-		err = s.checkContent(ctx, segs, o, &h)
+	if !o.Trees {
+		h.Kinds.Leave("their shards were checked, but only a device that may read can look into them", datakind.All()...)
+		return h, nil
 	}
-	if o.Trees && err == nil && s.Catalog.HasBuckets() {
-		h.BucketErr = s.checkBuckets(ctx, o.ReadData, &h)
-		err = context.Cause(ctx)
+	if err := s.checkContent(ctx, segs, o, &h); err != nil {
+		return h, err
 	}
-	return h, err
+	if h.handleBuckets(nil); s.Catalog.HasBuckets() {
+		h.Kinds.Leave("the buckets cannot be read", datakind.InBuckets()...)
+		h.BucketErr = s.checkBuckets(ctx, o, &h)
+	}
+	return h, context.Cause(ctx)
 }
 
 // checkContent looks into what the segments hold, by an index that is made for it from the
@@ -208,6 +227,9 @@ func (s *Session) judge(seg index.Segment, c object.SegmentCheck, h *Health) {
 	}
 	if h.Segments == 1 || may < h.Operators {
 		h.Operators = may
+	}
+	if good < k {
+		h.short[seg.CID] = len(slices.DeleteFunc(slices.Clone(seen), func(s status.Seen) bool { return !s.Listed })) < k
 	}
 	if good < k && len(h.Lost) < maxListed {
 		h.Lost = append(h.Lost, seg.CID.String())

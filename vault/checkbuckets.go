@@ -1,6 +1,7 @@
 package vault
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,17 +10,19 @@ import (
 
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/datakind"
 )
 
-// checkBuckets looks up every chunk of the buckets, and reads a share of them. It syncs first: the rest of a check can
-// take hours, in which the gateway commits.
-func (s *Session) checkBuckets(ctx context.Context, share float64, h *Health) error {
+// checkBuckets looks up every chunk of the buckets and their holds, and reads a share of them. It syncs first: the rest
+// of a check can take hours, in which the gateway commits.
+func (s *Session) checkBuckets(ctx context.Context, o CheckOptions, h *Health) error {
 	st, err := s.Sync(ctx)
 	if err != nil {
 		return err
 	}
-	t, err := bucketview.Open(ctx, s.Replica, st)
+	t, err := bucketview.OpenWithHolds(ctx, s.Replica, st)
 	if errors.Is(err, tablestore.ErrNoTable) {
+		h.handleBuckets(nil)
 		return nil
 	} else if err != nil {
 		return err
@@ -29,13 +32,43 @@ func (s *Session) checkBuckets(ctx context.Context, share float64, h *Health) er
 	if err != nil {
 		return err
 	}
-	found, err := t.Check(ctx, share)
+	found, err := t.Check(ctx, bucketview.CheckOptions{Share: o.ReadData, Short: h.short, Found: h.name, Incomplete: o.IncompleteRoot})
 	h.Buckets, h.Chunks, h.Missing = len(names), h.Chunks+found.Chunks, h.Missing+found.Missing
-	switch {
-	case err != nil:
+	if err != nil {
 		return err
-	case len(found.Unread) > 0:
+	}
+	if err := h.countBuckets(ctx, t); err != nil {
+		return err
+	}
+	if len(found.Unread) > 0 {
 		return fmt.Errorf("%d of their logs cannot be read: %w", len(found.Unread), found.Unread[slices.Min(slices.Collect(maps.Keys(found.Unread)))])
 	}
-	return t.Doubt
+	return nil
+}
+
+// countBuckets returns an error if the table or its holds may have more than was counted.
+func (h *Health) countBuckets(ctx context.Context, t *bucketview.Table) error {
+	set, err := t.Locked(ctx)
+	if err != nil {
+		return err
+	}
+	counts, err := bucketview.Count(ctx, set)
+	if err != nil {
+		return err
+	}
+	h.handleBuckets(counts)
+	if set.Doubt != nil {
+		h.Kinds.Leave("a hold cannot be read", datakind.LockedVersions)
+	}
+	if t.Doubt != nil {
+		h.Kinds.Leave("the newest state of the buckets cannot be read whole", datakind.InBuckets()...)
+	}
+	return cmp.Or(t.Doubt, set.Doubt)
+}
+
+func (h *Health) handleBuckets(counts bucketview.Counts) {
+	for _, k := range datakind.InBuckets() {
+		h.Kinds.Of(k).LeftOut = ""
+		h.Kinds.Handle(k, counts[k])
+	}
 }

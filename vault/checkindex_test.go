@@ -23,7 +23,7 @@ func TestCheckFailsWithItsIndex(t *testing.T) {
 	defer s.Close()
 	_, err = s.Backup(t.Context(), Backup{Paths: []string{tree}})
 	must(t, err)
-	var h Health
+	h := s.newHealth()
 	x := index.Temporary(s.IndexConfig())
 	s.Content.Listed = &content.Listing{Index: x}
 	must(t, s.checkTrees(t.Context(), &h))

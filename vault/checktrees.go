@@ -7,6 +7,7 @@ import (
 	"slices"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/datakind"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
@@ -35,6 +36,12 @@ func (s *Session) checkTrees(ctx context.Context, h *Health) error {
 		if !s.History.Revoked[snap.Link.Entry.Lane] {
 			h.amiss++
 		}
+	}
+	snapshots, objects := catalog.CountKinds(slices.DeleteFunc(all, func(s catalog.Snapshot) bool { return !s.Open || !s.Link.IsSnapshot() }))
+	h.Kinds.Handle(datakind.Snapshots, snapshots)
+	h.Kinds.Handle(datakind.Objects, objects)
+	if len(h.Closed) > 0 {
+		h.Kinds.Leave("this machine cannot open them", datakind.Snapshots)
 	}
 	v := s.Content.Reader(nil)
 	defer v.Close()
@@ -89,6 +96,7 @@ type trees map[seal.ChunkID]bool
 
 func (s *Session) checkTree(ctx context.Context, v snapshot.Source, snap catalog.Snapshot, walked trees, h *Health) (err error) {
 	var begun []seal.ChunkID
+	damage := namer{session: s, health: h, snap: snap}
 	first := func(id seal.ChunkID) bool {
 		if walked[id] {
 			return false
@@ -98,6 +106,7 @@ func (s *Session) checkTree(ctx context.Context, v snapshot.Source, snap catalog
 	}
 	defer func() {
 		if err != nil { // some were not walked to their end
+			damage.nameTree(ctx, err)
 			for _, id := range begun {
 				delete(walked, id)
 			}
@@ -106,22 +115,29 @@ func (s *Session) checkTree(ctx context.Context, v snapshot.Source, snap catalog
 	if !first(snap.Info.Root) {
 		return nil
 	}
-	return snapshot.Walk(ctx, v, snap.Info.Root, "/", func(_ string, n *snapshot.Node) error {
+	return snapshot.Walk(ctx, v, snap.Info.Root, "/", func(path string, n *snapshot.Node) error {
 		if n.Type == snapshot.Dir {
 			if !first(n.Tree) {
 				return snapshot.SkipDir
 			}
 			return nil
 		}
-		return snapshot.Rows(ctx, v, n.WithLists(first), func(rows []byte) error { return s.lookUp(rows, snap.Link.Entry.Lane, h) })
+		var worst error
+		err := snapshot.Rows(ctx, v, n.WithLists(first), func(rows []byte) error {
+			return s.lookUp(ctx, v, rows, snap.Link.Entry.Lane, h, &worst)
+		})
+		if worst != nil {
+			damage.name(ctx, path, worst)
+		}
+		return err
 	})
 }
 
 // lookUp counts the chunks that a lane's files need and that are in none of its segments which
-// the ledger names and nobody has let go of.
-func (s *Session) lookUp(rows []byte, lane ident.PublicKey, h *Health) error {
-	for i := range len(rows) / snapshot.RowSize {
-		places, err := s.Content.Listed.Places(seal.KindData, snapshot.RowAt(rows, i).ID)
+// the ledger names and nobody has let go of. Worst gets the reason why one of them cannot be read.
+func (s *Session) lookUp(ctx context.Context, v snapshot.Source, rows []byte, lane ident.PublicKey, h *Health, worst *error) error {
+	for row := range slices.Chunk(rows, snapshot.RowSize) {
+		places, err := s.Content.Listed.Places(seal.KindData, snapshot.RowAt(row, 0).ID)
 		if err != nil {
 			return err
 		}
@@ -129,6 +145,9 @@ func (s *Session) lookUp(rows []byte, lane ident.PublicKey, h *Health) error {
 		// SPEC: a writer deduplicates only against chunks that its own lane introduced
 		if !slices.ContainsFunc(places, func(p index.Place) bool { return p.Lane == lane && s.Content.Listed.Held[p.Segment] }) {
 			h.Missing++
+		}
+		if err := h.tryShort(ctx, v, row, places); err != nil && !errors.Is(*worst, object.ErrLost) {
+			*worst = err
 		}
 	}
 	return nil

@@ -9,6 +9,7 @@ import (
 
 	"holdfast/internal/dev/race"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/datakind"
 	"holdfast/internal/wire"
 	"holdfast/seal"
 	"holdfast/vault/catalog"
@@ -55,7 +56,7 @@ func TestEachTreeIsWalkedOnce(t *testing.T) {
 	const snapshots, folders = 40, 30
 	shelf := &treeShelf{map[seal.ChunkID][]byte{}, map[seal.ChunkID]int{}}
 	s := &Session{Content: &content.Fetcher{Listed: &content.Listing{Index: index.Mem(ident.PublicKey{}), Held: map[ident.CID]bool{}}}}
-	walked, h := trees{}, Health{}
+	walked, h := trees{}, Health{Kinds: datakind.NewReport()}
 	file := func(name string) snapshot.Node { return snapshot.Node{Name: []byte(name), Type: snapshot.File} }
 	top := make([]snapshot.Node, folders)
 	for i := range top {

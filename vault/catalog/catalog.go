@@ -64,7 +64,8 @@ type Snapshot struct {
 
 	lookAlike bool // it is listed for a path that only looks like its own
 
-	newer error // why it may not be the latest, if it was chosen as that
+	newer   error // why it may not be the latest, if it was chosen as that
+	objects int   // from put, if Info is brief
 }
 
 // ID is the name by which people call it.

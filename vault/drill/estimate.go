@@ -14,7 +14,7 @@ import (
 // pace of a short sequential read.
 func (r *reading) estimate(ctx context.Context, sources []source) time.Duration {
 	took := time.Since(r.begun)
-	var total int64
+	total := r.unsampled
 	for _, size := range r.sizes {
 		total += size
 	}

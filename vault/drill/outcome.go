@@ -6,6 +6,7 @@ import (
 	"sync/atomic"
 	"time"
 
+	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/content"
@@ -24,8 +25,9 @@ type Outcome struct {
 
 	Snapshots              []catalog.Snapshot
 	Buckets                []string
-	Files, Bytes           int64 // restored
-	TotalFiles, TotalBytes int64 // of the snapshots and buckets
+	Kinds                  datakind.Report // what the files were chosen from; nil if the drill ended before that
+	Files, Bytes           int64           // restored
+	TotalFiles, TotalBytes int64           // of the snapshots and buckets
 
 	Took     time.Duration
 	Estimate time.Duration // for restoring all of the snapshots on a new machine; 0 unless it passed
@@ -65,7 +67,9 @@ func (l Line) Hanging() []string { return l.fetcher.Hanging() }
 
 // fail notes a path that could not be read.
 func (o *Outcome) fail(snap catalog.Snapshot, path string, err error) {
-	o.Failed++
+	if o.Failed++; o.Kinds != nil {
+		o.Kinds.Of(kindAt(snap, path)).Damaged = true
+	}
 	if len(o.Failures) < snapshot.MaxFailures {
 		f := Failure{Device: snap.Device, Path: path, Err: err, Bucket: snap.Bucket}
 		if snap.Bucket == "" {

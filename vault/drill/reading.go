@@ -5,10 +5,12 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
 
+	"holdfast/internal/vault/datakind"
 	"holdfast/internal/vault/restore"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
@@ -26,10 +28,11 @@ type reading struct {
 	retries map[drillbook.FileID]bool
 	count   Progress
 
-	begun    time.Time
-	sampling time.Duration // spent on the content of samples
-	sampled  int64         // its bytes
-	sizes    []int64       // bytes of each source without holes; of samples only
+	begun     time.Time
+	sampling  time.Duration // spent on the content of samples
+	sampled   int64         // its bytes
+	sizes     []int64       // bytes of each source without holes; of samples only
+	unsampled int64         // bytes of the objects from put that are no source of this sample
 
 	mu  sync.Mutex // guards out while files are read
 	out *Outcome
@@ -62,16 +65,12 @@ func (r *reading) all(ctx context.Context) error {
 		r.catalog.Warn("no snapshot matches %s", flag)
 	}
 	r.restore = restore.New(restore.FromCatalog(r.catalog), restore.Config{Tell: r.tell})
-	sources, err := r.sources(ctx)
-	if err != nil {
-		return err
-	}
-	buckets, done, err := r.buckets(ctx)
+	sources, done, err := r.everyKind(ctx)
 	defer done()
 	if err != nil {
 		return err
 	}
-	if sources = append(sources, buckets...); r.Sample == 0 {
+	if r.Sample == 0 {
 		r.count.Total.Store(r.out.TotalBytes)
 	}
 	unchosen, err := r.catalog.Unchosen(ctx, r.Filter)
@@ -99,11 +98,24 @@ func (r *reading) all(ctx context.Context) error {
 	return context.Cause(ctx)
 }
 
-// sources chooses the snapshots that restore --all-hosts would.
-func (r *reading) sources(ctx context.Context) (all []source, err error) {
-	if r.catalog.OnlyBuckets() && !r.Filter.Chooses() {
-		return nil, nil
+// everyKind returns the sources of all kinds of data. Done closes them, also after an error.
+func (r *reading) everyKind(ctx context.Context) (all []source, done func(), err error) {
+	r.out.Kinds = datakind.NewReport()
+	objects, err := r.objects(ctx)
+	if err == nil {
+		all, err = r.sources(ctx, len(objects) > 0 || r.catalog.HasBuckets() && !r.Filter.Chooses())
 	}
+	if err != nil {
+		r.out.Kinds = nil
+		return nil, func() {}, err
+	}
+	r.out.Kinds.Handle(datakind.Snapshots, int64(len(all)))
+	buckets, done, err := r.buckets(ctx)
+	return slices.Concat(all, objects, buckets), done, err
+}
+
+// sources chooses the snapshots that restore --all-hosts would. With others, a vault without snapshots is no failure.
+func (r *reading) sources(ctx context.Context, others bool) (all []source, err error) {
 	hosts, err := r.catalog.AllHosts(ctx, r.Filter)
 	if err != nil {
 		return nil, err
@@ -117,6 +129,9 @@ func (r *reading) sources(ctx context.Context) (all []source, err error) {
 	}
 	for _, snap := range hosts.Unfinished {
 		r.catalog.Warn("not tested: a backup of host %s was never finished; its partial snapshot is %.8s", snap.Info.Host, snap.ID())
+	}
+	if others && len(hosts.Snapshots()) == 0 {
+		return nil, nil
 	}
 	err = hosts.Restore(ctx, snapshot.RestoreOptions{Target: r.target}, r.catalog.Warn, func(snap catalog.Snapshot, o snapshot.RestoreOptions) error {
 		r.catalog.WarnEmptied(snap)
@@ -193,7 +208,9 @@ func (r *reading) content(ctx context.Context, v view, s source, quota int) erro
 
 // fail notes a path that could not be read. It may be called by several goroutines at once.
 func (r *reading) fail(snap catalog.Snapshot, path string, err error) {
-	r.retryLater(path)
+	if r.retryLater(path); snap.Kind() == datakind.Objects {
+		r.retryLater(objectsPath(snap))
+	}
 	r.noteFailing(ledger.DrillData)
 	r.mu.Lock()
 	defer r.mu.Unlock()

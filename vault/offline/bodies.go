@@ -1,9 +1,9 @@
 package offline
 
 import (
+	"bytes"
 	"encoding/binary"
 	"slices"
-	"sync"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
@@ -18,13 +18,18 @@ func tagOf(segment ident.CID) segmentTag {
 	return segmentTag(binary.LittleEndian.Uint64(h[:]))
 }
 
-// bodies knows which entry introduced a segment. It keeps only the bodies that were asked for last.
+// bodies knows which entry introduced a segment, and has its descriptor. Segments are surveyed in the order of their CIDs,
+// and restored in that of files, so no cache of whole bodies would serve either.
 type bodies struct {
-	entries []ident.CID
-	of      map[segmentTag]int32 // index into entries
+	entries     []ident.CID
+	descriptors [][]byte // those of each entry, joined
+	of          map[segmentTag]introduction
+}
 
-	mu     sync.Mutex
-	recent map[ident.CID]*body
+// introduction is where the descriptor of a segment is.
+type introduction struct {
+	entry      int32 // index into entries and descriptors
+	start, end uint32
 }
 
 // body is what an entry says of its segments.
@@ -33,16 +38,16 @@ type body struct {
 	holders  []ident.Signed
 }
 
-const recentBodies = 16
-
 func (b *bodies) add(entry ident.CID, segments []ledger.Segment) {
 	if b.of == nil {
-		b.of = map[segmentTag]int32{}
+		b.of = map[segmentTag]introduction{}
 	}
+	var joined []byte
 	for _, s := range segments {
-		b.of[tagOf(s.CID)] = int32(len(b.entries))
+		b.of[tagOf(s.CID)] = introduction{int32(len(b.entries)), uint32(len(joined)), uint32(len(joined) + len(s.Encoded))}
+		joined = append(joined, s.Encoded...)
 	}
-	b.entries = append(b.entries, entry)
+	b.entries, b.descriptors = append(b.entries, entry), append(b.descriptors, bytes.Clone(joined))
 }
 
 func (b *bodies) has(segment ident.CID) bool {
@@ -50,39 +55,28 @@ func (b *bodies) has(segment ident.CID) bool {
 	return ok
 }
 
+// introducer returns the entry that has introduced a segment, or nil.
+func (v *Vault) introducer(segment ident.CID) *entry {
+	if at, ok := v.bodies.of[tagOf(segment)]; ok {
+		return v.entries[v.bodies.entries[at.entry]]
+	}
+	return nil
+}
+
 // certifies reports whether a certified entry has introduced a segment.
 func (v *Vault) certifies(segment ident.CID) bool {
-	i, ok := v.bodies.of[tagOf(segment)]
-	return ok && v.entries[v.bodies.entries[i]].certified
+	e := v.introducer(segment)
+	return e != nil && e.certified
 }
 
 // mayBeMetadata reports whether a segment is an entry's metadata segment, or has no entry and the files of k shards.
 // Without that condition, one disk too few would have all its data searched.
 func (v *Vault) mayBeMetadata(segment ident.CID) bool {
-	if i, ok := v.bodies.of[tagOf(segment)]; ok {
-		return v.entries[v.bodies.entries[i]].meta == segment
+	if e := v.introducer(segment); e != nil {
+		return e.meta == segment
 	}
 	l, err := v.shelf.Locate(segment)
 	return err == nil && len(slices.DeleteFunc(l.Nodes, ident.PublicKey.IsZero)) >= int(l.Descriptor.K)
-}
-
-// introduced returns a segment as its entry has it, and that entry's holders; zero if there is none.
-func (v *Vault) introduced(segment ident.CID) (ledger.Segment, []ident.Signed) {
-	b := &v.bodies
-	i, ok := b.of[tagOf(segment)]
-	if !ok {
-		return ledger.Segment{}, nil
-	}
-	b.mu.Lock()
-	defer b.mu.Unlock()
-	id := b.entries[i]
-	if b.recent[id] == nil {
-		if b.recent == nil || len(b.recent) == recentBodies {
-			b.recent = map[ident.CID]*body{}
-		}
-		b.recent[id] = v.readBody(id)
-	}
-	return b.recent[id].segments[segment], b.recent[id].holders
 }
 
 func (v *Vault) readBody(id ident.CID) *body {
@@ -96,8 +90,14 @@ func (v *Vault) readBody(id ident.CID) *body {
 	return b
 }
 
-// descriptor is for disks.Shelf.
+// descriptor is for disks.Shelf. It reads no disk.
 func (v *Vault) descriptor(segment ident.CID) []byte {
-	s, _ := v.introduced(segment)
-	return s.Encoded
+	at, ok := v.bodies.of[tagOf(segment)]
+	if !ok {
+		return nil
+	}
+	if p := v.bodies.descriptors[at.entry][at.start:at.end:at.end]; ident.SumDagCBOR(p) == segment {
+		return p
+	}
+	return nil
 }

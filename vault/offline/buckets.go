@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"holdfast/internal/bucket"
+	"holdfast/internal/bucket/locked"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/vault/buckettree"
@@ -39,6 +40,7 @@ type Table struct {
 	v      *Vault
 	snap   *tablestore.Snapshot
 	reader *object.Reader
+	locked *locked.Set // nil until Locked is called
 }
 
 // Table reads the buckets as they were at a time; zero is the newest state. The error may be tablestore.ErrNoTable,
@@ -138,6 +140,9 @@ func asLost(err error) error {
 // Close removes the copy of the table.
 func (t *Table) Close() {
 	t.reader.Close()
+	if t.locked != nil {
+		t.locked.Close()
+	}
 	_ = t.snap.Close() // it removes a temporary folder
 }
 
@@ -156,27 +161,51 @@ func (t *Table) Tree(ctx context.Context, name string) (*buckettree.Tree, error)
 	return buckettree.Build(ctx, t, name, t.v.cfg.Scratch)
 }
 
-// Inspect goes through a bucket's objects, and reads all their chunks. A Loss has the key for its path.
+// Inspect goes through a bucket's current objects and locked versions, and reads all their chunks. A Loss has the key
+// for its path, and after that `%` and the ID if the version is not current.
 func (t *Table) Inspect(ctx context.Context, name string, found func(Loss) error) (Tally, error) {
+	set, err := t.Locked(ctx)
+	if err != nil {
+		return Tally{}, err
+	}
+	t.Doubt = cmp.Or(t.Doubt, set.Doubt)
 	in := inspecting{Inspection: Inspection{Found: found}}
-	for o, err := range bucket.Objects(ctx, t, name, "") {
+	for v, err := range set.AllVersions(ctx, name) {
+		if err == nil && (v.Served() || v.Locked) {
+			err = in.version(ctx, set, v)
+		}
 		if err != nil {
 			return in.tally, err
 		}
-		loss := Loss{Path: o.Key, Type: snapshot.File, Size: o.Size}
-		for i, chunk := range o.Chunks {
-			if err := t.Read(ctx, o.Chunks[i:i+1], func(int, []byte) error { return nil }); isLost(err) {
-				loss.Missing += int64(chunk.Size)
-			} else if err != nil {
-				return in.tally, err
-			}
+	}
+	if in.tally.Files == 0 {
+		err = bucket.View(ctx, t, name, func(*bucket.Bucket) error { return nil })
+	}
+	return in.tally, cmp.Or(err, ctx.Err())
+}
+
+func (in *inspecting) version(ctx context.Context, set *locked.Set, v locked.Version) error {
+	chunks, err := v.Content()
+	if err != nil {
+		return err
+	}
+	loss, discard := Loss{Path: v.Key, Type: snapshot.File, Size: v.Size}, func(int, []byte) error { return nil }
+	if !v.Served() {
+		loss.Path += "%" + string(v.Version())
+	}
+	for i, chunk := range chunks {
+		err := set.Read(ctx, chunks[i:i+1], discard)
+		if isLost(err) && v.Spare != nil {
+			err = set.Read(ctx, v.Spare[i:i+1], discard)
 		}
-		in.tally.Files, in.tally.Bytes = in.tally.Files+1, in.tally.Bytes+o.Size
-		if loss.Missing > 0 {
-			if err := in.lose(loss); err != nil {
-				return in.tally, err
-			}
+		if isLost(err) {
+			loss.Missing += int64(chunk.Size)
+		} else if err != nil {
+			return err
 		}
 	}
-	return in.tally, ctx.Err()
+	if in.tally.Files, in.tally.Bytes = in.tally.Files+1, in.tally.Bytes+v.Size; loss.Missing == 0 {
+		return nil
+	}
+	return in.lose(loss)
 }

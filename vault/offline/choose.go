@@ -4,6 +4,7 @@ import (
 	"context"
 	"slices"
 
+	"holdfast/internal/vault/datakind"
 	"holdfast/vault/catalog"
 )
 
@@ -101,7 +102,7 @@ func (v *Vault) where(keep func(Snapshot) bool) (out []catalog.Snapshot) {
 
 // Describe returns what is known of one of the vault's snapshots.
 func (v *Vault) Describe(snap catalog.Snapshot) Snapshot {
-	return v.Snapshots[slices.IndexFunc(v.Snapshots, func(s Snapshot) bool { return s.Link.CID == snap.Link.CID })]
+	return v.Snapshots[v.byID[snap.Link.CID]]
 }
 
 // Named finds a snapshot by the beginning of its ID, whatever its state.
@@ -111,4 +112,9 @@ func (v *Vault) Named(ref string) (Snapshot, error) {
 		return Snapshot{}, err
 	}
 	return v.Describe(snap), nil
+}
+
+// Objects returns the snapshots of put that a recovery restores, oldest first: those that are neither deleted nor in doubt.
+func (v *Vault) Objects() []catalog.Snapshot {
+	return v.where(func(s Snapshot) bool { return s.Kind() == datakind.Objects && s.counts() && !s.Released })
 }

@@ -23,23 +23,29 @@ func (s Snapshot) IsBucketCommit() bool {
 
 func (e *entry) isBucketCommit() bool { return history.Link{Entry: e.Entry}.IsBucketCommit() }
 
-// isOutrun reports whether a bucket commit without an entry is a failed attempt or a copy: a certified entry follows its parent.
-func (v *Vault) isOutrun(info snapshot.Snapshot) bool {
-	if len(info.Manifest) == 0 {
-		return false
-	}
+// link is a place in a lane: the one after an entry.
+type link struct {
+	lane ident.PublicKey
+	prev ident.CID
+}
+
+// outrun returns a test of whether a bucket commit without an entry is a failed attempt or a copy: a certified entry follows its parent.
+func (v *Vault) outrun() func(snapshot.Snapshot) bool {
+	taken := map[link]bool{}
 	for _, e := range v.entries {
-		if e.Lane == info.Lane && e.Prev == info.Parent && e.certified && e.meta.Defined() {
-			return true
+		if e.certified && e.meta.Defined() {
+			taken[link{e.Lane, e.Prev}] = true
 		}
 	}
-	return false
+	return func(info snapshot.Snapshot) bool {
+		return len(info.Manifest) > 0 && taken[link{info.Lane, info.Parent}]
+	}
 }
 
 // isOfBuckets reports whether a segment is known to have no chunk of a snapshot.
 func (v *Vault) isOfBuckets(segment ident.CID) bool {
 	if v.certifies(segment) {
-		return v.entries[v.bodies.entries[v.bodies.of[tagOf(segment)]]].isBucketCommit()
+		return v.introducer(segment).isBucketCommit()
 	}
 	_, isLog := v.looseLogs[segment]
 	return isLog
@@ -74,6 +80,7 @@ type commits struct {
 func (c commits) Sync(ctx context.Context) (tablestore.Standing, error) {
 	v := c.v
 	out := tablestore.Standing{Terms: tablestore.Terms{Vault: v.ID, Owner: v.owner, Identities: v.ids, Keys: v.keys}}
+	out.Proven = true // no member can be asked for more
 	lastKept := map[ident.PublicKey]int64{}
 	for _, s := range c.used {
 		if e := s.Link.Entry; !s.Released {

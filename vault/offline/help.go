@@ -104,12 +104,16 @@ type advice struct {
 // lost it names the members whose disks are absent.
 func (v *Vault) Help() (h Help) {
 	a := advice{v, map[ident.CID][]bool{}, map[ident.PublicKey]*Operator{}, map[holding]bool{}}
-	placed := true
+	byEntry := map[*entry][]ident.CID{}
 	for segment := range v.short.all() {
 		stock, _ := v.shelf.Stock(segment) // without a descriptor no shard is whole
 		a.whole[segment] = stock.Whole
 		h.Segments, h.Shards = h.Segments+1, max(h.Shards, stock.Lacking(), 1)
-		placed = a.addEntry(segment) && placed
+		byEntry[v.introducer(segment)] = append(byEntry[v.introducer(segment)], segment)
+	}
+	placed := true
+	for e, segments := range byEntry {
+		placed = e != nil && a.addEntry(v.readBody(e.CID()), segments) && placed
 	}
 	a.addRepairs()
 	if n := len(v.charters.signed); n > 0 && (!placed || h.Segments == 0) {
@@ -128,17 +132,19 @@ func (v *Vault) Help() (h Help) {
 	return h
 }
 
-// addEntry reports whether an entry says where the segment's shards went.
-func (a *advice) addEntry(segment ident.CID) bool {
-	s, holders := a.v.introduced(segment)
-	for row, holder := range s.Placement {
-		if int(holder) < len(holders) && a.lacks(segment, int64(row)) {
-			if c, err := ledger.VerifyNodeCertificate(holders[holder]); err == nil {
-				a.add(segment, c)
+// addEntry reports whether an entry's body says where the shards of some of its segments went.
+func (a *advice) addEntry(b *body, segments []ident.CID) bool {
+	for i, holder := range b.holders {
+		c, err := ledger.VerifyNodeCertificate(holder)
+		for _, segment := range segments {
+			for row, at := range b.segments[segment].Placement {
+				if err == nil && int(at) == i && a.lacks(segment, int64(row)) {
+					a.add(segment, c)
+				}
 			}
 		}
 	}
-	return len(holders) > 0
+	return len(b.holders) > 0
 }
 
 func (a *advice) addRepairs() {

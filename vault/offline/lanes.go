@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"sort"
 
 	"holdfast/internal/ident"
 	"holdfast/ledger"
+	"holdfast/seal"
 	"holdfast/vault/catalog"
 	"holdfast/vault/history"
 	"holdfast/vault/object"
@@ -74,6 +76,15 @@ func (v *Vault) order(orphans []orphan, released map[ident.CID]bool) {
 	slices.SortFunc(v.Snapshots, func(a, b Snapshot) int {
 		return cmp.Or(a.When().Compare(b.When()), a.Link.Time.Compare(b.Link.Time), a.Link.CID.Compare(b.Link.CID))
 	})
+	v.byID, v.byRoot = map[ident.CID]int{}, map[seal.ChunkID][]int{}
+	for i, s := range slices.Backward(v.Snapshots) {
+		v.byID[s.Link.CID] = i
+	}
+	for i, s := range v.Snapshots {
+		if s.Open && !s.IsBucketCommit() {
+			v.byRoot[s.Info.Root] = append(v.byRoot[s.Info.Root], i)
+		}
+	}
 }
 
 // mainLine returns a lane's entries by height. Of several at one height the one counts that a certified
@@ -160,8 +171,9 @@ func (v *Vault) withOrphans(lane []Snapshot, orphans []orphan) []Snapshot {
 		room[heights[i]] = next - heights[i] - 1
 	}
 	last, entries := heights[len(heights)-1], len(lane)
+	follows := followsIn(lane)
 	for _, o := range orphans {
-		s := o.snapshot(v.follows(o, lane[:entries]))
+		s := o.snapshot(follows(o))
 		if o.info.Carried != nil {
 			s.after = v.carriedFollows(o, heights)
 		}
@@ -216,15 +228,27 @@ func markGaps(lane []Snapshot, filled func(Snapshot) bool) {
 	}
 }
 
-// follows returns the height of the last entry that was made before an orphan: by the device's clock, or
-// because the orphan was compared with it.
-func (v *Vault) follows(o orphan, lane []Snapshot) (height int64) {
+// followsIn takes a lane's entries by height. Its result returns the height of the last entry that was made before an
+// orphan: by the device's clock, or because the orphan was compared with it.
+func followsIn(lane []Snapshot) func(orphan) int64 {
+	type clocked struct{ height, earliest int64 } // the earliest clock of this entry and all later ones
+	var all []clocked
+	heights := map[ident.CID]int64{}
 	for _, s := range lane {
-		if !s.Abandoned && !s.bodiless() && (s.Link.CID == o.info.Parent || s.Link.Entry.Clock <= ledger.Millis(o.info.End.Time())) {
-			height = s.Height
+		if !s.Abandoned && !s.bodiless() {
+			all, heights[s.Link.CID] = append(all, clocked{s.Height, s.Link.Entry.Clock}), s.Height
 		}
 	}
-	return height
+	for i := len(all) - 2; i >= 0; i-- {
+		all[i].earliest = min(all[i].earliest, all[i+1].earliest)
+	}
+	return func(o orphan) int64 {
+		end := ledger.Millis(o.info.End.Time())
+		if n := sort.Search(len(all), func(i int) bool { return all[i].earliest > end }); n > 0 {
+			return max(all[n-1].height, heights[o.info.Parent])
+		}
+		return heights[o.info.Parent]
+	}
 }
 
 func (o orphan) snapshot(after int64) Snapshot {

@@ -53,6 +53,8 @@ type Vault struct {
 	bodies   bodies
 	released map[segmentTag]bool
 	short    shortSegments
+	byID     map[ident.CID]int // indexes into Snapshots
+	byRoot   map[seal.ChunkID][]int
 
 	looseLogs         map[ident.CID]logID    // closed logs that no certified entry names
 	damaged           []ident.CID            // the entries of Findings.Damaged

@@ -37,7 +37,7 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 			data[tagOf(segment)] = true
 		}
 	}
-	locked := map[ident.CID]bool{}
+	locked, isOutrun := map[ident.CID]bool{}, v.outrun()
 	unproved := twice(metas, func(meta ident.CID) bool {
 		info, name, err := v.readOrphan(ctx, meta)
 		locked[meta] = errors.Is(err, seal.ErrSealed)
@@ -46,7 +46,7 @@ func (v *Vault) findOrphans(ctx context.Context) (found []orphan) {
 			v.unexplained(meta)
 		case err != nil || !v.knows(info.Lane) && !v.proveDevice(ctx, info, meta):
 			return false
-		case v.isOutrun(info):
+		case isOutrun(info):
 		case v.signed[name]: // any holder can put a sealed snapshot into a segment of its own
 			v.chunks.waiting = append(v.chunks.waiting, commit{lane: info.Lane, meta: meta})
 		default:

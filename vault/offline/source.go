@@ -30,10 +30,8 @@ func (v *Vault) Read(count *object.Counters) *Source {
 
 // SnapshotsOf tells a snapshot.Restorer which backups a tree is of, so that it deletes nothing that was left out.
 func (s *Source) SnapshotsOf(root seal.ChunkID) (all []snapshot.Snapshot) {
-	for _, snap := range s.v.Snapshots {
-		if snap.Open && snap.Info.Root == root {
-			all = append(all, snap.Info)
-		}
+	for _, i := range s.v.byRoot[root] {
+		all = append(all, s.v.Snapshots[i].Info)
 	}
 	return all
 }

@@ -16,14 +16,14 @@ import (
 	"holdfast/store/disk"
 )
 
-var shardFiles = flag.Int("shard-files", 1_000_000, "how many BenchmarkSurvey makes")
+var shardFiles = flag.Int("shard-files", 100_000, "how many BenchmarkSurvey makes")
 
-// BenchmarkSurvey opens a vault with a million shard files on four volumes, first with entries that name them,
-// then without. Those entries have no certificates, which is the slowest case: try -shard-files 25000.
+// BenchmarkSurvey opens a vault with many shard files on four volumes, first with entries that name them,
+// then without. Those entries have no certificates, which is the slowest case.
 // MB-from-system is all that the Go runtime has ever taken in this process.
 func BenchmarkSurvey(b *testing.B) {
 	w := newWreck(b)
-	entries := w.inflate(*shardFiles / 4)
+	entries := w.inflate(*shardFiles/4, 1000)
 	survey := func(b *testing.B) {
 		debug.FreeOSMemory()
 		for b.Loop() {
@@ -45,17 +45,34 @@ func BenchmarkSurvey(b *testing.B) {
 	b.Run("no-ledger", survey)
 }
 
-// inflate adds segments of code 2/4 with a thousand to an entry. Their files are links to a few that hold noise.
-func (w *wreck) inflate(segments int) (entries []ident.CID) {
+// A survey meets the segments of all entries in a random order. It must not read an entry again for each of them.
+func TestDescriptorsCostNoRead(t *testing.T) {
+	t.Parallel()
+	w := newWreck(t)
+	w.inflate(80, 2)
+	v := w.open(1, 2)
+	before, described := w.cfg.Disks.BytesRead(), 0
+	for segment := range v.shelf.Survey(t.Context()) {
+		if v.descriptor(segment) != nil {
+			described++
+		}
+	}
+	if read := w.cfg.Disks.BytesRead() - before; described < 80 || read > 0 {
+		t.Errorf("%d descriptors have cost %d bytes", described, read)
+	}
+}
+
+// inflate adds segments of code 2/4 with so many to an entry. Their files are links to a few that hold noise.
+func (w *wreck) inflate(segments, each int) (entries []ident.CID) {
 	v, key := w.open(1, 2), w.deviceKey()
 	last := w.named(v, newest)
 	after, sealed := last.Link.Entry, w.later(v, last, key, last.Info.Root)
 	after.Charter = v.charters.chain.Current().CID()
-	for from := 0; from < segments; from += 1000 {
+	for from := 0; from < segments; from += each {
 		noise := filepath.Join(w.dir, fmt.Sprint("noise-", from))
 		w.put(noise, sealed)
 		var some []erasure.Descriptor
-		for i := from; i < min(from+1000, segments); i++ {
+		for i := from; i < min(from+each, segments); i++ {
 			row := ident.SumRaw(binary.AppendUvarint(nil, uint64(i)))
 			d := erasure.Descriptor{V: 1, K: 2, N: 4, Size: 32 << 20, Shards: []ident.CID{row, row, row, row}}
 			some = append(some, d)

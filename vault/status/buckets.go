@@ -7,6 +7,8 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/datakind"
+	"holdfast/ledger"
 	"holdfast/vault/history"
 	"holdfast/vault/segments"
 )
@@ -46,4 +48,37 @@ func (insp *Inspector) breaksBuckets(ctx context.Context, st Status, lost map[id
 		return false, fmt.Errorf("what the buckets need: %w", err)
 	}
 	return touches(set, insp.numbersOf(lost)), nil
+}
+
+// brokenHolds counts the holds of locked versions that are in force and need a lost segment.
+func (insp *Inspector) brokenHolds(ctx context.Context, lost map[ident.CID]bool) (n int, err error) {
+	if len(lost) == 0 {
+		return 0, nil
+	}
+	numbers, kept := insp.numbersOf(lost), insp.History.Kept()
+	for _, l := range bucketview.Held(insp.Replica) {
+		set, err := segments.ReferenceSet(ctx, insp.Replica, l, 0)
+		if err != nil {
+			return 0, fmt.Errorf("what the locked versions need: %w", err)
+		}
+		if touches(set, numbers) && insp.Options.Now().Before(ledger.Time(kept[l.CID].Until)) {
+			n++
+		}
+	}
+	return n, nil
+}
+
+// Kinds says which kinds of data the status has judged. It asks for the shards of all of them, and counts none.
+func (st Status) Kinds() datakind.Report {
+	r := datakind.NewReport()
+	r.Cover(datakind.All()...)
+	if st.Buckets == nil || st.Buckets.Deleted {
+		for _, k := range datakind.InBuckets() {
+			r.Handle(k, 0)
+		}
+	}
+	if doubt := st.Buckets.Doubt(); doubt != nil {
+		r.Leave(doubt.Error(), datakind.InBuckets()...)
+	}
+	return r
 }

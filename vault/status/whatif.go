@@ -10,6 +10,7 @@ import (
 
 	"holdfast/internal/ident"
 	"holdfast/internal/network/relays"
+	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/p2p"
@@ -56,6 +57,8 @@ type Loss struct {
 	Snapshots int    // that there are
 	Broken    []catalog.Snapshot
 	Buckets   bool // objects of the buckets, as they are now, would be lost
+	Holds     int  // holds of locked versions that would lose data
+	Kinds     datakind.Report
 
 	// Deprecated: Use After.Report.
 	Report custody.Report
@@ -112,8 +115,27 @@ func (insp *Inspector) WhatIf(ctx context.Context, parties []Party) (Loss, error
 			return out, err
 		}
 	}
-	out.Buckets, err = insp.breaksBuckets(ctx, st, lost)
+	if out.Buckets, err = insp.breaksBuckets(ctx, st, lost); err != nil {
+		return out, err
+	}
+	out.Holds, err = insp.brokenHolds(ctx, lost)
+	out.Kinds = out.kinds(all)
 	return out, err
+}
+
+// kinds says what was judged. The kinds in the buckets share their segments, so they are neither counted nor told apart.
+func (l Loss) kinds(all []catalog.Snapshot) datakind.Report {
+	r := l.After.Kinds()
+	snapshots, objects := catalog.CountKinds(all)
+	r.Handle(datakind.Snapshots, snapshots)
+	r.Handle(datakind.Objects, objects)
+	for _, snap := range l.Broken {
+		r.Of(snap.Kind()).Damaged = true
+	}
+	for _, k := range datakind.InBuckets() {
+		r.Of(k).Damaged = l.Buckets || k == datakind.LockedVersions && l.Holds > 0
+	}
+	return r
 }
 
 // weighWithout weighs a status without some parties, and without the nodes that have no other relay.

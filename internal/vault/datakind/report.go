@@ -39,6 +39,14 @@ func (r Report) Handle(k Kind, n int64) {
 	r.Of(k).Count = &n
 }
 
+// Add is Handle for n more items.
+func (r Report) Add(k Kind, n int64) {
+	if before := r.Of(k).Count; before != nil {
+		n += *before
+	}
+	r.Handle(k, n)
+}
+
 // Cover notes that the operation has handled some kinds without counting their items.
 func (r Report) Cover(kinds ...Kind) {
 	for _, k := range kinds {
