@@ -1,56 +1,27 @@
 """The table of a vault's buckets, and a bucket as a tree of files. Quoted headings are those of ../buckets.md."""
 
 import functools
-import hashlib
-import io
+import itertools
 import struct
 
 import cbor2
 
 from basics import Failure, attempt, blake3_each, cid, decode, integer, unseal, verify, warn
+from holds import Holds
 from journal import Journal
+from rows import CHUNK, HISTORY, OBJECT, PLACE, SETTINGS, VERSIONS, Fields, content_of, file_name, version_in
 from vault import DATA, TREE, directory, verified_chunks
 
-CHUNK = struct.Struct("<32sIQI13x")  # ID, size, log, record; the section's directory repeats the rest
-PLACE = struct.Struct(">QI")  # log and record, so that they sort
-SETTINGS, PART, OBJECT = b"\1", b"\2", b"\3"  # kinds of rows
 MAX_FOLDERS = 512
 
 
-class Fields(io.BytesIO):
-    """Reads the encodings of "Rows" and "The table"."""
-
-    def more(self):
-        return self.tell() < len(self.getbuffer())
-
-    def take(self, count):
-        if len(data := self.read(count)) != count:
-            raise Failure("a row is cut short")
-        return data
-
-    def number(self):
-        value = 0
-        for shift in range(0, 70, 7):
-            value |= ((byte := self.take(1)[0]) & 127) << shift
-            if byte < 128:
-                return value
-        raise Failure("a number is invalid")
-
-    def text(self):
-        return self.take(self.number())
-
-    def chunks(self):
-        return self.take(CHUNK.size * self.number())
-
-    def change(self):
-        key = self.text()
-        return (key, self.text(), self.chunks()) if self.take(1) == b"\1" else (key, None, None)
-
-
 def find_commits(vault):
-    """Returns the manifests that have an epoch, with facts of their commits added, the newest last ("One writer")."""
+    """Returns the manifests that have an epoch, with facts of their commits added, the newest last ("One writer").
+
+    The second result has those that keep locked versions, the oldest first.
+    """
     empty_tree, = blake3_each([cbor2.dumps({"v": 1, "nodes": []})], vault.dedup_keys[TREE])
-    commits, since = [], {}
+    commits, holds, since = [], [], {}
     followed = {(s["lane"], s.get("parent")) for s in vault.commits.values() if "no entry" not in s["notes"]}
     for name, snapshot in sorted(vault.commits.items(), key=lambda item: item[1]["time"]):
         with attempt(f"bucket commit {name[:12]}"):
@@ -66,18 +37,10 @@ def find_commits(vault):
             if manifest.get("epoch") and not ("no entry" in snapshot["notes"] and (lane, snapshot.get("parent")) in followed):
                 rank = manifest["generation"], -since[lane], integer(manifest["epoch"]), integer(manifest["end"]["log"]), made
                 commits.append(manifest | {"lane": lane, "made": made, "rank": rank, "forgotten": "forgotten" in snapshot["notes"]})
+            elif manifest.get("kept") and "forgotten" not in snapshot["notes"]:
+                holds.append(manifest | {"name": name, "made": made})
     kept = {commit["lane"] for commit in commits if not commit["forgotten"]}
-    return sorted((commit for commit in commits if commit["lane"] in kept or not kept), key=lambda commit: commit["rank"])
-
-
-def file_name(part, mark, taken=False):
-    """Returns the name of a part of a key ("Keys as file names")."""
-    if not (taken or part in (b"", b".", b"..") or len(part) > 255 or b"\0" in part or b"/" in part or part.endswith((b"%file", b"%folder"))):
-        return part
-    text = part.replace(b"%", b"%25").replace(b"\0", b"%00").replace(b"/", b"%2F")
-    if len(text + mark) > 255:
-        text = text[:200].decode(errors="ignore").encode() + b"%~" + hashlib.sha256(part).hexdigest()[:32].encode()
-    return text + mark
+    return sorted((commit for commit in commits if commit["lane"] in kept or not kept), key=lambda commit: commit["rank"]), holds
 
 
 class Table:
@@ -86,7 +49,29 @@ class Table:
     def __init__(self, vault, until, report):
         self.vault, self.db, self.pieces = vault, vault.db, vault.pieces
         self.db.execute("create table rows (key primary key, value, chunks) without rowid")
-        commits = find_commits(vault)
+        self.time, self.which = 0, "none"  # the versions that walk yields besides the current ones
+        self.section = functools.lru_cache(1)(self.read_section)
+        commits, holds = find_commits(vault)
+        self.holds = Holds(vault, max((commit["made"] for commit in commits + holds), default=0))
+        for hold in holds if until is None else []:
+            with attempt(f"locked versions in bucket commit {hold['name'][:12]}", report):
+                self.holds.add(hold["kept"], self.chunks)
+        try:
+            self.read(commits, until, report)
+        except Failure as error:
+            if until is not None and holds:
+                raise Failure(f"{error}; without --at, locked versions are found whatever their time") from error
+            if not self.holds.names():
+                raise
+            self.db.execute("delete from rows")
+            report(f"only locked versions are left: {error}")
+
+    def read_section(self, place):
+        if len(place) > PLACE.size:
+            return self.holds.section(place)
+        return self.journal.section(*PLACE.unpack(place))
+
+    def read(self, commits, until, report):
         if not commits:
             raise Failure("found no commit of any bucket")
         earlier = [c for c in commits if until is None or max(c["made"], c.get("time", 0)) <= until]
@@ -94,7 +79,6 @@ class Table:
             raise Failure("the first commit on these disks is later than that time")
         base, later = earlier[-1], [c for c in commits if c["rank"] > earlier[-1]["rank"]]
         self.journal, self.time = Journal(vault, base), base.get("time", 0)
-        self.section = functools.lru_cache(1)(lambda place: self.journal.section(*PLACE.unpack(place)))
         self.journal.closed.update((log["number"], cid(log["segment"])) for log in base.get("logs", []))
         for log in (log for commit in later for log in commit.get("logs", [])):
             self.journal.later[log["number"]].add(cid(log["segment"]))
@@ -166,45 +150,55 @@ class Table:
             yield row
 
     def names(self):
-        return [key[1:-2] for key, _, _ in self.scan(b"b") if key.partition(b"\0")[2] == SETTINGS]
+        present = {key[1:-2] for key, _, _ in self.scan(b"b") if key.partition(b"\0")[2] == SETTINGS}
+        return sorted(present | self.holds.names())
 
-    def objects(self, bucket):
-        """Yields (key, milliseconds, size, encoded chunks) of a bucket's current objects ("Rows")."""
-        prefix = b"b" + bucket + b"\0"
-        for key, value, chunks in self.scan(prefix + OBJECT):
-            fields = Fields(value)
-            if fields.take(1) != b"\1" or fields.number() > 3:
-                raise Failure("a row's version is unknown to this reader")
-            _, modified, _, size = (fields.number() for _ in range(4))
-            for skip in fields.text, fields.number, fields.number, fields.text, fields.number:  # the rest of the digest
-                skip()
-            upload, extents = fields.text(), Fields(fields.text())
-            while upload and extents.more():
-                number, _ = extents.number(), extents.number()
-                chunks += b"".join(row[2] for row in self.scan(prefix + PART + upload + number.to_bytes(2, "big")))
-            yield key[len(prefix) + 1:], modified, size, chunks
+    def stored(self, bucket, kind):
+        """Yields (Version, content) of a bucket's rows of one kind, without the delete markers."""
+        for key, value, chunks in self.scan(b"b" + bucket + b"\0" + kind):
+            if not (version := version_in(key, value)).marker:
+                yield version, content_of(chunks + b"".join(row[2] for part in version.parts for row in self.scan(part)))
+
+    def versions(self, bucket):
+        """Yields (Version, state, whether it is locked, content) for the table and the holds, by key."""
+        return self.holds.join(bucket, itertools.chain(self.stored(bucket, OBJECT), self.stored(bucket, HISTORY)))
+
+    def files(self, bucket):
+        """Yields (names of the folders, file name or None, Version, content). The files of a folder come together."""
+        for version, content in self.stored(bucket, OBJECT):
+            *parts, last = version.key.split(b"/", MAX_FOLDERS)
+            taken = len(parts) < MAX_FOLDERS and any(self.scan(b"b" + bucket + b"\0" + OBJECT + version.key + b"/"))
+            name = file_name(last, b"%file", taken) if last or version.size else None
+            yield tuple(file_name(part, b"%folder") for part in parts), name, version, content
+        if self.which == "none":
+            return
+        for key, group in itertools.groupby(self.versions(bucket), lambda found: found[0].key):
+            *parts, last = key.split(b"/", MAX_FOLDERS)
+            path, seen = (VERSIONS, *(file_name(part, b"%folder", b"%" in part) for part in parts)), {}
+            for version, state, locked, content in group:
+                if state != "current" and (locked or self.which == "all"):
+                    seen[version.name] = nth = seen.get(version.name, 0) + 1
+                    yield path, file_name(last, b"%" + version.name + (b"-%d" % nth if nth > 1 else b""), True), version, content
 
     def walk(self, bucket, _only, _report):
         """Yields (path, node) as for a snapshot. A folder's time is right once its content was yielded."""
         folders = []  # (name, node), down to the last key
-        for key, modified, size, chunks in self.objects(bucket):
-            *parts, last = key.split(b"/", MAX_FOLDERS)
-            path, mtime = tuple(file_name(part, b"%folder") for part in parts), (modified // 1000, modified % 1000 * 10**6)
+        for path, file, version, content in self.files(bucket):
+            mtime = version.modified // 1000, version.modified % 1000 * 10**6
             for depth, name in enumerate(path):
                 if depth >= len(folders) or folders[depth][0] != name:
                     folders[depth:] = [(name, {"type": "dir", "mode": 0o700, "mtime": mtime})]
                     yield path[:depth + 1], folders[depth][1]
                 folders[depth][1]["mtime"] = max(folders[depth][1]["mtime"], mtime)
             del folders[len(path):]
-            if last or size:
-                rows = list(CHUNK.iter_unpack(chunks))
-                self.vault.add_places((chunk, PLACE.pack(*place)) for chunk, _, *place in rows)
-                taken = len(parts) < MAX_FOLDERS and any(self.scan(b"b" + bucket + b"\0" + OBJECT + key + b"/"))
-                content = {"content": b"".join(struct.pack("<32sI", *row[:2]) for row in rows)} if size else {}
-                yield path + (file_name(last, b"%file", taken),), {"type": "file", "mode": 0o600, "mtime": mtime, "size": size} | content
+            if file is not None:
+                self.vault.add_places((chunk, place) for chunk, _, place in content)
+                rows = {"content": b"".join(struct.pack("<32sI", *row[:2]) for row in content)} if version.size else {}
+                yield path + (file,), {"type": "file", "mode": 0o600, "mtime": mtime, "size": version.size} | rows
 
     def chunks(self, place, kind, wanted):
-        return verified_chunks(f"log {PLACE.unpack(place)[0]}", lambda: self.section(place), kind, self.vault.dedup_keys[kind], wanted)
+        log, _ = PLACE.unpack(place[-PLACE.size:])
+        return verified_chunks(f"log {log}", lambda: self.section(place), kind, self.vault.dedup_keys[kind], wanted)
 
     def read_directories(self):
         return False  # rows name every place

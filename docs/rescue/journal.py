@@ -104,3 +104,12 @@ class Journal:
         present = self.disks.log_holders(self.vault.id)
         goes_on = {f.row for f in self.files if (f.lane, f.epoch) == (self.lane, self.epoch) and f.size and (f.log, f.size) > (at["log"], at["offset"])}
         return any(map(enough, seatings)), bool(goes_on)
+
+
+class ClosedLog(Journal):
+    """One log that is a segment. It needs no commit."""
+
+    def __init__(self, vault, number, segment):
+        self.vault, self.disks, self.files = vault, vault.disks, []
+        self.closed, self.first_open = {number: segment}, number + 1
+        self.rows = functools.lru_cache(1)(self.read_rows)

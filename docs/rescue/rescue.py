@@ -56,6 +56,9 @@ def parse_arguments():
     bucket = commands.add_parser("extract-bucket", help="write the objects of a bucket into an empty folder")
     bucket.add_argument("bucket", help="its name")
     bucket.add_argument("target", help="a new or empty folder")
+    bucket.add_argument("--versions", choices=("none", "locked", "all"),
+                        help="which other versions go into the folder %%versions (default: locked, and with --at none)")
+    commands.add_parser("locked", help="list the locked versions, also those that their buckets no longer show").set_defaults(at=None)
     roots = commands.add_parser("roots", help="list the pinned and published IPFS roots")
     for command in buckets, bucket, roots:
         command.add_argument("--at", type=moment, metavar="TIME", help="as it was at this second, such as 2026-12-10T18:00:00Z")
@@ -177,6 +180,22 @@ def read_snapshot(arguments, vault, name, report):
     print(f"snapshot {name[:12]}: {count} files and folders written to {printable(target)}")
 
 
+def list_bucket(table, name):
+    objects = size = locked_versions = 0
+    for version, state, locked, _ in table.versions(name):
+        locked_versions += locked
+        if state == "current":
+            objects, size = objects + 1, size + version.size
+    print(printable(name), f"{objects} objects", f"{size} bytes", *([f"{locked_versions} locked versions"] if locked_versions else []), sep="  ")
+
+
+def list_locked(table):
+    for name in table.names():
+        for version, state, locked, _ in table.versions(name):
+            if locked:
+                print(printable(name), version.name.decode(), state, f"{version.size} bytes", printable(version.key), sep="  ")
+
+
 def read_buckets(arguments, vault, report):
     table = Table(vault, arguments.at, report)
     warn(f"the last change that was read is of {date([table.time // 1000])}")
@@ -185,13 +204,19 @@ def read_buckets(arguments, vault, report):
         return
     if arguments.command == "buckets":
         for name in table.names():
-            sizes = [size for _, _, size, _ in table.objects(name)]
-            print(printable(name), f"{len(sizes)} objects", f"{sum(sizes)} bytes", sep="  ")
+            list_bucket(table, name)
+        return
+    if arguments.command == "locked":
+        list_locked(table)
         return
     if (name := os.fsencode(arguments.bucket)) not in table.names():
         stop(f"found no bucket {arguments.bucket}; the command buckets lists them, and --at finds one that was deleted")
     make_folder(os.path.realpath(arguments.target))
+    table.which = arguments.versions or ("locked" if arguments.at is None else "none")
     count = Extraction(table, arguments.target, report).run(name, ())
+    if table.which != "all":
+        if older := sum(state != "current" and not (locked and table.which == "locked") for _, state, locked, _ in table.versions(name)):
+            warn(f"left out: {older} older versions of bucket objects; --versions all takes them")
     print(f"bucket {printable(name)}: {count} files and folders written to {printable(arguments.target)}")
 
 
@@ -200,7 +225,7 @@ def read_snapshots(arguments, vault, report):
     for gap in vault.disks.gaps:
         (report if getattr(arguments, "snapshot", "all") == "all" else warn)(gap)
     if vault.commits:
-        warn("the vault has buckets, which are no snapshots; the command buckets lists them")
+        warn("left out: bucket objects, locked versions, IPFS roots; the vault has buckets, and the commands buckets, locked and roots list them")
     if not vault.snapshots and not (vault.commits and arguments.command == "snapshots"):
         report("found no snapshot")
     snapshots = dict(sorted(vault.snapshots.items(), key=lambda item: item[1]["time"]))

@@ -3,7 +3,7 @@
 import json
 
 from basics import Failure, attempt, printable
-from buckets import OBJECT, Fields
+from rows import OBJECT, Fields
 
 ROWS = b"b_ipfs\0" + OBJECT
 # The fields of an object's row before its list of grants ("Rows" in ../buckets.md): n is a number, and t a text.

@@ -95,6 +95,7 @@ class Vault:
         signed = load(unseal(sealed, self.identities))
         _, snapshot = verify(signed, b"snapshot", "lane", self.id)
         notes += ["checkpoint"] if snapshot.get("partial") else []
+        notes += ["objects from put"] if "object" in snapshot else []
         notes += ["emptied"] if snapshot.get("emptied") else []
         # Any key can sign a snapshot. A malformed one must fail here, not where all are listed.
         if "carried" in snapshot:
