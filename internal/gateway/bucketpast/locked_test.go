@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"maps"
 	"math/rand/v2"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -11,6 +12,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/locked"
 	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/vault/buckettree"
 	"holdfast/vault/snapshot"
@@ -182,5 +184,38 @@ func TestATreeHasTheVersionsOfARemovedBucket(t *testing.T) {
 		}
 		w.putBack(locked.Selection{Bucket: shop})
 		w.shows(w.store, "a=1 "+name+"/b=2")
+	})
+}
+
+// A stolen device gives a held version other content, in the table and in a hold of its own.
+func TestALaterHoldReplacesNoVersion(t *testing.T) {
+	inWorld(t, lockedBucket(), func(t *testing.T, w *world) {
+		w.putLocked("a", "true", false)
+		w.put("b", "junk")
+		w.upkeep()
+		junk, err := bucket.Get(t.Context(), w.store, shop, "b")
+		w.check(err)
+		var rows []table.Row
+		for h, err := range bucket.Locked(tablestore.Paged(t.Context(), w.store), w.Now()) {
+			w.check(err)
+			h.Row.Chunks, rows = junk.Chunks, append(rows, h.Settings)
+			rows = append(rows, h.Row)
+		}
+		w.check(w.store.Update(t.Context(), func(tx table.Tx) error { tx.Put(rows[1]); return nil }))
+		_, err = w.store.Keep(t.Context(), [][]table.Row{rows})
+		w.check(err)
+		set := w.lockedSet()
+		defer set.Close()
+		var got []string
+		for v, err := range set.Versions(t.Context(), shop) {
+			w.check(err)
+			w.check(set.Read(t.Context(), v.Chunks, func(_ int, plain []byte) error {
+				got = append(got, fmt.Sprint(v.State, " ", string(plain)))
+				return nil
+			}))
+		}
+		if want := []string{"dropped true", "current junk"}; !slices.Equal(got, want) {
+			t.Errorf("found %q, want %q", got, want)
+		}
 	})
 }

@@ -3,7 +3,6 @@ package bucketcmd
 import (
 	"context"
 	"errors"
-	"fmt"
 	"strings"
 	"time"
 
@@ -12,7 +11,6 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
-	"holdfast/internal/bucket"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 	"holdfast/internal/gateway/bucketpast"
@@ -58,9 +56,8 @@ func rewindCommand(a *cli.App) *cobra.Command {
 		Example:           "  holdfast bucket rewind photos --to 2h\n  holdfast bucket rewind photos --to '2026-03-01 14:30:00' --yes",
 		ValidArgsFunction: cobra.NoFileCompletions,
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			r.Bucket = strings.TrimSuffix(strings.TrimPrefix(args[0], "s3://"), "/")
-			if !bucket.ValidName(r.Bucket) && !bucket.Internal(r.Bucket) {
-				return exit.WithHint(fmt.Errorf("%q is not the name of a bucket", args[0]), exit.Usage, "holdfast bucket list shows the buckets")
+			if r.Bucket, err = bucketName(args[0]); err != nil {
+				return err
 			}
 			if r.to == "" {
 				return exit.Usagef("--to is needed: a time, or a duration before now")
@@ -116,9 +113,14 @@ func (r rewind) confirm(ctx context.Context, a *cli.App) error {
 	if !a.CanAsk() || a.JSON {
 		return exit.WithHint(errors.New("nothing was changed, since the rewind was not confirmed"), exit.Usage, "run "+r.again()+" --yes")
 	}
-	answer, err := a.AskLine(ctx, "rewind the bucket? [y/N]")
+	return ask(ctx, a, "rewind the bucket? [y/N]", "to see another time, run the command with another --to")
+}
+
+// ask returns an error with a hint unless the answer is yes.
+func ask(ctx context.Context, a *cli.App, question, otherwise string) error {
+	answer, err := a.AskLine(ctx, question)
 	if word := strings.ToLower(answer); err == nil && word != "y" && word != "yes" {
-		return exit.WithHint(errors.New("nothing was changed"), exit.Failed, "to see another time, run the command with another --to")
+		return exit.WithHint(errors.New("nothing was changed"), exit.Failed, otherwise)
 	}
 	return err
 }
@@ -151,6 +153,9 @@ func (r rewind) print(a *cli.App, p bucketpast.Plan, dry bool) {
 		a.Printf("bucket %s is as it was at %s:\n", r.Bucket, when)
 		printChanges(a, p)
 		a.PrintHint("to undo this: %s", r.command(undo))
+		if p.Locked > 0 {
+			a.PrintHint("holds keep %s; to list them: holdfast bucket locked %s", prose.Plural(int(p.Locked), "locked version"), r.Bucket)
+		}
 	}
 	if !p.Complete {
 		a.Warn("writes from shortly before that time may be missing, since nodes do not answer%s", prose.Mark(dry && !r.Incomplete, "; the rewind needs --allow-incomplete"))

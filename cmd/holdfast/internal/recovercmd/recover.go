@@ -56,7 +56,8 @@ func RecoverCommand(a *cli.App) *cobra.Command {
 			"With --target it also restores the newest snapshots of all hosts, and the same command continues\n" +
 			"after an interruption. It keeps files that were changed since, and exits with 3 unless --overwrite\n" +
 			"is given. Without --target, run holdfast snapshots and holdfast restore next.\n\n" +
-			"It names the vault's buckets; holdfast restore --bucket restores them.",
+			"It counts the vault's objects, buckets, locked versions and IPFS roots, and names the commands that\n" +
+			"restore them.",
 		Example: "  holdfast recover --phrase-file kit.txt --target /srv/restore --first '*.sql'\n  holdfast recover --pointer holdfast.example.com\n  holdfast recover --phrase-file words.txt --bootstrap /ip4/192.0.2.1/tcp/4710/p2p/12D3Koo...\n" +
 			"  holdfast recover --guardian hfinv1... --guardian hfinv1...\n  holdfast recover --share anna.txt --share ben.txt\n  holdfast recover VAULT --share anna.key --share ben.txt --bootstrap ADDR",
 		RunE: func(c *cobra.Command, args []string) error {
@@ -142,6 +143,7 @@ func recoverOnline(ctx context.Context, a *cli.App, args []string, f recoverFlag
 		return err
 	}
 	got.Standing = st
+	has.OnlySnapshots()
 	vaulttext.PrintClaimed(a, got, has, ledger.Read, "recover")
 	return restorecmd.RestoreIn(ctx, a, s, st, catalog.Latest, f.restore)
 }

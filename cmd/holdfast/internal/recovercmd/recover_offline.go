@@ -17,6 +17,7 @@ import (
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/gateway/ipfs/roots"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/buckettree"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/offline"
@@ -25,12 +26,14 @@ import (
 // offlineFlags are the flags of a recovery from disks.
 type offlineFlags struct {
 	*recoverFlags
-	offline, list    bool
-	searchAll        bool
-	from             []string
-	snapshot, copyTo string
-	bucket, at       string
-	time             time.Time // of at
+	offline, list      bool
+	searchAll, objects bool
+	versions           string
+	which              buckettree.Which // of versions
+	from               []string
+	snapshot, copyTo   string
+	bucket, at         string
+	time               time.Time // of at
 }
 
 // withOffline gives the recover command its other source, the disks of dead nodes.
@@ -39,11 +42,14 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 	c.Long += "\n\nWith --offline it needs no network: it restores from the disks of nodes, which may be old, damaged\n" +
 		"and mounted read-only. The same command continues after an interruption, or with more disks.\n" +
 		"With --bucket it restores the objects of a bucket as files, with the writes that no commit has yet.\n" +
+		"Locked versions that the bucket no longer shows go into the folder %versions.\n" +
 		"With --bucket _ipfs it writes each IPFS root as a CAR file."
 	c.Example += "\n  holdfast recover --offline --from /mnt/a --from /mnt/b --phrase-file kit.txt --target /srv/restore" +
 		"\n  holdfast recover --offline --from /mnt/* --phrase-file kit.txt --bucket photos --target /srv/photos"
 	f.sourceFlags(c)
-	c.Flags().BoolVar(&f.list, "list", false, "with --offline: list the snapshots and buckets on the disks, and restore nothing")
+	c.Flags().BoolVar(&f.list, "list", false, "with --offline: list the snapshots and buckets on the disks, and restore nothing; with --bucket, its locked versions")
+	c.Flags().BoolVar(&f.objects, "objects", false, "with --offline: restore the objects from put, as files that are named by their CIDs")
+	c.Flags().StringVar(&f.versions, "versions", "", snaps.VersionsHelp+" (default: locked)")
 	c.RunE = func(c *cobra.Command, args []string) error {
 		if f.offline && len(f.guardians) > 0 {
 			return exit.Usagef("--guardian needs the network; with --offline, give each share with --share")
@@ -60,6 +66,9 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 		}
 		if f.searchAll {
 			return exit.Usagef("--search-all needs --offline")
+		}
+		if f.objects || f.versions != "" {
+			return exit.Usagef("--objects and --versions need --offline; with a network, use holdfast get and holdfast restore --bucket")
 		}
 		return online(c, args)
 	}
@@ -124,8 +133,11 @@ func (f *offlineFlags) checkRestore() error {
 	if f.list && f.snapshot+f.restore.Options.Target != "" {
 		return exit.Usagef("--list cannot be used with --target or --snapshot")
 	}
-	if f.list && f.bucket != "" {
-		return exit.Usagef("--list cannot be used with --bucket")
+	if f.list && f.bucket != "" && f.at != "" {
+		return exit.Usagef("--list --bucket shows the locked versions of any time, and cannot be used with --at")
+	}
+	if f.objects && (f.list || f.snapshot+f.bucket != "") {
+		return exit.Usagef("--objects cannot be used with --list, --snapshot or --bucket")
 	}
 	if f.list {
 		return nil
@@ -143,13 +155,16 @@ func recoverOffline(ctx context.Context, a *cli.App, args []string, f offlineFla
 		return err
 	}
 	defer d.close()
-	if f.list {
+	switch {
+	case f.list && f.bucket != "":
+		return d.withBucket(ctx, f, func(t *offline.Table) error { return d.listLocked(ctx, t, f.bucket) })
+	case f.list:
 		return d.printList(ctx, f.time)
-	}
-	if f.bucket == roots.Bucket {
+	case f.objects:
+		return d.restoreObjects(ctx, f.restore.Options.Target)
+	case f.bucket == roots.Bucket:
 		return d.withBucket(ctx, f, func(t *offline.Table) error { return d.restoreRoots(ctx, t, f) })
-	}
-	if f.bucket != "" {
+	case f.bucket != "":
 		return d.withBucket(ctx, f, func(t *offline.Table) error { return d.restoreBucket(ctx, t, f) })
 	}
 	src := d.restoreSource()
@@ -255,10 +270,8 @@ func (d *deadDisks) newest(ctx context.Context) (offline.Choice, error) {
 	for _, s := range c.Passed {
 		d.Warn("passed over: snapshot %.8s of host %s, %s, is the newest of its source but %s; --snapshot %.8s takes it", s.ID(), s.Info.Host, snaps.SourceText(s.Snapshot), doubt(s), s.ID())
 	}
+	d.tellKinds(len(c.Snapshots()))
 	if len(c.Snapshots())+len(c.Closed)+len(c.Unfinished) > 0 {
-		if d.HasBuckets() {
-			d.Warn("the vault's buckets are not taken with its snapshots; %s", hintBuckets)
-		}
 		return c, nil
 	}
 	if len(d.Listed()) == 0 && d.HasBuckets() {

@@ -20,6 +20,9 @@ func (d *deadDisks) checkApart(f restorecmd.RestoreFlags, copyTo string) error {
 
 // checkNames refuses a restore that would reach a volume below the target.
 func (d *deadDisks) checkNames(ctx context.Context, f offlineFlags) (err error) {
+	if f.objects {
+		return nil // a file that is renamed into place follows no link
+	}
 	if f.bucket != "" {
 		return nil // its names are known when the table has been read
 	}

@@ -1,6 +1,7 @@
 package recovercmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -9,11 +10,14 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/restorecmd"
+	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/ipfs/roots"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/buckettree"
+	"holdfast/internal/vault/datakind"
 	"holdfast/vault/catalog"
 	"holdfast/vault/object"
 	"holdfast/vault/offline"
@@ -21,8 +25,11 @@ import (
 
 const hintBuckets = "--list shows the buckets on these disks, and --bucket NAME takes one"
 
-// checkBucket reads --bucket and --at.
+// checkBucket reads --bucket, --versions and --at.
 func (f *offlineFlags) checkBucket() (err error) {
+	if f.which, err = snaps.ParseVersions(f.versions, f.bucket, f.at); err != nil {
+		return err
+	}
 	switch {
 	case f.bucket != "" && f.snapshot != "":
 		return exit.Usagef("--bucket cannot be used with --snapshot")
@@ -40,9 +47,9 @@ func (f *offlineFlags) checkBucket() (err error) {
 }
 
 // openTable reads the buckets, and says what they were read from.
-func (d *deadDisks) openTable(ctx context.Context, at time.Time) (*offline.Table, error) {
+func (d *deadDisks) openTable(ctx context.Context, name string, at time.Time) (*offline.Table, error) {
 	bars := d.watchReading(ctx)
-	t, err := d.Table(ctx, at)
+	t, err := d.TableOrHolds(ctx, name, at)
 	bars.Close()
 	if err != nil {
 		return nil, err
@@ -57,13 +64,13 @@ func (d *deadDisks) openTable(ctx context.Context, at time.Time) (*offline.Table
 }
 
 // listBuckets only warns of a failure, since the snapshots were listed.
-func (d *deadDisks) listBuckets(ctx context.Context, at time.Time) {
-	t, err := d.openTable(ctx, at)
+func (d *deadDisks) listBuckets(ctx context.Context, at time.Time, kinds datakind.Report) {
+	t, err := d.openTable(ctx, "", at)
 	var all []bucket.Summary
 	if err == nil {
 		defer t.Close()
 		if all, err = bucket.Summaries(ctx, t); err == nil {
-			err = t.Doubt
+			err = cmp.Or(d.countBuckets(ctx, t, kinds), t.Doubt)
 		}
 	}
 	for _, b := range all {
@@ -81,6 +88,7 @@ func (d *deadDisks) listBuckets(ctx context.Context, at time.Time) {
 	}
 	if err != nil && !errors.Is(err, tablestore.ErrNoTable) {
 		d.Warn("%v", err)
+		kinds.Leave("not all of the buckets can be read from these disks", datakind.InBuckets()...)
 	}
 }
 
@@ -93,7 +101,7 @@ func lastWrite(t *offline.Table) string {
 
 // withBucket calls use with the table of --bucket, and ends the command.
 func (d *deadDisks) withBucket(ctx context.Context, f offlineFlags, use func(*offline.Table) error) error {
-	t, err := d.openTable(ctx, f.time)
+	t, err := d.openTable(ctx, f.bucket, f.time)
 	if err == nil {
 		defer t.Close()
 		if !d.JSON {
@@ -121,8 +129,16 @@ func (d *deadDisks) withBucket(ctx context.Context, f offlineFlags, use func(*of
 	return err
 }
 
+// tree lists the bucket. A recovery takes the locked versions without being asked: the disks may not last for a second run.
+func (f offlineFlags) tree(ctx context.Context, t *offline.Table) (*buckettree.Tree, error) {
+	if f.at != "" {
+		return t.Tree(ctx, f.bucket)
+	}
+	return t.TreeWith(ctx, f.bucket, cmp.Or(f.which, buckettree.LockedVersions))
+}
+
 func (d *deadDisks) restoreBucket(ctx context.Context, t *offline.Table, f offlineFlags) error {
-	tree, err := t.Tree(ctx, f.bucket)
+	tree, err := f.tree(ctx, t)
 	if err != nil {
 		return err
 	}
@@ -133,6 +149,7 @@ func (d *deadDisks) restoreBucket(ctx context.Context, t *offline.Table, f offli
 	if tree.Stats.Files == 0 {
 		d.Warn("bucket %s has no objects; --at TIME restores it as it was earlier", f.bucket)
 	}
+	snaps.TellVersions(d.App, tree.Versions)
 	if tree.Escaped > 0 {
 		d.Say("keys that no file system can hold get names that end in %%file or %%folder: %s", prose.Plural(int(tree.Escaped), "name"))
 	}

@@ -110,7 +110,10 @@ func (d *deadDisks) printList(ctx context.Context, at time.Time) error {
 		m.Height = s.Height
 		d.Emit(m)
 	}
-	d.listBuckets(ctx, at)
+	kinds := d.listedKinds()
+	d.listBuckets(ctx, at, kinds)
+	d.EmitKinds(kinds)
+	d.PrintKinds("found", kinds)
 	return d.Written(context.Cause(ctx), "free disk space and run the same command again")
 }
 

@@ -1,6 +1,7 @@
 package releasecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -14,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/carry"
@@ -156,7 +158,7 @@ func holdKept(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice
 
 func holdListCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
-		Use: "list", Short: "list the held snapshots, and until when", Args: cli.Exactly(0), Example: "  holdfast hold list",
+		Use: "list", Short: "list what is held, and until when", Args: cli.Exactly(0), Example: "  holdfast hold list",
 		RunE: func(c *cobra.Command, _ []string) error { return listHolds(c.Context(), a) },
 	}
 }
@@ -175,7 +177,15 @@ func listHolds(ctx context.Context, a *cli.App) error {
 	for _, snap := range held {
 		printHeld(a, snap, kept[snap.Link.CID], s.Options.Now())
 	}
-	a.Say("%s held", prose.Plural(len(held), "snapshot"))
+	kinds := datakind.NewReport()
+	snapshots, objects := catalog.CountKinds(held)
+	kinds.Handle(datakind.Snapshots, snapshots)
+	kinds.Handle(datakind.Objects, objects)
+	listLockedHolds(ctx, a, s, st, kinds)
+	a.Say("%s held", cmp.Or(kinds.Handled(), datakind.Snapshots.Count(0)))
+	if a.SayOmissions(kinds); s.Catalog.HasBuckets() {
+		a.EmitKinds(kinds)
+	}
 	if st.Freshness != ledger.FreshProven {
 		a.Warn("too few members answered to rule out further holds")
 	}
@@ -184,12 +194,13 @@ func listHolds(ctx context.Context, a *cli.App) error {
 
 // holdMessage is printed by hold, hold list and forget --hold. It sums up the holds of one snapshot.
 type holdMessage struct {
-	ID          string    `json:"id"`
-	ShortID     string    `json:"short_id"`
-	Time        cli.Time  `json:"time,omitzero"` // of the snapshot
-	Until       cli.Time  `json:"until,omitzero"`
-	Strict      bool      `json:"strict"` // a strict hold is in force
-	StrictUntil *cli.Time `json:"strict_until,omitzero"`
+	ID          string        `json:"id"`
+	ShortID     string        `json:"short_id"`
+	Time        cli.Time      `json:"time,omitzero"` // of the snapshot
+	Until       cli.Time      `json:"until,omitzero"`
+	Strict      bool          `json:"strict"` // a strict hold is in force
+	StrictUntil *cli.Time     `json:"strict_until,omitzero"`
+	Kind        datakind.Kind `json:"kind"` // snapshots, objects, or locked_versions for a commit of the buckets
 }
 
 func (holdMessage) MessageType() string { return "hold" }
@@ -197,6 +208,9 @@ func (holdMessage) MessageType() string { return "hold" }
 func printHeld(a *cli.App, snap catalog.Snapshot, k ledger.Kept, now time.Time) {
 	until, strictUntil := ledger.Time(k.Until).Local(), ledger.Time(k.StrictUntil).Local()
 	m, strict := holdMessage{ID: snap.ID(), ShortID: snap.ID()[:8], Time: cli.Time(snap.When()), Until: cli.Time(until)}, ""
+	if m.Kind = snap.Kind(); snap.Link.IsBucketCommit() {
+		m.Kind = datakind.LockedVersions
+	}
 	if now.Before(strictUntil) {
 		m.Strict, m.StrictUntil, strict = true, new(cli.Time(strictUntil)), ", strictly"
 	}
@@ -207,5 +221,6 @@ func printHeld(a *cli.App, snap catalog.Snapshot, k ledger.Kept, now time.Time) 
 	if m.Strict && strictUntil.Before(until) {
 		strict += " until " + typed.FormatTime(strictUntil)
 	}
-	a.Printf("%s  %s  held until %s%s\n", m.ShortID, typed.FormatTime(snap.When()), typed.FormatTime(until), strict)
+	kind := prose.Mark(m.Kind != datakind.Snapshots, "  ("+m.Kind.Plural()+")")
+	a.Printf("%s  %s  held until %s%s%s\n", m.ShortID, typed.FormatTime(snap.When()), typed.FormatTime(until), strict, kind)
 }

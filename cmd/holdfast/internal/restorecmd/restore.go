@@ -33,7 +33,7 @@ type RestoreFlags struct {
 	Report           string
 	ReportAll        bool // without --report, the target gets a report of every file
 	at               string
-	bucket           string
+	bucket, versions string
 	fromTrash        bool
 	keys             access.KeyFlags // who takes snapshots out of the trash
 
@@ -64,12 +64,13 @@ func RestoreCommand(a *cli.App) *cobra.Command {
 			"--from-trash changes the vault: it first undoes the whole request that deleted the snapshot.\n" +
 			"All snapshots of that request come back, and stay even if the restore then fails.\n\n" +
 			"--bucket NAME takes the place of SNAP, and restores that bucket's objects as files; an argument then\n" +
-			"names a folder in it. With --at, the bucket is restored as it was at that second.",
+			"names a folder in it. With --at, the bucket is restored as it was at that second. --versions locked\n" +
+			"adds the locked versions below delete markers, and those that a rewind has dropped.",
 		Example: "  holdfast restore latest --target /srv/restore\n  holdfast restore 9e07c1aa:/srv/shop --target /srv/shop --verify\n" +
 			"  holdfast restore latest --all-hosts --target /srv/restore --first '*.sql' --partial\n  holdfast restore --at '2026-12-10 18:00' --target /srv/restore\n" +
 			"  holdfast restore --bucket photos --target /srv/photos",
 		RunE: func(c *cobra.Command, args []string) (err error) {
-			if f.bucket != "" {
+			if f.bucket+f.versions != "" {
 				args, err = f.readBucket(args)
 			} else if len(args) == 0 && f.at != "" {
 				args = []string{catalog.Latest}
@@ -106,6 +107,7 @@ func (f *RestoreFlags) addFlags(c *cobra.Command) {
 	fl.BoolVar(&f.AllHosts, "all-hosts", false, "with latest: the newest snapshot of every host and source, in DIR/HOST")
 	fl.StringVar(&f.at, "at", "", "the newest snapshot up to this time: 2026-12-10, '2026-12-10 18:00', or 6h or 3d ago")
 	fl.StringVar(&f.bucket, "bucket", "", "restore the objects of this bucket, in place of a snapshot")
+	fl.StringVar(&f.versions, "versions", "", snaps.VersionsHelp+" (default: none)")
 	fl.BoolVar(&f.fromTrash, "from-trash", false, "also choose among deleted snapshots, and first undo the requests that deleted those chosen")
 	f.keys.Add(c)
 	fl.BoolVar(&o.Verify, "verify", false, "read every restored file again and compare")

@@ -1,6 +1,7 @@
 package restorecmd
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -10,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/buckettree"
 	"holdfast/internal/vault/restore"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -27,12 +29,15 @@ func (f *RestoreFlags) readBucket(args []string) ([]string, error) {
 	if len(args) > 0 {
 		ref += ":" + args[0]
 	}
-	return []string{ref}, snaps.BucketFlags{Name: f.bucket, At: f.at}.Check(f.filter)
+	return []string{ref}, snaps.BucketFlags{Name: f.bucket, At: f.at, Versions: f.versions}.Check(f.filter)
 }
 
 // restoreBucket restores the objects of a bucket, or those of one folder.
 func restoreBucket(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing, arg string, f RestoreFlags) error {
-	b, err := snaps.BucketFlags{Name: f.bucket, At: f.at}.Open(ctx, a, s, st)
+	if f.at == "" { // so that those which are left out are counted
+		f.versions = cmp.Or(f.versions, string(buckettree.NoVersions))
+	}
+	b, err := snaps.BucketFlags{Name: f.bucket, At: f.at, Versions: f.versions}.Open(ctx, a, s, st)
 	if err != nil {
 		return err
 	}
@@ -46,6 +51,7 @@ func restoreBucket(ctx context.Context, a *cli.App, s *vault.Session, st poll.St
 	if b.Escaped > 0 {
 		a.Say("keys that no file system can hold get names that end in %%file or %%folder: %s", prose.Plural(int(b.Escaped), "name"))
 	}
+	snaps.TellVersions(a, b.Versions)
 	_, sub := snaps.SplitRef(arg)
 	src := RestoreSource{Source: restore.FromData(b.Lend(), s.Catalog), network: s, standing: st}
 	return RestoreFrom(a, src, f, func(r *Restoring) error { return r.Single(ctx, b.Snapshot, sub, false) })

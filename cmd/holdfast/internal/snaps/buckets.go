@@ -1,6 +1,7 @@
 package snaps
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -17,6 +18,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/buckettree"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/datakind"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/poll"
@@ -27,18 +29,23 @@ const HintRestoreBucket = "holdfast restore --bucket NAME --target DIR"
 
 // BucketFlags choose a bucket in place of a snapshot.
 type BucketFlags struct {
-	Name string
-	At   string // as typed; empty for the newest state
+	Name     string
+	At       string // as typed; empty for the newest state
+	Versions string // as typed; empty reads neither older versions nor holds
 }
 
-// Add adds --bucket and --at.
+// Add adds --bucket, --at and --versions.
 func (b *BucketFlags) Add(c *cobra.Command) {
 	c.Flags().StringVar(&b.Name, "bucket", "", "read the objects of this bucket, in place of a snapshot")
 	c.Flags().StringVar(&b.At, "at", "", "with --bucket: the bucket as it was at this time: '2026-12-10 18:00', or 6h or 3d ago")
+	c.Flags().StringVar(&b.Versions, "versions", "", VersionsHelp)
 }
 
 // Check refuses what does not go with the flags.
 func (b BucketFlags) Check(f catalog.Filter) error {
+	if _, err := ParseVersions(b.Versions, b.Name, b.At); err != nil {
+		return err
+	}
 	switch {
 	case b.Name == "" && b.At != "":
 		return exit.Usagef("--at needs --bucket NAME")
@@ -79,10 +86,15 @@ func (b BucketFlags) Open(ctx context.Context, a *cli.App, s *vault.Session, st 
 	if out.At, err = b.time(s.Options.Now()); err != nil { // by the members' clocks
 		return nil, err
 	}
-	if out.table, err = openTable(ctx, s, st, b.Name, out.At); err != nil {
+	if out.table, err = b.openTable(ctx, s, st, out.At); err != nil {
 		return nil, explainTable(err)
 	}
-	if out.Tree, out.Snapshot, err = out.table.Tree(ctx, b.Name); err != nil {
+	if b.Versions == "" {
+		out.Tree, out.Snapshot, err = out.table.Tree(ctx, b.Name)
+	} else {
+		out.Tree, out.Snapshot, err = out.table.TreeWith(ctx, b.Name, buckettree.Which(b.Versions))
+	}
+	if err != nil {
 		defer out.table.Close()
 		if names, failed := out.table.Names(ctx); errors.Is(err, bucket.ErrNoBucket) && failed == nil {
 			err = noSuchBucket(b.Name, names, out.At, out.table.Doubt)
@@ -96,7 +108,7 @@ func (b BucketFlags) Open(ctx context.Context, a *cli.App, s *vault.Session, st 
 }
 
 func noSuchBucket(name string, others []string, at time.Time, doubt error) error {
-	text, hint := "the vault has no bucket "+name, "if it was deleted, add --at with an earlier time"
+	text, hint := "the vault has no bucket "+name, "if it was deleted, add --at with an earlier time, or --versions locked"
 	if !at.IsZero() {
 		text, hint = "the vault had no bucket "+name+" at "+typed.FormatTime(at), "try another time"
 	}
@@ -132,31 +144,52 @@ func explainTable(err error) error {
 	return err
 }
 
-// BucketNames lists the buckets of a vault that has some and that this device may read. It warns if that fails.
-func BucketNames(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (names []string) {
-	if !s.Rights().CanRead() || !s.Catalog.HasBuckets() {
+// CountBuckets lists the buckets of a vault, and enters what they hold into a report. It warns if that fails.
+func CountBuckets(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing, r datakind.Report) (names []string) {
+	var counts bucketview.Counts
+	var err error
+	switch {
+	case !s.Catalog.HasBuckets():
+	case !s.Rights().CanRead():
+		r.Leave("this device may not read", datakind.InBuckets()...)
 		return nil
+	default:
+		names, counts, err = countBuckets(ctx, s, st)
 	}
-	t, err := bucketview.Open(ctx, s.Replica, st)
-	if err == nil {
-		defer t.Close()
-		if names, err = t.Names(ctx); err == nil {
-			err = t.Doubt
-		}
+	for _, k := range datakind.InBuckets() {
+		r.Handle(k, counts[k])
 	}
 	if err != nil && !errors.Is(err, tablestore.ErrNoTable) {
 		a.Warn("the vault has buckets, and not all may be listed: %v", err)
+		r.Leave("not all of the buckets can be read now", datakind.InBuckets()...)
 	}
 	return names
 }
 
-func openTable(ctx context.Context, s *vault.Session, st poll.Standing, name string, at time.Time) (*bucketview.Table, error) {
+func countBuckets(ctx context.Context, s *vault.Session, st poll.Standing) ([]string, bucketview.Counts, error) {
+	t, set, err := OpenLocked(ctx, s, st)
+	if err != nil {
+		return nil, nil, err
+	}
+	defer t.Close()
+	names, err := set.Names(ctx)
+	if err != nil {
+		return nil, nil, err
+	}
+	counts, err := bucketview.Count(ctx, set)
+	return names, counts, cmp.Or(err, t.Doubt, set.Doubt)
+}
+
+func (b BucketFlags) openTable(ctx context.Context, s *vault.Session, st poll.Standing, at time.Time) (*bucketview.Table, error) {
+	if b.Versions != "" && b.Versions != string(buckettree.NoVersions) {
+		return bucketview.OpenWithHolds(ctx, s.Replica, st)
+	}
 	if at.IsZero() {
 		return bucketview.Open(ctx, s.Replica, st)
 	}
 	var past *bucketpast.Past
 	t, err := bucketview.OpenWith(ctx, s.Replica, st, func(ctx context.Context, l tablestore.Ledger, dir string) (_ *tablestore.Snapshot, err error) {
-		if past, err = bucketpast.OpenAt(ctx, l, name, at, dir); err != nil {
+		if past, err = bucketpast.OpenAt(ctx, l, b.Name, at, dir); err != nil {
 			return nil, err
 		}
 		return past.Snapshot, nil

@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -17,6 +18,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -31,6 +33,7 @@ func CheckCommand(a *cli.App) *cobra.Command {
 	c := &cobra.Command{
 		Use: "check [SNAP...]", Short: "verify the vault from the nodes, not from caches", GroupID: cli.GroupMerchant,
 		Long: "Asks every holder for every shard and, if this device has read rights, walks every snapshot and bucket.\n" +
+			"It names the files, objects, versions and IPFS roots that are lost or out of reach.\n" +
 			"With --read-data all n shards of each segment are fetched, verified and compared with each\n" +
 			"other, and a device with read rights decrypts every chunk. A device that has recorded false\n" +
 			"chunk locations is reported. Named snapshots must exist; the whole vault is checked all the same.\n\n" +
@@ -48,7 +51,7 @@ func CheckCommand(a *cli.App) *cobra.Command {
 				}
 				return runAudit(c.Context(), a)
 			}
-			o := vault.CheckOptions{Trees: true}
+			o := vault.CheckOptions{Trees: true, IncompleteRoot: incompleteRoot}
 			if all {
 				o.ReadData = 1
 			}
@@ -73,6 +76,7 @@ var (
 	errBadShards = errors.New("some shards are missing or wrong; everything can still be read")
 	errDoubtful  = errors.New("some shards are missing or wrong; whether everything can be read is in doubt")
 	errReach     = errors.New("some segments cannot be rebuilt from the nodes that answer now")
+	errLostItems = errors.New("some data is lost; the items are listed above")
 	errBadData   = errors.New("some data in the vault failed verification")
 	errClosed    = errors.New("some snapshots cannot be opened here; everything else is in order")
 )
@@ -104,6 +108,8 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 	switch {
 	case len(h.IllCoded) > 0 || h.Missing > 0 || len(h.False) > 0:
 		return exit.WithHint(errBadData, exit.Integrity, "the damaged items are listed above; restore from another snapshot")
+	case slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Lost }) && findings.Lost > 0:
+		return exit.WithHint(errLostItems, exit.OutOfReach, "store them again from their source, or take them from a copy of the vault")
 	case findings.Lost > 0 && o.ReadData < 1:
 		return exit.WithHint(errReach, exit.OutOfReach, "try again when more nodes are up; restore and holdfast check --read-data also look at other nodes")
 	case findings.Lost > 0, len(h.Broken) > 0:
@@ -193,6 +199,7 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 		a.PrintSentence(Headline(findings, now, ch, st))
 	}
 	PrintBad(a, h.Bad)
+	printDamage(a, h)
 	if a.JSON {
 		a.Emit(checkMessageOf(a, h, findings, now.Asked, took))
 		return
@@ -217,6 +224,7 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 	if h.Segments > 0 {
 		a.Printf("worst segment: %d of %d shards, any %d rebuild it\n", h.Worst, h.N, h.K)
 	}
+	a.PrintKinds("checked", h.Kinds)
 }
 
 // PrintBad lists the shards that are not there, by the nodes that should have them.

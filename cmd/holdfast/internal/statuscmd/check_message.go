@@ -6,6 +6,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/datakind"
 	"holdfast/vault"
 	"holdfast/vault/status"
 )
@@ -35,6 +36,8 @@ type checkMessage struct {
 	FalseClaims        []falseClaim     `json:"false_claims"` // devices that have recorded false chunk locations
 	Broken             []string         `json:"broken"`       // snapshots that cannot be restored completely, with the reason
 	Closed             []closedSnapshot `json:"closed"`       // snapshots that this machine cannot open
+	Kinds              datakind.Report  `json:"kinds"`
+	Damaged            int64            `json:"items_damaged"` // files, objects, versions and IPFS roots that cannot be read whole
 	Seconds            float64          `json:"seconds_elapsed"`
 	BrokenPacks        []string         `json:"broken_packs"`         // lost and ill_coded together, for restic's wrappers
 	SuggestRepairIndex bool             `json:"suggest_repair_index"` // always false
@@ -63,7 +66,7 @@ func checkMessageOf(a *cli.App, h vault.Health, f status.Findings, asked time.Ti
 		Segments: h.Segments, Shards: h.Shards, Present: h.Present, Worst: h.Worst, Margin: h.Margin, K: h.K, N: h.N, Operators: h.Operators,
 		BytesRead: h.Read, Entries: h.Entries, Snapshots: h.Snapshots, Buckets: h.Buckets, Chunks: h.Chunks, ChunksMissing: h.Missing,
 		Lost: h.Lost, IllCoded: h.IllCoded, FalseClaims: []falseClaim{}, Broken: h.Broken, Closed: []closedSnapshot{},
-		Seconds: took.Seconds(), BrokenPacks: slices.Concat(h.Lost, h.IllCoded),
+		Kinds: h.Kinds, Damaged: h.DamagedCount, Seconds: took.Seconds(), BrokenPacks: slices.Concat(h.Lost, h.IllCoded),
 	}
 	if h.BucketErr != nil {
 		m.BucketError = prose.OneLine(h.BucketErr.Error())

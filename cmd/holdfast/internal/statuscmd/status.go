@@ -237,6 +237,7 @@ func printLong(a *cli.App, v statusView, verbose bool) {
 	if st.Buckets != nil {
 		a.Printf("buckets: %s\n", bucketSummary(st.Buckets))
 	}
+	a.PrintKinds("covers", st.Kinds())
 	a.Printf("vault %s   %s\n", v.name, v.vault)
 	a.Printf("%s\n", cli.NewestFound(standing))
 	for _, name := range standing.Silent {

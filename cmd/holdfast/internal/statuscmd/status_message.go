@@ -8,6 +8,7 @@ import (
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -40,6 +41,7 @@ type statusMessage struct {
 	WaysOn     []cli.Way               `json:"ways_on,omitempty"` // what can be done if too few members vote
 	Network    *networkDue             `json:"network,omitempty"` // in a closed network
 	Buckets    *bucketState            `json:"buckets,omitempty"` // if the vault has some
+	Kinds      datakind.Report         `json:"kinds"`
 }
 
 func (statusMessage) MessageType() string { return "vault_status" }
@@ -56,7 +58,7 @@ func statusMessageOf(s *vault.Session, v statusView, ways []cli.Way) statusMessa
 		Sources:        listOf(v.sources, func(src catalog.Source) sourceState { return sourceStateOf(src, st.Asked) }),
 		Drills:         listOf(v.drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.drills.Now) }),
 		DrillAlarm:     len(v.drills.Alarms()) > 0, Jobs: listOf(v.jobs, statustext.JobMessageOf), Ends: cli.EndsOf(v.ends, ch), WaysOn: ways, Network: v.due,
-		Buckets: bucketStateOf(st.Buckets),
+		Buckets: bucketStateOf(st.Buckets), Kinds: st.Kinds(),
 	}
 }
 

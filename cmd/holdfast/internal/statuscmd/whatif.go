@@ -15,6 +15,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/poll"
@@ -98,14 +99,16 @@ type whatifMessage struct {
 	Survives bool     `json:"survives"` // no data would be lost or out of reach, and all data could be judged
 	verdictFields
 	marginFields
-	Left          int64    `json:"left"` // shards
-	SegmentsLost  int      `json:"segments_lost"`
-	BytesLost     int64    `json:"bytes_lost"`
-	Lost          []string `json:"lost"` // the first of the lost segments
-	Snapshots     int      `json:"snapshots"`
-	SnapshotsLost int      `json:"snapshots_lost"`
-	Broken        []string `json:"broken"`                 // the IDs of the lost snapshots
-	BucketsLost   bool     `json:"buckets_lost,omitempty"` // objects that the buckets have now would be lost
+	Left          int64           `json:"left"` // shards
+	SegmentsLost  int             `json:"segments_lost"`
+	BytesLost     int64           `json:"bytes_lost"`
+	Lost          []string        `json:"lost"` // the first of the lost segments
+	Snapshots     int             `json:"snapshots"`
+	SnapshotsLost int             `json:"snapshots_lost"`
+	Broken        []string        `json:"broken"`                 // the IDs of the lost snapshots
+	BucketsLost   bool            `json:"buckets_lost,omitempty"` // objects that the buckets have now would be lost
+	HoldsLost     int             `json:"holds_lost,omitempty"`   // holds of locked versions that would lose data
+	Kinds         datakind.Report `json:"kinds"`
 }
 
 func (whatifMessage) MessageType() string { return "whatif" }
@@ -123,6 +126,7 @@ func PrintLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 			verdictFields: verdictFieldsOf(f, st.Asked), marginFields: marginFieldsOf(st),
 			Left: r.Live, SegmentsLost: r.LostCount, BytesLost: r.LostBytes, Lost: listOf(r.Lost, ident.CID.String),
 			Snapshots: loss.Snapshots, SnapshotsLost: len(loss.Broken), Broken: listOf(loss.Broken, catalog.Snapshot.ID), BucketsLost: loss.Buckets,
+			HoldsLost: loss.Holds, Kinds: loss.Kinds,
 		})
 		return
 	}
@@ -135,7 +139,11 @@ func PrintLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 		a.Printf("%s\n", provedSince(st))
 	}
 	for _, snap := range loss.Broken {
-		a.Printf("snapshot %s of %s could not be restored completely\n", snap.ID()[:8], typed.FormatTime(snap.When()))
+		objects := prose.Mark(snap.Kind() == datakind.Objects, ", with "+datakind.Objects.Count(snap.Items())+",")
+		a.Printf("snapshot %s of %s%s could not be restored completely\n", snap.ID()[:8], typed.FormatTime(snap.When()), objects)
+	}
+	if loss.Holds > 0 {
+		a.Printf("the locked versions in %s could not be restored completely\n", prose.Plural(loss.Holds, "hold"))
 	}
 	if loss.Buckets {
 		a.Printf("the buckets could not be restored completely\n")
@@ -148,6 +156,7 @@ func PrintLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 		}
 	}
 	printRelayed(a, st, "would be out of reach until it finds another relay")
+	a.PrintKinds("judged", loss.Kinds)
 	printOutcome(a, standing, loss)
 }
 
@@ -181,6 +190,8 @@ func whatIsLost(loss status.Loss) string {
 	switch {
 	case loss.Buckets:
 		return "objects of the buckets" + prose.Mark(len(loss.Broken) > 0, " and "+snapshots)
+	case loss.Holds > 0:
+		return "locked versions" + prose.Mark(len(loss.Broken) > 0, " and "+snapshots)
 	case loss.After.Buckets != nil && loss.Snapshots == 0:
 		return "earlier states of the buckets"
 	}

@@ -1,6 +1,7 @@
 package vaulttext
 
 import (
+	"cmp"
 	"context"
 	"slices"
 
@@ -9,6 +10,8 @@ import (
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/gateway/ipfs/roots"
+	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -46,12 +49,13 @@ func Claimed(ctx context.Context, a *cli.App, h local.Home, got devices.Claimed,
 type claimedMessage struct {
 	kind string
 
-	Name      string        `json:"name"` // of the vault on this machine
-	Vault     string        `json:"vault"`
-	Network   string        `json:"network"`
-	Rights    ledger.Rights `json:"rights"`
-	Snapshots int           `json:"snapshots"`
-	Buckets   []string      `json:"buckets,omitempty"`
+	Name      string          `json:"name"` // of the vault on this machine
+	Vault     string          `json:"vault"`
+	Network   string          `json:"network"`
+	Rights    ledger.Rights   `json:"rights"`
+	Snapshots int             `json:"snapshots"`
+	Buckets   []string        `json:"buckets,omitempty"`
+	Kinds     datakind.Report `json:"kinds"` // what was found; with --target, what is restored
 
 	Freshness          string   `json:"freshness"` // how sure it is that no newer snapshot exists
 	Answers            int      `json:"answers"`   // members that answered
@@ -67,21 +71,20 @@ func PrintClaimed(a *cli.App, got devices.Claimed, has Content, rights ledger.Ri
 	if a.JSON {
 		a.Emit(claimedMessage{
 			kind: messageType, Name: got.Profile.Name, Vault: got.Profile.Vault.String(), Network: got.Charter.Network, Rights: rights, Snapshots: has.Snapshots, Buckets: has.Buckets,
+			Kinds:     has.Kinds,
 			Freshness: st.Freshness.String(), Answers: st.Answers, Members: st.Members, Silent: prose.ListOf(st.Silent), ClockOffsetSeconds: st.Clock.Seconds(),
 		})
 		return
 	}
 	a.Printf("vault %s %s\n", got.Profile.Name, got.Profile.Vault)
 	a.Printf("%s\n", cli.NewestFound(st))
-	a.Printf("%s\n", prose.Plural(has.Snapshots, "snapshot"))
+	a.Printf("%s\n", has.found)
 	printBuckets(a, has.Buckets, rights)
+	a.SayOmissions(has.Kinds)
 	if len(st.Silent) > 0 {
 		a.Say("%s", progress.Hangs(st.Silent))
 	}
 }
-
-// ipfsBucket is ipfs.Bucket, whose package would bring the IPLD libraries into most commands.
-const ipfsBucket = "_ipfs"
 
 // printBuckets names the buckets, and the commands that bring them back.
 func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
@@ -89,10 +92,10 @@ func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
 		return
 	}
 	a.Printf("%s: %s\n", prose.Plural(len(names), "bucket"), prose.Some(names))
-	if i := slices.IndexFunc(names, func(name string) bool { return name != ipfsBucket }); i >= 0 {
+	if i := slices.IndexFunc(names, func(name string) bool { return name != roots.Bucket }); i >= 0 {
 		a.Say("to get a bucket's objects as files: holdfast restore --bucket %s --target DIR", names[i])
 	}
-	if slices.Contains(names, ipfsBucket) {
+	if slices.Contains(names, roots.Bucket) {
 		a.Say("holdfast ipfs pins lists the IPFS roots; to get one: holdfast export car CID --output FILE")
 	}
 	if rights.CanWriteBuckets() {
@@ -107,13 +110,36 @@ func printBuckets(a *cli.App, names []string, rights ledger.Rights) {
 type Content struct {
 	Snapshots int
 	Buckets   []string
+	Kinds     datakind.Report
+
+	found string // names all kinds, whatever is restored
 }
 
 // ContentOf looks into a vault whose last Sync has given st.
 func ContentOf(ctx context.Context, a *cli.App, s *vault.Session, st poll.Standing) (Content, error) {
-	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Brief: true})
+	all, err := s.Catalog.Snapshots(ctx, catalog.Filter{Brief: true, Objects: true})
 	if err != nil {
 		return Content{}, err
 	}
-	return Content{len(all), snaps.BucketNames(ctx, a, s, st)}, nil
+	snapshots, objects := catalog.CountKinds(all)
+	has := Content{Snapshots: int(snapshots), Kinds: datakind.NewReport()}
+	has.Kinds.Handle(datakind.Snapshots, snapshots)
+	has.Kinds.Handle(datakind.Objects, objects)
+	has.Buckets = snaps.CountBuckets(ctx, a, s, st, has.Kinds)
+	has.found = cmp.Or(has.Kinds.Handled(), datakind.Snapshots.Count(0))
+	return has, nil
+}
+
+// OnlySnapshots notes that a recovery restores no other kind of data.
+func (c Content) OnlySnapshots() {
+	for kind, how := range map[datakind.Kind]string{
+		datakind.Objects:        "holdfast snapshots --objects lists them, and holdfast get CID gets one",
+		datakind.BucketObjects:  "to get them: " + snaps.HintRestoreBucket,
+		datakind.LockedVersions: "to get them: holdfast restore --bucket NAME --versions locked --target DIR",
+		datakind.IPFSRoots:      "to get one: holdfast export car CID --output FILE",
+	} {
+		if of := c.Kinds.Of(kind); of.LeftOut != "" || *of.Count > 0 {
+			of.Count, of.LeftOut = nil, how
+		}
+	}
 }

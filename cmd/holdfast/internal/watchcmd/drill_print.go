@@ -4,12 +4,14 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
 	"holdfast/vault/drill"
 	"holdfast/vault/snapshot"
@@ -44,10 +46,11 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 	}
 	a.Printf("drill passed: %d of %s (%s of %s) from %s restored and verified in %s\n", out.Files, prose.Plural(int(out.TotalFiles), "file"),
 		prose.FormatSize(out.Bytes), prose.FormatSize(out.TotalBytes), drilled(out), prose.FormatSpan(out.Took))
+	a.PrintKinds("chosen from", out.Kinds)
 	if plan.Guardians != nil {
 		a.Printf("the guardians' shares gave the key; it was neither shown nor saved\n")
 	}
-	a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", cmp.Or(prose.Mark(len(out.Buckets) > 0, "sources"), "snapshots"), prose.FormatSpan(out.Estimate))
+	a.Printf("estimate for restoring all files of these %s on a new machine: %s\n", cmp.Or(prose.Mark(len(out.Buckets) > 0 || hasObjects(out), "sources"), "snapshots"), prose.FormatSpan(out.Estimate))
 	if out.NotEntered == nil {
 		a.Say("the signed report is in the ledger")
 	}
@@ -63,13 +66,23 @@ func failedPath(f drill.Failure) string {
 	return fmt.Sprintf("%s of bucket %s", cli.FileName(f.Path), f.Bucket)
 }
 
-// drilled counts the snapshots and buckets of a drill.
+// drilled counts the snapshots, objects from put and buckets of a drill.
 func drilled(out drill.Outcome) string {
-	snapshots, buckets := prose.Plural(len(out.Snapshots), "snapshot"), prose.Plural(len(out.Buckets), "bucket")
-	if len(out.Buckets) == 0 {
-		return snapshots
+	var all []string
+	if len(out.Snapshots) > 0 {
+		all = append(all, prose.Plural(len(out.Snapshots), "snapshot"))
 	}
-	return prose.Mark(len(out.Snapshots) > 0, snapshots+" and ") + buckets
+	if hasObjects(out) {
+		all = append(all, datakind.Objects.Plural())
+	}
+	if len(out.Buckets) > 0 {
+		all = append(all, prose.Plural(len(out.Buckets), "bucket"))
+	}
+	return strings.Join(all, " and ")
+}
+
+func hasObjects(out drill.Outcome) bool {
+	return slices.ContainsFunc(out.Kinds, func(c datakind.Coverage) bool { return c.Kind == datakind.Objects && c.Count != nil && *c.Count > 0 })
 }
 
 // drillMessage is printed by drill at its end.
@@ -82,6 +95,7 @@ type drillMessage struct {
 	AsGuardians      bool               `json:"as_guardians"`
 	Snapshots        []string           `json:"snapshots"`
 	Buckets          []string           `json:"buckets,omitempty"`
+	Kinds            datakind.Report    `json:"kinds,omitempty"` // what the files were chosen from
 	FilesRestored    int64              `json:"files_restored"`
 	BytesRestored    int64              `json:"bytes_restored"`
 	TotalFiles       int64              `json:"total_files"`
@@ -107,7 +121,7 @@ func drillMessageOf(plan drill.Plan, out drill.Outcome) drillMessage {
 	m := drillMessage{
 		Passed: out.Result == ledger.DrillPassed, Result: out.Result, Entered: out.NotEntered == nil,
 		All: plan.Sample == 0, Sample: plan.Sample, AsGuardians: plan.Guardians != nil, Snapshots: []string{}, Buckets: out.Buckets,
-		FilesRestored: out.Files, BytesRestored: out.Bytes, TotalFiles: out.TotalFiles, TotalBytes: out.TotalBytes,
+		Kinds: out.Kinds, FilesRestored: out.Files, BytesRestored: out.Bytes, TotalFiles: out.TotalFiles, TotalBytes: out.TotalBytes,
 		Failed: out.Failed, Failures: []drillFailure{}, FailingOperators: append([]string{}, out.Failing...), Seconds: out.Took.Seconds(),
 	}
 	for _, snap := range out.Snapshots {

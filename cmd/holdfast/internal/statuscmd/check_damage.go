@@ -1,0 +1,71 @@
+package statuscmd
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/gateway/ipfs"
+	"holdfast/internal/gateway/ipfs/dag"
+	"holdfast/internal/gateway/ipfs/roots"
+	"holdfast/internal/vault/datakind"
+	"holdfast/vault"
+)
+
+// mostDamageLines is how many damaged items a person is shown; --json has more.
+const mostDamageLines = 100
+
+// damageMessage is printed by check for each item that cannot be read whole; with --compat restic on standard error.
+type damageMessage struct {
+	Kind datakind.Kind `json:"kind"`
+	cli.Path
+	Snapshot string `json:"snapshot_id,omitempty"` // the oldest that has the file or object
+	Bucket   string `json:"bucket,omitempty"`
+	ID       string `json:"id,omitempty"` // the CID of an object from put or of an IPFS root, or a version's ID
+	Lost     bool   `json:"lost"`         // false if nodes that do not answer may still have it
+}
+
+func (damageMessage) MessageType() string { return "damage" }
+
+func printDamage(a *cli.App, h vault.Health) {
+	if a.JSON {
+		emit := a.Emit
+		if a.LikeRestic() {
+			emit = a.EmitErr
+		}
+		for _, d := range h.Damaged {
+			emit(damageMessage{d.Kind, cli.PathOf(d.Name), d.Snapshot, d.Bucket, d.ID, d.Lost})
+		}
+		return
+	}
+	for _, d := range h.Damaged[:min(len(h.Damaged), mostDamageLines)] {
+		a.Printf("%s: %s\n", cmp.Or(prose.Mark(d.Lost, "lost"), "out of reach"), damagedItem(d))
+	}
+	if more := h.DamagedCount - mostDamageLines; more > 0 {
+		a.PrintHint("and %d more; to list them: holdfast check --json", more)
+	}
+}
+
+func damagedItem(d datakind.Damage) string {
+	name := cli.FileName(d.Name)
+	switch {
+	case d.Kind == datakind.IPFSRoots:
+		return "IPFS root " + d.ID + prose.Mark(d.Name != "", " ("+name+")")
+	case d.Kind == datakind.Objects && d.ID != "":
+		return fmt.Sprintf("object %s (%s)", d.ID, cli.FileName(strings.TrimPrefix(d.Name, "/")))
+	case d.Bucket == "":
+		return fmt.Sprintf("%s of snapshot %.8s", name, d.Snapshot)
+	}
+	version := prose.Mark(d.Kind == datakind.LockedVersions, "locked ") + "version " + d.ID
+	return name + " of bucket " + d.Bucket + prose.Mark(d.ID != "", ", "+version)
+}
+
+// incompleteRoot is for vault.CheckOptions, whose package does not link the IPLD libraries.
+func incompleteRoot(ctx context.Context, r table.Reader, root roots.Root) (bool, error) {
+	_, err := ipfs.Measure(ctx, ipfs.Blocks(r), root.CID, dag.Limits{}, nil)
+	return err != nil, context.Cause(ctx)
+}
