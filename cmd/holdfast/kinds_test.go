@@ -114,8 +114,7 @@ func (v *everyKind) putInBucket(content []byte) {
 	})
 }
 
-// lock stores a locked version, has a hold keep it, and then drops it from its bucket, as a rewind does.
-// An earlier one stays below a delete marker.
+// lock stores a locked version, which ends below a delete marker. Another is dropped from the bucket, and only its hold keeps it.
 func (v *everyKind) lock(content []byte) {
 	v.withStore(func(s *bucketvault.Store) {
 		ctx, settings := v.Context(), bucket.Settings{Versioning: bucket.Versioned, Locking: true}
@@ -312,7 +311,7 @@ func (v *everyKind) loseEveryItem() {
 
 // putBack runs after the loss, which must not stop it.
 func (v *everyKind) putBack() {
-	out, _ := v.Run(exit.Unread.Code, "bucket", "put-back", "tax", "invoice", "--yes")
+	out, _ := v.Run(0, "bucket", "put-back", "tax", "invoice", "--yes")
 	v.Has(out, "returned from holds     1 version")
 	if out, _ = v.Run(0, "dump", "--bucket", "tax", "invoice"); out != "the dropped invoice" {
 		v.Errorf("the bucket has %q", out)

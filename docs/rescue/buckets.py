@@ -3,6 +3,7 @@
 import functools
 import itertools
 import struct
+import time
 
 import cbor2
 
@@ -52,7 +53,8 @@ class Table:
         self.time, self.which = 0, "none"  # the versions that walk yields besides the current ones
         self.section = functools.lru_cache(1)(self.read_section)
         commits, holds = find_commits(vault)
-        self.holds = Holds(vault, max((commit["made"] for commit in commits + holds), default=0))
+        newest = max((commit["made"] for commit in commits + holds), default=0)
+        self.holds = Holds(vault, min(newest, int(1000 * time.time())))  # one wrong clock ends no lock
         for hold in holds if until is None else []:
             with attempt(f"locked versions in bucket commit {hold['name'][:12]}", report):
                 self.holds.add(hold["kept"], self.chunks)
@@ -78,7 +80,7 @@ class Table:
         if not earlier:
             raise Failure("the first commit on these disks is later than that time")
         base, later = earlier[-1], [c for c in commits if c["rank"] > earlier[-1]["rank"]]
-        self.journal, self.time = Journal(vault, base), base.get("time", 0)
+        self.journal, self.time = Journal(self.vault, base), base.get("time", 0)
         self.journal.closed.update((log["number"], cid(log["segment"])) for log in base.get("logs", []))
         for log in (log for commit in later for log in commit.get("logs", [])):
             self.journal.later[log["number"]].add(cid(log["segment"]))
@@ -116,10 +118,10 @@ class Table:
                 raise Failure(f"a record in log {record.after['log']} is damaged")
             changes = Fields(b"".join(plain for _, plain in parts))
             while changes.more():
-                _, time = struct.unpack("<QQ", changes.take(16))
-                if reached and until is not None and time > until:
+                _, moment = struct.unpack("<QQ", changes.take(16))
+                if reached and until is not None and moment > until:
                     return None
-                self.time = max(self.time, time)
+                self.time = max(self.time, moment)
                 for _ in range(changes.number()):
                     self.apply(*changes.change())
             at, reached = record.after if reached else at, reached or record.after["prev"] == commit["end"]["prev"]

@@ -1,6 +1,7 @@
 """The locked versions that holds keep (../buckets.md, "Reading the holds")."""
 
 import functools
+import hashlib
 
 import cbor2
 
@@ -23,7 +24,7 @@ class Holds:
         self.log = functools.lru_cache(1)(lambda number, segment: ClosedLog(vault, number, segment))
         self.db.executescript("""
             create table held_parts (key primary key, content) without rowid;
-            create table held (bucket, key, identity, version, content, primary key (bucket, key, identity)) without rowid;
+            create table held (bucket, key, identity, digest, version, content, unique (bucket, key, identity, digest));
             create table joined (key, identity, state, locked, version, content);""")
 
     def section(self, place):
@@ -34,7 +35,7 @@ class Holds:
         return version.legal_hold or version.until > self.now
 
     def add(self, kept, read_chunks):
-        """Takes in one hold. The oldest comes first, and decides the content of its versions."""
+        """Takes in one hold. Its date is not verified, so other content for a known version is kept beside the first."""
         segments = {log["number"]: cid(log["segment"]) for log in kept["logs"]}
         for chunk, _, place in content_of(Fields(kept["chunks"]).chunks(), segments.__getitem__):
             if not (found := dict(read_chunks(place, DATA, chunk.__eq__))):
@@ -52,8 +53,9 @@ class Holds:
             for part in version.parts:
                 for found, in self.db.execute("select content from held_parts where key = ?", [part]):
                     content += cbor2.loads(found)
-            self.db.execute("insert or ignore into held values (?, ?, ?, ?, ?)",
-                            [version.bucket, version.key, identity(version), cbor2.dumps(version), cbor2.dumps(content)])
+            digest = hashlib.sha256(b"".join(chunk for chunk, _, _ in content)).digest()
+            self.db.execute("insert or ignore into held values (?, ?, ?, ?, ?, ?)",
+                            [version.bucket, version.key, identity(version), digest, cbor2.dumps(version), cbor2.dumps(content)])
 
     def names(self):
         return {name for name, in self.db.execute("select distinct bucket from held")}

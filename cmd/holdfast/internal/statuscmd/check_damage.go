@@ -51,12 +51,12 @@ func printDamage(a *cli.App, h vault.Health) {
 }
 
 func damagedItem(d datakind.Damage) string {
-	name := cli.FileName(d.Name)
+	name := d.Name
 	switch {
 	case d.Kind == datakind.IPFSRoots:
 		return "IPFS root " + d.ID + prose.Mark(d.Name != "", " ("+name+")")
 	case d.Kind == datakind.Objects && d.ID != "":
-		return fmt.Sprintf("object %s (%s)", d.ID, cli.FileName(strings.TrimPrefix(d.Name, "/")))
+		return fmt.Sprintf("object %s (%s)", d.ID, strings.TrimPrefix(name, "/"))
 	case d.Bucket == "":
 		return fmt.Sprintf("%s of snapshot %.8s", name, d.Snapshot)
 	}
