@@ -95,7 +95,7 @@ func (p putBack) end(r gateway.PutBackResult) error {
 	switch {
 	case r.Failed > 0:
 		err := fmt.Errorf("%s could not be put back, such as %s", datakind.LockedVersions.Count(r.Failed), r.Failure)
-		return exit.WithHint(err, exit.Unread, "holdfast check names what is lost; holdfast restore --bucket "+p.Bucket+" --versions locked gets the rest as files")
+		return exit.WithHint(err, exit.Unread, "to get what can be read as files: holdfast restore --bucket "+p.Bucket+" --versions locked --target DIR")
 	case !r.Complete:
 		return snaps.StaleBucket(locked.ErrHolds)
 	case r.Chosen == 0:

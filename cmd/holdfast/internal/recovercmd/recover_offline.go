@@ -68,7 +68,7 @@ func withOffline(a *cli.App, c *cobra.Command, shared *recoverFlags) *cobra.Comm
 			return exit.Usagef("--search-all needs --offline")
 		}
 		if f.objects || f.versions != "" {
-			return exit.Usagef("--objects and --versions need --offline; with a network, use holdfast get and holdfast restore --bucket")
+			return exit.Usagef("--objects and --versions need --offline; with a network, recover without --target, and follow its advice")
 		}
 		return online(c, args)
 	}
