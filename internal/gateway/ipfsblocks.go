@@ -33,7 +33,7 @@ func RepairCAR() Task[string, Imported] { return importTask("repair-car", ipfs.R
 type importFunc func(context.Context, table.Store, io.Reader, string, dag.Limits) (ipfs.Imported, error)
 
 func importTask(task string, store importFunc) Task[string, Imported] {
-	return Task[string, Imported]{Name: task, Writes: true, Run: func(ctx context.Context, s *bucketvault.Store, name string, st Streams) (Imported, error) {
+	run := func(ctx context.Context, s *bucketvault.Store, name string, st Streams) (Imported, error) {
 		done, err := store(ctx, s, st.Input, name, dag.Limits{})
 		out := Imported{Read: done.Read, Added: done.Added}
 		for _, p := range done.Pins {
@@ -41,7 +41,8 @@ func importTask(task string, store importFunc) Task[string, Imported] {
 			out.Pins, err = append(out.Pins, Pin{p, p.ID, is}), errors.Join(err, unread)
 		}
 		return out, err
-	}}
+	}
+	return Task[string, Imported]{Name: task, Writes: true, Run: run}
 }
 
 // MeasureDAG finds whether a DAG is complete, and its size.

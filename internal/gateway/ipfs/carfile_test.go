@@ -29,7 +29,8 @@ func TestRootsAreListedOncePerName(t *testing.T) {
 	attempt(t, s, must(ipfs.Queue(t.Context(), s, ipfs.Pin{Root: raw("failed").CID}, "")), having())
 	must(ipfs.Publish(t.Context(), s, a.CID))
 	must(ipfs.Publish(t.Context(), s, b.CID))
-	if got := fmt.Sprint(must(roots.List(t.Context(), s))); got != fmt.Sprintf("[{%s one 1 1 true} {%[1]s two 1 1 true} {%s  0 0 true}]", a.CID, b.CID) {
+	got := fmt.Sprint(must(roots.List(t.Context(), s)))
+	if got != fmt.Sprintf("[{%s one 1 1 true} {%[1]s two 1 1 true} {%s  0 0 true}]", a.CID, b.CID) {
 		t.Error(got)
 	}
 }
@@ -68,7 +69,8 @@ func TestSalvagePassesOverLostBlocks(t *testing.T) {
 		t.Error("another failure was taken for a loss:", err)
 	}
 	whole := carOf(root, first, lost, last)
-	if dag.Complete(&out, root.CID) || dag.Complete(bytes.NewReader(whole), raw("other").CID) || !dag.Complete(bytes.NewReader(whole), root.CID) {
+	if dag.Complete(&out, root.CID) || dag.Complete(bytes.NewReader(whole), raw("other").CID) ||
+		!dag.Complete(bytes.NewReader(whole), root.CID) {
 		t.Error("a complete CAR is not told from others")
 	}
 }

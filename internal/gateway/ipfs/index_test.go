@@ -102,7 +102,8 @@ func TestIndexAgreesWithTheRows(t *testing.T) {
 			}
 		}
 		selection := ipfs.Selection{Statuses: []ipfs.Status{ipfs.Queued, ipfs.Pinned, ipfs.Failed}[random.IntN(2) : 2+random.IntN(2)]}
-		selection.After, selection.Before = pins[random.IntN(len(pins)/2+1)].Created, pins[(len(pins)-random.IntN(3)+len(pins))%len(pins)].Created
+		selection.After = pins[random.IntN(len(pins)/2+1)].Created
+		selection.Before = pins[(len(pins)-random.IntN(3)+len(pins))%len(pins)].Created
 		var want []string
 		for p, err := range ipfs.Pins(t.Context(), s) {
 			check(t, err)
@@ -112,7 +113,8 @@ func TestIndexAgreesWithTheRows(t *testing.T) {
 			}
 		}
 		got, count, err := index.Page(t.Context(), selection, 5)
-		if err != nil || count != len(want) || !slices.EqualFunc(got, want[:min(5, count)], func(p ipfs.Pin, id string) bool { return p.ID == id }) {
+		if err != nil || count != len(want) ||
+			!slices.EqualFunc(got, want[:min(5, count)], func(p ipfs.Pin, id string) bool { return p.ID == id }) {
 			t.Fatalf("%+v: %d pins, the first %+v, %v; want %v", selection, count, got, err, want)
 		}
 	}

@@ -151,8 +151,8 @@ func askGateway(t *testing.T, serve http.HandlerFunc) time.Duration {
 	s, server, root := &tabletest.Memory{}, httptest.NewServer(serve), raw("a").CID
 	defer server.Close()
 	origin := &trustless.Origin{Gateway: must(trustless.ParseGateway(server.URL)), Root: root, Stall: time.Hour}
-	began := time.Now()
-	_, due, err := (&ipfs.Fetching{Store: s}).Attempt(t.Context(), must(ipfs.Queue(t.Context(), s, ipfs.Pin{Root: root}, "")), []ipfs.Origin{origin})
+	p, began := must(ipfs.Queue(t.Context(), s, ipfs.Pin{Root: root}, "")), time.Now()
+	_, due, err := (&ipfs.Fetching{Store: s}).Attempt(t.Context(), p, []ipfs.Origin{origin})
 	check(t, err)
 	return max(0, due.Sub(began))
 }

@@ -50,7 +50,8 @@ func (pinsMessage) MessageType() string { return "summary" }
 func messageOf(p gateway.Pin) pinMessage {
 	return pinMessage{
 		ID: p.RequestID, Root: p.Root.String(), Name: p.Name, Status: cmp.Or(string(p.Status), "unpinned"), Why: p.Why,
-		Created: cli.TimeIfSet(p.Created), Blocks: p.Blocks, Bytes: p.Bytes, Published: p.Published, ReplacedBy: prose.Mark(p.Replaced(), p.ReplacedBy.String()),
+		Created: cli.TimeIfSet(p.Created), Blocks: p.Blocks, Bytes: p.Bytes, Published: p.Published,
+		ReplacedBy: prose.Mark(p.Replaced(), p.ReplacedBy.String()),
 	}
 }
 
@@ -104,7 +105,8 @@ func endPins(a *cli.App, m pinsMessage) {
 func unpinCommand(a *cli.App) *cobra.Command {
 	return &cobra.Command{
 		Use: "unpin CID|ID", Short: "remove all pins of a root, or the pin with an ID", Args: cli.Exactly(1),
-		Long: "This frees nothing by itself. A gateway removes blocks that no pinned or published root has needed\nfor a week, and their space then returns as that of any deleted object.\n" +
+		Long: "This frees nothing by itself. A gateway removes blocks that no pinned or published root has needed\n" +
+			"for a week, and their space then returns as that of any deleted object.\n" +
 			"Removing an unfinished or failed pin also removes the pin that it was to replace.",
 		Example: "  holdfast ipfs unpin bafybei...",
 		RunE: func(c *cobra.Command, args []string) error {

@@ -165,7 +165,8 @@ func (b Block) decode() (datamodel.Node, error) {
 	case cid.DagJSON:
 		err = dagjson.Decode(builder, bytes.NewReader(b.Data))
 	default:
-		return nil, fmt.Errorf("%w: block %s has the codec 0x%x; use dag-pb, dag-cbor, dag-json, cbor, json or raw", ErrUnsupported, b.CID, b.CID.Type())
+		return nil, fmt.Errorf("%w: block %s has the codec 0x%x; use dag-pb, dag-cbor, dag-json, cbor, json or raw",
+			ErrUnsupported, b.CID, b.CID.Type())
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: decode block %s: %.200s", ErrInvalid, b.CID, err.Error())
