@@ -50,6 +50,9 @@ func (c Concern) String() string {
 // NeedsPerson reports whether the concern is more than a note.
 func (c Concern) NeedsPerson() bool { return c.Severity != Note }
 
+// IsCritical reports whether the concern needs a person now.
+func (c Concern) IsCritical() bool { return c.Severity == Critical }
+
 // Sort puts the most severe concerns first, and keeps the order of the others.
 func Sort(all []Concern) {
 	order := []Severity{Critical, Warning, Note}

@@ -48,6 +48,12 @@ type Look struct {
 	Judged func(Kind) bool
 }
 
+// Without returns the look as if some kinds had not been checked.
+func (l Look) Without(kinds ...Kind) Look {
+	rest := slices.DeleteFunc(slices.Clone(l.Concerns), func(c Concern) bool { return slices.Contains(kinds, c.Kind) })
+	return Look{l.Time, rest, func(k Kind) bool { return !slices.Contains(kinds, k) && (l.Judged == nil || l.Judged(k)) }}
+}
+
 // Teller tells routes of each concern once, again while it lasts, and when it ends. Processes that name the
 // same file send each notice once between them. One goroutine may use a Teller at a time.
 type Teller struct {

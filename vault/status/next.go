@@ -8,6 +8,7 @@ import (
 	"holdfast/internal/vault/bucketview"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
+	"holdfast/vault/replica"
 )
 
 // StepKind is what the owner should do next. The command line and the web page each have words for it.
@@ -32,6 +33,8 @@ const (
 	StepStartGateway StepKind = "start_gateway" // it commits the open logs of the buckets
 	StepRetry        StepKind = "retry"         // when more nodes answer
 	StepAskReader    StepKind = "ask_reader"    // only a device that may read can check the buckets
+	StepListLost     StepKind = "list_lost"     // no repair brings the data back, so find out what it was
+	StepMove         StepKind = "move"          // to a new vault: this one can never take a backup again
 )
 
 // Step is the next step, with the operators or the code that it is about.
@@ -42,6 +45,9 @@ type Step struct {
 
 	// The operators in Behind are silent because their Relays are. Names has the relays in their place.
 	Relays, Behind []string `json:",omitzero"`
+
+	// Irreplaceable says that the vault would refuse to replace these operators, so only a new vault can have others.
+	Irreplaceable bool `json:",omitzero"`
 }
 
 // BringBack returns the step for silent operators. One that is cut off with its relays can do nothing about it.
@@ -61,6 +67,14 @@ func (st Status) BringBack(silent []string) Step {
 	return s
 }
 
+// BringBackOrReplace returns the step for silent operators that the vault needs in the long run.
+func (st Status) BringBackOrReplace(silent []string) Step {
+	if s := st.BringBack(silent); len(s.Relays) > 0 || !st.Voters.Accept() { // no change passes without a quorum
+		return s
+	}
+	return Step{Kind: StepReplace, Names: silent, Irreplaceable: st.irreplaceable}
+}
+
 // Next returns the step that answers the verdict.
 func (st Status) Next(standing poll.Standing) Step {
 	switch f := st.Findings(standing); f.Verdict() {
@@ -69,6 +83,9 @@ func (st Status) Next(standing poll.Standing) Step {
 	case VerdictEmpty, VerdictDeleted:
 		if st.InTrash() {
 			return Step{Kind: StepUndo}
+		}
+		if f.Deleted && !f.Accepts {
+			return st.NextForBackups(standing)
 		}
 		return Step{Kind: StepBackup}
 	case VerdictUnknown:
@@ -109,29 +126,55 @@ func (st Status) NextForBackups(standing poll.Standing) Step {
 	case len(st.Room.Expired) > 0 && !st.Room.Enough():
 		return Step{Kind: StepCertify, Names: st.Room.Expired}
 	case st.Voters.Accept() && len(standing.Silent) == 0:
-		return Step{Kind: StepMoreSpace}
+		return Step{Kind: StepMoreSpace, Irreplaceable: st.irreplaceable}
 	case !st.Voters.Accept() && st.Voters.Able+st.Frozen >= st.Voters.Quorum:
 		return Step{Kind: StepFinishChange}
 	case len(st.Voters.Lost) > 0:
-		return Step{Kind: StepRenewVotes}
+		return st.NextForVotes(standing)
 	}
 	return st.BringBack(standing.Silent)
+}
+
+// NextForVotes returns what can be done about members that have lost their votes. New vote keys need a quorum, or
+// else enough members for a rescue.
+func (st Status) NextForVotes(standing poll.Standing) Step {
+	v := st.Voters
+	rescuers := ledger.RescueQuorum(v.Members)
+	silent := slices.DeleteFunc(slices.Clone(standing.Silent), func(name string) bool {
+		return slices.ContainsFunc(v.Lost, func(m replica.LostMember) bool { return m.Name == name })
+	})
+	switch {
+	case v.MayLose() < 0 && v.Members-len(v.Lost) < rescuers:
+		return Step{Kind: StepMove}
+	case len(silent) > 0 && !v.Accept() && (v.MayLose() >= 0 || v.Able < rescuers):
+		return st.BringBack(silent)
+	}
+	return Step{Kind: StepRenewVotes}
 }
 
 // NextForShards returns what brings missing shards back.
 func (st Status) NextForShards(ch ledger.Charter, standing poll.Standing) Step {
 	away, stuck := st.Away(ch)
 	switch {
+	case st.Gone > 0:
+		return Step{Kind: StepListLost}
+	case len(st.Voters.Lost) > 0 && !st.Voters.Accept() && st.Report.LostCount == 0:
+		return st.NextForVotes(standing)
 	case standing.Answers < ch.Quorum() && len(standing.Silent) > 0:
 		return st.BringBack(standing.Silent)
+	case st.Report.LostCount > 0 && len(st.Absent()) > 0:
+		return st.BringBack(st.Absent())
 	case st.Whole() && st.Buckets.Alarm() == bucketview.Thin:
+		if st.Buckets.Running && len(standing.Silent) > 0 {
+			return st.BringBack(standing.Silent)
+		}
 		return Step{Kind: StepStartGateway}
 	case len(away) == 0 && st.Voters.Accept() && !st.Room.Enough(): // nor for repair
 		return st.NextForBackups(standing)
-	case st.Report.LostCount > 0 && len(away) > 0, len(st.BringBack(away).Relays) > 0:
+	case len(st.BringBack(away).Relays) > 0:
 		return st.BringBack(away)
 	case stuck:
-		return Step{Kind: StepReplace, Names: away}
+		return Step{Kind: StepReplace, Names: away, Irreplaceable: st.irreplaceable}
 	}
 	return Step{Kind: StepWait}
 }

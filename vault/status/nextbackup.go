@@ -24,6 +24,7 @@ func (insp *Inspector) countVoters(st *Status, gone map[ident.PublicKey]bool) {
 		}
 	}
 	st.Voters.Able -= st.Frozen
+	st.irreplaceable = refusesReplacement(insp.Chain(), insp.silentMembers(), insp.Council().Now())
 }
 
 // withinQuotas returns the nodes, with no space at those that have none left for this vault or device.

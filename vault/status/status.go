@@ -63,6 +63,9 @@ type Status struct {
 	Frozen     int            // members that vote for none until a change of the charter is completed
 	Limited    bool           // members had no room in their ledgers for this device's last backup
 
+	Gone     int  // lost segments that stay lost if every absent holder comes back
+	Depleted bool // holders have lost so much that the margin stays unsafe then
+
 	Deleted []requests.Deletion // where there were snapshots and every one was deleted: what can be brought back longest is first
 
 	Guardians    []requests.Confirmed // see requests.Confirmations
@@ -76,6 +79,8 @@ type Status struct {
 	relayed relays.Map
 	gone    map[ident.PublicKey]bool // nodes whose loss is imagined
 	charter ledger.Charter
+
+	irreplaceable bool // see Step
 }
 
 // AcceptsBackups reports whether enough members vote for the next backup, and enough holders
@@ -213,6 +218,7 @@ func (insp *Inspector) StatusWith(ctx context.Context, samples int, r *Reading) 
 	} else {
 		insp.weigh(&st, m, loss)
 	}
+	st.weighProven(m)
 	st.weighLogs(nil)
 	insp.describeRelays(&st, func(p2p.Node) bool { return false })
 	return st, nil

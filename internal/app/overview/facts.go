@@ -3,7 +3,9 @@ package overview
 import (
 	"time"
 
+	"holdfast/internal/concern"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 )
@@ -33,25 +35,20 @@ type Facts struct {
 	Threshold int
 	Terms     ledger.Terms
 
-	Ending      []string // operators and devices whose certificate, allowance or grant ends, or that leave
-	Urgent      []string // operators for which a change of the charter is urgent in a closed network
-	LostVotes   int      // members that have lost their votes
-	Accusations int      // proofs that a key has signed two conflicting things
+	// Concerns are all that need a person, in English. The fields below name those that they are about.
+	Concerns        []Concern
+	Ending, Leaving []string      // operators and devices whose certificate, allowance or grant ends; operators that leave
+	Urgent          []string      // operators for which a change of the charter is urgent in a closed network
+	Relayed, Relays []string      // operators that depend on relays, and those of the relays
+	LostVotes       int           // members that have lost their votes
+	NextForVotes    status.Step   // what gives them new ones
+	Unseen          []health.Part // what could not be checked, and so may hide an alarm
 
-	Unseen   []Part   // what could not be checked, and so may hide an alarm
 	Warnings []string // of the library, in English
 }
 
-// Part is a part of the facts that can fail on its own.
-type Part string
-
-// The parts.
-const (
-	PartRequests Part = "requests"
-	PartSources  Part = "sources"
-	PartDrills   Part = "drills"
-	PartTrash    Part = "trash"
-)
+// Concern is one thing that needs a person.
+type Concern = concern.Concern
 
 // Buckets is the state of a vault's buckets.
 type Buckets struct {
@@ -93,6 +90,7 @@ type Point struct {
 
 // Drill is the last run of one kind of drill on one device.
 type Drill struct {
+	Key      string // of its concern
 	Device   string
 	Result   ledger.DrillResult
 	Time     time.Time
@@ -112,7 +110,6 @@ type Request struct {
 
 	Asked, Cooled, Deleted, UndoUntil time.Time
 	InTrash                           bool // it can, or may, still be undone
-	Unnoticed                         bool // it is in the trash, and that is not acknowledged on this machine
 }
 
 // Snapshot is one that is held or in the trash.

@@ -7,11 +7,11 @@ import (
 	"sync"
 	"time"
 
-	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
-	"holdfast/vault/drillbook"
+	"holdfast/vault/holders"
 	"holdfast/vault/local"
 	"holdfast/vault/status"
 )
@@ -32,32 +32,19 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 	if err != nil {
 		return Facts{}, err
 	}
-	g.s = s
-	glance := follow.Begin(ctx, s)
 	for _, doubt := range standing.Doubts() {
 		g.warn(doubt)
 	}
-	g.check(PartSources, g.addSnapshots(ctx))
-	g.check(PartRequests, g.addRequests(ctx))
-	g.check(PartTrash, g.addTrash(ctx))
-	g.check(PartDrills, g.addDrills(ctx))
-	st, err := s.Status(ctx, status.StatusSamples)
-	if err == nil {
-		g.At, g.Verdict, g.Next = time.Now().Round(0), st.Findings(standing).Verdict(), st.Next(standing)
-		g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st.Holders)
-		g.addPeople(st)
-		if b := st.Buckets; b != nil && !b.Deleted {
-			g.Buckets = &Buckets{b.Writer, b.Commit.Time, !b.Blind && b.Err == nil, b.Running, b.Uncommitted, b.Alarm()}
-		}
-		g.addUrgent(glance, st)
-		g.LostVotes, g.Accusations = len(st.Voters.Lost), len(status.Evidence(ctx, s.Replica))
-		for _, e := range s.Ends(ctx) {
-			if !slices.Contains(g.Ending, e.Name) {
-				g.Ending = append(g.Ending, e.Name)
-			}
-		}
+	g.s = s
+	found := health.Gather(ctx, s, standing)
+	if err = found.Unchecked[health.PartData]; err == nil {
+		found.Note(health.PartSources, g.addSnapshots(ctx, found.Sources))
+		found.Note(health.PartTrash, g.addTrash(ctx))
+		g.addRequests(ctx, found)
+		g.addPeople(found.Status)
+		g.addData(found)
+		g.addConcerns(found)
 	}
-	glance.Stop()
 	s.Close()
 	if err = cmp.Or(context.Cause(ctx), err); err != nil {
 		return Facts{}, err
@@ -66,18 +53,52 @@ func (v Vault) Gather(ctx context.Context) (Facts, error) {
 	return g.Facts, nil
 }
 
+func (g *gathering) addData(found health.Facts) {
+	st := found.Status
+	g.At, g.Verdict, g.Next = time.Now().Round(0), found.Verdict(), st.Next(found.Standing)
+	g.Withstands, g.Stored, g.Operators = st.Withstands, st.Report.Bytes, operatorsOf(st.Holders)
+	if b := st.Buckets; b != nil && !b.Deleted {
+		g.Buckets = &Buckets{b.Writer, b.Commit.Time, !b.Blind && b.Err == nil, b.Running, b.Uncommitted, b.Alarm()}
+	}
+	for _, e := range found.Drills.Entries {
+		g.Drills = append(g.Drills, Drill{
+			Key: health.DrillKey(e), Device: cmp.Or(e.Device, e.By.Short()), Result: e.Result, Time: ledger.Time(e.Time),
+			Estimate: time.Duration(e.Estimate) * time.Second, Overdue: e.Overdue(found.Drills.Now),
+		})
+	}
+}
+
+func (g *gathering) addConcerns(found health.Facts) {
+	g.Concerns = found.Concerns()
+	g.Relayed, g.Relays = found.Relayed()
+	g.LostVotes, g.NextForVotes = len(found.Status.Voters.Lost), found.Status.NextForVotes(found.Standing)
+	for _, e := range found.Ends {
+		names := &g.Ending
+		if e.Kind == holders.EndDeparture {
+			names = &g.Leaving
+		}
+		if !slices.Contains(*names, e.Name) {
+			*names = append(*names, e.Name)
+		}
+	}
+	for _, item := range found.Due {
+		if item.Urgent && !slices.Contains(g.Urgent, item.Name) {
+			g.Urgent = append(g.Urgent, item.Name)
+		}
+	}
+	for _, p := range health.Parts() {
+		if err := found.Unchecked[p]; err != nil {
+			g.Unseen = append(g.Unseen, p)
+			g.warn(err.Error())
+		}
+	}
+}
+
 func (g *gathering) warn(text string) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	if len(g.Warnings) < mostWarnings && !slices.Contains(g.Warnings, text) {
 		g.Warnings = append(g.Warnings, text)
-	}
-}
-
-func (g *gathering) check(p Part, err error) {
-	if err != nil {
-		g.Unseen = append(g.Unseen, p)
-		g.warn(err.Error())
 	}
 }
 
@@ -95,12 +116,11 @@ func operatorsOf(holders []status.HolderStatus) (all []Operator) {
 	return all
 }
 
-func (g *gathering) addSnapshots(ctx context.Context) error {
+func (g *gathering) addSnapshots(ctx context.Context, sources []catalog.Source) error {
 	all, err := g.s.Catalog.Snapshots(ctx, catalog.Filter{})
 	if err != nil {
 		return err
 	}
-	sources, err := g.s.Catalog.Sources(ctx)
 	now, kept := g.s.Options.Now(), g.s.History.Kept()
 	g.Snapshots, g.Sources, g.Growth = len(all), calendars(sources, all, now), growth(all)
 	for _, snap := range slices.Backward(all) {
@@ -110,27 +130,7 @@ func (g *gathering) addSnapshots(ctx context.Context) error {
 			g.Holds = append(g.Holds, held)
 		}
 	}
-	return err
-}
-
-func (g *gathering) addDrills(ctx context.Context) error {
-	standing, err := drillbook.Look(ctx, g.s.Home, drillbook.MembersOf(g.s.Replica))
-	for _, e := range standing.Entries {
-		g.Drills = append(g.Drills, Drill{
-			Device: cmp.Or(e.Device, e.By.Short()), Result: e.Result, Time: ledger.Time(e.Time),
-			Estimate: time.Duration(e.Estimate) * time.Second, Overdue: e.Overdue(standing.Now),
-		})
-	}
-	return err
-}
-
-func (g *gathering) addUrgent(glance *follow.Glance, st status.Status) {
-	due, _ := glance.Open(st) // nothing is due in an open network
-	for _, item := range due {
-		if item.Urgent && !slices.Contains(g.Urgent, item.Name) {
-			g.Urgent = append(g.Urgent, item.Name)
-		}
-	}
+	return nil
 }
 
 func (g *gathering) addPeople(st status.Status) {

@@ -6,38 +6,25 @@ import (
 	"time"
 
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/health"
 	"holdfast/vault/catalog"
-	"holdfast/vault/news"
 	"holdfast/vault/requests"
 )
 
-func (g *gathering) addRequests(ctx context.Context) error {
-	cases, heard, err := g.s.Requests.CasesHeard(ctx)
-	if err != nil {
-		return err
-	}
+func (g *gathering) addRequests(ctx context.Context, found health.Facts) {
 	deletions := map[ident.CID]requests.Deletion{}
 	for _, d := range g.s.Requests.Deletions(ctx) {
 		deletions[d.Request] = d
 	}
-	unseen, err := g.s.News.News(ctx, cases)
-	unnoticed := map[string]bool{}
-	for _, n := range unseen {
-		if n.Kind == news.NewsRelease && n.Open && n.Case != nil {
-			unnoticed[n.Case.ID()] = true
-		}
-	}
 	var others []Request
-	for _, k := range cases {
-		r := g.requestOf(k, deletions[k.Request.CID()])
-		if r.Unnoticed = unnoticed[r.ID]; r.Attention {
+	for _, k := range found.Cases {
+		if r := g.requestOf(k, deletions[k.Request.CID()]); r.Attention {
 			g.Requests = append(g.Requests, r)
 		} else {
 			others = append(others, r)
 		}
 	}
 	g.Requests = append(g.Requests, others...)
-	return cmp.Or(heard.Enough(), err)
 }
 
 func (g *gathering) requestOf(k requests.Case, d requests.Deletion) Request {

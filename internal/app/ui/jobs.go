@@ -36,15 +36,6 @@ func (s *Server) recordedJobs(v *vaultState) []jobs.State {
 	})
 }
 
-func (s *Server) jobAlarms(v *vaultState) (all []concern) {
-	for _, j := range s.recordedJobs(v) {
-		if j.Alarm() != "" {
-			all = append(all, concern{watch, say("job_alarm_"+string(j.Result()), "job", j.Name), say("next_job"), v.url + "/jobs"})
-		}
-	}
-	return all
-}
-
 // jobsOf adds the jobs of the file that have not run yet.
 func (s *Server) jobsOf(v *vaultState) jobsView {
 	view := jobsView{File: s.cfg.JobsFile}

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"holdfast/internal/app/overview"
+	"holdfast/internal/vault/health"
 	"holdfast/internal/vault/restore"
 	"holdfast/internal/webpage"
 	"holdfast/ledger"
@@ -234,8 +235,13 @@ func alarmed() *fake {
 	f.facts.Operators[3].Silent, f.facts.Sources[1].Overdue, f.facts.Sources[1].Last = true, true, noon.Add(-5*day)
 	f.facts.Requests = append([]overview.Request{
 		{ID: "ea8ef63200", By: "office", Reason: "old test backups", Kind: ledger.RequestRelease, State: ledger.StateRequested, Attention: true, Snapshots: 412, Asked: noon.Add(-time.Hour), Approvals: []string{"Chen"}},
-		{ID: "77aa01bc00", Kind: ledger.RequestRelease, State: ledger.StateCertified, Snapshots: 1, InTrash: true, Unnoticed: true, Approvals: []string{"Anna", "Chen"}, Asked: noon.Add(-10 * day), Cooled: noon.Add(-2 * day), UndoUntil: noon.Add(12 * day)},
+		{ID: "77aa01bc00", Kind: ledger.RequestRelease, State: ledger.StateCertified, Snapshots: 1, InTrash: true, Approvals: []string{"Anna", "Chen"}, Asked: noon.Add(-10 * day), Cooled: noon.Add(-2 * day), UndoUntil: noon.Add(12 * day)},
 	}, f.facts.Requests...)
+	f.facts.Relayed, f.facts.Relays = []string{"clinic"}, []string{"bakery"}
+	f.facts.Concerns = []overview.Concern{
+		{Kind: health.RequestOpen, Key: "ea8ef63200", Severity: "critical"}, {Kind: health.DeletionUnread, Key: "77aa01bc00", Severity: "critical"},
+		{Kind: health.SourceOverdue, Key: f.facts.Sources[1].Device, Severity: "warning"}, {Kind: health.WeakRelays, Severity: "note"},
+	}
 	f.facts.Trash = []overview.Snapshot{{ID: "c0ffee1200", Host: "till", Paths: []string{"/var/lib/till"}, Time: noon.Add(-99 * day), Until: noon.Add(12 * day)}}
 	return f
 }

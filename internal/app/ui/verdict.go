@@ -1,10 +1,8 @@
 package ui
 
 import (
-	"slices"
-
 	"holdfast/internal/app/overview"
-	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/status"
 )
@@ -24,13 +22,13 @@ type verdictView struct {
 	concern
 	Mark  mark
 	Cause string    // in English
-	Also  []concern // further alarms, and the state of the data if an alarm has taken its place
+	Also  []concern // further alarms, the state of the data if an alarm has taken its place, and the notes
 	More  int       // alarms that are not listed
 }
 
 // verdictOf puts the worst first. Only current facts without any alarm are called safe.
 func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
-	all := slices.Concat(alarmsOf(v, k.Facts), s.jobAlarms(v), troublesOf(k.Facts))
+	all, notes := s.concernsOf(v, k.Facts)
 	data := dataConcern(k.Facts)
 	var view verdictView
 	switch {
@@ -49,6 +47,7 @@ func (s *Server) verdictOf(v *vaultState, k knowledge) verdictView {
 	default:
 		view = verdictView{concern: data, Mark: mark{data.Tone, say("mark_safe")}}
 	}
+	all = append(all, notes...)
 	view.Also, view.More = all[:min(len(all), mostConcerns)], max(len(all)-mostConcerns, 0)
 	return view
 }
@@ -65,7 +64,10 @@ func unchecked(k knowledge) verdictView {
 }
 
 func dataConcern(f overview.Facts) concern {
-	c := concern{Tone: bad, Text: say("verdict_"+string(f.Verdict), "n", max(f.Withstands, 0)), Next: say("next_"+string(f.Next.Kind), "names", f.Next.Names, "code", f.Next.Code)}
+	c := concern{Tone: bad, Text: say("verdict_"+string(f.Verdict), "n", max(f.Withstands, 0)), Next: stepOf(f.Next)}
+	if health.Has(f.Concerns, health.DataLost) {
+		c.Text = say("verdict_gone")
+	}
 	switch f.Verdict {
 	case status.VerdictSafe:
 		if c.Tone = good; f.Withstands <= 0 {
@@ -79,68 +81,11 @@ func dataConcern(f overview.Facts) concern {
 	return c
 }
 
-// alarmsOf lists what holdfast status --exit-code reports besides the verdict, in its order.
-func alarmsOf(v *vaultState, f overview.Facts) (all []concern) {
-	for _, r := range f.Requests {
-		if r.Attention {
-			all = append(all, concern{bad, askedFor(r), howToVeto(f, r), v.url + "/deletions"})
-		}
+func stepOf(s status.Step) phrase {
+	if s.Kind == status.StepReplace && s.Irreplaceable {
+		return say("next_bring_back_or_move", "names", s.Names)
 	}
-	for _, part := range f.Unseen {
-		all = append(all, concern{watch, say("unseen_" + string(part)), say("next_unseen"), ""})
-	}
-	for _, src := range f.Sources {
-		switch {
-		case src.Empty:
-			all = append(all, concern{watch, say("source_was_empty", "source", sourceName(src)), say("next_source_empty"), ""})
-		case src.Overdue:
-			all = append(all, concern{watch, say("source_is_overdue", "source", sourceName(src), "time", src.Last), say("next_source"), v.url + "/jobs"})
-		}
-	}
-	if b := f.Buckets; b != nil && b.Alarm != "" {
-		all = append(all, bucketConcern(b))
-	}
-	for _, r := range f.Requests {
-		if r.Unnoticed {
-			all = append(all, concern{watch, say("in_trash", "n", r.Snapshots), say("next_unnoticed", "id", short(r.ID)), v.url + "/deletions"})
-		}
-	}
-	for _, d := range f.Drills {
-		if d.Result.Failed() || d.Overdue {
-			all = append(all, concern{watch, say("drill_alarm", "device", d.Device, "state", drillMark(d).Word), say("next_drill"), ""})
-		}
-	}
-	if len(f.Urgent) > 0 {
-		all = append(all, concern{watch, say("change_is_urgent", "names", f.Urgent), say("next_follow"), ""})
-	}
-	return all
-}
-
-// troublesOf lists what holdfast status warns of, although its exit code stays.
-func troublesOf(f overview.Facts) (all []concern) {
-	if f.Accusations > 0 {
-		all = append(all, concern{bad, say("signed_twice"), say("next_status"), ""})
-	}
-	if f.LostVotes > 0 {
-		all = append(all, concern{watch, say("lost_votes", "n", f.LostVotes), say("next_renew_votes"), ""})
-	}
-	if len(f.Ending) > 0 {
-		all = append(all, concern{watch, say("ending", "names", f.Ending), say("next_status"), ""})
-	}
-	return all
-}
-
-func bucketConcern(b *overview.Buckets) concern {
-	c := concern{Tone: watch, Text: say("buckets_" + string(b.Alarm)), Next: say("next_start_gateway")}
-	switch {
-	case b.Alarm == bucketview.Unusable:
-		c.Tone, c.Next = bad, say("next_undo")
-	case b.Alarm == bucketview.Unchecked:
-		c.Next = say("next_unseen")
-	case b.Running:
-		c.Next = say("next_status")
-	}
-	return c
+	return say("next_"+string(s.Kind), "names", s.Names, "code", s.Code)
 }
 
 func sourceName(src overview.Source) phrase {

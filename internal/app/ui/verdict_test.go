@@ -2,21 +2,17 @@ package ui
 
 import (
 	"fmt"
-	"go/ast"
-	"go/parser"
-	"go/token"
-	"maps"
-	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
 
 	"holdfast/internal/app/overview"
-	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/health"
+	"holdfast/internal/vault/health/healthtest"
 	"holdfast/ledger"
 	"holdfast/vault/jobs"
 	"holdfast/vault/replica"
-	"holdfast/vault/status"
 )
 
 const safeWords = "Your backups are safe"
@@ -67,29 +63,37 @@ func TestTheNetworkComesBack(t *testing.T) {
 	m.until("vault/shop/", safeWords)
 }
 
-func TestEveryAlarmTakesTheVerdictsPlace(t *testing.T) {
-	for want, change := range map[string]func(*overview.Facts){
-		"verdict_safe":      func(*overview.Facts) {},
-		"verdict_lost":      func(f *overview.Facts) { f.Verdict, f.Requests[1].Attention = status.VerdictLost, true },
-		"request_release":   func(f *overview.Facts) { f.Requests[1].Attention, f.Sources[0].Overdue = true, true },
-		"unseen_requests":   func(f *overview.Facts) { f.Unseen = []overview.Part{overview.PartRequests} },
-		"source_is_overdue": func(f *overview.Facts) { f.Sources[0].Overdue = true },
-		"source_was_empty":  func(f *overview.Facts) { f.Sources[0].Empty = true },
-		"in_trash":          func(f *overview.Facts) { f.Requests[1].Unnoticed = true },
-		"ending":            func(f *overview.Facts) { f.Ending = []string{"clinic"} },
-		"lost_votes":        func(f *overview.Facts) { f.LostVotes = 1 },
-		"signed_twice":      func(f *overview.Facts) { f.Accusations = 1 },
-		"change_is_urgent":  func(f *overview.Facts) { f.Urgent = []string{"clinic"} },
-		"unseen_drills":     func(f *overview.Facts) { f.Unseen = []overview.Part{overview.PartDrills} },
-		"buckets_old":       func(f *overview.Facts) { f.Buckets = &overview.Buckets{Alarm: bucketview.Old} },
-		"drill_alarm":       func(f *overview.Facts) { f.Drills[0].Result = ledger.DrillData },
-	} {
-		f := healthy()
-		change(&f.facts)
-		m := newMachine(t, []string{"shop"}, f)
-		if got := m.verdictOf(m.vault("shop"), knowledge{Facts: f.facts, Have: true, Current: true}); got.Text.Key != want || (got.Tone == good) != (want == "verdict_safe") {
-			t.Errorf("%s: %+v", want, got)
+// The page has each kind that the table of package health gives it, and is green only beside notes.
+func TestThePageHidesNoConcern(t *testing.T) {
+	m := newMachine(t, []string{"shop"}, healthy())
+	for _, flaw := range healthtest.Flaws() {
+		if slices.Contains(health.JobKinds(), flaw.Kind) { // the page reads jobs by itself; see the next test
+			continue
 		}
+		found, f := flaw.Facts(), healthy().facts
+		f.Verdict, f.Concerns = found.Verdict(), found.Concerns()
+		if found.Unchecked != nil {
+			f.Unseen = []health.Part{health.PartDrills}
+		}
+		shown := health.Page.Select(f.Concerns)
+		got := m.verdictOf(m.vault("shop"), knowledge{Facts: f, Have: true, Current: true})
+		calm := !slices.ContainsFunc(shown, overview.Concern.NeedsPerson)
+		if (got.Mark.Word.Key == "mark_safe") != calm || calm && len(got.Also) != len(shown) {
+			t.Errorf("%s: %+v", flaw.Kind, got)
+		}
+	}
+}
+
+func TestConcernsAreWordedInTheReadersLanguage(t *testing.T) {
+	f := alarmed()
+	m := newMachine(t, []string{"shop"}, f)
+	got := m.verdictOf(m.vault("shop"), knowledge{Facts: f.facts, Have: true, Current: true})
+	keys := []string{got.Text.Key}
+	for _, c := range got.Also {
+		keys = append(keys, c.Text.Key)
+	}
+	if want := "request_release in_trash source_is_overdue verdict_reduced weak_relays"; strings.Join(keys, " ") != want {
+		t.Errorf("%v, not %s", keys, want)
 	}
 }
 
@@ -102,45 +106,6 @@ func TestAMissedJobTakesTheVerdictsPlace(t *testing.T) {
 	}
 	if got := m.verdictOf(m.vault("shop"), knowledge{Facts: f.facts, Have: true, Current: true}); got.Text.Key != "job_alarm_missed" || got.Tone == good {
 		t.Errorf("%+v", got)
-	}
-}
-
-// The page must not be green while status --exit-code fails. So each place where status gives exit.Attention
-// needs an alarm here, which one of the two tests above raises.
-func TestThePageHasEveryAlarmOfStatus(t *testing.T) {
-	want := map[string]int{}
-	for function, alarms := range map[string][]string{
-		"attention":          {"request_release", "unseen_requests", "verdict_lost", "source_is_overdue"},
-		"bucketAttention":    {"buckets_old"},
-		"trashAttention":     {"in_trash"},
-		"DrillAttention":     {"drill_alarm", "unseen_drills"},
-		"JobAttention":       {"job_alarm_missed"},
-		"departureAttention": {"ending"},
-		"dueAttention":       {"change_is_urgent"},
-	} {
-		want[function] = len(alarms)
-	}
-	got := map[string]int{}
-	files, _ := filepath.Glob("../../../cmd/holdfast/internal/statuscmd/status*.go") // none fails below
-	for _, name := range files {
-		if strings.HasSuffix(name, "_test.go") {
-			continue
-		}
-		file, err := parser.ParseFile(token.NewFileSet(), name, nil, 0)
-		if err != nil {
-			t.Fatal(err)
-		}
-		var function string
-		for node := range ast.Preorder(file) {
-			if f, ok := node.(*ast.FuncDecl); ok {
-				function = f.Name.Name
-			} else if s, ok := node.(*ast.SelectorExpr); ok && fmt.Sprintf("%v.%v", s.X, s.Sel) == "exit.Attention" {
-				got[function]++
-			}
-		}
-	}
-	if !maps.Equal(got, want) {
-		t.Errorf("status has the alarms %v, and the page has %v", got, want)
 	}
 }
 

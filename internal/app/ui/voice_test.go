@@ -41,7 +41,7 @@ func TestEveryKeyExists(t *testing.T) {
 	}
 	for _, c := range [][3]string{
 		{"verdict_", "vault/status", "Verdict"}, {"next_", "vault/status", "StepKind"}, {"state_", "ledger", "CaseState"}, {"request_", "ledger", "RequestKind"},
-		{"rights_", "ledger", "Rights"}, {"job_", "vault/jobs", "Result"}, {"unseen_", "internal/app/overview", "Part"},
+		{"rights_", "ledger", "Rights"}, {"job_", "vault/jobs", "Result"}, {"unseen_", "internal/vault/health", "Part"},
 		{"buckets_", "internal/vault/bucketview", "Alarm"}, {"rule_", "vault/visit", "Rule"}, {"invited_", "internal/vault/invite", "State"}, {"reach_", "internal/network/overview", "Reach"}, {"step_", "internal/app/ui", "setupStep"},
 	} {
 		for _, value := range constantsOf(t, c[1], c[2]) {

@@ -182,3 +182,28 @@ func successor(chain ledger.Chain) ledger.Charter {
 func hasRoom(chain ledger.Chain, ch ledger.Charter, without int) bool {
 	return len(ch.Members) > 0 && (ch.Operators()-without)*chain.Share(ch.Coded()) >= ch.Coded().N
 }
+
+// Text says what has happened to an operator.
+func (i Item) Text() string {
+	switch i.Kind {
+	case Leaves:
+		return i.String() + " is leaving"
+	case Removed:
+		return i.String() + " was removed from the network"
+	case Gone:
+		return i.String() + " is gone"
+	case NewNode:
+		return i.String() + " has a new node"
+	case Renew:
+		return i.String() + " cannot vote"
+	}
+	return i.String() + ", " + i.Inviter() + ", has joined"
+}
+
+// Inviter says how a newcomer came into the network.
+func (i Item) Inviter() string {
+	if i.InvitedBy.Key.IsZero() {
+		return "the network's founder"
+	}
+	return "invited by " + i.InvitedBy.String()
+}

@@ -35,9 +35,17 @@ func Asker(k requests.Case, ch ledger.Charter) string {
 // WhoMayVeto says what can still be done against a request, and how a missing approval is given.
 func WhoMayVeto(k requests.Case, ch ledger.Charter) string {
 	if len(ch.Guardians) > 0 {
-		return "any guardian can veto until it is carried out: holdfast guardian veto " + k.ID()[:8] + howToApprove(k, ch)
+		return Veto(k, ch) + howToApprove(k, ch)
 	}
-	if k.OnlyOwnerVetoes(ch) {
+	return Veto(k, ch)
+}
+
+// Veto says who can stop a request, and with which command.
+func Veto(k requests.Case, ch ledger.Charter) string {
+	switch {
+	case len(ch.Guardians) > 0:
+		return "any guardian can veto until it is carried out: holdfast guardian veto " + k.ID()[:8]
+	case k.OnlyOwnerVetoes(ch):
 		return "the owner can veto until it is carried out: holdfast release veto " + k.ID()[:8] + " --phrase-file FILE"
 	}
 	return "the owner and every device with full rights can veto until it is carried out: holdfast release veto " + k.ID()[:8]

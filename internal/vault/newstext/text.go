@@ -76,13 +76,22 @@ func named(what, name string) string {
 	return what + " " + name
 }
 
-// NextStep is the command that stops or undoes what is still open.
+// NextStep is Stop for an event that is still open, with the way to give a missing approval.
 func NextStep(n news.News) string {
 	switch {
 	case !n.Open:
 		return ""
 	case !n.NeedsUndo():
 		return WhoMayVeto(*n.Case, n.Charter)
+	}
+	return Stop(n)
+}
+
+// Stop is the command that vetoes or undoes an open event.
+func Stop(n news.News) string {
+	switch {
+	case !n.NeedsUndo():
+		return Veto(*n.Case, n.Charter)
 	case len(n.Charter.Guardians) > 0:
 		return "any guardian can undo it: holdfast guardian undo " + n.Case.ID()[:8]
 	}

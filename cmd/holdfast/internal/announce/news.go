@@ -11,8 +11,6 @@ import (
 	"holdfast/internal/vault/newstext"
 	"holdfast/vault"
 	"holdfast/vault/news"
-	"holdfast/vault/poll"
-	"holdfast/vault/requests"
 )
 
 func NewsTime(n news.News) string {
@@ -33,11 +31,25 @@ func TellNews(ctx context.Context, a *cli.App, s *vault.Session) []news.News {
 		a.Warn("cannot check for deletion requests: %v", err)
 		return nil
 	}
-	told, unsure := TellNewsOf(ctx, a, s, cases, heard)
+	told, err := s.News.News(ctx, cases)
+	if err != nil {
+		a.Warn("%v", err)
+	}
+	told = WithVisitorsNews(ctx, a, s, told)
+	TellUnread(a, told)
+	unsure := errors.Is(err, news.ErrDeadlines) || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil
 	if unsure && !AnyOpen(told) {
 		return nil
 	}
-	return told
+	return append([]news.News{}, told...)
+}
+
+// TellUnread shows news that are not acknowledged, and how to acknowledge them.
+func TellUnread(a *cli.App, unread []news.News) {
+	showNews(a, unread)
+	if len(unread) > 0 {
+		a.Say("next: holdfast news --seen, after you have read the news")
+	}
 }
 
 func AnyOpen(list []news.News) bool {
@@ -58,27 +70,3 @@ func showNews(a *cli.App, list []news.News) {
 		a.Tell("news: " + a.Hints.Complete(ForErr(a, newstext.NewsText(n))))
 	}
 }
-
-// TellNewsOf also reports whether a request or a deletion may have been missed. Heard is who has listed the cases.
-func TellNewsOf(ctx context.Context, a *cli.App, s *vault.Session, cases []requests.Case, heard poll.Standing) (told []news.News, unsure bool) {
-	told, unsure = Unread(ctx, a, s, cases, heard)
-	showNews(a, told)
-	if len(told) > 0 {
-		a.Say("next: holdfast news --seen, after you have read the news")
-	}
-	return told, unsure
-}
-
-// Unread returns what TellNewsOf does, and leaves it to the caller to show.
-func Unread(ctx context.Context, a *cli.App, s *vault.Session, cases []requests.Case, heard poll.Standing) (list []news.News, unsure bool) {
-	list, err := s.News.News(ctx, cases)
-	if err != nil {
-		a.Warn("%v", err)
-	}
-	list = WithVisitorsNews(ctx, a, s, list)
-	unsure = errors.Is(err, news.ErrDeadlines) || heard.Enough() != nil || s.Releases.Explained(s.Council().Now()) != nil
-	return append([]news.News{}, list...), unsure
-}
-
-// Look returns the news of a vault.
-type Look func(ctx context.Context) ([]news.News, error)

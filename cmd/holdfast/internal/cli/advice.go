@@ -6,6 +6,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/replica"
@@ -50,7 +51,7 @@ func HintForDevice(s *vault.Session, err error) string {
 	case unread != nil || g.ValidAt(s.Options.Now()) == nil:
 		return ""
 	case enrolled:
-		return HintRenewDevice(s.History.DeviceRef(s.Device()))
+		return health.HintRenewDevice(s.History.DeviceRef(s.Device()))
 	}
 	return "recover the vault again: holdfast recover --name " + s.Name() + " --phrase-file KIT"
 }

@@ -2,8 +2,8 @@ package cli
 
 import (
 	"fmt"
-	"strings"
 
+	"holdfast/internal/vault/health"
 	"holdfast/vault/status"
 )
 
@@ -31,16 +31,10 @@ func (a *App) PrintEvidence(all []status.Accusation) {
 			})
 			continue
 		}
-		a.Printf("%s\n", Accusation(e))
+		label := "note"
+		if len(e.Members) > 0 {
+			label = "ATTENTION"
+		}
+		a.Printf("%s: %s\n", label, health.Accusation(e))
 	}
-}
-
-// Accusation says who has signed twice. It begins with its own label.
-func Accusation(e status.Accusation) string {
-	if len(e.Members) > 0 {
-		return fmt.Sprintf("ATTENTION: %s have voted for two entries at height %d of device %s: they are dishonest, or were restored from an older disk image",
-			strings.Join(e.Members, ", "), e.Place.Height, e.Device)
-	}
-	return fmt.Sprintf("note: device %s has signed two entries for height %d: an interrupted run lost its draft, or its key is in use elsewhere",
-		e.Device, e.Place.Height)
 }

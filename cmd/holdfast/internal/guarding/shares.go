@@ -6,6 +6,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/requests"
 	"holdfast/vault/status"
@@ -18,7 +19,7 @@ func PrintShares(a *cli.App, ch ledger.Charter, st status.Status) {
 		return
 	}
 	if st.GuardiansErr != nil {
-		a.Printf("shares: the guardians' confirmations could not be fetched: %s\n", cli.Reason(st.GuardiansErr))
+		a.Printf("shares: the guardians' confirmations could not be fetched: %s\n", health.Reason(st.GuardiansErr))
 		return
 	}
 	a.Printf("%s\n", SharesLine(ch, st.Guardians))

@@ -28,7 +28,7 @@ func DoctorCommand(a *cli.App) *cobra.Command {
 		Long: "Checks the keys, cache, members, clock, grant and quota of every vault on this machine, or of the one\n" +
 			"named by --vault. Then looks for recovery kits left on the disk, and checks FUSE and the jobs. Each\n" +
 			"problem comes with the next step. Exits with 1 if a check is bad; warnings leave the exit code at 0.\n" +
-			"holdfast status says whether the stored data is safe.",
+			"It also lists what holdfast status would call for attention; lost or damaged data is bad.",
 		Example: "  holdfast doctor\n  holdfast doctor --vault shop --json",
 		RunE: func(c *cobra.Command, _ []string) error {
 			h, err := cli.Home()
@@ -108,7 +108,7 @@ func (e *examination) end() error {
 	case node.Dubious:
 		e.a.Say("this machine can work; see the warnings above")
 	default:
-		e.a.Say("no problem found; next: holdfast status, for the stored data")
+		e.a.Say("no problem found")
 	}
 	return nil
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/health"
 	"holdfast/node"
 	"holdfast/vault/jobs"
 )
@@ -58,10 +58,10 @@ func (e *examination) configuration(c *cobra.Command, f jobFiles) {
 func (e *examination) runs(s jobs.State) {
 	switch _, err := LoadJobs(s.File, []string{s.Name}); {
 	case s.Alarm() != "":
-		e.note(node.Bad, "schedule", statustext.JobNext(s), "%s", statustext.JobText(s))
+		e.note(node.Bad, "schedule", health.JobNext(s), "%s", health.JobText(s))
 	case err != nil && !s.Schedule.IsZero():
 		e.failed("schedule", err)
 	default:
-		e.good("schedule", "%s", statustext.JobText(s))
+		e.good("schedule", "%s", health.JobText(s))
 	}
 }

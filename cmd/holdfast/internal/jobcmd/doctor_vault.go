@@ -11,9 +11,10 @@ import (
 	"holdfast/cmd/holdfast/internal/access"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/vault"
@@ -84,11 +85,13 @@ func (e *examination) network(ctx context.Context) (err error) {
 	}
 	g.Name = s.History.DeviceRef(s.Device())
 	e.grant(g, s.Options.Now())
+	f := health.Gather(ctx, s, st)
 	if g.Rights.CanAppend() {
 		e.quota(ctx, s)
-		e.nextBackup(ctx, s, st)
+		e.nextBackup(s, f)
 	}
-	e.ends(ctx, s)
+	e.ends(f, s.Device())
+	e.concerns(f, g.Rights.CanAppend())
 	return nil
 }
 
@@ -125,17 +128,17 @@ func (e *examination) grant(g ledger.Grant, now time.Time) {
 		text += " until " + typed.FormatTime(ledger.Time(g.Expires))
 	}
 	if g.Expires != 0 && ledger.NoticeDue(ledger.Time(g.Expires), now) {
-		e.note(node.Dubious, "grant", cli.HintRenewDevice(g.Name), "%s", text)
+		e.note(node.Dubious, "grant", health.HintRenewDevice(g.Name), "%s", text)
 		return
 	}
 	e.good("grant", "%s", text)
 }
 
 // ends notes what else runs out. Whether backups still work is another check.
-func (e *examination) ends(ctx context.Context, s *vault.Session) {
-	others := slices.DeleteFunc(s.Ends(ctx), func(end holders.End) bool { return end.Key == s.Device() })
-	for _, n := range cli.NoticesOf(others) {
-		e.note(node.Dubious, string(n[0].Kind), n.Next(s.Charter()), "%s", n.Text())
+func (e *examination) ends(f health.Facts, own ident.PublicKey) {
+	others := slices.DeleteFunc(slices.Clone(f.Ends), func(end holders.End) bool { return end.Key == own })
+	for _, n := range health.NoticesOf(others) {
+		e.note(node.Dubious, string(n[0].Kind), n.Next(f.Charter), "%s", n.Text())
 	}
 }
 
@@ -165,19 +168,38 @@ func (e *examination) use(u devices.DeviceUse) {
 	}
 }
 
-func (e *examination) nextBackup(ctx context.Context, s *vault.Session, standing poll.Standing) {
-	switch st := s.NextBackup(ctx); {
+func (e *examination) nextBackup(s *vault.Session, f health.Facts) {
+	switch st, standing := f.Status, f.Standing; {
 	case s.Profile.CheckKeys() != nil:
 		e.failed("backup", s.Profile.CheckKeys())
+	case f.Unchecked[health.PartData] != nil:
+		e.failed("backup", f.Unchecked[health.PartData])
 	case !st.AcceptsBackups():
-		hint := statustext.NextForBackups(st, standing)
+		hint := health.StepText(st.NextForBackups(standing))
 		if ways, stuck := e.a.WaysOnFor(s); stuck {
 			hint += "; " + ways.Summary()
 		}
-		e.note(node.Bad, "backup", hint, "%s", statustext.RefusesBackups(st))
+		e.note(node.Bad, "backup", hint, "%s", health.RefusesBackups(st))
 	case len(st.Voters.Lost) > 0:
-		e.note(node.Dubious, "backup", "holdfast vault change --renew --phrase-file KIT", "%s; %s", st.Voters.Names(), statustext.UntilStuck(st.Voters))
+		e.note(node.Dubious, "backup", health.StepText(st.NextForVotes(standing)), "%s; %s", st.Voters.Names(), health.UntilStuck(st.Voters))
 	default:
 		e.good("backup", "enough members vote, and enough nodes have room")
+	}
+}
+
+// concerns notes what needs a person, unless another check has it. Only a loss of data is bad: the rest does not stop backups.
+func (e *examination) concerns(f health.Facts, backsUp bool) {
+	others := append(health.JobKinds(), health.RunsOut, health.OperatorLeaving)
+	if backsUp {
+		others = append(others, health.NoBackups, health.VotesLost)
+	}
+	for _, c := range health.Doctor.Select(f.Concerns()) {
+		switch {
+		case slices.Contains(others, c.Kind), c.Kind == health.OperatorAway && slices.Contains(f.Standing.Silent, c.Key):
+		case c.Kind == health.DataLost, c.Kind == health.DataDamaged && c.Wait == 0:
+			e.note(node.Bad, "status", c.Next, "%s", c.Subject)
+		default:
+			e.note(node.Dubious, "status", c.Next, "%s", c.Subject)
+		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/health"
 	"holdfast/vault/jobs"
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
@@ -183,7 +184,7 @@ func recordRun(ctx context.Context, a *cli.App, book jobs.Book, s jobs.State, r 
 	if a.JSON {
 		a.Emit(runMessage{statustext.JobMessageOf(s), code})
 	} else if failed == nil {
-		a.Say("%s", statustext.JobText(s))
+		a.Say("%s", health.JobText(s))
 	}
 	return failed
 }

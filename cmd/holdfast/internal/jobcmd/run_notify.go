@@ -21,6 +21,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
+	"holdfast/internal/vault/health"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
 )
@@ -40,11 +41,13 @@ func (jobEventMessage) MessageType() string { return "news" }
 
 // jobEvent is a job's alarm, or without one its recovery.
 func jobEvent(s jobs.State) notify.Message {
-	n := statustext.JobNews(s)
-	m := jobEventMessage{n.ID, string(n.Kind), n.Who, true, cli.Time(time.Now()), statustext.JobMessageOf(s), notifying.OriginOf(s.Vault)}
-	if m.Message = n.Text; s.Alarm() == "" {
+	host := cli.Hostname()
+	m := jobEventMessage{s.Alarm(), "job_" + string(s.Result()), host, true, cli.Time(time.Now()), statustext.JobMessageOf(s), notifying.OriginOf(s.Vault)}
+	if alarms := health.OfJobs([]jobs.State{s}); len(alarms) > 0 {
+		m.Message = host + ": " + alarms[0].String()
+	} else {
 		m.ID, m.Kind, m.Open = fmt.Sprintf("job_recovered/%s/%d", s.Name, s.Ended.UnixMilli()), "job_recovered", false
-		m.Message = n.Who + ": RECOVERED: " + statustext.JobText(s)
+		m.Message = host + ": RECOVERED: " + health.JobText(s)
 	}
 	return m.Wrap(m.Kind, m.Open, m.Message, m)
 }

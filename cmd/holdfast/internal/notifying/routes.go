@@ -84,8 +84,7 @@ func (o Origin) Wrap(kind string, open bool, text string, line cli.Message) noti
 	return m
 }
 
-// EventMessage is sent on a route by watch, run and the commands that test routes, for the kinds blind,
-// blind_recovered, test and job_test.
+// EventMessage is sent on a route by watch, run and the commands that test routes, for the kinds test and job_test.
 type EventMessage struct {
 	ID      string   `json:"id"`
 	Kind    string   `json:"kind"`

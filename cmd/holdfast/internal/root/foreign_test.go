@@ -25,6 +25,7 @@ import (
 	"holdfast/cmd/holdfast/internal/watchcmd"
 	"holdfast/erasure"
 	"holdfast/internal/ident"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/node"
 	"holdfast/node/drain"
@@ -32,6 +33,7 @@ import (
 	"holdfast/p2p/ledgerrpc"
 	"holdfast/p2p/rpc"
 	"holdfast/p2p/shardrpc"
+	"holdfast/vault/drillbook"
 )
 
 // foreign are the structures in which text of other machines arrives, and what is read of
@@ -110,7 +112,7 @@ func screens() map[string]any {
 		"bad shards":       statuscmd.PrintBad,
 		"evidence":         (*cli.App).PrintEvidence,
 		"drill":            watchcmd.PrintDrill,
-		"drills":           statuscmd.PrintDrillAlarms,
+		"drills":           func(a *cli.App, e drillbook.Entry) { a.PrintSentence(health.OfDrill(e, time.Time{}).String()) },
 		"what if":          statuscmd.PrintLoss,
 		"devices":          vaultcmd.PrintDevice,
 		"snapshots":        snaps.PrintSnapshot,

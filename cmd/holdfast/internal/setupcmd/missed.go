@@ -3,10 +3,10 @@ package setupcmd
 import (
 	"slices"
 
-	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/app/setup"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/health"
 	"holdfast/vault/holders"
 )
 
@@ -27,5 +27,5 @@ func (s *session) noteMissed(wanted []setup.Operator) {
 	if err := follow.SaveMissed(s.home.Dir, s.written.Vault, keys); err != nil {
 		s.Warn("%v", err)
 	}
-	s.todo("add_operators", "The vault was made without "+namesOf(missed)+", which could not take data. When that has changed, run:", cli.HintFollow)
+	s.todo("add_operators", "The vault was made without "+namesOf(missed)+", which could not take data. When that has changed, run:", health.HintFollow)
 }

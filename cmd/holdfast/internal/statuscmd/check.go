@@ -19,6 +19,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
@@ -119,7 +120,8 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 	case h.BucketErr != nil:
 		return explainBuckets(h.BucketErr)
 	case findings.Missing > 0 && now.Whole() && h.Present == h.Shards && now.Buckets.Alarm() != "":
-		return bucketAttention(now.Buckets)
+		c, _ := health.OfBuckets(now.Buckets)
+		return statustext.Attention(c)
 	case findings.Missing > 0:
 		return exit.WithHint(errBadShards, exit.Below, "repair or replace the nodes named above; holdfast status shows the progress")
 	}
@@ -168,7 +170,7 @@ func incomplete(f status.Findings) error {
 	switch {
 	case errors.Is(f.Doubt, bucketview.ErrBlind):
 		return exit.WithHint(f.Doubt, exit.NoRight, "run the same command on a device that may read")
-	case doubtsBuckets(f):
+	case health.DoubtsBuckets(f):
 		return exit.WithHint(f.Doubt, exit.Network, "try again when more operators answer; holdfast status gives the reason")
 	case f.Doubt != nil:
 		return exit.WithHint(fmt.Errorf("only the known snapshots were checked: %w", f.Doubt), exit.Network, "try again when more members answer; holdfast status names the silent ones")
@@ -211,7 +213,9 @@ func PrintCheck(a *cli.App, h vault.Health, now status.Status, ch ledger.Charter
 	if h.BucketErr != nil {
 		a.Printf("buckets: %s\n", prose.Cut(prose.OneLine(h.BucketErr.Error()), 200))
 	}
-	printBucketAlarm(a, now.Buckets)
+	if c, ok := health.OfBuckets(now.Buckets); ok {
+		a.PrintHint("ATTENTION: %s", c)
+	}
 	for _, snap := range h.Closed {
 		a.Printf("%s\n", snaps.ClosedLine(snap))
 	}
@@ -241,7 +245,7 @@ func PrintBad(a *cli.App, bad []vault.BadShard) {
 			emit(badShardMessageOf(b))
 			continue
 		}
-		p := place{b.Name, cli.Reason(b.Err)}
+		p := place{b.Name, health.Reason(b.Err)}
 		if count[p]++; count[p] == 1 {
 			order = append(order, p)
 		}

@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
@@ -58,7 +59,7 @@ func PrintAudit(a *cli.App, st status.Status, ch ledger.Charter, standing poll.S
 	a.PrintSentence(Headline(findings, st, ch, standing))
 	for _, h := range st.Holders {
 		what := fmt.Sprintf("lists all of %s", prose.Plural(int(h.Shards), "shard"))
-		if line := trouble(h); line != "" {
+		if line := health.Trouble(h); line != "" {
 			what = line
 		}
 		a.Printf("operator %s, node %s: %s; %d of %s proved\n", h.Name, h.Node.Short(), what, h.Proved, prose.Plural(h.Asked, "sample"))

@@ -7,6 +7,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/health"
 	"holdfast/vault"
 	"holdfast/vault/status"
 )
@@ -103,6 +104,6 @@ type shardError struct {
 func badShardMessageOf(b vault.BadShard) badShardMessage {
 	text := prose.OneLine(b.Err.Error())
 	return badShardMessage{
-		Message: text, Error: shardError{text}, Segment: b.Segment.String(), Shard: b.Index, Node: b.Node.String(), Operator: b.Name, Reason: cli.Reason(b.Err),
+		Message: text, Error: shardError{text}, Segment: b.Segment.String(), Shard: b.Index, Node: b.Node.String(), Operator: b.Name, Reason: health.Reason(b.Err),
 	}
 }

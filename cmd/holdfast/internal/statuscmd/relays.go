@@ -2,10 +2,10 @@ package statuscmd
 
 import (
 	"fmt"
-	"slices"
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/health"
 	"holdfast/vault/status"
 )
 
@@ -45,13 +45,8 @@ func printRelayCost(a *cli.App, st status.Status) {
 	}
 }
 
-// needsRelay is false while each node has two relays and one to spare, since no node would reserve at a further one.
-func needsRelay(all []status.Relayed) bool {
-	return slices.ContainsFunc(all, func(r status.Relayed) bool { return len(r.Through) < 2 || len(r.Spare) == 0 })
-}
-
 func relayAdvice(all []status.Relayed) string {
-	if needsRelay(all) {
+	if health.NeedsRelay(all) {
 		return hintAnotherRelay
 	}
 	return "a relayed node then moves to another relay by itself; to raise the margin, have the relayed operators open a port"

@@ -4,8 +4,6 @@ import (
 	"fmt"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/bucketview"
 )
@@ -30,20 +28,6 @@ func bucketSummary(b *bucketview.State) string {
 		text += ", which is not running"
 	}
 	return text + prose.Mark(b.Uncommitted > 0, "; "+prose.FormatSize(b.Uncommitted)+" written since")
-}
-
-func printBucketAlarm(a *cli.App, b *bucketview.State) {
-	if text, next := statustext.BucketAlarm(b); text != "" {
-		a.PrintHint("ATTENTION: %s; next: %s", text, next)
-	}
-}
-
-// bucketAttention is what --exit-code makes of the buckets.
-func bucketAttention(b *bucketview.State) error {
-	if text, next := statustext.BucketAlarm(b); text != "" {
-		return exit.WithHint(fmt.Errorf("%w: %s", statustext.ErrAttention, text), exit.Attention, next)
-	}
-	return nil
 }
 
 type bucketState struct {

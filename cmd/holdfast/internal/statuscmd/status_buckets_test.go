@@ -9,6 +9,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault"
@@ -19,12 +20,12 @@ import (
 
 // wholeBut has every shard, every member and some buckets.
 func wholeBut(b bucketview.State) statusView {
-	return statusView{
-		name: "shop", standing: poll.Standing{Freshness: ledger.FreshProven, Answers: 4, Members: 4},
-		status: status.Status{
+	return viewOf(health.Facts{
+		Name: "shop", Standing: poll.Standing{Freshness: ledger.FreshProven, Answers: 4, Members: 4},
+		Status: status.Status{
 			Report: custody.Report{Segments: 1, Shards: 4, Live: 4}, Voters: replica.Voters{Members: 4, Quorum: 3, Able: 4}, Buckets: &b,
 		},
-	}
+	})
 }
 
 func TestBucketsThatWereNotJudgedAreNotSafe(t *testing.T) {
@@ -39,17 +40,17 @@ func TestBucketsThatWereNotJudgedAreNotSafe(t *testing.T) {
 		"the commit is damaged":     {bucketview.State{Err: tablestore.ErrUnusable}, status.VerdictWrong, exit.Network},
 	} {
 		v := wholeBut(c.buckets)
-		f, loss := v.status.Findings(v.standing), status.Loss{After: v.status, Snapshots: 1}
+		f, loss := v.Status.Findings(v.Standing), status.Loss{After: v.Status, Snapshots: 1}
 		if f.Verdict() != c.want || loss.Survives() || v.end(true) == nil || incomplete(f) == nil || exit.Explain(incomplete(f)).Exit != c.code {
 			t.Errorf("%s: verdict %s, survives %v, ends with %v and %v", name, f.Verdict(), loss.Survives(), v.end(true), incomplete(f))
 		}
-		for _, text := range []string{Headline(f, v.status, v.charter, v.standing), safety(f, v.status, v.charter, v.standing), v.verdict().text, afterwards(loss, v.standing)} {
+		for _, text := range []string{Headline(f, v.Status, v.Charter, v.Standing), safety(f, v.Status, v.Charter, v.Standing), v.Headline().Subject, afterwards(loss, v.Standing)} {
 			if !strings.HasPrefix(text, "not ") || strings.Contains(text, "every byte") || strings.Contains(text, "members answer") {
 				t.Errorf("%s: %s", name, text)
 			}
 		}
 		a, out, _ := clitest.New()
-		if PrintLoss(a, nil, v.standing, loss); strings.Contains(out.String(), "every byte") {
+		if PrintLoss(a, nil, v.Standing, loss); strings.Contains(out.String(), "every byte") {
 			t.Errorf("%s: whatif prints %s", name, out)
 		}
 	}
@@ -58,7 +59,7 @@ func TestBucketsThatWereNotJudgedAreNotSafe(t *testing.T) {
 func TestACheckThatCannotReadTheBucketsIsNotSafe(t *testing.T) {
 	v := wholeBut(bucketview.State{Report: tablestore.Report{Restartable: true}})
 	for err, want := range map[error]status.Verdict{nil: status.VerdictSafe, bucketview.ErrStale: status.VerdictUnknown} {
-		if got := (vault.Health{BucketErr: err}).Findings(v.status, v.standing).Verdict(); got != want {
+		if got := (vault.Health{BucketErr: err}).Findings(v.Status, v.Standing).Verdict(); got != want {
 			t.Errorf("after the error %v the verdict is %s", err, got)
 		}
 	}

@@ -7,6 +7,7 @@ import (
 	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/datakind"
 	"holdfast/ledger"
@@ -21,15 +22,16 @@ type statusMessage struct {
 	Name  string `json:"name"`
 	Vault string `json:"vault"`
 	proofFields
-	Answers        int             `json:"answers"` // members that have answered
-	Members        int             `json:"members"`
-	Silent         []string        `json:"silent"`               // members that have not
-	Unproved       []string        `json:"unproved"`             // members that claim entries which they do not provide
-	ClockOffset    float64         `json:"clock_offset_seconds"` // between this machine and the members
-	Devices        int             `json:"devices"`
-	Guardians      int             `json:"guardians"`
-	Threshold      int64           `json:"threshold"`
-	GuardiansHeard []guardianHeard `json:"guardians_heard"`
+	Concerns       []concern.Concern `json:"concerns"` // all that needs a person, the most severe first, and the notes
+	Answers        int               `json:"answers"`  // members that have answered
+	Members        int               `json:"members"`
+	Silent         []string          `json:"silent"`               // members that have not
+	Unproved       []string          `json:"unproved"`             // members that claim entries which they do not provide
+	ClockOffset    float64           `json:"clock_offset_seconds"` // between this machine and the members
+	Devices        int               `json:"devices"`
+	Guardians      int               `json:"guardians"`
+	Threshold      int64             `json:"threshold"`
+	GuardiansHeard []guardianHeard   `json:"guardians_heard"`
 	*guarding.Shares
 	guarding.Told
 	Requests   []deleting.CaseMessage  `json:"requests"` // that are open
@@ -46,20 +48,28 @@ type statusMessage struct {
 
 func (statusMessage) MessageType() string { return "vault_status" }
 
-func statusMessageOf(s *vault.Session, v statusView, ways []cli.Way) statusMessage {
-	ch, st, standing := s.Charter(), v.status, v.standing
+func statusMessageOf(a *cli.App, s *vault.Session, v statusView, ways []cli.Way) statusMessage {
+	ch, st, standing := s.Charter(), v.Status, v.Standing
 	return statusMessage{
 		Name: s.Name(), Vault: s.Vault().String(), proofFields: proofFieldsOf(st, standing),
 		Answers: standing.Answers, Members: standing.Members, Silent: standing.Silent, Unproved: standing.Unproved, ClockOffset: standing.Clock.Seconds(),
 		Devices: len(s.History.Devices()), Guardians: len(ch.Guardians), Threshold: ch.Threshold, Shares: guarding.SharesOf(ch, st),
 		Told:           guarding.ToldOf(st.Told),
-		GuardiansHeard: listOf(ch.Guardians, func(g ledger.Guardian) guardianHeard { return guardianHeard{g.Name, cli.TimeIfSet(heard(g, v.cases))} }),
-		Requests:       listOf(openCases(v.cases), func(k requests.Case) deleting.CaseMessage { return deleting.CaseMessageOf(k, ch) }),
-		Sources:        listOf(v.sources, func(src catalog.Source) sourceState { return sourceStateOf(src, st.Asked) }),
-		Drills:         listOf(v.drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.drills.Now) }),
-		DrillAlarm:     len(v.drills.Alarms()) > 0, Jobs: listOf(v.jobs, statustext.JobMessageOf), Ends: cli.EndsOf(v.ends, ch), WaysOn: ways, Network: v.due,
-		Buckets: bucketStateOf(st.Buckets), Kinds: st.Kinds(),
+		GuardiansHeard: listOf(ch.Guardians, func(g ledger.Guardian) guardianHeard { return guardianHeard{g.Name, cli.TimeIfSet(heard(g, v.Cases))} }),
+		Requests:       listOf(v.OpenCases(), func(k requests.Case) deleting.CaseMessage { return deleting.CaseMessageOf(k, ch) }),
+		Sources:        listOf(v.Sources, func(src catalog.Source) sourceState { return sourceStateOf(src, st.Asked) }),
+		Drills:         listOf(v.Drills.Entries, func(e drillbook.Entry) drillState { return drillStateOf(e, v.Drills.Now) }),
+		DrillAlarm:     len(v.Drills.Alarms()) > 0, Jobs: listOf(v.Jobs, statustext.JobMessageOf), Ends: cli.EndsOf(v.Ends, ch), WaysOn: ways, Network: networkDueOf(v.Facts),
+		Buckets: bucketStateOf(st.Buckets), Kinds: st.Kinds(), Concerns: v.concernsFor(a),
 	}
+}
+
+// concernsFor returns the concerns with the flags that their commands need here; never nil.
+func (v statusView) concernsFor(a *cli.App) []concern.Concern {
+	return listOf(v.concerns, func(c concern.Concern) concern.Concern {
+		c.Next = a.Hints.Complete(c.Next)
+		return c
+	})
 }
 
 type guardianHeard struct {

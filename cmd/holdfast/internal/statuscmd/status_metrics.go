@@ -6,9 +6,10 @@ import (
 	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/textfile"
+	"holdfast/internal/concern"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/drillbook"
-	"holdfast/vault/news"
 )
 
 const (
@@ -16,11 +17,12 @@ const (
 	completeGauge = "holdfast_status_news_complete"
 )
 
-// writeStatusMetrics writes what a status has found. Name is what this machine calls the vault. Told is
-// nil if the news could not be seen; blind says that there may be more.
-func writeStatusMetrics(path, name string, v statusView, told []news.News, blind bool) error {
-	f, st, labels := textfile.File{}, v.status, textfile.Label("vault", name)
-	f.Set(safeGauge, "1 if holdfast status reports the vault as safe.", labels, textfile.Bool(st.Findings(v.standing).Verdict().Safe()))
+// writeStatusMetrics writes what a status has found.
+func writeStatusMetrics(path string, v statusView) error {
+	name, told, blind := v.Name, v.Unread, v.Unchecked[health.PartRequests] != nil
+	f, st, labels := textfile.File{}, v.Status, textfile.Label("vault", name)
+	setConcerns(f, labels, v.concerns)
+	f.Set(safeGauge, "1 if holdfast status reports the vault as safe.", labels, textfile.Bool(v.Verdict().Safe()))
 	f.Set(completeGauge, "1 if enough members answered to rule out further requests and deletions.", labels, textfile.Bool(!blind))
 	f.Set("holdfast_status_operators_may_fail", "Operators that may fail, whichever they are, before data is lost.", labels, float64(st.Durable()))
 	f.Set("holdfast_status_time_seconds", "When the holders were asked.", labels, float64(st.Asked.Unix()))
@@ -29,19 +31,28 @@ func writeStatusMetrics(path, name string, v statusView, told []news.News, blind
 	} else {
 		f.KeepNews(path)
 	}
-	f.SetSources("status:"+name, v.sources, st.Asked)
-	setDrillMetrics(f, labels, v.drills)
+	f.SetSources("status:"+name, v.Sources, st.Asked)
+	setDrillMetrics(f, labels, v.Drills)
 	if st.Buckets != nil && !st.Buckets.Blind {
 		f.Set("holdfast_status_buckets_alarm", "1 if writes to buckets have no commit after a day, are on too few nodes, or cannot be checked.", labels, textfile.Bool(st.Buckets.Alarm() != ""))
 	}
-	for _, e := range slices.Backward(v.ends) { // the earliest of each kind is set last
+	for _, e := range slices.Backward(v.Ends) { // the earliest of each kind is set last
 		f.Set("holdfast_status_end_timestamp_seconds", "The earliest end of a certificate, allowance or grant, if it is within 60 days.",
 			labels.With("kind", string(e.Kind)), float64(e.At.Unix()))
 	}
-	for _, s := range v.jobs {
+	for _, s := range v.Jobs {
 		f.Set("holdfast_job_alarm", "1 if the job has failed, was missed or cannot be checked.", labels.With("name", s.Name), textfile.Bool(s.Alarm() != ""))
 	}
 	return f.Write(path)
+}
+
+func setConcerns(f textfile.File, labels textfile.Labels, all []concern.Concern) {
+	count := map[textfile.Labels]float64{}
+	for _, c := range all {
+		of := labels.With("kind", string(c.Kind)).With("severity", string(c.Severity))
+		count[of]++
+		f.Set("holdfast_status_concerns", "Concerns of one kind and severity. A kind that has none is absent.", of, count[of])
+	}
 }
 
 // setDrillMetrics sets nothing for a vault without drills.

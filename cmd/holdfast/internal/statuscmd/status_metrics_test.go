@@ -7,6 +7,7 @@ import (
 
 	"holdfast/internal/dev/reference"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/drillbook"
@@ -18,14 +19,15 @@ import (
 
 func TestMetricReference(t *testing.T) {
 	path, later := filepath.Join(t.TempDir(), "status.prom"), time.Unix(2e9, 0)
-	everything := statusView{
-		status:  status.Status{Buckets: &bucketview.State{}},
-		sources: []catalog.Source{{Due: later, Ended: later}},
-		drills:  drillbook.Standing{Entries: []drillbook.Entry{{Drill: ledger.Drill{Estimate: 1}}}},
-		jobs:    []jobs.State{{}},
-		ends:    []holders.End{{}},
+	everything := health.Facts{
+		Name: "shop", Unread: []news.News{},
+		Status:  status.Status{Buckets: &bucketview.State{}},
+		Sources: []catalog.Source{{Due: later, Ended: later}},
+		Drills:  drillbook.Standing{Entries: []drillbook.Entry{{Drill: ledger.Drill{Estimate: 1}}}},
+		Jobs:    []jobs.State{{}},
+		Ends:    []holders.End{{}},
 	}
-	if err := writeStatusMetrics(path, "shop", everything, []news.News{}, false); err != nil {
+	if err := writeStatusMetrics(path, viewOf(everything)); err != nil {
 		t.Fatal(err)
 	}
 	reference.CheckTextfile(t, "status", path)

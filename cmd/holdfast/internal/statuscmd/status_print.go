@@ -8,6 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/requests"
@@ -29,7 +30,7 @@ func PrintHolders(a *cli.App, st status.Status) {
 	a.Printf("asked just now: %d of %s answered for all their shards, %d of %s of bytes proved\n", answered, prose.Plural(len(st.Holders), "holder"), proved, prose.Plural(asked, "sample"))
 	a.Printf("audits: %s\n", proof(st))
 	for _, h := range st.Holders {
-		if line := trouble(h); line != "" {
+		if line := health.Trouble(h); line != "" {
 			a.Printf("  operator %s, node %s: %s\n", h.Name, h.Node.Short(), line)
 		}
 	}
@@ -66,60 +67,6 @@ func proof(st status.Status) string {
 	}
 	age := max(st.Asked.Sub(oldest), 0)
 	return fmt.Sprintf("every holder has proved what it holds; the oldest proof is from %s ago (according to %s)", prose.FormatSpan(age.Truncate(time.Second)), prose.Plural(st.Members, "member"))
-}
-
-// trouble says what is wrong with a holder; nothing if all is well.
-func trouble(h status.HolderStatus) string {
-	var parts []string
-	switch {
-	case h.Err != nil:
-		parts = append(parts, fmt.Sprintf("%s; %s", cli.Reason(h.Err), notShown(h.Shards)))
-	case h.Scant:
-		parts = append(parts, fmt.Sprintf("it has proved too few samples (%d of %s now): none of its %s counts", h.Proved, prose.Plural(h.Asked, "sample"), prose.Plural(int(h.Shards), "shard")))
-	default:
-		parts = lacks(h)
-	}
-	if h.State != "" && h.State != ledger.HolderOK {
-		parts = append(parts, "audits rate it as "+string(h.State))
-	}
-	if len(parts) > 0 && h.Why != "" {
-		parts = append(parts, h.Why)
-	}
-	return strings.Join(parts, "; ")
-}
-
-// lacks says what a holder that answers has not shown. Samples stand for the shards that it
-// was not asked for.
-func lacks(h status.HolderStatus) (parts []string) {
-	sampled := int64(h.Asked) < h.Shards
-	gone := h.Missing
-	if sampled {
-		gone -= int64(h.Unshown)
-	}
-	if gone > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %s are not there", gone, prose.Plural(int(h.Shards), "shard")))
-	}
-	if sampled && h.Unshown > 0 {
-		parts = append(parts, fmt.Sprintf("%d of %s failed: about %d of its %d shards may be missing",
-			h.Unshown, prose.Plural(h.Asked, "sample"), (h.Shards*int64(h.Unshown)+int64(h.Asked)-1)/int64(h.Asked), h.Shards))
-	}
-	if h.Skipped > 0 {
-		parts = append(parts, fmt.Sprintf("it was too busy for %s; try again in a minute", prose.Plural(h.Skipped, "sample")))
-	}
-	if h.Partial && h.Doubted {
-		parts = append(parts, "one of its volumes is missing or paused")
-	}
-	if h.Known > h.Missing {
-		parts = append(parts, fmt.Sprintf("members have found %s missing", prose.Plural(int(h.Known), "shard")))
-	}
-	return parts
-}
-
-func notShown(shards int64) string {
-	if shards == 1 {
-		return "1 shard is unavailable"
-	}
-	return prose.Plural(int(shards), "shard") + " are unavailable"
 }
 
 // alone says what one loss would do: of a node, of an operator, of a zone.

@@ -7,9 +7,13 @@ import (
 	"strings"
 	"time"
 
+	"holdfast/cmd/holdfast/internal/announce"
 	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/health"
 	"holdfast/internal/visible"
+	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/jobs"
 )
@@ -20,27 +24,30 @@ const shortLines = 8
 // printShort is the form for a terminal: what needs a person, the verdict, and a summary in the lines that are left.
 func printShort(a *cli.App, v statusView) {
 	width := cmp.Or(a.Width(), cli.DefaultWidth)
-	fold := func(text, hang string) []string { return prose.Fold(visible.Text(text), hang, width) }
-	lay := func(label string, c concern) []string {
-		lines := fold(label+a.Hints.Complete(c.text), "  ")
-		if c.next != "" {
-			lines = append(lines, fold("  next: "+a.Hints.Complete(c.next), "    ")...)
+	fold := func(text, hang string) []string { return prose.Fold(visible.Text(a.Hints.Complete(text)), hang, width) }
+	lay := func(label string, c concern.Concern) []string {
+		lines := fold(label+c.Subject, "  ")
+		if c.Next != "" {
+			lines = append(lines, fold("  next: "+c.Next, "    ")...)
 		}
 		return lines
 	}
-	var alarms []string
-	for _, c := range v.alarms() {
-		alarms = append(alarms, lay("ATTENTION: ", c)...)
+	verdict := v.Headline()
+	var alarms, calm []string
+	if calm = lay("", verdict); !v.Verdict().Safe() {
+		alarms, calm = calm, nil
 	}
-	calm := lay("", v.verdict())
-	if !v.status.Findings(v.standing).Verdict().Safe() {
-		alarms, calm = append(calm, alarms...), nil
-	}
-	if names := v.silent(); len(names) > 0 {
+	if names := v.Silent(); len(names) > 0 {
 		calm = append(calm, fold("no answer from "+prose.Some(names), "  ")...)
 	}
-	for _, note := range v.notes(a.Hints) {
-		calm = append(calm, fold("note: "+note, "  ")...)
+	for _, c := range v.concerns {
+		switch {
+		case c == verdict, c.Kind == health.OperatorAway: // both are above
+		case c.NeedsPerson():
+			alarms = append(alarms, lay("ATTENTION: ", plain(c))...)
+		default:
+			calm = append(calm, fold(noteLine(plain(c)), "  ")...)
+		}
 	}
 	rows := v.summary(a.Hints)
 	for _, row := range rows[:min(len(rows), max(shortLines-1-len(calm), 0))] {
@@ -55,13 +62,32 @@ func printShort(a *cli.App, v statusView) {
 	for _, line := range calm {
 		a.Printf("%s\n", line)
 	}
-	a.PrintHint("more: " + hintVerbose)
+	a.PrintHint("more: " + health.HintVerbose)
+}
+
+// plain puts a concern about a request into a beginner's words.
+func plain(c concern.Concern) concern.Concern {
+	if isEvent(c) {
+		c.Subject, c.Next = announce.Plain(c.Subject), announce.Plain(c.Next)
+	}
+	return c
+}
+
+// noteLine puts a note and its next step on one line.
+func noteLine(c concern.Concern) string {
+	if c.Kind == health.WeakRelays { // --verbose names the operators
+		c.Subject = health.RelaysAreWeak
+	}
+	if strings.HasPrefix(c.Next, "holdfast ") {
+		return "note: " + c.Subject + ": " + c.Next
+	}
+	return "note: " + c.Subject + "; " + c.Next
 }
 
 // summary returns rows that ask nothing of a person, the most useful first.
 func (v statusView) summary(hints *cli.HintFlags) (rows []string) {
 	for _, row := range [][2]string{
-		{"backup", v.backupSummary()}, {"buckets", bucketSummary(v.status.Buckets)}, {"guardians", v.guardianSummary()}, {"operators", v.operatorSummary()},
+		{"backup", v.backupSummary()}, {"buckets", bucketSummary(v.Status.Buckets)}, {"guardians", v.guardianSummary()}, {"operators", v.operatorSummary()},
 		{"schedule", v.jobSummary()}, {"drill", hints.Complete(v.drillSummary())},
 	} {
 		if row[1] != "" {
@@ -72,41 +98,41 @@ func (v statusView) summary(hints *cli.HintFlags) (rows []string) {
 }
 
 func (v statusView) backupSummary() string {
-	if len(v.sources) == 0 {
+	if len(v.Sources) == 0 {
 		return ""
 	}
-	last := slices.MaxFunc(v.sources, func(x, y catalog.Source) int { return x.Last.Compare(y.Last) })
-	return fmt.Sprintf("%s ago%s: %s", prose.Age(last.Last, v.status.Asked),
-		prose.Mark(len(v.sources) > 1, fmt.Sprintf(", the newest of %d sources", len(v.sources))), prose.Cut(last.Name(), maxSourceName))
+	last := slices.MaxFunc(v.Sources, func(x, y catalog.Source) int { return x.Last.Compare(y.Last) })
+	return fmt.Sprintf("%s ago%s: %s", prose.Age(last.Last, v.Status.Asked),
+		prose.Mark(len(v.Sources) > 1, fmt.Sprintf(", the newest of %d sources", len(v.Sources))), prose.Cut(last.Name(), health.MaxSourceName))
 }
 
 func (v statusView) guardianSummary() string {
 	var names []string
-	for _, g := range v.charter.Guardians {
+	for _, g := range v.Charter.Guardians {
 		names = append(names, g.Name)
 	}
 	if len(names) == 0 {
 		return "none; if the kit is lost, the vault cannot be recovered"
 	}
-	return fmt.Sprintf("%d of %d must approve a deletion: %s", v.charter.Threshold, len(names), prose.Some(names))
+	return fmt.Sprintf("%d of %d must approve a deletion: %s", v.Charter.Threshold, len(names), prose.Some(names))
 }
 
 func (v statusView) operatorSummary() string {
 	var names []string
-	for _, h := range v.status.Holders {
+	for _, h := range v.Status.Holders {
 		names = append(names, h.Operator.String())
 	}
 	if slices.Sort(names); len(names) == 0 {
 		return ""
 	}
-	relayed := len(v.status.Reach.Relayed)
+	relayed := len(v.Status.Reach.Relayed)
 	return fmt.Sprintf("%d hold the data%s", len(slices.Compact(names)), prose.Mark(relayed > 0, "; relays lead to "+prose.Plural(relayed, "node")))
 }
 
 // jobSummary tells of the job that runs now, or else of the one that is due first.
 func (v statusView) jobSummary() string {
 	var first jobs.State
-	for _, s := range v.jobs {
+	for _, s := range v.Jobs {
 		switch {
 		case s.Alarm() != "":
 		case s.Open:
@@ -119,4 +145,17 @@ func (v statusView) jobSummary() string {
 		return ""
 	}
 	return "next on " + first.Due().Format(time.DateOnly+" at 15:04") + ": job " + first.Name
+}
+
+// drillSummary tells of the newest drill that is no alarm.
+func (v statusView) drillSummary() string {
+	for _, e := range v.Drills.Entries[len(v.Drills.Alarms()):] {
+		if e.Result == ledger.DrillPassed {
+			return "files were last restored as a test " + prose.Age(ledger.Time(e.Time), v.Drills.Now) + " ago"
+		}
+	}
+	if len(v.Drills.Entries) == 0 {
+		return "none yet; to test that files can be restored: holdfast drill"
+	}
+	return "no test of restoring yet; to run one now: holdfast drill"
 }

@@ -6,14 +6,16 @@ import (
 	"time"
 
 	"holdfast/cmd/holdfast/internal/clitest"
+	"holdfast/internal/vault/health"
 	"holdfast/vault/catalog"
+	"holdfast/vault/status"
 )
 
 func TestLongListsInStatus(t *testing.T) {
 	long := strings.Repeat("/srv/shop/photos/1.jpeg ", 10_000)
 	app, out, _ := clitest.New()
 	printSources(app, []catalog.Source{{Host: "web", Paths: []string{long}}}, time.Now(), false)
-	if len(out.String()) > 2*maxSourceName {
+	if len(out.String()) > 2*health.MaxSourceName {
 		t.Errorf("%d bytes are printed", len(out.String()))
 	}
 }
@@ -37,7 +39,7 @@ func TestSourcesThatNeedSomebody(t *testing.T) {
 		}
 	}
 	warnSources(a, all, now)
-	if first := firstOverdue(all, now); !strings.HasPrefix(first, "late:/srv was last backed up 2d ago") || strings.Count(errs.String(), "warning: ") != 2 {
+	if first := (health.Facts{Status: status.Status{Asked: now}, Sources: all, Visitor: true}).Concerns()[0].Subject; !strings.HasPrefix(first, "late:/srv was last backed up 2d ago") || strings.Count(errs.String(), "warning: ") != 2 {
 		t.Errorf("%q first, and\n%s", first, errs)
 	}
 }

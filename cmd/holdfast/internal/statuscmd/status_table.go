@@ -6,6 +6,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/health"
 	"holdfast/internal/visible"
 	"holdfast/vault/status"
 )
@@ -35,7 +36,7 @@ func printTable(a *cli.App, st status.Status, verbose bool) {
 }
 
 func wellness(h status.HolderStatus) int {
-	if trouble(h) == "" {
+	if health.Trouble(h) == "" {
 		return 1
 	}
 	return 0
@@ -45,7 +46,7 @@ func wellness(h status.HolderStatus) int {
 func since(h status.HolderStatus, st status.Status) string {
 	switch {
 	case h.Err != nil:
-		return prose.Cut(cli.Reason(h.Err), 30)
+		return prose.Cut(health.Reason(h.Err), 30)
 	case h.Scant:
 		return "shows too little"
 	case h.Doubted:

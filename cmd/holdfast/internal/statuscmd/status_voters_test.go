@@ -4,7 +4,7 @@ import (
 	"strings"
 	"testing"
 
-	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/ledger/custody"
 	"holdfast/vault/poll"
@@ -41,7 +41,7 @@ func TestNoBackupIsNotSafe(t *testing.T) {
 		if got := safety(st.Findings(standing), st, ledger.Charter{}, standing); !strings.HasPrefix(got, want.begin) {
 			t.Errorf("%d lost: %s", n, got)
 		}
-		if got := statustext.UntilStuck(st.Voters); !strings.HasPrefix(got, want.warning) {
+		if got := health.UntilStuck(st.Voters); !strings.HasPrefix(got, want.warning) {
 			t.Errorf("%d lost: %s", n, got)
 		}
 		fields := proofFieldsOf(st, standing)

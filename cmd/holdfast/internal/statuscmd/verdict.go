@@ -1,14 +1,12 @@
 package statuscmd
 
 import (
-	"errors"
 	"fmt"
 	"strings"
 
 	"holdfast/cmd/holdfast/internal/cli"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/format/prose"
-	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/poll"
 	"holdfast/vault/status"
@@ -18,16 +16,16 @@ import (
 func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing poll.Standing) string {
 	switch f.Verdict() {
 	case status.VerdictSafe:
-		return fmt.Sprintf("safe: every byte is there; %s%s; %s", mayGo(st.Withstands), olderMargin(f, ch), provedSince(st))
+		return fmt.Sprintf("safe: every byte is there; %s%s; %s", health.MayGo(st.Withstands), olderMargin(f, ch), provedSince(st))
 	case status.VerdictReduced:
 		return fmt.Sprintf("safe: every byte can be read; %s; %d of %s are missing; %s; next: %s",
-			mayGo(st.Withstands), f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), nextForShards(st, ch, standing))
+			health.MayGo(st.Withstands), f.Missing, prose.Plural(int(f.Shards), "shard"), provedSince(st), nextForShards(st, ch, standing))
 	case status.VerdictEmpty, status.VerdictDeleted:
 		return safety(f, st, ch, standing)
 	case status.VerdictUnknown:
-		return "not known to be safe: " + whyUnknown(f, st, standing) + "; next: " + statustext.StepText(st.NextForDoubt(f, standing))
+		return "not known to be safe: " + whyUnknown(f, st, standing) + "; next: " + health.StepText(st.NextForDoubt(f, standing))
 	case status.VerdictNoBackups:
-		return "not safe: " + statustext.RefusesBackups(st) + "; next: " + statustext.NextForBackups(st, standing)
+		return "not safe: " + health.RefusesBackups(st) + "; next: " + health.StepText(st.NextForBackups(standing))
 	case status.VerdictWrong:
 		return "not safe: some stored data is damaged, or cannot be opened; next: check the items listed below"
 	case status.VerdictLost:
@@ -42,16 +40,11 @@ func Headline(f status.Findings, st status.Status, ch ledger.Charter, standing p
 	return fmt.Sprintf("not safe: %d of %s are not proved; %s; next: %s", f.Missing, prose.Plural(int(f.Shards), "shard"), read, nextForShards(st, ch, standing))
 }
 
-// doubtsBuckets reports whether enough members answer, and the buckets are what could not be judged.
-func doubtsBuckets(f status.Findings) bool { return errors.Is(f.Doubt, bucketview.ErrUnchecked) }
-
 // whyUnknown words the doubt behind the verdict unknown.
 func whyUnknown(f status.Findings, st status.Status, standing poll.Standing) string {
 	switch {
-	case doubtsBuckets(f) && !f.Accepts:
-		return f.Doubt.Error() + "; " + statustext.RefusesBackups(st)
-	case doubtsBuckets(f):
-		return f.Doubt.Error() + "; everything else is there"
+	case health.DoubtsBuckets(f):
+		return health.WhyBucketsUnknown(f, st)
 	case len(standing.Older) > 0:
 		return cli.WentBack
 	}
@@ -68,7 +61,7 @@ func olderMargin(f status.Findings, ch ledger.Charter) string {
 	if f.Margin {
 		return ""
 	}
-	return fmt.Sprintf(", not %d as for new data: older data is not spread when operators join, but a backup into a new vault is", ch.Away())
+	return fmt.Sprintf(", not %d as for new data: older data is not spread when operators join, but holdfast vault move spreads it", ch.Away())
 }
 
 // provedSince says how old the proof is that a verdict rests on.
@@ -83,7 +76,7 @@ func provedSince(st status.Status) string {
 }
 
 func nextForShards(st status.Status, ch ledger.Charter, standing poll.Standing) string {
-	return statustext.StepText(st.NextForShards(ch, standing))
+	return health.StepText(st.NextForShards(ch, standing))
 }
 
 // safety says what the headline rests on.
@@ -98,7 +91,7 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 	case status.VerdictEmpty:
 		return "nothing is stored yet; next: holdfast backup PATH"
 	case status.VerdictUnknown:
-		if len(standing.Older) > 0 || doubtsBuckets(f) {
+		if len(standing.Older) > 0 || health.DoubtsBuckets(f) {
 			return "not known to be safe: " + whyUnknown(f, st, standing)
 		}
 		if r.Segments == 0 {
@@ -108,9 +101,9 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 			" answered: newer snapshots may exist, and nothing is known of these"
 	case status.VerdictNoBackups:
 		if r.Segments == 0 {
-			return "not safe: " + statustext.RefusesBackups(st) + "; nothing is stored yet"
+			return "not safe: " + health.RefusesBackups(st) + "; nothing is stored yet"
 		}
-		return "not safe: " + statustext.RefusesBackups(st) + "; the stored data is intact: all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now)"
+		return "not safe: " + health.RefusesBackups(st) + "; the stored data is intact: all " + prose.Plural(int(r.Shards), "shard") + " are there (asked just now)"
 	case status.VerdictLost:
 		return "not safe: " + prose.Plural(f.Lost, "segment") + " cannot be rebuilt from the nodes that answer now"
 	case status.VerdictDoubtful:
@@ -122,26 +115,20 @@ func safety(f status.Findings, st status.Status, ch ledger.Charter, standing pol
 		return "not safe: all " + prose.Plural(int(r.Shards), "shard") + " are there, but the newest writes to the buckets are on too few operators"
 	}
 	return fmt.Sprintf("%s can be read, but shards are missing: the worst segment has %s and needs %d; %s; %s",
-		everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands), outlook(st, ch, standing.Answers))
+		everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.MayGo(st.Withstands), outlook(st, ch, standing))
 }
 
 // outlook says what becomes of missing shards: members rebuild them if a quorum is up, and
-// if there are n operators to hold them.
-func outlook(st status.Status, ch ledger.Charter, answers int) string {
-	away, stuck := st.Away(ch)
-	switch {
-	case answers < ch.Quorum():
+// if there are n operators with room to hold them.
+func outlook(st status.Status, ch ledger.Charter, standing poll.Standing) string {
+	switch step := st.NextForShards(ch, standing); {
+	case standing.Answers < ch.Quorum():
 		return fmt.Sprintf("nothing is repaired or backed up before %d of the %d members answer", ch.Quorum(), len(ch.Members))
-	case stuck:
-		return fmt.Sprintf("the vault admits no other operator to take what %s held: bring it back, or put another in its place: holdfast vault change --replace OLD=NEW --phrase-file KIT", strings.Join(away, ", "))
+	case step.Kind == status.StepReplace && !step.Irreplaceable:
+		return fmt.Sprintf("the vault admits no other operator to take what %s held: bring it back, or put another in its place: %s",
+			strings.Join(step.Names, ", "), "holdfast vault change --replace OLD=NEW --phrase-file KIT")
+	case step.Kind != status.StepWait:
+		return "next: " + health.StepText(step)
 	}
 	return "the members rebuild shards that stay missing; check again: holdfast status"
-}
-
-// mayGo says how many operators may be lost besides.
-func mayGo(withstands int) string {
-	if withstands <= 0 {
-		return "no further operator may be lost"
-	}
-	return "any " + prose.Plural(withstands, "more operator") + " may be lost"
 }

@@ -11,11 +11,11 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
 	"holdfast/vault/poll"
@@ -151,7 +151,7 @@ func PrintLoss(a *cli.App, parties []status.Party, standing poll.Standing, loss 
 		a.Printf("not counted: %v\n", doubt)
 	}
 	for _, h := range st.Holders {
-		if line := trouble(h); line != "" {
+		if line := health.Trouble(h); line != "" {
 			a.Printf("missing already: operator %s, node %s: %s\n", h.Name, h.Node.Short(), line)
 		}
 	}
@@ -179,7 +179,7 @@ func printOutcome(a *cli.App, standing poll.Standing, loss status.Loss) {
 		a.Printf("lost: writes to the buckets since their last commit\n")
 	case r.LostCount == 0 && st.Reach.Segments > 0:
 	case r.LostCount == 0:
-		a.Printf("%s would survive: the worst segment has %s and needs %d; %s\n", everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, mayGo(st.Withstands))
+		a.Printf("%s would survive: the worst segment has %s and needs %d; %s\n", everyByte(st), prose.Plural(r.Worst.Live, "shard"), r.Worst.Code.K, health.MayGo(st.Withstands))
 	default:
 		a.Printf("lost: %d of %s, %s; %d of %s\n", r.LostCount, prose.Plural(r.Segments, "segment"), prose.FormatSize(r.LostBytes), len(loss.Broken), prose.Plural(loss.Snapshots, "snapshot"))
 	}
@@ -206,7 +206,7 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 		backups = fmt.Sprintf("no backup would be possible: %d of a segment's shards would find a node with room, and %d are needed", st.Room.Shards, st.Room.Needed)
 	}
 	if st.Room.Code != nil || st.OnlyLimited() {
-		backups = statustext.RefusesBackups(st)
+		backups = health.RefusesBackups(st)
 	}
 	if !st.Voters.Accept() {
 		backups = fmt.Sprintf("no backup would be possible: %d of %d members would vote, and %d are needed", st.Voters.Able, st.Voters.Members, st.Voters.Quorum)
@@ -216,8 +216,8 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	case status.VerdictLost:
 		return "not safe: " + whatIsLost(loss) + " would be lost; next: spread new backups over more operators"
 	case status.VerdictWrong:
-		text, next := statustext.BucketAlarm(st.Buckets)
-		return "not safe: " + text + "; next: " + next
+		c, _ := health.OfBuckets(st.Buckets)
+		return "not safe: " + c.String()
 	case status.VerdictCutOff:
 		return "not safe: no data would be lost, but some would be out of reach until its nodes find another relay; " + backups
 	case status.VerdictDoubtful:
@@ -226,7 +226,7 @@ func afterwards(loss status.Loss, standing poll.Standing) string {
 	switch {
 	case st.InTrash():
 		return "not safe: every snapshot is in the trash, which whatif does not examine; next: holdfast status"
-	case doubtsBuckets(f):
+	case health.DoubtsBuckets(f):
 		return "not known: " + f.Doubt.Error() + "; everything else would survive; " + backups
 	case f.Doubt != nil:
 		return "not known: newer snapshots may exist; what is known would survive; " + backups

@@ -1,6 +1,17 @@
 package statustext
 
-import "errors"
+import (
+	"errors"
+	"fmt"
+
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/internal/concern"
+)
 
 // ErrAttention says that somebody has to look.
 var ErrAttention = errors.New("the vault needs attention")
+
+// Attention returns the error with which a concern ends a command.
+func Attention(c concern.Concern) error {
+	return exit.WithHint(fmt.Errorf("%w: %s", ErrAttention, c.Subject), exit.Attention, c.Next)
+}

@@ -1,2 +1,2 @@
-// Package statustext words the state of jobs, drills and buckets for status, watch and doctor.
+// Package statustext prints the state of jobs, and turns a concern into an exit code, for the commands that share these.
 package statustext

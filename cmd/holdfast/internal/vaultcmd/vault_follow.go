@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/network"
 	"holdfast/internal/network/pass"
 	"holdfast/internal/vault/follow"
+	"holdfast/internal/vault/health"
 	"holdfast/seal"
 	"holdfast/vault"
 	"holdfast/vault/charters"
@@ -167,7 +168,7 @@ func (r *following) preview(ctx context.Context, plan follow.Plan) error {
 		outlook, err := r.session.Charters.Foresee(ctx, seal.Entropy{}, plan.Change)
 		if err == nil {
 			_, err = reviewVoiding(r.App, r.session, true).ReviewVoiding(ctx, outlook.Voids)
-			r.Say("this was a preview; to make the change: %s", cli.HintFollow)
+			r.Say("this was a preview; to make the change: %s", health.HintFollow)
 		}
 		return err
 	case r.dryRun:
@@ -234,7 +235,7 @@ func (r *following) confirmed(ctx context.Context) (follow.Plan, error) {
 // askAbout has the owner accept or decline a newcomer. Any other answer ends the command, since a plan without
 // the newcomer may shrink the vault.
 func (r *following) askAbout(ctx context.Context, n follow.Item) error {
-	cli.Writef(r.Err, "%s. Ask it for its fingerprint, and whether the same person runs another operator here.\n", cli.DueText(n))
+	cli.Writef(r.Err, "%s. Ask it for its fingerprint, and whether the same person runs another operator here.\n", n.Text())
 	switch answer := r.ask(ctx, "trust it with this vault's shards? [y/n] "); {
 	case isYes(answer):
 		r.facts.Accepted = append(r.facts.Accepted, n.Key)

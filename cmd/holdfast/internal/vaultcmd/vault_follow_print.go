@@ -63,7 +63,7 @@ func ShowFollowing(a *cli.App, plan follow.Plan) {
 		a.Say("if an operator is gone for good, the others run: holdfast network remove NAME")
 	}
 	for _, s := range plan.Steps {
-		a.PrintSentence("  " + cli.DueText(s.Item) + ": " + outcomeText(s))
+		a.PrintSentence("  " + follow.Item.Text(s.Item) + ": " + outcomeText(s))
 	}
 }
 
@@ -91,7 +91,7 @@ func actionText(s follow.Step) string {
 	case follow.Replace:
 		with := s.With.String()
 		if s.With.Kind == follow.Arrives {
-			with += ", " + cli.Inviter(s.With) + ","
+			with += ", " + s.With.Inviter() + ","
 		}
 		return with + " takes its place" + prose.Mark(s.Stays, "; it may still hold shards, since only guardians can remove another operator")
 	case follow.Move:

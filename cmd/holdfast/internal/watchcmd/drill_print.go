@@ -9,9 +9,9 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/vault/datakind"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/drill"
 	"holdfast/vault/snapshot"
@@ -41,7 +41,7 @@ func PrintDrill(a *cli.App, plan drill.Plan, out drill.Outcome) {
 		a.Warn("not restored: %d more", more)
 	}
 	if out.Result != ledger.DrillPassed {
-		a.Printf("drill FAILED after %s: %s\n", prose.FormatSpan(out.Took), statustext.DrillFailure(out.Result))
+		a.Printf("drill FAILED after %s: %s\n", prose.FormatSpan(out.Took), health.DrillFailure(out.Result))
 		return
 	}
 	a.Printf("drill passed: %d of %s (%s of %s) from %s restored and verified in %s\n", out.Files, prose.Plural(int(out.TotalFiles), "file"),

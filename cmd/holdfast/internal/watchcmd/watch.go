@@ -1,11 +1,11 @@
 package watchcmd
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"fmt"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -16,15 +16,12 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/guarding"
 	"holdfast/cmd/holdfast/internal/notifying"
-	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/concern"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
-	"holdfast/internal/typed"
-	"holdfast/internal/vault/bucketview"
-	"holdfast/vault"
-	"holdfast/vault/local"
+	"holdfast/internal/vault/health"
 	"holdfast/vault/news"
 )
 
@@ -50,9 +47,12 @@ func WatchCommand(a *cli.App) *cobra.Command {
 		Use: "watch", Short: "forward a vault's news to a command, a webhook or by mail", GroupID: cli.GroupMerchant, Args: cli.Exactly(0),
 		Long: "Checks a vault for news at regular intervals, prints it, and forwards it. It runs on any\n" +
 			"machine, including a guardian's: it needs the vault's ID and the address of a node, but no read\n" +
-			"rights. A failed delivery is retried at the next check. It also reports when the vault has been\n" +
-			"unreachable for a day, and sends a reminder before a cooling-off or trash period ends. It\n" +
-			"reports each drill, and repeats daily that one has failed or is overdue.\n\n" +
+			"rights. A failed delivery is retried at the next check. It reports each drill, and sends a\n" +
+			"reminder before a cooling-off or trash period ends.\n\n" +
+			"It also sends what needs a person: once, again while it lasts, and when it ends. On one of the\n" +
+			"vault's own machines, that includes a verdict that is not safe, and overdue backups. A proven loss\n" +
+			"is sent at once, and an absence after a day. The exit code says only whether the check and the\n" +
+			"deliveries have worked; holdfast status --exit-code says whether the vault needs attention.\n\n" +
 			"Without --mail, --webhook or --exec it uses the [notify] table of holdfast.toml. A webhook can be\n" +
 			"that of Slack, Discord, Teams, Telegram, ntfy, DingTalk, WeCom, Feishu or Healthchecks; any other\n" +
 			"receives each event as JSON. The --exec command receives that JSON on standard input, and\n" +
@@ -93,13 +93,11 @@ type watcher struct {
 	tell   notify.Config
 	config *configFile // whose [notify] is used; nil if the flags name a route
 	vault  ident.CID
-	look   announce.Look
+	look   look
 	passed news.SeenFile
 	now    func() time.Time
+	teller concern.Teller
 }
-
-// BlindAfter is how long nobody may answer before that is told.
-const BlindAfter = 24 * time.Hour
 
 func newWatcher(a *cli.App, f WatchFlags) (*watcher, error) {
 	where, err := access.Lookup(a, f.Place)
@@ -110,23 +108,14 @@ func newWatcher(a *cli.App, f WatchFlags) (*watcher, error) {
 	if err != nil {
 		return nil, err
 	}
-	visit := func(ctx context.Context) ([]news.News, error) {
+	w := &watcher{App: a, vault: where.Vault, passed: news.Watched(h, where.Vault), now: time.Now}
+	w.look = func(ctx context.Context) (health.Facts, error) {
 		access.HintsForVisit(a, where, f.Place)
-		v, err := access.Open(ctx, where)
-		if err != nil {
-			return nil, err
-		}
-		defer v.Close()
-		all, err := v.News(ctx)
-		drills, unsure := v.Drills(ctx, h)
-		return slices.Concat(all, drillNews(drills, v.Charter()), cli.EndNews(append(v.Ends(), v.Departures(ctx)...), v.Charter(), time.Now())), cmp.Or(err, unsure)
+		return w.lookAsVisitor(ctx, h, where)
 	}
-	look := visit
-	if name, err := h.Find(where.Vault.Hex()); err == nil { // a device knows the others' names
-		look = lookOn(a, func(ctx context.Context) ([]news.News, error) { return newsOf(ctx, a, h, name) }, visit)
+	if name, err := h.Find(where.Vault.Hex()); err == nil { // a device knows the others' names, and can ask the holders
+		w.look = lookOn(a, func(ctx context.Context) (health.Facts, error) { return w.lookAsDevice(ctx, h, name) }, w.look)
 	}
-	look = statustext.WithJobsHere(withDrillsHere(look, h, where.Vault), where.Vault.String())
-	w := &watcher{App: a, vault: where.Vault, look: look, passed: news.Watched(h, where.Vault), now: time.Now}
 	w.use(f)
 	w.where = whereOf(where.Vault, where.Bootstrap)
 	return w, nil
@@ -154,57 +143,11 @@ func watcherWithoutLook(a *cli.App) *watcher {
 func cannotWatch(ctx context.Context, a *cli.App, f WatchFlags, why error) error {
 	if w := watcherWithoutLook(a); w != nil {
 		w.use(f)
-		if err := w.pass(ctx, nil, why); err != nil {
+		if err := w.pass(ctx, w.unreached(ctx, why), why); err != nil {
 			a.Warn("%v", err)
 		}
 	}
 	return why
-}
-
-// lookOn looks as a device, and as somebody without one where that fails: a thief may have
-// revoked the device so that nobody is told.
-func lookOn(a *cli.App, device, visit announce.Look) announce.Look {
-	return func(ctx context.Context) ([]news.News, error) {
-		all, err := device(ctx)
-		if err == nil || ctx.Err() != nil {
-			return all, err
-		}
-		a.Warn("%v; checking without this device's key instead", err)
-		seen, err := visit(ctx)
-		if err == nil { // the device's drill alarms may rest on old reports
-			all = slices.DeleteFunc(all, func(n news.News) bool { return n.Kind == newsDrillOverdue || n.Kind == newsDrillFailed })
-		}
-		return news.Merge(seen, all), err
-	}
-}
-
-func newsOf(ctx context.Context, a *cli.App, h local.Home, name string) ([]news.News, error) {
-	s, err := vault.Open(ctx, h, name, a.Options())
-	if err != nil {
-		return nil, err
-	}
-	defer s.Close()
-	a.HintsForDevice(s)
-	all, err := s.News.Look(ctx)
-	if len(s.Heard()) == 0 {
-		return all, err
-	}
-	drills, unsure := statustext.Drills(ctx, a, s)
-	greetHolders(ctx, s)
-	all = append(all, bucketNews(bucketview.Inspect(ctx, s.Replica), s.Charter())...)
-	return slices.Concat(all, drillNews(drills, s.Charter()), cli.EndNews(s.Ends(ctx), s.Charter(), s.Council().Now())), cmp.Or(err, unsure)
-}
-
-// greetLimit is how long a look waits for the holders that are no members.
-const greetLimit = 5 * time.Second
-
-// greetHolders meets the holders that are no members, so that the session knows which of them leave.
-func greetHolders(ctx context.Context, s *vault.Session) {
-	if ch := s.Charter(); ch.Operators() > len(ch.Members) {
-		ctx, cancel := context.WithTimeout(ctx, greetLimit)
-		defer cancel()
-		s.Holders.NodesUp(ctx)
-	}
 }
 
 func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error {
@@ -213,8 +156,11 @@ func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error
 	}
 	for {
 		err := w.round(ctx)
-		if once || ctx.Err() != nil {
+		if once {
 			return err
+		}
+		if ctx.Err() != nil {
+			return nil
 		}
 		if err != nil {
 			w.Warn("%v; retrying in %s", err, prose.FormatSpan(every))
@@ -230,8 +176,11 @@ func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error
 // round looks once, and passes on what is new. It does so also if it cannot note that on a full
 // disk, and if too few members answer for it to be all.
 func (w *watcher) round(ctx context.Context) error {
-	all, unseen := w.look(ctx)
-	err := w.pass(ctx, all, unseen)
+	f, unseen := w.look(ctx)
+	if ctx.Err() != nil { // the facts say only that it was interrupted
+		return ctx.Err()
+	}
+	err := w.pass(ctx, f, unseen)
 	if unseen != nil {
 		return errors.Join(err, fmt.Errorf("check vault %.8s: %w", w.vault.Hex(), unseen))
 	}
@@ -241,13 +190,15 @@ func (w *watcher) round(ctx context.Context) error {
 // printOnly stands for the routes of a watch whose flags name none. Its name is part of the records.
 const printOnly = "\n"
 
-// pass prints and sends the result of a look. Unseen says why the list may be incomplete.
-func (w *watcher) pass(ctx context.Context, all []news.News, unseen error) (failed error) {
-	routes := w.tell.Routes(notifying.ShellFor(""))
-	failed = w.noteLook(ctx, w.passed, routes, unseen)
+// pass prints and sends the result of a look. Unseen says why it may be incomplete. Events go first: a stolen key
+// can cause many alarms of drills, and they must not keep a request to delete from a route.
+func (w *watcher) pass(ctx context.Context, f health.Facts, unseen error) (failed error) {
+	own, all := w.tell.Routes(notifying.ShellFor("")), slices.Concat(f.Events, drillNews(f), endNews(f))
+	routes := own
 	if len(routes) == 0 {
 		routes = []notify.Route{{Name: printOnly}}
 	}
+	failed = w.noteLook(w.passed, unseen)
 	printed := map[string]bool{}
 	if unseen == nil || len(all) > 0 {
 		failed = errors.Join(deliver(w.passed, all, routes, func(r notify.Route, n news.News) error {
@@ -262,9 +213,18 @@ func (w *watcher) pass(ctx context.Context, all []news.News, unseen error) (fail
 		}), failed)
 	}
 	if w.config != nil { // it is read at each check, as jobs read it at each run
-		failed = errors.Join(failed, w.share(ctx, notifying.RoutesOf(w.config.setup(w.App)), all, unseen))
+		failed = errors.Join(failed, w.share(ctx, notifying.RoutesOf(w.config.setup(w.App)), f, unseen))
 	}
-	return failed
+	return errors.Join(failed, w.tellOwn(ctx, own, f))
+}
+
+// noteLook records whether the vault was seen, so that a watch whose first looks fail passes over no event of that time.
+func (w *watcher) noteLook(record news.SeenFile, unseen error) error {
+	if unseen == nil {
+		return record.Looked(w.now())
+	}
+	_, err := record.Blind(w.now(), concern.Patience)
+	return err
 }
 
 // deliver sends each event that a route has not taken, by the record in a file.
@@ -275,9 +235,21 @@ func deliver(record news.SeenFile, all []news.News, routes []notify.Route, send 
 	}
 	failed, unkept := record.Deliver(all, ways)
 	if failed != nil {
-		failed = exit.WithHint(fmt.Errorf("not all news was forwarded: %w", failed), exit.Failed, "run the same command again: it forwards the rest")
+		failed = undelivered(failed)
 	}
 	return errors.Join(failed, unkept)
+}
+
+// undelivered explains the errors of routes. A route that is down fails alike for every message, which is said once.
+func undelivered(failed error) error {
+	var causes []string
+	for cause := range strings.SplitSeq(failed.Error(), "\n") {
+		if !slices.Contains(causes, cause) {
+			causes = append(causes, cause)
+		}
+	}
+	err := errors.New("not all news was forwarded: " + strings.Join(causes, "\n"))
+	return exit.WithHint(err, exit.Failed, "run the same command again: it forwards the rest")
 }
 
 // message is what is passed on. Its reader may have to act from a machine that does not know the vault.
@@ -299,41 +271,4 @@ func (w *watcher) print(n news.News, m forwardedMessage) {
 		return
 	}
 	w.Printf("%s  %s\n", announce.NewsTime(n), m.Message)
-}
-
-// noteLook records whether the vault was seen. The routes learn once a day that it has not been seen
-// for that long, and once that it is seen again.
-func (w *watcher) noteLook(ctx context.Context, record news.SeenFile, routes []notify.Route, unseen error) error {
-	blind, now := marker(record+"-blind"), w.now()
-	m := notifying.EventMessage{Time: cli.Time(now)}
-	if unseen == nil {
-		if err := record.Looked(now); err != nil || !blind.isSet() {
-			return err
-		}
-		m.Kind, m.ID, m.Message = "blind_recovered", fmt.Sprint("blind_recovered/", now.UnixMilli()), fmt.Sprintf("RECOVERED: vault %.8s can be checked again", w.vault.Hex())
-		return w.tellAny(ctx, routes, m, blind.clear)
-	}
-	since, err := record.Blind(now, BlindAfter)
-	if since.IsZero() {
-		return err
-	}
-	m.Kind, m.ID, m.Open = "blind", "blind/"+now.UTC().Format(time.DateOnly), true
-	const again = "holdfast watch --once"
-	m.Message = fmt.Sprintf("no check has succeeded since %s for vault %.8s: %v; a request to delete would go unnoticed; next: check this machine's network, then: %s",
-		typed.FormatTime(since), w.vault.Hex(), unseen, again+w.where)
-	return errors.Join(err, w.tellAny(ctx, routes, m, func() error { return errors.Join(record.ToldBlind(now), blind.set()) }))
-}
-
-// tellAny sends a message on every route, and calls told if one has accepted it.
-func (w *watcher) tellAny(ctx context.Context, routes []notify.Route, m notifying.EventMessage, told func() error) (failed error) {
-	m.Origin = notifying.OriginOf(w.vault.String())
-	accepted := false
-	for _, r := range routes {
-		err := r.Send(ctx, m.Wrapped())
-		failed, accepted = errors.Join(failed, err), accepted || err == nil
-	}
-	if !accepted {
-		return failed
-	}
-	return errors.Join(failed, told())
 }

@@ -14,13 +14,14 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/notify"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/drillbook"
 	"holdfast/vault/news"
 	"holdfast/vault/requests"
 )
 
-// Every look has fresh drill alarms, and the webhook takes one message in each check.
+// Every look has fresh results of drills, and the webhook takes one message in each check.
 func TestWatchSumsUpABacklog(t *testing.T) {
 	t.Parallel()
 	var room atomic.Bool
@@ -38,13 +39,13 @@ func TestWatchSumsUpABacklog(t *testing.T) {
 	w := &watcher{
 		App: &cli.App{Out: io.Discard, Err: io.Discard}, tell: notify.Config{Webhook: hook.URL}, where: " --vault V",
 		passed: news.SeenFile(filepath.Join(t.TempDir(), "passed")), now: time.Now,
-		look: func(context.Context) ([]news.News, error) {
+		look: func(context.Context) (health.Facts, error) {
 			drills := drillbook.Standing{Now: time.Now()}
 			for range ledger.MaxDrills {
 				reported++
-				drills.Entries = append(drills.Entries, drillbook.Entry{Drill: ledger.Drill{Result: ledger.DrillData, Time: reported}})
+				drills.Entries = append(drills.Entries, drillbook.Entry{Drill: ledger.Drill{Result: ledger.DrillPassed, Time: reported}})
 			}
-			return append(drillNews(drills, ledger.Charter{}), news.News{ID: "a", Kind: news.NewsRequest, Open: true, Case: &requests.Case{}}), nil
+			return health.Facts{Visitor: true, Drills: drills, Events: []news.News{{ID: "a", Kind: news.NewsRequest, Open: true, Case: &requests.Case{}}}}, nil
 		},
 	}
 	for _, takes := range []bool{false, true} {
@@ -54,7 +55,7 @@ func TestWatchSumsUpABacklog(t *testing.T) {
 	}
 	got := <-taken
 	text, _ := got["message"].(string)
-	if got["kind"] != "backlog" || got["open"] != true || !strings.Contains(text, "16 drill_failed, 1 request") || !strings.HasSuffix(text, "guardian requests --vault V") {
+	if got["kind"] != "backlog" || got["open"] != true || !strings.Contains(text, "16 drill_passed, 1 request") || !strings.HasSuffix(text, "guardian requests --vault V") {
 		t.Errorf("%v", got)
 	}
 }

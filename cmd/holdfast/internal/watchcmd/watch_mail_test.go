@@ -13,6 +13,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/notify"
+	"holdfast/internal/vault/health"
 	"holdfast/vault/news"
 	"holdfast/vault/requests"
 )
@@ -92,8 +93,8 @@ func TestMailForSomebodyWhoIsGone(t *testing.T) {
 	w := &watcher{
 		App: &cli.App{Out: io.Discard, Err: io.Discard}, tell: notify.Config{Mail: []string{anna, ben, cleo}, MailFrom: "holdfast@example.org", SMTP: server.addr},
 		passed: news.SeenFile(filepath.Join(t.TempDir(), "passed")), now: time.Now,
-		look: func(context.Context) ([]news.News, error) {
-			return []news.News{{ID: "a", Kind: news.NewsVeto, Open: true, Case: &requests.Case{}}}, nil
+		look: func(context.Context) (health.Facts, error) {
+			return seeing([]news.News{{ID: "a", Kind: news.NewsVeto, Open: true, Case: &requests.Case{}}}, nil)
 		},
 	}
 	for range 2 {

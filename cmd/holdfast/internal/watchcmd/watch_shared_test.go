@@ -16,10 +16,12 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
+	"holdfast/internal/vault/health"
+	"holdfast/internal/vault/health/healthtest"
 	"holdfast/ledger"
-	"holdfast/vault/drillbook"
 	"holdfast/vault/jobs"
 	"holdfast/vault/news"
 )
@@ -39,12 +41,12 @@ func TestWatchSharesNotify(t *testing.T) {
 	if err := errors.Join(os.Chmod(home, 0o700), os.WriteFile(filepath.Join(home, jobs.FileName), []byte("notify.webhook = '"+hook.URL+"'"), 0o600)); err != nil {
 		t.Fatal(err)
 	}
-	var all []news.News
+	f := healthtest.Healthy()
 	var unseen error
 	now := time.Now()
 	w := &watcher{
 		App: &cli.App{Out: io.Discard, Err: io.Discard}, vault: ident.SumDagCBOR([]byte("vault")), passed: news.SeenFile(filepath.Join(home, "watch", "v")),
-		now: func() time.Time { return now }, look: func(context.Context) ([]news.News, error) { return all, unseen },
+		now: func() time.Time { return now }, look: func(context.Context) (health.Facts, error) { return f, unseen },
 	}
 	w.use(WatchFlags{})
 	check := func(want ...string) {
@@ -58,26 +60,56 @@ func TestWatchSharesNotify(t *testing.T) {
 			t.Errorf("%v, not %v: %v", kinds, want, err)
 		}
 	}
-	drills := func(result ledger.DrillResult, at int64) drillbook.Standing {
-		return drillbook.Standing{Now: now, Entries: []drillbook.Entry{{Drill: ledger.Drill{Result: result, Time: at}}}}
-	}
 
-	failed := drills(ledger.DrillCommand, 1)
+	f.Drills.Entries[0].Result = ledger.DrillCommand
 	routes := notify.Config{Webhook: hook.URL}.Routes(nil)
-	if err := w.shareDrills(t.Context(), routes, newestFailure(failed, ledger.DrillCommand, "no orders"), false); err != nil || !strings.HasSuffix((<-got).Message, "cause: no orders") {
+	if err := w.tellFailure(t.Context(), routes, f.Drills, ledger.DrillCommand, "no orders"); err != nil || !strings.Contains((<-got).Message, "cause: no orders") {
 		t.Fatal(err)
 	}
-	old, request := news.News{ID: "old", Kind: news.NewsCharter, Text: "x"}, news.News{ID: "r", Kind: news.NewsRequest, Open: true, Text: "x"}
-	all = append(drillNews(failed, ledger.Charter{}), old, request, news.News{ID: "j", Kind: "job_failed", Open: true, Text: "x"})
+	f.Events = []news.News{{ID: "old", Kind: news.NewsCharter, Text: "x"}, {ID: "r", Kind: news.NewsRequest, Open: true, Text: "x"}}
+	f.Jobs[0].Error = "it takes the job's own routes"
 	check("request")
-	all = append(drillNews(drills(ledger.DrillPassed, 2), ledger.Charter{}), old, request, news.News{ID: "new", Kind: news.NewsCharter, Text: "x"})
+	f.Drills.Entries[0].Result, f.Events = ledger.DrillPassed, append(f.Events, news.News{ID: "new", Kind: news.NewsCharter, Text: "x"})
 	check("charter", "drill_passed")
-	all = drillNews(drills(ledger.DrillPassed, 3), ledger.Charter{})
+	f.Drills.Entries[0].Time++
 	check()
-	all, unseen, now = nil, errors.New("no answer"), now.Add(BlindAfter)
+	f, unseen = seeing(nil, errors.New("no answer"))
+	check()
+	now = now.Add(concern.Patience)
 	check("blind")
 	check()
-	unseen = nil
+	f, unseen = healthtest.Healthy(), nil
 	check("blind_recovered")
 	check()
+}
+
+// A watch with a route of its own sends each kind that the table of package health gives to routes, once.
+func TestWatchSendsEveryConcern(t *testing.T) {
+	t.Setenv(cli.EnvHome, t.TempDir())
+	for _, flaw := range healthtest.Flaws() {
+		var got []string
+		hook := httptest.NewServer(http.HandlerFunc(func(_ http.ResponseWriter, q *http.Request) {
+			var m struct{ Kind string }
+			_ = json.NewDecoder(q.Body).Decode(&m) // an empty kind fails the test
+			got = append(got, m.Kind)
+		}))
+		route := notify.Config{Webhook: hook.URL}.Routes(nil)
+		now, f := healthtest.Now(), flaw.Facts()
+		w := &watcher{
+			App: &cli.App{Out: io.Discard, Err: io.Discard}, vault: f.Vault, passed: news.SeenFile(filepath.Join(t.TempDir(), "v")),
+			now: func() time.Time { return now },
+		}
+		var want []string
+		if health.Has(health.Route.Select(f.Concerns()), flaw.Kind) {
+			want = []string{string(flaw.Kind)}
+		}
+		for _, wait := range []time.Duration{0, f.Concerns()[0].Wait, time.Hour} {
+			if now = now.Add(wait); w.tellOwn(t.Context(), route, f) != nil {
+				t.Fatal("a delivery has failed")
+			}
+		}
+		if hook.Close(); !slices.Equal(got, want) {
+			t.Errorf("%s is sent as %v", flaw.Kind, got)
+		}
+	}
 }

@@ -19,6 +19,7 @@ import (
 	"holdfast/cmd/holdfast/internal/root"
 	"holdfast/cmd/holdfast/internal/unattended"
 	"holdfast/cmd/holdfast/internal/watchcmd"
+	"holdfast/internal/concern"
 	"holdfast/internal/ident"
 	"holdfast/internal/notify"
 	"holdfast/ledger"
@@ -27,7 +28,7 @@ import (
 	"holdfast/vault/news"
 )
 
-// A timer runs a watch whose file of addresses has been removed. After a day, that is reported.
+// A timer runs a watch whose file of addresses has been removed. The alarm that an earlier version has sent is repeated, once.
 func TestWatchThatCannotStart(t *testing.T) {
 	h, id := local.Home{Dir: t.TempDir()}, ident.SumDagCBOR([]byte("vault"))
 	t.Setenv(cli.EnvHome, h.Dir)
@@ -37,7 +38,8 @@ func TestWatchThatCannotStart(t *testing.T) {
 		posted <- string(body)
 	}))
 	defer hook.Close()
-	if err := news.Watched(h, id).Looked(time.Now().Add(-2 * watchcmd.BlindAfter)); err != nil {
+	marker, then := string(news.Watched(h, id))+"-blind", time.Now().Add(-2*concern.Patience)
+	if err := errors.Join(os.Mkdir(filepath.Dir(marker), 0o700), os.WriteFile(marker, nil, 0o600), os.Chtimes(marker, then, then)); err != nil {
 		t.Fatal(err)
 	}
 	args := []string{"watch", "--once", "--vault", id.String(), "--bootstrap", filepath.Join(h.Dir, "kit.txt"), "--webhook", hook.URL}

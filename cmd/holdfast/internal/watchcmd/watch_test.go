@@ -20,7 +20,9 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/clitest"
 	"holdfast/cmd/holdfast/internal/notifying"
+	"holdfast/internal/concern"
 	"holdfast/internal/notify"
+	"holdfast/internal/vault/health"
 	"holdfast/vault/news"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
@@ -88,8 +90,8 @@ func TestWatchTriesAgain(t *testing.T) {
 	w := &watcher{
 		App: &cli.App{Out: io.Discard, Err: io.Discard}, tell: notify.Config{Webhook: hook.URL, SMTP: "localhost:25"},
 		passed: news.SeenFile(filepath.Join(t.TempDir(), "passed")), now: func() time.Time { return now },
-		look: func(context.Context) ([]news.News, error) {
-			return []news.News{{ID: "a", Kind: news.NewsVeto, Open: true, Case: &requests.Case{}}}, failure
+		look: func(context.Context) (health.Facts, error) {
+			return seeing([]news.News{{ID: "a", Kind: news.NewsVeto, Open: true, Case: &requests.Case{}}}, failure)
 		},
 	}
 	if err := w.round(t.Context()); err == nil || calls != 1 {
@@ -102,7 +104,11 @@ func TestWatchTriesAgain(t *testing.T) {
 		}
 	}
 	// Nobody answers for a day: that is told, once.
-	failure, now = errors.New("no answer"), now.Add(BlindAfter)
+	failure = errors.New("no answer")
+	if err := w.round(t.Context()); !errors.Is(err, failure) || calls != 2 {
+		t.Errorf("%v, %d calls", err, calls)
+	}
+	now = now.Add(concern.Patience)
 	for range 2 {
 		if err := w.round(t.Context()); !errors.Is(err, failure) || calls != 3 {
 			t.Errorf("%v, %d calls", err, calls)
@@ -125,8 +131,8 @@ func TestWatchWaysAreApart(t *testing.T) {
 	watch := func(file string, tell notify.Config) error {
 		w := &watcher{
 			App: &cli.App{Out: io.Discard, Err: io.Discard}, tell: tell, passed: news.SeenFile(filepath.Join(dir, file)), now: time.Now,
-			look: func(context.Context) ([]news.News, error) {
-				return []news.News{{ID: "a", Kind: news.NewsVeto, Open: true, Case: &requests.Case{}}}, away
+			look: func(context.Context) (health.Facts, error) {
+				return seeing([]news.News{{ID: "a", Kind: news.NewsVeto, Open: true, Case: &requests.Case{}}}, away)
 			},
 		}
 		return w.round(t.Context())
@@ -158,26 +164,35 @@ func TestWatchWaysAreApart(t *testing.T) {
 // A device that a thief has revoked goes on to tell what happens.
 func TestWatchOfARevokedDevice(t *testing.T) {
 	a := &cli.App{Out: io.Discard, Err: io.Discard}
-	revoked := func(context.Context) ([]news.News, error) { return nil, replica.ErrNoRight }
-	visit := func(context.Context) ([]news.News, error) { return []news.News{{ID: "a"}}, nil }
-	if list, err := lookOn(a, revoked, visit)(t.Context()); err != nil || len(list) != 1 {
-		t.Errorf("%v, %v", list, err)
+	revoked := func(context.Context) (health.Facts, error) { return seeing(nil, replica.ErrNoRight) }
+	visit := func(context.Context) (health.Facts, error) { return seeing([]news.News{{ID: "a"}}, nil) }
+	if f, err := lookOn(a, revoked, visit)(t.Context()); err != nil || len(f.Events) != 1 {
+		t.Errorf("%v, %v", f.Events, err)
 	}
-	part := func(context.Context) ([]news.News, error) { return []news.News{{ID: "a"}}, poll.ErrNetwork }
-	none := func(context.Context) ([]news.News, error) { return nil, poll.ErrNetwork }
-	if list, err := lookOn(a, part, none)(t.Context()); err == nil || len(list) != 1 {
-		t.Errorf("the device has seen a part, the visit nothing: %v, %v", list, err)
+	part := func(context.Context) (health.Facts, error) { return seeing([]news.News{{ID: "a"}}, poll.ErrNetwork) }
+	none := func(context.Context) (health.Facts, error) { return seeing(nil, poll.ErrNetwork) }
+	if f, err := lookOn(a, part, none)(t.Context()); err == nil || len(f.Events) != 1 {
+		t.Errorf("the device has seen a part, the visit nothing: %v, %v", f.Events, err)
 	}
 }
 
 // Only a device knows that an expiry was requested by one that is revoked.
 func TestWatchKeepsWhatOnlyTheDeviceSaw(t *testing.T) {
 	a := &cli.App{Out: io.Discard, Err: io.Discard}
-	device := func(context.Context) ([]news.News, error) {
-		return []news.News{{ID: "expiry", Open: true}, {ID: "withheld", Open: true}, {ID: "both"}, {Kind: newsDrillOverdue}}, news.ErrDeadlines
+	device := func(context.Context) (health.Facts, error) {
+		return seeing([]news.News{{ID: "expiry", Open: true}, {ID: "withheld", Open: true}, {ID: "both"}}, news.ErrDeadlines)
 	}
-	visit := func(context.Context) ([]news.News, error) { return []news.News{{ID: "withheld"}, {ID: "both"}}, nil }
-	if list, err := lookOn(a, device, visit)(t.Context()); err != nil || len(list) != 3 || !list[0].Open {
-		t.Errorf("%d news, %v", len(list), err)
+	visit := func(context.Context) (health.Facts, error) {
+		return seeing([]news.News{{ID: "withheld"}, {ID: "both"}}, nil)
 	}
+	if f, err := lookOn(a, device, visit)(t.Context()); err != nil || len(f.Events) != 3 || !f.Events[0].Open {
+		t.Errorf("%d news, %v", len(f.Events), err)
+	}
+}
+
+// seeing returns the result of a look that has found some events, and may have missed others.
+func seeing(events []news.News, unseen error) (health.Facts, error) {
+	f := health.Facts{Visitor: true, Events: events}
+	f.Note(health.PartRequests, unseen)
+	return f, unseen
 }

@@ -15,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/internal/notify"
+	"holdfast/internal/vault/health"
 	"holdfast/ledger"
 	"holdfast/vault/news"
 	"holdfast/vault/requests"
@@ -30,7 +31,7 @@ func TestTimeWithoutAJSONForm(t *testing.T) {
 	var all []news.News
 	w := &watcher{
 		App: &cli.App{Out: io.Discard, Err: io.Discard}, tell: notify.Config{Webhook: hook.URL}, now: time.Now,
-		passed: news.SeenFile(filepath.Join(t.TempDir(), "passed")), look: func(context.Context) ([]news.News, error) { return all, nil },
+		passed: news.SeenFile(filepath.Join(t.TempDir(), "passed")), look: func(context.Context) (health.Facts, error) { return seeing(all, nil) },
 	}
 	if err := w.round(t.Context()); err != nil {
 		t.Fatal(err)

@@ -1,4 +1,4 @@
-package cli
+package health
 
 import (
 	"strings"
@@ -6,11 +6,7 @@ import (
 	"holdfast/internal/format/prose"
 	"holdfast/ledger"
 	"holdfast/vault/holders"
-	"holdfast/vault/news"
 )
-
-// NewsLeaving is the kind of the event that an operator leaves.
-const NewsLeaving news.NewsKind = "operator_leaving"
 
 func departureText(names []string) string {
 	if len(names) > 1 {
@@ -37,7 +33,7 @@ func departureNext(e holders.End, ch ledger.Charter) string {
 	}
 	var clauses, flags []string
 	for _, s := range r.Steps {
-		clauses, flags = append(clauses, stepText(s)), append(flags, stepFlags(s)...)
+		clauses, flags = append(clauses, remedyText(s)), append(flags, remedyFlags(s)...)
 	}
 	if r.Waits {
 		clauses = append(clauses, "the change is a request that has to wait, and the same command completes it")
@@ -45,7 +41,7 @@ func departureNext(e holders.End, ch ledger.Charter) string {
 	return strings.Join(clauses, "; ") + "; the owner runs: holdfast vault change " + strings.Join(flags, " ") + " --phrase-file KIT"
 }
 
-func stepText(s holders.Step) string {
+func remedyText(s holders.Step) string {
 	switch {
 	case s.New.IsZero():
 		return "the other operators are enough"
@@ -57,7 +53,7 @@ func stepText(s holders.Step) string {
 	return s.Name + " can take over"
 }
 
-func stepFlags(s holders.Step) (flags []string) {
+func remedyFlags(s holders.Step) (flags []string) {
 	switch {
 	case s.New.IsZero():
 	case s.Seat:

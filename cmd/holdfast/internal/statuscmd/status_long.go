@@ -1,0 +1,102 @@
+package statuscmd
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/cmd/holdfast/internal/statustext"
+	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/health"
+	"holdfast/internal/vault/newstext"
+	"holdfast/ledger"
+)
+
+// printLong is the form for a pipe, and for --verbose.
+func printLong(a *cli.App, v statusView, verbose bool) {
+	standing, st := v.Standing, v.Status
+	findings := st.Findings(standing)
+	first, last := Headline(findings, st, v.Charter, standing), safety(findings, st, v.Charter, standing)
+	a.PrintSentence(first)
+	printRelayCost(a, st)
+	for _, c := range v.concerns {
+		if line := v.longLine(c); line != "" {
+			a.PrintSentence(line)
+		}
+	}
+	statustext.PrintQuietJobs(a, v.Jobs)
+	if v.waysOn != nil {
+		v.waysOn(a.Printf)
+	}
+	printTable(a, st, verbose)
+	printSources(a, v.Sources, st.Asked, verbose)
+	if st.Buckets != nil {
+		a.Printf("buckets: %s\n", bucketSummary(st.Buckets))
+	}
+	a.PrintKinds("covers", st.Kinds())
+	a.Printf("vault %s   %s\n", v.Name, v.Vault)
+	a.Printf("%s\n", cli.NewestFound(standing))
+	for _, name := range standing.Silent {
+		a.Printf("  silent: %s\n", name)
+	}
+	for _, name := range standing.Unproved {
+		a.Printf("  claims entries that it does not provide: %s\n", name)
+	}
+	a.Printf("%s\n", guarding.GuardedBy(v.Charter))
+	PrintHeard(a, v.Charter, v.Cases)
+	guarding.PrintShares(a, v.Charter, st)
+	guarding.PrintTold(a, st.Told)
+	a.Printf("%s\n", deletion(v.Charter))
+	printDrills(a, v.Drills, verbose)
+	PrintHolders(a, st)
+	if last != first {
+		a.PrintHint("%s", last)
+	}
+}
+
+// longLine words a concern as scripts know it. It is empty if the long form has the concern in its details: the
+// first line, the tables, the warnings or the news.
+func (v statusView) longLine(c concern.Concern) string {
+	if k, ok := v.request(c); ok {
+		why := prose.Mark(k.Why != "", " ("+k.Why+")")
+		return "ATTENTION: " + newstext.Asked(k, v.Charter) + why + "; " + newstext.WhoMayVeto(k, v.Charter)
+	}
+	if isEvent(c) || slices.Contains(health.VerdictKinds(), c.Kind) {
+		return ""
+	}
+	switch c.Kind {
+	case health.Blind, health.SourceOverdue, health.SourceEmpty, health.OperatorAway, health.OperatorTrouble, health.HistoryWithheld,
+		health.VotedTwice, health.SignedTwice, health.WeakRelays, health.KeysUnconfirmed, health.GuardiansUntold, health.NarrowSpread,
+		health.UnreadEvents:
+		return ""
+	case health.DrillFailed, health.DrillOverdue, health.JobUnknown, health.RunsOut, health.OperatorLeaving:
+		return "ATTENTION: " + c.Subject + "; " + c.Next
+	case health.ChangeDue:
+		return "network: a change is due, and can wait until the kit is at hand: " + v.DueText() + "; then: " + c.Next
+	}
+	if !c.NeedsPerson() {
+		return "note: " + c.String()
+	}
+	return "ATTENTION: " + c.String()
+}
+
+// deletion says what it takes to delete early, and who can say no.
+func deletion(ch ledger.Charter) string {
+	begin := "deletion: it takes"
+	if ch.Retention > 0 {
+		begin = fmt.Sprintf("deletion: nothing before %s; then it takes", prose.FormatSpan(time.Duration(ch.Retention)*time.Second))
+	}
+	cooling := prose.FormatSpan(ch.Terms().Cooling)
+	who := fmt.Sprintf("%d of %d guardians, then %s in which any one of them can veto", ch.Threshold, len(ch.Guardians), cooling)
+	if len(ch.Guardians) == 0 {
+		who = fmt.Sprintf("the phrase, then %s in which the owner and every full device can veto", cooling)
+	}
+	text := fmt.Sprintf("%s %s, and %d of %d members", begin, who, ch.Quorum(), len(ch.Members))
+	if e := ch.Expiry; e != (ledger.Expiry{}) {
+		text += fmt.Sprintf("; routine expiry needs only the members, after %s with %d newer snapshots", prose.FormatSpan(time.Duration(e.After)*time.Second), e.Newer)
+	}
+	return text
+}

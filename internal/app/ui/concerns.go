@@ -1,0 +1,122 @@
+package ui
+
+import (
+	"slices"
+	"strings"
+
+	"holdfast/internal/app/overview"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/health"
+)
+
+// concernsOf words what stands beside the verdict. Jobs are read now, since the page can run them.
+func (s *Server) concernsOf(v *vaultState, f overview.Facts) (alarms, notes []concern) {
+	all := slices.DeleteFunc(slices.Clone(f.Concerns), func(c overview.Concern) bool {
+		return slices.Contains(health.VerdictKinds(), c.Kind) || slices.Contains(health.JobKinds(), c.Kind)
+	})
+	for _, c := range health.Page.Select(append(all, health.OfJobs(s.recordedJobs(v))...)) {
+		rows := rowsOf(v, f, c)
+		if rows == nil && c.Kind != health.Blind { // in English, as its source words it; the verdict itself may be what is unknown
+			rows = []concern{{toneOf(c), say("as_is", "text", c.Subject), say("as_is", "text", c.Next), ""}}
+		}
+		if c.NeedsPerson() {
+			alarms = append(alarms, rows...)
+		} else {
+			notes = append(notes, rows...)
+		}
+	}
+	return alarms, notes
+}
+
+func toneOf(c overview.Concern) tone {
+	switch {
+	case c.IsCritical():
+		return bad
+	case c.NeedsPerson():
+		return watch
+	}
+	return still
+}
+
+// rowsOf words a concern in the reader's language; nil if the page has no words for it.
+func rowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern) {
+	switch c.Kind {
+	case health.RequestOpen, health.DeletionUnread:
+		return requestRowsOf(v, f, c)
+	case health.SourceOverdue, health.SourceEmpty:
+		return sourceRowsOf(v, f, c)
+	case health.Blind:
+		for _, part := range f.Unseen {
+			rows = append(rows, concern{watch, say("unseen_" + string(part)), say("next_unseen"), ""})
+		}
+	case health.DrillFailed, health.DrillOverdue:
+		if i := slices.IndexFunc(f.Drills, func(d overview.Drill) bool { return d.Key == c.Key }); i >= 0 {
+			d := f.Drills[i]
+			return []concern{{watch, say("drill_alarm", "device", d.Device, "state", drillMark(d).Word), say("next_drill"), ""}}
+		}
+	case health.JobFailed, health.JobMissed, health.JobUnknown:
+		return []concern{{watch, say("job_alarm_"+strings.TrimPrefix(string(c.Kind), "job_"), "job", c.Key), say("next_job"), v.url + "/jobs"}}
+	case health.BucketsAlarm:
+		if f.Buckets != nil {
+			return []concern{bucketRow(f.Buckets)}
+		}
+	case health.ChangeUrgent:
+		return []concern{{watch, say("change_is_urgent", "names", f.Urgent), say("next_follow"), ""}}
+	case health.ChangeDue:
+		return []concern{{still, say("change_is_due"), say("next_follow"), ""}}
+	case health.VotedTwice, health.SignedTwice:
+		return []concern{{toneOf(c), say("signed_twice"), say("next_status"), ""}}
+	case health.VotesLost:
+		return []concern{{watch, say("lost_votes", "n", f.LostVotes), stepOf(f.NextForVotes), ""}}
+	case health.RunsOut:
+		return []concern{{watch, say("ending", "names", f.Ending), say("next_status"), ""}}
+	case health.OperatorLeaving:
+		return []concern{{watch, say("ending", "names", f.Leaving), say("next_status"), ""}}
+	case health.HistoryWithheld:
+		return []concern{{watch, say("history_withheld"), say("next_status"), ""}}
+	case health.WeakRelays:
+		return []concern{{still, say("weak_relays", "relayed", f.Relayed, "relays", f.Relays), say("next_relay"), ""}}
+	case health.NarrowSpread:
+		return []concern{{still, say("narrow_spread"), say("next_status"), ""}}
+	}
+	return rows
+}
+
+func requestRowsOf(v *vaultState, f overview.Facts, c overview.Concern) []concern {
+	i := slices.IndexFunc(f.Requests, func(r overview.Request) bool { return r.ID == c.Key })
+	if i < 0 {
+		return nil
+	}
+	r, url := f.Requests[i], v.url+"/deletions"
+	if c.Kind == health.RequestOpen {
+		return []concern{{bad, askedFor(r), howToVeto(f, r), url}}
+	}
+	return []concern{{watch, say("in_trash", "n", r.Snapshots), say("next_unnoticed", "id", short(r.ID)), url}}
+}
+
+func sourceRowsOf(v *vaultState, f overview.Facts, c overview.Concern) (rows []concern) {
+	for _, src := range f.Sources {
+		switch {
+		case src.Device != c.Key:
+		case c.Kind == health.SourceEmpty && src.Empty:
+			rows = append(rows, concern{watch, say("source_was_empty", "source", sourceName(src)), say("next_source_empty"), ""})
+		case c.Kind == health.SourceOverdue && src.Overdue:
+			text := say("source_is_overdue", "source", sourceName(src), "time", src.Last)
+			rows = append(rows, concern{watch, text, say("next_source"), v.url + "/jobs"})
+		}
+	}
+	return rows
+}
+
+func bucketRow(b *overview.Buckets) concern {
+	c := concern{Tone: watch, Text: say("buckets_" + string(b.Alarm)), Next: say("next_start_gateway")}
+	switch {
+	case b.Alarm == bucketview.Unusable:
+		c.Tone, c.Next = bad, say("next_undo")
+	case b.Alarm == bucketview.Unchecked:
+		c.Next = say("next_unseen")
+	case b.Running:
+		c.Next = say("next_status")
+	}
+	return c
+}

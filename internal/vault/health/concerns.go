@@ -1,0 +1,45 @@
+package health
+
+import (
+	"slices"
+	"time"
+
+	"holdfast/internal/concern"
+)
+
+// Concerns lists all that needs a person, the most severe first, and then the notes.
+func (f Facts) Concerns() []concern.Concern {
+	all := slices.Concat(f.ofRequests(), f.ofVerdict(), f.ofUnchecked(), f.Reported, f.ofDrills(), f.ofJobs(), f.ofSources(), f.ofEnds())
+	if f.hasData() {
+		all = slices.Concat(all, f.ofBuckets(), f.ofVotes(), f.ofNetwork(), f.ofEvidence(), f.ofOperators(), f.notes())
+	}
+	concern.Sort(all)
+	return all
+}
+
+// Has reports whether a list has a concern of one of some kinds.
+func Has(all []concern.Concern, kinds ...concern.Kind) bool {
+	return slices.ContainsFunc(all, func(c concern.Concern) bool { return slices.Contains(kinds, c.Kind) })
+}
+
+func critical(kind concern.Kind, key, subject, next string) concern.Concern {
+	return concern.Concern{Kind: kind, Key: key, Severity: concern.Critical, Subject: subject, Next: next}
+}
+
+func warning(kind concern.Kind, key, subject, next string) concern.Concern {
+	return concern.Concern{Kind: kind, Key: key, Severity: concern.Warning, Subject: subject, Next: next}
+}
+
+func note(kind concern.Kind, subject, next string) concern.Concern {
+	return concern.Concern{Kind: kind, Severity: concern.Note, Subject: subject, Next: next}
+}
+
+// waitIf returns how long a route is spared a concern that an absence may explain.
+//
+// SPEC: A proven loss is sent at once, and an absence after it has lasted for 24 hours.
+func waitIf(absence bool) time.Duration {
+	if absence {
+		return concern.Patience
+	}
+	return 0
+}

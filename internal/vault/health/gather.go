@@ -1,0 +1,109 @@
+package health
+
+import (
+	"cmp"
+	"context"
+	"slices"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/follow"
+	"holdfast/vault"
+	"holdfast/vault/drillbook"
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+	"holdfast/vault/news"
+	"holdfast/vault/poll"
+	"holdfast/vault/status"
+	"holdfast/vault/visit"
+)
+
+// Gather asks the members and holders now. Standing is the result of the session's Sync. A part that fails is noted
+// in Unchecked, and stops no other.
+func Gather(ctx context.Context, s *vault.Session, standing poll.Standing) Facts {
+	f := GatherEvents(ctx, s, standing)
+	f.GatherData(ctx, s)
+	return f
+}
+
+// GatherEvents is the first half of Gather, which asks only the members.
+func GatherEvents(ctx context.Context, s *vault.Session, standing poll.Standing) Facts {
+	f := Facts{Name: s.Name(), Vault: s.Vault(), Charter: s.Charter(), Standing: standing, Now: s.Council().Now()}
+	f.Note(PartRequests, f.addRequests(ctx, s))
+	drills, unsure := drillbook.Look(ctx, s.Home, drillbook.MembersOf(s.Replica))
+	f.Drills = drills
+	f.Note(PartDrills, unsure)
+	f.addLocal(s.Home)
+	return f
+}
+
+func (f *Facts) addRequests(ctx context.Context, s *vault.Session) error {
+	cases, heard, err := s.Requests.CasesHeard(ctx)
+	if err != nil {
+		return err
+	}
+	events, doubt := s.News.AllNews(ctx, cases)
+	unread, err := s.News.Unseen(events)
+	if err != nil { // the list is right all the same
+		s.Warn("%v", err)
+	}
+	f.Cases, f.Events, f.Unread = cases, events, append([]news.News{}, unread...)
+	return cmp.Or(heard.Enough(), s.Releases.Explained(s.Council().Now()), doubt)
+}
+
+// GatherData is the second half of Gather, which asks the holders too.
+func (f *Facts) GatherData(ctx context.Context, s *vault.Session) {
+	glance := follow.Begin(ctx, s)
+	defer glance.Stop()
+	st, err := s.Status(ctx, status.StatusSamples)
+	f.Ends = s.Ends(ctx)
+	if f.Note(PartData, err); err != nil {
+		return
+	}
+	f.Status, f.Evidence = st, status.Evidence(ctx, s.Replica)
+	f.Sources, err = s.Catalog.Sources(ctx)
+	f.Note(PartSources, err)
+	f.Due, f.Closed = glance.Open(st)
+	f.askSources(ctx, s)
+}
+
+// Visit finds what can be seen without a device, as on a guardian's machine: events, drills, and what runs out.
+func Visit(ctx context.Context, h local.Home, v *visit.Visit) Facts {
+	f := visitor(h, v.Charter().ID())
+	events, doubt := v.News(ctx)
+	drills, unsure := v.Drills(ctx, h)
+	f.Charter, f.Events, f.Drills, f.Ends = v.Charter(), events, drills, append(v.Ends(), v.Departures(ctx)...)
+	f.Note(PartRequests, doubt)
+	f.Note(PartDrills, unsure)
+	return f
+}
+
+// Unreached returns what this machine knows by itself of a vault that could not be reached, and why.
+func Unreached(ctx context.Context, h local.Home, id ident.CID, why error) Facts {
+	f := visitor(h, id)
+	f.Drills = drillbook.LookHere(ctx, h, id, time.Now())
+	f.Note(PartRequests, why)
+	f.Note(PartDrills, why)
+	return f
+}
+
+func visitor(h local.Home, id ident.CID) Facts {
+	name, _ := h.Find(id.Hex()) // a guardian's machine has no name for it
+	f := Facts{Name: cmp.Or(name, id.Hex()[:8]), Vault: id, Visitor: true, Now: time.Now()}
+	f.addLocal(h)
+	return f
+}
+
+// addLocal adds what needs no network.
+func (f *Facts) addLocal(h local.Home) {
+	book := jobs.OpenBook(h.Dir)
+	f.Jobs = slices.DeleteFunc(book.Look(time.Now()), func(s jobs.State) bool { return s.Vault != "" && s.Vault != f.Vault.String() })
+	for _, s := range f.Jobs {
+		if book.MayCatchUp(s) {
+			f.CatchingUp = append(f.CatchingUp, s.Name)
+		}
+	}
+	if h.Taken(f.Name) {
+		f.readSources(h)
+	}
+}

@@ -1,0 +1,69 @@
+package health
+
+import (
+	"fmt"
+	"slices"
+	"time"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/system/shell"
+	"holdfast/internal/typed"
+	"holdfast/vault/jobs"
+)
+
+func (f Facts) ofJobs() []concern.Concern {
+	all := OfJobs(f.Jobs)
+	for i, c := range all {
+		all[i].Wait = waitIf(slices.Contains(f.CatchingUp, c.Key))
+	}
+	return all
+}
+
+// OfJobs lists the jobs that have failed, were missed or cannot be checked. The key is the job's name.
+func OfJobs(states []jobs.State) (all []concern.Concern) {
+	for _, s := range states {
+		if s.Alarm() != "" {
+			all = append(all, critical(concern.Kind("job_"+s.Result()), s.Name, JobText(s), JobNext(s)))
+		}
+	}
+	return all
+}
+
+// JobNext says what ends a job's alarm.
+func JobNext(s jobs.State) string {
+	if s.Unread != nil {
+		return "repair that file, or start anew with holdfast schedule remove " + s.Name + " and holdfast schedule install"
+	}
+	return "holdfast run " + s.Name + " --config " + shell.Quote(s.File)
+}
+
+// JobText says in one sentence how a job's last run ended, and when the next one is due.
+func JobText(s jobs.State) string {
+	at := func(t time.Time) string { return typed.FormatTime(t) }
+	text := "job " + s.Name
+	switch s.Result() {
+	case jobs.Unknown:
+		return text + " cannot be checked: " + prose.OneLine(s.Unread.Error())
+	case jobs.Missed:
+		text += " MISSED its run of " + at(s.Due())
+	case jobs.Failed:
+		text += " FAILED at " + at(s.Ended) + ": " + s.Error
+	case jobs.Waiting:
+		text += " has not run yet"
+	case jobs.Running:
+		return text + " is running since " + at(s.Started)
+	case jobs.OK:
+		text += " succeeded at " + at(s.Ended)
+	}
+	if s.Open {
+		text += "; running since " + at(s.Started)
+	}
+	switch alarm := s.Alarm() != ""; {
+	case alarm && !s.Succeeded.IsZero():
+		text += "; last success " + at(s.Succeeded)
+	case !alarm && !s.Schedule.IsZero():
+		text += fmt.Sprintf("; next run %s (%s, scheduler %s)", at(s.Due()), s.Schedule, s.Scheduler)
+	}
+	return text
+}

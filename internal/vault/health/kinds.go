@@ -1,0 +1,59 @@
+package health
+
+import "holdfast/internal/concern"
+
+// The kinds that word a verdict which is not safe. At most one of them stands at a time.
+const (
+	DataLost       concern.Kind = "data_lost"         // holders that answer have lost it
+	DataOutOfReach concern.Kind = "data_out_of_reach" // it can be read again if absent holders come back
+	DataDamaged    concern.Kind = "data_damaged"      // some of it fails verification, or may
+	DataAtRisk     concern.Kind = "data_at_risk"      // it can be read, but the margin is not safe
+	AllDeleted     concern.Kind = "all_deleted"
+	NoBackups      concern.Kind = "no_backups"
+	HistoryMissing concern.Kind = "history_missing" // the members show less than this machine has seen
+	BucketsHidden  concern.Kind = "buckets_hidden"  // this device may not check the newest writes to the buckets
+)
+
+// The other kinds that need a person.
+const (
+	Blind           concern.Kind = "blind" // something could not be checked
+	RequestOpen     concern.Kind = "request_open"
+	DeletionUnread  concern.Kind = "deletion_unread" // it can be undone, and is not acknowledged on this machine
+	DeadlineNear    concern.Kind = "deadline_near"   // of a veto or an undo
+	BucketsAlarm    concern.Kind = "buckets_alarm"
+	DrillFailed     concern.Kind = "drill_failed"
+	DrillOverdue    concern.Kind = "drill_overdue"
+	JobFailed       concern.Kind = "job_failed"
+	JobMissed       concern.Kind = "job_missed"
+	JobUnknown      concern.Kind = "job_unknown"
+	SourceOverdue   concern.Kind = "source_overdue"
+	SourceEmpty     concern.Kind = "source_empty"
+	VotesLost       concern.Kind = "votes_lost"
+	RunsOut         concern.Kind = "runs_out" // a certificate, an allowance or a grant
+	OperatorLeaving concern.Kind = "operator_leaving"
+	OperatorAway    concern.Kind = "operator_away"
+	OperatorTrouble concern.Kind = "operator_trouble" // it answers, and has not proved all that it holds
+	HistoryWithheld concern.Kind = "history_withheld"
+	ChangeUrgent    concern.Kind = "change_urgent"
+	VotedTwice      concern.Kind = "voted_twice"  // members have voted for two entries at one place
+	SignedTwice     concern.Kind = "signed_twice" // a device has signed two
+)
+
+// The kinds of notes.
+const (
+	WeakRelays      concern.Kind = "weak_relays"
+	ExpiryOpen      concern.Kind = "expiry_open" // a request for routine expiry
+	KeysUnconfirmed concern.Kind = "keys_unconfirmed"
+	GuardiansUntold concern.Kind = "guardians_untold"
+	NarrowSpread    concern.Kind = "narrow_spread"
+	ChangeDue       concern.Kind = "change_due"
+	UnreadEvents    concern.Kind = "unread_events"
+)
+
+// VerdictKinds lists the kinds that word the verdict.
+func VerdictKinds() []concern.Kind {
+	return []concern.Kind{DataLost, DataOutOfReach, DataDamaged, DataAtRisk, AllDeleted, NoBackups, HistoryMissing, BucketsHidden}
+}
+
+// JobKinds lists the kinds of a job's alarms.
+func JobKinds() []concern.Kind { return []concern.Kind{JobFailed, JobMissed, JobUnknown} }

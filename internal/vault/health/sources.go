@@ -1,0 +1,50 @@
+package health
+
+import (
+	"context"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/vault"
+	"holdfast/vault/local"
+)
+
+// source is another package that finds concerns of its own kinds. It has one of the two functions.
+type source struct {
+	kinds []concern.Kind
+	read  func(h local.Home, name string) ([]concern.Concern, error)       // from this machine's files, also without a network
+	ask   func(context.Context, *vault.Session) ([]concern.Concern, error) // after a Sync
+}
+
+// sources lists them all. Their concerns reach every outlet.
+func sources() []source {
+	return []source{
+		{kinds: bucketview.GatewayKinds(), read: bucketview.GatewayConcerns},
+	}
+}
+
+func (f *Facts) readSources(h local.Home) {
+	for _, src := range sources() {
+		if src.read != nil {
+			found, err := src.read(h, f.Name)
+			f.report(src, found, err)
+		}
+	}
+}
+
+func (f *Facts) askSources(ctx context.Context, s *vault.Session) {
+	for _, src := range sources() {
+		if src.ask != nil {
+			found, err := src.ask(ctx, s)
+			f.report(src, found, err)
+		}
+	}
+}
+
+// report takes in what a source has found. Members that have not answered may know of more in the ledger.
+func (f *Facts) report(src source, found []concern.Concern, err error) {
+	f.Reported = append(f.Reported, found...)
+	if f.Note(PartReports, err); err == nil && (src.ask == nil || f.Standing.Enough() == nil) {
+		f.Asked = append(f.Asked, src.kinds...)
+	}
+}

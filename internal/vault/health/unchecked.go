@@ -1,0 +1,77 @@
+package health
+
+import (
+	"errors"
+	"fmt"
+	"strings"
+
+	"holdfast/internal/concern"
+	"holdfast/internal/format/prose"
+	"holdfast/vault/poll"
+	"holdfast/vault/replica"
+)
+
+const hintRetry = "try again when more operators answer"
+
+// Text completes "cannot check".
+func (p Part) Text() string {
+	switch p {
+	case PartRequests:
+		return "for deletion requests"
+	case PartData:
+		return "the stored data"
+	case PartSources:
+		return "when each source was last backed up"
+	case PartReports:
+		return "for sudden losses and a gateway's faults"
+	case PartDrills, PartTrash:
+	}
+	return "the " + string(p)
+}
+
+// ofUnchecked returns one concern for all that could not be checked, which has one cause as a rule.
+func (f Facts) ofUnchecked() []concern.Concern {
+	if c := f.Headline(); f.hasData() && c.Kind == Blind {
+		return []concern.Concern{c}
+	}
+	var parts []string
+	var cause error
+	for _, p := range Parts() {
+		if err := f.Unchecked[p]; err != nil {
+			if parts = append(parts, p.Text()); cause == nil {
+				cause = err
+			}
+		}
+	}
+	if cause == nil {
+		return nil
+	}
+	why, next := f.explain(cause)
+	c := warning(Blind, "", fmt.Sprintf("cannot check %s in vault %s: %s", strings.Join(parts, ", nor "), f.Name, why), next)
+	if f.Unchecked[PartRequests] != nil {
+		c.Severity = concern.Critical
+		if !f.hasData() {
+			c.Subject = fmt.Sprintf("vault %s cannot be checked: %s; a request to delete would go unnoticed", f.Name, why)
+		}
+	}
+	c.Wait = concern.Patience
+	return []concern.Concern{c}
+}
+
+// HintNetwork is the step when no operator may have answered.
+const HintNetwork = "check this machine's network, and ask the operators whether their nodes run; then: holdfast watch --once"
+
+// explain says in the owner's words why a check has failed, and what to do.
+func (f Facts) explain(cause error) (why, next string) {
+	switch {
+	case errors.Is(cause, replica.ErrNoRight):
+		return "this machine was revoked, or its grant has ended", "holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"
+	case !errors.Is(cause, poll.ErrNetwork):
+		return prose.Cut(prose.OneLine(cause.Error()), 300), "fix that cause, then: holdfast watch --once"
+	case f.Standing.Answers == 0:
+		return "too few of its operators answer", HintNetwork
+	case len(f.Standing.Silent) > 0:
+		return "too few of its operators answer", StepText(f.Status.BringBack(f.Standing.Silent))
+	}
+	return "too few of its operators answer", hintRetry
+}
