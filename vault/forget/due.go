@@ -58,6 +58,9 @@ func (pl *Planner) postpone(ctx context.Context, cases []requests.Case, early bo
 		case e.Now(now):
 		case rule != (ledger.Expiry{}) && !early:
 			c.Later[e.Link.CID] = Wait{e.Due, pl.whyNotExpired(e, rule)}
+			if !e.Enough && pl.requests.EraOf(e.Link) != pl.Chain().Era() {
+				c.Stranded = append(c.Stranded, e.Link.CID.Hex())
+			}
 		case waits:
 			c.Later[e.Link.CID] = wait
 		}

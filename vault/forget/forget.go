@@ -55,6 +55,10 @@ type Choice struct {
 	// for at once.
 	Later map[ident.CID]Wait
 
+	// Stranded are the IDs of those of Later that no later run will ask for. They are the last from before a key
+	// rotation or a change of members, so routine expiry never counts enough newer ones.
+	Stranded []string
+
 	// Contested are the open requests that name snapshots which the policy keeps. The policy
 	// counts on these snapshots, and may let others go that would replace them.
 	Contested []requests.Case

@@ -23,12 +23,13 @@ var (
 
 // The files of a job. Each is replaced whole, so that a run and an installation lose no update.
 const (
-	setupFile   = "setup.json"
-	timerFile   = "timer.json"
-	runsFile    = "runs.json"
-	toldFile    = "told.json"
-	blockedFile = "blocked.json"
-	lockFile    = "lock"
+	setupFile    = "setup.json"
+	timerFile    = "timer.json"
+	runsFile     = "runs.json"
+	toldFile     = "told.json"
+	blockedFile  = "blocked.json"
+	strandedFile = "stranded.json"
+	lockFile     = "lock"
 )
 
 // Book keeps what this machine knows of its jobs. It needs no holdfast.toml.
@@ -120,9 +121,20 @@ func (b Book) SetTimer(job string, t Timer) error {
 	return b.write(job, timerFile, t)
 }
 
+// SetStranded records the snapshots that a job's keep rules no longer keep, and can never delete.
+func (b Book) SetStranded(job string, ids []string) error {
+	if len(ids) > 0 {
+		return b.write(job, strandedFile, ids)
+	}
+	if err := os.Remove(filepath.Join(b.dir, job, strandedFile)); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}
+
 // Remove drops a job's records, and so its alarms. The lock stays: a run may hold it.
 func (b Book) Remove(job string) (failed error) {
-	for _, file := range []string{timerFile, runsFile, toldFile, blockedFile, lateFile, afterDueFile, logFile, setupFile} {
+	for _, file := range []string{timerFile, runsFile, toldFile, blockedFile, strandedFile, lateFile, afterDueFile, logFile, setupFile} {
 		if err := os.Remove(filepath.Join(b.dir, job, file)); !errors.Is(err, fs.ErrNotExist) {
 			failed = errors.Join(failed, err)
 		}

@@ -31,7 +31,8 @@ type State struct {
 	Setup
 	Timer
 	Runs
-	Unread error
+	Unread   error
+	Stranded []string // see Book.SetStranded
 
 	blocked blocked
 }
@@ -62,7 +63,8 @@ func (b Book) State(job string, now time.Time) (s State, known bool) {
 		return s, false
 	}
 	s.Unread = errors.Join(b.read(job, setupFile, &s.Setup), b.read(job, timerFile, &s.Timer), b.readRuns(job, &s.Runs))
-	_ = b.read(job, blockedFile, &s.blocked) // the next blocked start writes it again
+	_ = b.read(job, strandedFile, &s.Stranded) // the next run writes it again
+	_ = b.read(job, blockedFile, &s.blocked)   // the next blocked start writes it again
 	return s, s.Unread != nil || s.File != "" || !s.Schedule.IsZero() || !s.Started.IsZero()
 }
 

@@ -36,7 +36,7 @@ func TestCommandsAreInTheGlossary(t *testing.T) {
 const unprinted = `internal/ident.Label p2p/ledgerrpc.Verb internal/network.kind internal/bucket.Document internal/bucket.VersionID
 	internal/gateway/ipfs/dag.Scope ledger.Stance ledger/member.Order node/identity.KeyKind p2p.State
 	cmd/holdfast/internal/cli.compat node/settings.VolumeVerb node/settings.VolumeState internal/app/overview.Act
-	internal/app/overview.Part internal/app/ui.tone internal/app/ui.setupStep vault.Outcome`
+	internal/vault/health.Part internal/vault/health.Outlet internal/app/ui.tone internal/app/ui.setupStep vault.Outcome`
 
 // enumerations returns the program's string constants that have a named type, by its folder and name.
 // Untyped ones whose names begin with State count as the type State.

@@ -24,7 +24,7 @@ func OfBuckets(b *bucketview.State) (c concern.Concern, ok bool) {
 		c.Subject = "the buckets cannot be read: their newest commit was deleted, or is damaged"
 		c.Next = "holdfast trash list shows whether it can be brought back"
 	case bucketview.Unchecked:
-		c.Subject, c.Next = "cannot check the buckets: "+prose.Cut(prose.OneLine(b.Err.Error()), 200), hintRetry
+		c.Subject, c.Next = "cannot check the buckets: "+prose.Cut(prose.Gist(b.Err.Error()), 200), hintRetry
 	case bucketview.Thin:
 		c.Subject = "the newest writes to the buckets are not on enough operators that answer"
 		if b.Running || !b.Restartable {

@@ -20,6 +20,23 @@ func (f Facts) ofJobs() []concern.Concern {
 	return all
 }
 
+func (f Facts) ofKeepRules() (all []concern.Concern) {
+	const most = 10
+	for _, s := range f.Jobs {
+		if len(s.Stranded) == 0 {
+			continue
+		}
+		next := "holdfast forget"
+		for _, id := range s.Stranded[:min(len(s.Stranded), most)] {
+			next += fmt.Sprintf(" %.8s", id)
+		}
+		subject := fmt.Sprintf("the keep rules of job %s can never delete %s from before a change of the vault's key or members",
+			s.Name, prose.Plural(len(s.Stranded), "snapshot"))
+		all = append(all, warning(KeepRulesStuck, s.Name, subject, next+" --apply --phrase-file KIT; the job's next run then ends this alarm"))
+	}
+	return all
+}
+
 // OfJobs lists the jobs that have failed, were missed or cannot be checked. The key is the job's name.
 func OfJobs(states []jobs.State) (all []concern.Concern) {
 	for _, s := range states {

@@ -26,6 +26,7 @@ const (
 	JobFailed       concern.Kind = "job_failed"
 	JobMissed       concern.Kind = "job_missed"
 	JobUnknown      concern.Kind = "job_unknown"
+	KeepRulesStuck  concern.Kind = "keep_rules_stuck" // a job's can never delete some snapshots
 	SourceOverdue   concern.Kind = "source_overdue"
 	SourceEmpty     concern.Kind = "source_empty"
 	VotesLost       concern.Kind = "votes_lost"

@@ -29,7 +29,7 @@ type omission struct {
 func omissions() []omission {
 	return []omission{
 		{ExitCode, "backups go on, and the data is safe", []concern.Kind{
-			VotesLost, RunsOut, OperatorAway, OperatorTrouble, HistoryWithheld, VotedTwice, SignedTwice,
+			VotesLost, RunsOut, OperatorAway, OperatorTrouble, HistoryWithheld, VotedTwice, SignedTwice, KeepRulesStuck,
 		}},
 		{ExitCode, "that backup has ended with a code of its own", []concern.Kind{SourceEmpty}},
 		{ExitCode, "the request or deletion itself counts until it is over or acknowledged", []concern.Kind{DeadlineNear}},

@@ -37,6 +37,7 @@ const matrix = `
 	job_failed         x    x    x      now
 	job_missed         x    x    x      now
 	job_unknown        x    x    x      now
+	keep_rules_stuck   -    x    x      now
 	source_overdue     x    x    x      now
 	source_empty       -    x    x      -
 	votes_lost         -    x    x      now

@@ -57,7 +57,7 @@ func (f Facts) judges(kind concern.Kind, all []concern.Concern) bool {
 		return fresh && (f.Verdict().Safe() || Has(all, BucketsHidden))
 	}
 	switch kind {
-	case Blind, JobFailed, JobMissed, JobUnknown:
+	case Blind, JobFailed, JobMissed, JobUnknown, KeepRulesStuck:
 		return true
 	case DrillFailed, DrillOverdue:
 		return f.Unchecked[PartDrills] == nil

@@ -14,7 +14,7 @@ const (
 	HintFollow  = "holdfast vault change --follow-network --phrase-file KIT" // for all that a closed network makes due
 	hintRenew   = "holdfast vault change --renew --phrase-file KIT"
 	hintReplace = "holdfast vault change --replace OLD=NEW --phrase-file KIT"
-	hintMove    = "holdfast vault move"
+	HintMove    = "holdfast vault move"
 	hintGateway = "run holdfast serve s3 on the gateway's machine; if that is gone: holdfast serve s3 --take-over --phrase-file KIT"
 )
 
@@ -36,7 +36,7 @@ func StepText(s status.Step) string {
 	case status.StepListLost:
 		return "no repair can bring it back; holdfast check --read-data names what is lost"
 	case status.StepMove:
-		return "too few members have their votes to rescue this vault, so move to a new one: " + hintMove
+		return "too few members have their votes to rescue this vault, so move to a new one: " + HintMove
 	case status.StepBackupAgain:
 		return "run holdfast backup again; if it fails, its error names the limit"
 	case status.StepChangeCode:
@@ -75,7 +75,7 @@ func bringBack(s status.Step) string {
 // orReplace names the way to other operators that this vault allows.
 func orReplace(s status.Step) string {
 	if s.Irreplaceable {
-		return "; only if that cannot be done, move to other operators, since this vault refuses to replace them: " + hintMove
+		return "; only if that cannot be done, move to other operators, since this vault refuses to replace them: " + HintMove
 	}
 	return ", or " + hintReplace
 }

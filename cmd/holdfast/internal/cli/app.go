@@ -57,6 +57,8 @@ type App struct {
 
 	// Forward sends news of a vault on the notify routes of the job that runs; nil if none does.
 	Forward func(context.Context, ident.CID, []news.News)
+	// Stranded tells that job which snapshots its keep rules can never delete; nil if none runs.
+	Stranded func(ids []string)
 
 	// Tree builds all commands for an app. A job runs its steps through it.
 	Tree func(*App) *cobra.Command
@@ -85,7 +87,10 @@ func Terminal(w any) bool {
 
 // Inner returns the app for a command that this one runs, with the same output.
 func (a *App) Inner(in io.Reader, args []string, checkOnly bool) *App {
-	return &App{In: in, Out: a.Out, Err: a.Err, Now: a.Now, Args: args, CheckOnly: checkOnly, Hints: a.Hints, Forward: a.Forward, Tree: a.Tree}
+	return &App{
+		In: in, Out: a.Out, Err: a.Err, Now: a.Now, Args: args, CheckOnly: checkOnly, Hints: a.Hints,
+		Forward: a.Forward, Stranded: a.Stranded, Tree: a.Tree,
+	}
 }
 
 // DiscardResults drops all that would go to standard output.

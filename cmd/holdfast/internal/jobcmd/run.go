@@ -5,6 +5,7 @@ import (
 	"errors"
 	"fmt"
 	"os"
+	"slices"
 	"strings"
 	"time"
 
@@ -14,6 +15,7 @@ import (
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/statustext"
 	"holdfast/cmd/holdfast/internal/unattended"
+	"holdfast/internal/notify"
 	"holdfast/internal/system/shell"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/health"
@@ -214,6 +216,14 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 		pingJob(ctx, a, j, "notify.ping-start")
 	}
 	a.Forward = forwardFor(a, j)
+	a.Stranded = func(ids []string) {
+		if err := book.SetStranded(j.Name, ids); err != nil {
+			a.Warn("job %s: %v", j.Name, err)
+		}
+	}
+	if ownVault && !j.Keeps() {
+		a.Stranded(nil)
+	}
 	err := book.Perform(ctx, j, jobs.Work{
 		Turn:   func(ctx context.Context) (func(), error) { return keepTurn(ctx, a, j) },
 		Backup: func(ctx context.Context) error { return runLine(ctx, a, j.Backup(), false) },
@@ -225,11 +235,18 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 			return forgetForJob(ctx, a, j, "--apply", "--reason=keep rules of job "+j.Name)
 		},
 	})
+	if err != nil {
+		return explainRun(ctx, a, j, err)
+	}
+	if ownVault {
+		pingJob(ctx, a, j, "notify.ping-success")
+	}
+	return nil
+}
+
+// explainRun gives the failure of a job's work its exit code and its hint.
+func explainRun(ctx context.Context, a *cli.App, j jobs.Job, err error) error {
 	switch {
-	case err == nil:
-		if ownVault {
-			pingJob(ctx, a, j, "notify.ping-success")
-		}
 	case ctx.Err() != nil, errors.Is(err, jobs.ErrSignal):
 		if errors.Is(err, jobs.ErrHook) {
 			a.Warn("%v", err)
@@ -242,6 +259,9 @@ func runJob(ctx context.Context, a *cli.App, book jobs.Book, j jobs.Job, ownVaul
 		return exit.WithHint(err, exit.Failed, "run the job again, or raise timeout in "+j.File)
 	case errors.Is(err, jobs.ErrHook):
 		return exit.WithHint(err, exit.Failed, "see the hook's output above; fix the cause, then: holdfast run "+j.Name)
+	case j.Keeps() && slices.Contains([]exit.Kind{exit.Unread, exit.Below}, exit.Explain(err).Exit):
+		const skipped = "its keep rules were skipped, so nothing was held or deleted"
+		return notify.WithCause(err, strings.TrimPrefix(notify.Cause(err)+"; "+skipped, "; "))
 	case exit.Explain(err).Exit == exit.Usage:
 		return misconfigured(j, err)
 	}

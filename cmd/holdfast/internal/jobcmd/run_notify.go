@@ -62,7 +62,11 @@ func withCurrentRoutes(s jobs.State, config string) jobs.State {
 
 // failureText is what the alarm says of a failed run. Neither an interruption nor a long error hides a failed after hook.
 func failureText(failed error) string {
-	text := prose.Cut(prose.OneLine(exit.Explain(failed).Message), 2000)
+	e := exit.Explain(failed)
+	text, subject := prose.Cut(prose.Gist(e.Message), 2000), subjectOf(e.Exit)
+	if subject != "" {
+		text = subject + "; " + text
+	}
 	after, afterFailed := errors.AsType[jobs.AfterError](failed)
 	if afterFailed && !strings.Contains(text, prose.OneLine(after.Error())) {
 		text += "; " + prose.OneLine(after.Error())
@@ -74,8 +78,27 @@ func failureText(failed error) string {
 	}
 	if stuck := (cli.StuckError{}); errors.As(failed, &stuck) {
 		text += "; " + stuck.Summary()
+	} else if subject != "" { // running the job again does not help before this
+		text += "; first: " + e.Hint
 	}
 	return text
+}
+
+// subjectOf says in the owner's words why a run has failed, where its error names only a step of a protocol.
+func subjectOf(k exit.Kind) string {
+	switch k {
+	case exit.Network:
+		return "too few of the vault's operators can take a backup now"
+	case exit.Full:
+		return "there is no space left for the backup"
+	case exit.NoRight:
+		return "this machine lacks the right to do it"
+	case exit.OutOfReach:
+		return "some of the vault's data is out of reach"
+	case exit.Lost:
+		return "some of the vault's data is lost"
+	}
+	return ""
 }
 
 // hookOutput returns the last lines of the first hook that has failed.

@@ -166,6 +166,9 @@ func later(c forget.Choice, separator string) string {
 // requests have freed together. What waits is said, and is no failure: the same command goes
 // on with it on another night.
 func runPolicy(ctx context.Context, a *cli.App, s *vault.Session, c forget.Choice) error {
+	if a.Stranded != nil {
+		a.Stranded(c.Stranded)
+	}
 	waiting, err := deleting.CarryOut(ctx, a, s, func(k requests.Case) bool {
 		covers := c.Covers(k)
 		if !covers && c.Concerns(k) && k.State.Open() && len(c.Spares(k)) == 0 {

@@ -61,7 +61,7 @@ func olderMargin(f status.Findings, ch ledger.Charter) string {
 	if f.Margin {
 		return ""
 	}
-	return fmt.Sprintf(", not %d as for new data: older data is not spread when operators join, but holdfast vault move spreads it", ch.Away())
+	return fmt.Sprintf(", not %d as for new data: older data is not spread when operators join, but %s spreads it", ch.Away(), health.HintMove)
 }
 
 // provedSince says how old the proof is that a verdict rests on.

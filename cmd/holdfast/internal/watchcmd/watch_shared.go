@@ -125,7 +125,7 @@ func tellDrill(ctx context.Context, a *cli.App, config configFile, vault ident.C
 }
 
 func drillCause(out drill.Outcome, failure error) string {
-	text := prose.Cut(prose.OneLine(fmt.Sprint(failure)), 500)
+	text := prose.Cut(prose.Gist(fmt.Sprint(failure)), 500)
 	if len(out.Failures) > 0 {
 		text += "; " + prose.Cut(fmt.Sprintf("%s was not restored: %v", out.Failures[0].Path, out.Failures[0].Err), 500)
 	}

@@ -110,6 +110,7 @@ func ofWork() []Flaw {
 		{health.JobFailed, "holdfast run db", job(jobs.State{Name: "db", Runs: jobs.Runs{Started: Now(), Ended: Now(), Error: "no disk"}})},
 		{health.JobMissed, "job mail MISSED", job(jobs.State{Name: "mail", Timer: late})},
 		{health.JobUnknown, "job web cannot be checked", job(jobs.State{Name: "web", Unread: errors.New("bad file")})},
+		{health.KeepRulesStuck, "holdfast forget 09b722fc --apply", func(f *health.Facts) { f.Jobs[0].Stranded = []string{"09b722fc55"} }},
 		{health.SourceOverdue, "overdue", func(f *health.Facts) {
 			f.Sources[1].Every, f.Sources[1].Due, f.Sources[1].Ended = 24*time.Hour, Now().Add(-time.Hour), Now().Add(time.Hour)
 		}},
