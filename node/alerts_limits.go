@@ -66,11 +66,11 @@ func ofLimits(s Status) (list []Alert) {
 		hint := "list the vaults to accept with holdfast node allow VAULT, and set vaults = \"listed\" in node.toml"
 		switch l.What {
 		case limitEntries:
-			hint = "tell the vault's owner: holdfast vault device list shows whether one device adds too much and should be revoked"
+			hint = "tell the vault's owner: holdfast vault device list shows whether one device adds too much and should be revoked; holdfast vault move gives the data a new ledger"
 		case limitBytes:
 			hint = "raise the quota or the capacity: ledgers do not shrink. Beyond the capacity this node soon stops voting, except in vaults listed with holdfast node allow. Twice the node's memory counts as a capacity too"
 		case limitLanes:
-			hint = "tell its owner: new machines will need another vault (holdfast vault create NAME --bootstrap ADDR); enrolled machines keep working"
+			hint = "tell its owner: new machines will need a new vault, which holdfast vault move makes; enrolled machines keep working"
 		}
 		list = append(list, Alert{Severity: Warning, Category: "limits", about: l.What, Text: fmt.Sprintf("the node has used %d of %d of its limit on %s", l.Used, l.Most, l.What), Hint: hint})
 	}

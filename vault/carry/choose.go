@@ -15,6 +15,8 @@ import (
 type Selection struct {
 	Refs   []string
 	Filter catalog.Filter
+
+	everything bool // see PlanMove
 }
 
 // Skipped is a snapshot that could not be dealt with.
@@ -51,7 +53,7 @@ func (sel Selection) list(ctx context.Context, s *vault.Session) ([]catalog.Snap
 
 // names reports whether a snapshot is named by its ID. "latest" names none: a thief decides what it means.
 func (sel Selection) names(snap catalog.Snapshot) bool {
-	return slices.ContainsFunc(sel.Refs, func(ref string) bool { return strings.HasPrefix(snap.ID(), typed.Ref(ref)) })
+	return sel.everything || slices.ContainsFunc(sel.Refs, func(ref string) bool { return strings.HasPrefix(snap.ID(), typed.Ref(ref)) })
 }
 
 // distrust says why a snapshot is carried only if it is named, as of FindForeign.

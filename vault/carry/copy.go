@@ -31,6 +31,10 @@ type Copy struct {
 
 	// Join, if set before Run, says that this machine's snapshots in the destination continue those in the source.
 	Join bool
+	// NotStrict, if set before Run, are the snapshots whose strict holds stay behind.
+	NotStrict map[ident.CID]bool
+	// Checkpoints counts the checkpoints that are left out.
+	Checkpoints int
 
 	from, to *vault.Session
 	origins  lineage // as of the plan
@@ -80,12 +84,15 @@ func PlanCopy(ctx context.Context, from, to *vault.Session, sel Selection) (*Cop
 	}
 	c.origins = newLineage(from, to)
 	c.findSeries(ctx, all, there)
+	wanted := sel.checkpoints(from, all)
 	for _, snap := range chosen {
 		whole, lacking := c.origins.copiesOf(ctx, snap, there[snap.Original()], named || revoked(snap) != nil)
 		switch listed := slices.DeleteFunc(slices.Clone(lacking), c.origins.deleted); {
 		case !snap.Open:
 			c.Skipped = append(c.Skipped, Skipped{snap, snap.Closed})
-		case !named && (snap.Info.Partial || replaced[snap.Link.CID]):
+		case !named && replaced[snap.Link.CID]:
+		case !named && snap.Info.Partial && !wanted[snap.Link.CID]:
+			c.Checkpoints++
 		case len(whole) == 0 && len(listed) > 0:
 			c.Skipped = append(c.Skipped, Skipped{snap, onlyRewritten(listed[len(listed)-1])})
 		case len(whole)+len(lacking) > 0:

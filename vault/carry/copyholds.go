@@ -49,7 +49,7 @@ func (c *Copy) wantedHolds(ctx context.Context, pairs []pair) (wanted []vault.Ho
 		for _, h := range vault.HoldsLike(p.to.Link.CID, kept[p.from.Link.CID]) {
 			has := there[h.Snapshot]
 			adds := has.With(ledger.Hold{Until: ledger.Millis(h.Until), Strict: h.Strict}) != has
-			if adds && h.Until.After(c.to.Options.Now()) && !skipped[p.from.Link.CID] {
+			if adds && h.Until.After(c.to.Options.Now()) && !skipped[p.from.Link.CID] && !(h.Strict && c.NotStrict[p.from.Link.CID]) {
 				wanted = append(wanted, h)
 			}
 		}

@@ -6,6 +6,7 @@ import (
 	"os"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"sort"
 	"strings"
 
@@ -96,13 +97,16 @@ func (h Home) HasOwner(owner ident.PublicKey) bool {
 }
 
 // Find turns what a person gave for a vault into its name on this machine: the
-// name, the beginning of the ID, or nothing where there is only one vault.
+// name, the beginning of the ID, or nothing where only one vault is not set aside.
 func (h Home) Find(ref string) (string, error) {
 	names, err := h.Names()
 	if err != nil {
 		return "", err
 	}
 	if ref = typed.Plain(ref); ref == "" {
+		if inUse := slices.DeleteFunc(slices.Clone(names), h.IsAside); len(inUse) == 1 {
+			return inUse[0], nil
+		}
 		switch len(names) {
 		case 0:
 			return "", ErrNoVault

@@ -154,6 +154,9 @@ func (rep *Replica) Sync(ctx context.Context) (poll.Standing, error) {
 	rep.takeMoves(ctx, moves, rep.movesOf)
 	rep.Spread(ctx, answers)
 	rep.Flush()
+	if err := rep.Home.CheckCurrent(rep.Profile); err != nil { // its heads must not get into another vault's folder
+		return st, err
+	}
 	older, err := rememberHeads(rep.Home, rep.Profile.Name, rep.History.Heads(), func(l history.Link) bool { return rep.mayReplace(ctx, l) })
 	st.Older = before.above(rep.History.Heights(), older)
 	if owner := rep.charter.Owner.String(); rep.CheckCharter() != nil && !slices.Contains(st.Older, owner) {

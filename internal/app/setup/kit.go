@@ -124,12 +124,13 @@ func Create(ctx context.Context, h local.Home, c vault.CreateOptions, kitFile st
 	if w := LastKit(h); w.Kit != nil {
 		return local.Profile{}, fmt.Errorf("%w: another run has begun one, with the kit %s", ErrSecondVault, w.File)
 	}
-	c.KeepKit = func(k local.Kit) error { return keepKit(h, k, kitFile) }
+	c.KeepKit = func(k local.Kit) error { return KeepKit(h, k, kitFile) }
 	p, _, err := vault.Create(ctx, h, c)
 	return p, err
 }
 
-func keepKit(h local.Home, k local.Kit, file string) error {
+// KeepKit writes a new vault's kit under Lock, and first notes where, for LastKit.
+func KeepKit(h local.Home, k local.Kit, file string) error {
 	if err := atomicfile.WriteFile(filepath.Join(KitDir(h), noteName), []byte(k.Vault.String()+"\n"+file), 0o600); err != nil {
 		return err
 	}

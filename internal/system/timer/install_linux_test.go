@@ -3,8 +3,10 @@ package timer
 import (
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
+	"time"
 )
 
 // fakeTools puts a systemctl that logs and a crontab that keeps a file on the PATH, and returns their folder.
@@ -84,5 +86,23 @@ func TestCronReplacesOnlyItsOwnLines(t *testing.T) {
 	}
 	if must(t, Cron.Remove(t.Context(), w)); read(t, table) != others || Cron.Has(t.Context(), w) {
 		t.Error(read(t, table))
+	}
+}
+
+func TestRewriteKeepsAllButTheReplacedTexts(t *testing.T) {
+	for _, s := range []Scheduler{Systemd, Cron} {
+		dir := fakeTools(t)
+		must(t, os.WriteFile(filepath.Join(dir, "table"), nil, 0o600))
+		timerFor := func(id string) Timer {
+			return Timer{Name: "watch-" + id, User: true, Dir: dir, Every: time.Hour, Args: []string{"holdfast", "--vault", id, "--mail", "anna"}}
+		}
+		must(t, s.Install(t.Context(), timerFor("0ld")))
+		must(t, s.Rewrite(t.Context(), Timer{Name: "watch-0ld", User: true, Dir: dir}, strings.NewReplacer("0ld", "n3w")))
+		want, err := s.Files(timerFor("n3w"))
+		must(t, err)
+		got, err := s.backend().installed(t.Context(), timerFor("n3w"))
+		if err != nil || !slices.Equal(got, want) || s.Has(t.Context(), timerFor("0ld")) {
+			t.Errorf("%s has %q: %v", s, got, err)
+		}
 	}
 }

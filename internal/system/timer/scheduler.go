@@ -44,6 +44,8 @@ type backend interface {
 	remove(context.Context, Timer) error
 	// names lists the timers in the place of a given one. Other programs' may be among them.
 	names(context.Context, Timer) []string
+	// installed reads back what files has returned for an installed timer.
+	installed(context.Context, Timer) ([]File, error)
 }
 
 type fullBackend interface {

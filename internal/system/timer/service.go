@@ -48,6 +48,8 @@ type serviceBackend interface {
 	installService(context.Context, Service, []File) error
 	removeService(context.Context, Service) error
 	hasService(context.Context, Service) bool
+	stopService(context.Context, Service) error
+	startService(context.Context, Service) error
 }
 
 // UsualForService is Usual, but chooses cron for a user whose own systemd does not answer, as after su.

@@ -30,6 +30,7 @@ const (
 	AccessKeys
 	Gateway
 	GatewayReport
+	Aside
 )
 
 // HeadsName is the name of Heads, for package replica to export as a constant.
@@ -67,6 +68,7 @@ func table() []row {
 		AccessKeys:       {"s3-keys.toml", mib, "S3 clients are refused, and the next `serve s3` makes a new first key"},
 		Gateway:          {"gateway", mib, "commands cannot reach the gateway that runs; it writes the file at each start, and removes it when it stops"},
 		GatewayReport:    {"gateway-concerns", mib, "`status` misses the alarms of the gateway until it finds them again"},
+		Aside:            {"aside", 20, "the vault that `vault move` fills, or has replaced, makes every command need `--vault`"},
 	}
 }
 

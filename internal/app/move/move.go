@@ -1,0 +1,143 @@
+package move
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"time"
+
+	"holdfast/internal/typed"
+	"holdfast/vault"
+	"holdfast/vault/local"
+)
+
+// ErrMayNotRead says that no profile of the vault on this machine has the keys for reading.
+var ErrMayNotRead = errors.New("this machine may not read the vault")
+
+// Config is what the program around a move decides.
+type Config struct {
+	Home    local.Home
+	Options local.Options
+	Program string    // is recorded in the copies
+	Jobs    string    // holdfast.toml, which need not exist
+	At      time.Time // whose state of the buckets is carried; zero for the newest
+
+	// Review is shown what each pass has found, before it carries anything. It calls Create unless Created is true.
+	// Its error ends the move.
+	Review func(context.Context, Survey) error
+	// Accept is called before the switch with a result that is not Proven. Its error ends the move.
+	Accept func(context.Context, Result) error
+	// Lost is told of each item that cannot be carried.
+	Lost func(Item)
+	// Carrying runs the copy of the snapshots, so that it can show the progress.
+	Carrying func(context.Context, *vault.Session, func(vault.Backup) error) error
+	// Fetching is given a count of the bytes that a long step has received. End is called after the step.
+	Fetching func(ctx context.Context, received func() int64) (end func())
+	// Step is told what the move does next.
+	Step func(text string)
+}
+
+// Move is the move of one vault. Its caller holds setup.Lock from Find on, unless Review ends the first pass.
+type Move struct {
+	Config
+	Note
+
+	fresh []string // names in Leave and Skip that no pass has found yet
+	last  mark     // of the source at the last pass of this run
+}
+
+// Find returns the move that a name or ID means, which may be finished, or else a new one. It changes nothing.
+// With again, a finished move gives way to a new one.
+func Find(c Config, ref string, again bool) (*Move, error) {
+	all, err := notes(c.Home)
+	if err != nil {
+		return nil, err
+	}
+	ref = typed.Plain(ref)
+	if i := slices.IndexFunc(all, func(n Note) bool { return n.Stage == Switching && (ref == "" || ref == n.Name) }); i >= 0 {
+		return &Move{Config: c, Note: all[i]}, nil // its vaults may be between two names
+	}
+	name, err := c.Home.Find(ref)
+	if err != nil {
+		return nil, err
+	}
+	p, err := c.Home.Load(name)
+	if err != nil {
+		return nil, err
+	}
+	for _, n := range all {
+		if (p.Vault == n.Old || p.Vault == n.New) && (n.Stage != Moved || !again) {
+			return &Move{Config: c, Note: n}, nil
+		}
+	}
+	return &Move{Config: c, Note: Note{Stage: Copying, Name: name, Old: p.Vault, NewName: freeName(c.Home, name, "-new")}}, nil
+}
+
+// Choose adds to what stays behind, for this run and all later ones. Leave names strict holds by their snapshots' IDs,
+// and locks as BUCKET or BUCKET/PREFIX; their data is carried. Skip names snapshots and buckets that are not carried.
+func (m *Move) Choose(leave, skip []string) {
+	add := func(list *[]string, names []string) {
+		for _, name := range names {
+			if !slices.Contains(*list, name) {
+				*list, m.fresh = append(*list, name), append(m.fresh, name)
+			}
+		}
+	}
+	add(&m.Leave, leave)
+	add(&m.Skip, skip)
+}
+
+// Finish carries everything, and switches this machine. It can be repeated after any interruption. It returns what
+// the switch has left for a person to do.
+//
+// SPEC: The last pass runs while this machine can write neither backups nor buckets to the old vault.
+func (m *Move) Finish(ctx context.Context) (undone []string, err error) {
+	accepted := m.Result
+	if m.Stage == Copying {
+		if err := m.Pass(ctx); err != nil {
+			return nil, err
+		}
+		if err := m.accept(ctx, Result{}); err != nil {
+			return nil, err
+		}
+		accepted = m.Result
+	}
+	pause, err := m.pauseWriters(ctx)
+	defer func() { undone = append(undone, pause.end(context.WithoutCancel(ctx))...) }()
+	if err == nil && m.Stage == Copying {
+		if err = m.Pass(ctx); err == nil {
+			err = m.accept(ctx, accepted)
+		}
+	}
+	if err != nil {
+		return nil, err
+	}
+	return m.switchOver(ctx, pause)
+}
+
+// accept asks about a result that is worse than one which was accepted before.
+func (m *Move) accept(ctx context.Context, before Result) error {
+	r := m.Result
+	if r.Lost > before.Lost || slices.ContainsFunc(r.Doubts, func(d string) bool { return !slices.Contains(before.Doubts, d) }) {
+		return m.Accept(ctx, r)
+	}
+	return nil
+}
+
+// readers lists the profiles of the old vault that have keys for reading, those with the newest key first.
+func (m *Move) readers() []string {
+	keys := func(name string) int {
+		p, _ := m.Home.Load(name) // one that cannot be loaded has no keys
+		return len(p.Identities)
+	}
+	names := slices.DeleteFunc(m.profiles(), func(name string) bool { return keys(name) == 0 })
+	slices.SortStableFunc(names, func(a, b string) int { return keys(b) - keys(a) })
+	return names
+}
+
+// profiles lists this machine's names for the old vault, the moved one first.
+func (m *Move) profiles() []string {
+	names, _ := m.Home.Names() // Find has reported a folder that cannot be listed
+	names = slices.Concat([]string{m.Name}, slices.DeleteFunc(names, func(name string) bool { return name == m.Name }))
+	return slices.DeleteFunc(names, func(name string) bool { return !has(m.Home, name, m.Old) })
+}

@@ -1,0 +1,113 @@
+package move
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"holdfast/internal/ident"
+	"holdfast/internal/system/atomicfile"
+	"holdfast/vault/local"
+)
+
+const noteLimit = 4 << 20
+
+// Stage says how far a move has come.
+type Stage string
+
+// The stages, in their order.
+const (
+	Copying   Stage = "copying"   // this machine still uses the old vault
+	Switching Stage = "switching" // the copy is accepted; only steps on this machine remain
+	Moved     Stage = "moved"
+)
+
+// Note is what a move keeps on this machine, so that the next run goes on with it.
+type Note struct {
+	Stage    Stage     `json:"stage"`
+	Name     string    `json:"name"` // of the old vault until the switch, and then of the new one
+	Old      ident.CID `json:"old"`
+	New      ident.CID `json:"new,omitzero"`
+	NewName  string    `json:"new_name"`           // until the switch
+	OldName  string    `json:"old_name,omitempty"` // after it
+	Leave    []string  `json:"leave,omitempty"`    // see Choose
+	Skip     []string  `json:"skip,omitempty"`
+	Height   int64     `json:"height"`   // up to which the new vault's snapshots were read back
+	NextLog  uint64    `json:"next_log"` // before which its buckets' content was
+	Result   Result    `json:"result"`   // of the last pass
+	Switched time.Time `json:"switched,omitzero"`
+}
+
+func noteDir(h local.Home) string { return filepath.Join(h.Dir, "moves") }
+
+// notes returns those of all moves on this machine.
+func notes(h local.Home) (all []Note, _ error) {
+	files, err := os.ReadDir(noteDir(h))
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	for _, f := range files {
+		if !strings.HasSuffix(f.Name(), ".json") {
+			continue
+		}
+		n, err := readNote(filepath.Join(noteDir(h), f.Name()))
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, n)
+	}
+	return all, nil
+}
+
+func readNote(path string) (n Note, err error) {
+	text, err := local.ReadLimited(path, noteLimit)
+	if err == nil {
+		err = json.Unmarshal(text, &n)
+	}
+	if err == nil {
+		err = errors.Join(local.CheckName(n.Name), local.CheckName(n.NewName))
+	}
+	if err != nil {
+		return n, fmt.Errorf("read %s, which can be removed at the cost of beginning the move again: %w", path, err)
+	}
+	return n, nil
+}
+
+func (m *Move) save() error {
+	text, err := json.Marshal(m.Note)
+	if err == nil {
+		err = os.MkdirAll(noteDir(m.Home), 0o700)
+	}
+	if err == nil {
+		err = atomicfile.WriteFile(filepath.Join(noteDir(m.Home), m.Name+".json"), text, 0o600)
+	}
+	if err == nil {
+		err = atomicfile.SyncDir(m.Home.Dir)
+	}
+	if err != nil {
+		return fmt.Errorf("note the progress of the move: %w", err)
+	}
+	return nil
+}
+
+// freeName returns a name that no vault has: one with a suffix, and if need be with a number.
+func freeName(h local.Home, name, suffix string) string {
+	const room = 54 // of 64 bytes
+	stem := name[:min(len(name), room)] + suffix
+	name = stem
+	for n := 2; h.Taken(name); n++ {
+		name = fmt.Sprintf("%s-%d", stem, n)
+	}
+	return name
+}
+
+// has reports whether a name is that of a vault on this machine.
+func has(h local.Home, name string, vault ident.CID) bool {
+	p, err := h.Load(name)
+	return err == nil && p.Vault == vault
+}

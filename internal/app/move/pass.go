@@ -1,0 +1,200 @@
+package move
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"time"
+
+	"holdfast/internal/gateway/bucketcopy"
+	"holdfast/internal/gateway/bucketvault"
+	"holdfast/internal/vault/datakind"
+	"holdfast/vault"
+	"holdfast/vault/carry"
+	"holdfast/vault/catalog"
+	"holdfast/vault/history"
+)
+
+// mark names a state of the old vault.
+type mark struct {
+	entries int64
+	number  uint64 // of the buckets' last transaction
+	taken   bool
+}
+
+func (s *source) mark() mark {
+	k := mark{taken: true}
+	for _, height := range s.History.Heights() {
+		k.entries += height
+	}
+	if s.buckets != nil {
+		k.number = s.buckets.Number
+	}
+	return k
+}
+
+// pass is one copy of all that the new vault lacks.
+type pass struct {
+	*Move
+	from    *source
+	result  Result
+	copies  []history.Link
+	buckets bucketcopy.Result
+}
+
+// Pass carries what the new vault lacks, reads that back, and sets Result. It leaves this machine with the old vault.
+func (m *Move) Pass(ctx context.Context) error {
+	from, err := m.openSource(ctx)
+	if err != nil {
+		return err
+	}
+	defer from.close()
+	if m.last == from.mark() && from.Unreadable == nil {
+		m.Result.Doubts = from.Doubts
+		return nil
+	}
+	if err := m.Review(ctx, from.Survey); err != nil {
+		return err
+	}
+	if err := errors.Join(m.save(), m.Home.SetAside(m.NewName, true)); err != nil {
+		return err
+	}
+	p := pass{Move: m, from: from, result: m.newResult(from)}
+	for _, step := range []func(context.Context) error{p.carrySnapshots, p.carryBuckets, p.readBack} {
+		if err := step(ctx); err != nil {
+			return err
+		}
+	}
+	m.Result, m.last = p.result, from.mark()
+	return m.save()
+}
+
+func (p *pass) lose(i Item) {
+	p.result.Lost++
+	p.Lost(i)
+}
+
+func (p *pass) carrySnapshots(ctx context.Context) error {
+	o := p.Options
+	o.Adds = true
+	to, err := vault.Open(ctx, p.Home, p.NewName, o)
+	if err != nil {
+		return err
+	}
+	defer to.Close()
+	if _, err := to.Begin(ctx); err != nil {
+		return fmt.Errorf("write to the new vault: %w", err)
+	}
+	plan, err := carry.PlanMove(ctx, p.from.Session, to, p.from.skip)
+	if err != nil {
+		return err
+	}
+	if p.result.Thin, err = plan.CheckPresent(ctx); err != nil {
+		return fmt.Errorf("check earlier copies: %w", err)
+	}
+	if plan.NotStrict = p.from.notStrict; len(plan.Todo) > 0 {
+		p.Step(fmt.Sprintf("carrying snapshots and objects: %d", len(plan.Todo)))
+	}
+	err = p.Carrying(ctx, to, func(b vault.Backup) error { return plan.Run(ctx, b, func(catalog.Snapshot, vault.Result) {}) })
+	if err = errors.Join(err, plan.Unsaved); err != nil {
+		return err
+	}
+	p.countSnapshots(plan)
+	return p.passTags(ctx, plan, to)
+}
+
+// passTags warns of tags that were changed after their snapshot was carried.
+func (p *pass) passTags(ctx context.Context, plan *carry.Copy, to *vault.Session) error {
+	stale, err := plan.StaleTags(ctx)
+	for _, s := range stale {
+		to.Warn("snapshot %.8s was retagged after it was carried (added %q, removed %q); after the switch: holdfast tag %.8s with --add or --remove",
+			s.Source, s.Added, s.Removed, s.Copy)
+	}
+	if err != nil {
+		to.Warn("the tags of earlier copies were not compared: %v", err)
+	}
+	return ctx.Err()
+}
+
+func (p *pass) countSnapshots(plan *carry.Copy) {
+	r, counts := &p.result, map[datakind.Kind]int64{}
+	for original, made := range plan.Copies() {
+		counts[carry.KindOf(original)]++
+		p.copies = append(p.copies, made.Link)
+	}
+	r.Kinds.Handle(datakind.Snapshots, counts[datakind.Snapshots])
+	r.Kinds.Handle(datakind.Objects, counts[datakind.Objects])
+	for _, k := range plan.Skipped {
+		r.Kinds.Of(carry.KindOf(k.Snapshot)).Damaged = true
+		p.lose(Item{carry.KindOf(k.Snapshot), fmt.Sprintf("%.8s of device %s", k.Snapshot.ID(), k.Snapshot.Device), k.Err})
+	}
+	r.Sent, r.Thin, r.Behind.Checkpoints = r.Sent+plan.Fetched.Restored.Load(), r.Thin || plan.Thin, plan.Checkpoints
+}
+
+func (p *pass) carryBuckets(ctx context.Context) (err error) {
+	if p.from.Unreadable != nil {
+		p.result.Kinds.Leave("the buckets cannot be read; --buckets-at TIME takes an earlier state", datakind.InBuckets()...)
+		p.lose(Item{datakind.BucketObjects, "in every bucket", p.from.Unreadable})
+		return nil
+	}
+	if !p.from.buckets.Empty() {
+		p.Step("carrying buckets and pins")
+		before := p.from.Received()
+		defer p.Fetching(ctx, func() int64 { return p.from.Received() - before })()
+	}
+	to := bucketvault.Config{Home: p.Home, Name: p.NewName, Options: p.Options, Program: p.Program}
+	o := bucketcopy.Options{Choice: p.choice(), Lost: func(l bucketcopy.Loss) { p.lose(Item{l.Kind(), l.Name(), l.Err}) }}
+	if p.buckets, err = bucketcopy.Copy(ctx, p.from.buckets, to, o); err != nil {
+		return err
+	}
+	p.buckets.Fill(p.result.Kinds, p.from.Buckets)
+	for _, b := range p.buckets.Buckets {
+		if p.result.Sent += b.Bytes; b.Refused != nil {
+			p.lose(Item{datakind.BucketObjects, "in bucket " + b.Name, b.Refused})
+		}
+	}
+	return nil
+}
+
+// readBack uses an empty cache, so that the ledger and the index come from the nodes too.
+//
+// SPEC: Each pass reads back what no earlier pass has read back.
+func (p *pass) readBack(ctx context.Context) error {
+	p.Step("reading the copy back")
+	h := p.Home
+	h.Cache = filepath.Join(h.CacheDir(p.New), "read-back")
+	if err := os.RemoveAll(h.Cache); err != nil {
+		return err
+	}
+	defer os.RemoveAll(h.Cache)
+	s, err := vault.Open(ctx, h, p.NewName, p.Options)
+	if err != nil {
+		return err
+	}
+	defer s.Close()
+	defer p.Fetching(ctx, s.Received)()
+	st, err := s.Sync(ctx)
+	if err != nil {
+		return err
+	}
+	read, err := carry.ReadBack(ctx, s, p.copies, p.Height)
+	if err != nil {
+		return err
+	}
+	p.Height, p.result.ReadBack = s.History.Height(s.Device()), p.result.ReadBack+read
+	if err := p.save(); err != nil || p.from.buckets == nil || p.from.buckets.Empty() {
+		return err
+	}
+	copied, err := bucketcopy.Open(ctx, s, st, time.Time{})
+	if err != nil {
+		return err
+	}
+	defer copied.Close()
+	done, err := bucketcopy.Verify(ctx, p.from.buckets, copied, p.choice(), p.buckets, p.NextLog)
+	if err == nil {
+		p.NextLog, p.result.ReadBack = done.NextLog, p.result.ReadBack+done.Bytes
+	}
+	return err
+}

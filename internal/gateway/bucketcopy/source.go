@@ -1,0 +1,76 @@
+package bucketcopy
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"time"
+
+	"holdfast/internal/bucket/locked"
+	"holdfast/internal/bucket/table"
+	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/ident"
+	"holdfast/internal/vault/bucketview"
+	"holdfast/seal"
+	"holdfast/vault"
+	"holdfast/vault/poll"
+)
+
+// Source is one state of the buckets that are copied.
+type Source struct {
+	table.Reader
+	Vault  ident.CID
+	Keys   seal.Keys
+	Number uint64 // of its last transaction
+	Now    time.Time
+	Doubt  error // why it may lack writes that were acknowledged
+	// MayGoBack lets it replace a copy of a later state: it is known to be the newest, or a person has chosen it.
+	MayGoBack bool
+	Locked    *locked.Set // nil if the vault has no buckets
+
+	view *bucketview.Table // nil if the vault has no buckets
+}
+
+// Open reads the newest state with its open logs or, unless at is zero, the state at that time. The session's last
+// Sync has given st, and needs no quorum. Nothing else may use the session while the Source is read.
+func Open(ctx context.Context, s *vault.Session, st poll.Standing, at time.Time) (*Source, error) {
+	from := &Source{Reader: noTable{}, Vault: s.Vault(), Keys: s.Profile.Keys, Now: s.Options.Now()}
+	if err := s.CheckRead(); err != nil || !s.Catalog.HasBuckets() {
+		return from, err
+	}
+	open := func(ctx context.Context, l tablestore.Ledger, dir string) (snap *tablestore.Snapshot, err error) {
+		if at.IsZero() {
+			snap, err = tablestore.OpenNewest(ctx, l, dir)
+		} else {
+			snap, err = tablestore.OpenAt(ctx, l, at, dir)
+		}
+		if err == nil {
+			from.Number = snap.Number()
+		}
+		return snap, err
+	}
+	view, err := bucketview.OpenWith(ctx, s.Replica, st, open)
+	if errors.Is(err, tablestore.ErrNoTable) { // a gateway has only made its claim
+		return from, nil
+	}
+	if err != nil {
+		return nil, err
+	}
+	if from.Locked, err = view.Locked(ctx); err != nil {
+		view.Close()
+		return nil, err
+	}
+	from.Reader, from.view, from.Doubt = view, view, cmp.Or(view.Doubt, from.Locked.Doubt)
+	from.MayGoBack = view.Doubt == nil || !at.IsZero()
+	return from, nil
+}
+
+// Empty reports whether the vault has never had a bucket.
+func (s *Source) Empty() bool { return s.Locked == nil }
+
+// Close removes the local copy of the table.
+func (s *Source) Close() {
+	if s.view != nil {
+		s.view.Close()
+	}
+}

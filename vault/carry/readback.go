@@ -1,0 +1,107 @@
+package carry
+
+import (
+	"context"
+	"fmt"
+	"slices"
+
+	"holdfast/seal"
+	"holdfast/vault"
+	"holdfast/vault/catalog"
+	"holdfast/vault/history"
+	"holdfast/vault/snapshot"
+)
+
+const (
+	readBackRows = 4096    // of several files, so that small ones are fetched together
+	mostReadBack = 1 << 19 // chunks and folders that are remembered as read; after that some are read twice
+)
+
+// ReadBack fetches and verifies every file of some snapshots, and returns how many bytes that took. Those up to a
+// height were read before: what a later one shares with the last of them is not fetched again. All are of one lane.
+func ReadBack(ctx context.Context, s *vault.Session, copies []history.Link, readBefore int64) (int64, error) {
+	copies = slices.SortedFunc(slices.Values(copies), func(a, b history.Link) int { return int(a.Entry.Height - b.Entry.Height) })
+	known, grown := map[[16]byte]int64{}, map[[16]byte]bool{} // by source
+	for _, l := range copies {
+		if l.Entry.Height <= readBefore {
+			known[l.Entry.Source] = l.Entry.Height
+		} else {
+			grown[l.Entry.Source] = true
+		}
+	}
+	r := readBack{seen: map[seal.ChunkID]bool{}}
+	for _, l := range copies {
+		r.fetches = l.Entry.Height > readBefore
+		if !r.fetches && (!grown[l.Entry.Source] || known[l.Entry.Source] != l.Entry.Height) {
+			continue
+		}
+		if err := r.snapshot(ctx, s, l); err != nil {
+			return r.bytes, fmt.Errorf("read snapshot %.8s back: %w", l.CID.Hex(), err)
+		}
+	}
+	return r.bytes, nil
+}
+
+type readBack struct {
+	seen    map[seal.ChunkID]bool
+	fetches bool // or else the chunks are only noted as seen
+	rows    []byte
+	bytes   int64
+}
+
+// isNew notes a chunk, and reports whether it has not been seen.
+func (r *readBack) isNew(id seal.ChunkID) bool {
+	if r.seen[id] {
+		return false
+	}
+	if len(r.seen) >= mostReadBack {
+		clear(r.seen)
+	}
+	r.seen[id] = true
+	return true
+}
+
+func (r *readBack) snapshot(ctx context.Context, s *vault.Session, l history.Link) error {
+	snap, err := s.Catalog.Resolve(ctx, l.CID.Hex(), catalog.Filter{})
+	if err != nil {
+		return err
+	}
+	v, err := s.Catalog.Read(ctx, snap, nil)
+	if err != nil {
+		return err
+	}
+	defer v.Close()
+	err = walk(ctx, v, snap, func(_ string, n *snapshot.Node) error {
+		if n.Type == snapshot.Dir && !r.isNew(n.Tree) {
+			return snapshot.SkipDir
+		}
+		return snapshot.Rows(ctx, v, n, func(rows []byte) error { return r.add(ctx, v, rows) })
+	})
+	if err != nil {
+		return err
+	}
+	return r.flush(ctx, v)
+}
+
+func (r *readBack) add(ctx context.Context, src snapshot.Source, rows []byte) error {
+	for row := range slices.Chunk(rows, snapshot.RowSize) {
+		if r.isNew(snapshot.RowAt(row, 0).ID) && r.fetches {
+			r.rows = append(r.rows, row...)
+		}
+	}
+	if len(r.rows) < readBackRows*snapshot.RowSize {
+		return ctx.Err()
+	}
+	return r.flush(ctx, src)
+}
+
+func (r *readBack) flush(ctx context.Context, src snapshot.Source) error {
+	rows := r.rows
+	if r.rows = nil; len(rows) == 0 {
+		return nil
+	}
+	return src.Chunks(ctx, rows, func(_ int, plain []byte) error {
+		r.bytes += int64(len(plain))
+		return nil
+	})
+}
