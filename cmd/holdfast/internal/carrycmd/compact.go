@@ -11,6 +11,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
 	"holdfast/ledger"
@@ -87,7 +88,7 @@ func applyCompaction(ctx context.Context, a *cli.App, h local.Home, name string,
 		if _, err := s.Begin(ctx); err != nil {
 			return err
 		}
-		return carrying(ctx, a, s, func(b vault.Backup) (err error) {
+		return progress.Carrying(ctx, a, s, func(b vault.Backup) (err error) {
 			old, err = plan.Run(ctx, s, b)
 			return err
 		})

@@ -10,38 +10,45 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/gateways"
 	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/datakind"
 	"holdfast/vault"
 	"holdfast/vault/carry"
 	"holdfast/vault/catalog"
-	"holdfast/vault/object"
 	"holdfast/vault/poll"
 )
 
 // copyFlags are the flags of `copy`.
 type copyFlags struct {
 	carry.Selection
-	to     string
-	dryRun bool
-	join   bool
+	to      string
+	dryRun  bool
+	join    bool
+	buckets bool
 }
 
 func CopyCommand(a *cli.App) *cobra.Command {
 	var f copyFlags
 	c := &cobra.Command{
-		Use: "copy --to VAULT [SNAP...]", Short: "copy snapshots to a second vault", GroupID: cli.GroupMerchant,
+		Use: "copy --to VAULT [SNAP...]", Short: "copy snapshots or buckets to a second vault", GroupID: cli.GroupMerchant,
 		Long: "Copies the named snapshots, or all complete ones that match, with their times, hosts, tags and holds.\n" +
 			"This machine must be able to read both vaults. The command can run every night and be interrupted:\n" +
 			"it skips what was copied before, also if the copy was deleted since, unless you name it.\n\n" +
-			"Exit codes: 0 done; 3 some snapshots were not copied; 4 new or earlier copies lack a safe margin;\n" +
+			"With --buckets it makes the destination's buckets and IPFS pins equal to the source's instead.\n" +
+			"It says which kinds of data it has left out. To give up a vault, use holdfast vault move.\n\n" +
+			"Exit codes: 0 done; 3 some items were not copied; 4 new or earlier copies lack a safe margin;\n" +
 			"20 too few members answer.",
-		Example: "  holdfast copy --vault shop --to archive\n  holdfast copy --vault shop --to archive latest --host web-01",
+		Example: "  holdfast copy --vault shop --to archive\n  holdfast copy --vault shop --to archive latest --host web-01\n  holdfast copy --vault shop --to archive --buckets",
 		RunE: func(c *cobra.Command, args []string) error {
 			if f.Refs = args; f.to == "" {
 				return exit.Usagef("--to is needed: the vault that receives the copies")
+			}
+			if f.buckets {
+				return gateways.ExplainTask(copyBuckets(c.Context(), a, f))
 			}
 			return copySnapshots(c.Context(), a, f)
 		},
@@ -49,7 +56,8 @@ func CopyCommand(a *cli.App) *cobra.Command {
 	c.Flags().StringVar(&f.to, "to", "", "name or ID of the vault that receives the copies")
 	c.Flags().BoolVarP(&f.dryRun, "dry-run", "n", false, "only list what would be copied")
 	c.Flags().BoolVar(&f.Filter.Objects, "objects", false, "also copy objects stored with holdfast put")
-	c.Flags().BoolVar(&f.join, "join", false, "after a move: this machine's backups in the destination continue the copied series")
+	c.Flags().BoolVar(&f.buckets, "buckets", false, "copy buckets with their versions and locks, and IPFS pins, in place of snapshots")
+	c.Flags().BoolVar(&f.join, "join", false, "this machine's backups in the destination continue the copied series")
 	snaps.FilterFlags(c, &f.Filter)
 	a.LineFlags(c)
 	return c
@@ -71,20 +79,6 @@ func openToCarry(ctx context.Context, a *cli.App, write bool) (*vault.Session, p
 	}
 	a.WarnStanding(st)
 	return s, st, nil
-}
-
-// carrying shows the progress of run.
-func carrying(ctx context.Context, a *cli.App, s *vault.Session, run func(vault.Backup) error) error {
-	defer cli.CollectSooner()()
-	count := &object.Counters{}
-	bars := progress.Start(ctx, a, []progress.Stage{{Name: "place", Done: count.Placed.Load, Total: count.Coded.Load}}, func(m progress.StatusMessage) cli.Message {
-		placed := m.BytesDone
-		m.BytesPlaced = &placed
-		return m
-	})
-	bars.Over(s)
-	defer bars.Close()
-	return run(vault.Backup{Program: "holdfast " + cli.Version(), Count: count})
 }
 
 func copySnapshots(ctx context.Context, a *cli.App, f copyFlags) error {
@@ -118,15 +112,16 @@ func copySnapshots(ctx context.Context, a *cli.App, f copyFlags) error {
 	}
 	made := map[string]string{}
 	if !f.dryRun {
-		err = carrying(ctx, a, to, func(b vault.Backup) error {
+		err = progress.Carrying(ctx, a, to, func(b vault.Backup) error {
 			return plan.Run(ctx, b, func(snap catalog.Snapshot, r vault.Result) {
 				made[snap.ID()], thin = r.ID(), thin || r.Durability.MinShards < r.Durability.Safe
 			})
 		})
 	}
-	printCopies(a, plan, made, f.dryRun)
+	kinds, unlisted := kindsOf(ctx, from, f, plan, made)
+	printCopies(a, plan, made, kinds, f.dryRun)
 	plan.Thin = plan.Thin || thin
-	return endCopy(a, plan, err, cmp.Or(partlyKnown(from, source), partlyKnown(to, destination)))
+	return endCopy(a, plan, cmp.Or(err, unlisted), cmp.Or(partlyKnown(from, source), partlyKnown(to, destination)))
 }
 
 // partlyKnown returns an error if a vault may have snapshots, deletions or revocations that the run has not seen.
@@ -174,7 +169,7 @@ func warnStaleTags(ctx context.Context, a *cli.App, plan *carry.Copy, to string)
 }
 
 // printCopies takes the IDs of the copies by those of their sources.
-func printCopies(a *cli.App, plan *carry.Copy, made map[string]string, dryRun bool) {
+func printCopies(a *cli.App, plan *carry.Copy, made map[string]string, kinds datakind.Report, dryRun bool) {
 	n, verb := len(made), "copied"
 	if dryRun {
 		n, verb = len(plan.Todo), "would be copied"
@@ -193,10 +188,16 @@ func printCopies(a *cli.App, plan *carry.Copy, made map[string]string, dryRun bo
 	}
 	read := plan.Fetched.Restored.Load()
 	if a.JSON {
-		a.Emit(copySummaryMessage{DryRun: dryRun, Copied: n, CopiedBefore: plan.Present, DeletedThere: plan.Deleted, Skipped: len(plan.Skipped), BytesRead: read})
+		a.Emit(copySummaryMessage{
+			DryRun: dryRun, Copied: n, CopiedBefore: plan.Present, DeletedThere: plan.Deleted, Skipped: len(plan.Skipped), BytesRead: read, Kinds: kinds,
+		})
 	}
 	a.Say("%s %s, %d copied before; %s read", prose.Plural(n, "snapshot"), verb, plan.Present, prose.FormatSize(read))
 	if plan.Deleted > 0 {
 		a.Say("the destination has deleted %d of those copied before; name their IDs to copy them again", plan.Deleted)
 	}
+	if *kinds.Of(datakind.Objects).Count > 0 {
+		a.Say("the copy covers %s", kinds.Handled())
+	}
+	tellOmissions(a, kinds)
 }

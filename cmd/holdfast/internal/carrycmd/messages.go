@@ -5,6 +5,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/internal/format/prose"
+	"holdfast/internal/vault/datakind"
 	"holdfast/vault/carry"
 	"holdfast/vault/compact"
 	"holdfast/vault/restic"
@@ -28,9 +29,22 @@ type copySummaryMessage struct {
 	DeletedThere int   `json:"deleted_there"` // earlier copies that the destination has deleted
 	Skipped      int   `json:"skipped"`       // snapshots that could not be copied
 	BytesRead    int64 `json:"bytes_read"`
+
+	Kinds datakind.Report `json:"kinds"` // what the copy covers, and what it has left out
 }
 
 func (copySummaryMessage) MessageType() string { return "summary" }
+
+// copyBucketMessage is printed by copy --buckets for each bucket that it copies.
+type copyBucketMessage struct {
+	Bucket  string `json:"bucket"`
+	Written int64  `json:"written"` // versions and delete markers that were new or different
+	Removed int64  `json:"removed"` // those that the source no longer has
+	Lost    int64  `json:"lost"`    // versions whose content cannot be read
+	Bytes   int64  `json:"bytes"`   // of content that was sent
+}
+
+func (copyBucketMessage) MessageType() string { return "copy_bucket" }
 
 // importMessage is printed by import restic for each snapshot of the repository.
 type importMessage struct {

@@ -12,6 +12,7 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/deleting"
 	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/progress"
 	"holdfast/cmd/holdfast/internal/snaps"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/typed"
@@ -92,7 +93,7 @@ func rewrite(ctx context.Context, a *cli.App, f rewriteFlags) error {
 		a.Warn("the pattern %s matched nothing", pattern)
 	}
 	if f.forget.Apply {
-		err = carrying(ctx, a, s, func(b vault.Backup) error { return plan.Run(ctx, b) })
+		err = progress.Carrying(ctx, a, s, func(b vault.Backup) error { return plan.Run(ctx, b) })
 	}
 	for _, found := range plan.Findings {
 		printFinding(a, found)

@@ -188,10 +188,14 @@ func ParseQuota(s string) (int64, error) {
 	return n, nil
 }
 
+var errNoKit = errors.New("--phrase-file is needed: a file with the kit or the 24 words, or - for standard input")
+
+const hintKitLost = "give the file of the kit; if the kit is lost, holdfast vault move carries everything into a new vault with a new kit"
+
 // ReadKit reads a kit or words from a file; - is standard input.
 func (a *App) ReadKit(path string) (local.Kit, error) {
 	if path == "" {
-		return local.Kit{}, exit.Usagef("--phrase-file is needed: a file with the kit or the 24 words, or - for standard input")
+		return local.Kit{}, exit.WithHint(errNoKit, exit.Usage, hintKitLost)
 	}
 	if path == "-" && a.CanAsk() {
 		return a.askKit()
@@ -201,7 +205,7 @@ func (a *App) ReadKit(path string) (local.Kit, error) {
 	}
 	f, err := os.Open(path)
 	if err != nil {
-		return local.Kit{}, exit.UsageError(err)
+		return local.Kit{}, exit.WithHint(err, exit.Usage, hintKitLost)
 	}
 	defer f.Close()
 	return local.ReadKit(f)

@@ -14,7 +14,6 @@ import (
 	"holdfast/p2p"
 	"holdfast/vault"
 	"holdfast/vault/charters"
-	"holdfast/vault/jobs"
 	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
@@ -55,32 +54,23 @@ func (a *App) WaysOnFor(s *vault.Session) (w waysOn, stuck bool) {
 		return w, false
 	}
 	slices.Sort(w.silent)
-	w.Ways = []Way{a.wayByNewVault(s, v.Able+len(v.Lost)), wayByRescue(s, v.Able, len(w.silent) > 0)}
+	w.Ways = []Way{wayByNewVault(s, v.Able+len(v.Lost)), wayByRescue(s, v.Able, len(w.silent) > 0)}
 	return w, true
 }
 
-// wayByNewVault keeps the old vault's waiting times, so that protection and keep rules stay as they are.
-func (a *App) wayByNewVault(s *vault.Session, answering int) Way {
-	ch, from, to := s.Charter(), s.Name(), freeName(s, s.Name())
-	create := "holdfast vault create " + to + " --bootstrap " + AnsweringAddress(s) + termFlags(ch) + prose.Mark(!Terminal(a.In), " --yes")
-	w := Way{Name: "new_vault", Text: "A new vault takes backups at once, and the old snapshots are copied into it."}
+// wayByNewVault names the flag that a vault on the remaining operators alone would need.
+func wayByNewVault(s *vault.Session, answering int) Way {
+	const enough = 4 // operators, as in setup
+	w := Way{Name: "new_vault", Text: "A move carries everything into a new vault, which takes backups at once."}
 	if answering < 2 {
 		w.Steps = append(w.Steps, step{Text: "A vault needs the nodes of two operators. If there is only one, start another first."})
 	}
-	if len(ch.Guardians) > 0 {
-		w.Steps = append(w.Steps, step{Text: fmt.Sprintf("To keep the guardians, add --threshold %d%s, and --guardian FILE.pub for each, to the first command.",
-			ch.Threshold, prose.Mark(ch.GuardedMembers, " --guarded-membership"))})
-	}
-	w.Steps = append(w.Steps, step{Command: create}, step{Command: "holdfast backup PATH --vault " + to})
 	if !s.Rights().CanRead() {
-		from = freeName(s, from+"-read")
 		w.Steps = append(w.Steps,
-			step{Text: "This machine may not read the old vault. To copy here, it has to, and it keeps full rights in the new one:"},
-			step{Command: "holdfast recover --name " + from + " --phrase-file KIT"})
+			step{Text: "This machine may not read the old vault. To move here, it has to, and it keeps full rights in the new one:"},
+			step{Command: "holdfast recover --name " + freeName(s, s.Name()+"-read") + " --phrase-file KIT"})
 	}
-	w.Steps = append(w.Steps,
-		step{Command: "holdfast copy --vault " + from + " --to " + to + " --objects --join"},
-		step{Text: fmt.Sprintf("Then give each job vault = %q in %s, and other commands --vault %s. Other machines join the new vault.", to, jobs.FileName, to)})
+	w.Steps = append(w.Steps, step{Command: "holdfast vault move --vault " + s.Name() + prose.Mark(answering < enough, " --allow-few-operators")})
 	return w
 }
 
@@ -128,19 +118,6 @@ func AnsweringAddress(s *vault.Session) string {
 	return "ADDR"
 }
 
-// termFlags are the flags of vault create that give a charter's times.
-func termFlags(ch ledger.Charter) string {
-	t := ch.Terms()
-	flags := fmt.Sprintf(" --retention %s --cooling-off %s --trash %s", exactSpan(t.Retention), exactSpan(t.Cooling), exactSpan(t.Trash))
-	if e := ch.Expiry; e.After > 0 {
-		flags += fmt.Sprintf(" --expiry-after %s --expiry-newer %d", exactSpan(time.Duration(e.After)*time.Second), e.Newer)
-	}
-	if ch.StrictHolds > 0 {
-		flags += " --strict-holds " + exactSpan(time.Duration(ch.StrictHolds)*time.Second)
-	}
-	return flags
-}
-
 // exactSpan writes whole seconds as a flag takes them.
 func exactSpan(d time.Duration) string {
 	switch {
@@ -154,10 +131,10 @@ func exactSpan(d time.Duration) string {
 
 // Summary names the ways in a sentence, for a hint or an alarm.
 func (w waysOn) Summary() string {
-	const newVault = "back up into a new vault and copy the old snapshots there"
+	const newVault = "carry everything into a new vault with holdfast vault move"
 	switch {
 	case len(w.silent) == 0:
-		return "for tonight, " + newVault + "; holdfast status prints the commands"
+		return newVault + "; holdfast status prints the commands"
 	case len(w.Ways[1].Steps) == 0:
 		return "if " + w.gone() + ", " + newVault + "; holdfast status prints the commands"
 	}

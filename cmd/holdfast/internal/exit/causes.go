@@ -166,7 +166,7 @@ func Causes() []cause {
 		{object.ErrUnreadable, Integrity, "restore from another snapshot"},
 		{object.ErrUnknownChunk, OutOfReach, "part of the index is out of reach; try again when more nodes are up"},
 
-		{charters.ErrBeyondRescue, Forbidden, "holdfast restore latest --target DIR brings the data back; holdfast vault create NAME --bootstrap ADDR makes a vault for new data"},
+		{charters.ErrBeyondRescue, Forbidden, "holdfast vault move carries everything into a new vault"},
 		{replica.ErrVotesLost, Network, "stored data can be restored; to allow backups again, the owner runs: holdfast vault change --renew --phrase-file KIT"},
 		{ledger.ErrFrozen, Network, "a change of the vault was interrupted: its owner repeats that command, or runs: holdfast vault change --renew --phrase-file KIT"},
 		{holders.ErrCertificates, Network, "stored data can be restored; " + hintRenewCertificates},

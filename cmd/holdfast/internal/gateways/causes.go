@@ -73,6 +73,9 @@ func causes(otherWriter string) []cause {
 // Explain gives a gateway's failure its exit code and hint.
 func Explain(err error) error { return explain(err, hintTakeOver) }
 
+// ExplainTask is Explain for a command that writes buckets itself.
+func ExplainTask(err error) error { return explain(err, hintWriterForCommand) }
+
 func explain(err error, otherWriter string) error {
 	if err == nil || errors.As(err, new(exit.Hinted)) {
 		return err

@@ -34,7 +34,7 @@ func commands(a *cli.App) []*cobra.Command {
 		c.PreRun = func(*cobra.Command, []string) { a.Silent = a.Twice }
 	}
 	merchant := append(jobs,
-		vaultcmd.VaultCommand(a), inspectcmd.SnapshotsCommand(a), inspectcmd.LsCommand(a), backupcmd.PutCommand(a), statuscmd.WhatifCommand(a), newscmd.NewsCommand(a), watchcmd.WatchCommand(a),
+		vaultCommand(a), inspectcmd.SnapshotsCommand(a), inspectcmd.LsCommand(a), backupcmd.PutCommand(a), statuscmd.WhatifCommand(a), newscmd.NewsCommand(a), watchcmd.WatchCommand(a),
 		ipfscmd.WithRoots(a, statuscmd.ReceiptCommand(a)), inspectcmd.DumpCommand(a), ipfscmd.WithFiles(a, backupcmd.GetCommand(a)), recovercmd.RecoverCommand(a), guardiancmd.WithLines(a, guardiancmd.GuardianCommand(a)), releasecmd.ReleaseCommand(a),
 		releasecmd.IncidentCommand(a), releasecmd.TrashCommand(a), jobcmd.DoctorCommand(a), releasecmd.TagCommand(a), releasecmd.HoldCommand(a),
 	)
@@ -52,4 +52,11 @@ func commands(a *cli.App) []*cobra.Command {
 		c.PersistentFlags().Var(&a.Wait, "retry-lock", "how long to wait for another holdfast process that is writing to the vault, such as 2h")
 	}
 	return append(merchant, statuscmd.VerifyReceiptCommand(a), labcmd.DemoCommand(a), labcmd.TestnetCommand(a), networkcmd.NetworkCommand(a), nodecmd.NodeCommand(a), nodecmd.OperatorCommand(a), manCommand(a), versionCommand(a))
+}
+
+// vaultCommand adds the one verb of vault that puts setup's questions.
+func vaultCommand(a *cli.App) *cobra.Command {
+	c := vaultcmd.VaultCommand(a)
+	c.AddCommand(setupcmd.MoveCommand(a))
+	return c
 }

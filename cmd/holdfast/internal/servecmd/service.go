@@ -3,11 +3,9 @@ package servecmd
 import (
 	"cmp"
 	"context"
-	"crypto/sha256"
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 
 	"github.com/spf13/cobra"
@@ -96,16 +94,13 @@ func serviceInstall(a *cli.App, p protocol) *cobra.Command {
 	return c
 }
 
-// serviceOf returns a vault's service without its flags. Its name depends on the profile's folder alone.
+// serviceOf returns a vault's service without its flags.
 func serviceOf(p protocol, c gateway.Config, user bool) (timer.Service, error) {
 	program, err := unattended.Program()
-	dir := cli.Absolute(c.Home.VaultDir(c.Name))
-	s := timer.Service{
-		Name: fmt.Sprintf("holdfast-%s-%.4x", p.name, sha256.Sum256([]byte(dir))), User: user, What: p.title + " gateway of holdfast", Data: dir,
-		Args: []string{program, "serve", p.name, "--vault", c.Name, p.noFirst}, Env: unattended.HomeEnv(c.Home),
-		Final: []int{exit.NoVault.Code, exit.NoRight.Code, exit.Usage.Code, exit.Config.Code},
-	}
-	s.Dir = filepath.Join(cli.Absolute(c.Home.Dir), "services", s.Name)
+	s := gateway.ServiceOf(c.Home, c.Name, p.name, user)
+	s.What, s.Env = p.title+" gateway of holdfast", unattended.HomeEnv(c.Home)
+	s.Args = []string{program, "serve", p.name, "--vault", c.Name, p.noFirst}
+	s.Final = []int{exit.NoVault.Code, exit.NoRight.Code, exit.Usage.Code, exit.Config.Code}
 	return s, err
 }
 

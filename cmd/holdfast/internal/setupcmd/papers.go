@@ -1,15 +1,24 @@
 package setupcmd
 
 import (
+	"holdfast/ledger"
 	"holdfast/vault/paper"
 )
 
 // papersLeft says what to do with the kit and the cards, by the files that are there now. It asks no node.
-func (s *session) papersLeft() (all []todoJSON) {
+func (s *session) papersLeft() []todoJSON {
 	p, err := s.home.Load(s.name)
 	if err != nil || p.Vault != s.written.Vault {
 		return nil
 	}
+	charter := s.charter
+	if !s.id.Defined() {
+		charter, _ = p.FirstCharter() // the vault was not opened, and that error is reported
+	}
+	return s.papersOf(charter)
+}
+
+func (s *session) papersOf(charter ledger.Charter) (all []todoJSON) {
 	if files := s.written.Files(); len(files) > 0 {
 		what := "the kit"
 		if files[0] == paper.PagePath(s.written.File) {
@@ -18,10 +27,6 @@ func (s *session) papersLeft() (all []todoJSON) {
 		all = append(all,
 			todoJSON{"print_kit", "Print " + what + ", and keep it in another building:", files[:1]},
 			todoJSON{"delete_kit", "Then delete the kit's files. Anyone who has one can read the vault:", files})
-	}
-	charter := s.charter
-	if !s.id.Defined() {
-		charter, _ = p.FirstCharter() // the vault was not opened, and that error is reported
 	}
 	if cards := s.written.Cards(s.name, charter); len(cards) > 0 {
 		all = append(all, todoJSON{"hand_out_cards", "Give each guardian their card, which says what to do:", cards})

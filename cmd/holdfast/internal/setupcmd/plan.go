@@ -177,7 +177,7 @@ func (s *session) useProfile(names []string) error {
 		return err
 	}
 	if s.start = startKit; s.words == nil {
-		return exit.WithHint(fmt.Errorf("this machine may only read vault %s, as after a recovery", name), exit.Usage, "add --phrase-file KIT to go on backing up into it; if the kit is lost, holdfast vault create makes a new vault")
+		return exit.WithHint(fmt.Errorf("this machine may only read vault %s, as after a recovery", name), exit.Usage, "add --phrase-file KIT to go on backing up into it; if the kit is lost, holdfast vault move carries everything into a new vault")
 	}
 	return nil
 }

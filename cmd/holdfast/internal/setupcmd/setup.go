@@ -75,17 +75,11 @@ func (f *flags) define(c *cobra.Command) {
 	fl.BoolVar(&f.yes, "yes", false, "take the default for every question that no flag answers")
 	fl.StringVar(&f.name, "name", "", "name of the vault (default: after the first PATH, or the kit's)")
 	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file with one address per line")
-	fl.StringArrayVar(&f.operators, "operator", nil, "an operator to store with, by name or fingerprint; repeat for each (default: all)")
-	fl.BoolVar(&f.few, "allow-few-operators", false, "create the vault even with fewer than 4 operators")
-	fl.StringSliceVar(&f.guardians, "guardian", nil, guarding.NameHelp+"; repeat for each guardian, at least twice")
-	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
-	fl.BoolVar(&f.noGuardians, "no-guardians", false, "create the vault without guardians")
+	f.defineVault(c)
 	for i, t := range waitingTimes {
 		fl.StringVar(&f.times[i], t.flag, t.preset, t.meaning)
 	}
-	fl.StringVar(&f.kit, "kit", "", "where to write the kit (default: the folder kit in holdfast's home folder)")
 	fl.StringVar(&f.phrase, "phrase-file", "", "file with the kit of an existing vault, or its 24 words; - for standard input")
-	guarding.LanguageFlag(c, &f.language)
 	f.schedule = defaultSchedule
 	fl.Var((*scheduleFlag)(&f.schedule), "schedule", `when to back up, such as "mon-fri 22:00" or "every 6h"`)
 	fl.BoolVar(&f.noSchedule, "no-schedule", false, "install no timer: another program starts the backups")
@@ -94,6 +88,18 @@ func (f *flags) define(c *cobra.Command) {
 	notifying.RouteFlags(c, &f.tell)
 	fl.BoolVar(&f.noNotify, "no-notify", false, "tell no one when a backup fails")
 	jobcmd.ConfigFlag(c)
+}
+
+// defineVault adds the flags about a new vault that setup and vault move share.
+func (f *flags) defineVault(c *cobra.Command) {
+	fl := c.Flags()
+	fl.StringArrayVar(&f.operators, "operator", nil, "an operator to store with, by name or fingerprint; repeat for each (default: all)")
+	fl.BoolVar(&f.few, "allow-few-operators", false, "create the vault even with fewer than 4 operators")
+	fl.StringSliceVar(&f.guardians, "guardian", nil, guarding.NameHelp+"; repeat for each guardian, at least twice")
+	fl.IntVar(&f.threshold, "threshold", 0, "number of guardians needed to recover the vault or approve a request (default: a majority)")
+	fl.BoolVar(&f.noGuardians, "no-guardians", false, "create the vault without guardians")
+	fl.StringVar(&f.kit, "kit", "", "where to write the kit (default: the folder kit in holdfast's home folder)")
+	guarding.LanguageFlag(c, &f.language)
 }
 
 // session is one run of setup.

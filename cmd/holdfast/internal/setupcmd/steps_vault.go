@@ -51,6 +51,19 @@ func (s *session) create(ctx context.Context) error {
 	if aside != "" {
 		s.Warn("an earlier run wrote a kit for a vault that no operator knows; that kit is now %s", aside)
 	}
+	if _, err := setup.Create(ctx, s.home, s.createOptions(), s.kit); err != nil {
+		if s.written = setup.LastKit(s.home); s.written.Kit != nil {
+			return s.unfinished(err)
+		}
+		return err
+	}
+	s.written = setup.LastKit(s.home)
+	s.step("vault", stateDone, "Vault %s is created, with %s.", s.name, prose.Plural(len(s.chosen), "operator"))
+	return nil
+}
+
+// createOptions describes the vault that the answers have chosen.
+func (s *session) createOptions() vault.CreateOptions {
 	c := vault.CreateOptions{
 		Name: s.name, Network: s.offer.Network, Bootstrap: s.offer.Bootstrap, Device: cli.Hostname(), Rights: ledger.Full, Options: s.Options(),
 		Guardians: s.people, Threshold: s.threshold, GuardedMembers: len(s.people) > 0,
@@ -66,15 +79,7 @@ func (s *session) create(ctx context.Context) error {
 		}
 		return s.checkEnough(len(s.chosen))
 	}
-	if _, err := setup.Create(ctx, s.home, c, s.kit); err != nil {
-		if s.written = setup.LastKit(s.home); s.written.Kit != nil {
-			return s.unfinished(err)
-		}
-		return err
-	}
-	s.written = setup.LastKit(s.home)
-	s.step("vault", stateDone, "Vault %s is created, with %s.", s.name, prose.Plural(len(s.chosen), "operator"))
-	return nil
+	return c
 }
 
 func (s *session) enrol(ctx context.Context) error {

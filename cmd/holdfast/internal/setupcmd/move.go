@@ -1,0 +1,206 @@
+package setupcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"holdfast/cmd/holdfast/internal/cli"
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/cmd/holdfast/internal/jobcmd"
+	"holdfast/cmd/holdfast/internal/progress"
+	"holdfast/internal/app/move"
+	"holdfast/internal/app/setup"
+	"holdfast/internal/gateway"
+	"holdfast/internal/typed"
+	"holdfast/vault"
+	"holdfast/vault/jobs"
+	"holdfast/vault/local"
+)
+
+// moveFlags are the flags of vault move that setup lacks.
+type moveFlags struct {
+	leave, skip             []string
+	strict, at              string
+	noSwitch, anyway, again bool
+}
+
+// mover is one run of vault move. The session puts setup's questions about the new vault.
+type mover struct {
+	*session
+	moveFlags
+	move  *move.Move
+	shown string // the strict holds and locks that were listed last
+	named int    // lost items
+}
+
+// errPlanned ends a dry run.
+var errPlanned = errors.New("the move is planned")
+
+// MoveCommand returns holdfast vault move.
+func MoveCommand(a *cli.App) *cobra.Command {
+	var f flags
+	var own moveFlags
+	c := &cobra.Command{
+		Use: "move", Short: "move everything to a new vault with a new kit", Args: cli.Exactly(0),
+		Long: "Use it if the kit is lost, the words are stolen, half of the members are gone, or the vault has reached\n" +
+			"a lifetime limit. It needs a machine that may read, and neither the words nor a quorum.\n\n" +
+			"It lists strict holds and locks, makes a vault with the old rules, carries snapshots, objects, holds,\n" +
+			"buckets and pins, and reads them back. Then the new vault takes the old one's name on this machine, so\n" +
+			"jobs, watch, gateway and access keys follow. It deletes nothing. Run it again after an interruption:\n" +
+			"it sends only the differences.\n\n" +
+			"Exit codes: 0 done; 3 items are lost, and 20 newer data may exist, so this machine was not switched;\n" +
+			"8 switched, but a step is left to you; 11 a gateway or a backup still writes to the old vault.",
+		Example: "  holdfast vault move --dry-run\n  holdfast vault move\n  holdfast vault move --yes --leave 09b722fc --leave invoices/junk/",
+		RunE: func(c *cobra.Command, _ []string) error {
+			m := &mover{session: &session{App: a, flags: f, cmd: c}, moveFlags: own}
+			return m.explain(c.Context(), m.run(c.Context()))
+		},
+	}
+	f.defineForMove(c)
+	own.define(c)
+	a.LineFlags(c)
+	return c
+}
+
+func (f *flags) defineForMove(c *cobra.Command) {
+	fl := c.Flags()
+	fl.BoolVar(&f.yes, "yes", false, "ask nothing: keep the old rules, and carry every strict hold and lock that --leave does not name")
+	fl.BoolVarP(&f.timers.Dry, "dry-run", "n", false, "only show what would be carried, and the new vault's operators and rules")
+	fl.StringSliceVar(&f.bootstrap, "bootstrap", nil, "for an open network: address of a node, or a file of them (default: the old vault's)")
+	f.defineVault(c)
+	for i, t := range waitingTimes {
+		fl.StringVar(&f.times[i], t.flag, "", t.meaning+" (default: the old vault's)")
+	}
+	jobcmd.ConfigFlag(c)
+}
+
+func (f *moveFlags) define(c *cobra.Command) {
+	fl := c.Flags()
+	fl.StringVar(&f.strict, "strict-holds", "", "how far ahead a strict hold may end, such as 7y (default: the old vault's)")
+	fl.StringArrayVar(&f.leave, "leave", nil, "carry a snapshot's ID, BUCKET or BUCKET/PREFIX without its strict hold or locks; can be repeated")
+	fl.StringArrayVar(&f.skip, "skip", nil, "do not carry the snapshot with this ID, or this bucket; can be repeated")
+	fl.StringVar(&f.at, "buckets-at", "", "carry the buckets as they were at this `time` (default: now)")
+	fl.BoolVar(&f.noSwitch, "no-switch", false, "carry and read back, but go on using the old vault")
+	fl.BoolVar(&f.anyway, "switch-anyway", false, "switch even if items are lost, or newer data may exist")
+	fl.BoolVar(&f.again, "again", false, "move a vault that an earlier move has made")
+}
+
+func (m *mover) run(ctx context.Context) error {
+	config, err := m.config()
+	if err != nil {
+		return err
+	}
+	if !m.timers.Dry {
+		unlock, err := setup.Lock(ctx, m.home)
+		if errors.Is(err, local.ErrBusy) {
+			return exit.WithHint(errors.New("another move or setup is running on this machine"), exit.Busy, "wait until it has finished")
+		} else if err != nil {
+			return err
+		}
+		defer unlock()
+	}
+	if m.move, err = move.Find(config, m.VaultRef(), m.again); err != nil {
+		return err
+	}
+	m.name = m.move.Name
+	m.move.Choose(m.leave, m.skip)
+	m.hintsAbout(m.move.Old)
+	var undone []string
+	switch {
+	case m.move.Stage == move.Moved:
+		defer m.Warn("nothing was done now, because vault %s was moved on %s; to move it once more, add --again", m.name, typed.FormatTime(m.move.Switched))
+	case m.move.Stage == move.Copying && (m.timers.Dry || m.noSwitch):
+		err = m.move.Pass(ctx)
+	case m.timers.Dry:
+		m.say("The copy is complete. The same command without --dry-run finishes the switch.")
+		return nil
+	default:
+		undone, err = m.move.Finish(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	return m.conclude(undone)
+}
+
+// config checks the flags, and the files that they name. It asks no node.
+func (m *mover) config() (c move.Config, err error) {
+	switch {
+	case m.noGuardians && len(m.guardians) > 0:
+		return c, exit.Usagef("--guardian and --no-guardians exclude each other")
+	case m.noSwitch && m.anyway:
+		return c, exit.Usagef("--no-switch and --switch-anyway exclude each other")
+	}
+	c = move.Config{
+		Program: "holdfast " + cli.Version(), Review: m.review, Accept: m.accept, Lost: m.showLost,
+		Step: func(text string) { m.Say("%s", text) },
+		Fetching: func(ctx context.Context, received func() int64) func() {
+			return progress.Fetching(ctx, m.App, received)
+		},
+		Carrying: func(ctx context.Context, s *vault.Session, run func(vault.Backup) error) error {
+			return progress.Carrying(ctx, m.App, s, run)
+		},
+	}
+	if m.at != "" {
+		if c.At, err = typed.ParsePast(m.at, time.Now()); err != nil {
+			return c, exit.Usagef("--buckets-at: %w", err)
+		}
+	}
+	if err := m.readFiles(); err != nil {
+		return c, err
+	}
+	c.Home, c.Jobs = m.home, m.draft.File
+	c.Options, err = m.PromptOptions()
+	return c, err
+}
+
+func (m *mover) readFiles() error {
+	files, err := jobcmd.FindJobs(m.cmd)
+	if err == nil {
+		m.home, err = cli.Home()
+	}
+	if err != nil {
+		return err
+	}
+	if m.draft, err = jobs.OpenDraft(files.Config); err != nil {
+		return m.badConfig(err)
+	}
+	if m.addrs, err = m.Addresses(m.bootstrap); err != nil {
+		return err
+	}
+	if m.people, err = guarding.GuardiansOf(m.guardians); err != nil {
+		return err
+	}
+	m.pages, err = guarding.LanguageOf(m.language)
+	return err
+}
+
+// explain says how a move goes on after each kind of failure.
+func (m *mover) explain(ctx context.Context, err error) error {
+	switch {
+	case err == nil:
+		return nil
+	case errors.Is(err, errPlanned):
+		m.Say("nothing was made; next: run the same command without --dry-run")
+		return nil
+	case ctx.Err() != nil:
+		return exit.InterruptedError{Err: exit.WithHint(ctx.Err(), exit.Interrupted, "run the same command again; it sends only what is missing")}
+	case errors.Is(err, move.ErrMayNotRead):
+		return exit.WithHint(err, exit.NoRight, fmt.Sprintf("run the command on a machine with full rights; or first, with the kit or with guardians' shares: "+
+			"holdfast recover --name %.54s-read --phrase-file KIT", m.name))
+	case errors.Is(err, move.ErrNoSuchItem):
+		return exit.WithHint(err, exit.Usage, "--leave takes what the same command lists with --dry-run; --skip takes a bucket, or 8 digits of a snapshot's ID")
+	case errors.As(err, new(*gateway.RunningError)):
+		return exit.WithHint(fmt.Errorf("all data so far is carried, but %w", err), exit.Busy,
+			"stop the gateway, and run the same command again: it sends only the last differences")
+	case errors.Is(err, vault.ErrDeclined):
+		return exit.WithHint(err, exit.Failed, "this machine still uses the old vault; see the flags with holdfast vault move --help")
+	}
+	return gateways.ExplainTask(err)
+}

@@ -1,0 +1,144 @@
+package setupcmd
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strings"
+
+	"holdfast/cmd/holdfast/internal/exit"
+	"holdfast/cmd/holdfast/internal/guarding"
+	"holdfast/internal/app/move"
+	"holdfast/internal/format/prose"
+	"holdfast/internal/ident"
+)
+
+func (m *mover) showLost(i move.Item) {
+	if m.JSON {
+		m.Emit(moveLostMessage{i.Kind, i.Name, prose.OneLine(i.Err.Error())})
+		return
+	}
+	m.Warn("%s %s is not carried: %v", i.Kind.Singular(), i.Name, i.Err)
+}
+
+// hintsAbout keeps hints from naming the vault where commands find it anyway.
+func (m *mover) hintsAbout(id ident.CID) {
+	if usual, _ := m.home.Find(""); usual != m.name { // without a usual one the name is needed
+		m.Hints.About(m.home, m.name, id)
+	}
+}
+
+// accept lets the person decide about a copy that may lack something.
+func (m *mover) accept(ctx context.Context, r move.Result) error {
+	if m.anyway {
+		return nil
+	}
+	if m.asks(true) {
+		m.showResult(r)
+		return m.agree(ctx, "Switch this machine to the new vault anyway? The old one stays readable.")
+	}
+	m.showResult(r)
+	m.emitEnd(nil)
+	return unproven(r)
+}
+
+// unproven is the end of a run that does not switch, because the copy may lack something.
+func unproven(r move.Result) error {
+	const hint = "run the same command when more nodes are up; if they are gone for good, add --switch-anyway"
+	if r.Lost > 0 {
+		return exit.WithHint(fmt.Errorf("this machine was not switched: %s could not be carried", prose.Plural(int(r.Lost), "item")), exit.Unread, hint)
+	}
+	return exit.WithHint(errors.New("this machine was not switched: the old vault may have newer data"), exit.Network, hint)
+}
+
+func (m *mover) showResult(r move.Result) {
+	has := r.Kinds.Handled()
+	if has == "" {
+		has = "no data"
+	}
+	m.say("The new vault has %s. The copy was read back. The last run carried %s.", has, prose.FormatSize(r.Sent))
+	for _, line := range r.Kinds.Omissions() {
+		m.say("%s", line)
+	}
+	if r.Lost > 0 {
+		m.say("NOT CARRIED: %s; the warnings name each.", prose.Plural(int(r.Lost), "item"))
+	}
+	for _, doubt := range r.Doubts {
+		m.say("NOT PROVEN to be the newest: %s.", doubt)
+	}
+}
+
+// conclude ends a run whose passes have ended.
+func (m *mover) conclude(undone []string) error {
+	r := m.move.Result
+	m.written = m.move.Kit()
+	if p, err := m.home.Load(m.name); err == nil && p.Vault == m.move.New {
+		m.charter, _ = p.FirstCharter() // the vault has been opened with it
+		m.hintsAbout(p.Vault)
+	}
+	m.showResult(r)
+	if m.move.Stage != move.Moved {
+		m.say("This machine still uses the old vault. To switch, run the command without --no-switch.")
+		if m.emitEnd(nil); !r.Proven() {
+			return unproven(r)
+		}
+		return nil
+	}
+	m.say("\nVault %s is moved. On this machine the name %s now means the new vault, for jobs, watch, gateway and access keys too.", m.name, m.name)
+	m.showBehind(r.Behind)
+	todo := slices.Concat(m.papersOf(m.charter), m.left, m.todoAfter(r, undone))
+	m.say("\nWhat you still have to do:")
+	m.showTodo(todo)
+	if m.emitEnd(todo); len(undone) > 0 {
+		return exit.WithHint(errors.New("the vault is moved, but "+undone[0]), exit.Attention, "the list above has all that is left")
+	}
+	return nil
+}
+
+func (m *mover) showBehind(b move.Behind) {
+	m.say("\nNothing was deleted. The old vault is now called %s, and these stayed in it:", m.move.OldName)
+	item := func(is bool, text string) {
+		if is {
+			m.line("  - %s", text)
+		}
+	}
+	item(true, "the ledger, which old receipts refer to, with its requests, news and drills; the copies have new snapshot IDs")
+	item(b.Past, "the past of the buckets: a rewind in the new vault reaches back only to this move")
+	item(b.Deleted > 0, prose.Plural(b.Deleted, "deleted snapshot")+", which may still be in the trash")
+	item(b.Checkpoints > 0, prose.Plural(b.Checkpoints, "checkpoint")+" that later snapshots have replaced")
+	item(len(m.move.Leave) > 0, "the strict holds and locks of "+strings.Join(m.move.Leave, ", "))
+	item(len(m.move.Skip) > 0, "the data of "+strings.Join(m.move.Skip, ", "))
+	if b.Quorum {
+		m.say("The old vault keeps its space until its data is deleted in the usual way, with its waiting times.")
+	} else {
+		m.say("The old vault has no quorum, so nothing can be deleted from it, and it keeps its space on the remaining nodes.")
+	}
+	m.say("Anyone who has the old words can still read the old vault, but not the new one.")
+}
+
+func (m *mover) todoAfter(r move.Result, undone []string) (all []todoJSON) {
+	add := func(kind, text string, items ...string) { all = append(all, todoJSON{kind, text, prose.ListOf(items)}) }
+	for _, text := range undone {
+		add("fix_switch", "Fix this: "+text+".")
+	}
+	if people := guarding.Serving(m.charter); len(people) > 0 {
+		add("tell_guardians", "Ask each guardian to confirm their share of the new vault. An invited one needs no flags:",
+			"holdfast guardian confirm --key FILE --vault "+m.move.New.String()+" --bootstrap ADDR")
+	}
+	for _, d := range r.Behind.Devices {
+		commands := []string{fmt.Sprintf("holdfast vault join --name NAME --rights %s --phrase-file NEW-KIT", d.Rights)}
+		if d.Gateway {
+			commands = append(commands, "holdfast serve s3 --vault NAME --take-over --phrase-file NEW-KIT")
+		}
+		add("join_device", "Device "+d.Name+" still uses the old vault. It must join the new one, and name that in its jobs"+
+			prose.Mark(d.Gateway, ". Copy its s3-keys.toml and ipfs-tokens.toml into the new vault's folder")+":", commands...)
+	}
+	if len(r.Behind.Devices) > 0 {
+		add("copy_late", "Afterwards carry the backups that those devices have made meanwhile:",
+			fmt.Sprintf("holdfast copy --vault %s --to %s --objects --join", m.move.OldName, m.name))
+	}
+	add("restart", "Restart a gateway, watch, page or mount that you have started by hand.")
+	add("keep_old", "Keep the old nodes until the new vault is safe"+prose.Mark(r.Thin, ", which it is not yet")+":", "holdfast status --vault "+m.name)
+	return all
+}
