@@ -20,7 +20,7 @@ type Item struct {
 type Result struct {
 	Kinds    datakind.Report `json:"kinds"`
 	Lost     int64           `json:"lost"`            // items that cannot be carried
-	Doubts   []string        `json:"doubts"`          // why the old vault may have newer data
+	Doubts   []string        `json:"doubts"`          // why the old vault may have data that is not carried
 	Sent     int64           `json:"bytes_carried"`   // in this run, before redundancy
 	ReadBack int64           `json:"bytes_read_back"` // in this run
 	Thin     bool            `json:"thin"`            // a copy lacks a safe margin

@@ -12,6 +12,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/loss"
 	"holdfast/ledger"
 	"holdfast/p2p"
 	"holdfast/vault"
@@ -37,7 +38,7 @@ type Survey struct {
 	Revoked            []Maker // whose snapshots may be a thief's
 	Buckets            bucketcopy.Contents
 	Unreadable         error    // why the buckets cannot be read at all
-	Doubts             []string // why the vault may have more than was found
+	Doubts             []string // why the vault may have data that is not carried
 
 	skip, notStrict map[ident.CID]bool
 	skipped         []catalog.Snapshot
@@ -198,10 +199,7 @@ func (s *source) count(snap catalog.Snapshot) {
 func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
 	state := bucketview.Inspect(ctx, s.Replica)
 	if state != nil {
-		s.writer = state.Commit.Lane
-	}
-	if state != nil && state.Running && s.writer != s.Device() {
-		s.Doubts = append(s.Doubts, fmt.Sprintf("the gateway on device %s still runs, and what it writes from now on stays behind", state.Writer))
+		s.writer, s.Doubts = state.Commit.Lane, append(s.Doubts, m.doubtsOf(state)...)
 	}
 	if s.buckets, s.Unreadable = bucketcopy.Open(ctx, s.Session, s.standing, m.At); s.Unreadable != nil {
 		s.buckets = nil
@@ -212,6 +210,21 @@ func (m *Move) surveyBuckets(ctx context.Context, s *source) (err error) {
 	}
 	s.Buckets, err = bucketcopy.Survey(ctx, s.buckets, m.choice())
 	return err
+}
+
+// doubtsOf names a gateway that the switch cannot stop, and the sudden losses whose remedy, a rewind, stays behind.
+func (m *Move) doubtsOf(state *bucketview.State) (doubts []string) {
+	if own, err := m.Home.Load(m.Name); state.Running && (err != nil || own.Device.Public() != state.Commit.Lane) {
+		doubts = append(doubts, fmt.Sprintf("the gateway on device %s still runs, and what it writes from now on stays behind", state.Writer))
+	}
+	book, _ := loss.ParseBook(state.Notice) // status reports one that cannot be read
+	for _, l := range book.Losses {
+		if m.At.IsZero() && !slices.Contains(m.Skip, l.Bucket) {
+			doubts = append(doubts, fmt.Sprintf("bucket %s has suddenly lost data, which is not carried; --buckets-at %s carries all buckets as they were before",
+				l.Bucket, time.UnixMilli(l.Since).UTC().Format(time.RFC3339Nano)))
+		}
+	}
+	return doubts
 }
 
 func (m *Move) choice() bucketcopy.Choice { return bucketcopy.Choice{Skip: m.Skip, Leave: m.Leave} }

@@ -46,7 +46,7 @@ func Copy(ctx context.Context, from *Source, to bucketvault.Config, o Options) (
 		return r, err
 	}
 	if state := store.State(); state.Writable {
-		r, err = copyInto(ctx, from, store.Store, bucketpast.New(store.Store, store.Vault), o)
+		r, err = copyInto(ctx, from, store.Store, bucketpast.Of(store), o)
 	} else {
 		err = fmt.Errorf("write to vault %s: %w: %s", to.Name, table.ErrUnavailable, state.Why)
 	}

@@ -29,6 +29,7 @@ const hintEnrolAgain = "enrol this machine again, under another name: holdfast v
 
 func (e *examination) vaults(ctx context.Context) {
 	names, err := e.home.Names()
+	names = slices.DeleteFunc(names, e.home.IsAside)
 	if ref := e.a.VaultRef(); ref != "" || len(names) == 0 {
 		names = []string{""}
 		names[0], err = e.home.Find(ref)

@@ -45,11 +45,11 @@ func (m *mover) accept(ctx context.Context, r move.Result) error {
 
 // unproven is the end of a run that does not switch, because the copy may lack something.
 func unproven(r move.Result) error {
-	const hint = "run the same command when more nodes are up; if they are gone for good, add --switch-anyway"
+	const hint = "remove the cause that is named above, and run the same command again; if nodes are gone for good, add --switch-anyway"
 	if r.Lost > 0 {
 		return exit.WithHint(fmt.Errorf("this machine was not switched: %s could not be carried", prose.Plural(int(r.Lost), "item")), exit.Unread, hint)
 	}
-	return exit.WithHint(errors.New("this machine was not switched: the old vault may have newer data"), exit.Network, hint)
+	return exit.WithHint(errors.New("this machine was not switched: the old vault may have data that the new one lacks"), exit.Network, hint)
 }
 
 func (m *mover) showResult(r move.Result) {
@@ -65,7 +65,7 @@ func (m *mover) showResult(r move.Result) {
 		m.say("NOT CARRIED: %s; the warnings name each.", prose.Plural(int(r.Lost), "item"))
 	}
 	for _, doubt := range r.Doubts {
-		m.say("NOT PROVEN to be the newest: %s.", doubt)
+		m.say("NOT PROVEN to be complete: %s.", doubt)
 	}
 }
 

@@ -22,7 +22,7 @@ type movePlanMessage struct {
 	Roots       int64            `json:"ipfs_roots"`
 	StrictHolds []strictHoldJSON `json:"strict_holds"`
 	Locks       []locksJSON      `json:"locks"`
-	Doubts      []string         `json:"doubts"` // why the old vault may have newer data
+	Doubts      []string         `json:"doubts"` // why the old vault may have data that is not carried
 }
 
 func (movePlanMessage) MessageType() string { return "move_plan" }
