@@ -53,7 +53,7 @@ func copyBuckets(ctx context.Context, a *cli.App, f copyFlags) error {
 		return err
 	}
 	kinds := datakind.NewReport()
-	countSnapshots(kinds, all, nil, "holdfast copy --objects carries them, without --buckets")
+	countSnapshots(kinds, all, nil, "a run with --objects in place of --buckets copies them")
 	r.Fill(kinds, c.contents)
 	c.print(r, kinds)
 	return c.end(r, s, st)

@@ -179,6 +179,7 @@ func claimFrom(ctx context.Context, a *cli.App, args []string, f recoverFlags) (
 			access.WarnOfUnnamed(a, s.Shares)
 		}
 		access.CheckPointer(a, f.published, c.Kit.Entropy.OwnerKey().Public())
+		a.Say("if the kit is lost, holdfast vault move afterwards carries everything into a new vault with a new kit")
 	}
 	return c, err
 }

@@ -22,7 +22,7 @@ var neverEmpty = []string{
 	"exec", "webhook", "webhook-secret-file", "mail", "page", "language", "fingerprint",
 	"first", "report", "at", "pointer", "dns", "address", "to", "scheduler", "max-unused", "accept", "decline", "offer",
 	"allow", "id", "secret-file", "tls-cert", "tls-key", "domain", "external-url", "access-log", "older-than",
-	"gateway", "ipfs-gateway", "ipfs-listen", "ipfs-external-url", "digest",
+	"gateway", "ipfs-gateway", "ipfs-listen", "ipfs-external-url", "digest", "leave", "skip", "buckets-at",
 }
 
 // refuseEmpty has a command, and those below it, refuse empty values of such flags. In a backup
