@@ -3,6 +3,7 @@ package segments
 import (
 	"context"
 	"fmt"
+	"iter"
 	"slices"
 
 	"holdfast/internal/ident"
@@ -14,6 +15,20 @@ import (
 // ReferenceSet resolves a snapshot's reference set, on which so many deltas stand.
 func ReferenceSet(ctx context.Context, rep *replica.Replica, l history.Link, above int) (ledger.Set, error) {
 	return resolveOn(ctx, rep, l, above, ledger.Set{})
+}
+
+// ReferenceSets yields the sets of some snapshots of one lane, given the lowest first. A delta on the set before it costs
+// one body. Nothing follows an error.
+func ReferenceSets(ctx context.Context, rep *replica.Replica, links []history.Link) iter.Seq2[ledger.Set, error] {
+	return func(yield func(ledger.Set, error) bool) {
+		var last ledger.Set
+		for _, l := range links {
+			var err error
+			if last, err = resolveOn(ctx, rep, l, 0, last); !yield(last, err) || err != nil {
+				return
+			}
+		}
+	}
 }
 
 // resolveOn is ReferenceSet that reads no body from a known set's entry down.
