@@ -335,14 +335,10 @@ func (cat *Catalog) doubtAmong(closed []Snapshot) error {
 }
 
 // Absence returns the error for a path that a snapshot was found not to have. That is no answer if the snapshot stands for
-// the latest one, or for a bucket, and newer writes may be hidden. Other errors pass unchanged.
+// the latest one, and newer ones may be hidden. Other errors pass unchanged.
 func (s Snapshot) Absence(err error) error {
 	if !errors.Is(err, snapshot.ErrNotFound) {
 		return err
 	}
-	doubt := s.newer
-	if s.Doubt != nil {
-		doubt = fmt.Errorf("%w: %w", poll.ErrNetwork, s.Doubt)
-	}
-	return poll.Absent("the path is not in the newest state that can be read", err, doubt)
+	return poll.Absent(fmt.Sprintf("the path is not in snapshot %.8s, which may not be the latest", s.ID()), err, s.newer)
 }

@@ -13,6 +13,7 @@ import (
 	"holdfast/internal/bucket/locked"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/ident"
 	"holdfast/internal/vault/buckettree"
 	"holdfast/internal/vault/commits"
 	"holdfast/seal"
@@ -92,6 +93,9 @@ func (t *Table) Close() {
 	}
 	_ = t.snap.Close() // workFolder removes what stays
 }
+
+// Commit names the commit that the Table was read from.
+func (t *Table) Commit() ident.CID { return t.snap.Commit.Entry }
 
 // View implements table.Reader.
 func (t *Table) View(ctx context.Context, read func(table.View) error) error {

@@ -55,7 +55,7 @@ func Kinds() []Kind {
 		{ErrIntegrity, []error{catalog.ErrIllSealed, catalog.ErrIntegrity, replica.ErrOtherHead, poll.ErrFork, object.ErrIllCoded, object.ErrUnreadable}},
 		{ErrNetwork, []error{
 			object.ErrTooFewHolders, replica.ErrVotesLost, ledger.ErrFrozen, holders.ErrCertificates,
-			poll.ErrTooFewNodes, poll.ErrNoQuorum, poll.ErrNetwork, p2p.ErrUnreachable,
+			poll.ErrTooFewNodes, poll.ErrNoQuorum, poll.ErrUnsure, poll.ErrNetwork, p2p.ErrUnreachable,
 		}},
 		{ErrInvalid, []error{
 			local.ErrAmbiguous, history.ErrNoDevice, history.ErrManyDevices, vault.ErrTagLimit, catalog.ErrForeign,

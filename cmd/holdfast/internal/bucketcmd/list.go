@@ -8,6 +8,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 )
@@ -35,6 +36,9 @@ func listCommand(a *cli.App) *cobra.Command {
 		RunE: func(c *cobra.Command, _ []string) error {
 			return gateways.With(c.Context(), a, false, func(client *gateway.Client) error {
 				l, err := gateway.ListBuckets().Do(c.Context(), client, struct{}{}, gateway.Streams{})
+				if err == nil && len(l.Buckets) == 0 && l.State.Unsure {
+					err = fmt.Errorf("cannot tell whether the vault has buckets: %w", table.ErrUnavailable)
+				}
 				if err == nil {
 					printList(a, l)
 				}
@@ -45,6 +49,9 @@ func listCommand(a *cli.App) *cobra.Command {
 }
 
 func printList(a *cli.App, l gateway.Listing) {
+	if l.State.Needs > 0 {
+		a.Warn("the nodes are full, and %s", l.State.Shortage())
+	}
 	width := len("BUCKET")
 	for _, b := range l.Buckets {
 		if width = max(width, len(b.Name)); a.JSON {

@@ -172,6 +172,7 @@ func Causes() []cause {
 		{holders.ErrCertificates, Network, "stored data can be restored; " + hintRenewCertificates},
 		{poll.ErrTooFewNodes, Network, "start more nodes, or wait until those that are down are back"},
 		{poll.ErrNoQuorum, Network, "nothing was acknowledged; try again when more members are up"},
+		{poll.ErrUnsure, Network, "run the same command again when more nodes are up; holdfast status says how many answer"},
 		{poll.ErrNetwork, Network, "check the bootstrap addresses and that nodes are up"},
 		{p2p.ErrUnreachable, Network, "check the bootstrap addresses and that nodes are up"},
 		{p2p.ErrConfig, Config, "correct the addresses or the name of the network"},

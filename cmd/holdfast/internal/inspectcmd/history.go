@@ -18,6 +18,7 @@ import (
 	"holdfast/internal/typed"
 	"holdfast/vault/catalog"
 	"holdfast/vault/past"
+	"holdfast/vault/poll"
 	"holdfast/vault/snapshot"
 )
 
@@ -98,6 +99,8 @@ func (q *inquiry) versions(ctx context.Context, arg string, f historyFlags) ([]*
 	switch {
 	case ctx.Err() != nil:
 		return nil, context.Cause(ctx)
+	case len(all) == 0 && q.session.Doubt() != nil:
+		return nil, poll.Absent(at, snapshot.ErrNotFound, q.session.Doubt())
 	case len(all) == 0 && q.failure == nil:
 		return nil, exit.WithHint(fmt.Errorf("%s was not found in %s", at, prose.Plural(len(snaps), "snapshot")), exit.Failed, "holdfast find NAME searches all folders")
 	}

@@ -17,6 +17,7 @@ import (
 	"holdfast/vault"
 	"holdfast/vault/catalog"
 	"holdfast/vault/past"
+	"holdfast/vault/poll"
 )
 
 // pastFlags choose the snapshots of find, history and stats.
@@ -66,15 +67,16 @@ func checkPeriod(p past.Period, first, last string) error {
 // inquiry is a command that reads the trees of several snapshots, and goes on where one fails.
 type inquiry struct {
 	*cli.App
-	session *vault.Session
-	reader  past.Reader
-	told    map[string][]string // paths that failed, by snapshot
-	failure error               // the first
+	session  *vault.Session
+	standing poll.Standing
+	reader   past.Reader
+	told     map[string][]string // paths that failed, by snapshot
+	failure  error               // the first
 }
 
 // inquire opens the vault and runs ask. It fails if anything could not be read.
 func inquire(ctx context.Context, a *cli.App, ask func(*inquiry) error) error {
-	s, _, err := a.SyncedToRead(ctx)
+	s, st, err := a.SyncedToRead(ctx)
 	if err != nil {
 		return err
 	}
@@ -82,7 +84,7 @@ func inquire(ctx context.Context, a *cli.App, ask func(*inquiry) error) error {
 	if !s.Rights().CanRead() {
 		return snaps.ErrMayNotRead()
 	}
-	q := &inquiry{App: a, session: s, told: map[string][]string{}}
+	q := &inquiry{App: a, session: s, standing: st, told: map[string][]string{}}
 	q.reader = past.Reader{Failed: q.failed, Open: func(ctx context.Context, snap catalog.Snapshot) (past.Data, error) {
 		return s.Catalog.Read(ctx, snap, nil)
 	}}

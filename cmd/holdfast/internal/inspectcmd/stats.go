@@ -27,10 +27,12 @@ func StatsCommand(a *cli.App) *cobra.Command {
 	var f statsFlags
 	modes := []string{"overview", "restore-size", "raw-data", "files-by-contents", "blobs-per-file"}
 	c := &cobra.Command{
-		Use: "stats [SNAP...]", Short: "show what snapshots cost, and which folders grow", GroupID: cli.GroupMerchant,
+		Use: "stats [SNAP...]", Short: "show what takes the space, and which folders grow", GroupID: cli.GroupMerchant,
 		Long: "Measures all snapshots, or those named. \"alone\" is the stored data that no other snapshot uses.\n" +
 			"Deleting the snapshot may free less, because nodes release only whole segments. Growth compares\n" +
-			"the first and the last chosen snapshot of each source.",
+			"the first and the last chosen snapshot of each source.\n\n" +
+			"Without snapshots or filters, it also shows what objects, buckets, holds, a key rotation and the\n" +
+			"past of the buckets keep.",
 		Example: "  holdfast stats --since 30d\n  holdfast stats latest --mode raw-data",
 		RunE: func(c *cobra.Command, args []string) error {
 			if !slices.Contains(modes, f.mode) {
@@ -59,10 +61,15 @@ func (q *inquiry) stats(ctx context.Context, f statsFlags) error {
 	if err != nil {
 		return err
 	}
-	m := statsMessage{Mode: f.mode, Snapshots: len(snaps)}
+	sizes, err := q.measureVault(ctx, snaps, f)
+	if err != nil {
+		return err
+	}
+	defer sizes.sayOmissions(q.App)
+	m := statsMessage{Mode: f.mode, Snapshots: len(snaps), vaultSizes: sizes}
 	switch f.mode {
 	case "overview":
-		return q.overview(ctx, snaps, f)
+		return q.overview(ctx, snaps, sizes, f)
 	case "restore-size":
 		t, _ := q.reader.Sizer().RestoreSize(ctx, snaps)
 		m.Size, m.Files = t.Bytes, t.Entries()
@@ -96,9 +103,10 @@ type sizeOverview struct {
 	stored past.Usage
 	alone  []past.Usage
 	growth []past.Growth
+	vault  vaultSizes
 }
 
-func (q *inquiry) overview(ctx context.Context, snaps []catalog.Snapshot, f statsFlags) error {
+func (q *inquiry) overview(ctx context.Context, snaps []catalog.Snapshot, sizes vaultSizes, f statsFlags) error {
 	if slices.ContainsFunc(snaps, catalog.Snapshot.ForAnother) { // they share chunks with their carrier's
 		f.filter.Devices = nil
 	}
@@ -106,7 +114,7 @@ func (q *inquiry) overview(ctx context.Context, snaps []catalog.Snapshot, f stat
 	if err != nil {
 		return err
 	}
-	o, sizer := sizeOverview{snaps: snaps}, q.reader.Sizer()
+	o, sizer := sizeOverview{snaps: snaps, vault: sizes}, q.reader.Sizer()
 	o.total, o.each = sizer.RestoreSize(ctx, snaps)
 	o.growth = sizer.Growth(ctx, snaps, f.depth, f.top)
 	o.stored, o.alone = q.reader.StoredSize(ctx, snaps, all)
@@ -116,6 +124,7 @@ func (q *inquiry) overview(ctx context.Context, snaps []catalog.Snapshot, f stat
 		q.Emit(o.message(q.failure == nil))
 	default:
 		printOverview(q.App, o)
+		sizes.print(q.App)
 	}
 	return nil
 }

@@ -16,6 +16,7 @@ type statsMessage struct {
 	*storedSizes
 	Each   []snapshotSize `json:"snapshots,omitzero"` // only in the mode overview
 	Growth []folderGrowth `json:"growth,omitzero"`    // only in the mode overview
+	vaultSizes
 }
 
 func (statsMessage) MessageType() string { return "statistics" }
@@ -63,7 +64,7 @@ func (m *statsMessage) setStored(u past.Usage) {
 func (o sizeOverview) message(complete bool) statsMessage {
 	m := statsMessage{
 		Mode: "overview", Snapshots: len(o.snaps), Complete: complete, Size: o.total.Bytes, Files: o.total.Entries(),
-		Each: []snapshotSize{}, Growth: []folderGrowth{},
+		Each: []snapshotSize{}, Growth: []folderGrowth{}, vaultSizes: o.vault,
 	}
 	m.setStored(o.stored)
 	for i, s := range o.snaps {

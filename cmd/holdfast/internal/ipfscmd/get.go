@@ -16,6 +16,7 @@ import (
 	"holdfast/internal/ident"
 	"holdfast/vault/catalog"
 	"holdfast/vault/history"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 )
 
@@ -32,7 +33,7 @@ func WithFiles(a *cli.App, c *cobra.Command) *cobra.Command {
 			return getFile(c.Context(), to, args[0])
 		}
 		noObject := object(c, args)
-		if !errors.Is(noObject, catalog.ErrNoSnapshot) || !hasBuckets(a) {
+		if !errors.Is(noObject, catalog.ErrNoSnapshot) && !errors.Is(noObject, poll.ErrUnsure) || !hasBuckets(a) {
 			return noObject
 		}
 		if err := getFile(c.Context(), to, args[0]); !errors.Is(err, gateway.ErrNoRoot) {

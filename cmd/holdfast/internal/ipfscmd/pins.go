@@ -10,6 +10,7 @@ import (
 
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway"
 	"holdfast/internal/gateway/ipfs"
@@ -66,6 +67,9 @@ func pinsCommand(a *cli.App) *cobra.Command {
 				state, err := gateway.ListPins(c.Context(), client, func(p gateway.Pin) { listed++; printPin(a, p) })
 				if err != nil {
 					return err
+				}
+				if listed == 0 && state.Unsure {
+					return fmt.Errorf("cannot tell whether the vault has pins: %w", table.ErrUnavailable)
 				}
 				endPins(a, pinsMessage{listed, state.Stale})
 				return a.Written(nil, "make room and run the same command again")

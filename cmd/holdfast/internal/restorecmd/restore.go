@@ -228,7 +228,7 @@ func (r *Restoring) everything(ctx context.Context, s *vault.Session) error {
 		return snaps.ErrMayNotRead()
 	}
 	if s.Catalog.OnlyBuckets() {
-		return fmt.Errorf("%w: %w", catalog.ErrNoSnapshot, catalog.ErrOnlyBuckets)
+		return poll.Absent("a snapshot", fmt.Errorf("%w: %w", catalog.ErrNoSnapshot, catalog.ErrOnlyBuckets), s.Doubt())
 	}
 	hosts, err := s.Catalog.AllHosts(ctx, r.flags.filter)
 	if err != nil {

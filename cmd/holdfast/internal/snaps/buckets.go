@@ -115,6 +115,9 @@ func noSuchBucket(name string, others []string, at time.Time, doubt error) error
 	if len(others) > 0 {
 		text += ", only " + prose.Some(others)
 	}
+	if errors.Is(doubt, bucketview.ErrStale) {
+		return poll.Absent("bucket "+name, errors.New(text), doubt)
+	}
 	if doubt != nil {
 		return StaleBucket(fmt.Errorf("%s; %w", text, doubt))
 	}

@@ -11,8 +11,10 @@ import (
 
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/bucketview"
 	"holdfast/vault"
 	"holdfast/vault/catalog"
+	"holdfast/vault/poll"
 	"holdfast/vault/replica"
 	"holdfast/vault/snapshot"
 )
@@ -57,8 +59,11 @@ func ToRead(ctx context.Context, s *vault.Session, ref, sub string, f catalog.Fi
 
 // NotInside says what a snapshot holds if a path is not in it.
 func NotInside(err error, snap catalog.Snapshot) error {
-	if !errors.Is(err, snapshot.ErrNotFound) {
+	if err = snap.Absence(err); !errors.Is(err, snapshot.ErrNotFound) {
 		return err
+	}
+	if errors.Is(snap.Doubt, bucketview.ErrStale) {
+		return poll.Absent("the path is not in what can be read of bucket "+snap.Bucket, err, snap.Doubt)
 	}
 	if snap.Bucket != "" {
 		return exit.WithHint(err, exit.Failed, "see what is in the bucket: holdfast ls --bucket "+snap.Bucket+" /")
