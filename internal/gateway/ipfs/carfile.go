@@ -61,20 +61,20 @@ type salvager struct {
 	singly int // how many blocks are still read one at a time, to find the lost ones among them
 }
 
-func (s *salvager) Get(ctx context.Context, cids []cid.Cid, _ bool) ([]dag.Block, error) {
+func (s *salvager) Get(ctx context.Context, cids []cid.Cid, linksOnly bool) ([]dag.Block, error) {
 	if s.singly > 0 {
 		cids, s.singly = cids[:1], s.singly-1
 	}
-	blocks, err := s.Source.Get(ctx, cids, false)
+	blocks, err := s.Source.Get(ctx, cids, linksOnly)
 	if err != nil && s.isLost(err) {
 		if len(cids) == 1 {
 			return []dag.Block{{CID: cids[0], Bare: true}}, nil
 		}
 		s.singly = len(cids)
-		return s.Get(ctx, cids, false)
+		return s.Get(ctx, cids, linksOnly)
 	}
 	for i, b := range blocks {
-		blocks[i].Absent, blocks[i].Bare = false, b.Absent
+		blocks[i].Absent, blocks[i].Bare = false, b.Bare || b.Absent
 	}
 	return blocks, err
 }

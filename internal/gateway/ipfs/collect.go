@@ -24,7 +24,7 @@ const (
 // Collect removes the rows of blocks that have been neither offered, nor part of a pinned or published root,
 // for a time of at least MinKeep. It may run beside everything else. It stops if it cannot follow such a root.
 func Collect(ctx context.Context, s table.Store, now time.Time, keep time.Duration) (removed Size, err error) {
-	c := &collector{store: s, before: now.Add(-max(keep, MinKeep)), needed: dag.Set{}, seen: dag.Set{}}
+	c := &collector{store: s, before: now.Add(-max(keep, MinKeep)), needed: dag.Set{}, seen: dag.Set{}, salvaged: dag.Set{}}
 	if err := c.mark(ctx); err != nil {
 		return removed, err
 	}
@@ -42,6 +42,7 @@ type collector struct {
 	before       time.Time
 	rooted       string  // the counter before the last mark
 	needed, seen dag.Set // keys of objects, and CIDs
+	salvaged     dag.Set // CIDs below released roots; not all their links may have been followed
 	removed      Size
 }
 
@@ -82,11 +83,17 @@ func (c *collector) follow(ctx context.Context, prefix string, o *bucket.Object)
 		c.needed.Add(o.Key)
 	}
 	w := dag.Walker{Source: Blocks(c.store), Seen: c.seen, LinksOnly: true}
+	if prefix == releasedRows { // no longer kept, so its damage need not stop the collection
+		w.Source = &salvager{Source: w.Source, isLost: func(err error) bool { return errors.Is(err, table.ErrLost) }}
+		w.Seen = c.salvaged
+	}
 	err = w.Walk(ctx, func(b dag.Block) error {
 		c.needed.Add(blockKey(b.CID))
 		return nil
 	}, root)
-	if err != nil {
+	if errors.Is(err, table.ErrLost) {
+		return fmt.Errorf("root %s must be unpinned and unpublished, or stored again with holdfast import car --repair: %w", root, err)
+	} else if err != nil {
 		return fmt.Errorf("root %s: %w", root, err)
 	}
 	return nil

@@ -58,6 +58,25 @@ func TestCollectKeepsWhatIsNeeded(t *testing.T) {
 	collect(t, s, 8, 1)
 }
 
+func TestDamagedRootStopsCollectionOnlyWhileItIsKept(t *testing.T) {
+	s, _ := aged(t)
+	leaf := raw("below the lost block")
+	damaged := list(leaf, raw("b"))
+	p := store(t, s, carOf(damaged, leaf, raw("b")))
+	s.Fail(tabletest.Faults{Read: func(c table.Chunk) error {
+		if int(c.Size) == len(damaged.Data) {
+			return table.ErrLost
+		}
+		return nil
+	}})
+	removed, err := ipfs.Collect(t.Context(), s, time.Now().AddDate(0, 0, 100), ipfs.DefaultKeep)
+	if !errors.Is(err, table.ErrLost) || removed.Blocks != 0 {
+		t.Fatalf("removed %d blocks beside a damaged pin: %v", removed.Blocks, err)
+	}
+	check(t, ipfs.Unpin(t.Context(), s, p.ID))
+	collect(t, s, 0, 2)
+}
+
 func TestCollectSparesWhatIsPinnedMeanwhile(t *testing.T) {
 	s, blocks := aged(t)
 	collect(t, &interrupted{s, func() { must(ipfs.PinStored(t.Context(), s, blocks[0].CID, "", dag.Limits{})) }}, 0, 0)
