@@ -1,5 +1,5 @@
 // Package race lets a test adapt to the race detector, which makes code several times slower.
-// .ci/run races every test of every package that starts goroutines, unless the test calls Skip.
+// .ci/run full races every test of every package that starts goroutines, unless the test calls Skip.
 // Only tests import it.
 package race
 
