@@ -65,7 +65,9 @@ func (n *census) readLast(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	n.note.Losses = last.Info.Losses
+	if last.Closed == nil {
+		n.note.Losses = last.Info.Losses
+	}
 	if n.accepted, err = n.Catalog.Acceptance(ctx, n.Device(), n.source()); err != nil {
 		return err
 	}

@@ -74,6 +74,10 @@ func (cat *Catalog) Losses(ctx context.Context) (all []Loss, err error) {
 
 func (cat *Catalog) lossIn(ctx context.Context, links []history.Link) (l Loss, open bool, err error) {
 	newest, _, err := cat.lastOf(ctx, links)
+	for tried := 1; newest != nil && !newest.Open && tried < mostEmpty; tried++ { // one that cannot be opened hides no loss
+		at := slices.IndexFunc(links, func(l history.Link) bool { return l.CID == newest.Link.CID })
+		newest, _, err = cat.lastOf(ctx, links[:at])
+	}
 	if newest == nil || len(newest.Info.Losses) == 0 {
 		return l, false, err
 	}

@@ -94,7 +94,8 @@ func OfForeign(rep *replica.Replica) ([]concern.Concern, error) {
 	return []concern.Concern{{
 		Kind: ForeignSnapshot, Key: first.CID.Hex(), Severity: concern.Critical,
 		Subject: "another machine has used this machine's key to store " + what + "; keep rules and holds count only this machine's own",
-		Next: fmt.Sprintf("if the key was stolen, run: holdfast vault device revoke %s --phrase-file KIT; "+
-			"if you copied or restored holdfast's folder yourself: holdfast loss accept --foreign", rep.History.DeviceRef(rep.Device())),
+		Next: fmt.Sprintf("if the key was stolen, revoke it from another machine, or after holdfast recover: "+
+			"holdfast vault device revoke %s --phrase-file KIT; "+
+			"if you copied or restored holdfast's folder yourself: holdfast loss accept --foreign", rep.Device()),
 	}}, nil
 }

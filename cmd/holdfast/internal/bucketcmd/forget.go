@@ -13,10 +13,12 @@ import (
 	"holdfast/cmd/holdfast/internal/cli"
 	"holdfast/cmd/holdfast/internal/exit"
 	"holdfast/cmd/holdfast/internal/gateways"
+	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/format/prose"
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/internal/gateway/bucketvault"
 	"holdfast/internal/typed"
+	"holdfast/internal/vault/loss"
 	"holdfast/internal/vault/newstext"
 	"holdfast/ledger"
 	"holdfast/vault/replica"
@@ -83,6 +85,7 @@ func forget(ctx context.Context, a *cli.App, f bucketpast.Forgetting, phrase str
 		return err
 	}
 	defer v.Close() // it writes caches only
+	warnOfLosses(ctx, a, v, f.Before)
 	done, err := bucketpast.Forget(ctx, v, f)
 	if (errors.Is(err, replica.ErrNoRight) || errors.Is(err, ledger.ErrForbidden)) && phrase == "" {
 		return exit.WithHint(err, exit.NoRight, "to ask as the owner, add --phrase-file KIT")
@@ -92,6 +95,17 @@ func forget(ctx context.Context, a *cli.App, f bucketpast.Forgetting, phrase str
 	}
 	printForgotten(a, f, done)
 	return cmp.Or(err, waiting(a, done.Deleted, v.Charter()))
+}
+
+// warnOfLosses names the states that are kept for a sudden loss, and would go. What cannot be read stops Forget too.
+func warnOfLosses(ctx context.Context, a *cli.App, v *bucketvault.Vault, before time.Time) {
+	newest, _ := tablestore.Inspect(ctx, v)
+	book, _ := loss.ParseBook(newest.Notice)
+	for _, l := range book.Losses {
+		if since := time.UnixMilli(l.Since); l.Kept && since.Before(before) {
+			a.Warn("this gives up the state of %s, from before the sudden loss in bucket %s; see holdfast loss list", typed.FormatTime(since), l.Bucket)
+		}
+	}
 }
 
 func printForgotten(a *cli.App, f bucketpast.Forgetting, done bucketpast.Forgotten) {

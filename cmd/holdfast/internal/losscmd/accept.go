@@ -191,6 +191,6 @@ func (d *decision) print(a *cli.App, place string, ended int) {
 	case ended == 0:
 		a.Printf("no loss in %s waits for you\n", place)
 	default:
-		a.Printf("the loss in %s is accepted; the state before it expires as usual\n", place)
+		a.Printf("the loss in %s is accepted; its alarm ends, and earlier states expire as usual\n", place)
 	}
 }
