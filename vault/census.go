@@ -24,6 +24,7 @@ type census struct {
 	*commit
 	note     censusNote
 	accepted catalog.Acceptance
+	meant    map[string]bool // the emptied paths whose loss was accepted, as they are in the snapshot
 
 	mu       sync.Mutex
 	counters []*loss.Counter // for each of note.Parts
@@ -66,26 +67,49 @@ func (n *census) readLast(ctx context.Context) error {
 		return err
 	}
 	if last.Closed == nil {
-		n.note.Losses = last.Info.Losses
+		n.note.Losses, n.note.Emptied = last.Info.Losses, last.Info.Emptied
 	}
 	if n.accepted, err = n.Catalog.Acceptance(ctx, n.Device(), n.source()); err != nil {
 		return err
 	}
-	var stale []int
+	stale := map[string][]int{} // parts, by the snapshot that has their state; "" is the last
 	for i := range n.note.Parts {
 		if p := &n.note.Parts[i]; !n.ownSnapshot(p.Before).Link.CID.Defined() {
-			p.Before, p.Tracker.States, stale = "", nil, append(stale, i)
+			emptied, _ := n.emptiedLoss(*p)
+			p.Before, p.Tracker.States, stale[emptied.Before] = "", nil, append(stale[emptied.Before], i)
 		}
 	}
-	if len(stale) == 0 || !last.Open {
-		return nil
+	for id, parts := range stale {
+		from := last
+		if id != "" {
+			from, err = n.Catalog.VersionOf(ctx, n.Device(), n.source(), id)
+		}
+		if err == nil && from.Open {
+			err = n.recount(ctx, from, parts)
+		}
+		if err != nil {
+			return err
+		}
 	}
+	return nil
+}
+
+// emptiedLoss returns the loss of a part that was emptied in the last snapshot.
+func (n *census) emptiedLoss(p censusPart) (snapshot.Loss, bool) {
+	if i := slices.IndexFunc(n.note.Losses, func(l snapshot.Loss) bool { return l.Emptied && string(l.Path) == string(p.Path) }); i >= 0 {
+		return n.note.Losses[i], true
+	}
+	return snapshot.Loss{}, false
+}
+
+// recount gives some parts the state that they have in a snapshot.
+func (n *census) recount(ctx context.Context, from catalog.Snapshot, parts []int) error {
 	n.beginCounting()
-	if err := n.countIn(ctx, last); err != nil {
+	if err := n.countIn(ctx, from); err != nil {
 		return err
 	}
-	for _, i := range stale {
-		n.note.Parts[i].Before = last.Original()
+	for _, i := range parts {
+		n.note.Parts[i].Before = from.Original()
 		n.note.Parts[i].Tracker.Observe(n.counters[i], 0)
 	}
 	return nil
@@ -110,15 +134,22 @@ func (n *census) countIn(ctx context.Context, last catalog.Snapshot) error {
 	})
 }
 
-// applyAcceptance drops the losses that were intended. An accepted one of an emptied path is as good as AllowEmpty.
+// applyAcceptance takes in the losses that were intended. For its own paths, an accepted one is as good as AllowEmpty.
 func (n *census) applyAcceptance() {
+	n.meant = map[string]bool{}
 	intended := map[string]loss.Change{} // one acceptance counts once, however many losses it covers
 	for _, l := range n.note.Losses {
 		if !slices.Contains(n.accepted.Before, l.Before) && !slices.Contains(n.note.Accepted, l.Before) {
 			continue
 		}
-		if n.job.AllowEmpty = n.job.AllowEmpty || l.Emptied; !l.Emptied {
+		if !l.Emptied {
 			intended[string(l.Path)] = l.Change
+			continue
+		}
+		for _, path := range catalog.Texts(n.note.Emptied) {
+			if i := n.partOf(snapshot.PathIn(path)); i >= 0 && string(n.note.Parts[i].Path) == string(l.Path) {
+				n.meant[snapshot.PathIn(path)] = true
+			}
 		}
 	}
 	for i, p := range n.note.Parts {
@@ -127,6 +158,11 @@ func (n *census) applyAcceptance() {
 		}
 	}
 	n.accepted.Before, n.note.Accepted = slices.Concat(n.accepted.Before, n.note.Accepted), nil
+}
+
+// mayBeEmpty reports whether a person has said that a path, or a disk below one, is meant to be empty.
+func (c *commit) mayBeEmpty(path string) bool {
+	return c.job.AllowEmpty || c.census != nil && c.census.meant[snapshot.PathIn(path)]
 }
 
 // partOf returns the innermost part that has a path of the snapshot, or -1.
@@ -170,9 +206,14 @@ func (n *census) judge(snap *snapshot.Snapshot) {
 	_, unmounted := n.archiver.Mounted()
 	for i, counter := range n.counters {
 		p, has := &n.note.Parts[i], func(path string) bool { return n.partOf(snapshot.PathIn(path)) == i }
+		known := len(p.Tracker.States) > 0 && p.Tracker.States[0].Tally.Items > 0
+		if l, open := n.emptiedLoss(*p); open && !known && !n.job.AllowEmpty { // only a person can tell whether its files return
+			l.Emptied = false
+			lasting = append(lasting, l)
+		}
 		if slices.ContainsFunc(catalog.Texts(snap.Emptied), has) {
-			if states := p.Tracker.States; len(states) > 0 && states[0].Tally.Items > 0 {
-				emptied = append(emptied, snapshot.Loss{Before: p.Before, Path: p.Path, Change: counter.Since(states[0]), Emptied: true})
+			if known {
+				emptied = append(emptied, snapshot.Loss{Before: p.Before, Path: p.Path, Change: counter.Since(p.Tracker.States[0]), Emptied: true})
 			}
 			continue
 		}
@@ -189,7 +230,7 @@ func (n *census) judge(snap *snapshot.Snapshot) {
 	if len(open) == 0 {
 		open = nil
 	}
-	snap.Losses, n.note.Losses, n.note.Always = open, open, n.accepted.Always
+	snap.Losses, n.note.Losses, n.note.Emptied, n.note.Always = open, open, snap.Emptied, n.accepted.Always
 }
 
 // save notes the census of an acknowledged backup. The census may be nil.
@@ -207,7 +248,7 @@ func (n *census) save(id string) {
 		all = slices.DeleteFunc(all, func(other censusNote) bool { return other.Job == n.note.Job })
 		for i := range all { // the other jobs of the source go on from here
 			if all[i].Source == n.note.Source {
-				all[i].Losses, all[i].Accepted, all[i].Newest = n.note.Losses, nil, id
+				all[i].Losses, all[i].Emptied, all[i].Accepted, all[i].Newest = n.note.Losses, n.note.Emptied, nil, id
 			}
 		}
 		return append(all, n.note)

@@ -26,6 +26,7 @@ type censusNote struct {
 	// Only a device that may not read relies on these.
 	Newest   string          `cbor:"newest"` // the ID of the source's last snapshot
 	Losses   []snapshot.Loss `cbor:"losses,omitempty"`
+	Emptied  [][]byte        `cbor:"emptied,omitempty"`  // of that snapshot
 	Accepted []string        `cbor:"accepted,omitempty"` // since the last backup
 	Always   bool            `cbor:"always,omitempty"`
 }
@@ -76,7 +77,7 @@ func (c *commit) loadCensus() censusNote {
 		if old.Source != note.Source {
 			continue
 		}
-		note.Losses, note.Accepted, note.Always = old.Losses, old.Accepted, old.Always
+		note.Losses, note.Emptied, note.Accepted, note.Always = old.Losses, old.Emptied, old.Accepted, old.Always
 		for i, p := range note.Parts {
 			at := slices.IndexFunc(old.Parts, func(q censusPart) bool { return string(q.Path) == string(p.Path) })
 			if old.Job == note.Job && at >= 0 {

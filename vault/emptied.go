@@ -46,7 +46,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 			if !listed[path] || isFolder(path) {
 				now.add(c.pathID(path))
 			}
-		case c.job.AllowEmpty:
+		case c.mayBeEmpty(path):
 			meant.add(c.pathID(path))
 		case before[c.pathID(path)] && (sure || begun[c.pathID(path)] || bare[path] || stats.Bytes == 0 || isVacant(path)),
 			!sure && !listed[path] && last.held(ctx, path, bare[path]), heldSince(path), gained(path) && isVacant(path):
@@ -59,7 +59,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 		now.add(c.pathID(p))
 	}
 	for _, p := range gone {
-		if c.job.AllowEmpty {
+		if c.mayBeEmpty(p) {
 			meant.add(c.pathID(p))
 			continue
 		}
@@ -68,6 +68,7 @@ func (c *commit) emptied(ctx context.Context, stats snapshot.Stats) [][]byte {
 	}
 	if !c.job.AllowEmpty && (len(out) > 0 || stats.Unread > stats.Attributes) {
 		maps.Copy(now, before) // what lies behind the rest was not seen: a disk that fails today may be gone tomorrow
+		maps.DeleteFunc(now, func(id [16]byte, _ bool) bool { return meant[id] })
 	}
 	if !c.job.dryRun {
 		c.keepMountPoints(slices.Concat(mounted, gone))

@@ -24,9 +24,12 @@ func (s *Session) Losses(ctx context.Context) ([]catalog.Loss, error) {
 		if listed[note.Source] || len(open) == 0 {
 			continue
 		}
-		l := catalog.Loss{Loss: open[0], Newest: s.ownSnapshot(note.Newest), Last: s.ownSnapshot(open[0].Before)}
-		l.Newest.Info.Host, l.Kept, listed[note.Source] = note.Host, l.Last.Link.CID.Defined(), true
-		all = append(all, l)
+		listed[note.Source] = true
+		for i, lost := range catalog.Told(open) {
+			l := catalog.Loss{Loss: lost, Newest: s.ownSnapshot(note.Newest), Last: s.ownSnapshot(lost.Before)}
+			l.Newest.Info.Host, l.Kept = note.Host, l.Last.Link.CID.Defined() && (i == 0 || l.Emptied)
+			all = append(all, l)
+		}
 	}
 	return all, nil
 }

@@ -63,6 +63,7 @@ func (s lossShop) waits(before ...string) {
 		losses, err := session.Losses(s.T.Context())
 		s.check(err)
 		s.check(session.Close())
+		losses = slices.DeleteFunc(losses, func(l catalog.Loss) bool { return !l.Kept })
 		if !slices.EqualFunc(losses, before, func(l catalog.Loss, id string) bool { return l.Last.ID() == id && l.Kept }) {
 			s.T.Fatalf("%d losses, want those after %q: %+v", len(losses), before, losses)
 		}
@@ -127,6 +128,8 @@ func TestTheLossOfAnEmptiedPathEndsOnlyWithItsFiles(t *testing.T) {
 	good = s.night("good")
 	s.waits()
 	s.night("")
+	s.check(os.Remove(filepath.Join(s.Home.VaultDir("shop"), "censuses")))
+	s.night("")
 	junk := s.night("junk")
 	s.waits(good)
 	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
@@ -134,6 +137,24 @@ func TestTheLossOfAnEmptiedPathEndsOnlyWithItsFiles(t *testing.T) {
 	s.decide(s.Merchant, junk, vault.LossDecision{Accept: true})
 	if r := s.Backup(s.dir); r.Outcome().Alarms() || len(r.Snapshot.Losses) > 0 {
 		t.Errorf("after accepting, the backup ends as %s with %+v", r.Outcome(), r.Snapshot.Losses)
+	}
+}
+
+func TestAcceptingOneEmptiedPathAllowsNoOther(t *testing.T) {
+	s := newLossShop(t)
+	other := lossShop{s.Merchant, s.owner, t.TempDir()}
+	for _, dir := range []string{s.dir, other.dir} {
+		clienttest.WriteRandom(t, filepath.Join(dir, "file"), 100)
+	}
+	good := s.Backup(s.dir, other.dir).ID()
+	s.check(os.Remove(filepath.Join(s.dir, "file")))
+	s.Backup(s.dir, other.dir)
+	s.decide(s.Merchant, good, vault.LossDecision{Accept: true})
+	s.check(os.Remove(filepath.Join(other.dir, "file")))
+	for range 2 {
+		if got := s.Backup(s.dir, other.dir).Snapshot; !slices.Equal(catalog.Texts(got.Emptied), []string{other.dir}) || len(got.Losses) != 1 {
+			t.Errorf("emptied are %q, with the losses %+v", got.Emptied, got.Losses)
+		}
 	}
 }
 

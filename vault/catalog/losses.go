@@ -15,13 +15,15 @@ import (
 // This file holds the rule of which sudden losses of backups are open. Each backup repeats those of its source, so only
 // the newest is opened.
 
-// Loss is the oldest open loss of a source.
+// Loss is an open loss of a source.
 type Loss struct {
 	snapshot.Loss
 	Newest Snapshot // of the source
 	// Last is the snapshot before the loss, or its replacement. It is not Open if it was deleted.
 	Last Snapshot
 	Kept bool // keep policies leave Last out
+
+	later bool // its source has an older one
 }
 
 // Foreign returns the entries that have this device's key, but were made elsewhere and are not accepted.
@@ -37,7 +39,8 @@ func (cat *Catalog) Foreign() (map[ident.CID]bool, error) {
 	return foreign, nil
 }
 
-// Losses returns the open losses of the devices in use, oldest first, as of the last Sync. A device that may not read finds none.
+// Losses returns the open losses of the devices in use that are Told, oldest first, as of the last Sync.
+// A device that may not read finds none.
 func (cat *Catalog) Losses(ctx context.Context) (all []Loss, err error) {
 	if len(cat.Profile.Identities) == 0 {
 		return nil, nil
@@ -51,49 +54,78 @@ func (cat *Catalog) Losses(ctx context.Context) (all []Loss, err error) {
 			continue
 		}
 		for _, links := range cat.bySource(lane) {
-			l, open, err := cat.lossIn(ctx, slices.DeleteFunc(links, func(l history.Link) bool { return foreign[l.CID] }))
+			some, err := cat.lossesIn(ctx, slices.DeleteFunc(links, func(l history.Link) bool { return foreign[l.CID] }))
 			if err != nil {
 				return nil, err
-			} else if open {
-				all = append(all, l)
 			}
+			all = append(all, some...)
 		}
 	}
 	slices.SortStableFunc(all, func(a, b Loss) int {
 		return cmp.Or(a.Last.When().Compare(b.Last.When()), cmp.Compare(a.Before, b.Before))
 	})
-	kept := 0
+	var places []int
+	var sizes []int64
 	for i, l := range all {
 		// A policy has a rule of its own for the last snapshot with a path that is empty now.
-		if all[i].Kept = l.Last.Open && (l.Emptied || kept < loss.MostKept); all[i].Kept && !l.Emptied {
-			kept++
+		if all[i].Kept = l.Last.Open && l.Emptied; l.Last.Open && !l.Emptied && !l.later {
+			places, sizes = append(places, i), append(sizes, l.Change.Before.Bytes)
 		}
+	}
+	for i, kept := range loss.ChooseKept(sizes) {
+		all[places[i]].Kept = kept
 	}
 	return all, nil
 }
 
-func (cat *Catalog) lossIn(ctx context.Context, links []history.Link) (l Loss, open bool, err error) {
+// Told returns those of a source's open losses that raise an alarm: the oldest, and the largest of the later ones if it is
+// of another path, or not much smaller.
+func Told(open []snapshot.Loss) []snapshot.Loss {
+	if len(open) < 2 {
+		return open
+	}
+	first := open[0]
+	later := slices.DeleteFunc(slices.Clone(open[1:]), func(l snapshot.Loss) bool {
+		return string(l.Path) == string(first.Path) && l.Change.Before.Bytes < first.Change.Before.Bytes/2
+	})
+	if len(later) == 0 {
+		return open[:1]
+	}
+	return []snapshot.Loss{first, slices.MaxFunc(later, func(a, b snapshot.Loss) int {
+		return cmp.Compare(a.Change.Before.Bytes, b.Change.Before.Bytes)
+	})}
+}
+
+func (cat *Catalog) lossesIn(ctx context.Context, links []history.Link) (all []Loss, err error) {
 	newest, _, err := cat.lastOf(ctx, links)
 	for tried := 1; newest != nil && !newest.Open && tried < mostEmpty; tried++ { // one that cannot be opened hides no loss
 		at := slices.IndexFunc(links, func(l history.Link) bool { return l.CID == newest.Link.CID })
 		newest, _, err = cat.lastOf(ctx, links[:at])
 	}
 	if newest == nil || len(newest.Info.Losses) == 0 {
-		return l, false, err
+		return nil, err
 	}
-	accepted, err := cat.Acceptance(ctx, newest.Link.Entry.Lane, newest.Link.Entry.Source)
-	losses := accepted.Open(newest.Info.Losses)
-	if err != nil || len(losses) == 0 {
-		return l, false, err
+	e := newest.Link.Entry
+	accepted, err := cat.Acceptance(ctx, e.Lane, e.Source)
+	if err != nil {
+		return nil, err
 	}
-	l = Loss{Loss: losses[0], Newest: *newest}
-	l.Last, err = cat.versionOf(ctx, links, l.Before)
-	return l, err == nil, err
+	for i, l := range Told(accepted.Open(newest.Info.Losses)) {
+		last, err := cat.VersionOf(ctx, e.Lane, e.Source, l.Before)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, Loss{Loss: l, Newest: *newest, Last: last, later: i > 0 && all[0].Last.Open})
+	}
+	return all, nil
 }
 
-// versionOf returns the snapshot with an ID or, if that is deleted, its newest replacement. Without either it is not Open.
-func (cat *Catalog) versionOf(ctx context.Context, links []history.Link, original string) (Snapshot, error) {
-	live := slices.DeleteFunc(slices.Clone(links), func(l history.Link) bool { return cat.Releases.IsForgotten(l.CID) })
+// VersionOf returns the snapshot of a source with an ID or, if that is deleted, its newest replacement. Without either it is not Open.
+func (cat *Catalog) VersionOf(ctx context.Context, lane ident.PublicKey, source [16]byte, original string) (Snapshot, error) {
+	live, err := cat.ownLinks(lane, source)
+	if err != nil {
+		return Snapshot{}, err
+	}
 	if i := slices.IndexFunc(live, func(l history.Link) bool { return l.CID.Hex() == original }); i >= 0 {
 		live = live[i : i+1]
 	}
@@ -110,17 +142,22 @@ func (cat *Catalog) versionOf(ctx context.Context, links []history.Link, origina
 	return Snapshot{}, nil
 }
 
-// LastBackup returns the newest complete backup of a source that was not made elsewhere. It is not Open if there is none.
-func (cat *Catalog) LastBackup(ctx context.Context, lane ident.PublicKey, source [16]byte) (Snapshot, error) {
+// ownLinks returns the snapshots of a source that are not deleted, nor made elsewhere.
+func (cat *Catalog) ownLinks(lane ident.PublicKey, source [16]byte) (links []history.Link, err error) {
 	foreign, err := cat.Foreign()
-	if err != nil {
-		return Snapshot{}, err
-	}
-	var links []history.Link
 	for _, l := range cat.History.Lanes[lane] {
-		if l.IsSnapshot() && l.Entry.Source == source && !foreign[l.CID] {
+		if l.Entry.Source == source && l.IsSnapshot() && !foreign[l.CID] && !cat.Releases.IsForgotten(l.CID) {
 			links = append(links, l)
 		}
+	}
+	return links, err
+}
+
+// LastBackup returns the newest complete backup of a source that was not made elsewhere. It is not Open if there is none.
+func (cat *Catalog) LastBackup(ctx context.Context, lane ident.PublicKey, source [16]byte) (Snapshot, error) {
+	links, err := cat.ownLinks(lane, source)
+	if err != nil {
+		return Snapshot{}, err
 	}
 	last, _, err := cat.lastOf(ctx, links)
 	if last == nil || !last.isBackup() {

@@ -7,12 +7,10 @@ import (
 	"slices"
 	"time"
 
-	"holdfast/internal/bucket"
-	"holdfast/internal/bucket/table"
 	"holdfast/internal/vault/loss"
 )
 
-// This file holds the ways in which a loss is intended: a person says so or rewinds, or a lifecycle rule causes it.
+// This file holds the ways in which a loss is intended: a person says so, or rewinds.
 
 // dropShown is how long status goes on showing a drop that was accepted.
 const dropShown = 30 * 24 * time.Hour
@@ -48,12 +46,13 @@ func (w *Watch) decide(ctx context.Context, d Decision) (ended loss.Book, err er
 			return ended, err
 		}
 	}
-	for _, l := range slices.Clone(w.book.Losses) {
-		if meant(l.Bucket) {
-			w.book.End(l.Bucket)
-			w.tracker(l.Bucket).Intended(l.Change)
-			ended.Losses = append(ended.Losses, l)
+	ended.Losses = w.book.End(func(l loss.InBucket) bool { return meant(l.Bucket) })
+	accepted := map[string]bool{}
+	for _, l := range ended.Losses {
+		if !accepted[l.Bucket] { // one acceptance counts once
+			w.tracker(l.Bucket).Tracker.Intended(l.Change)
 		}
+		accepted[l.Bucket] = true
 	}
 	for i, drop := range w.book.Drops {
 		if meant(drop.Bucket) && !drop.Accepted {
@@ -61,8 +60,8 @@ func (w *Watch) decide(ctx context.Context, d Decision) (ended loss.Book, err er
 		}
 	}
 	for name, b := range w.buckets {
-		if n := len(b.States); meant(name) && n > 0 { // what has gone so far adds to no later loss
-			b.States, b.unsaved = b.States[n-1:], true
+		if n := len(b.Tracker.States); meant(name) && n > 0 { // what has gone so far adds to no later loss
+			b.Tracker.States, b.unsaved = b.Tracker.States[n-1:], true
 		}
 	}
 	if err := w.saveBook(ctx); err != nil {
@@ -70,7 +69,7 @@ func (w *Watch) decide(ctx context.Context, d Decision) (ended loss.Book, err er
 	}
 	// Full nodes refuse other rows, and an old tracker would repeat the loss after a restart.
 	for name, b := range w.buckets {
-		if meant(name) && b.unsaved && (d.Bucket != "" || ended.Find(name) != nil) {
+		if meant(name) && b.unsaved && (d.Bucket != "" || accepted[name]) {
 			err = errors.Join(err, w.saveTrackers(ctx, w.store.UpdateVital, name))
 		}
 	}
@@ -95,7 +94,7 @@ func (w *Watch) Rewinding(ctx context.Context, name string, to time.Time, locked
 		w.book.AddDrop(loss.Drop{Bucket: name, Versions: locked, Time: now.UnixMilli()})
 	}
 	b := w.tracker(name)
-	b.States, b.counted, b.resting = nil, false, true
+	b.Tracker.States, b.counted, b.resting = nil, false, true
 	err = w.saveBook(ctx)
 	if err == nil {
 		err = w.saveTrackers(ctx, w.store.UpdateVital, name)
@@ -106,9 +105,7 @@ func (w *Watch) Rewinding(ctx context.Context, name string, to time.Time, locked
 func (w *Watch) rewound(ctx context.Context, name string, to time.Time, finished bool) error {
 	w.mu.Lock()
 	w.tracker(name).resting, w.seen = false, 0
-	if l := w.book.Find(name); finished && l != nil && l.Since/1000 == to.Unix() {
-		w.book.End(name)
-	}
+	w.book.End(func(l loss.InBucket) bool { return finished && l.Bucket == name && l.Since/1000 == to.Unix() })
 	w.mu.Unlock()
 	if !finished {
 		return nil
@@ -118,47 +115,4 @@ func (w *Watch) rewound(ctx context.Context, name string, to time.Time, finished
 	}
 	_ = w.publish(ctx) // the store reports a failed commit, and repeats it
 	return nil
-}
-
-// Expire is bucket.Expire. What it removes is no loss.
-func (w *Watch) Expire(ctx context.Context, now time.Time) (int, error) {
-	removed, err := bucket.Expire(ctx, excusing{w.store, w}, now)
-	if removed > 0 {
-		_, failure := w.Look(ctx)
-		err = errors.Join(err, failure)
-	}
-	return removed, err
-}
-
-// excusing is a store whose deletions of objects are no loss.
-type excusing struct {
-	table.Store
-	watch *Watch
-}
-
-// Update keeps looks away until the trackers know what has gone.
-func (e excusing) Update(ctx context.Context, change func(table.Tx) error) error {
-	w := e.watch
-	w.mu.Lock()
-	defer w.mu.Unlock()
-	if err := w.load(ctx); err != nil {
-		return err
-	}
-	// A transaction that ends with an error may still take effect, so its objects are excused in any case.
-	return e.Store.Update(ctx, func(tx table.Tx) error { return change(excusingTx{tx, w}) })
-}
-
-type excusingTx struct {
-	table.Tx
-	watch *Watch
-}
-
-func (t excusingTx) Delete(key []byte) {
-	row, _, _ := t.Get(key) // what cannot be read is not excused
-	if o, _ := bucket.VersionIn(row); o != nil && o.Current() {
-		b := t.watch.tracker(o.Bucket)
-		b.Excuse(itemOf(o))
-		b.unsaved, b.rest = true, 0
-	}
-	t.Tx.Delete(key)
 }

@@ -22,6 +22,13 @@ const (
 	savedTogether  = 64 // trackers in one transaction
 )
 
+// record is what is saved of a bucket.
+type record struct {
+	Tracker    loss.Tracker `cbor:"tracker"`
+	Rules      [16]byte     `cbor:"rules,omitzero"`        // a hash of its lifecycle rules; zero without any
+	RulesSince int64        `cbor:"rules_since,omitempty"` // the time of the last census without these
+}
+
 // load reads the book and the trackers, once. A tracker that cannot be read begins anew.
 func (w *Watch) load(ctx context.Context) error {
 	if w.buckets != nil {
@@ -43,7 +50,7 @@ func (w *Watch) load(ctx context.Context) error {
 		if !ok {
 			break
 		}
-		if b := (&tracked{}); wire.Decode(row.Value, &b.Tracker) == nil {
+		if b := (&tracked{}); wire.Decode(row.Value, &b.record) == nil {
 			buckets[string(name)] = b
 		}
 	}
@@ -90,7 +97,7 @@ func (w *Watch) saveTrackers(ctx context.Context, update updater, names ...strin
 		for _, name := range names {
 			var value []byte
 			if b := w.buckets[name]; !b.gone {
-				value = wire.MustEncode(b.Short())
+				value = wire.MustEncode(record{b.Tracker.Short(), b.Rules, b.RulesSince})
 			}
 			set(tx, trackerPrefix+name, value)
 		}

@@ -10,6 +10,7 @@ import (
 	"sync"
 	"time"
 
+	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
 	"holdfast/internal/ident"
 	"holdfast/internal/vault/loss"
@@ -38,7 +39,7 @@ type Watch struct {
 
 // tracked is one bucket.
 type tracked struct {
-	loss.Tracker
+	record
 	sum     uint64 // of the last look; see count
 	counted bool   // sum is known
 	gone    bool   // the bucket does not exist
@@ -120,7 +121,7 @@ func (w *Watch) judge(ctx context.Context, now time.Time) error {
 	}
 	if number == w.seen {
 		for _, b := range w.buckets {
-			b.Unchanged(now, loss.Window)
+			b.Tracker.Unchanged(now, loss.Window)
 		}
 		return nil
 	}
@@ -153,16 +154,21 @@ func (w *Watch) judgeBucket(ctx context.Context, name string, exists bool, now t
 	if b.resting {
 		return nil
 	}
-	c := b.Count(now, w.random)
+	if err := w.store.View(ctx, func(v table.View) error { return b.noteRules(v, name) }); err != nil {
+		return err
+	}
+	c := b.Tracker.Count(now, w.random)
 	sum, err := count(ctx, w.store, name, c)
 	if err != nil {
 		return err
 	}
 	if b.counted && sum == b.sum {
-		b.Unchanged(now, loss.Window)
-	} else if sudden, found := b.Observe(c, loss.Window); found {
+		b.Tracker.Unchanged(now, loss.Window)
+	} else if sudden, found := b.Tracker.Observe(c, loss.Window); found {
 		w.book.Add(name, sudden)
 		b.rest = 0
+	} else {
+		w.book.Refilled(name, c.Tally(), now)
 	}
 	b.unsaved = b.unsaved || !b.counted || sum != b.sum || !exists
 	b.sum, b.counted, b.gone = sum, true, !exists
@@ -176,31 +182,39 @@ func (w *Watch) Kept(ctx context.Context) (map[ident.CID]bool, error) {
 	if err != nil {
 		return nil, err
 	}
-	kept, gone := map[ident.CID]bool{}, map[loss.InBucket]bool{}
-	for _, l := range book.Losses {
-		if !l.Kept {
-			continue
+	kept, gone, asked := map[ident.CID]bool{}, map[int64]bool{}, map[int64]bool{}
+	for {
+		i := slices.IndexFunc(book.Losses, func(l loss.InBucket) bool { return l.Kept && !asked[l.Since] })
+		if i < 0 {
+			break
 		}
-		needed, err := tablestore.Needed(ctx, w.ledger, time.UnixMilli(l.Since))
+		since := book.Losses[i].Since
+		needed, err := tablestore.Needed(ctx, w.ledger, time.UnixMilli(since))
 		if err != nil {
-			return nil, fmt.Errorf("find the state before the loss in %s: %w", l.Bucket, err)
+			return nil, fmt.Errorf("find the state before the loss in %s: %w", book.Losses[i].Bucket, err)
 		}
 		for _, c := range needed {
 			kept[c.Entry] = true
 		}
-		gone[l] = len(needed) == 0
+		asked[since], gone[since] = true, len(needed) == 0
+		markExpired(&book, gone) // which may give its place to another
 	}
 	w.mu.Lock()
 	defer w.mu.Unlock()
-	for i, l := range w.book.Losses {
-		w.book.Losses[i].Kept = l.Kept && !gone[l]
-	}
+	markExpired(&w.book, gone)
 	w.forgetDrops(w.ledger.Now())
 	for _, b := range w.buckets {
 		b.unsaved = true
 	}
 	_ = w.save(ctx, true) // full nodes refuse it, and only expiry makes room
 	return kept, nil
+}
+
+func markExpired(b *loss.Book, gone map[int64]bool) {
+	for i, l := range b.Losses {
+		b.Losses[i].Expired = l.Expired || gone[l.Since]
+	}
+	b.Rank()
 }
 
 // Close takes a last look, if the store writes. Nothing else may write from then on. If it fails, the next start finds the same.

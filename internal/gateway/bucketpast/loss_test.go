@@ -3,6 +3,7 @@ package bucketpast
 import (
 	"context"
 	"fmt"
+	"slices"
 	"testing"
 	"time"
 
@@ -73,17 +74,17 @@ func TestTheStateBeforeALossOutlastsExpiry(t *testing.T) {
 					w.start()
 				}
 				w.days(6)
-				w.put("junk", "1")
+				w.put("junk", noise(5000))
 				w.look()
-				w.remove("junk") // a later loss keeps nothing more
+				w.remove("junk") // a later loss is told, and keeps nothing more
 				w.days(6)
 				open := w.published().Losses
-				if len(open) != 1 || !open[0].Kept || open[0].Change.Before.Items != 2 || w.liveCommits() > 7 {
+				if len(open) != 2 || !open[0].Kept || open[1].Kept || open[0].Change.Before.Items != 2 || w.liveCommits() > 7 {
 					t.Fatalf("%d commits are left, and the losses are %+v", w.liveCommits(), open)
 				}
 				w.rewind(Rewinding{To: time.UnixMilli(open[0].Since)})
-				if w.shows(w.store, "a=committed b=only in a log"); len(w.published().Losses) > 0 {
-					t.Error("the rewind has not ended the loss")
+				if w.shows(w.store, "a=committed b=only in a log"); len(w.published().Losses) != 1 {
+					t.Error("the rewind has not ended its loss, and that alone")
 				}
 			})
 		})
@@ -93,7 +94,7 @@ func TestTheStateBeforeALossOutlastsExpiry(t *testing.T) {
 func TestAnAcceptedLossExpires(t *testing.T) {
 	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
 		lose := func() []loss.InBucket {
-			w.put("a", "1")
+			w.put("a", noise(5000))
 			w.look()
 			w.remove("a")
 			return w.look().Losses
@@ -144,28 +145,46 @@ func TestARunningWatchTellsOfJunkAtOnce(t *testing.T) {
 	})
 }
 
-func TestLifecycleRulesAndRewindsAreNoLoss(t *testing.T) {
+func TestARewindIsNoLoss(t *testing.T) {
 	inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
 		empty := w.moment()
-		w.put("a", "1")
+		w.put("a", noise(5000))
 		w.look()
 		if w.rewind(Rewinding{To: empty}); len(w.look().Losses) > 0 {
 			t.Error("a rewind has counted as a loss")
 		}
-		w.put("a", "1")
-		w.edit(func(e *bucket.Editor) error {
-			e.SetDocument(bucket.Lifecycle, []byte(`<LifecycleConfiguration><Rule><Status>Enabled</Status>`+
-				`<Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>`))
-			return nil
-		})
-		w.look()
-		w.skip(3 * day)
-		removed, err := w.losses.Expire(t.Context(), w.Now())
-		w.stop()
-		if w.start(); err != nil || removed != 1 || len(w.look().Losses) > 0 {
-			t.Errorf("%d were removed, which gave %+v: %v", removed, w.look(), err)
-		}
 	})
+}
+
+func TestALifecycleRuleExcusesOnlyLaterObjects(t *testing.T) {
+	for _, ruleFirst := range []bool{true, false} {
+		inWorld(t, bucket.Settings{}, func(t *testing.T, w *world) {
+			steps := []func(){
+				func() { w.put("a", noise(5000)) },
+				func() {
+					w.edit(func(e *bucket.Editor) error {
+						e.SetDocument(bucket.Lifecycle, []byte(`<LifecycleConfiguration><Rule><Status>Enabled</Status>`+
+							`<Expiration><Days>1</Days></Expiration></Rule></LifecycleConfiguration>`))
+						return nil
+					})
+				},
+			}
+			if ruleFirst {
+				slices.Reverse(steps)
+			}
+			for _, step := range steps {
+				w.look()
+				step()
+			}
+			w.look()
+			w.skip(3 * day)
+			removed, err := w.losses.Expire(t.Context(), w.Now())
+			w.stop()
+			if w.start(); err != nil || removed != 1 || (len(w.look().Losses) == 0) != ruleFirst {
+				t.Errorf("the rule came first: %v; %d were removed, which gave %+v: %v", ruleFirst, removed, w.look(), err)
+			}
+		})
+	}
 }
 
 func TestDroppedLocksAreCommitted(t *testing.T) {

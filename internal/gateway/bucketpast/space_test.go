@@ -20,6 +20,7 @@ import (
 	"holdfast/internal/bucket/tablestore/memvault"
 	"holdfast/internal/dev/effort"
 	"holdfast/internal/dev/seeded"
+	"holdfast/internal/gateway/bucketloss"
 	"holdfast/internal/ident"
 )
 
@@ -301,6 +302,7 @@ func TestAHoldKeepsAboutWhatItLocks(t *testing.T) {
 		for i := range 3 {
 			w.dropVersion(fmt.Sprint("other", i))
 		}
+		w.decide(bucketloss.Decision{Bucket: shop, Accept: true})
 		w.passDays(6)
 		if all := w.stored(anyCommit); all > 1<<20 {
 			t.Errorf("the vault still has %d bytes", all)

@@ -14,6 +14,7 @@ import (
 	"holdfast/internal/bucket"
 	"holdfast/internal/bucket/table"
 	"holdfast/internal/bucket/tablestore"
+	"holdfast/internal/gateway/bucketloss"
 	"holdfast/internal/gateway/bucketpast"
 	"holdfast/ledger"
 	"holdfast/vault"
@@ -82,7 +83,7 @@ func emptyBucket(e *bucket.Editor) error {
 func TestDeletedDataComesBackAndThenLeavesUnlessItIsLocked(t *testing.T) {
 	office := newWorld(t, 4, func(c *vault.CreateOptions) { c.StrictHolds, c.Trash = 365*24*time.Hour, time.Second })
 	s, ctx := office.join("gateway", ledger.Gateway).run(true, tablestore.Config{}, nil), t.Context()
-	k := bucketpast.New(s.Store.Store, s.Vault)
+	k := bucketpast.Of(s.Store)
 	objects := map[string][]byte{"photo": make([]byte, 1<<20), "invoice": []byte("must be kept")}
 	rand.Read(objects["photo"])
 	persist(t, "the uploads", func() error {
@@ -107,6 +108,10 @@ func TestDeletedDataComesBackAndThenLeavesUnlessItIsLocked(t *testing.T) {
 	hasObjects(t, s, objects)
 
 	edit(emptyBucket)
+	persist(t, "accepting the loss", func() error {
+		_, err := s.Losses.Decide(ctx, bucketloss.Decision{Bucket: "shop", Accept: true})
+		return err
+	})
 	persist(t, "a commit", func() error { _, err := s.Commit(ctx); return err })
 	upkeep := func() error { _, err := k.Upkeep(ctx); return err }
 	persist(t, "the upkeep", upkeep)

@@ -5,6 +5,7 @@ import (
 
 	"holdfast/internal/concern"
 	"holdfast/internal/vault/bucketview"
+	"holdfast/internal/vault/lossalarm"
 	"holdfast/vault"
 	"holdfast/vault/local"
 )
@@ -20,6 +21,10 @@ type source struct {
 func sources() []source {
 	return []source{
 		{kinds: bucketview.GatewayKinds(), read: bucketview.GatewayConcerns},
+		{kinds: []concern.Kind{lossalarm.SuddenLoss}, ask: lossalarm.OfBackups},
+		{kinds: []concern.Kind{lossalarm.ForeignSnapshot}, ask: func(_ context.Context, s *vault.Session) ([]concern.Concern, error) {
+			return lossalarm.OfForeign(s.Replica)
+		}},
 	}
 }
 
@@ -39,12 +44,17 @@ func (f *Facts) askSources(ctx context.Context, s *vault.Session) {
 			f.report(src, found, err)
 		}
 	}
+	if b := f.Status.Buckets; b == nil || b.Err == nil { // a commit that cannot be read is a concern of its own
+		book, err := lossalarm.BookOf(b)
+		found := append(lossalarm.OfBuckets(book), lossalarm.OfDrops(book)...)
+		f.report(source{kinds: []concern.Kind{lossalarm.BucketLoss, lossalarm.LocksDropped}}, found, err)
+	}
 }
 
 // report takes in what a source has found. Members that have not answered may know of more in the ledger.
 func (f *Facts) report(src source, found []concern.Concern, err error) {
 	f.Reported = append(f.Reported, found...)
-	if f.Note(PartReports, err); err == nil && (src.ask == nil || f.Standing.Enough() == nil) {
+	if f.Note(PartReports, err); err == nil && (src.read != nil || f.Standing.Enough() == nil) {
 		f.Asked = append(f.Asked, src.kinds...)
 	}
 }

@@ -13,11 +13,11 @@ import (
 // SampleSize is how many items a census remembers.
 const SampleSize = 1024
 
-// An entry of a sample is the fingerprint of the content, that of the name, and 1 if the item is recent.
+// An entry of a sample is the fingerprint of the content, that of the name, and the second of its writing, or 0.
 const (
 	nameAt    = 8
-	recentAt  = 12
-	entrySize = 13
+	writtenAt = 12
+	entrySize = 16
 )
 
 // Item is a file, an object or a pin.
@@ -34,17 +34,20 @@ func (it Item) filled() bool { return it.Size > 0 && !isLog(it.Name) }
 
 func (it Item) name() uint32 { return crc32.ChecksumIEEE([]byte(it.Name)) }
 
-func (it Item) entry(now time.Time) []byte {
+func (it Item) entry() []byte {
 	e := make([]byte, entrySize)
 	copy(e, it.Content[:])
 	binary.BigEndian.PutUint32(e[nameAt:], it.name())
-	if !it.Written.IsZero() && now.Sub(it.Written) < Settled {
-		e[recentAt] = 1
-	}
+	binary.BigEndian.PutUint32(e[writtenAt:], uint32(max(0, it.Written.Unix())))
 	return e
 }
 
-// Census is a state, in at most 13 KiB.
+// age returns how old the item of an entry is at a time. Files and pins are older than any limit.
+func age(entry []byte, ms int64) time.Duration {
+	return time.UnixMilli(ms).Sub(time.Unix(int64(binary.BigEndian.Uint32(entry[writtenAt:])), 0))
+}
+
+// Census is a state, in at most 16 KiB.
 type Census struct {
 	Time   int64  `cbor:"time"` // in milliseconds
 	Tally  Tally  `cbor:"tally"`
@@ -95,10 +98,10 @@ func (c *Counter) Add(it Item) {
 		return
 	}
 	s.Filled, s.Tally.Bytes = s.Filled+1, s.Tally.Bytes+it.Size
-	if now := time.UnixMilli(s.Time); s.Filled <= SampleSize {
-		s.Sample = append(s.Sample, it.entry(now)...)
+	if s.Filled <= SampleSize {
+		s.Sample = append(s.Sample, it.entry()...)
 	} else if at := c.random.Int64N(s.Filled); at < SampleSize {
-		copy(s.Sample[at*entrySize:], it.entry(now))
+		copy(s.Sample[at*entrySize:], it.entry())
 	}
 }
 
@@ -106,10 +109,14 @@ func (c *Counter) Add(it Item) {
 func (c *Counter) Tally() Tally { return c.census.Tally }
 
 // Since compares what was counted with one of the Tracker's states.
-func (c *Counter) Since(earlier Census) Change {
+func (c *Counter) Since(earlier Census) Change { return c.compare(earlier, 0) }
+
+// compare counts a deleted object as gone only from some age on.
+func (c *Counter) compare(earlier Census, settled time.Duration) Change {
 	var gone int64
 	for e := range earlier.entries() {
-		if !c.contents[[8]byte(e)] && (e[recentAt] == 0 || c.names[binary.BigEndian.Uint32(e[nameAt:])]) {
+		counts := settled == 0 || age(e, c.census.Time) >= settled || c.names[binary.BigEndian.Uint32(e[nameAt:])]
+		if counts && !c.contents[[8]byte(e)] {
 			gone++
 		}
 	}
@@ -117,6 +124,11 @@ func (c *Counter) Since(earlier Census) Change {
 		gone = gone * earlier.Filled / int64(len(earlier.Sample)/entrySize)
 	}
 	return Change{Before: earlier.Tally, After: c.census.Tally, Gone: gone}
+}
+
+// isProbe reports whether a state is one small object that has only just been written, as when a client tests its connection.
+func (s Census) isProbe() bool {
+	return s.Tally.Items == 1 && s.Tally.Bytes < leastBytes && len(s.Sample) == entrySize && age(s.Sample, s.Time) < probeTime
 }
 
 // hasBack reports whether nine tenths of a state's items were counted.
@@ -139,8 +151,8 @@ func (s *Census) without(it Item) {
 		return
 	}
 	s.Filled, s.Tally.Bytes = max(0, s.Filled-1), max(0, s.Tally.Bytes-it.Size)
-	e := it.entry(time.Time{})
-	if at := bytes.Index(s.Sample, e[:recentAt]); at%entrySize == 0 && at+entrySize <= len(s.Sample) {
+	e := it.entry()
+	if at := bytes.Index(s.Sample, e[:writtenAt]); at%entrySize == 0 && at+entrySize <= len(s.Sample) {
 		s.Sample = slices.Delete(s.Sample, at, at+entrySize)
 	}
 }

@@ -1,7 +1,9 @@
 package loss
 
 import (
+	"cmp"
 	"path"
+	"slices"
 	"strings"
 	"time"
 )
@@ -15,9 +17,16 @@ const (
 	// Settled is the age below which deleting an object is the routine of rotations and prunes.
 	Settled = 35 * 24 * time.Hour
 
+	// Refill is how long a bucket of few objects may take to get its size back, as when a dump is deleted before the next is uploaded.
+	Refill = 3 * time.Minute
+
 	leastGone  = 10      // items
 	leastBytes = 4 << 10 // before a shrinkage
 	shrinkage  = 5       // a factor
+
+	probeTime = 3 * time.Second
+	// runPause is how long nothing must go for the next loss to be another one. It is longer than any pause between two looks.
+	runPause = 10 * time.Minute
 )
 
 // Tally counts what a path, a bucket or the list of pins holds.
@@ -61,6 +70,23 @@ func (c Change) Kind() Kind {
 // objects or pins are gone or have other content.
 func (c Change) sudden(filled, usual int64) bool {
 	return c.Kind() != Replaced || c.Gone >= leastGone && c.Gone > filled/2 && c.Gone > 2*usual
+}
+
+// ChooseKept says which losses keep their state. It gets the sizes before, oldest loss first.
+// A thief's small decoys displace none that matters.
+//
+// SPEC: Only the oldest open loss of a bucket or source keeps a state, and a vault keeps at most five snapshots and five
+// states of its buckets: the oldest, and the four largest.
+func ChooseKept(sizes []int64) []bool {
+	kept, order := make([]bool, len(sizes)), make([]int, len(sizes))
+	for i := range order {
+		order[i] = i
+	}
+	slices.SortStableFunc(order[min(1, len(order)):], func(a, b int) int { return cmp.Compare(sizes[b], sizes[a]) })
+	for _, i := range order[:min(len(order), MostKept)] {
+		kept[i] = true
+	}
+	return kept
 }
 
 // isLog reports whether a name is that of a database's write-ahead log, as Litestream stores it. A newer copy of the

@@ -196,6 +196,12 @@ func routines() []story {
 			}
 			p.look(time.Second)
 		}},
+		{name: "a client tests its connection", bucket: true, before: func(p *place) {
+			p.write("probe%d", 0, 1, 10)
+			p.look(time.Second)
+			clear(p.items)
+			p.look(time.Second)
+		}},
 		{name: "a folder is renamed", before: func(p *place) {
 			holding(20, 1200)(p)
 			for name, it := range p.items {
@@ -281,24 +287,89 @@ func TestAnIdleBucketForgetsOldLosses(t *testing.T) {
 	}
 }
 
-func TestBookKeepsTheOldestAndOnlyAFew(t *testing.T) {
+func TestTheStateBeforeIsTheLastWholeOne(t *testing.T) {
+	for name, history := range map[string]func(*place){
+		"after a quiet month": func(p *place) {
+			p.now = p.now.Add(40 * day)
+			p.tracker.Unchanged(p.now, Window)
+		},
+		"after a prune": func(p *place) {
+			p.remove("f%d", 80, 100)
+			p.look(time.Second)
+			p.write("new%d", 0, 2, 20*kb)
+			p.look(10 * time.Hour)
+		},
+		"with recent objects that go first": func(p *place) {
+			p.look(40 * day)
+			p.write("f%d", 0, 9, 20*kb)
+			p.look(2 * day)
+			p.look(2 * day)
+		},
+	} {
+		p := newPlace(t, true, 1)
+		p.write("f%d", 0, 100, 20*kb)
+		p.look(time.Second)
+		history(p)
+		good := p.now
+		for i := 0; i < 100; i += 5 {
+			p.remove("f%d", i, i+5)
+			p.look(time.Minute)
+		}
+		if len(p.found) == 0 || !p.found[0].Since.Equal(good) {
+			t.Errorf("%s: found %+v, want a loss since %v", name, p.found, good)
+		}
+	}
+}
+
+func lossOf(bytes int64, at time.Time) Sudden { return Sudden{Change{Before: Tally{1, bytes}}, at, at} }
+
+func TestBookKeepsTheOldestAndTheLargest(t *testing.T) {
 	var b Book
 	if err := b.SetAlways("scratch", true); err != nil {
 		t.Fatal(err)
 	}
-	for i := range 2 * mostListed {
-		for _, name := range []string{"scratch", "first", fmt.Sprint(i)} {
-			b.Add(name, Sudden{Change{Before: Tally{1, 1}}, time.Unix(int64(100+i), 0)})
-		}
+	at := time.Unix(100, 0)
+	b.Add("first", lossOf(1, at))
+	for i := range mostListed + 10 {
+		b.Add(fmt.Sprint("decoy", i), lossOf(2, at))
 	}
-	kept := slices.DeleteFunc(slices.Clone(b.Losses), func(l InBucket) bool { return !l.Kept })
-	if len(b.Losses) != mostListed || len(kept) != MostKept || b.Find("first").Since != 99_999 || b.Find("scratch") != nil {
-		t.Errorf("%d losses, of which these are kept: %+v", len(b.Losses), kept)
+	b.Add("scratch", lossOf(9000, at))
+	b.Add("archive", lossOf(9000, at))
+	b.Add("archive", lossOf(4000, at.Add(time.Minute))) // the same deletion goes on
+	b.Add("first", lossOf(5000, at.Add(day)))
+	kept := func(name string) (all []bool) {
+		for _, l := range b.Losses {
+			if l.Bucket == name || name == "" && l.Kept {
+				all = append(all, l.Kept)
+			}
+		}
+		return all
+	}
+	if got := fmt.Sprint(len(b.Losses), len(kept("")), kept("first"), kept("archive"), kept("scratch")); got != "1000 5 [true false] [true] []" {
+		t.Error(got)
+	}
+	if b.End(func(l InBucket) bool { return l.Change.Before.Bytes == 1 }); !slices.Equal(kept("first"), []bool{true}) {
+		t.Errorf("the later loss is not kept once the first has ended: %v", kept("first"))
+	}
+}
+
+func TestADumpMayBeDeletedJustBeforeTheNext(t *testing.T) {
+	at := time.Unix(100, 0)
+	for _, c := range []struct {
+		bytes int64
+		after time.Duration
+		open  int
+	}{{9000, time.Minute, 0}, {900, time.Minute, 1}, {9000, Refill, 1}} {
+		var b Book
+		b.Add("dumps", lossOf(9000, at))
+		if b.Refilled("dumps", Tally{1, c.bytes}, at.Add(c.after)); len(b.Losses) != c.open {
+			t.Errorf("%+v leaves %+v", c, b.Losses)
+		}
 	}
 }
 
 func FuzzParseBook(f *testing.F) {
-	f.Add(Book{[]InBucket{{"shop", Change{Tally{2, 3}, Tally{}, 2}, 999, true}}, []Drop{{"shop", 1, 5, false}}, []string{"tmp"}}.Encode())
+	f.Add(Book{[]InBucket{{"shop", Change{Tally{2, 3}, Tally{}, 2}, 999, 1500, true, false}}, []Drop{{"shop", 1, 5, false}}, []string{"tmp"}}.Encode())
 	f.Fuzz(func(t *testing.T, p []byte) {
 		b, err := ParseBook(p)
 		if err != nil {

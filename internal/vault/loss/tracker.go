@@ -19,12 +19,16 @@ type Tracker struct {
 	Ordinary []int64 `cbor:"ordinary,omitempty"`
 	Noted    int64   `cbor:"noted,omitempty"` // when the last one was added
 	Gone     int64   `cbor:"gone,omitempty"`  // the most that any of States has lost
+	// Run is the time of the state before the last run of losses, and Losing that of the run's last census.
+	Run    int64 `cbor:"run,omitempty"`
+	Losing int64 `cbor:"losing,omitempty"`
 }
 
 // Sudden is a sudden loss.
 type Sudden struct {
 	Change
 	Since time.Time // of the last state before it
+	Found time.Time
 }
 
 // Observe judges a census from Count, and then remembers it. Earlier states stay for a window, so that a loss is
@@ -35,13 +39,11 @@ func (t *Tracker) Observe(c *Counter, window time.Duration) (loss Sudden, found 
 		return Sudden{}, false
 	}
 	t.Missed = slices.DeleteFunc(t.Missed, func(s Census) bool { return time.UnixMilli(c.census.Time).Sub(time.UnixMilli(s.Time)) > Settled })
-	var before Census
-	for _, s := range t.States { // the newest of those that have lost most is the one before the loss began
-		if change := c.Since(s); !loss.exceeds(change) {
-			loss, before = Sudden{change, time.UnixMilli(s.Time)}, s
-		}
-	}
-	if loss.sudden(before.Filled, t.usual()) {
+	t.followRun(c)
+	worst, sudden := t.judge(c, t.States)
+	if sudden {
+		before := t.stateBefore(c)
+		loss = Sudden{c.Since(before), time.UnixMilli(before.Time), time.UnixMilli(c.census.Time)}
 		if loss.Kind() == Replaced && len(t.Missed) < mostMissed {
 			t.Missed = append(t.Missed, before)
 		}
@@ -51,10 +53,58 @@ func (t *Tracker) Observe(c *Counter, window time.Duration) (loss Sudden, found 
 	if n := len(t.States); n > 0 && c.older > 0 && c.older >= t.States[n-1].Tally.Items { // the new state has all of it
 		t.States = t.States[:n-1]
 	}
-	t.States, t.Gone = append(t.States, c.census), loss.Gone
+	t.States, t.Gone = append(t.States, c.census), worst.Gone
 	t.forget(window)
-	t.States = thinned(t.States)
+	t.States = thinned(t.States, t.Run)
 	return Sudden{}, false
+}
+
+// judge returns the change since the state that has lost most, and whether that is a sudden loss.
+func (t *Tracker) judge(c *Counter, states []Census) (worst Change, sudden bool) {
+	for _, s := range states {
+		if change := c.compare(s, Settled); !s.isProbe() && !worst.exceeds(change) {
+			worst, sudden = change, change.sudden(s.Filled, t.usual())
+		}
+	}
+	return worst, sudden
+}
+
+// followRun notes whether anything has gone since the last census.
+func (t *Tracker) followRun(c *Counter) {
+	if len(t.States) == 0 {
+		return
+	}
+	last := t.States[len(t.States)-1]
+	if c.Since(last).Gone == 0 && c.census.Filled >= last.Filled {
+		return
+	}
+	if time.UnixMilli(last.Time).Sub(time.UnixMilli(t.Losing)) >= runPause {
+		t.Run = last.Time
+	}
+	t.Losing = c.census.Time
+}
+
+// stateBefore chooses the state to bring back. An earlier, ordinary loss such as a prune does not move it back.
+//
+// SPEC: The state before a loss is the newest of those that have lost most. States from before a pause of ten minutes in
+// which nothing went count only if the loss is not sudden without them.
+func (t *Tracker) stateBefore(c *Counter) Census {
+	states := slices.DeleteFunc(slices.Clone(t.States), func(s Census) bool { return s.Time < t.Run })
+	if _, sudden := t.judge(c, states); !sudden {
+		states = t.States
+	}
+	best, most := states[0], c.Since(states[0])
+	for _, s := range states[1:] {
+		change := c.Since(s)
+		doubted := change
+		if s.Filled > SampleSize { // an estimate has to be clearly larger
+			doubted.Gone -= change.Gone / 10
+		}
+		if !most.exceeds(doubted) {
+			best, most = s, change
+		}
+	}
+	return best
 }
 
 // forget drops the states that are a window older than the newest. What has gone since them was ordinary.
@@ -80,8 +130,8 @@ func (c Change) exceeds(other Change) bool {
 }
 
 // thinned drops each state whose neighbours are closer together than three times the age of the newer one. Fewer than
-// twenty remain of a day. The largest state stays, since a shrinkage counts from it.
-func thinned(all []Census) []Census {
+// twenty remain of a day. The largest state stays, since a shrinkage counts from it, and so does that at the start of a run.
+func thinned(all []Census, run int64) []Census {
 	now, largest := all[len(all)-1].Time, 0
 	for i, s := range all {
 		if s.Tally.Bytes >= all[largest].Tally.Bytes {
@@ -90,7 +140,7 @@ func thinned(all []Census) []Census {
 	}
 	out := all[:1]
 	for i := 1; i < len(all); i++ {
-		if i == len(all)-1 || i == largest || all[i+1].Time-out[len(out)-1].Time > 3*(now-all[i+1].Time) {
+		if i == len(all)-1 || i == largest || all[i].Time == run || all[i+1].Time-out[len(out)-1].Time > 3*(now-all[i+1].Time) {
 			out = append(out, all[i])
 		}
 	}
@@ -132,11 +182,14 @@ func (t *Tracker) Unchanged(now time.Time, window time.Duration) {
 	}
 }
 
-// Short returns the Tracker with only its oldest and its newest state, for storing it often.
+// Short returns the Tracker with only its oldest state, its newest, and that before the last run, for storing it often.
 func (t *Tracker) Short() Tracker {
 	short := *t
-	if n := len(t.States); n > 2 {
-		short.States = []Census{t.States[0], t.States[n-1]}
+	short.States = nil
+	for i, s := range t.States {
+		if i == 0 || i == len(t.States)-1 || s.Time == t.Run {
+			short.States = append(short.States, s)
+		}
 	}
 	return short
 }

@@ -25,7 +25,7 @@ func InSource(l catalog.Loss) concern.Concern {
 	if l.Emptied && l.Change.After.Items > 0 {
 		what = place + " has a disk or a path that is empty now"
 	}
-	c := concern.Concern{Kind: SuddenLoss, Key: l.Before, Severity: concern.Critical}
+	c := concern.Concern{Kind: SuddenLoss, Key: l.Before + visible.Text(string(l.Path)), Severity: concern.Critical}
 	if !l.Last.Link.CID.Defined() {
 		c.Subject = what + "; the last snapshot before that was deleted"
 		c.Next = fmt.Sprintf("look for another in holdfast snapshots and holdfast trash list; then run: holdfast loss accept %.8s", name)

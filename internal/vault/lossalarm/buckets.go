@@ -1,7 +1,9 @@
 package lossalarm
 
 import (
+	"cmp"
 	"fmt"
+	"math"
 	"slices"
 	"time"
 
@@ -28,23 +30,39 @@ func InBucket(l loss.InBucket) concern.Concern {
 	if l.Bucket == roots.Bucket {
 		what = happened("the IPFS store", "pinned or published root", l.Change)
 	}
-	return concern.Concern{
+	c := concern.Concern{
 		Kind: BucketLoss, Key: fmt.Sprintf("%s/%d", l.Bucket, l.Since), Severity: concern.Critical,
 		Subject: what + "; " + keeping("its state of "+typed.FormatTime(since), l.Kept, l.Change.Before.Bytes),
 		Next: fmt.Sprintf(onGateway+"bring it back with: holdfast bucket rewind %s --to %s; if this was intended: holdfast loss accept %s",
 			l.Bucket, since.Format(time.RFC3339), BucketFlag(l.Bucket)),
 	}
+	if l.Expired {
+		c.Subject = what + "; its state of " + typed.FormatTime(since) + " has been deleted"
+		c.Next = "see whether holdfast trash list still has it; then, " + onGateway + "run: holdfast loss accept " + BucketFlag(l.Bucket)
+	}
+	if l.MayRefill() {
+		c.Wait = loss.Refill
+	}
+	return c
 }
 
-// OfBuckets returns the concerns of kind BucketLoss. The losses beyond the first few are one concern.
+// OfBuckets returns the concerns of kind BucketLoss. Beyond the kept ones and the few largest, the losses are one concern.
 func OfBuckets(b loss.Book) (all []concern.Concern) {
-	for _, l := range b.Losses[:min(len(b.Losses), loss.MostKept)] {
+	b = b.Clone()
+	rank := func(l loss.InBucket) int64 {
+		if l.Kept {
+			return math.MaxInt64
+		}
+		return l.Change.Before.Bytes
+	}
+	slices.SortStableFunc(b.Losses, func(x, y loss.InBucket) int { return cmp.Compare(rank(y), rank(x)) })
+	for _, l := range b.Losses[:min(len(b.Losses), loss.MostKept+2)] {
 		all = append(all, InBucket(l))
 	}
 	if more := len(b.Losses) - len(all); more > 0 {
 		all = append(all, concern.Concern{
 			Kind: BucketLoss, Key: "more", Severity: concern.Critical,
-			Subject: fmt.Sprintf("%s suddenly lost data too, such as %s", plural(int64(more), "more bucket"), b.Losses[len(all)].Bucket),
+			Subject: fmt.Sprintf("buckets have had further sudden losses, %d in all, such as in %s", more, b.Losses[len(all)].Bucket),
 			Next:    "see how to bring each back with: holdfast loss list",
 		})
 	}

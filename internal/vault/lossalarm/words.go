@@ -37,7 +37,7 @@ func happened(place, noun string, c loss.Change) string {
 // keeping says whether a state is kept, and what that costs.
 func keeping(state string, kept bool, bytes int64) string {
 	if !kept {
-		return state + " is not kept from expiry"
+		return state + " expires as usual, since other states are kept"
 	}
 	return fmt.Sprintf("%s is kept until you decide, which takes about %s plus redundancy", state, prose.FormatSize(bytes))
 }
