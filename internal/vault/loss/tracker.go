@@ -40,7 +40,7 @@ func (t *Tracker) Observe(c *Counter, window time.Duration) (loss Sudden, found 
 	}
 	t.Missed = slices.DeleteFunc(t.Missed, func(s Census) bool { return time.UnixMilli(c.census.Time).Sub(time.UnixMilli(s.Time)) > Settled })
 	t.followRun(c)
-	worst, sudden := t.judge(c, t.States)
+	worst, sudden := t.judge(c)
 	if sudden {
 		before := t.stateBefore(c)
 		loss = Sudden{c.Since(before), time.UnixMilli(before.Time), time.UnixMilli(c.census.Time)}
@@ -60,8 +60,8 @@ func (t *Tracker) Observe(c *Counter, window time.Duration) (loss Sudden, found 
 }
 
 // judge returns the change since the state that has lost most, and whether that is a sudden loss.
-func (t *Tracker) judge(c *Counter, states []Census) (worst Change, sudden bool) {
-	for _, s := range states {
+func (t *Tracker) judge(c *Counter) (worst Change, sudden bool) {
+	for _, s := range t.States {
 		if change := c.compare(s, Settled); !s.isProbe() && !worst.exceeds(change) {
 			worst, sudden = change, change.sudden(s.Filled, t.usual())
 		}
@@ -87,10 +87,11 @@ func (t *Tracker) followRun(c *Counter) {
 // stateBefore chooses the state to bring back. An earlier, ordinary loss such as a prune does not move it back.
 //
 // SPEC: The state before a loss is the newest of those that have lost most. States from before a pause of ten minutes in
-// which nothing went count only if the loss is not sudden without them.
+// which nothing went count only if no later one has lost half.
 func (t *Tracker) stateBefore(c *Counter) Census {
 	states := slices.DeleteFunc(slices.Clone(t.States), func(s Census) bool { return s.Time < t.Run })
-	if _, sudden := t.judge(c, states); !sudden {
+	halved := func(s Census) bool { return 2*c.Since(s).Gone > s.Filled || 2*c.census.Tally.Bytes < s.Tally.Bytes }
+	if !slices.ContainsFunc(states, halved) {
 		states = t.States
 	}
 	best, most := states[0], c.Since(states[0])
