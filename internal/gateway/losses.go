@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"slices"
 
 	"holdfast/internal/gateway/bucketloss"
 	"holdfast/internal/gateway/bucketvault"
@@ -13,6 +14,7 @@ import (
 func (g *Gateway) watchLosses(ctx context.Context, s *bucketvault.Store) error {
 	s.Losses.Run(ctx, func(book loss.Book) {
 		g.report(lossalarm.BucketLoss, lossalarm.OfBuckets(book)...)
+		book.Drops = slices.DeleteFunc(book.Drops, func(d loss.Drop) bool { return d.Accepted })
 		g.report(lossalarm.LocksDropped, lossalarm.OfDrops(book)...)
 	})
 	return nil

@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/vault/lossalarm"
 )
 
 // Outlet is a way in which concerns reach a person. The terminal, JSON, the metrics and the library have every
@@ -40,6 +41,7 @@ func omissions() []omission {
 		{Route, "it is sent as an event, with reminders before its deadline", []concern.Kind{
 			RequestOpen, DeletionUnread, DeadlineNear, RunsOut, OperatorLeaving, UnreadEvents,
 		}},
+		{Route, "the end of its alarm was sent", []concern.Kind{lossalarm.DropAccepted}},
 		{Route, "the charter has agreed to it", []concern.Kind{ExpiryOpen}},
 		{Route, "the backup that finds it fails, and is a sudden loss", []concern.Kind{SourceEmpty}},
 		{Route, "an interrupted backup can cause it", []concern.Kind{SignedTwice}},

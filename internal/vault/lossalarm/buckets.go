@@ -69,8 +69,8 @@ func OfBuckets(b loss.Book) (all []concern.Concern) {
 	return all
 }
 
-// OfDrops returns the concerns of kind LocksDropped, one for each bucket's newest drop that is not accepted. Accepted ones
-// are notes for a while, so that the device that has dropped the versions cannot hide that by a command.
+// OfDrops returns the concerns of kind LocksDropped, one for each bucket. Accepted drops are notes of kind
+// DropAccepted for a while, so that the device that has dropped the versions cannot hide that by a command.
 func OfDrops(b loss.Book) (all []concern.Concern) {
 	var sums []loss.Drop
 	for _, d := range b.Drops {
@@ -89,7 +89,7 @@ func OfDrops(b loss.Book) (all []concern.Concern) {
 				"after that, or if this was intended: holdfast loss accept --bucket %[1]s", d.Bucket),
 		}
 		if d.Accepted {
-			c.Key, c.Severity, c.Subject = c.Key+"/accepted", concern.Note, c.Subject+", and this was accepted"
+			c.Kind, c.Severity, c.Subject = DropAccepted, concern.Note, c.Subject+", and this was accepted"
 			c.Next = "list the versions with: holdfast bucket locked " + d.Bucket
 		}
 		all = append(all, c)

@@ -14,6 +14,7 @@ const (
 	ForeignSnapshot concern.Kind = "foreign_snapshot"
 	BucketLoss      concern.Kind = "bucket_loss" // also of pins
 	LocksDropped    concern.Kind = "locks_dropped"
+	DropAccepted    concern.Kind = "drop_accepted" // a note that follows LocksDropped
 )
 
 func plural(n int64, noun string) string { return prose.Plural(int(n), noun) }

@@ -28,7 +28,7 @@ func Command(a *cli.App) *cobra.Command {
 
 // lossMessage is printed by loss list for each thing that waits for a person.
 type lossMessage struct {
-	Kind     string `json:"kind"`     // sudden_loss, bucket_loss, foreign_snapshot or locks_dropped
+	Kind     string `json:"kind"`     // sudden_loss, bucket_loss, foreign_snapshot, locks_dropped or drop_accepted
 	Key      string `json:"key"`      // the same for as long as it lasts
 	Severity string `json:"severity"` // critical, or note for a drop that was accepted
 	Subject  string `json:"subject"`
