@@ -1,10 +1,12 @@
 package health
 
 import (
+	"fmt"
 	"slices"
 	"time"
 
 	"holdfast/internal/concern"
+	"holdfast/internal/typed"
 	"holdfast/internal/vault/bucketview"
 	"holdfast/internal/vault/follow"
 	"holdfast/ledger"
@@ -80,6 +82,9 @@ func (f Facts) Message(n concern.Notice) (kind, text string) {
 		return string(n.Kind), n.Text()
 	}
 	switch n.Kind {
+	case DataLost, AllDeleted: // the data may not have come back
+		return string(n.Kind) + "_recovered", fmt.Sprintf("all that vault %s keeps now can be read, so the alarm of %s ends; it was: %s",
+			f.Name, typed.FormatTime(n.Since), n.Subject)
 	case Blind:
 		return "blind_recovered", "RECOVERED: vault " + f.Name + " can be checked again"
 	case DrillFailed, DrillOverdue:

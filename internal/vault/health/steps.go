@@ -34,7 +34,8 @@ func StepText(s status.Step) string {
 	case status.StepCheck:
 		return "holdfast check --read-data"
 	case status.StepListLost:
-		return "no repair can bring it back; holdfast check --read-data names what is lost"
+		return "no repair can bring it back; holdfast check --read-data names what is lost; back that up again, " +
+			"and delete the damaged snapshots to end the alarm"
 	case status.StepMove:
 		return "too few members have their votes to rescue this vault, so move to a new one: " + HintMove
 	case status.StepBackupAgain:

@@ -112,7 +112,7 @@ func check(ctx context.Context, a *cli.App, o vault.CheckOptions, refs []string)
 	case slices.ContainsFunc(h.Damaged, func(d datakind.Damage) bool { return d.Lost }) && findings.Lost > 0:
 		return exit.WithHint(errLostItems, exit.OutOfReach, "store them again from their source, or take them from a copy of the vault")
 	case findings.Lost > 0 && o.ReadData < 1:
-		return exit.WithHint(errReach, exit.OutOfReach, "try again when more nodes are up; restore and holdfast check --read-data also look at other nodes")
+		return unreadable(now, "try again when more nodes are up; restore and holdfast check --read-data also look at other nodes")
 	case findings.Lost > 0, len(h.Broken) > 0:
 		return exit.WithHint(errReach, exit.OutOfReach, "try again when more nodes are up")
 	case findings.Doubtful > 0:

@@ -32,7 +32,7 @@ func runAudit(ctx context.Context, a *cli.App) error {
 	case st.Lied() > 0:
 		return exit.WithHint(errBadData, exit.Integrity, "the holders that are named have sent wrong bytes; the members repair those shards, and holdfast status shows their progress")
 	case st.Report.LostCount > 0:
-		return exit.WithHint(errReach, exit.OutOfReach, "try again when more nodes are up")
+		return unreadable(st, "try again when more nodes are up")
 	case st.Doubtful > 0:
 		return inDoubt()
 	case !st.Whole():
