@@ -21,6 +21,7 @@ import (
 const (
 	recordLimit  = 4 << 20
 	lockPatience = 2 * notify.Limit // after this, a message may go out twice rather than not at all
+	longestCheck = 30 * time.Minute // a record that is further ahead is from a clock that was wrong
 	lockRetry    = 50 * time.Millisecond
 	hangsAfter   = 10 * time.Second // a route that takes so long to fail gets no further notice in that call
 )
@@ -41,7 +42,7 @@ func Routes(routes []notify.Route, wrap func(Notice) notify.Message) (all []Rout
 
 // Look is the result of one check.
 type Look struct {
-	Time     time.Time
+	Time     time.Time // when the check began
 	Concerns []Concern
 	// Judged reports whether a concern of a kind would be in the list if it stood. Only then is its end told:
 	// what could not be checked has not recovered. Nil means that every kind was checked.
@@ -103,13 +104,21 @@ func (t *Teller) Tell(ctx context.Context, routes []Route, look Look) (failed er
 func (told record) due(routes []Route, look Look) (due [][]notify.Notice) {
 	sorted := slices.Clone(look.Concerns)
 	Sort(sorted)
-	var standing []notify.Condition
-	for _, c := range sorted {
-		standing = append(standing, c.Condition())
-	}
-	judged := func(key string) bool { return look.Judged == nil || look.Judged(kindOf(key)) }
 	for _, r := range routes {
-		due = append(due, told.of(r).Due(standing, judged, look.Time))
+		known := told.of(r)
+		// A check can take minutes. What a check that began later has told meanwhile is newer than this one's result.
+		overtaken := func(key string) bool {
+			lead := known.SentAt(key).Sub(look.Time)
+			return lead > 0 && lead < longestCheck
+		}
+		var standing []notify.Condition
+		for _, c := range sorted {
+			if !overtaken(c.Condition().Key) {
+				standing = append(standing, c.Condition())
+			}
+		}
+		judged := func(key string) bool { return !overtaken(key) && (look.Judged == nil || look.Judged(kindOf(key))) }
+		due = append(due, known.Due(standing, judged, look.Time))
 	}
 	return due
 }

@@ -98,3 +98,20 @@ func TestUnwritableRecordDelaysNothing(t *testing.T) {
 		t.Errorf("got %q", got)
 	}
 }
+
+// A watch needs minutes for a check, in which a gateway may raise or end an alarm.
+func TestOlderLookOverrulesNoNewerOne(t *testing.T) {
+	var hour int
+	var got []string
+	teller, full := &Teller{File: filepath.Join(t.TempDir(), "told")}, []Concern{{Kind: "full", Severity: Critical}}
+	at := func(minute time.Duration) time.Time { return start.Add(minute * time.Minute) }
+	for _, look := range []Look{{Time: at(2), Concerns: full}, {Time: at(1)}, {Time: at(4)}, {Time: at(3), Concerns: full}} {
+		if err := teller.Tell(t.Context(), recorder(&hour, &got), look); err != nil {
+			t.Fatal(err)
+		}
+		hour++
+	}
+	if !slices.Equal(got, []string{"0 new", "2 over"}) {
+		t.Errorf("got %q", got)
+	}
+}

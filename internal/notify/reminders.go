@@ -116,6 +116,9 @@ func (r Reminders) observe(key string, stands bool, now time.Time) bool {
 	return !stands && (!told.Unsteady || absent >= steadyTime)
 }
 
+// SentAt returns when the route was last told of a condition, or of its end; zero for never.
+func (r Reminders) SentAt(key string) time.Time { return r[key].Sent }
+
 // Sent notes that the route has accepted a notice.
 func (r Reminders) Sent(n Notice, now time.Time) {
 	before := r[n.Key]

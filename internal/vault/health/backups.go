@@ -58,5 +58,6 @@ func SourceTrouble(src catalog.Source, now time.Time) string {
 
 // SourceText names a source with its last backup and its trouble.
 func SourceText(src catalog.Source, now time.Time) string {
-	return fmt.Sprintf("%s was last backed up %s ago (%s)", prose.Cut(src.Name(), MaxSourceName), prose.Age(src.Last, now), SourceTrouble(src, now))
+	return fmt.Sprintf("%s was last backed up %s ago (%s)", prose.Cut(src.Name(), MaxSourceName), prose.Age(src.Last, now),
+		SourceTrouble(src, now))
 }

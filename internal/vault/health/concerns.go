@@ -9,7 +9,8 @@ import (
 
 // Concerns lists all that needs a person, the most severe first, and then the notes.
 func (f Facts) Concerns() []concern.Concern {
-	all := slices.Concat(f.ofRequests(), f.ofVerdict(), f.ofUnchecked(), f.Reported, f.ofDrills(), f.ofJobs(), f.ofKeepRules(), f.ofSources(), f.ofEnds())
+	all := slices.Concat(f.ofRequests(), f.ofVerdict(), f.ofUnchecked(), f.Reported, f.ofDrills(), f.ofJobs(), f.ofKeepRules(),
+		f.ofSources(), f.ofEnds())
 	if f.hasData() {
 		all = slices.Concat(all, f.ofBuckets(), f.ofVotes(), f.ofNetwork(), f.ofEvidence(), f.ofOperators(), f.notes())
 	}

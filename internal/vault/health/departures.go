@@ -25,7 +25,8 @@ func departureNext(e holders.End, ch ledger.Charter) string {
 	case r.Closed && !r.Unguarded:
 		return "the owner runs: " + HintFollow
 	case len(r.Steps) == 0 && seat:
-		return "the vault cannot do without it: find another operator, then the owner runs: holdfast vault change --replace " + e.Key.String() + "=NEW --phrase-file KIT"
+		return "the vault cannot do without it: find another operator, then the owner runs: holdfast vault change --replace " +
+			e.Key.String() + "=NEW --phrase-file KIT"
 	case len(r.Steps) == 0:
 		return "the vault cannot do without it: find another operator, then the owner runs: holdfast vault change --admit NEW --phrase-file KIT"
 	case r.Unguarded:

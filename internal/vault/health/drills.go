@@ -23,9 +23,11 @@ func (f Facts) ofDrills() (all []concern.Concern) {
 // OfDrill words a drill that has failed or is overdue.
 func OfDrill(e drillbook.Entry, now time.Time) concern.Concern {
 	if e.Result.Failed() {
-		return critical(DrillFailed, DrillKey(e), DrillText(e, now), "run the same holdfast drill on that device to see why; the alarm ends when it passes")
+		return critical(DrillFailed, DrillKey(e), DrillText(e, now),
+			"run the same holdfast drill on that device to see why; the alarm ends when it passes")
 	}
-	return critical(DrillOverdue, DrillKey(e), DrillText(e, now), "check that device's timer, or end the schedule there with holdfast drill remove")
+	return critical(DrillOverdue, DrillKey(e), DrillText(e, now),
+		"check that device's timer, or end the schedule there with holdfast drill remove")
 }
 
 // DrillKey names a device's drill of one kind.

@@ -55,17 +55,21 @@ func (n EndNotice) Text() string {
 	case holders.EndDeparture:
 		return departureText(names)
 	case holders.EndCertificate:
-		what, effect = "the node certificate"+prose.Mark(several, "s")+" of ", "a node without one takes no backups and no repairs, and still serves what it has"
+		what, effect = "the node certificate"+prose.Mark(several, "s")+" of ",
+			"a node without one takes no backups and no repairs, and still serves what it has"
 	case holders.EndAllowance:
-		what, effect = "this vault's allowance"+prose.Mark(several, "s")+" at ", "a node without one takes no backups and no repairs, and keeps what it has"
+		what, effect = "this vault's allowance"+prose.Mark(several, "s")+" at ",
+			"a node without one takes no backups and no repairs, and keeps what it has"
 	case holders.EndGrant:
-		what, effect = "the grant"+prose.Mark(several, "s")+" of device"+prose.Mark(several, "s")+" ", "a device without one can neither back up nor restore"
+		what, effect = "the grant"+prose.Mark(several, "s")+" of device"+prose.Mark(several, "s")+" ",
+			"a device without one can neither back up nor restore"
 	}
 	verb := "expire" + prose.Mark(!several, "s")
 	if first.Over {
 		verb = "expired"
 	}
-	return fmt.Sprintf("%s%s %s%s on %s: %s", what, prose.Some(names), verb, prose.Mark(several, ", the first"), first.At.Local().Format(time.DateOnly), effect)
+	return fmt.Sprintf("%s%s %s%s on %s: %s", what, prose.Some(names), verb, prose.Mark(several, ", the first"),
+		first.At.Local().Format(time.DateOnly), effect)
 }
 
 // Next is the one command that renews.

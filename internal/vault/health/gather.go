@@ -88,8 +88,7 @@ func Unreached(ctx context.Context, h local.Home, id ident.CID, why error) Facts
 }
 
 func visitor(h local.Home, id ident.CID) Facts {
-	name, _ := h.Find(id.Hex()) // a guardian's machine has no name for it
-	f := Facts{Name: cmp.Or(name, id.Hex()[:8]), Vault: id, Visitor: true, Now: time.Now()}
+	f := Facts{Name: append(Profiles(h, id), id.Hex()[:8])[0], Vault: id, Visitor: true, Now: time.Now()}
 	f.addLocal(h)
 	return f
 }
@@ -103,7 +102,5 @@ func (f *Facts) addLocal(h local.Home) {
 			f.CatchingUp = append(f.CatchingUp, s.Name)
 		}
 	}
-	if h.Taken(f.Name) {
-		f.readSources(h)
-	}
+	f.readSources(h)
 }

@@ -20,7 +20,8 @@ func Trouble(h status.HolderStatus) string {
 	case h.Err != nil:
 		parts = append(parts, fmt.Sprintf("%s; %s", Reason(h.Err), notShown(h.Shards)))
 	case h.Scant:
-		parts = append(parts, fmt.Sprintf("it has proved too few samples (%d of %s now): none of its %s counts", h.Proved, prose.Plural(h.Asked, "sample"), prose.Plural(int(h.Shards), "shard")))
+		parts = append(parts, fmt.Sprintf("it has proved too few samples (%d of %s now): none of its %s counts", h.Proved,
+			prose.Plural(h.Asked, "sample"), prose.Plural(int(h.Shards), "shard")))
 	default:
 		parts = lacks(h)
 	}

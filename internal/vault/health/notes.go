@@ -43,7 +43,8 @@ const RelaysAreWeak = "relays are a weak point"
 
 func (f Facts) weakRelays() concern.Concern {
 	relayed, relays := f.Relayed()
-	c := note(WeakRelays, RelaysAreWeak+": "+prose.Some(relayed)+" can be reached only through "+prose.Some(relays), "ask the relayed operators to open a port")
+	c := note(WeakRelays, RelaysAreWeak+": "+prose.Some(relayed)+" can be reached only through "+prose.Some(relays),
+		"ask the relayed operators to open a port")
 	if NeedsRelay(f.Status.Reach.Relayed) {
 		c.Next = "ask one more operator to set relay = true"
 	}

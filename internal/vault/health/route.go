@@ -11,11 +11,12 @@ import (
 	"holdfast/internal/vault/follow"
 	"holdfast/ledger"
 	"holdfast/vault/catalog"
+	"holdfast/vault/jobs"
 	"holdfast/vault/status"
 )
 
-// Look returns what a route is to be told of the facts: one concern for each cause.
-func (f Facts) Look(now time.Time) concern.Look {
+// Look returns what a route is to be told of the facts: one concern for each cause. Began is when the check began.
+func (f Facts) Look(began time.Time) concern.Look {
 	all := Route.Select(f.Concerns())
 	var told, covered []concern.Concern
 	for _, c := range all {
@@ -28,7 +29,10 @@ func (f Facts) Look(now time.Time) concern.Look {
 			told = append(told, c)
 		}
 	}
-	return concern.Look{Time: now, Concerns: told, Judged: func(kind concern.Kind) bool { return !Has(covered, kind) && f.judges(kind, all) }}
+	return concern.Look{Time: began, Concerns: told, Judged: func(kind concern.Kind) bool {
+		return !Has(covered, kind) && f.judges(kind,
+			all)
+	}}
 }
 
 // covered reports whether another message has the same cause as a concern, and says at least as much.
@@ -59,17 +63,19 @@ func (f Facts) judges(kind concern.Kind, all []concern.Concern) bool {
 		return fresh && (f.Verdict().Safe() || Has(all, BucketsHidden))
 	}
 	switch kind {
-	case Blind, JobFailed, JobMissed, JobUnknown, KeepRulesStuck:
+	case Blind, KeepRulesStuck:
 		return true
+	case JobFailed, JobMissed, JobUnknown: // a run that has only begun may yet fail
+		return !slices.ContainsFunc(f.Jobs, func(s jobs.State) bool { return s.Open })
 	case DrillFailed, DrillOverdue:
 		return f.Unchecked[PartDrills] == nil
 	case SourceOverdue:
 		return fresh && f.Unchecked[PartSources] == nil
-	case VotesLost: // a member that is silent does not say that it has lost them
-		return fresh && len(f.Standing.Silent) == 0
+	case VotesLost, OperatorTrouble, HistoryWithheld: // an operator that is silent shows none of these
+		return fresh && len(f.Silent()) == 0
 	case ChangeUrgent:
 		return fresh && f.Closed
-	case BucketsAlarm, OperatorAway, OperatorTrouble, HistoryWithheld, VotedTwice, WeakRelays:
+	case BucketsAlarm, OperatorAway, VotedTwice, WeakRelays:
 		return fresh
 	}
 	return slices.Contains(f.Asked, kind)

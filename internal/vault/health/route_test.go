@@ -28,7 +28,8 @@ func with(kinds ...concern.Kind) health.Facts {
 }
 
 func unreached(t *testing.T) health.Facts {
-	return health.Unreached(t.Context(), local.Home{Dir: t.TempDir()}, healthtest.Healthy().Vault, fmt.Errorf("ask members: %w", poll.ErrNetwork))
+	return health.Unreached(t.Context(), local.Home{Dir: t.TempDir()}, healthtest.Healthy().Vault, fmt.Errorf("ask members: %w",
+		poll.ErrNetwork))
 }
 
 // sent returns the messages of a watch that finds each of the facts in turn, twelve hours apart.
@@ -55,6 +56,8 @@ func TestWhatARouteIsTold(t *testing.T) {
 	few.Note(health.PartRequests, poll.ErrNetwork)
 	givenUp, booting := with(health.SourceOverdue), with(health.SourceOverdue, health.JobMissed)
 	givenUp.Status.Asked, booting.CatchingUp = givenUp.Sources[1].Ended, []string{"mail"}
+	trouble, running := with(health.OperatorTrouble), with()
+	running.Jobs[0].Open = true
 	for want, checks := range map[string][]health.Facts{
 		"1 data_lost, 3 data_lost, 4 data_lost_recovered":      {well, lost, lost, lost, well, well},
 		"2 data_out_of_reach, 3 data_out_of_reach_recovered":   {away, away, away, well},
@@ -65,10 +68,14 @@ func TestWhatARouteIsTold(t *testing.T) {
 		"0 source_overdue, 1 source_given_up":                  {with(health.SourceOverdue), givenUp},
 		"0 source_overdue, 2 source_overdue_recovered":         {with(health.SourceOverdue), dark, well},
 		"0 job_failed, 1 job_recovered":                        {with(health.JobFailed), well},
+		"0 job_missed, 2 job_recovered":                        {with(health.JobMissed), running, well},
+		"2 operator_trouble":                                   {trouble, with(health.OperatorAway), trouble, with(health.OperatorAway), trouble},
 		"0 gateway_full":                                       {with(health.NoBackups, "gateway_full")},
-		"2 operator_away, 3 operator_away_recovered":           {with(health.OperatorAway), with(health.OperatorAway), with(health.OperatorAway), well},
-		"0 weak_relays":                                        slices.Repeat([]health.Facts{with(health.WeakRelays)}, 60),
-		"":                                                     slices.Repeat([]health.Facts{away, well, dark, well, booting, with(health.OperatorAway, health.KeysUnconfirmed)}, 10),
+		"2 operator_away, 3 operator_away_recovered": {with(health.OperatorAway), with(health.OperatorAway),
+			with(health.OperatorAway), well},
+		"0 weak_relays": slices.Repeat([]health.Facts{with(health.WeakRelays)}, 60),
+		"": slices.Repeat([]health.Facts{away, well, dark, well, booting,
+			with(health.OperatorAway, health.KeysUnconfirmed)}, 10),
 	} {
 		if got := strings.Join(sent(t, checks...), ", "); got != want {
 			t.Errorf("got %q, want %q", got, want)

@@ -2,6 +2,7 @@ package health
 
 import (
 	"context"
+	"errors"
 
 	"holdfast/internal/concern"
 	"holdfast/internal/vault/bucketview"
@@ -28,12 +29,20 @@ func sources() []source {
 	}
 }
 
+// readSources reads the files of every profile: all of them share one record of what a route was told.
 func (f *Facts) readSources(h local.Home) {
+	names := Profiles(h, f.Vault)
 	for _, src := range sources() {
-		if src.read != nil {
-			found, err := src.read(h, f.Name)
-			f.report(src, found, err)
+		if src.read == nil || len(names) == 0 {
+			continue
 		}
+		var all []concern.Concern
+		var failed error
+		for _, name := range names {
+			found, err := src.read(h, name)
+			all, failed = append(all, found...), errors.Join(failed, err)
+		}
+		f.report(src, all, failed)
 	}
 }
 

@@ -70,7 +70,8 @@ func bringBack(s status.Step) string {
 	if len(s.Relays) == 0 {
 		return "bring back " + prose.Some(s.Names)
 	}
-	return fmt.Sprintf("bring back %s (%s can be reached only through the relay of %s)", prose.Some(s.Names), prose.Some(s.Behind), prose.Some(s.Relays))
+	return fmt.Sprintf("bring back %s (%s can be reached only through the relay of %s)", prose.Some(s.Names), prose.Some(s.Behind),
+		prose.Some(s.Relays))
 }
 
 // orReplace names the way to other operators that this vault allows.

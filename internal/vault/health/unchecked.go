@@ -65,7 +65,8 @@ const HintNetwork = "check this machine's network, and ask the operators whether
 func (f Facts) explain(cause error) (why, next string) {
 	switch {
 	case errors.Is(cause, replica.ErrNoRight):
-		return "this machine was revoked, or its grant has ended", "holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"
+		return "this machine was revoked, or its grant has ended",
+			"holdfast doctor shows how to renew it; to stop watching here: holdfast watch remove"
 	case !errors.Is(cause, poll.ErrNetwork):
 		return prose.Cut(prose.Gist(cause.Error()), 300), "fix that cause, then: holdfast watch --once"
 	case f.Standing.Answers == 0:

@@ -23,7 +23,7 @@ var (
 	Unread      = Kind{3, "E_SOURCE_UNREAD", "temporary", "done, but some source files could not be read, a source that held files is empty, or a bucket may lack its newest writes"}
 	Below       = Kind{4, "E_BELOW_TARGET", "temporary", "saved, but the margin is below the one that `status` calls safe; for `check`: shards are missing"}
 	CannotStop  = Kind{7, "E_CANNOT_STOP", "temporary", "can-stop: no; for `node drain`: not safe to wipe"}
-	Attention   = Kind{8, "E_ATTENTION", "permanent", "`status --exit-code`: not every byte is safe, a source is overdue, a drill or job has failed or is overdue, an operator is leaving, the buckets have an alarm, or something waits that deletes or lowers protection; for `check`: nothing is damaged, but the vault is not safe; for `setup`: the backup is saved, but another step has failed"}
+	Attention   = Kind{8, "E_ATTENTION", "permanent", "`status --exit-code`: not every byte is safe, a source is overdue, a drill or job has failed or is overdue, an operator is leaving, the buckets or a gateway have an alarm, a sudden loss is not accepted, something waits that deletes or lowers protection, or one of these cannot be checked; for `check`: nothing is damaged, but the vault is not safe; for `setup`: the backup is saved, but another step has failed"}
 	NoVault     = Kind{10, "E_NO_VAULT", "permanent", "no such vault"}
 	Busy        = Kind{11, "E_BUSY", "temporary", "another holdfast is writing to this vault on this machine"}
 	WrongPhrase = Kind{12, "E_WRONG_PHRASE", "permanent", "wrong phrase, passphrase or share"}

@@ -96,7 +96,8 @@ func deletion(ch ledger.Charter) string {
 	}
 	text := fmt.Sprintf("%s %s, and %d of %d members", begin, who, ch.Quorum(), len(ch.Members))
 	if e := ch.Expiry; e != (ledger.Expiry{}) {
-		text += fmt.Sprintf("; routine expiry needs only the members, after %s with %d newer snapshots", prose.FormatSpan(time.Duration(e.After)*time.Second), e.Newer)
+		text += fmt.Sprintf("; routine expiry needs only the members, after %s with %d newer snapshots",
+			prose.FormatSpan(time.Duration(e.After)*time.Second), e.Newer)
 	}
 	return text
 }

@@ -113,8 +113,12 @@ func newWatcher(a *cli.App, f WatchFlags) (*watcher, error) {
 		access.HintsForVisit(a, where, f.Place)
 		return w.lookAsVisitor(ctx, h, where)
 	}
-	if name, err := h.Find(where.Vault.Hex()); err == nil { // a device knows the others' names, and can ask the holders
-		w.look = lookOn(a, func(ctx context.Context) (health.Facts, error) { return w.lookAsDevice(ctx, h, name) }, w.look)
+	names := health.Profiles(h, where.Vault)
+	if named, err := h.Find(a.VaultRef()); err == nil && slices.Contains(names, named) {
+		names = []string{named}
+	}
+	if len(names) > 0 { // a device knows the others' names, and can ask the holders
+		w.look = lookOn(a, func(ctx context.Context) (health.Facts, error) { return w.lookAsAny(ctx, h, names) }, w.look)
 	}
 	w.use(f)
 	w.where = whereOf(where.Vault, where.Bootstrap)
@@ -143,7 +147,7 @@ func watcherWithoutLook(a *cli.App) *watcher {
 func cannotWatch(ctx context.Context, a *cli.App, f WatchFlags, why error) error {
 	if w := watcherWithoutLook(a); w != nil {
 		w.use(f)
-		if err := w.pass(ctx, w.unreached(ctx, why), why); err != nil {
+		if err := w.pass(ctx, w.now(), w.unreached(ctx, why), why); err != nil {
 			a.Warn("%v", err)
 		}
 	}
@@ -176,11 +180,12 @@ func (w *watcher) run(ctx context.Context, once bool, every time.Duration) error
 // round looks once, and passes on what is new. It does so also if it cannot note that on a full
 // disk, and if too few members answer for it to be all.
 func (w *watcher) round(ctx context.Context) error {
+	began := w.now()
 	f, unseen := w.look(ctx)
 	if ctx.Err() != nil { // the facts say only that it was interrupted
 		return ctx.Err()
 	}
-	err := w.pass(ctx, f, unseen)
+	err := w.pass(ctx, began, f, unseen)
 	if unseen != nil {
 		return errors.Join(err, fmt.Errorf("check vault %.8s: %w", w.vault.Hex(), unseen))
 	}
@@ -192,7 +197,7 @@ const printOnly = "\n"
 
 // pass prints and sends the result of a look. Unseen says why it may be incomplete. Events go first: a stolen key
 // can cause many alarms of drills, and they must not keep a request to delete from a route.
-func (w *watcher) pass(ctx context.Context, f health.Facts, unseen error) (failed error) {
+func (w *watcher) pass(ctx context.Context, began time.Time, f health.Facts, unseen error) (failed error) {
 	own, all := w.tell.Routes(notifying.ShellFor("")), slices.Concat(f.Events, drillNews(f), endNews(f))
 	routes := own
 	if len(routes) == 0 {
@@ -213,9 +218,9 @@ func (w *watcher) pass(ctx context.Context, f health.Facts, unseen error) (faile
 		}), failed)
 	}
 	if w.config != nil { // it is read at each check, as jobs read it at each run
-		failed = errors.Join(failed, w.share(ctx, notifying.RoutesOf(w.config.setup(w.App)), f, unseen))
+		failed = errors.Join(failed, w.share(ctx, notifying.RoutesOf(w.config.setup(w.App)), began, f, unseen))
 	}
-	return errors.Join(failed, w.tellOwn(ctx, own, f))
+	return errors.Join(failed, w.tellOwn(ctx, own, began, f))
 }
 
 // noteLook records whether the vault was seen, so that a watch whose first looks fail passes over no event of that time.

@@ -22,7 +22,7 @@ import (
 const tellLimit = 10 * time.Minute
 
 // tellOwn prints the concerns that are due, and sends them on the routes of the watch's flags.
-func (w *watcher) tellOwn(ctx context.Context, routes []notify.Route, f health.Facts) error {
+func (w *watcher) tellOwn(ctx context.Context, routes []notify.Route, began time.Time, f health.Facts) error {
 	own := func(n concern.Notice) (forwardedMessage, bool) {
 		m, ok := w.noticeMessage(f, n)
 		return m, ok && m.Kind != health.DrillPassed && m.Kind != health.DrillDismissed // these went out as events
@@ -33,7 +33,7 @@ func (w *watcher) tellOwn(ctx context.Context, routes []notify.Route, f health.F
 		}
 		return nil
 	}}
-	return w.tellConcerns(ctx, w.passed, append(routesFor(routes, own), screen), f.Look(w.now()))
+	return w.tellConcerns(ctx, w.passed, append(routesFor(routes, own), screen), f.Look(began))
 }
 
 // tellShared sends the concerns that are due on routes of holdfast.toml. A job's alarm takes that job's routes instead.

@@ -3,6 +3,7 @@ package watchcmd
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"time"
 
@@ -15,6 +16,7 @@ import (
 	"holdfast/vault/local"
 	"holdfast/vault/lookup"
 	"holdfast/vault/news"
+	"holdfast/vault/poll"
 )
 
 // look checks a vault once. The error says that a request or a drill may have been missed; the facts come with it.
@@ -22,6 +24,17 @@ type look func(ctx context.Context) (health.Facts, error)
 
 // lookLimit is how long the holders may keep a check from sending the events, and how long a job or a drill looks in all.
 const lookLimit = 5 * time.Minute
+
+// lookAsAny looks with the first profile that the members accept: an older one may be revoked.
+func (w *watcher) lookAsAny(ctx context.Context, h local.Home, names []string) (f health.Facts, err error) {
+	for _, name := range names {
+		f, err = w.lookAsDevice(ctx, h, name)
+		if refused := cmp.Or(f.Unchecked[health.PartData], err); refused == nil || errors.Is(refused, poll.ErrNetwork) || ctx.Err() != nil {
+			break
+		}
+	}
+	return f, err
+}
 
 func (w *watcher) lookAsDevice(ctx context.Context, h local.Home, name string) (health.Facts, error) {
 	o := w.Options()

@@ -45,7 +45,7 @@ func (m forwardedMessage) wrapped() notify.Message {
 }
 
 // share sends the result of a look on routes of holdfast.toml.
-func (w *watcher) share(ctx context.Context, routes []notify.Route, f health.Facts, unseen error) error {
+func (w *watcher) share(ctx context.Context, routes []notify.Route, began time.Time, f health.Facts, unseen error) error {
 	if len(routes) == 0 {
 		return nil
 	}
@@ -57,7 +57,7 @@ func (w *watcher) share(ctx context.Context, routes []notify.Route, f health.Fac
 	}
 	return errors.Join(
 		w.noteLook(w.passed+sharedNews, unseen), send(sharedNews, f.Events), send(sharedEnds, endNews(f)),
-		w.tellShared(ctx, routes, f, f.Look(w.now())),
+		w.tellShared(ctx, routes, f, f.Look(began)),
 	)
 }
 
@@ -73,6 +73,7 @@ func ForwardNews(ctx context.Context, a *cli.App, vault string, routes []notify.
 		inner.Hints = &cli.HintFlags{Running: a.Hints.Running}
 	}
 	var f health.Facts
+	began := time.Now()
 	w, unseen := newWatcher(inner, WatchFlags{})
 	if unseen == nil {
 		limited, cancel := context.WithTimeout(ctx, lookLimit)
@@ -86,7 +87,7 @@ func ForwardNews(ctx context.Context, a *cli.App, vault string, routes []notify.
 	if ctx.Err() != nil {
 		return nil, nil
 	}
-	failed = w.share(ctx, routes, f, unseen)
+	failed = w.share(ctx, routes, began, f, unseen)
 	if unseen != nil {
 		unseen = fmt.Errorf("cannot check vault %.8s for requests to delete: %w", w.vault.Hex(), unseen)
 	}
@@ -137,7 +138,8 @@ func drillCause(out drill.Outcome, failure error) string {
 
 // tellFailure sends the alarm of the last drill with a result. Only the drill itself knows the cause:
 // the ledger has no names of files. A drill that a full disk kept from being recorded has an alarm too.
-func (w *watcher) tellFailure(ctx context.Context, routes []notify.Route, s drillbook.Standing, result ledger.DrillResult, cause string) error {
+func (w *watcher) tellFailure(ctx context.Context, routes []notify.Route, s drillbook.Standing, result ledger.DrillResult,
+	cause string) error {
 	var newest drillbook.Entry
 	for _, e := range s.Entries {
 		if e.Result == result && e.Time >= newest.Time {

@@ -104,7 +104,7 @@ func TestWatchSendsEveryConcern(t *testing.T) {
 			want = []string{string(flaw.Kind)}
 		}
 		for _, wait := range []time.Duration{0, f.Concerns()[0].Wait, time.Hour} {
-			if now = now.Add(wait); w.tellOwn(t.Context(), route, f) != nil {
+			if now = now.Add(wait); w.tellOwn(t.Context(), route, now, f) != nil {
 				t.Fatal("a delivery has failed")
 			}
 		}

@@ -75,7 +75,8 @@ func ofData() []Flaw {
 		}},
 		{health.Blind, "cannot check the drills", func(f *health.Facts) { f.Note(health.PartDrills, poll.ErrNetwork) }},
 		{bucketview.GatewayFull, "refuses uploads", func(f *health.Facts) {
-			f.Reported = []concern.Concern{{Kind: bucketview.GatewayFull, Severity: concern.Critical, Subject: "it refuses uploads", Next: "delete some"}}
+			f.Reported = []concern.Concern{{Kind: bucketview.GatewayFull, Severity: concern.Critical, Subject: "it refuses uploads",
+				Next: "delete some"}}
 		}},
 	}
 }
