@@ -269,7 +269,7 @@ func (n *Node) ofConfig() []Alert {
 		return nil
 	}
 	return []Alert{{
-		Severity: Warning, Category: "configuration", about: settings.ConfigName,
+		Severity: Warning, Category: "configuration", about: settings.ConfigName, wait: aloneFor, // the restart usually follows
 		Text: fmt.Sprintf("node.toml has been changed since the node was started: %s", strings.Join(keys, ", ")), Hint: "restart the node to apply the change",
 	}}
 }
