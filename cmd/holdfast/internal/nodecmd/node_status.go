@@ -99,11 +99,15 @@ func next(s node.Status) string {
 	if slices.ContainsFunc(s.Alerts, func(one node.Alert) bool { return one.Severity != node.Info }) {
 		return "see the alerts above"
 	}
-	if s.Peers > 0 && s.Reach.Asked == 0 {
+	if s.Peers == 0 {
+		return "it sees no other node; holdfast node doctor says why"
+	}
+	if s.Reach.Asked == 0 {
 		return "whether others can dial it is not known yet"
 	}
 	if n := s.Unrecoverable(); n > 0 {
-		return prose.Plural(int(n), "segment") + " of its vaults cannot be rebuilt from the nodes that are up: other operators must bring their nodes back"
+		return prose.Plural(int(n), "segment") + " of its vaults cannot be rebuilt from the nodes that are up: " +
+			"if nodes are away, their operators must bring them back; if none is, tell the vault's owner that data is lost"
 	}
 	return "nothing to do"
 }
