@@ -6,10 +6,11 @@ import (
 	"holdfast/node"
 )
 
-// "Nothing to do" is said only when others have tried to dial the node, or there are none.
+// "Nothing to do" is said only when others have tried to dial the node.
 func TestNextForANode(t *testing.T) {
 	for want, s := range map[string]node.Status{
-		"whether others can dial it is not known yet": {Peers: 3},
+		"whether others can dial it is not known yet":          {Peers: 3},
+		"it sees no other node; holdfast node doctor says why": {},
 		"nothing to do": {Peers: 3, Reach: node.ReachStatus{Asked: 1, Reached: 1}},
 		"2 segments of its vaults cannot be rebuilt from the nodes that are up: " +
 			"if nodes are away, their operators must bring them back; if none is, tell the vault's owner that data is lost": {
@@ -20,8 +21,5 @@ func TestNextForANode(t *testing.T) {
 		if got := next(s); got != want {
 			t.Errorf("%+v: %q, want %q", s, got, want)
 		}
-	}
-	if got := next(node.Status{}); got != "nothing to do" {
-		t.Errorf("the only node: %q", got)
 	}
 }

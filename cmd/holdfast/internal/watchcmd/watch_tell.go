@@ -1,11 +1,6 @@
 package watchcmd
 
 import (
-	"cmp"
-	"errors"
-	"os"
-	"path/filepath"
-
 	"github.com/spf13/cobra"
 
 	"holdfast/cmd/holdfast/internal/access"
@@ -31,9 +26,7 @@ func (f *configFile) add(c *cobra.Command) {
 }
 
 // named returns the file that the flag or the environment names; empty for the default.
-func (f configFile) named() string {
-	return cli.Absolute(cmp.Or(string(f), os.Getenv(notifying.EnvConfig)))
-}
+func (f configFile) named() string { return notifying.NamedFile(string(f)) }
 
 // args gives the file again, for a timer.
 func (f configFile) args() []string {
@@ -45,12 +38,8 @@ func (f configFile) args() []string {
 
 // setup returns the table. A file that cannot be used is a warning: the last readable table applies.
 func (f configFile) setup(a *cli.App) jobs.Setup {
-	h, err := cli.Home()
+	s, err := notifying.Shared(string(f))
 	if err != nil {
-		return jobs.Setup{} // the command fails for that
-	}
-	s, err := jobs.OpenBook(cli.Absolute(h.Dir)).Shared(cmp.Or(f.named(), cli.Absolute(filepath.Join(h.Dir, jobs.FileName))))
-	if err != nil && (f.named() != "" || !errors.Is(err, os.ErrNotExist)) {
 		a.Warn("cannot read [notify]: %v", err)
 	}
 	return s
