@@ -80,8 +80,10 @@ func judge(s Status) sentence {
 	case s.Peers == 0:
 		return sentence{classWatch, "The node sees no other node yet."}
 	case s.Unrecoverable() > 0:
-		return sentence{classWatch, fmt.Sprintf("The node is serving. Segments of its vaults that cannot be rebuilt from the nodes that are up: %d. "+
-			"If nodes are away, their operators must bring them back. If none is, the data is lost: tell the vault's owner.", s.Unrecoverable())}
+		return sentence{classWatch, fmt.Sprintf("The node is serving. "+
+			"Segments of its vaults that cannot be rebuilt from the nodes that are up: %d. "+
+			"If nodes are away, their operators must bring them back. If none is, the data is lost: tell the vault's owner.",
+			s.Unrecoverable())}
 	}
 	return sentence{classGood, "The node is serving; there is nothing to do."}
 }

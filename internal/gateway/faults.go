@@ -50,8 +50,9 @@ func (c condition) faults() map[concern.Kind][]concern.Concern {
 	}
 	replaced := errors.Is(c.Trouble, tablestore.ErrOtherWriter)
 	judge(replaced, concern.Concern{
-		Kind: bucketview.GatewayReplaced, Severity: concern.Note, Subject: "another gateway has taken over the buckets, so this one only reads",
-		Next: "stop this gateway; if you did not order the takeover, another person has the recovery words",
+		Kind: bucketview.GatewayReplaced, Severity: concern.Note,
+		Subject: "another gateway has taken over the buckets, so this one only reads",
+		Next:    "stop this gateway; if you did not order the takeover, another person has the recovery words",
 	})
 	if c.Ready || !replaced && c.now.Sub(c.refusing) >= unwritableAfter {
 		judge(!c.Ready, c.unwritable())
@@ -69,7 +70,7 @@ func (c condition) unwritable() concern.Concern {
 	one := concern.Concern{
 		Kind: bucketview.GatewayUnwritable, Severity: concern.Critical,
 		Subject: fmt.Sprintf("the gateway has refused all writes since %s: %s", typed.FormatTime(c.refusing), brief(c.Why)),
-		Next:    "check this machine's network connection, and have the nodes started that holdfast status names; writes then go on by themselves",
+		Next:    "check this machine's network connection, and have the nodes started that holdfast status names",
 	}
 	switch {
 	case errors.Is(c.Trouble, tablestore.ErrWaits):
@@ -106,7 +107,8 @@ func (c condition) full() concern.Concern {
 func (c condition) uncommitted() concern.Concern {
 	one := concern.Concern{
 		Kind: bucketview.GatewayUncommitted, Severity: concern.Warning, Next: nextFor(c.Trouble),
-		Subject: fmt.Sprintf("the gateway has not committed its writes since %s, so they are neither audited nor repaired", typed.FormatTime(c.Since)),
+		Subject: fmt.Sprintf("the gateway has not committed its writes since %s, so they are neither audited nor repaired",
+			typed.FormatTime(c.Since)),
 	}
 	if c.Trouble != nil {
 		one.Subject += ": " + brief(c.Trouble.Error())
@@ -123,7 +125,8 @@ func (c condition) losses() (all []concern.Concern) {
 		})
 	}
 	if c.Losses > 0 {
-		add("writes", "the nodes have lost writes that the gateway had acknowledged", "upload the last hour's objects again, and run holdfast check")
+		add("writes", "the nodes have lost writes that the gateway had acknowledged",
+			"upload the last hour's objects again, and run holdfast check")
 	}
 	if c.metLoss {
 		add("objects", "a client has asked for data that the nodes have lost", "run holdfast check, and upload the lost objects again")

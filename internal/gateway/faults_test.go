@@ -29,11 +29,13 @@ type rig struct {
 
 func newRig(t *testing.T, home string) *rig {
 	r := &rig{}
-	c := Config{Home: local.Home{Dir: home}, Name: "shop", Options: local.Options{Warn: func(string) {}}, vault: ident.SumRaw([]byte("vault"))}
+	c := Config{Home: local.Home{Dir: home}, Name: "shop", Options: local.Options{Warn: func(string) {}}}
+	c.vault = ident.SumRaw([]byte("vault"))
 	check(t, os.MkdirAll(c.Home.VaultDir(c.Name), 0o700))
 	c.Routes = func() []concern.Route {
 		return []concern.Route{{Name: "route", Send: func(_ context.Context, n concern.Notice) error {
-			r.told = append(r.told, string(n.Kind)+map[[2]bool]string{{true, false}: " again", {false, true}: " over"}[[2]bool{n.Reminder, n.Over}])
+			sort := map[[2]bool]string{{true, false}: " again", {false, true}: " over"}[[2]bool{n.Reminder, n.Over}]
+			r.told = append(r.told, string(n.Kind)+sort)
 			return nil
 		}}}
 	}

@@ -46,13 +46,22 @@ func TestOnlyARunThatIsNotMadeUpForIsSent(t *testing.T) {
 		happens   func(*laptop)
 		want      []Result
 	}{
-		"the run comes first":    {"none", 0, func(l *laptop) { l.run(nil); l.check() }, nil},
-		"the check comes first":  {"none", 0, func(l *laptop) { l.check(); l.check(); l.run(nil) }, nil},
-		"after a weekend":        {"systemd", 2, func(l *laptop) { l.check(); l.run(nil) }, nil},
-		"the late run fails":     {"systemd", 0, func(l *laptop) { l.check(); l.run(errors.New("no")) }, []Result{Failed}},
-		"the timer is broken":    {"systemd", 0, func(l *laptop) { l.check(); time.Sleep(time.Hour); l.check(); l.run(nil) }, []Result{Missed, OK}},
-		"cron has left out two":  {"cron", 1, (*laptop).check, []Result{Missed}},
-		"yesterday's was killed": {"systemd", 0, func(l *laptop) { l.killRun(); time.Sleep(24 * time.Hour); l.run(nil) }, []Result{Failed, OK}},
+		"the run comes first":   {"none", 0, func(l *laptop) { l.run(nil); l.check() }, nil},
+		"the check comes first": {"none", 0, func(l *laptop) { l.check(); l.check(); l.run(nil) }, nil},
+		"after a weekend":       {"systemd", 2, func(l *laptop) { l.check(); l.run(nil) }, nil},
+		"the late run fails":    {"systemd", 0, func(l *laptop) { l.check(); l.run(errors.New("no")) }, []Result{Failed}},
+		"the timer is broken": {"systemd", 0, func(l *laptop) {
+			l.check()
+			time.Sleep(time.Hour)
+			l.check()
+			l.run(nil)
+		}, []Result{Missed, OK}},
+		"cron has left out two": {"cron", 1, (*laptop).check, []Result{Missed}},
+		"yesterday's was killed": {"systemd", 0, func(l *laptop) {
+			l.killRun()
+			time.Sleep(24 * time.Hour)
+			l.run(nil)
+		}, []Result{Failed, OK}},
 		"every morning": {"launchd", 0, func(l *laptop) {
 			for range 30 {
 				l.check()

@@ -28,7 +28,8 @@ func TestMarginsCountRelays(t *testing.T) {
 		for i := range c.operators {
 			var n p2p.Node
 			n.Certificate.Name = fmt.Sprint("shop-", i)
-			n.Certificate.Operator, n.Certificate.Node = ledgertest.Key(n.Certificate.Name).Public(), ledgertest.Key(fmt.Sprint("node-", i)).Public()
+			n.Certificate.Operator = ledgertest.Key(n.Certificate.Name).Public()
+			n.Certificate.Node = ledgertest.Key(fmt.Sprint("node-", i)).Public()
 			o.Operators, o.reach.up = append(o.Operators, Operator{Key: n.Certificate.Operator}), append(o.reach.up, n)
 		}
 		for i, through := range c.through {

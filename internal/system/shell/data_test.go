@@ -16,7 +16,8 @@ func TestOrdinaryTextReachesAWindowsHookUnchanged(t *testing.T) {
 }
 
 func FuzzCmdActsOnNothingInAValue(f *testing.F) {
-	for _, seed := range []string{`a & echo b`, `" | more > c`, `) else (echo`, "%PATH% !PATH! ^\r\necho", `C:\Shop\`, strings.Repeat("账&", 9000)} {
+	f.Add(strings.Repeat("账&", 9000))
+	for _, seed := range []string{`a & echo b`, `" | more > c`, `) else (echo`, "%PATH% !PATH! ^\r\necho", `C:\Shop\`} {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, text string) {

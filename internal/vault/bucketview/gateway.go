@@ -85,10 +85,13 @@ func GatewayConcerns(h local.Home, name string) ([]concern.Concern, error) {
 	gone := "; if this machine no longer serves the vault, delete " + shell.Quote(h.GatewayReportFile(name))
 	for i, c := range r.Concerns {
 		if r.Stopped {
-			r.Concerns[i].Next = "start the gateway, which has stopped since, with holdfast serve s3; if that is not enough, " + c.Next + gone
+			r.Concerns[i].Next = "start the gateway, which has stopped since, with holdfast serve s3; if that is not enough, " +
+				c.Next + gone
 		}
 	}
-	explained := slices.ContainsFunc(r.Concerns, func(c concern.Concern) bool { return c.Kind == GatewayHolds || c.Kind == GatewayUnwritable })
+	explained := slices.ContainsFunc(r.Concerns, func(c concern.Concern) bool {
+		return c.Kind == GatewayHolds || c.Kind == GatewayUnwritable
+	})
 	if !r.Unheld.IsZero() && time.Since(r.Unheld) > mostUnheld && !explained {
 		r.Concerns = append(r.Concerns, concern.Concern{
 			Kind: GatewayIdle, Severity: concern.Warning,

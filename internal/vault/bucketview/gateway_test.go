@@ -22,7 +22,9 @@ func TestLocksThatNoGatewayHoldsAreAConcern(t *testing.T) {
 		"off for a night":  {GatewayReport{Stopped: true, Unheld: now.Add(-30 * time.Hour)}, ""},
 		"stopped for good": {GatewayReport{Stopped: true, Unheld: now.Add(-50 * time.Hour)}, GatewayIdle},
 		"killed":           {GatewayReport{Unheld: now.Add(-50 * time.Hour)}, GatewayIdle},
-		"cause is known":   {GatewayReport{Unheld: now.Add(-50 * time.Hour), Concerns: []concern.Concern{{Kind: GatewayHolds}}}, GatewayHolds},
+		"cause is known": {
+			GatewayReport{Unheld: now.Add(-50 * time.Hour), Concerns: []concern.Concern{{Kind: GatewayHolds}}}, GatewayHolds,
+		},
 	} {
 		if err := c.report.Save(h, "shop"); err != nil {
 			t.Fatal(err)
